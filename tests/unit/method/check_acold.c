@@ -130,6 +130,14 @@ START_TEST(any_compressor_reaches_the_optimum)
 }
 END_TEST
 
+START_TEST(given_gains_leave_the_compressor_as_it_is)
+{
+    trial_open(&t, "ring", 4, "quadratic:dim=40", P2P_F64, 1);
+    ck_ok(trial_start(&t, "acold:gossip=0.2,dual=0.02", "sign"));
+    ck_assert_ptr_null(strstr(p2pi_engine_parameters(t.swarm.engines[0]), " over "));
+}
+END_TEST
+
 START_TEST(a_rotated_compressor_works_with_floats)
 {
     trial_open(&t, "ring", 4, "quadratic:dim=40", P2P_F32, 1);
@@ -300,6 +308,7 @@ acold_suite(void)
     tcase_add_loop_test(tc, it_needs_no_mu, 0, 2);
     tcase_add_test(tc, floats_keep_small_steps);
     tcase_add_loop_test(tc, any_compressor_reaches_the_optimum, 0, sizeof coarse / sizeof *coarse);
+    tcase_add_test(tc, given_gains_leave_the_compressor_as_it_is);
     tcase_add_test(tc, a_rotated_compressor_works_with_floats);
     tcase_add_test(tc, chunks_reach_the_optimum);
     tcase_add_loop_test(tc, unfit_settings_are_refused_with_a_remedy, 0, 6);

@@ -68,6 +68,10 @@ p2pi_error_gains(p2p_context *m, double most, double *gossip, double *dual, p2pi
     double error = 0, excess, fine;
 
     P2P_TRY(measure_error(m, &references->flags, &error));
+    if (references->flags != 0 && !p2p_is_auto(*gossip) && !p2p_is_auto(*dual)) {
+        *references = (p2pi_reference_gains){ .rate = 1 }; /* the user has tuned the gains for this compressor */
+        return p2pi_check_gains(m, *gossip, *dual);
+    }
     excess = p2pi_excess_error(error);
     fine = fmin(most, FINE_GOSSIP * pow(1 / (1 + fmin(error, FINE_ERROR)), FINE_GOSSIP_POWER));
     references->rate = 1 / (1 + error + RATE_PER_EXCESS * excess);

@@ -40,7 +40,7 @@ bool p2pi_rotation_pays(const char *spec, unsigned traits, double error);
 double p2pi_excess_error(double error);
 
 /**
- * Set *gossip and *dual if they are auto, and always *references.
+ * Set *gossip and *dual if they are auto, and always *references. If both are given, the compressor is not rotated.
  *
  * @param most the product of gossip and beta without compression.
  * @return P2P_OK, or an error of p2p_constants or p2pi_check_gains.
