@@ -98,7 +98,9 @@ p2pi_scaled_class_of(p2p_context *m, p2pi_compression *out)
     P2P_TRY(p2pi_compressor_class_of(m, out));
     if (out->loss == P2PI_CONTRACTIVE && !(out->delta > 0))
         return p2p_fail(P2P_EINVAL,
-                        "gossip=auto: the contraction factor of the compressor is unknown; set gossip explicitly");
+                        "method \"%s\" needs a compressor that is unbiased or has a known contraction factor, but "
+                        "compressor \"%s\" is neither; use qinf:bits=4 or topk, or set gossip explicitly",
+                        m->setting->method, m->setting->compressor);
     if (out->loss == P2PI_HARSH) {
         out->flags = P2P_SCALED;
         out->loss = P2PI_CONTRACTIVE;
