@@ -143,8 +143,9 @@ without_a_site() {
 }
 check "sites keep their pooled sums if the key of another site is removed" without_a_site
 
+# Without a return timeout, the others do not wait for the site that has lost its checkpoint, so their result is partial.
 keeps_complete_model() {
-    new_sites --batch 4 --rounds 30 && cp 0/model.json complete.json && rm -r 2/saved || return 1
+    new_sites --batch 4 --rounds 30 --return-timeout 0 && cp 0/model.json complete.json && rm -r 2/saved || return 1
     for _ in 1 2; do
         for rank in 0 1 2; do
             (cd $rank && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --output . --allow-unmasked --checkpoint saved \
