@@ -56,13 +56,16 @@ static const scenario scenarios[] = {
     { 0, 0, 2, 3, 0, 9950, true, .growth = -1e-3, .period = 10 },   /* a spiral must first converge */
 };
 
-/* On a sparse graph. On a complete graph, the same slow drift uses up all rounds. */
+/* On a sparse graph. */
 static const scenario sparse_scenarios[] = {
-    { 1e-4, 0, 0, 3, 0, 2050, .has_settled = true },
-    { 1e-4, 0, 0, 2, 0, 2050, .has_settled = true },          /* one member cannot prolong the run */
-    { 1e-4, 0, 0, 3, 0, LIMIT, false, .gradient = 1e-3 },     /* the drift is a tenth of a gradient step */
+    { 1e-4, 0, 0, 3, 0, 2050, true, .acceleration = -4e-5 },
+    { 1e-4, 0, 0, 2, 0, 2050, true, .acceleration = -4e-5 }, /* one member cannot prolong the run */
+    { 1e-4, 0, 0, 3, 0, LIMIT, false, .gradient = 1e-3,
+      .acceleration = -1e-5 },                                /* the drift is a tenth of a gradient step */
+    { 1e-4, 0, 0, 3, 0, LIMIT, .has_settled = false },        /* a constant speed */
     { 1e-4, 0, 0, 3, 0, LIMIT, false, .acceleration = 3e-4 }, /* slow divergence */
-    { 0.01, 0, 0, 3, 0, LIMIT, false, .steepening = 0.01 },   /* steady divergence, which inflates the gradient */
+    { 0.01, 0, 0, 3, 0, LIMIT, false, .steepening = 0.01,
+      .acceleration = -1e-5 }, /* steady divergence, which inflates the gradient */
     { 1e-4, 0, 10, 3, 0, LIMIT, false, .period = 25, .gradient = 0.1 }, /* a wide orbit */
 };
 

@@ -26,7 +26,8 @@ static const double least_growth = 0.8,
 static const double steady_gain = 0.01;    /* change of the gain that counts as none, as a share of its unit */
 static const double time_constants = 3;    /* after these, gradient descent has left 0.25 % of f - f* */
 
-static const double creeping = 0.02;  /* largest speed of a creeping model, in units per round */
+static const double creeping = 0.05;  /* largest speed of a creeping model, in units per round */
+static const double slowing = 0.98;   /* largest ratio of its speeds in successive spans */
 static const double steepening = 1.2; /* largest growth of its local gradient from one span to the next */
 
 /* One entry of the model. The sums of a span are relative to `base`, so that a large offset costs them no digits. */
@@ -229,12 +230,12 @@ has_steady_orbit(const p2pi_plateau *self, size_t dim)
 /*
  * The method for sparse graphs has neither momentum nor a preconditioner, so a good model can creep along a flat
  * direction for many thousands of rounds. Accept this once the gradient that drives it is negligible against the local
- * gradient, which at that point reflects only the differences between the sites. A diverging model inflates the local
- * gradient and could pass that test, so neither that gradient nor the speed may be growing.
+ * gradient, which at that point reflects only the differences between the sites. The model must also be slowing down, as
+ * gradient descent does, because a constant speed indicates a bias or a long way to go (tolerate-stops-too-early). A
+ * diverging model could pass by inflating the local gradient, so that gradient must not be growing.
  *
  * The speed is that of a uniform motion with the same variance over the span, so oscillations count as movement too.
- * The limit was chosen empirically: tolerate-sparse-never-ends creeps at about 0.01 units per round, whereas the model
- * of tolerate-stops-too-early is still bad at about 0.05. Test: a_sparse_graph_accepts_a_creeping_model.
+ * Test: a_sparse_graph_accepts_a_creeping_model.
  */
 static void
 judge_creep(p2pi_plateau *self, size_t dim, uint32_t span)
@@ -245,7 +246,7 @@ judge_creep(p2pi_plateau *self, size_t dim, uint32_t span)
     for (const entry_history *e = self->entries; e < self->entries + dim; e++)
         variance -= e->mean * e->mean;
     self->speed = sqrt(12 * fmax(variance, 0)) / span;
-    self->creeps = self->speed <= creeping * unit_of(self) && self->speed < largest_growth * previous &&
+    self->creeps = self->speed <= creeping * unit_of(self) && self->speed < slowing * previous &&
                    self->gradient <= steepening * self->span_gradient;
     self->span_gradient = self->gradient;
 }

@@ -9,8 +9,8 @@
  *     the same radius in both halves.
  *   - It drifts, but the own loss has stayed within 1 % of its gain for 1000 rounds. Slow convergence along a flat
  *     direction looks the same. So this counts only after a run without attackers must have converged.
- *   - On a graph that is not complete, it creeps: it moves by at most 0.02 units per round, and neither its speed nor the
- *     local gradient has grown since the previous span. This is first known after round 2000.
+ *   - On a graph that is not complete, it creeps: it moves by at most 0.05 units per round, and it has slowed down without a
+ *     growth of the local gradient since the previous span. This is first known after round 2000.
  *
  * A node with such a model votes for the end, with an end count as in agreement/termination.h. It ignores the f lowest
  * counts of its neighbours, so f members can neither end the run nor prolong it. It also votes if f + 1 neighbours are
