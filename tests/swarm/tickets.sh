@@ -62,7 +62,7 @@ check "each secret key is in one private file" secrets_stay
 
 folder_is_kept() {
     cp -R 1/mine-model before && ! p2popt join "$(ticket 1)" 1/mine.csv --yes --output 1/mine-model 2>err &&
-        said err "swarm.yaml exists" && ! p2popt join p2popt1 1/mine.csv --yes --output 1/mine-model --force &&
+        said err "swarm.yaml already exists" && ! p2popt join p2popt1 1/mine.csv --yes --output 1/mine-model --force &&
         diff -r before 1/mine-model
 }
 check "a failed meeting keeps the folder of an earlier swarm, also with --force" folder_is_kept

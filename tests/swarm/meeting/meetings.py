@@ -285,7 +285,7 @@ def restart():
         c.start(*"node --swarm t-model/swarm.yaml --key t-model/site.cert --output t-model".split())
         have_model(a, b, c)
         b.start()
-        assert b.ends() == 1 and "swarm.yaml exists" in b.log
+        assert b.ends() == 1 and "swarm.yaml already exists" in b.log
 
 
 def lost_for_good():
