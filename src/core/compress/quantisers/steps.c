@@ -227,6 +227,8 @@ steps_open(p2pi_codec *c, p2pi_arena *arena)
         return P2P_ENOMEM;
     c->info.bound = most_bytes(c) + P2PI_BITS_SPARE;
     p2pi_unbiased(&c->info.constants, p2pi_steps_of(o, d, NULL, self->h).omega);
+    c->info.moment = 1 + c->info.constants.omega;
+    c->info.gain = 1;
     c->info.constants.bits_nominal = (double)message_bits(c);
     return P2P_OK;
 }
