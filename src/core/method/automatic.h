@@ -42,7 +42,7 @@ typedef struct {
 p2p_status p2pi_compressor_class_of(p2p_context *m, p2pi_compression *out);
 /**
  * The same, but a P2PI_HARSH compressor is described in its scaled form C / (1 + omega), which is contractive. The
- * method must then pass out->flags to p2p_open. P2P_EINVAL: delta is unknown. Test: harsh_compressors_are_scaled.
+ * method must then pass out->flags to p2p_open. P2P_ENOTSUP: delta is unknown. Test: harsh_compressors_are_scaled.
  */
 p2p_status p2pi_scaled_class_of(p2p_context *m, p2pi_compression *out);
 /**

@@ -41,7 +41,8 @@ typedef struct {
 
 /*
  * Some methods start, but are poor advice: those for averages ignore the problem, those for games minimise slowly, and
- * others accept an aggregator that cannot protect them.
+ * others accept an aggregator that cannot protect them. Inexact methods and those with a root may exchange only
+ * updates, which are zero in a consensus problem.
  */
 static bool
 is_useful(const advice_search *self, const p2p_method *method)
@@ -52,6 +53,9 @@ is_useful(const advice_search *self, const p2p_method *method)
         if (self->found[i] == method)
             return false;
     if ((method->traits & P2P_METHOD_CONSENSUS) && !(kind & P2P_PROBLEM_ZERO))
+        return false;
+    if ((kind & P2P_PROBLEM_ZERO) &&
+        ((method->traits & P2P_METHOD_ROOT) || !(method->traits & (P2P_METHOD_CONSENSUS | P2P_METHOD_EXACT))))
         return false;
     if ((method->traits & (P2P_METHOD_GAMES | P2P_METHOD_ROBUST)) == P2P_METHOD_GAMES && !(kind & P2P_PROBLEM_GAME))
         return false;
