@@ -313,7 +313,7 @@ def other_columns():
     ticket, guest = first.ticket(role="into"), write(Site("guest"), column="room")
     cards = (first.folder / "m/swarm.yaml.cards").read_text()
     guest.join(ticket)
-    assert guest.ends() != 0 and "other columns" in guest.log().splitlines()[-1]
+    assert guest.ends() != 0 and "columns of t.csv differ" in guest.log().splitlines()[-1]
     first.says("do not fit its data set", "into")
     assert (first.folder / "m/swarm.yaml.cards").read_text() == cards
     write(guest, level="north").join(ticket)
@@ -539,7 +539,7 @@ def refusals():
         assert status == 2 and reason in log, log
     assert site.run("run", "--problem", "quadratic", "--rounds", "never")[0] == 2
     status, log = site.run("invite", "t.csv", "--label", "y", "--seats", "8", "--dry-run")
-    assert status == 0 and "secure aggregation is off" in log and "p-values" in log, log
+    assert status == 0 and "Secure aggregation is off" in log and "p-values" in log, log
 
 
 try:
