@@ -150,7 +150,7 @@ kill -9 "$pid_north" "$pid_east"
 # ---- codes for missing values
 
 # warned AWK CODE, or silent AWK
-warned() { table 2 "$1" >t.csv && dry_run t.csv && said err 'warning: column "bmi"' "--na=$2 reads" &&
+warned() { table 2 "$1" >t.csv && dry_run t.csv && said err 'warning: column "bmi"' "use --na=$2" &&
     dry_run t.csv --na "$2" && ! grep warning err; }
 silent() { table 2 "$1" >t.csv && dry_run t.csv && ! grep warning err; }
 found a.csv
