@@ -72,7 +72,7 @@ slow_site() {
     node bonn --force
     node hof --force
     wait_for 60 table "^node 0 (ulm): running" && wait_for 60 table "^2 (hof) live" && kill -STOP $pid &&
-        wait_for 60 table "in [5-9]. % only for node 2 (hof)"
+        wait_for 60 table "([5-9]. % waiting for node 2 (hof) alone"
     shown=$?
     kill -CONT $pid && "$P2POPT" stop control && ends $first 60 && is $shown 0 "line of status" &&
         said ulm.out "this node was idle" "waiting for node 2 (hof) alone" || { cat table ulm.err; return 1; }
@@ -105,7 +105,7 @@ by_name() {
 check "status takes the name of a site" by_name
 killed_site() {
     node hof --force
-    will_show "^swarm: 3 of 3 nodes reachable" control && will_show "^since its first round, the node has waited" control &&
+    will_show "^swarm: 3 of 3 nodes reachable" control && will_show "since its first round, the node was idle" control &&
         said table ", up for " && kill -KILL $pid && ends $pid 60 &&
         will_show "^2 (hof) absent" --all control && said table "swarm: 2 of 3 nodes reachable"
 }

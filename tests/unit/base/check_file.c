@@ -44,7 +44,7 @@ START_TEST(a_committed_file_has_its_bytes_and_mode)
     free(bytes);
     ck_assert_int_eq(stat("result", &info), 0);
     ck_assert_int_eq(info.st_mode & 0777, 0600);
-    ck_fails(p2pi_file_read("result", 9, &bytes, &len), P2P_EIO, "larger than the 9 bytes");
+    ck_fails(p2pi_file_read("result", 9, &bytes, &len), P2P_EIO, "larger than the limit of 9 bytes");
 }
 END_TEST
 
