@@ -3,6 +3,7 @@
 #include "swarms.h"
 
 #include <math.h>
+#include <p2popt/unstable/choice.h>
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 #define COUNT(array) (sizeof(array) / sizeof *(array))
@@ -42,7 +43,8 @@ start(size_t nodes, const char *const *keys)
 
     swarm = swarm_of(nodes, keys);
     ck_ok(p2p_swarm_set(swarm, "rounds", "600"));
-    ck_ok(p2p_swarm_set(swarm, "tolerance", "0"));
+    if (!p2p_swarm_is_given(swarm, "tolerance"))
+        ck_ok(p2p_swarm_set(swarm, "tolerance", "0"));
     ck_ok(p2p_swarm_set(swarm, "round-timeout", timeout));
     ck_ok(p2p_swarm_set(swarm, "max-round-timeout", timeout));
     ck_ok(p2p_swarm_set(swarm, "connect-timeout", "2"));

@@ -6,6 +6,7 @@
 #include "swarms.h"
 
 #include <math.h>
+#include <p2popt/unstable/choice.h>
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 #define COUNT(array) (sizeof(array) / sizeof *(array))
@@ -24,7 +25,8 @@ start_with_timeout(const char *timeout, const char *const *keys)
 
     swarm = swarm_of(NODES, keys);
     ck_ok(p2p_swarm_set(swarm, "rounds", "1000000"));
-    ck_ok(p2p_swarm_set(swarm, "tolerance", "0"));
+    if (!p2p_swarm_is_given(swarm, "tolerance"))
+        ck_ok(p2p_swarm_set(swarm, "tolerance", "0"));
     ck_ok(p2p_swarm_set(swarm, "round-timeout", timeout));
     ck_ok(p2p_swarm_set(swarm, "search", "no"));
     config = config_of(swarm, &out);
