@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
-#define WITHDRAWN "node 0 has withdrawn until its next start: it was interrupted"
+#define WITHDRAWN "node 0 has withdrawn until it is restarted: it was interrupted"
 
 typedef enum { LOSE_NOTICES, LOSE_ACKNOWLEDGEMENTS, FALSIFY_SESSIONS } notice_fault;
 
