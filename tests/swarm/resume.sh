@@ -193,9 +193,22 @@ was_absent() {
 }
 check "a site that has missed most rounds stays missing" was_absent 1 20 36
 check "so does a site that has missed many of the last ones" was_absent 100 114 125
+# joins_at_end ROUNDS: site 1 skips to the last check. A neighbour drops it on learning that it must join, and once more
+# if the site's new handshake cancels the first attempt to restore the link.
+joins_at_end() {
+    rm -rf sgd && sgd 30 --topology ring && rm sgd/node-1.checkpoint* || return 1
+    sgd "$1" --topology ring --log-level notice 2>sgd.err || { cat sgd.err; return 1; }
+    said sgd.err "node 0: notice: node 1 is back" "node 2: notice: node 1 is back" &&
+        said sgd.err "node 2: warning: node 1 is absent from round 30: it dropped this node: not yet joined" &&
+        is "$(grep -c quarantined sgd.err)" 0 quarantines || return 1
+    [ "$(grep -c "node 0: warning: node 1 is absent" sgd.err)" -le 2 ] || { cat sgd.err; return 1; }
+}
+check "a site that joins after the last round restores all its links" joins_at_end 30
+check "so does a site that joins in the last round" joins_at_end 31
 keeps_complete_result() {
     rm -rf sgd && sgd 30 --output complete && cp -r complete first && rm sgd/node-1.checkpoint* || return 1
-    ! sgd 30 --output complete && diff -r first complete/earlier-1
+    ! sgd 30 --output complete --return-timeout 0 && said sgd.json '"outcome": "partial"' &&
+        diff -r first complete/earlier-1
 }
 check "a partial result does not destroy a complete one" keeps_complete_result
 foreign() {

@@ -285,13 +285,16 @@ take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
  * Returns true if the current round can no longer be a restore round. A program that waits for the state of one
  * neighbour can restore more edges in that round, so the models stay equal. Test:
  * test_a_restarted_optimizer_connects_with_the_current_model.
+ *
+ * After the last round, there is no later one to offer instead. This includes a node that has skipped to the end and
+ * has not yet begun the last check. Test: "a site that joins after the last round restores all its links".
  */
 static bool
 has_begun_round(const p2pi_machine *self)
 {
-    if (self->node.is_closing) /* all hops of the last check have the same round */
-        return self->node.round < self->node.values->rounds;
-    return self->run.activity > (p2pi_has_own_loop(self) ? P2PI_RESTORING : P2PI_BETWEEN);
+    if (self->node.round >= self->node.values->rounds)
+        return false;
+    return self->node.is_closing || self->run.activity > (p2pi_has_own_loop(self) ? P2PI_RESTORING : P2PI_BETWEEN);
 }
 
 static p2pi_change

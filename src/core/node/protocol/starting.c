@@ -382,8 +382,11 @@ begin_or_join(p2pi_machine *self)
                       own, round);
     P2P_TRY(prepare_join(self, 0));
     p2pi_model_transfer_ask_all(self->model_transfer);
-    for (size_t i = 0; i < self->node.near.degree; i++)
+    for (size_t i = 0; i < self->node.near.degree; i++) {
+        if (self->node.edges[i].state == P2PI_ABSENT) /* the invitation carries this reason */
+            p2pi_members_explain(self->members, i, "not yet joined");
         p2pi_members_invite(self->members, i);
+    }
     return P2P_OK;
 }
 
