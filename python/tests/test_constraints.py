@@ -110,8 +110,8 @@ def test_nodes_with_different_constraints_are_refused():
 @pytest.mark.parametrize(
     "keywords, message",
     [
-        ({"constraints": {"type": "eq", "fun": sum}}, "has a dict: expected a scipy.optimize.LinearConstraint"),
-        ({"constraints": optimize.NonlinearConstraint(sum, 0, 1)}, "has a NonlinearConstraint.*solve_local"),
+        ({"constraints": {"type": "eq", "fun": sum}}, "contains a dict: expected a scipy.optimize.LinearConstraint"),
+        ({"constraints": optimize.NonlinearConstraint(sum, 0, 1)}, "contains a NonlinearConstraint.*solve_local"),
         ({"constraints": Linear([1, 1, 1], 0, 1)}, r"shape \(1, 3\): expected 2 columns"),
         ({"constraints": Linear(np.eye(2), [0, 2], 1)}, "row 1 of the constraints has the limits 2.0 and 1.0"),
         ({"constraints": Linear([1, 1], 0, 1, keep_feasible=True)}, "keep_feasible"),

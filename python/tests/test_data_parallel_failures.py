@@ -213,7 +213,7 @@ def test_a_node_that_has_waited_for_minutes_names_the_late_node(uses_optimizer, 
     sim = p2popt.simulate(3, latency=0.01, connect_timeout="1h", topology="complete")
     sim.run(node)
     expected = [f"node {rank}: this node has been waiting for 2 min for node 1" for rank in (0, 2) if pause > 120]
-    assert sorted(message.partition(": Ctrl-C")[0] for message in caplog.messages) == expected
+    assert sorted(message.partition(": you can stop it")[0] for message in caplog.messages) == expected
 
 
 def test_the_mean_is_that_of_the_remaining_nodes():

@@ -151,5 +151,5 @@ p2pi_card_parse(p2p_card *out, const char *text, size_t len)
         return p2p_fail(P2P_EPROTO, "peer record: expected two keys, an endpoint and a name");
     memcpy(out->name, rest.at, rest.len);
     st = check(out);
-    return st == P2P_EINVAL ? p2pi_fail_context(P2P_EPROTO, "card") : st;
+    return st == P2P_EINVAL ? p2pi_fail_context(P2P_EPROTO, "peer record") : st;
 }
