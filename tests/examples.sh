@@ -133,5 +133,9 @@ fashion() {
         is "$(grep -c 'validation accuracy' fashion.out)" 2 accuracies &&
         said fashion.svg fashion-plain fashion-compressed && is "$(grep -c '^</svg>' fashion.svg)" 1 end
 }
-check "fashion.sh draws the curves of two runs" fashion
+if command -v gnuplot >/dev/null; then
+    check "fashion.sh draws the curves of two runs" fashion
+else
+    skip "fashion.sh draws the curves of two runs" "needs gnuplot"
+fi
 plan

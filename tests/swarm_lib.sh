@@ -32,6 +32,7 @@ check() {
         awk '{ line[NR] = $0 } END { for (k = 1; k <= NR; k++) if (k <= 20 || k > NR - 20) print "# " line[k] }' "$work/.said"
     fi
 }
+skip() { n=$((n + 1)) && echo "ok $n - $1 # SKIP $2"; }
 plan() { echo "1..$n"; }
 
 # wait_for SECONDS COMMAND...: until the command succeeds.
