@@ -53,7 +53,6 @@ succeeds() {
     sites='' started=''
 }
 
-
 # ---- network namespaces: hosts 0, 1 and 2 with the addresses 10.9.RANK.2, around the router r
 
 space=p2popt-$$
