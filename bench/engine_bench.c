@@ -40,7 +40,7 @@ engine_rate(size_t size, int curve, int rounds)
     snprintf(command, sizeof command,
              "exec '%s' run --nodes %d --topology ring --method dgd:step=1e-3 --compressor identity "
              "--problem consensus:dim=%zu --dtype f32 "
-             "--transport tcp --security %s --rounds %d --report-every %d --json --quiet",
+             "--transport tcp --security %s --rounds %d --tolerance 0 --report-every %d --json --quiet",
              program, NODES, size / sizeof(float), curve ? "curve" : "none", rounds, rounds);
     pipe = popen(command, "r");
     if (pipe == NULL)

@@ -88,7 +88,7 @@ def train(family, rule, table, attack, attacker):
     graph, method = FAMILIES[family]
     settings = dict(max_byzantine=1) if rule == TOLERATE else dict(method=method, aggregator=rule)
     settings.update(data=f"csv:label=y,scale=none:{table.path}", shard="column:site")
-    settings.update(rounds=ROUNDS, report_every=ROUNDS)
+    settings.update(rounds=ROUNDS, tolerance=0, report_every=ROUNDS)
     swarm = p2popt.Swarm(int(table.site[-1]) + 1, topology=graph, problem=f"logistic:lambda={LAMBDA}", **settings)
     models = []
 

@@ -25,7 +25,7 @@ run(const char *program, const char *nodes, const char *dim, const char *rounds)
     dup2(null, STDOUT_FILENO);
     execl(program, program, "run", "--transport", "sim", "--nodes", nodes, "--topology", "ring", "--method", "cold",
           "--compressor", "qinf:bits=2", "--problem", problem, "--rounds", rounds, "--report-every", rounds,
-          "--quiet", (char *)NULL);
+          "--tolerance", "0", "--quiet", (char *)NULL);
     _exit(127);
 }
 

@@ -93,7 +93,7 @@ awk 'BEGIN {
     for (i = 0; i < 90; i++) print (sin(i) + sin(5 * i) > 0) "," sin(i) "," cos(3 * i) "," i / 45 "," sin(i * i)
 }' >table.csv
 # No formula gives the eigenvalues of this graph.
-common="topology=edges:0-1/1-2/2-3/3-4/4-0/0-2 problem=logistic:lambda=0.05 data=table.csv rounds=60"
+common="topology=edges:0-1/1-2/2-3/3-4/4-0/0-2 problem=logistic:lambda=0.05 data=table.csv rounds=60 tolerance=0"
 gives_equal_results() { small 5 sim $common "$@" >small.out && full 5 sim $common "$@" >full.out && agree small.out full.out 5; }
 # The eigenvalues of the two libraries differ in their last bits. With a quantiser, this difference can grow until it is
 # as large as the compression error, and then falls with it. So acold is compared in its first rounds, and at the optimum.
