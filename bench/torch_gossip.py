@@ -32,7 +32,10 @@ ATTACKS = {
     "ALIE": lambda own, honest: honest.mean(0) - 1.5 * honest.std(0),
     "IPM": lambda own, honest: -5 * honest.mean(0),
 }
-DEFENCES = {"mean": dict(method="sgd", compressor="identity", topology="complete"), "max-byzantine=1": dict(max_byzantine=1)}
+DEFENCES = {
+    "mean": dict(method="sgd", compressor="identity", topology="complete"),
+    "max-byzantine=1": dict(max_byzantine=1),
+}
 
 
 def network():
