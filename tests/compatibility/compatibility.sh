@@ -67,6 +67,8 @@ resumes() {
 
 still_runs() { begin "$1" $rounds "$1.new" >out && is "$(lines report out | tail -n 1)" $rounds "last round"; }
 
+refuses_checkpoint() { ! resume "$1" 2>err && said err "release must be unchanged"; }
+
 reads_keys() {
     "$P2POPT" node --swarm sites.yaml --key node-0.cert_secret --dry-run &&
         "$P2POPT" init --site node-0.cert --problem quadratic --output again &&
@@ -83,6 +85,7 @@ for folder in "$releases"/*; do
         name=${description%.yaml}
         if [ "${release%.*}" != "${version%.*}" ]; then
             check "$release: $description still runs" still_runs "$name"
+            [ ! -d "$name" ] || check "$release: the checkpoints of $name are refused" refuses_checkpoint "$name"
             continue
         fi
         check "$release: $name has the recorded swarm code and handshake" same_handshake "$name"
