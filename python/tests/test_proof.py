@@ -135,7 +135,7 @@ def test_the_tolerance_is_the_limit():
     usual = fit(X, y, "least-squares").verdict
     assert (usual.outcome, usual.proof, usual.tolerance) == ("approximate", "given", 0.25)
     assert fit(X, y, "least-squares", tolerance=2 * usual.figure).verdict.proof == "given"
-    with pytest.warns(p2popt.ToleranceWarning, match="the limit is 1e-06"):
+    with pytest.warns(p2popt.ToleranceWarning, match="above the tolerance of 1e-06"):
         assert fit(X, y, "least-squares", tolerance=1e-6).verdict.proof == "above-limit"
 
 

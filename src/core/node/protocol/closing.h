@@ -19,7 +19,7 @@
 void p2pi_closing_begin(p2pi_machine *self);
 /** A node that is still in its rounds follows a neighbour whose beats have begun. */
 void p2pi_closing_follow(p2pi_machine *self, size_t i);
-/** Returns true if the rounds are complete, and the last check needs another hop or owes its result. */
+/** Returns true if the rounds are complete, and the last check needs another hop or has yet to send its result. */
 bool p2pi_closing_is_due(const p2pi_machine *self);
 /** Send the messages of a hop. The caller flushes the outbox. P2P_ENOMEM. */
 p2p_status p2pi_closing_send(p2pi_machine *self);

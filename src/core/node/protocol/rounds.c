@@ -268,7 +268,7 @@ begin_closing_hop(p2pi_machine *self)
         self->run.activity = P2PI_RESTORING;
         return;
     }
-    if (p2pi_optimality_scores(self->last_check) != NULL) /* it only owes the result, which precedes its bye */
+    if (p2pi_optimality_scores(self->last_check) != NULL) /* only its result is missing, which precedes its bye */
         return;
     if (p2pi_changes_alone(self) || p2pi_suspension_holds(self) || !p2pi_ending_ok(self, p2pi_closing_send(self)))
         return;

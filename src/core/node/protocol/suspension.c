@@ -10,7 +10,7 @@ bool
 p2pi_suspension_owes_result(const p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
-    bool owes = false;
+    bool is_pending = false;
 
     if (!node->rejoins_late || p2pi_is_stopping(self) || p2pi_optimality_scores(self->last_check) == NULL)
         return false;
@@ -21,9 +21,9 @@ p2pi_suspension_owes_result(const p2pi_machine *self)
 
         if (p2pi_has_completed(node, i) && edge->restored > 0)
             return false;
-        owes |= edge->state == P2PI_AWAITED || (is_awaited && edge->state != P2PI_LIVE && !edge->finished);
+        is_pending |= edge->state == P2PI_AWAITED || (is_awaited && edge->state != P2PI_LIVE && !edge->finished);
     }
-    return owes;
+    return is_pending;
 }
 
 /*
