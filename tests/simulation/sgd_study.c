@@ -15,6 +15,7 @@ typedef struct {
     p2p_random random;
     double low, high; /* of its inputs */
     bool succeeds;    /* it has ended with the status 0 */
+    bool is_stopped;  /* by request, before the end of its budget */
     double x[DIM];
 } site;
 
@@ -93,6 +94,7 @@ on_report(void *user, const p2p_report *report)
     if (report->end != P2P_END_ROUNDS && report->end != P2P_END_STOPPED)
         return;
     s->succeeds = report->verdict->outcome == P2P_APPROXIMATE;
+    s->is_stopped = report->end == P2P_END_STOPPED;
     memcpy(s->x, report->x.data, sizeof s->x);
     if (self->verbose)
         printf("# site %zu ends with f = %g: %s\n", report->rank, objective(s->x),
@@ -216,6 +218,12 @@ train(study *self)
     return st == P2P_ETIMEDOUT ? P2P_OK : st;
 }
 
+/*
+ * A run that is stopped halfway returns an iterate whose step size has not decayed yet. Its loss fluctuates, now and then
+ * up to that of the initial point, and nodes without an objective cannot notice this. It must only be free of divergence.
+ */
+static const double STOPPED_LOSS_FACTOR = 2;
+
 static p2p_status
 judge(const study *self)
 {
@@ -227,7 +235,7 @@ judge(const study *self)
 
         if (!s->succeeds)
             continue;
-        if (!(objective(s->x) < start))
+        if (!(objective(s->x) < (s->is_stopped ? STOPPED_LOSS_FACTOR * start : start)))
             return p2p_fail(P2P_EPROTO, "site %zu succeeds with f = %g, but began at %g", i, objective(s->x), start);
         if (first == NULL)
             first = s;
