@@ -6,6 +6,7 @@ Six simulated nodes solve a logistic regression with full gradients, the same re
 by label, and a strongly monotone variational inequality. A cell is the median over the seeds. It shows the rounds and
 the kB per node until convergence, or, with minibatches, the final suboptimality and the kB per node. The last lines
 list every cell in which one of these numbers is more than 10 % worse than with the baseline.
+The table goes to standard error, and the rows for run-bench.sh to standard output.
 --quick runs one cell per problem. It only shows that the benchmark runs.
 """
 
@@ -17,6 +18,7 @@ import math
 import pathlib
 import statistics
 import subprocess
+import sys
 import tempfile
 
 COMPRESSORS = [
@@ -92,9 +94,10 @@ def main():
                 line += f"   baseline {text(before):>18}"
                 if any(new > WORSE * old for new, old in zip(now, before)):
                     worse.append(line)
-            print(line, flush=True)
+            print(line, file=sys.stderr, flush=True)
+            print("row", "coarse compressors", f"{problem}, {compressor}", graph, now[1], "kB", 0, 0, sep="\t")
     if args.baseline:
-        print(f"\ncells that are more than 10 % worse: {len(worse)}", *worse, sep="\n")
+        print(f"\ncells that are more than 10 % worse: {len(worse)}", *worse, sep="\n", file=sys.stderr)
 
 
 main()

@@ -215,7 +215,7 @@ def measure_sites(problem, sizes):
 def run_with_fault(problem, data, shard, seed, fault):
     """Return the number of sites that the result lacks, and the model."""
     keys = dict(topology="ring", data=data, problem=problem.spec, shard=shard, batch=BATCH, seed=seed)
-    keys.update(rounds=30 if LIMIT else 300, straggler_timeout="auto" if fault[-1] > 1 else "none")
+    keys.update({"rounds": 30 if LIMIT else 300, "straggler-timeout": "auto" if fault[-1] > 1 else "none"})
     words = [f"{os.path.dirname(P2POPT)}/bench/faulty_run", 4, *fault, *[w for pair in keys.items() for w in pair]]
     numbers = np.array(subprocess.check_output([str(word) for word in words]).split(), float)
     return numbers[0], numbers[1:]

@@ -36,7 +36,7 @@ script() {
     search_grid) prints "^cold .*$number" "$BUILDDIR/bench/search_grid" logistic:lambda=0.1 sample:heart cold ;;
     train-digits) prints "^choco-adam +$number %" without_goal env ROUNDS=24 "$bench/train-digits.sh" ;;
     tune-situations)
-        prints "^(ok|MISS) +average/fast( +$number){2}" without_goal env BUDGET=0.2 "$bench/tune-situations.sh" average/fast
+        prints "^(ok|MISS) +average/fast( +$number){2}" without_goal env BUDGET=3 "$bench/tune-situations.sh" average/fast
         ;;
     *) part "$1" ;;
     esac

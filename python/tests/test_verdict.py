@@ -351,7 +351,7 @@ def test_a_robust_result_is_compared_with_the_mean_of_the_labels(rounds, is_usel
     error = np.mean((rows @ fit.x[:2] + fit.x[2] - labels) ** 2)
     assert error < np.mean(labels**2) and (error > labels.var()) == is_useless
     assert (fit.verdict.figure > 1) == is_useless
-    assert any("1 is a constant prediction; the limit" in str(w.message) for w in recwarn) == is_useless
+    assert any("1 = a constant prediction), above the" in str(w.message) for w in recwarn) == is_useless
 
 
 @pytest.mark.parametrize("batch", [0, 4])
