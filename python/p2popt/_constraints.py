@@ -74,6 +74,9 @@ class Lagrangian(Objective):
     def value(self, z: np.ndarray) -> float:
         return super().value(z[: self._constraints.dim])
 
+    def hidden_entry(self, others: list[Objective], z: np.ndarray, tolerance: float | None) -> int | None:
+        return super().hidden_entry(others, z[: self._constraints.dim], None)  # f may decrease across a constraint
+
     def gradient(self, z: np.ndarray) -> np.ndarray:
         c = self._constraints
         x = z[: c.dim]

@@ -2,7 +2,7 @@
 
 import functools
 import warnings
-from typing import Any, Callable
+from typing import Any, Callable, Iterator
 
 import numpy as np
 
@@ -11,6 +11,8 @@ from ._library import reals
 from .errors import InvalidArgument
 
 _TEST_STEP = 1e-3  # of the test of the gradient. It also suits a function that computes with floats
+_MAX_MODEL_SIZE = 128  # entries. A model costs one gradient per entry, as do the checks up to this size
+_MARGIN = 10  # least distance of the values that confirm a result, in tolerances; chosen empirically
 
 
 def _scalar(value: Any) -> float:
@@ -24,6 +26,30 @@ def _scalar(value: Any) -> float:
     return float(np.asarray(value).item())
 
 
+class _LinearModel:
+    """Interpolates a noisy gradient, which is g at x, within one step of x in each coordinate.
+
+    The library measures curvature by comparing gradients at very close points. If each of them had its own error, the
+    noise would look like a huge curvature, so that the iterates would stall and seem to have converged.
+    """
+
+    def __init__(self, measure: Callable[[np.ndarray], Any], x: np.ndarray, g: np.ndarray, steps: np.ndarray):
+        self._measure, self._x, self._g, self._steps = measure, x.copy(), g, (x + steps) - x
+
+    def covers(self, x: np.ndarray, share: float) -> bool:
+        return np.all(abs(x - self._x) <= share * abs(self._steps)) and np.isfinite(self.gradient(x)).all()
+
+    def gradient(self, x: np.ndarray) -> np.ndarray:
+        return self._g if np.array_equal(x, self._x, equal_nan=True) else self._g + (x - self._x) @ self._hessian
+
+    @functools.cached_property
+    def _hessian(self) -> np.ndarray:
+        rows = np.diag(self._steps)
+        for k in np.flatnonzero(self._steps):
+            rows[k] = (self._measure(self._x + rows[k]) - self._g) / self._steps[k]
+        return rows
+
+
 class Objective:
     """`fun`, `jac` and `args` are as in `minimize`. No evaluation leaves the bounds."""
 
@@ -32,6 +58,14 @@ class Objective:
         self._lower, self._upper = lower, upper
         self.has_value = fun is not None
         self.nfev = self.njev = 0
+        self._model: _LinearModel | None = None
+        self._check_model: _LinearModel | None = None
+        self._begins_check = True
+        self.is_noisy = False  # a finite difference has encountered noise
+
+    def begin_check(self) -> None:
+        """The next gradient is at the point of a convergence check, whose model must outlast any distant probes."""
+        self._begins_check = True
 
     def value(self, x: np.ndarray) -> float:
         return _scalar(self._pair(x)[0] if self._jac is True else self._call(x))
@@ -45,6 +79,20 @@ class Objective:
         if self.njev == 1 and self.has_value:
             self._test_gradient(x, g)
         return g
+
+    def hidden_entry(self, others: list["Objective"], x: np.ndarray, tolerance: float | None) -> int | None:
+        """Return an entry of the result x at which noise hides the slope of the sum of this function and the others.
+
+        With a tolerance, x should minimise that sum within the bounds, which is confirmed by values at long steps.
+        """
+        terms = self, *others  # measured separately, because a smooth term would mask the plateaus of a rounded one
+        noises = np.hypot.reduce([[line.noise for line in self._lines(term.value, x)] for term in terms])
+        for k, line in enumerate(self._lines(lambda y: sum(term.value(y) for term in terms), x, noises)):
+            if line.is_hidden:
+                return k
+            if tolerance is not None and line.descends(max(_TEST_STEP, _MARGIN * tolerance) * max(abs(x[k]), 1)):
+                return k
+        return None
 
     def _call(self, x: np.ndarray) -> Any:
         self.nfev += 1
@@ -69,16 +117,35 @@ class Objective:
         above, below = self._upper - x, x - self._lower
         return np.where(above >= below, np.minimum(lengths, above / 2), -np.minimum(lengths, below / 2))
 
-    def _value_with(self, x: np.ndarray, k: int, entry: float) -> float:
-        moved = x.copy()
-        moved[k] = entry
-        return self.value(moved)
+    def _lines(self, function: Callable[[np.ndarray], float], x: np.ndarray, noises: Any = 0) -> Iterator[Line]:
+        """Differentiate the function along each coordinate."""
+
+        def value_with(k: int, entry: float) -> float:
+            moved = x.copy()
+            moved[k] = entry
+            return function(moved)
+
+        f = function(x)
+        for k, (entry, lower, upper, noise) in enumerate(np.broadcast(x, self._lower, self._upper, noises)):
+            yield Line(functools.partial(value_with, k), entry, f, lower, upper, noise)
 
     def _differences(self, x: np.ndarray) -> np.ndarray:
-        f, g = self.value(x), np.zeros_like(x)
-        for k, (entry, lower, upper) in enumerate(np.broadcast(x, self._lower, self._upper)):
-            g[k] = Line(functools.partial(self._value_with, x, k), entry, f, lower, upper).slope()
-        return g
+        share = 0.5 if self._begins_check else 1  # leaves room for the probes of the check
+        models = (model for model in (self._check_model, self._model) if model and model.covers(x, share))
+        model = (self.is_noisy and next(models, None)) or self._new_model(x)
+        if self._begins_check:
+            self._check_model, self._begins_check = model, False
+        return model.gradient(x)
+
+    def _new_model(self, x: np.ndarray) -> _LinearModel:
+        """Without noise, the model covers only x itself."""
+        lines = list(self._lines(self.value, x))
+        g, has_noise = np.array([line.slope for line in lines]), any(line.noise for line in lines)
+        self.is_noisy |= has_noise
+        radii = [line.radius for line in lines] if has_noise and x.size <= _MAX_MODEL_SIZE else 0
+        steps = self._inward(x, radii)
+        self._model = _LinearModel(lambda y: [line.slope for line in self._lines(self.value, y)], x, g, steps)
+        return self._model
 
     def _test_gradient(self, x: np.ndarray, g: np.ndarray) -> None:
         """Compare g with the change of f along one line. The curvature and the rounding of f count in favour of g."""

@@ -18,11 +18,12 @@ from .errors import InvalidArgument, Refused
 from .node import Node
 from .simulation import simulate
 from .swarm import Swarm
-from .verdict import Verdict
+from .verdict import Verdict, warn_unless_converged
 
 Functions = Callable[..., Any] | Sequence[Callable[..., Any]]
 
 _NAME_OF_CONSTRAINTS = "with constraints"  # in the name of a swarm, before their digest
+_USE_JAC = "pass the gradient as jac"
 _SCIPY_KEYWORDS = {
     "hess": "the nodes measure the curvature themselves",
     "hessp": "the nodes measure the curvature themselves",
@@ -128,6 +129,7 @@ def _run_node(
                     node.stop()
             if objective.has_value and node._wants_loss:
                 node._give_loss(call(objective.value, x))
+                objective.begin_check()
             g[:] = call(objective.gradient, x)
     if callback is not None and node.round > reported:
         call(_wants_to_stop, callback, x.copy())
@@ -139,11 +141,31 @@ def _run_node(
     return Solution(x, value, success, str(verdict), *work, verdict)
 
 
+def _confirm(result: Solution, objectives: list[Objective], is_minimum: bool) -> Solution:
+    """Withdraw a success that rests on noisy finite differences, which the convergence checks take at face value.
+
+    is_minimum: x should minimise the sum of these functions within the bounds.
+    """
+    if not any(objective.is_noisy for objective in objectives):
+        return result
+    verdict, success = result.verdict, result.success
+    tolerance = np.nan_to_num(verdict.tolerance) if is_minimum else None
+    if success and (entry := objectives[0].hidden_entry(objectives[1:], result.x, tolerance)) is not None:
+        text = f"not converged: noise or rounding in fun hides its slope along entry {entry} of x; {_USE_JAC}"
+        verdict, success = dataclasses.replace(verdict, outcome="not converged", figure=np.nan, _text=text), False
+        warn_unless_converged(verdict, result.nit, stacklevel=5)
+    else:
+        text = f"{verdict}. Noise in fun adds an unknown error to the finite differences; to avoid it, {_USE_JAC}"
+        verdict = dataclasses.replace(verdict, _text=text)
+    return dataclasses.replace(result, success=success, message=text, verdict=verdict, nfev=objectives[0].nfev)
+
+
 def _run_nodes(
     swarm: Swarm | None, settings: dict, objectives: list[Objective], x0: np.ndarray, callback: Any, **problem: Any
 ) -> Solution:
     if swarm is not None:
-        return _run_node(swarm.replace(**settings), objectives[0], x0, callback, _call_directly, **problem)
+        result = _run_node(swarm.replace(**settings), objectives[0], x0, callback, _call_directly, **problem)
+        return _confirm(result, objectives, False)
     # Each simulated node has its own thread, but the user's functions must run on this one: only here does Ctrl-C
     # interrupt them, and they may depend on thread-local state, such as np.errstate or an SQLite connection.
     calls: queue.SimpleQueue[Any] = queue.SimpleQueue()
@@ -159,6 +181,9 @@ def _run_nodes(
     result = next((r for r in results if r.verdict.proof is not None and not r.success), results[0])
     if not objectives[0].has_value:
         return result
+    has_set = problem.get("set") or problem.get("layers")
+    is_inexact_by_choice = result.verdict.outcome == "approximate" and {"method", "aggregator"} & settings.keys()
+    result = _confirm(result, objectives, not (has_set or is_inexact_by_choice or result.verdict.proof))
     value = float(np.mean([objective.value(result.x) for objective in objectives]))
     return dataclasses.replace(result, fun=value, nfev=objectives[0].nfev)
 
@@ -248,7 +273,8 @@ def minimize(
         x0: the start, a vector. All nodes begin at the start of node 0, or at the nearest point of the set.
         args: further arguments of fun and jac.
         jac: jac(x, *args) returns the gradient, also that of a random minibatch. Without a swarm: one for each node.
-            True: fun returns the value and the gradient. None: finite differences within the bounds.
+            True: fun returns the value and the gradient. None: finite differences within the bounds. If noise in
+            fun hides its slope from them, `success` is False; p2popt-numpy(7) describes the limits of this test.
 
     Keyword Args:
         swarm: the description, with the key or the rank of this node.

@@ -1,0 +1,68 @@
+"""minimize without jac, on functions whose values are noisy; see p2popt-numpy(7)."""
+
+import functools
+import math
+
+import numpy as np
+import pytest
+from numpy.testing import assert_allclose
+
+import p2popt
+
+COUNTS = np.random.RandomState(1).negative_binomial(5, 5 / 105, 40)
+DISPERSION = 0.169  # from scipy.optimize.minimize_scalar
+
+
+def negative_binomial(counts, x):
+    """x is the logarithm of the dispersion. The terms cancel if the dispersion is small."""
+    a, mean = math.exp(-x[0]), COUNTS.mean()
+    gammas = sum(math.lgamma(count + a) - math.lgamma(a) for count in counts)
+    return -gammas - len(counts) * a * math.log(a / (a + mean)) - sum(counts) * math.log(mean / (a + mean))
+
+
+def fit_dispersion(least):
+    sites = [functools.partial(negative_binomial, half.tolist()) for half in np.split(COUNTS, 2)]
+    return p2popt.minimize(sites, [math.log(least)], bounds=[(math.log(least), 2.3)], rounds=600)
+
+
+def bowl(x, centre=1.3):
+    return float(np.sum((x[:1] - centre) ** 2 + 0.7))
+
+
+def ripple(x):
+    return 1 + 1e-9 * bowl(x) + 1e-6 * math.sin(1e15 * x[0])
+
+
+@pytest.mark.parametrize("least", [1e-8, 5e-8, 1e-7, 2e-7, 1e-6])
+def test_a_fit_leaves_a_bound_at_which_its_terms_cancel(least):
+    result = fit_dispersion(least)
+    assert result.success and math.exp(result.x[0]) == pytest.approx(DISPERSION, rel=0.01)
+
+
+@pytest.mark.parametrize(
+    "noisy", [lambda x: round(bowl(x), 2), lambda x: round(bowl(x), 5), lambda x: bowl(x.astype(np.float32))]
+)
+def test_one_node_may_round_its_values(noisy):
+    result = p2popt.minimize([functools.partial(bowl, centre=2.7), noisy], [0], rounds=400)
+    assert result.verdict.outcome == "converged" and "jac" in result.message
+    assert_allclose(result.x, 2, rtol=1e-4)
+
+
+def test_an_active_bound_and_an_unused_entry_are_not_hidden_slopes():
+    result = p2popt.minimize([lambda x: round(bowl(x), 4)], [0, 0], bounds=[(0, 1)], rounds=400)
+    assert result.success and result.x[0] == 1
+
+
+@pytest.mark.parametrize("fun", [ripple, lambda x: round(bowl(x) / 10, 1)])
+@pytest.mark.parametrize("has_swarm", [False, True])
+def test_a_hidden_slope_is_not_a_success(fun, has_swarm):
+    solve = functools.partial(p2popt.minimize, x0=[0.4], bounds=[(0, 4)], rounds=200)
+    with pytest.warns(p2popt.ToleranceWarning):
+        result = p2popt.simulate(1).run(lambda swarm, _: solve(fun, swarm=swarm))[0] if has_swarm else solve([fun])
+    assert not result.success and result.verdict.outcome == "not converged" and "jac" in result.message
+
+
+@pytest.mark.parametrize("fun", [bowl, lambda x: 1 + (x[0] - 1) ** 4, lambda x: max(1 - x[0], 0) ** 2])
+def test_a_flat_minimum_is_not_noise(fun):
+    result = p2popt.minimize([fun], [1])
+    assert result.success and "jac" not in result.message
