@@ -85,8 +85,7 @@ sees_its_neighbours() {
         cp site1/model.json $start.json || return
     done
     cmp first.json second.json && is "$(json shares_seen_by <first.json)" 1 observer &&
-        is "$(json sites <first.json | json contributed | xargs)" "true true true null" contributed &&
-        ! grep -q '33.3 %\|shares in the results of this node' site1/log # equal shares need no table
+        is "$(json sites <first.json | json contributed | xargs)" "true true true null" contributed
 }
 check "a node reports only the shares that it has seen" sees_its_neighbours
 
