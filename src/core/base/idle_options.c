@@ -67,10 +67,10 @@ check_rule(const rule *r, const char *family, const p2p_entry *entry, const void
     p2pi_option_format(with, param, word, sizeof word);
     p2pi_option_format(o, param, value, sizeof value);
     if (r->words == NULL && p2pi_option_is_usual(with, param))
-        return p2p_fail(P2P_EINVAL, "%s %s=%s does nothing with %s=%s: expected another value of %s",
+        return p2p_fail(P2P_EINVAL, "%s %s=%s has no effect with %s=%s: expected another value of %s",
                         p2pi_option_place(family, entry->name).s, r->key, value, r->with, word, r->with);
     if (r->words != NULL && with->type != P2P_OPT_TEXT && !p2pi_is_among(p2pi_span_of(word), r->words))
-        return p2p_fail(P2P_EINVAL, "%s %s=%s does nothing with %s=%s: expected %s=%s",
+        return p2p_fail(P2P_EINVAL, "%s %s=%s has no effect with %s=%s: expected %s=%s",
                         p2pi_option_place(family, entry->name).s, r->key, value, r->with, word, r->with, r->words);
     return P2P_OK;
 }
