@@ -52,6 +52,16 @@ def test_a_minimisation_discounts_the_offset(dim, start):
     assert result.success and abs(result.x - goal).max() < ALLOWED
 
 
+@pytest.mark.parametrize("condition", [1e2, 1e6, 1e10])
+def test_a_warm_start_in_a_flat_valley_is_not_mistaken_for_the_solution(condition):
+    axes = np.linalg.qr(np.random.default_rng(0).normal(size=(6, 6)))[0]
+    hessian = axes * np.geomspace(1, 1 / condition, 6) @ axes.T
+    goal = NOW + np.sin(np.arange(6))
+    gradients = [lambda x, pull=pull: hessian @ (x - goal) + pull for pull in (-1, 1)]
+    result = p2popt.minimize(None, goal + axes[:, -1], jac=gradients)
+    assert result.success and abs(result.x - goal).max() < ALLOWED
+
+
 @pytest.mark.parametrize("offset", [0, NOW])
 def test_a_start_at_the_solution_ends_at_once(offset):
     goal = offset + np.array([0.1, 0.7, 1.3])

@@ -7,6 +7,7 @@ fuzz_programs = \
 	fuzz_compress \
 	fuzz_csv \
 	fuzz_edges \
+	fuzz_factor \
 	fuzz_graphml \
 	fuzz_libsvm \
 	fuzz_metric \
@@ -92,6 +93,11 @@ fuzz_post_SOURCES = %D%/fuzz_post.c $(fuzz_driver)
 fuzz_post_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"post\"
 fuzz_post_LDFLAGS = $(fuzz_ldflags)
 fuzz_post_LDADD = $(internal_ldadd)
+
+fuzz_factor_SOURCES = %D%/fuzz_factor.c $(fuzz_driver)
+fuzz_factor_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"factor\"
+fuzz_factor_LDFLAGS = $(fuzz_ldflags)
+fuzz_factor_LDADD = $(internal_ldadd)
 
 fuzz_metric_SOURCES = %D%/fuzz_metric.c $(fuzz_driver)
 fuzz_metric_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"metric\"

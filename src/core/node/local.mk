@@ -55,6 +55,7 @@ libinternal_la_SOURCES += \
 	%D%/checks/evidence_newton.c \
 	%D%/checks/evidence_residual.c \
 	%D%/checks/check_scores.c %D%/checks/check_scores.h \
+	%D%/checks/factor_code.c %D%/checks/factor_code.h \
 	%D%/checks/kind_game.c \
 	%D%/checks/kind_last.c \
 	%D%/checks/kind_local.c \

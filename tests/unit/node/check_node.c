@@ -11,6 +11,7 @@ Suite *overhead_suite(void);
 Suite *short_checks_suite(void);
 Suite *sketches_suite(void);
 Suite *metric_guards_suite(void);
+Suite *factor_code_suite(void);
 Suite *rare_states_suite(void);
 Suite *sketch_guards_suite(void);
 Suite *column_statistics_suite(void);
@@ -63,7 +64,7 @@ main(void)
         robust_rules_suite(), noise_suite(),         sgd_faults_suite(),
         plateau_suite(),      pace_suite(),          patience_suite(),
         grace_suite(),        rare_states_suite(),   sketch_guards_suite(),
-        faults_suite(),       proof_suite(),
+        faults_suite(),       proof_suite(),         factor_code_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

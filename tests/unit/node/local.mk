@@ -10,6 +10,7 @@ check_node_SOURCES = \
 	%D%/check_drive.c \
 	%D%/check_endings.c \
 	%D%/check_events.c \
+	%D%/check_factor_code.c \
 	%D%/check_fault_costs.c \
 	%D%/check_forgeries.c \
 	%D%/check_grace.c \

@@ -19,6 +19,11 @@ enum { MOVE_ROUNDINGS = 16 };
 static const double NEW_DIRECTION_WEIGHT = 0.1;
 /* After a probe in round k, the next one is due in round 9 k / 8. */
 enum { PROBE_SPACING_EIGHTHS = 9 };
+/*
+ * That spacing means a probe in each of the first 16 rounds, which is wasteful after a restart, when a check has just
+ * measured the curvature. The next probe is then postponed by k rounds, but by no more than this number.
+ */
+enum { RESTART_PROBE_DELAY = 8 };
 /* A slope above this multiple of C_i may come from a change of the data. */
 static const double SUSPECT_SLOPE = 2;
 /* A probe is valid if it changes the gradient this many times as much as a repetition at x does. */
@@ -102,6 +107,8 @@ aim_power_step(p2pi_measured_step *self, p2p_context *m, p2p_view x)
     if (!is_finite(self->trial))
         p2p_vec_copy(self->trial, x);
     self->due = self->rounds * PROBE_SPACING_EIGHTHS / 8;
+    if (m->restarted > 0)
+        self->due += fmin(self->rounds, RESTART_PROBE_DELAY);
 }
 
 /*

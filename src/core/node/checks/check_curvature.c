@@ -12,6 +12,7 @@
 #include "core/base/fail.h"
 #include "core/metric/descent.h"
 #include "core/node/checks/check_state.h"
+#include "core/node/checks/factor_code.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -306,6 +307,8 @@ choose_metric(p2pi_optimality *self, p2pi_demand demand, const p2pi_metric *next
         return;
     if (!next->head->asks_hessian)
         complete_metric(self, next, fit, is_blurred && !is_withheld);
+    if (next->head->has_matrix) /* only now, because the stopping criterion uses the unrounded factor */
+        p2pi_factor_round(next->dim, next->factor);
     keep_replaced(self, e);
     renew(self, next, e->residual);
 }
@@ -339,9 +342,21 @@ p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_resul
 }
 
 /*
+ * Returns true if the estimated error already meets the tolerance, as it does after a warm start, but no second Hessian
+ * has confirmed the curvature. More rounds would gain nothing. Test: test_a_warm_start_costs_less.
+ */
+static bool
+lacks_only_confirmation(const p2pi_optimality *self, const p2pi_newton_result *e)
+{
+    const double goal = p2pi_check_tolerance_or(self, p2pi_newton_goal(self->problem));
+
+    return !e->is_confirmed && e->error <= goal && !p2pi_check_needs_bound(self);
+}
+
+/*
  * A matrix is unreliable until two checks agree on it. So its epochs are short until then, and can afterwards double
  * in length. Without epochs, a few checks follow each other at once, because they only refine the matrix. A check
- * that has made progress but has no estimate of the error is also followed at once.
+ * that has made progress is also followed at once if its error estimate is missing or lacks only confirmation.
  */
 double
 p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_result *e, double usual)
@@ -351,7 +366,7 @@ p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_resu
 
     if (self->node->dim > P2PI_SMALL_MOST && !self->metric.head->asks_hessian)
         return self->s->history.fit.delay > 0 ? fmin(usual, self->s->history.fit.delay) : usual;
-    if (isnan(e->error) && self->s->history.since == 0)
+    if ((isnan(e->error) || lacks_only_confirmation(self, e)) && self->s->history.since == 0)
         return 0;
     if (has_epochs(self))
         return e->is_confirmed && !e->is_at_radius ? fmax(fmin(usual, EPOCH_GROWTH * last), shortest) : shortest;

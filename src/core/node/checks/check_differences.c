@@ -4,9 +4,12 @@
  *
  * Each message names the point of its sender. This knowledge may be out of date, for example after a restart. The receiver
  * then ignores the message, as if it was lost, and names its point again when the root calls (check_calls.c).
+ *
+ * The triangular factor at the end of a METRIC is replaced by its lossless code (factor_code.h) in the same way.
  */
 #include "core/compress/coding/difference_code.h"
 #include "core/node/checks/check_state.h"
+#include "core/node/checks/factor_code.h"
 
 #include <string.h>
 
@@ -38,7 +41,36 @@ new_packet(p2pi_optimality *self, size_t len, const void *payload)
     return p2pi_outbox_packet(self->outbox, &header, payload);
 }
 
+/* Returns the size of the uncoded factor at the end of this message, or 0 if it has none. */
+static size_t
+factor_bytes(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    const bool has_factor = m->wave == P2PI_WAVE_METRIC && (m->flags & P2PI_HAS_HESSIAN);
+
+    return has_factor && self->node->dim <= P2PI_MATRIX_MOST ? p2pi_triangle(self->node->dim) * sizeof(double) : 0;
+}
+
 /* ---- sending */
+
+/* The code is used only if it is strictly shorter, so that the receiver can tell the two forms apart by their length. */
+static void
+shorten_factor(p2pi_optimality *self, const p2pi_check_message *m, p2pi_packet **packet)
+{
+    const size_t len = (*packet)->len - P2PI_HEADER_BYTES, bytes = factor_bytes(self, m);
+    p2pi_packet *scratch = bytes > 0 ? new_packet(self, len, (*packet)->bytes + P2PI_HEADER_BYTES) : NULL;
+
+    if (scratch == NULL)
+        return;
+    uint8_t *payload = scratch->bytes + P2PI_HEADER_BYTES;
+    const size_t coded = p2pi_factor_encode(self->node->dim, self->metric.factor, payload + len - bytes, bytes - 1);
+    p2pi_packet *shorter = coded > 0 ? new_packet(self, len - bytes + coded, payload) : NULL;
+
+    p2pi_packet_release(self->node, &scratch);
+    if (shorter == NULL)
+        return;
+    p2pi_packet_release(self->node, packet);
+    *packet = shorter;
+}
 
 static uint8_t *
 write_code(const p2pi_optimality *self, const p2pi_check_message *m, p2p_vec point, uint8_t *out, const uint8_t *end)
@@ -89,8 +121,8 @@ short_packet(p2pi_optimality *self, const p2pi_check_message *m, p2p_vec point, 
  * The reference is the point that the neighbour is known to have. For a child, that is the former point until it gets
  * the new one.
  */
-void
-p2pi_check_shorten(p2pi_optimality *self, size_t i, const p2pi_check_message *m, p2pi_packet **packet)
+static void
+shorten_vectors(p2pi_optimality *self, size_t i, const p2pi_check_message *m, p2pi_packet **packet)
 {
     p2pi_check_message named = *m;
     p2pi_packet *shorter;
@@ -111,7 +143,24 @@ p2pi_check_shorten(p2pi_optimality *self, size_t i, const p2pi_check_message *m,
     *packet = shorter;
 }
 
+void
+p2pi_check_shorten(p2pi_optimality *self, size_t i, const p2pi_check_message *m, p2pi_packet **packet)
+{
+    shorten_factor(self, m, packet);
+    shorten_vectors(self, i, m, packet);
+}
+
 /* ---- receiving */
+
+static p2pi_change
+replace_packet(p2pi_optimality *self, p2pi_node_message *message, p2pi_packet *whole)
+{
+    p2pi_packet_release(self->node, &message->packet);
+    message->packet = whole;
+    message->header.payload = whole->len - P2PI_HEADER_BYTES;
+    message->payload = whole->bytes + P2PI_HEADER_BYTES;
+    return P2PI_NO_CHANGE;
+}
 
 static const uint8_t *
 read_code(const p2pi_optimality *self, const p2pi_check_message *m, const uint8_t *code, const uint8_t *end,
@@ -151,19 +200,50 @@ expand(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_messa
     memcpy(out + part.at + part.bytes, rest, (size_t)(end - rest));
     whole = new_packet(self, part.at + part.bytes + (size_t)(end - rest), out);
     p2pi_packet_release(self->node, &scratch);
-    if (whole == NULL)
-        return P2PI_UNNEEDED;
-    p2pi_packet_release(self->node, &message->packet);
-    message->packet = whole;
-    message->header.payload = whole->len - P2PI_HEADER_BYTES;
-    message->payload = whole->bytes + P2PI_HEADER_BYTES;
-    return P2PI_NO_CHANGE;
+    return whole != NULL ? replace_packet(self, message, whole) : P2PI_UNNEEDED;
 }
 
 /*
- * p2pi_check_unpack refuses a message that has no valid start. A difference from another point would decode to a
- * wrong vector, so it is ignored. Test: a_difference_from_another_point_is_ignored.
+ * A difference from another point would decode to a wrong vector, so it is ignored.
+ * Test: a_difference_from_another_point_is_ignored.
  */
+static p2pi_change
+expand_vectors(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_message *m, size_t start)
+{
+    if (!(m->flags & P2PI_NAMES_POINT) || !p2pi_check_sends_differences(self))
+        return P2PI_NO_CHANGE;
+    const coded_part part = part_of(self, m, start);
+
+    self->of[message->from].point = m->point_of_sender;
+    if (m->reference == 0 || part.at > message->packet->len - P2PI_HEADER_BYTES)
+        return P2PI_NO_CHANGE;
+    if (m->reference != p2pi_check_digest(p2p_view_of(self->point)))
+        return P2PI_UNNEEDED;
+    return expand(self, message, m, part);
+}
+
+static p2pi_change
+expand_factor(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_message *m, size_t start)
+{
+    const uint8_t *payload = message->packet->bytes + P2PI_HEADER_BYTES;
+    const size_t len = message->packet->len - P2PI_HEADER_BYTES;
+    const size_t whole_len = start + p2pi_metric_bytes(self->node->dim, true);
+    const size_t at = whole_len - factor_bytes(self, m);
+
+    if (len <= at || len >= whole_len)
+        return P2PI_NO_CHANGE;
+    p2pi_packet *whole = new_packet(self, whole_len, NULL);
+
+    if (whole == NULL)
+        return P2PI_UNNEEDED;
+    memcpy(whole->bytes + P2PI_HEADER_BYTES, payload, at);
+    if (p2pi_factor_decode(self->node->dim, payload + at, len - at, whole->bytes + P2PI_HEADER_BYTES + at))
+        return replace_packet(self, message, whole);
+    p2pi_packet_release(self->node, &whole);
+    return p2pi_because(P2PI_INVALID, "preconditioner with a malformed, singular or non-finite factor");
+}
+
+/* A message with an invalid start or length is left for p2pi_check_unpack to refuse. */
 p2pi_change
 p2pi_check_expand(p2pi_optimality *self, p2pi_node_message *message)
 {
@@ -171,14 +251,9 @@ p2pi_check_expand(p2pi_optimality *self, p2pi_node_message *message)
     p2pi_check_message m;
     const size_t start = p2pi_check_message_read(message->packet->bytes + P2PI_HEADER_BYTES, len, &m);
 
-    if (start == 0 || !(m.flags & P2PI_NAMES_POINT) || !p2pi_check_sends_differences(self))
+    if (start == 0)
         return P2PI_NO_CHANGE;
-    const coded_part part = part_of(self, &m, start);
+    const p2pi_change change = expand_vectors(self, message, &m, start);
 
-    self->of[message->from].point = m.point_of_sender;
-    if (m.reference == 0 || part.at > len)
-        return P2PI_NO_CHANGE;
-    if (m.reference != p2pi_check_digest(p2p_view_of(self->point)))
-        return P2PI_UNNEEDED;
-    return expand(self, message, &m, part);
+    return change == P2PI_NO_CHANGE && factor_bytes(self, &m) > 0 ? expand_factor(self, message, &m, start) : change;
 }

@@ -13,7 +13,7 @@
  *     check_curvature.c  the estimate of the error, and the next metric
  *     check_rounding.c   rounds the point and the metric, so that their differences are short
  *     check_packets.c    makes, checks and keeps the packets
- *     check_differences.c  sends a packet as a difference
+ *     check_differences.c  sends vectors as differences, and the factor in the code of factor_code.c
  *     check_sketch.c     orders the sketches, and gives their sum to the next metric
  *     check_metric.c     takes the metric, and passes it on
  *     check_state.c      the memory, and checkpoints
@@ -315,9 +315,9 @@ void p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_messa
 
 /* ---- check_differences.c */
 
-/** Replace the whole packet of this message by a shorter one, if the neighbour has a point of this node. */
+/** Replace the whole packet of this message by a shorter one, if it has a factor or the neighbour has a point of this node. */
 void p2pi_check_shorten(p2pi_optimality *self, size_t i, const p2pi_check_message *m, p2pi_packet **packet);
-/** Replace a received difference by its whole packet. Returns P2PI_NO_CHANGE if the message is whole now. */
+/** Replace a shortened packet by the whole one. Returns P2PI_NO_CHANGE if the message is whole now. */
 p2pi_change p2pi_check_expand(p2pi_optimality *self, p2pi_node_message *message);
 
 /* ---- check_rounding.c */

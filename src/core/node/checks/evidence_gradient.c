@@ -1,17 +1,25 @@
 /* A mean gradient gives a bound or a residual. If the check has measured the curvature, the Newton step follows. */
 #include "core/node/checks/evidence.h"
 
+#include <float.h>
 #include <math.h>
+
+/* A Newton step below this many rounding errors of x, in the preconditioned norm, is noise. Chosen empirically. */
+enum { STEP_ROUNDINGS = 16 };
 
 /*
  * Returns true if noise keeps the run from coming closer. A game can also stall on its way.
- * Test: test_a_minimisation_discounts_the_offset.
+ *
+ * An offset can inflate the measured noise, so a check without progress must confirm it, unless the Newton step is as
+ * small as the rounding errors of x. Without this exception, a run that starts at the optimum would need another restart
+ * cycle, because an x that has not moved looks like a pure offset.
+ * Tests: test_a_minimisation_discounts_the_offset, test_a_warm_start_costs_less.
  */
 static bool
 is_at_noise(const p2pi_optimality *self, const p2pi_assessment *a)
 {
-    if (a->estimate.is_at_noise) /* an offset can inflate the measured noise, so one check must confirm it */
-        return self->s->history.since > 0;
+    if (a->estimate.is_at_noise)
+        return self->s->history.since > 0 || a->estimate.progress <= STEP_ROUNDINGS * DBL_EPSILON;
     if (!p2pi_check_has_stalled(&self->s->history))
         return false;
     return self->game != NULL ? self->game->s->has_stopped : !(self->problem->flags & P2P_PROBLEM_GAME);

@@ -1,0 +1,29 @@
+/*
+ * Quantisation and entropy coding of the preconditioner's Cholesky factor R (core/metric/metric.h).
+ *
+ * The root of a check rounds R once, before it publishes the preconditioner. Encoding is lossless from then on, so all
+ * nodes hold the same bits, by whichever route the preconditioner reaches them.
+ *
+ * In all functions, `factor` is the upper triangle of R, row by row, and dim is between 1 and P2PI_MATRIX_MOST.
+ */
+#ifndef P2PI_FACTOR_CODE_H
+#define P2PI_FACTOR_CODE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/** A column is rounded to about 2^-P2PI_FACTOR_BITS of its diagonal entry. Chosen empirically. */
+enum { P2PI_FACTOR_BITS = 10 };
+
+/** Round R so that it can be encoded. A singular or non-finite factor becomes non-finite. Cost: O(dim^3). */
+void p2pi_factor_round(size_t dim, double *factor);
+/** Returns the length of the code, or 0 if it would exceed `capacity` bytes or would not reproduce R exactly. */
+size_t p2pi_factor_encode(size_t dim, const double *factor, uint8_t *code, size_t capacity);
+/**
+ * Returns false unless the code takes exactly len bytes and describes a finite factor with a positive diagonal.
+ * `factor` may have any alignment.
+ */
+bool p2pi_factor_decode(size_t dim, const uint8_t *code, size_t len, void *factor);
+
+#endif
