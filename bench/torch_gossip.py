@@ -1,4 +1,4 @@
-"""Bytes and accuracy of DataParallel and of Optimizer, also with a Byzantine node. p2popt-networks(7) has the results.
+"""Bytes and accuracy of DataParallel and of Optimizer, also with a Byzantine node. p2popt-neural-networks(7) has the results.
 
 A small convolutional network learns the digits with AdamW on simulated nodes, so the results do not depend on the machine.
 """

@@ -11,10 +11,10 @@ dist_man_MANS += \
 	%D%/p2popt-data.7 \
 	%D%/p2popt-demo.1 \
 	%D%/p2popt-doctor.1 \
-	%D%/p2popt-games.7 \
+	%D%/p2popt-variational-inequalities.7 \
 	%D%/p2popt-glossary.7 \
 	%D%/p2popt-gossip.7 \
-	%D%/p2popt-hub.7 \
+	%D%/p2popt-server.7 \
 	%D%/p2popt-init.1 \
 	%D%/p2popt-invite.1 \
 	%D%/p2popt-join.1 \
@@ -26,16 +26,16 @@ dist_man_MANS += \
 	%D%/p2popt-lab-sweep.1 \
 	%D%/p2popt-lab.1 \
 	%D%/p2popt-launch.7 \
-	%D%/p2popt-seats.7 \
+	%D%/p2popt-membership.7 \
 	%D%/p2popt-list.1 \
 	%D%/p2popt-local.7 \
 	%D%/p2popt-methods.7 \
 	%D%/p2popt-migration.7 \
 	%D%/p2popt-model.5 \
 	%D%/p2popt-node.1 \
-	%D%/p2popt-own-game.7 \
-	%D%/p2popt-own-method.7 \
-	%D%/p2popt-own-python.7 \
+	%D%/p2popt-custom-vi.7 \
+	%D%/p2popt-custom-method.7 \
+	%D%/p2popt-custom-python.7 \
 	%D%/p2popt-research.7 \
 	%D%/p2popt-plot.1 \
 	%D%/p2popt-plugins.7 \
@@ -44,7 +44,7 @@ dist_man_MANS += \
 	%D%/p2popt-probe.1 \
 	%D%/p2popt-problems.7 \
 	%D%/p2popt-averager.7 \
-	%D%/p2popt-networks.7 \
+	%D%/p2popt-neural-networks.7 \
 	%D%/p2popt-numpy.7 \
 	%D%/p2popt-python.7 \
 	%D%/p2popt-regression.7 \

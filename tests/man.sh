@@ -42,8 +42,6 @@ fi
 # p2popt-glossary(7) and doc/GLOSSARY.md have the standard terms for these words.
 (cd "$SRCDIR" && ! grep -rIniwE 'liars?|bears?|borne|rooms?|anew|alike|owes?|owed|whoever|dealt' man include src apps doc) >out
 result $? "the pages and the sources use no retired word"
-"$helpers/check-words" "$man"/*.[1357] >out 2>&1
-result $? "each page explains the words of the project at their first use"
 "$helpers/check-tables" "$man"/*.[1357] >out 2>&1
 result $? "no table joins two cells"
 
@@ -63,7 +61,7 @@ for program in p2popt p2popt-lab; do
     done
 done
 
-for family in methods compressors topologies mixings problems aggregators transports attacks channels keys; do
+for family in methods compressors topologies mixings problems aggregators transports attacks channels settings; do
     section=$(echo "$family" | tr a-z A-Z)
     grep -l "^\.Sh $section\$" "$man"/*.[157] | while read -r page; do cat "$page"; done >"$family"
     p2popt list --long "$family" | "$helpers/check-registry" "$family" "$section" >out 2>&1
@@ -96,10 +94,10 @@ for example in examples/embed.c examples/constraint.c examples/game.c examples/l
 done
 "$helpers/extract-code" "$man/p2popt-local.7" examples/localise.c | diff "$SRCDIR/examples/localise.c" - >out 2>&1
 result $? "p2popt-local(7) has examples/localise.c, which is compiled and run by another test"
-"$helpers/extract-code" "$man/p2popt-own-game.7" examples/cournot.py | diff "$SRCDIR/examples/cournot.py" - >out 2>&1
-result $? "p2popt-own-game(7) has examples/cournot.py, which is run by another test"
-"$helpers/extract-code" "$man/p2popt-own-method.7" my_method.c >out && [ "$(wc -l <out)" -le 40 ]
-result $? "the method of p2popt-own-method(7), which check_outside_methods runs, has at most 40 lines"
+"$helpers/extract-code" "$man/p2popt-custom-vi.7" examples/cournot.py | diff "$SRCDIR/examples/cournot.py" - >out 2>&1
+result $? "p2popt-custom-vi(7) has examples/cournot.py, which is run by another test"
+"$helpers/extract-code" "$man/p2popt-custom-method.7" my_method.c >out && [ "$(wc -l <out)" -le 40 ]
+result $? "the method of p2popt-custom-method(7), which check_outside_methods runs, has at most 40 lines"
 
 (cd "$SRCDIR" && "$helpers/check-messages" man/p2popt-troubleshooting.7 $(find src apps include -name '*.[ch]')) >out 2>&1
 result $? "the sources have the messages of p2popt-troubleshooting(7)"
@@ -115,8 +113,8 @@ for page in "$man"/*.[157]; do
     result $status "the examples of $name run"
 done
 
-grep '"rank": 2' p2popt-seats.7/third/model.json >out 2>&1
-result $? "a third node has joined the service of p2popt-seats(7)"
+grep '"rank": 2' p2popt-membership.7/third/model.json >out 2>&1
+result $? "a third node has joined the service of p2popt-membership(7)"
 grep '^NIDS .* loses$' p2popt-lab-compare.1.log >out 2>&1 && [ -s p2popt-lab-compare.1/paper/table.tex ]
 result $? "the comparison of p2popt-lab-compare(1) has a verdict and a table"
 

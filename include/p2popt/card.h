@@ -21,7 +21,7 @@ typedef struct {
  * ---- seats. A description with the key seats has its founders as nodes, and further seats that are empty. Only cards
  * that the admitting key has signed change its members. These functions may change a description that is in use,
  * because each node has its own copy of the cards. p2p_node_admit passes them to a node. If the description was read from
- * a file, they are also saved in FILE.cards. See p2popt-seats(7).
+ * a file, they are also saved in FILE.cards. See p2popt-membership(7).
  */
 
 /**

@@ -6,7 +6,7 @@
  * collective of MPI. All nodes must use the same collectives in the same order. A node that has no vector to send
  * sends p2p_nothing. The engine chooses the messages and the connections.
  *
- * A wrong call ends the run with P2P_EINVAL and a message. p2popt-own-method(7) has an example.
+ * A wrong call ends the run with P2P_EINVAL and a message. p2popt-custom-method(7) has an example.
  */
 #ifndef P2POPT_METHOD_H
 #define P2POPT_METHOD_H

@@ -292,7 +292,7 @@ typedef struct {
      */
     p2p_report_fn *on_check;
     /**
-     * Existing folder in which a service with checks keeps its problem and its last good model; see p2popt-seats(7).
+     * Existing folder in which a service with checks keeps its problem and its last good model; see p2popt-membership(7).
      * NULL: `checkpoint`. Without a folder, a restart of all nodes founds the service again. Other runs ignore it.
      */
     const char *state_folder;
@@ -503,7 +503,7 @@ P2P_API p2p_status p2p_node_admit(p2p_node *self, p2p_swarm *swarm);
  * The iterate; valid until the node is destroyed. While another thread runs the node, use p2p_node_read instead.
  *
  * Its data is NULL before the first round. It stays NULL if the run fails or is stopped before that.
- * In a service, it is valid only until the next step, because the node may start again (p2popt-seats(7)).
+ * In a service, it is valid only until the next step, because the node may start again (p2popt-membership(7)).
  */
 P2P_API p2p_view p2p_node_solution(const p2p_node *self);
 /** Returns the reason why the run has ended. P2P_END_NONE: it has not ended. */

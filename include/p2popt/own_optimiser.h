@@ -3,7 +3,7 @@
  *
  * A mean of the updates of Adam rests where the updates cancel, and not the gradients. That point may be far from the
  * optimum if the sites differ. So the program adds a dual vector of the node to each gradient, before its optimiser
- * sees it. The dual vectors of all nodes sum to 0. "Your own optimiser" in p2popt-networks(7) shows the loop.
+ * sees it. The dual vectors of all nodes sum to 0. "Your own optimiser" in p2popt-neural-networks(7) shows the loop.
  */
 #ifndef P2POPT_OWN_OPTIMISER_H
 #define P2POPT_OWN_OPTIMISER_H

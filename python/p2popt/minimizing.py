@@ -280,7 +280,7 @@ def minimize(
         swarm: the description, with the key or the rank of this node.
         bounds: a pair (min, max) for each entry, with None for no bound, or a scipy.optimize.Bounds.
         constraints: a scipy.optimize.LinearConstraint, or a list of them. All nodes must give the same ones, and the
-            mean function must be convex; see p2popt-own-game(7). They exclude `set` and `layers`.
+            mean function must be convex; see p2popt-custom-vi(7). They exclude `set` and `layers`.
         set: a set of p2popt-problems(7), such as "simplex". A simplex and "l1" may also have bounds.
         layers: as for `Node`. Each layer may have its own set.
         tol: the tolerance of p2popt-verdict(7).
@@ -299,7 +299,7 @@ def minimize(
 
 
 def solve_vi(operator: Functions, x0: ArrayLike, args: Any = (), **keywords: Any) -> Solution:
-    """Solve a variational inequality, such as a Nash game or a saddle problem; see p2popt-own-game(7).
+    """Solve a variational inequality, such as a Nash game or a saddle problem; see p2popt-custom-vi(7).
 
     operator(x, *args) returns F_i(x). The mean of these operators must be monotone. All else is as in `minimize`.
     With `constraints`, the players share the rows A, and the solution has mean F_i(x) + A' multipliers = 0 within the bounds.

@@ -215,13 +215,13 @@ class Node:
         formats: "f16" or "bf16" for the layers that the program stores in 16 bits. They are sent in this format.
         smoothness: Lipschitz constant L of the gradient. 0: unknown, so the nodes measure it.
         convexity: constant mu of strong convexity. 0: unknown.
-        game: g is a monotone operator instead of a gradient; see p2popt-games(7).
+        game: g is a monotone operator instead of a gradient; see p2popt-variational-inequalities(7).
         set: set or regulariser of p2popt-problems(7), such as "simplex", or one for each layer: "simplex|none".
         lower, upper: bounds of x, as a number or an array of d entries. Infinite entries are no bounds. With `set`,
             only entries under "none", "l1" or "simplex" may have bounds. All nodes need the same set and bounds.
         kept: data that belong to the model: at most 64 KiB plus four times the size of x, and 1 GiB.
         state: a result of `state`, from which the node resumes.
-        state_folder: an existing folder in which a service keeps its last good model; see p2popt-seats(7).
+        state_folder: an existing folder in which a service keeps its last good model; see p2popt-membership(7).
 
     Raises:
         InvalidArgument, NotSupported: the settings are invalid.
@@ -462,7 +462,7 @@ class Node:
         host: str | None = None,
         listen: str | None = None,
     ) -> None:
-        """At node 0 of a swarm with seats: print a ticket, and wait until its holder has joined; see p2popt-seats(7).
+        """At node 0 of a swarm with seats: print a ticket, and wait until its holder has joined; see p2popt-membership(7).
 
         Another thread may call this method while the loop goes on. The arguments are those of `Swarm.invite`. By
         default, the meeting has the port of this node plus 100.

@@ -1,4 +1,4 @@
-"""Methods, compressors and aggregators in Python; see p2popt-own-python(7).
+"""Methods, compressors and aggregators in Python; see p2popt-custom-python(7).
 
 A class with a name registers itself in the library, as a plug-in in C does. Specs then use this name:
 

@@ -42,13 +42,13 @@ def test_the_page_of_the_averager_gives_equal_models():
 
 def test_the_guide_to_networks_learns_on_a_ring_and_survives_its_byzantine_node():
     pytest.importorskip("torch")
-    names = run_page("p2popt-networks.7")
+    names = run_page("p2popt-neural-networks.7")
     assert names["score"] > 0.9 and names["verdict"].outcome == "approximate"
     assert min(names["plain"][:7]) < 0.86 and min(names["robust"][:7]) > 0.9
 
 
 def test_the_page_on_own_code_runs_and_its_methods_converge():
-    names = run_page("p2popt-own-python.7")
+    names = run_page("p2popt-custom-python.7")
     assert max(names[run].gap for run in ("cold", "ef21", "diana")) < 1e-6 and names["robust"].gap < 1e-2
     np.testing.assert_allclose(names["models"], [np.linalg.lstsq(names["X"], names["y"], None)[0]] * 4, atol=1e-6)
     spec = "cold:step=2,gossip=0.5,dual=0.5"
@@ -58,7 +58,7 @@ def test_the_page_on_own_code_runs_and_its_methods_converge():
 
 def test_the_guide_to_games_finds_the_known_solutions():
     pytest.importorskip("scipy")
-    names = run_page("p2popt-own-game.7")
+    names = run_page("p2popt-custom-vi.7")
     assert names["market"].verdict.outcome == "converged" and names["cost"] == pytest.approx(153.675, rel=1e-5)
     np.testing.assert_allclose(names["market"].x, [36.93, 41.82, 43.71, 42.66, 39.18], atol=0.005)
     assert names["grid"].success

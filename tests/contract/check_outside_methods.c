@@ -4,7 +4,7 @@
 #include <math.h>
 #include <p2popt/unstable/all.h>
 
-/* Gossip with references. The build extracts this method from p2popt-own-method(7). */
+/* Gossip with references. The build extracts this method from p2popt-custom-method(7). */
 extern const p2p_method my_method;
 
 typedef struct {

@@ -27,7 +27,7 @@ _HEAD = struct.Struct("<Q")  # begins the kept data: the rounds of earlier runs
 _USUAL_STEPS = 4  # in a round of acold, as P2PI_USUAL_LOCAL_STEPS
 _BIASED = (
     "the nodes average the updates of %s, not its gradients. If their data differ, the result is biased and can be "
-    "much worse than with DDP: Adam and AdamW have no such bias with the gossip of p2popt-networks(7)"
+    "much worse than with DDP: Adam and AdamW have no such bias with the gossip of p2popt-neural-networks(7)"
 )
 
 

@@ -39,7 +39,7 @@ def _schedule(swarm: Swarm, every: int | str | None) -> tuple[Swarm, int | None]
 
 
 class Optimizer(torch.optim.Optimizer):
-    """Wraps torch optimizers for gossip or local steps; p2popt-networks(7) says when to use which.
+    """Wraps torch optimizers for gossip or local steps; p2popt-neural-networks(7) says when to use which.
 
     By default, Adam, AdamW and SGD get the gossip of COLD, which suits sites with different data. Each step adds a
     dual vector to the gradients, and the run ends with one model and a `verdict`. With other optimizers or a named

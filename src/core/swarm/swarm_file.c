@@ -166,7 +166,7 @@ write_description(FILE *out, const p2p_swarm *self)
     for (size_t i = 0; i < self->count; i++)
         write_member(out, &self->members[i]);
     if (self->cards != NULL)
-        fputs("\n# The signed peer records that filled or emptied seats. See p2popt-seats(7).\ncards: |\n", out);
+        fputs("\n# The signed peer records that filled or emptied seats. See p2popt-membership(7).\ncards: |\n", out);
     for (size_t seat = 0; seat < (size_t)self->values.seats; seat++)
         if (p2pi_seats_serial(self, seat) > 0)
             fprintf(out, "  %s\n", self->cards[seat].line);

@@ -2,7 +2,7 @@
  * A service must survive any restart. With the start of a normal run, it would need all its sites at once each time,
  * and would pool their columns again. PROTOCOL.md: "A failure and a return".
  *
- * A service with checks is founded once (p2popt-seats(7)). Each node then keeps the start values, the pooled columns and
+ * A service with checks is founded once (p2popt-membership(7)). Each node then keeps the start values, the pooled columns and
  * its last good model (state/state_file.h).
  *
  * With this state, a node needs nobody for its start. It begins like a node that has lost all its edges, and the usual
