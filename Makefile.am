@@ -94,8 +94,8 @@ include src/core/compress/local.mk
 include src/core/engine/local.mk
 include src/core/method/local.mk
 include src/core/node/local.mk
-include src/core/metric/local.mk
-include src/core/proof/local.mk
+include src/core/preconditioner/local.mk
+include src/core/certificate/local.mk
 include src/core/problem/local.mk
 include src/core/search/local.mk
 include src/core/sim/local.mk
@@ -112,7 +112,7 @@ include src/tables/model/local.mk
 include src/tables/privacy/local.mk
 include src/tables/problems/local.mk
 include src/tables/provider/local.mk
-include src/tables/rule/local.mk
+include src/tables/disclosure/local.mk
 include src/tables/site/local.mk
 include src/tables/solve/local.mk
 include src/tables/statistics/local.mk
@@ -142,7 +142,7 @@ include tests/compatibility/local.mk
 include tests/contract/local.mk
 include tests/golden/local.mk
 include tests/cli/local.mk
-include tests/rule/local.mk
+include tests/disclosure/local.mk
 include tests/fault/local.mk
 include tests/launch/local.mk
 include tests/ports/local.mk

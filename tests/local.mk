@@ -146,8 +146,8 @@ once = \
 	%D%/swarm/own_files.sh \
 	%D%/swarm/site_tables.sh \
 	%D%/swarm/privacy.sh \
-	%D%/rule/attacks.sh \
-	%D%/rule/study_sites.sh \
+	%D%/disclosure/attacks.sh \
+	%D%/disclosure/study_sites.sh \
 	%D%/swarm/tune.sh
 dist_check_SCRIPTS += $(once)
 TESTS += $(once)

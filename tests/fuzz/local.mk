@@ -10,11 +10,11 @@ fuzz_programs = \
 	fuzz_factor \
 	fuzz_graphml \
 	fuzz_libsvm \
-	fuzz_metric \
+	fuzz_precond \
 	fuzz_model \
 	fuzz_npy \
 	fuzz_offer \
-	fuzz_post \
+	fuzz_site_stats \
 	fuzz_proxy \
 	fuzz_swarm \
 	fuzz_ticket \
@@ -89,20 +89,20 @@ fuzz_libsvm_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"libsvm\"
 fuzz_libsvm_LDFLAGS = $(fuzz_ldflags)
 fuzz_libsvm_LDADD = $(internal_ldadd)
 
-fuzz_post_SOURCES = %D%/fuzz_post.c $(fuzz_driver)
-fuzz_post_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"post\"
-fuzz_post_LDFLAGS = $(fuzz_ldflags)
-fuzz_post_LDADD = $(internal_ldadd)
+fuzz_site_stats_SOURCES = %D%/fuzz_site_stats.c $(fuzz_driver)
+fuzz_site_stats_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"site_stats\"
+fuzz_site_stats_LDFLAGS = $(fuzz_ldflags)
+fuzz_site_stats_LDADD = $(internal_ldadd)
 
 fuzz_factor_SOURCES = %D%/fuzz_factor.c $(fuzz_driver)
 fuzz_factor_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"factor\"
 fuzz_factor_LDFLAGS = $(fuzz_ldflags)
 fuzz_factor_LDADD = $(internal_ldadd)
 
-fuzz_metric_SOURCES = %D%/fuzz_metric.c $(fuzz_driver)
-fuzz_metric_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"metric\"
-fuzz_metric_LDFLAGS = $(fuzz_ldflags)
-fuzz_metric_LDADD = $(internal_ldadd)
+fuzz_precond_SOURCES = %D%/fuzz_precond.c $(fuzz_driver)
+fuzz_precond_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"precond\"
+fuzz_precond_LDFLAGS = $(fuzz_ldflags)
+fuzz_precond_LDADD = $(internal_ldadd)
 
 fuzz_model_SOURCES = %D%/fuzz_model.c $(fuzz_driver)
 fuzz_model_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"model\"

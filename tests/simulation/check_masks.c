@@ -4,7 +4,7 @@
 #include "random_choice.h"
 #include "runner.h"
 #include "study_cluster.h"
-#include "tables/rule/table_record.h"
+#include "tables/disclosure/table_record.h"
 #include "tables/site/fixed_point.h"
 #include "tables/site/masked_sums.h"
 #include "tables/study/study_run.h"
@@ -545,13 +545,13 @@ refuse_moments(void *user, p2pi_moments *moments, size_t count)
 START_TEST(a_false_sum_cannot_cancel_the_refusal_of_table_1)
 {
     enum { REFUSALS = 2 }; /* their entry in the counts */
-    const p2pi_study_guard guard = { .moments = refuse_moments };
+    const p2pi_disclosure_filter filter = { .moments = refuse_moments };
     const p2pi_study_setup setup = { .origin = "study",
                                      .text = NOISY_STUDY,
                                      .data = sites.of[0].path,
                                      .sites = 1,
                                      .names = (const char *const[]){ "site" },
-                                     .guard = &guard };
+                                     .filter = &filter };
     double sums[64] = { 0 };
     p2p_study *study;
 

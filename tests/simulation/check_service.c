@@ -504,14 +504,14 @@ forge_round(size_t sender)
 }
 
 static void
-forge_metric(size_t sender)
+forge_precond(size_t sender)
 {
     p2pi_optimality *checks = machine_of(sender)->optimality;
 
-    p2pi_metric_seal(&checks->metric, UINT64_MAX, machine_of(sender)->node.round);
-    p2pi_check_adopt_metric(checks, checks->metric.head, P2PI_NOBODY);
+    p2pi_precond_seal(&checks->precond, UINT64_MAX, machine_of(sender)->node.round);
+    p2pi_check_adopt_precond(checks, checks->precond.head, P2PI_NOBODY);
     ck_ok(service_run(&sites, 10));
-    ck_assert(machine_of(2)->optimality->metric.head->made == UINT64_MAX);
+    ck_assert(machine_of(2)->optimality->precond.head->made == UINT64_MAX);
 }
 
 static int
@@ -526,7 +526,7 @@ lose_cards(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *
 /* Node 2 misses the removal, and meets the others before it gets the card. */
 START_TEST(a_removal_ends_the_harm)
 {
-    static void (*const lies[])(size_t) = { forge_edges, forge_rows, forge_round, forge_metric };
+    static void (*const lies[])(size_t) = { forge_edges, forge_rows, forge_round, forge_precond };
 
     found(4, with_seats);
     lies[_i](3);
@@ -544,7 +544,7 @@ START_TEST(a_removal_ends_the_harm)
     for (size_t rank = 0; rank < 3; rank++) {
         check_rows(rank, 1);
         ck_assert_uint_lt(sites.sites[rank].round, 10000);
-        ck_assert_uint_lt(machine_of(rank)->optimality->metric.head->made >> 32, 10000);
+        ck_assert_uint_lt(machine_of(rank)->optimality->precond.head->made >> 32, 10000);
         ck_assert_uint_eq(machine_of(rank)->node.graph.down, 0);
     }
 }
@@ -589,13 +589,13 @@ START_TEST(a_removed_key_ends_the_harm_without_seats)
     p2pi_machine_client(machine_of(0)).changed(machine_of(0), 1, P2PI_LINK_REMOVED);
     ck_ok(service_reach_optimum(&sites, SOON));
     forge_round(3);
-    forge_metric(3);
+    forge_precond(3);
     forge_model(3, 1e160);
     ck_ok(service_kill(&sites, 0x8, 0));
     p2pi_machine_client(machine_of(2)).changed(machine_of(2), 1, P2PI_LINK_REMOVED);
     ck_ok(service_reach_optimum(&sites, SOON));
     ck_assert_uint_lt(sites.sites[1].round, 10000);
-    ck_assert_uint_lt(machine_of(1)->optimality->metric.head->made >> 32, 10000);
+    ck_assert_uint_lt(machine_of(1)->optimality->precond.head->made >> 32, 10000);
 }
 END_TEST
 

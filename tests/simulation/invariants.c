@@ -56,12 +56,12 @@ are_opposite(size_t dim, const double *a, const double *b)
 
 /* An edge rests while its ends have different epochs, and each end learns a new epoch with the next message. */
 static int
-knows_epoch(edge_end a, edge_end b)
+knows_cycle(edge_end a, edge_end b)
 {
     const p2pi_group *own = &p2pi_first_part(a.machine->engine)->comm.group;
-    const uint32_t other = p2pi_group_epoch(&p2pi_first_part(b.machine->engine)->comm.group);
+    const uint32_t other = p2pi_group_cycle(&p2pi_first_part(b.machine->engine)->comm.group);
 
-    return own->epochs == NULL || (own->epochs[a.i].theirs == other && p2pi_group_epoch(own) == other);
+    return own->cycles == NULL || (own->cycles[a.i].theirs == other && p2pi_group_cycle(own) == other);
 }
 
 static p2p_status
@@ -69,7 +69,7 @@ check_edge(edge_end a, edge_end b)
 {
     const p2pi_node_state *node = &a.machine->node;
 
-    if (!claims(a, b) || !claims(b, a) || !knows_epoch(a, b) || !knows_epoch(b, a))
+    if (!claims(a, b) || !claims(b, a) || !knows_cycle(a, b) || !knows_cycle(b, a))
         return P2P_OK;
     for (const p2pi_state *s = states_of(a.machine), *t = states_of(b.machine); s && t; s = s->next, t = t->next) {
         /* With a root, only the root stores the references of other nodes. */
@@ -117,7 +117,7 @@ check_state(const world *w, const p2pi_machine *m)
             return p2p_fail(P2P_EPROTO, "round %u: the dual \"%s\" of site %u is not the sum over its edges",
                             node->round, s->name, node->rank);
     /* With patience, the ends of an edge apply an exchange at different times. */
-    for (size_t i = 0; i < node->near.degree && !node->patient && st == P2P_OK; i++) {
+    for (size_t i = 0; i < node->near.degree && !node->skips_stragglers && st == P2P_OK; i++) {
         const p2pi_machine *other = p2pi_sim_run_machine(w->run, node->near.peers[i]);
 
         if (node->near.peers[i] < w->honest && listens(other))

@@ -24,9 +24,9 @@ print_heading(const site_shares *self)
 static void
 print_uncovered_names(const site_shares *self, const p2p_verdict *verdict)
 {
-    const bool has_figure = p2p_verdict_has_posts(verdict) && verdict->proof != P2P_PROOF_TOO_FEW_POSTS;
+    const bool has_error_bound = p2p_verdict_has_posts(verdict) && verdict->proof != P2P_PROOF_TOO_FEW_POSTS;
 
-    for (uint32_t rank = 0; rank < verdict->sites && has_figure; rank++) {
+    for (uint32_t rank = 0; rank < verdict->sites && has_error_bound; rank++) {
         const char *name = p2p_swarm_node_name(self->swarm, rank);
 
         if (name == NULL && self->names != NULL)

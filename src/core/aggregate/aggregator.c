@@ -165,9 +165,9 @@ p2p_aggregator_round(p2p_aggregator *self, uint64_t seed, uint32_t round)
 }
 
 void
-p2pi_aggregator_use_metric(p2p_aggregator *self, const p2pi_column_metric *metric)
+p2pi_aggregator_use_precond(p2p_aggregator *self, const p2pi_column_precond *precond)
 {
-    self->rows.metric = metric;
+    self->rows.precond = precond;
 }
 
 void

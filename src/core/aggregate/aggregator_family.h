@@ -2,7 +2,7 @@
 #ifndef P2PI_AGGREGATOR_FAMILY_H
 #define P2PI_AGGREGATOR_FAMILY_H
 
-#include "core/aggregate/column_metric.h"
+#include "core/aggregate/column_precond.h"
 
 #include <p2popt/aggregator.h>
 #include <p2popt/unstable/spec_traits.h>
@@ -31,7 +31,7 @@ bool p2pi_aggregator_is_for_gradients(const char *spec);
 bool p2pi_aggregator_is_weighted(const char *spec);
 
 /** Give a rule for gradients a second length. The metric is borrowed, and must fit the vectors. NULL: it has none. */
-void p2pi_aggregator_use_metric(p2p_aggregator *self, const p2pi_column_metric *metric);
+void p2pi_aggregator_use_precond(p2p_aggregator *self, const p2pi_column_precond *precond);
 
 /** Let a rule for gradients measure the lengths from its own result. Sets and games need this. */
 void p2pi_aggregator_centre(p2p_aggregator *self);

@@ -3,7 +3,7 @@
  * around its own last answer; clipped gossip and CS+ around the node's own vector, with a radius chosen from the
  * distances and the weight b that attackers may have among the neighbours. As pre-aggregators: a fixed radius, and the
  * adaptive one of ARC. Comparative gradient clipping shortens the f longest vectors to the length of the next one.
- * It does the same with weight times length. It may repeat both cuts in the metric of the columns (column_metric.h).
+ * It does the same with weight times length. It may repeat both cuts in the metric of the columns (column_precond.h).
  * At a bound and in a game, honest vectors are long although they agree. The rule then repeats c <- c + cgc(v - c).
  *
  * Cost: O(m d), twice (centred clipping: twice an iteration).
@@ -106,15 +106,15 @@ entry_of(const p2pi_rule_input *rows, size_t j, size_t class, size_t k)
 {
     const p2p_view gradient = { rows->row[j], rows->dim, rows->type };
 
-    return p2pi_vector_entry(gradient, p2pi_column_metric_entry(rows->metric, class, k));
+    return p2pi_vector_entry(gradient, p2pi_column_precond_entry(rows->precond, class, k));
 }
 
 static void
 add_second_squares(const p2pi_rule_input *rows, const double *centre, size_t class, double *squares)
 {
-    const size_t width = p2pi_column_metric_width(rows->metric);
-    double middle[P2PI_COLUMN_METRIC_WIDTH] = { 0 };
-    double piece[P2PI_COLUMN_METRIC_WIDTH] = { 0 };
+    const size_t width = p2pi_column_precond_width(rows->precond);
+    double middle[P2PI_COLUMN_PRECOND_WIDTH] = { 0 };
+    double piece[P2PI_COLUMN_PRECOND_WIDTH] = { 0 };
 
     for (size_t j = 0; j < rows->count; j++)
         for (size_t k = 0; k < width && centre[j] != 0; k++)
@@ -122,7 +122,7 @@ add_second_squares(const p2pi_rule_input *rows, const double *centre, size_t cla
     for (size_t j = 0; j < rows->count; j++) {
         for (size_t k = 0; k < width; k++)
             piece[k] = entry_of(rows, j, class, k) - middle[k];
-        squares[j] += p2pi_column_metric_squares(rows->metric, piece);
+        squares[j] += p2pi_column_precond_squares(rows->precond, piece);
     }
 }
 
@@ -138,10 +138,10 @@ cut_around(const p2pi_rule_input *rows, const double *weight, const double *cent
     for (size_t j = 0; j < rows->count; j++)
         s->share[j].share = fmin(sqrt(squares[j]), DBL_MAX);
     cut_plain_and_weighted(rows, weight, squares, s);
-    if (rows->metric == NULL)
+    if (rows->precond == NULL)
         return;
     memset(squares, 0, rows->count * sizeof *squares);
-    for (size_t class = 0; class < rows->metric->classes; class ++)
+    for (size_t class = 0; class < rows->precond->classes; class ++)
         add_second_squares(rows, centre, class, squares);
     cut_plain_and_weighted(rows, weight, squares, s);
 }

@@ -3,7 +3,7 @@ libinternal_la_SOURCES += \
 	%D%/aggregator_family.h %D%/aggregator_registry.c \
 	%D%/chain.c %D%/chain.h \
 	%D%/clip_rules.c \
-	%D%/column_metric.c %D%/column_metric.h \
+	%D%/column_precond.c %D%/column_precond.h \
 	%D%/attacker_weight.h \
 	%D%/mean_rule.c \
 	%D%/mixing_rules.c \

@@ -2,7 +2,7 @@
 #ifndef P2PI_RULE_H
 #define P2PI_RULE_H
 
-#include "core/aggregate/column_metric.h"
+#include "core/aggregate/column_precond.h"
 
 #include <p2popt/unstable/aggregator_details.h>
 #include <stddef.h>
@@ -20,7 +20,7 @@ typedef struct {
     uint64_t seed; /* for draws that are equal at all nodes in this round */
     uint32_t round;
     const void *param;                /* the parameter struct of the member that is running */
-    const p2pi_column_metric *metric; /* for a second length of gradients; NULL: none */
+    const p2pi_column_precond *precond; /* for a second length of gradients; NULL: none */
     bool is_centred; /* the mean of the gradients does not vanish at the solution, or circles around it */
 } p2pi_rule_input;
 

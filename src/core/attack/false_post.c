@@ -2,8 +2,8 @@
 
 #include "core/attack/attack.h"
 #include "core/base/cursor.h"
-#include "core/proof/site_post.h"
-#include "core/wire/post_input.h"
+#include "core/certificate/site_stats.h"
+#include "core/wire/stats_input.h"
 
 #include <math.h>
 #include <p2popt/random.h>
@@ -29,11 +29,11 @@ forged_number(post_forger *self, size_t k, double honest)
     double uniform;
 
     p2p_random_uniform(&self->random, 1, &uniform);
-    if (self->kind == P2PI_FORGE_HIDE && k < P2PI_POST_MEANS)
-        return k == P2PI_POST_LOSS ? 0 : EXAGGERATION * honest;
+    if (self->kind == P2PI_FORGE_HIDE && k < P2PI_STATS_MEANS)
+        return k == P2PI_STATS_LOSS ? 0 : EXAGGERATION * honest;
     if (self->kind == P2PI_FORGE_NOISE || self->kind == P2PI_FORGE_SPLIT)
-        return k < P2PI_POST_MEANS + 2 ? honest : honest * pow(EXAGGERATION, uniform - 0.5);
-    return self->kind == P2PI_FORGE_NAN && k == P2PI_POST_LOSS ? NAN : honest;
+        return k < P2PI_STATS_MEANS + 2 ? honest : honest * pow(EXAGGERATION, uniform - 0.5);
+    return self->kind == P2PI_FORGE_NAN && k == P2PI_STATS_LOSS ? NAN : honest;
 }
 
 static void

@@ -80,8 +80,8 @@ p2pi_comm_memory(p2pi_comm *self, p2pi_memory_fn *visit, void *user)
         P2P_TRY(visit(user, s->name, s->first.data, s->count * s->stride));
     for (p2pi_transfer *t = self->hop.opened; t != NULL; t = t->next)
         P2P_TRY(visit_transfer(t, visit, user));
-    if (self->group.epochs != NULL)
-        P2P_TRY(visit(user, "epochs", self->group.epochs, (self->group.degree + 1) * sizeof *self->group.epochs));
+    if (self->group.cycles != NULL)
+        P2P_TRY(visit(user, "epochs", self->group.cycles, (self->group.degree + 1) * sizeof *self->group.cycles));
     if (self->screening.tally != NULL)
         P2P_TRY(p2pi_share_tally_memory(self->screening.tally, visit, user));
     P2P_TRY(visit(user, "bits", &c->bits, sizeof c->bits));

@@ -2,7 +2,7 @@
 
 #include "core/base/spec.h"
 #include "core/collective/basis.h"
-#include "core/collective/epochs.h"
+#include "core/collective/restart_cycles.h"
 #include "core/collective/filtering.h"
 #include "core/collective/gossip_kernels.h"
 #include "core/compress/compressor_traits.h"
@@ -134,7 +134,7 @@ p2pi_encoding_open(p2p_collective *c, const p2p_collective_config *config, p2pi_
     model.flags |= c->flags & (P2P_SILENT | P2P_OPTIONAL) ? P2PI_MAY_BE_EMPTY : 0;
     model.flags |= c->flags & P2P_SILENT ? P2PI_PRESENCE_BIT : 0;
     model.flags |= c->flags & P2P_OWN_RANGE ? P2PI_RANGED : 0;
-    model.flags |= c->flags & P2P_RESTARTS ? P2PI_EPOCHS : 0;
+    model.flags |= c->flags & P2P_RESTARTS ? P2PI_CYCLES : 0;
     model.tag_count = config->tags;
     if ((c->flags & P2P_BY_RULE) && c->comm->screening.rule != NULL && c->memory != P2P_REFERENCE &&
         c->memory != P2P_STORED)
@@ -326,7 +326,7 @@ p2pi_encoding_move(p2p_collective *c, double to)
         const p2p_vec h = p2pi_state_of(c->references, j);
 
         if (g->member[j].heard && c->used->message[j].len > 0) {
-            p2pi_epochs_hear(c, j);
+            p2pi_restart_cycles_hear(c, j);
             P2P_TRY(replaces ? p2pi_transfer_get(c->used, j, h) : p2pi_transfer_add(c->used, j, a, h));
         }
         if (j < g->degree && c->references->at_neighbours != NULL)

@@ -36,10 +36,10 @@ typedef struct {
     uint8_t fresh;   /* the edge was restored in this hop, so the other end may not use it yet */
 } p2pi_group_member;
 
-/** The epochs of the references of an edge (epochs.h). Only patience needs `mine`. */
+/** The epochs of the references of an edge (restart_cycles.h). Only patience needs `mine`. */
 typedef struct {
     uint32_t theirs, mine;
-} p2pi_edge_epochs;
+} p2pi_edge_cycles;
 
 typedef struct {
     const p2p_topology *topology;
@@ -49,7 +49,7 @@ typedef struct {
     size_t nodes, degree;
     size_t lower; /* number of neighbours below rank */
     p2pi_group_member *member;
-    p2pi_edge_epochs *epochs; /* of each member; NULL: the method never restarts */
+    p2pi_edge_cycles *cycles; /* of each member; NULL: the method never restarts */
     double *weight;           /* w_ij of each member in this round */
     uint8_t *sends;           /* neighbours that this round sends to; NULL: the topology is the same in all rounds */
     int tracked;  /* both ends of an edge have state that every message changes, so each round uses all edges */
@@ -94,9 +94,9 @@ p2pi_group_counts(const p2pi_group *self, size_t member)
 }
 
 static inline uint32_t
-p2pi_group_epoch(const p2pi_group *self)
+p2pi_group_cycle(const p2pi_group *self)
 {
-    return self->epochs != NULL ? self->epochs[self->degree].theirs : 0;
+    return self->cycles != NULL ? self->cycles[self->degree].theirs : 0;
 }
 
 static inline bool

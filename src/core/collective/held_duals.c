@@ -122,7 +122,7 @@ p2pi_hold_nothing(p2pi_comm *comm, uint8_t delays)
  * The gradient determines a single unknown vector. Several ones share the rest equally, which is a worse guess.
  *
  * In an epoch, the gradient correction has made 0 the best guess. Any other one would stay with an absent neighbour, and
- * move the optimum of that epoch. Test: epochs_make_progress_while_two_neighbours_take_turns.
+ * move the optimum of that epoch. Test: restart_cycles_make_progress_while_two_neighbours_take_turns.
  */
 void
 p2pi_hold_guess(p2pi_comm *comm, const p2pi_state *duals, double a, p2p_view g)
@@ -133,9 +133,9 @@ p2pi_hold_guess(p2pi_comm *comm, const p2pi_state *duals, double a, p2p_view g)
 
     for (size_t j = 0; j < degree; j++)
         unknown += member[j].hold.unknown;
-    if (unknown == 0 || !p2pi_is_held(comm, duals) || p2pi_group_epoch(&comm->group) != 0)
+    if (unknown == 0 || !p2pi_is_held(comm, duals) || p2pi_group_cycle(&comm->group) != 0)
         return;
-    for (size_t j = 0; comm->group.epochs != NULL && j < degree; j++) {
+    for (size_t j = 0; comm->group.cycles != NULL && j < degree; j++) {
         if (member[j].hold.unknown && member[j].hold.guesses == GUESSES_MOST)
             return;
         member[j].hold.guesses += member[j].hold.unknown;

@@ -3,7 +3,7 @@ libinternal_la_SOURCES += \
 	%D%/basis.c %D%/basis.h \
 	%D%/communicator.c %D%/communicator.h \
 	%D%/encoding.c %D%/encoding.h \
-	%D%/epochs.c %D%/epochs.h \
+	%D%/restart_cycles.c %D%/restart_cycles.h \
 	%D%/fading.c %D%/fading.h \
 	%D%/filtering.c %D%/filtering.h \
 	%D%/group.c %D%/group.h \
@@ -20,7 +20,7 @@ libinternal_la_SOURCES += \
 	%D%/shared_range.c %D%/shared_range.h \
 	%D%/transfer.c %D%/transfer.h \
 	%D%/gossip/gossip_route.c %D%/gossip/gossip_route.h \
-	%D%/gossip/patient_gossip.c %D%/gossip/patient_gossip.h \
+	%D%/gossip/straggler_gossip.c %D%/gossip/straggler_gossip.h \
 	%D%/reduce/all_reduce.c %D%/reduce/all_reduce.h \
 	%D%/reduce/cut_ring.c %D%/reduce/cut_ring.h \
 	%D%/reduce/relayed_mean.c %D%/reduce/relayed_mean.h \

@@ -1,7 +1,7 @@
 #include "core/collective/resync.h"
 
 #include "core/base/assertion.h"
-#include "core/collective/epochs.h"
+#include "core/collective/restart_cycles.h"
 #include "core/collective/gossip_kernels.h"
 #include "core/collective/held_duals.h"
 
@@ -96,13 +96,13 @@ p2pi_resync_export(const p2pi_comm *comm, size_t neighbour, uint8_t *out)
         if (p2pi_is_held(comm, s))
             size = append(out, size, &version, sizeof version);
     }
-    return size + p2pi_epochs_export(comm, out != NULL ? out + size : NULL);
+    return size + p2pi_restart_cycles_export(comm, out != NULL ? out + size : NULL);
 }
 
 size_t
 p2pi_resync_longest(const p2pi_comm *comm)
 {
-    size_t size = p2pi_epochs_export(comm, NULL);
+    size_t size = p2pi_restart_cycles_export(comm, NULL);
 
     for (const p2pi_state *s = comm->states.first; s != NULL; s = s->next)
         if (is_shared(comm, s))
@@ -124,9 +124,9 @@ read_vector(const p2pi_comm *comm, const p2pi_state *s, p2pi_reader *shared)
 }
 
 static const uint8_t *
-read_epoch(const p2pi_comm *comm, p2pi_reader *shared)
+read_cycle(const p2pi_comm *comm, p2pi_reader *shared)
 {
-    return p2pi_read_bytes(shared, p2pi_epochs_export(comm, NULL));
+    return p2pi_read_bytes(shared, p2pi_restart_cycles_export(comm, NULL));
 }
 
 static p2p_status
@@ -143,7 +143,7 @@ p2pi_resync_check(const p2pi_comm *comm, p2pi_reader *shared)
     for (const p2pi_state *s = comm->states.first; s != NULL; s = s->next)
         if (check_finite(s, read_vector(comm, s, shared).entries) != P2P_OK)
             return P2P_EPROTO;
-    read_epoch(comm, shared);
+    read_cycle(comm, shared);
     return P2P_OK;
 }
 
@@ -159,7 +159,7 @@ p2pi_resync_postpone(p2pi_comm *comm, size_t neighbour, p2pi_reader *shared)
         if (p2pi_is_held(comm, s))
             version = v.version;
     }
-    read_epoch(comm, shared);
+    read_cycle(comm, shared);
     return p2pi_holds_duals(comm) && p2pi_hold_postpone(comm, neighbour, version);
 }
 
@@ -195,7 +195,7 @@ p2pi_resync_restore(p2pi_comm *comm, size_t neighbour, p2pi_reader *shared)
         if (s->at_neighbours != NULL)
             p2p_vec_copy(p2pi_state_at(s->at_neighbours, neighbour), p2p_view_of(s->first));
     }
-    p2pi_epochs_restore(comm, neighbour, read_epoch(comm, shared));
+    p2pi_restart_cycles_restore(comm, neighbour, read_cycle(comm, shared));
     other->hold.unknown = 0;
     other->alive = 1;
     other->fresh = 1;

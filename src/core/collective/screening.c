@@ -164,6 +164,6 @@ p2pi_screen_all(p2pi_screening *self, const p2pi_state *vectors, p2p_vec z)
     if (g->round == 0 && self->few_owners > 0 &&
         check_owners(self, p2p_view_of(p2pi_state_of(vectors, g->degree)), count) != P2P_OK)
         return P2P_ENOTSUP;
-    p2pi_aggregator_use_metric(self->rule, self->metric);
+    p2pi_aggregator_use_precond(self->rule, self->precond);
     return count > 0 ? apply(self, count, z) : P2P_OK;
 }

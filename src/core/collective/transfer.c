@@ -18,7 +18,7 @@ bytes_of_reals(const p2pi_transfer *self)
 static size_t
 floats_of_trailer(const p2pi_transfer *self)
 {
-    return self->tag_count + ((self->flags & P2PI_RANGED) != 0) + ((self->flags & P2PI_EPOCHS) != 0);
+    return self->tag_count + ((self->flags & P2PI_RANGED) != 0) + ((self->flags & P2PI_CYCLES) != 0);
 }
 
 enum { GAIN, RANGE, DOUBLES_MAX };
@@ -150,9 +150,9 @@ p2pi_transfer_is_fitted(const p2pi_transfer *self, p2pi_message message)
 }
 
 uint32_t
-p2pi_transfer_epoch(const p2pi_transfer *self, p2pi_message message)
+p2pi_transfer_cycle(const p2pi_transfer *self, p2pi_message message)
 {
-    if (!(self->flags & P2PI_EPOCHS))
+    if (!(self->flags & P2PI_CYCLES))
         return 0;
     return (uint32_t)fminf(p2pi_transfer_tag(self, message, floats_of_trailer(self) - 1), 0x1p24F) - 1;
 }
@@ -160,7 +160,7 @@ p2pi_transfer_epoch(const p2pi_transfer *self, p2pi_message message)
 bool
 p2pi_transfer_counts(const p2pi_transfer *self, p2pi_message message)
 {
-    return message.len > 0 && p2pi_transfer_epoch(self, message) == p2pi_group_epoch(self->group);
+    return message.len > 0 && p2pi_transfer_cycle(self, message) == p2pi_group_cycle(self->group);
 }
 
 double
@@ -210,8 +210,8 @@ wrap(const p2pi_transfer *self, const p2p_env *env, uint8_t *bytes, size_t len)
 
     memcpy(trailer, self->tags, sizeof self->tags);
     trailer[self->tag_count] = (float)env->scale;
-    if (self->flags & P2PI_EPOCHS)
-        trailer[floats_of_trailer(self) - 1] = (float)(1 + p2pi_group_epoch(self->group));
+    if (self->flags & P2PI_CYCLES)
+        trailer[floats_of_trailer(self) - 1] = (float)(1 + p2pi_group_cycle(self->group));
     memcpy(bytes + len, trailer, floats);
     memcpy(bytes + len + floats, doubles, bytes_of_trailer(self) - floats);
     return len + bytes_of_trailer(self);

@@ -36,7 +36,7 @@ enum {
     P2PI_ECHOED = 32,      /* encoding or checking a message leaves an echo, which costs a byte for each entry */
     P2PI_RECEIVED = 64,    /* this node never has a message of its own: it is a worker in a broadcast */
     P2PI_RANGED = 128,     /* each message has its own range */
-    P2PI_EPOCHS = 512,     /* each message has the epoch of its sender (epochs.h) */
+    P2PI_CYCLES = 512,     /* each message has the epoch of its sender (restart_cycles.h) */
     P2PI_DATED = 256       /* a message may be used in another round, so it has the gain and the range of its round */
 };
 
@@ -94,7 +94,7 @@ p2p_env p2pi_transfer_unwrap(const p2pi_transfer *self, uint32_t sender, p2pi_me
 /** Returns tag i of a checked message that is not empty. */
 float p2pi_transfer_tag(const p2pi_transfer *self, p2pi_message message, size_t i);
 /** Returns the epoch of such a message. */
-uint32_t p2pi_transfer_epoch(const p2pi_transfer *self, p2pi_message message);
+uint32_t p2pi_transfer_cycle(const p2pi_transfer *self, p2pi_message message);
 /** Returns true if a checked message is not empty, and belongs to the epoch of this node. */
 bool p2pi_transfer_counts(const p2pi_transfer *self, p2pi_message message);
 /** Returns the factor of w_ij for P2P_WEIGHTED, from the two messages of an edge. It is 0 unless both count. */

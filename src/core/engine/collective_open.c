@@ -4,10 +4,10 @@
 #include "core/engine/part.h"
 
 #include "core/base/spec.h"
-#include "core/collective/epochs.h"
+#include "core/collective/restart_cycles.h"
 #include "core/collective/filtering.h"
 #include "core/collective/gossip/gossip_route.h"
-#include "core/collective/gossip/patient_gossip.h"
+#include "core/collective/gossip/straggler_gossip.h"
 #include "core/collective/reduce/root_routes.h"
 #include "core/collective/reduce/summed_route.h"
 #include "core/collective/tree/tree_route.h"
@@ -207,14 +207,14 @@ static p2p_status
 allow_restarts(p2pi_part *self, p2p_collective_config *config)
 {
     const p2p_problem *problem = self->context.problem;
-    const bool has_metric = (problem->flags & P2P_PROBLEM_GAME) || p2pi_has_limits(problem);
+    const bool has_precond = (problem->flags & P2P_PROBLEM_GAME) || p2pi_has_limits(problem);
 
-    if (!has_metric || self->comm.filter != NULL)
+    if (!has_precond || self->comm.filter != NULL)
         config->flags &= ~(unsigned)P2P_RESTARTS;
     if (!(config->flags & P2P_RESTARTS))
         return P2P_OK;
     self->coordinates = p2pi_coordinates_new(self->context.problem, self->comm.arena);
-    return self->coordinates != NULL ? p2pi_epochs_open(&self->comm) : P2P_ENOMEM;
+    return self->coordinates != NULL ? p2pi_restart_cycles_open(&self->comm) : P2P_ENOMEM;
 }
 
 static p2p_status
@@ -225,8 +225,8 @@ open_collective(p2pi_part *self, const p2p_collective_config *config, int compre
 
     if (route->fits != NULL)
         P2P_TRY(route->fits(&self->comm, config));
-    if (self->comm.patient && config->route == P2P_GOSSIP && config->memory == P2P_REFERENCE)
-        route = &p2pi_route_patient_gossip;
+    if (self->comm.skips_stragglers && config->route == P2P_GOSSIP && config->memory == P2P_REFERENCE)
+        route = &p2pi_route_straggler_gossip;
     if ((c = new_collective(self, route, config, compresses)) == NULL)
         return P2P_ENOMEM;
     P2P_TRY(route->open(c, config));

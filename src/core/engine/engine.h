@@ -14,7 +14,7 @@
 
 #include "core/collective/hop.h"
 #include "core/engine/engine_config.h"
-#include "core/metric/metric.h"
+#include "core/preconditioner/precond.h"
 
 #include <p2popt/pace.h>
 #include <p2popt/unstable/aggregator_details.h>
@@ -28,7 +28,7 @@ void p2pi_engine_destroy(p2pi_engine **self);
 
 /** Properties that never change. */
 typedef struct {
-    int may_be_patient; /* the method and all other settings allow the swarm key patience */
+    int may_skip_stragglers; /* the method and all other settings allow the swarm key patience */
     int gossips;        /* the method uses the mixing matrix */
     int repeats;       /* every node computes the common model: after a change, all follow one (p2pi_engine_follow) */
     int ring;          /* the nodes add their messages around a ring */
@@ -86,7 +86,7 @@ void p2pi_engine_round(p2pi_engine *self, uint32_t round);
  * An engine that has loaded a checkpoint needs its metric again. P2P_ENOMEM.
  * is_stale: the start point is not from a neighbour, so the first epoch also begins at its origin.
  */
-p2p_status p2pi_engine_adopt(p2pi_engine *self, const p2pi_metric *metric, uint32_t round, bool is_stale);
+p2p_status p2pi_engine_adopt(p2pi_engine *self, const p2pi_precond *precond, uint32_t round, bool is_stale);
 /** Work up to the next task. P2P_EDIVERGED names the parameters. Other errors come from the method or the problem. */
 p2p_status p2pi_engine_next(p2pi_engine *self, p2pi_task *task);
 /** Returns false if p2pi_engine_next would return P2PI_TASK_TIME again: a gradient or a filter is not ready. */
@@ -125,7 +125,7 @@ p2p_status p2pi_engine_hear(p2pi_engine *self, size_t neighbour, uint32_t number
 p2p_status p2pi_engine_mix(p2pi_engine *self);
 /**
  * End the hop, and use its messages. If a message of a neighbour is missing, its edge is skipped. If the method has
- * references or dual vectors, the edge is dropped. With config.patient, the neighbour is late instead: it gets no
+ * references or dual vectors, the edge is dropped. With config.skips_stragglers, the neighbour is late instead: it gets no
  * message until a later hop has heard it. Errors as in p2pi_engine_next. P2P_ETIMEDOUT: the root of a star is
  * missing. The driver may then begin another round, after it has restored the edge.
  */

@@ -4,7 +4,7 @@
 
 #include "core/collective/named_state.h"
 #include "core/collective/pool.h"
-#include "core/metric/metric.h"
+#include "core/preconditioner/precond.h"
 #include "core/problem/scales.h"
 
 #include <p2popt/method.h>
@@ -32,16 +32,16 @@ typedef struct {
     size_t noisy_rounds;          /* as in p2p_setting */
     double smoothness, convexity; /* agreed over the swarm; 0: unknown */
     const p2pi_scales *scales;    /* the method works on their z. The two constants refer to z. NULL: none */
-    const p2pi_metric *variables; /* instead: a fixed metric (fixed_metric.h), for one part. NULL: none */
+    const p2pi_precond *variables; /* instead: a fixed metric (fixed_precond.h), for one part. NULL: none */
     const double *weights;        /* of all nodes, for the aggregator of a root; NULL: equal */
-    const struct p2pi_column_metric *metric; /* for the aggregator of a root; NULL: none */
+    const struct p2pi_column_precond *precond; /* for the aggregator of a root; NULL: none */
     size_t few_owners;        /* round 0: a root refuses an entry that at most this many vectors have */
     double gradient_factor;   /* multiplies each gradient; 0: none */
     p2p_view start;           /* x_0; no data: that of the problem */
     p2p_vec gradient;         /* the driver computes gradients into it; no data: the engine uses the problem */
     int timed;                /* 1: measure the seconds in gradients */
     int paced;                /* 1: the driver ends the local steps of a round (p2pi_engine_end_step) */
-    int patient;              /* 1: the driver may close a hop without late neighbours */
+    int skips_stragglers;              /* 1: the driver may close a hop without late neighbours */
     p2pi_pool *pool;          /* shared by engines on one thread; NULL: the engine has its own */
     const p2p_filter *filter; /* NULL: none */
     size_t part;              /* minimum bytes of a part of whole layers (part.h); 0: no such parts */

@@ -3,10 +3,10 @@
 
 #include "core/base/assertion.h"
 #include "core/base/fail.h"
-#include "core/collective/epochs.h"
+#include "core/collective/restart_cycles.h"
 #include "core/engine/method_options.h"
 #include "core/engine/windows.h"
-#include "core/metric/fixed_metric.h"
+#include "core/preconditioner/fixed_precond.h"
 
 #include <sys/param.h>
 
@@ -70,8 +70,8 @@ restore_variables(p2pi_engine *self)
 {
     p2pi_coordinates *coordinates = p2pi_first_part(self)->coordinates;
 
-    if (self->variables != NULL && p2pi_coordinates_epoch(coordinates).number != self->variables->head->epoch)
-        p2pi_fixed_metric_enter(self->variables, coordinates, p2pi_engine_iterate(self), self->x);
+    if (self->variables != NULL && p2pi_coordinates_cycle(coordinates).number != self->variables->head->cycle)
+        p2pi_fixed_precond_enter(self->variables, coordinates, p2pi_engine_iterate(self), self->x);
 }
 
 void
@@ -88,21 +88,21 @@ p2pi_engine_round(p2pi_engine *self, uint32_t round)
 
 /* The search for a first step size is needless in the new variables. */
 p2p_status
-p2pi_engine_adopt(p2pi_engine *self, const p2pi_metric *metric, uint32_t round, bool is_stale)
+p2pi_engine_adopt(p2pi_engine *self, const p2pi_precond *precond, uint32_t round, bool is_stale)
 {
     p2pi_part *part = p2pi_first_part(self);
 
     P2PI_ASSERT(self->traits.restarts && round > 0);
-    P2P_TRY(p2pi_coordinates_build(part->coordinates, metric));
+    P2P_TRY(p2pi_coordinates_build(part->coordinates, precond));
     self->movement.scale = 0; /* it has the units of x. The radius replaces this test for a divergence */
     self->movement.learning = 0;
-    if (metric->head->epoch == p2pi_group_epoch(&part->comm.group))
+    if (precond->head->cycle == p2pi_group_cycle(&part->comm.group))
         return P2P_OK;
-    if (!metric->head->continues && (is_stale || self->at.has_run || p2pi_group_epoch(&part->comm.group) != 0))
-        p2pi_coordinates_adopt(part->coordinates, metric, round, self->x);
+    if (!precond->head->continues && (is_stale || self->at.has_run || p2pi_group_cycle(&part->comm.group) != 0))
+        p2pi_coordinates_adopt(part->coordinates, precond, round, self->x);
     else
-        p2pi_coordinates_join(part->coordinates, metric, round, p2pi_engine_iterate(self), self->x);
-    p2pi_epochs_begin(&part->comm, metric->head->epoch);
+        p2pi_coordinates_join(part->coordinates, precond, round, p2pi_engine_iterate(self), self->x);
+    p2pi_restart_cycles_begin(&part->comm, precond->head->cycle);
     self->initialised = 1;
     self->at.stage = 0;
     return P2P_OK;
@@ -320,15 +320,15 @@ note_heard(p2pi_engine *self, size_t member, size_t end)
 {
     const p2pi_group *g = &p2pi_first_part(self)->comm.group;
     const bool all = has_all(self, member, end), is_missing = !all && g->member[member].alive;
-    const int patient = p2pi_first_part(self)->comm.patient;
+    const int skips_stragglers = p2pi_first_part(self)->comm.skips_stragglers;
 
-    if (is_missing && g->tracked && !patient)
+    if (is_missing && g->tracked && !skips_stragglers)
         p2pi_engine_drop(self, member);
     for (size_t i = self->at.closed; i < end; i++) {
         p2pi_group *group = &self->parts.at[i]->comm.group;
 
         group->member[member].heard = all && p2pi_group_hears(group, member);
-        group->member[member].late = is_missing && patient;
+        group->member[member].late = is_missing && skips_stragglers;
         group->member[member].fresh = 0;
     }
 }

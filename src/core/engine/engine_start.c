@@ -7,7 +7,7 @@
 #include "core/collective/held_duals.h"
 #include "core/collective/resync.h"
 #include "core/engine/windows.h"
-#include "core/metric/fixed_metric.h"
+#include "core/preconditioner/fixed_precond.h"
 #include "core/problem/problems.h"
 #include "core/problem/scales.h"
 
@@ -125,7 +125,7 @@ traits_of(const p2pi_parts *parts)
 {
     const p2pi_part *first = parts->at[0];
     const p2pi_group *g = &first->comm.group;
-    p2pi_engine_traits t = { .may_be_patient = p2pi_obstacle_to_patience(first) == NULL };
+    p2pi_engine_traits t = { .may_skip_stragglers = p2pi_obstacle_to_skipping(first) == NULL };
 
     t.gossips = (first->uses & P2PI_USES_GOSSIP) != 0;
     t.ring = g->graph == P2PI_RING;
@@ -194,7 +194,7 @@ change_variables(p2pi_engine *self, const p2pi_engine_config *config)
     if (part->coordinates == NULL)
         return P2P_ENOMEM;
     P2P_TRY(p2pi_coordinates_build(part->coordinates, self->variables));
-    p2pi_fixed_metric_enter(self->variables, part->coordinates, p2p_view_of(self->x), self->x);
+    p2pi_fixed_precond_enter(self->variables, part->coordinates, p2p_view_of(self->x), self->x);
     return P2P_OK;
 }
 
@@ -209,7 +209,7 @@ set_up(p2pi_engine *self, const p2pi_engine_config *config)
     P2P_TRY(change_variables(self, config));
     P2P_TRY(initialise(self));
     self->traits.ignores_start = ignores_start(self);
-    if (config->patient &&
+    if (config->skips_stragglers &&
         (self->late = p2pi_arena_take(self->arena, p2pi_first_part(self)->comm.group.degree)) == NULL)
         return P2P_ENOMEM;
     self->each = p2pi_arena_array(self->arena, p2pi_first_part(self)->comm.group.degree, sizeof *self->each);

@@ -44,7 +44,7 @@ struct p2pi_engine {
     p2pi_engine_traits traits;
     p2p_vec x;                    /* the iterate of the method */
     p2p_vec unscaled;             /* the result of p2pi_engine_iterate; no data: there are no scales */
-    const p2pi_metric *variables; /* of the config */
+    const p2pi_precond *variables; /* of the config */
     p2pi_parts parts;
     p2pi_gradients gradients;
     p2pi_movement movement;

@@ -128,7 +128,7 @@ count_states(const p2pi_part *part, p2pi_state_kind kind)
 
 /* Before the start of the method, this finds only some of the obstacles. */
 const char *
-p2pi_obstacle_to_patience(const p2pi_part *part)
+p2pi_obstacle_to_skipping(const p2pi_part *part)
 {
     if (!(part->method->traits & P2P_METHOD_PATIENT) || part->method->stage_count > 1 || part->passes > 1 ||
         (part->uses & P2PI_USES_ROOT))
@@ -145,9 +145,9 @@ p2pi_obstacle_to_patience(const p2pi_part *part)
 }
 
 static p2p_status
-fits_patience(const p2pi_part *part)
+fits_straggler_timeout(const p2pi_part *part)
 {
-    const char *obstacle = part->comm.patient ? p2pi_obstacle_to_patience(part) : NULL;
+    const char *obstacle = part->comm.skips_stragglers ? p2pi_obstacle_to_skipping(part) : NULL;
 
     if (obstacle == NULL)
         return P2P_OK;
@@ -161,7 +161,7 @@ p2pi_fits_declared(const p2pi_part *part, unsigned compressor_traits)
     P2P_TRY(declared_variables(part));
     P2P_TRY(declared_compressor(part, compressor_traits));
     P2P_TRY(declared_topology(part));
-    P2P_TRY(fits_patience(part));
+    P2P_TRY(fits_straggler_timeout(part));
     return declared_problem(part);
 }
 
@@ -320,7 +320,7 @@ p2pi_fits_started(p2pi_part *part, unsigned compressor_traits)
     P2P_TRY(used_aggregator(part));
     P2P_TRY(used_topology(part));
     P2P_TRY(used_channel(part));
-    P2P_TRY(fits_patience(part));
+    P2P_TRY(fits_straggler_timeout(part));
     warn_if_inexact(part);
     return P2P_OK;
 }

@@ -57,8 +57,8 @@ p2pi_options_round(p2pi_part *self, uint32_t round, int follows)
 
     m->round = round;
     if (p2pi_part_coordinates(self) != NULL) {
-        m->restarted = p2pi_coordinates_epoch(self->coordinates).round;
-        m->step_limit = p2pi_coordinates_epoch(self->coordinates).step_limit;
+        m->restarted = p2pi_coordinates_cycle(self->coordinates).round;
+        m->step_limit = p2pi_coordinates_cycle(self->coordinates).step_limit;
     }
     m->step_before = follows ? m->step : step_at(self, self->options->step, before);
     m->step = step_at(self, self->options->step, round);
@@ -141,7 +141,7 @@ p2p_restart_continues(const p2p_context *m)
 {
     const p2pi_coordinates *coordinates = p2pi_part_coordinates(p2pi_part_of(m));
 
-    return coordinates != NULL && p2pi_coordinates_epoch(coordinates).continues;
+    return coordinates != NULL && p2pi_coordinates_cycle(coordinates).continues;
 }
 
 int

@@ -6,7 +6,7 @@
 #define P2PI_PART_H
 
 #include "core/collective/route.h"
-#include "core/metric/coordinates.h"
+#include "core/preconditioner/coordinates.h"
 #include "core/problem/prox.h"
 
 #include <p2popt/pace.h>
@@ -80,7 +80,7 @@ p2pi_part_of(const p2p_context *m)
 static inline p2pi_coordinates *
 p2pi_part_coordinates(const p2pi_part *self)
 {
-    return self->coordinates != NULL && p2pi_coordinates_epoch(self->coordinates).number != 0 ? self->coordinates
+    return self->coordinates != NULL && p2pi_coordinates_cycle(self->coordinates).number != 0 ? self->coordinates
                                                                                               : NULL;
 }
 

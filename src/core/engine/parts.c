@@ -87,7 +87,7 @@ describe_setting(p2pi_part *part, const p2pi_engine_config *config)
                                    .batch = config->batch.samples,
                                    .shuffle = config->batch.shuffle,
                                    .noisy_rounds = config->noisy_rounds,
-                                   .patient = config->patient,
+                                   .patient = config->skips_stragglers,
                                    .robust = part->comm.screening.robust };
     describe_graph(&part->setting, &part->comm.group, config->figures);
     if (part->comm.radio != NULL)
@@ -133,7 +133,7 @@ new_part(p2pi_parts *self, const p2pi_engine_config *config, p2p_vec x, p2p_vec 
                               .pool = config->pool,
                               .method = part->method->entry.name,
                               .filter = config->filter,
-                              .patient = config->patient,
+                              .skips_stragglers = config->skips_stragglers,
                               .part = (uint32_t)self->count };
     *out = self->at[self->count++] = part;
     return make_group(&part->comm.group, config, arena);
@@ -175,7 +175,7 @@ start_part(p2pi_part *part, const p2pi_engine_config *config)
                                  &compressor));
     part->comm.screening.sites = config->weights;
     if (part->context.problem == config->problem)
-        part->comm.screening.metric = config->metric;
+        part->comm.screening.precond = config->precond;
     part->comm.screening.few_owners = config->few_owners;
     part->paced = config->paced;
     part->scales = config->scales;

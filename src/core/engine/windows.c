@@ -50,7 +50,7 @@ p2pi_windows_choose(const p2pi_parts *parts, const p2pi_engine_config *config)
 
     if (config->window == 0 || parts->count == 1 || config->part > 0)
         return;
-    if (config->patient || !hears_all_neighbours(group))
+    if (config->skips_stragglers || !hears_all_neighbours(group))
         return;
     budget = (double)config->window / ((double)p2pi_group_largest_degree(group) + 1);
     for (size_t i = 0; i < parts->count; i++)

@@ -178,7 +178,7 @@ milliseconds_to_wait(const p2pi_machine *machine, double age)
         return (int)fmin(WAIT_OPENING + WAIT_OPENING_GROWTH * age, WAIT_OPENING_MAX);
     if (state.awaits_filter)
         return WAIT_FILTER;
-    if (!state.patient)
+    if (!state.skips_stragglers)
         return WAIT_RUNNING;
     left = ceil((p2pi_machine_due(machine) - p2pi_clock()) * 1000);
     return (int)fmax(1, fmin(left, WAIT_RUNNING));
@@ -250,7 +250,7 @@ receive(p2pi_driver *self, int max_wait)
 {
     const bool got = p2pi_zmq_receive(self->link, max_wait);
 
-    for (int i = 0; got && p2pi_machine_look(self->machine).patient && i < AT_ONCE; i++)
+    for (int i = 0; got && p2pi_machine_look(self->machine).skips_stragglers && i < AT_ONCE; i++)
         if (!p2pi_zmq_receive(self->link, 0))
             break;
     return got;

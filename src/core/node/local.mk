@@ -20,7 +20,7 @@ libinternal_la_SOURCES += \
 	%D%/byzantine/ballot.h \
 	%D%/byzantine/bulletin.c %D%/byzantine/bulletin.h \
 	%D%/byzantine/common_inputs.c %D%/byzantine/common_inputs.h \
-	%D%/byzantine/final_posts.c %D%/byzantine/final_posts.h \
+	%D%/byzantine/final_stats.c %D%/byzantine/final_stats.h \
 	%D%/byzantine/model_sync.c %D%/byzantine/model_sync.h \
 	%D%/byzantine/phase_king.c %D%/byzantine/phase_king.h \
 	%D%/byzantine/proposals.c %D%/byzantine/proposals.h \
@@ -43,6 +43,7 @@ libinternal_la_SOURCES += \
 	%D%/checks/check_point.c \
 	%D%/checks/check_rounding.c \
 	%D%/checks/check_schedule.c %D%/checks/check_schedule.h \
+	%D%/checks/check_scores.c %D%/checks/check_scores.h \
 	%D%/checks/check_sketch.c \
 	%D%/checks/check_state.c %D%/checks/check_state.h \
 	%D%/checks/check_sums.c %D%/checks/check_sums.h \
@@ -54,15 +55,14 @@ libinternal_la_SOURCES += \
 	%D%/checks/evidence_local.c \
 	%D%/checks/evidence_newton.c \
 	%D%/checks/evidence_residual.c \
-	%D%/checks/check_scores.c %D%/checks/check_scores.h \
 	%D%/checks/factor_code.c %D%/checks/factor_code.h \
 	%D%/checks/kind_game.c \
 	%D%/checks/kind_last.c \
 	%D%/checks/kind_local.c \
 	%D%/checks/kind_minimisation.c \
 	%D%/checks/last_questions.c \
-	%D%/checks/slope_test.c %D%/checks/slope_test.h \
 	%D%/checks/optimality.c %D%/checks/optimality.h \
+	%D%/checks/slope_test.c %D%/checks/slope_test.h \
 	%D%/common/inbox.c %D%/common/inbox.h \
 	%D%/common/node_state.c %D%/common/node_state.h \
 	%D%/common/outbox.c %D%/common/outbox.h \
@@ -92,16 +92,19 @@ libinternal_la_SOURCES += \
 	%D%/protocol/assembly.c \
 	%D%/protocol/causes.c %D%/protocol/causes.h \
 	%D%/protocol/changes.c %D%/protocol/changes.h \
-	%D%/protocol/components.h \
 	%D%/protocol/closing.c %D%/protocol/closing.h \
+	%D%/protocol/components.h \
 	%D%/protocol/delivery.c %D%/protocol/delivery.h \
 	%D%/protocol/duties.c %D%/protocol/duties.h \
 	%D%/protocol/ending.c %D%/protocol/ending.h \
 	%D%/protocol/engine_setup.c %D%/protocol/engine_setup.h \
 	%D%/protocol/estimating.c %D%/protocol/estimating.h \
 	%D%/protocol/holding.c %D%/protocol/holding.h \
+	%D%/protocol/inclusion.c %D%/protocol/inclusion.h \
+	%D%/protocol/linger.c %D%/protocol/linger.h \
 	%D%/protocol/machine.h \
 	%D%/protocol/message_kinds.c %D%/protocol/message_kinds.h \
+	%D%/protocol/node_verdict.c %D%/protocol/node_verdict.h \
 	%D%/protocol/noise_test.c %D%/protocol/noise_test.h \
 	%D%/protocol/opening.c %D%/protocol/opening.h \
 	%D%/protocol/pacing.c %D%/protocol/pacing.h \
@@ -116,12 +119,9 @@ libinternal_la_SOURCES += \
 	%D%/protocol/sitting_out.c %D%/protocol/sitting_out.h \
 	%D%/protocol/start_model.c %D%/protocol/start_model.h \
 	%D%/protocol/starting.c %D%/protocol/starting.h \
-	%D%/protocol/inclusion.c %D%/protocol/inclusion.h \
-	%D%/protocol/linger.c %D%/protocol/linger.h \
-	%D%/protocol/node_verdict.c %D%/protocol/node_verdict.h \
-	%D%/protocol/waits.c %D%/protocol/waits.h \
 	%D%/protocol/suspension.c %D%/protocol/suspension.h \
 	%D%/protocol/ticks.c \
+	%D%/protocol/waits.c %D%/protocol/waits.h \
 	%D%/provider/moment_agreement.c %D%/provider/moment_agreement.h \
 	%D%/provider/provider.c %D%/provider/provider.h \
 	%D%/provider/repetition.h \
@@ -130,7 +130,7 @@ libinternal_la_SOURCES += \
 	%D%/state/checkpoint_file.c %D%/state/checkpoint_file.h \
 	%D%/state/checkpoints.c %D%/state/checkpoints.h \
 	%D%/state/health_record.c %D%/state/health_record.h \
-	%D%/state/patience.c %D%/state/patience.h \
+	%D%/state/straggler.c %D%/state/straggler.h \
 	%D%/state/state_file.c %D%/state/state_file.h \
 	%D%/state/wait_clock.c %D%/state/wait_clock.h \
 	%D%/state/work_clock.c %D%/state/work_clock.h

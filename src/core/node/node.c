@@ -109,7 +109,7 @@ open_link(p2p_node *self, const p2p_node_config *config)
     p2pi_cause cause;
 
     P2P_TRY(p2pi_node_check_link(config));
-    st = p2pi_machine_guard(self->driver.machine, config, &cause);
+    st = p2pi_machine_apply_policy(self->driver.machine, config, &cause);
     if (st != P2P_OK)
         return p2pi_node_withdraw(config, st, (p2pi_excuse){ .cause = cause });
     st = p2pi_drive_open(&self->driver, config, NULL);

@@ -6,7 +6,7 @@
  *
  *     r_k = min(1, |the part of F_k that no bound holds| / S_k)
  *
- * S_k is the change of F_k if each entry moves by its own size (core/metric/game_probes.h), without an offset (spans.h).
+ * S_k is the change of F_k if each entry moves by its own size (core/preconditioner/game_probes.h), without an offset (spans.h).
  * On a simplex, F first loses its constant part. A large payoff can give an unused entry a large S_k,
  * so the best reply k has at least
  *

@@ -11,7 +11,7 @@
 #include <p2popt/own_optimiser.h>
 #include <stdbool.h>
 
-struct p2pi_column_metric;
+struct p2pi_column_precond;
 struct p2pi_predictor;
 
 enum {
@@ -68,7 +68,7 @@ typedef struct {
     /** Fill an empty predictor, for the features as the data set has them. NULL: the problem predicts nothing. */
     p2p_status (*describe)(const p2p_problem *self, const double *x, struct p2pi_predictor *out);
     /** Fill a metric of the columns, except its whitener. Returns false if the loss has none. NULL-able */
-    bool (*metric_shape)(const p2p_problem *self, struct p2pi_column_metric *out);
+    bool (*precond_shape)(const p2p_problem *self, struct p2pi_column_precond *out);
     /** For a model whose score is a'x plus an offset: add the a of one row to a vector. NULL-able */
     void (*add_row)(const p2p_problem *self, size_t row, double *to);
 } p2pi_problem_vt;
@@ -133,7 +133,7 @@ struct p2p_problem {
     uint64_t gradients; /* evaluations so far, including those that an application-driven loop has reported */
 };
 
-/** Entries up to which a check can always afford the Hessian as a matrix (core/metric/metric.h). */
+/** Entries up to which a check can always afford the Hessian as a matrix (core/preconditioner/precond.h). */
 enum { P2PI_SMALL_MOST = 128 };
 
 /** Returns the centres with which the checks measure and bound, or NULL. The matrix of a small problem needs none. */

@@ -2,8 +2,8 @@
 
 #include "core/base/numeric/double_vectors.h"
 #include "core/base/numeric/eigenvectors.h"
-#include "core/metric/fixed_metric.h"
-#include "core/metric/probes.h"
+#include "core/preconditioner/fixed_precond.h"
+#include "core/preconditioner/probes.h"
 #include "core/search/estimator.h"
 
 #include <math.h>
@@ -25,7 +25,7 @@ struct p2pi_start_hessian {
     p2pi_estimator *descent;
     double smoothness;
     p2pi_probes *probes;
-    p2pi_metric metric;
+    p2pi_precond precond;
     p2p_view x_0, place; /* place: of the present Hessian */
     p2p_vec g, point;    /* g: at the place */
     bool *is_curved;     /* for each entry */
@@ -56,7 +56,7 @@ p2pi_start_hessian_new(p2pi_start_hessian **out, p2p_problem *problem, p2p_view 
     self->work = p2pi_arena_array(arena, 2 * dim, sizeof(double));
     P2P_TRY(p2pi_arena_status(arena));
     P2P_TRY(p2pi_probes_reserve_hessian(self->probes, arena));
-    P2P_TRY(p2pi_fixed_metric_new(&self->metric, problem, arena));
+    P2P_TRY(p2pi_fixed_precond_new(&self->precond, problem, arena));
     *out = self;
     return p2pi_estimator_new(&self->descent, problem, x_0);
 }
@@ -99,7 +99,7 @@ find_root(const p2pi_start_hessian *self, const float *measured)
             if (self->is_curved[i])
                 p2p_vec_axpy(vec(dim - i, self->matrix + e * dim + i),
                              sqrt(fabs(self->values[e])) * self->vectors[e * dim + i],
-                             view(dim - i, self->metric.factor + p2pi_triangle_at(dim, i, i)));
+                             view(dim - i, self->precond.factor + p2pi_triangle_at(dim, i, i)));
 }
 
 static void
@@ -115,19 +115,19 @@ multiply_root(const p2pi_start_hessian *self)
 
 /* A flat entry keeps its scale. */
 static void
-renew_metric(const p2pi_start_hessian *self)
+renew_precond(const p2pi_start_hessian *self)
 {
     const size_t dim = self->dim;
 
-    p2p_vec_zero(vec(p2pi_triangle(dim), self->metric.factor));
+    p2p_vec_zero(vec(p2pi_triangle(dim), self->precond.factor));
     for (size_t k = 0; k < dim; k++) {
         const double curvature = self->hessian[p2pi_triangle(k) + k];
 
-        self->metric.factor[p2pi_triangle_at(dim, k, k)] =
-            curvature > 0 ? damping * sqrt(curvature) : 1 / p2pi_scale_value(self->metric.scales[k]);
+        self->precond.factor[p2pi_triangle_at(dim, k, k)] =
+            curvature > 0 ? damping * sqrt(curvature) : 1 / p2pi_scale_value(self->precond.scales[k]);
     }
     for (size_t e = 0; e < dim; e++)
-        p2pi_triangle_add_row(dim, self->metric.factor, self->matrix + e * dim);
+        p2pi_triangle_add_row(dim, self->precond.factor, self->matrix + e * dim);
 }
 
 /* ---- the next point */
@@ -139,7 +139,7 @@ begin_place(p2pi_start_hessian *self, p2p_view place)
     self->place = place;
     self->passes = 0;
     memset(self->is_curved, 0, self->dim * sizeof *self->is_curved);
-    p2p_vec_convert(vec(self->dim, self->metric.origin), place);
+    p2p_vec_convert(vec(self->dim, self->precond.origin), place);
     p2p_vec_copy(self->point, place);
 }
 
@@ -169,8 +169,8 @@ probe(p2pi_start_hessian *self)
 static void
 begin_pass(p2pi_start_hessian *self)
 {
-    p2pi_fixed_metric_seal(&self->metric);
-    p2pi_probes_begin(self->probes, &self->metric, self->place, p2p_view_of(self->g));
+    p2pi_fixed_precond_seal(&self->precond);
+    p2pi_probes_begin(self->probes, &self->precond, self->place, p2p_view_of(self->g));
     probe(self);
 }
 
@@ -178,16 +178,16 @@ begin_pass(p2pi_start_hessian *self)
 
 /* The entries of the gradient have the units of R. */
 static void
-guess_metric(const p2pi_start_hessian *self)
+guess_precond(const p2pi_start_hessian *self)
 {
     const double slope = p2p_vec_norminf(p2p_view_of(self->g));
     const double steepest = self->smoothness > 0 ? sqrt(self->smoothness) : 1;
 
-    p2p_vec_zero(vec(p2pi_triangle(self->dim), self->metric.factor));
+    p2p_vec_zero(vec(p2pi_triangle(self->dim), self->precond.factor));
     for (size_t k = 0; k < self->dim; k++) {
         const double share = slope > 0 ? fabs(p2p_vec_get(p2p_view_of(self->g), k)) / slope : 1;
 
-        self->metric.factor[p2pi_triangle_at(self->dim, k, k)] = steepest * fmax(share, 1 / widest_guess);
+        self->precond.factor[p2pi_triangle_at(self->dim, k, k)] = steepest * fmax(share, 1 / widest_guess);
     }
 }
 
@@ -214,7 +214,7 @@ use_at_place(p2pi_start_hessian *self, p2p_view g)
         return;
     }
     p2p_vec_copy(self->g, g);
-    guess_metric(self);
+    guess_precond(self);
     begin_pass(self);
 }
 
@@ -223,7 +223,7 @@ static bool
 confirms_scales(const p2pi_start_hessian *self)
 {
     for (size_t k = 0; k < self->dim; k++) {
-        const double ratio = self->hessian[p2pi_triangle(k) + k] * pow(p2pi_scale_value(self->metric.scales[k]), 2);
+        const double ratio = self->hessian[p2pi_triangle(k) + k] * pow(p2pi_scale_value(self->precond.scales[k]), 2);
 
         if (self->is_curved[k] && !(ratio > 0.25 && ratio < 4))
             return false;
@@ -243,7 +243,7 @@ end_pass(p2pi_start_hessian *self)
     }
     find_root(self, sums->hessian);
     multiply_root(self);
-    renew_metric(self);
+    renew_precond(self);
     if (++self->passes < PASSES) {
         begin_pass(self);
         return;

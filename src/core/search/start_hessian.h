@@ -3,7 +3,7 @@
  * gradients, about 6 dim + 180.
  *
  * The curvature at x_0 may be far below that on the way, as for x^4 at 0. So the result is the sum of two Hessians: at the
- * end of the descent of estimator.h, and at x_0. Each takes three passes of probes (core/metric/probes.h). A pass works in
+ * end of the descent of estimator.h, and at x_0. Each takes three passes of probes (core/preconditioner/probes.h). A pass works in
  * the variables of the previous result, so it sees flatter directions.
  */
 #ifndef P2PI_START_HESSIAN_H

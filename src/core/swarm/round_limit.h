@@ -20,7 +20,7 @@ enum {
 static inline int
 p2pi_checked_rounds(const p2pi_description *v)
 {
-    return isinf(v->patience_seconds) ? P2PI_CHECKED_ROUNDS : 100 * P2PI_CHECKED_ROUNDS;
+    return isinf(v->straggler_seconds) ? P2PI_CHECKED_ROUNDS : 100 * P2PI_CHECKED_ROUNDS;
 }
 
 #endif

@@ -415,7 +415,7 @@ prefers_measuring(unsigned facts)
 
 /* Returns true if the COLD family preconditions this problem, unless a setting prevents it. */
 static bool
-problem_allows_metric(const p2p_problem *problem)
+problem_allows_precond(const p2p_problem *problem)
 {
     const unsigned others = RUN(AVERAGE) | RUN(NETWORK) | RUN(UPDATES) | RUN(NONCONVEX);
 
@@ -429,7 +429,7 @@ problem_allows_metric(const p2p_problem *problem)
  * scale refer to the original units of x, and a range with a given decay cannot restart.
  */
 static const char *
-setting_against_metric(const p2pi_description *v, unsigned facts, const p2p_entry *method,
+setting_against_precond(const p2pi_description *v, unsigned facts, const p2p_entry *method,
                        const p2p_method_options *options)
 {
     const struct {
@@ -471,13 +471,13 @@ p2p_swarm_solver_notice(const p2p_swarm *swarm, const p2p_problem *problem, int 
     if (problem == NULL || p2pi_plan_method(swarm, problem, &method) != P2P_OK ||
         !read_cold_options(&method, &options))
         return 0;
-    const char *setting = setting_against_metric(&swarm->values, facts, method.row, &options.common);
-    const bool loses_metric = setting != NULL && problem_allows_metric(problem);
+    const char *setting = setting_against_precond(&swarm->values, facts, method.row, &options.common);
+    const bool loses_precond = setting != NULL && problem_allows_precond(problem);
 
     if (options.common.step > 0)
         p2pi_text_append(out->s, sizeof out->s, "%sautomatic step sizes are turned off by %s",
-                         loses_metric ? "preconditioning and " : "", setting);
-    else if (loses_metric)
+                         loses_precond ? "preconditioning and " : "", setting);
+    else if (loses_precond)
         p2pi_text_append(out->s, sizeof out->s, "preconditioning is turned off by %s", setting);
     return out->s[0] != '\0';
 }
@@ -514,15 +514,15 @@ p2pi_plan_constants(const p2pi_description *v, const p2p_problem *problem, unsig
         return plan;
     const bool needs_no_constants = p2pi_plan_trains(facts) && strcmp(v->method.row->name, "acold") == 0;
     const bool can_measure = p2pi_step_is_measurable(&setting, problem, &options.common);
-    const bool has_metric = problem_allows_metric(problem) &&
-                            setting_against_metric(v, facts | more_facts, v->method.row, &options.common) == NULL;
+    const bool has_precond = problem_allows_precond(problem) &&
+                            setting_against_precond(v, facts | more_facts, v->method.row, &options.common) == NULL;
     const bool is_large = problem->dim > P2PI_SMALL_MOST;
 
-    plan.delays_epochs = has_metric && is_large && !prefers_measuring(facts);
-    plan.are_ignored = needs_no_constants || has_metric || (prefers_measuring(facts) && can_measure);
+    plan.delays_cycles = has_precond && is_large && !prefers_measuring(facts);
+    plan.are_ignored = needs_no_constants || has_precond || (prefers_measuring(facts) && can_measure);
     const bool has_step_size = plan.are_ignored || (problem->vt != NULL && problem->vt->scaled_constants != NULL);
 
-    if (plan.allows_scales && has_step_size && (!has_metric || is_large))
+    if (plan.allows_scales && has_step_size && (!has_precond || is_large))
         plan.scales = scales_of(problem, &options.common, facts, needs_no_constants);
     return plan;
 }
@@ -574,10 +574,10 @@ p2pi_plan_changes_variables(const p2p_swarm *swarm, const p2p_problem *problem)
         return false;
     if (problem->dim > P2PI_SMALL_MOST || !p2pi_has_limits(problem))
         return false;
-    if (p2pi_column_metric_obstacle(v, swarm->layout->topology) != NULL)
+    if (p2pi_column_precond_obstacle(v, swarm->layout->topology) != NULL)
         return false;
     if (p2pi_aggregator_tolerance(v->aggregator.s, nodes - 1, &f) != P2P_OK ||
-        p2pi_column_metric_has_too_many_sets(nodes, f))
+        p2pi_column_precond_has_too_many_sets(nodes, f))
         return false;
     return strcmp(v->method.row->name, p2pi_plan_default_of(swarm, problem)->name) == 0 &&
            !has_given_step(&v->method);

@@ -106,7 +106,7 @@ enum { P2PI_SMOOTHNESS = 1, P2PI_CONVEXITY = 2 };
 
 typedef struct {
     bool are_ignored;   /* the method gets neither L nor mu, and measures them */
-    bool delays_epochs; /* the method starts in the scales of the problem. Only slow progress brings a metric */
+    bool delays_cycles; /* the method starts in the scales of the problem. Only slow progress brings a metric */
     unsigned estimable; /* the node may estimate these constants, if the problem lacks them */
     bool allows_scales; /* core/problem/scales.h */
     const p2pi_scales *scales; /* of the problem; NULL: the run uses none */

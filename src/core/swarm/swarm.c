@@ -74,7 +74,7 @@ spec_of(const p2pi_description *v, const p2p_option *key)
 }
 
 static p2p_status
-read_patience(const char *text, double *seconds)
+read_straggler_timeout(const char *text, double *seconds)
 {
     if (strcmp(text, "none") == 0 || strcmp(text, "auto") == 0)
         *seconds = text[0] == 'n' ? INFINITY : NAN;
@@ -91,14 +91,14 @@ store(p2p_swarm *self, size_t i, const char *value)
     const bool is_spec = spec_of(&self->values, &keys[i]) != NULL;
     const p2p_option key = keys[i];
     const bool is_rounds = strcmp(key.key, "rounds") == 0, is_never = is_rounds && strcmp(value, "never") == 0;
-    double patience;
+    double straggler_timeout;
     p2p_spec spec;
 
     if (is_spec)
         P2P_TRY(p2p_spec_parse(key.key, value, &spec));
     if (strcmp(key.key, "straggler-timeout") == 0) {
-        P2P_TRY(read_patience(value, &patience));
-        self->values.patience_seconds = patience;
+        P2P_TRY(read_straggler_timeout(value, &straggler_timeout));
+        self->values.straggler_seconds = straggler_timeout;
     }
     P2P_TRY(p2pi_option_set(NULL, NULL, &key, p2pi_span_of(is_never ? key.max : value), &self->values));
     p2pi_option_format(&keys[i], &self->values, self->text[i], sizeof self->text[i]);
@@ -346,7 +346,7 @@ p2p_swarm_set(p2p_swarm *self, const char *key, const char *value)
         return p2pi_swarm_unknown(key, "");
     if (strcmp(key, "method") == 0 && strcmp(value, "auto") == 0)
         return unset(self, option);
-    if (option == &keys[P2PI_KEY_patience] && strcmp(value, "never") == 0) /* the spelling of 0.6.0 */
+    if (option == &keys[P2PI_KEY_straggler_timeout] && strcmp(value, "never") == 0) /* the spelling of 0.6.0 */
         value = "none";
     value = with_own_name(key, value, renamed);
     P2P_TRY(fixed(self));

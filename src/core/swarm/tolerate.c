@@ -38,7 +38,7 @@ p2pi_graph_is_complete(const p2p_topology *graph)
 }
 
 const char *
-p2pi_column_metric_obstacle(const p2pi_description *v, const p2p_topology *graph)
+p2pi_column_precond_obstacle(const p2pi_description *v, const p2p_topology *graph)
 {
     if (!p2pi_aggregator_is_for_gradients(v->aggregator.s))
         return "the aggregator is not cgc";

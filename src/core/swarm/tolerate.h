@@ -14,7 +14,7 @@ p2p_text p2pi_tolerant_aggregator(const p2pi_description *values);
 bool p2pi_graph_is_complete(const p2p_topology *graph);
 
 /** Returns NULL if the description lets the aggregator use the metric of the columns, or else the reason. */
-const char *p2pi_column_metric_obstacle(const p2pi_description *values, const p2p_topology *graph);
+const char *p2pi_column_precond_obstacle(const p2pi_description *values, const p2p_topology *graph);
 
 /** Returns true for a built-in game whose nodes draw their operators independently, or have parts of one operator. */
 bool p2pi_has_unrelated_operators(const p2p_problem *problem);

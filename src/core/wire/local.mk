@@ -6,6 +6,6 @@ libinternal_la_SOURCES += \
 	%D%/identity.c \
 	%D%/kinds.def \
 	%D%/short_hash.h \
-	%D%/post_input.h \
+	%D%/stats_input.h \
 	%D%/short_header.c %D%/short_header.h \
 	%D%/signing_keys.c %D%/signing_keys.h

@@ -190,7 +190,7 @@ add_keys(p2pi_situation *self, const p2p_swarm *swarm)
     if (batch > 0 || ((self->flags & P2PI_IF_NETWORK) && !p2pi_situation_is_given(self, "batch")))
         self->samples = fmin(self->samples, batch > 0 ? batch : P2PI_NETWORK_BATCH);
     self->flags |= swarm->values.every > 0 ? P2PI_IF_PACED : 0;
-    self->flags |= isinf(swarm->values.patience_seconds) ? 0 : P2PI_IF_PATIENT;
+    self->flags |= isinf(swarm->values.straggler_seconds) ? 0 : P2PI_IF_SKIPPING;
     self->entry = differs(swarm, "dtype", "f64") ? sizeof(float) : sizeof(double);
     self->flags |= self->entry == sizeof(double) ? P2PI_IF_DOUBLE : 0;
 }

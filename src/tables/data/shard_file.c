@@ -161,7 +161,7 @@ read_set(shard_file *in, p2p_data *self, p2pi_whole_set *whole)
     pass_bytes(in, self, sizeof *self);
     pass_bytes(in, whole, sizeof *whole);
     self->arena = NULL;
-    self->metric = NULL;
+    self->precond = NULL;
     self->whole = whole;
     self->sites = (p2pi_sites){ 0 };
     whole->users = 1;

@@ -112,7 +112,7 @@ write_other_run(FILE *out, const p2pi_site *site, const p2p_topology *topology)
             "  its model, its loss and its accuracy at the end of a run with minibatches\n"
             "  its loss and accuracy in the status\n",
             rounds, v->method.s);
-    if (p2pi_column_metric_obstacle(v, topology) == NULL)
+    if (p2pi_column_precond_obstacle(v, topology) == NULL)
         fputs("  once, for the aggregator cgc: the second-moment matrix of its features,\n"
               "    or the Hessian of its loss\n",
               out);
@@ -167,7 +167,7 @@ write_own_sums(FILE *out, const p2pi_study *study)
 }
 
 static void
-write_findings(FILE *out, const p2pi_rule_findings *findings)
+write_findings(FILE *out, const p2pi_disclosure_risks *findings)
 {
     if (findings == NULL || findings->count == 0)
         return;
@@ -273,7 +273,7 @@ disclose_study(const p2p_node_config *config, p2pi_site site, p2p_disclosure *ou
     p2pi_table_record *record = NULL;
     p2pi_guesses guesses = { 0 };
     p2pi_study_site *rows = NULL;
-    p2pi_rule_findings findings = { 0 };
+    p2pi_disclosure_risks findings = { 0 };
     p2pi_study *study;
     p2p_status st = p2pi_study_parse(&study, "study", p2p_swarm_study(site.swarm));
 
@@ -290,7 +290,7 @@ disclose_study(const p2p_node_config *config, p2pi_site site, p2p_disclosure *ou
         st = disclose(&site, st, p2p_last_error(), out);
         out->findings = findings.count;
     }
-    p2pi_rule_findings_clear(&findings);
+    p2pi_disclosure_risks_clear(&findings);
     p2pi_table_record_destroy(&record);
     p2pi_study_site_destroy(&rows);
     p2pi_study_destroy(&study);

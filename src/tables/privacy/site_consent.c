@@ -43,7 +43,7 @@ find_for_other_run(p2pi_consent *out, const p2pi_site *site)
         add_reason(out, "the method sends sketches of the Hessian",
                    "the neighbours will learn more about the rows than from gradients");
     if (p2p_swarm_topology(site->swarm, &graph) == P2P_OK &&
-        p2pi_column_metric_obstacle(&site->swarm->values, graph) == NULL)
+        p2pi_column_precond_obstacle(&site->swarm->values, graph) == NULL)
         add_reason(out, "the aggregator is cgc",
                    "all sites may see the second-moment matrix of this site's features, or its Hessian");
     if (site->swarm->values.tolerate > 0)

@@ -187,7 +187,7 @@ p2pi_site_limits_admit(const p2pi_site *site)
     P2P_TRY(check_sites(limits, site->swarm));
     if (p2p_swarm_size(site->swarm) == 1)
         return P2P_OK;
-    P2P_TRY(p2pi_rule_examine(site->findings, site->study, site->record,
+    P2P_TRY(p2pi_disclosure_examine(site->findings, site->study, site->record,
                               (p2pi_minimum){ limits->rows, limits->gives_rows },
                               (p2pi_minimum){ limits->level_rows, limits->gives_level_rows }));
     if (refusal->status == P2P_OK)

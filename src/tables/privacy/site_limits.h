@@ -4,7 +4,7 @@
 
 #include "tables/data/partition.h"
 #include "tables/data/scan.h"
-#include "tables/rule/study_rule.h"
+#include "tables/disclosure/disclosure_control.h"
 
 #include <p2popt/node.h>
 
@@ -22,7 +22,7 @@ typedef struct {
     const p2pi_scan *scan; /* after p2pi_site_limits_apply, and before the second pass */
     const p2pi_study_site *study;
     const p2pi_table_record *record;
-    p2pi_rule_findings *findings; /* of the study */
+    p2pi_disclosure_risks *findings; /* of the study */
 } p2pi_site;
 
 /**

@@ -1,29 +1,29 @@
 #include "tables/problems/column_moments.h"
 
 const char *
-p2pi_column_moments_shape(p2pi_column_metric *out, const p2p_problem *problem, size_t f)
+p2pi_column_moments_shape(p2pi_column_precond *out, const p2p_problem *problem, size_t f)
 {
-    if (problem->vt == NULL || problem->vt->metric_shape == NULL || !problem->vt->metric_shape(problem, out))
+    if (problem->vt == NULL || problem->vt->precond_shape == NULL || !problem->vt->precond_shape(problem, out))
         return "the problem is not a least-squares, logistic or softmax regression";
-    if (p2pi_column_metric_width(out) > P2PI_COLUMN_METRIC_WIDTH)
+    if (p2pi_column_precond_width(out) > P2PI_COLUMN_PRECOND_WIDTH)
         return "the model has more than 256 columns";
-    if (f >= problem->nodes || p2pi_column_metric_has_too_many_sets(problem->nodes, f))
+    if (f >= problem->nodes || p2pi_column_precond_has_too_many_sets(problem->nodes, f))
         return "there are more than 200 sets of nodes that could attack";
     return NULL;
 }
 
 void
-p2pi_column_moments(const p2pi_column_metric *shape, const p2p_data *data, double *out)
+p2pi_column_moments(const p2pi_column_precond *shape, const p2p_data *data, double *out)
 {
-    const p2p_vec all = { out, p2pi_column_metric_moments(shape), P2P_F64 };
-    double a[P2PI_COLUMN_METRIC_WIDTH];
+    const p2p_vec all = { out, p2pi_column_precond_moments(shape), P2P_F64 };
+    double a[P2PI_COLUMN_PRECOND_WIDTH];
     p2pi_rows rows = data->rows;
 
     rows.ones = shape->has_intercept;
     p2p_vec_zero(all);
     for (size_t j = 0; j < rows.rows; j++) {
         p2pi_rows_get(&rows, j, a);
-        for (size_t i = 0; i < p2pi_column_metric_width(shape); i++)
+        for (size_t i = 0; i < p2pi_column_precond_width(shape); i++)
             if (a[i] != 0)
                 p2p_vec_axpy((p2p_vec){ out + p2pi_triangle(i), i + 1, P2P_F64 }, a[i],
                              (p2p_view){ a, i + 1, P2P_F64 });

@@ -360,14 +360,14 @@ linear_scaled_constants(p2p_problem *self, const p2pi_scales *scales, double *sm
 }
 
 static bool
-linear_metric_shape(const p2p_problem *self, p2pi_column_metric *out)
+linear_precond_shape(const p2p_problem *self, p2pi_column_precond *out)
 {
     const linear *s = self->state;
     const model *model = model_of(self);
     const bool is_logistic = model->loss == &p2pi_loss_logistic && model->regular == REGULAR_L2;
     const double ridge = shape_of(self).penalty * (is_logistic ? P2PI_FLAT_LOSS : 1);
 
-    *out = (p2pi_column_metric){ s->a.cols, 1, s->a.ones != 0, .ridge = ridge };
+    *out = (p2pi_column_precond){ s->a.cols, 1, s->a.ones != 0, .ridge = ridge };
     return is_logistic || model->loss == &p2pi_loss_squares;
 }
 
@@ -642,7 +642,7 @@ static const p2p_option svm_options[] = { { "gamma", P2P_OPT_REAL, "0.5", "(0", 
         .intercept_curvature = linear_intercept_curvature,                                                           \
         .constants = linear_constants,                                                                               \
         .scaled_constants = linear_scaled_constants,                                                                 \
-        .metric_shape = linear_metric_shape,                                                                         \
+        .precond_shape = linear_precond_shape,                                                                         \
         .add_row = linear_add_row,                                                                                   \
         .accuracy = accuracy_,                                                                                       \
     }

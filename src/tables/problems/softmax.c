@@ -362,11 +362,11 @@ shape_of(const softmax *s)
 }
 
 static bool
-softmax_metric_shape(const p2p_problem *self, p2pi_column_metric *out)
+softmax_precond_shape(const p2p_problem *self, p2pi_column_precond *out)
 {
     const softmax *s = self->state;
 
-    *out = (p2pi_column_metric){ s->p, s->k, s->param.intercept != 0, .ridge = P2PI_FLAT_LOSS * s->param.lambda };
+    *out = (p2pi_column_precond){ s->p, s->k, s->param.intercept != 0, .ridge = P2PI_FLAT_LOSS * s->param.lambda };
     return true;
 }
 
@@ -490,5 +490,5 @@ const p2pi_problem_vt p2pi_problem_softmax = {
     .scaled_constants = softmax_scaled_constants,
     .sample_smoothness = softmax_sample_smoothness,
     .accuracy = softmax_accuracy,
-    .metric_shape = softmax_metric_shape,
+    .precond_shape = softmax_precond_shape,
 };

@@ -32,17 +32,17 @@ make_objective(p2p_objective **out, const p2p_swarm *swarm)
 }
 
 p2p_status
-p2pi_all_shards_metric(const p2p_swarm *swarm, p2pi_column_metric *metric)
+p2pi_all_shards_precond(const p2p_swarm *swarm, p2pi_column_precond *precond)
 {
-    const size_t width = p2pi_column_metric_width(metric);
+    const size_t width = p2pi_column_precond_width(precond);
     p2p_objective *objective = NULL;
     p2p_status st = make_objective(&objective, swarm);
-    const p2pi_column_metric *found = NULL;
+    const p2pi_column_precond *found = NULL;
 
     if (st == P2P_OK)
-        found = p2p_objective_shard(objective, 0)->metric;
-    if (found != NULL && p2pi_column_metric_width(found) == width)
-        memcpy(metric->whitener, found->whitener, width * width * sizeof *metric->whitener);
+        found = p2p_objective_shard(objective, 0)->precond;
+    if (found != NULL && p2pi_column_precond_width(found) == width)
+        memcpy(precond->whitener, found->whitener, width * width * sizeof *precond->whitener);
     else if (st == P2P_OK)
         st = p2p_fail(P2P_EIO, "%s: changed while it was read", swarm->values.data.s);
     p2p_objective_destroy(&objective);
@@ -66,7 +66,7 @@ find_optimum(p2p_objective *honest)
 
 /* The nodes will measure similar Hessians. Returns false after an error. */
 static bool
-find_metric_of_hessians(p2pi_column_metric *out, const p2p_objective *all, size_t f, p2pi_arena *arena)
+find_precond_of_hessians(p2pi_column_precond *out, const p2p_objective *all, size_t f, p2pi_arena *arena)
 {
     const size_t dim = p2p_objective_dim(all);
     size_t nodes;
@@ -85,33 +85,33 @@ find_metric_of_hessians(p2pi_column_metric *out, const p2p_objective *all, size_
             for (size_t k = 0; k <= i; k++)
                 *next++ = square[i * dim + k] / weights[rank];
     }
-    *out = p2pi_column_metric_of_hessians(dim);
+    *out = p2pi_column_precond_of_hessians(dim);
     out->whitener = square;
-    return p2pi_column_metric_find(out, packed, weights, nodes, f) == P2P_OK;
+    return p2pi_column_precond_find(out, packed, weights, nodes, f) == P2P_OK;
 }
 
 /* Returns the metric in which cgc will measure, or NULL. It lives as long as the objective and `space`. */
-static const p2pi_column_metric *
-metric_of_rule(const p2p_objective *all, const p2p_swarm *swarm, p2pi_column_metric *space)
+static const p2pi_column_precond *
+precond_of_rule(const p2p_objective *all, const p2p_swarm *swarm, p2pi_column_precond *space)
 {
     const p2p_data *shard = p2p_objective_shard(all, 0);
 
-    if (shard == NULL || p2pi_column_metric_obstacle(&swarm->values, swarm->layout->topology) != NULL)
+    if (shard == NULL || p2pi_column_precond_obstacle(&swarm->values, swarm->layout->topology) != NULL)
         return NULL;
     if (!p2pi_plan_changes_variables(swarm, p2p_objective_problems(all, NULL)[0]))
-        return shard->metric;
-    return find_metric_of_hessians(space, all, p2p_swarm_tolerated(swarm), shard->arena) ? space : NULL;
+        return shard->precond;
+    return find_precond_of_hessians(space, all, p2p_swarm_tolerated(swarm), shard->arena) ? space : NULL;
 }
 
 static p2p_vec
-find_push(const p2p_objective *honest, const p2p_swarm *swarm, const p2pi_column_metric *metric, p2p_vec optimum)
+find_push(const p2p_objective *honest, const p2p_swarm *swarm, const p2pi_column_precond *precond, p2p_vec optimum)
 {
     double *push = optimum.data != NULL && optimum.dim <= P2PI_WORST_DIM ? calloc(optimum.dim, sizeof *push) : NULL;
     const bool scales = p2pi_aggregator_is_for_gradients(swarm->values.aggregator.s);
     const size_t tolerated = scales ? p2p_swarm_tolerated(swarm) : 0;
 
     if (push != NULL &&
-        p2pi_worst_push(honest, p2p_swarm_size(swarm), tolerated, metric, optimum.data, push) == P2P_OK)
+        p2pi_worst_push(honest, p2p_swarm_size(swarm), tolerated, precond, optimum.data, push) == P2P_OK)
         return (p2p_vec){ push, optimum.dim, P2P_F64 };
     free(push);
     return (p2p_vec){ 0 };
@@ -123,15 +123,15 @@ p2pi_all_shards_aim(p2pi_role *role, const p2p_swarm *swarm)
     p2p_objective *objective = NULL;
 
     if (!(swarm->values.shard.traits & P2P_SPEC_OWN_TABLES) && make_objective(&objective, swarm) == P2P_OK) {
-        p2pi_column_metric space;
-        const p2pi_column_metric *metric = metric_of_rule(objective, swarm, &space);
+        p2pi_column_precond space;
+        const p2pi_column_precond *precond = precond_of_rule(objective, swarm, &space);
 
         for (size_t rank = 0; rank < role->nodes; rank++)
             if (role->is_byzantine[rank])
                 p2p_objective_exclude(objective, rank);
         role->optimum = find_optimum(objective);
         if (p2pi_role_wants_push(role))
-            role->push = find_push(objective, swarm, metric, role->optimum);
+            role->push = find_push(objective, swarm, precond, role->optimum);
     }
     p2p_objective_destroy(&objective);
 }

@@ -2,13 +2,13 @@
 #ifndef P2PI_ALL_SHARDS_H
 #define P2PI_ALL_SHARDS_H
 
-#include "core/aggregate/column_metric.h"
+#include "core/aggregate/column_precond.h"
 #include "core/attack/byzantine.h"
 
 #include <p2popt/swarm.h>
 
 /** Fill the whitener of the metric of a common file. Errors of the file and of the problem. */
-p2p_status p2pi_all_shards_metric(const p2p_swarm *swarm, p2pi_column_metric *metric);
+p2p_status p2pi_all_shards_precond(const p2p_swarm *swarm, p2pi_column_precond *precond);
 
 /**
  * Solve the problem without the Byzantine nodes, for an attack that wants role->optimum or role->push.

@@ -34,49 +34,49 @@ defer(p2pi_tables *self, p2p_status status)
 /* ---- the metric of the columns */
 
 bool
-p2pi_loading_wants_metric(const p2pi_node_state *node)
+p2pi_loading_wants_precond(const p2pi_node_state *node)
 {
-    return node->tolerated > 0 && p2pi_column_metric_obstacle(node->values, node->layout->topology) == NULL;
+    return node->tolerated > 0 && p2pi_column_precond_obstacle(node->values, node->layout->topology) == NULL;
 }
 
-/* Returns true if the swarm has a metric for this problem. self->metric then has its shape. */
+/* Returns true if the swarm has a metric for this problem. self->precond then has its shape. */
 static bool
-has_metric(p2pi_tables *self, const p2p_problem *problem)
+has_precond(p2pi_tables *self, const p2p_problem *problem)
 {
-    if (!p2pi_loading_wants_metric(self->node) || p2pi_plan_changes_variables(self->node->swarm, problem))
+    if (!p2pi_loading_wants_precond(self->node) || p2pi_plan_changes_variables(self->node->swarm, problem))
         return false;
-    self->provider->metric_obstacle = p2pi_column_moments_shape(&self->metric, problem, self->node->tolerated);
-    return self->provider->metric_obstacle == NULL;
+    self->provider->precond_obstacle = p2pi_column_moments_shape(&self->precond, problem, self->node->tolerated);
+    return self->provider->precond_obstacle == NULL;
 }
 
 static p2p_status
-begin_metric_agreement(p2pi_tables *self)
+begin_precond_agreement(p2pi_tables *self)
 {
     const p2pi_node_state *node = self->node;
     p2pi_site_weights weights = { 0 };
-    double *moments = p2pi_arena_array(node->arena, p2pi_column_metric_moments(&self->metric), sizeof *moments);
+    double *moments = p2pi_arena_array(node->arena, p2pi_column_precond_moments(&self->precond), sizeof *moments);
 
     if (moments == NULL)
         return P2P_ENOMEM;
-    p2pi_column_moments(&self->metric, self->provider->data, moments);
+    p2pi_column_moments(&self->precond, self->provider->data, moments);
     P2P_TRY(p2pi_weights_find(&weights, node, self->own_problem));
-    return p2pi_moment_agreement_begin(self->provider->agreement, &self->metric, moments, weights.of);
+    return p2pi_moment_agreement_begin(self->provider->agreement, &self->precond, moments, weights.of);
 }
 
 /* Sites with their own files give the node its problem only when they have agreed on the metric. */
 static p2p_status
 use_own_problem(p2pi_tables *self)
 {
-    if (!has_metric(self, self->own_problem))
+    if (!has_precond(self, self->own_problem))
         return p2pi_provider_use(self->provider, self->own_problem);
-    self->metric.whitener = p2pi_arena_array(self->node->arena, p2pi_column_metric_width(&self->metric),
-                                             p2pi_column_metric_width(&self->metric) * sizeof *self->metric.whitener);
-    if (self->metric.whitener == NULL)
+    self->precond.whitener = p2pi_arena_array(self->node->arena, p2pi_column_precond_width(&self->precond),
+                                             p2pi_column_precond_width(&self->precond) * sizeof *self->precond.whitener);
+    if (self->precond.whitener == NULL)
         return P2P_ENOMEM;
-    self->provider->metric = &self->metric;
+    self->provider->precond = &self->precond;
     if (self->provider->agreement != NULL)
-        return begin_metric_agreement(self);
-    P2P_TRY(p2pi_all_shards_metric(self->node->swarm, &self->metric));
+        return begin_precond_agreement(self);
+    P2P_TRY(p2pi_all_shards_precond(self->node->swarm, &self->precond));
     return p2pi_provider_use(self->provider, self->own_problem);
 }
 
@@ -84,8 +84,8 @@ use_own_problem(p2pi_tables *self)
 static p2p_status
 use_given_problem(p2pi_tables *self, const p2p_node_config *config)
 {
-    if (has_metric(self, config->problem))
-        self->provider->metric = config->problem->data->metric;
+    if (has_precond(self, config->problem))
+        self->provider->precond = config->problem->data->precond;
     return p2pi_provider_use_given(self->provider, config);
 }
 
@@ -153,7 +153,7 @@ refuse_table(p2pi_tables *self, p2p_status scanned, p2pi_table_owner *owner)
     if (scanned == P2P_EPARSE)
         st = p2pi_empty_column_refuse(self->node->values->data.s, owner);
     if (withdraws && owner->culprit[0] != '\0')
-        p2pi_guarding_excuse(self, P2PI_CAUSE_COLUMN, owner->culprit);
+        p2pi_site_policy_excuse(self, P2PI_CAUSE_COLUMN, owner->culprit);
     if (st == P2P_OK)
         return p2p_fail(scanned, "%s", error);
     return withdraws ? scanned : defer(self, st);
@@ -218,7 +218,7 @@ read_data(p2pi_tables *self, const p2p_node_config *config)
     P2P_TRY(scan_table(self, given, &rule));
     if (self->scan == NULL)
         return P2P_OK;
-    P2P_TRY(p2pi_guarding_table(self, config, &breach));
+    P2P_TRY(p2pi_site_policy_table(self, config, &breach));
     return breach == P2P_OK ? P2P_OK : defer(self, breach);
 }
 
@@ -355,7 +355,7 @@ p2pi_loading_start(p2pi_provider *provider)
 
     self->started = self->node->now;
     report_table(self);
-    p2pi_guarding_report(self);
+    p2pi_site_policy_report(self);
     report_problem(self);
 }
 
@@ -488,7 +488,7 @@ read_table(p2pi_tables *self)
 }
 
 static p2p_status
-use_agreed_metric(p2pi_tables *self)
+use_agreed_precond(p2pi_tables *self)
 {
     const p2pi_moment_agreement *agreement = self->provider->agreement;
 
@@ -555,7 +555,7 @@ p2pi_loading_advance(p2pi_provider *provider, bool is_greeted)
     p2pi_column_statistics_send(self->column_statistics);
     if (self->logged != NULL)
         log_differences(self);
-    return self->refusal.status != P2P_OK ? end_if_due(self, is_greeted) : use_agreed_metric(self);
+    return self->refusal.status != P2P_OK ? end_if_due(self, is_greeted) : use_agreed_precond(self);
 }
 
 p2p_status

@@ -1,7 +1,7 @@
 libinternal_la_SOURCES += \
 	%D%/all_shards.c %D%/all_shards.h \
 	%D%/column_statistics.c %D%/column_statistics.h \
-	%D%/guarding.c \
+	%D%/site_policy.c \
 	%D%/loading.c \
 	%D%/preflight.c \
 	%D%/robust_columns.c %D%/robust_columns.h \

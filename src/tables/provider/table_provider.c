@@ -40,7 +40,7 @@ begin_pooling(p2pi_tables *self, const p2p_identity *identity)
 
     P2P_TRY(p2pi_column_statistics_new(&self->column_statistics, node, outbox, identity));
     self->provider->longest = P2PI_COLUMN_STATISTICS_BYTES;
-    if (!p2pi_loading_wants_metric(node))
+    if (!p2pi_loading_wants_precond(node))
         return P2P_OK;
     return p2pi_moment_agreement_new(&self->provider->agreement, node, outbox);
 }
@@ -200,13 +200,13 @@ follow_rows(p2pi_provider *provider)
 const p2pi_provider_vt p2pi_provider_tables = {
     .open = open_tables,
     .free = free_tables,
-    .guard = p2pi_guarding_begin,
+    .apply_policy = p2pi_site_policy_begin,
     .start = p2pi_loading_start,
     .advance = p2pi_loading_advance,
     .take = take_columns,
     .trained_point = trained_point,
     .check_fit = check_fit,
-    .end = p2pi_guarding_end,
+    .end = p2pi_site_policy_end,
     .resume = resume,
     .bind = bind_rows,
     .list = list_columns,

@@ -24,7 +24,7 @@ typedef struct {
     p2pi_column_statistics *column_statistics; /* NULL unless the sites pool their columns */
     const p2p_data *tested;                    /* the rows of this scan, as a rehearsal has read them; NULL: none */
     bool is_rehearsal;
-    p2pi_column_metric metric;
+    p2pi_column_precond precond;
     p2pi_differences *logged; /* NULL until the columns are pooled */
     struct {                  /* an error that ends the node later, so that the other sites learn its reason */
         p2p_status status;
@@ -33,7 +33,7 @@ typedef struct {
     double started, refused_at;
     p2pi_rows_digest digest;
     int has_digest;
-    struct {                     /* guarding.c */
+    struct {                     /* site_policy.c */
         p2pi_site_limits limits; /* all 0: the node has no own table */
         p2pi_sent_log *sent;     /* NULL: none */
         const char *agreed;      /* the reason of the consent; NULL: the run needs none */
@@ -45,26 +45,26 @@ typedef struct {
 /** Give the node its problem. If the columns must be pooled first, set scan or refusal instead. */
 p2p_status p2pi_loading_begin(p2pi_tables *self, const p2p_node_config *config);
 /** Returns true if the description lets the aggregator use the metric of the columns. */
-bool p2pi_loading_wants_metric(const p2pi_node_state *node);
+bool p2pi_loading_wants_precond(const p2pi_node_state *node);
 /** Operations of the provider. */
 void p2pi_loading_start(p2pi_provider *provider);
 p2p_status p2pi_loading_advance(p2pi_provider *provider, bool is_greeted);
 p2p_status p2pi_loading_rehearse(p2pi_provider *provider);
 
-/* ---- guarding.c */
+/* ---- site_policy.c */
 
 /**
  * Check the scan against the limits. A breach is an error of a node that can withdraw. Other nodes log it.
  *
  * @param breach set to its status in that case. The last error then has the reason, which the other sites may read.
  */
-p2p_status p2pi_guarding_table(p2pi_tables *self, const p2p_node_config *config, p2p_status *breach);
+p2p_status p2pi_site_policy_table(p2pi_tables *self, const p2p_node_config *config, p2p_status *breach);
 /** Set what the withdrawal tells the other sites. The setup of the provider must have an excuse. */
-void p2pi_guarding_excuse(const p2pi_tables *self, p2pi_cause cause, const char *column);
+void p2pi_site_policy_excuse(const p2pi_tables *self, p2pi_cause cause, const char *column);
 /** Log what the operator has agreed to. */
-void p2pi_guarding_report(const p2pi_tables *self);
+void p2pi_site_policy_report(const p2pi_tables *self);
 /** Operations of the provider: check the consent and open the sent log, and append the totals to that log. */
-p2p_status p2pi_guarding_begin(p2pi_provider *provider, const p2p_node_config *config);
-void p2pi_guarding_end(p2pi_provider *provider);
+p2p_status p2pi_site_policy_begin(p2pi_provider *provider, const p2p_node_config *config);
+void p2pi_site_policy_end(p2pi_provider *provider);
 
 #endif

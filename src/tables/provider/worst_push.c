@@ -22,7 +22,7 @@ typedef struct {
     size_t count, nodes, dim;
     double each;  /* the mean weight of an attacker */
     double share; /* the weight of the attackers */
-    const p2pi_column_metric *metric;
+    const p2pi_column_precond *precond;
     double *inverse;      /* M^-1 */
     double *axes, *costs; /* eigenvectors and eigenvalues of M^-1 */
     double *x, *trial, *g, *part, *step, *wish, *push, *candidate;
@@ -43,7 +43,7 @@ note(push_search *s, p2p_status status)
 static double
 second_length(const push_search *s, const double *g)
 {
-    return s->metric != NULL ? p2pi_column_metric_length(s->metric, view(s->dim, g)) : p2p_vec_norm2(view(s->dim, g));
+    return s->precond != NULL ? p2pi_column_precond_length(s->precond, view(s->dim, g)) : p2p_vec_norm2(view(s->dim, g));
 }
 
 /* ---- the honest sites */
@@ -159,7 +159,7 @@ multiply(const push_search *s, const double *matrix, const double *v, double *ou
 static double
 smoothness_of(push_search *s, size_t i)
 {
-    const bool has_variables = s->metric != NULL && s->metric->has_hessians;
+    const bool has_variables = s->precond != NULL && s->precond->has_hessians;
     double length = 1;
 
     note(s, p2p_problem_hessian(s->parts[i], view(s->dim, s->x), s->hessian));
@@ -196,26 +196,26 @@ find_scales(push_search *s, size_t tolerated, double *sorted)
 static void
 mix_lengths(const push_search *s, double mix)
 {
-    const size_t n = p2pi_column_metric_width(s->metric);
+    const size_t n = p2pi_column_precond_width(s->precond);
     const double ratio = s->plain / s->second;
 
     p2p_vec_zero(vec(s->dim, s->candidate));
-    for (size_t class = 0; class < s->metric->classes; class ++)
+    for (size_t class = 0; class < s->precond->classes; class ++)
         for (size_t e = 0; e < n; e++) {
             const double *axis = s->axes + e * n;
             double along = 0;
 
             for (size_t k = 0; k < n; k++)
-                along += axis[k] * s->wish[p2pi_column_metric_entry(s->metric, class, k)];
+                along += axis[k] * s->wish[p2pi_column_precond_entry(s->precond, class, k)];
             along /= mix + (1 - mix) * ratio * ratio * s->costs[e];
             for (size_t k = 0; k < n; k++)
-                s->candidate[p2pi_column_metric_entry(s->metric, class, k)] += along * axis[k];
+                s->candidate[p2pi_column_precond_entry(s->precond, class, k)] += along * axis[k];
         }
 }
 
 /* In the metric of the Hessians, the rule has no plain length. push = M wish, up to a factor. */
 static void
-choose_metric_push(const push_search *s)
+choose_precond_push(const push_search *s)
 {
     memcpy(s->factor, s->inverse, s->dim * s->dim * sizeof *s->factor);
     p2p_vec_copy(vec(s->dim, s->push), view(s->dim, s->wish));
@@ -234,7 +234,7 @@ choose_push(const push_search *s)
     for (int k = 0; k <= MIXES; k++) {
         double factor, gain;
 
-        if (s->metric != NULL)
+        if (s->precond != NULL)
             mix_lengths(s, (double)k / MIXES);
         factor =
             fmin(s->plain / p2p_vec_norm2(view(s->dim, s->candidate)), s->second / second_length(s, s->candidate));
@@ -254,8 +254,8 @@ climb(push_search *s, double *out)
     for (int turn = 0; turn < (s->dim > SMALL_DIM ? 8 : 25) && s->status == P2P_OK; turn++) {
         double length;
 
-        if (s->metric != NULL && s->metric->has_hessians)
-            choose_metric_push(s);
+        if (s->precond != NULL && s->precond->has_hessians)
+            choose_precond_push(s);
         else
             choose_push(s);
         length = p2p_vec_norm2(view(s->dim, s->push));
@@ -323,8 +323,8 @@ search(push_search *s, const double *optimum, double *out)
 static void
 find_axes(const push_search *s, double *work)
 {
-    const size_t n = p2pi_column_metric_width(s->metric);
-    const double *w = s->metric->whitener;
+    const size_t n = p2pi_column_precond_width(s->precond);
+    const double *w = s->precond->whitener;
 
     p2pi_dense_multiply(P2P_F64, n, n, n, (p2pi_dense_factor){ w, n, 1 }, (p2pi_dense_factor){ w, n, 0 },
                         (p2pi_dense_product){ s->inverse, n, 0 });
@@ -333,11 +333,11 @@ find_axes(const push_search *s, double *work)
 }
 
 p2p_status
-p2pi_worst_push(const p2p_objective *honest, size_t nodes, size_t tolerated, const p2pi_column_metric *metric,
+p2pi_worst_push(const p2p_objective *honest, size_t nodes, size_t tolerated, const p2pi_column_precond *precond,
                 const double *optimum, double *push)
 {
     push_search s = {
-        .nodes = nodes, .dim = p2p_objective_dim(honest), .share = 1, .metric = metric, .worst = -INFINITY
+        .nodes = nodes, .dim = p2p_objective_dim(honest), .share = 1, .precond = precond, .worst = -INFINITY
     };
     double **const vectors[] = { &s.costs, &s.x,    &s.trial, &s.g,    &s.slope,
                                  &s.part,  &s.step, &s.wish,  &s.push, &s.candidate };
@@ -358,7 +358,7 @@ p2pi_worst_push(const p2p_objective *honest, size_t nodes, size_t tolerated, con
     s.scales = p2pi_arena_array(arena, nodes, sizeof *s.scales);
     work = p2pi_arena_array(arena, 2 * s.dim + nodes, sizeof *work);
     s.status = p2pi_arena_status(arena);
-    if (s.status == P2P_OK && metric != NULL)
+    if (s.status == P2P_OK && precond != NULL)
         find_axes(&s, work);
     if (s.status == P2P_OK)
         find_scales(&s, tolerated, work);

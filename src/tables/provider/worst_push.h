@@ -8,7 +8,7 @@
 #ifndef P2PI_WORST_PUSH_H
 #define P2PI_WORST_PUSH_H
 
-#include "core/aggregate/column_metric.h"
+#include "core/aggregate/column_precond.h"
 
 #include <p2popt/unstable/objective.h>
 
@@ -24,6 +24,6 @@ enum { P2PI_WORST_DIM = 1000 };
  * @return P2P_OK; P2P_ENOMEM; errors of the problems.
  */
 p2p_status p2pi_worst_push(const p2p_objective *honest, size_t nodes, size_t tolerated,
-                           const p2pi_column_metric *metric, const double *optimum, double *push);
+                           const p2pi_column_precond *precond, const double *optimum, double *push);
 
 #endif

@@ -83,7 +83,7 @@ blame_column(p2pi_study_admission *self, p2pi_cause cause, p2p_status status)
 }
 
 static p2p_status
-check_findings(const p2pi_rule_findings *findings, const p2p_node_config *config)
+check_findings(const p2pi_disclosure_risks *findings, const p2p_node_config *config)
 {
     if (findings->count == 0 || p2pi_table_of(config).accept_findings)
         return P2P_OK;
@@ -121,9 +121,9 @@ admit(p2pi_study_admission *self, const p2p_node_config *config, const p2pi_site
     if (p2pi_table_of(config).sent_log != NULL)
         P2P_TRY(p2pi_disclosure_open_log(&self->sent, site, p2pi_table_of(config).sent_log));
     self->table =
-        (p2pi_guarded_table){ self->record, p2pi_table_of(config).accept_findings ? self->findings.covers : NULL };
+        (p2pi_protected_table){ self->record, p2pi_table_of(config).accept_findings ? self->findings.covers : NULL };
     if (!site->study->study->is_exact)
-        self->guard = p2pi_rule_guard(&self->table);
+        self->filter = p2pi_disclosure_noise_filter(&self->table);
     return p2pi_table_record_add(self->record, self->setup.text);
 }
 
@@ -141,7 +141,7 @@ p2pi_study_admission_open(p2pi_study_admission *self, const p2p_node_config *con
                                       .sites = p2p_swarm_size(config->swarm),
                                       .rank = config->rank,
                                       .names = name_sites(config->swarm, self->arena),
-                                      .guard = &self->guard,
+                                      .filter = &self->filter,
                                       .warn = warn,
                                       .user = user,
                                       .guesses = &self->guesses };
@@ -162,7 +162,7 @@ void
 p2pi_study_admission_clear(p2pi_study_admission *self)
 {
     p2p_study_destroy(&self->unused);
-    p2pi_rule_findings_clear(&self->findings);
+    p2pi_disclosure_risks_clear(&self->findings);
     p2pi_sent_log_close(&self->sent);
     p2pi_table_record_destroy(&self->record);
     p2pi_arena_destroy(&self->arena);

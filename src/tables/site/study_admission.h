@@ -11,10 +11,10 @@
 typedef struct {
     p2pi_arena *arena;
     p2pi_study_setup setup;
-    p2pi_study_guard guard; /* without functions, the sums are exact */
+    p2pi_disclosure_filter filter; /* without functions, the sums are exact */
     p2pi_table_record *record;
-    p2pi_rule_findings findings;
-    p2pi_guarded_table table; /* of the guard */
+    p2pi_disclosure_risks findings;
+    p2pi_protected_table table; /* of the guard */
     p2pi_table_pin pin;
     p2pi_consent consent;
     p2pi_sent_log *sent;  /* NULL: none */

@@ -3,7 +3,7 @@
 #include "core/base/host.h"
 #include "core/base/text.h"
 #include "tables/data/origin.h"
-#include "tables/rule/study_rule.h"
+#include "tables/disclosure/disclosure_control.h"
 #include "tables/study/study_run.h"
 
 #include <stdlib.h>
@@ -72,8 +72,8 @@ open_sites(rehearsal *self, const char *origin, const char *const *tables)
 static p2p_status
 list_findings(const p2p_study *site)
 {
-    p2pi_rule_findings findings;
-    const p2p_status st = p2pi_rule_examine(&findings, site->site, NULL, (p2pi_minimum){ P2PI_SITE_ROWS_MIN, false },
+    p2pi_disclosure_risks findings;
+    const p2p_status st = p2pi_disclosure_examine(&findings, site->site, NULL, (p2pi_minimum){ P2PI_SITE_ROWS_MIN, false },
                                             (p2pi_minimum){ P2PI_LEVEL_ROWS_MIN, false });
 
     for (size_t i = 0; i < findings.count && st == P2P_OK; i++) {
@@ -84,7 +84,7 @@ list_findings(const p2p_study *site)
                          findings.lines[i].s);
         site->setup.warn(site->setup.user, line);
     }
-    p2pi_rule_findings_clear(&findings);
+    p2pi_disclosure_risks_clear(&findings);
     return st;
 }
 

@@ -129,10 +129,10 @@ set_weights(p2p_objective *self, const double *weights)
 
 /* Nodes that get their problems from these shards find the metric of the columns there. */
 static p2p_status
-find_metric(p2p_objective *self, const p2p_swarm *swarm, const double *weights)
+find_precond(p2p_objective *self, const p2p_swarm *swarm, const double *weights)
 {
     const size_t f = p2p_swarm_tolerated(swarm);
-    p2pi_column_metric shape, *metric;
+    p2pi_column_precond shape, *precond;
     size_t count;
     double *moments;
     p2p_status st;
@@ -140,19 +140,19 @@ find_metric(p2p_objective *self, const p2p_swarm *swarm, const double *weights)
     if (self->shards[0] == NULL || f == 0 || !p2pi_aggregator_is_for_gradients(p2p_swarm_get(swarm, "aggregator")) ||
         p2pi_column_moments_shape(&shape, self->problems[0], f) != NULL)
         return P2P_OK;
-    count = p2pi_column_metric_moments(&shape);
-    metric = p2pi_arena_take(self->shards[0]->arena, sizeof *metric);
+    count = p2pi_column_precond_moments(&shape);
+    precond = p2pi_arena_take(self->shards[0]->arena, sizeof *precond);
     shape.whitener = p2pi_arena_array(self->shards[0]->arena, 2 * count, sizeof *shape.whitener);
-    if (metric == NULL || shape.whitener == NULL)
+    if (precond == NULL || shape.whitener == NULL)
         return P2P_ENOMEM;
     if ((moments = calloc(self->nodes * count, sizeof *moments)) == NULL)
         return p2pi_fail_memory("moments", self->nodes * count * sizeof *moments);
-    *metric = shape;
+    *precond = shape;
     for (size_t rank = 0; rank < self->nodes; rank++)
-        p2pi_column_moments(metric, self->shards[rank], moments + rank * count);
-    st = p2pi_column_metric_find(metric, moments, weights, self->nodes, f);
+        p2pi_column_moments(precond, self->shards[rank], moments + rank * count);
+    st = p2pi_column_precond_find(precond, moments, weights, self->nodes, f);
     for (size_t rank = 0; rank < self->nodes && st == P2P_OK; rank++)
-        self->shards[rank]->metric = metric;
+        self->shards[rank]->precond = precond;
     free(moments);
     return st;
 }
@@ -167,13 +167,13 @@ p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm)
         return p2pi_fail_null(__func__);
     self->is_robust = p2p_swarm_tolerated(swarm) > 0;
     if (strcmp(p2p_swarm_get(swarm, "max-byzantine"), "0") == 0)
-        return find_metric(self, swarm, NULL);
+        return find_precond(self, swarm, NULL);
     if ((weights = calloc(self->nodes, sizeof *weights)) == NULL)
         return p2pi_fail_memory("weights", self->nodes * sizeof *weights);
     st = p2p_swarm_weights(swarm, self->problems[0], self->nodes, weights);
     if (st == P2P_OK) {
         set_weights(self, weights);
-        st = find_metric(self, swarm, weights);
+        st = find_precond(self, swarm, weights);
     }
     free(weights);
     return st;

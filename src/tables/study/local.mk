@@ -5,7 +5,7 @@ libinternal_la_SOURCES += \
 	%D%/study_plan.h \
 	%D%/site_values.h \
 	%D%/study_fit.c %D%/study_fit.h \
-	%D%/study_guard.h \
+	%D%/disclosure_filter.h \
 	%D%/study_levels.c %D%/study_levels.h \
 	%D%/study_run.c %D%/study_run.h \
 	%D%/study_site.c %D%/study_site.h \

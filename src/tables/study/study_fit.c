@@ -97,14 +97,14 @@ fill_exactly(const p2pi_study_fit *self, double *share)
 }
 
 p2p_status
-p2pi_study_fit_fill(const p2pi_study_fit *self, const p2pi_study_guard *guard, double *share)
+p2pi_study_fit_fill(const p2pi_study_fit *self, const p2pi_disclosure_filter *filter, double *share)
 {
-    if (guard->share == NULL)
+    if (filter->share == NULL)
         P2P_TRY(fill_exactly(self, share));
     else if (self->stage == P2PI_FIT_STEPS)
-        P2P_TRY(guard->share(guard->user, self->design, self->x, share));
+        P2P_TRY(filter->share(filter->user, self->design, self->x, share));
     else
-        P2P_TRY(guard->variances(guard->user, self->design, self->x, self->inverse, share));
+        P2P_TRY(filter->variances(filter->user, self->design, self->x, self->inverse, share));
     for (size_t i = 0; i < p2pi_study_fit_count(self); i++)
         if (!(fabs(share[i]) < largest_entry))
             return p2p_fail(P2P_EREFUSED, "the sums of %s overflow at a point", self->design->name);

@@ -9,7 +9,7 @@
 #define P2PI_STUDY_FIT_H
 
 #include "core/base/arena.h"
-#include "tables/study/study_guard.h"
+#include "tables/study/disclosure_filter.h"
 
 typedef enum { P2PI_FIT_STEPS, P2PI_FIT_SANDWICH, P2PI_FIT_DONE, P2PI_FIT_FAILED } p2pi_fit_stage;
 
@@ -48,7 +48,7 @@ p2p_status p2pi_study_fit_begin(p2pi_study_fit *self, p2pi_arena *arena);
 /** Entries of the next sum. 0: the fit has ended. */
 size_t p2pi_study_fit_count(const p2pi_study_fit *self);
 /** Write the share of this site. It is exact if the guard has no functions. Errors of the guard, and P2P_ENOMEM. */
-p2p_status p2pi_study_fit_fill(const p2pi_study_fit *self, const p2pi_study_guard *guard, double *share);
+p2p_status p2pi_study_fit_fill(const p2pi_study_fit *self, const p2pi_disclosure_filter *filter, double *share);
 void p2pi_study_fit_use(p2pi_study_fit *self, const double *sums);
 /** There is no sum, because a site has refused the point, or has reached its limit. */
 void p2pi_study_fit_refuse(p2pi_study_fit *self, int is_at_limit);

@@ -11,7 +11,7 @@
 
 enum { ENTRIES_MAX = 1 << 20 /* of the shares of all models */ };
 
-static const p2pi_study_guard no_guard;
+static const p2pi_disclosure_filter no_filter;
 
 static p2p_status
 open_run(p2p_study *self, const p2pi_study_setup *setup)
@@ -30,8 +30,8 @@ open_run(p2p_study *self, const p2pi_study_setup *setup)
     self->setup.text = p2pi_arena_text(self->arena, setup->text);
     self->setup.data = p2pi_arena_text(self->arena, setup->data);
     self->setup.names = names;
-    self->setup.guard = setup->guard != NULL ? setup->guard : &no_guard;
-    self->is_exact = setup->guard == NULL || self->plan->is_exact;
+    self->setup.filter = setup->filter != NULL ? setup->filter : &no_filter;
+    self->is_exact = setup->filter == NULL || self->plan->is_exact;
     models = self->plan->model_count;
     self->site_rows = p2pi_arena_array(self->arena, setup->sites, sizeof *self->site_rows);
     self->level_bytes = p2pi_arena_array(self->arena, setup->sites, sizeof *self->level_bytes);
@@ -114,12 +114,12 @@ has_coding(const p2pi_study_site *site, size_t column, double low)
 static p2p_status
 fill_counts(p2p_study *self, double *share)
 {
-    const p2pi_study_guard *guard = self->setup.guard;
+    const p2pi_disclosure_filter *filter = self->setup.filter;
     double *next = share + SITE_ROWS + self->setup.sites;
     p2p_status st = p2pi_table1_begin(&self->table1, self->site, self->arena);
 
-    if (st == P2P_OK && self->plan->has_table1 && guard->moments != NULL)
-        st = guard->moments(guard->user, self->table1.own, p2pi_table1_cells(&self->table1));
+    if (st == P2P_OK && self->plan->has_table1 && filter->moments != NULL)
+        st = filter->moments(filter->user, self->table1.own, p2pi_table1_cells(&self->table1));
     self->lacks_table1 = is_refusal(self, st);
     share[OUTSIDE] = (double)self->site->outside;
     share[INCOMPLETE] = (double)self->site->incomplete;
@@ -242,7 +242,7 @@ fill_refusals(p2p_study *self, double *share)
     for (size_t i = 0; i < self->plan->model_count; i++) {
         const p2pi_study_fit *fit = &self->fits[i];
         const p2p_status st =
-            p2pi_study_fit_count(fit) > 0 ? p2pi_study_fit_fill(fit, self->setup.guard, self->shares[i]) : P2P_OK;
+            p2pi_study_fit_count(fit) > 0 ? p2pi_study_fit_fill(fit, self->setup.filter, self->shares[i]) : P2P_OK;
 
         if (is_refusal(self, st))
             share[2 * i + (st == P2P_ENOSPC)] = 1;

@@ -21,7 +21,7 @@ typedef struct {
     const char *data;          /* the table of this site */
     size_t sites, rank;
     const char *const *names;      /* of the sites */
-    const p2pi_study_guard *guard; /* borrowed. NULL: a rehearsal with exact sums */
+    const p2pi_disclosure_filter *filter; /* borrowed. NULL: a rehearsal with exact sums */
     /** Gets the reason why this site refuses a sum, and its other warnings. It may be NULL. */
     void (*warn)(void *user, const char *line);
     void *user;

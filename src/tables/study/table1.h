@@ -2,7 +2,7 @@
 #ifndef P2PI_TABLE1_H
 #define P2PI_TABLE1_H
 
-#include "tables/study/study_guard.h"
+#include "tables/study/disclosure_filter.h"
 #include "tables/study/study_site.h"
 
 typedef struct {

@@ -12,7 +12,7 @@ Suite *rules_suite(void);
 Suite *columns_suite(void);
 Suite *attacks_suite(void);
 Suite *shares_suite(void);
-Suite *column_metric_suite(void);
+Suite *column_precond_suite(void);
 
 static p2p_view
 view(const double *x, size_t dim)
@@ -256,7 +256,7 @@ int
 main(void)
 {
     Suite *suites[] = { suite_create("aggregate"), rules_suite(),  columns_suite(),
-                        attacks_suite(),           shares_suite(), column_metric_suite() };
+                        attacks_suite(),           shares_suite(), column_precond_suite() };
     TCase *tc = tcase_create("interface");
 
     tcase_add_test(tc, mean_moves_towards_the_neighbours);

@@ -261,7 +261,7 @@ count_solution(void *user, const p2p_report *r)
     *(int *)user += r->end == P2P_END_TOLERANCE && is_near;
 }
 
-START_TEST(the_epochs_of_a_game_keep_to_the_prox_of_a_program)
+START_TEST(the_restart_cycles_of_a_game_keep_to_the_prox_of_a_program)
 {
     int solutions = 0;
 
@@ -332,7 +332,7 @@ sets_suite(void)
     tcase_add_checked_fixture(nodes, NULL, close_programs);
     tcase_add_loop_test(nodes, an_own_loop_solves_a_game_on_a_set, 0, 2);
     tcase_add_loop_test(nodes, neighbours_compare_the_whole_set, 0, 2);
-    tcase_add_test(nodes, the_epochs_of_a_game_keep_to_the_prox_of_a_program);
+    tcase_add_test(nodes, the_restart_cycles_of_a_game_keep_to_the_prox_of_a_program);
     suite_add_tcase(suite, nodes);
     return suite;
 }

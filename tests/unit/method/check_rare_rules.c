@@ -115,17 +115,17 @@ static void
 restart(uint32_t round)
 {
     static double memory[64];
-    const p2pi_metric metric = p2pi_metric_in(memory, DIM, false);
+    const p2pi_precond precond = p2pi_precond_in(memory, DIM, false);
 
-    *metric.head = (p2pi_metric_head){ .step_limit = P2P_STEP_LIMIT_MAX, .size = 1e6 };
+    *precond.head = (p2pi_precond_head){ .step_limit = P2P_STEP_LIMIT_MAX, .size = 1e6 };
     for (size_t k = 0; k < DIM; k++) {
-        metric.origin[k] = p2p_vec_get(p2pi_engine_iterate(t.swarm.engines[0]), k);
-        metric.gradient[k] = task.curvature[k] * (metric.origin[k] - t.optimum[k]);
-        metric.scales[k] = p2pi_scale_of(1 / sqrt(task.curvature[0]));
+        precond.origin[k] = p2p_vec_get(p2pi_engine_iterate(t.swarm.engines[0]), k);
+        precond.gradient[k] = task.curvature[k] * (precond.origin[k] - t.optimum[k]);
+        precond.scales[k] = p2pi_scale_of(1 / sqrt(task.curvature[0]));
     }
-    p2pi_metric_seal(&metric, 1, round);
+    p2pi_precond_seal(&precond, 1, round);
     for (size_t i = 0; i < t.n; i++)
-        ck_ok(p2pi_engine_adopt(t.swarm.engines[i], &metric, round, false));
+        ck_ok(p2pi_engine_adopt(t.swarm.engines[i], &precond, round, false));
 }
 
 /* The next gradients of node 0 are infinite. */
@@ -194,7 +194,7 @@ START_TEST(an_infinite_probe_leaves_a_finite_state)
 }
 END_TEST
 
-START_TEST(only_an_epoch_may_step_back_for_ever)
+START_TEST(only_a_restart_cycle_may_step_back_for_ever)
 {
     open_swarm("ring", 3);
     start("acold");
@@ -402,7 +402,7 @@ node_0_is_late(void *user, uint32_t round, size_t from, size_t to)
 START_TEST(a_late_edge_holds_a_node_near_its_references)
 {
     open_swarm("ring", 3);
-    start_with((p2pi_engine_config){ .method = "acold:step=0.01", .noisy_rounds = 300, .patient = 1 }, NULL);
+    start_with((p2pi_engine_config){ .method = "acold:step=0.01", .noisy_rounds = 300, .skips_stragglers = 1 }, NULL);
     ck_ok(lockstep_rounds(&t.swarm, 0, 200));
     const double before = first_entry();
 
@@ -456,7 +456,7 @@ rare_rules_suite(void)
     tcase_add_test(tc, a_range_with_a_decay_refuses_restarts);
     tcase_add_test(tc, a_step_back_ends_the_momentum);
     tcase_add_test(tc, an_infinite_probe_leaves_a_finite_state);
-    tcase_add_loop_test(tc, only_an_epoch_may_step_back_for_ever, 0, 2);
+    tcase_add_loop_test(tc, only_a_restart_cycle_may_step_back_for_ever, 0, 2);
     tcase_add_test(tc, a_joining_node_begins_with_the_inverse_curvature);
     tcase_add_loop_test(tc, rounding_errors_are_no_curvature, 0, 2);
     tcase_add_test(tc, a_probe_is_finite_if_the_gradients_vanish);

@@ -1,5 +1,5 @@
 /* Rounding, encoding and decoding of the preconditioner's triangular factor. */
-#include "core/metric/metric.h"
+#include "core/preconditioner/precond.h"
 #include "core/node/checks/factor_code.h"
 #include "runner.h"
 

@@ -362,7 +362,7 @@ START_TEST(a_check_needs_no_time_at_which_all_sites_are_present)
 END_TEST
 
 /* The node that has returned never meets the other one, and must not guess the dual vector of their edge. */
-START_TEST(epochs_make_progress_while_two_neighbours_take_turns)
+START_TEST(restart_cycles_make_progress_while_two_neighbours_take_turns)
 {
     begin_with(5, wan, KEYS("topology=complete", "data=sample:heart", "problem=logistic"), NULL);
     run_for(1);
@@ -378,7 +378,7 @@ START_TEST(epochs_make_progress_while_two_neighbours_take_turns)
 END_TEST
 
 /* The rounds slow down while the check waits for node 5. Node 6 then stands still, and costs only a short timeout. */
-START_TEST(a_long_call_does_not_raise_the_timeout)
+START_TEST(a_long_repair_does_not_raise_the_timeout)
 {
     begin(8, wan, NULL);
     run_for(1);
@@ -668,8 +668,8 @@ set_parent(size_t rank, uint32_t parent, uint32_t child)
 {
     p2pi_optimality *checks = machine(rank)->optimality;
 
-    checks->call.parent = p2pi_neighbour_of(checks->node, parent);
-    checks->call.is_root = false;
+    checks->repair.parent = p2pi_neighbour_of(checks->node, parent);
+    checks->repair.is_root = false;
     for (size_t i = 0; i < checks->node->near.degree; i++) {
         checks->of[i].is_child = checks->node->near.peers[i] == child;
         checks->duties[i] = checks->of[i].is_child ? P2PI_SENDS_WAVE : 0;
@@ -692,17 +692,17 @@ START_TEST(waves_that_circle_do_not_keep_a_failed_root_alive)
 END_TEST
 
 /* A node whose parent announces a junior root keeps its own root, whose promise the waves of that parent must not renew. */
-START_TEST(the_waves_of_a_new_root_do_not_renew_the_promise_of_the_old_one)
+START_TEST(the_waves_of_a_new_root_do_not_renew_the_lease_of_the_old_one)
 {
     begin_with(4, wan, KEYS("topology=path", "tolerance=1e-10"), problem_of);
     run_for(1);
     p2pi_optimality *checks = machine(3)->optimality;
-    const p2pi_call_terms old = checks->call.terms;
-    const p2pi_check_message call = { .wave = P2PI_WAVE_CALL, .call = { .root = 2, .since = 5, .until = old.until } };
+    const p2pi_repair_terms old = checks->repair.terms;
+    const p2pi_check_message repair = { .wave = P2PI_WAVE_REPAIR, .repair = { .root = 2, .since = 5, .lease_until = old.lease_until } };
 
-    p2pi_check_take_call(checks, 0, &call, NULL);
-    while (checks->call.terms.root == old.root && checks->call.terms.number == old.number) {
-        ck_assert_uint_eq(checks->call.terms.until, old.until);
+    p2pi_check_take_repair(checks, 0, &repair, NULL);
+    while (checks->repair.terms.root == old.root && checks->repair.terms.number == old.number) {
+        ck_assert_uint_eq(checks->repair.terms.lease_until, old.lease_until);
         ck_assert(p2pi_sim_run_step(run));
     }
     run_to_success();
@@ -798,7 +798,7 @@ count_messages(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, doub
         counts->site_updates += h.kind == P2PI_SITES;
         if (h.kind == P2PI_CHECK &&
             p2pi_check_message_read(message.bytes + message.len - h.payload, h.payload, &check))
-            counts->preconditioners[to] += check.wave == P2PI_WAVE_METRIC;
+            counts->preconditioners[to] += check.wave == P2PI_WAVE_PRECOND;
     }
     return 1;
 }
@@ -828,12 +828,12 @@ START_TEST(a_restarted_node_requests_the_preconditioner)
     message_counts counts = { 0 };
 
     begin_kind(1, wan);
-    while (p2pi_optimality_metric(machine(5)->optimality) == NULL)
+    while (p2pi_optimality_precond(machine(5)->optimality) == NULL)
         ck_assert(p2pi_sim_run_step(run));
     run_for(0.3);
     restart(5, 0.2);
     p2pi_sim_set_fate(p2pi_sim_run_network(run), count_messages, &counts);
-    while (p2pi_optimality_metric(machine(5)->optimality) == NULL || p2pi_members_live(machine(5)->members) < 7)
+    while (p2pi_optimality_precond(machine(5)->optimality) == NULL || p2pi_members_live(machine(5)->members) < 7)
         ck_assert(p2pi_sim_run_step(run));
     ck_assert_uint_lt(counts.preconditioners[5], machine(5)->node.near.degree);
     run_to_success();
@@ -882,23 +882,23 @@ START_TEST(a_restarted_node_keeps_its_timeout_until_it_has_measured_a_round)
 END_TEST
 
 /* Node 3 has found the root absent and taken its role. A neighbour that still follows the old root answers with its call. */
-START_TEST(a_shortened_promise_causes_no_echo)
+START_TEST(a_shortened_lease_causes_no_echo)
 {
     begin(8, wan, NULL);
     run_for(1);
     p2pi_optimality *checks = machine(3)->optimality;
     const uint32_t round = machine(3)->node.round;
     const uint64_t sent = p2pi_outbox_totals(machine(3)->outbox).bytes;
-    p2pi_check_message call = { .wave = P2PI_WAVE_CALL, .call = { .root = 0, .until = round + 100 } };
+    p2pi_check_message repair = { .wave = P2PI_WAVE_REPAIR, .repair = { .root = 0, .lease_until = round + 100 } };
 
-    checks->call.shortened = (p2pi_call_terms){ .root = 0, .until = round - 1 };
-    checks->call.terms = (p2pi_call_terms){ .root = 3, .until = round + 100 };
-    p2pi_check_take_call(checks, 0, &call, NULL);
+    checks->repair.shortened = (p2pi_repair_terms){ .root = 0, .lease_until = round - 1 };
+    checks->repair.terms = (p2pi_repair_terms){ .root = 3, .lease_until = round + 100 };
+    p2pi_check_take_repair(checks, 0, &repair, NULL);
     p2pi_outbox_flush(machine(3)->outbox);
     ck_assert_uint_eq(p2pi_outbox_totals(machine(3)->outbox).bytes, sent);
 
-    call.call.until = round - 1; /* a promise that has expired for everybody is still corrected */
-    p2pi_check_take_call(checks, 0, &call, NULL);
+    repair.repair.lease_until = round - 1; /* a promise that has expired for everybody is still corrected */
+    p2pi_check_take_repair(checks, 0, &repair, NULL);
     p2pi_outbox_flush(machine(3)->outbox);
     ck_assert_uint_gt(p2pi_outbox_totals(machine(3)->outbox).bytes, sent);
 }
@@ -955,8 +955,8 @@ faults_suite(void)
     tcase_add_loop_test(tc, own_loops_get_a_verdict_despite_a_cut_link, 0, 4);
     tcase_add_loop_test(tc, steady_churn_gets_a_verdict, 0, 3);
     tcase_add_test(tc, a_check_needs_no_time_at_which_all_sites_are_present);
-    tcase_add_test(tc, epochs_make_progress_while_two_neighbours_take_turns);
-    tcase_add_test(tc, a_long_call_does_not_raise_the_timeout);
+    tcase_add_test(tc, restart_cycles_make_progress_while_two_neighbours_take_turns);
+    tcase_add_test(tc, a_long_repair_does_not_raise_the_timeout);
     tcase_add_loop_test(tc, a_root_that_restarts_often_loses_its_role, 0, 3);
     tcase_add_test(tc, the_end_does_not_overtake_the_news_of_other_data);
     tcase_add_test(tc, two_nodes_that_return_after_the_verdict_get_it);
@@ -978,7 +978,7 @@ faults_suite(void)
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, end);
     tcase_add_test(tc, waves_that_circle_do_not_keep_a_failed_root_alive);
-    tcase_add_test(tc, the_waves_of_a_new_root_do_not_renew_the_promise_of_the_old_one);
+    tcase_add_test(tc, the_waves_of_a_new_root_do_not_renew_the_lease_of_the_old_one);
     tcase_add_test(tc, the_stop_round_does_not_overtake_the_result);
     tcase_add_test(tc, nobody_lingers_for_a_node_that_has_returned_for_the_result);
     tcase_add_test(tc, a_node_behind_a_relay_waits_for_the_bye);
@@ -991,7 +991,7 @@ faults_suite(void)
     tcase_add_test(tc, a_restarted_node_requests_the_preconditioner);
     tcase_add_test(tc, protocol_traffic_under_churn_does_not_swamp_the_compression);
     tcase_add_test(tc, a_restarted_node_keeps_its_timeout_until_it_has_measured_a_round);
-    tcase_add_test(tc, a_shortened_promise_causes_no_echo);
+    tcase_add_test(tc, a_shortened_lease_causes_no_echo);
     suite_add_tcase(suite, tc);
     return suite;
 }

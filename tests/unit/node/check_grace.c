@@ -607,15 +607,15 @@ START_TEST(each_check_resets_the_age_of_the_last_check)
 {
     p2p_health health = { .size = sizeof health };
     size_t checks = 0;
-    double figure = NAN;
+    double measure_value = NAN;
 
     begin_with_loss(4, 0, KEYS("method=nids:step=1e-300", "topology=ring", "tolerance=1e-10", "rounds=1000"));
     ck_ok(p2pi_machine_health_record(p2pi_sim_run_machine(run, 0)));
     for (double age = NAN; now() < 900; age = health.check_age) {
         run_for(1);
         ck_ok(p2pi_health_record_read(p2pi_machine_health(p2pi_sim_run_machine(run, 0)), &health, NULL, 0));
-        checks += health.check_age < age && health.residual == figure;
-        figure = health.residual;
+        checks += health.check_age < age && health.residual == measure_value;
+        measure_value = health.residual;
     }
     ck_assert_uint_gt(checks, 1);
 }

@@ -10,7 +10,7 @@ Suite *optimality_suite(void);
 Suite *overhead_suite(void);
 Suite *short_checks_suite(void);
 Suite *sketches_suite(void);
-Suite *metric_guards_suite(void);
+Suite *precond_guards_suite(void);
 Suite *factor_code_suite(void);
 Suite *rare_states_suite(void);
 Suite *sketch_guards_suite(void);
@@ -20,7 +20,7 @@ Suite *robust_rules_suite(void);
 Suite *noise_suite(void);
 Suite *sgd_faults_suite(void);
 Suite *plateau_suite(void);
-Suite *proof_suite(void);
+Suite *certificate_suite(void);
 Suite *control_suite(void);
 Suite *sim_suite(void);
 Suite *resync_suite(void);
@@ -44,14 +44,14 @@ Suite *members_suite(void);
 Suite *forgeries_suite(void);
 Suite *faults_suite(void);
 Suite *pace_suite(void);
-Suite *patience_suite(void);
+Suite *stragglers_suite(void);
 
 int
 main(void)
 {
     Suite *suites[] = {
         optimality_suite(),   overhead_suite(),      short_checks_suite(),
-        sketches_suite(),     metric_guards_suite(), column_statistics_suite(),
+        sketches_suite(),     precond_guards_suite(), column_statistics_suite(),
         swarm_suite(),        spellings_suite(),     termination_suite(),
         tree_suite(),         link_state_suite(),    byzantine_suite(),
         sim_suite(),          resync_suite(),        returns_suite(),
@@ -62,9 +62,9 @@ main(void)
         notices_suite(),      control_suite(),       endings_suite(),
         members_suite(),      forgeries_suite(),     robust_columns_suite(),
         robust_rules_suite(), noise_suite(),         sgd_faults_suite(),
-        plateau_suite(),      pace_suite(),          patience_suite(),
+        plateau_suite(),      pace_suite(),          stragglers_suite(),
         grace_suite(),        rare_states_suite(),   sketch_guards_suite(),
-        faults_suite(),       proof_suite(),         factor_code_suite(),
+        faults_suite(),       certificate_suite(),         factor_code_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

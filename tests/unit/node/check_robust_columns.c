@@ -1,5 +1,5 @@
 /* Sites with their own tables agree on their columns and on their metric, although node 0 changes its messages. */
-#include "core/aggregate/column_metric.h"
+#include "core/aggregate/column_precond.h"
 #include "core/base/cursor.h"
 #include "core/node/byzantine/bulletin.h"
 #include "core/node/protocol/components.h"
@@ -320,22 +320,22 @@ END_TEST
 /* ---- the metric: dose, two towns and the intercept */
 
 static void
-check_metric(void)
+check_precond(void)
 {
-    const p2pi_column_metric *first = office.machine[1]->provider->metric;
+    const p2pi_column_precond *first = office.machine[1]->provider->precond;
 
     for (uint32_t i = 1; i < nodes; i++) {
-        const p2pi_column_metric *metric = office.machine[i]->provider->metric;
+        const p2pi_column_precond *precond = office.machine[i]->provider->precond;
 
-        ck_assert_uint_eq(p2pi_column_metric_width(metric), 4);
-        ck_assert_mem_eq(metric->whitener, first->whitener, 16 * sizeof(double));
+        ck_assert_uint_eq(p2pi_column_precond_width(precond), 4);
+        ck_assert_mem_eq(precond->whitener, first->whitener, 16 * sizeof(double));
     }
     /* The ridge is 6.4, and no honest trace reaches 5. */
     for (size_t k = 0; k < 4; k++) {
         double unit[4] = { 0 }, length;
 
         unit[k] = 1;
-        length = p2pi_column_metric_length(first, (p2p_view){ unit, 4, P2P_F64 });
+        length = p2pi_column_precond_length(first, (p2p_view){ unit, 4, P2P_F64 });
         ck_assert_msg(length > 1 / sqrt(11.4) && length < 1 / sqrt(6.4), "column %zu has the length %g", k, length);
     }
 }
@@ -354,7 +354,7 @@ open_sites_with_lie(matrix_lie chosen)
 START_TEST(a_false_matrix_stops_no_node_and_splits_none)
 {
     open_sites_with_lie((matrix_lie)_i);
-    check_metric();
+    check_precond();
     ck_assert(lie == NO_LIE || lies_told >= 3);
     ck_assert_ptr_null(strstr(said.log, "weaker"));
     if (lie == WRONG_SIZE || lie == NO_MATRIX)
@@ -362,7 +362,7 @@ START_TEST(a_false_matrix_stops_no_node_and_splits_none)
 }
 END_TEST
 
-START_TEST(a_site_restarts_with_the_same_metric)
+START_TEST(a_site_restarts_with_the_same_preconditioner)
 {
     open_sites_with_lie(FALSE_WHITENER);
     office_kill(&office, 2);
@@ -371,13 +371,13 @@ START_TEST(a_site_restarts_with_the_same_metric)
         step();
     ck_assert_uint_ge(lies_told, 1);
     ck_assert_ptr_nonnull(office.machine[2]->provider->problem);
-    check_metric();
+    check_precond();
 }
 END_TEST
 
 START_TEST(all_nodes_get_the_same_variables_despite_a_false_hessian)
 {
-    const p2pi_metric *first;
+    const p2pi_precond *first;
     uint32_t round;
 
     is_raw = true;
@@ -388,10 +388,10 @@ START_TEST(all_nodes_get_the_same_variables_despite_a_false_hessian)
     run_to(round + 20);
     ck_with_log(&said, lie == NO_LIE || lies_told > 0, "node 0 has not sent lie %d", _i);
     ck_assert_ptr_null(strstr(said.log, "too few neighbours sent their model"));
-    first = p2pi_variables_metric(office.machine[1]->variables);
+    first = p2pi_variables_precond(office.machine[1]->variables);
     ck_assert_ptr_nonnull(first);
     for (uint32_t i = 2; i < nodes; i++)
-        ck_assert_mem_eq(p2pi_variables_metric(office.machine[i]->variables)->factor, first->factor,
+        ck_assert_mem_eq(p2pi_variables_precond(office.machine[i]->variables)->factor, first->factor,
                          10 * sizeof(double));
 }
 END_TEST
@@ -448,7 +448,7 @@ robust_columns_suite(void)
     tcase_add_loop_test(tc, a_false_matrix_stops_no_node_and_splits_none, NO_LIE, FALSE_WHITENER);
     tcase_add_loop_test(tc, all_nodes_get_the_same_variables_despite_a_false_hessian, NO_LIE, FALSE_WHITENER + 1);
     tcase_add_test(tc, a_column_of_one_site_is_named);
-    tcase_add_test(tc, a_site_restarts_with_the_same_metric);
+    tcase_add_test(tc, a_site_restarts_with_the_same_preconditioner);
     tcase_add_loop_test(tc, a_signed_post_is_valid_only_for_its_tag, 0, 2);
     suite_add_tcase(suite, tc);
     return suite;

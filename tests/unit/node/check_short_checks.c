@@ -63,12 +63,12 @@ static const setting settings[] = {
     { "method=acold", P2P_F32, 1, 0, EVERY_MESSAGE_ARRIVES },
     { "method=acold", P2P_F64, 1, 0, P2PI_WAVE_ITERATES },
     { "method=acold", P2P_F64, 1, 0, P2PI_WAVE_POINT },
-    { "method=acold", P2P_F64, 1, 0, P2PI_WAVE_METRIC },
+    { "method=acold", P2P_F64, 1, 0, P2PI_WAVE_PRECOND },
 };
 
 static const setting *now;
 static struct {
-    size_t messages[P2PI_WAVE_CALL + 1], bytes[P2PI_WAVE_CALL + 1], differences[P2PI_WAVE_CALL + 1];
+    size_t messages[P2PI_WAVE_REPAIR + 1], bytes[P2PI_WAVE_REPAIR + 1], differences[P2PI_WAVE_REPAIR + 1];
     double x[NODES][DIM];
     size_t converged;
 } seen;

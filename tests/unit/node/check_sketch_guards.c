@@ -1,7 +1,7 @@
-/* The rules of the sketches and of a face (core/metric) for functions and messages that are degenerate. */
+/* The rules of the sketches and of a face (core/preconditioner) for functions and messages that are degenerate. */
 #include "core/base/numeric/double_vectors.h"
-#include "core/metric/face.h"
-#include "core/metric/sketch_prox.h"
+#include "core/preconditioner/face.h"
+#include "core/preconditioner/sketch_prox.h"
 #include "runner.h"
 
 #include <math.h>
@@ -14,7 +14,7 @@ typedef double response(size_t k, double move);
 
 static p2pi_arena *arena;
 static p2p_problem *problem;
-static p2pi_metric metric; /* its origin is 0, and its scales are 1 */
+static p2pi_precond precond; /* its origin is 0, and its scales are 1 */
 static p2pi_hessian_sketch sketch;
 
 static p2p_status
@@ -34,7 +34,7 @@ prepare(size_t dim, const char *set)
 
     ck_ok(p2pi_arena_new(&arena));
     ck_ok(p2p_problem_callback(&problem, &table, NULL, P2P_F64));
-    metric = p2pi_metric_in(p2pi_arena_take(arena, p2pi_metric_bytes(dim, true)), dim, true);
+    precond = p2pi_precond_in(p2pi_arena_take(arena, p2pi_precond_bytes(dim, true)), dim, true);
     ck_ok(p2pi_sketch_init(&sketch, dim, RANK, 2 * RANK, arena));
 }
 
@@ -200,7 +200,7 @@ sums_of(response *respond)
     double change[DIM];
 
     ck_assert_ptr_nonnull(sums);
-    p2pi_sketch_sums_begin(sums, (p2pi_sketch_order){ RANK, true }, &metric, stream());
+    p2pi_sketch_sums_begin(sums, (p2pi_sketch_order){ RANK, true }, &precond, stream());
     p2p_vec_fill(vec(DIM, sums->reach), 1);
     do {
         p2pi_sketch_sums_aim(sums);
@@ -221,7 +221,7 @@ START_TEST(a_sum_without_the_sketch_of_a_child_is_not_used)
 }
 END_TEST
 
-START_TEST(a_linear_function_gives_the_metric_no_sketch)
+START_TEST(a_linear_function_gives_the_preconditioner_no_sketch)
 {
     prepare(DIM, NULL);
     ck_assert_uint_eq(p2pi_sketch_sums_conclude(sums_of(flat), 1), 0);
@@ -231,9 +231,9 @@ END_TEST
 static bool
 build_map(p2pi_sketch_map *map, uint8_t *bytes, size_t len)
 {
-    metric.sketch = bytes;
-    metric.head->sketch_bytes = (uint32_t)len;
-    return p2pi_sketch_map_build(map, &metric);
+    precond.sketch = bytes;
+    precond.head->sketch_bytes = (uint32_t)len;
+    return p2pi_sketch_map_build(map, &precond);
 }
 
 START_TEST(the_root_raises_a_level_that_the_nodes_would_refuse)
@@ -287,7 +287,7 @@ START_TEST(a_guessed_scale_does_not_count_for_the_units)
     p2pi_sketch_units units = { 0 };
 
     prepare(FEW, NULL);
-    p2pi_sketch_units_learn(&units, &(p2pi_measurement){ problem, &sums, 1, NULL, NULL }, &metric);
+    p2pi_sketch_units_learn(&units, &(p2pi_measurement){ problem, &sums, 1, NULL, NULL }, &precond);
     ck_assert_double_eq(units.flattest[1], 1);
     ck_assert_double_eq(units.typical, 1);
 }
@@ -312,7 +312,7 @@ START_TEST(the_prox_of_a_steep_sketch_finds_its_minimum)
     p2pi_sketch_map map = { problem, sketch, .rank = 2, .d = ones };
     p2pi_sketch_prox *prox = p2pi_sketch_prox_new(&map, arena);
 
-    p2pi_sketch_prox_build(prox, metric.origin);
+    p2pi_sketch_prox_build(prox, precond.origin);
     for (int trial = 0; trial < 200; trial++) {
         double y[FEW], u[FEW], g[FEW];
 
@@ -340,7 +340,7 @@ new_face(void)
 {
     p2pi_face face = p2pi_face_in(p2pi_arena_array(arena, p2pi_face_doubles(FEW), sizeof(double)), problem);
 
-    p2pi_face_build(&face, &metric, metric.held, 0);
+    p2pi_face_build(&face, &precond, precond.held, 0);
     return face;
 }
 
@@ -350,8 +350,8 @@ START_TEST(the_prox_of_a_face_projects_onto_a_simplex)
     p2p_random random = stream();
 
     prepare(FEW, "simplex");
-    metric.origin[1] = 1;
-    metric.held[0] = true;
+    precond.origin[1] = 1;
+    precond.held[0] = true;
     const p2pi_face face = new_face();
 
     for (int trial = 0; trial < 500; trial++) {
@@ -366,7 +366,7 @@ START_TEST(the_prox_of_a_face_projects_onto_a_simplex)
         p2pi_face_prox(&face, 1, z);
         p2pi_face_push(&face, z, move);
         for (size_t k = 0; k < FEW; k++)
-            ck_assert_double_eq_tol(metric.origin[k] + move[k], expected[k], 1e-9);
+            ck_assert_double_eq_tol(precond.origin[k] + move[k], expected[k], 1e-9);
     }
 }
 END_TEST
@@ -376,7 +376,7 @@ START_TEST(a_held_entry_does_not_disturb_the_prox_of_a_face)
     double z[FEW] = { 3 };
 
     prepare(FEW, "l1:lambda=1");
-    metric.held[0] = true;
+    precond.held[0] = true;
     const p2pi_face face = new_face();
 
     p2pi_face_prox(&face, 1, z);
@@ -391,12 +391,12 @@ START_TEST(a_steep_entry_of_a_simplex_leaves_the_others_their_digits)
     double z[FEW], x[FEW], found[FEW];
 
     prepare(FEW, "simplex");
-    metric.scales[0] = p2pi_scale_of(1e-12);
+    precond.scales[0] = p2pi_scale_of(1e-12);
     const p2pi_face face = new_face();
 
     p2p_random_normal(&random, FEW, z);
     p2pi_face_push(&face, z, x);
-    p2pi_face_locate(&face, &metric, x, found);
+    p2pi_face_locate(&face, &precond, x, found);
     for (size_t k = 0; k < face.rank; k++)
         ck_assert_double_eq_tol(found[k], z[k], 1e-9);
 }
@@ -417,7 +417,7 @@ sketch_guards_suite(void)
     tcase_add_test(tc, a_negative_curvature_counts_by_its_size);
     tcase_add_test(tc, probes_without_a_gradient_give_a_finite_sketch);
     tcase_add_test(tc, a_sum_without_the_sketch_of_a_child_is_not_used);
-    tcase_add_test(tc, a_linear_function_gives_the_metric_no_sketch);
+    tcase_add_test(tc, a_linear_function_gives_the_preconditioner_no_sketch);
     tcase_add_test(tc, the_root_raises_a_level_that_the_nodes_would_refuse);
     tcase_add_test(tc, a_sketch_with_extreme_numbers_is_refused);
     tcase_add_test(tc, a_program_begins_with_a_sketch_in_its_scales);

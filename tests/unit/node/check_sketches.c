@@ -1,4 +1,4 @@
-/* Above 128 entries, the metric has a sketch of the Hessian (check_sketch.c, core/metric/sketch_*.c). */
+/* Above 128 entries, the metric has a sketch of the Hessian (check_sketch.c, core/preconditioner/sketch_*.c). */
 #include "core/node/checks/check_message.h"
 #include "core/wire/bundle.h"
 #include "core/wire/short_header.h"
@@ -32,7 +32,7 @@ static const setting settings[] = {
     { "method=cold", P2P_F64, ONE_NORM, 1, 1e4, NO_FORGERY, 300 },
     { "method=dyna-cold", P2P_F64, BOUNDS, 1e4, 1e4, NO_FORGERY, 1000 },
     { "method=acold", P2P_F64, FREE, 1, 1e4, P2PI_WAVE_GRADIENTS, 1000 },
-    { "method=acold", P2P_F64, BOUNDS, 1, 1e4, P2PI_WAVE_METRIC, 1000 },
+    { "method=acold", P2P_F64, BOUNDS, 1, 1e4, P2PI_WAVE_PRECOND, 1000 },
 };
 
 static const setting *now;
@@ -41,7 +41,7 @@ static struct {
     double direction[STEEP][DIM];
 } plant;
 static struct {
-    size_t sketches[P2PI_WAVE_CALL + 1];
+    size_t sketches[P2PI_WAVE_REPAIR + 1];
     double x[NODES][DIM];
     size_t ended;
     uint32_t rounds;
@@ -170,7 +170,7 @@ START_TEST(steep_directions_cost_few_rounds)
 
     ck_assert_uint_eq(seen.ended, NODES);
     ck_assert_uint_le(seen.rounds, now->rounds);
-    ck_assert_uint_gt(seen.sketches[P2PI_WAVE_METRIC], 0);
+    ck_assert_uint_gt(seen.sketches[P2PI_WAVE_PRECOND], 0);
     for (size_t rank = 1; rank < NODES; rank++)
         ck_assert_mem_eq(seen.x[rank], seen.x[0], sizeof seen.x[0]);
     for (size_t k = 0; k < DIM; k++)

@@ -18,14 +18,14 @@ check_node_SOURCES = \
 	%D%/check_link_state.c \
 	%D%/check_locale.c \
 	%D%/check_members.c \
-	%D%/check_metric_guards.c \
+	%D%/check_precond_guards.c \
 	%D%/check_node.c \
 	%D%/check_noise.c \
 	%D%/check_optimality.c \
 	%D%/check_overhead.c \
 	%D%/check_pace.c \
 	%D%/check_notices.c \
-	%D%/check_patience.c \
+	%D%/check_stragglers.c \
 	%D%/check_column_statistics.c \
 	%D%/check_rare_states.c \
 	%D%/check_recovery.c \
@@ -34,7 +34,7 @@ check_node_SOURCES = \
 	%D%/check_returns.c \
 	%D%/check_robust_columns.c \
 	%D%/check_robust_rules.c \
-	%D%/check_proof.c \
+	%D%/check_certificate.c \
 	%D%/check_plateau.c \
 	%D%/check_sgd_faults.c \
 	%D%/check_short_checks.c \

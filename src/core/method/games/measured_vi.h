@@ -14,7 +14,7 @@
  * L_i counts only the part of the change that passes the projection. So an entry that a bound holds does not shorten the
  * steps, nor does a constant on a simplex.
  *
- * The checks scale the variables, restart the method, and may shorten its steps (core/metric/game_epoch.h).
+ * The checks scale the variables, restart the method, and may shorten its steps (core/preconditioner/game_cycle.h).
  *
  * Source: Malitsky, Tam, "A first-order algorithm for decentralised min-max problems", arXiv:2308.11876, has a fixed
  * step size and no compression.

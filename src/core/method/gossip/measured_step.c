@@ -177,7 +177,7 @@ end_probe(p2pi_measured_step *self, const p2p_context *m)
 
 /*
  * If many steps back do not help, f is at fault, and the run fails. After a restart the new variables may be at fault,
- * so the node holds on until a check ends the epoch. Test: only_an_epoch_may_step_back_for_ever.
+ * so the node holds on until a check ends the epoch. Test: only_a_restart_cycle_may_step_back_for_ever.
  */
 p2p_view
 p2pi_measured_step_ask(const p2pi_measured_step *self, p2p_context *m, p2p_view x)

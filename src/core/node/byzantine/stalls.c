@@ -10,8 +10,8 @@ enum { SLOWDOWN = 10 }; /* factor by which a site or a line may be slower than t
 enum { QUEUE_MAX = 3 }; /* a longer queue of waiting nodes does not raise the debt faster */
 
 /* All times are in timeouts. */
-static const double drop_debt = 1.5;        /* that a drop adds */
-static const double max_debt = 4;           /* that leads to a quarantine */
+static const double drop_penalty = 1.5;        /* that a drop adds */
+static const double max_penalty = 4;           /* that leads to a quarantine */
 static const double longest_tick = 0.25;    /* time that one tick can add to a lag */
 static const double queued_free_lag = 0.75; /* lag without debt, if nodes of a complete graph wait for this node */
 static const double catch_up_lag = 0.5;     /* wait for a neighbour that is catching up, in one attempt */
@@ -22,7 +22,7 @@ static const double repaid = 0.02;          /* debt that expires in one timeout 
 typedef struct {
     double lag, lagged_at;          /* timeouts in this hop; time of the last tick that counted */
     double work;                    /* seconds, as the neighbour has reported */
-    double debt;                    /* in timeouts */
+    double penalty;                    /* in timeouts */
     double transfer, last_transfer; /* seconds in which its pieces have arrived, in this hop and in the one before */
     int excused;                    /* in this hop, it has reported that it waits for another node */
     int catches_up;                 /* in this hop, it has reported progress in the rounds that it has missed */
@@ -127,9 +127,9 @@ p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout)
         account *a = &self->of[i];
 
         if (p2pi_takes_part(node, i))
-            a->debt = fmax(a->debt - repaid * self->passed, 0);
+            a->penalty = fmax(a->penalty - repaid * self->passed, 0);
         if (new_hop)
-            *a = (account){ 0, NAN, a->work, a->debt, .last_transfer = a->transfer, .reached = a->reached };
+            *a = (account){ 0, NAN, a->work, a->penalty, .last_transfer = a->transfer, .reached = a->reached };
         if (p2pi_is_arriving(node, i) && p2pi_takes_part(node, i))
             a->transfer += self->passed * self->timeout;
     }
@@ -191,8 +191,8 @@ p2pi_stalls_lags(p2pi_stalls *self, size_t i)
         p2pi_quorum_delayed(node, i, a->lag * self->timeout);
     if (a->lag <= free_lag(node))
         return P2PI_NO_CHANGE;
-    a->debt += self->passed * (1 + (double)node->tolerated * fmin(node->waiting, QUEUE_MAX));
-    if (a->debt <= max_debt && a->lag <= 1 + a->excused / (1.0 + node->waiting))
+    a->penalty += self->passed * (1 + (double)node->tolerated * fmin(node->waiting, QUEUE_MAX));
+    if (a->penalty <= max_penalty && a->lag <= 1 + a->excused / (1.0 + node->waiting))
         return P2PI_NO_CHANGE;
     return p2pi_because(P2PI_LOST, "it held up the round for %s%s",
                         p2p_quantity_format(P2P_TIME, a->lag * self->timeout).s,
@@ -204,12 +204,12 @@ p2pi_stalls_dropped(p2pi_stalls *self, size_t i)
 {
     account *a = &self->of[i];
 
-    a->debt = fmin(a->debt + drop_debt * fmin(a->lag, 1), max_debt);
-    return a->debt == max_debt;
+    a->penalty = fmin(a->penalty + drop_penalty * fmin(a->lag, 1), max_penalty);
+    return a->penalty == max_penalty;
 }
 
 bool
-p2pi_stalls_has_debt(const p2pi_stalls *self, size_t i)
+p2pi_stalls_has_penalty(const p2pi_stalls *self, size_t i)
 {
-    return self->of[i].debt > 0;
+    return self->of[i].penalty > 0;
 }

@@ -43,6 +43,6 @@ void p2pi_stalls_describe(const p2pi_stalls *self, p2pi_heartbeat *heartbeat);
 void p2pi_stalls_take(p2pi_stalls *self, const p2pi_node_message *message, const p2pi_heartbeat *heartbeat);
 /** A neighbour that lagged was dropped. Returns true if its debt has reached the limit. */
 bool p2pi_stalls_dropped(p2pi_stalls *self, size_t i);
-bool p2pi_stalls_has_debt(const p2pi_stalls *self, size_t i);
+bool p2pi_stalls_has_penalty(const p2pi_stalls *self, size_t i);
 
 #endif

@@ -4,13 +4,13 @@
  * must choose when they pay. PROTOCOL.md: "A check".
  *
  * The root of a check that has measured the curvature: it gets the estimate of the error, and decides about the next
- * metric (core/metric/metric.h).
+ * metric (core/preconditioner/precond.h).
  *
  * If the method has epochs, each check measures, except that a large table first waits for slow progress. Otherwise the
  * cheap residual comes first, and the checks measure only after it has met the tolerance.
  */
 #include "core/base/fail.h"
-#include "core/metric/descent.h"
+#include "core/preconditioner/descent.h"
 #include "core/node/checks/check_state.h"
 #include "core/node/checks/factor_code.h"
 
@@ -19,7 +19,7 @@
 #include <string.h>
 
 enum {
-    EPOCHS_PRICE = 150, /* rounds that a run with sketches needs at least, on the tables of BENCH=large */
+    CYCLES_PRICE = 150, /* rounds that a run with sketches needs at least, on the tables of BENCH=large */
     MATRIX_PRICE = 4    /* in rounds for each entry: a run needs a few Hessians, and each costs dim gradients */
 };
 
@@ -33,39 +33,39 @@ enum { LIMIT_SHRINK = 4 };
 enum { LIMIT_GROWTH = 2 };
 /* The step limit stays above 1 / (LIMIT_RANGE P2P_STEP_LIMIT_MAX). */
 enum { LIMIT_RANGE = 64 };
-/* The first check of a large table comes at the latest after EPOCHS_PRICE hops divided by this. */
+/* The first check of a large table comes at the latest after CYCLES_PRICE hops divided by this. */
 static const double FIRST_DELAY_DIVISOR = 3.0;
 /* Hops of the shortest epoch with a matrix, in addition to one hop for each entry. */
-enum { SHORTEST_EPOCH = 16 };
+enum { SHORTEST_CYCLE = 16 };
 /* An epoch with a confirmed matrix is at most this multiple of the last one. */
-enum { EPOCH_GROWTH = 2 };
+enum { CYCLE_GROWTH = 2 };
 /* A direction whose curvature is stretched by this factor costs the residual four digits of the error. */
 static const double HIDING_STRETCH = 1e4;
 /* Checks without progress that may follow each other at once, to confirm a matrix. */
 enum { REFINING_CHECKS = 3 };
 
 static bool
-has_epochs(const p2pi_optimality *self)
+has_cycles(const p2pi_optimality *self)
 {
-    return (self->flags & P2PI_CHECKS_EPOCHS) != 0;
+    return (self->flags & P2PI_CHECKS_CYCLES) != 0;
 }
 
 bool
 p2pi_check_measures(const p2pi_optimality *self)
 {
-    const bool is_due = p2pi_check_begins_with_epoch(self) || self->s->is_slow || self->s->is_close;
+    const bool is_due = p2pi_check_begins_with_cycle(self) || self->s->is_slow || self->s->is_close;
 
-    return self->sums.probes != NULL && (is_due || self->metric.head->epoch != 0);
+    return self->sums.probes != NULL && (is_due || self->precond.head->cycle != 0);
 }
 
 /*
  * With P2PI_CHECKS_WAIT, only a check can find that the run is slow and needs epochs. The first check therefore comes
- * after a part of EPOCHS_PRICE at the latest.
+ * after a part of CYCLES_PRICE at the latest.
  */
 double
 p2pi_check_first_delay_most(const p2pi_optimality *self)
 {
-    return self->flags & P2PI_CHECKS_WAIT ? EPOCHS_PRICE / FIRST_DELAY_DIVISOR : INFINITY;
+    return self->flags & P2PI_CHECKS_WAIT ? CYCLES_PRICE / FIRST_DELAY_DIVISOR : INFINITY;
 }
 
 /*
@@ -76,12 +76,12 @@ bool
 p2pi_check_finds_slow(p2pi_optimality *self, const p2pi_findings *found)
 {
     const double digits = -log(p2pi_residual_goal(self->problem));
-    const double missing = log(found->figure / found->goal);
+    const double missing = log(found->measure_value / found->goal);
     const double spent = (double)self->s->copied - self->origin;
 
     if (!(self->flags & P2PI_CHECKS_WAIT) || p2pi_check_measures(self))
         return false;
-    self->s->is_slow = spent * missing > EPOCHS_PRICE * fmax(digits - missing, 0);
+    self->s->is_slow = spent * missing > CYCLES_PRICE * fmax(digits - missing, 0);
     return self->s->is_slow;
 }
 
@@ -90,8 +90,8 @@ p2pi_check_has_curvature(const p2pi_optimality *self)
 {
     const p2pi_curvature_head *head = &p2pi_probes_sums(self->sums.probes)->head;
 
-    return self->s->terms == self->node->tree.size && !(head->flags & P2PI_OTHER_METRIC) &&
-           head->epoch == self->metric.head->epoch;
+    return self->s->terms == self->node->tree.size && !(head->flags & P2PI_OTHER_PRECOND) &&
+           head->cycle == self->precond.head->cycle;
 }
 
 /* ---- the next metric */
@@ -131,24 +131,24 @@ does_well(const p2pi_optimality *self, const p2pi_newton_result *e)
  * continues while it gains digits fast. A large program then renews a metric that no longer fits (check_fit.c). Any
  * other epoch continues until it is over, and longer if it keeps its sketch. A trial point is only a guess,
  * so it begins an epoch only to leave a saddle. Tests: test_a_run_leaves_a_saddle_as_soon_as_a_trial_point_shows_it,
- * an_epoch_ends_early_at_its_radius.
+ * a_restart_cycle_ends_early_at_its_radius.
  */
 static bool
-renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_result *e, p2pi_fit fit)
+renews(const p2pi_optimality *self, const p2pi_precond *next, const p2pi_newton_result *e, p2pi_fit fit)
 {
     if (self->s->is_trial)
         return e->kind == P2PI_IS_SADDLE;
     if (next->head->asks_hessian || self->s->backtracks > 0 || e->is_at_radius || needs_more_digits(self, e))
         return true;
-    if (self->call.is_open && !self->meets_tolerance) /* a site that misses rounds counts only by the correction */
+    if (self->repair.is_open && !self->meets_tolerance) /* a site that misses rounds counts only by the correction */
         return true;
     if (does_well(self, e))
         return false;
-    if (p2pi_check_follows_fit(self) && self->metric.head->epoch != 0)
+    if (p2pi_check_follows_fit(self) && self->precond.head->cycle != 0)
         return fit.is_stale || fit.is_flat || self->s->order.rank > 0;
-    const bool keeps_sketch = self->metric.head->sketch_bytes > 0 && self->s->order.rank == 0;
+    const bool keeps_sketch = self->precond.head->sketch_bytes > 0 && self->s->order.rank == 0;
 
-    return !keeps_sketch && p2pi_check_epoch_is_over(self);
+    return !keeps_sketch && p2pi_check_cycle_is_over(self);
 }
 
 /*
@@ -159,7 +159,7 @@ renews(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_r
 static double
 step_limit(const p2pi_optimality *self)
 {
-    const double last = self->metric.head->epoch != 0 ? self->metric.head->step_limit : P2P_STEP_LIMIT_MAX;
+    const double last = self->precond.head->cycle != 0 ? self->precond.head->step_limit : P2P_STEP_LIMIT_MAX;
 
     return fmin(fmax(self->s->backtracks > 0 ? last / LIMIT_SHRINK : LIMIT_GROWTH * last,
                      1.0 / (LIMIT_RANGE * P2P_STEP_LIMIT_MAX)),
@@ -183,21 +183,21 @@ keep_replaced(p2pi_optimality *self, const p2pi_newton_result *e)
 
     if (e->kind != P2PI_IS_STATIONARY)
         return;
-    if (self->metric.head->has_matrix && self->replaced.factor == NULL)
+    if (self->precond.head->has_matrix && self->replaced.factor == NULL)
         self->replaced.factor = p2pi_arena_array(self->node->arena, entries, sizeof(double));
     self->replaced.made = self->s->check.made;
-    self->replaced.has_matrix = self->metric.head->has_matrix && self->replaced.factor != NULL;
+    self->replaced.has_matrix = self->precond.head->has_matrix && self->replaced.factor != NULL;
     if (self->replaced.has_matrix)
-        memcpy(self->replaced.factor, self->metric.factor, entries * sizeof(double));
+        memcpy(self->replaced.factor, self->precond.factor, entries * sizeof(double));
 }
 
 /* residual: at the origin of the next metric; NaN: unknown. */
 static void
-renew(p2pi_optimality *self, const p2pi_metric *next, double residual)
+renew(p2pi_optimality *self, const p2pi_precond *next, double residual)
 {
     next->head->step_limit = step_limit(self);
     p2pi_check_round_gradient(self, next, final_residual(self, residual));
-    p2pi_check_publish_metric(self, next);
+    p2pi_check_publish_precond(self, next);
 }
 
 /*
@@ -248,7 +248,7 @@ needs_matrix(const p2pi_optimality *self, p2pi_demand demand, const p2pi_newton_
  * residuals so far, so the history begins again.
  */
 static void
-ask_for_hessian(p2pi_optimality *self, const p2pi_metric *next, p2pi_newton_result *e)
+ask_for_hessian(p2pi_optimality *self, const p2pi_precond *next, p2pi_newton_result *e)
 {
     next->head->asks_hessian = true;
     e->kind = P2PI_UNSOLVED;
@@ -270,14 +270,14 @@ note_residual(p2pi_optimality *self, double residual)
  * or a site has missed rounds.
  */
 static void
-complete_metric(p2pi_optimality *self, const p2pi_metric *next, p2pi_fit fit, bool keeps_long_probes)
+complete_precond(p2pi_optimality *self, const p2pi_precond *next, p2pi_fit fit, bool keeps_long_probes)
 {
     p2pi_check_attach_sketch(self, next, fit.is_stale);
     if (!p2pi_check_follows_fit(self))
         return;
     next->head->asks_long_probes =
         (fit.has_collapsed || keeps_long_probes) && p2pi_sketch_kind_of(next) != P2PI_PLAIN_UNITS;
-    next->head->continues = step_limit(self) == P2P_STEP_LIMIT_MAX && !self->call.is_open;
+    next->head->continues = step_limit(self) == P2P_STEP_LIMIT_MAX && !self->repair.is_open;
 }
 
 /*
@@ -285,7 +285,7 @@ complete_metric(p2pi_optimality *self, const p2pi_metric *next, p2pi_fit fit, bo
  * metric asks for no such probes. A matrix would not outlast a stale metric.
  */
 static void
-choose_metric(p2pi_optimality *self, p2pi_demand demand, const p2pi_metric *next, p2pi_newton_result *e)
+choose_precond(p2pi_optimality *self, p2pi_demand demand, const p2pi_precond *next, p2pi_newton_result *e)
 {
     const bool is_blurred = (p2pi_probes_sums(self->sums.probes)->head.flags & P2PI_BLURRED) != 0;
     const bool is_withheld = is_blurred && e->kind != P2PI_UNSOLVED;
@@ -306,7 +306,7 @@ choose_metric(p2pi_optimality *self, p2pi_demand demand, const p2pi_metric *next
     if (!is_renewed)
         return;
     if (!next->head->asks_hessian)
-        complete_metric(self, next, fit, is_blurred && !is_withheld);
+        complete_precond(self, next, fit, is_blurred && !is_withheld);
     if (next->head->has_matrix) /* only now, because the stopping criterion uses the unrounded factor */
         p2pi_factor_round(next->dim, next->factor);
     keep_replaced(self, e);
@@ -319,24 +319,24 @@ p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_resul
     const size_t dim = self->node->dim;
     const bool has_hessian = p2pi_curvature_has_hessian(p2pi_probes_sums(self->sums.probes));
     const size_t of_sketch = has_hessian ? 0 : p2pi_sketch_bytes_most(dim);
-    const size_t bytes = 2 * dim * sizeof(double) + p2pi_metric_bytes(dim, has_hessian) + of_sketch;
+    const size_t bytes = 2 * dim * sizeof(double) + p2pi_precond_bytes(dim, has_hessian) + of_sketch;
     double *memory = malloc(bytes);
     p2pi_measurement m = { self->problem, p2pi_probes_sums(self->sums.probes), self->s->evidence.weight, memory,
                            NULL };
-    p2pi_metric next;
+    p2pi_precond next;
     p2p_status st;
 
     if (memory == NULL)
         return p2pi_fail_memory("metric", bytes);
     m.g = memory + dim;
-    next = p2pi_metric_in(memory + 2 * dim, dim, has_hessian);
+    next = p2pi_precond_in(memory + 2 * dim, dim, has_hessian);
     p2p_vec_convert((p2p_vec){ m.x, dim, P2P_F64 }, p2p_view_of(self->point));
     p2p_vec_convert((p2p_vec){ m.g, dim, P2P_F64 }, p2p_view_of(self->sum));
-    st = p2pi_newton_estimate(&m, &self->metric, demand, &next, out);
+    st = p2pi_newton_estimate(&m, &self->precond, demand, &next, out);
     if (st == P2P_OK && !has_hessian)
-        p2pi_sketch_units_learn(&self->s->units, &m, &self->metric);
+        p2pi_sketch_units_learn(&self->s->units, &m, &self->precond);
     if (st == P2P_OK)
-        choose_metric(self, demand, &next, out);
+        choose_precond(self, demand, &next, out);
     free(memory);
     return st;
 }
@@ -361,15 +361,15 @@ lacks_only_confirmation(const p2pi_optimality *self, const p2pi_newton_result *e
 double
 p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_result *e, double usual)
 {
-    const double shortest = SHORTEST_EPOCH + (double)self->node->dim;
+    const double shortest = SHORTEST_CYCLE + (double)self->node->dim;
     const double last = self->s->history.at[0] - self->s->history.at[1];
 
-    if (self->node->dim > P2PI_SMALL_MOST && !self->metric.head->asks_hessian)
+    if (self->node->dim > P2PI_SMALL_MOST && !self->precond.head->asks_hessian)
         return self->s->history.fit.delay > 0 ? fmin(usual, self->s->history.fit.delay) : usual;
     if ((isnan(e->error) || lacks_only_confirmation(self, e)) && self->s->history.since == 0)
         return 0;
-    if (has_epochs(self))
-        return e->is_confirmed && !e->is_at_radius ? fmax(fmin(usual, EPOCH_GROWTH * last), shortest) : shortest;
+    if (has_cycles(self))
+        return e->is_confirmed && !e->is_at_radius ? fmax(fmin(usual, CYCLE_GROWTH * last), shortest) : shortest;
     return !e->is_confirmed && self->s->history.since < REFINING_CHECKS ? 0 : usual;
 }
 
@@ -380,17 +380,17 @@ p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_resu
  * test of descent before. Test: a_resumed_solution_does_not_backtrack.
  */
 static bool
-ends_epoch(const p2pi_optimality *self)
+ends_cycle(const p2pi_optimality *self)
 {
-    return p2pi_optimality_metric(self) != NULL && !self->repeats;
+    return p2pi_optimality_precond(self) != NULL && !self->repeats;
 }
 
 bool
 p2pi_check_rises(const p2pi_optimality *self)
 {
-    if (!ends_epoch(self) || self->s->backtracks == P2PI_BACKTRACKS_MOST || !p2pi_check_has_curvature(self))
+    if (!ends_cycle(self) || self->s->backtracks == P2PI_BACKTRACKS_MOST || !p2pi_check_has_curvature(self))
         return false;
-    return !p2pi_descends(self->problem, &self->metric, &p2pi_probes_sums(self->sums.probes)->head,
+    return !p2pi_descends(self->problem, &self->precond, &p2pi_probes_sums(self->sums.probes)->head,
                           p2p_view_of(self->point), p2p_view_of(self->sum), self->s->evidence.weight);
 }
 
@@ -402,11 +402,11 @@ p2pi_check_rises(const p2pi_optimality *self)
 bool
 p2pi_check_reject_point(p2pi_optimality *self)
 {
-    if (!ends_epoch(self) || self->s->is_trial)
+    if (!ends_cycle(self) || self->s->is_trial)
         return false;
     if (self->s->backtracks < P2PI_BACKTRACKS_MOST)
         return true;
-    renew(self, &self->metric, NAN);
+    renew(self, &self->precond, NAN);
     return false;
 }
 
@@ -420,7 +420,7 @@ p2pi_check_backtrack(p2pi_optimality *self)
     const double share = self->s->backtracks + 1 < P2PI_BACKTRACKS_MOST ? BACKTRACK_SHARE : 0;
 
     for (size_t k = 0; k < self->node->dim; k++) {
-        const double c_k = self->metric.origin[k];
+        const double c_k = self->precond.origin[k];
 
         p2p_vec_set(self->sum, k, c_k + share * (p2p_vec_get(p2p_view_of(self->point), k) - c_k));
     }
@@ -432,12 +432,12 @@ p2pi_check_backtrack(p2pi_optimality *self)
 double *
 p2pi_optimality_hessian(const p2pi_optimality *self)
 {
-    if (self == NULL || self->metric.head == NULL)
+    if (self == NULL || self->precond.head == NULL)
         return NULL;
-    const bool is_private = p2pi_check_has_private_metric(self);
-    const bool has_matrix = is_private ? self->replaced.has_matrix : self->metric.head->has_matrix != 0;
-    const double *r = is_private ? self->replaced.factor : self->metric.factor;
-    const size_t n = self->metric.dim;
+    const bool is_private = p2pi_check_has_private_precond(self);
+    const bool has_matrix = is_private ? self->replaced.has_matrix : self->precond.head->has_matrix != 0;
+    const double *r = is_private ? self->replaced.factor : self->precond.factor;
+    const size_t n = self->precond.dim;
     double *hessian = has_matrix ? calloc(n * n, sizeof *hessian) : NULL;
 
     for (size_t i = 0; hessian != NULL && i < n; i++)
@@ -448,7 +448,7 @@ p2pi_optimality_hessian(const p2pi_optimality *self)
 }
 
 bool
-p2pi_check_has_private_metric(const p2pi_optimality *self)
+p2pi_check_has_private_precond(const p2pi_optimality *self)
 {
     return self->s->wave == P2PI_WAVE_END && self->replaced.made != 0 && self->replaced.made == self->s->result.made;
 }

@@ -5,7 +5,7 @@
  * Each message names the point of its sender. This knowledge may be out of date, for example after a restart. The receiver
  * then ignores the message, as if it was lost, and names its point again when the root calls (check_calls.c).
  *
- * The triangular factor at the end of a METRIC is replaced by its lossless code (factor_code.h) in the same way.
+ * The triangular factor at the end of a PRECOND is replaced by its lossless code (factor_code.h) in the same way.
  */
 #include "core/compress/coding/difference_code.h"
 #include "core/node/checks/check_state.h"
@@ -21,8 +21,8 @@ typedef struct {
 static coded_part
 part_of(const p2pi_optimality *self, const p2pi_check_message *m, size_t start)
 {
-    if (m->wave == P2PI_WAVE_METRIC)
-        return (coded_part){ start + sizeof(p2pi_metric_head), 2 * self->node->dim * sizeof(double) };
+    if (m->wave == P2PI_WAVE_PRECOND)
+        return (coded_part){ start + sizeof(p2pi_precond_head), 2 * self->node->dim * sizeof(double) };
     return (coded_part){ start, p2pi_check_vector_bytes(self) };
 }
 
@@ -45,7 +45,7 @@ new_packet(p2pi_optimality *self, size_t len, const void *payload)
 static size_t
 factor_bytes(const p2pi_optimality *self, const p2pi_check_message *m)
 {
-    const bool has_factor = m->wave == P2PI_WAVE_METRIC && (m->flags & P2PI_HAS_HESSIAN);
+    const bool has_factor = m->wave == P2PI_WAVE_PRECOND && (m->flags & P2PI_HAS_HESSIAN);
 
     return has_factor && self->node->dim <= P2PI_MATRIX_MOST ? p2pi_triangle(self->node->dim) * sizeof(double) : 0;
 }
@@ -62,7 +62,7 @@ shorten_factor(p2pi_optimality *self, const p2pi_check_message *m, p2pi_packet *
     if (scratch == NULL)
         return;
     uint8_t *payload = scratch->bytes + P2PI_HEADER_BYTES;
-    const size_t coded = p2pi_factor_encode(self->node->dim, self->metric.factor, payload + len - bytes, bytes - 1);
+    const size_t coded = p2pi_factor_encode(self->node->dim, self->precond.factor, payload + len - bytes, bytes - 1);
     p2pi_packet *shorter = coded > 0 ? new_packet(self, len - bytes + coded, payload) : NULL;
 
     p2pi_packet_release(self->node, &scratch);
@@ -76,10 +76,10 @@ static uint8_t *
 write_code(const p2pi_optimality *self, const p2pi_check_message *m, p2p_vec point, uint8_t *out, const uint8_t *end)
 {
     const p2pi_difference_reference from = reference_of(m, point);
-    const p2p_view origin = { self->metric.origin, self->metric.dim, P2P_F64 };
-    const p2p_view gradient = { self->metric.gradient, self->metric.dim, P2P_F64 };
+    const p2p_view origin = { self->precond.origin, self->precond.dim, P2P_F64 };
+    const p2p_view gradient = { self->precond.gradient, self->precond.dim, P2P_F64 };
 
-    if (m->wave != P2PI_WAVE_METRIC) {
+    if (m->wave != P2PI_WAVE_PRECOND) {
         const p2p_view x = p2p_view_of(m->wave == P2PI_WAVE_POINT ? self->point : self->sum);
 
         return p2pi_difference_write(x, from, m->bits > 0 ? m->bits : 1, out, end);
@@ -169,7 +169,7 @@ read_code(const p2pi_optimality *self, const p2pi_check_message *m, const uint8_
     const p2pi_difference_reference from = reference_of(m, self->point);
     const size_t dim = self->node->dim;
 
-    if (m->wave != P2PI_WAVE_METRIC)
+    if (m->wave != P2PI_WAVE_PRECOND)
         return p2pi_difference_read(code, end, from, (p2p_vec){ out, dim, self->node->type });
     code = p2pi_difference_read(code, end, from, (p2p_vec){ out, dim, P2P_F64 });
     if (code == NULL)
@@ -227,7 +227,7 @@ expand_factor(p2pi_optimality *self, p2pi_node_message *message, const p2pi_chec
 {
     const uint8_t *payload = message->packet->bytes + P2PI_HEADER_BYTES;
     const size_t len = message->packet->len - P2PI_HEADER_BYTES;
-    const size_t whole_len = start + p2pi_metric_bytes(self->node->dim, true);
+    const size_t whole_len = start + p2pi_precond_bytes(self->node->dim, true);
     const size_t at = whole_len - factor_bytes(self, m);
 
     if (len <= at || len >= whole_len)

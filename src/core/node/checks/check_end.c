@@ -75,7 +75,7 @@ p2pi_check_ends_run(const p2pi_optimality *self, const p2pi_check_result *result
 static bool
 may_have_counted(const p2pi_optimality *self)
 {
-    if (p2pi_check_is_called(self, self->s->check) && p2pi_rank_set_has(self->call.sites, self->node->rank))
+    if (p2pi_check_is_repairing(self, self->s->check) && p2pi_rank_set_has(self->repair.sites, self->node->rank))
         return true;
     return self->present.lacks_start && self->receipt.made == 0;
 }
@@ -281,7 +281,7 @@ static bool
 may_lack_point(const p2pi_optimality *self, size_t i)
 {
     const p2pi_node_edge *edge = &self->node->edges[i];
-    const bool has_moved_on = self->call.terms.number > 0 || self->s->evaluated.made != self->s->result.made;
+    const bool has_moved_on = self->repair.terms.number > 0 || self->s->evaluated.made != self->s->result.made;
 
     return result_lacks(self, i) || has_moved_on || edge->restored > 0 || edge->state != P2PI_LIVE;
 }
@@ -351,8 +351,8 @@ p2pi_optimality_describe_ray(const p2pi_optimality *self, p2p_verdict *out)
     if (self == NULL || !p2pi_optimality_verdict(self).has_ray)
         return;
     out->has_ray = 1;
-    if (self->game != NULL && self->metric.head->epoch != 0)
-        out->growing_count = p2pi_game_ray_entries(self->problem, &self->metric, out->growing, most);
+    if (self->game != NULL && self->precond.head->cycle != 0)
+        out->growing_count = p2pi_game_ray_entries(self->problem, &self->precond, out->growing, most);
 }
 
 const p2pi_scores *

@@ -29,7 +29,7 @@ p2pi_check_follows_fit(const p2pi_optimality *self)
 {
     const bool is_large_program = self->node->dim > P2PI_SMALL_MOST && !p2pi_problem_is_built_in(self->problem);
 
-    return is_large_program && (self->flags & P2PI_CHECKS_EPOCHS) && !self->metric.head->asks_hessian;
+    return is_large_program && (self->flags & P2PI_CHECKS_CYCLES) && !self->precond.head->asks_hessian;
 }
 
 void
@@ -42,7 +42,7 @@ p2pi_optimality_note_step(p2pi_optimality *self, double step)
 static bool
 has_collapsed(const p2pi_optimality *self)
 {
-    const double usual = fmin(fmin(1 / (double)self->node->tree.size, USUAL_STEP), self->metric.head->step_limit);
+    const double usual = fmin(fmin(1 / (double)self->node->tree.size, USUAL_STEP), self->precond.head->step_limit);
 
     return self->s->step < COLLAPSE_SHARE * usual;
 }
@@ -52,13 +52,13 @@ has_collapsed(const p2pi_optimality *self)
  * metric has any. Test: steep_directions_cost_few_rounds.
  */
 static bool
-has_other_scales(const p2pi_optimality *self, const p2pi_metric *next)
+has_other_scales(const p2pi_optimality *self, const p2pi_precond *next)
 {
     const p2pi_curvature_sums *sums = p2pi_probes_sums(self->sums.probes);
     double largest = 0, sum = 0, count = 0;
 
     for (size_t k = 0; k < next->dim; k++) {
-        const double octaves = (next->scales[k] - self->metric.scales[k]) / (double)P2PI_SCALES_PER_OCTAVE;
+        const double octaves = (next->scales[k] - self->precond.scales[k]) / (double)P2PI_SCALES_PER_OCTAVE;
 
         if (sums->scales[k] > P2PI_SCALE_MOST || p2pi_is_at_limit(p2pi_limits_of(self->problem, k), next->origin[k]))
             continue;
@@ -66,19 +66,19 @@ has_other_scales(const p2pi_optimality *self, const p2pi_metric *next)
         sum += octaves;
         count++;
     }
-    if (p2pi_sketch_kind_of(&self->metric) != P2PI_ONLY_FLAT)
+    if (p2pi_sketch_kind_of(&self->precond) != P2PI_ONLY_FLAT)
         return fabs(sum) > STALE_OCTAVES * count;
     return largest > STALE_OCTAVES;
 }
 
 p2pi_fit
-p2pi_check_fit(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_result *e)
+p2pi_check_fit(const p2pi_optimality *self, const p2pi_precond *next, const p2pi_newton_result *e)
 {
     const p2pi_curvature_sums *sums = p2pi_probes_sums(self->sums.probes);
     const bool has_overshot = self->s->backtracks > 0 || e->is_at_radius;
     p2pi_fit fit = { 0 };
 
-    if (!p2pi_check_follows_fit(self) || self->metric.head->epoch == 0 || self->s->is_trial)
+    if (!p2pi_check_follows_fit(self) || self->precond.head->cycle == 0 || self->s->is_trial)
         return fit;
     fit.has_collapsed = has_collapsed(self);
     fit.is_stale = has_overshot || has_other_scales(self, next);

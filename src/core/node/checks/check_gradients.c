@@ -31,8 +31,8 @@ p2pi_check_need
 p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p_status *status)
 {
     const p2pi_check_need need = self->sums.need;
-    const bool is_called = self->node->grace > 0 && self->call.is_open;
-    const uint64_t wait = self->kind->asks_in_step && !is_called ? 2 * (uint64_t)self->node->graph.diameter : 0;
+    const bool is_repairing = self->node->grace > 0 && self->repair.is_open;
+    const uint64_t wait = self->kind->asks_in_step && !is_repairing ? 2 * (uint64_t)self->node->graph.diameter : 0;
 
     if (self->must_confirm) {
         self->is_asking = true;

@@ -31,8 +31,8 @@ p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits)
     const double hops = (double)self->s->hops, batch = (double)self->node->values->batch;
     const double bytes =
         VECTORS_OF_CHECK * (double)(P2PI_HEADER_BYTES + P2PI_CHECK_MESSAGE_MAX + p2pi_check_vector_bytes(self));
-    const double of_matrix = p2pi_check_measures(self) && !(self->flags & P2PI_CHECKS_EPOCHS)
-                                 ? (double)p2pi_metric_bytes(self->node->dim, true)
+    const double of_matrix = p2pi_check_measures(self) && !(self->flags & P2PI_CHECKS_CYCLES)
+                                 ? (double)p2pi_precond_bytes(self->node->dim, true)
                                  : 0;
     const double sending = (bytes + of_matrix) / (P2PI_HEADER_BYTES + (double)bits / 8 / hops);
     const double gradients =
@@ -54,7 +54,7 @@ hops_waited(const p2pi_optimality *self)
 static bool
 discards_wait(const p2pi_optimality *self)
 {
-    return self->call.is_open && (self->flags & P2PI_CHECKS_EPOCHS);
+    return self->repair.is_open && (self->flags & P2PI_CHECKS_CYCLES);
 }
 
 /*
@@ -66,7 +66,7 @@ p2pi_check_delay_after(const p2pi_optimality *self, uint64_t bits)
 {
     const double delay = p2pi_check_next_delay(self, bits);
 
-    return self->node->patient || discards_wait(self) ? delay : fmax(0, delay - hops_waited(self));
+    return self->node->skips_stragglers || discards_wait(self) ? delay : fmax(0, delay - hops_waited(self));
 }
 
 /*
@@ -165,11 +165,11 @@ write_result(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_judgeme
 
     result->findings = a->found;
     result->nodes = (uint32_t)s->terms;
-    result->bound = a->figure;
-    if (!isnan(a->figure))
+    result->bound = a->measure_value;
+    if (!isnan(a->measure_value))
         result->value = s->evidence.value / s->evidence.weight;
     if (p2pi_meets_goal(a)) {
-        result->findings.goal = fmax(a->found.goal, a->figure);
+        result->findings.goal = fmax(a->found.goal, a->measure_value);
         result->flags = isnan(self->node->values->tolerance) ? P2PI_IS_PRECISE : 0;
     } else if (a->found.has_stalled == P2P_STALLED_BY_ROUNDING) {
         result->flags = self->flags & P2PI_CHECKS_GIVE_UP ? P2PI_IS_LAST : 0;

@@ -22,7 +22,7 @@ p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_proble
     if (self == NULL)
         return NULL;
     self->kind = kind_of(self);
-    p2pi_check_review_call(self);
+    p2pi_check_review_repair(self);
     return self;
 }
 

@@ -41,7 +41,7 @@ write_result(p2pi_writer *w, const p2pi_check_result *p)
     p2pi_write_double(w, p->value);
     p2pi_write_varint(w, p->nodes);
     p2pi_write_varint(w, p->flags);
-    p2pi_write_double(w, f->figure);
+    p2pi_write_double(w, f->measure_value);
     p2pi_write_double(w, f->goal);
     p2pi_write_double(w, f->duality_gap);
     p2pi_write_varint(w, P2PI_STALLS * (uint64_t)f->measure + f->has_stalled);
@@ -60,7 +60,7 @@ read_result(p2pi_reader *r, p2pi_check_result *p)
     p->value = p2pi_read_double(r);
     p->nodes = read_number(r);
     p->flags = (uint32_t)p2pi_read_varint(r, P2PI_IS_PRECISE | P2PI_IS_LAST | P2PI_HAS_RAY);
-    f->figure = p2pi_read_double(r);
+    f->measure_value = p2pi_read_double(r);
     f->goal = p2pi_read_double(r);
     f->duality_gap = p2pi_read_double(r);
     f->measure = read_number(r);
@@ -85,28 +85,28 @@ read_receipt(p2pi_reader *r, p2pi_check_receipt *receipt)
 }
 
 static void
-write_call(p2pi_writer *w, const p2pi_check_message *m)
+write_repair(p2pi_writer *w, const p2pi_check_message *m)
 {
-    p2pi_write_varint(w, m->call.root);
-    p2pi_write_varint(w, m->call.since);
-    p2pi_write_varint(w, m->call.until);
-    p2pi_write_varint(w, m->call.distance);
-    write_time(w, m->call.number);
-    write_time(w, m->call.metric);
-    p2pi_write_varint(w, m->call_flags);
+    p2pi_write_varint(w, m->repair.root);
+    p2pi_write_varint(w, m->repair.since);
+    p2pi_write_varint(w, m->repair.lease_until);
+    p2pi_write_varint(w, m->repair.distance);
+    write_time(w, m->repair.number);
+    write_time(w, m->repair.precond);
+    p2pi_write_varint(w, m->repair_flags);
 }
 
 static void
-read_call(p2pi_reader *r, p2pi_check_message *out)
+read_repair(p2pi_reader *r, p2pi_check_message *out)
 {
-    out->call.root = read_number(r);
-    out->call.since = read_number(r);
-    out->call.until = read_number(r);
-    out->call.distance = read_number(r);
-    out->call.number = read_time(r);
-    out->call.metric = read_time(r);
-    out->call_flags =
-        (uint32_t)p2pi_read_varint(r, P2PI_IS_OPEN | P2PI_TO_PARENT | P2PI_WANTS_METRIC | P2PI_WANTS_POINT);
+    out->repair.root = read_number(r);
+    out->repair.since = read_number(r);
+    out->repair.lease_until = read_number(r);
+    out->repair.distance = read_number(r);
+    out->repair.number = read_time(r);
+    out->repair.precond = read_time(r);
+    out->repair_flags =
+        (uint32_t)p2pi_read_varint(r, P2PI_IS_OPEN | P2PI_TO_PARENT | P2PI_WANTS_PRECOND | P2PI_WANTS_POINT);
 }
 
 /* These predicates say which fields a message has (check_message.h). The writer and the reader share them. */
@@ -127,7 +127,7 @@ p2pi_check_has_reference(const p2pi_check_message *m)
 {
     const bool has_vector = m->wave == P2PI_WAVE_ITERATES || m->wave == P2PI_WAVE_POINT;
 
-    return (m->flags & P2PI_NAMES_POINT) && (has_vector || m->wave == P2PI_WAVE_METRIC);
+    return (m->flags & P2PI_NAMES_POINT) && (has_vector || m->wave == P2PI_WAVE_PRECOND);
 }
 
 static void
@@ -174,8 +174,8 @@ p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_m
         p2pi_write_varint(&w, m->countdown);
         write_result(&w, &m->result);
     }
-    if (m->wave == P2PI_WAVE_CALL)
-        write_call(&w, m);
+    if (m->wave == P2PI_WAVE_REPAIR)
+        write_repair(&w, m);
     if (has_sum(m))
         p2pi_write_varint(&w, m->nodes);
     if (m->wave == P2PI_WAVE_GRADIENTS)
@@ -206,8 +206,8 @@ read_wave(p2pi_reader *r, p2pi_check_message *out)
         out->countdown = read_number(r);
         read_result(r, &out->result);
     }
-    if (out->wave == P2PI_WAVE_CALL)
-        read_call(r, out);
+    if (out->wave == P2PI_WAVE_REPAIR)
+        read_repair(r, out);
     if (has_sum(out))
         out->nodes = read_number(r);
     if (out->wave == P2PI_WAVE_GRADIENTS)
@@ -223,7 +223,7 @@ p2pi_check_message_read(const uint8_t *bytes, size_t len, p2pi_check_message *ou
 {
     p2pi_reader r = p2pi_reader_of(bytes, len);
 
-    *out = (p2pi_check_message){ .wave = (uint32_t)p2pi_read_varint(&r, P2PI_WAVE_CALL) };
+    *out = (p2pi_check_message){ .wave = (uint32_t)p2pi_read_varint(&r, P2PI_WAVE_REPAIR) };
     if (out->wave == P2PI_WAVE_RECEIPTS) {
         read_receipt(&r, &out->of_sender);
         read_receipt(&r, &out->of_receiver);

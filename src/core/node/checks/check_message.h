@@ -8,14 +8,14 @@
  *     POINT        nothing more. The vector follows
  *     GRADIENTS    nodes and evidence. The vector, its sites and the blocks follow, and then the scales or the curvature
  *     END          countdown and result. The point may follow, and then the missing sites, if there are any
- *     METRIC       nothing more. The metric follows
+ *     PRECOND       nothing more. The metric follows
  *     RECEIPTS     two receipts and outdated
- *     CALL         call and call_flags. If it is open, the sites that the root has follow
+ *     REPAIR         call and repair_flags. If it is open, the sites that the root has follow
  *
- * With P2PI_NAMES_POINT, point_of_sender follows the check. ITERATES, POINT and METRIC then also have bits and reference.
+ * With P2PI_NAMES_POINT, point_of_sender follows the check. ITERATES, POINT and PRECOND then also have bits and reference.
  * With P2PI_SKETCHES, the last field is the order in POINT, and else sketch_bytes.
  *
- * The probes of a game replace all that follows the sites of GRADIENTS (core/metric/game_probes.h).
+ * The probes of a game replace all that follows the sites of GRADIENTS (core/preconditioner/game_probes.h).
  * In the last check, the scores replace all arrays of GRADIENTS but its sites, and the point of END. The missing sites follow them.
  */
 #ifndef P2PI_CHECK_MESSAGE_H
@@ -30,9 +30,9 @@ enum {
     P2PI_WAVE_POINT,
     P2PI_WAVE_GRADIENTS,
     P2PI_WAVE_END,
-    P2PI_WAVE_METRIC,
+    P2PI_WAVE_PRECOND,
     P2PI_WAVE_RECEIPTS,
-    P2PI_WAVE_CALL
+    P2PI_WAVE_REPAIR
 };
 
 /** Flags of a message. */
@@ -40,24 +40,24 @@ enum {
     P2PI_IS_TRIAL = 1,    /* POINT: the root has set its small entries to 0 */
     P2PI_HAS_POINT = 2,   /* END */
     P2PI_MEASURES = 4,    /* POINT, GRADIENTS: the check measures for the next metric */
-    P2PI_HAS_HESSIAN = 8, /* GRADIENTS; METRIC: it has a matrix */
+    P2PI_HAS_HESSIAN = 8, /* GRADIENTS; PRECOND: it has a matrix */
     P2PI_HAS_SLOPES = 16, /* GRADIENTS of the last check: the sums of slope_test.h follow the sites */
-    P2PI_SKETCHES = 32,   /* POINT: it orders a sketch. GRADIENTS, METRIC: the packet ends with one */
+    P2PI_SKETCHES = 32,   /* POINT: it orders a sketch. GRADIENTS, PRECOND: the packet ends with one */
     P2PI_NAMES_POINT = 64 /* all but END: the checks send differences (check_differences.c) */
 };
 
 /** Flags of a call. Only the copy for the parent of the sender has the last three. */
-enum { P2PI_IS_OPEN = 1, P2PI_TO_PARENT = 2, P2PI_WANTS_METRIC = 4, P2PI_WANTS_POINT = 8 };
+enum { P2PI_IS_OPEN = 1, P2PI_TO_PARENT = 2, P2PI_WANTS_PRECOND = 4, P2PI_WANTS_POINT = 8 };
 
 /** The fields of a call that describe its root (check_calls.c). */
 typedef struct {
     uint32_t root;     /* its rank */
     uint32_t since;    /* round since which it has been present */
-    uint32_t until;    /* round by which it promises its next sign; 0: there is no promise */
+    uint32_t lease_until;    /* round by which it promises its next sign; 0: there is no promise */
     uint32_t distance; /* from the root to the sender */
     uint64_t number;   /* grows with each call; 0: the checks use the common tree */
-    uint64_t metric;   /* `made` of its metric */
-} p2pi_call_terms;
+    uint64_t precond;   /* `made` of its metric */
+} p2pi_repair_terms;
 
 /** Flags of a result: the bound meets the tolerance auto, or else the checks give up, perhaps because of a ray. */
 enum { P2PI_IS_PRECISE = 1, P2PI_IS_LAST = 2, P2PI_HAS_RAY = 4 };
@@ -99,8 +99,8 @@ typedef struct {
     uint32_t sketch_bytes;
     p2pi_check_receipt of_sender, of_receiver;
     uint64_t outdated; /* `made` of the newest check in which a node has returned with other data; 0: none */
-    p2pi_call_terms call;
-    uint32_t call_flags;
+    p2pi_repair_terms repair;
+    uint32_t repair_flags;
 } p2pi_check_message;
 
 enum { P2PI_CHECK_MESSAGE_MAX = 120 };

@@ -23,7 +23,7 @@ has_slopes(const p2pi_optimality *self, const p2pi_check_message *m)
     return p2pi_check_is_last(self) && m->wave == P2PI_WAVE_GRADIENTS && (m->flags & P2PI_HAS_SLOPES);
 }
 
-/* The changes are the sums of the probes of a game (core/metric/game_probes.h). */
+/* The changes are the sums of the probes of a game (core/preconditioner/game_probes.h). */
 static bool
 has_changes(const p2pi_optimality *self, const p2pi_check_message *m)
 {
@@ -58,7 +58,7 @@ has_missing_sites(const p2pi_optimality *self, const p2pi_check_message *m)
 static bool
 has_sites(const p2pi_check_message *m)
 {
-    return m->wave == P2PI_WAVE_GRADIENTS || (m->call_flags & P2PI_IS_OPEN);
+    return m->wave == P2PI_WAVE_GRADIENTS || (m->repair_flags & P2PI_IS_OPEN);
 }
 
 static bool
@@ -98,8 +98,8 @@ bytes_of(const p2pi_optimality *self, const p2pi_check_message *m)
         bytes += p2pi_check_block_bytes(self) + bytes_after_blocks(self, m);
     if (has_changes(self, m))
         bytes += p2pi_game_changes_bytes(self->node->dim);
-    if (m->wave == P2PI_WAVE_METRIC)
-        bytes += p2pi_metric_bytes(self->node->dim, (m->flags & P2PI_HAS_HESSIAN) != 0) + m->sketch_bytes;
+    if (m->wave == P2PI_WAVE_PRECOND)
+        bytes += p2pi_precond_bytes(self->node->dim, (m->flags & P2PI_HAS_HESSIAN) != 0) + m->sketch_bytes;
     if (has_missing_sites(self, m))
         bytes += p2pi_rank_set_bytes(self->node);
     return bytes;
@@ -110,10 +110,10 @@ bytes_of(const p2pi_optimality *self, const p2pi_check_message *m)
 static uint32_t
 flags_of(const p2pi_optimality *self, uint32_t wave)
 {
-    const uint32_t measures = self->s->measures && self->metric.dim > 0 ? P2PI_MEASURES : 0;
+    const uint32_t measures = self->s->measures && self->precond.dim > 0 ? P2PI_MEASURES : 0;
 
-    if (wave == P2PI_WAVE_METRIC)
-        return self->metric.head->has_matrix ? P2PI_HAS_HESSIAN : 0;
+    if (wave == P2PI_WAVE_PRECOND)
+        return self->precond.head->has_matrix ? P2PI_HAS_HESSIAN : 0;
     if (wave == P2PI_WAVE_POINT)
         return measures | (self->s->is_trial ? P2PI_IS_TRIAL : 0);
     if (wave == P2PI_WAVE_GRADIENTS && self->program.slopes != NULL)
@@ -175,7 +175,7 @@ p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
     if (has_scores(self, m))
         p2pi_write_bytes(&w, &self->scores.sums, sizeof self->scores.sums);
     if (has_sites(m))
-        p2pi_write_bytes(&w, is_sum ? self->sites : self->call.sites, p2pi_rank_set_bytes(self->node));
+        p2pi_write_bytes(&w, is_sum ? self->sites : self->repair.sites, p2pi_rank_set_bytes(self->node));
     if (has_slopes(self, m))
         p2pi_write_bytes(&w, p2pi_slope_test_sums(self->program.slopes), p2pi_slope_test_bytes(self->node->dim));
     if (has_blocks(self, m))
@@ -186,8 +186,8 @@ p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
         p2pi_write_bytes(&w, self->sums.scales, p2pi_check_scale_bytes(self, &m->evidence));
     if (has_changes(self, m))
         p2pi_write_bytes(&w, self->game->probes.sums, p2pi_game_changes_bytes(self->node->dim));
-    if (m->wave == P2PI_WAVE_METRIC)
-        p2pi_write_bytes(&w, self->metric.head, bytes_of(self, m));
+    if (m->wave == P2PI_WAVE_PRECOND)
+        p2pi_write_bytes(&w, self->precond.head, bytes_of(self, m));
     if (has_missing_sites(self, m))
         p2pi_write_bytes(&w, self->missing, p2pi_rank_set_bytes(self->node));
     p2pi_check_shorten(self, i, m, &packet);
@@ -195,11 +195,11 @@ p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 }
 
 void
-p2pi_check_send_metric(p2pi_optimality *self, size_t i, size_t hop)
+p2pi_check_send_precond(p2pi_optimality *self, size_t i, size_t hop)
 {
-    const p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_METRIC, hop);
+    const p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_PRECOND, hop);
 
-    if (self->metric.dim > 0 && self->metric.head->epoch != 0)
+    if (self->precond.dim > 0 && self->precond.head->cycle != 0)
         p2pi_check_send(self, i, &m);
 }
 
@@ -214,7 +214,7 @@ p2pi_check_unpack(p2pi_optimality *self, const p2pi_packet *packet, p2pi_check_m
 
     if (at == 0 || len - at != bytes_of(self, m))
         return false;
-    if (self->metric.dim == 0 && (m->wave == P2PI_WAVE_METRIC || (m->flags & P2PI_MEASURES)))
+    if (self->precond.dim == 0 && (m->wave == P2PI_WAVE_PRECOND || (m->flags & P2PI_MEASURES)))
         return false;
     if (!p2pi_check_allows_sketch(self, m))
         return false;
@@ -297,9 +297,9 @@ add_curvature(p2pi_optimality *self, size_t i, const p2pi_check_message *m, cons
     p2pi_curvature_sums *sums = p2pi_probes_sums(self->sums.probes);
 
     if (!has_curvature(self, m))
-        sums->head.flags |= P2PI_OTHER_METRIC;
+        sums->head.flags |= P2PI_OTHER_PRECOND;
     else if (!p2pi_curvature_add(sums, packet->bytes + packet->len - bytes_after_blocks(self, m)))
-        self->duties[i] |= P2PI_SENDS_METRIC;
+        self->duties[i] |= P2PI_SENDS_PRECOND;
     if (self->is_sketching)
         p2pi_sketch_sums_add(self->sketches, packet->bytes + packet->len - m->sketch_bytes, m->sketch_bytes);
 }
@@ -351,7 +351,7 @@ p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_message *m
     p2pi_evidence_add(&self->s->evidence, &m->evidence, p2p_view_of(self->sum));
     if (has_changes(self, m) &&
         !p2pi_game_changes_add(self->game->probes.sums, changes_in(self, packet), self->node->dim))
-        self->duties[i] |= P2PI_SENDS_METRIC;
+        self->duties[i] |= P2PI_SENDS_PRECOND;
     if (has_blocks(self, m))
         add_blocks(self, m, packet);
     if (has_blocks(self, m) && self->s->measures && self->game == NULL)
@@ -365,11 +365,11 @@ is_in_range(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi
     const size_t n = p2p_swarm_size(self->node->swarm);
     const p2pi_findings *f = &m->result.findings;
 
-    if (m->result.bound < 0 || m->result.nodes > n || m->nodes > n || m->call.root >= n)
+    if (m->result.bound < 0 || m->result.nodes > n || m->nodes > n || m->repair.root >= n)
         return false;
     if (has_vector(self, m) && !has_valid_sums(self, m, packet))
         return false;
-    return !(f->figure < 0) && f->measure <= P2P_MEASURE_GRADIENT && f->block < p2pi_residual_blocks(self->problem) &&
+    return !(f->measure_value < 0) && f->measure <= P2P_MEASURE_GRADIENT && f->block < p2pi_residual_blocks(self->problem) &&
            f->unsolved <= self->node->dim;
 }
 

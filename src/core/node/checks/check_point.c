@@ -20,7 +20,7 @@ p2pi_optimality_start(p2pi_optimality *self, p2p_view x)
         return P2P_OK;
     if (self->start.dim > 0)
         p2p_vec_copy(self->start, x);
-    if (!p2pi_check_begins_with_epoch(self))
+    if (!p2pi_check_begins_with_cycle(self))
         return P2P_OK;
     p2p_vec_copy(self->point, x);
     self->s->has_start = true;
@@ -39,7 +39,7 @@ p2pi_check_watch_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
 bool
 p2pi_check_take_mean(p2pi_optimality *self)
 {
-    if (self->repeats || (self->s->has_start && self->metric.head->epoch == 0)) {
+    if (self->repeats || (self->s->has_start && self->precond.head->cycle == 0)) {
         p2p_vec_copy(self->sum, p2p_view_of(self->point));
         return false;
     }
@@ -68,7 +68,7 @@ p2pi_check_may_tend_to_zero(const p2pi_optimality *self, const p2pi_findings *fo
     if (s->first == 0 || self->meets_tolerance || (self->problem->flags & P2P_PROBLEM_ZERO))
         return false;
     return isnan(self->node->values->tolerance) && found->measure == P2P_MEASURE_BOUND &&
-           found->figure <= p2pi_bound_floor_after(self->problem, s->first);
+           found->measure_value <= p2pi_bound_floor_after(self->problem, s->first);
 }
 
 /*

@@ -24,9 +24,9 @@ enum { GRADIENT_BITS_LEAST = 12 };
  * a problem that needs it also needs all their digits.
  */
 static bool
-may_round(const p2pi_optimality *self, const p2pi_metric *metric)
+may_round(const p2pi_optimality *self, const p2pi_precond *precond)
 {
-    return p2pi_check_sends_differences(self) && !metric->head->asks_hessian;
+    return p2pi_check_sends_differences(self) && !precond->head->asks_hessian;
 }
 
 /* Rounding would move an entry off its bound, or off the kink of a 1-norm. Test: rounding_leaves_an_entry_at_0. */
@@ -43,7 +43,7 @@ is_at_limit(const p2pi_optimality *self, size_t k, double x_k)
 void
 p2pi_check_remember_iterate(p2pi_optimality *self, p2p_view x)
 {
-    if (!may_round(self, &self->metric) || self->s->wave != P2PI_WAVE_START || self->s->countdown == 0)
+    if (!may_round(self, &self->precond) || self->s->wave != P2PI_WAVE_START || self->s->countdown == 0)
         return;
     p2p_vec_copy(self->sum, x);
     self->s->has_last_iterate = true;
@@ -104,12 +104,12 @@ p2pi_check_round_sum(p2pi_optimality *self, uint64_t terms)
 }
 
 /*
- * An epoch converges to the point whose gradient is the error of this rounding (core/metric/coordinates.h). With a
+ * An epoch converges to the point whose gradient is the error of this rounding (core/preconditioner/coordinates.h). With a
  * prox, the gradient does not tend to 0, so a relative error would never vanish.
- * Test: the_gradient_of_a_metric_is_exact_with_a_set.
+ * Test: the_gradient_of_a_preconditioner_is_exact_with_a_set.
  */
 void
-p2pi_check_round_gradient(const p2pi_optimality *self, const p2pi_metric *next, double residual)
+p2pi_check_round_gradient(const p2pi_optimality *self, const p2pi_precond *next, double residual)
 {
     const double goal = residual * next->head->size;
     double length = 0;

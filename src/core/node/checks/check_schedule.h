@@ -35,7 +35,7 @@ typedef struct {
     double excess[2];       /* bound divided by its goal; 0 or NaN: unknown */
     double least, least_at; /* the last bound that was clearly below all earlier ones, and its time; 0: none */
     double since;           /* number of checks after it */
-    double residual;        /* the least scaled residual so far (core/metric/scaling.h); 0: none */
+    double residual;        /* the least scaled residual so far (core/preconditioner/scaling.h); 0: none */
     p2pi_check_fit_history fit;
     p2pi_check_motion motion;
 } p2pi_check_history;

@@ -2,11 +2,11 @@
  * Scales do not see that entries are correlated, and a large problem cannot afford a matrix. A sketch of the Hessian
  * helps, but costs many gradients. Test: steep_directions_cost_few_rounds.
  *
- * The sketches of a check (core/metric/sketch_sums.h). The root orders them with the point, and only if this check will
+ * The sketches of a check (core/preconditioner/sketch_sums.h). The root orders them with the point, and only if this check will
  * probably begin an epoch. A node takes their memory at the first order. The verdict does not depend on them, so a sum that
  * lacks a sketch only leaves the next metric with the last one.
  */
-#include "core/metric/sketch_prox.h"
+#include "core/preconditioner/sketch_prox.h"
 #include "core/node/checks/check_state.h"
 
 #include <string.h>
@@ -16,9 +16,9 @@
 static size_t
 rank_most(const p2pi_optimality *self)
 {
-    const bool has_epochs = (self->flags & P2PI_CHECKS_EPOCHS) && self->sums.probes != NULL;
+    const bool has_cycles = (self->flags & P2PI_CHECKS_CYCLES) && self->sums.probes != NULL;
 
-    return has_epochs && p2pi_sketch_suits_set(self->problem) ? p2pi_sketch_rank_most(self->node->dim) : 0;
+    return has_cycles && p2pi_sketch_suits_set(self->problem) ? p2pi_sketch_rank_most(self->node->dim) : 0;
 }
 
 /*
@@ -30,7 +30,7 @@ keeps_sketch(const p2pi_optimality *self)
 {
     const p2pi_check_history *history = &self->s->history;
 
-    if (p2pi_sketch_kind_of(&self->metric) == P2PI_ONLY_FLAT || history->since > 0 || !(history->excess[0] > 0))
+    if (p2pi_sketch_kind_of(&self->precond) == P2PI_ONLY_FLAT || history->since > 0 || !(history->excess[0] > 0))
         return false;
     return history->excess[0] < P2PI_GOOD_GAIN || history->excess[1] > P2PI_GOOD_GAIN * history->excess[0];
 }
@@ -44,8 +44,8 @@ static uint64_t
 last_sketch(const p2pi_optimality *self, bool is_plain)
 {
     if (!p2pi_check_follows_fit(self))
-        return self->metric.head->round;
-    return is_plain && p2pi_sketch_kind_of(&self->metric) != P2PI_PLAIN_UNITS ? 0 : self->s->sketched_at;
+        return self->precond.head->round;
+    return is_plain && p2pi_sketch_kind_of(&self->precond) != P2PI_PLAIN_UNITS ? 0 : self->s->sketched_at;
 }
 
 /*
@@ -56,12 +56,12 @@ last_sketch(const p2pi_optimality *self, bool is_plain)
 p2pi_sketch_order
 p2pi_check_order_sketch(const p2pi_optimality *self)
 {
-    const p2pi_metric_head *head = self->metric.head;
-    const bool has_units = head->epoch != 0 || (self->flags & P2PI_CHECKS_WAIT);
+    const p2pi_precond_head *head = self->precond.head;
+    const bool has_units = head->cycle != 0 || (self->flags & P2PI_CHECKS_WAIT);
 
     if (!has_units || head->asks_hessian || self->s->is_trial)
         return (p2pi_sketch_order){ 0 };
-    const bool is_plain = head->epoch == 0 || p2pi_sketch_units_are_plain(&self->s->units, self->problem);
+    const bool is_plain = head->cycle == 0 || p2pi_sketch_units_are_plain(&self->s->units, self->problem);
     const uint64_t last = last_sketch(self, is_plain);
 
     if (self->meets_tolerance || self->node->round < 2 * last || keeps_sketch(self))
@@ -72,11 +72,11 @@ p2pi_check_order_sketch(const p2pi_optimality *self)
 static p2p_status
 begin_flat(p2pi_optimality *self)
 {
-    if (!p2pi_check_follows_fit(self) || self->metric.head->epoch == 0 || !p2pi_sketch_stretches(self->problem))
+    if (!p2pi_check_follows_fit(self) || self->precond.head->cycle == 0 || !p2pi_sketch_stretches(self->problem))
         return P2P_OK;
     if (self->flat == NULL && (self->flat = p2pi_flat_moves_new(self->problem, self->node->arena)) == NULL)
         return P2P_ENOMEM;
-    if (p2pi_flat_moves_begin(self->flat, &self->metric, p2p_view_of(self->point), p2p_view_of(self->former_point)))
+    if (p2pi_flat_moves_begin(self->flat, &self->precond, p2p_view_of(self->point), p2p_view_of(self->former_point)))
         p2pi_probes_add_flat(self->sums.probes, self->flat);
     return P2P_OK;
 }
@@ -89,13 +89,13 @@ p2pi_check_begin_sketch(p2pi_optimality *self)
     self->is_sketching = false;
     if (self->s->measures)
         P2P_TRY(begin_flat(self));
-    if (!self->s->measures || self->s->order.rank == 0 || self->metric.head->asks_hessian)
+    if (!self->s->measures || self->s->order.rank == 0 || self->precond.head->asks_hessian)
         return P2P_OK;
     if (self->sketches == NULL)
         self->sketches = p2pi_sketch_sums_new(self->problem, node->arena);
     if (self->sketches == NULL)
         return P2P_ENOMEM;
-    p2pi_sketch_sums_begin(self->sketches, self->s->order, &self->metric,
+    p2pi_sketch_sums_begin(self->sketches, self->s->order, &self->precond,
                            p2p_random_open((uint64_t)node->values->seed, node->rank, node->round, P2P_STREAM_METHOD));
     p2pi_probes_add_sketch(self->sums.probes, self->sketches);
     self->is_sketching = true;
@@ -107,8 +107,8 @@ p2pi_check_announce_sketch(const p2pi_optimality *self, p2pi_check_message *m)
 {
     if (m->wave == P2PI_WAVE_POINT)
         m->order = self->s->order;
-    else if (m->wave == P2PI_WAVE_METRIC)
-        m->sketch_bytes = self->metric.head->sketch_bytes;
+    else if (m->wave == P2PI_WAVE_PRECOND)
+        m->sketch_bytes = self->precond.head->sketch_bytes;
     else if (m->wave == P2PI_WAVE_GRADIENTS && self->is_sketching)
         m->sketch_bytes = (uint32_t)p2pi_sketch_sums_encode(self->sketches);
     if (m->order.rank > 0 || m->sketch_bytes > 0)
@@ -118,7 +118,7 @@ p2pi_check_announce_sketch(const p2pi_optimality *self, p2pi_check_message *m)
 bool
 p2pi_check_allows_sketch(const p2pi_optimality *self, const p2pi_check_message *m)
 {
-    const bool measures = m->wave == P2PI_WAVE_METRIC || (m->flags & P2PI_MEASURES);
+    const bool measures = m->wave == P2PI_WAVE_PRECOND || (m->flags & P2PI_MEASURES);
 
     if (!(m->flags & P2PI_SKETCHES))
         return true;
@@ -132,18 +132,18 @@ p2pi_check_allows_sketch(const p2pi_optimality *self, const p2pi_check_message *
  * epoch again. A stale metric drops it too. Test: test_a_quartic_above_128_entries_is_solved.
  */
 void
-p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_metric *next, bool is_stale)
+p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_precond *next, bool is_stale)
 {
     const double weight = self->s->evidence.weight;
     size_t len = self->is_sketching ? p2pi_sketch_sums_conclude(self->sketches, weight) : 0;
-    size_t kept = self->flat != NULL ? self->flat->map->steep_bytes : self->metric.head->sketch_bytes;
+    size_t kept = self->flat != NULL ? self->flat->map->steep_bytes : self->precond.head->sketch_bytes;
 
     if (self->s->backtracks > 0 || is_stale)
         kept = 0;
     if (len > 0)
         self->s->units.level[self->s->order.is_plain] = self->sketches->sum.head->level;
     next->head->sketch_bytes = (uint32_t)(len > 0 ? len : kept);
-    memcpy(next->sketch, len > 0 ? self->sketches->bytes : self->metric.sketch, next->head->sketch_bytes);
+    memcpy(next->sketch, len > 0 ? self->sketches->bytes : self->precond.sketch, next->head->sketch_bytes);
     if (self->flat != NULL)
         p2pi_flat_moves_append(self->flat, p2pi_probes_sums(self->sums.probes), weight, next);
 }

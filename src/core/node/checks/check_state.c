@@ -52,14 +52,14 @@ game_bytes(const p2pi_optimality *self)
 {
     const bool is_game = (self->problem->flags & P2P_PROBLEM_GAME) != 0;
 
-    return is_game && (self->flags & P2PI_CHECKS_EPOCHS) ? p2pi_game_epoch_bytes(self->node->dim) : 0;
+    return is_game && (self->flags & P2PI_CHECKS_CYCLES) ? p2pi_game_cycle_bytes(self->node->dim) : 0;
 }
 
 /* The sums of the curvature are shorter than the metric. */
 size_t
 p2pi_optimality_longest(const p2pi_node_state *node)
 {
-    return P2PI_CHECK_MESSAGE_MAX + p2pi_metric_bytes(node->dim, node->dim <= P2PI_MATRIX_MOST) +
+    return P2PI_CHECK_MESSAGE_MAX + p2pi_precond_bytes(node->dim, node->dim <= P2PI_MATRIX_MOST) +
            p2pi_sketch_bytes_most(node->dim) + 2 * p2pi_rank_set_bytes(node);
 }
 
@@ -68,86 +68,86 @@ p2pi_optimality_longest(const p2pi_node_state *node)
  * memory. A method without epochs needs the curvature only for its verdict, which is not worth a large matrix.
  */
 static bool
-take_metric(p2pi_optimality *self)
+take_precond(p2pi_optimality *self)
 {
     const p2pi_node_state *node = self->node;
-    const bool has_epochs = (self->flags & P2PI_CHECKS_EPOCHS) != 0;
-    const bool is_in_step = (self->flags & P2PI_CHECKS_ASK) && !has_epochs; /* epochs have own probes */
+    const bool has_cycles = (self->flags & P2PI_CHECKS_CYCLES) != 0;
+    const bool is_in_step = (self->flags & P2PI_CHECKS_ASK) && !has_cycles; /* epochs have own probes */
     const bool measures =
-        p2pi_has_limits(self->problem) && !p2pi_check_is_last(self) && (has_epochs || node->dim <= P2PI_SMALL_MOST);
+        p2pi_has_limits(self->problem) && !p2pi_check_is_last(self) && (has_cycles || node->dim <= P2PI_SMALL_MOST);
     const size_t dim = measures || game_bytes(self) > 0 ? node->dim : 0;
-    void *memory = p2pi_arena_take(node->arena, p2pi_metric_bytes(dim, false));
+    void *memory = p2pi_arena_take(node->arena, p2pi_precond_bytes(dim, false));
 
     if (memory == NULL)
         return false;
-    self->metric = p2pi_metric_in(memory, dim, false);
-    self->metric_capacity = p2pi_metric_bytes(dim, false);
+    self->precond = p2pi_precond_in(memory, dim, false);
+    self->precond_capacity = p2pi_precond_bytes(dim, false);
     self->sums.waits = (self->flags & P2PI_CHECKS_WAIT) != 0;
     if (measures)
         self->sums.probes = p2pi_probes_new(self->problem, is_in_step, node->arena);
     if (game_bytes(self) > 0)
-        self->game = p2pi_game_epoch_new(self->problem, &self->metric, self->s + 1, node->arena);
+        self->game = p2pi_game_cycle_new(self->problem, &self->precond, self->s + 1, node->arena);
     return p2pi_arena_status(node->arena) == P2P_OK;
 }
 
 static p2p_status
-grow_metric(p2pi_optimality *self, size_t bytes, bool fits_matrix)
+grow_precond(p2pi_optimality *self, size_t bytes, bool fits_matrix)
 {
-    const size_t capacity = MAX(bytes, self->metric_capacity);
+    const size_t capacity = MAX(bytes, self->precond_capacity);
     void *memory = p2pi_arena_take(self->node->arena, capacity);
 
     if (memory == NULL)
         return P2P_ENOMEM;
-    memcpy(memory, self->metric.head, self->metric_capacity);
-    self->metric = p2pi_metric_in(memory, self->metric.dim, fits_matrix);
-    self->metric_capacity = capacity;
+    memcpy(memory, self->precond.head, self->precond_capacity);
+    self->precond = p2pi_precond_in(memory, self->precond.dim, fits_matrix);
+    self->precond_capacity = capacity;
     return P2P_OK;
 }
 
 p2p_status
 p2pi_check_reserve_matrix(p2pi_optimality *self)
 {
-    if (self->metric.factor != NULL)
+    if (self->precond.factor != NULL)
         return P2P_OK;
     P2P_TRY(p2pi_probes_reserve_hessian(self->sums.probes, self->node->arena));
-    return grow_metric(self, p2pi_metric_bytes(self->metric.dim, true), true);
+    return grow_precond(self, p2pi_precond_bytes(self->precond.dim, true), true);
 }
 
 /* The arena frees nothing, so the memory grows only once. */
 p2p_status
 p2pi_check_reserve_sketch(p2pi_optimality *self, size_t sketch_bytes)
 {
-    const size_t plain = p2pi_metric_bytes(self->metric.dim, false);
+    const size_t plain = p2pi_precond_bytes(self->precond.dim, false);
 
-    P2PI_ASSERT(sketch_bytes <= p2pi_sketch_bytes_most(self->metric.dim));
-    if (plain + sketch_bytes <= self->metric_capacity)
+    P2PI_ASSERT(sketch_bytes <= p2pi_sketch_bytes_most(self->precond.dim));
+    if (plain + sketch_bytes <= self->precond_capacity)
         return P2P_OK;
-    return grow_metric(self, plain + p2pi_sketch_bytes_most(self->metric.dim), self->metric.factor != NULL);
+    return grow_precond(self, plain + p2pi_sketch_bytes_most(self->precond.dim), self->precond.factor != NULL);
 }
 
 size_t
-p2pi_optimality_metric_bytes(const p2pi_optimality *self)
+p2pi_optimality_precond_bytes(const p2pi_optimality *self)
 {
-    const p2pi_metric_head *head = self->metric.head;
+    const p2pi_precond_head *head = self->precond.head;
 
-    return head->epoch != 0 ? p2pi_metric_bytes(self->metric.dim, head->asks_hessian) + head->sketch_bytes : 0;
+    return head->cycle != 0 ? p2pi_precond_bytes(self->precond.dim, head->asks_hessian) + head->sketch_bytes : 0;
 }
 
 /* A metric with a sketch may happen to be as long as one with a matrix. The memory for a matrix then holds it. */
 p2p_status
-p2pi_optimality_metric_memory(p2pi_optimality *self, size_t *bytes, void **out)
+p2pi_optimality_precond_memory(p2pi_optimality *self, size_t *bytes, void **out)
 {
-    const size_t dim = self->metric.dim;
-    const size_t plain = p2pi_metric_bytes(dim, false);
+    const size_t dim = self->precond.dim;
+    const size_t plain = p2pi_precond_bytes(dim, false);
     const bool measures = self->sums.probes != NULL;
 
-    if (measures && *bytes == p2pi_metric_bytes(dim, true))
+    if (measures && *bytes == p2pi_precond_bytes(dim, true))
         P2P_TRY(p2pi_check_reserve_matrix(self));
     else if (measures && *bytes > plain && *bytes - plain <= p2pi_sketch_bytes_most(dim))
         P2P_TRY(p2pi_check_reserve_sketch(self, *bytes - plain));
     else
         *bytes = plain;
-    *out = self->metric.head;
+    *out = self->precond.head;
     return P2P_OK;
 }
 
@@ -181,9 +181,9 @@ take_memory(p2pi_optimality *self)
     }
     p2pi_optimality_memory(self, &bytes);
     self->missing = p2pi_arena_take(node->arena, p2pi_rank_set_bytes(node));
-    self->call.sites = p2pi_arena_take(node->arena, p2pi_rank_set_bytes(node));
+    self->repair.sites = p2pi_arena_take(node->arena, p2pi_rank_set_bytes(node));
     self->s = p2pi_arena_take(node->arena, bytes);
-    if (self->missing == NULL || self->call.sites == NULL || self->s == NULL || !take_vector(self, &self->work))
+    if (self->missing == NULL || self->repair.sites == NULL || self->s == NULL || !take_vector(self, &self->work))
         return false;
     if (p2pi_check_is_last(self))
         return true;
@@ -232,7 +232,7 @@ p2pi_check_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_probl
     self->local.residual = INFINITY;
     if (local == NULL && !p2pi_check_is_last(self) && p2pi_may_have_offset(problem))
         self->start = shape;
-    if (!take_memory(self) || !take_metric(self))
+    if (!take_memory(self) || !take_precond(self))
         return NULL;
     divide_memory(self);
     self->sums.must_repeat = !p2pi_problem_is_built_in(problem) && !(problem->flags & P2P_PROBLEM_ZERO);
@@ -291,14 +291,14 @@ p2pi_optimality_resume(p2pi_optimality *self)
         return;
     s = self->s;
     self->present.round = self->node->round;
-    self->call.tree = 0;
+    self->repair.tree = 0;
     if (s->wave == P2PI_WAVE_END) {
         const bool has_finished = s->has_point && s->countdown == 0;
 
         p2pi_optimality_reset(self);
         self->repeats = has_finished;
     }
-    if (self->node->patient && s->wave != P2PI_NO_WAVE)
+    if (self->node->skips_stragglers && s->wave != P2PI_NO_WAVE)
         p2pi_optimality_reset(self);
     if (s->wave == P2PI_WAVE_GRADIENTS && !keeps_sums(self))
         s->terms = 0;
@@ -321,10 +321,10 @@ p2pi_optimality_repeats(const p2pi_optimality *self)
 }
 
 void
-p2pi_check_note_progress(p2pi_optimality *self, double figure, double goal)
+p2pi_check_note_progress(p2pi_optimality *self, double measure_value, double goal)
 {
     if (!self->s->is_trial)
-        p2pi_check_record(&self->s->history, fmax(1, (double)self->s->copied - self->origin), figure, goal);
+        p2pi_check_record(&self->s->history, fmax(1, (double)self->s->copied - self->origin), measure_value, goal);
 }
 
 const p2pi_check_receipt *

@@ -22,9 +22,9 @@
 #define P2PI_CHECK_STATE_H
 
 #include "core/base/assertion.h"
-#include "core/metric/game_epoch.h"
-#include "core/metric/game_ray.h"
-#include "core/metric/newton_step.h"
+#include "core/preconditioner/game_cycle.h"
+#include "core/preconditioner/game_ray.h"
+#include "core/preconditioner/newton_step.h"
 #include "core/node/checks/check_kind.h"
 #include "core/node/checks/check_schedule.h"
 #include "core/node/checks/slope_test.h"
@@ -36,8 +36,8 @@ enum {
     P2PI_SENDS_WAVE = 2, /* the start, the point or the end */
     P2PI_SENDS_SUM = 4,  /* the complete sum, to the parent */
     P2PI_SENDS_RECEIPTS = 8,
-    P2PI_SENDS_METRIC = 16,
-    P2PI_SENDS_NEWS = P2PI_SENDS_RECEIPTS | P2PI_SENDS_METRIC /* these duties outlast a wave */
+    P2PI_SENDS_PRECOND = 16,
+    P2PI_SENDS_NEWS = P2PI_SENDS_RECEIPTS | P2PI_SENDS_PRECOND /* these duties outlast a wave */
 };
 
 /** Backtracking steps in one check. The last one returns to the origin of the metric. Tuned. */
@@ -90,17 +90,17 @@ struct p2pi_optimality {
     p2p_vec start;            /* x_0; no entries: the problem has no offset (core/problem/spans.h) */
     p2p_vec former_point;     /* without data unless the checks send differences */
     p2pi_check_sums sums;
-    p2pi_metric metric; /* without entries if no check measures */
+    p2pi_precond precond; /* without entries if no check measures */
     struct {
         bool has_matrix;
         double *factor;
         uint64_t made;          /* of that check */
     } replaced;                 /* at the root: the metric in which a check has found a stationary point */
-    size_t metric_capacity;     /* bytes of its memory */
+    size_t precond_capacity;     /* bytes of its memory */
     p2pi_sketch_sums *sketches; /* NULL before the first order */
     p2pi_flat_moves *flat;      /* NULL before the first epoch that may stretch */
     bool is_sketching;          /* they belong to the present point */
-    p2pi_game_epoch *game;      /* NULL, except for a game with epochs */
+    p2pi_game_cycle *game;      /* NULL, except for a game with epochs */
     struct {                    /* a newer metric that takes effect when its hop is closed */
         p2pi_packet *packet;
         const uint8_t *bytes; /* of the metric in the packet */
@@ -146,8 +146,8 @@ struct p2pi_optimality {
     uint64_t measured_with; /* `made` of the metric of the own terms */
     struct {                /* check_calls.c: the newest call, or else the common tree */
         uint64_t tree;      /* the digest of the common tree */
-        p2pi_call_terms terms;
-        p2pi_call_terms shortened; /* of the last root that was found absent */
+        p2pi_repair_terms terms;
+        p2pi_repair_terms shortened; /* of the last root that was found absent */
         p2pi_check_name check;
         uint8_t *sites;        /* of an open call: those that the root has, or that this node has forwarded */
         size_t parent;         /* P2PI_NOBODY: the node is the root, or knows none */
@@ -155,7 +155,7 @@ struct p2pi_optimality {
         uint64_t latest_wave;  /* position of the newest wave that has renewed the promise of a root */
         bool is_root, is_open, is_answered;
         p2p_status status; /* of the terms that the node has computed between two hops */
-    } call;
+    } repair;
     struct {                  /* check_calls.c: the rounds of this node */
         uint32_t round;       /* the last one that it has begun */
         uint32_t since;       /* it has missed none since this one */
@@ -190,9 +190,9 @@ p2pi_check_is_last(const p2pi_optimality *self)
 
 /** Returns true if the first check begins at once, and gives the method its first metric. */
 static inline bool
-p2pi_check_begins_with_epoch(const p2pi_optimality *self)
+p2pi_check_begins_with_cycle(const p2pi_optimality *self)
 {
-    return (self->flags & P2PI_CHECKS_EPOCHS) && !(self->flags & P2PI_CHECKS_WAIT);
+    return (self->flags & P2PI_CHECKS_CYCLES) && !(self->flags & P2PI_CHECKS_WAIT);
 }
 
 /** At the root: returns true if a bound must end the run, and not the residual. */
@@ -204,9 +204,9 @@ p2pi_check_needs_bound(const p2pi_optimality *self)
 
 /** A restart loses the momentum. So an epoch without a matrix usually lasts until the rounds have doubled. */
 static inline bool
-p2pi_check_epoch_is_over(const p2pi_optimality *self)
+p2pi_check_cycle_is_over(const p2pi_optimality *self)
 {
-    return self->node->round >= 2 * (uint64_t)self->metric.head->round;
+    return self->node->round >= 2 * (uint64_t)self->precond.head->round;
 }
 
 /** Returns true if a point gets the probes of a game, instead of those of the residual. */
@@ -226,16 +226,16 @@ p2pi_check_sends_differences(const p2pi_optimality *self)
 static inline bool
 p2pi_check_is_root(const p2pi_optimality *self)
 {
-    return self->call.is_root;
+    return self->repair.is_root;
 }
 
 /** Returns true if an open call asks for the sums of this check. */
 static inline bool
-p2pi_check_is_called(const p2pi_optimality *self, p2pi_check_name check)
+p2pi_check_is_repairing(const p2pi_optimality *self, p2pi_check_name check)
 {
-    const p2pi_check_name *called = &self->call.check;
+    const p2pi_check_name *called = &self->repair.check;
 
-    return self->call.is_open && check.tree == called->tree && check.made == called->made &&
+    return self->repair.is_open && check.tree == called->tree && check.made == called->made &&
            check.point == called->point;
 }
 
@@ -279,7 +279,7 @@ p2p_status p2pi_check_reserve_matrix(p2pi_optimality *self);
 /** Let the memory of the metric hold a sketch of this length. P2P_ENOMEM. */
 p2p_status p2pi_check_reserve_sketch(p2pi_optimality *self, size_t sketch_bytes);
 /** Add this check to the history, from which the time of the next one follows. A trial point does not count. */
-void p2pi_check_note_progress(p2pi_optimality *self, double figure, double goal);
+void p2pi_check_note_progress(p2pi_optimality *self, double measure_value, double goal);
 /** Returns the receipt of this site for a check, or NULL. */
 const p2pi_check_receipt *p2pi_check_find_receipt(const p2pi_optimality *self, uint64_t made);
 /** Remember a receipt of this site, unless there is one for its check. */
@@ -296,7 +296,7 @@ p2pi_check_message p2pi_check_message_of(const p2pi_optimality *self, uint32_t w
 /** Send the message with the arrays of its wave. */
 void p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m);
 /** Send the metric, if there is one. */
-void p2pi_check_send_metric(p2pi_optimality *self, size_t i, size_t hop);
+void p2pi_check_send_precond(p2pi_optimality *self, size_t i, size_t hop);
 /** Copies the vector of the message to self->work. Returns false if the message is invalid or has a wrong length. */
 bool p2pi_check_unpack(p2pi_optimality *self, const p2pi_packet *packet, p2pi_check_message *m);
 /** Returns the set of the sites in a sum of gradients, or in an open call. */
@@ -329,7 +329,7 @@ void p2pi_check_choose_bits(p2pi_optimality *self, p2p_view x);
 /** Round self->sum, which is a sum of this number of iterates. */
 void p2pi_check_round_sum(p2pi_optimality *self, uint64_t terms);
 /** At the root: round the gradient of a new metric, so that its epoch can reach this scaled residual. */
-void p2pi_check_round_gradient(const p2pi_optimality *self, const p2pi_metric *next, double residual);
+void p2pi_check_round_gradient(const p2pi_optimality *self, const p2pi_precond *next, double residual);
 
 /* ---- check_fit.c */
 
@@ -343,7 +343,7 @@ typedef struct {
 /** Returns true for a large program with epochs, unless it has a matrix. Otherwise, the next two functions do nothing. */
 bool p2pi_check_follows_fit(const p2pi_optimality *self);
 /** At the root. next: has the scales of this check. */
-p2pi_fit p2pi_check_fit(const p2pi_optimality *self, const p2pi_metric *next, const p2pi_newton_result *e);
+p2pi_fit p2pi_check_fit(const p2pi_optimality *self, const p2pi_precond *next, const p2pi_newton_result *e);
 /** Then choose the longest delay of the next check. */
 void p2pi_check_plan_fit(p2pi_optimality *self, p2pi_fit fit, double residual, bool is_renewed);
 
@@ -358,20 +358,20 @@ void p2pi_check_announce_sketch(const p2pi_optimality *self, p2pi_check_message 
 /** Returns false if these fields of a received message are invalid. */
 bool p2pi_check_allows_sketch(const p2pi_optimality *self, const p2pi_check_message *m);
 /** At the root: give the next metric the new sketch, or else the last one, and its flat directions. Its memory must suffice. */
-void p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_metric *next, bool is_stale);
+void p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_precond *next, bool is_stale);
 
 /* ---- check_metric.c */
 
 /** Returns false if the metric of an unpacked message is invalid. */
-bool p2pi_check_take_metric(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_message *m);
+bool p2pi_check_take_precond(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_message *m);
 /** A hop was closed. */
 void p2pi_check_review_offer(p2pi_optimality *self, uint64_t now);
 /** Pass the metric on again if the tree has changed. */
 void p2pi_check_review_tree(p2pi_optimality *self);
 /** Copy a metric, and pass it on. from: a neighbour, or P2PI_NOBODY. The arena records a lack of memory. */
-void p2pi_check_adopt_metric(p2pi_optimality *self, const void *bytes, size_t from);
+void p2pi_check_adopt_precond(p2pi_optimality *self, const void *bytes, size_t from);
 /** At the root: seal the metric of this check, and adopt it if it is valid. */
-void p2pi_check_publish_metric(p2pi_optimality *self, const p2pi_metric *next);
+void p2pi_check_publish_precond(p2pi_optimality *self, const p2pi_precond *next);
 
 /* ---- check_curvature.c. All functions are for the root */
 
@@ -384,12 +384,12 @@ bool p2pi_check_finds_slow(p2pi_optimality *self, const p2pi_findings *found);
 /** Returns true if all nodes have measured it with the metric of the root. */
 bool p2pi_check_has_curvature(const p2pi_optimality *self);
 /** Returns true at a root whose metric is from the check that has ended the run. */
-bool p2pi_check_has_private_metric(const p2pi_optimality *self);
+bool p2pi_check_has_private_precond(const p2pi_optimality *self);
 /** Estimate the error from the mean gradient in self->sum, and renew the metric. P2P_ENOMEM. */
 p2p_status p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_result *out);
 /** Returns the hops until the next check. */
 double p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_result *e, double usual);
-/** Returns true if the point fails the test of descent (core/metric/descent.h). */
+/** Returns true if the point fails the test of descent (core/preconditioner/descent.h). */
 bool p2pi_check_rises(const p2pi_optimality *self);
 /** The point rises, or has no finite gradient. Returns true if the check goes on with p2pi_check_backtrack. */
 bool p2pi_check_reject_point(p2pi_optimality *self);
@@ -432,22 +432,22 @@ void p2pi_check_confirm(p2pi_optimality *self, p2p_view g);
 /* ---- check_calls.c */
 
 /** Return to the common tree if that has changed. */
-void p2pi_check_review_call(p2pi_optimality *self);
+void p2pi_check_review_repair(p2pi_optimality *self);
 /** A wave of the root has begun at this node, and promises the next one. */
 void p2pi_check_note_sign(p2pi_optimality *self);
 /** Before a round that the node computes. Returns true if it has made itself the root, and must begin a check. */
 bool p2pi_check_takes_role(p2pi_optimality *self);
 /** At the root: flood a call. An open one asks for the sites that the sum lacks. */
-void p2pi_check_call(p2pi_optimality *self, bool is_open);
-/** Apply a CALL, or a sum that answers the open one. The packet was just unpacked. */
-void p2pi_check_take_call(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet);
+void p2pi_check_start_repair(p2pi_optimality *self, bool is_open);
+/** Apply a REPAIR, or a sum that answers the open one. The packet was just unpacked. */
+void p2pi_check_take_repair(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet);
 void p2pi_check_take_answer(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet);
 /** An open call replaces the sum along the tree. */
 void p2pi_check_leave_sum(p2pi_optimality *self);
 /** Returns true if the node must compute its terms again before it can answer. */
 bool p2pi_check_must_evaluate(const p2pi_optimality *self);
 /** Send the answer, and the messages that the children have asked for, as far as the node has them. */
-void p2pi_check_serve_call(p2pi_optimality *self);
+void p2pi_check_serve_repair(p2pi_optimality *self);
 
 /* ---- check_end.c */
 

@@ -46,7 +46,7 @@ p2pi_check_sums_are_finite(const p2pi_check_sums *self)
 }
 
 void
-p2pi_check_sums_begin(p2pi_check_sums *self, const p2pi_metric *metric)
+p2pi_check_sums_begin(p2pi_check_sums *self, const p2pi_precond *precond)
 {
     p2p_vec_zero(self->sum);
     *self->evidence = (p2pi_evidence){ .radius = INFINITY };
@@ -56,9 +56,9 @@ p2pi_check_sums_begin(p2pi_check_sums *self, const p2pi_metric *metric)
     self->game = NULL;
     self->given_value = NAN;
     self->need = P2PI_NEEDS_POINT;
-    self->measures = metric != NULL;
+    self->measures = precond != NULL;
     if (self->measures)
-        p2pi_probes_begin(self->probes, metric, p2p_view_of(self->point), p2p_view_of(self->own));
+        p2pi_probes_begin(self->probes, precond, p2p_view_of(self->point), p2p_view_of(self->own));
 }
 
 p2p_status

@@ -4,14 +4,14 @@
  *
  * The terms take up to four gradients: at the point, at the two probes of the residual, and at the point again. Only the
  * first check of a program needs the last one. It shows whether the gradients are random, as with minibatches.
- * The probes for the curvature follow, if the check measures it (core/metric/probes.h). The probes of a game replace
+ * The probes for the curvature follow, if the check measures it (core/preconditioner/probes.h). The probes of a game replace
  * those of the residual.
  */
 #ifndef P2PI_CHECK_SUMS_H
 #define P2PI_CHECK_SUMS_H
 
-#include "core/metric/game_probes.h"
-#include "core/metric/probes.h"
+#include "core/preconditioner/game_probes.h"
+#include "core/preconditioner/probes.h"
 #include "core/problem/bound.h"
 #include "core/problem/residual.h"
 
@@ -52,7 +52,7 @@ enum { P2PI_STALLS = P2P_STALLED_BY_ROUNDING + 1 };
 
 /** The result of a check, as the root sends it. */
 typedef struct {
-    double figure;
+    double measure_value;
     double goal;          /* that the tolerance auto stands for */
     double duality_gap;   /* NaN: there is none */
     uint32_t measure;     /* a p2p_measure */
@@ -74,7 +74,7 @@ size_t p2pi_check_sums_scales(const p2pi_check_sums *self, const p2pi_evidence *
 double p2pi_check_sums_goal(const p2pi_check_sums *self, double tolerance);
 
 /** Set the sums to 0. The point must be set. metric NULL: the check does not measure the curvature. */
-void p2pi_check_sums_begin(p2pi_check_sums *self, const p2pi_metric *metric);
+void p2pi_check_sums_begin(p2pi_check_sums *self, const p2pi_precond *precond);
 /** Get the point of the gradient that self->need names. It is valid until `work` changes. Errors of the prox. */
 p2p_status p2pi_check_sums_point(p2pi_check_sums *self, p2p_view *out);
 /** Take that gradient. iterate: of this node. Errors of the problem. */

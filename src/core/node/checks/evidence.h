@@ -11,18 +11,18 @@
 #include <math.h>
 
 typedef struct {
-    double figure;               /* to which the tolerance applies; NaN: none */
+    double measure_value;               /* to which the tolerance applies; NaN: none */
     double goal;                 /* the largest figure that ends the run; NaN: none does */
     p2pi_findings found;         /* for reports. They may show a figure that does not count */
     p2pi_newton_result estimate; /* if the check has measured the curvature */
 } p2pi_assessment;
 
-#define P2PI_NO_ASSESSMENT ((p2pi_assessment){ .figure = NAN, .goal = NAN, .estimate.error = NAN })
+#define P2PI_NO_ASSESSMENT ((p2pi_assessment){ .measure_value = NAN, .goal = NAN, .estimate.error = NAN })
 
 static inline bool
 p2pi_meets_goal(const p2pi_assessment *a)
 {
-    return a->figure <= a->goal;
+    return a->measure_value <= a->goal;
 }
 
 /* ---- evidence_KIND.c. A sum of gradients must be their mean. Errors of the problem, and P2P_ENOMEM */

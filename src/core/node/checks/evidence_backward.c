@@ -27,7 +27,7 @@ p2pi_assess_backward(p2pi_optimality *self, p2pi_assessment *a)
     const double *sizes = p2pi_game_probes_sizes(&self->game->probes, self->s->evidence.weight);
     const p2pi_backward_error error = p2pi_backward_error_at(self->problem, x, f, sizes);
 
-    a->figure = error.largest;
+    a->measure_value = error.largest;
     a->found = (p2pi_findings){ error.largest, p2pi_residual_goal(self->problem), NAN, P2P_MEASURE_RESIDUAL,
                                 .block = block_with(self->problem, error.entry) };
     a->goal = p2pi_check_tolerance_or(self, a->found.goal);

@@ -55,13 +55,13 @@ p2pi_assess_bound(p2pi_optimality *self, p2pi_assessment *a)
         if (s->first == 0 && isfinite(b.error))
             s->first = fmin(b.error, b.size);
         p2pi_bound_raise_floor(self->problem, s->first, &b);
-        a->figure = b.error;
+        a->measure_value = b.error;
         a->found = (p2pi_findings){ b.error, b.goal, NAN, .measure = P2P_MEASURE_BOUND };
     }
     a->goal = fmin(b.limit, p2pi_check_tolerance_or(self, b.goal));
     p2pi_check_note_progress(self, b.error, a->goal);
     if (is_at_floor(self, &b))
-        a->goal = fmax(a->goal, a->figure);
+        a->goal = fmax(a->goal, a->measure_value);
     if (isinf(a->goal)) /* it has overflowed, and any point would meet it */
         a->goal = 0;
     if (!p2pi_meets_goal(a))

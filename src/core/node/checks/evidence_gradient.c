@@ -36,10 +36,10 @@ discount_offset(p2pi_optimality *self, p2pi_assessment *a)
     const double goal = p2pi_check_tolerance_or(self, a->found.goal);
     const double share = p2pi_check_span_share(self, fmin(goal, a->found.goal));
 
-    if (share == 1 || a->figure <= share * goal || is_at_noise(self, a))
+    if (share == 1 || a->measure_value <= share * goal || is_at_noise(self, a))
         return;
-    a->figure /= share;
-    a->found.figure = a->figure;
+    a->measure_value /= share;
+    a->found.measure_value = a->measure_value;
     a->goal = goal;
 }
 

@@ -30,10 +30,10 @@ p2pi_assess_local(p2pi_optimality *self, p2pi_assessment *a)
 {
     const p2pi_bound b = p2pi_local_bound(&self->s->evidence);
 
-    a->figure = b.error;
+    a->measure_value = b.error;
     a->goal = p2pi_check_tolerance_or(self, b.goal);
     a->found =
         (p2pi_findings){ b.error, b.goal, NAN, .measure = isnan(b.error) ? P2P_MEASURE_NONE : P2P_MEASURE_RESIDUAL };
-    p2pi_check_note_progress(self, a->figure, a->goal);
+    p2pi_check_note_progress(self, a->measure_value, a->goal);
     return check_budgets(self);
 }

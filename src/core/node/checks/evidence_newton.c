@@ -2,7 +2,7 @@
  * On an ill-conditioned problem, a point with a small residual can be far from the solution. Test:
  * test_a_small_residual_is_no_success.
  *
- * If a check has measured the curvature, the figure is the length of a Newton step (core/metric/newton_step.h).
+ * If a check has measured the curvature, the figure is the length of a Newton step (core/preconditioner/newton_step.h).
  */
 #include "core/node/checks/evidence.h"
 
@@ -34,19 +34,19 @@ use_estimate(const p2pi_optimality *self, p2pi_assessment *a)
     const bool is_solved = e->kind == P2PI_IS_MINIMUM || e->kind == P2PI_IS_STATIONARY;
 
     a->found = (p2pi_findings){ e->error, p2pi_newton_goal(self->problem), NAN, .measure = P2P_MEASURE_NEWTON };
-    if (e->kind == P2PI_IS_STATIONARY || e->kind == P2PI_IS_IMPRECISE || !self->metric.head->asks_hessian) {
-        a->found.figure = e->residual;
+    if (e->kind == P2PI_IS_STATIONARY || e->kind == P2PI_IS_IMPRECISE || !self->precond.head->asks_hessian) {
+        a->found.measure_value = e->residual;
         a->found.goal = p2pi_residual_goal(self->problem);
         a->found.measure = P2P_MEASURE_GRADIENT;
     }
     if (e->kind == P2PI_IS_IMPRECISE)
         a->found.has_stalled = P2P_STALLED_BY_ROUNDING;
-    if (isnan(a->found.figure))
+    if (isnan(a->found.measure_value))
         a->found.measure = P2P_MEASURE_NONE;
-    a->figure = a->found.figure;
-    a->goal = is_solved ? p2pi_check_tolerance_or(self, a->figure) : NAN;
-    if (!is_solved && a->figure <= self->node->values->tolerance) /* it is not yet trusted */
-        a->figure = NAN;
+    a->measure_value = a->found.measure_value;
+    a->goal = is_solved ? p2pi_check_tolerance_or(self, a->measure_value) : NAN;
+    if (!is_solved && a->measure_value <= self->node->values->tolerance) /* it is not yet trusted */
+        a->measure_value = NAN;
 }
 
 /*
@@ -57,7 +57,7 @@ use_estimate(const p2pi_optimality *self, p2pi_assessment *a)
 static bool
 tracks_error(const p2pi_optimality *self)
 {
-    return !(self->flags & P2PI_CHECKS_EPOCHS) && p2pi_problem_is_built_in(self->problem);
+    return !(self->flags & P2PI_CHECKS_CYCLES) && p2pi_problem_is_built_in(self->problem);
 }
 
 /* A bound that does not hold yet counts until the root doubts it (evidence_bound.c). */
@@ -94,7 +94,7 @@ p2pi_assess_newton(p2pi_optimality *self, p2pi_assessment *a)
     const bool has_bound = relies_on_bound(self, a);
     const double tolerance = has_bound ? NAN : newton_tolerance(self);
     const p2pi_check_history *history = &self->s->history;
-    const p2pi_demand demand = { tolerance, a->found.figure, p2pi_check_has_stalled(history),
+    const p2pi_demand demand = { tolerance, a->found.measure_value, p2pi_check_has_stalled(history),
                                  has_bound || tracks_error(self) ? 0 : history->least };
     const p2pi_newton_result *e = &a->estimate;
 
@@ -112,9 +112,9 @@ p2pi_assess_newton(p2pi_optimality *self, p2pi_assessment *a)
     const double goal = isnan(tolerance) ? a->found.goal : tolerance;
     const double progress = tracks_error(self) && isfinite(e->error) ? e->error : e->progress;
 
-    if (e->kind == P2PI_IS_SADDLE && (self->flags & P2PI_CHECKS_EPOCHS)) /* the figures will rise */
+    if (e->kind == P2PI_IS_SADDLE && (self->flags & P2PI_CHECKS_CYCLES)) /* the figures will rise */
         self->s->history = (p2pi_check_history){ 0 };
     else if (a->found.measure != P2P_MEASURE_NONE)
-        p2pi_check_note_progress(self, progress, progress * goal / a->found.figure);
+        p2pi_check_note_progress(self, progress, progress * goal / a->found.measure_value);
     return P2P_OK;
 }

@@ -14,9 +14,9 @@
 static void
 find_unsolved(const p2pi_largest_residual *r, double goal, p2pi_findings *found)
 {
-    if (!(found->figure <= goal && r->value > goal))
+    if (!(found->measure_value <= goal && r->value > goal))
         return;
-    found->figure = r->value;
+    found->measure_value = r->value;
     found->block = (uint32_t)r->block;
     found->unsolved = 1 + (uint64_t)r->entry;
 }
@@ -30,7 +30,7 @@ static bool
 has_stalled_close(const p2pi_optimality *self, const p2pi_assessment *a)
 {
     return p2pi_check_sums_prefer_curvature(&self->sums) && p2pi_check_has_stalled(&self->s->history) &&
-           a->figure <= sqrt(p2pi_residual_goal(self->problem));
+           a->measure_value <= sqrt(p2pi_residual_goal(self->problem));
 }
 
 /*
@@ -44,7 +44,7 @@ doubt_residual(p2pi_optimality *self, p2pi_assessment *a)
         a->found.measure = P2P_MEASURE_GRADIENT;
         return;
     }
-    a->figure = NAN;
+    a->measure_value = NAN;
     a->found = (p2pi_findings){ 0 };
     self->s->is_close = true;
     self->s->history = (p2pi_check_history){ 0 };
@@ -59,12 +59,12 @@ p2pi_assess_residual(p2pi_optimality *self, p2pi_assessment *a)
     P2P_TRY(p2pi_check_sums_residual(&self->sums, &r, &a->found));
     a->goal = p2pi_check_sums_goal(&self->sums, self->node->values->tolerance);
     find_unsolved(&r.of_entries, a->goal, &a->found);
-    a->found.figure = fmax(a->found.figure, r.of_free_entries);
+    a->found.measure_value = fmax(a->found.measure_value, r.of_free_entries);
     if (self->s->measures) /* the Newton step decides */
         return P2P_OK;
     p2pi_check_note_progress(self, r.of_blocks.value, a->goal);
     if (a->found.unsolved == 0 && r.of_blocks.value <= loosest)
-        a->figure = a->found.figure;
+        a->measure_value = a->found.measure_value;
     if (p2pi_has_limits(self->problem) && (p2pi_meets_goal(a) || has_stalled_close(self, a)))
         doubt_residual(self, a);
     return P2P_OK;

@@ -2,7 +2,7 @@
 #include "core/node/checks/factor_code.h"
 
 #include "core/base/assertion.h"
-#include "core/metric/metric.h"
+#include "core/preconditioner/precond.h"
 
 #include <math.h>
 #include <p2popt/unstable/kernels.h>

@@ -1,5 +1,5 @@
 /*
- * Quantisation and entropy coding of the preconditioner's Cholesky factor R (core/metric/metric.h).
+ * Quantisation and entropy coding of the preconditioner's Cholesky factor R (core/preconditioner/precond.h).
  *
  * The root of a check rounds R once, before it publishes the preconditioner. Encoding is lossless from then on, so all
  * nodes hold the same bits, by whichever route the preconditioner reaches them.

@@ -2,7 +2,7 @@
  * The scales of a game are unknown at the start, and its iterates may circle the solution. So the checks measure
  * scales and restart the method. PROTOCOL.md: "A check".
  *
- * The check of a game with epochs (core/metric/game_epoch.h) has two points. The first one measures, and becomes the
+ * The check of a game with epochs (core/preconditioner/game_cycle.h) has two points. The first one measures, and becomes the
  * origin of the next metric. The second one gives the verdict, while the new epoch already runs.
  */
 #include "core/node/checks/evidence.h"
@@ -16,19 +16,19 @@
 /* Hops of the shortest epoch. */
 enum { LEAST_HOPS = 40 };
 /* A later epoch lasts for the hops so far divided by this. */
-enum { EPOCH_DIVISOR = 12 };
+enum { CYCLE_DIVISOR = 12 };
 
 static void
 note_round(p2pi_optimality *self, const p2pi_round_outcome *round)
 {
-    p2pi_game_epoch_note(self->game, round->x);
+    p2pi_game_cycle_note(self->game, round->x);
 }
 
 static void
 copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
 {
     p2p_vec_copy(self->sum, round->x);
-    p2pi_game_epoch_choose(self->game, self->sum);
+    p2pi_game_cycle_choose(self->game, self->sum);
 }
 
 /* The mean may miss the set. The prox with the step size FLT_MIN projects it, and is too short for a regulariser. */
@@ -43,7 +43,7 @@ adjust_origin(p2pi_optimality *self)
 static p2p_status
 adjust_point_of_verdict(p2pi_optimality *self)
 {
-    return p2pi_set_has_limits(self->problem) ? p2pi_game_epoch_snap(self->game, self->sum)
+    return p2pi_set_has_limits(self->problem) ? p2pi_game_cycle_snap(self->game, self->sum)
                                               : p2pi_check_try_zeros(self);
 }
 
@@ -89,7 +89,7 @@ begin_probes(p2pi_optimality *self)
     const p2p_random draw = p2p_random_open(self->s->check.point, self->node->rank, 0, P2P_STREAM_METHOD);
 
     if (self->s->measures)
-        p2pi_game_epoch_probe(self->game, p2p_view_of(self->point), draw);
+        p2pi_game_cycle_probe(self->game, p2p_view_of(self->point), draw);
     else
         begin_sizes(self, draw);
     self->sums.game = &self->game->probes;
@@ -109,7 +109,7 @@ static double
 delay(const p2pi_optimality *self, uint64_t bits)
 {
     (void)bits;
-    return fmax(LEAST_HOPS, ((double)self->s->hops - self->origin) / EPOCH_DIVISOR);
+    return fmax(LEAST_HOPS, ((double)self->s->hops - self->origin) / CYCLE_DIVISOR);
 }
 
 /*
@@ -133,23 +133,23 @@ static bool
 can_restart(const p2pi_optimality *self)
 {
     const p2pi_game_changes *changes = self->game->probes.sums;
-    const bool has_one_metric = !changes->is_mixed && changes->epoch == self->metric.head->epoch;
+    const bool has_one_precond = !changes->is_mixed && changes->cycle == self->precond.head->cycle;
 
-    return has_one_metric && self->s->terms == self->node->tree.size && p2pi_check_sums_are_finite(&self->sums);
+    return has_one_precond && self->s->terms == self->node->tree.size && p2pi_check_sums_are_finite(&self->sums);
 }
 
 /* The first point has no result. It gives the next metric, which may need another pass at the same point. */
 static p2p_status
-conclude_epoch(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
+conclude_cycle(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
 {
     j->result = (p2pi_check_result){ .bound = NAN };
     if (!can_restart(self))
         return P2P_OK;
     p2p_vec_scale(self->sum, 1 / self->s->evidence.weight);
-    p2pi_game_ray_follow(&self->s->ray, self->problem, &self->metric, p2p_view_of(self->point),
+    p2pi_game_ray_follow(&self->s->ray, self->problem, &self->precond, p2p_view_of(self->point),
                          p2p_view_of(self->sum));
-    P2P_TRY(p2pi_game_epoch_renew(self->game, p2p_view_of(self->point), p2p_view_of(self->sum), self->work));
-    p2pi_check_publish_metric(self, &self->metric);
+    P2P_TRY(p2pi_game_cycle_renew(self->game, p2p_view_of(self->point), p2p_view_of(self->sum), self->work));
+    p2pi_check_publish_precond(self, &self->precond);
     p2p_vec_copy(self->sum, p2p_view_of(self->point));
     self->s->measures = self->game->s->passes > 0;
     j->has_next_point = self->s->measures || !(self->flags & P2PI_CHECKS_NO_VERDICT);
@@ -158,7 +158,7 @@ conclude_epoch(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
 }
 
 /*
- * End the run if the game seems to have no solution (core/metric/game_ray.h), and a complete check has missed its
+ * End the run if the game seems to have no solution (core/preconditioner/game_ray.h), and a complete check has missed its
  * goal. The ray may belong to other data if the run has just resumed, and the data of a service may still change.
  * Those runs continue. Test: test_an_infeasible_dispatch_ends_early_and_names_its_rows.
  */
@@ -178,7 +178,7 @@ conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
     p2pi_assessment a = P2PI_NO_ASSESSMENT;
 
     if (self->s->measures)
-        return conclude_epoch(self, bits, j);
+        return conclude_cycle(self, bits, j);
     if (!p2pi_check_sums_are_finite(&self->sums)) {
         p2pi_check_discard(self, bits, j);
         return P2P_OK;

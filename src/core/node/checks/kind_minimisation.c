@@ -33,7 +33,7 @@ static p2p_status
 evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
 {
     (void)has_copy; /* any point gives a true figure */
-    p2pi_check_sums_begin(&self->sums, self->s->measures ? &self->metric : NULL);
+    p2pi_check_sums_begin(&self->sums, self->s->measures ? &self->precond : NULL);
     P2P_TRY(p2pi_check_begin_sketch(self));
     return p2pi_check_compute_gradients(self, x);
 }

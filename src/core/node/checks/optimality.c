@@ -46,7 +46,7 @@ next_wave(p2pi_optimality *self, size_t i)
 void
 p2pi_optimality_send(p2pi_optimality *self, size_t hop)
 {
-    p2pi_check_review_call(self);
+    p2pi_check_review_repair(self);
     p2pi_check_review_tree(self);
     for (size_t i = 0; i < self->node->near.degree; i++) {
         uint32_t wave;
@@ -55,8 +55,8 @@ p2pi_optimality_send(p2pi_optimality *self, size_t hop)
             continue;
         if (self->duties[i] & P2PI_SENDS_RECEIPTS)
             p2pi_check_send_receipts(self, i, hop);
-        if ((self->duties[i] & P2PI_SENDS_METRIC) && !p2pi_check_has_private_metric(self))
-            p2pi_check_send_metric(self, i, hop);
+        if ((self->duties[i] & P2PI_SENDS_PRECOND) && !p2pi_check_has_private_precond(self))
+            p2pi_check_send_precond(self, i, hop);
         self->duties[i] &= (uint8_t)~P2PI_SENDS_NEWS;
         wave = next_wave(self, i);
         if (wave == END)
@@ -84,9 +84,9 @@ begin_wave(p2pi_optimality *self, uint32_t wave, unsigned towards_children)
         if (self->of[i].is_child)
             self->duties[i] |= (uint8_t)towards_children;
     }
-    if (wave == ITERATES || (wave == GRADIENTS && p2pi_check_is_called(self, self->s->check)))
+    if (wave == ITERATES || (wave == GRADIENTS && p2pi_check_is_repairing(self, self->s->check)))
         return;
-    self->call.is_open = false;
+    self->repair.is_open = false;
     p2pi_check_note_sign(self);
 }
 
@@ -94,8 +94,8 @@ begin_wave(p2pi_optimality *self, uint32_t wave, unsigned towards_children)
 static void
 offer_sum(p2pi_optimality *self)
 {
-    if (self->call.parent != P2PI_NOBODY && self->s->wave != START && !self->s->adding && !self->call.is_open)
-        self->duties[self->call.parent] |= P2PI_SENDS_SUM;
+    if (self->repair.parent != P2PI_NOBODY && self->s->wave != START && !self->s->adding && !self->repair.is_open)
+        self->duties[self->repair.parent] |= P2PI_SENDS_SUM;
 }
 
 /* ---- the start */
@@ -127,12 +127,12 @@ static void
 lead(p2pi_optimality *self, uint64_t now, const p2pi_check_result *previous, double delay)
 {
     const p2pi_check_name check = { self->node->tree.digest, now, 0 };
-    const bool was_called = self->call.is_open;
+    const bool was_repairing = self->repair.is_open;
 
     P2PI_ASSERT(p2pi_check_is_root(self));
     begin_check(self, check, previous, (uint32_t)fmin(fmax(delay, self->node->graph.diameter + 1), INT32_MAX));
-    if (was_called)
-        p2pi_check_call(self, false);
+    if (was_repairing)
+        p2pi_check_start_repair(self, false);
 }
 
 static void
@@ -166,8 +166,8 @@ evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view 
     memset(self->sites, 0, p2pi_rank_set_bytes(self->node));
     p2pi_rank_set_add(self->sites, self->node->rank);
     self->is_alone_in_sum = true;
-    self->measured_with = self->metric.head->made;
-    if (self->call.is_open)
+    self->measured_with = self->precond.head->made;
+    if (self->repair.is_open)
         p2pi_check_leave_sum(self);
     return self->kind->evaluate(self, x, has_copy && s->is_on_time);
 }
@@ -199,8 +199,8 @@ collects_all(p2pi_optimality *self)
 {
     if (has_all_sites(self))
         return true;
-    if (self->call.is_open ? self->s->hops >= self->s->repeat_at : !awaits_child(self))
-        p2pi_check_call(self, true);
+    if (self->repair.is_open ? self->s->hops >= self->s->repeat_at : !awaits_child(self))
+        p2pi_check_start_repair(self, true);
     return false;
 }
 
@@ -227,12 +227,12 @@ static p2p_status
 evaluate_sum(p2pi_optimality *self, uint64_t made, p2p_view x)
 {
     const p2pi_check_name check = { self->s->check.tree, made, p2pi_check_digest(p2p_view_of(self->sum)) };
-    const bool was_called = self->call.is_open;
+    const bool was_repairing = self->repair.is_open;
 
-    self->call.is_open = false;
+    self->repair.is_open = false;
     P2P_TRY(evaluate(self, check, p2p_view_of(self->sum), x));
-    if (was_called)
-        p2pi_check_call(self, false);
+    if (was_repairing)
+        p2pi_check_start_repair(self, false);
     return P2P_OK;
 }
 
@@ -297,7 +297,7 @@ follow(p2pi_optimality *self, const p2pi_check_message *m, uint64_t now, p2p_vie
     if (m->wave == POINT)
         return take_point(self, m, x);
     begin_check(self, m->check, &m->result, m->countdown);
-    if (m->sent != now && !self->node->patient)
+    if (m->sent != now && !self->node->skips_stragglers)
         self->s->is_on_time = false;
     return P2P_OK;
 }
@@ -308,9 +308,9 @@ follows(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 {
     if (p2pi_check_is_root(self))
         return false;
-    if (p2pi_check_is_called(self, m->check))
+    if (p2pi_check_is_repairing(self, m->check))
         return m->wave == POINT;
-    return i == self->call.parent && (!self->call.is_open || m->check.made > self->call.check.made);
+    return i == self->repair.parent && (!self->repair.is_open || m->check.made > self->repair.check.made);
 }
 
 static p2p_status
@@ -371,11 +371,11 @@ apply_all(p2pi_optimality *self, uint64_t now, p2p_view x)
 
 /* Compute the terms that an open call needs, and send what is due. x: the iterate, or else the point. */
 static p2p_status
-serve_call(p2pi_optimality *self, p2p_view x)
+serve_repair(p2pi_optimality *self, p2p_view x)
 {
     if (p2pi_check_must_evaluate(self))
         P2P_TRY(evaluate(self, self->s->check, p2p_view_of(self->point), x));
-    p2pi_check_serve_call(self);
+    p2pi_check_serve_repair(self);
     return P2P_OK;
 }
 
@@ -388,11 +388,11 @@ computes_at_once(const p2pi_optimality *self)
 
 /* Returns true for a call, and for the point and the sums of the open one. */
 static bool
-belongs_to_call(const p2pi_optimality *self, const p2pi_check_message *m)
+belongs_to_repair(const p2pi_optimality *self, const p2pi_check_message *m)
 {
     const bool is_due = m->wave == GRADIENTS || (m->wave == POINT && computes_at_once(self));
 
-    return m->wave == P2PI_WAVE_CALL || (is_due && p2pi_check_is_called(self, m->check));
+    return m->wave == P2PI_WAVE_REPAIR || (is_due && p2pi_check_is_repairing(self, m->check));
 }
 
 /* A node without edges has no hops, and the hops of the others may stand still. So a call takes effect at once. */
@@ -403,13 +403,13 @@ apply_at_once(p2pi_optimality *self, size_t i, const p2pi_check_message *m, cons
 
     if (!has_begun || self->s->wave == END)
         return P2P_OK;
-    if (m->wave == P2PI_WAVE_CALL && m->check.tree == self->node->tree.digest)
-        p2pi_check_take_call(self, i, m, packet);
+    if (m->wave == P2PI_WAVE_REPAIR && m->check.tree == self->node->tree.digest)
+        p2pi_check_take_repair(self, i, m, packet);
     else if (m->wave == GRADIENTS)
         p2pi_check_take_answer(self, i, m, packet);
     else if (m->wave == POINT && follows(self, i, m))
         P2P_TRY(follow(self, m, 0, p2p_view_of(self->point)));
-    return computes_at_once(self) ? serve_call(self, p2p_view_of(self->point)) : P2P_OK;
+    return computes_at_once(self) ? serve_repair(self, p2p_view_of(self->point)) : P2P_OK;
 }
 
 p2pi_change
@@ -420,19 +420,19 @@ p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
 
     if (change != P2PI_ACCEPTED)
         return change;
-    p2pi_check_review_call(self);
+    p2pi_check_review_repair(self);
     if (m.wave == P2PI_WAVE_RECEIPTS)
         p2pi_check_take_receipts(self, message->from, &m);
-    else if (m.wave == P2PI_WAVE_METRIC) {
-        if (!p2pi_check_take_metric(self, message, &m))
+    else if (m.wave == P2PI_WAVE_PRECOND) {
+        if (!p2pi_check_take_precond(self, message, &m))
             return p2pi_because(P2PI_INVALID, "preconditioner with a number that is out of range");
     } else {
         self->of[message->from].doubts_tree |= m.wave != END && m.check.tree != self->node->tree.digest;
-        if (!belongs_to_call(self, &m))
+        if (!belongs_to_repair(self, &m))
             return p2pi_check_keep(self, message);
     }
-    if (self->call.status == P2P_OK)
-        self->call.status = apply_at_once(self, message->from, &m, message->packet);
+    if (self->repair.status == P2P_OK)
+        self->repair.status = apply_at_once(self, message->from, &m, message->packet);
     return P2PI_NO_CHANGE;
 }
 
@@ -452,7 +452,7 @@ lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
         lead_without_result(self, now, 0);
     } else if (self->s->wave != NO_WAVE)
         lead_without_result(self, now, self->s->countdown);
-    else if (self->repeats || p2pi_check_begins_with_epoch(self) || p2pi_check_is_last(self))
+    else if (self->repeats || p2pi_check_begins_with_cycle(self) || p2pi_check_is_last(self))
         lead_without_result(self, now, 0);
     else if (!self->is_deferred)
         lead_without_result(self, now, fmin(p2pi_check_next_delay(self, bits), p2pi_check_first_delay_most(self)));
@@ -469,8 +469,8 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
     p2pi_check_progress *s = self->s;
     p2p_status st;
 
-    P2P_TRY(self->call.status);
-    p2pi_check_review_call(self);
+    P2P_TRY(self->repair.status);
+    p2pi_check_review_repair(self);
     p2pi_check_review_offer(self, now);
     P2P_TRY(p2pi_arena_status(self->node->arena)); /* a metric may have needed memory */
     st = apply_all(self, now, x);
@@ -480,7 +480,7 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
         s->copied = s->hops;
     }
     P2P_TRY(st);
-    P2P_TRY(serve_call(self, x));
+    P2P_TRY(serve_repair(self, x));
     if (p2pi_check_is_root(self) && s->wave == GRADIENTS && p2pi_check_is_outdated(self, s->check.made))
         lead_without_result(self, now, 0);
     if (completes(self))
@@ -497,13 +497,13 @@ p2pi_optimality_begin_round(p2pi_optimality *self)
 {
     if (self == NULL)
         return;
-    p2pi_check_review_call(self);
+    p2pi_check_review_repair(self);
     if (!p2pi_check_takes_role(self))
         return;
-    self->call.is_open = false;
+    self->repair.is_open = false;
     p2pi_check_start_over(self);
     lead_without_result(self, p2pi_check_time(self, 0), self->s->countdown);
-    p2pi_check_call(self, false);
+    p2pi_check_start_repair(self, false);
 }
 
 p2p_status

@@ -14,8 +14,8 @@
  *     GRADIENTS  at the point are added up the tree. This sum names its sites.
  *
  * The *kind* of a check decides what the waves carry (check_kind.h): it serves a minimisation, a game or local variables,
- * or it is the last check. A check may also measure the curvature. The root then sends a new METRIC
- * (core/metric/metric.h). If f has not fallen since the last one, it shortens the move, and sends that POINT at once.
+ * or it is the last check. A check may also measure the curvature. The root then sends a new PRECOND
+ * (core/preconditioner/precond.h). If f has not fallen since the last one, it shortens the move, and sends that POINT at once.
  *
  * If the result ends the run, END replaces the next START (check_end.c). No result ends a service (swarm key rounds = never).
  *
@@ -38,7 +38,7 @@ typedef struct p2pi_optimality p2pi_optimality;
 enum {
     P2PI_CHECKS_ASK = 1,         /* the driver computes the gradients (p2pi_optimality_need) */
     P2PI_CHECKS_GIVE_UP = 2,     /* a hopeless check ends the run, and so does the last one before the limit */
-    P2PI_CHECKS_EPOCHS = 4,      /* the method continues in each new metric */
+    P2PI_CHECKS_CYCLES = 4,      /* the method continues in each new metric */
     P2PI_CHECKS_LAST = 8,        /* the check after the rounds of a run with noisy gradients */
     P2PI_CHECKS_NO_VERDICT = 16, /* the checks only begin the epochs of a game */
     P2PI_CHECKS_WAIT = 32        /* the first epoch waits for a check that shows slow progress */
@@ -74,9 +74,9 @@ void p2pi_optimality_reset(p2pi_optimality *self);
 /** The state for a checkpoint. */
 void *p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes);
 /** Returns the length of the metric in a checkpoint. 0: there is none. */
-size_t p2pi_optimality_metric_bytes(const p2pi_optimality *self);
+size_t p2pi_optimality_precond_bytes(const p2pi_optimality *self);
 /** Get the memory of a metric of this length. *bytes changes if no metric has it. P2P_ENOMEM. */
-p2p_status p2pi_optimality_metric_memory(p2pi_optimality *self, size_t *bytes, void **out);
+p2p_status p2pi_optimality_precond_memory(p2pi_optimality *self, size_t *bytes, void **out);
 /**
  * Call this after the state was loaded. No bound of a checkpoint counts. If the run had ended at its tolerance, the
  * next check begins at once, and tests the same point. self may be NULL.
@@ -108,7 +108,7 @@ void p2pi_optimality_edge_up(p2pi_optimality *self, size_t i);
 /** The neighbour asks to restore its edge. self may be NULL. */
 void p2pi_optimality_greet(p2pi_optimality *self, size_t i);
 /** Returns the metric in which the method should work, or NULL. self may be NULL. */
-const p2pi_metric *p2pi_optimality_metric(const p2pi_optimality *self);
+const p2pi_precond *p2pi_optimality_precond(const p2pi_optimality *self);
 /** Returns R'R of the metric, which the caller frees, or NULL if it has no matrix. self may be NULL. */
 double *p2pi_optimality_hessian(const p2pi_optimality *self);
 /** Returns the most bytes of a payload. */
@@ -138,7 +138,7 @@ bool p2pi_optimality_must_confirm(const p2pi_optimality *self);
 /** Returns true if the program has given two different gradients at one point. The node then completes no check. */
 bool p2pi_optimality_is_random(const p2pi_optimality *self);
 /** Returns true while the root calls missing sites. self may be NULL. */
-bool p2pi_optimality_calls(const p2pi_optimality *self);
+bool p2pi_optimality_is_repairing(const p2pi_optimality *self);
 /** Returns true at the root if only return-timeout keeps the run from ending. self may be NULL. */
 bool p2pi_optimality_awaits_return(const p2pi_optimality *self);
 /** Returns true at the root of a service whose last check has met the tolerance. self may be NULL. */
@@ -154,7 +154,7 @@ typedef struct {
     p2pi_findings found;
     const uint8_t *missing; /* with the first two ends: a bit for each site that the check lacks; else NULL */
     uint64_t check;         /* differs for each check; 0: the last one has given no figure */
-    bool has_ray;           /* with P2P_END_ROUNDS: the game seems to have no solution (core/metric/game_ray.h) */
+    bool has_ray;           /* with P2P_END_ROUNDS: the game seems to have no solution (core/preconditioner/game_ray.h) */
 } p2pi_verdict;
 
 /** self may be NULL. */

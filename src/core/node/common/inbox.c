@@ -189,9 +189,9 @@ p2pi_inbox_check(p2pi_inbox *self, p2pi_node_message *message)
         return p2pi_because(P2PI_INVALID, "data of %llu entries of type %s: expected %zu of type %s",
                             (unsigned long long)h->dim, p2p_dtype_name(h->type), node->dim,
                             p2p_dtype_name(node->type));
-    if (node->patient && h->round >= node->values->rounds)
+    if (node->skips_stragglers && h->round >= node->values->rounds)
         return p2pi_because(P2PI_INVALID, "data for round %u, which is not part of the run", h->round);
-    if (!node->patient && h->round < node->round)
+    if (!node->skips_stragglers && h->round < node->round)
         return p2pi_because(P2PI_INVALID, "data for round %u, which is over", h->round);
     if (q->count == self->capacity)
         return p2pi_because(P2PI_INVALID, "data far ahead of its turn");
@@ -232,7 +232,7 @@ resumes(const p2pi_node_state *node, size_t i)
 {
     const p2pi_node_edge *edge = &node->edges[i];
 
-    return node->patient && edge->attempt == 0 && (node->phase == P2PI_AGREEING || edge->state == P2PI_AWAITED);
+    return node->skips_stragglers && edge->attempt == 0 && (node->phase == P2PI_AGREEING || edge->state == P2PI_AWAITED);
 }
 
 /* Returns true if the edge is restored in this round. A state of another round would give it wrong references. */
@@ -329,7 +329,7 @@ p2pi_inbox_listen(p2pi_inbox *self, size_t hop, size_t expected)
 static bool
 is_due(const p2pi_inbox *self, const queue *q)
 {
-    if (self->node->patient)
+    if (self->node->skips_stragglers)
         return q->count >= self->expected;
     return q->read < q->count && q->items[q->read].round == self->node->round && q->items[q->read].hop == self->hop;
 }
@@ -356,7 +356,7 @@ p2pi_inbox_overtaken(const p2pi_inbox *self, size_t i, uint32_t target)
 {
     const queue *q = &self->of[i];
 
-    if (!q->wanted || q->read == q->count || self->node->patient)
+    if (!q->wanted || q->read == q->count || self->node->skips_stragglers)
         return P2PI_NO_CHANGE;
     if (q->items[q->read].round == target) /* the SKIP message arrived too late */
         return p2pi_because(P2PI_LOST, "it skipped round %u", self->node->round);
@@ -393,7 +393,7 @@ p2pi_inbox_give_up(p2pi_inbox *self, size_t i)
 
     if (!q->wanted)
         return;
-    P2PI_ASSERT(self->node->patient || self->beat > 0 || q->beats > 0);
+    P2PI_ASSERT(self->node->skips_stragglers || self->beat > 0 || q->beats > 0);
     want(self, q, false);
     q->late = true;
 }

@@ -116,7 +116,7 @@ typedef struct {
     size_t dim;
     p2p_dtype type;
     size_t tolerated; /* number of Byzantine neighbours that the aggregator tolerates */
-    int patient;      /* a round may continue without late neighbours (swarm key patience) */
+    int skips_stragglers;      /* a round may continue without late neighbours (swarm key patience) */
     uint64_t fingerprint;
     p2pi_arena *arena;
     p2pi_link *link;

@@ -518,7 +518,7 @@ p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task)
     header.number = (uint16_t)task->number;
     self->totals.sequence++;
     for (receivers group = COMMON;
-         st == P2P_OK && group <= (task->each != NULL || self->node->patient ? EMPTY : COMMON); group++)
+         st == P2P_OK && group <= (task->each != NULL || self->node->skips_stragglers ? EMPTY : COMMON); group++)
         st = send_to(self, group, task, header);
     for (size_t i = 0; task->late != NULL && i < self->node->near.degree; i++)
         self->of[i].withheld += task->late[i];

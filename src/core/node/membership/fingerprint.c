@@ -199,7 +199,7 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
                                v->rows.s[0] != '\0' ? v->rows.s : "not given"));
     if (v->every > 0)
         P2P_TRY(p2pi_hello_add(hello, "local steps", "for a fixed time"));
-    if (node->patient)
+    if (node->skips_stragglers)
         P2P_TRY(p2pi_hello_add(hello, "straggler-timeout", "yes"));
     if (v->channel.traits & P2P_SPEC_NOISY)
         P2P_TRY(p2pi_hello_add(hello, "channel", "%s", v->channel.s));

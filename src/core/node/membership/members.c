@@ -87,7 +87,7 @@ p2pi_members_set(p2pi_members *self, size_t i, p2pi_edge_state state)
     const p2pi_edge_state old = self->edges[i].state;
 
     /* A live edge becomes awaited only if a swarm with patience resumes. */
-    P2PI_ASSERT(state != P2PI_AWAITED || old == P2PI_ABSENT || (old == P2PI_LIVE && self->node->patient));
+    P2PI_ASSERT(state != P2PI_AWAITED || old == P2PI_ABSENT || (old == P2PI_LIVE && self->node->skips_stragglers));
     P2PI_ASSERT(state != P2PI_QUARANTINED || !p2pi_takes_part(self->node, i)); /* it is dropped first */
     self->live -= (size_t)p2pi_takes_part(self->node, i);
     self->edges[i].restored += old == P2PI_AWAITED && state == P2PI_LIVE;

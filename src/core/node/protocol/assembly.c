@@ -128,8 +128,8 @@ open_session(p2pi_machine *self)
     P2P_TRY(check_made(node, self->round_skip));
     self->wait_clock = p2pi_wait_clock_new(node);
     P2P_TRY(check_made(node, self->wait_clock));
-    self->patience = p2pi_patience_new(node);
-    P2P_TRY(check_made(node, self->patience));
+    self->straggler = p2pi_straggler_new(node);
+    P2P_TRY(check_made(node, self->straggler));
     if (node->tolerated > 0) {
         self->stalls = p2pi_stalls_new(node);
         P2P_TRY(check_made(node, self->stalls));
@@ -213,7 +213,7 @@ assemble(p2pi_machine *self, const p2p_node_config *config)
                                     .rank = (uint32_t)config->rank,
                                     .session = self->setup.session,
                                     .type = (p2p_dtype)config->swarm->values.dtype,
-                                    .patient = !isinf(config->swarm->values.patience_seconds),
+                                    .skips_stragglers = !isinf(config->swarm->values.straggler_seconds),
                                     .on_log = config->on_log,
                                     .user = config->user };
     P2P_TRY(p2pi_arena_new(&self->arena));
@@ -264,7 +264,7 @@ close_session(p2pi_machine *self)
     p2pi_model_sync_clear(self->model_sync);
     p2pi_means_free(self->means);
     p2pi_estimator_destroy(&self->estimate.running);
-    p2pi_final_posts_free(self->final_posts);
+    p2pi_final_stats_free(self->final_stats);
     p2pi_variables_free(self->variables);
     free(self->end.message);
     if (self->node.arena != self->arena)
@@ -399,9 +399,9 @@ p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits)
 }
 
 p2p_status
-p2pi_machine_guard(p2pi_machine *self, const p2p_node_config *config, p2pi_cause *cause)
+p2pi_machine_apply_policy(p2pi_machine *self, const p2p_node_config *config, p2pi_cause *cause)
 {
-    const p2p_status st = p2pi_provider_guard(self->provider, config);
+    const p2p_status st = p2pi_provider_apply_policy(self->provider, config);
 
     *cause = self->provider->cause;
     return st;

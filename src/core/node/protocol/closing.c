@@ -35,7 +35,7 @@ p2pi_closing_follow(p2pi_machine *self, size_t i)
         return;
     p2pi_termination_merge_stop(&self->termination, p2pi_inbox_stop_of_beats(self->inbox, i));
     p2pi_inbox_give_up(self->inbox, i);
-    p2pi_patience_catch_up(self->patience, (uint32_t)self->node.values->rounds);
+    p2pi_straggler_catch_up(self->straggler, (uint32_t)self->node.values->rounds);
 }
 
 static bool

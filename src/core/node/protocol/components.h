@@ -44,7 +44,7 @@
 #include "core/node/agreement/start_values.h"
 #include "core/node/agreement/termination.h"
 #include "core/node/agreement/tree_reduce.h"
-#include "core/node/byzantine/final_posts.h"
+#include "core/node/byzantine/final_stats.h"
 #include "core/node/byzantine/model_sync.h"
 #include "core/node/byzantine/plateau.h"
 #include "core/node/byzantine/shortage.h"
@@ -69,7 +69,7 @@
 #include "core/node/provider/variables.h"
 #include "core/node/state/checkpoints.h"
 #include "core/node/state/health_record.h"
-#include "core/node/state/patience.h"
+#include "core/node/state/straggler.h"
 #include "core/node/state/state_file.h"
 #include "core/node/state/wait_clock.h"
 #include "core/node/state/work_clock.h"
@@ -166,11 +166,11 @@ struct p2pi_machine {
     p2pi_checkpoints *checkpoints;
     p2pi_checkpoints *exports; /* NULL until the program saves the state */
     p2pi_wait_clock *wait_clock;
-    p2pi_patience *patience;
+    p2pi_straggler *straggler;
     p2pi_optimality *optimality;   /* NULL: the run has no checks */
     p2pi_optimality *last_check;   /* NULL: each node keeps its own model */
     p2pi_plateau *plateau;         /* NULL unless a robust run ends on a plateau */
-    p2pi_final_posts *final_posts; /* NULL unless a robust run can prove something */
+    p2pi_final_stats *final_stats; /* NULL unless a robust run can prove something */
     p2pi_drift *drift;             /* NULL unless the run may end on its way without a check */
     p2pi_variables *variables;     /* NULL until a robust run looks for them */
     p2pi_common_state *common_state;
@@ -189,10 +189,10 @@ struct p2pi_machine {
     } verdict;
     struct {                /* proving.c */
         p2p_proof obstacle; /* the reason why the run can prove nothing; P2P_PROOF_NONE: there is none */
-        p2pi_site_post_shape shape;
+        p2pi_site_stats_shape shape;
         p2p_vec start; /* x_0 */
         double loss;   /* the answer of an own loop; -INFINITY: it has given none */
-    } proof;
+    } certification;
     struct { /* waits.c */
         p2pi_wait of[P2PI_WAITS], address;
         p2pi_wait any;      /* the wait that gets the advice */
@@ -235,7 +235,7 @@ struct p2pi_machine {
         int needs_root;     /* the node is a worker, and has once lost its root */
     } run;
     struct {                   /* pacing.c */
-        uint32_t called_in;    /* round in which the open call of a check has begun */
+        uint32_t repair_began_in;    /* round in which the open call of a check has begun */
         double slow_since;     /* time since which that call slows the rounds down */
         double round_ended_at; /* time of the last round */
         double usual_round;    /* seconds; 0: unknown */
@@ -317,7 +317,7 @@ p2pi_is_stopping(const p2pi_machine *self)
 static inline p2p_view
 p2pi_robust_model(const p2pi_machine *self)
 {
-    if (p2pi_variables_metric(self->variables) != NULL)
+    if (p2pi_variables_precond(self->variables) != NULL)
         return p2p_view_of(p2pi_engine_root_model(self->engine));
     return p2pi_engine_iterate(self->engine);
 }

@@ -14,7 +14,7 @@ pass_to_engine(p2pi_machine *self, size_t i, const p2pi_queued *vector)
                                    vector->round };
 
     P2PI_ASSERT(self->run.activity == P2PI_LISTENING && self->node.edges[i].state == P2PI_LIVE);
-    P2PI_ASSERT(self->node.patient || vector->round == self->node.round);
+    P2PI_ASSERT(self->node.skips_stragglers || vector->round == self->node.round);
     const double begun = p2pi_recording_stopwatch(self);
     const p2p_status st = p2pi_engine_hear(self->engine, i, vector->number, message);
 
@@ -44,7 +44,7 @@ p2pi_delivery_from(p2pi_machine *self, size_t i)
             return P2PI_INVALID;
         p2pi_ending_merge_votes(self, i, vector);
         if (!p2pi_inbox_lacks(self->inbox, i))
-            p2pi_patience_answered(self->patience, i, vector->round);
+            p2pi_straggler_answered(self->straggler, i, vector->round);
         if (p2pi_inbox_waits(self->inbox, i) && !p2pi_ending_ok(self, mix(self)))
             return P2PI_NO_CHANGE;
     }

@@ -33,9 +33,9 @@ longest_control(const p2pi_machine *self)
 
 /* The longest message of an agreement, before or after the rounds. */
 static size_t
-longest_post(const p2pi_machine *self)
+longest_stats(const p2pi_machine *self)
 {
-    return MAX(self->provider->longest, p2pi_final_posts_longest(&self->node, self->provider->problem));
+    return MAX(self->provider->longest, p2pi_final_stats_longest(&self->node, self->provider->problem));
 }
 
 size_t
@@ -47,7 +47,7 @@ p2pi_machine_longest(const p2pi_machine *self)
     if (self->engine == NULL)
         return SIZE_MAX;
     t = p2pi_engine_traits_of(self->engine);
-    return P2PI_STATE_AT + MAX(MAX(t->longest, MAX(t->shared, t->common_bytes)), MAX(of_node, longest_post(self)));
+    return P2PI_STATE_AT + MAX(MAX(t->longest, MAX(t->shared, t->common_bytes)), MAX(of_node, longest_stats(self)));
 }
 
 /*
@@ -67,7 +67,7 @@ p2pi_machine_transit(const p2pi_machine *self)
         once += t->messages * (P2PI_STATE_AT + t->longest) + t->shared + t->common_bytes;
     }
     return 2 * once +
-           authors * (self->provider->longest + 2 * p2pi_final_posts_longest(&self->node, self->provider->problem));
+           authors * (self->provider->longest + 2 * p2pi_final_stats_longest(&self->node, self->provider->problem));
 }
 
 /* ---- the method */
@@ -180,16 +180,16 @@ configure(const p2pi_machine *self, const p2pi_description *v, const double *con
         .smoothness = smoothness,
         .convexity = -constants[P2PI_AGREED_MU],
         .scales = p2pi_plan_constants(v, self->provider->problem, p2pi_config_facts(self)).scales,
-        .variables = p2pi_variables_metric(self->variables),
+        .variables = p2pi_variables_precond(self->variables),
         .weights = self->provider->weights.by_rule ? self->provider->weights.of : NULL,
-        .metric = self->provider->metric,
+        .precond = self->provider->precond,
         .few_owners = few_owners(self, v),
         .gradient_factor = self->provider->weights.factor,
         .start = p2pi_start_model_get(self),
         .gradient = self->setup.gradient,
         .timed = self->gauges != NULL,
         .paced = v->every > 0,
-        .patient = self->node.patient,
+        .skips_stragglers = self->node.skips_stragglers,
         .pool = self->setup.pool,
         .filter = self->given.filter.size > 0 ? &self->given.filter : NULL,
         .part = part,
@@ -282,7 +282,7 @@ p2pi_engine_setup_search(const p2pi_machine *self, double *constants)
 
     P2P_TRY(configure(self, self->node.values, constants, compressor, &config));
     config.scales = NULL; /* the surrogate stands for the problem in z */
-    config.patient = 0;
+    config.skips_stragglers = 0;
     config.paced = 0; /* the surrogate does tau steps, which are as long as those of a round */
     P2P_TRY(p2pi_search(&config, constants[P2PI_AGREED_DIAGONAL], &factors));
     memcpy(constants + P2PI_AGREED_FACTORS, factors.of, sizeof factors.of);

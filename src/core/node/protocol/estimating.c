@@ -151,7 +151,7 @@ advance_variables(p2pi_machine *self)
 static bool
 has_variables(const p2pi_machine *self)
 {
-    return p2pi_variables_metric(self->variables) != NULL;
+    return p2pi_variables_precond(self->variables) != NULL;
 }
 
 /* ---- the estimate */

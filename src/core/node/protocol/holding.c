@@ -51,9 +51,9 @@ rounds_to_hold(const p2pi_machine *self)
 void
 p2pi_holding_join(p2pi_machine *self)
 {
-    const bool has_epochs = p2pi_engine_traits_of(self->engine)->restarts;
+    const bool has_cycles = p2pi_engine_traits_of(self->engine)->restarts;
     const double delays =
-        is_noisy(self) || has_epochs ? 0 : fmin(DELAYS_MAX, (double)rounds_to_hold(self) / ROUNDS_OF_DELAY);
+        is_noisy(self) || has_cycles ? 0 : fmin(DELAYS_MAX, (double)rounds_to_hold(self) / ROUNDS_OF_DELAY);
 
     p2pi_engine_join(self->engine, (uint8_t)delays);
 }

@@ -196,7 +196,7 @@ p2pi_inclusion_finish(p2pi_machine *self)
 }
 
 void
-p2pi_inclusion_follow_proof(p2pi_machine *self)
+p2pi_inclusion_follow_certificate(p2pi_machine *self)
 {
     const size_t count = self->missing.count;
 

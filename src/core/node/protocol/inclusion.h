@@ -20,6 +20,6 @@ void p2pi_inclusion_describe(p2pi_machine *self, p2pi_welcome *welcome);
 void p2pi_inclusion_finish(p2pi_machine *self);
 
 /** After the posts: the result includes each site that their figure covers, however many rounds it has missed. */
-void p2pi_inclusion_follow_proof(p2pi_machine *self);
+void p2pi_inclusion_follow_certificate(p2pi_machine *self);
 
 #endif

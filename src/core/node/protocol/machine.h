@@ -77,7 +77,7 @@ p2p_status p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits);
  *
  * @param cause set to the cause of the error, or to P2PI_NO_CAUSE if the status implies it.
  */
-p2p_status p2pi_machine_guard(p2pi_machine *self, const p2p_node_config *config, p2pi_cause *cause);
+p2p_status p2pi_machine_apply_policy(p2pi_machine *self, const p2p_node_config *config, p2pi_cause *cause);
 /** Maximum bytes of a valid packet. SIZE_MAX while the node has no engine. */
 size_t p2pi_machine_longest(const p2pi_machine *self);
 /** Bytes of the long messages that an honest neighbour can have in transit, as far as the node knows them yet. */
@@ -166,7 +166,7 @@ typedef struct {
     uint32_t rank;
     uint32_t round;    /* number of complete rounds */
     int started;       /* the rounds have begun */
-    int patient;       /* a hop may close at a deadline, so the driver must pass all packets that have arrived */
+    int skips_stragglers;       /* a hop may close at a deadline, so the driver must pass all packets that have arrived */
     int is_byzantine;  /* the node is Byzantine */
     int awaits_filter; /* the node may wait for its filter. No packet announces the end of that wait */
     int has_ended;     /* the node has no more work. It may know its end earlier */

@@ -232,11 +232,11 @@ take_mean(p2pi_machine *self, p2pi_node_message *message)
 }
 
 static p2pi_change
-take_post(p2pi_machine *self, p2pi_node_message *message)
+take_final_stats(p2pi_machine *self, p2pi_node_message *message)
 {
-    const p2pi_change change = p2pi_final_posts_take(self->final_posts, message);
+    const p2pi_change change = p2pi_final_stats_take(self->final_stats, message);
 
-    if (p2pi_final_posts_are_open(self->final_posts))
+    if (p2pi_final_stats_are_open(self->final_stats))
         p2pi_ending_review(self);
     return self->node.phase != P2PI_ENDED ? change : P2PI_NO_CHANGE;
 }
@@ -252,7 +252,7 @@ take_post(p2pi_machine *self, p2pi_node_message *message)
 static void
 hurry_to(p2pi_machine *self, uint32_t round)
 {
-    p2pi_patience_catch_up(self->patience, round);
+    p2pi_straggler_catch_up(self->straggler, round);
     for (size_t i = 0; i < self->node.near.degree; i++)
         p2pi_inbox_give_up(self->inbox, i);
 }
@@ -273,7 +273,7 @@ take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
     self->node.waiting = p2pi_failure_detector_waiter(self->failure_detector, message->from, heartbeat.queue);
     p2pi_round_take_cause(self, message->from, &heartbeat);
     p2pi_round_skip_note(self->round_skip, message);
-    if (self->node.patient && restore != P2PI_NEVER && message->header.round == restore)
+    if (self->node.skips_stragglers && restore != P2PI_NEVER && message->header.round == restore)
         hurry_to(self, restore);
     if (self->stalls != NULL)
         p2pi_stalls_take(self->stalls, message, &heartbeat);
@@ -474,7 +474,7 @@ const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
     [P2PI_SITES] = { P2PI_FROM_CURRENT, P2PI_LIMITED_IF_ROBUST, RUNNING | STAYING, take_sites },
     [P2PI_CARDS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, p2pi_seating_take },
     [P2PI_NOTICE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS | WITHDRAWING | STAYING, take_notice },
-    [P2PI_POST] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS | STAYING, take_post },
+    [P2PI_POST] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS | STAYING, take_final_stats },
     [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS | STAYING, take_bye },
 
     [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS | STAYING, take_enquiry },

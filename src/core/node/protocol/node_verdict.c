@@ -60,8 +60,8 @@ make_checks(p2pi_machine *self)
     if (p2pi_has_own_loop(self) && !(self->plan.facts & P2PI_RUN_AVERAGE))
         flags |= P2PI_CHECKS_ASK;
     if (p2pi_engine_traits_of(self->engine)->restarts)
-        flags |= P2PI_CHECKS_EPOCHS;
-    if ((flags & P2PI_CHECKS_EPOCHS) && planned.delays_epochs)
+        flags |= P2PI_CHECKS_CYCLES;
+    if ((flags & P2PI_CHECKS_CYCLES) && planned.delays_cycles)
         flags |= P2PI_CHECKS_WAIT;
     if (!self->plan.has_checks)
         flags |= P2PI_CHECKS_NO_VERDICT;
@@ -139,7 +139,7 @@ p2pi_verdict_prepare(p2pi_machine *self)
         P2P_TRY(make_last_check(self));
     if (self->plan.has_checks || self->plan.restarts_game)
         return make_checks(self);
-    if (self->plan.wants_checks && self->final_posts == NULL)
+    if (self->plan.wants_checks && self->final_stats == NULL)
         log_no_checks(self);
     if (self->plan.end != P2PI_ENDS_BY_PLATEAU)
         return P2P_OK;
@@ -451,7 +451,7 @@ p2pi_verdict_finish(p2pi_machine *self)
 {
     log_unsolved_entry(self);
     judge_last_check(self);
-    if (self->verdict.start_digest == 0 || self->end.reason != P2P_END_ROUNDS || self->final_posts != NULL)
+    if (self->verdict.start_digest == 0 || self->end.reason != P2P_END_ROUNDS || self->final_stats != NULL)
         return;
     if (p2pi_check_digest(p2pi_engine_iterate(self->engine)) != self->verdict.start_digest) {
         compare_with_start(self);
@@ -608,7 +608,7 @@ p2pi_machine_verdict(const p2pi_machine *self)
                       .no_better = self->verdict.no_better,
                       .sites = (uint32_t)p2pi_seats_members(self->node.swarm) };
 
-    const bool has_posts = p2pi_proving_describe(self, &v);
+    const bool has_final_stats = p2pi_proving_describe(self, &v);
 
     describe_work(self, &v);
     list_members(self, p2pi_verdict_of(self).missing, &v);
@@ -622,10 +622,10 @@ p2pi_machine_verdict(const p2pi_machine *self)
         v.motion = P2P_MOTION_DOWNHILL;
     else if (still_drifts(self))
         v.motion = p2pi_plateau_movement(self->plateau, &v.movement) ? P2P_MOTION_DRIFT : P2P_MOTION_UNMEASURED;
-    if (v.measure == P2P_MEASURE_NONE || has_posts)
+    if (v.measure == P2P_MEASURE_NONE || has_final_stats)
         return v;
     p2pi_optimality_describe_ray(self->optimality, &v);
-    v.figure = found.figure;
+    v.figure = found.measure_value;
     v.stall = (p2p_stall)found.has_stalled;
     v.duality_gap = found.duality_gap;
     if (isnan(tolerance))

@@ -75,7 +75,7 @@ open_edges(p2pi_machine *self, bool joining)
             begin_without(self, i, "it had failed when the checkpoint was written");
         else if (!p2pi_takes_part(&self->node, i))
             begin_without(self, i, self->node.edges[i].why);
-        else if (self->node.patient && self->resumed.round > 0)
+        else if (self->node.skips_stragglers && self->resumed.round > 0)
             p2pi_returning_resume(self, i);
 }
 

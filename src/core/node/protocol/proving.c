@@ -1,6 +1,6 @@
 #include "core/node/protocol/proving.h"
 
-#include "core/proof/figure.h"
+#include "core/certificate/error_bound.h"
 #include "core/swarm/tolerate.h"
 
 #include <math.h>
@@ -43,14 +43,14 @@ has_losses(const p2pi_machine *self)
                                    : problem->vt != NULL || problem->user.value != NULL;
 }
 
-static p2pi_site_post_shape
+static p2pi_site_stats_shape
 shape_of(const p2pi_machine *self)
 {
     const p2p_problem *problem = self->provider->problem;
     const size_t sites = p2p_swarm_size(self->node.swarm), f = (size_t)self->values->tolerate;
 
-    return p2pi_site_post_shape_of(problem, has_exact_gradients(self) &&
-                                                !p2pi_figure_has_too_many_sets(sites, f, problem->dim));
+    return p2pi_site_stats_shape_of(problem, has_exact_gradients(self) &&
+                                                !p2pi_error_bound_has_too_many_sets(sites, f, problem->dim));
 }
 
 /* Returns the reason why the run can prove nothing, or P2P_PROOF_NONE. A post would not pass the filter of a program. */
@@ -93,13 +93,13 @@ limit_of(const p2pi_machine *self)
 {
     if (self->values->tolerance > 0)
         return self->values->tolerance;
-    return self->proof.shape.kind == P2PI_BY_LOSSES ? LOSS_RATIO_LIMIT : ERROR_LIMIT;
+    return self->certification.shape.kind == P2PI_BY_LOSSES ? LOSS_RATIO_LIMIT : ERROR_LIMIT;
 }
 
 static p2p_status
 make_start(p2pi_machine *self, size_t dim)
 {
-    self->proof.start =
+    self->certification.start =
         (p2p_vec){ p2pi_arena_array(self->arena, dim, p2p_dtype_size(self->node.type)), dim, self->node.type };
     return p2pi_arena_status(self->arena);
 }
@@ -112,7 +112,7 @@ p2pi_proving_keep_start(p2pi_machine *self)
         (self->provider->problem->flags & P2P_PROBLEM_UPDATES))
         return P2P_OK;
     P2P_TRY(make_start(self, self->setup.start.dim));
-    p2p_vec_copy(self->proof.start, p2p_view_of(self->setup.start));
+    p2p_vec_copy(self->certification.start, p2p_view_of(self->setup.start));
     return P2P_OK;
 }
 
@@ -121,28 +121,28 @@ p2pi_proving_prepare(p2pi_machine *self)
 {
     p2p_problem *problem = self->provider->problem;
 
-    if (self->values->tolerate == 0 || self->final_posts != NULL)
+    if (self->values->tolerate == 0 || self->final_stats != NULL)
         return P2P_OK;
-    self->proof.obstacle = obstacle_of(self);
-    if (self->proof.obstacle != P2P_PROOF_NONE)
+    self->certification.obstacle = obstacle_of(self);
+    if (self->certification.obstacle != P2P_PROOF_NONE)
         return P2P_OK;
-    self->proof.shape = shape_of(self);
-    if (self->proof.start.data == NULL) {
+    self->certification.shape = shape_of(self);
+    if (self->certification.start.data == NULL) {
         P2P_TRY(make_start(self, problem->dim));
-        P2P_TRY(p2p_problem_start(problem, self->proof.start));
+        P2P_TRY(p2p_problem_start(problem, self->certification.start));
     }
-    const p2pi_final_posts_setup setup = { problem, self->proof.shape, weight_of_site(self), limit_of(self) };
+    const p2pi_final_stats_setup setup = { problem, self->certification.shape, weight_of_site(self), limit_of(self) };
 
-    self->final_posts = p2pi_final_posts_new(&self->node, self->outbox, setup);
-    return self->final_posts != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+    self->final_stats = p2pi_final_stats_new(&self->node, self->outbox, setup);
+    return self->final_stats != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
 }
 
 /* The swarm may have begun at the x_0 of another node. A node that resumes or joins knows only its own one. */
 void
 p2pi_proving_start(p2pi_machine *self)
 {
-    if (self->final_posts != NULL && self->node.round == 0 && !self->node.lacks_model)
-        p2p_vec_copy(self->proof.start, p2pi_engine_iterate(self->engine));
+    if (self->final_stats != NULL && self->node.round == 0 && !self->node.lacks_model)
+        p2p_vec_copy(self->certification.start, p2pi_engine_iterate(self->engine));
 }
 
 /* ---- the end */
@@ -159,7 +159,7 @@ has_result(const p2pi_machine *self)
  * then waits for votes.
  */
 static double
-seconds_for_posts(const p2pi_machine *self)
+seconds_for_stats(const p2pi_machine *self)
 {
     const double round = (self->node.now - self->run.began) / fmax(1, self->run.rounds);
     const double work = 2 * fmin((double)self->node.dim, P2PI_SMALL_MOST) * round;
@@ -171,62 +171,62 @@ seconds_for_posts(const p2pi_machine *self)
 bool
 p2pi_proving_begin(p2pi_machine *self)
 {
-    if (self->proof.obstacle == P2P_PROOF_NO_POSTS && has_result(self))
-        p2pi_final_posts_decline(&self->node, self->outbox);
-    if (self->final_posts == NULL || !has_result(self) || isnan(self->run.began))
+    if (self->certification.obstacle == P2P_PROOF_NO_POSTS && has_result(self))
+        p2pi_final_stats_decline(&self->node, self->outbox);
+    if (self->final_stats == NULL || !has_result(self) || isnan(self->run.began))
         return false;
-    p2pi_final_posts_begin(self->final_posts, p2pi_engine_iterate(self->engine), p2p_view_of(self->proof.start),
-                           seconds_for_posts(self));
+    p2pi_final_stats_begin(self->final_stats, p2pi_engine_iterate(self->engine), p2p_view_of(self->certification.start),
+                           seconds_for_stats(self));
     return true;
 }
 
 bool
 p2pi_proving_is_ready(const p2pi_machine *self)
 {
-    return p2pi_final_posts_questions(self->final_posts) != NULL && self->verdict.reported >= self->verdict.awaited;
+    return p2pi_final_stats_questions(self->final_stats) != NULL && self->verdict.reported >= self->verdict.awaited;
 }
 
 double *
 p2pi_proving_wanted_value(p2pi_machine *self)
 {
-    const p2pi_own_post *own = p2pi_final_posts_questions(self->final_posts);
+    const p2pi_local_stats *own = p2pi_final_stats_questions(self->final_stats);
 
-    return own != NULL && p2pi_own_post_wants_loss(own) ? &self->proof.loss : NULL;
+    return own != NULL && p2pi_local_stats_wants_loss(own) ? &self->certification.loss : NULL;
 }
 
 /* An own loop shows only now whether it computes losses. This depends on its code, so an attacker cannot cause it. */
 static p2p_status
-take_answer(p2pi_machine *self, p2pi_own_post *own)
+take_answer(p2pi_machine *self, p2pi_local_stats *own)
 {
-    const bool has_loss = self->proof.loss != NO_LOSS;
+    const bool has_loss = self->certification.loss != NO_LOSS;
 
     self->verdict.awaited = self->verdict.reported = 0;
-    if (self->proof.shape.kind == P2PI_BY_LOSSES && !has_loss) {
-        self->proof.obstacle = P2P_PROOF_NO_POSTS;
-        p2pi_final_posts_give_up(self->final_posts);
+    if (self->certification.shape.kind == P2PI_BY_LOSSES && !has_loss) {
+        self->certification.obstacle = P2P_PROOF_NO_POSTS;
+        p2pi_final_stats_give_up(self->final_stats);
     }
-    return p2pi_own_post_answer(own, has_loss ? self->proof.loss : NAN, p2p_view_of(self->setup.gradient));
+    return p2pi_local_stats_answer(own, has_loss ? self->certification.loss : NAN, p2p_view_of(self->setup.gradient));
 }
 
 void
 p2pi_proving_step(p2pi_machine *self)
 {
-    p2pi_own_post *own = p2pi_final_posts_questions(self->final_posts);
+    p2pi_local_stats *own = p2pi_final_stats_questions(self->final_stats);
     p2p_status st = P2P_OK;
 
     if (!p2pi_has_own_loop(self))
-        st = p2pi_own_post_run(own);
+        st = p2pi_local_stats_run(own);
     else if (self->verdict.awaited > 0)
         st = take_answer(self, own);
-    if (!p2pi_final_posts_are_open(self->final_posts))
+    if (!p2pi_final_stats_are_open(self->final_stats))
         return;
-    if (st != P2P_OK || p2pi_own_post_question(own).data == NULL) {
-        p2pi_final_posts_give(self->final_posts, st);
+    if (st != P2P_OK || p2pi_local_stats_question(own).data == NULL) {
+        p2pi_final_stats_give(self->final_stats, st);
         return;
     }
-    self->run.point = p2pi_own_post_question(own);
-    self->run.draw = self->node.round + p2pi_own_post_repeats(own);
-    self->proof.loss = NO_LOSS;
+    self->run.point = p2pi_local_stats_question(own);
+    self->run.draw = self->node.round + p2pi_local_stats_repeats(own);
+    self->certification.loss = NO_LOSS;
     self->verdict.awaited = self->provider->problem->layer_count;
 }
 
@@ -235,13 +235,13 @@ p2pi_proving_step(p2pi_machine *self)
 bool
 p2pi_proving_covers(const p2pi_machine *self, size_t rank)
 {
-    const p2pi_proved *proved = p2pi_final_posts_result(self->final_posts);
+    const p2pi_proved *certified = p2pi_final_stats_result(self->final_stats);
 
-    return proved != NULL && proved->is_covered[rank];
+    return certified != NULL && certified->is_covered[rank];
 }
 
 static p2p_measure
-measure_of(p2pi_proof_kind kind)
+measure_of(p2pi_certificate_kind kind)
 {
     if (kind == P2PI_BY_LOSSES)
         return P2P_MEASURE_LOSS_RATIO;
@@ -249,33 +249,33 @@ measure_of(p2pi_proof_kind kind)
 }
 
 static p2p_proof
-proof_of(const p2pi_proved *proved, uint32_t rank)
+proof_of(const p2pi_proved *certified, uint32_t rank)
 {
-    if (proved == NULL || isnan(proved->figure))
+    if (certified == NULL || isnan(certified->error_bound))
         return P2P_PROOF_TOO_FEW_POSTS;
-    if (!proved->is_met)
+    if (!certified->is_met)
         return P2P_PROOF_ABOVE_LIMIT;
-    return proved->is_covered[rank] ? P2P_PROOF_GIVEN : P2P_PROOF_UNCOVERED;
+    return certified->is_covered[rank] ? P2P_PROOF_GIVEN : P2P_PROOF_UNCOVERED;
 }
 
 bool
 p2pi_proving_describe(const p2pi_machine *self, p2p_verdict *v)
 {
-    const p2pi_proved *proved = p2pi_final_posts_result(self->final_posts);
+    const p2pi_proved *certified = p2pi_final_stats_result(self->final_stats);
 
-    v->proof = self->proof.obstacle;
-    if (self->final_posts == NULL || !has_result(self) || self->proof.obstacle != P2P_PROOF_NONE)
+    v->proof = self->certification.obstacle;
+    if (self->final_stats == NULL || !has_result(self) || self->certification.obstacle != P2P_PROOF_NONE)
         return false;
-    v->proof = proof_of(proved, self->node.rank);
+    v->proof = proof_of(certified, self->node.rank);
     v->outcome = v->proof == P2P_PROOF_GIVEN ? P2P_APPROXIMATE : P2P_NOT_CONVERGED;
     v->tolerance = limit_of(self);
-    v->baseline = self->proof.shape.loss != P2PI_NO_LABELS ? P2P_LIKE_CONSTANT : P2P_LIKE_START;
+    v->baseline = self->certification.shape.loss != P2PI_NO_LABELS ? P2P_LIKE_CONSTANT : P2P_LIKE_START;
     if (v->proof == P2P_PROOF_TOO_FEW_POSTS)
         return true;
-    v->measure = measure_of(self->proof.shape.kind);
-    v->figure = proved->figure;
+    v->measure = measure_of(self->certification.shape.kind);
+    v->figure = certified->error_bound;
     for (uint32_t rank = 0; rank < p2p_swarm_size(self->node.swarm); rank++)
-        if (proved->is_covered[rank])
+        if (certified->is_covered[rank])
             p2pi_rank_set_add(v->covered, rank);
     return true;
 }

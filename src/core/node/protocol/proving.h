@@ -1,5 +1,5 @@
 /*
- * A run with the key tolerate proves how good its model is (core/node/byzantine/final_posts.h). After its bye, the node
+ * A run with the key tolerate proves how good its model is (core/node/byzantine/final_stats.h). After its bye, the node
  * stays for the posts, as it does for absent neighbours (linger.h). It reports its result when they are over.
  * This file decides what a run can prove, gets the answers of the problem or of an own loop, and fills the verdict.
  */

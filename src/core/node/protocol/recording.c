@@ -31,8 +31,8 @@ traffic_of(const p2pi_machine *self)
 p2p_view
 p2pi_recording_point(const p2pi_machine *self)
 {
-    if (p2pi_final_posts_model(self->final_posts).data != NULL)
-        return p2pi_final_posts_model(self->final_posts);
+    if (p2pi_final_stats_model(self->final_stats).data != NULL)
+        return p2pi_final_stats_model(self->final_stats);
     if (p2pi_optimality_scores(self->last_check) != NULL)
         return p2pi_optimality_verdict(self->last_check).point;
     if (self->end.reason == P2P_END_TOLERANCE ||
@@ -232,7 +232,7 @@ describe(const p2pi_machine *self, size_t i, p2p_neighbour *out)
     out->bytes_in = p2pi_quarantine_intake(self->quarantine, i).bytes;
     out->bad = p2pi_quarantine_intake(self->quarantine, i).invalid;
     out->resyncs = self->node.edges[i].restored;
-    out->exchanges = p2pi_patience_exchanges(self->patience, i);
+    out->exchanges = p2pi_straggler_exchanges(self->straggler, i);
     out->deadline = p2pi_failure_detector_seconds(self->failure_detector, i);
     snprintf(out->why, sizeof out->why, "%s", out->state != P2P_NEIGHBOUR_LIVE ? self->node.edges[i].why : "");
 }
@@ -373,20 +373,20 @@ list_state(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 }
 
 static const char kept_name[] = "kept data", check_name[] = "optimality check", missed_name[] = "missed rounds";
-static const char metric_name[] = "metric", drift_name[] = "test of drift", recovery_name[] = "rounds of recovery";
+static const char precond_name[] = "metric", drift_name[] = "test of drift", recovery_name[] = "rounds of recovery";
 
 /* The length of a metric changes during a run. */
 static p2p_status
-list_check(p2pi_optimality *check, size_t metric_bytes, p2pi_checkpoints *list)
+list_check(p2pi_optimality *check, size_t precond_bytes, p2pi_checkpoints *list)
 {
     size_t bytes;
     void *state = p2pi_optimality_memory(check, &bytes);
 
     P2P_TRY(p2pi_checkpoints_add(list, check_name, state, bytes));
-    if (metric_bytes == 0)
+    if (precond_bytes == 0)
         return P2P_OK;
-    P2P_TRY(p2pi_optimality_metric_memory(check, &metric_bytes, &state));
-    return p2pi_checkpoints_add(list, metric_name, state, metric_bytes);
+    P2P_TRY(p2pi_optimality_precond_memory(check, &precond_bytes, &state));
+    return p2pi_checkpoints_add(list, precond_name, state, precond_bytes);
 }
 
 /* A checkpoint has this part only if the program uses it. */
@@ -441,7 +441,7 @@ list_all(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
     list_missed(self, list, p2pi_round_count_totals(&self->round_count, &self->node));
     list_for_verdict(self, list, self->plan.is_exact ? NULL : self->drift, self->age.recovery > 0);
     if (self->optimality != NULL)
-        list_check(self->optimality, p2pi_optimality_metric_bytes(self->optimality), list);
+        list_check(self->optimality, p2pi_optimality_precond_bytes(self->optimality), list);
     p2pi_provider_list(self->provider, list, 0);
 }
 
@@ -456,7 +456,7 @@ p2pi_recording_save(p2pi_machine *self)
 
     if (self->node.is_founded)
         return;
-    if (!p2pi_checkpoints_due(self->checkpoints, end, p2pi_patience_lag(self->patience)) || is_in_round ||
+    if (!p2pi_checkpoints_due(self->checkpoints, end, p2pi_straggler_lag(self->straggler)) || is_in_round ||
         self->node.lacks_model || p2pi_optimality_repeats(self->optimality))
         return;
     list_all(self, self->checkpoints, &traffic);
@@ -495,7 +495,7 @@ refuse_without_checks(const p2pi_machine *self, uint32_t round)
 static p2p_status
 load_with_check(p2pi_machine *self, uint32_t round)
 {
-    const unsigned flags = p2pi_engine_traits_of(self->engine)->restarts ? P2PI_CHECKS_EPOCHS : 0;
+    const unsigned flags = p2pi_engine_traits_of(self->engine)->restarts ? P2PI_CHECKS_CYCLES : 0;
     p2pi_optimality *check = self->optimality;
 
     if (p2pi_checkpoints_measure(self->checkpoints, round, check_name) == 0)
@@ -504,9 +504,9 @@ load_with_check(p2pi_machine *self, uint32_t round)
         check = p2pi_optimality_new(&self->node, self->outbox, self->provider->problem, flags);
     if (check == NULL)
         return P2P_ENOMEM;
-    P2P_TRY(list_check(check, p2pi_checkpoints_measure(self->checkpoints, round, metric_name), self->checkpoints));
+    P2P_TRY(list_check(check, p2pi_checkpoints_measure(self->checkpoints, round, precond_name), self->checkpoints));
     P2P_TRY(p2pi_checkpoints_load(self->checkpoints, round));
-    if (self->optimality == NULL && p2pi_optimality_metric(check) != NULL)
+    if (self->optimality == NULL && p2pi_optimality_precond(check) != NULL)
         return refuse_without_checks(self, round);
     return P2P_OK;
 }
@@ -515,14 +515,14 @@ load_with_check(p2pi_machine *self, uint32_t round)
 static p2p_status
 check_kind_of_state(p2pi_machine *self, uint32_t round)
 {
-    const bool had_epochs = p2pi_checkpoints_measure(self->checkpoints, round, "coordinates") > 0;
-    const bool has_epochs = p2pi_engine_traits_of(self->engine)->restarts;
+    const bool had_cycles = p2pi_checkpoints_measure(self->checkpoints, round, "coordinates") > 0;
+    const bool has_cycles = p2pi_engine_traits_of(self->engine)->restarts;
 
     if (self->plan.facts & P2PI_RUN_ROBUST) /* its coordinates are fixed, and need no checks */
         return P2P_OK;
-    if (had_epochs && !has_epochs && self->optimality == NULL)
+    if (had_cycles && !has_cycles && self->optimality == NULL)
         return refuse_without_checks(self, round);
-    if (had_epochs || !has_epochs || p2pi_checkpoints_measure(self->checkpoints, round, "end count") == 0)
+    if (had_cycles || !has_cycles || p2pi_checkpoints_measure(self->checkpoints, round, "end count") == 0)
         return P2P_OK;
     return p2p_fail(P2P_EREFUSED,
                     "node %u: the checkpoint of round %u is from a run without a preconditioner: expected a number "

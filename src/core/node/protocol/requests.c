@@ -42,7 +42,7 @@ p2pi_machine_blocking_mean(p2pi_machine *self, double *values, size_t count)
     p2p_status st;
 
     P2P_TRY(need_means(self));
-    if (self->node.patient)
+    if (self->node.skips_stragglers)
         return p2p_fail(P2P_ENOTSUP,
                         "a mean that waits for all nodes requires synchronous rounds: remove `straggler-timeout`");
     st = p2pi_means_get(self->means, position(self), values, count);

@@ -346,8 +346,8 @@ restore_edges(p2pi_machine *self)
             return;
         if (p2pi_members_live(self->members) == 0)
             skip_to(self, next);
-        else if (self->node.patient && is_awaited_outside(self, next))
-            p2pi_patience_catch_up(self->patience, next);
+        else if (self->node.skips_stragglers && is_awaited_outside(self, next))
+            p2pi_straggler_catch_up(self->straggler, next);
         else if (next > self->node.round && next < self->node.values->rounds && is_awaited_outside(self, next))
             p2pi_round_skip_propose(self->round_skip, next);
         for (size_t i = 0; i < self->node.near.degree; i++)

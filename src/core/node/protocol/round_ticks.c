@@ -21,7 +21,7 @@ is_awaited(const p2pi_machine *self, size_t i)
 static double
 waits_since(const p2pi_machine *self, size_t i)
 {
-    return p2pi_inbox_is_late(self->inbox, i) ? p2pi_patience_opened_at(self->patience, i) : self->run.waits_since;
+    return p2pi_inbox_is_late(self->inbox, i) ? p2pi_straggler_opened_at(self->straggler, i) : self->run.waits_since;
 }
 
 /*
@@ -136,7 +136,7 @@ limit_wait(p2pi_machine *self, size_t missing)
     p2pi_stalls_tick(self->stalls, self->run.activity >= P2PI_COMPUTING ? self->run.hops : 0, missing > 0,
                      lag_timeout(self, lags));
     for (size_t i = 0; i < self->node.near.degree; i++)
-        if (p2pi_takes_part(&self->node, i) && !p2pi_stalls_has_debt(self->stalls, i))
+        if (p2pi_takes_part(&self->node, i) && !p2pi_stalls_has_penalty(self->stalls, i))
             p2pi_quarantine_kept_pace(self->quarantine, i);
     for (size_t i = 0; lags && i < self->node.near.degree; i++) {
         const p2pi_change change = p2pi_causes_delays(self, i) ? judge_lag(self, i) : P2PI_NO_CHANGE;

@@ -63,12 +63,12 @@ listen_to_all(p2pi_machine *self, const p2pi_task *task)
     self->run.expected = task->number;
     self->run.waits_since = self->node.now;
     p2pi_inbox_listen(self->inbox, task->hop, task->number);
-    p2pi_patience_listen(self->patience, self->inbox);
+    p2pi_straggler_listen(self->straggler, self->inbox);
     for (size_t i = 0; follows && i < self->node.near.degree; i++)
         p2pi_returning_state(self, i);
     p2pi_delivery_from_all(self);
     if (!p2pi_inbox_waits(self->inbox, P2PI_NOBODY))
-        p2pi_patience_review(self->patience, self->inbox);
+        p2pi_straggler_review(self->straggler, self->inbox);
 }
 
 static p2p_status
@@ -153,7 +153,7 @@ close_round(p2pi_machine *self, bool computed)
 {
     bool reports;
 
-    P2PI_ASSERT(self->run.activity == P2PI_COMPUTING || self->node.patient); /* a late node leaves out rounds */
+    P2PI_ASSERT(self->run.activity == P2PI_COMPUTING || self->node.skips_stragglers); /* a late node leaves out rounds */
     if (self->node.near.degree == 0 && !p2pi_ending_ok(self, advance_check(self)))
         return;
     self->run.activity = P2PI_BETWEEN;
@@ -229,7 +229,7 @@ compute(p2pi_machine *self)
 static void
 leave_out_round(p2pi_machine *self)
 {
-    P2PI_ASSERT(self->node.patient && self->run.activity == P2PI_BETWEEN);
+    P2PI_ASSERT(self->node.skips_stragglers && self->run.activity == P2PI_BETWEEN);
     p2pi_requests_send(self);
     if (self->optimality != NULL)
         p2pi_optimality_send(self->optimality, 0);
@@ -245,17 +245,17 @@ leave_out_round(p2pi_machine *self)
  * a_service_follows_a_table_under_steady_churn.
  */
 static p2p_status
-follow_metric(p2pi_machine *self)
+follow_precond(p2pi_machine *self)
 {
-    const p2pi_metric *metric = p2pi_optimality_metric(self->optimality);
+    const p2pi_precond *precond = p2pi_optimality_precond(self->optimality);
 
     if (self->node.round == 0) {
         p2pi_optimality_note_start(self->last_check, p2pi_engine_iterate(self->engine));
         return p2pi_optimality_start(self->optimality, p2pi_engine_iterate(self->engine));
     }
-    if (metric == NULL || p2pi_returning_waits(self))
+    if (precond == NULL || p2pi_returning_waits(self))
         return P2P_OK;
-    return p2pi_engine_adopt(self->engine, metric, self->node.round, self->is_from_state);
+    return p2pi_engine_adopt(self->engine, precond, self->node.round, self->is_from_state);
 }
 
 /* Edges are restored first: those of a returning site, and all edges of a swarm that resumes with a straggler timeout. */
@@ -316,7 +316,7 @@ prepare_round(p2pi_machine *self)
         p2pi_ending_finish(self, end != P2P_END_NONE ? end : p2pi_ending_requested(self));
         return false;
     }
-    if (!p2pi_ending_ok(self, follow_metric(self)))
+    if (!p2pi_ending_ok(self, follow_precond(self)))
         return false;
     p2pi_sitting_out_round(self);
     p2pi_returning_round(self);
@@ -341,7 +341,7 @@ reach_round(p2pi_machine *self)
 {
     while (self->node.phase == P2PI_RUNNING && prepare_round(self)) {
         self->run.hops = 0;
-        if (p2pi_patience_lag(self->patience) == 0)
+        if (p2pi_straggler_lag(self->straggler) == 0)
             return true;
         leave_out_round(self);
     }
@@ -415,7 +415,7 @@ p2pi_machine_step(p2pi_machine *self, double now)
         p2pi_ending_review(self);
         return;
     }
-    p2pi_patience_review(self->patience, self->inbox);
+    p2pi_straggler_review(self->straggler, self->inbox);
     if (self->run.activity == P2PI_LISTENING && self->node.is_closing)
         p2pi_ending_ok(self, p2pi_closing_receive(self));
     if (self->run.activity == P2PI_LISTENING && p2pi_ending_has_served(self))

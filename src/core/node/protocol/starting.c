@@ -153,7 +153,7 @@ make_stable_engine(p2pi_machine *self)
 static bool
 prefers_newest(const p2pi_machine *self)
 {
-    return p2pi_has_own_loop(self) && self->node.tolerated == 0 && !self->node.patient;
+    return p2pi_has_own_loop(self) && self->node.tolerated == 0 && !self->node.skips_stragglers;
 }
 
 /* Make the engine with the agreed constants, and get the numbers for the second phase. */
@@ -271,7 +271,7 @@ begin(p2pi_machine *self, int joining, uint32_t round)
     bool has_state = false;
 
     use_agreed_numbers(self);
-    if (self->node.patient && round > 0) /* the rounds of the nodes need not be equal */
+    if (self->node.skips_stragglers && round > 0) /* the rounds of the nodes need not be equal */
         round = p2pi_checkpoints_newest(self->checkpoints);
     if (round > 0 && !p2pi_checkpoints_has(self->checkpoints, round)) {
         p2pi_node_log(&self->node, P2P_LOG_WARNING,

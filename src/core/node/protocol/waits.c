@@ -348,7 +348,7 @@ p2pi_machine_time_waits(p2pi_machine *self, double now)
 static const char *
 advice_on(const p2pi_machine *self, p2pi_pace pace)
 {
-    if (self->node.patient || !p2pi_engine_traits_of(self->engine)->may_be_patient)
+    if (self->node.skips_stragglers || !p2pi_engine_traits_of(self->engine)->may_skip_stragglers)
         return "";
     if (pace.is_link)
         return "; " P2P_PATIENCE_ADVICE ", which is recommended if the link loses packets";

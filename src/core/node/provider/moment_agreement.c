@@ -17,18 +17,18 @@ typedef struct {
     p2pi_repetition repetition;
     bool waits;                  /* it has asked for the whitener */
     uint8_t digest[P2PI_DIGEST]; /* of the last whitener that it has sent */
-} metric_peer;
+} precond_peer;
 
 struct p2pi_moment_agreement {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     p2pi_common_inputs *inputs; /* NULL: the rounds have begun */
-    p2pi_column_metric *metric; /* NULL: the agreement has not begun */
+    p2pi_column_precond *precond; /* NULL: the agreement has not begun */
     double *moments;            /* of this site */
     const double *weights;      /* of the sites in the metric */
     uint8_t *message;           /* with the whitener */
     bool is_done;
-    metric_peer of[];
+    precond_peer of[];
 };
 
 p2p_status
@@ -50,7 +50,7 @@ p2pi_moment_agreement_free(p2pi_moment_agreement *self)
 bool
 p2pi_moment_agreement_is_open(const p2pi_moment_agreement *self)
 {
-    return self->metric != NULL && !self->is_done;
+    return self->precond != NULL && !self->is_done;
 }
 
 bool
@@ -64,7 +64,7 @@ p2pi_moment_agreement_is_done(const p2pi_moment_agreement *self)
 static size_t
 whitener_entries(const p2pi_moment_agreement *self)
 {
-    return p2pi_column_metric_width(self->metric) * p2pi_column_metric_width(self->metric);
+    return p2pi_column_precond_width(self->precond) * p2pi_column_precond_width(self->precond);
 }
 
 static size_t
@@ -95,10 +95,10 @@ read_reals(double *reals, const uint8_t *bytes, size_t count)
 /* ---- the agreement */
 
 p2p_status
-p2pi_moment_agreement_begin(p2pi_moment_agreement *self, p2pi_column_metric *metric, double *moments,
+p2pi_moment_agreement_begin(p2pi_moment_agreement *self, p2pi_column_precond *precond, double *moments,
                             const double *weights)
 {
-    self->metric = metric;
+    self->precond = precond;
     self->moments = moments;
     self->weights = weights;
     self->message = p2pi_arena_take(self->node->arena, message_bytes(self));
@@ -112,7 +112,7 @@ p2pi_moment_agreement_begin(p2pi_moment_agreement *self, p2pi_column_metric *met
 static p2p_status
 post_moments(p2pi_moment_agreement *self)
 {
-    const size_t count = p2pi_column_metric_moments(self->metric);
+    const size_t count = p2pi_column_precond_moments(self->precond);
 
     write_reals((uint8_t *)self->moments, self->moments, count);
     return p2pi_common_inputs_begin(self->inputs, self->moments, REAL_BYTES * count);
@@ -125,7 +125,7 @@ post_moments(p2pi_moment_agreement *self)
 static void
 finish(p2pi_moment_agreement *self)
 {
-    write_reals(self->message + 1, self->metric->whitener, whitener_entries(self));
+    write_reals(self->message + 1, self->precond->whitener, whitener_entries(self));
     self->is_done = true;
     for (size_t i = 0; i < self->node->near.degree; i++)
         self->of[i].waits = false;
@@ -135,7 +135,7 @@ finish(p2pi_moment_agreement *self)
 static p2p_status
 combine(p2pi_moment_agreement *self)
 {
-    const size_t nodes = p2p_swarm_size(self->node->swarm), count = p2pi_column_metric_moments(self->metric);
+    const size_t nodes = p2p_swarm_size(self->node->swarm), count = p2pi_column_precond_moments(self->precond);
     double *moments = calloc(nodes * count, sizeof *moments);
     p2p_status st;
 
@@ -150,9 +150,9 @@ combine(p2pi_moment_agreement *self)
             p2pi_node_log(self->node, P2P_LOG_WARNING,
                           "node %zu does not contribute to the preconditioner: the nodes did not all receive the "
                           "same matrix of %zu columns from it",
-                          rank, p2pi_column_metric_width(self->metric));
+                          rank, p2pi_column_precond_width(self->precond));
     }
-    st = p2pi_column_metric_find(self->metric, moments, self->weights, nodes, self->node->tolerated);
+    st = p2pi_column_precond_find(self->precond, moments, self->weights, nodes, self->node->tolerated);
     if (st == P2P_OK)
         finish(self);
     free(moments);
@@ -169,7 +169,7 @@ static bool
 send_to(p2pi_moment_agreement *self, size_t i)
 {
     const p2pi_node_state *node = self->node;
-    metric_peer *n = &self->of[i];
+    precond_peer *n = &self->of[i];
 
     if (!p2pi_repetition_is_due(&n->repetition, node, i) || (self->is_done && !n->waits))
         return false;
@@ -204,7 +204,7 @@ p2pi_moment_agreement_advance(p2pi_moment_agreement *self, bool is_greeted)
     int is_complete = 0;
     p2p_status st = P2P_OK;
 
-    if (self->metric == NULL)
+    if (self->precond == NULL)
         return P2P_OK;
     if (self->node->phase >= P2PI_JOINING)
         p2pi_common_inputs_destroy(&self->inputs);
@@ -224,7 +224,7 @@ take_whitener(p2pi_moment_agreement *self, size_t i, const uint8_t *bytes, size_
 {
     size_t count = 0;
 
-    if (self->metric == NULL || self->is_done)
+    if (self->precond == NULL || self->is_done)
         return P2PI_NO_CHANGE;
     if (len != message_bytes(self))
         return p2pi_because(P2PI_INVALID, "column preconditioner: %zu bytes: expected %zu", len, message_bytes(self));
@@ -233,7 +233,7 @@ take_whitener(p2pi_moment_agreement *self, size_t i, const uint8_t *bytes, size_
         count += memcmp(self->of[k].digest, self->of[i].digest, P2PI_DIGEST) == 0;
     if (count <= p2pi_doubted(self->node))
         return P2PI_NO_CHANGE;
-    read_reals(self->metric->whitener, bytes + 1, whitener_entries(self));
+    read_reals(self->precond->whitener, bytes + 1, whitener_entries(self));
     finish(self);
     return P2PI_ACCEPTED;
 }

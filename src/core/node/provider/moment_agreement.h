@@ -1,5 +1,5 @@
 /*
- * The metric of the columns (core/aggregate/column_metric.h) of sites with their own files, or that of the Hessians
+ * The metric of the columns (core/aggregate/column_precond.h) of sites with their own files, or that of the Hessians
  * (variables.h). The graph is complete.
  *
  * The nodes agree on the list of their moments (common_inputs.h). Each node then computes
@@ -13,7 +13,7 @@
 #ifndef P2PI_MOMENT_AGREEMENT_H
 #define P2PI_MOMENT_AGREEMENT_H
 
-#include "core/aggregate/column_metric.h"
+#include "core/aggregate/column_precond.h"
 #include "core/node/common/outbox.h"
 
 /** Bytes of the longest payload. */
@@ -36,9 +36,9 @@ p2pi_change p2pi_moment_agreement_take(p2pi_moment_agreement *self, const p2pi_n
  *
  * @param metric  gets its whitener. It is borrowed, as are the other arguments.
  * @param moments are overwritten.
- * @param weights as for p2pi_column_metric_find.
+ * @param weights as for p2pi_column_precond_find.
  */
-p2p_status p2pi_moment_agreement_begin(p2pi_moment_agreement *self, p2pi_column_metric *metric, double *moments,
+p2p_status p2pi_moment_agreement_begin(p2pi_moment_agreement *self, p2pi_column_precond *precond, double *moments,
                                        const double *weights);
 /** Call this until the node ends. is_greeted: the handshakes are complete. Errors of p2pi_common_inputs_advance. */
 p2p_status p2pi_moment_agreement_advance(p2pi_moment_agreement *self, bool is_greeted);

@@ -72,7 +72,7 @@ p2pi_provider_report(p2pi_provider *self)
     const p2pi_description *v = node->values;
     const bool warns = node->rank == 0 || (v->shard.traits & P2P_SPEC_OWN_TABLES);
     const int level = warns ? P2P_LOG_WARNING : P2P_LOG_NOTICE;
-    const char *obstacle = p2pi_column_metric_obstacle(v, node->layout->topology);
+    const char *obstacle = p2pi_column_precond_obstacle(v, node->layout->topology);
 
     p2pi_weights_report(&self->weights, node, self->problem);
     if (v->tolerate > 0 && !p2pi_graph_is_complete(node->layout->topology))
@@ -88,11 +88,11 @@ p2pi_provider_report(p2pi_provider *self)
                       "and the variables are similarly scaled");
         return;
     }
-    if (self->metric != NULL || self->wants_variables || node->tolerated == 0 ||
+    if (self->precond != NULL || self->wants_variables || node->tolerated == 0 ||
         !p2pi_aggregator_is_for_gradients(v->aggregator.s))
         return;
     if (obstacle == NULL)
-        obstacle = self->metric_obstacle != NULL ? self->metric_obstacle
+        obstacle = self->precond_obstacle != NULL ? self->precond_obstacle
                                                  : "this run cannot use the Hessians of a user-defined problem";
     p2pi_node_log(node, level,
                   "cgc falls back to the weaker clipping by a single norm, because %s: an attacker can move the "
@@ -146,9 +146,9 @@ p2pi_provider_free(p2pi_provider *self)
 }
 
 p2p_status
-p2pi_provider_guard(p2pi_provider *self, const p2p_node_config *config)
+p2pi_provider_apply_policy(p2pi_provider *self, const p2p_node_config *config)
 {
-    return self->vt->guard != NULL ? self->vt->guard(self, config) : P2P_OK;
+    return self->vt->apply_policy != NULL ? self->vt->apply_policy(self, config) : P2P_OK;
 }
 
 void

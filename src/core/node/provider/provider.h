@@ -26,7 +26,7 @@ typedef struct {
     /** Call p2pi_provider_use, now or in `advance`. */
     p2p_status (*open)(p2pi_provider *self, const p2p_node_config *config);
     void (*free)(p2pi_provider *self);
-    p2p_status (*guard)(p2pi_provider *self, const p2p_node_config *config);
+    p2p_status (*apply_policy)(p2pi_provider *self, const p2p_node_config *config);
     void (*start)(p2pi_provider *self);
     p2p_status (*advance)(p2pi_provider *self, bool is_greeted);
     p2pi_change (*take)(p2pi_provider *self, const p2pi_node_message *message);
@@ -66,8 +66,8 @@ struct p2pi_provider {
     p2pi_site_weights weights;
     p2pi_moment_agreement *agreement;        /* NULL unless the nodes may agree on a metric */
     bool wants_variables;                    /* variables.h */
-    const struct p2pi_column_metric *metric; /* for the aggregator; NULL: none */
-    const char *metric_obstacle;             /* the reason why the problem has none; NULL: it is that of a program */
+    const struct p2pi_column_precond *precond; /* for the aggregator; NULL: none */
+    const char *precond_obstacle;             /* the reason why the problem has none; NULL: it is that of a program */
     p2pi_cause cause;                        /* of an error whose message must stay at the site */
 };
 
@@ -75,8 +75,8 @@ struct p2pi_provider {
 p2p_status p2pi_provider_new(p2pi_provider **out, const p2p_node_config *config, p2pi_provider_setup setup);
 /** self may be NULL. */
 void p2pi_provider_free(p2pi_provider *self);
-/** As p2pi_machine_guard. */
-p2p_status p2pi_provider_guard(p2pi_provider *self, const p2p_node_config *config);
+/** As p2pi_machine_apply_policy. */
+p2p_status p2pi_provider_apply_policy(p2pi_provider *self, const p2p_node_config *config);
 
 /* ---- the run */
 

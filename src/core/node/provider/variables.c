@@ -1,7 +1,7 @@
 #include "core/node/provider/variables.h"
 
 #include "core/base/numeric/double_vectors.h"
-#include "core/metric/fixed_metric.h"
+#include "core/preconditioner/fixed_precond.h"
 #include "core/problem/evaluation.h"
 #include "core/search/estimator.h"
 #include "core/search/start_hessian.h"
@@ -15,8 +15,8 @@ struct p2pi_variables {
     p2p_vec start, g; /* x_0, which becomes z_0; scratch for a gradient */
     double *hessian;
     p2pi_start_hessian *measurement; /* NULL: the Hessian is private */
-    p2pi_column_metric agreed;       /* has the whitener W on which the nodes agree */
-    p2pi_metric metric;
+    p2pi_column_precond agreed;       /* has the whitener W on which the nodes agree */
+    p2pi_precond precond;
     p2pi_coordinates *coordinates;
     p2p_problem *in_z; /* the problem in the new variables, for the estimator */
     p2pi_estimator *estimator;
@@ -30,14 +30,14 @@ p2pi_variables_new(p2pi_variables **out, p2pi_variables_setup setup, p2p_view x_
 
     if (self == NULL)
         return P2P_ENOMEM;
-    *self = (p2pi_variables){ setup, MEASURING, .agreed = p2pi_column_metric_of_hessians(dim) };
+    *self = (p2pi_variables){ setup, MEASURING, .agreed = p2pi_column_precond_of_hessians(dim) };
     self->start = (p2p_vec){ p2pi_arena_array(setup.arena, dim, sizeof(double)), dim, x_0.type };
     self->g = (p2p_vec){ p2pi_arena_array(setup.arena, dim, sizeof(double)), dim, x_0.type };
     self->hessian = p2pi_arena_array(setup.arena, p2pi_triangle(dim), sizeof(double));
     self->agreed.whitener = p2pi_arena_array(setup.arena, dim * dim, sizeof(double));
     self->coordinates = p2pi_coordinates_new(setup.problem, setup.arena);
     P2P_TRY(p2pi_arena_status(setup.arena));
-    P2P_TRY(p2pi_fixed_metric_new(&self->metric, setup.problem, setup.arena));
+    P2P_TRY(p2pi_fixed_precond_new(&self->precond, setup.problem, setup.arena));
     p2p_vec_copy(self->start, x_0);
     if (!setup.is_private)
         P2P_TRY(p2pi_start_hessian_new(&self->measurement, setup.problem, p2p_view_of(self->start), self->hessian,
@@ -65,7 +65,7 @@ p2pi_variables_free(p2pi_variables *self)
 static void
 find_factor(const p2pi_variables *self)
 {
-    const size_t dim = self->metric.dim;
+    const size_t dim = self->precond.dim;
     double *upper = self->hessian, *column = self->agreed.whitener;
 
     p2p_vec_zero(vec(p2pi_triangle(dim), upper));
@@ -77,9 +77,9 @@ find_factor(const p2pi_variables *self)
 
             column[i] = ((i == j) - dot(j - i, row + 1, column + i + 1)) / row[0];
         }
-        p2pi_triangle_add_row(dim, self->metric.factor, column);
+        p2pi_triangle_add_row(dim, self->precond.factor, column);
     }
-    p2pi_fixed_metric_seal(&self->metric);
+    p2pi_fixed_precond_seal(&self->precond);
 }
 
 /*
@@ -91,7 +91,7 @@ convert_attack(const p2pi_variables *self, const p2pi_role *role)
 {
     if (role == NULL || role->optimum.data == NULL)
         return;
-    p2pi_fixed_metric_enter(&self->metric, self->coordinates, p2p_view_of(role->optimum), role->optimum);
+    p2pi_fixed_precond_enter(&self->precond, self->coordinates, p2p_view_of(role->optimum), role->optimum);
     if (role->push.data == NULL)
         return;
     p2pi_coordinates_pull(self->coordinates, role->push);
@@ -128,9 +128,9 @@ begin_estimate(p2pi_variables *self)
     if (p2p_vec_norminf(view(self->start.dim, self->agreed.whitener)) == 0)
         return P2P_OK;
     find_factor(self);
-    P2P_TRY(p2pi_coordinates_build(self->coordinates, &self->metric));
+    P2P_TRY(p2pi_coordinates_build(self->coordinates, &self->precond));
     convert_attack(self, self->setup.role);
-    p2pi_fixed_metric_enter(&self->metric, self->coordinates, p2p_view_of(self->start), self->start);
+    p2pi_fixed_precond_enter(&self->precond, self->coordinates, p2p_view_of(self->start), self->start);
     P2P_TRY(p2p_problem_callback(&self->in_z, &table, self, self->start.type));
     P2P_TRY(p2pi_estimator_new(&self->estimator, self->in_z, p2p_view_of(self->start)));
     self->phase = ESTIMATING;
@@ -216,10 +216,10 @@ p2pi_variables_are_final(const p2pi_variables *self)
     return self->phase >= CHANGED;
 }
 
-const p2pi_metric *
-p2pi_variables_metric(const p2pi_variables *self)
+const p2pi_precond *
+p2pi_variables_precond(const p2pi_variables *self)
 {
-    return self != NULL && self->phase == CHANGED ? &self->metric : NULL;
+    return self != NULL && self->phase == CHANGED ? &self->precond : NULL;
 }
 
 double

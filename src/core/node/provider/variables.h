@@ -12,7 +12,7 @@
 #define P2PI_VARIABLES_H
 
 #include "core/attack/byzantine.h"
-#include "core/metric/metric.h"
+#include "core/preconditioner/precond.h"
 #include "core/node/provider/moment_agreement.h"
 #include "core/node/provider/weights.h"
 
@@ -47,7 +47,7 @@ p2p_status p2pi_variables_run(p2pi_variables *self);
 /** Returns true if the variables are decided, changed or not. The estimates of the constants wait for this. */
 bool p2pi_variables_are_final(const p2pi_variables *self);
 /** NULL: self is NULL or not final, or too few nodes have measured a curvature. */
-const p2pi_metric *p2pi_variables_metric(const p2pi_variables *self);
+const p2pi_precond *p2pi_variables_precond(const p2pi_variables *self);
 /** With a metric: the L of this node in its variables. */
 double p2pi_variables_smoothness(const p2pi_variables *self);
 

@@ -1,0 +1,80 @@
+/*
+ * The metric M of the columns, in which cgc measures the second length sqrt(g' M^-1 g) of a gradient of a linear model.
+ * Correlated columns leave flat directions, in which a short vector moves the model far. There the second length is large.
+ *
+ * Site i has the moments C_i, the mean of a a' over its rows a. For each set T of f sites:
+ *
+ *     M_T = weighted mean of the C_i outside T + (0.01 t / width + ridge) I
+ *
+ * t is the (f + 1)-th largest trace. M is below all M_T. One T is the set of the attackers, so false moments make no
+ * direction cheaper than the honest rows make it. All roots need the same bits, so this file uses no BLAS.
+ *
+ * A method can also step in such a metric, if the C_i are Hessians in any units. They are scaled by their confirmed
+ * diagonal, and 1e-10 replaces 0.01. A direction that is flat in this M gets the usual curvature.
+ */
+#ifndef P2PI_COLUMN_PRECOND_H
+#define P2PI_COLUMN_PRECOND_H
+
+#include "core/base/numeric/triangle.h"
+
+#include <p2popt/status.h>
+#include <p2popt/vector.h>
+#include <stdbool.h>
+
+/** The limits of the width, and of the number of sets T. */
+enum { P2PI_COLUMN_PRECOND_WIDTH = 256, P2PI_COLUMN_PRECOND_SETS = 200 };
+
+/** A gradient has the features of each class, and then the intercepts. */
+typedef struct p2pi_column_precond {
+    size_t features, classes;
+    bool has_intercept;
+    double ridge;      /* the penalty, divided by the usual curvature of the loss */
+    double *whitener;  /* W of width x width entries, with W'W = M^-1 */
+    bool has_hessians; /* instead of the moments of scaled columns. W is 0 if no entry has a confirmed curvature */
+} p2pi_column_precond;
+
+static inline p2pi_column_precond
+p2pi_column_precond_of_hessians(size_t dim)
+{
+    return (p2pi_column_precond){ .features = dim, .classes = 1, .has_hessians = true };
+}
+
+static inline size_t
+p2pi_column_precond_width(const p2pi_column_precond *self)
+{
+    return self->features + self->has_intercept;
+}
+
+/** The place of column k of a class in a gradient. The intercept is the last column. */
+static inline size_t
+p2pi_column_precond_entry(const p2pi_column_precond *self, size_t class, size_t k)
+{
+    return k < self->features ? class * self->features + k : self->classes * self->features + class;
+}
+
+/** Entries of the moments of a site. They are the lower triangle, row by row. */
+static inline size_t
+p2pi_column_precond_moments(const p2pi_column_precond *self)
+{
+    return p2pi_triangle(p2pi_column_precond_width(self));
+}
+
+/** Returns true if there are more than P2PI_COLUMN_PRECOND_SETS sets of f nodes. */
+bool p2pi_column_precond_has_too_many_sets(size_t nodes, size_t f);
+
+/**
+ * Fill self->whitener. Any moments give a valid metric. P2P_ENOMEM.
+ *
+ * @param moments those of all nodes, one after another. Missing ones are 0.
+ * @param weights positive numbers for all nodes. NULL: they are equal.
+ * @param f       less than nodes.
+ */
+p2p_status p2pi_column_precond_find(p2pi_column_precond *self, const double *moments, const double *weights,
+                                   size_t nodes, size_t f);
+
+/** The squared second length of the entries of one class. */
+double p2pi_column_precond_squares(const p2pi_column_precond *self, const double *piece);
+/** The second length of a gradient. */
+double p2pi_column_precond_length(const p2pi_column_precond *self, p2p_view gradient);
+
+#endif

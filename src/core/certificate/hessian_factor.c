@@ -1,0 +1,79 @@
+#include "core/certificate/hessian_factor.h"
+
+#include <math.h>
+#include <string.h>
+
+void
+p2pi_factor_add_row(size_t dim, double *factor, double *row)
+{
+    for (size_t i = 0; i < dim; i++) {
+        double *restrict upper = factor + p2pi_triangle_at(dim, i, i), *restrict rest = row + i;
+
+        if (rest[0] == 0)
+            continue;
+        const double unit = fmax(fabs(upper[0]), fabs(rest[0])); /* so that no square underflows */
+        const double a = upper[0] / unit, b = rest[0] / unit, length = sqrt(a * a + b * b);
+        const double c = a / length, s = b / length;
+
+        for (size_t k = 0; k < dim - i; k++) {
+            const double above = upper[k];
+
+            upper[k] = c * above + s * rest[k];
+            rest[k] = c * rest[k] - s * above;
+        }
+    }
+}
+
+void
+p2pi_factor_add(size_t dim, double *factor, const double *other, double *work)
+{
+    for (size_t i = 0; i < dim; i++) {
+        memset(work, 0, i * sizeof *work);
+        memcpy(work + i, other + p2pi_triangle_at(dim, i, i), (dim - i) * sizeof *work);
+        p2pi_factor_add_row(dim, factor, work);
+    }
+}
+
+void
+p2pi_factor_damp(size_t dim, double *factor, double share, double *work)
+{
+    for (size_t k = 0; k < dim; k++) {
+        double squares = 0;
+
+        for (size_t i = 0; i <= k; i++)
+            squares += factor[p2pi_triangle_at(dim, i, k)] * factor[p2pi_triangle_at(dim, i, k)];
+        memset(work, 0, dim * sizeof *work);
+        work[k] = share * sqrt(squares);
+        p2pi_factor_add_row(dim, factor, work);
+    }
+}
+
+static double
+divided(double value, double pivot)
+{
+    return value == 0 ? 0 : value / pivot;
+}
+
+void
+p2pi_factor_solve_transposed(size_t dim, const double *factor, double *v)
+{
+    for (size_t i = 0; i < dim; i++) {
+        const double *row = factor + p2pi_triangle_at(dim, i, i);
+
+        v[i] = divided(v[i], row[0]);
+        for (size_t k = i + 1; k < dim; k++)
+            v[k] -= row[k - i] * v[i];
+    }
+}
+
+void
+p2pi_factor_solve(size_t dim, const double *factor, double *v)
+{
+    for (size_t i = dim; i-- > 0;) {
+        const double *row = factor + p2pi_triangle_at(dim, i, i);
+
+        for (size_t k = i + 1; k < dim; k++)
+            v[i] -= row[k - i] * v[k];
+        v[i] = divided(v[i], row[0]);
+    }
+}

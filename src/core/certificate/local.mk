@@ -1,0 +1,9 @@
+libinternal_la_SOURCES += \
+	%D%/constant_loss.c %D%/constant_loss.h \
+	%D%/hessian_factor.c %D%/hessian_factor.h \
+	%D%/error_bound.c %D%/error_bound.h \
+	%D%/loss_test.c %D%/loss_test.h \
+	%D%/local_stats.c %D%/local_stats.h \
+	%D%/row_terms.c %D%/row_terms.h \
+	%D%/set_error.c %D%/set_error.h \
+	%D%/site_stats.c %D%/site_stats.h

@@ -1,0 +1,359 @@
+#include "core/certificate/local_stats.h"
+
+#include "core/base/numeric/double_vectors.h"
+#include "core/base/numeric/eigenvectors.h"
+#include "core/problem/evaluation.h"
+#include "core/certificate/constant_loss.h"
+#include "core/certificate/hessian_factor.h"
+#include "core/certificate/row_terms.h"
+
+#include <math.h>
+#include <p2popt/unstable/problem_details.h>
+#include <string.h>
+
+enum { AT_START, AT_MODEL, FIRST_PROBE }; /* the questions */
+
+/* A Hessian has 16 digits, so its factor is damped by the root of 1e-12 (p2pi_factor_damp). */
+static const double FLAT = 1e-6;
+/* A probe treats an entry as if it had moved by at least this share of its size, and of the largest move of an entry. */
+static const double LEAST_MOVE = 1e-3;
+/* Gradients count as random if a repetition changes them by this share of the largest change by a probe. */
+static const double NOISE_MOST = 0.01;
+
+struct p2pi_local_stats {
+    p2p_problem *problem;
+    const p2pi_site_stats_shape *shape;
+    double weight;
+    p2p_view x, start;
+    size_t question, end; /* the next question, and the one after the last */
+    double signal, noise; /* the largest change of an entry of the gradient: by a probe, and by the repetition */
+    double *stats;
+    p2p_vec probe, g;
+    double *point;       /* x as doubles */
+    double *square;      /* the Hessian or the Jacobian, and scratch */
+    p2pi_row_terms rows; /* problem NULL: the model is not linear or logistic */
+};
+
+/* ---- the shape */
+
+static p2pi_certificate_kind
+kind_of(const p2p_problem *problem)
+{
+    const bool is_linear = problem->vt != NULL && problem->vt->add_row != NULL;
+
+    if (problem->flags & (P2P_PROBLEM_NETWORK | P2P_PROBLEM_NONCONVEX))
+        return P2PI_BY_LOSSES;
+    if (is_linear && problem->labels.loss == P2PI_SQUARES)
+        return P2PI_BY_SQUARES;
+    if (problem->flags & P2P_PROBLEM_PROX)
+        return P2PI_BY_LOSSES;
+    if (is_linear && problem->labels.loss == P2PI_CROSS_ENTROPY)
+        return P2PI_BY_LOGISTIC;
+    return problem->flags & P2P_PROBLEM_GAME ? P2PI_BY_JACOBIAN : P2PI_BY_NEWTON;
+}
+
+p2pi_site_stats_shape
+p2pi_site_stats_shape_of(const p2p_problem *problem, bool has_matrix)
+{
+    const p2pi_certificate_kind kind = has_matrix && problem->dim <= P2PI_SMALL_MOST ? kind_of(problem) : P2PI_BY_LOSSES;
+
+    return (p2pi_site_stats_shape){ .kind = kind,
+                                   .dim = problem->dim,
+                                   .means =
+                                       kind == P2PI_BY_JACOBIAN ? problem->dim : p2pi_count_means(&problem->labels),
+                                   .loss = problem->labels.loss,
+                                   .width = problem->labels.width,
+                                   .l1 = problem->labels.l1,
+                                   .penalised = problem->dim - problem->intercept.count };
+}
+
+static bool
+has_rows(const p2pi_local_stats *self)
+{
+    return self->shape->kind == P2PI_BY_SQUARES || self->shape->kind == P2PI_BY_LOGISTIC;
+}
+
+static bool
+wants_gradients(const p2pi_local_stats *self)
+{
+    return self->shape->kind == P2PI_BY_NEWTON || self->shape->kind == P2PI_BY_JACOBIAN;
+}
+
+static bool
+needs_probes(const p2pi_local_stats *self)
+{
+    const p2pi_problem_vt *vt = self->problem->vt;
+    const bool has_hessian = vt != NULL && (vt->hessian != NULL || vt->hvp != NULL);
+
+    return self->shape->kind == P2PI_BY_JACOBIAN || (self->shape->kind == P2PI_BY_NEWTON && !has_hessian);
+}
+
+p2pi_local_stats *
+p2pi_local_stats_new(p2p_problem *problem, const p2pi_site_stats_shape *shape, double weight, p2pi_arena *arena)
+{
+    const size_t dim = shape->kind != P2PI_BY_LOSSES ? shape->dim : 1;
+    p2pi_local_stats *self = p2pi_arena_take(arena, sizeof *self);
+
+    if (self == NULL)
+        return NULL;
+    *self = (p2pi_local_stats){ .problem = problem, .shape = shape, .weight = weight };
+    self->stats = p2pi_arena_array(arena, p2pi_site_stats_size(shape), sizeof(double));
+    self->probe = (p2p_vec){ p2pi_arena_array(arena, dim, sizeof(double)), dim, problem->type };
+    self->g = (p2p_vec){ p2pi_arena_array(arena, dim, sizeof(double)), dim, problem->type };
+    self->point = p2pi_arena_array(arena, dim, sizeof(double));
+    self->square = p2pi_arena_array(arena, wants_gradients(self) ? dim * (2 * dim + 4) : dim, sizeof(double));
+    if (has_rows(self))
+        self->rows = (p2pi_row_terms){ problem, shape, self->point, .row = self->square };
+    if (shape->kind == P2PI_BY_LOGISTIC)
+        self->rows.kept = p2pi_arena_array(arena, problem->samples, sizeof(double));
+    return p2pi_arena_status(arena) == P2P_OK ? self : NULL;
+}
+
+/* ---- the questions */
+
+void
+p2pi_local_stats_begin(p2pi_local_stats *self, p2p_view x, p2p_view start)
+{
+    const bool needs_start = self->shape->loss == P2PI_NO_LABELS && self->shape->kind != P2PI_BY_JACOBIAN;
+
+    self->x = x;
+    self->start = start;
+    self->question = needs_start ? AT_START : AT_MODEL;
+    self->end = FIRST_PROBE + (needs_probes(self) ? 2 * x.dim + 1 : 0);
+    self->signal = self->noise = 0;
+    memset(self->stats, 0, p2pi_site_stats_size(self->shape) * sizeof *self->stats);
+    self->stats[P2PI_STATS_WEIGHT] = self->weight;
+    if (self->shape->kind != P2PI_BY_LOSSES)
+        p2p_vec_convert(vec(x.dim, self->point), x);
+    if (wants_gradients(self))
+        p2p_vec_zero(vec(x.dim * x.dim, self->square));
+}
+
+/* The move from x_0 to x shows the units of an entry. The cube root of the precision suits central differences. */
+static double
+probe_length(const p2pi_local_stats *self, size_t k)
+{
+    double largest = 0;
+
+    for (size_t i = 0; i < self->x.dim; i++)
+        largest = fmax(largest, fabs(self->point[i] - p2p_vec_get(self->start, i)));
+    const double move = fabs(self->point[k] - p2p_vec_get(self->start, k));
+    const double unit = fmax(move, LEAST_MOVE * fmax(largest, fabs(self->point[k])));
+
+    return cbrt(p2p_dtype_epsilon(self->x.type)) * (unit > 0 ? unit : 1);
+}
+
+/* Returns entry k of a probe, as the type of x has it. */
+static double
+probed_entry(const p2pi_local_stats *self, size_t k, double side)
+{
+    const double entry = self->point[k] + side * probe_length(self, k);
+
+    return self->x.type == P2P_F32 ? (double)(float)entry : entry;
+}
+
+static double
+side_of_probe(const p2pi_local_stats *self)
+{
+    return (self->question - FIRST_PROBE) % 2 == 0 ? 1 : -1;
+}
+
+bool
+p2pi_local_stats_repeats(const p2pi_local_stats *self)
+{
+    return self->question == FIRST_PROBE + 2 * self->x.dim;
+}
+
+p2p_view
+p2pi_local_stats_question(p2pi_local_stats *self)
+{
+    if (self->question == self->end)
+        return (p2p_view){ 0 };
+    if (self->question < FIRST_PROBE || p2pi_local_stats_repeats(self))
+        return self->question == AT_START ? self->start : self->x;
+    const size_t k = (self->question - FIRST_PROBE) / 2;
+
+    p2p_vec_copy(self->probe, self->x);
+    p2p_vec_set(self->probe, k, probed_entry(self, k, side_of_probe(self)));
+    return p2p_view_of(self->probe);
+}
+
+bool
+p2pi_local_stats_wants_loss(const p2pi_local_stats *self)
+{
+    return self->question < FIRST_PROBE && self->shape->kind != P2PI_BY_JACOBIAN;
+}
+
+/* The problem has multiplied its loss by its own weight, which the weight of the site replaces. */
+static double
+factor_of(const p2pi_local_stats *self)
+{
+    return self->weight / self->problem->weight;
+}
+
+/* Returns the largest difference between g and the gradient at x. */
+static double
+change_of(const p2pi_local_stats *self, p2p_view g)
+{
+    const double *at_model = self->stats + p2pi_site_stats_gradient_at(self->shape);
+    double change = 0;
+
+    for (size_t k = 0; k < g.dim; k++)
+        change = fmax(change, fabs(factor_of(self) * p2p_vec_get(g, k) - at_model[k]));
+    return change;
+}
+
+static void
+take_probe(p2pi_local_stats *self, p2p_view g)
+{
+    const size_t k = (self->question - FIRST_PROBE) / 2;
+    const double distance = probed_entry(self, k, 1) - probed_entry(self, k, -1);
+
+    for (size_t i = 0; i < g.dim; i++)
+        self->square[i * g.dim + k] += side_of_probe(self) * p2p_vec_get(g, i) / distance;
+    self->signal = fmax(self->signal, change_of(self, g));
+}
+
+p2p_status
+p2pi_local_stats_answer(p2pi_local_stats *self, double loss, p2p_view g)
+{
+    double psi;
+
+    if (p2pi_local_stats_wants_loss(self)) {
+        P2P_TRY(p2p_problem_regulariser(self->problem, p2pi_local_stats_question(self), &psi));
+        self->stats[self->question == AT_START ? P2PI_STATS_BASE : P2PI_STATS_LOSS] =
+            factor_of(self) * loss + self->weight * psi;
+    }
+    for (size_t k = 0; self->question == AT_MODEL && wants_gradients(self) && k < g.dim; k++)
+        self->stats[p2pi_site_stats_gradient_at(self->shape) + k] = factor_of(self) * p2p_vec_get(g, k);
+    if (p2pi_local_stats_repeats(self))
+        self->noise = change_of(self, g);
+    else if (self->question >= FIRST_PROBE)
+        take_probe(self, g);
+    self->question++;
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_local_stats_run(p2pi_local_stats *self)
+{
+    const bool has_loss = self->problem->vt != NULL || self->problem->user.value != NULL;
+
+    for (p2p_view x = p2pi_local_stats_question(self); x.data != NULL; x = p2pi_local_stats_question(self)) {
+        double loss = NAN;
+
+        if (has_loss && p2pi_local_stats_wants_loss(self))
+            P2P_TRY(p2p_problem_value(self->problem, x, NULL, 0, &loss));
+        if (wants_gradients(self) && self->question != AT_START)
+            P2P_TRY(p2pi_problem_unchecked_grad(self->problem, x, NULL, 0, self->g));
+        P2P_TRY(p2pi_local_stats_answer(self, loss, p2p_view_of(self->g)));
+    }
+    return P2P_OK;
+}
+
+/* ---- the matrix */
+
+/* The Hessian is scaled to a diagonal of 1, so that its units do not matter. A negative curvature counts as 0. */
+static void
+factor_hessian(const p2pi_local_stats *self, double *factor)
+{
+    const size_t dim = self->shape->dim;
+    double *h = self->square, *vectors = h + dim * dim, *scales = vectors + dim * dim, *values = scales + dim;
+
+    for (size_t k = 0; k < dim; k++)
+        scales[k] = sqrt(fabs(h[k * dim + k]));
+    for (size_t i = 0; i < dim; i++)
+        for (size_t k = 0; k <= i; k++) {
+            const double size = scales[i] * scales[k];
+
+            h[i * dim + k] = size > 0 ? (h[i * dim + k] + h[k * dim + i]) / 2 / size : 0;
+            h[k * dim + i] = h[i * dim + k];
+        }
+    p2pi_eigenvectors(dim, h, values, vectors, values + dim);
+    for (size_t e = 0; e < dim && values[e] > 0; e++) {
+        for (size_t k = 0; k < dim; k++)
+            vectors[e * dim + k] *= sqrt(values[e]) * scales[k];
+        p2pi_factor_add_row(dim, factor, vectors + e * dim);
+    }
+    p2pi_factor_damp(dim, factor, FLAT, values);
+}
+
+/* A program without values compares x with x_0 on its parabola. */
+static void
+estimate_start(const p2pi_local_stats *self)
+{
+    const size_t dim = self->shape->dim;
+    const double *factor = self->stats + p2pi_site_stats_matrix_at(self->shape);
+    double *back = self->square, rise;
+
+    for (size_t k = 0; k < dim; k++)
+        back[k] = p2p_vec_get(self->start, k) - self->point[k];
+    rise = dot(dim, self->stats + p2pi_site_stats_gradient_at(self->shape), back);
+    for (size_t i = 0; i < dim; i++)
+        rise += pow(dot(dim - i, factor + p2pi_triangle_at(dim, i, i), back + i), 2) / 2;
+    self->stats[P2PI_STATS_LOSS] = 0;
+    self->stats[P2PI_STATS_BASE] = rise;
+}
+
+static p2p_status
+finish_estimate(const p2pi_local_stats *self)
+{
+    const size_t dim = self->shape->dim;
+    const p2p_vec square = vec(dim * dim, self->square);
+    double *matrix = self->stats + p2pi_site_stats_matrix_at(self->shape);
+
+    if (self->noise > NOISE_MOST * self->signal)
+        return p2p_fail(P2P_EINVAL, "two gradients at the result differ: expected deterministic gradients");
+    if (!needs_probes(self))
+        P2P_TRY(p2p_problem_hessian(self->problem, self->x, self->square));
+    p2p_vec_scale(square, factor_of(self));
+    if (p2p_vec_first_nonfinite(p2p_view_of(square)) < square.dim)
+        return p2p_fail(P2P_EDIVERGED, "the gradients near the result are not finite");
+    if (self->shape->kind == P2PI_BY_JACOBIAN) {
+        memcpy(matrix, square.data, square.dim * sizeof *matrix);
+        self->stats[P2PI_STATS_MASS] = self->weight;
+        for (size_t k = 0; k < dim; k++)
+            self->stats[P2PI_STATS_MEANS + k] = self->point[k] - p2p_vec_get(self->start, k);
+        return P2P_OK;
+    }
+    factor_hessian(self, matrix);
+    if (isnan(self->stats[P2PI_STATS_BASE]) && isnan(self->stats[P2PI_STATS_LOSS]))
+        estimate_start(self);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_local_stats_finish(p2pi_local_stats *self)
+{
+    const p2p_problem *problem = self->problem;
+
+    if (self->shape->loss != P2PI_NO_LABELS)
+        p2pi_sum_labels(&problem->labels, problem->samples, self->weight / (double)problem->samples, self->stats);
+    for (size_t j = 0; self->rows.kept != NULL && j < problem->samples; j++)
+        self->rows.kept[j] = 1;
+    if (has_rows(self))
+        p2pi_row_terms_sum(&self->rows, self->stats);
+    return wants_gradients(self) ? finish_estimate(self) : P2P_OK;
+}
+
+const double *
+p2pi_local_stats_numbers(const p2pi_local_stats *self)
+{
+    return self->stats;
+}
+
+const double *
+p2pi_local_stats_point(const p2pi_local_stats *self)
+{
+    return self->shape->kind != P2PI_BY_LOSSES ? self->point : NULL;
+}
+
+bool
+p2pi_local_stats_confirm(p2pi_local_stats *self, const double *steps, size_t count, bool *is_amended)
+{
+    const bool holds = p2pi_row_terms_confirm(&self->rows, steps, count, is_amended);
+
+    if (*is_amended)
+        p2pi_row_terms_sum(&self->rows, self->stats);
+    return holds;
+}

@@ -1,0 +1,210 @@
+#include "core/certificate/loss_test.h"
+
+#include "core/base/arena.h"
+#include "core/base/numeric/ascending.h"
+#include "core/certificate/constant_loss.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+/*
+ * The search tests a figure that is larger by this margin. A huge false post with exactly the tested ratio would stay in
+ * the set, and the honest sites would vanish in its rounding errors. Test: huge_stats_do_not_hide_the_honest_losses.
+ */
+static const double MARGIN = 1e-9;
+
+typedef struct {
+    size_t site;
+    double loss, of_constant;
+    double excess; /* of the loss over some multiple of the other one */
+} compared_site;
+
+typedef struct {
+    const p2pi_all_stats *all;
+    const double **all_stats; /* of the covered sites */
+    size_t count;         /* of these */
+    size_t worst;         /* the site to omit next */
+    compared_site *sites;
+    double *common, *values;
+} loss_comparison;
+
+/* ---- the constant */
+
+/* Sort one entry of the posts into self->values. */
+static const double *
+sorted_entry(const loss_comparison *self, size_t entry)
+{
+    size_t count = 0;
+
+    for (size_t site = 0; site < self->all->sites; site++)
+        if (self->all_stats[site] != NULL)
+            self->values[count++] = self->all_stats[site][entry];
+    qsort(self->values, count, sizeof *self->values, p2pi_ascending);
+    return self->values;
+}
+
+/* Move each mean between those of honest sites. The shares of classes then get the sum 1 again. */
+static void
+limit_to_honest_range(const loss_comparison *self)
+{
+    const size_t count = self->all->shape->means, f = self->all->f;
+    double sum = 0;
+
+    for (size_t k = 0; k < count; k++) {
+        const double *means = sorted_entry(self, P2PI_STATS_MEANS + k);
+
+        self->common[k] = fmin(fmax(self->common[k], means[f]), means[self->count - 1 - f]);
+        sum += self->common[k];
+    }
+    for (size_t k = 0; k < count && count > 1 && sum > 0; k++)
+        self->common[k] /= sum;
+}
+
+/* The loss of a program may be negative at x_0. Both losses then rise by the same amount, which keeps their difference. */
+static void
+compare_with_constant(const loss_comparison *self)
+{
+    compared_site *next = self->sites;
+
+    for (size_t site = 0; site < self->all->sites; site++) {
+        const double *stats = self->all_stats[site];
+
+        if (stats == NULL)
+            continue;
+        const double of_constant = p2pi_constant_loss(self->all->shape, stats, self->common);
+
+        *next++ =
+            (compared_site){ site, stats[P2PI_STATS_LOSS] + (fabs(of_constant) - of_constant), fabs(of_constant), 0 };
+    }
+}
+
+/* ---- the worst set */
+
+/* The order is total, so that all nodes add the same numbers in the same order. */
+static int
+worst_first(const void *first, const void *second)
+{
+    const compared_site *a = first, *b = second;
+
+    if (a->excess != b->excess)
+        return a->excess > b->excess ? -1 : 1;
+    return a->site < b->site ? -1 : 1;
+}
+
+/* Sort the sites by the loss that they have above this figure. */
+static void
+sort_by_excess(const loss_comparison *self, double error_bound)
+{
+    for (compared_site *s = self->sites; s < self->sites + self->count; s++) {
+        s->excess = s->loss - error_bound * s->of_constant;
+        s->excess = isnan(s->excess) ? INFINITY : s->excess;
+    }
+    qsort(self->sites, self->count, sizeof *self->sites, worst_first);
+}
+
+/* Returns the figure of the first sites. */
+static double
+ratio_of(const loss_comparison *self, size_t count)
+{
+    double loss = 0, of_constant = 0;
+
+    for (const compared_site *s = self->sites; s < self->sites + count; s++) {
+        loss += s->loss;
+        of_constant += s->of_constant;
+    }
+    return isnan(loss / of_constant) ? INFINITY : loss / of_constant;
+}
+
+/*
+ * A set exceeds a figure if the excess of its sites is positive. The set with the largest excess leaves out the f best
+ * sites, as far as their excess is negative. Its ratio is the next figure to test. Source: Dinkelbach, Management
+ * Science 13(7), 1967.
+ */
+static double
+largest_ratio(const loss_comparison *self)
+{
+    double error_bound, tested, next = 0;
+
+    do {
+        size_t kept = self->count;
+
+        error_bound = next;
+        tested = error_bound + MARGIN * (1 + error_bound);
+        sort_by_excess(self, tested);
+        while (kept + self->all->f > self->count && self->sites[kept - 1].excess < 0)
+            kept--;
+        next = ratio_of(self, kept);
+    } while (next > error_bound && isfinite(next));
+    return fmax(tested, next);
+}
+
+/* Raise *figure to that of the present constant. self->worst then belongs to that constant. */
+static void
+test_constant(loss_comparison *self, double *error_bound)
+{
+    compare_with_constant(self);
+    const double ratio = largest_ratio(self);
+
+    if (ratio < *error_bound)
+        return;
+    *error_bound = ratio;
+    sort_by_excess(self, self->all->limit);
+    self->worst = self->sites[0].site;
+}
+
+/* The last constant cannot replace the second one, because it drops a class that only one honest site has. */
+static double
+bound_of(loss_comparison *self)
+{
+    const p2pi_all_stats *all = self->all;
+    const double honest_mass = sorted_entry(self, P2PI_STATS_MASS)[self->count - 1 - all->f];
+    double error_bound = 0;
+
+    p2pi_pool_means(all->shape, self->all_stats, all->sites, INFINITY, self->common);
+    test_constant(self, &error_bound);
+    p2pi_pool_means(all->shape, self->all_stats, all->sites, honest_mass, self->common);
+    test_constant(self, &error_bound);
+    limit_to_honest_range(self);
+    test_constant(self, &error_bound);
+    return error_bound;
+}
+
+static void
+choose_sites(loss_comparison *self, size_t spare, double *error_bound, bool *is_covered)
+{
+    const p2pi_all_stats *all = self->all;
+
+    for (size_t site = 0; site < all->sites; site++) {
+        self->all_stats[site] = all->all_stats[site];
+        self->count += all->all_stats[site] != NULL;
+    }
+    *error_bound = bound_of(self);
+    for (size_t omitted = 0; omitted < spare && !p2pi_error_bound_meets(all, *error_bound); omitted++) {
+        self->all_stats[self->worst] = NULL;
+        self->count--;
+        const double next = bound_of(self);
+
+        for (size_t site = 0; site < all->sites && next < *error_bound; site++)
+            is_covered[site] = self->all_stats[site] != NULL;
+        *error_bound = fmin(*error_bound, next);
+    }
+}
+
+p2p_status
+p2pi_loss_test(const p2pi_all_stats *all, size_t spare, double *error_bound, bool *is_covered)
+{
+    loss_comparison self = { .all = all };
+    p2pi_arena *arena;
+
+    P2P_TRY(p2pi_arena_new(&arena));
+    self.all_stats = p2pi_arena_array(arena, all->sites, sizeof *self.all_stats);
+    self.sites = p2pi_arena_array(arena, all->sites, sizeof *self.sites);
+    self.values = p2pi_arena_array(arena, all->sites, sizeof *self.values);
+    self.common = p2pi_arena_array(arena, all->shape->means + 1, sizeof *self.common);
+    const p2p_status st = p2pi_arena_status(arena);
+
+    if (st == P2P_OK)
+        choose_sites(&self, spare, error_bound, is_covered);
+    p2pi_arena_destroy(&arena);
+    return st;
+}

@@ -1,0 +1,63 @@
+#include "core/certificate/site_stats.h"
+
+#include "core/base/cursor.h"
+#include "core/certificate/hessian_factor.h"
+
+#include <math.h>
+
+/* No number of a post is larger, so the sum of the squares of all numbers is finite. */
+static const double LARGEST = 1e100;
+/* The shares of the classes may miss the sum 1 by this rounding error. */
+static const double SHARES_ERROR = 1e-6;
+
+size_t
+p2pi_site_stats_matrix_size(const p2pi_site_stats_shape *shape)
+{
+    if (shape->kind == P2PI_BY_LOSSES)
+        return 0;
+    return shape->kind == P2PI_BY_JACOBIAN ? shape->dim * shape->dim : p2pi_triangle(shape->dim);
+}
+
+size_t
+p2pi_site_stats_size(const p2pi_site_stats_shape *shape)
+{
+    return p2pi_site_stats_matrix_at(shape) + p2pi_site_stats_matrix_size(shape);
+}
+
+static bool
+has_valid_head(const p2pi_site_stats_shape *shape, const double *stats)
+{
+    if (stats[P2PI_STATS_WEIGHT] <= 0 || stats[P2PI_STATS_SLACK] < 0 || stats[P2PI_STATS_MASS] < 0)
+        return false;
+    return shape->loss == P2PI_NO_LABELS || (stats[P2PI_STATS_LOSS] >= 0 && stats[P2PI_STATS_BASE] >= 0);
+}
+
+static bool
+has_valid_means(const p2pi_site_stats_shape *shape, const double *stats)
+{
+    const bool are_shares = shape->loss == P2PI_CROSS_ENTROPY || shape->loss == P2PI_HINGE;
+    double sum = 0;
+
+    for (size_t k = 0; k < shape->means; k++) {
+        if (stats[P2PI_STATS_MEANS + k] < 0 && (are_shares || shape->loss == P2PI_COUNTS))
+            return false;
+        sum += stats[P2PI_STATS_MEANS + k];
+    }
+    return !are_shares || stats[P2PI_STATS_MASS] == 0 || fabs(sum - 1) <= SHARES_ERROR;
+}
+
+bool
+p2pi_site_stats_read(const p2pi_site_stats_shape *shape, const uint8_t *bytes, size_t len, double *stats)
+{
+    const size_t size = p2pi_site_stats_size(shape);
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+
+    if (len != size * sizeof *stats)
+        return false;
+    for (size_t k = 0; k < size; k++) {
+        stats[k] = p2pi_read_double(&r);
+        if (!(fabs(stats[k]) <= LARGEST))
+            return false;
+    }
+    return has_valid_head(shape, stats) && has_valid_means(shape, stats);
+}

@@ -1,0 +1,541 @@
+#include "core/node/byzantine/final_stats.h"
+
+#include "core/base/assertion.h"
+#include "core/base/cursor.h"
+#include "core/collective/gossip_kernels.h"
+#include "core/node/byzantine/common_inputs.h"
+#include "core/certificate/constant_loss.h"
+#include "core/certificate/error_bound.h"
+#include "core/wire/stats_input.h"
+
+#include <math.h>
+#include <p2popt/unstable/problem_details.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+enum {
+    OBJECTIONS_MOST = 3,   /* of one site, so that it posts four times. Its next objection releases its post */
+    EARLY_PASSES = 3,      /* posts, models and posts */
+    MODEL_MOST = 1 << 20,  /* bytes of a model that a pass can carry. Each node keeps the models of all nodes */
+    FRAME_BYTES = 16,      /* of a message around one input (bulletin.h) */
+    ROUNDS_TO_GO_ON = 3,   /* nodes that stop together end within fewer rounds */
+    RESENDS_IN_TIMEOUT = 2 /* all posts are sent again after this part of round-timeout, and then less often */
+};
+
+typedef enum { WAITING, ASKING, STATS, MODELS, CONFIRMATIONS, OVER } stats_stage;
+
+typedef struct {
+    double seen_at;       /* the last round of this node before the neighbour has ended */
+    uint32_t rounds_gone; /* of this node, from P2PI_ROBUST_STOP_SECONDS after that */
+} stats_peer;
+
+struct p2pi_final_stats {
+    const p2pi_node_state *node;
+    p2pi_outbox *outbox;
+    p2pi_final_stats_setup setup;
+    p2pi_local_stats *own;
+    p2p_vec x;
+    p2p_view start;
+
+    stats_stage stage;
+    p2pi_common_inputs **passes; /* each is made when it is needed */
+    size_t pass, pass_count;
+    uint8_t *objections; /* by rank */
+    p2pi_late_inputs late;
+    double resend_at, resend_pause;
+    uint8_t *input; /* the next one of this node. It begins with the subject */
+
+    p2pi_all_stats all;
+    const double **all_stats; /* by rank: its part of `numbers`, or NULL */
+    double *numbers;
+    bool *is_covered;
+    p2pi_proved result;
+    stats_peer of[];
+};
+
+/* ---- sizes */
+
+static bool
+can_send_model(const p2pi_node_state *node)
+{
+    return node->dim * p2p_dtype_size(node->type) <= MODEL_MOST;
+}
+
+/* The size is that of a game, whose matrix is the largest. */
+size_t
+p2pi_final_stats_longest(const p2pi_node_state *node, const p2p_problem *problem)
+{
+    if (node->values->tolerate == 0 || problem == NULL)
+        return 0;
+    const size_t dim = problem->dim <= P2PI_SMALL_MOST ? problem->dim : 0;
+    const size_t stats = sizeof(double) * (P2PI_STATS_MEANS + p2pi_count_means(&problem->labels) + dim * (dim + 2));
+    const size_t model = can_send_model(node) ? node->dim * p2p_dtype_size(node->type) : 0;
+
+    return FRAME_BYTES + P2PI_INPUT_HEAD + MAX(MAX(stats, model), p2p_swarm_size(node->swarm) * P2PI_DIGEST);
+}
+
+p2pi_final_stats *
+p2pi_final_stats_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_final_stats_setup setup)
+{
+    const size_t sites = p2p_swarm_size(node->swarm), f = (size_t)node->values->tolerate;
+    p2pi_final_stats *self = P2PI_COMPONENT(p2pi_final_stats, node, .outbox = outbox, .setup = setup);
+
+    if (self == NULL)
+        return NULL;
+    self->own = p2pi_local_stats_new(setup.problem, &self->setup.shape, setup.weight, node->arena);
+    self->x =
+        (p2p_vec){ p2pi_arena_array(node->arena, node->dim, p2p_dtype_size(node->type)), node->dim, node->type };
+    self->pass_count = EARLY_PASSES + (setup.shape.kind == P2PI_BY_LOGISTIC ? (OBJECTIONS_MOST + 1) * (f + 1) : 0);
+    self->objections = p2pi_arena_take(node->arena, sites);
+    self->passes = p2pi_arena_array(node->arena, self->pass_count, sizeof *self->passes);
+    self->late = (p2pi_late_inputs){ f, .is_excused = p2pi_arena_array(node->arena, sites, sizeof(bool)) };
+    self->input = p2pi_arena_take(node->arena, p2pi_final_stats_longest(node, setup.problem));
+    self->all_stats = p2pi_arena_array(node->arena, sites, sizeof *self->all_stats);
+    self->numbers = p2pi_arena_array(node->arena, sites * p2pi_site_stats_size(&setup.shape), sizeof(double));
+    self->is_covered = p2pi_arena_array(node->arena, sites, sizeof(bool));
+    self->all = (p2pi_all_stats){ &self->setup.shape, NULL, self->all_stats, sites, f, setup.limit };
+    self->result.is_covered = self->is_covered;
+    return p2pi_arena_status(node->arena) == P2P_OK ? self : NULL;
+}
+
+void
+p2pi_final_stats_free(p2pi_final_stats *self)
+{
+    for (size_t pass = 0; self != NULL && pass < self->pass_count; pass++)
+        p2pi_common_inputs_destroy(&self->passes[pass]);
+}
+
+/* ---- messages */
+
+static p2p_status
+open_pass(p2pi_final_stats *self, size_t pass)
+{
+    const p2pi_bulletin_config config = { .longest = p2pi_final_stats_longest(self->node, self->setup.problem),
+                                          .tag = (uint8_t)pass,
+                                          .is_final = true };
+
+    P2PI_ASSERT(pass < self->pass_count);
+    if (self->passes[pass] != NULL)
+        return P2P_OK;
+    const p2p_status st = p2pi_common_inputs_new(&self->passes[pass], self->node, self->outbox, config);
+
+    if (st == P2P_OK)
+        p2pi_common_inputs_after_rounds(self->passes[pass], &self->late);
+    else
+        self->passes[pass] = NULL;
+    return st;
+}
+
+static void
+decline_to(p2pi_outbox *outbox, size_t i)
+{
+    const uint8_t tag = P2PI_NO_PASS;
+
+    p2pi_outbox_control(outbox, i, P2PI_POST, 0, &tag, sizeof tag);
+}
+
+void
+p2pi_final_stats_decline(const p2pi_node_state *node, p2pi_outbox *outbox)
+{
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (node->sessions[i].greeted)
+            decline_to(outbox, i);
+}
+
+/*
+ * An attacker can end a node as soon as that node is asked to stop. The request of this node may still come, so it
+ * does not decline at once. Tests: an_attacker_cannot_split_nodes_that_stop_one_after_the_other,
+ * a_node_that_stops_alone_does_not_wait_for_stats.
+ */
+void
+p2pi_final_stats_round(p2pi_final_stats *self)
+{
+    for (size_t i = 0; self != NULL && i < self->node->near.degree; i++) {
+        const bool is_gone = p2pi_has_completed(self->node, i) && !p2pi_takes_part(self->node, i);
+        stats_peer *peer = &self->of[i];
+
+        if (!is_gone)
+            peer->seen_at = self->node->now;
+        if (self->node->now - peer->seen_at > P2PI_ROBUST_STOP_SECONDS && ++peer->rounds_gone == ROUNDS_TO_GO_ON)
+            decline_to(self->outbox, i);
+    }
+}
+
+/* An honest node that waits for this one is at most one pass ahead. */
+p2pi_change
+p2pi_final_stats_take(p2pi_final_stats *self, const p2pi_node_message *message)
+{
+    if (message->header.payload == 0)
+        return p2pi_because(P2PI_INVALID, "empty final statistics");
+    const size_t pass = message->payload[0];
+
+    if (self != NULL && pass == P2PI_NO_PASS)
+        self->late.is_excused[message->header.sender] = true;
+    if (self == NULL || pass < self->pass || pass > self->pass + 1 || pass >= self->pass_count)
+        return P2PI_NO_CHANGE;
+    if (open_pass(self, pass) != P2P_OK)
+        return P2PI_NO_CHANGE;
+    return p2pi_bulletin_take(p2pi_common_inputs_bulletin(self->passes[pass]), message);
+}
+
+/* A message can be lost with its connection. A slower neighbour may still need those of the previous pass. */
+static void
+send_stats(p2pi_final_stats *self)
+{
+    const p2pi_node_state *node = self->node;
+    const bool is_due = node->now >= self->resend_at;
+
+    if (is_due) {
+        self->resend_pause *= 2;
+        self->resend_at = node->now + self->resend_pause;
+    }
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const bool again = is_due && !p2pi_is_sending(node, i);
+
+        if (!node->sessions[i].greeted || node->edges[i].state == P2PI_QUARANTINED)
+            continue;
+        for (size_t pass = self->pass > 0 ? self->pass - 1 : 0; pass <= self->pass; pass++)
+            if (self->passes[pass] != NULL)
+                p2pi_bulletin_send(p2pi_common_inputs_bulletin(self->passes[pass]), i, again);
+    }
+}
+
+/* ---- the inputs */
+
+/* Give the input whose body has this length to the next pass. */
+static p2p_status
+begin_pass(p2pi_final_stats *self, stats_stage stage, bool objects, size_t body)
+{
+    self->stage = stage;
+    self->input[P2PI_INPUT_OBJECTS] = objects;
+    self->resend_pause = self->node->values->round_timeout / RESENDS_IN_TIMEOUT;
+    self->resend_at = self->node->now + self->resend_pause;
+    P2P_TRY(open_pass(self, self->pass));
+    return p2pi_common_inputs_begin(self->passes[self->pass], self->input, P2PI_INPUT_HEAD + body);
+}
+
+/* Make the own post the body of the input, and return its bytes. */
+static size_t
+write_stats(const p2pi_final_stats *self)
+{
+    const size_t size = p2pi_site_stats_size(&self->setup.shape);
+    p2pi_writer w = p2pi_writer_of(self->input + P2PI_INPUT_HEAD, size * sizeof(double));
+
+    for (size_t k = 0; k < size; k++)
+        p2pi_write_double(&w, p2pi_local_stats_numbers(self->own)[k]);
+    return size * sizeof(double);
+}
+
+/* Returns the agreed input of a site in the pass that has just ended, if it has a head. */
+static const p2pi_post *
+input_of(const p2pi_final_stats *self, size_t rank)
+{
+    const p2pi_post *input = p2pi_common_inputs_get(self->passes[self->pass - 1], rank);
+
+    return input != NULL && input->len >= P2PI_INPUT_HEAD ? input : NULL;
+}
+
+static bool
+has_subject(const p2pi_post *input, const uint8_t *subject)
+{
+    return input != NULL && memcmp(input->bytes, subject, P2PI_DIGEST) == 0;
+}
+
+/* Count the inputs with this subject, or with any one for NULL. */
+static size_t
+count_inputs(const p2pi_final_stats *self, const uint8_t *subject)
+{
+    size_t count = 0;
+
+    for (size_t rank = 0; rank < self->all.sites; rank++)
+        count += subject != NULL ? has_subject(input_of(self, rank), subject) : input_of(self, rank) != NULL;
+    return count;
+}
+
+/* Returns the subject of all but f sites, or NULL. It need not be that of this node. */
+static const uint8_t *
+common_subject(const p2pi_final_stats *self)
+{
+    for (size_t rank = 0; rank <= self->all.f; rank++) {
+        const p2pi_post *input = input_of(self, rank);
+
+        if (input != NULL && count_inputs(self, input->bytes) + self->all.f >= self->all.sites)
+            return input->bytes;
+    }
+    return NULL;
+}
+
+/* The body of the input becomes the post of its site. */
+static void
+read_stats(const p2pi_final_stats *self, size_t rank, const p2pi_post *input)
+{
+    const p2pi_site_stats_shape *shape = &self->setup.shape;
+    double *stats = self->numbers + rank * p2pi_site_stats_size(shape);
+    const bool is_valid =
+        p2pi_site_stats_read(shape, input->bytes + P2PI_INPUT_HEAD, input->len - P2PI_INPUT_HEAD, stats);
+
+    self->all_stats[rank] = is_valid ? stats : NULL;
+}
+
+/* ---- the passes */
+
+static void
+ask(p2pi_final_stats *self)
+{
+    self->stage = ASKING;
+    p2pi_local_stats_begin(self->own, p2p_view_of(self->x), self->start);
+    self->all.x = p2pi_local_stats_point(self->own);
+    crypto_generichash(self->input, P2PI_DIGEST, self->x.data, p2pi_bytes_of(self->x), NULL, 0);
+}
+
+/* A confirmation counts only for the posts that its site has seen, so its subject covers all agreed inputs. */
+static void
+renew_subject(const p2pi_final_stats *self, const uint8_t *earlier)
+{
+    static const uint8_t none[P2PI_DIGEST];
+    crypto_generichash_state state;
+
+    crypto_generichash_init(&state, earlier, P2PI_DIGEST, P2PI_DIGEST);
+    for (size_t rank = 0; rank < self->all.sites; rank++)
+        crypto_generichash_update(&state, input_of(self, rank) != NULL ? input_of(self, rank)->digest : none,
+                                  P2PI_DIGEST);
+    crypto_generichash_final(&state, self->input, P2PI_DIGEST);
+}
+
+static p2p_status
+confirm(p2pi_final_stats *self)
+{
+    const uint32_t rank = self->node->rank;
+    bool holds = true, is_amended = false;
+    double *steps = NULL;
+    size_t count;
+
+    if (self->is_covered[rank]) {
+        const p2p_status st = p2pi_error_bound_steps(&self->all, self->is_covered, rank, &steps, &count);
+
+        holds = st == P2P_OK && p2pi_local_stats_confirm(self->own, steps, count, &is_amended);
+        free(steps);
+    }
+    return begin_pass(self, CONFIRMATIONS, !holds, is_amended ? write_stats(self) : 0);
+}
+
+/* The whole loss of the site becomes slack, which is true for any step. So the post needs no confirmation. */
+static void
+release_stats(const p2pi_final_stats *self, size_t rank)
+{
+    const p2pi_site_stats_shape *shape = &self->setup.shape;
+    const size_t size = p2pi_site_stats_size(shape), kept = p2pi_site_stats_gradient_at(shape);
+    double *stats = self->numbers + rank * size;
+
+    stats[P2PI_STATS_SLACK] = stats[P2PI_STATS_LOSS];
+    memset(stats + kept, 0, (size - kept) * sizeof *stats);
+}
+
+/* A logistic figure is no bound before its confirmation, also if it misses the limit. */
+static p2p_status
+find_error_bound(p2pi_final_stats *self, const uint8_t *subject)
+{
+    const bool is_logistic = self->setup.shape.kind == P2PI_BY_LOGISTIC, is_last = self->pass == self->pass_count;
+
+    for (size_t rank = 0; rank < self->all.sites && is_logistic; rank++)
+        if (is_last || self->objections[rank] > OBJECTIONS_MOST)
+            release_stats(self, rank);
+    P2P_TRY(p2pi_error_bound_find(&self->all, &self->result.error_bound, self->is_covered));
+    if (!is_logistic || is_last || !isfinite(self->result.error_bound)) {
+        self->stage = OVER;
+        return P2P_OK;
+    }
+    renew_subject(self, subject);
+    return confirm(self);
+}
+
+static p2p_status
+close_stats(p2pi_final_stats *self)
+{
+    const uint8_t *subject = common_subject(self);
+    const size_t inputs = count_inputs(self, NULL);
+    const bool differ = subject == NULL || count_inputs(self, subject) < inputs;
+    const bool can_unite = self->pass == 1 && can_send_model(self->node) && inputs + self->all.f >= self->all.sites;
+
+    if (differ && can_unite) {
+        memcpy(self->input + P2PI_INPUT_HEAD, self->x.data, p2pi_bytes_of(self->x));
+        return begin_pass(self, MODELS, false, p2pi_bytes_of(self->x));
+    }
+    for (size_t rank = 0; rank < self->all.sites && subject != NULL; rank++)
+        if (has_subject(input_of(self, rank), subject))
+            read_stats(self, rank, input_of(self, rank));
+    return find_error_bound(self, subject);
+}
+
+static bool
+is_model(const p2pi_final_stats *self, const p2pi_post *input)
+{
+    return input != NULL && input->len == P2PI_INPUT_HEAD + p2pi_bytes_of(self->x) &&
+           p2pi_gossip_is_finite(self->x.dim, self->x.type, input->bytes + P2PI_INPUT_HEAD);
+}
+
+/* Each entry of the trimmed mean lies between those of honest nodes. Test: an_equivocator_cannot_prevent_the_error_bound. */
+static p2p_status
+close_models(p2pi_final_stats *self)
+{
+    const void **models = p2pi_arena_array(self->node->arena, self->all.sites, sizeof *models);
+    size_t count = 0;
+
+    if (models == NULL)
+        return P2P_ENOMEM;
+    for (size_t rank = 0; rank < self->all.sites; rank++)
+        if (is_model(self, input_of(self, rank)))
+            models[count++] = input_of(self, rank)->bytes + P2PI_INPUT_HEAD;
+    if (count > 2 * self->all.f)
+        p2pi_vector_without_extremes(self->x, models, count, self->all.f, self->numbers);
+    P2P_TRY(p2p_problem_prox(self->setup.problem, 0, self->x));
+    ask(self);
+    return P2P_OK;
+}
+
+static bool
+is_confirmed(const p2pi_final_stats *self, const uint8_t *subject)
+{
+    for (size_t rank = 0; rank < self->all.sites; rank++) {
+        const p2pi_post *input = input_of(self, rank);
+        const bool must_confirm = self->is_covered[rank] && self->objections[rank] <= OBJECTIONS_MOST;
+
+        if (must_confirm && (!has_subject(input, subject) || input->bytes[P2PI_INPUT_OBJECTS]))
+            return false;
+    }
+    return true;
+}
+
+static p2p_status
+close_confirmations(p2pi_final_stats *self)
+{
+    const uint8_t *subject = common_subject(self);
+
+    if (subject != NULL && is_confirmed(self, subject)) {
+        self->stage = OVER;
+        return P2P_OK;
+    }
+    for (size_t rank = 0; rank < self->all.sites; rank++) {
+        const p2pi_post *input = input_of(self, rank);
+
+        if (subject == NULL || !has_subject(input, subject))
+            self->all_stats[rank] = NULL;
+        if (self->all_stats[rank] == NULL)
+            continue;
+        self->objections[rank] += input->bytes[P2PI_INPUT_OBJECTS] != 0;
+        if (input->len > P2PI_INPUT_HEAD)
+            read_stats(self, rank, input);
+    }
+    return find_error_bound(self, subject);
+}
+
+static p2p_status
+advance(p2pi_final_stats *self)
+{
+    while (self->stage >= STATS && self->stage < OVER) {
+        int is_complete;
+        const p2p_status st = p2pi_common_inputs_advance(self->passes[self->pass], &is_complete);
+
+        send_stats(self);
+        if (st != P2P_OK || !is_complete)
+            return st;
+        if (self->pass++ == 0) /* test: an_attacker_that_falls_silent_for_one_node_cannot_exclude_it */
+            self->late.seconds += p2pi_common_inputs_spread(self->passes[0]);
+        if (self->stage == STATS)
+            P2P_TRY(close_stats(self));
+        else
+            P2P_TRY(self->stage == MODELS ? close_models(self) : close_confirmations(self));
+    }
+    return P2P_OK;
+}
+
+/* ---- the functions for the node */
+
+void
+p2pi_final_stats_give_up(p2pi_final_stats *self)
+{
+    if (!p2pi_final_stats_are_open(self))
+        return;
+    self->stage = OVER;
+    self->result.error_bound = NAN;
+    memset(self->is_covered, 0, self->all.sites * sizeof *self->is_covered);
+    p2pi_final_stats_decline(self->node, self->outbox);
+}
+
+static void
+give_up_after(p2pi_final_stats *self, p2p_status status)
+{
+    if (status == P2P_OK)
+        return;
+    p2pi_node_log(self->node, P2P_LOG_WARNING, "the run ends without an error bound: %s", p2p_last_error());
+    p2pi_final_stats_give_up(self);
+}
+
+void
+p2pi_final_stats_advance(p2pi_final_stats *self)
+{
+    give_up_after(self, advance(self));
+    self->result.is_met = p2pi_error_bound_meets(&self->all, self->result.error_bound);
+}
+
+/* The node waits for the neighbours of its last round, and for those that have ended just before. */
+void
+p2pi_final_stats_begin(p2pi_final_stats *self, p2p_view x, p2p_view start, double seconds)
+{
+    const p2pi_node_state *node = self->node;
+
+    P2PI_ASSERT(self->stage == WAITING);
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const bool ends_too = p2pi_has_completed(node, i) && self->of[i].rounds_gone < ROUNDS_TO_GO_ON;
+
+        self->late.is_excused[node->near.peers[i]] |= !p2pi_takes_part(node, i) && !ends_too;
+    }
+    self->late.seconds = seconds;
+    self->start = start;
+    p2p_vec_copy(self->x, x);
+    ask(self);
+}
+
+p2pi_local_stats *
+p2pi_final_stats_questions(const p2pi_final_stats *self)
+{
+    return self != NULL && self->stage == ASKING ? self->own : NULL;
+}
+
+void
+p2pi_final_stats_give(p2pi_final_stats *self, p2p_status status)
+{
+    p2p_status st = status;
+    size_t body = 0;
+
+    P2PI_ASSERT(self->stage == ASKING);
+    if (st == P2P_OK)
+        st = p2pi_local_stats_finish(self->own);
+    if (st != P2P_OK)
+        p2pi_node_log(self->node, P2P_LOG_WARNING, "this site cannot provide its final statistics: %s",
+                      p2p_last_error());
+    else
+        body = write_stats(self);
+    give_up_after(self, begin_pass(self, STATS, false, body));
+    p2pi_final_stats_advance(self);
+}
+
+bool
+p2pi_final_stats_are_open(const p2pi_final_stats *self)
+{
+    return self != NULL && self->stage > WAITING && self->stage < OVER;
+}
+
+const p2pi_proved *
+p2pi_final_stats_result(const p2pi_final_stats *self)
+{
+    return self != NULL && self->stage == OVER ? &self->result : NULL;
+}
+
+p2p_view
+p2pi_final_stats_model(const p2pi_final_stats *self)
+{
+    return self != NULL && self->stage > WAITING ? p2p_view_of(self->x) : (p2p_view){ 0 };
+}

@@ -1,0 +1,134 @@
+#include "core/node/state/straggler.h"
+
+#include <math.h>
+
+enum { MEMORY = 16 };                      /* exchanges in the running mean. Tuned */
+static const double MIN_TIMEOUT = 1e-6; /* seconds. p2pi_straggler_deadline has the reason */
+/* In usual exchanges: the patience auto, and the most that one exchange counts. */
+static const double AUTO_TIMEOUT = 0.5, LONGEST_EXCHANGE = 2;
+
+/*
+ * A round begins when the hop before it stops waiting. An exchange lasts from then until its answer, also if that comes
+ * in a later round. The length of the rounds is no measure: each late edge shortens them, which would make more edges late.
+ */
+struct p2pi_straggler {
+    const p2pi_node_state *node;
+    double began;    /* time at which this round began; NaN: it is the first one */
+    double answered; /* time of the first answer in this hop; NaN: there is none */
+    double usual;    /* running mean of the seconds of an exchange */
+    unsigned count;  /* of the exchanges in it */
+    int listens;     /* the swarm has patience, and the hop still waits */
+    uint32_t next;   /* the node leaves out the rounds before this one */
+    struct {
+        double opened_at; /* start of the last exchange with the neighbour */
+        uint64_t exchanges;
+        int has_answered; /* since the last call of p2pi_straggler_review. The clock is not exact while packets arrive */
+    } of[];
+};
+
+p2pi_straggler *
+p2pi_straggler_new(const p2pi_node_state *node)
+{
+    return P2PI_COMPONENT(p2pi_straggler, node, .began = NAN);
+}
+
+/* ---- hops */
+
+void
+p2pi_straggler_listen(p2pi_straggler *self, const p2pi_inbox *inbox)
+{
+    self->answered = NAN;
+    self->listens = self->node->skips_stragglers;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (!p2pi_inbox_is_late(inbox, i))
+            self->of[i].opened_at = fmin(self->began, self->node->now);
+}
+
+double
+p2pi_straggler_opened_at(const p2pi_straggler *self, size_t i)
+{
+    return self->of[i].opened_at;
+}
+
+void
+p2pi_straggler_answered(p2pi_straggler *self, size_t i, uint32_t round)
+{
+    self->of[i].has_answered = 1;
+    self->of[i].exchanges++;
+    p2pi_straggler_catch_up(self, round + 1);
+}
+
+uint64_t
+p2pi_straggler_exchanges(const p2pi_straggler *self, size_t i)
+{
+    return self->of[i].exchanges;
+}
+
+/*
+ * Returns true if the patience auto may rely on the usual time. Nodes begin at different times, so the first rounds
+ * are uneven without any fault. Until then, a hop waits for all neighbours.
+ */
+static bool
+knows_usual(const p2pi_straggler *self)
+{
+    return !isnan(self->began) && self->node->round > self->node->layout->figures.diameter;
+}
+
+/* Messages that arrive at the same simulated time are read one by one, so the patience is never quite 0. */
+double
+p2pi_straggler_deadline(const p2pi_straggler *self)
+{
+    const double given = self->node->values->straggler_seconds;
+
+    if (!self->listens || isnan(self->answered) || (isnan(given) && !knows_usual(self)))
+        return INFINITY;
+    return fmax(self->answered, self->began + self->usual) +
+           fmax(isnan(given) ? self->usual * AUTO_TIMEOUT : given, MIN_TIMEOUT);
+}
+
+/* Add an exchange to the running mean. Its time is limited, or one slow answer would make the next hops wait long. */
+static void
+measure(p2pi_straggler *self, double seconds)
+{
+    if (self->count < MEMORY)
+        self->count++;
+    else if (self->usual > 0)
+        seconds = fmin(seconds, LONGEST_EXCHANGE * self->usual);
+    self->usual += (seconds - self->usual) / self->count;
+}
+
+void
+p2pi_straggler_review(p2pi_straggler *self, p2pi_inbox *inbox)
+{
+    const double now = self->node->now;
+
+    if (!self->listens)
+        return;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (self->of[i].has_answered) {
+            self->of[i].has_answered = 0;
+            self->answered = fmin(self->answered, now);
+            measure(self, now - self->of[i].opened_at);
+        }
+    if (p2pi_inbox_waits(inbox, P2PI_NOBODY) && now < p2pi_straggler_deadline(self))
+        return;
+    self->began = now;
+    self->listens = 0;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        p2pi_inbox_give_up(inbox, i);
+}
+
+/* ---- rounds */
+
+void
+p2pi_straggler_catch_up(p2pi_straggler *self, uint32_t round)
+{
+    if (self->node->skips_stragglers && round > self->next)
+        self->next = round;
+}
+
+uint32_t
+p2pi_straggler_lag(const p2pi_straggler *self)
+{
+    return self->next > self->node->round ? self->next - self->node->round : 0;
+}

@@ -1,0 +1,367 @@
+/*
+ * Maps points and gradients between x and z (coordinates.h). T has three forms: the scales alone, a matrix (face.h),
+ * or a sketch (sketch_map.h).
+ */
+#include "core/preconditioner/coordinates.h"
+
+#include "core/base/assertion.h"
+#include "core/base/numeric/double_vectors.h"
+#include "core/preconditioner/sketch_prox.h"
+#include "core/problem/scales.h"
+
+#include <math.h>
+#include <p2popt/unstable/problem_details.h>
+
+/* ---- These numbers are tuned */
+
+/* An entry this near to a bound is put on it. The unit is the length of its move, or of its largest possible move. */
+static const double SNAP_SHARE = 1e-9;
+/* The same distance in rounding errors of the type. The larger one counts. */
+enum { SNAP_ROUNDINGS = 4 };
+
+/* This part has no pointers. The iterate and the gradient correction follow it. */
+typedef struct {
+    p2pi_cycle cycle;
+    uint64_t has_correction; /* the first gradient of the epoch has come */
+} progress;
+
+struct p2pi_coordinates {
+    p2p_problem *problem;
+    p2pi_arena *arena;
+    progress *s;
+    p2p_vec iterate, point, zero; /* x at the end of the last round; x of the current gradient; the z of the origin */
+    double *correction;           /* w_i g, and then w_i g - grad f_i(c) */
+    p2pi_precond_head built;       /* the metric of the members up to has_sketch */
+    double *t, *origin;           /* the scales, and c */
+    p2pi_face face;               /* T, if the metric has a matrix */
+    p2pi_sketch_map *map;         /* T, if has_sketch. NULL before the first sketch */
+    p2pi_sketch_prox *prox;       /* NULL without a set */
+    bool has_sketch;              /* the metric has a sketch, and it is valid */
+    p2p_vec in, out;              /* scratch of doubles */
+    p2p_view z;                   /* of the gradient that is being computed */
+};
+
+void *
+p2pi_coordinates_memory(p2pi_coordinates *self, size_t *bytes)
+{
+    *bytes = sizeof(progress) + 2 * self->problem->dim * sizeof(double);
+    return self->s;
+}
+
+p2pi_coordinates *
+p2pi_coordinates_new(p2p_problem *problem, p2pi_arena *arena)
+{
+    const size_t dim = problem->dim;
+    p2pi_coordinates *self = p2pi_arena_take(arena, sizeof *self);
+    progress *s = p2pi_arena_take(arena, sizeof *s + 8 * dim * sizeof(double));
+    double *doubles;
+
+    if (self == NULL || s == NULL)
+        return NULL;
+    doubles = (void *)(s + 1);
+    *self = (p2pi_coordinates){ problem, arena, s, .iterate = { doubles, dim, problem->type } };
+    self->correction = doubles + dim;
+    self->t = doubles + 2 * dim;
+    self->origin = doubles + 3 * dim;
+    self->point = (p2p_vec){ doubles + 4 * dim, dim, problem->type };
+    self->zero = (p2p_vec){ doubles + 5 * dim, dim, problem->type };
+    self->in = vec(dim, doubles + 6 * dim);
+    self->out = vec(dim, doubles + 7 * dim);
+    return self;
+}
+
+p2pi_cycle
+p2pi_coordinates_cycle(const p2pi_coordinates *self)
+{
+    return self->s->cycle;
+}
+
+/* ---- the start of an epoch */
+
+static p2p_status
+build_face(p2pi_coordinates *self, const p2pi_precond *precond)
+{
+    if (self->face.basis == NULL) {
+        double *memory = p2pi_arena_array(self->arena, p2pi_face_doubles(precond->dim), sizeof *memory);
+
+        if (memory == NULL)
+            return P2P_ENOMEM;
+        self->face = p2pi_face_in(memory, self->problem);
+    }
+    p2pi_face_build(&self->face, precond, precond->held, precond->head->damping);
+    return P2P_OK;
+}
+
+static p2p_status
+build_sketch(p2pi_coordinates *self, const p2pi_precond *precond)
+{
+    if (self->map == NULL)
+        self->map = p2pi_sketch_map_new(self->problem, self->arena);
+    if (self->map != NULL && self->prox == NULL && self->problem->domain.active)
+        self->prox = p2pi_sketch_prox_new(self->map, self->arena);
+    if (self->map == NULL || p2pi_arena_status(self->arena) != P2P_OK)
+        return P2P_ENOMEM;
+    self->has_sketch = p2pi_sketch_map_build(self->map, precond);
+    if (self->has_sketch && self->prox != NULL)
+        p2pi_sketch_prox_build(self->prox, precond->origin);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_coordinates_build(p2pi_coordinates *self, const p2pi_precond *precond)
+{
+    if (self->built.cycle == precond->head->cycle)
+        return P2P_OK;
+    if (precond->head->has_matrix)
+        P2P_TRY(build_face(self, precond));
+    self->has_sketch = false;
+    if (precond->head->sketch_bytes > 0)
+        P2P_TRY(build_sketch(self, precond));
+    for (size_t k = 0; k < precond->dim; k++) {
+        self->t[k] = p2pi_scale_value(precond->scales[k]);
+        self->origin[k] = precond->origin[k];
+    }
+    self->built = *precond->head;
+    return P2P_OK;
+}
+
+void
+p2pi_coordinates_adopt(p2pi_coordinates *self, const p2pi_precond *precond, uint32_t round, p2p_vec z)
+{
+    const p2pi_precond_head *head = precond->head;
+
+    self->s->cycle =
+        (p2pi_cycle){ head->cycle, head->round < round ? head->round : round, head->step_limit, head->continues };
+    self->s->has_correction = false;
+    for (size_t k = 0; k < z.dim; k++)
+        self->correction[k] = self->problem->weight * precond->gradient[k];
+    p2p_vec_zero(z);
+    p2pi_coordinates_note(self, p2p_view_of(z));
+}
+
+/* Returns the diagonal factor of T, if there is no matrix. */
+static const double *
+diagonal_of(const p2pi_coordinates *self)
+{
+    return self->has_sketch ? self->map->d : self->t;
+}
+
+static const p2pi_scales *
+centres_of(const p2pi_coordinates *self)
+{
+    return p2pi_precond_centres(&self->built, self->problem);
+}
+
+void
+p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_precond *precond, uint32_t round, p2p_view x, p2p_vec z)
+{
+    p2p_vec_convert(self->point, x);
+    p2pi_coordinates_adopt(self, precond, round, z);
+    p2p_vec_convert(self->in, p2p_view_of(self->point));
+    if (self->built.has_matrix)
+        p2pi_face_locate(&self->face, precond, self->in.data, self->out.data);
+    else {
+        p2p_vec_axpy(self->in, -1, view(z.dim, self->origin));
+        p2pi_scales_centre(centres_of(self), self->in);
+        p2pi_scales_divide(diagonal_of(self), p2p_view_of(self->in), self->out);
+    }
+    if (self->has_sketch) {
+        p2pi_sketch_map_expand(self->map, self->out);
+        p2pi_sketch_map_unstretch(self->map, self->out);
+    }
+    p2p_vec_convert(z, p2p_view_of(self->out));
+    (void)p2pi_coordinates_prox(self, 0, z); /* the next round reports a prox that fails */
+    p2pi_coordinates_note(self, p2p_view_of(z));
+}
+
+p2p_view
+p2pi_coordinates_origin(const p2pi_coordinates *self)
+{
+    return self->s->has_correction ? (p2p_view){ 0 } : p2p_view_of(self->zero);
+}
+
+/*
+ * If the data of this node have changed, its gradient at c may not be finite. It then works without a correction
+ * until the next epoch. Test: a_restart_cycle_continues_without_a_gradient_at_its_origin.
+ */
+void
+p2pi_coordinates_set_correction(p2pi_coordinates *self, p2p_view g)
+{
+    const bool is_finite = p2p_vec_first_nonfinite(g) == g.dim;
+
+    for (size_t k = 0; k < g.dim; k++)
+        self->correction[k] = is_finite ? self->correction[k] - p2p_vec_get(g, k) : 0;
+    self->s->has_correction = true;
+}
+
+/* ---- points and gradients */
+
+/* Returns T z without the centres, in self->out. */
+static p2p_vec
+centred_move_of(p2pi_coordinates *self, p2p_view z)
+{
+    P2PI_ASSERT(self->built.cycle != 0 && self->built.cycle == self->s->cycle.number);
+    p2p_vec_convert(self->in, z);
+    if (self->has_sketch) {
+        p2pi_sketch_map_stretch(self->map, self->in);
+        p2pi_sketch_map_shrink(self->map, self->in);
+    }
+    if (self->built.has_matrix)
+        p2pi_face_push(&self->face, self->in.data, self->out.data);
+    else
+        p2pi_scales_multiply(diagonal_of(self), p2p_view_of(self->in), self->out);
+    return self->out;
+}
+
+/* Returns T z, in self->out. */
+static p2p_vec
+move_of(p2pi_coordinates *self, p2p_view z)
+{
+    p2pi_scales_uncentre(centres_of(self), centred_move_of(self, z));
+    return self->out;
+}
+
+/*
+ * The prox works on z, so x = c + T z misses an active bound by the errors of z. An entry within these errors is put
+ * on its bound, so that the checks see it there. Test: test_a_closed_road_does_no_harm.
+ */
+static void
+map_into_set(p2pi_coordinates *self, p2p_view z, p2p_vec x)
+{
+    const double precision = fmax(SNAP_SHARE, SNAP_ROUNDINGS * p2p_dtype_epsilon(self->problem->type));
+    const double length = p2p_vec_norm2(z);
+    const double *move = move_of(self, z).data;
+    const double *reach = self->has_sketch ? self->map->d : self->face.reach;
+    const bool is_coupled = self->has_sketch || self->built.has_matrix;
+
+    for (size_t k = 0; k < x.dim; k++) {
+        const double blur = precision * (is_coupled ? length * reach[k] : fabs(move[k]));
+
+        p2p_vec_set(x, k, p2pi_limits_snap(p2pi_limits_of(self->problem, k), self->origin[k] + move[k], blur));
+    }
+    if (length > 0)
+        p2pi_limits_fix_rounding(self->problem, x);
+}
+
+/* x = c + T z, within the set. */
+static void
+map(p2pi_coordinates *self, p2p_view z, p2p_vec x)
+{
+    if (self->problem->domain.active) {
+        map_into_set(self, z, x);
+        return;
+    }
+    const p2p_vec sum = move_of(self, z);
+
+    p2p_vec_axpy(sum, 1, view(x.dim, self->origin));
+    p2p_vec_convert(x, p2p_view_of(sum));
+    if (self->problem->user.prox != NULL) /* x may miss the set by rounding. The round reports a prox that fails */
+        (void)p2p_problem_prox(self->problem, 0, x);
+}
+
+p2p_view
+p2pi_coordinates_point(p2pi_coordinates *self, p2p_view z)
+{
+    self->z = z;
+    map(self, z, self->point);
+    return p2p_view_of(self->point);
+}
+
+/*
+ * A face has fewer directions than z has entries. The other entries get the gradient z_k, which takes them back to 0
+ * after an error of the compressor.
+ */
+void
+p2pi_coordinates_pull(p2pi_coordinates *self, p2p_vec g)
+{
+    p2p_vec_convert(self->in, p2p_view_of(g));
+    p2p_vec_axpy(self->in, 1, view(g.dim, self->correction));
+    p2pi_scales_centre_gradient(centres_of(self), self->in);
+    if (self->built.has_matrix) {
+        p2pi_face_pull(&self->face, self->in.data, self->out.data);
+        for (size_t k = self->face.rank; k < g.dim; k++)
+            p2p_vec_set(self->out, k, p2p_vec_get(self->z, k));
+    } else
+        p2pi_scales_multiply(diagonal_of(self), p2p_view_of(self->in), self->out);
+    if (self->has_sketch) {
+        p2pi_sketch_map_shrink(self->map, self->out);
+        p2pi_sketch_map_stretch(self->map, self->out);
+    }
+    p2p_vec_convert(g, p2p_view_of(self->out));
+}
+
+/* ---- the prox */
+
+/* With T = diag(t), the prox in z is the prox in x with the step size step t_k^2 for entry k. */
+static p2p_status
+prox_with_scales(const p2pi_coordinates *self, double step, double *z)
+{
+    double *steps = self->out.data;
+
+    for (size_t k = 0; k < self->problem->dim; k++) {
+        z[k] = self->origin[k] + self->t[k] * z[k];
+        steps[k] = step * self->t[k] * self->t[k];
+    }
+    P2P_TRY(p2pi_prox_with_steps(self->problem, steps, z, self->point));
+    for (size_t k = 0; k < self->problem->dim; k++)
+        z[k] = (z[k] - self->origin[k]) / self->t[k];
+    return P2P_OK;
+}
+
+/* Returns |(x - c) / t|. */
+static double
+distance_of(p2pi_coordinates *self, p2p_view z)
+{
+    if (!self->built.has_matrix && !self->has_sketch)
+        return p2p_vec_norm2(z);
+    p2pi_scales_divide(self->t, p2p_view_of(centred_move_of(self, z)), self->in);
+    return p2p_vec_norm2(p2p_view_of(self->in));
+}
+
+/*
+ * The metric holds only near c, so z is shortened to the radius of precond.h. The set contains c, so a shorter z stays
+ * within it. If `size` is 0, there is no radius. Test: a_restart_cycle_stays_within_its_radius.
+ */
+static void
+keep_within_radius(p2pi_coordinates *self, p2p_vec z)
+{
+    const double radius = self->built.step_limit * self->built.size;
+
+    if (self->has_sketch && self->map->stretch * p2pi_length(z) <= radius)
+        return;
+    const double distance = distance_of(self, p2p_view_of(z));
+
+    if (radius > 0 && distance > radius)
+        p2p_vec_scale(z, radius / distance);
+}
+
+p2p_status
+p2pi_coordinates_prox(p2pi_coordinates *self, double step, p2p_vec z)
+{
+    if (self->problem->domain.active || self->problem->user.prox != NULL) {
+        p2p_vec_convert(self->in, p2p_view_of(z));
+        if (self->built.has_matrix)
+            p2pi_face_prox(&self->face, step, self->in.data);
+        else if (self->has_sketch)
+            p2pi_sketch_prox_apply(self->prox, step, self->in.data);
+        else
+            P2P_TRY(prox_with_scales(self, step, self->in.data));
+        p2p_vec_convert(z, p2p_view_of(self->in));
+    }
+    keep_within_radius(self, z);
+    return P2P_OK;
+}
+
+/* ---- the iterate */
+
+void
+p2pi_coordinates_note(p2pi_coordinates *self, p2p_view z)
+{
+    map(self, z, self->iterate);
+}
+
+p2p_view
+p2pi_coordinates_iterate(const p2pi_coordinates *self)
+{
+    return p2p_view_of(self->iterate);
+}

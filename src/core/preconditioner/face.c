@@ -1,0 +1,351 @@
+/*
+ * The basis of a face (face.h), and its prox. The prox is a quadratic programme, which an active-set method solves.
+ */
+#include "core/preconditioner/face.h"
+
+#include "core/base/numeric/double_vectors.h"
+
+#include <math.h>
+#include <string.h>
+
+/* ---- These numbers are tuned */
+
+/* Least squared pivot of the Gram matrix, whose diagonal is 1. */
+static const double PIVOT_LEAST = 1e-14;
+/* A violation of a kink below this share of |z| counts as a rounding error. */
+static const double SLACK_SHARE = 1e-13;
+/* Passes of the active-set method, in addition to those for the kinks. The limit ends a cycle. */
+enum { PASSES_BASE = 10 };
+/* Passes for each kink. */
+enum { PASSES_PER_KINK = 5 };
+/* Not tuned: an entry has a lower bound, an upper bound, and the kink of its 1-norm. */
+enum { KINKS_PER_ENTRY = 3 };
+
+/* A bound of one entry, or the kink of its 1-norm. Its dual variable lies between low and high. */
+typedef struct {
+    size_t entry;
+    double at; /* distance from the origin, in units of the reach */
+    double low, high, dual;
+    bool is_active; /* the method keeps z exactly on this kink */
+} kink;
+
+/* The state of one prox. */
+typedef struct {
+    const p2pi_face *face;
+    double *z;
+    kink *kinks, **active;
+    size_t count, active_count;
+    double *lower_factor,
+        *move; /* L, where L L' is the Gram matrix of the active kinks; the next move of their duals */
+} programme;
+
+/* The origin, the reach and the basis come before the scratch. */
+static size_t
+kept_doubles(size_t dim)
+{
+    return dim * (dim + 2);
+}
+
+size_t
+p2pi_face_doubles(size_t dim)
+{
+    const size_t bytes = KINKS_PER_ENTRY * dim * sizeof(kink) + (dim + 1) * sizeof(kink *);
+
+    return kept_doubles(dim) + p2pi_triangle(dim + 1) + (dim + 1) + bytes / sizeof(double) + 1;
+}
+
+p2pi_face
+p2pi_face_in(double *memory, const p2p_problem *problem)
+{
+    const size_t dim = problem->dim;
+
+    return (p2pi_face){ problem, 0, memory, memory + 2 * dim, memory + dim, memory + kept_doubles(dim) };
+}
+
+static p2p_view
+row_of(const p2pi_face *self, size_t k)
+{
+    return view(self->rank, self->basis + k * self->problem->dim);
+}
+
+/* ---- the basis */
+
+/* Givens rotations keep the digits that forming F'F would lose. */
+void
+p2pi_triangle_add_row(size_t dim, double *triangle, double *row)
+{
+    for (size_t i = 0; i < dim; i++) {
+        double *upper = triangle + p2pi_triangle_at(dim, i, i);
+        double length, c, s;
+
+        if (row[i] == 0)
+            continue;
+        length = hypot(upper[0], row[i]);
+        c = upper[0] / length;
+        s = row[i] / length;
+        for (size_t k = i; k < dim; k++) {
+            const double above = upper[k - i];
+
+            upper[k - i] = c * above + s * row[k];
+            row[k] = c * row[k] - s * above;
+        }
+        row[i] = 0;
+    }
+}
+
+/*
+ * Returns the flattest free entry of the simplex of entry k, which balances the moves of the others. dim: there is
+ * none. A steep partner would make the directions almost parallel in the metric.
+ * Test: a_steep_entry_of_a_simplex_leaves_the_others_their_digits.
+ */
+static size_t
+partner_of(const p2pi_face *self, const p2pi_precond *precond, const uint8_t *held, size_t k)
+{
+    size_t best = precond->dim;
+    p2pi_simplex simplex;
+
+    for (size_t part = 0; held != NULL && p2pi_next_simplex(self->problem, &part, &simplex);)
+        for (size_t j = simplex.from; simplex.from <= k && k < simplex.end && j < simplex.end; j++)
+            if (!held[j] && (best == precond->dim || precond->scales[j] > precond->scales[best]))
+                best = j;
+    return best;
+}
+
+/* The basis becomes Z, whose columns are the plain directions of the face. */
+static void
+list_directions(p2pi_face *self, const p2pi_precond *precond, const uint8_t *held)
+{
+    const size_t dim = precond->dim;
+
+    memset(self->basis, 0, dim * dim * sizeof *self->basis);
+    self->rank = 0;
+    for (size_t k = 0; k < dim; k++) {
+        const size_t partner = partner_of(self, precond, held, k);
+
+        if ((held != NULL && held[k]) || partner == k)
+            continue;
+        self->basis[k * dim + self->rank] = 1;
+        if (partner < dim)
+            self->basis[partner * dim + self->rank] = -1;
+        self->rank++;
+    }
+}
+
+/* F'F = Z'(R'R + damping diag(t)^-2) Z, and T = Z F^-1. */
+void
+p2pi_face_build(p2pi_face *self, const p2pi_precond *precond, const uint8_t *held, double damping)
+{
+    const size_t dim = precond->dim;
+    double *factor = self->work;
+    p2p_vec row;
+
+    memcpy(self->origin, precond->origin, dim * sizeof *self->origin);
+    list_directions(self, precond, held);
+    row = vec(self->rank, factor + p2pi_triangle(dim));
+    memset(factor, 0, (p2pi_triangle(dim) + dim) * sizeof *factor);
+    for (size_t i = 0; i < dim; i++) {
+        for (size_t k = i; k < dim; k++)
+            p2p_vec_axpy(row, p2pi_precond_factor(precond, i, k), row_of(self, k));
+        p2pi_triangle_add_row(self->rank, factor, row.data);
+        p2p_vec_axpy(row, sqrt(damping) / p2pi_scale_value(precond->scales[i]), row_of(self, i));
+        p2pi_triangle_add_row(self->rank, factor, row.data);
+    }
+    for (size_t k = 0; k < dim; k++) {
+        double *t = self->basis + k * dim;
+
+        for (size_t i = 0; i < self->rank; i++) {
+            const double *upper = factor + p2pi_triangle_at(self->rank, i, i);
+
+            t[i] /= upper[0];
+            if (t[i] != 0)
+                p2p_vec_axpy(vec(self->rank - i - 1, t + i + 1), -t[i], view(self->rank - i - 1, upper + 1));
+        }
+        self->reach[k] = p2p_vec_norm2(row_of(self, k));
+    }
+}
+
+void
+p2pi_face_push(const p2pi_face *self, const double *z, double *move)
+{
+    for (size_t k = 0; k < self->problem->dim; k++)
+        move[k] = p2p_vec_dot(row_of(self, k), view(self->rank, z));
+}
+
+/* The rows of T for the free entries form an upper triangle, so back substitution gives z. */
+void
+p2pi_face_locate(const p2pi_face *self, const p2pi_precond *precond, const double *x, double *z)
+{
+    size_t column = self->rank;
+
+    memset(z, 0, precond->dim * sizeof *z);
+    for (size_t k = precond->dim; k-- > 0;)
+        if (!precond->held[k] && partner_of(self, precond, precond->held, k) != k) {
+            const double known = p2p_vec_dot(row_of(self, k), view(self->rank, z));
+
+            column--;
+            z[column] = (x[k] - self->origin[k] - known) / self->basis[k * precond->dim + column];
+        }
+}
+
+void
+p2pi_face_pull(const p2pi_face *self, const double *g, double *h)
+{
+    memset(h, 0, self->problem->dim * sizeof *h);
+    for (size_t k = 0; k < self->problem->dim; k++)
+        p2p_vec_axpy(vec(self->rank, h), g[k], row_of(self, k));
+}
+
+/* ---- the prox: an active-set method for the dual programme. Source: Goldfarb, Idnani, Math. Program. 27, 1983 */
+
+/* Returns how far z lies beyond the kink. */
+static double
+excess_of(const programme *p, const kink *k)
+{
+    return p2p_vec_dot(row_of(p->face, k->entry), view(p->face->rank, p->z)) / p->face->reach[k->entry] - k->at;
+}
+
+/* Change the dual variable of a kink, and move z with it. */
+static void
+move_dual(const programme *p, kink *k, double change)
+{
+    k->dual += change;
+    p2p_vec_axpy(vec(p->face->rank, p->z), -change / p->face->reach[k->entry], row_of(p->face, k->entry));
+}
+
+/*
+ * Add a kink at the value x_k of an entry, unless it is infinite, has no force, or the face cannot move the entry.
+ * The dual variable of a 1-norm begins with the value that it has at the origin.
+ * Test: a_held_entry_does_not_disturb_the_prox_of_a_face.
+ */
+static void
+add_kink(programme *p, size_t entry, double x_k, double low, double high)
+{
+    const double reach = p->face->reach[entry];
+    kink *k = &p->kinks[p->count];
+
+    if (!isfinite(x_k) || low == high || !(reach > 0))
+        return;
+    p->count++;
+    *k = (kink){ entry, (x_k - p->face->origin[entry]) / reach, low * reach, high * reach, 0, false };
+    if (isfinite(low) && isfinite(high))
+        move_dual(p, k, k->at > 0 ? k->low : k->high);
+}
+
+static double *
+factor_row(const programme *p, size_t i)
+{
+    return p->lower_factor + p2pi_triangle(i);
+}
+
+/*
+ * Compute the rows of L from `first` on, after the active kinks have changed. A kink that depends on the others gets
+ * a tiny pivot. The long move that follows makes one of them inactive.
+ * Test: the_prox_of_a_face_projects_onto_a_simplex.
+ */
+static void
+factor_from(const programme *p, size_t first)
+{
+    const p2pi_face *face = p->face;
+
+    for (size_t i = first; i < p->active_count; i++) {
+        const size_t a = p->active[i]->entry;
+        double *row = factor_row(p, i);
+
+        for (size_t j = 0; j <= i; j++) {
+            const size_t b = p->active[j]->entry;
+            double rest = p2p_vec_dot(row_of(face, a), row_of(face, b)) / face->reach[a] / face->reach[b];
+
+            rest -= dot(j, row, factor_row(p, j));
+            row[j] = j < i ? rest / factor_row(p, j)[j] : sqrt(fmax(rest, PIVOT_LEAST));
+        }
+    }
+}
+
+/* Find the move of the active duals that puts z on all their kinks. */
+static void
+find_move(const programme *p)
+{
+    for (size_t i = 0; i < p->active_count; i++) {
+        const double *row = factor_row(p, i);
+        const double known = dot(i, row, p->move);
+
+        p->move[i] = (excess_of(p, p->active[i]) - known) / row[i];
+    }
+    for (size_t i = p->active_count; i-- > 0;) {
+        p->move[i] /= factor_row(p, i)[i];
+        p2p_vec_axpy(vec(i, p->move), -p->move[i], view(i, factor_row(p, i)));
+    }
+}
+
+/* Returns false if a dual variable has reached its limit first. Its kink is then inactive. */
+static bool
+make_move(programme *p)
+{
+    size_t blocking = p->active_count;
+    double length = 1;
+    kink *k;
+
+    find_move(p);
+    for (size_t i = 0; i < p->active_count; i++) {
+        const double distance = (p->move[i] > 0 ? p->active[i]->high : p->active[i]->low) - p->active[i]->dual;
+
+        if (p->move[i] != 0 && distance / p->move[i] < length) {
+            length = distance / p->move[i];
+            blocking = i;
+        }
+    }
+    for (size_t i = 0; i < p->active_count; i++)
+        move_dual(p, p->active[i], length * p->move[i]);
+    if (blocking == p->active_count)
+        return true;
+    k = p->active[blocking];
+    k->dual = p->move[blocking] > 0 ? k->high : k->low;
+    k->is_active = false;
+    p->active_count--;
+    memmove(p->active + blocking, p->active + blocking + 1, (p->active_count - blocking) * sizeof(kink *));
+    factor_from(p, blocking);
+    return false;
+}
+
+/* Returns false if z is on the right side of each kink, up to `slack`. */
+static bool
+activate_worst(programme *p, double slack)
+{
+    kink *worst = NULL;
+
+    for (kink *k = p->kinks; k < p->kinks + p->count; k++) {
+        const double violation = k->dual == k->low ? excess_of(p, k) : -excess_of(p, k);
+
+        if (!k->is_active && violation > slack) {
+            slack = violation;
+            worst = k;
+        }
+    }
+    if (worst == NULL || p->active_count > p->face->rank)
+        return false;
+    worst->is_active = true;
+    p->active[p->active_count++] = worst;
+    factor_from(p, p->active_count - 1);
+    return true;
+}
+
+void
+p2pi_face_prox(const p2pi_face *self, double step, double *z)
+{
+    const size_t dim = self->problem->dim;
+    const double slack = SLACK_SHARE * p2p_vec_norm2(view(self->rank, z));
+    programme p = { self, z, .lower_factor = self->work, .move = self->work + p2pi_triangle(dim + 1) };
+
+    p.kinks = (void *)(p.move + dim + 1);
+    p.active = (void *)(p.kinks + KINKS_PER_ENTRY * dim);
+    for (size_t k = 0; k < dim; k++) {
+        const p2pi_limits limits = p2pi_limits_of(self->problem, k);
+
+        add_kink(&p, k, limits.lower, -INFINITY, 0);
+        add_kink(&p, k, limits.upper, 0, INFINITY);
+        add_kink(&p, k, 0, -step * limits.l1, step * limits.l1);
+    }
+    for (size_t pass = 0; pass < PASSES_BASE + PASSES_PER_KINK * p.count; pass++)
+        if (make_move(&p) && !activate_worst(&p, slack))
+            return;
+}

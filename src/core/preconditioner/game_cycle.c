@@ -1,0 +1,359 @@
+/* The restart point, the scales and the step limit of game_cycle.h, and the point for the verdict. */
+#include "core/preconditioner/game_cycle.h"
+
+#include "core/base/numeric/double_vectors.h"
+
+#include <float.h>
+#include <math.h>
+#include <p2popt/method.h>
+
+/* ---- These numbers are tuned */
+
+/* Each entry counts as if it had moved by this share of the mean move. */
+static const double FLOOR = 0.3;
+/* The scales go this part of the way to their target, on a logarithmic axis. */
+static const double PULL = 0.35;
+/* Measurements at x_0, in which the scales go the whole way. */
+enum { FIRST_PASSES = 4 };
+/* Length of a probe, as a share of the move of the last epoch. */
+static const double PROBE_SHARE = 0.01;
+/* Without a move: the largest entry of a probe, as a share of rms(x), or of 1 if x is 0. */
+static const double FIRST_PROBE_SHARE = 1e-3;
+/* An epoch has failed if the projected step has grown by this factor. */
+static const double WORSE = 1.5;
+/* Factor of the step limit after such an epoch. */
+static const double LIMIT_SHRINK = 0.5;
+/* Factor of the step limit after any other epoch. */
+static const double LIMIT_GROWTH = 1.1;
+/* Ratio of the largest step limit to the smallest one. */
+static const double LIMIT_RANGE = 256.0;
+/* The steps have died out if the last one is this factor below their mean, and within this factor of rounding. */
+static const double STOPPED = 16;
+/* Rounding errors of x that a move can have without any progress. */
+enum { MOVE_ROUNDINGS = 16 };
+/* Rounding errors of an entry that count as its least move. */
+enum { ENTRY_ROUNDINGS = 64 };
+/* For the verdict, an entry within this number of mean moves goes to 0 or to its bound. */
+enum { SNAP = 10 };
+/* Limit of that distance, as a share of the size of the largest entries of all origins. */
+static const double SNAP_SHARE_MOST = 1e-3;
+/* After the projection, a smaller entry counts as 0. */
+static const double UNUSED_BELOW = 1e-100;
+
+size_t
+p2pi_game_cycle_bytes(size_t dim)
+{
+    return sizeof(p2pi_game_progress) + 3 * dim * sizeof(double) + p2pi_game_changes_bytes(dim);
+}
+
+p2pi_game_cycle *
+p2pi_game_cycle_new(p2p_problem *problem, const p2pi_precond *precond, void *state, p2pi_arena *arena)
+{
+    const size_t dim = problem->dim;
+    p2pi_game_cycle *self = p2pi_arena_take(arena, sizeof *self);
+    double *scratch = p2pi_arena_array(arena, 3 * dim, sizeof *scratch);
+
+    if (self == NULL || scratch == NULL)
+        return NULL;
+    *self = (p2pi_game_cycle){ precond, .s = state };
+    self->total = (void *)(self->s + 1);
+    self->last = self->total + dim;
+    self->largest = self->last + dim;
+    self->probes =
+        (p2pi_game_probes){ problem, (void *)(self->largest + dim), scratch, scratch + dim, .y = scratch + 2 * dim };
+    return self;
+}
+
+/* ---- lengths. Each is a root mean square in the variables x / t */
+
+static double
+scale_at(const p2pi_game_cycle *self, size_t k)
+{
+    return p2pi_scale_value(self->precond->scales[k]);
+}
+
+static double
+rms(p2p_view v)
+{
+    return p2p_vec_norm2(v) / sqrt((double)v.dim);
+}
+
+/* v may be the scratch y, which gets v / t. */
+static double
+length_of(const p2pi_game_cycle *self, const double *v)
+{
+    for (size_t k = 0; k < self->precond->dim; k++)
+        self->probes.y[k] = v[k] / scale_at(self, k);
+    return rms(view(self->precond->dim, self->probes.y));
+}
+
+/*
+ * Returns x_k, or 0 on a bound. An entry that a bound holds can have any scale, so it must not count in a length.
+ * Test: an_entry_on_its_bound_does_not_lengthen_the_probes_of_a_game.
+ */
+static double
+free_entry(const p2pi_game_cycle *self, p2p_view x, size_t k)
+{
+    const double x_k = p2p_vec_get(x, k);
+
+    return p2pi_is_at_limit(p2pi_limits_of(self->probes.problem, k), x_k) ? 0 : x_k;
+}
+
+static double
+free_size(const p2pi_game_cycle *self, p2p_view x)
+{
+    for (size_t k = 0; k < x.dim; k++)
+        self->probes.y[k] = free_entry(self, x, k);
+    return length_of(self, self->probes.y);
+}
+
+/* Returns the length of a move that rounding alone can cause. */
+static double
+rounding_at(const p2pi_game_cycle *self, p2p_view x, p2p_dtype type)
+{
+    return MOVE_ROUNDINGS * p2p_dtype_epsilon(type) * free_size(self, x);
+}
+
+/*
+ * Returns rms(m) for the move m = (x - c) / t of this epoch, and leaves m in the scratch y. Without a metric, m is 0.
+ */
+static double
+move_to(const p2pi_game_cycle *self, p2p_view x)
+{
+    for (size_t k = 0; k < x.dim; k++)
+        self->probes.y[k] = self->precond->head->cycle != 0 ? p2p_vec_get(x, k) - self->precond->origin[k] : 0;
+    return length_of(self, self->probes.y);
+}
+
+/* *length = rms((P(x - t^2 f) - x) / t). It is 0 at a solution, so review_step_limit compares points by it. */
+static p2p_status
+projected_step(const p2pi_game_cycle *self, p2p_view x, p2p_view f, p2p_vec work, double *length)
+{
+    const p2pi_game_probes *p = &self->probes;
+
+    for (size_t k = 0; k < x.dim; k++) {
+        p->steps[k] = pow(scale_at(self, k), 2);
+        p->y[k] = p2p_vec_get(x, k) - p->steps[k] * p2p_vec_get(f, k);
+    }
+    P2P_TRY(p2pi_prox_with_steps(p->problem, p->steps, p->y, work));
+    for (size_t k = 0; k < x.dim; k++)
+        p->y[k] -= p2p_vec_get(x, k);
+    *length = length_of(self, p->y);
+    return P2P_OK;
+}
+
+/* ---- the point of the restart */
+
+/* The round in which a metric arrives still belongs to the last epoch. */
+void
+p2pi_game_cycle_note(const p2pi_game_cycle *self, p2p_view x)
+{
+    const p2pi_precond *precond = self->precond;
+    double *step = self->probes.y;
+
+    if (self->s->cycle == precond->head->cycle) {
+        self->s->rounds++;
+        for (size_t k = 0; k < x.dim; k++) {
+            const double move = p2p_vec_get(x, k) - precond->origin[k];
+
+            step[k] = move - self->last[k];
+            self->last[k] = move;
+            self->total[k] += move;
+        }
+        self->s->last_step = length_of(self, step);
+        return;
+    }
+    self->s->cycle = precond->head->cycle;
+    self->s->rounds = 0;
+    for (size_t k = 0; k < x.dim; k++) {
+        self->total[k] = 0;
+        self->last[k] = 0;
+        self->largest[k] = fmax(self->largest[k], fabs(precond->origin[k]));
+    }
+}
+
+/*
+ * Returns true if the steps have died out in this epoch, which the checks take as a sign of noise. Noise in F looks
+ * like a steep slope, so it shrinks the measured step size. A game that is only slow keeps its speed.
+ */
+static bool
+has_stopped(const p2pi_game_cycle *self, p2p_view x, double mean_step)
+{
+    return self->s->last_step <= fmin(mean_step / STOPPED, STOPPED * rounding_at(self, x, x.type));
+}
+
+/*
+ * The mean is near the centre of iterates that circle, but far behind iterates that approach the solution directly.
+ * So the point with the smaller residual wins. A step is the residual of its iterate times the step size. For an
+ * affine F, the mean step is that of the mean, so the comparison needs no operator.
+ * Test: test_a_restart_keeps_the_progress_of_the_easiest_game.
+ */
+void
+p2pi_game_cycle_choose(const p2pi_game_cycle *self, p2p_vec x)
+{
+    const uint32_t rounds = self->s->rounds;
+    const double move = length_of(self, self->last);
+
+    self->s->has_stopped = rounds > 0 && has_stopped(self, p2p_view_of(x), move / rounds);
+    if (rounds == 0 || self->s->last_step <= move / rounds)
+        return;
+    for (size_t k = 0; k < x.dim; k++)
+        p2p_vec_set(x, k, self->precond->origin[k] + self->total[k] / rounds);
+}
+
+/* ---- the scales */
+
+/*
+ * The prox of a ball, or of a program, takes only one step size for all its entries. These entries of v therefore get
+ * their root mean square.
+ */
+static void
+pool(const p2p_problem *problem, double *v)
+{
+    if (problem->user.prox != NULL)
+        p2p_vec_fill(vec(problem->dim, v), rms(view(problem->dim, v)));
+    for (size_t i = 0; i < problem->domain.count; i++) {
+        const p2pi_domain_part *part = &problem->domain.parts[i];
+
+        if (!p2pi_prox_has_limits(&part->prox))
+            p2p_vec_fill(vec(part->dim, v + part->offset), rms(view(part->dim, v + part->offset)));
+    }
+}
+
+/*
+ * Rounding can stop an entry. If that counted as no move, its scale would fall for ever, and x would lose its digits.
+ * So each entry counts as moved by some rounding errors. Test: test_a_service_keeps_its_digits_and_follows_a_change.
+ */
+static double
+move_with_rounding(const p2pi_game_cycle *self, p2p_view x)
+{
+    double *m = self->probes.y;
+
+    if (move_to(self, x) == 0)
+        return 0;
+    for (size_t k = 0; k < x.dim; k++)
+        m[k] = hypot(m[k], ENTRY_ROUNDINGS * p2p_dtype_epsilon(x.type) * free_entry(self, x, k) / scale_at(self, k));
+    return rms(view(x.dim, m));
+}
+
+/*
+ * Set X (game_cycle.h), the length by which the probes move each entry. Only the ratios of X matter, so the probes
+ * grow if rounding would hide them. Test: the_probes_of_a_game_at_rest_stay_above_rounding.
+ */
+static void
+set_reach(const p2pi_game_cycle *self, p2p_view x)
+{
+    const p2p_vec reach = vec(x.dim, self->probes.reach);
+    const double shortest = sqrt(p2p_dtype_epsilon(x.type)) * free_size(self, x);
+    const double move = move_with_rounding(self, x);
+
+    for (size_t k = 0; k < x.dim; k++)
+        self->probes.reach[k] = scale_at(self, k) * (move > 0 ? hypot(self->probes.y[k] / move, FLOOR) : 1);
+    if (move > 0)
+        p2p_vec_scale(reach, fmax(PROBE_SHARE * move, shortest));
+    else
+        p2p_vec_scale(reach, FIRST_PROBE_SHARE * (rms(x) > 0 ? rms(x) : 1) / p2p_vec_norminf(p2p_view_of(reach)));
+    pool(self->probes.problem, self->probes.reach);
+}
+
+void
+p2pi_game_cycle_probe(p2pi_game_cycle *self, p2p_view x, p2p_random draw)
+{
+    p2pi_game_probes_begin(&self->probes, self->precond->head->cycle, draw);
+    set_reach(self, x);
+}
+
+/*
+ * Move each scale towards sqrt(X_k / G_k). X is computed again, because a checkpoint lacks it. If the game has no
+ * solution, an entry and its scale raise each other until they overflow. So the scale of a huge entry may only fall.
+ * Test: test_a_service_without_a_solution_does_not_overflow.
+ */
+static void
+rescale(const p2pi_game_cycle *self, p2p_view x, double pull)
+{
+    const double huge = sqrt(x.type == P2P_F32 ? (double)FLT_MAX : DBL_MAX);
+    double *changes = self->probes.sums->of;
+
+    set_reach(self, x);
+    pool(self->probes.problem, changes);
+    for (size_t k = 0; k < x.dim; k++) {
+        const double t = scale_at(self, k);
+        const double target = changes[k] > 0 ? sqrt(self->probes.reach[k] / changes[k]) : 0;
+
+        if (isnormal(target) && (target < t || fabs(p2p_vec_get(x, k)) < huge))
+            self->precond->scales[k] = p2pi_scale_of(t * pow(target / t, pull));
+    }
+}
+
+/*
+ * The step limit shrinks if the epoch has lengthened the projected step, and otherwise recovers slowly. Test:
+ * test_the_steps_shrink_if_single_operators_are_not_monotone.
+ */
+static p2p_status
+review_step_limit(const p2pi_game_cycle *self, p2p_view x, p2p_view f, p2p_vec work)
+{
+    const p2pi_precond *precond = self->precond;
+    const double noise = rounding_at(self, x, x.type);
+    double before, now;
+
+    P2P_TRY(projected_step(self, view(x.dim, precond->origin), view(x.dim, precond->gradient), work, &before));
+    P2P_TRY(projected_step(self, x, f, work, &now));
+    precond->head->step_limit *= now > WORSE * before + noise ? LIMIT_SHRINK : LIMIT_GROWTH;
+    precond->head->step_limit =
+        p2pi_clip(precond->head->step_limit, P2P_STEP_LIMIT_MAX / LIMIT_RANGE, P2P_STEP_LIMIT_MAX);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_game_cycle_renew(p2pi_game_cycle *self, p2p_view x, p2p_view f, p2p_vec work)
+{
+    const p2pi_precond *precond = self->precond;
+
+    if (precond->head->cycle == 0) {
+        self->s->passes = FIRST_PASSES;
+        precond->head->step_limit = P2P_STEP_LIMIT_MAX;
+    } else
+        P2P_TRY(review_step_limit(self, x, f, work));
+    if (self->s->passes > 0) {
+        self->s->passes--;
+        rescale(self, x, 1);
+    } else if (move_to(self, x) > 0)
+        rescale(self, x, PULL);
+    self->move = move_to(self, x);
+    p2p_vec_convert(vec(x.dim, precond->origin), x);
+    p2p_vec_convert(vec(x.dim, precond->gradient), f);
+    return P2P_OK;
+}
+
+/* ---- the point for the verdict */
+
+/*
+ * An entry that tends to 0 or to a bound never arrives, so its relative error stays large. The point for the verdict
+ * therefore has such entries at their limit. A wrong guess only fails the check. But F may not exist at 0, and a run
+ * may return this point. The first epochs have long moves, so the distance is also limited to a small share of the
+ * size of x. Tests: test_a_game_reaches_a_solution_with_an_entry_at_0,
+ * test_traces_in_unused_strategies_do_not_delay_a_game, a_long_move_does_not_set_large_entries_to_0.
+ */
+p2p_status
+p2pi_game_cycle_snap(const p2pi_game_cycle *self, p2p_vec out)
+{
+    const p2pi_game_probes *p = &self->probes;
+    const double *c = self->precond->origin;
+    const double noise = rounding_at(self, view(out.dim, c), out.type);
+    const double near = fmin(SNAP * self->move + noise, SNAP_SHARE_MOST * length_of(self, self->largest));
+
+    for (size_t k = 0; k < out.dim; k++) {
+        const p2pi_limits limits = p2pi_limits_of(p->problem, k);
+        const double slack = p2pi_limits_slack(limits, c[k]);
+
+        p->y[k] = c[k];
+        if (fmin(slack, fabs(c[k])) <= near * scale_at(self, k))
+            p->y[k] = fabs(c[k]) < slack ? 0 : p2pi_limits_snap(limits, c[k], slack);
+        p->reach[k] = fmin(p2pi_limits_slack(limits, p->y[k]), fabs(p->y[k]));
+    }
+    P2P_TRY(p2pi_game_probes_project(p, out));
+    for (size_t k = 0; k < out.dim; k++) /* the projection leaves traces in the unused entries of a simplex */
+        if (fabs(p->y[k]) < UNUSED_BELOW)
+            p2p_vec_set(out, k, p2pi_limits_snap(p2pi_limits_of(p->problem, k), 0, 0));
+    return P2P_OK;
+}

@@ -1,0 +1,165 @@
+/* The test of game_ray.h for the move of one epoch, and the list of the entries that grow. */
+#include "core/preconditioner/game_ray.h"
+
+#include "core/problem/residual.h"
+
+#include <math.h>
+
+/* Both numbers count rounding errors. They are margins for the sums in F, and are not tuned. */
+enum { LEAST_FORCE = 64, MOST_CURVATURE = 4 };
+
+static const double MOST_STOPPED = 0.1;  /* share of a move that a bound will stop; above the noise of qinf */
+static const double LAST_MARGIN = 10;    /* by which the last epoch must pass; the usual noise allows it */
+static const double LEAST_WEIGHT = 1e-3; /* of a listed entry, as a share of the largest one; a choice */
+
+/* The metric has c and F(c) at the start of an epoch. x and f = F(x) are at its end. */
+typedef struct {
+    const p2p_problem *problem;
+    const p2pi_precond *precond;
+    p2p_view x, f;
+} cycle_ends;
+
+typedef struct {
+    double length;    /* the largest |d_k| / t_k of the entries that no bound stops */
+    double stopped;   /* the same for the other entries */
+    double size;      /* the largest |x_k| / t_k */
+    double gain;      /* -F(x)'d, with the 1-norm of the problem */
+    double curvature; /* d'D */
+} cycle_move;
+
+/* Returns true if no bound stops an entry that moves in this direction. Only such entries can be part of a ray. */
+static bool
+is_open(p2pi_limits limits, double direction)
+{
+    return isinf(direction > 0 ? limits.upper : limits.lower);
+}
+
+static cycle_move
+measure_move(const cycle_ends *e)
+{
+    cycle_move move = { 0 };
+
+    for (size_t k = 0; k < e->x.dim; k++) {
+        const p2pi_limits limits = p2pi_limits_of(e->problem, k);
+        const double t = p2pi_scale_value(e->precond->scales[k]);
+        const double x_k = p2p_vec_get(e->x, k);
+        const double f_k = p2p_vec_get(e->f, k);
+        const double d_k = x_k - e->precond->origin[k];
+
+        move.size = fmax(move.size, fabs(x_k) / t);
+        move.curvature += d_k * (f_k - e->precond->gradient[k]);
+        if (is_open(limits, d_k)) {
+            move.length = fmax(move.length, fabs(d_k) / t);
+            move.gain -= f_k * d_k + limits.l1 * fabs(d_k);
+        } else
+            move.stopped = fmax(move.stopped, fabs(d_k) / t);
+    }
+    return move;
+}
+
+/* Returns the largest (x - z)'D for the points z of the set within this radius. */
+static double
+largest_loss(const cycle_ends *e, double radius)
+{
+    double loss = 0;
+
+    for (size_t k = 0; k < e->x.dim; k++) {
+        const p2pi_limits limits = p2pi_limits_of(e->problem, k);
+        const double x_k = p2p_vec_get(e->x, k);
+        const double change = p2p_vec_get(e->f, k) - e->precond->gradient[k];
+        const double slack = change > 0 ? x_k - limits.lower : limits.upper - x_k;
+
+        loss += fabs(change) * fmin(slack, radius * p2pi_scale_value(e->precond->scales[k]));
+    }
+    return loss;
+}
+
+/*
+ * The test of game_ray.h, with a radius of `margin` moves. Rounding can make redundant equations contradict each
+ * other. So the force must exceed the rounding errors of x. Test: a_force_within_the_rounding_of_x_shows_no_ray.
+ */
+static bool
+passes(const cycle_ends *e, const cycle_move *move, double margin)
+{
+    const double rounding = LEAST_FORCE * p2p_dtype_epsilon(e->x.type) * move->size * move->length;
+
+    return margin * move->stopped <= MOST_STOPPED * move->length &&
+           move->gain > rounding + largest_loss(e, margin * move->length);
+}
+
+/*
+ * A weak curvature changes F very little, but still stops the move. Noise hardly enters d'D, which is 0 for any move
+ * in a linear program. So it must vanish in the last epoch. Test: test_a_problem_with_a_solution_shows_no_ray.
+ */
+static bool
+is_flat(const cycle_ends *e, const cycle_move *move)
+{
+    return move->curvature <= MOST_CURVATURE * p2p_dtype_epsilon(e->x.type) * move->gain;
+}
+
+void
+p2pi_game_ray_follow(p2pi_game_ray *self, const p2p_problem *problem, const p2pi_precond *precond, p2p_view x,
+                     p2p_view f)
+{
+    if (precond->head->cycle == 0 || !p2pi_set_has_limits(problem))
+        return;
+
+    const cycle_ends ends = { problem, precond, x, f };
+    const cycle_move move = measure_move(&ends);
+
+    if (!passes(&ends, &move, 1)) {
+        *self = (p2pi_game_ray){ 0 };
+        return;
+    }
+    if (self->first_gain == 0)
+        self->first_gain = move.gain;
+
+    const bool is_long = p2pi_residual_goal(problem) * move.gain >= self->first_gain;
+
+    self->is_shown = is_long && is_flat(&ends, &move) && passes(&ends, &move, LAST_MARGIN);
+}
+
+/* ---- the entries. On the ray, the speed of x_k / t_k is t_k F_k, so each node finds them in its metric */
+
+/*
+ * Returns the speed at which an entry grows along the ray. It is not positive if a bound or the 1-norm stops the
+ * entry.
+ */
+static double
+weight_of(const p2p_problem *problem, const p2pi_precond *precond, size_t k)
+{
+    const p2pi_limits limits = p2pi_limits_of(problem, k);
+    const double f_k = precond->gradient[k];
+
+    return is_open(limits, -f_k) ? p2pi_scale_value(precond->scales[k]) * (fabs(f_k) - limits.l1) : 0;
+}
+
+static bool
+is_listed(const uint32_t *list, uint32_t count, size_t k)
+{
+    for (uint32_t i = 0; i < count; i++)
+        if (list[i] == k)
+            return true;
+    return false;
+}
+
+uint32_t
+p2pi_game_ray_entries(const p2p_problem *problem, const p2pi_precond *precond, uint32_t *out, uint32_t most)
+{
+    for (uint32_t count = 0; count < most; count++) {
+        const double least = count > 0 ? LEAST_WEIGHT * weight_of(problem, precond, out[0]) : 0;
+        double best = least;
+
+        for (size_t k = 0; k < precond->dim; k++) {
+            const double weight = weight_of(problem, precond, k);
+
+            if (weight > best && !is_listed(out, count, k)) {
+                best = weight;
+                out[count] = (uint32_t)k;
+            }
+        }
+        if (best == least)
+            return count;
+    }
+    return most;
+}

@@ -1,0 +1,21 @@
+libinternal_la_SOURCES += \
+	%D%/coordinates.c %D%/coordinates.h \
+	%D%/curvature_sums.c %D%/curvature_sums.h \
+	%D%/descent.c %D%/descent.h \
+	%D%/face.c %D%/face.h \
+	%D%/fixed_precond.c %D%/fixed_precond.h \
+	%D%/flat_moves.c %D%/flat_moves.h \
+	%D%/game_cycle.c %D%/game_cycle.h \
+	%D%/game_probes.c %D%/game_probes.h \
+	%D%/game_ray.c %D%/game_ray.h \
+	%D%/hessian_sketch.c %D%/hessian_sketch.h \
+	%D%/message_fields.c %D%/message_fields.h \
+	%D%/precond.c %D%/precond.h \
+	%D%/newton_step.c %D%/newton_step.h \
+	%D%/nystrom.c %D%/nystrom.h \
+	%D%/probes.c %D%/probes.h \
+	%D%/scaling.c %D%/scaling.h \
+	%D%/sketch_map.c %D%/sketch_map.h \
+	%D%/sketch_prox.c %D%/sketch_prox.h \
+	%D%/sketch_sums.c %D%/sketch_sums.h \
+	%D%/sketch_units.c %D%/sketch_units.h

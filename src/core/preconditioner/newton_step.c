@@ -1,0 +1,550 @@
+/*
+ * The next metric and the verdict of newton_step.h. With a Hessian, the root refines the matrix, finds the Newton
+ * step on the face, and looks for a saddle. Without one, it has only the scales and the scaled residual.
+ *
+ * The noise is the measured error of the gradient, in the metric (probes.h). The decrement is the length of the
+ * Newton step in the metric.
+ */
+#include "core/preconditioner/newton_step.h"
+
+#include "core/base/dense/dense.h"
+#include "core/base/fail.h"
+#include "core/base/numeric/double_vectors.h"
+#include "core/base/numeric/eigenvectors.h"
+#include "core/preconditioner/face.h"
+#include "core/problem/residual.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Least eigenvalue of A, as a share of the largest one. It is about FLT_EPSILON, because A travels as floats. */
+static const double FLOAT_RESOLUTION = 1e-7;
+
+/* ---- These numbers are tuned */
+
+/* Relative error of an entry that the tolerance auto stands for, with floats. */
+static const double GOAL_OF_FLOATS = 1e-4;
+/* The same error with doubles. */
+static const double GOAL_OF_DOUBLES = 1e-7;
+/* Passes in which the Newton step may release entries from their bounds. */
+enum { RELEASES_MOST = 8 };
+/* Least curvature in the variables x / t, in multiples of the precision of the gradients. */
+static const double FLOOR = 50;
+/* Curvature in the variables x / t that the method adds at a large gradient. It vanishes with the gradient. */
+static const double DAMPING = 0.01;
+/* Factor within which the curvatures of two checks must agree. */
+static const double AGREEMENT = 4;
+/* A lower curvature, relative to the metric, is no error of the measurement. */
+static const double NEGATIVE = -0.05;
+/* Curvature, relative to the last metric, that replaces a Hessian whose probes have failed. */
+static const double UNKNOWN_CURVATURE = 256.0;
+/* Factor by which the scale of a flat entry may always grow in one check, if its gradient moves it. */
+enum { FLAT_GROWTH = 4 };
+/* Error of the Newton step, as a share of its length. */
+static const double STEP_ERROR = 1e-3;
+/* A length within this multiple of the noise counts as 0. */
+enum { NOISE_MARGIN = 4 };
+/* If x and the decrement are within this multiple of the noise, the solution is 0. */
+enum { ZERO_MARGIN = 16 };
+/* Without a Hessian: a gradient within this multiple of the noise explains a stall. */
+enum { SCALES_NOISE_MARGIN = 64 };
+/* Multiple of the residual that damps the search for a negative curvature. */
+enum { VALLEY_DAMPING = 100 };
+/* A point that is better by this factor ends a stall. */
+enum { STALL_GAIN = 10 };
+/* A point beyond this share of the radius counts as stopped by it. */
+static const double RADIUS_SHARE = 0.9;
+
+/* The inputs and the memory of one estimate. The matrices have dim x dim entries. */
+typedef struct {
+    const p2pi_measurement *m;
+    const p2pi_precond *last, *next;
+    size_t dim;
+    double *hessian;       /* A */
+    double *a, *b, *c;     /* scratch matrices */
+    double *values, *work; /* scratch of dim and of 4 dim entries */
+    double *z, *step;      /* the Newton step, in the face and in x */
+    p2pi_face face;
+} space;
+
+double
+p2pi_newton_goal(const p2p_problem *problem)
+{
+    return problem->type == P2P_F32 ? GOAL_OF_FLOATS : GOAL_OF_DOUBLES;
+}
+
+static double
+length_of(const double *v, size_t dim)
+{
+    return p2p_vec_norm2(view(dim, v));
+}
+
+static double
+ratio(double a, double b)
+{
+    return a > 0 ? a / b : 0;
+}
+
+/* c = a b or a'b, with a of rows x dim and b of dim x columns entries. The rows of c have no gaps. */
+static void
+multiply(const space *s, size_t rows, size_t columns, p2pi_dense_factor a, p2pi_dense_factor b, double *c)
+{
+    if (rows > 0 && columns > 0)
+        p2pi_dense_multiply(P2P_F64, rows, columns, s->dim, a, b, (p2pi_dense_product){ c, columns, 0 });
+}
+
+static p2pi_dense_factor
+plain(const double *data, size_t stride)
+{
+    return (p2pi_dense_factor){ data, stride, 0 };
+}
+
+static p2pi_dense_factor
+transposed(const double *data, size_t stride)
+{
+    return (p2pi_dense_factor){ data, stride, 1 };
+}
+
+static void
+unpack_factor(const p2pi_precond *precond, double *out)
+{
+    for (size_t i = 0; i < precond->dim; i++)
+        for (size_t k = 0; k < precond->dim; k++)
+            out[i * precond->dim + k] = k >= i ? p2pi_precond_factor(precond, i, k) : 0;
+}
+
+/* ---- the next matrix */
+
+/*
+ * Returns false if the Hessian is unknown, because a probe has left the domain of f. A large curvature then takes its
+ * place, which shortens the next probes and steps. Test: a_failed_hessian_shortens_the_next_steps.
+ */
+static bool
+read_hessian(const space *s)
+{
+    const p2pi_curvature_sums *sums = s->m->sums;
+    bool is_known = !(sums->head.flags & P2PI_NO_HESSIAN);
+
+    for (size_t i = 0; i < p2pi_triangle(s->dim); i++)
+        is_known = is_known && isfinite(sums->hessian[i]);
+    for (size_t i = 0; i < s->dim; i++)
+        for (size_t k = i; k < s->dim; k++) {
+            const double measured = (double)sums->hessian[p2pi_triangle_at(s->dim, i, k)] / s->m->weight;
+            const double entry = is_known ? measured : UNKNOWN_CURVATURE * (i == k);
+
+            s->hessian[i * s->dim + k] = entry;
+            s->hessian[k * s->dim + i] = entry;
+        }
+    return is_known;
+}
+
+/* c'c becomes R'|A|R. A has travelled as floats, which hides its smaller eigenvalues. */
+static void
+factor_hessian(const space *s)
+{
+    double largest;
+
+    memcpy(s->a, s->hessian, s->dim * s->dim * sizeof *s->a);
+    p2pi_eigenvectors(s->dim, s->a, s->values, s->b, s->work);
+    largest = fmax(fabs(s->values[0]), fabs(s->values[s->dim - 1]));
+    for (size_t i = 0; i < s->dim; i++)
+        p2p_vec_scale(vec(s->dim, s->b + i * s->dim), sqrt(fmax(fabs(s->values[i]), FLOAT_RESOLUTION * largest)));
+    unpack_factor(s->last, s->a);
+    multiply(s, s->dim, s->dim, plain(s->b, s->dim), plain(s->a, s->dim), s->c);
+}
+
+/*
+ * Returns H_kk^(-1/2), with a limit. An entry without curvature would get an infinite scale. So a scale grows only
+ * while the gradient moves its entry, and then fast enough to keep up with an x_k that has no limit.
+ * Test: test_a_problem_without_a_solution_has_stalled.
+ */
+static p2pi_scale
+next_scale(const space *s, size_t k)
+{
+    double most = p2pi_scale_value(s->last->scales[k]);
+
+    if (s->m->g[k] != 0 && !s->next->held[k])
+        most = fmax(FLAT_GROWTH * most, sqrt(fabs(s->m->x[k] / s->m->g[k])));
+    for (size_t i = 0; i < s->dim; i++)
+        s->work[i] = s->c[i * s->dim + k];
+    return p2pi_scale_of(fmin(1 / length_of(s->work, s->dim), most));
+}
+
+/* Add curvature diag(t)^-2 to R'R of the next metric. */
+static void
+add_diagonal(const space *s, double curvature)
+{
+    memset(s->work, 0, s->dim * sizeof *s->work);
+    for (size_t k = 0; k < s->dim; k++) {
+        s->work[k] = sqrt(curvature) / p2pi_scale_value(s->next->scales[k]);
+        p2pi_triangle_add_row(s->dim, s->next->factor, s->work);
+    }
+}
+
+/* Find the scales and the matrix of the next metric, by the formula of newton_step.h. */
+static void
+refine_matrix(const space *s)
+{
+    factor_hessian(s);
+    for (size_t k = 0; k < s->dim; k++)
+        s->next->scales[k] = next_scale(s, k);
+    add_diagonal(s, FLOOR * s->m->sums->head.precision);
+    for (size_t i = 0; i < s->dim; i++)
+        p2pi_triangle_add_row(s->dim, s->next->factor, s->c + i * s->dim);
+}
+
+/* ---- the Newton step */
+
+/*
+ * Find the Newton step on the face. If the gradient of the quadratic model then pulls a held entry off its bound,
+ * release it and repeat. Returns false if the last pass has still released entries.
+ */
+static bool
+find_step(space *s)
+{
+    const size_t dim = s->dim;
+    double *gradient = s->values;
+
+    unpack_factor(s->last, s->a);
+    for (size_t pass = 0; pass < RELEASES_MOST; pass++) {
+        p2pi_face_build(&s->face, s->next, s->next->held, 0);
+        p2pi_face_pull(&s->face, s->m->g, s->z);
+        p2p_vec_scale(vec(dim, s->z), -1);
+        p2pi_face_prox(&s->face, 1, s->z);
+        p2pi_face_push(&s->face, s->z, s->step);
+        multiply(s, dim, 1, plain(s->a, dim), plain(s->step, 1), s->work);
+        multiply(s, dim, 1, plain(s->hessian, dim), plain(s->work, 1), s->work + dim);
+        multiply(s, dim, 1, transposed(s->a, dim), plain(s->work + dim, 1), gradient);
+        p2p_vec_axpy(vec(dim, gradient), 1, view(dim, s->m->g));
+        if (!p2pi_limits_release(s->m->problem, s->m->x, gradient, s->next->held))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Returns the largest relative error of an entry (newton_step.h). An entry that tends to 0 has no relative error. It
+ * is skipped if it is within the noise of 0, and the Newton step leads to 0 within its own error.
+ * Test: test_a_solution_at_zero_is_found.
+ */
+static double
+error_of(const space *s, double noise, double margin)
+{
+    const double error_of_step = NOISE_MARGIN * noise + STEP_ERROR * length_of(s->z, s->face.rank);
+    double error = 0;
+
+    for (size_t k = 0; k < s->dim; k++) {
+        const double blur = noise * s->face.reach[k];
+        const double x_k = s->m->x[k];
+
+        if (fabs(x_k) <= margin * blur && fabs(x_k + s->step[k]) <= error_of_step * s->face.reach[k])
+            continue;
+        error = fmax(error, isfinite(s->step[k]) ? (fabs(s->step[k]) + blur) / fabs(x_k) : INFINITY);
+    }
+    return error;
+}
+
+/* ---- the curvature on the face, against that of the last metric */
+
+typedef struct {
+    double least, largest;
+} range;
+
+/*
+ * Returns the least and the largest eigenvalue of W'BW. W = R T has the R of the metric, and the basis T of the face.
+ * B NULL: the identity.
+ */
+static range
+eigenvalues_on_face(const space *s, const p2pi_precond *precond, const double *b)
+{
+    const size_t rank = s->face.rank;
+
+    if (rank == 0)
+        return (range){ 1, 1 };
+    unpack_factor(precond, s->a);
+    multiply(s, s->dim, rank, plain(s->a, s->dim), plain(s->face.basis, s->dim), s->b);
+    if (b != NULL)
+        multiply(s, s->dim, rank, plain(b, s->dim), plain(s->b, rank), s->a);
+    multiply(s, rank, rank, transposed(s->b, rank), plain(b != NULL ? s->a : s->b, rank), s->c);
+    if (!isfinite(length_of(s->c, rank * rank)))
+        return (range){ NAN, NAN };
+    p2pi_eigenvectors(rank, s->c, s->values, s->b, s->work);
+    return (range){ s->values[rank - 1], s->values[0] };
+}
+
+/*
+ * Returns the least eigenvalue of A on the face. It is NaN if the new matrix and the last one differ there by more
+ * than the factor AGREEMENT.
+ */
+static double
+confirmed_curvature(space *s)
+{
+    range change;
+
+    p2pi_face_build(&s->face, s->last, s->next->held, 0);
+    change = eigenvalues_on_face(s, s->next, NULL);
+    if (!(change.least >= 1 / AGREEMENT && change.largest <= AGREEMENT))
+        return NAN;
+    return eigenvalues_on_face(s, s->last, s->hessian).least;
+}
+
+/* ---- saddles */
+
+/*
+ * Set z to a move along the last eigenvector, as far as the set allows. Returns true if f bends down along it. A
+ * negative curvature that leads out of the set would push the iterate off a solution.
+ * Test: test_a_run_stays_in_a_corner_if_f_bends_down_only_outside.
+ */
+static bool
+bends_down(const space *s, double length)
+{
+    const size_t rank = s->face.rank;
+    double bend = 0;
+
+    for (size_t i = 0; i < rank; i++)
+        s->z[i] = length * s->b[(rank - 1) * rank + i];
+    p2pi_face_prox(&s->face, 0, s->z);
+    for (size_t i = 0; i < rank; i++)
+        bend += s->values[i] * pow(dot(rank, s->b + i * rank, s->z) / length, 2);
+    return bend < NEGATIVE;
+}
+
+/*
+ * Returns true at a saddle, and sets the step to a short move downhill. The damping hides the curvatures that rounding, or the
+ * distance to a curved valley of solutions, may have made negative.
+ */
+static bool
+find_downhill(space *s, double size, double residual)
+{
+    const double length = sqrt(p2pi_newton_goal(s->m->problem)) * (size > 0 ? size : 1);
+
+    p2pi_face_build(&s->face, s->last, s->next->held, sqrt(s->m->sums->head.precision) + VALLEY_DAMPING * residual);
+    memcpy(s->face.origin, s->m->x, s->dim * sizeof *s->m->x);
+    if (!(eigenvalues_on_face(s, s->last, s->hessian).least < NEGATIVE))
+        return false;
+    if (!bends_down(s, length) && !bends_down(s, -length))
+        return false;
+    p2pi_face_push(&s->face, s->z, s->step);
+    return true;
+}
+
+/*
+ * The gradient vanishes at a saddle, so the method would stay there. The next metric therefore gets the false
+ * gradient g - R'R step, which pushes the iterate downhill for one epoch. Test: test_a_run_leaves_a_saddle.
+ */
+static void
+perturb_along_step(const space *s)
+{
+    const size_t dim = s->dim;
+
+    unpack_factor(s->last, s->a);
+    multiply(s, dim, 1, plain(s->a, dim), plain(s->step, 1), s->work);
+    multiply(s, dim, 1, transposed(s->a, dim), plain(s->work, 1), s->values);
+    p2p_vec_axpy(vec(dim, s->next->gradient), -1, view(dim, s->values));
+}
+
+/* ---- the verdict */
+
+/*
+ * Returns the multiple of the noise within which a length counts as noise. A method without epochs has its own
+ * rounding errors, and may stall with a third of its digits above the noise.
+ * Test: a_stall_widens_the_margin_of_the_noise.
+ */
+static double
+margin_of(const p2pi_measurement *m, p2pi_demand demand)
+{
+    return demand.has_stalled ? 1 / cbrt(p2p_dtype_epsilon(m->problem->type)) : NOISE_MARGIN;
+}
+
+/* A stall loosens the verdict. It no longer counts if this point is far better than the points of the stall. */
+static bool
+still_stalls(p2pi_demand demand, const p2pi_newton_result *r)
+{
+    return demand.has_stalled && r->progress >= demand.stalled_at / STALL_GAIN;
+}
+
+static double
+residual_tolerance(const p2pi_measurement *m, p2pi_demand demand)
+{
+    return isnan(demand.tolerance) ? p2pi_residual_goal(m->problem) : demand.tolerance;
+}
+
+/*
+ * The verdict if the error has no estimate. A run that rounding keeps above its tolerance would continue in vain, so
+ * it ends as imprecise. Test: test_rounding_without_an_estimate_names_a_tolerance_that_works.
+ */
+static p2pi_solution_kind
+judge_residual(const p2pi_measurement *m, p2pi_demand demand, const p2pi_newton_result *r)
+{
+    if (r->residual <= residual_tolerance(m, demand))
+        return P2PI_IS_STATIONARY;
+    if (demand.has_stalled && r->is_at_noise && r->residual <= sqrt(p2pi_residual_goal(m->problem)))
+        return P2PI_IS_IMPRECISE;
+    return P2PI_UNSOLVED;
+}
+
+/*
+ * The verdict with a Hessian. The point is a minimum if the curvature is confirmed and positive, the noise is small
+ * against x, and the error meets the goal. At the noise, the tolerance auto accepts half of the digits.
+ *
+ * If the curvature is nearly 0 in some direction, as with collinear columns, the error is unknown. The point is then
+ * at best stationary. The same holds for a stalled run whose gradient and step have vanished.
+ * Tests: test_floats_are_solved_as_far_as_they_allow, test_a_solution_at_zero_is_found, test_a_run_leaves_a_saddle,
+ * tests/cli/cases/run-newton-ends, seed 1232 of tests/own/scaled_problems.py.
+ */
+static void
+judge_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *out)
+{
+    const p2pi_measurement *m = s->m;
+    const bool is_automatic = isnan(demand.tolerance);
+    const double goal = is_automatic ? p2pi_newton_goal(m->problem) : demand.tolerance;
+    const double noise = m->sums->head.noise / m->weight;
+    const bool has_face = find_step(s);
+    const double decrement = length_of(s->z, s->face.rank);
+    const bool is_zero = fmax(size, decrement) <= ZERO_MARGIN * noise; /* x and the solution */
+    double curvature;
+
+    out->progress = fmax(ratio(decrement, size), p2p_dtype_epsilon(m->problem->type));
+    demand.has_stalled = still_stalls(demand, out);
+    out->error = error_of(s, noise, margin_of(m, demand));
+    out->is_at_noise = decrement <= margin_of(m, demand) * noise;
+    if (is_zero)
+        out->residual = 0;
+    curvature = confirmed_curvature(s);
+    out->is_confirmed = !isnan(curvature);
+    if (demand.has_stalled && out->residual <= fmin(goal, p2pi_residual_goal(m->problem)) && out->progress <= goal)
+        out->kind = P2PI_IS_STATIONARY;
+    if (!has_face || !out->is_confirmed)
+        return;
+    const double allowed = is_automatic && out->is_at_noise ? sqrt(goal) : goal;
+    if (curvature <= 1 / AGREEMENT) {
+        if (out->is_at_noise || out->progress <= goal)
+            out->kind = judge_residual(m, demand, out);
+    } else if ((noise <= sqrt(goal) * size || is_zero) && out->error <= allowed)
+        out->kind = P2PI_IS_MINIMUM;
+    else if (is_automatic && out->is_at_noise && out->residual <= sqrt(goal))
+        out->kind = P2PI_IS_STATIONARY;
+}
+
+/* Get the scaled residual, and give the next metric the size from which its radius follows. */
+static void
+find_residual(const space *s, p2pi_scaled_residual *r, p2pi_newton_result *out)
+{
+    *r = p2pi_scaling_residual(s->m, s->next, s->work);
+    out->residual = ratio(r->slope, r->size);
+    out->progress = out->residual;
+    s->next->head->size = r->size + r->slope;
+}
+
+static void
+estimate_with_matrix(space *s, p2pi_demand demand, p2pi_newton_result *out)
+{
+    const bool is_measured = read_hessian(s);
+    p2pi_scaled_residual r;
+
+    memset(s->next->held, 1, s->dim);
+    p2pi_limits_release(s->m->problem, s->m->x, s->m->g, s->next->held);
+    refine_matrix(s);
+    find_residual(s, &r, out);
+    s->next->head->damping = DAMPING * ratio(r.slope, r.size + r.slope);
+    if (is_measured)
+        judge_step(s, demand, r.size, out);
+    const bool is_flat = out->kind == P2PI_IS_STATIONARY || out->kind == P2PI_IS_IMPRECISE;
+    if (is_flat && find_downhill(s, r.size, out->residual)) {
+        perturb_along_step(s);
+        out->kind = P2PI_IS_SADDLE;
+    }
+}
+
+/*
+ * Each node has measured the noise in its own scales, which can make it far too large. So it only explains a stall.
+ * The point 0 has no relative residual, so it is solved if its gradient is within the noise.
+ * Test: test_a_large_problem_finds_a_solution_at_0.
+ */
+static void
+estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out)
+{
+    const p2pi_measurement *m = s->m;
+    const double noise = SCALES_NOISE_MARGIN * m->sums->head.noise / m->weight;
+    p2pi_scaled_residual r;
+
+    for (size_t k = 0; k < s->dim; k++)
+        s->next->scales[k] = p2pi_curvature_scale(m->sums, k);
+    find_residual(s, &r, out);
+    out->is_at_noise = still_stalls(demand, out) && r.slope <= noise;
+    if (r.size == 0 && r.slope <= noise)
+        out->residual = 0;
+    out->kind = judge_residual(m, demand, out);
+}
+
+/*
+ * Returns true if the verdict rests on scales that cannot be trusted. Scales that are far too small make any gradient
+ * look small, so the residual in the variables x must also have half of the digits. A scale at the end of its range
+ * suggests that x_k grows without limit. Tests: tiny_scales_do_not_hide_a_large_gradient,
+ * a_scale_at_the_end_of_its_range_gives_no_success.
+ */
+static bool
+is_refuted(const p2pi_measurement *m, p2pi_demand demand, const p2pi_precond *next, const p2pi_newton_result *r)
+{
+    const double largest = sqrt(fmax(p2pi_residual_goal(m->problem), demand.tolerance));
+
+    for (size_t k = 0; k < next->dim; k++)
+        if (abs(next->scales[k]) == P2PI_SCALE_MOST)
+            return true;
+    return (r->kind == P2PI_IS_STATIONARY || r->kind == P2PI_IS_IMPRECISE) && r->residual > 0 &&
+           demand.residual > largest;
+}
+
+/*
+ * Returns true if the radius of the last metric has stopped the iterate (coordinates.h). The root then begins a new
+ * epoch.
+ */
+static bool
+is_at_radius(const space *s)
+{
+    const double radius = s->last->head->step_limit * s->last->head->size;
+
+    for (size_t k = 0; k < s->dim; k++)
+        s->work[k] = s->m->x[k] - s->last->origin[k];
+    p2pi_scales_centre(p2pi_precond_centres(s->last->head, s->m->problem), vec(s->dim, s->work));
+    for (size_t k = 0; k < s->dim; k++)
+        s->work[k] /= p2pi_scale_value(s->last->scales[k]);
+    return radius > 0 && length_of(s->work, s->dim) > RADIUS_SHARE * radius;
+}
+
+p2p_status
+p2pi_newton_estimate(const p2pi_measurement *m, const p2pi_precond *last, p2pi_demand demand, const p2pi_precond *next,
+                     p2pi_newton_result *out)
+{
+    const size_t dim = m->problem->dim;
+    const bool has_matrix = p2pi_curvature_has_hessian(m->sums);
+    const size_t count = 4 * dim + (has_matrix ? 3 * dim + 4 * dim * dim + p2pi_face_doubles(dim) : 0);
+    space s = { m, last, next, dim, .work = calloc(count, sizeof(double)) };
+
+    *out = (p2pi_newton_result){ .error = NAN };
+    if (s.work == NULL)
+        return p2pi_fail_memory("Newton step", count * sizeof(double));
+    memset(next->head, 0, p2pi_precond_bytes(dim, has_matrix));
+    memcpy(next->origin, m->x, dim * sizeof *m->x);
+    memcpy(next->gradient, m->g, dim * sizeof *m->g);
+    next->head->has_matrix = has_matrix;
+    next->head->asks_hessian = has_matrix;
+    if (has_matrix) {
+        s.values = s.work + 4 * dim;
+        s.z = s.values + dim;
+        s.step = s.z + dim;
+        s.hessian = s.step + dim;
+        s.a = s.hessian + dim * dim;
+        s.b = s.a + dim * dim;
+        s.c = s.b + dim * dim;
+        s.face = p2pi_face_in(s.c + dim * dim, m->problem);
+        estimate_with_matrix(&s, demand, out);
+    } else
+        estimate_with_scales(&s, demand, out);
+    if (is_refuted(m, demand, next, out))
+        out->kind = P2PI_UNSOLVED;
+    out->is_at_radius = is_at_radius(&s);
+    free(s.work);
+    return P2P_OK;
+}

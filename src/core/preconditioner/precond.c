@@ -1,0 +1,140 @@
+/* The layout of a metric (precond.h) in one block of bytes, its name, and the tests for a metric from a peer. */
+#include "core/preconditioner/precond.h"
+
+#include "core/base/crc32.h"
+
+#include <math.h>
+#include <string.h>
+
+enum { CYCLE_MOST = (1 << 23) - 1 }; /* the largest name of a metric. A float holds it exactly */
+
+double
+p2pi_scale_value(p2pi_scale scale)
+{
+    return exp2(scale / (double)P2PI_SCALES_PER_OCTAVE);
+}
+
+p2pi_scale
+p2pi_scale_of(double t)
+{
+    return (p2pi_scale)fmin(fmax(round(P2PI_SCALES_PER_OCTAVE * log2(t)), -P2PI_SCALE_MOST), P2PI_SCALE_MOST);
+}
+
+static size_t
+padded(size_t bytes)
+{
+    return (bytes + 7) / 8 * 8;
+}
+
+size_t
+p2pi_precond_bytes(size_t dim, bool has_matrix)
+{
+    const size_t bytes = sizeof(p2pi_precond_head) + 2 * dim * sizeof(double) + padded(dim * sizeof(p2pi_scale));
+
+    return has_matrix ? bytes + padded(dim) + p2pi_triangle(dim) * sizeof(double) : bytes;
+}
+
+size_t
+p2pi_precond_length(size_t dim, p2pi_precond_head head)
+{
+    return p2pi_precond_bytes(dim, head.has_matrix) + head.sketch_bytes;
+}
+
+p2pi_precond
+p2pi_precond_in(void *memory, size_t dim, bool fits_matrix)
+{
+    p2pi_precond self = { .dim = dim, .head = memory };
+
+    self.origin = (void *)(self.head + 1);
+    self.gradient = self.origin + dim;
+    self.scales = (void *)(self.gradient + dim);
+    self.sketch = (uint8_t *)memory + p2pi_precond_bytes(dim, false);
+    if (fits_matrix) {
+        self.held = (uint8_t *)memory + p2pi_precond_bytes(dim, false);
+        self.factor = (void *)(self.held + padded(dim));
+    }
+    return self;
+}
+
+double
+p2pi_precond_factor(const p2pi_precond *self, size_t i, size_t k)
+{
+    if (self->head->has_matrix)
+        return self->factor[p2pi_triangle_at(self->dim, i, k)];
+    return i == k ? 1 / p2pi_scale_value(self->scales[k]) : 0;
+}
+
+void
+p2pi_precond_seal(const p2pi_precond *self, uint64_t made, uint32_t round)
+{
+    self->head->made = made;
+    self->head->round = round;
+    self->head->cycle = 0;
+    self->head->cycle = 1 + p2pi_crc32(0, self->head, p2pi_precond_length(self->dim, *self->head)) % CYCLE_MOST;
+}
+
+bool
+p2pi_precond_is_newer(p2pi_precond_head a, p2pi_precond_head b)
+{
+    return a.made > b.made || (a.made == b.made && a.cycle > b.cycle);
+}
+
+static double
+double_at(const uint8_t *bytes, size_t i)
+{
+    double value;
+
+    memcpy(&value, bytes + i * sizeof value, sizeof value);
+    return value;
+}
+
+static bool
+are_finite(const uint8_t *doubles, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (!isfinite(double_at(doubles, i)))
+            return false;
+    return true;
+}
+
+static bool
+is_valid_head(p2pi_precond_head head, size_t dim)
+{
+    const bool has_name = head.cycle > 0 && head.cycle <= CYCLE_MOST;
+    const bool has_limits = head.damping >= 0 && head.damping <= 1 && head.step_limit > 0 && head.size >= 0;
+    const bool has_form = head.has_matrix <= head.asks_hessian && head.asks_hessian <= (dim <= P2PI_MATRIX_MOST);
+    const bool has_extras = head.sketch_bytes > 0 || head.asks_long_probes || head.continues;
+    const bool has_one_kind = !has_extras || !head.asks_hessian;
+
+    return has_name && has_limits && has_form && has_one_kind;
+}
+
+/* The users of R divide by its diagonal, so that must be positive. */
+static bool
+is_valid_factor(const uint8_t *factor, size_t dim)
+{
+    for (size_t k = 0; k < dim; k++)
+        if (!(double_at(factor, p2pi_triangle_at(dim, k, k)) > 0))
+            return false;
+    return are_finite(factor, p2pi_triangle(dim));
+}
+
+bool
+p2pi_precond_is_valid(const uint8_t *bytes, size_t dim, bool has_matrix)
+{
+    const uint8_t *doubles = bytes + sizeof(p2pi_precond_head);
+    const uint8_t *scales = doubles + 2 * dim * sizeof(double);
+    p2pi_precond_head head;
+
+    memcpy(&head, bytes, sizeof head);
+    if (head.has_matrix != has_matrix || !is_valid_head(head, dim) || !are_finite(doubles, 2 * dim))
+        return false;
+    for (size_t k = 0; k < dim; k++) {
+        p2pi_scale scale;
+
+        memcpy(&scale, scales + k * sizeof scale, sizeof scale);
+        if (scale < -P2PI_SCALE_MOST || scale > P2PI_SCALE_MOST)
+            return false;
+    }
+    return !has_matrix || is_valid_factor(bytes + p2pi_precond_bytes(dim, false) + padded(dim), dim);
+}

@@ -1,0 +1,805 @@
+/*
+ * The stages of probes.h, as a state machine: p2pi_probes_point gives the next point, and take_for_STAGE takes its
+ * gradient. The precision is the relative error of a gradient: DBL_EPSILON or FLT_EPSILON. The lengths of the probes
+ * are powers of it.
+ */
+#include "core/preconditioner/probes.h"
+
+#include "core/base/numeric/double_vectors.h"
+#include "core/preconditioner/face.h"
+
+#include <float.h>
+#include <math.h>
+#include <string.h>
+
+/* The largest size that direction() returns. */
+static const double DIRECTION_MOST = 1.5;
+
+/* ---- These numbers are tuned */
+
+/* Random directions in one pass for the scales. */
+enum { SCALE_PROBES = 8 };
+/* A long probe counts if it finds this multiple of the curvature. */
+enum { BLUR_RATIO = 2 };
+/* It may hit a pole, so it divides a scale by at most this. */
+enum { BLUR_SHRINK = 4 };
+/* Passes for the scales in one check. */
+enum { PASSES_MOST = 12 };
+/* The passes end when no scale changes by more than this factor. */
+enum { STEADY = 3 };
+/* Power of the precision that gives short_share(). */
+static const double SHORT_POWER = 0.25;
+/* Power of the precision that gives the relative length of a probe for the scales. */
+static const double SCALE_POWER = 0.625;
+/* Power of the precision that gives the length of a probe for the Hessian, in multiples of the noise. */
+static const double HESSIAN_POWER = -0.25;
+/* Least noise in that length, which keeps it positive. */
+static const double NOISE_LEAST = 1e-150;
+/* Rounding errors by which the probe for the noise moves each entry. */
+enum { NOISE_ROUNDINGS = 4 };
+/* An entry is flat if its gradient changes by at most this number of rounding errors. */
+enum { FLAT_ROUNDINGS = 16 };
+/* Divisor of all scales after a pass with a gradient that is not finite. */
+enum { OVERFLOW_SHRINK = 16 };
+/* At the point 0: factor of the size after a pass that has not changed the gradient. */
+enum { UNIT_GROWTH = 100 };
+/* Rounding errors of a double that the shortest probe for the precision may have. */
+enum { SLOPE_ROUNDINGS = 64 };
+/* Two slopes agree if their relative difference is below this. */
+static const double SLOPES_AGREE = 0.1;
+/* Two slopes differ if their relative difference is above this. */
+static const double SLOPES_DIFFER = 0.3;
+/* A float is short, and may be one by chance, if this number of its last bits are 0. */
+enum { LAST_BITS = 4 };
+
+enum { PRECISION_PROBES = 3 };
+/* Their relative lengths. The first one is below the resolution of a float, and the others are far above it. */
+static const double PRECISION_LENGTHS[PRECISION_PROBES] = { 1e-11, 1e-5, 2e-5 };
+
+typedef enum { PRECISION, SCALES, NOISE, LINE, FLAT, HESSIAN, SKETCH, DONE } stage;
+
+struct p2pi_probes {
+    const p2p_problem *problem;
+    size_t dim;
+    bool is_in_step; /* all nodes make the same number of probes */
+    p2pi_curvature_sums sums;
+    p2p_view x, g;        /* the point of the check, and the gradient of this node there */
+    const double *origin; /* of the metric */
+    stage stage;
+    size_t probe;       /* in this stage. With SCALES, HESSIAN and SKETCH, probe 0 is at the base */
+    size_t passes;      /* of SCALES, in this check */
+    double failed_at;   /* max |x_k| when a probe of the Hessian last failed; 0: none has */
+    bool has_scales;    /* t is from an earlier check, so one pass is enough */
+    bool has_long_pass; /* the metric asks for one */
+    double longer;      /* in that pass: the factor of its probes; else 1 */
+    double *of_short;   /* in that pass: `change` of the pass before */
+    bool lacks_unit;    /* x is 0, and no probe has changed the gradient */
+    double precision;   /* of this node */
+    double length;      /* of a probe, in the metric */
+    double size;        /* with SCALES: of x and g, in the metric */
+    double *t;          /* the scales of this node */
+    uint8_t *is_flat;   /* for each entry: the probes have not changed its gradient */
+    double *base;       /* a point near x, from which the probes stay within the bounds. With PRECISION: a slope */
+    double *at_base;    /* its gradient. With PRECISION: a slope */
+    double *change;     /* of the gradient. With SCALES: the sum of its squares */
+    double *move;       /* with SCALES: of the probe, and then the change of its gradient */
+    double *pulled;     /* scratch: a gradient times T' */
+    p2pi_face face;     /* T is R^-1 */
+    p2pi_sketch_sums *sketch; /* NULL: this check has none */
+    p2pi_flat_moves *flat;    /* the same */
+};
+
+p2pi_probes *
+p2pi_probes_new(const p2p_problem *problem, bool is_in_step, p2pi_arena *arena)
+{
+    const size_t dim = problem->dim;
+    p2pi_probes *self = p2pi_arena_take(arena, sizeof *self);
+    double *doubles = p2pi_arena_array(arena, 6 * dim, sizeof(double));
+
+    if (self == NULL || doubles == NULL)
+        return NULL;
+    *self = (p2pi_probes){ .problem = problem, .dim = dim, .sums.dim = dim, .t = doubles, .base = doubles + dim };
+    self->is_in_step = is_in_step;
+    self->at_base = doubles + 2 * dim;
+    self->change = doubles + 3 * dim;
+    self->move = doubles + 4 * dim;
+    self->of_short = doubles + 5 * dim;
+    self->is_flat = p2pi_arena_take(arena, dim);
+    self->sums.scales = p2pi_arena_array(arena, dim, sizeof(p2pi_scale));
+    return p2pi_arena_status(arena) == P2P_OK ? self : NULL;
+}
+
+p2p_status
+p2pi_probes_reserve_hessian(p2pi_probes *self, p2pi_arena *arena)
+{
+    self->pulled = p2pi_arena_array(arena, self->dim + p2pi_face_doubles(self->dim), sizeof(double));
+    self->sums.hessian = p2pi_arena_array(arena, p2pi_triangle(self->dim), sizeof(float));
+    P2P_TRY(p2pi_arena_status(arena));
+    self->face = p2pi_face_in(self->pulled + self->dim, self->problem);
+    return P2P_OK;
+}
+
+p2pi_curvature_sums *
+p2pi_probes_sums(p2pi_probes *self)
+{
+    return &self->sums;
+}
+
+static double
+x_at(const p2pi_probes *self, size_t k)
+{
+    return p2p_vec_get(self->x, k);
+}
+
+static double
+g_at(const p2pi_probes *self, size_t k)
+{
+    return p2p_vec_get(self->g, k);
+}
+
+/*
+ * Returns a number with a random sign, and a size from 0.5 to 1.5. Equal sizes could cancel. The hash follows the
+ * finaliser of SplitMix64.
+ */
+static double
+direction(size_t k, size_t number)
+{
+    uint64_t bits = ((uint64_t)k << 8 | number) * 0x9E3779B97F4A7C15U + 0x632BE59BD9B4E019U;
+
+    bits = (bits ^ bits >> 30) * 0xBF58476D1CE4E5B9U;
+    bits = (bits ^ bits >> 27) * 0x94D049BB133111EBU;
+    return (bits >> 63 ? -1 : 1) * (0.5 + (double)(bits >> 32 & 0xFFFFF) / 0x100000);
+}
+
+static double
+half_width(const p2pi_probes *self, size_t k)
+{
+    const p2pi_limits limits = p2pi_limits_of(self->problem, k);
+
+    return limits.upper / 2 - limits.lower / 2;
+}
+
+/*
+ * A probe that a bound cuts short would give a wrong curvature. So the probes begin at a base that is `reach` away
+ * from the bounds of entry k, or in their middle.
+ */
+static void
+set_base(p2pi_probes *self, size_t k, double reach)
+{
+    const p2pi_limits limits = p2pi_limits_of(self->problem, k);
+
+    reach = fmin(reach, half_width(self, k));
+    self->base[k] = fmin(fmax(x_at(self, k), limits.lower + reach), limits.upper - reach);
+}
+
+/*
+ * Begin a stage whose probe 0 is at the base. If the base is x, its gradient is known, and the node skips that probe
+ * unless it must stay in step.
+ */
+static void
+begin_at_base(p2pi_probes *self, stage next)
+{
+    self->stage = next;
+    self->probe = self->is_in_step ? 0 : 1;
+    for (size_t k = 0; k < self->dim; k++) {
+        self->at_base[k] = g_at(self, k);
+        if (self->base[k] != x_at(self, k))
+            self->probe = 0;
+    }
+}
+
+static void
+begin_stage(p2pi_probes *self, stage next)
+{
+    self->stage = next;
+    self->probe = 0;
+}
+
+/* Within this share of a distance, the gradient is nearly linear, and its change is far above the rounding errors. */
+static double
+short_share(const p2pi_probes *self)
+{
+    return pow(self->precision, SHORT_POWER);
+}
+
+/*
+ * Returns the least length of a probe in the variables x / t, which is a share of the last move. Errors that the
+ * probe for the noise has missed, as with finite differences near 0, could otherwise look like a large curvature for
+ * ever. The move of a flat entry does not count, because it could make the probes too long for the other entries.
+ * Tests: test_forward_differences_from_0_converge, the_move_of_a_flat_entry_does_not_lengthen_the_probes.
+ */
+static double
+shortest_probe(const p2pi_probes *self)
+{
+    const bool has_common_scales = p2pi_curvature_has_hessian(&self->sums);
+    double move = 0;
+
+    for (size_t k = 0; self->sums.head.cycle != 0 && k < self->dim; k++)
+        if (has_common_scales || !self->is_flat[k]) /* the own scale of a flat entry is arbitrary */
+            move = fmax(move, fabs(x_at(self, k) - self->origin[k]) / self->t[k]);
+    return short_share(self) * move;
+}
+
+/* ---- scales */
+
+/*
+ * Returns a guess for the scale of an entry without curvature. With the step size 1, its gradient then moves x_k /
+ * t_k by at least `size`, and x_k by at least its own size.
+ */
+static double
+flat_scale(double size, double x_k, double g_k)
+{
+    if (g_k != 0)
+        return fmax(size / fabs(g_k), sqrt(fabs(x_k / g_k)));
+    return (x_k != 0 ? fabs(x_k) : 1) / size;
+}
+
+/*
+ * Returns the size of x in the metric, before any scale is known. That size has the units of sqrt(f), and so has
+ * sqrt|x_k g_k|, whatever the units of x_k are.
+ */
+static double
+size_without_scales(const p2pi_probes *self)
+{
+    double size = 0;
+
+    for (size_t k = 0; k < self->dim; k++)
+        size = fmax(size, sqrt(fabs(x_at(self, k))) * sqrt(fabs(g_at(self, k))));
+    return size > 0 ? size : self->size;
+}
+
+/*
+ * An entry on which f_i hardly depends has a huge scale. A probe of that length would spoil the scales of the others.
+ * Test: the_probes_of_a_weak_entry_stay_near_the_point.
+ */
+static void
+begin_pass(p2pi_probes *self)
+{
+    const double longest = short_share(self) * p2p_vec_norminf(self->x);
+    double size = 0;
+
+    for (size_t k = 0; k < self->dim; k++)
+        if (!self->is_flat[k])
+            size = fmax(size, fmax(self->t[k] * fabs(g_at(self, k)), fabs(x_at(self, k)) / self->t[k]));
+    self->size = size > 0 ? size : size_without_scales(self);
+    self->length = fmax(pow(self->precision, SCALE_POWER) * self->size, shortest_probe(self));
+    for (size_t k = 0; k < self->dim; k++) {
+        if (longest > 0)
+            self->t[k] = fmin(self->t[k], longest / self->length);
+        set_base(self, k, DIRECTION_MOST * self->length * self->t[k]);
+    }
+    p2p_vec_zero(vec(self->dim, self->change));
+    begin_at_base(self, SCALES);
+}
+
+/* The first scales have the right units, so no probe is long against x. */
+static void
+guess_scales(p2pi_probes *self)
+{
+    const double size = size_without_scales(self);
+
+    for (size_t k = 0; k < self->dim; k++) {
+        const double x_k = fabs(x_at(self, k));
+        const double g_k = fabs(g_at(self, k));
+
+        self->t[k] = x_k > 0 && g_k > 0 ? sqrt(x_k / g_k) : flat_scale(size, x_k, g_k);
+        self->is_flat[k] = false;
+    }
+}
+
+/* Begin the passes. With the scales of an earlier check, only the last pass is made. */
+static void
+begin_scales(p2pi_probes *self)
+{
+    self->size = 1;
+    self->lacks_unit = p2p_vec_norminf(self->x) == 0 && p2p_vec_norminf(self->g) > 0;
+    if (!self->has_scales)
+        guess_scales(self);
+    self->passes = self->has_scales ? PASSES_MOST - 1 : 0;
+    begin_pass(self);
+}
+
+/* Returns true if this pass has changed the gradient of the entry only by rounding errors. The entry is then flat. */
+static bool
+is_unchanged(const p2pi_probes *self, size_t k)
+{
+    return sqrt(self->change[k] / SCALE_PROBES) <= FLAT_ROUNDINGS * self->precision * fabs(g_at(self, k));
+}
+
+/*
+ * Returns the largest factor by which a scale has changed. A flat entry gets longer probes. A gradient that is not
+ * finite gives no scale, so all probes become shorter. Test: test_the_first_rounds_step_back_from_a_wall.
+ */
+static double
+update_scales(p2pi_probes *self)
+{
+    double largest = 1;
+
+    if (p2p_vec_first_nonfinite(view(self->dim, self->change)) < self->dim) {
+        p2p_vec_scale(vec(self->dim, self->t), 1.0 / OVERFLOW_SHRINK);
+        return OVERFLOW_SHRINK;
+    }
+    for (size_t k = 0; k < self->dim; k++) {
+        const double change = sqrt(self->change[k] / SCALE_PROBES);
+        const double old = self->t[k];
+        double t;
+
+        self->is_flat[k] = is_unchanged(self, k);
+        if (self->is_flat[k])
+            t = g_at(self, k) != 0 ? flat_scale(self->size, x_at(self, k), g_at(self, k)) : old;
+        else
+            t = sqrt(old * self->length / change);
+        self->t[k] = p2pi_scale_value(p2pi_scale_of(t));
+        largest = fmax(largest, fmax(self->t[k] / old, old / self->t[k]));
+    }
+    return largest;
+}
+
+/*
+ * The point 0 suggests no length, so the probes grow until they change the gradient. An entry with a weak curvature
+ * would otherwise count as flat. Test: probes_at_0_grow_until_they_find_the_curvature.
+ */
+static void
+search_unit(p2pi_probes *self)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        if (!is_unchanged(self, k))
+            self->lacks_unit = false;
+    if (self->lacks_unit)
+        self->size *= UNIT_GROWTH;
+}
+
+/*
+ * Begin another pass, or put the scales into the sums. The scale of a flat entry gets the mark of a guess
+ * (curvature_sums.h).
+ */
+static void
+end_pass(p2pi_probes *self)
+{
+    search_unit(self);
+    const bool is_steady = update_scales(self) <= STEADY;
+
+    self->passes++;
+    if (self->passes < PASSES_MOST && (!is_steady || self->is_in_step)) {
+        begin_pass(self);
+        return;
+    }
+    self->has_scales = self->dim > P2PI_SMALL_MOST;
+    for (size_t k = 0; k < self->dim; k++) {
+        const int guess = g_at(self, k) != 0 ? P2PI_FLAT : P2PI_UNUSED;
+        const int scale = p2pi_scale_of(self->t[k]) + (self->is_flat[k] ? guess : 0);
+
+        if (scale < self->sums.scales[k])
+            self->sums.scales[k] = (p2pi_scale)scale;
+    }
+    begin_stage(self, NOISE);
+}
+
+/*
+ * Compression disturbs all entries by a share of the mean move. An entry whose curvature is small only at x itself, as
+ * that of a quartic near its minimum, is then far steeper than its scale says, and the step size collapses. So the pass
+ * is repeated with probes of that length. Returns false if they would be no longer.
+ * Test: test_a_large_quartic_is_solved.
+ */
+static bool
+begin_long_pass(p2pi_probes *self)
+{
+    double squares = 0;
+
+    if (!self->has_long_pass || !self->has_scales || p2p_vec_norminf(self->x) == 0) /* 0 is a trial point */
+        return false;
+    for (size_t k = 0; k < self->dim; k++)
+        if (!self->is_flat[k])
+            squares += pow((x_at(self, k) - self->origin[k]) / self->t[k], 2);
+    self->longer = fmax(sqrt(squares / (double)self->dim) / self->length, 1);
+    if (self->longer == 1)
+        return false;
+    memcpy(self->of_short, self->change, self->dim * sizeof *self->change);
+    p2p_vec_zero(vec(self->dim, self->change));
+    self->probe = 1;
+    return true;
+}
+
+/* Both passes agree on a quadratic. */
+static void
+end_long_pass(p2pi_probes *self)
+{
+    for (size_t k = 0; k < self->dim; k++) {
+        const double most = SCALE_PROBES * pow(BLUR_SHRINK * BLUR_SHRINK * self->length / self->t[k], 2);
+        const double seen = is_unchanged(self, k) ? 0 : fmin(self->change[k] / pow(self->longer, 2), most);
+        const bool is_steeper = isfinite(self->change[k]) && seen > BLUR_RATIO * BLUR_RATIO * self->of_short[k];
+
+        self->change[k] = is_steeper ? seen : self->of_short[k];
+        if (is_steeper)
+            self->sums.head.flags |= P2PI_BLURRED;
+    }
+    self->longer = 1;
+}
+
+static void
+aim_for_scales(p2pi_probes *self)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        self->move[k] =
+            self->longer * self->length * self->t[k] * direction(k, self->passes * SCALE_PROBES + self->probe);
+    p2pi_scales_uncentre(p2pi_problem_centres(self->problem), vec(self->dim, self->move));
+}
+
+static void
+take_for_scales(p2pi_probes *self, p2p_view g)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        self->move[k] = p2p_vec_get(g, k) - self->at_base[k];
+    p2pi_scales_centre_gradient(p2pi_problem_centres(self->problem), vec(self->dim, self->move));
+    for (size_t k = 0; k < self->dim; k++)
+        self->change[k] += self->move[k] * self->move[k];
+    if (self->probe++ < SCALE_PROBES)
+        return;
+    if (self->longer > 1)
+        end_long_pass(self);
+    else if (begin_long_pass(self))
+        return;
+    end_pass(self);
+}
+
+/* ---- the precision */
+
+static void
+end_precision(p2pi_probes *self)
+{
+    self->sums.head.precision = fmax(self->sums.head.precision, self->precision);
+    if (p2pi_curvature_has_hessian(&self->sums))
+        begin_stage(self, NOISE);
+    else
+        begin_scales(self);
+}
+
+/*
+ * Returns true if each entry of the gradient fits a float. Short numbers such as 2.5 do so by chance, so one entry
+ * must also use the last bits of a float. This finds floats where the slopes cannot, as at the point 0.
+ * Test: the_bits_of_a_gradient_show_floats_at_0.
+ */
+static bool
+has_only_floats(const p2pi_probes *self)
+{
+    bool is_long = false;
+
+    for (size_t k = 0; k < self->dim; k++) {
+        int exponent;
+        const double fraction = frexp(g_at(self, k), &exponent);
+
+        if (fmod(ldexp(fraction, FLT_MANT_DIG), 1) != 0)
+            return false;
+        is_long = is_long || fmod(ldexp(fraction, FLT_MANT_DIG - LAST_BITS), 1) != 0;
+    }
+    return is_long;
+}
+
+/*
+ * A program may compute with floats although its vectors have doubles. Probes for doubles would then measure only its
+ * rounding errors. Such a program gives equal slopes for the two long probes, and another slope for the short one.
+ * The precision becomes that of floats if most entries show this. Test: the_slopes_of_a_gradient_show_floats.
+ */
+static void
+take_for_precision(p2pi_probes *self, p2p_view g)
+{
+    double *const slopes[PRECISION_PROBES] = { self->base, self->at_base, self->change };
+    size_t moved = 0;
+    size_t coarse = 0;
+
+    for (size_t k = 0; k < self->dim; k++)
+        slopes[self->probe][k] = (p2p_vec_get(g, k) - g_at(self, k)) / PRECISION_LENGTHS[self->probe];
+    if (++self->probe < PRECISION_PROBES)
+        return;
+    for (size_t k = 0; k < self->dim; k++) {
+        const double slope = fabs(slopes[1][k]);
+        const double rounding = SLOPE_ROUNDINGS * DBL_EPSILON * fabs(g_at(self, k)) / PRECISION_LENGTHS[0];
+
+        moved += slope > 0;
+        coarse += fabs(slopes[2][k] - slopes[1][k]) < SLOPES_AGREE * slope &&
+                  fabs(slopes[0][k] - slopes[1][k]) > SLOPES_DIFFER * slope + rounding;
+    }
+    if (2 * coarse > moved || has_only_floats(self))
+        self->precision = FLT_EPSILON;
+    end_precision(self);
+}
+
+/* ---- the sketch */
+
+/*
+ * A direction may move most entries far less than their reach, so these probes are longer than those for the scales.
+ * An entry with a very narrow interval would shorten each probe down to the noise. It stays out of the sketch.
+ * Test: test_a_narrow_interval_does_not_spoil_the_sketch.
+ */
+static void
+begin_sketch_or_end(p2pi_probes *self)
+{
+    if (self->sketch == NULL) {
+        self->stage = DONE;
+        return;
+    }
+    const double length = fmax(cbrt(self->precision) * self->size, shortest_probe(self));
+    const double longest = short_share(self) * p2p_vec_norminf(self->x);
+
+    for (size_t k = 0; k < self->dim; k++) {
+        const double reach = fmin(length * self->t[k], longest > 0 ? longest : INFINITY);
+        const double width = half_width(self, k);
+
+        self->sketch->reach[k] = width > short_share(self) * reach ? fmin(reach, width) : 0;
+        set_base(self, k, self->sketch->reach[k]);
+    }
+    begin_at_base(self, SKETCH);
+}
+
+static void
+take_for_sketch(p2pi_probes *self, p2p_view g)
+{
+    p2p_vec_convert(vec(self->dim, self->change), g);
+    p2p_vec_axpy(vec(self->dim, self->change), -1, view(self->dim, self->at_base));
+    if (!p2pi_sketch_sums_take(self->sketch, self->change))
+        self->stage = DONE;
+}
+
+/* ---- the noise */
+
+/* Returns the length of a gradient in the metric. With `absolute`, its entries count as errors of any sign. */
+static double
+length_of(p2pi_probes *self, double *v, bool absolute)
+{
+    if (!p2pi_curvature_has_hessian(&self->sums)) {
+        for (size_t k = 0; k < self->dim; k++)
+            v[k] *= self->t[k];
+        return p2p_vec_norm2(view(self->dim, v));
+    }
+    p2p_vec_zero(vec(self->dim, self->pulled));
+    for (size_t i = 0; i < self->dim * self->dim; i++) {
+        const double term = self->face.basis[i] * v[i / self->dim];
+
+        self->pulled[i % self->dim] += absolute ? fabs(term) : term;
+    }
+    return p2p_vec_norm2(view(self->dim, self->pulled));
+}
+
+/*
+ * Returns the size of the terms of the gradient in the metric, to which its rounding errors are proportional.
+ * skips_limits: the gradient of an entry on a bound does not count.
+ */
+static double
+size_of_terms(p2pi_probes *self, bool skips_limits)
+{
+    double size;
+
+    for (size_t k = 0; k < self->dim; k++)
+        self->change[k] = x_at(self, k) / self->t[k];
+    size = p2p_vec_norm2(view(self->dim, self->change));
+    for (size_t k = 0; k < self->dim; k++) {
+        const bool is_skipped = skips_limits && p2pi_is_at_limit(p2pi_limits_of(self->problem, k), x_at(self, k));
+
+        self->change[k] = is_skipped ? 0 : g_at(self, k);
+    }
+    return size + length_of(self, self->change, true);
+}
+
+/*
+ * The noise is the change of the gradient after a move of a few rounding errors, plus the rounding of its terms. An
+ * entry on a bound does not count, because its large gradient does not disturb the others.
+ * Test: test_a_closed_road_does_no_harm.
+ */
+static void
+take_for_noise(p2pi_probes *self, p2p_view g)
+{
+    const double terms = size_of_terms(self, true);
+    double noise;
+
+    for (size_t k = 0; k < self->dim; k++) {
+        self->change[k] = p2p_vec_get(g, k) - g_at(self, k);
+        if (!isfinite(self->change[k]) || p2pi_is_at_limit(p2pi_limits_of(self->problem, k), x_at(self, k)))
+            self->change[k] = 0;
+    }
+    noise = length_of(self, self->change, false) + p2p_dtype_epsilon(self->problem->type) * terms;
+    self->sums.head.noise += isnan(noise) ? INFINITY : noise;
+    noise = fmax(noise, self->precision * (terms > 0 ? terms : size_of_terms(self, false)));
+    self->length = pow(self->precision, HESSIAN_POWER) * fmax(noise, NOISE_LEAST);
+    if (self->sums.head.cycle != 0)
+        begin_stage(self, LINE);
+    else
+        begin_sketch_or_end(self);
+}
+
+/* ---- the Hessian */
+
+/*
+ * Returns the longest move of an entry. Once a probe has left the domain of f, all are as short as those for scales.
+ * The Hessian could otherwise fail in each check. Test: test_probes_that_have_left_the_domain_become_shorter.
+ */
+static double
+longest_move(const p2pi_probes *self)
+{
+    return self->failed_at > 0 ? short_share(self) * fmax(self->failed_at, p2p_vec_norminf(self->x)) : INFINITY;
+}
+
+/* A narrow interval shortens the probes that move its entry. An entry with equal bounds does not count. */
+static double
+length_of_column(const p2pi_probes *self, size_t j)
+{
+    const double longest = longest_move(self);
+    double length;
+    double reach = 0;
+
+    for (size_t k = 0; k < self->dim; k++)
+        reach = fmax(reach, fabs(self->face.basis[k * self->dim + j]) / self->t[k]);
+    length = fmax(self->length, shortest_probe(self) / reach);
+    for (size_t k = 0; k < self->dim; k++)
+        if (half_width(self, k) > 0)
+            length = fmin(length, fmin(longest, half_width(self, k)) / fabs(self->face.basis[k * self->dim + j]));
+    return length;
+}
+
+static void
+begin_hessian(p2pi_probes *self)
+{
+    p2p_vec_zero(vec(self->dim, self->change));
+    for (size_t j = 0; j < self->dim; j++) {
+        const double length = length_of_column(self, j);
+
+        for (size_t k = 0; k < self->dim; k++)
+            self->change[k] = fmax(self->change[k], length * fabs(self->face.basis[k * self->dim + j]));
+    }
+    for (size_t k = 0; k < self->dim; k++)
+        set_base(self, k, self->change[k]);
+    begin_at_base(self, HESSIAN);
+}
+
+/* An entry beside the diagonal is the mean of two measurements. */
+static void
+take_for_hessian(p2pi_probes *self, p2p_view g)
+{
+    const size_t j = self->probe - 1;
+    const double length = length_of_column(self, j);
+
+    for (size_t k = 0; k < self->dim; k++)
+        self->change[k] = half_width(self, k) > 0 ? (p2p_vec_get(g, k) - self->at_base[k]) / length : 0;
+    p2pi_face_pull(&self->face, self->change, self->pulled);
+    for (size_t i = 0; i < self->dim; i++) {
+        const size_t at = i < j ? p2pi_triangle_at(self->dim, i, j) : p2pi_triangle_at(self->dim, j, i);
+
+        if (fabs(self->pulled[i]) <= (double)P2PI_CURVATURE_MOST)
+            self->sums.hessian[at] += (float)(i == j ? self->pulled[i] : self->pulled[i] / 2);
+        else {
+            self->sums.head.flags |= P2PI_NO_HESSIAN;
+            self->failed_at = p2p_vec_norminf(self->x);
+        }
+    }
+    if (self->probe++ == self->dim)
+        self->stage = DONE;
+}
+
+/* ---- the line */
+
+/* Add the slope of f_i at one point of the line, for the test of descent (descent.h). */
+static void
+take_for_line(p2pi_probes *self, p2p_view g)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        self->sums.head.slopes[self->probe] += p2p_vec_get(g, k) * (x_at(self, k) - self->origin[k]);
+    if (++self->probe < P2PI_LINE_PROBES)
+        return;
+    if (p2pi_curvature_has_hessian(&self->sums))
+        begin_hessian(self);
+    else if (self->flat != NULL)
+        begin_stage(self, FLAT);
+    else
+        begin_sketch_or_end(self);
+}
+
+/* ---- the flat directions */
+
+static void
+take_for_flat(p2pi_probes *self, p2p_view g)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        self->change[k] = p2p_vec_get(g, k) - g_at(self, k);
+    p2pi_flat_moves_take(self->flat, self->probe, vec(self->dim, self->change), &self->sums);
+    if (++self->probe == self->flat->basis.head->count)
+        begin_sketch_or_end(self);
+}
+
+/* ---- the sequence */
+
+void
+p2pi_probes_begin(p2pi_probes *self, const p2pi_precond *precond, p2p_view x, p2p_view g)
+{
+    self->origin = precond->origin;
+    self->sketch = NULL;
+    self->flat = NULL;
+    self->has_long_pass = precond->head->asks_long_probes;
+    self->longer = 1;
+    memset(self->sums.bends, 0, sizeof self->sums.bends);
+    self->x = x;
+    self->g = g;
+    self->precision = p2p_dtype_epsilon(self->problem->type);
+    self->sums.head = (p2pi_curvature_head){ .cycle = precond->head->cycle };
+    self->sums.head.flags = precond->head->asks_hessian ? P2PI_WITH_HESSIAN : 0;
+    begin_stage(self, PRECISION);
+    for (size_t k = 0; k < self->dim; k++)
+        self->sums.scales[k] = P2PI_UNUSED + P2PI_SCALE_MOST;
+    if (!p2pi_curvature_has_hessian(&self->sums))
+        return;
+    memset(self->sums.hessian, 0, p2pi_triangle(self->dim) * sizeof(float));
+    p2pi_face_build(&self->face, precond, NULL, 0);
+    for (size_t k = 0; k < self->dim; k++)
+        self->t[k] = p2pi_scale_value(precond->scales[k]);
+}
+
+void
+p2pi_probes_add_sketch(p2pi_probes *self, p2pi_sketch_sums *sketch)
+{
+    self->sketch = sketch;
+}
+
+void
+p2pi_probes_add_flat(p2pi_probes *self, p2pi_flat_moves *flat)
+{
+    self->flat = flat;
+}
+
+static double
+entry_of_probe(const p2pi_probes *self, size_t k, double length)
+{
+    const double x_k = x_at(self, k);
+
+    if (self->stage == PRECISION)
+        return x_k * (1 + PRECISION_LENGTHS[self->probe] * direction(k, 0));
+    if (self->stage == NOISE)
+        return x_k * (1 + NOISE_ROUNDINGS * self->precision * direction(k, 0));
+    if (self->stage == LINE)
+        return self->origin[k] + (x_k - self->origin[k]) * (double)self->probe / P2PI_LINE_PROBES;
+    if (self->stage == FLAT)
+        return x_k +
+               self->flat->length * p2p_vec_get(p2p_view_of(p2pi_nth(self->flat->basis.columns, self->probe)), k);
+    if (self->probe == 0)
+        return self->base[k];
+    if (self->stage == SKETCH)
+        return self->base[k] + self->sketch->move[k];
+    if (self->stage == SCALES)
+        return self->base[k] + self->move[k];
+    return self->base[k] + length * self->face.basis[k * self->dim + self->probe - 1];
+}
+
+/* Only a program with doubles can have another precision than its type. */
+void
+p2pi_probes_point(p2pi_probes *self, p2p_vec out)
+{
+    double length;
+
+    if (self->stage == PRECISION && (self->problem->type == P2P_F32 || p2pi_problem_is_built_in(self->problem)))
+        end_precision(self);
+    if (self->stage == SCALES)
+        aim_for_scales(self);
+    if (self->stage == SKETCH)
+        p2pi_sketch_sums_aim(self->sketch);
+    length = self->stage == HESSIAN && self->probe > 0 ? length_of_column(self, self->probe - 1) : self->length;
+    for (size_t k = 0; k < self->dim; k++) {
+        const p2pi_limits limits = p2pi_limits_of(self->problem, k);
+        const double entry = entry_of_probe(self, k, length);
+
+        p2p_vec_set(out, k, isfinite(entry) ? fmin(fmax(entry, limits.lower), limits.upper) : x_at(self, k));
+    }
+}
+
+bool
+p2pi_probes_take(p2pi_probes *self, p2p_view g)
+{
+    static void (*const takers[])(p2pi_probes *, p2p_view) = {
+        [PRECISION] = take_for_precision, [SCALES] = take_for_scales,   [NOISE] = take_for_noise,
+        [LINE] = take_for_line,           [HESSIAN] = take_for_hessian, [SKETCH] = take_for_sketch,
+        [FLAT] = take_for_flat,
+    };
+
+    if (self->probe == 0 && (self->stage == SCALES || self->stage >= HESSIAN)) {
+        p2p_vec_convert(vec(self->dim, self->at_base), g);
+        self->probe = 1;
+    } else
+        takers[self->stage](self, g);
+    return self->stage != DONE;
+}

@@ -1,0 +1,91 @@
+/* Applies the limits, the consent and the sent log of a site to its own table (src/tables/privacy). */
+#include "core/swarm/node_config.h"
+#include "tables/privacy/disclosure.h"
+#include "tables/privacy/site_consent.h"
+#include "tables/problems/built_in.h"
+#include "tables/provider/table_provider.h"
+
+#include <stdio.h>
+
+void
+p2pi_site_policy_excuse(const p2pi_tables *self, p2pi_cause cause, const char *column)
+{
+    p2pi_excuse *excuse = self->provider->setup.excuse;
+
+    excuse->cause = cause;
+    snprintf(excuse->column, sizeof excuse->column, "%s", column);
+}
+
+p2p_status
+p2pi_site_policy_table(p2pi_tables *self, const p2p_node_config *config, p2p_status *breach)
+{
+    p2pi_breach found;
+
+    P2P_TRY(p2pi_site_limits_read(&self->site.limits, config, self->provider->setup.is_site));
+    p2pi_site_limits_apply(&self->site.limits, config->swarm, self->scan, &found);
+    if (found.error.status != P2P_OK && self->provider->setup.excuse != NULL) {
+        p2pi_site_policy_excuse(self, found.has_rare_level ? P2PI_CAUSE_RARE_LEVEL : P2PI_CAUSE_LIMITS,
+                             self->scan->guesses.culprit);
+        return p2p_fail(P2P_EINVAL, "%s", found.warning);
+    }
+    if ((*breach = found.error.status) != P2P_OK) {
+        p2pi_node_log(self->node, P2P_LOG_WARNING, "%s", found.warning);
+        p2p_fail(*breach, "%s", found.error.text);
+    }
+    return P2P_OK;
+}
+
+_Static_assert(P2PI_REQUESTER == P2PI_NOBODY, "the outbox and the sent log name the sender of a request");
+
+static p2p_status
+open_sent_log(p2pi_tables *self, const p2p_node_config *config, const p2pi_site *site)
+{
+    P2P_TRY(p2pi_disclosure_open_log(&self->site.sent, site, p2pi_table_of(config).sent_log));
+    p2pi_outbox_record(self->provider->setup.outbox, p2pi_sent_log_note, self->site.sent);
+    return P2P_OK;
+}
+
+/* A program may have read the table itself, and made a built-in problem of it. */
+static bool
+has_own_table(const p2pi_tables *self)
+{
+    const p2p_problem *problem = self->provider->problem;
+
+    return self->scan != NULL || (problem != NULL && problem->data != NULL && problem->data->own);
+}
+
+p2p_status
+p2pi_site_policy_begin(p2pi_provider *provider, const p2p_node_config *config)
+{
+    p2pi_tables *self = provider->state;
+    p2pi_site site = { config->swarm, config->rank, &self->site.limits, .scan = self->scan };
+    p2pi_consent consent;
+    p2p_status st;
+
+    if (!has_own_table(self))
+        return P2P_OK;
+    p2pi_consent_find(&consent, &site);
+    st = p2pi_consent_check(&consent, config);
+    if (st != P2P_OK) {
+        self->provider->cause = P2PI_CAUSE_CONSENT;
+        return st;
+    }
+    if (consent.why[0] != '\0' && (self->site.agreed = p2pi_arena_text(self->node->arena, consent.why)) == NULL)
+        return P2P_ENOMEM;
+    return p2pi_table_of(config).sent_log != NULL ? open_sent_log(self, config, &site) : P2P_OK;
+}
+
+void
+p2pi_site_policy_report(const p2pi_tables *self)
+{
+    if (self->site.agreed != NULL)
+        p2pi_node_log(self->node, P2P_LOG_NOTICE, "accepted by the operator: %s", self->site.agreed);
+}
+
+void
+p2pi_site_policy_end(p2pi_provider *provider)
+{
+    p2pi_tables *self = provider->state;
+
+    p2pi_sent_log_sum_up(self->site.sent);
+}

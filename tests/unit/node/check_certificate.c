@@ -1,0 +1,376 @@
+/* The proof of a robust run: the parser and the figure without a network, and the posts of simulated swarms. */
+#include "core/base/cursor.h"
+#include "core/node/protocol/components.h"
+#include "core/certificate/error_bound.h"
+#include "swarms.h"
+
+#include <math.h>
+#include <p2popt/unstable/node_details.h>
+#include <p2popt/unstable/swarm_details.h>
+
+#define COUNT(array) (sizeof(array) / sizeof *(array))
+
+Suite *certificate_suite(void);
+
+/* ---- posts. A site has 10 rows, and fits their mean by x */
+
+enum { SITES = 7, NUMBERS = 8, MEAN = P2PI_STATS_MEANS, GRADIENT, FACTOR };
+
+static const p2pi_site_stats_shape squares = { P2PI_BY_SQUARES, 1, 1, .loss = P2PI_SQUARES };
+static double numbers[SITES][NUMBERS];
+static const double *all_stats[SITES];
+static bool is_covered[SITES];
+
+/* The constant has the loss 20, the optimum of the site has the loss 10, and x is `distance` away from it. */
+static void
+set_stats(size_t site, double distance)
+{
+    const double stats[NUMBERS] = { 10, 10 + 5 * distance * distance, 0, 10, 20, 0, 10 * distance, sqrt(10) };
+
+    all_stats[site] = memcpy(numbers[site], stats, sizeof stats);
+}
+
+static double
+bound_of(const p2pi_site_stats_shape *shape, size_t f, double limit)
+{
+    const p2pi_all_stats all = { shape, NULL, all_stats, SITES, f, limit };
+    double error_bound;
+
+    ck_ok(p2pi_error_bound_find(&all, &error_bound, is_covered));
+    return error_bound;
+}
+
+static unsigned
+uncovered(void)
+{
+    unsigned mask = 0;
+
+    for (size_t site = 0; site < SITES; site++)
+        mask |= (unsigned)!is_covered[site] << site;
+    return mask;
+}
+
+static void
+set_all_stats(double distance)
+{
+    for (size_t site = 0; site < SITES; site++)
+        set_stats(site, distance);
+}
+
+static const struct {
+    size_t entry;
+    double value;
+} invalid[] = { { GRADIENT, NAN },        { FACTOR, INFINITY },
+                { FACTOR, 1e200 },        { P2PI_STATS_WEIGHT, 0 },
+                { P2PI_STATS_WEIGHT, -1 }, { P2PI_STATS_LOSS, -1 },
+                { P2PI_STATS_MASS, -1 },   { P2PI_STATS_SLACK, -1 },
+                { P2PI_STATS_BASE, -1 },   { MEAN, -1 } };
+
+static bool
+is_valid(const p2pi_site_stats_shape *shape, size_t len)
+{
+    uint8_t bytes[sizeof numbers[0] + 1] = { 0 };
+    p2pi_writer w = p2pi_writer_of(bytes, sizeof bytes);
+
+    for (size_t k = 0; k < NUMBERS; k++)
+        p2pi_write_double(&w, numbers[0][k]);
+    return p2pi_site_stats_read(shape, bytes, len, numbers[1]);
+}
+
+START_TEST(invalid_stats_are_refused)
+{
+    const p2pi_site_stats_shape counts = { P2PI_BY_NEWTON, 1, 1, .loss = P2PI_COUNTS };
+
+    set_stats(0, 1);
+    ck_assert(is_valid(&counts, sizeof numbers[0]));
+    ck_assert(!is_valid(&counts, sizeof numbers[0] - 1) && !is_valid(&counts, sizeof numbers[0] + 1));
+    ck_assert(
+        !is_valid(&(p2pi_site_stats_shape){ P2PI_BY_LOSSES, 1, 3, .loss = P2PI_CROSS_ENTROPY }, sizeof numbers[0]));
+    numbers[0][invalid[_i].entry] = invalid[_i].value;
+    ck_assert(!is_valid(&counts, sizeof numbers[0]));
+}
+END_TEST
+
+START_TEST(an_attacker_cannot_cancel_the_error_of_the_others)
+{
+    set_all_stats(1);
+    ck_assert_double_eq_tol(bound_of(&squares, 1, 0.25), 0.5, 1e-3);
+    set_stats(3, 0);
+    numbers[3][GRADIENT] = -60;
+    ck_assert_double_ge(bound_of(&squares, 1, 0.25), 0.5);
+}
+END_TEST
+
+START_TEST(the_error_bound_covers_as_many_sites_as_its_limit_allows)
+{
+    set_all_stats(0.1);
+    set_stats(2, 20);
+    set_stats(5, 1);
+    ck_assert_double_le(bound_of(&squares, 2, 0.25), 0.25);
+    ck_assert_uint_eq(uncovered(), 1 << 2);
+    ck_assert_double_le(bound_of(&squares, 2, 0.01), 0.01);
+    ck_assert_uint_eq(uncovered(), 1 << 2 | 1 << 5);
+    all_stats[0] = NULL;
+    ck_assert_double_gt(bound_of(&squares, 2, 0.01), 0.01);
+    ck_assert_uint_eq(uncovered(), 1 << 0 | 1 << 2);
+    all_stats[1] = all_stats[3] = NULL;
+    ck_assert_double_nan(bound_of(&squares, 2, 0.25));
+    ck_assert_uint_eq(uncovered(), (1 << SITES) - 1);
+}
+END_TEST
+
+START_TEST(false_label_sums_do_not_spoil_the_constant)
+{
+    const p2pi_site_stats_shape losses = { P2PI_BY_LOSSES, 1, 1, .loss = P2PI_SQUARES };
+
+    set_all_stats(2);
+    ck_assert_double_eq_tol(bound_of(&losses, 1, 1), 1.5, 1e-8);
+    numbers[3][P2PI_STATS_LOSS] = 0;
+    numbers[3][P2PI_STATS_MASS] = 1e12;
+    numbers[3][MEAN] = 1e9;
+    ck_assert_double_eq_tol(bound_of(&losses, 1, 1), 1.5, 1e-8);
+}
+END_TEST
+
+/* 2 % of the rows are positive, so guessing has the loss 0.098. The model has twice as much. */
+START_TEST(false_shares_of_classes_do_not_spoil_the_constant)
+{
+    const p2pi_site_stats_shape losses = { P2PI_BY_LOSSES, 1, 2, .loss = P2PI_CROSS_ENTROPY };
+    const double honest[NUMBERS] = { 10, 1.96, 0, 10, 0, 0.02, 0.98 }, forged[NUMBERS] = { 10, 0, 0, 10, 0, 1, 0 };
+
+    for (size_t site = 0; site < SITES; site++)
+        all_stats[site] = site < 2 ? forged : honest;
+    ck_assert_double_gt(bound_of(&losses, 2, 1), 1.99);
+}
+END_TEST
+
+START_TEST(huge_stats_do_not_hide_the_honest_losses)
+{
+    const p2pi_site_stats_shape losses = { P2PI_BY_LOSSES, 1, 1, .loss = P2PI_SQUARES };
+
+    set_all_stats(2);
+    numbers[3][P2PI_STATS_LOSS] = 1e90;
+    numbers[3][P2PI_STATS_BASE] = 4e90;
+    ck_assert_double_eq_tol(bound_of(&losses, 1, 1), 1.5, 1e-8);
+}
+END_TEST
+
+/* ---- swarms */
+
+static outcome out;
+static p2p_swarm *swarm;
+static p2pi_sim_run *run;
+static p2p_node_details details;
+
+/* The sites are similar, so that a good model has a small figure. */
+static p2p_status
+gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
+{
+    (void)idx, (void)count;
+    for (size_t k = 0; k < x.dim; k++)
+        p2p_vec_set(g, k, p2p_vec_get(x, k) - 5 - sin(1.7 * (double)(size_t)user + 0.9 * (double)k));
+    return P2P_OK;
+}
+
+static p2p_status
+problem_of(void *user, size_t rank, p2p_problem **problem)
+{
+    static const p2p_layer layer = { "x", SWARM_DIM, 1, 0, 0 };
+    const p2p_problem_vt table = { sizeof table, &layer, 1, .grad = gradient };
+
+    (void)user;
+    return p2p_problem_callback(problem, &table, (void *)rank, P2P_F64);
+}
+
+static void
+start(const char *attack)
+{
+    p2p_node_config config;
+
+    swarm = swarm_of(SITES, (const char *const[]){ "max-byzantine=2", "rounds=400", "round-timeout=1", NULL });
+    config = config_of(swarm, &out);
+    details.byzantine = attack;
+    config.details = &details;
+    ck_ok(p2pi_sim_run_new(&run, &config, &(p2p_sim_links){ .latency = 0.01 }, problem_of, NULL));
+}
+
+static p2pi_machine *
+machine(size_t rank)
+{
+    return p2pi_sim_run_machine(run, rank);
+}
+
+static double
+now(void)
+{
+    return p2pi_sim_now(p2pi_sim_run_network(run));
+}
+
+static void
+run_until(size_t rank, uint32_t round)
+{
+    while (machine(rank)->node.round < round && !p2pi_machine_look(machine(rank)).has_ended)
+        ck_assert(p2pi_sim_run_step(run) && now() < 100);
+}
+
+static void
+clear(void)
+{
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&swarm);
+}
+
+/* Nodes 0 and 1 are the attackers and the first kings. */
+static void
+expect_equal_proofs(void)
+{
+    run_until(2, P2PI_NEVER);
+    const p2p_verdict first = p2pi_machine_verdict(machine(2));
+
+    for (size_t rank = 2; rank < SITES; rank++) {
+        run_until(rank, P2PI_NEVER);
+        const p2p_verdict v = p2pi_machine_verdict(machine(rank));
+
+        ck_with_log(&out, v.proof == P2P_PROOF_GIVEN, "node %zu: %s", rank, p2p_verdict_text(&v).s);
+        ck_assert(v.figure == first.figure);
+        ck_assert_mem_eq(v.covered, first.covered, sizeof v.covered);
+        ck_assert_mem_eq(out.x[rank], out.x[2], sizeof out.x[2]);
+    }
+}
+
+static const char *const false_stats[] = { "hide", "noise", "split", "nan", "short", "long", "model", "silent" };
+
+/* In the second half of the cases, a stop ends the run. */
+START_TEST(false_stats_neither_split_nor_hold_the_honest_nodes)
+{
+    const bool stops = (size_t)_i >= COUNT(false_stats);
+    char attack[64];
+
+    snprintf(attack, sizeof attack, "false-post:kind=%s@0,1", false_stats[(size_t)_i % COUNT(false_stats)]);
+    start(attack);
+    run_until(2, 100);
+    for (size_t rank = 2; rank < SITES && stops; rank++)
+        p2pi_machine_stop(machine(rank), now());
+    expect_equal_proofs();
+    ck_assert_int_eq(out.end[2], stops ? P2P_END_STOPPED : P2P_END_ROUNDS);
+    clear();
+}
+END_TEST
+
+static void
+stop_after(double seconds, size_t rank)
+{
+    for (const double until = now() + seconds; now() < until;)
+        ck_assert(p2pi_sim_run_step(run));
+    p2pi_machine_stop(machine(rank), now());
+}
+
+/* Attacker 1 tells one node that it has stopped, and goes on with the others. */
+static void
+forge_bye(size_t rank)
+{
+    const p2pi_bye bye = { .end = P2P_END_STOPPED };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    p2pi_outbox_control(machine(1)->outbox, rank - 1, P2PI_BYE, machine(1)->node.round, bytes,
+                        p2pi_bye_write(bytes, &bye));
+}
+
+/*
+ * Attacker 0 announces a stop round when only node 2 has its request. The other requests follow within a second.
+ * Attacker 1 ends the next few nodes as soon as they have theirs.
+ */
+START_TEST(an_attacker_cannot_split_nodes_that_stop_one_after_the_other)
+{
+    start(_i % 2 == 0 ? "false-post:kind=silent@0,1" : "false-post:kind=split@0,1");
+    run_until(2, 50);
+    stop_after(0, 0);
+    stop_after(0.95, 2);
+    for (size_t rank = 3; rank < SITES; rank++) {
+        stop_after(0.22, rank);
+        if (rank < 3 + (size_t)_i / 2)
+            forge_bye(rank);
+    }
+    expect_equal_proofs();
+    clear();
+}
+END_TEST
+
+START_TEST(an_equivocator_cannot_prevent_the_error_bound)
+{
+    start("equivocate@0,1");
+    expect_equal_proofs();
+    clear();
+}
+END_TEST
+
+START_TEST(a_crash_during_certification_does_not_prevent_the_error_bound)
+{
+    start(NULL);
+    run_until(0, 400);
+    p2pi_sim_run_kill(run, 0);
+    expect_equal_proofs();
+    clear();
+}
+END_TEST
+
+static int passed; /* messages from node 0 to node 2 that still arrive, from its last round on */
+
+static int
+silence_later(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    (void)user, (void)packet, (void)delay;
+    return from != 0 || to != 2 || machine(0)->node.round < 399 || passed-- > 0;
+}
+
+/* The false models of the attackers cause three passes. */
+START_TEST(an_attacker_that_falls_silent_for_one_node_cannot_exclude_it)
+{
+    start("false-post:kind=model@0,1");
+    passed = _i;
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), silence_later, NULL);
+    expect_equal_proofs();
+    clear();
+}
+END_TEST
+
+START_TEST(a_node_that_stops_alone_does_not_wait_for_stats)
+{
+    start(NULL);
+    run_until(0, 100);
+    p2pi_machine_stop(machine(0), now());
+    while (machine(0)->end.reason == P2P_END_NONE)
+        ck_assert(p2pi_sim_run_step(run));
+    const double ended_at = now();
+
+    run_until(0, P2PI_NEVER);
+    ck_assert_double_lt(now() - ended_at, P2PI_ROBUST_STOP_SECONDS + 0.5);
+    ck_assert_int_eq(p2pi_machine_verdict(machine(0)).proof, P2P_PROOF_TOO_FEW_POSTS);
+    ck_assert_int_eq(p2pi_machine_verdict(machine(0)).outcome, P2P_NOT_CONVERGED);
+    expect_equal_proofs();
+    clear();
+}
+END_TEST
+
+Suite *
+certificate_suite(void)
+{
+    Suite *suite = suite_create("certificate");
+    TCase *tc = tcase_create("proof");
+
+    tcase_set_timeout(tc, 60);
+    tcase_add_loop_test(tc, invalid_stats_are_refused, 0, COUNT(invalid));
+    tcase_add_test(tc, an_attacker_cannot_cancel_the_error_of_the_others);
+    tcase_add_test(tc, the_error_bound_covers_as_many_sites_as_its_limit_allows);
+    tcase_add_test(tc, false_label_sums_do_not_spoil_the_constant);
+    tcase_add_test(tc, false_shares_of_classes_do_not_spoil_the_constant);
+    tcase_add_test(tc, huge_stats_do_not_hide_the_honest_losses);
+    tcase_add_loop_test(tc, false_stats_neither_split_nor_hold_the_honest_nodes, 0, 2 * COUNT(false_stats));
+    tcase_add_loop_test(tc, an_attacker_cannot_split_nodes_that_stop_one_after_the_other, 0, 10);
+    tcase_add_test(tc, an_equivocator_cannot_prevent_the_error_bound);
+    tcase_add_test(tc, a_crash_during_certification_does_not_prevent_the_error_bound);
+    tcase_add_loop_test(tc, an_attacker_that_falls_silent_for_one_node_cannot_exclude_it, 0, 50);
+    tcase_add_test(tc, a_node_that_stops_alone_does_not_wait_for_stats);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
