@@ -3,7 +3,7 @@
  * An accepted factor must be finite and non-singular, and must not change when a node passes it on.
  */
 #include "core/preconditioner/precond.h"
-#include "core/node/checks/factor_code.h"
+#include "core/node/checks/preconditioning/factor_code.h"
 
 #include <math.h>
 #include <stdlib.h>

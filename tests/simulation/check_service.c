@@ -1,8 +1,8 @@
 /* Chosen faults of a service on the virtual clock. seat_study.c has random ones. VERBOSE=1 prints the logs. */
 #include "core/node/checks/check_state.h"
 #include "core/node/protocol/components.h"
-#include "core/node/protocol/ending.h"
-#include "core/node/protocol/service.h"
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/node/protocol/continuous/service.h"
 #include "core/node/stepping.h"
 #include "failing_memory.h"
 #include "random_choice.h"
@@ -275,7 +275,7 @@ START_TEST(a_stop_between_two_sessions_reaches_all_nodes)
 
     if (_i == 1)
         p2pi_machine_stop(machine_of(0), cluster_now(&sites.cluster));
-    p2pi_ending_ok(machine_of(0), P2P_EDIVERGED);
+    p2pi_shutdown_ok(machine_of(0), P2P_EDIVERGED);
     p2p_node_stop(sites.cluster.node[0]);
     while (cluster_now(&sites.cluster) < until && p2p_simulator_step(sites.cluster.simulator, &rank) == P2P_OK)
         continue;
@@ -291,7 +291,7 @@ START_TEST(a_new_session_without_memory_ends_the_node)
         p2pi_machine *machine = machine_of(1);
         const double now = cluster_now(&sites.cluster);
 
-        ck_assert(p2pi_ending_restart(machine, P2PI_RESTART_LAST_ROUND, "a test"));
+        ck_assert(p2pi_shutdown_restart(machine, P2PI_RESTART_LAST_ROUND, "a test"));
         failing_memory_after(allocations);
         p2pi_machine_restart(machine, 1, now);
         failing_memory_after(-1);

@@ -163,8 +163,8 @@ __wrap_p2pi_checkpoint_save(const p2pi_checkpoint *self, const char *path, uint3
 
 /* ---- the sites */
 
-double __wrap_p2pi_holding_seconds(const p2pi_machine *self);
-double __real_p2pi_holding_seconds(const p2pi_machine *self);
+double __wrap_p2pi_dual_retention_seconds(const p2pi_machine *self);
+double __real_p2pi_dual_retention_seconds(const p2pi_machine *self);
 
 /*
  * Most worlds have return-timeout=0, so that the others continue at once without an absent site. A site without
@@ -172,9 +172,9 @@ double __real_p2pi_holding_seconds(const p2pi_machine *self);
  * connect-timeout instead, so that it outlasts faults of several days.
  */
 double
-__wrap_p2pi_holding_seconds(const p2pi_machine *self)
+__wrap_p2pi_dual_retention_seconds(const p2pi_machine *self)
 {
-    return fmax(__real_p2pi_holding_seconds(self), all.world != NULL ? self->node.values->connect_timeout : 0);
+    return fmax(__real_p2pi_dual_retention_seconds(self), all.world != NULL ? self->node.values->connect_timeout : 0);
 }
 
 static void

@@ -29,40 +29,40 @@ libinternal_la_SOURCES += \
 	%D%/byzantine/stalls.c %D%/byzantine/stalls.h \
 	%D%/byzantine/steepness.h \
 	%D%/byzantine/witnesses.c %D%/byzantine/witnesses.h \
-	%D%/checks/check_calls.c \
-	%D%/checks/check_curvature.c \
-	%D%/checks/check_differences.c \
-	%D%/checks/check_end.c \
-	%D%/checks/check_fit.c \
-	%D%/checks/check_gradients.c \
-	%D%/checks/check_judge.c \
-	%D%/checks/check_kinds.c %D%/checks/check_kind.h \
-	%D%/checks/check_message.c %D%/checks/check_message.h \
-	%D%/checks/check_metric.c \
-	%D%/checks/check_packets.c \
-	%D%/checks/check_point.c \
-	%D%/checks/check_rounding.c \
-	%D%/checks/check_schedule.c %D%/checks/check_schedule.h \
-	%D%/checks/check_scores.c %D%/checks/check_scores.h \
-	%D%/checks/check_sketch.c \
 	%D%/checks/check_state.c %D%/checks/check_state.h \
-	%D%/checks/check_sums.c %D%/checks/check_sums.h \
-	%D%/checks/drift.c %D%/checks/drift.h \
-	%D%/checks/evidence.h \
-	%D%/checks/evidence_backward.c \
-	%D%/checks/evidence_bound.c \
-	%D%/checks/evidence_gradient.c \
-	%D%/checks/evidence_local.c \
-	%D%/checks/evidence_newton.c \
-	%D%/checks/evidence_residual.c \
-	%D%/checks/factor_code.c %D%/checks/factor_code.h \
-	%D%/checks/kind_game.c \
-	%D%/checks/kind_last.c \
-	%D%/checks/kind_local.c \
-	%D%/checks/kind_minimisation.c \
-	%D%/checks/last_questions.c \
 	%D%/checks/optimality.c %D%/checks/optimality.h \
-	%D%/checks/slope_test.c %D%/checks/slope_test.h \
+	%D%/checks/kinds/check_kinds.c %D%/checks/kinds/check_kind.h \
+	%D%/checks/kinds/check_scores.c %D%/checks/kinds/check_scores.h \
+	%D%/checks/kinds/kind_game.c \
+	%D%/checks/kinds/kind_last.c \
+	%D%/checks/kinds/kind_local.c \
+	%D%/checks/kinds/kind_minimisation.c \
+	%D%/checks/kinds/last_evaluations.c \
+	%D%/checks/preconditioning/factor_code.c %D%/checks/preconditioning/factor_code.h \
+	%D%/checks/preconditioning/precond_broadcast.c \
+	%D%/checks/preconditioning/precond_sketch.c \
+	%D%/checks/preconditioning/precond_staleness.c \
+	%D%/checks/preconditioning/precond_update.c \
+	%D%/checks/stopping/check_decision.c \
+	%D%/checks/stopping/check_schedule.c %D%/checks/stopping/check_schedule.h \
+	%D%/checks/stopping/criteria.h \
+	%D%/checks/stopping/criterion_backward.c \
+	%D%/checks/stopping/criterion_bound.c \
+	%D%/checks/stopping/criterion_gradient.c \
+	%D%/checks/stopping/criterion_local.c \
+	%D%/checks/stopping/criterion_newton.c \
+	%D%/checks/stopping/criterion_residual.c \
+	%D%/checks/stopping/drift.c %D%/checks/stopping/drift.h \
+	%D%/checks/stopping/slope_test.c %D%/checks/stopping/slope_test.h \
+	%D%/checks/waves/check_end.c \
+	%D%/checks/waves/check_gradients.c \
+	%D%/checks/waves/check_message.c %D%/checks/waves/check_message.h \
+	%D%/checks/waves/check_packets.c \
+	%D%/checks/waves/check_rounding.c \
+	%D%/checks/waves/check_sums.c %D%/checks/waves/check_sums.h \
+	%D%/checks/waves/delta_coding.c \
+	%D%/checks/waves/evaluation_point.c \
+	%D%/checks/waves/tree_repair.c \
 	%D%/common/inbox.c %D%/common/inbox.h \
 	%D%/common/node_state.c %D%/common/node_state.h \
 	%D%/common/outbox.c %D%/common/outbox.h \
@@ -88,40 +88,40 @@ libinternal_la_SOURCES += \
 	%D%/membership/redial.c %D%/membership/redial.h \
 	%D%/membership/round_skip.c %D%/membership/round_skip.h \
 	%D%/membership/presence.c %D%/membership/presence.h \
-	%D%/protocol/arrivals.c \
-	%D%/protocol/assembly.c \
-	%D%/protocol/causes.c %D%/protocol/causes.h \
-	%D%/protocol/changes.c %D%/protocol/changes.h \
-	%D%/protocol/closing.c %D%/protocol/closing.h \
 	%D%/protocol/components.h \
-	%D%/protocol/delivery.c %D%/protocol/delivery.h \
-	%D%/protocol/duties.c %D%/protocol/duties.h \
-	%D%/protocol/ending.c %D%/protocol/ending.h \
-	%D%/protocol/engine_setup.c %D%/protocol/engine_setup.h \
-	%D%/protocol/estimating.c %D%/protocol/estimating.h \
-	%D%/protocol/holding.c %D%/protocol/holding.h \
-	%D%/protocol/inclusion.c %D%/protocol/inclusion.h \
-	%D%/protocol/linger.c %D%/protocol/linger.h \
 	%D%/protocol/machine.h \
-	%D%/protocol/message_kinds.c %D%/protocol/message_kinds.h \
-	%D%/protocol/node_verdict.c %D%/protocol/node_verdict.h \
-	%D%/protocol/noise_test.c %D%/protocol/noise_test.h \
-	%D%/protocol/opening.c %D%/protocol/opening.h \
-	%D%/protocol/pacing.c %D%/protocol/pacing.h \
-	%D%/protocol/proving.c %D%/protocol/proving.h \
-	%D%/protocol/recording.c %D%/protocol/recording.h \
-	%D%/protocol/requests.c %D%/protocol/requests.h \
-	%D%/protocol/returning.c %D%/protocol/returning.h \
-	%D%/protocol/round_ticks.c %D%/protocol/round_ticks.h \
-	%D%/protocol/rounds.c %D%/protocol/rounds.h \
-	%D%/protocol/seating.c %D%/protocol/seating.h \
-	%D%/protocol/service.c %D%/protocol/service.h \
-	%D%/protocol/sitting_out.c %D%/protocol/sitting_out.h \
-	%D%/protocol/start_model.c %D%/protocol/start_model.h \
-	%D%/protocol/starting.c %D%/protocol/starting.h \
-	%D%/protocol/suspension.c %D%/protocol/suspension.h \
-	%D%/protocol/ticks.c \
-	%D%/protocol/waits.c %D%/protocol/waits.h \
+	%D%/protocol/machine_setup.c \
+	%D%/protocol/continuous/service.c %D%/protocol/continuous/service.h \
+	%D%/protocol/continuous/service_hooks.c %D%/protocol/continuous/service_hooks.h \
+	%D%/protocol/events/app_requests.c %D%/protocol/events/app_requests.h \
+	%D%/protocol/events/message_handlers.c %D%/protocol/events/message_handlers.h \
+	%D%/protocol/events/packet_dispatch.c \
+	%D%/protocol/events/ticks.c \
+	%D%/protocol/monitoring/bottleneck.c %D%/protocol/monitoring/bottleneck.h \
+	%D%/protocol/monitoring/recording.c %D%/protocol/monitoring/recording.h \
+	%D%/protocol/monitoring/wait_log.c %D%/protocol/monitoring/wait_log.h \
+	%D%/protocol/recovery/dual_retention.c %D%/protocol/recovery/dual_retention.h \
+	%D%/protocol/recovery/edge_events.c %D%/protocol/recovery/edge_events.h \
+	%D%/protocol/recovery/rejoin.c %D%/protocol/recovery/rejoin.h \
+	%D%/protocol/recovery/seat_changes.c %D%/protocol/recovery/seat_changes.h \
+	%D%/protocol/recovery/self_isolation.c %D%/protocol/recovery/self_isolation.h \
+	%D%/protocol/recovery/suspension.c %D%/protocol/recovery/suspension.h \
+	%D%/protocol/rounds/delivery.c %D%/protocol/rounds/delivery.h \
+	%D%/protocol/rounds/pacing.c %D%/protocol/rounds/pacing.h \
+	%D%/protocol/rounds/round_ticks.c %D%/protocol/rounds/round_ticks.h \
+	%D%/protocol/rounds/rounds.c %D%/protocol/rounds/rounds.h \
+	%D%/protocol/shutdown/certification.c %D%/protocol/shutdown/certification.h \
+	%D%/protocol/shutdown/final_average.c %D%/protocol/shutdown/final_average.h \
+	%D%/protocol/shutdown/linger.c %D%/protocol/shutdown/linger.h \
+	%D%/protocol/shutdown/node_verdict.c %D%/protocol/shutdown/node_verdict.h \
+	%D%/protocol/shutdown/shutdown.c %D%/protocol/shutdown/shutdown.h \
+	%D%/protocol/shutdown/site_coverage.c %D%/protocol/shutdown/site_coverage.h \
+	%D%/protocol/startup/engine_setup.c %D%/protocol/startup/engine_setup.h \
+	%D%/protocol/startup/estimation.c %D%/protocol/startup/estimation.h \
+	%D%/protocol/startup/first_round.c %D%/protocol/startup/first_round.h \
+	%D%/protocol/startup/initial_model.c %D%/protocol/startup/initial_model.h \
+	%D%/protocol/startup/noise_test.c %D%/protocol/startup/noise_test.h \
+	%D%/protocol/startup/startup.c %D%/protocol/startup/startup.h \
 	%D%/provider/moment_agreement.c %D%/provider/moment_agreement.h \
 	%D%/provider/provider.c %D%/provider/provider.h \
 	%D%/provider/repetition.h \

@@ -134,10 +134,10 @@ typedef struct {
     const char *obstacle; /* why it can have no checks, or NULL */
     bool has_checks;      /* that give a verdict */
     bool restarts_game;   /* checks scale and restart the method, also if they give no verdict */
-    bool has_last_check;  /* core/node/protocol/closing.h */
+    bool has_last_check;  /* core/node/protocol/shutdown/final_average.h */
     bool may_give_up;     /* the checks also end a run that makes no progress */
     bool has_grace;       /* core/node/membership/grace.h */
-    bool keeps_state;     /* core/node/protocol/service.h */
+    bool keeps_state;     /* core/node/protocol/continuous/service.h */
 } p2pi_run_plan;
 
 /**

@@ -12,7 +12,7 @@
 #include "core/all_to_all/all_to_all_swarm.h"
 #include "core/base/fail.h"
 #include "core/base/host.h"
-#include "core/node/protocol/ending.h"
+#include "core/node/protocol/shutdown/shutdown.h"
 #include "core/node/stepping.h"
 #include "core/swarm/description.h"
 #include "core/swarm/node_config.h"

@@ -106,7 +106,7 @@ check_result(size_t nodes, unsigned set, unsigned failed)
 
 static const char *const roots[] = { "method=gd", "method=ef21", "method=allreduce" };
 
-START_TEST(one_end_sits_out)
+START_TEST(one_end_is_self_isolated)
 {
     start(NODES, KEYS("topology=complete", roots[_i / 3]));
     run_until(0, 20);
@@ -120,7 +120,7 @@ START_TEST(one_end_sits_out)
 }
 END_TEST
 
-START_TEST(the_end_with_more_broken_links_sits_out)
+START_TEST(the_end_with_more_broken_links_is_self_isolated)
 {
     start(NODES, KEYS("topology=complete", "method=gd"));
     run_until(0, 20);
@@ -139,7 +139,7 @@ START_TEST(it_returns_when_the_link_works)
     run_until(0, 20);
     cut(0, 1, 1 + _i % 3);
     run_until(0, 270);
-    ck_assert(p2pi_members_sits_out(machine(1)->members));
+    ck_assert(p2pi_members_is_self_isolated(machine(1)->members));
     cut(0, 1, 0);
     finish();
     check_result(NODES, ALL, 2);
@@ -159,7 +159,7 @@ START_TEST(it_returns_when_the_other_end_fails)
 END_TEST
 
 /* The ends have equally many missing edges, and the node that has stayed has the higher rank. */
-START_TEST(a_node_that_returns_sits_out_first)
+START_TEST(a_node_that_returns_is_self_isolated_first)
 {
     start(3, KEYS("topology=complete", "method=gd"));
     run_until(1, 20);
@@ -386,11 +386,11 @@ broken_links_suite(void)
 
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_loop_test(tc, one_end_sits_out, 0, 3 * COUNT(roots));
-    tcase_add_test(tc, the_end_with_more_broken_links_sits_out);
+    tcase_add_loop_test(tc, one_end_is_self_isolated, 0, 3 * COUNT(roots));
+    tcase_add_test(tc, the_end_with_more_broken_links_is_self_isolated);
     tcase_add_loop_test(tc, it_returns_when_the_link_works, 0, 3 * COUNT(roots));
     tcase_add_test(tc, it_returns_when_the_other_end_fails);
-    tcase_add_test(tc, a_node_that_returns_sits_out_first);
+    tcase_add_test(tc, a_node_that_returns_is_self_isolated_first);
     tcase_add_loop_test(tc, a_link_that_fails_at_the_end_is_named, 0, 2);
     tcase_add_test(tc, a_link_that_stays_down_after_a_return_is_named);
     tcase_add_loop_test(tc, a_slow_edge_returns_without_lost_rounds, 0, 2);

@@ -672,7 +672,7 @@ set_parent(size_t rank, uint32_t parent, uint32_t child)
     checks->repair.is_root = false;
     for (size_t i = 0; i < checks->node->near.degree; i++) {
         checks->of[i].is_child = checks->node->near.peers[i] == child;
-        checks->duties[i] = checks->of[i].is_child ? P2PI_SENDS_WAVE : 0;
+        checks->pending[i] = checks->of[i].is_child ? P2PI_SENDS_WAVE : 0;
     }
 }
 

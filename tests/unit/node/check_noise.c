@@ -85,7 +85,7 @@ run_to(uint32_t round, size_t closing_hops)
 {
     const p2pi_machine *first = p2pi_sim_run_machine(run, 0);
 
-    while (first->node.round < round || first->closing.hops < closing_hops)
+    while (first->node.round < round || first->final_average.hops < closing_hops)
         ck_assert(p2pi_sim_run_step(run));
 }
 

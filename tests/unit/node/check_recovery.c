@@ -1,8 +1,8 @@
 /* Single failures at chosen moments, and the state of the swarm during and after them. */
 #include "core/base/cursor.h"
-#include "core/node/protocol/changes.h"
-#include "core/node/protocol/message_kinds.h"
-#include "core/node/protocol/round_ticks.h"
+#include "core/node/protocol/recovery/edge_events.h"
+#include "core/node/protocol/events/message_handlers.h"
+#include "core/node/protocol/rounds/round_ticks.h"
 #include "swarms.h"
 
 #include <math.h>
@@ -168,11 +168,11 @@ START_TEST(outdated_notices_keep_no_dropped_edge_alive)
 {
     start(KEYS("topology=ring"));
     run_rounds(10);
-    p2pi_changes_apply(machine(2), 0, p2pi_because(P2PI_LOST, "test"));
+    p2pi_edge_events_apply(machine(2), 0, p2pi_because(P2PI_LOST, "test"));
     run_rounds(30);
     ck_assert_uint_eq(machine(2)->node.edges[0].restored, 1);
     p2pi_members_greeted(machine(2)->members, 0, 0);
-    p2pi_changes_apply(machine(2), 0, p2pi_because(P2PI_LOST, "test"));
+    p2pi_edge_events_apply(machine(2), 0, p2pi_because(P2PI_LOST, "test"));
     run_rounds(300);
     ck_assert_int_eq(machine(2)->node.edges[0].state, P2PI_LIVE);
 }
@@ -220,7 +220,7 @@ START_TEST(one_slow_neighbour_holds_no_node_in_old_rounds)
     run_rounds(10);
     for (offer.from = 0; offer.from < NODES - 1; offer.from++) {
         offer.header.round = offer.from == 0 ? 14 : 500;
-        p2pi_changes_apply(machine(4), offer.from, p2pi_because(P2PI_CLOSED, "test"));
+        p2pi_edge_events_apply(machine(4), offer.from, p2pi_because(P2PI_CLOSED, "test"));
         p2pi_members_negotiate(machine(4)->members, &offer, &(p2pi_edge_message){ 0 }, 1);
     }
     p2pi_machine_step(machine(4), now());
@@ -399,7 +399,7 @@ START_TEST(two_nodes_without_the_model_wait_for_another_edge)
     start(KEYS("topology=path"));
     run_rounds(10);
     for (size_t i = 0; i < 2; i++)
-        p2pi_changes_apply(machine(2), i, p2pi_because(P2PI_CLOSED, "test"));
+        p2pi_edge_events_apply(machine(2), i, p2pi_because(P2PI_CLOSED, "test"));
     machine(2)->node.lacks_model = true;
     p2pi_members_negotiate(machine(2)->members, &dropped, &(p2pi_edge_message){ 0 }, false);
     ck_assert_uint_eq(machine(2)->node.edges[1].restore, P2PI_NEVER);
@@ -417,7 +417,7 @@ flap(size_t i)
 {
     while (machine(1)->node.edges[i].state != P2PI_LIVE)
         ck_assert(step());
-    p2pi_changes_apply(machine(1), i, p2pi_because(P2PI_LOST, "test"));
+    p2pi_edge_events_apply(machine(1), i, p2pi_because(P2PI_LOST, "test"));
 }
 
 START_TEST(the_last_neighbour_is_not_quarantined)
@@ -462,7 +462,7 @@ START_TEST(at_most_f_slow_neighbours_are_quarantined)
 {
     start(KEYS(ROBUST));
     run_rounds(10);
-    p2pi_changes_apply(machine(1), 0, p2pi_because(P2PI_LOST, "test"));
+    p2pi_edge_events_apply(machine(1), 0, p2pi_because(P2PI_LOST, "test"));
     ck_assert(p2pi_quarantine_stalled(machine(1)->quarantine, 0));
     p2pi_members_set(machine(1)->members, 0, P2PI_QUARANTINED);
     ck_assert(!p2pi_quarantine_stalled(machine(1)->quarantine, 1));
@@ -517,7 +517,7 @@ START_TEST(a_distant_skip_blocks_no_other)
     start(KEYS(ROBUST));
     run_rounds(10);
     for (offer.from = 1; offer.from < NODES - 1; offer.from++) {
-        p2pi_changes_apply(machine(4), offer.from, p2pi_because(P2PI_CLOSED, "test"));
+        p2pi_edge_events_apply(machine(4), offer.from, p2pi_because(P2PI_CLOSED, "test"));
         p2pi_members_negotiate(machine(4)->members, &offer, &(p2pi_edge_message){ 0 }, true);
     }
     p2pi_round_skip_take(machine(4)->round_skip, &forged);
@@ -615,7 +615,7 @@ restore_in_round_500(size_t rank, size_t i)
 {
     const p2pi_node_message offer = { .from = i, .header = { .kind = P2PI_RESTORE, .round = 500 } };
 
-    p2pi_changes_apply(machine(rank), i, p2pi_because(P2PI_CLOSED, "test"));
+    p2pi_edge_events_apply(machine(rank), i, p2pi_because(P2PI_CLOSED, "test"));
     p2pi_members_negotiate(machine(rank)->members, &offer, &(p2pi_edge_message){ 0 }, true);
     p2pi_round_skip_note(machine(rank)->round_skip, &offer);
 }
@@ -703,7 +703,7 @@ START_TEST(a_round_that_waits_for_a_state_restores_another_edge_at_once)
     while (machine(1)->run.activity != P2PI_RESTORING)
         ck_assert(step());
     set_own_loop(1, true);
-    p2pi_changes_apply(machine(1), 0, p2pi_because(P2PI_CLOSED, "test"));
+    p2pi_edge_events_apply(machine(1), 0, p2pi_because(P2PI_CLOSED, "test"));
     const p2pi_edge_message offer = { .session = machine(1)->node.session,
                                       .attempt = (uint16_t)(machine(1)->node.edges[0].attempt + 1) };
 
@@ -754,7 +754,7 @@ START_TEST(a_service_greets_a_neighbour_that_has_left)
 {
     wait_for_node_0(KEYS("topology=path"));
     machine(1)->values->is_service = _i;
-    p2pi_changes_apply(machine(1), 0, p2pi_because(P2PI_CLOSED, "test"));
+    p2pi_edge_events_apply(machine(1), 0, p2pi_because(P2PI_CLOSED, "test"));
     p2pi_members_set(machine(1)->members, 0, P2PI_DEPARTED);
     begin_counting();
     machine(1)->node.now += 5;
@@ -820,7 +820,7 @@ block_in_mean(void)
 START_TEST(an_overdue_mean_ends_the_grace)
 {
     wait_for_node_0(KEYS("topology=path", "method=acold", "tolerance=1e-10"));
-    p2pi_changes_apply(machine(1), 0, p2pi_because(P2PI_LOST, "test"));
+    p2pi_edge_events_apply(machine(1), 0, p2pi_because(P2PI_LOST, "test"));
     ck_assert_uint_eq(machine(1)->node.graph.reached, NODES);
     block_in_mean();
     p2pi_round_tick(machine(1));

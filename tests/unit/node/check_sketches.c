@@ -1,5 +1,5 @@
-/* Above 128 entries, the metric has a sketch of the Hessian (check_sketch.c, core/preconditioner/sketch_*.c). */
-#include "core/node/checks/check_message.h"
+/* Above 128 entries, the metric has a sketch of the Hessian (precond_sketch.c, core/preconditioner/sketch_*.c). */
+#include "core/node/checks/waves/check_message.h"
 #include "core/wire/bundle.h"
 #include "core/wire/short_header.h"
 #include "swarms.h"

@@ -2,7 +2,7 @@
  * Keeps the models together if every node is a root and the aggregator tolerates f Byzantine nodes.
  *
  * Roots that receive different vectors get different models, after a failure or because a node equivocates. No leader
- * (protocol/returning.h) can be trusted to repair this. Instead, the nodes compare digests of their models every few
+ * (protocol/recovery/rejoin.h) can be trusted to repair this. Instead, the nodes compare digests of their models every few
  * rounds. Two nodes with different digests send each other their models in each round, until these are equal. A node
  * replaces each entry of its model by the mean over all nodes without the f lowest and the f highest values. With more
  * than 3 f nodes, this contracts the range of the honest models: Dolev, Lynch, Pinter, Stark, Weihl, JACM 33(3), 1986.

@@ -129,7 +129,7 @@ confirmed_numbers(p2pi_proposals *self, unsigned phase, const p2pi_numbers *own)
 
 /*
  * A node keeps its own number if that is an outlier. L on a complete graph is the exception, because the roots of a common
- * model need equal step sizes. A node with its own model decides later (protocol/starting.c).
+ * model need equal step sizes. A node with its own model decides later (protocol/startup/startup.c).
  * Test: the_result_suits_the_own_numbers.
  */
 static p2pi_numbers

@@ -208,8 +208,8 @@ divide_memory(p2pi_optimality *self)
     self->sum.data = (uint8_t *)self->point.data + p2pi_check_vector_bytes(self);
     self->local.x.data = (uint8_t *)self->sum.data + p2pi_check_vector_bytes(self);
     sums->scales = (void *)((uint8_t *)self->local.x.data + self->local.x.dim * sizeof(double));
-    self->duties = (uint8_t *)sums->scales + most_scale_bytes(self);
-    self->sites = self->duties + self->node->near.degree;
+    self->pending = (uint8_t *)sums->scales + most_scale_bytes(self);
+    self->sites = self->pending + self->node->near.degree;
     sums->point = self->point;
     sums->sum = self->sum;
     sums->work = self->work;
@@ -259,7 +259,7 @@ p2pi_optimality_reset(p2pi_optimality *self)
     self->s->countdown = 0;
     self->s->check = (p2pi_check_name){ 0 };
     self->s->evaluated = (p2pi_check_name){ 0 };
-    memset(self->duties, 0, self->node->near.degree);
+    memset(self->pending, 0, self->node->near.degree);
     self->repeats = false;
     self->sums.need = P2PI_NEEDS_NOTHING;
 }

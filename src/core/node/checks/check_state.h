@@ -4,18 +4,18 @@
  *     optimality.c       the waves
  *     check_kinds.c      chooses the kind
  *     kind_*.c           the operations of a kind (check_kind.h)
- *     check_calls.c      collects a sum around faults, and moves the role of the root
- *     check_judge.c      the result of complete sums, and the time of the next check
- *     check_point.c      from the iterates to the point
+ *     tree_repair.c      collects a sum around faults, and moves the role of the root
+ *     check_decision.c      the result of complete sums, and the time of the next check
+ *     evaluation_point.c      from the iterates to the point
  *     check_gradients.c  computes the gradients, or asks for them
  *     check_end.c        the end of the run, and the verdict
- *     evidence_*.c       the figure and its goal (evidence.h)
- *     check_curvature.c  the estimate of the error, and the next metric
+ *     criterion_*.c       the figure and its goal (criteria.h)
+ *     precond_update.c  the estimate of the error, and the next metric
  *     check_rounding.c   rounds the point and the metric, so that their differences are short
  *     check_packets.c    makes, checks and keeps the packets
- *     check_differences.c  sends vectors as differences, and the factor in the code of factor_code.c
- *     check_sketch.c     orders the sketches, and gives their sum to the next metric
- *     check_metric.c     takes the metric, and passes it on
+ *     delta_coding.c  sends vectors as differences, and the factor in the code of factor_code.c
+ *     precond_sketch.c     orders the sketches, and gives their sum to the next metric
+ *     precond_broadcast.c     takes the metric, and passes it on
  *     check_state.c      the memory, and checkpoints
  */
 #ifndef P2PI_CHECK_STATE_H
@@ -25,9 +25,9 @@
 #include "core/preconditioner/game_cycle.h"
 #include "core/preconditioner/game_ray.h"
 #include "core/preconditioner/newton_step.h"
-#include "core/node/checks/check_kind.h"
-#include "core/node/checks/check_schedule.h"
-#include "core/node/checks/slope_test.h"
+#include "core/node/checks/kinds/check_kind.h"
+#include "core/node/checks/stopping/check_schedule.h"
+#include "core/node/checks/stopping/slope_test.h"
 #include "core/problem/spans.h"
 
 /** Bits of the duties towards a neighbour. */
@@ -124,14 +124,14 @@ struct p2pi_optimality {
         p2pi_scores sums, unpacked; /* of the subtree, and of the packet that was read last */
         p2pi_last_share share;
     } scores;
-    struct {                     /* last_questions.c */
+    struct {                     /* last_evaluations.c */
         p2p_vec start;           /* no data: the last check asks no questions */
         bool has_start;          /* it has x_0 */
         unsigned question;       /* the next one */
         size_t *rows;            /* of a minibatch; NULL: the program draws them */
         p2pi_slope_test *slopes; /* NULL: the check does not test them */
     } program;
-    uint8_t *duties;  /* by neighbour */
+    uint8_t *pending;  /* by neighbour */
     uint8_t *missing; /* a bit for each site that the result lacks. The last check collects them in its sums */
     p2pi_check_receipt receipt;
     p2pi_check_receipt receipts[P2PI_RECEIPTS]; /* of this site for the last checks, the newest first */
@@ -144,7 +144,7 @@ struct p2pi_optimality {
     uint8_t *sites;         /* a bit for each site in the sum of the wave GRADIENTS */
     bool is_alone_in_sum;   /* this process has computed that sum, and has added nothing */
     uint64_t measured_with; /* `made` of the metric of the own terms */
-    struct {                /* check_calls.c: the newest call, or else the common tree */
+    struct {                /* tree_repair.c: the newest call, or else the common tree */
         uint64_t tree;      /* the digest of the common tree */
         p2pi_repair_terms terms;
         p2pi_repair_terms shortened; /* of the last root that was found absent */
@@ -156,7 +156,7 @@ struct p2pi_optimality {
         bool is_root, is_open, is_answered;
         p2p_status status; /* of the terms that the node has computed between two hops */
     } repair;
-    struct {                  /* check_calls.c: the rounds of this node */
+    struct {                  /* tree_repair.c: the rounds of this node */
         uint32_t round;       /* the last one that it has begun */
         uint32_t since;       /* it has missed none since this one */
         uint32_t waits_until; /* it does not make itself the root up to this one */
@@ -216,7 +216,7 @@ p2pi_check_probes_game(const p2pi_optimality *self, bool measures)
     return self->game != NULL && (measures || p2pi_set_has_limits(self->problem));
 }
 
-/** Returns true above P2PI_SMALL_MOST entries, except in the last check (check_differences.c). */
+/** Returns true above P2PI_SMALL_MOST entries, except in the last check (delta_coding.c). */
 static inline bool
 p2pi_check_sends_differences(const p2pi_optimality *self)
 {
@@ -313,7 +313,7 @@ void p2pi_check_take_receipts(p2pi_optimality *self, size_t i, const p2pi_check_
 /** Add the sums of a packet that was just unpacked, unless a site would count twice. */
 void p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet);
 
-/* ---- check_differences.c */
+/* ---- delta_coding.c */
 
 /** Replace the whole packet of this message by a shorter one, if it has a factor or the neighbour has a point of this node. */
 void p2pi_check_shorten(p2pi_optimality *self, size_t i, const p2pi_check_message *m, p2pi_packet **packet);
@@ -331,7 +331,7 @@ void p2pi_check_round_sum(p2pi_optimality *self, uint64_t terms);
 /** At the root: round the gradient of a new metric, so that its epoch can reach this scaled residual. */
 void p2pi_check_round_gradient(const p2pi_optimality *self, const p2pi_precond *next, double residual);
 
-/* ---- check_fit.c */
+/* ---- precond_staleness.c */
 
 /** How well the present metric fits at the point of this check. */
 typedef struct {
@@ -347,7 +347,7 @@ p2pi_fit p2pi_check_fit(const p2pi_optimality *self, const p2pi_precond *next, c
 /** Then choose the longest delay of the next check. */
 void p2pi_check_plan_fit(p2pi_optimality *self, p2pi_fit fit, double residual, bool is_renewed);
 
-/* ---- check_sketch.c */
+/* ---- precond_sketch.c */
 
 /** At the root: returns the order for the next point, if its curvature is measured. */
 p2pi_sketch_order p2pi_check_order_sketch(const p2pi_optimality *self);
@@ -360,7 +360,7 @@ bool p2pi_check_allows_sketch(const p2pi_optimality *self, const p2pi_check_mess
 /** At the root: give the next metric the new sketch, or else the last one, and its flat directions. Its memory must suffice. */
 void p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_precond *next, bool is_stale);
 
-/* ---- check_metric.c */
+/* ---- precond_broadcast.c */
 
 /** Returns false if the metric of an unpacked message is invalid. */
 bool p2pi_check_take_precond(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_message *m);
@@ -373,7 +373,7 @@ void p2pi_check_adopt_precond(p2pi_optimality *self, const void *bytes, size_t f
 /** At the root: seal the metric of this check, and adopt it if it is valid. */
 void p2pi_check_publish_precond(p2pi_optimality *self, const p2pi_precond *next);
 
-/* ---- check_curvature.c. All functions are for the root */
+/* ---- precond_update.c. All functions are for the root */
 
 /** Returns true if the next point needs its curvature. */
 bool p2pi_check_measures(const p2pi_optimality *self);
@@ -396,7 +396,7 @@ bool p2pi_check_reject_point(p2pi_optimality *self);
 /** Set self->sum to a point nearer to the origin of the metric, and at last to the origin. */
 void p2pi_check_backtrack(p2pi_optimality *self);
 
-/* ---- check_judge.c */
+/* ---- check_decision.c */
 
 /** Returns the hops until the next check. bits: sent by the method so far. */
 double p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits);
@@ -410,7 +410,7 @@ bool p2pi_check_makes_no_progress(const p2pi_optimality *self);
 /** At the root: the sums give no evidence, so the check has no result. Choose the time of the next one. */
 void p2pi_check_discard(const p2pi_optimality *self, uint64_t bits, p2pi_judgement *j);
 
-/* ---- check_point.c */
+/* ---- evaluation_point.c */
 
 /** The usual `note_round` and `choose_point` of a kind. */
 void p2pi_check_watch_iterate(p2pi_optimality *self, const p2pi_round_outcome *round);
@@ -429,7 +429,7 @@ p2p_status p2pi_check_compute_gradients(p2pi_optimality *self, p2p_view x);
 /** Take the gradient that self->must_confirm has asked for. */
 void p2pi_check_confirm(p2pi_optimality *self, p2p_view g);
 
-/* ---- check_calls.c */
+/* ---- tree_repair.c */
 
 /** Return to the common tree if that has changed. */
 void p2pi_check_review_repair(p2pi_optimality *self);
@@ -466,7 +466,7 @@ void p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop);
 void p2pi_check_make_receipt(p2pi_optimality *self);
 void p2pi_check_send_receipts(p2pi_optimality *self, size_t i, size_t hop);
 
-/* ---- last_questions.c */
+/* ---- last_evaluations.c */
 
 /** Begin the terms of a program at the point. Errors of its callbacks. */
 p2p_status p2pi_check_question_program(p2pi_optimality *self);

@@ -30,16 +30,16 @@ next_wave(p2pi_optimality *self, size_t i)
 
     if (wave != END && !p2pi_check_is_in_progress(self))
         return NO_WAVE;
-    if (self->duties[i] & P2PI_SENDS_WAVE) {
-        self->duties[i] &= (uint8_t)~P2PI_SENDS_WAVE;
+    if (self->pending[i] & P2PI_SENDS_WAVE) {
+        self->pending[i] &= (uint8_t)~P2PI_SENDS_WAVE;
         if (wave == END)
             return END;
         return wave == GRADIENTS ? POINT : START;
     }
-    if (!(self->duties[i] & P2PI_SENDS_SUM))
+    if (!(self->pending[i] & P2PI_SENDS_SUM))
         return NO_WAVE;
     P2PI_ASSERT((wave == ITERATES || wave == GRADIENTS) && !self->s->adding);
-    self->duties[i] &= (uint8_t)~P2PI_SENDS_SUM;
+    self->pending[i] &= (uint8_t)~P2PI_SENDS_SUM;
     return wave;
 }
 
@@ -53,11 +53,11 @@ p2pi_optimality_send(p2pi_optimality *self, size_t hop)
 
         if (!p2pi_takes_part(self->node, i))
             continue;
-        if (self->duties[i] & P2PI_SENDS_RECEIPTS)
+        if (self->pending[i] & P2PI_SENDS_RECEIPTS)
             p2pi_check_send_receipts(self, i, hop);
-        if ((self->duties[i] & P2PI_SENDS_PRECOND) && !p2pi_check_has_private_precond(self))
+        if ((self->pending[i] & P2PI_SENDS_PRECOND) && !p2pi_check_has_private_precond(self))
             p2pi_check_send_precond(self, i, hop);
-        self->duties[i] &= (uint8_t)~P2PI_SENDS_NEWS;
+        self->pending[i] &= (uint8_t)~P2PI_SENDS_NEWS;
         wave = next_wave(self, i);
         if (wave == END)
             p2pi_check_send_end(self, i, hop);
@@ -80,9 +80,9 @@ begin_wave(p2pi_optimality *self, uint32_t wave, unsigned towards_children)
     self->s->terms = 1;
     self->s->repeat_at = self->s->hops + p2pi_check_longest(self);
     for (size_t i = 0; i < self->node->near.degree; i++) {
-        self->duties[i] &= wave == ITERATES ? P2PI_SENDS_NEWS | P2PI_SENDS_WAVE : P2PI_SENDS_NEWS;
+        self->pending[i] &= wave == ITERATES ? P2PI_SENDS_NEWS | P2PI_SENDS_WAVE : P2PI_SENDS_NEWS;
         if (self->of[i].is_child)
-            self->duties[i] |= (uint8_t)towards_children;
+            self->pending[i] |= (uint8_t)towards_children;
     }
     if (wave == ITERATES || (wave == GRADIENTS && p2pi_check_is_repairing(self, self->s->check)))
         return;
@@ -95,7 +95,7 @@ static void
 offer_sum(p2pi_optimality *self)
 {
     if (self->repair.parent != P2PI_NOBODY && self->s->wave != START && !self->s->adding && !self->repair.is_open)
-        self->duties[self->repair.parent] |= P2PI_SENDS_SUM;
+        self->pending[self->repair.parent] |= P2PI_SENDS_SUM;
 }
 
 /* ---- the start */
@@ -179,7 +179,7 @@ awaits_child(const p2pi_optimality *self)
     if (p2pi_check_is_root(self) && self->s->hops >= self->s->repeat_at)
         return false;
     for (size_t i = 0; i < self->node->near.degree; i++)
-        if ((self->duties[i] & P2PI_AWAITS_SUM) && p2pi_takes_part(self->node, i))
+        if ((self->pending[i] & P2PI_AWAITS_SUM) && p2pi_takes_part(self->node, i))
             return true;
     return false;
 }
@@ -326,7 +326,7 @@ apply(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_p
         return P2P_OK;
     if (m->wave == START || m->wave == POINT)
         return follows(self, i, m) ? follow(self, m, now, x) : P2P_OK;
-    if (is_of_this_wave && s->adding && (self->duties[i] & P2PI_AWAITS_SUM))
+    if (is_of_this_wave && s->adding && (self->pending[i] & P2PI_AWAITS_SUM))
         p2pi_check_add_sums(self, i, m, packet);
     return P2P_OK;
 }

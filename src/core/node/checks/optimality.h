@@ -1,5 +1,5 @@
 /*
- * Optimality checks: the swarm computes a figure for the error of its mean iterate (evidence.h). If this figure
+ * Optimality checks: the swarm computes a figure for the error of its mean iterate (criteria.h). If this figure
  * meets the tolerance, all nodes end after the same round, and this mean is their solution. For a bound, the tolerance
  * "auto" is met if the bound is below its goal (core/problem/bound.h), or if rounding keeps it from falling.
  *
@@ -20,7 +20,7 @@
  * If the result ends the run, END replaces the next START (check_end.c). No result ends a service (swarm key rounds = never).
  *
  * No sum waits for an absent child. The root calls the sites that it lacks, and a silent root loses its role
- * (check_calls.c). Only another root, another tree, or a node that returns with other data makes a check start again.
+ * (tree_repair.c). Only another root, another tree, or a node that returns with other data makes a check start again.
  * Any node can falsify a sum, so a swarm with a robust aggregator has no checks.
  *
  * With patience, a message may take effect some rounds after it was sent. The bound holds for the mean of any copies,
@@ -29,8 +29,8 @@
 #ifndef P2PI_OPTIMALITY_H
 #define P2PI_OPTIMALITY_H
 
-#include "core/node/checks/check_scores.h"
-#include "core/node/checks/check_sums.h"
+#include "core/node/checks/kinds/check_scores.h"
+#include "core/node/checks/waves/check_sums.h"
 #include "core/node/common/outbox.h"
 
 typedef struct p2pi_optimality p2pi_optimality;
@@ -57,7 +57,7 @@ typedef struct {
 
 /** Call this before the first hop of the last check. */
 void p2pi_optimality_share(p2pi_optimality *self, p2pi_last_share share);
-/** Let the last check ask a program for its loss, and perhaps for gradients (last_questions.c). P2P_ENOMEM. */
+/** Let the last check ask a program for its loss, and perhaps for gradients (last_evaluations.c). P2P_ENOMEM. */
 p2p_status p2pi_optimality_question_program(p2pi_optimality *self, bool has_own_loop, bool tests_slope);
 /** Give x_0 to the last check. self may be NULL. */
 void p2pi_optimality_note_start(p2pi_optimality *self, p2p_view x);

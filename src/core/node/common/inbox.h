@@ -75,7 +75,7 @@ bool p2pi_inbox_is_late(const p2pi_inbox *self, size_t i);
 /** Between two rounds or beats: returns true if the neighbour has already begun the next one. */
 bool p2pi_inbox_is_ahead(const p2pi_inbox *self, size_t i);
 
-/* ---- beats: the empty vectors of the hops after the last round (core/node/protocol/closing.h) */
+/* ---- beats: the empty vectors of the hops after the last round (core/node/protocol/shutdown/final_average.h) */
 
 /** Returns true if the sender of this header has no further round. */
 static inline bool

@@ -63,7 +63,7 @@ typedef struct {
     unsigned char leaving;  /* meaning of its bye; 0: none. The neighbour takes part while its vectors last */
     unsigned char was_up;   /* since both ends have started */
     unsigned char finished; /* its bye was final. 0: it may return to this run */
-    unsigned char sits_out; /* according to its last edge message (protocol/sitting_out.h) */
+    unsigned char is_self_isolated; /* according to its last edge message (protocol/recovery/self_isolation.h) */
     bool lacks_model;       /* the neighbour, according to its last edge message */
     char why[P2PI_WHY];     /* reason why the edge is down */
 } p2pi_node_edge;
@@ -123,7 +123,7 @@ typedef struct {
     p2p_log_fn *on_log;
     void *user;
 
-    /* written by protocol/service.c */
+    /* written by protocol/continuous/service.c */
     bool founds_once; /* the node expects a service with checks, and has a folder for its state */
     bool is_founded;  /* it has this state, so each of its starts is a join */
 
@@ -131,7 +131,7 @@ typedef struct {
     double now;
     p2pi_phase phase;
     bool stays;         /* the node has its result, and stays for neighbours that may return (linger.h) */
-    bool is_closing;    /* the rounds are over, and the last check has begun (closing.h) */
+    bool is_closing;    /* the rounds are over, and the last check has begun (final_average.h) */
     bool rejoins_late;  /* edges are also restored during the last check */
     bool lacks_model;   /* the node has joined without a model, and does no round until it has the common state */
     uint32_t round;     /* number of complete rounds, and of the current round */
@@ -204,7 +204,7 @@ p2pi_is_reachable(const p2pi_node_state *node, size_t i)
     return node->sessions[i].greeted && node->edges[i].state < P2PI_DEPARTED;
 }
 
-/** Returns true if the neighbour has completed the run. It may still linger (protocol/linger.h). */
+/** Returns true if the neighbour has completed the run. It may still linger (protocol/shutdown/linger.h). */
 static inline bool
 p2pi_has_completed(const p2pi_node_state *node, size_t i)
 {

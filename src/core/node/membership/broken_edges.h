@@ -1,7 +1,7 @@
 /*
  * Some methods give another result if an edge fails, although no node is absent. The absences do not show this case.
  * This record therefore lists the edges that have failed while both their ends stayed in reach. Reports name them,
- * and protocol/sitting_out.h reads them.
+ * and protocol/recovery/self_isolation.h reads them.
  */
 #ifndef P2PI_BROKEN_EDGES_H
 #define P2PI_BROKEN_EDGES_H

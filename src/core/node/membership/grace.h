@@ -4,7 +4,7 @@
  * a_short_absence_concerns_only_the_neighbours.
  *
  * The grace of the edges of a node. If an edge fails, only its two ends know it for node->grace seconds. Checks go around
- * the edge meanwhile (core/node/checks/check_calls.c), and its dual vectors are held.
+ * the edge meanwhile (core/node/checks/waves/tree_repair.c), and its dual vectors are held.
  * link_state.h reports the edge to the swarm when its grace is over.
  */
 #ifndef P2PI_GRACE_H

@@ -459,7 +459,7 @@ flood(p2pi_link_state *self, const edge_record *r, size_t except)
     const size_t len = p2pi_edge_write(bytes, &r->last);
 
     for (size_t i = 0; i < node->near.degree; i++)
-        if (i != except && (p2pi_takes_part(node, i) || node->edges[i].sits_out))
+        if (i != except && (p2pi_takes_part(node, i) || node->edges[i].is_self_isolated))
             p2pi_outbox_control(self->outbox, i, P2PI_LINK_STATE, node->round, bytes, len);
 }
 

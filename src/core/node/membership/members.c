@@ -35,7 +35,7 @@ struct p2pi_members {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     size_t live;      /* neighbours that take part */
-    bool sits_out;    /* this node restores no edge (protocol/sitting_out.h) */
+    bool is_self_isolated;    /* this node restores no edge (protocol/recovery/self_isolation.h) */
     double paused_at; /* NaN: the node does not pause */
     double pause;     /* its length in seconds */
     p2pi_node_edge *edges;
@@ -98,7 +98,7 @@ p2pi_members_set(p2pi_members *self, size_t i, p2pi_edge_state state)
     self->of[i].overdue = 0;
     if (state == P2PI_LIVE) {
         self->edges[i].was_up = true;
-        self->edges[i].sits_out = false;
+        self->edges[i].is_self_isolated = false;
         self->of[i].margin = MARGIN;
         self->paused_at = NAN;
     }
@@ -121,7 +121,7 @@ static void
 send_dropped(p2pi_members *self, size_t i)
 {
     P2PI_ASSERT(!p2pi_takes_part(self->node, i));
-    p2pi_outbox_edge_message(self->outbox, i, P2PI_DROPPED, self->sits_out ? P2PI_NEVER : self->node->round,
+    p2pi_outbox_edge_message(self->outbox, i, P2PI_DROPPED, self->is_self_isolated ? P2PI_NEVER : self->node->round,
                              self->edges[i].why);
 }
 
@@ -137,12 +137,12 @@ p2pi_members_drop(p2pi_members *self, size_t i, bool notify, const char *why)
     p2pi_members_explain_failure(self, i, why);
     self->edges[i].restore = P2PI_NEVER;
     if (!p2pi_takes_part(node, i)) {
-        if (notify && self->sits_out)
+        if (notify && self->is_self_isolated)
             send_dropped(self, i); /* the neighbour may have a restore round */
         return false;
     }
     p2pi_members_set(self, i, departed ? P2PI_DEPARTED : P2PI_ABSENT);
-    const int level = p2pi_has_left(node, i) || self->sits_out ? P2P_LOG_NOTICE : P2P_LOG_WARNING;
+    const int level = p2pi_has_left(node, i) || self->is_self_isolated ? P2P_LOG_NOTICE : P2P_LOG_WARNING;
 
     if (p2pi_is_empty(node, node->near.peers[i]))
         return true;
@@ -188,21 +188,21 @@ p2pi_members_greeted(p2pi_members *self, size_t i, bool restarted)
 /* ---- choosing the restore round */
 
 void
-p2pi_members_sit_out(p2pi_members *self, bool sits_out)
+p2pi_members_self_isolate(p2pi_members *self, bool is_self_isolated)
 {
-    self->sits_out = sits_out;
+    self->is_self_isolated = is_self_isolated;
 }
 
 bool
-p2pi_members_sits_out(const p2pi_members *self)
+p2pi_members_is_self_isolated(const p2pi_members *self)
 {
-    return self->sits_out;
+    return self->is_self_isolated;
 }
 
 void
 p2pi_members_invite(p2pi_members *self, size_t i)
 {
-    if (!self->sits_out && self->edges[i].state == P2PI_ABSENT && self->edges[i].restore == P2PI_NEVER)
+    if (!self->is_self_isolated && self->edges[i].state == P2PI_ABSENT && self->edges[i].restore == P2PI_NEVER)
         send_dropped(self, i);
 }
 
@@ -372,13 +372,13 @@ p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, con
         return;
     edge->attempt = edge_message->attempt;
     edge->restore = P2PI_NEVER;
-    edge->sits_out = h->round == P2PI_NEVER;
+    edge->is_self_isolated = h->round == P2PI_NEVER;
     edge->lacks_model = (h->flags & P2PI_FLAG_NO_MODEL) != 0;
-    if (edge->sits_out || (self->sits_out && h->kind == P2PI_DROPPED))
+    if (edge->is_self_isolated || (self->is_self_isolated && h->kind == P2PI_DROPPED))
         return;
     if (leads(self, i))
         name_restore_round(self, i, h->round, self->of[i].named, begun);
-    else if (!self->sits_out && h->kind == P2PI_RESTORE && h->round >= self->node->round + begun) {
+    else if (!self->is_self_isolated && h->kind == P2PI_RESTORE && h->round >= self->node->round + begun) {
         edge->restore = h->round;
         self->paused_at = NAN;
     } else
@@ -465,7 +465,7 @@ p2pi_members_last_bye(const p2pi_members *self)
 bool
 p2pi_members_paused(const p2pi_members *self)
 {
-    return !isnan(self->paused_at) || self->sits_out;
+    return !isnan(self->paused_at) || self->is_self_isolated;
 }
 
 /*
@@ -506,7 +506,7 @@ p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *igno
     bool can_rejoin = false;
 
     P2PI_ASSERT(self->live == 0);
-    if (self->sits_out || node->now - self->paused_at <= self->pause)
+    if (self->is_self_isolated || node->now - self->paused_at <= self->pause)
         return P2P_OK;
     for (size_t i = 0; i < node->near.degree; i++) {
         can_rejoin |= may_return(self, i) && !(ignored != NULL && ignored[node->near.peers[i]]);

@@ -34,8 +34,8 @@ bool p2pi_members_drop(p2pi_members *self, size_t i, bool notify, const char *wh
 void p2pi_members_greeted(p2pi_members *self, size_t i, bool restarted);
 
 /** Begin or end to sit out. Meanwhile the node pauses without a limit, and restores no edge. */
-void p2pi_members_sit_out(p2pi_members *self, bool sits_out);
-bool p2pi_members_sits_out(const p2pi_members *self);
+void p2pi_members_self_isolate(p2pi_members *self, bool is_self_isolated);
+bool p2pi_members_is_self_isolated(const p2pi_members *self);
 
 /** Send a DROPPED message if the edge is down and has no restore round. */
 void p2pi_members_invite(p2pi_members *self, size_t i);

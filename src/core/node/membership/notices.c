@@ -428,7 +428,7 @@ take_withdrawal(p2pi_notices *self, const p2pi_node_message *message, const p2pi
 /* ---- all notices */
 
 /*
- * arrivals.c does not test the session of a notice, because a withdrawal needs no handshake. The other topics need
+ * packet_dispatch.c does not test the session of a notice, because a withdrawal needs no handshake. The other topics need
  * this test.
  */
 static bool

@@ -2,35 +2,35 @@
  * The components of a node (core/node/common/node_state.h). Only the files of this folder connect them. Each of
  * these files calls only files further down in this list:
  *
- *     assembly.c          makes and destroys the components
- *     arrivals.c          checks each received packet by the rules of its kind
- *     message_kinds.c     has these rules, and passes each message to its component
- *     seating.c           applies the cards that fill and empty seats
+ *     machine_setup.c          makes and destroys the components
+ *     packet_dispatch.c          checks each received packet by the rules of its kind
+ *     message_handlers.c     has these rules, and passes each message to its component
+ *     seat_changes.c           applies the cards that fill and empty seats
  *     ticks.c             retries and timeouts
- *     waits.c             measures the waits, and logs long ones
+ *     wait_log.c             measures the waits, and logs long ones
  *     round_ticks.c       heartbeats and timeouts during the rounds
- *     starting.c          from the handshakes to the first round
+ *     startup.c          from the handshakes to the first round
  *     noise_test.c        finds out whether the gradients of a program are random
- *     start_model.c       the model at which the node starts
+ *     initial_model.c       the model at which the node starts
  *     engine_setup.c      makes the engine
- *     opening.c           gives each edge its state for the first round
+ *     first_round.c           gives each edge its state for the first round
  *     rounds.c            does the tasks of the engine
  *     delivery.c          passes the received vectors to the engine
- *     duties.c            what a service adds to a round
+ *     service_hooks.c            what a service adds to a round
  *     pacing.c            how long a round lasts
- *     closing.c           the hops of the last check
- *     sitting_out.c       one end of a broken edge pauses, if the method needs that edge
- *     returning.c         restores edges, and makes the models equal again
- *     changes.c           drops edges, and updates the weight of the nodes in reach
- *     ending.c            ends the run
+ *     final_average.c           the hops of the last check
+ *     self_isolation.c       one end of a broken edge pauses, if the method needs that edge
+ *     rejoin.c         restores edges, and makes the models equal again
+ *     edge_events.c           drops edges, and updates the weight of the nodes in reach
+ *     shutdown.c            ends the run
  *     linger.c            stays after the end, for neighbours that may return
  *     recording.c         collects reports, health and checkpoints
- *     inclusion.c         lists the sites that the result lacks
+ *     site_coverage.c         lists the sites that the result lacks
  *     node_verdict.c      prepares the planned end of the run, and judges its result
- *     proving.c           the posts at the end of a robust run
+ *     certification.c           the posts at the end of a robust run
  *     service.c           the state of a service, and its good models
- *     causes.c            finds the site that holds up the rounds
- *     requests.c          means and kept data
+ *     bottleneck.c            finds the site that holds up the rounds
+ *     app_requests.c          means and kept data
  */
 #ifndef P2PI_COMPONENTS_H
 #define P2PI_COMPONENTS_H
@@ -49,7 +49,7 @@
 #include "core/node/byzantine/plateau.h"
 #include "core/node/byzantine/shortage.h"
 #include "core/node/byzantine/stalls.h"
-#include "core/node/checks/drift.h"
+#include "core/node/checks/stopping/drift.h"
 #include "core/node/checks/optimality.h"
 #include "core/node/common/inbox.h"
 #include "core/node/common/quorum.h"
@@ -97,7 +97,7 @@ typedef struct {
     uint32_t round;
 } p2pi_wait;
 
-enum { P2PI_WAITS = 6 }; /* rows of the table in waits.c */
+enum { P2PI_WAITS = 6 }; /* rows of the table in wait_log.c */
 
 /** The link of a site that pools its columns is opened before the dimension is known. It starts with these limits. */
 enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
@@ -120,8 +120,8 @@ struct p2pi_machine {
     p2pi_model_transfer *model_transfer;
     p2pi_description
         *values; /* node.values. engine_setup.c sets its method, node_verdict.c its rounds, pacing.c its timeout */
-    bool has_new_cards; /* seating.c: the link lacks them */
-    struct {            /* assembly.c */
+    bool has_new_cards; /* seat_changes.c: the link lacks them */
+    struct {            /* machine_setup.c */
         size_t threads;
         uint64_t run_id;           /* identifies the settings in checkpoints */
         p2p_filter filter;         /* of the program or of the role; size 0: none */
@@ -147,7 +147,7 @@ struct p2pi_machine {
         uint64_t stuck_after;   /* their number when the service was last stuck */
         bool allows_minority;   /* a good model may lack half of the members or more (`allow_missing`) */
     } service;
-    double restart_at; /* ending.c: time of the last or the next restart of a service; 0: none */
+    double restart_at; /* shutdown.c: time of the last or the next restart of a service; 0: none */
 
     /* The other members belong to one session. A service that starts again clears them. */
     p2pi_inbox *inbox;
@@ -187,13 +187,13 @@ struct p2pi_machine {
         p2p_likeness no_better;   /* as in p2p_verdict */
         bool is_decided;          /* the votes on a plateau have set the limit */
     } verdict;
-    struct {                /* proving.c */
+    struct {                /* certification.c */
         p2p_proof obstacle; /* the reason why the run can prove nothing; P2P_PROOF_NONE: there is none */
         p2pi_site_stats_shape shape;
         p2p_vec start; /* x_0 */
         double loss;   /* the answer of an own loop; -INFINITY: it has given none */
     } certification;
-    struct { /* waits.c */
+    struct { /* wait_log.c */
         p2pi_wait of[P2PI_WAITS], address;
         p2pi_wait any;      /* the wait that gets the advice */
         double advise_at;   /* earliest time of the next such line */
@@ -202,7 +202,7 @@ struct p2pi_machine {
         size_t blamed;      /* the site that it will name, or P2PI_NOBODY */
         uint32_t blamed_in; /* the round since which the reports blame it */
     } waits;
-    struct {                     /* estimating.c */
+    struct {                     /* estimation.c */
         int is_rehearsed;        /* trial engines have set `wanted` */
         int has_begun;           /* the estimate has begun, or is not needed */
         unsigned wanted;         /* the constants that need an estimate */
@@ -212,16 +212,16 @@ struct p2pi_machine {
     } estimate;
     struct { /* noise_test.c */
         bool has_begun;
-        bool is_found;    /* at this node. starting.c replaces it by the result of the swarm */
+        bool is_found;    /* at this node. startup.c replaces it by the result of the swarm */
         uint8_t *vectors; /* NULL unless the test runs */
         uint32_t taken;   /* gradients */
     } noise;
     uint64_t reported_check; /* recording.c: the last check of a service that the program has got */
-    size_t join_from;        /* starting.c: neighbour whose running swarm this node will join, or P2PI_NOBODY */
-    uint32_t absent_from;    /* starting.c: round from which that neighbour has missed this node */
-    bool is_from_state;      /* starting.c: the node has joined from the state of its service */
-    bool has_lost_state;     /* starting.c: the others resume, and this node has no checkpoint */
-    int missed_start;        /* starting.c: the swarm has begun its rounds without this node */
+    size_t join_from;        /* startup.c: neighbour whose running swarm this node will join, or P2PI_NOBODY */
+    uint32_t absent_from;    /* startup.c: round from which that neighbour has missed this node */
+    bool is_from_state;      /* startup.c: the node has joined from the state of its service */
+    bool has_lost_state;     /* startup.c: the others resume, and this node has no checkpoint */
+    int missed_start;        /* startup.c: the swarm has begun its rounds without this node */
     struct {                 /* rounds.c */
         p2pi_activity activity;
         size_t hops;        /* closed in this round */
@@ -244,34 +244,34 @@ struct p2pi_machine {
         uint32_t sent;   /* beats after the bye */
         uint32_t *beats; /* by neighbour: those that have arrived */
     } linger;
-    struct { /* closing.c */
+    struct { /* final_average.c */
         size_t hops;
         bool is_over; /* the last check gets no further hop */
-    } closing;
-    p2pi_round_count round_count; /* inclusion.c. A welcome or a checkpoint has the rounds before a restart */
-    struct {                      /* inclusion.c: the age of the own model */
+    } final_average;
+    p2pi_round_count round_count; /* site_coverage.c. A welcome or a checkpoint has the rounds before a restart */
+    struct {                      /* site_coverage.c: the age of the own model */
         uint32_t computed_in;     /* the round after the last one that this process has computed */
         uint32_t recovery;        /* rounds to compute until the model has caught up after a long gap */
     } age;
-    struct {             /* inclusion.c */
+    struct {             /* site_coverage.c */
         uint32_t *ranks; /* with space for all nodes */
         size_t count;
     } missing;
     p2pi_work_clock work;    /* rounds.c, pacing.c */
     p2pi_absences complete;  /* rounds.c: the absences when all nodes were last in reach */
-    int edges_changed;       /* changes.c, returning.c: an edge has changed since the models were made equal */
-    uint32_t unequal_rounds; /* returning.c: consecutive rounds in which the models may have differed */
-    struct {                 /* sitting_out.c */
+    int edges_changed;       /* edge_events.c, rejoin.c: an edge has changed since the models were made equal */
+    uint32_t unequal_rounds; /* rejoin.c: consecutive rounds in which the models may have differed */
+    struct {                 /* self_isolation.c */
         unsigned was_alone;  /* the node has had no neighbour at some time since it last had all its edges */
         unsigned doublings;  /* of its tolerated rounds: one for each return that has ended in sitting out again */
         size_t missing;      /* the neighbour for which it waits */
-    } sitting_out;
+    } self_isolation;
     struct { /* recording.c */
         uint32_t round;
         p2pi_traffic traffic;
         p2pi_counts counts;
     } resumed;
-    struct {                      /* ending.c */
+    struct {                      /* shutdown.c */
         double requested_at;      /* time of the request to stop; NaN: none */
         int leaves;               /* the node was asked to end alone, while the others continue */
         p2pi_finality finality;   /* if it leaves */
@@ -281,7 +281,7 @@ struct p2pi_machine {
         const uint32_t *finisher; /* rank of a neighbour that has completed the run; NULL: none */
         p2p_status status;
         char *message;
-        bool must_report; /* the node stays for the posts (proving.h) */
+        bool must_report; /* the node stays for the posts (certification.h) */
         bool restarts;    /* only the session has ended */
     } end;
 };

@@ -1,0 +1,119 @@
+/*
+ * No site has all rows, so none can compute the scores of the mean model alone. Each site adds weighted terms instead
+ * (check_scores.h). PROTOCOL.md: "A check".
+ */
+#include "core/node/checks/kinds/check_scores.h"
+
+#include "core/problem/bound.h"
+
+#include <math.h>
+#include <p2popt/unstable/problem_details.h>
+
+/* Two losses count as similar up to this relative difference. It is above the noise that a usual run leaves. */
+static const double SIMILAR = 1e-3;
+
+static p2pi_score
+value_at(p2p_problem *problem, p2p_view x)
+{
+    return (p2pi_score){ p2pi_own_value(problem, x), problem->weight };
+}
+
+static p2pi_score
+over_rows(const p2p_problem *problem, double mean)
+{
+    return (p2pi_score){ mean * (double)problem->samples, (double)problem->samples };
+}
+
+static p2pi_score
+accuracy_at(p2p_problem *problem, p2p_view x)
+{
+    double accuracy;
+
+    return p2p_problem_accuracy(problem, x, &accuracy) == P2P_OK ? over_rows(problem, accuracy) : (p2pi_score){ 0 };
+}
+
+/* The values with which p2pi_scores_no_better compares that of x. */
+static void
+add_comparisons(p2pi_scores *self, p2p_problem *problem, p2p_view x, p2p_vec work)
+{
+    const p2p_view at = p2p_view_of(work);
+
+    if (problem->for_sgd != NULL) {
+        p2p_vec_zero(work);
+        p2pi_scales_add_origin(problem->for_sgd, work);
+        self->of[P2PI_SCORE_CONSTANT_VALUE] = value_at(problem, at);
+    }
+    if (p2pi_problem_start_in(problem, problem->for_sgd, work) != P2P_OK)
+        return;
+    self->of[P2PI_SCORE_START_VALUE] = value_at(problem, at);
+    p2p_vec_axpby(work, -1, x, 2);
+    self->of[P2PI_SCORE_VALUE_BEHIND] = value_at(problem, at);
+    p2p_vec_axpby(work, 1.5, x, -0.5);
+    self->of[P2PI_SCORE_VALUE_AHEAD] = value_at(problem, at);
+}
+
+p2pi_scores
+p2pi_scores_at(p2p_problem *problem, p2p_problem *validation, p2p_view x, p2p_vec work)
+{
+    p2pi_scores scores = { 0 };
+    double loss;
+
+    if (problem->flags & P2P_PROBLEM_GAME)
+        return scores;
+    scores.of[P2PI_SCORE_VALUE] = value_at(problem, x);
+    scores.of[P2PI_SCORE_ACCURACY] = accuracy_at(problem, x);
+    add_comparisons(&scores, problem, x, work);
+    if (validation == NULL || p2p_problem_value(validation, x, NULL, 0, &loss) != P2P_OK)
+        return scores;
+    scores.of[P2PI_SCORE_VALIDATION_VALUE] = over_rows(validation, loss);
+    scores.of[P2PI_SCORE_VALIDATION_ACCURACY] = accuracy_at(validation, x);
+    return scores;
+}
+
+void
+p2pi_scores_add(p2pi_scores *self, const p2pi_scores *other)
+{
+    for (int score = 0; score < P2PI_SCORES; score++) {
+        self->of[score].sum += other->of[score].sum;
+        self->of[score].weight += other->of[score].weight;
+    }
+}
+
+double
+p2pi_scores_mean(const p2pi_scores *self, int score)
+{
+    return self->of[score].weight > 0 ? self->of[score].sum / self->of[score].weight : NAN;
+}
+
+/* Returns true if the line through the start and the model has its lowest point near them. */
+static bool
+has_arrived(const p2pi_scores *self)
+{
+    const double least =
+        fmin(p2pi_scores_mean(self, P2PI_SCORE_START_VALUE), p2pi_scores_mean(self, P2PI_SCORE_VALUE));
+
+    return p2pi_scores_mean(self, P2PI_SCORE_VALUE_BEHIND) > least &&
+           p2pi_scores_mean(self, P2PI_SCORE_VALUE_AHEAD) > least;
+}
+
+/*
+ * A loss similar to that of the constant has two causes. A short run has hardly left the constant, and its loss still
+ * falls along its way. Or the optimum is nearly constant, as with a large penalty. Noise then leaves the model a little
+ * above the constant. Tests: test_a_short_run_is_no_better_than_a_constant,
+ * test_a_large_penalty_may_give_a_constant.
+ */
+p2p_likeness
+p2pi_scores_no_better(const p2pi_scores *self, const p2p_problem *problem)
+{
+    const bool has_constant = problem->for_sgd != NULL;
+    const double other = p2pi_scores_mean(self, has_constant ? P2PI_SCORE_CONSTANT_VALUE : P2PI_SCORE_START_VALUE);
+    const double margin = SIMILAR * fabs(other);
+    const double value = p2pi_scores_mean(self, P2PI_SCORE_VALUE);
+    double limit = has_constant ? other - margin : other;
+
+    if (has_arrived(self))
+        limit = problem->has_penalty ? other + margin : other;
+    if (isnan(other) ? !isinf(value) : value < limit)
+        return P2P_LIKE_NONE;
+    return has_constant ? P2P_LIKE_CONSTANT : P2P_LIKE_START;
+}

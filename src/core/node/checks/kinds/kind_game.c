@@ -1,0 +1,201 @@
+/*
+ * The scales of a game are unknown at the start, and its iterates may circle the solution. So the checks measure
+ * scales and restart the method. PROTOCOL.md: "A check".
+ *
+ * The check of a game with epochs (core/preconditioner/game_cycle.h) has two points. The first one measures, and becomes the
+ * origin of the next metric. The second one gives the verdict, while the new epoch already runs.
+ */
+#include "core/node/checks/stopping/criteria.h"
+
+#include <float.h>
+#include <math.h>
+#include <p2popt/unstable/problem_details.h>
+
+/* ---- These numbers are tuned */
+
+/* Hops of the shortest epoch. */
+enum { LEAST_HOPS = 40 };
+/* A later epoch lasts for the hops so far divided by this. */
+enum { CYCLE_DIVISOR = 12 };
+
+static void
+note_round(p2pi_optimality *self, const p2pi_round_outcome *round)
+{
+    p2pi_game_cycle_note(self->game, round->x);
+}
+
+static void
+copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
+{
+    p2p_vec_copy(self->sum, round->x);
+    p2pi_game_cycle_choose(self->game, self->sum);
+}
+
+/* The mean may miss the set. The prox with the step size FLT_MIN projects it, and is too short for a regulariser. */
+static p2p_status
+adjust_origin(p2pi_optimality *self)
+{
+    p2pi_limits_fix_rounding(self->problem, self->sum);
+    return p2pi_set_has_limits(self->problem) ? P2P_OK : p2p_problem_prox(self->problem, FLT_MIN, self->sum);
+}
+
+/* Put the entries that tend to 0 or to a bound there, because their relative error would never become small. */
+static p2p_status
+adjust_point_of_verdict(p2pi_optimality *self)
+{
+    return p2pi_set_has_limits(self->problem) ? p2pi_game_cycle_snap(self->game, self->sum)
+                                              : p2pi_check_try_zeros(self);
+}
+
+static p2p_status
+choose_point(p2pi_optimality *self)
+{
+    const bool only_tests = self->repeats && !(self->flags & P2PI_CHECKS_NO_VERDICT);
+
+    self->s->measures = !only_tests;
+    if (!p2pi_check_take_mean(self))
+        return P2P_OK;
+    return self->s->measures ? adjust_origin(self) : adjust_point_of_verdict(self);
+}
+
+/*
+ * An offset must not loosen the verdict, so the entries move by their spans. A noisy operator, as with finite
+ * differences, may never reach that precision. A run that has stalled and no longer moves therefore takes the whole
+ * sizes. Tests: test_four_jobs_keep_their_gaps, test_finite_differences_reach_a_solution_with_equal_entries.
+ */
+static void
+begin_sizes(p2pi_optimality *self, p2p_random draw)
+{
+    p2pi_game_probes *probes = &self->game->probes;
+    const double goal = fmin(self->node->values->tolerance, p2pi_residual_goal(self->problem));
+    const p2pi_spans spans = { self->problem, self->point.data, self->start.data, probes->y, p2pi_least_span(goal) };
+    const bool is_at_noise = self->s->found.has_stalled && self->game->s->has_stopped;
+
+    if (self->start.dim > 0 && !is_at_noise)
+        p2pi_spans_of_entries(&spans, probes->reach);
+    else
+        for (size_t k = 0; k < self->point.dim; k++)
+            probes->reach[k] = fabs(p2p_vec_get(p2p_view_of(self->point), k));
+    p2pi_game_probes_begin_sizes(probes, draw);
+}
+
+/*
+ * The directions follow from the digest of the point. A run that resumes at its solution thus repeats the probes, and
+ * gets the same figure.
+ */
+static void
+begin_probes(p2pi_optimality *self)
+{
+    const p2p_random draw = p2p_random_open(self->s->check.point, self->node->rank, 0, P2P_STREAM_METHOD);
+
+    if (self->s->measures)
+        p2pi_game_cycle_probe(self->game, p2p_view_of(self->point), draw);
+    else
+        begin_sizes(self, draw);
+    self->sums.game = &self->game->probes;
+}
+
+static p2p_status
+evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
+{
+    (void)has_copy;
+    p2pi_check_sums_begin(&self->sums, NULL);
+    if (p2pi_check_probes_game(self, self->s->measures))
+        begin_probes(self);
+    return p2pi_check_compute_gradients(self, x);
+}
+
+static double
+delay(const p2pi_optimality *self, uint64_t bits)
+{
+    (void)bits;
+    return fmax(LEAST_HOPS, ((double)self->s->hops - self->origin) / CYCLE_DIVISOR);
+}
+
+/*
+ * A linear program can spend nine tenths of its rounds on finding the active bounds, without a better figure. So a
+ * game with bounds never counts as hopeless. Test: "the checks do not give up on the plateau of a linear program" in
+ * tests/swarm/games.sh.
+ */
+static bool
+is_hopeless(const p2pi_optimality *self)
+{
+    const bool has_plateaus = p2pi_set_has_limits(self->problem) && self->problem->domain.active;
+
+    return !has_plateaus && p2pi_check_makes_no_progress(self);
+}
+
+/*
+ * Returns true if the sums can give the next metric: all nodes have measured with the present one, and got finite
+ * values.
+ */
+static bool
+can_restart(const p2pi_optimality *self)
+{
+    const p2pi_game_changes *changes = self->game->probes.sums;
+    const bool has_one_precond = !changes->is_mixed && changes->cycle == self->precond.head->cycle;
+
+    return has_one_precond && self->s->terms == self->node->tree.size && p2pi_check_sums_are_finite(&self->sums);
+}
+
+/* The first point has no result. It gives the next metric, which may need another pass at the same point. */
+static p2p_status
+conclude_cycle(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
+{
+    j->result = (p2pi_check_result){ .bound = NAN };
+    if (!can_restart(self))
+        return P2P_OK;
+    p2p_vec_scale(self->sum, 1 / self->s->evidence.weight);
+    p2pi_game_ray_follow(&self->s->ray, self->problem, &self->precond, p2p_view_of(self->point),
+                         p2p_view_of(self->sum));
+    P2P_TRY(p2pi_game_cycle_renew(self->game, p2p_view_of(self->point), p2p_view_of(self->sum), self->work));
+    p2pi_check_publish_precond(self, &self->precond);
+    p2p_vec_copy(self->sum, p2p_view_of(self->point));
+    self->s->measures = self->game->s->passes > 0;
+    j->has_next_point = self->s->measures || !(self->flags & P2PI_CHECKS_NO_VERDICT);
+    j->delay = delay(self, bits);
+    return j->has_next_point && !self->s->measures ? adjust_point_of_verdict(self) : P2P_OK;
+}
+
+/*
+ * End the run if the game seems to have no solution (core/preconditioner/game_ray.h), and a complete check has missed its
+ * goal. The ray may belong to other data if the run has just resumed, and the data of a service may still change.
+ * Those runs continue. Test: test_an_infeasible_dispatch_ends_early_and_names_its_rows.
+ */
+static void
+end_on_ray(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_check_result *result)
+{
+    const bool has_missed = result->findings.measure != P2P_MEASURE_NONE && !p2pi_meets_goal(a);
+    const bool may_change = self->repeats || self->node->values->is_service;
+
+    if (has_missed && !may_change && self->s->ray.is_shown)
+        result->flags |= P2PI_IS_LAST | P2PI_HAS_RAY;
+}
+
+static p2p_status
+conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
+{
+    p2pi_assessment a = P2PI_NO_ASSESSMENT;
+
+    if (self->s->measures)
+        return conclude_cycle(self, bits, j);
+    if (!p2pi_check_sums_are_finite(&self->sums)) {
+        p2pi_check_discard(self, bits, j);
+        return P2P_OK;
+    }
+    p2p_vec_scale(self->sum, 1 / self->s->evidence.weight);
+    P2P_TRY(p2pi_set_has_limits(self->problem) ? p2pi_assess_backward(self, &a) : p2pi_assess_gradient(self, &a));
+    p2pi_check_decide(self, &a, bits, j);
+    end_on_ray(self, &a, &j->result);
+    return P2P_OK;
+}
+
+const p2pi_check_kind p2pi_check_of_game = {
+    .note_round = note_round,
+    .copy_iterate = copy_iterate,
+    .choose_point = choose_point,
+    .evaluate = evaluate,
+    .conclude = conclude,
+    .delay = delay,
+    .is_hopeless = is_hopeless,
+};

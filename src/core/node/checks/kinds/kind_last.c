@@ -1,0 +1,80 @@
+/*
+ * The last check follows the rounds of a run with noisy gradients (core/node/protocol/shutdown/final_average.h). It gives each node the
+ * mean model, adds scores instead of gradients (check_scores.h), and always ends the run.
+ *
+ * A node may withhold its model or its scores (p2pi_last_share). The wave GRADIENTS collects the sites without scores, so
+ * all nodes name the same sites, and these are the sites of the scores.
+ */
+#include "core/node/checks/check_state.h"
+
+#include <string.h>
+
+void
+p2pi_optimality_share(p2pi_optimality *self, p2pi_last_share share)
+{
+    P2PI_ASSERT(p2pi_check_is_last(self));
+    self->scores.share = share;
+}
+
+static void
+copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
+{
+    p2p_vec_copy(self->sum, round->x);
+    if (self->scores.share.has_model)
+        return;
+    p2p_vec_copy(self->point, round->x);
+    p2p_vec_zero(self->sum);
+    self->s->terms = 0;
+}
+
+/* If no node has offered its model, all take that of the root. */
+static p2p_status
+choose_point(p2pi_optimality *self)
+{
+    if (self->s->terms > 0)
+        return p2pi_check_project_mean(self);
+    p2p_vec_copy(self->sum, p2p_view_of(self->point));
+    return P2P_OK;
+}
+
+static p2p_status
+evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
+{
+    (void)x;
+    (void)has_copy;
+    memset(self->missing, 0, p2pi_rank_set_bytes(self->node));
+    self->scores.sums = (p2pi_scores){ 0 };
+    if (self->program.slopes != NULL)
+        p2pi_slope_test_begin(self->program.slopes);
+    if (!self->scores.share.has_data) {
+        self->s->terms = 0;
+        p2pi_rank_set_add(self->missing, self->node->rank);
+        return P2P_OK;
+    }
+    if (!p2pi_problem_is_built_in(self->problem))
+        return p2pi_check_question_program(self);
+    self->scores.sums = p2pi_scores_at(self->problem, self->scores.validation, p2p_view_of(self->point), self->work);
+    return P2P_OK;
+}
+
+static p2p_status
+conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
+{
+    const p2pi_slope_test *slopes = self->program.slopes;
+
+    (void)bits;
+    if (slopes != NULL)
+        self->scores.sums.of[P2PI_SCORE_STEEPNESS] =
+            (p2pi_score){ p2pi_slope_test_steepness(slopes, (size_t)self->s->terms), 1 };
+    j->result.nodes = (uint32_t)self->s->terms;
+    j->result.flags = P2PI_IS_LAST;
+    return P2P_OK;
+}
+
+const p2pi_check_kind p2pi_last_check = {
+    .note_round = p2pi_check_watch_iterate,
+    .copy_iterate = copy_iterate,
+    .choose_point = choose_point,
+    .evaluate = evaluate,
+    .conclude = conclude,
+};

@@ -1,0 +1,71 @@
+/*
+ * The check of a problem with local variables adds residuals instead of gradients (core/problem/local_evidence.h). The
+ * solution of a node is its own x from the round in which the iterates were copied, so all copies must be from one round.
+ */
+#include "core/node/checks/stopping/criteria.h"
+#include "core/problem/local_evidence.h"
+
+#include <math.h>
+
+/*
+ * An edge that returns during a check could join two components with different prices. Its residual shows this.
+ * Test: a_residual_after_the_copy_counts_for_local_variables.
+ */
+static void
+note_round(p2pi_optimality *self, const p2pi_round_outcome *round)
+{
+    p2pi_check_watch_iterate(self, round);
+    self->local.residual = fmax(self->local.residual, round->residual);
+}
+
+static void
+copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
+{
+    p2p_vec_copy(self->sum, round->x);
+    p2p_vec_copy(self->local.x, round->own);
+    self->local.residual = round->residual;
+    self->s->evaluated = (p2pi_check_name){ 0 };
+}
+
+/* A node without a copy spoils the count of the terms, so the check has no result. */
+static p2p_status
+evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
+{
+    (void)x;
+    if (has_copy) {
+        self->s->evidence = p2pi_local_evidence(self->problem, self->point.data, self->local.x.data,
+                                                self->local.residual, self->local.work, self->sum);
+        return P2P_OK;
+    }
+    self->s->terms = 0;
+    self->s->evidence = (p2pi_evidence){ 0 };
+    p2p_vec_zero(self->sum);
+    return P2P_OK;
+}
+
+static p2p_status
+conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
+{
+    p2pi_assessment a = P2PI_NO_ASSESSMENT;
+
+    if (self->s->terms != self->node->tree.size) {
+        p2pi_check_discard(self, bits, j);
+        return P2P_OK;
+    }
+    P2P_TRY(p2pi_assess_local(self, &a));
+    p2pi_check_decide(self, &a, bits, j);
+    return P2P_OK;
+}
+
+const p2pi_check_kind p2pi_check_of_local_variables = {
+    .note_round = note_round,
+    .copy_iterate = copy_iterate,
+    .choose_point = p2pi_check_project_mean,
+    .evaluate = evaluate,
+    .conclude = conclude,
+    .delay = p2pi_check_delay_after,
+    .is_hopeless = p2pi_check_makes_no_progress,
+    .needs_all_copies = true,
+    .asks_in_step = true,
+    .can_hurry = true,
+};

@@ -1,0 +1,69 @@
+/*
+ * No node can tell from its own gradient that the sum of all functions is minimal. So the check of a minimisation
+ * adds the gradients of all nodes at the mean iterate. If f has risen in an epoch, the root backtracks instead of
+ * judging the point. A game without epochs has the same check, with its operator as the gradient.
+ */
+#include "core/node/checks/stopping/criteria.h"
+
+static void
+note_round(p2pi_optimality *self, const p2pi_round_outcome *round)
+{
+    p2pi_check_watch_iterate(self, round);
+    p2pi_check_remember_iterate(self, round->x);
+}
+
+static void
+copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
+{
+    p2pi_check_choose_bits(self, round->x);
+    p2p_vec_copy(self->sum, round->x);
+}
+
+static p2p_status
+choose_point(p2pi_optimality *self)
+{
+    self->s->measures = p2pi_check_measures(self);
+    if (p2pi_check_take_mean(self))
+        P2P_TRY(p2pi_check_try_zeros(self));
+    self->s->order = self->s->measures ? p2pi_check_order_sketch(self) : (p2pi_sketch_order){ 0 };
+    return P2P_OK;
+}
+
+static p2p_status
+evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
+{
+    (void)has_copy; /* any point gives a true figure */
+    p2pi_check_sums_begin(&self->sums, self->s->measures ? &self->precond : NULL);
+    P2P_TRY(p2pi_check_begin_sketch(self));
+    return p2pi_check_compute_gradients(self, x);
+}
+
+static p2p_status
+conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
+{
+    p2pi_assessment a = P2PI_NO_ASSESSMENT;
+
+    if (!p2pi_check_sums_are_finite(&self->sums) || p2pi_check_rises(self)) {
+        j->has_next_point = p2pi_check_reject_point(self);
+        p2pi_check_discard(self, bits, j);
+        if (j->has_next_point)
+            p2pi_check_backtrack(self);
+        return P2P_OK;
+    }
+    p2p_vec_scale(self->sum, 1 / self->s->evidence.weight);
+    P2P_TRY(p2pi_assess_gradient(self, &a));
+    p2pi_check_decide(self, &a, bits, j);
+    return P2P_OK;
+}
+
+const p2pi_check_kind p2pi_check_of_minimisation = {
+    .note_round = note_round,
+    .copy_iterate = copy_iterate,
+    .choose_point = choose_point,
+    .evaluate = evaluate,
+    .conclude = conclude,
+    .delay = p2pi_check_delay_after,
+    .is_hopeless = p2pi_check_makes_no_progress,
+    .asks_in_step = true,
+    .can_hurry = true,
+};

@@ -1,0 +1,86 @@
+/* The code of a factor is the sequence of its columns, each from the first row to the diagonal, as p2p_grid_encode writes it. */
+#include "core/node/checks/preconditioning/factor_code.h"
+
+#include "core/base/assertion.h"
+#include "core/preconditioner/precond.h"
+
+#include <math.h>
+#include <p2popt/unstable/kernels.h>
+#include <string.h>
+
+/* Room for the code of the longest column; see p2p_grid_bound. */
+enum { COLUMN_BYTES = 10 * P2PI_MATRIX_MOST };
+
+/* The grid spacing of a column is a power of 2, so that its multiples are exact. */
+static double
+spacing_for(double diagonal)
+{
+    return exp2(logb(diagonal) - P2PI_FACTOR_BITS);
+}
+
+/*
+ * Rounding each entry on its own would distort the flat directions of an ill-conditioned matrix. Instead, entry (i, k)
+ * is moved to its grid by adding a small multiple of row k to row i. R thus becomes (I + F) R, where the entries of F
+ * are about 2^-P2PI_FACTOR_BITS at most, whatever the condition number. The diagonal is rounded down, because reaching
+ * the next power of 2 would change the spacing.
+ *
+ * Source: the nearest-plane algorithm of Babai, Combinatorica 6(1), 1986.
+ */
+void
+p2pi_factor_round(size_t dim, double *factor)
+{
+    for (size_t k = 0; k < dim; k++) {
+        const double *pivot = factor + p2pi_triangle_at(dim, k, k);
+        const double spacing = spacing_for(pivot[0]);
+
+        for (size_t i = 0; i <= k; i++) {
+            double *row = factor + p2pi_triangle_at(dim, i, k);
+            const double rounded = spacing * (i < k ? rint(row[0] / spacing) : floor(row[0] / spacing));
+            const double multiple = (rounded - row[0]) / pivot[0];
+
+            for (size_t j = 1; j < dim - k; j++)
+                row[j] += multiple * pivot[j];
+            row[0] = rounded != 0 ? rounded : 0; /* the code has no negative zero */
+        }
+    }
+}
+
+size_t
+p2pi_factor_encode(size_t dim, const double *factor, uint8_t *code, size_t capacity)
+{
+    double column[P2PI_MATRIX_MOST], decoded[P2PI_MATRIX_MOST];
+    uint8_t bytes[COLUMN_BYTES];
+    size_t len = 0;
+
+    P2PI_ASSERT(dim <= P2PI_MATRIX_MOST && p2p_grid_bound(dim) <= sizeof bytes);
+    for (size_t k = 0; k < dim; k++) {
+        for (size_t i = 0; i <= k; i++)
+            column[i] = decoded[i] = factor[p2pi_triangle_at(dim, i, k)];
+        const size_t used = p2p_grid_encode(k + 1, decoded, spacing_for(column[k]), bytes);
+
+        if (used > capacity - len || memcmp(column, decoded, (k + 1) * sizeof *column) != 0)
+            return 0;
+        memcpy(code + len, bytes, used);
+        len += used;
+    }
+    return len;
+}
+
+bool
+p2pi_factor_decode(size_t dim, const uint8_t *code, size_t len, void *factor)
+{
+    double column[P2PI_MATRIX_MOST];
+    size_t at = 0;
+
+    P2PI_ASSERT(dim <= P2PI_MATRIX_MOST);
+    for (size_t k = 0; k < dim; k++) {
+        const size_t used = p2p_grid_decode(code + at, len - at, k + 1, column); /* rejects non-finite entries */
+
+        if (used == 0 || column[k] <= 0)
+            return false;
+        for (size_t i = 0; i <= k; i++)
+            memcpy((uint8_t *)factor + p2pi_triangle_at(dim, i, k) * sizeof *column, column + i, sizeof *column);
+        at += used;
+    }
+    return at == len;
+}

@@ -1,0 +1,454 @@
+/*
+ * A small gradient does not show a small error, and a method is slow if its variables are badly scaled. The measured
+ * curvature solves both problems. But a Hessian is expensive, and each new metric restarts the method, so the root
+ * must choose when they pay. PROTOCOL.md: "A check".
+ *
+ * The root of a check that has measured the curvature: it gets the estimate of the error, and decides about the next
+ * metric (core/preconditioner/precond.h).
+ *
+ * If the method has epochs, each check measures, except that a large table first waits for slow progress. Otherwise the
+ * cheap residual comes first, and the checks measure only after it has met the tolerance.
+ */
+#include "core/base/fail.h"
+#include "core/preconditioner/descent.h"
+#include "core/node/checks/check_state.h"
+#include "core/node/checks/preconditioning/factor_code.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    CYCLES_PRICE = 150, /* rounds that a run with sketches needs at least, on the tables of BENCH=large */
+    MATRIX_PRICE = 4    /* in rounds for each entry: a run needs a few Hessians, and each costs dim gradients */
+};
+
+/* ---- These numbers are tuned */
+
+/* Share of the move from the origin that each backtracking step but the last one keeps. */
+static const double BACKTRACK_SHARE = 0.25;
+/* Divisor of the step limit after an epoch that needed backtracking. */
+enum { LIMIT_SHRINK = 4 };
+/* Factor of the step limit after any other epoch. */
+enum { LIMIT_GROWTH = 2 };
+/* The step limit stays above 1 / (LIMIT_RANGE P2P_STEP_LIMIT_MAX). */
+enum { LIMIT_RANGE = 64 };
+/* The first check of a large table comes at the latest after CYCLES_PRICE hops divided by this. */
+static const double FIRST_DELAY_DIVISOR = 3.0;
+/* Hops of the shortest epoch with a matrix, in addition to one hop for each entry. */
+enum { SHORTEST_CYCLE = 16 };
+/* An epoch with a confirmed matrix is at most this multiple of the last one. */
+enum { CYCLE_GROWTH = 2 };
+/* A direction whose curvature is stretched by this factor costs the residual four digits of the error. */
+static const double HIDING_STRETCH = 1e4;
+/* Checks without progress that may follow each other at once, to confirm a matrix. */
+enum { REFINING_CHECKS = 3 };
+
+static bool
+has_cycles(const p2pi_optimality *self)
+{
+    return (self->flags & P2PI_CHECKS_CYCLES) != 0;
+}
+
+bool
+p2pi_check_measures(const p2pi_optimality *self)
+{
+    const bool is_due = p2pi_check_begins_with_cycle(self) || self->s->is_slow || self->s->is_close;
+
+    return self->sums.probes != NULL && (is_due || self->precond.head->cycle != 0);
+}
+
+/*
+ * With P2PI_CHECKS_WAIT, only a check can find that the run is slow and needs epochs. The first check therefore comes
+ * after a part of CYCLES_PRICE at the latest.
+ */
+double
+p2pi_check_first_delay_most(const p2pi_optimality *self)
+{
+    return self->flags & P2PI_CHECKS_WAIT ? CYCLES_PRICE / FIRST_DELAY_DIVISOR : INFINITY;
+}
+
+/*
+ * A large table knows good scales, and is often solved before a sketch could pay. So its first epoch waits. A relative
+ * figure begins near 1, which gives its mean rate so far. Test: tests/cli/cases/run-correlated-columns.
+ */
+bool
+p2pi_check_finds_slow(p2pi_optimality *self, const p2pi_findings *found)
+{
+    const double digits = -log(p2pi_residual_goal(self->problem));
+    const double missing = log(found->measure_value / found->goal);
+    const double spent = (double)self->s->copied - self->origin;
+
+    if (!(self->flags & P2PI_CHECKS_WAIT) || p2pi_check_measures(self))
+        return false;
+    self->s->is_slow = spent * missing > CYCLES_PRICE * fmax(digits - missing, 0);
+    return self->s->is_slow;
+}
+
+bool
+p2pi_check_has_curvature(const p2pi_optimality *self)
+{
+    const p2pi_curvature_head *head = &p2pi_probes_sums(self->sums.probes)->head;
+
+    return self->s->terms == self->node->tree.size && !(head->flags & P2PI_OTHER_PRECOND) &&
+           head->cycle == self->precond.head->cycle;
+}
+
+/* ---- the next metric */
+
+/*
+ * Returns true if a stationary point may still miss its goal, because x is mostly an offset (criterion_gradient.c), or
+ * because its residual has stopped above the level that a bound needs.
+ * The gradient of the present metric was rounded for the usual goal (check_rounding.c), so only a new epoch can come
+ * closer. Test: test_a_minimisation_discounts_the_offset.
+ */
+static bool
+needs_more_digits(const p2pi_optimality *self, const p2pi_newton_result *e)
+{
+    if (p2pi_check_needs_bound(self))
+        return e->residual <= p2pi_residual_goal(self->problem) && e->residual > self->s->history.residual / 2;
+    if (e->kind != P2PI_IS_STATIONARY || self->meets_tolerance)
+        return false;
+    return p2pi_check_span_share(self, p2pi_residual_goal(self->problem)) < 1;
+}
+
+/*
+ * Returns true if the epoch has solved the problem, or gains digits fast. A bound may need far more digits than a
+ * stationary point has, and has other units than the residual. So only residuals are compared.
+ * Test: test_a_slow_table_gets_its_epochs.
+ */
+static bool
+does_well(const p2pi_optimality *self, const p2pi_newton_result *e)
+{
+    if (e->kind == P2PI_IS_STATIONARY && !p2pi_check_needs_bound(self))
+        return true;
+    return e->residual < fmin(self->s->history.residual, 1) / P2PI_GOOD_GAIN;
+}
+
+/*
+ * Returns true if this check begins a new epoch. A restart loses the momentum of the method, so it needs a reason: a
+ * Hessian, backtracking, an iterate at the radius, or a gradient that was rounded too much. Otherwise the epoch
+ * continues while it gains digits fast. A large program then renews a metric that no longer fits (precond_staleness.c). Any
+ * other epoch continues until it is over, and longer if it keeps its sketch. A trial point is only a guess,
+ * so it begins an epoch only to leave a saddle. Tests: test_a_run_leaves_a_saddle_as_soon_as_a_trial_point_shows_it,
+ * a_restart_cycle_ends_early_at_its_radius.
+ */
+static bool
+renews(const p2pi_optimality *self, const p2pi_precond *next, const p2pi_newton_result *e, p2pi_fit fit)
+{
+    if (self->s->is_trial)
+        return e->kind == P2PI_IS_SADDLE;
+    if (next->head->asks_hessian || self->s->backtracks > 0 || e->is_at_radius || needs_more_digits(self, e))
+        return true;
+    if (self->repair.is_open && !self->meets_tolerance) /* a site that misses rounds counts only by the correction */
+        return true;
+    if (does_well(self, e))
+        return false;
+    if (p2pi_check_follows_fit(self) && self->precond.head->cycle != 0)
+        return fit.is_stale || fit.is_flat || self->s->order.rank > 0;
+    const bool keeps_sketch = self->precond.head->sketch_bytes > 0 && self->s->order.rank == 0;
+
+    return !keeps_sketch && p2pi_check_cycle_is_over(self);
+}
+
+/*
+ * Returns the longest step size of the next epoch, in variables whose curvature is about 1. If the functions of
+ * single nodes are not convex, such steps can make the nodes oscillate, and f rises. So the limit shrinks after
+ * backtracking, and otherwise recovers. Test: test_shorter_steps_hold_nodes_together_whose_functions_are_not_convex.
+ */
+static double
+step_limit(const p2pi_optimality *self)
+{
+    const double last = self->precond.head->cycle != 0 ? self->precond.head->step_limit : P2P_STEP_LIMIT_MAX;
+
+    return fmin(fmax(self->s->backtracks > 0 ? last / LIMIT_SHRINK : LIMIT_GROWTH * last,
+                     1.0 / (LIMIT_RANGE * P2P_STEP_LIMIT_MAX)),
+                P2P_STEP_LIMIT_MAX);
+}
+
+/* Returns the residual at which the run will end. A bound falls like its square, and may need far more digits. */
+static double
+final_residual(const p2pi_optimality *self, double residual)
+{
+    const double usual = p2pi_residual_goal(self->problem);
+
+    return p2pi_check_needs_bound(self) ? fmin(usual, residual / sqrt(self->s->history.excess[0])) : usual;
+}
+
+/* Only a stationary point may be one of many optima, so only then the matrix is worth its memory. */
+static void
+keep_replaced(p2pi_optimality *self, const p2pi_newton_result *e)
+{
+    const size_t entries = p2pi_triangle(self->node->dim);
+
+    if (e->kind != P2PI_IS_STATIONARY)
+        return;
+    if (self->precond.head->has_matrix && self->replaced.factor == NULL)
+        self->replaced.factor = p2pi_arena_array(self->node->arena, entries, sizeof(double));
+    self->replaced.made = self->s->check.made;
+    self->replaced.has_matrix = self->precond.head->has_matrix && self->replaced.factor != NULL;
+    if (self->replaced.has_matrix)
+        memcpy(self->replaced.factor, self->precond.factor, entries * sizeof(double));
+}
+
+/* residual: at the origin of the next metric; NaN: unknown. */
+static void
+renew(p2pi_optimality *self, const p2pi_precond *next, double residual)
+{
+    next->head->step_limit = step_limit(self);
+    p2pi_check_round_gradient(self, next, final_residual(self, residual));
+    p2pi_check_publish_precond(self, next);
+}
+
+/*
+ * Returns true if the run would need more hops than a matrix costs. The residual begins near 1. At a linear rate that
+ * reaches the goal within this price, it would now be goal^(spent / price). Test:
+ * test_a_slow_run_gets_a_matrix_and_resumes_with_it.
+ */
+static bool
+is_slow(const p2pi_optimality *self, p2pi_demand demand, double residual)
+{
+    const double dim = (double)self->node->dim;
+    const double spent = (double)self->s->hops - self->origin;
+    const double goal = isnan(demand.tolerance) ? p2pi_residual_goal(self->problem) : demand.tolerance;
+
+    return spent >= dim && !self->meets_tolerance && residual > pow(goal, spent / (MATRIX_PRICE * dim));
+}
+
+/*
+ * Returns true if the metric stretches a direction so much that a small residual can hide a large error along it.
+ * Test: test_a_stretched_direction_solves_a_regression_with_a_year.
+ */
+static bool
+hides_error(const p2pi_optimality *self)
+{
+    const p2pi_hessian_sketch *u = self->flat != NULL ? &self->flat->map->u : NULL;
+
+    return u != NULL && u->head->count > 0 && u->values[0] > HIDING_STRETCH;
+}
+
+/*
+ * A small problem always gets a matrix. One of medium size gets it only if the scales are not enough: the run is
+ * slow, rounding keeps its residual above the tolerance, or its residual says little. Test: test_rounding_brings_a_matrix.
+ */
+static bool
+needs_matrix(const p2pi_optimality *self, p2pi_demand demand, const p2pi_newton_result *e)
+{
+    if (self->node->dim <= P2PI_SMALL_MOST)
+        return true;
+    if (self->node->dim > P2PI_MATRIX_MOST || self->s->is_trial)
+        return false;
+    if (e->kind == P2PI_IS_STATIONARY)
+        return hides_error(self);
+    return e->kind == P2PI_IS_IMPRECISE || is_slow(self, demand, e->residual);
+}
+
+/*
+ * Let the next checks measure the Hessian. The verdict waits for it. Its figures cannot be compared with the
+ * residuals so far, so the history begins again.
+ */
+static void
+ask_for_hessian(p2pi_optimality *self, const p2pi_precond *next, p2pi_newton_result *e)
+{
+    next->head->asks_hessian = true;
+    e->kind = P2PI_UNSOLVED;
+    self->s->history = (p2pi_check_history){ 0 };
+}
+
+static void
+note_residual(p2pi_optimality *self, double residual)
+{
+    p2pi_check_history *history = &self->s->history;
+
+    if (!self->s->is_trial && (history->residual == 0 || residual < history->residual))
+        history->residual = residual;
+}
+
+/*
+ * Long probes repair a step size that has collapsed, and stay while they find steeper entries. Otherwise they cost rounds.
+ * A short epoch cannot afford to lose the progress since its check, so the nodes keep it unless f has risen lately,
+ * or a site has missed rounds.
+ */
+static void
+complete_precond(p2pi_optimality *self, const p2pi_precond *next, p2pi_fit fit, bool keeps_long_probes)
+{
+    p2pi_check_attach_sketch(self, next, fit.is_stale);
+    if (!p2pi_check_follows_fit(self))
+        return;
+    next->head->asks_long_probes =
+        (fit.has_collapsed || keeps_long_probes) && p2pi_sketch_kind_of(next) != P2PI_PLAIN_UNITS;
+    next->head->continues = step_limit(self) == P2P_STEP_LIMIT_MAX && !self->repair.is_open;
+}
+
+/*
+ * Scales that long probes have shortened make any gradient look small, so they give no verdict. If they would, the next
+ * metric asks for no such probes. A matrix would not outlast a stale metric.
+ */
+static void
+choose_precond(p2pi_optimality *self, p2pi_demand demand, const p2pi_precond *next, p2pi_newton_result *e)
+{
+    const bool is_blurred = (p2pi_probes_sums(self->sums.probes)->head.flags & P2PI_BLURRED) != 0;
+    const bool is_withheld = is_blurred && e->kind != P2PI_UNSOLVED;
+    p2pi_fit fit = p2pi_check_fit(self, next, e);
+
+    if (is_withheld) {
+        e->kind = P2PI_UNSOLVED;
+        fit.has_collapsed = false;
+    }
+    if (!next->head->asks_hessian && !fit.is_stale && needs_matrix(self, demand, e))
+        ask_for_hessian(self, next, e);
+    const bool is_renewed = renews(self, next, e, fit) || (is_withheld && !self->s->is_trial);
+
+    p2pi_check_plan_fit(self, fit, e->residual, is_renewed);
+    note_residual(self, e->residual);
+    if (self->is_sketching)
+        self->s->sketched_at = self->node->round;
+    if (!is_renewed)
+        return;
+    if (!next->head->asks_hessian)
+        complete_precond(self, next, fit, is_blurred && !is_withheld);
+    if (next->head->has_matrix) /* only now, because the stopping criterion uses the unrounded factor */
+        p2pi_factor_round(next->dim, next->factor);
+    keep_replaced(self, e);
+    renew(self, next, e->residual);
+}
+
+p2p_status
+p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_result *out)
+{
+    const size_t dim = self->node->dim;
+    const bool has_hessian = p2pi_curvature_has_hessian(p2pi_probes_sums(self->sums.probes));
+    const size_t of_sketch = has_hessian ? 0 : p2pi_sketch_bytes_most(dim);
+    const size_t bytes = 2 * dim * sizeof(double) + p2pi_precond_bytes(dim, has_hessian) + of_sketch;
+    double *memory = malloc(bytes);
+    p2pi_measurement m = { self->problem, p2pi_probes_sums(self->sums.probes), self->s->evidence.weight, memory,
+                           NULL };
+    p2pi_precond next;
+    p2p_status st;
+
+    if (memory == NULL)
+        return p2pi_fail_memory("metric", bytes);
+    m.g = memory + dim;
+    next = p2pi_precond_in(memory + 2 * dim, dim, has_hessian);
+    p2p_vec_convert((p2p_vec){ m.x, dim, P2P_F64 }, p2p_view_of(self->point));
+    p2p_vec_convert((p2p_vec){ m.g, dim, P2P_F64 }, p2p_view_of(self->sum));
+    st = p2pi_newton_estimate(&m, &self->precond, demand, &next, out);
+    if (st == P2P_OK && !has_hessian)
+        p2pi_sketch_units_learn(&self->s->units, &m, &self->precond);
+    if (st == P2P_OK)
+        choose_precond(self, demand, &next, out);
+    free(memory);
+    return st;
+}
+
+/*
+ * Returns true if the estimated error already meets the tolerance, as it does after a warm start, but no second Hessian
+ * has confirmed the curvature. More rounds would gain nothing. Test: test_a_warm_start_costs_less.
+ */
+static bool
+lacks_only_confirmation(const p2pi_optimality *self, const p2pi_newton_result *e)
+{
+    const double goal = p2pi_check_tolerance_or(self, p2pi_newton_goal(self->problem));
+
+    return !e->is_confirmed && e->error <= goal && !p2pi_check_needs_bound(self);
+}
+
+/*
+ * A matrix is unreliable until two checks agree on it. So its epochs are short until then, and can afterwards double
+ * in length. Without epochs, a few checks follow each other at once, because they only refine the matrix. A check
+ * that has made progress is also followed at once if its error estimate is missing or lacks only confirmation.
+ */
+double
+p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_result *e, double usual)
+{
+    const double shortest = SHORTEST_CYCLE + (double)self->node->dim;
+    const double last = self->s->history.at[0] - self->s->history.at[1];
+
+    if (self->node->dim > P2PI_SMALL_MOST && !self->precond.head->asks_hessian)
+        return self->s->history.fit.delay > 0 ? fmin(usual, self->s->history.fit.delay) : usual;
+    if ((isnan(e->error) || lacks_only_confirmation(self, e)) && self->s->history.since == 0)
+        return 0;
+    if (has_cycles(self))
+        return e->is_confirmed && !e->is_at_radius ? fmax(fmin(usual, CYCLE_GROWTH * last), shortest) : shortest;
+    return !e->is_confirmed && self->s->history.since < REFINING_CHECKS ? 0 : usual;
+}
+
+/* ---- backtracking */
+
+/*
+ * Returns true if the point is the result of an epoch. The solution of a run that resumes is not: it has passed the
+ * test of descent before. Test: a_resumed_solution_does_not_backtrack.
+ */
+static bool
+ends_cycle(const p2pi_optimality *self)
+{
+    return p2pi_optimality_precond(self) != NULL && !self->repeats;
+}
+
+bool
+p2pi_check_rises(const p2pi_optimality *self)
+{
+    if (!ends_cycle(self) || self->s->backtracks == P2PI_BACKTRACKS_MOST || !p2pi_check_has_curvature(self))
+        return false;
+    return !p2pi_descends(self->problem, &self->precond, &p2pi_probes_sums(self->sums.probes)->head,
+                          p2p_view_of(self->point), p2p_view_of(self->sum), self->s->evidence.weight);
+}
+
+/*
+ * The gradient of a node may not be finite even at the origin. Each check would then backtrack in vain, for ever. So
+ * the root begins a new epoch after the last backtracking step, in which that node fails.
+ * Test: test_a_run_fails_if_its_origin_has_lost_its_gradient.
+ */
+bool
+p2pi_check_reject_point(p2pi_optimality *self)
+{
+    if (!ends_cycle(self) || self->s->is_trial)
+        return false;
+    if (self->s->backtracks < P2PI_BACKTRACKS_MOST)
+        return true;
+    renew(self, &self->precond, NAN);
+    return false;
+}
+
+/*
+ * The metric holds only near its origin, so an epoch can overshoot. As in a line search, the root then shortens the
+ * move. Test: test_the_check_shortens_a_move_that_overshoots.
+ */
+void
+p2pi_check_backtrack(p2pi_optimality *self)
+{
+    const double share = self->s->backtracks + 1 < P2PI_BACKTRACKS_MOST ? BACKTRACK_SHARE : 0;
+
+    for (size_t k = 0; k < self->node->dim; k++) {
+        const double c_k = self->precond.origin[k];
+
+        p2p_vec_set(self->sum, k, c_k + share * (p2p_vec_get(p2p_view_of(self->point), k) - c_k));
+    }
+    p2pi_limits_fix_rounding(self->problem, self->sum);
+    self->s->backtracks++;
+}
+
+/* The root replaces its metric in the last check too. The other nodes never get that one, and all need equal numbers. */
+double *
+p2pi_optimality_hessian(const p2pi_optimality *self)
+{
+    if (self == NULL || self->precond.head == NULL)
+        return NULL;
+    const bool is_private = p2pi_check_has_private_precond(self);
+    const bool has_matrix = is_private ? self->replaced.has_matrix : self->precond.head->has_matrix != 0;
+    const double *r = is_private ? self->replaced.factor : self->precond.factor;
+    const size_t n = self->precond.dim;
+    double *hessian = has_matrix ? calloc(n * n, sizeof *hessian) : NULL;
+
+    for (size_t i = 0; hessian != NULL && i < n; i++)
+        for (size_t j = i; j < n; j++)
+            for (size_t k = i; k < n; k++)
+                hessian[j * n + k] += r[p2pi_triangle_at(n, i, j)] * r[p2pi_triangle_at(n, i, k)];
+    return hessian;
+}
+
+bool
+p2pi_check_has_private_precond(const p2pi_optimality *self)
+{
+    return self->s->wave == P2PI_WAVE_END && self->replaced.made != 0 && self->replaced.made == self->s->result.made;
+}

@@ -1,0 +1,129 @@
+/* The rules of check_schedule.h. Tests: few_checks_find_the_end, the_speed_shows_the_first_and_the_last_check. */
+#include "core/node/checks/stopping/check_schedule.h"
+
+#include <math.h>
+
+/* ---- These numbers are tuned */
+
+/* The first check is due when the speed has fallen to this fraction. A bound has then gained about three digits. */
+static const double FIRST_SLOWDOWN = 1.0 / 32;
+/* A figure counts as progress if it is below this share of the last figure that did. */
+static const double PROGRESS = 0.9;
+/* Checks without progress that a stalled or hopeless run has at least. */
+enum { IDLE_CHECKS = 2 };
+/* A run has stalled at this multiple of the time of its last progress. */
+static const double STALLED_AFTER = 1.5;
+/* A run is hopeless at this multiple of the time of its last progress. */
+enum { HOPELESS_AFTER = 3 };
+/* Even with cheap checks, the cap of the delay is at least the time so far divided by this. */
+enum { DELAY_DIVISOR = 20 };
+/* Even with expensive checks, that cap is at most the time so far divided by this. */
+enum { LONGEST_DELAY_DIVISOR = 2 };
+/* A delay of this multiple of the cost of a check makes the checks 1 % of the run. */
+enum { HOPS_PER_COST = 100 };
+/* The next check aims at the goal divided by this, so that it does not just miss it. */
+static const double GOAL_MARGIN = 1.1;
+/* The speed is a mean over at least the time so far divided by this. */
+enum { WATCH_DIVISOR = 32 };
+
+void
+p2pi_check_record(p2pi_check_history *self, double at, double bound, double goal)
+{
+    self->motion.misses += self->motion.has_hurried && self->at[0] > 0;
+    self->motion.has_hurried = false;
+    self->motion.checked = self->motion.speed;
+    self->at[1] = self->at[0];
+    self->at[0] = at;
+    self->excess[1] = self->excess[0];
+    self->excess[0] = bound / goal;
+    self->since++;
+    if (!(self->least > 0) || bound < PROGRESS * self->least) {
+        self->least = bound;
+        self->least_at = at;
+        self->since = 0;
+    }
+}
+
+bool
+p2pi_check_has_stalled(const p2pi_check_history *self)
+{
+    return self->since >= IDLE_CHECKS && self->at[0] >= STALLED_AFTER * self->least_at;
+}
+
+bool
+p2pi_check_is_hopeless(const p2pi_check_history *self)
+{
+    return self->since >= IDLE_CHECKS && self->at[0] >= HOPELESS_AFTER * self->least_at;
+}
+
+/*
+ * The next check is where a linear rate would reach the goal. A noisy bound can suggest a wrong rate, so the
+ * delay is at most half of the run, and less if checks then cost at most 1 %.
+ * The shortest delay balances the cost of checks against that of needless rounds, as in Young, CACM 17(9), 1974.
+ */
+double
+p2pi_check_delay(const p2pi_check_history *self, double now, double cost)
+{
+    const double excess = self->excess[0];
+    double delay =
+        excess <= 1 ? 0 : fmin(now / LONGEST_DELAY_DIVISOR, fmax(now / DELAY_DIVISOR, HOPS_PER_COST * cost));
+
+    if (excess > 1 && self->excess[1] > excess) {
+        const double rate = log(self->excess[1] / excess) / (self->at[0] - self->at[1]);
+
+        delay = fmin(delay, self->at[0] + log(GOAL_MARGIN * excess) / rate - now);
+    }
+    return fmax(delay, fmax(cost, sqrt(2 * cost * now)));
+}
+
+/* ---- the speed of the iterate */
+
+/* The distance of two sketches is about that of their vectors. Source: Alon, Matias, Szegedy, STOC 1996. */
+void
+p2pi_check_watch(p2pi_check_history *self, p2p_view x, double now, double shortest)
+{
+    p2pi_check_motion *m = &self->motion;
+    double sketch[P2PI_SKETCH_SUMS] = { 0 }, squares = 0;
+
+    if (m->at > 0 && now - m->at < fmax(shortest, now / WATCH_DIVISOR))
+        return;
+    for (size_t i = 0; i < x.dim; i++) {
+        const uint64_t hash = (uint64_t)i * i * 0x9e3779b97f4a7c15;
+
+        sketch[i % P2PI_SKETCH_SUMS] += (1 - 2 * (double)(hash >> 63)) * p2p_vec_get(x, i);
+    }
+    for (size_t k = 0; k < P2PI_SKETCH_SUMS; k++) {
+        squares += (sketch[k] - m->sketch[k]) * (sketch[k] - m->sketch[k]);
+        m->sketch[k] = sketch[k];
+    }
+    if (m->at > 0)
+        m->speed = sqrt(squares) / (now - m->at);
+    m->fastest = fmax(m->fastest, m->speed);
+    m->at = now;
+}
+
+/*
+ * Returns true if the last figure, scaled by the fall of the speed since then, is at most half of the goal. The
+ * iterate may slow down for another reason, so each early check that has missed the goal doubles this margin. Test:
+ * a_misleading_speed_causes_few_checks.
+ */
+static bool
+expects_goal(const p2pi_check_history *self, bool is_bound)
+{
+    const p2pi_check_motion *m = &self->motion;
+    const double slowdown = m->speed / m->checked;
+    const double excess = self->excess[0] * (is_bound ? slowdown * slowdown : slowdown);
+
+    return self->excess[0] > 1 && excess * exp2(1 + m->misses) <= 1;
+}
+
+bool
+p2pi_check_hurry(p2pi_check_history *self, bool is_bound)
+{
+    p2pi_check_motion *m = &self->motion;
+
+    if (m->has_hurried)
+        return false;
+    m->has_hurried = self->at[0] > 0 ? expects_goal(self, is_bound) : m->speed < FIRST_SLOWDOWN * m->fastest;
+    return m->has_hurried;
+}

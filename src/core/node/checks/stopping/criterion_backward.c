@@ -1,0 +1,40 @@
+/*
+ * The entries of a game have different units, so a norm of all residuals could hide an entry that is not solved.
+ *
+ * In the epochs of a game, the figure is the largest backward error of an entry (core/problem/backward_error.h).
+ */
+#include "core/node/checks/stopping/criteria.h"
+#include "core/problem/backward_error.h"
+#include "core/problem/call_checks.h"
+
+#include <math.h>
+#include <p2popt/unstable/problem_details.h>
+
+static uint32_t
+block_with(const p2p_problem *problem, size_t entry)
+{
+    return p2pi_residual_blocks(problem) > 1 ? (uint32_t)p2pi_layer_of_entry(problem, entry) : 0;
+}
+
+/*
+ * One entry can keep the largest error at 1 until the end, which would look like a stall. So the history records the
+ * mean error of the entries. Test: one_unsolved_entry_of_a_game_is_no_stall.
+ */
+p2p_status
+p2pi_assess_backward(p2pi_optimality *self, p2pi_assessment *a)
+{
+    const p2p_view x = p2p_view_of(self->point), f = p2p_view_of(self->sum);
+    const double *sizes = p2pi_game_probes_sizes(&self->game->probes, self->s->evidence.weight);
+    const p2pi_backward_error error = p2pi_backward_error_at(self->problem, x, f, sizes);
+
+    a->measure_value = error.largest;
+    a->found = (p2pi_findings){ error.largest, p2pi_residual_goal(self->problem), NAN, P2P_MEASURE_RESIDUAL,
+                                .block = block_with(self->problem, error.entry) };
+    a->goal = p2pi_check_tolerance_or(self, a->found.goal);
+    p2pi_check_note_progress(self, error.mean, a->goal);
+    if (!p2pi_meets_goal(a) && p2pi_check_has_stalled(&self->s->history))
+        a->found.unsolved = 1 + (uint64_t)error.entry;
+    if (!self->problem->domain.bounded)
+        return P2P_OK;
+    return p2p_problem_duality_gap(self->problem, x, f, &a->found.duality_gap);
+}

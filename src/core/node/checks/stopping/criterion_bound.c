@@ -1,0 +1,70 @@
+/*
+ * A small gradient alone does not show that f is near its minimum. With a strong convexity mu, it does.
+ *
+ * If the sums prove a curvature, the figure is a bound on f(x) - f* (core/problem/bound.h).
+ */
+#include "core/node/checks/stopping/criteria.h"
+
+#include <math.h>
+
+/*
+ * The tolerance auto accepts a bound that rounding keeps from falling.
+ * Test: test_a_bound_that_stalls_near_its_floor_is_accepted.
+ */
+static bool
+is_at_floor(const p2pi_optimality *self, const p2pi_bound *b)
+{
+    return isnan(self->node->values->tolerance) && p2pi_check_has_stalled(&self->s->history) &&
+           p2pi_bound_is_near_floor(self->problem, b);
+}
+
+/*
+ * A bound with a limit holds only near the optimum. With a tiny mu, rounding keeps it above its limit or its goal, and a
+ * run at its optimum would never end. So a stall at a small residual lets the next checks estimate the error instead.
+ * Test: tests/cli/cases/run-newton-ends.
+ */
+static void
+doubt_bound(p2pi_optimality *self, double residual)
+{
+    p2pi_check_progress *s = self->s;
+
+    if (s->is_close || !p2pi_check_has_stalled(&s->history) || !(residual <= p2pi_residual_goal(self->problem)))
+        return;
+    s->is_close = true;
+    s->history = (p2pi_check_history){ 0 };
+}
+
+/*
+ * A bound holds only if it is within b.limit. Until then the check has no figure, and reports show the residual. At a
+ * huge point the goal may overflow, which must not give a success. Test: test_a_goal_that_has_overflowed_is_not_met.
+ */
+p2p_status
+p2pi_assess_bound(p2pi_optimality *self, p2pi_assessment *a)
+{
+    p2pi_check_progress *s = self->s;
+    p2pi_residual residual = { .of_blocks.value = NAN };
+    p2pi_bound b;
+
+    P2P_TRY(
+        p2pi_bound_at(self->problem, p2p_view_of(self->point), &s->evidence, p2p_view_of(self->sum), self->work, &b));
+    if (s->is_close && b.error > b.limit)
+        return p2pi_assess_residual(self, a);
+    if (isfinite(b.limit) || isnan(b.error))
+        P2P_TRY(p2pi_check_sums_residual(&self->sums, &residual, &a->found));
+    if (b.error <= b.limit) {
+        if (s->first == 0 && isfinite(b.error))
+            s->first = fmin(b.error, b.size);
+        p2pi_bound_raise_floor(self->problem, s->first, &b);
+        a->measure_value = b.error;
+        a->found = (p2pi_findings){ b.error, b.goal, NAN, .measure = P2P_MEASURE_BOUND };
+    }
+    a->goal = fmin(b.limit, p2pi_check_tolerance_or(self, b.goal));
+    p2pi_check_note_progress(self, b.error, a->goal);
+    if (is_at_floor(self, &b))
+        a->goal = fmax(a->goal, a->measure_value);
+    if (isinf(a->goal)) /* it has overflowed, and any point would meet it */
+        a->goal = 0;
+    if (!p2pi_meets_goal(a))
+        doubt_bound(self, residual.of_blocks.value);
+    return P2P_OK;
+}

@@ -1,0 +1,58 @@
+/* A mean gradient gives a bound or a residual. If the check has measured the curvature, the Newton step follows. */
+#include "core/node/checks/stopping/criteria.h"
+
+#include <float.h>
+#include <math.h>
+
+/* A Newton step below this many rounding errors of x, in the preconditioned norm, is noise. Chosen empirically. */
+enum { STEP_ROUNDINGS = 16 };
+
+/*
+ * Returns true if noise keeps the run from coming closer. A game can also stall on its way.
+ *
+ * An offset can inflate the measured noise, so a check without progress must confirm it, unless the Newton step is as
+ * small as the rounding errors of x. Without this exception, a run that starts at the optimum would need another restart
+ * cycle, because an x that has not moved looks like a pure offset.
+ * Tests: test_a_minimisation_discounts_the_offset, test_a_warm_start_costs_less.
+ */
+static bool
+is_at_noise(const p2pi_optimality *self, const p2pi_assessment *a)
+{
+    if (a->estimate.is_at_noise)
+        return self->s->history.since > 0 || a->estimate.progress <= STEP_ROUNDINGS * DBL_EPSILON;
+    if (!p2pi_check_has_stalled(&self->s->history))
+        return false;
+    return self->game != NULL ? self->game->s->has_stopped : !(self->problem->flags & P2P_PROBLEM_GAME);
+}
+
+/*
+ * A residual and a Newton step are relative to x. If x is mostly an offset, a useless point meets the goal. The
+ * figure is then relative to the spans (core/problem/spans.h), until the run has reached its noise.
+ * Test: test_a_minimisation_discounts_the_offset.
+ */
+static void
+discount_offset(p2pi_optimality *self, p2pi_assessment *a)
+{
+    const double goal = p2pi_check_tolerance_or(self, a->found.goal);
+    const double share = p2pi_check_span_share(self, fmin(goal, a->found.goal));
+
+    if (share == 1 || a->measure_value <= share * goal || is_at_noise(self, a))
+        return;
+    a->measure_value /= share;
+    a->found.measure_value = a->measure_value;
+    a->goal = goal;
+}
+
+p2p_status
+p2pi_assess_gradient(p2pi_optimality *self, p2pi_assessment *a)
+{
+    if (p2pi_evidence_has_bound(self->problem, &self->s->evidence))
+        P2P_TRY(p2pi_assess_bound(self, a));
+    else
+        P2P_TRY(p2pi_assess_residual(self, a));
+    if (self->s->measures && !p2pi_meets_goal(a))
+        P2P_TRY(p2pi_assess_newton(self, a));
+    if (p2pi_meets_goal(a) && a->found.measure != P2P_MEASURE_BOUND)
+        discount_offset(self, a);
+    return P2P_OK;
+}

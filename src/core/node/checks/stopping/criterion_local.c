@@ -1,0 +1,39 @@
+/*
+ * With local variables, the nodes have no common x whose gradient could be tested. The figure is therefore the norm
+ * of the residuals of all nodes (core/problem/local_evidence.h).
+ */
+#include "core/node/checks/stopping/criteria.h"
+#include "core/problem/local_evidence.h"
+
+#include <math.h>
+
+/*
+ * Budgets that cannot be met end the run with an error. But absent nodes may return with their shares, so a check
+ * without them only gives one warning. Test: test_a_budget_that_needs_an_absent_node_gives_only_a_warning.
+ */
+static p2p_status
+check_budgets(p2pi_optimality *self)
+{
+    const p2p_status st = p2pi_local_feasibility(self->problem, self->point.data, &self->s->evidence, self->sum.data);
+
+    if (st == P2P_OK || self->s->terms == p2p_swarm_size(self->node->swarm))
+        return st;
+    if (!self->local.has_warned)
+        p2pi_node_log(self->node, P2P_LOG_WARNING, "with only %zu nodes reachable, %s", (size_t)self->s->terms,
+                      p2p_last_error());
+    self->local.has_warned = true;
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_assess_local(p2pi_optimality *self, p2pi_assessment *a)
+{
+    const p2pi_bound b = p2pi_local_bound(&self->s->evidence);
+
+    a->measure_value = b.error;
+    a->goal = p2pi_check_tolerance_or(self, b.goal);
+    a->found =
+        (p2pi_findings){ b.error, b.goal, NAN, .measure = isnan(b.error) ? P2P_MEASURE_NONE : P2P_MEASURE_RESIDUAL };
+    p2pi_check_note_progress(self, a->measure_value, a->goal);
+    return check_budgets(self);
+}

@@ -1,0 +1,71 @@
+/*
+ * A game, or a minimisation without a known mu, has no bound on its error. The figure is then a relative residual
+ * (core/problem/residual.h). If the checks can measure the curvature, a small residual only starts that measurement.
+ */
+#include "core/node/checks/stopping/criteria.h"
+
+#include <math.h>
+
+/*
+ * The entries count only if the blocks meet the goal. An entry that tends to 0 would otherwise hide all progress. A
+ * weak entry that is not solved must still prevent a success.
+ * Test: test_a_weak_entry_that_is_not_solved_gives_no_success.
+ */
+static void
+find_unsolved(const p2pi_largest_residual *r, double goal, p2pi_findings *found)
+{
+    if (!(found->measure_value <= goal && r->value > goal))
+        return;
+    found->measure_value = r->value;
+    found->block = (uint32_t)r->block;
+    found->unsolved = 1 + (uint64_t)r->entry;
+}
+
+/*
+ * Returns true if the run has stalled with half of the digits, so that a Newton step should decide. Rounding can keep
+ * the residual above its goal, although the error is small.
+ * Test: test_floats_within_a_program_with_constants_converge.
+ */
+static bool
+has_stalled_close(const p2pi_optimality *self, const p2pi_assessment *a)
+{
+    return p2pi_check_sums_prefer_curvature(&self->sums) && p2pi_check_has_stalled(&self->s->history) &&
+           a->measure_value <= sqrt(p2pi_residual_goal(self->problem));
+}
+
+/*
+ * A small residual does not show a small error. The next checks estimate it, if the problem is small enough.
+ * Test: test_a_small_residual_is_no_success.
+ */
+static void
+doubt_residual(p2pi_optimality *self, p2pi_assessment *a)
+{
+    if (!p2pi_check_sums_prefer_curvature(&self->sums)) {
+        a->found.measure = P2P_MEASURE_GRADIENT;
+        return;
+    }
+    a->measure_value = NAN;
+    a->found = (p2pi_findings){ 0 };
+    self->s->is_close = true;
+    self->s->history = (p2pi_check_history){ 0 };
+}
+
+p2p_status
+p2pi_assess_residual(p2pi_optimality *self, p2pi_assessment *a)
+{
+    const double loosest = p2pi_check_sums_goal(&self->sums, INFINITY);
+    p2pi_residual r;
+
+    P2P_TRY(p2pi_check_sums_residual(&self->sums, &r, &a->found));
+    a->goal = p2pi_check_sums_goal(&self->sums, self->node->values->tolerance);
+    find_unsolved(&r.of_entries, a->goal, &a->found);
+    a->found.measure_value = fmax(a->found.measure_value, r.of_free_entries);
+    if (self->s->measures) /* the Newton step decides */
+        return P2P_OK;
+    p2pi_check_note_progress(self, r.of_blocks.value, a->goal);
+    if (a->found.unsolved == 0 && r.of_blocks.value <= loosest)
+        a->measure_value = a->found.measure_value;
+    if (p2pi_has_limits(self->problem) && (p2pi_meets_goal(a) || has_stalled_close(self, a)))
+        doubt_residual(self, a);
+    return P2P_OK;
+}

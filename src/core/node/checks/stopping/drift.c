@@ -1,0 +1,163 @@
+/* The two tests of drift.h. Here, an entry is the sum of a group of `stride` entries of the iterate. */
+#include "core/node/checks/stopping/drift.h"
+
+#include <math.h>
+#include <string.h>
+#include <sys/param.h>
+
+/* Factor by which the distance from the start grows in the second half of a run that travels. Tuned. */
+enum { TRAVEL = 2 };
+
+enum {
+    GROUPS = 1024,    /* of a minimisation, at most; a limit for the memory */
+    BLOCKS = 20,      /* in the second half, as is usual for the method of batch means */
+    LEAST_BLOCKS = 8, /* below this, a standard error is too uncertain */
+};
+
+/* In standard errors. With 20 blocks, an entry on a random walk exceeds it with the probability 1e-5 (Student's t). */
+static const double SIGNIFICANT = 6;
+/* Above SIGNIFICANT, this probability falls at least with this power of the limit. */
+static const double TAIL_POWER = 12;
+
+typedef struct {
+    double start, last;  /* x_k in the first round, and at the end of the last block */
+    double sum, squares; /* of its moves in the blocks */
+} watched_entry;
+
+struct p2pi_drift {
+    size_t count, stride;
+    uint32_t limit;        /* of the rounds. A checkpoint has this member and all that follows */
+    uint32_t first;        /* round that this node has seen; 0: none */
+    uint32_t late, blocks; /* complete rounds and blocks of the second half */
+    uint32_t is_whole;     /* the node has seen the first and the last round of the run */
+    uint32_t has_turned;   /* in the second half, the distance has not grown in some round */
+    double half, distance; /* from the start: at the beginning of the second half, and now */
+    watched_entry of[];
+};
+
+p2pi_drift *
+p2pi_drift_new(p2pi_arena *arena, size_t dim, bool is_game)
+{
+    const size_t stride = is_game ? 1 : dim / GROUPS + 1;
+    const size_t count = (dim + stride - 1) / stride;
+    p2pi_drift *self = p2pi_arena_take(arena, sizeof *self + count * sizeof *self->of);
+
+    if (self == NULL)
+        return NULL;
+    self->count = count;
+    self->stride = stride;
+    return self;
+}
+
+void *
+p2pi_drift_memory(p2pi_drift *self, size_t *bytes)
+{
+    *bytes = sizeof *self - offsetof(p2pi_drift, limit) + self->count * sizeof *self->of;
+    return (uint8_t *)self + offsetof(p2pi_drift, limit);
+}
+
+/* A run that resumes with another limit has another second half. */
+static void
+start_over(p2pi_drift *self, uint32_t limit)
+{
+    size_t bytes;
+    void *state = p2pi_drift_memory(self, &bytes);
+
+    memset(state, 0, bytes);
+    self->limit = limit;
+}
+
+/* The weights differ, so that opposite moves of two entries do not cancel. */
+static double
+entry_of(const p2pi_drift *self, p2p_view x, size_t k)
+{
+    const size_t first = k * self->stride, end = MIN(first + self->stride, x.dim);
+    const double rise = 1 / (double)self->stride;
+    double sum = 0;
+
+    for (size_t i = first; i < end; i++)
+        sum += (1 + rise * (double)(i - first)) * p2p_vec_get(x, i);
+    return sum;
+}
+
+/* For the test of travel: measure the distance from the start, and note if it has not grown. */
+static void
+note_distance(p2pi_drift *self, p2p_view x)
+{
+    double distance = 0;
+
+    for (size_t k = 0; k < self->count; k++)
+        distance += fabs(entry_of(self, x, k) - self->of[k].start);
+    if (self->late == 0)
+        self->half = distance;
+    else if (distance <= self->distance)
+        self->has_turned = true;
+    self->distance = distance;
+}
+
+/*
+ * For the test against noise: add the move of each entry in this block. The first call only marks the start of a
+ * block.
+ */
+static void
+end_block(p2pi_drift *self, p2p_view x)
+{
+    for (size_t k = 0; k < self->count; k++) {
+        watched_entry *e = &self->of[k];
+        const double move = self->late > 0 ? entry_of(self, x, k) - e->last : 0;
+
+        e->sum += move;
+        e->squares += move * move;
+        e->last = entry_of(self, x, k);
+    }
+    self->blocks += self->late > 0;
+}
+
+void
+p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit)
+{
+    if (self->limit != limit)
+        start_over(self, limit);
+    if (self->first == 0) {
+        self->first = round;
+        for (size_t k = 0; k < self->count; k++)
+            self->of[k].start = entry_of(self, x, k);
+    }
+    self->is_whole = self->first == 1 && round >= limit;
+
+    const uint32_t half = limit > self->first ? (limit - self->first) / 2 : 0;
+
+    if (round < self->first + half)
+        return;
+    note_distance(self, x);
+    if (self->late % MAX(1, half / BLOCKS) == 0)
+        end_block(self, x);
+    self->late++;
+}
+
+bool
+p2pi_drift_travels(const p2pi_drift *self)
+{
+    if (self->late < 2)
+        return self->is_whole;
+    return !self->has_turned && self->distance > TRAVEL * self->half;
+}
+
+/* The limit grows above GROUPS entries, so that a longer vector has no more false alarms. */
+bool
+p2pi_drift_exceeds_noise(const p2pi_drift *self)
+{
+    const double n = self->blocks;
+    const double limit = SIGNIFICANT * pow(fmax(1, (double)self->count / GROUPS), 1 / TAIL_POWER);
+
+    if (self->blocks < LEAST_BLOCKS)
+        return self->is_whole;
+    for (size_t k = 0; k < self->count; k++) {
+        const double mean = self->of[k].sum / n;
+        const double variance = fmax(0, self->of[k].squares - n * mean * mean) / (n - 1);
+
+        if (fabs(mean) > limit * sqrt(variance / n))
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,162 @@
+#include "core/node/checks/stopping/slope_test.h"
+
+#include <float.h>
+#include <math.h>
+#include <string.h>
+
+enum {
+    HALF = P2PI_SLOPE_DRAWS / 2, /* the first draws give a direction, and the others measure the noise along it */
+    USUAL_BATCH = 16             /* rows, if the program does not declare them */
+};
+
+/* A better model would remove about a tenth of the loss. */
+static const double STEEP = 0.1;
+
+/* The numbers in `sums`. Two numbers for each entry follow: the mean, and the mean square for single rows. */
+enum { SITES, CORRELATIONS, ENTRIES };
+
+typedef struct {
+    double sum, squares;
+} draw_sums;
+
+struct p2pi_slope_test {
+    size_t dim;
+    double batch;
+    double *sums;    /* over the sites */
+    draw_sums along; /* of the slopes of this site along its direction */
+    struct {
+        draw_sums g;
+        double direction;
+    } own[];
+};
+
+static void
+add_to(draw_sums *self, double value)
+{
+    self->sum += value;
+    self->squares += value * value;
+}
+
+static double
+variance_of(draw_sums self, double count)
+{
+    return fmax(0, self.squares - self.sum * self.sum / count) / (count - 1);
+}
+
+size_t
+p2pi_slope_test_bytes(size_t dim)
+{
+    return (ENTRIES + 2 * dim) * sizeof(double);
+}
+
+p2pi_slope_test *
+p2pi_slope_test_new(p2pi_arena *arena, size_t dim, size_t batch)
+{
+    p2pi_slope_test *self = p2pi_arena_take(arena, sizeof *self + dim * sizeof *self->own);
+
+    if (self == NULL || (self->sums = p2pi_arena_take(arena, p2pi_slope_test_bytes(dim))) == NULL)
+        return NULL;
+    self->dim = dim;
+    self->batch = batch > 0 ? (double)batch : USUAL_BATCH;
+    return self;
+}
+
+void
+p2pi_slope_test_begin(p2pi_slope_test *self)
+{
+    memset(self->sums, 0, p2pi_slope_test_bytes(self->dim));
+    memset(self->own, 0, self->dim * sizeof *self->own);
+    self->along = (draw_sums){ 0 };
+}
+
+/* Returns true if the draws of an entry vary by more than the rounding error of variance_of. */
+static bool
+has_noise(draw_sums g)
+{
+    return variance_of(g, P2PI_SLOPE_DRAWS) > 2 * DBL_EPSILON * g.squares;
+}
+
+/*
+ * A single row has the variance of a minibatch times its rows.
+ *
+ * The test measures each slope against the sampling noise. An entry without noise, such as the weight of an all-zero
+ * column under a penalty, would have the ratio 1 however small its gradient is. It therefore adds nothing to the mean
+ * square, so that the steepness skips an entry that has no noise at any site.
+ */
+static void
+add_own_terms(p2pi_slope_test *self)
+{
+    double uncorrelated = 0; /* the variance along the direction, if the entries were independent */
+
+    for (size_t k = 0; k < self->dim; k++) {
+        const draw_sums g = self->own[k].g;
+        const double variance = variance_of(g, P2PI_SLOPE_DRAWS);
+
+        self->sums[ENTRIES + 2 * k] += g.sum / P2PI_SLOPE_DRAWS;
+        if (has_noise(g))
+            self->sums[ENTRIES + 2 * k + 1] += g.squares / P2PI_SLOPE_DRAWS + (self->batch - 1) * variance;
+        uncorrelated += self->own[k].direction * self->own[k].direction * variance;
+    }
+    self->sums[SITES]++;
+    self->sums[CORRELATIONS] += uncorrelated > 0 ? variance_of(self->along, HALF) / uncorrelated : 1;
+}
+
+void
+p2pi_slope_test_take(p2pi_slope_test *self, unsigned draw, p2p_view g)
+{
+    double slope = 0;
+
+    for (size_t k = 0; k < self->dim; k++) {
+        draw_sums *own = &self->own[k].g;
+
+        add_to(own, p2p_vec_get(g, k));
+        slope += self->own[k].direction * p2p_vec_get(g, k);
+        if (draw + 1 == HALF && own->squares > 0)
+            self->own[k].direction = own->sum / own->squares;
+    }
+    if (draw >= HALF)
+        add_to(&self->along, slope);
+    if (draw + 1 == P2PI_SLOPE_DRAWS)
+        add_own_terms(self);
+}
+
+const void *
+p2pi_slope_test_sums(const p2pi_slope_test *self)
+{
+    return self->sums;
+}
+
+void
+p2pi_slope_test_add(p2pi_slope_test *self, const uint8_t *sums)
+{
+    for (size_t k = 0; k < ENTRIES + 2 * self->dim; k++) {
+        double term;
+
+        memcpy(&term, sums + k * sizeof term, sizeof term);
+        self->sums[k] += term;
+    }
+}
+
+/* At the solution, noise alone adds up to 1 / rows for each entry, with the rows of all draws. */
+double
+p2pi_slope_test_steepness(const p2pi_slope_test *self, size_t sites)
+{
+    const double n = self->sums[SITES], rows = n * P2PI_SLOPE_DRAWS * self->batch;
+    double total = 0;
+
+    if (sites == 0 || n != (double)sites)
+        return NAN;
+    for (size_t k = 0; k < self->dim; k++) {
+        const double mean = self->sums[ENTRIES + 2 * k] / n, square = self->sums[ENTRIES + 2 * k + 1] / n;
+
+        if (square != 0)
+            total += mean * mean / square - 1 / rows;
+    }
+    return total / fmax(1, self->sums[CORRELATIONS] / n);
+}
+
+bool
+p2pi_is_steep(double steepness)
+{
+    return steepness > STEEP;
+}

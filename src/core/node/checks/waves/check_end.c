@@ -1,0 +1,378 @@
+/*
+ * All nodes must end after the same round, and only with a verdict that holds for their own data. PROTOCOL.md: "An
+ * end", and RECEIPTS in "A check". Tests: the_end_carries_the_model,
+ * a_check_starts_again_if_a_node_returns_with_other_data.
+ *
+ * The end of a run travels over all edges, with the sites that the result lacks. A neighbour that may have restarted also
+ * gets the point.
+ *
+ * Such a node may have returned with other data, and the verdict is then not about its data. So each node leaves a
+ * receipt with its neighbours: the digest of its gradient at the point. After a restart it gets the receipt back, and
+ * takes the point only if it computes the same gradient there.
+ *
+ * A node that returns before the end gets the point from its parent, and makes a new receipt. If this differs from
+ * its old one, or if the old one is lost, the news that the check is outdated is flooded, and the root begins another
+ * one. If the root has already ended the run, the nodes with this news have no verdict.
+ */
+#include "core/node/checks/check_state.h"
+#include "core/problem/evaluation.h"
+
+#include <math.h>
+#include <string.h>
+
+/* ---- the conditions of the end */
+
+static bool
+has_waited(const p2pi_node_state *node)
+{
+    return node->now >= node->graph.lost_at;
+}
+
+/*
+ * A bound without the data of some nodes counts only if they have given no sign for return-timeout.
+ * Test: a_result_without_a_node_waits_for_its_return.
+ */
+bool
+p2pi_check_includes_enough(const p2pi_node_state *node, size_t nodes)
+{
+    if (nodes != node->tree.size)
+        return false;
+    return nodes == p2pi_seats_members(node->swarm) || (nodes == node->graph.reached && has_waited(node));
+}
+
+bool
+p2pi_optimality_awaits_return(const p2pi_optimality *self)
+{
+    if (self == NULL || !p2pi_check_is_root(self))
+        return false;
+    return self->met_for == self->node->graph.changed_at &&
+           self->node->graph.reached < p2pi_seats_members(self->node->swarm) && !has_waited(self->node);
+}
+
+static bool
+meets_tolerance(const p2pi_optimality *self, const p2pi_check_result *result)
+{
+    const double tolerance = self->node->values->tolerance;
+
+    if (isnan(tolerance))
+        return (result->flags & P2PI_IS_PRECISE) && !isnan(result->bound);
+    return result->bound <= tolerance;
+}
+
+bool
+p2pi_check_ends_run(const p2pi_optimality *self, const p2pi_check_result *result)
+{
+    return !self->node->values->is_service && (meets_tolerance(self, result) || (result->flags & P2PI_IS_LAST));
+}
+
+/* ---- receipts */
+
+/*
+ * This node has no receipt for the present check. Returns true if an earlier start may still have added its terms: the
+ * root has this site, or all neighbours have lost its receipts, because they have restarted too.
+ * Test: a_check_starts_again_if_a_node_returns_without_its_receipt.
+ */
+static bool
+may_have_counted(const p2pi_optimality *self)
+{
+    if (p2pi_check_is_repairing(self, self->s->check) && p2pi_rank_set_has(self->repair.sites, self->node->rank))
+        return true;
+    return self->present.lacks_start && self->receipt.made == 0;
+}
+
+void
+p2pi_check_make_receipt(p2pi_optimality *self)
+{
+    const uint64_t made = self->s->check.made;
+
+    if (self->node->grace == 0)
+        return;
+    const p2pi_check_receipt *earlier = p2pi_check_find_receipt(self, made);
+    const uint32_t gradient = p2pi_check_digest(p2p_view_of(self->sums.own));
+
+    if (earlier != NULL ? earlier->gradient != gradient : may_have_counted(self))
+        self->outdated = made;
+    self->receipt = (p2pi_check_receipt){ made, gradient };
+    p2pi_check_keep_receipt(self, self->receipt);
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->pending[i] |= P2PI_SENDS_RECEIPTS;
+}
+
+void
+p2pi_check_send_receipts(p2pi_optimality *self, size_t i, size_t hop)
+{
+    p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_RECEIPTS, hop);
+
+    m.of_sender = self->receipt;
+    m.of_receiver = self->of[i].receipt;
+    m.outdated = self->outdated;
+    if (m.of_sender.made > 0 || m.of_receiver.made > 0 || m.outdated > 0)
+        p2pi_check_send(self, i, &m);
+}
+
+/* Returns true if the gradient at the point of the result has the digest of the receipt, so the data are the same. */
+static bool
+matches_receipt(p2pi_optimality *self, p2p_view g)
+{
+    const p2pi_check_receipt *receipt = p2pi_check_find_receipt(self, self->s->result.made);
+
+    return receipt != NULL && p2pi_check_digest(g) == receipt->gradient;
+}
+
+/* ---- results */
+
+/* Copy the result to the members that reports read. A result without a figure leaves the last figure there. */
+static void
+show_result(p2pi_check_progress *s)
+{
+    if (!isnan(s->result.bound)) {
+        s->bound = s->result.bound;
+        s->nodes = s->result.nodes;
+    }
+    if (s->result.findings.measure != P2P_MEASURE_NONE)
+        s->found = s->result.findings;
+}
+
+void
+p2pi_check_note_result(p2pi_optimality *self, const p2pi_check_result *result)
+{
+    p2pi_check_progress *s = self->s;
+
+    s->result = *result;
+    s->has_point =
+        s->evaluated.point != 0 && result->made == s->evaluated.made && result->point == s->evaluated.point;
+    if (s->has_point)
+        show_result(s);
+}
+
+/*
+ * A receipt may say that the result is about old data. Without it, the nodes behind this one would accept the END.
+ * Test: the_end_does_not_overtake_the_news_of_other_data.
+ */
+static void
+spread_end(p2pi_optimality *self)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->pending[i] = (self->pending[i] & P2PI_SENDS_RECEIPTS) | P2PI_SENDS_WAVE;
+}
+
+/* Give up the current check, and pass the end to all neighbours. The node ends after `countdown` hops. */
+static void
+adopt_end(p2pi_optimality *self, const p2pi_check_result *result, uint32_t countdown)
+{
+    P2PI_ASSERT(self->s->wave != P2PI_WAVE_END);
+    p2pi_check_note_result(self, result);
+    self->s->wave = P2PI_WAVE_END;
+    self->s->countdown = countdown;
+    self->s->adding = false;
+    self->sums.need = P2PI_NEEDS_NOTHING;
+    spread_end(self);
+}
+
+void
+p2pi_check_begin_end(p2pi_optimality *self, const p2pi_check_result *result)
+{
+    P2PI_ASSERT(self->s->wave == P2PI_WAVE_GRADIENTS && !self->node->values->is_service);
+    if (!p2pi_check_is_last(self))
+        memset(self->missing, 0, p2pi_rank_set_bytes(self->node));
+    p2pi_rank_set_join(self->node, self->missing, self->node->tree.missing);
+    adopt_end(self, result, self->node->graph.diameter);
+}
+
+static void
+accept_point(p2pi_optimality *self)
+{
+    self->s->has_point = true;
+    show_result(self->s);
+    spread_end(self);
+}
+
+/* An own loop gives its gradient only between two rounds. Test: test_a_program_that_returns_after_the_verdict. */
+static void
+ask_to_confirm(p2pi_optimality *self)
+{
+    self->s->has_point = false;
+    self->must_confirm = true;
+    self->is_asking = false;
+}
+
+void
+p2pi_check_confirm(p2pi_optimality *self, p2p_view g)
+{
+    self->must_confirm = false;
+    if (matches_receipt(self, g))
+        accept_point(self);
+}
+
+/* A result that lacks this site claims nothing about its data, and the last check certifies nothing. */
+static bool
+needs_receipt(const p2pi_optimality *self)
+{
+    return !p2pi_check_is_last(self) && !p2pi_rank_set_has(self->missing, self->node->rank);
+}
+
+/*
+ * Take the point of an END, for a node that has restarted. The node accepts it only if its gradient there matches its
+ * receipt. Test: the_end_carries_the_model.
+ */
+static p2p_status
+take_point(p2pi_optimality *self)
+{
+    if (p2pi_check_digest(p2p_view_of(self->work)) != self->s->result.point)
+        return P2P_OK;
+    p2p_vec_copy(self->point, p2p_view_of(self->work));
+    if (!needs_receipt(self))
+        accept_point(self);
+    else if (self->flags & P2PI_CHECKS_ASK)
+        ask_to_confirm(self);
+    else {
+        P2P_TRY(p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->point), NULL, 0, self->gradient));
+        p2pi_check_confirm(self, p2p_view_of(self->gradient));
+    }
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    const size_t bytes = p2pi_rank_set_bytes(self->node);
+    const bool has_receipts = self->node->grace > 0 && !p2pi_check_is_last(self);
+    const bool owes_gradient = self->sums.need == P2PI_NEEDS_POINT; /* an own loop that has just returned */
+
+    if (self->s->wave != P2PI_WAVE_END) {
+        memset(self->missing, 0, bytes);
+        if (m->result.nodes < p2p_swarm_size(self->node->swarm))
+            memcpy(self->missing, packet->bytes + packet->len - bytes, bytes);
+        self->scores.sums = self->scores.unpacked;
+        adopt_end(self, &m->result, m->countdown);
+        if (has_receipts && owes_gradient && self->s->has_point && needs_receipt(self))
+            ask_to_confirm(self);
+    }
+    if (self->s->has_point || self->must_confirm || !(m->flags & P2PI_HAS_POINT))
+        return P2P_OK;
+    return has_receipts || p2pi_check_is_last(self) ? take_point(self) : P2P_OK;
+}
+
+static bool
+result_lacks(const p2pi_optimality *self, size_t i)
+{
+    return p2pi_rank_set_has(self->missing, self->node->near.peers[i]);
+}
+
+/*
+ * A link that divides the swarm may still work in one direction, or return in the last rounds. Two nodes could then
+ * end a hundred others with the optimum of their two sites. So only the result of a majority ends the sites that it
+ * lacks. Test: a_minority_does_not_end_the_other_nodes.
+ */
+bool
+p2pi_optimality_ends_apart(const p2pi_optimality *self, size_t i)
+{
+    if (self == NULL || self->s->wave != P2PI_WAVE_END || p2pi_check_is_last(self))
+        return false;
+    return result_lacks(self, i) && 2 * (size_t)self->s->result.nodes <= p2pi_seats_members(self->node->swarm);
+}
+
+/*
+ * A neighbour has the point if it was in the check, its edge has never failed, and there has been no call, after which it
+ * may have followed another root.
+ * Any other one would end without a model. Tests: the_end_carries_the_model, the_model_of_a_majority_reaches_all_sites_that_it_lacks.
+ */
+static bool
+may_lack_point(const p2pi_optimality *self, size_t i)
+{
+    const p2pi_node_edge *edge = &self->node->edges[i];
+    const bool has_moved_on = self->repair.terms.number > 0 || self->s->evaluated.made != self->s->result.made;
+
+    return result_lacks(self, i) || has_moved_on || edge->restored > 0 || edge->state != P2PI_LIVE;
+}
+
+void
+p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop)
+{
+    p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_END, hop);
+    const bool serves_returns = self->node->grace > 0 || self->node->rejoins_late;
+
+    if (p2pi_optimality_ends_apart(self, i))
+        return;
+    if (self->s->has_point && serves_returns && may_lack_point(self, i)) {
+        m.flags = P2PI_HAS_POINT;
+        p2pi_check_send_receipts(self, i, hop);
+    }
+    p2pi_check_send(self, i, &m);
+}
+
+void
+p2pi_optimality_repeat_end(p2pi_optimality *self, size_t i)
+{
+    p2pi_check_send_end(self, i, 0);
+}
+
+/*
+ * A node may have returned with other data just before the end. The result is then not about the present data, so it
+ * gives no verdict. Test: an_end_gives_no_verdict_after_a_return_with_other_data.
+ */
+p2pi_verdict
+p2pi_optimality_verdict(const p2pi_optimality *self)
+{
+    p2pi_verdict v = { .bound = NAN, .value = NAN };
+
+    if (self == NULL)
+        return v;
+    v.bound = self->s->bound;
+    v.nodes = (size_t)self->s->nodes;
+    v.point = p2p_view_of(p2pi_check_is_local(self) ? self->local.x : self->point);
+    v.found = self->s->found;
+    if (self->s->result.findings.measure != P2P_MEASURE_NONE)
+        v.check = self->s->result.made;
+    if (self->s->wave != P2PI_WAVE_END || self->s->countdown > 0 || self->must_confirm)
+        return v;
+    if (!self->s->has_point || p2pi_check_is_outdated(self, self->s->result.made)) {
+        v.end = P2P_END_STOPPED;
+        return v;
+    }
+    if (p2pi_check_is_last(self))
+        v.nodes = self->s->result.nodes;
+    v.missing = self->missing;
+    v.end = P2P_END_ROUNDS;
+    v.has_ray = (self->s->result.flags & P2PI_HAS_RAY) != 0;
+    if (meets_tolerance(self, &self->s->result)) {
+        v.end = P2P_END_TOLERANCE;
+        v.value = self->s->result.value;
+    }
+    return v;
+}
+
+/* A node that has just restarted may lack the metric. */
+void
+p2pi_optimality_describe_ray(const p2pi_optimality *self, p2p_verdict *out)
+{
+    const uint32_t most = sizeof out->growing / sizeof *out->growing;
+
+    if (self == NULL || !p2pi_optimality_verdict(self).has_ray)
+        return;
+    out->has_ray = 1;
+    if (self->game != NULL && self->precond.head->cycle != 0)
+        out->growing_count = p2pi_game_ray_entries(self->problem, &self->precond, out->growing, most);
+}
+
+const p2pi_scores *
+p2pi_optimality_scores(const p2pi_optimality *self)
+{
+    return p2pi_optimality_verdict(self).end == P2P_END_ROUNDS ? &self->scores.sums : NULL;
+}
+
+/* A start only passes between nodes with equal trees, so the present tree is that of its result. */
+p2pi_verdict
+p2pi_optimality_interim(const p2pi_optimality *self)
+{
+    const p2pi_check_progress *s = self->s;
+    p2pi_verdict v = p2pi_optimality_verdict(self);
+
+    if (s->wave != P2PI_WAVE_START || !s->has_point || s->evaluated.tree != self->node->tree.digest ||
+        p2pi_check_is_outdated(self, s->result.made))
+        v.check = 0;
+    v.missing = self->node->tree.missing;
+    v.end = meets_tolerance(self, &s->result) ? P2P_END_TOLERANCE : P2P_END_ROUNDS;
+    v.value = isnan(s->result.bound) ? NAN : s->result.value;
+    return v;
+}

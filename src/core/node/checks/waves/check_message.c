@@ -1,0 +1,234 @@
+/*
+ * Writes and reads the fields of check_message.h. The bytes come from a peer, so the reader tests each length, and
+ * refuses unknown waves and flags. PROTOCOL.md: "A check".
+ */
+#include "core/node/checks/waves/check_message.h"
+
+#include "core/base/varint.h"
+#include "core/compress/coding/difference_code.h"
+
+_Static_assert(sizeof(p2pi_evidence) == 7 * sizeof(double), "the evidence has no padding");
+
+static void
+write_time(p2pi_writer *w, uint64_t time)
+{
+    p2pi_write_varint(w, time >> 32);
+    p2pi_write_varint(w, time & UINT32_MAX);
+}
+
+static uint32_t
+read_number(p2pi_reader *r)
+{
+    return (uint32_t)p2pi_read_varint(r, UINT32_MAX);
+}
+
+static uint64_t
+read_time(p2pi_reader *r)
+{
+    const uint64_t round = read_number(r);
+
+    return round << 32 | read_number(r);
+}
+
+static void
+write_result(p2pi_writer *w, const p2pi_check_result *p)
+{
+    const p2pi_findings *f = &p->findings;
+
+    write_time(w, p->made);
+    p2pi_write_uint(w, p->point, 4);
+    p2pi_write_double(w, p->bound);
+    p2pi_write_double(w, p->value);
+    p2pi_write_varint(w, p->nodes);
+    p2pi_write_varint(w, p->flags);
+    p2pi_write_double(w, f->measure_value);
+    p2pi_write_double(w, f->goal);
+    p2pi_write_double(w, f->duality_gap);
+    p2pi_write_varint(w, P2PI_STALLS * (uint64_t)f->measure + f->has_stalled);
+    p2pi_write_varint(w, f->block);
+    p2pi_write_varint(w, f->unsolved);
+}
+
+static void
+read_result(p2pi_reader *r, p2pi_check_result *p)
+{
+    p2pi_findings *f = &p->findings;
+
+    p->made = read_time(r);
+    p->point = p2pi_read_uint(r, 4);
+    p->bound = p2pi_read_double(r);
+    p->value = p2pi_read_double(r);
+    p->nodes = read_number(r);
+    p->flags = (uint32_t)p2pi_read_varint(r, P2PI_IS_PRECISE | P2PI_IS_LAST | P2PI_HAS_RAY);
+    f->measure_value = p2pi_read_double(r);
+    f->goal = p2pi_read_double(r);
+    f->duality_gap = p2pi_read_double(r);
+    f->measure = read_number(r);
+    f->has_stalled = f->measure % P2PI_STALLS;
+    f->measure /= P2PI_STALLS;
+    f->block = read_number(r);
+    f->unsolved = p2pi_read_varint(r, UINT64_MAX);
+}
+
+static void
+write_receipt(p2pi_writer *w, p2pi_check_receipt receipt)
+{
+    write_time(w, receipt.made);
+    p2pi_write_uint(w, receipt.gradient, 4);
+}
+
+static void
+read_receipt(p2pi_reader *r, p2pi_check_receipt *receipt)
+{
+    receipt->made = read_time(r);
+    receipt->gradient = (uint32_t)p2pi_read_uint(r, 4);
+}
+
+static void
+write_repair(p2pi_writer *w, const p2pi_check_message *m)
+{
+    p2pi_write_varint(w, m->repair.root);
+    p2pi_write_varint(w, m->repair.since);
+    p2pi_write_varint(w, m->repair.lease_until);
+    p2pi_write_varint(w, m->repair.distance);
+    write_time(w, m->repair.number);
+    write_time(w, m->repair.precond);
+    p2pi_write_varint(w, m->repair_flags);
+}
+
+static void
+read_repair(p2pi_reader *r, p2pi_check_message *out)
+{
+    out->repair.root = read_number(r);
+    out->repair.since = read_number(r);
+    out->repair.lease_until = read_number(r);
+    out->repair.distance = read_number(r);
+    out->repair.number = read_time(r);
+    out->repair.precond = read_time(r);
+    out->repair_flags =
+        (uint32_t)p2pi_read_varint(r, P2PI_IS_OPEN | P2PI_TO_PARENT | P2PI_WANTS_PRECOND | P2PI_WANTS_POINT);
+}
+
+/* These predicates say which fields a message has (check_message.h). The writer and the reader share them. */
+static bool
+has_result(const p2pi_check_message *m)
+{
+    return m->wave == P2PI_WAVE_START || m->wave == P2PI_WAVE_END;
+}
+
+static bool
+has_sum(const p2pi_check_message *m)
+{
+    return m->wave == P2PI_WAVE_ITERATES || m->wave == P2PI_WAVE_GRADIENTS;
+}
+
+bool
+p2pi_check_has_reference(const p2pi_check_message *m)
+{
+    const bool has_vector = m->wave == P2PI_WAVE_ITERATES || m->wave == P2PI_WAVE_POINT;
+
+    return (m->flags & P2PI_NAMES_POINT) && (has_vector || m->wave == P2PI_WAVE_PRECOND);
+}
+
+static void
+write_sketch_field(p2pi_writer *w, const p2pi_check_message *m)
+{
+    p2pi_write_varint(w, m->wave == P2PI_WAVE_POINT ? 2 * m->order.rank + m->order.is_plain : m->sketch_bytes);
+}
+
+static void
+read_sketch_field(p2pi_reader *r, p2pi_check_message *out)
+{
+    const uint32_t number = read_number(r);
+
+    if (out->wave == P2PI_WAVE_POINT)
+        out->order = (p2pi_sketch_order){ number / 2, number % 2 };
+    else
+        out->sketch_bytes = number;
+}
+
+size_t
+p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_message *m)
+{
+    p2pi_writer w = p2pi_writer_of(out, P2PI_CHECK_MESSAGE_MAX);
+
+    p2pi_write_varint(&w, m->wave);
+    if (m->wave == P2PI_WAVE_RECEIPTS) {
+        write_receipt(&w, m->of_sender);
+        write_receipt(&w, m->of_receiver);
+        write_time(&w, m->outdated);
+        return (size_t)(w.at - out);
+    }
+    p2pi_write_varint(&w, m->flags);
+    write_time(&w, m->sent);
+    p2pi_write_uint(&w, m->check.tree, 8);
+    write_time(&w, m->check.made);
+    p2pi_write_uint(&w, m->check.point, 4);
+    if (m->flags & P2PI_NAMES_POINT)
+        p2pi_write_uint(&w, m->point_of_sender, 4);
+    if (p2pi_check_has_reference(m)) {
+        p2pi_write_varint(&w, m->bits);
+        p2pi_write_uint(&w, m->reference, 4);
+    }
+    if (has_result(m)) {
+        p2pi_write_varint(&w, m->countdown);
+        write_result(&w, &m->result);
+    }
+    if (m->wave == P2PI_WAVE_REPAIR)
+        write_repair(&w, m);
+    if (has_sum(m))
+        p2pi_write_varint(&w, m->nodes);
+    if (m->wave == P2PI_WAVE_GRADIENTS)
+        p2pi_write_bytes(&w, &m->evidence, sizeof m->evidence);
+    if (m->flags & P2PI_SKETCHES)
+        write_sketch_field(&w, m);
+    return (size_t)(w.at - out);
+}
+
+static void
+read_wave(p2pi_reader *r, p2pi_check_message *out)
+{
+    const uint8_t *evidence = NULL;
+
+    out->flags = (uint32_t)p2pi_read_varint(r, P2PI_IS_TRIAL | P2PI_HAS_POINT | P2PI_MEASURES | P2PI_HAS_HESSIAN |
+                                                   P2PI_HAS_SLOPES | P2PI_SKETCHES | P2PI_NAMES_POINT);
+    out->sent = read_time(r);
+    out->check.tree = p2pi_read_uint(r, 8);
+    out->check.made = read_time(r);
+    out->check.point = p2pi_read_uint(r, 4);
+    if (out->flags & P2PI_NAMES_POINT)
+        out->point_of_sender = (uint32_t)p2pi_read_uint(r, 4);
+    if (p2pi_check_has_reference(out)) {
+        out->bits = (uint32_t)p2pi_read_varint(r, P2PI_DIFFERENCE_BITS_MOST);
+        out->reference = (uint32_t)p2pi_read_uint(r, 4);
+    }
+    if (has_result(out)) {
+        out->countdown = read_number(r);
+        read_result(r, &out->result);
+    }
+    if (out->wave == P2PI_WAVE_REPAIR)
+        read_repair(r, out);
+    if (has_sum(out))
+        out->nodes = read_number(r);
+    if (out->wave == P2PI_WAVE_GRADIENTS)
+        evidence = p2pi_read_bytes(r, sizeof out->evidence);
+    if (evidence != NULL)
+        memcpy(&out->evidence, evidence, sizeof out->evidence);
+    if (out->flags & P2PI_SKETCHES)
+        read_sketch_field(r, out);
+}
+
+size_t
+p2pi_check_message_read(const uint8_t *bytes, size_t len, p2pi_check_message *out)
+{
+    p2pi_reader r = p2pi_reader_of(bytes, len);
+
+    *out = (p2pi_check_message){ .wave = (uint32_t)p2pi_read_varint(&r, P2PI_WAVE_REPAIR) };
+    if (out->wave == P2PI_WAVE_RECEIPTS) {
+        read_receipt(&r, &out->of_sender);
+        read_receipt(&r, &out->of_receiver);
+        out->outdated = read_time(&r);
+    } else
+        read_wave(&r, out);
+    return r.failed || out->wave == P2PI_NO_WAVE ? 0 : (size_t)(r.at - bytes);
+}

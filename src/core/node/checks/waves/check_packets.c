@@ -1,0 +1,445 @@
+/*
+ * The arrays that follow the start of a CHECK message (check_message.h) depend on the wave, the flags and the kind of
+ * the check. Sender and receiver must agree on them, so both use the predicates has_* of this file.
+ *
+ * A received packet is tested for its length and its numbers, because one NaN would spoil all sums. It is then kept
+ * until its hop is closed, when optimality.c applies it. PROTOCOL.md: "A check".
+ */
+#include "core/base/cursor.h"
+#include "core/node/checks/check_state.h"
+
+#include <math.h>
+#include <string.h>
+
+static bool
+has_scores(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    return p2pi_check_is_last(self) && (m->wave == P2PI_WAVE_GRADIENTS || m->wave == P2PI_WAVE_END);
+}
+
+static bool
+has_slopes(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    return p2pi_check_is_last(self) && m->wave == P2PI_WAVE_GRADIENTS && (m->flags & P2PI_HAS_SLOPES);
+}
+
+/* The changes are the sums of the probes of a game (core/preconditioner/game_probes.h). */
+static bool
+has_changes(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    return m->wave == P2PI_WAVE_GRADIENTS && p2pi_check_probes_game(self, (m->flags & P2PI_MEASURES) != 0);
+}
+
+/* The blocks are the sums for the residual, one p2pi_block_sums for each block of x (core/problem/residual.h). */
+static bool
+has_blocks(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    return m->wave == P2PI_WAVE_GRADIENTS && !has_scores(self, m) && !has_changes(self, m);
+}
+
+static bool
+has_vector(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    if (m->wave == P2PI_WAVE_END)
+        return (m->flags & P2PI_HAS_POINT) != 0;
+    if (has_scores(self, m))
+        return false;
+    return m->wave == P2PI_WAVE_ITERATES || m->wave == P2PI_WAVE_POINT || m->wave == P2PI_WAVE_GRADIENTS;
+}
+
+static bool
+has_missing_sites(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    if (m->wave == P2PI_WAVE_END)
+        return m->result.nodes < p2p_swarm_size(self->node->swarm);
+    return has_scores(self, m);
+}
+
+static bool
+has_sites(const p2pi_check_message *m)
+{
+    return m->wave == P2PI_WAVE_GRADIENTS || (m->repair_flags & P2PI_IS_OPEN);
+}
+
+static bool
+has_curvature(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    return has_blocks(self, m) && (m->flags & P2PI_MEASURES);
+}
+
+/* Returns the bytes that follow the blocks of the wave GRADIENTS. */
+static size_t
+bytes_after_blocks(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    if (has_curvature(self, m))
+        return p2pi_curvature_bytes(self->node->dim, (m->flags & P2PI_HAS_HESSIAN) != 0) + m->sketch_bytes;
+    return p2pi_check_scale_bytes(self, &m->evidence);
+}
+
+static size_t
+bytes_before_sites(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    const size_t scores = has_scores(self, m) ? sizeof self->scores.sums : 0;
+
+    return scores + (has_vector(self, m) ? p2pi_check_vector_bytes(self) : 0);
+}
+
+/* Returns the bytes of the arrays, which are the end of a packet. */
+static size_t
+bytes_of(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    size_t bytes = bytes_before_sites(self, m);
+
+    if (has_sites(m))
+        bytes += p2pi_rank_set_bytes(self->node);
+    if (has_slopes(self, m))
+        bytes += p2pi_slope_test_bytes(self->node->dim);
+    if (has_blocks(self, m))
+        bytes += p2pi_check_block_bytes(self) + bytes_after_blocks(self, m);
+    if (has_changes(self, m))
+        bytes += p2pi_game_changes_bytes(self->node->dim);
+    if (m->wave == P2PI_WAVE_PRECOND)
+        bytes += p2pi_precond_bytes(self->node->dim, (m->flags & P2PI_HAS_HESSIAN) != 0) + m->sketch_bytes;
+    if (has_missing_sites(self, m))
+        bytes += p2pi_rank_set_bytes(self->node);
+    return bytes;
+}
+
+/* ---- sending */
+
+static uint32_t
+flags_of(const p2pi_optimality *self, uint32_t wave)
+{
+    const uint32_t measures = self->s->measures && self->precond.dim > 0 ? P2PI_MEASURES : 0;
+
+    if (wave == P2PI_WAVE_PRECOND)
+        return self->precond.head->has_matrix ? P2PI_HAS_HESSIAN : 0;
+    if (wave == P2PI_WAVE_POINT)
+        return measures | (self->s->is_trial ? P2PI_IS_TRIAL : 0);
+    if (wave == P2PI_WAVE_GRADIENTS && self->program.slopes != NULL)
+        return P2PI_HAS_SLOPES;
+    if (wave != P2PI_WAVE_GRADIENTS || !measures)
+        return 0;
+    if (self->game != NULL)
+        return measures;
+    return measures | (p2pi_curvature_has_hessian(p2pi_probes_sums(self->sums.probes)) ? P2PI_HAS_HESSIAN : 0);
+}
+
+p2pi_check_message
+p2pi_check_message_of(const p2pi_optimality *self, uint32_t wave, size_t hop)
+{
+    const p2pi_check_progress *s = self->s;
+    p2pi_check_message m = { .wave = wave,
+                             .flags = flags_of(self, wave),
+                             .sent = p2pi_check_time(self, hop),
+                             .check = s->check,
+                             .bits = s->bits,
+                             .countdown = s->countdown,
+                             .result = s->result,
+                             .nodes = (uint32_t)s->terms,
+                             .evidence = s->evidence };
+
+    if (p2pi_check_sends_differences(self) && wave != P2PI_WAVE_END && wave != P2PI_WAVE_RECEIPTS) {
+        m.flags |= P2PI_NAMES_POINT;
+        m.point_of_sender = p2pi_check_digest(p2p_view_of(self->point));
+    }
+    p2pi_check_announce_sketch(self, &m);
+    return m;
+}
+
+static void
+write_curvature(const p2pi_optimality *self, const p2pi_check_message *m, uint8_t *out)
+{
+    p2pi_curvature_write(p2pi_probes_sums(self->sums.probes), out);
+    if (m->sketch_bytes > 0)
+        memcpy(out + bytes_after_blocks(self, m) - m->sketch_bytes, self->sketches->bytes, m->sketch_bytes);
+}
+
+void
+p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+{
+    const bool is_sum = m->wave == P2PI_WAVE_ITERATES || m->wave == P2PI_WAVE_GRADIENTS;
+    uint8_t start[P2PI_CHECK_MESSAGE_MAX];
+    const size_t len = p2pi_check_message_write(start, m);
+    const p2pi_header header =
+        p2pi_outbox_header(self->outbox, P2PI_CHECK, self->node->round, len + bytes_of(self, m));
+    p2pi_packet *packet = p2pi_outbox_packet(self->outbox, &header, NULL);
+    p2pi_writer w;
+
+    if (packet == NULL)
+        return;
+    w = p2pi_writer_of(packet->bytes + P2PI_HEADER_BYTES, header.payload);
+    p2pi_write_bytes(&w, start, len);
+    if (has_vector(self, m))
+        p2pi_write_bytes(&w, is_sum ? self->sum.data : self->point.data, p2pi_check_vector_bytes(self));
+    if (has_scores(self, m))
+        p2pi_write_bytes(&w, &self->scores.sums, sizeof self->scores.sums);
+    if (has_sites(m))
+        p2pi_write_bytes(&w, is_sum ? self->sites : self->repair.sites, p2pi_rank_set_bytes(self->node));
+    if (has_slopes(self, m))
+        p2pi_write_bytes(&w, p2pi_slope_test_sums(self->program.slopes), p2pi_slope_test_bytes(self->node->dim));
+    if (has_blocks(self, m))
+        p2pi_write_bytes(&w, self->sums.blocks, p2pi_check_block_bytes(self));
+    if (has_curvature(self, m))
+        write_curvature(self, m, w.at);
+    else if (has_blocks(self, m))
+        p2pi_write_bytes(&w, self->sums.scales, p2pi_check_scale_bytes(self, &m->evidence));
+    if (has_changes(self, m))
+        p2pi_write_bytes(&w, self->game->probes.sums, p2pi_game_changes_bytes(self->node->dim));
+    if (m->wave == P2PI_WAVE_PRECOND)
+        p2pi_write_bytes(&w, self->precond.head, bytes_of(self, m));
+    if (has_missing_sites(self, m))
+        p2pi_write_bytes(&w, self->missing, p2pi_rank_set_bytes(self->node));
+    p2pi_check_shorten(self, i, m, &packet);
+    p2pi_outbox_send(self->outbox, i, packet);
+}
+
+void
+p2pi_check_send_precond(p2pi_optimality *self, size_t i, size_t hop)
+{
+    const p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_PRECOND, hop);
+
+    if (self->precond.dim > 0 && self->precond.head->cycle != 0)
+        p2pi_check_send(self, i, &m);
+}
+
+/* ---- receiving */
+
+bool
+p2pi_check_unpack(p2pi_optimality *self, const p2pi_packet *packet, p2pi_check_message *m)
+{
+    const uint8_t *bytes = packet->bytes + P2PI_HEADER_BYTES;
+    const size_t len = packet->len - P2PI_HEADER_BYTES;
+    const size_t at = p2pi_check_message_read(bytes, len, m);
+
+    if (at == 0 || len - at != bytes_of(self, m))
+        return false;
+    if (self->precond.dim == 0 && (m->wave == P2PI_WAVE_PRECOND || (m->flags & P2PI_MEASURES)))
+        return false;
+    if (!p2pi_check_allows_sketch(self, m))
+        return false;
+    if (has_vector(self, m))
+        memcpy(self->work.data, bytes + at, p2pi_check_vector_bytes(self));
+    if (has_scores(self, m))
+        memcpy(&self->scores.unpacked, bytes + at + bytes_before_sites(self, m) - sizeof self->scores.unpacked,
+               sizeof self->scores.unpacked);
+    return true;
+}
+
+/* Returns the blocks in a packet of the wave GRADIENTS. The scales or the curvature follow them. */
+static const uint8_t *
+blocks_in(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    return packet->bytes + packet->len - bytes_after_blocks(self, m) - p2pi_check_block_bytes(self);
+}
+
+static p2pi_block_sums
+block_in(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet, size_t block)
+{
+    p2pi_block_sums sums;
+
+    memcpy(&sums, blocks_in(self, m, packet) + block * sizeof sums, sizeof sums);
+    return sums;
+}
+
+static const uint8_t *
+changes_in(const p2pi_optimality *self, const p2pi_packet *packet)
+{
+    return packet->bytes + packet->len - p2pi_game_changes_bytes(self->node->dim);
+}
+
+static bool
+has_valid_sums(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    const p2pi_evidence *e = &m->evidence;
+    const bool has_weight = e->weight >= 0 && isfinite(e->weight);
+    const bool has_constants = e->smoothness >= 0 && e->convexity >= 0 && isfinite(e->convexity);
+    const bool has_lengths = e->radius >= 0 && e->rounding >= 0 && e->spread >= 0;
+
+    if (has_changes(self, m) && !p2pi_game_changes_are_valid(changes_in(self, packet), self->node->dim))
+        return false;
+    for (size_t b = 0; has_blocks(self, m) && b < p2pi_residual_blocks(self->problem); b++)
+        if (!(block_in(self, m, packet, b).gradient >= 0 && block_in(self, m, packet, b).change >= 0))
+            return false;
+    if (has_curvature(self, m) && !p2pi_curvature_is_valid(packet->bytes + packet->len - bytes_after_blocks(self, m),
+                                                           self->node->dim, (m->flags & P2PI_HAS_HESSIAN) != 0))
+        return false;
+    return has_weight && has_constants && has_lengths &&
+           p2p_vec_first_nonfinite(p2p_view_of(self->work)) == self->work.dim;
+}
+
+/* Add the blocks of a child, and take the maxima of its scales of the entries. */
+static void
+add_blocks(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    const uint8_t *scales = blocks_in(self, m, packet) + p2pi_check_block_bytes(self);
+    const size_t count = has_curvature(self, m) ? 0 : p2pi_check_sums_scales(&self->sums, &m->evidence);
+
+    for (size_t k = 0; k < count; k++) {
+        p2pi_entry_scale scale;
+
+        memcpy(&scale, scales + k * sizeof scale, sizeof scale);
+        if (scale > self->sums.scales[k])
+            self->sums.scales[k] = scale;
+    }
+    for (size_t b = 0; b < p2pi_residual_blocks(self->problem); b++) {
+        self->sums.blocks[b].gradient += block_in(self, m, packet, b).gradient;
+        self->sums.blocks[b].change += block_in(self, m, packet, b).change;
+    }
+}
+
+/*
+ * A child that has measured with another metric spoils the sum. It gets the metric of this node for the next check.
+ */
+static void
+add_curvature(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    p2pi_curvature_sums *sums = p2pi_probes_sums(self->sums.probes);
+
+    if (!has_curvature(self, m))
+        sums->head.flags |= P2PI_OTHER_PRECOND;
+    else if (!p2pi_curvature_add(sums, packet->bytes + packet->len - bytes_after_blocks(self, m)))
+        self->pending[i] |= P2PI_SENDS_PRECOND;
+    if (self->is_sketching)
+        p2pi_sketch_sums_add(self->sketches, packet->bytes + packet->len - m->sketch_bytes, m->sketch_bytes);
+}
+
+const uint8_t *
+p2pi_check_sites_in(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    P2PI_ASSERT(has_sites(m));
+    return packet->bytes + packet->len - bytes_of(self, m) + bytes_before_sites(self, m);
+}
+
+bool
+p2pi_check_join_sites(const p2pi_optimality *self, uint8_t *set, const p2pi_check_message *m,
+                      const p2pi_packet *packet)
+{
+    const uint8_t *sites = p2pi_check_sites_in(self, m, packet);
+    bool has_any = false;
+
+    for (size_t k = 0; k < p2pi_rank_set_bytes(self->node); k++) {
+        if (set[k] & sites[k])
+            return false;
+        has_any |= sites[k] != 0;
+    }
+    p2pi_rank_set_join(self->node, set, sites);
+    return has_any;
+}
+
+void
+p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    P2PI_ASSERT(m->wave == self->s->wave && m->check.made == self->s->check.made);
+    self->pending[i] &= (uint8_t) ~(P2PI_AWAITS_SUM | P2PI_SENDS_WAVE);
+    if (has_sites(m) && !p2pi_check_join_sites(self, self->sites, m, packet))
+        return;
+    self->is_alone_in_sum = false;
+    self->s->terms += m->nodes;
+    if (m->bits > self->s->bits)
+        self->s->bits = m->bits;
+    if (has_scores(self, m)) {
+        const uint8_t *missing = packet->bytes + packet->len - p2pi_rank_set_bytes(self->node);
+
+        p2pi_scores_add(&self->scores.sums, &self->scores.unpacked);
+        p2pi_rank_set_join(self->node, self->missing, missing);
+        if (has_slopes(self, m) && self->program.slopes != NULL)
+            p2pi_slope_test_add(self->program.slopes, missing - p2pi_slope_test_bytes(self->node->dim));
+        return;
+    }
+    p2p_vec_axpy(self->sum, 1, p2p_view_of(self->work));
+    p2pi_evidence_add(&self->s->evidence, &m->evidence, p2p_view_of(self->sum));
+    if (has_changes(self, m) &&
+        !p2pi_game_changes_add(self->game->probes.sums, changes_in(self, packet), self->node->dim))
+        self->pending[i] |= P2PI_SENDS_PRECOND;
+    if (has_blocks(self, m))
+        add_blocks(self, m, packet);
+    if (has_blocks(self, m) && self->s->measures && self->game == NULL)
+        add_curvature(self, i, m, packet);
+}
+
+/* Returns false for a number that no honest node sends. Some of these numbers later serve as indices. */
+static bool
+is_in_range(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    const size_t n = p2p_swarm_size(self->node->swarm);
+    const p2pi_findings *f = &m->result.findings;
+
+    if (m->result.bound < 0 || m->result.nodes > n || m->nodes > n || m->repair.root >= n)
+        return false;
+    if (has_vector(self, m) && !has_valid_sums(self, m, packet))
+        return false;
+    return !(f->measure_value < 0) && f->measure <= P2P_MEASURE_GRADIENT && f->block < p2pi_residual_blocks(self->problem) &&
+           f->unsolved <= self->node->dim;
+}
+
+static void
+spread_receipts(p2pi_optimality *self)
+{
+    for (size_t k = 0; k < self->node->near.degree; k++)
+        self->pending[k] |= P2PI_SENDS_RECEIPTS;
+}
+
+/*
+ * A node has returned with other data during the check `made`, so its result is void. The news is flooded with the
+ * receipts.
+ */
+static void
+note_outdated(p2pi_optimality *self, uint64_t made)
+{
+    if (made <= self->outdated)
+        return;
+    self->outdated = made;
+    spread_receipts(self);
+}
+
+/*
+ * Keep the receipt of the neighbour (check_end.c). Two different receipts for one check show that its data have
+ * changed. A node that has restarted gets its own receipt back.
+ */
+void
+p2pi_check_take_receipts(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+{
+    const p2pi_check_receipt *kept = &self->of[i].receipt;
+
+    note_outdated(self, m->outdated);
+    if (m->of_sender.made == kept->made && m->of_sender.gradient != kept->gradient)
+        note_outdated(self, kept->made);
+    if (m->of_sender.made > 0)
+        self->of[i].receipt = m->of_sender;
+    p2pi_check_keep_receipt(self, m->of_receiver);
+    if (self->s->evaluated.point != 0 || m->of_receiver.made <= self->receipt.made)
+        return;
+    self->receipt = m->of_receiver;
+    spread_receipts(self);
+}
+
+p2pi_change
+p2pi_check_read(p2pi_optimality *self, p2pi_node_message *message, p2pi_check_message *m)
+{
+    const p2pi_change change = p2pi_check_expand(self, message);
+
+    if (change != P2PI_NO_CHANGE)
+        return change;
+    if (!p2pi_check_unpack(self, message->packet, m))
+        return p2pi_because(P2PI_INVALID, "check of %zu bytes: expected a wave and its numbers",
+                            message->header.payload);
+    if (!is_in_range(self, m, message->packet))
+        return p2pi_because(P2PI_INVALID, "check with a number that is out of range");
+    return P2PI_ACCEPTED;
+}
+
+p2pi_change
+p2pi_check_keep(p2pi_optimality *self, p2pi_node_message *message)
+{
+    p2pi_packet **kept = self->of[message->from].kept;
+    const bool overflows = kept[0] != NULL && kept[1] != NULL;
+
+    if (kept[0] != NULL) {
+        p2pi_packet_release(self->node, &kept[1]);
+        kept[1] = kept[0];
+    }
+    kept[0] = message->packet;
+    message->packet = NULL;
+    return overflows ? P2PI_UNNEEDED : P2PI_NO_CHANGE;
+}

@@ -1,0 +1,188 @@
+/*
+ * An own loop computes one gradient at a time, between its rounds. So the terms of a node (check_sums.h) are a state
+ * machine: `need` names the next gradient, and p2pi_check_sums_take advances it.
+ */
+#include "core/node/checks/waves/check_sums.h"
+
+#include <math.h>
+#include <p2popt/unstable/method_details.h>
+#include <p2popt/unstable/problem_details.h>
+#include <string.h>
+
+static bool
+is_game(const p2pi_check_sums *self)
+{
+    return (self->problem->flags & P2P_PROBLEM_GAME) != 0;
+}
+
+size_t
+p2pi_check_sums_scales(const p2pi_check_sums *self, const p2pi_evidence *evidence)
+{
+    if (p2pi_check_sums_prefer_curvature(self) || p2p_local_table(self->problem) != NULL)
+        return 0;
+    return p2pi_evidence_has_bound(self->problem, evidence) ? 0 : p2pi_residual_scales(self->problem);
+}
+
+/*
+ * Returns the largest residual that may end the run. The tolerance of a built-in minimisation has the units of f, so
+ * it must not loosen the residual. Test: test_a_loose_tolerance_does_not_loosen_the_residual_of_a_wide_table.
+ */
+static double
+limit_of(const p2pi_check_sums *self)
+{
+    return p2pi_problem_is_built_in(self->problem) && !is_game(self) ? p2pi_residual_goal(self->problem) : INFINITY;
+}
+
+double
+p2pi_check_sums_goal(const p2pi_check_sums *self, double tolerance)
+{
+    return fmin(limit_of(self), isnan(tolerance) ? p2pi_residual_goal(self->problem) : tolerance);
+}
+
+bool
+p2pi_check_sums_are_finite(const p2pi_check_sums *self)
+{
+    return isfinite(self->evidence->rounding);
+}
+
+void
+p2pi_check_sums_begin(p2pi_check_sums *self, const p2pi_precond *precond)
+{
+    p2p_vec_zero(self->sum);
+    *self->evidence = (p2pi_evidence){ .radius = INFINITY };
+    memset(self->blocks, 0, p2pi_residual_blocks(self->problem) * sizeof *self->blocks);
+    for (size_t k = 0, count = p2pi_check_sums_scales(self, self->evidence); k < count; k++)
+        self->scales[k] = P2PI_NO_SCALE;
+    self->game = NULL;
+    self->given_value = NAN;
+    self->need = P2PI_NEEDS_POINT;
+    self->measures = precond != NULL;
+    if (self->measures)
+        p2pi_probes_begin(self->probes, precond, p2p_view_of(self->point), p2p_view_of(self->own));
+}
+
+p2p_status
+p2pi_check_sums_point(p2pi_check_sums *self, p2p_view *out)
+{
+    const bool is_probe = self->need == P2PI_NEEDS_PROBE || self->need == P2PI_NEEDS_SCALES;
+
+    *out = p2p_view_of(self->need == P2PI_NEEDS_POINT || self->need == P2PI_NEEDS_REPEAT ? self->point : self->work);
+    if (self->need == P2PI_NEEDS_GAME)
+        return p2pi_game_probes_point(self->game, p2p_view_of(self->point), self->work);
+    if (self->need == P2PI_NEEDS_CURVATURE)
+        p2pi_probes_point(self->probes, self->work);
+    if (!is_probe)
+        return P2P_OK;
+    return p2pi_residual_probe(self->problem, p2p_view_of(self->point), self->need == P2PI_NEEDS_SCALES, self->work);
+}
+
+/*
+ * Returns true if the root may need the residual, and so the probe of this node. A convexity that holds everywhere
+ * always gives a bound instead, and so does a lasso.
+ */
+static bool
+needs_probe(const p2pi_check_sums *self, const p2pi_evidence *own)
+{
+    if ((self->problem->flags & P2P_PROBLEM_ZERO) || p2pi_evidence_has_gap(self->problem, own))
+        return false;
+    return is_game(self) || own->convexity == 0 || isfinite(own->radius);
+}
+
+/* A gradient that is not finite counts as 0. The node still takes its other gradients, to stay in step with the others. */
+static p2p_status
+take_own(p2pi_check_sums *self, p2p_view g, p2p_view iterate, p2pi_check_need *next)
+{
+    p2pi_evidence own;
+
+    P2P_TRY(p2pi_evidence_of(self->problem, p2p_view_of(self->point), iterate, g, &own));
+    if (isnan(own.value))
+        own.value = self->given_value;
+    if (isfinite(own.rounding))
+        p2p_vec_copy(self->own, g);
+    else
+        p2p_vec_zero(self->own);
+    p2pi_evidence_add(self->evidence, &own, p2p_view_of(self->sum));
+    p2p_vec_axpy(self->sum, 1, p2p_view_of(self->own));
+    self->needs_scales = !self->measures && p2pi_check_sums_scales(self, &own) > 0;
+    if (needs_probe(self, &own))
+        *next = self->game != NULL ? P2PI_NEEDS_GAME : P2PI_NEEDS_PROBE;
+    return P2P_OK;
+}
+
+/*
+ * Returns true if two gradients at one point show a random program. Threads may add the same numbers in another
+ * order, so only the first half of the digits must agree. Test: test_another_order_of_a_sum_is_no_noise.
+ */
+static bool
+differs(p2p_view a, p2p_view b)
+{
+    return !(p2p_vec_distance(a, b) <= sqrt(p2p_dtype_epsilon(a.type)) * p2p_vec_norm2(a));
+}
+
+p2p_status
+p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iterate)
+{
+    p2pi_check_need next = P2PI_NEEDS_NOTHING;
+
+    if (self->need == P2PI_NEEDS_CURVATURE) {
+        if (!p2pi_probes_take(self->probes, g))
+            self->need = P2PI_NEEDS_NOTHING;
+        return P2P_OK;
+    }
+    if (self->need == P2PI_NEEDS_POINT)
+        P2P_TRY(take_own(self, g, iterate, &next));
+    else if (self->need == P2PI_NEEDS_GAME)
+        next = p2pi_game_probes_take(self->game, p2p_view_of(self->own), g) ? P2PI_NEEDS_GAME : P2PI_NEEDS_NOTHING;
+    else if (self->need == P2PI_NEEDS_PROBE) {
+        p2pi_residual_add(self->problem, p2p_view_of(self->own), g, self->blocks);
+        next = self->needs_scales ? P2PI_NEEDS_SCALES : P2PI_NEEDS_NOTHING;
+    } else if (self->need == P2PI_NEEDS_SCALES)
+        p2pi_residual_raise(p2p_view_of(self->own), g, self->scales);
+    else {
+        self->is_random = p2pi_check_sums_are_finite(self) && differs(p2p_view_of(self->own), g);
+        self->must_repeat = false;
+    }
+    if (next == P2PI_NEEDS_NOTHING && self->must_repeat)
+        next = P2PI_NEEDS_REPEAT;
+    if (next == P2PI_NEEDS_NOTHING && self->measures && !self->is_random)
+        next = P2PI_NEEDS_CURVATURE;
+    self->need = next;
+    return P2P_OK;
+}
+
+/*
+ * Returns |g| / (L |x|) in the centred variables, or 0 without them. A column near 1e6 makes the intercept and its
+ * curvature so large that the residual in x overlooks all other weights. Test: test_a_huge_mean_excuses_no_error.
+ */
+static double
+centred_residual(p2pi_check_sums *self)
+{
+    const p2pi_scales *centres = p2pi_problem_centres(self->problem);
+    double length;
+
+    if (centres == NULL || (self->problem->flags & P2P_PROBLEM_PROX))
+        return 0;
+    p2p_vec_copy(self->work, p2p_view_of(self->point));
+    p2pi_scales_centre(centres, self->work);
+    length = p2p_vec_norm2(p2p_view_of(self->work)) * self->evidence->smoothness / self->evidence->weight;
+    p2p_vec_copy(self->work, p2p_view_of(self->sum));
+    p2pi_scales_centre_gradient(centres, self->work);
+    return length > 0 ? p2p_vec_norm2(p2p_view_of(self->work)) / length : 0;
+}
+
+p2p_status
+p2pi_check_sums_residual(p2pi_check_sums *self, p2pi_residual *r, p2pi_findings *found)
+{
+    const p2p_view x = p2p_view_of(self->point), g = p2p_view_of(self->sum);
+    const bool has_scales = !self->measures && p2pi_check_sums_scales(self, self->evidence) > 0;
+    const p2pi_entry_scale *scales = has_scales ? self->scales : NULL;
+
+    P2P_TRY(p2pi_residual_at(self->problem, x, g, self->blocks, scales, self->evidence->weight, self->work, r));
+    if (!isnan(r->of_blocks.value))
+        r->of_blocks.value = fmax(r->of_blocks.value, centred_residual(self));
+    *found = (p2pi_findings){ r->of_blocks.value, p2pi_residual_goal(self->problem), NAN, P2P_MEASURE_RESIDUAL,
+                              .block = (uint32_t)r->of_blocks.block };
+    if (is_game(self) && self->problem->domain.bounded)
+        P2P_TRY(p2p_problem_duality_gap(self->problem, x, g, &found->duality_gap));
+    return P2P_OK;
+}

@@ -1,0 +1,555 @@
+/*
+ * A check must not depend on one edge, on one node, or on all sites being present at the same time. So no sum waits for
+ * an absent child, and each sum of gradients names its sites. If sites are missing, the root keeps its sum, and floods a
+ * *call*. A run without faults has no call. PROTOCOL.md: "A call". Tests: check_fault_costs.c.
+ *
+ *   - A call builds a new tree, around the edges that are down. The later waves use this tree.
+ *   - An *open* call names the point, and the sites that the root has. Each other site *answers* with its own terms.
+ *     The nodes forward an answer unchanged. Only the root adds it, and only once.
+ *   - Each call and each wave promises the next sign of the root by a certain round. If that round passes, a node makes
+ *     itself the root. If two roots keep their promises, the root with the longer presence stays.
+ *
+ * Calls and answers belong to no hop, and also pass edges that are down. Nothing is acknowledged: the root calls again.
+ */
+#include "core/node/checks/check_state.h"
+
+#include <math.h>
+#include <string.h>
+#include <sys/param.h>
+
+/*
+ * Both are multiples of p2pi_check_longest. A root waits that long for the iterates, and again for the gradients, before
+ * it calls. The third multiple lets its call arrive.
+ */
+enum { LEASE_CHECKS = 3 };
+/* Longest pause between two calls. Tuned. */
+enum { PAUSE_MOST = 16 };
+
+/* ---- promises */
+
+/* The parts of a divided swarm have different rounds. A promise that has ended for one node must not return. */
+static uint32_t
+latest_round(const p2pi_optimality *self)
+{
+    return MAX(self->node->round, self->repair.latest_round);
+}
+
+/* A round has at least one hop, so the result is never too early. */
+static uint32_t
+round_after(const p2pi_optimality *self, uint64_t hops)
+{
+    return (uint32_t)MIN(latest_round(self) + hops + LEASE_CHECKS * p2pi_check_longest(self), UINT32_MAX);
+}
+
+/*
+ * After a root has failed, the parents of some nodes can form a cycle, in which the waves of two old checks replace each
+ * other for ever. If these renewed the promise, no node would take over. So only a wave that is newer than all earlier ones
+ * counts. Test: waves_that_circle_do_not_keep_a_failed_root_alive.
+ */
+void
+p2pi_check_note_sign(p2pi_optimality *self)
+{
+    /* The point of a check has the same time as its start, but follows it. */
+    const uint64_t wave = self->s->check.made + (self->s->wave == P2PI_WAVE_GRADIENTS);
+
+    if (wave <= self->repair.latest_wave && !p2pi_check_is_root(self))
+        return;
+    self->repair.latest_wave = MAX(self->repair.latest_wave, wave);
+    self->repair.terms.lease_until = round_after(self, self->s->countdown);
+    if (self->repair.shortened.root == self->repair.terms.root)
+        self->repair.shortened.lease_until = 0;
+}
+
+/* A node without rounds may still repeat a promise that the others have shortened. */
+static bool
+is_valid(const p2pi_optimality *self, const p2pi_repair_terms *terms)
+{
+    const p2pi_repair_terms *cut = &self->repair.shortened;
+    const bool is_cut = cut->lease_until > 0 && cut->root == terms->root && cut->number >= terms->number;
+    const uint32_t lease_until = is_cut ? MIN(cut->lease_until, terms->lease_until) : terms->lease_until;
+
+    return lease_until > 0 && lease_until >= latest_round(self);
+}
+
+/* ---- sending */
+
+static bool
+has_repair_point(const p2pi_optimality *self)
+{
+    return p2pi_check_is_in_progress(self) && self->s->wave == P2PI_WAVE_GRADIENTS &&
+           p2pi_check_is_repairing(self, self->s->check);
+}
+
+/* A site whose terms the root has also needs the point. It may have restarted with other data (check_end.c). */
+static uint32_t
+own_wants(const p2pi_optimality *self)
+{
+    const bool wants_precond = self->precond.dim > 0 && self->precond.head->made < self->repair.terms.precond;
+    const bool wants_point = self->repair.is_open && !has_repair_point(self);
+
+    return (wants_precond ? P2PI_WANTS_PRECOND : 0) | (wants_point ? P2PI_WANTS_POINT : 0);
+}
+
+static void
+send_repair(p2pi_optimality *self, size_t i)
+{
+    p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_REPAIR, 0);
+
+    if (!p2pi_is_reachable(self->node, i) || !is_valid(self, &self->repair.terms))
+        return;
+    m.sent = (uint64_t)latest_round(self) << 32;
+    m.check = self->repair.check;
+    m.check.tree = self->repair.tree;
+    m.repair = self->repair.terms;
+    m.repair.precond = MAX(m.repair.precond, self->precond.head->made); /* a node that lacks it requests it */
+    m.repair_flags = self->repair.is_open ? P2PI_IS_OPEN : 0;
+    if (i == self->repair.parent)
+        m.repair_flags |= P2PI_TO_PARENT | own_wants(self);
+    p2pi_check_send(self, i, &m);
+}
+
+static void
+flood(p2pi_optimality *self)
+{
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        send_repair(self, i);
+}
+
+static void
+send_wave(p2pi_optimality *self, size_t i, uint32_t wave)
+{
+    const p2pi_check_message m = p2pi_check_message_of(self, wave, 0);
+
+    p2pi_check_send(self, i, &m);
+}
+
+/* ---- the tree */
+
+/* The child may have missed the wave. It gets a point even if its sum has arrived, because its data may have changed. */
+static void
+repeat_wave(p2pi_optimality *self, size_t i)
+{
+    const bool has_point = self->s->wave == P2PI_WAVE_GRADIENTS && !self->repair.is_open;
+
+    if (self->of[i].is_child && (self->s->wave == P2PI_WAVE_START || has_point))
+        self->pending[i] |= P2PI_SENDS_WAVE;
+    else
+        self->pending[i] &= (uint8_t)~P2PI_AWAITS_SUM;
+}
+
+static void
+set_child(p2pi_optimality *self, size_t i, bool is_child)
+{
+    if (self->of[i].is_child == is_child)
+        return;
+    self->of[i].is_child = is_child;
+    self->pending[i] &= P2PI_SENDS_NEWS;
+    repeat_wave(self, i);
+}
+
+/* Returns the rounds in which news reaches all nodes. */
+static uint32_t
+crossing(const p2pi_optimality *self)
+{
+    return self->node->graph.diameter + 1;
+}
+
+/*
+ * Another common tree has other sites, so it replaces the tree of a call, and its root takes the role. But a node that
+ * has just joined learns of a tree that is old for the others.
+ */
+void
+p2pi_check_review_repair(p2pi_optimality *self)
+{
+    const p2pi_common_tree *tree = &self->node->tree;
+    const bool is_new = self->present.since > 0 && self->node->round <= self->present.since + crossing(self);
+
+    if (self->repair.tree == tree->digest)
+        return;
+    self->repair.tree = tree->digest;
+    self->repair.parent = tree->parent;
+    self->repair.is_root = tree->parent == P2PI_NOBODY && !is_new;
+    self->repair.is_open = false;
+    self->repair.latest_wave = self->repair.latest_round = self->repair.shortened.lease_until = 0;
+    self->repair.terms = (p2pi_repair_terms){ .root = tree->root };
+    self->present.waits_until = round_after(self, self->s->countdown);
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->of[i].is_child = tree->is_child[i];
+}
+
+/* ---- the root */
+
+/*
+ * A child may be silent because it has another common tree, so it gets the link states again. The pause grows with the
+ * wait, because an answer may need long on a slow line.
+ */
+void
+p2pi_check_start_repair(p2pi_optimality *self, bool is_open)
+{
+    p2pi_check_progress *s = self->s;
+    const uint64_t longest = p2pi_check_longest(self);
+    const uint64_t pause = MIN(MAX(longest, (s->hops - s->copied) / 2), PAUSE_MOST * longest);
+
+    P2PI_ASSERT(p2pi_check_is_root(self));
+    s->repeat_at = s->hops + pause;
+    self->repair.terms.number = MAX(p2pi_check_time(self, 0), self->repair.terms.number + 1);
+    self->repair.terms.lease_until = round_after(self, is_open ? pause : s->countdown);
+    self->repair.terms.precond = self->precond.head->made;
+    self->repair.check = s->check;
+    self->repair.is_open = is_open;
+    memcpy(self->repair.sites, self->sites, p2pi_rank_set_bytes(self->node));
+    for (size_t i = 0; i < self->node->near.degree; i++) {
+        self->of[i].doubts_tree |= is_open && (self->pending[i] & P2PI_AWAITS_SUM);
+        self->pending[i] &=
+            is_open ? P2PI_SENDS_RECEIPTS : (uint8_t)~P2PI_SENDS_PRECOND; /* the children ask for both */
+    }
+    flood(self);
+}
+
+static void
+resign(p2pi_optimality *self)
+{
+    if (!p2pi_check_is_root(self))
+        return;
+    self->repair.is_root = false;
+    self->repair.is_open = false;
+    self->repair.terms.lease_until = 0;
+    self->meets_tolerance = false;
+    p2pi_optimality_reset(self);
+}
+
+/* Replace the promise of a former root, which is this node, by one that ends at once. The others then need not wait. */
+static void
+hand_over(p2pi_optimality *self, p2pi_repair_terms former)
+{
+    const uint32_t round = latest_round(self);
+
+    self->repair.terms =
+        (p2pi_repair_terms){ former.root, former.since, round + crossing(self), .number = former.number + 1 };
+    self->repair.parent = P2PI_NOBODY;
+    self->repair.is_open = false;
+    self->present.waits_until = round + 3 * crossing(self);
+    flood(self);
+}
+
+/* Without a grace, the common tree loses an absent root at once, so the role need not move. */
+void
+p2pi_optimality_join(p2pi_optimality *self)
+{
+    if (self == NULL || self->node->grace == 0)
+        return;
+    p2pi_check_review_repair(self);
+    resign(self);
+    self->present.has_joined = true;
+    self->present.lacks_start = true;
+}
+
+/*
+ * A node that has restarted or missed rounds is junior if it offers itself, and cannot know yet whether the root is silent. With
+ * patience, such a root is too slow for its role.
+ */
+static void
+note_presence(p2pi_optimality *self)
+{
+    const p2pi_node_state *node = self->node;
+    const bool was_present = !self->present.has_joined && node->round <= self->present.round + crossing(self);
+
+    self->present.round = node->round;
+    self->present.has_joined = false;
+    if (was_present)
+        return;
+    self->present.since = node->round;
+    self->present.waits_until = node->round + 3 * crossing(self);
+    if (!p2pi_check_is_root(self) || !node->skips_stragglers)
+        return;
+    resign(self);
+    hand_over(self, self->repair.terms);
+}
+
+/* A root behind a dead link has refuted its absence by then (core/node/membership/presence.h). */
+void
+p2pi_optimality_miss_root(p2pi_optimality *self, uint32_t round)
+{
+    const uint64_t last_sign = self->repair.terms.number >> 32;
+
+    if (p2pi_check_is_root(self) || last_sign > (uint64_t)round + 1)
+        return;
+    self->repair.terms.lease_until = MIN(self->repair.terms.lease_until, round + 2 * crossing(self));
+    self->repair.shortened = self->repair.terms;
+}
+
+uint32_t
+p2pi_optimality_root(const p2pi_optimality *self)
+{
+    return self->repair.terms.root;
+}
+
+bool
+p2pi_check_takes_role(p2pi_optimality *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    if (node->grace == 0 || self->s->wave == P2PI_WAVE_END)
+        return false;
+    note_presence(self);
+    if (node->round <= MAX(self->repair.terms.lease_until, self->present.waits_until))
+        return false;
+    self->repair.terms =
+        (p2pi_repair_terms){ .root = node->rank, .since = self->present.since, .number = self->repair.terms.number };
+    self->repair.parent = P2PI_NOBODY;
+    self->repair.is_root = true;
+    return true;
+}
+
+/* ---- the other nodes */
+
+void
+p2pi_check_leave_sum(p2pi_optimality *self)
+{
+    self->s->adding = false;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        self->pending[i] &= P2PI_SENDS_NEWS;
+}
+
+static bool
+owes_answer(const p2pi_optimality *self)
+{
+    if (!self->repair.is_open || self->repair.is_answered || p2pi_check_is_root(self))
+        return false;
+    return own_wants(self) == 0 && !p2pi_rank_set_has(self->repair.sites, self->node->rank);
+}
+
+/* The root may have some of the other sites in the sum of this node, and would refuse it. */
+bool
+p2pi_check_must_evaluate(const p2pi_optimality *self)
+{
+    if (!owes_answer(self) || self->sums.need != P2PI_NEEDS_NOTHING)
+        return false;
+    return !self->is_alone_in_sum || self->measured_with != self->precond.head->made;
+}
+
+static void
+serve_neighbour(p2pi_optimality *self, size_t i)
+{
+    if (self->pending[i] & P2PI_SENDS_RECEIPTS)
+        p2pi_check_send_receipts(self, i, 0);
+    self->pending[i] &= (uint8_t)~P2PI_SENDS_RECEIPTS;
+    if (self->of[i].wants & P2PI_WANTS_PRECOND)
+        p2pi_check_send_precond(self, i, 0);
+    if ((self->of[i].wants & P2PI_WANTS_POINT) && has_repair_point(self))
+        send_wave(self, i, P2PI_WAVE_POINT);
+    self->of[i].wants = 0;
+}
+
+/* The receipts precede the answer, so that the news of other data is not later than the end of the run. */
+void
+p2pi_check_serve_repair(p2pi_optimality *self)
+{
+    if (own_wants(self) != 0 || self->s->wave == P2PI_WAVE_END)
+        return;
+    for (size_t i = 0; i < self->node->near.degree; i++)
+        if (p2pi_is_reachable(self->node, i) && (self->repair.is_open || self->of[i].wants != 0))
+            serve_neighbour(self, i);
+    if (!owes_answer(self) || self->sums.need != P2PI_NEEDS_NOTHING || self->sums.is_random)
+        return;
+    P2PI_ASSERT(!p2pi_check_must_evaluate(self));
+    self->repair.is_answered = true;
+    if (!p2pi_is_sending(self->node, self->repair.parent))
+        send_wave(self, self->repair.parent, P2PI_WAVE_GRADIENTS);
+}
+
+/* A node forwards each site once in a call, so no answer can circle. */
+void
+p2pi_check_take_answer(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    if (p2pi_check_is_root(self)) {
+        if (has_repair_point(self))
+            p2pi_check_add_sums(self, i, m, packet);
+    } else if (p2pi_check_join_sites(self, self->repair.sites, m, packet))
+        p2pi_outbox_control(self->outbox, self->repair.parent, P2PI_CHECK, self->node->round,
+                            packet->bytes + P2PI_HEADER_BYTES, packet->len - P2PI_HEADER_BYTES);
+}
+
+/* ---- received calls */
+
+/*
+ * A node that hears nothing also makes itself the root. It must not depose a root that the others hear, so that one
+ * is senior while its promise lasts.
+ */
+static bool
+replaces_root(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    const p2pi_repair_terms *own = &self->repair.terms;
+
+    if (!is_valid(self, own))
+        return true;
+    return m->repair.since < own->since || (m->repair.since == own->since && m->repair.root < own->root);
+}
+
+/* An edge that is down may work in one direction only, so it counts more than any path of working edges. */
+static uint64_t
+distance_over(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+{
+    return (uint64_t)m->repair.distance + (p2pi_takes_part(self->node, i) ? 1 : p2p_swarm_size(self->node->swarm));
+}
+
+/*
+ * The END of an earlier root may still arrive, without its point. So a node that gives up the role keeps its last point, as
+ * all other nodes do. Test: a_link_that_is_cut_in_the_last_rounds_costs_no_verdict.
+ */
+static void
+yield_role(p2pi_optimality *self)
+{
+    const p2pi_check_name evaluated = self->s->evaluated;
+
+    if (!p2pi_check_is_root(self))
+        return;
+    resign(self);
+    if (evaluated.point == p2pi_check_digest(p2p_view_of(self->point)))
+        self->s->evaluated = evaluated;
+}
+
+static void
+adopt(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    const bool had_working_path = self->repair.terms.distance < p2p_swarm_size(self->node->swarm);
+
+    yield_role(self);
+    self->repair.is_answered &= m->repair.number == self->repair.terms.number && had_working_path;
+    self->repair.terms = m->repair;
+    self->repair.terms.distance = (uint32_t)MIN(distance_over(self, i, m), UINT32_MAX);
+    self->repair.check = m->check;
+    self->repair.parent = i;
+    self->repair.is_open = (m->repair_flags & P2PI_IS_OPEN) != 0;
+    if (self->repair.is_open) {
+        memcpy(self->repair.sites, p2pi_check_sites_in(self, m, packet), p2pi_rank_set_bytes(self->node));
+        p2pi_check_leave_sum(self);
+    }
+    flood(self);
+}
+
+static bool
+is_of_root(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    return m->repair.root == self->repair.terms.root && m->repair.since == self->repair.terms.since;
+}
+
+/* Returns true if the message has a later call of the present root, or a shorter path to it. */
+static bool
+is_better(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+{
+    const p2pi_repair_terms *own = &self->repair.terms;
+
+    if (!is_valid(self, own) || m->repair.number > own->number)
+        return true;
+    return m->repair.number == own->number && distance_over(self, i, m) < own->distance;
+}
+
+/*
+ * A root that has restarted gets its former call back. It hands the role over, because it may restart again. If it has
+ * taken the role again, its waves renew the former term at some nodes, so it continues that term. The order of the terms
+ * must have no exception, or calls circle. Test: a_slow_node_follows_the_present_root.
+ */
+static void
+take_own_repair(p2pi_optimality *self, const p2pi_check_message *m)
+{
+    const p2pi_repair_terms *own = &self->repair.terms;
+    const bool is_news = !is_valid(self, own) || (is_of_root(self, m) && m->repair.number > own->number);
+
+    if (p2pi_check_is_root(self))
+        self->repair.terms.since = MIN(own->since, m->repair.since);
+    else if (is_valid(self, &m->repair) && is_news)
+        hand_over(self, m->repair);
+}
+
+/*
+ * A node normally answers the call of an outdated root with its own. If that root is senior, and its promise has expired only
+ * because this node shortened it, the neighbour would answer with the same call again, and the two would echo for ever.
+ * Test: a_shortened_lease_causes_no_echo.
+ */
+static bool
+can_correct(const p2pi_optimality *self, const p2pi_check_message *m)
+{
+    return !replaces_root(self, m) || m->repair.lease_until < latest_round(self);
+}
+
+/*
+ * The parent now serves another root, and this node does not. Waves do not name their root, so those of the new one would
+ * renew the promise of the old one here. This node would then depose each new root in the name of one that has long
+ * resigned. Test: the_waves_of_a_new_root_do_not_renew_the_lease_of_the_old_one.
+ */
+static void
+leave_parent(p2pi_optimality *self)
+{
+    self->repair.parent = P2PI_NOBODY;
+    self->repair.is_open = false;
+}
+
+void
+p2pi_check_take_repair(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
+{
+    const bool is_child = (m->repair_flags & P2PI_TO_PARENT) != 0;
+
+    self->repair.latest_round = MAX(self->repair.latest_round, (uint32_t)(m->sent >> 32));
+    const bool is_news =
+        is_valid(self, &m->repair) && (is_of_root(self, m) ? is_better(self, i, m) : replaces_root(self, m));
+
+    set_child(self, i, is_child);
+    if (i == self->repair.parent && !is_of_root(self, m))
+        leave_parent(self);
+    if (m->repair.root == self->node->rank)
+        take_own_repair(self, m);
+    else if (is_news && !is_child)
+        adopt(self, i, m, packet);
+    else if (!is_news && !is_of_root(self, m) && can_correct(self, m))
+        send_repair(self, i);
+    self->of[i].wants = m->repair_flags & (P2PI_WANTS_PRECOND | P2PI_WANTS_POINT);
+}
+
+/* ---- neighbours that return */
+
+/*
+ * A restarted node needs its receipt before it gets a point. The preconditioner is large, so the call only names it, and the
+ * node requests it from its parent. Test: a_restarted_node_requests_the_preconditioner.
+ */
+void
+p2pi_optimality_greet(p2pi_optimality *self, size_t i)
+{
+    if (self == NULL || self->of[i].greeted == self->node->sessions[i].number || p2pi_takes_part(self->node, i))
+        return;
+    self->of[i].greeted = self->node->sessions[i].number;
+    p2pi_check_send_receipts(self, i, 0);
+    send_repair(self, i);
+}
+
+void
+p2pi_optimality_edge_up(p2pi_optimality *self, size_t i)
+{
+    if (self == NULL)
+        return;
+    if (self->meets_tolerance)
+        p2pi_check_start_over(self);
+    self->of[i].point = 0;
+    self->pending[i] |= P2PI_SENDS_RECEIPTS;
+    if (self->s->wave == P2PI_WAVE_END) {
+        self->pending[i] |= P2PI_SENDS_WAVE;
+        return;
+    }
+    repeat_wave(self, i);
+    send_repair(self, i);
+}
+
+bool
+p2pi_optimality_is_repairing(const p2pi_optimality *self)
+{
+    return self != NULL && self->repair.is_open && self->s->wave != P2PI_WAVE_END;
+}
+
+bool
+p2pi_optimality_doubts_tree(p2pi_optimality *self, size_t i)
+{
+    const bool doubts = self->of[i].doubts_tree;
+
+    self->of[i].doubts_tree = false;
+    return doubts && p2pi_takes_part(self->node, i);
+}

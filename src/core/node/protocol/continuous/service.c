@@ -1,0 +1,307 @@
+#include "core/node/protocol/continuous/service.h"
+
+#include "core/base/assertion.h"
+#include "core/wire/short_hash.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <time.h>
+#include <unistd.h>
+
+/* Hops without a good model before the first restart for a stall. A guess, not a derived bound. */
+enum { STALL_HOPS = 1000 };
+
+/* ---- the file */
+
+static void
+add_key(p2pi_short_hash *hash, const p2p_swarm *swarm, size_t rank)
+{
+    const char *key = p2p_swarm_public_key(swarm, rank);
+
+    if (key != NULL)
+        p2pi_short_hash_add(hash, key, strlen(key));
+}
+
+/*
+ * Returns the digest by which a state file belongs to this node. The key separates two swarms with equal settings.
+ * The tolerance may change, unless this removes the checks.
+ */
+static uint64_t
+name_of(const p2pi_machine *self)
+{
+    const uint64_t numbers[] = { self->given.run_id, self->node.rank, self->node.founds_once };
+    p2pi_short_hash hash;
+
+    p2pi_short_hash_begin(&hash);
+    p2pi_short_hash_add(&hash, numbers, sizeof numbers);
+    add_key(&hash, self->node.swarm, self->node.rank);
+    return p2pi_short_hash_end(&hash, 8);
+}
+
+/*
+ * Returns a digest of the members. A saved model counts only while it is unchanged (p2pi_service_model). Each removal
+ * changes this digest, also one that happens while the node does not run.
+ */
+static uint64_t
+members_of(const p2pi_machine *self)
+{
+    const uint64_t removals = self->cards != NULL ? p2pi_card_exchange_removals(self->cards) : 0;
+    p2pi_short_hash hash;
+
+    p2pi_short_hash_begin(&hash);
+    p2pi_short_hash_add(&hash, &removals, sizeof removals);
+    for (size_t rank = 0; rank < self->node.swarm->count; rank++)
+        add_key(&hash, self->node.swarm, rank);
+    return p2pi_short_hash_end(&hash, 8);
+}
+
+static p2p_status
+read_state(p2pi_machine *self)
+{
+    p2pi_service_state state;
+
+    P2P_TRY(p2pi_state_file_read(&state, self->service.path, self->node.arena));
+    if (state.name != name_of(self))
+        return p2p_fail(P2P_EREFUSED, "%s: belongs to a continuous swarm with a different name or different settings",
+                        self->service.path);
+    P2P_TRY(p2pi_provider_restore(self->provider, state.columns));
+    self->service.state = state;
+    self->node.is_founded = true;
+    if (state.time != 0)
+        self->service.published_after = fmin((double)state.time - (double)time(NULL), 0);
+    return P2P_OK;
+}
+
+static p2p_status
+copy_model(p2pi_machine *self, p2p_vec *out, p2p_view x)
+{
+    *out = (p2p_vec){ p2pi_arena_array(self->arena, x.dim, sizeof(double)), x.dim, P2P_F64 };
+    P2P_TRY(p2pi_arena_status(self->arena));
+    p2p_vec_convert(*out, x);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_service_open(p2pi_machine *self, const p2p_node_config *config)
+{
+    const char *folder = config->state_folder != NULL ? config->state_folder : config->checkpoint;
+    p2pi_node_state *node = &self->node;
+    const bool expects_state =
+        p2pi_plan_expects_state(node->values, self->provider->problem, p2pi_config_facts(self));
+    p2p_status st;
+
+    if (expects_state && p2pi_has_own_loop(self))
+        P2P_TRY(copy_model(self, &self->service.start, p2p_view_of(self->setup.start)));
+    self->service.published_after = NAN;
+    self->service.allows_minority = config->allow_missing != 0;
+    if (!node->values->is_service || folder == NULL)
+        return P2P_OK;
+    const size_t size = strlen(folder) + sizeof "/node-4294967295.state";
+
+    if (access(folder, F_OK) != 0)
+        return p2p_fail(P2P_EIO, "state folder %s does not exist: create it first", folder);
+    self->service.path = p2pi_arena_take(node->arena, size);
+    P2P_TRY(p2pi_arena_status(node->arena));
+    snprintf(self->service.path, size, "%s/node-%u.state", folder, node->rank);
+    node->founds_once = expects_state;
+    if (access(self->service.path, F_OK) != 0)
+        return P2P_OK;
+    st = read_state(self);
+    if (st == P2P_OK || st == P2P_ENOMEM || st == P2P_EIO)
+        return st;
+    self->service.why_unused = p2pi_arena_text(node->arena, p2p_last_error());
+    return p2pi_arena_status(node->arena);
+}
+
+void
+p2pi_service_report(const p2pi_machine *self)
+{
+    if (self->service.why_unused != NULL)
+        p2pi_node_log(
+            &self->node, P2P_LOG_WARNING,
+            "%s; the node will fetch the problem from a neighbour, or set up the swarm again with all members",
+            self->service.why_unused);
+    if (self->node.founds_once && self->node.values->min_nodes > 0)
+        p2pi_node_log(&self->node, P2P_LOG_WARNING,
+                      "min-nodes has no effect in continuous mode: the first start requires all members, and a "
+                      "restart requires no others");
+}
+
+/* The other nodes need this one, so it goes on after an error. */
+static void
+save(p2pi_machine *self)
+{
+    self->service.state.columns = p2pi_provider_columns(self->provider);
+    if (self->service.path == NULL || p2pi_state_file_write(&self->service.state, self->service.path) == P2P_OK)
+        self->service.failures = 0;
+    else if (p2pi_worth_a_line(++self->service.failures))
+        p2pi_node_log(&self->node, P2P_LOG_WARNING, "the state of the node could not be saved: %s", p2p_last_error());
+}
+
+/* ---- the start */
+
+p2p_status
+p2pi_service_found(p2pi_machine *self)
+{
+    p2pi_node_state *node = &self->node;
+    p2pi_service_state *state = &self->service.state;
+
+    if (!self->plan.keeps_state)
+        p2pi_service_forget(self);
+    if (!self->plan.keeps_state || state->model.dim == node->dim)
+        return P2P_OK;
+    *state = (p2pi_service_state){ .name = name_of(self), .members = members_of(self) };
+    memcpy(state->agreed, p2pi_start_values_results(self->start_values)->agreed, sizeof state->agreed);
+    P2P_TRY(copy_model(self, &state->model, p2pi_engine_iterate(self->engine)));
+    node->is_founded = true;
+    save(self);
+    return P2P_OK;
+}
+
+void
+p2pi_service_forget(p2pi_machine *self)
+{
+    if (self->node.is_founded && self->service.path != NULL)
+        unlink(self->service.path);
+    self->node.is_founded = false;
+}
+
+/*
+ * No set of members has the digest 0, so p2pi_service_model ignores the saved model from now on. If the cause is no
+ * stall, the service of a program also counts its hops from 0, so that its next stall counts (p2pi_service_is_stuck).
+ */
+void
+p2pi_service_doubt_model(p2pi_machine *self)
+{
+    const bool follows_stall = self->service.stuck_after == self->service.unsolved_hops;
+
+    if ((self->plan.facts & P2PI_RUN_PROGRAM) && !follows_stall)
+        self->service.unsolved_hops = self->service.stuck_after = 0;
+    self->service.state.members = 0;
+    save(self);
+}
+
+p2pi_welcome
+p2pi_service_welcome(const p2pi_machine *self)
+{
+    p2pi_welcome welcome = { .phases = P2PI_AGREE_PHASES };
+
+    P2PI_ASSERT(self->node.is_founded);
+    memcpy(welcome.agreed, self->service.state.agreed, sizeof welcome.agreed);
+    return welcome;
+}
+
+/*
+ * Two parts with different step sizes would agree on a wrong model. Test: a_site_of_another_founding_is_quarantined.
+ */
+bool
+p2pi_service_is_foreign(const p2pi_machine *self, const p2pi_welcome *welcome)
+{
+    const p2pi_numbers *own = &self->service.state.agreed[0], *other = &welcome->agreed[0];
+
+    if (!self->node.is_founded || welcome->phases < P2PI_AGREE_PHASES)
+        return false;
+    for (size_t k = 0; k < P2PI_AGREED_DIGEST; k++)
+        if (k >= other->count || own->values[k] != other->values[k])
+            return true;
+    return false;
+}
+
+/* A removed member may have forged a model from which no method returns. */
+p2p_view
+p2pi_service_model(const p2pi_machine *self)
+{
+    const p2pi_service_state *state = &self->service.state;
+
+    if (state->model.dim != self->node.dim)
+        return (p2p_view){ 0 };
+    return p2p_view_of(state->members == members_of(self) ? state->model : self->service.start);
+}
+
+bool
+p2pi_service_has_one_member(const p2pi_machine *self)
+{
+    return self->node.is_founded && p2pi_seats_members(self->node.swarm) == 1;
+}
+
+/* ---- good models */
+
+/*
+ * A service checks for ever, so it logs only a verdict that differs from the last one. is_outvoted: the check lacks
+ * at least half of the members, so its point is not published.
+ */
+static void
+log_if_changed(p2pi_machine *self, const p2p_verdict *verdict, bool is_outvoted)
+{
+    p2p_verdict *last = &self->service.verdict;
+
+    if (verdict->outcome == last->outcome && verdict->missing_count == last->missing_count &&
+        memcmp(verdict->members, last->members, sizeof last->members) == 0)
+        return;
+    *last = *verdict;
+    p2pi_node_log(&self->node, P2P_LOG_NOTICE, "%s", p2p_verdict_text(verdict).s);
+    if (is_outvoted && verdict->outcome != P2P_NOT_CONVERGED)
+        p2pi_node_log(&self->node, P2P_LOG_WARNING,
+                      "keeping the latest converged model: a new one requires more than half of the members, or "
+                      "`allow_missing`");
+}
+
+bool
+p2pi_service_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
+{
+    const bool is_outvoted = 2 * verdict->missing_count >= verdict->sites && !self->service.allows_minority;
+
+    log_if_changed(self, verdict, is_outvoted);
+    if (verdict->outcome != P2P_NOT_CONVERGED)
+        self->service.unsolved_hops = self->service.stuck_after = 0;
+    if (verdict->outcome == P2P_NOT_CONVERGED || is_outvoted)
+        return false;
+    self->service.published_after = self->node.now - self->clock.started;
+    if (self->node.is_founded) {
+        p2p_vec_convert(self->service.state.model, x);
+        self->service.state.time = (uint64_t)time(NULL);
+        self->service.state.members = members_of(self);
+        save(self);
+    }
+    return true;
+}
+
+/*
+ * Huge vectors leave rounding errors in the dual vectors, even if their sender ends before a node diverges. The
+ * checks then stall, and only a new session helps. But the problem may also just be slow, so each attempt gets
+ * STALL_HOPS more than twice the hops of the last one. The objective of a program may drift, so only its first stall
+ * after a divergence counts. Test: a_tolerance_out_of_reach_causes_few_restarts.
+ */
+bool
+p2pi_service_is_stuck(p2pi_machine *self)
+{
+    const bool follows_divergence = self->service.state.members == 0 && self->service.stuck_after == 0;
+    const bool may_drift = (self->plan.facts & P2PI_RUN_PROGRAM) && !follows_divergence;
+
+    self->service.unsolved_hops++;
+    if (may_drift || !self->plan.is_exact || self->node.tree.parent != P2PI_NOBODY)
+        return false;
+    if (self->service.unsolved_hops < STALL_HOPS + 2 * self->service.stuck_after ||
+        !p2pi_optimality_verdict(self->optimality).found.has_stalled)
+        return false;
+    self->service.stuck_after = self->service.unsolved_hops;
+    return true;
+}
+
+double
+p2pi_service_model_age(const p2pi_machine *self)
+{
+    return self->node.now - self->clock.started - self->service.published_after;
+}
+
+/*
+ * Returns true if checks give the models of this service. The command then does not replace a checked model by an
+ * unchecked one. A node with the state of a founding knows this without its plan.
+ */
+bool
+p2pi_machine_publishes(const p2pi_machine *self)
+{
+    if (self->node.is_founded)
+        return true;
+    return self->plan.end == P2PI_ENDS_NEVER && self->plan.has_checks;
+}

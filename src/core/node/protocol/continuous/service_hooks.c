@@ -1,0 +1,34 @@
+#include "core/node/protocol/continuous/service_hooks.h"
+
+#include "core/node/protocol/recovery/edge_events.h"
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/node/protocol/monitoring/recording.h"
+#include "core/node/protocol/continuous/service.h"
+#include "core/swarm/round_limit.h"
+
+/* Rounds that a session of a service leaves unused. */
+enum { SPARE_ROUNDS = 1 << 22 };
+/* Edges cannot be restored near the limit, so a service counts its rounds from the start again before it. */
+#define LAST_ROUND_OF_SESSION (P2PI_ENDLESS_ROUNDS - SPARE_ROUNDS)
+
+/* The rows of the sites travel on the tree, at the pace of the checks. */
+bool
+p2pi_service_hooks_after_hop(p2pi_machine *self)
+{
+    if (!self->node.values->is_service)
+        return true;
+    if (p2pi_link_state_renew_tree(self->link_state) && p2pi_provider_follow(self->provider))
+        p2pi_edge_events_weights(self);
+    if (self->optimality != NULL)
+        p2pi_recording_check(self);
+    if (p2pi_service_is_stuck(self))
+        p2pi_shutdown_restart(self, P2PI_RESTART_STALL, "the convergence checks show no progress");
+    return !self->end.restarts;
+}
+
+bool
+p2pi_service_hooks_before_round(p2pi_machine *self)
+{
+    return self->node.round < LAST_ROUND_OF_SESSION ||
+           !p2pi_shutdown_restart(self, P2PI_RESTART_LAST_ROUND, "it reached its round limit");
+}

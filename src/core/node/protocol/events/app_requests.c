@@ -1,0 +1,117 @@
+#include "core/node/protocol/events/app_requests.h"
+
+#include <string.h>
+
+/* Seconds between two MEAN messages that accompany no vector. This keeps them below the rate limit (quarantine.h). */
+static const double mean_pause = 0.005;
+
+static p2p_status
+need_means(p2pi_machine *self)
+{
+    if (self->means == NULL && self->start_values != NULL) /* else a new session has had no memory */
+        self->means = p2pi_means_new(&self->node, self->outbox);
+    return self->means != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+}
+
+/*
+ * A blocking mean must join the calls that the programs make at the same point of the run. This number names that
+ * point, and grows with the run. Nodes that wait for the same gradient have the same position. 1 and 2 are the points
+ * before the rounds. From 3 on, the high 32 bits have the round, and the low ones count its hops.
+ */
+static uint64_t
+position(const p2pi_machine *self)
+{
+    if (self->node.phase < P2PI_RUNNING)
+        return self->node.phase == P2PI_OPENING ? 1 : 2;
+    return ((uint64_t)self->node.round << 32) + 3 + (self->run.activity >= P2PI_COMPUTING ? self->run.hops : 0) +
+           (self->run.activity == P2PI_LISTENING);
+}
+
+/* ---- calls of the program */
+
+p2p_status
+p2pi_machine_mean(p2pi_machine *self, double *values, size_t count)
+{
+    P2P_TRY(need_means(self));
+    return p2pi_means_get(self->means, 0, values, count);
+}
+
+p2p_status
+p2pi_machine_blocking_mean(p2pi_machine *self, double *values, size_t count)
+{
+    p2p_status st;
+
+    P2P_TRY(need_means(self));
+    if (self->node.skips_stragglers)
+        return p2p_fail(P2P_ENOTSUP,
+                        "a mean that waits for all nodes requires synchronous rounds: remove `straggler-timeout`");
+    st = p2pi_means_get(self->means, position(self), values, count);
+    p2pi_means_send(self->means, mean_pause);
+    return st;
+}
+
+bool
+p2pi_machine_mean_has(const p2pi_machine *self, size_t rank)
+{
+    return self->means != NULL && p2pi_means_has(self->means, rank);
+}
+
+p2p_status
+p2pi_machine_keep(p2pi_machine *self, const void *bytes, size_t len)
+{
+    return p2pi_model_transfer_keep(self->model_transfer, bytes, len);
+}
+
+size_t
+p2pi_machine_kept(const p2pi_machine *self, void *bytes, size_t capacity)
+{
+    size_t len;
+    const void *kept = p2pi_model_transfer_kept(self->model_transfer, &len);
+
+    if (bytes != NULL && len > 0)
+        memcpy(bytes, kept, len < capacity ? len : capacity);
+    return len;
+}
+
+/* ---- the protocol */
+
+bool
+p2pi_app_requests_blocked(const p2pi_machine *self)
+{
+    return self->means != NULL && p2pi_means_blocks(self->means, position(self));
+}
+
+void
+p2pi_app_requests_send(p2pi_machine *self)
+{
+    if (self->means != NULL)
+        p2pi_means_send(self->means, 0);
+}
+
+void
+p2pi_app_requests_repeat(p2pi_machine *self)
+{
+    if (self->means != NULL)
+        p2pi_means_repeat(self->means);
+}
+
+void
+p2pi_app_requests_tick(p2pi_machine *self, int due)
+{
+    if (self->means == NULL)
+        return;
+    if (due)
+        p2pi_means_tick(self->means);
+    if (!p2pi_app_requests_blocked(self))
+        p2pi_means_abstain(self->means, position(self));
+    p2pi_means_send(self->means, mean_pause);
+}
+
+/* A message that cannot be used yet, or for which there is no memory, counts as lost. It will be repeated. */
+p2pi_change
+p2pi_app_requests_take(p2pi_machine *self, p2pi_node_message *message)
+{
+    if (need_means(self) != P2P_OK)
+        return P2PI_NO_CHANGE;
+    return p2pi_means_take(self->means, message) == P2P_EPROTO ? P2PI_INVALID : P2PI_NO_CHANGE;
+}

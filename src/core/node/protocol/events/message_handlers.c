@@ -1,0 +1,482 @@
+#include "core/node/protocol/events/message_handlers.h"
+
+#include "core/base/fail.h"
+#include "core/node/protocol/monitoring/bottleneck.h"
+#include "core/node/protocol/recovery/edge_events.h"
+#include "core/node/protocol/rounds/delivery.h"
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/node/protocol/shutdown/site_coverage.h"
+#include "core/node/protocol/shutdown/linger.h"
+#include "core/node/protocol/events/app_requests.h"
+#include "core/node/protocol/recovery/rejoin.h"
+#include "core/node/protocol/rounds/round_ticks.h"
+#include "core/node/protocol/recovery/seat_changes.h"
+#include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/startup/initial_model.h"
+#include "core/node/protocol/startup/startup.h"
+
+/* ---- handshakes */
+
+/*
+ * A hello or a welcome may have completed a handshake. The start can then go on, or a running node can invite the
+ * neighbour to restore its edge.
+ */
+static void
+after_greeting(p2pi_machine *self, size_t i)
+{
+    const bool was_running = self->node.phase == P2PI_RUNNING;
+
+    p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_MESSAGE);
+    p2pi_awaited_take(self->awaited, i, &(p2pi_heartbeat){ 0 });
+    p2pi_card_exchange_send(self->cards);
+    p2pi_startup_advance(self, 0);
+    if (was_running && p2pi_handshake_is_done(self->handshake, i))
+        p2pi_members_invite(self->members, i);
+}
+
+static void
+accept_hello(p2pi_machine *self, const p2pi_node_message *message)
+{
+    const size_t i = message->from;
+    const bool restarted = message->header.session != self->node.sessions[i].number;
+    p2pi_welcome welcome = *p2pi_start_values_results(self->start_values);
+
+    if (restarted) {
+        if (p2pi_takes_part(&self->node, i))
+            p2pi_edge_events_apply(self, i, p2pi_because(P2PI_CLOSED, "it was restarted"));
+        p2pi_inbox_forget(self->inbox, i, true);
+        p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_STARTED);
+        p2pi_quarantine_restarted(self->quarantine, i);
+    }
+    p2pi_members_greeted(self->members, i, restarted);
+    welcome.absent_from = p2pi_link_state_absent_from(self->link_state, i);
+    p2pi_site_coverage_describe(self, &welcome);
+    p2pi_handshake_accept(self->handshake, message, &welcome);
+    after_greeting(self, i);
+}
+
+static p2pi_change
+take_hello(p2pi_machine *self, p2pi_node_message *message)
+{
+    const uint64_t received = p2pi_quarantine_intake(self->quarantine, message->from).bytes;
+    p2pi_run run;
+    p2p_status st = p2pi_run_read(message->payload, message->header.payload, &run);
+
+    if (st == P2P_OK && p2pi_readmission_defers(self->readmission, message, run, received)) {
+        p2pi_startup_separate(self, message->from, message->header.session);
+        return P2PI_NO_CHANGE;
+    }
+    if (st == P2P_OK) {
+        message->payload += P2PI_RUN_BYTES;
+        message->header.payload -= P2PI_RUN_BYTES;
+        st = p2pi_handshake_check(self->handshake, message);
+    }
+    if (st == P2P_OK)
+        accept_hello(self, message);
+    else if (st == P2P_EREFUSED) {
+        if (message->from != P2PI_NOBODY)
+            p2pi_members_explain(self->members, message->from, p2p_last_error());
+        p2pi_health_record_refusal(self->health_record, message->header.sender, p2p_last_error());
+    } else if (message->from == P2PI_NOBODY)
+        p2pi_quarantine_stranger(self->quarantine, message->header.sender);
+    else
+        return P2PI_INVALID;
+    return P2PI_NO_CHANGE;
+}
+
+static p2pi_change
+take_welcome(p2pi_machine *self, p2pi_node_message *message)
+{
+    p2pi_welcome welcome;
+    const p2pi_change change = p2pi_handshake_welcome(self->handshake, message, &welcome);
+
+    if (change == P2PI_ACCEPTED && p2pi_service_is_foreign(self, &welcome))
+        return p2pi_because(P2PI_EXPELLED,
+                            "it has the initial values of a different instance of this continuous swarm");
+    if (change == P2PI_ACCEPTED) {
+        p2pi_startup_welcome(self, message->from, &welcome);
+        after_greeting(self, message->from);
+    }
+    return change;
+}
+
+static p2pi_change
+take_refusal(p2pi_machine *self, p2pi_node_message *message)
+{
+    p2pi_refusal refusal;
+
+    if (p2pi_refusal_read(message->payload, message->header.payload, &refusal) != P2P_OK)
+        return P2PI_INVALID;
+    if (refusal.session != self->node.session || self->node.sessions[message->from].welcomed)
+        return P2PI_NO_CHANGE;
+    if (refusal.later) {
+        p2pi_members_explain(self->members, message->from, refusal.reason);
+        p2pi_shutdown_ok(self, p2pi_readmission_refused(self->readmission, message->from, refusal.left));
+    } else
+        p2pi_startup_refused(self, message->from, refusal.running, refusal.reason);
+    return P2PI_NO_CHANGE;
+}
+
+/* ---- the agreement before the rounds */
+
+/* Before the rounds, the swarm needs every node. Two different results then end it. */
+static p2pi_change
+refuse_start(p2pi_machine *self, const p2pi_node_message *message)
+{
+    p2pi_shutdown_ok(
+        self, p2pi_fail_context(P2P_EREFUSED, "node %u refuses node %u", self->node.rank, message->header.sender));
+    return P2PI_NO_CHANGE;
+}
+
+static p2pi_change
+take_columns(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_provider_take(self->provider, message);
+
+    if (change == P2PI_EXPELLED && self->node.phase < P2PI_RUNNING && p2pi_doubted(&self->node) == 0)
+        return refuse_start(self, message);
+    if (change < P2PI_INVALID)
+        p2pi_startup_advance(self, 0);
+    p2pi_edge_events_weights(self); /* the message may have the rows of a latecomer */
+    return change;
+}
+
+static p2pi_change
+take_roster(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = self->roster != NULL ? p2pi_roster_take(self->roster, message) : P2PI_UNNEEDED;
+
+    if (change == P2PI_EXPELLED)
+        return refuse_start(self, message);
+    if (change == P2PI_ACCEPTED)
+        p2pi_startup_advance(self, 0);
+    return change;
+}
+
+static p2pi_change
+take_numbers(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_start_values_take(self->start_values, message);
+
+    if (change != P2PI_INVALID)
+        p2pi_startup_advance(self, change == P2PI_ACCEPTED);
+    return change;
+}
+
+/* With P2PI_FLAG_WAIT, the sender needs no model, because one is arriving there. It is thus about to rejoin. */
+static p2pi_change
+serve_model(p2pi_machine *self, p2pi_node_message *message)
+{
+    if (message->header.flags & P2PI_FLAG_WAIT) {
+        p2pi_members_prolong_pause(self->members);
+        return P2PI_NO_CHANGE;
+    }
+    p2pi_model_transfer_note_request(self->model_transfer, message);
+    p2pi_initial_model_reply(self, message->from);
+    return P2PI_NO_CHANGE;
+}
+
+/* After an empty MODEL, the next MODEL_REQUEST waits for a tick. */
+static p2pi_change
+take_model(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_model_transfer_take(self->model_transfer, message);
+
+    if (change != P2PI_INVALID && (message->header.payload > 0 || (message->header.flags & P2PI_FLAG_NO_MODEL)))
+        p2pi_startup_advance(self, 0);
+    return change;
+}
+
+/* ---- rounds */
+
+static p2pi_change
+take_vector(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_inbox_check(self->inbox, message);
+
+    if (change != P2PI_ACCEPTED)
+        return change;
+    p2pi_quarantine_good(self->quarantine, message->from);
+    p2pi_inbox_push(self->inbox, message);
+    return p2pi_delivery_from(self, message->from);
+}
+
+static p2pi_change
+take_sync(p2pi_machine *self, p2pi_node_message *message)
+{
+    return p2pi_model_sync_take(self->model_sync, message);
+}
+
+static p2pi_change
+take_check(p2pi_machine *self, p2pi_node_message *message)
+{
+    if (self->last_check != NULL && p2pi_follows_rounds(&self->node, &message->header))
+        return p2pi_optimality_take(self->last_check, message);
+    if (self->node.grace > 0) /* a node without edges still answers the calls */
+        p2pi_members_prolong_pause(self->members);
+    if (self->optimality != NULL)
+        return p2pi_optimality_take(self->optimality, message);
+    return P2PI_NO_CHANGE;
+}
+
+/*
+ * A MEAN may come in each round, so it is exempt from the rate limit as far as it accompanies a vector. Any further
+ * one is used too, but counts against that limit.
+ */
+static p2pi_change
+take_mean(p2pi_machine *self, p2pi_node_message *message)
+{
+    if (p2pi_app_requests_take(self, message) == P2PI_INVALID)
+        return P2PI_INVALID;
+    return p2pi_quarantine_accompanies(self->quarantine, message->from) ? P2PI_NO_CHANGE : P2PI_UNNEEDED;
+}
+
+static p2pi_change
+take_final_stats(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_final_stats_take(self->final_stats, message);
+
+    if (p2pi_final_stats_are_open(self->final_stats))
+        p2pi_shutdown_review(self);
+    return self->node.phase != P2PI_ENDED ? change : P2PI_NO_CHANGE;
+}
+
+/* ---- membership */
+
+/*
+ * With patience, a neighbour may wait for the state of this node in its restore round, while this node waits for
+ * vectors in an earlier round. The senders of these vectors may in turn wait for that neighbour. All nodes of such a
+ * cycle send heartbeats, so none would time out. This node therefore gives up its hop, and leaves out the rounds up
+ * to the restore round. Test: a_patient_node_hurries_to_a_neighbour_that_waits.
+ */
+static void
+hurry_to(p2pi_machine *self, uint32_t round)
+{
+    p2pi_straggler_catch_up(self->straggler, round);
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        p2pi_inbox_give_up(self->inbox, i);
+}
+
+static p2pi_change
+take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
+{
+    const uint32_t restore = self->node.edges[message->from].restore;
+    p2pi_heartbeat heartbeat;
+
+    if (p2pi_heartbeat_read(message->payload, message->header.payload, &heartbeat) != P2P_OK)
+        return P2PI_INVALID;
+    if (self->node.stays) {
+        p2pi_linger_take_beat(self, message->from);
+        p2pi_shutdown_review(self);
+        return P2PI_NO_CHANGE;
+    }
+    self->node.waiting = p2pi_failure_detector_waiter(self->failure_detector, message->from, heartbeat.queue);
+    p2pi_round_take_cause(self, message->from, &heartbeat);
+    p2pi_round_skip_note(self->round_skip, message);
+    if (self->node.skips_stragglers && restore != P2PI_NEVER && message->header.round == restore)
+        hurry_to(self, restore);
+    if (self->stalls != NULL)
+        p2pi_stalls_take(self->stalls, message, &heartbeat);
+    return self->node.edges[message->from].state == P2PI_AWAITED ? p2pi_members_overdue(self->members, message)
+                                                                 : p2pi_inbox_heartbeat(self->inbox, message);
+}
+
+/*
+ * Returns true if the current round can no longer be a restore round. A program that waits for the state of one
+ * neighbour can restore more edges in that round, so the models stay equal. Test:
+ * test_a_restarted_optimizer_connects_with_the_current_model.
+ *
+ * After the last round, there is no later one to offer instead. This includes a node that has skipped to the end and
+ * has not yet begun the last check. Test: "a site that joins after the last round restores all its links".
+ */
+static bool
+has_begun_round(const p2pi_machine *self)
+{
+    if (self->node.round >= self->node.values->rounds)
+        return false;
+    return self->node.is_closing || self->run.activity > (p2pi_has_own_loop(self) ? P2PI_RESTORING : P2PI_BETWEEN);
+}
+
+static p2pi_change
+take_edge_message(p2pi_machine *self, p2pi_node_message *message)
+{
+    p2pi_edge_message edge_message;
+    p2pi_change change;
+
+    if (p2pi_edge_message_read(message->payload, message->header.payload, &edge_message) != P2P_OK)
+        return P2PI_INVALID;
+    if (self->node.stays) {
+        p2pi_shutdown_answer(self, message->from);
+        return P2PI_NO_CHANGE;
+    }
+    change = p2pi_members_check(self->members, message, &edge_message);
+    if (change != P2PI_ACCEPTED && change != P2PI_CLOSED)
+        return change;
+    p2pi_edge_events_apply(self, message->from, change);
+    if (self->node.phase == P2PI_RUNNING)
+        p2pi_optimality_greet(self->optimality, message->from);
+    if (message->header.kind == P2PI_DROPPED)
+        p2pi_round_skip_note(self->round_skip, message);
+    if (self->node.phase == P2PI_RUNNING &&
+        (message->header.kind == P2PI_RESTORE || p2pi_round_skip_can_reach(self->round_skip, message->from))) {
+        p2pi_members_negotiate(self->members, message, &edge_message, has_begun_round(self));
+        p2pi_rejoin_negotiated(self, message->from);
+    } else if (self->node.phase < P2PI_JOINING)
+        p2pi_startup_missed(self, message->from);
+    return P2PI_NO_CHANGE;
+}
+
+static p2pi_change
+take_state(p2pi_machine *self, p2pi_node_message *message)
+{
+    const bool follows = self->engine != NULL && p2pi_engine_traits_of(self->engine)->repeats;
+    const p2pi_change change = p2pi_inbox_keep_state(self->inbox, message, follows);
+
+    if (change == P2PI_ACCEPTED)
+        p2pi_rejoin_state(self, message->from);
+    return change;
+}
+
+static p2pi_change
+serve_common(p2pi_machine *self, p2pi_node_message *message)
+{
+    return p2pi_common_state_serve(self->common_state, message);
+}
+
+static p2pi_change
+take_common(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_common_state_take(self->common_state, message);
+
+    if (change != P2PI_ACCEPTED)
+        return change;
+    if (p2pi_engine_follow(self->engine, message->payload, message->header.payload) != P2P_OK)
+        return P2PI_INVALID;
+    self->node.lacks_model = false;
+    return p2pi_delivery_from(self, message->from);
+}
+
+/*
+ * A neighbour that has ended gives no state, but its last vectors still count. Test:
+ * a_link_that_fails_at_the_end_is_named.
+ */
+static p2pi_change
+take_bye(p2pi_machine *self, p2pi_node_message *message)
+{
+    const size_t i = message->from;
+
+    if (p2pi_common_state_giver(self->common_state) == i) {
+        p2pi_common_state_cancel(self->common_state, i);
+        p2pi_edge_events_apply(self, i, p2pi_delivery_from(self, i));
+    }
+    return p2pi_shutdown_bye(self, message);
+}
+
+/* After a partition, the side with fewer rounds skips ahead, so that the other side need not wait (round_skip.h). */
+static p2pi_change
+take_skip(p2pi_machine *self, p2pi_node_message *message)
+{
+    return p2pi_round_skip_take(self->round_skip, message);
+}
+
+static p2pi_change
+take_link_state(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_link_state_take(self->link_state, message);
+
+    if (change == P2PI_ACCEPTED)
+        p2pi_edge_events_graph(self);
+    return change;
+}
+
+static p2pi_change
+take_sites(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_change change = p2pi_presence_take(p2pi_sites_of(self), message);
+
+    if (change == P2PI_ACCEPTED)
+        p2pi_bottleneck_report(self, false);
+    return change;
+}
+
+/* ---- other messages */
+
+/* After a withdrawal, the earlier session of the neighbour may still count as live, and then fails by itself. */
+static p2pi_change
+take_notice(p2pi_machine *self, p2pi_node_message *message)
+{
+    p2pi_notice notice;
+    const p2pi_change change = p2pi_notices_take(self->notices, message, &notice);
+
+    if (change == P2PI_ACCEPTED && notice.topic == P2PI_TOPIC_STOP)
+        p2pi_machine_stop(self, self->node.now);
+    else if (change == P2PI_ACCEPTED && !p2pi_takes_part(&self->node, message->from))
+        p2pi_members_explain(self->members, message->from, p2pi_cause_text(notice.cause));
+    else if (change == P2PI_NO_CHANGE && self->node.phase == P2PI_WITHDRAWING)
+        p2pi_shutdown_review(self);
+    return change;
+}
+
+static p2pi_change
+take_enquiry(p2pi_machine *self, p2pi_node_message *message)
+{
+    if (p2pi_health_record_enquiry(self->health_record, &message->header))
+        p2pi_machine_stop(self, self->node.now);
+    return P2PI_NO_CHANGE;
+}
+
+static p2pi_change
+ignore(p2pi_machine *self, p2pi_node_message *message)
+{
+    (void)self, (void)message;
+    return P2PI_NO_CHANGE;
+}
+
+/* ---- the table */
+
+enum {
+    AGREEING = 1 << P2PI_AGREEING,
+    BEGINNING = AGREEING | 1 << P2PI_OPENING,
+    RUNNING = 1 << P2PI_RUNNING,
+    STARTING = AGREEING | 1 << P2PI_JOINING,
+    OPENED = STARTING | RUNNING,
+    ALWAYS = OPENED | 1 << P2PI_OPENING,
+    STAYING = 1 << P2PI_ENDED,          /* the node stays after its end (linger.h) */
+    WITHDRAWING = 1 << P2PI_WITHDRAWING /* the node takes only notices */
+};
+
+/* Sender, rate limit, phases, and handler. */
+const p2pi_kind_rules p2pi_message_kinds[P2PI_KIND_END] = {
+    [P2PI_HELLO] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS | STAYING, take_hello },
+    [P2PI_WELCOME] = { P2PI_FROM_SWARM, P2PI_LIMITED, ALWAYS | STAYING, take_welcome },
+    [P2PI_REFUSE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS, take_refusal },
+    [P2PI_ROSTER] = { P2PI_FROM_SESSION, P2PI_LIMITED, BEGINNING, take_roster },
+    [P2PI_COLUMNS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS | STAYING, take_columns },
+    [P2PI_AGREE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_numbers },
+    [P2PI_AGREED] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING, take_numbers },
+    [P2PI_PROPOSE] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, take_numbers },
+    [P2PI_MODEL_REQUEST] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS | STAYING, serve_model },
+    [P2PI_MODEL] = { P2PI_FROM_SESSION, P2PI_LIMITED, STARTING, take_model },
+
+    [P2PI_DATA] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, OPENED, take_vector },
+    [P2PI_MODEL_SYNC] = { P2PI_FROM_SESSION, P2PI_PER_VECTOR, ALWAYS, take_sync },
+    [P2PI_CHECK] = { P2PI_FROM_CURRENT, P2PI_LIMITED_IF_ROBUST, ALWAYS, take_check },
+    [P2PI_MEAN] = { P2PI_FROM_SESSION, P2PI_UNLIMITED, ALWAYS, take_mean },
+
+    [P2PI_HEARTBEAT] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS | STAYING, take_heartbeat },
+    [P2PI_DROPPED] = { P2PI_FROM_CURRENT, P2PI_LIMITED, ALWAYS | STAYING, take_edge_message },
+    [P2PI_RESTORE] = { P2PI_FROM_CURRENT, P2PI_LIMITED, RUNNING | STAYING, take_edge_message },
+    [P2PI_STATE] = { P2PI_FROM_SESSION, P2PI_LIMITED, AGREEING | RUNNING, take_state },
+    [P2PI_COMMON_REQUEST] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, serve_common },
+    [P2PI_COMMON] = { P2PI_FROM_SESSION, P2PI_LIMITED, RUNNING, take_common },
+    [P2PI_SKIP] = { P2PI_FROM_CURRENT, P2PI_LIMITED, ALWAYS, take_skip },
+    [P2PI_LINK_STATE] = { P2PI_FROM_CURRENT, P2PI_LIMITED, ALWAYS, take_link_state },
+    [P2PI_SITES] = { P2PI_FROM_CURRENT, P2PI_LIMITED_IF_ROBUST, RUNNING | STAYING, take_sites },
+    [P2PI_CARDS] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, p2pi_seat_changes_take },
+    [P2PI_NOTICE] = { P2PI_FROM_NEIGHBOUR, P2PI_LIMITED, ALWAYS | WITHDRAWING | STAYING, take_notice },
+    [P2PI_POST] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS | STAYING, take_final_stats },
+    [P2PI_BYE] = { P2PI_FROM_SESSION, P2PI_LIMITED_FINAL, ALWAYS | STAYING, take_bye },
+
+    [P2PI_ENQUIRY] = { P2PI_FROM_ANYONE, P2PI_LIMITED, ALWAYS | STAYING, take_enquiry },
+    [P2PI_HEALTH] = { P2PI_FROM_SESSION, P2PI_LIMITED, ALWAYS, ignore },
+};

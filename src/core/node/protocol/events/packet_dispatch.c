@@ -1,0 +1,358 @@
+/*
+ * A packet may be malformed, or come from a stranger, from another swarm or from an earlier start of a neighbour.
+ * Such a packet must not reach the components. This file tests the header, the sender, the rate limit, the session
+ * and the phase, in this order, and then calls the handler of the kind (message_handlers.h). It also receives the other
+ * events of the link: connections to neighbours come up or fail. PROTOCOL.md: "The kinds of messages".
+ */
+#include "core/node/protocol/recovery/edge_events.h"
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/node/protocol/recovery/dual_retention.h"
+#include "core/node/protocol/events/message_handlers.h"
+#include "core/node/protocol/startup/startup.h"
+#include "core/wire/bundle.h"
+#include "core/wire/short_header.h"
+
+/* ---- packets */
+
+static p2p_status
+read_header(uint32_t sender, const p2pi_packet *packet, p2pi_header *h)
+{
+    if (p2pi_any_header_read(h, packet->bytes, packet->len) != P2P_OK)
+        return P2P_EPROTO;
+    if (sender != P2PI_SENDER_UNKNOWN && h->sender != sender)
+        return p2p_fail(P2P_EPROTO, "it claims to be node %u", h->sender);
+    return P2P_OK;
+}
+
+/* Sets message->from to the neighbour that is responsible for an invalid packet. */
+static p2pi_change
+blame(p2pi_machine *self, uint32_t sender, p2pi_node_message *message)
+{
+    message->from = p2pi_quarantine_blame(self->quarantine, sender);
+    return message->from != P2PI_NOBODY ? P2PI_INVALID : P2PI_NO_CHANGE;
+}
+
+/*
+ * Returns true if the message is from a swarm with other settings. A short header has no fingerprint, so it passes.
+ */
+static bool
+is_foreign(const p2pi_node_state *node, const p2pi_node_message *message)
+{
+    return !p2pi_header_is_short(message->packet->bytes, message->packet->len) &&
+           message->header.fingerprint != node->fingerprint;
+}
+
+static p2pi_change
+check_sender(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, p2pi_sender_rule rule)
+{
+    const p2pi_header *h = &message->header;
+
+    if (message->from != P2PI_NOBODY && p2pi_is_empty(&self->node, h->sender)) /* the link may still have its key */
+        return P2PI_NO_CHANGE;
+    if (rule >= P2PI_FROM_NEIGHBOUR && message->from == P2PI_NOBODY) {
+        p2p_fail(P2P_EPROTO, "%s from a node that is not a neighbour", p2pi_kind_name(h->kind));
+        return blame(self, h->sender, message);
+    }
+    if (rule < P2PI_FROM_SWARM || !is_foreign(&self->node, message))
+        return P2PI_ACCEPTED;
+    /*
+     * Before its hello, a neighbour may still end an earlier run with other settings. Strikes would quarantine it.
+     * Test: the_bye_of_an_earlier_run_is_no_offence.
+     */
+    if (!self->node.sessions[message->from].greeted)
+        return P2PI_UNNEEDED;
+    p2p_fail(P2P_EPROTO, "%s with the fingerprint of another swarm", p2pi_kind_name(h->kind));
+    return blame(self, sender, message);
+}
+
+/*
+ * A message from an unknown session has arrived. A delayed hello of an earlier start may have replaced the live
+ * session of the neighbour, and this node would then ignore the neighbour for ever. Only a new handshake repairs
+ * this. Returns true if there is a sign of it: in the rounds, a DROPPED for an edge that is down, and before them, no
+ * valid message for round-timeout. Tests: a_delayed_handshake_of_an_earlier_start_is_repaired, and "masks 962644" in
+ * regressions.sh.
+ */
+static bool
+may_have_old_session(const p2pi_machine *self, size_t i, bool drops_edge)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (node->phase == P2PI_RUNNING)
+        return drops_edge && node->edges[i].state == P2PI_ABSENT;
+    return node->sessions[i].greeted &&
+           node->now - p2pi_failure_detector_received_at(self->failure_detector, i) > node->values->round_timeout;
+}
+
+/* A message of the current session shows that the neighbour is alive. Only that session completes a short header. */
+static p2pi_change
+check_session(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_node_state *node = &self->node;
+    const size_t i = message->from;
+    const bool drops_edge = message->header.kind == P2PI_DROPPED;
+    const bool is_complete = p2pi_inbox_complete(self->inbox, message);
+
+    if (!is_complete || message->header.session != node->sessions[i].number) {
+        if (may_have_old_session(self, i, drops_edge && is_complete))
+            p2pi_handshake_greet_again(self->handshake, i);
+        return !is_complete && message->header.kind == P2PI_DATA ? P2PI_UNNEEDED : P2PI_NO_CHANGE;
+    }
+    /*
+     * A neighbour that has dropped the edge must time out, even if its edge messages count as outdated. Test:
+     * outdated_notices_keep_no_dropped_edge_alive.
+     */
+    if (!drops_edge || !p2pi_takes_part(node, i))
+        p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_MESSAGE);
+    if (!drops_edge)
+        p2pi_redial_answered(self->redial, i);
+    return P2PI_ACCEPTED;
+}
+
+/* A component that keeps a control message finds its payload after a full header. Returns false without memory. */
+static bool
+expand(const p2pi_node_state *node, p2pi_node_message *message)
+{
+    p2pi_packet *full;
+
+    if (message->header.kind == P2PI_DATA || !p2pi_header_is_short(message->packet->bytes, message->packet->len))
+        return true;
+    if ((full = node->link->vt->packet(node->link, P2PI_HEADER_BYTES + message->header.payload)) == NULL)
+        return false;
+    message->header.fingerprint = node->fingerprint;
+    p2pi_header_write(&message->header, full->bytes);
+    message->payload = memcpy(full->bytes + P2PI_HEADER_BYTES, message->payload, message->header.payload);
+    p2pi_packet_release(node, &message->packet);
+    message->packet = full;
+    return true;
+}
+
+static p2pi_change
+dispatch(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, const p2pi_kind_rules *rules)
+{
+    p2pi_change change = check_sender(self, sender, message, rules->sender);
+
+    if (change == P2PI_ACCEPTED && message->from != P2PI_NOBODY)
+        change = p2pi_quarantine_admit(self->quarantine, message->from, rules->limit);
+    if (change == P2PI_ACCEPTED && rules->sender >= P2PI_FROM_SESSION)
+        change = check_session(self, message);
+    if (change != P2PI_ACCEPTED)
+        return change;
+    if (rules->sender == P2PI_FROM_CURRENT && self->node.is_founded &&
+        p2pi_card_exchange_lags(self->cards, message->from))
+        return P2PI_NO_CHANGE;
+    if (self->node.stays && !(rules->phases >> P2PI_ENDED & 1))
+        return P2PI_NO_CHANGE;
+    if (!(rules->phases >> self->node.phase & 1))
+        return rules->limit == P2PI_UNLIMITED ? P2PI_UNNEEDED : P2PI_NO_CHANGE; /* the others have been counted */
+    return expand(&self->node, message) ? rules->take(self, message) : P2PI_NO_CHANGE;
+}
+
+static void
+count_frame(p2pi_machine *self, size_t i, size_t frame)
+{
+    if (frame != SIZE_MAX)
+        p2pi_quarantine_count_bytes(self->quarantine, i, frame);
+}
+
+/* Returns the change for message->from. */
+static p2pi_change
+receive(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, size_t frame)
+{
+    const p2pi_packet *packet = message->packet;
+    const p2pi_kind_rules *rules;
+
+    if (read_header(sender, packet, &message->header) != P2P_OK) {
+        count_frame(self, P2PI_NOBODY, frame);
+        return blame(self, sender, message);
+    }
+    rules = &p2pi_message_kinds[message->header.kind];
+    message->payload = packet->bytes + packet->len - message->header.payload;
+    message->from = p2pi_neighbour_of(&self->node, message->header.sender);
+    count_frame(self, rules->sender != P2PI_FROM_ANYONE ? message->from : P2PI_NOBODY, frame);
+    return dispatch(self, sender, message, rules);
+}
+
+/* Process one message, and release its packet. frame: bytes of its bundle; SIZE_MAX: they were counted already. */
+static void
+take_message(p2pi_machine *self, uint32_t sender, p2pi_packet *packet, size_t frame)
+{
+    p2pi_node_message message;
+
+    message.packet = packet;
+    if (packet != NULL && self->node.phase != P2PI_ENDED) {
+        const p2pi_change change = receive(self, sender, &message, frame);
+
+        p2pi_edge_events_apply(self, message.from, change);
+    }
+    p2pi_packet_release(&self->node, &message.packet);
+}
+
+/* Without memory, the message is lost. */
+static p2pi_packet *
+copy_of(const p2pi_node_state *node, p2pi_bundled message)
+{
+    p2pi_packet *packet = node->link->vt->packet(node->link, message.len);
+
+    if (packet != NULL)
+        memcpy(packet->bytes, message.bytes, message.len);
+    return packet;
+}
+
+/* sender is the rank that the link has authenticated. */
+static void
+arrived(void *user, uint32_t sender, p2pi_packet *packet)
+{
+    p2pi_machine *self = user;
+    p2pi_reader bundle = p2pi_reader_of(packet->bytes, packet->len);
+    const p2pi_bundled first = p2pi_bundle_next(&bundle);
+
+    if (first.len == packet->len) {
+        take_message(self, sender, packet, packet->len);
+        return;
+    }
+    take_message(self, sender, copy_of(&self->node, first), packet->len);
+    while (p2pi_reader_left(&bundle) > 0)
+        take_message(self, sender, copy_of(&self->node, p2pi_bundle_next(&bundle)), SIZE_MAX);
+    p2pi_packet_release(&self->node, &packet);
+}
+
+/*
+ * A piece of a long message has arrived, which counts as a sign of life. An attacker could send pieces for ever, but
+ * a robust swarm limits each wait in other ways (quorum.h).
+ */
+static void
+arriving(void *user, uint32_t sender, size_t received, size_t len)
+{
+    p2pi_machine *self = user;
+    const p2pi_node_state *node = &self->node;
+    const size_t i = p2pi_neighbour_of(node, sender);
+
+    if (i == P2PI_NOBODY || node->phase == P2PI_ENDED || node->edges[i].state == P2PI_QUARANTINED)
+        return;
+    if (p2pi_is_arriving(node, i))
+        p2pi_quarantine_held_back(self->quarantine, i, node->now - node->incoming[i].piece_at);
+    p2pi_failure_detector_piece(self->failure_detector, i, received, len);
+    p2pi_redial_answered(self->redial, i);
+}
+
+/* ---- connections */
+
+/* The neighbour has a new key, so another node has taken its place. That node inherits no bye and no quarantine. */
+static void
+replace(p2pi_machine *self, size_t i)
+{
+    p2pi_members_greeted(self->members, i, true);
+    p2pi_edge_events_apply(self, i, p2pi_because(P2PI_CLOSED, "it has a new key in the swarm configuration"));
+    p2pi_members_set(self->members, i, P2PI_ABSENT);
+    p2pi_quarantine_pardon(self->quarantine, i);
+}
+
+/*
+ * The neighbour does not admit the key of this node. With seats, the card of a new member may still be on its way to
+ * that neighbour, so the refusal counts only after max-round-timeout.
+ */
+static void
+note_refusal(p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (self->cards == NULL)
+        p2pi_startup_refused(self, i, 0, "its swarm configuration does not contain this node's key");
+    else if (node->now - self->clock.started > node->values->max_round_timeout &&
+             !p2pi_link_state_is_new(self->link_state, node->near.peers[i]))
+        p2pi_startup_refused(self, i, 0,
+                              "it has no peer record with this node's key; a removed node needs a new ticket");
+}
+
+/* The strike fails the edge only if it takes part, so the line is logged here. */
+static void
+note_overflow(p2pi_machine *self, size_t i)
+{
+    static const char why[] = "it had more bytes in transit than an honest node can have";
+
+    if (self->node.edges[i].state != P2PI_QUARANTINED)
+        p2pi_node_log(&self->node, P2P_LOG_WARNING, "a connection from node %u was closed: %s",
+                      self->node.near.peers[i], why);
+    p2pi_edge_events_apply(self, i, p2pi_because(P2PI_INVALID, "%s", why));
+}
+
+/*
+ * A path that drops only large packets (an MTU black hole) passes the short messages with which an edge is restored, so the
+ * edge would return and fail for ever. A connection that replaces a silent one therefore starts with a full-size packet.
+ * TCP delivers in order, so such a path stays silent and counts as failed, while a slow one is only delayed. A connection
+ * that the other end had closed needs no probe, because that indicates a restart. Test: packet_faults.sh.
+ */
+static void
+probe_path(p2pi_machine *self, size_t i)
+{
+    if (!self->node.edges[i].was_up || p2pi_failure_detector_is_down(self->failure_detector, i))
+        return;
+    p2pi_presence_send_padding(p2pi_sites_of(self), i);
+    if (!p2pi_members_is_self_isolated(self->members) && !self->node.edges[i].is_self_isolated && !self->node.stays)
+        p2pi_redial_connected(self->redial, i);
+}
+
+static void
+changed(void *user, size_t i, p2pi_link_event event)
+{
+    p2pi_machine *self = user;
+    const bool has_lost_key = event == P2PI_LINK_REMOVED || event == P2PI_LINK_REPLACED;
+
+    if (self->node.phase == P2PI_ENDED || self->node.phase == P2PI_WITHDRAWING)
+        return;
+    if (self->cards != NULL && has_lost_key) /* seat_changes.c has acted */
+        return;
+    /* Without cards, the other nodes learn of a removal only from this restart. */
+    if (has_lost_key && p2pi_shutdown_restart(self, P2PI_RESTART_LOST_KEY, "a key was removed"))
+        return;
+    if (event == P2PI_LINK_UP)
+        probe_path(self, i);
+    p2pi_handshake_connection(self->handshake, i, event);
+    if (event == P2PI_LINK_DOWN && self->node.grace > 0 && p2pi_takes_part(&self->node, i))
+        self->clock.due = self->node.now; /* the tick sets the time of the next one by the failure detector */
+    if (event == P2PI_LINK_UP || event == P2PI_LINK_DOWN)
+        p2pi_failure_detector_note(self->failure_detector, i,
+                                   event == P2PI_LINK_UP ? P2PI_SIGN_CONNECTED : P2PI_SIGN_DISCONNECTED);
+    else if (event == P2PI_LINK_REFUSED)
+        note_refusal(self, i);
+    else if (event == P2PI_LINK_OVERFLOW)
+        note_overflow(self, i);
+    else if (event == P2PI_LINK_NO_HANDSHAKE)
+        p2pi_members_explain_failure(
+            self->members, i, "its endpoint accepts connections, but they close before the handshake is complete");
+    else if (event == P2PI_LINK_REMOVED) {
+        p2pi_edge_events_apply(self, i, p2pi_because(P2PI_CLOSED, "its key was removed from the swarm configuration"));
+        p2pi_dual_retention_end(self, i);
+    } else
+        replace(self, i);
+}
+
+/* The link has a line about a refused connection, for the health record. */
+static void
+noticed(void *user, const char *line)
+{
+    p2pi_health_record_refusal(((p2pi_machine *)user)->health_record, P2PI_SENDER_UNKNOWN, line);
+}
+
+/*
+ * The link reports why it cannot reach a neighbour. All edges fail with their relay, so each reason is logged only
+ * once.
+ */
+static void
+hindered(void *user, size_t i, const char *why)
+{
+    p2pi_machine *self = user;
+    bool is_known = self->node.phase == P2PI_ENDED;
+
+    for (size_t k = 0; k < self->node.near.degree; k++)
+        is_known = is_known || strncmp(self->node.edges[k].why, why, P2PI_WHY - 1) == 0;
+    if (!is_known)
+        p2pi_node_log(&self->node, P2P_LOG_WARNING, "%s; retrying", why);
+    p2pi_members_explain_failure(self->members, i, why);
+}
+
+p2pi_link_client
+p2pi_machine_client(p2pi_machine *self)
+{
+    return (p2pi_link_client){ self, arrived, changed, noticed, hindered, p2pi_is_encrypted(&self->node), arriving };
+}

@@ -1,0 +1,179 @@
+/*
+ * Messages can be lost and neighbours can fail, and no event announces either. The driver therefore calls the machine
+ * at regular times, which are its *ticks*. A tick repeats messages and tests timeouts, as the phase requires.
+ * round_ticks.h has the part for the rounds.
+ */
+#include "core/base/fail.h"
+#include "core/node/membership/fingerprint.h"
+#include "core/node/protocol/recovery/edge_events.h"
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/node/protocol/shutdown/linger.h"
+#include "core/node/protocol/rounds/pacing.h"
+#include "core/node/protocol/monitoring/recording.h"
+#include "core/node/protocol/events/app_requests.h"
+#include "core/node/protocol/rounds/round_ticks.h"
+#include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/startup/startup.h"
+#include "core/node/protocol/monitoring/wait_log.h"
+
+#include <math.h>
+
+/*
+ * Ticks in one round-timeout. The limits of stalls.h differ by fractions of a timeout, so a robust swarm needs more.
+ * These numbers are tuned.
+ */
+enum { TICKS_PER_TIMEOUT = 4, ROBUST_TICKS_PER_TIMEOUT = 10 };
+/*
+ * Least seconds between two ticks of a robust swarm. Each tick can send a heartbeat, and the rate limit (quarantine.c)
+ * allows 256 messages in a second. With more ticks, honest nodes would quarantine each other. Test:
+ * the_heartbeats_of_a_short_timeout_exceed_no_rate_limit.
+ */
+static const double ROBUST_TICK_SECONDS_MIN = 0.005;
+/* Most seconds between two ticks while the node connects or withdraws. Tuned. */
+static const double CONNECTING_TICK_SECONDS = 0.1;
+/* Most seconds between two ticks in the other phases. Tuned. */
+enum { TICK_SECONDS_MAX = 1 };
+/* A tick that is later than this many seconds shows that the process has not run. Tuned. */
+enum { SLEEP_SECONDS = 1 };
+
+static void
+greet_all(p2pi_machine *self)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        p2pi_handshake_greet(self->handshake, i);
+}
+
+/* The hello has a hash of the results of the program's prox. Only a node that has started may call the program. */
+static p2p_status
+complete_hello(p2pi_machine *self)
+{
+    p2pi_settings settings;
+
+    if (!p2pi_handshake_has_draft(self->handshake))
+        return P2P_OK;
+    P2P_TRY(p2pi_fingerprint_take(&settings, &self->node, self->provider->problem, &self->provider->marks, 1));
+    self->node.fingerprint = settings.fingerprint;
+    p2pi_handshake_update(self->handshake, &settings.hello);
+    return P2P_OK;
+}
+
+void
+p2pi_machine_start(p2pi_machine *self, double now)
+{
+    self->node.now = self->clock.started = self->clock.due = now;
+    if (!p2pi_shutdown_ok(self, complete_hello(self)))
+        return;
+    p2pi_service_report(self);
+    p2pi_provider_start(self->provider);
+    if (p2pi_role_wants_optimum(self->given.role) && self->given.role->optimum.data == NULL)
+        p2pi_node_log(&self->node, P2P_LOG_NOTICE,
+                      "%s: this node cannot compute the honest optimum, so 0 stands in for it",
+                      self->given.role->name);
+    greet_all(self);
+    p2pi_startup_advance(self, 0);
+}
+
+/* The agreement fails if more than f neighbours fail, and do not restart within connect-timeout. */
+static p2p_status
+check_agreement(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const bool shows_life = p2pi_must_show_life(self);
+    size_t failed = 0;
+
+    if (shows_life)
+        self->clock.alive_at = node->now;
+    for (size_t i = 0; i < node->near.degree; i++) {
+        if (!p2pi_quorum_includes(node, i))
+            continue;
+        if (shows_life)
+            p2pi_awaited_send(self->awaited, i);
+        if (node->now - p2pi_failure_detector_received_at(self->failure_detector, i) >
+                node->values->connect_timeout &&
+            p2pi_failure_detector_expired(self->failure_detector, i, 0) && ++failed > p2pi_doubted(node))
+            return p2pi_fail_context(P2P_ETIMEDOUT, "node %u: node %u failed before the first round", node->rank,
+                                     node->near.peers[i]);
+    }
+    return P2P_OK;
+}
+
+static void
+tick_before_rounds(p2pi_machine *self)
+{
+    greet_all(self);
+    if (self->node.phase == P2PI_OPENING)
+        p2pi_shutdown_ok(self, p2pi_handshake_wait(self->handshake, self->awaited, self->clock.started));
+    else if (self->node.phase == P2PI_AGREEING)
+        p2pi_shutdown_ok(self, check_agreement(self));
+    p2pi_startup_advance(self, 1);
+}
+
+static void
+tick_while_staying(p2pi_machine *self)
+{
+    for (size_t i; (i = p2pi_linger_tick(self)) != P2PI_NOBODY;)
+        p2pi_edge_events_apply(self, i, P2PI_CLOSED);
+}
+
+/* Returns the seconds until the next tick. */
+static double
+tick_seconds(const p2pi_node_state *node)
+{
+    const double timeout = node->values->round_timeout;
+    const bool connects = node->phase == P2PI_OPENING || node->phase == P2PI_WITHDRAWING;
+    const double robust = fmax(timeout / ROBUST_TICKS_PER_TIMEOUT, ROBUST_TICK_SECONDS_MIN);
+
+    return fmin(node->tolerated > 0 ? robust : timeout / TICKS_PER_TIMEOUT,
+                connects ? CONNECTING_TICK_SECONDS : TICK_SECONDS_MAX);
+}
+
+void
+p2pi_machine_tick(p2pi_machine *self, double now)
+{
+    self->node.now = now;
+    if (self->node.phase == P2PI_RUNNING)
+        p2pi_presence_flush(p2pi_sites_of(self));
+    if (self->node.phase <= P2PI_RUNNING && !self->node.stays)
+        p2pi_app_requests_tick(self, now >= self->clock.due);
+    if (self->node.phase == P2PI_RUNNING && !self->node.stays)
+        p2pi_straggler_review(self->straggler, self->inbox);
+    if (now < self->clock.due || p2pi_machine_look(self).has_ended)
+        return;
+    if (now - self->clock.due > SLEEP_SECONDS)
+        p2pi_quarantine_slept(self->quarantine, now - self->clock.due);
+    p2pi_pacing_choose_timeout(self);
+    self->clock.due = now + tick_seconds(&self->node);
+    if (self->end.restarts)
+        return;
+    self->clock.due = fmin(self->clock.due, p2pi_failure_detector_due(self->failure_detector));
+    p2pi_notices_review(self->notices);
+    if (self->node.phase == P2PI_WITHDRAWING) {
+        p2pi_shutdown_review(self);
+        return;
+    }
+    p2pi_failure_detector_tick(self->failure_detector);
+    p2pi_redial_tick(self->redial);
+    p2pi_card_exchange_send(self->cards);
+    p2pi_edge_events_release(self);
+    if (self->node.phase < P2PI_RUNNING)
+        tick_before_rounds(self);
+    else if (self->node.stays)
+        tick_while_staying(self);
+    else
+        p2pi_round_tick(self);
+    p2pi_shutdown_review(self);
+    if (!self->node.stays)
+        p2pi_wait_log_tick(self);
+    p2pi_recording_health(self);
+}
+
+double
+p2pi_machine_due(const p2pi_machine *self)
+{
+    if (self->end.restarts)
+        return self->clock.due;
+    const double rest_ends = self->run.rests_until > self->node.now ? self->run.rests_until : INFINITY;
+    const double batch_due = self->node.phase == P2PI_RUNNING ? p2pi_presence_due(p2pi_sites_of(self)) : INFINITY;
+
+    return fmin(fmin(self->clock.due, rest_ends), fmin(batch_due, p2pi_straggler_deadline(self->straggler)));
+}

@@ -1,0 +1,456 @@
+/*
+ * The components of a node depend on each other, so they must be made and destroyed in a fixed order. This file does
+ * that, and connects them with the driver. A service that starts again keeps its link, its outbox, its handshakes and
+ * its provider. It replaces the components of the session (open_session).
+ */
+#include "core/attack/attack_filter.h"
+#include "core/base/assertion.h"
+#include "core/base/fail.h"
+#include "core/base/sized.h"
+#include "core/node/membership/fingerprint.h"
+#include "core/node/protocol/startup/engine_setup.h"
+#include "core/node/protocol/startup/estimation.h"
+#include "core/node/protocol/shutdown/certification.h"
+#include "core/node/protocol/monitoring/recording.h"
+#include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/startup/startup.h"
+#include "core/swarm/node_config.h"
+#include "core/swarm/round_limit.h"
+#include "core/swarm/thread_count.h"
+
+#include <math.h>
+#include <p2popt/unstable/method_details.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+/*
+ * The filter changes the vectors of this node before they leave. It is that of the program, or the attack of a
+ * Byzantine role.
+ */
+static p2p_status
+take_filter(p2pi_machine *self, const p2p_node_config *config)
+{
+    const p2p_node_details details = p2pi_details_of(config);
+    const p2pi_node_state *node = &self->node;
+    p2p_filter *filter = &self->given.filter;
+    p2p_status st;
+
+    if (details.filter != NULL && details.byzantine != NULL)
+        return p2p_fail(P2P_EINVAL, "node: filter and byzantine \"%s\": expected one of them", details.byzantine);
+    if (details.filter != NULL)
+        return p2pi_sized_read("p2p_filter", details.filter, P2PI_SIZE_WITH(p2p_filter, change), filter,
+                               sizeof *filter);
+    if (details.byzantine == NULL)
+        return P2P_OK;
+    P2P_TRY(p2pi_role_new(&self->given.role, details.byzantine, p2p_swarm_size(node->swarm), node->rank));
+    st = p2pi_role_make_filter(self->given.role, node->layout->topology, (uint64_t)node->values->seed);
+    self->given.attack = p2pi_role_attack(self->given.role);
+    self->given.role->board = self->setup.board;
+    *filter = self->given.role->filter;
+    return st;
+}
+
+/*
+ * Returns true if the swarm may begin without some nodes, and so must agree on those that begin. A robust swarm has
+ * no roster, because a Byzantine node could forge it.
+ */
+static bool
+needs_roster(const p2pi_machine *self)
+{
+    return p2pi_quorum_allows_latecomers(&self->node) && self->node.tolerated == 0 && !self->node.is_founded;
+}
+
+static bool
+flips_labels(const p2pi_machine *self)
+{
+    return self->given.attack != NULL && p2pi_attack_tactic(self->given.attack) == P2PI_TACTIC_DATA;
+}
+
+static p2p_status
+make_provider(p2pi_machine *self, const p2p_node_config *config)
+{
+    p2pi_node_state *node = &self->node;
+
+    if ((self->outbox = p2pi_outbox_new(node)) == NULL)
+        return p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
+    if (node->values->seats > 0)
+        P2P_TRY(p2pi_card_exchange_new(&self->cards, node, self->outbox));
+    return p2pi_provider_new(&self->provider, config,
+                             (p2pi_provider_setup){ .node = node,
+                                                    .outbox = self->outbox,
+                                                    .is_site = self->setup.is_site,
+                                                    .excuse = self->setup.excuse,
+                                                    .role = self->given.role,
+                                                    .flips_labels = flips_labels(self),
+                                                    .dim = &node->dim });
+}
+
+static p2p_status
+check_made(const p2pi_node_state *node, const void *component)
+{
+    return component != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
+}
+
+static p2p_status
+open_session(p2pi_machine *self)
+{
+    p2pi_node_state *node = &self->node;
+    p2pi_outbox *outbox = self->outbox;
+
+    node->mean_weight = 1;
+    self->join_from = P2PI_NOBODY;
+    self->run.began = self->end.requested_at = NAN;
+    p2pi_termination_start(&self->termination);
+    node->ignored = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *node->ignored);
+    self->missing.ranks = malloc(p2p_swarm_size(node->swarm) * sizeof *self->missing.ranks);
+    self->linger.beats = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *self->linger.beats);
+    P2P_TRY(check_made(node, node->ignored));
+    P2P_TRY(check_made(node, self->linger.beats));
+    P2P_TRY(check_made(node, self->missing.ranks));
+    self->inbox = p2pi_inbox_new(node);
+    P2P_TRY(check_made(node, self->inbox));
+    self->failure_detector = p2pi_failure_detector_new(node);
+    P2P_TRY(check_made(node, self->failure_detector));
+    self->redial = p2pi_redial_new(node);
+    P2P_TRY(check_made(node, self->redial));
+    self->quarantine = p2pi_quarantine_new(node);
+    P2P_TRY(check_made(node, self->quarantine));
+    self->members = p2pi_members_new(node, outbox, &node->edges);
+    P2P_TRY(check_made(node, self->members));
+    self->link_state = p2pi_link_state_new(node, outbox, &node->graph, &node->tree);
+    P2P_TRY(check_made(node, self->link_state));
+    self->notices = p2pi_notices_new(node, outbox, p2pi_link_state_absences(self->link_state),
+                                     p2pi_link_state_broken(self->link_state));
+    P2P_TRY(check_made(node, self->notices));
+    self->readmission = p2pi_readmission_new(node, outbox, self->setup.finished_runs, self->setup.overtakes);
+    P2P_TRY(check_made(node, self->readmission));
+    self->round_skip = p2pi_round_skip_new(node, outbox);
+    P2P_TRY(check_made(node, self->round_skip));
+    self->wait_clock = p2pi_wait_clock_new(node);
+    P2P_TRY(check_made(node, self->wait_clock));
+    self->straggler = p2pi_straggler_new(node);
+    P2P_TRY(check_made(node, self->straggler));
+    if (node->tolerated > 0) {
+        self->stalls = p2pi_stalls_new(node);
+        P2P_TRY(check_made(node, self->stalls));
+    }
+    self->common_state = p2pi_common_state_new(node, outbox);
+    P2P_TRY(check_made(node, self->common_state));
+    if (needs_roster(self)) {
+        self->roster = p2pi_roster_new(node, outbox, &node->roster);
+        P2P_TRY(check_made(node, self->roster));
+    }
+    self->start_values = p2pi_start_values_new(node, outbox);
+    return check_made(node, self->start_values);
+}
+
+static p2p_status
+make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_settings *settings)
+{
+    p2pi_node_state *node = &self->node;
+    p2pi_outbox *outbox = self->outbox;
+
+    node->fingerprint = settings->fingerprint;
+    self->given.run_id = settings->run_id;
+    P2P_TRY(p2pi_service_open(self, config));
+    if (node->founds_once || node->is_founded) /* such a service has only one run */
+        self->setup.finished_runs = NULL;
+    P2P_TRY(open_session(self));
+    self->health_record =
+        p2pi_health_record_new(node, outbox, config, &self->provider->problem, &self->provider->validation);
+    P2P_TRY(check_made(node, self->health_record));
+    self->handshake = p2pi_handshake_new(node, outbox, &settings->hello, self->provider->marks.columns);
+    P2P_TRY(check_made(node, self->handshake));
+    self->awaited = p2pi_awaited_new(node, outbox);
+    P2P_TRY(check_made(node, self->awaited));
+    self->model_transfer = p2pi_model_transfer_new(node, outbox, self->setup.common_kept);
+    P2P_TRY(check_made(node, self->model_transfer));
+    if (self->given.attack != NULL)
+        p2pi_outbox_use_full_headers(outbox);
+    P2P_TRY(p2pi_checkpoints_open(&self->checkpoints, node, config, settings->run_id));
+    return p2pi_provider_resume(self->provider, self->checkpoints);
+}
+
+/*
+ * An application that drives its node, or whose callbacks define the problem, may count on every round, for example
+ * because its objective changes over time.
+ */
+static bool
+expects_every_round(const p2pi_machine *self, const p2p_problem *problem)
+{
+    const bool is_driven = p2pi_has_own_loop(self) || (problem != NULL && !p2pi_problem_is_built_in(problem));
+
+    return is_driven && !p2pi_swarm_is_given(self->node.swarm, "tolerance") &&
+           p2pi_plan_has_budget(self->node.values, P2PI_RUN_OWN_LOOP);
+}
+
+/* Other nodes may use the description at the same time, so this node changes a copy. */
+static p2p_status
+copy_values(p2pi_machine *self, const p2p_problem *problem)
+{
+    self->values = p2pi_arena_take(self->node.arena, sizeof *self->values);
+    if (self->values == NULL)
+        return P2P_ENOMEM;
+    *self->values = *self->node.values;
+    self->node.values = self->values;
+    if (expects_every_round(self, problem))
+        self->values->tolerance = 0;
+    if (self->values->rounds == P2P_AUTO_INT)
+        self->values->rounds = P2PI_USUAL_ROUNDS;
+    return P2P_OK;
+}
+
+static p2p_status
+assemble(p2pi_machine *self, const p2p_node_config *config)
+{
+    p2pi_settings settings;
+
+    self->node = (p2pi_node_state){ .swarm = config->swarm,
+                                    .values = &config->swarm->values,
+                                    .start = p2pi_table_of(config).start,
+                                    .layout = config->swarm->layout,
+                                    .near = p2p_topology_at(config->swarm->layout->topology, config->rank),
+                                    .rank = (uint32_t)config->rank,
+                                    .session = self->setup.session,
+                                    .type = (p2p_dtype)config->swarm->values.dtype,
+                                    .skips_stragglers = !isinf(config->swarm->values.straggler_seconds),
+                                    .on_log = config->on_log,
+                                    .user = config->user };
+    P2P_TRY(p2pi_arena_new(&self->arena));
+    self->node.arena = self->arena;
+    P2P_TRY(copy_values(self, config->problem));
+    P2P_TRY(p2pi_swarm_tolerance(config->swarm, &self->node.tolerated));
+    P2P_TRY(p2pi_shortage_init(&self->shortage, &self->node));
+    P2P_TRY(take_filter(self, config));
+    P2P_TRY(make_provider(self, config));
+    P2P_TRY(p2pi_certification_keep_start(self));
+    P2P_TRY(p2pi_engine_setup_method(self));
+    P2P_TRY(p2pi_fingerprint_take(&settings, &self->node, self->provider->problem, &self->provider->marks, 0));
+    return make_components(self, config, &settings);
+}
+
+p2p_status
+p2pi_machine_new(p2pi_machine **out, const p2p_node_config *config, p2pi_machine_setup setup)
+{
+    p2p_status st;
+
+    *out = NULL;
+    P2P_TRY(p2pi_swarm_layout(config->swarm));
+    if (config->rank >= p2p_swarm_size(config->swarm))
+        return p2p_fail(P2P_EINVAL, "rank %zu: expected 0 to %zu", config->rank, p2p_swarm_size(config->swarm) - 1);
+    if ((*out = calloc(1, sizeof **out)) == NULL)
+        return p2pi_fail_memory("node", sizeof **out);
+    (*out)->setup = setup;
+    (*out)->given.threads = p2pi_swarm_threads(config->swarm, config->rank, config->threads);
+    st = assemble(*out, config);
+    if (st != P2P_OK)
+        p2pi_machine_destroy(out);
+    return st;
+}
+
+static void
+close_session(p2pi_machine *self)
+{
+    p2pi_engine_destroy(&self->engine);
+    p2pi_inbox_free(self->inbox);
+    p2pi_link_state_free(self->link_state);
+    free(self->noise.vectors);
+    free(self->missing.ranks);
+    free(self->complete.list);
+    p2pi_start_values_free(self->start_values);
+    p2pi_common_state_clear(self->common_state);
+    p2pi_optimality_clear(self->optimality);
+    p2pi_optimality_clear(self->last_check);
+    p2pi_model_sync_clear(self->model_sync);
+    p2pi_means_free(self->means);
+    p2pi_estimator_destroy(&self->estimate.running);
+    p2pi_final_stats_free(self->final_stats);
+    p2pi_variables_free(self->variables);
+    free(self->end.message);
+    if (self->node.arena != self->arena)
+        p2pi_arena_destroy(&self->node.arena);
+}
+
+void
+p2pi_machine_destroy(p2pi_machine **out)
+{
+    p2pi_machine *self = *out;
+
+    if (self == NULL)
+        return;
+    p2pi_outbox_free(self->outbox);
+    close_session(self);
+    p2pi_model_transfer_free(self->model_transfer);
+    p2pi_provider_free(self->provider);
+    p2pi_role_destroy(&self->given.role);
+    p2pi_hostile_link_clear(&self->given.hostile);
+    p2pi_card_exchange_free(self->cards);
+    p2pi_arena_destroy(&self->arena);
+    free(self);
+    *out = NULL;
+}
+
+/* ---- a service that starts again */
+
+/*
+ * Set all state of a session to 0: the node state from `now` on, and the machine from `inbox` on. Other threads may
+ * read the members before these, so no assignment replaces a whole struct.
+ */
+static void
+forget_session(p2pi_machine *self)
+{
+    const size_t of_node = offsetof(p2pi_node_state, now), of_machine = offsetof(p2pi_machine, inbox);
+    const uint64_t received =
+        self->resumed.traffic.bytes_in + p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).bytes;
+    const p2pi_session *sessions = self->node.sessions;
+
+    p2pi_outbox_restart(self->outbox);
+    p2pi_card_exchange_restart(self->cards);
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        p2pi_handshake_forget(self->handshake, i);
+    close_session(self);
+    memset((char *)&self->node + of_node, 0, sizeof self->node - of_node);
+    memset((char *)self + of_machine, 0, sizeof *self - of_machine);
+    self->node.sessions = sessions;
+    self->resumed.traffic.bytes_in = received;
+}
+
+void
+p2pi_machine_restart(p2pi_machine *self, uint32_t session, double now)
+{
+    P2PI_ASSERT(self->end.restarts && self->node.is_founded);
+    forget_session(self);
+    self->node.session = session;
+    self->node.now = self->clock.due = now;
+    if (p2pi_arena_new(&self->node.arena) == P2P_OK && open_session(self) == P2P_OK) {
+        p2pi_startup_advance(self, 0);
+        return;
+    }
+    self->run.began = NAN; /* the usual end needs all components */
+    self->end.reason = P2P_END_FAILED;
+    self->end.status = P2P_ENOMEM;
+    p2pi_node_enter(&self->node, P2PI_ENDED);
+}
+
+/*
+ * Test whether `next` could take the place of this node. With equal settings, it must fit the columns and the start
+ * values of the service. With other settings, it would found the service again, and need not fit them.
+ */
+static p2p_status
+rehearse_successor(const p2pi_machine *self, p2pi_machine *next)
+{
+    const p2pi_span columns = p2pi_provider_columns(self->provider);
+
+    if (next->given.run_id != self->given.run_id)
+        return p2pi_provider_rehearse(next->provider);
+    next->node.founds_once = self->node.founds_once;
+    if (columns.len > 0)
+        P2P_TRY(p2pi_provider_restore(next->provider, columns));
+    P2P_TRY(p2pi_provider_rehearse(next->provider));
+    return p2pi_startup_rehearse(next, p2pi_start_values_results(self->start_values));
+}
+
+p2p_status
+p2pi_machine_check_successor(const p2pi_machine *self, const p2p_node_config *config, p2p_data **rows)
+{
+    p2pi_machine *next;
+    p2p_status st;
+
+    P2P_TRY(p2pi_machine_new(&next, config, (p2pi_machine_setup){ .session = 1, .is_site = self->setup.is_site }));
+    st = rehearse_successor(self, next);
+    if (st == P2P_OK) {
+        *rows = next->provider->data;
+        next->provider->data = NULL;
+    }
+    p2pi_machine_destroy(&next);
+    return st;
+}
+
+/* ---- before the start */
+
+/* Let the limits of the link also cover the messages of the present trial engine. */
+static void
+raise_limits(const p2pi_machine *self, p2pi_link_limits *limits)
+{
+    limits->longest = MAX(limits->longest, p2pi_machine_longest(self));
+    limits->transit = MAX(limits->transit, p2pi_machine_transit(self));
+    limits->burst = MAX(limits->burst, p2pi_engine_traits_of(self->engine)->messages);
+}
+
+/* The node does not know yet whether the gradients of a program are random, so it prepares for both cases. */
+p2p_status
+p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits)
+{
+    p2p_status st;
+
+    *limits = (p2pi_link_limits){ P2PI_OPEN_LONGEST, P2PI_OPEN_BURST, 1, p2pi_machine_transit(self) };
+    if (self->provider->problem == NULL)
+        return P2P_OK;
+    const bool accepts_noise = p2pi_estimation_rehearse_noise(self);
+
+    *limits = (p2pi_link_limits){ 0 };
+    if (accepts_noise)
+        raise_limits(self, limits);
+    st = p2pi_estimation_rehearse(self);
+    if (st == P2P_OK)
+        raise_limits(self, limits);
+    p2pi_engine_setup_discard(self);
+    return accepts_noise && st == P2P_ENOTSUP ? P2P_OK : st;
+}
+
+p2p_status
+p2pi_machine_apply_policy(p2pi_machine *self, const p2p_node_config *config, p2pi_cause *cause)
+{
+    const p2p_status st = p2pi_provider_apply_policy(self->provider, config);
+
+    *cause = self->provider->cause;
+    return st;
+}
+
+void
+p2pi_machine_attach(p2pi_machine *self, p2pi_link *link)
+{
+    if (self->given.attack != NULL)
+        link =
+            p2pi_hostile_link_wrap(&self->given.hostile, link, self->given.role, (uint32_t)self->node.values->rounds);
+    self->node.link = link;
+}
+
+p2p_status
+p2pi_machine_health_record(p2pi_machine *self)
+{
+    self->gauges = p2pi_health_record_attach(self->health_record);
+    p2pi_recording_health(self);
+    return self->gauges != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+/* ---- at any time */
+
+p2p_view
+p2pi_machine_solution(const p2pi_machine *self)
+{
+    const p2p_local_vt *local = p2p_local_table(self->provider->problem);
+    const p2p_view none = { NULL, local != NULL ? local->dim : self->node.dim, self->node.type };
+
+    return isnan(self->run.began) ? none : p2pi_recording_point(self);
+}
+
+const p2p_swarm *
+p2pi_machine_swarm(const p2pi_machine *self)
+{
+    return self->node.swarm;
+}
+
+const p2p_data *
+p2pi_machine_data(const p2pi_machine *self)
+{
+    return self->provider->data;
+}
+
+int
+p2pi_machine_solver_notice(const p2pi_machine *self, p2p_text *out)
+{
+    const int is_attacked = (p2pi_config_facts(self) & P2PI_RUN_ATTACKED) != 0;
+
+    return p2p_swarm_solver_notice(self->node.swarm, self->provider->problem, is_attacked, out);
+}

@@ -1,0 +1,122 @@
+#include "core/node/protocol/monitoring/bottleneck.h"
+
+#include "core/node/protocol/events/app_requests.h"
+
+#include <math.h>
+
+/* Rounds and seconds before a node names its slowest neighbour. Tuned. */
+enum { SLOWEST_ROUNDS_MIN = 20, SLOWEST_SECONDS_MIN = 10 };
+/* Share of the time spent waiting for that neighbour alone. Above it, the rounds could be twice as fast. */
+static const double SLOWEST_SHARE_MIN = 0.5;
+/* A wait is long after round-timeout divided by this. The heartbeats have then brought its cause. */
+enum { LONG_DIVISOR = 4 };
+
+bool
+p2pi_bottleneck_delays(const p2pi_machine *self, size_t i)
+{
+    return p2pi_awaits_state(self, i) || p2pi_inbox_waits(self->inbox, i) ||
+           (p2pi_app_requests_blocked(self) && p2pi_means_lacks(self->means, i));
+}
+
+p2pi_heartbeat
+p2pi_bottleneck_of_wait(const p2pi_machine *self)
+{
+    if (self->node.phase != P2PI_RUNNING)
+        return (p2pi_heartbeat){ 0 };
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        p2pi_awaited_note(self->awaited, i, p2pi_bottleneck_delays(self, i), self->run.waits_since);
+    return p2pi_awaited_report(self->awaited);
+}
+
+/* The first rounds and the wait for a failed node prove nothing. A node with one neighbour always waits for it. */
+uint32_t
+p2pi_bottleneck_slowest(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const double seconds = p2pi_processor_time(self->setup.processor, node->now) - self->run.began;
+    const p2p_waiting waiting = p2pi_wait_clock_read(self->wait_clock, seconds);
+    const bool is_early = self->run.rounds < SLOWEST_ROUNDS_MIN || node->now - self->run.began < SLOWEST_SECONDS_MIN;
+
+    if (is_early || node->near.degree < 2 || waiting.for_slowest <= SLOWEST_SHARE_MIN)
+        return node->rank;
+    const bool has_failed = node->edges[p2pi_neighbour_of(node, (uint32_t)waiting.slowest)].state != P2PI_LIVE;
+
+    return has_failed || node->graph.down > 0 ? node->rank : (uint32_t)waiting.slowest;
+}
+
+static size_t
+cause_of_long_wait(const p2pi_machine *self)
+{
+    const p2pi_heartbeat cause = p2pi_bottleneck_of_wait(self);
+    const double waited = self->node.now - self->run.waits_since;
+
+    return cause.hops > 0 && waited > self->node.values->round_timeout / LONG_DIVISOR ? cause.awaited : P2PI_NOBODY;
+}
+
+void
+p2pi_bottleneck_report(p2pi_machine *self, bool asks)
+{
+    const size_t cause = cause_of_long_wait(self);
+    p2p_site_state state = P2P_SITE_RUNNING;
+
+    if (self->node.stays)
+        state = P2P_SITE_ENDED;
+    else if (p2pi_members_live(self->members) == 0 && self->node.near.degree > 0)
+        state = P2P_SITE_ALONE;
+    else if (cause != P2PI_NOBODY)
+        state = P2P_SITE_WAITING;
+    p2pi_presence_report(p2pi_sites_of(self), state,
+                         state == P2P_SITE_WAITING ? (uint32_t)cause : p2pi_bottleneck_slowest(self), asks);
+}
+
+/* Returns the site for which this one waits most of the time, or else that site itself. */
+static uint32_t
+next_in_chain(const p2pi_machine *self, uint32_t rank)
+{
+    const p2p_site site = p2pi_presence_at(p2pi_sites_of(self), rank);
+
+    if (rank == self->node.rank)
+        return p2pi_bottleneck_slowest(self);
+    return site.state == P2P_SITE_RUNNING ? site.awaited : rank;
+}
+
+/* A node with several slow neighbours has no chain of its own, and follows that of the first site that has one. */
+p2pi_pace
+p2pi_bottleneck_of_pace(const p2pi_machine *self)
+{
+    const uint32_t sites = (uint32_t)p2p_swarm_size(self->node.swarm);
+    p2pi_pace pace = { P2PI_NOBODY, self->node.rank, false };
+
+    for (uint32_t rank = 0; next_in_chain(self, pace.witness) == pace.witness; pace.witness = rank++)
+        if (rank == sites)
+            return pace;
+    for (uint32_t steps = 0; steps < sites; steps++) {
+        const uint32_t awaited = next_in_chain(self, pace.witness);
+        const uint32_t next = next_in_chain(self, awaited);
+
+        if (next == awaited || next == pace.witness)
+            return (p2pi_pace){ awaited, pace.witness, next != awaited };
+        pace.witness = awaited;
+    }
+    return pace;
+}
+
+static size_t
+cause_of_late_start(const p2pi_machine *self)
+{
+    const p2pi_heartbeat cause = p2pi_awaited_report(self->awaited);
+
+    return cause.hops > 0 ? cause.awaited : P2PI_NOBODY;
+}
+
+size_t
+p2pi_bottleneck_culprit(const p2pi_machine *self)
+{
+    if (self->node.phase == P2PI_OPENING || self->node.phase == P2PI_AGREEING)
+        return cause_of_late_start(self);
+    if (self->node.phase != P2PI_RUNNING)
+        return P2PI_NOBODY;
+    const size_t cause = cause_of_long_wait(self);
+
+    return cause != P2PI_NOBODY ? cause : p2pi_bottleneck_of_pace(self).rank;
+}

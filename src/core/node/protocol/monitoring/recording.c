@@ -1,0 +1,611 @@
+#include "core/node/protocol/monitoring/recording.h"
+
+#include "core/base/clock.h"
+#include "core/base/fail.h"
+#include "core/base/text.h"
+#include "core/node/protocol/monitoring/bottleneck.h"
+#include "core/node/protocol/shutdown/node_verdict.h"
+#include "core/node/protocol/events/app_requests.h"
+#include "core/node/protocol/continuous/service.h"
+
+#include <math.h>
+#include <p2popt/unstable/method_details.h>
+#include <p2popt/unstable/node_details.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Seconds up to which a measurement of the consensus distance needs no pause after it. Tuned. */
+static const double CONSENSUS_CHEAP_SECONDS = 0.01;
+/* A longer measurement is repeated after this multiple of its time, so it takes at most 1 % of the time. */
+enum { CONSENSUS_PERIOD = 100 };
+
+static p2pi_traffic
+traffic_of(const p2pi_machine *self)
+{
+    const p2pi_totals totals = p2pi_machine_totals(self);
+
+    return (p2pi_traffic){ totals.bytes_out, totals.bytes_in };
+}
+
+p2p_view
+p2pi_recording_point(const p2pi_machine *self)
+{
+    if (p2pi_final_stats_model(self->final_stats).data != NULL)
+        return p2pi_final_stats_model(self->final_stats);
+    if (p2pi_optimality_scores(self->last_check) != NULL)
+        return p2pi_optimality_verdict(self->last_check).point;
+    if (self->end.reason == P2P_END_TOLERANCE ||
+        (self->end.reason == P2P_END_ROUNDS && p2pi_verdict_of(self).end == P2P_END_ROUNDS))
+        return p2pi_verdict_of(self).point;
+    return (p2p_local_table(self->provider->problem) != NULL ? p2pi_engine_personal
+                                                             : p2pi_engine_iterate)(self->engine);
+}
+
+/* Returns true if a broken edge can have changed the result. Without gradients, nothing repairs an average. */
+static bool
+depends_on_edges(const p2pi_machine *self)
+{
+    return self->end.reason != P2P_END_TOLERANCE &&
+           (p2pi_engine_traits_of(self->engine)->needs_edges || self->node.tolerated > 0 ||
+            (p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_ZERO));
+}
+
+/* The report names the ends of the broken edges too, but a program may read only the log. */
+static void
+log_broken_edges(const p2pi_machine *self)
+{
+    const p2pi_broken_edges *broken = p2pi_link_state_broken(self->link_state);
+    char links[P2PI_WHY_ALL] = "";
+
+    for (size_t k = 0; k < broken->count; k++)
+        p2pi_text_append(links, sizeof links, "%snode %u to node %u in round %u", k > 0 ? ", " : "",
+                         broken->list[k].low, broken->list[k].high, broken->list[k].round);
+    if (broken->count > 0)
+        p2pi_node_log(&self->node, P2P_LOG_WARNING, "broken links may have changed the result: %s", links);
+}
+
+/*
+ * The share of the time in which the node computes gradients. It is known only with the key `round-duration` or an own loop.
+ * Otherwise one step of the machine has both the gradients and the messages, so the clock cannot separate them.
+ */
+static double
+busy_share(const p2pi_machine *self)
+{
+    return self->node.values->every > 0 || p2pi_has_own_loop(self)
+               ? p2pi_work_clock_share(&self->work, self->run.began, self->node.now)
+               : NAN;
+}
+
+static p2p_waiting
+waits_of_run(const p2pi_machine *self)
+{
+    return p2pi_wait_clock_read(self->wait_clock,
+                                p2pi_processor_time(self->setup.processor, self->node.now) - self->run.began);
+}
+
+static size_t
+count_neighbours(const p2pi_node_state *node)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        count += !p2pi_is_empty(node, node->near.peers[i]);
+    return count;
+}
+
+static p2p_report
+report_of(p2pi_machine *self, const p2p_verdict *verdict)
+{
+    const p2pi_totals totals = p2pi_machine_totals(self);
+
+    return (p2p_report){
+        .size = sizeof(p2p_report),
+        .rank = self->node.rank,
+        .round = self->node.round,
+        .x = p2pi_recording_point(self),
+        .personal = p2pi_engine_personal(self->engine),
+        .prices = p2pi_engine_conclusion(self->engine).prices,
+        .warm_start = p2pi_engine_conclusion(self->engine).warm_start,
+        .vectors_sent = (uint64_t)llround(totals.vectors),
+        .bits_sent = totals.bits,
+        .absences = p2pi_link_state_absences(self->link_state)->list,
+        .absence_count = p2pi_link_state_absences(self->link_state)->count,
+        .bytes_out = totals.bytes_out,
+        .bytes_in = totals.bytes_in,
+        .neighbours = count_neighbours(&self->node),
+        .absent = count_neighbours(&self->node) - p2pi_members_live(self->members),
+        .residual = p2pi_verdict_of(self).bound,
+        .seconds = p2pi_processor_time(self->setup.processor, self->node.now) - totals.began,
+        .end = self->end.reason,
+        .parameters = p2pi_engine_parameters(self->engine),
+        .bits_nominal = totals.bits_nominal,
+        .resumed = self->resumed.round,
+        .compute = p2pi_engine_counts(self->engine).computing,
+        .busy = busy_share(self),
+        .local_steps = self->work.steps,
+        .waiting = waits_of_run(self),
+        .objective = p2pi_verdict_of(self).value,
+        .checked = p2pi_verdict_of(self).nodes,
+        .accuracy = NAN,
+        .validation_value = NAN,
+        .validation_accuracy = NAN,
+        .verdict = verdict,
+        .missing = self->missing.ranks,
+        .missing_count = self->missing.count,
+    };
+}
+
+void
+p2pi_recording_check(p2pi_machine *self)
+{
+    const p2pi_verdict checked = p2pi_optimality_interim(self->optimality);
+    p2p_verdict verdict;
+    p2p_report report;
+
+    if (checked.check == 0 || checked.check == self->reported_check)
+        return;
+    self->reported_check = checked.check;
+    verdict = p2pi_verdict_of_check(self, &checked, self->missing.ranks);
+    report = report_of(self, &verdict);
+    report.x = checked.point;
+    report.objective = checked.value;
+    report.missing_count = verdict.missing_count;
+    if (p2pi_service_publish(self, report.x, &verdict))
+        p2pi_health_record_check(self->health_record, &report);
+}
+
+static void
+add_scores(const p2pi_machine *self, const p2pi_scores *scores, p2p_report *report)
+{
+    report->checked = p2pi_optimality_verdict(self->last_check).nodes;
+    report->objective = p2pi_scores_mean(scores, P2PI_SCORE_VALUE);
+    report->accuracy = p2pi_scores_mean(scores, P2PI_SCORE_ACCURACY);
+    report->validation_value = p2pi_scores_mean(scores, P2PI_SCORE_VALIDATION_VALUE);
+    report->validation_accuracy = p2pi_scores_mean(scores, P2PI_SCORE_VALIDATION_ACCURACY);
+}
+
+static p2p_report_details
+details_of(const p2pi_machine *self)
+{
+    const bool has_joined = self->join_from != P2PI_NOBODY || self->is_from_state || self->has_lost_state;
+    p2p_report_details details = {
+        .saved_bytes_out = self->resumed.traffic.bytes_out,
+        .saved_bytes_in = self->resumed.traffic.bytes_in,
+        .saved_bits = self->resumed.counts.bits,
+        .saved_vectors = (uint64_t)llround(self->resumed.counts.vectors),
+        .saved_bits_nominal = self->resumed.counts.bits_nominal,
+        .is_incomplete = self->setup.earlier == NULL && (has_joined || self->resumed.round > 0),
+    };
+
+    details.share_count = p2pi_engine_shares(self->engine, &details.shares);
+    return details;
+}
+
+void
+p2pi_recording_report(p2pi_machine *self)
+{
+    const p2pi_scores *scores = p2pi_optimality_scores(self->last_check);
+    const p2p_verdict verdict = p2pi_machine_verdict(self);
+    const p2p_report_details details = details_of(self);
+    p2p_report report = report_of(self, &verdict);
+    const int working = p2pi_processor_work(self->setup.processor, 0, 0);
+
+    if (scores != NULL)
+        add_scores(self, scores, &report);
+    report.unconfirmed = p2pi_notices_unconfirmed(self->notices, depends_on_edges(self), &report.unconfirmed_count);
+    if (report.end != P2P_END_NONE && report.end != P2P_END_FAILED && depends_on_edges(self))
+        log_broken_edges(self);
+    report.details = &details;
+    if (p2pi_health_record_is_followed(self->health_record))
+        p2pi_recording_health(self);
+    p2pi_health_record_report(self->health_record, &report);
+    p2pi_processor_work(self->setup.processor, working, 0);
+}
+
+/* ---- health */
+
+static p2p_neighbour_state
+state_of(const p2pi_machine *self, size_t i)
+{
+    const p2pi_node_edge *edge = &self->node.edges[i];
+
+    if (p2pi_is_empty(&self->node, self->node.near.peers[i]))
+        return P2P_NEIGHBOUR_EMPTY;
+    if (self->node.sessions[i].refused || edge->state == P2PI_QUARANTINED)
+        return P2P_NEIGHBOUR_REFUSED;
+    if (edge->state == P2PI_DEPARTED)
+        return P2P_NEIGHBOUR_GONE;
+    if (self->node.phase < P2PI_RUNNING)
+        return p2pi_handshake_is_done(self->handshake, i) ? P2P_NEIGHBOUR_LIVE : P2P_NEIGHBOUR_CONNECTING;
+    if (edge->state == P2PI_AWAITED || edge->restore != P2PI_NEVER)
+        return P2P_NEIGHBOUR_CONNECTING;
+    return edge->state == P2PI_LIVE ? P2P_NEIGHBOUR_LIVE : P2P_NEIGHBOUR_ABSENT;
+}
+
+static void
+describe(const p2pi_machine *self, size_t i, p2p_neighbour *out)
+{
+    out->rank = self->node.near.peers[i];
+    out->state = state_of(self, i);
+    out->bytes_out = p2pi_outbox_bytes_to(self->outbox, i);
+    out->bytes_in = p2pi_quarantine_intake(self->quarantine, i).bytes;
+    out->bad = p2pi_quarantine_intake(self->quarantine, i).invalid;
+    out->resyncs = self->node.edges[i].restored;
+    out->exchanges = p2pi_straggler_exchanges(self->straggler, i);
+    out->deadline = p2pi_failure_detector_seconds(self->failure_detector, i);
+    snprintf(out->why, sizeof out->why, "%s", out->state != P2P_NEIGHBOUR_LIVE ? self->node.edges[i].why : "");
+}
+
+/* The bound of a method that tests its iterate itself comes from no check. */
+static void
+describe_check(const p2pi_machine *self, p2pi_gauges *g)
+{
+    const p2pi_verdict verdict = p2pi_verdict_of(self);
+    const bool is_new_check = verdict.check != 0 && verdict.check != g->check;
+
+    if (is_new_check || (!isnan(verdict.bound) && verdict.bound != g->node.residual))
+        g->checked_at = self->node.now;
+    g->check = verdict.check;
+    g->node.residual = verdict.bound;
+    g->node.check_age = self->node.now - g->checked_at;
+}
+
+/*
+ * The absences do not list a neighbour before the rounds, or during its grace. The health record names it
+ * nevertheless.
+ */
+static bool
+misses_neighbour(const p2pi_machine *self, size_t i)
+{
+    if (p2pi_is_empty(&self->node, self->node.near.peers[i]))
+        return false;
+    if (self->node.phase < P2PI_RUNNING)
+        return !p2pi_handshake_is_done(self->handshake, i);
+    return p2pi_may_return(self, i);
+}
+
+/* The graph keeps an absent site during its grace. Add such sites to `missed`, and return the number of the others. */
+static size_t
+leave_out_absent_sites(const p2pi_machine *self, uint8_t *missed)
+{
+    const p2pi_node_state *node = &self->node;
+    size_t present = 1;
+
+    for (uint32_t rank = 0; rank < p2p_swarm_size(node->swarm); rank++) {
+        if (rank == node->rank || p2pi_is_empty(node, rank))
+            continue;
+        if (p2pi_presence_at(p2pi_sites_of(self), rank).state == P2P_SITE_ABSENT)
+            p2pi_rank_set_add(missed, rank);
+        present += !p2pi_rank_set_has(missed, rank);
+    }
+    return present < node->graph.reached ? present : node->graph.reached;
+}
+
+static void
+describe_reach(const p2pi_machine *self, p2pi_gauges *g)
+{
+    const p2pi_node_state *node = &self->node;
+    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+
+    memset(g->missed, 0, p2pi_rank_set_bytes(node));
+    for (size_t k = 0; k < absences->count; k++)
+        if (absences->list[k].until == P2P_STILL_ABSENT && absences->list[k].rank != node->rank)
+            p2pi_rank_set_add(g->missed, absences->list[k].rank);
+    g->node.reached = isnan(self->run.began) ? 0 : leave_out_absent_sites(self, g->missed);
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (misses_neighbour(self, i))
+            p2pi_rank_set_add(g->missed, node->near.peers[i]);
+}
+
+/* The memory of the sites is taken at the first survey, and outlasts a session. */
+static void
+describe_sites(const p2pi_machine *self, p2pi_gauges *g)
+{
+    const size_t sites = p2p_swarm_size(self->node.swarm);
+
+    g->pace = p2pi_bottleneck_culprit(self);
+    if (g->sites == NULL && !isnan(g->asked_at))
+        g->sites = p2pi_arena_array(self->arena, 2 * sites, sizeof *g->sites);
+    for (uint32_t rank = 0; g->sites != NULL && rank < sites; rank++)
+        g->sites[rank] = p2pi_presence_at(p2pi_sites_of(self), rank);
+}
+
+void
+p2pi_recording_health(p2pi_machine *self)
+{
+    const p2pi_traffic traffic = traffic_of(self);
+    p2pi_gauges *g = self->gauges;
+
+    if (g == NULL)
+        return;
+    g->node.end = self->end.reason;
+    g->node.seconds = p2pi_processor_time(self->setup.processor, self->node.now) - self->clock.started;
+    g->node.busy = busy_share(self);
+    g->node.local_steps = self->work.steps;
+    g->node.waiting = waits_of_run(self);
+    g->node.bytes_out = traffic.bytes_out;
+    g->node.bytes_in = traffic.bytes_in;
+    g->node.bad = p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).invalid;
+    describe_reach(self, g);
+    describe_sites(self, g);
+    g->node.model_age = p2pi_service_model_age(self);
+    g->node.checkpoint_age = fmin(p2pi_checkpoints_age(self->checkpoints), p2pi_checkpoints_age(self->exports));
+    g->share_count = 0;
+    if (self->engine != NULL) {
+        g->node.compute = p2pi_engine_counts(self->engine).computing;
+        g->node.bits_sent = p2pi_machine_totals(self).bits;
+        g->share_count = p2pi_engine_shares(self->engine, &g->shares);
+        describe_check(self, g);
+    }
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        describe(self, i, &g->neighbours[i]);
+    p2pi_health_record_publish(self->health_record);
+    if (self->node.link != NULL) /* p2p_node_new calls no callback */
+        p2pi_health_record_announce(self->health_record);
+}
+
+p2pi_health_record *
+p2pi_machine_health(const p2pi_machine *self)
+{
+    return self->health_record;
+}
+
+/* ---- checkpoints */
+
+static const char noise_name[] = "random gradients";
+
+bool
+p2pi_recording_has_noise(const p2pi_machine *self)
+{
+    return p2pi_checkpoints_measure(self->checkpoints, p2pi_checkpoints_newest(self->checkpoints), noise_name) > 0;
+}
+
+static void
+list_state(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
+{
+    p2pi_engine_memory(self->engine, p2pi_checkpoints_add, list);
+    if (self->noise.is_found)
+        p2pi_checkpoints_add(list, noise_name, &self->noise.is_found, sizeof self->noise.is_found);
+    p2pi_checkpoints_add(list, "end count", &self->termination.end_count, sizeof self->termination.end_count);
+    p2pi_checkpoints_add(list, "bytes out", &traffic->bytes_out, sizeof traffic->bytes_out);
+    p2pi_checkpoints_add(list, "bytes in", &traffic->bytes_in, sizeof traffic->bytes_in);
+}
+
+static const char kept_name[] = "kept data", check_name[] = "optimality check", missed_name[] = "missed rounds";
+static const char precond_name[] = "metric", drift_name[] = "test of drift", recovery_name[] = "rounds of recovery";
+
+/* The length of a metric changes during a run. */
+static p2p_status
+list_check(p2pi_optimality *check, size_t precond_bytes, p2pi_checkpoints *list)
+{
+    size_t bytes;
+    void *state = p2pi_optimality_memory(check, &bytes);
+
+    P2P_TRY(p2pi_checkpoints_add(list, check_name, state, bytes));
+    if (precond_bytes == 0)
+        return P2P_OK;
+    P2P_TRY(p2pi_optimality_precond_memory(check, &precond_bytes, &state));
+    return p2pi_checkpoints_add(list, precond_name, state, precond_bytes);
+}
+
+/* A checkpoint has this part only if the program uses it. */
+static void
+list_kept(p2pi_machine *self, p2pi_checkpoints *list)
+{
+    size_t len;
+    void *kept = p2pi_model_transfer_kept(self->model_transfer, &len);
+
+    if (len > 0)
+        p2pi_checkpoints_add(list, kept_name, kept, len);
+}
+
+/* A checkpoint has this part only if a site has missed a round. */
+static void
+list_missed(p2pi_machine *self, p2pi_checkpoints *list, uint32_t *missed)
+{
+    if (missed != NULL)
+        p2pi_checkpoints_add(list, missed_name, missed, p2p_swarm_size(self->node.swarm) * sizeof *missed);
+}
+
+/* The verdict depends on these parts, so a finished run that resumes must have them. drift may be NULL. */
+static void
+list_for_verdict(p2pi_machine *self, p2pi_checkpoints *list, p2pi_drift *drift, bool is_recovering)
+{
+    size_t bytes;
+
+    if (is_recovering)
+        p2pi_checkpoints_add(list, recovery_name, &self->age.recovery, sizeof self->age.recovery);
+    if (drift == NULL)
+        return;
+    void *state = p2pi_drift_memory(drift, &bytes);
+
+    p2pi_checkpoints_add(list, drift_name, state, bytes);
+}
+
+/* Returns true if no member is absent, so that all of them can have a checkpoint of this round. */
+static bool
+is_whole(const p2pi_machine *self)
+{
+    return p2pi_members_live(self->members) == count_neighbours(&self->node) &&
+           self->node.graph.reached == p2pi_seats_members(self->node.swarm);
+}
+
+/* The list borrows *traffic until it is written. */
+static void
+list_all(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
+{
+    *traffic = traffic_of(self);
+    list_state(self, list, traffic);
+    list_kept(self, list);
+    list_missed(self, list, p2pi_round_count_totals(&self->round_count, &self->node));
+    list_for_verdict(self, list, self->plan.is_exact ? NULL : self->drift, self->age.recovery > 0);
+    if (self->optimality != NULL)
+        list_check(self->optimality, p2pi_optimality_precond_bytes(self->optimality), list);
+    p2pi_provider_list(self->provider, list, 0);
+}
+
+/* A finished run keeps its last checkpoint, so that each restart repeats the same check. */
+void
+p2pi_recording_save(p2pi_machine *self)
+{
+    const bool is_in_round = self->run.activity > P2PI_RESTORING && !self->node.is_closing;
+    const bool is_last = self->node.is_closing && self->end.reason == P2P_END_NONE;
+    const p2p_end end = is_last ? P2P_END_ROUNDS : self->end.reason;
+    p2pi_traffic traffic;
+
+    if (self->node.is_founded)
+        return;
+    if (!p2pi_checkpoints_due(self->checkpoints, end, p2pi_straggler_lag(self->straggler)) || is_in_round ||
+        self->node.lacks_model || p2pi_optimality_repeats(self->optimality))
+        return;
+    list_all(self, self->checkpoints, &traffic);
+    p2pi_checkpoints_save(self->checkpoints, is_whole(self));
+}
+
+p2p_status
+p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
+{
+    p2pi_traffic traffic;
+
+    if (isnan(self->run.began) || self->node.round == 0 || self->node.lacks_model)
+        return p2p_fail(P2P_ENOTSUP, "no checkpoint: no round has completed");
+    if (self->run.activity > P2PI_RESTORING && !(untouched && p2pi_engine_can_repeat(self->engine)))
+        return p2p_fail(P2P_ENOTSUP, "no checkpoint: round %u is only partly complete", self->node.round);
+    if (self->exports == NULL && (self->exports = p2pi_checkpoints_new(&self->node, self->given.run_id)) == NULL)
+        return P2P_ENOMEM;
+    p2pi_provider_bind(self->provider, self->exports); /* it has no files to refuse */
+    list_all(self, self->exports, &traffic);
+    return p2pi_checkpoints_write(self->exports, path);
+}
+
+static p2p_status
+refuse_without_checks(const p2pi_machine *self, uint32_t round)
+{
+    return p2p_fail(P2P_EREFUSED,
+                    "node %u: the checkpoint of round %u contains a preconditioner, which requires convergence "
+                    "checks: expected a `tolerance`, such as auto",
+                    self->node.rank, round);
+}
+
+/*
+ * A run without a tolerance can resume one with a tolerance. It reads the state of the check, and does not use it.
+ * But only checks pass a metric on, and release the entries that it holds.
+ */
+static p2p_status
+load_with_check(p2pi_machine *self, uint32_t round)
+{
+    const unsigned flags = p2pi_engine_traits_of(self->engine)->restarts ? P2PI_CHECKS_CYCLES : 0;
+    p2pi_optimality *check = self->optimality;
+
+    if (p2pi_checkpoints_measure(self->checkpoints, round, check_name) == 0)
+        return p2pi_checkpoints_load(self->checkpoints, round);
+    if (check == NULL)
+        check = p2pi_optimality_new(&self->node, self->outbox, self->provider->problem, flags);
+    if (check == NULL)
+        return P2P_ENOMEM;
+    P2P_TRY(list_check(check, p2pi_checkpoints_measure(self->checkpoints, round, precond_name), self->checkpoints));
+    P2P_TRY(p2pi_checkpoints_load(self->checkpoints, round));
+    if (self->optimality == NULL && p2pi_optimality_precond(check) != NULL)
+        return refuse_without_checks(self, round);
+    return P2P_OK;
+}
+
+/* The tolerance decides whether a small table has a metric, and so which state the method has. */
+static p2p_status
+check_kind_of_state(p2pi_machine *self, uint32_t round)
+{
+    const bool had_cycles = p2pi_checkpoints_measure(self->checkpoints, round, "coordinates") > 0;
+    const bool has_cycles = p2pi_engine_traits_of(self->engine)->restarts;
+
+    if (self->plan.facts & P2PI_RUN_ROBUST) /* its coordinates are fixed, and need no checks */
+        return P2P_OK;
+    if (had_cycles && !has_cycles && self->optimality == NULL)
+        return refuse_without_checks(self, round);
+    if (had_cycles || !has_cycles || p2pi_checkpoints_measure(self->checkpoints, round, "end count") == 0)
+        return P2P_OK;
+    return p2p_fail(P2P_EREFUSED,
+                    "node %u: the checkpoint of round %u is from a run without a preconditioner: expected a number "
+                    "of `rounds` and `tolerance` 0",
+                    self->node.rank, round);
+}
+
+p2p_status
+p2pi_recording_load(p2pi_machine *self, uint32_t round)
+{
+    p2p_status st;
+    uint32_t *missed = NULL;
+    p2pi_drift *drift = NULL;
+
+    P2P_TRY(check_kind_of_state(self, round));
+    P2P_TRY(p2pi_model_transfer_keep(self->model_transfer, NULL,
+                                     p2pi_checkpoints_measure(self->checkpoints, round, kept_name)));
+    if (p2pi_checkpoints_measure(self->checkpoints, round, missed_name) > 0) {
+        missed = p2pi_arena_array(self->node.arena, p2p_swarm_size(self->node.swarm), sizeof *missed);
+        if (missed == NULL)
+            return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+    }
+    if (p2pi_checkpoints_measure(self->checkpoints, round, drift_name) > 0) { /* a service reads it, and ignores it */
+        const bool is_game = (self->provider->problem->flags & P2P_PROBLEM_GAME) != 0;
+        const size_t dim = p2pi_engine_iterate(self->engine).dim;
+
+        drift = self->drift != NULL ? self->drift : p2pi_drift_new(self->node.arena, dim, is_game);
+        if (drift == NULL)
+            return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+    }
+    list_state(self, self->checkpoints, &self->resumed.traffic);
+    list_kept(self, self->checkpoints);
+    list_missed(self, self->checkpoints, missed);
+    list_for_verdict(self, self->checkpoints, drift,
+                     p2pi_checkpoints_measure(self->checkpoints, round, recovery_name) > 0);
+    p2pi_provider_list(self->provider, self->checkpoints, round);
+    st = load_with_check(self, round);
+    if (st != P2P_OK) {
+        p2pi_model_transfer_keep(self->model_transfer, NULL, 0);
+        return st;
+    }
+    self->node.round = round;
+    self->resumed.round = round;
+    self->resumed.counts = p2pi_engine_counts(self->engine);
+    p2pi_round_count_resume(&self->round_count, &self->node, missed);
+    p2pi_optimality_resume(self->optimality);
+    return P2P_OK;
+}
+
+void
+p2pi_recording_warning(p2pi_machine *self, int level)
+{
+    const char *warning = p2pi_engine_warning(self->engine);
+
+    if (warning != NULL)
+        p2pi_node_log(&self->node, level, "%s", warning);
+}
+
+double
+p2pi_recording_stopwatch(const p2pi_machine *self)
+{
+    return self->gauges != NULL ? p2pi_clock() - p2pi_engine_counts(self->engine).computing : 0;
+}
+
+/* With long vectors, this costs a third of a round. It gets at most 1 % of the time, if it takes more than 10 ms. */
+void
+p2pi_recording_consensus(p2pi_machine *self)
+{
+    if (self->gauges == NULL || !self->gauges->ticked)
+        return;
+    const double begun = p2pi_clock();
+    double seconds;
+
+    if (begun < self->gauges->rests_until)
+        return;
+    self->gauges->node.consensus = p2pi_engine_disagreement(self->engine);
+    if ((seconds = p2pi_clock() - begun) > CONSENSUS_CHEAP_SECONDS)
+        self->gauges->rests_until = begun + CONSENSUS_PERIOD * seconds;
+}
+
+void
+p2pi_recording_decoded(p2pi_machine *self, double begun)
+{
+    if (self->gauges != NULL)
+        self->gauges->node.decode += p2pi_recording_stopwatch(self) - begun;
+}

@@ -1,0 +1,460 @@
+#include "core/node/protocol/monitoring/wait_log.h"
+
+#include "core/base/fail.h"
+#include "core/base/text.h"
+#include "core/node/protocol/monitoring/bottleneck.h"
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/node/protocol/monitoring/recording.h"
+
+#include <math.h>
+#include <p2popt/unstable/node_details.h>
+#include <p2popt/unstable/units.h>
+#include <string.h>
+
+/* Least seconds of a wait before its first line in the log. */
+enum { LOG_AFTER = 1 };
+/* A wait is also not logged before round-timeout divided by this. It is above 1, so the line precedes a timeout. */
+enum { LOG_TIMEOUT_DIVISOR = 2 };
+/* Seconds without a neighbour until the warning of log_left_alone, whose text says "an hour". */
+enum { LEFT_ALONE_AFTER = 3600 };
+/*
+ * Seconds and rounds for which the reports must blame one site until the log names it. A site is a round ahead of the one
+ * for which it waits, and so reports a round earlier. Until the next report, the blame rests on a healthy site.
+ */
+enum { PACE_AFTER = 2, PACE_ROUNDS = 3 };
+
+/* Returns 1 if the node waits for this neighbour. */
+typedef bool awaits_fn(const p2pi_machine *self, size_t i);
+
+static void
+append_rank(char text[P2PI_WHY_ALL], uint32_t rank)
+{
+    p2pi_text_append(text, P2PI_WHY_ALL, "%snode %u", text[0] ? ", " : "", rank);
+}
+
+static const char *
+list_neighbours(const p2pi_machine *self, awaits_fn *awaits, char text[P2PI_WHY_ALL])
+{
+    text[0] = '\0';
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (awaits(self, i))
+            append_rank(text, self->node.near.peers[i]);
+    return text;
+}
+
+static bool
+awaits_any(const p2pi_machine *self, awaits_fn *awaits)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (awaits(self, i))
+            return true;
+    return false;
+}
+
+/* The rest of a timeout that has begun at `since`, in whole seconds. */
+static p2p_quantity_text
+rest_of(const p2pi_node_state *node, double timeout, double since)
+{
+    return p2p_quantity_format(P2P_TIME, ceil(fmax(since + timeout - node->now, 0)));
+}
+
+/* ---- before the rounds */
+
+static bool
+is_included(const p2pi_machine *self, size_t i)
+{
+    return p2pi_quorum_includes(&self->node, i);
+}
+
+static bool
+is_silent(const p2pi_machine *self, size_t i)
+{
+    const double silence = self->node.now - p2pi_failure_detector_received_at(self->failure_detector, i);
+
+    return is_included(self, i) && silence > self->node.values->round_timeout;
+}
+
+static bool
+agrees(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_AGREEING;
+}
+
+static void
+log_agreement(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    char who[P2PI_WHY_ALL];
+    double since = node->now;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (is_silent(self, i))
+            since = fmin(since, p2pi_failure_detector_received_at(self->failure_detector, i));
+    if (since < node->now)
+        p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the initial values from %s, for up to %s",
+                      list_neighbours(self, is_silent, who), rest_of(node, node->values->connect_timeout, since).s);
+    else if (p2pi_awaited_describe(self->awaited, who))
+        p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for %s", who);
+    else
+        p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the initial values from %s, as long as these nodes respond",
+                      list_neighbours(self, is_included, who));
+}
+
+static bool
+is_greeted(const p2pi_machine *self, size_t i)
+{
+    return p2pi_handshake_is_done(self->handshake, i);
+}
+
+static bool
+joins(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_JOINING;
+}
+
+static void
+log_joining(const p2pi_machine *self)
+{
+    char who[P2PI_WHY_ALL];
+
+    p2pi_node_log(&self->node, P2P_LOG_NOTICE,
+                  "waiting for the model of the swarm from %s, as long as these nodes respond",
+                  list_neighbours(self, is_greeted, who));
+}
+
+/* ---- in the rounds */
+
+/* The condition of log_round: a neighbour holds up the present round. */
+static bool
+is_delayed(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_RUNNING && awaits_any(self, p2pi_bottleneck_delays);
+}
+
+static void
+log_round(const p2pi_machine *self)
+{
+    const p2pi_heartbeat cause = p2pi_bottleneck_of_wait(self);
+    char who[P2PI_WHY_ALL];
+    double timeout = 0;
+
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_bottleneck_delays(self, i))
+            timeout = fmax(timeout, p2pi_failure_detector_seconds(self->failure_detector, i));
+    list_neighbours(self, p2pi_bottleneck_delays, who);
+    if (cause.hops > 1)
+        p2pi_node_log(&self->node, P2P_LOG_NOTICE, "waiting in round %u for %s, which %s for node %u",
+                      self->node.round, who, strchr(who, ',') != NULL ? "wait" : "waits", cause.awaited);
+    else
+        p2pi_node_log(&self->node, P2P_LOG_NOTICE, "waiting in round %u for %s, until it has been silent for %s",
+                      self->node.round, who, p2p_quantity_format(P2P_TIME, timeout).s);
+}
+
+static bool
+is_away(const p2pi_machine *self, size_t i)
+{
+    return !p2pi_takes_part(&self->node, i) && !p2pi_is_empty(&self->node, self->node.near.peers[i]);
+}
+
+/* The condition of log_pause: the node has no neighbour left, or sits out (self_isolation.h). */
+static bool
+is_alone(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_RUNNING && p2pi_members_paused(self->members);
+}
+
+static void
+log_pause(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    char who[P2PI_WHY_ALL];
+    const char *awaited = awaits_any(self, is_away) ? list_neighbours(self, is_away, who) : "a new member";
+
+    if (p2pi_members_is_self_isolated(self->members))
+        p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the link to node %u, as long as the other nodes continue",
+                      node->near.peers[self->self_isolation.missing]);
+    else if (node->is_founded)
+        p2pi_node_log(node, P2P_LOG_NOTICE, "no neighbour is connected; waiting for %s, as long as this node runs",
+                      awaited);
+    else
+        p2pi_node_log(node, P2P_LOG_NOTICE, "no neighbour is connected; waiting for %s, for up to %s", awaited,
+                      rest_of(node, p2pi_members_pause_ends(self->members) - node->now, node->now).s);
+}
+
+/* Returns the seconds for which the swarm still waits for a site, by its clock (presence.h). */
+static double
+seconds_left_for(const p2pi_machine *self, uint32_t rank)
+{
+    const p2pi_node_state *node = &self->node;
+    const p2p_site site = p2pi_presence_at(p2pi_sites_of(self), rank);
+    const bool is_out = p2pi_absences_lacks(p2pi_link_state_absences(self->link_state), rank);
+
+    if (site.state != P2P_SITE_ABSENT || (is_out ? !p2pi_shutdown_awaits_return(self) : node->grace == 0))
+        return 0;
+    return fmax(node->grace, p2pi_return_timeout(node)) - site.age;
+}
+
+/* Returns the longest of these waits. */
+static double
+list_absent(const p2pi_machine *self, char text[P2PI_WHY_ALL])
+{
+    double most = 0;
+
+    text[0] = '\0';
+    for (uint32_t rank = 0; rank < p2p_swarm_size(self->node.swarm); rank++)
+        if (seconds_left_for(self, rank) > 0) {
+            append_rank(text, rank);
+            most = fmax(most, seconds_left_for(self, rank));
+        }
+    return most;
+}
+
+/* Only the root of a check knows that the tolerance is met, so the line holds whether it is met or not. */
+static bool
+awaits_return(const p2pi_machine *self)
+{
+    char who[P2PI_WHY_ALL];
+
+    return self->node.phase == P2PI_RUNNING && !is_alone(self) && list_absent(self, who) > 0;
+}
+
+static const char *
+effect_of_absence(const p2pi_machine *self)
+{
+    if (p2pi_waits_for_sites(self))
+        return "before the run can finish";
+    if (!self->plan.has_checks)
+        return "with slow rounds";
+    return self->node.values->is_service ? "before the next model" : "before the tolerance can end the run";
+}
+
+static void
+log_return(const p2pi_machine *self)
+{
+    char who[P2PI_WHY_ALL];
+    const double left = list_absent(self, who);
+
+    p2pi_node_log(&self->node, P2P_LOG_NOTICE, "waiting for the return of %s %s, for up to %s", who,
+                  effect_of_absence(self), rest_of(&self->node, left, self->node.now).s);
+}
+
+/* A node with a checkpoint has had its first round in an earlier process. */
+static bool
+is_left_alone(const p2pi_machine *self)
+{
+    if (self->node.phase == P2PI_OPENING)
+        return p2pi_checkpoints_newest(self->checkpoints) > 0 && !awaits_any(self, is_greeted);
+    return is_alone(self) && !p2pi_members_is_self_isolated(self->members);
+}
+
+static void
+log_left_alone(const p2pi_machine *self)
+{
+    p2pi_node_log(&self->node, P2P_LOG_WARNING,
+                  "this node has had no neighbour for an hour or more, so the swarm may have ended: ask another site "
+                  "for the model, and stop this node with Ctrl-C or SIGTERM");
+}
+
+/* ---- the remedy */
+
+/* Seconds until a wait gets the advice, and at least between two such lines. */
+enum { ADVISE_AFTER = 120, ADVISE_EVERY = 3600 };
+
+/* The condition of the advice: any wait for other nodes, in any phase. */
+static bool
+waits_for_others(const p2pi_machine *self)
+{
+    if (self->node.phase != P2PI_RUNNING)
+        return self->node.phase != P2PI_ENDED;
+    return p2pi_round_waits(self) || is_delayed(self) || is_alone(self) || awaits_return(self);
+}
+
+/* Returns true if the advice should name this neighbour, in any phase. */
+static bool
+is_awaited(const p2pi_machine *self, size_t i)
+{
+    if (self->node.phase == P2PI_OPENING)
+        return !is_greeted(self, i) && is_away(self, i);
+    if (agrees(self))
+        return is_included(self, i);
+    if (joins(self))
+        return is_greeted(self, i);
+    if (is_alone(self))
+        return is_away(self, i);
+    return p2pi_bottleneck_delays(self, i);
+}
+
+/* A program with its own loop stands still, and usually shows only warnings. */
+static void
+log_advice(const p2pi_machine *self, double waited)
+{
+    const bool has_own_loop = self->setup.start.data != NULL;
+    char who[P2PI_WHY_ALL];
+
+    list_neighbours(self, is_awaited, who);
+    if (awaits_return(self))
+        list_absent(self, who);
+    else if (agrees(self) || (self->node.phase == P2PI_OPENING && who[0] == '\0'))
+        p2pi_awaited_describe(self->awaited, who);
+    p2pi_node_log(&self->node, has_own_loop ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+                  "this node has been waiting for %s%s%s: you can stop it with Ctrl-C or SIGTERM and restart it "
+                  "later; " P2PI_ASK_FOR_MODEL,
+                  p2p_quantity_format(P2P_TIME, floor(waited)).s, who[0] ? " for " : "", who);
+}
+
+/* The rounds continue while the swarm waits for the return of a node. */
+static void
+advise(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    p2pi_wait *wait = &self->waits.any;
+    const double waited = node->now - wait->since;
+
+    if (!waits_for_others(self))
+        wait->log_after = 0;
+    else if (wait->log_after == 0 || (wait->round != node->round && !awaits_return(self)))
+        *wait = (p2pi_wait){ node->now, ADVISE_AFTER, node->round };
+    else if (waited >= wait->log_after && node->now >= self->waits.advise_at) {
+        self->waits.advise_at = node->now + ADVISE_EVERY;
+        wait->log_after = 2 * waited;
+        log_advice(self, waited);
+    }
+}
+
+/* ---- the share of the waits */
+
+void
+p2pi_machine_time_waits(p2pi_machine *self, double now)
+{
+    size_t missing = P2PI_NOBODY, count = 0;
+
+    p2pi_wait_clock_stop(self->wait_clock, now);
+    if (self->node.phase != P2PI_RUNNING || isnan(self->run.began))
+        return;
+    for (size_t i = 0; i < self->node.near.degree && count < 2; i++)
+        if (p2pi_bottleneck_delays(self, i)) {
+            missing = i;
+            count++;
+        }
+    if (count > 0)
+        p2pi_wait_clock_start(self->wait_clock, count == 1 ? missing : P2PI_NOBODY,
+                              p2pi_processor_time(self->setup.processor, now));
+}
+
+/*
+ * Whether a straggler timeout pays depends on how much the data of the slow site differ from the others, which no node
+ * knows, and not on their amount. The advice therefore states the risk.
+ */
+static const char *
+advice_on(const p2pi_machine *self, p2pi_pace pace)
+{
+    if (self->node.skips_stragglers || !p2pi_engine_traits_of(self->engine)->may_skip_stragglers)
+        return "";
+    if (pace.is_link)
+        return "; " P2P_PATIENCE_ADVICE ", which is recommended if the link loses packets";
+    return "; " P2P_PATIENCE_ADVICE ", which is recommended for packet loss, but can cost far more time and traffic "
+           "if that site has columns or classes of its own";
+}
+
+/* Log once which site or link sets the pace of the rounds. */
+static void
+name_slowest(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const bool has_faults =
+        node->now - p2pi_presence_changed_at(p2pi_sites_of(self)) < node->swarm->values.max_round_timeout;
+
+    if (node->phase != P2PI_RUNNING || node->values->is_service || has_faults || isinf(self->waits.pace_at))
+        return;
+    if (!self->waits.has_reported && p2pi_bottleneck_slowest(self) != node->rank) {
+        self->waits.has_reported = true;
+        p2pi_presence_report(p2pi_sites_of(self), P2P_SITE_RUNNING, p2pi_bottleneck_slowest(self), false);
+    }
+    const p2pi_pace pace = p2pi_bottleneck_of_pace(self);
+
+    if (self->waits.pace_at == 0 || pace.rank != self->waits.blamed) {
+        self->waits.blamed = pace.rank;
+        self->waits.blamed_in = node->round;
+        self->waits.pace_at = node->now + PACE_AFTER;
+    }
+    if (pace.rank == P2PI_NOBODY || node->now < self->waits.pace_at ||
+        node->round < self->waits.blamed_in + PACE_ROUNDS)
+        return;
+    self->waits.pace_at = INFINITY;
+    if (pace.is_link)
+        p2pi_node_log(node, P2P_LOG_NOTICE, "the link from node %u to node %zu is the bottleneck%s", pace.witness,
+                      pace.rank, advice_on(self, pace));
+    else
+        p2pi_node_log(node, P2P_LOG_NOTICE,
+                      "node %zu is the bottleneck: node %u spends most of its time waiting for it alone%s", pace.rank,
+                      pace.witness, advice_on(self, pace));
+}
+
+/* ---- the table */
+
+static const struct {
+    bool (*holds)(const p2pi_machine *self);
+    void (*log)(const p2pi_machine *self);
+    int per_round; /* 1: each round is another wait */
+    double least;  /* seconds before the first line */
+} waits[P2PI_WAITS] = {
+    { agrees, log_agreement, 0, LOG_AFTER },     { joins, log_joining, 0, LOG_AFTER },
+    { is_delayed, log_round, 1, LOG_AFTER },     { is_alone, log_pause, 0, LOG_AFTER },
+    { awaits_return, log_return, 0, LOG_AFTER }, { is_left_alone, log_left_alone, 0, LEFT_ALONE_AFTER },
+};
+
+/* Returns true if the line is due. */
+static bool
+is_due(p2pi_wait *wait, double now)
+{
+    if (now - wait->since < wait->log_after)
+        return false;
+    wait->log_after = 2 * (now - wait->since);
+    return true;
+}
+
+/* A wait is long after half of round-timeout, so that its line comes before a neighbour counts as failed. */
+void
+p2pi_wait_log_tick(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    for (size_t k = 0; k < P2PI_WAITS; k++) {
+        p2pi_wait *wait = &self->waits.of[k];
+
+        if (!waits[k].holds(self))
+            wait->log_after = 0;
+        else if (wait->log_after == 0 || (waits[k].per_round && wait->round != node->round))
+            *wait =
+                (p2pi_wait){ node->now, fmax(node->swarm->values.round_timeout / LOG_TIMEOUT_DIVISOR, waits[k].least),
+                             node->round };
+        else if (is_due(wait, node->now))
+            waits[k].log(self);
+    }
+    advise(self);
+    name_slowest(self);
+}
+
+/* A node that has its neighbours anyway, as if it were behind NAT, goes on without its address. */
+void
+p2pi_machine_unbound(p2pi_machine *self, p2p_status status, double now)
+{
+    const p2pi_node_state *node = &self->node;
+    const double timeout = node->values->connect_timeout, started = self->clock.started;
+    p2pi_wait *wait = &self->waits.address;
+
+    self->node.now = now;
+    if (status != P2P_ETIMEDOUT || (node->phase == P2PI_OPENING && now - started > timeout)) {
+        p2pi_shutdown_ok(self, p2pi_fail_context(status, "node %u", node->rank));
+        return;
+    }
+    if (wait->log_after == 0)
+        *wait = (p2pi_wait){ started, LOG_AFTER, 0 };
+    if (!is_due(wait, now) || node->phase == P2PI_ENDED)
+        return;
+    if (node->phase == P2PI_OPENING)
+        p2pi_node_log(node, P2P_LOG_WARNING, "waiting for this node's host name to resolve, for up to %s: %s",
+                      rest_of(node, timeout, started).s, p2p_last_error());
+    else
+        p2pi_node_log(node, P2P_LOG_WARNING, "this node is not accepting connections yet: %s", p2p_last_error());
+}

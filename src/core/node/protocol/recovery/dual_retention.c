@@ -1,0 +1,177 @@
+#include "core/node/protocol/recovery/dual_retention.h"
+
+#include "core/node/membership/grace.h"
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/swarm/round_limit.h"
+
+#include <math.h>
+
+/*
+ * Most rounds of a hold with noisy gradients. A release then costs little, and an older dual vector is of no use to a
+ * node that returns. Tuned.
+ */
+enum { NOISY_ROUNDS = 100 };
+
+/*
+ * A node that joins postpones an edge at most DELAYS_MAX times, because each attempt to restore it costs an
+ * uncompressed state. An attempt counts as ROUNDS_OF_DELAY rounds. These numbers are tuned.
+ */
+enum { DELAYS_MAX = 32, ROUNDS_OF_DELAY = 4 };
+
+/* Minimum time beyond return-timeout in which a node without neighbours may reconnect: the default round-timeout. */
+enum { RECONNECT_SECONDS = 10 };
+
+static bool
+is_noisy(const p2pi_machine *self)
+{
+    return (self->plan.facts & (P2PI_RUN_BATCH | P2PI_RUN_UPDATES | P2PI_RUN_RANDOM)) != 0;
+}
+
+/*
+ * After a release, the method needs about as many rounds to converge again as the run has taken so far. A node
+ * therefore holds a vector for that long, but for at most half of the remaining rounds. The other half is kept for
+ * the optimum of the nodes in reach. Of 1000 rounds, a hold lasts 100 in round 100, and 200 in round 600. With noisy
+ * gradients, it lasts at most NOISY_ROUNDS. Test: a_long_absence_ends_the_hold.
+ */
+static uint32_t
+rounds_to_hold(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const double half = fmax(0, (double)node->values->rounds - node->round) / 2;
+
+    return (uint32_t)fmin(fmin(node->round, half), is_noisy(self) ? NOISY_ROUNDS : INFINITY);
+}
+
+/*
+ * Two neighbours that have both lost their state could only guess the dual vector of their edge. A wrong guess costs
+ * as much as a release. They therefore postpone the edge until the gradient of one end determines the vector, for
+ * about as long as a hold would last. A noisy gradient determines no dual vector, so a delay would not help. With epochs,
+ * the next one replaces all dual vectors anyway. Test: restarted_neighbours_wait_for_their_other_edges.
+ */
+void
+p2pi_dual_retention_join(p2pi_machine *self)
+{
+    const bool has_cycles = p2pi_engine_traits_of(self->engine)->restarts;
+    const double delays =
+        is_noisy(self) || has_cycles ? 0 : fmin(DELAYS_MAX, (double)rounds_to_hold(self) / ROUNDS_OF_DELAY);
+
+    p2pi_engine_join(self->engine, (uint8_t)delays);
+}
+
+/*
+ * The two ends of a link that has failed in one direction hold vectors of different rounds, which move the optimum. Only
+ * a release repairs that. A site that has just returned is no such case. Test: a_cut_link_costs_one_timeout.
+ */
+static bool
+is_behind_dead_link(const p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+    const p2p_site site = p2pi_presence_at(p2pi_sites_of(self), node->near.peers[i]);
+
+    return site.state != P2P_SITE_ABSENT && site.age > node->values->round_timeout &&
+           node->round > (uint64_t)site.round + 2 * node->graph.diameter;
+}
+
+static bool
+is_in_grace(const p2pi_machine *self)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_link_state_grace(self->link_state, i) > 0 && !is_behind_dead_link(self, i))
+            return true;
+    return false;
+}
+
+/*
+ * A node that has restarted only guesses the vector of an edge that it has never had. If the swarm no longer waits
+ * for that neighbour, the guess is wrong, and each restart would hold a new one. Returns true if such a vector must
+ * be released now. Test: restarts_do_not_keep_the_dual_vectors_of_a_lost_site.
+ */
+static bool
+is_given_up(const p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+
+    return node->grace > 0 && !node->edges[i].was_up && !p2pi_shutdown_awaits_return(self) &&
+           p2pi_absences_lacks(p2pi_link_state_absences(self->link_state), node->near.peers[i]);
+}
+
+/*
+ * In a run without a limit, rounds_to_hold grows with the age of the run. An old service would then follow the nodes
+ * that are present only after a very long time. Its holds therefore also end by the clock: after return-timeout, or
+ * after P2PI_GRACE_MOST seconds if that key is auto. Test: test_a_dead_sensor_leaves_the_average.
+ */
+static bool
+has_expired(const p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+    const double given = node->values->return_timeout;
+
+    return node->values->rounds == P2PI_ENDLESS_ROUNDS &&
+           p2pi_link_state_seconds_down(self->link_state, i) > (isnan(given) ? P2PI_GRACE_MOST : given);
+}
+
+/*
+ * No hold may end while an edge of this node has a grace, because the checks still wait for that site. The engine
+ * then gets round 0 as the current one, in which no hold is over. The length that it gets includes the true round, so
+ * that a new hold still ends at the right time. Test: a_hold_lasts_as_long_as_the_grace.
+ */
+void
+p2pi_dual_retention_round(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (!p2pi_engine_traits_of(self->engine)->holds)
+        return;
+    if (is_noisy(self))
+        p2pi_engine_fade(self->engine);
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (node->edges[i].finished || p2pi_is_empty(node, node->near.peers[i]) || is_given_up(self, i) ||
+            has_expired(self, i))
+            p2pi_dual_retention_end(self, i);
+    if (is_in_grace(self))
+        p2pi_engine_hold(self->engine, 0, node->round + rounds_to_hold(self) + 1);
+    else
+        p2pi_engine_hold(self->engine, node->round, rounds_to_hold(self));
+}
+
+void
+p2pi_dual_retention_end(p2pi_machine *self, size_t i)
+{
+    if (self->node.phase == P2PI_RUNNING && !p2pi_takes_part(&self->node, i))
+        p2pi_engine_release(self->engine, i);
+}
+
+/* Returns true if the other nodes finish by themselves once they have stopped waiting for this one. */
+static bool
+has_bounded_wait(const p2pi_machine *self)
+{
+    return !self->node.values->is_service && !p2pi_has_own_loop(self) && !p2pi_carries_messages(&self->node);
+}
+
+/* Returns connect-timeout, or longer if the other nodes would wait for this one or hold its dual vectors for longer. */
+static double
+seconds_of_others(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const double seconds = fmax(node->values->connect_timeout, fmax(p2pi_return_timeout(node), node->grace));
+
+    if (!p2pi_engine_traits_of(self->engine)->holds || self->run.rounds == 0)
+        return seconds;
+    return fmax(seconds, floor(rounds_to_hold(self) * (node->now - self->run.began) / self->run.rounds));
+}
+
+/*
+ * A node that outwaits the others would wait for a swarm that no longer exists, and connect-timeout is 14 days in a
+ * configuration file. Test: a_node_without_neighbours_gives_up_after_the_return_timeout.
+ */
+double
+p2pi_dual_retention_seconds(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const double timeout = isnan(node->values->return_timeout) ? P2PI_GRACE_MOST : node->values->return_timeout;
+    const double limit = timeout + fmax(node->swarm->values.round_timeout, RECONNECT_SECONDS);
+
+    if (node->is_founded)
+        return INFINITY;
+    return fmin(seconds_of_others(self), has_bounded_wait(self) ? limit : INFINITY);
+}

@@ -1,0 +1,235 @@
+#include "core/node/protocol/recovery/edge_events.h"
+
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/node/protocol/recovery/dual_retention.h"
+#include "core/node/protocol/continuous/service.h"
+
+#include <stdio.h>
+
+void
+p2pi_edge_events_weights(p2pi_machine *self)
+{
+    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+
+    if (self->node.phase == P2PI_RUNNING)
+        p2pi_engine_weigh_regulariser(self->engine, p2pi_weights_in_reach(&self->provider->weights, &self->node,
+                                                                          self->provider->problem, absences,
+                                                                          &self->node.mean_weight));
+}
+
+void
+p2pi_edge_events_graph(p2pi_machine *self)
+{
+    if (self->node.phase == P2PI_RUNNING)
+        p2pi_engine_changed(self->engine,
+                            self->node.graph.down > 0 || self->node.graph.reached < p2p_swarm_size(self->node.swarm));
+    self->edges_changed = 1;
+    p2pi_edge_events_weights(self);
+    p2pi_notices_review(self->notices);
+}
+
+p2p_status
+p2pi_edge_events_tree(p2pi_machine *self, p2pi_optimality *check)
+{
+    if (!p2pi_link_state_renew_tree(self->link_state))
+        return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_optimality_doubts_tree(check, i))
+            p2pi_link_state_repeat(self->link_state, i);
+    return P2P_OK;
+}
+
+/*
+ * The swarm learns nothing of a node that is cut off within the grace, so that node records its absence itself. Test:
+ * a_node_that_is_cut_off_records_its_absence.
+ */
+static void
+record_own_absence(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+    size_t neighbours = 0;
+    uint32_t from = 0;
+
+    if (absences->joining)
+        return;
+    for (size_t i = 0; i < node->near.degree; i++) {
+        if (p2pi_is_empty(node, node->near.peers[i]))
+            continue;
+        neighbours++;
+        if (p2pi_link_state_grace(self->link_state, i) == 0)
+            return;
+        if (p2pi_link_state_failed_in(self->link_state, i) > from)
+            from = p2pi_link_state_failed_in(self->link_state, i);
+    }
+    if (neighbours > 1)
+        p2pi_absences_add_own(absences, node, from);
+}
+
+void
+p2pi_edge_events_edge_up(p2pi_machine *self, size_t i)
+{
+    record_own_absence(self);
+    p2pi_optimality_edge_up(self->node.is_closing ? self->last_check : self->optimality, i);
+    p2pi_members_restore(self->members, i);
+    p2pi_link_state_spread(self->link_state, i, 1);
+    p2pi_edge_events_graph(self);
+}
+
+/* Take the edge down in all components. notify: send DROPPED to the neighbour. */
+static void
+drop(p2pi_machine *self, size_t i, int notify, const char *why)
+{
+    const bool was_live = self->node.edges[i].state == P2PI_LIVE;
+
+    p2pi_inbox_forget(self->inbox, i, false);
+    p2pi_common_state_cancel(self->common_state, i);
+    if (!p2pi_members_drop(self->members, i, notify, why))
+        return;
+    p2pi_engine_drop(self->engine, i);
+    if (was_live)
+        p2pi_presence_miss(p2pi_sites_of(self), i, p2pi_failure_detector_received_at(self->failure_detector, i));
+    p2pi_link_state_spread(self->link_state, i, 0);
+    p2pi_edge_events_graph(self);
+}
+
+void
+p2pi_edge_events_try_again(p2pi_machine *self, size_t i, const char *why)
+{
+    drop(self, i, 0, why);
+    p2pi_members_invite(self->members, i);
+}
+
+static void
+suspend(p2pi_machine *self, size_t i, const char *why)
+{
+    p2pi_members_explain(self->members, i, why);
+    p2pi_members_set(self->members, i, P2PI_QUARANTINED);
+}
+
+/*
+ * Drop the edge, and count this as a failure, unless it was down or the neighbour has sent its bye. Frequent failures
+ * lead to a quarantine.
+ */
+static void
+fail_edge(p2pi_machine *self, size_t i, int notify, const char *why)
+{
+    const bool counts = p2pi_takes_part(&self->node, i) && !self->node.edges[i].leaving;
+
+    drop(self, i, notify, why);
+    if (counts && p2pi_quarantine_edge_failed(self->quarantine, i))
+        suspend(self, i, "it is quarantined: its link failed repeatedly");
+}
+
+void
+p2pi_edge_events_stalled(p2pi_machine *self, size_t i)
+{
+    fail_edge(self, i, 1, p2p_last_error());
+    if (self->node.edges[i].state == P2PI_ABSENT && p2pi_stalls_dropped(self->stalls, i) &&
+        p2pi_quarantine_stalled(self->quarantine, i))
+        suspend(self, i, "it is quarantined: it repeatedly holds up the rounds");
+}
+
+void
+p2pi_edge_events_release(p2pi_machine *self)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_quarantine_is_over(self->quarantine, i)) {
+            p2pi_members_explain(self->members, i, "its quarantine has ended");
+            p2pi_members_set(self->members, i, P2PI_ABSENT);
+        }
+}
+
+static void
+expel(p2pi_machine *self, size_t i)
+{
+    char why[P2PI_WHY];
+
+    snprintf(why, sizeof why, "it is quarantined: %s", p2p_last_error());
+    p2pi_quarantine_expel(self->quarantine, i);
+    drop(self, i, 1, why);
+    p2pi_dual_retention_end(self, i);
+    suspend(self, i, why);
+}
+
+p2pi_change
+p2pi_edge_events_apply(p2pi_machine *self, size_t i, p2pi_change change)
+{
+    p2pi_change effect = change;
+
+    if (effect == P2PI_UNNEEDED)
+        effect = p2pi_quarantine_unneeded(self->quarantine, i);
+    if (effect == P2PI_INVALID)
+        effect = p2pi_quarantine_strike(self->quarantine, i);
+    if (effect == P2PI_EXPELLED)
+        expel(self, i);
+    else if (effect == P2PI_UNREACHABLE)
+        p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_UNREACHABLE);
+    else if (effect == P2PI_LOST || effect == P2PI_CLOSED)
+        fail_edge(self, i, effect == P2PI_LOST, p2p_last_error());
+    else if (effect == P2PI_POSTPONED)
+        drop(self, i, 1, p2p_last_error());
+    return change;
+}
+
+/*
+ * A node without neighbours normally pauses. But programs leave when their data end, and the one with the most data
+ * would then wait in vain. It finishes its loop alone, if it has the model and needs no root. Test:
+ * the_last_program_continues_alone.
+ */
+static bool
+is_last_program(const p2pi_machine *self)
+{
+    return p2pi_has_own_loop(self) && !self->run.needs_root && !self->node.lacks_model &&
+           p2pi_members_all_left(self->members);
+}
+
+/*
+ * A node may lose its neighbours while it counts down to the end that a check has announced. It has the result
+ * already, so it ends instead of pausing. Returns true if the run has ended, or needs only one more gradient. Test:
+ * a_node_that_is_alone_at_the_end_reports_its_result.
+ */
+static bool
+ends_with_known_result(p2pi_machine *self)
+{
+    if (self->node.grace == 0 || self->optimality == NULL)
+        return false;
+    if (!p2pi_shutdown_ok(self, p2pi_optimality_last_round(self->optimality, p2pi_engine_iterate(self->engine))))
+        return true;
+    if (p2pi_optimality_must_confirm(self->optimality))
+        return true;
+    if (p2pi_optimality_verdict(self->optimality).end != P2P_END_TOLERANCE)
+        return false;
+    p2pi_shutdown_finish(self, P2P_END_TOLERANCE);
+    return true;
+}
+
+/* A Byzantine node does not wait for other Byzantine nodes. A node that has sent no vector is about to join. */
+bool
+p2pi_edge_events_alone(p2pi_machine *self)
+{
+    const unsigned char *ignored = self->given.attack != NULL ? self->given.role->is_byzantine : NULL;
+
+    if (p2pi_members_live(self->members) > 0 || self->node.near.degree == 0 || p2pi_service_has_one_member(self))
+        return false;
+    if (p2pi_shutdown_requested(self) != P2P_END_NONE && !p2pi_shutdown_keeps_stop(self)) {
+        p2pi_shutdown_finish(self, p2pi_shutdown_requested(self));
+        return true;
+    }
+    if (ends_with_known_result(self))
+        return true;
+    if (is_last_program(self) && !p2pi_members_is_self_isolated(self->members))
+        return false;
+    p2pi_edge_events_release(self);
+    p2pi_shutdown_ok(self, p2pi_members_pause(self->members, p2pi_dual_retention_seconds(self), ignored,
+                                            p2pi_outbox_totals(self->outbox).sequence > 0));
+    return true;
+}
+
+void
+p2pi_edge_events_flush(p2pi_machine *self)
+{
+    p2pi_outbox_flush(self->outbox);
+    for (size_t i; (i = p2pi_outbox_unreachable(self->outbox)) != P2PI_NOBODY;)
+        p2pi_edge_events_apply(self, i, P2PI_UNREACHABLE);
+}

@@ -1,0 +1,366 @@
+#include "core/node/protocol/recovery/rejoin.h"
+
+#include "core/base/cursor.h"
+#include "core/node/protocol/recovery/edge_events.h"
+#include "core/node/protocol/events/app_requests.h"
+#include "core/wire/short_hash.h"
+
+/* ---- sending */
+
+static uint64_t
+common_digest(const p2pi_machine *self)
+{
+    p2pi_short_hash hash;
+
+    p2pi_short_hash_begin(&hash);
+    p2pi_engine_visit_common(self->engine, p2pi_short_hash_add, &hash);
+    return p2pi_short_hash_end(&hash, 8);
+}
+
+/* Returns true if this node gets the common model from node 0, instead of computing it. */
+static bool
+is_worker(const p2pi_machine *self)
+{
+    const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
+
+    return traits->common_bytes > 0 && !traits->repeats && self->node.rank > 0;
+}
+
+/* Returns the digest of the common state, or 0 if no neighbour may copy it. */
+static uint64_t
+store_common(p2pi_machine *self)
+{
+    const size_t len = p2pi_engine_traits_of(self->engine)->common_bytes;
+
+    if (len == 0 || is_worker(self) || self->node.lacks_model)
+        return 0;
+    const uint64_t digest = common_digest(self);
+    uint8_t *copy = p2pi_common_state_store(self->common_state, digest, len);
+
+    if (copy != NULL)
+        p2pi_engine_common_export(self->engine, copy);
+    return digest;
+}
+
+/* A live edge needs only the digest. */
+static void
+send_state(p2pi_machine *self, size_t i, uint64_t digest)
+{
+    const bool restores = self->node.edges[i].state == P2PI_AWAITED;
+    const size_t len = restores ? p2pi_engine_shared_export(self->engine, i, NULL) : 0;
+    p2pi_packet *packet = p2pi_outbox_state(self->outbox, i, digest, len);
+
+    if (packet != NULL && restores)
+        p2pi_engine_shared_export(self->engine, i, packet->bytes + P2PI_STATE_AT);
+    p2pi_common_state_announce(self->common_state, i, digest);
+    if (!p2pi_outbox_send(self->outbox, i, packet))
+        p2pi_edge_events_apply(self, i, P2PI_UNREACHABLE);
+}
+
+/* Returns P2PI_NOBODY if this node leads. in_hop: number of vectors that it has sent in this hop. */
+static size_t
+leader(const p2pi_machine *self, size_t in_hop)
+{
+    uint64_t maximum = p2pi_outbox_totals(self->outbox).sequence - in_hop;
+    uint32_t rank = self->node.rank;
+
+    for (size_t i = 0; i < self->node.near.degree; i++) {
+        const uint64_t sent = p2pi_inbox_seniority(self->inbox, i);
+
+        if (p2pi_takes_part(&self->node, i) &&
+            (sent > maximum || (sent == maximum && self->node.near.peers[i] < rank))) {
+            maximum = sent;
+            rank = self->node.near.peers[i];
+        }
+    }
+    return p2pi_neighbour_of(&self->node, rank);
+}
+
+/*
+ * Returns true if this node copies the common state of neighbour i: the leader, or on a ring the node before it. Node
+ * 0 of a whole ring copies no state, because it leads.
+ */
+static bool
+follows(const p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (!p2pi_engine_traits_of(self->engine)->ring)
+        return leader(self, self->run.expected) == i;
+    return (node->near.peers[i] + 1) % p2p_swarm_size(node->swarm) == node->rank &&
+           (node->rank > 0 || node->graph.down > 0);
+}
+
+/*
+ * After a change of the graph, each node of a ring sends its digest for some rounds. A state crosses one edge in each
+ * round, so this lasts for as many rounds as there are nodes, plus the rounds in which all notice the change.
+ */
+static bool
+leads_on_ring(p2pi_machine *self)
+{
+    self->unequal_rounds = self->edges_changed ? 1 : self->unequal_rounds + (self->unequal_rounds > 0);
+    self->edges_changed = 0;
+    if (self->unequal_rounds > p2p_swarm_size(self->node.swarm) + P2PI_REPAIR_ROUNDS)
+        self->unequal_rounds = 0;
+    return self->unequal_rounds > 0;
+}
+
+/*
+ * Returns true if this node is the leader, and the models may differ. This holds from a change of an edge until the
+ * nodes in reach form a complete graph again.
+ */
+static bool
+leads_roots(p2pi_machine *self)
+{
+    if (!self->edges_changed)
+        return false;
+    self->edges_changed = !p2pi_link_state_is_clique(self->link_state);
+    self->unequal_rounds = self->edges_changed ? self->unequal_rounds + 1 : 0;
+    return leader(self, 0) == P2PI_NOBODY;
+}
+
+void
+p2pi_rejoin_lead(p2pi_machine *self)
+{
+    const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
+
+    if (!traits->repeats || !(traits->ring ? leads_on_ring(self) : leads_roots(self)))
+        return;
+    const uint64_t digest = store_common(self);
+
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_takes_part(&self->node, i))
+            send_state(self, i, digest);
+    p2pi_outbox_count_state(self->outbox);
+}
+
+/* ---- receiving */
+
+/*
+ * Request the common state of neighbour i, unless this node has the same digest, or already waits for such a state.
+ */
+static void
+follow(p2pi_machine *self, size_t i, uint64_t digest)
+{
+    if (digest == 0 || self->node.edges[i].leaving || p2pi_common_state_giver(self->common_state) != P2PI_NOBODY)
+        return;
+    if (digest != common_digest(self))
+        p2pi_common_state_request(self->common_state, i, digest);
+    else
+        self->node.lacks_model = false;
+}
+
+/* Follow neighbour i if the restoring of its edge has brought a digest. i may be P2PI_NOBODY. */
+static void
+follow_if_restored(p2pi_machine *self, size_t i)
+{
+    uint64_t digest;
+
+    if (i != P2PI_NOBODY && p2pi_takes_part(&self->node, i) &&
+        p2pi_common_state_recall(self->common_state, i, &digest))
+        follow(self, i, digest);
+}
+
+/* Returns true if the node has no model, and waits for no state that could bring one. */
+static bool
+needs_giver(const p2pi_machine *self)
+{
+    return self->node.lacks_model && !p2pi_rejoin_waits(self);
+}
+
+/*
+ * A node that gets an edge to its leader must compute no gradient at an old model. If that edge fails, the next one leads.
+ * Returns false if the node has dropped its edges again, because none of them has brought the model.
+ */
+static bool
+catch_up(p2pi_machine *self)
+{
+    if (p2pi_rejoin_waits(self) || p2pi_members_live(self->members) == 0)
+        return true;
+    if (p2pi_engine_traits_of(self->engine)->repeats)
+        follow_if_restored(self, leader(self, 0));
+    else if (is_worker(self))
+        follow_if_restored(self, 0);
+    for (size_t i = 0; i < self->node.near.degree && needs_giver(self); i++)
+        follow_if_restored(self, i);
+    if (!needs_giver(self))
+        return true;
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_takes_part(&self->node, i))
+            p2pi_edge_events_try_again(self, i, "the model of the swarm has not yet arrived");
+    return false;
+}
+
+/*
+ * On a live edge, a STATE has only the digest of a leader. On an awaited edge, it has the shared state, and restores
+ * the edge.
+ */
+static p2p_status
+use_state(p2pi_machine *self, size_t i, const p2pi_packet *packet)
+{
+    const uint8_t *shared = packet->bytes + P2PI_STATE_AT;
+    const size_t len = packet->len - P2PI_STATE_AT;
+    p2pi_state_prefix prefix;
+
+    p2pi_state_prefix_read(packet->bytes + P2PI_HEADER_BYTES, P2PI_STATE_PREFIX_BYTES, &prefix);
+    if (self->node.edges[i].state == P2PI_LIVE) {
+        if (follows(self, i) && p2pi_inbox_lacks(self->inbox, i))
+            follow(self, i, prefix.digest);
+        return P2P_OK;
+    }
+    if (p2pi_engine_shared_check(self->engine, shared, len) != P2P_OK)
+        return P2P_EPROTO;
+    if (p2pi_engine_postpone(self->engine, i, shared, len)) {
+        p2pi_edge_events_try_again(self, i, "both ends have restarted and must first restore their other links");
+        return P2P_OK;
+    }
+    p2pi_engine_restore(self->engine, i, shared, len);
+    p2pi_common_state_note(self->common_state, i, prefix.digest);
+    p2pi_edge_events_edge_up(self, i);
+    p2pi_link_state_repeat(self->link_state, i);
+    p2pi_round_skip_repeat(self->round_skip, i);
+    return P2P_OK;
+}
+
+void
+p2pi_rejoin_state(p2pi_machine *self, size_t i)
+{
+    const p2pi_edge_state state = self->node.edges[i].state;
+    const bool listens = state == P2PI_LIVE && self->run.activity == P2PI_LISTENING && self->run.hops == 0;
+    p2pi_packet *packet = listens || state == P2PI_AWAITED ? p2pi_inbox_state(self->inbox, i) : NULL;
+
+    if (packet != NULL && use_state(self, i, packet) != P2P_OK)
+        p2pi_edge_events_apply(self, i, P2PI_INVALID);
+    p2pi_packet_release(&self->node, &packet);
+}
+
+bool
+p2pi_rejoin_waits(const p2pi_machine *self)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_awaits_state(self, i))
+            return true;
+    return false;
+}
+
+/* ---- before a round */
+
+static void
+skip_to(p2pi_machine *self, uint32_t round)
+{
+    if (round <= self->node.round)
+        return;
+    p2pi_node_log(&self->node, P2P_LOG_NOTICE, "rounds %u to %u are skipped", self->node.round, round - 1);
+    self->node.round = round;
+}
+
+/*
+ * Returns true if the edge has not worked since both ends have started. A swarm that resumes begins with live edges,
+ * also to a site without a checkpoint, which drops them at once. Test: "the edges of a site that joins are not broken".
+ */
+static bool
+is_new_edge(const p2pi_machine *self, size_t i)
+{
+    const uint32_t resumed = self->resumed.round;
+
+    return !self->node.edges[i].was_up || (resumed > 0 && p2pi_link_state_failed_in(self->link_state, i) == resumed);
+}
+
+/*
+ * A node that joins knows no failures. It would count failed nodes as reached, so the updates precede a new edge.
+ * Test: a_restarted_node_revives_no_other_node.
+ */
+static void
+restore_edge(p2pi_machine *self, size_t i)
+{
+    const uint32_t round = self->node.edges[i].restore;
+
+    if (round < self->node.round)
+        p2pi_edge_events_apply(self, i, p2pi_because(P2PI_LOST, "its round %u has passed", round));
+    if (round != self->node.round)
+        return;
+    p2pi_members_set(self->members, i, P2PI_AWAITED);
+    p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_REJOINED);
+    if (is_new_edge(self, i))
+        p2pi_link_state_repeat(self->link_state, i);
+    p2pi_app_requests_repeat(self);
+    send_state(self, i, store_common(self));
+    p2pi_rejoin_state(self, i);
+}
+
+/*
+ * This node waits at the start of a round for the state of one neighbour, and another edge has just got the same
+ * round. Its state must leave now. Otherwise that neighbour would take the heartbeats of this node as a sign that the
+ * state was lost (p2pi_members_overdue). Test: a_round_that_waits_for_a_state_restores_another_edge_at_once.
+ */
+void
+p2pi_rejoin_negotiated(p2pi_machine *self, size_t i)
+{
+    if (self->run.activity == P2PI_RESTORING)
+        restore_edge(self, i);
+}
+
+void
+p2pi_rejoin_resume(p2pi_machine *self, size_t i)
+{
+    p2pi_engine_drop(self->engine, i);
+    p2pi_members_set(self->members, i, P2PI_AWAITED);
+    send_state(self, i, store_common(self));
+    p2pi_rejoin_state(self, i);
+}
+
+/*
+ * Returns true if a neighbour in another component may wait for this node at the round. Only then may this node skip
+ * rounds. A neighbour in reach would skip with this node, so a slow edge would deliver each RESTORE too late, and the
+ * swarm would lose rounds with each attempt. With f > 0, the reach is not known for sure. Test:
+ * a_slow_edge_returns_without_lost_rounds.
+ *
+ * During a grace, a distant part of a service still counts as in reach. Only its round shows that it is another
+ * component. Test: parts_merge_within_the_grace.
+ */
+static bool
+is_awaited_outside(const p2pi_machine *self, uint32_t round)
+{
+    const p2pi_node_state *node = &self->node;
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        if (node->edges[i].restore != round)
+            continue;
+        if (p2pi_absences_lacks(p2pi_link_state_absences(self->link_state), node->near.peers[i]) ||
+            (node->is_founded && p2pi_round_skip_is_apart(self->round_skip, i)))
+            return true;
+    }
+    return node->tolerated > 0;
+}
+
+/* A node without neighbours skips to the next restore round as soon as that is confirmed, and again if that edge fails. */
+static void
+restore_edges(p2pi_machine *self)
+{
+    uint32_t next;
+
+    skip_to(self, p2pi_round_skip_round(self->round_skip));
+    while ((next = p2pi_members_next_restore(self->members)) != P2PI_NEVER) {
+        next = p2pi_round_skip_goal(self->round_skip, next);
+        if (p2pi_members_live(self->members) == 0 && !p2pi_round_skip_allows(self->round_skip, next))
+            return;
+        if (p2pi_members_live(self->members) == 0)
+            skip_to(self, next);
+        else if (self->node.skips_stragglers && is_awaited_outside(self, next))
+            p2pi_straggler_catch_up(self->straggler, next);
+        else if (next > self->node.round && next < self->node.values->rounds && is_awaited_outside(self, next))
+            p2pi_round_skip_propose(self->round_skip, next);
+        for (size_t i = 0; i < self->node.near.degree; i++)
+            restore_edge(self, i);
+        if (p2pi_members_live(self->members) > 0)
+            return;
+    }
+}
+
+void
+p2pi_rejoin_round(p2pi_machine *self)
+{
+    do
+        restore_edges(self);
+    while (!catch_up(self));
+}

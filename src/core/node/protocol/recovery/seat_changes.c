@@ -1,0 +1,95 @@
+#include "core/node/protocol/recovery/seat_changes.h"
+
+#include "core/node/protocol/recovery/edge_events.h"
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/node/protocol/recovery/dual_retention.h"
+
+/* The next member of the seat inherits nothing: no session, no dual vector, no final bye and no quarantine. */
+static void
+clear_edge(p2pi_machine *self, size_t i)
+{
+    const bool is_empty = p2pi_is_empty(&self->node, self->node.near.peers[i]);
+
+    p2pi_members_greeted(self->members, i, true);
+    p2pi_edge_events_apply(self, i, p2pi_because(P2PI_CLOSED, is_empty ? "its seat is empty" : "it has not joined yet"));
+    p2pi_dual_retention_end(self, i);
+    p2pi_members_set(self->members, i, P2PI_ABSENT);
+    p2pi_handshake_forget(self->handshake, i);
+    p2pi_quarantine_pardon(self->quarantine, i);
+}
+
+static void
+apply_card(p2pi_machine *self, uint32_t seat)
+{
+    const p2pi_node_state *node = &self->node;
+    const size_t i = p2pi_neighbour_of(node, seat);
+
+    if (p2pi_is_empty(node, seat))
+        p2pi_node_log(node, P2P_LOG_NOTICE, "seat %u is empty: its member was removed", seat);
+    else
+        p2pi_node_log(node, P2P_LOG_NOTICE, "node %u is a new member, with the key %s", seat,
+                      p2p_swarm_public_key(node->swarm, seat));
+    if (i != P2PI_NOBODY)
+        clear_edge(self, i);
+    p2pi_link_state_seat(self->link_state, seat);
+    p2pi_edge_events_graph(self);
+}
+
+/*
+ * A card is saved before it leaves. It leaves before it is applied, so that a removed neighbour learns the reason. A
+ * removed member may have forged any record, round or metric. A service therefore forgets them all. Test:
+ * a_callback_removes_a_member.
+ */
+static p2p_status
+apply_cards(p2pi_machine *self)
+{
+    const uint64_t removals = p2pi_card_exchange_removals(self->cards);
+    uint32_t seat = p2pi_card_exchange_next(self->cards);
+
+    if (seat == P2PI_NEVER)
+        return P2P_OK;
+    P2P_TRY(p2pi_seats_save(self->node.swarm));
+    p2pi_card_exchange_send(self->cards);
+    self->has_new_cards = true;
+    for (; seat != P2PI_NEVER; seat = p2pi_card_exchange_next(self->cards)) {
+        if (seat == self->node.rank)
+            return p2p_fail(P2P_EREFUSED, "node %u was removed from the swarm: it needs a new ticket to join again",
+                            seat);
+        if (self->node.phase != P2PI_ENDED)
+            apply_card(self, seat);
+    }
+    if (p2pi_card_exchange_removals(self->cards) > removals)
+        p2pi_shutdown_restart(self, P2PI_RESTART_REMOVAL, "a member was removed");
+    return P2P_OK;
+}
+
+p2pi_change
+p2pi_seat_changes_take(p2pi_machine *self, p2pi_node_message *message)
+{
+    p2pi_change change;
+
+    if (self->cards == NULL)
+        return p2pi_because(P2PI_INVALID, "peer records in a swarm without seats");
+    change = p2pi_card_exchange_take(self->cards, message);
+    p2pi_edge_events_apply(self, message->from, change);
+    p2pi_shutdown_ok(self, apply_cards(self));
+    return P2PI_NO_CHANGE;
+}
+
+p2p_status
+p2pi_machine_admit(p2pi_machine *self, const p2p_swarm *swarm)
+{
+    const p2p_status taken = p2pi_card_exchange_admit(self->cards, swarm);
+    const p2p_status applied = apply_cards(self);
+
+    return p2pi_shutdown_ok(self, applied) ? taken : applied;
+}
+
+const p2p_swarm *
+p2pi_machine_new_members(p2pi_machine *self)
+{
+    const bool has_new_cards = self->has_new_cards;
+
+    self->has_new_cards = false;
+    return has_new_cards ? self->node.swarm : NULL;
+}

@@ -1,0 +1,195 @@
+#include "core/node/protocol/recovery/self_isolation.h"
+
+#include "core/node/protocol/recovery/edge_events.h"
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/node/protocol/recovery/rejoin.h"
+
+#include <stdio.h>
+
+/*
+ * Factors of the tolerated rounds (tolerated_rounds). Their order decides which end sits out first.
+ * These numbers are tuned.
+ */
+enum { RETURNED_WORST_FACTOR = 2, RETURNED_FACTOR = 4, UNBROKEN_FACTOR = 8 };
+
+/* Most doublings of the rounds for which a node tolerates a missing edge. Tuned. */
+enum { DOUBLINGS_MAX = 10 };
+
+/* ---- the start */
+
+/* Returns true if the other node is in reach, but the edge to it is down. */
+static bool
+is_missing(const p2pi_machine *self, uint32_t rank, uint32_t other)
+{
+    return !p2pi_link_state_is_up(self->link_state, rank, other) &&
+           !p2pi_absences_lacks(p2pi_link_state_absences(self->link_state), other);
+}
+
+static size_t
+count_missing(const p2pi_machine *self, uint32_t rank)
+{
+    size_t count = 0;
+
+    for (uint32_t other = 0; other < p2p_swarm_size(self->node.swarm); other++)
+        count += (size_t)is_missing(self, rank, other);
+    return count;
+}
+
+/* The link state can be wrong about an edge that is being restored. */
+static bool
+lacks(const p2pi_machine *self, size_t i)
+{
+    return !p2pi_takes_part(&self->node, i) && is_missing(self, self->node.rank, self->node.near.peers[i]);
+}
+
+/* Returns true if this node has more missing edges than the other end of each of them, or as many and a higher rank. */
+static bool
+is_worst(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const size_t own = count_missing(self, node->rank);
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const uint32_t peer = node->near.peers[i];
+
+        if (lacks(self, i) && count_missing(self, peer) + (peer > node->rank) > own)
+            return false;
+    }
+    return true;
+}
+
+static bool
+has_broken_edge(const p2pi_machine *self)
+{
+    return p2pi_broken_edges_touch(p2pi_link_state_broken(self->link_state), self->node.rank);
+}
+
+/*
+ * The rounds for which this node tolerates a missing edge before it sits out. Only one end must sit out, so the ends
+ * wait for different times. If an edge breaks during the rounds, the worse end goes first (is_worst). If an edge has
+ * only not come up, one end has just returned. That end goes next, even if it is not the worse one, so that it evicts
+ * no node that took part. A slow edge needs several attempts, so each vain return doubles all these times. Tests:
+ * the_end_with_more_broken_links_is_self_isolated, a_node_that_returns_is_self_isolated_first.
+ */
+static uint32_t
+tolerated_rounds(const p2pi_machine *self)
+{
+    const uint32_t rounds = P2PI_REPAIR_ROUNDS << self->self_isolation.doublings;
+
+    if (self->self_isolation.was_alone)
+        return is_worst(self) ? RETURNED_WORST_FACTOR * rounds : RETURNED_FACTOR * rounds;
+    if (!is_worst(self))
+        return P2PI_NEVER;
+    return has_broken_edge(self) ? rounds : UNBROKEN_FACTOR * rounds;
+}
+
+static void
+self_isolate(p2pi_machine *self, size_t missing)
+{
+    const p2pi_node_state *node = &self->node;
+    char why[P2PI_WHY];
+
+    snprintf(why, sizeof why, "node %u sits out until its link to node %u works", node->rank,
+             node->near.peers[missing]);
+    p2pi_node_log(node, P2P_LOG_WARNING, "%s, because the method needs all links", why);
+    self->self_isolation.missing = missing;
+    self->self_isolation.doublings += self->self_isolation.was_alone && self->self_isolation.doublings < DOUBLINGS_MAX;
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (lacks(self, i))
+            p2pi_handshake_probe(self->handshake, i);
+    p2pi_members_self_isolate(self->members, true);
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (p2pi_takes_part(node, i) || node->edges[i].restore != P2PI_NEVER)
+            p2pi_edge_events_apply(self, i, p2pi_because(P2PI_POSTPONED, "%s", why));
+}
+
+void
+p2pi_self_isolation_round(p2pi_machine *self)
+{
+    const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
+
+    if (!traits->repeats || traits->ring)
+        return;
+    /* After a return or a partition, the other edges must not wait for the next tick. */
+    for (size_t i = 0; self->unequal_rounds == 1 && !has_broken_edge(self) && i < self->node.near.degree; i++)
+        if (lacks(self, i) && p2pi_handshake_is_done(self->handshake, i))
+            p2pi_members_invite(self->members, i);
+    for (size_t i = 0; self->unequal_rounds > P2PI_REPAIR_ROUNDS && i < self->node.near.degree; i++)
+        if (lacks(self, i)) {
+            if (self->unequal_rounds > tolerated_rounds(self))
+                self_isolate(self, i);
+            break;
+        }
+    if (p2pi_members_live(self->members) == 0) {
+        self->self_isolation.was_alone = 1;
+        self->unequal_rounds = 0;
+    } else if (!self->edges_changed)
+        self->self_isolation.was_alone = self->self_isolation.doublings = 0;
+}
+
+/* ---- the return */
+
+/*
+ * Returns true if the link to an absent neighbour works in both directions. A neighbour that waits for this node
+ * repeats its DROPPED at its ticks. A welcome also counts as a message.
+ */
+static bool
+is_connected(const p2pi_machine *self, size_t i)
+{
+    const double silence = self->node.now - p2pi_failure_detector_received_at(self->failure_detector, i);
+
+    return self->node.edges[i].state == P2PI_ABSENT && p2pi_handshake_has_answered(self->handshake, i) &&
+           silence <= p2pi_failure_detector_seconds(self->failure_detector, i);
+}
+
+/* Returns true if neighbour i has an edge to a neighbour that is connected to this node. */
+static bool
+is_present(const p2pi_machine *self, size_t i)
+{
+    const p2p_neighbourhood *near = &self->node.near;
+
+    for (size_t k = 0; k < near->degree; k++)
+        if (k != i && is_connected(self, k) &&
+            p2pi_link_state_is_up(self->link_state, near->peers[i], near->peers[k]))
+            return true;
+    return false;
+}
+
+/*
+ * Returns true if a neighbour has sent a final bye and no other one is connected. The node would then sit out for
+ * ever.
+ */
+static bool
+has_missed_the_end(const p2pi_machine *self)
+{
+    int has_ended = 0;
+
+    for (size_t i = 0; i < self->node.near.degree; i++) {
+        if (is_connected(self, i))
+            return false;
+        has_ended |= self->node.edges[i].finished;
+    }
+    return has_ended;
+}
+
+void
+p2pi_self_isolation_tick(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (has_missed_the_end(self)) {
+        p2pi_shutdown_ok(self, p2p_fail(P2P_ETIMEDOUT,
+                                      "node %u: the swarm ended without this node, which sat out from round %u "
+                                      "because its link to node %u is broken",
+                                      node->rank, node->round, node->near.peers[self->self_isolation.missing]));
+        return;
+    }
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (!is_connected(self, i) && node->edges[i].state != P2PI_DEPARTED && is_present(self, i)) {
+            self->self_isolation.missing = i;
+            p2pi_handshake_probe(self->handshake, i);
+            return;
+        }
+    p2pi_node_log(node, P2P_LOG_NOTICE, "this node no longer sits out");
+    p2pi_members_self_isolate(self->members, false);
+}

@@ -1,0 +1,154 @@
+#include "core/node/protocol/rounds/pacing.h"
+
+#include "core/node/protocol/shutdown/shutdown.h"
+
+#include <math.h>
+
+/*
+ * While the root calls, the rounds keep their speed for the rounds before the call, or those that were left, divided by
+ * these numbers. These numbers are tuned.
+ */
+enum { PAST_ROUNDS_DIVISOR = 2, LEFT_ROUNDS_DIVISOR = 4 };
+/*
+ * After that, this number of times diameter + 1 rounds last as long as the wait so far. A check needs 4, and a new root
+ * 12, so neither of them takes much longer than the fault has lasted.
+ */
+enum { CROSSINGS_PER_WAIT = 16 };
+
+/*
+ * A check waits for an absent site, but the rounds go on. They could use up the limit of the run, or continue long after
+ * the solution is reached. So they slow down. A call in round 200 of 1000 allows 100 more at full speed. Returns the
+ * seconds of the next round. PROTOCOL.md: "A call". Test: the_wait_for_a_failed_node_costs_few_rounds.
+ */
+static double
+rest_during_repair(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (!p2pi_optimality_is_repairing(self->optimality))
+        self->pace.repair_began_in = node->round;
+    const double left = (double)node->values->rounds - self->pace.repair_began_in;
+
+    if (node->round - self->pace.repair_began_in <=
+            fmin((double)self->pace.repair_began_in / PAST_ROUNDS_DIVISOR, left / LEFT_ROUNDS_DIVISOR) ||
+        self->run.rounds == 1)
+        self->pace.slow_since = node->now;
+    return (node->now - self->pace.slow_since) / (CROSSINGS_PER_WAIT * (node->graph.diameter + 1.0));
+}
+
+/* After a fault, the timeout is this number of usual rounds, and at least these seconds. Tried on BENCH=faults. */
+enum { TIMEOUT_ROUNDS = 20, TIMEOUT_LEAST = 1 };
+/* The timeout of a neighbour that was only slow then grows by at most this factor (membership/deadline.h). */
+enum { TIMEOUT_GROWTH = 2 };
+/* The timeout falls by at most this factor in a tick, so that the heartbeats of the neighbours can follow. */
+static const double TIMEOUT_FALL = 0.75;
+/* The usual round is a running mean over this number of rounds. A round counts at most twice as much as the mean. */
+enum { ROUNDS_IN_MEAN = 16 };
+
+/*
+ * A round that the node has slowed down is not usual. It would raise the timeout, which prolongs the wait of the call, and so
+ * slows the next rounds down even more. Test: a_long_repair_does_not_raise_the_timeout.
+ */
+static void
+measure_round(p2pi_machine *self)
+{
+    const double seconds = self->node.now - self->pace.round_ended_at;
+    const double usual = self->pace.usual_round;
+    const bool had_fault = p2pi_presence_changed_at(p2pi_sites_of(self)) > self->pace.round_ended_at;
+    const bool has_rested = self->run.rests_until > self->pace.round_ended_at;
+
+    self->pace.round_ended_at = self->node.now;
+    if (self->run.rounds > 1 && !had_fault && !has_rested)
+        self->pace.usual_round = usual > 0 ? usual + (fmin(seconds, 2 * usual) - usual) / ROUNDS_IN_MEAN : seconds;
+}
+
+/*
+ * A silent neighbour stops the rounds of all nodes until its timeout. With frequent faults, a swarm whose rounds take
+ * 50 ms would hardly move. With a grace, a needless drop costs little. So the default timeout follows the rounds, until
+ * no site has been absent for max-round-timeout. A run without a fault keeps its timeout, and so its result. Test:
+ * steady_churn_gets_a_verdict.
+ *
+ * A node that has just restarted has not measured a round yet. It keeps the full timeout, because the minimum would make it
+ * drop healthy neighbours on a slow network. Test: a_restarted_node_keeps_its_timeout_until_it_has_measured_a_round.
+ */
+void
+p2pi_pacing_choose_timeout(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const double longest = node->swarm->values.round_timeout;
+    const double calm = node->now - p2pi_presence_changed_at(p2pi_sites_of(self));
+    double wanted = longest;
+
+    if (p2pi_swarm_is_given(node->swarm, "round-timeout"))
+        return;
+    if (node->grace > 0 && self->pace.usual_round > 0 && calm < node->swarm->values.max_round_timeout)
+        wanted = fmin(fmax(TIMEOUT_ROUNDS * self->pace.usual_round, TIMEOUT_LEAST), longest);
+    self->values->round_timeout = fmax(wanted, TIMEOUT_FALL * node->values->round_timeout);
+    self->values->max_round_timeout = node->values->round_timeout < longest
+                                          ? TIMEOUT_GROWTH * node->values->round_timeout
+                                          : node->swarm->values.max_round_timeout;
+}
+
+/*
+ * Returns true if further rounds only pass the time: until a failed node returns, or until the data of a service
+ * change.
+ */
+static bool
+saves_rounds(const p2pi_machine *self)
+{
+    if (!self->plan.has_checks)
+        return p2pi_shutdown_awaits_return(self) && !p2pi_waits_for_sites(self);
+    return p2pi_optimality_awaits_return(self->optimality) || p2pi_optimality_meets_tolerance(self->optimality);
+}
+
+/*
+ * Further rounds only let failed nodes rejoin, or let a service notice a change. One round in each tick is enough, and
+ * slows the whole swarm down. Without optimality checks, the limit of the rounds ends the run, so the nodes save their
+ * rounds from the failure on. SGD instead trains at full speed until p2pi_suspension_holds.
+ */
+void
+p2pi_pacing_choose(p2pi_machine *self)
+{
+    const bool awaits = saves_rounds(self) || p2pi_shortage_awaits_return(&self->shortage, &self->node);
+    const double rest = rest_during_repair(self);
+
+    measure_round(self);
+    if (self->termination.stop != P2PI_NEVER || self->run.hops == 0)
+        return;
+    if (awaits || rest > 0)
+        self->run.rests_until = awaits ? self->clock.due : fmin(self->clock.due, self->node.now + rest);
+}
+
+/* A node that is about to end does not fill its rounds, and neither does a node that only serves the others. */
+static bool
+is_in_a_hurry(const p2pi_machine *self)
+{
+    return p2pi_shutdown_requested(self) != P2P_END_NONE || self->termination.stop != P2PI_NEVER || self->end.serves;
+}
+
+void
+p2pi_pacing_end_step(p2pi_machine *self)
+{
+    p2p_local_step step = p2pi_work_clock_end_step(&self->work, self->node.values->every, self->node.now);
+
+    step.last |= is_in_a_hurry(self);
+    p2pi_engine_end_step(self->engine, step);
+}
+
+void
+p2pi_machine_computes(p2pi_machine *self, int computes, double now)
+{
+    p2pi_work_clock_run(&self->work, computes, now);
+}
+
+p2p_status
+p2pi_machine_local_step(p2pi_machine *self, double size, double now, int *due)
+{
+    const double every = self->node.values->every;
+
+    if (every == 0)
+        return p2p_fail(P2P_EINVAL, "local step: `round-duration` is not set: expected a time such as 30s");
+    *due = p2pi_work_clock_report(&self->work, size, every, now) || is_in_a_hurry(self) ||
+           self->node.phase != P2PI_RUNNING;
+    return P2P_OK;
+}

@@ -1,0 +1,237 @@
+#include "core/node/protocol/rounds/round_ticks.h"
+
+#include "core/node/protocol/monitoring/bottleneck.h"
+#include "core/node/protocol/recovery/edge_events.h"
+#include "core/node/protocol/events/app_requests.h"
+#include "core/node/protocol/recovery/self_isolation.h"
+#include "core/transport/endpoint.h"
+
+#include <math.h>
+
+/* A node sends heartbeats once it has waited for round-timeout divided by this number. Tuned. */
+enum { QUIET_DIVISOR = 8 };
+
+static bool
+is_awaited(const p2pi_machine *self, size_t i)
+{
+    return p2pi_awaits_state(self, i) || p2pi_inbox_waits(self->inbox, i);
+}
+
+/* The rounds continue without a late neighbour, so its last vector may have left long before this round. */
+static double
+waits_since(const p2pi_machine *self, size_t i)
+{
+    return p2pi_inbox_is_late(self->inbox, i) ? p2pi_straggler_opened_at(self->straggler, i) : self->run.waits_since;
+}
+
+/*
+ * Returns true if the rounds have gone on without this neighbour, so that it can time out. One that has completed the
+ * run meanwhile has not failed.
+ */
+static bool
+is_late(const p2pi_machine *self, size_t i)
+{
+    return p2pi_inbox_is_late(self->inbox, i) && !p2pi_has_completed(&self->node, i);
+}
+
+static bool
+has_timed_out(p2pi_machine *self, size_t i)
+{
+    /*
+     * A neighbour that receives nothing from this node repeats its hello. It is not silent, but sends no state. Test:
+     * a_neighbour_that_receives_nothing_times_out.
+     */
+    if (self->node.edges[i].state == P2PI_AWAITED && !p2pi_handshake_is_done(self->handshake, i) &&
+        self->node.now - self->run.waits_since > p2pi_failure_detector_seconds(self->failure_detector, i))
+        return p2pi_because(1, "it receives nothing from this node");
+    return (is_awaited(self, i) || is_late(self, i)) &&
+           p2pi_failure_detector_expired(self->failure_detector, i, waits_since(self, i));
+}
+
+static size_t
+count_missing(const p2pi_machine *self)
+{
+    size_t missing = 0;
+
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        missing += (size_t)p2pi_bottleneck_delays(self, i);
+    return missing;
+}
+
+static void
+send_heartbeat(p2pi_machine *self, size_t i)
+{
+    p2pi_heartbeat heartbeat = p2pi_bottleneck_of_wait(self);
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    heartbeat.queue = (uint16_t)(p2pi_bottleneck_delays(self, i) ? 1 + self->node.waiting : 0);
+    if (self->stalls != NULL)
+        p2pi_stalls_describe(self->stalls, &heartbeat);
+    p2pi_outbox_control(self->outbox, i, P2PI_HEARTBEAT, self->node.round, bytes,
+                        p2pi_heartbeat_write(bytes, &heartbeat));
+}
+
+/*
+ * The next regular heartbeat may be seconds away, at each node of the chain. Nodes that wait in a cycle would forward new
+ * causes for ever, so their number is limited.
+ */
+void
+p2pi_round_take_cause(p2pi_machine *self, size_t i, const p2pi_heartbeat *heartbeat)
+{
+    const p2pi_node_state *node = &self->node;
+    const uint32_t before = p2pi_bottleneck_of_wait(self).awaited;
+
+    p2pi_awaited_take(self->awaited, i, heartbeat);
+    const p2pi_heartbeat cause = p2pi_bottleneck_of_wait(self);
+
+    if (cause.awaited == before || cause.hops < 2 || self->clock.forwards == 0 || node->tolerated > 0)
+        return;
+    self->clock.forwards--;
+    for (size_t k = 0; k < node->near.degree; k++)
+        if (p2pi_takes_part(node, k) && !p2pi_bottleneck_delays(self, k))
+            send_heartbeat(self, k);
+}
+
+/*
+ * The seconds on which stalls.h bases its limits for a neighbour that holds up a hop. Nodes begin at different times,
+ * and have no measured timeouts yet, so the first diameter of rounds gets the longest timeout (test:
+ * a_slow_start_is_no_stall). This exception ends if other nodes wait for this one, because they may be in later
+ * rounds. lags: at most f neighbours are missing. The timeout is then one that f + 1 neighbours have, so that f of
+ * them cannot stretch it. Test: a_lag_may_grow_with_the_timeouts_of_all_neighbours.
+ */
+static double
+lag_timeout(const p2pi_machine *self, int lags)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (node->waiting == 0 && node->round - self->resumed.round <= node->layout->figures.diameter)
+        return p2pi_longest_timeout(node->values);
+    return lags ? p2pi_failure_detector_confirmed(self->failure_detector) : node->values->round_timeout;
+}
+
+/*
+ * Returns P2PI_LOST if the wait for a missing neighbour is over. A node that rejoins also gives up its last f
+ * neighbours if more wait for it in a later round. Those f could else keep it in old rounds, until the other nodes
+ * quarantine it. Test: one_neighbour_keeps_no_node_from_three_that_wait.
+ */
+static p2pi_change
+judge_lag(p2pi_machine *self, size_t i)
+{
+    if (p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
+        return P2PI_LOST;
+    if (p2pi_members_live(self->members) <= p2pi_doubted(&self->node) && p2pi_round_skip_is_awaited(self->round_skip))
+        return p2pi_because(P2PI_LOST, "more neighbours are waiting for this node");
+    return p2pi_stalls_lags(self->stalls, i);
+}
+
+/*
+ * A Byzantine neighbour could hold up each hop without ever timing out. If at most f neighbours are missing, stalls.h
+ * therefore limits the wait for them.
+ */
+static void
+limit_wait(p2pi_machine *self, size_t missing)
+{
+    const bool lags = missing > 0 && missing <= p2pi_doubted(&self->node);
+
+    p2pi_stalls_tick(self->stalls, self->run.activity >= P2PI_COMPUTING ? self->run.hops : 0, missing > 0,
+                     lag_timeout(self, lags));
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_takes_part(&self->node, i) && !p2pi_stalls_has_penalty(self->stalls, i))
+            p2pi_quarantine_kept_pace(self->quarantine, i);
+    for (size_t i = 0; lags && i < self->node.near.degree; i++) {
+        const p2pi_change change = p2pi_bottleneck_delays(self, i) ? judge_lag(self, i) : P2PI_NO_CHANGE;
+
+        if (change == P2PI_LOST)
+            p2pi_edge_events_stalled(self, i);
+        else
+            p2pi_edge_events_apply(self, i, change);
+    }
+}
+
+static bool
+mean_is_overdue(const p2pi_machine *self)
+{
+    return self->means != NULL && p2pi_means_is_overdue(self->means);
+}
+
+/*
+ * A blocking mean waits for all nodes in reach, and stops the rounds of all nodes. No node then gets to the hop in
+ * which it would miss a neighbour, or to the round in which it would restore an edge that the other nodes assume to
+ * be up. Tests: test_a_mean_does_not_wait_for_distant_nodes_that_have_left, an_overdue_mean_ends_the_grace,
+ * an_overdue_mean_corrects_the_link_state, a_neighbour_times_out_during_a_mean.
+ */
+static void
+check_mean(p2pi_machine *self)
+{
+    if (mean_is_overdue(self) && p2pi_link_state_end_grace(self->link_state))
+        p2pi_edge_events_graph(self);
+    if (mean_is_overdue(self) && p2pi_link_state_correct(self->link_state))
+        p2pi_edge_events_graph(self);
+    for (size_t i = 0; i < self->node.near.degree && (p2pi_app_requests_blocked(self) || mean_is_overdue(self)); i++)
+        if (p2pi_takes_part(&self->node, i) && self->node.edges[i].leaving)
+            p2pi_edge_events_apply(self, i, p2pi_because(P2PI_CLOSED, "%s", self->node.edges[i].why));
+        else if (p2pi_takes_part(&self->node, i) &&
+                 p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
+            p2pi_edge_events_apply(self, i, P2PI_LOST);
+}
+
+/*
+ * A node normally sends nothing to a neighbour after its bye. But the next start of that neighbour can reach a node
+ * behind NAT only over a connection on which that node sends, so it would stay cut off for ever. Such a node, and
+ * each node of a service, therefore repeats its hello. PROTOCOL.md: "A failure and a return". Tests:
+ * reboot_before_nat in seats.py, a_service_greets_a_neighbour_that_has_left.
+ */
+static bool
+must_call_back(const p2pi_node_state *node, size_t i)
+{
+    if (node->edges[i].state != P2PI_DEPARTED)
+        return false;
+    return node->values->is_service || p2pi_endpoint_is_outbound(p2p_swarm_endpoint(node->swarm, node->rank));
+}
+
+/*
+ * A node that sends no vectors, because it waits for a neighbour or for a gradient, sends heartbeats. stalls.h needs their
+ * news at each tick.
+ */
+void
+p2pi_round_tick(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const bool heartbeat_due = node->now - self->clock.heartbeat_at >= p2pi_heartbeat_period(node);
+    const bool shows_life = heartbeat_due && (self->stalls != NULL || p2pi_must_show_life(self));
+    const double quiet = node->values->round_timeout / QUIET_DIVISOR;
+    const bool idle = heartbeat_due && node->now - self->run.waits_since > quiet;
+    const int reports_round = p2pi_doubted(node) > 0 ? heartbeat_due : idle; /* for stalls.h */
+
+    if (self->stalls != NULL)
+        limit_wait(self, count_missing(self));
+    self->clock.forwards = node->now - self->run.waits_since > quiet ? node->graph.diameter : 0;
+    if (p2pi_health_record_wants_survey(self->health_record))
+        p2pi_bottleneck_report(self, true);
+    if (heartbeat_due)
+        self->clock.heartbeat_at = node->now;
+    for (size_t i = 0; i < node->near.degree; i++) {
+        if (has_timed_out(self, i))
+            p2pi_edge_events_apply(self, i, P2PI_LOST);
+        else if (p2pi_takes_part(node, i) && shows_life && node->now - waits_since(self, i) > quiet) {
+            self->clock.alive_at = node->now;
+            send_heartbeat(self, i);
+        } else if (!p2pi_takes_part(node, i) && reports_round && node->edges[i].restore != P2PI_NEVER)
+            send_heartbeat(self, i);
+        else if (heartbeat_due && p2pi_handshake_is_done(self->handshake, i) &&
+                 p2pi_round_skip_can_reach(self->round_skip, i))
+            p2pi_members_invite(self->members, i);
+        if (must_call_back(node, i))
+            p2pi_handshake_greet_again(self->handshake, i);
+        p2pi_handshake_greet(self->handshake, i);
+    }
+    if (heartbeat_due)
+        p2pi_common_state_repeat(self->common_state);
+    check_mean(self);
+    if (p2pi_link_state_review(self->link_state))
+        p2pi_edge_events_graph(self);
+    if (p2pi_members_paused(self->members))
+        p2pi_edge_events_alone(self);
+    if (p2pi_members_is_self_isolated(self->members))
+        p2pi_self_isolation_tick(self);
+}

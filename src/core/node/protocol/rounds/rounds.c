@@ -1,0 +1,439 @@
+#include "core/node/protocol/rounds/rounds.h"
+
+#include "core/base/assertion.h"
+#include "core/node/protocol/recovery/edge_events.h"
+#include "core/node/protocol/shutdown/final_average.h"
+#include "core/node/protocol/rounds/delivery.h"
+#include "core/node/protocol/continuous/service_hooks.h"
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/node/protocol/startup/estimation.h"
+#include "core/node/protocol/recovery/dual_retention.h"
+#include "core/node/protocol/shutdown/site_coverage.h"
+#include "core/node/protocol/shutdown/node_verdict.h"
+#include "core/node/protocol/rounds/pacing.h"
+#include "core/node/protocol/shutdown/certification.h"
+#include "core/node/protocol/monitoring/recording.h"
+#include "core/node/protocol/events/app_requests.h"
+#include "core/node/protocol/recovery/rejoin.h"
+#include "core/node/protocol/recovery/self_isolation.h"
+#include "core/node/protocol/startup/initial_model.h"
+#include "core/node/protocol/recovery/suspension.h"
+
+#include <math.h>
+
+void
+p2pi_rounds_provide_buffers(p2pi_machine *self)
+{
+    if (self->node.phase == P2PI_RUNNING)
+        p2pi_engine_place(self->engine, p2pi_outbox_buffer, self->outbox);
+}
+
+/* ---- hops */
+
+/* The short messages of a hop leave in one bundle for each neighbour. */
+static p2p_status
+send_vector(p2pi_machine *self, const p2pi_task *task)
+{
+    P2PI_ASSERT(self->run.activity == P2PI_COMPUTING);
+    p2pi_outbox_hold(self->outbox);
+    if (self->run.hops == 0 && task->number == 0) {
+        p2pi_app_requests_send(self);
+        p2pi_rejoin_lead(self);
+        p2pi_model_sync_send(self->model_sync);
+    }
+    if (self->optimality != NULL && task->number == 0)
+        p2pi_optimality_send(self->optimality, self->run.hops);
+    P2P_TRY(p2pi_outbox_vector(self->outbox, task));
+    if (!task->more)
+        p2pi_edge_events_flush(self);
+    return P2P_OK;
+}
+
+/*
+ * The vectors of this hop are sent. Begin to wait for those of the neighbours, and use the ones that have arrived
+ * already.
+ */
+static void
+listen_to_all(p2pi_machine *self, const p2pi_task *task)
+{
+    const bool follows = p2pi_engine_traits_of(self->engine)->repeats;
+
+    P2PI_ASSERT(self->run.activity == P2PI_COMPUTING && task->hop == self->run.hops);
+    self->run.activity = P2PI_LISTENING;
+    self->run.expected = task->number;
+    self->run.waits_since = self->node.now;
+    p2pi_inbox_listen(self->inbox, task->hop, task->number);
+    p2pi_straggler_listen(self->straggler, self->inbox);
+    for (size_t i = 0; follows && i < self->node.near.degree; i++)
+        p2pi_rejoin_state(self, i);
+    p2pi_delivery_from_all(self);
+    if (!p2pi_inbox_waits(self->inbox, P2PI_NOBODY))
+        p2pi_straggler_review(self->straggler, self->inbox);
+}
+
+static p2p_status
+close_in_engine(p2pi_machine *self)
+{
+    double begun;
+    p2p_status st;
+
+    P2PI_ASSERT(self->run.activity == P2PI_LISTENING && !p2pi_inbox_waits(self->inbox, P2PI_NOBODY));
+    if (self->run.hops == 0)
+        p2pi_model_sync_apply(self->model_sync);
+    p2pi_recording_consensus(self);
+    begun = p2pi_recording_stopwatch(self);
+    st = p2pi_engine_close(self->engine);
+    p2pi_recording_decoded(self, begun);
+    return st;
+}
+
+/*
+ * Let the check close its hop. While no node is absent, also save the absences, which site_coverage.c needs at the end.
+ */
+static p2p_status
+advance_check(p2pi_machine *self)
+{
+    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+
+    if (p2pi_absences_lacking(absences) == 0)
+        p2pi_absences_copy(&self->complete, absences);
+    if (self->optimality == NULL)
+        return P2P_OK;
+    const p2p_site root = p2pi_presence_at(p2pi_sites_of(self), p2pi_optimality_root(self->optimality));
+
+    if (root.state == P2P_SITE_ABSENT && root.round > 0 && self->node.grace > 0)
+        p2pi_optimality_miss_root(self->optimality, root.round);
+    p2pi_optimality_defer(self->optimality, p2pi_engine_conclusion(self->engine).defers_checks);
+    p2pi_optimality_note_step(self->optimality, p2pi_engine_step_size(self->engine));
+    P2P_TRY(p2pi_edge_events_tree(self, self->optimality));
+    return p2pi_optimality_hop(self->optimality, self->run.hops, p2pi_engine_iterate(self->engine),
+                               p2pi_engine_counts(self->engine).bits);
+}
+
+/* Give up the open hop. The node is then between two rounds again, and this round does not count. */
+static void
+abandon_round(p2pi_machine *self)
+{
+    p2pi_inbox_close(self->inbox);
+    p2pi_rounds_provide_buffers(self);
+    self->run.activity = P2PI_BETWEEN;
+}
+
+/* A worker cannot complete a round without its root. It gets the common state of the root when the edge is restored. */
+static void
+close_hop(p2pi_machine *self)
+{
+    static const char why[] = "a vector with an entry that is not finite, or too large to be squared";
+    const p2p_status st = close_in_engine(self);
+
+    if (st == P2P_ETIMEDOUT && self->node.near.degree == 1 && !p2pi_takes_part(&self->node, 0)) {
+        p2pi_node_log(&self->node, P2P_LOG_WARNING, "%s", p2p_last_error());
+        self->run.needs_root = 1;
+        abandon_round(self);
+        return;
+    }
+    if (!p2pi_shutdown_ok(self, st) || !p2pi_shutdown_ok(self, advance_check(self)))
+        return;
+    if (!p2pi_service_hooks_after_hop(self))
+        return;
+    self->run.activity = P2PI_COMPUTING;
+    self->run.hops++;
+    p2pi_inbox_close(self->inbox);
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_takes_part(&self->node, i) && p2pi_engine_refused(self->engine, i))
+            p2pi_edge_events_apply(self, i, p2pi_because(P2PI_INVALID, "%s", why));
+    p2pi_recording_warning(self, P2P_LOG_WARNING);
+    p2pi_rounds_provide_buffers(self);
+}
+
+/* ---- rounds */
+
+static void
+close_round(p2pi_machine *self, bool computed)
+{
+    bool reports;
+
+    P2PI_ASSERT(self->run.activity == P2PI_COMPUTING || self->node.skips_stragglers); /* a late node leaves out rounds */
+    if (self->node.near.degree == 0 && !p2pi_shutdown_ok(self, advance_check(self)))
+        return;
+    self->run.activity = P2PI_BETWEEN;
+    self->node.round++;
+    self->run.rounds++;
+    p2pi_common_state_round(self->common_state);
+    p2pi_site_coverage_round(self, computed);
+    if (!p2pi_shutdown_ok(self, p2pi_shortage_round(&self->shortage, &self->node, p2pi_has_own_loop(self))))
+        return;
+    if (self->optimality != NULL)
+        p2pi_optimality_round(self->optimality, p2pi_engine_iterate(self->engine), p2pi_engine_personal(self->engine),
+                              p2pi_engine_conclusion(self->engine).bound);
+    p2pi_recording_warning(self, P2P_LOG_WARNING);
+    reports = p2pi_health_record_round(self->health_record);
+    p2pi_failure_detector_round(self->failure_detector);
+    p2pi_shutdown_vote(self);
+    if (reports && p2pi_shutdown_due(self) == P2P_END_NONE)
+        p2pi_recording_report(self);
+    if (self->termination.stop != P2PI_NEVER && self->end.finisher == NULL &&
+        p2pi_link_state_end_grace(self->link_state))
+        p2pi_edge_events_graph(self);
+    if (p2pi_link_state_review(self->link_state))
+        p2pi_edge_events_graph(self);
+    p2pi_notices_review(self->notices);
+    p2pi_pacing_choose(self);
+    p2pi_recording_save(self);
+}
+
+static p2p_status
+do_task(p2pi_machine *self, const p2pi_task *task)
+{
+    if (task->kind == P2PI_TASK_SEND)
+        return send_vector(self, task);
+    if (task->kind == P2PI_TASK_LISTEN)
+        listen_to_all(self, task);
+    else if (task->kind == P2PI_TASK_NONE)
+        close_round(self, true);
+    else if (task->kind == P2PI_TASK_GRADIENT) {
+        self->run.point = task->x;
+        self->run.draw = task->draw;
+    }
+    return P2P_OK;
+}
+
+/* Work until the round is complete, until the node must wait, or until the gradient of a local step is final. */
+static void
+compute(p2pi_machine *self)
+{
+    p2pi_task task;
+    p2p_status st;
+
+    P2PI_ASSERT(self->run.activity == P2PI_COMPUTING);
+    if (p2pi_engine_in_step(self->engine))
+        p2pi_pacing_end_step(self);
+    do {
+        const double begun = p2pi_recording_stopwatch(self);
+
+        st = p2pi_engine_next(self->engine, &task);
+        if (self->gauges != NULL)
+            self->gauges->node.encode += p2pi_recording_stopwatch(self) - begun;
+        if (st == P2P_OK && task.kind != P2PI_TASK_SEND)
+            p2pi_edge_events_flush(self);
+        if (st == P2P_OK)
+            st = do_task(self, &task);
+    } while (p2pi_shutdown_ok(self, st) && task.kind == P2PI_TASK_SEND);
+    p2pi_work_clock_run(&self->work, task.kind == P2PI_TASK_GRADIENT || task.kind == P2PI_TASK_TIME, self->node.now);
+}
+
+/*
+ * With patience, a node that lags counts a round without computing it. Checks and means advance as in a round with
+ * one hop.
+ */
+static void
+leave_out_round(p2pi_machine *self)
+{
+    P2PI_ASSERT(self->node.skips_stragglers && self->run.activity == P2PI_BETWEEN);
+    p2pi_app_requests_send(self);
+    if (self->optimality != NULL)
+        p2pi_optimality_send(self->optimality, 0);
+    if (!p2pi_shutdown_ok(self, advance_check(self)))
+        return;
+    self->run.hops = 1;
+    close_round(self, false);
+}
+
+/*
+ * Before a round: let the method continue in the newest metric of the checks. In round 0, the checks get x_0 instead.
+ * The saved model of a service may be far from the present optimum, and each restart would bring it back. Test:
+ * a_service_follows_a_table_under_steady_churn.
+ */
+static p2p_status
+follow_precond(p2pi_machine *self)
+{
+    const p2pi_precond *precond = p2pi_optimality_precond(self->optimality);
+
+    if (self->node.round == 0) {
+        p2pi_optimality_note_start(self->last_check, p2pi_engine_iterate(self->engine));
+        return p2pi_optimality_start(self->optimality, p2pi_engine_iterate(self->engine));
+    }
+    if (precond == NULL || p2pi_rejoin_waits(self))
+        return P2P_OK;
+    return p2pi_engine_adopt(self->engine, precond, self->node.round, self->is_from_state);
+}
+
+/* Edges are restored first: those of a returning site, and all edges of a swarm that resumes with a straggler timeout. */
+static void
+begin_closing_hop(p2pi_machine *self)
+{
+    if (self->node.round >= self->node.values->rounds)
+        p2pi_rejoin_round(self);
+    if (p2pi_rejoin_waits(self)) {
+        self->run.activity = P2PI_RESTORING;
+        return;
+    }
+    if (p2pi_optimality_scores(self->last_check) != NULL) /* only its result is missing, which precedes its bye */
+        return;
+    if (p2pi_edge_events_alone(self) || p2pi_suspension_holds(self) || !p2pi_shutdown_ok(self, p2pi_final_average_send(self)))
+        return;
+    p2pi_edge_events_flush(self);
+    self->run.activity = P2PI_LISTENING;
+    self->run.waits_since = self->node.now;
+    p2pi_delivery_from_all(self);
+}
+
+/*
+ * A stop round that comes from the bye of a finished neighbour is not passed on. It would overtake the result, and end the
+ * next node without it. That node gets END and the bye when this one ends. Test:
+ * the_stop_round_does_not_overtake_the_result.
+ */
+static uint32_t
+stop_to_announce(const p2pi_machine *self)
+{
+    const bool follows_result = self->optimality != NULL && self->node.grace > 0 && self->end.finisher != NULL;
+
+    return follows_result && isnan(self->end.requested_at) ? P2PI_NEVER : self->termination.stop;
+}
+
+/*
+ * Do all that comes between two rounds. Returns false if no round can begin now, because the run ends or the node
+ * must wait. This is called again when the states of rejoining neighbours have arrived.
+ */
+static bool
+prepare_round(p2pi_machine *self)
+{
+    p2p_end end;
+
+    self->run.activity = P2PI_BETWEEN;
+    if (!p2pi_service_hooks_before_round(self) || !p2pi_shutdown_ok(self, p2pi_shutdown_catch_up(self)))
+        return false;
+    if (p2pi_optimality_must_confirm(self->optimality))
+        return false;
+    end = p2pi_shutdown_due(self);
+    if (end == P2P_END_ROUNDS || end == P2P_END_STOPPED)
+        p2pi_final_average_begin(self);
+    if (p2pi_final_average_is_due(self)) {
+        begin_closing_hop(self);
+        return false;
+    }
+    if (end != P2P_END_NONE || self->end.leaves) {
+        p2pi_shutdown_finish(self, end != P2P_END_NONE ? end : p2pi_shutdown_requested(self));
+        return false;
+    }
+    if (!p2pi_shutdown_ok(self, follow_precond(self)))
+        return false;
+    p2pi_self_isolation_round(self);
+    p2pi_rejoin_round(self);
+    if (p2pi_rejoin_waits(self) || self->node.round >= self->node.values->rounds) { /* it may skip to the end */
+        self->run.activity = P2PI_RESTORING;
+        return false;
+    }
+    if (p2pi_shutdown_has_served(self)) {
+        p2pi_shutdown_finish(self, P2P_END_LEFT);
+        return false;
+    }
+    p2pi_outbox_vote(self->outbox, p2pi_shutdown_count(self), stop_to_announce(self));
+    if (p2pi_edge_events_alone(self) || p2pi_suspension_holds(self))
+        return false;
+    p2pi_dual_retention_round(self);
+    return true;
+}
+
+/* Returns true if the engine can begin a round. A late node first catches up with its neighbours. */
+static bool
+reach_round(p2pi_machine *self)
+{
+    while (self->node.phase == P2PI_RUNNING && prepare_round(self)) {
+        self->run.hops = 0;
+        if (p2pi_straggler_lag(self->straggler) == 0)
+            return true;
+        leave_out_round(self);
+    }
+    return false;
+}
+
+static void
+begin_round(p2pi_machine *self)
+{
+    p2p_status st = P2P_OK;
+    const bool asks_at_end = self->node.is_closing || p2pi_optimality_must_confirm(self->optimality);
+    const bool may_ask = self->run.activity == P2PI_BETWEEN && (asks_at_end || p2pi_shutdown_due(self) == P2P_END_NONE);
+    const bool asks = may_ask && p2pi_verdict_asks(self, &st);
+
+    if (!p2pi_shutdown_ok(self, st) || asks)
+        return;
+    p2pi_initial_model_serve(self); /* the deferred requests */
+    if (!reach_round(self))
+        return;
+    self->run.activity = P2PI_COMPUTING;
+    P2PI_ASSERT(self->node.phase == P2PI_RUNNING && !self->node.lacks_model);
+    P2PI_ASSERT(!p2pi_rejoin_waits(self)); /* each edge is live or down during a round */
+    p2pi_optimality_begin_round(self->optimality);
+    p2pi_work_clock_begin_round(&self->work, self->node.now);
+    p2pi_engine_round(self->engine, self->node.round);
+    compute(self);
+}
+
+/*
+ * The drivers step the machine only if this returns true, so each wait of the rounds must appear here. A node that
+ * lingers (linger.h) does no rounds. Neither does one whose program still has to report layers of the gradient for a
+ * check. A hop also waits for the end of a rest (pacing.h).
+ */
+bool
+p2pi_machine_ready(const p2pi_machine *self)
+{
+    if (self->node.phase != P2PI_RUNNING)
+        return p2pi_estimation_is_ready(self);
+    if (self->node.stays)
+        return p2pi_certification_is_ready(self);
+    if (self->verdict.reported < self->verdict.awaited)
+        return false;
+    switch (self->run.activity) {
+    case P2PI_LISTENING:
+        return !p2pi_inbox_waits(self->inbox, P2PI_NOBODY) &&
+               (self->run.rests_until == 0 || self->node.now >= self->run.rests_until);
+    case P2PI_COMPUTING:
+        return p2pi_engine_ready(self->engine);
+    case P2PI_RESTORING:
+        return !p2pi_rejoin_waits(self);
+    default:
+        if (p2pi_suspension_holds(self))
+            return false;
+        return !p2pi_members_paused(self->members) || p2pi_optimality_must_confirm(self->optimality);
+    }
+}
+
+void
+p2pi_machine_step(p2pi_machine *self, double now)
+{
+    self->node.now = now;
+    if (p2pi_estimation_is_ready(self))
+        p2pi_estimation_ask(self);
+    if (!p2pi_machine_ready(self))
+        return;
+    if (isnan(self->run.began))
+        self->run.began = now;
+    self->run.point.data = NULL;
+    if (self->node.stays) {
+        p2pi_certification_step(self);
+        p2pi_shutdown_review(self);
+        return;
+    }
+    p2pi_straggler_review(self->straggler, self->inbox);
+    if (self->run.activity == P2PI_LISTENING && self->node.is_closing)
+        p2pi_shutdown_ok(self, p2pi_final_average_receive(self));
+    if (self->run.activity == P2PI_LISTENING && p2pi_shutdown_has_served(self))
+        abandon_round(self); /* the momentum of the method would move the model */
+    if (self->run.activity == P2PI_LISTENING)
+        close_hop(self);
+    if (self->run.activity == P2PI_COMPUTING) {
+        compute(self);
+        if (self->setup.separate)
+            return;
+    }
+    if (self->run.activity < P2PI_COMPUTING && self->node.phase == P2PI_RUNNING)
+        begin_round(self);
+}
+
+p2p_view
+p2pi_machine_point(const p2pi_machine *self, uint32_t *draw)
+{
+    *draw = self->run.draw;
+    return self->run.point;
+}

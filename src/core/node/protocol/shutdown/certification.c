@@ -1,0 +1,281 @@
+#include "core/node/protocol/shutdown/certification.h"
+
+#include "core/certificate/error_bound.h"
+#include "core/swarm/tolerate.h"
+
+#include <math.h>
+#include <p2popt/unstable/problem_details.h>
+
+/* The limits of the figure without a `tolerance`. With the first, the model has three quarters of the possible gain. */
+static const double ERROR_LIMIT = 0.25;
+static const double LOSS_RATIO_LIMIT = 1;
+/* The place for the loss has this value until an own loop writes to it. */
+static const double NO_LOSS = -INFINITY;
+
+/* ---- the plan */
+
+static bool
+has_fact(const p2pi_machine *self, unsigned facts)
+{
+    return (self->plan.facts & facts) != 0;
+}
+
+/* An own loop that has fixed its step size and its rounds gets no gradient outside these rounds. */
+static bool
+has_exact_gradients(const p2pi_machine *self)
+{
+    const bool expects_questions =
+        self->verdict.may_ask_at_end || self->plan.step != P2PI_STEP_GIVEN || self->values->tolerance != 0;
+
+    if (p2pi_has_own_loop(self))
+        return expects_questions && !has_fact(self, P2PI_RUN_NOISY);
+    return !has_fact(self, P2PI_RUN_RANDOM | P2PI_RUN_UPDATES);
+}
+
+static bool
+has_losses(const p2pi_machine *self)
+{
+    const p2p_problem *problem = self->provider->problem;
+
+    if (has_fact(self, P2PI_RUN_GAME | P2PI_RUN_UPDATES))
+        return false;
+    return p2pi_has_own_loop(self) ? self->verdict.may_ask_at_end
+                                   : problem->vt != NULL || problem->user.value != NULL;
+}
+
+static p2pi_site_stats_shape
+shape_of(const p2pi_machine *self)
+{
+    const p2p_problem *problem = self->provider->problem;
+    const size_t sites = p2p_swarm_size(self->node.swarm), f = (size_t)self->values->tolerate;
+
+    return p2pi_site_stats_shape_of(problem, has_exact_gradients(self) &&
+                                                !p2pi_error_bound_has_too_many_sets(sites, f, problem->dim));
+}
+
+/* Returns the reason why the run can prove nothing, or P2P_PROOF_NONE. A post would not pass the filter of a program. */
+static p2p_proof
+obstacle_of(const p2pi_machine *self)
+{
+    const bool has_filter = has_fact(self, P2PI_RUN_FILTER) && !has_fact(self, P2PI_RUN_ATTACKED);
+    const bool has_one_model =
+        p2pi_graph_is_complete(self->node.layout->topology) && p2pi_engine_traits_of(self->engine)->common;
+
+    if (!has_one_model || has_fact(self, P2PI_RUN_PERSONAL))
+        return P2P_PROOF_NO_COMMON_MODEL;
+    if (has_filter || has_fact(self, P2PI_RUN_AVERAGE | P2PI_RUN_SERVICE))
+        return P2P_PROOF_NO_POSTS;
+    if (p2p_swarm_size(self->node.swarm) > P2P_COVERED_MAX)
+        return P2P_PROOF_NO_POSTS;
+    return shape_of(self).kind != P2PI_BY_LOSSES || has_losses(self) ? P2P_PROOF_NONE : P2P_PROOF_NO_POSTS;
+}
+
+/*
+ * The figure is about the pooled rows. So a site counts with all its rows, although the aggregator limits its weight.
+ * A false count cannot harm the set of the honest sites.
+ */
+static double
+weight_of_site(const p2pi_machine *self)
+{
+    const p2p_problem *problem = self->provider->problem;
+    double stated[P2P_TEXT_MAX / 2];
+    size_t count;
+
+    if (problem->may_weigh_samples)
+        return (double)problem->samples;
+    if (p2pi_site_rows_parse(self->values->rows.s, stated, P2P_TEXT_MAX / 2, &count) != P2P_OK || count == 0)
+        return 1;
+    return stated[self->node.rank];
+}
+
+static double
+limit_of(const p2pi_machine *self)
+{
+    if (self->values->tolerance > 0)
+        return self->values->tolerance;
+    return self->certification.shape.kind == P2PI_BY_LOSSES ? LOSS_RATIO_LIMIT : ERROR_LIMIT;
+}
+
+static p2p_status
+make_start(p2pi_machine *self, size_t dim)
+{
+    self->certification.start =
+        (p2p_vec){ p2pi_arena_array(self->arena, dim, p2p_dtype_size(self->node.type)), dim, self->node.type };
+    return p2pi_arena_status(self->arena);
+}
+
+/* The loop of a program that only gives updates may have a huge model, and has no post. */
+p2p_status
+p2pi_certification_keep_start(p2pi_machine *self)
+{
+    if (self->values->tolerate == 0 || !p2pi_has_own_loop(self) ||
+        (self->provider->problem->flags & P2P_PROBLEM_UPDATES))
+        return P2P_OK;
+    P2P_TRY(make_start(self, self->setup.start.dim));
+    p2p_vec_copy(self->certification.start, p2p_view_of(self->setup.start));
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_certification_prepare(p2pi_machine *self)
+{
+    p2p_problem *problem = self->provider->problem;
+
+    if (self->values->tolerate == 0 || self->final_stats != NULL)
+        return P2P_OK;
+    self->certification.obstacle = obstacle_of(self);
+    if (self->certification.obstacle != P2P_PROOF_NONE)
+        return P2P_OK;
+    self->certification.shape = shape_of(self);
+    if (self->certification.start.data == NULL) {
+        P2P_TRY(make_start(self, problem->dim));
+        P2P_TRY(p2p_problem_start(problem, self->certification.start));
+    }
+    const p2pi_final_stats_setup setup = { problem, self->certification.shape, weight_of_site(self), limit_of(self) };
+
+    self->final_stats = p2pi_final_stats_new(&self->node, self->outbox, setup);
+    return self->final_stats != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+}
+
+/* The swarm may have begun at the x_0 of another node. A node that resumes or joins knows only its own one. */
+void
+p2pi_certification_start(p2pi_machine *self)
+{
+    if (self->final_stats != NULL && self->node.round == 0 && !self->node.lacks_model)
+        p2p_vec_copy(self->certification.start, p2pi_engine_iterate(self->engine));
+}
+
+/* ---- the end */
+
+static bool
+has_result(const p2pi_machine *self)
+{
+    return self->end.reason == P2P_END_ROUNDS || self->end.reason == P2P_END_STOPPED;
+}
+
+/*
+ * An attacker can hold one node in its last round for a timeout. A post then costs about two gradients for each entry, and
+ * the slowest site has set the pace of the rounds. After a stop, the request of another node may come later, and that node
+ * then waits for votes.
+ */
+static double
+seconds_for_stats(const p2pi_machine *self)
+{
+    const double round = (self->node.now - self->run.began) / fmax(1, self->run.rounds);
+    const double work = 2 * fmin((double)self->node.dim, P2PI_SMALL_MOST) * round;
+    const double for_stop = self->end.reason == P2P_END_STOPPED ? 2 * P2PI_ROBUST_STOP_SECONDS : 0;
+
+    return for_stop + 2 * self->values->round_timeout + fmin(work, self->values->connect_timeout);
+}
+
+bool
+p2pi_certification_begin(p2pi_machine *self)
+{
+    if (self->certification.obstacle == P2P_PROOF_NO_POSTS && has_result(self))
+        p2pi_final_stats_decline(&self->node, self->outbox);
+    if (self->final_stats == NULL || !has_result(self) || isnan(self->run.began))
+        return false;
+    p2pi_final_stats_begin(self->final_stats, p2pi_engine_iterate(self->engine), p2p_view_of(self->certification.start),
+                           seconds_for_stats(self));
+    return true;
+}
+
+bool
+p2pi_certification_is_ready(const p2pi_machine *self)
+{
+    return p2pi_final_stats_questions(self->final_stats) != NULL && self->verdict.reported >= self->verdict.awaited;
+}
+
+double *
+p2pi_certification_wanted_value(p2pi_machine *self)
+{
+    const p2pi_local_stats *own = p2pi_final_stats_questions(self->final_stats);
+
+    return own != NULL && p2pi_local_stats_wants_loss(own) ? &self->certification.loss : NULL;
+}
+
+/* An own loop shows only now whether it computes losses. This depends on its code, so an attacker cannot cause it. */
+static p2p_status
+take_answer(p2pi_machine *self, p2pi_local_stats *own)
+{
+    const bool has_loss = self->certification.loss != NO_LOSS;
+
+    self->verdict.awaited = self->verdict.reported = 0;
+    if (self->certification.shape.kind == P2PI_BY_LOSSES && !has_loss) {
+        self->certification.obstacle = P2P_PROOF_NO_POSTS;
+        p2pi_final_stats_give_up(self->final_stats);
+    }
+    return p2pi_local_stats_answer(own, has_loss ? self->certification.loss : NAN, p2p_view_of(self->setup.gradient));
+}
+
+void
+p2pi_certification_step(p2pi_machine *self)
+{
+    p2pi_local_stats *own = p2pi_final_stats_questions(self->final_stats);
+    p2p_status st = P2P_OK;
+
+    if (!p2pi_has_own_loop(self))
+        st = p2pi_local_stats_run(own);
+    else if (self->verdict.awaited > 0)
+        st = take_answer(self, own);
+    if (!p2pi_final_stats_are_open(self->final_stats))
+        return;
+    if (st != P2P_OK || p2pi_local_stats_question(own).data == NULL) {
+        p2pi_final_stats_give(self->final_stats, st);
+        return;
+    }
+    self->run.point = p2pi_local_stats_question(own);
+    self->run.draw = self->node.round + p2pi_local_stats_repeats(own);
+    self->certification.loss = NO_LOSS;
+    self->verdict.awaited = self->provider->problem->layer_count;
+}
+
+/* ---- the verdict */
+
+bool
+p2pi_certification_covers(const p2pi_machine *self, size_t rank)
+{
+    const p2pi_proved *certified = p2pi_final_stats_result(self->final_stats);
+
+    return certified != NULL && certified->is_covered[rank];
+}
+
+static p2p_measure
+measure_of(p2pi_certificate_kind kind)
+{
+    if (kind == P2PI_BY_LOSSES)
+        return P2P_MEASURE_LOSS_RATIO;
+    return kind == P2PI_BY_SQUARES || kind == P2PI_BY_LOGISTIC ? P2P_MEASURE_ERROR_BOUND : P2P_MEASURE_ERROR_ESTIMATE;
+}
+
+static p2p_proof
+proof_of(const p2pi_proved *certified, uint32_t rank)
+{
+    if (certified == NULL || isnan(certified->error_bound))
+        return P2P_PROOF_TOO_FEW_POSTS;
+    if (!certified->is_met)
+        return P2P_PROOF_ABOVE_LIMIT;
+    return certified->is_covered[rank] ? P2P_PROOF_GIVEN : P2P_PROOF_UNCOVERED;
+}
+
+bool
+p2pi_certification_describe(const p2pi_machine *self, p2p_verdict *v)
+{
+    const p2pi_proved *certified = p2pi_final_stats_result(self->final_stats);
+
+    v->proof = self->certification.obstacle;
+    if (self->final_stats == NULL || !has_result(self) || self->certification.obstacle != P2P_PROOF_NONE)
+        return false;
+    v->proof = proof_of(certified, self->node.rank);
+    v->outcome = v->proof == P2P_PROOF_GIVEN ? P2P_APPROXIMATE : P2P_NOT_CONVERGED;
+    v->tolerance = limit_of(self);
+    v->baseline = self->certification.shape.loss != P2PI_NO_LABELS ? P2P_LIKE_CONSTANT : P2P_LIKE_START;
+    if (v->proof == P2P_PROOF_TOO_FEW_POSTS)
+        return true;
+    v->measure = measure_of(self->certification.shape.kind);
+    v->figure = certified->error_bound;
+    for (uint32_t rank = 0; rank < p2p_swarm_size(self->node.swarm); rank++)
+        if (certified->is_covered[rank])
+            p2pi_rank_set_add(v->covered, rank);
+    return true;
+}

@@ -1,0 +1,109 @@
+#include "core/node/protocol/shutdown/final_average.h"
+
+#include "core/node/protocol/recovery/edge_events.h"
+#include "core/node/protocol/shutdown/site_coverage.h"
+#include "core/node/protocol/monitoring/recording.h"
+#include "core/node/protocol/events/app_requests.h"
+#include "core/node/protocol/recovery/suspension.h"
+
+/*
+ * The last check gives up after this many times diameter + 1 hops. A check without failures needs five, and each
+ * failure starts it again. Tuned.
+ */
+enum { CROSSINGS_MAX = 100 };
+
+/* The checkpoint comes first, so that a failure during the check cannot cost it. */
+void
+p2pi_final_average_begin(p2pi_machine *self)
+{
+    if (self->last_check == NULL || self->node.is_closing)
+        return;
+    self->node.is_closing = true;
+    p2pi_optimality_share(self->last_check, p2pi_site_coverage_share(self));
+    p2pi_outbox_vote(self->outbox, 0, self->termination.stop);
+    p2pi_recording_save(self);
+}
+
+/*
+ * With patience, a slow node leaves out its other rounds. After a failure, any node may learn of a stop too late. It
+ * would wait in vain for the next vector, so it completes its round without it. Test: a_stop_gives_one_model.
+ */
+void
+p2pi_final_average_follow(p2pi_machine *self, size_t i)
+{
+    if (self->node.is_closing || !p2pi_inbox_has_beat(self->inbox, i))
+        return;
+    p2pi_termination_merge_stop(&self->termination, p2pi_inbox_stop_of_beats(self->inbox, i));
+    p2pi_inbox_give_up(self->inbox, i);
+    p2pi_straggler_catch_up(self->straggler, (uint32_t)self->node.values->rounds);
+}
+
+static bool
+is_cut_off(const p2pi_machine *self)
+{
+    return self->node.near.degree > 0 && p2pi_members_live(self->members) == 0;
+}
+
+/* A node without neighbours ends with its own model, unless the others wait for it to rejoin. */
+static bool
+is_left_behind(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    bool is_awaited = node->rejoins_late && !p2pi_is_stopping(self);
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        is_awaited &= !p2pi_has_completed(node, i);
+    return is_cut_off(self) && !is_awaited;
+}
+
+bool
+p2pi_final_average_is_due(const p2pi_machine *self)
+{
+    if (p2pi_suspension_owes_result(self))
+        return true;
+    if (!self->node.is_closing || self->final_average.is_over)
+        return false;
+    return !is_left_behind(self) && p2pi_optimality_verdict(self->last_check).end == P2P_END_NONE;
+}
+
+p2p_status
+p2pi_final_average_send(p2pi_machine *self)
+{
+    const p2pi_task beat = { .kind = P2PI_TASK_SEND, .hop = self->final_average.hops };
+
+    p2pi_outbox_hold(self->outbox);
+    p2pi_app_requests_send(self);
+    p2pi_optimality_send(self->last_check, self->final_average.hops);
+    p2pi_inbox_await_beat(self->inbox);
+    return p2pi_outbox_vector(self->outbox, &beat);
+}
+
+/*
+ * Returns true if the last check can get no further hop: a beat is missing, or CROSSINGS_MAX is reached. A neighbour
+ * that has ended sends no beat. Its result, if it has one, has preceded its bye.
+ */
+static bool
+must_end(const p2pi_machine *self)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_inbox_is_late(self->inbox, i))
+            return true;
+    return self->final_average.hops > CROSSINGS_MAX * ((size_t)self->node.graph.diameter + 1);
+}
+
+p2p_status
+p2pi_final_average_receive(p2pi_machine *self)
+{
+    const p2p_view x = p2pi_engine_iterate(self->engine);
+
+    self->run.activity = P2PI_BETWEEN;
+    if (p2pi_link_state_review(self->link_state))
+        p2pi_edge_events_graph(self);
+    P2P_TRY(p2pi_edge_events_tree(self, self->last_check));
+    P2P_TRY(p2pi_optimality_hop(self->last_check, self->final_average.hops++, x, 0));
+    p2pi_optimality_round(self->last_check, x, p2p_nothing, 0);
+    self->final_average.is_over = must_end(self);
+    if (self->final_average.is_over || is_cut_off(self)) /* the result may have arrived already */
+        return p2pi_optimality_last_round(self->last_check, x);
+    return P2P_OK;
+}

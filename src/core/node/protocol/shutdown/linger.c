@@ -1,0 +1,227 @@
+#include "core/node/protocol/shutdown/linger.h"
+
+#include <math.h>
+#include <p2popt/unstable/units.h>
+
+/*
+ * An absence and its refutation get this time, and this number of times diameter + 1 rounds. On a ring, each of them needs
+ * two diameters to go around a cut link.
+ */
+enum { REFUTATION_SECONDS = 1, CROSSINGS = 4 };
+
+/* Returns true if a convergence check has ended a run with a grace period. Only then can a returning node get the result. */
+static bool
+serves_result(const p2pi_machine *self)
+{
+    return self->node.grace > 0 && self->end.reason == P2P_END_TOLERANCE &&
+           p2pi_optimality_verdict(self->optimality).end == P2P_END_TOLERANCE;
+}
+
+/*
+ * A relay may discard what it has not forwarded when the sender disconnects. The bye of the neighbour shows that the last
+ * vectors have arrived. Test: a_node_behind_a_relay_waits_for_the_bye.
+ */
+static bool
+uses_relay(const p2pi_node_state *node)
+{
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (p2pi_takes_part(node, i) &&
+            p2pi_swarm_relay_between(node->swarm, node->rank, node->near.peers[i]) != NULL)
+            return true;
+    return false;
+}
+
+/*
+ * Returns true if a neighbour that takes part has not sent its bye. It may have failed without notice, so the node
+ * stays.
+ */
+static bool
+bye_is_missing(const p2pi_machine *self, size_t i)
+{
+    return p2pi_takes_part(&self->node, i) && !self->node.edges[i].leaving;
+}
+
+/*
+ * Returns true if the node waits for this neighbour until its grace period ends.
+ *
+ * If one end has just restarted, the table may not show the absence, and a bye would end the neighbour without a result. But
+ * a node without rounds has only returned for the result, and its silent neighbours have exited.
+ * Test: two_nodes_that_return_after_the_verdict_get_it.
+ */
+static bool
+is_absent(const p2pi_machine *self, size_t i)
+{
+    const p2p_site_state state = p2pi_presence_at(p2pi_sites_of(self), self->node.near.peers[i]).state;
+    const bool may_join = self->node.sessions[i].greeted || (state == P2P_SITE_UNKNOWN && self->run.rounds > 0);
+
+    if (!p2pi_may_return(self, i) || state == P2P_SITE_ENDED)
+        return false;
+    return state == P2P_SITE_ABSENT || (may_join && !self->node.edges[i].was_up);
+}
+
+/*
+ * Returns true if the edge is down, and the neighbour has not acknowledged the end of this node. It may have just woken up,
+ * and need the result over a connection that is still being established. Or it may have the result, and wait for this node,
+ * which it believes to be absent. It may also have exited, so the wait ends after one round-timeout of silence. Tests:
+ * packet_faults.sh, nobody_lingers_for_a_node_that_has_returned_for_the_result.
+ *
+ * If only the link is dead, the two ends learn of each other's end through the other nodes. That entry counts as an
+ * acknowledgement unless it predates the end of this node. Test: a_cut_link_costs_one_timeout.
+ */
+static bool
+is_unconfirmed(const p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+    const p2p_site site = p2pi_presence_at(p2pi_sites_of(self), node->near.peers[i]);
+    const double since_end = node->now - self->run.waits_since;
+    const double since_message = node->now - p2pi_failure_detector_received_at(self->failure_detector, i);
+    const bool is_in_graph = p2pi_link_state_is_up(self->link_state, node->rank, node->near.peers[i]);
+
+    if (node->edges[i].state != P2PI_ABSENT || !is_in_graph || p2pi_is_empty(node, node->near.peers[i]))
+        return false;
+    if (since_end >= node->grace || (site.state == P2P_SITE_ENDED && site.age <= since_end))
+        return false;
+    return fmin(since_end, fmin(site.age, since_message)) < node->swarm->values.round_timeout;
+}
+
+/* ---- beats */
+
+/* A neighbour may itself wait for the timeout of a bye, so its beat gets more time. */
+static bool
+beat_is_missing(p2pi_machine *self, size_t i)
+{
+    const p2pi_node_state *node = &self->node;
+    const double since = self->run.waits_since + node->values->round_timeout / 2;
+
+    return p2pi_takes_part(node, i) && p2pi_has_completed(node, i) && self->linger.beats[i] < self->linger.sent &&
+           !p2pi_failure_detector_expired(self->failure_detector, i, since);
+}
+
+static bool
+awaits_neighbour(p2pi_machine *self)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (bye_is_missing(self, i) || beat_is_missing(self, i))
+            return true;
+    return false;
+}
+
+static void
+send_beat(p2pi_machine *self)
+{
+    uint8_t bytes[P2PI_CONTROL_MAX];
+    const size_t len = p2pi_heartbeat_write(bytes, &(p2pi_heartbeat){ 0 });
+
+    self->linger.sent++;
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_has_completed(&self->node, i))
+            p2pi_outbox_control(self->outbox, i, P2PI_HEARTBEAT, self->node.round, bytes, len);
+}
+
+/* A neighbour that is still in its rounds sends other heartbeats. */
+void
+p2pi_linger_take_beat(p2pi_machine *self, size_t i)
+{
+    self->linger.beats[i] += p2pi_has_completed(&self->node, i);
+}
+
+/* A site that was just called absent may be alive. Its refutation needs the other nodes. */
+static bool
+awaits_refutation(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const double trip = REFUTATION_SECONDS + CROSSINGS * (node->graph.diameter + 1.0) * self->pace.usual_round;
+
+    return p2pi_presence_has_absence(p2pi_sites_of(self)) &&
+           node->now - p2pi_presence_changed_at(p2pi_sites_of(self)) < fmin(trip, node->values->round_timeout);
+}
+
+/* ---- the wait */
+
+/* The bye may not pass an edge that is down, so the other end learns from the table that it need not wait. */
+static void
+report_end(p2pi_machine *self)
+{
+    if (p2pi_presence_at(p2pi_sites_of(self), self->node.rank).state != P2P_SITE_ENDED)
+        p2pi_presence_report(p2pi_sites_of(self), P2P_SITE_ENDED, self->node.rank, false);
+}
+
+void
+p2pi_linger_begin(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const bool has_completed = self->end.reason == P2P_END_TOLERANCE || self->end.reason == P2P_END_ROUNDS;
+
+    if (!serves_result(self) && !(has_completed && node->tolerated == 0 && uses_relay(node)))
+        return;
+    self->run.waits_since = node->now;
+    self->node.stays = true;
+    p2pi_presence_flush(p2pi_sites_of(self));
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const bool is_in_graph = p2pi_link_state_is_up(self->link_state, node->rank, node->near.peers[i]);
+
+        if (node->edges[i].state == P2PI_ABSENT && is_in_graph)
+            report_end(self);
+        if (!p2pi_linger_awaits(self, i))
+            continue;
+        p2pi_members_set(self->members, i, node->edges[i].state); /* the edge needs no restore round */
+        if (is_absent(self, i))
+            p2pi_node_log(node, P2P_LOG_NOTICE, "the run has ended; waiting for up to %s to give node %u the result",
+                          p2p_quantity_format(P2P_TIME, ceil(p2pi_link_state_grace(self->link_state, i))).s,
+                          node->near.peers[i]);
+    }
+}
+
+bool
+p2pi_linger_awaits(const p2pi_machine *self, size_t i)
+{
+    return self->node.stays && (is_absent(self, i) || is_unconfirmed(self, i)) && serves_result(self);
+}
+
+bool
+p2pi_linger_advance(p2pi_machine *self)
+{
+    /* A neighbour that has exited cannot refute its absence, so the nodes that have its bye do. */
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_has_completed(&self->node, i))
+            p2pi_presence_end(p2pi_sites_of(self), i);
+    if (!serves_result(self))
+        return !awaits_neighbour(self);
+    while (self->linger.sent < self->node.layout->figures.diameter && !awaits_neighbour(self))
+        send_beat(self);
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (p2pi_linger_awaits(self, i))
+            return false;
+    return !awaits_neighbour(self) && !awaits_refutation(self);
+}
+
+/* If the link is a bridge, no news can come. Test: a_node_says_why_it_lingers_behind_a_cut_bridge. */
+static void
+log_missing_bye(const p2pi_machine *self, size_t i)
+{
+    if (serves_result(self))
+        p2pi_node_log(
+            &self->node, P2P_LOG_NOTICE,
+            "node %u has not confirmed the end of the run and may not have the result; waiting for up to %s to "
+            "hear from it",
+            self->node.near.peers[i], p2p_quantity_format(P2P_TIME, self->node.grace).s);
+}
+
+size_t
+p2pi_linger_tick(p2pi_machine *self)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++) {
+        if (bye_is_missing(self, i) &&
+            p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since)) {
+            report_end(self);
+            log_missing_bye(self, i);
+            return i;
+        }
+        if (!p2pi_linger_awaits(self, i))
+            continue;
+        if (p2pi_handshake_is_done(self->handshake, i))
+            p2pi_members_invite(self->members, i);
+        p2pi_handshake_greet(self->handshake, i);
+    }
+    return P2PI_NOBODY;
+}

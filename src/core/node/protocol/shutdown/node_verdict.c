@@ -1,0 +1,642 @@
+#include "core/node/protocol/shutdown/node_verdict.h"
+
+#include "core/node/checks/stopping/slope_test.h"
+#include "core/node/membership/grace.h"
+#include "core/node/protocol/shutdown/certification.h"
+#include "core/node/protocol/continuous/service.h"
+
+#include <math.h>
+#include <p2popt/unstable/method_details.h>
+#include <p2popt/unstable/node_details.h>
+#include <stdio.h>
+#include <string.h>
+
+/* ---- the plan */
+
+static unsigned
+facts_of_node(const p2pi_machine *self)
+{
+    const double *agreed = p2pi_start_values_results(self->start_values)->agreed[0].values;
+    unsigned facts = p2pi_plan_facts(self->node.swarm, self->provider->problem);
+
+    facts |= self->node.tolerated > 0 ? P2PI_RUN_BYZANTINE : 0;
+    facts |= p2pi_has_own_loop(self) ? P2PI_RUN_OWN_LOOP : 0;
+    facts |= p2pi_config_facts(self);
+    facts |= self->setup.has_no_restarts ? P2PI_RUN_NO_RESTARTS : 0;
+    facts |= agreed[P2PI_AGREED_UNKNOWN] == P2PI_ESTIMATED ? P2PI_RUN_ESTIMATED : 0;
+    facts |= p2pi_engine_personal(self->engine).data != NULL ? P2PI_RUN_PERSONAL : 0;
+    facts |= self->noise.is_found ? P2PI_RUN_RANDOM : 0;
+    if (!p2pi_plan_uses_optimiser(self->values, self->provider->problem))
+        facts &= ~(unsigned)P2PI_RUN_OPTIMISER;
+    return facts;
+}
+
+static void
+plan_end(p2pi_machine *self, unsigned facts)
+{
+    self->plan.facts = facts;
+    p2pi_plan_end(&self->plan, self->values, p2pi_engine_traits_of(self->engine), p2pi_engine_options(self->engine));
+    self->values->rounds = self->plan.rounds;
+    if (p2pi_waits_for_sites(self) && isnan(self->values->return_timeout) && !(facts & P2PI_RUN_NO_RESTARTS))
+        self->values->return_timeout = P2PI_GRACE_MOST;
+}
+
+static void
+log_no_checks(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    p2pi_node_log(node, p2pi_tree_is_root(node) && node->values->tolerance > 0 ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+                  "the nodes cannot check the tolerance and will run all rounds: %s", self->plan.obstacle);
+}
+
+static p2p_status
+make_checks(p2pi_machine *self)
+{
+    const p2pi_planned_constants planned =
+        p2pi_plan_constants(self->values, self->provider->problem, p2pi_config_facts(self));
+    unsigned flags = self->plan.may_give_up ? P2PI_CHECKS_GIVE_UP : 0;
+
+    if (p2pi_has_own_loop(self) && !(self->plan.facts & P2PI_RUN_AVERAGE))
+        flags |= P2PI_CHECKS_ASK;
+    if (p2pi_engine_traits_of(self->engine)->restarts)
+        flags |= P2PI_CHECKS_CYCLES;
+    if ((flags & P2PI_CHECKS_CYCLES) && planned.delays_cycles)
+        flags |= P2PI_CHECKS_WAIT;
+    if (!self->plan.has_checks)
+        flags |= P2PI_CHECKS_NO_VERDICT;
+    self->provider->problem->precision = p2pi_plan_precision(self->values, self->provider->problem);
+    self->optimality = p2pi_optimality_new(&self->node, self->outbox, self->provider->problem, flags);
+    if (self->plan.has_grace) /* fmin ignores the NaN of auto */
+        self->node.grace = fmin(self->values->return_timeout, P2PI_GRACE_MOST);
+    if (self->optimality == NULL || !p2pi_link_state_renew_tree(self->link_state))
+        return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+    return P2P_OK;
+}
+
+/*
+ * An own loop must expect the questions. A program with a given step size gets no gradient outside its rounds. At a bound,
+ * the gradient of a solution does not vanish.
+ */
+static p2p_status
+plan_questions(p2pi_machine *self)
+{
+    const bool has_own_loop = p2pi_has_own_loop(self);
+    const bool tests_slope = self->plan.step == P2PI_STEP_MEASURED && !(self->plan.facts & P2PI_RUN_PROX);
+
+    if (!(self->plan.facts & P2PI_RUN_PROGRAM) || (self->plan.facts & P2PI_RUN_GAME))
+        return P2P_OK;
+    if (has_own_loop && !self->verdict.may_ask_at_end)
+        return P2P_OK;
+    return p2pi_optimality_question_program(self->last_check, has_own_loop, tests_slope);
+}
+
+static p2p_status
+make_last_check(p2pi_machine *self)
+{
+    self->last_check =
+        p2pi_optimality_new_last(&self->node, self->outbox, self->provider->problem, self->provider->validation);
+    if (self->last_check == NULL || !p2pi_link_state_renew_tree(self->link_state))
+        return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+    p2pi_inbox_accept_beats(self->inbox);
+    self->node.rejoins_late = p2pi_waits_for_sites(self) && p2pi_return_timeout(&self->node) > 0;
+    return plan_questions(self);
+}
+
+static bool
+is_noisy_game(const p2pi_machine *self)
+{
+    return (self->plan.facts & P2PI_RUN_GAME) && (self->plan.facts & P2PI_RUN_NOISY);
+}
+
+/*
+ * Make the test of drift for a program or a noisy game, unless its iterate is not expected to rest. The gradients of
+ * a program may turn out to be random later. A built-in minimisation has its loss instead.
+ */
+static p2p_status
+make_drift(p2pi_machine *self)
+{
+    const unsigned never_rests = P2PI_RUN_NETWORK | P2PI_RUN_UPDATES | P2PI_RUN_SERVICE;
+    const unsigned facts = self->plan.facts;
+    const bool is_watched = (facts & P2PI_RUN_PROGRAM) || is_noisy_game(self);
+
+    if (self->drift != NULL || !is_watched || (facts & (never_rests | P2PI_RUN_AVERAGE | P2PI_RUN_LOCAL)))
+        return P2P_OK;
+    self->drift = p2pi_drift_new(self->node.arena, p2pi_engine_iterate(self->engine).dim, facts & P2PI_RUN_GAME);
+    return self->drift != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+}
+
+p2p_status
+p2pi_verdict_prepare(p2pi_machine *self)
+{
+    if (self->optimality != NULL || self->last_check != NULL || self->plateau != NULL)
+        return P2P_OK;
+    plan_end(self, facts_of_node(self));
+    P2P_TRY(p2pi_plan_step(&self->plan, &self->values->method, p2pi_engine_options(self->engine)));
+    P2P_TRY(make_drift(self));
+    P2P_TRY(p2pi_certification_prepare(self));
+    if (self->plan.has_last_check)
+        P2P_TRY(make_last_check(self));
+    if (self->plan.has_checks || self->plan.restarts_game)
+        return make_checks(self);
+    if (self->plan.wants_checks && self->final_stats == NULL)
+        log_no_checks(self);
+    if (self->plan.end != P2PI_ENDS_BY_PLATEAU)
+        return P2P_OK;
+    self->plateau = p2pi_plateau_new(&self->node, p2pi_engine_iterate(self->engine).dim);
+    return self->plateau != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+/* ---- gradients for the checks */
+
+/* A check has found random gradients, which give no figure. The node makes a new plan, and goes on without checks. */
+static void
+end_checks(p2pi_machine *self)
+{
+    plan_end(self, self->plan.facts | P2PI_RUN_RANDOM);
+    log_no_checks(self);
+    p2pi_optimality_clear(self->optimality);
+    self->optimality = NULL;
+    self->node.grace = 0;
+    p2pi_service_forget(self);
+}
+
+/*
+ * A check has found that the gradients of this node are random, and with `rounds: auto` this has lowered its limit.
+ * Nodes with exact gradients still have the longer limit, and would continue without it. The node therefore sends its
+ * limit as a stop round, early enough to cross the graph. Test: test_minibatches_at_one_node_end_the_checks.
+ */
+static void
+announce_limit(p2pi_machine *self)
+{
+    const uint32_t limit = (uint32_t)self->node.values->rounds;
+
+    if ((self->plan.facts & P2PI_RUN_AUTO_ROUNDS) && self->node.round + self->node.graph.diameter + 1 >= limit)
+        p2pi_termination_merge_stop(&self->termination, limit);
+}
+
+static bool
+last_check_asks(p2pi_machine *self, p2p_status *status)
+{
+    if (self->verdict.awaited > 0)
+        *status = p2pi_optimality_answer(self->last_check, p2p_view_of(self->setup.gradient));
+    self->verdict.awaited = self->verdict.reported = 0;
+    if (*status != P2P_OK)
+        return false;
+    self->run.point = p2pi_optimality_question(self->last_check, &self->run.draw);
+    if (self->run.point.data == NULL)
+        return false;
+    self->verdict.awaited = self->provider->problem->layer_count;
+    return true;
+}
+
+bool
+p2pi_verdict_asks(p2pi_machine *self, p2p_status *status)
+{
+    if (self->node.is_closing)
+        return last_check_asks(self, status);
+    if ((self->plan.facts & P2PI_RUN_RANDOM) && !self->noise.is_found)
+        announce_limit(self);
+    if (self->optimality == NULL)
+        return false;
+    if (self->verdict.awaited > 0)
+        *status = p2pi_optimality_gradient(self->optimality, p2p_view_of(self->setup.gradient),
+                                           p2pi_engine_iterate(self->engine));
+    self->verdict.awaited = self->verdict.reported = 0;
+    if (p2pi_optimality_is_random(self->optimality))
+        end_checks(self);
+    if (*status != P2P_OK || self->optimality == NULL ||
+        !p2pi_optimality_need(self->optimality, &self->run.point, status))
+        return false;
+    self->run.draw = self->node.round;
+    self->verdict.awaited = self->provider->problem->layer_count;
+    return true;
+}
+
+void
+p2pi_verdict_gradient(p2pi_machine *self, size_t layer)
+{
+    self->verdict.reported = layer == SIZE_MAX ? self->verdict.awaited : self->verdict.reported + 1;
+}
+
+/* The gradient that the driver computes now belongs to a check, and must not reach the method. */
+bool
+p2pi_machine_checks(const p2pi_machine *self)
+{
+    return self->verdict.awaited > 0;
+}
+
+bool
+p2pi_machine_tests_gradient(const p2pi_machine *self)
+{
+    if (self->variables != NULL && p2pi_variables_explores(self->variables))
+        return true;
+    return p2pi_machine_checks(self) || (self->node.phase == P2PI_RUNNING && p2pi_engine_explores(self->engine));
+}
+
+double *
+p2pi_machine_wanted_value(p2pi_machine *self)
+{
+    if (!p2pi_machine_checks(self))
+        return NULL;
+    if (self->node.stays)
+        return p2pi_certification_wanted_value(self);
+    return self->node.is_closing ? p2pi_optimality_place_of_answer(self->last_check)
+                                 : p2pi_optimality_wanted_value(self->optimality);
+}
+
+void
+p2pi_machine_offer_answers(p2pi_machine *self)
+{
+    self->verdict.may_ask_at_end = true;
+}
+
+/* ---- the evidence */
+
+/*
+ * A method that guides the checks has its own bound on the suboptimality. This bound ends the run if it meets the
+ * tolerance and includes all nodes. Otherwise it is only reported until a check has a figure.
+ * Test: the_bound_of_a_method_needs_all_nodes_to_end_the_run.
+ */
+static p2pi_verdict
+guided_verdict(const p2pi_machine *self)
+{
+    const p2pi_verdict checked = p2pi_optimality_verdict(self->optimality);
+    const p2p_conclusion c = p2pi_engine_conclusion(self->engine);
+    const double tolerance = self->node.values->tolerance;
+    const bool meets = tolerance > 0 && c.bound <= tolerance && c.nodes == p2p_swarm_size(self->node.swarm);
+
+    if (isnan(c.bound) || checked.end != P2P_END_NONE || (!meets && checked.found.measure != P2P_MEASURE_NONE))
+        return checked;
+    return (p2pi_verdict){ c.bound,
+                           c.nodes,
+                           meets ? P2P_END_TOLERANCE : P2P_END_NONE,
+                           c.value,
+                           p2pi_engine_iterate(self->engine),
+                           .found = { c.bound, NAN, NAN, .measure = P2P_MEASURE_BOUND } };
+}
+
+p2pi_verdict
+p2pi_verdict_of(const p2pi_machine *self)
+{
+    if (self->engine != NULL && p2pi_engine_traits_of(self->engine)->guides_checks && !self->values->is_service)
+        return guided_verdict(self);
+    return p2pi_optimality_verdict(self->optimality);
+}
+
+/* ---- the verdict. A robust swarm has no checks, so each node compares the result with x_0 by itself */
+
+static double
+own_value(const p2pi_machine *self)
+{
+    p2p_problem *problem = self->provider->problem;
+
+    return problem->flags & P2P_PROBLEM_GAME ? NAN : p2pi_own_value(problem, p2pi_engine_iterate(self->engine));
+}
+
+void
+p2pi_verdict_start(p2pi_machine *self)
+{
+    p2pi_certification_start(self);
+    if (!(self->node.values->aggregator.traits & P2P_SPEC_ROBUST) || self->node.round > 0 ||
+        (self->plan.facts & P2PI_RUN_AVERAGE))
+        return;
+    self->verdict.start_value = own_value(self);
+    self->verdict.start_digest = p2pi_check_digest(p2pi_engine_iterate(self->engine));
+}
+
+/* Tell the test for a plateau how far the own loss has fallen since x_0, if it asks for that. */
+static void
+note_gain(const p2pi_machine *self)
+{
+    const double convexity = -p2pi_start_values_results(self->start_values)->agreed[0].values[P2PI_AGREED_MU];
+    const double rate = p2pi_engine_options(self->engine)->step * convexity;
+
+    if (self->verdict.start_digest != 0 && p2pi_plateau_wants_gain(self->plateau, rate))
+        p2pi_plateau_note_gain(self->plateau, self->verdict.start_value - own_value(self), convexity);
+}
+
+void
+p2pi_verdict_round(p2pi_machine *self)
+{
+    uint32_t rounds;
+
+    if (self->drift != NULL && !self->plan.is_exact)
+        p2pi_drift_note(self->drift, p2pi_engine_iterate(self->engine), self->node.round,
+                        (uint32_t)self->node.values->rounds);
+    if (self->plateau == NULL)
+        return;
+    p2pi_plateau_note_gradient(self->plateau, p2pi_engine_gradient_length(self->engine),
+                               p2pi_engine_options(self->engine)->step);
+    note_gain(self);
+    rounds = p2pi_plateau_round(self->plateau, p2pi_robust_model(self));
+    if (rounds >= self->node.values->rounds)
+        return;
+    self->values->rounds = rounds;
+    self->verdict.is_decided = true;
+}
+
+/*
+ * A robust run has reached its limit or was stopped, and the nodes have not voted for a plateau. Returns true if the
+ * model of this node is not on a plateau either. Test: test_minimize_succeeds_when_its_model_has_settled.
+ */
+static bool
+still_drifts(const p2pi_machine *self)
+{
+    const bool has_ended = self->end.reason == P2P_END_ROUNDS || self->end.reason == P2P_END_STOPPED;
+
+    return self->plateau != NULL && has_ended && !self->verdict.is_decided && !p2pi_plateau_is_reached(self->plateau);
+}
+
+/*
+ * Returns true if x still moves steadily at the limit of the rounds. A run with exact gradients, with checks or with
+ * a test for a plateau has better evidence, and does not use this test.
+ * Test: test_a_run_that_ends_on_its_way_has_no_success.
+ */
+static bool
+still_moves(const p2pi_machine *self)
+{
+    const bool has_other_test = self->plan.is_exact || self->plan.wants_checks || self->plateau != NULL;
+
+    if (self->drift == NULL || has_other_test || self->end.reason != P2P_END_ROUNDS)
+        return false;
+    return is_noisy_game(self) ? p2pi_drift_exceeds_noise(self->drift) : p2pi_drift_travels(self->drift);
+}
+
+/*
+ * A noisy game with the tolerance auto has not converged if x still moves. A minibatch run with a budget of rounds has
+ * tolerance 0, and asks for no verdict. Test: test_a_noisy_game_that_slows_down_on_its_way_has_no_success.
+ */
+static bool
+game_ends_on_its_way(const p2pi_machine *self)
+{
+    return is_noisy_game(self) && isnan(self->node.values->tolerance) && still_moves(self);
+}
+
+static void
+log_unsolved_entry(const p2pi_machine *self)
+{
+    const p2pi_verdict checked = p2pi_optimality_verdict(self->optimality);
+    const uint64_t unsolved = checked.found.unsolved;
+
+    if (unsolved > 0 && !checked.has_ray)
+        p2pi_node_log(&self->node, p2pi_tree_is_root(&self->node) ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+                      "entry %zu of x (counting from 0) has not converged: the problem may have no solution, or its "
+                      "variables may be badly scaled",
+                      (size_t)unsolved - 1);
+}
+
+/* Returns NaN if the last check has not given this score. */
+static double
+score_of(const p2pi_machine *self, int score)
+{
+    const p2pi_scores *scores = p2pi_optimality_scores(self->last_check);
+
+    return scores != NULL ? p2pi_scores_mean(scores, score) : NAN;
+}
+
+static bool
+is_steep(const p2pi_machine *self)
+{
+    return p2pi_is_steep(score_of(self, P2PI_SCORE_STEEPNESS));
+}
+
+/* Note whether the scores show a fall of the loss. Warn if the model is on a slope, or the last check has given no mean. */
+static void
+judge_last_check(p2pi_machine *self)
+{
+    const p2pi_scores *scores = p2pi_optimality_scores(self->last_check);
+
+    if (scores != NULL)
+        self->verdict.no_better = p2pi_scores_no_better(scores, self->provider->problem);
+    else if (self->node.is_closing && self->end.reason != P2P_END_FAILED)
+        p2pi_node_log(&self->node, P2P_LOG_WARNING,
+                      "the last convergence check produced no mean, so this node keeps its local model");
+    if (is_steep(self) && self->end.reason == P2P_END_ROUNDS)
+        p2pi_node_log(&self->node, p2pi_tree_is_root(&self->node) ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+                      "the loss is still falling steeply: increase `rounds`; see p2popt-sgd(7)");
+}
+
+/*
+ * Returns true if the last check shows no fall of the loss although the library has chosen the step size. With a
+ * given step size, the verdict only mentions this finding, and the outcome stays.
+ * Test: test_minibatches_that_have_learnt_nothing_give_no_success.
+ */
+static bool
+has_not_learnt(const p2pi_machine *self)
+{
+    return self->last_check != NULL && self->verdict.no_better && self->plan.step != P2PI_STEP_GIVEN;
+}
+
+/*
+ * Warn if the result is no better than x_0 on the rows of this node. The rows of one site may prefer x_0 to a good
+ * model, so the outcome stays. In a simulation, which knows all rows, the line is only a notice.
+ */
+static void
+compare_with_start(p2pi_machine *self)
+{
+    self->verdict.no_better = own_value(self) >= self->verdict.start_value ? P2P_LIKE_START : P2P_LIKE_NONE;
+    if (self->verdict.no_better)
+        p2pi_node_log(&self->node, self->setup.is_site ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+                      "on this site's data, the result is no better than the initial point: either its data differ "
+                      "from those of the other sites, or an attacker has biased the model");
+}
+
+/*
+ * A robust run without posts has no other evidence, so a model that has not moved would pass unnoticed.
+ * Test: test_a_robust_model_that_has_not_moved_is_reported.
+ */
+void
+p2pi_verdict_finish(p2pi_machine *self)
+{
+    log_unsolved_entry(self);
+    judge_last_check(self);
+    if (self->verdict.start_digest == 0 || self->end.reason != P2P_END_ROUNDS || self->final_stats != NULL)
+        return;
+    if (p2pi_check_digest(p2pi_engine_iterate(self->engine)) != self->verdict.start_digest) {
+        compare_with_start(self);
+        return;
+    }
+    self->verdict.no_better = P2P_LIKE_START;
+    p2pi_node_log(&self->node, P2P_LOG_WARNING,
+                  "the result is no better than the initial point: the model has not moved");
+}
+
+/*
+ * Only a check can confirm a tolerance. A run that is stopped before has therefore missed it. A node that has done no
+ * round when the others finish has no result, and one that leaves has an unfinished model. Tests: "a stop before the tolerance
+ * auto keeps the model, and has status 1", a_node_without_the_model_has_missed_the_tolerance_auto.
+ */
+static bool
+is_stopped_early(const p2pi_machine *self)
+{
+    const p2pi_description *v = self->node.values;
+
+    if (v->is_service)
+        return false;
+    if (self->end.reason == P2P_END_LEFT) /* for an application-driven loop, this is the normal end of its data */
+        return !p2pi_has_own_loop(self);
+    if (self->end.reason != P2P_END_STOPPED)
+        return false;
+    if (self->engine == NULL)
+        return isnan(v->tolerance) || self->end.finisher != NULL;
+    return self->plan.has_checks;
+}
+
+static p2p_outcome
+outcome_of(const p2pi_machine *self)
+{
+    if (self->end.reason == P2P_END_TOLERANCE)
+        return p2p_outcome_at_tolerance((p2p_measure)p2pi_verdict_of(self).found.measure);
+    if (self->plan.end == P2PI_ENDS_NEVER && self->plan.has_checks) /* its verdicts belong to its checks */
+        return P2P_UNCHECKED;
+    if (is_stopped_early(self) || still_drifts(self) || has_not_learnt(self) || game_ends_on_its_way(self))
+        return P2P_NOT_CONVERGED;
+    if ((self->end.reason != P2P_END_NONE && self->node.values->tolerance > 0) ||
+        (self->end.reason == P2P_END_ROUNDS && self->plan.has_checks))
+        return P2P_NOT_CONVERGED;
+    return self->plan.is_exact || self->engine == NULL ? P2P_UNCHECKED : P2P_APPROXIMATE;
+}
+
+bool
+p2pi_machine_lacks(const p2pi_machine *self, size_t rank)
+{
+    for (size_t k = 0; k < self->missing.count; k++)
+        if (self->missing.ranks[k] == rank)
+            return true;
+    return false;
+}
+
+/* A member that was removed after the check is still a part of its result. */
+static void
+list_members(const p2pi_machine *self, const uint8_t *missing, p2p_verdict *v)
+{
+    for (uint32_t seat = 0; seat < self->node.values->seats; seat++) {
+        const bool is_present = !p2pi_is_empty(&self->node, seat) && !p2pi_machine_lacks(self, seat);
+
+        if (missing != NULL ? !p2pi_rank_set_has(missing, seat) : is_present)
+            p2pi_rank_set_add(v->members, seat);
+    }
+}
+
+p2p_verdict
+p2pi_verdict_of_check(const p2pi_machine *self, const p2pi_verdict *checked, uint32_t *missing)
+{
+    p2p_verdict v = p2pi_machine_verdict(self);
+
+    v.outcome = checked->end == P2P_END_TOLERANCE ? p2p_outcome_at_tolerance(v.measure) : P2P_NOT_CONVERGED;
+    v.value = checked->value;
+    memset(v.members, 0, sizeof v.members);
+    list_members(self, checked->missing, &v);
+    for (uint32_t rank = 0; rank < p2p_swarm_size(self->node.swarm); rank++)
+        if (p2pi_rank_set_has(checked->missing, rank) && !p2pi_is_empty(&self->node, rank)) {
+            missing[v.missing_count] = rank;
+            p2p_verdict_add_missing(&v, rank);
+        }
+    return v;
+}
+
+/* The global objective is known only if the result is the point of a check, at which all nodes have evaluated theirs. */
+static double
+objective_at_result(const p2pi_machine *self)
+{
+    const p2pi_verdict checked = p2pi_verdict_of(self);
+
+    if (p2pi_optimality_scores(self->last_check) != NULL)
+        return score_of(self, P2PI_SCORE_VALUE);
+    if (self->end.reason == P2P_END_ROUNDS && checked.end == P2P_END_ROUNDS)
+        return p2pi_optimality_interim(self->optimality).value;
+    return checked.value;
+}
+
+/* A checkpoint lacks all that was sent after it, so the totals of the driver come first. */
+p2pi_totals
+p2pi_machine_totals(const p2pi_machine *self)
+{
+    const p2pi_counts *saved = &self->resumed.counts;
+    const p2pi_counts counts = self->engine != NULL ? p2pi_engine_counts(self->engine) : *saved;
+    p2pi_totals totals = { self->resumed.traffic.bytes_out,
+                           self->resumed.traffic.bytes_in,
+                           counts.bits,
+                           counts.bits_nominal,
+                           counts.vectors,
+                           NAN };
+
+    if (self->setup.earlier != NULL) {
+        totals = *self->setup.earlier;
+        totals.bits += counts.bits - saved->bits;
+        totals.bits_nominal += counts.bits_nominal - saved->bits_nominal;
+        totals.vectors += counts.vectors - saved->vectors;
+    }
+    totals.bytes_out += p2pi_outbox_totals(self->outbox).bytes;
+    totals.bytes_in += p2pi_quarantine_intake(self->quarantine, P2PI_NOBODY).bytes;
+    totals.began = fmin(totals.began, self->run.began);
+    return totals;
+}
+
+static void
+describe_work(const p2pi_machine *self, p2p_verdict *v)
+{
+    v->rounds = self->node.round;
+    v->gradients = p2pi_provider_gradients(self->provider);
+    v->seconds = NAN;
+    if (isnan(self->run.began))
+        return;
+    const p2pi_totals totals = p2pi_machine_totals(self);
+
+    v->bytes_sent = totals.bytes_out;
+    v->seconds = p2pi_processor_time(self->setup.processor, self->node.now) - totals.began;
+}
+
+p2p_verdict
+p2pi_machine_verdict(const p2pi_machine *self)
+{
+    const p2pi_findings found = p2pi_verdict_of(self).found;
+    const p2p_problem *problem = self->provider->problem;
+    const double tolerance = self->node.values->tolerance;
+    p2p_verdict v = { .size = sizeof v,
+                      .outcome = outcome_of(self),
+                      .measure = (p2p_measure)found.measure,
+                      .figure = NAN,
+                      .tolerance = tolerance > 0 ? tolerance : NAN,
+                      .duality_gap = NAN,
+                      .movement = NAN,
+                      .value = objective_at_result(self),
+                      .start_value =
+                          self->plan.facts & P2PI_RUN_PROGRAM ? score_of(self, P2PI_SCORE_START_VALUE) : NAN,
+                      .limit = (uint32_t)self->node.values->rounds,
+                      .no_better = self->verdict.no_better,
+                      .sites = (uint32_t)p2pi_seats_members(self->node.swarm) };
+
+    const bool has_final_stats = p2pi_certification_describe(self, &v);
+
+    describe_work(self, &v);
+    list_members(self, p2pi_verdict_of(self).missing, &v);
+    for (size_t k = 0; k < self->missing.count; k++)
+        p2p_verdict_add_missing(&v, self->missing.ranks[k]);
+    if (self->plateau != NULL)
+        v.limit = (uint32_t)self->plan.rounds;
+    if (still_moves(self))
+        v.motion = P2P_MOTION_STEADY;
+    else if (is_steep(self))
+        v.motion = P2P_MOTION_DOWNHILL;
+    else if (still_drifts(self))
+        v.motion = p2pi_plateau_movement(self->plateau, &v.movement) ? P2P_MOTION_DRIFT : P2P_MOTION_UNMEASURED;
+    if (v.measure == P2P_MEASURE_NONE || has_final_stats)
+        return v;
+    p2pi_optimality_describe_ray(self->optimality, &v);
+    v.figure = found.measure_value;
+    v.stall = (p2p_stall)found.has_stalled;
+    v.duality_gap = found.duality_gap;
+    if (isnan(tolerance))
+        v.tolerance = found.goal;
+    if (v.measure == P2P_MEASURE_RESIDUAL && p2pi_residual_blocks(problem) > 1 && p2p_local_table(problem) == NULL)
+        snprintf(v.layer, sizeof v.layer, "%s", problem->layers[found.block].name);
+    return v;
+}
+
+double *
+p2pi_machine_hessian(const p2pi_machine *self)
+{
+    return p2pi_optimality_hessian(self->optimality);
+}

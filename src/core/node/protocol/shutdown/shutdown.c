@@ -1,0 +1,801 @@
+#include "core/node/protocol/shutdown/shutdown.h"
+
+#include "core/base/text.h"
+#include "core/node/protocol/shutdown/site_coverage.h"
+#include "core/node/protocol/shutdown/linger.h"
+#include "core/node/protocol/shutdown/node_verdict.h"
+#include "core/node/protocol/shutdown/certification.h"
+#include "core/node/protocol/monitoring/recording.h"
+#include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/recovery/suspension.h"
+
+#include <math.h>
+#include <string.h>
+
+/* Seconds for which a node that leaves lets its round wait for a neighbour. Tuned. */
+enum { LEAVE_SECONDS = 1 };
+/* A new session keeps a request to stop for this many times reset_pause. Tuned. */
+enum { KEPT_STOP_PAUSES = 2 };
+
+/* Seconds between a reset of a service and its next attempt. The other nodes end their sessions meanwhile. Tuned. */
+static const double reset_pause = 2;
+
+p2pi_machine_state
+p2pi_machine_look(const p2pi_machine *self)
+{
+    const bool is_byzantine = self->given.attack != NULL;
+    const bool has_ended = self->node.phase == P2PI_ENDED && !self->end.restarts;
+    const char *no_message = self->end.status != P2P_OK ? "no memory" : "";
+
+    return (p2pi_machine_state){
+        .rank = self->node.rank,
+        .round = self->node.round,
+        .started = self->node.phase >= P2PI_RUNNING,
+        .skips_stragglers = self->node.skips_stragglers,
+        .is_byzantine = is_byzantine,
+        .awaits_filter =
+            self->given.role == NULL ? self->given.filter.ready != NULL : is_byzantine && self->setup.board != NULL,
+        .has_ended = has_ended,
+        .is_between_sessions = self->end.restarts,
+        .end = self->end.reason,
+        .status = self->end.status,
+        .message = self->end.message != NULL ? self->end.message : no_message,
+    };
+}
+
+/* A node that has failed, or that has ended before its rounds, may return. */
+static p2pi_finality
+finality_of(const p2pi_machine *self)
+{
+    if (self->node.phase != P2PI_RUNNING || self->end.status != P2P_OK)
+        return P2PI_NOT_FINAL;
+    return self->end.reason != P2P_END_LEFT || p2pi_shutdown_has_served(self) ? P2PI_FINAL : self->end.finality;
+}
+
+/* Returns true if the sent log of this site cannot be written. The node must then end. */
+static bool
+lacks_record(const p2pi_machine *self)
+{
+    return p2pi_outbox_record_error(self->outbox) != 0;
+}
+
+/*
+ * Returns the text for the bye. If a failure has a known cause, the other sites get its fixed text instead of the
+ * local message.
+ */
+static const char *
+reason_to_send(const p2pi_machine *self)
+{
+    const p2pi_cause cause = lacks_record(self) ? P2PI_CAUSE_FILE : self->provider->cause;
+
+    if (self->end.status != P2P_OK && cause != P2PI_NO_CAUSE)
+        return p2pi_cause_text(cause);
+    return p2pi_machine_look(self).message;
+}
+
+/* Before the rounds, a bye would end the other nodes. After a withdrawal, they wait for a restart instead. */
+static bool
+must_withdraw(const p2pi_machine *self, p2p_end reason)
+{
+    if (self->node.phase == P2PI_WITHDRAWING)
+        return true;
+    return self->node.phase < P2PI_RUNNING && (reason == P2P_END_LEFT || lacks_record(self));
+}
+
+static void
+withdraw(p2pi_machine *self)
+{
+    p2pi_node_enter(&self->node, P2PI_WITHDRAWING);
+    p2pi_notices_withdraw(self->notices,
+                          (p2pi_excuse){ .cause = lacks_record(self) ? P2PI_CAUSE_FILE : P2PI_CAUSE_INTERRUPT });
+}
+
+/* The result of the last check precedes the bye. For a neighbour that this result does not end, the node only leaves. */
+static void
+send_bye_to(p2pi_machine *self, size_t i)
+{
+    const char *message = reason_to_send(self);
+    p2pi_bye bye = { .end = (int)self->end.reason,
+                     .status = self->end.status,
+                     .final = finality_of(self) == P2PI_FINAL };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    if (bye.status == P2P_OK && p2pi_optimality_ends_apart(self->optimality, i))
+        bye.end = P2P_END_LEFT;
+    if (bye.status != P2P_OK && strncmp(message, "node ", 5) != 0)
+        p2pi_text_append(bye.reason, sizeof bye.reason, "node %u: ", self->node.rank);
+    p2pi_text_append(bye.reason, sizeof bye.reason, "%s", message);
+    if (p2pi_optimality_verdict(self->optimality).end != P2P_END_NONE &&
+        (p2pi_takes_part(&self->node, i) || self->node.grace > 0))
+        p2pi_optimality_repeat_end(self->optimality, i);
+    if (p2pi_optimality_scores(self->last_check) != NULL && p2pi_takes_part(&self->node, i))
+        p2pi_optimality_repeat_end(self->last_check, i);
+    p2pi_outbox_control(self->outbox, i, P2PI_BYE, self->node.round, bytes, p2pi_bye_write(bytes, &bye));
+}
+
+/* A neighbour that is about to join would end without a result, so it gets the bye only when it is in its rounds. */
+static void
+send_bye(p2pi_machine *self)
+{
+    p2pi_outbox_flush(self->outbox);
+    if (must_withdraw(self, self->end.reason)) {
+        withdraw(self);
+        return;
+    }
+    if (self->means != NULL)
+        p2pi_means_send(self->means, 0);
+    p2pi_notices_finish(self->notices);
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (self->node.sessions[i].greeted && !p2pi_linger_awaits(self, i))
+            send_bye_to(self, i);
+}
+
+void
+p2pi_shutdown_answer(p2pi_machine *self, size_t i)
+{
+    p2pi_presence_repeat(p2pi_sites_of(self), i);
+    send_bye_to(self, i);
+}
+
+/* The error always names a node, so that it does not look like a failure of this one. */
+static p2p_status
+failure_of(const p2pi_bye *bye, uint32_t sender)
+{
+    const p2p_status status = bye->resets ? P2P_EREFUSED : (p2p_status)bye->status;
+
+    if (strncmp(bye->reason, "node ", 5) == 0)
+        return p2p_fail(status, "%s", bye->reason);
+    return p2p_fail(status, "node %u has ended the run, and claims \"%s\"", sender, bye->reason);
+}
+
+/* The node keeps no packet after its end, so that its link can be closed. */
+static void
+release_packets(p2pi_machine *self)
+{
+    p2pi_outbox_clear(self->outbox);
+    p2pi_inbox_clear(self->inbox);
+    p2pi_model_sync_clear(self->model_sync);
+    p2pi_model_transfer_clear(self->model_transfer);
+    p2pi_common_state_clear(self->common_state);
+    p2pi_optimality_clear(self->optimality);
+    p2pi_optimality_clear(self->last_check);
+}
+
+static void
+close_down(p2pi_machine *self)
+{
+    release_packets(self);
+    if (finality_of(self) != P2PI_NOT_FINAL)
+        p2pi_readmission_finish(self->readmission);
+    p2pi_node_enter(&self->node, P2PI_ENDED);
+    p2pi_recording_health(self);
+    p2pi_provider_end(self->provider);
+    p2pi_role_leave(self->given.role);
+}
+
+/* After a regular end, the provider warns if the fit may not exist. */
+static void
+check_fit(p2pi_machine *self)
+{
+    p2p_verdict verdict;
+
+    if (isnan(self->run.began) || (self->end.reason != P2P_END_TOLERANCE && self->end.reason != P2P_END_ROUNDS))
+        return;
+    verdict = p2pi_machine_verdict(self);
+    p2pi_provider_check_fit(self->provider, p2pi_recording_point(self), &verdict);
+}
+
+/*
+ * Name the absent nodes, which may not have got the request to stop. The grace has ended, so the absences include the
+ * neighbours.
+ */
+static void
+log_unreached(const p2pi_machine *self)
+{
+    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+    char who[P2PI_WHY_ALL] = "";
+
+    if (self->end.reason != P2P_END_STOPPED || isnan(self->end.requested_at) || self->node.tolerated > 0)
+        return;
+    for (size_t k = 0; k < absences->count; k++)
+        if (absences->list[k].until == P2P_STILL_ABSENT && absences->list[k].rank != self->node.rank)
+            p2pi_text_append(who, sizeof who, "%snode %u", who[0] ? ", " : "", absences->list[k].rank);
+    if (who[0] != '\0')
+        p2pi_node_log(&self->node, P2P_LOG_NOTICE, "the request to stop may not have reached %s", who);
+}
+
+static void
+report_result(p2pi_machine *self)
+{
+    p2pi_site_coverage_follow_certificate(self);
+    check_fit(self);
+    if (!isnan(self->run.began))
+        p2pi_recording_report(self);
+}
+
+/*
+ * Fix the reason of the end, and give the program the checkpoint, the verdict and the last report. A robust run gives
+ * the last two after its posts. Only the first call counts.
+ */
+static void
+report_end(p2pi_machine *self, p2p_end reason)
+{
+    if (self->end.reason != P2P_END_NONE)
+        return;
+    self->end.reason = reason;
+    if (reason == P2P_END_STOPPED && self->end.finisher != NULL)
+        p2pi_node_log(&self->node, P2P_LOG_WARNING,
+                      "node %u finished the run without this node: ask it for the model, or restart all nodes",
+                      *self->end.finisher);
+    p2pi_link_state_finish(self->link_state);
+    p2pi_site_coverage_finish(self);
+    log_unreached(self);
+    p2pi_verdict_finish(self);
+    p2pi_recording_save(self);
+    self->node.stays = p2pi_certification_begin(self);
+    self->end.must_report = self->node.stays;
+    if (self->node.stays)
+        p2pi_role_leave(self->given.role);
+    else
+        report_result(self);
+}
+
+/* The other neighbours have got their byes when the node began to stay. */
+static void
+stop_staying(p2pi_machine *self)
+{
+    const bool must_report = self->end.must_report;
+
+    self->end.must_report = false;
+    p2pi_final_stats_give_up(self->final_stats);
+    if (must_report)
+        report_result(self);
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        if (self->node.sessions[i].greeted && !p2pi_takes_part(&self->node, i) && !self->node.edges[i].finished)
+            p2pi_shutdown_answer(self, i);
+    self->node.stays = false;
+    close_down(self);
+}
+
+void
+p2pi_shutdown_finish(p2pi_machine *self, p2p_end reason)
+{
+    if (self->node.phase == P2PI_ENDED)
+        return;
+    if (self->node.stays) {
+        stop_staying(self);
+        return;
+    }
+    report_end(self, reason);
+    if (p2pi_shutdown_requested(self) == P2P_END_NONE)
+        p2pi_linger_begin(self);
+    send_bye(self);
+    if (!self->node.stays)
+        close_down(self);
+    else if (p2pi_linger_advance(self) && !self->end.must_report) /* the last node has all byes, but no posts */
+        stop_staying(self);
+}
+
+void
+p2pi_machine_abandon(p2pi_machine *self, p2p_status status)
+{
+    if (p2pi_machine_look(self).has_ended)
+        return;
+    if (self->end.reason == P2P_END_NONE) {
+        self->end.reason = status == P2P_OK ? P2P_END_LEFT : P2P_END_FAILED;
+        self->end.status = status;
+        self->end.message = status == P2P_OK ? NULL : strdup(p2p_last_error());
+    }
+    self->node.on_log = NULL;
+    self->end.must_report = false;
+    if (self->end.restarts) {
+        self->end.restarts = false;
+        p2pi_provider_end(self->provider);
+        return;
+    }
+    if (self->node.stays) {
+        stop_staying(self);
+        return;
+    }
+    send_bye(self);
+    close_down(self);
+}
+
+/* Byzantine nodes could read slowly, so the last f neighbours get only one timeout. */
+bool
+p2pi_machine_drain(const p2pi_machine *self, p2pi_drain *drain, double now)
+{
+    const p2pi_node_state *node = &self->node;
+    size_t neighbours = 0;
+    size_t unsent = 0;
+
+    if (node->edges == NULL) /* a new session has had no memory */
+        return false;
+    for (size_t i = 0; i < node->near.degree; i++) {
+        const size_t bytes = p2pi_takes_part(node, i) ? p2pi_link_unsent(node->link, i) : 0;
+
+        neighbours += bytes > 0;
+        unsent += bytes;
+    }
+    if (drain->unsent == 0 || (unsent != drain->unsent && neighbours > p2pi_doubted(node)))
+        drain->until = now + p2pi_longest_timeout(node->values);
+    drain->unsent = unsent;
+    return unsent > 0;
+}
+
+bool
+p2pi_shutdown_restart(p2pi_machine *self, p2pi_restart_cause cause, const char *why)
+{
+    const p2pi_node_state *node = &self->node;
+    const bool resets = cause != P2PI_RESTART_LAST_ROUND && cause != P2PI_RESTART_REMOVAL;
+    const p2pi_bye bye = { resets ? P2P_END_FAILED : P2P_END_LEFT, .reason = "it is restarting", .resets = resets };
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    if (!node->is_founded || node->phase != P2PI_RUNNING)
+        return false;
+    if (resets)
+        p2pi_service_doubt_model(self);
+    if (p2pi_shutdown_requested(self) != P2P_END_NONE)
+        return false;
+    p2pi_node_log(node, resets ? P2P_LOG_WARNING : P2P_LOG_NOTICE, "the node is restarting from its saved state: %s",
+                  why);
+    p2pi_outbox_flush(self->outbox);
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (node->sessions[i].greeted)
+            p2pi_outbox_control(self->outbox, i, P2PI_BYE, node->round, bytes, p2pi_bye_write(bytes, &bye));
+    release_packets(self);
+    p2pi_node_enter(&self->node, P2PI_ENDED);
+    self->node.graph.reached = 1; /* a mean of the program then waits for no other node */
+    self->end.restarts = true;
+    self->restart_at = node->now + (resets ? reset_pause : 0);
+    return true;
+}
+
+bool
+p2pi_machine_must_restart(const p2pi_machine *self, double now)
+{
+    return self->end.restarts && now >= self->restart_at;
+}
+
+bool
+p2pi_shutdown_ok(p2pi_machine *self, p2p_status status)
+{
+    if (status == P2P_OK)
+        return true;
+    if (status == P2P_EDIVERGED && self->end.restarts)
+        return false;
+    if (status == P2P_EDIVERGED && p2pi_shutdown_restart(self, P2PI_RESTART_DIVERGENCE, p2p_last_error()))
+        return false;
+    if (status == P2P_EDIVERGED && self->node.is_founded && self->node.phase == P2PI_RUNNING)
+        p2pi_shutdown_finish(self, p2pi_shutdown_requested(self)); /* only this request has prevented the restart */
+    if (self->end.restarts)
+        p2pi_machine_abandon(self, status);
+    if (self->end.reason == P2P_END_NONE) {
+        self->end.status = status;
+        self->end.message = strdup(p2p_last_error());
+    }
+    p2pi_shutdown_finish(self, P2P_END_FAILED);
+    return false;
+}
+
+/*
+ * A study counts its own wait from the hop that lacked a site, which is later than the last sign of that site. Its rounds
+ * must stay slow until then, or a site without neighbours would spin. Test: each_site_has_the_tables_or_says_what_to_do.
+ */
+static double
+end_of_wait(const p2pi_node_state *node)
+{
+    if (p2pi_carries_messages(node))
+        return node->graph.changed_at + p2pi_return_timeout(node) - node->grace;
+    return node->graph.lost_at;
+}
+
+bool
+p2pi_shutdown_awaits_return(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (self->optimality == NULL && (self->plan.facts & P2PI_RUN_NOISY) && !p2pi_waits_for_sites(self))
+        return false;
+    return node->tolerated == 0 && node->graph.reached < p2pi_seats_members(node->swarm) &&
+           node->now < end_of_wait(node);
+}
+
+/* ---- votes */
+
+/* If the aggregator tolerates Byzantine nodes, a stop round counts only if this node was asked to stop itself. */
+static bool
+trusts_one_neighbour(const p2pi_machine *self)
+{
+    return p2pi_doubted(&self->node) == 0 || !isnan(self->end.requested_at);
+}
+
+void
+p2pi_shutdown_merge_votes(p2pi_machine *self, size_t i, const p2pi_queued *vector)
+{
+    const uint32_t end_count = vector->end_count < P2PI_PLATEAU_COUNTS ? vector->end_count : 0;
+
+    if (self->plateau != NULL)
+        p2pi_plateau_hear(self->plateau, i, vector->end_count);
+    if (vector->stop != P2PI_NEVER && !trusts_one_neighbour(self))
+        p2pi_quorum_ignore(&self->node, i, P2PI_DATA, "the end of the run after round %u", vector->stop);
+    p2pi_termination_merge_votes(&self->termination, end_count,
+                                 trusts_one_neighbour(self) ? vector->stop : P2PI_NEVER);
+}
+
+/*
+ * A stop request to one node ends all nodes. If the aggregator tolerates Byzantine nodes, a request ends only the
+ * nodes that received it. These nodes vote for the end, so that all nodes end after the same round if all received
+ * it. After P2PI_ROBUST_STOP_SECONDS, a node no longer waits for the others. It ends with the nodes that have
+ * received the request by then. A node whose program has finished votes too, but waits for all others.
+ */
+void
+p2pi_shutdown_vote(p2pi_machine *self)
+{
+    const p2pi_connectivity *graph = &self->node.graph;
+    const bool exchanged = self->run.hops > 0 || self->node.near.degree == 0;
+    const bool robust = self->node.tolerated > 0, stop_requested = !isnan(self->end.requested_at);
+    const bool decides =
+        stop_requested && (!robust || self->node.now - self->end.requested_at > P2PI_ROBUST_STOP_SECONDS);
+    const bool votes = (robust && stop_requested) || self->end.trained > 0;
+
+    p2pi_termination_close(&self->termination, self->node.round, exchanged, votes, decides, graph->diameter);
+    if (!stop_requested)
+        p2pi_final_stats_round(self->final_stats);
+    p2pi_verdict_round(self);
+}
+
+uint32_t
+p2pi_shutdown_count(const p2pi_machine *self)
+{
+    if (self->plateau == NULL || self->termination.end_count > 0)
+        return self->termination.end_count;
+    return p2pi_plateau_count(self->plateau);
+}
+
+p2p_end
+p2pi_shutdown_due(const p2pi_machine *self)
+{
+    const uint32_t rounds = (uint32_t)self->node.values->rounds;
+    const p2p_end checked = p2pi_verdict_of(self).end;
+
+    if (checked != P2P_END_NONE || (self->node.round < rounds && self->node.round < self->termination.stop))
+        return checked;
+    return self->termination.stop >= rounds ? P2P_END_ROUNDS : P2P_END_STOPPED;
+}
+
+/*
+ * A check announces the end with a countdown of hops. The stop round may come first, because the node lags with
+ * patience or has got a bye. The node then applies the result of the check at once, so that it ends with the same
+ * model as the others. Test: the_result_of_the_last_check_passes_a_failure.
+ */
+p2p_status
+p2pi_shutdown_catch_up(p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const bool is_last_round = node->round >= self->termination.stop && self->termination.stop < node->values->rounds;
+
+    if (self->optimality == NULL || !is_last_round || (!node->skips_stragglers && self->end.finisher == NULL))
+        return P2P_OK;
+    return p2pi_optimality_last_round(self->optimality, p2pi_engine_iterate(self->engine));
+}
+
+/* ---- requests and byes */
+
+p2p_end
+p2pi_shutdown_requested(const p2pi_machine *self)
+{
+    if (!isnan(self->end.requested_at))
+        return P2P_END_STOPPED;
+    return self->end.leaves ? P2P_END_LEFT : P2P_END_NONE;
+}
+
+/*
+ * A request to stop may arrive while a service starts its sessions again. The node then has no neighbour, so it would
+ * end at once, and the other nodes would never learn of the request. It therefore keeps the request for a short time,
+ * in which its edges return. Test: a_stop_between_two_sessions_reaches_all_nodes.
+ */
+bool
+p2pi_shutdown_keeps_stop(const p2pi_machine *self)
+{
+    return !self->end.leaves && self->restart_at > 0 &&
+           self->node.now < self->restart_at + KEPT_STOP_PAUSES * reset_pause;
+}
+
+/* Returns true if the round has waited for a neighbour for longer than this. */
+static bool
+is_held_up(const p2pi_machine *self, double seconds)
+{
+    return p2pi_round_waits(self) && self->node.now - self->run.waits_since > seconds;
+}
+
+/*
+ * Returns true if a stopped node no longer tries to end after the same round as the others. No node can be in its rounds
+ * before this node has an engine, because the last agreement needs its numbers. A round waits long enough for a
+ * neighbour that must itself wait for the timeout of a failed node, and for the vectors that are arriving.
+ */
+static bool
+stops_alone(const p2pi_machine *self)
+{
+    const p2pi_description *v = self->node.values;
+
+    if (self->node.phase < P2PI_RUNNING)
+        return self->engine == NULL || self->node.now - self->end.requested_at > v->round_timeout;
+    return is_held_up(self, 2 * p2pi_longest_timeout(v) + self->node.congestion);
+}
+
+/*
+ * A node that leaves normally completes its round. It does not if it has none, or if a neighbour holds that round up.
+ */
+static bool
+leaves_at_once(const p2pi_machine *self)
+{
+    if (!self->end.leaves)
+        return false;
+    return self->node.phase < P2PI_RUNNING || is_held_up(self, LEAVE_SECONDS) ||
+           (self->run.activity == P2PI_BETWEEN && p2pi_suspension_holds(self));
+}
+
+/* A request to stop does not end the posts, because they also follow a stop. Their waits have limits. */
+static void
+review_final_stats(p2pi_machine *self)
+{
+    p2pi_final_stats_advance(self->final_stats);
+    if (self->end.leaves || lacks_record(self) || !p2pi_final_stats_are_open(self->final_stats))
+        stop_staying(self);
+}
+
+void
+p2pi_shutdown_review(p2pi_machine *self)
+{
+    const p2p_end requested = p2pi_shutdown_requested(self);
+
+    if (self->node.stays && self->final_stats != NULL) {
+        if (self->end.must_report)
+            review_final_stats(self);
+        return;
+    }
+    if (self->node.stays) {
+        if (requested != P2P_END_NONE || lacks_record(self) || p2pi_linger_advance(self))
+            stop_staying(self);
+        return;
+    }
+    if (must_withdraw(self, requested)) {
+        withdraw(self);
+        if (!p2pi_notices_has_withdrawn(self->notices))
+            return;
+    }
+    if (lacks_record(self))
+        p2pi_shutdown_ok(
+            self,
+            p2p_fail(P2P_EIO,
+                     "node %u: cannot write the log of sent data: %s; free some disk space and restart the node",
+                     self->node.rank, strerror(p2pi_outbox_record_error(self->outbox))));
+    if (requested == P2P_END_NONE || p2pi_shutdown_keeps_stop(self))
+        return;
+    if (p2pi_members_paused(self->members) || leaves_at_once(self) ||
+        (requested == P2P_END_STOPPED && stops_alone(self)))
+        p2pi_shutdown_finish(self, requested);
+}
+
+void
+p2pi_machine_stop(p2pi_machine *self, double now)
+{
+    self->node.now = now;
+    if (!isnan(self->end.requested_at) || self->node.phase == P2PI_ENDED)
+        return;
+    self->end.requested_at = now;
+    p2pi_notices_stop(self->notices);
+    p2pi_shutdown_review(self);
+}
+
+void
+p2pi_machine_leave(p2pi_machine *self, double now)
+{
+    self->node.now = now;
+    if (self->node.phase == P2PI_ENDED)
+        return;
+    self->end.leaves = 1;
+    p2pi_shutdown_review(self);
+}
+
+void
+p2pi_machine_for_good(p2pi_machine *self, p2pi_finality finality)
+{
+    self->end.finality = finality;
+}
+
+bool
+p2pi_machine_uses_optimiser(const p2pi_machine *self)
+{
+    return p2pi_plan_uses_optimiser(self->node.values, self->provider->problem);
+}
+
+p2p_status
+p2pi_machine_finish(p2pi_machine *self)
+{
+    if (!p2pi_machine_uses_optimiser(self))
+        return p2p_fail(P2P_ENOTSUP, "node %u cannot finish with method %s: expected acold and an optimiser",
+                        self->node.rank, self->node.values->method.s);
+    if (self->node.phase != P2PI_RUNNING)
+        return p2p_fail(P2P_EINVAL, "node %u cannot finish: expected a node that is running its rounds",
+                        self->node.rank);
+    if (self->end.trained == 0)
+        self->end.trained = self->node.round + 1;
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_machine_serve(p2pi_machine *self)
+{
+    if (self->node.phase != P2PI_RUNNING || !p2pi_has_own_loop(self))
+        return p2p_fail(P2P_EINVAL,
+                        "node %u cannot serve: expected an application-driven loop that is running its rounds",
+                        self->node.rank);
+    if (!p2pi_engine_traits_of(self->engine)->centre)
+        return p2p_fail(P2P_ENOTSUP, "node %u cannot serve: expected the centre of a star", self->node.rank);
+    self->end.serves = 1;
+    p2pi_engine_abstain(self->engine);
+    return P2P_OK;
+}
+
+bool
+p2pi_shutdown_has_served(const p2pi_machine *self)
+{
+    return self->end.serves && p2pi_members_live(self->members) == 0;
+}
+
+/* Returns true if the vectors of the sender may have spoilt the state of this node too. */
+static bool
+may_corrupt_state(const p2pi_bye *bye)
+{
+    return bye->resets || bye->status == P2P_EDIVERGED;
+}
+
+/*
+ * A part of a divided swarm may diverge on its own data, and its bye may still arrive. Its vectors have not, so this node
+ * goes on. Test: a_part_that_diverges_does_not_end_the_others.
+ */
+static bool
+shares_divergence(const p2pi_machine *self, size_t i, const p2pi_bye *bye)
+{
+    const bool is_apart = self->node.edges[i].state != P2PI_LIVE && p2pi_members_live(self->members) > 0;
+
+    return may_corrupt_state(bye) && !self->node.is_founded && !is_apart;
+}
+
+/* Returns true if the bye claims that the run of all nodes is over before its last round. */
+static bool
+claims_early_end(const p2pi_machine *self, const p2pi_bye *bye, uint32_t round)
+{
+    return may_corrupt_state(bye) || bye->end == P2P_END_TOLERANCE ||
+           (bye->end == P2P_END_ROUNDS && round < self->node.values->rounds);
+}
+
+/*
+ * Programs leave when their data end, so the run is over if all have left. Other nodes that leave may return. Test:
+ * a_start_ends_if_all_other_programs_have_left.
+ */
+static bool
+has_missed_all_programs(const p2pi_machine *self)
+{
+    return p2pi_has_own_loop(self) && p2pi_members_all_left(self->members);
+}
+
+/*
+ * With patience, the other nodes may complete the run before this one. It then ends after its current round. Test:
+ * a_request_stops_all_nodes.
+ */
+p2pi_change
+p2pi_shutdown_without(p2pi_machine *self, size_t i)
+{
+    const p2pi_node_edge *edge = &self->node.edges[i];
+    const bool may_lag = self->node.skips_stragglers || self->node.is_closing;
+
+    if (!may_lag || edge->state != P2PI_LIVE || !p2pi_has_completed(&self->node, i))
+        return p2pi_because(P2PI_CLOSED, "%s", edge->why);
+    p2pi_inbox_give_up(self->inbox, i);
+    return P2PI_NO_CHANGE;
+}
+
+/*
+ * A neighbour has ended the run in this round, so this node ends there too. With patience, it leaves out the rounds
+ * until then.
+ *
+ * The bye of a faster part of a divided swarm may still arrive. A node that goes on with other neighbours keeps its
+ * rounds, or its part would end with an untrained model. Test: a_divided_patient_swarm_keeps_its_rounds.
+ */
+static void
+follow_end(p2pi_machine *self, size_t i, const p2pi_bye *bye, uint32_t round)
+{
+    const bool goes_on_apart = !p2pi_takes_part(&self->node, i) && p2pi_members_live(self->members) > 0;
+
+    p2pi_termination_merge_stop(&self->termination, round);
+    if (bye->end != P2P_END_ROUNDS || !goes_on_apart)
+        p2pi_straggler_catch_up(self->straggler, round);
+}
+
+/*
+ * Restart a founded service because a neighbour asks for it. The log names that neighbour, so that the operators can
+ * find a member that causes one restart after the other.
+ */
+static bool
+follow_restart(p2pi_machine *self, uint32_t sender)
+{
+    char why[40] = "";
+
+    p2pi_text_append(why, sizeof why, "requested by node %u", sender);
+    return p2pi_shutdown_restart(self, P2PI_RESTART_NEIGHBOUR, why);
+}
+
+/*
+ * The effect of a bye depends on the phase of this node. It is *confirmed* if f + 1 neighbours have ended in the same
+ * way.
+ *
+ * Before the rounds, a confirmed bye ends this node too, because the swarm cannot begin, or has ended. The early
+ * returns are the exceptions, in which the start can still succeed: the sender may start again, or is no longer
+ * needed.
+ *
+ * In the rounds, a regular end of the sender sets the stop round of this node. A divergence restarts a founded
+ * service, and ends any other run if it is confirmed. After the other byes, only the edge is dropped.
+ */
+p2pi_change
+p2pi_shutdown_bye(p2pi_machine *self, p2pi_node_message *message)
+{
+    const p2pi_node_edge *edge = &self->node.edges[message->from];
+    p2pi_bye bye;
+    int confirmed;
+
+    if (p2pi_bye_read(message->payload, message->header.payload, &bye) != P2P_OK)
+        return P2PI_INVALID;
+    if (p2pi_linger_awaits(self, message->from))
+        send_bye_to(self, message->from);
+    confirmed = p2pi_members_bye(self->members, message->from, &bye, message->header.round);
+    p2pi_presence_end(p2pi_sites_of(self), message->from);
+    if (may_corrupt_state(&bye) && edge->was_up && follow_restart(self, message->header.sender))
+        return P2PI_NO_CHANGE;
+    if (self->node.stays) {
+        p2pi_shutdown_review(self);
+        return P2PI_NO_CHANGE;
+    }
+    if (!confirmed && claims_early_end(self, &bye, message->header.round))
+        p2pi_quorum_ignore(&self->node, message->from, P2PI_BYE, "the end of the swarm");
+    /*
+     * If no round has a message, a neighbour can finish all of them while this node still agrees. Test:
+     * run-without-messages.
+     */
+    if (self->node.phase == P2PI_AGREEING && bye.end == P2P_END_ROUNDS)
+        return P2PI_NO_CHANGE;
+    if (self->node.phase < P2PI_RUNNING && p2pi_bye_is_failure(&bye) && self->node.founds_once) {
+        failure_of(&bye, message->header.sender);
+        p2pi_node_log(&self->node, P2P_LOG_WARNING, "%s; the swarm waits for it to restart", p2p_last_error());
+        return P2PI_NO_CHANGE;
+    }
+    if (self->node.phase < P2PI_RUNNING && p2pi_bye_is_failure(&bye) && p2pi_joins_later(&self->node, message->from))
+        return P2PI_NO_CHANGE;
+    if (self->node.phase < P2PI_RUNNING && bye.end == P2P_END_LEFT && !has_missed_all_programs(self))
+        return P2PI_NO_CHANGE;
+    if ((self->node.phase < P2PI_RUNNING && !confirmed) ||
+        (self->node.phase == P2PI_JOINING && p2pi_bye_is_failure(&bye)))
+        return P2PI_NO_CHANGE;
+    if (confirmed && (bye.end == P2P_END_TOLERANCE || bye.end == P2P_END_ROUNDS))
+        self->end.finisher = &self->node.near.peers[message->from];
+    if (self->node.phase < P2PI_RUNNING && !p2pi_bye_is_failure(&bye))
+        p2pi_shutdown_finish(self, P2P_END_STOPPED);
+    else if (self->node.phase < P2PI_RUNNING || (confirmed && shares_divergence(self, message->from, &bye)))
+        p2pi_shutdown_ok(self, failure_of(&bye, message->header.sender));
+    else if (!p2pi_bye_is_failure(&bye) && bye.end != P2P_END_LEFT && (confirmed || trusts_one_neighbour(self)))
+        follow_end(self, message->from, &bye, message->header.round);
+    /* The neighbour takes part as long as its queued vectors last. */
+    if (self->node.phase == P2PI_RUNNING &&
+        (edge->state == P2PI_AWAITED || p2pi_inbox_lacks(self->inbox, message->from)))
+        return p2pi_shutdown_without(self, message->from);
+    return P2PI_NO_CHANGE;
+}
+
+bool
+p2pi_machine_is_alone(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_RUNNING && self->node.near.degree > 0 && p2pi_members_live(self->members) == 0 &&
+           p2pi_members_all_left(self->members);
+}

@@ -1,0 +1,207 @@
+#include "core/node/protocol/shutdown/site_coverage.h"
+
+#include "core/node/protocol/shutdown/node_verdict.h"
+#include "core/node/protocol/shutdown/certification.h"
+
+#include <math.h>
+
+/* Both numbers are tuned on the faults of BENCH=sgd with sorted shards. */
+enum { GAP_MAX = 12 };                  /* rounds that a node may miss in a row without harm */
+static const double RECOVERY_MAX = 0.2; /* share of the rounds that suffices to learn the data of a site again */
+/* Rounds that pass while an edge is restored. The first attempt needs 2, and the second one 4. */
+enum { REJOIN_ROUNDS = 6 };
+
+static bool
+has_rejoined(const p2pi_machine *self)
+{
+    return self->has_lost_state || self->join_from != P2PI_NOBODY;
+}
+
+/*
+ * Returns the rounds that have passed since this site last computed one. A restarted node does not know that round,
+ * because its checkpoint is older or missing, so it takes all rounds that it has missed according to its neighbours.
+ */
+static uint32_t
+gap_before(const p2pi_machine *self, uint32_t round)
+{
+    const uint32_t since = self->age.computed_in > 0 ? self->age.computed_in : self->resumed.round;
+    const uint32_t gap = round > since ? round - since : 0;
+
+    if (!has_rejoined(self) || self->age.computed_in > 0)
+        return gap;
+    const uint32_t missed = p2pi_round_count_missed(&self->round_count, &self->node, self->node.rank);
+
+    return self->has_lost_state || missed < gap ? missed : gap;
+}
+
+/* Update the rounds that the node must still compute until is_behind is false. */
+static void
+note_computed(p2pi_machine *self)
+{
+    const uint32_t gap = gap_before(self, self->node.round - 1);
+    const double longest = RECOVERY_MAX * (double)self->node.values->rounds;
+
+    if (gap > GAP_MAX)
+        self->age.recovery = (uint32_t)fmax(self->age.recovery, fmin(gap, longest));
+    else if (self->age.recovery > 0)
+        self->age.recovery--;
+    self->age.computed_in = self->node.round;
+}
+
+/*
+ * A node that is very slow, or has just returned, has an old model, which would spoil the final mean. The others have
+ * also forgotten its data. So after a long gap, a node is behind until it has computed as many rounds as it has missed.
+ * Tests: the_mean_leaves_out_an_old_model, a_late_return_makes_the_result_partial.
+ */
+static bool
+is_behind(const p2pi_machine *self)
+{
+    return self->age.recovery > 0 || gap_before(self, self->node.round) > GAP_MAX;
+}
+
+/* The notice leaves as soon as the node can no longer compute half of the rounds. */
+void
+p2pi_site_coverage_round(p2pi_machine *self, bool computed)
+{
+    const p2pi_node_state *node = &self->node;
+    const double rounds = fmin((double)node->values->rounds, self->termination.stop);
+
+    p2pi_round_count_round(&self->round_count, node, p2pi_link_state_absences(self->link_state), computed);
+    if (computed)
+        note_computed(self);
+    if (!computed && !self->plan.has_checks &&
+        p2pi_round_count_missed(&self->round_count, node, node->rank) > rounds / 2)
+        p2pi_notices_late(self->notices);
+}
+
+/* A run with checks needs no counts, and a large swarm would send them at each restart. */
+void
+p2pi_site_coverage_describe(p2pi_machine *self, p2pi_welcome *welcome)
+{
+    welcome->rounds = p2pi_round_count_rounds(&self->round_count, &self->node);
+    welcome->missed = !self->plan.has_checks ? p2pi_round_count_totals(&self->round_count, &self->node) : NULL;
+    welcome->missed_bytes = welcome->missed != NULL ? p2p_swarm_size(self->node.swarm) * sizeof(uint32_t) : 0;
+}
+
+/* A result without a check does not include a site that has missed more than half of the rounds. */
+static bool
+has_missed_most(const p2pi_machine *self, uint32_t rank)
+{
+    const uint64_t missed = p2pi_round_count_missed(&self->round_count, &self->node, rank);
+
+    return 2 * missed > p2pi_round_count_rounds(&self->round_count, &self->node);
+}
+
+/*
+ * Anticipates is_behind and has_missed_most for each absent site. The nodes learn of its failure up to a diameter of
+ * rounds apart, and the last of them decides when the swarm is suspended.
+ */
+bool
+p2pi_site_coverage_is_at_risk(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+    const double rounds = (double)node->values->rounds, margin = REJOIN_ROUNDS + (double)node->graph.diameter;
+    const double left = rounds - node->round - margin;
+
+    for (size_t k = 0; k < absences->count && left > 0; k++) {
+        const double gap = p2pi_round_count_missed(&self->round_count, node, absences->list[k].rank) + margin;
+        const bool cannot_recover = gap >= GAP_MAX && left <= fmin(gap, RECOVERY_MAX * rounds) + 1;
+
+        if (absences->list[k].until == P2P_STILL_ABSENT && (cannot_recover || 2 * gap >= rounds))
+            return true;
+    }
+    return left <= 0;
+}
+
+/* Returns the rounds in which others have trained after this program. The vote for the end crosses the graph twice. */
+static double
+idle_rounds(const p2pi_machine *self)
+{
+    return (double)self->node.round - self->end.trained - 2 * (double)self->node.graph.diameter;
+}
+
+/*
+ * A node whose program has finished early follows the model of the others. They forget its data as fast as they would
+ * learn them. Test: test_a_site_that_finishes_in_the_second_half_is_missing.
+ */
+p2pi_last_share
+p2pi_site_coverage_share(const p2pi_machine *self)
+{
+    const bool is_current = !is_behind(self);
+    const bool has_saved_model = has_rejoined(self) && self->run.rounds < GAP_MAX; /* its checkpoint may be old */
+    const bool was_idle =
+        self->end.trained > 0 && idle_rounds(self) > fmax(GAP_MAX, RECOVERY_MAX * self->end.trained);
+
+    return (p2pi_last_share){ .has_model = is_current && !has_saved_model,
+                              .has_data = is_current && !was_idle && !has_missed_most(self, self->node.rank) };
+}
+
+/*
+ * A node that fails or returns after the last check changes neither the solution nor its bound. A method may have its own
+ * bound, without a check. If this bound includes all nodes, no node is absent from the solution.
+ * Returns the sites that the last check lacks, or NULL if no check has ended the run.
+ */
+static const uint8_t *
+settle_absences(p2pi_machine *self)
+{
+    const p2pi_verdict verdict = p2pi_verdict_of(self);
+    const bool is_checked = verdict.missing != NULL && verdict.end == self->end.reason;
+    const bool includes_all =
+        self->end.reason == P2P_END_TOLERANCE && verdict.nodes == p2pi_seats_members(self->node.swarm);
+    const bool others_continue = self->end.reason == P2P_END_LEFT && p2pi_members_live(self->members) > 0;
+
+    if (is_checked || includes_all)
+        p2pi_absences_settle(p2pi_link_state_absences(self->link_state), &self->node, &self->complete,
+                             verdict.missing);
+    else if (!others_continue)
+        p2pi_link_state_end_grace(self->link_state);
+    return is_checked ? verdict.missing : NULL;
+}
+
+/*
+ * A run with checks may end between two of them. Its next check would include the nodes in reach. A node that has got no
+ * result from a last check has only its own model. Test: a_node_without_the_mean_has_a_partial_result.
+ */
+static bool
+lacks(const p2pi_machine *self, const p2pi_absences *absences, uint32_t rank)
+{
+    if (self->last_check != NULL && (self->end.reason == P2P_END_ROUNDS || self->end.reason == P2P_END_STOPPED))
+        return rank != self->node.rank;
+    if (self->end.reason == P2P_END_TOLERANCE || self->plan.has_checks)
+        return p2pi_absences_lacks(absences, rank);
+    if (self->round_count.counted == 0 && p2pi_absences_lacks(absences, rank))
+        return true;
+    return has_missed_most(self, rank) || p2pi_notices_is_late(self->notices, rank);
+}
+
+void
+p2pi_site_coverage_finish(p2pi_machine *self)
+{
+    const size_t nodes = p2p_swarm_size(self->node.swarm);
+    const p2pi_absences *absences = p2pi_link_state_absences(self->link_state);
+    const uint8_t *checked;
+
+    if (isnan(self->run.began))
+        return;
+    checked = settle_absences(self);
+    if (p2pi_optimality_scores(self->last_check) != NULL) /* SGD forgets the data of a site that is absent by then */
+        checked = p2pi_optimality_verdict(self->last_check).missing;
+    for (uint32_t rank = 0; rank < nodes; rank++) {
+        const bool is_lacking = checked != NULL ? p2pi_rank_set_has(checked, rank) : lacks(self, absences, rank);
+
+        if (is_lacking && !p2pi_is_empty(&self->node, rank))
+            self->missing.ranks[self->missing.count++] = rank;
+    }
+}
+
+void
+p2pi_site_coverage_follow_certificate(p2pi_machine *self)
+{
+    const size_t count = self->missing.count;
+
+    self->missing.count = 0;
+    for (size_t k = 0; k < count; k++)
+        if (!p2pi_certification_covers(self, self->missing.ranks[k]))
+            self->missing.ranks[self->missing.count++] = self->missing.ranks[k];
+}

@@ -1,0 +1,290 @@
+#include "core/node/protocol/startup/engine_setup.h"
+
+#include "core/base/fail.h"
+#include "core/base/spec.h"
+#include "core/node/protocol/startup/initial_model.h"
+#include "core/search/search.h"
+#include "core/swarm/advice.h"
+#include "core/swarm/granularity.h"
+#include "core/swarm/spec_families.h"
+#include "core/swarm/tolerate.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+/*
+ * ---- the sizes of messages. The link refuses what exceeds them, so that a member cannot fill the memory of a node. A
+ * size that is too small would make it refuse a valid message.
+ */
+
+static size_t
+longest_model(const p2pi_machine *self)
+{
+    return self->node.dim * p2p_dtype_size(self->node.type) + p2pi_model_transfer_kept_max(&self->node);
+}
+
+static size_t
+longest_control(const p2pi_machine *self)
+{
+    const size_t welcome = P2PI_CONTROL_MAX + p2p_swarm_size(self->node.swarm) * sizeof(uint32_t);
+
+    return MAX(welcome, p2pi_card_exchange_longest(&self->node));
+}
+
+/* The longest message of an agreement, before or after the rounds. */
+static size_t
+longest_stats(const p2pi_machine *self)
+{
+    return MAX(self->provider->longest, p2pi_final_stats_longest(&self->node, self->provider->problem));
+}
+
+size_t
+p2pi_machine_longest(const p2pi_machine *self)
+{
+    const size_t of_node = MAX(MAX(longest_model(self), longest_control(self)), p2pi_optimality_longest(&self->node));
+    const p2pi_engine_traits *t;
+
+    if (self->engine == NULL)
+        return SIZE_MAX;
+    t = p2pi_engine_traits_of(self->engine);
+    return P2PI_STATE_AT + MAX(MAX(t->longest, MAX(t->shared, t->common_bytes)), MAX(of_node, longest_stats(self)));
+}
+
+/*
+ * A neighbour is at most one hop ahead, also with patience (core/node/common/inbox.h). So the vectors of two hops can be
+ * in transit. Each other long message counts twice too, for a repetition. A model-sync is shorter than a model. In a
+ * robust swarm, a neighbour may forward the columns of all nodes at once, or their posts of two passes.
+ */
+size_t
+p2pi_machine_transit(const p2pi_machine *self)
+{
+    const size_t authors = self->node.tolerated > 0 ? p2p_swarm_size(self->node.swarm) : 2;
+    size_t once = longest_model(self) + longest_control(self) + p2pi_optimality_longest(&self->node);
+
+    if (self->engine != NULL) {
+        const p2pi_engine_traits *t = p2pi_engine_traits_of(self->engine);
+
+        once += t->messages * (P2PI_STATE_AT + t->longest) + t->shared + t->common_bytes;
+    }
+    return 2 * once +
+           authors * (self->provider->longest + 2 * p2pi_final_stats_longest(&self->node, self->provider->problem));
+}
+
+/* ---- the method */
+
+/* The problem can call for another default method than the description has. The default compressor follows it. */
+p2p_status
+p2pi_engine_setup_method(p2pi_machine *self)
+{
+    const p2p_swarm *swarm = self->node.swarm;
+    const char *general = p2p_swarm_options()[P2PI_KEY_compressor].value;
+    p2p_text usual;
+
+    P2P_TRY(p2pi_plan_method(swarm, self->provider->problem, &self->values->method));
+    if (self->values->method.row == swarm->values.method.row)
+        return P2P_OK;
+    self->values->compresses_by_itself = 0;
+    if (p2pi_swarm_is_given(swarm, "compressor"))
+        return P2P_OK;
+    P2P_TRY(p2pi_usual_compressor(&self->values->method, &usual));
+    return p2p_spec_parse("compressor", usual.s[0] != '\0' ? usual.s : general, &self->values->compressor);
+}
+
+/* Refuse the keys of the description that have no effect with this method, or that it cannot follow. */
+static p2p_status
+check_idle_keys(const p2pi_description *v, const p2pi_engine_traits *traits)
+{
+    if ((v->mixing.traits & P2P_SPEC_SETS_WEIGHTS) && !traits->gossips)
+        return p2p_fail(P2P_ENOTSUP, "mixing=%s has no effect with method=%s: expected mixing auto", v->mixing.s,
+                        v->method.s);
+    if (v->seats > 0 && (!traits->holds || traits->needs_edges))
+        return p2p_fail(P2P_ENOTSUP,
+                        "seats=%lld with method=%s: expected a gossip method that stays exact when edges are missing",
+                        (long long)v->seats, v->method.s);
+    if (v->batch > 0 && (p2pi_method_row(&v->method)->traits & P2P_METHOD_CONSENSUS))
+        return p2p_fail(P2P_ENOTSUP, "batch=%lld has no effect with method=%s: expected a method that uses gradients",
+                        (long long)v->batch, v->method.s);
+    return P2P_OK;
+}
+
+/*
+ * Refuse an engine whose messages exceed the limits of the link or of the header, and adapt the outbox and the
+ * model-sync to it.
+ */
+static p2p_status
+fit_components(p2pi_machine *self)
+{
+    const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
+    const p2pi_description *v = self->node.values;
+    const p2p_vec model = p2pi_engine_root_model(self->engine);
+
+    if (self->provider->longest > 0 && p2pi_machine_longest(self) > P2PI_OPEN_LONGEST)
+        return p2p_fail(P2P_ENOTSUP, "method %s: messages of %zu bytes: expected at most %d with shard own",
+                        v->method.s, p2pi_machine_longest(self), P2PI_OPEN_LONGEST);
+    if (traits->messages > UINT16_MAX)
+        return p2p_fail(P2P_ENOTSUP, "method %s: %zu messages in a hop: expected at most %d", v->method.s,
+                        traits->messages, UINT16_MAX);
+    if (model.data != NULL && (self->model_sync = p2pi_model_sync_new(&self->node, self->outbox, model)) == NULL)
+        return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
+    return p2pi_outbox_reserve(self->outbox, traits->messages);
+}
+
+void
+p2pi_engine_setup_discard(p2pi_machine *self)
+{
+    p2pi_engine_destroy(&self->engine);
+    p2pi_model_sync_clear(self->model_sync);
+    self->model_sync = NULL;
+}
+
+/*
+ * In a Nash game, an entry of the operator may be nonzero only at the few nodes that own it. A robust aggregator
+ * takes their values for outliers, and the game would return its start. A root therefore refuses an entry with at
+ * most this many owners in round 0: 2 f honest nodes cannot outvote f others. Returns 0, for no test, if the user
+ * allows such entries, or if a filter changes the own vector, which then shows nothing. Test:
+ * test_a_game_in_which_a_node_owns_its_entries_is_refused.
+ */
+static size_t
+few_owners(const p2pi_machine *self, const p2pi_description *v)
+{
+    const bool is_game = (p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_GAME) != 0;
+
+    return is_game && !v->allows_own_entries && self->given.filter.size == 0 ? 2 * (size_t)v->tolerate : 0;
+}
+
+/* constants: numbers of phase 0 of the agreement. *out points to `compressor`. */
+static p2p_status
+configure(const p2pi_machine *self, const p2pi_description *v, const double *constants,
+          char compressor[P2PI_SPEC_MAX], p2pi_engine_config *out)
+{
+    const size_t part = v->part > 0 ? (size_t)v->part : 0;
+    const size_t chunk = v->part == P2P_AUTO_INT ? P2PI_CHUNK_BYTES : 0;
+    const double smoothness = constants[P2PI_AGREED_UNKNOWN] == P2PI_L_UNKNOWN ? 0 : constants[P2PI_AGREED_L];
+    const unsigned random = constants[P2PI_AGREED_UNKNOWN] == P2PI_RANDOM ? P2PI_RUN_RANDOM : 0;
+    const bool trains = p2pi_plan_trains(p2pi_plan_facts(self->node.swarm, self->provider->problem) | random);
+
+    P2P_TRY(p2pi_granular_compressor(v, self->provider->problem, compressor));
+    *out = (p2pi_engine_config){
+        .rank = self->node.rank,
+        .seed = (uint64_t)v->seed,
+        .topology = self->node.layout->topology,
+        .figures = &self->node.layout->figures,
+        .problem = self->provider->problem,
+        .table = p2pi_method_row(&v->method),
+        .method = v->method.s,
+        .compressor = compressor,
+        .aggregator = v->aggregator.traits & P2P_SPEC_ROBUST ? v->aggregator.s : NULL,
+        .channel = v->channel.traits & P2P_SPEC_NOISY ? v->channel.s : NULL,
+        .batch = { (size_t)v->batch, (int)v->shuffle },
+        .noisy_rounds = trains ? (size_t)v->rounds : 0,
+        .smoothness = smoothness,
+        .convexity = -constants[P2PI_AGREED_MU],
+        .scales = p2pi_plan_constants(v, self->provider->problem, p2pi_config_facts(self)).scales,
+        .variables = p2pi_variables_precond(self->variables),
+        .weights = self->provider->weights.by_rule ? self->provider->weights.of : NULL,
+        .precond = self->provider->precond,
+        .few_owners = few_owners(self, v),
+        .gradient_factor = self->provider->weights.factor,
+        .start = p2pi_initial_model_get(self),
+        .gradient = self->setup.gradient,
+        .timed = self->gauges != NULL,
+        .paced = v->every > 0,
+        .skips_stragglers = self->node.skips_stragglers,
+        .pool = self->setup.pool,
+        .filter = self->given.filter.size > 0 ? &self->given.filter : NULL,
+        .part = part,
+        .chunk = chunk,
+        .window = P2PI_WINDOW_BYTES,
+        .threads = self->given.threads,
+    };
+    return P2P_OK;
+}
+
+/* The factors are 0 if there was no search. The caller destroys *out, also after an error. */
+static p2p_status
+make_engine(const p2pi_machine *self, const p2pi_description *v, const double *constants, p2pi_engine **out)
+{
+    char compressor[P2PI_SPEC_MAX], method[P2PI_SPEC_MAX];
+    p2pi_engine_config config;
+
+    P2P_TRY(p2pi_tolerate_protects(v, self->node.layout->topology, self->provider->problem));
+    P2P_TRY(configure(self, v, constants, compressor, &config));
+    if (v->search && constants[P2PI_AGREED_FACTORS] > 0) {
+        P2P_TRY(p2pi_factors_multiply(&config, constants + P2PI_AGREED_FACTORS, method));
+        config.method = method;
+    }
+    P2P_TRY(p2pi_engine_new(out, &config));
+    return check_idle_keys(v, p2pi_engine_traits_of(*out));
+}
+
+typedef struct {
+    const p2pi_machine *machine;
+    double constants[P2PI_AGREED_DIGEST]; /* without the factors */
+} engine_trial;
+
+/* For p2pi_advise: returns true if an engine can be made from this description, which has another method. */
+static bool
+accepts(void *user, const p2pi_description *v)
+{
+    const engine_trial *trial = user;
+    p2pi_engine *engine = NULL;
+    const p2p_status st = make_engine(trial->machine, v, trial->constants, &engine);
+
+    p2pi_engine_destroy(&engine);
+    return st == P2P_OK;
+}
+
+/*
+ * The method does not support these settings. p2pi_advise tries other methods, so that the error can name a remedy.
+ */
+static p2p_status
+refuse_method(p2pi_machine *self, const double *constants)
+{
+    engine_trial trial = { self, { 0 } };
+
+    memcpy(trial.constants, constants, P2PI_AGREED_FACTORS * sizeof *constants);
+    p2pi_engine_destroy(&self->engine);
+    p2pi_advise(self->node.swarm, p2pi_method_row(&self->node.values->method), self->provider->problem, accepts,
+                &trial);
+    return p2pi_swarm_blame(self->node.swarm, "method", P2P_ENOTSUP);
+}
+
+p2p_status
+p2pi_engine_setup_make(p2pi_machine *self, const double *constants)
+{
+    p2p_status st;
+
+    p2pi_engine_setup_discard(self);
+    if (p2pi_has_unrelated_operators(self->provider->problem))
+        P2P_TRY(p2pi_tolerate_refuse_game(self->node.values, p2pi_swarm_is_given(self->node.swarm, "method")));
+    st = make_engine(self, self->node.values, constants, &self->engine);
+    if (st != P2P_OK)
+        return st == P2P_ENOTSUP ? refuse_method(self, constants) : st;
+    if (self->given.role != NULL && p2pi_engine_traits_of(self->engine)->common)
+        self->given.role->model = p2pi_robust_model(self);
+    return fit_components(self);
+}
+
+p2p_status
+p2pi_engine_setup_try(p2pi_machine *self, double smoothness, double convexity, bool is_random)
+{
+    return p2pi_engine_setup_make(
+        self, (const double[P2PI_AGREED_DIGEST]){ smoothness, -convexity, is_random ? P2PI_RANDOM : P2PI_GIVEN });
+}
+
+/* Only the root of the tree searches. Other machines could round differently, and then find other factors. */
+p2p_status
+p2pi_engine_setup_search(const p2pi_machine *self, double *constants)
+{
+    char compressor[P2PI_SPEC_MAX];
+    p2pi_engine_config config;
+    p2pi_factors factors;
+
+    P2P_TRY(configure(self, self->node.values, constants, compressor, &config));
+    config.scales = NULL; /* the surrogate stands for the problem in z */
+    config.skips_stragglers = 0;
+    config.paced = 0; /* the surrogate does tau steps, which are as long as those of a round */
+    P2P_TRY(p2pi_search(&config, constants[P2PI_AGREED_DIAGONAL], &factors));
+    memcpy(constants + P2PI_AGREED_FACTORS, factors.of, sizeof factors.of);
+    return P2P_OK;
+}

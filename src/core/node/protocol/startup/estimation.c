@@ -1,0 +1,299 @@
+#include "core/node/protocol/startup/estimation.h"
+
+#include "core/base/fail.h"
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/node/protocol/startup/engine_setup.h"
+#include "core/node/protocol/startup/noise_test.h"
+#include "core/node/protocol/startup/initial_model.h"
+#include "core/problem/problems.h"
+#include "core/swarm/spec_families.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+/* L / mu for the guesses of a rehearsal. Its engine is discarded, so the method only has to accept them. */
+static const double GUESSED_CONDITION = 1e3;
+/* Keeps the guess of mu positive if L is 0. */
+static const double GUESSED_L_MIN = 1e-30;
+
+/* ---- the constants that the method lacks */
+
+/* The rehearsal must not call the program. It uses x_0 = 0 instead of the start of a callback problem. */
+static p2p_status
+make_test_engine(p2pi_machine *self, double smoothness, double convexity, bool is_random)
+{
+    void *zeros;
+    p2p_status st;
+
+    if (self->setup.start.data != NULL || p2pi_problem_is_built_in(self->provider->problem))
+        return p2pi_engine_setup_try(self, smoothness, convexity, is_random);
+    if ((zeros = calloc(self->node.dim, p2p_dtype_size(self->node.type))) == NULL)
+        return p2p_fail(P2P_ENOMEM, "node %u: no memory for %zu entries", self->node.rank, self->node.dim);
+    self->setup.start = (p2p_vec){ zeros, self->node.dim, self->node.type };
+    self->provider->problem->muted = 1;
+    st = p2pi_engine_setup_try(self, smoothness, convexity, is_random);
+    self->provider->problem->muted = 0;
+    self->setup.start.data = NULL;
+    free(zeros);
+    return st;
+}
+
+/* Returns the bits of the constants that the problem does not give, and that the plan allows the node to estimate. */
+static unsigned
+lacking(const p2pi_machine *self, double smoothness, double convexity)
+{
+    const unsigned known = (smoothness > 0 ? P2PI_SMOOTHNESS : 0u) | (convexity > 0 ? P2PI_CONVEXITY : 0u);
+
+    return p2pi_plan_constants(self->node.values, self->provider->problem, 0).estimable & ~known;
+}
+
+/*
+ * An estimate costs gradients, so a node estimates only the constants without which the method refuses to start. It
+ * finds them by trial: the method gets no guess, then one for L, then one for mu, then both.
+ */
+p2p_status
+p2pi_estimation_rehearse(p2pi_machine *self)
+{
+    double L, mu;
+    p2p_status st = p2p_problem_constants(self->provider->problem, &L, &mu);
+    unsigned allowed = 0;
+
+    if (st == P2P_OK)
+        allowed = lacking(self, L, mu);
+    for (unsigned guessed = 0; guessed <= allowed && st == (guessed == 0 ? P2P_OK : P2P_EINVAL); guessed++) {
+        const double smoothness = guessed & P2PI_SMOOTHNESS ? fmax(1, GUESSED_CONDITION * mu) : L;
+
+        if ((guessed & ~allowed) != 0)
+            continue;
+        st = make_test_engine(self, smoothness,
+                              guessed & P2PI_CONVEXITY ? 1 / GUESSED_CONDITION * fmax(smoothness, GUESSED_L_MIN) : mu,
+                              false);
+        self->estimate.wanted = 0;
+        if (st == P2P_OK)
+            self->estimate.wanted = guessed;
+    }
+    self->estimate.is_rehearsed = 1;
+    return st;
+}
+
+bool
+p2pi_estimation_rehearse_noise(p2pi_machine *self)
+{
+    const p2p_problem *problem = self->provider->problem;
+
+    if (!p2pi_plan_tests_noise(self->node.swarm, self->node.values, problem))
+        return false;
+    return make_test_engine(self, problem->user.smoothness, problem->user.convexity, true) == P2P_OK;
+}
+
+/*
+ * Returns the constants that need an estimate, after a rehearsal if there was none. An error of the method returns
+ * when the node makes its real engine.
+ */
+static unsigned
+find_wanted(p2pi_machine *self)
+{
+    double L, mu;
+
+    if (!self->estimate.is_rehearsed && p2p_problem_constants(self->provider->problem, &L, &mu) == P2P_OK &&
+        lacking(self, L, mu) != 0) {
+        p2pi_estimation_rehearse(self);
+        p2pi_engine_setup_discard(self);
+    }
+    return self->estimate.wanted;
+}
+
+/* ---- the variables of a robust run */
+
+/*
+ * A Hessian would not pass the filter of a program. So a node with a filter measures none.
+ * Test: a_node_with_a_filter_measures_no_hessian.
+ */
+static p2p_status
+begin_variables(p2pi_machine *self)
+{
+    const p2pi_variables_setup setup = { .problem = self->provider->problem,
+                                         .agreement = self->provider->agreement,
+                                         .weights = &self->provider->weights,
+                                         .role = self->given.role,
+                                         .is_private = self->given.filter.size > 0 && self->given.role == NULL,
+                                         .arena = self->node.arena };
+
+    P2P_TRY(p2pi_initial_model_store(self));
+    return p2pi_variables_new(&self->variables, setup, p2pi_model_transfer_start(self->model_transfer, 1));
+}
+
+/* Do the step that needs gradients, as far as the node can compute them. */
+static p2p_status
+compute_variables(const p2pi_machine *self)
+{
+    if (!p2pi_has_own_loop(self))
+        P2P_TRY(p2pi_variables_run(self->variables));
+    return p2pi_variables_advance(self->variables);
+}
+
+static p2p_status
+advance_variables(p2pi_machine *self)
+{
+    if (self->variables == NULL)
+        P2P_TRY(begin_variables(self));
+    P2P_TRY(compute_variables(self));
+    if (p2pi_provider_waits(self->provider))
+        P2P_TRY(p2pi_provider_advance(self->provider, p2pi_handshake_complete(self->handshake)));
+    P2P_TRY(p2pi_variables_advance(self->variables));
+    return compute_variables(self);
+}
+
+/*
+ * Returns true if a robust run has found its change of variables. That includes an L, so the node needs no other
+ * estimate.
+ */
+static bool
+has_variables(const p2pi_machine *self)
+{
+    return p2pi_variables_precond(self->variables) != NULL;
+}
+
+/* ---- the estimate */
+
+/*
+ * Returns the point of the next gradient that the noise test, the estimator or the variables need. No data: none.
+ * use_gradient has the same order.
+ */
+static p2p_view
+next_point(const p2pi_machine *self, uint32_t *draw)
+{
+    if (p2pi_noise_test_runs(self))
+        return p2pi_noise_test_point(self, draw);
+    if (self->estimate.running != NULL)
+        return p2pi_estimator_point(self->estimate.running, draw);
+    return self->variables != NULL ? p2pi_variables_point(self->variables, draw) : (p2p_view){ 0 };
+}
+
+static p2p_status
+use_gradient(p2pi_machine *self, p2p_view g)
+{
+    if (p2pi_noise_test_runs(self)) {
+        p2pi_noise_test_use(self, g);
+        return P2P_OK;
+    }
+    if (self->estimate.running != NULL)
+        return p2pi_estimator_use(self->estimate.running, g);
+    return p2pi_variables_use(self->variables, g);
+}
+
+static void
+conclude(p2pi_machine *self)
+{
+    if (!p2pi_estimator_result(self->estimate.running, &self->estimate.smoothness, &self->estimate.convexity))
+        self->estimate.wanted = 0;
+    p2pi_estimator_destroy(&self->estimate.running);
+}
+
+static p2p_status
+begin(p2pi_machine *self)
+{
+    p2p_status st;
+
+    P2P_TRY(p2pi_initial_model_store(self));
+    P2P_TRY(p2pi_estimator_new(&self->estimate.running, self->provider->problem,
+                               p2pi_model_transfer_start(self->model_transfer, 1)));
+    if (p2pi_has_own_loop(self))
+        return P2P_OK;
+    st = p2pi_estimator_run(self->estimate.running);
+    conclude(self);
+    return st;
+}
+
+bool
+p2pi_estimation_advance(p2pi_machine *self)
+{
+    if (self->provider->wants_variables &&
+        (!p2pi_shutdown_ok(self, advance_variables(self)) || !p2pi_variables_are_final(self->variables)))
+        return false;
+    if (!self->estimate.has_begun && !has_variables(self)) {
+        self->estimate.has_begun = 1;
+        if (find_wanted(self) != 0 && !p2pi_shutdown_ok(self, begin(self)))
+            return false;
+    }
+    return self->estimate.running == NULL;
+}
+
+bool
+p2pi_estimation_is_ready(const p2pi_machine *self)
+{
+    return self->node.phase == P2PI_OPENING && self->estimate.awaited == 0 &&
+           next_point(self, &(uint32_t){ 0 }).data != NULL;
+}
+
+void
+p2pi_estimation_ask(p2pi_machine *self)
+{
+    self->run.point = next_point(self, &self->run.draw);
+    self->estimate.awaited = self->provider->problem->layer_count;
+}
+
+/* The points have overwritten x_0 of the own loop, and the last one has restored it. */
+bool
+p2pi_estimation_gradient(p2pi_machine *self, size_t layer)
+{
+    uint32_t draw;
+
+    if (self->node.phase != P2PI_OPENING || self->estimate.awaited == 0 ||
+        (layer != P2P_ALL_LAYERS && --self->estimate.awaited > 0))
+        return false;
+    self->estimate.awaited = 0;
+    if (!p2pi_shutdown_ok(self, use_gradient(self, p2p_view_of(self->setup.gradient))) ||
+        next_point(self, &draw).data != NULL)
+        return false;
+    if (self->estimate.running != NULL)
+        conclude(self);
+    return true;
+}
+
+/* ---- the agreement */
+
+double
+p2pi_estimation_fill(const p2pi_machine *self, double *smoothness, double *convexity)
+{
+    const unsigned wanted = self->estimate.wanted;
+
+    if (has_variables(self)) {
+        *smoothness = p2pi_variables_smoothness(self->variables);
+        *convexity = 0;
+        return P2PI_ESTIMATED;
+    }
+    if (wanted & P2PI_SMOOTHNESS)
+        *smoothness = self->estimate.smoothness;
+    if (wanted & P2PI_CONVEXITY)
+        *convexity = self->estimate.convexity;
+    if (!(wanted & P2PI_SMOOTHNESS) && !(*smoothness > 0))
+        return P2PI_L_UNKNOWN;
+    return wanted != 0 ? P2PI_ESTIMATED : P2PI_GIVEN;
+}
+
+/* The root of the tree may know the constants of its own data. */
+void
+p2pi_estimation_log(const p2pi_machine *self, const double *agreed, int level)
+{
+    const unsigned wanted = self->estimate.wanted;
+    const char *method = p2pi_method_row(&self->node.values->method)->entry.name;
+
+    if (self->variables != NULL && !has_variables(self))
+        p2pi_node_log(&self->node, level,
+                      "too few nodes measured a Hessian at the initial point, so the variables must be similarly "
+                      "scaled, and an attacker can move the model far in flat directions");
+    if (has_variables(self))
+        p2pi_node_log(&self->node, P2P_LOG_NOTICE, "the method is preconditioned with the Hessians, with L = %.3g",
+                      agreed[P2PI_AGREED_L]);
+    else if (wanted == P2PI_SMOOTHNESS)
+        p2pi_node_log(&self->node, level,
+                      "method \"%s\" uses the estimate L = %.3g, because the problem does not provide L; set a "
+                      "smaller step if the run diverges",
+                      method, agreed[P2PI_AGREED_L]);
+    else if (wanted != 0 || agreed[P2PI_AGREED_UNKNOWN] == P2PI_ESTIMATED)
+        p2pi_node_log(&self->node, level,
+                      "method \"%s\" uses L = %.3g and mu = %.3g, which include estimates; set step or mu if the run "
+                      "diverges or is slow",
+                      method, agreed[P2PI_AGREED_L], -agreed[P2PI_AGREED_MU]);
+}

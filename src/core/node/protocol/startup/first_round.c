@@ -1,0 +1,118 @@
+#include "core/node/protocol/startup/first_round.h"
+
+#include "core/aggregate/aggregator_family.h"
+#include "core/base/assertion.h"
+#include "core/node/protocol/recovery/edge_events.h"
+#include "core/node/protocol/shutdown/node_verdict.h"
+#include "core/node/protocol/monitoring/recording.h"
+#include "core/node/protocol/recovery/rejoin.h"
+#include "core/node/protocol/rounds/rounds.h"
+#include "core/node/protocol/continuous/service.h"
+#include "core/swarm/granularity.h"
+
+#include <math.h>
+
+static void
+log_granularity(const p2pi_machine *self, int level)
+{
+    const char *why = p2pi_granularity_idle(self->node.values, self->provider->problem);
+
+    if (why != NULL)
+        p2pi_node_log(&self->node, level, "granularity %s has no effect, because %s",
+                      self->node.values->granularity.s, why);
+}
+
+/* This is no error, because the spectrum of the mixing matrix still determines automatic parameters. */
+static void
+log_mixing(const p2pi_machine *self, int level)
+{
+    const p2pi_description *v = self->node.values;
+
+    if ((v->mixing.traits & P2P_SPEC_SETS_WEIGHTS) && !p2pi_aggregator_is_weighted(v->aggregator.s))
+        p2pi_node_log(&self->node, level,
+                      "aggregator %s ignores the weights of mixing %s; clipped-gossip, cs-plus, gts and ios use them",
+                      v->aggregator.s, v->mixing.s);
+}
+
+/* A neighbour that has ended or is quarantined keeps its state. */
+static void
+open_edge(p2pi_machine *self, size_t i, bool joining)
+{
+    p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_EXPECTED);
+    if (!joining && p2pi_quorum_includes(&self->node, i))
+        p2pi_members_set(self->members, i, P2PI_LIVE);
+    if (!joining)
+        return;
+    p2pi_engine_drop(self->engine, i);
+    if (self->node.edges[i].state == P2PI_ABSENT)
+        p2pi_members_explain(self->members, i, "not yet joined");
+}
+
+/* The edge is dropped like one that fails, so that the other nodes learn of it. */
+static void
+begin_without(p2pi_machine *self, size_t i, const char *why)
+{
+    const bool banned = self->node.edges[i].state == P2PI_QUARANTINED;
+
+    p2pi_members_set(self->members, i, P2PI_LIVE);
+    p2pi_edge_events_apply(self, i,
+                       p2pi_because(P2PI_CLOSED, "%s", why[0] != '\0' ? why : "its handshake is incomplete"));
+    if (banned)
+        p2pi_members_set(self->members, i, P2PI_QUARANTINED);
+}
+
+static void
+open_edges(p2pi_machine *self, bool joining)
+{
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        open_edge(self, i, joining);
+    if (!isnan(self->node.graph.changed_at))
+        p2pi_edge_events_graph(self);
+    for (size_t i = 0; i < self->node.near.degree && !joining; i++)
+        if (p2pi_joins_later(&self->node, i))
+            begin_without(self, i, "the swarm started without it, as min-nodes allows");
+        else if (p2pi_checkpoints_lacks(self->checkpoints, i))
+            begin_without(self, i, "it had failed when the checkpoint was written");
+        else if (!p2pi_takes_part(&self->node, i))
+            begin_without(self, i, self->node.edges[i].why);
+        else if (self->node.skips_stragglers && self->resumed.round > 0)
+            p2pi_rejoin_resume(self, i);
+}
+
+/* The first warning of the method is equal at all nodes, so only the root of the tree logs it as a warning. */
+void
+p2pi_first_round_begin(p2pi_machine *self, bool joining)
+{
+    p2pi_node_state *node = &self->node;
+    const int level = p2pi_tree_is_root(node) ? P2P_LOG_WARNING : P2P_LOG_NOTICE;
+
+    P2PI_ASSERT(p2pi_members_live(self->members) == 0);
+    p2pi_node_enter(node, P2PI_RUNNING);
+    self->run.waits_since = node->now;
+    if (!self->is_from_state)
+        p2pi_node_log(node, P2P_LOG_NOTICE, joining ? "joining a swarm that is already running" : "the rounds begin");
+    if (!p2pi_carries_messages(node))
+        p2pi_node_log(node, P2P_LOG_NOTICE, "parameters: %s", p2pi_engine_parameters(self->engine));
+    p2pi_recording_warning(self, level);
+    log_granularity(self, level);
+    log_mixing(self, level);
+    if (self->model_sync != NULL && node->near.degree < 3 * node->tolerated)
+        p2pi_node_log(node, P2P_LOG_WARNING,
+                      "a node that equivocates can drive %zu servers apart: use %zu nodes, or topology star",
+                      node->near.degree + 1, 3 * node->tolerated + 1);
+    if (joining && !p2pi_service_has_one_member(self))
+        p2pi_absences_join(p2pi_link_state_absences(self->link_state), node,
+                           self->resumed.round > 0 ? node->round : self->absent_from);
+    if (joining)
+        p2pi_optimality_join(self->optimality);
+    if (self->stalls != NULL)
+        p2pi_stalls_start(self->stalls);
+    p2pi_verdict_start(self);
+    open_edges(self, joining);
+    p2pi_edge_events_weights(self);
+    p2pi_rounds_provide_buffers(self);
+    for (size_t i = 0; joining && i < node->near.degree; i++)
+        if (p2pi_handshake_is_done(self->handshake, i))
+            p2pi_members_invite(self->members, i);
+    p2pi_health_record_round(self->health_record);
+}

@@ -1,0 +1,157 @@
+#include "core/node/protocol/startup/initial_model.h"
+
+#include "core/base/fail.h"
+#include "core/node/agreement/tree_reduce.h"
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/node/protocol/continuous/service.h"
+#include "core/problem/problems.h"
+#include "core/swarm/spec_families.h"
+
+bool
+p2pi_initial_model_is_own(const p2pi_machine *self)
+{
+    return (p2pi_method_row(&self->node.values->method)->traits & P2P_METHOD_CONSENSUS) != 0;
+}
+
+/* x_0 is stored, because the callback of a program may return another one at each call. */
+p2p_status
+p2pi_initial_model_store(p2pi_machine *self)
+{
+    const p2p_view saved = p2pi_service_model(self);
+    p2p_problem *problem = self->provider->problem;
+    p2p_vec x;
+
+    if (self->setup.start.data != NULL && self->node.start != NULL)
+        return p2p_fail(P2P_EINVAL,
+                        "node: config.own and config.table->start are both set: expected x_0 in config.own");
+    if (self->setup.start.data != NULL) {
+        if (saved.data != NULL)
+            p2p_vec_convert(self->setup.start, saved);
+        p2pi_model_transfer_borrow(self->model_transfer, self->setup.start);
+        return P2P_OK;
+    }
+    if ((x = p2pi_model_transfer_own(self->model_transfer)).data == NULL)
+        return p2pi_fail_memory("node", x.dim * p2p_dtype_size(x.type));
+    if (saved.data != NULL) {
+        p2p_vec_convert(x, saved);
+        return P2P_OK;
+    }
+    if (self->node.start != NULL)
+        return p2pi_provider_trained_point(self->provider, x);
+    return p2pi_problem_start_in(problem, p2pi_plan_constants(self->node.values, problem, 0).scales, x);
+}
+
+/* A built-in problem has the same x_0 at all nodes, unless a trained model gives it. */
+static bool
+may_differ(const p2pi_machine *self)
+{
+    return self->provider->problem->vt == NULL || self->setup.start.data != NULL || self->node.start != NULL;
+}
+
+/*
+ * The agreement takes maxima. A node adds the digest d of its x_0 and also -d, so the results are opposite numbers
+ * only if all digests are equal. Otherwise the nodes fetch a common x_0 (p2pi_initial_model_is_known). With Byzantine
+ * nodes, digests prove nothing. A node whose x_0 may differ then adds 1 and 0, which asks for a median.
+ */
+p2p_status
+p2pi_initial_model_add_digest(p2pi_machine *self, p2pi_numbers *own)
+{
+    double *digests = own->values + P2PI_AGREED_DIGEST;
+    const bool robust = self->node.tolerated > 0;
+
+    own->count = P2PI_AGREED_DIGEST + 2;
+    digests[0] = digests[1] = 0;
+    if (p2pi_initial_model_is_own(self) || (!robust && !may_differ(self)))
+        return P2P_OK;
+    P2P_TRY(p2pi_initial_model_store(self));
+    digests[0] = robust ? may_differ(self) : p2pi_model_transfer_digest(self->model_transfer);
+    digests[1] = robust ? 0 : -digests[0];
+    return P2P_OK;
+}
+
+/* ---- the transfer */
+
+p2p_view
+p2pi_initial_model_get(const p2pi_machine *self)
+{
+    const p2p_view stored = p2pi_model_transfer_start(self->model_transfer, 1);
+
+    return stored.data != NULL ? p2pi_model_transfer_start(self->model_transfer, p2pi_initial_model_is_own(self))
+                               : p2p_view_of(self->setup.start);
+}
+
+/*
+ * Returns true if a node that joins needs no model from this one, because it will copy the common state. The root of
+ * a star copies no common state, so it needs the model of a worker.
+ */
+static bool
+gives_common_state(const p2pi_machine *self)
+{
+    const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
+
+    return traits->ignores_start && (traits->repeats || self->node.rank == 0);
+}
+
+void
+p2pi_initial_model_serve(p2pi_machine *self)
+{
+    if (self->node.lacks_model || !p2pi_model_transfer_is_asked(self->model_transfer)) /* x may cost a pass */
+        return;
+    if (self->node.phase != P2PI_RUNNING)
+        p2pi_model_transfer_serve(self->model_transfer, (p2p_view){ 0 });
+    else if (gives_common_state(self))
+        p2pi_model_transfer_serve_kept(self->model_transfer);
+    else
+        p2pi_model_transfer_serve(self->model_transfer, p2pi_engine_iterate(self->engine));
+}
+
+/*
+ * Some methods change each part of the iterate when they send it. A node that joins during a round would then get old
+ * and new layers. Returns true if the iterate may be such a mixture. The iterate is whole between two rounds, and
+ * until the program has reported a layer. Test: a_node_that_joins_gets_the_model_of_one_round.
+ */
+static bool
+may_be_mixed(const p2pi_machine *self)
+{
+    if (self->node.phase != P2PI_RUNNING || !p2pi_engine_traits_of(self->engine)->divided)
+        return false;
+    return !gives_common_state(self) && self->run.activity >= P2PI_COMPUTING && self->run.point.data == NULL;
+}
+
+void
+p2pi_initial_model_reply(p2pi_machine *self, size_t i)
+{
+    if (may_be_mixed(self))
+        p2pi_model_transfer_defer(self->model_transfer, i);
+    else
+        p2pi_initial_model_serve(self);
+}
+
+/* The root of the tree sends its x_0 even if only other nodes have a trained one. */
+static p2p_status
+fetch_common(p2pi_machine *self)
+{
+    if (p2pi_model_transfer_start(self->model_transfer, 1).data == NULL) {
+        P2P_TRY(p2pi_initial_model_store(self));
+        if (p2pi_tree_is_root(&self->node))
+            p2pi_node_log(&self->node, P2P_LOG_WARNING,
+                          "other nodes have an initial model, but only this node's x_0 is used");
+    }
+    return p2pi_model_transfer_fetch(self->model_transfer, P2PI_NOBODY, p2pi_initial_model_is_own(self));
+}
+
+bool
+p2pi_initial_model_is_known(p2pi_machine *self)
+{
+    const double *digests = p2pi_start_values_results(self->start_values)->agreed[0].values + P2PI_AGREED_DIGEST;
+    bool known;
+
+    if (self->node.phase == P2PI_AGREEING && digests[0] != -digests[1] && !p2pi_shutdown_ok(self, fetch_common(self)))
+        return false;
+    known = p2pi_model_transfer_choose(self->model_transfer);
+    p2pi_initial_model_serve(self);
+    for (size_t i = 0; !known && i < self->node.near.degree; i++)
+        if (p2pi_handshake_is_done(self->handshake, i))
+            p2pi_model_transfer_request(self->model_transfer, i);
+    return known;
+}

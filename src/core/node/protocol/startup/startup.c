@@ -1,0 +1,647 @@
+#include "core/node/protocol/startup/startup.h"
+
+#include "core/aggregate/aggregator_family.h"
+#include "core/base/fail.h"
+#include "core/base/spec.h"
+#include "core/node/byzantine/steepness.h"
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/node/protocol/startup/engine_setup.h"
+#include "core/node/protocol/startup/estimation.h"
+#include "core/node/protocol/recovery/dual_retention.h"
+#include "core/node/protocol/shutdown/node_verdict.h"
+#include "core/node/protocol/startup/noise_test.h"
+#include "core/node/protocol/startup/first_round.h"
+#include "core/node/protocol/monitoring/recording.h"
+#include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/startup/initial_model.h"
+#include "core/problem/problems.h"
+#include "core/swarm/graph_advice.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <string.h>
+
+/* A node that joins gives no warning if its L exceeds the agreed one by at most this factor. Tuned. */
+static const double EQUAL_L_FACTOR = 1.01;
+/* A site that keeps less than this share of its weight logs a warning instead of a notice. */
+static const double WARNED_WEIGHT = 0.5;
+/* Seconds after its start for which a program that joins waits for all handshakes. Tuned. */
+enum { HANDSHAKE_SECONDS = 1 };
+
+/*
+ * Factor by which the L of a node may exceed the L of its step size. Gradient descent with the step size 1/L is
+ * stable below the factor 2. The margin is tuned.
+ */
+static const double stable_excess = 1.5;
+/* Numbers that p2pi_checkpoints_propose adds to those of the method. */
+enum { CHECKPOINT_NUMBERS = 2 };
+
+/* ---- the numbers of this node */
+
+typedef struct {
+    double smoothness, convexity, diagonal;
+} curvature;
+
+/*
+ * The steps follow the gradients of minibatches, which are steeper than that of all samples. With scales, the mu that
+ * follows from the penalty is far too small, so it counts as unknown.
+ */
+static p2p_status
+curvature_of(const p2pi_machine *self, curvature *out)
+{
+    p2p_problem *problem = self->provider->problem;
+    const p2pi_planned_constants planned = p2pi_plan_constants(self->node.values, problem, p2pi_config_facts(self));
+
+    *out = (curvature){ 0 };
+    if (planned.are_ignored)
+        return P2P_OK;
+    if (planned.scales != NULL) {
+        P2P_TRY(p2pi_problem_scaled_constants(problem, planned.scales, &out->smoothness, &out->diagonal));
+    } else {
+        P2P_TRY(p2p_problem_constants(problem, &out->smoothness, &out->convexity));
+        out->diagonal = p2pi_problem_diagonal(problem);
+    }
+    P2P_TRY(
+        p2pi_problem_batch_smoothness(problem, (size_t)self->node.values->batch, planned.scales, &out->smoothness));
+    out->smoothness *= self->provider->weights.factor;
+    out->convexity *= self->provider->weights.factor;
+    out->diagonal *= self->provider->weights.factor;
+    return P2P_OK;
+}
+
+/* A node refuses the checkpoints of other data only now, so that its bye tells the other nodes the reason. */
+static p2p_status
+own_constants(p2pi_machine *self, p2pi_numbers *out)
+{
+    curvature c = { 0 };
+    double unknown;
+    p2p_status st = p2pi_provider_bind(self->provider, self->checkpoints);
+
+    if (st == P2P_OK)
+        st = curvature_of(self, &c);
+    unknown = p2pi_estimation_fill(self, &c.smoothness, &c.convexity);
+    *out = (p2pi_numbers){ P2PI_AGREED_DIGEST,
+                           { c.smoothness, -c.convexity, self->noise.is_found ? P2PI_RANDOM : unknown } };
+    out->values[P2PI_AGREED_DIAGONAL] = c.diagonal;
+    out->values[P2PI_AGREED_RUN] = self->node.run.number;
+    if (st == P2P_OK && (!isfinite(c.smoothness) || !isfinite(c.convexity)))
+        return p2p_fail(P2P_EDIVERGED, "node %u: the problem's constants are L = %g, mu = %g", self->node.rank,
+                        c.smoothness, c.convexity);
+    P2P_TRY(st);
+    return p2pi_initial_model_add_digest(self, out);
+}
+
+/*
+ * A common model needs one step size, which may be too large for this site. The site then scales its gradient down
+ * (steepness.h). A game is left out, because a factor of one operator would change its solution.
+ */
+static p2p_status
+limit_steepness(p2pi_machine *self, double confirmed_smoothness)
+{
+    curvature c;
+
+    if (!p2pi_aggregator_is_for_gradients(self->node.values->aggregator.s) ||
+        (self->provider->problem->flags & P2P_PROBLEM_GAME))
+        return P2P_OK;
+    P2P_TRY(curvature_of(self, &c));
+    p2pi_estimation_fill(self, &c.smoothness, &c.convexity);
+    const double step = p2pi_engine_options(self->engine)->step;
+    const double factor = p2pi_steepness_factor(c.smoothness, confirmed_smoothness, step);
+
+    if (factor == 1 || p2p_is_auto(step)) /* a step size that is still automatic does not follow L */
+        return P2P_OK;
+    p2pi_engine_weigh_gradients(self->engine, factor);
+    p2pi_node_log(
+        &self->node, factor < WARNED_WEIGHT ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+        "this site's loss is too steep for the common step size, so it scales down its gradient and keeps %.3g %% of "
+        "its weight; check the units of its columns, or use a step size that is %.3g times smaller",
+        100 * factor, 1 / factor);
+    return P2P_OK;
+}
+
+/*
+ * With a robust aggregator, the agreed L can be smaller than that of this node. A node with its own model would then
+ * diverge, so it takes shorter steps. A common model needs equal step sizes. Test: a_steep_node_takes_shorter_steps.
+ */
+static p2p_status
+make_stable_engine(p2pi_machine *self)
+{
+    p2pi_numbers constants = p2pi_start_values_results(self->start_values)->agreed[0];
+    curvature c;
+
+    P2P_TRY(p2pi_engine_setup_make(self, constants.values));
+    if (self->node.tolerated == 0)
+        return P2P_OK;
+    if (p2pi_engine_traits_of(self->engine)->common)
+        return limit_steepness(self, constants.values[P2PI_AGREED_L]);
+    P2P_TRY(curvature_of(self, &c));
+    if (c.smoothness <= stable_excess * constants.values[P2PI_AGREED_L])
+        return P2P_OK;
+    p2pi_node_log(
+        &self->node, P2P_LOG_NOTICE,
+        "this node keeps its L = %.3g, because only %.3g is confirmed; an automatic step size then gives its "
+        "data less weight",
+        c.smoothness, constants.values[P2PI_AGREED_L]);
+    constants.values[P2PI_AGREED_L] = c.smoothness;
+    return p2pi_engine_setup_make(self, constants.values);
+}
+
+/*
+ * Returns true if the swarm resumes from the newest state of any node, instead of a round that all nodes have. A
+ * program usually has only one state, so the nodes cannot go back to a common round. A robust swarm trusts no claim.
+ */
+static bool
+prefers_newest(const p2pi_machine *self)
+{
+    return p2pi_has_own_loop(self) && self->node.tolerated == 0 && !self->node.skips_stragglers;
+}
+
+/* Make the engine with the agreed constants, and get the numbers for the second phase. */
+static p2p_status
+own_numbers(p2pi_machine *self, p2pi_numbers *out)
+{
+    const char *method = self->node.values->method.s;
+    const p2pi_engine_traits *traits;
+    double *const *values;
+
+    self->noise.is_found =
+        p2pi_start_values_results(self->start_values)->agreed[0].values[P2PI_AGREED_UNKNOWN] == P2PI_RANDOM;
+    P2P_TRY(make_stable_engine(self));
+    P2P_TRY(p2pi_verdict_prepare(self));
+    if ((out->count = p2pi_engine_agreement(self->engine, &values)) > P2PI_AGREE_MAX - CHECKPOINT_NUMBERS)
+        return p2p_fail(P2P_ENOTSUP, "method %s: agrees on %zu numbers: at most %d", method, out->count,
+                        P2PI_AGREE_MAX - CHECKPOINT_NUMBERS);
+    for (size_t i = 0; i < out->count; i++)
+        if (!isfinite(out->values[i] = *values[i]))
+            return p2p_fail(P2P_EDIVERGED, "node %u: method %s: a number to agree on is not finite", self->node.rank,
+                            method);
+    p2pi_checkpoints_propose(self->checkpoints, prefers_newest(self), out);
+    traits = p2pi_engine_traits_of(self->engine);
+    return p2pi_inbox_reserve(self->inbox, traits->messages);
+}
+
+/* ---- beginning */
+
+/* Replace the numbers that the method has proposed (p2p_agree_max) by the results of the swarm. */
+static void
+use_agreed_numbers(p2pi_machine *self)
+{
+    double *const *values;
+    const size_t count = p2pi_engine_agreement(self->engine, &values);
+
+    for (size_t i = 0; i < count; i++)
+        *values[i] = p2pi_start_values_results(self->start_values)->agreed[1].values[i];
+}
+
+/*
+ * An old model would set the neighbours back, or the whole swarm if this node is the root of a star. The method
+ * therefore starts again from a newer model of the swarm, unless only the checkpoint has the model of this node.
+ * The checkpoint is loaded in each case, because it also has the kept data and the traffic. *has_state says whether
+ * the engine continues from it.
+ */
+static p2p_status
+load_checkpoint(p2pi_machine *self, uint32_t round, int joining, bool *has_state)
+{
+    P2P_TRY(p2pi_recording_load(self, round));
+    if (!joining || p2pi_model_transfer_round(self->model_transfer) <= round || p2pi_initial_model_is_own(self) ||
+        p2pi_engine_personal(self->engine).data != NULL) {
+        p2pi_node_log(&self->node, P2P_LOG_NOTICE,
+                      joining ? "continuing from the saved state after round %u" : "resuming from round %u", round);
+        *has_state = true;
+        return P2P_OK;
+    }
+    p2pi_node_log(&self->node, P2P_LOG_NOTICE,
+                  "adopting the swarm's model, which is newer than the saved state after round %u", round);
+    P2P_TRY(make_stable_engine(self));
+    use_agreed_numbers(self);
+    return P2P_OK;
+}
+
+/*
+ * The models of roots differ until all their edges are restored. Each end names a round after the later one of the
+ * two nodes. A program that joins therefore begins one round ahead of its neighbours, so that all edges get the same
+ * round. With other methods it begins in the round of its model, so that the next node that joins sees the age of
+ * this model. So does any node with dual vectors. Two such neighbours would else count from round 0, and soon release
+ * their vectors. Test: a_node_that_joins_begins_in_the_round_of_its_model.
+ */
+static uint32_t
+first_round(const p2pi_machine *self, uint32_t model)
+{
+    const uint32_t last = (uint32_t)self->node.values->rounds - 1;
+    const bool follows_model = p2pi_has_own_loop(self) || p2pi_engine_traits_of(self->engine)->holds;
+
+    if (self->node.is_founded) /* no epoch begins in round 0 */
+        return 1;
+    if (!follows_model || model < self->node.round || model >= last)
+        return self->node.round;
+    return model + (p2pi_engine_traits_of(self->engine)->repeats != 0);
+}
+
+static void
+log_graph_advice(const p2pi_machine *self, int level)
+{
+    const p2p_swarm *swarm = self->node.swarm;
+    const p2pi_graph_advice advice = p2pi_graph_advice_of(swarm, swarm->layout->topology, self->plan.facts);
+
+    if (advice.text[0] != '\0')
+        p2pi_node_log(&self->node, level, "%s", advice.text);
+}
+
+static void
+log_plan(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+    const p2p_entry *named = node->swarm->values.method.row, *method = node->values->method.row;
+    const int level = p2pi_tree_is_root(node) ? P2P_LOG_WARNING : P2P_LOG_NOTICE;
+
+    if (method != named && p2pi_swarm_is_given(node->swarm, "method"))
+        p2pi_node_log(node, level, "the problem is a variational inequality, so method \"%s\" runs as \"%s\"",
+                      named->name, method->name);
+    if (!p2pi_carries_messages(node))
+        p2pi_node_log(node, P2P_LOG_NOTICE, "%s", p2pi_plan_text(&self->plan, node->values).s);
+    if (!p2pi_carries_messages(node) && !p2pi_swarm_is_given(node->swarm, "method"))
+        log_graph_advice(self, level);
+    p2pi_estimation_log(self, p2pi_start_values_results(self->start_values)->agreed[0].values, level);
+}
+
+/* joining: 1 if the swarm may be in its rounds already. round: of the checkpoint to resume from, or 0. */
+static p2p_status
+begin(p2pi_machine *self, int joining, uint32_t round)
+{
+    bool has_state = false;
+
+    use_agreed_numbers(self);
+    if (self->node.skips_stragglers && round > 0) /* the rounds of the nodes need not be equal */
+        round = p2pi_checkpoints_newest(self->checkpoints);
+    if (round > 0 && !p2pi_checkpoints_has(self->checkpoints, round)) {
+        p2pi_node_log(&self->node, P2P_LOG_WARNING,
+                      "another node is resuming from round %u, for which this node has no checkpoint", round);
+        round = p2pi_checkpoints_newest(self->checkpoints);
+        joining = 1;
+    }
+    if (round > 0)
+        P2P_TRY(load_checkpoint(self, round, joining, &has_state));
+    if (joining) {
+        self->node.round = first_round(self, p2pi_model_transfer_round(self->model_transfer));
+        p2pi_termination_start(&self->termination);
+        p2pi_optimality_reset(self->optimality);
+    }
+    if (joining && !has_state) {
+        p2pi_dual_retention_join(self);
+        self->node.lacks_model = p2pi_model_transfer_is_left_out(self->model_transfer) &&
+                                 p2pi_engine_traits_of(self->engine)->common_bytes > 0;
+    }
+    p2pi_model_transfer_clear(self->model_transfer);
+    P2P_TRY(p2pi_service_found(self));
+    log_plan(self);
+    p2pi_first_round_begin(self, joining);
+    p2pi_initial_model_serve(self);
+    return P2P_OK;
+}
+
+/*
+ * Pass the maxima of the subtree up the tree. The root gets the totals, and sends them down as the result. With the
+ * key `search`, it first searches the factors of the automatic parameters. It does not do so for an estimated L,
+ * because larger steps would use up the safety margin of the estimate.
+ */
+static p2p_status
+report_numbers(p2pi_machine *self)
+{
+    const bool searches = self->node.values->search && p2pi_start_values_results(self->start_values)->phases == 0;
+    p2pi_numbers total = { 0 };
+
+    P2P_TRY(p2pi_start_values_report(self->start_values, &total));
+    if (total.count == 0)
+        return P2P_OK;
+    if (searches && total.values[P2PI_AGREED_UNKNOWN] != P2PI_ESTIMATED)
+        P2P_TRY(p2pi_engine_setup_search(self, total.values));
+    p2pi_start_values_conclude(self->start_values, &total);
+    return P2P_OK;
+}
+
+static p2p_status
+propose(p2pi_machine *self, p2p_status (*numbers_of)(p2pi_machine *, p2pi_numbers *))
+{
+    p2pi_numbers own;
+
+    P2P_TRY(numbers_of(self, &own));
+    p2pi_start_values_propose(self->start_values, &own);
+    return report_numbers(self);
+}
+
+static p2p_status
+open_agreement(p2pi_machine *self)
+{
+    p2pi_node_enter(&self->node, P2PI_AGREEING);
+    for (size_t i = 0; i < self->node.near.degree; i++)
+        p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_EXPECTED);
+    return propose(self, own_constants);
+}
+
+/* An own loop asks for the model even if it has a checkpoint. i may be P2PI_NOBODY. */
+static p2p_status
+prepare_join(p2pi_machine *self, size_t i)
+{
+    const bool has_state = p2pi_checkpoints_newest(self->checkpoints) > 0 && !p2pi_has_own_loop(self);
+    p2pi_numbers own;
+
+    p2pi_node_enter(&self->node, P2PI_JOINING);
+    p2pi_engine_setup_discard(self);
+    p2pi_model_transfer_clear(self->model_transfer);
+    P2P_TRY(own_constants(self, &own));
+    P2P_TRY(p2pi_start_values_join(self->start_values, 0, &own));
+    if (has_state)
+        return P2P_OK;
+    P2P_TRY(p2pi_initial_model_store(self));
+    if (i == P2PI_NOBODY)
+        return P2P_OK;
+    return p2pi_model_transfer_fetch(self->model_transfer, i, p2pi_initial_model_is_own(self));
+}
+
+/*
+ * A node without a checkpoint, or a program whose state is older than that of another node, joins like a node that
+ * returns. Its neighbours must not wait.
+ */
+static p2p_status
+begin_or_join(p2pi_machine *self)
+{
+    const p2pi_numbers *agreed = &p2pi_start_values_results(self->start_values)->agreed[1];
+    const uint32_t own = p2pi_checkpoints_newest(self->checkpoints);
+    uint32_t round;
+
+    P2P_TRY(p2pi_checkpoints_choose(self->checkpoints, self->node.rank, agreed, &round));
+    if (round <= own || (own > 0 && !prefers_newest(self)))
+        return begin(self, 0, round);
+    self->has_lost_state = own == 0;
+    if (self->has_lost_state)
+        p2pi_node_log(&self->node, P2P_LOG_WARNING,
+                      "this node has no checkpoint, so it takes the model of round %u from the others", round);
+    else
+        p2pi_node_log(&self->node, P2P_LOG_WARNING,
+                      "this node's saved state covers %u rounds, so it takes the model of a node that completed %u",
+                      own, round);
+    P2P_TRY(prepare_join(self, 0));
+    p2pi_model_transfer_ask_all(self->model_transfer);
+    for (size_t i = 0; i < self->node.near.degree; i++) {
+        if (self->node.edges[i].state == P2PI_ABSENT) /* the invitation carries this reason */
+            p2pi_members_explain(self->members, i, "not yet joined");
+        p2pi_members_invite(self->members, i);
+    }
+    return P2P_OK;
+}
+
+/* Sets *depends to 1 if the method has other parameters with this L than with the agreed one. */
+static p2p_status
+depends_on_smoothness(p2pi_machine *self, double smoothness, int *depends)
+{
+    p2pi_numbers constants = p2pi_start_values_results(self->start_values)->agreed[0];
+    char agreed[P2PI_SPEC_MAX];
+
+    P2P_TRY(p2pi_engine_setup_make(self, constants.values));
+    snprintf(agreed, sizeof agreed, "%s", p2pi_engine_parameters(self->engine));
+    constants.values[P2PI_AGREED_L] = smoothness;
+    P2P_TRY(p2pi_engine_setup_make(self, constants.values));
+    *depends = strcmp(agreed, p2pi_engine_parameters(self->engine)) != 0;
+    return P2P_OK;
+}
+
+/*
+ * Automatic step sizes follow from the largest L of the nodes that began. A larger one could drive all nodes apart.
+ * Test: a_table_that_is_too_steep_is_refused_before_the_node_leaves.
+ */
+static p2p_status
+check_smoothness(p2pi_machine *self)
+{
+    const double *agreed = p2pi_start_values_results(self->start_values)->agreed[0].values;
+    curvature c;
+    int depends = 0;
+
+    P2P_TRY(curvature_of(self, &c));
+    if (self->node.tolerated > 0 || agreed[P2PI_AGREED_UNKNOWN] > 0 ||
+        c.smoothness <= EQUAL_L_FACTOR * agreed[P2PI_AGREED_L])
+        return P2P_OK;
+    P2P_TRY(depends_on_smoothness(self, c.smoothness, &depends));
+    if (!depends)
+        return P2P_OK;
+    p2p_fail(P2P_EREFUSED,
+             "this node's data have L = %.3g, but the automatic step size was chosen for L = %.3g and may be too "
+             "large; restart the swarm with this node%s, or set step",
+             c.smoothness, agreed[P2PI_AGREED_L], self->node.founds_once ? " and a new name" : "");
+    if (c.smoothness > stable_excess * agreed[P2PI_AGREED_L])
+        return p2pi_fail_context(P2P_EREFUSED, "node %u cannot join", self->node.rank);
+    p2pi_node_log(&self->node, P2P_LOG_WARNING, "%s", p2p_last_error());
+    return P2P_OK;
+}
+
+/*
+ * The end of a join. prepare_join has taken phase 0 of the start values from the welcomes, and this function takes
+ * phase 1. The node has missed the agreement on a checkpoint, so it offers its own newest one to begin().
+ *
+ * Only the neighbours know the earlier rounds of a site that has lost its checkpoint, and their first welcomes have
+ * preceded the loading of these counts. The site would count as absent so far, so it asks for new welcomes. Test: "the
+ * rounds of a site count although it has lost its checkpoint".
+ */
+static p2p_status
+join(p2pi_machine *self)
+{
+    p2pi_numbers own;
+
+    P2P_TRY(check_smoothness(self));
+    P2P_TRY(own_numbers(self, &own));
+    P2P_TRY(p2pi_start_values_join(self->start_values, 1, &own));
+    for (size_t i = 0; self->has_lost_state && i < self->node.near.degree; i++)
+        p2pi_handshake_probe(self->handshake, i);
+    return begin(self, 1, p2pi_checkpoints_newest(self->checkpoints));
+}
+
+/* The pooling of the columns makes the problem, and its constants may need an estimate. */
+static bool
+has_final_problem(p2pi_machine *self)
+{
+    return self->provider->problem != NULL && p2pi_shutdown_ok(self, p2pi_engine_setup_method(self)) &&
+           p2pi_estimation_advance(self) && !p2pi_noise_test_runs(self);
+}
+
+/* A node can rejoin a swarm that has removed a member. If no neighbour is in its rounds, it would wait in vain. */
+static p2p_status
+check_members(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (node->layout->removed == SIZE_MAX || p2pi_quorum_allows_latecomers(node))
+        return P2P_OK;
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (!p2pi_is_removed(node, i) && !p2pi_handshake_is_done(self->handshake, i))
+            return P2P_OK;
+    return p2p_fail(P2P_EINVAL,
+                    "node %zu has no key, and a run cannot begin without it: delete its entry, or set min-nodes. "
+                    "With `seats`, a site can join later",
+                    node->layout->removed);
+}
+
+/* The state stands in for the welcome and the model of a neighbour. */
+static p2p_status
+join_from_state(p2pi_machine *self)
+{
+    const p2pi_welcome welcome = p2pi_service_welcome(self);
+    const bool is_first_session = self->node.arena == self->arena;
+
+    p2pi_node_log(&self->node, P2P_LOG_NOTICE, "rejoining the swarm from this node's saved state");
+    P2P_TRY(p2pi_engine_setup_method(self));
+    p2pi_start_values_welcome(self->start_values, P2PI_NOBODY, &welcome);
+    p2pi_readmission_begin(self->readmission, self->node.run.number);
+    self->is_from_state = true;
+    self->absent_from = is_first_session ? 1 : 0; /* a later session of a process follows no failure */
+    P2P_TRY(prepare_join(self, P2PI_NOBODY));
+    P2P_TRY(join(self));
+    return p2pi_optimality_start(self->optimality, p2pi_engine_iterate(self->engine));
+}
+
+p2p_status
+p2pi_startup_rehearse(p2pi_machine *self, const p2pi_welcome *welcome)
+{
+    if (self->provider->problem == NULL || self->node.tolerated > 0 || welcome->phases < P2PI_AGREE_PHASES)
+        return P2P_OK;
+    P2P_TRY(p2pi_engine_setup_method(self));
+    p2pi_start_values_welcome(self->start_values, P2PI_NOBODY, welcome);
+    P2P_TRY(prepare_join(self, P2PI_NOBODY));
+    return check_smoothness(self);
+}
+
+/*
+ * Go on from the handshakes: join from the state of a service, join a running swarm, or begin the agreement. Joining
+ * and agreeing need the problem.
+ */
+static p2p_status
+leave_opening(p2pi_machine *self)
+{
+    if (self->node.is_founded)
+        return self->provider->problem != NULL ? join_from_state(self) : P2P_OK;
+    if (self->join_from != P2PI_NOBODY)
+        return has_final_problem(self) ? prepare_join(self, self->join_from) : P2P_OK;
+    if (check_members(self) != P2P_OK)
+        return P2P_EINVAL;
+    if (!has_final_problem(self) || !p2pi_handshake_complete(self->handshake))
+        return P2P_OK;
+    return p2pi_noise_test_advance(self) ? open_agreement(self) : P2P_OK;
+}
+
+/*
+ * The neighbours of a program that restarts reconnect at different times. On a complete graph, its edges would then
+ * be restored in different rounds, and the models would differ meanwhile. The node therefore waits a short time for
+ * all handshakes before it joins (see first_round). Test: a_program_waits_for_all_handshakes_before_it_joins.
+ */
+static bool
+awaits_handshakes(const p2pi_machine *self)
+{
+    const p2pi_node_state *node = &self->node;
+
+    if (!p2pi_has_own_loop(self) || node->layout->figures.diameter > 1 ||
+        node->now - self->clock.started > HANDSHAKE_SECONDS)
+        return false;
+    for (size_t i = 0; i < node->near.degree; i++)
+        if (!p2pi_handshake_is_done(self->handshake, i) && !p2pi_is_empty(node, node->near.peers[i]))
+            return true;
+    return false;
+}
+
+void
+p2pi_startup_advance(p2pi_machine *self, int report)
+{
+    const p2pi_welcome *results = p2pi_start_values_results(self->start_values);
+
+    if (self->roster != NULL && self->node.phase < P2PI_JOINING && self->join_from == P2PI_NOBODY)
+        p2pi_roster_advance(self->roster);
+    /* The test of the handshakes starts their time limit, so it is made only if the tables need it. */
+    p2pi_shutdown_ok(self, p2pi_provider_advance(self->provider, p2pi_provider_waits(self->provider) &&
+                                                                   p2pi_handshake_complete(self->handshake)));
+    if (self->node.phase == P2PI_OPENING)
+        p2pi_shutdown_ok(self, leave_opening(self));
+    else if (self->node.phase == P2PI_AGREEING && report)
+        p2pi_shutdown_ok(self, report_numbers(self));
+    if (self->node.phase == P2PI_AGREEING && results->phases > 0)
+        p2pi_readmission_begin(self->readmission, results->agreed[0].values[P2PI_AGREED_RUN]);
+    if (self->node.phase == P2PI_AGREEING && results->phases == 1 && self->engine == NULL &&
+        p2pi_initial_model_is_known(self))
+        p2pi_shutdown_ok(self, propose(self, own_numbers));
+    if (self->node.phase == P2PI_AGREEING && results->phases == P2PI_AGREE_PHASES)
+        p2pi_shutdown_ok(self, begin_or_join(self));
+    if (self->node.phase == P2PI_JOINING && !awaits_handshakes(self) && p2pi_initial_model_is_known(self))
+        p2pi_shutdown_ok(self, join(self));
+}
+
+/* A gradient serves an estimate or a test before the rounds, a check, or the round. */
+void
+p2pi_machine_gradient(p2pi_machine *self, size_t layer)
+{
+    if (layer == 0 || layer == P2P_ALL_LAYERS) /* once for each gradient */
+        self->provider->problem->gradients++;
+    self->run.point.data = NULL;
+    if (p2pi_estimation_gradient(self, layer))
+        p2pi_startup_advance(self, 0);
+    if (p2pi_machine_checks(self))
+        p2pi_verdict_gradient(self, layer);
+    else if (self->node.phase == P2PI_RUNNING)
+        p2pi_engine_gradient(self->engine, layer);
+}
+
+/* ---- joining */
+
+/* A neighbour in a later run has left this one, even if its bye has not arrived here. */
+void
+p2pi_startup_separate(p2pi_machine *self, size_t i, uint32_t session)
+{
+    static const p2pi_bye bye = { .end = P2P_END_LEFT, .final = 1 };
+    const int order = p2pi_readmission_order(self->readmission, i);
+
+    if (order == 0 || p2pi_takes_part(&self->node, i))
+        return;
+    if (session == self->node.sessions[i].number)
+        p2pi_handshake_forget(self->handshake, i);
+    if (order > 0 && !self->node.edges[i].finished)
+        p2pi_members_bye(self->members, i, &bye, self->node.round);
+}
+
+/* Before a node knows its run, it may have accepted neighbours that wait for the next one. */
+void
+p2pi_startup_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome)
+{
+    const p2pi_phase phase = self->node.phase;
+    const bool may_join = phase == P2PI_OPENING || (phase == P2PI_AGREEING && self->missed_start);
+    bool is_confirmed;
+
+    if (self->node.is_founded || welcome->phases < P2PI_AGREE_PHASES || welcome->run < self->node.run.number)
+        return;
+    if (may_join || self->join_from != P2PI_NOBODY || self->has_lost_state)
+        p2pi_round_count_welcome(&self->round_count, &self->node, i, welcome);
+    if (!may_join)
+        return;
+    is_confirmed = p2pi_readmission_join(self->readmission, i, welcome->run);
+    if (!p2pi_start_values_welcome(self->start_values, i, welcome) || !is_confirmed)
+        return;
+    for (size_t k = 0; k < self->node.near.degree; k++)
+        p2pi_startup_separate(self, k, self->node.sessions[k].number);
+    self->join_from = i;
+    self->absent_from = welcome->absent_from;
+    if (has_final_problem(self))
+        p2pi_shutdown_ok(self, prepare_join(self, i));
+}
+
+/* A node that only lacks its columns or its metric needs the handshake to ask for them. */
+void
+p2pi_startup_missed(p2pi_machine *self, size_t i)
+{
+    self->missed_start = 1;
+    if (self->join_from == P2PI_NOBODY)
+        p2pi_handshake_greet_again(self->handshake, i);
+}
+
+void
+p2pi_startup_refused(p2pi_machine *self, size_t i, int running, const char *why)
+{
+    p2pi_members_explain(self->members, i, why);
+    const p2p_status st = p2pi_handshake_refused(self->handshake, i, running);
+
+    if (self->service.why_unused == NULL) /* else the operators may be changing the name, one after the other */
+        p2pi_shutdown_ok(self, st);
+}
