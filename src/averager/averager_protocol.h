@@ -14,7 +14,7 @@
 #ifndef P2PI_AVERAGER_PROTOCOL_H
 #define P2PI_AVERAGER_PROTOCOL_H
 
-#include "averager/handover.h"
+#include "averager/state_transfer.h"
 #include "averager/slices.h"
 
 typedef struct {

@@ -172,7 +172,7 @@ spoil_vectors(const p2p_node_config *config, const oddity *odd)
     p2p_status st;
 
     ck_ok(p2pi_machine_new(&driver.machine, config, (p2pi_machine_setup){ .session = (uint32_t)getpid() }));
-    ck_ok(p2pi_machine_rehearse(driver.machine, &driver.limits));
+    ck_ok(p2pi_machine_dry_run(driver.machine, &driver.limits));
     ck_ok(p2pi_drive_open(&driver, config, NULL));
     p2pi_outbox_use_full_headers(driver.machine->outbox);
     is_byzantine = spoiler_new(driver.link, odd->how, odd->from);

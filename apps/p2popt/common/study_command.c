@@ -78,7 +78,7 @@ warn(const char *line)
 }
 
 int
-study_rehearse(const command *cmd, const char *path, const char *output, int json, int argc, char **argv)
+study_dry_run(const command *cmd, const char *path, const char *output, int json, int argc, char **argv)
 {
     const char *option = option_beyond(cmd, " study output force json quiet help ");
     p2p_study *study = NULL;

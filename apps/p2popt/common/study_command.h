@@ -14,7 +14,7 @@ enum { OPTION_STUDY = 1901 };
 int study_print(const command *cmd, const p2p_study *study, const char *folder, int json);
 
 /** Rehearse a study on the tables that are the remaining operands. output may be NULL. Returns an exit status. */
-int study_rehearse(const command *cmd, const char *path, const char *output, int json, int argc, char **argv);
+int study_dry_run(const command *cmd, const char *path, const char *output, int json, int argc, char **argv);
 
 /**
  * Fit the study that the short form stands for, and end the process. It returns if the command line is no short form,

@@ -182,7 +182,7 @@ run_request_read(run_request *self, const command *cmd, p2p_swarm *swarm, web_pa
         else if (!take_option(self, swarm, opt))
             swarm_arguments_take(cmd, swarm, opt, optarg);
     if (study != NULL)
-        exit(study_rehearse(cmd, study, self->output, self->json, argc, argv));
+        exit(study_dry_run(cmd, study, self->output, self->json, argc, argv));
     saving_check(cmd, &self->saving);
     swarm_arguments_check(cmd, swarm);
     self->spare = !swarm_arguments_given("report-every") && self->profile == NULL;

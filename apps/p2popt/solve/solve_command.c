@@ -151,7 +151,7 @@ read_request(int argc, char **argv)
             break;
         }
     if (study != NULL)
-        exit(study_rehearse(&solve_command, study, r.output, r.json, argc, argv));
+        exit(study_dry_run(&solve_command, study, r.output, r.json, argc, argv));
     short_form_choose(&solve_command, &table, argc, argv, &r.data, &r.problem, r.shard);
     if (!r.check)
         r.output = short_form_output(&table, r.output);

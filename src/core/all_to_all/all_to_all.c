@@ -143,7 +143,7 @@ p2pi_all_to_all_has_begun(const p2pi_all_to_all *self)
 static void
 open_hop(p2pi_all_to_all *self, uint32_t round)
 {
-    P2PI_TURN(self->node->turns);
+    P2PI_HOLD_NODE_LOCK(self->node->node_lock);
 
     p2pi_all_to_all_method_attach(self->node->driver.machine->engine, self->page);
     self->is_connected = self->awaits = 1;
@@ -153,7 +153,7 @@ open_hop(p2pi_all_to_all *self, uint32_t round)
 static bool
 close_hop(p2pi_all_to_all *self)
 {
-    P2PI_TURN(self->node->turns);
+    P2PI_HOLD_NODE_LOCK(self->node->node_lock);
 
     if (!self->page[0].is_closed)
         return false;
@@ -240,7 +240,7 @@ p2pi_all_to_all_has_joined(const p2pi_all_to_all *self)
 p2pi_others
 p2pi_all_to_all_others(const p2pi_all_to_all *self)
 {
-    P2PI_TURN(self->node->turns);
+    P2PI_HOLD_NODE_LOCK(self->node->node_lock);
     const p2pi_members *members = self->node->driver.machine->members;
 
     if (!p2pi_members_all_left(members))
@@ -251,7 +251,7 @@ p2pi_all_to_all_others(const p2pi_all_to_all *self)
 bool
 p2pi_all_to_all_find_finished(const p2pi_all_to_all *self, size_t *rank)
 {
-    P2PI_TURN(self->node->turns);
+    P2PI_HOLD_NODE_LOCK(self->node->node_lock);
     const p2pi_node_state *node = &self->node->driver.machine->node;
 
     for (size_t i = 0; i < node->near.degree; i++)
@@ -265,7 +265,7 @@ p2pi_all_to_all_find_finished(const p2pi_all_to_all *self, size_t *rank)
 void
 p2pi_all_to_all_list_missing(const p2pi_all_to_all *self, char *text, size_t cap)
 {
-    P2PI_TURN(self->node->turns);
+    P2PI_HOLD_NODE_LOCK(self->node->node_lock);
     const p2pi_node_state *node = &self->node->driver.machine->node;
 
     if (p2pi_members_live(self->node->driver.machine->members) == node->near.degree)
@@ -288,7 +288,7 @@ p2pi_all_to_all_now(const p2pi_all_to_all *self)
 void
 p2pi_all_to_all_log(const p2pi_all_to_all *self, int level, const char *line)
 {
-    P2PI_TURN(self->node->turns);
+    P2PI_HOLD_NODE_LOCK(self->node->node_lock);
 
     p2pi_node_log(&self->node->driver.machine->node, level, "%s", line);
 }
@@ -296,7 +296,7 @@ p2pi_all_to_all_log(const p2pi_all_to_all *self, int level, const char *line)
 void
 p2pi_all_to_all_record(p2pi_all_to_all *self, p2pi_record_fn *note, void *record)
 {
-    P2PI_TURN(self->node->turns);
+    P2PI_HOLD_NODE_LOCK(self->node->node_lock);
 
     p2pi_outbox_record(self->node->driver.machine->outbox, note, record);
 }

@@ -32,7 +32,7 @@ typedef struct {
     uint8_t heard;   /* the member has sent in this hop, and all of its messages have arrived */
     uint8_t refused; /* a vector of this hop was found to be invalid while it was used */
     uint8_t late;    /* with patience: the member has not yet answered the last message, and gets no further one */
-    uint8_t silent;  /* with noisy gradients: silent rounds that still count (fading.h) */
+    uint8_t silent;  /* with noisy gradients: silent rounds that still count (edge_decay.h) */
     uint8_t fresh;   /* the edge was restored in this hop, so the other end may not use it yet */
 } p2pi_group_member;
 

@@ -1,7 +1,7 @@
 #include "core/collective/held_duals.h"
 
 #include "core/base/assertion.h"
-#include "core/collective/fading.h"
+#include "core/collective/edge_decay.h"
 #include "core/collective/gossip_kernels.h"
 
 #include <string.h>
@@ -50,7 +50,7 @@ p2pi_duals_add_up(p2pi_comm *comm, const p2pi_state *duals)
 void
 p2pi_duals_fade(p2pi_comm *comm)
 {
-    if (!p2pi_fading_round(&comm->group))
+    if (!p2pi_edge_decay_round(&comm->group))
         return;
     for (const p2pi_state *s = comm->states.first; s != NULL; s = s->next)
         if (p2pi_is_held(comm, s))

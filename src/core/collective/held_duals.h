@@ -22,7 +22,7 @@
 bool p2pi_is_held(const p2pi_comm *comm, const p2pi_state *s);
 bool p2pi_holds_duals(const p2pi_comm *comm);
 
-/** Compute the sum of the dual vectors from those of the edges, each times its trust (fading.h). */
+/** Compute the sum of the dual vectors from those of the edges, each times its trust (edge_decay.h). */
 void p2pi_duals_add_up(p2pi_comm *comm, const p2pi_state *duals);
 /** Before a round with noisy gradients: update the trust in the edges, and the sums. */
 void p2pi_duals_fade(p2pi_comm *comm);

@@ -4,7 +4,7 @@ libinternal_la_SOURCES += \
 	%D%/communicator.c %D%/communicator.h \
 	%D%/encoding.c %D%/encoding.h \
 	%D%/restart_cycles.c %D%/restart_cycles.h \
-	%D%/fading.c %D%/fading.h \
+	%D%/edge_decay.c %D%/edge_decay.h \
 	%D%/filtering.c %D%/filtering.h \
 	%D%/group.c %D%/group.h \
 	%D%/held_duals.c %D%/held_duals.h \

@@ -1,7 +1,7 @@
 /* Every compressor by number: first compressors.def, then the compressors that the program has registered. */
 #include "core/compress/compressor_registry.h"
 
-#include "core/compress/own_compressor.h"
+#include "core/compress/custom_compressor.h"
 
 #include <string.h>
 
@@ -27,7 +27,7 @@ static const struct {
 
 enum { BUILT_IN = sizeof members / sizeof *members, REGISTERED_MAX = 32 };
 
-static p2pi_own_compressor registered[REGISTERED_MAX];
+static p2pi_custom_compressor registered[REGISTERED_MAX];
 static size_t registered_count;
 
 const p2pi_compressor_vt *
@@ -69,10 +69,10 @@ p2pi_compressor_alias(p2pi_span name)
 p2p_status
 p2p_compressor_register(const p2p_compressor_vt *table)
 {
-    p2pi_own_compressor own;
+    p2pi_custom_compressor own;
     const char *name;
 
-    P2P_TRY(p2pi_own_compressor_of(table, &own));
+    P2P_TRY(p2pi_custom_compressor_of(table, &own));
     name = own.member.entry.name;
     if (p2pi_compressor_named(p2pi_span_of(name)) != NULL || p2pi_compressor_alias(p2pi_span_of(name)) != NULL ||
         strcmp(name, "auto") == 0)

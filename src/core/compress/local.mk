@@ -9,7 +9,7 @@ libinternal_la_SOURCES += \
 	%D%/layered_spec.h \
 	%D%/measured_error.c %D%/measured_error.h \
 	%D%/operand.c %D%/operand.h \
-	%D%/own_compressor.c %D%/own_compressor.h
+	%D%/custom_compressor.c %D%/custom_compressor.h
 
 # Lossless codes of indices and symbols.
 libinternal_la_SOURCES += \

@@ -141,7 +141,7 @@ void p2pi_engine_drop(p2pi_engine *self, size_t neighbour);
 void p2pi_engine_release(p2pi_engine *self, size_t neighbour);
 /** Before a round: hold the dual vectors of newly failed edges for `rounds` rounds, and release those that are due. */
 void p2pi_engine_hold(p2pi_engine *self, uint32_t round, uint32_t rounds);
-/** Before a round with noisy gradients: silent edges lose their force (core/collective/fading.h). */
+/** Before a round with noisy gradients: silent edges lose their force (core/collective/edge_decay.h). */
 void p2pi_engine_fade(p2pi_engine *self);
 /**
  * Before the first round: the node joins a running swarm, and has no state but its iterate. It postpones an edge at most

@@ -32,7 +32,7 @@ typedef struct {
     size_t noisy_rounds;          /* as in p2p_setting */
     double smoothness, convexity; /* agreed over the swarm; 0: unknown */
     const p2pi_scales *scales;    /* the method works on their z. The two constants refer to z. NULL: none */
-    const p2pi_precond *variables; /* instead: a fixed metric (fixed_precond.h), for one part. NULL: none */
+    const p2pi_precond *robust_precond; /* instead: a fixed metric (fixed_precond.h), for one part. NULL: none */
     const double *weights;        /* of all nodes, for the aggregator of a root; NULL: equal */
     const struct p2pi_column_precond *precond; /* for the aggregator of a root; NULL: none */
     size_t few_owners;        /* round 0: a root refuses an entry that at most this many vectors have */

@@ -205,7 +205,7 @@ p2pi_engine_can_repeat(const p2pi_engine *self)
 p2p_status
 p2pi_engine_memory(p2pi_engine *self, p2pi_memory_fn *visit, void *user)
 {
-    p2pi_movement *m = &self->movement;
+    p2pi_divergence *m = &self->divergence;
 
     for (size_t i = 0; i < self->parts.count; i++)
         P2P_TRY(p2pi_comm_memory(comm_of(self, i), visit, user));

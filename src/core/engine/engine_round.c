@@ -17,7 +17,7 @@ static p2p_status
 for_parts(p2pi_engine *self, p2pi_job_fn *job, size_t first, size_t end)
 {
     for (size_t i = first; i < end; i += self->threads)
-        P2P_TRY(p2pi_workers_run(self->workers, job, self->parts.at + i, MIN(self->threads, end - i)));
+        P2P_TRY(p2pi_thread_pool_run(self->thread_pool, job, self->parts.at + i, MIN(self->threads, end - i)));
     return P2P_OK;
 }
 
@@ -70,8 +70,8 @@ restore_variables(p2pi_engine *self)
 {
     p2pi_coordinates *coordinates = p2pi_first_part(self)->coordinates;
 
-    if (self->variables != NULL && p2pi_coordinates_cycle(coordinates).number != self->variables->head->cycle)
-        p2pi_fixed_precond_enter(self->variables, coordinates, p2pi_engine_iterate(self), self->x);
+    if (self->robust_precond != NULL && p2pi_coordinates_cycle(coordinates).number != self->robust_precond->head->cycle)
+        p2pi_fixed_precond_enter(self->robust_precond, coordinates, p2pi_engine_iterate(self), self->x);
 }
 
 void
@@ -94,8 +94,8 @@ p2pi_engine_adopt(p2pi_engine *self, const p2pi_precond *precond, uint32_t round
 
     P2PI_ASSERT(self->traits.restarts && round > 0);
     P2P_TRY(p2pi_coordinates_build(part->coordinates, precond));
-    self->movement.scale = 0; /* it has the units of x. The radius replaces this test for a divergence */
-    self->movement.learning = 0;
+    self->divergence.scale = 0; /* it has the units of x. The radius replaces this test for a divergence */
+    self->divergence.learning = 0;
     if (precond->head->cycle == p2pi_group_cycle(&part->comm.group))
         return P2P_OK;
     if (!precond->head->continues && (is_stale || self->at.has_run || p2pi_group_cycle(&part->comm.group) != 0))
@@ -151,8 +151,8 @@ begin_round(p2pi_engine *self)
     }
     if (p2p_is_auto(p2pi_first_part(self)->context.step) ||
         self->traits.explores) /* measured steps may grow by any factor */
-        self->movement.scale = 0;
-    p2pi_movement_begin(&self->movement, round, p2p_view_of(self->x));
+        self->divergence.scale = 0;
+    p2pi_divergence_begin(&self->divergence, round, p2p_view_of(self->x));
     self->at = (p2pi_position){ .action = P2PI_BEGIN_STAGE, .round = round, .has_run = 1 };
     open_window(self, 0);
     return st;
@@ -181,7 +181,7 @@ begin_stage(p2pi_engine *self, p2pi_task *task)
         self->at.action = P2PI_ROUND_OVER;
         if (p2pi_part_coordinates(first) != NULL)
             p2pi_coordinates_note(first->coordinates, p2p_view_of(self->x));
-        return p2pi_movement_end(&self->movement, p2p_view_of(self->x));
+        return p2pi_divergence_end(&self->divergence, p2p_view_of(self->x));
     }
     for (size_t i = 0; i < self->parts.count; i++)
         p2pi_stage_begin(self->parts.at[i], self->at.stage);
@@ -228,7 +228,7 @@ encode(p2pi_engine *self)
         self->at.action = P2PI_HAND_OUT;
     else
         self->at.action = count < left ? P2PI_ENCODE : P2PI_FILTER;
-    return p2pi_workers_run(self->workers, first->hop == 0 ? p2pi_stage_send : p2pi_stage_next_hop, next, count);
+    return p2pi_thread_pool_run(self->thread_pool, first->hop == 0 ? p2pi_stage_send : p2pi_stage_next_hop, next, count);
 }
 
 static void

@@ -1,6 +1,6 @@
 /* An engine, from its configuration to the first round. */
 #include "core/engine/engine_state.h"
-#include "core/engine/fitting.h"
+#include "core/engine/compatibility.h"
 
 #include "core/base/assertion.h"
 #include "core/base/fail.h"
@@ -90,7 +90,7 @@ watch_movement(p2pi_engine *self)
     p2pi_part *first = p2pi_first_part(self);
     double scale = p2p_vec_norm2(p2p_view_of(self->x));
     const p2p_vec g = self->gradients.g;
-    p2p_vec v = p2pi_subvector(g, 0, p2pi_movement_sample(g.dim, first->setting.nodes));
+    p2p_vec v = p2pi_subvector(g, 0, p2pi_divergence_sample(g.dim, first->setting.nodes));
 
     v.data = p2pi_arena_take(self->arena, p2pi_bytes_of(v));
     if (v.data == NULL)
@@ -100,14 +100,14 @@ watch_movement(p2pi_engine *self)
         P2P_TRY(p2p_problem_grad(self->gradients.problem, p2pi_engine_iterate(self), NULL, 0, g));
         if (self->gradients.scales != NULL)
             p2pi_scales_pull(self->gradients.scales, g);
-        if (self->variables != NULL)
+        if (self->robust_precond != NULL)
             p2pi_coordinates_pull(first->coordinates, g);
         scale = fmax(scale, first->context.step * first->gradient_factor * p2p_vec_norm2(p2p_view_of(g)));
     }
-    p2pi_movement_start(&self->movement, v, scale);
+    p2pi_divergence_start(&self->divergence, v, scale);
     if (program_computes(self) && !(first->method->traits & P2P_METHOD_AVERAGES))
-        self->movement.learning = 2 * (first->setting.diameter + 4);
-    first->agreed[first->agreed_count++] = &self->movement.scale;
+        self->divergence.learning = 2 * (first->setting.diameter + 4);
+    first->agreed[first->agreed_count++] = &self->divergence.scale;
     return P2P_OK;
 }
 
@@ -166,7 +166,7 @@ start_parts(p2pi_engine *self, p2pi_engine_config config)
     self->at.end = p2pi_window_end(&self->parts, 0);
     self->traits = traits_of(&self->parts);
     self->threads = config.threads < self->parts.count ? config.threads : self->parts.count;
-    return self->threads > 1 ? p2pi_workers_new(&self->workers, self->threads - 1) : P2P_OK;
+    return self->threads > 1 ? p2pi_thread_pool_new(&self->thread_pool, self->threads - 1) : P2P_OK;
 }
 
 /* The vectors of a method begin at 0, or are derived from x_0. If x_0 is 0, the two cases look the same. */
@@ -186,15 +186,15 @@ change_variables(p2pi_engine *self, const p2pi_engine_config *config)
 {
     p2pi_part *part = p2pi_first_part(self);
 
-    if (config->variables == NULL)
+    if (config->robust_precond == NULL)
         return P2P_OK;
     P2PI_ASSERT(self->parts.count == 1 && !self->traits.restarts && config->scales == NULL);
-    self->variables = config->variables;
+    self->robust_precond = config->robust_precond;
     part->coordinates = p2pi_coordinates_new(config->problem, self->arena);
     if (part->coordinates == NULL)
         return P2P_ENOMEM;
-    P2P_TRY(p2pi_coordinates_build(part->coordinates, self->variables));
-    p2pi_fixed_precond_enter(self->variables, part->coordinates, p2p_view_of(self->x), self->x);
+    P2P_TRY(p2pi_coordinates_build(part->coordinates, self->robust_precond));
+    p2pi_fixed_precond_enter(self->robust_precond, part->coordinates, p2p_view_of(self->x), self->x);
     return P2P_OK;
 }
 
@@ -234,7 +234,7 @@ p2pi_engine_destroy(p2pi_engine **self)
 {
     if (*self == NULL)
         return;
-    p2pi_workers_destroy(&(*self)->workers);
+    p2pi_thread_pool_destroy(&(*self)->thread_pool);
     p2pi_parts_clear(&(*self)->parts);
     p2pi_pool_destroy(&(*self)->own_pool);
     p2pi_arena_destroy(&(*self)->arena);

@@ -4,8 +4,8 @@
 
 #include "core/engine/engine.h"
 #include "core/engine/gradients.h"
-#include "core/engine/movement.h"
-#include "core/engine/workers.h"
+#include "core/engine/divergence.h"
+#include "core/engine/thread_pool.h"
 
 /** The next action in a round. */
 typedef enum {
@@ -39,15 +39,15 @@ typedef struct {
 struct p2pi_engine {
     p2pi_arena *arena;
     p2pi_pool *own_pool;
-    p2pi_workers *workers; /* NULL: one thread */
+    p2pi_thread_pool *thread_pool; /* NULL: one thread */
     size_t threads;
     p2pi_engine_traits traits;
     p2p_vec x;                    /* the iterate of the method */
     p2p_vec unscaled;             /* the result of p2pi_engine_iterate; no data: there are no scales */
-    const p2pi_precond *variables; /* of the config */
+    const p2pi_precond *robust_precond; /* of the config */
     p2pi_parts parts;
     p2pi_gradients gradients;
-    p2pi_movement movement;
+    p2pi_divergence divergence;
     p2pi_position at;
     int settled;         /* `agreed` of the method has run */
     int deferred;        /* `initial` needs a gradient of the program, and runs in the first round */

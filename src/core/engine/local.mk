@@ -10,14 +10,14 @@ libinternal_la_SOURCES += \
 	%D%/engine_round.c \
 	%D%/engine_start.c \
 	%D%/engine_state.h \
-	%D%/fitting.c %D%/fitting.h \
+	%D%/compatibility.c %D%/compatibility.h \
 	%D%/gradients.c %D%/gradients.h \
 	%D%/method_options.c %D%/method_options.h \
 	%D%/method_state.c \
-	%D%/movement.c %D%/movement.h \
+	%D%/divergence.c %D%/divergence.h \
 	%D%/part.h \
 	%D%/parts.c %D%/parts.h \
 	%D%/stages.c %D%/stages.h \
 	%D%/step_schedule.c %D%/step_schedule.h \
 	%D%/windows.c %D%/windows.h \
-	%D%/workers.c %D%/workers.h
+	%D%/thread_pool.c %D%/thread_pool.h

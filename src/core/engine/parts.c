@@ -5,7 +5,7 @@
 #include "core/base/spec.h"
 #include "core/collective/layered_hop.h"
 #include "core/engine/chunks.h"
-#include "core/engine/fitting.h"
+#include "core/engine/compatibility.h"
 #include "core/engine/method_options.h"
 #include "core/problem/problems.h"
 #include "core/topology/graph.h"

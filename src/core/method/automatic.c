@@ -6,7 +6,7 @@
 /* These numbers are tuned, unless a comment gives another origin. */
 
 /* Relative squared error from which an unbiased compressor must be scaled. */
-static const double GENTLE_ERROR_MAX = 0.5;
+static const double LOW_VARIANCE_MAX = 0.5;
 /* On average, randk keeps the share delta of |x|^2. A compressor below this multiple of delta is no better. */
 static const double OBLIVIOUS_MARGIN = 1.25;
 /* gossip times beta for a biased compressor. */
@@ -81,7 +81,7 @@ p2pi_compressor_class_of(p2p_context *m, p2pi_compression *out)
     if (c->traits & (P2P_UNBIASED | P2P_RANDOM))
         P2P_TRY(p2p_constants(m, NULL, 0, &c, &out->error));
     if (c->traits & P2P_UNBIASED) {
-        out->loss = out->error < GENTLE_ERROR_MAX && !p2pi_reaches_worst_case(c) ? P2PI_GENTLE : P2PI_HARSH;
+        out->loss = out->error < LOW_VARIANCE_MAX && !p2pi_reaches_worst_case(c) ? P2PI_LOW_VARIANCE : P2PI_HIGH_VARIANCE;
         out->delta = 1 / (1 + c->omega);
         return P2P_OK;
     }
@@ -120,7 +120,7 @@ p2pi_scaled_class_of(p2p_context *m, p2pi_compression *out)
     P2P_TRY(p2pi_compressor_class_of(m, out));
     if (out->loss == P2PI_CONTRACTIVE && !(out->delta > 0))
         return refuse_compressor(m);
-    if (out->loss == P2PI_HARSH) {
+    if (out->loss == P2PI_HIGH_VARIANCE) {
         out->flags = P2P_SCALED;
         out->loss = P2PI_CONTRACTIVE;
     }

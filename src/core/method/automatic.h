@@ -24,8 +24,8 @@
 /** Classes of compressors. The class limits the consensus step size. */
 typedef enum {
     P2PI_EXACT,       /* lossless */
-    P2PI_GENTLE,      /* unbiased, with a small error */
-    P2PI_HARSH,       /* unbiased, with a large error: diverges if it is not scaled */
+    P2PI_LOW_VARIANCE,      /* unbiased, with a small error */
+    P2PI_HIGH_VARIANCE,       /* unbiased, with a large error: diverges if it is not scaled */
     P2PI_CONTRACTIVE, /* biased */
     P2PI_ONE_BIT      /* biased, one bit per entry: much better than its worst case */
 } p2pi_compressor_class;
@@ -41,7 +41,7 @@ typedef struct {
 /** Describe the compressor as it is. */
 p2p_status p2pi_compressor_class_of(p2p_context *m, p2pi_compression *out);
 /**
- * The same, but a P2PI_HARSH compressor is described in its scaled form C / (1 + omega), which is contractive. The
+ * The same, but a P2PI_HIGH_VARIANCE compressor is described in its scaled form C / (1 + omega), which is contractive. The
  * method must then pass out->flags to p2p_open. P2P_ENOTSUP: delta is unknown. Test: harsh_compressors_are_scaled.
  */
 p2p_status p2pi_scaled_class_of(p2p_context *m, p2pi_compression *out);

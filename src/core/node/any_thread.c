@@ -1,6 +1,6 @@
 /*
  * A node is not thread-safe, but callbacks and other threads must be able to stop it or read its state while it runs.
- * These functions therefore set an atomic flag, read a copy, or wait for their turn (turns.h).
+ * These functions therefore set an atomic flag, read a copy, or wait for their turn (node_lock.h).
  */
 #include "core/base/host.h"
 #include "core/base/sized.h"
@@ -144,7 +144,7 @@ p2p_node_admit(p2p_node *self, p2p_swarm *swarm)
     if (self == NULL || swarm == NULL)
         return p2pi_fail_null(__func__);
     P2P_TRY(check_successor(self, swarm));
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     if (self->ended)
         return p2p_fail(P2P_EINVAL, "the run has ended");
     if (self->swarm->values.seats > 0)
@@ -157,7 +157,7 @@ p2p_node_solution(const p2p_node *self)
 {
     if (self == NULL)
         return (p2p_view){ NULL, 0, P2P_F64 };
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_solution(self->driver.machine);
 }
 
@@ -166,7 +166,7 @@ p2p_node_data(const p2p_node *self)
 {
     if (self == NULL)
         return NULL;
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_data(self->driver.machine);
 }
 
@@ -176,7 +176,7 @@ p2p_node_solver_notice(const p2p_node *self, p2p_text *out)
     *out = (p2p_text){ "" };
     if (self == NULL)
         return 0;
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_solver_notice(self->driver.machine, out);
 }
 
@@ -185,7 +185,7 @@ p2p_node_hessian(const p2p_node *self)
 {
     if (self == NULL)
         return NULL;
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_hessian(self->driver.machine);
 }
 
@@ -194,7 +194,7 @@ p2p_node_publishes(const p2p_node *self)
 {
     if (self == NULL)
         return 0;
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_publishes(self->driver.machine);
 }
 
@@ -207,7 +207,7 @@ p2p_node_check_successor(p2p_node *self, const p2p_node_config *given, p2p_data 
         return p2pi_fail_null(__func__);
     *rows = NULL;
     P2P_TRY(p2pi_config_take(&config, given));
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_check_successor(self->driver.machine, &config, rows);
 }
 
@@ -216,7 +216,7 @@ p2p_node_end(const p2p_node *self)
 {
     if (self == NULL)
         return P2P_END_FAILED;
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_look(self->driver.machine).end;
 }
 
@@ -225,7 +225,7 @@ p2p_node_verdict(const p2p_node *self, p2p_verdict *out)
 {
     if (self == NULL || out == NULL)
         return p2pi_fail_null(__func__);
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     const p2p_verdict verdict = p2pi_machine_verdict(self->driver.machine);
 
     return p2pi_sized_write("p2p_verdict", out, &verdict, sizeof verdict);
@@ -236,7 +236,7 @@ p2p_node_wants_value(const p2p_node *self)
 {
     if (self == NULL)
         return 0;
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_wanted_value(self->driver.machine) != NULL;
 }
 
@@ -245,7 +245,7 @@ p2p_node_offer_answers(p2p_node *self)
 {
     if (self == NULL)
         return;
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     p2pi_machine_offer_answers(self->driver.machine);
 }
 
@@ -254,7 +254,7 @@ p2p_node_give_value(p2p_node *self, double value)
 {
     if (self == NULL)
         return;
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     double *wanted = p2pi_machine_wanted_value(self->driver.machine);
 
     if (wanted != NULL)
@@ -266,7 +266,7 @@ p2p_node_lacks(const p2p_node *self, size_t rank)
 {
     if (self == NULL)
         return 0;
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_lacks(self->driver.machine, rank);
 }
 
@@ -275,7 +275,7 @@ p2p_node_keep(p2p_node *self, const void *bytes, size_t length)
 {
     if (self == NULL || (bytes == NULL && length > 0))
         return p2pi_fail_null(__func__);
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_keep(self->driver.machine, bytes, length);
 }
 
@@ -284,7 +284,7 @@ p2p_node_kept(p2p_node *self, void *bytes, size_t capacity)
 {
     if (self == NULL)
         return 0;
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_kept(self->driver.machine, bytes, bytes != NULL ? capacity : 0);
 }
 
@@ -293,7 +293,7 @@ p2p_node_mean(p2p_node *self, double *values, size_t count)
 {
     if (self == NULL || values == NULL)
         return p2pi_fail_null(__func__);
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_mean(self->driver.machine, values, count);
 }
 
@@ -302,7 +302,7 @@ p2p_node_is_alone(p2p_node *self)
 {
     if (self == NULL)
         return 0;
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_is_alone(self->driver.machine);
 }
 
@@ -311,7 +311,7 @@ p2p_node_uses_optimiser(const p2p_node *self)
 {
     if (self == NULL)
         return 0;
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_uses_optimiser(self->driver.machine);
 }
 
@@ -320,6 +320,6 @@ p2p_node_mean_has(p2p_node *self, size_t rank)
 {
     if (self == NULL)
         return 0;
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_mean_has(self->driver.machine, rank);
 }

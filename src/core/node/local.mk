@@ -4,12 +4,12 @@ libinternal_la_SOURCES += \
 	%D%/failed_start.c %D%/failed_start.h \
 	%D%/enquiry.c \
 	%D%/node.c \
-	%D%/own_loop.c %D%/own_loop.h \
+	%D%/app_loop.c %D%/app_loop.h \
 	%D%/run_count.c %D%/run_count.h \
 	%D%/snapshot.c %D%/snapshot.h \
 	%D%/stepping.c %D%/stepping.h \
 	%D%/verdict_text.c \
-	%D%/turns.c %D%/turns.h \
+	%D%/node_lock.c %D%/node_lock.h \
 	%D%/agreement/common_state.c %D%/agreement/common_state.h \
 	%D%/agreement/means.c %D%/agreement/means.h \
 	%D%/agreement/model_transfer.c %D%/agreement/model_transfer.h \
@@ -19,7 +19,7 @@ libinternal_la_SOURCES += \
 	%D%/agreement/tree_reduce.c %D%/agreement/tree_reduce.h \
 	%D%/byzantine/ballot.h \
 	%D%/byzantine/bulletin.c %D%/byzantine/bulletin.h \
-	%D%/byzantine/common_inputs.c %D%/byzantine/common_inputs.h \
+	%D%/byzantine/byzantine_agreement.c %D%/byzantine/byzantine_agreement.h \
 	%D%/byzantine/final_stats.c %D%/byzantine/final_stats.h \
 	%D%/byzantine/model_sync.c %D%/byzantine/model_sync.h \
 	%D%/byzantine/phase_king.c %D%/byzantine/phase_king.h \
@@ -68,12 +68,12 @@ libinternal_la_SOURCES += \
 	%D%/common/outbox.c %D%/common/outbox.h \
 	%D%/common/quorum.c %D%/common/quorum.h \
 	%D%/membership/absences.c %D%/membership/absences.h \
-	%D%/membership/awaited.c %D%/membership/awaited.h \
+	%D%/membership/wait_chain.c %D%/membership/wait_chain.h \
 	%D%/membership/round_count.c %D%/membership/round_count.h \
 	%D%/membership/broken_edges.c %D%/membership/broken_edges.h \
 	%D%/membership/card_exchange.c %D%/membership/card_exchange.h \
 	%D%/membership/common_tree.c %D%/membership/common_tree.h \
-	%D%/membership/deadline.c %D%/membership/deadline.h \
+	%D%/membership/adaptive_timeout.c %D%/membership/adaptive_timeout.h \
 	%D%/membership/failure_detector.c %D%/membership/failure_detector.h \
 	%D%/membership/fingerprint.c %D%/membership/fingerprint.h \
 	%D%/membership/grace.c %D%/membership/grace.h \
@@ -85,7 +85,7 @@ libinternal_la_SOURCES += \
 	%D%/membership/notices.c %D%/membership/notices.h \
 	%D%/membership/quarantine.c %D%/membership/quarantine.h \
 	%D%/membership/readmission.c %D%/membership/readmission.h \
-	%D%/membership/redial.c %D%/membership/redial.h \
+	%D%/membership/reconnect.c %D%/membership/reconnect.h \
 	%D%/membership/round_skip.c %D%/membership/round_skip.h \
 	%D%/membership/presence.c %D%/membership/presence.h \
 	%D%/protocol/components.h \
@@ -124,8 +124,8 @@ libinternal_la_SOURCES += \
 	%D%/protocol/startup/startup.c %D%/protocol/startup/startup.h \
 	%D%/provider/moment_agreement.c %D%/provider/moment_agreement.h \
 	%D%/provider/provider.c %D%/provider/provider.h \
-	%D%/provider/repetition.h \
-	%D%/provider/variables.c %D%/provider/variables.h \
+	%D%/provider/retransmission.h \
+	%D%/provider/robust_precond.c %D%/provider/robust_precond.h \
 	%D%/provider/weights.c %D%/provider/weights.h \
 	%D%/state/checkpoint_file.c %D%/state/checkpoint_file.h \
 	%D%/state/checkpoints.c %D%/state/checkpoints.h \

@@ -119,7 +119,7 @@ open_link(p2p_node *self, const p2p_node_config *config)
 }
 
 /*
- * With an own loop, the machine gets a problem that only describes the layers (own_loop.h). The rehearsal gives the
+ * With an own loop, the machine gets a problem that only describes the layers (app_loop.h). The rehearsal gives the
  * sizes of the messages, which the link needs. has_sockets: the network is not simulated.
  */
 static p2p_status
@@ -135,7 +135,7 @@ make_machine(p2p_node *self, p2p_node_config config, int has_sockets, p2pi_excus
     if (config.own != NULL && config.problem != NULL)
         return p2p_fail(P2P_EINVAL, "node: config.own and config.problem are both set: expected one of them");
     if (config.own != NULL) {
-        P2P_TRY(p2pi_own_loop_init(&self->own, config.own));
+        P2P_TRY(p2pi_app_loop_init(&self->own, config.own));
         config.problem = self->own.problem;
         setup.start = self->own.point;
         setup.common_kept = self->own.common_kept;
@@ -144,7 +144,7 @@ make_machine(p2p_node *self, p2p_node_config config, int has_sockets, p2pi_excus
     P2P_TRY(p2pi_machine_new(&self->driver.machine, &config, setup));
     self->driver.point = self->own.point;
     self->snapshot.x = p2pi_machine_solution(self->driver.machine);
-    return p2pi_machine_rehearse(self->driver.machine, &self->driver.limits);
+    return p2pi_machine_dry_run(self->driver.machine, &self->driver.limits);
 }
 
 static p2p_status
@@ -159,7 +159,7 @@ set_up(p2p_node *self, const p2p_node_config *config, p2pi_sim *network, uint32_
                         .news.fd = -1,
                         .snapshot.lock = PTHREAD_MUTEX_INITIALIZER,
                         .driver = { .stop = &self->stop, .leave = &self->leave } };
-    st = p2pi_turns_new(&self->turns);
+    st = p2pi_node_lock_new(&self->node_lock);
     if (st == P2P_OK)
         st = make_machine(self, *config, network == NULL, &excuse);
     if (st == P2P_OK)
@@ -245,9 +245,9 @@ p2p_node_destroy(p2p_node **node)
     P2PI_NO_CANCEL;
     p2p_node *self = node != NULL ? *node : NULL;
 
-    if (self == NULL || (self->turns != NULL && p2pi_turn_is_mine(self->turns)))
+    if (self == NULL || (self->node_lock != NULL && p2pi_node_lock_is_held(self->node_lock)))
         return;
-    p2pi_turns_destroy(&self->turns);
+    p2pi_node_lock_destroy(&self->node_lock);
     if (self->driver.link != NULL || self->listed != NULL)
         p2pi_drive_abandon(&self->driver, P2PI_FINAL_IN_PROCESS);
     if (self->listed != NULL) {
@@ -257,7 +257,7 @@ p2p_node_destroy(p2p_node **node)
     p2pi_drive_drain(&self->driver, INFINITY);
     p2pi_machine_destroy(&self->driver.machine);
     p2pi_zmq_close(&self->driver.link);
-    p2pi_own_loop_clear(&self->own);
+    p2pi_app_loop_clear(&self->own);
     p2p_swarm_destroy(&self->own_swarm);
     p2pi_os_event_close(&self->news);
     free(self->snapshot.copy);

@@ -27,7 +27,7 @@ restart_if_due(p2p_node *self)
 {
     if (self->pending != 0 && self->own.problem != NULL)
         return;
-    if (self->own.problem == NULL || !(p2pi_own_loop_awaits_all(&self->own) || p2pi_own_loop_is_partial(&self->own)))
+    if (self->own.problem == NULL || !(p2pi_app_loop_awaits_all(&self->own) || p2pi_app_loop_is_partial(&self->own)))
         p2pi_drive_restart(&self->driver);
 }
 
@@ -62,7 +62,7 @@ static int
 work_in_background(void *node)
 {
     p2p_node *self = node;
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     const unsigned before = self->pending;
     int due = 0;
     const p2p_event_kind kind = work(self, 0, &due);
@@ -79,13 +79,13 @@ p2pi_stepping_background(p2p_node *self)
 {
     if (p2pi_os_event_open(&self->news) != 0)
         return p2p_fail(P2P_EIO, "background thread: no file descriptor");
-    return p2pi_turns_background(self->turns, work_in_background, self, p2pi_zmq_fd(self->driver.link));
+    return p2pi_node_lock_background(self->node_lock, work_in_background, self, p2pi_zmq_fd(self->driver.link));
 }
 
 void
 p2pi_stepping_settle(p2p_node *self)
 {
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     int due;
 
     while (!self->ended && work(self, 0, &due) != P2P_EVENT_WAIT)
@@ -117,7 +117,7 @@ report_end(p2p_node *self, p2p_event *event)
     p2pi_swarm_add_names(self->swarm, event->error.text, sizeof event->error.text);
     const bool has_model = self->pending != 0 && self->own.problem != NULL && event->x.data != NULL;
     if (has_model && event->end != P2P_END_FAILED &&
-        !(event->end == P2P_END_LEFT && p2pi_own_loop_is_partial(&self->own)))
+        !(event->end == P2P_END_LEFT && p2pi_app_loop_is_partial(&self->own)))
         p2p_vec_copy(self->own.x, event->x);
     self->pending = 0;
 }
@@ -126,7 +126,7 @@ static void
 report_gradient(p2p_node *self, p2p_event *event)
 {
     event->kind = P2P_EVENT_GRADIENT;
-    event->x = p2pi_own_loop_give_point(&self->own);
+    event->x = p2pi_app_loop_give_point(&self->own);
     event->draw = self->driver.draw;
 }
 
@@ -137,7 +137,7 @@ report_gradient(p2p_node *self, p2p_event *event)
 static void
 advance(p2p_node *self, int max_wait, p2p_event *event)
 {
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
 
     if (self->pending == 0)
         event->kind = work(self, max_wait, &event->wait);
@@ -169,7 +169,7 @@ fail_with_names(const p2p_node *self, p2p_status status)
 static p2p_status
 advance_for(p2p_node *self, double seconds, p2p_event *event)
 {
-    P2PI_FOREGROUND(self->turns);
+    P2PI_FOREGROUND(self->node_lock);
     const double deadline = p2pi_clock() + seconds;
     double left = seconds;
 
@@ -199,7 +199,7 @@ check_call(p2p_node *self, p2p_event *event, const char *function)
 
     if (self == NULL)
         return p2pi_fail_null(function);
-    if (p2pi_turn_is_mine(self->turns))
+    if (p2pi_node_lock_is_held(self->node_lock))
         return p2p_fail(P2P_EINVAL, "%s: a callback of the node must not call this function", function);
     return event != NULL ? p2pi_sized_write("p2p_event", event, &empty, sizeof empty) : P2P_OK;
 }
@@ -220,7 +220,7 @@ p2p_node_step(p2p_node *self, p2p_event *event)
     P2P_TRY(check_call(self, event, __func__));
     p2p_event now = { .size = sizeof now };
 
-    P2PI_FOREGROUND(self->turns);
+    P2PI_FOREGROUND(self->node_lock);
     if (self->news.fd >= 0)
         p2pi_os_event_clear(&self->news);
     advance(self, 0, &now);
@@ -231,7 +231,7 @@ p2p_node_step(p2p_node *self, p2p_event *event)
 static bool
 has_reported_end(p2p_node *self)
 {
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
 
     return self->ended && self->pending == 0;
 }
@@ -241,7 +241,7 @@ p2p_node_fd(p2p_node *self)
 {
     if (self == NULL)
         return -1;
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     if (has_reported_end(self) || self->driver.link == NULL)
         return -1;
     return self->news.fd >= 0 ? self->news.fd : p2pi_zmq_fd(self->driver.link);
@@ -260,7 +260,7 @@ p2p_node_run(p2p_node *self)
     if (has_reported_end(self))
         return p2p_fail(P2P_EINVAL, "node: it has already run");
     st = advance_for(self, INFINITY, &event);
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     p2pi_drive_drain(&self->driver, INFINITY);
     p2pi_zmq_close(&self->driver.link);
     return st;
@@ -269,9 +269,9 @@ p2p_node_run(p2p_node *self)
 static p2p_status
 take_layer(p2p_node *self, size_t layer)
 {
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
 
-    return p2pi_own_loop_take(&self->own, layer, self->driver.machine);
+    return p2pi_app_loop_take(&self->own, layer, self->driver.machine);
 }
 
 p2p_status
@@ -281,9 +281,9 @@ p2p_node_layer(p2p_node *self, size_t layer)
 
     P2P_TRY(check_call(self, NULL, __func__));
     P2P_TRY(take_layer(self, layer));
-    P2PI_FOREGROUND(self->turns);
+    P2PI_FOREGROUND(self->node_lock);
     if (self->news.fd < 0) {
-        P2PI_TURN(self->turns);
+        P2PI_HOLD_NODE_LOCK(self->node_lock);
 
         if (self->pending == 0)
             work(self, 0, &due);
@@ -317,8 +317,8 @@ p2p_node_local_step(p2p_node *self, double size, int *due)
     P2P_TRY(check_call(self, NULL, __func__));
     if (!(size >= 0 && size <= LARGEST_LOCAL_STEP))
         return p2p_fail(P2P_EINVAL, "local step: size %g: expected 0 to 1e30", size);
-    P2PI_TURN(self->turns);
-    if (!p2pi_own_loop_awaits_all(&self->own) || !(p2p_problem_flags(self->own.problem) & P2P_PROBLEM_UPDATES))
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
+    if (!p2pi_app_loop_awaits_all(&self->own) || !(p2p_problem_flags(self->own.problem) & P2P_PROBLEM_UPDATES))
         return p2p_fail(P2P_EINVAL,
                         "local step: expected an application-driven loop without g, after P2P_EVENT_GRADIENT");
     return p2pi_machine_local_step(self->driver.machine, size, p2pi_drive_now(&self->driver), due);
@@ -328,12 +328,12 @@ p2p_node_local_step(p2p_node *self, double size, int *due)
 static p2p_status
 try_mean(p2p_node *self, double *values, size_t count)
 {
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     p2p_status st;
 
     if (self->ended)
         return p2p_fail(P2P_EINVAL, "mean: the run has ended");
-    if (!p2pi_own_loop_awaits_all(&self->own))
+    if (!p2pi_app_loop_awaits_all(&self->own))
         return p2p_fail(P2P_EINVAL, "mean: the node is sending: wait for a mean before any layer is reported");
     st = p2pi_machine_blocking_mean(self->driver.machine, values, count);
     p2pi_machine_computes(self->driver.machine, st != P2P_ETIMEDOUT, p2pi_drive_now(&self->driver));
@@ -350,13 +350,13 @@ p2p_node_wait_mean(p2p_node *self, double *values, size_t count, double seconds)
 
     P2P_TRY(check_call(self, NULL, __func__));
     P2P_TRY(check_seconds(seconds, INFINITY, __func__));
-    P2PI_FOREGROUND(self->turns);
+    P2PI_FOREGROUND(self->node_lock);
     for (;;) {
         st = try_mean(self, values, count);
         if (st != P2P_ETIMEDOUT || is_simulated(self) || p2pi_clock() >= deadline)
             break;
         pthread_testcancel();
-        P2PI_TURN(self->turns);
+        P2PI_HOLD_NODE_LOCK(self->node_lock);
         work(self, SLICE, &due);
     }
     return st;
@@ -368,15 +368,15 @@ p2p_node_save(p2p_node *self, const char *path)
     if (path == NULL)
         return p2pi_fail_null(__func__);
     P2P_TRY(check_call(self, NULL, __func__));
-    P2PI_TURN(self->turns);
-    return p2pi_machine_save(self->driver.machine, path, p2pi_own_loop_awaits_all(&self->own));
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
+    return p2pi_machine_save(self->driver.machine, path, p2pi_app_loop_awaits_all(&self->own));
 }
 
 p2p_status
 p2p_node_serve(p2p_node *self)
 {
     P2P_TRY(check_call(self, NULL, __func__));
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_serve(self->driver.machine);
 }
 
@@ -384,7 +384,7 @@ p2p_status
 p2p_node_finish(p2p_node *self)
 {
     P2P_TRY(check_call(self, NULL, __func__));
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     return p2pi_machine_finish(self->driver.machine);
 }
 
@@ -393,7 +393,7 @@ p2p_node_disconnect(p2p_node *self, double seconds)
 {
     P2P_TRY(check_call(self, NULL, __func__));
     P2P_TRY(check_seconds(seconds, LONGEST_DISCONNECT, __func__));
-    P2PI_TURN(self->turns);
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
     p2pi_drive_abandon(&self->driver, P2PI_FINAL);
     if (!self->ended)
         self->pending = 1u << P2P_EVENT_END;

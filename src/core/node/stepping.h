@@ -4,9 +4,9 @@
 
 #include "core/base/os/os_wait.h"
 #include "core/node/drive.h"
-#include "core/node/own_loop.h"
+#include "core/node/app_loop.h"
 #include "core/node/snapshot.h"
-#include "core/node/turns.h"
+#include "core/node/node_lock.h"
 
 struct p2p_node {
     const p2p_swarm *swarm;
@@ -18,9 +18,9 @@ struct p2p_node {
     volatile int stop, leave; /* requests of any thread (p2pi_driver) */
     p2pi_snapshot snapshot;
 
-    p2pi_turns *turns; /* protects the members below */
+    p2pi_node_lock *node_lock; /* protects the members below */
     p2pi_driver driver;
-    p2pi_own_loop own;
+    p2pi_app_loop own;
     unsigned pending; /* bit k: the program has not yet got an event of kind k */
     int working;      /* set during a step. It stays set if a callback does not return */
     int ended;        /* the machine has ended. The program may not have got this event yet */

@@ -35,7 +35,7 @@ typedef struct {
     size_t dim;
     p2pi_curvature_head head;
     p2pi_scale *scales;                                       /* minimum */
-    float bends[P2PI_FLAT_BASIS * (P2PI_FLAT_BASIS + 1) / 2]; /* sum: the upper triangle of flat_moves.h */
+    float bends[P2PI_FLAT_BASIS * (P2PI_FLAT_BASIS + 1) / 2]; /* sum: the upper triangle of flat_directions.h */
     float *hessian;                                           /* sum: the upper triangle of R^-T H R^-1 */
 } p2pi_curvature_sums;
 

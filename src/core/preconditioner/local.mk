@@ -1,10 +1,10 @@
 libinternal_la_SOURCES += \
 	%D%/coordinates.c %D%/coordinates.h \
 	%D%/curvature_sums.c %D%/curvature_sums.h \
-	%D%/descent.c %D%/descent.h \
+	%D%/backtracking.c %D%/backtracking.h \
 	%D%/face.c %D%/face.h \
 	%D%/fixed_precond.c %D%/fixed_precond.h \
-	%D%/flat_moves.c %D%/flat_moves.h \
+	%D%/flat_directions.c %D%/flat_directions.h \
 	%D%/game_cycle.c %D%/game_cycle.h \
 	%D%/game_probes.c %D%/game_probes.h \
 	%D%/game_ray.c %D%/game_ray.h \

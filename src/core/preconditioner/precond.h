@@ -17,8 +17,8 @@
  *     probes.c           a node measures its curvature by differences of gradients
  *     curvature_sums.c   the tree adds up the results
  *     sketch_sums.c      the tree adds up the sketches of nystrom.c, in the units of sketch_units.c
- *     flat_moves.c       the nodes measure along the moves, and the root finds the flat directions
- *     descent.c          the root tests that f has fallen in the epoch
+ *     flat_directions.c       the nodes measure along the moves, and the root finds the flat directions
+ *     backtracking.c          the root tests that f has fallen in the epoch
  *     scaling.c          the root finds the residual in the scales
  *     newton_step.c      the root finds the scales, R and the Newton step
  *     precond.c           the result, as it travels
@@ -41,7 +41,7 @@
 enum { P2PI_MATRIX_MOST = 512 };
 
 enum {
-    P2PI_FLAT_MOST = 6,                  /* flat directions that a metric stretches (flat_moves.h) */
+    P2PI_FLAT_MOST = 6,                  /* flat directions that a metric stretches (flat_directions.h) */
     P2PI_FLAT_BASIS = P2PI_FLAT_MOST + 2 /* these, and two moves */
 };
 

@@ -86,7 +86,7 @@ struct p2pi_probes {
     double *pulled;     /* scratch: a gradient times T' */
     p2pi_face face;     /* T is R^-1 */
     p2pi_sketch_sums *sketch; /* NULL: this check has none */
-    p2pi_flat_moves *flat;    /* the same */
+    p2pi_flat_directions *flat;    /* the same */
 };
 
 p2pi_probes *
@@ -676,7 +676,7 @@ take_for_hessian(p2pi_probes *self, p2p_view g)
 
 /* ---- the line */
 
-/* Add the slope of f_i at one point of the line, for the test of descent (descent.h). */
+/* Add the slope of f_i at one point of the line, for the test of descent (backtracking.h). */
 static void
 take_for_line(p2pi_probes *self, p2p_view g)
 {
@@ -699,7 +699,7 @@ take_for_flat(p2pi_probes *self, p2p_view g)
 {
     for (size_t k = 0; k < self->dim; k++)
         self->change[k] = p2p_vec_get(g, k) - g_at(self, k);
-    p2pi_flat_moves_take(self->flat, self->probe, vec(self->dim, self->change), &self->sums);
+    p2pi_flat_directions_take(self->flat, self->probe, vec(self->dim, self->change), &self->sums);
     if (++self->probe == self->flat->basis.head->count)
         begin_sketch_or_end(self);
 }
@@ -738,7 +738,7 @@ p2pi_probes_add_sketch(p2pi_probes *self, p2pi_sketch_sums *sketch)
 }
 
 void
-p2pi_probes_add_flat(p2pi_probes *self, p2pi_flat_moves *flat)
+p2pi_probes_add_flat(p2pi_probes *self, p2pi_flat_directions *flat)
 {
     self->flat = flat;
 }

@@ -20,7 +20,7 @@
 
 #include "core/base/arena.h"
 #include "core/preconditioner/curvature_sums.h"
-#include "core/preconditioner/flat_moves.h"
+#include "core/preconditioner/flat_directions.h"
 #include "core/problem/limits.h"
 
 typedef struct p2pi_probes p2pi_probes;
@@ -46,6 +46,6 @@ void p2pi_probes_point(p2pi_probes *self, p2p_vec out);
 bool p2pi_probes_take(p2pi_probes *self, p2p_view g);
 
 /** After p2pi_probes_begin: also measure the curvature in this basis, which must have a column. */
-void p2pi_probes_add_flat(p2pi_probes *self, p2pi_flat_moves *flat);
+void p2pi_probes_add_flat(p2pi_probes *self, p2pi_flat_directions *flat);
 
 #endif

@@ -4,7 +4,7 @@
  *
  *     T = diag(d) (I + W W')^(-1/2) (I + U U')^(1/2),   d = D / sqrt(level),   W = V / sqrt(level)
  *
- * U has the flat directions (flat_moves.h). The columns of W are orthogonal, so a power of I + W W' costs 4 rank dim
+ * U has the flat directions (flat_directions.h). The columns of W are orthogonal, so a power of I + W W' costs 4 rank dim
  * operations. The same holds for U.
  */
 #ifndef P2PI_SKETCH_MAP_H

@@ -197,7 +197,7 @@ start_all(p2pi_sim_run *self)
     for (size_t i = 0; i < self->count; i++) {
         P2P_TRY(make_machine(self, i, self->config.resume));
         if (i == 0)
-            P2P_TRY(p2pi_machine_rehearse(self->actors[0].machine, &(p2pi_link_limits){ 0 }));
+            P2P_TRY(p2pi_machine_dry_run(self->actors[0].machine, &(p2pi_link_limits){ 0 }));
     }
     for (size_t i = 0; i < self->count; i++)
         P2P_TRY(join(self, i));

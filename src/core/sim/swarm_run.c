@@ -104,7 +104,7 @@ make_hand(crew *c, size_t rank, p2pi_problem_of *problem_of)
     if (config.on_health != NULL)
         P2P_TRY(p2pi_machine_health_record(h->driver.machine));
     if (rank == 0)
-        P2P_TRY(p2pi_machine_rehearse(h->driver.machine, &h->driver.limits));
+        P2P_TRY(p2pi_machine_dry_run(h->driver.machine, &h->driver.limits));
     return p2pi_drive_open(&h->driver, &config, c->context);
 }
 

@@ -64,20 +64,20 @@ say_static_graph(p2pi_graph_advice *self, const p2p_topology *graph)
 /* ---- the methods */
 
 static bool
-find_method(unsigned facts, unsigned demands, p2p_spec *out)
+find_method(unsigned facts, unsigned requirements, p2p_spec *out)
 {
-    const char *name = p2pi_plan_default_method(facts, demands)->name;
+    const char *name = p2pi_plan_default_method(facts, requirements)->name;
 
     return name != NULL && p2p_spec_parse("method", name, out) == P2P_OK;
 }
 
 /* Push-sum finds an average exactly, although it only approximates a minimum. */
 static bool
-is_exact(const p2p_spec *method, unsigned facts, unsigned demands)
+is_exact(const p2p_spec *method, unsigned facts, unsigned requirements)
 {
     const unsigned inexact = P2PI_RUN_NOISY | P2PI_RUN_NONCONVEX | P2PI_RUN_ROBUST | P2PI_RUN_ATTACKED;
 
-    if ((facts & inexact) || (demands & P2PI_ON_CHANNEL))
+    if ((facts & inexact) || (requirements & P2PI_ON_CHANNEL))
         return false;
     return (facts & P2PI_RUN_AVERAGE) || (p2pi_method_row(method)->traits & P2P_METHOD_EXACT);
 }
@@ -92,12 +92,12 @@ accepts_problem(const p2p_spec *method, unsigned facts)
 }
 
 static bool
-is_exact_on_static_graph(unsigned facts, unsigned demands)
+is_exact_on_static_graph(unsigned facts, unsigned requirements)
 {
     p2p_spec method;
 
-    demands &= ~(unsigned)(P2PI_ON_CHANGING | P2PI_ON_PUSH);
-    return find_method(facts, demands, &method) && is_exact(&method, facts, demands);
+    requirements &= ~(unsigned)(P2PI_ON_CHANGING | P2PI_ON_PUSH);
+    return find_method(facts, requirements, &method) && is_exact(&method, facts, requirements);
 }
 
 p2pi_graph_advice
@@ -109,10 +109,10 @@ p2pi_graph_advice_of(const p2p_swarm *swarm, const p2p_topology *graph, unsigned
 
     if (traits == 0 || p2p_topology_size(graph) == 1)
         return self;
-    const unsigned demands = p2pi_demands_of(swarm, graph);
-    if (!find_method(facts, demands, &method))
+    const unsigned requirements = p2pi_requirements_of(swarm, graph);
+    if (!find_method(facts, requirements, &method))
         return self;
-    self.loses_exactness = !is_exact(&method, facts, demands) && is_exact_on_static_graph(facts, demands);
+    self.loses_exactness = !is_exact(&method, facts, requirements) && is_exact_on_static_graph(facts, requirements);
     SAY(&self, "topology %s is %s, ", p2p_topology_spec(graph),
         traits & P2P_TOPOLOGY_VARIES ? "time-varying" : "directed");
     if (!self.loses_exactness) {
@@ -126,6 +126,6 @@ p2pi_graph_advice_of(const p2p_swarm *swarm, const p2p_topology *graph, unsigned
     say_static_graph(&self, graph);
     if (can_run) /* none of the approximate methods for these graphs compresses its messages */
         SAY(&self, "; to keep this graph, request `method` %s%s", method.s,
-            demands & P2PI_ON_LOSSY ? " `compressor` identity" : "");
+            requirements & P2PI_ON_LOSSY ? " `compressor` identity" : "");
     return self;
 }

@@ -4,7 +4,7 @@ libinternal_la_SOURCES += \
 	%D%/card_text.c %D%/card_text.h \
 	%D%/site_graph.c %D%/site_graph.h \
 	%D%/spec_families.c %D%/spec_families.h \
-	%D%/demands.c %D%/demands.h \
+	%D%/requirements.c %D%/requirements.h \
 	%D%/description.h \
 	%D%/granularity.c %D%/granularity.h \
 	%D%/graph_advice.c %D%/graph_advice.h \

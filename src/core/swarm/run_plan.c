@@ -158,8 +158,8 @@ allows_momentum(unsigned facts)
 }
 
 /* The demands follow the facts in the bits of a row. */
-#define DEMANDS(bits) ((uint64_t)(bits) << 32)
-#define ON(name) DEMANDS(P2PI_ON_##name)
+#define REQUIREMENTS(bits) ((uint64_t)(bits) << 32)
+#define ON(name) REQUIREMENTS(P2PI_ON_##name)
 /* These settings rule out the dual vector for an optimiser. */
 #define NEEDS_PLAIN_UPDATES                                                                                          \
     (RUN(TOLERATE) | RUN(ROBUST) | RUN(PACED) | RUN(SERVICE) | RUN(STEP) | RUN(GAME) | RUN(PROX) | ON(CHANGING) |    \
@@ -239,12 +239,12 @@ static const p2pi_default_method default_methods[] = {
 };
 
 const p2pi_default_method *
-p2pi_plan_default_method(unsigned facts, unsigned demands)
+p2pi_plan_default_method(unsigned facts, unsigned requirements)
 {
     const p2pi_default_method *row = default_methods;
 
-    demands |= fact(P2PI_ON_NO_MOMENTUM, !allows_momentum(facts));
-    while (!matches(facts | DEMANDS(demands), row->with, row->without))
+    requirements |= fact(P2PI_ON_NO_MOMENTUM, !allows_momentum(facts));
+    while (!matches(facts | REQUIREMENTS(requirements), row->with, row->without))
         row++;
     return row;
 }
@@ -262,7 +262,7 @@ p2pi_plan_default_of(const p2p_swarm *swarm, const p2p_problem *problem)
     const p2p_topology *graph = swarm->layout != NULL ? swarm->layout->topology : NULL;
     const unsigned expected = fact(RUN(PROGRAM), problem == NULL && swarm->values.data.s[0] == '\0');
 
-    return p2pi_plan_default_method(p2pi_plan_facts(swarm, problem) | expected, p2pi_demands_of(swarm, graph));
+    return p2pi_plan_default_method(p2pi_plan_facts(swarm, problem) | expected, p2pi_requirements_of(swarm, graph));
 }
 
 static p2p_status
@@ -315,8 +315,8 @@ static const struct {
 } obstacles[] = {
     { RUN(ROBUST), 0, "the aggregator expects Byzantine nodes, which could falsify the mean gradient" },
     { RUN(FILTER), RUN(ATTACKED), "a convergence check would send vectors that have not passed the filter" },
-    { RUN(OWN_LOOP) | RUN(UPDATES), RUN(AVERAGE), "the application provides no full gradients" },
-    { RUN(OWN_LOOP) | RUN(BATCH), RUN(AVERAGE), "the application provides no full gradients" },
+    { RUN(APP_LOOP) | RUN(UPDATES), RUN(AVERAGE), "the application provides no full gradients" },
+    { RUN(APP_LOOP) | RUN(BATCH), RUN(AVERAGE), "the application provides no full gradients" },
     { RUN(RANDOM), 0, "the application returns different gradients at the same point, as with minibatches" },
     { RUN(NETWORK), 0, "the problem is not convex" },
     { RUN(NONCONVEX), 0, "the problem is not convex" },
@@ -609,7 +609,7 @@ p2pi_plan_step(p2pi_run_plan *self, const p2p_spec *method, const p2p_method_opt
 bool
 p2pi_plan_has_budget(const p2pi_description *v, unsigned more_facts)
 {
-    return v->rounds != P2P_AUTO_INT && !v->is_service && (v->batch > 0 || (more_facts & RUN(OWN_LOOP)));
+    return v->rounds != P2P_AUTO_INT && !v->is_service && (v->batch > 0 || (more_facts & RUN(APP_LOOP)));
 }
 
 /*
@@ -622,7 +622,7 @@ allows_grace(unsigned facts, const p2pi_engine_traits *traits)
 {
     if (facts & (RUN(NO_RESTARTS) | RUN(AVERAGE) | RUN(LOCAL)))
         return false;
-    if (matches(facts, RUN(OWN_LOOP) | RUN(SERVICE), 0))
+    if (matches(facts, RUN(APP_LOOP) | RUN(SERVICE), 0))
         return false;
     return traits->holds && !traits->needs_edges && !traits->guides_checks;
 }

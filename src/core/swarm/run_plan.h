@@ -7,7 +7,7 @@
 
 #include "core/engine/engine.h"
 #include "core/problem/problems.h"
-#include "core/swarm/demands.h"
+#include "core/swarm/requirements.h"
 #include "core/swarm/description.h"
 
 /** The facts of a run. */
@@ -36,7 +36,7 @@ enum {
     /* The caller adds these. */
     P2PI_RUN_CHOICE = 1 << 15,    /* the method auto asks, so the aggregator will follow the method */
     P2PI_RUN_BYZANTINE = 1 << 16, /* the aggregator tolerates at least one node */
-    P2PI_RUN_OWN_LOOP = 1 << 17,
+    P2PI_RUN_APP_LOOP = 1 << 17,
     P2PI_RUN_FILTER = 1 << 18,
     P2PI_RUN_ATTACKED = 1 << 19,    /* the run is a test with Byzantine nodes */
     P2PI_RUN_NO_RESTARTS = 1 << 20, /* a failed node never returns */
@@ -73,7 +73,7 @@ typedef struct {
     const char *reason;     /* for this method or for none, as the user reads it. It may be NULL with a method */
 } p2pi_default_method;
 
-const p2pi_default_method *p2pi_plan_default_method(unsigned facts, unsigned demands);
+const p2pi_default_method *p2pi_plan_default_method(unsigned facts, unsigned requirements);
 /** The same for a description. problem may be NULL. */
 const p2pi_default_method *p2pi_plan_default_of(const p2p_swarm *swarm, const p2p_problem *problem);
 /** P2P_ENOTSUP: the row has no method. */
@@ -116,7 +116,7 @@ typedef struct {
 p2pi_planned_constants p2pi_plan_constants(const p2pi_description *values, const p2p_problem *problem,
                                            unsigned more_facts);
 
-/** Returns true if a robust run steps in the metric of its Hessians (core/node/provider/variables.h). It has a layout. */
+/** Returns true if a robust run steps in the metric of its Hessians (core/node/provider/robust_precond.h). It has a layout. */
 bool p2pi_plan_changes_variables(const p2p_swarm *swarm, const p2p_problem *problem);
 
 /* ---- the whole plan, when the method has started */

@@ -18,7 +18,7 @@ enum {
     ANY_COMPRESSOR = IF(LOSSY) | IF(COARSE),
     ANY_GRADIENT = IF(NOISE) | IF(PROFILE),
     ANY_MINIMUM = IF(AVERAGE) | IF(NETWORK) | ANY_GRADIENT,
-    ANY = P2PI_DEMANDS & ~(IF(PACED) | IF(SKIPPING)),
+    ANY = P2PI_REQUIREMENTS & ~(IF(PACED) | IF(SKIPPING)),
     TRAINING = ANY_GRADIENT | ANY_COMPRESSOR,
     CENTRAL = IF(ROOT) | IF(WHOLE),
     CENTRAL_NEWTON = IF(HESSIAN) | IF(SMOOTH) | IF(STRONG) | IF(ROOT) | IF(RELIABLE),
@@ -146,7 +146,7 @@ visit_graphs(const p2pi_situation *situation, const tuning_candidate *c, p2p_can
 static bool
 suits(const tuning_candidate *c, unsigned flags)
 {
-    return (c->needs & ~flags) == 0 && (flags & P2PI_DEMANDS & ~(c->needs | c->accepts)) == 0;
+    return (c->needs & ~flags) == 0 && (flags & P2PI_REQUIREMENTS & ~(c->needs | c->accepts)) == 0;
 }
 
 p2p_status

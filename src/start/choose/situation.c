@@ -220,7 +220,7 @@ add_links(p2pi_situation *self)
 }
 
 static void
-add_demands(p2pi_situation *self, unsigned demands)
+add_requirements(p2pi_situation *self, unsigned requirements)
 {
     static const unsigned pairs[][2] = {
         { P2PI_ON_ROOT, P2PI_IF_ROOT },   { P2PI_ON_CHANGING, P2PI_IF_CHANGING },
@@ -228,10 +228,10 @@ add_demands(p2pi_situation *self, unsigned demands)
         { P2PI_ON_LOSSY, P2PI_IF_LOSSY }, { P2PI_ON_UNBIASED, P2PI_IF_UNBIASED },
         { P2PI_ON_RANGE, P2PI_IF_RANGE }, { P2PI_ON_NO_MOMENTUM, P2PI_IF_COARSE },
     };
-    const bool is_star = (demands & (P2PI_ON_ROOT | P2PI_ON_COMPLETE)) == P2PI_ON_ROOT;
+    const bool is_star = (requirements & (P2PI_ON_ROOT | P2PI_ON_COMPLETE)) == P2PI_ON_ROOT;
 
     for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
-        if (demands & pairs[i][0])
+        if (requirements & pairs[i][0])
             self->flags |= pairs[i][1];
     if (is_star && (self->flags & (P2PI_IF_ROBUST | P2PI_IF_AVERAGE | P2PI_IF_GAME)) == P2PI_IF_ROBUST)
         self->flags |= P2PI_IF_SERVER;
@@ -245,11 +245,11 @@ add_graph(p2pi_situation *self, const p2p_swarm *swarm)
     p2p_topology *topology;
 
     if (p2pi_situation_topology_is_free(self)) {
-        add_demands(self, p2pi_demands_of(swarm, NULL) | P2PI_ON_ROOT | P2PI_ON_COMPLETE);
+        add_requirements(self, p2pi_requirements_of(swarm, NULL) | P2PI_ON_ROOT | P2PI_ON_COMPLETE);
         return P2P_OK;
     }
     P2P_TRY(p2pi_site_graph(&topology, swarm, v->topology.s, p2pi_situation_size(self, swarm)));
-    add_demands(self, p2pi_demands_of(swarm, topology));
+    add_requirements(self, p2pi_requirements_of(swarm, topology));
     p2p_topology_destroy(&topology);
     return P2P_OK;
 }

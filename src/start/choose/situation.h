@@ -24,7 +24,7 @@ enum {
     P2PI_IF_PROFILE = 1 << 13, /* the run must send one vector in each round, for a traffic profile */
     P2PI_IF_PACED = 1 << 30,   /* the key every is not 0 */
     P2PI_IF_SKIPPING = 1 << 29, /* the key patience is not never */
-    P2PI_DEMANDS = ((1 << 14) - 1) | P2PI_IF_PACED | P2PI_IF_SKIPPING,
+    P2PI_REQUIREMENTS = ((1 << 14) - 1) | P2PI_IF_PACED | P2PI_IF_SKIPPING,
 
     /* Properties. A candidate may need them. */
     P2PI_IF_CONVEX = 1 << 14,

@@ -177,7 +177,7 @@ find_method(decision *self)
 
     if (is->has_unrelated_operators)
         P2P_TRY(p2pi_tolerate_refuse_game(&self->swarm->values, is_given(self, "method")));
-    self->method = p2pi_plan_default_method(is->facts, p2pi_demands_of(self->swarm, self->graph) | of_profile);
+    self->method = p2pi_plan_default_method(is->facts, p2pi_requirements_of(self->swarm, self->graph) | of_profile);
     P2P_TRY(p2pi_plan_accept(self->method));
     self->slowdown = has_budget(self) ? gossip_slowdown(self) : 1;
     self->local_steps = has_budget(self) ? choose_local_steps(self) : 1;

@@ -23,7 +23,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { LINE_BYTES = 2 * sizeof(p2pi_table_marks) + 16, STUDY_FILE_BYTES = 1 << 20 };
+enum { LINE_BYTES = 2 * sizeof(p2pi_table_digests) + 16, STUDY_FILE_BYTES = 1 << 20 };
 
 typedef struct {
     char s[2 * P2PI_PATH_MAX];
@@ -187,12 +187,12 @@ read_studies(p2pi_table_record *self, const char *table)
 static p2p_status
 compare_with(p2pi_table_record *self, const char *folder)
 {
-    p2pi_table_marks marks;
+    p2pi_table_digests marks;
     record_file file;
     const p2p_status st = open_file(&file, folder, 0);
 
     for (const char *at = file.text; (at = next_line(at, "\nmarks ", &marks, sizeof marks)) != NULL;)
-        if (p2pi_table_marks_resemble(&self->marks, &marks) && strcmp(folder, self->folder) != 0)
+        if (p2pi_table_digests_resemble(&self->marks, &marks) && strcmp(folder, self->folder) != 0)
             self->predecessor = p2pi_arena_text(self->arena, folder);
     close_file(&file);
     return st;
@@ -242,7 +242,7 @@ read_record(p2pi_table_record *self, const char *data)
         return p2p_fail(P2P_EIO, "libsodium cannot be initialised");
     P2P_TRY(find_state_folder(&records, "records"));
     P2P_TRY(p2pi_origin_find(&origin, data));
-    P2P_TRY(p2pi_table_marks_read(&self->marks, &origin));
+    P2P_TRY(p2pi_table_digests_read(&self->marks, &origin));
     p2pi_text_append(prefix.s, sizeof prefix.s, "%s:%.*s%s", origin.format->entry.name, (int)origin.options.len,
                      origin.options.at, origin.options.len > 0 ? ":" : "");
     self->prefix = p2pi_arena_text(self->arena, prefix.s);

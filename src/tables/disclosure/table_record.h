@@ -8,7 +8,7 @@
 #define P2PI_TABLE_RECORD_H
 
 #include "core/base/arena.h"
-#include "tables/disclosure/table_marks.h"
+#include "tables/disclosure/table_digests.h"
 
 enum { P2PI_RECORD_DIGEST = 16 };
 
@@ -26,7 +26,7 @@ typedef struct {
     size_t study_count, sums;    /* when the record was opened */
     size_t limit;                /* of the sums */
     const char *prefix;          /* the format and the options of the table, such as "csv:na=x:" */
-    p2pi_table_marks marks;
+    p2pi_table_digests marks;
     uint8_t secret[32]; /* set by p2pi_table_record_add */
 } p2pi_table_record;
 
@@ -34,7 +34,7 @@ typedef struct {
  * Read the record of a table, which may have none yet. This writes nothing, so a dry run can call it.
  *
  * @param data as for p2p_data_read.
- * @return P2P_OK; P2P_EIO; P2P_ENOMEM; the errors of p2pi_table_marks_read.
+ * @return P2P_OK; P2P_EIO; P2P_ENOMEM; the errors of p2pi_table_digests_read.
  */
 p2p_status p2pi_table_record_open(p2pi_table_record **out, const char *data, size_t limit);
 void p2pi_table_record_destroy(p2pi_table_record **self);

@@ -3,7 +3,7 @@
 #include "core/base/crc32.h"
 #include "core/base/fail.h"
 #include "core/node/agreement/tree_reduce.h"
-#include "core/node/provider/repetition.h"
+#include "core/node/provider/retransmission.h"
 #include "tables/data/profile_bytes.h"
 #include "tables/data/profile_sum.h"
 #include "tables/data/site_comparison.h"
@@ -25,7 +25,7 @@ typedef struct {
 } profile_bytes;
 
 typedef struct {
-    p2pi_repetition repetition;
+    p2pi_retransmission retransmission;
     int waits;         /* the neighbour has shown that it lacks the result */
     uint32_t *rows;    /* in a service, by rank: as in its last result; 0: unknown */
     uint32_t restored; /* as in its edge, when it was last sent the result */
@@ -195,7 +195,7 @@ static void
 send_again_to_all(p2pi_column_statistics *self)
 {
     for (size_t i = 0; i < self->node->near.degree; i++)
-        self->of[i].repetition.session = 0;
+        self->of[i].retransmission.session = 0;
 }
 
 static const profile_bytes *
@@ -231,13 +231,13 @@ send_to(p2pi_column_statistics *self, size_t i)
     const profile_bytes *m = message_for(self, i);
     column_peer *n = &self->of[i];
 
-    if (!p2pi_repetition_is_due(&n->repetition, node, i))
+    if (!p2pi_retransmission_is_due(&n->retransmission, node, i))
         return false;
-    if (p2pi_repetition_repeats(&n->repetition, node, i) && self->accepted && !n->waits)
+    if (p2pi_retransmission_repeats(&n->retransmission, node, i) && self->accepted && !n->waits)
         return false;
     if (!p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, m->bytes, m->len) || !send_differences(self, i))
         return false;
-    p2pi_repetition_sent(&n->repetition, node, i);
+    p2pi_retransmission_sent(&n->retransmission, node, i);
     n->waits = 0;
     return true;
 }
@@ -452,7 +452,7 @@ p2pi_column_statistics_follow(p2pi_column_statistics *self)
     }
     for (size_t i = 0; i < node->near.degree; i++) {
         if (self->of[i].restored != node->edges[i].restored)
-            self->of[i].repetition.session = 0;
+            self->of[i].retransmission.session = 0;
         self->of[i].restored = node->edges[i].restored;
     }
     p2pi_column_statistics_send(self);
@@ -490,7 +490,7 @@ take_differences(p2pi_column_statistics *self, const uint8_t *bytes, size_t len)
     p2pi_differences received;
     int changed = 0;
 
-    if (self->result.arena == NULL || p2pi_doubted(self->node) > 0)
+    if (self->result.arena == NULL || p2pi_max_faulty(self->node) > 0)
         return P2PI_NO_CHANGE;
     if (!p2pi_differences_read(&r, &received, self->result.profile->count, self->nodes))
         return p2pi_because(P2PI_INVALID, "column differences: %zu invalid bytes", len);

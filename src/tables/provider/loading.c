@@ -438,7 +438,7 @@ read_rows(p2pi_tables *self, const p2pi_profile *pooled, p2p_data **out)
     if (self->tested != NULL && self->tested->whole->columns == columns)
         return p2pi_data_borrow(out, self->tested);
     P2P_TRY(p2pi_partition_check(self->node->values->shard.s, &rule));
-    if (!self->is_rehearsal)
+    if (!self->is_dry_run)
         return p2pi_site_read(out, scan, pooled, &rule);
     P2P_TRY(read_on_trial(out, scan, pooled, &rule));
     (*out)->whole->columns = columns;
@@ -559,11 +559,11 @@ p2pi_loading_advance(p2pi_provider *provider, bool is_greeted)
 }
 
 p2p_status
-p2pi_loading_rehearse(p2pi_provider *provider)
+p2pi_loading_dry_run(p2pi_provider *provider)
 {
     p2pi_tables *self = provider->state;
 
-    self->is_rehearsal = true;
+    self->is_dry_run = true;
     if (self->refusal.status == P2P_OK && self->scan != NULL &&
         p2pi_column_statistics_result(self->column_statistics) != NULL)
         P2P_TRY(read_pooled(self));

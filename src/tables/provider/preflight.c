@@ -16,7 +16,7 @@
 #include <sys/stat.h>
 
 static p2p_status
-rehearse(p2p_node_config config, p2p_problem *problem)
+dry_run(p2p_node_config config, p2p_problem *problem)
 {
     p2pi_machine *machine;
     p2pi_link_limits limits;
@@ -25,7 +25,7 @@ rehearse(p2p_node_config config, p2p_problem *problem)
     config.problem = problem;
     st = p2pi_machine_new(&machine, &config, (p2pi_machine_setup){ .session = 1, .is_site = 1 });
     if (st == P2P_OK)
-        st = p2pi_machine_rehearse(machine, &limits);
+        st = p2pi_machine_dry_run(machine, &limits);
     p2pi_machine_destroy(&machine);
     return st;
 }
@@ -89,7 +89,7 @@ try_substitute(const p2p_node_config *config, const p2pi_origin *origin, const p
     if (st == P2P_OK)
         st = open_problem(&problem, config, data);
     if (st == P2P_OK)
-        st = rehearse(*config, problem);
+        st = dry_run(*config, problem);
     p2p_problem_destroy(&problem);
     p2p_data_destroy(&data);
     return st;
@@ -163,7 +163,7 @@ preflight(const p2p_node_config *config)
     if (config->swarm->study != NULL) /* it has no method, and p2p_node_disclose tests its table */
         return P2P_OK;
     if (config->problem != NULL || v->data.s[0] == '\0')
-        return rehearse(*config, config->problem);
+        return dry_run(*config, config->problem);
     st = p2pi_origin_find(&origin, v->data.s);
     if (st == P2P_EIO)
         return p2p_fail(
@@ -175,7 +175,7 @@ preflight(const p2p_node_config *config)
     P2P_TRY(p2pi_scan_check(&origin, rule.column.s));
     if (stat(origin.input.path, &file) != 0 || !S_ISREG(file.st_mode))
         return try_any_data(config, &origin, &rule);
-    P2P_TRY(rehearse(*config, NULL));
+    P2P_TRY(dry_run(*config, NULL));
     if (!rule.own)
         return P2P_OK;
     P2P_TRY(try_labels(config));

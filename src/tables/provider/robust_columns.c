@@ -1,7 +1,7 @@
 #include "tables/provider/robust_columns.h"
 
 #include "core/base/fail.h"
-#include "core/node/byzantine/common_inputs.h"
+#include "core/node/byzantine/byzantine_agreement.h"
 #include "tables/data/profile_bytes.h"
 #include "tables/data/profile_sum.h"
 
@@ -16,7 +16,7 @@ typedef struct {
 struct p2pi_robust_columns {
     const p2pi_node_state *node;
     size_t longest, f;
-    p2pi_common_inputs *inputs;
+    p2pi_byzantine_agreement *inputs;
     p2pi_arena *arena;         /* of the profiles */
     uint8_t of[][P2PI_DIGEST]; /* of the last result of each neighbour */
 };
@@ -38,8 +38,8 @@ p2pi_robust_columns_new(p2pi_robust_columns **out, const p2pi_node_state *node, 
 
     if (self == NULL)
         return P2P_ENOMEM;
-    P2P_TRY(p2pi_common_inputs_new(&self->inputs, node, outbox, *config));
-    self->f = p2pi_common_inputs_tolerated(self->inputs);
+    P2P_TRY(p2pi_byzantine_agreement_new(&self->inputs, node, outbox, *config));
+    self->f = p2pi_byzantine_agreement_tolerated(self->inputs);
     return p2pi_arena_new(&self->arena);
 }
 
@@ -48,14 +48,14 @@ p2pi_robust_columns_close(p2pi_robust_columns *self)
 {
     if (self == NULL)
         return;
-    p2pi_common_inputs_destroy(&self->inputs);
+    p2pi_byzantine_agreement_destroy(&self->inputs);
     p2pi_arena_destroy(&self->arena);
 }
 
 p2pi_bulletin *
 p2pi_robust_columns_bulletin(p2pi_robust_columns *self)
 {
-    return self->inputs != NULL ? p2pi_common_inputs_bulletin(self->inputs) : NULL;
+    return self->inputs != NULL ? p2pi_byzantine_agreement_bulletin(self->inputs) : NULL;
 }
 
 /* ---- the agreement */
@@ -73,7 +73,7 @@ begin(p2pi_robust_columns *self, const p2pi_profile *own)
     p2pi_profile_write(&w, own);
     st = w.failed ? p2p_fail(P2P_ENOTSUP, "%zu columns: expected at most %zu bytes of names, levels and sums",
                              own->count, self->longest)
-                  : p2pi_common_inputs_begin(self->inputs, bytes, (size_t)(w.at - bytes));
+                  : p2pi_byzantine_agreement_begin(self->inputs, bytes, (size_t)(w.at - bytes));
     free(bytes);
     return st;
 }
@@ -91,7 +91,7 @@ static p2p_status
 read_profiles(const p2pi_robust_columns *self, p2pi_site_profiles *sites)
 {
     for (size_t rank = 0; rank < sites->nodes; rank++) {
-        const p2pi_post *input = p2pi_common_inputs_get(self->inputs, rank);
+        const p2pi_post *input = p2pi_byzantine_agreement_get(self->inputs, rank);
         p2pi_profile *profile = p2pi_arena_take(self->arena, sizeof *profile);
         p2p_status st = profile != NULL ? P2P_OK : P2P_ENOMEM;
 
@@ -141,9 +141,9 @@ p2pi_robust_columns_advance(p2pi_robust_columns *self, const p2pi_profile *own, 
     int done = 0;
 
     out->profile = NULL;
-    if (!p2pi_common_inputs_has_begun(self->inputs))
+    if (!p2pi_byzantine_agreement_has_begun(self->inputs))
         P2P_TRY(begin(self, own));
-    P2P_TRY(p2pi_common_inputs_advance(self->inputs, &done));
+    P2P_TRY(p2pi_byzantine_agreement_advance(self->inputs, &done));
     if (!done)
         return P2P_OK;
     return combine(self, out);
@@ -160,7 +160,7 @@ p2pi_robust_columns_confirms(p2pi_robust_columns *self, size_t i, const uint8_t 
     crypto_generichash(self->of[i], P2PI_DIGEST, bytes, len, NULL, 0);
     for (size_t k = 0; k < self->node->near.degree; k++)
         count += memcmp(self->of[k], self->of[i], P2PI_DIGEST) == 0;
-    return count > p2pi_doubted(self->node) && !p2pi_common_inputs_is_ending(self->inputs);
+    return count > p2pi_max_faulty(self->node) && !p2pi_byzantine_agreement_is_ending(self->inputs);
 }
 
 p2p_status

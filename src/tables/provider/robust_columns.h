@@ -1,7 +1,7 @@
 /*
  * The columns of all sites if the aggregator tolerates f > 0 Byzantine nodes. One of them could forge a sum.
  *
- * The nodes agree on the list of their profiles (common_inputs.h). Each node then computes the same confirmed profile
+ * The nodes agree on the list of their profiles (byzantine_agreement.h). Each node then computes the same confirmed profile
  * (tables/data/confirmed_profile.h), and the same differences of the sites. A restarted node or a latecomer takes a
  * result that f + 1 neighbours have sent.
  */
@@ -13,7 +13,7 @@
 
 typedef struct p2pi_robust_columns p2pi_robust_columns;
 
-/** Errors of p2pi_common_inputs_new. */
+/** Errors of p2pi_byzantine_agreement_new. */
 p2p_status p2pi_robust_columns_new(p2pi_robust_columns **out, const p2pi_node_state *node, p2pi_outbox *outbox,
                                    const p2pi_bulletin_config *config);
 /** End the agreement, and free its posts and its result. self may be NULL. */

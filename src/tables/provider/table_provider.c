@@ -212,7 +212,7 @@ const p2pi_provider_vt p2pi_provider_tables = {
     .list = list_columns,
     .columns = columns_of,
     .restore = restore,
-    .rehearse = p2pi_loading_rehearse,
+    .dry_run = p2pi_loading_dry_run,
     .follow = follow_rows,
 };
 

@@ -23,7 +23,7 @@ typedef struct {
     p2pi_scan *scan;                           /* instead of the problem and its data, until the columns are pooled */
     p2pi_column_statistics *column_statistics; /* NULL unless the sites pool their columns */
     const p2p_data *tested;                    /* the rows of this scan, as a rehearsal has read them; NULL: none */
-    bool is_rehearsal;
+    bool is_dry_run;
     p2pi_column_precond precond;
     p2pi_differences *logged; /* NULL until the columns are pooled */
     struct {                  /* an error that ends the node later, so that the other sites learn its reason */
@@ -49,7 +49,7 @@ bool p2pi_loading_wants_precond(const p2pi_node_state *node);
 /** Operations of the provider. */
 void p2pi_loading_start(p2pi_provider *provider);
 p2p_status p2pi_loading_advance(p2pi_provider *provider, bool is_greeted);
-p2p_status p2pi_loading_rehearse(p2pi_provider *provider);
+p2p_status p2pi_loading_dry_run(p2pi_provider *provider);
 
 /* ---- site_policy.c */
 

@@ -4,4 +4,4 @@ libinternal_la_SOURCES += \
 	%D%/pair_masks.c %D%/pair_masks.h \
 	%D%/study_admission.c %D%/study_admission.h \
 	%D%/study_node.c \
-	%D%/study_rehearsal.c
+	%D%/study_dry_run.c

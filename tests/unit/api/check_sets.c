@@ -187,7 +187,7 @@ play(void *user)
 }
 
 /* The solution has x = clip(x - F(x)). The mean operator is that of node 1. x_0 = -7 is outside the set. */
-START_TEST(an_own_loop_solves_a_game_on_a_set)
+START_TEST(an_app_loop_solves_a_game_on_a_set)
 {
     pthread_t threads[NODES];
     double f[DIM];
@@ -330,7 +330,7 @@ sets_suite(void)
     tcase_add_loop_test(problems, the_backward_error_counts_forces_that_the_set_does_not_hold, 0, 5);
     suite_add_tcase(suite, problems);
     tcase_add_checked_fixture(nodes, NULL, close_programs);
-    tcase_add_loop_test(nodes, an_own_loop_solves_a_game_on_a_set, 0, 2);
+    tcase_add_loop_test(nodes, an_app_loop_solves_a_game_on_a_set, 0, 2);
     tcase_add_loop_test(nodes, neighbours_compare_the_whole_set, 0, 2);
     tcase_add_test(nodes, the_restart_cycles_of_a_game_keep_to_the_prox_of_a_program);
     suite_add_tcase(suite, nodes);

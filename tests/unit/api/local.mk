@@ -8,7 +8,7 @@ check_api_SOURCES = \
 	%D%/check_local_variables.c \
 	%D%/check_misuse.c \
 	%D%/check_one_call.c \
-	%D%/check_own_loop.c \
+	%D%/check_app_loop.c \
 	%D%/check_preconditions.c \
 	%D%/check_saving.c \
 	%D%/check_second_run.c \

@@ -8,7 +8,7 @@ Suite *compressor_specs_suite(void);
 Suite *huffman_groups_suite(void);
 Suite *layer_table_suite(void);
 Suite *message_bits_suite(void);
-Suite *own_compressor_suite(void);
+Suite *custom_compressor_suite(void);
 Suite *pipeline_fields_suite(void);
 Suite *pruning_suite(void);
 Suite *reals_suite(void);
@@ -28,7 +28,7 @@ main(void)
         compressor_specs_suite(), compressor_suite(),   collective_suite(),     pipeline_fields_suite(),
         rotated_suite(),          rtopk_suite(),        shortcuts_suite(),      symbol_kernels_suite(),
         system_codes_suite(),     message_bits_suite(), layer_table_suite(),    pruning_suite(),
-        huffman_groups_suite(),   grid_code_suite(),    own_compressor_suite()
+        huffman_groups_suite(),   grid_code_suite(),    custom_compressor_suite()
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

@@ -11,7 +11,7 @@ check_compress_SOURCES = \
 	%D%/check_grid_code.c %D%/check_huffman_groups.c \
 	%D%/check_layer_table.c \
 	%D%/check_message_bits.c \
-	%D%/check_own_compressor.c \
+	%D%/check_custom_compressor.c \
 	%D%/check_pipeline_fields.c \
 	%D%/check_pruning.c \
 	%D%/check_reals.c \

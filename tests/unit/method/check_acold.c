@@ -14,7 +14,7 @@ close_trial(void)
 }
 
 static double *
-friction_of(size_t node)
+damping_of(size_t node)
 {
     return lockstep_state_named(t.swarm.engines[node], "friction");
 }
@@ -25,7 +25,7 @@ alarmed_nodes(void)
     size_t count = 0;
 
     for (size_t i = 0; i < t.n; i++)
-        count += *friction_of(i) > 0;
+        count += *damping_of(i) > 0;
     return count;
 }
 
@@ -198,7 +198,7 @@ START_TEST(an_unstable_run_diverges_without_the_safeguard)
     ck_ok(trial_start(&t, unstable[_i][1], unstable[_i][2]));
     for (uint32_t k = 0; k < 3000 && st == P2P_OK; k++) {
         for (size_t i = 0; i < t.n; i++)
-            *friction_of(i) = 0;
+            *damping_of(i) = 0;
         st = lockstep_round(&t.swarm, k);
     }
     ck_assert_int_eq(st, P2P_EDIVERGED);
@@ -229,8 +229,8 @@ START_TEST(nodes_with_different_frictions_find_the_optimum)
     trial_open(&t, "ring", 8, "quadratic:dim=20", P2P_F64, 1);
     add_l1_to_optimum(0.5);
     ck_ok(trial_start(&t, "acold:mu=0.05,prox=l1:lambda=0.5", "qinf:bits=4"));
-    *friction_of(1) = 1;
-    *friction_of(2) = 0.4;
+    *damping_of(1) = 1;
+    *damping_of(2) = 0.4;
     trial_reach(&t, 1e-10, 6000);
     for (size_t k = 0; k < t.d; k++) {
         double sum = 0;

@@ -139,7 +139,7 @@ START_TEST(small_forces_keep_the_momentum)
         { 0, 1, 0.1, true, true },
         { 0, 1, 1e-9, true, false }, /* the errors of the compressor reverse a tiny move */
     };
-    p2pi_safeguard safeguard = { .friction = 0.01 };
+    p2pi_safeguard safeguard = { .damping = 0.01 };
 
     for (uint32_t k = 0; k < 40; k++) {
         p2p_context m = context_at(rows[_i].first_round + k);
@@ -148,7 +148,7 @@ START_TEST(small_forces_keep_the_momentum)
 
         p2pi_safeguard_watch(&safeguard, &m, ENTRY(move), ENTRY(push), ENTRY(1), 0.1);
     }
-    ck_assert((safeguard.friction > 0.1) == rows[_i].alarms);
+    ck_assert((safeguard.damping > 0.1) == rows[_i].alarms);
 }
 END_TEST
 

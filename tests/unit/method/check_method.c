@@ -14,7 +14,7 @@ Suite *guards_suite(void);
 Suite *rare_rules_suite(void);
 Suite *robust_step_suite(void);
 Suite *parameters_suite(void);
-Suite *movement_suite(void);
+Suite *divergence_suite(void);
 Suite *prox_suite(void);
 Suite *search_suite(void);
 Suite *storage_suite(void);
@@ -26,7 +26,7 @@ main(void)
 {
     Suite *suites[] = { allreduce_suite(), channel_suite(),     cohorts_suite(),    byz_ef21_suite(),
                         ef21_sgdm_suite(), engine_suite(),      filters_suite(),    papers_suite(),
-                        parts_suite(),     accelerated_suite(), parameters_suite(), movement_suite(),
+                        parts_suite(),     accelerated_suite(), parameters_suite(), divergence_suite(),
                         prox_suite(),      search_suite(),      storage_suite(),    acold_suite(),
                         measured_suite(),  guards_suite(),      rare_rules_suite(), robust_step_suite() };
 

@@ -3,7 +3,7 @@
 
 #include "core/collective/gossip_kernels.h"
 #include "core/engine/engine_state.h"
-#include "core/engine/movement.h"
+#include "core/engine/divergence.h"
 
 #include <math.h>
 
@@ -129,15 +129,15 @@ START_TEST(divergence_shows_outside_of_the_sample)
 {
     double x[100] = { 1 }, sample[8];
     const p2p_view v = { x, 100, P2P_F64 };
-    p2pi_movement m;
+    p2pi_divergence m;
 
-    p2pi_movement_start(&m, (p2p_vec){ sample, 8, P2P_F64 }, 1);
-    p2pi_movement_begin(&m, 0, v);
+    p2pi_divergence_start(&m, (p2p_vec){ sample, 8, P2P_F64 }, 1);
+    p2pi_divergence_begin(&m, 0, v);
     x[0] = -1;
-    ck_ok(p2pi_movement_end(&m, v));
-    p2pi_movement_begin(&m, 1, v);
+    ck_ok(p2pi_divergence_end(&m, v));
+    p2pi_divergence_begin(&m, 1, v);
     x[99] = _i ? NAN : 1e9;
-    ck_fails(p2pi_movement_end(&m, v), P2P_EDIVERGED, _i ? "not finite" : "moves by");
+    ck_fails(p2pi_divergence_end(&m, v), P2P_EDIVERGED, _i ? "not finite" : "moves by");
 }
 END_TEST
 

@@ -23,7 +23,7 @@ check_method_SOURCES = \
 	%D%/check_guards.c \
 	%D%/check_measured.c \
 	%D%/check_method.c \
-	%D%/check_movement.c \
+	%D%/check_divergence.c \
 	%D%/check_papers.c \
 	%D%/check_parameters.c \
 	%D%/check_parts.c \

@@ -267,7 +267,7 @@ typedef struct {
 } program;
 
 static void
-open_program(program *self, p2p_simulator *simulator, size_t rank, bool has_own_loop)
+open_program(program *self, p2p_simulator *simulator, size_t rank, bool has_app_loop)
 {
     const p2p_own_loop own = { .size = sizeof own,
                                .x = { self->x, DIM, P2P_F64 },
@@ -278,9 +278,9 @@ open_program(program *self, p2p_simulator *simulator, size_t rank, bool has_own_
 
     *self = (program){ .event.size = sizeof self->event };
     steepness[rank] = 1;
-    if (!has_own_loop)
+    if (!has_app_loop)
         ck_ok(problem_of(NULL, rank, &self->problem));
-    config.own = has_own_loop ? &own : NULL;
+    config.own = has_app_loop ? &own : NULL;
     config.problem = self->problem;
     ck_ok(p2p_simulator_node(simulator, &self->node, &config));
     ck_ok(p2p_simulator_wake(simulator, rank, 0));
@@ -446,7 +446,7 @@ START_TEST(the_end_does_not_overtake_the_news_of_other_data)
     run_for(1);
     while (machine(1)->optimality->s->wave != P2PI_WAVE_END)
         ck_assert(p2pi_sim_run_step(run));
-    p2pi_check_message news = p2pi_check_message_of(machine(2)->optimality, P2PI_WAVE_RECEIPTS, 0);
+    p2pi_check_message news = p2pi_check_message_of(machine(2)->optimality, P2PI_WAVE_DATA_DIGESTS, 0);
 
     news.outdated = machine(1)->optimality->s->result.made;
     p2pi_sim_set_fate(p2pi_sim_run_network(run), delay_by_half_a_hop, NULL);

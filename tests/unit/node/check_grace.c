@@ -345,7 +345,7 @@ START_TEST(a_check_starts_again_if_a_node_returns_with_other_data)
 END_TEST
 
 /* Node 2 and both holders of its receipt restart together, while the last check waits for node 4. */
-START_TEST(a_check_starts_again_if_a_node_returns_without_its_receipt)
+START_TEST(a_check_starts_again_if_a_node_returns_without_its_data_digest)
 {
     const uint32_t last = undisturbed_rounds();
 
@@ -777,7 +777,7 @@ grace_suite(void)
     tcase_add_loop_test(tc, the_end_carries_the_model, 0, 2);
     tcase_add_loop_test(tc, a_minority_does_not_end_the_other_nodes, 3, 5);
     tcase_add_test(tc, the_model_of_a_majority_reaches_all_sites_that_it_lacks);
-    tcase_add_loop_test(tc, a_check_starts_again_if_a_node_returns_without_its_receipt, 0, 6);
+    tcase_add_loop_test(tc, a_check_starts_again_if_a_node_returns_without_its_data_digest, 0, 6);
     tcase_add_loop_test(tc, a_check_starts_again_if_a_node_returns_with_other_data, 0, 4);
     tcase_add_loop_test(tc, a_node_without_the_model_has_missed_the_tolerance_auto, 0, 2);
     tcase_add_test(tc, a_node_that_is_alone_at_the_end_reports_its_result);

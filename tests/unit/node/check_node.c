@@ -24,7 +24,7 @@ Suite *certificate_suite(void);
 Suite *control_suite(void);
 Suite *sim_suite(void);
 Suite *resync_suite(void);
-Suite *returns_suite(void);
+Suite *rejoin_suite(void);
 Suite *short_faults_suite(void);
 Suite *slow_lines_suite(void);
 Suite *broken_links_suite(void);
@@ -32,9 +32,9 @@ Suite *checkpoint_suite(void);
 Suite *grace_suite(void);
 Suite *granularity_suite(void);
 Suite *churn_suite(void);
-Suite *deadline_suite(void);
+Suite *adaptive_timeout_suite(void);
 Suite *drive_suite(void);
-Suite *endings_suite(void);
+Suite *shutdown_suite(void);
 Suite *locale_suite(void);
 Suite *events_suite(void);
 Suite *notices_suite(void);
@@ -54,12 +54,12 @@ main(void)
         sketches_suite(),     precond_guards_suite(), column_statistics_suite(),
         swarm_suite(),        spellings_suite(),     termination_suite(),
         tree_suite(),         link_state_suite(),    byzantine_suite(),
-        sim_suite(),          resync_suite(),        returns_suite(),
+        sim_suite(),          resync_suite(),        rejoin_suite(),
         short_faults_suite(), slow_lines_suite(),    broken_links_suite(),
         checkpoint_suite(),   granularity_suite(),   churn_suite(),
-        deadline_suite(),     drive_suite(),         locale_suite(),
+        adaptive_timeout_suite(),     drive_suite(),         locale_suite(),
         events_suite(),       recovery_suite(),      requests_suite(),
-        notices_suite(),      control_suite(),       endings_suite(),
+        notices_suite(),      control_suite(),       shutdown_suite(),
         members_suite(),      forgeries_suite(),     robust_columns_suite(),
         robust_rules_suite(), noise_suite(),         sgd_faults_suite(),
         plateau_suite(),      pace_suite(),          stragglers_suite(),

@@ -602,11 +602,11 @@ wait_for_node_0(const char *const *keys)
 
 /* The node behaves like one that a program drives. It gets no gradient meanwhile. */
 static void
-set_own_loop(size_t rank, bool has_own_loop)
+set_app_loop(size_t rank, bool has_app_loop)
 {
     static double gradient[SWARM_DIM];
 
-    machine(rank)->setup.gradient.data = has_own_loop ? gradient : NULL;
+    machine(rank)->setup.gradient.data = has_app_loop ? gradient : NULL;
 }
 
 /* The node drops the edge to neighbour i, which has a lower rank and offers round 500. */
@@ -669,7 +669,7 @@ START_TEST(a_start_ends_if_all_other_programs_have_left)
     const size_t len = p2pi_bye_write(bytes, &(p2pi_bye){ .end = P2P_END_LEFT });
 
     start(KEYS("topology=path"));
-    set_own_loop(1, _i);
+    set_app_loop(1, _i);
     receive_from(0, P2PI_BYE, 10, bytes, len);
     ck_assert_int_eq(machine(1)->end.reason, P2P_END_NONE);
     receive_from(1, P2PI_BYE, 10, bytes, len);
@@ -702,7 +702,7 @@ START_TEST(a_round_that_waits_for_a_state_restores_another_edge_at_once)
     flap(1);
     while (machine(1)->run.activity != P2PI_RESTORING)
         ck_assert(step());
-    set_own_loop(1, true);
+    set_app_loop(1, true);
     p2pi_edge_events_apply(machine(1), 0, p2pi_because(P2PI_CLOSED, "test"));
     const p2pi_edge_message offer = { .session = machine(1)->node.session,
                                       .attempt = (uint16_t)(machine(1)->node.edges[0].attempt + 1) };
@@ -771,10 +771,10 @@ START_TEST(a_program_waits_for_all_handshakes_before_it_joins)
     run_for(1);
     p2pi_sim_set_fate(p2pi_sim_run_network(run), lose_hellos, NULL);
     ck_ok(p2pi_sim_run_revive(run, 1));
-    set_own_loop(1, true);
+    set_app_loop(1, true);
     run_for(0.5);
     ck_assert_int_eq(machine(1)->node.phase, P2PI_JOINING);
-    set_own_loop(1, false);
+    set_app_loop(1, false);
     run_for(0.2);
     ck_assert_int_eq(machine(1)->node.phase, P2PI_RUNNING);
 }

@@ -388,10 +388,10 @@ START_TEST(all_nodes_get_the_same_variables_despite_a_false_hessian)
     run_to(round + 20);
     ck_with_log(&said, lie == NO_LIE || lies_told > 0, "node 0 has not sent lie %d", _i);
     ck_assert_ptr_null(strstr(said.log, "too few neighbours sent their model"));
-    first = p2pi_variables_precond(office.machine[1]->variables);
+    first = p2pi_robust_precond_get(office.machine[1]->robust_precond);
     ck_assert_ptr_nonnull(first);
     for (uint32_t i = 2; i < nodes; i++)
-        ck_assert_mem_eq(p2pi_variables_precond(office.machine[i]->variables)->factor, first->factor,
+        ck_assert_mem_eq(p2pi_robust_precond_get(office.machine[i]->robust_precond)->factor, first->factor,
                          10 * sizeof(double));
 }
 END_TEST

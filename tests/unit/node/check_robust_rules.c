@@ -1,6 +1,6 @@
 /* The rules of core/node/byzantine for rare situations. Each test drives one component of node 0, with f = 1. */
 #include "core/base/cursor.h"
-#include "core/node/byzantine/common_inputs.h"
+#include "core/node/byzantine/byzantine_agreement.h"
 #include "core/node/byzantine/model_sync.h"
 #include "core/node/byzantine/proposals.h"
 #include "core/node/byzantine/shortage.h"
@@ -23,7 +23,7 @@ static p2pi_node_state node;
 static p2pi_node_edge edges[DEGREE];
 static p2pi_session sessions[DEGREE];
 static p2pi_outbox *outbox;
-static p2pi_common_inputs *inputs;
+static p2pi_byzantine_agreement *inputs;
 
 static void
 open_node(size_t nodes, const char *topology)
@@ -53,7 +53,7 @@ open_complete(void)
 static void
 close_node(void)
 {
-    p2pi_common_inputs_destroy(&inputs);
+    p2pi_byzantine_agreement_destroy(&inputs);
     office_close(&office);
     p2p_swarm_destroy(&swarm);
 }
@@ -240,14 +240,14 @@ END_TEST
 static p2pi_bulletin *
 bulletin(void)
 {
-    return p2pi_common_inputs_bulletin(inputs);
+    return p2pi_byzantine_agreement_bulletin(inputs);
 }
 
 static void
 begin_inputs(void)
 {
-    ck_ok(p2pi_common_inputs_new(&inputs, &node, outbox, (p2pi_bulletin_config){ .longest = 1000, .tag = TAG }));
-    ck_ok(p2pi_common_inputs_begin(inputs, &(uint8_t){ 0 }, 1));
+    ck_ok(p2pi_byzantine_agreement_new(&inputs, &node, outbox, (p2pi_bulletin_config){ .longest = 1000, .tag = TAG }));
+    ck_ok(p2pi_byzantine_agreement_begin(inputs, &(uint8_t){ 0 }, 1));
 }
 
 static p2pi_change
@@ -292,7 +292,7 @@ is_done_at(double seconds)
     int done;
 
     node.now = seconds;
-    ck_ok(p2pi_common_inputs_advance(inputs, &done));
+    ck_ok(p2pi_byzantine_agreement_advance(inputs, &done));
     return done;
 }
 

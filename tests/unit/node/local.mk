@@ -6,9 +6,9 @@ check_node_SOURCES = \
 	%D%/check_checkpoint.c \
 	%D%/check_churn.c \
 	%D%/check_control.c \
-	%D%/check_deadline.c \
+	%D%/check_adaptive_timeout.c \
 	%D%/check_drive.c \
-	%D%/check_endings.c \
+	%D%/check_shutdown.c \
 	%D%/check_events.c \
 	%D%/check_factor_code.c \
 	%D%/check_fault_costs.c \
@@ -31,7 +31,7 @@ check_node_SOURCES = \
 	%D%/check_recovery.c \
 	%D%/check_requests.c \
 	%D%/check_resync.c \
-	%D%/check_returns.c \
+	%D%/check_rejoin.c \
 	%D%/check_robust_columns.c \
 	%D%/check_robust_rules.c \
 	%D%/check_certificate.c \

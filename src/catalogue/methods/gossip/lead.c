@@ -68,8 +68,8 @@ unbiased_gains(lead *self, p2p_context *m)
     p2pi_compression c;
 
     P2P_TRY(p2pi_compressor_class_of(m, &c));
-    p2pi_if_auto(&self->gossip, c.loss == P2PI_HARSH ? 0.5 * c.delta * c.delta : 1);
-    p2pi_if_auto(&self->alpha, fmin(0.5, c.loss == P2PI_HARSH ? c.delta : fmax(0.2, c.delta)));
+    p2pi_if_auto(&self->gossip, c.loss == P2PI_HIGH_VARIANCE ? 0.5 * c.delta * c.delta : 1);
+    p2pi_if_auto(&self->alpha, fmin(0.5, c.loss == P2PI_HIGH_VARIANCE ? c.delta : fmax(0.2, c.delta)));
     return P2P_OK;
 }
 

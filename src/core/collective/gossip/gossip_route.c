@@ -2,7 +2,7 @@
 
 #include "core/base/assertion.h"
 #include "core/collective/encoding.h"
-#include "core/collective/fading.h"
+#include "core/collective/edge_decay.h"
 #include "core/collective/gossip_kernels.h"
 #include "core/collective/held_duals.h"
 

@@ -8,7 +8,7 @@
 #include "core/base/assertion.h"
 #include "core/collective/encoding.h"
 #include "core/collective/restart_cycles.h"
-#include "core/collective/fading.h"
+#include "core/collective/edge_decay.h"
 #include "core/collective/gossip/gossip_route.h"
 #include "core/collective/held_duals.h"
 

@@ -114,7 +114,7 @@ measures(const cold_vi *self, const p2p_context *m)
 static double
 step_factor(const p2p_setting *at, p2pi_compressor_class loss)
 {
-    if (loss == P2PI_GENTLE)
+    if (loss == P2PI_LOW_VARIANCE)
         return at->convexity > 0 ? MONOTONE_STEP : USUAL_STEP;
     return loss == P2PI_EXACT ? USUAL_STEP : COARSE_STEP;
 }
@@ -131,7 +131,7 @@ choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double ge
     if ((c->flags & P2P_SCALED) || p2pi_is_oblivious(c)) {
         p2pi_if_auto(&self->gossip, OBLIVIOUS_GOSSIP * c->delta / fmax(1, m->setting->beta));
         p2pi_if_auto(&self->dual, OBLIVIOUS_DUAL_RATIO * self->gossip);
-    } else if (c->loss > P2PI_GENTLE) {
+    } else if (c->loss > P2PI_LOW_VARIANCE) {
         p2pi_biased_gossip(m, c, &self->gossip);
         p2pi_if_auto(&self->dual,
                      (c->loss == P2PI_ONE_BIT ? fmin(P2PI_ONE_BIT_DUAL_RATIO, ONE_BIT_DUAL_PER_DELTA * c->delta)
@@ -165,7 +165,7 @@ choose_class_gains(cold_vi *self, p2p_context *m, p2pi_compression *c, unsigned 
 static bool
 needs_error_gains(const p2p_compressor_constants *constants, const p2pi_compression *c)
 {
-    if (c->loss <= P2PI_GENTLE)
+    if (c->loss <= P2PI_LOW_VARIANCE)
         return false;
     return !(constants->traits & P2P_SPARSE) || !(c->delta > 0);
 }

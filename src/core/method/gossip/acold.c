@@ -52,7 +52,7 @@ static const double STEP_UNSTABLE = 4.0 / 3;
  */
 static const double MEASURED_MU_SHARE = 0.6;
 /* c in the friction c / k of the early rounds k. It gives the momentum (k - 2) / (k + 2). */
-static const double EARLY_FRICTION = 2;
+static const double EARLY_DAMPING = 2;
 /* `lead` is at most gossip times the spectral gap, divided by this number. */
 static const double LEAD_GAP_DIVISOR = 4;
 
@@ -105,13 +105,13 @@ known_mu(const acold *self, const p2p_context *m)
  * Tests: chunks_reach_the_optimum, a_measured_mu_gives_the_accelerated_rate.
  */
 static double
-friction(const acold *self, const p2p_context *m)
+damping(const acold *self, const p2p_context *m)
 {
     const double q = known_mu(self, m) > 0 ? m->step * self->mu : MEASURED_MU_SHARE * self->measured_mu.q,
                  lead = self->lead;
     const double least = fmax(sqrt(q), (sqrt(lead * lead + 4 * q / self->pull) - lead) / 4);
 
-    return fmin(1, fmax(least, EARLY_FRICTION / (m->round - m->restarted + 1.0)));
+    return fmin(1, fmax(least, EARLY_DAMPING / (m->round - m->restarted + 1.0)));
 }
 
 static double
@@ -159,7 +159,7 @@ at_v(void *instance, p2p_context *m)
  * Test: a_step_back_ends_the_momentum.
  */
 static p2p_status
-choose_step_and_friction(acold *self, p2p_context *m)
+choose_step_and_damping(acold *self, p2p_context *m)
 {
     P2P_TRY(p2pi_measured_step_update(&self->step, m, p2p_view_of(self->v)));
     if (self->step.steps_back > 0) {
@@ -167,8 +167,8 @@ choose_step_and_friction(acold *self, p2p_context *m)
         p2p_vec_copy(self->v, p2p_view_of(m->x));
     }
     if (known_mu(self, m) == 0)
-        p2pi_measured_mu_update(&self->measured_mu, m, p2p_view_of(self->v), friction(self, m), self->pull);
-    self->tau = friction(self, m);
+        p2pi_measured_mu_update(&self->measured_mu, m, p2p_view_of(self->v), damping(self, m), self->pull);
+    self->tau = damping(self, m);
     self->theta = fmin(1, 1 - momentum_of(self->tau) + self->lead);
     m->dual_gain = measures(self) ? self->dual : self->theta * self->dual / m->step;
     if (measures(self))
@@ -191,7 +191,7 @@ send_ahead(void *instance, p2p_context *m)
     p2pi_measured_step_measure(&self->step, m, p2p_view_of(self->v));
     if (p2pi_measured_step_probes(&self->step))
         return P2P_OK;
-    P2P_TRY(choose_step_and_friction(self, m));
+    P2P_TRY(choose_step_and_damping(self, m));
     p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
     p2p_vec_combine3(self->v, 1, p2p_view_of(self->p), -m->step, p2p_view_of(m->g), -m->step,
                      p2p_duals_sum(m, self->d));
@@ -229,7 +229,7 @@ static p2p_status
 update(void *instance, p2p_context *m)
 {
     acold *self = instance;
-    const double tau = fmax(self->tau, self->safeguard.friction);
+    const double tau = fmax(self->tau, self->safeguard.damping);
     const p2p_view move = p2p_view_of(self->v);
 
     if (p2pi_measured_step_probes(&self->step))

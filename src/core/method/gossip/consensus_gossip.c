@@ -52,7 +52,7 @@ choose_gossip(consensus *self, p2p_context *m, p2pi_compression *c)
 {
     p2p_status st = p2pi_scaled_class_of(m, c);
 
-    if (st != P2P_OK || c->loss == P2PI_EXACT || c->loss == P2PI_GENTLE) {
+    if (st != P2P_OK || c->loss == P2PI_EXACT || c->loss == P2PI_LOW_VARIANCE) {
         p2pi_if_auto(&self->gossip,
                      c->loss == P2PI_EXACT && m->setting->beta > 0 ? fmin(1, 1 / m->setting->beta) : 0.5);
         return st;

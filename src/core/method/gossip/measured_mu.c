@@ -47,9 +47,9 @@ update_piece(p2p_vec mean_x, p2p_vec mean_g, p2p_view x, p2p_view g, double kept
 }
 
 void
-p2pi_measured_mu_update(p2pi_measured_mu *self, const p2p_context *m, p2p_view x, double friction, double mixing)
+p2pi_measured_mu_update(p2pi_measured_mu *self, const p2p_context *m, p2p_view x, double damping, double mixing)
 {
-    const double kept = self->begun ? 1 - friction : 0;
+    const double kept = self->begun ? 1 - damping : 0;
     secant s = { 0 };
 
     for (size_t from = 0; from < x.dim; from += PIECE) {
@@ -62,7 +62,7 @@ p2pi_measured_mu_update(p2pi_measured_mu *self, const p2p_context *m, p2p_view x
     if (self->begun && s.moved > P2PI_POINT_ROUNDINGS * p2p_dtype_epsilon(x.type) * s.size) {
         const double q = fmin(1, fmax(0, m->step * s.bend / s.moved / s.moved));
 
-        self->q += (self->q > 0 ? fmin(friction, mixing) : 1) * (q - self->q);
+        self->q += (self->q > 0 ? fmin(damping, mixing) : 1) * (q - self->q);
     }
     self->begun = 1;
 }

@@ -17,7 +17,7 @@ static const double GOSSIP_MOST = 1.4;
  */
 static const double DUAL_SHARE = 0.75;
 /* The factor of d_ij in a round in which an end has not trained. It halves d_ij in 7 rounds. Not tuned. */
-static const double IDLE_FADING = 0.9;
+static const double IDLE_DECAY = 0.9;
 
 typedef struct {
     double gossip, dual;
@@ -60,7 +60,7 @@ lacks_levels(const p2pi_optimiser_acold *self, const p2p_context *m)
 
 /* ---- a round */
 
-/* The program gets d_i with the point, because a silent edge fades between two rounds (fading.h). */
+/* The program gets d_i with the point, because a silent edge fades between two rounds (edge_decay.h). */
 static p2p_view
 at_x(void *instance, p2p_context *m)
 {
@@ -133,7 +133,7 @@ use_edge(p2pi_optimiser_acold *self, p2p_context *m, const p2p_edge *edge, const
             /* d_ij += dual s_ij / max(t_i, t_j) */
             p2pi_edge_add_difference(d, from, from + entries, own, other);
         } else {
-            p2p_vec_scale(p2pi_slice(d, from, entries), IDLE_FADING);
+            p2p_vec_scale(p2pi_slice(d, from, entries), IDLE_DECAY);
         }
     }
 }
@@ -168,7 +168,7 @@ static const p2p_stage optimiser_round = { at_x, send_y, NULL, update_d_and_x };
 static bool
 is_fine(const p2pi_compression *c)
 {
-    return c->loss == P2PI_EXACT || (c->loss == P2PI_GENTLE && c->error < P2PI_LARGE_ERROR);
+    return c->loss == P2PI_EXACT || (c->loss == P2PI_LOW_VARIANCE && c->error < P2PI_LARGE_ERROR);
 }
 
 /*

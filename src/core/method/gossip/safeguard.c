@@ -26,7 +26,7 @@ enum { ROUNDING = 64 };
 p2p_status
 p2pi_safeguard_start(p2pi_safeguard *self, p2p_context *m)
 {
-    P2P_TRY(p2p_number(m, "friction", P2P_OWN, &self->friction));
+    P2P_TRY(p2p_number(m, "friction", P2P_OWN, &self->damping));
     P2P_TRY(p2p_number(m, "watched", P2P_OWN, &self->rounds));
     P2P_TRY(p2p_number(m, "force-limit", P2P_OWN, &self->limit));
     P2P_TRY(p2p_number(m, "reversals", P2P_OWN, &self->reversals));
@@ -90,18 +90,18 @@ is_rounding_error(p2p_view x, double distance)
 
 void
 p2pi_safeguard_watch(p2pi_safeguard *self, p2p_context *m, p2p_view move, p2p_view push, p2p_view dual,
-                     double friction)
+                     double damping)
 {
     const double distance = p2p_vec_distance(move, push), force = distance / m->step;
     const bool grown = grows(self, m, force, dual);
 
-    if ((!oscillates(self, is_reversal(move, push, distance), force) && !grown) || friction >= 1 ||
+    if ((!oscillates(self, is_reversal(move, push, distance), force) && !grown) || damping >= 1 ||
         is_rounding_error(p2p_view_of(m->x), distance))
         return;
-    if (self->friction == 0)
+    if (self->damping == 0)
         p2p_warn(m,
                  "method \"%s\": the iterates %s in round %u, so this node is reducing its momentum; a smaller value "
                  "of %s may converge faster",
                  m->setting->method, grown ? "grow" : "oscillate", (unsigned)m->round, grown ? "gossip" : "step");
-    self->friction = fmin(1, 2 * friction);
+    self->damping = fmin(1, 2 * damping);
 }

@@ -15,7 +15,7 @@
 
 /** All members are state of the node. */
 typedef struct {
-    double friction;  /* the least that the node may use, from 0 to 1 */
+    double damping;  /* the least that the node may use, from 0 to 1 */
     double rounds;    /* that this node has watched */
     double limit;     /* of the force */
     double reversals; /* successive moves against the push */
@@ -25,6 +25,6 @@ typedef struct {
 p2p_status p2pi_safeguard_start(p2pi_safeguard *self, p2p_context *m);
 /** Call this once in each round. dual: the sum over the edges. friction: the value that the round has used. */
 void p2pi_safeguard_watch(p2pi_safeguard *self, p2p_context *m, p2p_view move, p2p_view push, p2p_view dual,
-                          double friction);
+                          double damping);
 
 #endif

@@ -189,13 +189,13 @@ is_complete(const p2pi_means *self)
 static uint32_t
 next_number(p2pi_means *self)
 {
-    const size_t doubted = self->node->tolerated;
+    const size_t max_faulty = self->node->tolerated;
 
     for (size_t rank = 0; rank < self->nodes; rank++)
         self->column[rank] = fmax(self->of[2 * rank].number + (double)self->of[2 * rank].done,
                                   self->of[2 * rank + 1].number + (double)self->of[2 * rank + 1].done);
     p2pi_mean_without_extremes(self->column, self->nodes, 0); /* sorts */
-    return (uint32_t)fmax(self->number + 1, doubted < self->nodes ? self->column[self->nodes - 1 - doubted] : 0);
+    return (uint32_t)fmax(self->number + 1, max_faulty < self->nodes ? self->column[self->nodes - 1 - max_faulty] : 0);
 }
 
 static p2p_status
@@ -409,7 +409,7 @@ count_arriving(const p2pi_node_state *node)
 void
 p2pi_means_tick(p2pi_means *self)
 {
-    if (count_arriving(self->node) > p2pi_doubted(self->node))
+    if (count_arriving(self->node) > p2pi_max_faulty(self->node))
         self->stale = 0;
     if (self->open && self->stale && !is_complete(self))
         flood(self, NULL, 0);

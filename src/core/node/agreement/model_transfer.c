@@ -394,7 +394,7 @@ squared_norm(const p2pi_model_transfer *self, const uint8_t *model)
 static p2pi_change
 take_kept_alone(p2pi_model_transfer *self, const p2pi_node_message *message)
 {
-    if (self->first == P2PI_NOBODY || p2pi_doubted(self->node) > 0)
+    if (self->first == P2PI_NOBODY || p2pi_max_faulty(self->node) > 0)
         return p2pi_because(P2PI_INVALID, "a model without its vector");
     if (message->header.payload > 0 &&
         p2pi_model_transfer_keep(self, message->payload, message->header.payload) != P2P_OK)
@@ -416,7 +416,7 @@ p2pi_model_transfer_take(p2pi_model_transfer *self, p2pi_node_message *message)
         return P2PI_NO_CHANGE;
     if (message->header.flags & P2PI_FLAG_NO_MODEL)
         return take_kept_alone(self, message);
-    if (message->header.payload == 0 && p2pi_doubted(self->node) == 0) {
+    if (message->header.payload == 0 && p2pi_max_faulty(self->node) == 0) {
         self->deferred_at = self->node->now;
         return P2PI_NO_CHANGE;
     }
@@ -462,23 +462,23 @@ count_kept(const p2pi_model_transfer *self, size_t end, const void *kept, size_t
     return equal;
 }
 
-/* Take the data on which more than `doubted` neighbours agree. */
+/* Take the data on which more than `max_faulty` neighbours agree. */
 static void
-take_kept(p2pi_model_transfer *self, size_t doubted)
+take_kept(p2pi_model_transfer *self, size_t max_faulty)
 {
     const size_t at = P2PI_HEADER_BYTES + model_bytes(self->node);
 
     for (size_t i = self->node->near.degree; i-- > 0;) {
         const p2pi_packet *p = self->of[i].model;
 
-        if (p == NULL || p->len == at || count_kept(self, i, p->bytes + at, p->len - at) < doubted)
+        if (p == NULL || p->len == at || count_kept(self, i, p->bytes + at, p->len - at) < max_faulty)
             continue;
         if (p2pi_model_transfer_keep(self, p->bytes + at, p->len - at) != P2P_OK)
             p2pi_node_log(self->node, P2P_LOG_WARNING, "%s", p2p_last_error());
         return;
     }
-    if (self->common_kept && self->kept_len > 0 && self->received > doubted &&
-        count_kept(self, self->node->near.degree, self->kept, self->kept_len) < doubted)
+    if (self->common_kept && self->kept_len > 0 && self->received > max_faulty &&
+        count_kept(self, self->node->near.degree, self->kept, self->kept_len) < max_faulty)
         p2pi_node_log(self->node, P2P_LOG_WARNING,
                       "the nodes start with different non-trainable data, such as frozen parameters, and a robust "
                       "swarm trusts no single node: give all nodes the same values");
@@ -490,9 +490,9 @@ take_kept(p2pi_model_transfer *self, size_t doubted)
  * a_robust_node_joins_soon_without_failed_neighbours.
  */
 static bool
-is_expected(const p2pi_model_transfer *self, size_t i, size_t doubted)
+is_expected(const p2pi_model_transfer *self, size_t i, size_t max_faulty)
 {
-    const bool dispensable = self->first != P2PI_NOBODY && doubted > 0 && self->received >= 2 * doubted;
+    const bool dispensable = self->first != P2PI_NOBODY && max_faulty > 0 && self->received >= 2 * max_faulty;
 
     return is_needed(self, i) &&
            !(dispensable && !self->node->sessions[i].greeted && self->node->now - self->since > HELLO_SECONDS);
@@ -503,16 +503,16 @@ is_expected(const p2pi_model_transfer *self, size_t i, size_t doubted)
  * only for a limited time. At the start, quorum.h limits the wait.
  */
 static bool
-must_wait(p2pi_model_transfer *self, size_t doubted)
+must_wait(p2pi_model_transfer *self, size_t max_faulty)
 {
     const p2pi_description *v = self->node->values;
-    const double timeout = fmin(doubted > 0 ? v->round_timeout : INFINITY, v->connect_timeout / 2);
+    const double timeout = fmin(max_faulty > 0 ? v->round_timeout : INFINITY, v->connect_timeout / 2);
     size_t missing = self->first != P2PI_NOBODY && self->received == 0;
 
-    if (self->first != P2PI_NOBODY && (self->received > 2 * doubted || self->node->now - self->deferred_at > timeout))
+    if (self->first != P2PI_NOBODY && (self->received > 2 * max_faulty || self->node->now - self->deferred_at > timeout))
         return false;
     for (size_t i = 0; i < self->node->near.degree; i++)
-        missing += (size_t)is_expected(self, i, doubted);
+        missing += (size_t)is_expected(self, i, max_faulty);
     return self->first != P2PI_NOBODY ? missing > 0 : p2pi_quorum_waits(self->node, missing, &self->since);
 }
 
@@ -521,12 +521,12 @@ must_wait(p2pi_model_transfer *self, size_t doubted)
  * of which one is honest. Test: a_node_returns_over_a_slow_line.
  */
 static void
-hold_timeouts(p2pi_model_transfer *self, size_t doubted)
+hold_timeouts(p2pi_model_transfer *self, size_t max_faulty)
 {
     const double passed = self->node->now - self->looked_at;
 
     self->looked_at = self->node->now;
-    if (count_arriving(self) <= doubted)
+    if (count_arriving(self) <= max_faulty)
         return;
     self->since = fmin(self->since + passed, self->node->now);
     self->deferred_at = self->node->now;
@@ -536,26 +536,26 @@ hold_timeouts(p2pi_model_transfer *self, size_t doubted)
 bool
 p2pi_model_transfer_choose(p2pi_model_transfer *self)
 {
-    const size_t doubted = p2pi_doubted(self->node);
+    const size_t max_faulty = p2pi_max_faulty(self->node);
     const bool joins = self->first != P2PI_NOBODY;
 
     if (self->state != FETCHING)
         return true;
-    hold_timeouts(self, doubted);
-    if (must_wait(self, doubted))
+    hold_timeouts(self, max_faulty);
+    if (must_wait(self, max_faulty))
         return false;
     self->state = FETCHED;
-    if (self->received == 0 || self->received < 2 * doubted) {
+    if (self->received == 0 || self->received < 2 * max_faulty) {
         free(self->chosen);
         self->chosen = NULL;
         self->round = 0;
         if (joins)
             p2pi_node_log(self->node, P2P_LOG_WARNING,
                           "too few neighbours sent their model, so this node starts from its local model");
-    } else if (doubted > 0)
-        take_median(self, !joins || self->received == 2 * doubted);
+    } else if (max_faulty > 0)
+        take_median(self, !joins || self->received == 2 * max_faulty);
     if (joins || self->common_kept)
-        take_kept(self, doubted);
+        take_kept(self, max_faulty);
     release_received(self);
     return true;
 }

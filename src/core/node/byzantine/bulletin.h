@@ -1,5 +1,5 @@
 /*
- * The agreement of common_inputs.h needs messages from each node to all nodes, and a Byzantine node must not forge
+ * The agreement of byzantine_agreement.h needs messages from each node to all nodes, and a Byzantine node must not forge
  * those that it forwards.
  *
  * Posts that each node sends to all others, before or after the rounds. A post has an author and an index, and its first version

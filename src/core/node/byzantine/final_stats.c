@@ -3,7 +3,7 @@
 #include "core/base/assertion.h"
 #include "core/base/cursor.h"
 #include "core/collective/gossip_kernels.h"
-#include "core/node/byzantine/common_inputs.h"
+#include "core/node/byzantine/byzantine_agreement.h"
 #include "core/certificate/constant_loss.h"
 #include "core/certificate/error_bound.h"
 #include "core/wire/stats_input.h"
@@ -40,7 +40,7 @@ struct p2pi_final_stats {
     p2p_view start;
 
     stats_stage stage;
-    p2pi_common_inputs **passes; /* each is made when it is needed */
+    p2pi_byzantine_agreement **passes; /* each is made when it is needed */
     size_t pass, pass_count;
     uint8_t *objections; /* by rank */
     p2pi_late_inputs late;
@@ -104,7 +104,7 @@ void
 p2pi_final_stats_free(p2pi_final_stats *self)
 {
     for (size_t pass = 0; self != NULL && pass < self->pass_count; pass++)
-        p2pi_common_inputs_destroy(&self->passes[pass]);
+        p2pi_byzantine_agreement_destroy(&self->passes[pass]);
 }
 
 /* ---- messages */
@@ -119,10 +119,10 @@ open_pass(p2pi_final_stats *self, size_t pass)
     P2PI_ASSERT(pass < self->pass_count);
     if (self->passes[pass] != NULL)
         return P2P_OK;
-    const p2p_status st = p2pi_common_inputs_new(&self->passes[pass], self->node, self->outbox, config);
+    const p2p_status st = p2pi_byzantine_agreement_new(&self->passes[pass], self->node, self->outbox, config);
 
     if (st == P2P_OK)
-        p2pi_common_inputs_after_rounds(self->passes[pass], &self->late);
+        p2pi_byzantine_agreement_after_rounds(self->passes[pass], &self->late);
     else
         self->passes[pass] = NULL;
     return st;
@@ -177,7 +177,7 @@ p2pi_final_stats_take(p2pi_final_stats *self, const p2pi_node_message *message)
         return P2PI_NO_CHANGE;
     if (open_pass(self, pass) != P2P_OK)
         return P2PI_NO_CHANGE;
-    return p2pi_bulletin_take(p2pi_common_inputs_bulletin(self->passes[pass]), message);
+    return p2pi_bulletin_take(p2pi_byzantine_agreement_bulletin(self->passes[pass]), message);
 }
 
 /* A message can be lost with its connection. A slower neighbour may still need those of the previous pass. */
@@ -198,7 +198,7 @@ send_stats(p2pi_final_stats *self)
             continue;
         for (size_t pass = self->pass > 0 ? self->pass - 1 : 0; pass <= self->pass; pass++)
             if (self->passes[pass] != NULL)
-                p2pi_bulletin_send(p2pi_common_inputs_bulletin(self->passes[pass]), i, again);
+                p2pi_bulletin_send(p2pi_byzantine_agreement_bulletin(self->passes[pass]), i, again);
     }
 }
 
@@ -213,7 +213,7 @@ begin_pass(p2pi_final_stats *self, stats_stage stage, bool objects, size_t body)
     self->resend_pause = self->node->values->round_timeout / RESENDS_IN_TIMEOUT;
     self->resend_at = self->node->now + self->resend_pause;
     P2P_TRY(open_pass(self, self->pass));
-    return p2pi_common_inputs_begin(self->passes[self->pass], self->input, P2PI_INPUT_HEAD + body);
+    return p2pi_byzantine_agreement_begin(self->passes[self->pass], self->input, P2PI_INPUT_HEAD + body);
 }
 
 /* Make the own post the body of the input, and return its bytes. */
@@ -232,7 +232,7 @@ write_stats(const p2pi_final_stats *self)
 static const p2pi_post *
 input_of(const p2pi_final_stats *self, size_t rank)
 {
-    const p2pi_post *input = p2pi_common_inputs_get(self->passes[self->pass - 1], rank);
+    const p2pi_post *input = p2pi_byzantine_agreement_get(self->passes[self->pass - 1], rank);
 
     return input != NULL && input->len >= P2PI_INPUT_HEAD ? input : NULL;
 }
@@ -436,13 +436,13 @@ advance(p2pi_final_stats *self)
 {
     while (self->stage >= STATS && self->stage < OVER) {
         int is_complete;
-        const p2p_status st = p2pi_common_inputs_advance(self->passes[self->pass], &is_complete);
+        const p2p_status st = p2pi_byzantine_agreement_advance(self->passes[self->pass], &is_complete);
 
         send_stats(self);
         if (st != P2P_OK || !is_complete)
             return st;
         if (self->pass++ == 0) /* test: an_attacker_that_falls_silent_for_one_node_cannot_exclude_it */
-            self->late.seconds += p2pi_common_inputs_spread(self->passes[0]);
+            self->late.seconds += p2pi_byzantine_agreement_spread(self->passes[0]);
         if (self->stage == STATS)
             P2P_TRY(close_stats(self));
         else

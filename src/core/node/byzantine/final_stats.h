@@ -2,7 +2,7 @@
  * The end of a robust run: the nodes agree on the posts of all sites, and each node computes the same figure from them
  * (core/certificate/error_bound.h). PROTOCOL.md: "The post".
  *
- * A *pass* is one agreement of common_inputs.h. The next pass follows from the agreed list, so it is equal at all nodes:
+ * A *pass* is one agreement of byzantine_agreement.h. The next pass follows from the agreed list, so it is equal at all nodes:
  *
  *     posts           each site gives its post, with the digest of its model
  *     models          only if the digests differ, because an attacker has equivocated in the last rounds. The nodes take

@@ -7,7 +7,7 @@
  * more than 4 f nodes. From then on, all ranges are one point. With any number of nodes, a result stays between two
  * honest ones.
  *
- * common_inputs.h cannot replace this protocol. Its exchanges have their own time limits, so a Byzantine node could
+ * byzantine_agreement.h cannot replace this protocol. Its exchanges have their own time limits, so a Byzantine node could
  * delay the start beyond the limit of quorum.h. It also needs all its exchanges if every node is honest. This
  * protocol then needs two.
  *

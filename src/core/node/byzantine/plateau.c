@@ -341,7 +341,7 @@ p2pi_plateau_count(const p2pi_plateau *self)
 static uint32_t
 next_count(const p2pi_plateau *self, uint32_t reach)
 {
-    const size_t f = p2pi_doubted(self->node);
+    const size_t f = p2pi_max_faulty(self->node);
     size_t live = 0;
 
     for (size_t i = 0; i < self->node->near.degree; i++)

@@ -94,7 +94,7 @@ confirmed_of(p2pi_proposals *self, unsigned phase, const p2pi_numbers *own, size
         if ((p = proposal_of(self, i, phase, own)) != NULL)
             self->ballot.column[count++] = p->own.values[k];
     result = p2pi_quorum_value(self->node, self->ballot.column, count);
-    if (count <= 2 * p2pi_doubted(self->node))
+    if (count <= 2 * p2pi_max_faulty(self->node))
         result = fmax(result, own->values[k]);
     log_outliers(self, phase, own, k, result);
     return result;
@@ -114,7 +114,7 @@ is_adopted(const p2pi_proposals *self, size_t i, unsigned phase)
         return true;
     for (const proposer *p = self->of; p < self->of + self->node->near.degree; p++)
         equal += p->running && memcmp(a->values, p->last[phase].result.values, a->count * sizeof *a->values) == 0;
-    return equal > p2pi_doubted(self->node);
+    return equal > p2pi_max_faulty(self->node);
 }
 
 static p2pi_numbers
@@ -236,7 +236,7 @@ must_wait(p2pi_proposals *self, const p2pi_proposal *sent)
     const size_t missing = count_missing(self, sent);
 
     self->lag += self->lags ? node->now - self->advanced_at : 0;
-    self->lags = missing > 0 && missing <= p2pi_doubted(node);
+    self->lags = missing > 0 && missing <= p2pi_max_faulty(node);
     self->advanced_at = node->now;
     return p2pi_quorum_waits(node, missing, &(double){ node->now - self->lag });
 }
@@ -300,5 +300,5 @@ p2pi_proposals_welcome(p2pi_proposals *self, size_t i, const p2pi_welcome *welco
         };
     for (size_t k = 0; k < self->node->near.degree; k++)
         running += (size_t)self->of[k].running;
-    return running > p2pi_doubted(self->node);
+    return running > p2pi_max_faulty(self->node);
 }

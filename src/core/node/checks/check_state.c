@@ -327,12 +327,12 @@ p2pi_check_note_progress(p2pi_optimality *self, double measure_value, double goa
         p2pi_check_record(&self->s->history, fmax(1, (double)self->s->copied - self->origin), measure_value, goal);
 }
 
-const p2pi_check_receipt *
-p2pi_check_find_receipt(const p2pi_optimality *self, uint64_t made)
+const p2pi_check_data_digest *
+p2pi_check_find_data_digest(const p2pi_optimality *self, uint64_t made)
 {
-    for (size_t k = 0; k < P2PI_RECEIPTS; k++)
-        if (self->receipts[k].made == made)
-            return &self->receipts[k];
+    for (size_t k = 0; k < P2PI_DATA_DIGESTS; k++)
+        if (self->data_digests[k].made == made)
+            return &self->data_digests[k];
     return NULL;
 }
 
@@ -341,12 +341,12 @@ p2pi_check_find_receipt(const p2pi_optimality *self, uint64_t made)
  * Test: a_node_that_is_alone_at_the_end_reports_its_result.
  */
 void
-p2pi_check_keep_receipt(p2pi_optimality *self, p2pi_check_receipt receipt)
+p2pi_check_keep_data_digest(p2pi_optimality *self, p2pi_check_data_digest data_digest)
 {
-    if (receipt.made == 0 || p2pi_check_find_receipt(self, receipt.made) != NULL)
+    if (data_digest.made == 0 || p2pi_check_find_data_digest(self, data_digest.made) != NULL)
         return;
-    memmove(self->receipts + 1, self->receipts, sizeof self->receipts - sizeof receipt);
-    self->receipts[0] = receipt;
+    memmove(self->data_digests + 1, self->data_digests, sizeof self->data_digests - sizeof data_digest);
+    self->data_digests[0] = data_digest;
 }
 
 double

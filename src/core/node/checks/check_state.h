@@ -35,16 +35,16 @@ enum {
     P2PI_AWAITS_SUM = 1, /* the sum of this child is still missing */
     P2PI_SENDS_WAVE = 2, /* the start, the point or the end */
     P2PI_SENDS_SUM = 4,  /* the complete sum, to the parent */
-    P2PI_SENDS_RECEIPTS = 8,
+    P2PI_SENDS_DATA_DIGESTS = 8,
     P2PI_SENDS_PRECOND = 16,
-    P2PI_SENDS_NEWS = P2PI_SENDS_RECEIPTS | P2PI_SENDS_PRECOND /* these duties outlast a wave */
+    P2PI_SENDS_NEWS = P2PI_SENDS_DATA_DIGESTS | P2PI_SENDS_PRECOND /* these duties outlast a wave */
 };
 
 /** Backtracking steps in one check. The last one returns to the origin of the metric. Tuned. */
 enum { P2PI_BACKTRACKS_MOST = 3 };
 enum { P2PI_GOOD_GAIN = 100 }; /* factor by which the figure falls between two checks of an epoch that does well */
 
-enum { P2PI_RECEIPTS = 8 }; /* checks that new roots may begin before an earlier end arrives. Not tuned */
+enum { P2PI_DATA_DIGESTS = 8 }; /* checks that new roots may begin before an earlier end arrives. Not tuned */
 
 /** This part has no pointers, so that a checkpoint can copy it. Its arrays follow it. */
 typedef struct {
@@ -98,7 +98,7 @@ struct p2pi_optimality {
     } replaced;                 /* at the root: the metric in which a check has found a stationary point */
     size_t precond_capacity;     /* bytes of its memory */
     p2pi_sketch_sums *sketches; /* NULL before the first order */
-    p2pi_flat_moves *flat;      /* NULL before the first epoch that may stretch */
+    p2pi_flat_directions *flat;      /* NULL before the first epoch that may stretch */
     bool is_sketching;          /* they belong to the present point */
     p2pi_game_cycle *game;      /* NULL, except for a game with epochs */
     struct {                    /* a newer metric that takes effect when its hop is closed */
@@ -133,8 +133,8 @@ struct p2pi_optimality {
     } program;
     uint8_t *pending;  /* by neighbour */
     uint8_t *missing; /* a bit for each site that the result lacks. The last check collects them in its sums */
-    p2pi_check_receipt receipt;
-    p2pi_check_receipt receipts[P2PI_RECEIPTS]; /* of this site for the last checks, the newest first */
+    p2pi_check_data_digest data_digest;
+    p2pi_check_data_digest data_digests[P2PI_DATA_DIGESTS]; /* of this site for the last checks, the newest first */
     uint64_t outdated;                          /* as in p2pi_check_message */
     double met_for; /* graph.changed_at at the last check, if it has met the tolerance without some nodes; else NaN */
     double origin;  /* hops before the members or the data have changed. The times of the history count from there */
@@ -165,7 +165,7 @@ struct p2pi_optimality {
     } present;
     struct {
         p2pi_packet *kept[2]; /* the newer one first. A neighbour is at most one hop ahead */
-        p2pi_check_receipt receipt;
+        p2pi_check_data_digest data_digest;
         uint32_t point;   /* the digest of the point that the neighbour has; 0: unknown */
         uint32_t greeted; /* the session that has got the metric before its edge was restored */
         uint32_t wants;   /* P2PI_WANTS_* */
@@ -281,9 +281,9 @@ p2p_status p2pi_check_reserve_sketch(p2pi_optimality *self, size_t sketch_bytes)
 /** Add this check to the history, from which the time of the next one follows. A trial point does not count. */
 void p2pi_check_note_progress(p2pi_optimality *self, double measure_value, double goal);
 /** Returns the receipt of this site for a check, or NULL. */
-const p2pi_check_receipt *p2pi_check_find_receipt(const p2pi_optimality *self, uint64_t made);
+const p2pi_check_data_digest *p2pi_check_find_data_digest(const p2pi_optimality *self, uint64_t made);
 /** Remember a receipt of this site, unless there is one for its check. */
-void p2pi_check_keep_receipt(p2pi_optimality *self, p2pi_check_receipt receipt);
+void p2pi_check_keep_data_digest(p2pi_optimality *self, p2pi_check_data_digest data_digest);
 /** Returns the tolerance, or `automatic` if it is auto. */
 double p2pi_check_tolerance_or(const p2pi_optimality *self, double automatic);
 /** Returns the share of the point that is no offset, for a figure with this goal. It overwrites self->work. */
@@ -309,7 +309,7 @@ bool p2pi_check_join_sites(const p2pi_optimality *self, uint8_t *set, const p2pi
 p2pi_change p2pi_check_read(p2pi_optimality *self, p2pi_node_message *message, p2pi_check_message *m);
 /** Keep the packet of a wave until its hop is closed. */
 p2pi_change p2pi_check_keep(p2pi_optimality *self, p2pi_node_message *message);
-void p2pi_check_take_receipts(p2pi_optimality *self, size_t i, const p2pi_check_message *m);
+void p2pi_check_take_data_digests(p2pi_optimality *self, size_t i, const p2pi_check_message *m);
 /** Add the sums of a packet that was just unpacked, unless a site would count twice. */
 void p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet);
 
@@ -389,7 +389,7 @@ bool p2pi_check_has_private_precond(const p2pi_optimality *self);
 p2p_status p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_result *out);
 /** Returns the hops until the next check. */
 double p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_result *e, double usual);
-/** Returns true if the point fails the test of descent (core/preconditioner/descent.h). */
+/** Returns true if the point fails the test of descent (core/preconditioner/backtracking.h). */
 bool p2pi_check_rises(const p2pi_optimality *self);
 /** The point rises, or has no finite gradient. Returns true if the check goes on with p2pi_check_backtrack. */
 bool p2pi_check_reject_point(p2pi_optimality *self);
@@ -463,8 +463,8 @@ void p2pi_check_begin_end(p2pi_optimality *self, const p2pi_check_result *result
 p2p_status p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet);
 void p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop);
 /** The node has computed its gradient at the point. */
-void p2pi_check_make_receipt(p2pi_optimality *self);
-void p2pi_check_send_receipts(p2pi_optimality *self, size_t i, size_t hop);
+void p2pi_check_make_data_digest(p2pi_optimality *self);
+void p2pi_check_send_data_digests(p2pi_optimality *self, size_t i, size_t hop);
 
 /* ---- last_evaluations.c */
 

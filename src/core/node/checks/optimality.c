@@ -53,8 +53,8 @@ p2pi_optimality_send(p2pi_optimality *self, size_t hop)
 
         if (!p2pi_takes_part(self->node, i))
             continue;
-        if (self->pending[i] & P2PI_SENDS_RECEIPTS)
-            p2pi_check_send_receipts(self, i, hop);
+        if (self->pending[i] & P2PI_SENDS_DATA_DIGESTS)
+            p2pi_check_send_data_digests(self, i, hop);
         if ((self->pending[i] & P2PI_SENDS_PRECOND) && !p2pi_check_has_private_precond(self))
             p2pi_check_send_precond(self, i, hop);
         self->pending[i] &= (uint8_t)~P2PI_SENDS_NEWS;
@@ -421,8 +421,8 @@ p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
     if (change != P2PI_ACCEPTED)
         return change;
     p2pi_check_review_repair(self);
-    if (m.wave == P2PI_WAVE_RECEIPTS)
-        p2pi_check_take_receipts(self, message->from, &m);
+    if (m.wave == P2PI_WAVE_DATA_DIGESTS)
+        p2pi_check_take_data_digests(self, message->from, &m);
     else if (m.wave == P2PI_WAVE_PRECOND) {
         if (!p2pi_check_take_precond(self, message, &m))
             return p2pi_because(P2PI_INVALID, "preconditioner with a number that is out of range");

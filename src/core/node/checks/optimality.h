@@ -58,7 +58,7 @@ typedef struct {
 /** Call this before the first hop of the last check. */
 void p2pi_optimality_share(p2pi_optimality *self, p2pi_last_share share);
 /** Let the last check ask a program for its loss, and perhaps for gradients (last_evaluations.c). P2P_ENOMEM. */
-p2p_status p2pi_optimality_question_program(p2pi_optimality *self, bool has_own_loop, bool tests_slope);
+p2p_status p2pi_optimality_question_program(p2pi_optimality *self, bool has_app_loop, bool tests_slope);
 /** Give x_0 to the last check. self may be NULL. */
 void p2pi_optimality_note_start(p2pi_optimality *self, p2p_view x);
 /** For an own loop: the point that the last check asks for, or no data; the place of its loss, or NULL; its gradient. */

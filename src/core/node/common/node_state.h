@@ -276,7 +276,7 @@ p2pi_joins_later(const p2pi_node_state *node, size_t i)
 
 /** Number of neighbours whose messages alone prove nothing. A node with one neighbour depends on it anyway (quorum.h). */
 static inline size_t
-p2pi_doubted(const p2pi_node_state *node)
+p2pi_max_faulty(const p2pi_node_state *node)
 {
     return node->near.degree > 1 ? node->tolerated : 0;
 }

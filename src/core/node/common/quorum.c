@@ -14,10 +14,10 @@ _Static_assert(P2PI_KIND_END <= 64, "p2pi_node_state.ignored has one bit for eac
 double
 p2pi_quorum_value(const p2pi_node_state *node, double *values, size_t count)
 {
-    if (count <= p2pi_doubted(node))
+    if (count <= p2pi_max_faulty(node))
         return -INFINITY;
     p2pi_mean_without_extremes(values, count, 0); /* sorts */
-    return values[count - 1 - p2pi_doubted(node)];
+    return values[count - 1 - p2pi_max_faulty(node)];
 }
 
 /* Returns true only once for a neighbour and a kind of message, so that a Byzantine node cannot flood the log. */
@@ -67,7 +67,7 @@ p2pi_quorum_dispensable(const p2pi_node_state *node)
 {
     const size_t spare = p2p_swarm_size(node->swarm) - (size_t)node->values->min_nodes;
 
-    return spare < p2pi_doubted(node) ? spare : p2pi_doubted(node);
+    return spare < p2pi_max_faulty(node) ? spare : p2pi_max_faulty(node);
 }
 
 /*
@@ -90,9 +90,9 @@ wait_seconds(const p2pi_node_state *node)
 bool
 p2pi_quorum_waits(const p2pi_node_state *node, size_t missing, double *since)
 {
-    if (missing == 0 || missing > p2pi_doubted(node))
+    if (missing == 0 || missing > p2pi_max_faulty(node))
         *since = node->now;
-    return missing > p2pi_doubted(node) || (missing > 0 && node->now - *since < wait_seconds(node));
+    return missing > p2pi_max_faulty(node) || (missing > 0 && node->now - *since < wait_seconds(node));
 }
 
 /*
@@ -116,7 +116,7 @@ p2pi_quorum_excuses(const p2pi_node_state *node, size_t i)
     if (is_spare(node, i))
         return true;
     return p2pi_joins_later(node, i) || p2pi_is_empty(node, node->near.peers[i]) ||
-           (p2pi_doubted(node) > 0 && node->edges[i].state >= P2PI_DEPARTED);
+           (p2pi_max_faulty(node) > 0 && node->edges[i].state >= P2PI_DEPARTED);
 }
 
 bool
@@ -124,5 +124,5 @@ p2pi_quorum_includes(const p2pi_node_state *node, size_t i)
 {
     const p2pi_session *s = &node->sessions[i];
 
-    return !p2pi_quorum_excuses(node, i) && (p2pi_doubted(node) == 0 || (s->greeted && s->welcomed));
+    return !p2pi_quorum_excuses(node, i) && (p2pi_max_faulty(node) == 0 || (s->greeted && s->welcomed));
 }

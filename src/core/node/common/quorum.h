@@ -7,13 +7,13 @@
  *   - A claim that concerns more than its sender counts only if f + 1 members make it.
  *   - A node waits only for a limited time if at most f neighbours are missing. stalls.h has this rule for the rounds.
  *
- * Here f is p2pi_doubted(node). With f = 0, one message suffices, and these rules end no wait.
+ * Here f is p2pi_max_faulty(node). With f = 0, one message suffices, and these rules end no wait.
  *
- * node->tolerated is equal at all nodes. p2pi_doubted differs from it only at a node with one neighbour, where it is 0.
+ * node->tolerated is equal at all nodes. p2pi_max_faulty differs from it only at a node with one neighbour, where it is 0.
  *
  *   - Use `tolerated` if all nodes must decide equally: to choose a protocol, or the messages that are valid. Also use
  *     it to count among all nodes of the swarm. The worker of a star must use the same protocol as its root.
- *   - Use p2pi_doubted to count the neighbours that confirm a claim, or that are missing. A node with one neighbour
+ *   - Use p2pi_max_faulty to count the neighbours that confirm a claim, or that are missing. A node with one neighbour
  *     would never get f + 1 confirmations, and cannot go on without that neighbour.
  */
 #ifndef P2PI_QUORUM_H

@@ -223,7 +223,7 @@ p2pi_handshake_refused(p2pi_handshake *self, size_t i, int running)
         all = all && (self->of[k].refused || p2pi_is_removed(node, k));
         refusals += self->of[k].refused;
     }
-    if (node->phase != P2PI_OPENING || !(all || (running && refusals > p2pi_doubted(node))))
+    if (node->phase != P2PI_OPENING || !(all || (running && refusals > p2pi_max_faulty(node))))
         return P2P_OK;
     return p2p_fail(P2P_EREFUSED, "node %u: refused by node %u%s%s%s: %s", node->rank, rank, endpoint ? " (" : "",
                     endpoint ? endpoint : "", endpoint ? ")" : "", why);
@@ -328,7 +328,7 @@ p2pi_handshake_complete(p2pi_handshake *self)
 }
 
 static void
-list_missing(const p2pi_handshake *self, const p2pi_awaited *awaited, char text[P2PI_WHY_ALL])
+list_missing(const p2pi_handshake *self, const p2pi_wait_chain *awaited, char text[P2PI_WHY_ALL])
 {
     const p2pi_node_state *node = self->node;
 
@@ -341,7 +341,7 @@ list_missing(const p2pi_handshake *self, const p2pi_awaited *awaited, char text[
         p2pi_text_append(text, P2PI_WHY_ALL, "%snode %u%s%s: %s", text[0] ? "; " : "", node->near.peers[i],
                          endpoint ? " at " : "", endpoint ? endpoint : "", reason);
     }
-    if (text[0] == '\0' && !p2pi_awaited_describe(awaited, text))
+    if (text[0] == '\0' && !p2pi_wait_chain_describe(awaited, text))
         p2pi_text_append(text, P2PI_WHY_ALL,
                          p2pi_is_latecomer(node, node->rank) ? "distant nodes" : "the columns of other sites");
 }
@@ -351,12 +351,12 @@ list_missing(const p2pi_handshake *self, const p2pi_awaited *awaited, char text[
  * Test: one_welcome_or_refusal_decides_nothing.
  */
 static void
-send_heartbeats(p2pi_handshake *self, const p2pi_awaited *awaited)
+send_heartbeats(p2pi_handshake *self, const p2pi_wait_chain *awaited)
 {
     self->heartbeat_at = self->node->now;
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (p2pi_handshake_is_done(self, i))
-            p2pi_awaited_send(awaited, i);
+            p2pi_wait_chain_send(awaited, i);
 }
 
 /* A node cannot distinguish a neighbour that has not started from one that it cannot reach in either direction. */
@@ -381,7 +381,7 @@ warn_of_nat(const p2pi_handshake *self)
 }
 
 p2p_status
-p2pi_handshake_wait(p2pi_handshake *self, const p2pi_awaited *awaited, double started)
+p2pi_handshake_wait(p2pi_handshake *self, const p2pi_wait_chain *awaited, double started)
 {
     const p2pi_node_state *node = self->node;
     const double waited = node->now - started;

@@ -9,7 +9,7 @@
 #define P2PI_HANDSHAKE_H
 
 #include "core/node/common/outbox.h"
-#include "core/node/membership/awaited.h"
+#include "core/node/membership/wait_chain.h"
 #include "core/wire/hello.h"
 
 typedef struct p2pi_handshake p2pi_handshake;
@@ -54,6 +54,6 @@ p2p_status p2pi_handshake_refused(p2pi_handshake *self, size_t i, int running);
 /** Returns true if the node is among those that begin, and need not wait for further handshakes (quorum.h). */
 bool p2pi_handshake_complete(p2pi_handshake *self);
 /** Call this at each tick until all handshakes are complete. P2P_ETIMEDOUT: connect-timeout has passed. */
-p2p_status p2pi_handshake_wait(p2pi_handshake *self, const p2pi_awaited *awaited, double started);
+p2p_status p2pi_handshake_wait(p2pi_handshake *self, const p2pi_wait_chain *awaited, double started);
 
 #endif

@@ -262,7 +262,7 @@ static size_t
 search_with_evidence(const p2pi_link_state *self, uint32_t *reached, uint32_t *queue)
 {
     const p2pi_node_state *node = self->node;
-    const bool distrusts = p2pi_doubted(node) > 0 && node->layout->figures.diameter > 1;
+    const bool distrusts = p2pi_max_faulty(node) > 0 && node->layout->figures.diameter > 1;
     size_t count = search(self, reached, queue);
 
     for (size_t i = 0; distrusts && i < node->near.degree; i++) {
@@ -307,7 +307,7 @@ mark_leavers(const p2pi_link_state *self, uint32_t *marks)
 {
     const p2pi_node_state *node = self->node;
 
-    for (const edge_record *r = self->edges; r < self->edges + self->count && p2pi_doubted(node) == 0; r++)
+    for (const edge_record *r = self->edges; r < self->edges + self->count && p2pi_max_faulty(node) == 0; r++)
         if (r->last.left && !marks[leaver_of(&r->last)])
             marks[leaver_of(&r->last)] = LEFT;
     for (size_t i = 0; i < node->near.degree; i++)
@@ -470,7 +470,7 @@ can_judge(const p2pi_link_state *self, const p2pi_edge *edge)
     const p2pi_node_state *node = self->node;
     const bool is_own = edge->low == node->rank || edge->high == node->rank;
 
-    return !self->absences.joining && (p2pi_doubted(node) == 0 || node->layout->figures.diameter == 1 || is_own);
+    return !self->absences.joining && (p2pi_max_faulty(node) == 0 || node->layout->figures.diameter == 1 || is_own);
 }
 
 /* The edges of a node that returns come up one after the other, so they are not recorded while the run lasts. */
@@ -614,7 +614,7 @@ is_new(const p2pi_node_state *node, const p2pi_edge *update, const edge_record *
 {
     if (r == NULL || update->version != r->last.version)
         return update->version > (r != NULL ? r->last.version : 0);
-    return r->last.up && !update->up && p2pi_doubted(node) == 0;
+    return r->last.up && !update->up && p2pi_max_faulty(node) == 0;
 }
 
 /*
@@ -626,7 +626,7 @@ state_of(const p2pi_node_state *node, const p2pi_edge *update)
 {
     const uint32_t other = update->low == node->rank ? update->high : update->low;
 
-    if (p2pi_doubted(node) == 0 || node->phase != P2PI_RUNNING ||
+    if (p2pi_max_faulty(node) == 0 || node->phase != P2PI_RUNNING ||
         (update->low != node->rank && update->high != node->rank))
         return update->up;
     return p2pi_takes_part(node, p2pi_neighbour_of(node, other));

@@ -30,7 +30,7 @@ p2pi_link_state_quorum_add(p2pi_link_state_quorum *self, const p2pi_node_state *
         else if (same_edge(&c->edge, update))
             others += c->edge.version == update->version && c->edge.up == update->up;
     }
-    if (others >= p2pi_doubted(node) || sender == update->low || sender == update->high)
+    if (others >= p2pi_max_faulty(node) || sender == update->low || sender == update->high)
         return true;
     if (p2pi_grow("node", &self->items, &self->capacity, place + 1, sizeof(edge_claim)) == P2P_OK) {
         self->items[place] = (edge_claim){ *update, from, node->round };

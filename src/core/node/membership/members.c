@@ -424,7 +424,7 @@ p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t rou
     self->edges[i].finished = (unsigned char)bye->final;
     self->of[i].bye = (end_report){ bye->end, bye->status, p2pi_bye_is_failure(bye) ? 0 : round };
     self->paused_at = NAN;
-    if (bye->reason[0] && p2pi_doubted(self->node) > 0)
+    if (bye->reason[0] && p2pi_max_faulty(self->node) > 0)
         snprintf(self->edges[i].why, P2PI_WHY, "it has ended, and claims \"%.170s\"", bye->reason);
     else if (bye->reason[0])
         p2pi_members_explain(self, i, bye->reason);
@@ -437,7 +437,7 @@ p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t rou
         p2pi_members_set(self, i, P2PI_DEPARTED);
     for (size_t k = 0; k < self->node->near.degree; k++)
         count += (size_t)confirms(self, k, &self->of[i].bye);
-    return count > p2pi_doubted(self->node);
+    return count > p2pi_max_faulty(self->node);
 }
 
 bool
@@ -475,7 +475,7 @@ p2pi_members_paused(const p2pi_members *self)
 void
 p2pi_members_prolong_pause(p2pi_members *self)
 {
-    if (!isnan(self->paused_at) && p2pi_doubted(self->node) == 0)
+    if (!isnan(self->paused_at) && p2pi_max_faulty(self->node) == 0)
         self->paused_at = self->node->now;
 }
 

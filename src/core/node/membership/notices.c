@@ -124,7 +124,7 @@ static void
 log_stop(const p2pi_node_state *node, uint32_t rank)
 {
     p2pi_node_log(node, P2P_LOG_NOTICE, "node %u has asked the swarm to stop%s", rank,
-                  p2pi_doubted(node) > 0 ? "; with a robust aggregator, each node must be stopped separately" : "");
+                  p2pi_max_faulty(node) > 0 ? "; with a robust aggregator, each node must be stopped separately" : "");
 }
 
 static void
@@ -149,7 +149,7 @@ take_stop(p2pi_notices *self, const p2pi_node_message *message, uint32_t rank)
 {
     const p2pi_header *h = &message->header;
 
-    if (p2pi_doubted(self->node) == 0) {
+    if (p2pi_max_faulty(self->node) == 0) {
         add_stop(self, rank);
         return P2PI_ACCEPTED;
     }

@@ -337,7 +337,7 @@ static bool
 needs_all(const p2pi_node_state *node)
 {
     for (size_t i = 0; i < node->near.degree; i++)
-        if (p2pi_takes_part(node, i) || (p2pi_doubted(node) > 0 && node->edges[i].state == P2PI_ABSENT))
+        if (p2pi_takes_part(node, i) || (p2pi_max_faulty(node) > 0 && node->edges[i].state == P2PI_ABSENT))
             return false;
     return true;
 }

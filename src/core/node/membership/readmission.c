@@ -63,7 +63,7 @@ p2pi_readmission_join(p2pi_readmission *self, size_t i, uint32_t number)
     self->of[i].running = number;
     for (size_t k = 0; k < self->node->near.degree; k++)
         count += self->of[k].running == number;
-    if (count <= p2pi_doubted(self->node))
+    if (count <= p2pi_max_faulty(self->node))
         return false;
     set_run(self, number, 1);
     return true;
@@ -84,7 +84,7 @@ p2pi_readmission_refused(p2pi_readmission *self, size_t i, uint32_t left)
     self->of[i].left = left;
     for (size_t k = 0; k < node->near.degree; k++)
         count += self->of[k].left == left;
-    if (node->is_founded || left < self->run->number || count <= p2pi_doubted(node))
+    if (node->is_founded || left < self->run->number || count <= p2pi_max_faulty(node))
         return P2P_OK;
     if (!self->run->has_begun) {
         set_run(self, left + 1.0, 0);

@@ -23,14 +23,14 @@ excess(uint32_t a, uint32_t b)
 static uint32_t *
 row_of(const p2pi_round_count *self, const p2pi_node_state *node, uint32_t row)
 {
-    return self->earlier + row * (p2pi_doubted(node) + 1);
+    return self->earlier + row * (p2pi_max_faulty(node) + 1);
 }
 
 /* Returns the largest number of a row that f + 1 sources support. */
 static uint32_t
 earlier(const p2pi_round_count *self, const p2pi_node_state *node, uint32_t row)
 {
-    return self->earlier != NULL ? row_of(self, node, row)[p2pi_doubted(node)] : 0;
+    return self->earlier != NULL ? row_of(self, node, row)[p2pi_max_faulty(node)] : 0;
 }
 
 /* Returns false without memory. */
@@ -41,7 +41,7 @@ need_earlier(p2pi_round_count *self, const p2pi_node_state *node)
         self->has_welcomed = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *self->has_welcomed);
     if (self->earlier == NULL && self->has_welcomed != NULL)
         self->earlier =
-            p2pi_arena_array(node->arena, (sites_of(node) + 1) * (p2pi_doubted(node) + 1), sizeof *self->earlier);
+            p2pi_arena_array(node->arena, (sites_of(node) + 1) * (p2pi_max_faulty(node) + 1), sizeof *self->earlier);
     return self->earlier != NULL;
 }
 
@@ -51,7 +51,7 @@ insert(p2pi_round_count *self, const p2pi_node_state *node, uint32_t row, uint32
 {
     uint32_t *largest = row_of(self, node, row);
 
-    for (size_t k = 0; k <= p2pi_doubted(node); k++) {
+    for (size_t k = 0; k <= p2pi_max_faulty(node); k++) {
         const uint32_t kept = largest[k];
 
         if (number > kept) {
@@ -88,7 +88,7 @@ insert_all(p2pi_round_count *self, const p2pi_node_state *node, uint32_t rounds,
 void
 p2pi_round_count_resume(p2pi_round_count *self, const p2pi_node_state *node, const uint32_t *missed)
 {
-    for (size_t k = 0; k <= p2pi_doubted(node) && need_earlier(self, node); k++)
+    for (size_t k = 0; k <= p2pi_max_faulty(node) && need_earlier(self, node); k++)
         insert_all(self, node, node->round, missed);
 }
 

@@ -39,7 +39,7 @@ is_confirmed(const p2pi_node_state *node, uint32_t to)
 
     for (size_t i = 0; i < node->near.degree; i++)
         waiting += node->edges[i].restore != P2PI_NEVER && node->edges[i].restore >= to;
-    return p2pi_doubted(node) == 0 || waiting > p2pi_doubted(node);
+    return p2pi_max_faulty(node) == 0 || waiting > p2pi_max_faulty(node);
 }
 
 static void
@@ -80,14 +80,14 @@ p2pi_round_skip_can_reach(const p2pi_round_skip *self, size_t i)
     const p2pi_node_state *node = self->node;
     size_t ahead = 0;
 
-    if (p2pi_doubted(node) == 0 || !is_far_ahead(self, i))
+    if (p2pi_max_faulty(node) == 0 || !is_far_ahead(self, i))
         return true;
     for (size_t k = 0; k < node->near.degree; k++) {
         if (p2pi_takes_part(node, k))
             return true;
         ahead += (size_t)is_far_ahead(self, k);
     }
-    return ahead > p2pi_doubted(node);
+    return ahead > p2pi_max_faulty(node);
 }
 
 bool
@@ -98,7 +98,7 @@ p2pi_round_skip_is_awaited(const p2pi_round_skip *self)
 
     for (size_t i = 0; i < node->near.degree; i++)
         waiting += node->edges[i].restore != P2PI_NEVER && node->edges[i].restore == self->of[i].round;
-    return waiting > p2pi_doubted(node);
+    return waiting > p2pi_max_faulty(node);
 }
 
 uint32_t
@@ -114,7 +114,7 @@ p2pi_round_skip_goal(const p2pi_round_skip *self, uint32_t next)
             near++;
         else if (node->edges[i].restore < far)
             far = node->edges[i].restore;
-    return near <= p2pi_doubted(node) && is_confirmed(node, far) ? far : next;
+    return near <= p2pi_max_faulty(node) && is_confirmed(node, far) ? far : next;
 }
 
 bool
@@ -143,7 +143,7 @@ adopt(p2pi_round_skip *self, p2pi_skip skip, size_t from)
         return;
     }
     self->skip = skip;
-    if (p2pi_doubted(self->node) == 0)
+    if (p2pi_max_faulty(self->node) == 0)
         announce(self, from);
 }
 
@@ -166,7 +166,7 @@ p2pi_round_skip_take(p2pi_round_skip *self, const p2pi_node_message *message)
     if (self->node->phase != P2PI_RUNNING || skip.at < self->node->round)
         return P2PI_NO_CHANGE;
     const bool is_near =
-        p2pi_doubted(self->node) == 0 || skip.at - self->node->round <= 2 * p2p_swarm_size(self->node->swarm);
+        p2pi_max_faulty(self->node) == 0 || skip.at - self->node->round <= 2 * p2p_swarm_size(self->node->swarm);
     const bool is_earlier = skip.at < self->skip.at || (skip.at == self->skip.at && skip.to < self->skip.to);
     if (is_near && is_earlier)
         adopt(self, skip, message->from);
@@ -188,7 +188,7 @@ p2pi_round_skip_round(p2pi_round_skip *self)
 {
     const p2pi_skip skip = self->skip;
 
-    if (skip.at == self->node->round && p2pi_doubted(self->node) > 0)
+    if (skip.at == self->node->round && p2pi_max_faulty(self->node) > 0)
         announce(self, P2PI_NOBODY);
     if (skip.at <= self->node->round)
         self->skip = no_skip;

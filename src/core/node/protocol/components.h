@@ -61,12 +61,12 @@
 #include "core/node/membership/notices.h"
 #include "core/node/membership/quarantine.h"
 #include "core/node/membership/readmission.h"
-#include "core/node/membership/redial.h"
+#include "core/node/membership/reconnect.h"
 #include "core/node/membership/round_count.h"
 #include "core/node/membership/round_skip.h"
 #include "core/node/protocol/machine.h"
 #include "core/node/provider/provider.h"
-#include "core/node/provider/variables.h"
+#include "core/node/provider/robust_precond.h"
 #include "core/node/state/checkpoints.h"
 #include "core/node/state/health_record.h"
 #include "core/node/state/straggler.h"
@@ -111,7 +111,7 @@ struct p2pi_machine {
     p2pi_arena *arena; /* node.arena of the first session. It also has the members that outlast a session */
     p2pi_provider *provider;
     p2pi_outbox *outbox;
-    p2pi_awaited *awaited;
+    p2pi_wait_chain *wait_chain;
     p2pi_handshake *handshake;
     p2pi_shortage shortage;
     p2pi_card_exchange *cards; /* NULL: the swarm has no seats */
@@ -153,7 +153,7 @@ struct p2pi_machine {
     p2pi_inbox *inbox;
     p2pi_readmission *readmission;
     p2pi_failure_detector *failure_detector;
-    p2pi_redial *redial;
+    p2pi_reconnect *reconnect;
     p2pi_quarantine *quarantine;
     p2pi_stalls *stalls; /* NULL: the aggregator is the mean */
     p2pi_members *members;
@@ -172,7 +172,7 @@ struct p2pi_machine {
     p2pi_plateau *plateau;         /* NULL unless a robust run ends on a plateau */
     p2pi_final_stats *final_stats; /* NULL unless a robust run can prove something */
     p2pi_drift *drift;             /* NULL unless the run may end on its way without a check */
-    p2pi_variables *variables;     /* NULL until a robust run looks for them */
+    p2pi_robust_precond *robust_precond;     /* NULL until a robust run looks for them */
     p2pi_common_state *common_state;
     p2pi_model_sync *model_sync; /* NULL unless every node is a root with a robust aggregator */
     p2pi_means *means;           /* NULL until the first mean */
@@ -203,7 +203,7 @@ struct p2pi_machine {
         uint32_t blamed_in; /* the round since which the reports blame it */
     } waits;
     struct {                     /* estimation.c */
-        int is_rehearsed;        /* trial engines have set `wanted` */
+        int has_done_dry_run;        /* trial engines have set `wanted` */
         int has_begun;           /* the estimate has begun, or is not needed */
         unsigned wanted;         /* the constants that need an estimate */
         p2pi_estimator *running; /* NULL unless it waits for gradients of the program */
@@ -291,7 +291,7 @@ struct p2pi_machine {
  * and leaves when its data end.
  */
 static inline bool
-p2pi_has_own_loop(const p2pi_machine *self)
+p2pi_has_app_loop(const p2pi_machine *self)
 {
     return self->setup.gradient.data != NULL;
 }
@@ -301,7 +301,7 @@ static inline bool
 p2pi_waits_for_sites(const p2pi_machine *self)
 {
     const unsigned never_waits =
-        P2PI_RUN_ROBUST | P2PI_RUN_BYZANTINE | P2PI_RUN_OWN_LOOP | P2PI_RUN_SERVICE | P2PI_RUN_AVERAGE;
+        P2PI_RUN_ROBUST | P2PI_RUN_BYZANTINE | P2PI_RUN_APP_LOOP | P2PI_RUN_SERVICE | P2PI_RUN_AVERAGE;
 
     return (self->plan.facts & P2PI_RUN_NOISY) && !(self->plan.facts & never_waits) && !self->plan.has_checks;
 }
@@ -317,7 +317,7 @@ p2pi_is_stopping(const p2pi_machine *self)
 static inline p2p_view
 p2pi_robust_model(const p2pi_machine *self)
 {
-    if (p2pi_variables_precond(self->variables) != NULL)
+    if (p2pi_robust_precond_get(self->robust_precond) != NULL)
         return p2p_view_of(p2pi_engine_root_model(self->engine));
     return p2pi_engine_iterate(self->engine);
 }

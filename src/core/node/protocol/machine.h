@@ -71,7 +71,7 @@ typedef struct {
 } p2pi_link_limits;
 
 /** Make the method once with the constants of this node, to find errors early and to get the limits. */
-p2p_status p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits);
+p2p_status p2pi_machine_dry_run(p2pi_machine *self, p2pi_link_limits *limits);
 /**
  * For a site: check the consent of its operator, and open its record. P2P_EINVAL, P2P_EIO, P2P_ENOMEM.
  *

@@ -111,8 +111,8 @@ open_session(p2pi_machine *self)
     P2P_TRY(check_made(node, self->inbox));
     self->failure_detector = p2pi_failure_detector_new(node);
     P2P_TRY(check_made(node, self->failure_detector));
-    self->redial = p2pi_redial_new(node);
-    P2P_TRY(check_made(node, self->redial));
+    self->reconnect = p2pi_reconnect_new(node);
+    P2P_TRY(check_made(node, self->reconnect));
     self->quarantine = p2pi_quarantine_new(node);
     P2P_TRY(check_made(node, self->quarantine));
     self->members = p2pi_members_new(node, outbox, &node->edges);
@@ -161,8 +161,8 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
     P2P_TRY(check_made(node, self->health_record));
     self->handshake = p2pi_handshake_new(node, outbox, &settings->hello, self->provider->marks.columns);
     P2P_TRY(check_made(node, self->handshake));
-    self->awaited = p2pi_awaited_new(node, outbox);
-    P2P_TRY(check_made(node, self->awaited));
+    self->wait_chain = p2pi_wait_chain_new(node, outbox);
+    P2P_TRY(check_made(node, self->wait_chain));
     self->model_transfer = p2pi_model_transfer_new(node, outbox, self->setup.common_kept);
     P2P_TRY(check_made(node, self->model_transfer));
     if (self->given.attack != NULL)
@@ -178,10 +178,10 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
 static bool
 expects_every_round(const p2pi_machine *self, const p2p_problem *problem)
 {
-    const bool is_driven = p2pi_has_own_loop(self) || (problem != NULL && !p2pi_problem_is_built_in(problem));
+    const bool is_driven = p2pi_has_app_loop(self) || (problem != NULL && !p2pi_problem_is_built_in(problem));
 
     return is_driven && !p2pi_swarm_is_given(self->node.swarm, "tolerance") &&
-           p2pi_plan_has_budget(self->node.values, P2PI_RUN_OWN_LOOP);
+           p2pi_plan_has_budget(self->node.values, P2PI_RUN_APP_LOOP);
 }
 
 /* Other nodes may use the description at the same time, so this node changes a copy. */
@@ -265,7 +265,7 @@ close_session(p2pi_machine *self)
     p2pi_means_free(self->means);
     p2pi_estimator_destroy(&self->estimate.running);
     p2pi_final_stats_free(self->final_stats);
-    p2pi_variables_free(self->variables);
+    p2pi_robust_precond_free(self->robust_precond);
     free(self->end.message);
     if (self->node.arena != self->arena)
         p2pi_arena_destroy(&self->node.arena);
@@ -337,17 +337,17 @@ p2pi_machine_restart(p2pi_machine *self, uint32_t session, double now)
  * values of the service. With other settings, it would found the service again, and need not fit them.
  */
 static p2p_status
-rehearse_successor(const p2pi_machine *self, p2pi_machine *next)
+dry_run_successor(const p2pi_machine *self, p2pi_machine *next)
 {
     const p2pi_span columns = p2pi_provider_columns(self->provider);
 
     if (next->given.run_id != self->given.run_id)
-        return p2pi_provider_rehearse(next->provider);
+        return p2pi_provider_dry_run(next->provider);
     next->node.founds_once = self->node.founds_once;
     if (columns.len > 0)
         P2P_TRY(p2pi_provider_restore(next->provider, columns));
-    P2P_TRY(p2pi_provider_rehearse(next->provider));
-    return p2pi_startup_rehearse(next, p2pi_start_values_results(self->start_values));
+    P2P_TRY(p2pi_provider_dry_run(next->provider));
+    return p2pi_startup_dry_run(next, p2pi_start_values_results(self->start_values));
 }
 
 p2p_status
@@ -357,7 +357,7 @@ p2pi_machine_check_successor(const p2pi_machine *self, const p2p_node_config *co
     p2p_status st;
 
     P2P_TRY(p2pi_machine_new(&next, config, (p2pi_machine_setup){ .session = 1, .is_site = self->setup.is_site }));
-    st = rehearse_successor(self, next);
+    st = dry_run_successor(self, next);
     if (st == P2P_OK) {
         *rows = next->provider->data;
         next->provider->data = NULL;
@@ -379,19 +379,19 @@ raise_limits(const p2pi_machine *self, p2pi_link_limits *limits)
 
 /* The node does not know yet whether the gradients of a program are random, so it prepares for both cases. */
 p2p_status
-p2pi_machine_rehearse(p2pi_machine *self, p2pi_link_limits *limits)
+p2pi_machine_dry_run(p2pi_machine *self, p2pi_link_limits *limits)
 {
     p2p_status st;
 
     *limits = (p2pi_link_limits){ P2PI_OPEN_LONGEST, P2PI_OPEN_BURST, 1, p2pi_machine_transit(self) };
     if (self->provider->problem == NULL)
         return P2P_OK;
-    const bool accepts_noise = p2pi_estimation_rehearse_noise(self);
+    const bool accepts_noise = p2pi_estimation_dry_run_noise(self);
 
     *limits = (p2pi_link_limits){ 0 };
     if (accepts_noise)
         raise_limits(self, limits);
-    st = p2pi_estimation_rehearse(self);
+    st = p2pi_estimation_dry_run(self);
     if (st == P2P_OK)
         raise_limits(self, limits);
     p2pi_engine_setup_discard(self);

@@ -2,8 +2,8 @@
 
 #include "core/base/cursor.h"
 #include "core/base/fail.h"
-#include "core/node/byzantine/common_inputs.h"
-#include "core/node/provider/repetition.h"
+#include "core/node/byzantine/byzantine_agreement.h"
+#include "core/node/provider/retransmission.h"
 
 #include <math.h>
 #include <sodium.h>
@@ -14,7 +14,7 @@ enum { POSTS = 4, WHITENER }; /* the first byte of a message (moment_agreement.h
 enum { REAL_BYTES = 8 };
 
 typedef struct {
-    p2pi_repetition repetition;
+    p2pi_retransmission retransmission;
     bool waits;                  /* it has asked for the whitener */
     uint8_t digest[P2PI_DIGEST]; /* of the last whitener that it has sent */
 } precond_peer;
@@ -22,7 +22,7 @@ typedef struct {
 struct p2pi_moment_agreement {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
-    p2pi_common_inputs *inputs; /* NULL: the rounds have begun */
+    p2pi_byzantine_agreement *inputs; /* NULL: the rounds have begun */
     p2pi_column_precond *precond; /* NULL: the agreement has not begun */
     double *moments;            /* of this site */
     const double *weights;      /* of the sites in the metric */
@@ -37,14 +37,14 @@ p2pi_moment_agreement_new(p2pi_moment_agreement **out, const p2pi_node_state *no
     const p2pi_bulletin_config posts = { .longest = P2PI_MOMENT_AGREEMENT_BYTES, .tag = POSTS };
 
     *out = P2PI_COMPONENT(p2pi_moment_agreement, node, .outbox = outbox);
-    return *out != NULL ? p2pi_common_inputs_new(&(*out)->inputs, node, outbox, posts) : P2P_ENOMEM;
+    return *out != NULL ? p2pi_byzantine_agreement_new(&(*out)->inputs, node, outbox, posts) : P2P_ENOMEM;
 }
 
 void
 p2pi_moment_agreement_free(p2pi_moment_agreement *self)
 {
     if (self != NULL)
-        p2pi_common_inputs_destroy(&self->inputs);
+        p2pi_byzantine_agreement_destroy(&self->inputs);
 }
 
 bool
@@ -115,7 +115,7 @@ post_moments(p2pi_moment_agreement *self)
     const size_t count = p2pi_column_precond_moments(self->precond);
 
     write_reals((uint8_t *)self->moments, self->moments, count);
-    return p2pi_common_inputs_begin(self->inputs, self->moments, REAL_BYTES * count);
+    return p2pi_byzantine_agreement_begin(self->inputs, self->moments, REAL_BYTES * count);
 }
 
 /*
@@ -142,7 +142,7 @@ combine(p2pi_moment_agreement *self)
     if (moments == NULL)
         return p2pi_fail_memory("moments", nodes * count * sizeof *moments);
     for (size_t rank = 0; rank < nodes; rank++) {
-        const p2pi_post *input = p2pi_common_inputs_get(self->inputs, rank);
+        const p2pi_post *input = p2pi_byzantine_agreement_get(self->inputs, rank);
 
         if (input != NULL && input->len == REAL_BYTES * count)
             read_reals(moments + rank * count, input->bytes, count);
@@ -171,12 +171,12 @@ send_to(p2pi_moment_agreement *self, size_t i)
     const p2pi_node_state *node = self->node;
     precond_peer *n = &self->of[i];
 
-    if (!p2pi_repetition_is_due(&n->repetition, node, i) || (self->is_done && !n->waits))
+    if (!p2pi_retransmission_is_due(&n->retransmission, node, i) || (self->is_done && !n->waits))
         return false;
     if (!p2pi_outbox_control(self->outbox, i, P2PI_COLUMNS, 0, self->message,
                              self->is_done ? message_bytes(self) : 1))
         return false;
-    p2pi_repetition_sent(&n->repetition, node, i);
+    p2pi_retransmission_sent(&n->retransmission, node, i);
     n->waits = false;
     return true;
 }
@@ -192,7 +192,7 @@ send_to_all(p2pi_moment_agreement *self)
             const bool is_sent = send_to(self, i);
 
             if (self->inputs != NULL)
-                p2pi_bulletin_send(p2pi_common_inputs_bulletin(self->inputs), i, is_sent);
+                p2pi_bulletin_send(p2pi_byzantine_agreement_bulletin(self->inputs), i, is_sent);
         }
 }
 
@@ -207,11 +207,11 @@ p2pi_moment_agreement_advance(p2pi_moment_agreement *self, bool is_greeted)
     if (self->precond == NULL)
         return P2P_OK;
     if (self->node->phase >= P2PI_JOINING)
-        p2pi_common_inputs_destroy(&self->inputs);
-    if (takes_part && !p2pi_common_inputs_has_begun(self->inputs))
+        p2pi_byzantine_agreement_destroy(&self->inputs);
+    if (takes_part && !p2pi_byzantine_agreement_has_begun(self->inputs))
         st = post_moments(self);
     if (takes_part && st == P2P_OK)
-        st = p2pi_common_inputs_advance(self->inputs, &is_complete);
+        st = p2pi_byzantine_agreement_advance(self->inputs, &is_complete);
     send_to_all(self);
     if (st != P2P_OK || !is_complete)
         return st;
@@ -231,7 +231,7 @@ take_whitener(p2pi_moment_agreement *self, size_t i, const uint8_t *bytes, size_
     crypto_generichash(self->of[i].digest, P2PI_DIGEST, bytes, len, NULL, 0);
     for (size_t k = 0; k < self->node->near.degree; k++)
         count += memcmp(self->of[k].digest, self->of[i].digest, P2PI_DIGEST) == 0;
-    if (count <= p2pi_doubted(self->node))
+    if (count <= p2pi_max_faulty(self->node))
         return P2PI_NO_CHANGE;
     read_reals(self->precond->whitener, bytes + 1, whitener_entries(self));
     finish(self);
@@ -250,7 +250,7 @@ p2pi_moment_agreement_take(p2pi_moment_agreement *self, const p2pi_node_message 
     if (message->payload[0] == POSTS && self->inputs == NULL)
         return P2PI_NO_CHANGE;
     if (message->payload[0] == POSTS)
-        return p2pi_bulletin_take(p2pi_common_inputs_bulletin(self->inputs), message);
+        return p2pi_bulletin_take(p2pi_byzantine_agreement_bulletin(self->inputs), message);
     if (message->header.payload > 1)
         return take_whitener(self, message->from, message->payload, message->header.payload);
     self->of[message->from].waits = true;

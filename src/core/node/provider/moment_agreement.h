@@ -1,8 +1,8 @@
 /*
  * The metric of the columns (core/aggregate/column_precond.h) of sites with their own files, or that of the Hessians
- * (variables.h). The graph is complete.
+ * (robust_precond.h). The graph is complete.
  *
- * The nodes agree on the list of their moments (common_inputs.h). Each node then computes
+ * The nodes agree on the list of their moments (byzantine_agreement.h). Each node then computes
  * the same metric. A node that restarts or joins later takes a whitener that f + 1 neighbours have sent.
  *
  * The messages have the kind COLUMNS, and follow those of column_statistics.h:
@@ -21,7 +21,7 @@ enum { P2PI_MOMENT_AGREEMENT_BYTES = 1 << 20 };
 
 typedef struct p2pi_moment_agreement p2pi_moment_agreement;
 
-/** It keeps the posts of faster sites from now on. Errors of p2pi_common_inputs_new. */
+/** It keeps the posts of faster sites from now on. Errors of p2pi_byzantine_agreement_new. */
 p2p_status p2pi_moment_agreement_new(p2pi_moment_agreement **out, const p2pi_node_state *node, p2pi_outbox *outbox);
 /** self may be NULL. */
 void p2pi_moment_agreement_free(p2pi_moment_agreement *self);
@@ -40,7 +40,7 @@ p2pi_change p2pi_moment_agreement_take(p2pi_moment_agreement *self, const p2pi_n
  */
 p2p_status p2pi_moment_agreement_begin(p2pi_moment_agreement *self, p2pi_column_precond *precond, double *moments,
                                        const double *weights);
-/** Call this until the node ends. is_greeted: the handshakes are complete. Errors of p2pi_common_inputs_advance. */
+/** Call this until the node ends. is_greeted: the handshakes are complete. Errors of p2pi_byzantine_agreement_advance. */
 p2p_status p2pi_moment_agreement_advance(p2pi_moment_agreement *self, bool is_greeted);
 /** Returns true if it has begun, and is not done. */
 bool p2pi_moment_agreement_is_open(const p2pi_moment_agreement *self);

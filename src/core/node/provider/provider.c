@@ -234,9 +234,9 @@ p2pi_provider_restore(p2pi_provider *self, p2pi_span columns)
 }
 
 p2p_status
-p2pi_provider_rehearse(p2pi_provider *self)
+p2pi_provider_dry_run(p2pi_provider *self)
 {
-    return self->vt->rehearse != NULL ? self->vt->rehearse(self) : P2P_OK;
+    return self->vt->dry_run != NULL ? self->vt->dry_run(self) : P2P_OK;
 }
 
 bool

@@ -38,7 +38,7 @@ typedef struct {
     void (*list)(p2pi_provider *self, p2pi_checkpoints *checkpoints, uint32_t round);
     p2pi_span (*columns)(p2pi_provider *self);
     p2p_status (*restore)(p2pi_provider *self, p2pi_span columns);
-    p2p_status (*rehearse)(p2pi_provider *self);
+    p2p_status (*dry_run)(p2pi_provider *self);
     bool (*follow)(p2pi_provider *self);
 } p2pi_provider_vt;
 
@@ -65,7 +65,7 @@ struct p2pi_provider {
     size_t longest;             /* bytes of a COLUMNS packet; 0: there are none */
     p2pi_site_weights weights;
     p2pi_moment_agreement *agreement;        /* NULL unless the nodes may agree on a metric */
-    bool wants_variables;                    /* variables.h */
+    bool wants_variables;                    /* robust_precond.h */
     const struct p2pi_column_precond *precond; /* for the aggregator; NULL: none */
     const char *precond_obstacle;             /* the reason why the problem has none; NULL: it is that of a program */
     p2pi_cause cause;                        /* of an error whose message must stay at the site */
@@ -111,7 +111,7 @@ p2pi_span p2pi_provider_columns(p2pi_provider *self);
 /** Before the start: use such untrusted bytes instead of pooling. P2P_EPROTO, P2P_ENOMEM. */
 p2p_status p2pi_provider_restore(p2pi_provider *self, p2pi_span columns);
 /** Instead of the start: find the errors of the table that need no message. */
-p2p_status p2pi_provider_rehearse(p2pi_provider *self);
+p2p_status p2pi_provider_dry_run(p2pi_provider *self);
 /** A hop was closed, and node->tree is up to date. Returns true if the rows of a site have changed. */
 bool p2pi_provider_follow(p2pi_provider *self);
 

@@ -13,12 +13,12 @@
 enum { AT_START, AT_MEAN, QUESTIONS = AT_MEAN + P2PI_SLOPE_DRAWS };
 
 p2p_status
-p2pi_optimality_question_program(p2pi_optimality *self, bool has_own_loop, bool tests_slope)
+p2pi_optimality_question_program(p2pi_optimality *self, bool has_app_loop, bool tests_slope)
 {
     const p2pi_node_state *node = self->node;
     const size_t batch = (size_t)node->values->batch;
 
-    self->flags |= has_own_loop ? P2PI_CHECKS_ASK : 0;
+    self->flags |= has_app_loop ? P2PI_CHECKS_ASK : 0;
     self->program.start = self->work;
     self->program.start.data = p2pi_arena_take(node->arena, p2pi_check_vector_bytes(self));
     if (self->problem->samples > 0 && batch > 0)

@@ -74,9 +74,9 @@ begin_flat(p2pi_optimality *self)
 {
     if (!p2pi_check_follows_fit(self) || self->precond.head->cycle == 0 || !p2pi_sketch_stretches(self->problem))
         return P2P_OK;
-    if (self->flat == NULL && (self->flat = p2pi_flat_moves_new(self->problem, self->node->arena)) == NULL)
+    if (self->flat == NULL && (self->flat = p2pi_flat_directions_new(self->problem, self->node->arena)) == NULL)
         return P2P_ENOMEM;
-    if (p2pi_flat_moves_begin(self->flat, &self->precond, p2p_view_of(self->point), p2p_view_of(self->former_point)))
+    if (p2pi_flat_directions_begin(self->flat, &self->precond, p2p_view_of(self->point), p2p_view_of(self->former_point)))
         p2pi_probes_add_flat(self->sums.probes, self->flat);
     return P2P_OK;
 }
@@ -145,5 +145,5 @@ p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_precond *next, bool i
     next->head->sketch_bytes = (uint32_t)(len > 0 ? len : kept);
     memcpy(next->sketch, len > 0 ? self->sketches->bytes : self->precond.sketch, next->head->sketch_bytes);
     if (self->flat != NULL)
-        p2pi_flat_moves_append(self->flat, p2pi_probes_sums(self->sums.probes), weight, next);
+        p2pi_flat_directions_append(self->flat, p2pi_probes_sums(self->sums.probes), weight, next);
 }

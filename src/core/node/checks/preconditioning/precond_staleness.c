@@ -83,7 +83,7 @@ p2pi_check_fit(const p2pi_optimality *self, const p2pi_precond *next, const p2pi
     fit.has_collapsed = has_collapsed(self);
     fit.is_stale = has_overshot || has_other_scales(self, next);
     if (self->flat != NULL)
-        fit.is_flat = p2pi_flat_moves_least(self->flat, sums, self->s->evidence.weight) < FLAT_CURVATURE;
+        fit.is_flat = p2pi_flat_directions_least(self->flat, sums, self->s->evidence.weight) < FLAT_CURVATURE;
     return fit;
 }
 

@@ -1,6 +1,6 @@
 /*
  * All nodes must end after the same round, and only with a verdict that holds for their own data. PROTOCOL.md: "An
- * end", and RECEIPTS in "A check". Tests: the_end_carries_the_model,
+ * end", and DATA_DIGESTS in "A check". Tests: the_end_carries_the_model,
  * a_check_starts_again_if_a_node_returns_with_other_data.
  *
  * The end of a run travels over all edges, with the sites that the result lacks. A neighbour that may have restarted also
@@ -70,41 +70,41 @@ p2pi_check_ends_run(const p2pi_optimality *self, const p2pi_check_result *result
 /*
  * This node has no receipt for the present check. Returns true if an earlier start may still have added its terms: the
  * root has this site, or all neighbours have lost its receipts, because they have restarted too.
- * Test: a_check_starts_again_if_a_node_returns_without_its_receipt.
+ * Test: a_check_starts_again_if_a_node_returns_without_its_data_digest.
  */
 static bool
 may_have_counted(const p2pi_optimality *self)
 {
     if (p2pi_check_is_repairing(self, self->s->check) && p2pi_rank_set_has(self->repair.sites, self->node->rank))
         return true;
-    return self->present.lacks_start && self->receipt.made == 0;
+    return self->present.lacks_start && self->data_digest.made == 0;
 }
 
 void
-p2pi_check_make_receipt(p2pi_optimality *self)
+p2pi_check_make_data_digest(p2pi_optimality *self)
 {
     const uint64_t made = self->s->check.made;
 
     if (self->node->grace == 0)
         return;
-    const p2pi_check_receipt *earlier = p2pi_check_find_receipt(self, made);
+    const p2pi_check_data_digest *earlier = p2pi_check_find_data_digest(self, made);
     const uint32_t gradient = p2pi_check_digest(p2p_view_of(self->sums.own));
 
     if (earlier != NULL ? earlier->gradient != gradient : may_have_counted(self))
         self->outdated = made;
-    self->receipt = (p2pi_check_receipt){ made, gradient };
-    p2pi_check_keep_receipt(self, self->receipt);
+    self->data_digest = (p2pi_check_data_digest){ made, gradient };
+    p2pi_check_keep_data_digest(self, self->data_digest);
     for (size_t i = 0; i < self->node->near.degree; i++)
-        self->pending[i] |= P2PI_SENDS_RECEIPTS;
+        self->pending[i] |= P2PI_SENDS_DATA_DIGESTS;
 }
 
 void
-p2pi_check_send_receipts(p2pi_optimality *self, size_t i, size_t hop)
+p2pi_check_send_data_digests(p2pi_optimality *self, size_t i, size_t hop)
 {
-    p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_RECEIPTS, hop);
+    p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_DATA_DIGESTS, hop);
 
-    m.of_sender = self->receipt;
-    m.of_receiver = self->of[i].receipt;
+    m.of_sender = self->data_digest;
+    m.of_receiver = self->of[i].data_digest;
     m.outdated = self->outdated;
     if (m.of_sender.made > 0 || m.of_receiver.made > 0 || m.outdated > 0)
         p2pi_check_send(self, i, &m);
@@ -112,11 +112,11 @@ p2pi_check_send_receipts(p2pi_optimality *self, size_t i, size_t hop)
 
 /* Returns true if the gradient at the point of the result has the digest of the receipt, so the data are the same. */
 static bool
-matches_receipt(p2pi_optimality *self, p2p_view g)
+matches_data_digest(p2pi_optimality *self, p2p_view g)
 {
-    const p2pi_check_receipt *receipt = p2pi_check_find_receipt(self, self->s->result.made);
+    const p2pi_check_data_digest *data_digest = p2pi_check_find_data_digest(self, self->s->result.made);
 
-    return receipt != NULL && p2pi_check_digest(g) == receipt->gradient;
+    return data_digest != NULL && p2pi_check_digest(g) == data_digest->gradient;
 }
 
 /* ---- results */
@@ -153,7 +153,7 @@ static void
 spread_end(p2pi_optimality *self)
 {
     for (size_t i = 0; i < self->node->near.degree; i++)
-        self->pending[i] = (self->pending[i] & P2PI_SENDS_RECEIPTS) | P2PI_SENDS_WAVE;
+        self->pending[i] = (self->pending[i] & P2PI_SENDS_DATA_DIGESTS) | P2PI_SENDS_WAVE;
 }
 
 /* Give up the current check, and pass the end to all neighbours. The node ends after `countdown` hops. */
@@ -200,13 +200,13 @@ void
 p2pi_check_confirm(p2pi_optimality *self, p2p_view g)
 {
     self->must_confirm = false;
-    if (matches_receipt(self, g))
+    if (matches_data_digest(self, g))
         accept_point(self);
 }
 
 /* A result that lacks this site claims nothing about its data, and the last check certifies nothing. */
 static bool
-needs_receipt(const p2pi_optimality *self)
+needs_data_digest(const p2pi_optimality *self)
 {
     return !p2pi_check_is_last(self) && !p2pi_rank_set_has(self->missing, self->node->rank);
 }
@@ -221,7 +221,7 @@ take_point(p2pi_optimality *self)
     if (p2pi_check_digest(p2p_view_of(self->work)) != self->s->result.point)
         return P2P_OK;
     p2p_vec_copy(self->point, p2p_view_of(self->work));
-    if (!needs_receipt(self))
+    if (!needs_data_digest(self))
         accept_point(self);
     else if (self->flags & P2PI_CHECKS_ASK)
         ask_to_confirm(self);
@@ -236,7 +236,7 @@ p2p_status
 p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
 {
     const size_t bytes = p2pi_rank_set_bytes(self->node);
-    const bool has_receipts = self->node->grace > 0 && !p2pi_check_is_last(self);
+    const bool has_data_digests = self->node->grace > 0 && !p2pi_check_is_last(self);
     const bool owes_gradient = self->sums.need == P2PI_NEEDS_POINT; /* an own loop that has just returned */
 
     if (self->s->wave != P2PI_WAVE_END) {
@@ -245,12 +245,12 @@ p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2
             memcpy(self->missing, packet->bytes + packet->len - bytes, bytes);
         self->scores.sums = self->scores.unpacked;
         adopt_end(self, &m->result, m->countdown);
-        if (has_receipts && owes_gradient && self->s->has_point && needs_receipt(self))
+        if (has_data_digests && owes_gradient && self->s->has_point && needs_data_digest(self))
             ask_to_confirm(self);
     }
     if (self->s->has_point || self->must_confirm || !(m->flags & P2PI_HAS_POINT))
         return P2P_OK;
-    return has_receipts || p2pi_check_is_last(self) ? take_point(self) : P2P_OK;
+    return has_data_digests || p2pi_check_is_last(self) ? take_point(self) : P2P_OK;
 }
 
 static bool
@@ -296,7 +296,7 @@ p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop)
         return;
     if (self->s->has_point && serves_returns && may_lack_point(self, i)) {
         m.flags = P2PI_HAS_POINT;
-        p2pi_check_send_receipts(self, i, hop);
+        p2pi_check_send_data_digests(self, i, hop);
     }
     p2pi_check_send(self, i, &m);
 }

@@ -18,7 +18,7 @@ p2pi_check_compute_gradients(p2pi_optimality *self, p2p_view x)
             P2P_TRY(p2pi_problem_unchecked_grad(self->problem, at, NULL, 0, self->gradient));
         P2P_TRY(p2pi_check_sums_take(&self->sums, p2p_view_of(self->gradient), x));
     }
-    p2pi_check_make_receipt(self);
+    p2pi_check_make_data_digest(self);
     return P2P_OK;
 }
 
@@ -68,7 +68,7 @@ p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x)
         return P2P_OK;
     P2P_TRY(p2pi_check_sums_take(&self->sums, g, x));
     if (need == P2PI_NEEDS_POINT)
-        p2pi_check_make_receipt(self);
+        p2pi_check_make_data_digest(self);
     return P2P_OK;
 }
 

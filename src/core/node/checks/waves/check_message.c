@@ -71,17 +71,17 @@ read_result(p2pi_reader *r, p2pi_check_result *p)
 }
 
 static void
-write_receipt(p2pi_writer *w, p2pi_check_receipt receipt)
+write_data_digest(p2pi_writer *w, p2pi_check_data_digest data_digest)
 {
-    write_time(w, receipt.made);
-    p2pi_write_uint(w, receipt.gradient, 4);
+    write_time(w, data_digest.made);
+    p2pi_write_uint(w, data_digest.gradient, 4);
 }
 
 static void
-read_receipt(p2pi_reader *r, p2pi_check_receipt *receipt)
+read_data_digest(p2pi_reader *r, p2pi_check_data_digest *data_digest)
 {
-    receipt->made = read_time(r);
-    receipt->gradient = (uint32_t)p2pi_read_uint(r, 4);
+    data_digest->made = read_time(r);
+    data_digest->gradient = (uint32_t)p2pi_read_uint(r, 4);
 }
 
 static void
@@ -153,9 +153,9 @@ p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_m
     p2pi_writer w = p2pi_writer_of(out, P2PI_CHECK_MESSAGE_MAX);
 
     p2pi_write_varint(&w, m->wave);
-    if (m->wave == P2PI_WAVE_RECEIPTS) {
-        write_receipt(&w, m->of_sender);
-        write_receipt(&w, m->of_receiver);
+    if (m->wave == P2PI_WAVE_DATA_DIGESTS) {
+        write_data_digest(&w, m->of_sender);
+        write_data_digest(&w, m->of_receiver);
         write_time(&w, m->outdated);
         return (size_t)(w.at - out);
     }
@@ -224,9 +224,9 @@ p2pi_check_message_read(const uint8_t *bytes, size_t len, p2pi_check_message *ou
     p2pi_reader r = p2pi_reader_of(bytes, len);
 
     *out = (p2pi_check_message){ .wave = (uint32_t)p2pi_read_varint(&r, P2PI_WAVE_REPAIR) };
-    if (out->wave == P2PI_WAVE_RECEIPTS) {
-        read_receipt(&r, &out->of_sender);
-        read_receipt(&r, &out->of_receiver);
+    if (out->wave == P2PI_WAVE_DATA_DIGESTS) {
+        read_data_digest(&r, &out->of_sender);
+        read_data_digest(&r, &out->of_receiver);
         out->outdated = read_time(&r);
     } else
         read_wave(&r, out);

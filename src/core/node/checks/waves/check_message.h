@@ -2,14 +2,14 @@
  * The start of a CHECK message (optimality.h). It has only the fields that its wave needs. Integers are in LEB128, except
  * for the digests. A time is its round and its hop.
  *
- *     all waves    wave, and except in RECEIPTS: flags, sent, check
+ *     all waves    wave, and except in DATA_DIGESTS: flags, sent, check
  *     START        countdown and result
  *     ITERATES     nodes. The vector follows
  *     POINT        nothing more. The vector follows
  *     GRADIENTS    nodes and evidence. The vector, its sites and the blocks follow, and then the scales or the curvature
  *     END          countdown and result. The point may follow, and then the missing sites, if there are any
  *     PRECOND       nothing more. The metric follows
- *     RECEIPTS     two receipts and outdated
+ *     DATA_DIGESTS     two receipts and outdated
  *     REPAIR         call and repair_flags. If it is open, the sites that the root has follow
  *
  * With P2PI_NAMES_POINT, point_of_sender follows the check. ITERATES, POINT and PRECOND then also have bits and reference.
@@ -31,7 +31,7 @@ enum {
     P2PI_WAVE_GRADIENTS,
     P2PI_WAVE_END,
     P2PI_WAVE_PRECOND,
-    P2PI_WAVE_RECEIPTS,
+    P2PI_WAVE_DATA_DIGESTS,
     P2PI_WAVE_REPAIR
 };
 
@@ -82,7 +82,7 @@ typedef struct {
 typedef struct {
     uint64_t made;     /* of the name of that check; 0: there is none */
     uint32_t gradient; /* its digest */
-} p2pi_check_receipt;
+} p2pi_check_data_digest;
 
 typedef struct {
     uint32_t wave, flags;
@@ -97,7 +97,7 @@ typedef struct {
     p2pi_evidence evidence;
     p2pi_sketch_order order;
     uint32_t sketch_bytes;
-    p2pi_check_receipt of_sender, of_receiver;
+    p2pi_check_data_digest of_sender, of_receiver;
     uint64_t outdated; /* `made` of the newest check in which a node has returned with other data; 0: none */
     p2pi_repair_terms repair;
     uint32_t repair_flags;

@@ -139,7 +139,7 @@ p2pi_check_message_of(const p2pi_optimality *self, uint32_t wave, size_t hop)
                              .nodes = (uint32_t)s->terms,
                              .evidence = s->evidence };
 
-    if (p2pi_check_sends_differences(self) && wave != P2PI_WAVE_END && wave != P2PI_WAVE_RECEIPTS) {
+    if (p2pi_check_sends_differences(self) && wave != P2PI_WAVE_END && wave != P2PI_WAVE_DATA_DIGESTS) {
         m.flags |= P2PI_NAMES_POINT;
         m.point_of_sender = p2pi_check_digest(p2p_view_of(self->point));
     }
@@ -374,10 +374,10 @@ is_in_range(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi
 }
 
 static void
-spread_receipts(p2pi_optimality *self)
+spread_data_digests(p2pi_optimality *self)
 {
     for (size_t k = 0; k < self->node->near.degree; k++)
-        self->pending[k] |= P2PI_SENDS_RECEIPTS;
+        self->pending[k] |= P2PI_SENDS_DATA_DIGESTS;
 }
 
 /*
@@ -390,7 +390,7 @@ note_outdated(p2pi_optimality *self, uint64_t made)
     if (made <= self->outdated)
         return;
     self->outdated = made;
-    spread_receipts(self);
+    spread_data_digests(self);
 }
 
 /*
@@ -398,20 +398,20 @@ note_outdated(p2pi_optimality *self, uint64_t made)
  * changed. A node that has restarted gets its own receipt back.
  */
 void
-p2pi_check_take_receipts(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+p2pi_check_take_data_digests(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 {
-    const p2pi_check_receipt *kept = &self->of[i].receipt;
+    const p2pi_check_data_digest *kept = &self->of[i].data_digest;
 
     note_outdated(self, m->outdated);
     if (m->of_sender.made == kept->made && m->of_sender.gradient != kept->gradient)
         note_outdated(self, kept->made);
     if (m->of_sender.made > 0)
-        self->of[i].receipt = m->of_sender;
-    p2pi_check_keep_receipt(self, m->of_receiver);
-    if (self->s->evaluated.point != 0 || m->of_receiver.made <= self->receipt.made)
+        self->of[i].data_digest = m->of_sender;
+    p2pi_check_keep_data_digest(self, m->of_receiver);
+    if (self->s->evaluated.point != 0 || m->of_receiver.made <= self->data_digest.made)
         return;
-    self->receipt = m->of_receiver;
-    spread_receipts(self);
+    self->data_digest = m->of_receiver;
+    spread_data_digests(self);
 }
 
 p2pi_change

@@ -201,7 +201,7 @@ p2pi_check_start_repair(p2pi_optimality *self, bool is_open)
     for (size_t i = 0; i < self->node->near.degree; i++) {
         self->of[i].doubts_tree |= is_open && (self->pending[i] & P2PI_AWAITS_SUM);
         self->pending[i] &=
-            is_open ? P2PI_SENDS_RECEIPTS : (uint8_t)~P2PI_SENDS_PRECOND; /* the children ask for both */
+            is_open ? P2PI_SENDS_DATA_DIGESTS : (uint8_t)~P2PI_SENDS_PRECOND; /* the children ask for both */
     }
     flood(self);
 }
@@ -331,9 +331,9 @@ p2pi_check_must_evaluate(const p2pi_optimality *self)
 static void
 serve_neighbour(p2pi_optimality *self, size_t i)
 {
-    if (self->pending[i] & P2PI_SENDS_RECEIPTS)
-        p2pi_check_send_receipts(self, i, 0);
-    self->pending[i] &= (uint8_t)~P2PI_SENDS_RECEIPTS;
+    if (self->pending[i] & P2PI_SENDS_DATA_DIGESTS)
+        p2pi_check_send_data_digests(self, i, 0);
+    self->pending[i] &= (uint8_t)~P2PI_SENDS_DATA_DIGESTS;
     if (self->of[i].wants & P2PI_WANTS_PRECOND)
         p2pi_check_send_precond(self, i, 0);
     if ((self->of[i].wants & P2PI_WANTS_POINT) && has_repair_point(self))
@@ -518,7 +518,7 @@ p2pi_optimality_greet(p2pi_optimality *self, size_t i)
     if (self == NULL || self->of[i].greeted == self->node->sessions[i].number || p2pi_takes_part(self->node, i))
         return;
     self->of[i].greeted = self->node->sessions[i].number;
-    p2pi_check_send_receipts(self, i, 0);
+    p2pi_check_send_data_digests(self, i, 0);
     send_repair(self, i);
 }
 
@@ -530,7 +530,7 @@ p2pi_optimality_edge_up(p2pi_optimality *self, size_t i)
     if (self->meets_tolerance)
         p2pi_check_start_over(self);
     self->of[i].point = 0;
-    self->pending[i] |= P2PI_SENDS_RECEIPTS;
+    self->pending[i] |= P2PI_SENDS_DATA_DIGESTS;
     if (self->s->wave == P2PI_WAVE_END) {
         self->pending[i] |= P2PI_SENDS_WAVE;
         return;

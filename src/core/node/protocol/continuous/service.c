@@ -90,7 +90,7 @@ p2pi_service_open(p2pi_machine *self, const p2p_node_config *config)
         p2pi_plan_expects_state(node->values, self->provider->problem, p2pi_config_facts(self));
     p2p_status st;
 
-    if (expects_state && p2pi_has_own_loop(self))
+    if (expects_state && p2pi_has_app_loop(self))
         P2P_TRY(copy_model(self, &self->service.start, p2p_view_of(self->setup.start)));
     self->service.published_after = NAN;
     self->service.allows_minority = config->allow_missing != 0;

@@ -27,7 +27,7 @@ after_greeting(p2pi_machine *self, size_t i)
     const bool was_running = self->node.phase == P2PI_RUNNING;
 
     p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_MESSAGE);
-    p2pi_awaited_take(self->awaited, i, &(p2pi_heartbeat){ 0 });
+    p2pi_wait_chain_take(self->wait_chain, i, &(p2pi_heartbeat){ 0 });
     p2pi_card_exchange_send(self->cards);
     p2pi_startup_advance(self, 0);
     if (was_running && p2pi_handshake_is_done(self->handshake, i))
@@ -133,7 +133,7 @@ take_columns(p2pi_machine *self, p2pi_node_message *message)
 {
     const p2pi_change change = p2pi_provider_take(self->provider, message);
 
-    if (change == P2PI_EXPELLED && self->node.phase < P2PI_RUNNING && p2pi_doubted(&self->node) == 0)
+    if (change == P2PI_EXPELLED && self->node.phase < P2PI_RUNNING && p2pi_max_faulty(&self->node) == 0)
         return refuse_start(self, message);
     if (change < P2PI_INVALID)
         p2pi_startup_advance(self, 0);
@@ -294,7 +294,7 @@ has_begun_round(const p2pi_machine *self)
 {
     if (self->node.round >= self->node.values->rounds)
         return false;
-    return self->node.is_closing || self->run.activity > (p2pi_has_own_loop(self) ? P2PI_RESTORING : P2PI_BETWEEN);
+    return self->node.is_closing || self->run.activity > (p2pi_has_app_loop(self) ? P2PI_RESTORING : P2PI_BETWEEN);
 }
 
 static p2pi_change

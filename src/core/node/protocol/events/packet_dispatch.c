@@ -104,7 +104,7 @@ check_session(p2pi_machine *self, p2pi_node_message *message)
     if (!drops_edge || !p2pi_takes_part(node, i))
         p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_MESSAGE);
     if (!drops_edge)
-        p2pi_redial_answered(self->redial, i);
+        p2pi_reconnect_answered(self->reconnect, i);
     return P2PI_ACCEPTED;
 }
 
@@ -232,7 +232,7 @@ arriving(void *user, uint32_t sender, size_t received, size_t len)
     if (p2pi_is_arriving(node, i))
         p2pi_quarantine_held_back(self->quarantine, i, node->now - node->incoming[i].piece_at);
     p2pi_failure_detector_piece(self->failure_detector, i, received, len);
-    p2pi_redial_answered(self->redial, i);
+    p2pi_reconnect_answered(self->reconnect, i);
 }
 
 /* ---- connections */
@@ -289,7 +289,7 @@ probe_path(p2pi_machine *self, size_t i)
         return;
     p2pi_presence_send_padding(p2pi_sites_of(self), i);
     if (!p2pi_members_is_self_isolated(self->members) && !self->node.edges[i].is_self_isolated && !self->node.stays)
-        p2pi_redial_connected(self->redial, i);
+        p2pi_reconnect_connected(self->reconnect, i);
 }
 
 static void

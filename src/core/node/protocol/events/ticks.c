@@ -87,10 +87,10 @@ check_agreement(p2pi_machine *self)
         if (!p2pi_quorum_includes(node, i))
             continue;
         if (shows_life)
-            p2pi_awaited_send(self->awaited, i);
+            p2pi_wait_chain_send(self->wait_chain, i);
         if (node->now - p2pi_failure_detector_received_at(self->failure_detector, i) >
                 node->values->connect_timeout &&
-            p2pi_failure_detector_expired(self->failure_detector, i, 0) && ++failed > p2pi_doubted(node))
+            p2pi_failure_detector_expired(self->failure_detector, i, 0) && ++failed > p2pi_max_faulty(node))
             return p2pi_fail_context(P2P_ETIMEDOUT, "node %u: node %u failed before the first round", node->rank,
                                      node->near.peers[i]);
     }
@@ -102,7 +102,7 @@ tick_before_rounds(p2pi_machine *self)
 {
     greet_all(self);
     if (self->node.phase == P2PI_OPENING)
-        p2pi_shutdown_ok(self, p2pi_handshake_wait(self->handshake, self->awaited, self->clock.started));
+        p2pi_shutdown_ok(self, p2pi_handshake_wait(self->handshake, self->wait_chain, self->clock.started));
     else if (self->node.phase == P2PI_AGREEING)
         p2pi_shutdown_ok(self, check_agreement(self));
     p2pi_startup_advance(self, 1);
@@ -152,7 +152,7 @@ p2pi_machine_tick(p2pi_machine *self, double now)
         return;
     }
     p2pi_failure_detector_tick(self->failure_detector);
-    p2pi_redial_tick(self->redial);
+    p2pi_reconnect_tick(self->reconnect);
     p2pi_card_exchange_send(self->cards);
     p2pi_edge_events_release(self);
     if (self->node.phase < P2PI_RUNNING)

@@ -24,8 +24,8 @@ p2pi_bottleneck_of_wait(const p2pi_machine *self)
     if (self->node.phase != P2PI_RUNNING)
         return (p2pi_heartbeat){ 0 };
     for (size_t i = 0; i < self->node.near.degree; i++)
-        p2pi_awaited_note(self->awaited, i, p2pi_bottleneck_delays(self, i), self->run.waits_since);
-    return p2pi_awaited_report(self->awaited);
+        p2pi_wait_chain_note(self->wait_chain, i, p2pi_bottleneck_delays(self, i), self->run.waits_since);
+    return p2pi_wait_chain_report(self->wait_chain);
 }
 
 /* The first rounds and the wait for a failed node prove nothing. A node with one neighbour always waits for it. */
@@ -104,7 +104,7 @@ p2pi_bottleneck_of_pace(const p2pi_machine *self)
 static size_t
 cause_of_late_start(const p2pi_machine *self)
 {
-    const p2pi_heartbeat cause = p2pi_awaited_report(self->awaited);
+    const p2pi_heartbeat cause = p2pi_wait_chain_report(self->wait_chain);
 
     return cause.hops > 0 ? cause.awaited : P2PI_NOBODY;
 }

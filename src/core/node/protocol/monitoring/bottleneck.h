@@ -1,6 +1,6 @@
 /*
  * In lockstep, each node waits for a neighbour, and that one for its own. An operator needs the end of this chain. A long
- * wait finds it by the heartbeats (awaited.h). Many short ones find it by the table of the sites (presence.h), in
+ * wait finds it by the heartbeats (wait_chain.h). Many short ones find it by the table of the sites (presence.h), in
  * which a node reports the neighbour for which it waits most of the time.
  * Test: a_distant_node_names_the_site_that_sets_the_pace.
  */

@@ -72,7 +72,7 @@ log_broken_edges(const p2pi_machine *self)
 static double
 busy_share(const p2pi_machine *self)
 {
-    return self->node.values->every > 0 || p2pi_has_own_loop(self)
+    return self->node.values->every > 0 || p2pi_has_app_loop(self)
                ? p2pi_work_clock_share(&self->work, self->run.began, self->node.now)
                : NAN;
 }

@@ -93,7 +93,7 @@ log_agreement(const p2pi_machine *self)
     if (since < node->now)
         p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the initial values from %s, for up to %s",
                       list_neighbours(self, is_silent, who), rest_of(node, node->values->connect_timeout, since).s);
-    else if (p2pi_awaited_describe(self->awaited, who))
+    else if (p2pi_wait_chain_describe(self->wait_chain, who))
         p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for %s", who);
     else
         p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the initial values from %s, as long as these nodes respond",
@@ -288,15 +288,15 @@ is_awaited(const p2pi_machine *self, size_t i)
 static void
 log_advice(const p2pi_machine *self, double waited)
 {
-    const bool has_own_loop = self->setup.start.data != NULL;
+    const bool has_app_loop = self->setup.start.data != NULL;
     char who[P2PI_WHY_ALL];
 
     list_neighbours(self, is_awaited, who);
     if (awaits_return(self))
         list_absent(self, who);
     else if (agrees(self) || (self->node.phase == P2PI_OPENING && who[0] == '\0'))
-        p2pi_awaited_describe(self->awaited, who);
-    p2pi_node_log(&self->node, has_own_loop ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
+        p2pi_wait_chain_describe(self->wait_chain, who);
+    p2pi_node_log(&self->node, has_app_loop ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
                   "this node has been waiting for %s%s%s: you can stop it with Ctrl-C or SIGTERM and restart it "
                   "later; " P2PI_ASK_FOR_MODEL,
                   p2p_quantity_format(P2P_TIME, floor(waited)).s, who[0] ? " for " : "", who);

@@ -145,7 +145,7 @@ p2pi_dual_retention_end(p2pi_machine *self, size_t i)
 static bool
 has_bounded_wait(const p2pi_machine *self)
 {
-    return !self->node.values->is_service && !p2pi_has_own_loop(self) && !p2pi_carries_messages(&self->node);
+    return !self->node.values->is_service && !p2pi_has_app_loop(self) && !p2pi_carries_messages(&self->node);
 }
 
 /* Returns connect-timeout, or longer if the other nodes would wait for this one or hold its dual vectors for longer. */

@@ -180,7 +180,7 @@ p2pi_edge_events_apply(p2pi_machine *self, size_t i, p2pi_change change)
 static bool
 is_last_program(const p2pi_machine *self)
 {
-    return p2pi_has_own_loop(self) && !self->run.needs_root && !self->node.lacks_model &&
+    return p2pi_has_app_loop(self) && !self->run.needs_root && !self->node.lacks_model &&
            p2pi_members_all_left(self->members);
 }
 

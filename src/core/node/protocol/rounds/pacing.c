@@ -38,7 +38,7 @@ rest_during_repair(p2pi_machine *self)
 
 /* After a fault, the timeout is this number of usual rounds, and at least these seconds. Tried on BENCH=faults. */
 enum { TIMEOUT_ROUNDS = 20, TIMEOUT_LEAST = 1 };
-/* The timeout of a neighbour that was only slow then grows by at most this factor (membership/deadline.h). */
+/* The timeout of a neighbour that was only slow then grows by at most this factor (membership/adaptive_timeout.h). */
 enum { TIMEOUT_GROWTH = 2 };
 /* The timeout falls by at most this factor in a tick, so that the heartbeats of the neighbours can follow. */
 static const double TIMEOUT_FALL = 0.75;

@@ -81,7 +81,7 @@ p2pi_round_take_cause(p2pi_machine *self, size_t i, const p2pi_heartbeat *heartb
     const p2pi_node_state *node = &self->node;
     const uint32_t before = p2pi_bottleneck_of_wait(self).awaited;
 
-    p2pi_awaited_take(self->awaited, i, heartbeat);
+    p2pi_wait_chain_take(self->wait_chain, i, heartbeat);
     const p2pi_heartbeat cause = p2pi_bottleneck_of_wait(self);
 
     if (cause.awaited == before || cause.hops < 2 || self->clock.forwards == 0 || node->tolerated > 0)
@@ -119,7 +119,7 @@ judge_lag(p2pi_machine *self, size_t i)
 {
     if (p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
         return P2PI_LOST;
-    if (p2pi_members_live(self->members) <= p2pi_doubted(&self->node) && p2pi_round_skip_is_awaited(self->round_skip))
+    if (p2pi_members_live(self->members) <= p2pi_max_faulty(&self->node) && p2pi_round_skip_is_awaited(self->round_skip))
         return p2pi_because(P2PI_LOST, "more neighbours are waiting for this node");
     return p2pi_stalls_lags(self->stalls, i);
 }
@@ -131,7 +131,7 @@ judge_lag(p2pi_machine *self, size_t i)
 static void
 limit_wait(p2pi_machine *self, size_t missing)
 {
-    const bool lags = missing > 0 && missing <= p2pi_doubted(&self->node);
+    const bool lags = missing > 0 && missing <= p2pi_max_faulty(&self->node);
 
     p2pi_stalls_tick(self->stalls, self->run.activity >= P2PI_COMPUTING ? self->run.hops : 0, missing > 0,
                      lag_timeout(self, lags));
@@ -201,7 +201,7 @@ p2pi_round_tick(p2pi_machine *self)
     const bool shows_life = heartbeat_due && (self->stalls != NULL || p2pi_must_show_life(self));
     const double quiet = node->values->round_timeout / QUIET_DIVISOR;
     const bool idle = heartbeat_due && node->now - self->run.waits_since > quiet;
-    const int reports_round = p2pi_doubted(node) > 0 ? heartbeat_due : idle; /* for stalls.h */
+    const int reports_round = p2pi_max_faulty(node) > 0 ? heartbeat_due : idle; /* for stalls.h */
 
     if (self->stalls != NULL)
         limit_wait(self, count_missing(self));

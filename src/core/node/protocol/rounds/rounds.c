@@ -161,7 +161,7 @@ close_round(p2pi_machine *self, bool computed)
     self->run.rounds++;
     p2pi_common_state_round(self->common_state);
     p2pi_site_coverage_round(self, computed);
-    if (!p2pi_shutdown_ok(self, p2pi_shortage_round(&self->shortage, &self->node, p2pi_has_own_loop(self))))
+    if (!p2pi_shutdown_ok(self, p2pi_shortage_round(&self->shortage, &self->node, p2pi_has_app_loop(self))))
         return;
     if (self->optimality != NULL)
         p2pi_optimality_round(self->optimality, p2pi_engine_iterate(self->engine), p2pi_engine_personal(self->engine),

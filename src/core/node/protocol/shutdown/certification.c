@@ -27,7 +27,7 @@ has_exact_gradients(const p2pi_machine *self)
     const bool expects_questions =
         self->verdict.may_ask_at_end || self->plan.step != P2PI_STEP_GIVEN || self->values->tolerance != 0;
 
-    if (p2pi_has_own_loop(self))
+    if (p2pi_has_app_loop(self))
         return expects_questions && !has_fact(self, P2PI_RUN_NOISY);
     return !has_fact(self, P2PI_RUN_RANDOM | P2PI_RUN_UPDATES);
 }
@@ -39,7 +39,7 @@ has_losses(const p2pi_machine *self)
 
     if (has_fact(self, P2PI_RUN_GAME | P2PI_RUN_UPDATES))
         return false;
-    return p2pi_has_own_loop(self) ? self->verdict.may_ask_at_end
+    return p2pi_has_app_loop(self) ? self->verdict.may_ask_at_end
                                    : problem->vt != NULL || problem->user.value != NULL;
 }
 
@@ -108,7 +108,7 @@ make_start(p2pi_machine *self, size_t dim)
 p2p_status
 p2pi_certification_keep_start(p2pi_machine *self)
 {
-    if (self->values->tolerate == 0 || !p2pi_has_own_loop(self) ||
+    if (self->values->tolerate == 0 || !p2pi_has_app_loop(self) ||
         (self->provider->problem->flags & P2P_PROBLEM_UPDATES))
         return P2P_OK;
     P2P_TRY(make_start(self, self->setup.start.dim));
@@ -214,7 +214,7 @@ p2pi_certification_step(p2pi_machine *self)
     p2pi_local_stats *own = p2pi_final_stats_questions(self->final_stats);
     p2p_status st = P2P_OK;
 
-    if (!p2pi_has_own_loop(self))
+    if (!p2pi_has_app_loop(self))
         st = p2pi_local_stats_run(own);
     else if (self->verdict.awaited > 0)
         st = take_answer(self, own);

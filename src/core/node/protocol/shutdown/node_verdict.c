@@ -20,7 +20,7 @@ facts_of_node(const p2pi_machine *self)
     unsigned facts = p2pi_plan_facts(self->node.swarm, self->provider->problem);
 
     facts |= self->node.tolerated > 0 ? P2PI_RUN_BYZANTINE : 0;
-    facts |= p2pi_has_own_loop(self) ? P2PI_RUN_OWN_LOOP : 0;
+    facts |= p2pi_has_app_loop(self) ? P2PI_RUN_APP_LOOP : 0;
     facts |= p2pi_config_facts(self);
     facts |= self->setup.has_no_restarts ? P2PI_RUN_NO_RESTARTS : 0;
     facts |= agreed[P2PI_AGREED_UNKNOWN] == P2PI_ESTIMATED ? P2PI_RUN_ESTIMATED : 0;
@@ -57,7 +57,7 @@ make_checks(p2pi_machine *self)
         p2pi_plan_constants(self->values, self->provider->problem, p2pi_config_facts(self));
     unsigned flags = self->plan.may_give_up ? P2PI_CHECKS_GIVE_UP : 0;
 
-    if (p2pi_has_own_loop(self) && !(self->plan.facts & P2PI_RUN_AVERAGE))
+    if (p2pi_has_app_loop(self) && !(self->plan.facts & P2PI_RUN_AVERAGE))
         flags |= P2PI_CHECKS_ASK;
     if (p2pi_engine_traits_of(self->engine)->restarts)
         flags |= P2PI_CHECKS_CYCLES;
@@ -81,14 +81,14 @@ make_checks(p2pi_machine *self)
 static p2p_status
 plan_questions(p2pi_machine *self)
 {
-    const bool has_own_loop = p2pi_has_own_loop(self);
+    const bool has_app_loop = p2pi_has_app_loop(self);
     const bool tests_slope = self->plan.step == P2PI_STEP_MEASURED && !(self->plan.facts & P2PI_RUN_PROX);
 
     if (!(self->plan.facts & P2PI_RUN_PROGRAM) || (self->plan.facts & P2PI_RUN_GAME))
         return P2P_OK;
-    if (has_own_loop && !self->verdict.may_ask_at_end)
+    if (has_app_loop && !self->verdict.may_ask_at_end)
         return P2P_OK;
-    return p2pi_optimality_question_program(self->last_check, has_own_loop, tests_slope);
+    return p2pi_optimality_question_program(self->last_check, has_app_loop, tests_slope);
 }
 
 static p2p_status
@@ -229,7 +229,7 @@ p2pi_machine_checks(const p2pi_machine *self)
 bool
 p2pi_machine_tests_gradient(const p2pi_machine *self)
 {
-    if (self->variables != NULL && p2pi_variables_explores(self->variables))
+    if (self->robust_precond != NULL && p2pi_robust_precond_explores(self->robust_precond))
         return true;
     return p2pi_machine_checks(self) || (self->node.phase == P2PI_RUNNING && p2pi_engine_explores(self->engine));
 }
@@ -475,7 +475,7 @@ is_stopped_early(const p2pi_machine *self)
     if (v->is_service)
         return false;
     if (self->end.reason == P2P_END_LEFT) /* for an application-driven loop, this is the normal end of its data */
-        return !p2pi_has_own_loop(self);
+        return !p2pi_has_app_loop(self);
     if (self->end.reason != P2P_END_STOPPED)
         return false;
     if (self->engine == NULL)

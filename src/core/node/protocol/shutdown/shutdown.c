@@ -317,7 +317,7 @@ p2pi_machine_drain(const p2pi_machine *self, p2pi_drain *drain, double now)
         neighbours += bytes > 0;
         unsent += bytes;
     }
-    if (drain->unsent == 0 || (unsent != drain->unsent && neighbours > p2pi_doubted(node)))
+    if (drain->unsent == 0 || (unsent != drain->unsent && neighbours > p2pi_max_faulty(node)))
         drain->until = now + p2pi_longest_timeout(node->values);
     drain->unsent = unsent;
     return unsent > 0;
@@ -407,7 +407,7 @@ p2pi_shutdown_awaits_return(const p2pi_machine *self)
 static bool
 trusts_one_neighbour(const p2pi_machine *self)
 {
-    return p2pi_doubted(&self->node) == 0 || !isnan(self->end.requested_at);
+    return p2pi_max_faulty(&self->node) == 0 || !isnan(self->end.requested_at);
 }
 
 void
@@ -628,7 +628,7 @@ p2pi_machine_finish(p2pi_machine *self)
 p2p_status
 p2pi_machine_serve(p2pi_machine *self)
 {
-    if (self->node.phase != P2PI_RUNNING || !p2pi_has_own_loop(self))
+    if (self->node.phase != P2PI_RUNNING || !p2pi_has_app_loop(self))
         return p2p_fail(P2P_EINVAL,
                         "node %u cannot serve: expected an application-driven loop that is running its rounds",
                         self->node.rank);
@@ -679,7 +679,7 @@ claims_early_end(const p2pi_machine *self, const p2pi_bye *bye, uint32_t round)
 static bool
 has_missed_all_programs(const p2pi_machine *self)
 {
-    return p2pi_has_own_loop(self) && p2pi_members_all_left(self->members);
+    return p2pi_has_app_loop(self) && p2pi_members_all_left(self->members);
 }
 
 /*

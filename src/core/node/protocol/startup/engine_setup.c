@@ -180,7 +180,7 @@ configure(const p2pi_machine *self, const p2pi_description *v, const double *con
         .smoothness = smoothness,
         .convexity = -constants[P2PI_AGREED_MU],
         .scales = p2pi_plan_constants(v, self->provider->problem, p2pi_config_facts(self)).scales,
-        .variables = p2pi_variables_precond(self->variables),
+        .robust_precond = p2pi_robust_precond_get(self->robust_precond),
         .weights = self->provider->weights.by_rule ? self->provider->weights.of : NULL,
         .precond = self->provider->precond,
         .few_owners = few_owners(self, v),

@@ -52,7 +52,7 @@ lacking(const p2pi_machine *self, double smoothness, double convexity)
  * finds them by trial: the method gets no guess, then one for L, then one for mu, then both.
  */
 p2p_status
-p2pi_estimation_rehearse(p2pi_machine *self)
+p2pi_estimation_dry_run(p2pi_machine *self)
 {
     double L, mu;
     p2p_status st = p2p_problem_constants(self->provider->problem, &L, &mu);
@@ -72,12 +72,12 @@ p2pi_estimation_rehearse(p2pi_machine *self)
         if (st == P2P_OK)
             self->estimate.wanted = guessed;
     }
-    self->estimate.is_rehearsed = 1;
+    self->estimate.has_done_dry_run = 1;
     return st;
 }
 
 bool
-p2pi_estimation_rehearse_noise(p2pi_machine *self)
+p2pi_estimation_dry_run_noise(p2pi_machine *self)
 {
     const p2p_problem *problem = self->provider->problem;
 
@@ -95,9 +95,9 @@ find_wanted(p2pi_machine *self)
 {
     double L, mu;
 
-    if (!self->estimate.is_rehearsed && p2p_problem_constants(self->provider->problem, &L, &mu) == P2P_OK &&
+    if (!self->estimate.has_done_dry_run && p2p_problem_constants(self->provider->problem, &L, &mu) == P2P_OK &&
         lacking(self, L, mu) != 0) {
-        p2pi_estimation_rehearse(self);
+        p2pi_estimation_dry_run(self);
         p2pi_engine_setup_discard(self);
     }
     return self->estimate.wanted;
@@ -112,7 +112,7 @@ find_wanted(p2pi_machine *self)
 static p2p_status
 begin_variables(p2pi_machine *self)
 {
-    const p2pi_variables_setup setup = { .problem = self->provider->problem,
+    const p2pi_robust_precond_setup setup = { .problem = self->provider->problem,
                                          .agreement = self->provider->agreement,
                                          .weights = &self->provider->weights,
                                          .role = self->given.role,
@@ -120,27 +120,27 @@ begin_variables(p2pi_machine *self)
                                          .arena = self->node.arena };
 
     P2P_TRY(p2pi_initial_model_store(self));
-    return p2pi_variables_new(&self->variables, setup, p2pi_model_transfer_start(self->model_transfer, 1));
+    return p2pi_robust_precond_new(&self->robust_precond, setup, p2pi_model_transfer_start(self->model_transfer, 1));
 }
 
 /* Do the step that needs gradients, as far as the node can compute them. */
 static p2p_status
 compute_variables(const p2pi_machine *self)
 {
-    if (!p2pi_has_own_loop(self))
-        P2P_TRY(p2pi_variables_run(self->variables));
-    return p2pi_variables_advance(self->variables);
+    if (!p2pi_has_app_loop(self))
+        P2P_TRY(p2pi_robust_precond_run(self->robust_precond));
+    return p2pi_robust_precond_advance(self->robust_precond);
 }
 
 static p2p_status
 advance_variables(p2pi_machine *self)
 {
-    if (self->variables == NULL)
+    if (self->robust_precond == NULL)
         P2P_TRY(begin_variables(self));
     P2P_TRY(compute_variables(self));
     if (p2pi_provider_waits(self->provider))
         P2P_TRY(p2pi_provider_advance(self->provider, p2pi_handshake_complete(self->handshake)));
-    P2P_TRY(p2pi_variables_advance(self->variables));
+    P2P_TRY(p2pi_robust_precond_advance(self->robust_precond));
     return compute_variables(self);
 }
 
@@ -151,7 +151,7 @@ advance_variables(p2pi_machine *self)
 static bool
 has_variables(const p2pi_machine *self)
 {
-    return p2pi_variables_precond(self->variables) != NULL;
+    return p2pi_robust_precond_get(self->robust_precond) != NULL;
 }
 
 /* ---- the estimate */
@@ -167,7 +167,7 @@ next_point(const p2pi_machine *self, uint32_t *draw)
         return p2pi_noise_test_point(self, draw);
     if (self->estimate.running != NULL)
         return p2pi_estimator_point(self->estimate.running, draw);
-    return self->variables != NULL ? p2pi_variables_point(self->variables, draw) : (p2p_view){ 0 };
+    return self->robust_precond != NULL ? p2pi_robust_precond_point(self->robust_precond, draw) : (p2p_view){ 0 };
 }
 
 static p2p_status
@@ -179,7 +179,7 @@ use_gradient(p2pi_machine *self, p2p_view g)
     }
     if (self->estimate.running != NULL)
         return p2pi_estimator_use(self->estimate.running, g);
-    return p2pi_variables_use(self->variables, g);
+    return p2pi_robust_precond_use(self->robust_precond, g);
 }
 
 static void
@@ -198,7 +198,7 @@ begin(p2pi_machine *self)
     P2P_TRY(p2pi_initial_model_store(self));
     P2P_TRY(p2pi_estimator_new(&self->estimate.running, self->provider->problem,
                                p2pi_model_transfer_start(self->model_transfer, 1)));
-    if (p2pi_has_own_loop(self))
+    if (p2pi_has_app_loop(self))
         return P2P_OK;
     st = p2pi_estimator_run(self->estimate.running);
     conclude(self);
@@ -209,7 +209,7 @@ bool
 p2pi_estimation_advance(p2pi_machine *self)
 {
     if (self->provider->wants_variables &&
-        (!p2pi_shutdown_ok(self, advance_variables(self)) || !p2pi_variables_are_final(self->variables)))
+        (!p2pi_shutdown_ok(self, advance_variables(self)) || !p2pi_robust_precond_are_final(self->robust_precond)))
         return false;
     if (!self->estimate.has_begun && !has_variables(self)) {
         self->estimate.has_begun = 1;
@@ -259,7 +259,7 @@ p2pi_estimation_fill(const p2pi_machine *self, double *smoothness, double *conve
     const unsigned wanted = self->estimate.wanted;
 
     if (has_variables(self)) {
-        *smoothness = p2pi_variables_smoothness(self->variables);
+        *smoothness = p2pi_robust_precond_smoothness(self->robust_precond);
         *convexity = 0;
         return P2PI_ESTIMATED;
     }
@@ -279,7 +279,7 @@ p2pi_estimation_log(const p2pi_machine *self, const double *agreed, int level)
     const unsigned wanted = self->estimate.wanted;
     const char *method = p2pi_method_row(&self->node.values->method)->entry.name;
 
-    if (self->variables != NULL && !has_variables(self))
+    if (self->robust_precond != NULL && !has_variables(self))
         p2pi_node_log(&self->node, level,
                       "too few nodes measured a Hessian at the initial point, so the variables must be similarly "
                       "scaled, and an attacker can move the model far in flat directions");

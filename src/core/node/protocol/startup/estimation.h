@@ -3,7 +3,7 @@
  *
  * If the method refuses to start only because the problem gives no L or no mu, the node estimates them before the nodes
  * agree on the constants (core/search/estimator.h). An own loop computes these gradients before its first round.
- * A robust run may first change its variables, which includes an estimate (core/node/provider/variables.h).
+ * A robust run may first change its variables, which includes an estimate (core/node/provider/robust_precond.h).
  */
 #ifndef P2PI_ESTIMATION_H
 #define P2PI_ESTIMATION_H
@@ -14,9 +14,9 @@
  * Make the engine without calling the program, and find the constants that need an estimate. Guesses stand for them. The
  * caller discards the engine. Errors of the method.
  */
-p2p_status p2pi_estimation_rehearse(p2pi_machine *self);
+p2p_status p2pi_estimation_dry_run(p2pi_machine *self);
 /** The same for random gradients. Returns false if the run cannot have them. */
-bool p2pi_estimation_rehearse_noise(p2pi_machine *self);
+bool p2pi_estimation_dry_run_noise(p2pi_machine *self);
 /**
  * Call this when the problem is final. Returns false while the estimate waits for gradients of the program or for
  * other nodes, or has failed.

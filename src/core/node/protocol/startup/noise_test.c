@@ -58,7 +58,7 @@ begin(p2pi_machine *self)
     if (self->noise.vectors == NULL)
         return p2pi_fail_memory("node", VECTORS * bytes);
     p2p_vec_copy(vector_of(self, START), p2pi_model_transfer_start(self->model_transfer, 1));
-    if (p2pi_has_own_loop(self))
+    if (p2pi_has_app_loop(self))
         return P2P_OK;
     for (size_t g = FIRST; g <= SECOND; g++)
         P2P_TRY(p2pi_problem_unchecked_grad(self->provider->problem, p2p_view_of(vector_of(self, START)), NULL, 0,

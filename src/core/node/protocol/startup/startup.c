@@ -153,7 +153,7 @@ make_stable_engine(p2pi_machine *self)
 static bool
 prefers_newest(const p2pi_machine *self)
 {
-    return p2pi_has_own_loop(self) && self->node.tolerated == 0 && !self->node.skips_stragglers;
+    return p2pi_has_app_loop(self) && self->node.tolerated == 0 && !self->node.skips_stragglers;
 }
 
 /* Make the engine with the agreed constants, and get the numbers for the second phase. */
@@ -228,7 +228,7 @@ static uint32_t
 first_round(const p2pi_machine *self, uint32_t model)
 {
     const uint32_t last = (uint32_t)self->node.values->rounds - 1;
-    const bool follows_model = p2pi_has_own_loop(self) || p2pi_engine_traits_of(self->engine)->holds;
+    const bool follows_model = p2pi_has_app_loop(self) || p2pi_engine_traits_of(self->engine)->holds;
 
     if (self->node.is_founded) /* no epoch begins in round 0 */
         return 1;
@@ -342,7 +342,7 @@ open_agreement(p2pi_machine *self)
 static p2p_status
 prepare_join(p2pi_machine *self, size_t i)
 {
-    const bool has_state = p2pi_checkpoints_newest(self->checkpoints) > 0 && !p2pi_has_own_loop(self);
+    const bool has_state = p2pi_checkpoints_newest(self->checkpoints) > 0 && !p2pi_has_app_loop(self);
     p2pi_numbers own;
 
     p2pi_node_enter(&self->node, P2PI_JOINING);
@@ -498,7 +498,7 @@ join_from_state(p2pi_machine *self)
 }
 
 p2p_status
-p2pi_startup_rehearse(p2pi_machine *self, const p2pi_welcome *welcome)
+p2pi_startup_dry_run(p2pi_machine *self, const p2pi_welcome *welcome)
 {
     if (self->provider->problem == NULL || self->node.tolerated > 0 || welcome->phases < P2PI_AGREE_PHASES)
         return P2P_OK;
@@ -536,7 +536,7 @@ awaits_handshakes(const p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
 
-    if (!p2pi_has_own_loop(self) || node->layout->figures.diameter > 1 ||
+    if (!p2pi_has_app_loop(self) || node->layout->figures.diameter > 1 ||
         node->now - self->clock.started > HANDSHAKE_SECONDS)
         return false;
     for (size_t i = 0; i < node->near.degree; i++)

@@ -14,7 +14,7 @@
 /** Go as far towards the first round as the messages allow. report: send the numbers of this node (again). */
 void p2pi_startup_advance(p2pi_machine *self, int report);
 /** Instead of the start: test whether the data of this node allow it to join a swarm with these start values. */
-p2p_status p2pi_startup_rehearse(p2pi_machine *self, const p2pi_welcome *welcome);
+p2p_status p2pi_startup_dry_run(p2pi_machine *self, const p2pi_welcome *welcome);
 /** Part from a neighbour if its last hello, which came from this session, belongs to another run. */
 void p2pi_startup_separate(p2pi_machine *self, size_t i, uint32_t session);
 /** Join the swarm if a welcome shows that it has begun without this node. */

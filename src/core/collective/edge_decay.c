@@ -1,0 +1,46 @@
+#include "core/collective/edge_decay.h"
+
+#include <math.h>
+
+/* The first three numbers are tuned on the faults of BENCH=sgd. */
+static const double DECAY = 0.8; /* factor of the trust in a silent round */
+enum {
+    FULL_ROUNDS = 3,      /* silent rounds with full trust. So a node that is a little slower keeps its weight */
+    FORGIVEN_ROUNDS = 12, /* by each exchange. So the rare exchanges with a very slow node restore no trust */
+    SILENT_MAX = 100      /* rounds. The trust is then negligible, but no denormal number */
+};
+
+bool
+p2pi_edge_decay_round(p2pi_group *group)
+{
+    bool has_changed = false;
+
+    for (size_t j = 0; j < group->degree; j++) {
+        p2pi_group_member *other = &group->member[j];
+        const double before = p2pi_trust(group, j);
+
+        if (other->alive && !other->late)
+            other->silent = other->silent > FORGIVEN_ROUNDS ? other->silent - FORGIVEN_ROUNDS : 0;
+        else if (other->silent < SILENT_MAX)
+            other->silent++;
+        has_changed |= p2pi_trust(group, j) != before;
+    }
+    return has_changed;
+}
+
+double
+p2pi_trust(const p2pi_group *group, size_t neighbour)
+{
+    const int rounds = group->member[neighbour].silent - FULL_ROUNDS;
+
+    return rounds > 0 ? pow(DECAY, rounds) : 1;
+}
+
+bool
+p2pi_has_faded(const p2pi_group *group)
+{
+    for (size_t j = 0; j < group->degree; j++)
+        if (p2pi_trust(group, j) < 1)
+            return true;
+    return false;
+}

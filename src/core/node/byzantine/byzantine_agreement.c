@@ -1,0 +1,394 @@
+#include "core/node/byzantine/byzantine_agreement.h"
+
+#include "core/base/assertion.h"
+#include "core/base/text.h"
+#include "core/node/common/quorum.h"
+
+#include <math.h>
+#include <p2popt/unstable/topology_details.h>
+#include <string.h>
+
+enum { VOTE, ECHO, KING, EXCHANGES_OF_PHASE };
+
+typedef struct {
+    uint8_t bytes[P2PI_DIGEST];
+} digest;
+
+static const digest none = { { 0 } };          /* the node has no input */
+static const digest abstention = { { 0xff } }; /* an echo without a digest */
+
+/* The agreement on the input of one node. */
+typedef struct {
+    digest value;     /* the present choice, and at the end the result */
+    digest candidate; /* the only digest besides `none` that a king may choose */
+    int is_sure;      /* n - f nodes have echoed the value in this phase, so the king is ignored */
+} site;
+
+/* Post s of a node is the input of node s. Post nodes + w - 1 is its exchange w, with a digest for each node. */
+struct p2pi_byzantine_agreement {
+    const p2pi_node_state *node;
+    p2pi_bulletin *bulletin;
+    size_t nodes, f;
+    int is_star, has_begun;
+    size_t exchange, last;        /* the inputs are exchange 0 */
+    double began;                 /* time at which this exchange began */
+    double since;                 /* for p2pi_quorum_waits, while inputs are missing */
+    double grace_from;            /* time from which only the last f nodes are awaited; NaN: not yet */
+    int is_logged;                /* the log has named the missing nodes */
+    const p2pi_late_inputs *late; /* NULL: the rounds have not begun */
+    bool *has_missed;             /* by rank: the node has missed an exchange, and is not awaited again */
+    site *sites;
+    digest *outgoing; /* the next post of this node: a digest for each node */
+};
+
+p2p_status
+p2pi_byzantine_agreement_new(p2pi_byzantine_agreement **out, const p2pi_node_state *node, p2pi_outbox *outbox,
+                       p2pi_bulletin_config config)
+{
+    const size_t nodes = p2p_swarm_size(node->swarm), diameter = node->layout->figures.diameter;
+    p2pi_byzantine_agreement *self = p2pi_arena_take(node->arena, sizeof *self);
+
+    if ((*out = self) == NULL)
+        return P2P_ENOMEM;
+    *self = (p2pi_byzantine_agreement){ .node = node, .nodes = nodes, .grace_from = NAN };
+    self->f = 2 * node->tolerated < self->nodes ? node->tolerated : (self->nodes - 1) / 2;
+    self->is_star = diameter == 2 && p2p_topology_edges(node->layout->topology) < nodes;
+    self->last = self->is_star ? 0 : EXCHANGES_OF_PHASE * (self->f + 2);
+    if ((self->sites = p2pi_arena_array(node->arena, nodes, sizeof *self->sites)) == NULL ||
+        (self->has_missed = p2pi_arena_array(node->arena, nodes, sizeof *self->has_missed)) == NULL ||
+        (self->outgoing = p2pi_arena_array(node->arena, nodes, sizeof *self->outgoing)) == NULL)
+        return P2P_ENOMEM;
+    config.indices = nodes + self->last;
+    config.forwards = diameter > 1 && !self->is_star;
+    return p2pi_bulletin_new(&self->bulletin, node, outbox, &config);
+}
+
+void
+p2pi_byzantine_agreement_destroy(p2pi_byzantine_agreement **self)
+{
+    if (*self != NULL)
+        p2pi_bulletin_destroy(&(*self)->bulletin);
+    *self = NULL;
+}
+
+void
+p2pi_byzantine_agreement_after_rounds(p2pi_byzantine_agreement *self, const p2pi_late_inputs *late)
+{
+    P2PI_ASSERT(!self->has_begun && !self->is_star && late->f <= self->f);
+    self->late = late;
+    self->has_missed = late->is_excused;
+    self->f = late->f;
+    self->last = EXCHANGES_OF_PHASE * (self->f + 2);
+}
+
+p2pi_bulletin *
+p2pi_byzantine_agreement_bulletin(p2pi_byzantine_agreement *self)
+{
+    return self->bulletin;
+}
+
+size_t
+p2pi_byzantine_agreement_tolerated(const p2pi_byzantine_agreement *self)
+{
+    return self->f;
+}
+
+bool
+p2pi_byzantine_agreement_has_begun(const p2pi_byzantine_agreement *self)
+{
+    return self->has_begun;
+}
+
+p2p_status
+p2pi_byzantine_agreement_begin(p2pi_byzantine_agreement *self, const void *bytes, size_t len)
+{
+    P2PI_ASSERT(!self->has_begun); /* a second input would be an equivocation */
+    self->has_begun = 1;
+    self->began = self->since = self->node->now;
+    return p2pi_bulletin_post(self->bulletin, self->node->rank, bytes, len);
+}
+
+/* ---- the posts of an exchange */
+
+static bool
+same(const void *a, const void *b)
+{
+    return memcmp(a, b, P2PI_DIGEST) == 0;
+}
+
+/* Returns the post of an author in this exchange, or NULL. In exchange 0, it is the input of the author. */
+static const p2pi_post *
+post_of(const p2pi_byzantine_agreement *self, size_t author, size_t exchange)
+{
+    const p2pi_post *post =
+        p2pi_bulletin_get(self->bulletin, author, exchange == 0 ? author : self->nodes + exchange - 1);
+    const bool repeats = self->late != NULL && exchange > 1 && post != NULL && post->len == 0;
+
+    return repeats ? post_of(self, author, exchange - 1) : post;
+}
+
+/* The digest that an author names for node s in this exchange, or NULL. */
+static const digest *
+named_by(const p2pi_byzantine_agreement *self, size_t author, size_t s)
+{
+    const p2pi_post *post = post_of(self, author, self->exchange);
+    const digest *all = post != NULL && post->len == self->nodes * sizeof *all ? (const digest *)post->bytes : NULL;
+
+    return all != NULL && !same(&all[s], &abstention) ? &all[s] : NULL;
+}
+
+/* Returns the count of *out, which is the majority of the named digests if they have one (Boyer and Moore). */
+static size_t
+find_majority(const p2pi_byzantine_agreement *self, size_t s, digest *out)
+{
+    const digest *d;
+    size_t lead = 0, count = 0;
+
+    *out = none;
+    for (size_t author = 0; author < self->nodes; author++)
+        if ((d = named_by(self, author, s)) != NULL) {
+            *out = lead == 0 ? *d : *out;
+            lead = same(d, out) ? lead + 1 : lead - 1;
+        }
+    for (size_t author = 0; author < self->nodes; author++)
+        count += (d = named_by(self, author, s)) != NULL && same(d, out);
+    return count;
+}
+
+/* ---- closing an exchange. Each function returns the digest for the next one */
+
+/* This node votes for the version of the input that it has received, or for `none`. */
+static digest
+close_inputs(p2pi_byzantine_agreement *self, size_t s)
+{
+    const p2pi_post *input = post_of(self, s, 0);
+
+    if (input != NULL)
+        memcpy(self->sites[s].value.bytes, input->digest, P2PI_DIGEST);
+    return self->sites[s].value;
+}
+
+/* This node echoes only a digest with n - f votes. With more than 3 f nodes, only one digest can have as many. */
+static digest
+close_votes(const p2pi_byzantine_agreement *self, size_t s)
+{
+    digest majority;
+
+    P2PI_ASSERT(2 * self->f < self->nodes); /* so n - f votes are a majority */
+    return find_majority(self, s, &majority) + self->f >= self->nodes ? majority : abstention;
+}
+
+/* One of f + 1 echoes is honest, so this node takes such a digest. The first phase also fixes the candidate. */
+static digest
+close_echoes(p2pi_byzantine_agreement *self, size_t s, size_t phase)
+{
+    site *it = &self->sites[s];
+    digest majority;
+    const size_t count = find_majority(self, s, &majority);
+
+    it->is_sure = count + self->f >= self->nodes;
+    if (count > self->f)
+        it->value = majority;
+    if (phase == 0)
+        it->candidate = count > self->f ? majority : none;
+    return it->value;
+}
+
+/*
+ * A node that is not sure follows the king, but only to the candidate or to `none`. A Byzantine king thus cannot
+ * bring in a digest of its own. The king of phase p is node p - 1.
+ */
+static digest
+close_king(p2pi_byzantine_agreement *self, size_t s, size_t phase)
+{
+    site *it = &self->sites[s];
+    const digest *of_king = phase > 0 && phase <= self->nodes ? named_by(self, phase - 1, s) : NULL;
+
+    if (!it->is_sure)
+        it->value = of_king != NULL && same(of_king, &it->candidate) ? it->candidate : none;
+    return it->value;
+}
+
+/*
+ * The nodes agree only on digests, so a node could accept an input that it has never received. If a vote names
+ * another digest for node s, this node therefore posts its copy of that input.
+ * Test: a_node_posts_an_input_that_another_one_lacks.
+ */
+static p2p_status
+post_copy(p2pi_byzantine_agreement *self, size_t s)
+{
+    const p2pi_post *input = post_of(self, s, 0);
+    const digest *vote;
+
+    for (size_t author = 0; author < self->nodes && input != NULL && s != self->node->rank; author++)
+        if ((vote = named_by(self, author, s)) != NULL && !same(vote, input->digest))
+            return p2pi_bulletin_post(self->bulletin, s, input->bytes, input->len);
+    return P2P_OK;
+}
+
+static p2p_status
+post_exchange(const p2pi_byzantine_agreement *self)
+{
+    const size_t len = self->nodes * sizeof *self->outgoing;
+    const bool may_repeat = self->late != NULL && self->exchange > 1;
+    const bool repeats =
+        may_repeat && memcmp(post_of(self, self->node->rank, self->exchange - 1)->bytes, self->outgoing, len) == 0;
+
+    return p2pi_bulletin_post(self->bulletin, self->nodes + self->exchange - 1, self->outgoing, repeats ? 0 : len);
+}
+
+/* Evaluate the posts of this exchange for the input of each node, and post the next exchange. */
+static p2p_status
+close_exchange(p2pi_byzantine_agreement *self)
+{
+    const size_t phase = (self->exchange - 1) / EXCHANGES_OF_PHASE, kind = (self->exchange - 1) % EXCHANGES_OF_PHASE;
+    p2p_status st = P2P_OK;
+
+    P2PI_ASSERT(self->has_begun && self->exchange <= self->last);
+    for (size_t s = 0; s < self->nodes && st == P2P_OK; s++) {
+        self->has_missed[s] |= self->exchange > 0 && post_of(self, s, self->exchange) == NULL;
+        if (self->exchange == 0)
+            self->outgoing[s] = close_inputs(self, s);
+        else if (kind == VOTE)
+            self->outgoing[s] = close_votes(self, s);
+        else
+            self->outgoing[s] = kind == ECHO ? close_echoes(self, s, phase) : close_king(self, s, phase);
+        st = self->exchange == 1 ? post_copy(self, s) : P2P_OK;
+    }
+    self->began = self->node->now;
+    self->grace_from = NAN;
+    if (++self->exchange > self->last || st != P2P_OK)
+        return st;
+    return post_exchange(self);
+}
+
+/* ---- waiting */
+
+/*
+ * Returns true if this exchange still waits for the post of the node. A node that has missed an exchange could delay
+ * all the others too, so it is not awaited again. Test: a_silent_node_delays_only_one_exchange.
+ */
+static bool
+awaits(const p2pi_byzantine_agreement *self, uint32_t rank)
+{
+    const size_t i = p2pi_neighbour_of(self->node, rank);
+    const bool is_expected = self->late != NULL || i == P2PI_NOBODY || p2pi_quorum_includes(self->node, i);
+
+    return post_of(self, rank, self->exchange) == NULL && !self->has_missed[rank] && is_expected;
+}
+
+/* Returns the number of nodes that have reached this exchange. More than f include an honest one. */
+static size_t
+count_posts(const p2pi_byzantine_agreement *self, size_t exchange)
+{
+    size_t count = 0;
+
+    for (size_t rank = 0; rank < self->nodes && exchange <= self->last; rank++)
+        count += post_of(self, rank, exchange) != NULL;
+    return count;
+}
+
+/* Returns the time for which this exchange waits for the last f nodes. must_wait explains why it grows. */
+static double
+exchange_seconds(const p2pi_byzantine_agreement *self)
+{
+    return (double)(self->exchange + 1) * self->node->values->round_timeout + self->node->congestion;
+}
+
+double
+p2pi_byzantine_agreement_spread(const p2pi_byzantine_agreement *self)
+{
+    return (double)(self->last + 2) * self->node->values->round_timeout;
+}
+
+/* Returns true if the time for the last f inputs has not passed. */
+static bool
+waits_for_inputs(p2pi_byzantine_agreement *self, size_t missing)
+{
+    if (self->late == NULL)
+        return p2pi_quorum_waits(self->node, missing, &self->since);
+    if (missing > self->f)
+        self->since = self->node->now;
+    return self->node->now - self->since < self->late->seconds + self->node->congestion;
+}
+
+/*
+ * The last f inputs are awaited as long as handshakes, unless an honest node has begun to vote. A Byzantine node can
+ * make an honest one wait for the whole time of an exchange, so each exchange has more time than the previous one.
+ * Tests: the_votes_of_others_end_the_wait_for_an_input, a_silent_node_delays_only_one_exchange.
+ */
+static bool
+must_wait(p2pi_byzantine_agreement *self)
+{
+    const p2pi_node_state *node = self->node;
+    size_t missing = 0;
+
+    for (uint32_t rank = 0; rank < self->nodes; rank++)
+        missing += (size_t)awaits(self, rank);
+    if (missing == 0 || (self->exchange == 0 && !waits_for_inputs(self, missing)))
+        return false;
+    if (isnan(self->grace_from) && missing <= self->f && (self->exchange > 0 || count_posts(self, 1) > self->f))
+        self->grace_from = node->now;
+    return !(node->now - self->grace_from >= exchange_seconds(self));
+}
+
+/* Log the missing nodes once after round-timeout. Fail if the exchange has lasted far longer than its time. */
+static p2p_status
+note_wait(p2pi_byzantine_agreement *self)
+{
+    const p2pi_node_state *node = self->node;
+    const double waited = node->now - self->began;
+    const double for_inputs = self->late != NULL ? self->late->seconds : node->values->connect_timeout;
+    const bool is_over = waited > 2 * for_inputs + exchange_seconds(self);
+    const char *subject = self->late != NULL ? "posts" : "columns";
+    char who[P2PI_WHY] = "";
+
+    if (!is_over && (self->is_logged || waited < node->values->round_timeout))
+        return P2P_OK;
+    for (uint32_t rank = 0; rank < self->nodes && self->exchange <= self->last; rank++)
+        if (awaits(self, rank))
+            p2pi_text_append(who, sizeof who, "%s node %u", who[0] != '\0' ? "," : " from", rank);
+    if (is_over)
+        return p2p_fail(P2P_ETIMEDOUT, "node %u: the nodes could not agree on the %s because messages are missing%s",
+                        node->rank, subject, who);
+    p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the %s%s", subject, who);
+    self->is_logged = 1;
+    return P2P_OK;
+}
+
+bool
+p2pi_byzantine_agreement_is_ending(const p2pi_byzantine_agreement *self)
+{
+    return self->exchange > 0 && self->exchange >= self->last &&
+           self->node->now - self->began < self->node->values->round_timeout;
+}
+
+const p2pi_post *
+p2pi_byzantine_agreement_get(const p2pi_byzantine_agreement *self, size_t rank)
+{
+    const p2pi_post *post;
+
+    for (size_t author = 0; author < self->nodes; author++)
+        if ((post = p2pi_bulletin_get(self->bulletin, author, rank)) != NULL &&
+            same(post->digest, &self->sites[rank].value))
+            return post;
+    return NULL;
+}
+
+p2p_status
+p2pi_byzantine_agreement_advance(p2pi_byzantine_agreement *self, int *done)
+{
+    p2p_status st = P2P_OK;
+
+    *done = 0;
+    if (self->is_star && self->node->near.degree == 1)
+        return P2P_OK;
+    while (st == P2P_OK && self->exchange <= self->last && !must_wait(self))
+        st = close_exchange(self);
+    *done = st == P2P_OK && self->exchange > self->last;
+    for (size_t rank = 0; rank < self->nodes && *done; rank++)
+        *done = same(&self->sites[rank].value, &none) || p2pi_byzantine_agreement_get(self, rank) != NULL;
+    if (st != P2P_OK || *done)
+        return st;
+    return note_wait(self);
+}

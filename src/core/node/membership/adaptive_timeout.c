@@ -1,0 +1,56 @@
+#include "core/node/membership/adaptive_timeout.h"
+
+#include "core/node/common/node_state.h"
+
+#include <math.h>
+
+/* timeout = MEDIAN_FACTOR median + DEVIATION_FACTOR median absolute deviation. These numbers are tuned. */
+enum { MEDIAN_FACTOR = 2, DEVIATION_FACTOR = 8 };
+
+void
+p2pi_adaptive_timeout_received(p2pi_adaptive_timeout *self, double silence)
+{
+    self->longest = fmaxf(self->longest, (float)silence);
+}
+
+/* A round without a tick has no measured silence, and does not count. */
+void
+p2pi_adaptive_timeout_round(p2pi_adaptive_timeout *self)
+{
+    if (self->longest == 0)
+        return;
+    self->silence[self->count++ % P2PI_SILENCES] = self->longest;
+    self->longest = 0;
+    if (self->backoff > 0 && ++self->backoff_rounds == P2PI_SILENCES)
+        self->backoff = 0;
+}
+
+/*
+ * A neighbour that returns in the same session was only slow. It would time out again, so it gets twice the time.
+ * Test: a_neighbour_that_was_only_slow_gets_more_time.
+ */
+void
+p2pi_adaptive_timeout_returned(p2pi_adaptive_timeout *self, double seconds)
+{
+    self->backoff = 2 * seconds;
+    self->backoff_rounds = 0;
+}
+
+double
+p2pi_adaptive_timeout_seconds(const p2pi_adaptive_timeout *self, double minimum, double maximum)
+{
+    const size_t count = self->count < P2PI_SILENCES ? self->count : P2PI_SILENCES;
+    double values[P2PI_SILENCES];
+    double middle, wanted = self->backoff;
+
+    if (count > 0) {
+        for (size_t i = 0; i < count; i++)
+            values[i] = (double)self->silence[i];
+        middle = p2pi_mean_without_extremes(values, count, (count - 1) / 2); /* the median */
+        for (size_t i = 0; i < count; i++)
+            values[i] = (double)fabsf(self->silence[i] - (float)middle);
+        wanted = fmax(wanted, MEDIAN_FACTOR * middle +
+                                  DEVIATION_FACTOR * p2pi_mean_without_extremes(values, count, (count - 1) / 2));
+    }
+    return fmin(fmax(wanted, minimum), fmax(minimum, maximum));
+}

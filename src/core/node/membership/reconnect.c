@@ -1,0 +1,85 @@
+#include "core/node/membership/reconnect.h"
+
+#include <math.h>
+
+/*
+ * The pause between two attempts is at least PAUSE_LEAST seconds, which leaves time for a handshake. It doubles at
+ * most DOUBLINGS_MAX times. These numbers are tuned.
+ */
+enum { PAUSE_LEAST = 2, DOUBLINGS_MAX = 2 };
+/* The first new connection may still restore the edge. A second one shows that it has not. */
+enum { CONNECTIONS_UNTIL_WARNING = 2 };
+
+struct p2pi_reconnect {
+    const p2pi_node_state *node;
+    struct {
+        int has_answered; /* since the last tick */
+        int attempts;     /* since the last answer */
+        int connections;  /* successful attempts since the edge was last live */
+        double since;     /* time of the last answer or attempt */
+    } of[];
+};
+
+p2pi_reconnect *
+p2pi_reconnect_new(const p2pi_node_state *node)
+{
+    return P2PI_COMPONENT(p2pi_reconnect, node, );
+}
+
+void
+p2pi_reconnect_answered(p2pi_reconnect *self, size_t i)
+{
+    self->of[i].has_answered = 1;
+}
+
+void
+p2pi_reconnect_connected(p2pi_reconnect *self, size_t i)
+{
+    if (++self->of[i].connections == CONNECTIONS_UNTIL_WARNING)
+        p2pi_node_log(self->node, P2P_LOG_WARNING,
+                      "node %u accepts connections, but the link does not recover; if that node is not just busy, "
+                      "the path may be dropping large packets: check the MTU, especially of a VPN or tunnel",
+                      self->node->near.peers[i]);
+}
+
+/*
+ * Returns true for an absent neighbour that may return. The failure detector decides on a neighbour that takes part.
+ */
+static bool
+is_wanted(const p2pi_node_state *node, size_t i)
+{
+    const p2pi_node_edge *edge = &node->edges[i];
+
+    return !p2pi_takes_part(node, i) && edge->state != P2PI_QUARANTINED && !edge->finished;
+}
+
+/* Before the rounds, a node may have much to compute. */
+static double
+pause_of(const p2pi_node_state *node, int attempts)
+{
+    const double most = p2pi_longest_timeout(node->values);
+    const double timeout =
+        node->phase == P2PI_RUNNING ? fmin(node->values->round_timeout + node->congestion, most) : most;
+
+    return ldexp(fmax(timeout, PAUSE_LEAST), attempts < DOUBLINGS_MAX ? attempts : DOUBLINGS_MAX);
+}
+
+/* The link itself tries to reach a neighbour that has sent no hello yet. */
+void
+p2pi_reconnect_tick(p2pi_reconnect *self)
+{
+    const p2pi_node_state *node = self->node;
+
+    for (size_t i = 0; i < node->near.degree; i++) {
+        if (node->edges[i].state == P2PI_LIVE)
+            self->of[i].connections = 0;
+        if (self->of[i].has_answered || node->sessions[i].number == 0) {
+            self->of[i].has_answered = self->of[i].attempts = 0;
+            self->of[i].since = node->now;
+        } else if (is_wanted(node, i) && node->now - self->of[i].since > pause_of(node, self->of[i].attempts)) {
+            self->of[i].attempts++;
+            self->of[i].since = node->now;
+            node->link->vt->reconnect(node->link, i);
+        }
+    }
+}

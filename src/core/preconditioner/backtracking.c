@@ -1,0 +1,43 @@
+/* The test of backtracking.h: f(x) - f(c) is the integral of the slope of f along the line from c to x. */
+#include "core/preconditioner/backtracking.h"
+
+#include <math.h>
+
+/* Multiple of the difference of the two integrals that counts against the move. Tuned. */
+enum { ERROR_MARGIN = 2 };
+
+/*
+ * Returns a pessimistic estimate of f(x) - f(c). The weights are those of Simpson's rule, with one panel and with
+ * two.
+ */
+static double
+largest_change(const double slopes[P2PI_LINE_PROBES], double at_end)
+{
+    const double coarse = (slopes[0] + 4 * slopes[2] + at_end) / 6;
+    const double fine = (slopes[0] + 4 * slopes[1] + 2 * slopes[2] + 4 * slopes[3] + at_end) / 12;
+
+    return fine + ERROR_MARGIN * fabs(fine - coarse);
+}
+
+/*
+ * A rise within the rounding error of f is allowed. That error is the precision times the size of the terms of f. The
+ * size comes from the origin, because all numbers at a bad point may be huge, and would excuse any rise.
+ */
+bool
+p2pi_descends(const p2p_problem *problem, const p2pi_precond *precond, const p2pi_curvature_head *measured, p2p_view x,
+              p2p_view sum, double weight)
+{
+    double terms = precond->head->size * precond->head->size;
+    double slope = 0;
+    double penalty = 0;
+
+    for (size_t k = 0; k < x.dim; k++) {
+        const double x_k = p2p_vec_get(x, k);
+        const double c_k = precond->origin[k];
+
+        slope += p2p_vec_get(sum, k) * (x_k - c_k);
+        penalty += p2pi_limits_of(problem, k).l1 * (fabs(x_k) - fabs(c_k));
+        terms += fabs(precond->gradient[k] * c_k);
+    }
+    return largest_change(measured->slopes, slope) / weight + penalty <= measured->precision * terms;
+}

@@ -1,0 +1,96 @@
+/* How long a neighbour may be silent, from the silences of its recent rounds. */
+#include "core/node/membership/adaptive_timeout.h"
+#include "runner.h"
+
+static p2pi_adaptive_timeout d;
+
+static void
+begin(void)
+{
+    d = (p2pi_adaptive_timeout){ .count = 0 };
+}
+
+/* A round in which the neighbour was silent for so long at most. */
+static void
+live_through(double silence)
+{
+    p2pi_adaptive_timeout_received(&d, silence / 2);
+    p2pi_adaptive_timeout_received(&d, silence);
+    p2pi_adaptive_timeout_round(&d);
+}
+
+static void
+expect(double seconds)
+{
+    ck_assert_double_eq_tol(p2pi_adaptive_timeout_seconds(&d, 1, 60), seconds, 1e-5);
+}
+
+START_TEST(a_quick_neighbour_has_the_least)
+{
+    expect(1);
+    for (int i = 0; i < 20; i++)
+        live_through(0.01);
+    expect(1);
+}
+END_TEST
+
+START_TEST(a_slow_one_has_twice_its_median)
+{
+    for (int i = 0; i < 20; i++)
+        live_through(5);
+    expect(10);
+    live_through(50); /* a single hitch moves nothing */
+    expect(10);
+    for (int i = 0; i < 20; i++)
+        live_through(0.1); /* and what is long ago is forgotten */
+    expect(1);
+}
+END_TEST
+
+START_TEST(an_unsteady_one_has_more)
+{
+    for (int i = 1; i <= P2PI_SILENCES; i++)
+        live_through(0.5 * i);
+    expect(2 * 4 + 8 * 2);
+    for (int i = 1; i <= P2PI_SILENCES; i++)
+        live_through(10 * i);
+    expect(60);
+}
+END_TEST
+
+START_TEST(one_given_up_too_early_has_twice_the_time)
+{
+    p2pi_adaptive_timeout_returned(&d, 4);
+    expect(8);
+    for (int i = 0; i < P2PI_SILENCES - 1; i++)
+        live_through(0.1);
+    expect(8);
+    live_through(0.1);
+    expect(1);
+}
+END_TEST
+
+START_TEST(a_minimum_above_the_maximum_is_the_timeout)
+{
+    ck_assert_double_eq(p2pi_adaptive_timeout_seconds(&d, 90, 60), 90);
+    for (int i = 0; i < 20; i++)
+        live_through(80);
+    ck_assert_double_eq(p2pi_adaptive_timeout_seconds(&d, 90, 60), 90);
+}
+END_TEST
+
+Suite *
+adaptive_timeout_suite(void)
+{
+    Suite *suite = suite_create("deadlines");
+    TCase *tc = tcase_create("deadlines");
+
+    tcase_add_checked_fixture(tc, begin, NULL);
+    tcase_add_test(tc, a_quick_neighbour_has_the_least);
+    tcase_add_test(tc, a_slow_one_has_twice_its_median);
+    tcase_add_test(tc, an_unsteady_one_has_more);
+    tcase_add_test(tc, one_given_up_too_early_has_twice_the_time);
+    tcase_add_test(tc, a_minimum_above_the_maximum_is_the_timeout);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
