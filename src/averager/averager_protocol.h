@@ -14,8 +14,8 @@
 #ifndef P2PI_AVERAGER_PROTOCOL_H
 #define P2PI_AVERAGER_PROTOCOL_H
 
-#include "averager/state_transfer.h"
 #include "averager/slices.h"
+#include "averager/state_transfer.h"
 
 typedef struct {
     uint8_t *bytes;

@@ -45,7 +45,7 @@ examine(void)
     char reason[900] = "";
     const p2p_status st =
         p2pi_disclosure_examine(&self.findings, self.site, self.record, (p2pi_minimum){ P2PI_SITE_ROWS_MIN, false },
-                          (p2pi_minimum){ P2PI_LEVEL_ROWS_MIN, false });
+                                (p2pi_minimum){ P2PI_LEVEL_ROWS_MIN, false });
 
     if (st != P2P_OK || self.findings.count == 0 || (self.accepts && self.findings.refusal.status == P2P_OK))
         return st;
@@ -80,7 +80,8 @@ sum(const p2pi_design *d, const double *x, const double *inverse)
     double *work;
 
     if (!self.study->is_exact)
-        return inverse != NULL ? filter.variances(filter.user, d, x, inverse, out) : filter.share(filter.user, d, x, out);
+        return inverse != NULL ? filter.variances(filter.user, d, x, inverse, out)
+                               : filter.share(filter.user, d, x, out);
     if ((work = calloc(p2pi_design_work(d), sizeof *work)) == NULL)
         return P2P_ENOMEM;
     if (inverse != NULL)

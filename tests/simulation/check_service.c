@@ -1,8 +1,8 @@
 /* Chosen faults of a service on the virtual clock. seat_study.c has random ones. VERBOSE=1 prints the logs. */
 #include "core/node/checks/check_state.h"
 #include "core/node/protocol/components.h"
-#include "core/node/protocol/shutdown/shutdown.h"
 #include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/shutdown/shutdown.h"
 #include "core/node/stepping.h"
 #include "failing_memory.h"
 #include "random_choice.h"

@@ -245,7 +245,7 @@ find_for_hessians(const precond_search *s, const double *hessians, double *w)
 
 p2p_status
 p2pi_column_precond_find(p2pi_column_precond *self, const double *moments, const double *weights, size_t nodes,
-                        size_t f)
+                         size_t f)
 {
     const size_t n = p2pi_column_precond_width(self);
     precond_search s = { .n = n, .nodes = nodes, .f = f, .weights = weights };

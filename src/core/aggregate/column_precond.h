@@ -70,7 +70,7 @@ bool p2pi_column_precond_has_too_many_sets(size_t nodes, size_t f);
  * @param f       less than nodes.
  */
 p2p_status p2pi_column_precond_find(p2pi_column_precond *self, const double *moments, const double *weights,
-                                   size_t nodes, size_t f);
+                                    size_t nodes, size_t f);
 
 /** The squared second length of the entries of one class. */
 double p2pi_column_precond_squares(const p2pi_column_precond *self, const double *piece);

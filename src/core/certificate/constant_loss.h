@@ -19,8 +19,8 @@ size_t p2pi_count_means(const p2pi_labels *labels);
 void p2pi_sum_labels(const p2pi_labels *labels, size_t rows, double row_weight, double *stats);
 
 /** Set `common` to the means of the sites whose post is not NULL. No site counts with more than `largest_mass`. */
-void p2pi_pool_means(const p2pi_site_stats_shape *shape, const double *const *all_stats, size_t sites, double largest_mass,
-                     double *common);
+void p2pi_pool_means(const p2pi_site_stats_shape *shape, const double *const *all_stats, size_t sites,
+                     double largest_mass, double *common);
 /** Returns the loss of a site for the constant of these means. Without labels, it is the loss at x_0. */
 double p2pi_constant_loss(const p2pi_site_stats_shape *shape, const double *stats, const double *common);
 

@@ -30,9 +30,9 @@ typedef struct {
 typedef struct {
     const p2pi_all_stats *all;
     const double **all_stats; /* of the present set */
-    size_t size;          /* entries of a matrix */
-    double *tails;        /* matrix i: the sum over the sites from i on */
-    double *heads;        /* for each number of omissions: the sum over the sites so far */
+    size_t size;              /* entries of a matrix */
+    double *tails;            /* matrix i: the sum over the sites from i on */
+    double *heads;            /* for each number of omissions: the sum over the sites so far */
     double *matrix, *work;
     rated_set *sets; /* the results */
     double *steps;   /* the same. NULL: they are not wanted */

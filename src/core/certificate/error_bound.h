@@ -30,6 +30,6 @@ p2p_status p2pi_error_bound_find(const p2pi_all_stats *all, double *error_bound,
  * @param steps gets *count vectors from malloc.
  */
 p2p_status p2pi_error_bound_steps(const p2pi_all_stats *all, const bool *is_covered, size_t site, double **steps,
-                             size_t *count);
+                                  size_t *count);
 
 #endif

@@ -2,10 +2,10 @@
 
 #include "core/base/numeric/double_vectors.h"
 #include "core/base/numeric/eigenvectors.h"
-#include "core/problem/evaluation.h"
 #include "core/certificate/constant_loss.h"
 #include "core/certificate/hessian_factor.h"
 #include "core/certificate/row_terms.h"
+#include "core/problem/evaluation.h"
 
 #include <math.h>
 #include <p2popt/unstable/problem_details.h>
@@ -55,16 +55,17 @@ kind_of(const p2p_problem *problem)
 p2pi_site_stats_shape
 p2pi_site_stats_shape_of(const p2p_problem *problem, bool has_matrix)
 {
-    const p2pi_certificate_kind kind = has_matrix && problem->dim <= P2PI_SMALL_MOST ? kind_of(problem) : P2PI_BY_LOSSES;
+    const p2pi_certificate_kind kind =
+        has_matrix && problem->dim <= P2PI_SMALL_MOST ? kind_of(problem) : P2PI_BY_LOSSES;
 
     return (p2pi_site_stats_shape){ .kind = kind,
-                                   .dim = problem->dim,
-                                   .means =
-                                       kind == P2PI_BY_JACOBIAN ? problem->dim : p2pi_count_means(&problem->labels),
-                                   .loss = problem->labels.loss,
-                                   .width = problem->labels.width,
-                                   .l1 = problem->labels.l1,
-                                   .penalised = problem->dim - problem->intercept.count };
+                                    .dim = problem->dim,
+                                    .means =
+                                        kind == P2PI_BY_JACOBIAN ? problem->dim : p2pi_count_means(&problem->labels),
+                                    .loss = problem->labels.loss,
+                                    .width = problem->labels.width,
+                                    .l1 = problem->labels.l1,
+                                    .penalised = problem->dim - problem->intercept.count };
 }
 
 static bool

@@ -7,8 +7,8 @@
 #ifndef P2PI_LOCAL_STATS_H
 #define P2PI_LOCAL_STATS_H
 
-#include "core/problem/problems.h"
 #include "core/certificate/site_stats.h"
+#include "core/problem/problems.h"
 
 typedef struct p2pi_local_stats p2pi_local_stats;
 
@@ -17,7 +17,7 @@ p2pi_site_stats_shape p2pi_site_stats_shape_of(const p2p_problem *problem, bool 
 
 /** The arguments are borrowed. weight: of the site, for its mean loss. NULL: P2P_ENOMEM. */
 p2pi_local_stats *p2pi_local_stats_new(p2p_problem *problem, const p2pi_site_stats_shape *shape, double weight,
-                                 p2pi_arena *arena);
+                                       p2pi_arena *arena);
 
 /** Begin a post at x. Both vectors are borrowed, and have the type of the problem. */
 void p2pi_local_stats_begin(p2pi_local_stats *self, p2p_view x, p2p_view start);

@@ -22,8 +22,8 @@ typedef struct {
 typedef struct {
     const p2pi_all_stats *all;
     const double **all_stats; /* of the covered sites */
-    size_t count;         /* of these */
-    size_t worst;         /* the site to omit next */
+    size_t count;             /* of these */
+    size_t worst;             /* the site to omit next */
     compared_site *sites;
     double *common, *values;
 } loss_comparison;

@@ -16,8 +16,8 @@
 #ifndef P2PI_ROW_TERMS_H
 #define P2PI_ROW_TERMS_H
 
-#include "core/problem/problems.h"
 #include "core/certificate/site_stats.h"
+#include "core/problem/problems.h"
 
 /** All pointers are borrowed. */
 typedef struct {

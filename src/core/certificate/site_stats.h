@@ -45,9 +45,9 @@ enum {
 /** The posts on which the nodes have agreed. */
 typedef struct {
     const p2pi_site_stats_shape *shape;
-    const double *x;            /* only a 1-norm needs it */
+    const double *x;                /* only a 1-norm needs it */
     const double *const *all_stats; /* by site; NULL: it is missing */
-    size_t sites, f;            /* more than 3 f sites */
+    size_t sites, f;                /* more than 3 f sites */
     double limit;
 } p2pi_all_stats;
 

@@ -17,7 +17,7 @@ typedef struct {
     const p2p_problem *problem; /* for its layers */
     const p2p_filter *filter;   /* NULL: none */
     uint32_t part;              /* number of the part of the vectors */
-    int skips_stragglers;                /* a hop may close without late neighbours */
+    int skips_stragglers;       /* a hop may close without late neighbours */
 
     p2pi_group group;
     p2pi_states states;

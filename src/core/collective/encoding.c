@@ -2,9 +2,9 @@
 
 #include "core/base/spec.h"
 #include "core/collective/basis.h"
-#include "core/collective/restart_cycles.h"
 #include "core/collective/filtering.h"
 #include "core/collective/gossip_kernels.h"
+#include "core/collective/restart_cycles.h"
 #include "core/compress/compressor_traits.h"
 #include "core/compress/half_layers.h"
 

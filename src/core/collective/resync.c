@@ -1,9 +1,9 @@
 #include "core/collective/resync.h"
 
 #include "core/base/assertion.h"
-#include "core/collective/restart_cycles.h"
 #include "core/collective/gossip_kernels.h"
 #include "core/collective/held_duals.h"
+#include "core/collective/restart_cycles.h"
 
 #include <string.h>
 

@@ -13,14 +13,14 @@
 
 typedef struct {
     p2pi_group *group;
-    const char *spec;                        /* canonical */
-    int robust;                              /* the aggregator is not the mean */
-    int gossip;                              /* it is robust, and replaces the weighted mean of neighbours */
-    p2p_aggregator *rule;                    /* NULL: the mean, or only the root needs it */
-    const double *sites;                     /* weight of each node at a root; borrowed. NULL: they are equal */
+    const char *spec;                          /* canonical */
+    int robust;                                /* the aggregator is not the mean */
+    int gossip;                                /* it is robust, and replaces the weighted mean of neighbours */
+    p2p_aggregator *rule;                      /* NULL: the mean, or only the root needs it */
+    const double *sites;                       /* weight of each node at a root; borrowed. NULL: they are equal */
     const struct p2pi_column_precond *precond; /* of the gradients at a root; borrowed. NULL: none */
-    size_t few_owners;                       /* as in p2pi_engine_config */
-    p2p_view *vectors;                       /* scratch: the arguments of the rule, */
+    size_t few_owners;                         /* as in p2pi_engine_config */
+    p2p_view *vectors;                         /* scratch: the arguments of the rule, */
     double *weights;
     size_t *members;         /* and their senders */
     p2pi_share_tally *tally; /* NULL without a rule */

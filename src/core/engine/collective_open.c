@@ -4,12 +4,12 @@
 #include "core/engine/part.h"
 
 #include "core/base/spec.h"
-#include "core/collective/restart_cycles.h"
 #include "core/collective/filtering.h"
 #include "core/collective/gossip/gossip_route.h"
 #include "core/collective/gossip/straggler_gossip.h"
 #include "core/collective/reduce/root_routes.h"
 #include "core/collective/reduce/summed_route.h"
+#include "core/collective/restart_cycles.h"
 #include "core/collective/tree/tree_route.h"
 #include "core/compress/compressor_traits.h"
 

@@ -29,7 +29,7 @@ void p2pi_engine_destroy(p2pi_engine **self);
 /** Properties that never change. */
 typedef struct {
     int may_skip_stragglers; /* the method and all other settings allow the swarm key patience */
-    int gossips;        /* the method uses the mixing matrix */
+    int gossips;             /* the method uses the mixing matrix */
     int repeats;       /* every node computes the common model: after a change, all follow one (p2pi_engine_follow) */
     int ring;          /* the nodes add their messages around a ring */
     int guides_checks; /* the method has its own bound (p2pi_engine_conclusion) */

@@ -29,11 +29,11 @@ typedef struct {
     const char *compressor;          /* spec; NULL or "auto": the swarm names none */
     const char *channel;             /* spec; NULL: none */
     p2p_batch batch;
-    size_t noisy_rounds;          /* as in p2p_setting */
-    double smoothness, convexity; /* agreed over the swarm; 0: unknown */
-    const p2pi_scales *scales;    /* the method works on their z. The two constants refer to z. NULL: none */
+    size_t noisy_rounds;                /* as in p2p_setting */
+    double smoothness, convexity;       /* agreed over the swarm; 0: unknown */
+    const p2pi_scales *scales;          /* the method works on their z. The two constants refer to z. NULL: none */
     const p2pi_precond *robust_precond; /* instead: a fixed metric (fixed_precond.h), for one part. NULL: none */
-    const double *weights;        /* of all nodes, for the aggregator of a root; NULL: equal */
+    const double *weights;              /* of all nodes, for the aggregator of a root; NULL: equal */
     const struct p2pi_column_precond *precond; /* for the aggregator of a root; NULL: none */
     size_t few_owners;        /* round 0: a root refuses an entry that at most this many vectors have */
     double gradient_factor;   /* multiplies each gradient; 0: none */
@@ -41,7 +41,7 @@ typedef struct {
     p2p_vec gradient;         /* the driver computes gradients into it; no data: the engine uses the problem */
     int timed;                /* 1: measure the seconds in gradients */
     int paced;                /* 1: the driver ends the local steps of a round (p2pi_engine_end_step) */
-    int skips_stragglers;              /* 1: the driver may close a hop without late neighbours */
+    int skips_stragglers;     /* 1: the driver may close a hop without late neighbours */
     p2pi_pool *pool;          /* shared by engines on one thread; NULL: the engine has its own */
     const p2p_filter *filter; /* NULL: none */
     size_t part;              /* minimum bytes of a part of whole layers (part.h); 0: no such parts */

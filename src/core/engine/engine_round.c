@@ -70,7 +70,8 @@ restore_variables(p2pi_engine *self)
 {
     p2pi_coordinates *coordinates = p2pi_first_part(self)->coordinates;
 
-    if (self->robust_precond != NULL && p2pi_coordinates_cycle(coordinates).number != self->robust_precond->head->cycle)
+    if (self->robust_precond != NULL &&
+        p2pi_coordinates_cycle(coordinates).number != self->robust_precond->head->cycle)
         p2pi_fixed_precond_enter(self->robust_precond, coordinates, p2pi_engine_iterate(self), self->x);
 }
 
@@ -228,7 +229,8 @@ encode(p2pi_engine *self)
         self->at.action = P2PI_HAND_OUT;
     else
         self->at.action = count < left ? P2PI_ENCODE : P2PI_FILTER;
-    return p2pi_thread_pool_run(self->thread_pool, first->hop == 0 ? p2pi_stage_send : p2pi_stage_next_hop, next, count);
+    return p2pi_thread_pool_run(self->thread_pool, first->hop == 0 ? p2pi_stage_send : p2pi_stage_next_hop, next,
+                                count);
 }
 
 static void

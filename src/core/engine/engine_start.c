@@ -1,6 +1,6 @@
 /* An engine, from its configuration to the first round. */
-#include "core/engine/engine_state.h"
 #include "core/engine/compatibility.h"
+#include "core/engine/engine_state.h"
 
 #include "core/base/assertion.h"
 #include "core/base/fail.h"

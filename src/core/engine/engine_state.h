@@ -2,9 +2,9 @@
 #ifndef P2PI_ENGINE_STATE_H
 #define P2PI_ENGINE_STATE_H
 
+#include "core/engine/divergence.h"
 #include "core/engine/engine.h"
 #include "core/engine/gradients.h"
-#include "core/engine/divergence.h"
 #include "core/engine/thread_pool.h"
 
 /** The next action in a round. */
@@ -42,8 +42,8 @@ struct p2pi_engine {
     p2pi_thread_pool *thread_pool; /* NULL: one thread */
     size_t threads;
     p2pi_engine_traits traits;
-    p2p_vec x;                    /* the iterate of the method */
-    p2p_vec unscaled;             /* the result of p2pi_engine_iterate; no data: there are no scales */
+    p2p_vec x;                          /* the iterate of the method */
+    p2p_vec unscaled;                   /* the result of p2pi_engine_iterate; no data: there are no scales */
     const p2pi_precond *robust_precond; /* of the config */
     p2pi_parts parts;
     p2pi_gradients gradients;

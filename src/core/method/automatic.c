@@ -81,7 +81,8 @@ p2pi_compressor_class_of(p2p_context *m, p2pi_compression *out)
     if (c->traits & (P2P_UNBIASED | P2P_RANDOM))
         P2P_TRY(p2p_constants(m, NULL, 0, &c, &out->error));
     if (c->traits & P2P_UNBIASED) {
-        out->loss = out->error < LOW_VARIANCE_MAX && !p2pi_reaches_worst_case(c) ? P2PI_LOW_VARIANCE : P2PI_HIGH_VARIANCE;
+        out->loss =
+            out->error < LOW_VARIANCE_MAX && !p2pi_reaches_worst_case(c) ? P2PI_LOW_VARIANCE : P2PI_HIGH_VARIANCE;
         out->delta = 1 / (1 + c->omega);
         return P2P_OK;
     }

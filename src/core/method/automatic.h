@@ -23,11 +23,11 @@
 
 /** Classes of compressors. The class limits the consensus step size. */
 typedef enum {
-    P2PI_EXACT,       /* lossless */
-    P2PI_LOW_VARIANCE,      /* unbiased, with a small error */
-    P2PI_HIGH_VARIANCE,       /* unbiased, with a large error: diverges if it is not scaled */
-    P2PI_CONTRACTIVE, /* biased */
-    P2PI_ONE_BIT      /* biased, one bit per entry: much better than its worst case */
+    P2PI_EXACT,         /* lossless */
+    P2PI_LOW_VARIANCE,  /* unbiased, with a small error */
+    P2PI_HIGH_VARIANCE, /* unbiased, with a large error: diverges if it is not scaled */
+    P2PI_CONTRACTIVE,   /* biased */
+    P2PI_ONE_BIT        /* biased, one bit per entry: much better than its worst case */
 } p2pi_compressor_class;
 
 /** The swarm's compressor, as a method uses it. */

@@ -19,14 +19,16 @@ void p2pi_node_lock_destroy(p2pi_node_lock **self);
  * Wait for a turn, and keep it until the block is left, also by an exception. The thread cannot be cancelled in this
  * time. It may take a turn within its turn.
  */
-#define P2PI_HOLD_NODE_LOCK(node_lock) __attribute__((cleanup(p2pi_node_lock_release), unused)) p2pi_node_lock *held_lock_ = p2pi_node_lock_acquire(node_lock)
+#define P2PI_HOLD_NODE_LOCK(node_lock)                                                                               \
+    __attribute__((cleanup(p2pi_node_lock_release), unused)) p2pi_node_lock *held_lock_ =                            \
+        p2pi_node_lock_acquire(node_lock)
 p2pi_node_lock *p2pi_node_lock_acquire(p2pi_node_lock *self);
 void p2pi_node_lock_release(p2pi_node_lock **self);
 /** Returns true if the calling thread has the turn. */
 bool p2pi_node_lock_is_held(p2pi_node_lock *self);
 
 /** The background thread pauses until the block is left. Then it looks for work at once. */
-#define P2PI_FOREGROUND(node_lock)                                                                                       \
+#define P2PI_FOREGROUND(node_lock)                                                                                   \
     __attribute__((cleanup(p2pi_node_lock_resume), unused)) p2pi_node_lock *paused_ = p2pi_node_lock_pause(node_lock)
 p2pi_node_lock *p2pi_node_lock_pause(p2pi_node_lock *self);
 void p2pi_node_lock_resume(p2pi_node_lock **self);

@@ -3,10 +3,10 @@
 #define P2PI_STEPPING_H
 
 #include "core/base/os/os_wait.h"
-#include "core/node/drive.h"
 #include "core/node/app_loop.h"
-#include "core/node/snapshot.h"
+#include "core/node/drive.h"
 #include "core/node/node_lock.h"
+#include "core/node/snapshot.h"
 
 struct p2p_node {
     const p2p_swarm *swarm;

@@ -24,8 +24,8 @@ largest_change(const double slopes[P2PI_LINE_PROBES], double at_end)
  * size comes from the origin, because all numbers at a bad point may be huge, and would excuse any rise.
  */
 bool
-p2pi_descends(const p2p_problem *problem, const p2pi_precond *precond, const p2pi_curvature_head *measured, p2p_view x,
-              p2p_view sum, double weight)
+p2pi_descends(const p2p_problem *problem, const p2pi_precond *precond, const p2pi_curvature_head *measured,
+              p2p_view x, p2p_view sum, double weight)
 {
     double terms = precond->head->size * precond->head->size;
     double slope = 0;

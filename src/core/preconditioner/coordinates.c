@@ -31,7 +31,7 @@ struct p2pi_coordinates {
     progress *s;
     p2p_vec iterate, point, zero; /* x at the end of the last round; x of the current gradient; the z of the origin */
     double *correction;           /* w_i g, and then w_i g - grad f_i(c) */
-    p2pi_precond_head built;       /* the metric of the members up to has_sketch */
+    p2pi_precond_head built;      /* the metric of the members up to has_sketch */
     double *t, *origin;           /* the scales, and c */
     p2pi_face face;               /* T, if the metric has a matrix */
     p2pi_sketch_map *map;         /* T, if has_sketch. NULL before the first sketch */

@@ -40,7 +40,8 @@ p2p_status p2pi_coordinates_build(p2pi_coordinates *self, const p2pi_precond *pr
 /** Then begin the epoch of the metric, at the latest in this round. z is set to the start. */
 void p2pi_coordinates_adopt(p2pi_coordinates *self, const p2pi_precond *precond, uint32_t round, p2p_vec z);
 /** Instead, for a node that has got x from a neighbour: the others may have come far in this epoch, so it begins at x. */
-void p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_precond *precond, uint32_t round, p2p_view x, p2p_vec z);
+void p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_precond *precond, uint32_t round, p2p_view x,
+                           p2p_vec z);
 
 /* ---- within an epoch */
 

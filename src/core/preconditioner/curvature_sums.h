@@ -11,9 +11,9 @@
 
 enum {
     P2PI_OTHER_PRECOND = 1, /* the nodes have measured with different metrics, so the sums are useless */
-    P2PI_NO_HESSIAN = 2,   /* some probe had no finite gradient */
-    P2PI_WITH_HESSIAN = 4, /* the metric has asked for it */
-    P2PI_BLURRED = 8       /* long probes have shortened some scale, so the scales give no verdict */
+    P2PI_NO_HESSIAN = 2,    /* some probe had no finite gradient */
+    P2PI_WITH_HESSIAN = 4,  /* the metric has asked for it */
+    P2PI_BLURRED = 8        /* long probes have shortened some scale, so the scales give no verdict */
 };
 
 enum { P2PI_LINE_PROBES = 4 };

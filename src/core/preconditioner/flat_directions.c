@@ -207,7 +207,8 @@ find_flattest(p2pi_flat_directions *self)
 
 /* Rounding to a grid with the spacing s has the squared error s^2 / 12 in each entry. */
 void
-p2pi_flat_directions_append(p2pi_flat_directions *self, const p2pi_curvature_sums *sums, double weight, const p2pi_precond *next)
+p2pi_flat_directions_append(p2pi_flat_directions *self, const p2pi_curvature_sums *sums, double weight,
+                            const p2pi_precond *next)
 {
     const double spacing = sqrt(12 * ROUNDING_SHARE * TARGET / (double)next->dim);
     uint8_t *out = next->sketch + next->head->sketch_bytes;

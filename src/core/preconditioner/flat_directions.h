@@ -36,6 +36,6 @@ void p2pi_flat_directions_take(p2pi_flat_directions *self, size_t j, p2p_vec cha
 double p2pi_flat_directions_least(p2pi_flat_directions *self, const p2pi_curvature_sums *sums, double weight);
 /** Append the flat directions to the sketch of the next metric, which may be empty. This uses up the basis. */
 void p2pi_flat_directions_append(p2pi_flat_directions *self, const p2pi_curvature_sums *sums, double weight,
-                            const p2pi_precond *next);
+                                 const p2pi_precond *next);
 
 #endif

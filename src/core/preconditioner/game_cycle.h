@@ -48,7 +48,8 @@ typedef struct {
 /** Returns the length of the state, which a checkpoint saves. It is a multiple of 8. */
 size_t p2pi_game_cycle_bytes(size_t dim);
 /** All arguments are borrowed. state: zeroed. Returns NULL without memory. */
-p2pi_game_cycle *p2pi_game_cycle_new(p2p_problem *problem, const p2pi_precond *precond, void *state, p2pi_arena *arena);
+p2pi_game_cycle *p2pi_game_cycle_new(p2p_problem *problem, const p2pi_precond *precond, void *state,
+                                     p2pi_arena *arena);
 
 /** Take the iterate of a round. */
 void p2pi_game_cycle_note(const p2pi_game_cycle *self, p2p_view x);

@@ -514,8 +514,8 @@ is_at_radius(const space *s)
 }
 
 p2p_status
-p2pi_newton_estimate(const p2pi_measurement *m, const p2pi_precond *last, p2pi_demand demand, const p2pi_precond *next,
-                     p2pi_newton_result *out)
+p2pi_newton_estimate(const p2pi_measurement *m, const p2pi_precond *last, p2pi_demand demand,
+                     const p2pi_precond *next, p2pi_newton_result *out)
 {
     const size_t dim = m->problem->dim;
     const bool has_matrix = p2pi_curvature_has_hessian(m->sums);

@@ -85,8 +85,8 @@ struct p2pi_probes {
     double *move;       /* with SCALES: of the probe, and then the change of its gradient */
     double *pulled;     /* scratch: a gradient times T' */
     p2pi_face face;     /* T is R^-1 */
-    p2pi_sketch_sums *sketch; /* NULL: this check has none */
-    p2pi_flat_directions *flat;    /* the same */
+    p2pi_sketch_sums *sketch;   /* NULL: this check has none */
+    p2pi_flat_directions *flat; /* the same */
 };
 
 p2pi_probes *

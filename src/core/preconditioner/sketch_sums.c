@@ -73,7 +73,8 @@ p2pi_sketch_sums_new(const p2p_problem *problem, p2pi_arena *arena)
 }
 
 void
-p2pi_sketch_sums_begin(p2pi_sketch_sums *self, p2pi_sketch_order order, const p2pi_precond *precond, p2p_random random)
+p2pi_sketch_sums_begin(p2pi_sketch_sums *self, p2pi_sketch_order order, const p2pi_precond *precond,
+                       p2p_random random)
 {
     P2PI_ASSERT(order.rank > 0 && order.rank <= self->sum.rank);
     self->order = order;

@@ -20,7 +20,7 @@ typedef struct {
 #define P2PI_KEY(name, member, type, ...) P2PI_KEY_##type member;
 #include "core/swarm/keys.def"
 #undef P2PI_KEY
-    double straggler_seconds;  /* INFINITY: never; NaN: auto */
+    double straggler_seconds; /* INFINITY: never; NaN: auto */
     bool is_service;          /* the key rounds is never */
     int compresses_by_itself; /* the options of the method already select this compressor */
 } p2pi_description;

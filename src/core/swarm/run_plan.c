@@ -430,7 +430,7 @@ problem_allows_precond(const p2p_problem *problem)
  */
 static const char *
 setting_against_precond(const p2pi_description *v, unsigned facts, const p2p_entry *method,
-                       const p2p_method_options *options)
+                        const p2p_method_options *options)
 {
     const struct {
         bool applies;
@@ -515,7 +515,7 @@ p2pi_plan_constants(const p2pi_description *v, const p2p_problem *problem, unsig
     const bool needs_no_constants = p2pi_plan_trains(facts) && strcmp(v->method.row->name, "acold") == 0;
     const bool can_measure = p2pi_step_is_measurable(&setting, problem, &options.common);
     const bool has_precond = problem_allows_precond(problem) &&
-                            setting_against_precond(v, facts | more_facts, v->method.row, &options.common) == NULL;
+                             setting_against_precond(v, facts | more_facts, v->method.row, &options.common) == NULL;
     const bool is_large = problem->dim > P2PI_SMALL_MOST;
 
     plan.delays_cycles = has_precond && is_large && !prefers_measuring(facts);

@@ -7,8 +7,8 @@
 
 #include "core/engine/engine.h"
 #include "core/problem/problems.h"
-#include "core/swarm/requirements.h"
 #include "core/swarm/description.h"
+#include "core/swarm/requirements.h"
 
 /** The facts of a run. */
 enum {

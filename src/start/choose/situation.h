@@ -17,12 +17,12 @@ enum {
     P2PI_IF_PUSH = 1 << 6,     /* only the columns of W sum to 1 */
     P2PI_IF_CHANNEL = 1 << 7,
     P2PI_IF_ROBUST = 1 << 8,
-    P2PI_IF_SERVER = 1 << 9,   /* only the root of a given star has enough vectors for the robust aggregator */
-    P2PI_IF_LOSSY = 1 << 10,   /* the compressor is given, and is not identity */
-    P2PI_IF_COARSE = 1 << 11,  /* it does not suit acold */
-    P2PI_IF_RANGE = 1 << 12,   /* it needs a range from the method */
-    P2PI_IF_PROFILE = 1 << 13, /* the run must send one vector in each round, for a traffic profile */
-    P2PI_IF_PACED = 1 << 30,   /* the key every is not 0 */
+    P2PI_IF_SERVER = 1 << 9,    /* only the root of a given star has enough vectors for the robust aggregator */
+    P2PI_IF_LOSSY = 1 << 10,    /* the compressor is given, and is not identity */
+    P2PI_IF_COARSE = 1 << 11,   /* it does not suit acold */
+    P2PI_IF_RANGE = 1 << 12,    /* it needs a range from the method */
+    P2PI_IF_PROFILE = 1 << 13,  /* the run must send one vector in each round, for a traffic profile */
+    P2PI_IF_PACED = 1 << 30,    /* the key every is not 0 */
     P2PI_IF_SKIPPING = 1 << 29, /* the key patience is not never */
     P2PI_REQUIREMENTS = ((1 << 14) - 1) | P2PI_IF_PACED | P2PI_IF_SKIPPING,
 

@@ -58,7 +58,7 @@ struct p2p_data {
     size_t *site_rows;                          /* of the schema */
     p2pi_sites sites;                           /* only if the set has all rows of its file */
     const struct p2pi_differences *differences; /* between the sites; borrowed from the node. NULL: not compared */
-    const struct p2pi_column_precond *precond;    /* of all shards, in the arena of one of them; NULL: none */
+    const struct p2pi_column_precond *precond;  /* of all shards, in the arena of one of them; NULL: none */
     p2pi_whole_set *whole;
 };
 

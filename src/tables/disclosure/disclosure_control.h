@@ -38,8 +38,8 @@ typedef struct {
  * @param record NULL: the table has no earlier studies.
  * @return P2P_OK, also with a refusal; the errors of p2pi_study_site_new.
  */
-p2p_status p2pi_disclosure_examine(p2pi_disclosure_risks *out, const p2pi_study_site *site, const p2pi_table_record *record,
-                             p2pi_minimum rows, p2pi_minimum level_rows);
+p2p_status p2pi_disclosure_examine(p2pi_disclosure_risks *out, const p2pi_study_site *site,
+                                   const p2pi_table_record *record, p2pi_minimum rows, p2pi_minimum level_rows);
 void p2pi_disclosure_risks_clear(p2pi_disclosure_risks *self);
 
 typedef struct {

@@ -9,8 +9,8 @@
  * Without this noise, a member that only records the sums can solve them for all rows of a small level.
  */
 #include "core/base/numeric/double_vectors.h"
-#include "tables/disclosure/leverages.h"
 #include "tables/disclosure/disclosure_control.h"
+#include "tables/disclosure/leverages.h"
 #include "tables/statistics/triangular.h"
 
 #include <math.h>

@@ -2,8 +2,8 @@
 #include "core/base/grow.h"
 #include "core/base/text.h"
 #include "tables/data/guesses.h"
-#include "tables/disclosure/leverages.h"
 #include "tables/disclosure/disclosure_control.h"
+#include "tables/disclosure/leverages.h"
 
 #include <math.h>
 #include <p2popt/unstable/table.h>
@@ -374,7 +374,7 @@ run_tests(row_test *self, const p2pi_table_record *record, p2pi_minimum rows)
 
 p2p_status
 p2pi_disclosure_examine(p2pi_disclosure_risks *out, const p2pi_study_site *site, const p2pi_table_record *record,
-                  p2pi_minimum rows, p2pi_minimum level_rows)
+                        p2pi_minimum rows, p2pi_minimum level_rows)
 {
     row_test self = { out, site, level_rows, .leverages.rows = site->file_rows };
     p2p_status st;

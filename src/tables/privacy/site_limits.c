@@ -188,8 +188,8 @@ p2pi_site_limits_admit(const p2pi_site *site)
     if (p2p_swarm_size(site->swarm) == 1)
         return P2P_OK;
     P2P_TRY(p2pi_disclosure_examine(site->findings, site->study, site->record,
-                              (p2pi_minimum){ limits->rows, limits->gives_rows },
-                              (p2pi_minimum){ limits->level_rows, limits->gives_level_rows }));
+                                    (p2pi_minimum){ limits->rows, limits->gives_rows },
+                                    (p2pi_minimum){ limits->level_rows, limits->gives_level_rows }));
     if (refusal->status == P2P_OK)
         return P2P_OK;
     return p2p_fail(refusal->status, "%s", refusal->text);

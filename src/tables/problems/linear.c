@@ -642,7 +642,7 @@ static const p2p_option svm_options[] = { { "gamma", P2P_OPT_REAL, "0.5", "(0", 
         .intercept_curvature = linear_intercept_curvature,                                                           \
         .constants = linear_constants,                                                                               \
         .scaled_constants = linear_scaled_constants,                                                                 \
-        .precond_shape = linear_precond_shape,                                                                         \
+        .precond_shape = linear_precond_shape,                                                                       \
         .add_row = linear_add_row,                                                                                   \
         .accuracy = accuracy_,                                                                                       \
     }

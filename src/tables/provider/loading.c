@@ -69,8 +69,9 @@ use_own_problem(p2pi_tables *self)
 {
     if (!has_precond(self, self->own_problem))
         return p2pi_provider_use(self->provider, self->own_problem);
-    self->precond.whitener = p2pi_arena_array(self->node->arena, p2pi_column_precond_width(&self->precond),
-                                             p2pi_column_precond_width(&self->precond) * sizeof *self->precond.whitener);
+    self->precond.whitener =
+        p2pi_arena_array(self->node->arena, p2pi_column_precond_width(&self->precond),
+                         p2pi_column_precond_width(&self->precond) * sizeof *self->precond.whitener);
     if (self->precond.whitener == NULL)
         return P2P_ENOMEM;
     self->provider->precond = &self->precond;

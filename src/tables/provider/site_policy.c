@@ -25,7 +25,7 @@ p2pi_site_policy_table(p2pi_tables *self, const p2p_node_config *config, p2p_sta
     p2pi_site_limits_apply(&self->site.limits, config->swarm, self->scan, &found);
     if (found.error.status != P2P_OK && self->provider->setup.excuse != NULL) {
         p2pi_site_policy_excuse(self, found.has_rare_level ? P2PI_CAUSE_RARE_LEVEL : P2PI_CAUSE_LIMITS,
-                             self->scan->guesses.culprit);
+                                self->scan->guesses.culprit);
         return p2p_fail(P2P_EINVAL, "%s", found.warning);
     }
     if ((*breach = found.error.status) != P2P_OK) {

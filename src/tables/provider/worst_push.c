@@ -43,7 +43,8 @@ note(push_search *s, p2p_status status)
 static double
 second_length(const push_search *s, const double *g)
 {
-    return s->precond != NULL ? p2pi_column_precond_length(s->precond, view(s->dim, g)) : p2p_vec_norm2(view(s->dim, g));
+    return s->precond != NULL ? p2pi_column_precond_length(s->precond, view(s->dim, g))
+                              : p2p_vec_norm2(view(s->dim, g));
 }
 
 /* ---- the honest sites */

@@ -73,8 +73,9 @@ static p2p_status
 list_findings(const p2p_study *site)
 {
     p2pi_disclosure_risks findings;
-    const p2p_status st = p2pi_disclosure_examine(&findings, site->site, NULL, (p2pi_minimum){ P2PI_SITE_ROWS_MIN, false },
-                                            (p2pi_minimum){ P2PI_LEVEL_ROWS_MIN, false });
+    const p2p_status st =
+        p2pi_disclosure_examine(&findings, site->site, NULL, (p2pi_minimum){ P2PI_SITE_ROWS_MIN, false },
+                                (p2pi_minimum){ P2PI_LEVEL_ROWS_MIN, false });
 
     for (size_t i = 0; i < findings.count && st == P2P_OK; i++) {
         char line[sizeof *findings.lines + 32] = "";

@@ -307,7 +307,7 @@ p2p_monitor_lacks(const p2p_monitor *self, size_t rank)
 {
     const p2p_report *speaker = p2pi_last_reports_speaker(self->final);
     const bool has_error_bound = speaker != NULL && p2p_verdict_has_posts(speaker->verdict) &&
-                            speaker->verdict->proof != P2P_PROOF_TOO_FEW_POSTS;
+                                 speaker->verdict->proof != P2P_PROOF_TOO_FEW_POSTS;
     const bool has_failed = has_error_bound && rank < self->config.nodes &&
                             p2pi_last_reports_of(self->final, rank) == NULL &&
                             !p2p_verdict_covers(speaker->verdict, rank);

@@ -20,7 +20,7 @@ typedef struct {
     const char *origin, *text; /* of the study */
     const char *data;          /* the table of this site */
     size_t sites, rank;
-    const char *const *names;      /* of the sites */
+    const char *const *names;             /* of the sites */
     const p2pi_disclosure_filter *filter; /* borrowed. NULL: a rehearsal with exact sums */
     /** Gets the reason why this site refuses a sum, and its other warnings. It may be NULL. */
     void (*warn)(void *user, const char *line);

@@ -24,10 +24,10 @@ int
 main(void)
 {
     Suite *suites[] = {
-        coding_suite(),           reals_suite(),        compress_draws_suite(), top_selection_suite(),
-        compressor_specs_suite(), compressor_suite(),   collective_suite(),     pipeline_fields_suite(),
-        rotated_suite(),          rtopk_suite(),        shortcuts_suite(),      symbol_kernels_suite(),
-        system_codes_suite(),     message_bits_suite(), layer_table_suite(),    pruning_suite(),
+        coding_suite(),           reals_suite(),        compress_draws_suite(),   top_selection_suite(),
+        compressor_specs_suite(), compressor_suite(),   collective_suite(),       pipeline_fields_suite(),
+        rotated_suite(),          rtopk_suite(),        shortcuts_suite(),        symbol_kernels_suite(),
+        system_codes_suite(),     message_bits_suite(), layer_table_suite(),      pruning_suite(),
         huffman_groups_suite(),   grid_code_suite(),    custom_compressor_suite()
     };
 

@@ -2,8 +2,8 @@
 #include "trial.h"
 
 #include "core/collective/gossip_kernels.h"
-#include "core/engine/engine_state.h"
 #include "core/engine/divergence.h"
+#include "core/engine/engine_state.h"
 
 #include <math.h>
 

@@ -1,7 +1,7 @@
 /* The proof of a robust run: the parser and the figure without a network, and the posts of simulated swarms. */
 #include "core/base/cursor.h"
-#include "core/node/protocol/components.h"
 #include "core/certificate/error_bound.h"
+#include "core/node/protocol/components.h"
 #include "swarms.h"
 
 #include <math.h>
@@ -60,8 +60,8 @@ set_all_stats(double distance)
 static const struct {
     size_t entry;
     double value;
-} invalid[] = { { GRADIENT, NAN },        { FACTOR, INFINITY },
-                { FACTOR, 1e200 },        { P2PI_STATS_WEIGHT, 0 },
+} invalid[] = { { GRADIENT, NAN },         { FACTOR, INFINITY },
+                { FACTOR, 1e200 },         { P2PI_STATS_WEIGHT, 0 },
                 { P2PI_STATS_WEIGHT, -1 }, { P2PI_STATS_LOSS, -1 },
                 { P2PI_STATS_MASS, -1 },   { P2PI_STATS_SLACK, -1 },
                 { P2PI_STATS_BASE, -1 },   { MEAN, -1 } };

@@ -1,6 +1,6 @@
 /* Rounding, encoding and decoding of the preconditioner's triangular factor. */
-#include "core/preconditioner/precond.h"
 #include "core/node/checks/preconditioning/factor_code.h"
+#include "core/preconditioner/precond.h"
 #include "runner.h"
 
 #include <math.h>

@@ -698,7 +698,8 @@ START_TEST(the_waves_of_a_new_root_do_not_renew_the_lease_of_the_old_one)
     run_for(1);
     p2pi_optimality *checks = machine(3)->optimality;
     const p2pi_repair_terms old = checks->repair.terms;
-    const p2pi_check_message repair = { .wave = P2PI_WAVE_REPAIR, .repair = { .root = 2, .since = 5, .lease_until = old.lease_until } };
+    const p2pi_check_message repair = { .wave = P2PI_WAVE_REPAIR,
+                                        .repair = { .root = 2, .since = 5, .lease_until = old.lease_until } };
 
     p2pi_check_take_repair(checks, 0, &repair, NULL);
     while (checks->repair.terms.root == old.root && checks->repair.terms.number == old.number) {

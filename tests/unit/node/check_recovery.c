@@ -1,7 +1,7 @@
 /* Single failures at chosen moments, and the state of the swarm during and after them. */
 #include "core/base/cursor.h"
-#include "core/node/protocol/recovery/edge_events.h"
 #include "core/node/protocol/events/message_handlers.h"
+#include "core/node/protocol/recovery/edge_events.h"
 #include "core/node/protocol/rounds/round_ticks.h"
 #include "swarms.h"
 

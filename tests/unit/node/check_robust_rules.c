@@ -246,7 +246,8 @@ bulletin(void)
 static void
 begin_inputs(void)
 {
-    ck_ok(p2pi_byzantine_agreement_new(&inputs, &node, outbox, (p2pi_bulletin_config){ .longest = 1000, .tag = TAG }));
+    ck_ok(
+        p2pi_byzantine_agreement_new(&inputs, &node, outbox, (p2pi_bulletin_config){ .longest = 1000, .tag = TAG }));
     ck_ok(p2pi_byzantine_agreement_begin(inputs, &(uint8_t){ 0 }, 1));
 }
 

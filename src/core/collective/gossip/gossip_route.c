@@ -1,8 +1,8 @@
 #include "core/collective/gossip/gossip_route.h"
 
 #include "core/base/assertion.h"
-#include "core/collective/encoding.h"
 #include "core/collective/edge_decay.h"
+#include "core/collective/encoding.h"
 #include "core/collective/gossip_kernels.h"
 #include "core/collective/held_duals.h"
 

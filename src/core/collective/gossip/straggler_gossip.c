@@ -6,11 +6,11 @@
 #include "core/collective/gossip/straggler_gossip.h"
 
 #include "core/base/assertion.h"
-#include "core/collective/encoding.h"
-#include "core/collective/restart_cycles.h"
 #include "core/collective/edge_decay.h"
+#include "core/collective/encoding.h"
 #include "core/collective/gossip/gossip_route.h"
 #include "core/collective/held_duals.h"
+#include "core/collective/restart_cycles.h"
 
 #include <math.h>
 #include <string.h>

@@ -25,8 +25,7 @@ typedef struct {
 
 p2p_status p2pi_measured_mu_start(p2pi_measured_mu *self, p2p_context *m);
 /** In `send`, with m->g the gradient at x. mixing: the share of a disagreement that gossip removes in a round. */
-void p2pi_measured_mu_update(p2pi_measured_mu *self, const p2p_context *m, p2p_view x, double damping,
-                             double mixing);
+void p2pi_measured_mu_update(p2pi_measured_mu *self, const p2p_context *m, p2p_view x, double damping, double mixing);
 /** In `receive`: average q with the tag number `tag` of the neighbours. */
 void p2pi_measured_mu_hear(p2pi_measured_mu *self, p2p_context *m, const p2p_collective *c, size_t tag);
 

@@ -15,7 +15,7 @@
 
 /** All members are state of the node. */
 typedef struct {
-    double damping;  /* the least that the node may use, from 0 to 1 */
+    double damping;   /* the least that the node may use, from 0 to 1 */
     double rounds;    /* that this node has watched */
     double limit;     /* of the force */
     double reversals; /* successive moves against the push */

@@ -195,7 +195,8 @@ next_number(p2pi_means *self)
         self->column[rank] = fmax(self->of[2 * rank].number + (double)self->of[2 * rank].done,
                                   self->of[2 * rank + 1].number + (double)self->of[2 * rank + 1].done);
     p2pi_mean_without_extremes(self->column, self->nodes, 0); /* sorts */
-    return (uint32_t)fmax(self->number + 1, max_faulty < self->nodes ? self->column[self->nodes - 1 - max_faulty] : 0);
+    return (uint32_t)fmax(self->number + 1,
+                          max_faulty < self->nodes ? self->column[self->nodes - 1 - max_faulty] : 0);
 }
 
 static p2p_status

@@ -509,7 +509,8 @@ must_wait(p2pi_model_transfer *self, size_t max_faulty)
     const double timeout = fmin(max_faulty > 0 ? v->round_timeout : INFINITY, v->connect_timeout / 2);
     size_t missing = self->first != P2PI_NOBODY && self->received == 0;
 
-    if (self->first != P2PI_NOBODY && (self->received > 2 * max_faulty || self->node->now - self->deferred_at > timeout))
+    if (self->first != P2PI_NOBODY &&
+        (self->received > 2 * max_faulty || self->node->now - self->deferred_at > timeout))
         return false;
     for (size_t i = 0; i < self->node->near.degree; i++)
         missing += (size_t)is_expected(self, i, max_faulty);

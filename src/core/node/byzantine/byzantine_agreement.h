@@ -27,8 +27,8 @@
 typedef struct p2pi_byzantine_agreement p2pi_byzantine_agreement;
 
 /** The function sets `indices` and `forwards` of the config. Errors of p2pi_bulletin_new. */
-p2p_status p2pi_byzantine_agreement_new(p2pi_byzantine_agreement **out, const p2pi_node_state *node, p2pi_outbox *outbox,
-                                  p2pi_bulletin_config config);
+p2p_status p2pi_byzantine_agreement_new(p2pi_byzantine_agreement **out, const p2pi_node_state *node,
+                                        p2pi_outbox *outbox, p2pi_bulletin_config config);
 void p2pi_byzantine_agreement_destroy(p2pi_byzantine_agreement **self);
 
 /** The rules for an agreement after the rounds. Several agreements may share them. */

@@ -2,10 +2,10 @@
 
 #include "core/base/assertion.h"
 #include "core/base/cursor.h"
-#include "core/collective/gossip_kernels.h"
-#include "core/node/byzantine/byzantine_agreement.h"
 #include "core/certificate/constant_loss.h"
 #include "core/certificate/error_bound.h"
+#include "core/collective/gossip_kernels.h"
+#include "core/node/byzantine/byzantine_agreement.h"
 #include "core/wire/stats_input.h"
 
 #include <math.h>

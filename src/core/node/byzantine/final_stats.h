@@ -17,8 +17,8 @@
 #ifndef P2PI_FINAL_STATS_H
 #define P2PI_FINAL_STATS_H
 
-#include "core/node/common/outbox.h"
 #include "core/certificate/local_stats.h"
+#include "core/node/common/outbox.h"
 
 /* Requests to stop a robust run count as one if they arrive within these seconds. Tuned. */
 enum { P2PI_ROBUST_STOP_SECONDS = 1 };
@@ -33,7 +33,7 @@ typedef struct {
 } p2pi_final_stats_setup;
 
 typedef struct {
-    double error_bound;          /* NaN: more than f posts are missing */
+    double error_bound;     /* NaN: more than f posts are missing */
     const bool *is_covered; /* by rank */
     bool is_met;            /* the figure meets its limit */
 } p2pi_proved;

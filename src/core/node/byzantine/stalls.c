@@ -10,8 +10,8 @@ enum { SLOWDOWN = 10 }; /* factor by which a site or a line may be slower than t
 enum { QUEUE_MAX = 3 }; /* a longer queue of waiting nodes does not raise the debt faster */
 
 /* All times are in timeouts. */
-static const double drop_penalty = 1.5;        /* that a drop adds */
-static const double max_penalty = 4;           /* that leads to a quarantine */
+static const double drop_penalty = 1.5;     /* that a drop adds */
+static const double max_penalty = 4;        /* that leads to a quarantine */
 static const double longest_tick = 0.25;    /* time that one tick can add to a lag */
 static const double queued_free_lag = 0.75; /* lag without debt, if nodes of a complete graph wait for this node */
 static const double catch_up_lag = 0.5;     /* wait for a neighbour that is catching up, in one attempt */
@@ -22,7 +22,7 @@ static const double repaid = 0.02;          /* debt that expires in one timeout 
 typedef struct {
     double lag, lagged_at;          /* timeouts in this hop; time of the last tick that counted */
     double work;                    /* seconds, as the neighbour has reported */
-    double penalty;                    /* in timeouts */
+    double penalty;                 /* in timeouts */
     double transfer, last_transfer; /* seconds in which its pieces have arrived, in this hop and in the one before */
     int excused;                    /* in this hop, it has reported that it waits for another node */
     int catches_up;                 /* in this hop, it has reported progress in the rounds that it has missed */

@@ -22,12 +22,12 @@
 #define P2PI_CHECK_STATE_H
 
 #include "core/base/assertion.h"
-#include "core/preconditioner/game_cycle.h"
-#include "core/preconditioner/game_ray.h"
-#include "core/preconditioner/newton_step.h"
 #include "core/node/checks/kinds/check_kind.h"
 #include "core/node/checks/stopping/check_schedule.h"
 #include "core/node/checks/stopping/slope_test.h"
+#include "core/preconditioner/game_cycle.h"
+#include "core/preconditioner/game_ray.h"
+#include "core/preconditioner/newton_step.h"
 #include "core/problem/spans.h"
 
 /** Bits of the duties towards a neighbour. */
@@ -96,9 +96,9 @@ struct p2pi_optimality {
         double *factor;
         uint64_t made;          /* of that check */
     } replaced;                 /* at the root: the metric in which a check has found a stationary point */
-    size_t precond_capacity;     /* bytes of its memory */
+    size_t precond_capacity;    /* bytes of its memory */
     p2pi_sketch_sums *sketches; /* NULL before the first order */
-    p2pi_flat_directions *flat;      /* NULL before the first epoch that may stretch */
+    p2pi_flat_directions *flat; /* NULL before the first epoch that may stretch */
     bool is_sketching;          /* they belong to the present point */
     p2pi_game_cycle *game;      /* NULL, except for a game with epochs */
     struct {                    /* a newer metric that takes effect when its hop is closed */
@@ -131,11 +131,11 @@ struct p2pi_optimality {
         size_t *rows;            /* of a minibatch; NULL: the program draws them */
         p2pi_slope_test *slopes; /* NULL: the check does not test them */
     } program;
-    uint8_t *pending;  /* by neighbour */
+    uint8_t *pending; /* by neighbour */
     uint8_t *missing; /* a bit for each site that the result lacks. The last check collects them in its sums */
     p2pi_check_data_digest data_digest;
     p2pi_check_data_digest data_digests[P2PI_DATA_DIGESTS]; /* of this site for the last checks, the newest first */
-    uint64_t outdated;                          /* as in p2pi_check_message */
+    uint64_t outdated;                                      /* as in p2pi_check_message */
     double met_for; /* graph.changed_at at the last check, if it has met the tolerance without some nodes; else NaN */
     double origin;  /* hops before the members or the data have changed. The times of the history count from there */
     bool meets_tolerance;   /* at the root of a service: the last check has met the tolerance */

@@ -154,7 +154,7 @@ typedef struct {
     p2pi_findings found;
     const uint8_t *missing; /* with the first two ends: a bit for each site that the check lacks; else NULL */
     uint64_t check;         /* differs for each check; 0: the last one has given no figure */
-    bool has_ray;           /* with P2P_END_ROUNDS: the game seems to have no solution (core/preconditioner/game_ray.h) */
+    bool has_ray; /* with P2P_END_ROUNDS: the game seems to have no solution (core/preconditioner/game_ray.h) */
 } p2pi_verdict;
 
 /** self may be NULL. */

@@ -232,7 +232,8 @@ resumes(const p2pi_node_state *node, size_t i)
 {
     const p2pi_node_edge *edge = &node->edges[i];
 
-    return node->skips_stragglers && edge->attempt == 0 && (node->phase == P2PI_AGREEING || edge->state == P2PI_AWAITED);
+    return node->skips_stragglers && edge->attempt == 0 &&
+           (node->phase == P2PI_AGREEING || edge->state == P2PI_AWAITED);
 }
 
 /* Returns true if the edge is restored in this round. A state of another round would give it wrong references. */

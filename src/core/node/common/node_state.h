@@ -57,15 +57,15 @@ enum { P2PI_ENDS = 1, P2PI_LEAVES };
 /** The edge to a neighbour. */
 typedef struct {
     p2pi_edge_state state;
-    uint32_t restore;       /* round in which the edge will be restored; P2PI_NEVER: none */
-    uint32_t restored;      /* number of times that it was restored */
-    uint16_t attempt;       /* number of the attempt to restore it, counted by the end with the lower rank */
-    unsigned char leaving;  /* meaning of its bye; 0: none. The neighbour takes part while its vectors last */
-    unsigned char was_up;   /* since both ends have started */
-    unsigned char finished; /* its bye was final. 0: it may return to this run */
+    uint32_t restore;               /* round in which the edge will be restored; P2PI_NEVER: none */
+    uint32_t restored;              /* number of times that it was restored */
+    uint16_t attempt;               /* number of the attempt to restore it, counted by the end with the lower rank */
+    unsigned char leaving;          /* meaning of its bye; 0: none. The neighbour takes part while its vectors last */
+    unsigned char was_up;           /* since both ends have started */
+    unsigned char finished;         /* its bye was final. 0: it may return to this run */
     unsigned char is_self_isolated; /* according to its last edge message (protocol/recovery/self_isolation.h) */
-    bool lacks_model;       /* the neighbour, according to its last edge message */
-    char why[P2PI_WHY];     /* reason why the edge is down */
+    bool lacks_model;               /* the neighbour, according to its last edge message */
+    char why[P2PI_WHY];             /* reason why the edge is down */
 } p2pi_node_edge;
 
 /** The handshake with a neighbour. */
@@ -115,8 +115,8 @@ typedef struct {
     uint32_t rank, session;
     size_t dim;
     p2p_dtype type;
-    size_t tolerated; /* number of Byzantine neighbours that the aggregator tolerates */
-    int skips_stragglers;      /* a round may continue without late neighbours (swarm key patience) */
+    size_t tolerated;     /* number of Byzantine neighbours that the aggregator tolerates */
+    int skips_stragglers; /* a round may continue without late neighbours (swarm key patience) */
     uint64_t fingerprint;
     p2pi_arena *arena;
     p2pi_link *link;

@@ -34,10 +34,10 @@ typedef struct {
 struct p2pi_members {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
-    size_t live;      /* neighbours that take part */
-    bool is_self_isolated;    /* this node restores no edge (protocol/recovery/self_isolation.h) */
-    double paused_at; /* NaN: the node does not pause */
-    double pause;     /* its length in seconds */
+    size_t live;           /* neighbours that take part */
+    bool is_self_isolated; /* this node restores no edge (protocol/recovery/self_isolation.h) */
+    double paused_at;      /* NaN: the node does not pause */
+    double pause;          /* its length in seconds */
     p2pi_node_edge *edges;
     member of[];
 };

@@ -124,7 +124,8 @@ static void
 log_stop(const p2pi_node_state *node, uint32_t rank)
 {
     p2pi_node_log(node, P2P_LOG_NOTICE, "node %u has asked the swarm to stop%s", rank,
-                  p2pi_max_faulty(node) > 0 ? "; with a robust aggregator, each node must be stopped separately" : "");
+                  p2pi_max_faulty(node) > 0 ? "; with a robust aggregator, each node must be stopped separately"
+                                            : "");
 }
 
 static void

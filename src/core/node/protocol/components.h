@@ -49,8 +49,8 @@
 #include "core/node/byzantine/plateau.h"
 #include "core/node/byzantine/shortage.h"
 #include "core/node/byzantine/stalls.h"
-#include "core/node/checks/stopping/drift.h"
 #include "core/node/checks/optimality.h"
+#include "core/node/checks/stopping/drift.h"
 #include "core/node/common/inbox.h"
 #include "core/node/common/quorum.h"
 #include "core/node/membership/card_exchange.h"
@@ -69,8 +69,8 @@
 #include "core/node/provider/robust_precond.h"
 #include "core/node/state/checkpoints.h"
 #include "core/node/state/health_record.h"
-#include "core/node/state/straggler.h"
 #include "core/node/state/state_file.h"
+#include "core/node/state/straggler.h"
 #include "core/node/state/wait_clock.h"
 #include "core/node/state/work_clock.h"
 #include "core/search/estimator.h"
@@ -167,12 +167,12 @@ struct p2pi_machine {
     p2pi_checkpoints *exports; /* NULL until the program saves the state */
     p2pi_wait_clock *wait_clock;
     p2pi_straggler *straggler;
-    p2pi_optimality *optimality;   /* NULL: the run has no checks */
-    p2pi_optimality *last_check;   /* NULL: each node keeps its own model */
-    p2pi_plateau *plateau;         /* NULL unless a robust run ends on a plateau */
-    p2pi_final_stats *final_stats; /* NULL unless a robust run can prove something */
-    p2pi_drift *drift;             /* NULL unless the run may end on its way without a check */
-    p2pi_robust_precond *robust_precond;     /* NULL until a robust run looks for them */
+    p2pi_optimality *optimality;         /* NULL: the run has no checks */
+    p2pi_optimality *last_check;         /* NULL: each node keeps its own model */
+    p2pi_plateau *plateau;               /* NULL unless a robust run ends on a plateau */
+    p2pi_final_stats *final_stats;       /* NULL unless a robust run can prove something */
+    p2pi_drift *drift;                   /* NULL unless the run may end on its way without a check */
+    p2pi_robust_precond *robust_precond; /* NULL until a robust run looks for them */
     p2pi_common_state *common_state;
     p2pi_model_sync *model_sync; /* NULL unless every node is a root with a robust aggregator */
     p2pi_means *means;           /* NULL until the first mean */
@@ -203,7 +203,7 @@ struct p2pi_machine {
         uint32_t blamed_in; /* the round since which the reports blame it */
     } waits;
     struct {                     /* estimation.c */
-        int has_done_dry_run;        /* trial engines have set `wanted` */
+        int has_done_dry_run;    /* trial engines have set `wanted` */
         int has_begun;           /* the estimate has begun, or is not needed */
         unsigned wanted;         /* the constants that need an estimate */
         p2pi_estimator *running; /* NULL unless it waits for gradients of the program */
@@ -234,11 +234,11 @@ struct p2pi_machine {
         uint32_t draw;      /* names the minibatch of that gradient */
         int needs_root;     /* the node is a worker, and has once lost its root */
     } run;
-    struct {                   /* pacing.c */
-        uint32_t repair_began_in;    /* round in which the open call of a check has begun */
-        double slow_since;     /* time since which that call slows the rounds down */
-        double round_ended_at; /* time of the last round */
-        double usual_round;    /* seconds; 0: unknown */
+    struct {                      /* pacing.c */
+        uint32_t repair_began_in; /* round in which the open call of a check has begun */
+        double slow_since;        /* time since which that call slows the rounds down */
+        double round_ended_at;    /* time of the last round */
+        double usual_round;       /* seconds; 0: unknown */
     } pace;
     struct {             /* linger.c */
         uint32_t sent;   /* beats after the bye */

@@ -164,12 +164,12 @@ p2p_status p2pi_machine_save(p2pi_machine *self, const char *path, int untouched
 
 typedef struct {
     uint32_t rank;
-    uint32_t round;    /* number of complete rounds */
-    int started;       /* the rounds have begun */
-    int skips_stragglers;       /* a hop may close at a deadline, so the driver must pass all packets that have arrived */
-    int is_byzantine;  /* the node is Byzantine */
-    int awaits_filter; /* the node may wait for its filter. No packet announces the end of that wait */
-    int has_ended;     /* the node has no more work. It may know its end earlier */
+    uint32_t round;       /* number of complete rounds */
+    int started;          /* the rounds have begun */
+    int skips_stragglers; /* a hop may close at a deadline, so the driver must pass all packets that have arrived */
+    int is_byzantine;     /* the node is Byzantine */
+    int awaits_filter;    /* the node may wait for its filter. No packet announces the end of that wait */
+    int has_ended;        /* the node has no more work. It may know its end earlier */
     bool is_between_sessions; /* of a service */
     p2p_end end;
     p2p_status status;   /* of a failure, or P2P_OK */

@@ -23,10 +23,10 @@ struct p2pi_moment_agreement {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     p2pi_byzantine_agreement *inputs; /* NULL: the rounds have begun */
-    p2pi_column_precond *precond; /* NULL: the agreement has not begun */
-    double *moments;            /* of this site */
-    const double *weights;      /* of the sites in the metric */
-    uint8_t *message;           /* with the whitener */
+    p2pi_column_precond *precond;     /* NULL: the agreement has not begun */
+    double *moments;                  /* of this site */
+    const double *weights;            /* of the sites in the metric */
+    uint8_t *message;                 /* with the whitener */
     bool is_done;
     precond_peer of[];
 };

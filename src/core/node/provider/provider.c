@@ -93,7 +93,7 @@ p2pi_provider_report(p2pi_provider *self)
         return;
     if (obstacle == NULL)
         obstacle = self->precond_obstacle != NULL ? self->precond_obstacle
-                                                 : "this run cannot use the Hessians of a user-defined problem";
+                                                  : "this run cannot use the Hessians of a user-defined problem";
     p2pi_node_log(node, level,
                   "cgc falls back to the weaker clipping by a single norm, because %s: an attacker can move the "
                   "model far in flat directions",

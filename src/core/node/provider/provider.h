@@ -64,11 +64,11 @@ struct p2pi_provider {
     p2pi_data_marks marks;      /* of the data, for the fingerprint that neighbours compare */
     size_t longest;             /* bytes of a COLUMNS packet; 0: there are none */
     p2pi_site_weights weights;
-    p2pi_moment_agreement *agreement;        /* NULL unless the nodes may agree on a metric */
-    bool wants_variables;                    /* robust_precond.h */
+    p2pi_moment_agreement *agreement;          /* NULL unless the nodes may agree on a metric */
+    bool wants_variables;                      /* robust_precond.h */
     const struct p2pi_column_precond *precond; /* for the aggregator; NULL: none */
-    const char *precond_obstacle;             /* the reason why the problem has none; NULL: it is that of a program */
-    p2pi_cause cause;                        /* of an error whose message must stay at the site */
+    const char *precond_obstacle; /* the reason why the problem has none; NULL: it is that of a program */
+    p2pi_cause cause;             /* of an error whose message must stay at the site */
 };
 
 /** The caller frees *out after an error too. */

@@ -15,7 +15,7 @@ struct p2pi_robust_precond {
     p2p_vec start, g; /* x_0, which becomes z_0; scratch for a gradient */
     double *hessian;
     p2pi_start_hessian *measurement; /* NULL: the Hessian is private */
-    p2pi_column_precond agreed;       /* has the whitener W on which the nodes agree */
+    p2pi_column_precond agreed;      /* has the whitener W on which the nodes agree */
     p2pi_precond precond;
     p2pi_coordinates *coordinates;
     p2p_problem *in_z; /* the problem in the new variables, for the estimator */
@@ -201,7 +201,8 @@ p2pi_robust_precond_run(p2pi_robust_precond *self)
 
     if (self->phase == ESTIMATING)
         return p2pi_estimator_run(self->estimator);
-    for (p2p_view x = p2pi_robust_precond_point(self, &draw); x.data != NULL; x = p2pi_robust_precond_point(self, &draw)) {
+    for (p2p_view x = p2pi_robust_precond_point(self, &draw); x.data != NULL;
+         x = p2pi_robust_precond_point(self, &draw)) {
         P2P_TRY(p2pi_problem_unchecked_grad(self->setup.problem, x, NULL, 0, self->g));
         p2pi_start_hessian_use(self->measurement, p2p_view_of(self->g));
     }

@@ -12,9 +12,9 @@
 #define P2PI_ROBUST_PRECOND_H
 
 #include "core/attack/byzantine.h"
-#include "core/preconditioner/precond.h"
 #include "core/node/provider/moment_agreement.h"
 #include "core/node/provider/weights.h"
+#include "core/preconditioner/precond.h"
 
 typedef struct p2pi_robust_precond p2pi_robust_precond;
 

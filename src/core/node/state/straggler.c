@@ -2,7 +2,7 @@
 
 #include <math.h>
 
-enum { MEMORY = 16 };                      /* exchanges in the running mean. Tuned */
+enum { MEMORY = 16 };                   /* exchanges in the running mean. Tuned */
 static const double MIN_TIMEOUT = 1e-6; /* seconds. p2pi_straggler_deadline has the reason */
 /* In usual exchanges: the patience auto, and the most that one exchange counts. */
 static const double AUTO_TIMEOUT = 0.5, LONGEST_EXCHANGE = 2;

@@ -5,8 +5,8 @@
 #ifndef P2PI_CHECK_KIND_H
 #define P2PI_CHECK_KIND_H
 
-#include "core/node/checks/waves/check_message.h"
 #include "core/node/checks/optimality.h"
+#include "core/node/checks/waves/check_message.h"
 
 typedef struct {
     p2p_view x;      /* the iterate */

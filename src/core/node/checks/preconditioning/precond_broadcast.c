@@ -129,5 +129,6 @@ p2pi_check_take_precond(p2pi_optimality *self, p2pi_node_message *message, const
 const p2pi_precond *
 p2pi_optimality_precond(const p2pi_optimality *self)
 {
-    return self != NULL && (self->flags & P2PI_CHECKS_CYCLES) && self->precond.head->cycle != 0 ? &self->precond : NULL;
+    return self != NULL && (self->flags & P2PI_CHECKS_CYCLES) && self->precond.head->cycle != 0 ? &self->precond
+                                                                                                : NULL;
 }

@@ -6,8 +6,8 @@
  * probably begin an epoch. A node takes their memory at the first order. The verdict does not depend on them, so a sum that
  * lacks a sketch only leaves the next metric with the last one.
  */
-#include "core/preconditioner/sketch_prox.h"
 #include "core/node/checks/check_state.h"
+#include "core/preconditioner/sketch_prox.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -76,7 +76,8 @@ begin_flat(p2pi_optimality *self)
         return P2P_OK;
     if (self->flat == NULL && (self->flat = p2pi_flat_directions_new(self->problem, self->node->arena)) == NULL)
         return P2P_ENOMEM;
-    if (p2pi_flat_directions_begin(self->flat, &self->precond, p2p_view_of(self->point), p2p_view_of(self->former_point)))
+    if (p2pi_flat_directions_begin(self->flat, &self->precond, p2p_view_of(self->point),
+                                   p2p_view_of(self->former_point)))
         p2pi_probes_add_flat(self->sums.probes, self->flat);
     return P2P_OK;
 }

@@ -10,9 +10,9 @@
  * cheap residual comes first, and the checks measure only after it has met the tolerance.
  */
 #include "core/base/fail.h"
-#include "core/preconditioner/backtracking.h"
 #include "core/node/checks/check_state.h"
 #include "core/node/checks/preconditioning/factor_code.h"
+#include "core/preconditioner/backtracking.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -11,7 +11,7 @@
 #include <math.h>
 
 typedef struct {
-    double measure_value;               /* to which the tolerance applies; NaN: none */
+    double measure_value;        /* to which the tolerance applies; NaN: none */
     double goal;                 /* the largest figure that ends the run; NaN: none does */
     p2pi_findings found;         /* for reports. They may show a figure that does not count */
     p2pi_newton_result estimate; /* if the check has measured the curvature */

@@ -51,12 +51,12 @@ enum { P2PI_IS_OPEN = 1, P2PI_TO_PARENT = 2, P2PI_WANTS_PRECOND = 4, P2PI_WANTS_
 
 /** The fields of a call that describe its root (tree_repair.c). */
 typedef struct {
-    uint32_t root;     /* its rank */
-    uint32_t since;    /* round since which it has been present */
-    uint32_t lease_until;    /* round by which it promises its next sign; 0: there is no promise */
-    uint32_t distance; /* from the root to the sender */
-    uint64_t number;   /* grows with each call; 0: the checks use the common tree */
-    uint64_t precond;   /* `made` of its metric */
+    uint32_t root;        /* its rank */
+    uint32_t since;       /* round since which it has been present */
+    uint32_t lease_until; /* round by which it promises its next sign; 0: there is no promise */
+    uint32_t distance;    /* from the root to the sender */
+    uint64_t number;      /* grows with each call; 0: the checks use the common tree */
+    uint64_t precond;     /* `made` of its metric */
 } p2pi_repair_terms;
 
 /** Flags of a result: the bound meets the tolerance auto, or else the checks give up, perhaps because of a ray. */

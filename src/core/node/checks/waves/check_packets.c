@@ -369,8 +369,8 @@ is_in_range(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi
         return false;
     if (has_vector(self, m) && !has_valid_sums(self, m, packet))
         return false;
-    return !(f->measure_value < 0) && f->measure <= P2P_MEASURE_GRADIENT && f->block < p2pi_residual_blocks(self->problem) &&
-           f->unsolved <= self->node->dim;
+    return !(f->measure_value < 0) && f->measure <= P2P_MEASURE_GRADIENT &&
+           f->block < p2pi_residual_blocks(self->problem) && f->unsolved <= self->node->dim;
 }
 
 static void

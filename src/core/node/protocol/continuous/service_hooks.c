@@ -1,9 +1,9 @@
 #include "core/node/protocol/continuous/service_hooks.h"
 
+#include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/monitoring/recording.h"
 #include "core/node/protocol/recovery/edge_events.h"
 #include "core/node/protocol/shutdown/shutdown.h"
-#include "core/node/protocol/monitoring/recording.h"
-#include "core/node/protocol/continuous/service.h"
 #include "core/swarm/round_limit.h"
 
 /* Rounds that a session of a service leaves unused. */

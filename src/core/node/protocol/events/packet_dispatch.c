@@ -4,10 +4,10 @@
  * and the phase, in this order, and then calls the handler of the kind (message_handlers.h). It also receives the other
  * events of the link: connections to neighbours come up or fail. PROTOCOL.md: "The kinds of messages".
  */
+#include "core/node/protocol/events/message_handlers.h"
+#include "core/node/protocol/recovery/dual_retention.h"
 #include "core/node/protocol/recovery/edge_events.h"
 #include "core/node/protocol/shutdown/shutdown.h"
-#include "core/node/protocol/recovery/dual_retention.h"
-#include "core/node/protocol/events/message_handlers.h"
 #include "core/node/protocol/startup/startup.h"
 #include "core/wire/bundle.h"
 #include "core/wire/short_header.h"
@@ -261,7 +261,7 @@ note_refusal(p2pi_machine *self, size_t i)
     else if (node->now - self->clock.started > node->values->max_round_timeout &&
              !p2pi_link_state_is_new(self->link_state, node->near.peers[i]))
         p2pi_startup_refused(self, i, 0,
-                              "it has no peer record with this node's key; a removed node needs a new ticket");
+                             "it has no peer record with this node's key; a removed node needs a new ticket");
 }
 
 /* The strike fails the edge only if it takes part, so the line is logged here. */
@@ -321,7 +321,8 @@ changed(void *user, size_t i, p2pi_link_event event)
         p2pi_members_explain_failure(
             self->members, i, "its endpoint accepts connections, but they close before the handshake is complete");
     else if (event == P2PI_LINK_REMOVED) {
-        p2pi_edge_events_apply(self, i, p2pi_because(P2PI_CLOSED, "its key was removed from the swarm configuration"));
+        p2pi_edge_events_apply(self, i,
+                               p2pi_because(P2PI_CLOSED, "its key was removed from the swarm configuration"));
         p2pi_dual_retention_end(self, i);
     } else
         replace(self, i);

@@ -5,16 +5,16 @@
  */
 #include "core/base/fail.h"
 #include "core/node/membership/fingerprint.h"
-#include "core/node/protocol/recovery/edge_events.h"
-#include "core/node/protocol/shutdown/shutdown.h"
-#include "core/node/protocol/shutdown/linger.h"
-#include "core/node/protocol/rounds/pacing.h"
-#include "core/node/protocol/monitoring/recording.h"
-#include "core/node/protocol/events/app_requests.h"
-#include "core/node/protocol/rounds/round_ticks.h"
 #include "core/node/protocol/continuous/service.h"
-#include "core/node/protocol/startup/startup.h"
+#include "core/node/protocol/events/app_requests.h"
+#include "core/node/protocol/monitoring/recording.h"
 #include "core/node/protocol/monitoring/wait_log.h"
+#include "core/node/protocol/recovery/edge_events.h"
+#include "core/node/protocol/rounds/pacing.h"
+#include "core/node/protocol/rounds/round_ticks.h"
+#include "core/node/protocol/shutdown/linger.h"
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/node/protocol/startup/startup.h"
 
 #include <math.h>
 

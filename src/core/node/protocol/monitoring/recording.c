@@ -3,10 +3,10 @@
 #include "core/base/clock.h"
 #include "core/base/fail.h"
 #include "core/base/text.h"
+#include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/events/app_requests.h"
 #include "core/node/protocol/monitoring/bottleneck.h"
 #include "core/node/protocol/shutdown/node_verdict.h"
-#include "core/node/protocol/events/app_requests.h"
-#include "core/node/protocol/continuous/service.h"
 
 #include <math.h>
 #include <p2popt/unstable/method_details.h>

@@ -3,8 +3,8 @@
 #include "core/base/fail.h"
 #include "core/base/text.h"
 #include "core/node/protocol/monitoring/bottleneck.h"
-#include "core/node/protocol/shutdown/shutdown.h"
 #include "core/node/protocol/monitoring/recording.h"
+#include "core/node/protocol/shutdown/shutdown.h"
 
 #include <math.h>
 #include <p2popt/unstable/node_details.h>

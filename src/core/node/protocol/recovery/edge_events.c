@@ -1,8 +1,8 @@
 #include "core/node/protocol/recovery/edge_events.h"
 
-#include "core/node/protocol/shutdown/shutdown.h"
-#include "core/node/protocol/recovery/dual_retention.h"
 #include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/recovery/dual_retention.h"
+#include "core/node/protocol/shutdown/shutdown.h"
 
 #include <stdio.h>
 
@@ -222,7 +222,7 @@ p2pi_edge_events_alone(p2pi_machine *self)
         return false;
     p2pi_edge_events_release(self);
     p2pi_shutdown_ok(self, p2pi_members_pause(self->members, p2pi_dual_retention_seconds(self), ignored,
-                                            p2pi_outbox_totals(self->outbox).sequence > 0));
+                                              p2pi_outbox_totals(self->outbox).sequence > 0));
     return true;
 }
 

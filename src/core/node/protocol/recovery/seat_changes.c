@@ -1,8 +1,8 @@
 #include "core/node/protocol/recovery/seat_changes.h"
 
+#include "core/node/protocol/recovery/dual_retention.h"
 #include "core/node/protocol/recovery/edge_events.h"
 #include "core/node/protocol/shutdown/shutdown.h"
-#include "core/node/protocol/recovery/dual_retention.h"
 
 /* The next member of the seat inherits nothing: no session, no dual vector, no final bye and no quarantine. */
 static void
@@ -11,7 +11,8 @@ clear_edge(p2pi_machine *self, size_t i)
     const bool is_empty = p2pi_is_empty(&self->node, self->node.near.peers[i]);
 
     p2pi_members_greeted(self->members, i, true);
-    p2pi_edge_events_apply(self, i, p2pi_because(P2PI_CLOSED, is_empty ? "its seat is empty" : "it has not joined yet"));
+    p2pi_edge_events_apply(self, i,
+                           p2pi_because(P2PI_CLOSED, is_empty ? "its seat is empty" : "it has not joined yet"));
     p2pi_dual_retention_end(self, i);
     p2pi_members_set(self->members, i, P2PI_ABSENT);
     p2pi_handshake_forget(self->handshake, i);

@@ -1,8 +1,8 @@
 #include "core/node/protocol/recovery/self_isolation.h"
 
 #include "core/node/protocol/recovery/edge_events.h"
-#include "core/node/protocol/shutdown/shutdown.h"
 #include "core/node/protocol/recovery/rejoin.h"
+#include "core/node/protocol/shutdown/shutdown.h"
 
 #include <stdio.h>
 
@@ -93,7 +93,8 @@ self_isolate(p2pi_machine *self, size_t missing)
              node->near.peers[missing]);
     p2pi_node_log(node, P2P_LOG_WARNING, "%s, because the method needs all links", why);
     self->self_isolation.missing = missing;
-    self->self_isolation.doublings += self->self_isolation.was_alone && self->self_isolation.doublings < DOUBLINGS_MAX;
+    self->self_isolation.doublings +=
+        self->self_isolation.was_alone && self->self_isolation.doublings < DOUBLINGS_MAX;
     for (size_t i = 0; i < node->near.degree; i++)
         if (lacks(self, i))
             p2pi_handshake_probe(self->handshake, i);
@@ -179,9 +180,9 @@ p2pi_self_isolation_tick(p2pi_machine *self)
 
     if (has_missed_the_end(self)) {
         p2pi_shutdown_ok(self, p2p_fail(P2P_ETIMEDOUT,
-                                      "node %u: the swarm ended without this node, which sat out from round %u "
-                                      "because its link to node %u is broken",
-                                      node->rank, node->round, node->near.peers[self->self_isolation.missing]));
+                                        "node %u: the swarm ended without this node, which sat out from round %u "
+                                        "because its link to node %u is broken",
+                                        node->rank, node->round, node->near.peers[self->self_isolation.missing]));
         return;
     }
     for (size_t i = 0; i < node->near.degree; i++)

@@ -49,5 +49,6 @@ p2pi_suspension_holds(const p2pi_machine *self)
             return false;
         gone_for_good += node->edges[i].finished;
     }
-    return node->graph.reached + gone_for_good < p2pi_seats_members(node->swarm) && p2pi_site_coverage_is_at_risk(self);
+    return node->graph.reached + gone_for_good < p2pi_seats_members(node->swarm) &&
+           p2pi_site_coverage_is_at_risk(self);
 }

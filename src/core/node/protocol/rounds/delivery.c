@@ -1,10 +1,10 @@
 #include "core/node/protocol/rounds/delivery.h"
 
 #include "core/base/assertion.h"
+#include "core/node/protocol/monitoring/recording.h"
 #include "core/node/protocol/recovery/edge_events.h"
 #include "core/node/protocol/shutdown/final_average.h"
 #include "core/node/protocol/shutdown/shutdown.h"
-#include "core/node/protocol/monitoring/recording.h"
 
 static p2p_status
 pass_to_engine(p2pi_machine *self, size_t i, const p2pi_queued *vector)

@@ -1,8 +1,8 @@
 #include "core/node/protocol/rounds/round_ticks.h"
 
+#include "core/node/protocol/events/app_requests.h"
 #include "core/node/protocol/monitoring/bottleneck.h"
 #include "core/node/protocol/recovery/edge_events.h"
-#include "core/node/protocol/events/app_requests.h"
 #include "core/node/protocol/recovery/self_isolation.h"
 #include "core/transport/endpoint.h"
 
@@ -119,7 +119,8 @@ judge_lag(p2pi_machine *self, size_t i)
 {
     if (p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
         return P2PI_LOST;
-    if (p2pi_members_live(self->members) <= p2pi_max_faulty(&self->node) && p2pi_round_skip_is_awaited(self->round_skip))
+    if (p2pi_members_live(self->members) <= p2pi_max_faulty(&self->node) &&
+        p2pi_round_skip_is_awaited(self->round_skip))
         return p2pi_because(P2PI_LOST, "more neighbours are waiting for this node");
     return p2pi_stalls_lags(self->stalls, i);
 }

@@ -1,23 +1,23 @@
 #include "core/node/protocol/rounds/rounds.h"
 
 #include "core/base/assertion.h"
-#include "core/node/protocol/recovery/edge_events.h"
-#include "core/node/protocol/shutdown/final_average.h"
-#include "core/node/protocol/rounds/delivery.h"
 #include "core/node/protocol/continuous/service_hooks.h"
-#include "core/node/protocol/shutdown/shutdown.h"
-#include "core/node/protocol/startup/estimation.h"
-#include "core/node/protocol/recovery/dual_retention.h"
-#include "core/node/protocol/shutdown/site_coverage.h"
-#include "core/node/protocol/shutdown/node_verdict.h"
-#include "core/node/protocol/rounds/pacing.h"
-#include "core/node/protocol/shutdown/certification.h"
-#include "core/node/protocol/monitoring/recording.h"
 #include "core/node/protocol/events/app_requests.h"
+#include "core/node/protocol/monitoring/recording.h"
+#include "core/node/protocol/recovery/dual_retention.h"
+#include "core/node/protocol/recovery/edge_events.h"
 #include "core/node/protocol/recovery/rejoin.h"
 #include "core/node/protocol/recovery/self_isolation.h"
-#include "core/node/protocol/startup/initial_model.h"
 #include "core/node/protocol/recovery/suspension.h"
+#include "core/node/protocol/rounds/delivery.h"
+#include "core/node/protocol/rounds/pacing.h"
+#include "core/node/protocol/shutdown/certification.h"
+#include "core/node/protocol/shutdown/final_average.h"
+#include "core/node/protocol/shutdown/node_verdict.h"
+#include "core/node/protocol/shutdown/shutdown.h"
+#include "core/node/protocol/shutdown/site_coverage.h"
+#include "core/node/protocol/startup/estimation.h"
+#include "core/node/protocol/startup/initial_model.h"
 
 #include <math.h>
 
@@ -153,7 +153,8 @@ close_round(p2pi_machine *self, bool computed)
 {
     bool reports;
 
-    P2PI_ASSERT(self->run.activity == P2PI_COMPUTING || self->node.skips_stragglers); /* a late node leaves out rounds */
+    P2PI_ASSERT(self->run.activity == P2PI_COMPUTING ||
+                self->node.skips_stragglers); /* a late node leaves out rounds */
     if (self->node.near.degree == 0 && !p2pi_shutdown_ok(self, advance_check(self)))
         return;
     self->run.activity = P2PI_BETWEEN;
@@ -270,7 +271,8 @@ begin_closing_hop(p2pi_machine *self)
     }
     if (p2pi_optimality_scores(self->last_check) != NULL) /* only its result is missing, which precedes its bye */
         return;
-    if (p2pi_edge_events_alone(self) || p2pi_suspension_holds(self) || !p2pi_shutdown_ok(self, p2pi_final_average_send(self)))
+    if (p2pi_edge_events_alone(self) || p2pi_suspension_holds(self) ||
+        !p2pi_shutdown_ok(self, p2pi_final_average_send(self)))
         return;
     p2pi_edge_events_flush(self);
     self->run.activity = P2PI_LISTENING;
@@ -353,7 +355,8 @@ begin_round(p2pi_machine *self)
 {
     p2p_status st = P2P_OK;
     const bool asks_at_end = self->node.is_closing || p2pi_optimality_must_confirm(self->optimality);
-    const bool may_ask = self->run.activity == P2PI_BETWEEN && (asks_at_end || p2pi_shutdown_due(self) == P2P_END_NONE);
+    const bool may_ask =
+        self->run.activity == P2PI_BETWEEN && (asks_at_end || p2pi_shutdown_due(self) == P2P_END_NONE);
     const bool asks = may_ask && p2pi_verdict_asks(self, &st);
 
     if (!p2pi_shutdown_ok(self, st) || asks)

@@ -50,7 +50,7 @@ shape_of(const p2pi_machine *self)
     const size_t sites = p2p_swarm_size(self->node.swarm), f = (size_t)self->values->tolerate;
 
     return p2pi_site_stats_shape_of(problem, has_exact_gradients(self) &&
-                                                !p2pi_error_bound_has_too_many_sets(sites, f, problem->dim));
+                                                 !p2pi_error_bound_has_too_many_sets(sites, f, problem->dim));
 }
 
 /* Returns the reason why the run can prove nothing, or P2P_PROOF_NONE. A post would not pass the filter of a program. */
@@ -175,8 +175,8 @@ p2pi_certification_begin(p2pi_machine *self)
         p2pi_final_stats_decline(&self->node, self->outbox);
     if (self->final_stats == NULL || !has_result(self) || isnan(self->run.began))
         return false;
-    p2pi_final_stats_begin(self->final_stats, p2pi_engine_iterate(self->engine), p2p_view_of(self->certification.start),
-                           seconds_for_stats(self));
+    p2pi_final_stats_begin(self->final_stats, p2pi_engine_iterate(self->engine),
+                           p2p_view_of(self->certification.start), seconds_for_stats(self));
     return true;
 }
 

@@ -1,10 +1,10 @@
 #include "core/node/protocol/shutdown/final_average.h"
 
-#include "core/node/protocol/recovery/edge_events.h"
-#include "core/node/protocol/shutdown/site_coverage.h"
-#include "core/node/protocol/monitoring/recording.h"
 #include "core/node/protocol/events/app_requests.h"
+#include "core/node/protocol/monitoring/recording.h"
+#include "core/node/protocol/recovery/edge_events.h"
 #include "core/node/protocol/recovery/suspension.h"
+#include "core/node/protocol/shutdown/site_coverage.h"
 
 /*
  * The last check gives up after this many times diameter + 1 hops. A check without failures needs five, and each

@@ -2,8 +2,8 @@
 
 #include "core/node/checks/stopping/slope_test.h"
 #include "core/node/membership/grace.h"
-#include "core/node/protocol/shutdown/certification.h"
 #include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/shutdown/certification.h"
 
 #include <math.h>
 #include <p2popt/unstable/method_details.h>

@@ -1,13 +1,13 @@
 #include "core/node/protocol/shutdown/shutdown.h"
 
 #include "core/base/text.h"
-#include "core/node/protocol/shutdown/site_coverage.h"
+#include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/monitoring/recording.h"
+#include "core/node/protocol/recovery/suspension.h"
+#include "core/node/protocol/shutdown/certification.h"
 #include "core/node/protocol/shutdown/linger.h"
 #include "core/node/protocol/shutdown/node_verdict.h"
-#include "core/node/protocol/shutdown/certification.h"
-#include "core/node/protocol/monitoring/recording.h"
-#include "core/node/protocol/continuous/service.h"
-#include "core/node/protocol/recovery/suspension.h"
+#include "core/node/protocol/shutdown/site_coverage.h"
 
 #include <math.h>
 #include <string.h>

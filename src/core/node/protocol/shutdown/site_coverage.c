@@ -1,7 +1,7 @@
 #include "core/node/protocol/shutdown/site_coverage.h"
 
-#include "core/node/protocol/shutdown/node_verdict.h"
 #include "core/node/protocol/shutdown/certification.h"
+#include "core/node/protocol/shutdown/node_verdict.h"
 
 #include <math.h>
 

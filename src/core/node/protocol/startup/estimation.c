@@ -3,8 +3,8 @@
 #include "core/base/fail.h"
 #include "core/node/protocol/shutdown/shutdown.h"
 #include "core/node/protocol/startup/engine_setup.h"
-#include "core/node/protocol/startup/noise_test.h"
 #include "core/node/protocol/startup/initial_model.h"
+#include "core/node/protocol/startup/noise_test.h"
 #include "core/problem/problems.h"
 #include "core/swarm/spec_families.h"
 
@@ -113,11 +113,11 @@ static p2p_status
 begin_variables(p2pi_machine *self)
 {
     const p2pi_robust_precond_setup setup = { .problem = self->provider->problem,
-                                         .agreement = self->provider->agreement,
-                                         .weights = &self->provider->weights,
-                                         .role = self->given.role,
-                                         .is_private = self->given.filter.size > 0 && self->given.role == NULL,
-                                         .arena = self->node.arena };
+                                              .agreement = self->provider->agreement,
+                                              .weights = &self->provider->weights,
+                                              .role = self->given.role,
+                                              .is_private = self->given.filter.size > 0 && self->given.role == NULL,
+                                              .arena = self->node.arena };
 
     P2P_TRY(p2pi_initial_model_store(self));
     return p2pi_robust_precond_new(&self->robust_precond, setup, p2pi_model_transfer_start(self->model_transfer, 1));

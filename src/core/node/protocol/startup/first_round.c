@@ -2,12 +2,12 @@
 
 #include "core/aggregate/aggregator_family.h"
 #include "core/base/assertion.h"
-#include "core/node/protocol/recovery/edge_events.h"
-#include "core/node/protocol/shutdown/node_verdict.h"
+#include "core/node/protocol/continuous/service.h"
 #include "core/node/protocol/monitoring/recording.h"
+#include "core/node/protocol/recovery/edge_events.h"
 #include "core/node/protocol/recovery/rejoin.h"
 #include "core/node/protocol/rounds/rounds.h"
-#include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/shutdown/node_verdict.h"
 #include "core/swarm/granularity.h"
 
 #include <math.h>
@@ -56,7 +56,7 @@ begin_without(p2pi_machine *self, size_t i, const char *why)
 
     p2pi_members_set(self->members, i, P2PI_LIVE);
     p2pi_edge_events_apply(self, i,
-                       p2pi_because(P2PI_CLOSED, "%s", why[0] != '\0' ? why : "its handshake is incomplete"));
+                           p2pi_because(P2PI_CLOSED, "%s", why[0] != '\0' ? why : "its handshake is incomplete"));
     if (banned)
         p2pi_members_set(self->members, i, P2PI_QUARANTINED);
 }

@@ -2,8 +2,8 @@
 
 #include "core/base/fail.h"
 #include "core/node/agreement/tree_reduce.h"
-#include "core/node/protocol/shutdown/shutdown.h"
 #include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/shutdown/shutdown.h"
 #include "core/problem/problems.h"
 #include "core/swarm/spec_families.h"
 

@@ -1,8 +1,8 @@
 #include "core/node/protocol/startup/noise_test.h"
 
 #include "core/base/fail.h"
-#include "core/node/protocol/shutdown/shutdown.h"
 #include "core/node/protocol/monitoring/recording.h"
+#include "core/node/protocol/shutdown/shutdown.h"
 #include "core/node/protocol/startup/initial_model.h"
 #include "core/problem/evaluation.h"
 

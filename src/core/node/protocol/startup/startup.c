@@ -4,16 +4,16 @@
 #include "core/base/fail.h"
 #include "core/base/spec.h"
 #include "core/node/byzantine/steepness.h"
+#include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/monitoring/recording.h"
+#include "core/node/protocol/recovery/dual_retention.h"
+#include "core/node/protocol/shutdown/node_verdict.h"
 #include "core/node/protocol/shutdown/shutdown.h"
 #include "core/node/protocol/startup/engine_setup.h"
 #include "core/node/protocol/startup/estimation.h"
-#include "core/node/protocol/recovery/dual_retention.h"
-#include "core/node/protocol/shutdown/node_verdict.h"
-#include "core/node/protocol/startup/noise_test.h"
 #include "core/node/protocol/startup/first_round.h"
-#include "core/node/protocol/monitoring/recording.h"
-#include "core/node/protocol/continuous/service.h"
 #include "core/node/protocol/startup/initial_model.h"
+#include "core/node/protocol/startup/noise_test.h"
 #include "core/problem/problems.h"
 #include "core/swarm/graph_advice.h"
 
@@ -554,7 +554,7 @@ p2pi_startup_advance(p2pi_machine *self, int report)
         p2pi_roster_advance(self->roster);
     /* The test of the handshakes starts their time limit, so it is made only if the tables need it. */
     p2pi_shutdown_ok(self, p2pi_provider_advance(self->provider, p2pi_provider_waits(self->provider) &&
-                                                                   p2pi_handshake_complete(self->handshake)));
+                                                                     p2pi_handshake_complete(self->handshake)));
     if (self->node.phase == P2PI_OPENING)
         p2pi_shutdown_ok(self, leave_opening(self));
     else if (self->node.phase == P2PI_AGREEING && report)
