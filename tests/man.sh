@@ -134,7 +134,7 @@ costs() { # RUN ROUNDS KB [SECONDS]: the run has converged at this cost
     [ $# = 3 ] || near "$(member seconds)" "$4" 1.3
 }
 
-rows p2popt-topologies.7 DESCRIPTION >table
+rows p2popt-topologies.7 "Measured costs" >table
 while read -r topology _ gap rounds kilobytes seconds; do
     near "$(p2popt topology describe --nodes 20 "$topology" | sed -n 's/^[a-z ]*gap  *//p')" "$gap" 1.05
     costs "p2popt-topologies.7/$topology" "$rounds" "$kilobytes" "$seconds"
@@ -142,7 +142,7 @@ done <table >out 2>&1
 [ -s table ] && [ ! -s out ]
 result $? "p2popt-topologies(7) has the measured costs"
 
-rows p2popt-compressors.7 DESCRIPTION >table
+rows p2popt-compressors.7 "Measured costs" >table
 while read -r spec small_rounds small_kilobytes rounds kilobytes seconds; do
     costs "p2popt-compressors.7/small-$spec" "$small_rounds" "$small_kilobytes"
     costs "p2popt-compressors.7/large-$spec" "$rounds" "$kilobytes" "$seconds"
@@ -155,7 +155,7 @@ while read -r run _ rounds kilobytes; do costs "p2popt-cold.7/$run" "$rounds" "$
 [ -s table ] && [ ! -s out ]
 result $? "p2popt-cold(7) has the measured costs"
 
-rows p2popt-compressors.7 "How long a message can be" >table
+rows p2popt-compressors.7 "Maximum message size" >table
 while read -r spec usual longest; do
     p2popt compress --compressor "$spec" --dim 100000 --draws 2 --seconds 0 --json >measured
     near "$(member bits_lean) * 100000 / 8" "$usual" 1.02

@@ -1,6 +1,6 @@
 /*
  * The figure of a robust run: a bound on the error of x that no f sites can make too small. It needs no trust in the
- * rounds that have led to x. p2popt-verdict(7): THE PROOF OF A ROBUST RUN.
+ * rounds that have led to x. p2popt-verdict(7): CERTIFYING A BYZANTINE-ROBUST RUN.
  *
  * The posts give the error of x on any set of sites (set_error.h). The figure of a set K is the largest error on K without
  * any f or fewer sites. One of these sets is exactly the honest sites of K, and no false post enters its error.
