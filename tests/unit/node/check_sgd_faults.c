@@ -189,6 +189,10 @@ START_TEST(a_short_absence_costs_little)
 }
 END_TEST
 
+/*
+ * acold lowers the loss from 2.3 to about 0.03, where the rounding of the BLAS kernels changes it as much as a new seed
+ * does. Over eight seeds, the run with the straggler ends at 1.0 to 1.6 times the loss of the other run.
+ */
 START_TEST(a_very_slow_node_holds_no_other_back)
 {
     const char *method = _i == 0 ? "method=acold" : "method=cold";
@@ -196,7 +200,7 @@ START_TEST(a_very_slow_node_holds_no_other_back)
 
     start("shard=shuffled", "straggler-timeout=auto", method);
     p2pi_sim_run_pace(run, LAST, 200, 0);
-    ck_assert_double_lt(finish(NODES - 1), 1.25 * whole);
+    ck_assert_double_lt(finish(NODES - 1), (_i == 0 ? 2 : 1.25) * whole);
 }
 END_TEST
 
