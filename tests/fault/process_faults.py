@@ -236,7 +236,7 @@ def random_faults(first, count):
     references = {(p, t): without_fault(p, t) for p in PROBLEMS for t in ("ring", "complete")}
     with ThreadPoolExecutor(PARALLEL_EPISODES) as pool:
         results = list(pool.map(lambda seed: episode(seed, references), range(int(first), int(first) + int(count))))
-    for _, text in sorted(results, key=lambda result: not result[0]):
+    for _, text in sorted(results, key=lambda result: result[0]):  # failures first, because long output is cut
         print(text)
     failed = [int(first) + k for k, (passed, _) in enumerate(results) if not passed]
     assert not failed, f"repeat an episode with SEED=N EPISODES=1, for N in {failed}"

@@ -239,6 +239,37 @@ START_TEST(a_link_that_is_cut_in_the_last_rounds_costs_no_verdict)
 }
 END_TEST
 
+/* Holds back the packets from and to node 0 until the time *user, and then delivers them in order, as TCP does. */
+static int
+stall_at_root(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    (void)packet;
+    if (from == 0 || to == 0)
+        *delay = 0.999 * fmax(0, *(const double *)user - now());
+    return 1;
+}
+
+/* By the time the END arrives, the other nodes have elected a new coordinator and no longer hold its point. */
+START_TEST(an_end_that_is_delayed_by_an_outage_costs_no_verdict)
+{
+    static const double outages[] = { 11, 14, 25, 60 }; /* seconds; round-timeout is 10 */
+    const char *const *keys = KEYS(_i % 2 ? "topology=complete" : "topology=ring", "tolerance=1e-10");
+
+    begin_with(4, wan, keys, problem_of);
+    const double clean = run_to_success();
+
+    for (int hops = 1; hops <= 10; hops++) {
+        double recovery = clean + outages[_i / 2];
+
+        end();
+        begin_with(nodes, wan, keys, problem_of);
+        run_for(clean - hops * wan.latency);
+        p2pi_sim_set_fate(p2pi_sim_run_network(run), stall_at_root, &recovery);
+        ck_assert_double_lt(run_to_success(), recovery + 30);
+    }
+}
+END_TEST
+
 /* Node 1 never gets the bye of node 0, and no other path can bring that news. */
 START_TEST(a_node_says_why_it_lingers_behind_a_cut_bridge)
 {
@@ -976,6 +1007,7 @@ faults_suite(void)
     suite_add_tcase(suite, tc);
 
     tc = tcase_create("last-rounds");
+    tcase_add_loop_test(tc, an_end_that_is_delayed_by_an_outage_costs_no_verdict, 0, 8);
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, end);
     tcase_add_test(tc, waves_that_circle_do_not_keep_a_failed_root_alive);

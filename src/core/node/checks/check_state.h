@@ -170,7 +170,8 @@ struct p2pi_optimality {
         uint32_t greeted; /* the session that has got the metric before its edge was restored */
         uint32_t wants;   /* P2PI_WANTS_* */
         bool is_child;
-        bool doubts_tree; /* the neighbour may have another tree */
+        bool doubts_tree;    /* the neighbour may have another tree */
+        bool sent_stale_end; /* its latest END was discarded; see p2pi_check_is_stale_end */
     } of[];
 };
 
@@ -459,6 +460,8 @@ bool p2pi_check_includes_enough(const p2pi_node_state *node, size_t nodes);
 void p2pi_check_note_result(p2pi_optimality *self, const p2pi_check_result *result);
 /** At the root: the result ends the run. */
 void p2pi_check_begin_end(p2pi_optimality *self, const p2pi_check_result *result);
+/** Returns true if an END from neighbour i arrived too late to be usable, so that the node must wait for the next one. */
+bool p2pi_check_is_stale_end(const p2pi_optimality *self, size_t i, const p2pi_check_message *m);
 /** Apply an END that was just unpacked. Errors of the problem. */
 p2p_status p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet);
 void p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop);

@@ -421,6 +421,11 @@ p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
     if (change != P2PI_ACCEPTED)
         return change;
     p2pi_check_review_repair(self);
+    if (m.wave == END) {
+        self->of[message->from].sent_stale_end = p2pi_check_is_stale_end(self, message->from, &m);
+        if (self->of[message->from].sent_stale_end)
+            return P2PI_NO_CHANGE;
+    }
     if (m.wave == P2PI_WAVE_DATA_DIGESTS)
         p2pi_check_take_data_digests(self, message->from, &m);
     else if (m.wave == P2PI_WAVE_PRECOND) {

@@ -119,6 +119,8 @@ bool p2pi_optimality_doubts_tree(p2pi_optimality *self, size_t i);
 void p2pi_optimality_repeat_end(p2pi_optimality *self, size_t i);
 /** Returns true if a check ends this node, but neighbour i continues with other nodes. self may be NULL. */
 bool p2pi_optimality_ends_apart(const p2pi_optimality *self, size_t i);
+/** Returns true if neighbour i has announced a result whose point it has yet to send to this node. self may be NULL. */
+bool p2pi_optimality_awaits_point(const p2pi_optimality *self, size_t i);
 /** Between two rounds: other nodes have ended. If their check is the reason, it ends this node, too. */
 p2p_status p2pi_optimality_last_round(p2pi_optimality *self, p2p_view x);
 /** A round is complete. own, residual: of a problem with local variables. */

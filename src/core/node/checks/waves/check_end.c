@@ -133,14 +133,19 @@ show_result(p2pi_check_progress *s)
         s->found = s->result.findings;
 }
 
+static bool
+holds_point_of(const p2pi_check_progress *s, const p2pi_check_result *result)
+{
+    return s->evaluated.point != 0 && result->made == s->evaluated.made && result->point == s->evaluated.point;
+}
+
 void
 p2pi_check_note_result(p2pi_optimality *self, const p2pi_check_result *result)
 {
     p2pi_check_progress *s = self->s;
 
     s->result = *result;
-    s->has_point =
-        s->evaluated.point != 0 && result->made == s->evaluated.made && result->point == s->evaluated.point;
+    s->has_point = holds_point_of(s, result);
     if (s->has_point)
         show_result(s);
 }
@@ -230,6 +235,27 @@ take_point(p2pi_optimality *self)
         p2pi_check_confirm(self, p2p_view_of(self->gradient));
     }
     return P2P_OK;
+}
+
+/*
+ * An END omits the point while its sender believes that the edge works. If an outage delays it, the receiver may have
+ * replaced that point in a check of a new coordinator, and would stop without a result. It keeps running instead,
+ * because a converged sender lingers and repeats the END with the point.
+ * Test: an_end_that_is_delayed_by_an_outage_costs_no_verdict.
+ */
+bool
+p2pi_check_is_stale_end(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+{
+    const bool sender_lingers = self->node->grace > 0 && meets_tolerance(self, &m->result);
+    const bool lacks_point = !(m->flags & P2PI_HAS_POINT) && !holds_point_of(self->s, &m->result);
+
+    return sender_lingers && lacks_point && !p2pi_takes_part(self->node, i);
+}
+
+bool
+p2pi_optimality_awaits_point(const p2pi_optimality *self, size_t i)
+{
+    return self != NULL && self->of[i].sent_stale_end && self->s->wave != P2PI_WAVE_END;
 }
 
 p2p_status

@@ -748,6 +748,8 @@ p2pi_shutdown_bye(p2pi_machine *self, p2pi_node_message *message)
 
     if (p2pi_bye_read(message->payload, message->header.payload, &bye) != P2P_OK)
         return P2PI_INVALID;
+    if (bye.end == P2P_END_TOLERANCE && p2pi_optimality_awaits_point(self->optimality, message->from))
+        return P2PI_NO_CHANGE; /* the sender repeats its bye after the point */
     if (p2pi_linger_awaits(self, message->from))
         send_bye_to(self, message->from);
     confirmed = p2pi_members_bye(self->members, message->from, &bye, message->header.round);
