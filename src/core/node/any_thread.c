@@ -1,6 +1,6 @@
 /*
- * A node is not thread-safe, but callbacks and other threads must be able to stop it or read its state while it runs.
- * These functions therefore set an atomic flag, read a copy, or wait for their turn (node_lock.h).
+ * The public functions that callbacks and other threads may call while a node is running. The machine is not
+ * thread-safe, so each of them sets an atomic flag, reads a published copy, or takes the node lock (node_lock.h).
  */
 #include "core/base/host.h"
 #include "core/base/sized.h"
@@ -77,11 +77,11 @@ p2p_node_shares(p2p_node *self, p2p_site_share *shares)
                : 0;
 }
 
-/* ---- functions that wait for a turn */
+/* ---- functions that take the node lock */
 
 /*
- * Check a description that the program passes to p2p_node_admit. Only the keys of other nodes may change. With seats,
- * only signed cards have an effect.
+ * Validate the configuration passed to p2p_node_admit, in which only the keys of other nodes may change. With dynamic
+ * membership, only its signed peer records take effect, so there is nothing to check here.
  */
 static p2p_status
 check_successor(const p2p_node *self, p2p_swarm *next)
@@ -110,7 +110,7 @@ check_successor(const p2p_node *self, p2p_swarm *next)
     return P2P_OK;
 }
 
-/* Returns false if the keys of a seat were edited in the description. Such an edit would be ignored silently. */
+/* Returns false if a seat's keys were edited in the configuration, which would otherwise be silently ignored. */
 static bool
 has_same_founder(const p2p_swarm *a, const p2p_swarm *b, size_t seat)
 {
@@ -121,10 +121,7 @@ has_same_founder(const p2p_swarm *a, const p2p_swarm *b, size_t seat)
     return strcmp(x->public_key, y->public_key) == 0 && strcmp(x->signing_key, y->signing_key) == 0;
 }
 
-/*
- * Apply the cards of the new description, and refuse edited keys. The cards come first, so that an edited key cannot
- * hold up a removal.
- */
+/* Apply the new peer records and then reject edited keys, in that order so that an edit cannot block a removal. */
 static p2p_status
 admit_to_seats(p2p_node *self, const p2p_swarm *next)
 {
@@ -258,7 +255,7 @@ p2p_node_give_value(p2p_node *self, double value)
     double *wanted = p2pi_machine_wanted_value(self->driver.machine);
 
     if (wanted != NULL)
-        *wanted = isfinite(value) ? value : INFINITY; /* NaN stands for a value that nobody has given */
+        *wanted = isfinite(value) ? value : INFINITY; /* NaN is reserved for "no value given" */
 }
 
 int

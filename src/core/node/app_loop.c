@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A problem needs a gradient function, but the program reports its gradients instead of being called. */
+/* Placeholder for the mandatory gradient callback, which an application-driven loop does not have. */
 static p2p_status
 refuse_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 {
@@ -32,7 +32,7 @@ check_vectors(p2p_vec x, p2p_vec g)
     return P2P_OK;
 }
 
-/* The engine needs a problem. This one has the layers, the constants and the set of the program. */
+/* Build the problem that the engine needs, describing only the layers, the constants and the feasible set. */
 static p2p_status
 make_problem(p2pi_app_loop *self, const p2p_own_loop *own)
 {
@@ -51,7 +51,7 @@ make_problem(p2pi_app_loop *self, const p2p_own_loop *own)
     size_t entries = 0;
     p2p_status st;
 
-    /* This comes first, because the problem reads as many bounds as the layers have entries. */
+    /* Check the size first, because creating the problem reads one bound for each entry of the layers. */
     for (size_t i = 0; table.layers != NULL && i < table.layer_count; i++)
         entries += table.layers[i].rows * table.layers[i].cols;
     if (table.layers != NULL && entries != own->x.dim)
@@ -146,7 +146,7 @@ layer_of(p2p_vec v, const p2p_layer *layer)
     return p2pi_subvector(v, layer->offset, layer->rows * layer->cols);
 }
 
-/* Returns true if the program gives no g, and updates x itself. The gradient is then the point minus the new x. */
+/* Returns true if the application updates x itself. The gradient is then the point minus the new x. */
 static bool
 is_in_place(const p2pi_app_loop *self)
 {
@@ -178,7 +178,7 @@ pass_layer(p2pi_app_loop *self, size_t i, p2pi_machine *machine)
     p2pi_machine_gradient(machine, i);
 }
 
-/* One pass over the vector is faster than many short layers. Returns false if the layers must be taken one by one. */
+/* Fast path that takes the whole gradient in one pass. Returns false if the layers must be taken one by one. */
 static bool
 take_whole(p2pi_app_loop *self, p2pi_machine *machine)
 {
@@ -193,7 +193,7 @@ take_whole(p2pi_app_loop *self, p2pi_machine *machine)
     return true;
 }
 
-/* After a failure no layer is taken, so the program can compute all of them again. */
+/* Validate all layers before passing any on, so that the application can recompute them all after an error. */
 static p2p_status
 take_layers(p2pi_app_loop *self, size_t first, size_t end, p2pi_machine *machine)
 {

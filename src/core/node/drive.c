@@ -19,22 +19,25 @@
 #include <stdlib.h>
 
 /*
- * Milliseconds by which WAIT_OPENING grows in each second. Waiting nodes would take the processor from starting ones.
- * This number and the next ones are tuned.
+ * The polling interval during start-up grows by this many milliseconds per second, so that waiting nodes do not
+ * starve those that are still starting. This constant and the following ones were chosen empirically.
  */
 enum { WAIT_OPENING_GROWTH = 500 };
-/* Milliseconds between two looks at a filter, and at the unsent bytes. No packet announces their progress. */
+/* Polling intervals in milliseconds for a filter and for unsent bytes, whose progress no packet announces. */
 enum { WAIT_FILTER = 1, WAIT_DRAIN = 2 };
 
 enum {
-    WAIT_OPENING = 10,      /* milliseconds between looks at connections while they come up */
-    WAIT_OPENING_MAX = 200, /* this time grows, because many nodes may start on one machine */
-    WAIT_RUNNING = 50,      /* most milliseconds between two ticks in the rounds */
-    HELPED_MIN = 1 << 18,   /* bytes of the longest message from which a link has several I/O threads */
-    AT_ONCE = 64            /* messages that a machine with work is handed between two steps */
+    WAIT_OPENING = 10,      /* initial polling interval during start-up, in milliseconds */
+    WAIT_OPENING_MAX = 200, /* limit to which that interval grows */
+    WAIT_RUNNING = 50,      /* maximum polling interval during the rounds */
+    HELPED_MIN = 1 << 18,   /* message size in bytes from which the link uses several I/O threads */
+    AT_ONCE = 64            /* maximum number of queued messages read in one batch */
 };
 
-/* List the nodes that have a key, as node `own` reaches them. The result is from malloc, or NULL. */
+/*
+ * List the members that have a key, with their routes from node `own`. The caller frees the result, which may be
+ * NULL.
+ */
 static p2pi_zmq_member *
 list_members(const p2p_swarm *swarm, size_t own, size_t *count)
 {
@@ -76,8 +79,8 @@ peer_of(const p2p_swarm *swarm, uint32_t rank, int in_process)
 }
 
 /*
- * Returns the number of further I/O threads of the link. They pay only for long messages. A thread copies and
- * encrypts for whole connections, so more threads than the two connections of each neighbour would be idle.
+ * Returns the number of additional I/O threads, which are worthwhile only for long messages. A thread serves whole
+ * connections, and there are two per neighbour, so any more would be idle.
  */
 static size_t
 count_helpers(p2pi_link_limits limits, const p2p_node_config *config, size_t degree)
@@ -119,7 +122,7 @@ p2pi_drive_link(p2pi_link **out, const p2p_node_config *config, void *context, p
         .transit = limits.transit,
         .helpers = count_helpers(limits, config, near.degree),
         .linger = fmin(v->round_timeout, P2PI_LINGER_MOST),
-        /* Long messages fill the line, and a healthy connection may then stand still. */
+        /* Long messages can saturate the uplink and stall a healthy connection. */
         .timeout = p2pi_pieces(limits.longest) > 0 ? p2pi_longest_timeout(v) : v->round_timeout,
         .direct = config->swarm->is_launched,
         .client = client,
@@ -149,7 +152,7 @@ p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context)
     return P2P_OK;
 }
 
-/* The first tick starts the machine, unless the program steps it before. */
+/* The first tick starts the machine, unless the application steps it earlier. */
 p2p_status
 p2pi_drive_join(p2pi_driver *self, const p2p_node_config *config, p2pi_sim *network)
 {
@@ -201,7 +204,7 @@ p2pi_drive_abandon(p2pi_driver *self, p2pi_finality finality)
     p2pi_machine_abandon(self->machine, P2P_OK);
 }
 
-/* If the wait ends with unsent bytes, the link loses its linger time, so that closing it does not wait again. */
+/* If the wait times out, the linger time is set to 0 so that closing the link does not wait again. */
 void
 p2pi_drive_drain(p2pi_driver *self, double seconds)
 {
@@ -220,8 +223,8 @@ p2pi_drive_drain(p2pi_driver *self, double seconds)
 }
 
 /*
- * Pass the requests of the program to the machine. Other threads only set flags, because the machine is not
- * thread-safe. The first step counts as the request to start.
+ * Start the machine on the first call, and pass on requests to stop or leave. Other threads can only set flags for
+ * these, because the machine is not thread-safe.
  */
 static void
 obey_requests(p2pi_driver *self, double now)
@@ -242,8 +245,8 @@ obey_requests(p2pi_driver *self, double now)
 }
 
 /*
- * Wait for a message, and pass it to the machine. With patience, also pass on those that are queued behind it. A hop
- * would otherwise give up a neighbour whose vector has arrived.
+ * Wait for a message and pass it to the machine. With a straggler timeout, also read those queued behind it, or the
+ * hop could give up on a neighbour whose vector has already arrived.
  */
 static bool
 receive(p2pi_driver *self, int max_wait)
@@ -257,8 +260,8 @@ receive(p2pi_driver *self, int max_wait)
 }
 
 /*
- * Give the machine its tick, and the link its new members and limits. The connections are examined if no message has
- * arrived (got is 0), and otherwise every WAIT_RUNNING milliseconds.
+ * Tick the machine, and update the link's members and limits. Connections are checked when the link is idle (`got` is
+ * 0) or the members have changed, and otherwise every WAIT_RUNNING milliseconds.
  */
 static void
 attend(p2pi_driver *self, int got)
@@ -282,8 +285,8 @@ attend(p2pi_driver *self, int got)
 }
 
 /*
- * Read the waiting messages, and give the machine a tick. A node that is alone or in local rounds always has work.
- * Without this, it would never answer a node that wants to join.
+ * Read pending messages and tick a busy machine. A node that is alone or doing local rounds always has work, and
+ * would otherwise never answer one that wants to join.
  */
 static void
 catch_up(p2pi_driver *self)
@@ -305,7 +308,7 @@ compute(p2pi_driver *self, double now)
     return point.data != NULL;
 }
 
-/* Returns the event for the program after a step. P2P_EVENT_WAIT allows it to sleep, so no work may be pending. */
+/* Returns the application's event after a step. P2P_EVENT_WAIT lets it sleep, so no work may be pending. */
 static p2p_event_kind
 outcome(p2pi_driver *self, int busy)
 {
@@ -320,8 +323,8 @@ outcome(p2pi_driver *self, int busy)
 }
 
 /*
- * This is the step on a simulated network, which delivers the packets itself. The node only books its next tick. The
- * network remembers a lack of memory, so that call needs no check.
+ * Step on a simulated network, which delivers packets itself, so the node only schedules its next tick. The network
+ * records allocation failures, so the result of p2pi_sim_wake can be ignored.
  */
 static p2p_event_kind
 step_simulated(p2pi_driver *self, double now)

@@ -1,7 +1,7 @@
 /*
- * The machine (protocol/machine.h) has no clock and no sockets, and never waits. The driver passes it the time, the
- * packets and the requests of the program, and does the waiting. It runs on real time over ZeroMQ, or on the virtual
- * clock of a p2p_simulator.
+ * The event loop around the machine (protocol/machine.h), which has no clock or sockets and never blocks. The driver
+ * supplies the time, the packets and the application's requests, and does the waiting. It runs either in real time
+ * over ZeroMQ, or on the virtual clock of a p2p_simulator.
  */
 #ifndef P2PI_DRIVE_H
 #define P2PI_DRIVE_H
@@ -9,23 +9,23 @@
 #include "core/node/protocol/machine.h"
 #include "core/transport/sim/sim_network.h"
 
-/** Accept only the keys of this description. P2P_EINVAL, P2P_ENOMEM. */
+/** Make the link accept only the keys in this configuration. P2P_EINVAL, P2P_ENOMEM. */
 p2p_status p2pi_drive_admit(p2pi_link *link, const p2p_swarm *swarm, size_t rank);
 
-/** Requests to leave. */
+/** Request bits: P2PI_LEAVE is final, whereas P2PI_SUSPEND allows the node to rejoin. */
 enum { P2PI_LEAVE = 1, P2PI_SUSPEND = 2 };
 
 /** A machine with its link. The thread that steps it sets all members but the requests. */
 typedef struct {
     p2pi_machine *machine;
     p2pi_link *link;
-    p2pi_link_limits limits;    /* from a rehearsal */
+    p2pi_link_limits limits;    /* from p2pi_machine_dry_run */
     const volatile int *stop;   /* not 0: all nodes end after the same round; borrowed */
     const volatile int *leave;  /* not 0: this node ends after its round; borrowed, or NULL */
-    const volatile int *cancel; /* not 0: as P2PI_SUSPEND. This flag belongs to the program; NULL: none */
+    const volatile int *cancel; /* the application's flag, which acts as P2PI_SUSPEND; may be NULL */
     double attended;            /* when the connections were last examined */
     uint32_t round;             /* complete rounds that were reported */
-    p2p_vec point;              /* with an own loop: receives the point of P2P_EVENT_GRADIENT; borrowed */
+    p2p_vec point;              /* application-driven loop: receives the point of P2P_EVENT_GRADIENT; borrowed */
     uint32_t draw;              /* minibatch of this gradient */
     int running;                /* the machine has started */
     double started;
@@ -36,7 +36,9 @@ typedef struct {
     } simulated;
 } p2pi_driver;
 
-/** Open a link. context: of ZeroMQ, shared by all nodes of the swarm. NULL: use the endpoints of the description. */
+/**
+ * Open a link. `context` is a ZeroMQ context shared by an in-process swarm, or NULL to use the configured endpoints.
+ */
 p2p_status p2pi_drive_link(p2pi_link **out, const p2p_node_config *config, void *context, p2pi_link_limits limits,
                            p2pi_link_client client);
 /** Open a link, and attach the machine to it. */
@@ -55,14 +57,14 @@ double p2pi_drive_now(const p2pi_driver *self);
  */
 p2p_event_kind p2pi_drive_step(p2pi_driver *self, int max_wait, int *due);
 
-/** Begin the next session of a service, if it is due. */
+/** In continuous mode, begin the next session if it is due. */
 void p2pi_drive_restart(p2pi_driver *self);
 
 /** Drive the machine to its end. Requests to stop take effect within about 50 ms. */
 void p2pi_drive(p2pi_driver *self);
-/** Leave at once, without callback and checkpoint. finality: unless it was asked to leave or suspend. */
+/** Leave immediately, with no callback or checkpoint. A pending request to leave or suspend overrides `finality`. */
 void p2pi_drive_abandon(p2pi_driver *self, p2pi_finality finality);
-/** After the end: wait while long messages leave, for at most this time. A request to suspend ends the wait. */
+/** After the end, wait up to `seconds` for long messages to be sent. A request to suspend cuts the wait short. */
 void p2pi_drive_drain(p2pi_driver *self, double seconds);
 
 #endif

@@ -1,7 +1,7 @@
 /*
- * An operator must be able to inspect or stop a node without being its neighbour. This file is the client: it sends
- * one ENQUIRY, and reads the HEALTH that replies. With encryption, any key of the swarm may ask, but only the key of
- * the node itself may stop it. PROTOCOL.md: "The kinds of messages".
+ * The client with which an operator inspects or stops a node without being its neighbour. It sends one ENQUIRY and
+ * reads the HEALTH reply. With encryption, any member's key may query a node, but only the node's own key may stop
+ * it. PROTOCOL.md: "The kinds of messages".
  */
 #include <p2popt/unstable/node_details.h>
 #include <p2popt/unstable/swarm_details.h>
@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Get the rank of the node at this endpoint. The call needs the public key of that node. */
+/* Find the rank of the node at this endpoint, which is needed to look up its public key. */
 static p2p_status
 find_endpoint(const p2p_swarm *swarm, const char *endpoint, size_t *rank)
 {
@@ -49,8 +49,8 @@ read_health(const char *endpoint, uint8_t *reply, size_t len)
 }
 
 /*
- * Set the sender in the header: the rank of the key, if the swarm has keys. A node obeys a stop only from its own
- * rank, so another key gets its error here.
+ * Set the header's sender, which with encryption is the rank that owns the key. A node obeys a stop only from its own
+ * rank, so any other key is rejected here with a clear error.
  */
 static p2p_status
 name_sender(p2pi_header *h, const p2p_swarm *swarm, const p2p_identity *identity, size_t receiver)

@@ -8,7 +8,7 @@
 #include <fcntl.h>
 #include <sodium.h>
 
-/* Seconds in which the last replies may leave after the wait. Tuned. */
+/* Time allowed for the last replies to be sent. Chosen empirically. */
 static const double LINGER_SECONDS = 0.1;
 
 enum { TICK = 20 /* milliseconds */, LONGEST = 2 * P2PI_HELLO_MAX /* bytes of a message that the link accepts */ };
@@ -56,7 +56,7 @@ ignore_trouble(void *user, size_t neighbour, const char *why)
     (void)user, (void)neighbour, (void)why;
 }
 
-/* The link closes its socket, but the one of the program must stay open. So the link gets a duplicate. */
+/* The link closes its listening socket, so it is given a duplicate of the application's. */
 static p2p_status
 open_link(messenger *self, p2p_node_config config)
 {

@@ -1,7 +1,7 @@
 /*
- * If a node cannot be made, for example because its table is invalid, the other sites would wait for it without
- * knowing why. Such a node therefore opens a link only to withdraw (core/node/membership/notices.h). It has no
- * machine, only an outbox and the notices.
+ * If a node cannot be created, for example because its data set is invalid, the other sites would wait for it without
+ * knowing why. This module opens a temporary link to announce its withdrawal (core/node/membership/notices.h), using
+ * only an outbox and the notices component instead of a full machine.
  */
 #ifndef P2PI_FAILED_START_H
 #define P2PI_FAILED_START_H
@@ -9,10 +9,11 @@
 #include "core/node/membership/notices.h"
 
 /**
- * Wait until the neighbours know the cause, for up to 10 s. The endpoints and keys of the config must be valid, and its
- * listen_fd stays open. Errors are ignored. If the endpoint is in use, the node may run already, and nothing is sent.
+ * Announce the cause, and wait up to 10 s for the neighbours to acknowledge it. The endpoints and keys in `config`
+ * must be valid, and its listen_fd stays open. Errors are ignored. Nothing is sent if the endpoint is in use, since
+ * the node may already be running.
  *
- * @param error goes to on_withdraw before the wait, and does not leave the node.
+ * @param error passed to on_withdraw before the wait, and never sent to other nodes.
  */
 void p2pi_failed_start_announce(const p2p_node_config *config, p2pi_excuse excuse, const char *error);
 

@@ -1,7 +1,7 @@
 /*
- * Makes and destroys the public p2p_node, which joins a machine, its driver and its link. A wrong endpoint or key
- * would show only as a timeout later, so this file tests them first. If the node cannot be made for a local reason,
- * it withdraws (failed_start.h).
+ * Creates and destroys the public p2p_node, which combines a machine, its driver and its link. Endpoints and keys are
+ * validated first, because a mistake would otherwise show up only as a timeout. If creation fails for a local reason,
+ * the node tells its neighbours (failed_start.h).
  */
 #include "core/base/fail.h"
 #include "core/base/host.h"
@@ -34,9 +34,7 @@ check_local(const p2p_swarm *swarm, size_t rank, const char *endpoint)
                     rank, endpoint);
 }
 
-/*
- * Check that the key pair is the one that the description has for this rank. The neighbours would refuse any other.
- */
+/* Check that the key pair is the one configured for this rank, since the neighbours would refuse any other. */
 static p2p_status
 check_keys(const p2p_node_config *config)
 {
@@ -79,8 +77,8 @@ p2pi_node_check_link(const p2p_node_config *config)
 }
 
 /*
- * Returns true if the other nodes need a withdrawal to learn of this error. Without own tables, invalid settings are
- * those of the description, and each node finds them itself.
+ * Returns true if the other nodes can learn of this error only through a withdrawal. Unless sites have their own data
+ * files, invalid settings come from the shared configuration, and every node detects them itself.
  */
 static bool
 is_local_failure(const p2p_swarm *swarm, p2p_status status)
@@ -119,8 +117,8 @@ open_link(p2p_node *self, const p2p_node_config *config)
 }
 
 /*
- * With an own loop, the machine gets a problem that only describes the layers (app_loop.h). The rehearsal gives the
- * sizes of the messages, which the link needs. has_sockets: the network is not simulated.
+ * Create the machine, and do a dry run to find the message sizes for the link. An application-driven loop gets a
+ * placeholder problem (app_loop.h). `has_sockets` is 0 on a simulated network.
  */
 static p2p_status
 make_machine(p2p_node *self, p2p_node_config config, int has_sockets, p2pi_excuse *excuse)
@@ -239,6 +237,7 @@ p2p_node_open(p2p_node **out, const char *swarm_file, const char *key_file, p2p_
     return st;
 }
 
+/* A call from one of the node's own callbacks, recognisable by the held lock, is ignored. */
 void
 p2p_node_destroy(p2p_node **node)
 {

@@ -11,14 +11,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Turns have tickets. With a plain mutex, a node that always has work would keep other threads out. */
+/* Tickets make the lock fair. With a plain mutex, a node that always has work would starve other threads. */
 struct p2pi_node_lock {
     pthread_mutex_t lock;
     pthread_cond_t passed;
-    unsigned issued, served; /* tickets */
+    unsigned issued, served; /* next ticket to hand out; ticket that may hold the lock */
     pthread_t holder;
-    int depth;        /* nested turns of the holder; 0: there is no holder */
-    int cancel_state; /* of the holder before its turn */
+    int depth;        /* recursion depth; 0: the lock is free */
+    int cancel_state; /* the holder's cancellation state, restored on release */
 
     p2pi_background_fn *work; /* NULL: there is no background thread */
     void *user;
@@ -40,7 +40,7 @@ p2pi_node_lock_new(p2pi_node_lock **out)
     return P2P_OK;
 }
 
-/* Returns true if the calling thread has the turn, so it must not wait for another one. The caller has the lock. */
+/* Returns true if the calling thread holds the node lock. The caller must have locked the mutex. */
 static bool
 holds(const p2pi_node_lock *self)
 {
@@ -115,8 +115,8 @@ p2pi_node_lock_resume(p2pi_node_lock **self)
 }
 
 /*
- * `wait` is in milliseconds. It is negative before the first work, in a pause and after the last work. The thread
- * then watches only `wake`, because it would not read the messages that make `fd` readable.
+ * `wait` is the poll timeout in milliseconds, and is negative while the thread is not yet started, paused or
+ * finished. It then polls only `wake`, because it would not consume the messages that keep `fd` readable.
  */
 static void *
 run_background(void *argument)

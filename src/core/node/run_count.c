@@ -7,7 +7,7 @@
 
 enum { MEMBERS = 4096 }; /* entries of the table */
 
-/* A hash table without locks, so that a forked process can use it. */
+/* A hash table with linear probing. It is lock-free so that it remains usable after fork. */
 static struct {
     uint64_t member; /* 0: the entry is free */
     uint32_t count;
@@ -28,7 +28,7 @@ hash_member(const p2p_swarm *swarm, size_t rank)
     return member != 0 ? member : 1;
 }
 
-/* In a full table, a new member continues the count of another one. Its first run then has a larger number. */
+/* If the table is full, a new member shares another's counter, so its first run has a higher number. */
 uint32_t *
 p2pi_run_count(const p2p_swarm *swarm, size_t rank)
 {

@@ -1,7 +1,7 @@
 /*
- * A thread that reads the model during a round would get a half-updated vector, or would have to wait for the round.
- * The snapshot gives it the iterate after the last complete round. Between two pieces of work, readers use the
- * iterate itself. Before the node changes it, the snapshot takes a copy, but only if the program has ever read.
+ * Lets other threads read the iterate of the last complete round without waiting for the current one or seeing a
+ * half-updated vector. This is copy-on-write: readers use the iterate itself until the node resumes work, at which
+ * point it is copied, but only if the application has ever asked to read it.
  */
 #ifndef P2PI_SNAPSHOT_H
 #define P2PI_SNAPSHOT_H
@@ -11,13 +11,13 @@
 #include <pthread.h>
 #include <stdint.h>
 
-/** Set `lock` and the shape of x. The iterate is copied only after the first read. */
+/** The owner initialises `lock` and the shape of x. */
 typedef struct {
     pthread_mutex_t lock;
     p2p_view x; /* the iterate itself, its copy, or no data */
     uint32_t round;
     int lent;   /* x is the iterate itself */
-    void *copy; /* from malloc */
+    void *copy; /* allocated by the first read */
 } p2pi_snapshot;
 
 /** Readers may use the iterate x until p2pi_snapshot_reclaim. */

@@ -1,4 +1,8 @@
-/* All ways to run a node are loops over `work`. */
+/*
+ * The ways to run a node: to completion, step by step, from an application-driven loop or on a background thread. All
+ * of them call `work`, which steps the driver under the node lock and records events for `advance` to deliver to the
+ * application.
+ */
 #include "core/node/stepping.h"
 
 #include "core/base/clock.h"
@@ -19,8 +23,8 @@ static const double LARGEST_LOCAL_STEP = 1e30;
 static const double LONGEST_DISCONNECT = 86400; /* seconds: one day */
 
 /*
- * A service begins its next session only when its program holds no point and has no pending event. Otherwise a
- * gradient of the old session would reach the new one.
+ * In continuous mode, begin the next session, unless an application-driven loop has a pending event or an outstanding
+ * gradient. That gradient would otherwise end up in the new session.
  */
 static void
 restart_if_due(p2p_node *self)
@@ -31,7 +35,7 @@ restart_if_due(p2p_node *self)
         p2pi_drive_restart(&self->driver);
 }
 
-/* Do one piece of work within a turn. `max_wait` and `due` are as in p2pi_drive_step. */
+/* Step the driver once; the caller holds the node lock. `max_wait` and `due` are as in p2pi_drive_step. */
 static p2p_event_kind
 work(p2p_node *self, int max_wait, int *due)
 {
@@ -99,11 +103,11 @@ is_simulated(const p2p_node *self)
     return self->driver.simulated.network != NULL;
 }
 
-/* ---- events, on the thread of the program */
+/* ---- delivering events on the application's thread */
 
 /*
- * Fill the last event, and give an own loop the solution in its x, once. A node that leaves within a gradient may
- * have applied only some of its layers. The program then keeps its x, as it does after a failure.
+ * Fill in the final event and, the first time, copy the solution to the x of an application-driven loop. x is left
+ * alone after a failure, or if the node left in the middle of a gradient and may have applied only some layers.
  */
 static void
 report_end(p2p_node *self, p2p_event *event)
@@ -131,8 +135,8 @@ report_gradient(p2p_node *self, p2p_event *event)
 }
 
 /*
- * Get the next event for the program. Pending events of the background thread and of p2p_node_layer come before new
- * work. While a background thread runs, it may change the iterate, so the event does not point to it.
+ * Get the application's next event. Events left pending by the background thread or p2p_node_layer come before new
+ * work. The event does not expose the iterate while a background thread could change it.
  */
 static void
 advance(p2p_node *self, int max_wait, p2p_event *event)
@@ -165,7 +169,7 @@ fail_with_names(const p2p_node *self, p2p_status status)
     return p2p_fail(status, "%s", text);
 }
 
-/* Run until the node needs a gradient or ends. A thread can be cancelled only between two turns. */
+/* Run until the node needs a gradient, ends or times out. The thread can be cancelled only between steps. */
 static p2p_status
 advance_for(p2p_node *self, double seconds, p2p_event *event)
 {
@@ -227,7 +231,7 @@ p2p_node_step(p2p_node *self, p2p_event *event)
     return p2pi_sized_write("p2p_event", event, &now, sizeof now);
 }
 
-/* Returns true if the program has got P2P_EVENT_END. A node that has ended may still have to deliver that event. */
+/* Returns true once P2P_EVENT_END has been delivered to the application. */
 static bool
 has_reported_end(p2p_node *self)
 {
@@ -274,6 +278,7 @@ take_layer(p2p_node *self, size_t layer)
     return p2pi_app_loop_take(&self->own, layer, self->driver.machine);
 }
 
+/* Without a background thread, do one step here so that the layer can be sent while the next is being computed. */
 p2p_status
 p2p_node_layer(p2p_node *self, size_t layer)
 {
@@ -343,7 +348,7 @@ try_mean(p2p_node *self, double *values, size_t count)
 p2p_status
 p2p_node_wait_mean(p2p_node *self, double *values, size_t count, double seconds)
 {
-    enum { SLICE = 5 }; /* milliseconds, so that paced contributions leave soon */
+    enum { SLICE = 5 }; /* maximum wait in milliseconds, so that rate-limited contributions are sent promptly */
     const double deadline = p2pi_clock() + seconds;
     p2p_status st = P2P_OK;
     int due;

@@ -1,4 +1,4 @@
-/* The public node. node.c makes it, stepping.c runs it, and any_thread.c has its other functions. */
+/* The public p2p_node. node.c creates it, stepping.c runs it, and any_thread.c contains its thread-safe accessors. */
 #ifndef P2PI_STEPPING_H
 #define P2PI_STEPPING_H
 
@@ -13,26 +13,27 @@ struct p2p_node {
     p2p_swarm *own_swarm; /* read by p2p_node_open */
     p2p_node **listed;    /* entry in a simulator, cleared when the node is destroyed; NULL: none */
     size_t rank;
-    uint32_t *finished_runs;  /* as in p2pi_machine_setup */
-    p2pi_os_event news;       /* the background thread announces events by it; closed: there is no such thread */
-    volatile int stop, leave; /* requests of any thread (p2pi_driver) */
+    uint32_t *finished_runs; /* as in p2pi_machine_setup */
+    /* signalled by the background thread for new events; closed if there is no such thread */
+    p2pi_os_event news;
+    volatile int stop, leave; /* requests, set atomically by any thread (p2pi_driver) */
     p2pi_snapshot snapshot;
 
     p2pi_node_lock *node_lock; /* protects the members below */
     p2pi_driver driver;
     p2pi_app_loop own;
-    unsigned pending; /* bit k: the program has not yet got an event of kind k */
+    unsigned pending; /* bit k: an event of kind k has yet to be delivered to the application */
     int working;      /* set during a step. It stays set if a callback does not return */
-    int ended;        /* the machine has ended. The program may not have got this event yet */
+    int ended;        /* the machine has ended, although P2P_EVENT_END may still be pending */
 };
 
-/** Check the endpoints and the keys that a node needs for its link. The swarm has its layout. */
+/** Validate the endpoints and keys for a node's link. The swarm's layout must already be computed. */
 p2p_status p2pi_node_check_link(const p2p_node_config *config);
 /** As p2p_node_new, with a config from p2pi_config_take. network: NULL for ZeroMQ. */
 p2p_status p2pi_node_new(p2p_node **out, const p2p_node_config *config, p2pi_sim *network, uint32_t *finished_runs);
 /** As p2p_node_withdraw, with a cause or P2PI_NO_CAUSE. Returns the status, and keeps the last error. */
 p2p_status p2pi_node_withdraw(const p2p_node_config *config, p2p_status status, p2pi_excuse excuse);
-/** Work until the node must wait. The program gets the events with its next call. */
+/** Work until the node has to wait. Events stay pending until the application's next call. */
 void p2pi_stepping_settle(p2p_node *self);
 /** Make the background thread. P2P_EIO. */
 p2p_status p2pi_stepping_background(p2p_node *self);

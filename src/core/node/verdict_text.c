@@ -1,6 +1,6 @@
 /*
- * The tool, the logs and the programs must describe a verdict in the same words. This file turns a p2p_verdict into
- * that line: the outcome, its figure or the missing evidence, and the sites that the result lacks
+ * Formats a p2p_verdict, so that the command, the logs and applications all describe it in the same words. The line
+ * gives the outcome, the optimality measure or the unmet stopping criterion, and any sites missing from the result
  * (p2popt-verdict(7)).
  */
 #include "core/base/sized.h"
@@ -11,8 +11,8 @@
 #include <p2popt/verdict.h>
 
 /*
- * The figure of a stalled run varies with the rounding errors, so the advised tolerance is at least this multiple of
- * it. Tuned.
+ * The optimality measure of a stalled run fluctuates with rounding errors, so the suggested tolerance is at least
+ * this multiple of it. Chosen empirically.
  */
 enum { STALL_MARGIN = 2 };
 
@@ -98,7 +98,7 @@ append_members(p2p_text *text, const p2p_verdict *self)
     }
 }
 
-/* If rounding errors have stalled the run, name a power of ten that it has met as a tolerance. */
+/* If rounding errors stalled the run, suggest a power of ten as a tolerance that it would have met. */
 static void
 append_stall(p2p_text *text, const p2p_verdict *self)
 {
@@ -108,7 +108,7 @@ append_stall(p2p_text *text, const p2p_verdict *self)
                pow(10, ceil(log10(STALL_MARGIN * self->figure))));
 }
 
-/* A figure that meets the tolerance is not the reason for a miss, so the text names the evidence that is missing. */
+/* Returns true if the run did not converge although its measure meets the tolerance, so the text must explain why. */
 static bool
 lacks_confirmation(const p2p_verdict *self)
 {
@@ -125,7 +125,7 @@ missing_evidence(p2p_measure measure)
     return "the residual is small, but no convergence check confirmed that the error is small";
 }
 
-/* The iterates of a game move along a ray instead of converging. Name the entries that grow. */
+/* The iterates of a variational inequality diverge along a ray. List the entries that grow. */
 static void
 append_ray(p2p_text *text, const p2p_verdict *self)
 {
@@ -172,7 +172,7 @@ append_figures(p2p_text *text, const p2p_verdict *self)
         append_stall(text, self);
 }
 
-/* ---- the proof of a robust run */
+/* ---- the certificate of a robust run */
 
 const char *
 p2p_proof_name(p2p_proof proof)
@@ -196,7 +196,7 @@ p2p_verdict_covers(const p2p_verdict *self, size_t rank)
     return rank < P2P_COVERED_MAX && (self->covered[rank / 8] >> rank % 8 & 1);
 }
 
-/* A bound must not shrink to its three digits. */
+/* Round up to three significant digits, so that the printed value is still an upper bound. */
 static double
 rounded_up(double bound)
 {
@@ -205,7 +205,9 @@ rounded_up(double bound)
     return unit > 0 ? ceil(bound / unit) * unit : bound;
 }
 
-/* An attacker can shift the blame, so the text never calls such a site an attacker. */
+/*
+ * List the sites that the certificate excludes. They are not called attackers, since an attacker can shift the blame.
+ */
 static void
 append_uncovered(p2p_text *text, const p2p_verdict *self)
 {

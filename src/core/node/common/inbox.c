@@ -5,31 +5,31 @@
 
 #include <string.h>
 
-/* Rounds by which a duplicate of the network may be late. An older vector counts as a replay. Tuned. */
+/* A repeated vector more than this many rounds old is a replay, not a network duplicate. Chosen empirically. */
 enum { DUPLICATE_ROUNDS = 2 };
 
 typedef struct {
     p2pi_queued *items;
     unsigned count, read; /* the first `read` items belong to the current hop */
-    uint64_t sequence;    /* of the next vector */
+    uint64_t sequence;    /* sequence number expected next */
     p2pi_packet *state;   /* a STATE message that waits for its round; NULL: none */
     uint32_t state_round;
     uint32_t round; /* of the last vector */
-    uint32_t stop;  /* in the last beat */
-    size_t beats;   /* number of its beats so far (inbox.h) */
+    uint32_t stop;  /* stop round in the last keep-alive */
+    size_t beats;   /* keep-alives counted so far */
     bool wanted;    /* the current hop needs more vectors */
-    bool late;      /* an earlier hop has given up these vectors */
-    bool repeats;   /* the last vector was too old to be a duplicate of the network */
+    bool late;      /* an earlier hop gave up waiting for these vectors */
+    bool repeats;   /* a replayed vector has arrived since the last valid one */
 } queue;
 
 struct p2pi_inbox {
     const p2pi_node_state *node;
     size_t capacity; /* of each queue; 0: the queues are not sized yet */
     uint8_t hop;
-    size_t expected, wanted; /* messages of each neighbour in this hop; neighbours that have not sent them all */
-    size_t late, answered;   /* wanted neighbours that are late; neighbours that have sent all */
-    bool has_beats;          /* they follow the last round */
-    size_t beat;             /* that the node waits for, counted from 1; 0: it is in its rounds */
+    size_t expected, wanted; /* messages per neighbour in this hop; number of queues with `wanted` set */
+    size_t late, answered;   /* wanted queues that are also late; neighbours whose messages are complete */
+    bool has_beats;          /* set by p2pi_inbox_accept_beats */
+    size_t beat;             /* number of the awaited keep-alive, from 1; 0 during the rounds */
     queue of[];
 };
 
@@ -62,7 +62,7 @@ p2pi_inbox_reserve(p2pi_inbox *self, size_t messages)
     return P2P_OK;
 }
 
-/* Set whether the hop needs more vectors of a neighbour. The totals let p2pi_inbox_waits do without a loop. */
+/* Set q->wanted, and maintain the totals that let p2pi_inbox_waits run in constant time. */
 static void
 want(p2pi_inbox *self, queue *q, bool wanted)
 {
@@ -73,7 +73,7 @@ want(p2pi_inbox *self, queue *q, bool wanted)
     P2PI_ASSERT(self->late <= self->wanted && self->wanted <= self->node->near.degree);
 }
 
-/* The engine uses the vectors that were read until the hop is closed. */
+/* Vectors that were already read are kept, because the engine uses them until the hop closes. */
 void
 p2pi_inbox_forget(p2pi_inbox *self, size_t i, bool restarted)
 {
@@ -118,9 +118,9 @@ p2pi_inbox_complete(const p2pi_inbox *self, p2pi_node_message *message)
 }
 
 /*
- * The sequence numbers of a neighbour have a gap. Its references can no longer be equal to the copies of this node,
- * so the edge fails, and is restored with a fresh state. After a replay of old vectors, the gap counts as a strike.
- * Test: old_messages_do_not_hold_up_a_round.
+ * Handle a gap in a neighbour's sequence numbers. The reference vectors at the two ends no longer match, so the edge
+ * must be dropped and later restored with fresh state. A gap that follows a replay also counts as a protocol
+ * violation. Test: old_messages_do_not_hold_up_a_round.
  */
 static p2pi_change
 judge_gap(const p2pi_inbox *self, size_t i)
@@ -132,7 +132,7 @@ judge_gap(const p2pi_inbox *self, size_t i)
     return p2pi_because(P2PI_LOST, "messages were lost in transit");
 }
 
-/* Returns true if a vector belongs to the last check. It is then counted instead of queued. */
+/* Returns true if the header belongs to the final check, whose vectors are counted rather than queued. */
 static bool
 is_beat(const p2pi_inbox *self, const p2pi_header *h)
 {
@@ -140,8 +140,8 @@ is_beat(const p2pi_inbox *self, const p2pi_header *h)
 }
 
 /*
- * Advance the sequence number of a neighbour to `next`, and count the beats up to it. A beat has no content, so a
- * lost one counts as soon as a later sequence number shows it.
+ * Advance a neighbour's sequence number to `next`, counting the keep-alives in between. They have no content, so a
+ * lost one can be counted as soon as a later sequence number shows that it was sent.
  */
 static void
 count_beats(p2pi_inbox *self, queue *q, const p2pi_header *h, uint64_t next)
@@ -224,8 +224,9 @@ p2pi_inbox_push(p2pi_inbox *self, p2pi_node_message *message)
 }
 
 /*
- * Returns true if the state of the neighbour is valid in any round. A swarm with patience resumes by restoring all
- * edges without a RESTORE. Each end does so in the round of its own checkpoint, and these rounds may differ.
+ * Returns true if the edge is being restored because a swarm with a straggler timeout is resuming from checkpoints.
+ * No restore round is negotiated in that case: each end sends its STATE in the round of its own checkpoint, so any
+ * round is acceptable.
  */
 static bool
 resumes(const p2pi_node_state *node, size_t i)
@@ -236,7 +237,7 @@ resumes(const p2pi_node_state *node, size_t i)
            (node->phase == P2PI_AGREEING || edge->state == P2PI_AWAITED);
 }
 
-/* Returns true if the edge is restored in this round. A state of another round would give it wrong references. */
+/* Returns true if the edge is due to be restored in `round`. A STATE from another round has the wrong references. */
 static bool
 is_restore_round(const p2pi_node_state *node, size_t i, uint32_t round)
 {
@@ -247,9 +248,9 @@ is_restore_round(const p2pi_node_state *node, size_t i, uint32_t round)
 }
 
 /*
- * Decide whether a STATE is kept, and update the sequence number of its sender. A state that restores an edge sets
- * this number. The state of a leader uses one up, so that its loss is noticed. leads: the sender is a leader.
- * follows: this node copies the state of a leader.
+ * Decide whether to keep a STATE, and update its sender's sequence number. A STATE that restores an edge resets the
+ * number, whereas one from a leader (`leads`) consumes a number so that its loss can be detected. The latter is
+ * ignored unless this node `follows` a leader.
  */
 static p2pi_change
 sequence_state(p2pi_inbox *self, size_t i, const p2pi_header *h, bool leads, bool follows)
@@ -303,7 +304,7 @@ p2pi_inbox_state(p2pi_inbox *self, size_t i)
     if (self->of[i].state_round != self->node->round && !resumes(self->node, i))
         return NULL;
     self->of[i].state = NULL;
-    if (state != NULL && self->node->edges[i].state == P2PI_AWAITED) /* both ends count their beats from here */
+    if (state != NULL && self->node->edges[i].state == P2PI_AWAITED) /* restart the keep-alive count at both ends */
         self->of[i].beats = self->beat;
     return state;
 }
@@ -324,8 +325,8 @@ p2pi_inbox_listen(p2pi_inbox *self, size_t hop, size_t expected)
 }
 
 /*
- * Returns true if the hop may read the next vector of this queue. With patience its round does not matter, but all
- * messages of the hop must be there.
+ * Returns true if the hop may read the next vector in this queue. With a straggler timeout, the round does not
+ * matter, but a full hop's messages must have arrived.
  */
 static bool
 is_due(const p2pi_inbox *self, const queue *q)
@@ -419,7 +420,7 @@ p2pi_inbox_close(p2pi_inbox *self)
     }
 }
 
-/* ---- beats */
+/* ---- keep-alives */
 
 void
 p2pi_inbox_accept_beats(p2pi_inbox *self)

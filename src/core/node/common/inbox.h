@@ -1,17 +1,18 @@
 /*
- * Neighbours do not run in lockstep, and a connection that breaks loses messages. A vector that is used in the wrong
- * hop, or is left out, would make the references of an edge differ. PROTOCOL.md: "A round".
+ * The inbox buffers received vectors and STATE messages until the hop (one exchange of messages between neighbours)
+ * to which they belong, and detects losses by sequence number. Neighbours do not run in lockstep and a broken
+ * connection loses messages, yet a single vector that is missed or used in the wrong hop would leave the two ends of
+ * an edge with different reference vectors. PROTOCOL.md: "Rounds".
  *
- * Keeps received vectors and states until their hop, and detects missing ones by their sequence numbers.
+ * A neighbour cannot close a hop without this node's messages, so it is at most one hop ahead, and its queue only
+ * needs to hold two hops.
  *
- * A neighbour is at most one hop ahead, because it cannot close a hop without the messages of this node. A queue for
- * each neighbour therefore holds the messages of two hops.
+ * With a straggler timeout, a hop may give up on a neighbour, which is then marked `late`. A later hop reads the
+ * straggler's messages once they have all arrived, whatever their round, but waits for them only until some neighbour
+ * has answered. The straggler is sent no vectors in the meantime, so the bound on the queues still holds.
  *
- * After the last round, the hops of the last check have only empty vectors. These *beats* are counted, not queued.
- *
- * With patience, a hop may give up a neighbour, which is then late. Later hops read its messages as soon as all of them
- * are there, whatever their round is, and wait for them only as long as no neighbour has answered. A late neighbour
- * gets no further message, so the queues need not be longer.
+ * The hops of the final check, which follows the last round, carry only empty keep-alive vectors ("beats"). These are
+ * counted rather than queued.
  */
 #ifndef P2PI_INBOX_H
 #define P2PI_INBOX_H
@@ -27,20 +28,28 @@ p2p_status p2pi_inbox_reserve(p2pi_inbox *self, size_t messages);
 /** Return all packets to the link. */
 void p2pi_inbox_clear(p2pi_inbox *self);
 
-/** Complete a short header. Returns false if it does not belong to the session, or to the recent vectors, of its sender. */
+/**
+ * Fill in the fields that a short header omits. Returns false if it does not match the sender's session or recent
+ * vectors.
+ */
 bool p2pi_inbox_complete(const p2pi_inbox *self, p2pi_node_message *message);
-/** Check a vector, and unpack it if necessary. P2PI_ACCEPTED: it is the next one of its sender. */
+/** Validate the header of a vector. Returns P2PI_ACCEPTED if it should be passed to p2pi_inbox_push. */
 p2pi_change p2pi_inbox_check(p2pi_inbox *self, p2pi_node_message *message);
 /** Queue a vector that p2pi_inbox_check has accepted. */
 void p2pi_inbox_push(p2pi_inbox *self, p2pi_node_message *message);
-/** Compare the sequence number in a heartbeat with the received vectors. */
+/** Detect lost vectors from the sequence number in a heartbeat. */
 p2pi_change p2pi_inbox_heartbeat(p2pi_inbox *self, const p2pi_node_message *message);
-/** Discard the state and the unread vectors of a neighbour. restarted: its sequence numbers begin at 0. */
+/** Discard a neighbour's buffered STATE and unread vectors. If it has `restarted`, expect sequence number 0 next. */
 void p2pi_inbox_forget(p2pi_inbox *self, size_t i, bool restarted);
-/** Number of vectors that a neighbour has sent before the current hop. */
+/**
+ * Returns the number of vectors that a neighbour sent before the current hop, which determines the leader (rejoin.h).
+ */
 uint64_t p2pi_inbox_seniority(const p2pi_inbox *self, size_t i);
 
-/** Process a STATE message. follows: a state over a live edge is valid, too. P2PI_ACCEPTED: it is kept. */
+/**
+ * Buffer a STATE message until its round, and return P2PI_ACCEPTED if it was kept. Set `follows` if this node copies
+ * the common state of a leader, whose STATE arrives over a live edge rather than restoring one.
+ */
 p2pi_change p2pi_inbox_keep_state(p2pi_inbox *self, p2pi_node_message *message, bool follows);
 /** Remove and return the state of a neighbour for the current round, or NULL. The caller releases it. */
 p2pi_packet *p2pi_inbox_state(p2pi_inbox *self, size_t i);
@@ -58,38 +67,42 @@ typedef struct {
 void p2pi_inbox_listen(p2pi_inbox *self, size_t hop, size_t expected);
 /** Read the next vector of a neighbour in this hop, or return NULL. It is valid until the hop is closed. */
 const p2pi_queued *p2pi_inbox_next(p2pi_inbox *self, size_t i);
-/** After all was read: check that no later vector replaces a missing one. target: see p2pi_round_skip_target. */
+/**
+ * Once p2pi_inbox_next has returned NULL, detect a neighbour that has moved on without sending all vectors of this
+ * hop. That is P2PI_LOST if it skipped to round `target` (p2pi_round_skip_target), and P2PI_INVALID otherwise.
+ */
 p2pi_change p2pi_inbox_overtaken(const p2pi_inbox *self, size_t i, uint32_t target);
-/** Returns true if the hop has not read all vectors of this neighbour, and would still read them. */
+/** Returns true if the hop still accepts vectors from this neighbour, even if it would not wait for them. */
 bool p2pi_inbox_lacks(const p2pi_inbox *self, size_t i);
-/** Returns true if the hop waits for vectors of this neighbour. P2PI_NOBODY: of any neighbour. */
+/** Returns true if the hop is blocked on neighbour i, or on any neighbour if i is P2PI_NOBODY. */
 bool p2pi_inbox_waits(const p2pi_inbox *self, size_t i);
 /** Release the vectors that were read. */
 void p2pi_inbox_close(p2pi_inbox *self);
 
-/* ---- with patience */
+/* ---- stragglers */
 
-/** The hop reads no more vectors of this neighbour. It is late if some are missing. */
+/** Stop reading from this neighbour in the current hop, and mark it as a straggler if vectors are missing. */
 void p2pi_inbox_give_up(p2pi_inbox *self, size_t i);
 bool p2pi_inbox_is_late(const p2pi_inbox *self, size_t i);
-/** Between two rounds or beats: returns true if the neighbour has already begun the next one. */
+/** Returns true if the neighbour has already begun the next round, or the next hop of the final check. */
 bool p2pi_inbox_is_ahead(const p2pi_inbox *self, size_t i);
 
-/* ---- beats: the empty vectors of the hops after the last round (core/node/protocol/shutdown/final_average.h) */
+/* ---- keep-alives during the final check (core/node/protocol/shutdown/final_average.h) */
 
-/** Returns true if the sender of this header has no further round. */
+/** Returns true if the message was sent after its sender's last round. */
 static inline bool
 p2pi_follows_rounds(const p2pi_node_state *node, const p2pi_header *h)
 {
     return h->round >= node->values->rounds || h->round >= h->stop;
 }
 
+/* Declare that the run ends with a final check, so that vectors after the last round count as keep-alives. */
 void p2pi_inbox_accept_beats(p2pi_inbox *self);
 /** Returns true if the neighbour has completed its rounds. */
 bool p2pi_inbox_has_beat(const p2pi_inbox *self, size_t i);
-/** Returns the stop round in its beats, or P2PI_NEVER. */
+/** Returns the stop round announced in the neighbour's keep-alives, or P2PI_NEVER. */
 uint32_t p2pi_inbox_stop_of_beats(const p2pi_inbox *self, size_t i);
-/** Begin a hop that waits for the next beat of each neighbour. All other vectors are dropped from now on. */
+/** Begin a hop that waits for each neighbour's next keep-alive. Ordinary vectors are discarded from now on. */
 void p2pi_inbox_await_beat(p2pi_inbox *self);
 
 #endif

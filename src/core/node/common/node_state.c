@@ -39,6 +39,7 @@ p2pi_component_new(const p2pi_node_state *node, const void *head, size_t bytes, 
     return self != NULL ? memcpy(self, head, bytes) : NULL;
 }
 
+/* Binary search: the neighbours are sorted by rank. */
 size_t
 p2pi_neighbour_of(const p2pi_node_state *node, uint32_t rank)
 {
@@ -105,7 +106,7 @@ entry_at(const uint8_t *bytes, p2p_dtype type, size_t k)
     return type == P2P_F64 ? wide : (double)narrow;
 }
 
-/* The mean of equal values must be exact, or an extreme vector would change the last bits. */
+/* Equal values bypass the averaging, whose rounding would let a trimmed outlier affect the last bits. */
 void
 p2pi_vector_without_extremes(p2p_vec out, const void *const *vectors, size_t count, size_t left_out, double *column)
 {

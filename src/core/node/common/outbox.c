@@ -14,11 +14,11 @@ typedef struct {
     int used; /* the packet was sent, so its bytes must not change */
 } packet_slot;
 
-/* The messages that wait for one neighbour. */
+/* The messages collected for one neighbour. */
 typedef struct {
     p2pi_packet *packet; /* NULL: none */
-    size_t last;         /* bytes of the last one */
-    int has_vector;      /* a failure to send the bundle must be reported, as that of any vector */
+    size_t last;         /* length of the last message */
+    int has_vector;      /* a failed send must mark the neighbour as unreachable */
 } bundle;
 
 struct p2pi_outbox {
@@ -27,17 +27,17 @@ struct p2pi_outbox {
     uint32_t end_count, stop; /* the votes for all headers (p2pi_outbox_vote) */
     int full_headers;         /* short headers and bundles are switched off */
     int holds;                /* messages wait in bundles until p2pi_outbox_flush */
-    uint32_t previous;        /* round of the last vector; P2PI_NEVER: some neighbour does not have it */
-    p2pi_record_fn *note;     /* NULL: there is no record */
+    uint32_t previous;        /* round of the last vector, for short headers; P2PI_NEVER forces a full header */
+    p2pi_record_fn *note;     /* hook for the sent log, or NULL */
     void *record;
-    int record_errno;     /* of the first message to a neighbour that the record has refused */
+    int record_errno;     /* see p2pi_outbox_record_error */
     packet_slot *buffers; /* packets into which the engine encodes its vectors (p2pi_outbox_buffer) */
     size_t buffer_count;
     struct {
         int unreachable;  /* a vector could not be sent, and p2pi_outbox_unreachable has not reported that */
         int is_connected; /* the link has accepted the last packet */
         uint64_t bytes;
-        uint64_t withheld; /* vectors that it has not got, because it was late. Its sequence numbers omit them */
+        uint64_t withheld; /* vectors not sent to this neighbour while it was a straggler */
         uint32_t previous; /* as above, for this neighbour */
         bundle held;
     } of[];
@@ -86,9 +86,9 @@ p2pi_outbox_record_error(const p2pi_outbox *self)
 }
 
 /*
- * Enter a packet into the sent log. Returns false if that fails, and the packet must then not be sent. The error is
- * kept for p2pi_outbox_record_error, because the node and its neighbours would wait for the message in vain. A lost
- * reply to a request does not harm the run, so its error is not kept.
+ * Write a packet to the sent log. Returns false on failure, in which case the packet must not be sent. The error is
+ * kept for p2pi_outbox_record_error, because the swarm would otherwise wait in vain for the message. Errors for
+ * replies are not kept, since a lost reply does not affect the run.
  */
 static bool
 record_packet(p2pi_outbox *self, size_t receiver, const p2pi_packet *packet, size_t sent)
@@ -143,7 +143,7 @@ p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size
                           .stop = self->stop };
 }
 
-/* A late neighbour has not got all vectors. Its sequence number omits these, or it would take them for lost. */
+/* Exclude withheld vectors from the sequence number, or the former straggler would conclude that they were lost. */
 static p2pi_header
 header_for(const p2pi_outbox *self, size_t i, p2pi_header h)
 {
@@ -166,7 +166,7 @@ p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *pay
     return packet;
 }
 
-/* Returns true if the message can have a short header. previous: the round of the last vector of its receiver. */
+/* Returns true if a short header suffices. `previous` is the round of the last vector sent to the receiver. */
 static bool
 is_short(const p2pi_outbox *self, const p2pi_header *h, uint32_t previous)
 {
@@ -203,7 +203,7 @@ record_bundle(p2pi_outbox *self, size_t i, const p2pi_packet *packet, size_t sen
     }
 }
 
-/* Pass a packet to the link, and count its bytes. The first packet of a connection also counts the setup of it. */
+/* Pass a packet to the link and count its bytes, including the connection set-up for the first packet. */
 static bool
 transmit(p2pi_outbox *self, size_t i, p2pi_packet *packet)
 {
@@ -266,8 +266,8 @@ p2pi_outbox_flush(p2pi_outbox *self)
 }
 
 /*
- * Send a packet, or add it to the bundle of the neighbour. A bundle that has no space for it leaves first, so the
- * order stays. is_last: the flush follows at once. A message that is alone then needs no copy.
+ * Send a packet or add it to the neighbour's bundle. A full bundle is sent first to preserve the order. `is_last`
+ * means that a flush follows immediately, so copying the packet into a new bundle would gain nothing.
  */
 static bool
 submit(p2pi_outbox *self, size_t i, p2pi_packet *packet, int is_last)
@@ -383,6 +383,7 @@ p2pi_outbox_reserve(p2pi_outbox *self, size_t buffers)
     return self->buffers != NULL ? P2P_OK : P2P_ENOMEM;
 }
 
+/* A packet that was sent is replaced, because the link may still be reading it. A `len` of 0 frees the slot. */
 uint8_t *
 p2pi_outbox_buffer(void *user, size_t place, size_t len)
 {
@@ -425,7 +426,10 @@ vector_packet(p2pi_outbox *self, const p2pi_header *h, const uint8_t *payload, u
     return is_short(self, h, previous) ? short_packet(self, h, payload) : p2pi_outbox_packet(self, h, payload);
 }
 
-/* Get the packet that the receivers of a message share. *made is set to it unless it is a reused buffer. */
+/*
+ * Returns the packet shared by all COMMON receivers. Unless it is a zero-copy buffer, it is also stored in *made for
+ * the caller to release.
+ */
 static p2pi_packet *
 common_packet(p2pi_outbox *self, p2pi_header h, p2pi_message message, p2pi_packet **made)
 {
@@ -443,8 +447,9 @@ common_packet(p2pi_outbox *self, p2pi_header h, p2pi_message message, p2pi_packe
 }
 
 /*
- * The neighbours are grouped by the packet that they get, so that equal packets are made only once. COMMON ones share
- * the message of the task, and EMPTY ones a packet without payload. An INDIVIDUAL one gets its own, a LATE one none.
+ * Receivers are grouped so that identical packets are built only once. COMMON receivers share the task's message and
+ * EMPTY ones a packet without payload. Each INDIVIDUAL receiver needs its own packet, and LATE ones (stragglers) are
+ * sent nothing.
  */
 typedef enum { COMMON, INDIVIDUAL, EMPTY, LATE } receivers;
 
@@ -454,7 +459,7 @@ message_for(const p2pi_task *task, size_t i)
     return task->each != NULL ? task->each[i] : task->message;
 }
 
-/* A neighbour that was once late has its own sequence numbers, so it shares no packet. */
+/* A former straggler has its own sequence numbers, so it cannot share a packet. */
 static receivers
 receivers_of(const p2pi_outbox *self, const p2pi_task *task, size_t i)
 {

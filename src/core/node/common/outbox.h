@@ -1,8 +1,8 @@
 /*
- * Many components send messages, and each message needs the same header fields, the same count of bytes and an entry
- * in the sent log. All messages therefore leave through the outbox. It also numbers the vectors, so that a receiver
- * detects a loss, and joins short messages into bundles. A function that sends and returns a bool returns false if
- * the message could not be sent. PROTOCOL.md: "The wire".
+ * Every outgoing message passes through the outbox, which fills in the common header fields, counts the bytes and
+ * writes the sent log (a site's audit log). It also numbers the vectors so that receivers can detect losses, and
+ * coalesces short messages into bundles. Sending functions that return a bool return false if the message could not
+ * be sent. PROTOCOL.md: "The wire".
  */
 #ifndef P2PI_OUTBOX_H
 #define P2PI_OUTBOX_H
@@ -20,28 +20,31 @@ void p2pi_outbox_free(p2pi_outbox *self);
 void p2pi_outbox_restart(p2pi_outbox *self);
 
 /**
- * Is called before and after a packet is sent. If the first call returns false, with errno, the packet is not sent.
- * receiver: a rank, or P2PI_NOBODY for a reply. sent: its bytes on the network; 0 in the first call.
+ * Hook for the sent log, called before a message is sent (`sent` is 0) and again afterwards (`sent` is its size on
+ * the wire). The first call can veto the message by setting errno and returning false. `receiver` is a rank, or
+ * P2PI_NOBODY for a reply.
  */
 typedef bool p2pi_record_fn(void *record, size_t receiver, const uint8_t *message, size_t len, size_t sent);
-/** List all further messages in a record, which is borrowed. */
+/** Report all further messages to `note`. Its argument `record` is borrowed. */
 void p2pi_outbox_record(p2pi_outbox *self, p2pi_record_fn *note, void *record);
-/** Returns the errno with which the record has refused a message to a neighbour, or 0. */
+/** Returns the errno of the first failure to log a message to a neighbour, or 0. */
 int p2pi_outbox_record_error(const p2pi_outbox *self);
-/** Send neither short headers nor bundles, because a hostile link changes each message. */
+/** Disable short headers and bundles, so that a simulated attacker's link can modify each message. */
 void p2pi_outbox_use_full_headers(p2pi_outbox *self);
 /** Set the votes on the end of the run (termination.h) for all further headers. */
 void p2pi_outbox_vote(p2pi_outbox *self, uint32_t end_count, uint32_t stop);
 
-/** Keep short messages from now on, and join those for one neighbour (core/wire/bundle.h). They count as sent. */
+/** Start collecting short messages into one bundle per neighbour (core/wire/bundle.h). They are reported as sent. */
 void p2pi_outbox_hold(p2pi_outbox *self);
-/** Send these bundles, and keep no further messages. */
+/** Send the collected bundles and stop collecting. */
 void p2pi_outbox_flush(p2pi_outbox *self);
 
 p2pi_header p2pi_outbox_header(const p2pi_outbox *self, p2pi_kind kind, uint32_t round, size_t len);
-/** Make a packet. payload NULL: the caller writes it. Returns NULL without memory, and logs that. */
+/**
+ * Build a packet. If `payload` is NULL, the caller fills it in. Logs an error and returns NULL if memory runs out.
+ */
 p2pi_packet *p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload);
-/** Send a packet, which may be NULL. The caller can send it again. */
+/** Send a packet, which may be NULL. The caller keeps ownership and may send it again. */
 bool p2pi_outbox_share(p2pi_outbox *self, size_t i, p2pi_packet *packet);
 /** Send and release a packet, which may be NULL. */
 bool p2pi_outbox_send(p2pi_outbox *self, size_t i, p2pi_packet *packet);
@@ -49,11 +52,11 @@ bool p2pi_outbox_send(p2pi_outbox *self, size_t i, p2pi_packet *packet);
 /** Make a message from its kind and its payload, and send it with p2pi_outbox_send. */
 bool p2pi_outbox_control(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const void *payload,
                          size_t len);
-/** Send to all neighbours that take part, except one or P2PI_NOBODY. */
+/** Send to every active neighbour other than `except`, which may be P2PI_NOBODY. */
 void p2pi_outbox_flood(p2pi_outbox *self, size_t except, p2pi_kind kind, const void *payload, size_t len);
 /** Reply to the packet that is being received. Its sender need not be a neighbour. */
 void p2pi_outbox_reply(p2pi_outbox *self, p2pi_kind kind, const void *payload, size_t len);
-/** Send a DROPPED or a RESTORE of the current attempt. */
+/** Send a DROPPED or RESTORE, tagged with the number of the current attempt to restore the edge. */
 void p2pi_outbox_edge_message(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t round, const char *reason);
 
 /** Offset of the state in a STATE packet. */
@@ -61,16 +64,16 @@ enum { P2PI_STATE_AT = P2PI_HEADER_BYTES + P2PI_STATE_PREFIX_BYTES };
 /** Make a STATE packet with the digest of the common state and space for len bytes of shared state, or return NULL. */
 p2pi_packet *p2pi_outbox_state(p2pi_outbox *self, size_t i, uint64_t digest, size_t len);
 
-/** Allow this number of buffers. P2P_ENOMEM. */
+/** Allocate slots for this many zero-copy buffers. P2P_ENOMEM. */
 p2p_status p2pi_outbox_reserve(p2pi_outbox *self, size_t buffers);
-/** Get a buffer from which a message of exactly len bytes is sent without a copy. `user` is the outbox. */
+/** Returns a buffer from which a message of exactly `len` bytes can be sent without copying. `user` is the outbox. */
 p2pi_place_fn p2pi_outbox_buffer;
 /** Return these buffers and the unsent bundles to the link. */
 void p2pi_outbox_clear(p2pi_outbox *self);
 
-/** Send the vector of a P2PI_TASK_SEND to all neighbours that take part and are not late. P2P_ENOMEM. */
+/** Send the vector of a P2PI_TASK_SEND to all active neighbours except stragglers. P2P_ENOMEM. */
 p2p_status p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task);
-/** Returns each neighbour once to which a vector could not be sent, then P2PI_NOBODY. */
+/** Pop the next neighbour to which a vector could not be sent. Returns P2PI_NOBODY when none is left. */
 size_t p2pi_outbox_unreachable(p2pi_outbox *self);
 /** Use up a sequence number for a state that was sent to all neighbours, so that they notice its loss. */
 void p2pi_outbox_count_state(p2pi_outbox *self);

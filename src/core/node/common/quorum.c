@@ -6,7 +6,7 @@
 #include <p2popt/unstable/units.h>
 #include <stdarg.h>
 
-/* If the swarm may begin without some nodes, it waits this many longest timeouts for the last f. Tuned. */
+/* Wait for the last f neighbours if latecomers are allowed, in units of the longest timeout. Chosen empirically. */
 enum { LATECOMER_TIMEOUTS = 2 };
 
 _Static_assert(P2PI_KIND_END <= 64, "p2pi_node_state.ignored has one bit for each kind");
@@ -71,9 +71,9 @@ p2pi_quorum_dispensable(const p2pi_node_state *node)
 }
 
 /*
- * Returns the time for which the start waits for the last f neighbours. It is 0 if the rounds of other nodes wait for
- * this one. The node at the head of a queue must give up first. Otherwise the nodes that wait for it would drop an
- * honest node. Test: a_start_for_which_others_wait_gives_up_its_last_neighbour.
+ * Returns how long start-up waits for the last f neighbours. If other nodes are already in their rounds and blocked
+ * on this one, it gives up immediately, because they would otherwise time out and drop an honest node. Test:
+ * a_start_for_which_others_wait_gives_up_its_last_neighbour.
  */
 static double
 wait_seconds(const p2pi_node_state *node)
@@ -96,9 +96,10 @@ p2pi_quorum_waits(const p2pi_node_state *node, size_t missing, double *since)
 }
 
 /*
- * Two members that have joined later may have no connection to each other. A service that is founded again would wait
- * for their handshake in vain. It therefore needs only the edges of the tree of its roster. Returns true for any
- * other edge without a hello. Test: a_founding_needs_no_edge_between_new_members.
+ * Returns true for an edge that has delivered no hello and is not needed to found a continuous swarm with seats. Two
+ * members that joined later may be unable to connect to each other, and a new founding would wait in vain for their
+ * handshake, so only the edges of the roster's spanning tree are required. Test:
+ * a_founding_needs_no_edge_between_new_members.
  */
 static bool
 is_spare(const p2pi_node_state *node, size_t i)

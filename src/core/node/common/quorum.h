@@ -1,27 +1,29 @@
 /*
- * A robust aggregator protects only the vectors. One Byzantine neighbour could still end or hold up a run with
- * control messages. PROTOCOL.md: "Byzantine nodes".
+ * Quorum rules for control messages. A robust aggregator protects only the vectors, so without these rules a single
+ * Byzantine neighbour could still end or stall a run. See "Byzantine nodes" in PROTOCOL.md, and CONTROL MESSAGES in
+ * p2popt-swarm(5). With f = p2pi_max_faulty(node):
  *
- * Rules for all messages if the aggregator tolerates f Byzantine nodes (p2popt-swarm(5), CONTROL MESSAGES):
+ * - A claim about anything but its sender counts only if f + 1 members make it, so that at least one of them is
+ *   honest.
+ * - Once at most f neighbours are missing, the wait for them is bounded. stalls.h applies this rule during the
+ *   rounds.
  *
- *   - A claim that concerns more than its sender counts only if f + 1 members make it.
- *   - A node waits only for a limited time if at most f neighbours are missing. stalls.h has this rule for the rounds.
+ * With f = 0, one message suffices and no wait is cut short.
  *
- * Here f is p2pi_max_faulty(node). With f = 0, one message suffices, and these rules end no wait.
+ * node->tolerated is the same at all nodes. p2pi_max_faulty equals it, except that it is 0 at a node with a single
+ * neighbour.
  *
- * node->tolerated is equal at all nodes. p2pi_max_faulty differs from it only at a node with one neighbour, where it is 0.
- *
- *   - Use `tolerated` if all nodes must decide equally: to choose a protocol, or the messages that are valid. Also use
- *     it to count among all nodes of the swarm. The worker of a star must use the same protocol as its root.
- *   - Use p2pi_max_faulty to count the neighbours that confirm a claim, or that are missing. A node with one neighbour
- *     would never get f + 1 confirmations, and cannot go on without that neighbour.
+ * - Use `tolerated` for decisions that must match everywhere, such as the protocol or the set of valid messages, and
+ *   for counts over the whole swarm. A worker in a star must use the same protocol as its root.
+ * - Use p2pi_max_faulty to count neighbours that confirm a claim or are missing. A node with one neighbour could
+ *   never collect f + 1 confirmations, nor continue without that neighbour.
  */
 #ifndef P2PI_QUORUM_H
 #define P2PI_QUORUM_H
 
 #include "core/node/common/node_state.h"
 
-/** The largest value that f + 1 of the values reach; -INFINITY if there are too few. The values are reordered. */
+/** Returns the (f + 1)-th largest value, or -INFINITY if there are too few. Reorders `values`. */
 double p2pi_quorum_value(const p2pi_node_state *node, double *values, size_t count);
 
 /** Log that a claim of a neighbour is ignored, once for each kind of message. The text is a noun phrase. */
@@ -36,16 +38,21 @@ bool p2pi_quorum_allows_latecomers(const p2pi_node_state *node);
 size_t p2pi_quorum_dispensable(const p2pi_node_state *node);
 
 /**
- * Before the rounds: returns true if the node must continue to wait for `missing` neighbours. Call this at each tick.
- * The limit for the last f is connect-timeout, or twice max-round-timeout if min-nodes allows latecomers.
+ * Returns true if start-up must keep waiting for `missing` neighbours; call it at every tick. The wait for the last f
+ * is limited to connect-timeout and, if latecomers are allowed, to twice max-round-timeout.
  *
- * @param since the start of the wait. The function moves it while none or more than f are missing.
+ * @param since start of the wait, which is reset while no neighbours or more than f are missing.
  */
 bool p2pi_quorum_waits(const p2pi_node_state *node, size_t missing, double *since);
 
-/** Returns true if the swarm begins without the neighbour, because it joins later, has ended or is quarantined. */
+/**
+ * Returns true if start-up does not need this neighbour, e.g. a latecomer, an empty seat or (if f > 0) one that has
+ * left or is quarantined.
+ */
 bool p2pi_quorum_excuses(const p2pi_node_state *node, size_t i);
-/** Returns true if the neighbour is not excused, and its handshake is complete. With f = 0, all handshakes are needed. */
+/**
+ * Returns true if the neighbour takes part in start-up: it is not excused and, if f > 0, its handshake is complete.
+ */
 bool p2pi_quorum_includes(const p2pi_node_state *node, size_t i);
 
 #endif

@@ -1,10 +1,12 @@
 /*
- * A node without network and clock: a state machine that never waits. Its driver passes packets and the time to it.
- * The same machine runs on sockets (drive.c) and in the simulator (core/sim/sim_run.c). node/protocol implements it.
+ * The protocol of a node as a non-blocking state machine with no sockets or clock of its own (the "sans-I/O"
+ * pattern). A driver supplies the packets and the time, so the same code runs on a real network (drive.c) and in the
+ * simulator (core/sim/sim_run.c). components.h lists the files that implement it.
  *
- *     start, then until the end: step while it is ready, pass received packets to its client, tick when that is due
+ * The driver calls p2pi_machine_start and then, until the machine has ended, steps it while it is ready, passes
+ * received packets to its link client, and ticks it when a tick is due.
  *
- * `now` is the time of the driver in seconds. It never decreases. Objects that are passed to a machine are borrowed.
+ * `now` is the driver's monotonic time in seconds. Objects passed to a machine are borrowed.
  */
 #ifndef P2PI_MACHINE_H
 #define P2PI_MACHINE_H
@@ -25,11 +27,11 @@
 
 typedef struct p2pi_machine p2pi_machine;
 
-/** The later nodes that must not rejoin the run that a node leaves. */
+/** When a node leaves a run: which later nodes of the same rank are barred from rejoining it. */
 typedef enum {
     P2PI_NOT_FINAL,        /* none */
-    P2PI_FINAL_IN_PROCESS, /* those of its process, which counts the run as finished */
-    P2PI_FINAL             /* also those of a new process, because the bye is final */
+    P2PI_FINAL_IN_PROCESS, /* those in the same process, which counts the run as finished */
+    P2PI_FINAL             /* those in any process, because the BYE is marked as final */
 } p2pi_finality;
 
 /** The traffic of one rank, over all its processes. */
@@ -39,48 +41,48 @@ typedef struct {
     double began; /* time of the first round; NaN: there was none */
 } p2pi_totals;
 
-/** Choices of the driver. All members but the session may be 0. */
+/** Options set by the driver. Every member except `session` may be 0. */
 typedef struct {
     uint32_t session;           /* distinguishes this start of the node from earlier ones */
     uint32_t *finished_runs;    /* of this rank in this process (membership/readmission.h) */
     p2pi_pool *pool;            /* shared by the machines of one thread */
     p2pi_board *board;          /* on which Byzantine nodes see the vectors of the honest nodes of this process */
-    p2p_vec gradient;           /* the driver computes the gradients, into this vector */
-    p2p_vec start;              /* x_0 in this case; until the rounds begin, only the machine may change it */
+    p2p_vec gradient;           /* in an application-driven loop, the driver writes the gradients here */
+    p2p_vec start;              /* x_0 of such a loop; only the machine may change it until the rounds begin */
     int common_kept;            /* as in p2p_own_loop */
     int separate;               /* a step returns after each round, before the next round begins */
     int overtakes;              /* the link may deliver a hello before the last messages of the previous session */
-    int is_site;                /* the other nodes may have other owners, so an own table has the default limits */
-    int has_no_restarts;        /* no node that fails is started again, so none gets a grace */
-    p2pi_processor *processor;  /* of the simulator; it does not count the time of reports */
-    p2pi_excuse *excuse;        /* gets the cause if p2pi_machine_new fails. NULL: the driver cannot withdraw */
-    const p2pi_totals *earlier; /* of the killed processes of this rank. They replace those of a checkpoint */
+    int is_site;                /* other nodes may have other owners, so the default site limits protect local data */
+    int has_no_restarts;        /* failed nodes are never restarted, so there is no grace period */
+    p2pi_processor *processor;  /* simulated processor; time spent on reports is not charged to it */
+    p2pi_excuse *excuse;        /* receives the cause if p2pi_machine_new fails; NULL if the driver cannot withdraw */
+    const p2pi_totals *earlier; /* totals of this rank's killed processes, overriding those in a checkpoint */
 } p2pi_machine_setup;
 
-/** Make a node from its description. It reads its data unless config->problem is set. */
+/** Create a node from its configuration. It reads its data set unless config->problem is set. */
 p2p_status p2pi_machine_new(p2pi_machine **out, const p2p_node_config *config, p2pi_machine_setup setup);
 void p2pi_machine_destroy(p2pi_machine **self);
 
 /* ---- before the start */
 
 typedef struct {
-    size_t longest;  /* bytes of a valid packet */
+    size_t longest;  /* maximum size of a valid packet, in bytes */
     size_t burst;    /* messages to a neighbour in one hop */
     int provisional; /* the dimension is not known yet. p2pi_machine_longest gives the limit later */
     size_t transit;  /* as p2pi_machine_transit */
 } p2pi_link_limits;
 
-/** Make the method once with the constants of this node, to find errors early and to get the limits. */
+/** Build a trial engine from the local constants, to detect configuration errors early and to size the link. */
 p2p_status p2pi_machine_dry_run(p2pi_machine *self, p2pi_link_limits *limits);
 /**
- * For a site: check the consent of its operator, and open its record. P2P_EINVAL, P2P_EIO, P2P_ENOMEM.
+ * Apply the site policy: check the operator's consent and open the sent log. P2P_EINVAL, P2P_EIO, P2P_ENOMEM.
  *
  * @param cause set to the cause of the error, or to P2PI_NO_CAUSE if the status implies it.
  */
 p2p_status p2pi_machine_apply_policy(p2pi_machine *self, const p2p_node_config *config, p2pi_cause *cause);
 /** Maximum bytes of a valid packet. SIZE_MAX while the node has no engine. */
 size_t p2pi_machine_longest(const p2pi_machine *self);
-/** Bytes of the long messages that an honest neighbour can have in transit, as far as the node knows them yet. */
+/** Returns the current upper bound on the bytes of long messages that an honest neighbour can have in transit. */
 size_t p2pi_machine_transit(const p2pi_machine *self);
 /** Keep a health record up to date. P2P_ENOMEM. */
 p2p_status p2pi_machine_health_record(p2pi_machine *self);
@@ -91,9 +93,11 @@ void p2pi_machine_attach(p2pi_machine *self, p2pi_link *link);
 /* ---- running */
 
 void p2pi_machine_start(p2pi_machine *self, double now);
-/** Returns true if a service has ended its session, and the next one is due. */
+/** In continuous mode, returns true if the session has ended and the next one is due. */
 bool p2pi_machine_must_restart(const p2pi_machine *self, double now);
-/** Begin this session. The driver must have no open request for a gradient. Earlier views of the iterate end. */
+/**
+ * Begin the next session. No gradient request may be outstanding, and earlier views of the iterate become invalid.
+ */
 void p2pi_machine_restart(p2pi_machine *self, uint32_t session, double now);
 /** Returns true if p2pi_machine_step has work. */
 bool p2pi_machine_ready(const p2pi_machine *self);
@@ -105,17 +109,20 @@ double p2pi_machine_due(const p2pi_machine *self);
 void p2pi_machine_tick(p2pi_machine *self, double now);
 /** Call this before and after each step that takes time, and after received messages. It measures the waits. */
 void p2pi_machine_time_waits(p2pi_machine *self, double now);
-/** Before a tick: the link is not bound, as p2p_last_error() explains. P2P_ETIMEDOUT: wait. Else the node fails. */
+/**
+ * Report, before a tick, that the link could not bind its address, with the reason in p2p_last_error(). P2P_ETIMEDOUT
+ * means that a retry may succeed; any other status fails the node.
+ */
 void p2pi_machine_unbound(p2pi_machine *self, p2p_status status, double now);
 
 /**
- * Directly after a step: the point and the minibatch of the gradient that the step has asked for. No data: none. Copy
- * the point before the next call of the machine.
+ * Returns the point and sets the minibatch of the gradient that the preceding step requested. The view has no data if
+ * there is no request, and is valid only until the next call into the machine.
  */
 p2p_view p2pi_machine_point(const p2pi_machine *self, uint32_t *draw);
 /** Report that a layer of this gradient is final. SIZE_MAX: all layers. */
 void p2pi_machine_gradient(p2pi_machine *self, size_t layer);
-/** While a gradient is awaited: note whether the program computes from now on, or waits for the swarm. */
+/** While a gradient is outstanding, record whether the application is now computing or waiting for the swarm. */
 void p2pi_machine_computes(p2pi_machine *self, int computes, double now);
 /** As p2p_node_local_step, before any layer of this gradient is reported. */
 p2p_status p2pi_machine_local_step(p2pi_machine *self, double size, double now, int *due);
@@ -131,23 +138,28 @@ bool p2pi_machine_uses_optimiser(const p2pi_machine *self);
 p2p_status p2pi_machine_finish(p2pi_machine *self);
 /** As p2p_node_serve. */
 p2p_status p2pi_machine_serve(p2pi_machine *self);
-/** End at once, without callback and checkpoint. P2P_OK: the node leaves. Else it fails with the last message. */
+/**
+ * End immediately, with no callback or checkpoint. With P2P_OK the node leaves; otherwise it fails with the last
+ * error.
+ */
 void p2pi_machine_abandon(p2pi_machine *self, p2p_status status);
 
-/** The wait for the last long messages of a node that has ended. It is zeroed at first. */
+/** State of the wait for an ended node's last long messages to be sent. Initialise it to zero. */
 typedef struct {
     size_t unsent; /* bytes at the last call */
     double until;  /* end of the wait, unless more bytes leave */
 } p2pi_drain;
 
-/** Update the wait. Returns false if the neighbours that take part have all long messages. */
+/** Update the wait. Returns false once all long messages to active neighbours have been sent. */
 bool p2pi_machine_drain(const p2pi_machine *self, p2pi_drain *drain, double now);
 
-/** With seats: take the signed cards of a description. P2P_EPROTO, P2P_EIO, P2P_ENOMEM. */
+/** With dynamic membership, import the signed peer records of a configuration. P2P_EPROTO, P2P_EIO, P2P_ENOMEM. */
 p2p_status p2pi_machine_admit(p2pi_machine *self, const p2p_swarm *swarm);
-/** Returns the description of the node once after its members have changed, else NULL. The link needs their keys. */
+/**
+ * Returns the configuration if its members have changed since the last call, or NULL. The link needs the new keys.
+ */
 const p2p_swarm *p2pi_machine_new_members(p2pi_machine *self);
-/** Returns the description with the present members. */
+/** Returns the configuration with the current members. */
 const p2p_swarm *p2pi_machine_swarm(const p2pi_machine *self);
 
 /** As the public functions p2p_node_mean, p2p_node_keep and p2p_node_kept. Callbacks may call them. */
@@ -157,7 +169,7 @@ p2p_status p2pi_machine_keep(p2pi_machine *self, const void *bytes, size_t len);
 size_t p2pi_machine_kept(const p2pi_machine *self, void *bytes, size_t capacity);
 /** As p2p_node_wait_mean, but it returns P2P_ETIMEDOUT instead of waiting. */
 p2p_status p2pi_machine_blocking_mean(p2pi_machine *self, double *values, size_t count);
-/** As p2p_node_save. untouched: the driver has got a point, and has reported no layer of its gradient. */
+/** As p2p_node_save. `untouched` means that a gradient is outstanding and none of its layers has been reported. */
 p2p_status p2pi_machine_save(p2pi_machine *self, const char *path, int untouched);
 
 /* ---- state */
@@ -168,9 +180,9 @@ typedef struct {
     int started;          /* the rounds have begun */
     int skips_stragglers; /* a hop may close at a deadline, so the driver must pass all packets that have arrived */
     int is_byzantine;     /* the node is Byzantine */
-    int awaits_filter;    /* the node may wait for its filter. No packet announces the end of that wait */
-    int has_ended;        /* the node has no more work. It may know its end earlier */
-    bool is_between_sessions; /* of a service */
+    int awaits_filter;    /* the node may be blocked on its filter, which the driver must poll */
+    int has_ended;        /* no work remains; `end` may be set earlier */
+    bool is_between_sessions; /* continuous mode: waiting for p2pi_machine_restart */
     p2p_end end;
     p2p_status status;   /* of a failure, or P2P_OK */
     const char *message; /* of this status */
@@ -187,13 +199,15 @@ bool p2pi_machine_is_alone(const p2pi_machine *self);
 bool p2pi_machine_lacks(const p2pi_machine *self, size_t rank);
 /** The iterate. Its data is NULL until the rounds begin. */
 p2p_view p2pi_machine_solution(const p2pi_machine *self);
-/** Returns the place for the value of an own loop, if its awaited gradient is at the point of a check. Else NULL. */
+/** Returns where an application-driven loop should store its objective value, or NULL if none is requested. */
 double *p2pi_machine_wanted_value(p2pi_machine *self);
 /** As p2p_node_offer_answers. */
 void p2pi_machine_offer_answers(p2pi_machine *self);
 /** As p2p_node_verdict. */
 p2p_verdict p2pi_machine_verdict(const p2pi_machine *self);
-/** Returns true if the driver computes the gradient of a check. The probe of a check may be outside the domain of f. */
+/**
+ * Returns true if the outstanding gradient is for a convergence check, whose probes may lie outside the domain of f.
+ */
 bool p2pi_machine_checks(const p2pi_machine *self);
 /** Returns true if a check or the method tests the next gradient itself, so it need not be finite. */
 bool p2pi_machine_tests_gradient(const p2pi_machine *self);

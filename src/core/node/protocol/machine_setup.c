@@ -1,7 +1,7 @@
 /*
- * The components of a node depend on each other, so they must be made and destroyed in a fixed order. This file does
- * that, and connects them with the driver. A service that starts again keeps its link, its outbox, its handshakes and
- * its provider. It replaces the components of the session (open_session).
+ * Creates and destroys the components of a node in dependency order, and connects them to the driver. A restart in
+ * continuous mode keeps the link, the outbox, the handshake component and the provider, and replaces only the
+ * per-session components (open_session).
  */
 #include "core/attack/attack_filter.h"
 #include "core/base/assertion.h"
@@ -23,10 +23,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-/*
- * The filter changes the vectors of this node before they leave. It is that of the program, or the attack of a
- * Byzantine role.
- */
+/* Install the filter for outgoing vectors: either the application's, or the attack of a simulated Byzantine node. */
 static p2p_status
 take_filter(p2pi_machine *self, const p2p_node_config *config)
 {
@@ -91,6 +88,7 @@ check_made(const p2pi_node_state *node, const void *component)
     return component != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", node->rank);
 }
 
+/* Create the components that last for one session. close_session releases them, even after a failure here. */
 static p2p_status
 open_session(p2pi_machine *self)
 {
@@ -144,6 +142,7 @@ open_session(p2pi_machine *self)
     return check_made(node, self->start_values);
 }
 
+/* Create the first session and the remaining long-lived components, and look for saved state. */
 static p2p_status
 make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_settings *settings)
 {
@@ -153,7 +152,7 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
     node->fingerprint = settings->fingerprint;
     self->given.run_id = settings->run_id;
     P2P_TRY(p2pi_service_open(self, config));
-    if (node->founds_once || node->is_founded) /* such a service has only one run */
+    if (node->founds_once || node->is_founded) /* a continuous swarm with saved state has only one run */
         self->setup.finished_runs = NULL;
     P2P_TRY(open_session(self));
     self->health_record =
@@ -184,7 +183,7 @@ expects_every_round(const p2pi_machine *self, const p2p_problem *problem)
            p2pi_plan_has_budget(self->node.values, P2PI_RUN_APP_LOOP);
 }
 
-/* Other nodes may use the description at the same time, so this node changes a copy. */
+/* Other nodes in the process may share the configuration, so resolve its automatic values in a private copy. */
 static p2p_status
 copy_values(p2pi_machine *self, const p2p_problem *problem)
 {
@@ -290,11 +289,11 @@ p2pi_machine_destroy(p2pi_machine **out)
     *out = NULL;
 }
 
-/* ---- a service that starts again */
+/* ---- restarts in continuous mode */
 
 /*
- * Set all state of a session to 0: the node state from `now` on, and the machine from `inbox` on. Other threads may
- * read the members before these, so no assignment replaces a whole struct.
+ * Clear the per-session state: the node state from `now` onwards and the machine from `inbox` onwards. Other threads
+ * may be reading the earlier members, so the structs cannot be assigned as a whole.
  */
 static void
 forget_session(p2pi_machine *self)
@@ -326,15 +325,16 @@ p2pi_machine_restart(p2pi_machine *self, uint32_t session, double now)
         p2pi_startup_advance(self, 0);
         return;
     }
-    self->run.began = NAN; /* the usual end needs all components */
+    self->run.began = NAN; /* fail directly, because a normal shutdown needs all components */
     self->end.reason = P2P_END_FAILED;
     self->end.status = P2P_ENOMEM;
     p2pi_node_enter(&self->node, P2PI_ENDED);
 }
 
 /*
- * Test whether `next` could take the place of this node. With equal settings, it must fit the columns and the start
- * values of the service. With other settings, it would found the service again, and need not fit them.
+ * Test whether `next` could replace this node in a continuous swarm. With the same settings, its data must be
+ * compatible with the pooled columns and the agreed start values. With different settings it would found a new swarm,
+ * so only the data themselves are checked.
  */
 static p2p_status
 dry_run_successor(const p2pi_machine *self, p2pi_machine *next)
@@ -368,7 +368,7 @@ p2pi_machine_check_successor(const p2pi_machine *self, const p2p_node_config *co
 
 /* ---- before the start */
 
-/* Let the limits of the link also cover the messages of the present trial engine. */
+/* Raise the link limits to cover the messages of the current trial engine. */
 static void
 raise_limits(const p2pi_machine *self, p2pi_link_limits *limits)
 {
@@ -377,7 +377,7 @@ raise_limits(const p2pi_machine *self, p2pi_link_limits *limits)
     limits->burst = MAX(limits->burst, p2pi_engine_traits_of(self->engine)->messages);
 }
 
-/* The node does not know yet whether the gradients of a program are random, so it prepares for both cases. */
+/* It is not yet known whether the application's gradients are stochastic, so the limits cover both cases. */
 p2p_status
 p2pi_machine_dry_run(p2pi_machine *self, p2pi_link_limits *limits)
 {

@@ -15,18 +15,18 @@ enum { REAL_BYTES = 8 };
 
 typedef struct {
     p2pi_retransmission retransmission;
-    bool waits;                  /* it has asked for the whitener */
-    uint8_t digest[P2PI_DIGEST]; /* of the last whitener that it has sent */
+    bool waits;                  /* the neighbour has requested the whitening matrix */
+    uint8_t digest[P2PI_DIGEST]; /* digest of the last matrix received from it */
 } precond_peer;
 
 struct p2pi_moment_agreement {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
-    p2pi_byzantine_agreement *inputs; /* NULL: the rounds have begun */
+    p2pi_byzantine_agreement *inputs; /* NULL once the node is joining or running */
     p2pi_column_precond *precond;     /* NULL: the agreement has not begun */
     double *moments;                  /* of this site */
-    const double *weights;            /* of the sites in the metric */
-    uint8_t *message;                 /* with the whitener */
+    const double *weights;            /* weights of the sites in the preconditioner */
+    uint8_t *message;                 /* the WHITENER tag, followed by the matrix once it is known */
     bool is_done;
     precond_peer of[];
 };
@@ -73,7 +73,7 @@ message_bytes(const p2pi_moment_agreement *self)
     return 1 + REAL_BYTES * whitener_entries(self);
 }
 
-/* `bytes` may be the memory of the reals. */
+/* `bytes` may alias `reals`. */
 static void
 write_reals(uint8_t *bytes, const double *reals, size_t count)
 {
@@ -119,8 +119,8 @@ post_moments(p2pi_moment_agreement *self)
 }
 
 /*
- * Keep the whitener as a message, for nodes that restart or join later. The requests so far are dropped, because
- * their senders take part in the agreement. They ask again if they do not finish it.
+ * Encode the whitening matrix for nodes that restart or join later. Pending requests are discarded, because their
+ * senders are taking part in the agreement and will ask again if they fail to complete it.
  */
 static void
 finish(p2pi_moment_agreement *self)
@@ -131,7 +131,7 @@ finish(p2pi_moment_agreement *self)
         self->of[i].waits = false;
 }
 
-/* Compute the metric from the agreed list. A site without a valid input has zeros in it. */
+/* Compute the preconditioner from the agreed list. A site without a valid input contributes zeros. */
 static p2p_status
 combine(p2pi_moment_agreement *self)
 {
@@ -162,8 +162,8 @@ combine(p2pi_moment_agreement *self)
 /* ---- messages */
 
 /*
- * Ask a neighbour for the whitener, or send it if this node is done and was asked. Returns true if a message has
- * left.
+ * Request the whitening matrix from a neighbour or, once it is known, answer its request. Returns true if a message
+ * was sent.
  */
 static bool
 send_to(p2pi_moment_agreement *self, size_t i)
@@ -181,7 +181,7 @@ send_to(p2pi_moment_agreement *self, size_t i)
     return true;
 }
 
-/* Posts may be lost. So a neighbour gets all posts again whenever it gets a request or the whitener. */
+/* Posts can be lost, so they are all retransmitted along with each request or matrix. */
 static void
 send_to_all(p2pi_moment_agreement *self)
 {
@@ -196,7 +196,7 @@ send_to_all(p2pi_moment_agreement *self)
         }
 }
 
-/* The other nodes need the last posts of this one, even if it fails. */
+/* Posts are sent even after an error, because the other nodes need them to finish. */
 p2p_status
 p2pi_moment_agreement_advance(p2pi_moment_agreement *self, bool is_greeted)
 {
@@ -218,7 +218,7 @@ p2pi_moment_agreement_advance(p2pi_moment_agreement *self, bool is_greeted)
     return combine(self);
 }
 
-/* Adopt a whitener that f + 1 neighbours have sent. One of them is honest, so the numbers need no check. */
+/* Adopt a matrix once f + 1 neighbours have sent the same one. At least one is honest, so it needs no validation. */
 static p2pi_change
 take_whitener(p2pi_moment_agreement *self, size_t i, const uint8_t *bytes, size_t len)
 {

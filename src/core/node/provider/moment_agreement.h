@@ -1,14 +1,15 @@
 /*
- * The metric of the columns (core/aggregate/column_precond.h) of sites with their own files, or that of the Hessians
- * (robust_precond.h). The graph is complete.
+ * Lets the nodes of a complete graph compute the same preconditioner despite Byzantine members. The inputs
+ * ("moments") are the column moments of sites with their own data files (core/aggregate/column_precond.h), or their
+ * Hessians (robust_precond.h).
  *
- * The nodes agree on the list of their moments (byzantine_agreement.h). Each node then computes
- * the same metric. A node that restarts or joins later takes a whitener that f + 1 neighbours have sent.
+ * The nodes run a Byzantine agreement on the list of inputs (byzantine_agreement.h), from which each derives the same
+ * whitening matrix. A node that restarts or joins later adopts a matrix that f + 1 neighbours have sent it.
  *
- * The messages have the kind COLUMNS, and follow those of column_statistics.h:
+ * The messages are of kind COLUMNS, with tags that continue those of column_statistics.h:
  *
- *     4 (1 byte); posts (byzantine/bulletin.h). The input of a node is its moments, 8 bytes each
- *     5 (1 byte); the whitener, 8 bytes for each entry. Without them, the message is a request for it
+ *   4 (1 byte); bulletin posts (byzantine/bulletin.h). A node's input is its moments, 8 bytes each
+ *   5 (1 byte); the whitening matrix, 8 bytes per entry. The tag alone is a request for the matrix
  */
 #ifndef P2PI_MOMENT_AGREEMENT_H
 #define P2PI_MOMENT_AGREEMENT_H
@@ -21,7 +22,10 @@ enum { P2PI_MOMENT_AGREEMENT_BYTES = 1 << 20 };
 
 typedef struct p2pi_moment_agreement p2pi_moment_agreement;
 
-/** It keeps the posts of faster sites from now on. Errors of p2pi_byzantine_agreement_new. */
+/**
+ * Create the agreement, which buffers posts from faster sites until it begins. Fails like
+ * p2pi_byzantine_agreement_new.
+ */
 p2p_status p2pi_moment_agreement_new(p2pi_moment_agreement **out, const p2pi_node_state *node, p2pi_outbox *outbox);
 /** self may be NULL. */
 void p2pi_moment_agreement_free(p2pi_moment_agreement *self);
@@ -32,19 +36,22 @@ bool p2pi_moment_agreement_owns(const p2pi_node_message *message);
 p2pi_change p2pi_moment_agreement_take(p2pi_moment_agreement *self, const p2pi_node_message *message);
 
 /**
- * Begin with the moments of this site. P2P_ENOMEM.
+ * Begin the agreement with this site's moments. All arguments are borrowed. P2P_ENOMEM.
  *
- * @param metric  gets its whitener. It is borrowed, as are the other arguments.
- * @param moments are overwritten.
+ * @param precond receives the whitening matrix.
+ * @param moments overwritten by their encoding.
  * @param weights as for p2pi_column_precond_find.
  */
 p2p_status p2pi_moment_agreement_begin(p2pi_moment_agreement *self, p2pi_column_precond *precond, double *moments,
                                        const double *weights);
-/** Call this until the node ends. is_greeted: the handshakes are complete. Errors of p2pi_byzantine_agreement_advance. */
+/**
+ * Call regularly until the node ends, with `is_greeted` set once the handshakes are complete. Fails like
+ * p2pi_byzantine_agreement_advance.
+ */
 p2p_status p2pi_moment_agreement_advance(p2pi_moment_agreement *self, bool is_greeted);
 /** Returns true if it has begun, and is not done. */
 bool p2pi_moment_agreement_is_open(const p2pi_moment_agreement *self);
-/** Returns true if the metric has its whitener. */
+/** Returns true once the whitening matrix is available. */
 bool p2pi_moment_agreement_is_done(const p2pi_moment_agreement *self);
 
 #endif

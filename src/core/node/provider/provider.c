@@ -12,7 +12,7 @@
 #include "providers.def"
 #undef P2P_PROVIDER
 
-/* ---- the problem of a program */
+/* ---- user-defined problems */
 
 uint64_t
 p2pi_provider_gradients(const p2pi_provider *self)
@@ -39,10 +39,7 @@ p2pi_provider_use(p2pi_provider *self, p2p_problem *problem)
     return p2pi_weights_find(&self->weights, node, problem);
 }
 
-/*
- * These settings protect a table that the node reads itself. If they were ignored, the operator would rely on them in
- * vain.
- */
+/* These settings only protect a data set that the node reads itself. Ignoring them would give false assurance. */
 static p2p_status
 refuse_table_setting(const char *setting, const char *value)
 {
@@ -64,7 +61,7 @@ p2pi_provider_use_given(p2pi_provider *self, const p2p_node_config *config)
     return p2pi_provider_use(self, config->problem);
 }
 
-/* One node warns for all, unless each site has its own operator. */
+/* Only node 0 logs these as warnings, unless each site has its own data file and hence its own operator. */
 void
 p2pi_provider_report(p2pi_provider *self)
 {

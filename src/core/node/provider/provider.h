@@ -1,10 +1,7 @@
 /*
- * The core must not depend on the code that reads tables, but a node needs its problem from either a table or a
- * program.
- *
- * A provider gives a node its problem. The core has the provider for programs, which only takes config->problem.
- * providers.def names the provider of the built-in problems. That one reads tables, and may exchange COLUMNS messages
- * with the other sites before it has a problem.
+ * A provider supplies a node's problem through a vtable, which keeps the core independent of the code that reads data
+ * sets. The core's own provider simply uses config->problem. The one for built-in problems, listed in providers.def,
+ * reads a data set and may have to exchange COLUMNS messages with the other sites before the problem exists.
  */
 #ifndef P2PI_PROVIDER_H
 #define P2PI_PROVIDER_H
@@ -21,9 +18,9 @@
 
 typedef struct p2pi_provider p2pi_provider;
 
-/** The functions below with the same names describe these operations. Each may be NULL, except `open`. */
+/** Each operation is documented at its p2pi_provider_ wrapper below. All except `open` may be NULL. */
 typedef struct {
-    /** Call p2pi_provider_use, now or in `advance`. */
+    /** Must call p2pi_provider_use, either now or later from `advance`. */
     p2p_status (*open)(p2pi_provider *self, const p2p_node_config *config);
     void (*free)(p2pi_provider *self);
     p2p_status (*apply_policy)(p2pi_provider *self, const p2p_node_config *config);
@@ -46,32 +43,32 @@ typedef struct {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     bool is_site;        /* as in p2pi_machine_setup */
-    p2pi_role *role;     /* NULL: the run is no test with Byzantine nodes */
-    bool flips_labels;   /* this node attacks by wrong labels */
-    size_t *dim;         /* gets the dimension of the problem */
+    p2pi_role *role;     /* NULL unless the run simulates Byzantine nodes */
+    bool flips_labels;   /* this node simulates a label-flipping attack */
+    size_t *dim;         /* receives the dimension of the problem */
     p2pi_excuse *excuse; /* as in p2pi_machine_setup; valid only while the provider opens */
 } p2pi_provider_setup;
 
 /** The node reads the members from `problem` on. Only the provider writes them. */
 struct p2pi_provider {
     const p2pi_provider_vt *vt;
-    void *state; /* of the table vt */
+    void *state; /* private to the implementation */
     p2pi_provider_setup setup;
     p2p_problem *problem;       /* NULL until the columns are pooled */
     p2p_problem *validation;    /* NULL: none */
     uint64_t earlier_gradients; /* evaluations of a borrowed problem before this node got it */
     p2p_data *data;             /* NULL: the node has read none */
     p2pi_data_marks marks;      /* of the data, for the fingerprint that neighbours compare */
-    size_t longest;             /* bytes of a COLUMNS packet; 0: there are none */
+    size_t longest;             /* maximum size of a COLUMNS packet; 0 if none are used */
     p2pi_site_weights weights;
-    p2pi_moment_agreement *agreement;          /* NULL unless the nodes may agree on a metric */
-    bool wants_variables;                      /* robust_precond.h */
+    p2pi_moment_agreement *agreement;          /* NULL unless the nodes may agree on a preconditioner */
+    bool wants_variables;                      /* the run uses robust_precond.h */
     const struct p2pi_column_precond *precond; /* for the aggregator; NULL: none */
-    const char *precond_obstacle; /* the reason why the problem has none; NULL: it is that of a program */
-    p2pi_cause cause;             /* of an error whose message must stay at the site */
+    const char *precond_obstacle;              /* why `precond` is NULL; not set for a user-defined problem */
+    p2pi_cause cause;                          /* reported to other sites in place of a confidential error message */
 };
 
-/** The caller frees *out after an error too. */
+/** The caller must free *out even on error. */
 p2p_status p2pi_provider_new(p2pi_provider **out, const p2p_node_config *config, p2pi_provider_setup setup);
 /** self may be NULL. */
 void p2pi_provider_free(p2pi_provider *self);
@@ -82,11 +79,11 @@ p2p_status p2pi_provider_apply_policy(p2pi_provider *self, const p2p_node_config
 
 /** The node starts. Log what the operator should know about the problem. */
 void p2pi_provider_start(p2pi_provider *self);
-/** Returns true if the problem or its metric needs messages of the other nodes. */
+/** Returns true while the problem or its preconditioner is waiting for messages from other nodes. */
 bool p2pi_provider_waits(const p2pi_provider *self);
-/** Continue the work on them. is_greeted: the handshakes are complete. */
+/** Advance those exchanges. `is_greeted` means that the handshakes are complete. */
 p2p_status p2pi_provider_advance(p2pi_provider *self, bool is_greeted);
-/** Process a COLUMNS. P2PI_EXPELLED: the neighbour has another result than this node. */
+/** Process a COLUMNS message. Returns P2PI_EXPELLED if the neighbour's result differs from this node's. */
 p2pi_change p2pi_provider_take(p2pi_provider *self, const p2pi_node_message *message);
 /** Set x from the trained model node->start. P2P_EINVAL: the model does not fit the problem. */
 p2p_status p2pi_provider_trained_point(p2pi_provider *self, p2p_vec x);
@@ -101,29 +98,33 @@ void p2pi_provider_end(p2pi_provider *self);
 p2p_status p2pi_provider_resume(p2pi_provider *self, const p2pi_checkpoints *checkpoints);
 /** As p2pi_checkpoints_bind, with the digest of the rows. The problem must exist. */
 p2p_status p2pi_provider_bind(p2pi_provider *self, p2pi_checkpoints *checkpoints);
-/** Add the state to the arrays of a save (round 0), or let the load of a round skip it. */
+/**
+ * Register the provider's state for a save (round 0), or as a part to skip when loading the checkpoint of `round`.
+ */
 void p2pi_provider_list(p2pi_provider *self, p2pi_checkpoints *checkpoints, uint32_t round);
 
-/* ---- services */
+/* ---- continuous mode */
 
-/** Returns the pooled columns. No bytes: there are none. */
+/** Returns the encoded pooled columns, or an empty span. */
 p2pi_span p2pi_provider_columns(p2pi_provider *self);
-/** Before the start: use such untrusted bytes instead of pooling. P2P_EPROTO, P2P_ENOMEM. */
+/** Before start-up, use saved (untrusted) columns instead of pooling them. P2P_EPROTO, P2P_ENOMEM. */
 p2p_status p2pi_provider_restore(p2pi_provider *self, p2pi_span columns);
-/** Instead of the start: find the errors of the table that need no message. */
+/** Validate the data set as far as possible without starting or communicating. */
 p2p_status p2pi_provider_dry_run(p2pi_provider *self);
-/** A hop was closed, and node->tree is up to date. Returns true if the rows of a site have changed. */
+/** Call after each hop, with node->tree up to date. Returns true if a site's row count has changed. */
 bool p2pi_provider_follow(p2pi_provider *self);
 
-/* ---- for the operations */
+/* ---- helpers for implementations */
 
-/** Give the node this problem. P2P_EINVAL: it has another type. Errors of p2p_swarm_weights. */
+/**
+ * Install the problem. Returns P2P_EINVAL if its dtype differs from the swarm's, or an error of p2p_swarm_weights.
+ */
 p2p_status p2pi_provider_use(p2pi_provider *self, p2p_problem *problem);
 /** Returns the number of gradient evaluations since the node got its problem. */
 uint64_t p2pi_provider_gradients(const p2pi_provider *self);
-/** The node has its problem. Log the weights of the sites, and warn of a weak protection. */
+/** Once the problem exists, log the site weights and warn if the protection against Byzantine nodes is weakened. */
 void p2pi_provider_report(p2pi_provider *self);
-/** Use config->problem. P2P_EINVAL, P2P_ENOTSUP: a setting needs a table that the node reads itself. */
+/** Use config->problem. P2P_EINVAL or P2P_ENOTSUP if a setting requires a data set that the node reads itself. */
 p2p_status p2pi_provider_use_given(p2pi_provider *self, const p2p_node_config *config);
 
 #endif

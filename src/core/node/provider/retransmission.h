@@ -1,8 +1,7 @@
 /*
- * A message of the start can be lost, or its receiver can restart. It can also be long, so a repetition at each tick
- * would fill a slow line.
- *
- * When a message of the start is due at a neighbour: once for each session, and then after pauses that grow.
+ * Retransmission with exponential backoff for start-up messages. They can be lost or their receiver can restart, but
+ * they can also be long enough that resending them at every tick would saturate a slow link. A message is sent
+ * immediately to each new session of a neighbour, and then at growing intervals.
  */
 #ifndef P2PI_RETRANSMISSION_H
 #define P2PI_RETRANSMISSION_H
@@ -11,11 +10,11 @@
 
 #include <math.h>
 
-/* The first and the longest pause, in seconds. */
+/* Initial and maximum retransmission interval, in seconds. */
 enum { P2PI_FIRST_REPETITION = 1, P2PI_SLOWEST_REPETITION = 16 };
 
 typedef struct {
-    uint32_t session; /* that has got the current message of this node; 0: none */
+    uint32_t session; /* neighbour's session to which the message was last sent; 0: none */
     double sent_at, pause;
 } p2pi_retransmission;
 
@@ -26,7 +25,7 @@ p2pi_retransmission_repeats(const p2pi_retransmission *self, const p2pi_node_sta
     return self->session == node->sessions[i].number;
 }
 
-/** Returns true if the message is due. A pause begins again while a long message travels on the edge. */
+/** Returns true if the message is due. The timer is reset while a long message is in transit in either direction. */
 static inline bool
 p2pi_retransmission_is_due(p2pi_retransmission *self, const p2pi_node_state *node, size_t i)
 {

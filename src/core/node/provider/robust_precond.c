@@ -15,7 +15,7 @@ struct p2pi_robust_precond {
     p2p_vec start, g; /* x_0, which becomes z_0; scratch for a gradient */
     double *hessian;
     p2pi_start_hessian *measurement; /* NULL: the Hessian is private */
-    p2pi_column_precond agreed;      /* has the whitener W on which the nodes agree */
+    p2pi_column_precond agreed;      /* holds the agreed whitening matrix W */
     p2pi_precond precond;
     p2pi_coordinates *coordinates;
     p2p_problem *in_z; /* the problem in the new variables, for the estimator */
@@ -59,8 +59,9 @@ p2pi_robust_precond_free(p2pi_robust_precond *self)
 /* ---- the new variables */
 
 /*
- * The agreement gives the whitener W, but a metric needs a triangular factor of M = (W'W)^-1. With a triangle U and
- * U'U = W'W, the squares of the columns of U^-1 add up to M. The Hessian and W serve as scratch.
+ * Convert the whitening matrix W into the triangular factor of M = (W'W)^-1 that the preconditioner needs. First find
+ * an upper triangular U with U'U = W'W. M is then the sum of the outer products of the columns of U^-1, each obtained
+ * by back substitution. The Hessian and W are overwritten as scratch space.
  */
 static void
 find_factor(const p2pi_robust_precond *self)
@@ -83,8 +84,8 @@ find_factor(const p2pi_robust_precond *self)
 }
 
 /*
- * In a test with Byzantine nodes, an attack may know the optimum and a direction. The method works on z, so both must
- * be converted.
+ * A simulated attack may know the optimum and a direction in which to push. Convert both to z, in which the method
+ * works.
  */
 static void
 convert_attack(const p2pi_robust_precond *self, const p2pi_role *role)
@@ -117,7 +118,7 @@ prox_in_z(void *user, double step, p2p_vec z)
     return p2pi_coordinates_prox(self->coordinates, step, z);
 }
 
-/* Change to the variables of the agreed metric. The step size needs L in these variables, so its estimate begins. */
+/* Build the agreed preconditioner, and start estimating L in its variables for the step size. */
 static p2p_status
 begin_estimate(p2pi_robust_precond *self)
 {

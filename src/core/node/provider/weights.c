@@ -1,10 +1,11 @@
 /*
- * With weights=samples, f_i includes the weight n m_i / N. These weights have the mean 1 only over all N rows. If the
- * nodes in reach have the mean weight c, their objective is mean(f_i) / c + psi. The method finds its minimiser if it
- * multiplies the common regulariser psi by c. Its step sizes stay valid, because the f_i do not change.
+ * With weights=samples, f_i includes the weight n m_i / N, where site i has m_i of the N rows. These weights average
+ * 1 only over all n sites. If those of the reachable nodes average c, their objective is mean(f_i) / c + psi, which
+ * the method minimises by multiplying the common regulariser psi by c. The f_i are unchanged, so the step sizes
+ * remain valid.
  *
- * With the key tolerate, the weights w_i of p2p_swarm_weights replace those of the problem. If the aggregator takes
- * weights, it gets them, and the gradients have none. Otherwise the gradient of a node includes n w_i.
+ * With `max-byzantine`, the weights w_i from p2p_swarm_weights replace those of the problem. An aggregator that
+ * supports weights applies them to unweighted gradients; otherwise each node scales its gradient by n w_i.
  */
 #include "core/node/provider/weights.h"
 
@@ -16,10 +17,10 @@
 #include <p2popt/oracle.h>
 #include <p2popt/unstable/swarm_details.h>
 
-static const double row_margin = 1.25; /* factor by which a table may differ from its stated rows without a warning */
+static const double row_margin = 1.25; /* tolerated ratio between the actual and the configured row count */
 enum { LISTED_SITES = 24 };            /* weights that fit into one line of the log */
 
-/* ---- the key tolerate */
+/* ---- weights with `max-byzantine` */
 
 p2p_status
 p2pi_weights_find(p2pi_site_weights *self, const p2pi_node_state *node, const p2p_problem *problem)
@@ -39,7 +40,7 @@ p2pi_weights_find(p2pi_site_weights *self, const p2pi_node_state *node, const p2
     return P2P_OK;
 }
 
-/* The weight of a site follows the key rows, and not its table. Warn if the two are far apart. */
+/* A site's weight comes from the `rows` setting rather than its data set, so warn if the two are far apart. */
 static void
 compare_rows(const p2pi_node_state *node, size_t samples)
 {
@@ -70,11 +71,10 @@ p2pi_weights_report(const p2pi_site_weights *self, const p2pi_node_state *node, 
     compare_rows(node, p2p_problem_samples(problem));
 }
 
-/* ---- the nodes in reach */
+/* ---- correction for absent nodes */
 
 /*
- * Returns c for the weights of the key tolerate. It is 1 if the aggregator applies them, because the gradients then
- * have none.
+ * Returns c with `max-byzantine`. It is 1 if the aggregator applies the weights, since the gradients are unweighted.
  */
 static double
 mean_of_tolerate(const p2pi_site_weights *self, const p2pi_node_state *node, const p2pi_absences *absences)
@@ -90,14 +90,14 @@ mean_of_tolerate(const p2pi_site_weights *self, const p2pi_node_state *node, con
     return self->by_rule ? 1 : (double)nodes * sum / present;
 }
 
-/* Returns c for weights=samples. Returns 1, which corrects nothing, if the rows of a node in reach are not known. */
+/* Returns c for weights=samples, or 1 (no correction) if the row count of a reachable node is unknown. */
 static double
 mean_of_rows(const p2pi_node_state *node, const p2p_problem *problem, const p2pi_absences *absences)
 {
     const size_t nodes = p2p_swarm_size(node->swarm);
     size_t present = 0, rows = 0;
 
-    /* The count of a site with its own file may be forged. */
+    /* A Byzantine site could forge the row count of its own file. */
     if (problem->shards.count != nodes || (problem->shards.are_claimed && node->tolerated > 0))
         return 1;
     for (uint32_t rank = 0; rank < nodes; rank++) {

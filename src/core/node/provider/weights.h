@@ -1,8 +1,7 @@
 /*
- * Sites have different numbers of rows, and an absent site takes its weight with it. Without a correction, the
- * regulariser would then have another strength relative to the data. weights.c has the formulas.
- *
- * The weights of the nodes in the objective.
+ * The weights of the sites in the objective. Sites have different numbers of rows, so the mean weight changes when
+ * one is absent, and without a correction so would the strength of the regulariser relative to the data. See
+ * weights.c for the formulas.
  */
 #ifndef P2PI_WEIGHTS_H
 #define P2PI_WEIGHTS_H
@@ -12,21 +11,21 @@
 
 #include <stdbool.h>
 
-/** The weights of the key tolerate. */
+/** The site weights of a run with `max-byzantine`. */
 typedef struct {
-    double *of;    /* each node; NULL: the key is 0 */
+    double *of;    /* indexed by rank; NULL if `max-byzantine` is 0 */
     bool by_rule;  /* the aggregator applies them */
-    double factor; /* of the gradients of the problem */
+    double factor; /* multiplier for the local gradients */
 } p2pi_site_weights;
 
 /** Errors of p2p_swarm_weights. */
 p2p_status p2pi_weights_find(p2pi_site_weights *out, const p2pi_node_state *node, const p2p_problem *problem);
-/** Log the weights of the key tolerate. Warn if the node has other rows than the description states. */
+/** Log these weights, and warn if the local row count differs markedly from the configured one. */
 void p2pi_weights_report(const p2pi_site_weights *self, const p2pi_node_state *node, const p2p_problem *problem);
 /**
- * Returns the factor of the common regulariser if these nodes are absent.
+ * Returns the multiplier of the common regulariser that compensates for the absent nodes.
  *
- * @param mean_weight set to the mean weight of the f_i in reach, if the problem weighs its samples.
+ * @param mean_weight set to the mean weight of the reachable f_i, if the problem is weighted by sample count.
  */
 double p2pi_weights_in_reach(const p2pi_site_weights *self, const p2pi_node_state *node, const p2p_problem *problem,
                              const p2pi_absences *absences, double *mean_weight);

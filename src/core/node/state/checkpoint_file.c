@@ -28,7 +28,7 @@ p2pi_checkpoint_size(const p2pi_checkpoint *self)
 
 /* ---- writing */
 
-/* Write bytes, and add them to the checksum. Errors stay in the stream, where the commit finds them. */
+/* Write bytes and add them to the checksum. Stream errors are sticky, and are detected when the file is committed. */
 static void
 put(FILE *stream, crypto_generichash_state *sum, const void *bytes, size_t len)
 {
@@ -90,7 +90,7 @@ p2pi_checkpoint_save(const p2pi_checkpoint *self, const char *path, uint32_t rou
     P2P_TRY(p2pi_checkpoint_previous(previous, path));
     P2P_TRY(p2pi_file_begin(&file, path, 0600));
     write_file(self, file.stream, round);
-    /* The older file may go only when the newer one is on the disk. */
+    /* Rotate the old file only once the new one is safely on disk. */
     if ((why = p2pi_file_sync(&file)) == NULL && rename(path, previous) != 0 && errno != ENOENT)
         why = strerror(errno);
     if (why != NULL) {
@@ -167,13 +167,13 @@ is_named(const stored_part *part, const char *name)
 }
 
 /*
- * Set found[i] to the data of part i in the file. The file must have exactly the expected parts, or the node would
- * resume with a part of its state.
+ * Point found[i] at the data of part i. The file must contain exactly the expected parts, or the node would resume
+ * with incomplete state.
  */
 static p2p_status
 match_parts(const p2pi_checkpoint *self, const char *path, p2pi_reader r, uint64_t parts, const uint8_t **found)
 {
-    size_t first = 0, surplus = 0; /* first: the parts before it are found */
+    size_t first = 0, surplus = 0; /* all parts before `first` have been found */
     stored_part part;
 
     for (uint64_t k = 0; k < parts && next_part(&r, &part); k++) {

@@ -1,14 +1,12 @@
 /*
- * A node that resumes must not load a damaged file, or a file of another swarm or node. So the file names its owner,
- * and has a checksum.
+ * The checkpoint file format. A checksum and the identity of the writer prevent a node from resuming from a damaged
+ * file, or one that belongs to another swarm or node.
  *
- * A node's state in a file.
+ *   header, 40 bytes    "p2pcheck", version (4), node (4), fingerprint (8), round (4), parts (4), file length (8)
+ *   each part           name length (4), data length (8), name, data as laid out in memory
+ *   checksum, 32 bytes  BLAKE2b of all preceding bytes
  *
- *     head, 40 bytes    "p2pcheck", version (4), node (4), fingerprint (8), round (4), parts (4), length of the file (8)
- *     each part         length of its name (4), of its data (8), the name, the data as they are in memory
- *     sum, 32 bytes     BLAKE2b of everything before
- *
- * Numbers are little-endian. The file appears whole or not at all, and the one before it stays as PATH.previous.
+ * Numbers are little-endian. The file is written atomically, and its predecessor is kept as PATH.previous.
  */
 #ifndef P2PI_CHECKPOINT_FILE_H
 #define P2PI_CHECKPOINT_FILE_H
@@ -19,7 +17,7 @@
 
 enum { P2PI_CHECKPOINT_VERSION = 1 };
 
-/** An array that is state; its name and its size are the same in every start of the node. */
+/** A named memory region to save or load. Both its name and its size must match the file. */
 typedef struct {
     const char *name;
     void *data; /* NULL: a load skips the part */
@@ -41,11 +39,11 @@ size_t p2pi_checkpoint_size(const p2pi_checkpoint *self);
 p2p_status p2pi_checkpoint_save(const p2pi_checkpoint *self, const char *path, uint32_t round);
 
 /**
- * Set the parts from the bytes of a file; none is touched unless all are accepted. Parts are matched by
- * name. Parts with the same name are matched in their order.
+ * Fill the parts from the contents of a file, changing none unless all are valid. Parts are matched by name, and
+ * those with equal names in order.
  *
- * @param path of the message, which names it, the offset and the reason.
- * @return P2P_OK; P2P_EPARSE (truncated, corrupted); P2P_EREFUSED (of another version, swarm, node or set of parts).
+ * @param path used only in error messages.
+ * @return P2P_OK; P2P_EPARSE (truncated or corrupted); P2P_EREFUSED (different version, swarm, node or set of parts).
  */
 p2p_status p2pi_checkpoint_decode(const p2pi_checkpoint *self, const char *path, const uint8_t *bytes, size_t len,
                                   uint32_t *round);
@@ -53,17 +51,19 @@ p2p_status p2pi_checkpoint_decode(const p2pi_checkpoint *self, const char *path,
 /** As p2pi_checkpoint_decode, from a file. Further errors: P2P_EIO, P2P_ENOMEM. */
 p2p_status p2pi_checkpoint_load(const p2pi_checkpoint *self, const char *path, uint32_t *round);
 
-/** The round of a file that is whole and of this swarm and node, whatever its parts. Errors as load. */
+/**
+ * Verify a file's integrity and owner, and get its round without loading any parts. Fails like p2pi_checkpoint_load.
+ */
 p2p_status p2pi_checkpoint_look(const p2pi_checkpoint *self, const char *path, uint32_t *round);
 
 /**
- * Copy a part of a file, which is not checked, if it has at most `capacity` bytes.
+ * Copy one part to `out` if it fits into `capacity` bytes. The file is not verified.
  *
- * @return the bytes of the part; 0: the file has no such part, or cannot be read.
+ * @return the size of the part, or 0 if it is missing or the file cannot be read.
  */
 size_t p2pi_checkpoint_extract(const char *path, const char *name, void *out, size_t capacity);
 
-/** PATH.previous. P2P_EIO: too long for a path. */
+/** Build the name PATH.previous. P2P_EIO if it is too long. */
 enum { P2PI_CHECKPOINT_PATH = 4096 };
 p2p_status p2pi_checkpoint_previous(char previous[P2PI_CHECKPOINT_PATH], const char *path);
 

@@ -12,7 +12,7 @@
 /* Index of the newest file of each kind. The previous file follows it. */
 enum { WHOLE, PARTIAL = 2, FILES = 4 };
 
-/* By default, a run saves at least USUAL_COUNT times, and at most USUAL_PERIOD_MAX rounds lie between two saves. */
+/* By default, a run saves at least USUAL_COUNT times, and at least every USUAL_PERIOD_MAX rounds. */
 enum { USUAL_COUNT = 10, USUAL_PERIOD_MAX = 1000 };
 
 static const char digest_name[] = "digest of the rows";
@@ -100,9 +100,7 @@ p2pi_checkpoints_open(p2pi_checkpoints **out, const p2pi_node_state *node, const
     return config->resume && !node->is_founded ? find_files(self, config) : P2P_OK;
 }
 
-/*
- * Returns true if the file was written with the present data. The state of other data belongs to another objective.
- */
+/* Returns true if the file was written for the current data, and hence for the same objective. */
 static bool
 has_same_rows(const p2pi_checkpoints *self, const char *path)
 {
@@ -112,7 +110,7 @@ has_same_rows(const p2pi_checkpoints *self, const char *path)
            memcmp(&saved, &self->digest, sizeof saved) == 0;
 }
 
-/* A node that has joined a swarm with new rows may still have some files of its old rows. */
+/* A node that rejoined with new data may still have files for its old data, so one matching file is enough. */
 p2p_status
 p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2pi_rows_digest *digest)
 {
@@ -150,7 +148,7 @@ p2pi_checkpoints_add(void *user, const char *name, void *data, size_t bytes)
     return self->incomplete ? p2pi_fail_memory("checkpoint", sizeof *parts) : P2P_OK;
 }
 
-/* Add the arrays that each checkpoint has. p2pi_checkpoints_add also reports a lack of memory in earlier calls. */
+/* Add the arrays common to all checkpoints. The result also reflects earlier allocation failures. */
 static p2p_status
 complete_list(p2pi_checkpoints *self)
 {
@@ -195,8 +193,8 @@ period_of(const p2pi_checkpoints *self)
 }
 
 /*
- * Returns true if this round has a regular checkpoint. Launched nodes also save after round 1, because they restart
- * together. If one fails early, it must have a checkpoint too, or no node could resume. Test:
+ * Returns true if a periodic checkpoint falls on this round. Nodes under a launcher restart together, so they also
+ * save after round 1: if one failed early without a checkpoint, none could resume. Test:
  * a_launched_node_saves_its_first_round.
  */
 static bool
@@ -220,8 +218,8 @@ p2pi_checkpoints_due(const p2pi_checkpoints *self, p2p_end end, uint32_t lag)
 }
 
 /*
- * Log when the checkpoints begin to lack nodes. After two whole ones, the partial files are older than both, and are
- * deleted.
+ * Record a successful save, and log the transition to partial checkpoints. Two consecutive whole checkpoints make the
+ * partial files obsolete, so these are deleted.
  */
 static void
 note_saved(p2pi_checkpoints *self, int whole)
@@ -296,9 +294,9 @@ follows_others(const p2pi_checkpoints *self)
 }
 
 /*
- * The nodes agree on the maximum. So the largest positive round wins, and otherwise the smallest negated one. A site
- * that has lost its files must not block the swarm, so its number never wins. Test: "a site without its checkpoint
- * joins the sites that resume".
+ * The agreement takes the maximum, so the newest round proposed as a positive number wins, or else the oldest of the
+ * negated ones. A site that has lost its files must not block the swarm, so it proposes a value that never wins.
+ * Test: "a site without its checkpoint joins the sites that resume".
  */
 void
 p2pi_checkpoints_propose(const p2pi_checkpoints *self, bool prefers_newest, p2pi_numbers *own)
@@ -330,6 +328,7 @@ check_unused(const p2pi_checkpoints *self)
     return P2P_OK;
 }
 
+/* The last two agreed values are the maxima of those from p2pi_checkpoints_propose. */
 p2p_status
 p2pi_checkpoints_choose(const p2pi_checkpoints *self, uint32_t rank, const p2pi_numbers *agreed, uint32_t *round)
 {

@@ -1,12 +1,12 @@
 /*
- * A swarm can resume only from a round for which all its nodes have a file, but a node can fail at any moment.
+ * Coordinated checkpointing: decides when a node saves its state, and which checkpoint it resumes from. A swarm can
+ * resume only from a round that all its nodes have saved, but a node can fail at any moment, so one file per node is
+ * not enough.
  *
- * Decides when a node writes a checkpoint, and from which one it resumes.
+ * A checkpoint is "whole" if all nodes took part in its round, and "partial" otherwise. The last two of each kind are
+ * kept, so the swarm can resume either with all nodes or without the failed ones.
  *
- * A checkpoint is whole if all nodes took part in its round, and partial otherwise. The last two of each kind are
- * kept. A swarm can therefore resume with all nodes from a whole one, or without the failed nodes from a partial one.
- *
- * A node without a folder for checkpoints has NULL for this component.
+ * This component is NULL if the node has no checkpoint folder.
  */
 #ifndef P2PI_CHECKPOINTS_H
 #define P2PI_CHECKPOINTS_H
@@ -31,18 +31,22 @@ p2p_status p2pi_checkpoints_open(p2pi_checkpoints **out, const p2pi_node_state *
 p2pi_checkpoints *p2pi_checkpoints_new(const p2pi_node_state *node, uint64_t settings);
 
 /**
- * Bind all later checkpoints to the data of the node, and use only the files of these data.
+ * Tag all later checkpoints with the digest of the node's data, and ignore existing files with a different one.
  *
- * @return P2P_OK; P2P_EREFUSED: all files belong to other data.
+ * @return P2P_OK, or P2P_EREFUSED if that rules out every existing file.
  */
 p2p_status p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2pi_rows_digest *digest);
 
-/** Add an array to the save or load that must follow, which also reports a lack of memory. self: a p2pi_checkpoints. */
+/**
+ * Register an array for the save or load that must follow. That call also reports any allocation failure, so the
+ * result may be ignored. `self` is a p2pi_checkpoints.
+ */
 p2p_status p2pi_checkpoints_add(void *self, const char *name, void *data, size_t bytes);
 
 /**
- * Returns true if a checkpoint is due after this round. end: the reason if the run ends now. Logs advice after a
- * failure. lag: rounds that the node is about to leave out. Of these, only the last periodic one is due.
+ * Returns true if a checkpoint is due after this round. `end` is the reason if the run is ending; after a failure,
+ * advice on resuming is logged instead. A straggler that is about to skip `lag` rounds writes only the last periodic
+ * checkpoint among them.
  */
 bool p2pi_checkpoints_due(const p2pi_checkpoints *self, p2p_end end, uint32_t lag);
 /** Write the arrays to this file. P2P_EIO, P2P_ENOMEM. */
@@ -55,8 +59,9 @@ void p2pi_checkpoints_save(p2pi_checkpoints *self, int whole);
 /** Round of the newest checkpoint from which the node can resume; 0: it does not resume. */
 uint32_t p2pi_checkpoints_newest(const p2pi_checkpoints *self);
 /**
- * Append two numbers for the agreement. The swarm resumes from the oldest round that a node proposes, because the other
- * nodes have an earlier file too. prefers_newest: a node with only one file lets the newest round win instead.
+ * Append two values to the start-up proposal: the newest saved round, and whether the node is resuming. The oldest
+ * proposed round wins, because the other nodes also keep an earlier file. With `prefers_newest`, a node that has no
+ * earlier file makes the newest round win instead.
  */
 void p2pi_checkpoints_propose(const p2pi_checkpoints *self, bool prefers_newest, p2pi_numbers *own);
 /** Get the round at which the swarm begins from the agreed numbers. P2P_EREFUSED, P2P_EPROTO. */

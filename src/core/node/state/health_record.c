@@ -12,7 +12,7 @@
 static const double between = 0.05; /* minimum seconds between two replies to enquiries */
 static const double window = 1;     /* minimum seconds over which a rate is measured */
 
-enum { SURVEY_SECONDS = 10 }; /* for which the record has all sites after a survey */
+enum { SURVEY_SECONDS = 10 }; /* how long the results of a survey stay in the record */
 
 struct p2pi_health_record {
     const p2pi_node_state *node;
@@ -24,19 +24,19 @@ struct p2pi_health_record {
     p2p_problem *const *validation;
     uint32_t report_every;
     p2p_problem *const *problem;  /* set before the first round */
-    int values;                   /* reports have the value at x */
+    int values;                   /* reports include the objective value at x */
     p2pi_gauges *gauges;          /* the node writes them without a lock; NULL: it keeps no record */
     p2pi_gauges *record;          /* their published copy, which other threads read */
-    uint8_t *missed;              /* of the record */
-    p2p_site_share *shares;       /* of the record */
-    bool is_asked;                /* for a survey, by any thread */
-    bool has_sites;               /* the record has those of a recent survey */
-    pthread_mutex_t lock;         /* of the record */
-    uint64_t hellos, connections; /* refused */
+    uint8_t *missed;              /* published copy of gauges->missed */
+    p2p_site_share *shares;       /* published copy of gauges->shares */
+    bool is_asked;                /* a survey was requested; set atomically by any thread */
+    bool has_sites;               /* the record contains a recent survey */
+    pthread_mutex_t lock;         /* protects the published copies */
+    uint64_t hellos, connections; /* numbers of refused hellos and connections */
     double replied_at;            /* time of the last reply to an enquiry */
     double measured_at;           /* start of the window of the rates */
     struct {
-        double begun;     /* time at which the state began */
+        double begun;     /* time at which the neighbour entered its current state */
         uint64_t out, in; /* bytes at measured_at */
     } of[];
 };
@@ -87,7 +87,7 @@ p2pi_health_record_attach(p2pi_health_record *self)
     return self->gauges;
 }
 
-/* Add the figures that need the last record: the age of the state of the edge, and its rates in bits per second. */
+/* Fill in the values that depend on the previous record: the time in the current state, and the bit rates. */
 static void
 complete_neighbour(p2pi_health_record *self, size_t i, double seconds)
 {
@@ -149,6 +149,7 @@ p2pi_health_record_announce(const p2pi_health_record *self)
         self->on_health(self->node->user, &self->record->node, self->record->neighbours);
 }
 
+/* The caller's p2p_neighbour may be from another release, so the `size` of its first entry gives the stride. */
 p2p_status
 p2pi_health_record_read(p2pi_health_record *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity)
 {
@@ -306,7 +307,7 @@ p2p_report_has_scores(const p2p_report *report)
     return (report->end == P2P_END_ROUNDS || report->end == P2P_END_STOPPED) && !isnan(report->objective);
 }
 
-/* A report without the scores of the swarm gets those of the data of this node. */
+/* Score the model on the local data, for reports that have no swarm-wide scores. */
 static void
 add_own_quality(p2pi_health_record *self, p2p_report *report)
 {
@@ -317,7 +318,7 @@ add_own_quality(p2pi_health_record *self, p2p_report *report)
         report->validation_value = NAN;
 }
 
-/* Evaluate the model for a report. The health record keeps the figures, because it evaluates nothing itself. */
+/* Evaluate the model for a report, and cache the results for the health record, which never evaluates it. */
 static void
 add_values(p2pi_health_record *self, p2p_report *report)
 {
@@ -333,7 +334,10 @@ add_values(p2pi_health_record *self, p2p_report *report)
     self->gauges->node.validation_accuracy = report->validation_accuracy;
 }
 
-/* Complete a report, and call the program. The value at x costs a pass over the data, so it needs config.values. */
+/*
+ * Complete a report and call the application. Evaluating x costs a pass over the data, so config.values must enable
+ * it.
+ */
 static void
 pass_on(p2pi_health_record *self, p2p_report_fn *callback, p2p_report *report)
 {

@@ -1,8 +1,7 @@
 /*
- * Other threads and operators ask how a node is doing, but must not read the state that its rounds change. They get a
- * copy, the health record.
- *
- * Informs the program about a node: reports, the health record, and replies to enquiries.
+ * Tells the application and the operator how a node is doing, through report callbacks, replies to enquiries and the
+ * health record. Other threads must not read state that the rounds are changing, so the record is double-buffered:
+ * the node fills in private gauges and publishes a copy under a mutex.
  */
 #ifndef P2PI_HEALTH_RECORD_H
 #define P2PI_HEALTH_RECORD_H
@@ -18,27 +17,27 @@ p2pi_health_record *p2pi_health_record_new(const p2pi_node_state *node, p2pi_out
                                            const p2p_node_config *config, p2p_problem *const *problem,
                                            p2p_problem *const *validation);
 
-/** Figures that are only measured for a node with a health record. */
+/** The contents of the health record, mostly filled in by recording.c. */
 typedef struct {
     p2p_health node;
-    int ticked;                   /* a tick has passed in this round, so the distance to the neighbours is measured */
+    int ticked;                   /* the record was published in this round, so the consensus distance is due */
     double rests_until;           /* the distance is not measured again before this time, which limits its cost */
     double checked_at;            /* time of the last check; NaN: none */
-    uint64_t check;               /* its name */
+    uint64_t check;               /* identifier of that convergence check */
     uint8_t *missed;              /* a bit for each rank, as p2p_node_misses */
     const p2p_site_share *shares; /* of the engine */
     size_t share_count;
     size_t pace;     /* as p2p_node_pace */
-    p2p_site *sites; /* by rank, twice: the second half belongs to the record. NULL: no survey was asked for */
+    p2p_site *sites; /* two arrays by rank, the working and the published one; NULL before the first survey */
     double asked_at; /* time of the last survey */
     p2p_neighbour neighbours[];
 } p2pi_gauges;
 
-/** Keep a health record from now on. Returns its next content, for the caller to fill, or NULL without memory. */
+/** Enable the health record. Returns the gauges for the caller to fill in, or NULL if memory runs out. */
 p2pi_gauges *p2pi_health_record_attach(p2pi_health_record *self);
 /** Complete the gauges, and copy them to the record. */
 void p2pi_health_record_publish(p2pi_health_record *self);
-/** Returns true if the program has on_health. The node then updates the record before each report. */
+/** Returns true if the application set on_health, in which case the record is updated before each report. */
 bool p2pi_health_record_is_followed(const p2pi_health_record *self);
 /** Pass the record to on_health. */
 void p2pi_health_record_announce(const p2pi_health_record *self);
@@ -58,7 +57,7 @@ size_t p2pi_health_record_shares(p2pi_health_record *self, p2p_site_share *share
 
 /** Call this before the first round and after each round. Returns true if a report is due. */
 bool p2pi_health_record_round(const p2pi_health_record *self);
-/** Add the times and the value of the objective to a report, and pass it to the program. */
+/** Add the timings and the objective value to a report, and pass it to the application. */
 void p2pi_health_record_report(p2pi_health_record *self, p2p_report *report);
 /** Count and log a refused hello of a node, or with P2PI_SENDER_UNKNOWN a refused connection. */
 void p2pi_health_record_refusal(p2pi_health_record *self, uint32_t sender, const char *why);
@@ -67,7 +66,7 @@ void p2pi_health_record_refusal(p2pi_health_record *self, uint32_t sender, const
  * Returns true if the node must stop: the enquiry has P2PI_FLAG_STOP, and comes from the key of this node.
  */
 bool p2pi_health_record_enquiry(p2pi_health_record *self, const p2pi_header *header);
-/** As p2pi_health_record_report, for the result of a check of a service. */
+/** As p2pi_health_record_report, but passes a converged model in continuous mode to on_check. */
 void p2pi_health_record_check(p2pi_health_record *self, p2p_report *report);
 
 #endif

@@ -19,7 +19,7 @@ typedef struct {
     uint32_t sum;
 } summed_file;
 
-/* Write bytes, and add them to the checksum. Errors stay in the stream, where the commit finds them. */
+/* Write bytes and add them to the checksum. Stream errors are sticky, and are detected when the file is committed. */
 static void
 put(summed_file *out, const void *bytes, size_t len)
 {

@@ -2,27 +2,28 @@
 
 #include <math.h>
 
-enum { MEMORY = 16 };                   /* exchanges in the running mean. Tuned */
-static const double MIN_TIMEOUT = 1e-6; /* seconds. p2pi_straggler_deadline has the reason */
-/* In usual exchanges: the patience auto, and the most that one exchange counts. */
+enum { MEMORY = 16 };                   /* exchanges in the moving average; chosen empirically */
+static const double MIN_TIMEOUT = 1e-6; /* seconds; see p2pi_straggler_deadline */
+/* The automatic timeout and the cap on one sample, both as multiples of the typical exchange time. */
 static const double AUTO_TIMEOUT = 0.5, LONGEST_EXCHANGE = 2;
 
 /*
- * A round begins when the hop before it stops waiting. An exchange lasts from then until its answer, also if that comes
- * in a later round. The length of the rounds is no measure: each late edge shortens them, which would make more edges late.
+ * A round begins when the previous hop stops waiting, and an exchange lasts from then until its answer, even if that
+ * comes in a later round. Measuring rounds instead would create a feedback loop: every late edge shortens them,
+ * making more edges late.
  */
 struct p2pi_straggler {
     const p2pi_node_state *node;
     double began;    /* time at which this round began; NaN: it is the first one */
     double answered; /* time of the first answer in this hop; NaN: there is none */
-    double usual;    /* running mean of the seconds of an exchange */
-    unsigned count;  /* of the exchanges in it */
-    int listens;     /* the swarm has patience, and the hop still waits */
+    double usual;    /* moving average of the exchange time, in seconds */
+    unsigned count;  /* samples in that average, at most MEMORY */
+    int listens;     /* a straggler timeout is set and the hop is still waiting */
     uint32_t next;   /* the node leaves out the rounds before this one */
     struct {
         double opened_at; /* start of the last exchange with the neighbour */
         uint64_t exchanges;
-        int has_answered; /* since the last call of p2pi_straggler_review. The clock is not exact while packets arrive */
+        int has_answered; /* not yet timed by p2pi_straggler_review; node->now is stale while packets arrive */
     } of[];
 };
 
@@ -65,8 +66,8 @@ p2pi_straggler_exchanges(const p2pi_straggler *self, size_t i)
 }
 
 /*
- * Returns true if the patience auto may rely on the usual time. Nodes begin at different times, so the first rounds
- * are uneven without any fault. Until then, a hop waits for all neighbours.
+ * Returns true once the automatic timeout can rely on the typical exchange time. Nodes start at different times, so
+ * the first rounds are uneven even without faults, and wait for all neighbours.
  */
 static bool
 knows_usual(const p2pi_straggler *self)
@@ -74,7 +75,7 @@ knows_usual(const p2pi_straggler *self)
     return !isnan(self->began) && self->node->round > self->node->layout->figures.diameter;
 }
 
-/* Messages that arrive at the same simulated time are read one by one, so the patience is never quite 0. */
+/* The timeout is never exactly 0, because messages that arrive at the same simulated time are read one by one. */
 double
 p2pi_straggler_deadline(const p2pi_straggler *self)
 {
@@ -86,7 +87,9 @@ p2pi_straggler_deadline(const p2pi_straggler *self)
            fmax(isnan(given) ? self->usual * AUTO_TIMEOUT : given, MIN_TIMEOUT);
 }
 
-/* Add an exchange to the running mean. Its time is limited, or one slow answer would make the next hops wait long. */
+/*
+ * Add a sample to the moving average, capped after the warm-up so that one slow answer does not prolong later hops.
+ */
 static void
 measure(p2pi_straggler *self, double seconds)
 {

@@ -1,7 +1,6 @@
 /*
- * Nodes that wait for each other have the same rate of rounds, so that rate does not show which node is slow.
- *
- * Measures how long the rounds wait for neighbours, and for which one.
+ * Measures how long the rounds wait for neighbours, and for which one. The round rate cannot identify a slow node,
+ * because nodes that wait for each other all have the same rate.
  */
 #ifndef P2PI_WAIT_CLOCK_H
 #define P2PI_WAIT_CLOCK_H
@@ -12,11 +11,11 @@ typedef struct p2pi_wait_clock p2pi_wait_clock;
 
 p2pi_wait_clock *p2pi_wait_clock_new(const p2pi_node_state *node);
 
-/** A wait begins at `now`. i: the only neighbour that is missing, or P2PI_NOBODY. The clock must be stopped. */
+/** Start the stopped clock. i is the only missing neighbour, or P2PI_NOBODY if there are several. */
 void p2pi_wait_clock_start(p2pi_wait_clock *self, size_t i, double now);
 /** The wait ends at `now`, if there is one. */
 void p2pi_wait_clock_stop(p2pi_wait_clock *self, double now);
-/** Returns the waits that have ended, as shares of `seconds`. */
+/** Returns the completed waits as fractions of `seconds`. */
 p2p_waiting p2pi_wait_clock_read(const p2pi_wait_clock *self, double seconds);
 
 #endif

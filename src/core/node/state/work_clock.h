@@ -1,4 +1,7 @@
-/* The time that a node computes, and the end of its local steps if the swarm has the key `round-duration`. Times are seconds. */
+/*
+ * Measures a node's computing time, and decides when its local steps have filled `round-duration` (the parameter
+ * `every`). All times are in seconds.
+ */
 #ifndef P2PI_WORK_CLOCK_H
 #define P2PI_WORK_CLOCK_H
 
@@ -6,15 +9,15 @@
 
 #include <stdbool.h>
 
-/** It starts zeroed. */
+/** Initialise to zero. */
 typedef struct {
     int running;
-    double since, seconds; /* begin of the present work; sum of the earlier work */
-    uint64_t steps;        /* of all rounds */
+    double since, seconds; /* start of the current interval; computing time before it */
+    uint64_t steps;        /* local steps in all rounds */
     struct {
         double began, step_began;
         uint64_t steps, reported; /* all steps; those of p2pi_work_clock_report */
-        double size;              /* of the reported steps */
+        double size;              /* total size of the reported steps */
     } round;
 } p2pi_work_clock;
 
@@ -24,9 +27,12 @@ void p2pi_work_clock_run(p2pi_work_clock *self, int running, double now);
 double p2pi_work_clock_share(const p2pi_work_clock *self, double began, double now);
 
 void p2pi_work_clock_begin_round(p2pi_work_clock *self, double now);
-/** Count a step of the program. Returns true if no further step fits into `every`. */
+/** Count a local step that the application took itself. Returns true if no further step fits into the round. */
 bool p2pi_work_clock_report(p2pi_work_clock *self, double size, double every, double now);
-/** Count the step whose gradient is final. Reported steps replace it, and end the round. */
+/**
+ * Count the step whose gradient has just been completed. If the application reported its own steps, return their
+ * total instead and end the round.
+ */
 p2p_local_step p2pi_work_clock_end_step(p2pi_work_clock *self, double every, double now);
 
 #endif

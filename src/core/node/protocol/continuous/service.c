@@ -8,7 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Hops without a good model before the first restart for a stall. A guess, not a derived bound. */
+/* Hops without convergence before the first restart for a stall. A guess, not a derived bound. */
 enum { STALL_HOPS = 1000 };
 
 /* ---- the file */
@@ -23,8 +23,8 @@ add_key(p2pi_short_hash *hash, const p2p_swarm *swarm, size_t rank)
 }
 
 /*
- * Returns the digest by which a state file belongs to this node. The key separates two swarms with equal settings.
- * The tolerance may change, unless this removes the checks.
+ * Returns the digest that ties a state file to this node. The public key distinguishes swarms with identical
+ * settings. The tolerance may change without affecting it, unless that disables the convergence checks.
  */
 static uint64_t
 name_of(const p2pi_machine *self)
@@ -39,8 +39,8 @@ name_of(const p2pi_machine *self)
 }
 
 /*
- * Returns a digest of the members. A saved model counts only while it is unchanged (p2pi_service_model). Each removal
- * changes this digest, also one that happens while the node does not run.
+ * Returns a digest of the membership, which changes with every removal, even one made while this node was down. The
+ * saved model is used only while the digest is unchanged (p2pi_service_model).
  */
 static uint64_t
 members_of(const p2pi_machine *self)
@@ -55,6 +55,7 @@ members_of(const p2pi_machine *self)
     return p2pi_short_hash_end(&hash, 8);
 }
 
+/* Load the state file and mark the node as founded. P2P_EREFUSED if the file belongs to another swarm. */
 static p2p_status
 read_state(p2pi_machine *self)
 {
@@ -127,7 +128,7 @@ p2pi_service_report(const p2pi_machine *self)
                       "restart requires no others");
 }
 
-/* The other nodes need this one, so it goes on after an error. */
+/* A write error is only logged, because the other nodes depend on this one. */
 static void
 save(p2pi_machine *self)
 {
@@ -138,7 +139,7 @@ save(p2pi_machine *self)
         p2pi_node_log(&self->node, P2P_LOG_WARNING, "the state of the node could not be saved: %s", p2p_last_error());
 }
 
-/* ---- the start */
+/* ---- start-up */
 
 p2p_status
 p2pi_service_found(p2pi_machine *self)
@@ -167,8 +168,9 @@ p2pi_service_forget(p2pi_machine *self)
 }
 
 /*
- * No set of members has the digest 0, so p2pi_service_model ignores the saved model from now on. If the cause is no
- * stall, the service of a program also counts its hops from 0, so that its next stall counts (p2pi_service_is_stuck).
+ * The digest 0 matches no membership, so p2pi_service_model ignores the saved model from now on. For a user-defined
+ * problem, a restart that was not caused by a stall also resets the hop counters, which re-arms
+ * p2pi_service_is_stuck.
  */
 void
 p2pi_service_doubt_model(p2pi_machine *self)
@@ -192,7 +194,8 @@ p2pi_service_welcome(const p2pi_machine *self)
 }
 
 /*
- * Two parts with different step sizes would agree on a wrong model. Test: a_site_of_another_founding_is_quarantined.
+ * Partitions with different step sizes would converge to a wrong model if they merged. Test:
+ * a_site_of_another_founding_is_quarantined.
  */
 bool
 p2pi_service_is_foreign(const p2pi_machine *self, const p2pi_welcome *welcome)
@@ -207,7 +210,9 @@ p2pi_service_is_foreign(const p2pi_machine *self, const p2pi_welcome *welcome)
     return false;
 }
 
-/* A removed member may have forged a model from which no method returns. */
+/*
+ * The saved model is not used after a removal: the removed member may have forged one from which no method recovers.
+ */
 p2p_view
 p2pi_service_model(const p2pi_machine *self)
 {
@@ -224,11 +229,11 @@ p2pi_service_has_one_member(const p2pi_machine *self)
     return self->node.is_founded && p2pi_seats_members(self->node.swarm) == 1;
 }
 
-/* ---- good models */
+/* ---- publishing converged models */
 
 /*
- * A service checks for ever, so it logs only a verdict that differs from the last one. is_outvoted: the check lacks
- * at least half of the members, so its point is not published.
+ * Convergence checks repeat indefinitely, so a verdict is logged only when it changes. `is_outvoted` means that at
+ * least half of the members were missing from the check, so its model is not published.
  */
 static void
 log_if_changed(p2pi_machine *self, const p2p_verdict *verdict, bool is_outvoted)
@@ -267,10 +272,10 @@ p2pi_service_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
 }
 
 /*
- * Huge vectors leave rounding errors in the dual vectors, even if their sender ends before a node diverges. The
- * checks then stall, and only a new session helps. But the problem may also just be slow, so each attempt gets
- * STALL_HOPS more than twice the hops of the last one. The objective of a program may drift, so only its first stall
- * after a divergence counts. Test: a_tolerance_out_of_reach_causes_few_restarts.
+ * Huge vectors leave rounding errors in the dual vectors, even if their sender stops before any node diverges.
+ * Progress then stalls until a new session clears them. Because the problem may simply be slow, the threshold for a
+ * restart backs off exponentially. A user-defined objective may change over time, so only its first stall after a
+ * divergence triggers a restart. Test: a_tolerance_out_of_reach_causes_few_restarts.
  */
 bool
 p2pi_service_is_stuck(p2pi_machine *self)
@@ -295,8 +300,8 @@ p2pi_service_model_age(const p2pi_machine *self)
 }
 
 /*
- * Returns true if checks give the models of this service. The command then does not replace a checked model by an
- * unchecked one. A node with the state of a founding knows this without its plan.
+ * Returns true if this continuous run takes its models from convergence checks, in which case the command must not
+ * overwrite one with an unchecked model. A founded node knows this before it has a run plan.
  */
 bool
 p2pi_machine_publishes(const p2pi_machine *self)

@@ -6,12 +6,12 @@
 #include "core/node/protocol/shutdown/shutdown.h"
 #include "core/swarm/round_limit.h"
 
-/* Rounds that a session of a service leaves unused. */
+/* Safety margin below the round limit. */
 enum { SPARE_ROUNDS = 1 << 22 };
-/* Edges cannot be restored near the limit, so a service counts its rounds from the start again before it. */
+/* Edges cannot be restored close to the round limit, so a new session resets the round counter before then. */
 #define LAST_ROUND_OF_SESSION (P2PI_ENDLESS_ROUNDS - SPARE_ROUNDS)
 
-/* The rows of the sites travel on the tree, at the pace of the checks. */
+/* The sites' row counts travel along the spanning tree, at the same pace as the convergence checks. */
 bool
 p2pi_service_hooks_after_hop(p2pi_machine *self)
 {

@@ -2,21 +2,21 @@
 
 #include <string.h>
 
-/* Seconds between two MEAN messages that accompany no vector. This keeps them below the rate limit (quarantine.h). */
+/* Minimum seconds between MEAN messages sent without a vector, to stay below the rate limit (quarantine.h). */
 static const double mean_pause = 0.005;
 
 static p2p_status
 need_means(p2pi_machine *self)
 {
-    if (self->means == NULL && self->start_values != NULL) /* else a new session has had no memory */
+    if (self->means == NULL && self->start_values != NULL) /* NULL if a new session ran out of memory */
         self->means = p2pi_means_new(&self->node, self->outbox);
     return self->means != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
 }
 
 /*
- * A blocking mean must join the calls that the programs make at the same point of the run. This number names that
- * point, and grows with the run. Nodes that wait for the same gradient have the same position. 1 and 2 are the points
- * before the rounds. From 3 on, the high 32 bits have the round, and the low ones count its hops.
+ * Returns a logical timestamp with which a blocking mean matches the calls that different nodes make at the same
+ * point in the run. It is equal at nodes that are waiting for the same gradient. 1 and 2 denote start-up; afterwards,
+ * the high 32 bits hold the round and the low bits count its hops from 3.
  */
 static uint64_t
 position(const p2pi_machine *self)
@@ -27,7 +27,7 @@ position(const p2pi_machine *self)
            (self->run.activity == P2PI_LISTENING);
 }
 
-/* ---- calls of the program */
+/* ---- calls from the application */
 
 p2p_status
 p2pi_machine_mean(p2pi_machine *self, double *values, size_t count)

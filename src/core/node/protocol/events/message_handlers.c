@@ -18,8 +18,8 @@
 /* ---- handshakes */
 
 /*
- * A hello or a welcome may have completed a handshake. The start can then go on, or a running node can invite the
- * neighbour to restore its edge.
+ * A HELLO or WELCOME may have completed a handshake, so advance start-up or, in a running node, invite the neighbour
+ * to restore its edge.
  */
 static void
 after_greeting(p2pi_machine *self, size_t i)
@@ -34,6 +34,10 @@ after_greeting(p2pi_machine *self, size_t i)
         p2pi_members_invite(self->members, i);
 }
 
+/*
+ * Answer a valid HELLO with a WELCOME. A new session means that the neighbour has restarted, so its old edge state is
+ * discarded first.
+ */
 static void
 accept_hello(p2pi_machine *self, const p2pi_node_message *message)
 {
@@ -55,6 +59,10 @@ accept_hello(p2pi_machine *self, const p2pi_node_message *message)
     after_greeting(self, i);
 }
 
+/*
+ * A HELLO contains a run number followed by the sender's settings. One from a different run is deferred
+ * (readmission.h); otherwise it is accepted or refused according to the settings. The sender need not be a neighbour.
+ */
 static p2pi_change
 take_hello(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -100,6 +108,7 @@ take_welcome(p2pi_machine *self, p2pi_node_message *message)
     return change;
 }
 
+/* Handle the refusal of this node's HELLO, unless it is stale. With `later`, the neighbour has only deferred it. */
 static p2pi_change
 take_refusal(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -119,7 +128,7 @@ take_refusal(p2pi_machine *self, p2pi_node_message *message)
 
 /* ---- the agreement before the rounds */
 
-/* Before the rounds, the swarm needs every node. Two different results then end it. */
+/* Fail start-up because a neighbour reached a conflicting result. The swarm needs every node at this stage. */
 static p2pi_change
 refuse_start(p2pi_machine *self, const p2pi_node_message *message)
 {
@@ -137,7 +146,7 @@ take_columns(p2pi_machine *self, p2pi_node_message *message)
         return refuse_start(self, message);
     if (change < P2PI_INVALID)
         p2pi_startup_advance(self, 0);
-    p2pi_edge_events_weights(self); /* the message may have the rows of a latecomer */
+    p2pi_edge_events_weights(self); /* the message may contain a latecomer's row count */
     return change;
 }
 
@@ -163,7 +172,9 @@ take_numbers(p2pi_machine *self, p2pi_node_message *message)
     return change;
 }
 
-/* With P2PI_FLAG_WAIT, the sender needs no model, because one is arriving there. It is thus about to rejoin. */
+/*
+ * P2PI_FLAG_WAIT means that the sender is already receiving a model. It is about to rejoin, so keep waiting for it.
+ */
 static p2pi_change
 serve_model(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -176,7 +187,7 @@ serve_model(p2pi_machine *self, p2pi_node_message *message)
     return P2PI_NO_CHANGE;
 }
 
-/* After an empty MODEL, the next MODEL_REQUEST waits for a tick. */
+/* An empty MODEL does not advance start-up, so that the request is repeated at the next tick rather than at once. */
 static p2pi_change
 take_model(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -207,12 +218,13 @@ take_sync(p2pi_machine *self, p2pi_node_message *message)
     return p2pi_model_sync_take(self->model_sync, message);
 }
 
+/* Route a CHECK to the final check if its sender has finished the rounds, and otherwise to the periodic checks. */
 static p2pi_change
 take_check(p2pi_machine *self, p2pi_node_message *message)
 {
     if (self->last_check != NULL && p2pi_follows_rounds(&self->node, &message->header))
         return p2pi_optimality_take(self->last_check, message);
-    if (self->node.grace > 0) /* a node without edges still answers the calls */
+    if (self->node.grace > 0) /* a node without edges still takes part in tree repair */
         p2pi_members_prolong_pause(self->members);
     if (self->optimality != NULL)
         return p2pi_optimality_take(self->optimality, message);
@@ -220,8 +232,8 @@ take_check(p2pi_machine *self, p2pi_node_message *message)
 }
 
 /*
- * A MEAN may come in each round, so it is exempt from the rate limit as far as it accompanies a vector. Any further
- * one is used too, but counts against that limit.
+ * A MEAN may be sent in every round, so those that accompany a vector are exempt from the rate limit. Additional ones
+ * are processed too, but returning P2PI_UNNEEDED counts them against the limit.
  */
 static p2pi_change
 take_mean(p2pi_machine *self, p2pi_node_message *message)
@@ -244,10 +256,10 @@ take_final_stats(p2pi_machine *self, p2pi_node_message *message)
 /* ---- membership */
 
 /*
- * With patience, a neighbour may wait for the state of this node in its restore round, while this node waits for
- * vectors in an earlier round. The senders of these vectors may in turn wait for that neighbour. All nodes of such a
- * cycle send heartbeats, so none would time out. This node therefore gives up its hop, and leaves out the rounds up
- * to the restore round. Test: a_patient_node_hurries_to_a_neighbour_that_waits.
+ * Abandon the current hop and skip to `round`, to break a deadlock that can arise with a straggler timeout. A
+ * neighbour waits for this node's STATE in their restore round, while this node waits in an earlier round for nodes
+ * that are in turn waiting for that neighbour. All of them send heartbeats, so none would time out. Test:
+ * a_patient_node_hurries_to_a_neighbour_that_waits.
  */
 static void
 hurry_to(p2pi_machine *self, uint32_t round)
@@ -257,6 +269,10 @@ hurry_to(p2pi_machine *self, uint32_t round)
         p2pi_inbox_give_up(self->inbox, i);
 }
 
+/*
+ * Besides showing that its sender is alive, a heartbeat reports its round and what it is waiting for, and reveals a
+ * lost vector or STATE. A lingering node only counts heartbeats (linger.h).
+ */
 static p2pi_change
 take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -282,12 +298,13 @@ take_heartbeat(p2pi_machine *self, p2pi_node_message *message)
 }
 
 /*
- * Returns true if the current round can no longer be a restore round. A program that waits for the state of one
- * neighbour can restore more edges in that round, so the models stay equal. Test:
+ * Returns true if it is too late to restore an edge in the current round. An application-driven loop that is waiting
+ * for one neighbour's STATE can still restore other edges in that round, which keeps the models equal. Test:
  * test_a_restarted_optimizer_connects_with_the_current_model.
  *
- * After the last round, there is no later one to offer instead. This includes a node that has skipped to the end and
- * has not yet begun the last check. Test: "a site that joins after the last round restores all its links".
+ * After the last round it is never too late, because there is no later round to offer. This includes a node that has
+ * skipped to the end but not yet begun the final check. Test: "a site that joins after the last round restores all
+ * its links".
  */
 static bool
 has_begun_round(const p2pi_machine *self)
@@ -297,6 +314,11 @@ has_begun_round(const p2pi_machine *self)
     return self->node.is_closing || self->run.activity > (p2pi_has_app_loop(self) ? P2PI_RESTORING : P2PI_BETWEEN);
 }
 
+/*
+ * Handle DROPPED and RESTORE, with which the ends of a failed edge negotiate the round in which to restore it
+ * (members.h). A lingering node replies with its result instead, and a node that is still starting up concludes that
+ * the swarm has begun without it.
+ */
 static p2pi_change
 take_edge_message(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -343,6 +365,7 @@ serve_common(p2pi_machine *self, p2pi_node_message *message)
     return p2pi_common_state_serve(self->common_state, message);
 }
 
+/* Install the requested common state, then deliver the sender's vectors, which were held back until it arrived. */
 static p2pi_change
 take_common(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -357,8 +380,8 @@ take_common(p2pi_machine *self, p2pi_node_message *message)
 }
 
 /*
- * A neighbour that has ended gives no state, but its last vectors still count. Test:
- * a_link_that_fails_at_the_end_is_named.
+ * A neighbour that has ended will not answer a request for the common state, so cancel the request and deliver its
+ * last vectors, which still count. Test: a_link_that_fails_at_the_end_is_named.
  */
 static p2pi_change
 take_bye(p2pi_machine *self, p2pi_node_message *message)
@@ -401,7 +424,10 @@ take_sites(p2pi_machine *self, p2pi_node_message *message)
 
 /* ---- other messages */
 
-/* After a withdrawal, the earlier session of the neighbour may still count as live, and then fails by itself. */
+/*
+ * Act on a stop request, or record why a neighbour withdrew. If its previous session still counts as live, that edge
+ * is left to fail normally.
+ */
 static p2pi_change
 take_notice(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -441,7 +467,7 @@ enum {
     STARTING = AGREEING | 1 << P2PI_JOINING,
     OPENED = STARTING | RUNNING,
     ALWAYS = OPENED | 1 << P2PI_OPENING,
-    STAYING = 1 << P2PI_ENDED,          /* the node stays after its end (linger.h) */
+    STAYING = 1 << P2PI_ENDED,          /* the node is lingering after its run (linger.h) */
     WITHDRAWING = 1 << P2PI_WITHDRAWING /* the node takes only notices */
 };
 

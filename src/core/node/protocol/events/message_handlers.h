@@ -1,29 +1,29 @@
 /*
- * Each kind of message (core/wire/header.h) needs the same tests: who may send it, how often, and in which phase. A
- * handler that forgot one would let a stranger or an old session change the node. One table therefore has these rules
- * and the handler of each kind, and packet_dispatch.c applies it. PROTOCOL.md: "The kinds of messages".
+ * The dispatch table for incoming messages. For each kind (core/wire/header.h), it lists the handler and states who
+ * may send the message, how often and in which phases. packet_dispatch.c enforces these rules centrally, so that no
+ * handler can forget one and let a stranger or an old session change the node. PROTOCOL.md: "The kinds of messages".
  */
 #ifndef P2PI_MESSAGE_HANDLERS_H
 #define P2PI_MESSAGE_HANDLERS_H
 
 #include "core/node/protocol/components.h"
 
-/** The sender that a message needs. Each value includes the conditions before it. */
+/** Who may send a message. Each level includes the conditions of the previous ones. */
 typedef enum {
     P2PI_FROM_ANYONE,
     P2PI_FROM_NEIGHBOUR,
-    P2PI_FROM_SWARM,   /* the message has the fingerprint of this node */
-    P2PI_FROM_SESSION, /* it has the session of the last hello of the neighbour */
-    P2PI_FROM_CURRENT  /* in a founded service: this session has begun after the last removal (seat_changes.c) */
+    P2PI_FROM_SWARM,   /* the settings fingerprint matches this node's */
+    P2PI_FROM_SESSION, /* the session is the one in the neighbour's last HELLO */
+    P2PI_FROM_CURRENT  /* in a founded continuous swarm, that session began after the last removal */
 } p2pi_sender_rule;
 
-/** Returns the change for the sender. A handler may keep the packet of the message. */
+/** Returns the change to apply to the sender's edge (edge_events.h). A handler may keep the packet. */
 typedef p2pi_change p2pi_handler(p2pi_machine *self, p2pi_node_message *message);
 
 typedef struct {
     p2pi_sender_rule sender;
     p2pi_rate_limit limit;
-    unsigned phases; /* bit k is set if the message has a use in p2pi_phase k. Otherwise it is unneeded */
+    unsigned phases; /* bit k is set if the message is handled in p2pi_phase k */
     p2pi_handler *take;
 } p2pi_kind_rules;
 

@@ -1,8 +1,8 @@
 /*
- * A packet may be malformed, or come from a stranger, from another swarm or from an earlier start of a neighbour.
- * Such a packet must not reach the components. This file tests the header, the sender, the rate limit, the session
- * and the phase, in this order, and then calls the handler of the kind (message_handlers.h). It also receives the other
- * events of the link: connections to neighbours come up or fail. PROTOCOL.md: "The kinds of messages".
+ * Validates incoming packets before they reach the components, since a packet may be malformed or come from a
+ * stranger, another swarm or a neighbour's previous session. The header, sender, rate limit, session and phase are
+ * checked in that order, and the message is then passed to its handler (message_handlers.h). This file also handles
+ * the link's connection events. PROTOCOL.md: "The kinds of messages".
  */
 #include "core/node/protocol/events/message_handlers.h"
 #include "core/node/protocol/recovery/dual_retention.h"
@@ -42,6 +42,7 @@ is_foreign(const p2pi_node_state *node, const p2pi_node_message *message)
            message->header.fingerprint != node->fingerprint;
 }
 
+/* Enforce `rule`, apart from the session. `sender` is the authenticated rank, or P2PI_SENDER_UNKNOWN. */
 static p2pi_change
 check_sender(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, p2pi_sender_rule rule)
 {
@@ -56,8 +57,8 @@ check_sender(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, p2
     if (rule < P2PI_FROM_SWARM || !is_foreign(&self->node, message))
         return P2PI_ACCEPTED;
     /*
-     * Before its hello, a neighbour may still end an earlier run with other settings. Strikes would quarantine it.
-     * Test: the_bye_of_an_earlier_run_is_no_offence.
+     * Until its HELLO arrives, a neighbour may still be finishing an earlier run with other settings, and must not be
+     * quarantined for that. Test: the_bye_of_an_earlier_run_is_no_offence.
      */
     if (!self->node.sessions[message->from].greeted)
         return P2PI_UNNEEDED;
@@ -66,11 +67,10 @@ check_sender(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, p2
 }
 
 /*
- * A message from an unknown session has arrived. A delayed hello of an earlier start may have replaced the live
- * session of the neighbour, and this node would then ignore the neighbour for ever. Only a new handshake repairs
- * this. Returns true if there is a sign of it: in the rounds, a DROPPED for an edge that is down, and before them, no
- * valid message for round-timeout. Tests: a_delayed_handshake_of_an_earlier_start_is_repaired, and "masks 962644" in
- * regressions.sh.
+ * Returns true if a message from an unknown session suggests that the session on record is the stale one. A delayed
+ * HELLO from an earlier start can overwrite the live session, after which the neighbour would be ignored until a new
+ * handshake. The symptom is a DROPPED for an edge that is already down or, during start-up, no valid message for
+ * round-timeout. Tests: a_delayed_handshake_of_an_earlier_start_is_repaired, and "masks 962644" in regressions.sh.
  */
 static bool
 may_have_old_session(const p2pi_machine *self, size_t i, bool drops_edge)
@@ -83,7 +83,7 @@ may_have_old_session(const p2pi_machine *self, size_t i, bool drops_edge)
            node->now - p2pi_failure_detector_received_at(self->failure_detector, i) > node->values->round_timeout;
 }
 
-/* A message of the current session shows that the neighbour is alive. Only that session completes a short header. */
+/* Accept only messages from the neighbour's current session, and report them to the failure detector. */
 static p2pi_change
 check_session(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -98,8 +98,8 @@ check_session(p2pi_machine *self, p2pi_node_message *message)
         return !is_complete && message->header.kind == P2PI_DATA ? P2PI_UNNEEDED : P2PI_NO_CHANGE;
     }
     /*
-     * A neighbour that has dropped the edge must time out, even if its edge messages count as outdated. Test:
-     * outdated_notices_keep_no_dropped_edge_alive.
+     * A DROPPED on an active edge is not a sign of life: the edge must time out even if the message is discarded as
+     * outdated. Test: outdated_notices_keep_no_dropped_edge_alive.
      */
     if (!drops_edge || !p2pi_takes_part(node, i))
         p2pi_failure_detector_note(self->failure_detector, i, P2PI_SIGN_MESSAGE);
@@ -108,7 +108,10 @@ check_session(p2pi_machine *self, p2pi_node_message *message)
     return P2PI_ACCEPTED;
 }
 
-/* A component that keeps a control message finds its payload after a full header. Returns false without memory. */
+/*
+ * Rewrite a short control message with a full header, because components that keep the packet expect the payload at a
+ * fixed offset. Returns false if memory runs out.
+ */
 static bool
 expand(const p2pi_node_state *node, p2pi_node_message *message)
 {
@@ -126,6 +129,7 @@ expand(const p2pi_node_state *node, p2pi_node_message *message)
     return true;
 }
 
+/* Apply the rules for this kind of message, and call its handler if it passes them all. */
 static p2pi_change
 dispatch(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, const p2pi_kind_rules *rules)
 {
@@ -143,7 +147,7 @@ dispatch(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, const 
     if (self->node.stays && !(rules->phases >> P2PI_ENDED & 1))
         return P2PI_NO_CHANGE;
     if (!(rules->phases >> self->node.phase & 1))
-        return rules->limit == P2PI_UNLIMITED ? P2PI_UNNEEDED : P2PI_NO_CHANGE; /* the others have been counted */
+        return rules->limit == P2PI_UNLIMITED ? P2PI_UNNEEDED : P2PI_NO_CHANGE; /* count it only once */
     return expand(&self->node, message) ? rules->take(self, message) : P2PI_NO_CHANGE;
 }
 
@@ -154,7 +158,7 @@ count_frame(p2pi_machine *self, size_t i, size_t frame)
         p2pi_quarantine_count_bytes(self->quarantine, i, frame);
 }
 
-/* Returns the change for message->from. */
+/* Parse the header and dispatch the message. Returns the change to apply to neighbour message->from. */
 static p2pi_change
 receive(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, size_t frame)
 {
@@ -172,7 +176,7 @@ receive(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, size_t 
     return dispatch(self, sender, message, rules);
 }
 
-/* Process one message, and release its packet. frame: bytes of its bundle; SIZE_MAX: they were counted already. */
+/* Process one message and release its packet. `frame` is the size of its bundle, or SIZE_MAX if already counted. */
 static void
 take_message(p2pi_machine *self, uint32_t sender, p2pi_packet *packet, size_t frame)
 {
@@ -187,7 +191,7 @@ take_message(p2pi_machine *self, uint32_t sender, p2pi_packet *packet, size_t fr
     p2pi_packet_release(&self->node, &message.packet);
 }
 
-/* Without memory, the message is lost. */
+/* Returns NULL if memory runs out, in which case the message is treated as lost. */
 static p2pi_packet *
 copy_of(const p2pi_node_state *node, p2pi_bundled message)
 {
@@ -198,7 +202,7 @@ copy_of(const p2pi_node_state *node, p2pi_bundled message)
     return packet;
 }
 
-/* sender is the rank that the link has authenticated. */
+/* Link callback for a packet, which may be a bundle of messages. `sender` is the rank that the link authenticated. */
 static void
 arrived(void *user, uint32_t sender, p2pi_packet *packet)
 {
@@ -237,7 +241,7 @@ arriving(void *user, uint32_t sender, size_t received, size_t len)
 
 /* ---- connections */
 
-/* The neighbour has a new key, so another node has taken its place. That node inherits no bye and no quarantine. */
+/* A new key means that another node has taken the neighbour's place. It inherits neither a BYE nor a quarantine. */
 static void
 replace(p2pi_machine *self, size_t i)
 {
@@ -248,8 +252,8 @@ replace(p2pi_machine *self, size_t i)
 }
 
 /*
- * The neighbour does not admit the key of this node. With seats, the card of a new member may still be on its way to
- * that neighbour, so the refusal counts only after max-round-timeout.
+ * The neighbour has rejected this node's key. With dynamic membership, a new member's peer record may not have
+ * reached it yet, so rejections are ignored until max-round-timeout after the start.
  */
 static void
 note_refusal(p2pi_machine *self, size_t i)
@@ -264,7 +268,7 @@ note_refusal(p2pi_machine *self, size_t i)
                              "it has no peer record with this node's key; a removed node needs a new ticket");
 }
 
-/* The strike fails the edge only if it takes part, so the line is logged here. */
+/* Penalise a neighbour that exceeded the transit limit. Log it here, since an inactive edge would log no failure. */
 static void
 note_overflow(p2pi_machine *self, size_t i)
 {
@@ -292,6 +296,7 @@ probe_path(p2pi_machine *self, size_t i)
         p2pi_reconnect_connected(self->reconnect, i);
 }
 
+/* Link callback for a change in the connection to neighbour i, or in its key. */
 static void
 changed(void *user, size_t i, p2pi_link_event event)
 {
@@ -300,16 +305,16 @@ changed(void *user, size_t i, p2pi_link_event event)
 
     if (self->node.phase == P2PI_ENDED || self->node.phase == P2PI_WITHDRAWING)
         return;
-    if (self->cards != NULL && has_lost_key) /* seat_changes.c has acted */
+    if (self->cards != NULL && has_lost_key) /* already handled by seat_changes.c */
         return;
-    /* Without cards, the other nodes learn of a removal only from this restart. */
+    /* Without peer records, this restart is the only way for the other nodes to learn of the removal. */
     if (has_lost_key && p2pi_shutdown_restart(self, P2PI_RESTART_LOST_KEY, "a key was removed"))
         return;
     if (event == P2PI_LINK_UP)
         probe_path(self, i);
     p2pi_handshake_connection(self->handshake, i, event);
     if (event == P2PI_LINK_DOWN && self->node.grace > 0 && p2pi_takes_part(&self->node, i))
-        self->clock.due = self->node.now; /* the tick sets the time of the next one by the failure detector */
+        self->clock.due = self->node.now; /* tick now, to pick up the failure detector's new deadline */
     if (event == P2PI_LINK_UP || event == P2PI_LINK_DOWN)
         p2pi_failure_detector_note(self->failure_detector, i,
                                    event == P2PI_LINK_UP ? P2PI_SIGN_CONNECTED : P2PI_SIGN_DISCONNECTED);
@@ -328,7 +333,7 @@ changed(void *user, size_t i, p2pi_link_event event)
         replace(self, i);
 }
 
-/* The link has a line about a refused connection, for the health record. */
+/* Link callback for a refused connection. */
 static void
 noticed(void *user, const char *line)
 {
@@ -336,8 +341,8 @@ noticed(void *user, const char *line)
 }
 
 /*
- * The link reports why it cannot reach a neighbour. All edges fail with their relay, so each reason is logged only
- * once.
+ * Link callback that explains why a neighbour is unreachable. A failed relay affects many edges at once, so a reason
+ * that is already on record is not logged again.
  */
 static void
 hindered(void *user, size_t i, const char *why)

@@ -1,7 +1,7 @@
 /*
- * Messages can be lost and neighbours can fail, and no event announces either. The driver therefore calls the machine
- * at regular times, which are its *ticks*. A tick repeats messages and tests timeouts, as the phase requires.
- * round_ticks.h has the part for the rounds.
+ * The node's timer. No event announces a lost message or a failed neighbour, so the driver calls the machine at
+ * regular intervals ("ticks") to retransmit messages and check timeouts, as the current phase requires. round_ticks.h
+ * handles ticks during the rounds.
  */
 #include "core/base/fail.h"
 #include "core/node/membership/fingerprint.h"
@@ -19,21 +19,21 @@
 #include <math.h>
 
 /*
- * Ticks in one round-timeout. The limits of stalls.h differ by fractions of a timeout, so a robust swarm needs more.
- * These numbers are tuned.
+ * Ticks per round-timeout, chosen empirically. A robust swarm needs a finer resolution, because the limits in
+ * stalls.h differ by fractions of a timeout.
  */
 enum { TICKS_PER_TIMEOUT = 4, ROBUST_TICKS_PER_TIMEOUT = 10 };
 /*
- * Least seconds between two ticks of a robust swarm. Each tick can send a heartbeat, and the rate limit (quarantine.c)
- * allows 256 messages in a second. With more ticks, honest nodes would quarantine each other. Test:
+ * Minimum tick interval in a robust swarm. Each tick can send a heartbeat, so faster ticks would exceed the rate
+ * limit of 256 messages per second (quarantine.c) and make honest nodes quarantine each other. Test:
  * the_heartbeats_of_a_short_timeout_exceed_no_rate_limit.
  */
 static const double ROBUST_TICK_SECONDS_MIN = 0.005;
-/* Most seconds between two ticks while the node connects or withdraws. Tuned. */
+/* Maximum tick interval while connecting or withdrawing. Chosen empirically. */
 static const double CONNECTING_TICK_SECONDS = 0.1;
-/* Most seconds between two ticks in the other phases. Tuned. */
+/* Maximum tick interval in the other phases. Chosen empirically. */
 enum { TICK_SECONDS_MAX = 1 };
-/* A tick that is later than this many seconds shows that the process has not run. Tuned. */
+/* A tick that is overdue by more than this indicates that the process was suspended. Chosen empirically. */
 enum { SLEEP_SECONDS = 1 };
 
 static void
@@ -43,7 +43,7 @@ greet_all(p2pi_machine *self)
         p2pi_handshake_greet(self->handshake, i);
 }
 
-/* The hello has a hash of the results of the program's prox. Only a node that has started may call the program. */
+/* The HELLO includes a hash of outputs of the application's prox, which may not be called until the node starts. */
 static p2p_status
 complete_hello(p2pi_machine *self)
 {
@@ -73,7 +73,10 @@ p2pi_machine_start(p2pi_machine *self, double now)
     p2pi_startup_advance(self, 0);
 }
 
-/* The agreement fails if more than f neighbours fail, and do not restart within connect-timeout. */
+/*
+ * Send heartbeats during the start-up agreement, and fail if more than f neighbours have been silent for
+ * connect-timeout.
+ */
 static p2p_status
 check_agreement(p2pi_machine *self)
 {
@@ -108,6 +111,7 @@ tick_before_rounds(p2pi_machine *self)
     p2pi_startup_advance(self, 1);
 }
 
+/* While the node lingers, close the edges that linger.c gives up on. */
 static void
 tick_while_staying(p2pi_machine *self)
 {
@@ -167,6 +171,10 @@ p2pi_machine_tick(p2pi_machine *self, double now)
     p2pi_recording_health(self);
 }
 
+/*
+ * Returns the earliest of the regular tick, the end of a pacing delay, the next presence batch and the straggler
+ * deadline.
+ */
 double
 p2pi_machine_due(const p2pi_machine *self)
 {

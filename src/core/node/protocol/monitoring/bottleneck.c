@@ -4,11 +4,11 @@
 
 #include <math.h>
 
-/* Rounds and seconds before a node names its slowest neighbour. Tuned. */
+/* Minimum observation period before a node reports its slowest neighbour. Chosen empirically. */
 enum { SLOWEST_ROUNDS_MIN = 20, SLOWEST_SECONDS_MIN = 10 };
 /* Share of the time spent waiting for that neighbour alone. Above it, the rounds could be twice as fast. */
 static const double SLOWEST_SHARE_MIN = 0.5;
-/* A wait is long after round-timeout divided by this. The heartbeats have then brought its cause. */
+/* A wait is long after round-timeout / LONG_DIVISOR, by which time heartbeats have reported its cause. */
 enum { LONG_DIVISOR = 4 };
 
 bool
@@ -28,7 +28,7 @@ p2pi_bottleneck_of_wait(const p2pi_machine *self)
     return p2pi_wait_chain_report(self->wait_chain);
 }
 
-/* The first rounds and the wait for a failed node prove nothing. A node with one neighbour always waits for it. */
+/* Nobody is blamed in the first rounds or during a failure, nor by a node that has only one neighbour to wait for. */
 uint32_t
 p2pi_bottleneck_slowest(const p2pi_machine *self)
 {
@@ -69,7 +69,7 @@ p2pi_bottleneck_report(p2pi_machine *self, bool asks)
                          state == P2P_SITE_WAITING ? (uint32_t)cause : p2pi_bottleneck_slowest(self), asks);
 }
 
-/* Returns the site for which this one waits most of the time, or else that site itself. */
+/* Returns the site that `rank` mostly waits for, or `rank` itself if the chain ends there. */
 static uint32_t
 next_in_chain(const p2pi_machine *self, uint32_t rank)
 {
@@ -80,7 +80,10 @@ next_in_chain(const p2pi_machine *self, uint32_t rank)
     return site.state == P2P_SITE_RUNNING ? site.awaited : rank;
 }
 
-/* A node with several slow neighbours has no chain of its own, and follows that of the first site that has one. */
+/*
+ * Follow the chain until it ends or two sites wait for each other. If this node blames nobody, for example because
+ * several neighbours are slow, start from the lowest rank that does.
+ */
 p2pi_pace
 p2pi_bottleneck_of_pace(const p2pi_machine *self)
 {

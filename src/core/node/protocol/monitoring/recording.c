@@ -15,9 +15,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Seconds up to which a measurement of the consensus distance needs no pause after it. Tuned. */
+/* Measuring the consensus distance is throttled only if it takes longer than this. Chosen empirically. */
 static const double CONSENSUS_CHEAP_SECONDS = 0.01;
-/* A longer measurement is repeated after this multiple of its time, so it takes at most 1 % of the time. */
+/* Ratio of the interval between throttled measurements to their duration, which limits the overhead to 1 %. */
 enum { CONSENSUS_PERIOD = 100 };
 
 static p2pi_traffic
@@ -42,7 +42,7 @@ p2pi_recording_point(const p2pi_machine *self)
                                                              : p2pi_engine_iterate)(self->engine);
 }
 
-/* Returns true if a broken edge can have changed the result. Without gradients, nothing repairs an average. */
+/* Returns true if a broken edge may have changed the result. In pure averaging, no gradients correct the error. */
 static bool
 depends_on_edges(const p2pi_machine *self)
 {
@@ -51,7 +51,7 @@ depends_on_edges(const p2pi_machine *self)
             (p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_ZERO));
 }
 
-/* The report names the ends of the broken edges too, but a program may read only the log. */
+/* The report also lists the ends of broken edges, but the application may show only the log. */
 static void
 log_broken_edges(const p2pi_machine *self)
 {
@@ -66,8 +66,9 @@ log_broken_edges(const p2pi_machine *self)
 }
 
 /*
- * The share of the time in which the node computes gradients. It is known only with the key `round-duration` or an own loop.
- * Otherwise one step of the machine has both the gradients and the messages, so the clock cannot separate them.
+ * Returns the fraction of time spent on gradients, or NaN. It is known only with `round-duration` or an
+ * application-driven loop; otherwise a single step handles both gradients and messages, and the work clock cannot
+ * separate them.
  */
 static double
 busy_share(const p2pi_machine *self)
@@ -165,6 +166,10 @@ add_scores(const p2pi_machine *self, const p2pi_scores *scores, p2p_report *repo
     report->validation_accuracy = p2pi_scores_mean(scores, P2PI_SCORE_VALIDATION_ACCURACY);
 }
 
+/*
+ * Collect the totals restored from a checkpoint. After a restart they may be incomplete, unless the driver supplied
+ * them.
+ */
 static p2p_report_details
 details_of(const p2pi_machine *self)
 {
@@ -237,7 +242,9 @@ describe(const p2pi_machine *self, size_t i, p2p_neighbour *out)
     snprintf(out->why, sizeof out->why, "%s", out->state != P2P_NEIGHBOUR_LIVE ? self->node.edges[i].why : "");
 }
 
-/* The bound of a method that tests its iterate itself comes from no check. */
+/*
+ * Update the optimality measure and its age. A method that tests its own iterate changes the bound without a check.
+ */
 static void
 describe_check(const p2pi_machine *self, p2pi_gauges *g)
 {
@@ -252,8 +259,8 @@ describe_check(const p2pi_machine *self, p2pi_gauges *g)
 }
 
 /*
- * The absences do not list a neighbour before the rounds, or during its grace. The health record names it
- * nevertheless.
+ * Returns true for a missing neighbour that the list of absences omits, because the rounds have not begun or its
+ * grace period is still running. The health record shows it nevertheless.
  */
 static bool
 misses_neighbour(const p2pi_machine *self, size_t i)
@@ -265,7 +272,10 @@ misses_neighbour(const p2pi_machine *self, size_t i)
     return p2pi_may_return(self, i);
 }
 
-/* The graph keeps an absent site during its grace. Add such sites to `missed`, and return the number of the others. */
+/*
+ * Add the sites that the presence table shows as absent to `missed`, and return the number of reachable nodes.
+ * graph.reached alone would still count a site during its grace period.
+ */
 static size_t
 leave_out_absent_sites(const p2pi_machine *self, uint8_t *missed)
 {
@@ -298,7 +308,7 @@ describe_reach(const p2pi_machine *self, p2pi_gauges *g)
             p2pi_rank_set_add(g->missed, node->near.peers[i]);
 }
 
-/* The memory of the sites is taken at the first survey, and outlasts a session. */
+/* The array of sites is allocated at the first survey, from the arena that outlives sessions. */
 static void
 describe_sites(const p2pi_machine *self, p2pi_gauges *g)
 {
@@ -361,6 +371,7 @@ p2pi_recording_has_noise(const p2pi_machine *self)
     return p2pi_checkpoints_measure(self->checkpoints, p2pi_checkpoints_newest(self->checkpoints), noise_name) > 0;
 }
 
+/* The list_ functions register memory regions for the next checkpoint operation, which may be a save or a load. */
 static void
 list_state(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 {
@@ -375,7 +386,7 @@ list_state(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 static const char kept_name[] = "kept data", check_name[] = "optimality check", missed_name[] = "missed rounds";
 static const char precond_name[] = "metric", drift_name[] = "test of drift", recovery_name[] = "rounds of recovery";
 
-/* The length of a metric changes during a run. */
+/* The size of the preconditioner varies during a run, so the caller supplies the current or the saved size. */
 static p2p_status
 list_check(p2pi_optimality *check, size_t precond_bytes, p2pi_checkpoints *list)
 {
@@ -389,7 +400,7 @@ list_check(p2pi_optimality *check, size_t precond_bytes, p2pi_checkpoints *list)
     return p2pi_checkpoints_add(list, precond_name, state, precond_bytes);
 }
 
-/* A checkpoint has this part only if the program uses it. */
+/* The data of p2p_node_keep, if there are any. */
 static void
 list_kept(p2pi_machine *self, p2pi_checkpoints *list)
 {
@@ -408,7 +419,7 @@ list_missed(p2pi_machine *self, p2pi_checkpoints *list, uint32_t *missed)
         p2pi_checkpoints_add(list, missed_name, missed, p2p_swarm_size(self->node.swarm) * sizeof *missed);
 }
 
-/* The verdict depends on these parts, so a finished run that resumes must have them. drift may be NULL. */
+/* The verdict depends on these parts, so they are needed to resume a finished run. `drift` may be NULL. */
 static void
 list_for_verdict(p2pi_machine *self, p2pi_checkpoints *list, p2pi_drift *drift, bool is_recovering)
 {
@@ -445,7 +456,10 @@ list_all(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
     p2pi_provider_list(self->provider, list, 0);
 }
 
-/* A finished run keeps its last checkpoint, so that each restart repeats the same check. */
+/*
+ * Nothing is saved in the middle of a round, or by a founded continuous node, which has a state file instead. A
+ * finished run keeps its last checkpoint, so that every restart repeats the same convergence check.
+ */
 void
 p2pi_recording_save(p2pi_machine *self)
 {
@@ -474,7 +488,7 @@ p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: round %u is only partly complete", self->node.round);
     if (self->exports == NULL && (self->exports = p2pi_checkpoints_new(&self->node, self->given.run_id)) == NULL)
         return P2P_ENOMEM;
-    p2pi_provider_bind(self->provider, self->exports); /* it has no files to refuse */
+    p2pi_provider_bind(self->provider, self->exports); /* cannot fail: there are no existing files to reject */
     list_all(self, self->exports, &traffic);
     return p2pi_checkpoints_write(self->exports, path);
 }
@@ -489,8 +503,9 @@ refuse_without_checks(const p2pi_machine *self, uint32_t round)
 }
 
 /*
- * A run without a tolerance can resume one with a tolerance. It reads the state of the check, and does not use it.
- * But only checks pass a metric on, and release the entries that it holds.
+ * Load the checkpoint, including any convergence check state. A run without a tolerance may resume one that had a
+ * tolerance, and reads that state into a dummy component. This is refused if it contains a preconditioner, because
+ * only the checks distribute it and release the entries that it holds fixed.
  */
 static p2p_status
 load_with_check(p2pi_machine *self, uint32_t round)
@@ -511,7 +526,10 @@ load_with_check(p2pi_machine *self, uint32_t round)
     return P2P_OK;
 }
 
-/* The tolerance decides whether a small table has a metric, and so which state the method has. */
+/*
+ * Refuse a checkpoint that differs from this run in its use of restart cycles. For a small built-in problem, the
+ * tolerance determines whether the method is preconditioned, and hence the layout of its state.
+ */
 static p2p_status
 check_kind_of_state(p2pi_machine *self, uint32_t round)
 {
@@ -530,6 +548,7 @@ check_kind_of_state(p2pi_machine *self, uint32_t round)
                     self->node.rank, round);
 }
 
+/* The registered parts must match the file exactly, so first find out which optional parts it contains. */
 p2p_status
 p2pi_recording_load(p2pi_machine *self, uint32_t round)
 {
@@ -545,7 +564,8 @@ p2pi_recording_load(p2pi_machine *self, uint32_t round)
         if (missed == NULL)
             return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
     }
-    if (p2pi_checkpoints_measure(self->checkpoints, round, drift_name) > 0) { /* a service reads it, and ignores it */
+    /* continuous mode reads but ignores it */
+    if (p2pi_checkpoints_measure(self->checkpoints, round, drift_name) > 0) {
         const bool is_game = (self->provider->problem->flags & P2P_PROBLEM_GAME) != 0;
         const size_t dim = p2pi_engine_iterate(self->engine).dim;
 
@@ -587,7 +607,7 @@ p2pi_recording_stopwatch(const p2pi_machine *self)
     return self->gauges != NULL ? p2pi_clock() - p2pi_engine_counts(self->engine).computing : 0;
 }
 
-/* With long vectors, this costs a third of a round. It gets at most 1 % of the time, if it takes more than 10 ms. */
+/* With long vectors, the measurement costs a third of a round, so it is throttled (CONSENSUS_PERIOD). */
 void
 p2pi_recording_consensus(p2pi_machine *self)
 {

@@ -11,19 +11,19 @@
 #include <p2popt/unstable/units.h>
 #include <string.h>
 
-/* Least seconds of a wait before its first line in the log. */
+/* Minimum duration of a logged wait, in seconds. */
 enum { LOG_AFTER = 1 };
-/* A wait is also not logged before round-timeout divided by this. It is above 1, so the line precedes a timeout. */
+/* A wait must also last round-timeout divided by this. Any value above 1 logs it before the timeout expires. */
 enum { LOG_TIMEOUT_DIVISOR = 2 };
 /* Seconds without a neighbour until the warning of log_left_alone, whose text says "an hour". */
 enum { LEFT_ALONE_AFTER = 3600 };
 /*
- * Seconds and rounds for which the reports must blame one site until the log names it. A site is a round ahead of the one
- * for which it waits, and so reports a round earlier. Until the next report, the blame rests on a healthy site.
+ * Seconds and rounds for which the reports must blame the same site before it is logged. A waiting site is a round
+ * ahead of the one it waits for and reports earlier, so the chain may briefly end at a healthy site.
  */
 enum { PACE_AFTER = 2, PACE_ROUNDS = 3 };
 
-/* Returns 1 if the node waits for this neighbour. */
+/* Returns true if the node is waiting for this neighbour. */
 typedef bool awaits_fn(const p2pi_machine *self, size_t i);
 
 static void
@@ -51,7 +51,7 @@ awaits_any(const p2pi_machine *self, awaits_fn *awaits)
     return false;
 }
 
-/* The rest of a timeout that has begun at `since`, in whole seconds. */
+/* Format the remainder of a timeout that started at `since`, in whole seconds. */
 static p2p_quantity_text
 rest_of(const p2pi_node_state *node, double timeout, double since)
 {
@@ -80,6 +80,7 @@ agrees(const p2pi_machine *self)
     return self->node.phase == P2PI_AGREEING;
 }
 
+/* Name the silent neighbours if there are any, else the end of the wait chain, else all participating neighbours. */
 static void
 log_agreement(const p2pi_machine *self)
 {
@@ -156,7 +157,7 @@ is_away(const p2pi_machine *self, size_t i)
     return !p2pi_takes_part(&self->node, i) && !p2pi_is_empty(&self->node, self->node.near.peers[i]);
 }
 
-/* The condition of log_pause: the node has no neighbour left, or sits out (self_isolation.h). */
+/* The condition for log_pause: the node has no neighbours left, or has isolated itself (self_isolation.h). */
 static bool
 is_alone(const p2pi_machine *self)
 {
@@ -181,7 +182,10 @@ log_pause(const p2pi_machine *self)
                       rest_of(node, p2pi_members_pause_ends(self->members) - node->now, node->now).s);
 }
 
-/* Returns the seconds for which the swarm still waits for a site, by its clock (presence.h). */
+/*
+ * Returns how many more seconds the swarm will wait for an absent site (presence.h), or at most 0 if it is not
+ * waiting.
+ */
 static double
 seconds_left_for(const p2pi_machine *self, uint32_t rank)
 {
@@ -194,7 +198,7 @@ seconds_left_for(const p2pi_machine *self, uint32_t rank)
     return fmax(node->grace, p2pi_return_timeout(node)) - site.age;
 }
 
-/* Returns the longest of these waits. */
+/* List the absent sites that are still awaited, and return the longest remaining wait. */
 static double
 list_absent(const p2pi_machine *self, char text[P2PI_WHY_ALL])
 {
@@ -209,7 +213,7 @@ list_absent(const p2pi_machine *self, char text[P2PI_WHY_ALL])
     return most;
 }
 
-/* Only the root of a check knows that the tolerance is met, so the line holds whether it is met or not. */
+/* The condition for log_return. It ignores whether the tolerance is met, which only the root of the check knows. */
 static bool
 awaits_return(const p2pi_machine *self)
 {
@@ -238,7 +242,9 @@ log_return(const p2pi_machine *self)
                   effect_of_absence(self), rest_of(&self->node, left, self->node.now).s);
 }
 
-/* A node with a checkpoint has had its first round in an earlier process. */
+/*
+ * Returns true if the node has lost all neighbours. That includes a restarted node with a checkpoint that finds none.
+ */
 static bool
 is_left_alone(const p2pi_machine *self)
 {
@@ -255,9 +261,9 @@ log_left_alone(const p2pi_machine *self)
                   "for the model, and stop this node with Ctrl-C or SIGTERM");
 }
 
-/* ---- the remedy */
+/* ---- advice for the operator */
 
-/* Seconds until a wait gets the advice, and at least between two such lines. */
+/* Seconds of waiting before advice is logged, and the minimum interval between repetitions. */
 enum { ADVISE_AFTER = 120, ADVISE_EVERY = 3600 };
 
 /* The condition of the advice: any wait for other nodes, in any phase. */
@@ -284,7 +290,7 @@ is_awaited(const p2pi_machine *self, size_t i)
     return p2pi_bottleneck_delays(self, i);
 }
 
-/* A program with its own loop stands still, and usually shows only warnings. */
+/* An application-driven loop is blocked meanwhile and usually shows only warnings, so it gets a higher log level. */
 static void
 log_advice(const p2pi_machine *self, double waited)
 {
@@ -302,7 +308,7 @@ log_advice(const p2pi_machine *self, double waited)
                   p2p_quantity_format(P2P_TIME, floor(waited)).s, who[0] ? " for " : "", who);
 }
 
-/* The rounds continue while the swarm waits for the return of a node. */
+/* A new round restarts the timer, except during the wait for an absent site, which spans many rounds. */
 static void
 advise(p2pi_machine *self)
 {
@@ -321,7 +327,7 @@ advise(p2pi_machine *self)
     }
 }
 
-/* ---- the share of the waits */
+/* ---- idle time and the bottleneck */
 
 void
 p2pi_machine_time_waits(p2pi_machine *self, double now)
@@ -356,7 +362,7 @@ advice_on(const p2pi_machine *self, p2pi_pace pace)
            "if that site has columns or classes of its own";
 }
 
-/* Log once which site or link sets the pace of the rounds. */
+/* Log once which site or link is the bottleneck. This is skipped in continuous mode and soon after a fault. */
 static void
 name_slowest(p2pi_machine *self)
 {
@@ -395,7 +401,7 @@ name_slowest(p2pi_machine *self)
 static const struct {
     bool (*holds)(const p2pi_machine *self);
     void (*log)(const p2pi_machine *self);
-    int per_round; /* 1: each round is another wait */
+    int per_round; /* the timer restarts in each round */
     double least;  /* seconds before the first line */
 } waits[P2PI_WAITS] = {
     { agrees, log_agreement, 0, LOG_AFTER },     { joins, log_joining, 0, LOG_AFTER },
@@ -403,7 +409,7 @@ static const struct {
     { awaits_return, log_return, 0, LOG_AFTER }, { is_left_alone, log_left_alone, 0, LEFT_ALONE_AFTER },
 };
 
-/* Returns true if the line is due. */
+/* Returns true if the wait should be logged now, and if so doubles the threshold. */
 static bool
 is_due(p2pi_wait *wait, double now)
 {
@@ -413,7 +419,7 @@ is_due(p2pi_wait *wait, double now)
     return true;
 }
 
-/* A wait is long after half of round-timeout, so that its line comes before a neighbour counts as failed. */
+/* A wait is first logged after half of round-timeout, before the neighbour is declared failed. */
 void
 p2pi_wait_log_tick(p2pi_machine *self)
 {
@@ -435,7 +441,7 @@ p2pi_wait_log_tick(p2pi_machine *self)
     name_slowest(self);
 }
 
-/* A node that has its neighbours anyway, as if it were behind NAT, goes on without its address. */
+/* A node that completes its handshakes over outgoing connections, as if behind NAT, continues without listening. */
 void
 p2pi_machine_unbound(p2pi_machine *self, p2p_status status, double now)
 {

@@ -1,13 +1,13 @@
 /*
- * A node that waits in silence looks as if it hung. This module logs each long wait after the handshakes: for which
- * nodes it waits, and how much longer. It also measures the share of the waits, and names a slow neighbour once.
+ * A node that waits silently appears to hang, so this module logs every long wait after the handshakes, saying which
+ * nodes are awaited and for how much longer. It also measures idle time, and reports the swarm's bottleneck once.
  */
 #ifndef P2PI_WAIT_LOG_H
 #define P2PI_WAIT_LOG_H
 
 #include "core/node/protocol/components.h"
 
-/** Call this at each tick. The line of a wait is repeated whenever its length has doubled. */
+/** Call at every tick. A wait is logged again whenever its duration has doubled. */
 void p2pi_wait_log_tick(p2pi_machine *self);
 
 #endif

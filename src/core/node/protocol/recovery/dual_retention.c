@@ -7,14 +7,14 @@
 #include <math.h>
 
 /*
- * Most rounds of a hold with noisy gradients. A release then costs little, and an older dual vector is of no use to a
- * node that returns. Tuned.
+ * Maximum retention in rounds with stochastic gradients, where a release is cheap and an older dual vector is useless
+ * to a returning node. Chosen empirically.
  */
 enum { NOISY_ROUNDS = 100 };
 
 /*
- * A node that joins postpones an edge at most DELAYS_MAX times, because each attempt to restore it costs an
- * uncompressed state. An attempt counts as ROUNDS_OF_DELAY rounds. These numbers are tuned.
+ * A joining node postpones an edge at most DELAYS_MAX times, because each attempt to restore it sends an uncompressed
+ * state. An attempt is assumed to take ROUNDS_OF_DELAY rounds. Both were chosen empirically.
  */
 enum { DELAYS_MAX = 32, ROUNDS_OF_DELAY = 4 };
 
@@ -28,10 +28,10 @@ is_noisy(const p2pi_machine *self)
 }
 
 /*
- * After a release, the method needs about as many rounds to converge again as the run has taken so far. A node
- * therefore holds a vector for that long, but for at most half of the remaining rounds. The other half is kept for
- * the optimum of the nodes in reach. Of 1000 rounds, a hold lasts 100 in round 100, and 200 in round 600. With noisy
- * gradients, it lasts at most NOISY_ROUNDS. Test: a_long_absence_ends_the_hold.
+ * Returns the retention period in rounds. Converging again after a release takes about as many rounds as the run has
+ * used so far, so it is worth waiting that long. However, half of the remaining rounds are reserved for converging
+ * without the absent node. In a run of 1000 rounds, the period is thus 100 in round 100, and 200 in round 600. Test:
+ * a_long_absence_ends_the_hold.
  */
 static uint32_t
 rounds_to_hold(const p2pi_machine *self)
@@ -43,10 +43,11 @@ rounds_to_hold(const p2pi_machine *self)
 }
 
 /*
- * Two neighbours that have both lost their state could only guess the dual vector of their edge. A wrong guess costs
- * as much as a release. They therefore postpone the edge until the gradient of one end determines the vector, for
- * about as long as a hold would last. A noisy gradient determines no dual vector, so a delay would not help. With epochs,
- * the next one replaces all dual vectors anyway. Test: restarted_neighbours_wait_for_their_other_edges.
+ * Two neighbours that have both lost their state could only guess the dual vector of their edge, and a wrong guess
+ * costs as much as a release. They therefore postpone the edge, for up to about one retention period, until the
+ * gradient at one end determines the vector. This is pointless with stochastic gradients, which do not determine it,
+ * and with restart cycles, where the next cycle replaces all dual vectors. Test:
+ * restarted_neighbours_wait_for_their_other_edges.
  */
 void
 p2pi_dual_retention_join(p2pi_machine *self)
@@ -59,8 +60,9 @@ p2pi_dual_retention_join(p2pi_machine *self)
 }
 
 /*
- * The two ends of a link that has failed in one direction hold vectors of different rounds, which move the optimum. Only
- * a release repairs that. A site that has just returned is no such case. Test: a_cut_link_costs_one_timeout.
+ * Returns true if the neighbour has been known to be alive for some time, so that the link itself must have failed.
+ * After a one-way failure, the ends retain vectors from different rounds, which shifts the optimum until they are
+ * released. The age conditions exclude a site that has only just returned. Test: a_cut_link_costs_one_timeout.
  */
 static bool
 is_behind_dead_link(const p2pi_machine *self, size_t i)
@@ -82,9 +84,9 @@ is_in_grace(const p2pi_machine *self)
 }
 
 /*
- * A node that has restarted only guesses the vector of an edge that it has never had. If the swarm no longer waits
- * for that neighbour, the guess is wrong, and each restart would hold a new one. Returns true if such a vector must
- * be released now. Test: restarts_do_not_keep_the_dual_vectors_of_a_lost_site.
+ * Returns true if the edge has not been up since this node restarted, and the swarm no longer waits for the
+ * neighbour. Its dual vector is then a wrong guess that must be released now, or every restart would retain a new
+ * one. Test: restarts_do_not_keep_the_dual_vectors_of_a_lost_site.
  */
 static bool
 is_given_up(const p2pi_machine *self, size_t i)
@@ -96,9 +98,9 @@ is_given_up(const p2pi_machine *self, size_t i)
 }
 
 /*
- * In a run without a limit, rounds_to_hold grows with the age of the run. An old service would then follow the nodes
- * that are present only after a very long time. Its holds therefore also end by the clock: after return-timeout, or
- * after P2PI_GRACE_MOST seconds if that key is auto. Test: test_a_dead_sensor_leaves_the_average.
+ * Without a round limit, rounds_to_hold keeps growing, so a long-running swarm would take very long to adapt to a
+ * lost node. Retention therefore also ends after return-timeout, or after P2PI_GRACE_MOST seconds if that setting is
+ * auto. Test: test_a_dead_sensor_leaves_the_average.
  */
 static bool
 has_expired(const p2pi_machine *self, size_t i)
@@ -111,9 +113,9 @@ has_expired(const p2pi_machine *self, size_t i)
 }
 
 /*
- * No hold may end while an edge of this node has a grace, because the checks still wait for that site. The engine
- * then gets round 0 as the current one, in which no hold is over. The length that it gets includes the true round, so
- * that a new hold still ends at the right time. Test: a_hold_lasts_as_long_as_the_grace.
+ * Retention must not expire during the grace period of any local edge, because the convergence checks are still
+ * waiting for that site. The engine is then told that the round is 0, in which nothing expires, and the true round is
+ * added to the period so that a new retention still ends on time. Test: a_hold_lasts_as_long_as_the_grace.
  */
 void
 p2pi_dual_retention_round(p2pi_machine *self)

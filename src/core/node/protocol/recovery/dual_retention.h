@@ -1,24 +1,24 @@
 /*
- * If a failure set the dual vector of an edge to 0, each short fault would move the fixed point of the method. Both
- * ends therefore *hold* the vector (core/collective/held_duals.h). But a vector that is held for ever keeps the other
- * nodes from the optimum of their own data. This module decides when a node *releases* it, which sets it to 0. It
- * also decides how long a node without neighbours waits. PROTOCOL.md: "A failure and a return".
+ * Decides how long the dual vector of a failed edge is retained. Resetting it immediately would move the method's
+ * fixed point at every short fault, so both ends keep it (core/collective/held_duals.h). Keeping it indefinitely
+ * would prevent the remaining nodes from reaching the optimum of their own data, so it is eventually released, that
+ * is, set to 0. This module also decides how long a node without neighbours waits. PROTOCOL.md: "Failure and rejoin".
  */
 #ifndef P2PI_DUAL_RETENTION_H
 #define P2PI_DUAL_RETENTION_H
 
 #include "core/node/protocol/components.h"
 
-/** The node joins in its current round, and has no state but its iterate. */
+/** Tell the engine that the node is joining in the current round with an iterate but no dual vectors. */
 void p2pi_dual_retention_join(p2pi_machine *self);
 /**
- * Before each round: release the dual vectors of edges that have been down for long, or that cannot return. With noisy
- * gradients, they fade meanwhile.
+ * Before each round, release the dual vectors of edges that have been down too long or cannot return. With stochastic
+ * gradients, their effect decays in the meantime.
  */
 void p2pi_dual_retention_round(p2pi_machine *self);
-/** The edge is down, and the neighbour will not return as it was: release its dual vectors now. */
+/** Release the dual vectors of a failed edge now, because the neighbour will not return with its state. */
 void p2pi_dual_retention_end(p2pi_machine *self, size_t i);
-/** Seconds for which a node without neighbours waits. The others would wait for it no longer. */
+/** Returns how many seconds a node without neighbours waits, based on how long the others would wait for it. */
 double p2pi_dual_retention_seconds(const p2pi_machine *self);
 
 #endif

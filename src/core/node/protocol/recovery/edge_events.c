@@ -40,7 +40,8 @@ p2pi_edge_events_tree(p2pi_machine *self, p2pi_optimality *check)
 }
 
 /*
- * The swarm learns nothing of a node that is cut off within the grace, so that node records its absence itself. Test:
+ * Called before an edge is restored. If all of this node's edges are down but still in their grace period, the swarm
+ * was never told that it was cut off, so it must record the absence itself. Test:
  * a_node_that_is_cut_off_records_its_absence.
  */
 static void
@@ -76,7 +77,7 @@ p2pi_edge_events_edge_up(p2pi_machine *self, size_t i)
     p2pi_edge_events_graph(self);
 }
 
-/* Take the edge down in all components. notify: send DROPPED to the neighbour. */
+/* Take the edge down in all components. If `notify` is set, send DROPPED to the neighbour. */
 static void
 drop(p2pi_machine *self, size_t i, int notify, const char *why)
 {
@@ -140,6 +141,7 @@ p2pi_edge_events_release(p2pi_machine *self)
         }
 }
 
+/* Quarantine a misbehaving neighbour and release its dual vectors. The reason is in p2p_last_error(). */
 static void
 expel(p2pi_machine *self, size_t i)
 {
@@ -152,6 +154,7 @@ expel(p2pi_machine *self, size_t i)
     suspend(self, i, why);
 }
 
+/* A change can escalate: the quarantine component decides what unneeded and invalid messages lead to. */
 p2pi_change
 p2pi_edge_events_apply(p2pi_machine *self, size_t i, p2pi_change change)
 {
@@ -173,9 +176,8 @@ p2pi_edge_events_apply(p2pi_machine *self, size_t i, p2pi_change change)
 }
 
 /*
- * A node without neighbours normally pauses. But programs leave when their data end, and the one with the most data
- * would then wait in vain. It finishes its loop alone, if it has the model and needs no root. Test:
- * the_last_program_continues_alone.
+ * Returns true if this application-driven loop should finish alone rather than pause. Such nodes leave when they run
+ * out of data, so the one with the most data would otherwise wait in vain. Test: the_last_program_continues_alone.
  */
 static bool
 is_last_program(const p2pi_machine *self)
@@ -185,9 +187,9 @@ is_last_program(const p2pi_machine *self)
 }
 
 /*
- * A node may lose its neighbours while it counts down to the end that a check has announced. It has the result
- * already, so it ends instead of pausing. Returns true if the run has ended, or needs only one more gradient. Test:
- * a_node_that_is_alone_at_the_end_reports_its_result.
+ * A node that loses its neighbours during the countdown after a successful convergence check already has the result,
+ * so it ends instead of pausing. Returns true if the run has ended, or only needs one more gradient to confirm the
+ * result. Test: a_node_that_is_alone_at_the_end_reports_its_result.
  */
 static bool
 ends_with_known_result(p2pi_machine *self)
@@ -204,7 +206,7 @@ ends_with_known_result(p2pi_machine *self)
     return true;
 }
 
-/* A Byzantine node does not wait for other Byzantine nodes. A node that has sent no vector is about to join. */
+/* A simulated attacker does not wait for other attackers. A node that has not sent a vector yet counts as joining. */
 bool
 p2pi_edge_events_alone(p2pi_machine *self)
 {

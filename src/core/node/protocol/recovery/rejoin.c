@@ -26,7 +26,7 @@ is_worker(const p2pi_machine *self)
     return traits->common_bytes > 0 && !traits->repeats && self->node.rank > 0;
 }
 
-/* Returns the digest of the common state, or 0 if no neighbour may copy it. */
+/* Snapshot the common state for neighbours to request, and return its digest, or 0 if this node cannot supply it. */
 static uint64_t
 store_common(p2pi_machine *self)
 {
@@ -42,7 +42,7 @@ store_common(p2pi_machine *self)
     return digest;
 }
 
-/* A live edge needs only the digest. */
+/* Send a STATE. It includes the shared state if the edge is being restored; a live edge needs only the digest. */
 static void
 send_state(p2pi_machine *self, size_t i, uint64_t digest)
 {
@@ -57,7 +57,10 @@ send_state(p2pi_machine *self, size_t i, uint64_t digest)
         p2pi_edge_events_apply(self, i, P2PI_UNREACHABLE);
 }
 
-/* Returns P2PI_NOBODY if this node leads. in_hop: number of vectors that it has sent in this hop. */
+/*
+ * Returns the leading neighbour, or P2PI_NOBODY if this node leads. The `in_hop` vectors that it has sent in the
+ * current hop are excluded, as they are for the neighbours.
+ */
 static size_t
 leader(const p2pi_machine *self, size_t in_hop)
 {
@@ -77,8 +80,8 @@ leader(const p2pi_machine *self, size_t in_hop)
 }
 
 /*
- * Returns true if this node copies the common state of neighbour i: the leader, or on a ring the node before it. Node
- * 0 of a whole ring copies no state, because it leads.
+ * Returns true if this node copies the common state from neighbour i, which is the leader or, on a ring, its
+ * predecessor. Node 0 of an intact ring follows nobody.
  */
 static bool
 follows(const p2pi_machine *self, size_t i)
@@ -92,8 +95,9 @@ follows(const p2pi_machine *self, size_t i)
 }
 
 /*
- * After a change of the graph, each node of a ring sends its digest for some rounds. A state crosses one edge in each
- * round, so this lasts for as many rounds as there are nodes, plus the rounds in which all notice the change.
+ * Called once per round on a ring; returns true while the node must send its digest after a change in the graph. The
+ * state advances one edge per round, so this takes one round per node, plus the time for all nodes to notice the
+ * change.
  */
 static bool
 leads_on_ring(p2pi_machine *self)
@@ -106,8 +110,9 @@ leads_on_ring(p2pi_machine *self)
 }
 
 /*
- * Returns true if this node is the leader, and the models may differ. This holds from a change of an edge until the
- * nodes in reach form a complete graph again.
+ * Called once per round; returns true if this node is the leader and the models may differ. They may differ from the
+ * moment an edge changes until the reachable nodes form a complete graph again, and `unequal_rounds` counts these
+ * rounds.
  */
 static bool
 leads_roots(p2pi_machine *self)
@@ -150,7 +155,7 @@ follow(p2pi_machine *self, size_t i, uint64_t digest)
         self->node.lacks_model = false;
 }
 
-/* Follow neighbour i if the restoring of its edge has brought a digest. i may be P2PI_NOBODY. */
+/* Follow neighbour i if it sent a digest when its edge was restored. i may be P2PI_NOBODY. */
 static void
 follow_if_restored(p2pi_machine *self, size_t i)
 {
@@ -169,8 +174,9 @@ needs_giver(const p2pi_machine *self)
 }
 
 /*
- * A node that gets an edge to its leader must compute no gradient at an old model. If that edge fails, the next one leads.
- * Returns false if the node has dropped its edges again, because none of them has brought the model.
+ * Once the edges are restored, fetch the common state from the leader or root, so that no gradient is computed at a
+ * stale model. A node without any model tries every neighbour. If none can supply one, it drops its edges for another
+ * attempt and returns false.
  */
 static bool
 catch_up(p2pi_machine *self)
@@ -192,8 +198,8 @@ catch_up(p2pi_machine *self)
 }
 
 /*
- * On a live edge, a STATE has only the digest of a leader. On an awaited edge, it has the shared state, and restores
- * the edge.
+ * Apply a STATE. On a live edge it contains only a leader's digest; on an awaited edge it contains the shared state
+ * and completes the restoration.
  */
 static p2p_status
 use_state(p2pi_machine *self, size_t i, const p2pi_packet *packet)
@@ -222,6 +228,10 @@ use_state(p2pi_machine *self, size_t i, const p2pi_packet *packet)
     return P2P_OK;
 }
 
+/*
+ * A leader's digest is due while the first hop of the round is listening, and a restoring STATE as soon as it is
+ * awaited.
+ */
 void
 p2pi_rejoin_state(p2pi_machine *self, size_t i)
 {
@@ -267,8 +277,9 @@ is_new_edge(const p2pi_machine *self, size_t i)
 }
 
 /*
- * A node that joins knows no failures. It would count failed nodes as reached, so the updates precede a new edge.
- * Test: a_restarted_node_revives_no_other_node.
+ * Begin restoring the edge if this is its agreed round, or fail it if that round has passed. A joining node knows of
+ * no failures and would count failed nodes as reachable, so on a new edge the link state is sent first. Test:
+ * a_restarted_node_revives_no_other_node.
  */
 static void
 restore_edge(p2pi_machine *self, size_t i)
@@ -289,9 +300,9 @@ restore_edge(p2pi_machine *self, size_t i)
 }
 
 /*
- * This node waits at the start of a round for the state of one neighbour, and another edge has just got the same
- * round. Its state must leave now. Otherwise that neighbour would take the heartbeats of this node as a sign that the
- * state was lost (p2pi_members_overdue). Test: a_round_that_waits_for_a_state_restores_another_edge_at_once.
+ * The STATE cannot wait until the other edges are restored, because the neighbour would take this node's heartbeats
+ * as a sign that it was lost (p2pi_members_overdue). Test:
+ * a_round_that_waits_for_a_state_restores_another_edge_at_once.
  */
 void
 p2pi_rejoin_negotiated(p2pi_machine *self, size_t i)
@@ -310,13 +321,13 @@ p2pi_rejoin_resume(p2pi_machine *self, size_t i)
 }
 
 /*
- * Returns true if a neighbour in another component may wait for this node at the round. Only then may this node skip
- * rounds. A neighbour in reach would skip with this node, so a slow edge would deliver each RESTORE too late, and the
- * swarm would lose rounds with each attempt. With f > 0, the reach is not known for sure. Test:
- * a_slow_edge_returns_without_lost_rounds.
+ * Returns true if a neighbour in another partition may be waiting for this node in `round`, which is the only valid
+ * reason to skip ahead. A reachable neighbour would skip along with this node, so on a slow edge every RESTORE would
+ * arrive too late and every attempt would waste rounds. With f > 0, reachability is uncertain and skipping is always
+ * allowed. Test: a_slow_edge_returns_without_lost_rounds.
  *
- * During a grace, a distant part of a service still counts as in reach. Only its round shows that it is another
- * component. Test: parts_merge_within_the_grace.
+ * During the grace period, another partition of a continuous swarm still counts as reachable, and can be recognised
+ * only by its round. Test: parts_merge_within_the_grace.
  */
 static bool
 is_awaited_outside(const p2pi_machine *self, uint32_t round)
@@ -333,7 +344,10 @@ is_awaited_outside(const p2pi_machine *self, uint32_t round)
     return node->tolerated > 0;
 }
 
-/* A node without neighbours skips to the next restore round as soon as that is confirmed, and again if that edge fails. */
+/*
+ * Restore the edges that are due. A node without neighbours skips straight to the next confirmed restore round, and
+ * does so again if that edge fails. One with neighbours moves ahead only to meet another partition.
+ */
 static void
 restore_edges(p2pi_machine *self)
 {

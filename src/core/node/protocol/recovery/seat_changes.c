@@ -37,9 +37,9 @@ apply_card(p2pi_machine *self, uint32_t seat)
 }
 
 /*
- * A card is saved before it leaves. It leaves before it is applied, so that a removed neighbour learns the reason. A
- * removed member may have forged any record, round or metric. A service therefore forgets them all. Test:
- * a_callback_removes_a_member.
+ * Save the new peer records, forward them, and only then apply them, so that a removed neighbour still learns why it
+ * is cut off. A removed member may have forged any record, round number or preconditioner, so a continuous swarm
+ * discards them all by starting a new session. Test: a_callback_removes_a_member.
  */
 static p2p_status
 apply_cards(p2pi_machine *self)

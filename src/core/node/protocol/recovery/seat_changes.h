@@ -1,7 +1,7 @@
 /*
- * In a swarm with seats, a signed card removes a member or announces a new one while the rounds run. Each component
- * must then forget the earlier member of that seat, or its state would pass to the next one. This module applies the
- * cards that membership/card_exchange.h has received. PROTOCOL.md: "A failure and a return".
+ * Applies dynamic membership changes. A signed peer record (a "card", membership/card_exchange.h) can remove a member
+ * or add one while the swarm is running. Every component must then forget the seat's previous occupant, so that the
+ * next one does not inherit its state. PROTOCOL.md: "Failure and rejoin".
  */
 #ifndef P2PI_SEAT_CHANGES_H
 #define P2PI_SEAT_CHANGES_H

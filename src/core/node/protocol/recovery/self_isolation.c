@@ -6,18 +6,15 @@
 
 #include <stdio.h>
 
-/*
- * Factors of the tolerated rounds (tolerated_rounds). Their order decides which end sits out first.
- * These numbers are tuned.
- */
+/* Multipliers for tolerated_rounds, chosen empirically. Their order determines which end isolates itself first. */
 enum { RETURNED_WORST_FACTOR = 2, RETURNED_FACTOR = 4, UNBROKEN_FACTOR = 8 };
 
-/* Most doublings of the rounds for which a node tolerates a missing edge. Tuned. */
+/* Limit of the exponential backoff in tolerated_rounds. Chosen empirically. */
 enum { DOUBLINGS_MAX = 10 };
 
-/* ---- the start */
+/* ---- entering isolation */
 
-/* Returns true if the other node is in reach, but the edge to it is down. */
+/* Returns true if `other` is reachable although its edge to `rank` is down. */
 static bool
 is_missing(const p2pi_machine *self, uint32_t rank, uint32_t other)
 {
@@ -35,7 +32,7 @@ count_missing(const p2pi_machine *self, uint32_t rank)
     return count;
 }
 
-/* The link state can be wrong about an edge that is being restored. */
+/* As is_missing for a local edge, except that an edge being restored does not count, whatever the link state says. */
 static bool
 lacks(const p2pi_machine *self, size_t i)
 {
@@ -65,10 +62,10 @@ has_broken_edge(const p2pi_machine *self)
 }
 
 /*
- * The rounds for which this node tolerates a missing edge before it sits out. Only one end must sit out, so the ends
- * wait for different times. If an edge breaks during the rounds, the worse end goes first (is_worst). If an edge has
- * only not come up, one end has just returned. That end goes next, even if it is not the worse one, so that it evicts
- * no node that took part. A slow edge needs several attempts, so each vain return doubles all these times. Tests:
+ * Returns how many rounds this node tolerates a missing edge. The times are staggered so that only one end isolates
+ * itself. If a working edge breaks, the worse-connected end (is_worst) goes first. If the edge merely failed to come
+ * up, the end that has just returned goes, even if it is better connected, so that it does not evict an active node.
+ * A slow edge needs several attempts, so every unsuccessful return doubles the times. Tests:
  * the_end_with_more_broken_links_is_self_isolated, a_node_that_returns_is_self_isolated_first.
  */
 static uint32_t
@@ -104,6 +101,7 @@ self_isolate(p2pi_machine *self, size_t missing)
             p2pi_edge_events_apply(self, i, p2pi_because(P2PI_POSTPONED, "%s", why));
 }
 
+/* rejoin.c counts in `unequal_rounds` how long the reachable nodes have not formed a complete graph. */
 void
 p2pi_self_isolation_round(p2pi_machine *self)
 {
@@ -111,7 +109,7 @@ p2pi_self_isolation_round(p2pi_machine *self)
 
     if (!traits->repeats || traits->ring)
         return;
-    /* After a return or a partition, the other edges must not wait for the next tick. */
+    /* After a rejoin or a partition, invite the remaining neighbours now rather than at the next tick. */
     for (size_t i = 0; self->unequal_rounds == 1 && !has_broken_edge(self) && i < self->node.near.degree; i++)
         if (lacks(self, i) && p2pi_handshake_is_done(self->handshake, i))
             p2pi_members_invite(self->members, i);
@@ -128,7 +126,7 @@ p2pi_self_isolation_round(p2pi_machine *self)
         self->self_isolation.was_alone = self->self_isolation.doublings = 0;
 }
 
-/* ---- the return */
+/* ---- leaving isolation */
 
 /*
  * Returns true if the link to an absent neighbour works in both directions. A neighbour that waits for this node
@@ -156,10 +154,7 @@ is_present(const p2pi_machine *self, size_t i)
     return false;
 }
 
-/*
- * Returns true if a neighbour has sent a final bye and no other one is connected. The node would then sit out for
- * ever.
- */
+/* Returns true if a neighbour has sent a final BYE and none is connected, so that the isolation would never end. */
 static bool
 has_missed_the_end(const p2pi_machine *self)
 {

@@ -1,24 +1,24 @@
 /*
- * If one link of a complete graph breaks, its two ends average other vectors than the remaining nodes. The models
- * would then differ without any sign of it. PROTOCOL.md: "A failure and a return".
+ * Turns a partial network partition into a node failure. If every node acts as a root, all must average the same
+ * vectors, so a single broken link in the complete graph would make the models diverge silently. One end of a link
+ * that stays down therefore isolates itself by dropping all its edges ("sits out" in the log). The others agree again
+ * and report it as failed. PROTOCOL.md: "Failure and rejoin".
  *
- * If every node is a root, all nodes must average the same vectors. One end of an edge that stays down therefore *sits
- * out*: it drops all its edges. The other nodes then agree again, and report it like a failed node.
+ * The end with more missing edges isolates itself, with ties going to the higher rank, but a node that has just
+ * returned yields to one that was taking part. The isolated node tests its missing links in both directions by
+ * repeating their handshakes, and rejoins when it can reach all active nodes. Meanwhile its neighbours keep sending
+ * it link-state updates.
  *
- * The end with more missing edges sits out, and the higher rank breaks a tie. A node that has just returned goes first.
- * It repeats the handshakes of its missing edges, which test both directions. It returns when it is connected to all
- * nodes that take part. Meanwhile its neighbours send it the link-state updates.
- *
- * With a robust aggregator no node sits out, because an attacker could then evict an honest node.
+ * Self-isolation is not used with a robust aggregator, because it would let an attacker evict an honest node.
  */
 #ifndef P2PI_SELF_ISOLATION_H
 #define P2PI_SELF_ISOLATION_H
 
 #include "core/node/protocol/components.h"
 
-/** Before a round: drop all edges if this node must sit out. */
+/** Before a round, drop all edges if this node must isolate itself. */
 void p2pi_self_isolation_round(p2pi_machine *self);
-/** At a tick of a node that sits out: return to the rounds, or fail if the swarm has ended. */
+/** At each tick of an isolated node, rejoin if its links work again, or fail if the swarm has ended. */
 void p2pi_self_isolation_tick(p2pi_machine *self);
 
 #endif

@@ -32,6 +32,10 @@ mix(p2pi_machine *self)
     return st;
 }
 
+/*
+ * Each vector also carries termination votes. If some are still missing afterwards, check whether they can still
+ * come: the neighbour may have begun the final check, moved on to a later round, or left.
+ */
 p2pi_change
 p2pi_delivery_from(p2pi_machine *self, size_t i)
 {

@@ -1,7 +1,7 @@
 /*
- * The engine can use a vector only in the hop to which it belongs, but a neighbour may send it earlier. Vectors
- * therefore wait in the inbox. This module passes them to the engine when a hop begins, and when one arrives during
- * its hop. PROTOCOL.md: "A round".
+ * Moves vectors from the inbox to the engine. The engine accepts a vector only during its hop, but neighbours may
+ * send it earlier, so delivery is attempted both when a hop starts listening and whenever a vector arrives.
+ * PROTOCOL.md: "Rounds".
  */
 #ifndef P2PI_DELIVERY_H
 #define P2PI_DELIVERY_H

@@ -5,20 +5,21 @@
 #include <math.h>
 
 /*
- * While the root calls, the rounds keep their speed for the rounds before the call, or those that were left, divided by
- * these numbers. These numbers are tuned.
+ * During a tree repair, the swarm stays at full speed for these fractions of the completed or the remaining rounds,
+ * whichever is less. Chosen empirically.
  */
 enum { PAST_ROUNDS_DIVISOR = 2, LEFT_ROUNDS_DIVISOR = 4 };
 /*
- * After that, this number of times diameter + 1 rounds last as long as the wait so far. A check needs 4, and a new root
- * 12, so neither of them takes much longer than the fault has lasted.
+ * After that, CROSSINGS_PER_WAIT * (diameter + 1) rounds take as long as the wait so far. A convergence check needs 4
+ * crossings of the graph and a change of root 12, so neither takes much longer than the fault itself.
  */
 enum { CROSSINGS_PER_WAIT = 16 };
 
 /*
- * A check waits for an absent site, but the rounds go on. They could use up the limit of the run, or continue long after
- * the solution is reached. So they slow down. A call in round 200 of 1000 allows 100 more at full speed. Returns the
- * seconds of the next round. PROTOCOL.md: "A call". Test: the_wait_for_a_failed_node_costs_few_rounds.
+ * Returns the delay of the next round in seconds. The rounds continue while a convergence check waits for an absent
+ * site, and could exhaust the round limit or run long past convergence, so they gradually slow down. A repair that
+ * begins in round 200 of 1000 allows 100 more at full speed. PROTOCOL.md: "Convergence checks". Test:
+ * the_wait_for_a_failed_node_costs_few_rounds.
  */
 static double
 rest_during_repair(p2pi_machine *self)
@@ -36,18 +37,19 @@ rest_during_repair(p2pi_machine *self)
     return (node->now - self->pace.slow_since) / (CROSSINGS_PER_WAIT * (node->graph.diameter + 1.0));
 }
 
-/* After a fault, the timeout is this number of usual rounds, and at least these seconds. Tried on BENCH=faults. */
+/* The timeout after a fault, in typical rounds, and its minimum in seconds. Chosen empirically with BENCH=faults. */
 enum { TIMEOUT_ROUNDS = 20, TIMEOUT_LEAST = 1 };
 /* The timeout of a neighbour that was only slow then grows by at most this factor (membership/adaptive_timeout.h). */
 enum { TIMEOUT_GROWTH = 2 };
 /* The timeout falls by at most this factor in a tick, so that the heartbeats of the neighbours can follow. */
 static const double TIMEOUT_FALL = 0.75;
-/* The usual round is a running mean over this number of rounds. A round counts at most twice as much as the mean. */
+/* Window of the moving average of the round duration. Each sample is capped at twice the average. */
 enum { ROUNDS_IN_MEAN = 16 };
 
 /*
- * A round that the node has slowed down is not usual. It would raise the timeout, which prolongs the wait of the call, and so
- * slows the next rounds down even more. Test: a_long_repair_does_not_raise_the_timeout.
+ * Update the typical round duration, ignoring rounds with a fault or a deliberate delay. A delayed round would raise
+ * the timeout, which prolongs the tree repair and so delays the next rounds even more. Test:
+ * a_long_repair_does_not_raise_the_timeout.
  */
 static void
 measure_round(p2pi_machine *self)
@@ -63,13 +65,14 @@ measure_round(p2pi_machine *self)
 }
 
 /*
- * A silent neighbour stops the rounds of all nodes until its timeout. With frequent faults, a swarm whose rounds take
- * 50 ms would hardly move. With a grace, a needless drop costs little. So the default timeout follows the rounds, until
- * no site has been absent for max-round-timeout. A run without a fault keeps its timeout, and so its result. Test:
- * steady_churn_gets_a_verdict.
+ * A silent neighbour blocks the whole swarm until it times out, so with frequent faults, 50 ms rounds would make
+ * hardly any progress. Dropping a neighbour by mistake is cheap if there is a grace period, so the default timeout
+ * then tracks the round duration until no site has been absent for max-round-timeout. A run without faults is
+ * unaffected. Test: steady_churn_gets_a_verdict.
  *
- * A node that has just restarted has not measured a round yet. It keeps the full timeout, because the minimum would make it
- * drop healthy neighbours on a slow network. Test: a_restarted_node_keeps_its_timeout_until_it_has_measured_a_round.
+ * A node that has just restarted has not measured a round yet. It keeps the full timeout, because the minimum would
+ * make it drop healthy neighbours on a slow network. Test:
+ * a_restarted_node_keeps_its_timeout_until_it_has_measured_a_round.
  */
 void
 p2pi_pacing_choose_timeout(p2pi_machine *self)
@@ -89,10 +92,7 @@ p2pi_pacing_choose_timeout(p2pi_machine *self)
                                           : node->swarm->values.max_round_timeout;
 }
 
-/*
- * Returns true if further rounds only pass the time: until a failed node returns, or until the data of a service
- * change.
- */
+/* Returns true if the swarm is only waiting, for a failed node to return or, in continuous mode, for new data. */
 static bool
 saves_rounds(const p2pi_machine *self)
 {
@@ -102,9 +102,9 @@ saves_rounds(const p2pi_machine *self)
 }
 
 /*
- * Further rounds only let failed nodes rejoin, or let a service notice a change. One round in each tick is enough, and
- * slows the whole swarm down. Without optimality checks, the limit of the rounds ends the run, so the nodes save their
- * rounds from the failure on. SGD instead trains at full speed until p2pi_suspension_holds.
+ * A waiting swarm needs rounds only to let nodes rejoin or to notice new data. One per tick is enough, and a node
+ * that slows down throttles all the others. Without convergence checks, the run ends at the round limit, so
+ * throttling begins as soon as a node fails. SGD instead trains at full speed until p2pi_suspension_holds.
  */
 void
 p2pi_pacing_choose(p2pi_machine *self)
@@ -119,7 +119,10 @@ p2pi_pacing_choose(p2pi_machine *self)
         self->run.rests_until = awaits ? self->clock.due : fmin(self->clock.due, self->node.now + rest);
 }
 
-/* A node that is about to end does not fill its rounds, and neither does a node that only serves the others. */
+/*
+ * Returns true if the node should not fill `round-duration` with local steps, because it is ending or only serving
+ * others.
+ */
 static bool
 is_in_a_hurry(const p2pi_machine *self)
 {

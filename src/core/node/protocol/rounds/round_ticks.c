@@ -8,7 +8,7 @@
 
 #include <math.h>
 
-/* A node sends heartbeats once it has waited for round-timeout divided by this number. Tuned. */
+/* Heartbeats start after a wait of round-timeout / QUIET_DIVISOR. Chosen empirically. */
 enum { QUIET_DIVISOR = 8 };
 
 static bool
@@ -17,17 +17,14 @@ is_awaited(const p2pi_machine *self, size_t i)
     return p2pi_awaits_state(self, i) || p2pi_inbox_waits(self->inbox, i);
 }
 
-/* The rounds continue without a late neighbour, so its last vector may have left long before this round. */
+/* Returns when the wait for neighbour i began. For a straggler, that may be many rounds ago. */
 static double
 waits_since(const p2pi_machine *self, size_t i)
 {
     return p2pi_inbox_is_late(self->inbox, i) ? p2pi_straggler_opened_at(self->straggler, i) : self->run.waits_since;
 }
 
-/*
- * Returns true if the rounds have gone on without this neighbour, so that it can time out. One that has completed the
- * run meanwhile has not failed.
- */
+/* Returns true for a straggler that can still time out. One that has since completed the run has not failed. */
 static bool
 is_late(const p2pi_machine *self, size_t i)
 {
@@ -38,8 +35,8 @@ static bool
 has_timed_out(p2pi_machine *self, size_t i)
 {
     /*
-     * A neighbour that receives nothing from this node repeats its hello. It is not silent, but sends no state. Test:
-     * a_neighbour_that_receives_nothing_times_out.
+     * After a one-way link failure, the neighbour keeps repeating its HELLO, so it is never silent but never sends
+     * its STATE either. Test: a_neighbour_that_receives_nothing_times_out.
      */
     if (self->node.edges[i].state == P2PI_AWAITED && !p2pi_handshake_is_done(self->handshake, i) &&
         self->node.now - self->run.waits_since > p2pi_failure_detector_seconds(self->failure_detector, i))
@@ -58,6 +55,10 @@ count_missing(const p2pi_machine *self)
     return missing;
 }
 
+/*
+ * The heartbeat names the cause of the wait. A neighbour that is being waited for also learns how long the queue
+ * behind it is.
+ */
 static void
 send_heartbeat(p2pi_machine *self, size_t i)
 {
@@ -72,8 +73,8 @@ send_heartbeat(p2pi_machine *self, size_t i)
 }
 
 /*
- * The next regular heartbeat may be seconds away, at each node of the chain. Nodes that wait in a cycle would forward new
- * causes for ever, so their number is limited.
+ * A new cause is forwarded immediately, because regular heartbeats could take seconds for each node in the chain.
+ * clock.forwards limits this per tick, since nodes that wait in a cycle would otherwise forward causes indefinitely.
  */
 void
 p2pi_round_take_cause(p2pi_machine *self, size_t i, const p2pi_heartbeat *heartbeat)
@@ -93,11 +94,12 @@ p2pi_round_take_cause(p2pi_machine *self, size_t i, const p2pi_heartbeat *heartb
 }
 
 /*
- * The seconds on which stalls.h bases its limits for a neighbour that holds up a hop. Nodes begin at different times,
- * and have no measured timeouts yet, so the first diameter of rounds gets the longest timeout (test:
- * a_slow_start_is_no_stall). This exception ends if other nodes wait for this one, because they may be in later
- * rounds. lags: at most f neighbours are missing. The timeout is then one that f + 1 neighbours have, so that f of
- * them cannot stretch it. Test: a_lag_may_grow_with_the_timeouts_of_all_neighbours.
+ * Returns the timeout on which stalls.h bases its limits for a neighbour that holds up a hop. Nodes start at
+ * different times and have no measurements yet, so the first `diameter` rounds use the longest timeout, unless other
+ * nodes, which may be in later rounds, are waiting for this one. Test: a_slow_start_is_no_stall.
+ *
+ * If at most f neighbours are missing (`lags`), the timeout is one that f + 1 neighbours have reached, so that f
+ * attackers cannot inflate it. Test: a_lag_may_grow_with_the_timeouts_of_all_neighbours.
  */
 static double
 lag_timeout(const p2pi_machine *self, int lags)
@@ -110,9 +112,9 @@ lag_timeout(const p2pi_machine *self, int lags)
 }
 
 /*
- * Returns P2PI_LOST if the wait for a missing neighbour is over. A node that rejoins also gives up its last f
- * neighbours if more wait for it in a later round. Those f could else keep it in old rounds, until the other nodes
- * quarantine it. Test: one_neighbour_keeps_no_node_from_three_that_wait.
+ * Returns P2PI_LOST if the node should stop waiting for neighbour i. A rejoining node with at most f active
+ * neighbours also drops them if more are waiting for it in a later round. They could otherwise hold it in old rounds
+ * until the rest quarantine it. Test: one_neighbour_keeps_no_node_from_three_that_wait.
  */
 static p2pi_change
 judge_lag(p2pi_machine *self, size_t i)
@@ -156,9 +158,9 @@ mean_is_overdue(const p2pi_machine *self)
 }
 
 /*
- * A blocking mean waits for all nodes in reach, and stops the rounds of all nodes. No node then gets to the hop in
- * which it would miss a neighbour, or to the round in which it would restore an edge that the other nodes assume to
- * be up. Tests: test_a_mean_does_not_wait_for_distant_nodes_that_have_left, an_overdue_mean_ends_the_grace,
+ * Detect failures during a blocking mean. The mean waits for all reachable nodes and halts their rounds, so no node
+ * reaches the hop in which it would miss a neighbour, or the round in which it would restore an edge that the others
+ * assume to be up. Tests: test_a_mean_does_not_wait_for_distant_nodes_that_have_left, an_overdue_mean_ends_the_grace,
  * an_overdue_mean_corrects_the_link_state, a_neighbour_times_out_during_a_mean.
  */
 static void
@@ -177,10 +179,10 @@ check_mean(p2pi_machine *self)
 }
 
 /*
- * A node normally sends nothing to a neighbour after its bye. But the next start of that neighbour can reach a node
- * behind NAT only over a connection on which that node sends, so it would stay cut off for ever. Such a node, and
- * each node of a service, therefore repeats its hello. PROTOCOL.md: "A failure and a return". Tests:
- * reboot_before_nat in seats.py, a_service_greets_a_neighbour_that_has_left.
+ * Returns true if this node must keep sending HELLO to a neighbour that has left. A node behind NAT is reachable only
+ * over connections on which it sends, so the neighbour could never contact it after restarting. In continuous mode,
+ * all nodes do this. PROTOCOL.md: "Failure and rejoin". Tests: reboot_before_nat in seats.py,
+ * a_service_greets_a_neighbour_that_has_left.
  */
 static bool
 must_call_back(const p2pi_node_state *node, size_t i)
@@ -191,8 +193,10 @@ must_call_back(const p2pi_node_state *node, size_t i)
 }
 
 /*
- * A node that sends no vectors, because it waits for a neighbour or for a gradient, sends heartbeats. stalls.h needs their
- * news at each tick.
+ * Active neighbours get heartbeats while this node sends no vectors, because it is waiting for a neighbour or a
+ * gradient. A robust swarm sends them as often as allowed, since stalls.h depends on their content. An absent
+ * neighbour gets either a heartbeat, which shows the progress towards an agreed restore round, or an invitation to
+ * restore its edge.
  */
 void
 p2pi_round_tick(p2pi_machine *self)

@@ -30,7 +30,7 @@ p2pi_rounds_provide_buffers(p2pi_machine *self)
 
 /* ---- hops */
 
-/* The short messages of a hop leave in one bundle for each neighbour. */
+/* Control messages are piggybacked on the first vector of a round or hop, in one bundle per neighbour. */
 static p2p_status
 send_vector(p2pi_machine *self, const p2pi_task *task)
 {
@@ -88,7 +88,8 @@ close_in_engine(p2pi_machine *self)
 }
 
 /*
- * Let the check close its hop. While no node is absent, also save the absences, which site_coverage.c needs at the end.
+ * Advance the convergence check by one hop, telling it first if its root is absent. While all nodes are present, also
+ * copy the history of absences, which site_coverage.c needs at the end.
  */
 static p2p_status
 advance_check(p2pi_machine *self)
@@ -119,7 +120,10 @@ abandon_round(p2pi_machine *self)
     self->run.activity = P2PI_BETWEEN;
 }
 
-/* A worker cannot complete a round without its root. It gets the common state of the root when the edge is restored. */
+/*
+ * Finish a hop that is no longer waiting for messages. A worker that has lost its root abandons the round instead,
+ * and receives the root's common state when the edge is restored.
+ */
 static void
 close_hop(p2pi_machine *self)
 {
@@ -148,13 +152,16 @@ close_hop(p2pi_machine *self)
 
 /* ---- rounds */
 
+/*
+ * Finish a round; `computed` is false if it was skipped. A single node has no hops, so its convergence check advances
+ * here.
+ */
 static void
 close_round(p2pi_machine *self, bool computed)
 {
     bool reports;
 
-    P2PI_ASSERT(self->run.activity == P2PI_COMPUTING ||
-                self->node.skips_stragglers); /* a late node leaves out rounds */
+    P2PI_ASSERT(self->run.activity == P2PI_COMPUTING || self->node.skips_stragglers); /* a straggler skips rounds */
     if (self->node.near.degree == 0 && !p2pi_shutdown_ok(self, advance_check(self)))
         return;
     self->run.activity = P2PI_BETWEEN;
@@ -223,10 +230,7 @@ compute(p2pi_machine *self)
     p2pi_work_clock_run(&self->work, task.kind == P2PI_TASK_GRADIENT || task.kind == P2PI_TASK_TIME, self->node.now);
 }
 
-/*
- * With patience, a node that lags counts a round without computing it. Checks and means advance as in a round with
- * one hop.
- */
+/* Let a straggler count a round without computing it. Convergence checks and means advance by one hop. */
 static void
 leave_out_round(p2pi_machine *self)
 {
@@ -241,8 +245,9 @@ leave_out_round(p2pi_machine *self)
 }
 
 /*
- * Before a round: let the method continue in the newest metric of the checks. In round 0, the checks get x_0 instead.
- * The saved model of a service may be far from the present optimum, and each restart would bring it back. Test:
+ * Before a round, switch the method to the latest preconditioner; in round 0, give x_0 to the convergence checks
+ * instead. The engine is told if the node started from a saved continuous-mode model, which may be far from the
+ * current optimum and would otherwise be reintroduced by every restart. Test:
  * a_service_follows_a_table_under_steady_churn.
  */
 static p2p_status
@@ -259,7 +264,10 @@ follow_precond(p2pi_machine *self)
     return p2pi_engine_adopt(self->engine, precond, self->node.round, self->is_from_state);
 }
 
-/* Edges are restored first: those of a returning site, and all edges of a swarm that resumes with a straggler timeout. */
+/*
+ * Begin a hop of the final check. Edges are restored first: those of a returning site, and all edges of a swarm that
+ * resumes with a straggler timeout.
+ */
 static void
 begin_closing_hop(p2pi_machine *self)
 {
@@ -269,7 +277,7 @@ begin_closing_hop(p2pi_machine *self)
         self->run.activity = P2PI_RESTORING;
         return;
     }
-    if (p2pi_optimality_scores(self->last_check) != NULL) /* only its result is missing, which precedes its bye */
+    if (p2pi_optimality_scores(self->last_check) != NULL) /* the neighbour needs only the result, sent before BYE */
         return;
     if (p2pi_edge_events_alone(self) || p2pi_suspension_holds(self) ||
         !p2pi_shutdown_ok(self, p2pi_final_average_send(self)))
@@ -294,8 +302,8 @@ stop_to_announce(const p2pi_machine *self)
 }
 
 /*
- * Do all that comes between two rounds. Returns false if no round can begin now, because the run ends or the node
- * must wait. This is called again when the states of rejoining neighbours have arrived.
+ * Do the work between two rounds. Returns false if no round can begin, because the run is ending or the node must
+ * wait. It is called again once the states of rejoining neighbours have arrived.
  */
 static bool
 prepare_round(p2pi_machine *self)
@@ -337,7 +345,7 @@ prepare_round(p2pi_machine *self)
     return true;
 }
 
-/* Returns true if the engine can begin a round. A late node first catches up with its neighbours. */
+/* Returns true if the engine can begin a round. A straggler first skips ahead to its neighbours' round. */
 static bool
 reach_round(p2pi_machine *self)
 {
@@ -350,6 +358,7 @@ reach_round(p2pi_machine *self)
     return false;
 }
 
+/* Start the next round, unless a convergence check first needs a gradient from the application-driven loop. */
 static void
 begin_round(p2pi_machine *self)
 {
@@ -361,7 +370,7 @@ begin_round(p2pi_machine *self)
 
     if (!p2pi_shutdown_ok(self, st) || asks)
         return;
-    p2pi_initial_model_serve(self); /* the deferred requests */
+    p2pi_initial_model_serve(self); /* answer requests that were deferred during the round */
     if (!reach_round(self))
         return;
     self->run.activity = P2PI_COMPUTING;
@@ -374,9 +383,9 @@ begin_round(p2pi_machine *self)
 }
 
 /*
- * The drivers step the machine only if this returns true, so each wait of the rounds must appear here. A node that
- * lingers (linger.h) does no rounds. Neither does one whose program still has to report layers of the gradient for a
- * check. A hop also waits for the end of a rest (pacing.h).
+ * Drivers step the machine only when this returns true, so every wait condition must appear here. A lingering node
+ * (linger.h) runs no rounds, nor does one whose application has yet to complete the gradient for a convergence check.
+ * A hop also waits for any pacing delay (pacing.h).
  */
 bool
 p2pi_machine_ready(const p2pi_machine *self)

@@ -1,13 +1,13 @@
 /*
- * The engine knows no network. It only returns tasks, and the machine must do them without blocking. PROTOCOL.md: "A
- * round".
+ * The main loop of a node. The engine knows nothing about the network and only returns tasks (compute a gradient,
+ * send, listen), which this module carries out without blocking. A round consists of hops, each one exchange of
+ * messages with the neighbours. p2pi_machine_step closes a completed hop and works until it has to wait again.
+ * PROTOCOL.md: "Rounds".
  *
- * Does the tasks of the engine. A step closes the hop whose messages are complete, and works until it must wait.
- *
- *     begin_round    duties before a round, the end, returning edges, the rounds that patience leaves out
- *     compute        send_vector, then listen_to_all, which starts the patience
- *     close_hop      the engine mixes, the check advances, duties after a hop; then compute again
- *     close_round    reports, votes on the end, the pace, checkpoints
+ *   begin_round   tests for the end of the run, restores edges, and lets a straggler skip rounds
+ *   compute       runs the engine: send_vector, then listen_to_all
+ *   close_hop     mixes the received vectors and advances the convergence check; compute follows again
+ *   close_round   reports, votes on termination, sets the pace and writes a checkpoint
  */
 #ifndef P2PI_ROUNDS_H
 #define P2PI_ROUNDS_H

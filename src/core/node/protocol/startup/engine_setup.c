@@ -13,8 +13,8 @@
 #include <sys/param.h>
 
 /*
- * ---- the sizes of messages. The link refuses what exceeds them, so that a member cannot fill the memory of a node. A
- * size that is too small would make it refuse a valid message.
+ * ---- message sizes. The link rejects anything larger, so that a member cannot exhaust a node's memory. They must be
+ * true upper bounds, or valid messages would be rejected.
  */
 
 static size_t
@@ -51,9 +51,10 @@ p2pi_machine_longest(const p2pi_machine *self)
 }
 
 /*
- * A neighbour is at most one hop ahead, also with patience (core/node/common/inbox.h). So the vectors of two hops can be
- * in transit. Each other long message counts twice too, for a repetition. A model-sync is shorter than a model. In a
- * robust swarm, a neighbour may forward the columns of all nodes at once, or their posts of two passes.
+ * A neighbour is at most one hop ahead, even with a straggler timeout (core/node/common/inbox.h), so two hops of
+ * vectors can be in transit. Other long messages also count twice, to allow for a retransmission; a MODEL_SYNC is
+ * shorter than a model. In a robust swarm, a neighbour may forward the columns of all nodes at once, or two passes of
+ * their final statistics.
  */
 size_t
 p2pi_machine_transit(const p2pi_machine *self)
@@ -72,7 +73,7 @@ p2pi_machine_transit(const p2pi_machine *self)
 
 /* ---- the method */
 
-/* The problem can call for another default method than the description has. The default compressor follows it. */
+/* If the problem calls for a different method from the configuration's, the default compressor changes with it. */
 p2p_status
 p2pi_engine_setup_method(p2pi_machine *self)
 {
@@ -90,7 +91,7 @@ p2pi_engine_setup_method(p2pi_machine *self)
     return p2p_spec_parse("compressor", usual.s[0] != '\0' ? usual.s : general, &self->values->compressor);
 }
 
-/* Refuse the keys of the description that have no effect with this method, or that it cannot follow. */
+/* Reject settings that this method would ignore or cannot support. */
 static p2p_status
 check_idle_keys(const p2pi_description *v, const p2pi_engine_traits *traits)
 {
@@ -139,9 +140,9 @@ p2pi_engine_setup_discard(p2pi_machine *self)
 
 /*
  * In a Nash game, an entry of the operator may be nonzero only at the few nodes that own it. A robust aggregator
- * takes their values for outliers, and the game would return its start. A root therefore refuses an entry with at
- * most this many owners in round 0: 2 f honest nodes cannot outvote f others. Returns 0, for no test, if the user
- * allows such entries, or if a filter changes the own vector, which then shows nothing. Test:
+ * would discard their values as outliers, and the run would return the initial point. In round 0, a root therefore
+ * rejects any entry with at most the returned number of owners, which is 2 f. Returns 0, disabling the test, if the
+ * user allows such entries or a filter makes the local vector uninformative. Test:
  * test_a_game_in_which_a_node_owns_its_entries_is_refused.
  */
 static size_t
@@ -152,7 +153,7 @@ few_owners(const p2pi_machine *self, const p2pi_description *v)
     return is_game && !v->allows_own_entries && self->given.filter.size == 0 ? 2 * (size_t)v->tolerate : 0;
 }
 
-/* constants: numbers of phase 0 of the agreement. *out points to `compressor`. */
+/* Fill in an engine configuration from the values of agreement phase 0. *out borrows the buffer `compressor`. */
 static p2p_status
 configure(const p2pi_machine *self, const p2pi_description *v, const double *constants,
           char compressor[P2PI_SPEC_MAX], p2pi_engine_config *out)
@@ -200,7 +201,7 @@ configure(const p2pi_machine *self, const p2pi_description *v, const double *con
     return P2P_OK;
 }
 
-/* The factors are 0 if there was no search. The caller destroys *out, also after an error. */
+/* Build an engine, applying the searched multipliers unless they are 0. The caller destroys *out even on error. */
 static p2p_status
 make_engine(const p2pi_machine *self, const p2pi_description *v, const double *constants, p2pi_engine **out)
 {
@@ -222,7 +223,7 @@ typedef struct {
     double constants[P2PI_AGREED_DIGEST]; /* without the factors */
 } engine_trial;
 
-/* For p2pi_advise: returns true if an engine can be made from this description, which has another method. */
+/* Callback for p2pi_advise: returns true if an engine can be built from this alternative configuration. */
 static bool
 accepts(void *user, const p2pi_description *v)
 {
@@ -272,7 +273,7 @@ p2pi_engine_setup_try(p2pi_machine *self, double smoothness, double convexity, b
         self, (const double[P2PI_AGREED_DIGEST]){ smoothness, -convexity, is_random ? P2PI_RANDOM : P2PI_GIVEN });
 }
 
-/* Only the root of the tree searches. Other machines could round differently, and then find other factors. */
+/* Only the root of the tree searches, because machines that round differently could find different multipliers. */
 p2p_status
 p2pi_engine_setup_search(const p2pi_machine *self, double *constants)
 {
@@ -281,7 +282,7 @@ p2pi_engine_setup_search(const p2pi_machine *self, double *constants)
     p2pi_factors factors;
 
     P2P_TRY(configure(self, self->node.values, constants, compressor, &config));
-    config.scales = NULL; /* the surrogate stands for the problem in z */
+    config.scales = NULL; /* the search's surrogate problem is already in scaled variables */
     config.skips_stragglers = 0;
     config.paced = 0; /* the surrogate does tau steps, which are as long as those of a round */
     P2P_TRY(p2pi_search(&config, constants[P2PI_AGREED_DIAGONAL], &factors));

@@ -11,14 +11,16 @@
 #include <math.h>
 #include <stdlib.h>
 
-/* L / mu for the guesses of a rehearsal. Its engine is discarded, so the method only has to accept them. */
+/* Condition number L / mu of the placeholders in a dry run. The method only has to accept them. */
 static const double GUESSED_CONDITION = 1e3;
 /* Keeps the guess of mu positive if L is 0. */
 static const double GUESSED_L_MIN = 1e-30;
 
 /* ---- the constants that the method lacks */
 
-/* The rehearsal must not call the program. It uses x_0 = 0 instead of the start of a callback problem. */
+/*
+ * A dry run must not call the application, so a user-defined problem is muted and x_0 is temporarily replaced by 0.
+ */
 static p2p_status
 make_test_engine(p2pi_machine *self, double smoothness, double convexity, bool is_random)
 {
@@ -48,8 +50,9 @@ lacking(const p2pi_machine *self, double smoothness, double convexity)
 }
 
 /*
- * An estimate costs gradients, so a node estimates only the constants without which the method refuses to start. It
- * finds them by trial: the method gets no guess, then one for L, then one for mu, then both.
+ * Estimates cost gradient evaluations, so only the constants that the method insists on are estimated. They are found
+ * by trial: first with no placeholder, then with one for L, for mu and for both, for as long as the method returns
+ * P2P_EINVAL.
  */
 p2p_status
 p2pi_estimation_dry_run(p2pi_machine *self)
@@ -87,8 +90,8 @@ p2pi_estimation_dry_run_noise(p2pi_machine *self)
 }
 
 /*
- * Returns the constants that need an estimate, after a rehearsal if there was none. An error of the method returns
- * when the node makes its real engine.
+ * Returns the constants that need estimating, doing the dry run if necessary. Its errors can be ignored, because they
+ * recur when the real engine is built.
  */
 static unsigned
 find_wanted(p2pi_machine *self)
@@ -103,11 +106,11 @@ find_wanted(p2pi_machine *self)
     return self->estimate.wanted;
 }
 
-/* ---- the variables of a robust run */
+/* ---- the preconditioner (change of variables) of a robust run */
 
 /*
- * A Hessian would not pass the filter of a program. So a node with a filter measures none.
- * Test: a_node_with_a_filter_measures_no_hessian.
+ * A Hessian would bypass the application's filter, so a node with a filter does not measure one. Test:
+ * a_node_with_a_filter_measures_no_hessian.
  */
 static p2p_status
 begin_variables(p2pi_machine *self)
@@ -123,7 +126,7 @@ begin_variables(p2pi_machine *self)
     return p2pi_robust_precond_new(&self->robust_precond, setup, p2pi_model_transfer_start(self->model_transfer, 1));
 }
 
-/* Do the step that needs gradients, as far as the node can compute them. */
+/* Evaluate the gradients of the current step, unless the application supplies them, and advance if it is complete. */
 static p2p_status
 compute_variables(const p2pi_machine *self)
 {
@@ -132,6 +135,7 @@ compute_variables(const p2pi_machine *self)
     return p2pi_robust_precond_advance(self->robust_precond);
 }
 
+/* Go as far as possible through the three steps of robust_precond.h: measure, agree and estimate. */
 static p2p_status
 advance_variables(p2pi_machine *self)
 {
@@ -145,8 +149,7 @@ advance_variables(p2pi_machine *self)
 }
 
 /*
- * Returns true if a robust run has found its change of variables. That includes an L, so the node needs no other
- * estimate.
+ * Returns true if a robust run has its preconditioner, which comes with an L and makes other estimates unnecessary.
  */
 static bool
 has_variables(const p2pi_machine *self)
@@ -157,8 +160,8 @@ has_variables(const p2pi_machine *self)
 /* ---- the estimate */
 
 /*
- * Returns the point of the next gradient that the noise test, the estimator or the variables need. No data: none.
- * use_gradient has the same order.
+ * Returns the next point at which the noise test, the estimator or the preconditioner needs a gradient, or an empty
+ * view. use_gradient must test them in the same order.
  */
 static p2p_view
 next_point(const p2pi_machine *self, uint32_t *draw)
@@ -233,7 +236,7 @@ p2pi_estimation_ask(p2pi_machine *self)
     self->estimate.awaited = self->provider->problem->layer_count;
 }
 
-/* The points have overwritten x_0 of the own loop, and the last one has restored it. */
+/* The requested points overwrite the application's x_0, but the last of them restores it. */
 bool
 p2pi_estimation_gradient(p2pi_machine *self, size_t layer)
 {
@@ -272,7 +275,7 @@ p2pi_estimation_fill(const p2pi_machine *self, double *smoothness, double *conve
     return wanted != 0 ? P2PI_ESTIMATED : P2PI_GIVEN;
 }
 
-/* The root of the tree may know the constants of its own data. */
+/* The agreed constants may include another node's estimate even if this node needed none. */
 void
 p2pi_estimation_log(const p2pi_machine *self, const double *agreed, int level)
 {

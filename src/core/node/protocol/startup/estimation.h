@@ -1,9 +1,11 @@
 /*
- * Automatic step sizes need the constants L and mu, which a program often does not know.
+ * Automatic step sizes need the smoothness constant L and the strong convexity constant mu, which applications often
+ * do not know. If the method cannot start without them, the node estimates them from gradients before the start-up
+ * agreement (core/search/estimator.h). An application-driven loop is asked for these gradients before its first
+ * round.
  *
- * If the method refuses to start only because the problem gives no L or no mu, the node estimates them before the nodes
- * agree on the constants (core/search/estimator.h). An own loop computes these gradients before its first round.
- * A robust run may first change its variables, which includes an estimate (core/node/provider/robust_precond.h).
+ * A robust run may first compute a preconditioner, which includes an estimate of L
+ * (core/node/provider/robust_precond.h).
  */
 #ifndef P2PI_ESTIMATION_H
 #define P2PI_ESTIMATION_H
@@ -11,23 +13,25 @@
 #include "core/node/protocol/components.h"
 
 /**
- * Make the engine without calling the program, and find the constants that need an estimate. Guesses stand for them. The
- * caller discards the engine. Errors of the method.
+ * Find out which constants need estimating, by building trial engines with placeholder values and without calling the
+ * application. The caller discards the engine. Returns the method's error if no trial succeeds.
  */
 p2p_status p2pi_estimation_dry_run(p2pi_machine *self);
-/** The same for random gradients. Returns false if the run cannot have them. */
+/** Build a trial engine for stochastic gradients. Returns false if the run cannot use them. */
 bool p2pi_estimation_dry_run_noise(p2pi_machine *self);
 /**
- * Call this when the problem is final. Returns false while the estimate waits for gradients of the program or for
- * other nodes, or has failed.
+ * Start or continue the estimate once the problem is final. Returns true when it is complete or unnecessary, and
+ * false if it has failed or is waiting for the application or for other nodes.
  */
 bool p2pi_estimation_advance(p2pi_machine *self);
 
-/** Returns true if the program must be asked for a gradient, also for the test of the noise (noise_test.h). */
+/**
+ * Returns true if the application must be asked for a gradient, for the estimate or the noise test (noise_test.h).
+ */
 bool p2pi_estimation_is_ready(const p2pi_machine *self);
-/** Set run.point and run.draw. */
+/** Request that gradient by setting run.point and run.draw. */
 void p2pi_estimation_ask(p2pi_machine *self);
-/** The program has computed one layer of the gradient, or P2P_ALL_LAYERS. Returns true if it was the last gradient. */
+/** Accept one layer of the gradient, or P2P_ALL_LAYERS. Returns true if this completes the last gradient needed. */
 bool p2pi_estimation_gradient(p2pi_machine *self, size_t layer);
 
 /** Replace the missing constants by their estimates. Returns the value of this node for P2PI_AGREED_UNKNOWN. */

@@ -22,7 +22,9 @@ log_granularity(const p2pi_machine *self, int level)
                       self->node.values->granularity.s, why);
 }
 
-/* This is no error, because the spectrum of the mixing matrix still determines automatic parameters. */
+/*
+ * Unused weights are not an error, because the spectrum of the mixing matrix still determines automatic parameters.
+ */
 static void
 log_mixing(const p2pi_machine *self, int level)
 {
@@ -48,7 +50,10 @@ open_edge(p2pi_machine *self, size_t i, bool joining)
         p2pi_members_explain(self->members, i, "not yet joined");
 }
 
-/* The edge is dropped like one that fails, so that the other nodes learn of it. */
+/*
+ * Start without a neighbour. Its edge is made live and then dropped, so that the swarm learns of it as of any
+ * failure.
+ */
 static void
 begin_without(p2pi_machine *self, size_t i, const char *why)
 {
@@ -79,7 +84,7 @@ open_edges(p2pi_machine *self, bool joining)
             p2pi_rejoin_resume(self, i);
 }
 
-/* The first warning of the method is equal at all nodes, so only the root of the tree logs it as a warning. */
+/* The initial warnings are the same at all nodes, so all but the root of the tree log them as notices. */
 void
 p2pi_first_round_begin(p2pi_machine *self, bool joining)
 {

@@ -13,7 +13,7 @@ p2pi_initial_model_is_own(const p2pi_machine *self)
     return (p2pi_method_row(&self->node.values->method)->traits & P2P_METHOD_CONSENSUS) != 0;
 }
 
-/* x_0 is stored, because the callback of a program may return another one at each call. */
+/* x_0 is stored because an application's callback may return a different point each time. */
 p2p_status
 p2pi_initial_model_store(p2pi_machine *self)
 {
@@ -49,9 +49,10 @@ may_differ(const p2pi_machine *self)
 }
 
 /*
- * The agreement takes maxima. A node adds the digest d of its x_0 and also -d, so the results are opposite numbers
- * only if all digests are equal. Otherwise the nodes fetch a common x_0 (p2pi_initial_model_is_known). With Byzantine
- * nodes, digests prove nothing. A node whose x_0 may differ then adds 1 and 0, which asks for a median.
+ * The agreement computes maxima, so each node contributes both the digest d of its x_0 and -d. The results cancel
+ * only if all digests are equal; otherwise the nodes fetch a common x_0 (p2pi_initial_model_is_known). In a robust
+ * run, digests cannot be trusted, so a node whose x_0 may differ contributes 1 and 0, which forces a median of the
+ * initial points.
  */
 p2p_status
 p2pi_initial_model_add_digest(p2pi_machine *self, p2pi_numbers *own)
@@ -95,7 +96,8 @@ gives_common_state(const p2pi_machine *self)
 void
 p2pi_initial_model_serve(p2pi_machine *self)
 {
-    if (self->node.lacks_model || !p2pi_model_transfer_is_asked(self->model_transfer)) /* x may cost a pass */
+    /* computing x can be expensive */
+    if (self->node.lacks_model || !p2pi_model_transfer_is_asked(self->model_transfer))
         return;
     if (self->node.phase != P2PI_RUNNING)
         p2pi_model_transfer_serve(self->model_transfer, (p2p_view){ 0 });
@@ -106,9 +108,9 @@ p2pi_initial_model_serve(p2pi_machine *self)
 }
 
 /*
- * Some methods change each part of the iterate when they send it. A node that joins during a round would then get old
- * and new layers. Returns true if the iterate may be such a mixture. The iterate is whole between two rounds, and
- * until the program has reported a layer. Test: a_node_that_joins_gets_the_model_of_one_round.
+ * Returns true if the iterate may mix layers from two rounds, and so must not be given to a joining node. Some
+ * methods update each part as they send it, so the iterate is consistent only between rounds and until the
+ * application reports the first layer. Test: a_node_that_joins_gets_the_model_of_one_round.
  */
 static bool
 may_be_mixed(const p2pi_machine *self)
@@ -127,7 +129,7 @@ p2pi_initial_model_reply(p2pi_machine *self, size_t i)
         p2pi_initial_model_serve(self);
 }
 
-/* The root of the tree sends its x_0 even if only other nodes have a trained one. */
+/* Fetch the common x_0. The root of the tree supplies it, even if only other nodes were given a trained model. */
 static p2p_status
 fetch_common(p2pi_machine *self)
 {

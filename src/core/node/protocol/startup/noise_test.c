@@ -9,7 +9,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-/* Relative distance up to which two gradients count as equal with any type of entries. Tuned. */
+/* Minimum relative tolerance for comparing the two gradients, whatever their precision. Chosen empirically. */
 static const double ROUNDING_MIN = 1e-5;
 
 /* The vectors in noise.vectors: x_0, and the two gradients there. */
@@ -24,8 +24,8 @@ vector_of(const p2pi_machine *self, size_t which)
 }
 
 /*
- * Threads may add the same floats in another order, also in a program with doubles. That is no noise.
- * Test: test_another_order_of_a_sum_is_no_noise.
+ * Compare the gradients with a tolerance, because threads may sum in a different order, possibly in single precision
+ * even if the result is double. Test: test_another_order_of_a_sum_is_no_noise.
  */
 static void
 conclude(p2pi_machine *self, p2p_view second)

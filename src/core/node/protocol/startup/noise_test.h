@@ -1,9 +1,8 @@
 /*
- * The rules for exact gradients do not suit a program that draws minibatches, and the program need not declare that
- * it does. PROTOCOL.md: "A start".
- *
- * Between the handshakes and the agreement, a node compares two gradients of its program at x_0. If they differ at any
- * node, the swarm agrees on the rules for noisy gradients (p2popt-sgd(7)). A node that joins or resumes needs no test.
+ * Detects stochastic gradients. An application need not declare that it samples minibatches, but the step size rules
+ * for exact gradients would not suit it. Between the handshakes and the agreement, each node therefore evaluates the
+ * gradient twice at x_0. If the results differ at any node, the whole swarm uses the rules for stochastic gradients
+ * (p2popt-sgd(7)). A node that joins or resumes skips the test. PROTOCOL.md: "Start-up".
  */
 #ifndef P2PI_NOISE_TEST_H
 #define P2PI_NOISE_TEST_H
@@ -12,9 +11,9 @@
 
 /** Begin the test, if the plan has one. Returns true if the node may continue. An error ends the node. */
 bool p2pi_noise_test_advance(p2pi_machine *self);
-/** Returns true while the test needs gradients of an own loop. */
+/** Returns true while the test is waiting for gradients from an application-driven loop. */
 bool p2pi_noise_test_runs(const p2pi_machine *self);
-/** In that time: the next point, and its gradient. estimation.h asks the program. */
+/** Get the next point, and supply its gradient, while the test runs. estimation.h makes the requests. */
 p2p_view p2pi_noise_test_point(const p2pi_machine *self, uint32_t *draw);
 void p2pi_noise_test_use(p2pi_machine *self, p2p_view g);
 

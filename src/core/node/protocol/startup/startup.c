@@ -21,30 +21,31 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A node that joins gives no warning if its L exceeds the agreed one by at most this factor. Tuned. */
+/* A joining node's L may exceed the agreed one by this factor without a warning. Chosen empirically. */
 static const double EQUAL_L_FACTOR = 1.01;
 /* A site that keeps less than this share of its weight logs a warning instead of a notice. */
 static const double WARNED_WEIGHT = 0.5;
-/* Seconds after its start for which a program that joins waits for all handshakes. Tuned. */
+/* How long after its start a joining application-driven loop waits for all handshakes. Chosen empirically. */
 enum { HANDSHAKE_SECONDS = 1 };
 
 /*
- * Factor by which the L of a node may exceed the L of its step size. Gradient descent with the step size 1/L is
- * stable below the factor 2. The margin is tuned.
+ * Factor by which the local L may exceed the one that the step size is based on. Gradient descent with step size 1/L
+ * is stable below a factor of 2; the margin was chosen empirically.
  */
 static const double stable_excess = 1.5;
 /* Numbers that p2pi_checkpoints_propose adds to those of the method. */
 enum { CHECKPOINT_NUMBERS = 2 };
 
-/* ---- the numbers of this node */
+/* ---- this node's proposals */
 
 typedef struct {
     double smoothness, convexity, diagonal;
 } curvature;
 
 /*
- * The steps follow the gradients of minibatches, which are steeper than that of all samples. With scales, the mu that
- * follows from the penalty is far too small, so it counts as unknown.
+ * Compute the constants of the local objective, including its weight. With minibatches, L is that of a minibatch,
+ * which exceeds that of the full data. With column scaling, the mu implied by the penalty is far too small, so it is
+ * left unknown.
  */
 static p2p_status
 curvature_of(const p2pi_machine *self, curvature *out)
@@ -69,7 +70,10 @@ curvature_of(const p2pi_machine *self, curvature *out)
     return P2P_OK;
 }
 
-/* A node refuses the checkpoints of other data only now, so that its bye tells the other nodes the reason. */
+/*
+ * Build the proposal for phase 0; mu is negated so that the maximum yields the smallest. Checkpoints for different
+ * data are rejected only now, so that this node's BYE can tell the others why.
+ */
 static p2p_status
 own_constants(p2pi_machine *self, p2pi_numbers *out)
 {
@@ -92,8 +96,8 @@ own_constants(p2pi_machine *self, p2pi_numbers *out)
 }
 
 /*
- * A common model needs one step size, which may be too large for this site. The site then scales its gradient down
- * (steepness.h). A game is left out, because a factor of one operator would change its solution.
+ * A common model needs a common step size. If that is too large for this site, scale its gradient down (steepness.h).
+ * Variational inequalities are excluded, because scaling one operator would change the solution.
  */
 static p2p_status
 limit_steepness(p2pi_machine *self, double confirmed_smoothness)
@@ -120,8 +124,9 @@ limit_steepness(p2pi_machine *self, double confirmed_smoothness)
 }
 
 /*
- * With a robust aggregator, the agreed L can be smaller than that of this node. A node with its own model would then
- * diverge, so it takes shorter steps. A common model needs equal step sizes. Test: a_steep_node_takes_shorter_steps.
+ * Build the engine from the agreed constants. In a robust run, the agreed L can be smaller than the local one, which
+ * could make this node diverge. It then uses its own L or, if the model is common to all nodes, scales down its
+ * gradient. Test: a_steep_node_takes_shorter_steps.
  */
 static p2p_status
 make_stable_engine(p2pi_machine *self)
@@ -147,8 +152,9 @@ make_stable_engine(p2pi_machine *self)
 }
 
 /*
- * Returns true if the swarm resumes from the newest state of any node, instead of a round that all nodes have. A
- * program usually has only one state, so the nodes cannot go back to a common round. A robust swarm trusts no claim.
+ * Returns true if the swarm should resume from the newest checkpoint of any node, rather than from a round that all
+ * have saved. An application-driven loop usually keeps only one checkpoint and cannot roll back. A robust swarm
+ * cannot trust a claim to be the newest.
  */
 static bool
 prefers_newest(const p2pi_machine *self)
@@ -156,7 +162,7 @@ prefers_newest(const p2pi_machine *self)
     return p2pi_has_app_loop(self) && self->node.tolerated == 0 && !self->node.skips_stragglers;
 }
 
-/* Make the engine with the agreed constants, and get the numbers for the second phase. */
+/* Build the engine from the agreed constants, and the proposal for phase 1. */
 static p2p_status
 own_numbers(p2pi_machine *self, p2pi_numbers *out)
 {
@@ -194,10 +200,10 @@ use_agreed_numbers(p2pi_machine *self)
 }
 
 /*
- * An old model would set the neighbours back, or the whole swarm if this node is the root of a star. The method
- * therefore starts again from a newer model of the swarm, unless only the checkpoint has the model of this node.
- * The checkpoint is loaded in each case, because it also has the kept data and the traffic. *has_state says whether
- * the engine continues from it.
+ * Load a checkpoint, and set *has_state if the engine continues from it. A stale model would set the neighbours back,
+ * or the whole swarm if this node is the root of a star. A joining node therefore restarts the method from the
+ * swarm's model if that is newer, unless it has a model of its own that only the checkpoint contains. The file is
+ * loaded in either case, for the application data and the traffic totals.
  */
 static p2p_status
 load_checkpoint(p2pi_machine *self, uint32_t round, int joining, bool *has_state)
@@ -218,11 +224,13 @@ load_checkpoint(p2pi_machine *self, uint32_t round, int joining, bool *has_state
 }
 
 /*
- * The models of roots differ until all their edges are restored. Each end names a round after the later one of the
- * two nodes. A program that joins therefore begins one round ahead of its neighbours, so that all edges get the same
- * round. With other methods it begins in the round of its model, so that the next node that joins sees the age of
- * this model. So does any node with dual vectors. Two such neighbours would else count from round 0, and soon release
- * their vectors. Test: a_node_that_joins_begins_in_the_round_of_its_model.
+ * Returns the round in which a joining node begins, given the round of the `model` that it received. An
+ * application-driven loop adopts that round, so that the next node to join sees the true age of the model. So does
+ * any node with dual vectors, because two such neighbours counting from round 0 would soon release them.
+ *
+ * If every node is a root, the models differ until all edges are restored. A restore round follows the later of the
+ * two ends, so beginning one round ahead of the neighbours gives all edges the same one. Test:
+ * a_node_that_joins_begins_in_the_round_of_its_model.
  */
 static uint32_t
 first_round(const p2pi_machine *self, uint32_t model)
@@ -230,7 +238,7 @@ first_round(const p2pi_machine *self, uint32_t model)
     const uint32_t last = (uint32_t)self->node.values->rounds - 1;
     const bool follows_model = p2pi_has_app_loop(self) || p2pi_engine_traits_of(self->engine)->holds;
 
-    if (self->node.is_founded) /* no epoch begins in round 0 */
+    if (self->node.is_founded) /* a restart cycle cannot begin in round 0 */
         return 1;
     if (!follows_model || model < self->node.round || model >= last)
         return self->node.round;
@@ -264,7 +272,10 @@ log_plan(const p2pi_machine *self)
     p2pi_estimation_log(self, p2pi_start_values_results(self->start_values)->agreed[0].values, level);
 }
 
-/* joining: 1 if the swarm may be in its rounds already. round: of the checkpoint to resume from, or 0. */
+/*
+ * Enter the rounds, resuming from the checkpoint of `round` unless it is 0. `joining` means that the swarm may
+ * already be running. A node that lacks the agreed checkpoint falls back on joining from its newest one.
+ */
 static p2p_status
 begin(p2pi_machine *self, int joining, uint32_t round)
 {
@@ -300,9 +311,9 @@ begin(p2pi_machine *self, int joining, uint32_t round)
 }
 
 /*
- * Pass the maxima of the subtree up the tree. The root gets the totals, and sends them down as the result. With the
- * key `search`, it first searches the factors of the automatic parameters. It does not do so for an estimated L,
- * because larger steps would use up the safety margin of the estimate.
+ * Pass the maxima of this subtree up the tree. The root obtains the totals and broadcasts them. With the `search`
+ * setting, it first tunes the automatic parameters, unless L is an estimate, whose safety margin larger steps would
+ * consume.
  */
 static p2p_status
 report_numbers(p2pi_machine *self)
@@ -338,7 +349,10 @@ open_agreement(p2pi_machine *self)
     return propose(self, own_constants);
 }
 
-/* An own loop asks for the model even if it has a checkpoint. i may be P2PI_NOBODY. */
+/*
+ * Enter P2PI_JOINING, and fetch the model from neighbour i, unless i is P2PI_NOBODY or a checkpoint supplies the
+ * model. An application-driven loop fetches it even if it has a checkpoint.
+ */
 static p2p_status
 prepare_join(p2pi_machine *self, size_t i)
 {
@@ -359,8 +373,9 @@ prepare_join(p2pi_machine *self, size_t i)
 }
 
 /*
- * A node without a checkpoint, or a program whose state is older than that of another node, joins like a node that
- * returns. Its neighbours must not wait.
+ * Begin the rounds after the agreement. If the others resume from a round that this node cannot match, because it has
+ * no checkpoint or only an older one (prefers_newest), it joins as after a failure. It sends its invitations
+ * immediately, so that the neighbours do not wait for it.
  */
 static p2p_status
 begin_or_join(p2pi_machine *self)
@@ -406,8 +421,9 @@ depends_on_smoothness(p2pi_machine *self, double smoothness, int *depends)
 }
 
 /*
- * Automatic step sizes follow from the largest L of the nodes that began. A larger one could drive all nodes apart.
- * Test: a_table_that_is_too_steep_is_refused_before_the_node_leaves.
+ * Warn or refuse to join if the local L is too large. Automatic step sizes are based on the largest L among the
+ * original nodes, so a larger one could make the whole swarm diverge. Test:
+ * a_table_that_is_too_steep_is_refused_before_the_node_leaves.
  */
 static p2p_status
 check_smoothness(p2pi_machine *self)
@@ -434,11 +450,11 @@ check_smoothness(p2pi_machine *self)
 }
 
 /*
- * The end of a join. prepare_join has taken phase 0 of the start values from the welcomes, and this function takes
- * phase 1. The node has missed the agreement on a checkpoint, so it offers its own newest one to begin().
+ * Complete a join by adopting the results of phase 1; prepare_join has adopted phase 0. The node missed the agreement
+ * on a checkpoint, so it uses its own newest one.
  *
- * Only the neighbours know the earlier rounds of a site that has lost its checkpoint, and their first welcomes have
- * preceded the loading of these counts. The site would count as absent so far, so it asks for new welcomes. Test: "the
+ * If it has lost its checkpoint, only the neighbours know how many rounds it contributed, and they sent their first
+ * WELCOME before loading those counts. It requests new ones, so as not to count as absent until now. Test: "the
  * rounds of a site count although it has lost its checkpoint".
  */
 static p2p_status
@@ -454,7 +470,10 @@ join(p2pi_machine *self)
     return begin(self, 1, p2pi_checkpoints_newest(self->checkpoints));
 }
 
-/* The pooling of the columns makes the problem, and its constants may need an estimate. */
+/*
+ * Advance the preparation of the problem. Returns true once its columns are pooled and no estimate or noise test is
+ * pending.
+ */
 static bool
 has_final_problem(p2pi_machine *self)
 {
@@ -462,7 +481,10 @@ has_final_problem(p2pi_machine *self)
            p2pi_estimation_advance(self) && !p2pi_noise_test_runs(self);
 }
 
-/* A node can rejoin a swarm that has removed a member. If no neighbour is in its rounds, it would wait in vain. */
+/*
+ * A configuration with a removed member lets a node rejoin, but not start a new run. Fail rather than wait in vain if
+ * all remaining neighbours have answered and none is running.
+ */
 static p2p_status
 check_members(const p2pi_machine *self)
 {
@@ -479,7 +501,7 @@ check_members(const p2pi_machine *self)
                     node->layout->removed);
 }
 
-/* The state stands in for the welcome and the model of a neighbour. */
+/* In continuous mode, join using the state file in place of a neighbour's WELCOME and model. */
 static p2p_status
 join_from_state(p2pi_machine *self)
 {
@@ -491,7 +513,7 @@ join_from_state(p2pi_machine *self)
     p2pi_start_values_welcome(self->start_values, P2PI_NOBODY, &welcome);
     p2pi_readmission_begin(self->readmission, self->node.run.number);
     self->is_from_state = true;
-    self->absent_from = is_first_session ? 1 : 0; /* a later session of a process follows no failure */
+    self->absent_from = is_first_session ? 1 : 0; /* a new session within one process is not an absence */
     P2P_TRY(prepare_join(self, P2PI_NOBODY));
     P2P_TRY(join(self));
     return p2pi_optimality_start(self->optimality, p2pi_engine_iterate(self->engine));
@@ -509,8 +531,8 @@ p2pi_startup_dry_run(p2pi_machine *self, const p2pi_welcome *welcome)
 }
 
 /*
- * Go on from the handshakes: join from the state of a service, join a running swarm, or begin the agreement. Joining
- * and agreeing need the problem.
+ * Leave P2PI_OPENING if possible: join from saved continuous-mode state, join a running swarm, or begin the
+ * agreement.
  */
 static p2p_status
 leave_opening(p2pi_machine *self)
@@ -527,9 +549,9 @@ leave_opening(p2pi_machine *self)
 }
 
 /*
- * The neighbours of a program that restarts reconnect at different times. On a complete graph, its edges would then
- * be restored in different rounds, and the models would differ meanwhile. The node therefore waits a short time for
- * all handshakes before it joins (see first_round). Test: a_program_waits_for_all_handshakes_before_it_joins.
+ * Returns true while a restarted application-driven loop on a complete graph should briefly wait for more handshakes.
+ * Its neighbours reconnect at different times, so its edges would otherwise be restored in different rounds and the
+ * models would differ meanwhile (see first_round). Test: a_program_waits_for_all_handshakes_before_it_joins.
  */
 static bool
 awaits_handshakes(const p2pi_machine *self)
@@ -552,7 +574,7 @@ p2pi_startup_advance(p2pi_machine *self, int report)
 
     if (self->roster != NULL && self->node.phase < P2PI_JOINING && self->join_from == P2PI_NOBODY)
         p2pi_roster_advance(self->roster);
-    /* The test of the handshakes starts their time limit, so it is made only if the tables need it. */
+    /* p2pi_handshake_complete starts a timeout as a side effect, so call it only if the provider needs the answer. */
     p2pi_shutdown_ok(self, p2pi_provider_advance(self->provider, p2pi_provider_waits(self->provider) &&
                                                                      p2pi_handshake_complete(self->handshake)));
     if (self->node.phase == P2PI_OPENING)
@@ -570,7 +592,7 @@ p2pi_startup_advance(p2pi_machine *self, int report)
         p2pi_shutdown_ok(self, join(self));
 }
 
-/* A gradient serves an estimate or a test before the rounds, a check, or the round. */
+/* Route the application's gradient to whatever requested it: start-up, a convergence check or the engine. */
 void
 p2pi_machine_gradient(p2pi_machine *self, size_t layer)
 {
@@ -602,7 +624,10 @@ p2pi_startup_separate(p2pi_machine *self, size_t i, uint32_t session)
         p2pi_members_bye(self->members, i, &bye, self->node.round);
 }
 
-/* Before a node knows its run, it may have accepted neighbours that wait for the next one. */
+/*
+ * A WELCOME with the results of both phases comes from a running swarm. Once these and the run number are confirmed,
+ * the node joins, and disengages from any neighbours of another run that it accepted before it knew its own.
+ */
 void
 p2pi_startup_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome)
 {
@@ -627,7 +652,10 @@ p2pi_startup_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome)
         p2pi_shutdown_ok(self, prepare_join(self, i));
 }
 
-/* A node that only lacks its columns or its metric needs the handshake to ask for them. */
+/*
+ * A node that has already decided to join keeps its handshake, which it needs to fetch the columns or the
+ * preconditioner.
+ */
 void
 p2pi_startup_missed(p2pi_machine *self, size_t i)
 {
@@ -642,6 +670,6 @@ p2pi_startup_refused(p2pi_machine *self, size_t i, int running, const char *why)
     p2pi_members_explain(self->members, i, why);
     const p2p_status st = p2pi_handshake_refused(self->handshake, i, running);
 
-    if (self->service.why_unused == NULL) /* else the operators may be changing the name, one after the other */
+    if (self->service.why_unused == NULL) /* otherwise the sites may be renaming the swarm one by one */
         p2pi_shutdown_ok(self, st);
 }
