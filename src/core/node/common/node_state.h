@@ -1,13 +1,13 @@
 /*
- * Values that all components of a node use.
+ * The state and the conventions shared by all components of a node.
  *
- * Each component has private state. Components do not call each other, except that they send messages through the
- * outbox. They read the p2pi_node_state, in which each member has one writer. A component gets a received packet as a
- * message, and returns a change. The files in node/protocol pass the change to the other components.
+ * Components have private state and do not call each other, except to send through the outbox. All of them read
+ * p2pi_node_state, each member of which has a single owner. A component receives a packet as a p2pi_node_message and
+ * returns a p2pi_change, which node/protocol propagates to the others.
  *
- * A function p2pi_NAME_new takes its memory from the arena of the node, or returns NULL. p2pi_NAME_free releases all
- * other resources, and accepts NULL.
- * Neighbours are named by their index in the neighbourhood.
+ * p2pi_NAME_new allocates from the node's arena, and returns NULL on failure. p2pi_NAME_free releases any other
+ * resources, and accepts NULL. A neighbour is identified by its index i, and has the rank near.peers[i]. A session is
+ * one start of a node (an incarnation), whose number lets neighbours detect restarts.
  */
 #ifndef P2PI_NODE_STATE_H
 #define P2PI_NODE_STATE_H
@@ -23,22 +23,22 @@
 
 #include <stdbool.h>
 
-/* Most heartbeats to one neighbour in a round-timeout. Tuned. */
+/* Maximum number of heartbeats to one neighbour per round-timeout. Chosen empirically. */
 enum { P2PI_HEARTBEATS_PER_TIMEOUT = 16 };
 
 /** No neighbour. */
 #define P2PI_NOBODY SIZE_MAX
 
 enum {
-    P2PI_WHY = 200,    /* bytes of the reason why a neighbour takes no part */
-    P2PI_WHY_ALL = 800 /* bytes of the reasons of all neighbours */
+    P2PI_WHY = 200,    /* buffer size for the reason why an edge is down */
+    P2PI_WHY_ALL = 800 /* buffer size for such a text about all neighbours */
 };
 
 typedef enum {
     P2PI_OPENING,     /* handshakes */
-    P2PI_AGREEING,    /* numbers travel up and down the spanning tree */
-    P2PI_JOINING,     /* the swarm is in its rounds, and this node waits for their model */
-    P2PI_WITHDRAWING, /* the node gives up its start, and waits until its neighbours know it */
+    P2PI_AGREEING,    /* agreeing on the start values */
+    P2PI_JOINING,     /* the swarm is already running, and this node is waiting for its model */
+    P2PI_WITHDRAWING, /* start-up was abandoned; waiting for the neighbours to acknowledge that */
     P2PI_RUNNING,     /* rounds */
     P2PI_ENDED
 } p2pi_phase;
@@ -63,8 +63,8 @@ typedef struct {
     unsigned char leaving;          /* meaning of its bye; 0: none. The neighbour takes part while its vectors last */
     unsigned char was_up;           /* since both ends have started */
     unsigned char finished;         /* its bye was final. 0: it may return to this run */
-    unsigned char is_self_isolated; /* according to its last edge message (protocol/recovery/self_isolation.h) */
-    bool lacks_model;               /* the neighbour, according to its last edge message */
+    unsigned char is_self_isolated; /* the neighbour has isolated itself (protocol/recovery/self_isolation.h) */
+    bool lacks_model;               /* the neighbour's last DROPPED or RESTORE said that it has no model */
     char why[P2PI_WHY];             /* reason why the edge is down */
 } p2pi_node_edge;
 
@@ -79,9 +79,9 @@ typedef struct {
     unsigned char unanswered; /* hellos that this node has sent since the last welcome or connection */
 } p2pi_session;
 
-/** The last long message of a neighbour. */
+/** Progress of a neighbour's most recent long message, which arrives in pieces. */
 typedef struct {
-    size_t received, len; /* bytes. They are equal unless some pieces are missing */
+    size_t received, len; /* in bytes; equal once the message is complete */
     double began_at;      /* time of its announcement */
     double piece_at;      /* time of its last piece */
 } p2pi_incoming;
@@ -91,32 +91,32 @@ typedef struct {
     size_t reached;    /* nodes that this node can reach, itself included */
     uint32_t diameter; /* upper bound of the diameter of their graph */
     double changed_at; /* time of the last update; NaN: there was none */
-    double lost_at;    /* time at which return-timeout ends for the sites out of reach (membership/presence.h) */
+    double lost_at;    /* when return-timeout expires for the unreachable sites (membership/presence.h) */
 } p2pi_connectivity;
 
-/** The tree on which the optimality checks begin (membership/common_tree.h). */
+/** The spanning tree that convergence checks use until a tree repair (membership/common_tree.h). */
 typedef struct {
     uint64_t digest;  /* equal digests mean equal trees */
     size_t size;      /* number of its nodes; 0: it is not known yet */
     uint32_t root;    /* rank */
     size_t parent;    /* neighbour, or P2PI_NOBODY */
     bool *is_child;   /* by neighbour */
-    uint8_t *missing; /* a bit for each rank that it lacks */
-    size_t *towards;  /* in a service, by rank: the next neighbour on the path to it, or P2PI_NOBODY */
+    uint8_t *missing; /* bit set of the ranks that are not in the tree */
+    size_t *towards;  /* continuous mode: next-hop neighbour for each rank, or P2PI_NOBODY */
 } p2pi_common_tree;
 
 typedef struct {
     /* constant */
-    const p2p_swarm *swarm; /* with seats, card_exchange.c changes its members */
+    const p2p_swarm *swarm; /* with dynamic membership, card_exchange.c changes its members */
     const p2pi_description *values;
-    const struct p2p_model *start; /* of the config */
+    const struct p2p_model *start; /* trained model to start from, or NULL */
     const p2pi_layout *layout;
     p2p_neighbourhood near;
     uint32_t rank, session;
     size_t dim;
     p2p_dtype type;
     size_t tolerated;     /* number of Byzantine neighbours that the aggregator tolerates */
-    int skips_stragglers; /* a round may continue without late neighbours (swarm key patience) */
+    int skips_stragglers; /* `straggler-timeout` is set */
     uint64_t fingerprint;
     p2pi_arena *arena;
     p2pi_link *link;
@@ -124,10 +124,12 @@ typedef struct {
     void *user;
 
     /* written by protocol/continuous/service.c */
-    bool founds_once; /* the node expects a service with checks, and has a folder for its state */
-    bool is_founded;  /* it has this state, so each of its starts is a join */
+    bool founds_once; /* continuous mode with convergence checks and a state folder */
+    bool is_founded;  /* that state exists, so the node always starts by joining */
 
-    /* written by node/protocol. A service that starts again has a new session and arena, and clears all from here on */
+    /*
+     * written by node/protocol. A restart in continuous mode replaces the session and the arena, and clears the rest
+     */
     double now;
     p2pi_phase phase;
     bool stays;         /* the node has its result, and stays for neighbours that may return (linger.h) */
@@ -135,8 +137,8 @@ typedef struct {
     bool rejoins_late;  /* edges are also restored during the last check */
     bool lacks_model;   /* the node has joined without a model, and does no round until it has the common state */
     uint32_t round;     /* number of complete rounds, and of the current round */
-    double mean_weight; /* of the f_i of the nodes in reach (tables/weights.c) */
-    double grace;       /* seconds for which only the ends of an edge know of its failure (membership/grace.h) */
+    double mean_weight; /* mean weight of the reachable f_i (provider/weights.c) */
+    double grace;       /* grace period: seconds before an edge failure is announced (membership/grace.h) */
 
     /* written by one component each */
     const p2pi_node_edge *edges;   /* members.c */
@@ -147,14 +149,14 @@ typedef struct {
     p2pi_common_tree tree;         /* link_state.c */
     const p2pi_incoming *incoming; /* failure_detector.c: by neighbour */
     double congestion;             /* failure_detector.c: seconds by which long messages may delay any other one */
-    unsigned waiting;  /* failure_detector.c: length of the queue of nodes whose rounds wait for this node */
-    uint64_t *ignored; /* quorum.c: by neighbour, a bit for each kind of claim that was logged */
+    unsigned waiting;              /* failure_detector.c: length of the chain of nodes blocked on this one */
+    uint64_t *ignored;             /* quorum.c: by neighbour, a bit for each kind of claim that was logged */
 } p2pi_node_state;
 
 /** Change the phase. doc/PROTOCOL.md shows the permitted transitions. */
 void p2pi_node_enter(p2pi_node_state *node, p2pi_phase phase);
 
-/** Make a component with the given members. Its last member `of` gets a zeroed entry for each neighbour. */
+/** Allocate a component with the given initialisers. Its flexible array `of` has a zeroed entry per neighbour. */
 #define P2PI_COMPONENT(type, state, ...)                                                                             \
     p2pi_component_new(state, &(type){ .node = state, __VA_ARGS__ }, offsetof(type, of), sizeof((type *)0)->of[0])
 void *p2pi_component_new(const p2pi_node_state *node, const void *head, size_t bytes, size_t each);
@@ -167,30 +169,34 @@ typedef struct {
     p2pi_packet *packet; /* a component that keeps the packet sets this member to NULL */
 } p2pi_node_message;
 
-/** A finding of a component about a neighbour. From P2PI_INVALID on, the reason is in p2p_last_error(). */
+/**
+ * An event that a component reports about a neighbour. From P2PI_INVALID onwards, p2p_last_error() gives the reason.
+ */
 typedef enum {
     P2PI_NO_CHANGE,
     P2PI_ACCEPTED,    /* the message has an effect, which the function describes */
-    P2PI_UNNEEDED,    /* the message is valid and has no use */
+    P2PI_UNNEEDED,    /* the message is valid but useless, and counts against the rate limit */
     P2PI_UNREACHABLE, /* a message could not be sent */
     P2PI_INVALID,     /* the message violates the protocol */
-    P2PI_LOST,        /* the edge has failed, and the neighbour does not know it */
+    P2PI_LOST,        /* the edge has failed, and the neighbour must be sent DROPPED */
     P2PI_CLOSED,      /* the edge is down, and the neighbour needs no DROPPED */
-    P2PI_POSTPONED,   /* the edge is restored in a later round; this counts as no failure */
+    P2PI_POSTPONED,   /* as P2PI_LOST, but deliberate, so it does not count as a failure */
     P2PI_EXPELLED     /* the neighbour must be quarantined */
 } p2pi_change;
 
 /** Set the reason of a change, and return the change. */
 #define p2pi_because(change, ...) (p2p_fail(P2P_EPROTO, __VA_ARGS__), (change))
 
-/** Returns true if the bytes of encryption count. The description decides, so all transports count the same bytes. */
+/**
+ * Returns true if traffic totals include encryption overhead. This follows the configuration, whatever the transport.
+ */
 static inline bool
 p2pi_is_encrypted(const p2pi_node_state *node)
 {
     return node->values->security == P2PI_SECURITY_CURVE;
 }
 
-/** Returns true if the neighbour takes part in the current round. */
+/** Returns true if the neighbour is active, that is, takes part in the current round. */
 static inline bool
 p2pi_takes_part(const p2pi_node_state *node, size_t i)
 {
@@ -218,7 +224,7 @@ p2pi_longest_timeout(const p2pi_description *values)
     return values->round_timeout > values->max_round_timeout ? values->round_timeout : values->max_round_timeout;
 }
 
-/** Returns true while a long message to the neighbour is on its way. Its repetition would only fill the line. */
+/** Returns true while a long message to the neighbour is being sent, so that resending it would waste bandwidth. */
 static inline bool
 p2pi_is_sending(const p2pi_node_state *node, size_t i)
 {
@@ -234,7 +240,7 @@ p2pi_is_arriving(const p2pi_node_state *node, size_t i)
     return m->received < m->len && node->now - m->piece_at <= p2pi_longest_timeout(node->values);
 }
 
-/** Returns true if the neighbour has left the run in order, which is no failure. i may be P2PI_NOBODY. */
+/** Returns true if the neighbour left the run normally rather than failing. i may be P2PI_NOBODY. */
 static inline bool
 p2pi_has_left(const p2pi_node_state *node, size_t i)
 {
@@ -258,8 +264,8 @@ p2pi_is_removed(const p2pi_node_state *node, size_t i)
 }
 
 /**
- * Returns true if the swarm begins with a roster (agreement/roster.h), and the node with this rank is not on it. The
- * start does not wait for such a node. Until the roster is closed, this is true of all nodes.
+ * Returns true if the swarm starts from a roster (agreement/roster.h) that omits this rank, so that start-up does not
+ * wait for it. Until the roster is closed, this is true of every rank.
  */
 static inline bool
 p2pi_is_latecomer(const p2pi_node_state *node, uint32_t rank)
@@ -274,14 +280,17 @@ p2pi_joins_later(const p2pi_node_state *node, size_t i)
     return p2pi_is_latecomer(node, node->near.peers[i]);
 }
 
-/** Number of neighbours whose messages alone prove nothing. A node with one neighbour depends on it anyway (quorum.h). */
+/**
+ * Returns f, the maximum number of faulty neighbours. It is 0 for a single neighbour, which must be trusted
+ * (quorum.h).
+ */
 static inline size_t
 p2pi_max_faulty(const p2pi_node_state *node)
 {
     return node->near.degree > 1 ? node->tolerated : 0;
 }
 
-/** The key return-timeout, in seconds. With auto, the swarm waits only during the grace. */
+/** Returns `return-timeout` in seconds, or 0 for auto, with which the swarm waits only for the grace period. */
 static inline double
 p2pi_return_timeout(const p2pi_node_state *node)
 {
@@ -314,16 +323,19 @@ p2pi_rank_set_join(const p2pi_node_state *node, uint8_t *set, const uint8_t *oth
         set[k] |= others[k];
 }
 
-/** Returns the least number of seconds between two heartbeats. */
+/** Returns the minimum interval between heartbeats, in seconds. */
 static inline double
 p2pi_heartbeat_period(const p2pi_node_state *node)
 {
     return node->values->round_timeout / P2PI_HEARTBEATS_PER_TIMEOUT;
 }
 
-/** Sort the values, and return their mean without the `left_out` lowest and highest ones. count > 2 left_out. */
+/** Trimmed mean: sorts the values and omits the `left_out` lowest and highest. Requires count > 2 * left_out. */
 double p2pi_mean_without_extremes(double *values, size_t count, size_t left_out);
-/** Do this for each entry of `count` vectors, which have the shape of `out` and any alignment. column: `count` numbers. */
+/**
+ * Coordinate-wise trimmed mean of `count` vectors, which are shaped like `out` and may be unaligned. `column` is
+ * scratch space for `count` numbers.
+ */
 void p2pi_vector_without_extremes(p2p_vec out, const void *const *vectors, size_t count, size_t left_out,
                                   double *column);
 
@@ -343,7 +355,7 @@ size_t p2pi_neighbour_of(const p2pi_node_state *node, uint32_t rank);
 bool p2pi_carries_messages(const p2pi_node_state *node);
 
 void p2pi_node_log(const p2pi_node_state *node, int level, const char *format, ...) P2P_PRINTF(3, 4);
-/** Returns true if an event is logged when it occurs for the count-th time: 1, 2, 3, 4, 8, 16, ... */
+/** Returns true if the count-th occurrence of a repeating event should be logged: 1, 2, 3, 4, 8, 16, ... */
 bool p2pi_worth_a_line(uint64_t count);
 
 #endif

@@ -1,36 +1,46 @@
 /*
- * The components of a node (core/node/common/node_state.h). Only the files of this folder connect them. Each of
- * these files calls only files further down in this list:
+ * The state of the machine: its components (core/node/common/node_state.h), and the variables of the files in
+ * protocol/ that connect them. The calls between these files form no cycle.
  *
- *     machine_setup.c          makes and destroys the components
- *     packet_dispatch.c          checks each received packet by the rules of its kind
- *     message_handlers.c     has these rules, and passes each message to its component
- *     seat_changes.c           applies the cards that fill and empty seats
- *     ticks.c             retries and timeouts
- *     wait_log.c             measures the waits, and logs long ones
- *     round_ticks.c       heartbeats and timeouts during the rounds
- *     startup.c          from the handshakes to the first round
- *     noise_test.c        finds out whether the gradients of a program are random
- *     initial_model.c       the model at which the node starts
- *     engine_setup.c      makes the engine
- *     first_round.c           gives each edge its state for the first round
- *     rounds.c            does the tasks of the engine
- *     delivery.c          passes the received vectors to the engine
- *     service_hooks.c            what a service adds to a round
- *     pacing.c            how long a round lasts
- *     final_average.c           the hops of the last check
- *     self_isolation.c       one end of a broken edge pauses, if the method needs that edge
- *     rejoin.c         restores edges, and makes the models equal again
- *     edge_events.c           drops edges, and updates the weight of the nodes in reach
+ *   machine_setup.c         creates and destroys the components
+ *   events/
+ *     packet_dispatch.c     validates received packets
+ *     message_handlers.c    passes each kind of message to its component
+ *     ticks.c               retransmissions and timeouts
+ *     app_requests.c        means and stored data for the application
+ *   startup/
+ *     startup.c             leads from the handshakes to the first round
+ *     estimation.c          estimates L and mu
+ *     noise_test.c          detects stochastic gradients
+ *     initial_model.c       chooses the initial point
+ *     engine_setup.c        builds the engine
+ *     first_round.c         initialises the edges
+ *   rounds/
+ *     rounds.c              the main loop, which carries out the engine's tasks
+ *     delivery.c            passes received vectors to the engine
+ *     round_ticks.c         heartbeats and failure detection
+ *     pacing.c              throttling and round duration
+ *   recovery/
+ *     edge_events.c         propagates failed and restored edges to the components
+ *     rejoin.c              restores edges and resynchronises state
+ *     dual_retention.c      retains and releases the dual vectors of failed edges
+ *     self_isolation.c      takes one end of a broken link out of the rounds
+ *     suspension.c          suspends SGD for an absent site
+ *     seat_changes.c        adds and removes members
+ *   shutdown/
  *     shutdown.c            ends the run
- *     linger.c            stays after the end, for neighbours that may return
- *     recording.c         collects reports, health and checkpoints
- *     site_coverage.c         lists the sites that the result lacks
- *     node_verdict.c      prepares the planned end of the run, and judges its result
- *     certification.c           the posts at the end of a robust run
- *     service.c           the state of a service, and its good models
- *     bottleneck.c            finds the site that holds up the rounds
- *     app_requests.c          means and kept data
+ *     node_verdict.c        plans the end of the run and determines its verdict
+ *     final_average.c       the hops of the final check
+ *     certification.c       exchanges the final statistics of a robust run
+ *     site_coverage.c       lists the sites missing from the result
+ *     linger.c              stays after the end for neighbours that may return
+ *   continuous/
+ *     service.c             persistent state and converged models
+ *     service_hooks.c       extra work in each round
+ *   monitoring/
+ *     recording.c           reports, health and checkpoints
+ *     wait_log.c            measures waits and logs long ones
+ *     bottleneck.c          finds the site that holds up the rounds
  */
 #ifndef P2PI_COMPONENTS_H
 #define P2PI_COMPONENTS_H
@@ -78,14 +88,19 @@
 
 #include <math.h>
 
+/*
+ * The position within a round: BETWEEN, optionally RESTORING, then COMPUTING and LISTENING for each hop, and a last
+ * COMPUTING that leads back to BETWEEN. The order matters: values from COMPUTING onwards mean that a round is under
+ * way.
+ */
 typedef enum {
-    P2PI_BETWEEN,   /* two rounds */
+    P2PI_BETWEEN,   /* between two rounds */
     P2PI_RESTORING, /* the round waits for the states of neighbours that rejoin */
     P2PI_COMPUTING, /* the engine works, or waits for a gradient */
     P2PI_LISTENING  /* the hop waits for vectors */
 } p2pi_activity;
 
-/** Counts that continue after a checkpoint. */
+/** Traffic totals, which checkpoints preserve. */
 typedef struct {
     uint64_t bytes_out, bytes_in;
 } p2pi_traffic;
@@ -99,146 +114,150 @@ typedef struct {
 
 enum { P2PI_WAITS = 6 }; /* rows of the table in wait_log.c */
 
-/** The link of a site that pools its columns is opened before the dimension is known. It starts with these limits. */
+/** Provisional link limits for a site that pools its columns, whose link opens before the dimension is known. */
 enum { P2PI_OPEN_LONGEST = 256 << 20, P2PI_OPEN_BURST = 1024 };
-/** Least heartbeats of a waiting node in a round-timeout (p2pi_must_show_life). */
+/** Minimum number of heartbeats that a waiting node sends per round-timeout (p2pi_must_show_life). */
 enum { P2PI_SIGNS_OF_LIFE = 3 };
 
-/* The comment of each group names the file that writes it. */
+/* A file name in a comment identifies the main writer of that member or group. */
 struct p2pi_machine {
     p2pi_node_state node;
     p2pi_machine_setup setup;
-    p2pi_arena *arena; /* node.arena of the first session. It also has the members that outlast a session */
+    p2pi_arena *arena; /* node.arena of the first session; also holds whatever outlives sessions */
     p2pi_provider *provider;
     p2pi_outbox *outbox;
     p2pi_wait_chain *wait_chain;
     p2pi_handshake *handshake;
     p2pi_shortage shortage;
-    p2pi_card_exchange *cards; /* NULL: the swarm has no seats */
+    p2pi_card_exchange *cards; /* peer records; NULL without dynamic membership */
     p2pi_health_record *health_record;
     p2pi_gauges *gauges; /* of the health record; NULL: there is none */
     p2pi_model_transfer *model_transfer;
-    p2pi_description
-        *values; /* node.values. engine_setup.c sets its method, node_verdict.c its rounds, pacing.c its timeout */
-    bool has_new_cards; /* seat_changes.c: the link lacks them */
+    /*
+     * Writable alias of node.values. engine_setup.c sets the method, node_verdict.c the round limit and the return
+     * timeout, and pacing.c the round timeouts.
+     */
+    p2pi_description *values;
+    bool has_new_cards; /* seat_changes.c: the driver has yet to give the link the new members */
     struct {            /* machine_setup.c */
         size_t threads;
         uint64_t run_id;           /* identifies the settings in checkpoints */
-        p2p_filter filter;         /* of the program or of the role; size 0: none */
-        p2pi_role *role;           /* NULL: the run is no test with Byzantine nodes */
+        p2p_filter filter;         /* for outgoing vectors, from the application or the role; size 0: none */
+        p2pi_role *role;           /* NULL unless the run simulates Byzantine nodes */
         const p2pi_attack *attack; /* NULL: this node is honest */
         p2pi_hostile_link hostile;
     } given;
-    struct {                 /* ticks.c */
+    struct {                 /* ticks.c, round_ticks.c */
         double started, due; /* times of the start of the node, and of its next tick */
         double heartbeat_at; /* time at which HEARTBEAT and RESTORE were last due */
-        double alive_at;     /* time of the last heartbeats to the neighbours that take part */
-        uint32_t forwards;   /* further heartbeats that a new cause may bring before the next tick */
+        double alive_at;     /* when active neighbours were last sent heartbeats */
+        uint32_t forwards;   /* how often p2pi_round_take_cause may still forward before the next tick */
     } clock;
-    struct { /* service.c */
+    struct { /* service.c: continuous mode */
         p2pi_service_state state;
-        char *path;             /* of its file; NULL: none */
-        const char *why_unused; /* NULL unless the node has found a file that it cannot use */
+        char *path;             /* of the state file; NULL: none */
+        const char *why_unused; /* why an existing state file was ignored, or NULL */
         uint64_t failures;      /* consecutive failures to write it */
-        double published_after; /* seconds from the start to the last good model; NaN: there is none */
+        double published_after; /* time of the latest converged model relative to clock.started; NaN: none */
         p2p_verdict verdict;    /* the last one in the log */
-        p2p_vec start;          /* x_0 of an own loop, whose points overwrite the original */
-        uint64_t unsolved_hops; /* since a check has last met the tolerance */
-        uint64_t stuck_after;   /* their number when the service was last stuck */
-        bool allows_minority;   /* a good model may lack half of the members or more (`allow_missing`) */
+        p2p_vec start;          /* copy of an application-driven loop's x_0, which gets overwritten */
+        uint64_t unsolved_hops; /* hops since a convergence check last met the tolerance */
+        uint64_t stuck_after;   /* unsolved_hops at the last stall */
+        bool allows_minority;   /* publish models even without a majority of the members (`allow_missing`) */
     } service;
-    double restart_at; /* shutdown.c: time of the last or the next restart of a service; 0: none */
+    double restart_at; /* shutdown.c: time of the last or next restart in continuous mode; 0: none */
 
-    /* The other members belong to one session. A service that starts again clears them. */
+    /* The remaining members belong to one session, and are cleared by a restart in continuous mode. */
     p2pi_inbox *inbox;
     p2pi_readmission *readmission;
     p2pi_failure_detector *failure_detector;
     p2pi_reconnect *reconnect;
     p2pi_quarantine *quarantine;
-    p2pi_stalls *stalls; /* NULL: the aggregator is the mean */
+    p2pi_stalls *stalls; /* NULL unless Byzantine nodes are tolerated */
     p2pi_members *members;
     p2pi_link_state *link_state;
     p2pi_notices *notices;
-    p2pi_roster *roster; /* NULL unless the nodes agree on those that begin */
+    p2pi_roster *roster; /* NULL unless the swarm may start without some nodes */
     p2pi_start_values *start_values;
     p2pi_round_skip *round_skip;
     p2pi_termination termination;
     p2pi_checkpoints *checkpoints;
-    p2pi_checkpoints *exports; /* NULL until the program saves the state */
+    p2pi_checkpoints *exports; /* NULL until the first p2p_node_save */
     p2pi_wait_clock *wait_clock;
     p2pi_straggler *straggler;
-    p2pi_optimality *optimality;         /* NULL: the run has no checks */
-    p2pi_optimality *last_check;         /* NULL: each node keeps its own model */
+    p2pi_optimality *optimality; /* the periodic convergence checks; NULL: none */
+    /* the final check, which averages the models; NULL: each node keeps its own */
+    p2pi_optimality *last_check;
     p2pi_plateau *plateau;               /* NULL unless a robust run ends on a plateau */
-    p2pi_final_stats *final_stats;       /* NULL unless a robust run can prove something */
-    p2pi_drift *drift;                   /* NULL unless the run may end on its way without a check */
-    p2pi_robust_precond *robust_precond; /* NULL until a robust run looks for them */
+    p2pi_final_stats *final_stats;       /* NULL unless a robust run can certify its result */
+    p2pi_drift *drift;                   /* tests whether the iterate is still moving at the end; NULL: not needed */
+    p2pi_robust_precond *robust_precond; /* NULL until a robust run starts computing its preconditioner */
     p2pi_common_state *common_state;
     p2pi_model_sync *model_sync; /* NULL unless every node is a root with a robust aggregator */
     p2pi_means *means;           /* NULL until the first mean */
     p2pi_engine *engine;         /* NULL until the swarm has agreed on the constants */
 
-    p2pi_run_plan plan;           /* node_verdict.c makes it when the engine exists */
+    p2pi_run_plan plan;           /* built by node_verdict.c once the engine exists */
     struct {                      /* node_verdict.c */
-        size_t awaited, reported; /* layers of the gradient that a check has asked for; those that are final */
+        size_t awaited, reported; /* layers of a gradient requested outside a round (0: none); those received */
         double start_value;       /* with a robust aggregator: f_i(x_0), or NaN */
         uint32_t start_digest;    /* of x_0; 0: none */
-        bool may_ask_at_end;      /* the own loop answers the questions of the last check */
+        bool may_ask_at_end;      /* the application-driven loop accepts evaluation requests at the end */
         p2p_likeness no_better;   /* as in p2p_verdict */
-        bool is_decided;          /* the votes on a plateau have set the limit */
+        bool is_decided;          /* votes on a plateau have lowered the round limit */
     } verdict;
     struct {                /* certification.c */
-        p2p_proof obstacle; /* the reason why the run can prove nothing; P2P_PROOF_NONE: there is none */
+        p2p_proof obstacle; /* why no certificate is possible, or P2P_PROOF_NONE */
         p2pi_site_stats_shape shape;
         p2p_vec start; /* x_0 */
-        double loss;   /* the answer of an own loop; -INFINITY: it has given none */
+        double loss;   /* reported by an application-driven loop; -INFINITY: not yet */
     } certification;
     struct { /* wait_log.c */
         p2pi_wait of[P2PI_WAITS], address;
-        p2pi_wait any;      /* the wait that gets the advice */
-        double advise_at;   /* earliest time of the next such line */
-        bool has_reported;  /* its slowest neighbour */
-        double pace_at;     /* time at which the log names the site that sets the pace; 0: no time is set */
-        size_t blamed;      /* the site that it will name, or P2PI_NOBODY */
-        uint32_t blamed_in; /* the round since which the reports blame it */
+        p2pi_wait any;      /* a wait of any kind, which eventually triggers advice for the operator */
+        double advise_at;   /* earliest time for the next advice */
+        bool has_reported;  /* this node has flooded the rank of its slowest neighbour */
+        double pace_at;     /* earliest time to log the bottleneck; 0: not set; INFINITY: already logged */
+        size_t blamed;      /* rank of the suspected bottleneck, or P2PI_NOBODY */
+        uint32_t blamed_in; /* round in which that suspicion began */
     } waits;
     struct {                     /* estimation.c */
         int has_done_dry_run;    /* trial engines have set `wanted` */
         int has_begun;           /* the estimate has begun, or is not needed */
-        unsigned wanted;         /* the constants that need an estimate */
-        p2pi_estimator *running; /* NULL unless it waits for gradients of the program */
-        size_t awaited;          /* layers of the gradient */
+        unsigned wanted;         /* constants to estimate: P2PI_SMOOTHNESS, P2PI_CONVEXITY */
+        p2pi_estimator *running; /* NULL unless it is waiting for the application's gradients */
+        size_t awaited;          /* layers of the requested gradient that are still outstanding */
         double smoothness, convexity;
     } estimate;
     struct { /* noise_test.c */
         bool has_begun;
-        bool is_found;    /* at this node. startup.c replaces it by the result of the swarm */
+        bool is_found;    /* gradients are stochastic; startup.c replaces the local result with the swarm's */
         uint8_t *vectors; /* NULL unless the test runs */
-        uint32_t taken;   /* gradients */
+        uint32_t taken;   /* gradients received so far */
     } noise;
-    uint64_t reported_check; /* recording.c: the last check of a service that the program has got */
+    uint64_t reported_check; /* recording.c: the last convergence check handled in continuous mode */
     size_t join_from;        /* startup.c: neighbour whose running swarm this node will join, or P2PI_NOBODY */
-    uint32_t absent_from;    /* startup.c: round from which that neighbour has missed this node */
-    bool is_from_state;      /* startup.c: the node has joined from the state of its service */
+    uint32_t absent_from;    /* startup.c: first round of this node's absence, according to that neighbour */
+    bool is_from_state;      /* startup.c: the node started from its continuous-mode state */
     bool has_lost_state;     /* startup.c: the others resume, and this node has no checkpoint */
     int missed_start;        /* startup.c: the swarm has begun its rounds without this node */
     struct {                 /* rounds.c */
         p2pi_activity activity;
         size_t hops;        /* closed in this round */
-        size_t expected;    /* messages of each neighbour in the last hop that began to listen */
+        size_t expected;    /* messages per neighbour in the most recent hop */
         double began;       /* time of the first step; NaN: none yet */
         uint32_t rounds;    /* completed since then */
-        double waits_since; /* time at which the node has begun to wait for its neighbours */
-        double rests_until; /* the next hop is not closed before this time */
-        p2p_view point;     /* of the gradient that the driver computes; no data: none */
+        double waits_since; /* when the node last started waiting for its neighbours */
+        double rests_until; /* pacing.c: the next hop does not close before this time */
+        p2p_view point;     /* where the driver must evaluate a gradient; no data: no request */
         uint32_t draw;      /* names the minibatch of that gradient */
-        int needs_root;     /* the node is a worker, and has once lost its root */
+        int needs_root;     /* the node is a worker and has lost its root at least once */
     } run;
     struct {                      /* pacing.c */
-        uint32_t repair_began_in; /* round in which the open call of a check has begun */
-        double slow_since;        /* time since which that call slows the rounds down */
-        double round_ended_at;    /* time of the last round */
-        double usual_round;       /* seconds; 0: unknown */
+        uint32_t repair_began_in; /* round in which the current tree repair began */
+        double slow_since;        /* when that repair began to throttle the rounds */
+        double round_ended_at;    /* when the previous round ended */
+        double usual_round;       /* moving average of the round duration in seconds; 0: unknown */
     } pace;
     struct {             /* linger.c */
         uint32_t sent;   /* beats after the bye */
@@ -258,15 +277,15 @@ struct p2pi_machine {
         size_t count;
     } missing;
     p2pi_work_clock work;    /* rounds.c, pacing.c */
-    p2pi_absences complete;  /* rounds.c: the absences when all nodes were last in reach */
-    int edges_changed;       /* edge_events.c, rejoin.c: an edge has changed since the models were made equal */
+    p2pi_absences complete;  /* rounds.c: history of absences when all nodes were last reachable */
+    int edges_changed;       /* the models may differ; set by edge_events.c, cleared by rejoin.c */
     uint32_t unequal_rounds; /* rejoin.c: consecutive rounds in which the models may have differed */
     struct {                 /* self_isolation.c */
-        unsigned was_alone;  /* the node has had no neighbour at some time since it last had all its edges */
-        unsigned doublings;  /* of its tolerated rounds: one for each return that has ended in sitting out again */
-        size_t missing;      /* the neighbour for which it waits */
+        unsigned was_alone;  /* the node has lost all neighbours since it last had all its edges */
+        unsigned doublings;  /* backoff exponent: the number of returns that ended in isolation again */
+        size_t missing;      /* the neighbour whose link is broken */
     } self_isolation;
-    struct { /* recording.c */
+    struct { /* recording.c: values from the loaded checkpoint; round 0: none */
         uint32_t round;
         p2pi_traffic traffic;
         p2pi_counts counts;
@@ -287,8 +306,8 @@ struct p2pi_machine {
 };
 
 /**
- * Returns true if a program drives the node with its own loop. Such a node computes no gradient itself, has slow rounds,
- * and leaves when its data end.
+ * Returns true for an application-driven loop. Such a node does not compute gradients itself, typically has slow
+ * rounds, and leaves when it runs out of data.
  */
 static inline bool
 p2pi_has_app_loop(const p2pi_machine *self)
@@ -313,7 +332,7 @@ p2pi_is_stopping(const p2pi_machine *self)
     return !isnan(self->end.requested_at) || self->termination.stop < self->node.values->rounds;
 }
 
-/** Returns the iterate, in the variables of a robust run if it has some. */
+/** Returns the iterate, in the preconditioned variables if this is a robust run that uses them. */
 static inline p2p_view
 p2pi_robust_model(const p2pi_machine *self)
 {
@@ -338,8 +357,8 @@ p2pi_round_waits(const p2pi_machine *self)
 }
 
 /**
- * Returns true if the heartbeats of a waiting node cannot wait for the next tick. A few in a timeout are enough. More
- * can fill a slow line, so that the node waits still longer.
+ * Returns true if a waiting node must send heartbeats now rather than at the next tick. A few per timeout suffice,
+ * and more could saturate a slow link and prolong the wait.
  */
 static inline bool
 p2pi_must_show_life(const p2pi_machine *self)
@@ -347,7 +366,7 @@ p2pi_must_show_life(const p2pi_machine *self)
     return self->clock.due - self->clock.alive_at > self->node.values->round_timeout / P2PI_SIGNS_OF_LIFE;
 }
 
-/** Returns true if neighbour i is absent, and its grace has not ended. */
+/** Returns true if neighbour i is absent but still within its grace period. */
 static inline bool
 p2pi_may_return(const p2pi_machine *self, size_t i)
 {
@@ -360,7 +379,7 @@ p2pi_sites_of(const p2pi_machine *self)
     return p2pi_link_state_sites(self->link_state);
 }
 
-/** Returns the facts of the plan that the config of the node adds. */
+/** Returns the run plan flags that come from this node's p2p_node_config rather than from the swarm configuration. */
 static inline unsigned
 p2pi_config_facts(const p2pi_machine *self)
 {
