@@ -39,7 +39,7 @@ else
     skip "groff fits the pages into 80 columns" "no groff"
 fi
 
-# p2popt-glossary(7) and doc/GLOSSARY.md have the standard terms for these words.
+# These words have been replaced by the standard terms of the field.
 (cd "$SRCDIR" && ! grep -rIniwE 'liars?|bears?|borne|rooms?|anew|alike|owes?|owed|whoever|dealt' man include src apps doc) >out
 result $? "the pages and the sources use no retired word"
 "$helpers/check-tables" "$man"/*.[1357] >out 2>&1
@@ -50,8 +50,16 @@ mkdir man3 && awk -v folder=man3 -f "$man/header-pages.awk" "$man/libp2popt.3" "
     ! grep '^\.Nd.*"' "$man"/*.[1357] man3/*.3 >out
 result $? "the summaries for man -k have no quotes"
 
+# man -k searches the NAME section, ignoring case.
+for pair in Byzantine:aggregators variational:variational-inequalities stopping:verdict quantisation:compressors \
+    PyTorch:neural-networks; do
+    word=${pair%:*} name=p2popt-${pair#*:}
+    grep '^\.Nd ' "$man/$name.7" >out 2>&1 && grep -qi "$word" out
+    result $? "man -k $word finds $name(7)"
+done
+
 (cd "$man" && printf '%s\n' *.[1357]) | grep -vx p2popt.1 | sort >pages
-sed -n '/^\.Sh PAGES BY TASK/,/^\.Sh / s/^\.It Xr \(.*\) /\1./p' "$man/p2popt.1" | sort | diff pages - >out
+sed -n '/^\.Sh CORE PAGES/,/^\.Sh CONVENTIONS/ s/^\.It Xr \(.*\) /\1./p' "$man/p2popt.1" | sort | diff pages - >out
 result $? "the map of p2popt(1) has each page once"
 
 for program in p2popt p2popt-lab; do
