@@ -1,12 +1,12 @@
-/* Three plants must deliver 10 units together, at the least cost. Plant i pays cost[i] u[i]^2 / 2. */
+/* Three plants must jointly deliver 10 units at minimum cost. Plant i pays cost[i] u[i]^2 / 2. */
 #include <math.h>
 #include <p2popt.h>
 #include <stdio.h>
 
-enum { PLANTS = 3, PRICE = PLANTS, DIM }; /* x has the outputs u, and then the multiplier v */
+enum { PLANTS = 3, PRICE = PLANTS, DIM }; /* x holds the outputs u, followed by the multiplier v */
 static const double cost[PLANTS] = { 1, 2, 4 }, demand = 10;
 
-/* Plant i has the share cost[i] u[i]^2 / 2 + v (demand / 3 - u[i]) of the Lagrangian. */
+/* Plant i contributes the term cost[i] u[i]^2 / 2 + v (demand / 3 - u[i]) to the Lagrangian. */
 static p2p_status
 saddle(void *user, size_t i, const double *x, double *f)
 {

@@ -11,7 +11,7 @@ COST, BETA = [10, 8, 6, 4, 2], [1.2, 1.1, 1, 0.9, 0.8]
 
 
 def margin(i, x):
-    """x has the outputs of all firms. Entry i of the result is the marginal cost minus the marginal revenue."""
+    """Given the outputs x of all firms, return firm i's marginal cost minus its marginal revenue in entry i."""
     price, f = (5000 / x.sum()) ** (1 / 1.1), np.zeros(5)
     f[i] = COST[i] + (x[i] / 5) ** (1 / BETA[i]) - price * (1 - x[i] / (1.1 * x.sum()))
     return f

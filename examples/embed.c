@@ -1,5 +1,5 @@
 /*
- * Each of four nodes has one row of a table, and minimises half the squared distance from it. The swarm finds the mean.
+ * Each of four nodes knows one row of a matrix and has f_i(x) = |x - row_i|^2 / 2, so the solution is the mean row.
  * "embed" runs all nodes. "embed swarm/swarm.yaml swarm/node-0.cert_secret" runs one node of "p2popt init --nodes 4".
  */
 #include <p2popt.h>

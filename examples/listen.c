@@ -1,5 +1,5 @@
 /*
- * A node in the poll loop of its program. The swarm follows the mean of the last numbers on the standard inputs.
+ * A node driven by a poll loop. Each node reads numbers from stdin, and the swarm tracks the mean of the latest ones.
  * After "p2popt init --nodes 3 --rounds never --output swarm", run "listen swarm/swarm.yaml swarm/node-0.cert_secret".
  */
 #include <err.h>
@@ -11,7 +11,7 @@
 
 static double x, g, input;
 
-/* A line must come in one piece, as from a terminal. Returns 0 at the end of the input. */
+/* Assumes that each read returns one whole line, as on a terminal. Returns 0 at end of input. */
 static int
 read_input(void)
 {

@@ -1,8 +1,8 @@
 /*
- * Robots find their positions. Each robot measures the offsets to the robots in radio range, and robot 0 is at a known
- * place. A robot has only its own position and copies of those of its neighbours: see p2popt-local(7).
+ * Cooperative localisation. Each robot measures its offsets to the robots in radio range, and robot 0 (the anchor)
+ * knows where it is. A robot's variables are its position and copies of its neighbours' positions; see p2popt-local(7).
  *
- * The program simulates all robots, and prints their least-squares positions.
+ * The program simulates all robots and prints their least-squares positions.
  */
 #include <math.h>
 #include <p2popt.h>
@@ -14,8 +14,8 @@ enum { ROBOTS = 25, NEIGHBOURS_MAX = 8, WIDTH = 2 + 2 * NEIGHBOURS_MAX };
 
 typedef struct {
     int is_anchor;
-    size_t dim;             /* x has the own position, then those of the neighbours */
-    double measured[WIDTH]; /* like x: the known position of an anchor, then the offsets */
+    size_t dim;             /* x holds this robot's position, followed by those of its neighbours */
+    double measured[WIDTH]; /* laid out like x: the anchor's known position, then the offsets */
     double found[2];
 } robot;
 
@@ -23,7 +23,7 @@ static robot robots[ROBOTS];
 static p2p_topology *radio;
 static int converged;
 
-/* The true positions in metres. Only the simulation knows them. */
+/* The true positions in metres, which only the simulation knows. */
 static double
 truth(size_t i, size_t axis)
 {
@@ -37,8 +37,8 @@ measure(size_t i, size_t j, size_t axis)
 }
 
 /*
- * The cost is half the sum of (copy - own - offset)^2, and (own - known)^2 at an anchor. For a given own position, each
- * copy is a weighted mean. This leaves one linear equation for each axis.
+ * With p the robot's position, its cost is the sum of (copy - p - offset)^2 / 2, plus (p - known)^2 / 2 at the anchor.
+ * For a fixed p, each optimal copy is a weighted mean, so eliminating the copies leaves one linear equation per axis.
  */
 static p2p_status
 solve(void *user, const double *w, const double *t, double *x)
@@ -92,7 +92,7 @@ report(void *user, const p2p_report *r)
         fprintf(stderr, "%u rounds, %.1f kB of payload\n", (unsigned)r->round, (double)r->bits_sent / 8000);
 }
 
-/* The method admm, the compressor and the tolerance are the defaults. */
+/* The method (admm), the compressor and the tolerance keep their defaults. */
 static p2p_status
 describe(p2p_swarm **swarm)
 {
