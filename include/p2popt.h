@@ -1,6 +1,7 @@
 /*
- * libp2popt: decentralised optimisation by compressed gossip. This header is for a program that solves its problem, or
- * drives a node. p2popt/extension.h adds the interface for own methods, and p2popt/tables.h that for data files.
+ * libp2popt: decentralised optimisation by compressed gossip. Include this header to solve a problem or to run a
+ * node; see libp2popt(3). p2popt/extension.h adds the interface for custom methods, compressors and aggregators, and
+ * p2popt/tables.h adds data sets, built-in problems and trained models.
  */
 #ifndef P2POPT_H
 #define P2POPT_H

@@ -1,4 +1,7 @@
-/* Rules that combine the vectors of a node and its neighbours, some of which may be Byzantine. */
+/*
+ * Aggregators, which combine the vectors of several nodes, some of which may be Byzantine. p2popt-aggregators(7)
+ * gives the guarantee, cost and source of each.
+ */
 #ifndef P2POPT_AGGREGATOR_H
 #define P2POPT_AGGREGATOR_H
 
@@ -12,84 +15,87 @@
 extern "C" {
 #endif
 
-/** A rule opened for a number of vectors, a dimension and a type; holds work memory, so one thread at a time. */
+/** An aggregator for vectors of a fixed dimension and type. It has workspace, so use it on one thread at a time. */
 typedef struct p2p_aggregator p2p_aggregator;
 
 /**
- * Open a rule.
+ * Create an aggregator.
  *
- * @param out   set to the new rule, owned by the caller; NULL on error.
- * @param spec  "mean", "trimmed-mean:f=1", or with pre-aggregators before it "nnm|trimmed-mean:f=1";
- *              p2popt-aggregators(7) has them all.
- * @param count most neighbours' vectors that apply will be given; 0 is allowed.
- * @param dim   entries of every vector, at least 1.
- * @return P2P_OK; P2P_EPARSE or P2P_EINVAL (the message lists what is allowed, or says how many vectors the rule
- *         needs for its f and what its breakdown point is); P2P_ENOMEM.
+ * @param out receives the aggregator, which the caller frees with p2p_aggregator_destroy, or NULL on error.
+ * @param spec a name with options, such as "mean" or "trimmed-mean:f=1", optionally preceded by pre-aggregators, as
+ *     in "nnm|trimmed-mean:f=1". See p2popt-aggregators(7).
+ * @param count the maximum number of vectors per call, not counting the node's own. It may be 0.
+ * @param dim the number of entries in each vector, at least 1.
+ * @return P2P_OK; P2P_EPARSE or P2P_EINVAL if `spec` is invalid or there are too few vectors to tolerate f attackers;
+ *     P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_aggregator_new(p2p_aggregator **out, const char *spec, size_t count, size_t dim,
                                       p2p_dtype type);
 
-/** Free a rule and set the pointer to NULL; NULL is accepted. */
+/** Free an aggregator and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_aggregator_destroy(p2p_aggregator **self);
 
 /**
- * z = rule(own; vectors).
+ * Aggregate a node's vector with those of its neighbours. The call allocates no memory, and the same sequence of
+ * inputs gives bitwise identical results on every machine.
  *
- * A vector with an entry that is NaN, infinite or of magnitude above 1e150 (P2P_F32: 1e18) is refused before
- * the rule. Its sender counts as absent: f decreases by one,
- * and the weight of the vector is added to the weight of `own`.
+ * A neighbour's vector is discarded if any entry is NaN, infinite, or larger in magnitude than 1e150 (1e18 for
+ * P2P_F32). Each discarded vector reduces the assumed number of attackers f by one, and its weight goes to `own`.
  *
- * @param own     this node's vector; own.data NULL at a hub that has none.
- * @param count   number of vectors, at most the count given to p2p_aggregator_new; with 0, z = own.
- * @param vectors count vectors of the dimension and type the rule was opened for.
- * @param weights count + 1 numbers >= 0 of sum 1: own (0 without one), then one per vector. NULL: equal.
- * @param z       result; may be the memory of own or of one of the vectors.
- * @return P2P_OK;
- *         P2P_EINVAL   own is not finite, or a shape or a weight is outside what is said above;
- *         P2P_ENOTSUP  too few vectors are left for the rule and its f: go on without mixing this round.
- * On error z is unchanged. No allocation. Same input, same bits, on any machine. Cost: p2popt-aggregators(7).
+ * @param own this node's vector. Its `data` is NULL at a server that contributes none.
+ * @param count the number of `vectors`, at most that given to p2p_aggregator_new. If it is 0, the result is `own`.
+ * @param vectors the neighbours' vectors, with the aggregator's dimension and type.
+ * @param weights count + 1 non-negative weights that sum to 1, or NULL for equal weights. The first belongs to `own`,
+ *     and is 0 if there is no such vector.
+ * @param z receives the result, and may be one of the inputs. It is unchanged on error.
+ * @return P2P_OK; P2P_EINVAL if `own` is not finite, or a dimension, type or weight is invalid; P2P_ENOTSUP if too
+ *     few vectors remain to tolerate f attackers, in which case skip the aggregation for this round.
  */
 P2P_API p2p_status p2p_aggregator_apply(p2p_aggregator *self, p2p_view own, size_t count, const p2p_view *vectors,
                                         const double *weights, p2p_vec z);
 
-/* ---- a program's own rules */
+/* ---- custom aggregators */
 
-/** What a rule is given. */
+/** The input to a custom aggregator, which is valid only during the call. */
 typedef struct {
-    size_t size;             /* of this struct in the library */
-    size_t count;            /* vectors, at least as many as the rule's table asks for */
-    const p2p_view *vectors; /* of one dimension and type, finite; the node's own first, where there is one */
-    const double *weights;   /* of the vectors; those of refused ones are missing */
-    int own;                 /* whether vectors[0] is the node's own */
-    size_t attackers;        /* option f minus the number of refused vectors */
-    uint64_t seed;           /* equal at all nodes */
-    uint32_t round;          /* for draws that are equal at all nodes */
-    void *work;              /* count times the table's work_size bytes, aligned for any type */
+    size_t size;             /* the library's size of this struct */
+    size_t count;            /* number of vectors, at least the minimum that the aggregator declares */
+    const p2p_view *vectors; /* finite vectors, all of the same dimension and type */
+    const double *weights;   /* one weight per vector, omitting those of discarded vectors */
+    int own;                 /* 1: vectors[0] is this node's vector */
+    size_t attackers;        /* the option f minus the number of discarded vectors */
+    uint64_t seed;           /* the same at all nodes */
+    uint32_t round;          /* use it with `seed` to draw the same random numbers at all nodes */
+    void *work;              /* count * work_size bytes of workspace, aligned for any type */
 } p2p_aggregator_input;
 
 /**
- * A rule: one table, used in specs by its name, with pre-aggregators before it as any rule.
+ * The definition of a custom aggregator. Once registered, it can be selected by name and combined with
+ * pre-aggregators like a built-in one. The name, the help text, `breakdown` and `apply` are required.
  *
- * An option "f" of type P2P_OPT_INT is the maximum number of Byzantine vectors.
+ * If it has an option "f" of type P2P_OPT_INT, that option is taken as the maximum number of Byzantine vectors.
  */
 typedef struct {
-    size_t size; /* sizeof(p2p_aggregator_vt) */
-    p2p_entry entry;
-    unsigned least_f, least; /* least number of vectors: least_f * f + least */
+    size_t size;             /* sizeof(p2p_aggregator_vt) */
+    p2p_entry entry;         /* name, help text and options */
+    unsigned least_f, least; /* the aggregator requires at least least_f * f + least vectors */
     const char *breakdown;   /* breakdown point, such as "1/2", for error messages */
-    size_t work_size;        /* bytes of work memory for each vector; 0: none */
+    size_t work_size;        /* bytes of workspace per vector, or 0 */
     /**
-     * z = rule(in). Before the call z has the rule's last answer, 0 at first, which is part of checkpoints; it is the
-     * memory of no input. The same input must give the same bits at every node. No allocation.
-     * A result that is not finite fails the node with P2P_EUSER.
+     * Store the aggregate in z, given the parsed options in `param`. On entry, z holds the previous result, which is
+     * initially zero and is saved in checkpoints. It never overlaps an input. The callback must not allocate memory,
+     * and must give bitwise identical results for the same input at every node. A non-finite result makes the node
+     * fail with P2P_EUSER.
      */
     void (*apply)(const void *param, const p2p_aggregator_input *in, p2p_vec z);
 } p2p_aggregator_vt;
 
 /**
- * Register a rule beside the built-in ones, before any node is made; the table must outlive its use.
+ * Register a custom aggregator. Call this before creating any node. The struct is copied, but the strings and options
+ * that it points to must remain valid.
  *
- * @return P2P_OK; P2P_EINVAL: a required member is missing, or the name is taken; P2P_ENOSPC: 32 are registered.
+ * @return P2P_OK; P2P_EINVAL if a required member is missing or the name is taken; P2P_ENOSPC if 32 custom
+ *     aggregators are already registered.
  */
 P2P_API p2p_status p2p_aggregator_register(const p2p_aggregator_vt *table);
 

@@ -1,10 +1,10 @@
 /*
- * Means of gradients, for a program that keeps its model and its optimiser to itself, as p2popt.torch.DataParallel does.
- * The traffic of a node does not grow with the swarm, and all nodes apply the same means. p2popt-averager(7) has the
- * traffic, the failures and an example.
+ * A compressed, fault-tolerant all-reduce of gradients. It serves applications that manage their own model and
+ * optimiser, such as p2popt.torch.DataParallel. All nodes receive the same means, and the traffic per node stays
+ * bounded as the swarm grows. See p2popt-averager(7) for the communication cost, failure handling and an example.
  *
- * The program begins a task, and then waits until it is done. One thread at a time may use an averager. A function that
- * returns a status returns P2P_EINVAL if a required pointer is NULL.
+ * Start each operation, or task, with p2p_averager_begin and complete it with p2p_averager_wait. Only one thread at a
+ * time may use an averager. Functions that return a status return P2P_EINVAL if a required pointer is NULL.
  */
 #ifndef P2POPT_AVERAGER_H
 #define P2POPT_AVERAGER_H
@@ -15,136 +15,166 @@
 extern "C" {
 #endif
 
-/** A node that averages the gradients of a program. */
+/** An opaque handle for a node that averages an application's gradients. */
 typedef struct p2p_averager p2p_averager;
 
-/** Bytes of the longest note. */
+/** The maximum length in bytes of a note, which is an application-defined message attached to a task. */
 enum { P2P_NOTE_MAX = 1 << 20 };
 
-/** A layer of the gradient. This struct never changes. */
+/** One layer (tensor) of the gradient. This struct never changes. */
 typedef struct {
-    const char *name; /* for the swarm key `layer` */
-    size_t dim;       /* entries; may be 0 */
-    int exact;        /* 1: it is sent without compression */
+    const char *name; /* matched against the patterns in the `layer` setting */
+    size_t dim;       /* number of entries, which may be 0 */
+    int exact;        /* 1: send this layer uncompressed */
 } p2p_averager_layer;
 
 struct p2p_simulator;
 
-/** The settings of an averager, which are copied. Set all bytes to 0, then fill the members that you need. */
+/** The arguments of p2p_averager_new, which copies them. Zero the struct, then set the members that you need. */
 typedef struct {
     size_t size; /* sizeof(p2p_averager_config) */
-    /** The description, the rank, the identity, the socket and the log. It has no problem, own loop or checkpoint. */
+    /**
+     * The swarm configuration, rank, key pair, socket and log callback. Leave `problem`, `own` and `checkpoint`
+     * unset.
+     */
     const p2p_node_config *node;
-    struct p2p_simulator
-        *simulator; /* for tests (unstable/simulator.h). NULL: the node has sockets, and a background thread */
+    /**
+     * For tests only; see unstable/simulator.h. If it is NULL, the node uses real sockets and a background thread.
+     */
+    struct p2p_simulator *simulator;
     const p2p_averager_layer *layers;
     size_t layer_count;
-    /** The steps that the state of the program includes, and a hash of it. Nodes with equal pairs have equal states. */
+    /**
+     * The number of steps already applied to the application's state, and a hash of that state. Nodes that agree on
+     * both are assumed to have the same state.
+     */
     uint64_t steps, digest;
-    /** The latency (s) and the bandwidth (bytes/s) of the links decide between one hop and two. 0: unknown. */
+    /**
+     * Link latency in seconds and bandwidth in bytes per second, or 0 if unknown. They determine whether a step takes
+     * one hop or two, and must be the same at all nodes.
+     */
     double latency, bandwidth;
-    p2p_dtype type;
+    p2p_dtype type; /* element type of the gradients */
 } p2p_averager_config;
 
 /**
- * Make an averager. It connects in its first task.
+ * Create an averager. It connects to the other nodes during its first task.
  *
- * @return as p2p_node_new. P2P_ENOTSUP: the description has a key or a compressor that an averager cannot follow.
+ * @param out receives the averager, which the caller frees with p2p_averager_destroy.
+ * @return as for p2p_node_new; P2P_ENOTSUP if the configuration has a setting or compressor that averagers do not
+ *     support.
  */
 P2P_API p2p_status p2p_averager_new(p2p_averager **out, const p2p_averager_config *config);
 
-/** Free the averager. Unless it has done P2P_TASK_LEAVE, the next averager of this rank rejoins the run. */
+/** Free an averager. Unless it has completed P2P_TASK_LEAVE, the next averager with this rank rejoins the run. */
 P2P_API void p2p_averager_destroy(p2p_averager **self);
 
-/** The node, for p2p_node_health and p2p_node_stop. It belongs to the averager. */
+/** Return the underlying node, for use with p2p_node_health and p2p_node_stop. The averager owns it. */
 P2P_API p2p_node *p2p_averager_node(p2p_averager *self);
 
 /**
- * Compress the final gradient of a layer for the next step, without waiting. The last layers are sent while the program
- * computes the first ones. A layer that is not put counts as zeros. Any task but a step discards the layers.
+ * Submit one layer's gradient for the next step. The call compresses it without blocking on the network, so the last
+ * layers can be sent while backpropagation is still computing the first ones. Layers that are not submitted count as
+ * zero. Starting any task other than a step discards the submitted layers.
  *
- * @param gradient is not used after the call. Its entries need not be finite.
- * @return P2P_OK; P2P_EINVAL: wrong index, size or type, the layer was put before, or a task is not done.
+ * @param gradient must have the layer's dimension and the configured type, and may contain non-finite entries. It is
+ *     not accessed after the call.
+ * @return P2P_OK; P2P_EINVAL if the index, dimension or type is wrong, the layer was already submitted, or a task is
+ *     in progress.
  */
 P2P_API p2p_status p2p_averager_put(p2p_averager *self, size_t layer, p2p_view gradient);
 
-/** The tasks of an averager. */
+/** The operations that an averager can perform. */
 typedef enum {
-    /** Give all nodes the state of the leader. Do this before each step. It sends nothing if the states are equal. */
+    /**
+     * Synchronise the application state with the leader, the node that has completed the most steps. Do this before
+     * every step. It sends nothing while the nodes are in sync.
+     */
     P2P_TASK_SETTLE,
     P2P_TASK_STEP,      /* average the gradients */
-    P2P_TASK_LAST_STEP, /* as P2P_TASK_STEP, from a node that would like to end after this step */
-    P2P_TASK_GATHER,    /* exchange notes with the nodes that do so now, also with outdated ones */
-    P2P_TASK_LEAVE      /* compare and settle the states a last time. Then destroy the averager */
+    P2P_TASK_LAST_STEP, /* the same, and signal that this node would like to finish afterwards */
+    P2P_TASK_GATHER,    /* exchange notes with all nodes that are also gathering, even outdated ones */
+    P2P_TASK_LEAVE      /* synchronise one last time and leave; destroy the averager afterwards */
 } p2p_averager_task;
 
 /**
- * Begin a task, without waiting.
+ * Start a task without blocking. Complete it with p2p_averager_wait.
  *
- * @param note up to P2P_NOTE_MAX bytes, which are copied. Each node gets them, so long notes make the traffic grow.
- * @return P2P_OK; P2P_EINVAL: the note is too long, another task is not done, or the node has left.
+ * @param note `length` bytes of application data, at most P2P_NOTE_MAX, which are copied. The note is sent to every
+ *     node, so its cost grows with the swarm. Receivers read it with p2p_averager_note.
+ * @return P2P_OK; P2P_EINVAL if the note is too long, another task is in progress, or the node has left.
  */
 P2P_API p2p_status p2p_averager_begin(p2p_averager *self, p2p_averager_task task, const void *note, size_t length);
 
-/** Result of p2p_averager_wait. */
+/** The events that p2p_averager_wait reports. */
 typedef enum {
-    P2P_AVERAGER_DONE,
-    /** The step has ended without a mean, because this node has an old state. The next settling replaces it. */
+    P2P_AVERAGER_DONE, /* the task is complete */
+    /** The step produced no mean, because this node's state is out of date. The next P2P_TASK_SETTLE replaces it. */
     P2P_AVERAGER_OUTDATED,
-    P2P_AVERAGER_GIVE, /* call p2p_averager_give, and wait again */
-    P2P_AVERAGER_TAKE, /* load the bytes of p2p_averager_state, and wait again */
-    P2P_AVERAGER_ENDED /* the swarm was stopped, or has done the steps of its key `rounds` */
+    P2P_AVERAGER_GIVE, /* another node needs the state: call p2p_averager_give, then wait again */
+    P2P_AVERAGER_TAKE, /* load the leader's state from p2p_averager_state, then wait again */
+    P2P_AVERAGER_ENDED /* the swarm was stopped, or has completed as many steps as `rounds` allows */
 } p2p_averager_event;
 
 /**
- * Continue the task. Only settling and leaving have the events P2P_AVERAGER_GIVE and P2P_AVERAGER_TAKE.
+ * Wait for the next event of the current task. P2P_AVERAGER_GIVE and P2P_AVERAGER_TAKE occur only during
+ * P2P_TASK_SETTLE and P2P_TASK_LEAVE.
  *
- * @param seconds maximum time, from 0 to INFINITY.
- * @return P2P_OK with an event. P2P_ETIMEDOUT while p2p_averager_look has is_busy: call again. P2P_EINVAL: there is no
- *         task. All other errors are final: those of p2p_node_run; P2P_EPROTO; P2P_EREFUSED: the other nodes are gone,
- *         and this node does not have their model.
+ * @param seconds the timeout, from 0 to INFINITY.
+ * @return P2P_OK if *event was set; P2P_ETIMEDOUT, after which you can call again if p2p_averager_look still reports
+ *     `is_busy`; P2P_EINVAL if no task is in progress. All other errors are fatal. They are those of p2p_node_run,
+ *     P2P_EPROTO, and P2P_EREFUSED if the other nodes left before this one obtained their model.
  */
 P2P_API p2p_status p2p_averager_wait(p2p_averager *self, double seconds, p2p_averager_event *event);
 
 /**
- * After P2P_AVERAGER_GIVE: provide the state of the program, such as its weights and the moments of its optimiser.
+ * Provide the application state in response to P2P_AVERAGER_GIVE. It typically consists of the weights and the
+ * optimiser's moments, in any format.
  *
- * @param bytes borrowed until the next event or error.
- * @return P2P_OK; P2P_EINVAL: the averager has not asked for a state.
+ * @param bytes `length` bytes, borrowed until the next event or error.
+ * @return P2P_OK; P2P_EINVAL if the state was not requested.
  */
 P2P_API p2p_status p2p_averager_give(p2p_averager *self, const void *bytes, size_t length);
 
-/** After P2P_AVERAGER_TAKE: returns the state of the leader, which is valid until the next wait. Otherwise NULL. */
+/**
+ * Return the leader's state after P2P_AVERAGER_TAKE, or NULL at any other time. Its *length bytes belong to the
+ * averager, and are valid until the next call of p2p_averager_wait.
+ */
 P2P_API const void *p2p_averager_state(const p2p_averager *self, size_t *length);
 
 /**
- * After a step: write the mean of a layer. It has the same bits at all nodes. The call must come before the next layer
- * is put and before the next task.
+ * Get the mean gradient of a layer after a step. The result is bitwise identical at all nodes. Call this before
+ * submitting another layer or starting another task.
  *
- * @param mean    gets NaN if the layer was not finite at some node.
- * @param is_used set to 0 if no node has put the layer. `mean` is then unchanged.
- * @return P2P_OK; P2P_EINVAL: wrong index, size or type, or there is no mean; P2P_EPROTO.
+ * @param mean receives the mean, with NaN if some node's gradient for this layer was not finite.
+ * @param is_used set to 0 if no node submitted this layer, in which case `mean` is unchanged.
+ * @return P2P_OK; P2P_EINVAL if the index, dimension or type is wrong, or no mean is available; P2P_EPROTO if a
+ *     message cannot be decoded.
  */
 P2P_API p2p_status p2p_averager_get(p2p_averager *self, size_t layer, p2p_vec mean, int *is_used);
 
 /**
- * Returns the note of a node that has taken part in the last step or gathering, or NULL if it has not. After
- * P2P_AVERAGER_GIVE, the notes are those of the nodes that take the state. After leaving, they are those of the
- * nodes that leave with the same state. A note is valid until the next task.
+ * Return the note that a node attached to the latest task. The result is NULL if the node did not take part in the
+ * latest step or gather. After P2P_AVERAGER_GIVE, the available notes are those of the nodes that will receive the
+ * state. After P2P_TASK_LEAVE, they are those of the nodes that left with the same state. The *length bytes belong to
+ * the averager and are valid until the next task.
  */
 P2P_API const void *p2p_averager_note(const p2p_averager *self, size_t rank, size_t *length);
 
 /** The progress of an averager. */
 typedef struct {
-    size_t size;    /* sizeof(p2p_averager_progress) of the library */
-    uint64_t steps; /* that the state includes */
-    int hops;       /* of a step without its vote: 1 or 2 */
-    int is_busy;    /* a task is not done */
+    size_t size;    /* the library's sizeof(p2p_averager_progress) */
+    uint64_t steps; /* number of steps applied to the state */
+    int hops;       /* network hops that the gradients take in a step: 1 or 2 */
+    int is_busy;    /* a task is in progress */
     int is_settled; /* P2P_TASK_SETTLE would send nothing */
-    int is_last;    /* all nodes of the last step have done it as P2P_TASK_LAST_STEP */
+    int is_last;    /* every participant of the latest step used P2P_TASK_LAST_STEP */
 } p2p_averager_progress;
 
-/** Returns the progress, which belongs to self, and is valid until the next call. It has zeros if self is NULL. */
+/**
+ * Return the progress of an averager. The result belongs to the averager and is valid until the next call. If self is
+ * NULL, all members but `size` are 0.
+ */
 P2P_API const p2p_averager_progress *p2p_averager_look(p2p_averager *self);
 
 #ifdef __cplusplus

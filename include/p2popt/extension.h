@@ -1,4 +1,4 @@
-/* The header for the authors of methods, compressors, aggregators and plug-ins. */
+/* Umbrella header for writing custom methods, compressors, aggregators and plug-ins. */
 #ifndef P2POPT_EXTENSION_H
 #define P2POPT_EXTENSION_H
 

@@ -1,6 +1,7 @@
 /*
- * A start without files. Each rank makes a key pair in memory and listens on a free port. One all-gather gives every
- * rank the endpoints and public keys of all ranks. See p2popt-launch(7).
+ * Starting a swarm under a launcher such as srun or mpirun, without configuration or key files. Each rank generates a
+ * key pair in memory and listens on a free port, and an all-gather distributes the endpoints and public keys. See
+ * p2popt-launch(7).
  */
 #ifndef P2POPT_LAUNCH_H
 #define P2POPT_LAUNCH_H
@@ -11,47 +12,56 @@
 extern "C" {
 #endif
 
-/** Called at rank 0 before the exchange. All ranks then take the keys that are set at rank 0. */
+/**
+ * Callback that lets rank 0 choose the settings. It runs before the exchange, and all ranks adopt what rank 0 set.
+ */
 typedef p2p_status p2p_prepare_fn(void *user, p2p_swarm *swarm, size_t nodes);
 
-/** The inputs and results of a start. Set all bytes to 0, then fill the inputs that you need. */
+/** The inputs and outputs of p2p_swarm_launched and p2p_swarm_gather. Zero it, then set `size` and any inputs. */
 typedef struct {
     size_t size;             /* sizeof(p2p_launch) */
-    const char *interface;   /* network interface to listen on, such as "ib0". NULL: see p2popt-launch(7) */
-    const char *coordinator; /* a host that all ranks reach. The route to it selects the interface. NULL: none */
+    const char *interface;   /* network interface to listen on, such as "ib0"; NULL: see p2popt-launch(7) */
+    const char *coordinator; /* optional host that all ranks can reach, whose route selects the interface */
     p2p_prepare_fn *prepare; /* NULL: each rank keeps its own settings */
-    p2p_log_fn *on_log;      /* notices of long waits */
-    void *user;              /* for all callbacks */
+    p2p_log_fn *on_log;      /* receives notices about long waits; may be NULL */
+    void *user;              /* passed to every callback */
 
-    /* results, for the members of p2p_node_config with these names */
+    /* The remaining members are outputs. Pass them to the members of p2p_node_config with the same names. */
     size_t rank;
-    p2p_identity identity; /* overwrite it with p2p_identity_clear */
-    int listen_fd;         /* belongs to the caller, until a node takes it */
+    p2p_identity identity; /* erase it with p2p_identity_clear after creating the node */
+    int listen_fd;         /* owned by the caller until it is passed to a node */
 } p2p_launch;
 
 /**
- * Append one node for each rank of the launcher. All ranks must call this function within connect-timeout.
+ * Add one node to a configuration for each process that the launcher started. All ranks must call this function
+ * within `connect-timeout`.
  *
- * The launcher is PMIx, as under srun and mpirun, or the meeting address P2POPT_MEET. Only Python can use the store of
- * torchrun. The nodes connect directly, also if the environment names a proxy.
+ * The ranks find each other through PMIx, which srun and mpirun provide, or at the rendezvous address in the
+ * environment variable P2POPT_MEET. The torchrun store is available only from Python. The nodes connect directly,
+ * ignoring any proxy in the environment.
  *
- * @param swarm a description without nodes. After a failure it may have some.
- * @return as p2p_swarm_gather; P2P_EINVAL: there is no launcher; P2P_ENOTSUP: it is torchrun, or libpmix is missing;
- *         P2P_ETIMEDOUT.
+ * @param swarm a configuration without nodes. After an error, it may contain some of them.
+ * @return as for p2p_swarm_gather; P2P_EINVAL if no launcher is found; P2P_ENOTSUP under torchrun or if libpmix is
+ *     missing; P2P_ETIMEDOUT if some ranks do not arrive in time.
  */
 P2P_API p2p_status p2p_swarm_launched(p2p_swarm *swarm, p2p_launch *launch);
 
-/** As MPI_Allgather: write the `length` bytes of each rank to `all`, in the order of the ranks. */
+/**
+ * Callback that performs an all-gather, like MPI_Allgather. Every rank contributes the `length` bytes at `own`, and
+ * `all` receives the nodes * length bytes of all ranks, in rank order.
+ */
 typedef p2p_status p2p_gather_fn(void *user, const void *own, size_t length, void *all);
 
 /**
- * As p2p_swarm_launched, with an all-gather of the program. It is called once, and twice with launch->prepare.
+ * Add one node to a configuration for each rank, using the application's all-gather. In other respects this works
+ * like p2p_swarm_launched. `gather` is called once, or twice if launch->prepare is set.
  *
- * No secret passes through it. A party that can change its bytes can become a member, unless all ranks have the
- * variable P2POPT_SECRET.
+ * No secrets pass through the all-gather. However, anyone who can modify its data can become a member, unless the
+ * environment variable P2POPT_SECRET is set at all ranks.
  *
- * @return P2P_OK; P2P_EINVAL: invalid rank or interface, or the swarm has nodes; P2P_EIO: no socket; P2P_EPROTO: the
- *         bytes of a rank are invalid; P2P_EREFUSED: a rank has another secret; errors of the callbacks; P2P_ENOMEM.
+ * @return P2P_OK; P2P_EINVAL if the rank or interface is invalid, or `swarm` already has nodes; P2P_EIO if no socket
+ *     can be opened; P2P_EPROTO if a rank sent invalid data; P2P_EREFUSED if a rank has a different secret;
+ *     P2P_ENOMEM; or the error of a callback.
  */
 P2P_API p2p_status p2p_swarm_gather(p2p_swarm *swarm, size_t rank, size_t nodes, p2p_gather_fn *gather,
                                     p2p_launch *launch);

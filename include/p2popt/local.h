@@ -1,11 +1,13 @@
 /*
- * Problems with local variables. Each node i has its own vector x_i, its own cost f_i and its own set X_i:
+ * Coupled problems with per-node variables. Each node i has its own vector x_i, cost f_i and feasible set X_i:
  *
  *     minimise    sum_i f_i(x_i) with x_i in X_i
- *     subject to  x_i[entry] = x_j[source]                  for each copy that node i holds of its neighbour j
- *                 sum_i x_i[k] <= sum_i share_i[k]          for each budget k, or with =
+ *     subject to  x_i[entry] = x_j[source]          for each copy
+ *                 sum_i x_i[k] <= sum_i share_i[k]  for each budget k
  *
- * The costs and the sets must be convex. The method admm solves these problems. p2popt-local(7) has a whole program.
+ * A copy is a consensus constraint between neighbours i and j. A budget is a shared resource, whose constraint may
+ * also be an equality. The costs and sets must be convex. The method admm (Bastianello et al., arXiv:1901.09252)
+ * solves these problems; see p2popt-local(7) for a complete program.
  */
 #ifndef P2POPT_LOCAL_H
 #define P2POPT_LOCAL_H
@@ -16,60 +18,69 @@
 extern "C" {
 #endif
 
-/** x[entry] of this node must equal x[source] of a neighbour. Both are shared entries. Only the holder declares it. This struct never changes. */
+/**
+ * A consensus constraint between two neighbours. This node's x[entry] must equal x[source] at the neighbour with rank
+ * `node`. Both must be shared entries, and only the node that holds the copy declares it. This struct never changes.
+ */
 typedef struct {
     size_t entry, node, source;
 } p2p_copy;
 
 /**
- * The part of one node. Set all bytes to 0, then fill the members that you need.
+ * One node's part of a coupled problem. Zero the struct, then set the members that you need.
  *
- * x begins with `budgets` entries, the use of each budget. Then follow `shared` entries, which all neighbours see. The
- * other entries are private. `budgets`, `equalities` and `width` must be equal at all nodes.
+ * The first `budgets` entries of x are the node's use of each budget. They are followed by `shared` entries that all
+ * neighbours can see, and the remaining entries are private. `budgets`, `equalities` and `width` must be the same at
+ * all nodes.
  */
 typedef struct {
     size_t size;            /* sizeof(p2p_local_vt) */
-    size_t dim;             /* entries of x */
+    size_t dim;             /* number of entries in x */
     size_t budgets;         /* number of budgets */
-    size_t equalities;      /* the first budgets of this number hold with = */
-    const double *share;    /* `budgets` numbers: the contribution of this node to each budget. NULL: zeros */
+    size_t equalities;      /* how many budgets, counting from the first, are equality constraints */
+    const double *share;    /* this node's contribution to each of the `budgets`; NULL: zeros */
     size_t shared;          /* number of shared entries, including the copies */
-    size_t width;           /* the largest `shared` of all nodes, or more. 0: `shared` */
+    size_t width;           /* at least the largest `shared` of any node; 0: this node's `shared` */
     const p2p_copy *copies; /* at most one for each pair of entry and node */
     size_t copy_count;
     /**
-     * x = argmin of f_i(x) + sum_k w[k] (x[k] - t[k])^2 / 2 on X_i. The arrays have dim entries. x has the last result,
-     * at first zeros. w[k] >= 0, and it is 0 for private entries. An error ends this node.
+     * Store in x the minimiser of f_i(x) + sum_k w[k] (x[k] - t[k])^2 / 2 over X_i. All arrays have `dim` entries. On
+     * entry, x holds the previous result, or zeros at first. The weights are non-negative, and 0 for private entries.
+     * Returning an error makes this node fail.
      *
-     * The search for the first penalty and the check of the budgets also call it, with extreme w and t. These results are
-     * no iterates, and their errors are ignored.
+     * The initial penalty search and the feasibility test for the budgets also call this function, with extreme w and
+     * t. Those results are not iterates, and errors from those calls are ignored.
      */
     p2p_status (*solve)(void *user, const double *w, const double *t, double *x);
-    /** Instead of `solve`: g = gradient of f_i at x. The library does 30 projected gradient steps in each round. */
-    p2p_status (*grad)(void *user, const double *x, double *g);
-    double smoothness;     /* with grad: Lipschitz constant of the gradient, above 0 */
-    const double *lo, *hi; /* with grad: dim bounds of X_i, which may be infinite. NULL: none */
     /**
-     * The doubles of `warm_start` in a report of this node from an earlier run; NULL: none. Costs, sets and shares may
-     * have changed since then. The sizes, the units and the graph must be the same.
+     * An alternative to `solve` that stores the gradient of f_i at x in g. The library then solves the subproblem
+     * approximately, with 30 projected gradient steps per round.
+     */
+    p2p_status (*grad)(void *user, const double *x, double *g);
+    double smoothness;     /* with `grad`: the Lipschitz constant of the gradient, which must be positive */
+    const double *lo, *hi; /* with `grad`: `dim` lower and upper bounds, possibly infinite; NULL: unbounded */
+    /**
+     * The `warm_start_count` doubles that this node reported as `warm_start` in an earlier run, or NULL. The costs,
+     * sets and shares may have changed since, but the dimensions, units and graph must be the same.
      */
     const double *warm_start;
     size_t warm_start_count;
 } p2p_local_vt;
 
 /**
- * Make the problem of one node, for p2p_node_config or p2p_swarm_run. The table and its arrays are copied.
+ * Create one node's part of a coupled problem. Pass the result to p2p_node_new or p2p_swarm_run.
  *
- * Unless the swarm has other values, the node uses the method admm and the tolerance 1e-6. The tolerance applies to the
- * relative residuals, which bound no error. Events, reports, p2p_node_read and p2p_node_solution give the own x: dim
- * doubles. Reports also have the prices of the budgets.
- * A budget that cannot be met ends all nodes with P2P_EDIVERGED.
+ * By default, the node uses the method admm with a tolerance of 1e-6 on the relative residuals, which do not bound
+ * the error. Events, reports, p2p_node_read and p2p_node_solution return the node's local x as `dim` doubles, and
+ * reports also contain the prices (Lagrange multipliers) of the budgets. An infeasible budget makes all nodes fail
+ * with P2P_EDIVERGED.
  *
- * The problem has no oracles. Its p2p_problem_dim is the length of the messages, budgets + width.
+ * The problem cannot be evaluated through oracle.h, and p2p_problem_dim returns its message length, budgets + width.
  *
- * @param out  set to the new problem, owned by the caller; NULL on error.
- * @param user passed to the functions of the table.
- * @return P2P_OK; P2P_EINVAL: the message names the member; P2P_ENOMEM.
+ * @param out receives the problem, which the caller frees with p2p_problem_destroy, or NULL on error.
+ * @param table copied, together with its arrays.
+ * @param user passed to the callbacks.
+ * @return P2P_OK; P2P_EINVAL if a member is invalid; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_problem_local(p2p_problem **out, const p2p_local_vt *table, void *user);
 

@@ -1,6 +1,7 @@
 /*
- * Start a swarm with tickets. One site invites, and each other site joins with its ticket. Every site has its own key
- * pair, and no secret key leaves it. See p2popt-invite(1), and doc/SECURITY.md for the guarantees.
+ * Forming a swarm by invitation. In a meeting (rendezvous), one site invites the others, each of which joins as a
+ * guest with a secret line of text called a ticket. Every site has its own key pair, and secret keys are never
+ * transmitted. See p2popt-invite(1), and doc/SECURITY.md for the guarantees.
  */
 #ifndef P2POPT_MEETING_H
 #define P2POPT_MEETING_H
@@ -13,107 +14,119 @@ extern "C" {
 #endif
 
 /**
- * The part of one site in a meeting. Set all bytes to 0, then fill the members that you need. Pointers are borrowed.
+ * One site's options and callbacks for a meeting. Zero the struct, then set the members that you need. All pointers
+ * are borrowed.
  *
- * Callbacks run on the calling thread. `approve`, `agree` and `confirm` are questions. They return P2P_OK for yes, and
- * P2P_ETIMEDOUT if there is no answer yet. The meeting then goes on, and soon repeats the call with again = 1.
- * P2P_EREFUSED is a no, and any other status is a failure. The other sites miss a site whose callback takes more than
- * 8 seconds.
+ * Callbacks run on the calling thread and must return within 8 seconds, or the other sites will consider this one
+ * lost. `approve`, `agree` and `confirm` ask for a decision, and return P2P_OK for yes or P2P_EREFUSED for no. If the
+ * answer is not known yet, they return P2P_ETIMEDOUT and are soon called again with `again` set to 1. Any other
+ * status is an error. Leaving one of them NULL means yes.
  */
 typedef struct {
     size_t size;                  /* sizeof(p2p_meeting) */
-    const p2p_identity *identity; /* the key pair of this site */
-    const char *name;             /* of this site. NULL: the name of the machine */
+    const p2p_identity *identity; /* this site's key pair */
+    const char *name;             /* this site's name; NULL: the host name */
     /**
-     * "HOST" or "HOST:PORT", at which the others reach this site, or "nat" if they cannot. The default port is the first
-     * free one from 5600. NULL: the site uses the relay, if there is one. Otherwise its address is guessed, with a notice.
+     * The address at which the others can reach this site, as "HOST" or "HOST:PORT", or "nat" if they cannot. The
+     * default port is the first free one from 5600 upwards. If this is NULL, the site uses the relay if there is one,
+     * and otherwise guesses its address and logs a notice.
      */
     const char *host;
-    const char *listen; /* endpoint to bind, such as "tcp://0.0.0.0:5600". NULL: that of `host` */
+    const char *listen; /* endpoint to bind, such as "tcp://0.0.0.0:5600"; NULL: derived from `host` */
     /**
-     * Does this site agree to the settings? It is asked again if they change. The offer has the final number of nodes,
-     * but no endpoints or keys. It is valid during the call. NULL: yes.
+     * Decide whether to accept the proposed settings. It is called again if they change. `offer` contains the final
+     * number of nodes but no endpoints or keys, and is valid only during the call.
      */
     p2p_status (*agree)(void *user, p2p_swarm *offer, size_t rank, int again);
     /**
-     * Does this site take part with these members? This is the last question. The log has just got the members and the
-     * swarm code. It is asked again if they change. The description is valid during the call. NULL: yes.
+     * Make the final decision whether to take part with these members. They have just been logged, together with the
+     * swarm code, a fingerprint that the operators can compare. It is called again if they change. `swarm` is valid
+     * only during the call.
      */
     p2p_status (*confirm)(void *user, p2p_swarm *swarm, size_t rank, int again);
     /**
-     * The file in which this site saves its part of the meeting, before others rely on it. After a crash or a failure, a
-     * call with the same file and identity continues the meeting, and asks the questions again. The file has secrets.
-     * Remove it after you have saved the description. The library removes it if the meeting is over for this site.
-     * NULL: nothing is saved, and each failure of the inviter ends the invitation.
+     * A file in which this site records its progress before other sites rely on it. After a crash or an error, a call
+     * with the same file and identity resumes the meeting and asks for the decisions again. The file contains
+     * secrets, so delete it once you have saved the configuration. The library deletes it if the meeting is over for
+     * this site. If this is NULL, nothing is saved, and any failure of the inviter ends the invitation.
      */
     const char *journal;
-    p2p_status (*on_wait)(void *user); /* called at least ten times a second. The meeting returns its failure */
-    p2p_log_fn *on_log;                /* gets the codes, and a line for each event */
-    void *user;
+    p2p_status (*on_wait)(void *user); /* called at least ten times a second; an error aborts the call */
+    p2p_log_fn *on_log;                /* receives the verification codes and one line per event */
+    void *user;                        /* passed to every callback */
 
-    /* only for p2p_swarm_join */
-    const char *data; /* the table of this site, as for p2p_data_read. The inviter adds options. NULL: it has none */
+    /* The next member is used only by p2p_swarm_join. */
+    const char *data; /* optional local data file as for p2p_data_read, to which the inviter adds options */
 
-    /* only for p2p_swarm_invite and p2p_swarm_invite_into */
-    const char *relay; /* "HOST:PORT" of a transit relay. NULL: none */
-    double lifetime;   /* seconds after which an unused ticket expires. 0: one day */
-    /** Gets the ticket for each rank, and a new one if the place is free again. It is a secret. Required. */
+    /* The next five members are used only by p2p_swarm_invite and p2p_swarm_invite_into. */
+    const char *relay; /* "HOST:PORT" of a transit relay, or NULL */
+    double lifetime;   /* seconds until an unused ticket expires; 0: one day */
+    /** Receives the secret ticket for each guest's rank, and a new one if that rank becomes free again. Required. */
     void (*on_ticket)(void *user, size_t rank, const char *ticket);
-    /** May this guest join? Its log has the same pair code, unless somebody else has used the ticket. NULL: yes. */
+    /**
+     * Decide whether a guest may join. The intended guest sees the same verification `code` in its log, unless
+     * somebody else has used the ticket.
+     */
     p2p_status (*approve)(void *user, const p2p_card *guest, const char *code, int again);
     /**
-     * May set keys of a copy of the settings, such as the method. The first call precedes the tickets, so the
-     * guests have no endpoints. It is called again when all are known, and if the meeting has set the topology
-     * to star. May be NULL.
+     * An optional callback that may change settings, such as the method, in a copy of the configuration. It is first
+     * called before the tickets are issued, when the guests have no endpoints yet. It is called again once all guests
+     * are known, and if the meeting falls back to a star topology.
      */
     p2p_status (*choose)(void *user, p2p_swarm *swarm);
 
-    /* result */
-    int listen_fd; /* the socket of the own endpoint, for p2p_node_config. The caller owns it. 0: the site has none */
+    /** Output: this site's listening socket, or 0 if it has none. The caller owns it and can pass it to a node. */
+    int listen_fd;
 } p2p_meeting;
 
 /**
- * Invite guests, and wait until all of them have been approved and have agreed.
+ * Invite guests to a new swarm, and wait until all of them have been approved and have agreed.
  *
- * A wrong ticket or a lost guest does not end the invitation. It lasts at most for the key connect-timeout. With a
- * journal, only P2P_EREFUSED and P2P_ETIMEDOUT end it. After another failure, the guests wait for the next call.
+ * The invitation lasts for up to `connect-timeout`, and survives invalid tickets and lost guests. With a journal,
+ * only P2P_EREFUSED and P2P_ETIMEDOUT end it, and after any other error the guests wait for you to call again.
  *
- * The sites test the edges of the topology. If one does not work, the topology becomes a star, unless it is given or the
- * run is a study. Otherwise the log names the remedy, and the meeting waits for it.
+ * The sites test every link of the topology. If one does not work, they fall back to a star, unless the topology was
+ * set explicitly or the run is a study (federated regression). In those cases, the log suggests a remedy and the
+ * meeting waits until the link works.
  *
- * With the key seats, the sites are the founders of a swarm with further seats, and this site gets the admitting key.
+ * With the `seats` setting, more members can join later, and this site holds the key that admits them.
  *
- * @param out      the description with all nodes. The caller destroys it.
- * @param settings its nodes are ignored. This site is node 0, and the guests get the next ranks.
- *                 With the key data, each site has its own table, and the key shard must be own.
- * @param guests   1 to 999.
- * @return P2P_OK; P2P_EINVAL, P2P_EPARSE: an argument or the description is invalid; P2P_ENOTSUP: a key names a file
- *         that cannot travel; P2P_EIO: the port or the relay fails; P2P_ETIMEDOUT; P2P_ENOMEM; the failure of a callback.
+ * @param out receives the configuration with all nodes, which the caller frees with p2p_swarm_destroy.
+ * @param settings the proposed configuration, whose nodes are ignored. This site becomes node 0, followed by the
+ *     guests. If `data` is set, each site uses its own file, and `shard` must be own.
+ * @param guests the number of guests, from 1 to 999.
+ * @return P2P_OK; P2P_EINVAL or P2P_EPARSE if an argument or setting is invalid; P2P_ENOTSUP if a setting refers to a
+ *     file that cannot be sent to the guests; P2P_EIO if the port or the relay fails; P2P_ETIMEDOUT; P2P_ENOMEM; or
+ *     the error of a callback.
  */
 P2P_API p2p_status p2p_swarm_invite(p2p_swarm **out, const p2p_swarm *settings, size_t guests, p2p_meeting *meeting);
 
 /**
- * Join with a ticket, and wait until the swarm is complete. p2p_swarm_rank_of then finds the rank of this site.
+ * Join a swarm with a ticket, and wait until the swarm is complete. Use p2p_swarm_rank_of afterwards to find this
+ * site's rank.
  *
- * The ticket stays valid for the same identity, until the inviter gives the place to another guest. A guest waits for
- * an inviter that no longer answers, at most for the key connect-timeout.
+ * The same identity can reuse the ticket until the inviter gives its place to another guest. If the inviter stops
+ * responding, the guest waits for up to `connect-timeout`.
  *
- * @param out the description. It names no file but meeting->data. The caller destroys it.
- * @return P2P_OK; P2P_EPARSE: the text is no ticket, or was altered; P2P_EINVAL; P2P_EREFUSED: the ticket is unknown, used
- *         or expired, or the inviter has refused; P2P_ETIMEDOUT: the inviter does not answer; P2P_EIO; P2P_EPROTO;
- *         P2P_ENOMEM; the failure of a callback.
+ * @param out receives the configuration, which the caller frees with p2p_swarm_destroy. It refers to no file other
+ *     than meeting->data.
+ * @return P2P_OK; P2P_EPARSE if the ticket is malformed or corrupted; P2P_EREFUSED if it is unknown, used or expired,
+ *     or the inviter declined; P2P_ETIMEDOUT if the inviter does not respond; P2P_EINVAL; P2P_EIO; P2P_EPROTO;
+ *     P2P_ENOMEM; or the error of a callback.
  */
 P2P_API p2p_status p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_meeting *meeting);
 
 /**
- * Invite one guest into the lowest empty seat of a swarm, which may run meanwhile. The guest calls p2p_swarm_join.
+ * Invite one guest into an existing swarm with dynamic membership. The swarm may be running. The guest calls
+ * p2p_swarm_join and takes the lowest vacant rank (seat).
  *
- * The description gets the signed card of the guest. Then pass it to p2p_node_admit, also after an error. The meeting has no
- * journal, and does not call `choose`, `agree` and `confirm`. It is at `relay`, at `host`, at the relay of this site, or
- * else at the port of its node plus 100.
+ * The guest's signed peer record is added to `swarm`, which you should then pass to p2p_node_admit, even after an
+ * error. This kind of meeting ignores `journal`, `choose`, `agree` and `confirm`. It takes place at the first
+ * available of `relay`, `host`, this site's relay, and its node's port plus 100.
  *
- * @param meeting its identity is that of node 0, which has the admitting key.
- * @return as p2p_swarm_invite; P2P_EREFUSED: the identity does not have the admitting key; P2P_ENOSPC: no seat is empty.
+ * @param meeting must contain the identity of node 0, which holds the admitting key.
+ * @return as for p2p_swarm_invite; P2P_EREFUSED if the identity does not hold the admitting key; P2P_ENOSPC if no
+ *     seat is vacant.
  */
 P2P_API p2p_status p2p_swarm_invite_into(p2p_swarm *swarm, p2p_meeting *meeting);
 

@@ -1,12 +1,15 @@
 /*
- * Interface of distributed methods, for the built-in ones and for those of a program.
+ * The interface for implementing optimisation methods, both built-in and custom.
  *
- * A method is a list of stages. In each stage a node computes, sends vectors and receives vectors. Vectors travel in
- * collectives. A collective is a group operation that is opened once and used in every round, like a persistent
- * collective of MPI. All nodes must use the same collectives in the same order. A node that has no vector to send
- * sends p2p_nothing. The engine chooses the messages and the connections.
+ * Each round of a method consists of stages, in which a node computes, sends vectors and receives vectors. Vectors
+ * are exchanged through collectives: group operations that are opened once and reused in every round, like the
+ * persistent collectives of MPI. All nodes must use the same collectives in the same order, and a node with nothing
+ * to send passes p2p_nothing. The engine, which is the part of the library that runs the method, evaluates the
+ * gradients and maps the collectives to messages and connections.
  *
- * A wrong call ends the run with P2P_EINVAL and a message. p2popt-custom-method(7) has an example.
+ * In the formulas, i is this node, w_ij are the entries of the mixing matrix W, C is the compressor, and h is a
+ * reference vector (see p2p_memory). Misusing the interface ends the run with P2P_EINVAL and an explanatory message.
+ * See p2popt-custom-method(7) for an example.
  */
 #ifndef P2POPT_METHOD_H
 #define P2POPT_METHOD_H
@@ -23,520 +26,631 @@
 extern "C" {
 #endif
 
+/** The value of a context's `draw` that requests the full gradient instead of a minibatch. */
 #define P2P_ALL_SAMPLES UINT32_MAX
+/** The maximum number of tags, which are scalars sent along with a gossip message. */
 #define P2P_TAGS_MAX 4
 
-/** The largest step_limit of a context. A lower one means that the checks have shortened the steps. */
+/** The largest value of a context's `step_limit`. A lower value means that convergence checks have reduced it. */
 #define P2P_STEP_LIMIT_MAX 4
 
-/** In the place of a compressor: the swarm names none, and the method compresses as its own options say. */
+/** The compressor name used when the swarm specifies none and the method's options determine the compression. */
 #define P2P_COMPRESSOR_AUTO "auto"
 
-/** A group operation of a method, from p2p_open. The node owns it. */
+/** An opaque handle for a collective operation. It is created by p2p_open and owned by the node. */
 typedef struct p2p_collective p2p_collective;
 
 /**
- * One dual vector d_ij for each edge of this node. At the other end of the edge it is d_ji = -d_ij. If an edge fails,
- * both ends hold their vectors for a while, and then set them to 0 (p2popt-gossip(7)).
+ * A set of dual vectors, one for each of the node's edges. The two ends of an edge hold opposite vectors, d_ji =
+ * -d_ij, so the sum over the swarm is zero. If the edge fails, both ends keep their vectors for a while and then
+ * reset them to zero; see p2popt-gossip(7).
  */
 typedef struct p2p_duals p2p_duals;
 
-/** The kinds of a schedule. A method that offers P2P_SCHEDULE_AUTO may replace it in start. Otherwise it is constant. */
+/**
+ * The kinds of step-size schedule. The formulas give the step size in round k for a base step size r, using the
+ * members of p2p_step_schedule and s = min(k / total, 1).
+ */
 enum {
-    P2P_SCHEDULE_CONST,
-    P2P_SCHEDULE_STEP,
-    P2P_SCHEDULE_COSINE,
-    P2P_SCHEDULE_INV,
-    P2P_SCHEDULE_SQRT,
-    P2P_SCHEDULE_POLY,
-    P2P_SCHEDULE_AUTO
+    P2P_SCHEDULE_CONST,  /* r */
+    P2P_SCHEDULE_STEP,   /* r factor^floor(k / every) */
+    P2P_SCHEDULE_COSINE, /* least + (r - least) (1 + cos(pi s)) / 2 */
+    P2P_SCHEDULE_INV,    /* r / (1 + slope k) */
+    P2P_SCHEDULE_SQRT,   /* r / sqrt(1 + slope k) */
+    P2P_SCHEDULE_POLY,   /* least + (r - least) (1 - s)^power */
+    P2P_SCHEDULE_AUTO    /* constant, unless the method replaces it in `start` */
 };
 
-/** Step sizes by round, see option schedule in p2popt-training(7). This struct never changes. */
+/**
+ * A step-size (learning-rate) schedule. See the `schedule` option in p2popt-training(7), and the P2P_SCHEDULE_*
+ * constants for the formulas. This struct never changes.
+ */
 typedef struct {
-    int64_t kind, warmup, every, total;
+    int64_t kind, warmup, every, total; /* `kind` is a P2P_SCHEDULE_* constant; the others count rounds */
     double factor, least, slope, power;
 } p2p_step_schedule;
 
 /**
- * Options that the engine implements. The instance of each method begins with this struct, and the option table of a
- * method lists those that its users can set, with offsets in this struct. Zero: no such option.
+ * The method options that the engine implements. Every method's instance must begin with this struct. To let users
+ * set a member, list it with its offset in the method's option table. Members that are not listed stay zero.
  *
- * This struct never changes. A later option of the engine gets its offset from a new member of p2p_method.
+ * This struct never changes. Future engine options will be located through new members of p2p_method.
  */
 typedef struct {
-    double step; /* step size of round 0; p2p_auto_step replaces auto */
+    double step; /* base step size; p2p_auto_step resolves the value auto */
     p2p_step_schedule schedule;
-    double clip, clip_value; /* maximum norm and maximum entry of a gradient; 0: no limit */
-    p2p_text prox;           /* common regulariser; not for problems that have one */
+    double clip, clip_value; /* gradient clipping thresholds for the norm and for each entry; 0: no clipping */
+    p2p_text prox;           /* shared regulariser, allowed only if the problem has none */
 } p2p_method_options;
 
-/** Settings of the swarm, known before a method starts. 0: unknown. */
+/** The properties of the swarm and the problem that are available when a method starts. Unknown values are 0. */
 typedef struct {
-    size_t size;                     /* of this struct in the library */
-    const char *method, *aggregator; /* name of the method; spec (name:key=value,...) of the aggregator */
-    const char *compressor;          /* spec, or P2P_COMPRESSOR_AUTO */
+    size_t size;                     /* the library's size of this struct */
+    const char *method, *aggregator; /* the method's name, and the aggregator as name:key=value,... text */
+    const char *compressor;          /* in the same form, or P2P_COMPRESSOR_AUTO */
     uint64_t seed;
-    size_t rank, nodes, dim;
+    size_t rank, nodes, dim; /* this node's index, the number of nodes, and the dimension of x */
     p2p_dtype type;
-    double smoothness, convexity;         /* maximum L and minimum mu over the nodes */
-    double lambda_2, lambda_n, gap, beta; /* of W: second and last eigenvalue, 1 - lambda_2, 1 - lambda_n */
-    size_t batch, diameter;               /* samples per gradient, 0: all; diameter of the graph, or a bound on it */
-    unsigned topology;                    /* P2P_TOPOLOGY_* flags */
-    int shuffle;                          /* rule of the minibatches, as in p2p_batch */
-    size_t roots;                         /* 1 on a star, `nodes` on a complete graph; 0: the graph has no root */
-    double noise;        /* energy that the channel adds to a mix with the neighbours, over ||x||^2 */
-    double least_weight; /* minimum of |w_ij| over all edges, if W is constant */
-    int robust;          /* 1: the aggregator is not the mean */
-    size_t noisy_rounds; /* rounds of a minimisation with noisy gradients (p2popt-sgd(7)); 0 in all other runs */
-    int patient;         /* 1: the swarm has the key `straggler-timeout` */
+    double smoothness, convexity; /* the largest L_i and the smallest mu_i of all nodes */
+    /** The second-largest and smallest eigenvalues of W, the spectral gap 1 - lambda_2, and 1 - lambda_n. */
+    double lambda_2, lambda_n, gap, beta;
+    size_t batch, diameter; /* minibatch size (0: all samples), and the graph's diameter or a bound on it */
+    unsigned topology;      /* P2P_TOPOLOGY_* flags */
+    int shuffle;            /* minibatch sampling scheme, as in p2p_batch */
+    size_t roots;           /* nodes that act as parameter server: 1 on a star, all on a complete graph, else 0 */
+    double noise;           /* energy of the channel noise in one gossip step, relative to ||x||^2 */
+    double least_weight;    /* minimum of |w_ij| over all edges, if W is constant */
+    int robust;             /* 1: the aggregator is not the mean */
+    size_t noisy_rounds;    /* round budget of a stochastic minimisation (see p2popt-sgd(7)), otherwise 0 */
+    int patient;            /* 1: `straggler-timeout` is set */
 } p2p_setting;
 
 /**
- * Separability of a method: apart from its compressors, it computes each block of its vectors from the same block of the
- * other vectors. Also, `send` and receive_point of a stage commute: `send` neither changes that point nor uses g if
- * receive_point returns one.
+ * Whether a method updates blocks of its vectors independently. A method is separable if, apart from compression, it
+ * computes each block of a vector from the same block of its other vectors. In addition, a stage's `send` and
+ * `receive_point` must commute: if `receive_point` returns a point, `send` must neither modify that point nor use g.
  *
- * The engine may then run one instance for each part of the vectors, on several threads. Each instance starts with the
- * options that start has left for the whole vector. Its x, g, dim and problem have only the entries of its part.
+ * The engine may then split the vectors into chunks and run one instance per chunk, on several threads. Each instance
+ * starts with the options that `start` chose for the whole vector, but its x, g, dim and problem cover only its
+ * chunk.
  */
 typedef enum {
     P2P_INSEPARABLE,
     P2P_SEPARABLE_BY_LAYERS, /* the blocks are the layers of the problem */
-    P2P_SEPARABLE_BY_ENTRIES /* the blocks are single entries, so a part may end within a layer */
+    P2P_SEPARABLE_BY_ENTRIES /* the blocks are single entries, so a chunk may end within a layer */
 } p2p_separability;
 
-/** The node, as its method sees it. */
+/** The context that the engine passes to a method's callbacks. The engine owns it and its vectors. */
 typedef struct {
-    size_t size; /* of this struct in the library */
+    size_t size; /* the library's size of this struct */
     const p2p_setting *setting;
-    p2p_problem *problem; /* for its set, function values and Hessians */
+    p2p_problem *problem; /* provides the feasible set, objective values and Hessians */
     uint32_t round;       /* k: this round computes x_{k+1} from x_k */
-    uint32_t draw;      /* minibatch of g; default: round. The point functions may set another, or P2P_ALL_SAMPLES */
-    size_t pass;        /* number of finished passes through the stages in this round */
-    int root;           /* 1 at the root: node 0 of a star, every node of a complete graph */
-    double step;        /* step size in this round, from option step and its schedule */
-    double step_before; /* step size in the previous round */
-    double clip;        /* maximum norm of a gradient; 0: no limit */
-    double bits;        /* changed by send: nominal bits (as papers count them) to add to those of the messages */
-    p2p_vec x;          /* iterate; x_0 in start */
-    p2p_vec g;          /* gradient at the point of the stage; the method may use it as scratch within a stage */
-    void *engine;
     /**
-     * A point function may choose the samples of its gradient, instead of `draw`: sample_count indices of local samples
-     * of `problem`, valid until the gradient is computed. The engine sets sample_count to 0 before each point function.
+     * The number of the minibatch on which g is evaluated, by default `round`. Equal numbers select the same samples.
+     * A point callback (see p2p_stage) may set another number, or P2P_ALL_SAMPLES for the full gradient.
+     */
+    uint32_t draw;
+    size_t pass;        /* number of completed passes through the stages in this round */
+    int root;           /* 1 at a parameter server: node 0 of a star, or any node of a complete graph */
+    double step;        /* step size in this round, from the `step` option and its schedule */
+    double step_before; /* step size in the previous round */
+    double clip;        /* gradient clipping threshold for the norm; 0: no clipping */
+    double bits;        /* `send` may adjust the nominal (theoretical) bit count by this amount */
+    p2p_vec x;          /* the iterate, which holds the initial point during `start` */
+    p2p_vec g;          /* the requested gradient, which may be used as workspace within the stage */
+    void *engine;       /* private to the library */
+    /**
+     * Instead of setting `draw`, a point callback may list `sample_count` local sample indices here. The array must
+     * remain valid until the gradient has been evaluated. The engine resets `sample_count` to 0 before each point
+     * callback.
      */
     const size_t *samples;
     size_t sample_count;
-    int again;        /* set by `initial`: the engine clears it, and calls initial_point and `initial` once more */
-    p2p_vec personal; /* set by start: the personalised model of this node, which the method updates; no data: none */
-    p2p_separability separable; /* set by start; default: P2P_INSEPARABLE */
+    int again;                  /* `initial` sets this to have `initial_point` and `initial` called once more */
+    p2p_vec personal;           /* optional personalised model, which `start` sets and the method updates */
+    p2p_separability separable; /* set by `start`; the default is P2P_INSEPARABLE */
     /**
-     * P2P_METHOD_PATIENT: set before p2p_send to the gain that `receive` will pass to p2p_laplacian. With `straggler-timeout` it
-     * travels with the message, so that both ends of an edge use the same gain, whatever their rounds are.
+     * With P2P_METHOD_PATIENT, set this before p2p_send to the gain that `receive` will pass to p2p_laplacian. With
+     * `straggler-timeout`, it is sent along with the message, so that both ends of an edge use the same gain even if
+     * they are in different rounds.
      */
     double dual_gain;
     /**
-     * Set by start: the method tests trial points, and rejects bad ones. The engine then passes on a gradient that is not
-     * finite, and a long step of x is no sign of divergence. A point function may also set or clear it. This
-     * decides only about the gradient.
+     * Set this in `start` if the method evaluates trial points and rejects bad ones, as in a line search. The engine
+     * then passes non-finite gradients through, and does not treat a long step as divergence. A point callback may
+     * also set or clear it, which affects only the handling of the gradient.
      */
     int explores;
-    /** With P2P_RESTARTS: the round in which the method has last restarted, or 0. The curvature is about 1 since then. */
+    /**
+     * With P2P_RESTARTS, the round of the latest restart, or 0. From then on, the method works in preconditioned
+     * variables, in which the curvature is about 1.
+     */
     uint32_t restarted;
-    double step_limit; /* the longest step size that is safe since then */
-    double scheduled;  /* the value of the schedule in this round, for a step size of 1 */
+    double step_limit; /* the largest safe step size since that restart */
+    double scheduled;  /* the schedule's value in this round for a base step size of 1 */
 } p2p_context;
 
 /**
- * One stage of a round. Each function may be NULL.
+ * The callbacks for one stage of a round. Any of them may be NULL, and `self` is the method's instance.
  *
- * The engine provides all gradients, because a gradient may take long, and the program may compute it layer by layer.
- * The point functions send_point and receive_point return the point of the gradient, or p2p_nothing if none is
- * needed. The gradient is then in m->g, so the point must not be m->g. A method that needs two gradients has two
- * stages. Local steps are passes through the stages (p2p_repeat). A stage in which no node sends costs no communication.
+ * A method does not evaluate gradients itself, because they may be slow or be delivered layer by layer by the
+ * application. Instead, the point callbacks `send_point` and `receive_point` return the point at which a gradient is
+ * needed, or p2p_nothing. The engine stores that gradient in m->g, so the point must not be m->g itself. Use further
+ * stages for further gradients, and p2p_repeat for local steps. A stage in which no node sends costs no
+ * communication.
  *
  * This struct never changes.
  */
 typedef struct {
-    p2p_view (*send_point)(void *self, p2p_context *m); /* point of the gradient for send */
+    p2p_view (*send_point)(void *self, p2p_context *m); /* where `send` needs the gradient */
     p2p_status (*send)(void *self, p2p_context *m);
-    p2p_view (*receive_point)(void *self, p2p_context *m); /* for receive; computed while messages travel */
+    p2p_view (*receive_point)(void *self, p2p_context *m); /* the same for `receive`; overlaps with communication */
     p2p_status (*receive)(void *self, p2p_context *m);
 } p2p_stage;
 
+/** Flags for the `traits` member of p2p_method. */
 enum {
-    P2P_METHOD_EXACT = 1,     /* the fixed point is the optimum, so checks end a run by default */
-    P2P_METHOD_GAMES = 2,     /* also solves games (variational inequalities) */
-    P2P_METHOD_PROX = 4,      /* keeps x in the set of the problem */
-    P2P_METHOD_CONSENSUS = 8, /* averages x_0, without gradients */
-    P2P_METHOD_PUSH = 16,     /* needs only weights whose columns sum to 1, so directed graphs are allowed */
-    P2P_METHOD_RANGE = 32,    /* accepts compressors that need a range (P2P_ABSOLUTE); it is 1 without p2p_range */
-    P2P_METHOD_PAIRS = 64,    /* needs rounds in which a node receives from at most one other node */
-    P2P_METHOD_EXACT_IF_LOSSLESS = 512, /* the fixed point is the optimum if no compressor loses anything */
+    P2P_METHOD_EXACT = 1,     /* its fixed point is the optimum, so convergence checks end the run by default */
+    P2P_METHOD_GAMES = 2,     /* also solves variational inequalities */
+    P2P_METHOD_PROX = 4,      /* supports the problem's feasible set or regulariser */
+    P2P_METHOD_CONSENSUS = 8, /* averages the initial points and uses no gradients */
+    P2P_METHOD_PUSH = 16,     /* needs only column-stochastic weights, so it supports directed graphs */
+    P2P_METHOD_RANGE = 32,    /* accepts P2P_ABSOLUTE compressors, with a range of 1 unless p2p_range sets it */
+    P2P_METHOD_PAIRS = 64,    /* requires each node to receive from at most one other node per round */
+    P2P_METHOD_EXACT_IF_LOSSLESS = 512, /* its fixed point is the optimum if all compressors are lossless */
     /**
-     * Before round 0, a node may run more instances of the method on a surrogate problem, to find good factors for its
-     * first four automatic options of type P2P_OPT_STEP. The method must converge to the optimum, and must apply
-     * p2p_auto_factor to these options, as p2p_auto_step does. Built-in exact methods need no such flag.
+     * Enables automatic tuning. Before round 0, a node may run additional instances of the method on a surrogate
+     * problem, to find good multipliers for its first four automatic options of type P2P_OPT_STEP. The method must
+     * converge to the optimum and apply p2p_auto_factor to these options, as p2p_auto_step does. Built-in exact
+     * methods do not need this flag.
      */
     P2P_METHOD_SEARCH = 1024,
-    /** x is the result of one round and no model, so its movement shows no divergence. */
+    /** x holds the result of a single round rather than a model, so large changes do not indicate divergence. */
     P2P_METHOD_AVERAGES = 4096,
     /**
-     * The method solves only problems with local variables. Its iterate has the prices of the budgets, then the
-     * shared entries. `personal` is the own x. `conclude` gives the residual of this node as its bound, and the optimality
-     * checks combine these.
+     * The method solves only coupled problems; see p2popt-local(7). Its iterate holds the budget prices followed by
+     * the shared entries, and `personal` holds the node's local variables. `conclude` reports the node's residual in
+     * `bound`, and the convergence checks combine these residuals.
      */
     P2P_METHOD_LOCAL = 8192,
     /**
-     * The method accepts the swarm key `straggler-timeout`. Its round is one stage, in which it sends the same collectives as in
-     * all rounds. One of them is gossip with references. `send` sets m->dual_gain, and `receive` uses this gossip for one
-     * Laplacian with dual vectors. A node that is late leaves out rounds, so m->round may grow by more than 1.
+     * The method supports `straggler-timeout`. Its round must be a single stage that always uses the same
+     * collectives, one of which is gossip with reference vectors. `send` must set m->dual_gain, and `receive` must
+     * use that collective for one call of p2p_laplacian with dual vectors. A straggler skips rounds, so m->round may
+     * increase by more than 1.
      */
     P2P_METHOD_PATIENT = 16384,
     /**
-     * A robust aggregator protects the method: all vectors pass it, and no dual vector, tracker or error feedback
-     * accumulates the part of an attack that is left. The swarm key `max-byzantine` refuses other methods. With a game, the
-     * method must send its operators of round 0 to a root without compression.
+     * The method is Byzantine-robust when used with a robust aggregator, as `max-byzantine` requires. All vectors
+     * must pass through the aggregator, and no dual vector, gradient tracker or error feedback may accumulate what
+     * remains of an attack. For a variational inequality, the method must send its round-0 operator values to a root
+     * uncompressed.
      */
     P2P_METHOD_ROBUST = 32768,
-    /** The method sends sketches of its Hessian, which reveal more about the rows than gradients. */
+    /** The method sends Hessian sketches, which reveal more about the local data than gradients do. */
     P2P_METHOD_SKETCHES = 1 << 16,
-    /** The method gathers, broadcasts or has an all-reduce. Its default graph is then a star or a complete graph. */
+    /** The method uses a gather, broadcast or all-reduce, so its default topology is a star or a complete graph. */
     P2P_METHOD_ROOT = 1 << 17
 };
 
-/** The result of a method that tests its iterate itself. It must be equal at all nodes. */
+/** A method's own assessment of its iterate. Except with P2P_METHOD_LOCAL, it must be the same at all nodes. */
 typedef struct {
-    size_t size;                 /* of this struct in the library */
-    double bound;                /* upper bound on f(x) - f*; NaN: there is none */
+    size_t size;                 /* the library's size of this struct */
+    double bound;                /* upper bound on f(x) - f*, or NaN */
     double value;                /* f(x), if there is a bound */
-    size_t nodes;                /* whose data both numbers include */
-    p2p_view prices, warm_start; /* with P2P_METHOD_LOCAL: as in p2p_report. They belong to this node */
-    int defers_checks;           /* the first optimality check would come too early */
+    size_t nodes;                /* number of nodes whose data `bound` and `value` include */
+    p2p_view prices, warm_start; /* with P2P_METHOD_LOCAL: this node's values for its reports */
+    int defers_checks;           /* 1: postpone the first convergence check */
 } p2p_conclusion;
 
-/** Description of a method. Its other properties follow from the collectives that start opens. */
+/**
+ * The definition of a method, for p2p_method_register. The name, the help text, `start` and at least one stage are
+ * required. Properties not declared here are inferred from the collectives that `start` opens.
+ */
 typedef struct {
-    size_t size; /* sizeof(p2p_method) */
-    p2p_entry entry;
-    unsigned traits;
+    size_t size;     /* sizeof(p2p_method) */
+    p2p_entry entry; /* name, help text and options */
+    unsigned traits; /* P2P_METHOD_* flags */
     /**
-     * Bytes of self. It is zeroed and begins with the parsed parameter struct of entry.param_size bytes, which in turn
-     * begins with p2p_method_options.
+     * The size in bytes of the instance, which the engine allocates, zeroes and passes to the callbacks as `self`.
+     * Its first entry.param_size bytes receive the parsed options, and must begin with a p2p_method_options.
      */
     size_t instance_size;
     /** Open collectives, allocate vectors, choose automatic parameters, and reject settings that cannot work. */
     p2p_status (*start)(void *self, p2p_context *m);
     /**
-     * Called when the maxima of p2p_agree_max are known. Choose again all values that depend on them, also the step
-     * size (p2p_auto_step). NULL: no value depends on them.
+     * Called once the maxima requested with p2p_agree_max are known. Recompute everything that depends on them,
+     * including the step size from p2p_auto_step. It may be NULL if nothing does.
      */
     p2p_status (*agreed)(void *self, p2p_context *m);
     /**
-     * Set the state that depends on x_0. If initial_point returns a point, m->g is the gradient there, by default of
-     * minibatch 0. The engine calls `initial` once, after start and before the nodes agree on maxima. If a program must
-     * compute the gradient, the call comes at the beginning of the first round instead, and must not change an agreed
-     * number other than that of p2p_range. Both functions may be NULL.
+     * `initial` sets up any state that depends on the initial point. If `initial_point` returns a point, m->g holds
+     * the gradient there, by default on minibatch 0. The engine calls `initial` once, after `start` and before the
+     * nodes agree on maxima. If an application-driven loop has to supply the gradient, the call is deferred to the
+     * beginning of the first round, and must not change any agreed number except the one passed to p2p_range. Both
+     * callbacks may be NULL.
      */
     p2p_view (*initial_point)(void *self, p2p_context *m);
     void (*initial)(void *self, p2p_context *m);
     const p2p_stage *stages;
     size_t stage_count;
     /**
-     * Default compressor of a swarm with this method. "identity": it sends its vectors as they are. "auto": its own
-     * options say how it compresses. NULL: the general default.
+     * The method's default compressor: "identity" if it sends uncompressed vectors, "auto" if its options determine
+     * the compression, or NULL for the library's default.
      */
     const char *compressor;
-    /** Free the objects that start has created itself. It is also called if start has failed. NULL: there are none. */
+    /**
+     * Free anything that `start` allocated outside the engine. It is called even if `start` failed, and may be NULL.
+     */
     void (*end)(void *self);
     /**
-     * Between two rounds: describe the iterate. `out` comes without a bound. A bound for all nodes ends the run if it meets
-     * a tolerance that is a number. All other verdicts come from the optimality checks, which `defers_checks` can postpone.
-     * The method must not be separable, and must keep its bound out of its state. It may be NULL.
+     * An optional callback that assesses the iterate between rounds. On entry, out->bound is NaN. A bound that covers
+     * all nodes ends the run if it meets an explicit numeric tolerance. Otherwise the convergence checks decide, and
+     * `defers_checks` can postpone them. The method must not be separable, and must not include the bound in its
+     * saved state.
      */
     void (*conclude)(const void *self, p2p_conclusion *out);
 } p2p_method;
 
-/* ---- for start */
+/* ---- setting up a method in its start callback */
 
-/** Senders and receivers of a collective. */
+/** The communication pattern of a collective. The root, or parameter server, is node 0 of a star. */
 typedef enum {
     P2P_GOSSIP,     /* each node sends to its neighbours (MPI: neighbour all-gather) */
     P2P_GATHER,     /* all nodes send to the root; on a complete graph every node is a root */
     P2P_BROADCAST,  /* the root sends to all nodes */
-    P2P_ALL_REDUCE, /* all nodes send a vector and get the mean; with a root, or with P2P_SUMMED on a ring */
-    P2P_TREE        /* messages are merged up a spanning tree, and its root answers; see unstable/method_details.h */
+    P2P_ALL_REDUCE, /* all nodes receive the mean; requires a root, or P2P_SUMMED on a ring */
+    P2P_TREE        /* reduction up a spanning tree, whose root replies; see unstable/method_details.h */
 } p2p_route;
 
-/** State that a collective keeps between rounds to correct compression errors. */
+/** The state that a collective keeps between rounds to compensate for compression errors. */
 typedef enum {
-    P2P_FORGET,
-    P2P_ERROR,           /* error feedback: the compression error of a message is added to the next message */
-    P2P_REFERENCE,       /* both ends hold equal copies of h, 0 at first; C(x - h) is sent and updates both */
-    P2P_ERROR_IF_BIASED, /* P2P_ERROR for a biased compressor without state of its own, else P2P_FORGET */
+    P2P_FORGET, /* none: each vector is compressed independently */
+    P2P_ERROR,  /* error feedback: the compression error of a message is added to the next message */
     /**
-     * P2P_GATHER: the root stores one vector of the iterate's size for each node, and the method updates it through
-     * p2p_heard. p2p_receive combines the stored vectors of all nodes that have not failed, instead of the messages.
-     * They are saved and resynchronised like references.
+     * Innovation compression. The sender and its receivers hold identical copies of a reference vector h, initially
+     * zero. The sender transmits C(x - h), with which both sides update h.
+     */
+    P2P_REFERENCE,
+    P2P_ERROR_IF_BIASED, /* P2P_ERROR if the compressor is biased and stateless, otherwise P2P_FORGET */
+    /**
+     * For P2P_GATHER. The root stores one vector of the iterate's dimension per node, which the method updates
+     * through p2p_heard. p2p_receive then combines the stored vectors of all live nodes instead of the messages. They
+     * are checkpointed and resynchronised like reference vectors.
      */
     P2P_STORED
 } p2p_memory;
 
+/** Flags for the `flags` member of p2p_collective_config. */
 enum {
-    P2P_BY_RULE = 1,    /* combine vectors by the aggregator of the swarm; without this flag: by weights */
-    P2P_NUMBER = 2,     /* each vector is one positive double (dim 1, P2P_F64); needs compressor "identity" */
-    P2P_BY_LAYERS = 4,  /* each layer of the problem has a separate message */
-    P2P_SILENT = 8,     /* a node may send p2p_nothing in its turn; nominal bits include 1 bit to indicate this */
-    P2P_OPTIONAL = 16,  /* as P2P_SILENT, without the nominal bit; see p2p_send */
-    P2P_SUMMED = 32,    /* P2P_ALL_REDUCE: encoded messages are added on the way, in the stages of the compressor */
-    P2P_REPLACES = 64,  /* x itself is sent, and replaces the reference */
-    P2P_EACH = 128,     /* P2P_BROADCAST on a star: each node has its own message and reference */
-    P2P_SCALED = 256,   /* compressor of the swarm, divided by 1 + omega: an unbiased one becomes contractive */
-    P2P_REPLY = 512,    /* P2P_BROADCAST: the root compresses with the random numbers of node `nodes`, stream 64 */
-    P2P_SENDERS = 1024, /* P2P_GATHER: the mean of the references includes only the nodes that sent in this stage */
+    P2P_BY_RULE = 1,    /* combine vectors with the swarm's aggregator instead of a weighted mean */
+    P2P_NUMBER = 2,     /* each vector is one positive double (dim 1, P2P_F64); requires "identity" */
+    P2P_BY_LAYERS = 4,  /* send a separate message for each layer of the problem */
+    P2P_SILENT = 8,     /* a sender may skip its turn with p2p_nothing, which adds 1 nominal bit per message */
+    P2P_OPTIONAL = 16,  /* like P2P_SILENT, but without the extra nominal bit; see p2p_send */
+    P2P_SUMMED = 32,    /* P2P_ALL_REDUCE: intermediate nodes add up the messages in encoded form */
+    P2P_REPLACES = 64,  /* send x itself rather than the innovation, and replace the reference with it */
+    P2P_EACH = 128,     /* P2P_BROADCAST on a star: use a separate message and reference for each node */
+    P2P_SCALED = 256,   /* divide the swarm's compressor by 1 + omega, making an unbiased one contractive */
+    P2P_REPLY = 512,    /* P2P_BROADCAST: compress with independent random numbers (node `nodes`, stream 64) */
+    P2P_SENDERS = 1024, /* P2P_GATHER: average only the references of the nodes that sent in this stage */
     /**
-     * P2P_BROADCAST of the mean that the gather `of` had in the previous stage, with a compressor that keeps all
-     * nonzero entries. The root forwards the gathered messages instead if they are shorter. `others` never relay.
+     * For a P2P_BROADCAST of the mean that the gather `of` produced in the previous stage, with a compressor that
+     * keeps all nonzero entries. The root forwards the gathered messages instead if they are shorter. This does not
+     * apply to the compressors in `others`.
      */
     P2P_RELAY = 2048,
     /**
-     * P2P_ALL_REDUCE: the method depends only on the weighted sum of the messages, so it does not call p2p_sent. With
-     * P2P_SUMMED, the sent vector is borrowed until `receive`, which calls p2p_receive once.
+     * For P2P_ALL_REDUCE: the method uses only the weighted sum of the messages and never calls p2p_sent. With
+     * P2P_SUMMED, the vector passed to p2p_send is borrowed until `receive`, which must call p2p_receive once.
      */
     P2P_SUM_ONLY = 4096,
-    P2P_WIDENS = 8192, /* p2p_range: a node widens its range if its reference cannot follow, also without failures */
-    P2P_ONE_MODEL = 16384, /* P2P_ALL_REDUCE of a part of x: x is common, so a node that rejoins copies it */
+    P2P_WIDENS = 8192,     /* with p2p_range: always widen the range if the reference cannot keep up */
+    P2P_ONE_MODEL = 16384, /* P2P_ALL_REDUCE of part of x: all nodes share x, so a rejoining node copies it */
     /**
-     * P2P_GOSSIP with tags: the Laplacians of `receive` multiply w_ij by the smaller first tag of the two messages of the
-     * edge. Each node can thus choose its own gain, and the dual vectors of an edge still cancel.
+     * For P2P_GOSSIP with tags: in `receive`, p2p_laplacian multiplies w_ij by the smaller of the first tags sent by
+     * nodes i and j. Each node can thus choose its own gain, while the dual vectors of an edge still cancel.
      */
     P2P_WEIGHTED = 32768,
-    /** P2P_GOSSIP with a P2P_ABSOLUTE compressor: each message has the least range that holds its vector, in 32 bits. */
+    /**
+     * For P2P_GOSSIP with a P2P_ABSOLUTE compressor: each message carries the smallest range that fits, in 32 bits.
+     */
     P2P_OWN_RANGE = 65536,
     /**
-     * P2P_WEIGHTED with references, as the only collective of a method that measures its step size. The node may then
-     * change the variables between two rounds, so that the problem is well scaled (p2popt-methods(7)). It sets all other
-     * state of the method to 0, and sets m->restarted. Each message has 32 more bits.
+     * Enables preconditioning; see p2popt-methods(7). The collective must use P2P_WEIGHTED and reference vectors, and
+     * be the only collective of a method that adapts its step size. The node may then change variables between
+     * rounds, in which case it zeroes all the method's other state and sets m->restarted. This adds 32 bits to each
+     * message.
      */
     P2P_RESTARTS = 1 << 17
 };
 
 /**
- * Basis for compression. C(R^-1 x) is sent, and receivers multiply it by R. Each node has its own R and sends it
- * once. root is R, inverse is R^-1, both dim x dim. diagonal: only the diagonals are used.
+ * A change of basis applied before compression. The node sends C(R^-1 x), which receivers multiply by R. Each node
+ * has its own matrix R and transmits it once.
  *
  * This struct never changes.
  */
 typedef struct {
-    int diagonal;
-    const double *root, *inverse;
+    int diagonal;                 /* 1: use only the diagonals of the matrices */
+    const double *root, *inverse; /* R and R^-1, each with dim x dim entries */
 } p2p_basis;
 
-/** Rules that divide the transmit power among the layers. Norms are means over the senders. */
+/** Ways to allocate transmit power among the layers on a noisy channel. Norms are averaged over the senders. */
 enum {
-    P2P_POWER_COLUMN,  /* by norm; within a layer, among the columns of a factor by norm^exponent */
+    P2P_POWER_COLUMN,  /* by norm, and among the columns of a low-rank factor by norm^exponent */
     P2P_POWER_NORM,    /* by norm */
     P2P_POWER_OPTIMAL, /* by norm times the square root of the size, which minimises the total noise */
-    P2P_POWER_UNIFORM
+    P2P_POWER_UNIFORM  /* equally */
 };
 
-/** Use of the transmit power, if the swarm has a channel with noise. This struct never changes. */
+/** The allocation of transmit power when the swarm uses a noisy channel. This struct never changes. */
 typedef struct {
-    int64_t split; /* P2P_POWER_* */
-    double exponent;
+    int64_t split;   /* P2P_POWER_* */
+    double exponent; /* for P2P_POWER_COLUMN */
 } p2p_power;
 
 struct p2p_tree_functions;
 
-/** The settings of a collective, for p2p_open. */
+/** The arguments of p2p_open. Zero the struct, then set the members that you need. */
 typedef struct {
-    size_t size;      /* sizeof(p2p_collective_config); 0: it ends with `power` */
-    const char *name; /* name of its state in checkpoints */
+    size_t size;      /* sizeof(p2p_collective_config); if 0, the members after `power` are ignored */
+    const char *name; /* identifies the collective's state in checkpoints */
     p2p_route route;
-    const char *compressor;    /* spec; NULL or "": compressor of the swarm; "identity": no compression */
-    const char *const *others; /* more specs, selected by p2p_use_other; the list ends with NULL. NULL: none */
+    const char *compressor;    /* such as "topk:k=1%" or "identity"; NULL or "": the swarm's compressor */
+    const char *const *others; /* optional NULL-terminated list of compressors for p2p_use_other */
     p2p_memory memory;
-    double rate, gain;      /* P2P_REFERENCE, with message q: receivers use h + gain q; after the stage h += rate q */
-    p2p_view start;         /* initial h, equal at all nodes; no data: 0 */
-    p2p_collective *of;     /* use and update the references of this collective */
-    const p2p_basis *basis; /* NULL: none */
-    size_t dim;             /* number of entries; 0: as the iterate */
-    unsigned flags;
-    unsigned stream; /* 1 + stream of random numbers; 0: the number of compressing collectives before this one */
-    const double *agreed_rate; /* borrowed; replaces `rate`, so that `agreed` can set it. NULL: none */
-    const p2p_power *power;    /* P2P_SUMMED; NULL: P2P_POWER_COLUMN with exponent 1 */
-    size_t tags;               /* P2P_GOSSIP: floats in each message beside the vector, at most P2P_TAGS_MAX */
-    /** P2P_TREE, which also needs compressor "identity" and no memory or flags. */
+    /** With P2P_REFERENCE and a decoded message q, receivers see h + gain q, and h += rate q after the stage. */
+    double rate, gain;
+    p2p_view start;            /* initial reference h, the same at all nodes; zero if `data` is NULL */
+    p2p_collective *of;        /* optional collective whose references this one uses and updates */
+    const p2p_basis *basis;    /* optional change of basis */
+    size_t dim;                /* number of entries; 0: the dimension of the iterate */
+    unsigned flags;            /* P2P_BY_RULE and the flags that follow it */
+    unsigned stream;           /* 1 + the index of the compressor's random stream; 0: numbered in order of opening */
+    const double *agreed_rate; /* optional borrowed replacement for `rate`, which `agreed` can set */
+    const p2p_power *power;    /* with P2P_SUMMED; NULL: P2P_POWER_COLUMN with exponent 1 */
+    size_t tags;               /* P2P_GOSSIP: number of extra floats per message, at most P2P_TAGS_MAX */
+    /** The callbacks for P2P_TREE, which also requires the compressor "identity", P2P_FORGET and no flags. */
     const struct p2p_tree_functions *tree;
 } p2p_collective_config;
 
 /**
- * Open a collective. The data that config points to are copied. P2P_ENOTSUP: not supported on this topology or with
- * this compressor. If the topology does not support the route, the call has no effect, and the method may try another.
- * P2P_EINVAL: the members of config contradict each other.
+ * Open a collective. The node owns the result, and copies the data in `config` unless they are marked as borrowed.
  *
- * A gather, broadcast or all-reduce makes x P2P_COMMON, except for P2P_SUMMED with a `dim` of its own and without
- * P2P_ONE_MODEL.
+ * Opening a gather, broadcast or all-reduce marks the iterate as P2P_COMMON. The exception is a P2P_SUMMED all-reduce
+ * that has its own `dim` and lacks P2P_ONE_MODEL.
+ *
+ * @return P2P_OK; P2P_EINVAL if the members of `config` are inconsistent; P2P_ENOMEM; P2P_ENOTSUP if the topology or
+ *     the compressor does not support the collective. If the topology does not support the route, the call has no
+ *     effect, so the method can try another.
  */
 P2P_API p2p_status p2p_open(p2p_context *m, p2p_collective **out, const p2p_collective_config *config);
 
-/** Lifetime of a vector. */
+/** How the engine preserves a method's vector or number. */
 typedef enum {
-    P2P_SCRATCH, /* valid within a round */
-    P2P_OWN,     /* state of this node, saved in checkpoints */
-    P2P_COMMON   /* equal at all nodes; a node that rejoins copies it from another node */
+    P2P_SCRATCH, /* workspace that is valid only within a round */
+    P2P_OWN,     /* local state, saved in checkpoints */
+    P2P_COMMON   /* state that is identical at all nodes, so a rejoining node copies it from another */
 } p2p_keeping;
 
-/** Allocate a zeroed vector of dim entries; 0: as many as the iterate. */
+/**
+ * Allocate a zeroed vector with the iterate's element type. The node owns the memory.
+ *
+ * @param name identifies the vector in checkpoints.
+ * @param dim the number of entries, or 0 for the dimension of the iterate.
+ */
 P2P_API p2p_status p2p_vector(p2p_context *m, const char *name, p2p_keeping keeping, size_t dim, p2p_vec *out);
-/** Register *out as a number of the state. It is kept like a vector, see p2p_keeping. */
+/**
+ * Register a scalar as part of the method's state. The engine keeps the pointer `out`, which should point into the
+ * instance, and saves and restores the value according to `keeping`.
+ */
 P2P_API p2p_status p2p_number(p2p_context *m, const char *name, p2p_keeping keeping, double *out);
-/** Allocate zeroed memory that is valid as long as the node exists. Returns NULL if there is no memory. */
+/** Allocate zeroed memory that the node frees. It is not saved in checkpoints. Returns NULL if memory runs out. */
 P2P_API void *p2p_alloc(p2p_context *m, size_t bytes);
-/** As p2p_alloc, for state like P2P_OWN. Checkpoints save its bytes under this name, so it must hold no pointers. */
+/**
+ * Allocate zeroed memory that is saved in checkpoints. This works like p2p_alloc, but the bytes are P2P_OWN state and
+ * are saved verbatim under `name`, so they must not contain pointers.
+ */
 P2P_API void *p2p_alloc_state(p2p_context *m, const char *name, size_t bytes);
-/** Create dual vectors, initially 0. name: name of the state in checkpoints. */
+/** Create zeroed dual vectors with the iterate's dimension. The node owns them and checkpoints them under `name`. */
 P2P_API p2p_status p2p_duals_new(p2p_context *m, const char *name, p2p_duals **out);
-/** As p2p_duals_new, with the size of the vectors of c instead of the size of the iterate. */
+/** Create dual vectors like p2p_duals_new, but with the dimension of the collective c. */
 P2P_API p2p_status p2p_duals_for(p2p_context *m, const p2p_collective *c, const char *name, p2p_duals **out);
 /**
- * Set the range of a P2P_ABSOLUTE compressor in round k to *first times decay^k, with the agreed value of *first. With
- * minibatches, after a failure, or with P2P_WIDENS, a node whose reference cannot follow uses a wider range.
+ * Set a geometrically shrinking range for a P2P_ABSOLUTE compressor. The range in round k is *first times decay^k.
+ * With minibatches, after a failure, or with P2P_WIDENS, a node widens its range if its reference cannot keep up.
+ *
+ * @param first borrowed, so that the nodes can agree on its value with p2p_agree_max.
+ * @return P2P_OK; P2P_EINVAL if c or `first` is NULL, or `decay` is not in (0, 1].
  */
 P2P_API p2p_status p2p_range(p2p_context *m, p2p_collective *c, const double *first, double decay);
-/** Before round 0, set *out to its maximum over all nodes. Then the engine calls `agreed` of the method. */
+/**
+ * Have the engine replace a number with its maximum over all nodes before round 0. The engine keeps the pointer
+ * `out`, and calls the method's `agreed` callback once the maximum has been stored there.
+ *
+ * @return P2P_OK; P2P_ENOSPC if the method has already registered seven numbers.
+ */
 P2P_API p2p_status p2p_agree_max(p2p_context *m, double *out);
 /**
- * If the option step is auto, set m->step to factor / L, or to factor if limit is 0. The user gets a warning if
- * m->step >= limit / L. If L is unknown, a P2P_PROBLEM_NETWORK gets min(factor, 0.3) and a warning, and a
- * P2P_PROBLEM_UPDATES gets 1. P2P_EINVAL: L of another problem is unknown.
+ * Resolve the `step` option and store the result in m->step. The value auto becomes factor / L, where L is the
+ * smoothness constant, or simply `factor` if `limit` is 0. If `limit` is positive and the user chose a step size of
+ * limit / L or more, a warning is logged.
+ *
+ * If L is needed but unknown, the step size is 1 for P2P_PROBLEM_UPDATES, and min(factor, 0.3) with a warning for
+ * P2P_PROBLEM_NETWORK.
+ *
+ * @return P2P_OK; P2P_EINVAL if L is needed but unknown for any other problem.
  */
 P2P_API p2p_status p2p_auto_step(p2p_context *m, double factor, double limit);
 /**
- * Set the number of passes through the stages in each round, such as local steps. m->pass counts them. The number of
- * passes in which no node sends may differ between nodes.
+ * Set the number of passes through the stages per round, for example to take local steps. m->pass counts the passes.
+ * Nodes may differ in the number of passes in which nothing is sent.
  */
 P2P_API void p2p_repeat(p2p_context *m, size_t times);
 /**
- * Get the constants of a compressor for vectors of dim entries (0: as the iterate). spec NULL: the compressor of the
- * swarm. *error is the measured error E||C(v) - v||^2 / ||v||^2 for normally distributed v; error may be NULL.
- * It is omega if the compressor is unbiased and too random for a short measurement.
+ * Get the constants of a compressor, and optionally measure its error.
+ *
+ * @param spec the compressor, such as "topk:k=1%", or NULL for that of the swarm.
+ * @param dim the vector length, or 0 for the dimension of the iterate.
+ * @param out receives the constants, which the node owns.
+ * @param error unless it is NULL, receives the measured E||C(v) - v||^2 / ||v||^2 for Gaussian v. If an unbiased
+ *     compressor varies too much for a short measurement, it receives omega instead.
  */
 P2P_API p2p_status p2p_constants(p2p_context *m, const char *spec, size_t dim, const p2p_compressor_constants **out,
                                  double *error);
 
 /**
- * Parse text of the form key=value,... into param, a struct of entry->param_size bytes, like the options of a method.
- * Other options get their defaults. Error messages begin with `family`. P2P_EPARSE: wrong syntax or unknown key.
- * P2P_EINVAL: a value is out of range, or has no effect, such as `every` without schedule=step.
+ * Parse a list of options in the same way as those of a method. Options that are not mentioned get their defaults.
+ *
+ * @param family a prefix for error messages.
+ * @param text comma-separated key=value pairs.
+ * @param param receives the values, in a struct of entry->param_size bytes.
+ * @return P2P_OK; P2P_EPARSE for a syntax error or an unknown option; P2P_EINVAL if a value is out of range or has no
+ *     effect, such as `every` without schedule=step.
  */
 P2P_API p2p_status p2p_options_parse(const char *family, const p2p_entry *entry, const char *text, void *param);
 
-/* ---- for send */
+/* ---- sending. A method sends its vectors from a stage's `send` callback. */
 
+/** An empty view, meaning that there is no vector to send or that no gradient is needed. */
 #define p2p_nothing ((p2p_view){ NULL, 0, P2P_F32 })
 
 /**
- * Send x, or p2p_nothing. With P2P_BROADCAST, only the x of the root is used. P2P_EDIVERGED: x has an entry that is
- * not finite.
+ * Compress and send a vector through a collective. x must have the collective's dimension and type, or be
+ * p2p_nothing. With P2P_BROADCAST, only the root's x is used.
  *
- * With P2P_OPTIONAL, a second call in a stage replaces the message of the first call. So a method can inspect the
- * decoded message with p2p_sent, and then withdraw it with p2p_nothing. This does not work with error feedback, nor with
- * compressors that keep state.
+ * With P2P_OPTIONAL, a second call in the same stage replaces the first message, so a method can inspect the decoded
+ * message with p2p_sent and then withdraw it by sending p2p_nothing. This does not work with error feedback or
+ * stateful compressors.
+ *
+ * @return P2P_OK; P2P_EDIVERGED if x has a non-finite entry; P2P_EINVAL if the call is invalid.
  */
 P2P_API p2p_status p2p_send(p2p_context *m, p2p_collective *c, p2p_view x);
-/** Send a change d of the references: C(d) instead of C(x - h). */
+/** Send an explicit update to the reference vector. This works like p2p_send, but sends C(d) instead of C(x - h). */
 P2P_API p2p_status p2p_send_change(p2p_context *m, p2p_collective *c, p2p_view d);
 /**
- * In this stage, use the compressor others[i - 1]; i = 0: the compressor of the collective. Call this before
- * p2p_send, with the same i at all nodes.
+ * Select an alternative compressor for the current stage. Index 0 is the collective's main compressor, and i > 0 is
+ * others[i - 1]. Call this before p2p_send, with the same i at all nodes.
  */
 P2P_API void p2p_use_other(p2p_context *m, p2p_collective *c, size_t i);
 /**
- * Let only `count` random nodes send in this stage. All nodes draw the same ones, from the random numbers of `round`.
- * Call this before the first send, in send_point or send. Returns 1 if this node sends.
+ * Restrict this stage's gather to `count` random senders (partial participation). The sample depends only on
+ * the seed and `round`, so all nodes draw the same one. Call this from `send_point` or `send`, before sending
+ * anything.
+ *
+ * @return 1 if this node is a sender, otherwise 0.
  */
 P2P_API int p2p_sample(p2p_context *m, size_t count, uint32_t round);
-/** As p2p_sample, with senders that the method chooses: node i if sends[i] is 1. The array is equal at all nodes. */
+/**
+ * Restrict this stage's gather to senders that the method chooses. Call it at the same point as p2p_sample.
+ *
+ * @param sends one flag per node, which is 1 for a sender. The array is copied, and must be the same at all nodes.
+ * @return 1 if this node is a sender, otherwise 0.
+ */
 P2P_API int p2p_select(p2p_context *m, const unsigned char *sends);
 
-/* ---- for receive. In send, the first three functions use the references without the messages of this stage */
+/* ---- receiving. These functions are meant for a stage's `receive` callback. If `send` calls p2p_receive,
+ * p2p_receive_into or p2p_laplacian, they operate on the reference vectors, without the current stage's messages.
+ */
 
 /**
- * z = the result of the collective:
+ * Store the result of a collective in z. With v_j the vector received from node j, the result is:
  *
- *     P2P_GOSSIP       sum_j w_ij v_j, including j = i
- *     P2P_GATHER       the mean, or the result of the aggregator, at the root
- *     P2P_ALL_REDUCE   the mean, or the result of the aggregator, at all nodes
- *     P2P_BROADCAST    the vector of the root, at all nodes; 0 if it has sent p2p_nothing
+ *     P2P_GOSSIP      sum_j w_ij v_j, including j = i
+ *     P2P_GATHER      the mean or aggregate, at the root only
+ *     P2P_ALL_REDUCE  the mean or aggregate, at all nodes
+ *     P2P_BROADCAST   the root's vector, or 0 if it sent p2p_nothing
  *
- * If the message of a neighbour is missing, the vector of this node is used in its place.
+ * If a neighbour's message is missing, this node's vector takes its place. z must have the collective's dimension and
+ * type, and is left unchanged at nodes that receive no result.
  *
- * @return P2P_OK; P2P_EIO: the root has failed. z is unchanged at nodes that get no result.
+ * @return P2P_OK; P2P_EIO if the root has failed.
  */
 P2P_API p2p_status p2p_receive(p2p_context *m, p2p_collective *c, p2p_vec z);
-/** z = a y + b r, with r the result of p2p_receive. z may be y, and y is not read if a = 0. Only for P2P_GOSSIP. */
+/**
+ * Compute z = a y + b r, where r is the result of p2p_receive. This is available only for P2P_GOSSIP. z may be the
+ * same vector as y, and y is not read if a is 0.
+ */
 P2P_API p2p_status p2p_receive_into(p2p_context *m, p2p_collective *c, double a, p2p_view y, double b, p2p_vec z);
 /**
- * s = sum_j w_ij (v_i - v_j), with i this node. If duals is not NULL, also d_ij += gain w_ij (v_i - v_j). s may have
- * no data.
+ * Apply the weighted graph Laplacian to the gossiped vectors. This computes s = sum_j w_ij (v_i - v_j), where i is
+ * this node, unless s.data is NULL. If `duals` is not NULL, it also updates d_ij += gain w_ij (v_i - v_j) on each
+ * edge.
  */
 P2P_API p2p_status p2p_laplacian(p2p_context *m, p2p_collective *c, double gain, p2p_duals *duals, p2p_vec s);
-/** q = the vector that this node has sent, as receivers decode it. */
+/** Store in q the message that this node sent, as its receivers decode it. */
 P2P_API p2p_status p2p_sent(p2p_context *m, p2p_collective *c, p2p_vec q);
 
-/** Vector of one neighbour or worker, as received in this stage. This struct never changes. */
+/** The vector received from one node in the current stage. This struct never changes. */
 typedef struct {
-    uint32_t node;
-    double weight;  /* w_ij */
-    p2p_view v;     /* no data: the node sent p2p_nothing */
-    p2p_vec stored; /* P2P_STORED: the stored vector of the node. Gossip with references: its reference */
+    uint32_t node;  /* the sender's rank j */
+    double weight;  /* the mixing weight w_ij */
+    p2p_view v;     /* the decoded vector, whose `data` is NULL if the node sent p2p_nothing */
+    p2p_vec stored; /* the sender's P2P_STORED vector or, in gossip, its reference vector */
 } p2p_heard;
 
 /**
- * Get received vector number i, in ascending order of node. The vector of this node is included, except in a gather at
- * a root that only serves the others. Returns 0 if there is no vector i. Only for P2P_GOSSIP and P2P_GATHER.
- * With references, v is the message, not the reference. v is valid until the next call with a collective. If another
- * collective has sent in this stage instead, only `stored` has data.
+ * Get the i-th vector received by a gossip or gather collective. Vectors are numbered from 0 in order of rank. They
+ * include this node's own, except in a gather at a root that acts purely as a server.
+ *
+ * With reference vectors, out->v is the decoded message rather than the reference. It is valid until the next call on
+ * any collective. If a different collective was used for sending in this stage, only out->stored contains data.
+ *
+ * @return 1, or 0 if there is no vector i.
  */
 P2P_API int p2p_hear_one(p2p_context *m, p2p_collective *c, size_t i, p2p_heard *out);
 
-/** Returns the compression error or the reference that this node stores for c. */
+/** Return this node's error-feedback residual or reference vector for a collective. The node owns the memory. */
 P2P_API p2p_view p2p_remembered(const p2p_context *m, const p2p_collective *c);
-/** Multiply the stored compression error by factor. Use this if the step size has changed since then. */
+/**
+ * Multiply the error-feedback residual by a factor. Use this when the step size has changed since the residual was
+ * stored. It has no effect on a collective without error feedback.
+ */
 P2P_API void p2p_rescale(p2p_context *m, p2p_collective *c, double factor);
 
-/** d_i = sum over edges of d_ij, each times a factor that falls from 1 while a noisy edge is silent. */
+/**
+ * Return the sum d_i of this node's dual vectors d_ij. In a noisy run, an edge's term is gradually scaled down while
+ * that edge is silent. The node owns the memory.
+ */
 P2P_API p2p_view p2p_duals_sum(const p2p_context *m, const p2p_duals *duals);
-/** d_ij = a d_ij + b e_ij on every edge, with e_ij from others. others may be NULL. */
+/** Compute d_ij = a d_ij + b e_ij on every edge. The e_ij come from `others`, or are zero if it is NULL. */
 P2P_API void p2p_duals_blend(p2p_context *m, p2p_duals *duals, double a, const p2p_duals *others, double b);
 /**
- * Guess the d_ij that a node lacks after a restart without checkpoint, so that d_i = a g. At all other nodes, do
- * nothing. Call this in each round with the value that d_i has at a fixed point. The restart then disturbs less.
+ * Estimate the dual vectors that a node lost by restarting without a checkpoint. The missing d_ij are chosen so that
+ * their sum d_i equals a times g. At all other nodes, the call has no effect. Call it in every round with the value
+ * that d_i would have at a fixed point, so that a restart disturbs the swarm less.
  */
 P2P_API void p2p_duals_guess(p2p_context *m, p2p_duals *duals, double a, p2p_view g);
 
-/* ---- for all functions of a stage */
+/* ---- utilities for any callback of a stage */
 
-/** x = prox_{step r}(x), with r the regulariser of the problem or of option prox. For a set: its nearest point. */
+/**
+ * Apply the proximal operator in place. This computes x = prox_{step r}(x), where r is the regulariser of the problem
+ * or of the `prox` option. For a feasible set, it is the projection onto the set.
+ */
 P2P_API p2p_status p2p_prox(p2p_context *m, double step, p2p_vec x);
 
 /**
- * Return 1 with probability p. word: index of the random number, among those of `node` in this round. If node is
- * P2P_NODE_SHARED, all nodes get the same result.
+ * Return 1 with probability p, and 0 otherwise. The underlying random number is determined by the seed, the round,
+ * `node` and `word`.
+ *
+ * @param node a rank, or P2P_NODE_SHARED for the same result at all nodes.
+ * @param word the index of the random number. Use different indices for independent draws within a round.
  */
 P2P_API int p2p_coin(const p2p_context *m, uint32_t node, unsigned word, double p);
-/** Show a warning to the user, once. */
+/** Log a printf-style warning for the user. Only an instance's first warning is shown. */
 P2P_API void p2p_warn(p2p_context *m, const char *format, ...) P2P_PRINTF(2, 3);
 
 /* ---- registration */
 
 /**
- * Register a method of the program, before any node is created. The table is copied. Its texts, options and
- * stages must stay valid.
+ * Register a custom method. Call this before creating any node. The struct is copied, but the strings, options and
+ * stages that it points to must remain valid.
  *
- * @return P2P_OK; P2P_EINVAL: a required member is missing, or the name is taken; P2P_ENOSPC: 32 are registered.
+ * @return P2P_OK; P2P_EINVAL if a required member is missing, a size is too small or the name is taken; P2P_ENOSPC if
+ *     32 custom methods are already registered.
  */
 P2P_API p2p_status p2p_method_register(const p2p_method *table);
 

@@ -1,6 +1,6 @@
 /*
- * Trained models: the solution of a problem in a form that predicts the labels of new rows, and its file model.json.
- * p2popt-model(5) describes the file. A model never changes, so threads may share it.
+ * Saving, loading and applying trained models. A model is the solution of a built-in problem in a form that can
+ * predict the labels of new rows. p2popt-model(5) describes its file, model.json.
  */
 #ifndef P2POPT_MODEL_H
 #define P2POPT_MODEL_H
@@ -12,105 +12,129 @@
 extern "C" {
 #endif
 
-/** A trained model. Threads may share it. */
+/** A trained model. It is immutable, so threads may share it. */
 typedef struct p2p_model p2p_model;
 
-/* ---- making, writing and reading */
+/* ---- creating, saving and loading */
 
-/** Whether a run has met its tolerance. */
+/** Whether the training run met its tolerance. P2P_TOLERANCE_NONE means that the model does not say. */
 typedef enum { P2P_TOLERANCE_NONE, P2P_TOLERANCE_REACHED, P2P_TOLERANCE_MISSED } p2p_tolerance_state;
 
 /**
- * Make the model of a problem at a point. It borrows nothing. The scaling of the data becomes part of its arrays.
+ * Create a model from a problem and a parameter vector. The model keeps no reference to either. Any feature scaling
+ * is folded into its weights, so it applies to unscaled data.
  *
- * @param problem of any node. If it predicts no labels, or is NULL, the model has the kind P2P_MODEL_NONE.
- * @param x       the entries of the point, such as the solution of a node.
- * @return P2P_OK; P2P_EINVAL: a pointer is NULL; P2P_ENOMEM.
+ * @param out receives the model, which the caller frees with p2p_model_destroy.
+ * @param problem the problem of any node. If it is NULL or predicts no labels, the model's kind is P2P_MODEL_NONE.
+ * @param x p2p_problem_dim doubles, such as a node's solution.
+ * @return P2P_OK; P2P_EINVAL if a required pointer is NULL; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x);
 /**
- * Write NAME.json, and NAME.npz if the model is a network or very large. Each file appears whole or not at all.
- * Several processes may write the same path. P2P_EIO, P2P_ENOMEM.
+ * Save a model as JSON. If `path` is NAME.json, the weights of a neural network or a very large model go into
+ * NAME.npz. Each file is replaced atomically, so several processes may write to the same path.
+ *
+ * @return P2P_OK; P2P_EIO; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_model_write(const p2p_model *self, const char *path);
 /**
- * Read the files of p2p_model_write. They need not be trusted: the arrays of the result are finite, and fit its schema.
+ * Load a model that p2p_model_write saved. The files need not be trusted, because the arrays are checked to be finite
+ * and consistent with the schema.
  *
- * @return P2P_OK; P2P_EIO; P2P_EPARSE; P2P_ENOTSUP: the kind is P2P_MODEL_NONE; P2P_ENOMEM.
+ * @param out receives the model, which the caller frees with p2p_model_destroy.
+ * @return P2P_OK; P2P_EIO; P2P_EPARSE if a file is malformed; P2P_ENOTSUP if the model's kind is P2P_MODEL_NONE;
+ *     P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_model_read(p2p_model **out, const char *path);
-/** Free the model, and set the pointer to NULL. *self may be NULL. */
+/** Free a model and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_model_destroy(p2p_model **self);
 
-/* ---- the content */
+/* ---- inspection */
 
-/** The function from the features a, in the units of the file, to the scores. */
+/** How a model computes its scores from an unscaled feature vector a. */
 typedef enum {
-    P2P_MODEL_NONE,   /* the problem predicts nothing. No arrays */
+    P2P_MODEL_NONE,   /* the problem makes no predictions, and there are no arrays */
     P2P_MODEL_LINEAR, /* W1 a + b1. Arrays: W1 (scores x features), b1 */
     P2P_MODEL_RELU,   /* W2 max(W1 a + b1, 0) + b2, and so on. Arrays: W1, b1, W2, b2, ... */
-    P2P_MODEL_TANH,   /* as P2P_MODEL_RELU, with tanh */
-    P2P_MODEL_RVFL    /* see p2popt-problems(7). Arrays: keys (features x hidden), low, high, kappa, W */
+    P2P_MODEL_TANH,   /* like P2P_MODEL_RELU, but with tanh as the activation function */
+    /**
+     * A random vector functional link network; see p2popt-problems(7). Arrays: keys (features x hidden), low, high,
+     * kappa, W.
+     */
+    P2P_MODEL_RVFL
 } p2p_model_kind;
 
-/** The content of a model, from p2p_model_describe. */
+/** The contents of a model, as returned by p2p_model_describe. */
 typedef struct {
-    size_t size; /* sizeof(p2p_model_info) of the library */
+    size_t size; /* the library's sizeof(p2p_model_info) */
     p2p_model_kind kind;
     /**
-     * The columns, without scaling and sites. Class c has the label schema->classes[c], and the name
-     * schema->label.levels[c] if the labels are text. A regression has no classes.
+     * The input columns, without scaling or per-site information. Class c has the label schema->classes[c] and, for
+     * text labels, the name schema->label.levels[c]. A regression model has no classes.
      */
     const p2p_schema *schema;
-    /** schema->features names, such as "age" and "smoker=yes". NULL if the arrays are in a .npz file. */
+    /** One name per feature, such as "age" or "smoker=yes", or NULL if the arrays are stored in a .npz file. */
     const char *const *feature_names;
-    const p2p_array *arrays; /* of doubles */
+    const p2p_array *arrays; /* the weights as doubles, in the order given under p2p_model_kind */
     size_t array_count;
     p2p_tolerance_state reached;
-    size_t failed_sites, unconfirmed_sites; /* numbers of sites that were absent in the training */
-    const char *const *warnings; /* about columns in which the sites differed, and sites that were left out */
+    size_t failed_sites, unconfirmed_sites; /* numbers of nodes that were absent, or possibly absent, in training */
+    const char *const *warnings;            /* about heterogeneous columns and excluded sites */
     size_t warning_count;
-    p2p_end end; /* of the training; P2P_END_NONE: unknown */
+    p2p_end end; /* why the training ended; P2P_END_NONE if unknown */
 } p2p_model_info;
 
-/** Get the content of a model. The result and everything that it points to belong to self. */
+/** Return the contents of a model. The result and everything that it points to belong to the model. */
 P2P_API const p2p_model_info *p2p_model_describe(const p2p_model *self);
 
 /* ---- predictions */
 
-/** The result of p2p_model_predict. Matrices are row-major, with a row for each row of the data. */
+/** The result of p2p_model_predict. Matrices are row-major, with one row per input row. */
 typedef struct {
-    size_t size; /* sizeof(p2p_prediction) of the library */
+    size_t size; /* the library's sizeof(p2p_prediction) */
     size_t rows;
-    /** 1 for a regression, whose score is the prediction. Else one for each class, or 1 for two classes. */
+    /** Scores per row: one per class, or just one for two classes or for regression, where it is the prediction. */
     size_t score_count;
-    const double *scores;
-    /** The class with the highest score, from 0. A single score >= 0 selects class 1. NULL: a regression. */
+    const double *scores; /* rows x score_count */
+    /**
+     * The zero-based index of each row's highest-scoring class, or NULL for regression. With a single score, the
+     * class is 1 if the score is non-negative.
+     */
     const size_t *classes;
-    /** A column for each class. NULL: a regression, or the scores are no logits, as for svm. */
+    /**
+     * Class probabilities, with one column per class. NULL for regression or if the scores are not logits, as for
+     * svm.
+     */
     const double *probabilities;
-    size_t labelled; /* rows with a label */
-    size_t foreign;  /* rows whose label is no class of the model. They count as wrong */
-    /** Measures over the rows with a label. NaN: the measure does not apply, or is undefined. */
+    size_t labelled; /* number of rows that have a label */
+    size_t foreign;  /* number of rows whose label is unknown to the model, which count as misclassified */
+    /**
+     * Accuracy, area under the ROC curve, root mean square error and R^2 over the labelled rows. A metric is NaN if
+     * it does not apply or is undefined.
+     */
     double accuracy, auc, rmse, r2;
 } p2p_prediction;
 
 /**
- * Read new rows from a file, as p2popt-predict(1) does. It uses the columns of the model, and the options of the
- * training that the file needs, such as na. The errors are those of p2p_data_read. P2P_EINVAL names a missing column.
+ * Read rows for prediction from a file, as p2popt-predict(1) does. The file is parsed with the model's columns and
+ * the relevant options from training, such as `na`.
+ *
+ * @param out receives the data set, which the caller frees with p2p_data_destroy.
+ * @return as for p2p_data_read; P2P_EINVAL if a column is missing.
  */
 P2P_API p2p_status p2p_model_read_rows(const p2p_model *self, const char *path, p2p_data **out);
 
 /**
- * Apply the model to rows.
+ * Predict the labels of a data set.
  *
- * @param rows from p2p_model_read_rows, or features that are not scaled from p2p_data_from_dense or _from_sparse.
- * @param out  owned by the caller; NULL on error.
- * @return P2P_OK; P2P_EINVAL: the rows have another number of features; P2P_ENOTSUP: the kind is
- *         P2P_MODEL_NONE; P2P_ENOMEM.
+ * @param rows the result of p2p_model_read_rows, or unscaled features from p2p_data_from_dense or
+ *     p2p_data_from_sparse.
+ * @param out receives the predictions, which the caller frees with p2p_prediction_destroy, or NULL on error.
+ * @return P2P_OK; P2P_EINVAL if the number of features differs from the model's; P2P_ENOTSUP if the model's kind is
+ *     P2P_MODEL_NONE; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_model_predict(const p2p_model *self, const p2p_data *rows, p2p_prediction **out);
-/** Free the prediction, and set the pointer to NULL. *self may be NULL. */
+/** Free a prediction and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_prediction_destroy(p2p_prediction **self);
 
 #ifdef __cplusplus

@@ -1,19 +1,19 @@
 /*
- * One node of a swarm, and whole swarms in one process. A program can run a node in three ways:
+ * Running one node of a swarm, or a whole swarm in one process. There are three ways to run a node:
  *
- *     p2p_node_run    runs the node to its end, on the calling thread
- *     p2p_node_step   does one piece of work and never waits, for event loops
- *     p2p_node_next   runs to the next gradient, for programs that compute the gradients in their own loop
+ *     p2p_node_run   runs to completion on the calling thread
+ *     p2p_node_step  does one unit of work without blocking
+ *     p2p_node_next  returns whenever the node needs a gradient
  *
- * Callbacks run only in these functions, in p2p_node_layer, in p2p_node_wait_mean, and on the background thread. A
- * callback must not call these functions for its node (P2P_EINVAL). It may throw an exception on a thread of the
- * program. The node then fails with P2P_EUSER. pthread_cancel takes effect between two pieces of work, and the node
- * stays usable.
+ * Callbacks run only inside these functions, p2p_node_layer and p2p_node_wait_mean, or on the background thread.
+ * These functions are not reentrant, and return P2P_EINVAL if a callback calls them for its own node. A callback that
+ * runs on an application thread may throw a C++ exception, which makes the node fail with P2P_EUSER. pthread_cancel
+ * takes effect between two units of work and leaves the node usable.
  *
- * Callbacks and other threads may call p2p_node_keep, _kept, _mean, _admit and _end. Another thread waits until
- * the current piece of work is done.
+ * Callbacks and other threads may call p2p_node_keep, p2p_node_kept, p2p_node_mean, p2p_node_admit and p2p_node_end.
+ * A call from another thread blocks until the current unit of work is complete.
  *
- * A function that returns a status returns P2P_EINVAL if a required pointer is NULL.
+ * Functions that return a status return P2P_EINVAL if a required pointer is NULL.
  */
 #ifndef P2POPT_NODE_H
 #define P2POPT_NODE_H
@@ -31,208 +31,259 @@
 extern "C" {
 #endif
 
-/** One node of a swarm. */
+/** An opaque handle for one node of a swarm. */
 typedef struct p2p_node p2p_node;
 
-/** The CURVE key pair of a node, as strings of Z85. This struct never changes. */
+/** A node's CURVE key pair, as NUL-terminated Z85 strings. This struct never changes. */
 typedef struct {
     char public_key[41];
     char secret_key[41];
 } p2p_identity;
 
 /**
- * Read a czmq certificate (the NAME_secret file, ZPL text).
+ * Read a key pair from a secret key file. The file is a CZMQ certificate in ZPL format, such as the
+ * node-0.cert_secret that p2popt-init(1) writes. Error messages never contain the secret key.
  *
- * @return P2P_OK; P2P_EIO; P2P_EPARSE with file:line; P2P_EREFUSED if the group or others may read or write the file.
- *         No message contains a secret.
+ * @return P2P_OK; P2P_EIO if the file cannot be read; P2P_EPARSE if it is malformed; P2P_EREFUSED if its group or
+ *     other users have read or write permission.
  */
 P2P_API p2p_status p2p_identity_read(p2p_identity *out, const char *path);
-/** A new random key pair. P2P_EIO without a source of randomness. */
+/** Generate a random key pair. Returns P2P_EIO if ZeroMQ cannot generate one. */
 P2P_API p2p_status p2p_identity_new(p2p_identity *out);
-/** Append a node with its public keys to a description, as p2p_swarm_add does; identity NULL: it has none. */
+/**
+ * Append a node and its public keys to a swarm configuration. Unlike p2p_swarm_add, this also records the public
+ * signing key that is derived from `identity`. If `identity` is NULL, the node has no keys.
+ */
 P2P_API p2p_status p2p_swarm_add_identity(p2p_swarm *swarm, const char *endpoint, const p2p_identity *identity);
-/** Overwrite the keys in memory. */
+/** Erase a key pair from memory. */
 P2P_API void p2p_identity_clear(p2p_identity *self);
 
 /** Why a run ended. */
 typedef enum {
-    P2P_END_NONE = 0,  /* still running */
-    P2P_END_ROUNDS,    /* the limit of the rounds */
-    P2P_END_TOLERANCE, /* a check has met the tolerance; the solution is the checked mean of the iterates */
-    P2P_END_STOPPED,   /* a node was asked to stop, and all stopped after the same round */
-    P2P_END_FAILED,    /* see the status and the message */
-    P2P_END_LEFT       /* this node has left, and the others continue */
+    P2P_END_NONE = 0, /* still running */
+    P2P_END_ROUNDS,   /* the round limit was reached */
+    /** A convergence check met the tolerance. The result is the point that was checked, normally the mean iterate. */
+    P2P_END_TOLERANCE,
+    P2P_END_STOPPED, /* a node was asked to stop, and all stopped after the same round */
+    P2P_END_FAILED,  /* an error occurred; see the status and the message */
+    P2P_END_LEFT     /* this node left, and the others continue */
 } p2p_end;
 
-/** A failure. The text is part of the struct, so later failures and other threads cannot change it. This struct never changes. */
+/**
+ * An error status and its message. The message is a copy, so later failures and other threads cannot overwrite it.
+ * This struct never changes.
+ */
 typedef struct {
     p2p_status status;
     char text[508];
 } p2p_error;
 
-/** Result of p2p_node_step. */
+/** The kinds of event that p2p_node_step reports. */
 typedef enum {
-    P2P_EVENT_MORE,    /* work was done: call again at once */
-    P2P_EVENT_WAIT,    /* no work until the file descriptor is readable or `wait` milliseconds have passed */
+    P2P_EVENT_MORE,    /* work was done; call again immediately */
+    P2P_EVENT_WAIT,    /* idle until p2p_node_fd is readable or `wait` milliseconds have passed */
     P2P_EVENT_ROUND,   /* a round is complete */
-    P2P_EVENT_END,     /* the run of this node has ended; further calls return the same event */
-    P2P_EVENT_GRADIENT /* own loop: compute the gradient at x. This event comes once for each gradient */
+    P2P_EVENT_END,     /* this node's run has ended; further calls return the same event */
+    P2P_EVENT_GRADIENT /* the application must compute the gradient at x; reported once per gradient */
 } p2p_event_kind;
 
-/** An event of a node. The program sets `size`; p2p_node_step sets the other members. */
+/** An event from p2p_node_step or p2p_node_next. The caller sets `size`, and the library fills in the rest. */
 typedef struct {
     size_t size; /* sizeof(p2p_event) */
     p2p_event_kind kind;
-    int wait;       /* with P2P_EVENT_WAIT: milliseconds */
-    uint32_t round; /* number of complete rounds */
+    int wait;       /* with P2P_EVENT_WAIT: the poll timeout in milliseconds */
+    uint32_t round; /* number of completed rounds */
     /**
-     * The iterate, valid until the next step. It has no data before the rounds begin, and while a background thread
-     * may change it. With P2P_EVENT_GRADIENT: the point. A layer is valid until it is reported.
+     * The current iterate, valid until the next step. Its `data` is NULL before the first round and whenever the
+     * background thread could modify it. With P2P_EVENT_GRADIENT, it is the point at which to evaluate the gradient,
+     * and each layer stays valid until you submit that layer's gradient.
      */
     p2p_view x;
     p2p_end end;     /* with P2P_EVENT_END: the reason */
-    p2p_error error; /* with P2P_END_FAILED: the failure */
-    /** With P2P_EVENT_GRADIENT: number of the minibatch. Equal numbers mean equal samples. UINT32_MAX: all samples. */
+    p2p_error error; /* with P2P_END_FAILED: the error */
+    /**
+     * With P2P_EVENT_GRADIENT: the number of the minibatch to use. Requests with the same number must use the same
+     * samples, because some methods evaluate one minibatch at several points. UINT32_MAX requests the full gradient.
+     */
     uint32_t draw;
 } p2p_event;
 
 /**
- * Memory of a program that computes the gradients itself. The node copies this struct and the layers. It borrows x and
- * g until it is destroyed. Methods that need Hessians or single samples refuse an own loop.
+ * The buffers of an application-driven loop, in which the caller computes the gradients. This style of interface is
+ * also known as reverse communication; see p2p_node_next. The node copies this struct and the layers, but borrows x
+ * and g until it is destroyed. Methods that need Hessians or individual samples are not supported.
  *
- * If the run has a tolerance, as by default, the node also asks for the gradients of its checks; see p2popt-verdict(7).
- * If the swarm sets `rounds` to a number and does not set `tolerance`, the tolerance is 0 and the loop gets every round.
+ * If the run has a tolerance, as it does by default, the node also requests gradients for its convergence checks; see
+ * p2popt-verdict(7). If the configuration sets `rounds` to a number and leaves `tolerance` unset, the tolerance is 0
+ * and all rounds are run.
  */
 typedef struct {
     size_t size; /* sizeof(p2p_own_loop) */
     /**
-     * p2p_node_new reads x_0 from x. Only p2p_node_next and p2p_node_step write x: the point with P2P_EVENT_GRADIENT,
-     * and the solution with the first P2P_EVENT_END, unless the run has failed, or the node has left after reporting
-     * only some layers. The program may change x at any time.
+     * The parameters, from which p2p_node_new reads the initial point. Only p2p_node_next and p2p_node_step write to
+     * x. They store the evaluation point with each P2P_EVENT_GRADIENT. With the first P2P_EVENT_END they store the
+     * result, unless the run failed or the node left with a partly submitted gradient. The application may modify x
+     * at any time.
      */
     p2p_vec x;
     /**
-     * The gradient, with the size and type of x. The program may use a layer of g from P2P_EVENT_GRADIENT until it
-     * reports that layer. At other times the node works in g, and overwrites it.
+     * The gradient, with the same dimension and type as x. The application may access a layer of g only from
+     * P2P_EVENT_GRADIENT until it submits that layer. At all other times, the node uses g as workspace.
      *
-     * No data: an optimiser of the program updates x in place, and the gradient is the point minus x.
+     * If g.data is NULL, the application's optimiser updates x in place, and the node uses the evaluation point minus
+     * the updated x as the gradient.
      */
     p2p_vec g;
-    const p2p_layer *layers;
-    size_t layer_count;           /* 0: x is one layer */
-    double smoothness, convexity; /* L_i and mu; 0: unknown, see p2popt-methods(7) */
-    int game;                     /* 1: g is a monotone operator, as with P2P_PROBLEM_GAME */
-    int common_kept;              /* 1: the kept data belong to x_0, so all nodes start with those of one node */
-    /** The set or regulariser, as in p2p_problem_vt. x_0 becomes the nearest point of the set. NULL: none. */
+    const p2p_layer *layers; /* `layer_count` consecutive blocks that cover x */
+    size_t layer_count;      /* 0: x is a single layer */
+    /** The gradient's Lipschitz constant L_i and the strong convexity mu, or 0 if unknown; see p2popt-methods(7). */
+    double smoothness, convexity;
+    int game; /* 1: g is the monotone operator of a variational inequality */
+    /** If 1, the data from p2p_node_keep are part of the initial state, so all nodes start with one node's copy. */
+    int common_kept;
+    /** The feasible set or regulariser as in p2p_problem_vt, or NULL. The initial point is projected onto the set. */
     const char *set;
-    /** Bounds for each entry of x, as in p2p_problem_vt. They are copied, and also apply to x_0. NULL: none. */
+    /**
+     * Bounds on each entry of x as in p2p_problem_vt, or NULL. They are copied, and also apply to the initial point.
+     */
     const double *lower, *upper;
-    /** Without g: the optimiser lets the node correct its gradients. The default method is then acold. NULL: it does not. */
+    /**
+     * For in-place updates: buffers through which the node corrects the optimiser's gradients, or NULL for no
+     * correction. Setting this member makes acold the default method.
+     */
     const p2p_optimiser *optimiser;
 } p2p_own_loop;
 
+/** The value of `until` in a p2p_absence for a node that has not returned. */
 #define P2P_STILL_ABSENT UINT32_MAX
 
 /**
- * A node that the reporting node could not reach on any path, or the reporting node itself if it has joined later.
- * With a robust aggregator on a sparse graph, only paths of up to two edges count for a neighbour.
+ * A period during which a node was unreachable. The node is either one to which the reporting node had no path, or
+ * the reporting node itself if it joined late. With a robust aggregator on a sparse graph, a neighbour counts as
+ * reachable only over paths of at most two edges.
  *
  * This struct never changes.
  */
 typedef struct {
     uint32_t rank;
     uint32_t from;      /* round in which the reporting node learnt of the first failure */
-    uint32_t until;     /* round of the last return, or P2P_STILL_ABSENT */
-    uint32_t reachable; /* nodes that the reporting node could reach after the failure, itself included */
+    uint32_t until;     /* round of the latest return, or P2P_STILL_ABSENT */
+    uint32_t reachable; /* number of nodes still reachable after the failure, including the reporting node */
 } p2p_absence;
 
-/** How long the rounds of a node have waited for its neighbours. Shares refer to the time since its first round. This struct never changes. */
+/**
+ * The time that a node has spent waiting for its neighbours, which helps to find stragglers. Both fractions are
+ * relative to the time since its first round. This struct never changes.
+ */
 typedef struct {
-    double share;       /* from 0 to 1; NaN: no time has passed */
-    double for_slowest; /* share in which only `slowest` was missing; 0: no neighbour was ever missing alone */
-    size_t slowest;     /* rank of the neighbour with the largest such share. It may have waited for others itself */
+    double share;       /* fraction spent waiting, from 0 to 1; NaN if no time has passed */
+    double for_slowest; /* fraction spent waiting for `slowest` alone; 0 if it never waited for just one */
+    size_t slowest;     /* rank of the neighbour with the largest such fraction, which may itself be waiting */
 } p2p_waiting;
 
 struct p2p_report_details;
 
-/** A report of a running node; pointers are valid during the call. */
+/** A progress report from a node. The report and everything it points to are valid only during the callback. */
 typedef struct {
-    size_t size; /* sizeof(p2p_report) of the library */
+    size_t size; /* the library's sizeof(p2p_report) */
     size_t rank;
-    uint32_t round;               /* rounds finished */
-    p2p_view x;                   /* the iterate */
-    uint64_t vectors_sent;        /* whole vectors that bits_sent stands for */
-    uint64_t bits_sent;           /* payload bits, counted once for all receivers */
-    uint64_t bytes_out, bytes_in; /* of all neighbours, with framing and encryption */
-    size_t neighbours, absent;
-    double residual;        /* figure of the last check to which the tolerance applies; NaN: there is none */
-    double seconds;         /* since round 0; virtual in sim */
-    p2p_end end;            /* not P2P_END_NONE in the last report */
-    const char *parameters; /* of the method, as in force: "cold:step=0.39,gossip=0.5,dual=0.5" */
-    double bits_nominal;    /* bits_sent as papers count them */
-    uint32_t resumed;       /* round of the checkpoint from which the node resumed; 0: none */
-    /* Seconds in gradients, in encoding, and in decoding with the update. NaN in p2p_swarm_run without on_health. */
+    uint32_t round;               /* number of completed rounds */
+    p2p_view x;                   /* the current iterate */
+    uint64_t vectors_sent;        /* number of full-length vectors that `bits_sent` encodes */
+    uint64_t bits_sent;           /* payload bits, counting a message once however many nodes receive it */
+    uint64_t bytes_out, bytes_in; /* totals over all neighbours, including framing and encryption */
+    size_t neighbours, absent;    /* number of neighbours, and how many of them are not live */
+    double residual;              /* optimality measure of the latest convergence check, or NaN */
+    double seconds;               /* time since round 0, which is virtual in a simulation */
+    p2p_end end;                  /* P2P_END_NONE except in the final report */
+    const char *parameters;       /* the method as it runs, such as "cold:step=0.39,gossip=0.5,dual=0.5" */
+    double bits_nominal;          /* `bits_sent` by the idealised formulas used in papers */
+    uint32_t resumed;             /* round of the checkpoint from which the node resumed, or 0 */
+    /*
+     * Seconds spent on gradients, on encoding, and on decoding and updating the iterate. Under p2p_swarm_run, they
+     * are NaN unless `on_health` is set.
+     */
     double compute, encode, decode;
-    /** f_i(x) with the common regulariser. The mean over the nodes in reach is their f. NaN: none, or no config.values. */
-    double value;
-    size_t checked;   /* nodes whose data `residual` or `objective` includes */
-    double objective; /* after a check that ends the run: f(x) with the common regulariser; else NaN */
     /**
-     * All nodes that have been absent since this node started, in ascending order of rank. With
-     * P2P_END_TOLERANCE, the list is that of the last check, so it names the nodes that `objective` leaves out.
+     * The local objective f_i(x) plus the shared regulariser, so that its mean over the reachable nodes is their
+     * global objective. It is NaN if the problem has no value or config.values is 0.
+     */
+    double value;
+    size_t checked;   /* number of nodes whose data `residual` or `objective` includes */
+    double objective; /* f(x) plus the regulariser if a convergence check ended the run, otherwise NaN */
+    /**
+     * All nodes that have been absent since this node started, sorted by rank. With P2P_END_TOLERANCE, the list comes
+     * from the final convergence check, so it names the nodes that `objective` excludes.
      */
     const p2p_absence *absences;
     size_t absence_count;
-    /* Personalised model of this node, like x, and f_i there. No data and NaN: the method has none. */
+    /* This node's personalised model, shaped like x. Its `data` is NULL if the method has none. */
     p2p_view personal;
-    double personal_value;
-    /* NaN without classes or config.values. After a last check (p2popt-sgd(7)): over all sites. */
-    double accuracy;                              /* of x on the samples of this node */
-    double validation_value, validation_accuracy; /* of x on config.validation; NaN without it */
+    double personal_value; /* f_i at `personal`, or NaN */
     /**
-     * Ascending ranks that are not in `absences`: the ends of broken links that may have changed the result, and with
-     * a robust aggregator the nodes that were missing according to a notice. A Byzantine member can forge both.
+     * The classification accuracy of x on the local samples, from 0 to 1, or NaN without classes or config.values.
+     * After the final check of a minibatch run, this and the validation scores cover all nodes; see p2popt-sgd(7).
+     */
+    double accuracy;
+    double validation_value, validation_accuracy; /* loss and accuracy on config.validation, or NaN */
+    /**
+     * Sorted ranks of nodes whose contribution is in doubt although they are not in `absences`. These are the ends of
+     * broken links that may have affected the result and, with a robust aggregator, nodes that others reported as
+     * missing. A Byzantine node can forge both kinds of report.
      */
     const uint32_t *unconfirmed;
     size_t unconfirmed_count;
-    /** Share of `seconds` in local steps, or in the gradients of an own loop, from 0 to 1. NaN: the node has neither. */
-    double busy;
-    uint64_t local_steps; /* since this node has started; 0 without the swarm key `round-duration` */
-    p2p_waiting waiting;
-    const p2p_verdict *verdict; /* final in the last report */
     /**
-     * With local variables (local.h), else no data. `prices` has one double for each budget: the fall of the total cost
-     * if the budget grows by one unit. A copy of `warm_start` lets a later run begin at this solution.
+     * The fraction of `seconds` spent on local steps or on an application-driven loop's gradients, or NaN if neither
+     * applies.
+     */
+    double busy;
+    uint64_t local_steps; /* total since the node started; 0 without the `round-duration` setting */
+    p2p_waiting waiting;
+    const p2p_verdict *verdict; /* provisional until the final report */
+    /**
+     * Results of a coupled problem, whose `data` is NULL for other problems; see p2popt-local(7). `prices` contains
+     * one double per budget: the decrease in total cost per additional unit of that budget. Copy `warm_start` to
+     * start a later run from this solution.
      */
     p2p_view prices, warm_start;
-    /** In the last report: the ascending ranks of the sites that the result does not include; see p2popt-verdict(7). */
+    /** In the final report: the sorted ranks of the nodes whose data the result excludes; see p2popt-verdict(7). */
     const uint32_t *missing;
     size_t missing_count;
-    const struct p2p_report_details *details; /* for the tool; see unstable/node_details.h */
+    const struct p2p_report_details *details; /* unstable; see unstable/node_details.h */
 } p2p_report;
 
 /**
- * Called on the node's thread, between two rounds, and at the end, before the node serves neighbours that lag.
+ * Callback that receives progress reports. It runs on the node's thread between rounds, and once more at the end of
+ * the run, before the node waits for lagging neighbours.
  *
- * A node whose run ends before its first round sends no report: it has no iterate. p2p_node_end returns how it ended.
+ * If the run ends before its first round, there is no iterate and therefore no report. Use p2p_node_end to find out
+ * how it ended.
  */
 typedef void p2p_report_fn(void *user, const p2p_report *report);
 
-/** Called when the rounds begin for the node, and after each round. */
+/** Callback that runs when the node starts iterating and after each round. */
 typedef void p2p_round_fn(void *user, uint32_t round);
 
-/** The levels of the log, from the most to the least urgent. */
+/** Log levels, from the most to the least severe. */
 enum { P2P_LOG_ERROR, P2P_LOG_WARNING, P2P_LOG_NOTICE, P2P_LOG_DEBUG };
 
-/** An event for the log: one line without a newline, and a level P2P_LOG_*. Called on the node's thread. */
+/**
+ * Callback that receives log messages. It runs on the thread of node `rank`. `level` is one of P2P_LOG_*, and `line`
+ * is a single line without a newline, valid only during the call.
+ */
 typedef void p2p_log_fn(void *user, int level, size_t rank, const char *line);
 
-/** The start of a node has failed with this error. The node will now try for up to 10 s to notify its neighbours. */
+/**
+ * Callback that reports a failure during start-up. After it returns, the node spends up to 10 s trying to notify its
+ * neighbours, so use it to show the error without that delay.
+ */
 typedef void p2p_withdraw_fn(void *user, const char *error);
 
 /**
- * Returns the reply to p2popt-status(1): text from malloc, or NULL for no reply.
- * Called on the node's thread, a few times a second at most.
+ * Callback that answers a query from p2popt-status(1). It runs on the node's thread, at most a few times per second.
+ *
+ * @return a string allocated with malloc, which the library frees, or NULL to send no reply.
  */
 typedef char *p2p_ask_fn(void *user);
 
@@ -242,319 +293,366 @@ struct p2p_table_config;
 struct p2p_node_details;
 
 /**
- * Called on the node's thread about once a second, before each report, and at the end. The structs (health.h) are
- * valid during the call. There are health->neighbours entries, each of neighbours->size bytes.
+ * Callback that receives the health of a node and its neighbours. It runs on the node's thread about once a second,
+ * before each report, and at the end of the run. The array `neighbours` has health->neighbours entries, which are
+ * neighbours->size bytes apart. Both arguments are valid only during the call.
  */
 typedef void p2p_health_fn(void *user, const struct p2p_health *health, const struct p2p_neighbour *neighbours);
 
 /** Whether a node resumes from a checkpoint. */
 typedef enum {
-    P2P_RESUME_NEVER, /* begin at round 0 */
-    P2P_RESUME,       /* use the newest round that all nodes have saved; P2P_EIO: this node has none */
-    P2P_RESUME_IF_ANY /* without a checkpoint, join the nodes that resume, or else begin at round 0 */
+    P2P_RESUME_NEVER, /* start at round 0 */
+    P2P_RESUME,       /* use the latest round that all nodes saved; P2P_EIO if this node has no checkpoint */
+    P2P_RESUME_IF_ANY /* the same, but without a checkpoint, join the nodes that resume or start at round 0 */
 } p2p_resume;
 
 /**
- * The settings of one node. Set all bytes to 0, then fill the members that you need. Members that an older program
- * lacks count as 0.
+ * The arguments of p2p_node_new and p2p_swarm_run. Zero the struct, then set `size` and the members that you need.
+ * All callbacks are optional. Members that did not exist when the application was compiled are treated as 0.
  */
 typedef struct {
     size_t size;                  /* sizeof(p2p_node_config) */
-    p2p_swarm *swarm;             /* borrowed until the node is destroyed */
-    size_t rank;                  /* p2p_swarm_rank_of finds it from the key */
-    const p2p_identity *identity; /* copied; NULL unless security is curve */
-    p2p_problem *problem;         /* borrowed; NULL: made from the swarm's problem and data */
-    const char *listen;           /* endpoint to bind ("tcp://0.0.0.0:5600"); NULL: the endpoint in the swarm */
-    int listen_fd;                /* a listening socket for the node's endpoint, closed by the node; 0: bind it */
-    uint32_t report_every;        /* rounds between reports; 0: the swarm's report-every */
-    const char *checkpoint;       /* existing folder for checkpoints; NULL: none */
-    uint32_t
-        checkpoint_every; /* rounds between checkpoints; 0: a tenth of the run, at most 1000; UINT32_MAX: only at the end */
+    p2p_swarm *swarm;             /* the configuration, borrowed until the node is destroyed */
+    size_t rank;                  /* index of this node, from 0; see p2p_swarm_rank_of */
+    const p2p_identity *identity; /* copied; must be NULL unless the `security` setting is curve */
+    p2p_problem *problem;         /* borrowed; NULL: built from the `problem` and `data` settings */
+    const char *listen;           /* endpoint to bind, such as "tcp://0.0.0.0:5600"; NULL: as configured */
+    int listen_fd;                /* an existing listening socket, which the node will close; 0: create one */
+    uint32_t report_every;        /* rounds between reports; 0: the `report-every` setting */
+    const char *checkpoint;       /* existing directory for checkpoints; NULL: no checkpoints */
+    /** Rounds between checkpoints. 0 means a tenth of the run but at most 1000, and UINT32_MAX only at the end. */
+    uint32_t checkpoint_every;
     p2p_resume resume;
     p2p_report_fn *on_report;
     p2p_log_fn *on_log;
-    void *user;              /* for all callbacks */
-    p2p_ask_fn *on_ask;      /* NULL: the node does not reply */
-    int values;              /* reports have a value, which takes a pass over the node's data each */
-    p2p_round_fn *on_round;  /* refused by p2p_swarm_run */
-    size_t threads;          /* that encode and mix the parts of a vector. 0: swarm key `threads` */
-    const p2p_own_loop *own; /* instead of `problem`: the program computes the gradients itself */
+    void *user;              /* passed to every callback */
+    p2p_ask_fn *on_ask;      /* NULL: status queries get no reply */
+    int values;              /* 1: reports include the objective, at the cost of a pass over the local data */
+    p2p_round_fn *on_round;  /* not supported by p2p_swarm_run */
+    size_t threads;          /* number of threads that encode and mix chunks; 0: the `threads` setting */
+    const p2p_own_loop *own; /* selects an application-driven loop instead of `problem` */
     /**
-     * 1: after the first step, a thread of the library steps the node while the program does other work. Neighbours
-     * then wait for the program without a timeout. Callbacks may run on this thread, and must not throw exceptions.
+     * If 1, a library thread keeps the node running between the application's calls, from the first step on.
+     * Neighbours then wait for the application indefinitely. Callbacks may run on this thread and must not throw.
      */
     int background;
-    p2p_health_fn *on_health; /* also used by p2p_swarm_run */
-    p2p_problem *validation;  /* held-out samples for reports with `values`; borrowed. Refused by p2p_swarm_run */
+    p2p_health_fn *on_health; /* also supported by p2p_swarm_run */
+    p2p_problem *validation;  /* held-out samples, used with `values`; borrowed; not for p2p_swarm_run */
     /**
-     * With the swarm key rounds = never: gets each good model. This is the point x of a check that has met the tolerance
-     * with more than half of the members. The verdict has its figure and its members.
+     * In continuous mode (rounds=never), receives each converged model, that is, the point of a convergence check
+     * that met the tolerance and included more than half of the members. The report's verdict contains the optimality
+     * measure and those members.
      */
     p2p_report_fn *on_check;
     /**
-     * Existing folder in which a service with checks keeps its problem and its last good model; see p2popt-membership(7).
-     * NULL: `checkpoint`. Without a folder, a restart of all nodes founds the service again. Other runs ignore it.
+     * An existing directory in which a continuous-mode node with convergence checks saves its problem and its latest
+     * converged model; see p2popt-membership(7). It defaults to `checkpoint`. If both are NULL, the swarm starts from
+     * scratch when all nodes restart. Other runs ignore this member.
      */
     const char *state_folder;
-    int allow_missing;            /* 1: in a service, the partial result of a minority is a good model too */
-    p2p_withdraw_fn *on_withdraw; /* NULL: on_log gets the error */
-    /** For a built-in problem or a study (p2popt/tables.h); borrowed until the node is destroyed. NULL: the defaults. */
+    int allow_missing;            /* 1: in continuous mode, also accept a model that only a minority converged on */
+    p2p_withdraw_fn *on_withdraw; /* NULL: start-up errors go to `on_log` */
+    /**
+     * Privacy options and the initial model for a run on a data set, or NULL for the defaults. The struct is declared
+     * in p2popt/tables.h, and is borrowed until the node is destroyed.
+     */
     const struct p2p_table_config *table;
-    const struct p2p_node_details *details; /* for the tool, and borrowed as `table`; see unstable/node_details.h */
+    const struct p2p_node_details *details; /* unstable, and borrowed like `table`; see unstable/node_details.h */
 } p2p_node_config;
 
 /**
- * Make a node: check everything, read its data, build the method, bind the socket.
+ * Create a node. This validates the configuration, reads the data, sets up the method and binds the listening socket.
+ * It calls no callback, except `on_withdraw` after an error.
  *
- * If the host name of the endpoint has no address yet, the running node waits for one, for up to connect-timeout. It
- * calls no callback, except on_withdraw after an error. See "Waits" in p2popt-node(1).
- * @return P2P_OK; P2P_EINVAL, P2P_EPARSE, P2P_ENOTSUP (the message names the value and what is allowed); P2P_EIO
- *         (data, address in use); P2P_ENOMEM.
+ * If the host name of the endpoint does not resolve yet, the node keeps trying once it runs, for up to
+ * `connect-timeout`; see p2popt-node(1).
+ *
+ * @param out receives the node, which the caller frees with p2p_node_destroy.
+ * @return P2P_OK; P2P_EINVAL, P2P_EPARSE or P2P_ENOTSUP if a setting is invalid or unsupported;
+ *     P2P_EIO (data, address in use); P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_node_new(p2p_node **out, const p2p_node_config *config);
 
 /**
- * Make a node from the files of p2popt-init(1), for a program whose optimiser updates x in place. The node has an own
- * loop without g, and a background thread. Its rank is the position of the key in the swarm description.
+ * Create a node for an application whose optimiser updates x in place. The node uses an application-driven loop
+ * without a gradient buffer (see p2p_own_loop) and a background thread. Drive it with p2p_node_next.
  *
- * @return as p2p_swarm_read, p2p_identity_read and p2p_node_new; P2P_EREFUSED: no node has this key.
+ * @param out receives the node, which the caller frees with p2p_node_destroy.
+ * @param swarm_file the configuration written by p2popt-init(1).
+ * @param key_file this node's secret key. The position of its public key in the configuration determines the rank.
+ * @param x the parameters, which hold the initial point. They are borrowed until the node is destroyed.
+ * @return P2P_OK; P2P_EREFUSED if no node has this key; otherwise the errors of p2p_swarm_read, p2p_identity_read and
+ *     p2p_node_new.
  */
 P2P_API p2p_status p2p_node_open(p2p_node **out, const char *swarm_file, const char *key_file, p2p_vec x);
 
 /**
- * Run to the end on this thread: connect, agree, rounds, orderly end. Once per node.
+ * Run a node to completion on the calling thread. The node connects to its neighbours, iterates until the run ends,
+ * and closes its connections. A node can run only once. Denormal numbers are flushed to zero on this thread during
+ * the call.
  *
- * A neighbour counts as failed after round-timeout without a message, and the run continues. Denormals
- * are flushed to zero on this thread during the call.
+ * A neighbour that is silent for `round-timeout` is treated as failed, and the run continues. A callback that fails
+ * or returns a non-finite gradient ends only this node, whereas divergence ends all nodes, except in continuous mode
+ * with convergence checks.
  *
- * If a callback fails, or its gradient is not finite, only this node fails. A divergence ends all nodes, except in a
- * service with checks.
+ * Some problems use BLAS, whose thread count the library leaves to the application. Limit it to one, for example with
+ * openblas_set_num_threads(1), so that nodes on the same machine do not slow each other down and results do not
+ * depend on the number of processors.
  *
- * Some problems compute with BLAS, whose number of threads belongs to the program. With one thread, such as after
- * openblas_set_num_threads(1), several nodes do not slow each other down, and results are equal on all machines.
- *
- * @return P2P_OK at an orderly end, also without convergence (see p2p_node_verdict);
- *         P2P_EREFUSED (key, or the field of the description that differs); P2P_ETIMEDOUT
- *         (a neighbour is missing after connect-timeout, all have failed, or too few are left for the aggregator);
- *         P2P_EDIVERGED; P2P_EUSER; P2P_ENOMEM; P2P_EINVAL (the run has ended, or the node has an own loop).
+ * @return P2P_OK if the run ended normally, even without converging (see p2p_node_verdict); P2P_EREFUSED if a key was
+ *     rejected or a neighbour's configuration differs; P2P_ETIMEDOUT if a neighbour did not connect within
+ *     `connect-timeout`, all neighbours failed, or too few remain for the aggregator; P2P_EDIVERGED; P2P_EUSER if a
+ *     callback failed; P2P_EINVAL if the run has already ended or the node uses an application-driven loop;
+ *     P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_node_run(p2p_node *self);
 
 /**
- * Do the next piece of work, at most one stage of a round, without waiting for the network.
+ * Perform one unit of work without blocking on the network. A unit is at most one stage of a round.
  *
- * The thread may change from call to call, but two calls must not overlap. Denormals are flushed to zero only during
- * the call. p2p_node_run continues a node that was stepped before.
+ * Successive calls may come from different threads, but must not overlap. Denormal numbers are flushed to zero during
+ * the call. You can switch to p2p_node_run after any number of steps.
  *
- * @param event event->size must be set. The other members are set.
- * @return P2P_OK; P2P_EINVAL: event->size is not valid. The failure of a node is not an error of this function: it is
- *         in event->error.
+ * @param event receives the event. The caller must set event->size.
+ * @return P2P_OK, even if the node has failed, which event->error reports; P2P_EINVAL if event->size is invalid.
  */
 P2P_API p2p_status p2p_node_step(p2p_node *self, p2p_event *event);
 
 /**
- * File descriptor that becomes readable when p2p_node_step has work, for poll, epoll and event loops. The node owns it.
- * Only poll it, do not read it. A readable descriptor can be a false alarm.
+ * Return a file descriptor that becomes readable when p2p_node_step has work to do. Use it with poll, epoll or an
+ * event loop, and expect spurious wake-ups. The node owns the descriptor, so do not read from it or close it.
  *
- * @return the descriptor; -1: the system has no more descriptors, or the node has run to its end.
+ * @return the descriptor, or -1 if the run has ended or the system is out of descriptors.
  */
 P2P_API int p2p_node_fd(p2p_node *self);
 
 /**
- * Own loop: report that the gradient is final, and run until the node needs the next gradient or ends. If the node has
- * not asked for a gradient, as in the first call, none is reported.
+ * Submit a gradient and run the node until it needs the next one or ends. This function requires an
+ * application-driven loop; see p2p_own_loop. If no gradient has been requested, as on the first call, none is
+ * submitted.
  *
- * @param seconds maximum time, from 0 to INFINITY. A stage that has begun is completed.
- * @param event   as in p2p_node_step. If it is NULL, calls after the end of the run return P2P_EINVAL.
- * @return P2P_OK: P2P_EVENT_GRADIENT or an orderly P2P_EVENT_END. With P2P_END_FAILED: the failure, as p2p_node_run.
- *         In all other cases the node continues with the next call. P2P_ETIMEDOUT: the time is up, and the gradient
- *         was taken. P2P_EDIVERGED: the gradient is not finite, and was not taken. P2P_EINVAL.
+ * @param seconds the timeout, from 0 to INFINITY. A stage that has already started is completed.
+ * @param event as for p2p_node_step. It may be NULL, in which case calls after the end of the run return P2P_EINVAL.
+ * @return P2P_OK with P2P_EVENT_GRADIENT or a normal P2P_EVENT_END. If event->end is P2P_END_FAILED, the status is a
+ *     fatal error as for p2p_node_run. Otherwise you can call again after an error. P2P_ETIMEDOUT means that the
+ *     gradient was accepted but the timeout expired. P2P_EDIVERGED means that the gradient was rejected because it is
+ *     not finite. P2P_EINVAL means that the call was invalid.
  */
 P2P_API p2p_status p2p_node_next(p2p_node *self, double seconds, p2p_event *event);
 
+/** For p2p_node_layer: all layers that have not been submitted yet. */
 #define P2P_ALL_LAYERS SIZE_MAX
 
 /**
- * Own loop: report that a layer of the gradient is final, without waiting for the network. With the swarm key `chunk-size`,
- * the node sends the last layers while the program computes the first ones. Any thread may call this function. An
- * event loop must step the node afterwards.
+ * Submit one layer of the gradient in an application-driven loop. If vectors are split into chunks (see the
+ * `chunk-size` setting), the node can then send the last layers while backpropagation is still computing the first
+ * ones. The call does not block on the network and may come from any thread. An event loop must call p2p_node_step
+ * afterwards.
  *
- * @param layer index of the layer, or P2P_ALL_LAYERS for all that are not yet reported.
- * @return P2P_OK; P2P_EINVAL: the node does not wait for this layer; P2P_EDIVERGED: as in p2p_node_next.
+ * @param layer the index of the layer, or P2P_ALL_LAYERS for all remaining layers.
+ * @return P2P_OK; P2P_EINVAL if the node is not waiting for this layer; P2P_EDIVERGED if the gradient was rejected
+ *     because it is not finite.
  */
 P2P_API p2p_status p2p_node_layer(p2p_node *self, size_t layer);
 
 /**
- * Ask all nodes to end after the same round. Their logs name this node. A node that has lost its neighbours ends
- * alone. Signal handlers and other threads may call this function at any time.
+ * Ask all nodes to stop after the same round. The call returns immediately, and is safe in signal handlers and on
+ * other threads. The other nodes log which node made the request. A node that has lost its neighbours stops alone.
  *
- * If the aggregator tolerates Byzantine nodes, only the nodes that are asked end. They end after the same round if all
- * are asked within a second.
+ * In a Byzantine-robust run, the request stops only this node. If every node is asked within one second, they still
+ * stop after the same round.
  */
 P2P_API void p2p_node_stop(p2p_node *self);
 
 /**
- * Own loop with an optimiser: the program has done its last step. Go on calling p2p_node_next, without further steps,
- * until P2P_EVENT_END. The node relays the gossip until all nodes in reach have finished. All then get the mean of
- * their models and one verdict, with P2P_END_STOPPED. It lacks a site after whose end the others have trained for more
- * than 12 rounds, and for more than a fifth of the rounds of that site.
+ * Signal that the application's optimiser has taken its last step. This requires an application-driven loop with a
+ * p2p_optimiser. Keep calling p2p_node_next, without taking further steps, until P2P_EVENT_END.
  *
- * @return P2P_OK; P2P_ENOTSUP: the method does not use the optimiser; P2P_EINVAL: the node is not in its rounds.
+ * The node continues to gossip until all reachable nodes have finished. They then end with P2P_END_STOPPED, and
+ * receive the mean of their models and a common verdict. The verdict lists a node as missing if, after it finished,
+ * the others trained for more than 12 rounds and for more than a fifth as many rounds as it did.
+ *
+ * @return P2P_OK; P2P_ENOTSUP if the method does not use the optimiser; P2P_EINVAL if the node is not iterating.
  */
 P2P_API p2p_status p2p_node_finish(p2p_node *self);
 
-/** Whether the next node of a rank continues the run that a node leaves. */
+/** Whether a node leaves its run permanently or temporarily. */
 typedef enum {
-    /** The next node waits until its neighbours have begun the next run, for at most connect-timeout. */
+    /** A new node with this rank waits, for up to `connect-timeout`, until its neighbours start their next run. */
     P2P_LEAVE_FOR_GOOD,
-    /** The next node rejoins the run, as after a failure. p2p_node_destroy may follow at once. */
+    /** A new node with this rank rejoins the run, as after a crash. You may call p2p_node_destroy immediately. */
     P2P_LEAVE_TO_REJOIN
 } p2p_leaving;
 
 /**
- * Leave the run after the current round. The other nodes continue, and do not wait for a timeout. Signal handlers and
- * other threads may call this function at any time. If it is called with both values, the node may rejoin.
+ * Leave the run after the current round. The other nodes are notified, so they continue without waiting for
+ * `round-timeout`. The call returns immediately, and is safe in signal handlers and on other threads. If it is called
+ * with both values of `how`, P2P_LEAVE_TO_REJOIN takes precedence.
  *
- * If the node has waited for the vector of a neighbour for a second, it ends within the round, without a checkpoint.
- * Before the first round, it ends at once, and the other nodes wait for its restart.
+ * A node that has waited a second for a neighbour's vector leaves in mid-round, without writing a checkpoint. Before
+ * the first round, it leaves immediately, and the other nodes wait for it to restart.
  */
 P2P_API void p2p_node_leave(p2p_node *self, p2p_leaving how);
 
 /**
- * Write a checkpoint to a file now. A node resumes from it under the name node-RANK.checkpoint in config.checkpoint.
+ * Write a checkpoint to a file immediately. To resume from the file, it must be named node-RANK.checkpoint and be in
+ * the directory config.checkpoint.
  *
- * The node must be between two rounds, or wait for all layers of the first gradient of a round. A node that resumes
- * asks for this gradient again.
- * @return P2P_OK; P2P_ENOTSUP: the node is in round 0 or at another point; P2P_EIO; P2P_ENOMEM.
+ * The node must either be between rounds, or be waiting for the first gradient of a round with no layer submitted
+ * yet. In the latter case, it requests that gradient again when it resumes.
+ *
+ * @return P2P_OK; P2P_ENOTSUP in round 0 or at any other point of a round; P2P_EIO; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_node_save(p2p_node *self, const char *path);
 
 /**
- * Copy the iterate after the last complete round. Other threads may call this function while the node runs.
+ * Copy the iterate of the latest completed round. This is safe on other threads while the node is running.
  *
- * @param x     as many entries, of the same type, as the problem has.
- * @param round set to the number of complete rounds; may be NULL.
- * @return P2P_OK; P2P_EINVAL: x has another size or type; P2P_ETIMEDOUT: no round is complete since the first call of
- *         this function, so call it again later; P2P_ENOMEM.
+ * @param x receives the iterate, and must have the problem's dimension and element type.
+ * @param round receives the number of completed rounds, unless it is NULL.
+ * @return P2P_OK; P2P_EINVAL if x has the wrong dimension or type; P2P_ETIMEDOUT if no round has completed since this
+ *     function was first called, in which case try again later; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_node_read(p2p_node *self, p2p_vec x, uint32_t *round);
 
 /**
- * Store a copy of data of the program, such as the state of its optimiser, in place of the earlier data. The node
- * saves them in each checkpoint, and sends them to neighbours that join without a checkpoint.
+ * Store application data, such as optimiser state, for crash recovery. The bytes are copied and replace any earlier
+ * data. The node saves them in every checkpoint, and sends them to neighbours that join without one. Retrieve them
+ * with p2p_node_kept.
  *
- * @param length bytes: at most 64 KiB plus four times the size of the iterate, and at most 1 GiB.
- * @return P2P_OK; P2P_EINVAL: too long; P2P_ENOMEM.
+ * @param length the number of bytes: at most 64 KiB plus four times the size of the iterate, and never more than 1
+ *     GiB.
+ * @return P2P_OK; P2P_EINVAL if the data are too long; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_node_keep(p2p_node *self, const void *bytes, size_t length);
 
 /**
- * Copy at most `capacity` bytes of the kept data. The data of a checkpoint or a neighbour are there when the rounds begin.
- * If the aggregator tolerates f Byzantine nodes, f + 1 neighbours must have sent identical data.
+ * Retrieve the application data stored by p2p_node_keep. At most `capacity` bytes are copied. Data recovered from a
+ * checkpoint or a neighbour are available once the node starts iterating. If the aggregator tolerates f Byzantine
+ * nodes, data from neighbours are accepted only if f + 1 of them sent identical copies.
  *
- * @return the full length in bytes; 0: there are none.
+ * @return the full length of the data in bytes, which may exceed `capacity`, or 0 if there are none.
  */
 P2P_API size_t p2p_node_kept(p2p_node *self, void *bytes, size_t capacity);
 
+/** The maximum number of values that p2p_node_mean averages at once. */
 enum { P2P_MEAN_MAX = 4096 };
 
 /**
- * Replace a few numbers, such as losses or batch-norm statistics, by their means over the swarm. It never waits.
+ * Average a few numbers over the swarm without blocking. Typical uses are losses and batch normalisation statistics.
  *
- * The first call copies the values and sends them. Calls return P2P_ETIMEDOUT until the values of all reachable nodes
- * have arrived, which takes about one round for each edge on their path. The call that returns P2P_OK writes the
- * means, and the call after it begins the next mean. All nodes must compute the same sequence of means. The results
- * are bitwise identical unless a node fails meanwhile. If the aggregator tolerates f Byzantine nodes, the f lowest and
- * the f highest values are left out. If at most 2 f nodes contribute, the values stay unchanged, and the node logs a warning.
+ * The first call copies and sends the values. Calls then return P2P_ETIMEDOUT until the values of all reachable nodes
+ * have arrived, which takes about one round per hop. The call that returns P2P_OK overwrites `values` with the means,
+ * and the following call starts a new average. All nodes must perform the same sequence of averages, and get bitwise
+ * identical results unless a node fails in the meantime.
  *
- * @param values count numbers from -1e150 to 1e150.
- * @param count  1 to P2P_MEAN_MAX, equal at all nodes.
- * @return P2P_OK; P2P_ETIMEDOUT: let the node continue, and call again; P2P_EINVAL: invalid count or value, or the run
- *         has ended; P2P_ENOTSUP: the aggregator tolerates Byzantine nodes, and the graph is not complete; P2P_ENOMEM.
+ * If the aggregator tolerates f Byzantine nodes, the result is a trimmed mean without the f lowest and f highest
+ * values. If no more than 2 f nodes contribute, the node leaves the values unchanged and logs a warning.
+ *
+ * @param values `count` numbers between -1e150 and 1e150.
+ * @param count from 1 to P2P_MEAN_MAX, and the same at all nodes.
+ * @return P2P_OK; P2P_ETIMEDOUT if the result is not ready, so let the node run and call again; P2P_EINVAL if an
+ *     argument is out of range or the run has ended; P2P_ENOTSUP in a Byzantine-robust run on a graph that is not
+ *     complete; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_node_mean(p2p_node *self, double *values, size_t count);
 
 /**
- * Own loop: as p2p_node_mean, but wait for the result. Call it after P2P_EVENT_GRADIENT, before any layer is reported.
+ * Average a few numbers over the swarm and wait for the result. This is the blocking form of p2p_node_mean for
+ * application-driven loops. Call it after P2P_EVENT_GRADIENT and before submitting any layer.
  *
- * The mean includes the nodes that call this function for the same gradient. Nodes that fail, leave, or report their
- * gradient instead are left out. All nodes must use either this function or p2p_node_mean.
+ * The mean includes the nodes that call this function for the same gradient, and excludes those that fail, leave, or
+ * submit their gradient without calling it. The nodes of a swarm must not mix this function with p2p_node_mean.
  *
- * @param seconds maximum time, from 0 to INFINITY. After P2P_ETIMEDOUT, call again with the same values.
- * @return as p2p_node_mean.
+ * @param seconds the timeout, from 0 to INFINITY. After P2P_ETIMEDOUT, call again with the same values.
+ * @return as for p2p_node_mean.
  */
 P2P_API p2p_status p2p_node_wait_mean(p2p_node *self, double *values, size_t count, double seconds);
 
 /**
- * Take the members' keys from this description from now on, while the swarm is in its rounds.
+ * Update the public keys that a running node accepts. The keys are copied from `swarm`, which may be destroyed
+ * afterwards. The call may come from any thread.
  *
- * A neighbour whose key was removed or changed counts as failed. A node with a new key can join. Call this function
- * at each neighbour of the changed node, from any thread. The description may be destroyed afterwards.
+ * A neighbour whose key was removed or changed is treated as failed, and a node with the new key can join. Call this
+ * function at every neighbour of the affected node.
  *
- * In a swarm with seats, the node takes only the cards that the admitting key has signed. It passes
- * them on, so a call at one node is enough. An edited key of a founder then gives P2P_EINVAL.
+ * With dynamic membership (the `seats` setting), the node accepts only peer records (see p2p_card) that are signed
+ * with the admitting key. It forwards them to the others, so a call at one node is enough.
  *
- * @return P2P_OK; P2P_EIO: the cards cannot be saved; P2P_EINVAL (other topology or endpoints, another key for the node itself, the run has ended);
- *         P2P_ENOTSUP (security is not curve); P2P_ENOMEM.
+ * @return P2P_OK; P2P_EINVAL if the run has ended, or if `swarm` changes the topology, the endpoints, this node's key
+ *     or, with dynamic membership, a founder's key; P2P_EIO if the peer records cannot be saved; P2P_ENOTSUP unless
+ *     the `security` setting is curve; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_node_admit(p2p_node *self, p2p_swarm *swarm);
 
 /**
- * The iterate; valid until the node is destroyed. While another thread runs the node, use p2p_node_read instead.
+ * Return a view of the node's iterate, which is the result once the run has ended. If another thread is running the
+ * node, use p2p_node_read instead.
  *
- * Its data is NULL before the first round. It stays NULL if the run fails or is stopped before that.
- * In a service, it is valid only until the next step, because the node may start again (p2popt-membership(7)).
+ * The view's `data` is NULL before the first round, and stays NULL if the run fails or is stopped before then. The
+ * view is valid until the node is destroyed. In continuous mode, it is valid only until the next step, because the
+ * node may restart internally; see p2popt-membership(7).
  */
 P2P_API p2p_view p2p_node_solution(const p2p_node *self);
-/** Returns the reason why the run has ended. P2P_END_NONE: it has not ended. */
+/** Return the reason why the run ended, or P2P_END_NONE if it is still going. */
 P2P_API p2p_end p2p_node_end(const p2p_node *self);
-/** Get the verdict of the run. It is final when the run has ended. P2P_EINVAL: out->size is not valid. */
+/**
+ * Get the termination status of the run. It is provisional until the run has ended.
+ *
+ * @param out receives the verdict. The caller must set out->size.
+ * @return P2P_OK; P2P_EINVAL if out->size is invalid.
+ */
 P2P_API p2p_status p2p_node_verdict(const p2p_node *self, p2p_verdict *out);
 
 /**
- * Free the node. A node that is in its rounds leaves the swarm at once, without callback and checkpoint. Messages that
- * were sent get up to round-timeout to leave, at most a minute. A call from a callback of the node has no effect.
+ * Free a node and set the pointer to NULL. A running node leaves the swarm immediately, without calling callbacks or
+ * writing a checkpoint. The call may block for up to `round-timeout`, but at most a minute, to flush outgoing
+ * messages. It has no effect if *self is NULL, or inside one of the node's callbacks.
  *
- * A restart of the program rejoins the run. The next node of this process does so only after P2P_LEAVE_TO_REJOIN.
+ * If the process is restarted, it rejoins the run. A new node in the same process does so only if the old one left
+ * with P2P_LEAVE_TO_REJOIN.
  */
 P2P_API void p2p_node_destroy(p2p_node **self);
 
-/** Links of a simulated network; zero: ideal. */
+/** The parameters of a simulated network. If all members but `size` are 0, the network is ideal. */
 typedef struct {
     size_t size;      /* sizeof(p2p_sim_links) */
-    double latency;   /* seconds */
-    double bandwidth; /* bytes a second, of each link and direction; 0: unbounded */
-    double compute;   /* seconds a node needs for a stage */
-    double loss;      /* share of messages that never arrive */
-    int64_t churn;    /* faults, by the seed: nodes are killed and started again, stand still, or are cut off */
-    double churn_every, churn_for; /* mean seconds between two faults, and of one fault */
-    double line; /* bytes per second that all links of a node share, in each direction; 0: unbounded */
-    double cpu;  /* seconds of a node for each second of measured CPU time. Above 0, the clock is not reproducible */
-    double slow; /* factor of `compute` and `cpu` at the last node; 0: 1 */
-    /* The next five members describe one edge: that between the last node and its first neighbour. */
-    double slow_link; /* factor of its latency, and divisor of its bandwidth; 0: 1 */
-    double cut;       /* time from which it loses all messages; 0: never */
-    double cut_for,
-        cut_every;      /* seconds of the cut, and until the next one begins; 0: the cut stays, or comes once */
-    int64_t one_way;    /* 1: the cut loses only the messages of the last node */
-    double packet_loss; /* share of the packets of all links that TCP must send again, which delays their messages */
+    double latency;   /* one-way delay in seconds */
+    double bandwidth; /* bytes per second for each link and direction; 0: unlimited */
+    double compute;   /* seconds of computation per stage */
+    double loss;      /* fraction of messages that never arrive */
+    int64_t churn;    /* number of seeded random faults, which kill and restart, pause or isolate a node */
+    double churn_every, churn_for; /* mean interval between faults and mean duration of a fault, in seconds */
+    double line; /* bandwidth per node in bytes per second and direction, shared by its links; 0: unlimited */
+    double cpu;  /* simulated seconds per second of measured CPU time; if positive, timing is not reproducible */
+    double slow; /* makes the last node a straggler by multiplying its `compute` and `cpu`; 0 means 1 */
+    /* The next five members apply to the link between the last node and its first neighbour. */
+    double slow_link; /* multiplies its latency and divides its bandwidth; 0 means 1 */
+    double cut;       /* time in seconds at which it starts to drop all messages; 0: never */
+    /** The duration of the outage (0: permanent) and the period with which it repeats (0: only once), in seconds. */
+    double cut_for, cut_every;
+    int64_t one_way;    /* 1: the outage drops only the messages from the last node */
+    double packet_loss; /* fraction of packets on all links that TCP must retransmit, which delays messages */
     double node_loss;   /* the same for the links of the last node */
-    int64_t sick_root;  /* 1: `slow` and `node_loss` apply to node 0 instead */
+    int64_t sick_root;  /* 1: `slow` and `node_loss` apply to node 0 instead of the last node */
 } p2p_sim_links;
 
 /**
- * Run a whole swarm in this process. With "inproc", callbacks run on threads of the library, and must not throw.
+ * Run a whole swarm in this process. Callbacks in `config` are never called concurrently. Each node's final report,
+ * whose `end` is not P2P_END_NONE, contains its result and verdict. A run that ends before round 1 produces no
+ * reports.
  *
- * @param config     rank, identity, problem, validation, listen, listen_fd, on_ask, on_round, own, background and
- *                   table->sent_log must be 0 (P2P_ENOTSUP). Callbacks come from one thread at a time. The last report of
- *                   each node (end is not P2P_END_NONE) has its solution and its verdict. A run that ends before
- *                   round 1 has no reports.
- * @param transport  "sim" or "sim:latency=1ms,bandwidth=1Gbps,compute=10ms" (one thread, virtual clock: same
- *                   description, same events, same reports), or "inproc" (a thread a node).
- * @param links      of "sim"; NULL: those of the spec.
- * @param problem_of gives each node its problem, which the node then owns; NULL: the swarm's problem and data.
- * @param stop       set to not 0 (signal handler, other thread) to end the run as p2p_node_stop does; may be NULL.
- * @return P2P_OK if every node came to an orderly end; else the first failure, with "node N: " before its message.
+ * @param config applies to all nodes. Its members rank, identity, problem, validation, listen, listen_fd, on_ask,
+ *     on_round, own, background and table->sent_log must be 0.
+ * @param transport "sim" for a deterministic single-threaded simulation with a virtual clock, optionally with
+ *     parameters as in "sim:latency=1ms,bandwidth=1Gbps,compute=10ms", or "inproc" for one thread per node. With
+ *     "inproc", callbacks run on library threads and must not throw.
+ * @param links the simulated network, or NULL to use the parameters in `transport`.
+ * @param problem_of creates the problem for each rank, of which the node takes ownership. If it is NULL, the
+ *     `problem` and `data` settings are used.
+ * @param stop an optional flag that a signal handler or another thread can set to stop the run, like p2p_node_stop.
+ * @return P2P_OK if every node ended normally; P2P_ENOTSUP if `config` sets an unsupported member; otherwise the
+ *     first error, with "node N: " prepended to its message.
  */
 P2P_API p2p_status p2p_swarm_run(const p2p_node_config *config, const char *transport, const p2p_sim_links *links,
                                  p2p_status (*problem_of)(void *user, size_t rank, p2p_problem **out),

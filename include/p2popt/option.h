@@ -1,4 +1,7 @@
-/* Option tables and spec strings: name:key=value,key=value, the same in the CLI, the swarm file and the API. */
+/*
+ * Declaring the options of a method, compressor or aggregator. Users select and configure these with a spec, a string
+ * of the form name:key=value,key=value that is the same on the command line, in swarm.yaml and in the API.
+ */
 #ifndef P2POPT_OPTION_H
 #define P2POPT_OPTION_H
 
@@ -12,36 +15,40 @@
 extern "C" {
 #endif
 
-/** What a value may look like, and the C type it is stored as. */
+/** The syntax of an option's value, and the C type in which it is stored. */
 typedef enum {
     P2P_OPT_INT,    /* int64_t; P2P_AUTO_INT for "auto" */
-    P2P_OPT_REAL,   /* double; NaN for "auto" (p2p_is_auto); also 1e-3, 1/8 */
-    P2P_OPT_COUNT,  /* p2p_count: 10, 1% or 0.01 */
-    P2P_OPT_BOOL,   /* int64_t 0 or 1; 0/1, no/yes, false/true; P2P_AUTO_INT for "auto" */
-    P2P_OPT_CHOICE, /* int64_t: index into the words of `min` */
-    P2P_OPT_TEXT,   /* p2p_text; parentheses protect commas */
-    P2P_OPT_STEP,   /* as REAL; where it may be auto, auto*4 too: NaN with a factor (p2p_auto_factor) */
-    P2P_OPT_TIME,   /* as REAL, in seconds; also 30ms, 2h */
-    P2P_OPT_SIZE,   /* as INT, in bytes, rounded up; also 64kB, 4MiB */
-    P2P_OPT_RATE    /* as REAL, in bytes per second; also 10Mbps, 1MB/s */
+    P2P_OPT_REAL,   /* double, written as 0.5, 1e-3 or 1/8; NaN for "auto" (see p2p_is_auto) */
+    P2P_OPT_COUNT,  /* p2p_count, written as 10, 1% or 0.01 */
+    P2P_OPT_BOOL,   /* int64_t 0 or 1, also written as no/yes or false/true; P2P_AUTO_INT for "auto" */
+    P2P_OPT_CHOICE, /* int64_t index into the choices listed in `min` */
+    P2P_OPT_TEXT,   /* p2p_text; a value that contains commas must be in parentheses */
+    P2P_OPT_STEP,   /* like REAL, but "auto" may have a multiplier, as in auto*4 (see p2p_auto_factor) */
+    P2P_OPT_TIME,   /* double in seconds; accepts units, as in 30ms or 2h */
+    P2P_OPT_SIZE,   /* int64_t in bytes, rounded up; accepts units, as in 64kB or 4MiB */
+    P2P_OPT_RATE    /* double in bytes per second; accepts units, as in 10Mbps or 1MB/s */
 } p2p_option_type;
 
-/** A count, or a share of a dimension that is known later. This struct never changes. */
+/** An absolute count, or a fraction of a dimension that is not yet known. This struct never changes. */
 typedef struct {
-    uint64_t count; /* used if share is 0 */
-    double share;   /* (0, 1], else 0 */
+    uint64_t count; /* used if `share` is 0 */
+    double share;   /* a fraction in (0, 1], or 0 */
 } p2p_count;
 
+/** The stored value of an integer or Boolean option that is set to "auto". */
 #define P2P_AUTO_INT INT64_MIN
 
-/** Whether a real option was left to the library. */
+/** Return non-zero if a floating-point option is set to auto. */
 static inline int
 p2p_is_auto(double value)
 {
     return isnan(value);
 }
 
-/** What an automatic value is to be multiplied by: 4 for "auto*4", 1 for "auto". */
+/**
+ * Return the multiplier of an automatic option. It is 4 for "auto*4" and 1 for "auto". The value must satisfy
+ * p2p_is_auto, because the multiplier is stored in the payload of the NaN.
+ */
 static inline double
 p2p_auto_factor(double value)
 {
@@ -56,33 +63,33 @@ p2p_auto_factor(double value)
 }
 
 /**
- * One option of a registry entry. A table ends with a NULL key.
+ * One row of an option table. The table ends with a row whose `key` is NULL.
  *
- * Ranges are closed; a leading "(" or a trailing ")" opens an end: min "(0", max "1)". "auto" is accepted where
- * it is the default. A CHOICE lists its words in min, as "auto|fixed|gaps", and has no max. The default and the bounds of a
- * TIME, SIZE or RATE may have units.
+ * Bounds are inclusive unless `min` starts with "(" or `max` ends with ")", as in "(0" and "1)". The value "auto" is
+ * accepted only if it is the default. P2P_OPT_CHOICE lists its choices in `min`, as in "auto|fixed|gaps", and has no
+ * `max`. The default and bounds of a time, size or rate may include units.
  *
  * This struct never changes.
  */
 typedef struct {
-    const char *key; /* canonical name; further names after '|', as "lambda|lam" */
+    const char *key; /* the name, optionally followed by aliases, as in "lambda|lam" */
     p2p_option_type type;
-    const char *value;     /* default, in the text a user would write */
+    const char *value;     /* the default, as a user would write it */
     const char *min, *max; /* NULL: no bound on that side */
     const char *help;
-    size_t offset; /* where the value goes in the member's parameter struct */
+    size_t offset; /* byte offset of the value in the parameter struct */
 } p2p_option;
 
-/** The name and the options of a method, compressor or aggregator. This struct never changes. */
+/** The name, documentation and options of a method, compressor or aggregator. This struct never changes. */
 typedef struct {
-    const char *name;          /* as in "topk:k=1%" */
-    const char *help;          /* the line `p2popt list` prints */
-    const char *source;        /* where the formulas are from */
-    const p2p_option *options; /* NULL: none */
-    size_t param_size;         /* bytes of the parameter struct the offsets point into */
+    const char *name;          /* such as "topk" */
+    const char *help;          /* one-line summary for `p2popt list` */
+    const char *source;        /* citation for the algorithm */
+    const p2p_option *options; /* the option table, or NULL */
+    size_t param_size;         /* size in bytes of the parameter struct that receives the options */
 } p2p_entry;
 
-/** max(1, ceil(share * dim)), or the count, clamped to dim. */
+/** Resolve a count for a given dimension. The result is the count or ceil(share * dim), clamped to [1, dim]. */
 P2P_API size_t p2p_count_of(p2p_count count, size_t dim);
 
 #ifdef __cplusplus

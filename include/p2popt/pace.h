@@ -1,6 +1,7 @@
 /*
- * Rounds of a fixed time (swarm key `round-duration`). Each node does as many local steps as fit into a round, and at least one.
- * The node has the clock. A method only learns which step is the last one.
+ * Support for fixed-duration rounds in a custom method. With the `round-duration` setting, each node takes as many
+ * local steps as fit into a round, and at least one. The node keeps the time and tells the method which step is the
+ * last.
  */
 #ifndef P2POPT_PACE_H
 #define P2POPT_PACE_H
@@ -12,20 +13,23 @@ extern "C" {
 #endif
 
 /**
- * In start: returns 1 if the swarm has the key `round-duration`. The node then ends the passes of a round, instead of
- * p2p_repeat. Each pass is a local step, whose gradient is at send_point of the first stage. Only the last pass may
- * send. The engine refuses `round-duration` for a method that does not call this function.
+ * Declare that a method supports fixed-duration rounds. Call this from `start`, or the `round-duration` setting is
+ * rejected. With that setting, the clock rather than p2p_repeat determines the number of passes through the stages.
+ * Each pass is one local step, whose gradient is evaluated at the first stage's `send_point`, and only the last pass
+ * may send.
+ *
+ * @return 1 if `round-duration` is set, otherwise 0.
  */
 P2P_API int p2p_pace(p2p_context *m);
 
-/** A local step, from p2p_paced_step. This struct never changes. */
+/** One local step of a fixed-duration round. This struct never changes. */
 typedef struct {
-    int last;        /* 1: the round has no further pass */
-    double size;     /* 1, or the sum of the sizes that the program has reported */
-    double duration; /* time of the step, divided by `round-duration` */
+    int last;        /* 1: this is the last pass of the round */
+    double size;     /* the sum of the step sizes that the application reported, or else 1 */
+    double duration; /* time taken by the step, as a fraction of `round-duration` */
 } p2p_local_step;
 
-/** From `send` of the first stage on: returns the local step of this pass. */
+/** Return the local step of the current pass. It is available from the first stage's `send` callback onwards. */
 P2P_API p2p_local_step p2p_paced_step(const p2p_context *m);
 
 #ifdef __cplusplus

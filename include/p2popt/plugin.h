@@ -1,6 +1,6 @@
 /*
- * Compressors of a program, and plug-ins. A plug-in is a shared object that registers methods, compressors and
- * aggregators. p2popt-plugins(7) has an example.
+ * Custom compressors and plug-ins. A plug-in is a shared object that registers methods, compressors or aggregators;
+ * see p2popt-plugins(7) for an example.
  */
 #ifndef P2POPT_PLUGIN_H
 #define P2POPT_PLUGIN_H
@@ -17,77 +17,80 @@
 extern "C" {
 #endif
 
-/* ---- a program's own compressors */
+/* ---- custom compressors */
 
-/** The arguments that encode and decode have in common. */
+/** The context passed to a custom compressor's `encode` and `decode` callbacks. */
 typedef struct {
-    size_t size;       /* of this struct in the library */
+    size_t size;       /* the library's size of this struct */
     const void *param; /* the parsed options */
-    p2p_random random; /* random numbers of this message, equal in encode and decode */
-    p2p_random shared; /* random numbers that are also equal for the messages of all nodes in this round */
-    void *work;        /* dim times work_size bytes, aligned for any type. Their content is lost between calls */
+    p2p_random random; /* this message's random stream, which is the same in `encode` and `decode` */
+    p2p_random shared; /* a random stream that is also the same for all senders in this round */
+    void *work;        /* dim * work_size bytes, aligned for any type and not preserved between calls */
 } p2p_compressor_call;
 
 /**
- * A compressor without state. Specs use it by its name, also inside wrappers such as ef14(NAME). It cannot be a part
- * of a pipeline with "+". Several threads may call its functions at the same time.
+ * The definition of a stateless custom compressor. Once registered, it can be selected by name, including inside
+ * wrappers such as ef14(NAME), but cannot be chained with "+". Its callbacks may run on several threads at once.
  */
 typedef struct {
-    size_t size; /* sizeof(p2p_compressor_vt) */
-    p2p_entry entry;
-    size_t work_size; /* bytes of work memory for each entry; 0: none */
+    size_t size;      /* sizeof(p2p_compressor_vt) */
+    p2p_entry entry;  /* name, help text and options */
+    size_t work_size; /* bytes of workspace per vector entry, or 0 */
     /**
-     * Check the options, and set *bound to the maximum bytes of a message. `constants` comes without traits and with
-     * NaN. Set omega if the compressor is unbiased, and delta if it is contractive: the library adds these two traits.
-     * The other permitted traits are P2P_RANDOM, P2P_CORRELATED and P2P_LOSSLESS.
+     * Validate the options and set *bound to the maximum message length in bytes. On entry, `constants` has no traits
+     * and all its numbers are NaN. Set `omega` if the compressor is unbiased and `delta` if it is contractive, and
+     * the library adds the corresponding traits. You may also set P2P_RANDOM, P2P_CORRELATED and P2P_LOSSLESS.
      */
     p2p_status (*open)(const void *param, const p2p_shape *shape, size_t *bound, p2p_compressor_constants *constants);
-    /** Write the message of x to buf, which has `bound` bytes. Set *len to its length, from 1. All x_i are finite. */
+    /** Encode x, whose entries are finite, into the `bound` bytes at buf. Set *len to the length used, at least 1. */
     p2p_status (*encode)(p2p_compressor_call *call, p2p_view x, uint8_t *buf, size_t *len);
     /**
-     * y = C(x), with y = 0 before the call. The 1 to `bound` bytes come from another node, so check their number and
-     * each index. A failure by p2p_fail makes the message invalid, and so does an entry of y that is not finite.
+     * Decode a message of 1 to `bound` bytes into y, which is zero on entry. The bytes come from another node, so
+     * validate the length and every index. The message is rejected if you return an error with p2p_fail, or if y has
+     * a non-finite entry.
      */
     p2p_status (*decode)(p2p_compressor_call *call, const uint8_t *buf, size_t len, p2p_vec y);
 } p2p_compressor_vt;
 
 /**
- * Register a compressor of the program, before any node is created. The table is copied. Its texts and options must
- * stay valid. A message counts as 8 nominal bits for each byte, unless `open` sets bits_nominal.
+ * Register a custom compressor. Call this before creating any node. The struct is copied, but the strings and options
+ * that it points to must remain valid. A message's nominal size is 8 bits per byte unless `open` sets `bits_nominal`.
  *
- * @return P2P_OK; P2P_EINVAL: a required member is missing, or the name is taken; P2P_ENOSPC: 32 are registered.
+ * @return P2P_OK; P2P_EINVAL if a required member is missing or the name is taken; P2P_ENOSPC if 32 custom
+ *     compressors are already registered.
  */
 P2P_API p2p_status p2p_compressor_register(const p2p_compressor_vt *table);
 
 /* ---- plug-ins */
 
-/** The entry point of a plug-in. P2P_PLUGIN defines it. This struct never changes. */
+/** The entry point of a plug-in, as defined by P2P_PLUGIN. This struct never changes. */
 typedef struct {
     unsigned abi;             /* P2P_PLUGIN_ABI */
     p2p_status (*load)(void); /* calls p2p_method_register, p2p_compressor_register or p2p_aggregator_register */
     /**
-     * Neighbours that use a member of the plug-in compare this text, of at most 32 characters. NULL: they compare the
-     * digests of their files, so they need the same build.
+     * A version string of at most 32 characters, which must match between neighbours that use the plug-in. If it is
+     * NULL, they compare the SHA-256 hashes of their files instead, and therefore need identical builds.
      */
     const char *version;
 } p2p_plugin;
 
-/** The number of the binary interface. It changes when the library no longer runs programs that were built earlier. */
+/** The ABI version, which changes only if the library can no longer run previously compiled code. */
 #define P2P_PLUGIN_ABI 6
 
-/** Define the entry point of a plug-in, once in its sources: P2P_PLUGIN(load, NULL); */
+/** Define a plug-in's entry point. Use it exactly once, at file scope, as in P2P_PLUGIN(load, NULL); */
 #define P2P_PLUGIN(load, version)                                                                                    \
     extern P2P_API const p2p_plugin p2p_plugin_entry;                                                                \
     const p2p_plugin p2p_plugin_entry = { P2P_PLUGIN_ABI, load, version }
 
 /**
- * Load a plug-in, before any node is created. Its code runs with all rights of the process, and is never unloaded. The
- * library calls this function nowhere. A second file with the same content has no effect.
+ * Load a plug-in. Call this before creating any node. The plug-in runs with all the privileges of the process and is
+ * never unloaded. The library never loads one on its own initiative. Loading a second file with identical contents
+ * has no effect.
  *
- * @param path   name of the file. No folders are searched.
- * @param digest set to the SHA-256 of the file, in hexadecimal digits; may be NULL.
- * @return P2P_OK; P2P_EIO: the file cannot be read or loaded; P2P_EINVAL: it has no entry point, or registers nothing;
- *         P2P_ENOTSUP: it was built for another P2P_PLUGIN_ABI; the status of its function `load`.
+ * @param path the shared object. No search path is used.
+ * @param digest receives the file's SHA-256 hash in hexadecimal, unless it is NULL.
+ * @return P2P_OK; P2P_EIO if the file cannot be read or loaded; P2P_EINVAL if it has no entry point or registers
+ *     nothing; P2P_ENOTSUP if it was built for a different P2P_PLUGIN_ABI; or the error of its `load` function.
  */
 P2P_API p2p_status p2p_plugin_load(const char *path, p2p_text *digest);
 

@@ -1,4 +1,4 @@
-/* Problems: what is minimised (or solved), as an oracle on a node's own data. */
+/* User-defined problems: a node's objective or operator, supplied through callbacks. */
 #ifndef P2POPT_PROBLEM_H
 #define P2POPT_PROBLEM_H
 
@@ -11,102 +11,120 @@
 extern "C" {
 #endif
 
-/** A part of the parameter vector: rows x cols entries, row-major, from offset; cols = 1 for vectors. This struct never changes. */
+/**
+ * A named block of the parameter vector, such as a weight matrix or one player's strategy. It holds rows x cols
+ * entries in row-major order, starting at index `offset`. Use cols = 1 for a vector. A problem's layers must be
+ * non-empty and follow each other without gaps from offset 0. This struct never changes.
+ */
 typedef struct {
-    const char *name;
+    const char *name; /* required */
     size_t rows, cols, offset;
-    unsigned flags;
+    unsigned flags; /* P2P_LAYER_* flags */
 } p2p_layer;
+/** Flags for the `flags` member of p2p_layer. */
 enum {
     P2P_LAYER_DECAY = 1, /* weight decay and regularisation apply */
-    P2P_LAYER_MAX = 2,   /* of a game: the value is maximised over it, and grad has the negative gradient */
-    P2P_LAYER_F16 = 4,   /* the program stores it as float16, so compressors send its entries in this format */
-    P2P_LAYER_BF16 = 8   /* the program stores it as bfloat16 */
+    P2P_LAYER_MAX = 2,   /* belongs to the maximising player, so `grad` returns the negative gradient for it */
+    P2P_LAYER_F16 = 4,   /* the application stores it as float16, so compressors send its entries in that format */
+    P2P_LAYER_BF16 = 8   /* the same for bfloat16 */
 };
 
+/** Flags for the `flags` member of p2p_problem_vt. */
 enum {
-    P2P_PROBLEM_GAME = 1, /* grad is a monotone operator F, not a gradient: sought is its zero, see below */
-    P2P_PROBLEM_ZERO = 2, /* f = 0: methods need not ask for gradients */
-    P2P_PROBLEM_PROX = 4, /* it has a set or a common regulariser: methods that do not keep to it refuse */
-    /** A neural network with inputs of about size 1. Without L, step=auto guesses a step size. */
+    P2P_PROBLEM_GAME = 1, /* a variational inequality: `grad` evaluates a monotone operator F_i */
+    P2P_PROBLEM_ZERO = 2, /* f = 0, so methods need not request gradients */
+    P2P_PROBLEM_PROX = 4, /* has a feasible set or shared regulariser, which the method must support */
+    /** A neural network whose inputs are of order 1. If L is unknown, step=auto guesses a step size. */
     P2P_PROBLEM_NETWORK = 8,
-    /** The gradient is x minus the result of local steps from x. Without L, step=auto is 1. */
+    /**
+     * `grad` returns a pseudo-gradient: x minus the result of local steps from x. If L is unknown, step=auto is 1.
+     */
     P2P_PROBLEM_UPDATES = 16,
-    /** f_i is known not to be convex. Methods that need positive definite Hessians refuse the problem. */
+    /** f_i is known to be nonconvex, so methods that need positive definite Hessians reject the problem. */
     P2P_PROBLEM_NONCONVEX = 32,
-    /** f_i is strictly convex although mu may be 0, as with an intercept. It has at most one minimiser. */
+    /** f_i is strictly convex and thus has at most one minimiser, although mu may be 0, as with an intercept. */
     P2P_PROBLEM_STRICT = 64
 };
 
 /*
- * A problem is a minimisation, or a game: a variational inequality. Its solution z* lies in a set Z and has
+ * A problem is either a minimisation or a variational inequality, which identifiers call a game. A solution of the
+ * latter is a point z* in the feasible set Z such that
  *
  *     F(z*)'(z - z*) >= 0 for all z in Z,    F(z) = (1/n) sum_i F_i(z).
  *
- * Without a set that is F(z*) = 0. For min over u, max over v of f(u, v) it is z = (u, v), F = (df/du, -df/dv). What
- * is said below of gradients, Hessians, smoothness and strong convexity is said of operators, their derivatives,
- * Lipschitz constants and strong monotonicity as well.
+ * Without constraints, this reduces to F(z*) = 0. To minimise f(u, v) over u and maximise it over v, use z = (u, v)
+ * and F = (df/du, -df/dv). For a variational inequality, read "gradient", "Hessian", "smoothness" and "strong
+ * convexity" as "operator", "Jacobian", "Lipschitz constant" and "strong monotonicity".
  */
 
 /**
- * A user's problem: fill this table and give it to p2p_problem_callback.
+ * The callbacks and properties of a user-defined problem, for p2p_problem_callback. Zero the struct, then set `size`,
+ * `grad`, at least one layer, and any other members that you need.
  *
- * Vectors have the node's element type. idx lists local samples (NULL: all of them). Every function is called from
- * the node's thread only.
+ * Vectors have as many entries as all layers together, and the node's element type. `idx` lists `count` local sample
+ * indices, or is NULL for all samples. Callbacks run only on the node's thread, and return P2P_OK or the result of
+ * p2p_fail.
  */
 typedef struct {
     size_t size; /* sizeof(p2p_problem_vt) */
     const p2p_layer *layers;
     size_t layer_count;
-    size_t samples; /* local; 0: no notion of a sample */
-    unsigned flags;
-    /** g = gradient (or operator) at x. Required. Not P2P_OK stops the node with p2p_fail's message. */
+    size_t samples; /* number of local samples, or 0 if the objective is not a sum over samples */
+    unsigned flags; /* P2P_PROBLEM_* flags */
+    /** Store the gradient or operator value at x in g. Returning an error makes the node fail. */
     p2p_status (*grad)(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g);
-    /** Value at x. NULL: not reported. */
+    /** Store f_i(x) in *value. If this is NULL, the objective is not reported. */
     p2p_status (*value)(void *user, p2p_view x, const size_t *idx, size_t count, double *value);
-    double smoothness, convexity; /* L_i and mu; 0: unknown, see p2popt-methods(7) */
+    /** The gradient's Lipschitz constant L_i and the strong convexity mu, or 0 if unknown; see p2popt-methods(7). */
+    double smoothness, convexity;
     /**
-     * The set, the same at all nodes, in the words of p2popt-problems(7): "simplex", "(box:lo=0,hi=1)", or one for
-     * each of any number of layers, "simplex|ball:r=2". NULL: none. The text is not kept. Neighbours with different sets
-     * refuse each other.
+     * A feasible set or regulariser from p2popt-problems(7), such as "simplex" or "(box:lo=0,hi=1)", or NULL. To give
+     * each layer its own, separate them as in "simplex|ball:r=2". The string is not retained. Neighbours with
+     * different sets reject each other.
      */
     const char *set;
     /**
-     * Instead of set: x = the nearest point of Z, or prox_{step r}(x) of a common regulariser. It must be the same at
-     * all nodes. Neighbours compare its results at 14 points, with entries from 2e-4 to 3e7 in magnitude.
+     * An alternative to `set` that replaces x with its projection onto the feasible set, or with prox_{step psi}(x)
+     * for a shared regulariser psi. It must be the same function at all nodes, which neighbours test by comparing its
+     * results at 14 points with entries from 2e-4 to 3e7 in magnitude.
      */
     p2p_status (*prox)(void *user, double step, p2p_vec x);
-    /** psi(x), where prox is that of a common regulariser. NULL: a set. */
+    /** Evaluate the regulariser psi that `prox` belongs to. Leave it NULL if `prox` is a projection. */
     p2p_status (*regulariser)(void *user, p2p_view x, double *psi);
-    /** h = Hessian of f_i over all samples at x, times v. A Hessian takes dim calls. NULL: Newton methods refuse. */
+    /**
+     * Store in h the product of v with the Hessian of f_i at x over all samples. Forming a full Hessian takes dim
+     * calls. If this is NULL, Newton-type methods reject the problem.
+     */
     p2p_status (*hvp)(void *user, p2p_view x, p2p_view v, p2p_vec h);
     /**
-     * x = x_0, which must be the same at all nodes: drawn from a seed that all have, not from the node's data. x comes
-     * as zeros, and the nearest point of the set is taken. NULL: zero, where the gradient of a network vanishes in all
-     * layers but the last bias, so that it cannot train.
+     * Store the initial point in x, which is zero on entry and is projected onto the feasible set afterwards. All
+     * nodes should produce the same point, so derive it from a shared seed rather than from local data. If this is
+     * NULL, the initial point is zero, from which a neural network cannot train because only its last bias has a
+     * nonzero gradient.
      */
     p2p_status (*start)(void *user, p2p_vec x);
     /**
-     * Bounds lower[k] <= x[k] <= upper[k], equal at all nodes. Each array has one double for each entry of x, and is
-     * copied. NULL, -INFINITY and INFINITY mean no bound. They exclude prox. With `set`, only entries under "none", "l1"
-     * or "simplex" may have bounds.
+     * Box constraints lower[k] <= x[k] <= upper[k], which must be the same at all nodes. Each array has one double
+     * per entry of x, and is copied. A NULL array or an infinite entry means no bound. Bounds cannot be combined with
+     * `prox`. With `set`, they are allowed only on entries whose set is "none", "l1" or "simplex".
      */
     const double *lower, *upper;
 } p2p_problem_vt;
 
-/** An oracle on local data. One thread at a time. */
+/** An opaque handle for one node's objective or operator. Only one thread at a time may use it. */
 typedef struct p2p_problem p2p_problem;
 
 /**
- * Make a problem from the callbacks of a program.
+ * Create a user-defined problem from callbacks.
  *
- * @param out   set to the new problem, owned by the caller; NULL on error.
- * @param table is copied, with its layers and bounds.
- * @param user  is passed to each callback.
- * @return P2P_OK; P2P_EINVAL: a member of the table is missing or invalid; P2P_EPARSE: the set; P2P_ENOMEM.
+ * @param out receives the problem, which the caller frees with p2p_problem_destroy, or NULL on error.
+ * @param table copied, together with its layers and bounds.
+ * @param user passed to every callback.
+ * @param type the element type of the vectors that the callbacks receive.
+ * @return P2P_OK; P2P_EINVAL if a member is missing or invalid; P2P_EPARSE if `set` is malformed; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_problem_callback(p2p_problem **out, const p2p_problem_vt *table, void *user, p2p_dtype type);
-/** Free a problem, and set the pointer to NULL. *self may be NULL. */
+/** Free a problem and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_problem_destroy(p2p_problem **self);
 
 #ifdef __cplusplus

@@ -1,13 +1,15 @@
 /*
- * One call solves the problem of a program. Node i has a function f_i, and the swarm minimises the mean of these
- * functions. The program gives the gradient of f_i and a start, and gets the solution:
+ * Solving a user-defined problem in one call. Node i has an objective f_i, and the swarm minimises the mean of the
+ * f_i. The application supplies the gradient of f_i and an initial point:
  *
  *     p2p_solve_config problem = { .size = sizeof problem, .dim = 3, .gradient = gradient };
  *     double x[3] = { 0, 0, 0 };
  *     p2p_verdict verdict = { .size = sizeof verdict };
  *
- *     p2p_solve_in_process(&problem, 8, x, &verdict);                        all 8 nodes, for a first try
- *     p2p_solve(&problem, "swarm.yaml", "node-0.cert_secret", x, &verdict);  one node of a real swarm
+ * It then either simulates a whole swarm, here with eight nodes, or runs one node of a real swarm:
+ *
+ *     p2p_solve_in_process(&problem, 8, x, &verdict);
+ *     p2p_solve(&problem, "swarm.yaml", "node-0.cert_secret", x, &verdict);
  */
 #ifndef P2POPT_SOLVE_H
 #define P2POPT_SOLVE_H
@@ -19,14 +21,22 @@ extern "C" {
 #endif
 
 /**
- * Write the gradient of the function of node `rank` at x to g, which comes as zeros. It is called on the thread of the
- * program. The gradient of a minimisation may be that of a random minibatch; see p2popt-sgd(7).
+ * Callback that evaluates the gradient of a node's objective. It runs on the calling thread. For a minimisation, it
+ * may return a stochastic (minibatch) gradient; see p2popt-sgd(7).
  *
- * @return P2P_OK, or the result of p2p_fail, which ends the call.
+ * @param rank the index i of the node whose f_i is wanted.
+ * @param x the evaluation point, with `dim` entries. It need not be an iterate.
+ * @param g receives the gradient. Its `dim` entries are zero on entry.
+ * @return P2P_OK, or the result of p2p_fail to abort the run with that status.
  */
 typedef p2p_status p2p_gradient_fn(void *user, size_t rank, const double *x, double *g);
 
-/** Write the value of the function of node `rank` at x, over all its rows, to *value. It returns as a p2p_gradient_fn. */
+/**
+ * Callback that evaluates a node's objective. It stores f_i(x) for node `rank` in *value, using all the local samples
+ * even if the gradient uses minibatches.
+ *
+ * @return P2P_OK, or the result of p2p_fail to abort the run with that status.
+ */
 typedef p2p_status p2p_value_fn(void *user, size_t rank, const double *x, double *value);
 
 /**
@@ -46,33 +56,38 @@ typedef p2p_status p2p_value_fn(void *user, size_t rank, const double *x, double
 typedef int p2p_progress_fn(void *user, const double *x, const p2p_verdict *progress);
 
 /**
- * A problem for p2p_solve. Set all bytes to 0, then fill the first three members and the others that you need. All
- * nodes must have the same dimension, layers, bounds, set and settings.
+ * The problem and options for p2p_solve. Zero the struct, then set `size`, `dim`, `gradient` and any other members
+ * that you need. Pointers are borrowed for the duration of the call. All nodes must use the same dimension, layers,
+ * bounds, set and settings.
  */
 typedef struct {
     size_t size; /* sizeof(p2p_solve_config) */
-    size_t dim;  /* entries of x, of the gradient and of the bounds */
+    size_t dim;  /* number of entries in x, in the gradient and in each array of bounds */
     p2p_gradient_fn *gradient;
-    void *user; /* for the callbacks */
-    /** lower[k] <= x[k] <= upper[k]. NULL, -INFINITY and INFINITY mean no bound. */
+    void *user; /* passed to every callback */
+    /** Box constraints lower[k] <= x[k] <= upper[k]. A NULL array or an infinite entry means no bound. */
     const double *lower, *upper;
     /**
-     * A set of p2popt-problems(7), such as "simplex" or "ball:r=2", or one set for each of the `layers`, such as
-     * "simplex|ball:r=2". A simplex and "l1" may have bounds. NULL: none.
+     * A feasible set or regulariser from p2popt-problems(7), such as "simplex" or "ball:r=2", or NULL. To give each
+     * of the `layers` its own set, separate them as in "simplex|ball:r=2". "simplex" and "l1" can be combined with
+     * bounds.
      */
     const char *set;
-    /** 1: `gradient` is a monotone operator F_i, and the swarm solves the variational inequality of their mean. */
+    /**
+     * If 1, `gradient` evaluates a monotone operator F_i, and the swarm solves the variational inequality for the
+     * mean of the F_i; see p2popt-custom-vi(7).
+     */
     int game;
     /**
-     * Keys of p2popt-swarm(5) with spaces between them, such as "topology=complete tolerance=1e-6". They replace those
-     * of the file. NULL: none.
+     * Space-separated settings from p2popt-swarm(5), such as "topology=complete tolerance=1e-6", or NULL. They
+     * override those in the configuration file.
      */
     const char *settings;
-    p2p_log_fn *on_log; /* gets warnings, such as a failed neighbour. NULL: none */
+    p2p_log_fn *on_log; /* receives log messages, such as warnings about failed neighbours; may be NULL */
     /**
-     * A signal handler or another thread sets this flag to 1 to cancel the call, also while it waits for neighbours.
-     * The call returns P2P_EUSER, unless it has its result already. The other nodes of a real swarm wait for the return
-     * of this one, as after P2P_LEAVE_TO_REJOIN. NULL: none.
+     * An optional flag that a signal handler or another thread can set to 1 to cancel the call, even while it is
+     * waiting for neighbours. The call then returns P2P_EUSER, unless the run has already finished. The other nodes
+     * of a real swarm wait for this one to return, as after P2P_LEAVE_TO_REJOIN.
      */
     const volatile int *cancel;
     /**
@@ -90,29 +105,32 @@ typedef struct {
 } p2p_solve_config;
 
 /**
- * Solve a problem as one node of a swarm. Each node calls this function with its own key and its own gradient.
+ * Solve a problem as one node of a swarm. Every node calls this function with its own key and gradient, and blocks
+ * until the run ends.
  *
- * @param swarm_file the description that p2popt-init(1) has written.
- * @param key_file   the secret key of this node. Its place in the description is the rank.
- * @param x          the start, and then the result. All nodes begin at the start of node 0, or at the nearest point of
- *                   the set. After a failure, x is unchanged.
- * @param verdict    its member `size` must be set. The others are set to what is known about the result. Test them:
- *                   P2P_OK does not mean that x is a solution.
- * @return P2P_OK: the run has ended in order; P2P_EINVAL, P2P_EPARSE: the problem, the start or a size is invalid;
- *         P2P_EREFUSED: no node has this key, or a neighbour has another problem; P2P_EUSER: the call was
- *         cancelled; other errors of p2p_swarm_read, p2p_identity_read, p2p_node_new and p2p_node_run.
+ * @param swarm_file the configuration written by p2popt-init(1).
+ * @param key_file this node's secret key. The position of its public key in the configuration determines the rank.
+ * @param x problem->dim doubles: a finite initial point on entry, and the result on success. All nodes start from
+ *     node 0's point, projected onto the feasible set; libp2popt(3) has the exceptions. On failure, x is unchanged.
+ * @param verdict receives the termination status. The caller must set verdict->size. Always test verdict->outcome,
+ *     because P2P_OK does not imply convergence.
+ * @return P2P_OK if the run ended normally; P2P_EINVAL or P2P_EPARSE if the problem, the initial point or a `size`
+ *     member is invalid; P2P_EREFUSED if no node has this key, a neighbour has a different problem, or the swarm was
+ *     stopped before its first round; P2P_EUSER if the call was cancelled; otherwise the error of a callback,
+ *     p2p_swarm_read, p2p_identity_read, p2p_node_new or p2p_node_run.
  */
 P2P_API p2p_status p2p_solve(const p2p_solve_config *problem, const char *swarm_file, const char *key_file, double *x,
                              p2p_verdict *verdict);
 
 /**
- * As p2p_solve, but run all nodes on the calling thread, with a simulated network. It needs no file and no socket.
+ * Solve a problem by simulating all nodes on the calling thread. This works like p2p_solve, but needs no files or
+ * sockets.
  *
  * The verdict counts the work of one node, normally node 0. If `value` is given, the verdict always contains the
  * objective at x, even if the run has not converged.
  *
- * @param nodes number of nodes. The gradient is called with each rank below it.
- * @return as p2p_solve. The failure of one node ends all nodes.
+ * @param nodes the number of nodes, at least 1. The callbacks are called with every rank from 0 to nodes - 1.
+ * @return as for p2p_solve. If one node fails, all of them stop.
  */
 P2P_API p2p_status p2p_solve_in_process(const p2p_solve_config *problem, size_t nodes, double *x,
                                         p2p_verdict *verdict);

@@ -1,4 +1,4 @@
-/* Status codes, the message behind them, and the export mark. */
+/* Status codes and error messages. */
 #ifndef P2POPT_STATUS_H
 #define P2POPT_STATUS_H
 
@@ -14,7 +14,7 @@
 extern "C" {
 #endif
 
-/** Every status: name, number (never reused), text. The man page's table is this list. */
+/** An X macro that lists the name, number and description of every status. Numbers are never reused. */
 #define P2P_STATUS_MAP(X)                                                                                            \
     X(P2P_OK, 0, "success")                                                                                          \
     X(P2P_ENOMEM, -1, "out of memory")                                                                               \
@@ -29,39 +29,44 @@ extern "C" {
     X(P2P_EDIVERGED, -10, "the iterates grew beyond any bound")                                                      \
     X(P2P_EUSER, -11, "a user callback failed")
 
-/** The result of a function that can fail: P2P_OK, or a negative code. libp2popt(3) lists the codes. */
+/** The result of a function that can fail: P2P_OK or a negative error code. libp2popt(3) lists the codes. */
 typedef enum {
 #define P2P_STATUS_ENUM(name, number, text) name = number,
     P2P_STATUS_MAP(P2P_STATUS_ENUM)
 #undef P2P_STATUS_ENUM
 } p2p_status;
 
+/** The capacity of a p2p_text in bytes, including the terminating NUL. */
 enum { P2P_TEXT_MAX = 256 };
 
-/** A short text value, NUL-terminated. This struct never changes. */
+/** A short NUL-terminated string that is passed by value and needs no freeing. This struct never changes. */
 typedef struct {
     char s[P2P_TEXT_MAX];
 } p2p_text;
 
-/** The class of a status in a few words; "unknown status" for a number not in the list. Static storage. */
+/** Return a short description of a status code. The string is static, and is "unknown status" for an invalid code. */
 P2P_API const char *p2p_status_text(p2p_status status);
 
 /**
- * The message of this thread's last failure: which value, where, and what would have been allowed.
+ * Return the message of the calling thread's most recent error. It typically names the offending value, where it came
+ * from, and what was expected.
  *
- * Owned by the library, valid until the next failure on this thread; "" if none. Never NULL.
+ * The string belongs to the library and is valid until the next error on this thread. It is never NULL, and is empty
+ * if no error has occurred.
  */
 P2P_API const char *p2p_last_error(void);
 
 /**
- * Record a failure's message and return its status: for callbacks and user-defined members.
+ * Set the calling thread's error message and return a status. Use it to report an error from a callback or from a
+ * custom method or compressor.
  *
- * @param status what to return; not P2P_OK.
- * @param format printf format of one line without a newline; longer than 1023 bytes is cut.
+ * @param status the error code, which must not be P2P_OK.
+ * @param format a printf format for one line without a newline. The message is truncated to 1023 bytes.
+ * @return `status`.
  */
 P2P_API p2p_status p2p_fail(p2p_status status, const char *format, ...) P2P_PRINTF(2, 3);
 
-/** Evaluate `call` once. If its status is not P2P_OK, return this status from the current function. */
+/** Evaluate `call` once and, unless the result is P2P_OK, return it from the enclosing function. */
 #define P2P_TRY(call)                                                                                                \
     do {                                                                                                             \
         const p2p_status p2p_tried_ = (call);                                                                        \

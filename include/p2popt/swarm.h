@@ -1,8 +1,9 @@
 /*
- * The swarm description: the settings that are equal at all nodes, and the addresses and keys of the nodes.
+ * The swarm configuration: the shared settings, and the nodes' addresses and public keys. It is the in-memory form of
+ * swarm.yaml; see p2popt-swarm(5).
  *
- * Only one thread at a time may change it. Threads may share it after p2p_swarm_topology. If a required pointer is
- * NULL, a function returns P2P_EINVAL, NULL or 0.
+ * Only one thread at a time may modify a configuration, but threads may share it once p2p_swarm_topology has frozen
+ * it. If a required pointer is NULL, functions return P2P_EINVAL, NULL or 0.
  */
 #ifndef P2POPT_SWARM_H
 #define P2POPT_SWARM_H
@@ -16,49 +17,79 @@
 extern "C" {
 #endif
 
-/** The description of a swarm. */
+/** An opaque handle for a swarm configuration. */
 typedef struct p2p_swarm p2p_swarm;
 
-/** An empty description with every default. */
+/**
+ * Create a configuration with default settings and no nodes.
+ *
+ * @param out receives the configuration, which the caller frees with p2p_swarm_destroy, or NULL on error.
+ * @return P2P_OK; P2P_ENOMEM.
+ */
 P2P_API p2p_status p2p_swarm_new(p2p_swarm **out);
 
-/** Read a description file (YAML, p2popt-swarm(5)). Errors: P2P_EIO, P2P_EPARSE with file:line. */
+/**
+ * Read a configuration from a YAML file. p2popt-swarm(5) describes the format.
+ *
+ * @param out receives the configuration, which the caller frees with p2p_swarm_destroy.
+ * @return P2P_OK; P2P_EIO if the file cannot be read; P2P_EPARSE if it is malformed, with the file and line in the
+ *     message; P2P_ENOTSUP in a build without libyaml.
+ */
 P2P_API p2p_status p2p_swarm_read(p2p_swarm **out, const char *path);
 
-/** As p2p_swarm_read, from a text. `origin` stands for the name of the file in errors. It opens no file. */
+/**
+ * Parse a configuration from a YAML string. This works like p2p_swarm_read but opens no file, and `origin` replaces
+ * the file name in error messages.
+ */
 P2P_API p2p_status p2p_swarm_from_text(p2p_swarm **out, const char *origin, const char *text);
 
-/** Free the description, and set the pointer to NULL. *self may be NULL. */
+/** Free a configuration and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_swarm_destroy(p2p_swarm **self);
 
-/** Set one key from text; checked as in the file. P2P_EINVAL or P2P_EPARSE lists what is allowed. */
+/**
+ * Change one setting of a configuration.
+ *
+ * @param key the name of a setting in p2popt-swarm(5), such as "topology".
+ * @param value the value as it would appear in the file. It is copied.
+ * @return P2P_OK; P2P_EINVAL or P2P_EPARSE if the name or value is invalid; P2P_EINVAL if the configuration is
+ *     frozen.
+ */
 P2P_API p2p_status p2p_swarm_set(p2p_swarm *self, const char *key, const char *value);
-/** The value of a key as text, owned by self; NULL for an unknown key. */
+/**
+ * Return the value of a setting as text, or NULL if there is no such setting. The string belongs to the
+ * configuration, and may change when that is modified.
+ */
 P2P_API const char *p2p_swarm_get(const p2p_swarm *self, const char *key);
 
 /**
- * Append a node; its rank is the number of nodes before it.
+ * Append a node to a configuration. Nodes get their ranks in the order in which they are added, starting at 0. Both
+ * strings are copied.
  *
- * @param endpoint   "tcp://HOST:PORT" or "ipc://PATH"; NULL for p2p_swarm_run, which needs none.
- * @param public_key 40 characters of Z85, or NULL if security is none.
- * @return P2P_OK; P2P_EINVAL (invalid key or endpoint); P2P_ENOMEM.
+ * @param endpoint "tcp://HOST:PORT" or "ipc://PATH", or "nat" or "relay://HOST:PORT" for a node that cannot accept
+ *     connections. It may be NULL for p2p_swarm_run.
+ * @param public_key 40 Z85 characters, or NULL if the swarm does not use encryption.
+ * @return P2P_OK; P2P_EINVAL if the endpoint or key is invalid, or the configuration is frozen; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_swarm_add(p2p_swarm *self, const char *endpoint, const char *public_key);
-/** Number of appended nodes. If there are none: the size of the topology, once it is built. */
+/**
+ * Return the number of ranks in a swarm. With dynamic membership, this includes the vacant seats. If no nodes were
+ * added, it is the size of the topology once that has been built, and 0 before.
+ */
 P2P_API size_t p2p_swarm_size(const p2p_swarm *self);
 
-/** Find the node that has a public key, such as that of the own p2p_identity. P2P_EREFUSED: there is none. */
+/** Find the rank of the node with a given public key. Returns P2P_EREFUSED if no node has that key. */
 P2P_API p2p_status p2p_swarm_rank_of(const p2p_swarm *self, const char *public_key, size_t *rank);
 
-/** Bytes of the name of a node, with its NUL. */
+/** The maximum size of a node's name in bytes, including the terminating NUL. */
 enum { P2P_NAME_MAX = 64 };
 
 /**
- * Check the description as a whole and build its topology (owned by self, the same at each call).
+ * Validate and freeze a configuration, and get its topology. Afterwards, p2p_swarm_set and p2p_swarm_add fail with
+ * P2P_EINVAL. If no nodes were added, the topology's options or file determine their number.
  *
- * From then on the description is fixed: p2p_swarm_set and p2p_swarm_add fail with P2P_EINVAL. Without nodes, the
- * topology's spec or file says how many there are.
- * @return P2P_OK; errors of p2p_topology_new, with file:line if the description was read.
+ * @param out receives the topology, which belongs to the configuration and is the same on every call.
+ * @return P2P_OK, or an error as for p2p_topology_new. If the configuration came from a file, the message names the
+ *     file and line.
  */
 P2P_API p2p_status p2p_swarm_topology(p2p_swarm *self, const p2p_topology **out);
 

@@ -1,4 +1,4 @@
-/* The header for programs that use data files, built-in problems and trained models. */
+/* Umbrella header for applications that use data sets, built-in problems and trained models. */
 #ifndef P2POPT_TABLES_H
 #define P2POPT_TABLES_H
 

@@ -1,4 +1,4 @@
-/* Vectors of float or double and the kernels on them. */
+/* Single- and double-precision vectors, and basic linear algebra on them. */
 #ifndef P2POPT_VECTOR_H
 #define P2POPT_VECTOR_H
 
@@ -9,17 +9,19 @@
 extern "C" {
 #endif
 
-/** Element type of every vector of a node. */
+/** The element type of a vector: float or double. */
 typedef enum { P2P_F32 = 0, P2P_F64 = 1 } p2p_dtype;
 
-/** A vector that is read: dim contiguous entries of type. Does not own data. This struct never changes. */
+/** A read-only view of `dim` contiguous entries. It does not own its data. This struct never changes. */
 typedef struct {
     const void *data;
     size_t dim;
     p2p_dtype type;
 } p2p_view;
 
-/** A dense array, row-major, of one or two axes. cols is 1 for one axis. This struct never changes. */
+/**
+ * A dense one- or two-dimensional array in row-major order. With one axis, `cols` is 1. This struct never changes.
+ */
 typedef struct {
     void *data; /* rows * cols entries, from malloc */
     size_t rows, cols;
@@ -27,23 +29,23 @@ typedef struct {
     p2p_dtype type;
 } p2p_array;
 
-/** A vector that is written: dim contiguous entries of type. Does not own data. This struct never changes. */
+/** A writable view of `dim` contiguous entries. It does not own its data. This struct never changes. */
 typedef struct {
     void *data;
     size_t dim;
     p2p_dtype type;
 } p2p_vec;
 
-/** Bytes of one entry: 4 or 8. */
+/** Return the size of one element in bytes: 4 or 8. */
 P2P_API size_t p2p_dtype_size(p2p_dtype type);
 
-/** Returns the distance from 1 to the next number of a type: FLT_EPSILON or DBL_EPSILON. */
+/** Return the machine epsilon of an element type: FLT_EPSILON or DBL_EPSILON. */
 P2P_API double p2p_dtype_epsilon(p2p_dtype type);
 
-/** Returns the name of a type: "f32" or "f64". */
+/** Return the name of an element type. The result is the static string "f32" or "f64". */
 P2P_API const char *p2p_dtype_name(p2p_dtype type);
 
-/** The same vector, read only. */
+/** Return a read-only view of a vector, without copying its data. */
 static inline p2p_view
 p2p_view_of(p2p_vec v)
 {
@@ -51,45 +53,47 @@ p2p_view_of(p2p_vec v)
     return view;
 }
 
-/* ---- kernels. All operands of one call have one dim and one type and do not overlap unless they are
- * the same vector. Sums are accumulated in double. O(dim), no allocation, safe from any thread.
- * If dims or types differ, every entry of the result is NaN, and p2p_last_error has the reason. */
+/* ---- vector operations. The operands of a call must have the same dimension and, except in p2p_vec_convert, the
+ * same type. Otherwise the result is filled with NaN, and p2p_last_error gives the reason. Operands may be identical
+ * but must not partly overlap. Sums are accumulated in double precision. These functions take at most O(dim) time,
+ * allocate no memory and may be called from any thread.
+ */
 
 /** Set all entries of y to 0. */
 P2P_API void p2p_vec_zero(p2p_vec y);
 /** Set all entries of y to a. */
 P2P_API void p2p_vec_fill(p2p_vec y, double a);
-/** y = x */
+/** Copy x to y. */
 P2P_API void p2p_vec_copy(p2p_vec y, p2p_view x);
-/** y = a y */
+/** Scale a vector: y = a y. */
 P2P_API void p2p_vec_scale(p2p_vec y, double a);
-/** y += a x */
+/** Add a multiple of x to y: y += a x. */
 P2P_API void p2p_vec_axpy(p2p_vec y, double a, p2p_view x);
-/** y = a x + b y */
+/** Compute y = a x + b y. */
 P2P_API void p2p_vec_axpby(p2p_vec y, double a, p2p_view x, double b);
-/** z = a x + b y; z may be x or y */
+/** Compute z = a x + b y. The output may be one of the inputs. */
 P2P_API void p2p_vec_combine(p2p_vec z, double a, p2p_view x, double b, p2p_view y);
-/** z = a x + b y + c w in one pass, added in this order; z may be one of them */
+/** Compute z = a x + b y + c w in one pass. Terms are added from left to right, and z may be one of the inputs. */
 P2P_API void p2p_vec_combine3(p2p_vec z, double a, p2p_view x, double b, p2p_view y, double c, p2p_view w);
-/** z = x - y; z may be x or y */
+/** Compute z = x - y. The output may be one of the inputs. */
 P2P_API void p2p_vec_sub(p2p_vec z, p2p_view x, p2p_view y);
-/** Returns the inner product x'y. */
+/** Return the inner product x'y. */
 P2P_API double p2p_vec_dot(p2p_view x, p2p_view y);
-/** Returns the Euclidean norm ||x||_2. */
+/** Return the Euclidean norm ||x||_2. */
 P2P_API double p2p_vec_norm2(p2p_view x);
-/** Returns ||x||_1, the sum of the magnitudes of the entries. */
+/** Return the 1-norm, the sum of the absolute values of the entries. */
 P2P_API double p2p_vec_norm1(p2p_view x);
-/** Returns the largest magnitude of an entry. */
+/** Return the infinity norm, the largest absolute value of any entry. */
 P2P_API double p2p_vec_norminf(p2p_view x);
-/** ||x - y||_2 */
+/** Return the Euclidean distance ||x - y||_2. */
 P2P_API double p2p_vec_distance(p2p_view x, p2p_view y);
-/** Index of the first entry that is NaN or infinite; x.dim if every entry is finite. */
+/** Return the index of the first NaN or infinite entry, or x.dim if all entries are finite. */
 P2P_API size_t p2p_vec_first_nonfinite(p2p_view x);
-/** Entry i as a double. */
+/** Return entry i as a double. The zero-based index is not checked. */
 P2P_API double p2p_vec_get(p2p_view x, size_t i);
-/** Set entry i, from 0, to a value. It is rounded to the type of y. */
+/** Set entry i, rounding the value to the type of y. The zero-based index is not checked. */
 P2P_API void p2p_vec_set(p2p_vec y, size_t i, double value);
-/** Convert between types: y_i = (type of y) x_i; dims equal. */
+/** Copy x to y, converting to the element type of y. */
 P2P_API void p2p_vec_convert(p2p_vec y, p2p_view x);
 
 #ifdef __cplusplus

@@ -1,4 +1,7 @@
-/* The verdict of a run: whether its result solves the problem, and the evidence. p2popt-verdict(7) has the rules. */
+/*
+ * The verdict, or termination status, of a run. It says whether the result solves the problem, and on what evidence.
+ * p2popt-verdict(7) describes the stopping criteria.
+ */
 #ifndef P2POPT_VERDICT_H
 #define P2POPT_VERDICT_H
 
@@ -12,106 +15,144 @@ extern "C" {
 
 /** What is known about the result of a run. */
 typedef enum {
-    P2P_UNCHECKED,     /* the run had no tolerance or has not ended, or this node has left it */
-    P2P_APPROXIMATE,   /* the method is inexact, or has minibatches, a neural network or a robust aggregator */
-    P2P_CONVERGED,     /* the result has met the tolerance */
+    P2P_UNCHECKED,     /* convergence was not assessed, for example because the tolerance is 0 */
+    P2P_APPROXIMATE,   /* the run is inexact because of its method, minibatches, nonconvexity or aggregator */
+    P2P_CONVERGED,     /* the result meets the tolerance */
     P2P_STATIONARY,    /* the gradient has vanished, but the error of the solution is unknown */
-    P2P_NOT_CONVERGED, /* the run has ended before it met its tolerance, or its loss has not fallen */
-    P2P_PARTIAL        /* the result lacks some sites. Otherwise it would have one of the first four outcomes */
+    P2P_NOT_CONVERGED, /* the run ended before meeting its tolerance, or failed to reduce the loss */
+    P2P_PARTIAL        /* one of the first four outcomes, except that some nodes' data are missing */
 } p2p_outcome;
 
-/** The meaning of the figure of a check. From P2P_MEASURE_RESIDUAL on, it is relative. Only the last three belong to the key `max-byzantine`. */
+/**
+ * The optimality measure reported in the `figure` member of a verdict. P2P_MEASURE_BOUND is in the units of the
+ * objective, whereas the others are dimensionless. The last three occur only with the `max-byzantine` setting.
+ */
 typedef enum {
-    P2P_MEASURE_NONE,     /* no check has given a figure */
-    P2P_MEASURE_BOUND,    /* an upper bound on f(x) - f* */
-    P2P_MEASURE_RESIDUAL, /* a relative residual. It has no units, and is no bound on the error */
-    P2P_MEASURE_NEWTON,   /* the largest relative error of an entry of x, as a Newton step estimates it */
-    P2P_MEASURE_GRADIENT, /* the relative residual of a minimisation. It can only show that the result is stationary */
-    P2P_MEASURE_ERROR_BOUND,    /* on the honest sites that it covers. 0 is their optimum, and 1 is the `baseline` */
-    P2P_MEASURE_ERROR_ESTIMATE, /* a Newton estimate of that error */
-    P2P_MEASURE_LOSS_RATIO      /* a bound on the loss of these sites, divided by that of the `baseline` */
+    P2P_MEASURE_NONE,     /* no measure is available */
+    P2P_MEASURE_BOUND,    /* a certified upper bound on the suboptimality f(x) - f* */
+    P2P_MEASURE_RESIDUAL, /* a relative residual, which does not bound the error */
+    P2P_MEASURE_NEWTON,   /* the largest relative error in any entry of x, estimated by a Newton step */
+    P2P_MEASURE_GRADIENT, /* the relative residual of a minimisation, which shows only stationarity */
+    /**
+     * A certified bound on the relative excess loss over the honest nodes in `covered`, where 0 is their optimum and
+     * 1 is the loss of the `baseline`.
+     */
+    P2P_MEASURE_ERROR_BOUND,
+    P2P_MEASURE_ERROR_ESTIMATE, /* a Newton estimate of the relative excess loss, which may be too small */
+    P2P_MEASURE_LOSS_RATIO      /* a bound on the loss of those nodes, divided by that of the `baseline` */
 } p2p_measure;
 
-/** The result of the proof that ends a run with the key `max-byzantine`. */
+/**
+ * Whether the result of a Byzantine-robust run could be certified. At the end of a run with `max-byzantine`, the
+ * nodes exchange final statistics, called posts in these names: their loss and, where possible, their gradient and
+ * Hessian at the final model. The verdict's `figure` is computed from them, and its `measure` says whether it is a
+ * bound or only an estimate. See p2popt-verdict(7).
+ */
 typedef enum {
-    P2P_PROOF_NONE,            /* the run has no such key, or this node has no result */
-    P2P_PROOF_GIVEN,           /* the figure meets the tolerance, and covers this node */
-    P2P_PROOF_UNCOVERED,       /* it meets the tolerance, but does not cover this node */
-    P2P_PROOF_ABOVE_LIMIT,     /* it does not meet the tolerance */
-    P2P_PROOF_TOO_FEW_POSTS,   /* there is no figure, because more posts are missing than the swarm tolerates */
-    P2P_PROOF_NO_COMMON_MODEL, /* the run can prove nothing, because each node has its own model */
-    P2P_PROOF_NO_POSTS         /* it can prove nothing, because this kind of run has no posts: p2popt-verdict(7) */
+    P2P_PROOF_NONE,            /* `max-byzantine` is not set, or this node has no result */
+    P2P_PROOF_GIVEN,           /* `figure` meets the tolerance and covers this node's data */
+    P2P_PROOF_UNCOVERED,       /* it meets the tolerance, but excludes this node's data */
+    P2P_PROOF_ABOVE_LIMIT,     /* it exceeds the tolerance */
+    P2P_PROOF_TOO_FEW_POSTS,   /* too few nodes sent valid final statistics for the same model */
+    P2P_PROOF_NO_COMMON_MODEL, /* no certificate is possible, because each node has a different model */
+    P2P_PROOF_NO_POSTS         /* no certificate is possible, because such a run exchanges no statistics */
 } p2p_proof;
 
-/** Most sites of a run that has a proof. */
+/** The maximum number of nodes for which a Byzantine-robust run can be certified. */
 enum { P2P_COVERED_MAX = 1024 };
 
-/** Maximum of the swarm key seats. */
+/** The largest value of the `seats` setting, which limits the size of a swarm with dynamic membership. */
 enum { P2P_SEATS_MAX = 256 };
 
-/** The model without training that a result does not beat. */
+/**
+ * A trivial baseline with which a result is compared. In the `no_better` member of p2p_verdict, it is the baseline,
+ * if any, that the result failed to improve on. In `baseline`, it is the reference for the relative error of a
+ * Byzantine-robust run.
+ */
 typedef enum {
-    P2P_LIKE_NONE,    /* the result is better, or was not compared */
-    P2P_LIKE_START,   /* the start */
-    P2P_LIKE_CONSTANT /* the best constant prediction */
+    P2P_LIKE_NONE,    /* the result is better than the baselines, or was not compared */
+    P2P_LIKE_START,   /* the initial point */
+    P2P_LIKE_CONSTANT /* the best constant prediction, which ignores all features */
 } p2p_likeness;
 
-/** Whether a run has stopped to make progress. */
+/** Whether the run has stopped making progress. */
 typedef enum {
     P2P_NOT_STALLED,
     P2P_STALLED,            /* no progress in the last third of the run */
-    P2P_STALLED_BY_ROUNDING /* as P2P_STALLED, and rounding errors are known to be the cause */
+    P2P_STALLED_BY_ROUNDING /* the same, and rounding errors are known to be the cause */
 } p2p_stall;
 
-/** Whether the iterate of an inexact run had come to rest after its last round. */
+/**
+ * Whether the iterate was still moving when an inexact run ended. Such runs usually have no error bound, so continued
+ * movement is the main sign that they needed more rounds.
+ */
 typedef enum {
-    P2P_MOTION_NONE,       /* it rests, or the run does not measure this */
-    P2P_MOTION_STEADY,     /* x is still on its way */
-    P2P_MOTION_DRIFT,      /* the model of a robust run still drifts; see `movement` */
-    P2P_MOTION_UNMEASURED, /* a robust run has ended before it could measure the movement of its model */
-    P2P_MOTION_DOWNHILL    /* a warning: the loss of a program with minibatches still falls steeply at x */
+    P2P_MOTION_NONE,       /* no movement was detected, or the run does not test for it */
+    P2P_MOTION_STEADY,     /* x was still moving steadily rather than fluctuating around a point */
+    P2P_MOTION_DRIFT,      /* a robust run had not settled, due to slow convergence or an attack; see `movement` */
+    P2P_MOTION_UNMEASURED, /* a robust run ended too early to tell, which takes at least 50 rounds */
+    P2P_MOTION_DOWNHILL    /* a user-defined minibatch loss was still falling steeply; only a warning */
 } p2p_motion;
 
-/** The outcome of a run, and the figures of its last check. A number is NaN if it is unknown. */
+/**
+ * The termination status of a run, with its optimality measure and statistics. Test `outcome` to find out whether the
+ * result is a solution, and use p2p_verdict_text to describe it. Floating-point members are NaN if they are unknown.
+ */
 typedef struct {
-    size_t size; /* sizeof(p2p_verdict), set by the program for a verdict that it allocates */
+    size_t size; /* sizeof(p2p_verdict), which the caller sets in a verdict that it allocates */
     p2p_outcome outcome;
-    p2p_measure measure;
-    double figure;      /* in this measure */
-    double tolerance;   /* that applies to the figure, also if the swarm key is auto */
-    double duality_gap; /* of a game on a bounded set */
-    double movement;    /* with P2P_MOTION_DRIFT: in gradient steps for 25 rounds */
-    p2p_likeness no_better;
-    p2p_stall stall;
-    p2p_motion motion;
-    uint32_t limit;         /* maximum number of rounds, also if the swarm key is auto */
-    char layer[32];         /* name of the layer with the largest residual; "": the vector was measured as a whole */
-    uint32_t sites;         /* of the swarm. Empty seats do not count */
-    uint32_t missing_count; /* sites that the result does not include. It is 0 until the run has ended */
-    uint32_t missing[16];   /* their ranks in ascending order, as far as they fit. The last p2p_report has all */
-    /** With seats: the members that the result includes. Rank r has bit r % 8 of byte r / 8. Without seats: all 0. */
+    p2p_measure measure; /* the kind of optimality measure in `figure` */
+    /**
+     * The value of the optimality measure, such as an error bound or a residual, at the latest convergence check.
+     * This is the number that is compared with the tolerance, so smaller is better.
+     */
+    double figure;
+    double tolerance;       /* the threshold for `figure`, including one that was chosen automatically */
+    double duality_gap;     /* for a variational inequality on a bounded set */
+    double movement;        /* with P2P_MOTION_DRIFT: distance moved in 25 rounds, in local gradient steps */
+    p2p_likeness no_better; /* the baseline, if any, that the result failed to improve on */
+    p2p_stall stall;        /* whether the optimality measure stopped improving */
+    p2p_motion motion;      /* whether the iterate was still moving at the end */
+    uint32_t limit;         /* the round limit, including one that was chosen automatically */
+    char layer[32];         /* name of the layer with the largest residual, or "" if x was measured as a whole */
+    uint32_t sites;         /* number of nodes in the swarm, not counting empty seats */
+    uint32_t missing_count; /* number of nodes whose data the result excludes; 0 until the run has ended */
+    uint32_t missing[16];   /* up to 16 of their ranks, sorted; the final report lists them all */
+    /**
+     * With dynamic membership, a bitmap of the members that the result includes, and otherwise all zeros. Rank r is
+     * bit r % 8 of byte r / 8.
+     */
     uint8_t members[P2P_SEATS_MAX / 8];
-    int has_ray;            /* 1: x moves along a ray, so the game seems to have no solution */
-    uint32_t growing_count; /* entries of x that grow along this ray, as far as they fit */
-    uint32_t growing[8];    /* their indices, with the largest weight first */
+    int has_ray;            /* 1: x grows along a ray, so the variational inequality seems to have no solution */
+    uint32_t growing_count; /* number of valid entries in `growing` */
+    uint32_t growing[8];    /* indices of the entries of x that dominate the ray, largest first */
     double value;           /* the global objective at the result, including any regulariser; see p2popt-verdict(7) */
     double start_value;     /* the same at the initial point, for a user-defined problem with minibatches */
-    /** With `max-byzantine`: the sites that the figure covers. Rank r has bit r % 8 of byte r / 8. */
+    /**
+     * With `max-byzantine`, a bitmap of the nodes whose data `figure` covers, laid out like `members`. An excluded
+     * node is not necessarily an attacker.
+     */
     uint8_t covered[P2P_COVERED_MAX / 8];
-    p2p_proof proof;
-    p2p_likeness baseline; /* with which the figure of that proof compares the result */
+    p2p_proof proof;       /* with `max-byzantine`: whether the result could be certified */
+    p2p_likeness baseline; /* with `max-byzantine`: the model for which `figure` would be 1 */
     /* The remaining members describe the work of the reporting node, so they differ between nodes. */
     uint64_t rounds;     /* completed rounds */
     uint64_t gradients;  /* evaluations of its gradient or operator, including those for convergence checks */
     uint64_t bytes_sent; /* to all neighbours, including framing and encryption */
-    /** Time since the first round, which is virtual in a simulation. In solve.h, the wall-clock duration of the call. */
+    /** Time since the first round, which is virtual in a simulation. In solve.h, the call's wall-clock time. */
     double seconds;
 } p2p_verdict;
 
-/** Returns "unchecked", "approximate", "converged", "stationary", "not converged" or "partial". */
+/**
+ * Return the name of an outcome. The result is one of the static strings "unchecked", "approximate", "converged",
+ * "stationary", "not converged" and "partial".
+ */
 P2P_API const char *p2p_outcome_name(p2p_outcome outcome);
 
-/** Describe a verdict in one line, such as "converged: relative residual 4e-07 (no bound on the error)". It is "" if self or its size is not valid. */
+/**
+ * Describe a verdict in one line. An example is "converged: relative residual 4e-07 (not an error bound)". The
+ * wording may change between releases. The text is empty if self is NULL or self->size is invalid.
+ */
 P2P_API p2p_text p2p_verdict_text(const p2p_verdict *self);
 
 #ifdef __cplusplus

@@ -1,4 +1,4 @@
-/* Version of the library: the one that a program was compiled for, and the one that it runs with. */
+/* The compile-time and run-time versions of the library. */
 #ifndef P2POPT_VERSION_H
 #define P2POPT_VERSION_H
 
@@ -8,11 +8,11 @@
 extern "C" {
 #endif
 
-/** Version of these headers, as text and as a number: 10000 major + 100 minor + patch. */
+/** The version of these headers, as a string and as the number 10000 * major + 100 * minor + patch. */
 #define P2P_VERSION "0.7.0"
 #define P2P_VERSION_NUMBER 700
 
-/** Returns the version of the library in use, in the form of P2P_VERSION. Static storage. */
+/** Return the run-time version of the library, as a static string in the format of P2P_VERSION. */
 P2P_API const char *p2p_version(void);
 
 #ifdef __cplusplus
