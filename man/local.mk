@@ -11,6 +11,7 @@ dist_man_MANS += \
 	%D%/p2popt-data.7 \
 	%D%/p2popt-demo.1 \
 	%D%/p2popt-doctor.1 \
+	%D%/p2popt-features.7 \
 	%D%/p2popt-variational-inequalities.7 \
 	%D%/p2popt-glossary.7 \
 	%D%/p2popt-gossip.7 \

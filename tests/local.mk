@@ -121,6 +121,7 @@ once = \
 	%D%/swarm/tickets.sh \
 	%D%/swarm/root.sh \
 	%D%/swarm/families.sh \
+	%D%/swarm/features.sh \
 	%D%/swarm/status.sh \
 	%D%/swarm/daemon.sh \
 	%D%/swarm/endings.sh \
@@ -194,7 +195,7 @@ check-sites:
 check-meetings:
 	FAULTS=long $(MAKE) check TESTS=%D%/swarm/meeting_faults.sh
 EXTRA_DIST += %D%/sites_lib.sh %D%/meeting_lib.sh %D%/outbound_lib.sh %D%/readme_lib.sh
-EXTRA_DIST += %D%/swarm_lib.sh %D%/results.txt %D%/swarm/word_rows.py
+EXTRA_DIST += %D%/swarm_lib.sh %D%/results.txt %D%/swarm/features.py %D%/swarm/word_rows.py
 
 # Digests of the messages of every method, for results.sh.
 check_PROGRAMS += message_digests

@@ -1,0 +1,196 @@
+"""features.py PROBLEM FEATURE | --list: run one cell of the table in p2popt-features(7), or list all cells.
+
+The function for a feature asserts that its run really used the feature, and returns the entry that the cell should
+have. Only dynamic membership needs real processes; all other cells use the deterministic simulator.
+"""
+
+import contextlib
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+P2POPT = os.environ["P2POPT"]
+NODES, TIMEOUT_SECONDS, USAGE_ERROR = 5, 120, 2
+VI = "variational inequalities"
+PROBLEMS = {
+    "minimisation": "--data sample:heart",
+    "SGD": "--data sample:heart --batch 8",
+    VI: "--problem quadratic-game",
+}
+ENTRIES = {"converged": "C", "approximate": "A"}
+# Limits on the true error, from a central solver. For sample:heart, it is 0.34 at the initial point.
+MAX_ERROR = {"C": 1e-5, "A": 0.05}
+
+
+def read_table():
+    page = Path(os.environ["SRCDIR"], "man/p2popt-features.7").read_text()
+    lines = re.search(r"^\.Bd -literal\n(.*?)^\.Ed", page, re.M | re.S)[1].splitlines()
+    features = [line.strip(" |") for line in lines if line.startswith(" ")]
+    rows = [re.split(" {2,}", line) for line in lines if not line.startswith(" ")]
+    assert features == list(FEATURES) and [row[0] for row in rows] == list(PROBLEMS), lines
+    return {(row[0], feature): cell for row in rows for feature, cell in zip(features, row[1:], strict=True)}
+
+
+def simulate(options, transport="sim"):
+    """Return the JSON result of a run, with its exit status and its log."""
+    words = f"run --nodes {NODES} --transport {transport} --json --quiet --log-level notice {options}"
+    run = subprocess.run([P2POPT, *words.split()], capture_output=True, text=True, timeout=TIMEOUT_SECONDS)
+    result = dict(json.loads(run.stdout), status=run.returncode, log=run.stderr)
+    print(words, result, sep="\n", flush=True)
+    return result
+
+
+def entry_of_verdict(problem, verdict):
+    entry = ENTRIES[verdict["outcome"]]
+    assert entry != "C" or verdict["measure"] == ("residual" if problem == VI else "bound")
+    return entry
+
+
+def entry_of(problem, result):
+    assert result["status"] == 0 and not result["verdict"]["missing"]
+    entry = entry_of_verdict(problem, result["verdict"])
+    assert result["gap"] < MAX_ERROR[entry]
+    return entry
+
+
+def compression(problem):
+    result = simulate(f"{PROBLEMS[problem]} --topology complete")
+    assert result["compressor"] == "qinf:bits=4"
+    assert result["bits_per_node"] < 0.4 * result["bits_uncompressed"]  # float32 alone would give 0.5
+    return entry_of(problem, result)
+
+
+def on_graph(problem, topology, options=""):
+    result = simulate(f"{PROBLEMS[problem]} --topology {topology} {options}")
+    if result["status"] == USAGE_ERROR and "no method can solve this problem" in result["error"]:
+        return "U"
+    assert result["topology"] == topology
+    return entry_of(problem, result)
+
+
+def sparse_graphs(problem):
+    return on_graph(problem, "ring")
+
+
+def directed_and_time_varying_graphs(problem):
+    directed = on_graph(problem, "directed-ring", "--method sgp" if problem == "minimisation" else "")
+    return f"{directed}/{on_graph(problem, 'matchings:ring')}"
+
+
+def crash_recovery(problem):
+    """The simulator draws pauses and partitions as well as crashes, so the log must show a restart."""
+    faults = "sim:latency=10ms,churn=6,churn-every=200ms,churn-for=200ms"
+    result = simulate(f"{PROBLEMS[problem]} --return-timeout 5min", faults)
+    restarted = re.search(r"node (\d): notice: joining a swarm that is already running", result["log"])
+    assert restarted and f"node {restarted[1]} is back from round" in result["log"]
+    return entry_of(problem, result)
+
+
+def stragglers(problem):
+    """The last node needs 15 ms per round, so shorter rounds show that the others did not wait for it."""
+    waiting, skipping = (
+        simulate(f"{PROBLEMS[problem]} --straggler-timeout {timeout}", "sim:compute=10ms,slow=1.5")
+        for timeout in ("none", "1ms")
+    )
+    assert skipping["virtual_seconds"] / skipping["rounds"] < 0.014 < waiting["virtual_seconds"] / waiting["rounds"]
+    return entry_of(problem, skipping)
+
+
+def byzantine_peers(problem):
+    """The same attack must ruin a run without the defence."""
+    options, attack = PROBLEMS[problem], f"--byzantine sign-flip@{NODES - 1}"
+    if problem == VI:
+        assert "unrelated operators" in simulate(f"{options} --max-byzantine 1")["error"]
+        operators = (f"2.0{rank},1,-1\n-1,2,1.0{rank}\n" for rank in range(NODES))  # a similar (M, q) for each node
+        Path("operators.csv").write_text("".join(operators))
+        options = "--problem affine-game --data operators.csv"
+    assert simulate(f"{options} {attack}")["gap"] > MAX_ERROR["A"]
+    return entry_of(problem, simulate(f"{options} {attack} --max-byzantine 1"))
+
+
+def until(condition):
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    while not (value := condition()):
+        assert time.monotonic() < deadline, "timed out"
+        time.sleep(0.02)
+    return value
+
+
+def dynamic_membership(problem):
+    """Two nodes run in continuous mode, and a third joins them after their first rounds."""
+    host = f"127.252.{os.getpid() // 256 % 256}.{os.getpid() % 256}"
+    processes = contextlib.ExitStack()
+
+    def start(words, **pipes):
+        process = processes.enter_context(subprocess.Popen([P2POPT, *words.split()], text=True, **pipes))
+        processes.callback(process.kill)
+        return process
+
+    def complete(words):
+        assert start(words).wait(TIMEOUT_SECONDS) == 0
+
+    def start_node(folder, key, name):
+        files = f"--swarm {folder}/swarm.yaml --key {folder}/{key} --control {name}/control --output {name}"
+        Path(name).mkdir(exist_ok=True)
+        return start(f"node {files} --allow-unmasked")
+
+    def round_of(name):
+        status = subprocess.run([P2POPT, "status", "--json", f"{name}/control"], capture_output=True)
+        return json.loads(status.stdout or "{}").get("round", 0)
+
+    def model_of_all():
+        with contextlib.suppress(FileNotFoundError):
+            model = json.loads(Path("first/model.json").read_text())
+            return model["members"] == [0, 1, 2] and model
+
+    with processes:
+        options = PROBLEMS[problem] + ("" if problem == VI else " --shard own")
+        complete(f"init --nodes 2 --seats 3 --rounds never --host {host} --output first {options}")
+        nodes = [start_node("first", f"node-{i}.cert_secret", name) for i, name in enumerate(["first", "second"])]
+        until(lambda: round_of("first"))
+        ticket = start("invite --into first --yes", stdout=subprocess.PIPE).stdout.readline()
+        join = f"join {ticket} --host {host} --output third --yes"
+        if problem == VI:  # without a data file, join only writes the configuration
+            complete(join)
+            nodes.append(start_node("third", "site.cert_secret", "third"))
+        else:
+            nodes.append(start(f"{join} sample:heart --allow-unmasked"))
+        if problem == "SGD":  # it has no convergence checks, so it writes a model only when it is stopped
+            joined = until(lambda: round_of("third"))
+            until(lambda: round_of("third") > joined + 100)
+        else:
+            until(model_of_all)
+        complete("stop first/control")
+        assert [node.wait(TIMEOUT_SECONDS) for node in nodes] == [0, 0, 0]
+    assert (model := model_of_all())
+    return entry_of_verdict(problem, model["verdict"])
+
+
+FEATURES = {
+    "compression": compression,
+    "sparse graphs": sparse_graphs,
+    "directed/time-varying graphs": directed_and_time_varying_graphs,
+    "crash recovery": crash_recovery,
+    "stragglers": stragglers,
+    "Byzantine peers": byzantine_peers,
+    "dynamic membership": dynamic_membership,
+}
+
+
+def check_cell(problem, feature):
+    stated = read_table()[problem, feature]
+    os.chdir(tempfile.mkdtemp(dir="."))
+    found = FEATURES[feature](problem)
+    assert found == stated, f"the page says {stated}, but the run gives {found}"
+
+
+if sys.argv[1:] != ["--list"]:
+    check_cell(*sys.argv[1:])
+else:
+    for names, cell in read_table().items():
+        print(*names, cell, sep=":")
