@@ -1,8 +1,11 @@
-"""Decentralised optimisation and training over slow links.
+"""Decentralised optimisation and training over slow or unreliable networks, built on libp2popt.
 
-The package calls libp2popt. `p2popt.torch` trains PyTorch models, and `p2popt.sklearn` has estimators. Both are
-imported separately. `p2popt.own` has the base classes for own methods. The manual pages p2popt-python(7),
-p2popt-numpy(7) and p2popt-research(7) have examples.
+Start with `minimize` or `solve_vi` for your own functions, `solve` for a built-in model, or `Node` to keep control of
+the loop. A `Swarm` configures the group of nodes that solve a problem together. Methods, compressors and other
+components are selected by a *spec*, which is a name with options such as "topk:k=1%".
+
+`p2popt.torch` (PyTorch training) and `p2popt.sklearn` (estimators) must be imported separately. `p2popt.own` contains
+the base classes for custom methods. See p2popt-python(7), p2popt-numpy(7) and p2popt-research(7) for examples.
 """
 
 from . import own

@@ -1,4 +1,4 @@
-"""The collectives and dual vectors of own methods; see p2popt/method.h."""
+"""Collective operations and dual vectors for custom methods; see p2popt/method.h."""
 
 from typing import Any, ClassVar, NamedTuple
 
@@ -15,11 +15,12 @@ _MEMORIES = {None: lib.P2P_FORGET, "error": lib.P2P_ERROR, "reference": lib.P2P_
 class Message(NamedTuple):
     node: int  #: the sender
     weight: float  #: w_ij
-    vector: np.ndarray | None  #: as it was decoded. None: the node has sent nothing
+    vector: np.ndarray | None  #: a copy of the decoded vector, or None if the node sent nothing
 
 
 class EngineObject:
-    """An object of the engine. It begins to exist when `start` assigns it to an attribute of the method."""
+    """A handle to an engine object, which is created when `start` assigns the handle to an attribute of the
+    method."""
 
     _handle: Any = None
 
@@ -33,9 +34,9 @@ class EngineObject:
 
 
 class Duals(EngineObject):
-    """A vector whose sum over the nodes is 0, also after a failure. `Gossip.laplacian` changes it.
+    """A dual vector, updated by `Gossip.laplacian`, whose sum over the nodes remains 0 even after a failure.
 
-    The engine stores one term for each edge, and drops it if the edge stays down for long.
+    The engine stores one term per edge, and drops it if the edge stays down for long.
     """
 
     def _open(self, node: Context, name: Any) -> None:
@@ -45,31 +46,38 @@ class Duals(EngineObject):
 
     @property
     def value(self) -> np.ndarray:
-        """The vector of this node. It is 0 at first, and cannot be written."""
+        """A read-only copy of this node's vector, of shape (dim,). It is initially 0."""
         result = array_of(lib.p2p_duals_sum(self._engine(), self._handle)).copy()
         result.flags.writeable = False
         return result
 
     def guess(self, value: ArrayLike) -> None:
-        """Give the value that the vector has at a fixed point, such as -g. Call this in each round.
+        """Supply the value of shape (dim,) that the vector would have at a fixed point, such as -g.
 
-        A node that has restarted without a checkpoint guesses its missing terms from it. Other nodes ignore it.
+        Call this in every round. A node that restarted without a checkpoint uses it to estimate its missing terms,
+        and other nodes ignore it.
         """
         array = vector_of("the guess", value, (self._node.dim,), self._node.dtype)
         lib.p2p_duals_guess(self._engine(), self._handle, 1.0, vector(array))
 
 
 class Collective(EngineObject):
-    """A group operation. All nodes must call `send` of the same collectives in the same order.
+    """A collective operation. All nodes must call `send` on the same collectives in the same order.
+
+    Results are new arrays of shape (dim,) with the dtype of x. Reading messages at any time other than directly after
+    the awaited `send` raises RuntimeError.
 
     Args:
-        memory: None: the message is C(v). "error": the compression error is added to the next vector.
-            "reference": sender and receivers hold a copy of h, which is 0 at first. The message is q = C(v - h), and
-            the receivers use h + q in the place of v.
-        rate: with a reference, h becomes h + rate q after the exchange.
-        compressor: a spec, such as "identity". None: the compressor of the swarm.
-        dim: entries of a vector. Default: the size of x.
-        optional: a node may send None, which costs no payload. Its reference stays as it is.
+        memory: None sends the compressed vector C(v). "error" adds the compression error to the next vector (error
+            feedback). "reference" sends the innovation q = C(v - h), where the reference vector h is known to both
+            sides and starts at 0, and the receivers use h + q in place of v.
+        rate: with "reference", h becomes h + rate * q after the exchange.
+        compressor: a spec such as "identity", or None for the swarm's compressor.
+        dim: number of entries per vector. Default: the size of x.
+        optional: whether a node may send None, which costs no payload and leaves its reference vector unchanged.
+
+    Raises:
+        ValueError: `memory` is unknown, or `rate` is set without "reference".
     """
 
     _ROUTE: ClassVar[int]
@@ -105,7 +113,11 @@ class Collective(EngineObject):
         self._node, self._handle, self._shape = node, handle[0], (self._dim or node.dim,)
 
     def send(self, v: ArrayLike | None) -> Exchange:
-        """`await c.send(v)` sends v, and waits for the other nodes. Read the results before the next `await`."""
+        """`await c.send(v)` sends a copy of v and waits for the other nodes. Read the results before the next
+        `await`.
+
+        Raises ValueError unless v has the shape (dim,), and TypeError unless it is real.
+        """
         self._engine()
         if v is None and self._optional or self._ROUTE == lib.P2P_BROADCAST and not self._node.root:
             return self._node._request(Exchange([(self, None)]))
@@ -135,7 +147,7 @@ class Collective(EngineObject):
 
 class _Readable(Collective):
     def messages(self) -> list[Message]:
-        """Return the messages that have arrived and the own one, in the order of rank. They bypass the aggregator."""
+        """Return the received messages and this node's own, in rank order. They bypass the aggregator."""
         m, heard, found = self._engine(), ffi.new("p2p_heard *"), []
         self._check_arrival()
         while lib.p2p_hear_one(m, self._handle, len(found), heard):
@@ -146,17 +158,18 @@ class _Readable(Collective):
 class Gossip(_Readable):
     """Each node sends to its neighbours, on any graph. See `Collective` for the arguments.
 
-    A robust aggregator of the swarm replaces the weighted mean. With references, `mix` and `laplacian` need no send.
+    If the swarm has a robust aggregator, it replaces the weighted mean. With memory="reference", `mix` and
+    `laplacian` also work without a preceding `send`.
     """
 
     _ROUTE = lib.P2P_GOSSIP
 
     def mix(self) -> np.ndarray:
-        """Return sum_j w_ij v_j, with j = i included. The own vector replaces the vector of a failed neighbour."""
+        """Return sum_j w_ij v_j, including j = i. This node's vector stands in for that of a failed neighbour."""
         return self._result(lib.p2p_receive, needs_messages=self._memory != "reference")
 
     def laplacian(self, add_to: Duals | None = None, factor: float = 1) -> np.ndarray:
-        """Return s = sum_j w_ij (v_i - v_j), and add factor s to the dual vector."""
+        """Return s = sum_j w_ij (v_i - v_j), and add factor * s to `add_to` if it is given."""
         if add_to is not None and not (isinstance(add_to, Duals) and add_to._engine()):
             raise TypeError(f"add_to has the type {type(add_to).__name__}: expected Duals")
         duals = ffi.NULL if add_to is None else add_to._handle
@@ -164,7 +177,7 @@ class Gossip(_Readable):
 
 
 class Gather(_Readable):
-    """All nodes send to the root, on a star or a complete graph. See `Collective` for the arguments."""
+    """All nodes send to the root (parameter server) of a star or complete graph. Arguments: see `Collective`."""
 
     _ROUTE = lib.P2P_GATHER
 
@@ -172,7 +185,7 @@ class Gather(_Readable):
         return self._node._is_robust and self._memory == "reference" and self._rate == 1
 
     def mean(self) -> np.ndarray | None:
-        """Return the mean of the vectors, or the result of a robust aggregator. None: this node is no root."""
+        """Return the mean or robust aggregate of the vectors, or None if this node is not a root."""
         result = self._result(lib.p2p_receive, needs_messages=self._memory != "reference")
         return result if self._node.root else None
 
@@ -194,7 +207,7 @@ class Broadcast(Collective):
 
 
 class AllReduce(Collective):
-    """A gather without references, and an uncompressed broadcast of its mean. See `Collective` for the arguments."""
+    """A gather without reference vectors, then an uncompressed broadcast of the mean. Arguments: see `Collective`."""
 
     _ROUTE = lib.P2P_ALL_REDUCE
 

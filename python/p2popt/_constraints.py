@@ -1,4 +1,8 @@
-"""Linear constraints in `minimize` and `solve_vi`. They give a game in z = (x, v), with the operator (F(x) + A'v, b - A x)."""
+"""Linear constraints for `minimize` and `solve_vi`, by Lagrangian duality.
+
+With multipliers v, the problem becomes a variational inequality in z = (x, v) whose operator is
+(F(x) + A'v, b - A x).
+"""
 
 import zlib
 from typing import Any
@@ -29,7 +33,7 @@ def _table(constraint: Any, dim: int) -> np.ndarray:
 
 
 class Constraints:
-    """An equation has one entry of v. Any other row has one for each finite limit."""
+    """The stacked constraint rows. An equality has one multiplier, and any other row has one per finite limit."""
 
     def __init__(self, constraints: Any, dim: int):
         listed = constraints if isinstance(constraints, (list, tuple)) else [constraints]
@@ -56,7 +60,7 @@ class Constraints:
         return np.bincount(self.rows, z[self.dim :], len(self.matrix))
 
     def explain_ray(self, growing: tuple[int, ...]) -> str:
-        """A ray in v adds up rows to a contradiction. A ray in x is a direction without an end."""
+        """Explain diverging entries: growing multipliers indicate infeasibility, and a growing x unboundedness."""
         if growing[0] < self.dim:
             entries = [k for k in growing if k < self.dim]
             return f"not converged: the problem seems unbounded; the entries {entries} of x grow without limit"

@@ -26,7 +26,7 @@ def data_set(X: Any, y: Any = None) -> Any:
 
 
 def column_names(frame: Any) -> list[str]:
-    """Return the names of the columns of a frame, as texts."""
+    """Return the column names of a DataFrame as strings."""
     return [str(name) for name in frame.columns]
 
 

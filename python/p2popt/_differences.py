@@ -99,7 +99,7 @@ class Line:
             return math.nan
 
     def _difference(self, step: float) -> _Difference:
-        """It is central, or one-sided near a bound. Both have the second order."""
+        """Return a second-order difference, which is central or, near a bound, one-sided."""
         step = min(step, max(self._above, self._below) / 2)
         is_central = step <= min(self._above, self._below)
         move = (self._x + self._inward * step) - self._x

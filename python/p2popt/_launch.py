@@ -1,4 +1,4 @@
-"""A start without files: the key and the port of this process, and the all-gather through the store of torchrun."""
+"""Forms a swarm without files: each process creates a key and a port, and the ranks all-gather their peer records."""
 
 import contextlib
 import dataclasses
@@ -21,11 +21,11 @@ _stores: list[Any] = []  # The store may run in this process, and must outlive t
 
 @dataclasses.dataclass(frozen=True)
 class Seat:
-    """The result of a start. All copies of a `Swarm` share it."""
+    """The members, key and listening socket that result from a launch or invitation. Copies of a `Swarm` share it."""
 
     nodes: Any  #: a p2p_swarm with the nodes
     identity: Any  #: the p2p_identity of this process
-    listener: socket.socket | None  #: it keeps the port between two nodes
+    listener: socket.socket | None  #: keeps the port reserved between successive nodes
     users: weakref.WeakSet = dataclasses.field(default_factory=weakref.WeakSet)  #: the nodes that are connected
 
     def __del__(self) -> None:
@@ -36,7 +36,7 @@ class Seat:
     @contextlib.contextmanager
     def descriptor(self) -> Iterator[int]:
         """Provide a listen_fd for a new node. If the node fails before it has taken the descriptor, close it."""
-        if any(not node.end for node in self.users):  # Two nodes would accept the connections of each other.
+        if any(not node.end for node in self.users):  # Two nodes would accept each other's connections.
             raise InvalidArgument(
                 "another node or model uses this swarm: make it leave first, or create a separate swarm for each"
             )
@@ -65,10 +65,10 @@ def _find() -> Any:
 
 
 def launcher() -> str | None:
-    """Return the launcher that `Swarm.launched` would use: "torchrun", "PMIx" or "P2POPT_MEET". None: there is none.
+    """Return the launcher that `Swarm.launched` would use: "torchrun", "PMIx", "P2POPT_MEET" or None.
 
     Raises:
-        InvalidArgument: the variables of a launcher are incomplete.
+        InvalidArgument: the launcher's environment variables are incomplete.
     """
     return text(_find().name) or None
 
@@ -134,10 +134,10 @@ def _open_store(seconds: float) -> Any:
 
 @dataclasses.dataclass
 class StoreGather:
-    """An all-gather through a store of torch, which may still have the keys of processes before a restart.
+    """An all-gather through a torch.distributed store, which may still hold entries from before a restart.
 
-    Rank 0 opens each all-gather with a new number, and closes it when all cards are there. Each other rank joins the
-    newest number while it is open. Its card replaces that of an earlier process of its rank.
+    Rank 0 opens each all-gather under a new number, and closes it once all peer records have arrived. The other ranks
+    join the newest one while it is open, replacing any record from an earlier process with the same rank.
     """
 
     store: Any
@@ -171,7 +171,8 @@ class StoreGather:
         return claim
 
     def _result(self, number: int, length: int) -> list[bytes] | None:
-        """A card can change at any time, so all ranks take the copy that rank 0 has made."""
+        """Return the peer records, or None if incomplete. They can change at any time, so all use rank 0's
+        snapshot."""
         if self.rank == 0 and self.store.add(f"{number}/cards", 0) == self.nodes:
             self.store.set(f"{number}/all", b"".join(self.store.get(f"{number}/card/{i}") for i in range(self.nodes)))
             self.store.add(f"{number}/closed", 1)

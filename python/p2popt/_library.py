@@ -8,7 +8,7 @@ import _p2popt_cffi
 import numpy as np
 
 SONAME = "libp2popt.so.6"
-NATIVE = Path(__file__).parent / "_native"  # only in the package of pip
+NATIVE = Path(__file__).parent / "_native"  # exists only in the pip package
 ffi = _p2popt_cffi.ffi
 
 

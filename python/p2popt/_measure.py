@@ -1,4 +1,4 @@
-"""The trials of a comparison, and their scores. The rules are as in p2popt-lab-compare(1)."""
+"""Runs and scores the trials of a comparison, as described in p2popt-lab-compare(1)."""
 
 import math
 import re
@@ -17,7 +17,7 @@ _UNITS = {"seconds": _units.TIME, "bits": _units.BITS, "bytes": _units.SIZE}
 
 
 class _QuietRun(SwarmRun):
-    """A run without a log. Its divergence is a result."""
+    """A run that does not log, and that records a divergence instead of raising it."""
 
     FIELDS, ON_LOG = FIELDS, ffi.NULL
 
@@ -68,7 +68,7 @@ def _limit(field: str, word: str) -> float:
 
 
 class Measure:
-    """A number of a trial: "FIELD", "FIELD tail", or "FIELD when FIELD <= NUMBER"."""
+    """The expression that scores a trial: "FIELD", "FIELD tail", or "FIELD when FIELD <= NUMBER"."""
 
     def __init__(self, text: str) -> None:
         match = re.fullmatch(r"(\w+)(?: (tail)| when (\w+) ([<>]=) ([-+.\d].*))?", text)
@@ -84,7 +84,7 @@ class Measure:
 
     @classmethod
     def default(cls, report: dict[str, float], has_batches: bool) -> "Measure":
-        """Choose by the fields that a report has. With minibatches, the suboptimality may reach no limit."""
+        """Choose a measure from the reported fields. With minibatches, f - f* may never reach a fixed threshold."""
         for field in "validation_accuracy", "validation_value":
             if not math.isnan(report[field]):
                 return cls(field)
@@ -93,7 +93,8 @@ class Measure:
         )
 
     def score(self, trial: Trial) -> float:
-        """Return the worst value after a divergence or a missed limit. NaN: the runs have no such number."""
+        """Return the score, which is the worst possible after a divergence or a missed limit, or NaN if
+        unreported."""
         if trial.diverged:
             return worst(self.field)
         if self.trigger is None:
@@ -109,7 +110,7 @@ class Measure:
         return self._sign * row[self.trigger] <= self._sign * self._limit
 
     def bound(self, trial: Trial) -> float:
-        """Return the best score that more rounds might give. NaN: the score is final."""
+        """Return the best score that more rounds might give, or NaN if the score is final."""
         if self.trigger is None or trial.diverged or any(map(self._meets_limit, trial.rows)):
             return math.nan
         if self._has_budget:
@@ -117,7 +118,7 @@ class Measure:
         return trial.rows[-1][self.field] if _is_cost(self.field) else math.nan
 
     def shortfall(self, trial: Trial) -> float:
-        """Return the number that decides between equal scores."""
+        """Return the tie-breaker for equal scores."""
         if trial.diverged:
             return math.inf
         last = trial.rows[-1]

@@ -1,4 +1,4 @@
-"""Tickets. The meeting runs on its own thread, so that it goes on while the calling thread waits for a person."""
+"""Rendezvous by invitation ticket. It runs on its own thread, so that it continues while the user is prompted."""
 
 import queue
 import socket
@@ -66,7 +66,8 @@ def _settings(offer: Any) -> dict[str, str]:
 
 
 class Meeting:
-    """A p2p_meeting with a new or a borrowed key pair. Functions of the program run on the thread that calls `invite` or `join`."""
+    """A p2p_meeting with a new or borrowed key pair. User callbacks run on the thread that calls `invite` or
+    `join`."""
 
     def __init__(self, identity: Any = None, **names: str | None) -> None:
         self._identity = identity or ffi.new("p2p_identity *")
@@ -120,7 +121,7 @@ class Meeting:
         self._set("confirm", lambda _user, swarm, _rank, again: self._ask(again, decide, _settings(swarm)))
 
     def _set(self, member: str, function: Callable[..., Any]) -> None:
-        """An exception in a callback must not count as a yes."""
+        """Install a callback that reports failure on an exception, which would otherwise count as approval."""
         kind = ffi.typeof(getattr(self._config, member))
         failure = None if kind.result.cname == "void" else lib.P2P_EUSER
         self._kept.append(ffi.callback(kind, function, error=failure))

@@ -1,4 +1,4 @@
-"""The parts that own methods, compressors and aggregators have in common: names, options and callbacks."""
+"""Registration, options and callbacks shared by custom methods, compressors and aggregators."""
 
 import contextlib
 import dataclasses
@@ -33,7 +33,7 @@ np.finfo(np.float32), np.finfo(np.float64)
 
 @dataclasses.dataclass(frozen=True)
 class Option:
-    """An option with a range, such as Option(0.5, "(0, 1]"). A spec with another value is refused."""
+    """An option's default and valid range, such as Option(0.5, "(0, 1]"). Other values raise InvalidArgument."""
 
     default: bool | int | float | str
     range: str = "(-inf, inf)"
@@ -101,7 +101,7 @@ def node_callback(function: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def is_in_callback() -> bool:
-    """The stack decides, because the handler of a signal can run before the first line of a callback."""
+    """Inspect the stack for a callback. A flag would not do, as a signal handler can run before its first line."""
     frame = inspect.currentframe()
     while frame is not None and frame.f_code not in _callback_code:
         frame = frame.f_back
@@ -109,7 +109,7 @@ def is_in_callback() -> bool:
 
 
 class Registration:
-    """A name in the library, which keeps it until the process ends. A class that is defined again takes it over."""
+    """A name that stays registered in the library until the process ends. Redefining the class rebinds it."""
 
     def __init__(self, cls: type, properties: Any) -> None:
         self.properties, self.place = properties, f'{cls.family} "{cls.spec}"'
@@ -153,7 +153,7 @@ class Registration:
         self.cls, self._rows = cls, rows
 
     def instance(self, param: Any, dim: int) -> Any:
-        """Return an object of the class, whose attributes are the parsed options. A share refers to dim."""
+        """Return an instance whose attributes are the parsed options. Percentages are relative to dim."""
         _refuse_init(self.cls)  # a decorator such as dataclass adds it after the registration
         member = self.cls()
         for key, row in self._rows.items():
@@ -213,7 +213,7 @@ class Member:
 
 
 def vector_of(name: str, value: Any, shape: tuple[int, ...], dtype: np.dtype) -> np.ndarray:
-    """Return a copy of an array that own code has given. It must have this shape exactly."""
+    """Return a copy of an array supplied by user code, after checking that it is real and has exactly this shape."""
     array = np.asarray(value)
     if array.dtype.kind not in "biuf":
         found = array.dtype if isinstance(value, np.ndarray) else type(value).__name__
@@ -225,9 +225,9 @@ def vector_of(name: str, value: Any, shape: tuple[int, ...], dtype: np.dtype) ->
 
 @contextlib.contextmanager
 def delayed_interrupt() -> Iterator[None]:
-    """Delay Ctrl-C to the end of a call of the library, because it would break the round of own code.
+    """Defer Ctrl-C until a library call returns, because it would break a round that runs custom Python code.
 
-    A second Ctrl-C takes effect at once, so it also ends an endless loop.
+    A second Ctrl-C takes effect at once, so that an endless loop can still be interrupted.
     """
     is_exposed = _registrations and threading.current_thread() is threading.main_thread()
     if not is_exposed or not callable(handler := signal.getsignal(signal.SIGINT)):

@@ -10,7 +10,7 @@ from ._differences import Line
 from ._library import reals
 from .errors import InvalidArgument
 
-_TEST_STEP = 1e-3  # of the test of the gradient. It also suits a function that computes with floats
+_TEST_STEP = 1e-3  # relative step of the gradient test, long enough for a function that computes in float32
 _MAX_MODEL_SIZE = 128  # entries. A model costs one gradient per entry, as do the checks up to this size
 _MARGIN = 10  # least distance of the values that confirm a result, in tolerances; chosen empirically
 
@@ -71,7 +71,7 @@ class Objective:
         return _scalar(self._pair(x)[0] if self._jac is True else self._call(x))
 
     def gradient(self, x: np.ndarray) -> np.ndarray:
-        """The first call must be at the start."""
+        """Return the gradient at x. The first call, at the initial point, also tests `jac` against `fun`."""
         self.njev += 1
         if self._jac is None:
             return self._differences(x)

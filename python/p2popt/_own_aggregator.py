@@ -14,25 +14,30 @@ from .errors import InvalidArgument, check
 
 @dataclasses.dataclass(frozen=True)
 class Inputs:
-    """The arguments of a rule in addition to its vectors."""
+    """The context that a custom aggregator's `combine` receives along with its n vectors."""
 
-    weights: np.ndarray  #: one for each vector, with the sum 1
+    weights: np.ndarray  #: shape (n,), summing to 1
     own: bool  #: True if vectors[0] is the vector of this node
     f: int  #: the option f, minus the number of vectors that the library has refused
-    previous: np.ndarray  #: the last result, and 0 at first. Checkpoints save it
-    random: Random  #: equal at all nodes
+    previous: np.ndarray  #: a copy of the last result, of shape (d,); initially 0, and saved in checkpoints
+    random: Random  #: random numbers that are the same at all nodes
 
 
 class Aggregator(Member):
-    """Base of own aggregators: `class Rule(own.Aggregator, name="my-rule")`. Their only state is the last result.
+    """Base class for custom aggregators, as in `class Rule(own.Aggregator, name="my-rule")`.
 
-    The attributes of the class are the options, with their defaults. The option f is the number of Byzantine vectors.
-
-    `combine(self, vectors, inputs)` gets finite vectors of the shape (n, d) and the `Inputs`. It returns one vector.
+    Define `combine(self, vectors, inputs)`, which receives a finite copy of the vectors, of shape (n, d), and the
+    `Inputs`. It must return a finite vector of shape (d,), draw random numbers only from `inputs.random`, and keep no
+    state other than `inputs.previous`. Class attributes declare the options and their defaults, and the option f is
+    the number of Byzantine vectors.
 
     Args:
-        name: the name in specs. Begin it with "my-". Without a name, the class is only a base of other classes.
-        breakdown: the rule needs more than f / breakdown vectors. With fewer, the library does not call it.
+        name: the name to use in specs, which should start with "my-". Omit it for an intermediate base class.
+        breakdown: the breakdown point, in (0, 1]. `combine` is called only with more than f / breakdown vectors.
+
+    Raises:
+        InvalidArgument: the name is invalid or taken, or `breakdown` is out of range.
+        TypeError: the class lacks `combine` or defines `__init__`.
     """
 
     family = "aggregator"
@@ -58,7 +63,7 @@ def _combine(registration: Registration, param: Any, given: Any, previous: np.nd
 
 def _add(registration: Registration) -> None:
     def apply(param: Any, given: Any, z: Any) -> None:
-        """After an exception, the NaN shows the library that the rule has failed."""
+        """Write a NaN first, so that the library detects the failure if `combine` raises an exception."""
         previous = array_of(z).copy()
         array_of(z)[0] = np.nan
         result = _combine(registration, param, given, previous.copy())

@@ -14,16 +14,22 @@ _CONSTANTS = "omega", "delta", "bound"
 
 
 class Compressor(Member):
-    """Base of own compressors: `class Sign(own.Compressor, name="my-sign")`. They have no state.
+    """Base class for custom, stateless compressors, as in `class Sign(own.Compressor, name="my-sign")`.
 
-    The attributes of the class are the options and their defaults. A default such as "1%" gives a number of entries.
-    self.dim and self.dtype describe the vectors, and self.nodes is the size of the swarm.
+    Define `encode(self, x, random)`, which receives a copy of x of shape (dim,) and returns a non-empty message as
+    bytes, and `decode(self, message, random)`, which returns a finite C(x) of the same shape. Both receive the same
+    `Random` stream and must use no other randomness. A received message counts as invalid if `decode` raises an
+    exception.
 
-    `encode(self, x, random)` returns the bytes that the node sends. `decode(self, message, random)` returns C(x).
-    Both get the same `Random`. The message of another node counts as invalid if `decode` raises an exception.
+    Class attributes declare the options and their defaults, where a percentage such as "1%" becomes a number of
+    entries. self.dim and self.dtype describe the vectors, and self.nodes is the size of the swarm.
 
     Args:
-        name: the name in specs. Begin it with "my-". Without a name, the class is only a base of other classes.
+        name: the name to use in specs, which should start with "my-". Omit it for an intermediate base class.
+
+    Raises:
+        InvalidArgument: the name is invalid or taken.
+        TypeError: the class lacks `encode` or `decode`, or defines `__init__`.
     """
 
     family = "compressor"
@@ -33,9 +39,10 @@ class Compressor(Member):
             cls._register(name, ("encode", "decode"), {}, _add)
 
     def constants(self) -> dict[str, float]:
-        """Return "omega" for an unbiased compressor, or "delta" for a contractive one, as in `p2popt.Compressor`.
+        """Override this to return a dict with any of "omega", "delta" and "bound", as in `p2popt.Compressor`.
 
-        Automatic parameters use them. "bound" is the maximum length of a message. Default: 16 dim + 64 bytes.
+        Methods derive their parameters from "omega" (unbiased) or "delta" (contractive). "bound" is the maximum
+        message length, 16 * dim + 64 bytes by default.
         """
         return {}
 
@@ -51,7 +58,8 @@ class _Codec:
         self.traits = self._probe()
 
     def _probe(self) -> int:
-        """Return the traits that a trial shows. Other random numbers would make the references of two nodes differ."""
+        """Detect the traits in a trial, and reject outside randomness, which would desynchronise reference
+        vectors."""
         place = 1, 0, 0, lib.P2P_STREAM_COMPRESS
         x, random = Random(*place).normal(self._compressor.dim).astype(self._compressor.dtype), Random(*place)
         message = self.encode(x, random)
@@ -104,7 +112,7 @@ def _add(registration: Registration) -> None:
         return lib.P2P_OK
 
     def encode(call: Any, x: Any, buffer: Any, length: Any) -> int:
-        """The sender decodes each message, because a receiver would take a mistake for an attack."""
+        """Encode x and test-decode the message, because a receiver would mistake a bug for an attack."""
         codec = codecs[call.param]
         message = codec.encode(array_of(x), _random_of(call))
         codec.decode(message, _random_of(call))

@@ -1,8 +1,8 @@
-"""Methods in Python.
+"""Custom methods in Python.
 
-The engine owns their state. The attributes of a method are copies, so own code never holds memory of the library.
-They are stored before each exchange and after each round. They are loaded again after each exchange, because the
-node may have copied the common state of another node.
+The engine owns a method's state, and the method's attributes are copies, so that user code never holds library
+memory. They are stored before each exchange and after each round, and reloaded after each exchange because the node
+may have adopted another node's common state.
 """
 
 import dataclasses
@@ -27,28 +27,36 @@ _TRAITS = {
 
 @dataclasses.dataclass(frozen=True)
 class Common:
-    """In `start`: the first value of a state that is equal at all nodes. A node that rejoins copies it."""
+    """In `start`, wraps the initial value of state that is equal at all nodes, so that a rejoining node copies it."""
 
     value: ArrayLike
 
 
 class Method(Member):
-    """Base of own methods: `class Dgd(own.Method, name="my-dgd")`. Each node has one object.
+    """Base class for custom methods, as in `class Dgd(own.Method, name="my-dgd")`. Each node has one instance.
 
-    The attributes of the class are the options, with their defaults. `step = "auto"` is 1/L.
+    Class attributes declare the options and their defaults, where `step = "auto"` means 1/L. The iterate is self.x,
+    of shape (dim,). Define these two functions, whose argument `node` is a `Context`:
 
-    `start(self, node)` assigns the collectives and the state to attributes: arrays of reals, and numbers. It runs
-    whenever a node starts, and a checkpoint then replaces the state. self.x is the iterate.
+    `start(self, node)` assigns the collectives and the state (real arrays and numbers) to attributes. It runs
+    whenever a node starts, after which a checkpoint may replace the state.
 
-    `async def round(self, node)` computes the next self.x. It can assign only the state, and only in the same shapes.
-    `node` is a `Context`.
+    `async def round(self, node)` computes the next self.x. Assigning an array copies it. Assigning anything other
+    than existing state raises AttributeError, and changing a shape raises ValueError.
 
     Args:
-        name: the name in specs. Begin it with "my-". Without a name, the class is only a base of other classes.
-        traits: "prox": it keeps x in the set of the problem. "games": it solves games. "robust": `max_byzantine` accepts it,
-            because a robust aggregator protects it. "push": it accepts directed
-            graphs. "exact": its fixed point is the optimum, so checks end its runs; see p2popt-verdict(7).
-            "root": it gathers, broadcasts or has an all-reduce, so its default graph is a star or a complete graph.
+        name: the name to use in specs, which should start with "my-". Omit it for an intermediate base class.
+        traits: any of the following properties of the method.
+            "exact": its fixed point is the optimum, so convergence checks end its runs; see p2popt-verdict(7).
+            "prox": it keeps x in the problem's feasible set.
+            "games": it solves variational inequalities.
+            "robust": a robust aggregator protects it, so `max_byzantine` accepts it.
+            "push": it supports directed graphs.
+            "root": it uses a gather, broadcast or all-reduce, so it defaults to a star or a complete graph.
+
+    Raises:
+        InvalidArgument: the name is invalid or taken, or a trait is unknown.
+        TypeError: `round` is not async, `start` is async, or the class defines `__init__`.
     """
 
     family = "method"
@@ -64,7 +72,7 @@ class Method(Member):
         cls._register(name, ("round",), {"traits": words}, _add)
 
     def start(self, node: Context) -> None:
-        """Make the collectives and the state."""
+        """Create the collectives and the state. This function cannot compute gradients or send vectors."""
 
     def __setattr__(self, key: str, value: Any) -> None:
         vars(self)[key] = vars(self)["__instance__"].accept(key, value)
@@ -98,7 +106,7 @@ def _declare(key: str, value: Any, keeping: int) -> _State:
 
 
 class _Instance:
-    """An own method at one node. `point`, `send` and `receive` form its p2p_stage."""
+    """A custom method at one node. `point`, `send` and `receive` form its p2p_stage."""
 
     def __init__(self, registration: Registration, param: Any, m: Any) -> None:
         self._place, self._node = registration.place, Context(m)
@@ -154,7 +162,7 @@ class _Instance:
             state.memory[...] = vars(self._method)[key]
 
     def _reload(self) -> None:
-        """The arrays stay the same objects, because local variables may refer to them."""
+        """Reload the state in place, because the coroutine's local variables may refer to the arrays."""
         attributes = vars(self._method)
         attributes.update([(key, state.read(attributes[key])) for key, state in self._states.items()])
 
@@ -176,7 +184,7 @@ class _Instance:
         self._store()
 
     def end(self) -> None:
-        """A traceback may keep this object, so it must not refer to the memory of the engine any longer."""
+        """Drop all references to engine memory, because a traceback may keep this object alive."""
         for state in self._states.values():
             state.memory = None
         self._round = None
@@ -189,7 +197,7 @@ class _Instance:
             self._draws.memory[...] = self._node._draws
 
     def _begin_round(self, m: Any) -> None:
-        """This also drops a round that the node has abandoned."""
+        """Create the coroutine for a new round, discarding any round that the node abandoned."""
         node = self._node
         node.round, node._random, node._unawaited, node._status = m.round, None, [], lib.P2P_OK
         node._draws = max(self._draws.read(), m.round)
@@ -197,12 +205,12 @@ class _Instance:
         self._round = Round(self._method.round(node), node)
 
     def _failure(self, error: BaseException) -> int:
-        """A failure of the library keeps its status, because a worker waits for a root that has failed."""
+        """Record an exception. Library errors keep their status, so that a worker can wait for a failed root."""
         error.add_note(f"in round {self._node.round} of node {self._node.rank}")
         return keep(error, self._place, self._node._status or lib.P2P_EUSER)
 
     def point(self, m: Any) -> tuple:
-        """This function has no status, so `send` reports its exception."""
+        """Return the point of the next gradient. This callback has no status, so `send` reports its exceptions."""
         self._error = None
         try:
             if getattr(m, "pass") == 0:

@@ -12,10 +12,10 @@ Size = int | tuple[int, ...] | None
 
 
 class Random:
-    """Random numbers that depend only on the seed, the node and the round, and on the earlier draws in this round.
+    """A reproducible random stream, determined by the seed, the node, the round and earlier draws in that round.
 
     Attributes:
-        node: the rank of the node that these numbers belong to. In `decode` of a compressor, it is the sender.
+        node: the rank that the stream belongs to. In a compressor's `decode`, this is the sender.
     """
 
     def __init__(self, seed: int, node: int, round: int, stream: int, shared_stream: int | None = None) -> None:
@@ -24,7 +24,7 @@ class Random:
 
     @functools.cached_property
     def shared(self) -> "Random":
-        """Numbers that are equal at all nodes, if all nodes draw the same sequence."""
+        """A stream that is the same at all nodes, provided that they make the same sequence of draws."""
         return Random(self._position.seed, SHARED, self._position.round, self._shared_stream)
 
     def _draw(self, function: Any, size: Size) -> Any:
@@ -33,11 +33,11 @@ class Random:
         return float(values) if size is None else values
 
     def uniform(self, size: Size = None) -> Any:
-        """Return a number from 0 to below 1 with 24 random bits, or an array of such numbers."""
+        """Return a uniform float in [0, 1) with 24 random bits, or a float64 array of shape `size`."""
         return self._draw(lib.p2p_random_uniform, size)
 
     def normal(self, size: Size = None) -> Any:
-        """Return a standard normal number, or an array of such numbers."""
+        """Return a standard normal float, or a float64 array of shape `size`."""
         return self._draw(lib.p2p_random_normal, size)
 
     def permutation(self, count: int) -> np.ndarray:

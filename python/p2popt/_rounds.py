@@ -1,4 +1,4 @@
-"""Runs the coroutine of an own method in the stages of the engine.
+"""Drives a custom method's coroutine from the engine's stages.
 
 The method has one stage, which the engine repeats until the coroutine returns. Each pass computes at most one
 gradient, and then makes at most one exchange.
@@ -38,16 +38,16 @@ class Exchange(_Request):
 
 
 class Context:
-    """The node, as its method sees it.
+    """A custom method's view of its node, for use within `start` and `round`.
 
     Attributes:
-        rank, nodes: the number of this node from 0, and the size of the swarm.
-        root: True at node 0 of a star, and at every node of a complete graph.
+        rank, nodes: this node's zero-based index, and the size of the swarm.
+        root: whether this node acts as a parameter server, as node 0 of a star and all nodes of a complete graph do.
         dim, dtype: size and type of x.
-        L, mu: the constants of smoothness and of strong convexity. 0: unknown.
-        gap: the spectral gap of W. 0: unknown.
-        omega, delta: the constants of the compressor of the swarm, as in `p2popt.Compressor`.
-        round: k, in the round that computes x_{k+1} from x_k.
+        L, mu: the smoothness and strong convexity constants, or 0 if unknown.
+        gap: the spectral gap of the mixing matrix, or 0 if unknown.
+        omega, delta: the constants of the swarm's compressor, as in `p2popt.Compressor`.
+        round: k in the round that computes x_{k+1} from x_k.
     """
 
     def __init__(self, m: Any) -> None:
@@ -77,10 +77,14 @@ class Context:
         return self._random
 
     def gradient(self, x: ArrayLike, samples: str = "new") -> Gradient:
-        """`g = await node.gradient(x)` is the gradient of the objective of this node at x.
+        """`await node.gradient(x)` returns the gradient of the local objective as a new array of shape (dim,).
 
         Args:
-            samples: with the swarm key `batch`: a "new" minibatch, the "same" one again, or "all" samples.
+            x: the point, of shape (dim,), which is copied.
+            samples: if `batch` is set, whether to use a "new" minibatch, the "same" one again, or "all" samples.
+
+        Raises:
+            ValueError: x has the wrong shape, or `samples` is unknown.
         """
         if samples not in ("new", "same", "all"):
             raise ValueError(f"samples={samples!r}: expected 'new', 'same' or 'all'")
@@ -89,7 +93,7 @@ class Context:
         return self._request(Gradient(vector_of("the point", x, (self.dim,), self.dtype), draw))
 
     def together(self, *sends: Exchange) -> Exchange:
-        """`await node.together(a.send(x), b.send(y))` sends several vectors in the time of one."""
+        """`await node.together(a.send(x), b.send(y))` sends several vectors in a single exchange."""
         for send in sends:
             if not isinstance(send, Exchange) or send not in self._unawaited:
                 raise TypeError(f"together got a {type(send).__name__}: expected results of send, without await")
@@ -97,7 +101,10 @@ class Context:
         return self._request(Exchange([pair for send in sends for pair in send.vectors]))
 
     def prox(self, x: ArrayLike, step: float) -> np.ndarray:
-        """Return prox_{step r}(x), with r the regulariser or the set of the problem. It needs the trait "prox"."""
+        """Return prox_{step r}(x) as a new array of shape (dim,), where r is the problem's regulariser or set.
+
+        The method must have the trait "prox".
+        """
         result = vector_of("x", x, (self.dim,), self.dtype)
         self._check(lib.p2p_prox(self._engine(), step, vector(result, True)))
         return result

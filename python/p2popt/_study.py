@@ -18,7 +18,7 @@ _logger = logging.getLogger("p2popt")
 
 @dataclasses.dataclass
 class Contestant:
-    """The arguments of `solve` for one row of the table. Texts may have grids."""
+    """The arguments of `solve` for one compared method. Strings may contain tuning grids."""
 
     label: str
     settings: dict[str, Any]
@@ -76,7 +76,7 @@ class Study:
         return Trial(swarm, objective, transport, byzantine, flags, start_model(start, self._X, objective))
 
     def _score(self, contestant: Contestant, asked: Any, measure: Measure | None, **changes: Any) -> Trial | None:
-        """Run a p2p_trial. The library may refuse a value that the tuning has made up."""
+        """Run and score a p2p_trial. Return None if the library rejects a value that the tuner generated."""
         settings = {**contestant.filled(text(asked.text)), **changes}
         try:
             trial = self._trial(settings, asked.seed)
@@ -104,7 +104,7 @@ class Study:
         return self._score(contestant, _next_trials(handle)[0], None, rounds=1)
 
     def control(self, settings: dict[str, Any]) -> list[Contestant]:
-        """Return the nodes that train alone and average once. Some problems, such as games, have no such method."""
+        """Return the baseline that trains alone and averages once, or [] if the problem (such as a VI) has none."""
         method = f"local-sgd:step=auto*{{1}},tau={min(settings['rounds'], _LOCAL_STEPS_MOST)}"
         shared = {key: settings[key] for key in ("nodes", *PROBLEM_KEYS) if key in settings}
         control = Contestant(CONTROL, {**shared, "topology": "star", "method": method, "rounds": 1, "tolerance": 0})

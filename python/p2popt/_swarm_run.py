@@ -48,7 +48,7 @@ class SwarmRun:
         self._conclude()
 
     def _conclude(self) -> None:
-        """After a fault in the last rounds, some nodes have no last report, or do not have the result."""
+        """Collect the result, allowing for nodes that a late fault left without a final report or the final model."""
         end, absence, absences = ffi.new("p2p_end *"), ffi.new("p2p_absence *"), []
         for rank in range(len(self._swarm)):
             check(lib.p2p_monitor_report(self._monitor, sized("p2p_report", rank=rank, end=lib.P2P_END_FAILED)))

@@ -1,7 +1,7 @@
-"""Long calls of the library that Ctrl-C can end.
+"""Makes long library calls interruptible by Ctrl-C.
 
-Python handles a signal only in the main thread, and only between calls of the library. So another thread makes the call.
-A signal that this thread gets does not end a wait of the main thread. So each wait has a timeout, and is repeated.
+Python handles signals only on the main thread and only between library calls, so a worker thread makes the call. A
+signal that is delivered to the worker does not wake the main thread, which therefore waits in short slices.
 """
 
 import concurrent.futures
@@ -18,7 +18,7 @@ _SLICE = 0.1  # seconds of one wait
 
 
 def wait_for(calls: Collection[concurrent.futures.Future[Any]], seconds: float = math.inf) -> bool:
-    """Return whether all calls have ended within the seconds."""
+    """Wait for at most `seconds`, and return whether all calls have finished."""
     deadline = time.monotonic() + seconds
     while concurrent.futures.wait(calls, _SLICE).not_done:
         if time.monotonic() > deadline:
@@ -90,7 +90,7 @@ def interruptible(start: Callable[[], Any], seconds: float | None = None) -> Any
     thread = threading.Thread(target=call, daemon=True)
     try:
         thread.start()
-    except RuntimeError:  # Python 3.12 starts no thread while the program ends
+    except RuntimeError:  # Python 3.12 cannot start threads during interpreter shutdown
         return start()
     if not wait_for([result], math.inf if seconds is None else seconds):
         return None

@@ -1,4 +1,4 @@
-"""Aggregators as functions on arrays; see p2popt-aggregators(7)."""
+"""Robust aggregation of NumPy arrays without a swarm. p2popt-aggregators(7) lists the aggregators and sources."""
 
 import warnings
 
@@ -10,20 +10,21 @@ from .errors import InvalidArgument, check, new
 
 
 class Aggregator:
-    """A rule that combines arrays. Rules such as centered-clip start from their previous result.
+    """Combines several arrays into one. Some aggregators, such as centered-clip, start from their previous result.
 
     Args:
         spec: name and options, such as "median" or "arc|trimmed-mean:f=1".
-        count: maximum number of arrays in a call, without `own`.
-        dim: number of entries of one array.
-        dtype: float32 or float64.
-        seed: seed of random rules, such as bucketing. Each call draws new numbers.
+        count: maximum number of arrays per call, not counting `own`.
+        dim: number of entries in each array.
+        dtype: float32 or float64. Inputs are converted to this type.
+        seed: seed for randomised aggregators, such as bucketing. Each call draws new numbers.
 
     Attributes:
-        refused: indices of the arrays that the last call has left out, because they were huge or not finite.
+        refused: indices of the arrays that the last call excluded because they were huge or not finite.
 
     Raises:
-        InvalidArgument: the spec is invalid, or the rule needs more arrays.
+        InvalidArgument: the spec is invalid, or the aggregator requires more than `count` arrays.
+        TypeError: dtype is neither float32 nor float64.
     """
 
     def __init__(self, spec: str, count: int, dim: int, dtype: DTypeLike = np.float64, *, seed: int = 1) -> None:
@@ -34,15 +35,16 @@ class Aggregator:
     def __call__(
         self, arrays: ArrayLike, *, own: ArrayLike | None = None, weights: ArrayLike | None = None
     ) -> np.ndarray:
-        """Combine an array of shape (n, ...) along its first axis.
+        """Aggregate along the first axis and return a new array of shape (...). The inputs are not modified.
 
         Args:
-            own: the trusted array of this node, of shape (...). Rules such as clipped-gossip need it.
-            weights: n numbers with sum 1. With `own`: n + 1 numbers, its weight first. Default: equal weights.
+            arrays: shape (n, ...), with n <= count and dim entries per array.
+            own: the node's local, trusted array of shape (...), which aggregators such as clipped-gossip require.
+            weights: n numbers that sum to 1, or n + 1 with the weight of `own` first. Default: equal weights.
 
         Raises:
             InvalidArgument: a shape or a weight is invalid.
-            NotSupported: too few valid arrays are left for the rule.
+            NotSupported: too few valid arrays remain for this aggregator.
         """
         stack = _stack(arrays, self.dtype)
         result = np.empty(stack.shape[1:], self.dtype)
@@ -73,9 +75,10 @@ def _weights(weights: ArrayLike, count: int, has_own: bool) -> list[float]:
 def aggregate(
     arrays: ArrayLike, spec: str, *, own: ArrayLike | None = None, weights: ArrayLike | None = None, seed: int = 1
 ) -> np.ndarray:
-    """Combine an array of shape (n, ...) along its first axis. Arguments and errors are those of `Aggregator`.
+    """Aggregate an array of shape (n, ...) along its first axis, and return a new array of shape (...).
 
-    A RuntimeWarning names the arrays that were left out.
+    The result is float32 for float32 input and float64 otherwise. Arrays that are huge or not finite are excluded
+    with a RuntimeWarning. See `Aggregator` for the arguments and errors.
     """
     stack = _stack(arrays)
     rule = Aggregator(spec, len(stack), stack[0].size, stack.dtype, seed=seed)

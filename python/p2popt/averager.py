@@ -1,4 +1,4 @@
-"""Means of gradients, for a program that keeps its model and its optimiser to itself; see p2popt-averager(7)."""
+"""Fault-tolerant gradient averaging for applications with their own model and optimiser; see p2popt-averager(7)."""
 
 import dataclasses
 import hashlib
@@ -21,22 +21,22 @@ Give = Callable[[list[bytes]], Any]
 Take = Callable[[memoryview], None]
 Note = bytes | Callable[[], bytes]
 
-_SLICE = 0.1  # seconds of one wait, after which Python handles signals
+_SLICE = 0.1  # longest blocking call in seconds, so that Python can handle signals
 _APART = "node %d: the nodes %s were absent at the end or are still running, so their models may differ from this one"
 _logger = logging.getLogger("p2popt")
 
 
 @dataclasses.dataclass(frozen=True)
 class Outcome:
-    """The nodes that have taken part in a step or in a gathering."""
+    """Describes which nodes took part in `Averager.step` or `Averager.gather`."""
 
-    notes: dict[int, bytes]  #: of these nodes by rank, with the own one
-    missing: tuple[int, ...]  #: ranks of all other nodes, also of those that have left
-    all_flags: bool  #: each of these nodes has set `flag` in this step
+    notes: dict[int, bytes]  #: the note of each participant by rank, including this node
+    missing: tuple[int, ...]  #: ranks of all other nodes, including those that have left
+    all_flags: bool  #: whether every participant set `flag` in this step
 
 
 def _destroy(handle: Any, process: int, *borrowed: Any) -> None:
-    """A forked child has the averager but not its threads. After `leave`, the node has ended already."""
+    """Disconnect and free the averager, except in a forked child, which does not inherit its threads."""
     if os.getpid() == process and handle[0]:
         node = lib.p2p_averager_node(handle[0])
         lib.p2p_node_leave(node, lib.P2P_LEAVE_TO_REJOIN)
@@ -44,7 +44,7 @@ def _destroy(handle: Any, process: int, *borrowed: Any) -> None:
 
 
 class Averager:
-    """A node that averages the gradients of a program. Its traffic does not grow with the swarm.
+    """A node that averages your application's gradients, with traffic per node that does not grow with the swarm.
 
         with Averager(swarm, {"x": x.shape}, x.dtype) as averager:
             while averager.steps < 100:
@@ -54,19 +54,22 @@ class Averager:
                     x -= 0.1 * mean
             averager.leave(give, take)
 
-    One thread at a time may use it. After an exception such as KeyboardInterrupt, repeat the call, or close it.
+    The application owns its *state*, such as the model and the optimiser, and `settle` copies it to nodes that are
+    behind. Only one thread may use an averager at a time. After an exception such as KeyboardInterrupt, either repeat
+    the interrupted call or close the averager.
 
     Args:
-        swarm: the description, with the rank or the key of this node. The keys `compressor` and `layer` apply.
-        layers: name and shape of each layer, in the order of the model.
-        dtype: float32 or float64.
-        exact: names of the layers that are sent without compression.
-        steps, digest: the steps that the state of the program includes, and a hash of this state. Nodes with equal
-            pairs send no state at their start.
-        latency, bandwidth: of the links, as for `simulate`. Short gradients then take one hop instead of two.
+        swarm: the configuration, with this node's rank or key. Its settings `compressor` and `layer` apply.
+        layers: name and shape of each layer, in model order. `put` and `get` take an index into this order.
+        dtype: type of the gradients, float32 or float64.
+        exact: names of the layers to send uncompressed.
+        steps, digest: the number of steps already applied to the state, and a hash of that state. Nodes that agree on
+            both transfer no state at start-up.
+        latency, bandwidth: link properties in seconds and bytes per second, or strings as for `simulate`. They let
+            the nodes send small gradients in one hop instead of two.
 
     Raises:
-        InvalidArgument, NotSupported: the settings are invalid, or have no use for an averager.
+        InvalidArgument, NotSupported: a setting is invalid or does not apply to an averager.
         OSError: the endpoint is in use.
     """
 
@@ -110,7 +113,7 @@ class Averager:
     # ---- tasks
 
     def _begin(self, task: int, note: Note) -> None:
-        """An interrupted task continues."""
+        """Start a task, unless the same task was interrupted and is still in progress."""
         if not (lib.p2p_averager_look(self._averager).is_busy and task == self._task):
             data = note() if callable(note) else note
             check(lib.p2p_averager_begin(self._averager, task, ffi.from_buffer(data), len(data)))
@@ -140,7 +143,8 @@ class Averager:
         return Outcome(notes, tuple(rank for rank in range(len(self.swarm)) if rank not in notes), all_flags)
 
     def _hand_over(self, give: Give, take: Take) -> None:
-        """The event stays until its function has returned, so a repeated call does not skip it."""
+        """Serve the state transfers of a task. An event stays pending until its callback returns, so that a call that
+        is repeated after an exception does not skip it."""
         while True:
             if self._event[0] == lib.P2P_AVERAGER_GIVE:
                 self._given = ffi.from_buffer(give(list(self._notes().values())))
@@ -157,19 +161,24 @@ class Averager:
                 return
 
     def settle(self, give: Give, take: Take, note: Note = b"") -> bool:
-        """Give all nodes the state of the leader. Call it before each gradient. It sends nothing if the states are equal.
+        """Bring all nodes to the state of the leader, an up-to-date node that the library chooses.
+
+        Call this before computing each gradient. Nothing is sent if the states already agree.
 
         Args:
-            give: is called at the leader with the notes of the receivers. It returns the state as a buffer.
-            take: is called at these nodes. Its argument is valid only during the call.
-            note: bytes, or a function that returns them. It is called only if the nodes must compare their states.
+            give: called on the leader with the list of the receivers' notes. It returns the serialised state as a
+                buffer, which is borrowed until `settle` returns.
+            take: called on each receiver with that state, as a memoryview that is valid only during the call.
+            note: bytes for the leader, or a function that returns them and is called only if the nodes have to
+                compare their states.
 
         Returns:
-            True if this node has taken a state.
+            True if this node's state was replaced.
 
         Raises:
-            Refused: another node has other settings, or the others have left before this node got their state.
+            Refused: another node has different settings, or the others left before this node received their state.
             Timeout: a node did not connect, or all other nodes have failed.
+            RunEnded: the run has ended, or the averager is closed.
         """
         progress = lib.p2p_averager_look(self._averager)
         self._begin(lib.P2P_TASK_SETTLE, b"" if progress.is_settled else note)
@@ -183,18 +192,27 @@ class Averager:
             self.swarm.host.compute()
 
     def put(self, index: int, gradient: np.ndarray) -> None:
-        """Compress the final gradient of a layer, which is a contiguous array. The last layers may leave at once."""
+        """Compress the final gradient of layer `index`, a C-contiguous array of the layer's size and the given dtype.
+
+        Transmission of the last layers may begin at once, so that it overlaps with backpropagation.
+        """
         self._compute()
         check(call_node(lib.p2p_averager_put, self._averager, index, vector(gradient)))
 
     def step(self, note: bytes = b"", *, flag: bool = False) -> Outcome | None:
-        """Wait for the mean of the gradients. A layer without `put` counts as zeros. Each node gets the note.
+        """Wait until the gradients have been averaged. A layer that was not `put` counts as zero.
+
+        Args:
+            note: bytes that every participant receives in `Outcome.notes`.
+            flag: this node's contribution to `Outcome.all_flags`.
 
         Returns:
-            None if this node has an old state. There is no mean then, and the next `settle` replaces the state.
+            The `Outcome`, or None if this node's state is outdated. In that case there is no mean, and the next
+                `settle` replaces the state.
 
         Raises:
-            RunEnded: the swarm was stopped, or has done the steps of its key `rounds`. Others: as `settle`.
+            RunEnded: the swarm was stopped, or has completed the number of steps in its setting `rounds`.
+            Refused, Timeout: as for `settle`.
         """
         self._compute()
         self._begin(lib.P2P_TASK_LAST_STEP if flag else lib.P2P_TASK_STEP, note)
@@ -205,24 +223,36 @@ class Averager:
         return self._outcome(bool(lib.p2p_averager_look(self._averager).is_last))
 
     def get(self, index: int, out: np.ndarray) -> bool:
-        """After `step`, write the mean of a layer. It is NaN if the layer was not finite at some node.
+        """After `step`, write the mean gradient of layer `index` to `out`, a writable array as for `put`.
+
+        The mean is NaN if any node's gradient for this layer was not finite.
 
         Returns:
-            False if no node has put the layer. `out` is then unchanged.
+            False if no node supplied the layer, in which case `out` is unchanged.
         """
         is_used = ffi.new("int *")
         check(call_node(lib.p2p_averager_get, self._averager, index, vector(out, True), is_used))
         return bool(is_used[0])
 
     def gather(self, note: bytes) -> Outcome:
-        """Exchange notes of at most 1 MiB with the nodes that do so now, also with outdated ones. Errors: as `step`."""
+        """Exchange notes of at most 1 MiB with the nodes that are also calling `gather`, including outdated ones.
+
+        Raises the same errors as `step`.
+        """
         self._begin(lib.P2P_TASK_GATHER, note)
         self._wait()
         self._check_running()
         return self._outcome()
 
     def mean(self, values: ArrayLike) -> tuple[np.ndarray, tuple[int, ...]]:
-        """Return the mean of a short array over the nodes with equal `steps`, and the other ranks. Errors: as `step`."""
+        """Average a small array over the calling nodes that have the same `steps`.
+
+        Returns:
+            A new float64 array of the same shape, and the ranks that the mean excludes.
+
+        Raises:
+            InvalidArgument: the sizes differ between nodes. Other errors are as for `step`.
+        """
         own = np.asarray(values, np.float64)
         notes = self.gather(np.append(self.steps, own).tobytes()).notes
         rows = {rank: row[1:] for rank, note in notes.items() if (row := np.frombuffer(note))[0] == self.steps}
@@ -232,11 +262,14 @@ class Averager:
         return np.mean(list(rows.values()), 0).reshape(own.shape), missing
 
     def renounce(self) -> None:
-        """Declare that the state of this node is wrong. The next `settle` takes the state of another node."""
+        """Mark this node's state as invalid, so that the next `settle` replaces it with another node's."""
         lib.p2p_averager_renounce(self._averager)
 
     def leave(self, give: Give, take: Take, note: Note = b"") -> bool:
-        """As `settle`, and then leave the run for good. A warning names the nodes that do not leave with this state."""
+        """Synchronise the state and leave the run permanently. The arguments and the result are as for `settle`.
+
+        A logged warning names any nodes that do not leave with this state.
+        """
         self._begin(lib.P2P_TASK_LEAVE, note)
         self._hand_over(give, take)
         if missing := self._outcome().missing:
@@ -249,23 +282,23 @@ class Averager:
 
     @property
     def steps(self) -> int:
-        """The number of steps that the state includes."""
+        """The number of steps that have been applied to the state."""
         return lib.p2p_averager_look(self._averager).steps
 
     @property
     def hops(self) -> int:
-        """1: each node sends its gradient to all others. 2: each node averages a slice."""
+        """1 if each node sends its gradient to all others, or 2 if each averages one slice and distributes it."""
         return lib.p2p_averager_look(self._averager).hops
 
     @property
     def report(self) -> Report:
-        """Traffic, times and absent nodes. Its `round` counts the steps."""
+        """A snapshot of traffic, timings and absent nodes, in which `round` counts steps."""
         return dataclasses.replace(
             report_of(lib.p2p_averager_node(self._averager), len(self.swarm)), round=self.steps
         )
 
     def close(self) -> None:
-        """Free the node. Without `leave`, the next averager of this rank rejoins the run."""
+        """Free the node. Unless `leave` was called, the next averager with this rank rejoins the run."""
         self.swarm.set_user(self, False)
         self._close()
 

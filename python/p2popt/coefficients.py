@@ -11,10 +11,11 @@ if TYPE_CHECKING:
 
 
 class Term(NamedTuple):
-    """A row of the table, in the units of the data. A number is NaN if the model does not have it.
+    """One row of the coefficient table, in the units of the data. Unavailable values are NaN.
 
-    low and high are the ends of the 95 % interval. statistic is z, or t for a linear model. The three ratios are exp of
-    estimate, low and high. A reference level has the estimate 0.
+    `low` and `high` delimit the 95 % confidence interval, and `statistic` is z, or t for linear regression. The three
+    ratios are the exponentials of `estimate`, `low` and `high`. `reference` marks the reference level of a
+    categorical column, whose estimate is 0.
     """
 
     estimate: float
@@ -40,18 +41,18 @@ def _figures(value: float, low: float, high: float) -> str:
 
 
 class Statistics:
-    """The value of `Model.statistics`. `print` shows the table, and `table["age"].p_value` reads it.
+    """The coefficient table returned by `Model.statistics`. Print it, or index it as in `table["age"].p_value`.
 
     Attributes:
-        terms: a `Term` for each name, such as "(intercept)", "age" and "smoker=yes".
-        model: such as "logistic regression".
-        ratio: "odds ratio", "rate ratio" or "hazard ratio". None: a linear model.
-        event: the label whose odds or hazard is modelled, such as "status=dead". None: the label has no classes.
-        left_out: the number of rows that the fit lacks because of a missing value.
-        note: why there are no standard errors, or None.
-        caveats: facts that a report of the table must mention, such as imputed values or a missing site.
-        rows, events, deviance, log_likelihood, aic: NaN if the model does not have the number.
-        dispersion, degrees: the variance of the residuals of a linear model, and its degrees of freedom.
+        terms: maps names such as "(intercept)", "age" and "smoker=yes" to their `Term`.
+        model: the kind of model, such as "logistic regression".
+        ratio: "odds ratio", "rate ratio" or "hazard ratio", or None for linear regression.
+        event: the class whose odds or hazard is modelled, such as "status=dead", or None if there are no classes.
+        left_out: number of rows excluded because of missing values.
+        note: the reason why there are no standard errors, or None.
+        caveats: facts to mention when reporting the results, such as imputed values or a missing site.
+        rows, events, deviance, log_likelihood, aic: statistics of the fit, or NaN where unavailable.
+        dispersion, degrees: the residual variance of a linear regression and its degrees of freedom.
     """
 
     def __init__(self, table: Any) -> None:
@@ -75,13 +76,16 @@ class Statistics:
         return self._text
 
     def frame(self) -> "pandas.DataFrame":
-        """Return one row for each term, with the columns of `Term`. `frame().to_csv(path)` writes the table."""
+        """Return a new DataFrame with one row per term and the fields of `Term` as columns. Requires pandas."""
         import pandas
 
         return pandas.DataFrame(list(self.terms.values()), pandas.Index(list(self.terms), name="term"))
 
     def plot(self, ax: "matplotlib.axes.Axes | None" = None) -> "matplotlib.axes.Axes":
-        """Draw a forest plot: the ratio or the estimate of each feature, with its interval, also as text."""
+        """Draw a forest plot of each feature's ratio or estimate with its confidence interval, and return the axes.
+
+        Without `ax`, a new figure is created. Requires matplotlib.
+        """
         from matplotlib import pyplot, ticker
 
         names = list(self.terms)[self._has_intercept :]

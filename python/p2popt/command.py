@@ -1,4 +1,4 @@
-"""Keys and descriptions. The command p2popt makes them, and the package of pip contains it."""
+"""Creates keys and swarm configurations by running the p2popt command, which the pip package includes."""
 
 import os
 import signal
@@ -34,35 +34,39 @@ def _run(*words: str) -> None:
 
 
 def keygen(file: str | os.PathLike, **options: Any) -> Path:
-    """Make the key pair of a site, as p2popt-keygen(1) does. `file` gets the public key.
+    """Generate a key pair and write the public key to `file`. `options` are those of p2popt-keygen(1).
 
     Returns:
-        The file with the secret key, for the argument `key` of `Swarm`.
+        The path of the secret key file, to be passed to `Swarm` as `key`.
 
     Raises:
         InvalidArgument: an option is invalid.
-        OSError: the file exists, or cannot be written.
+        OSError: the file already exists or cannot be written.
     """
     _run("keygen", *_words(options), "--", os.fspath(file))
     return Path(f"{os.fspath(file)}_secret")
 
 
 def init(folder: str | os.PathLike, **options: Any) -> Path:
-    """Write a swarm description into the folder, as p2popt-init(1) does.
+    """Write a swarm configuration to `folder`, as p2popt-init(1) does. Raises the same errors as `keygen`.
 
     Args:
-        options: those of the command, with "_" for "-". A list repeats its option, and True gives it without a value.
-            `site` has the public files of `keygen`. Without it, the folder gets a key node-I.cert_secret for each node.
+        options: the command's options, with "_" for "-". A list repeats its option, True passes a flag, and None or
+            False omits it. `site` takes the public key files from `keygen`; without it, a key node-I.cert_secret is
+            generated for each node.
 
     Returns:
-        The description, for `Swarm.read`. Errors are those of `keygen`.
+        The path of swarm.yaml, for `Swarm.read`.
     """
     _run("init", *_words({**options, "output": os.fspath(folder)}))
     return Path(folder, "swarm.yaml")
 
 
 def main() -> None:
-    """Become the command that pip has installed under this name. Python ignores two signals, and exec would keep that."""
+    """Entry point of the pip scripts: replace this process with the bundled command of the same name.
+
+    The two signals that Python ignores are reset first, because they would stay ignored after exec.
+    """
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     signal.signal(signal.SIGXFSZ, signal.SIG_DFL)
     name = Path(sys.argv[0]).name

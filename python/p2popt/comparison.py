@@ -1,4 +1,4 @@
-"""A fair comparison of methods. The library tunes them and gives the verdicts; see p2popt-lab-compare(1)."""
+"""Compares methods with equal tuning budgets and statistical tests; see p2popt-lab-compare(1)."""
 
 import dataclasses
 import logging
@@ -55,14 +55,14 @@ class Standing:
     """The result of one method in a `Comparison`."""
 
     label: str
-    settings: dict[str, Any]  #: tuned arguments of `solve`, which repeat the first measuring seed
-    candidates: dict[str, float]  #: the mean score of the values that the tuning has tried. NaN: refused
-    at_edge: bool  #: the budget has ended while the best value was at the edge of its grid
-    scores: tuple[float, ...]  #: one for each measuring seed
+    settings: dict[str, Any]  #: tuned arguments of `solve` that reproduce the first evaluation run
+    candidates: dict[str, float]  #: mean score of each candidate tried in tuning, or NaN if it was refused
+    at_edge: bool  #: the tuning budget ran out with the best value at the edge of its grid
+    scores: tuple[float, ...]  #: one per evaluation seed
     median: float
-    low: float  #: the 95 % interval of the median
+    low: float  #: with `high`, the 95 % confidence interval of the median
     high: float
-    verdict: str | None  #: of this method against the first one: "wins", "loses" or "undecided"
+    verdict: str | None  #: "wins", "loses" or "undecided" against the first method; None for that method
     too_short: bool  #: a verdict is undecided because the runs of this method end too early
 
 
@@ -81,7 +81,7 @@ def _standing(found: Any, contestant: Contestant, is_first: bool) -> Standing:
 
 
 def _curve(trials: list[Trial], field: str) -> np.ndarray:
-    """Return the median and its interval over the seeds, as three rows with a column for each of some reports."""
+    """Return the median over the seeds and its interval, with shape (3, m) for m evenly spaced reports."""
     reports = max(len(trial.rows) for trial in trials)
     chosen = np.linspace(0, reports - 1, min(reports, _POINTS_MOST)).astype(int)
     found = [lib.p2p_median_of([trial.at(report, field) for trial in trials], len(trials)) for report in chosen]
@@ -98,11 +98,12 @@ def _table(handle: Any, measure: Measure, format: str) -> str:
 
 
 class Comparison:
-    """The result of `compare`. Its text is the table. It can be pickled and copied.
+    """The result of `compare`, which prints as a table and can be pickled and copied.
 
     Attributes:
-        measure: the text of the measure.
-        standings: the `Standing` of each label. The last one is "no communication", if the problem allows it.
+        measure: the expression by which the runs were scored.
+        standings: maps each label to its `Standing`. The last is the baseline "no communication", if the problem
+            allows it.
     """
 
     def __init__(
@@ -115,7 +116,7 @@ class Comparison:
         }
 
     def table(self, format: str = "text") -> str:
-        """Return the table with its caption, as "text", "markdown" or "latex"."""
+        """Return the table and its caption as "text", "markdown" or "latex". Other formats raise InvalidArgument."""
         if format not in _FORMATS:
             raise InvalidArgument(f"format={format!r}: expected {', '.join(_FORMATS)}")
         return self._tables[format]
@@ -130,11 +131,15 @@ class Comparison:
     def plot(
         self, x: str | None = None, y: str | None = None, ax: "matplotlib.axes.Axes | None" = None
     ) -> "matplotlib.axes.Axes":
-        """Draw the median curve of each method, with its interval as a band, and return the axes.
+        """Draw each method's median curve with its confidence band, and return the axes. Requires matplotlib.
 
         Args:
-            x, y: fields of the reports. Default: the cost and the quality in the measure, or the bits and the loss.
-            ax: the axes. Default: a new figure.
+            x, y: report fields; see p2popt-run-files(5). Default: the cost and the quality that the measure names, or
+                else "bits_per_node" and "value".
+            ax: the axes to draw on. Default: a new figure.
+
+        Raises:
+            InvalidArgument: a field is unknown.
         """
         from matplotlib import pyplot
 
@@ -165,13 +170,16 @@ class Comparison:
         return ax
 
     def save(self, folder: str | os.PathLike) -> None:
-        """Write table.tex, table.md, and the figures cost and rounds as PDF and SVG. They need matplotlib."""
+        """Write table.tex, table.md and the plots `cost` and `rounds` (PDF and SVG), replacing existing files.
+
+        The folder is created if necessary. The plots require matplotlib.
+        """
         Path(folder).mkdir(parents=True, exist_ok=True)
         Path(folder, "table.tex").write_text(self.table("latex"))
         Path(folder, "table.md").write_text(self.table("markdown"))
         from matplotlib import pyplot
 
-        with pyplot.rc_context({"pdf.fonttype": 42}):  # publishers refuse the default, fonts of type 3
+        with pyplot.rc_context({"pdf.fonttype": 42}):  # publishers reject the default Type 3 fonts
             for name, x in ("cost", None), ("rounds", "round"):
                 figure = self.plot(x).figure
                 figure.savefig(Path(folder, f"{name}.pdf"))
@@ -180,7 +188,7 @@ class Comparison:
 
 
 def _log_notices(standings: dict[str, Standing]) -> None:
-    """Name the results that show less than they seem to."""
+    """Warn about results that are less conclusive than they look."""
     methods = [standing for label, standing in standings.items() if label != CONTROL]
     notices = [
         f"{s.label}: the best value is at the edge of its grid: increase candidates" for s in methods if s.at_edge
@@ -248,28 +256,33 @@ def compare(
     seed: int = 1,
     **settings: Any,
 ) -> Comparison:
-    """Tune several methods with equal budgets, and test the first one against the others on new seeds.
+    """Tune several methods with equal budgets, then test the first against the others on fresh seeds.
 
         print(compare(X, y, "logistic:lambda=1e-2", 8, methods=["cold", "lead", "nids"], shard="dirichlet"))
 
-    Tuning, seeds and verdicts are as in p2popt-lab-compare(1). A last row has nodes that train alone and average once.
+    The procedure is that of p2popt-lab-compare(1). The last row of the returned `Comparison` is a baseline in which
+    the nodes train alone and average once.
 
     Args:
-        X, y, problem, nodes, rounds: as for `solve`.
-        methods: a list of entries, or a dict with a label for each entry. An entry is the spec of a method, or a dict
-            such as dict(method="cold", compressor="topk:k=5%", topology="ring"). Its texts may have grids, such as
-            "cold:step={0.1|0.3},gossip={0.5}". The step size is tuned if the spec of the method has no grid.
-        measure: "FIELD", "FIELD tail" or "FIELD when FIELD <= NUMBER". Default: the validation accuracy or loss if
-            rows are held out; else "bits_per_node when gap <= 1e-6"; "gap" with minibatches; "value" without f*.
-        candidates: settings that each method tries. 1: no tuning. Default: 8 per grid of the method with the
-            most grids of numbers.
-        tuning_seeds, seeds: the numbers of seeds for tuning and for measuring.
-        seed: the number of the set of seeds.
-        settings: transport, byzantine, start and swarm keys for all methods, as for `solve`.
+        X, y, problem, nodes: as for `solve`, with X of shape (n, d) and y of shape (n,).
+        methods: a list of entries, or a dict from labels to entries. An entry is a method spec, a class derived from
+            `own.Method`, or a dict such as dict(method="cold", compressor="topk:k=5%", topology="ring"). Strings may
+            contain tuning grids, as in "cold:step={0.1|0.3},gossip={0.5}". If the method spec has no grid, its step
+            size is tuned.
+        measure: the score, as "FIELD", "FIELD tail" or "FIELD when FIELD <= NUMBER". The default is the validation
+            accuracy or loss if rows are held out, "value" if f* is unknown, "gap" with minibatches, and otherwise
+            "bits_per_node when gap <= 1e-6".
+        rounds: length of each run. Convergence checks are off unless you set `tolerance`.
+        candidates: number of parameter combinations that each method tries, where 1 disables tuning. Default: 8 times
+            the largest number of numeric grids in any method.
+        tuning_seeds, seeds: number of seeds for tuning and for evaluation (at least 2).
+        seed: selects the set of seeds.
+        settings: `transport`, `byzantine`, `start` and swarm settings for all methods, as for `solve`.
 
     Raises:
-        InvalidArgument, NotSupported: as for `solve`, or a grid or the measure is invalid. A divergence is a result.
-        Exception: each exception of own code.
+        InvalidArgument, NotSupported: as for `solve`, or a grid or the measure is invalid. A run that diverges
+            receives the worst score instead of raising Diverged.
+        Exception: exceptions from custom methods, compressors and aggregators are propagated.
     """
     budget = {"tuning_seeds": tuning_seeds, "seeds": seeds}
     if candidates is not None:

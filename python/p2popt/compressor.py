@@ -1,4 +1,4 @@
-"""Compressors as functions on arrays; see p2popt-compressors(7)."""
+"""Compression of NumPy arrays without a swarm. p2popt-compressors(7) lists the compressors and their sources."""
 
 from typing import Any
 
@@ -12,30 +12,31 @@ Message = bytes | bytearray | memoryview | np.ndarray
 
 
 class Compressor:
-    """A compressor C for arrays of `dim` entries. One thread at a time may use it.
+    """A compression operator C for arrays of `dim` entries. Only one thread may use it at a time.
 
         c = Compressor("topk:k=1%+qinf:bits=4", x.size, x.dtype)
         y = c.decompress(c.compress(x))
 
-    Random numbers depend only on `seed`, and on `node` and `round` of a call. Sender and receiver must use the same
-    values. Use a new round for each message, or the errors of a random compressor repeat.
+    Random numbers depend only on `seed` and on the arguments `node` (the sender's rank) and `round`, so the sender
+    and the receiver must use the same values. Use a new round for each message, because a randomised compressor
+    otherwise repeats its errors.
 
     Args:
         spec: name and options, such as "qinf:bits=2" or "ef14(sign)".
         dim: number of entries.
-        dtype: float32 or float64.
-        nodes: number of senders. Only compressors such as permk depend on it.
-        seed: seed of the random numbers.
-        scale: range of quantisers that send no scale, such as binary.
+        dtype: float32 or float64. Inputs are converted to this type.
+        nodes: number of senders, which matters only for correlated compressors such as permk.
+        seed: random seed.
+        scale: range of quantisers that do not transmit a scale, such as binary.
 
     Attributes:
         bound: maximum length of a message in bytes.
-        omega: E|C(x) - x|^2 <= omega |x|^2 for an unbiased compressor, else NaN.
-        delta: E|C(x) - x|^2 <= (1 - delta) |x|^2 for a contractive compressor, else NaN.
+        omega: E|C(x) - x|^2 <= omega |x|^2 for an unbiased compressor, otherwise NaN.
+        delta: E|C(x) - x|^2 <= (1 - delta) |x|^2 for a contractive compressor, otherwise NaN.
 
     Raises:
-        InvalidArgument: the spec is invalid, or does not fit dim.
-        TypeError: dtype is another type.
+        InvalidArgument: the spec is invalid or incompatible with dim.
+        TypeError: dtype is neither float32 nor float64.
     """
 
     def __init__(
@@ -57,23 +58,27 @@ class Compressor:
         return self._env
 
     def compress(self, x: ArrayLike, *, node: int = 0, round: int = 0) -> bytes:
-        """Encode dim entries of any shape. Raises InvalidArgument for another size, or an entry that is not finite."""
+        """Encode x, which has dim entries in any shape and is not modified, as a message of at most `bound` bytes.
+
+        Raises:
+            InvalidArgument: x has the wrong size or a non-finite entry.
+        """
         view, length = vector(reals(x, self.dtype)), ffi.new("size_t *")
         check(lib.p2p_compressor_encode(self.handle, view, self._at(node, round), self._buffer, self.bound, length))
         return ffi.buffer(self._buffer, length[0])[:]
 
     def decompress(self, message: Message, *, node: int = 0, round: int = 0) -> np.ndarray:
-        """Return C(x) with shape (dim,). Raises ProtocolError for an invalid message."""
+        """Return C(x) as a new array of shape (dim,). Raises ProtocolError if the message is invalid."""
         y, data = np.empty(self.dim, self.dtype), ffi.from_buffer("uint8_t[]", message)
         check(lib.p2p_compressor_decode(self.handle, self._at(node, round), data, len(data), vector(y, True)))
         return y
 
     def add_to(self, y: np.ndarray, message: Message, factor: float = 1, *, node: int = 0, round: int = 0) -> None:
-        """Add factor C(x) to the contiguous array y.
+        """Decode a message and add factor * C(x) to the C-contiguous array y in place.
 
         Raises:
-            InvalidArgument: y has another size or type.
-            ProtocolError: the message is invalid. y is unchanged.
+            InvalidArgument: y has the wrong size or dtype.
+            ProtocolError: the message is invalid, in which case y is unchanged.
         """
         if (y.size, y.dtype) != (self.dim, self.dtype):
             raise InvalidArgument(f"y has {y.size} entries of {y.dtype}: expected {self.dim} of {self.dtype}")
@@ -83,7 +88,7 @@ class Compressor:
         )
 
     def __call__(self, x: ArrayLike, *, node: int = 0, round: int = 0) -> np.ndarray:
-        """Return C(x) in the shape of x. Errors are those of `compress`."""
+        """Return C(x) as a new array with the shape of x. Raises the same errors as `compress`."""
         return self.decompress(self.compress(x, node=node, round=round), node=node, round=round).reshape(np.shape(x))
 
     def _memory(self) -> list[np.ndarray]:
@@ -94,7 +99,10 @@ class Compressor:
 
     @property
     def state(self) -> list[np.ndarray]:
-        """A copy of the memory between rounds, such as the error of ef14. Assign it to restore the memory."""
+        """A copy of the state kept between rounds, such as the error-feedback residual of ef14.
+
+        Assign a saved value to restore it, which raises InvalidArgument if the shapes differ.
+        """
         return [array.copy() for array in self._memory()]
 
     @state.setter
@@ -107,6 +115,9 @@ class Compressor:
 
 
 def compress(x: ArrayLike, spec: str, *, seed: int = 1) -> np.ndarray:
-    """Return C(x) as a receiver decodes it, in the shape of x. Errors are those of `Compressor`."""
+    """Return C(x) as a receiver would decode it, in a new array with the shape of x.
+
+    The result is float32 for float32 input and float64 otherwise. See `Compressor` for the arguments and errors.
+    """
     array = reals(x)
     return Compressor(spec, array.size, array.dtype, seed=seed)(array)

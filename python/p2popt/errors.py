@@ -1,4 +1,4 @@
-"""Exceptions for the statuses of the library."""
+"""Exceptions that correspond to the library's status codes."""
 
 import collections
 import itertools
@@ -8,7 +8,8 @@ from ._library import ffi, lib, text
 
 
 class Error(Exception):
-    """Base class. Failed system calls raise OSError instead, and a lack of memory raises MemoryError."""
+    """Base class of p2popt's errors. Failed system calls raise OSError instead, and failed allocations
+    MemoryError."""
 
 
 class InvalidArgument(Error, ValueError):
@@ -24,7 +25,7 @@ class ProtocolError(Error, ValueError):
 
 
 class Refused(Error):
-    """A key was refused, or the settings of two nodes differ."""
+    """A cryptographic key was rejected, or two nodes have different settings."""
 
 
 class Timeout(Error, TimeoutError):
@@ -52,31 +53,32 @@ _CLASSES = {
 }
 
 
-# An exception cannot pass through C, and may occur on another thread. The message of the failure has its number.
+# Exceptions from callbacks cannot propagate through C and may occur on another thread. They are stored here under a
+# numbered marker, which also appears in the library's error message.
 _kept: collections.deque[tuple[str, BaseException]] = collections.deque(maxlen=64)
 _numbers = itertools.count(1)
 
 
 def fail(status: int, message: str) -> int:
-    """Set the last failure of this thread, and return the status."""
+    """Set this thread's last error message, and return the status."""
     return lib.p2p_fail(status, b"%s", ffi.new("char[]", message.encode(errors="replace")))
 
 
 def keep(error: BaseException, place: str, status: int = lib.P2P_EUSER) -> int:
-    """Turn the exception of a callback into a failure, for which `check` raises this exception."""
+    """Store a callback's exception and return a failure status, for which `check` raises it again."""
     mark = f"(exception {next(_numbers)})"
     _kept.append((mark, error))
     return fail(status, f"{place}: {type(error).__name__} {mark}: {error}")
 
 
 def kept() -> BaseException | None:
-    """Return the exception that has caused the last failure of this thread, if there is one."""
+    """Return the exception that caused this thread's last error, if any."""
     message = text(lib.p2p_last_error())
     return next((error for mark, error in _kept.copy() if mark in message), None)
 
 
 def check(status: int) -> None:
-    """Raise the last failure of this thread, unless the status is P2P_OK."""
+    """Raise this thread's last error, unless the status is P2P_OK."""
     if status:
         raise kept() or _CLASSES.get(status, Error)(text(lib.p2p_last_error()))
 

@@ -1,4 +1,4 @@
-"""Problems in which each node has its own variables; see p2popt-local(7)."""
+"""Coupled problems, in which budgets or shared entries link per-node variables; see p2popt-local(7)."""
 
 import contextlib
 import dataclasses
@@ -19,16 +19,16 @@ from .verdict import Verdict, verdict_of, warn_unless_converged
 
 @dataclasses.dataclass(frozen=True)
 class LocalResult:
-    """The result of one node."""
+    """One node's result from `solve_local` or `LocalProblem.run`. The arrays belong to the caller."""
 
-    x: np.ndarray  #: its own variables
+    x: np.ndarray  #: this node's variables, of shape (dim,)
     end: str  #: "tolerance", "rounds" or "stopped"
-    rounds: int  #: complete rounds
-    residual: float  #: of the last check. NaN: there is none
-    nodes: int  #: nodes that this check includes
+    rounds: int  #: number of completed rounds
+    residual: float  #: residual at the last convergence check, or NaN if there was none
+    nodes: int  #: number of nodes included in that check
     bits: int  #: payload bits, counted once for all receivers
     verdict: Verdict  #: whether x has converged
-    prices: np.ndarray  #: for each budget, the fall of the total cost if it grows by one unit
+    prices: np.ndarray  #: shadow prices: the decrease in total cost per extra unit of each budget
     warm_start: np.ndarray = dataclasses.field(repr=False)  #: the state from which a later run can start
 
 
@@ -39,22 +39,27 @@ def _count(name: str, value: int) -> int:
 
 
 class LocalProblem:
-    """The part of one node. x has the use of each budget, then the shared entries, then the private ones.
+    """One node's part of a coupled problem, with the local cost f.
+
+    The vector x contains the node's use of each budget, then its shared entries, then its private ones. Array
+    arguments are copied. The callbacks receive their own float64 arrays of shape (dim,), and must return that shape.
 
     Args:
-        dim: entries of x.
-        solve: solve(w, t) returns the minimiser of f(x) + sum(w * (x - t)**2) / 2 on the set of this node.
-        grad: instead of solve: grad(x) returns the gradient of f.
-        smoothness: with grad, its Lipschitz constant.
-        lo, hi: with grad, the bounds of x: numbers, or arrays of dim entries.
-        share: the contribution to each budget. The sum of x[k] over the nodes is at most that of share[k].
-        equalities: the first budgets of this number hold with =.
-        shared: number of shared entries, including the copies. All neighbours see them.
-        copies: triples (entry, node, source): x[entry] must equal x[source] of this neighbour.
-        width: for `run`, the largest `shared` of all nodes. Default: `shared`.
+        dim: number of entries in x.
+        solve: solve(w, t) returns the minimiser of f(x) + sum(w * (x - t)**2) / 2 over this node's feasible set.
+        grad: an alternative to `solve`. grad(x) returns the gradient of f.
+        smoothness: the Lipschitz constant of `grad`.
+        lo, hi: bounds on x for use with `grad`, as scalars or arrays of shape (dim,).
+        share: this node's contribution to each budget. The sum of x[k] over all nodes may not exceed that of
+            share[k].
+        equalities: number of leading budgets that must be met with equality.
+        shared: number of shared entries, including the copies. All neighbours can see them.
+        copies: triples (entry, node, source), each requiring x[entry] to equal x[source] at the neighbour `node`.
+        width: for `run`, the largest `shared` of any node. Default: `shared`.
 
     Raises:
-        InvalidArgument: a count is negative, or a bound has another shape. A run checks the other values.
+        InvalidArgument: a count is negative or a bound has the wrong shape. Other values are checked when a run
+            starts.
     """
 
     def __init__(
@@ -115,7 +120,11 @@ class LocalProblem:
         return table
 
     def run(self, swarm: Swarm, start: LocalResult | None = None) -> LocalResult:
-        """Run the node of this process to its end. `start`, warnings and errors are as in `solve_local` and `Node`."""
+        """Run this process's node of the swarm to completion, and return its result.
+
+        `start` is an earlier result of this node, for a warm start. Warnings and errors are as for `solve_local` and
+        `Node`.
+        """
         run, node, event = _Run(), ffi.new("p2p_node **"), sized("p2p_event")
         problem = new("p2p_problem", lib.p2p_problem_local, self._table(run, self._width, start), ffi.NULL)
         with contextlib.ExitStack() as cleanup:
@@ -132,7 +141,7 @@ class LocalProblem:
 
 
 def _wait(swarm: Swarm, descriptor: int, milliseconds: int) -> None:
-    """A simulated node has no descriptor."""
+    """Wait for network activity. A simulated node has no descriptor, and yields to the simulator instead."""
     if descriptor < 0:
         return swarm.host.wait()
     network = select.poll()
@@ -145,7 +154,7 @@ class _Run:
 
     def __init__(self) -> None:
         self.stop = ffi.new("int *")
-        self.borrowed: list[Any] = []  # by the library
+        self.borrowed: list[Any] = []  # objects that the library points to
         self._error: BaseException | None = None
         self._results: dict[int, LocalResult] = {}
         self.on_report = self.callback("void(void *, p2p_report *)", self._report)
@@ -155,7 +164,8 @@ class _Run:
         return self.borrowed[-1]
 
     def _fail(self, _class: type, error: BaseException, _traceback: Any) -> None:
-        """The library ignores the errors of trial calls. Ctrl-C must end the run even then."""
+        """Record a callback's exception. Ctrl-C also sets `stop`, because the library ignores errors in trial
+        calls."""
         if not self.stop[0]:
             self._error, self.stop[0] = error, not isinstance(error, Exception)
 
@@ -187,18 +197,20 @@ def solve_local(
     transport: str = "sim",
     **settings: Setting,
 ) -> list[LocalResult]:
-    """Run one node for each problem in this process, and return their results in the order of rank.
+    """Solve a coupled problem in this process, with one node per `LocalProblem`. Returns the results by rank.
 
     Args:
-        start: the results of an earlier run with the same sizes, units and graph, at which this run begins.
-        transport: as in `solve`.
-        settings: keys of p2popt-swarm(5), with "_" for "-". The default method is admm. Unless `rounds` is given,
-            the tolerance is 1e-6. A ToleranceWarning reports a miss.
+        problems: the part of each node, in rank order.
+        start: for a warm start, the results of an earlier run with the same sizes, units and graph.
+        transport: as for `solve`.
+        settings: settings of p2popt-swarm(5), with "_" for "-". The default method is admm. Unless `rounds` is given,
+            the tolerance is 1e-6. A run that misses its tolerance issues a ToleranceWarning.
 
     Raises:
         InvalidArgument: a size, a copy or a setting is invalid.
-        NotSupported: the method, the aggregator or the topology does not fit.
-        Diverged: a budget cannot be met. An exception of `solve` or `grad` is raised unchanged.
+        NotSupported: the method, the aggregator or the topology does not support this problem.
+        Diverged: a budget cannot be met.
+        Exception: exceptions from `solve` or `grad` are propagated unchanged.
     """
     swarm, run = Swarm(len(problems), **settings), _Run()
     width = max((problem._width for problem in problems), default=0)

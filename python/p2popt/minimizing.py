@@ -1,4 +1,4 @@
-"""One call solves the problem of a program, in the manner of scipy.optimize.minimize."""
+"""Solves a user-defined problem in one call, with an interface modelled on scipy.optimize.minimize."""
 
 import dataclasses
 import functools
@@ -38,17 +38,17 @@ _SCIPY_METHODS = (
 class Solution:
     """The result of `minimize` and `solve_vi`."""
 
-    x: np.ndarray  #: the result, also without success
-    fun: float | None  #: the mean of the functions at x. None without `fun`, and NaN if it is unknown
-    success: bool  #: the outcome is "converged" or "stationary", or "approximate" after all rounds if x has settled
-    message: str  #: the verdict in one line. For "stationary" it says what is unknown
-    nit: int  #: complete rounds
-    nfev: int  #: calls of `fun` by this node, or by node 0 in one process
-    njev: int  #: gradients of this node, or of node 0 in one process
-    bytes_sent: int  #: by this node, or by node 0 in one process, including framing and encryption
+    x: np.ndarray  #: the final point, even without success, as a new float64 array of shape (d,)
+    fun: float | None  #: the mean of the nodes' functions at x; None without `fun`, NaN if unknown
+    success: bool  #: "converged" or "stationary", or "approximate" with a settled x or a robust certificate
+    message: str  #: the termination status in one line, including what is unknown about a stationary point
+    nit: int  #: number of completed rounds
+    nfev: int  #: calls of `fun` by this node, which is normally node 0 if all nodes run in one process
+    njev: int  #: gradient evaluations by the same node
+    bytes_sent: int  #: bytes sent by the same node, including framing and encryption
     execution_time: float  #: wall-clock seconds of the run
-    verdict: Verdict  #: the outcome, and the figures of the last check
-    multipliers: np.ndarray | None = None  #: for each constraint row: the fall of `fun` if its limit rises by 1
+    verdict: Verdict  #: the termination status and the optimality measure of the last convergence check
+    multipliers: np.ndarray | None = None  #: per constraint row, the decrease in `fun` per unit rise of its limit
 
 
 def _limits(bounds: Any, dim: int) -> dict[str, Any]:
@@ -67,7 +67,8 @@ def _limits(bounds: Any, dim: int) -> dict[str, Any]:
 
 
 def _refuse_scipy_keywords(settings: dict[str, Any]) -> None:
-    """Their defaults are accepted, and removed from the settings."""
+    """Reject SciPy keywords that have no equivalent. Their default values are accepted and removed from
+    `settings`."""
     for name, remedy in _SCIPY_KEYWORDS.items():
         if settings.pop(name, None):
             raise InvalidArgument(f"{name} is a SciPy keyword that p2popt does not support: {remedy}")
@@ -241,7 +242,7 @@ def _solve(
         if _NAME_OF_CONSTRAINTS not in str(error):
             raise
         raise Refused(f"{error}. All nodes need the same constraints. For private ones, use solve_local") from None
-    is_feasible = saddle.verdict.outcome == "converged"  # only a check shows this
+    is_feasible = saddle.verdict.outcome == "converged"  # only a convergence check shows this
     message = linear.explain_ray(saddle.verdict.growing) if saddle.verdict.growing else saddle.message
     return dataclasses.replace(
         saddle,
@@ -255,53 +256,67 @@ def _solve(
 def minimize(
     fun: Functions | None, x0: ArrayLike, args: Any = (), jac: Functions | bool | None = None, **keywords: Any
 ) -> Solution:
-    """Minimise the mean of the functions of all nodes. Each node gives only its own function, or its gradient.
+    """Minimise the mean of the nodes' functions, where each node supplies only its local function or gradient.
 
         minimize([f_0, f_1], x0, jac=[grad_0, grad_1])                       # all nodes in this process
         minimize(f, x0, jac=grad, swarm=Swarm.read("swarm.yaml", "node-0.cert_secret"))
         minimize(f, x0, jac=grad, swarm=Swarm.launched())                    # under mpirun, srun or torchrun
 
-    A RuntimeWarning reports a gradient that clearly contradicts `fun` at the start. With minibatches, it also reports
-    a result at which the loss still falls steeply. `fun` should then be the loss over all rows of its node.
-
-    `fun`, `jac` and `callback` are always called on the calling thread, so Ctrl-C interrupts them at once and they may
-    use thread-local state. `np.errstate` applies to them, except at the trial points of finite differences, where
-    floating-point errors are ignored because such a point may lie outside the domain of `fun`.
+    `fun`, `jac` and `callback` receive their own copy of x, a float64 array of shape (d,). They are always called on
+    the calling thread, so Ctrl-C interrupts them at once and they may use thread-local state. `np.errstate` applies
+    to them, except at the trial points of finite differences, where floating-point errors are ignored because such a
+    point may lie outside the domain of `fun`.
 
     Args:
-        fun: fun(x, *args) returns a scalar. It may be None if jac is a function. Without a swarm: one for each node.
-        x0: the start, a vector. All nodes begin at the start of node 0, or at the nearest point of the set.
-        args: further arguments of fun and jac.
-        jac: jac(x, *args) returns the gradient, also that of a random minibatch. Without a swarm: one for each node.
-            True: fun returns the value and the gradient. None: finite differences within the bounds. If noise in
-            fun hides its slope from them, `success` is False; p2popt-numpy(7) describes the limits of this test.
+        fun: fun(x, *args) returns a scalar. Without a swarm, pass a list with one function per node. It may be None
+            if `jac` is a function. If `jac` uses minibatches, `fun` should still cover all of the node's rows.
+        x0: the initial point, of shape (d,), which is not modified. All nodes start from node 0's point, projected
+            onto the feasible set.
+        args: extra arguments for `fun` and `jac`.
+        jac: jac(x, *args) returns the full or minibatch gradient, of shape (d,). Without a swarm, pass one function
+            per node. True means that `fun` returns the value and the gradient. None uses finite differences within
+            the bounds; if noise in `fun` hides its slope from them, `success` is False. p2popt-numpy(7) describes the
+            limits of this test.
 
     Keyword Args:
-        swarm: the description, with the key or the rank of this node.
+        swarm: the configuration, with this node's key or rank. Default: simulate all nodes in this process.
         bounds: a pair (min, max) for each entry, with None for no bound, or a scipy.optimize.Bounds.
-        constraints: a scipy.optimize.LinearConstraint, or a list of them. All nodes must give the same ones, and the
-            mean function must be convex; see p2popt-custom-vi(7). They exclude `set` and `layers`.
-        set: a set of p2popt-problems(7), such as "simplex". A simplex and "l1" may also have bounds.
+        constraints: a scipy.optimize.LinearConstraint or a list of them, identical at all nodes. They require a
+            convex mean function and cannot be combined with `set` or `layers`; see p2popt-custom-vi(7).
+        set: a feasible set from p2popt-problems(7), such as "simplex". "simplex" and "l1" also allow bounds.
         layers: as for `Node`. Each layer may have its own set.
-        tol: the tolerance of p2popt-verdict(7).
-        callback: callback(x) gets the iterate of this node after each round, or that of node 0 in one process.
-            Raising StopIteration, for example at a time limit, ends all nodes a few rounds later. The result then
-            holds the latest iterate, and `success` is False unless the run has met its tolerance in the meantime.
-        options: {"maxiter": N} limits the rounds.
-        others: keys of p2popt-swarm(5), such as `method` and `topology`. They replace those of the swarm.
+        tol: the stopping tolerance; see p2popt-verdict(7).
+        callback: callback(x) receives this node's iterate after each round, or node 0's if there is no swarm. Raising
+            StopIteration, for example at a time limit, ends all nodes a few rounds later. The result then holds the
+            latest iterate, and `success` is False unless the run has met its tolerance in the meantime.
+        options: {"maxiter": N} limits the number of rounds.
+        others: settings of p2popt-swarm(5), such as `method` and `topology`, which override those of the swarm.
+
+    Returns:
+        A `Solution`. Check its `success`, because missing the tolerance does not raise an exception.
+
+    Warns:
+        ToleranceWarning: the run used up its rounds without converging.
+        RuntimeWarning: the gradient clearly contradicts `fun` at the initial point, or the loss of a minibatch run is
+            still falling steeply at the result.
 
     Raises:
-        InvalidArgument: a size, a bound or a setting is invalid.
-        Refused: a neighbour has another dimension, other bounds or other settings.
-        Diverged, Timeout: as in `Node.next`. An exception of fun, jac or callback is raised unchanged.
+        InvalidArgument: a shape, a bound or a setting is invalid.
+        Refused: a neighbour has a different dimension, bounds, constraints or settings.
+        Diverged, Timeout: as for `Node.next`.
+        Exception: exceptions from `fun`, `jac` or `callback` are propagated unchanged.
     """
     return _solve(fun, None if jac is False else jac, x0, args, False, **keywords)
 
 
 def solve_vi(operator: Functions, x0: ArrayLike, args: Any = (), **keywords: Any) -> Solution:
-    """Solve a variational inequality, such as a Nash game or a saddle problem; see p2popt-custom-vi(7).
+    """Solve a variational inequality, such as a Nash game or a saddle-point problem; see p2popt-custom-vi(7).
 
-    operator(x, *args) returns F_i(x). The mean of these operators must be monotone. All else is as in `minimize`.
-    With `constraints`, the players share the rows A, and the solution has mean F_i(x) + A' multipliers = 0 within the bounds.
+    operator(x, *args) returns the node's F_i(x), of shape (d,). The mean F of these operators must be monotone.
+    Without a swarm, pass a list with one operator per node. The other arguments, the result and the errors are as for
+    `minimize`, except that the result's `fun` is None.
+
+    `constraints` with the matrix A are shared by all players, and the solution satisfies F(x) + A' multipliers = 0 in
+    every entry that is not at a bound.
     """
     return _solve(None, operator, x0, args, True, **keywords)

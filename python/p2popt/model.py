@@ -36,28 +36,28 @@ def _classes(schema: Any) -> np.ndarray | None:
 
 
 class Model:
-    """A model of `load_model`, or of `Result.model`. It gives the numbers of `p2popt predict`.
+    """A trained model from `load_model` or `Result.model`, which makes the same predictions as `p2popt predict`.
 
-    The argument `rows` of a method is one of these, in the units of the training data:
+    The prediction methods return new arrays. They accept `rows` in the units of the training data, as one of:
 
-        a path          a file as for p2popt-predict(1), such as "new.csv".
-        a DataFrame     columns are found by their names, and other columns are ignored. If `columns` is None, as for
-                        a model that was fitted to an array, the frame counts as an array.
-        an array (n, d) the d columns of the training table in their order, without the label. It may hold texts.
-        a sparse matrix the features, with one column for each level of a text column.
+        a path          a data file as for p2popt-predict(1), such as "new.csv".
+        a DataFrame     columns are matched by name, and extra ones are ignored. If `columns` is None, as for a
+                        model that was fitted to an array, the frame is treated as an array.
+        an array (n, d) the d training columns in their original order, without the label. It may contain strings.
+        a sparse matrix the encoded features, with one column per level of a categorical column.
 
-    The methods raise InvalidArgument if a column is missing or a value is invalid, and OSError for a file. Notices
-    about a file or a frame, such as an unknown level, go to the logger "p2popt". A model can be pickled and copied.
+    They raise InvalidArgument for a missing column or an invalid value, and OSError for an unreadable file. Notices
+    about a file or frame, such as an unknown level, go to the logger "p2popt". A model can be pickled and copied.
 
     Attributes:
-        kind: "linear", "relu", "tanh", "rvfl", or "none" if the problem predicts nothing.
-        columns: names of the columns without the label. None: the training data had no names.
+        kind: "linear", "relu", "tanh", "rvfl", or "none" if the problem makes no predictions.
+        columns: names of the input columns, or None if the training data had no names.
         label: name of the label column, or None.
-        classes: the labels of a classifier, numbers or texts. None: a regression.
-        warnings: texts about columns in which the tables of the sites differed.
+        classes: a classifier's labels as an array of numbers or strings, or None for a regression.
+        warnings: messages about columns that differed between the sites' data sets.
     """
 
-    _document: bytes | None = None  # the file of a copy of the kind "none", which the library does not read
+    _document: bytes | None = None  # model.json of a copied model of kind "none", which the library cannot read
 
     def __init__(self, handle: Any) -> None:
         self._handle, self._info = handle, lib.p2p_model_describe(handle)
@@ -94,26 +94,31 @@ class Model:
 
     @property
     def arrays(self) -> list[np.ndarray]:
-        """W1, b1, W2, ... as in p2popt-model(5). A linear model with k scores has the shapes (k, d) and (k,)."""
+        """Copies of W1, b1, W2, ... as in p2popt-model(5). A linear model with k scores has shapes (k, d) and
+        (k,)."""
         arrays = (self._info.arrays[i] for i in range(self._info.array_count))
         return [_copy(array.data, *(array.rows, array.cols)[: array.axes]) for array in arrays]
 
     @property
     def coefficients(self) -> dict[str, Any]:
-        """The coefficient of each feature, such as "age" or "smoker=yes". With k > 1 scores, its shape is (k,)."""
+        """Maps each feature, such as "age" or "smoker=yes", to its coefficient.
+
+        A coefficient is a float, or an array of shape (k,) if there are k > 1 scores. Raises NotSupported unless the
+        model is linear.
+        """
         W, names = self._linear()[0], self._info.feature_names
         names = _texts(names, W.shape[1]) if names else [f"x{i + 1}" for i in range(W.shape[1])]
         return dict(zip(names, W[0].tolist() if len(W) == 1 else W.T))
 
     @property
     def intercept(self) -> float | np.ndarray:
-        """The constant of a linear model, with the shape of a coefficient."""
+        """The constant term, with the shape of a coefficient. Raises NotSupported unless the model is linear."""
         b = self._linear()[1]
         return b.item() if len(b) == 1 else b
 
     @property
     def statistics(self) -> Statistics | None:
-        """The table of coefficients of a linear, logistic, Poisson or Cox regression. None: another model."""
+        """The coefficient table of a linear, logistic, Poisson or Cox regression, or None for other models."""
         table = lib.p2p_model_statistics(self._handle)
         return Statistics(table) if table else None
 
@@ -125,19 +130,20 @@ class Model:
         return self.classes[_copy(result.classes, result.rows, dtype=np.uintp)]
 
     def predict_proba(self, rows: Any) -> np.ndarray:
-        """Return the probabilities (n, k), in the order of `classes`. Raises NotSupported if the model has none."""
+        """Return probabilities of shape (n, k), ordered like `classes`. Raises NotSupported if the model has none."""
         result = self._apply(rows)
         if self.classes is None or not result.probabilities:
             raise NotSupported("the model has no probabilities: expected a classifier whose scores are logits")
         return _copy(result.probabilities, result.rows, len(self.classes))
 
     def scores(self, rows: Any) -> np.ndarray:
-        """Return the outputs (n, k) of the last layer. A regression has one, and so may two classes."""
+        """Return the last layer's outputs, of shape (n, k). k is 1 for a regression and for some binary
+        classifiers."""
         result = self._apply(rows)
         return _copy(result.scores, result.rows, result.score_count)
 
     def save(self, path: str | os.PathLike) -> None:
-        """Write NAME.json, and NAME.npz for a network. Raises OSError."""
+        """Write the model to `path` (NAME.json), and a neural network's weights to NAME.npz. May raise OSError."""
         if self._document is None:
             check(lib.p2p_model_write(self._handle, os.fsencode(path)))
         else:
@@ -152,7 +158,8 @@ class Model:
         return new("p2p_prediction", lambda out: lib.p2p_model_predict(self._handle, self._data(rows), out))
 
     def _data(self, rows: Any) -> Any:
-        """Tables pass through a file, so that the one reader of the library treats levels and missing values."""
+        """Return a p2p_data. Tabular rows go through a file, so that the library handles levels and missing
+        values."""
         if isinstance(rows, (str, os.PathLike)):
             return _log_notices(self._read(rows))
         if hasattr(rows, "tocsr") or self._info.schema.column_count == 0:
@@ -173,7 +180,8 @@ class Model:
         return self._read(f"npy:{path}")
 
     def _frame(self, rows: Any) -> Any:
-        """Booleans and short floats become doubles, as in `solve`. Their texts would be other values."""
+        """Prepare a frame for CSV. Booleans and narrow floats become float64, as in `solve`, because their text forms
+        would be read back as different values."""
         frame = rows.set_axis(column_names(rows), axis=1)
         schema = self._info.schema
         columns = [schema.label, *schema.columns[0 : schema.column_count]]
@@ -204,14 +212,14 @@ def _log_notices(data: Any) -> Any:
 
 
 def load_model(path: str | os.PathLike) -> Model:
-    """Read a model.json, or the one in the folder of `--output`.
+    """Load a model from a model.json file, or from the `--output` folder that contains it.
 
         classes = load_model("out/model.json").predict("new.csv")
 
     Raises:
         OSError: a file cannot be read.
         InvalidArgument: a file is invalid.
-        NotSupported: the problem of the model predicts nothing.
+        NotSupported: the model belongs to a problem that makes no predictions.
     """
     file = os.path.join(path, "model.json") if os.path.isdir(path) else path
     return Model(new("p2p_model", lib.p2p_model_read, os.fsencode(file)))

@@ -1,4 +1,4 @@
-"""A node for a program that computes its gradients in its own loop."""
+"""The application-driven loop (reverse communication): the node proposes points, and you compute the gradients."""
 
 import contextlib
 import dataclasses
@@ -43,7 +43,7 @@ def _log_members(rank: int, missing: list[int]) -> None:
 
 
 def _defer(_class: type, error: BaseException, _traceback: Any) -> None:
-    """An exception such as KeyboardInterrupt cannot pass through C, so `Node._wait` raises it later."""
+    """Store an exception such as KeyboardInterrupt, which cannot propagate through C, for `call_node` to raise."""
     _interruptions[threading.get_ident()] = error
 
 
@@ -54,7 +54,7 @@ def log_callback(_user: Any, level: int, rank: int, line: Any) -> None:
 
 
 def call_node(function: Callable[..., int], *arguments: Any) -> int:
-    """Call a function in which a node works. Raise the exception that has interrupted one of its callbacks."""
+    """Call a library function that runs a node, and raise any exception that interrupted its callbacks."""
     with delayed_interrupt():
         status = function(*arguments)
     if threading.get_ident() in _interruptions:
@@ -79,36 +79,36 @@ def node_config(swarm: Swarm, **members: Any) -> Iterator[Any]:
 
 
 def open_node(swarm: Swarm, owner: Any, handle: Any, **members: Any) -> None:
-    """Make the p2p_node of this process. A simulation calls owner.close() at its end."""
+    """Create this process's p2p_node. A simulation calls owner.close() when the node's function returns."""
     with node_config(swarm, **members) as config:
         simulator = swarm.host.admit(owner, config.rank)
         check(lib.p2p_simulator_node(simulator, handle, config) if simulator else lib.p2p_node_new(handle, config))
 
 
 def _is_interrupted() -> bool:
-    """Return True during Ctrl-C or sys.exit, and while the program ends with an exception."""
+    """Return True during Ctrl-C or sys.exit, and while the interpreter is exiting because of an exception."""
     if isinstance(sys.exception(), (KeyboardInterrupt, SystemExit)):
         return True
     return not threading.main_thread().is_alive() and hasattr(sys, "last_value")
 
 
 def disconnect_node(node: Any, then: Callable[[int], None]) -> None:
-    """Wait for the last messages, and call `then` with the status. After Ctrl-C, a slow link must not delay the exit.
+    """Wait for the last messages, then call `then` with the status. After Ctrl-C, wait only briefly.
 
-    An interrupted program has not left on purpose, so its restart rejoins the run.
+    An interrupted application did not leave on purpose, so it is allowed to rejoin the run after a restart.
     """
     if _is_interrupted():
         lib.p2p_node_leave(node, lib.P2P_LEAVE_TO_REJOIN)
     error = sys.exception() or getattr(sys, "last_value", None)
     linger, patience = (0.3, 5) if isinstance(error, KeyboardInterrupt) else (86400, None)
-    if is_in_callback():  # another thread would wait for ever until the callback returns
+    if is_in_callback():  # another thread would deadlock, waiting for this callback to return
         then(lib.p2p_node_disconnect(node, linger))
     else:
         interruptible(lambda: then(lib.p2p_node_disconnect(node, linger)), patience)
 
 
 def _destroy(handle: Any, process: int, cleanup: contextlib.ExitStack, *borrowed: Any) -> None:
-    """A forked child, such as a data loader, has the node but not its threads."""
+    """Disconnect and free the node, except in a forked child such as a data loader, which lacks its threads."""
 
     def free(_status: int, _borrowed: Any = borrowed) -> None:
         lib.p2p_node_destroy(handle)
@@ -144,20 +144,20 @@ def _bounds(name: str, values: ArrayLike | None, x: np.ndarray) -> Any:
 
 @dataclasses.dataclass(frozen=True)
 class Report:
-    """The health of a node. It is about one second old at most, and exact after the end of the run."""
+    """A snapshot of a node's statistics. It is at most about one second old, and exact once the run has ended."""
 
-    round: int  #: complete rounds
+    round: int  #: number of completed rounds
     bytes_out: int  #: bytes sent to all neighbours, with framing and encryption
     bytes_in: int  #: bytes received
     bits_sent: int  #: payload bits, counted once for all receivers
-    seconds: float  #: since the start of the node
+    seconds: float  #: seconds since the node started
     encode: float  #: seconds in compression
     decode: float  #: seconds in decompression and in the update
-    busy: float  #: share of the time since the first round in which the program has computed, from 0 to 1
-    local_steps: int  #: with the swarm key `round_duration`, else 0
+    busy: float  #: fraction of the time since the first round that the application spent computing
+    local_steps: int  #: local steps taken under the setting `round_duration`, otherwise 0
     absent: tuple[int, ...]  #: ranks of the neighbours that take no part in the rounds
-    waited: float  #: share of the time since the first round in which the node has waited for neighbours
-    slowest: int | None  #: rank of the neighbour that was the only missing one for the longest time
+    waited: float  #: fraction of the time since the first round spent waiting for neighbours
+    slowest: int | None  #: rank of the neighbour that alone kept this node waiting the longest, or None
 
 
 def report_of(node: Any, nodes: int) -> Report:
@@ -173,12 +173,12 @@ def report_of(node: Any, nodes: int) -> Report:
 
 
 class OptimiserArrays:
-    """The arrays that p2popt.torch shares with its node; p2p_optimiser(3) explains them.
+    """The arrays that p2popt.torch shares with its node, which borrows them; see p2p_optimiser(3).
 
     Args:
-        dual: array like x, with zeros. The program adds it to each gradient.
-        rates: float64 array with one number for each layer, which the program sets in each round.
-        squares: array like x with the second moments. None: the optimiser has none.
+        dual: a zero-initialised array like x, which the application adds to each gradient.
+        rates: a float64 array with one entry per layer, which the application sets in each round.
+        squares: an array like x for the second moments, or None if the optimiser has none.
     """
 
     def __init__(self, dual: np.ndarray, rates: np.ndarray, squares: np.ndarray | None = None) -> None:
@@ -193,42 +193,49 @@ class OptimiserArrays:
 
     @property
     def uses_squares(self) -> bool:
-        """The next round reads and changes `squares`."""
+        """Whether the next round reads and updates `squares`."""
         return bool(self._flag[0])
 
 
 class Node:
-    """One node of a swarm. A thread of the library keeps it connected while the program does other work.
+    """One node of a swarm, driven by your loop. A background thread keeps it connected while you compute.
 
         with Node(swarm, x, g) as node:
             while node.next():
                 g[:] = gradient(x)
 
-    The node logs to the logger "p2popt". One thread at a time may use it.
+    The node borrows x and g until it is closed, so write to them in place instead of rebinding them. Only one thread
+    may use it at a time. It logs to the logger "p2popt", and operations on a closed node raise RunEnded.
 
     Args:
-        swarm: the description, with the rank or the key of this node.
-        x: contiguous float32 or float64 array of d entries. It has the initial model, and `next` overwrites it.
-        g: array like x for the gradient. `next` overwrites it. None: the program updates x in place, and the
-            gradient is the decrease of x. With step=auto, the method then keeps the length of these updates.
-        layers: name and shape of each consecutive piece of x. Default: x is one layer.
-        formats: "f16" or "bf16" for the layers that the program stores in 16 bits. They are sent in this format.
-        smoothness: Lipschitz constant L of the gradient. 0: unknown, so the nodes measure it.
-        convexity: constant mu of strong convexity. 0: unknown.
-        game: g is a monotone operator instead of a gradient; see p2popt-variational-inequalities(7).
-        set: set or regulariser of p2popt-problems(7), such as "simplex", or one for each layer: "simplex|none".
-        lower, upper: bounds of x, as a number or an array of d entries. Infinite entries are no bounds. With `set`,
-            only entries under "none", "l1" or "simplex" may have bounds. All nodes need the same set and bounds.
-        kept: data that belong to the model: at most 64 KiB plus four times the size of x, and 1 GiB.
-        state: a result of `state`, from which the node resumes.
-        state_folder: an existing folder in which a service keeps its last good model; see p2popt-membership(7).
+        swarm: the configuration, with this node's rank or key.
+        x: a writable, C-contiguous float32 or float64 array of d entries, which holds the initial point. `next`
+            overwrites it.
+        g: an array like x for the gradient, which `next` also overwrites. If it is None, you update x in place, and
+            the decrease of x serves as the gradient. With step=auto, the method then keeps the length of your
+            updates.
+        layers: name and shape of each consecutive block of x. Default: a single layer.
+        formats: maps the layers that you store in 16 bits to "f16" or "bf16", so that they are sent in that format.
+        smoothness: Lipschitz constant L of the gradient, or 0 to let the nodes measure it.
+        convexity: strong convexity constant mu, or 0 if it is unknown.
+        game: True if g is a monotone operator instead of a gradient; see p2popt-variational-inequalities(7).
+        set: a feasible set or regulariser from p2popt-problems(7), such as "simplex", or one per layer, as in
+            "simplex|none".
+        lower, upper: bounds on x, as scalars or arrays of d entries, with infinity for no bound. With `set`, only
+            entries under "none", "l1" or "simplex" may be bounded. All nodes must use the same set and bounds.
+        kept: application data that travel with the model, such as frozen weights. The limit is 64 KiB plus four times
+            the size of x, and at most 1 GiB.
+        state: a checkpoint from `state()` to resume from.
+        state_folder: an existing folder in which continuous mode (rounds="never") keeps its latest converged model;
+            see p2popt-membership(7).
 
     Raises:
-        InvalidArgument, NotSupported: the settings are invalid.
+        InvalidArgument, NotSupported: an argument or a setting is invalid.
+        TypeError: x or g is neither float32 nor float64.
         OSError: the endpoint is in use.
     """
 
-    MEAN_MAX: int = lib.P2P_MEAN_MAX  #: values in one message of `mean`
+    MEAN_MAX: int = lib.P2P_MEAN_MAX  #: number of values that `mean` sends per message
 
     def __init__(
         self,
@@ -289,15 +296,15 @@ class Node:
         return self._handle[0]
 
     def next(self) -> bool:
-        """Report the gradient, and wait for the next point in x. The first call only connects the node.
+        """Submit the gradient and wait until x holds the next point. The first call only connects the node.
 
         Returns:
-            True if the node needs the gradient at x. False if the run has ended, and x is its result.
-            A ToleranceWarning reports a result that has not converged; see `verdict`.
+            True if the node needs the gradient at x, or False if the run has ended and x is the result. A run that
+                used up its rounds without converging issues a ToleranceWarning; see `verdict`.
 
         Raises:
-            Diverged: the gradient is not finite and was not taken, or the run has diverged.
-            Refused: a neighbour has other settings, or refuses the key.
+            Diverged: the gradient was rejected because it is not finite, or the run has diverged.
+            Refused: a neighbour has different settings or rejects this node's key.
             Timeout: a neighbour did not connect, or all neighbours have failed.
         """
         was_running = not self._event.end
@@ -318,17 +325,18 @@ class Node:
             self.swarm.host.wait()
 
     def layer(self, index: int) -> None:
-        """Report that one layer of the gradient is final. With the swarm key `chunk_size`, the node can send it at once."""
+        """Mark layer `index` of the gradient as final, so that the node can send it early if `chunk_size` is set."""
         check(lib.p2p_node_layer(self._node, index))
 
     def local_step(self, size: float = 1) -> bool:
-        """With the swarm key `round_duration` and without g: report a step that the program has applied to x.
+        """Report a local step that you have applied to x. Requires g=None and the setting `round_duration`.
 
         Args:
-            size: of the step, such as its learning rate. The update of a round is divided by the sum of the sizes.
+            size: the size of the step, such as its learning rate. A round's update is divided by the sum of the
+                sizes.
 
         Returns:
-            True if no further step fits into the round. `next` sends all reported steps.
+            True if no further step fits into the round. Then call `next`, which sends all reported steps.
         """
         due = ffi.new("int *")
         check(lib.p2p_node_local_step(self._node, size, due))
@@ -353,17 +361,17 @@ class Node:
 
     @property
     def round(self) -> int:
-        """The number of complete rounds."""
+        """The number of completed rounds."""
         return self._event.round
 
     @property
     def end(self) -> str | None:
-        """The reason of the end: "rounds", "tolerance", "stopped", "failed" or "left". None while the node runs."""
+        """Why the run ended ("rounds", "tolerance", "stopped", "failed" or "left"), or None while it is running."""
         return end_name(self._event.end) if self._event.end else None
 
     @property
     def verdict(self) -> Verdict:
-        """Whether x has converged. It is final when `next` has returned False, and then outlasts `close`."""
+        """The termination status. Once `next` has returned False, it is final and remains available after `close`."""
         if self._verdict is not None:
             return self._verdict
         verdict = sized("p2p_verdict")
@@ -372,21 +380,21 @@ class Node:
 
     @property
     def report(self) -> Report:
-        """Traffic, times and absent neighbours."""
+        """A snapshot of traffic, timings and absent neighbours."""
         return report_of(self._node, len(self.swarm))
 
     def mean(self, values: ArrayLike, *, quiet: bool = False) -> np.ndarray:
-        """Wait for the mean of an array over the nodes that call this method for the same gradient.
+        """Average an array over the nodes that call this method for the same gradient, and wait for the result.
 
-        Unless quiet is set, a warning in the log names the nodes that are left out. The next message comes when these
-        nodes change.
+        Unless `quiet` is set, the excluded nodes are logged whenever they change.
 
         Returns:
-            A float64 array of the same shape.
+            A new float64 array with the shape of `values`.
 
         Raises:
-            InvalidArgument: a value is not finite, the sizes differ, a layer was reported, or the run has ended.
-            NotSupported: the aggregator is robust and the topology is not complete, or the swarm has `straggler_timeout`.
+            InvalidArgument: a value is not finite, the sizes differ between nodes, `layer` was already called for
+                this gradient, or the run has ended.
+            NotSupported: the swarm has a straggler timeout, or a robust aggregator on a graph that is not complete.
         """
         result, missing = np.array(values, np.float64, order="C"), set()
         for start in range(0, result.size, lib.P2P_MEAN_MAX):
@@ -400,7 +408,11 @@ class Node:
 
     @property
     def kept(self) -> bytes:
-        """The kept data. The first `next` takes those of the model. New data go to the nodes that join later."""
+        """A copy of the application data that travel with the model.
+
+        The first `next` replaces them with those of the swarm's model. Data that you assign go to nodes that join
+        later.
+        """
         data = ffi.new("char[]", lib.p2p_node_kept(self._node, ffi.NULL, 0))
         lib.p2p_node_kept(self._node, data, len(data))
         return ffi.buffer(data)[:]
@@ -410,17 +422,17 @@ class Node:
         check(lib.p2p_node_keep(self._node, data, len(data)))
 
     def state(self) -> bytes:
-        """Return the state of the method, for the argument `state`. Raises NotSupported in round 0 and within a round."""
+        """Return a checkpoint for the constructor's `state`. Raises NotSupported in round 0 and in mid-round."""
         with tempfile.TemporaryDirectory(prefix="p2popt") as folder:
             check(lib.p2p_node_save(self._node, os.fsencode(Path(folder, "state"))))
             return Path(folder, "state").read_bytes()
 
     def serve(self) -> bool:
-        """Stay for the other nodes after the end of the data, if this node is the centre of a star.
+        """If this node is the centre of a star, keep serving the others after its local data have run out.
 
         Returns:
-            False if the node can leave now. Otherwise call `next` with gradients of zeros until it returns False.
-            The mean leaves out these gradients.
+            False if the node can leave now. Otherwise, call `next` with zero gradients, which the mean ignores, until
+                it returns False.
         """
         status = lib.p2p_node_serve(self._node)
         if status != lib.P2P_ENOTSUP:
@@ -433,19 +445,19 @@ class Node:
         return bool(lib.p2p_node_uses_optimiser(self._node))
 
     def _finish(self) -> None:
-        """If `_uses_optimiser`: the program has done its last step. Call `next` until it returns False.
+        """Report the application's last step, if `_uses_optimiser`. Keep calling `next` until it returns False.
 
-        The run ends when all nodes have finished. x is then the mean of their models.
+        The run ends when all nodes have finished, and x is then the mean of their models.
         """
         check(lib.p2p_node_finish(self._node))
 
     def _offer_losses(self) -> None:
-        """Before the first `next`: let the last check ask for losses; see `_wants_loss`."""
+        """Allow the final check to request losses; see `_wants_loss`. Call this before the first `next`."""
         lib.p2p_node_offer_answers(self._node)
 
     @property
     def _wants_loss(self) -> bool:
-        """True if x is a point of a check. The program may then call `_give_loss` before `next`."""
+        """Whether a convergence check wants the loss at x, which `_give_loss` may supply before `next`."""
         return bool(lib.p2p_node_wants_value(self._node))
 
     def _give_loss(self, loss: float) -> None:
@@ -462,13 +474,14 @@ class Node:
         host: str | None = None,
         listen: str | None = None,
     ) -> None:
-        """At node 0 of a swarm with seats: print a ticket, and wait until its holder has joined; see p2popt-membership(7).
+        """Invite one new member into the running swarm: print a ticket and wait until its holder has joined.
 
-        Another thread may call this method while the loop goes on. The arguments are those of `Swarm.invite`. By
-        default, the meeting has the port of this node plus 100.
+        Call this on node 0 of a swarm with the setting `seats`; see p2popt-membership(7). Another thread may call it
+        while the loop continues. The arguments are as for `Swarm.invite`, and the rendezvous uses this node's port
+        plus 100 by default.
 
         Raises:
-            Refused: this node does not have the admitting key.
+            Refused: this node does not hold the key that authorises membership changes.
         """
         lifetime = _units.parse(_units.TIME, "expires", expires)
         with self.swarm.identity() as identity:
@@ -480,13 +493,13 @@ class Node:
         check(status)
 
     def remove(self, rank: int) -> None:
-        """At node 0 of a swarm with seats: empty the seat of a member. Errors are those of `invite`."""
+        """Remove a member from the running swarm and free its rank. Requirements and errors are as for `invite`."""
         with self.swarm.identity() as identity:
             check(lib.p2p_swarm_empty_seat(self.swarm.handle, identity, rank))
         check(lib.p2p_node_admit(self._node, self.swarm.handle))
 
     def disconnect(self) -> None:
-        """Leave the swarm without a change of x. The other nodes continue. `report` and `state` remain available."""
+        """Leave the swarm without changing x. The others continue, and `report` and `state` remain available."""
         self.swarm.set_user(self, False)
         disconnect_node(self._node, check)
 
@@ -497,16 +510,16 @@ class Node:
             check(lib.p2p_node_step(self._node, self._event))
 
     def suspend(self) -> None:
-        """As `close`, but the next node of this rank rejoins the run."""
+        """Close the node, but let the next node with this rank rejoin the same run."""
         lib.p2p_node_leave(self._node, lib.P2P_LEAVE_TO_REJOIN)
         self.close()
 
     def stop(self) -> None:
-        """Ask all nodes to end after the same round. Continue until `next` returns False."""
+        """Ask all nodes to stop after the same round. Keep calling `next` until it returns False."""
         lib.p2p_node_stop(self._node)
 
     def close(self) -> None:
-        """Leave the run at once, and free the node. The next node of this rank begins a new run with the others."""
+        """Leave the run at once and free the node. The next node with this rank starts a new run with the others."""
         self.swarm.set_user(self, False)
         self._close()
 

@@ -1,6 +1,6 @@
-"""Methods, compressors and aggregators in Python; see p2popt-custom-python(7).
+"""Custom methods, compressors and aggregators in Python; see p2popt-custom-python(7).
 
-A class with a name registers itself in the library, as a plug-in in C does. Specs then use this name:
+A subclass with a name registers itself in the library, like a C plug-in, and can then be used in any spec:
 
     class Dgd(own.Method, name="my-dgd"):
         step = "auto"

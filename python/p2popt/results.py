@@ -14,7 +14,7 @@ _LOGARITHMIC = {"gap": "f - f*", "residual": "bound on f - f*", "consensus_dista
 
 
 def frame_of(rows: list[dict[str, Any]], label: str) -> "pandas.DataFrame":
-    """Return the rows as a frame that has its label for plots."""
+    """Return the rows as a DataFrame, with the plot label in its `attrs`."""
     import pandas
 
     frame = pandas.DataFrame(rows)
@@ -23,11 +23,13 @@ def frame_of(rows: list[dict[str, Any]], label: str) -> "pandas.DataFrame":
 
 
 def read_run(path: str | os.PathLike) -> "pandas.DataFrame":
-    """Read a run.jsonl, or the folder of `p2popt run --output`. p2popt-run-files(5) explains the columns.
+    """Read run.jsonl, or the `p2popt run --output` folder that contains it, into a DataFrame.
+
+    There is one row per progress report, with NaN for unknown values. p2popt-run-files(5) explains the columns.
 
     Raises:
         OSError: the file cannot be read.
-        InvalidArgument: a line is invalid. The incomplete last line of a running swarm is ignored.
+        InvalidArgument: a line is invalid. An incomplete last line, as written by a running swarm, is ignored.
     """
     rows = []
     with open(os.path.join(path, "run.jsonl") if os.path.isdir(path) else path, "rb") as file:
@@ -61,17 +63,17 @@ def plot(
     labels: Sequence[str] | None = None,
     ax: "matplotlib.axes.Axes | None" = None,
 ) -> "matplotlib.axes.Axes":
-    """Draw one curve for each run, and return the axes.
+    """Draw one convergence curve per run, and return the axes. Requires matplotlib and pandas.
 
     Args:
-        runs: results of `solve`, frames, or paths for `read_run`.
-        x: a column, such as "round", "bits_per_node" or "seconds".
-        y: a column. Default: "gap" if all runs know it, else "value".
-        labels: one text for each run. Default: method and compressor, or the path.
-        ax: the axes. Default: a new figure.
+        runs: results of `solve`, DataFrames, or paths for `read_run`.
+        x: the column for the horizontal axis, such as "round", "bits_per_node" or "seconds".
+        y: the column for the vertical axis. Default: "gap" (f - f*) if all runs report it, otherwise "value".
+        labels: one legend entry per run. Default: the method and the compressor, or the path.
+        ax: the axes to draw on. Default: a new figure.
 
     Raises:
-        InvalidArgument: a column is missing, or the numbers of runs and labels differ.
+        InvalidArgument: there is no run, a column is missing, or the numbers of runs and labels differ.
     """
     from matplotlib import pyplot
 

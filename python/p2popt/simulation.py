@@ -26,13 +26,13 @@ class _Cancelled(BaseException):
 
 
 class _Scheduler(Host):
-    """The host of the nodes of one run."""
+    """Hosts the nodes of one run, and lets their threads take turns."""
 
     def __init__(self, nodes: int, bandwidth: float, latency: float, compute: float) -> None:
         self._handle = new("p2p_simulator", lib.p2p_simulator_new, nodes, latency, bandwidth)
         self._compute = compute
         self._turns = [threading.Semaphore(0) for _ in range(nodes)]
-        self._earliest = dict.fromkeys(range(nodes), 0.0)  # the running functions, and the ends of their sleeps
+        self._earliest = dict.fromkeys(range(nodes), 0.0)  # wake-up time of each unfinished function
         self._nodes: list[list[Any]] = [[] for _ in range(nodes)]
         self._error: BaseException | None = None
         self.rank = 0  # of the thread that runs
@@ -114,7 +114,7 @@ class _Scheduler(Host):
 
 
 class Simulation:
-    """A swarm on simulated links. `simulate` makes it, and explains its arguments."""
+    """A swarm on a simulated network. Create it with `simulate`, which documents the arguments."""
 
     def __init__(self, swarm: Swarm, bandwidth: float, latency: float, compute: float) -> None:
         self.swarm, self._network = swarm, (len(swarm), bandwidth, latency, compute)
@@ -122,22 +122,23 @@ class Simulation:
         self._rows: list[dict[str, Any]] = []
 
     def run(self, function: Callable[[Swarm, int], T]) -> list[T]:
-        """Call function(swarm, rank) for each node, and return the results in the order of rank.
+        """Call function(swarm, rank) for each node on its own thread, and return the results in rank order.
 
-        The function gives its swarm to a `Node`, an `Averager` or a class of `p2popt.torch`, which is closed when the function
-        returns. The functions take turns, so they must not wait for each other by locks or queues. They share global
-        state, such as the random numbers of torch. An exception in one function ends all, and is raised here.
+        The function passes its swarm to a `Node`, an `Averager` or a class of `p2popt.torch`, which is closed when
+        the function returns. Only one function runs at a time, so they must not wait for each other on locks or
+        queues. They share global state, such as PyTorch's random number generator. An exception in one function
+        cancels the others and is raised here. Each call resets the clock and the recorded rows.
         """
         self._scheduler, self._rows = _Scheduler(*self._network), []
         return self._scheduler.run(function, self.swarm)
 
     @property
     def seconds(self) -> float:
-        """The virtual time since the start of the last run."""
+        """The virtual time in seconds since the latest run started."""
         return self._scheduler.now
 
     def sleep(self, seconds: float | str) -> None:
-        """Let virtual time pass for the calling function, such as a slow node. Its node stays connected."""
+        """Suspend the calling function for this virtual time, as for a straggler. Its node stays connected."""
         self._scheduler.sleep(_units.parse(_units.TIME, "seconds", seconds))
 
     def record(self, **values: Any) -> None:
@@ -145,31 +146,31 @@ class Simulation:
         self._rows.append({"rank": self._scheduler.rank, "seconds": self.seconds, **values})
 
     def frame(self) -> "pandas.DataFrame":
-        """Return the rows that the last run has recorded."""
+        """Return the rows that the latest run passed to `record`, as a new DataFrame."""
         return results.frame_of(self._rows, f"{self.swarm['method']}, {self.swarm['compressor']}")
 
     def __enter__(self) -> "Simulation":
         return self
 
     def __exit__(self, *_exception: Any) -> None:
-        """Each run has closed its own nodes."""
+        """Do nothing, because each run closes its nodes."""
 
 
 def simulate(
     nodes: int, *, bandwidth: float | str = 0, latency: float | str = 0, compute: float | str = 0, **settings: Any
 ) -> Simulation:
-    """Make a simulated swarm. Its nodes run the real protocol, without sockets and without real waits.
+    """Create a `Simulation`, whose nodes run the real protocol on a virtual clock, without sockets.
 
         with simulate(8, method="choco", compressor="topk:k=1%", bandwidth="10mbit") as sim:
             losses = sim.run(lambda swarm, rank: train(swarm, shard(rank)))
 
     Args:
         nodes: number of nodes.
-        bandwidth: bytes per second of each link and direction, or a text such as "10Mbps". 0: no limit.
-        latency: seconds of one direction, or a text such as "20ms". p2popt(1) lists the units.
-        compute: seconds of one gradient, or of the local steps of a round. With a time for `round_duration`, those of one
-            local step. Real computing takes no virtual time.
-        settings: keys of p2popt-swarm(5), as for `Swarm`.
+        bandwidth: bytes per second for each link and direction, or a string such as "10Mbps". 0 means unlimited.
+        latency: one-way delay in seconds, or a string such as "20ms". p2popt(1) lists the units.
+        compute: virtual seconds per gradient, or for all local steps of a round. If `round_duration` is set, it is
+            the time per local step. The actual computation takes no virtual time.
+        settings: settings of p2popt-swarm(5), as for `Swarm`.
 
     Raises:
         InvalidArgument: a quantity or a setting is invalid.

@@ -1,19 +1,19 @@
-"""Linear models for scikit-learn that a simulated swarm fits.
+"""scikit-learn estimators for linear models, fitted by a simulated swarm.
 
-The objectives are those of the classes with the same names in sklearn.linear_model. All classes have these arguments:
+Each class minimises the same objective as its namesake in sklearn.linear_model, and accepts these keywords:
 
-    fit_intercept: add a constant that is not regularised.
-    nodes: number of nodes. It is reduced to the number of rows. A `Topology` has its own number.
-    method, compressor, topology: specs; see `p2popt.solve`. None: as --method auto chooses.
-    shard: rule that divides the rows, such as "by-label"; see p2popt-data(7).
+    fit_intercept: whether to add an unregularised constant term.
+    nodes: number of nodes, capped at the number of rows. It is ignored if `topology` is a `Topology`.
+    method, compressor, topology: specs as for `p2popt.solve`, or None for the automatic choice.
+    shard: how the rows are partitioned among the nodes, such as "by-label"; see p2popt-data(7).
     max_iter: maximum number of rounds.
-    tol: bound on f - f* that ends the run, with f the objective per sample. A regression multiplies it by the
-        variance of y. Without a bound, a relative residual ends it; see p2popt-verdict(7). A ConvergenceWarning
-        reports a miss.
-    random_state: seed of random compressors and graphs.
+    tol: stop when f - f* is certified below this value, where f is the objective per sample. Regressors multiply it
+        by the variance of y. If no bound is available, it applies to a relative residual; see p2popt-verdict(7).
+        Missing it issues a ConvergenceWarning.
+    random_state: seed for randomised compressors and graphs.
 
-`fit` sets coef_, intercept_, n_iter_ (rounds), bits_ (payload per node) and verdict_ (a `p2popt.Verdict`). Its errors
-are those of `p2popt.solve`.
+X may be dense or sparse, and is not modified. `fit` sets coef_, intercept_, n_iter_ (rounds), bits_ (payload bits per
+node) and verdict_ (a `p2popt.Verdict`), and raises the errors of `p2popt.solve`.
 """
 
 import dataclasses
@@ -97,7 +97,10 @@ class LogisticRegression(ClassifierMixin, _LinearModel):
     C: float = 1.0
 
     def fit(self, X: ArrayLike, y: ArrayLike) -> "LogisticRegression":
-        """Fit rows (n, d) and classes (n,)."""
+        """Fit X of shape (n, d) to the labels y of shape (n,), and return self.
+
+        Raises InvalidArgument if C is not positive or y contains only one class.
+        """
         if not self.C > 0:
             raise InvalidArgument(f"C={self.C}: expected a number above 0")
         X, y = _validate(self, X, y, **_INPUT)
@@ -134,7 +137,7 @@ class _Regression(RegressorMixin, _LinearModel):
     alpha: float = 1.0
 
     def fit(self, X: ArrayLike, y: ArrayLike) -> "_Regression":
-        """Fit rows (n, d) and targets (n,). coef_ gets the shape (d,)."""
+        """Fit X of shape (n, d) to the targets y of shape (n,), and return self. coef_ has the shape (d,)."""
         X, y = _validate(self, X, y, y_numeric=True, **_INPUT)
         W, b = self._solve(X, y, self._problem(len(y)), self.tol * (y.var() or 1))
         self.coef_, self.intercept_ = W[0], b[0]

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     import pandas
 
 _USE = ("weight", "share", "clipped", "rejected")
-_AUTOMATIC = ("method", "compressor", "mixing", "rounds")  # keys for which "auto" means not given
+_AUTOMATIC = ("method", "compressor", "mixing", "rounds")  # settings for which "auto" means unset
 _TABLE_DEFAULTS = {"lambda": "0", "intercept": "yes", "weights": "samples"}
 _logger = logging.getLogger("p2popt")
 
@@ -38,7 +38,7 @@ def _automatic_options(row: Any) -> list[list[str]]:
 
 
 def for_table(problem: str) -> str:
-    """Complete a spec with the defaults for tables. The library cannot see that rows in memory are a table."""
+    """Add the defaults for tabular data to a problem spec, which the library does not apply to in-memory rows."""
     spec = ffi.new("p2p_spec *")
     check(lib.p2p_spec_parse(b"problem", problem.encode(), spec))
     name, rest = text(spec.row.name), problem.partition(":")[2]
@@ -110,7 +110,7 @@ def byzantine_flags(byzantine: str | None, nodes: int) -> Any:
 
 
 def _choose(swarm: Swarm, objective: Any, given: Iterable[str], transport: str) -> None:
-    """Set the method, and other keys that are not given, as the library chooses them."""
+    """Let the library choose the method and any related settings that the caller has not given."""
     keys = [ffi.new("char[]", key.encode()) for key in given]
     borrowed = {"given": ffi.new("char *[]", [*keys, ffi.NULL]), "transport": ffi.new("char[]", transport.encode())}
     choice = sized("p2p_choice", nodes=len(swarm), problem=_first_problem(objective), **borrowed)
@@ -123,20 +123,20 @@ def _choose(swarm: Swarm, objective: Any, given: Iterable[str], transport: str) 
 class Result:
     """The result of `solve`.
 
-    It can be pickled and copied. A copy does not contain the rows, so `optimum` and `model` are computed first.
+    It can be pickled and copied. Doing so computes `optimum` and `model`, because a copy does not include the data.
 
     Attributes:
-        x: the mean of the iterates of the honest nodes, float64 of shape (dim,).
-        value: f(x).
-        verdict: a `Verdict`, which says whether x has converged.
-        residual: the figure of the last check to which the tolerance applies. NaN: there is none.
-        rounds: number of complete rounds.
-        bits: payload bits that a node has sent, counted once for all receivers. Mean over the nodes.
-        seconds: duration of the rounds. The transport sim has a virtual clock.
-        end: "tolerance" or "rounds".
-        method: the method with the parameters that it has chosen.
-        shares: with a robust aggregator, a dict for each node with its "rank", "weight", "share", "clipped" and
-            "rejected"; see SHARES in p2popt-aggregators(7).
+        x: the mean of the honest nodes' iterates, a float64 array of shape (dim,).
+        value: the objective f(x).
+        verdict: the termination status, as a `Verdict`.
+        residual: the optimality measure of the last convergence check, or NaN if there was none.
+        rounds: number of completed rounds.
+        bits: mean payload bits sent per node, counting each message once regardless of its number of receivers.
+        seconds: duration of the rounds, in virtual time with the transport "sim".
+        end: why the run ended, "tolerance" or "rounds".
+        method: the method's spec, including the automatically chosen parameters.
+        shares: with a robust aggregator, one dict per node that describes its influence by "rank", "weight", "share",
+            "clipped" and "rejected"; see p2popt-aggregators(7).
     """
 
     _model_error: Error | None = None  # the reason why a copy has no model
@@ -170,7 +170,7 @@ class Result:
 
     @functools.cached_property
     def optimum(self) -> float:
-        """f*. The first use runs the solver of `p2popt solve`. NaN: it fails, or f is not convex."""
+        """The minimum f*, computed centrally on first use, or NaN if the solver fails or f is not convex."""
         return optimum_of(self._objective)
 
     @property
@@ -180,7 +180,7 @@ class Result:
 
     @functools.cached_property
     def model(self) -> Model:
-        """The model at x, which predicts for new rows. `model.statistics` has its coefficients, without p-values."""
+        """The `Model` at x, for predictions on new rows. Its `statistics` lists coefficients without p-values."""
         if self._model_error is not None:
             raise self._model_error
         spec = ffi.new("char[]", self._problem.encode())
@@ -208,11 +208,11 @@ class Result:
         return Model(new("p2p_model", lib.p2p_model_of_run, _first_problem(self._objective), x, training))
 
     def frame(self) -> "pandas.DataFrame":
-        """Return one row for each report. The columns are fields of run.jsonl; see p2popt-run-files(5)."""
+        """Return a DataFrame with one row per progress report and columns as in p2popt-run-files(5)."""
         return results.frame_of([{**row, "gap": row["value"] - self.optimum} for row in self._rows], self._label)
 
     def plot(self, **arguments: Any) -> "matplotlib.axes.Axes":
-        """Draw the run. Arguments are those of `p2popt.plot`."""
+        """Draw the convergence curve and return the axes. The arguments are as for `p2popt.plot`."""
         return results.plot(self, **arguments)
 
 
@@ -230,7 +230,8 @@ def _model_at(start: ArrayLike, objective: Any) -> Any:
 
 
 def start_model(start: Model | ArrayLike | None, X: Any, objective: Any) -> Any:
-    """The library matches the features of rows in memory by position, so their names are checked here."""
+    """Return the p2p_model for a warm start, or NULL. Column names are checked here, because the library matches
+    in-memory features by position."""
     if start is None:
         return ffi.NULL
     if not isinstance(start, Model):
@@ -273,37 +274,44 @@ def solve(
     start: Model | ArrayLike | None = None,
     **settings: Any,
 ) -> Result:
-    """Divide the rows among the nodes, and minimise the mean f of their objectives.
+    """Fit a built-in model: partition the rows among nodes in this process, and minimise their mean objective f.
 
         fit = solve(X, y, "logistic:lambda=1e-2", nodes=8, method="cold", compressor="qinf:bits=2")
 
     Args:
-        X: shape (n, d), dense or a sparse matrix of scipy. It is copied. The model keeps the names of a DataFrame.
-        y: shape (n,), numbers.
-        problem: a spec of p2popt-problems(7). As for each table, the defaults are weights=samples,
-            intercept=yes, and no penalty for logistic. The intercept is the end of x. The positive class of a classifier is logged.
-        nodes: number of nodes. Default: the size of a `Topology`, else 1.
+        X: an array, DataFrame or SciPy sparse matrix of shape (n, d), which is copied. The model keeps the column
+            names of a DataFrame.
+        y: numeric labels or targets, of shape (n,). A classifier logs which class it treats as positive.
+        problem: a spec from p2popt-problems(7). As for CSV files, the defaults are weights=samples, intercept=yes,
+            and no penalty for logistic. The intercept is stored at the end of x.
+        nodes: number of nodes. Default: the size of `topology` if that is a `Topology`, otherwise 1.
         rounds: iteration limit, or the budget of a minibatch run. By default, an exact method runs until it has
-            converged, and other methods do 1000 rounds; see p2popt-verdict(7).
-        tolerance: the run ends when a proven bound on f - f* is at most this, or else the relative residual.
-            0 runs all rounds without convergence checks. Default: "auto". A ToleranceWarning reports a miss.
+            converged, and other methods usually run 1000 rounds; see p2popt-verdict(7).
+        tolerance: stop when the certified bound on f - f*, or failing that the relative residual, is at most this
+            value. 0 runs all rounds without convergence checks. Default: "auto".
         transport: "sim", "sim:latency=50ms,bandwidth=10Mbps", or "inproc" for threads.
-        byzantine: attack of some nodes, such as "sign-flip@3,5"; see p2popt-aggregators(7).
-        start: the run begins at this model, such as `fit.model` or a result of `load_model`. Its features must be
-            the columns of X, in their order. Its classes are matched by their labels. An array is a point like `fit.x`.
-        settings: keys of p2popt-swarm(5), with "_" for "-". The default method is "auto", as in p2popt-run(1).
-            It also chooses topology, compressor and batch, unless they are given, and logs its reason.
-            `max_byzantine=1` makes the swarm robust against one Byzantine node. If the run can bound or estimate
-            its relative error, which requires a complete graph, `tolerance` is the limit for it (0.25 by default).
+        byzantine: a simulated attack and its attackers, such as "sign-flip@3,5"; see p2popt-aggregators(7).
+        start: the initial point, as an array like `fit.x` or as a `Model`. A model's features must be the columns of
+            X in the same order, and its classes are matched by label.
+        settings: settings of p2popt-swarm(5), with "_" for "-". The default method "auto" also chooses the topology,
+            the compressor and the batch size unless you set them, and logs its reasons. `max_byzantine=1` makes the
+            swarm robust against one Byzantine node. If such a run can bound or estimate its relative error, which
+            requires a complete graph, `tolerance` is the limit for it (0.25 by default).
+
+    Returns:
+        A `Result`, even if the run has not converged.
+
+    Warns:
+        ToleranceWarning: the run has not converged.
+        RuntimeWarning: an unpenalised fit may not exist (see p2popt-regression(7)), the automatic method would work
+            better on an undirected static graph (see p2popt-topologies(7)), or a robust run gave an honest node
+            little influence or did not beat a trivial model.
 
     Raises:
-        InvalidArgument: a shape, a spec or a setting is invalid, or a number is not finite. Or the regression has no
-            penalty, and a column of a DataFrame identifies the rows, as in SHORT FORM of p2popt-data(7).
-        NotSupported: the method does not fit the problem or the other settings.
-        Diverged: the iterates have diverged.
-
-    A RuntimeWarning reports that a fit without a penalty may not exist; see p2popt-regression(7). If the method
-    is automatic and the topology is directed or time-varying, another one names a better graph; see p2popt-topologies(7).
+        InvalidArgument: a shape, a spec or a setting is invalid, a value is not finite, or an unpenalised regression
+            has a DataFrame column that looks like a row identifier; see p2popt-data(7).
+        NotSupported: the method is incompatible with the problem or the other settings.
+        Diverged: the iterates diverged.
     """
     nodes = node_count(nodes, settings.get("topology"))
     problem = for_table(problem)

@@ -1,4 +1,4 @@
-"""The results of a study; see p2popt-study(5)."""
+"""Reads the results of a study, which is a federated regression analysis; see p2popt-study(5)."""
 
 import dataclasses
 import json
@@ -12,14 +12,16 @@ from .model import Model, load_model
 
 @dataclasses.dataclass
 class Study:
-    """The value of `load_study`. `pandas.DataFrame(study.table1)` makes a frame of a list.
+    """The results returned by `load_study`.
 
     Attributes:
-        models: a `Model` for the name of each model that has a result. Its `statistics` is the table of coefficients.
-        failures: the reason for the name of each other model.
-        table1, tests: a dict for each line of table1.csv and of tests.csv. An empty field is None.
-        sites: the complete rows of each site, by its name.
-        outside, left_out: the rows outside the cohort, and the other rows with a missing value.
+        models: maps the name of each fitted model to its `Model`, whose `statistics` is the coefficient table.
+        failures: maps the name of each model that could not be fitted to the reason.
+        table1, tests: one dict per line of table1.csv and tests.csv, with None for an empty field. Both lists can be
+            passed to `pandas.DataFrame`.
+        sites: maps each site's name to its number of complete rows.
+        outside: number of rows outside the cohort.
+        left_out: number of further rows excluded because of missing values.
     """
 
     models: dict[str, Model]
@@ -32,7 +34,12 @@ class Study:
 
 
 def load_study(folder: "str | os.PathLike[str]") -> Study:
-    """Read the folder of a study. Raises OSError, or InvalidArgument if its study.json has another content."""
+    """Load the results from a study's output folder.
+
+    Raises:
+        OSError: a file cannot be read.
+        InvalidArgument: study.json or a model file is invalid.
+    """
     path = Path(folder, "study.json")
     content = path.read_bytes()
     try:

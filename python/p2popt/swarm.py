@@ -1,4 +1,4 @@
-"""The swarm description, and the place of this process in it."""
+"""The swarm configuration, and the identity of this process's node."""
 
 import contextlib
 import os
@@ -23,7 +23,7 @@ def _value(value: Setting) -> bytes:
 
 
 class Host:
-    """The place at which nodes run: this computer. `simulate` replaces it."""
+    """Hooks through which `simulate` controls its nodes. On a real network, they do nothing."""
 
     def admit(self, owner: Any, rank: int) -> Any:
         """Called before the owner makes its node. Return the p2p_simulator of the node, or NULL."""
@@ -33,25 +33,26 @@ class Host:
         """Called after a function of the node has returned P2P_ETIMEDOUT."""
 
     def compute(self) -> None:
-        """Called before the program computes a gradient."""
+        """Called before the application computes a gradient."""
 
 
 class Swarm:
-    """The settings that are equal at all nodes, and the addresses of the nodes; see p2popt-swarm(5).
+    """A swarm's configuration: the settings that all nodes share, and their addresses; see p2popt-swarm(5).
 
     Args:
-        nodes: one endpoint for each node, such as "tcp://127.0.0.1:5600". A number gives nodes without endpoints,
-            for runs in one process. Such nodes have no keys, so use `Swarm.launched` or `Swarm.read` between computers.
-        rank: the node of this process, from 0. Default: the node that has `key`, else the variable RANK.
-        key: the secret key file of this node, from `p2popt init`. Default: the variable P2POPT_KEY.
-        listen: the endpoint to bind, if it is not the endpoint in the description.
-        file: a description that is read first.
-        host: set by `simulate`.
-        seat: set by `Swarm.launched`, `invite` and `join`.
-        settings: keys of the description, with "_" for "-", such as `method="sgd", round_timeout="30s"`.
+        nodes: one endpoint per node, such as "tcp://127.0.0.1:5600", or a number of nodes for a run in one process.
+            These nodes have no keys, so use `Swarm.launched` or `Swarm.read` across machines.
+        rank: the zero-based index of this process's node. Default: the node that `key` belongs to, or else the
+            environment variable RANK.
+        key: path of this node's secret key file, from `p2popt init`. Default: the environment variable P2POPT_KEY.
+        listen: the endpoint to bind, if it differs from the one in the configuration.
+        file: a configuration file, whose values `settings` override.
+        host: internal, set by `simulate`.
+        seat: internal, set by `launched`, `gathered`, `invite` and `join`.
+        settings: swarm settings with "_" for "-", such as `method="sgd", round_timeout="30s"`.
 
     Raises:
-        InvalidArgument: a key, a value or an endpoint is invalid.
+        InvalidArgument: a setting or an endpoint is invalid.
         OSError: the file cannot be read.
     """
 
@@ -91,23 +92,24 @@ class Swarm:
 
     @classmethod
     def read(cls, file: Path, key: Path | None = None, **arguments: Any) -> "Swarm":
-        """Read a description of `p2popt init`. Arguments and errors are those of `Swarm`."""
+        """Read a configuration written by `p2popt init`. The arguments and errors are as for `Swarm`."""
         return cls(file=file, key=key, **arguments)
 
     @classmethod
     def launched(cls, *, interface: str | None = None, file: Path | None = None, **settings: Setting) -> "Swarm":
-        """Make an encrypted swarm of all ranks of torchrun, srun, mpirun or P2POPT_MEET; see p2popt-launch(7).
+        """Form an encrypted swarm from all ranks of torchrun, srun, mpirun or P2POPT_MEET; see p2popt-launch(7).
 
-        Each rank must call this method within connect_timeout. It needs no process group, and writes no file.
+        This call blocks until every rank has made it, for at most `connect_timeout`. It requires no process group and
+        writes no files.
 
         Args:
             interface: the network interface to listen on, such as "ib0".
-            file, settings: as for `Swarm`. The file has no nodes.
+            file, settings: as for `Swarm`, except that the file must not list nodes.
 
         Raises:
-            InvalidArgument: there is no launcher, or its variables are incomplete.
+            InvalidArgument: there is no launcher, or its environment variables are incomplete.
             Refused: the ranks have different values of P2POPT_SECRET.
-            Timeout: a rank has not started.
+            Timeout: a rank did not start in time.
         """
         empty = cls(file=file, **settings)
         rank, seat = _launch.launched(empty.handle, interface)
@@ -124,10 +126,15 @@ class Swarm:
         file: Path | None = None,
         **settings: Setting,
     ) -> "Swarm":
-        """As `launched`, with an all-gather of the program, such as `allgather` of mpi4py.
+        """Form a swarm as `launched` does, using your application's all-gather, such as mpi4py's `allgather`.
 
         Args:
-            gather: gets the card of this rank, and returns the cards of all ranks in their order. Cards are public.
+            gather: receives this rank's peer record (its address and public keys) as bytes, and returns the records
+                of all ranks in rank order. The records contain no secrets. Its exceptions are propagated.
+            rank, nodes: the zero-based rank of this process, and the number of ranks.
+
+        Raises:
+            InvalidArgument: the rank is out of range, or `gather` returned the wrong number or size of records.
         """
         empty = cls(file=file, **settings)
         rank, seat = _launch.gathered(empty.handle, gather, rank, nodes, interface=interface)
@@ -147,24 +154,26 @@ class Swarm:
         listen: str | None = None,
         **settings: Setting,
     ) -> "Swarm":
-        """Print a ticket for each other site, and wait until all have joined; see p2popt-invite(1).
+        """Print an invitation ticket for each other site, and return the swarm once all have joined.
 
-        The key stays in memory, so a process that restarts needs a new invitation. The codes go to standard error.
+        The key exists only in memory, so a restarted process needs a new invitation. The verification codes that the
+        operators compare are printed to standard error; see p2popt-invite(1).
 
         Args:
-            nodes: the number of sites, with this one.
-            approve: gets the name and the pair code of a guest. True approves each holder of a ticket, also a thief.
-                Default: a question on the terminal.
-            send: gets each ticket, which is a secret.
-            expires: the time after which an unused ticket is replaced.
-            relay: "HOST:PORT" of a transit relay, for sites that accept no connections.
+            nodes: number of sites including this one, at least 2.
+            approve: approve(name, pair_code) returns whether to admit a guest. True admits anyone who holds a ticket,
+                even a stolen one. Default: ask on the terminal.
+            send: called with each ticket, which must be kept secret. Default: print it to standard output.
+            expires: time after which an unused ticket is replaced, in seconds or as a string such as "2h".
+            relay: "HOST:PORT" of a transit relay, for sites that cannot accept connections.
             name, host, listen: as for `join`.
-            settings: as for `Swarm`. All sites get them, and treat them as the keys of a file.
+            settings: as for `Swarm`. All sites receive them, and treat them as if they came from a configuration
+                file.
 
         Raises:
             InvalidArgument: an argument is invalid, or there is no terminal to ask for confirmation.
-            OSError: the port or the relay fails.
-            Timeout: the swarm is not complete after connect_timeout, by default 14 days.
+            OSError: the port or the relay cannot be used.
+            Timeout: the swarm is still incomplete after `connect_timeout` (14 days by default).
         """
         if nodes < 2:
             raise InvalidArgument(f"nodes={nodes}: expected at least 2")
@@ -183,32 +192,34 @@ class Swarm:
         host: str | None = None,
         listen: str | None = None,
     ) -> "Swarm":
-        """Join with a ticket of `invite`, or of `p2popt invite` without a table. The key stays in memory.
+        """Join with a ticket from `invite`, or from `p2popt invite` without a data file, and return the swarm.
+
+        The key exists only in memory.
 
         Args:
-            agree: is called when all sites are known. It gets the settings that differ from the defaults, "nodes",
-                the swarm "code", and the public "keys" with spaces between them. True agrees to all.
-                Default: a question on the terminal.
-            name: of this site. Default: the name of the machine.
-            host: "HOST[:PORT]" at which the others reach this site, or "nat". Default: the relay, or a guess.
+            agree: called once all sites are known, and returns whether to take part. It receives a dict of strings
+                with the non-default settings, "nodes", the swarm's verification "code" and the space-separated public
+                "keys". True accepts everything. Default: ask on the terminal.
+            name: this site's name. Default: the host name.
+            host: "HOST[:PORT]" at which the others can reach this site, or "nat". Default: the relay, or a guess.
             listen: the endpoint to bind, if a router forwards the port of `host`.
 
         Raises:
-            InvalidArgument: the ticket is altered, or there is no terminal to ask for confirmation.
-            Refused: the ticket is used or has expired, or a side has declined.
+            InvalidArgument: the ticket is corrupt, or there is no terminal to ask for confirmation.
+            Refused: the ticket was already used or has expired, or either side declined.
             Timeout, OSError: the inviter or the relay does not answer.
         """
         rank, seat = _meeting.Meeting(name=name, host=host, listen=listen).join(ticket, agree)
         return cls(rank=rank, seat=seat, listen=listen)
 
     def replace(self, **arguments: Any) -> "Swarm":
-        """Return a copy in which some arguments of `Swarm` have other values."""
+        """Return a new `Swarm` with these constructor arguments replaced. A configuration file is read again."""
         # Settings are applied in order. The new values go last, so that they also override a former name of their setting.
         kept = {name: value for name, value in self._arguments.items() if name not in arguments}
         return type(self)(**kept, **arguments)
 
     def with_defaults(self, **settings: Setting) -> "Swarm":
-        """Return a copy that has these values for the keys that no argument and no file has set."""
+        """Return a copy that uses these values for any settings that neither an argument nor the file has set."""
         unset = [name for name in settings if not lib.p2p_swarm_is_given(self.handle, _key(name))]
         return self.replace(**{name: settings[name] for name in unset})
 
@@ -228,7 +239,8 @@ class Swarm:
 
     @property
     def rank(self) -> int:
-        """The node of this process. Raises InvalidArgument if it is unknown, and Refused if no node has the key."""
+        """This node's rank. Raises InvalidArgument if it is unknown or invalid, and Refused if no node has the
+        key."""
         rank = self._arguments["rank"]
         if rank is None:
             rank = self._rank_of_key() if self.key else os.environ.get("RANK")
@@ -240,7 +252,7 @@ class Swarm:
 
     @contextlib.contextmanager
     def identity(self) -> Iterator[Any]:
-        """Provide the key pair as a p2p_identity, or NULL. The keys are overwritten afterwards."""
+        """Yield the key pair as a p2p_identity, or NULL if there is none. This copy is wiped on exit."""
         pair = ffi.new("p2p_identity *")
         try:
             if self.key:
@@ -252,7 +264,7 @@ class Swarm:
             lib.p2p_identity_clear(pair)
 
     def listener(self) -> ContextManager[int]:
-        """Provide the listen_fd of a new node. 0: the node binds its endpoint itself."""
+        """Return a context manager that yields a new node's listen_fd, or 0 if the node must bind its endpoint."""
         return self._seat.descriptor() if self._seat else contextlib.nullcontext(0)
 
     def set_user(self, node: Any, is_connected: bool) -> None:
@@ -269,5 +281,5 @@ class Swarm:
 
 
 def canonical_spec(swarm: Swarm, key: str) -> str:
-    """Return the spec of a key, which is the same for all its spellings."""
+    """Return the value of a setting as a normalised spec, so that different spellings compare equal."""
     return text(lib.p2p_swarm_spec(swarm.handle, key.encode()).s)

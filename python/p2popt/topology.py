@@ -23,16 +23,16 @@ def _sets_weights(mixing: str) -> bool:
 
 
 class Topology:
-    """A connected graph with a mixing matrix W. `Swarm`, `solve` and `simulate` accept it as their `topology`.
+    """A connected graph with a mixing matrix W, which `Swarm`, `solve` and `simulate` accept as `topology`.
 
     Args:
-        spec: such as "ring", "torus:rows=4", "sample:karate" or "file:PATH".
-        nodes: number of nodes. 0: the spec gives it.
-        mixing: rule of W, such as "metropolis" or "lazy".
-        seed: seed of random graphs. If the edges change from round to round, a swarm uses its own seed and mixing.
+        spec: the graph, such as "ring", "torus:rows=4", "sample:karate" or "file:PATH".
+        nodes: number of nodes, or 0 if the spec determines it.
+        mixing: the mixing weights, such as "metropolis" or "lazy".
+        seed: seed for random graphs. For a time-varying graph, a swarm uses its own seed and mixing instead.
 
     Attributes:
-        names: the name of each node, in the order of rank. Default: the rank.
+        names: the name of each node in rank order, or its rank if it has no name.
 
     Raises:
         InvalidArgument: a spec or the file is invalid, or the graph is not connected.
@@ -48,12 +48,12 @@ class Topology:
 
     @classmethod
     def from_networkx(cls, graph: "networkx.Graph", *, mixing: str = "auto", weight: str | None = None) -> "Topology":
-        """Convert a graph, without its loops and parallel edges. Ranks follow the order of `graph.nodes`.
+        """Copy a NetworkX graph, dropping self-loops and parallel edges. Ranks follow the order of `graph.nodes`.
 
         Args:
-            graph: a directed graph works only with methods that push, such as sgp.
-            mixing: rule of W.
-            weight: name of an edge attribute that has w_ij, instead of a rule.
+            graph: the graph. A directed one works only with push-sum methods, such as sgp.
+            mixing: the mixing weights, as for `Topology`.
+            weight: for an undirected graph, the edge attribute that holds w_ij, as an alternative to `mixing`.
 
         Raises:
             InvalidArgument: the graph is not connected, or the weights are missing or invalid.
@@ -79,7 +79,7 @@ class Topology:
         return self
 
     def to_networkx(self, round: int = 0) -> "networkx.Graph":
-        """Return the graph of a round, with w_ij in the edge attribute "weight". Ambiguous names become ranks."""
+        """Return a round's graph, with w_ij in the edge attribute "weight". If names repeat, nodes are ranks."""
         import networkx
 
         names = self.names if len(set(self.names)) == len(self) else range(len(self))
@@ -89,7 +89,7 @@ class Topology:
         return graph
 
     def matrix(self, round: int = 0) -> np.ndarray:
-        """Return W of a round, with shape (n, n). Node i gives the weight W[i, j] to the vector of node j."""
+        """Return a round's W as a new array of shape (n, n). W[i, j] is the weight that node i gives to node j."""
         result = np.zeros((len(self), len(self)))
         for i, j, weight in self._weights(round):
             result[i, j] = weight
@@ -109,12 +109,12 @@ class Topology:
 
     @property
     def diameter(self) -> int:
-        """The longest distance in edges. For very large graphs, it is an upper bound."""
+        """The largest distance between two nodes in hops, or an upper bound on it for very large graphs."""
         return lib.p2p_topology_diameter(self.handle)
 
     @property
     def spec(self) -> str:
-        """The value for the swarm key `topology`. It may name a temporary file that lives as long as this object."""
+        """The value for the setting `topology`. It may name a temporary file that lives as long as this object."""
         if self._has(lib.P2P_TOPOLOGY_VARIES):
             return text(lib.p2p_topology_spec(self.handle))
         return f"file:{self._file}" + (",directed=yes" if self._has(lib.P2P_TOPOLOGY_DIRECTED) else "")

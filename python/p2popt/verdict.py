@@ -1,4 +1,4 @@
-"""The verdict of a run; see p2popt-verdict(7)."""
+"""The termination status of a run; see p2popt-verdict(7)."""
 
 import dataclasses
 import warnings
@@ -9,34 +9,37 @@ from ._library import ffi, lib, text
 
 
 class ToleranceWarning(RuntimeWarning):
-    """A run has not converged: it has ended before it met its tolerance."""
+    """The run ended before it met its tolerance."""
 
 
 @dataclasses.dataclass(frozen=True)
 class Verdict:
-    """The outcome of a run, and the figures of its last check. A number is NaN if it is unknown. `str` gives one line."""
+    """A run's termination status and the results of its last convergence check; see p2popt-verdict(7).
+
+    Unknown numbers are NaN, and `str` returns a one-line summary.
+    """
 
     outcome: str  #: "converged", "stationary", "not converged", "partial", "approximate" or "unchecked"
-    measure: str | None  #: "bound" on f - f*, relative "error", "residual", "gradient", or one of `max_byzantine`
-    figure: float  #: in this measure
-    tolerance: float  #: that applies to the figure
-    duality_gap: float  #: of a game on a bounded set
-    layer: str | None  #: with the largest residual
-    no_better: bool  #: the result is no better than the start, or than a constant prediction
+    measure: str | None  #: "bound" on f - f*, relative "error", "residual", "gradient", a robust measure or None
+    figure: float  #: value of the optimality measure that `measure` names
+    tolerance: float  #: the threshold with which `figure` is compared
+    duality_gap: float  #: available for a variational inequality on a bounded set
+    layer: str | None  #: name of the layer with the largest residual
+    no_better: bool  #: the result is no better than the initial point or a constant prediction
     included: int  #: number of sites that the result includes
     missing: tuple[int, ...]  #: ranks of the other sites
-    members: tuple[int, ...]  #: with seats, the ranks that the result includes
-    growing: tuple[int, ...]  #: if a game seems to have no solution: up to 8 entries that grow, the fastest first
-    still_moves: bool  #: an inexact run has done all its rounds, and x is still on its way
-    is_steep: bool  #: a warning: the loss of a program with minibatches still falls steeply at x
+    members: tuple[int, ...]  #: with dynamic membership, the ranks that the result includes
+    growing: tuple[int, ...]  #: if there seems to be no solution, up to 8 diverging entries, fastest first
+    still_moves: bool  #: an inexact run used up its rounds while x was still moving steadily
+    is_steep: bool  #: the loss of a user-defined minibatch problem is still falling steeply at x
     value: float  #: the global objective at the result, if the nodes have evaluated it there
     start_value: float  #: the same at the initial point, for a user-defined problem with minibatches
-    proof: str | None  #: with `max_byzantine`: "given", or the reason why there is none, such as "above-limit"
-    covered: tuple[int, ...]  #: with `max_byzantine`: the ranks that the figure covers
+    proof: str | None  #: with `max_byzantine`, "given" if the error limit is met, or why not ("above-limit" ...)
+    covered: tuple[int, ...]  #: with `max_byzantine`, the ranks whose data `figure` covers
     rounds: int  #: completed rounds of the reporting node
     gradients: int  #: its evaluations of the gradient or operator, including those for convergence checks
     bytes_sent: int  #: by that node to all its neighbours, including framing and encryption
-    seconds: float  #: since its first round. A simulation has a virtual clock
+    seconds: float  #: seconds since its first round, in virtual time in a simulation
     _text: str = dataclasses.field(repr=False)
 
     def __str__(self) -> str:
@@ -44,7 +47,7 @@ class Verdict:
 
 
 def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
-    """Copy a p2p_verdict from its pointer. It has only the first of the missing ranks."""
+    """Copy a p2p_verdict. The caller supplies `missing`, because the struct may not list all missing ranks."""
     line = lib.p2p_verdict_text(v)
     words = text(lib.p2p_outcome_name(v.outcome)), text(lib.p2p_measure_name(v.measure)) if v.measure else None
     layer = ffi.string(v.layer).decode(errors="ignore") or None
@@ -76,6 +79,6 @@ def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
 
 
 def warn_unless_converged(verdict: Verdict, rounds: int, stacklevel: int) -> None:
-    """Runs without a tolerance cause no warning."""
+    """Issue a ToleranceWarning if the outcome is "not converged"."""
     if verdict.outcome == "not converged":
         warnings.warn(f"after {rounds} rounds, {verdict}", ToleranceWarning, stacklevel=stacklevel + 1)

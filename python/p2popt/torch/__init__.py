@@ -1,7 +1,7 @@
-"""Training of PyTorch models over slow links; see p2popt-python(7).
+"""PyTorch training over slow links; see p2popt-python(7).
 
-TrainerCallback is for the Trainer of Hugging Face, and LightningCallback for that of Lightning. Their first use
-imports the framework.
+`DataParallel` averages compressed gradients in every step, whereas `Optimizer` uses local steps and gossip.
+`TrainerCallback` (Hugging Face) and `LightningCallback` import their frameworks on first use.
 """
 
 from typing import Any

@@ -27,7 +27,8 @@ _STRAY = (
 
 
 def weakly(method: Callable[..., None], *first: Any) -> Callable[..., None]:
-    """Autograd hides its hooks from the garbage collector. They must not keep a node open."""
+    """Wrap a method in a weak reference. The garbage collector cannot see autograd's hooks, so a strong one would
+    keep the node open."""
     reference = weakref.WeakMethod(method)
 
     def call(*others: Any) -> None:
@@ -69,7 +70,8 @@ def _replace_tensors(value: Any, function: Callable[[torch.Tensor], torch.Tensor
 
 
 def _accumulator_of(parameter: torch.Tensor) -> Any:
-    """It runs once in a pass, also for a shared parameter. It lives only with a reference."""
+    """Return the parameter's gradient accumulator, which runs once per pass even for a shared parameter, and lives
+    only while it is referenced."""
     required = parameter.requires_grad
     accumulator = parameter.requires_grad_().expand_as(parameter).grad_fn.next_functions[0][0]
     parameter.requires_grad_(required)
@@ -79,9 +81,9 @@ def _accumulator_of(parameter: torch.Tensor) -> Any:
 class Backward:
     def __init__(self, parameters: dict[str, torch.Tensor]) -> None:
         self.link: Exchange | Site | None = None
-        self.passes = 0  # that have ended, with or without a round
+        self.passes = 0  # completed backward passes, with or without a round
         self.is_finished = True  # this node needs no more rounds in this epoch
-        self.all_finished = False  # no node of the last round did
+        self.all_finished = False  # every node in the last round had finished its epoch
         self._names, self._parameters = list(parameters), list(parameters.values())
         self._accumulators: list[Any] = [None] * len(parameters)
         self._hooks: dict[int, Any] = {}
@@ -98,7 +100,8 @@ class Backward:
 
     @torch.enable_grad()
     def _install(self) -> None:
-        """A parameter gets a new accumulator when it moves, also there and back. Ages of nodes count for each thread."""
+        """Renew the hooks and the anchor. Moving a parameter, even there and back, replaces its accumulator, and
+        autograd orders graph nodes by a per-thread counter."""
         for index, accumulator in enumerate(map(_accumulator_of, self._parameters)):
             if accumulator is not self._accumulators[index]:
                 self._hooks[index] = accumulator.register_hook(weakly(self._arrive, index))
@@ -109,7 +112,7 @@ class Backward:
             self._place = place
 
     def _abandon(self) -> None:
-        """The other nodes continue as after a failure. The next forward pass rejoins them."""
+        """Drop the round and disconnect. The others continue as after a crash, and the next forward pass rejoins."""
         self._averages = None
         for indices in self._used, self._seen, self._sent:
             indices.clear()
@@ -145,7 +148,8 @@ class Backward:
             raise NotSupported(_STRAY.format(self._names[min(self._seen)]))
 
     def before_forward(self) -> None:
-        """A checkpoint around the model calls this within a backward pass, whose gradients then leave at its end."""
+        """Prepare a new pass. Activation checkpointing of the whole model calls this during a backward pass, whose
+        gradients are then sent at its end."""
         self.check_complete()
         if self._is_tied:
             self._seen.clear()

@@ -1,9 +1,8 @@
-"""The variances of batch normalisation for the rows of all sites.
+"""Pools the variances of batch normalisation across sites, by the law of total variance.
 
-The mean of the variances of the sites lacks the differences between them. If two sites have the means -1 and 1 and the
-variance 0.01, their pooled rows have the variance 1.01. So each node follows the offset of its own running mean from
-the common one, and adds the square of that offset to the variances of its batches. Small offsets are noise, and are
-left out, so equal sites keep the plain mean.
+Averaging the sites' variances ignores the differences between their means: two sites with means -1 and 1 and variance
+0.01 have a pooled variance of 1.01. Each node therefore tracks the offset of its running mean from the common one,
+and adds its square to the batch variances. Small offsets are treated as noise, so IID sites keep the plain average.
 """
 
 import weakref
@@ -14,8 +13,8 @@ import torch
 from ._mistakes import logger
 
 _KINDS = torch.nn.BatchNorm1d, torch.nn.BatchNorm2d, torch.nn.BatchNorm3d, torch.nn.SyncBatchNorm
-# A squared offset is large if it exceeds this share of its variance. The noise of equal sites with batches of two rows
-# reaches half of it, at the usual momentum of 0.1. That noise grows with the momentum.
+# A squared offset counts as large above this fraction of the variance. IID sites with batches of two rows reach half
+# of it through noise alone at the usual momentum of 0.1, and that noise grows with the momentum.
 _LARGE_SHARE, _USUAL_MOMENTUM = 0.05, 0.1
 _DIFFERENT = (
     "node %d: the statistics of the batch normalisation %s differ greatly between the sites. Each site trains with its "
@@ -36,7 +35,7 @@ class _Layer:
         return self.offset.square() / (self.module.running_var.cpu() + self.module.eps)
 
     def widen(self) -> None:
-        """`weight` is that of the new batches in the running statistics."""
+        """Add large squared offsets to the variance, scaled by the new batches' weight in the running statistics."""
         module, count = self.module, int(self.module.num_batches_tracked)
         new = max(0, count - self.count)
         self.weight = new / max(count, 1) if module.momentum is None else 1 - (1 - module.momentum) ** new
@@ -46,7 +45,7 @@ class _Layer:
             module.running_var.data.add_(added.to(module.running_var))
 
     def follow(self) -> bool:
-        """Return True if the sites differ much."""
+        """Update the offset, and return True if it indicates strongly non-IID data."""
         module = self.module
         self.count = int(module.num_batches_tracked)
         offset = (1 - self.weight) * self.offset + self.own_mean - module.running_mean.cpu()
@@ -76,7 +75,7 @@ class BatchNorms:
             logger.warning(_DIFFERENT, self._rank, different[0])
 
     def restart(self) -> None:
-        """The model has got the statistics of another node."""
+        """Reset the batch counts after the model has adopted another node's statistics."""
         for layer in self._layers.values():
             layer.count = int(layer.module.num_batches_tracked)
 

@@ -6,7 +6,7 @@ import torch
 
 
 def _has_mean(buffer: torch.Tensor) -> bool:
-    """A single integer is a counter."""
+    """Return whether the buffer can be averaged: it is floating-point, or a single integer counter."""
     return buffer.is_floating_point() or (buffer.numel() == 1 and buffer.dtype in (torch.int32, torch.int64))
 
 
@@ -19,15 +19,15 @@ class Buffers:
         self.averaged = {i: b.shape for i, b in enumerate(self._common) if _has_mean(b) and b.numel() > 0}
 
     def remember(self) -> None:
-        """The present values are equal at all nodes."""
+        """Record the current values as those that all nodes share."""
         self._common = [buffer.clone() for buffer in self._lookup()]
 
     def _pairs(self) -> dict[int, tuple[torch.Tensor, torch.Tensor]]:
-        """Return the own and the common value of each buffer. A buffer that has changed its shape stays local."""
+        """Return the local and the common value of each buffer. A buffer whose shape has changed stays local."""
         return {i: pair for i, pair in enumerate(zip(self._lookup(), self._common)) if pair[0].shape == pair[1].shape}
 
     def news(self) -> tuple[dict[int, torch.Tensor], dict[int, torch.Tensor]]:
-        """Return the changes for the mean, and the values without a mean. After an overflow, a node sends neither."""
+        """Return the changes to average and the values to copy, skipping unchanged and non-finite buffers."""
         changes, values = {}, {}
         for index, (buffer, common) in self._pairs().items():
             if torch.equal(buffer, common) or not buffer.isfinite().all():

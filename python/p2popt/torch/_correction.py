@@ -48,7 +48,7 @@ class _Layer:
         return gain * float(group["lr"]), terms - 1
 
     def moment(self) -> tuple[torch.Tensor, float] | None:
-        """Return the second moment that divides the steps, and its bias. There is none before the first gradient."""
+        """Return Adam's second moment and its bias correction, or None for SGD and before the first gradient."""
         name = "max_exp_avg_sq" if self.group.get("amsgrad") else "exp_avg_sq"
         if not self.is_adam or name not in self.state:
             return None
@@ -69,7 +69,8 @@ class _Layer:
         return torch.add(gradient.detach(), self.on_device, alpha=sign, out=self._spare(gradient))
 
     def restore(self, gradient: torch.Tensor | None) -> None:
-        """Put the gradient of the program back. A hook or a subclass may have called zero_grad in the step."""
+        """Restore the application's gradient, allowing for a hook or subclass that called zero_grad during the
+        step."""
         used = self.parameter.grad
         if used is None:
             return
@@ -79,7 +80,7 @@ class _Layer:
         self.parameter.grad = gradient
 
     def _spare(self, gradient: torch.Tensor) -> torch.Tensor:
-        """The node needs `squares` only in a round. A new tensor in each step would cost time and memory."""
+        """Return scratch space. `squares` is idle between rounds, and reusing it saves an allocation in each step."""
         fits = (gradient.dtype, gradient.device) == (self.squares.dtype, self.squares.device)
         return self.squares if fits and gradient.is_contiguous() else torch.empty_like(gradient)
 
@@ -100,11 +101,11 @@ class Correction:
         pieces = zip(vector.parameters, vector.split(dual), vector.split(squares))
         self._layers = [_Layer(p, *places[p], d, v) for p, d, v in pieces]
         self.rates = [0.0] * len(self._layers)  # the sums of the steps of this round
-        self._are_mixed = False  # the second moments, in the last round
+        self._are_mixed = False  # whether the last round mixed the second moments
 
     @contextlib.contextmanager
     def applied(self) -> Iterator[None]:
-        """Within one step, the parameters have other tensors as gradients. Those of the program stay unchanged."""
+        """Substitute corrected gradients for one step, leaving the application's gradient tensors unchanged."""
         trained = [
             (i, layer, layer.parameter.grad) for i, layer in enumerate(self._layers) if layer.parameter.requires_grad
         ]
@@ -120,7 +121,7 @@ class Correction:
             self.rates[index] += rate if self.rates[index] > 0 else rate * (1 + lag)
 
     def store(self) -> None:
-        """Before a round. The eps of Adam limits its steps, and SGD has the size 1."""
+        """Pass the rates and second moments to the node before a round. Adam's are at least eps^2, and SGD uses 1."""
         self.shared.rates[:], self.rates = self.rates, [0.0] * len(self._layers)
         self._are_mixed = self.shared.uses_squares
         for layer in self._layers if self._are_mixed else ():
@@ -131,7 +132,7 @@ class Correction:
                 layer.squares.fill_(least)
 
     def load(self, steps: int) -> None:
-        """After a round. If the node has joined in it, `steps` is the age of the moments that it has got."""
+        """Load the mixed second moments after a round. For a node that has just joined, `steps` is their age."""
         for layer in self._layers:
             layer.on_device = None
             if not self._are_mixed or not layer.moment():

@@ -1,4 +1,4 @@
-"""States of torch as bytes: a tree in JSON, then the values of the tensors. Unlike pickle, decoding runs no code."""
+"""Serialises PyTorch state as a JSON tree followed by the tensor data. Unlike pickle, decoding runs no code."""
 
 import collections
 import json
@@ -87,7 +87,7 @@ class _Reader:
 
 
 def decode(data: Any, own: Any = None) -> Any:
-    """Other objects, such as the functions of a scheduler, come from the same place in `own`."""
+    """Invert `encode`. Objects that it skips, such as a scheduler's functions, come from the same place in `own`."""
     view = memoryview(data)
     end = _LENGTH.size + _LENGTH.unpack_from(view)[0]
     return _Reader(view[end:]).value(json.loads(bytes(view[_LENGTH.size : end])), own)

@@ -1,6 +1,6 @@
-"""The rounds of DataParallel at one node: the tensors of torch go to an Averager, and come back from it.
+"""Runs the rounds of DataParallel at one node, by passing tensors to and from an Averager.
 
-The library chooses the route, detects nodes with an old state, and chooses the node that gives them its state.
+The library chooses the route, detects nodes with an outdated state, and selects the node that updates them.
 """
 
 import contextlib
@@ -27,7 +27,7 @@ _PARTIAL = "node %d: the mean after round %d excludes the nodes %s, which are ab
 
 
 def check_swarm(swarm: Swarm) -> None:
-    """Refuse the settings for which the package has another class."""
+    """Reject settings that require Optimizer instead of DataParallel."""
     chosen = swarm.with_defaults(method="sgd", topology="complete")
     if lib.p2p_swarm_tolerated(swarm.handle) > 0:
         setting, purpose = f"aggregator {swarm['aggregator']}", "to tolerate Byzantine nodes"
@@ -51,7 +51,7 @@ def _parts(outcome: Outcome, subject: str) -> dict[int, Any]:
 
 
 class Exchange:
-    """The layers of the averager are the trained parameters, after the buffers that have a mean."""
+    """Connects a model to an Averager, whose layers are the averaged buffers followed by the trained parameters."""
 
     def __init__(self, swarm: Swarm, state: State, loop_end: LoopEnd, **links: float | str) -> None:
         self.is_open = True
@@ -77,7 +77,7 @@ class Exchange:
     # ---- the state
 
     def _give(self, frozen_digests: list[bytes]) -> bytes:
-        """Frozen parameters travel only if they differ."""
+        """Serialise the state, including the frozen parameters only if a receiver's differ."""
         return self._state.dump(with_frozen=set(map(bytes, frozen_digests)) != {self._state.frozen_digest()})
 
     def _take(self, data: memoryview) -> None:

@@ -10,10 +10,10 @@ import torch
 
 
 class _Hook:
-    """A class with its own way to copy or pickle may keep the hook. It then gets `inert`, a result of __reduce__."""
+    """A hook that is copied and pickled as `inert` (a __reduce__ value), for models whose custom copying keeps it."""
 
     def __init__(self, function: Callable[..., Any], inert: tuple[Any, ...]) -> None:
-        # torch.compile must not trace the network.
+        # torch.compile must not trace the communication.
         self._function = torch.compiler.disable(function) if hasattr(torch, "compiler") else function
         self._inert = inert
 
@@ -51,7 +51,8 @@ def _plain_state(reference: "weakref.ref[torch.nn.Module]") -> Any:
 
 
 def _hide_hooks(module: torch.nn.Module, undo: contextlib.ExitStack) -> None:
-    """The safe mode of torch.load refuses all functions. Pickle and copy ask the instance for __getstate__."""
+    """Hide the hooks from pickle and copy with a per-instance __getstate__, as a safe torch.load rejects
+    functions."""
     if hasattr(type(module), "__deepcopy__"):  # its copies would get the __getstate__ of this instance
         return
     reference = weakref.ref(module)

@@ -10,10 +10,11 @@ _ALONE = "node %d trains alone from round %d, because all its neighbours have le
 
 
 class LoopEnd:
-    """Each warning comes once.
+    """Warns, once each, about a script that counts its own steps and about a node that trains alone.
 
-    `progress` names the attributes with the progress of the swarm. `uneven` is the advice for nodes with different
-    amounts of data. Without one, this is no mistake, and a node that is alone gets a warning only after a jump.
+    `progress` names the attributes that report the swarm's progress, and `uneven` is the advice for nodes with
+    different amounts of data. If it is empty, training alone is legitimate and causes a warning only after the node
+    has skipped rounds.
     """
 
     def __init__(self, rank: int, progress: str, uneven: str = "") -> None:

@@ -34,12 +34,12 @@ def check_buffers(buffers: str) -> None:
 
 
 def _is_instance(value: object, module: str, name: str) -> bool:
-    """A class whose module is not imported has no instances."""
+    """Like isinstance, but without importing the module: if it is not loaded, the class has no instances."""
     return isinstance(value, getattr(sys.modules.get(module), name, ()))
 
 
 def check_model(model: torch.nn.Module) -> None:
-    """The node needs whole parameters, of which no other process has a replica."""
+    """Reject sharded, replicated and lazy models, because a node needs sole ownership of complete parameters."""
     check_type(model, torch.nn.Module)
     sharded = [n for n, p in model.named_parameters() if _is_instance(p, "torch.distributed.tensor", "DTensor")]
     for name, module in model.named_modules(prefix="model"):
@@ -54,7 +54,7 @@ def check_model(model: torch.nn.Module) -> None:
 
 
 def check_no_outer_ddp(model: torch.nn.Module) -> None:
-    """A module does not know its wrappers, so the garbage collector lists them."""
+    """Reject a model inside DDP. A module does not know its wrappers, so they are found via the garbage collector."""
     if not torch.distributed.is_available() or not torch.distributed.is_initialized():
         return
     gc.collect()

@@ -22,7 +22,7 @@ from ._several import members_of
 from ._untrained import Constants, Statistics, classify_buffers
 from ._vector import Vector, checksum, real
 
-ENDLESS = 4_000_000_000  # the maximum of the swarm key `rounds`
+ENDLESS = 4_000_000_000  # the maximum of the setting `rounds`
 _HEAD = struct.Struct("<Q")  # begins the kept data: the rounds of earlier runs
 _USUAL_STEPS = 4  # in a round of acold, as P2PI_USUAL_LOCAL_STEPS
 _BIASED = (
@@ -33,7 +33,7 @@ _BIASED = (
 
 @dataclasses.dataclass(frozen=True)
 class Options:
-    """The arguments of `Optimizer`. every is None by default, and if the time ends a round."""
+    """The arguments of `Optimizer`. `every` is None by default, and for rounds of fixed duration."""
 
     every: int | None
     buffers: str
@@ -46,13 +46,14 @@ def _is_linear(optimizer: torch.optim.Optimizer) -> bool:
 
 
 def _return_free_memory() -> None:
-    """glibc keeps freed tensors and messages in its heap, which the long vectors of the node cannot use."""
+    """Trim the heap, where glibc keeps freed tensors and messages in blocks that the node's long vectors cannot
+    use."""
     if trim := getattr(ctypes.CDLL(None), "malloc_trim", None):
         trim(ctypes.c_size_t(0))
 
 
 def _size_of_step(optimizer: torch.optim.Optimizer) -> float:
-    """The schedule of a fast node is ahead if it counts steps, so each step counts with its learning rate."""
+    """Weight a step by its learning rate, because a step-based schedule runs ahead on a fast node."""
     rates = [group.get("lr") for group in optimizer.param_groups]
     return sum(1.0 if rate is None else float(rate) for rate in rates)
 
@@ -84,7 +85,7 @@ class Replica:
         trained, untrained = self._selection.split(model)
         statistics, tables = classify_buffers(model) if options.buffers == "mean" else ([], [])
         self.steps = 0  # local steps in this round
-        self._work = 0.0  # the sum of their sizes, if the time ends a round
+        self._work = 0.0  # the sum of their sizes, for rounds of fixed duration
         self._optimizer, self._paced = optimizer, float(swarm["round-duration"]) > 0
         self.running = True
         self._vector = vector = Vector(trained)
@@ -115,7 +116,7 @@ class Replica:
                 self._warn_of_bias()
             self._advance()
             (self._earlier,) = _HEAD.unpack_from(self.node.kept)
-            if earlier is None and "start" not in saved:  # else the program has its own values
+            if earlier is None and "start" not in saved:  # otherwise the application's values apply
                 self._constants.unpack(self.node.kept[_HEAD.size :])
                 vector.load()  # a constant may be a view of a trained parameter
             if self.round == 0 and earlier is None and zlib.crc32(vector.x) != own:
@@ -168,7 +169,7 @@ class Replica:
             self._answer_last_check()
 
     def _answer_last_check(self) -> None:
-        """The model has the first weights during the check. So an error of the loss waits for the end of the check."""
+        """Supply losses to the final check. Errors are deferred, because the check loads the initial weights."""
         error = None
         while self.running and self.node._wants_loss:
             try:
@@ -184,7 +185,7 @@ class Replica:
             raise error
 
     def _evaluate(self, loss: Callable[[], Any]) -> float:
-        """Weights need their own statistics. In the mode of training, the loss would change them."""
+        """Evaluate the loss with the statistics that match the weights, in eval mode so that they stay unchanged."""
         first_weights, first_statistics = self._first
         is_first = zlib.crc32(self._vector.x) == first_weights
         self._statistics.write(first_statistics if is_first else self._statistics.common)
@@ -223,7 +224,7 @@ class Replica:
         return self.node.local_step(size)
 
     def _compare_gradients(self) -> None:
-        """Warn if the checksums of the gradients have no variance, although the ranks have."""
+        """Warn if several nodes have identical gradients, which shows as zero variance of their checksums."""
         swarm = self.node.swarm
         if lib.p2p_swarm_tolerated(swarm.handle) > 0:
             return
@@ -262,7 +263,7 @@ class Replica:
         return self.running and self._selection.has_changed(round)
 
     def _refresh_constants(self) -> None:
-        """A node that joins needs the present values, as of a codebook. This takes at most 1 % of the time."""
+        """Keep constants such as a codebook current for joining nodes, using at most 1 % of the time."""
         begun = time.monotonic()
         if self._constants.refresh():
             self.node.kept = _HEAD.pack(self._earlier) + self._constants.pack()
@@ -280,7 +281,7 @@ class Replica:
             self._complete_round(has_trained=False)
 
     def announce_verdict(self) -> None:
-        """A program may never read the verdict. At the limit of the rounds, the node has warned already."""
+        """Warn of a bad outcome, as the application may never read it. At the round limit, the node already has."""
         if not self._correction:
             return
         verdict = self.node.verdict
@@ -290,9 +291,10 @@ class Replica:
             warn_unless_converged(verdict, self.round, stacklevel=3)
 
     def hand_over(self) -> bool:
-        """Wait until all nodes are ready for a new run. Return True if they then have one model.
+        """Wait until all nodes are ready for a new run, and return True if they then share one model.
 
-        The gossip of COLD needs it. A new run would divide old differences by the new learning rate, which may be tiny.
+        COLD requires this, because a new run would divide any remaining differences by the new, possibly tiny
+        learning rate.
         """
         if not self._correction:
             self.node.mean(0, quiet=True)
@@ -302,7 +304,7 @@ class Replica:
         return True
 
     def _has_changed(self) -> bool:
-        """Return True if the program has changed the parameters after a complete round."""
+        """Return True if the application has changed the parameters since the last completed round."""
         self._vector.store()
         point = self.node._point()
         return point is not None and not torch.equal(torch.from_numpy(point), self._vector.whole)

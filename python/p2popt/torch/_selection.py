@@ -37,10 +37,10 @@ class Selection:
         return trained, [p for p, name in names.items() if name not in trained]
 
     def has_changed(self, round: int) -> bool:
-        """Find an added or unfrozen parameter at once, because it would differ between the nodes.
+        """Return whether the set of trained parameters has changed.
 
-        A parameter that has become frozen is still exchanged, so it can wait for its turn. All nodes have the
-        same turns.
+        An added or unfrozen parameter is detected at once, because it would drift apart between nodes. A newly frozen
+        one is still exchanged, so these are checked in rotation, in the same order at all nodes.
         """
         count = sum([len(group["params"]) for group in self._optimizer.param_groups])
         if count != len(self.mask) or any(map(_requires_grad, self._frozen)):

@@ -16,7 +16,7 @@ def leads(ddp: torch.nn.parallel.DistributedDataParallel) -> bool:
 
 
 def _like(view: torch.Tensor, parameter: torch.Tensor) -> torch.Tensor:
-    """A bucket has the memory format of the parameter, such as channels_last."""
+    """View a bucket slice with the parameter's memory format, such as channels_last, in which DDP stores it."""
     return view.as_strided(parameter.shape, torch.empty_like(parameter, device="meta").stride())
 
 
@@ -31,13 +31,13 @@ class Site:
         self._indices = {parameter: index for index, parameter in enumerate(self._parameters)}
         self._buckets: list[torch.Tensor] = []  # of this backward pass
         self._views: dict[int, torch.Tensor] = {}  # the gradients in these buckets
-        self._zeros: list[int] = []  # those that wait, because no process may have a gradient
+        self._zeros: list[int] = []  # all-zero gradients, held back because they may be unused in every process
         self._used = [False] * len(self._parameters)
         self._is_settled = False
         self._exchange = connect() if leads(ddp) else None
 
     def _broadcast(self, tensor: torch.Tensor) -> torch.Tensor:
-        """NCCL needs tensors on the device."""
+        """Broadcast from process 0 by way of the model's device, as NCCL requires."""
         shared = tensor.to(self._parameters[0].device)
         dist.broadcast(shared, self._first, self._group)
         return tensor if self._exchange else tensor.copy_(shared)
@@ -82,7 +82,7 @@ class Site:
                 self._zeros.append(index)
 
     def put(self, index: int, _gradient: torch.Tensor) -> None:
-        """The values of one process count only through `reduce`."""
+        """Mark the parameter as used. Its values arrive through `reduce`."""
         self._used[index] = True
 
     def _step(self, used: list[bool], is_finished: bool) -> list[bool]:
@@ -96,7 +96,7 @@ class Site:
         return [outcome.all_flags, *(self._exchange.get(index, self._views[index]) for index in range(len(used)))]
 
     def finish(self, is_finished: bool) -> bool:
-        """DDP copies its buckets to the gradients afterwards, so they get the result too."""
+        """Complete the round. The means also go into the buckets, which DDP later copies to the gradients."""
         if len(self._views) < len(self._parameters):
             raise NotSupported(
                 "DistributedDataParallel has not reduced all gradients: set find_unused_parameters=True"

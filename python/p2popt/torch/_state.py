@@ -1,4 +1,4 @@
-"""The state of a training that is equal at all nodes."""
+"""The training state that all nodes replicate."""
 
 import hashlib
 import weakref

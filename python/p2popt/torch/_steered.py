@@ -22,7 +22,8 @@ class Steered(DataParallel):
         return super()._after_forward(model, inputs, outputs)
 
     def check_equal_steps(self, steps: float) -> None:
-        """A framework derives its schedule from the number of steps, and its loop cannot repeat a short loader."""
+        """Require equal step counts, because a framework derives its schedule from them and cannot repeat a
+        loader."""
         if len(set((planned := self._link().gather("steps", steps)).values())) > 1:
             self.leave()
             counts = ", ".join(f"{count} at node {rank}" for rank, count in planned.items())

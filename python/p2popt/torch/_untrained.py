@@ -15,7 +15,8 @@ _DIGEST = hashlib.sha256().digest_size
 
 
 class Constants:
-    """Frozen parameters and tables, as the kept data of the node: a digest, then values of at most `limit` bytes."""
+    """Packs frozen parameters and constant buffers into `Node.kept`: a digest, then the values if they fit
+    `limit`."""
 
     def __init__(self, frozen: list[torch.Tensor], model: torch.nn.Module, tables: list[str], limit: int) -> None:
         self._frozen, self._model, self._tables, self._limit = frozen, model, tables, limit
@@ -23,7 +24,7 @@ class Constants:
         self.are_sent = False  # the last result of `pack` has values
 
     def _tensors(self) -> list[torch.Tensor]:
-        """A module may replace its buffer, so the tables are looked up each time."""
+        """Look up the tensors on each call, because a module may replace its buffers."""
         tensors = [*self._frozen, *(b for name, b in self._model.named_buffers() if name in self._tables)]
         return [t for t in tensors if t.layout == torch.strided and t.numel() > 0]
 
@@ -42,7 +43,8 @@ class Constants:
         return self._digest != earlier
 
     def pack(self) -> bytes:
-        """Call it directly after the constructor or `refresh`."""
+        """Serialise the constants. Call this directly after the constructor or `refresh`, while the digest is
+        current."""
         self.are_sent = 0 < sum(self._sizes()) <= self._limit - _DIGEST
         return b"".join([self._digest, *(bytes_of(t).data for t in self._tensors() if self.are_sent)])
 
@@ -101,7 +103,7 @@ class Statistics:
 
 
 def _weighted_mean(node: Node, values: np.ndarray, contributes: bool) -> None:
-    """Each message has its own weight, because a node can fail between two messages."""
+    """Average in place. Each message carries its own weight, because a node can fail between two messages."""
     valid = contributes and np.isfinite(values).all()
     mean = node.mean(np.append(values, 1) if valid else np.zeros(values.size + 1), quiet=True)
     if mean[-1] > 0:
@@ -109,7 +111,7 @@ def _weighted_mean(node: Node, values: np.ndarray, contributes: bool) -> None:
 
 
 def classify_buffers(model: torch.nn.Module) -> tuple[list[str], list[str]]:
-    """Return the names of the statistics, and of the tables. Counters and non-persistent buffers are neither."""
+    """Return the names of the statistics and of the constant buffers, omitting counters and non-persistent ones."""
     persistent = model.state_dict().keys()
     statistics, tables = [], []
     for name, buffer in model.named_buffers():

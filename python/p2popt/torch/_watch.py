@@ -1,4 +1,4 @@
-"""Compares samples of the weights, to find mistakes of the script."""
+"""Detects mistakes in a training script by comparing samples of the nodes' weights."""
 
 import collections
 from typing import Any, Hashable
@@ -42,7 +42,8 @@ def _reference_of(notes: dict[int, list[Any]], weights: dict[int, Hashable]) -> 
 
 
 class Watch:
-    """Each note of a node begins with the step in which it last took the state of another node."""
+    """Detects drift between replicas. Each note starts with the step at which its node last adopted another's
+    state."""
 
     def __init__(self, state: State, rank: int) -> None:
         self._state, self._rank, self._has_warned = state, rank, False
@@ -66,7 +67,7 @@ class Watch:
             logger.warning(SAME_BATCHES, self._rank)
 
     def needs_repair(self, notes: dict[int, list[Any]]) -> bool:
-        """Processors round differently, so the weights need not be equal to those of the reference, but close."""
+        """Return whether this node has drifted from the reference node, allowing for differences in rounding."""
         self._compare_gradients([checksum for _, checksum, _ in notes.values()])
         reference = _reference_of(notes, {rank: note[2].numpy().tobytes() for rank, note in notes.items()})
         own, other = notes[self._rank][2], notes[reference][2]

@@ -52,7 +52,7 @@ def _marking_last(loader: Iterable[T]) -> Iterator[tuple[T, bool]]:
 
 
 class DataParallel:
-    """Puts hooks on a model that average its gradients over the nodes of a swarm, as DistributedDataParallel does.
+    """Installs hooks that average a model's gradients over a swarm, as DistributedDataParallel (DDP) does.
 
         sync = p2popt.torch.DataParallel(model, swarm)
         sync.register(optimizer)
@@ -62,30 +62,31 @@ class DataParallel:
             optimizer.step()
         sync.leave()
 
-    The model keeps its class and its `state_dict`. After `backward`, each gradient is the mean of the compressed
-    gradients of all nodes. A parameter without a gradient at any node gets none. All nodes must do the same steps.
+    This object is a handle, not a wrapper: keep calling the model, whose class and `state_dict` are unchanged. The
+    node connects at the first forward pass with gradients enabled, when all nodes adopt one node's weights. After
+    `backward`, each gradient is the mean of the nodes' compressed gradients, or None if no node computed one. All
+    nodes must take the same optimiser steps.
 
-    The node connects at the first forward pass with gradients. All nodes then take the weights of one node.
-
-    The backward pass waits for the other nodes. It raises:
+    The backward pass waits for the other nodes, and can raise:
         NotSupported: a gradient cannot be averaged, because the loss does not come from a call of the model.
-        Timeout: all other nodes have failed, and none has returned within connect-timeout.
-        RunEnded: the swarm has done its rounds, or was stopped.
-        Refused: the weights of this node have drifted from those of the others.
+        Timeout: all other nodes have failed, and none returned within connect-timeout.
+        RunEnded: the swarm has completed its rounds or was stopped.
+        Refused: this node's weights have drifted from the others'.
 
     Args:
-        model: on one device, with equal shapes at all nodes. Its parameters that now require gradients are averaged.
-            An earlier handle of this model is closed. For several devices in a site, give a DistributedDataParallel.
-            Its processes are then one node.
-        swarm: the description, with the rank or the key of this node. Only process 0 of a site needs it.
-        buffers: "mean" averages the persistent buffers that a forward pass has changed, as those of batch
-            normalisation. "local" leaves all buffers to each node.
-        latency, bandwidth: of the links, such as "30ms" and "20Mbit", equal at all nodes. With them, the nodes send
-            a small gradient in one hop if that is faster than two.
+        model: a module on one device, with the same shapes at all nodes. The parameters that currently require
+            gradients are averaged, and any earlier handle for the model is closed. To use several devices at one
+            site, pass a DDP model, whose processes then form one node.
+        swarm: the configuration, with this node's rank or key. Under DDP, only process 0 needs it.
+        buffers: "mean" averages the persistent buffers that a forward pass has changed, such as batch normalisation
+            statistics. "local" does not share buffers.
+        latency, bandwidth: link properties in seconds and bytes per second, or strings such as "30ms" and "20Mbit",
+            identical at all nodes. They let the nodes send small gradients in one hop if that is faster than two.
 
     Raises:
-        InvalidArgument: an argument is outside its range, or the model has lazy parameters or no trained ones.
-        NotSupported: the model is sharded, or the description has `max_byzantine`, `round_duration`, a method or a topology.
+        InvalidArgument: an argument is out of range, or the model has lazy parameters or no trainable ones.
+        NotSupported: the model is sharded, or the swarm sets `max_byzantine`, `round_duration`, a method other than
+            sgd or a topology other than complete. Use `Optimizer` for these settings.
     """
 
     def __init__(
@@ -135,10 +136,13 @@ class DataParallel:
         raise AttributeError(f"no attribute {name!r}: {_NEW_FORM}")
 
     def register(self, *objects: Any) -> None:
-        """Name the optimizers, schedulers and loss scalers, in the same order at all nodes, before they connect.
+        """Register optimisers, schedulers and loss scalers, so that a joining or restarted node receives their state.
 
-        A node that returns or joins later gets their state with the model. Each object needs `state_dict` and
-        `load_state_dict`. Tensors, numbers and texts are sent, but no functions or other objects.
+        Call this before connecting, with the same order at all nodes. Tensors, numbers and strings are transferred,
+        but functions and other objects are not.
+
+        Raises:
+            TypeError: an object lacks `state_dict` or `load_state_dict`.
         """
         for target in objects:
             if not hasattr(target, "state_dict") or not hasattr(target, "load_state_dict"):
@@ -146,7 +150,7 @@ class DataParallel:
         self._state.registered.extend(objects)
 
     def _link(self) -> Exchange | Site:
-        """Return an open link, over which this node has the state of the swarm."""
+        """Return the open link, first connecting and adopting the swarm's state if necessary."""
 
         def connect() -> Exchange:
             return Exchange(self._swarm, self._state, self._loop_end, **self._links)
@@ -170,18 +174,19 @@ class DataParallel:
             self._backward.link.settle()
 
     def connect(self) -> None:
-        """Wait for the swarm now, and take its model. A node that is connected returns at once.
+        """Connect now instead of at the first forward pass, and adopt the swarm's model. Does nothing if connected.
 
         Raises:
-            Timeout: a node has not connected within connect-timeout. Without keys, other settings cause it too.
-            Refused: a node has other settings or another model, or refuses the key.
+            Timeout: a node did not connect within connect-timeout. Without keys, mismatched settings also cause this.
+            Refused: a node has different settings or a different model, or rejects this node's key.
             InvalidArgument, NotSupported: the settings are invalid.
             OSError: the endpoint is in use.
+            RunEnded: this handle has left or was closed.
         """
         self._link()
 
     def _before_forward(self, model: torch.nn.Module, _inputs: Any) -> None:
-        """The script has done its step, so the state can now go to a node that lacks it."""
+        """Synchronise the state, which is safe here because the script has completed its optimiser step."""
         if not torch.is_grad_enabled():
             return
         self._backward.before_forward()
@@ -209,7 +214,7 @@ class DataParallel:
 
     @contextlib.contextmanager
     def no_sync(self) -> Iterator[None]:
-        """The gradients of the forward passes in this block only accumulate. The next round averages their sum."""
+        """Accumulate the gradients of this block's forward passes locally. The next round averages their sum."""
         earlier, self.require_backward_grad_sync = self.require_backward_grad_sync, False
         try:
             yield
@@ -219,11 +224,12 @@ class DataParallel:
     def join(self, loader: Iterable[T]) -> Iterator[T]:
         """Yield the batches of one epoch. A node with fewer batches repeats them until all nodes have finished.
 
-        The epoch ends with a round, so the loop may also get a few batches that complete an accumulation.
+        An epoch always ends with an averaged backward pass, so a few extra batches may follow to complete a gradient
+        accumulation.
 
         Raises:
-            InvalidArgument: the loader has no batch, or cannot be repeated.
-            NotSupported: the loop has no backward pass.
+            InvalidArgument: the loader is empty or cannot be iterated again.
+            NotSupported: the loop contains no backward pass.
         """
         backward = self._backward
         self._link()
@@ -260,19 +266,21 @@ class DataParallel:
 
     @property
     def report(self) -> Report | None:
-        """Traffic, times and absent nodes. It is None before the node connects, and except at process 0 of a site."""
+        """A snapshot of traffic, timings and absent nodes. None before connecting, and in DDP processes other than
+        0."""
         return self._backward.link and self._backward.link.report
 
     def mean(self, value: torch.Tensor | float) -> torch.Tensor:
-        """Wait for the mean of a value over the nodes that ask for it between the same two backward passes.
+        """Average a value over the nodes that call this between the same two backward passes, and wait for the
+        result.
 
-        If these are not all nodes of the swarm, a warning names the other ones.
+        A logged warning names any nodes that are excluded.
 
         Returns:
-            A float64 tensor of the same shape on the CPU.
+            A new float64 CPU tensor with the shape of `value`.
 
         Raises:
-            InvalidArgument: the shapes differ between the nodes, or the value has more than 1 MiB.
+            InvalidArgument: the shapes differ between nodes, or the value exceeds 1 MiB.
             RunEnded: the node has left.
         """
         link = self._link()

@@ -1,4 +1,4 @@
-"""The callback for the Trainer of Hugging Face."""
+"""Integration with the Hugging Face Trainer."""
 
 import math
 import numbers
@@ -31,21 +31,22 @@ class _Progress:
 
 
 class TrainerCallback(transformers.TrainerCallback):
-    """Makes a Trainer a node of a swarm. Each node runs its own Trainer in one process, with its own data.
+    """Turns a Hugging Face Trainer into a swarm node. Each node runs one single-process Trainer on its local data.
 
         Trainer(model, arguments, train_dataset=data, callbacks=[p2popt.torch.TrainerCallback(swarm)]).train()
 
-    The nodes average their gradients once for each step of the optimizer, and their metrics after each evaluation
-    within the training. If one Trainer stops, all stop with the same model. A node that is started again takes the
-    model, the optimizer, the scheduler and the step of the swarm.
+    The nodes average their gradients once per optimiser step, and their metrics after each evaluation during
+    training. If one Trainer stops, all stop with the same model. A restarted node adopts the swarm's model,
+    optimiser, scheduler and step count.
 
     Args:
         swarm, options: as for `DataParallel`.
 
     Attributes:
-        sync: the `DataParallel` of the last training, or None before it.
+        sync: the `DataParallel` of the latest training run, or None before the first.
 
-    `Trainer.train` raises InvalidArgument if the nodes plan different numbers of steps, and the errors of DataParallel.
+    Besides the errors of `DataParallel`, `Trainer.train` raises InvalidArgument if the nodes plan different numbers
+    of steps, and NotSupported if the Trainer uses several processes or devices.
     """
 
     def __init__(self, swarm: Swarm, **options: Any) -> None:
@@ -71,7 +72,7 @@ class TrainerCallback(transformers.TrainerCallback):
             model.zero_grad(set_to_none=True)  # The optimizer then changes nothing.
 
     def on_step_end(self, args, state, control, *, train_dataloader, **_):
-        """A node that has returned within an epoch ends it with the other nodes."""
+        """Stop if another node has stopped, and make a node that rejoined in mid-epoch end it with the others."""
         if self.sync.is_stopped:
             state.global_step -= 1
             self._end_at_once(control)
@@ -89,7 +90,7 @@ class TrainerCallback(transformers.TrainerCallback):
         control.should_log = control.should_evaluate = control.should_save = False
 
     def on_log(self, args, state, control, logs=None, **_):
-        """The Trainer logs its metrics before any callback or the choice of the best checkpoint reads them."""
+        """Average the evaluation metrics here, before other callbacks or the best-checkpoint selection read them."""
         own = {
             name: float(value)
             for name, value in logs.items()

@@ -1,4 +1,4 @@
-"""The callback for the Trainer of Lightning."""
+"""Integration with the Lightning Trainer."""
 
 import importlib
 import importlib.util
@@ -30,21 +30,22 @@ def _ends_accumulation(trainer: Any) -> bool:
 
 
 class LightningCallback(*_CALLBACKS):
-    """Makes a Trainer of Lightning a node of a swarm. Each node runs its own Trainer in one process, with its own data.
+    """Turns a Lightning Trainer into a swarm node. Each node runs one single-process Trainer on its local data.
 
         Trainer(devices=1, callbacks=[p2popt.torch.LightningCallback(swarm)]).fit(module, loader)
 
-    The nodes average their gradients once for each step of the optimizer, and their metrics after each validation
-    within `fit`. If one Trainer stops, all stop with the same model. A node that is started again takes the model, the
-    optimizers, the schedulers, the epoch and the step of the swarm.
+    The nodes average their gradients once per optimiser step, and their metrics after each validation during `fit`.
+    If one Trainer stops, all stop with the same model. A restarted node adopts the swarm's model, optimisers,
+    schedulers, epoch and step count.
 
     Args:
         swarm, options: as for `DataParallel`.
 
     Attributes:
-        sync: the `DataParallel` of the last training, or None before it.
+        sync: the `DataParallel` of the latest training run, or None before the first.
 
-    `Trainer.fit` raises InvalidArgument if the nodes plan different numbers of steps, and the errors of DataParallel.
+    Besides the errors of `DataParallel`, `Trainer.fit` raises InvalidArgument if the nodes plan different numbers of
+    steps, and NotSupported if the Trainer uses several processes.
     """
 
     def __init__(self, swarm: Swarm, **options: Any) -> None:
@@ -62,7 +63,7 @@ class LightningCallback(*_CALLBACKS):
         self._saved = state_dict
 
     def setup(self, trainer, module, stage):
-        """This callback runs first, so that early stopping reads the mean of the metrics."""
+        """Move this callback to the front, so that early stopping sees the averaged metrics."""
         if trainer.world_size > 1:
             raise NotSupported(f"the Trainer has {trainer.world_size} processes: expected devices=1 at each node")
         trainer.callbacks = [self, *(other for other in trainer.callbacks if other is not self)]
@@ -98,7 +99,7 @@ class LightningCallback(*_CALLBACKS):
         self._earlier = dict(trainer.callback_metrics)
 
     def on_validation_end(self, trainer, module):
-        """Lightning reads these tensors again for each callback, so they are changed in place."""
+        """Average the new metrics in place, because Lightning reads these tensors again for each callback."""
         if not self._is_training:
             return
         earlier = {tensor.data_ptr() for tensor in self._earlier.values()}

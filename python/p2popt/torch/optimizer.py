@@ -24,7 +24,7 @@ def _forwarded(name: str) -> property:
 
 
 def _schedule(swarm: Swarm, every: int | str | None) -> tuple[Swarm, int | None]:
-    """Return the swarm, and the steps in a round. None: the default, or the time of the swarm key `round_duration`."""
+    """Return the swarm and the steps per round, which are None for the default or if `round_duration` applies."""
     if isinstance(every, str) and every[-1:].isalpha():
         swarm = swarm.replace(round_duration=every)
     elif every is not None and not (isinstance(every, int) and every >= 1):
@@ -39,32 +39,35 @@ def _schedule(swarm: Swarm, every: int | str | None) -> tuple[Swarm, int | None]
 
 
 class Optimizer(torch.optim.Optimizer):
-    """Wraps torch optimizers for gossip or local steps; p2popt-neural-networks(7) says when to use which.
+    """Wraps PyTorch optimisers for gossip or local steps; p2popt-neural-networks(7) explains when to use which.
 
-    By default, Adam, AdamW and SGD get the gossip of COLD, which suits sites with different data. Each step adds a
-    dual vector to the gradients, and the run ends with one model and a `verdict`. With other optimizers or a named
-    method, the nodes combine their updates. That is biased for Adam and similar optimizers, and logs a warning.
+    By default, Adam, AdamW and SGD gossip with COLD (see p2popt-cold(7)), which suits non-IID data: each step adds a
+    dual correction to the gradients, and the run ends with a common model and a `verdict`. With other optimisers or a
+    named method, the nodes combine their updates instead, which is biased for adaptive optimisers such as Adam and
+    logs a warning.
 
-    The node connects at the first forward pass, so `load_state_dict` can come before. All nodes then take one model.
-    A node that joins later gets the current model. `param_groups`, `state`, hooks and all other public attributes
-    belong to the wrapped optimizers.
+    The node connects at the first forward pass, so call `load_state_dict` before that. All nodes then adopt the same
+    model, and a node that joins later receives the current one. Parameters are overwritten in place. `param_groups`,
+    `state`, hooks and all other public attributes are forwarded to the wrapped optimisers.
 
     Args:
-        optimizer: any torch optimizer, or a list of optimizers that step together. Their parameters that require
-            gradients are exchanged.
-        model: the module of these parameters, with equal shapes at all nodes.
-        swarm: the description, with the rank or the key of this node. By default, the rounds have no limit.
-        every: number of steps in a round, at least 1. Or a time such as "30s", which each node fills with steps.
-            The default method is then local-sgd. Default: the swarm key `round_duration`, or else 4 steps for the gossip of COLD,
-            and one for other methods.
-        buffers: "mean" averages vectors of statistics after each round, as those of batch normalisation. Other
-            buffers are copied at the start. "local" leaves all buffers to each node.
-        loss: returns the loss of the model on the data of this site, for the verdict of the default method. It is
-            called at the end with the first and with the last weights, in the mode `eval` and without gradients.
+        optimizer: any PyTorch optimiser, or a list of optimisers that step together. Those of their parameters that
+            require gradients are exchanged.
+        model: the module that owns these parameters, with the same shapes at all nodes.
+        swarm: the configuration, with this node's rank or key. By default, the number of rounds is unlimited.
+        every: local steps per round (at least 1), or a round duration such as "30s", in which each node takes as many
+            steps as it can and the default method is local-sgd. Default: the setting `round_duration` if it is set,
+            otherwise 4 steps for COLD and 1 for other methods.
+        buffers: "mean" averages statistics such as those of batch normalisation after each round, and copies other
+            buffers at start-up. "local" does not share buffers.
+        loss: a function without arguments that returns the model's loss on the local data, for the default method's
+            verdict. It is called at the end with the initial and the final weights, in eval mode and without
+            gradients.
 
     Raises:
-        InvalidArgument: an argument is outside its range, or the model has lazy parameters.
-        NotSupported: the model is sharded, or has replicas in other processes.
+        InvalidArgument: an argument is out of range, or the model has lazy parameters.
+        NotSupported: the model is sharded or has replicas in other processes.
+        ValueError: the swarm has a straggler timeout.
     """
 
     param_groups, state, defaults = map(_forwarded, ("param_groups", "state", "defaults"))
@@ -102,11 +105,12 @@ class Optimizer(torch.optim.Optimizer):
         raise TypeError("p2popt.torch.Optimizer cannot be pickled or copied: save its state_dict()")
 
     def connect(self) -> None:
-        """Wait for the swarm now, and take its model. Later calls have no effect.
+        """Connect now instead of at the first forward pass, and adopt the swarm's model. Later calls do nothing.
 
         Raises:
-            Timeout: a neighbour has not connected within connect-timeout. Without keys, other settings cause it too.
-            Refused: a neighbour has other settings or another model, or refuses the key.
+            Timeout: a neighbour did not connect within connect-timeout. Without keys, mismatched settings also cause
+                this.
+            Refused: a neighbour has different settings or a different model, or rejects this node's key.
             InvalidArgument, NotSupported: the settings are invalid.
             OSError: the endpoint is in use.
         """
@@ -118,12 +122,12 @@ class Optimizer(torch.optim.Optimizer):
         self.optimizer.zero_grad(*arguments, **keywords)
 
     def step(self, closure: Callable[[], Any] | None = None) -> Any:
-        """Do a step of the wrapped optimizer, and return its result. The last step of a round waits for neighbours.
+        """Step the wrapped optimiser and return its result. The last step of a round waits for the neighbours.
 
         Raises:
-            Diverged: a parameter is not finite. It was not sent.
-            Timeout: all neighbours have failed, and none has returned within connect-timeout.
-            RunEnded: the node has left, or the swarm has done its rounds or was stopped.
+            Diverged: a parameter is not finite, and was therefore not sent.
+            Timeout: all neighbours have failed, and none returned within connect-timeout.
+            RunEnded: the node has left, or the swarm has completed its rounds or was stopped.
         """
         result = self._connection.open().step(closure)
         self._connection.after_step()
@@ -134,20 +138,21 @@ class Optimizer(torch.optim.Optimizer):
         self.optimizer.add_param_group(param_group)
 
     def state_dict(self) -> dict[str, Any]:
-        """Return the state of the wrapped optimizer, with that of the method under the key "p2popt".
+        """Return the wrapped optimiser's state, with the method's state added under "p2popt".
 
-        Each node has its own state. If all nodes save after the same step, they resume without any loss.
+        The state differs between nodes, so each must save its own. If all save after the same step, they resume
+        without losing progress.
         """
         connection = self._connection
         own = connection.replica.state() if connection.replica else connection.saved
         return {**connection.optimizer.state_dict(), "p2popt": own}
 
     def load_state_dict(self, state_dict: dict[str, Any]) -> None:
-        """Load a result of `state_dict`, or of a plain optimizer.
+        """Load a state saved by `state_dict` or by an unwrapped optimiser.
 
         Raises:
-            NotSupported: the node has connected.
-            InvalidArgument: the state is from another node.
+            NotSupported: the state includes a "p2popt" part, but the node is already connected.
+            InvalidArgument: the state was saved by another node.
         """
         state = dict(state_dict)
         saved = state.pop("p2popt", {})
@@ -163,36 +168,38 @@ class Optimizer(torch.optim.Optimizer):
 
     @property
     def round(self) -> int:
-        """The number of complete rounds of the swarm. After a restart, it continues with that of the other nodes."""
+        """The number of rounds that the swarm has completed, even after a restart. The first use connects the
+        node."""
         self._connection.loop_end.note_read()
         return self._connection.open().round
 
     @property
     def report(self) -> Report:
-        """Traffic, times and absent neighbours."""
+        """A snapshot of traffic, timings and absent neighbours. The first use connects the node."""
         return self._connection.open().node.report
 
     @property
     def verdict(self) -> Verdict:
-        """After `leave`: the outcome, the sites that the model lacks, and the loss; see p2popt-verdict(7)."""
+        """After `leave`, the termination status with any missing sites and the loss; see p2popt-verdict(7)."""
         return self._connection.open().node.verdict
 
     def mean(self, value: torch.Tensor | float) -> torch.Tensor:
-        """Wait for the mean of a value over the nodes that ask for it in this round. Call it after `step`.
+        """Average a value over the nodes that call this in the same round, after `step`, and wait for the result.
 
-        A warning in the log names the nodes that are left out. The next message comes when these nodes change.
-        Returns a float64 tensor of the same shape on the CPU. Errors are those of `Node.mean`.
+        Returns a new float64 CPU tensor with the shape of `value`. Logging and errors are as for `Node.mean`.
         """
         values = torch.as_tensor(value, dtype=torch.float64, device="cpu").detach().numpy()
         return torch.from_numpy(self._connection.open().node.mean(values))
 
     def leave(self) -> None:
-        """Send the last local steps, and leave the swarm. Nodes with more data continue.
+        """Send the remaining local steps and leave the swarm. Nodes with more data continue.
 
-        With the default method, the call returns when all nodes have finished, and writes their common model. The
-        centre of a star waits for them with any method. During an exception, as in `finally`, the node leaves at once.
-        StopIteration is a normal end of the data. The `verdict` "not converged" gives a ToleranceWarning, and "partial"
-        a warning in the log. Errors are those of `step` and of `loss`.
+        With the default method, this waits until all nodes have finished and then loads their common model. The
+        centre of a star waits for them with any method. While an exception other than StopIteration is being handled,
+        as in `finally`, the node leaves at once.
+
+        The outcome "not converged" issues a ToleranceWarning, and "partial" logs a warning. Raises the errors of
+        `step` and of the function `loss`.
         """
         if replica := self._connection.replica:
             try:
