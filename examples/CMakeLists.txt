@@ -1,6 +1,6 @@
 # A project that uses an installed p2popt. Copy this folder, and run:
 #     cmake -B build && cmake --build build && build/embed
-# If p2popt is in a private folder, add -DCMAKE_PREFIX_PATH=PREFIX to the first command.
+# If p2popt is installed under a non-standard prefix, add -DCMAKE_PREFIX_PATH=PREFIX to the first command.
 cmake_minimum_required(VERSION 3.16)
 project(p2popt-examples C)
 
@@ -10,7 +10,7 @@ find_package(p2popt 0.6 REQUIRED)
 add_library(plugin MODULE plugin.c)
 target_link_libraries(plugin PRIVATE p2popt::p2popt m)
 
-# Each other C file is a program.
+# Every other C file is a standalone program.
 file(GLOB sources *.c)
 list(FILTER sources EXCLUDE REGEX "/plugin\\.c$")
 foreach(source IN LISTS sources)
@@ -19,7 +19,7 @@ foreach(source IN LISTS sources)
   target_link_libraries(${program} PRIVATE p2popt::p2popt m)
 endforeach()
 
-# The one call from C++, if there is a compiler for it.
+# The C++ example, if a C++ compiler is available.
 include(CheckLanguage)
 check_language(CXX)
 if(CMAKE_CXX_COMPILER)

@@ -1,6 +1,7 @@
 /*
- * A program with its own Adam. Four sites have parabolas with different minima, and all end near the minimum 7.5 of
- * their sum. A mean of the updates of Adam would end near 0.
+ * Gossip with an application's own Adam optimiser. Four sites hold parabolas with different minima. Because each adds
+ * the node's dual correction to its gradient, all end near 7.5, the minimiser of the sum. Simply averaging Adam's
+ * updates would end near 0.
  *
  *     p2popt init --nodes 4 --output swarm
  *     for i in 0 1 2 3; do ./adam swarm/swarm.yaml swarm/node-$i.cert_secret & done; wait
@@ -14,7 +15,7 @@ enum { SITES = 4, ROUNDS = 150, LOCAL_STEPS = 4 };
 static const double minimum[SITES] = { 0, 0, 0, 10 }, curvature[SITES] = { 1, 1, 1, 9 };
 static const double FIRST_RATE = 0.1, BETA_1 = 0.9, BETA_2 = 0.999;
 
-/* The model has one entry. The node borrows the first four numbers. Both moments have no bias. */
+/* The model is the scalar x. The node borrows the first four variables. Both moments are stored bias-corrected. */
 static double x, dual, rate_of_round, square, mean, steps;
 
 static void

@@ -1,6 +1,6 @@
 #!/bin/sh
-# A swarm without `p2popt run`: the script writes a description and certificates, and starts each node itself.
-# For several machines, name them by --host, and start each node on its machine.
+# Runs a swarm without `p2popt run`, by writing the configuration and the keys and then starting each node.
+# To use several machines, list them with --host and start each node on its own machine.
 set -e
 p2popt=${P2POPT:-p2popt}
 folder=$(mktemp -d)

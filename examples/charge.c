@@ -1,6 +1,7 @@
 /*
- * One charger of a car park, as a process with an event loop. Each car needs its energy before it leaves. In each hour,
- * all chargers together may draw 4 kW for each charger. No charger sends its need or its plan: see p2popt-local(7).
+ * A coupled problem in an event loop: each process controls one charger in a car park. Every car must be charged
+ * before it leaves, but the total power in any hour is limited to 4 kW per charger. No charger sends its demand or
+ * its schedule; see p2popt-local(7).
  *
  *     p2popt init --nodes 3 --output park
  *     charge park/swarm.yaml park/node-0.cert_secret KWH HOURS
@@ -12,7 +13,7 @@
 #include <stdlib.h>
 
 enum { HOURS = 6 };
-static const double tariff[HOURS] = { 0.40, 0.32, 0.22, 0.20, 0.25, 0.35 }; /* for each kWh */
+static const double tariff[HOURS] = { 0.40, 0.32, 0.22, 0.20, 0.25, 0.35 }; /* price per kWh */
 static const double share[HOURS] = { 4, 4, 4, 4, 4, 4 };                    /* kW */
 static const double power = 11, wear = 0.02; /* the cost of x kW in an hour is tariff x + wear x^2 / 2 */
 
@@ -21,7 +22,7 @@ typedef struct {
     int hours;   /* until the car leaves */
 } car;
 
-/* The best plan if a kWh is worth `value`. Returns its energy. */
+/* Writes to x the optimal schedule if a kWh is worth `value`, and returns its energy in kWh. */
 static double
 plan_for(const car *c, double value, const double *w, const double *t, double *x)
 {
@@ -34,7 +35,7 @@ plan_for(const car *c, double value, const double *w, const double *t, double *x
     return energy;
 }
 
-/* A bisection finds the value at which the plan has the needed energy. */
+/* Solves the local subproblem by bisecting on the value of a kWh until the schedule delivers the required energy. */
 static p2p_status
 solve(void *user, const double *w, const double *t, double *x)
 {
@@ -56,7 +57,7 @@ solve(void *user, const double *w, const double *t, double *x)
     return P2P_OK;
 }
 
-/* A real charger adds its other descriptors to this poll. */
+/* The event loop. A real charger would add its other file descriptors to this poll. */
 static p2p_status
 run(p2p_node *node)
 {

@@ -1,6 +1,6 @@
 /*
- * Four simulated nodes train a classifier on the sample data, and the program writes model.json. It then reads this
- * file, as another program would, and predicts.
+ * Trains a classifier on sample data with four simulated nodes and saves it as model.json. The file is then loaded
+ * again, as another application would load it, to make predictions.
  */
 #include <p2popt/tables.h>
 #include <stdio.h>
@@ -41,7 +41,7 @@ train(double x[DIM])
     p2p_swarm_destroy(&config.swarm);
 }
 
-/* The problem says how x predicts, and the data give the columns. */
+/* Saves x as a model. The problem defines how it predicts, and the data set supplies the columns. */
 static void
 save(const double x[DIM])
 {

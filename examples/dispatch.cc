@@ -1,12 +1,12 @@
 /*
- * Distributed control in C++. Five areas of a power grid agree on the price of each hour of a day. They send neither
- * their costs nor their demands.
+ * Distributed economic dispatch in C++. Five areas of a power grid agree on hourly prices for one day, without
+ * sending their costs or demands.
  *
- * At price p, a plant delivers the power g at which its marginal cost b + a g is p, within its limits. Supply minus
- * demand is the gradient of the area. If the gradients add up to 0, supply meets demand at the minimum cost.
+ * At price p, a plant delivers the power g at which its marginal cost b + a g equals p, within its limits. An area's
+ * gradient is its supply minus its demand, so when the gradients sum to 0, supply meets demand at minimum cost.
  *
- * The forecast of the demand changes in each period. One node serves all periods, so each solve begins with the prices,
- * dual vectors and connections of the last one.
+ * The demand forecast changes in each period. Each area keeps one node open throughout, so every solve is
+ * warm-started with the previous prices and dual vectors, and reuses the connections.
  */
 #include <p2popt.h>
 
@@ -21,7 +21,7 @@
 #include <unistd.h>
 
 constexpr size_t hours = 24, rounds_per_period = 500;
-constexpr double forecast[] = { 0.9, 1.05, 0.98, 1 }; /* factor of the demand in each period */
+constexpr double forecast[] = { 0.9, 1.05, 0.98, 1 }; /* demand multiplier for each period */
 
 struct area {
     double a, b, most; /* marginal cost b + a g in EUR/MWh, at most `most` MW */
@@ -49,7 +49,7 @@ check(p2p_status status)
         throw std::runtime_error(p2p_last_error());
 }
 
-/* An event has the number of its round, so all areas change their forecasts in the same round. */
+/* The period follows from the round number, so that all areas switch forecasts in the same round. */
 static void
 control(p2p_node *node, const area &self, const std::vector<double> &prices, std::vector<double> &surplus)
 {
@@ -61,7 +61,7 @@ control(p2p_node *node, const area &self, const std::vector<double> &prices, std
             surplus[h] = self.delivers(prices[h]) - forecast[event.round / rounds_per_period] * self.needs(h);
 }
 
-/* The program of one area. On a network, it reads the description and its key from files. */
+/* Runs one area. In a real deployment, it would read the swarm configuration and its key from files. */
 static void
 run_area(p2p_swarm *swarm, const p2p_identity &identity, size_t rank, std::vector<double> &prices)
 {

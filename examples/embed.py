@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""embed.c in Python. With swarm=p2popt.Swarm.read(file, key) and one function, it is one node of a real swarm."""
+"""embed.c in Python. To run one node of a real swarm, pass one function and swarm=p2popt.Swarm.read(file, key)."""
 import numpy as np
 import p2popt
 

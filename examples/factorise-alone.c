@@ -1,10 +1,10 @@
 /*
- * Matrix factorisation by SGD. A shop has the ratings of its own users, for half of all items.
+ * Matrix factorisation by SGD. Each shop holds the ratings of its users, which cover half of the items.
  *
  *     factorise-alone SHOP              trains alone, and cannot predict the ratings of the other items
  *     factorise SHOP SWARM-FILE KEY     shares the item factors with the other shops; the user factors stay private
  *
- * The two programs differ in five lines. The program has its own optimiser, so the step size of the swarm is 1:
+ * The two versions differ in five lines. They apply their own SGD updates, so the swarm uses a step size of 1:
  *
  *     p2popt init --nodes 4 --dtype f32 --method cold:step=1 --output swarm
  *     for i in 0 1 2 3; do ./factorise $i swarm/swarm.yaml swarm/node-$i.cert_secret & done

@@ -1,10 +1,10 @@
 #!/bin/sh
-# Eight processes on a ring train a network 784-128-10 on pictures of clothes, without compression and with top-k of 5 %.
-# The script prints the accuracy on the validation rows, and draws the loss against the bits in fashion.svg.
-# Smaller values of ROUNDS (1200), HIDDEN (128) and DATA (sample:fashion10k) shorten it.
+# Eight processes on a ring train a 784-128-10 neural network on images of clothes, uncompressed and with top-k (5 %).
+# The script prints the validation accuracy, and plots the loss against the bits sent in fashion.svg.
+# For a shorter run, reduce ROUNDS (1200) or HIDDEN (128), or set DATA (sample:fashion10k) to a smaller data set.
 #
-# The plain run reaches 84.4 % with 3.9 Gbit for each node, and the compressed run 84.1 % with 0.23 Gbit.
-# Both together take 75 s of processor time.
+# The plain run reaches 84.4 % with 3.9 Gbit per node, and the compressed run 84.1 % with 0.23 Gbit.
+# Together they take 75 s of CPU time.
 set -e
 p2popt=${P2POPT:-p2popt}
 rounds=${ROUNDS:-1200}

@@ -1,6 +1,7 @@
 /*
- * Compressors and aggregators without nodes, for a program that has its own communication, such as MPI or a federated
- * server. Ten clients send compressed gradients. Three of them are Byzantine, and the server tolerates them.
+ * Compressors and aggregators without nodes, for applications that already have a transport, such as MPI or a
+ * federated learning server. Ten clients send compressed gradients, and the server uses a trimmed mean to withstand
+ * the three that are Byzantine.
  */
 #include <p2popt/extension.h>
 #include <stdio.h>
@@ -32,7 +33,7 @@ run_client(p2p_compressor *compressor, const p2p_env *env, uint8_t *message)
     return length;
 }
 
-/* Sender and receiver need equal environments. With MPI, MPI_Allgatherv moves the messages between the two calls. */
+/* Sender and receiver must use the same p2p_env. With MPI, MPI_Allgatherv would go between encoding and decoding. */
 static void
 run_round(p2p_compressor *compressor, p2p_aggregator *rule, uint32_t round, uint8_t *message)
 {

@@ -1,6 +1,7 @@
 /*
- * Four processes fit a line to their own points, with an averager. Each one keeps its model and its optimiser to itself.
- * They start with different models, so the leader first sends its state to the others.
+ * Four processes fit a line to their local points, using an averager for the gradients; see p2popt-averager(7). Each
+ * manages its own model and optimiser. Because their initial models differ, the leader first sends its state to the
+ * others.
  */
 #include <math.h>
 #include <p2popt.h>
@@ -25,7 +26,7 @@ check(p2p_status status)
     }
 }
 
-/* Do a task to its end, and return its last event. */
+/* Runs a task to completion, sending or adopting the state on request, and returns its last event. */
 static p2p_averager_event
 perform(p2p_averager *averager, p2p_averager_task task)
 {
@@ -48,7 +49,7 @@ perform(p2p_averager *averager, p2p_averager_task task)
     return event;
 }
 
-/* The point of a node lies on the line 1 + 2 t. */
+/* Gradient descent with momentum on this node's single data point, (t, 1 + 2 t). */
 static void
 train(p2p_averager *averager, double t)
 {
@@ -86,7 +87,7 @@ run_node(p2p_swarm *swarm, size_t rank)
     printf("node %zu: %.4f + %.4f t\n", rank, state.line[0], state.line[1]);
 }
 
-/* All nodes are on this machine, so that the program needs no keys. */
+/* All nodes run on this machine, so the example can do without keys. */
 int
 main(void)
 {

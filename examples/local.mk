@@ -1,4 +1,4 @@
-# Scripts use the tool, the programs the library alone; tests run all of them.
+# The scripts use the command-line tool, and the programs use only the library. The tests run all of them.
 # The files of the two lists nobase_dist_example_* are installed in $(docdir)/examples.
 exampledir = $(docdir)
 nobase_dist_example_SCRIPTS = %D%/by-hand.sh %D%/cournot.py %D%/embed.py %D%/fashion.sh %D%/own-method.sh %D%/platoon.py
@@ -95,12 +95,12 @@ installcheck-local:
 	LD_LIBRARY_PATH=$(DESTDIR)$(libdir) ./installed-embed
 	rm -f installed-embed
 
-# The tables of the README.
+# The data sets used in the README.
 nobase_dist_example_DATA += %D%/hospitals/bonn/patients.csv %D%/hospitals/hof/patients.csv \
 	%D%/hospitals/ulm/patients.csv %D%/hospitals/new.csv %D%/hospitals/reference.py %D%/hospitals/reference.txt \
 	%D%/hospitals/study.yaml %D%/hospitals/three-sites.sh
 
-# Starts on clusters, for p2popt-launch(7).
+# Cluster launch examples, for p2popt-launch(7).
 nobase_dist_example_DATA += %D%/launch/Containerfile %D%/launch/kubernetes-job.yaml %D%/launch/ranks.c \
 	%D%/launch/ray_tasks.py %D%/launch/slurm.sbatch
 check_PROGRAMS += ranks

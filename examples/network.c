@@ -1,6 +1,6 @@
 /*
- * A program that trains its own neural network. Each of four nodes has samples from a quarter of a sine wave. The
- * swarm fits one hidden layer of tanh units to the whole wave. No node sends its samples.
+ * Trains a user-defined neural network. Each of four nodes holds samples from one quarter of a sine wave, and
+ * together they fit one hidden layer of tanh units to the whole wave without sending their samples.
  */
 #include <math.h>
 #include <p2popt.h>
@@ -63,7 +63,7 @@ gradient(void *rank, p2p_view at, const size_t *idx, size_t count, p2p_vec out)
     return P2P_OK;
 }
 
-/* The start is random, because the gradient of the hidden units is 0 at x = 0. */
+/* The initial point is random, because the gradient of the hidden units vanishes at x = 0. */
 static p2p_status
 start(void *rank, p2p_vec x)
 {

@@ -1,5 +1,5 @@
 #!/bin/sh
-# An own method without a program: the key `method` of a swarm description composes it.
+# A custom method without any code, composed from building blocks in the `method` setting of the swarm configuration.
 set -e
 p2popt=${P2POPT:-p2popt}
 folder=$(mktemp -d)
@@ -8,10 +8,10 @@ cd "$folder"
 
 cat >swarm.yaml <<END
 name: "own method"
-topology: "star"            # node 0 is the root
+topology: "star"            # node 0 is the parameter server
 # A node sends the difference between its gradient and a shift that follows the gradient. The uplink keeps the largest
 # fifth of the entries, and the downlink rounds to powers of two. Three of the four nodes take part in each round.
-# Adam uses the mean. Its step size grows for 20 rounds, and then falls along a cosine.
+# Adam is applied to the mean, with 20 rounds of learning-rate warm-up followed by cosine decay.
 method: "compose:source=gradient,estimator=shift,up=topk:k=20%,down=cnat,part=3,optimiser=adam,step=0.1,schedule=cosine,warmup=20,total=400"
 problem: "logistic:lambda=1e-2"
 data: "sample:heart"

@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""Distributed model predictive control of a platoon; see p2popt-local(7).
+"""Distributed model predictive control of a vehicle platoon; see p2popt-local(7).
 
-Positions are deviations from the places in the formation. Each car plans its next positions with a limited acceleration,
-and has a copy of the plan of the car in front. All cars apply the first step of their plans, and then plan again.
+Positions are deviations from each car's place in the formation. Each car plans its next positions under an
+acceleration limit, using a copy of the plan of the car in front. All cars then apply the first step of their plans
+and plan again.
 """
 
 import numpy as np
@@ -11,7 +12,7 @@ from scipy.optimize import lsq_linear
 import p2popt
 
 HORIZON, STEP, LIMIT, EFFORT = 8, 0.5, 1.0, 0.1  # steps, seconds, m/s^2, weight of the acceleration
-RESPONSE = STEP**2 * np.tri(HORIZON) @ np.tri(HORIZON)  # of the positions to the accelerations
+RESPONSE = STEP**2 * np.tri(HORIZON) @ np.tri(HORIZON)  # maps accelerations to positions
 
 
 def coasting(position, speed):
@@ -19,11 +20,12 @@ def coasting(position, speed):
 
 
 def car(rank, position, speed):
-    """x has the own plan, then that of the car in front. The first car follows the place 0."""
+    """Return a car's problem. x holds its plan, then that of the car in front. The leader tracks position 0."""
     drift, follows = coasting(position, speed), rank > 0
 
     def solve(w, t):
-        # The best copy is a weighted mean of its target and the own plan. It passes a part of its weight on.
+        # Eliminate the copy, whose optimum is a weighted mean of its target and this car's plan. What remains is a
+        # bounded least-squares problem in the accelerations.
         own, copy = slice(HORIZON), slice(HORIZON, None)
         pull, ahead = (w[copy] / (1 + w[copy]), t[copy]) if follows else (1, 0)
         weight = w[own] + pull

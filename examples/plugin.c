@@ -44,7 +44,7 @@ send_gradient(void *instance, p2p_context *m)
     return p2p_send(m, ((my_ef21 *)instance)->h, p2p_view_of(m->g));
 }
 
-/* The references are updated after the stage in which they were sent. */
+/* Takes the step in a second stage, because the reference vectors h_i are updated only after the sending stage. */
 static p2p_status
 descend(void *instance, p2p_context *m)
 {
@@ -81,7 +81,7 @@ static const p2p_method method = {
     .stage_count = 2,
 };
 
-/* ---- the compressor sends the largest entry of each block: its place in one byte, and its value as a float */
+/* ---- the compressor sends the largest entry of each block, as a one-byte index and a float */
 
 enum { RECORD = 1 + sizeof(float) };
 

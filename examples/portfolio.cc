@@ -1,6 +1,6 @@
 /*
- * A portfolio in C++. Each of three analysts has its own forecast of the returns of four assets. They find the weights
- * with the best mean of return minus risk. The weights add up to 1, and none may exceed 35 %.
+ * Portfolio optimisation in C++. Three analysts, each with a different forecast for the returns of four assets, find
+ * the weights that maximise the mean return minus a risk penalty. The weights sum to 1, and none may exceed 35 %.
  */
 #include <p2popt.h>
 
@@ -27,7 +27,7 @@ main()
     problem.dim = weights.size();
     problem.set = "simplex";
     problem.upper = caps.data();
-    /* Only a lambda without captures is a C function. It gets the other lambda as its user data. */
+    /* A capturing lambda cannot become a C function pointer, so a captureless one calls it through the user data. */
     problem.user = &gradient;
     problem.gradient = [](void *user, size_t rank, const double *w, double *g) {
         (*static_cast<decltype(gradient) *>(user))(rank, w, g);

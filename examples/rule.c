@@ -1,7 +1,7 @@
 /*
- * A program with its own aggregator. For each entry, it takes the mean of the values within `width` of their median.
- * Nine weather stations compute the mean of their measurements. Two are broken, and measure 30 degrees too
- * much. This aggregator tolerates them, and the plain mean does not.
+ * A custom aggregator, which for each coordinate averages the values within `width` of their median. Nine weather
+ * stations compute their mean measurement, but two are faulty and read 30 degrees too high. The custom aggregator
+ * tolerates them, whereas the plain mean does not.
  */
 #include <math.h>
 #include <p2popt/extension.h>
@@ -12,7 +12,7 @@ enum { NODES = 9, DIM = 2 };
 static double measured[NODES][DIM] = { { 20.1, 11.9 }, { 20.4, 12.2 }, { 49.8, 42.0 }, { 20.0, 12.5 }, { 20.6, 11.7 },
                                        { 19.9, 12.1 }, { 50.2, 42.3 }, { 20.3, 11.8 }, { 19.7, 12.4 } };
 
-/* ---- the rule */
+/* ---- the aggregator */
 
 typedef struct {
     double width;

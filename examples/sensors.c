@@ -1,8 +1,8 @@
 /*
- * Sensors that keep the average of their measurements, in one thread with one event loop.
+ * Sensors that track the average of their measurements, all driven by one event loop on one thread.
  *
- * Each node minimises (x - m)^2 / 2, with m its last measurement. The minimum of the mean is the average of all
- * measurements, and it follows them when they change. A real sensor runs one node in this way, next to its other work.
+ * Each node minimises (x - m)^2 / 2, where m is its latest measurement, so the common minimiser is the average and
+ * follows the measurements as they change. A real sensor would run one such node alongside its other work.
  */
 #include <math.h>
 #include <p2popt.h>
@@ -48,7 +48,7 @@ start_sensor(sensor *s, size_t rank, p2p_swarm *swarm)
     return st == P2P_OK ? p2p_node_new(&s->node, &config) : st;
 }
 
-/* All nodes are on this machine, so that the program needs no keys. */
+/* Builds the configuration. All nodes run on this machine, so the example can do without keys. */
 static p2p_status
 describe(p2p_swarm **swarm)
 {
@@ -66,7 +66,7 @@ describe(p2p_swarm **swarm)
     return st;
 }
 
-/* After each round, the program uses the average and measures again. */
+/* Called after each round to use the current average and take a new measurement. */
 static void
 use_average(sensor *s, int number)
 {
@@ -79,7 +79,7 @@ use_average(sensor *s, int number)
         p2p_node_stop(s->node);
 }
 
-/* Returns 1 until the run of all nodes has ended. */
+/* Advances every node, sleeping if all are idle. Returns 0 once all have finished. */
 static int
 step_all(void)
 {

@@ -1,10 +1,10 @@
 /*
- * A sensor that runs without an end. It prints the average temperature of all sensors, and follows its changes.
+ * A sensor in continuous mode, which keeps printing the current average temperature of all sensors.
  *
  *     p2popt init --nodes 3 --rounds never --output swarm
  *     thermometer swarm/swarm.yaml 0 swarm/node-0.cert_secret /sys/class/thermal/thermal_zone0/temp
  *
- * SIGTERM ends one sensor, and the others continue. A sensor that starts again begins at the value of its neighbours.
+ * SIGTERM stops one sensor while the others continue. A restarted sensor resumes from its neighbours' value.
  */
 #include <p2popt.h>
 #include <signal.h>
@@ -21,7 +21,7 @@ on_signal(int number)
     leaving = number;
 }
 
-/* If the file cannot be read, the last value stays. */
+/* Reads the temperature, keeping the previous value if the file cannot be read. */
 static void
 measure(const char *path, double *value)
 {
@@ -81,7 +81,7 @@ main(int argc, char **argv)
     p2p_identity_clear(&identity);
     if (st != P2P_OK || (st = follow_average(node, argv[4])) != P2P_OK)
         fprintf(stderr, "thermometer: %s\n", p2p_last_error());
-    p2p_node_destroy(&node); /* the next start of this program rejoins the run */
+    p2p_node_destroy(&node); /* a restarted process rejoins the run */
     p2p_swarm_destroy(&config.swarm);
     return st == P2P_OK ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -16,8 +16,8 @@ swarm = p2popt.Swarm.read("swarm/swarm.yaml")
 sync = p2popt.torch.DataParallel(model, swarm)
 
 opt = torch.optim.AdamW(model.parameters(), lr=0.01)
-sync.register(opt)  # for a node that returns after a failure
-torch.manual_seed(swarm.rank)  # other batches at each node
+sync.register(opt)  # so that a restarted node receives the optimiser state
+torch.manual_seed(swarm.rank)  # different batches at each node
 
 
 def label(x):

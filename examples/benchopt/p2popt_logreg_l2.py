@@ -12,7 +12,7 @@ from benchopt.stopping_criterion import SufficientProgressCriterion
 
 import p2popt
 
-NEWTON_MOST = 1000  # features
+NEWTON_MOST = 1000  # maximum number of features for Newton methods
 
 
 class Solver(BaseSolver):

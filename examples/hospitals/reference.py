@@ -1,6 +1,6 @@
-"""Fits the pooled tables with statsmodels. `python3 reference.py >reference.txt` records the result for the tests.
+"""Fits the pooled data with statsmodels. `python3 reference.py >reference.txt` records the result for the tests.
 
-The patients are random numbers, not people.
+The patient records are synthetic.
 """
 import pandas as pd
 from sklearn.metrics import roc_auc_score

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Three folders stand for three machines. Ulm invites the others, and each site writes patients-model/model.json.
-# The patients are invented, so the sites accept the findings that an earlier study of these tables can cause.
+# Three folders stand in for three machines. Ulm invites the others, and each site writes patients-model/model.json.
+# The records are synthetic, so the sites accept the disclosure risks caused by any earlier study of them.
 cd "$(dirname "$0")" || exit
 set -- --yes --accept-findings --force
 (cd ulm && p2popt invite --nodes 3 patients.csv --label outcome --name ulm --host 127.0.0.1 "$@") | {

@@ -1,5 +1,5 @@
 # Three nodes as an indexed Job. Pod I reads site-I.csv from the volume claim p2popt-data, which all pods mount.
-# This Job has not run on a cluster. A test runs its command with its variables.
+# This Job has not been tried on a cluster, but a test runs its command with the same environment variables.
 #     kubectl create secret generic p2popt --from-literal=secret="$(openssl rand -hex 16)"
 #     kubectl apply -f kubernetes-job.yaml
 apiVersion: v1

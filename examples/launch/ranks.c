@@ -1,5 +1,5 @@
 /*
- * One node for each rank of a launcher. The ranks share the rows of a data set, and train a common model.
+ * Runs one node per rank of a launcher. The ranks divide a data set among themselves and train a common model.
  *
  *     mpirun -n 3 ./ranks        or        srun --mpi=pmix ./ranks
  */

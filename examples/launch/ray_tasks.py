@@ -1,4 +1,4 @@
-"""Three tasks of Ray fit a common line to their own points. Only their cards pass through Ray."""
+"""Three Ray tasks jointly fit a line to their local points. Ray carries only their addresses and public keys."""
 
 import asyncio
 

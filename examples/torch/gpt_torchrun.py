@@ -1,4 +1,4 @@
-"""Trains a small GPT on the bytes of a text. Each process reads only its own part of the text.
+"""Trains a small GPT on the bytes of a text. Each process trains on its own part of the text.
 
     torchrun --nproc-per-node 2 gpt_torchrun.py TEXT
 
@@ -62,7 +62,7 @@ text = torch.tensor(list(options.text.read_bytes()))
 training, validation = text.tensor_split([len(text) * 19 // 20])
 rows = training.tensor_split(len(swarm))[swarm.rank].unfold(0, CONTEXT + 1, 1)
 
-torch.manual_seed(swarm.rank)  # other batches at each node
+torch.manual_seed(swarm.rank)  # different batches at each node
 while sync.round < options.steps:
     optimizer.zero_grad()
     model(rows[torch.randint(len(rows), (BATCH,))]).backward()

@@ -1,11 +1,11 @@
-"""Tunes a language model with LoRA and the Trainer of Hugging Face. Only the gradients of the adapters travel.
+"""Fine-tunes a language model with LoRA and the Hugging Face Trainer, sending only the adapters' gradients.
 
 Start one process at each site, with the ranks 0, 1 and so on; see p2popt-launch(7):
 
     P2POPT_MEET=HOST:PORT P2POPT_SECRET=... P2POPT_NODES=2 P2POPT_RANK=0 python lora_trainer.py FOLDER
 
-The model is tiny and random, so nothing is downloaded. Each site has its own range of tokens, and teaches the model to
-count through it. For real work, use `from_pretrained` and your own data set.
+The model is tiny and randomly initialised, so nothing is downloaded. Each site teaches it to count through a
+different range of tokens. For real work, use `from_pretrained` and your own data set.
 """
 
 import sys
@@ -16,7 +16,7 @@ import transformers
 
 import p2popt.torch
 
-TOKENS, LENGTH = 16, 8  # of one site; of a sequence
+TOKENS, LENGTH = 16, 8  # tokens per site and per sequence
 
 
 def sequences_of(rank):

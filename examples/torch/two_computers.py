@@ -1,4 +1,4 @@
-"""Two computers train one model. They need no file and no launcher, only a ticket.
+"""Two computers train one model, using an invitation ticket instead of a configuration file or a launcher.
 
     first computer:   python two_computers.py           prints the ticket
     second computer:  python two_computers.py TICKET
