@@ -164,4 +164,7 @@ reports_fit() {
     [ "$(wc -L <advice)" -le 80 ]
 }
 check "lists, reports and advice fit a terminal of 80 columns" reports_fit
+
+shows_automatic_time() { p2popt init --help-all | tr -d '\n' | grep -e '--return-timeout TIME[^[]*\[auto\]'; }
+check "the default of an automatic time is shown as auto" shows_automatic_time
 echo "1..$n"

@@ -82,10 +82,11 @@ static void
 describe_key(char help[HELP_SIZE], const p2p_option *key, const char *value)
 {
     const p2p_quantity_text time = p2p_quantity_format(P2P_TIME, strtod(value, NULL));
+    const bool is_auto = strcmp(value, "auto") == 0;
 
-    if (key->type == P2P_OPT_TIME)
+    if (key->type == P2P_OPT_TIME && !is_auto)
         value = time.s;
-    if (key->type == P2P_OPT_BOOL && strcmp(value, "auto") != 0)
+    if (key->type == P2P_OPT_BOOL && !is_auto)
         value = strcmp(value, "1") == 0 ? "yes" : "no";
     snprintf(help, HELP_SIZE, value[0] != '\0' ? "%s [%s]" : "%s", key->help, value);
 }
