@@ -242,9 +242,9 @@ append_proof(p2p_text *text, const p2p_verdict *self)
         APPEND(*text, ": the loss on the honest sites is at most %.3g times that of %s", rounded_up(self->figure),
                baseline);
     else
-        APPEND(*text, ": the relative excess loss is %s %.3g (0 = optimal for the honest sites, 1 = %s)",
-               self->measure == P2P_MEASURE_ERROR_BOUND ? "at most" : "estimated at", rounded_up(self->figure),
-               baseline);
+        APPEND(*text, ": the relative %s %.3g (0 = optimal for the honest sites, 1 = %s)",
+               self->measure == P2P_MEASURE_ERROR_BOUND ? "excess loss is at most" : "error is estimated at",
+               rounded_up(self->figure), baseline);
     if (is_above && isfinite(self->figure))
         APPEND(*text, ", above the tolerance of %.3g", self->tolerance);
     append_uncovered(text, self);
