@@ -1,9 +1,9 @@
-/* The test of backtracking.h: f(x) - f(c) is the integral of the slope of f along the line from c to x. */
+/* The descent test (backtracking.h): f(x) - f(c) is the integral of the slope of f along the line from c to x. */
 #include "core/preconditioner/backtracking.h"
 
 #include <math.h>
 
-/* Multiple of the difference of the two integrals that counts against the move. Tuned. */
+/* Error margin, as a multiple of the difference between the two Simpson estimates. Chosen empirically. */
 enum { ERROR_MARGIN = 2 };
 
 /*
@@ -20,8 +20,8 @@ largest_change(const double slopes[P2PI_LINE_PROBES], double at_end)
 }
 
 /*
- * A rise within the rounding error of f is allowed. That error is the precision times the size of the terms of f. The
- * size comes from the origin, because all numbers at a bad point may be huge, and would excuse any rise.
+ * An increase within the rounding error of f is accepted. That error is the relative precision times the magnitude of
+ * the terms of f, which is taken at the origin because huge values at a bad point would excuse any increase.
  */
 bool
 p2pi_descends(const p2p_problem *problem, const p2pi_precond *precond, const p2pi_curvature_head *measured,

@@ -1,10 +1,12 @@
 /*
- * An epoch can leap to a distant plateau of f. The gradient vanishes there, so the point would pass as a solution.
- * Test: test_the_check_shortens_a_move_that_overshoots.
+ * The descent test that triggers backtracking. A restart cycle can overshoot onto a distant plateau of f, where the
+ * gradient vanishes and the point would be mistaken for a solution. Test:
+ * test_the_check_shortens_a_move_that_overshoots.
  *
- * The test of descent. A program gives no values, so the root integrates the slopes of f along the line from the origin
- * of the metric to the point. It applies Simpson's rule with one panel and with two. Twice their difference counts against
- * the move, so a leap to a plateau fails. The result is an estimate.
+ * A user-defined problem supplies no function values, so the root estimates the change in f by integrating the
+ * directional derivative from the origin of the cycle to the checked point. It applies Simpson's rule with one panel
+ * and with two, and adds twice their difference as an error margin, which is what rejects a leap onto a plateau. The
+ * result is an estimate rather than a bound.
  */
 #ifndef P2PI_BACKTRACKING_H
 #define P2PI_BACKTRACKING_H
@@ -13,9 +15,10 @@
 #include "core/problem/limits.h"
 
 /**
- * Returns true if f has not risen beyond its rounding error.
+ * Returns true if f(x) does not exceed f at the preconditioner's origin by more than its rounding error.
  *
- * @param sum of the gradients at x, from nodes with this weight.
+ * @param measured holds the slopes along the line, summed over the nodes.
+ * @param sum the sum of the gradients at x, over nodes whose total weight is `weight`.
  */
 bool p2pi_descends(const p2p_problem *problem, const p2pi_precond *precond, const p2pi_curvature_head *measured,
                    p2p_view x, p2p_view sum, double weight);

@@ -12,17 +12,17 @@
 #include <math.h>
 #include <p2popt/unstable/problem_details.h>
 
-/* ---- These numbers are tuned */
+/* ---- constants, chosen empirically */
 
-/* An entry this near to a bound is put on it. The unit is the length of its move, or of its largest possible move. */
+/* An entry snaps to a bound within this fraction of its displacement (its largest possible one, if T is dense). */
 static const double SNAP_SHARE = 1e-9;
-/* The same distance in rounding errors of the type. The larger one counts. */
+/* Lower limit of that fraction, in machine epsilons. */
 enum { SNAP_ROUNDINGS = 4 };
 
-/* This part has no pointers. The iterate and the gradient correction follow it. */
+/* Checkpointed state, free of pointers. The iterate and the gradient correction follow it in memory. */
 typedef struct {
     p2pi_cycle cycle;
-    uint64_t has_correction; /* the first gradient of the epoch has come */
+    uint64_t has_correction; /* p2pi_coordinates_set_correction has been called in this cycle */
 } progress;
 
 struct p2pi_coordinates {
@@ -31,14 +31,14 @@ struct p2pi_coordinates {
     progress *s;
     p2p_vec iterate, point, zero; /* x at the end of the last round; x of the current gradient; the z of the origin */
     double *correction;           /* w_i g, and then w_i g - grad f_i(c) */
-    p2pi_precond_head built;      /* the metric of the members up to has_sketch */
+    p2pi_precond_head built;      /* the preconditioner from which the members down to has_sketch were built */
     double *t, *origin;           /* the scales, and c */
-    p2pi_face face;               /* T, if the metric has a matrix */
+    p2pi_face face;               /* T, if the preconditioner has a matrix */
     p2pi_sketch_map *map;         /* T, if has_sketch. NULL before the first sketch */
-    p2pi_sketch_prox *prox;       /* NULL without a set */
-    bool has_sketch;              /* the metric has a sketch, and it is valid */
-    p2p_vec in, out;              /* scratch of doubles */
-    p2p_view z;                   /* of the gradient that is being computed */
+    p2pi_sketch_prox *prox;       /* NULL if the problem has neither constraints nor a 1-norm */
+    bool has_sketch;              /* the preconditioner has a sketch, and it was decoded successfully */
+    p2p_vec in, out;              /* scratch vectors of doubles */
+    p2p_view z;                   /* argument of the last p2pi_coordinates_point */
 };
 
 void *
@@ -76,7 +76,7 @@ p2pi_coordinates_cycle(const p2pi_coordinates *self)
     return self->s->cycle;
 }
 
-/* ---- the start of an epoch */
+/* ---- starting a restart cycle */
 
 static p2p_status
 build_face(p2pi_coordinates *self, const p2pi_precond *precond)
@@ -152,6 +152,7 @@ centres_of(const p2pi_coordinates *self)
     return p2pi_precond_centres(&self->built, self->problem);
 }
 
+/* Inverts x = c + T z factor by factor, then projects z onto the feasible set and the trust region. */
 void
 p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_precond *precond, uint32_t round, p2p_view x, p2p_vec z)
 {
@@ -170,7 +171,7 @@ p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_precond *precond, uint3
         p2pi_sketch_map_unstretch(self->map, self->out);
     }
     p2p_vec_convert(z, p2p_view_of(self->out));
-    (void)p2pi_coordinates_prox(self, 0, z); /* the next round reports a prox that fails */
+    (void)p2pi_coordinates_prox(self, 0, z); /* if the prox fails, the next round reports it */
     p2pi_coordinates_note(self, p2p_view_of(z));
 }
 
@@ -181,8 +182,8 @@ p2pi_coordinates_origin(const p2pi_coordinates *self)
 }
 
 /*
- * If the data of this node have changed, its gradient at c may not be finite. It then works without a correction
- * until the next epoch. Test: a_restart_cycle_continues_without_a_gradient_at_its_origin.
+ * If the node's data have changed, its gradient at c may not be finite. It then runs without a correction until the
+ * next cycle. Test: a_restart_cycle_continues_without_a_gradient_at_its_origin.
  */
 void
 p2pi_coordinates_set_correction(p2pi_coordinates *self, p2p_view g)
@@ -196,7 +197,7 @@ p2pi_coordinates_set_correction(p2pi_coordinates *self, p2p_view g)
 
 /* ---- points and gradients */
 
-/* Returns T z without the centres, in self->out. */
+/* Returns T z before the centring is undone, in self->out. */
 static p2p_vec
 centred_move_of(p2pi_coordinates *self, p2p_view z)
 {
@@ -222,8 +223,9 @@ move_of(p2pi_coordinates *self, p2p_view z)
 }
 
 /*
- * The prox works on z, so x = c + T z misses an active bound by the errors of z. An entry within these errors is put
- * on its bound, so that the checks see it there. Test: test_a_closed_road_does_no_harm.
+ * The prox works on z, so rounding errors in z make x = c + T z miss an active bound slightly. Entries within that
+ * error are snapped to the bound, so that the convergence checks recognise it as active. Test:
+ * test_a_closed_road_does_no_harm.
  */
 static void
 map_into_set(p2pi_coordinates *self, p2p_view z, p2p_vec x)
@@ -243,7 +245,7 @@ map_into_set(p2pi_coordinates *self, p2p_view z, p2p_vec x)
         p2pi_limits_fix_rounding(self->problem, x);
 }
 
-/* x = c + T z, within the set. */
+/* Compute x = c + T z, keeping it feasible. */
 static void
 map(p2pi_coordinates *self, p2p_view z, p2p_vec x)
 {
@@ -255,7 +257,7 @@ map(p2pi_coordinates *self, p2p_view z, p2p_vec x)
 
     p2p_vec_axpy(sum, 1, view(x.dim, self->origin));
     p2p_vec_convert(x, p2p_view_of(sum));
-    if (self->problem->user.prox != NULL) /* x may miss the set by rounding. The round reports a prox that fails */
+    if (self->problem->user.prox != NULL) /* undo rounding that left the set; the round reports any failure */
         (void)p2p_problem_prox(self->problem, 0, x);
 }
 
@@ -268,8 +270,8 @@ p2pi_coordinates_point(p2pi_coordinates *self, p2p_view z)
 }
 
 /*
- * A face has fewer directions than z has entries. The other entries get the gradient z_k, which takes them back to 0
- * after an error of the compressor.
+ * The active face may have fewer dimensions than z. The surplus entries are given the gradient z_k, which pulls them
+ * back to 0 when compression errors disturb them.
  */
 void
 p2pi_coordinates_pull(p2pi_coordinates *self, p2p_vec g)
@@ -319,8 +321,9 @@ distance_of(p2pi_coordinates *self, p2p_view z)
 }
 
 /*
- * The metric holds only near c, so z is shortened to the radius of precond.h. The set contains c, so a shorter z stays
- * within it. If `size` is 0, there is no radius. Test: a_restart_cycle_stays_within_its_radius.
+ * The preconditioner is accurate only near c, so z is scaled back to the trust radius step_limit * size (0: no
+ * limit). This preserves feasibility, because the set is convex and contains c. With a sketch, a cheap upper bound on
+ * the distance often saves applying T. Test: a_restart_cycle_stays_within_its_radius.
  */
 static void
 keep_within_radius(p2pi_coordinates *self, p2p_vec z)

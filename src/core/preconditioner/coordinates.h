@@ -1,18 +1,17 @@
 /*
- * A gradient method is slow if its variables have different units or are correlated. This module preconditions any
- * method by a change of variables.
+ * Preconditioning by a change of variables. Gradient methods are slow when the variables are badly scaled or
+ * correlated, so during a restart cycle (precond.h) the method works, without knowing it, in variables z:
  *
- * The variables z in which a method works during an epoch (precond.h). The method knows nothing of them.
+ *     x = c + T z,   gradient = T'(grad f_i(x) - grad f_i(c) + w_i g),   z begins at 0, unless `continues` is set
  *
- *     x = c + T z,   gradient = T'(grad f_i(x) - grad f_i(c) + w_i g),   z begins at 0, unless the metric continues
+ * T is built from the preconditioner's matrix or sketch, or is diag(t) if it has neither. Without a matrix, the first
+ * factor of T also undoes the feature centring of a built-in problem. The prox confines x to a trust region around c,
+ * so that a diverging cycle stays finite until the next convergence check.
  *
- * Without a matrix or a sketch, T is diag(t). Without a matrix, T also has the centres of a table as its first factor.
- * The prox keeps x within a radius around c, so a bad epoch stays finite until its check.
- *
- * c is the checked point, g the mean gradient there, and w_i the weight of the node. The added terms are the gradient
- * correction. They have the sum 0, and are the right dual vector at c. So an epoch needs no state of the last one. If
- * a node is absent, the others solve a problem with the right gradient at c and their own curvature, and the next
- * epoch corrects the rest.
+ * c is the checked point (the origin), g the mean gradient there, and w_i the node's weight. The gradient corrections
+ * w_i g - grad f_i(c) sum to 0 and are the correct dual vector at c, so a cycle needs no state from the previous one.
+ * If a node is absent, the others solve a problem with the correct gradient at c but only their own curvature, and
+ * the next cycle corrects the remaining error.
  */
 #ifndef P2PI_COORDINATES_H
 #define P2PI_COORDINATES_H
@@ -23,43 +22,49 @@
 typedef struct p2pi_coordinates p2pi_coordinates;
 
 typedef struct {
-    uint32_t number;    /* of the metric; 0: there is none, and z is x */
-    uint32_t round;     /* in which it has begun */
-    double step_limit;  /* the longest step size that is safe */
-    uint64_t continues; /* as in the metric */
+    uint32_t number;    /* identifies the preconditioner; 0: there is none, and z = x */
+    uint32_t round;     /* round in which the cycle began */
+    double step_limit;  /* largest safe step size */
+    uint64_t continues; /* copied from p2pi_precond_head */
 } p2pi_cycle;
 
-/** Both arguments are borrowed. The problem is a game, or p2pi_has_limits is true. Returns NULL without memory. */
+/** Borrows both arguments. The problem must be a VI or satisfy p2pi_has_limits. Returns NULL if out of memory. */
 p2pi_coordinates *p2pi_coordinates_new(p2p_problem *problem, p2pi_arena *arena);
-/** The state for a checkpoint. It lacks c and T, which p2pi_coordinates_build finds again. */
+/** Returns the state to save in a checkpoint. It omits c and T, which p2pi_coordinates_build recomputes. */
 void *p2pi_coordinates_memory(p2pi_coordinates *self, size_t *bytes);
 p2pi_cycle p2pi_coordinates_cycle(const p2pi_coordinates *self);
 
-/** Find c and T, unless they belong to this metric already. The first matrix and the first sketch take memory. P2P_ENOMEM. */
+/**
+ * Compute c and T, unless that has already been done for this preconditioner. The first matrix and the first sketch
+ * allocate memory and can fail with P2P_ENOMEM.
+ */
 p2p_status p2pi_coordinates_build(p2pi_coordinates *self, const p2pi_precond *precond);
-/** Then begin the epoch of the metric, at the latest in this round. z is set to the start. */
+/** After building, start the cycle at z = 0. It counts from `round` or the root's round, whichever is earlier. */
 void p2pi_coordinates_adopt(p2pi_coordinates *self, const p2pi_precond *precond, uint32_t round, p2p_vec z);
-/** Instead, for a node that has got x from a neighbour: the others may have come far in this epoch, so it begins at x. */
+/**
+ * Like p2pi_coordinates_adopt, but start at x instead of the origin. A node that has received x from a neighbour
+ * needs this, because the others may already be far into the cycle.
+ */
 void p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_precond *precond, uint32_t round, p2p_view x,
                            p2p_vec z);
 
-/* ---- within an epoch */
+/* ---- within a restart cycle */
 
-/** Returns the z whose gradient an epoch needs first, or a view without data. */
+/** Returns z = 0 while the gradient at the origin is still needed, and afterwards a view whose data is NULL. */
 p2p_view p2pi_coordinates_origin(const p2pi_coordinates *self);
-/** Take that gradient. It completes the gradient correction. */
+/** Complete the gradient correction with g = grad f_i(c). */
 void p2pi_coordinates_set_correction(p2pi_coordinates *self, p2p_view g);
 
 /** Returns the x at which the gradient for z is needed. z must not change until p2pi_coordinates_pull. */
 p2p_view p2pi_coordinates_point(p2pi_coordinates *self, p2p_view z);
-/** Turn that gradient into the one for z. */
+/** Convert the gradient at that x, in place, into the corrected gradient with respect to z. */
 void p2pi_coordinates_pull(p2pi_coordinates *self, p2p_vec g);
-/** Errors of the prox of a program. */
+/** Apply the problem's prox and the trust region to z. Fails only if a user-defined prox fails. */
 p2p_status p2pi_coordinates_prox(p2pi_coordinates *self, double step, p2p_vec z);
 
-/** Note the iterate at the end of a round. */
+/** Record the iterate at the end of a round. */
 void p2pi_coordinates_note(p2pi_coordinates *self, p2p_view z);
-/** Returns its x. */
+/** Returns the recorded iterate in the original variables x. */
 p2p_view p2pi_coordinates_iterate(const p2pi_coordinates *self);
 
 #endif

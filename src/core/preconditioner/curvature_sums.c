@@ -1,7 +1,4 @@
-/*
- * Adds, writes and tests the sums of curvature_sums.h. The bytes of a message may have any alignment, so each number
- * is copied out.
- */
+/* Encodes, validates and adds curvature sums. Messages may be unaligned, so numbers are read with memcpy. */
 #include "core/preconditioner/curvature_sums.h"
 
 #include <math.h>
@@ -22,6 +19,7 @@ p2pi_curvature_has_hessian(const p2pi_curvature_sums *self)
     return (self->head.flags & P2PI_WITH_HESSIAN) != 0;
 }
 
+/* Returns the number of entries of `bends` that a message carries. */
 static size_t
 bends_of(size_t dim, bool has_hessian)
 {

@@ -8,25 +8,25 @@
 #include <math.h>
 #include <string.h>
 
-/* ---- These numbers are tuned */
+/* ---- constants, chosen empirically */
 
-/* Least squared pivot of the Gram matrix, whose diagonal is 1. */
+/* Smallest squared pivot of the Gram matrix, which has a unit diagonal. */
 static const double PIVOT_LEAST = 1e-14;
-/* A violation of a kink below this share of |z| counts as a rounding error. */
+/* Violations below this fraction of |z| are treated as rounding errors. */
 static const double SLACK_SHARE = 1e-13;
-/* Passes of the active-set method, in addition to those for the kinks. The limit ends a cycle. */
+/* The active-set method may cycle, so it stops after this many iterations, plus those for the kinks. */
 enum { PASSES_BASE = 10 };
-/* Passes for each kink. */
+/* Additional iterations per kink. */
 enum { PASSES_PER_KINK = 5 };
-/* Not tuned: an entry has a lower bound, an upper bound, and the kink of its 1-norm. */
+/* Exact rather than empirical: the lower bound, the upper bound and the kink of the 1-norm. */
 enum { KINKS_PER_ENTRY = 3 };
 
-/* A bound of one entry, or the kink of its 1-norm. Its dual variable lies between low and high. */
+/* A non-smooth point of one entry: a bound, or 0 for the 1-norm. Its dual variable lies in [low, high]. */
 typedef struct {
     size_t entry;
-    double at; /* distance from the origin, in units of the reach */
+    double at; /* signed distance from the origin, divided by the entry's reach */
     double low, high, dual;
-    bool is_active; /* the method keeps z exactly on this kink */
+    bool is_active; /* in the active set, so z is kept exactly on this kink */
 } kink;
 
 /* The state of one prox. */
@@ -94,9 +94,9 @@ p2pi_triangle_add_row(size_t dim, double *triangle, double *row)
 }
 
 /*
- * Returns the flattest free entry of the simplex of entry k, which balances the moves of the others. dim: there is
- * none. A steep partner would make the directions almost parallel in the metric.
- * Test: a_steep_entry_of_a_simplex_leaves_the_others_their_digits.
+ * Returns the entry that compensates for the moves of the others in the simplex containing k, or dim if there is
+ * none. It is the free entry of lowest curvature, because a steep partner would make the directions almost parallel
+ * in the preconditioned norm. Test: a_steep_entry_of_a_simplex_leaves_the_others_their_digits.
  */
 static size_t
 partner_of(const p2pi_face *self, const p2pi_precond *precond, const uint8_t *held, size_t k)
@@ -111,7 +111,7 @@ partner_of(const p2pi_face *self, const p2pi_precond *precond, const uint8_t *he
     return best;
 }
 
-/* The basis becomes Z, whose columns are the plain directions of the face. */
+/* Set the basis to Z, whose columns span the face: e_k for a free entry, or e_k - e_partner within a simplex. */
 static void
 list_directions(p2pi_face *self, const p2pi_precond *precond, const uint8_t *held)
 {
@@ -213,9 +213,9 @@ move_dual(const programme *p, kink *k, double change)
 }
 
 /*
- * Add a kink at the value x_k of an entry, unless it is infinite, has no force, or the face cannot move the entry.
- * The dual variable of a 1-norm begins with the value that it has at the origin.
- * Test: a_held_entry_does_not_disturb_the_prox_of_a_face.
+ * Add a kink at the value x_k of an entry, unless x_k is infinite, the dual range is a single point, or the entry is
+ * fixed on this face. The dual variable of a 1-norm starts from its value at the origin. Test:
+ * a_held_entry_does_not_disturb_the_prox_of_a_face.
  */
 static void
 add_kink(programme *p, size_t entry, double x_k, double low, double high)
@@ -238,9 +238,9 @@ factor_row(const programme *p, size_t i)
 }
 
 /*
- * Compute the rows of L from `first` on, after the active kinks have changed. A kink that depends on the others gets
- * a tiny pivot. The long move that follows makes one of them inactive.
- * Test: the_prox_of_a_face_projects_onto_a_simplex.
+ * Recompute the Cholesky factor L from row `first` after a change of the active set. A linearly dependent kink is
+ * given a tiny pivot, so that the resulting long dual step drives one kink out of the set. Test:
+ * the_prox_of_a_face_projects_onto_a_simplex.
  */
 static void
 factor_from(const programme *p, size_t first)
@@ -277,7 +277,7 @@ find_move(const programme *p)
     }
 }
 
-/* Returns false if a dual variable has reached its limit first. Its kink is then inactive. */
+/* Take the dual step, with a ratio test. Returns false if a dual reached its limit and its kink was deactivated. */
 static bool
 make_move(programme *p)
 {
@@ -307,7 +307,7 @@ make_move(programme *p)
     return false;
 }
 
-/* Returns false if z is on the right side of each kink, up to `slack`. */
+/* Activate the most violated kink. Returns false if no violation exceeds `slack`, or the active set is full. */
 static bool
 activate_worst(programme *p, double slack)
 {

@@ -1,4 +1,4 @@
-/* Fills the parts of a fixed metric (fixed_precond.h) that a check would otherwise give. */
+/* Fills in the fields of a fixed preconditioner that a convergence check would normally provide. */
 #include "core/preconditioner/fixed_precond.h"
 
 #include "core/base/numeric/double_vectors.h"

@@ -1,26 +1,26 @@
-/* The basis, the matrix of a node, and the Ritz vectors of flat_directions.h. */
+/* Builds the basis, each node's projected Hessian and the Ritz vectors of flat_directions.h. */
 #include "core/preconditioner/flat_directions.h"
 
 #include "core/problem/scales.h"
 
 #include <math.h>
 
-/* ---- These numbers are tuned on 15 problems of CUTEst */
+/* ---- constants, chosen empirically on 15 CUTEst problems */
 
-/* Curvature of a stretched direction. It is below 1, because it adds to the largest one. */
+/* Curvature of a direction after stretching. It is below 1 because it adds to the largest curvature. */
 static const double TARGET = 0.35;
 /* A direction is stretched only if its curvature grows by this factor. */
 static const double LEAST_GAIN = 2;
-/* Curvature that the rounding of a column may add, as a share of the target. */
+/* Curvature that quantising a column may add, as a fraction of TARGET. */
 static const double ROUNDING_SHARE = 0.02;
-/* Length of a probe, as a share of the last move. */
+/* Probe length, as a fraction of the displacement since the previous check. */
 static const double PROBE_SHARE = 1e-3;
 
-/* A lower curvature is lost in the floats of the sums. Several checks can together stretch by more. */
+/* Lowest curvature that the single-precision sums resolve. Successive checks can stretch further than this. */
 static const double RESOLUTION = 1e-6;
-/* Least curvature that a metric makes up for. The map loses about the root of this factor of its precision. */
+/* Lowest curvature that is compensated for. The map loses about the square root of this factor in precision. */
 static const double CURVATURE_LEAST = 1e-10;
-/* The move is a new direction if this share of its length lies outside the span. */
+/* A vector counts as a new direction if more than this fraction of its length lies outside the span. */
 static const double INDEPENDENT = 1e-6;
 
 p2pi_flat_directions *
@@ -41,7 +41,7 @@ column_of(const p2pi_flat_directions *self, size_t j)
     return p2pi_nth(self->basis.columns, j);
 }
 
-/* Turn a move of x into the variables without U. */
+/* Convert a displacement of x to the sketch variables (z without the factor U). to_x is the inverse. */
 static void
 to_sketch(const p2pi_sketch_map *map, p2p_vec v)
 {
@@ -91,7 +91,10 @@ add_move(p2pi_flat_directions *self, p2p_view from, p2p_view to, size_t *count)
     return length;
 }
 
-/* The last move is the purer one: the steep directions have come to rest. Test: test_three_flat_directions_are_stretched. */
+/*
+ * The displacement since the previous check is added first. It is the better estimate of a flat direction, because
+ * the steep components have settled by then. Test: test_three_flat_directions_are_stretched.
+ */
 bool
 p2pi_flat_directions_begin(p2pi_flat_directions *self, const p2pi_precond *precond, p2p_view x, p2p_view former)
 {
@@ -120,6 +123,7 @@ p2pi_flat_directions_begin(p2pi_flat_directions *self, const p2pi_precond *preco
 
 /* ---- the matrix of a node */
 
+/* Symmetrise the local matrix, replace its eigenvalues by their magnitudes, and add it to the sums. */
 static void
 add_absolute_value(p2pi_flat_directions *self, p2pi_curvature_sums *sums)
 {
@@ -159,7 +163,7 @@ p2pi_flat_directions_take(p2pi_flat_directions *self, size_t j, p2p_vec change, 
 
 /* ---- the root */
 
-/* It leaves the eigenvectors of the mean matrix in the basis. */
+/* Also leaves the eigendecomposition of the mean matrix in `basis`, for find_flattest. */
 double
 p2pi_flat_directions_least(p2pi_flat_directions *self, const p2pi_curvature_sums *sums, double weight)
 {
@@ -179,9 +183,9 @@ p2pi_flat_directions_least(p2pi_flat_directions *self, const p2pi_curvature_sums
 }
 
 /*
- * First the columns get the curvature 1 and become conjugate. In the variables of the next sketch, the longest
- * directions of their span are then the flattest ones, and a squared length is the inverse of a curvature.
- * Returns their number.
+ * Replace the basis by the flattest directions, and return how many are worth stretching. The columns are first made
+ * conjugate with unit curvature. In the variables of the next sketch, a squared length is then an inverse curvature,
+ * so the leading singular vectors are the flattest directions.
  */
 static size_t
 find_flattest(p2pi_flat_directions *self)
@@ -205,7 +209,10 @@ find_flattest(p2pi_flat_directions *self)
     return count;
 }
 
-/* Rounding to a grid with the spacing s has the squared error s^2 / 12 in each entry. */
+/*
+ * Each column u is scaled so that the stretch 1 + |u|^2 raises its curvature to TARGET. The grid spacing s follows
+ * from the mean squared rounding error of s^2 / 12 per entry.
+ */
 void
 p2pi_flat_directions_append(p2pi_flat_directions *self, const p2pi_curvature_sums *sums, double weight,
                             const p2pi_precond *next)

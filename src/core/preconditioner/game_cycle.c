@@ -1,4 +1,4 @@
-/* The restart point, the scales and the step limit of game_cycle.h, and the point for the verdict. */
+/* Chooses the restart point, scales, step limit and candidate solution of a VI (game_cycle.h). */
 #include "core/preconditioner/game_cycle.h"
 
 #include "core/base/numeric/double_vectors.h"
@@ -7,35 +7,35 @@
 #include <math.h>
 #include <p2popt/method.h>
 
-/* ---- These numbers are tuned */
+/* ---- constants, chosen empirically */
 
-/* Each entry counts as if it had moved by this share of the mean move. */
+/* Every entry is treated as having moved by at least this fraction of the RMS displacement. */
 static const double FLOOR = 0.3;
-/* The scales go this part of the way to their target, on a logarithmic axis. */
+/* Fraction of the way that a scale moves towards its target, on a logarithmic axis. */
 static const double PULL = 0.35;
-/* Measurements at x_0, in which the scales go the whole way. */
+/* Number of undamped scaling passes at x_0. */
 enum { FIRST_PASSES = 4 };
-/* Length of a probe, as a share of the move of the last epoch. */
+/* Probe length, as a fraction of the displacement in the last cycle. */
 static const double PROBE_SHARE = 0.01;
-/* Without a move: the largest entry of a probe, as a share of rms(x), or of 1 if x is 0. */
+/* Largest entry of a probe when there is no displacement, as a fraction of rms(x), or of 1 if x is 0. */
 static const double FIRST_PROBE_SHARE = 1e-3;
-/* An epoch has failed if the projected step has grown by this factor. */
+/* A cycle has failed if the projected step has grown by this factor. */
 static const double WORSE = 1.5;
-/* Factor of the step limit after such an epoch. */
+/* Factor applied to the step limit after a failed cycle. */
 static const double LIMIT_SHRINK = 0.5;
-/* Factor of the step limit after any other epoch. */
+/* Factor applied to the step limit after any other cycle. */
 static const double LIMIT_GROWTH = 1.1;
 /* Ratio of the largest step limit to the smallest one. */
 static const double LIMIT_RANGE = 256.0;
 /* The steps have died out if the last one is this factor below their mean, and within this factor of rounding. */
 static const double STOPPED = 16;
-/* Rounding errors of x that a move can have without any progress. */
+/* Displacement that rounding alone can explain, in rounding errors of x. */
 enum { MOVE_ROUNDINGS = 16 };
-/* Rounding errors of an entry that count as its least move. */
+/* Minimum displacement assumed for an entry, in rounding errors of that entry. */
 enum { ENTRY_ROUNDINGS = 64 };
-/* For the verdict, an entry within this number of mean moves goes to 0 or to its bound. */
+/* For the verdict, an entry within this many RMS displacements of 0 or a bound is snapped to it. */
 enum { SNAP = 10 };
-/* Limit of that distance, as a share of the size of the largest entries of all origins. */
+/* Cap on the snapping distance, as a fraction of the length of `largest`. */
 static const double SNAP_SHARE_MOST = 1e-3;
 /* After the projection, a smaller entry counts as 0. */
 static const double UNUSED_BELOW = 1e-100;
@@ -78,7 +78,7 @@ rms(p2p_view v)
     return p2p_vec_norm2(v) / sqrt((double)v.dim);
 }
 
-/* v may be the scratch y, which gets v / t. */
+/* Returns rms(v / t), leaving v / t in the scratch vector y. v may be y itself. */
 static double
 length_of(const p2pi_game_cycle *self, const double *v)
 {
@@ -88,8 +88,8 @@ length_of(const p2pi_game_cycle *self, const double *v)
 }
 
 /*
- * Returns x_k, or 0 on a bound. An entry that a bound holds can have any scale, so it must not count in a length.
- * Test: an_entry_on_its_bound_does_not_lengthen_the_probes_of_a_game.
+ * Returns x_k, or 0 if it is on a bound. The scale of such an entry is arbitrary, so it must not contribute to a
+ * length. Test: an_entry_on_its_bound_does_not_lengthen_the_probes_of_a_game.
  */
 static double
 free_entry(const p2pi_game_cycle *self, p2p_view x, size_t k)
@@ -114,9 +114,7 @@ rounding_at(const p2pi_game_cycle *self, p2p_view x, p2p_dtype type)
     return MOVE_ROUNDINGS * p2p_dtype_epsilon(type) * free_size(self, x);
 }
 
-/*
- * Returns rms(m) for the move m = (x - c) / t of this epoch, and leaves m in the scratch y. Without a metric, m is 0.
- */
+/* Returns rms(m) and leaves m = (x - c) / t in the scratch vector y. Before the first cycle, m is 0. */
 static double
 move_to(const p2pi_game_cycle *self, p2p_view x)
 {
@@ -142,9 +140,9 @@ projected_step(const p2pi_game_cycle *self, p2p_view x, p2p_view f, p2p_vec work
     return P2P_OK;
 }
 
-/* ---- the point of the restart */
+/* ---- the restart point */
 
-/* The round in which a metric arrives still belongs to the last epoch. */
+/* The round in which a new preconditioner arrives belongs to the old cycle, so it only resets the average. */
 void
 p2pi_game_cycle_note(const p2pi_game_cycle *self, p2p_view x)
 {
@@ -173,8 +171,9 @@ p2pi_game_cycle_note(const p2pi_game_cycle *self, p2p_view x)
 }
 
 /*
- * Returns true if the steps have died out in this epoch, which the checks take as a sign of noise. Noise in F looks
- * like a steep slope, so it shrinks the measured step size. A game that is only slow keeps its speed.
+ * Returns true if the steps have died out in this cycle, which the convergence checks take as a sign of noise. Noise
+ * in F looks like a steep slope and shrinks the measured step size, whereas a problem that is merely slow keeps
+ * moving.
  */
 static bool
 has_stopped(const p2pi_game_cycle *self, p2p_view x, double mean_step)
@@ -183,10 +182,10 @@ has_stopped(const p2pi_game_cycle *self, p2p_view x, double mean_step)
 }
 
 /*
- * The mean is near the centre of iterates that circle, but far behind iterates that approach the solution directly.
- * So the point with the smaller residual wins. A step is the residual of its iterate times the step size. For an
- * affine F, the mean step is that of the mean, so the comparison needs no operator.
- * Test: test_a_restart_keeps_the_progress_of_the_easiest_game.
+ * The average lies near the centre of circling iterates, but lags far behind iterates that approach the solution
+ * directly, so the point with the smaller residual is chosen. A step equals the residual times the step size, and for
+ * an affine F the average step is the step at the average. The comparison thus needs no evaluation of F. Test:
+ * test_a_restart_keeps_the_progress_of_the_easiest_game.
  */
 void
 p2pi_game_cycle_choose(const p2pi_game_cycle *self, p2p_vec x)
@@ -204,8 +203,8 @@ p2pi_game_cycle_choose(const p2pi_game_cycle *self, p2p_vec x)
 /* ---- the scales */
 
 /*
- * The prox of a ball, or of a program, takes only one step size for all its entries. These entries of v therefore get
- * their root mean square.
+ * The prox of a ball and a user-defined prox accept only one step size for all their entries, so replace those
+ * entries of v by their root mean square.
  */
 static void
 pool(const p2p_problem *problem, double *v)
@@ -221,8 +220,9 @@ pool(const p2p_problem *problem, double *v)
 }
 
 /*
- * Rounding can stop an entry. If that counted as no move, its scale would fall for ever, and x would lose its digits.
- * So each entry counts as moved by some rounding errors. Test: test_a_service_keeps_its_digits_and_follows_a_change.
+ * Like move_to, but every entry is treated as having moved by a few rounding errors. Otherwise the scale of an entry
+ * that rounding has frozen would shrink for ever, and x would lose accuracy. Test:
+ * test_a_service_keeps_its_digits_and_follows_a_change.
  */
 static double
 move_with_rounding(const p2pi_game_cycle *self, p2p_view x)
@@ -264,9 +264,9 @@ p2pi_game_cycle_probe(p2pi_game_cycle *self, p2p_view x, p2p_random draw)
 }
 
 /*
- * Move each scale towards sqrt(X_k / G_k). X is computed again, because a checkpoint lacks it. If the game has no
- * solution, an entry and its scale raise each other until they overflow. So the scale of a huge entry may only fall.
- * Test: test_a_service_without_a_solution_does_not_overflow.
+ * Move each scale towards sqrt(X_k / G_k). X is recomputed because it is not checkpointed. If the VI has no solution,
+ * an entry and its scale drive each other to overflow, so the scale of a huge entry may only decrease. Test:
+ * test_a_service_without_a_solution_does_not_overflow.
  */
 static void
 rescale(const p2pi_game_cycle *self, p2p_view x, double pull)
@@ -286,7 +286,7 @@ rescale(const p2pi_game_cycle *self, p2p_view x, double pull)
 }
 
 /*
- * The step limit shrinks if the epoch has lengthened the projected step, and otherwise recovers slowly. Test:
+ * Reduce the step limit if the cycle made the projected step clearly longer; otherwise let it recover slowly. Test:
  * test_the_steps_shrink_if_single_operators_are_not_monotone.
  */
 static p2p_status
@@ -328,10 +328,10 @@ p2pi_game_cycle_renew(p2pi_game_cycle *self, p2p_view x, p2p_view f, p2p_vec wor
 /* ---- the point for the verdict */
 
 /*
- * An entry that tends to 0 or to a bound never arrives, so its relative error stays large. The point for the verdict
- * therefore has such entries at their limit. A wrong guess only fails the check. But F may not exist at 0, and a run
- * may return this point. The first epochs have long moves, so the distance is also limited to a small share of the
- * size of x. Tests: test_a_game_reaches_a_solution_with_an_entry_at_0,
+ * An entry that converges to 0 or to a bound never reaches it, so its relative error stays large unless it is snapped
+ * there. A wrong guess merely fails the convergence check. However, F may be undefined at 0, and the run may return
+ * this point, so the long moves of the first cycles must not snap large entries: the distance is capped at a small
+ * fraction of the size of x. Tests: test_a_game_reaches_a_solution_with_an_entry_at_0,
  * test_traces_in_unused_strategies_do_not_delay_a_game, a_long_move_does_not_set_large_entries_to_0.
  */
 p2p_status

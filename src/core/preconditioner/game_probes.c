@@ -8,18 +8,18 @@
 #include <math.h>
 #include <string.h>
 
-/* Least ratio of two entries of X in a projection. FLT_MIN times its square is still a normal double. */
+/* Smallest ratio of two entries of X in a projection. FLT_MIN times its square is still a normal double. */
 static const double RATIO_LEAST = 1e-100;
 
-/* ---- These numbers are tuned */
+/* ---- constants, chosen empirically */
 
 /* Probes at one point. They come in opposite pairs. */
 enum { PROBES = 8 };
-/* Rounding errors of F_ik that count as its least change. */
+/* Lower limit of a change, in rounding errors of F_ik. */
 enum { ROUNDINGS = 8 };
-/* In the probes for the verdict, each entry moves by this share of its size. */
+/* The probes for the backward error move each entry by this fraction of its magnitude. */
 static const double OWN_SHARE = 1e-3;
-/* Least size of an entry of a direction s. The sizes are uniform from this value to 1 more. */
+/* The entries of a direction s have magnitudes uniform in [DIRECTION_LEAST, DIRECTION_LEAST + 1]. */
 static const double DIRECTION_LEAST = 0.5;
 
 void
@@ -33,8 +33,8 @@ p2pi_game_probes_begin(p2pi_game_probes *self, uint32_t cycle, p2p_random draw)
 }
 
 /*
- * The sizes are the denominators of the backward error. The least change is raised, so that an F_k of a few rounding
- * errors meets the tolerance auto.
+ * These sums become the denominators of the backward error. Their lower limit is raised so that an F_k of a few
+ * rounding errors meets the automatic tolerance.
  */
 void
 p2pi_game_probes_begin_sizes(p2pi_game_probes *self, p2p_random draw)
@@ -93,8 +93,8 @@ p2pi_game_probes_point(const p2pi_game_probes *self, p2p_view x, p2p_vec out)
 }
 
 /*
- * The projection on a simplex ignores a constant that is added to all its entries of F. So such a change must not
- * shrink the scales. Test: test_an_offset_of_all_payoffs_costs_no_rounds.
+ * Projection onto a simplex is unaffected by adding a constant to all its entries of F. Subtract the weighted mean,
+ * so that such a change does not shrink the scales. Test: test_an_offset_of_all_payoffs_costs_no_rounds.
  */
 static void
 remove_constants(const p2pi_game_probes *self, double *change)

@@ -1,12 +1,15 @@
 /*
- * The scales of a game and its backward error need the size of each row of the Jacobian, but a program gives only F.
+ * Randomised finite-difference estimates of the row norms of a Jacobian. The scales and the backward error of a
+ * variational inequality depend on them, but a user-defined problem supplies only the operator F.
  *
- * A node measures how its operator changes if each entry of x moves by about X_k. The tree adds up the squares:
+ * Each node measures how its operator changes when every entry of x moves by about X_k, and the squares are summed
+ * over the spanning tree:
  *
  *     G_k^2 = sum_i mean_s (F_ik(P(x + X s)) - F_ik(x))^2
  *
- * The 8 random directions s come in opposite pairs, so each entry leaves its bound. On a simplex, a change loses its
- * constant part. A change counts at least as much as the rounding error of F_ik.
+ * P projects onto the feasible set. The 8 random directions s come in opposite pairs, so that an entry on a bound
+ * moves in one of the two. On a simplex, the constant component of the change is removed. No change is taken to be
+ * smaller than the rounding error of F_ik.
  */
 #ifndef P2PI_GAME_PROBES_H
 #define P2PI_GAME_PROBES_H
@@ -15,10 +18,10 @@
 
 #include <p2popt/random.h>
 
-/** The sums of a subtree, as they travel. */
+/** The sums of a subtree, in wire format. */
 typedef struct {
-    uint32_t cycle;    /* of the metric that has given X; 0: none */
-    uint32_t is_mixed; /* the nodes had different metrics, so the sums are useless */
+    uint32_t cycle;    /* the preconditioner from which X was derived; 0: none */
+    uint32_t is_mixed; /* set while adding: the nodes used different preconditioners, so the sums are void */
     double of[];       /* G */
 } p2pi_game_changes;
 
@@ -28,29 +31,32 @@ typedef struct {
     p2pi_game_changes *sums;
     double *reach;     /* X */
     double *steps, *y; /* scratch within one call */
-    double least;      /* the least change that counts, as a share of |F_ik| */
-    p2p_random draw;   /* gives the directions */
+    double least;      /* lower limit of a change, as a fraction of |F_ik| */
+    p2p_random draw;   /* random stream for the directions */
     unsigned done;     /* probes so far */
 } p2pi_game_probes;
 
 /** Set the sums to 0. The caller sets `reach`. */
 void p2pi_game_probes_begin(p2pi_game_probes *self, uint32_t cycle, p2p_random draw);
-/** Set the sums to 0, and begin the probes in which each entry moves by a share of its size. `reach` has the sizes. */
+/**
+ * Reset the sums and start the probes for the backward error, which move each entry by a fraction of its magnitude.
+ * The caller must first store the magnitudes in `reach`.
+ */
 void p2pi_game_probes_begin_sizes(p2pi_game_probes *self, p2p_random draw);
-/** Returns the S_k of core/problem/backward_error.h from their sums, in scratch memory. weight: of the nodes. */
+/** Returns the S_k of core/problem/backward_error.h, in scratch memory. `weight` is the nodes' total weight. */
 const double *p2pi_game_probes_sizes(const p2pi_game_probes *self, double weight);
 
-/** Get the point of the next probe. Errors of the prox. */
+/** Compute the next probe point. Fails if the prox fails. */
 p2p_status p2pi_game_probes_point(const p2pi_game_probes *self, p2p_view x, p2p_vec out);
-/** Take the operator there, which need not be finite. Returns true if another probe follows. */
+/** Record the operator value at that point, which need not be finite. Returns true if another probe follows. */
 bool p2pi_game_probes_take(p2pi_game_probes *self, p2p_view at_x, p2p_view at_probe);
-/** Set `out` to the point of the set that is nearest to y in the variables x / X. Errors of the prox. */
+/** Project self->y onto the feasible set in the variables x / X, and copy it to `out`. Fails if the prox fails. */
 p2p_status p2pi_game_probes_project(const p2pi_game_probes *self, p2p_vec out);
 
 size_t p2pi_game_changes_bytes(size_t dim);
-/** Test sums from a message. */
+/** Validate encoded sums received from a peer. */
 bool p2pi_game_changes_are_valid(const uint8_t *bytes, size_t dim);
-/** Add valid sums. Returns false if they belong to another metric. */
+/** Add validated sums. Returns false if they belong to another preconditioner. */
 bool p2pi_game_changes_add(p2pi_game_changes *self, const uint8_t *bytes, size_t dim);
 
 #endif

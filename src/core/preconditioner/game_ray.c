@@ -1,18 +1,18 @@
-/* The test of game_ray.h for the move of one epoch, and the list of the entries that grow. */
+/* Applies the ray test of game_ray.h to one restart cycle, and lists the diverging entries. */
 #include "core/preconditioner/game_ray.h"
 
 #include "core/problem/residual.h"
 
 #include <math.h>
 
-/* Both numbers count rounding errors. They are margins for the sums in F, and are not tuned. */
+/* Safety margins for the summation in F, in rounding errors. They were not fitted to experiments. */
 enum { LEAST_FORCE = 64, MOST_CURVATURE = 4 };
 
-static const double MOST_STOPPED = 0.1;  /* share of a move that a bound will stop; above the noise of qinf */
-static const double LAST_MARGIN = 10;    /* by which the last epoch must pass; the usual noise allows it */
-static const double LEAST_WEIGHT = 1e-3; /* of a listed entry, as a share of the largest one; a choice */
+static const double MOST_STOPPED = 0.1;  /* fraction of a move that may head for a bound; above qinf's noise */
+static const double LAST_MARGIN = 10;    /* safety factor for the final cycle; typical noise allows it */
+static const double LEAST_WEIGHT = 1e-3; /* slowest listed entry relative to the fastest; arbitrary */
 
-/* The metric has c and F(c) at the start of an epoch. x and f = F(x) are at its end. */
+/* The two ends of a cycle: c and F(c) are in the preconditioner, and f = F(x). */
 typedef struct {
     const p2p_problem *problem;
     const p2pi_precond *precond;
@@ -75,8 +75,9 @@ largest_loss(const cycle_ends *e, double radius)
 }
 
 /*
- * The test of game_ray.h, with a radius of `margin` moves. Rounding can make redundant equations contradict each
- * other. So the force must exceed the rounding errors of x. Test: a_force_within_the_rounding_of_x_shows_no_ray.
+ * The test of game_ray.h, with a radius of `margin` displacements. Rounding can make redundant equations
+ * inconsistent, so the gain must also exceed what the rounding errors of x could produce. Test:
+ * a_force_within_the_rounding_of_x_shows_no_ray.
  */
 static bool
 passes(const cycle_ends *e, const cycle_move *move, double margin)
@@ -88,8 +89,9 @@ passes(const cycle_ends *e, const cycle_move *move, double margin)
 }
 
 /*
- * A weak curvature changes F very little, but still stops the move. Noise hardly enters d'D, which is 0 for any move
- * in a linear program. So it must vanish in the last epoch. Test: test_a_problem_with_a_solution_shows_no_ray.
+ * Weak curvature barely changes F, yet eventually stops the iterates, so d'D must vanish in the final cycle. This
+ * test is insensitive to noise, because d'D is 0 for any displacement in a linear program. Test:
+ * test_a_problem_with_a_solution_shows_no_ray.
  */
 static bool
 is_flat(const cycle_ends *e, const cycle_move *move)
@@ -119,7 +121,7 @@ p2pi_game_ray_follow(p2pi_game_ray *self, const p2p_problem *problem, const p2pi
     self->is_shown = is_long && is_flat(&ends, &move) && passes(&ends, &move, LAST_MARGIN);
 }
 
-/* ---- the entries. On the ray, the speed of x_k / t_k is t_k F_k, so each node finds them in its metric */
+/* ---- diverging entries: x_k / t_k moves at speed t_k F_k, which any node can read from its preconditioner */
 
 /*
  * Returns the speed at which an entry grows along the ray. It is not positive if a bound or the 1-norm stops the

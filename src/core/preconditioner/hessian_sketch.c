@@ -9,13 +9,13 @@
 
 enum { BLOCK = 128 }; /* entries of each column that are combined at once */
 
-/* Orthogonal columns cost dim rank^2 operations. Above this limit, they would take longer than the gradients. */
+/* Budget for orthogonalisation, which costs dim rank^2 operations and should not outweigh the gradients. */
 enum { SKETCH_WORK = 1 << 21 };
 /* A column is sent only if its squared norm exceeds the level divided by this. */
 enum { SENT_DIVISOR = 2 };
 /*
- * s^2 dim / level, for the spacing s of the grid of a column. Rounding has the squared error s^2 / 12 in each entry,
- * so the squared error of a column is a quarter of the level.
+ * s^2 dim / level, where s is the spacing of the quantisation grid. Rounding has a mean squared error of s^2 / 12 per
+ * entry, so the squared error of a column is a quarter of the level.
  */
 enum { SQUARED_SPACING = 3 };
 

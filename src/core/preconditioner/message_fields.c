@@ -1,4 +1,4 @@
-/* The fields of message_fields.h. A real is the leading bits of its double, without the sign. */
+/* Integers are little-endian, and a real is encoded as the leading bits of its double without the sign bit. */
 #include "core/preconditioner/message_fields.h"
 
 #include <math.h>

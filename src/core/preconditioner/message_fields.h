@@ -1,7 +1,7 @@
 /*
- * Sketches are long, so their numbers travel with few bits. A peer may send any bytes, so each field is tested.
- *
- * The fields of a sketch, and of the other messages of tree-lbfgs. After a wrong field, a reader returns only zeros.
+ * Compact encoding of the integers, reals and vectors in Hessian sketches and in the other tree-lbfgs messages. Input
+ * from a peer is untrusted, so every field is validated. The first invalid field sets `has_failed`, after which the
+ * reader returns only zeros.
  */
 #ifndef P2PI_MESSAGE_FIELDS_H
 #define P2PI_MESSAGE_FIELDS_H
@@ -10,12 +10,12 @@
 
 #include <stdint.h>
 
-/** Bytes of a real. It is not negative, and has the exponent of a double. The rest is its fraction: 5 or 13 bits. */
+/** Encoded size of a non-negative real, in bytes: the 11 exponent bits of a double, then 5 or 13 fraction bits. */
 typedef enum { P2PI_COARSE = 2, P2PI_FINE = 3 } p2pi_precision;
 
 #define P2PI_REAL_MAX 0x1p930 /* sums of such reals stay finite */
 
-enum { P2PI_NUMBERS_MAX = 16 }; /* bytes of all fields of a message that are no vectors */
+enum { P2PI_NUMBERS_MAX = 16 }; /* maximum total size of a message's scalar fields, in bytes */
 
 typedef struct {
     const uint8_t *at;

@@ -1,9 +1,10 @@
 /*
- * The next metric and the verdict of newton_step.h. With a Hessian, the root refines the matrix, finds the Newton
- * step on the face, and looks for a saddle. Without one, it has only the scales and the scaled residual.
+ * Computes the next preconditioner and classifies the checked point (newton_step.h). With a Hessian, the root refines
+ * the matrix, finds the Newton step on the active face and tests for a saddle point. Without one, it relies on the
+ * scales and the scaled residual.
  *
- * The noise is the measured error of the gradient, in the metric (probes.h). The decrement is the length of the
- * Newton step in the metric.
+ * Here `noise` is the measured gradient error (probes.h) and `decrement` the length of the Newton step, both in the
+ * preconditioned norm. `size` is |x / t|.
  */
 #include "core/preconditioner/newton_step.h"
 
@@ -18,30 +19,30 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Least eigenvalue of A, as a share of the largest one. It is about FLT_EPSILON, because A travels as floats. */
+/* Smallest eigenvalue of A relative to the largest. It is about FLT_EPSILON, because A is sent as floats. */
 static const double FLOAT_RESOLUTION = 1e-7;
 
-/* ---- These numbers are tuned */
+/* ---- constants, chosen empirically */
 
-/* Relative error of an entry that the tolerance auto stands for, with floats. */
+/* Relative error per entry that the automatic tolerance requires in single precision. */
 static const double GOAL_OF_FLOATS = 1e-4;
-/* The same error with doubles. */
+/* The same in double precision. */
 static const double GOAL_OF_DOUBLES = 1e-7;
 /* Passes in which the Newton step may release entries from their bounds. */
 enum { RELEASES_MOST = 8 };
-/* Least curvature in the variables x / t, in multiples of the precision of the gradients. */
+/* Minimum curvature in the variables x / t, as a multiple of the gradient precision. */
 static const double FLOOR = 50;
-/* Curvature in the variables x / t that the method adds at a large gradient. It vanishes with the gradient. */
+/* Levenberg-Marquardt damping in the variables x / t when the gradient is large. It vanishes with the gradient. */
 static const double DAMPING = 0.01;
 /* Factor within which the curvatures of two checks must agree. */
 static const double AGREEMENT = 4;
-/* A lower curvature, relative to the metric, is no error of the measurement. */
+/* A preconditioned curvature below this is truly negative rather than a measurement error. */
 static const double NEGATIVE = -0.05;
-/* Curvature, relative to the last metric, that replaces a Hessian whose probes have failed. */
+/* Preconditioned curvature that is assumed when the Hessian probes have failed. */
 static const double UNKNOWN_CURVATURE = 256.0;
 /* Factor by which the scale of a flat entry may always grow in one check, if its gradient moves it. */
 enum { FLAT_GROWTH = 4 };
-/* Error of the Newton step, as a share of its length. */
+/* Assumed relative error of the Newton step. */
 static const double STEP_ERROR = 1e-3;
 /* A length within this multiple of the noise counts as 0. */
 enum { NOISE_MARGIN = 4 };
@@ -53,7 +54,7 @@ enum { SCALES_NOISE_MARGIN = 64 };
 enum { VALLEY_DAMPING = 100 };
 /* A point that is better by this factor ends a stall. */
 enum { STALL_GAIN = 10 };
-/* A point beyond this share of the radius counts as stopped by it. */
+/* A point beyond this fraction of the trust radius is considered to be stopped by it. */
 static const double RADIUS_SHARE = 0.9;
 
 /* The inputs and the memory of one estimate. The matrices have dim x dim entries. */
@@ -86,7 +87,7 @@ ratio(double a, double b)
     return a > 0 ? a / b : 0;
 }
 
-/* c = a b or a'b, with a of rows x dim and b of dim x columns entries. The rows of c have no gaps. */
+/* c = a b, where a is rows x dim and b is dim x columns after any transposition. c is stored contiguously. */
 static void
 multiply(const space *s, size_t rows, size_t columns, p2pi_dense_factor a, p2pi_dense_factor b, double *c)
 {
@@ -117,8 +118,9 @@ unpack_factor(const p2pi_precond *precond, double *out)
 /* ---- the next matrix */
 
 /*
- * Returns false if the Hessian is unknown, because a probe has left the domain of f. A large curvature then takes its
- * place, which shortens the next probes and steps. Test: a_failed_hessian_shortens_the_next_steps.
+ * Unpack the mean Hessian into s->hessian. Returns false if it is unknown because a probe left the domain of f, and
+ * substitutes a large curvature, which shortens the next probes and steps. Test:
+ * a_failed_hessian_shortens_the_next_steps.
  */
 static bool
 read_hessian(const space *s)
@@ -139,7 +141,7 @@ read_hessian(const space *s)
     return is_known;
 }
 
-/* c'c becomes R'|A|R. A has travelled as floats, which hides its smaller eigenvalues. */
+/* Compute s->c with c'c = R'|A|R, raising the eigenvalues that single precision cannot resolve. */
 static void
 factor_hessian(const space *s)
 {
@@ -155,9 +157,9 @@ factor_hessian(const space *s)
 }
 
 /*
- * Returns H_kk^(-1/2), with a limit. An entry without curvature would get an infinite scale. So a scale grows only
- * while the gradient moves its entry, and then fast enough to keep up with an x_k that has no limit.
- * Test: test_a_problem_without_a_solution_has_stalled.
+ * Returns H_kk^(-1/2), capped because an entry without curvature would have an infinite scale. A scale may grow only
+ * while the gradient moves its entry, but then fast enough to keep up with an unbounded x_k. Test:
+ * test_a_problem_without_a_solution_has_stalled.
  */
 static p2pi_scale
 next_scale(const space *s, size_t k)
@@ -171,7 +173,7 @@ next_scale(const space *s, size_t k)
     return p2pi_scale_of(fmin(1 / length_of(s->work, s->dim), most));
 }
 
-/* Add curvature diag(t)^-2 to R'R of the next metric. */
+/* Add curvature * diag(t)^-2 to R'R of the next preconditioner. */
 static void
 add_diagonal(const space *s, double curvature)
 {
@@ -182,7 +184,7 @@ add_diagonal(const space *s, double curvature)
     }
 }
 
-/* Find the scales and the matrix of the next metric, by the formula of newton_step.h. */
+/* Compute the scales and the matrix of the next preconditioner by the formula in newton_step.h. */
 static void
 refine_matrix(const space *s)
 {
@@ -245,15 +247,15 @@ error_of(const space *s, double noise, double margin)
     return error;
 }
 
-/* ---- the curvature on the face, against that of the last metric */
+/* ---- curvature on the face, relative to the previous preconditioner */
 
 typedef struct {
     double least, largest;
 } range;
 
 /*
- * Returns the least and the largest eigenvalue of W'BW. W = R T has the R of the metric, and the basis T of the face.
- * B NULL: the identity.
+ * Returns the extreme eigenvalues of W'BW, where W = R T combines the factor R of `precond` with the basis T of the
+ * face. B is the identity if `b` is NULL. Leaves the eigenvalues in s->values and the eigenvectors in s->b.
  */
 static range
 eigenvalues_on_face(const space *s, const p2pi_precond *precond, const double *b)
@@ -292,9 +294,10 @@ confirmed_curvature(space *s)
 /* ---- saddles */
 
 /*
- * Set z to a move along the last eigenvector, as far as the set allows. Returns true if f bends down along it. A
- * negative curvature that leads out of the set would push the iterate off a solution.
- * Test: test_a_run_stays_in_a_corner_if_f_bends_down_only_outside.
+ * After eigenvalues_on_face, set z to a move along the eigenvector of lowest curvature, projected onto the feasible
+ * set. Returns true if the curvature along z is still negative. Without the projection, negative curvature that
+ * points out of the set would push the iterate off a solution. Test:
+ * test_a_run_stays_in_a_corner_if_f_bends_down_only_outside.
  */
 static bool
 bends_down(const space *s, double length)
@@ -311,8 +314,8 @@ bends_down(const space *s, double length)
 }
 
 /*
- * Returns true at a saddle, and sets the step to a short move downhill. The damping hides the curvatures that rounding, or the
- * distance to a curved valley of solutions, may have made negative.
+ * Returns true at a saddle point, and sets s->step to a short descent step. The damping masks curvature that is
+ * negative only through rounding, or because x lies slightly off a curved valley of solutions.
  */
 static bool
 find_downhill(space *s, double size, double residual)
@@ -330,8 +333,9 @@ find_downhill(space *s, double size, double residual)
 }
 
 /*
- * The gradient vanishes at a saddle, so the method would stay there. The next metric therefore gets the false
- * gradient g - R'R step, which pushes the iterate downhill for one epoch. Test: test_a_run_leaves_a_saddle.
+ * The method would stay at a saddle point, because the gradient vanishes there. The next preconditioner therefore
+ * carries the perturbed gradient g - R'R step, which pushes the iterate downhill for one cycle. Test:
+ * test_a_run_leaves_a_saddle.
  */
 static void
 perturb_along_step(const space *s)
@@ -347,9 +351,9 @@ perturb_along_step(const space *s)
 /* ---- the verdict */
 
 /*
- * Returns the multiple of the noise within which a length counts as noise. A method without epochs has its own
- * rounding errors, and may stall with a third of its digits above the noise.
- * Test: a_stall_widens_the_margin_of_the_noise.
+ * Returns the multiple of the noise below which a length is indistinguishable from it. A method without restart
+ * cycles accumulates rounding errors of its own, and may stall a third of its digits short of the noise level. Test:
+ * a_stall_widens_the_margin_of_the_noise.
  */
 static double
 margin_of(const p2pi_measurement *m, p2pi_demand demand)
@@ -357,7 +361,7 @@ margin_of(const p2pi_measurement *m, p2pi_demand demand)
     return demand.has_stalled ? 1 / cbrt(p2p_dtype_epsilon(m->problem->type)) : NOISE_MARGIN;
 }
 
-/* A stall loosens the verdict. It no longer counts if this point is far better than the points of the stall. */
+/* A stall relaxes the verdict, but is disregarded if this point is much better than those at which it occurred. */
 static bool
 still_stalls(p2pi_demand demand, const p2pi_newton_result *r)
 {
@@ -371,8 +375,9 @@ residual_tolerance(const p2pi_measurement *m, p2pi_demand demand)
 }
 
 /*
- * The verdict if the error has no estimate. A run that rounding keeps above its tolerance would continue in vain, so
- * it ends as imprecise. Test: test_rounding_without_an_estimate_names_a_tolerance_that_works.
+ * Classify a point for which there is no error estimate. If rounding keeps the residual above the tolerance,
+ * continuing is pointless and the run ends as imprecise. Test:
+ * test_rounding_without_an_estimate_names_a_tolerance_that_works.
  */
 static p2pi_solution_kind
 judge_residual(const p2pi_measurement *m, p2pi_demand demand, const p2pi_newton_result *r)
@@ -385,12 +390,13 @@ judge_residual(const p2pi_measurement *m, p2pi_demand demand, const p2pi_newton_
 }
 
 /*
- * The verdict with a Hessian. The point is a minimum if the curvature is confirmed and positive, the noise is small
- * against x, and the error meets the goal. At the noise, the tolerance auto accepts half of the digits.
+ * Classify a point using the Hessian. It is a minimum if the curvature is confirmed and positive, the noise is small
+ * relative to x, and the error meets the goal. Once the gradient is down to the noise level, the automatic tolerance
+ * settles for half as many digits.
  *
- * If the curvature is nearly 0 in some direction, as with collinear columns, the error is unknown. The point is then
- * at best stationary. The same holds for a stalled run whose gradient and step have vanished.
- * Tests: test_floats_are_solved_as_far_as_they_allow, test_a_solution_at_zero_is_found, test_a_run_leaves_a_saddle,
+ * If the curvature is nearly 0 in some direction, as with collinear features, the error is unknown and the point is
+ * at best stationary. The same applies to a stalled run whose gradient and step have vanished. Tests:
+ * test_floats_are_solved_as_far_as_they_allow, test_a_solution_at_zero_is_found, test_a_run_leaves_a_saddle,
  * tests/cli/cases/run-newton-ends, seed 1232 of tests/own/scaled_problems.py.
  */
 static void
@@ -402,7 +408,7 @@ judge_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *out)
     const double noise = m->sums->head.noise / m->weight;
     const bool has_face = find_step(s);
     const double decrement = length_of(s->z, s->face.rank);
-    const bool is_zero = fmax(size, decrement) <= ZERO_MARGIN * noise; /* x and the solution */
+    const bool is_zero = fmax(size, decrement) <= ZERO_MARGIN * noise; /* both x and the solution are 0 */
     double curvature;
 
     out->progress = fmax(ratio(decrement, size), p2p_dtype_epsilon(m->problem->type));
@@ -427,7 +433,7 @@ judge_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *out)
         out->kind = P2PI_IS_STATIONARY;
 }
 
-/* Get the scaled residual, and give the next metric the size from which its radius follows. */
+/* Compute the scaled residual, and the `size` that determines the next trust radius. */
 static void
 find_residual(const space *s, p2pi_scaled_residual *r, p2pi_newton_result *out)
 {
@@ -437,6 +443,7 @@ find_residual(const space *s, p2pi_scaled_residual *r, p2pi_newton_result *out)
     s->next->head->size = r->size + r->slope;
 }
 
+/* Choose the active face, build the next matrix and classify the point. A stationary point may be a saddle. */
 static void
 estimate_with_matrix(space *s, p2pi_demand demand, p2pi_newton_result *out)
 {
@@ -458,9 +465,9 @@ estimate_with_matrix(space *s, p2pi_demand demand, p2pi_newton_result *out)
 }
 
 /*
- * Each node has measured the noise in its own scales, which can make it far too large. So it only explains a stall.
- * The point 0 has no relative residual, so it is solved if its gradient is within the noise.
- * Test: test_a_large_problem_finds_a_solution_at_0.
+ * Classify the point by its scaled residual alone. Each node measured the noise in its local scales, which can
+ * greatly overestimate it, so the noise only serves to explain a stall. The exception is x = 0, which has no relative
+ * residual and is accepted if its gradient is within the noise. Test: test_a_large_problem_finds_a_solution_at_0.
  */
 static void
 estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out)
@@ -479,9 +486,9 @@ estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out
 }
 
 /*
- * Returns true if the verdict rests on scales that cannot be trusted. Scales that are far too small make any gradient
- * look small, so the residual in the variables x must also have half of the digits. A scale at the end of its range
- * suggests that x_k grows without limit. Tests: tiny_scales_do_not_hide_a_large_gradient,
+ * Returns true if the verdict rests on untrustworthy scales. Scales that are far too small make any gradient look
+ * small, so the unscaled residual must also reach the square root of the tolerance. A scale at the end of its range
+ * suggests that x_k is diverging. Tests: tiny_scales_do_not_hide_a_large_gradient,
  * a_scale_at_the_end_of_its_range_gives_no_success.
  */
 static bool
@@ -496,10 +503,7 @@ is_refuted(const p2pi_measurement *m, p2pi_demand demand, const p2pi_precond *ne
            demand.residual > largest;
 }
 
-/*
- * Returns true if the radius of the last metric has stopped the iterate (coordinates.h). The root then begins a new
- * epoch.
- */
+/* Returns true if the trust region (coordinates.h) stopped the iterate. The root then starts a new cycle. */
 static bool
 is_at_radius(const space *s)
 {

@@ -1,36 +1,33 @@
 /*
- * The sketch of nystrom.h, one gradient at a time. The first probes may search the length h. The next ones multiply H
- * with random signs (the power step), and the last ones with the basis Q.
+ * Builds the Nystrom sketch one gradient at a time. The first probes optionally search for the step length h, the
+ * next multiply H by random sign vectors (one power iteration), and the last multiply it by the basis Q.
  */
 #include "core/preconditioner/nystrom.h"
 
 #include <math.h>
 #include <p2popt/unstable/kernels.h>
 
-/* ---- These numbers are tuned */
+/* ---- constants, chosen empirically */
 
-/* Most probes that search h. */
+/* Maximum number of probes in the search for h. */
 enum { TRIALS = 8 };
 /* Factor by which h may miss its target. */
 enum { SLACK = 32 };
-/*
- * A trial multiplies h by at most this, and divides it by at most its square. A change that overflows divides h by
- * it.
- */
+/* One trial changes h by a factor between H_FACTOR^-2 and H_FACTOR. An overflow divides h by H_FACTOR. */
 enum { H_FACTOR = 1000 };
 /* h is at most max(|x|, 1) divided by this. */
 enum { NEAR = 16 };
-/* Relative size of a difference, with doubles. */
+/* Relative size of a finite difference in double precision. */
 static const double SHARE_OF_DOUBLES = 1e-6;
-/* The same size with floats. */
+/* The same in single precision. */
 static const double SHARE_OF_FLOATS = 1e-3;
 /* A unit vector is independent of the others if a second orthogonalisation leaves more than this length. */
 static const double INDEPENDENT = 0.5;
-/* Least eigenvalue that counts, as a share of the largest one. */
+/* Eigenvalues below this fraction of the largest are ignored. */
 static const double EIGENVALUE_SHARE = 1e-9;
-/* Least eigenvalue of a function without any curvature. It keeps the level positive. */
+/* Absolute floor on the eigenvalues, which keeps the level positive for a function without curvature. */
 static const double EIGENVALUE_LEAST = 1e-100;
-/* The level, as a share of the least eigenvalue. It is below 1, because V divides by their difference. */
+/* The level relative to the smallest eigenvalue. It is below 1 because V divides by their difference. */
 static const double LEVEL_SHARE = 0.9;
 
 /* The columns of the sketch hold Q, and then H Q. */
@@ -81,7 +78,7 @@ p2pi_nystrom_begin(p2pi_nystrom *self, p2pi_hessian_sketch *sketch, p2p_random r
     choose_directions(self);
 }
 
-/* The trials of h have a normal direction, because a function may be flat along an axis or along signs. */
+/* The search uses a Gaussian direction, because a function may be flat along an axis or a sign vector. */
 void
 p2pi_nystrom_search(p2pi_nystrom *self, p2pi_hessian_sketch *sketch, p2p_random random, size_t width, p2p_view x,
                     p2p_vec g)
@@ -101,8 +98,9 @@ p2pi_nystrom_move(const p2pi_nystrom *self, p2p_vec y)
 }
 
 /*
- * Returns the factor by which h must change. The size of x says little about its units before the first steps, so the
- * change of the gradient must also be a share of the gradient. Test: the_probes_of_a_sketch_grow_with_the_gradient.
+ * Returns the factor by which to change h. Before the first steps the magnitude of x says little about its units, so
+ * the gradient difference must also be a reasonable fraction of the gradient. Test:
+ * the_probes_of_a_sketch_grow_with_the_gradient.
  */
 static double
 correction_of(const p2pi_nystrom *self, double largest_change)
@@ -164,8 +162,8 @@ take_power_step(p2pi_nystrom *self)
 }
 
 /*
- * Set the matrix of the sketch to the symmetric part of Q'H Q. Returns the size of the rest, which shows the errors
- * of the differences.
+ * Store the symmetric part of Q'H Q in sketch->matrix. Returns the size of the antisymmetric part, which estimates
+ * the finite-difference error.
  */
 static double
 project(const p2pi_nystrom *self)
@@ -185,8 +183,8 @@ project(const p2pi_nystrom *self)
 }
 
 /*
- * Turn Q and H Q into V and c (nystrom.h). An eigenvalue below the errors of the differences would amplify them. A
- * negative one counts by its size. Tests: the_level_of_a_sketch_stays_above_the_errors,
+ * Turn Q and H Q into V and c (nystrom.h). Eigenvalues below the finite-difference error are dropped, because they
+ * would amplify it, and negative ones count by magnitude. Tests: the_level_of_a_sketch_stays_above_the_errors,
  * a_negative_curvature_counts_by_its_size.
  */
 static void

@@ -1,8 +1,7 @@
 /*
- * A program gives only gradients, and a whole Hessian would cost one for each entry. A few products H q are enough
- * for its steepest directions.
- *
- * A node finds the sketch of its own Hessian H at x from differences of gradients: H q = (g(x + h q) - g(x)) / h.
+ * Randomised Nystrom approximation of a node's local Hessian H. A user-defined problem supplies only gradients, and
+ * the full Hessian would cost one evaluation per entry, but a few finite-difference products H q = (g(x + h q) -
+ * g(x)) / h are enough to find the steepest directions:
  *
  *     Q = orthonormal basis of H (random signs), or I if it has as many columns as x has entries
  *     Q'H Q = U diag(w) U',  c = 0.9 min |w|,  V = (H - c I) Q U diag|w - c|^(-1/2)
@@ -16,7 +15,7 @@
 
 #include <p2popt/random.h>
 
-/** Its sketch holds Q and H Q until the end. */
+/** A measurement in progress. Until it is complete, the columns of `sketch` hold Q and H Q. */
 typedef struct {
     p2pi_hessian_sketch *sketch;
     p2p_random random;
@@ -24,18 +23,18 @@ typedef struct {
     double point, slope;  /* |x| and |g(x)| */
     double h;             /* length of a probe */
     size_t width, done;   /* columns of Q, and of H Q so far */
-    size_t trials;        /* of h that are left */
+    size_t trials;        /* remaining probes in the search for h */
     int needs_power_step; /* Q still has random signs, and H Q will replace it */
 } p2pi_nystrom;
 
-/** Begin with h = 1, for a caller that chooses the length of each probe itself. The sketch has 2 `width` columns. */
+/** Start with h = 1, for a caller that scales each probe itself. The sketch needs a capacity of 2 `width`. */
 void p2pi_nystrom_begin(p2pi_nystrom *self, p2pi_hessian_sketch *sketch, p2p_random random, size_t width);
-/** Instead, let the first probes search h. g is the gradient at x. */
+/** Like p2pi_nystrom_begin, but the first probes search for a suitable h. g is the gradient at x. */
 void p2pi_nystrom_search(p2pi_nystrom *self, p2pi_hessian_sketch *sketch, p2p_random random, size_t width, p2p_view x,
                          p2p_vec g);
 /** y += h q, for the next direction q. */
 void p2pi_nystrom_move(const p2pi_nystrom *self, p2p_vec y);
-/** Take the change of the gradient in this direction. It need not be finite. Returns false if the sketch is complete. */
+/** Record the gradient difference along q, which need not be finite. Returns false once the sketch is complete. */
 bool p2pi_nystrom_take(p2pi_nystrom *self, p2p_vec change);
 
 #endif

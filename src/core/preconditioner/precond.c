@@ -1,4 +1,4 @@
-/* The layout of a metric (precond.h) in one block of bytes, its name, and the tests for a metric from a peer. */
+/* Memory layout, identification and validation of a preconditioner (precond.h). */
 #include "core/preconditioner/precond.h"
 
 #include "core/base/crc32.h"
@@ -6,7 +6,7 @@
 #include <math.h>
 #include <string.h>
 
-enum { CYCLE_MOST = (1 << 23) - 1 }; /* the largest name of a metric. A float holds it exactly */
+enum { CYCLE_MOST = (1 << 23) - 1 }; /* largest identifier; exactly representable as a float */
 
 double
 p2pi_scale_value(p2pi_scale scale)
@@ -97,6 +97,7 @@ are_finite(const uint8_t *doubles, size_t count)
     return true;
 }
 
+/* A matrix implies asks_hessian, which in turn excludes large dimensions and the options used with sketches. */
 static bool
 is_valid_head(p2pi_precond_head head, size_t dim)
 {

@@ -1,31 +1,33 @@
 /*
- * The common metric. The optimality checks measure the curvature of f, and its root sends the result to all nodes. This
- * serves two purposes:
+ * The preconditioner shared by all nodes. A convergence check measures the curvature of f, and its root broadcasts
+ * the result. The curvature serves two purposes:
  *
- *  - The Newton step estimates the error of a point, which gives the verdict.
- *  - A method that does not know L continues in variables in which the curvature is about 1. The time from one metric to
- *    the next is an epoch.
+ *  - The Newton step estimates the error of the checked point, which decides the verdict.
+ *  - A method that does not know L restarts in variables in which the curvature is about 1. The rounds from one
+ *    preconditioner to the next form a restart cycle, and the checked point at which it begins is its origin.
  *
- * Each entry has a scale t_k, about H_kk^(-1/2). The metric may also have a matrix R'R, which is about the Hessian. Each
- * check measures the Hessian in the variables R x, so it sees flatter directions than the last one.
+ * Every entry has a scale t_k of about H_kk^(-1/2) (Jacobi preconditioning). There may also be a matrix R'R that
+ * approximates the Hessian. Each check measures the Hessian in the variables R x, so it resolves flatter directions
+ * than the previous one.
  *
- * Without a matrix, the scales belong to the centred variables of the problem, if it has any (p2pi_problem_centres).
- * A larger problem may get a sketch V V' + c I instead. It only speeds up the method: the verdict never reads it.
+ * Without a matrix, the scales refer to the problem's centred variables, if any (p2pi_problem_centres). A large
+ * problem may have a low-rank sketch V V' + c I instead of the matrix. The sketch only speeds up the method and never
+ * affects the verdict.
  *
  * The data flow through these files:
  *
- *     probes.c           a node measures its curvature by differences of gradients
- *     curvature_sums.c   the tree adds up the results
- *     sketch_sums.c      the tree adds up the sketches of nystrom.c, in the units of sketch_units.c
- *     flat_directions.c       the nodes measure along the moves, and the root finds the flat directions
- *     backtracking.c          the root tests that f has fallen in the epoch
- *     scaling.c          the root finds the residual in the scales
- *     newton_step.c      the root finds the scales, R and the Newton step
- *     precond.c           the result, as it travels
+ *     probes.c           each node measures its curvature by finite differences of gradients
+ *     curvature_sums.c   the results are summed over the spanning tree
+ *     sketch_sums.c      so are the sketches from nystrom.c, scaled as sketch_units.c decides
+ *     flat_directions.c  the nodes probe along recent displacements, and the root finds the flat directions
+ *     backtracking.c     the root tests that f decreased during the cycle
+ *     scaling.c          the root computes the scaled residual
+ *     newton_step.c      the root computes the scales, R and the Newton step
+ *     precond.c          the wire format of the result
  *     coordinates.c      the change of variables for the method, with sketch_map.c and sketch_prox.c
  *
- * core/problem/limits.c and face.c treat the set of the problem. A game has no curvature, and gets its metric from
- * game_cycle.c.
+ * Constraints are handled by core/problem/limits.c and face.c. A variational inequality (VI) has no Hessian, and
+ * takes its preconditioner from game_cycle.c.
  */
 #ifndef P2PI_PRECOND_H
 #define P2PI_PRECOND_H
@@ -37,12 +39,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/** Entries up to which a hard problem gets a matrix. Each problem with up to P2PI_SMALL_MOST entries gets one. */
+/** Largest dimension at which a hard problem is given a matrix. Up to P2PI_SMALL_MOST, every problem is. */
 enum { P2PI_MATRIX_MOST = 512 };
 
 enum {
-    P2PI_FLAT_MOST = 6,                  /* flat directions that a metric stretches (flat_directions.h) */
-    P2PI_FLAT_BASIS = P2PI_FLAT_MOST + 2 /* these, and two moves */
+    P2PI_FLAT_MOST = 6,                  /* maximum number of stretched directions (flat_directions.h) */
+    P2PI_FLAT_BASIS = P2PI_FLAT_MOST + 2 /* those directions plus two displacements */
 };
 
 /** t = 2^(scale / 4). */
@@ -50,39 +52,43 @@ typedef int16_t p2pi_scale;
 enum { P2PI_SCALES_PER_OCTAVE = 4 };                     /* an octave is a factor of 2 */
 enum { P2PI_SCALE_MOST = P2PI_SCALES_PER_OCTAVE * 250 }; /* t lies between 2^-250 and 2^250 */
 
+/*
+ * Written by the root. p2pi_precond_seal sets the first three members. For a minimisation, p2pi_newton_estimate sets
+ * damping, size and has_matrix, and node/checks/preconditioning decides the rest.
+ */
 typedef struct {
-    uint64_t made;            /* time of its check. The later metric replaces the earlier one */
-    uint32_t round;           /* in which the epoch begins at the root */
-    uint32_t cycle;           /* the name of the metric, a digest of 23 bits; 0: there is no metric */
-    double step_limit;        /* the longest step size of the method */
+    uint64_t made;            /* timestamp of its check; a later preconditioner replaces an earlier one */
+    uint32_t round;           /* round in which the cycle begins at the root */
+    uint32_t cycle;           /* identifier, a 23-bit digest of the contents; 0: no preconditioner */
+    double step_limit;        /* upper limit on the method's step size */
     double damping;           /* rho: the method uses R'R + rho diag(t)^-2 */
     double size;              /* |c / t| + |t g| at the origin c. The method keeps |(x - c) / t| <= step_limit size */
-    uint8_t asks_hessian;     /* the checks of this epoch measure it, instead of the scales */
-    uint8_t asks_long_probes; /* they also measure the scales over the length of a move (probes.h) */
+    uint8_t asks_hessian;     /* the checks in this cycle measure the Hessian instead of the scales */
+    uint8_t asks_long_probes; /* they repeat the scale probes over the length of a typical move (probes.c) */
     uint8_t continues;        /* the nodes begin at their own iterates, instead of the origin */
     uint8_t has_matrix;       /* 0: R is diag(1 / t) */
-    uint32_t sketch_bytes;    /* 0: there is no sketch. A metric that asks for the Hessian has none */
+    uint32_t sketch_bytes;    /* 0: no sketch, which is always the case with asks_hessian */
 } p2pi_precond_head;
 
-/** A view of bytes that have no pointers. Without a matrix or a sketch, they end after the scales. */
+/** A view of one pointer-free block of memory. Without a matrix or a sketch, the block ends after the scales. */
 typedef struct {
     size_t dim;
     p2pi_precond_head *head;
     double *origin, *gradient; /* the checked point, and the mean gradient there */
     p2pi_scale *scales;
-    uint8_t *sketch; /* encoded (sketch_sums.h). It takes the place of the next two */
-    uint8_t *held;   /* 1 for each entry that keeps its value during the epoch */
+    uint8_t *sketch; /* encoded as in sketch_sums.h; shares its memory with the next two members */
+    uint8_t *held;   /* 1 for each entry that stays fixed during the cycle (face.h) */
     double *factor;  /* the upper triangle of R, row by row */
 } p2pi_precond;
 
-/** Returns the place of the entry (i, k) in a triangle, for i <= k. */
+/** Returns the index of entry (i, k), i <= k, in an upper triangle packed row by row. */
 static inline size_t
 p2pi_triangle_at(size_t dim, size_t i, size_t k)
 {
     return p2pi_triangle(dim) - p2pi_triangle(dim - i) + (k - i);
 }
 
-/** Returns the centres of the variables to which the scales of this metric belong, or NULL. */
+/** Returns the centring of the variables to which the scales refer, or NULL. */
 static inline const p2pi_scales *
 p2pi_precond_centres(const p2pi_precond_head *head, const p2p_problem *problem)
 {
@@ -93,19 +99,19 @@ double p2pi_scale_value(p2pi_scale scale);
 /** Returns the nearest scale within the limits. */
 p2pi_scale p2pi_scale_of(double t);
 
-/** Returns a multiple of 8. */
+/** Returns the size of the block without a sketch, a multiple of 8. */
 size_t p2pi_precond_bytes(size_t dim, bool has_matrix);
-/** Returns the bytes of a metric with this head. */
+/** Returns the size of the block with this head, including any sketch. */
 size_t p2pi_precond_length(size_t dim, p2pi_precond_head head);
-/** memory: aligned for doubles. fits_matrix: it is long enough for a matrix. */
+/** Returns a view of `memory`, which must be aligned for doubles. `fits_matrix`: it has space for a matrix. */
 p2pi_precond p2pi_precond_in(void *memory, size_t dim, bool fits_matrix);
 /** Returns R_ik, for i <= k. */
 double p2pi_precond_factor(const p2pi_precond *self, size_t i, size_t k);
-/** Give a new metric its name. */
+/** Timestamp a finished preconditioner and compute its identifier. */
 void p2pi_precond_seal(const p2pi_precond *self, uint64_t made, uint32_t round);
-/** Returns true if a must replace b. The member `made` decides, and then the epoch. */
+/** Returns true if a supersedes b. The timestamp decides, and the identifier breaks ties. */
 bool p2pi_precond_is_newer(p2pi_precond_head a, p2pi_precond_head b);
-/** Test a metric from a message. bytes: at any alignment. */
+/** Validate a preconditioner from a peer, except for its sketch. `bytes` need not be aligned. */
 bool p2pi_precond_is_valid(const uint8_t *bytes, size_t dim, bool has_matrix);
 
 #endif

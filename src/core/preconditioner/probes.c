@@ -1,7 +1,7 @@
 /*
- * The stages of probes.h, as a state machine: p2pi_probes_point gives the next point, and take_for_STAGE takes its
- * gradient. The precision is the relative error of a gradient: DBL_EPSILON or FLT_EPSILON. The lengths of the probes
- * are powers of it.
+ * The stages of probes.h as a state machine: p2pi_probes_point produces the next point, and take_for_STAGE consumes
+ * its gradient. Probe lengths are powers of the precision, which is the relative error of a gradient (DBL_EPSILON or
+ * FLT_EPSILON).
  */
 #include "core/preconditioner/probes.h"
 
@@ -12,18 +12,18 @@
 #include <math.h>
 #include <string.h>
 
-/* The largest size that direction() returns. */
+/* Largest magnitude that direction() returns. */
 static const double DIRECTION_MOST = 1.5;
 
-/* ---- These numbers are tuned */
+/* ---- constants, chosen empirically */
 
 /* Random directions in one pass for the scales. */
 enum { SCALE_PROBES = 8 };
-/* A long probe counts if it finds this multiple of the curvature. */
+/* Long probes override short ones if they find more than this multiple of the curvature. */
 enum { BLUR_RATIO = 2 };
-/* It may hit a pole, so it divides a scale by at most this. */
+/* A long probe may hit a pole, so it may reduce a scale by at most this factor. */
 enum { BLUR_SHRINK = 4 };
-/* Passes for the scales in one check. */
+/* Maximum number of scaling passes per check. */
 enum { PASSES_MOST = 12 };
 /* The passes end when no scale changes by more than this factor. */
 enum { STEADY = 3 };
@@ -33,7 +33,7 @@ static const double SHORT_POWER = 0.25;
 static const double SCALE_POWER = 0.625;
 /* Power of the precision that gives the length of a probe for the Hessian, in multiples of the noise. */
 static const double HESSIAN_POWER = -0.25;
-/* Least noise in that length, which keeps it positive. */
+/* Floor on the noise in that formula, which keeps the length positive. */
 static const double NOISE_LEAST = 1e-150;
 /* Rounding errors by which the probe for the noise moves each entry. */
 enum { NOISE_ROUNDINGS = 4 };
@@ -41,15 +41,15 @@ enum { NOISE_ROUNDINGS = 4 };
 enum { FLAT_ROUNDINGS = 16 };
 /* Divisor of all scales after a pass with a gradient that is not finite. */
 enum { OVERFLOW_SHRINK = 16 };
-/* At the point 0: factor of the size after a pass that has not changed the gradient. */
+/* At x = 0, `size` grows by this factor after a pass that left the gradient unchanged. */
 enum { UNIT_GROWTH = 100 };
-/* Rounding errors of a double that the shortest probe for the precision may have. */
+/* Error allowed for in the shortest precision probe, in double-precision rounding errors. */
 enum { SLOPE_ROUNDINGS = 64 };
 /* Two slopes agree if their relative difference is below this. */
 static const double SLOPES_AGREE = 0.1;
 /* Two slopes differ if their relative difference is above this. */
 static const double SLOPES_DIFFER = 0.3;
-/* A float is short, and may be one by chance, if this number of its last bits are 0. */
+/* A value whose last LAST_BITS bits as a float are 0 may be representable as a float by coincidence. */
 enum { LAST_BITS = 4 };
 
 enum { PRECISION_PROBES = 3 };
@@ -64,29 +64,29 @@ struct p2pi_probes {
     bool is_in_step; /* all nodes make the same number of probes */
     p2pi_curvature_sums sums;
     p2p_view x, g;        /* the point of the check, and the gradient of this node there */
-    const double *origin; /* of the metric */
+    const double *origin; /* origin of the current preconditioner */
     stage stage;
-    size_t probe;       /* in this stage. With SCALES, HESSIAN and SKETCH, probe 0 is at the base */
-    size_t passes;      /* of SCALES, in this check */
+    size_t probe;       /* index within the stage; in SCALES, HESSIAN and SKETCH, probe 0 is at `base` */
+    size_t passes;      /* index of the current SCALES pass */
     double failed_at;   /* max |x_k| when a probe of the Hessian last failed; 0: none has */
     bool has_scales;    /* t is from an earlier check, so one pass is enough */
-    bool has_long_pass; /* the metric asks for one */
-    double longer;      /* in that pass: the factor of its probes; else 1 */
-    double *of_short;   /* in that pass: `change` of the pass before */
+    bool has_long_pass; /* copy of the preconditioner's asks_long_probes */
+    double longer;      /* factor on the probe length during the long pass; otherwise 1 */
+    double *of_short;   /* during the long pass: `change` from the preceding short pass */
     bool lacks_unit;    /* x is 0, and no probe has changed the gradient */
-    double precision;   /* of this node */
-    double length;      /* of a probe, in the metric */
-    double size;        /* with SCALES: of x and g, in the metric */
+    double precision;   /* relative error of this node's gradients */
+    double length;      /* probe length, in the preconditioned norm */
+    double size;        /* in SCALES: magnitude of x and g in the scaled variables */
     double *t;          /* the scales of this node */
     uint8_t *is_flat;   /* for each entry: the probes have not changed its gradient */
     double *base;       /* a point near x, from which the probes stay within the bounds. With PRECISION: a slope */
     double *at_base;    /* its gradient. With PRECISION: a slope */
-    double *change;     /* of the gradient. With SCALES: the sum of its squares */
-    double *move;       /* with SCALES: of the probe, and then the change of its gradient */
+    double *change;     /* gradient difference; in SCALES, the sum of its squares over the pass */
+    double *move;       /* in SCALES: the probe's displacement, then its gradient difference */
     double *pulled;     /* scratch: a gradient times T' */
     p2pi_face face;     /* T is R^-1 */
     p2pi_sketch_sums *sketch;   /* NULL: this check has none */
-    p2pi_flat_directions *flat; /* the same */
+    p2pi_flat_directions *flat; /* NULL: this check has no FLAT stage */
 };
 
 p2pi_probes *
@@ -138,8 +138,8 @@ g_at(const p2pi_probes *self, size_t k)
 }
 
 /*
- * Returns a number with a random sign, and a size from 0.5 to 1.5. Equal sizes could cancel. The hash follows the
- * finaliser of SplitMix64.
+ * Returns entry k of pseudo-random direction `number`, with a random sign and a magnitude between 0.5 and 1.5, since
+ * equal magnitudes could cancel. The hash follows the SplitMix64 finaliser.
  */
 static double
 direction(size_t k, size_t number)
@@ -195,7 +195,7 @@ begin_stage(p2pi_probes *self, stage next)
     self->probe = 0;
 }
 
-/* Within this share of a distance, the gradient is nearly linear, and its change is far above the rounding errors. */
+/* Returns a relative distance over which the gradient is nearly linear, yet changes far more than by rounding. */
 static double
 short_share(const p2pi_probes *self)
 {
@@ -203,10 +203,10 @@ short_share(const p2pi_probes *self)
 }
 
 /*
- * Returns the least length of a probe in the variables x / t, which is a share of the last move. Errors that the
- * probe for the noise has missed, as with finite differences near 0, could otherwise look like a large curvature for
- * ever. The move of a flat entry does not count, because it could make the probes too long for the other entries.
- * Tests: test_forward_differences_from_0_converge, the_move_of_a_flat_entry_does_not_lengthen_the_probes.
+ * Returns the minimum probe length in the variables x / t, a fraction of the displacement from the origin. Without
+ * it, errors that the noise probe misses, as with finite-difference gradients near 0, could look like high curvature
+ * for ever. Flat entries are excluded, because they could make the probes too long for the others. Tests:
+ * test_forward_differences_from_0_converge, the_move_of_a_flat_entry_does_not_lengthen_the_probes.
  */
 static double
 shortest_probe(const p2pi_probes *self)
@@ -215,7 +215,7 @@ shortest_probe(const p2pi_probes *self)
     double move = 0;
 
     for (size_t k = 0; self->sums.head.cycle != 0 && k < self->dim; k++)
-        if (has_common_scales || !self->is_flat[k]) /* the own scale of a flat entry is arbitrary */
+        if (has_common_scales || !self->is_flat[k]) /* the local scale of a flat entry is arbitrary */
             move = fmax(move, fabs(x_at(self, k) - self->origin[k]) / self->t[k]);
     return short_share(self) * move;
 }
@@ -235,8 +235,8 @@ flat_scale(double size, double x_k, double g_k)
 }
 
 /*
- * Returns the size of x in the metric, before any scale is known. That size has the units of sqrt(f), and so has
- * sqrt|x_k g_k|, whatever the units of x_k are.
+ * Estimates the scaled magnitude of x before any scale is known. It has the units of sqrt(f), as does sqrt|x_k g_k|
+ * whatever the units of x_k.
  */
 static double
 size_without_scales(const p2pi_probes *self)
@@ -249,8 +249,9 @@ size_without_scales(const p2pi_probes *self)
 }
 
 /*
- * An entry on which f_i hardly depends has a huge scale. A probe of that length would spoil the scales of the others.
- * Test: the_probes_of_a_weak_entry_stay_near_the_point.
+ * Choose the probe length and base point of a scaling pass. An entry on which f_i barely depends has a huge scale,
+ * which is capped because so long a probe would spoil the scales of the other entries. Test:
+ * the_probes_of_a_weak_entry_stay_near_the_point.
  */
 static void
 begin_pass(p2pi_probes *self)
@@ -272,7 +273,7 @@ begin_pass(p2pi_probes *self)
     begin_at_base(self, SCALES);
 }
 
-/* The first scales have the right units, so no probe is long against x. */
+/* Guess initial scales with the right units, so that no probe is long relative to x. */
 static void
 guess_scales(p2pi_probes *self)
 {
@@ -307,8 +308,9 @@ is_unchanged(const p2pi_probes *self, size_t k)
 }
 
 /*
- * Returns the largest factor by which a scale has changed. A flat entry gets longer probes. A gradient that is not
- * finite gives no scale, so all probes become shorter. Test: test_the_first_rounds_step_back_from_a_wall.
+ * One equilibration step; returns the largest factor by which a scale changed. Flat entries are given longer probes.
+ * A non-finite gradient yields no scales, so all probes are shortened instead. Test:
+ * test_the_first_rounds_step_back_from_a_wall.
  */
 static double
 update_scales(p2pi_probes *self)
@@ -350,8 +352,8 @@ search_unit(p2pi_probes *self)
 }
 
 /*
- * Begin another pass, or put the scales into the sums. The scale of a flat entry gets the mark of a guess
- * (curvature_sums.h).
+ * Start another pass, or merge the scales into the sums, marking those of flat entries as guesses (curvature_sums.h).
+ * Only large problems reuse their scales in the next check.
  */
 static void
 end_pass(p2pi_probes *self)
@@ -376,10 +378,10 @@ end_pass(p2pi_probes *self)
 }
 
 /*
- * Compression disturbs all entries by a share of the mean move. An entry whose curvature is small only at x itself, as
- * that of a quartic near its minimum, is then far steeper than its scale says, and the step size collapses. So the pass
- * is repeated with probes of that length. Returns false if they would be no longer.
- * Test: test_a_large_quartic_is_solved.
+ * Compression perturbs every entry by a fraction of the mean displacement. An entry whose curvature is low only at x
+ * itself, like a quartic near its minimum, is then far steeper than its scale suggests, and the step size collapses.
+ * If the preconditioner asks for it, the pass is therefore repeated with probes as long as that displacement. Returns
+ * false if no such pass is started. Test: test_a_large_quartic_is_solved.
  */
 static bool
 begin_long_pass(p2pi_probes *self)
@@ -400,7 +402,10 @@ begin_long_pass(p2pi_probes *self)
     return true;
 }
 
-/* Both passes agree on a quadratic. */
+/*
+ * Keep the short pass's result for each entry unless the long pass found clearly higher curvature, which never
+ * happens on a quadratic.
+ */
 static void
 end_long_pass(p2pi_probes *self)
 {
@@ -425,6 +430,7 @@ aim_for_scales(p2pi_probes *self)
     p2pi_scales_uncentre(p2pi_problem_centres(self->problem), vec(self->dim, self->move));
 }
 
+/* Accumulate the squared gradient difference in the centred variables. The last probe ends the pass. */
 static void
 take_for_scales(p2pi_probes *self, p2p_view g)
 {
@@ -455,9 +461,9 @@ end_precision(p2pi_probes *self)
 }
 
 /*
- * Returns true if each entry of the gradient fits a float. Short numbers such as 2.5 do so by chance, so one entry
- * must also use the last bits of a float. This finds floats where the slopes cannot, as at the point 0.
- * Test: the_bits_of_a_gradient_show_floats_at_0.
+ * Returns true if every entry of the gradient is representable as a float. Round numbers such as 2.5 are so by
+ * coincidence, so at least one entry must use the last bits of a float. This detects single precision where the
+ * slopes cannot, as at x = 0. Test: the_bits_of_a_gradient_show_floats_at_0.
  */
 static bool
 has_only_floats(const p2pi_probes *self)
@@ -476,9 +482,9 @@ has_only_floats(const p2pi_probes *self)
 }
 
 /*
- * A program may compute with floats although its vectors have doubles. Probes for doubles would then measure only its
- * rounding errors. Such a program gives equal slopes for the two long probes, and another slope for the short one.
- * The precision becomes that of floats if most entries show this. Test: the_slopes_of_a_gradient_show_floats.
+ * An application may compute in floats although its vectors hold doubles, and probes sized for doubles would then
+ * measure only rounding errors. The symptom is that the two long probes give the same slope and the short one a
+ * different slope. If most entries show it, single precision is assumed. Test: the_slopes_of_a_gradient_show_floats.
  */
 static void
 take_for_precision(p2pi_probes *self, p2p_view g)
@@ -507,9 +513,9 @@ take_for_precision(p2pi_probes *self, p2p_view g)
 /* ---- the sketch */
 
 /*
- * A direction may move most entries far less than their reach, so these probes are longer than those for the scales.
- * An entry with a very narrow interval would shorten each probe down to the noise. It stays out of the sketch.
- * Test: test_a_narrow_interval_does_not_spoil_the_sketch.
+ * Start the sketch stage, if there is one. A direction may move most entries far less than their reach, so these
+ * probes are longer than those for the scales. An entry with very tight bounds would shrink every probe to the noise
+ * level, and is left out of the sketch. Test: test_a_narrow_interval_does_not_spoil_the_sketch.
  */
 static void
 begin_sketch_or_end(p2pi_probes *self)
@@ -542,7 +548,10 @@ take_for_sketch(p2pi_probes *self, p2p_view g)
 
 /* ---- the noise */
 
-/* Returns the length of a gradient in the metric. With `absolute`, its entries count as errors of any sign. */
+/*
+ * Returns the preconditioned norm of the gradient v, which may be overwritten. With `absolute`, its entries are
+ * treated as errors of unknown sign, which cannot cancel.
+ */
 static double
 length_of(p2pi_probes *self, double *v, bool absolute)
 {
@@ -561,8 +570,8 @@ length_of(p2pi_probes *self, double *v, bool absolute)
 }
 
 /*
- * Returns the size of the terms of the gradient in the metric, to which its rounding errors are proportional.
- * skips_limits: the gradient of an entry on a bound does not count.
+ * Estimates the preconditioned magnitude of the terms that make up the gradient, to which its rounding error is
+ * proportional. With `skips_limits`, the gradient of entries on a bound is ignored.
  */
 static double
 size_of_terms(p2pi_probes *self, bool skips_limits)
@@ -581,9 +590,9 @@ size_of_terms(p2pi_probes *self, bool skips_limits)
 }
 
 /*
- * The noise is the change of the gradient after a move of a few rounding errors, plus the rounding of its terms. An
- * entry on a bound does not count, because its large gradient does not disturb the others.
- * Test: test_a_closed_road_does_no_harm.
+ * The noise is the gradient difference over a move of a few rounding errors, plus the rounding error of the
+ * gradient's terms. It also sets the length of the Hessian probes. Entries on a bound are ignored, because their
+ * large gradients do not disturb the others. Test: test_a_closed_road_does_no_harm.
  */
 static void
 take_for_noise(p2pi_probes *self, p2p_view g)
@@ -618,7 +627,7 @@ longest_move(const p2pi_probes *self)
     return self->failed_at > 0 ? short_share(self) * fmax(self->failed_at, p2p_vec_norminf(self->x)) : INFINITY;
 }
 
-/* A narrow interval shortens the probes that move its entry. An entry with equal bounds does not count. */
+/* Returns the probe length along column j of T, shortened to fit the bounds of every entry that is not fixed. */
 static double
 length_of_column(const p2pi_probes *self, size_t j)
 {
@@ -635,6 +644,7 @@ length_of_column(const p2pi_probes *self, size_t j)
     return length;
 }
 
+/* Choose a base point far enough from the bounds for all Hessian probes. */
 static void
 begin_hessian(p2pi_probes *self)
 {
@@ -650,7 +660,7 @@ begin_hessian(p2pi_probes *self)
     begin_at_base(self, HESSIAN);
 }
 
-/* An entry beside the diagonal is the mean of two measurements. */
+/* Add one column of T'H T to the sums. Each off-diagonal entry is the mean of two measurements. */
 static void
 take_for_hessian(p2pi_probes *self, p2p_view g)
 {
@@ -743,6 +753,7 @@ p2pi_probes_add_flat(p2pi_probes *self, p2pi_flat_directions *flat)
     self->flat = flat;
 }
 
+/* Returns entry k of the next probe point, before clipping to the bounds. Only HESSIAN uses `length`. */
 static double
 entry_of_probe(const p2pi_probes *self, size_t k, double length)
 {
@@ -766,7 +777,10 @@ entry_of_probe(const p2pi_probes *self, size_t k, double length)
     return self->base[k] + length * self->face.basis[k * self->dim + self->probe - 1];
 }
 
-/* Only a program with doubles can have another precision than its type. */
+/*
+ * PRECISION is skipped except for user-defined problems in doubles, since only they can be less precise than their
+ * type.
+ */
 void
 p2pi_probes_point(p2pi_probes *self, p2p_vec out)
 {

@@ -4,8 +4,8 @@
 #include "core/base/numeric/double_vectors.h"
 
 /*
- * Without a set, the slope is computed as t g. The difference (x - t^2 g) - x would lose a small gradient by
- * rounding.
+ * Without a prox the slope is computed directly as t g, because (x - t^2 g) - x would lose a small gradient to
+ * cancellation.
  */
 p2pi_scaled_residual
 p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_precond *precond, double *work)

@@ -1,7 +1,4 @@
-/*
- * Decodes the sketch of a metric, and applies the map of sketch_map.h. The sketch comes from a peer, so it is tested
- * first.
- */
+/* Decodes and validates a sketch received from the root, and applies the map of sketch_map.h. */
 #include "core/preconditioner/sketch_map.h"
 
 #include <math.h>
@@ -25,7 +22,7 @@ p2pi_sketch_map_new(const p2p_problem *problem, p2pi_arena *arena)
     return p2pi_sketch_init(&self->w, problem->dim, rank, rank, arena) == P2P_OK ? self : NULL;
 }
 
-/* Read D and V. Own units travel as a p2pi_scale for each entry, which means 2^(scale / 4). */
+/* Decode D and V. With P2PI_OWN_UNITS, D is sent as one p2pi_scale per entry; otherwise it is known locally. */
 static void
 take_steep(p2pi_sketch_map *self, const p2pi_precond *precond, p2pi_field_reader *in)
 {
@@ -49,7 +46,7 @@ take_steep(p2pi_sketch_map *self, const p2pi_precond *precond, p2pi_field_reader
     self->steep_bytes = precond->head->sketch_bytes - in->left;
 }
 
-/* Multiply the columns, and make them orthogonal. Returns false if they are too long. */
+/* Scale the columns by `factor` and orthogonalise them. Returns false if they are too long. */
 static bool
 prepare_columns(p2pi_hessian_sketch *sketch, double factor)
 {
@@ -66,8 +63,8 @@ prepare_columns(p2pi_hessian_sketch *sketch, double factor)
 }
 
 /*
- * Extreme units or columns would overflow, or cost the map all its digits.
- * Test: a_sketch_with_extreme_numbers_is_refused.
+ * Extreme scalings or columns are rejected, because the map would overflow or lose all precision. Test:
+ * a_sketch_with_extreme_numbers_is_refused.
  */
 bool
 p2pi_sketch_map_build(p2pi_sketch_map *self, const p2pi_precond *precond)
@@ -97,7 +94,10 @@ p2pi_sketch_map_build(p2pi_sketch_map *self, const p2pi_precond *precond)
     return true;
 }
 
-/* Both functions write (root^(+-1) - 1) / square in a form that loses no digits for a short column. */
+/*
+ * v = (I + C C')^(-1/2) v for the orthogonal columns C of `of`. Here and in multiply_by_root, the coefficient
+ * (root^(+-1) - 1) / |column|^2 is rearranged to avoid cancellation for short columns.
+ */
 static void
 divide_by_root(const p2pi_hessian_sketch *of, p2p_vec v)
 {

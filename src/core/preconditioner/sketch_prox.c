@@ -6,12 +6,12 @@
 #include <math.h>
 #include <string.h>
 
-/* A Newton step below this share of |y| counts as a rounding error. It is 4 DBL_EPSILON. Tuned. */
+/* A Newton step below this fraction of |y| is a rounding error. The value, 4 DBL_EPSILON, was chosen empirically. */
 static const double STEP_ROUNDING = 0x1p-50;
 
-/* Both limits only end a search that rounding keeps from its goal. */
+/* These limits matter only when rounding prevents a search from terminating. */
 enum { NEWTON_STEPS_MOST = 50, TRIALS_MOST = 40 };
-/* A line search ends at this share of its first slope. It is the usual value for an accurate search. */
+/* The line search stops at this fraction of the initial slope, the usual value for an accurate search. */
 static const double FLAT_SLOPE = 0.1;
 
 /* The pieces of P for one entry. Only the first two depend on its argument. */
@@ -28,7 +28,7 @@ struct p2pi_sketch_prox {
     entry_limits *limits;
     double step;
     double *y, *u, *moved; /* the argument of the prox, u(a), and u(a) - y */
-    uint8_t *pieces;       /* of each entry at the last a */
+    uint8_t *pieces;       /* the piece of P that each entry was on in the last evaluate() */
     double a[P2PI_RANK_MAX], residual[P2PI_RANK_MAX], direction[P2PI_RANK_MAX]; /* a, F(a), and the Newton step */
     double *jacobian; /* its lower triangle, and then its Cholesky factor */
 };
@@ -133,6 +133,7 @@ is_free(const p2pi_sketch_prox *self, size_t k)
     return self->pieces[k] < AT_KINK;
 }
 
+/* Add `sign` times the outer product of row k of W to the Jacobian. */
 static void
 add_row(p2pi_sketch_prox *self, size_t k, double sign)
 {
@@ -148,8 +149,8 @@ add_row(p2pi_sketch_prox *self, size_t k, double sign)
 }
 
 /*
- * The Jacobian of F is I + W'W over the free rows. W'W over all rows is known, so the sum takes the smaller part of
- * the rows.
+ * The Jacobian of F is I + W'W restricted to the free rows. The full W'W is a known diagonal matrix, so if most rows
+ * are free it is cheaper to subtract the others from it.
  */
 static void
 find_jacobian(p2pi_sketch_prox *self)
@@ -169,7 +170,7 @@ find_jacobian(p2pi_sketch_prox *self)
             add_row(self, k, subtracts ? -1 : 1);
 }
 
-/* The matrix is at least I, so only rounding gives a pivot below 1. */
+/* Solve for the Newton step by Cholesky factorisation. The Jacobian is at least I, so a pivot below 1 is rounding. */
 static void
 find_direction(p2pi_sketch_prox *self)
 {
@@ -199,7 +200,7 @@ slope_of(const p2pi_sketch_prox *self)
     return dot(self->map->rank, self->residual, self->direction);
 }
 
-/* Move a by this share of the Newton step. Returns true if no entry has changed its piece. */
+/* Move a by the given fraction of the Newton step. Returns true if every entry stayed on its piece. */
 static bool
 advance(p2pi_sketch_prox *self, double share)
 {
@@ -208,8 +209,9 @@ advance(p2pi_sketch_prox *self, double share)
 }
 
 /*
- * The whole step has passed the minimum on its line. The slope rises, so the Illinois rule finds its root. Without
- * this search, the steps could cycle. Test: the_prox_of_a_steep_sketch_finds_its_minimum.
+ * Called when the full step overshot the minimum along its line, in which case Newton's method could cycle. The slope
+ * is increasing, so the Illinois variant of regula falsi finds its zero. Test:
+ * the_prox_of_a_steep_sketch_finds_its_minimum.
  */
 static void
 search_line(p2pi_sketch_prox *self, double first_slope)
@@ -235,7 +237,10 @@ search_line(p2pi_sketch_prox *self, double first_slope)
     }
 }
 
-/* Returns true if another step must follow. An entry on the edge of its piece may change it for ever, by rounding. */
+/*
+ * Returns true if another step is needed. A negligible step also ends the iteration, because rounding can flip an
+ * entry between two pieces for ever.
+ */
 static bool
 take_newton_step(p2pi_sketch_prox *self)
 {

@@ -7,19 +7,19 @@
 #include <p2popt/unstable/kernels.h>
 #include <sys/param.h>
 
-/* Memory for each column, in vectors of doubles: five vectors, and a margin for its code in up to three places. */
+/* Memory per column, in vectors of doubles: five vectors, plus a margin for up to three encoded copies. */
 enum { COLUMN_VECTORS = 10 };
 /* Memory for all the rest, in vectors of doubles. */
 enum { OTHER_VECTORS = 16 };
 
 enum {
-    RANK_MOST = 32, /* columns. From a model of the epochs in NumPy, on three real tables */
+    RANK_MOST = 32, /* chosen from a NumPy model of the restart cycles on three real data sets */
     SPARE = 2       /* directions that a node measures beyond the rank. The flattest one only gives the level */
 };
 
-/* Bytes of a node for the sums, the metric, the map and the prox together. The manual promises this limit. */
+/* Bytes per node for the sums, preconditioner, map and prox together. The manual documents this limit. */
 static const double MEMORY_MOST = 256e6;
-/* Ratio of the steepest direction to the level. The map loses about this factor of its precision. */
+/* Maximum ratio of the largest eigenvalue to the level. The map loses about this factor in precision. */
 static const double RANGE_MOST = 1e9;
 /* A lower level is that of a function without any curvature (nystrom.c). */
 static const double LEVEL_LEAST = 1e-90;
@@ -40,7 +40,10 @@ flat_most(size_t dim)
     return p2pi_sketch_rank_most(dim) >= P2PI_FLAT_BASIS ? P2PI_FLAT_MOST : 0;
 }
 
-/* The prox of sketch_prox.h knows only steep directions. The centres remove the usual flat one of a table. */
+/*
+ * Problems with a prox are excluded because sketch_prox.h handles only steep directions, and built-in problems
+ * because centring already removes their usual flat direction.
+ */
 bool
 p2pi_sketch_stretches(const p2p_problem *problem)
 {

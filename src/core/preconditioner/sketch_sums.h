@@ -1,9 +1,10 @@
 /*
- * Scales do not see that entries are correlated, and a matrix is too large above some hundred entries. So a check may also
- * add up sketches of the Hessians (hessian_sketch.h). The nodes sketch D H D, where the diagonal D has the units that the
- * root has ordered (sketch_units.h). H is the Hessian in the centred variables of the problem.
+ * Reduction of Hessian sketches (hessian_sketch.h) over the spanning tree. Diagonal scales cannot capture
+ * correlations, and a full matrix is too large beyond a few hundred entries, so a convergence check may also sum
+ * low-rank sketches. The nodes sketch D H D, where H is the Hessian in the problem's centred variables and D is a
+ * diagonal scaling, the "units", chosen by the root (sketch_units.h).
  *
- * The sum of a subtree travels as one sketch. The sketch of a metric has these fields (message_fields.h):
+ * Each subtree's sum is sent as a single sketch. The sketch in a preconditioner has these fields (message_fields.h):
  *
  *     1 byte    a p2pi_sketch_kind
  *     vector    the scales of D (precond.h), only with P2PI_OWN_UNITS
@@ -16,13 +17,14 @@
 #include "core/preconditioner/nystrom.h"
 #include "core/preconditioner/sketch_units.h"
 
+/* The source of D: measured scales sent with the sketch (OWN), or p2pi_plain_unit (PLAIN). */
 typedef enum {
     P2PI_OWN_UNITS,
     P2PI_PLAIN_UNITS,
-    P2PI_ONLY_FLAT /* D has the scales of the metric, and there is no steep direction */
+    P2PI_ONLY_FLAT /* D is the preconditioner's scales, and there are no steep directions */
 } p2pi_sketch_kind;
 
-/** A metric without a sketch counts as P2PI_ONLY_FLAT. */
+/** A preconditioner without a sketch counts as P2PI_ONLY_FLAT. */
 static inline p2pi_sketch_kind
 p2pi_sketch_kind_of(const p2pi_precond *precond)
 {
@@ -32,7 +34,7 @@ p2pi_sketch_kind_of(const p2pi_precond *precond)
 /** The request of the root for one check. */
 typedef struct {
     uint32_t rank;     /* 0: no sketch */
-    uint32_t is_plain; /* 1: D has the plain units (sketch_units.h); 0: the scales of the metric */
+    uint32_t is_plain; /* 1: D is the plain units (sketch_units.h); 0: the preconditioner's scales */
 } p2pi_sketch_order;
 
 typedef struct {
@@ -41,37 +43,43 @@ typedef struct {
     p2pi_nystrom nystrom;
     p2pi_hessian_sketch own, sum; /* of this node, and of its subtree */
     double *units;                /* D */
-    double *reach;                /* the longest move of each entry in a probe; 0: it stays. The caller sets it */
-    double *move;                 /* of the next probe */
-    double length;                /* of that move, in the units */
+    double *reach;                /* set by probes.c: how far a probe may move each entry; 0 excludes the entry */
+    double *move;                 /* displacement of the next probe */
+    double length;                /* its length in the variables x / D */
     bool has_own;                 /* the sum includes this node */
     bool is_broken;               /* the sketch of a child is missing or invalid */
     uint8_t *bytes;               /* the encoded sum */
     size_t len;                   /* 0: it is not yet encoded */
 } p2pi_sketch_sums;
 
-/** Returns the most columns of a sketch in a check. 0: this dimension has no sketches. */
+/** Returns the maximum rank of a sketch in a check, or 0 if sketches are not used at this dimension. */
 size_t p2pi_sketch_rank_most(size_t dim);
-/** Returns true if the metrics of this problem may stretch flat directions. */
+/** Returns true if this problem's preconditioners may stretch flat directions. */
 bool p2pi_sketch_stretches(const p2p_problem *problem);
-/** Returns the most bytes of a sketch in a check or a metric. */
+/** Returns the maximum encoded size of a sketch, in a check or in a preconditioner. */
 size_t p2pi_sketch_bytes_most(size_t dim);
 
-/** The problem is borrowed. Returns NULL without memory. */
+/** Borrows the problem. Returns NULL if out of memory. */
 p2pi_sketch_sums *p2pi_sketch_sums_new(const p2p_problem *problem, p2pi_arena *arena);
-/** Set the sum to 0. The scales of the metric are the units, unless the order has plain ones. */
+/** Reset the sum, set D as `order` requests, and start the local Nystrom sketch. */
 void p2pi_sketch_sums_begin(p2pi_sketch_sums *self, p2pi_sketch_order order, const p2pi_precond *precond,
                             p2p_random random);
-/** Set `move` for the next probe. */
+/** Set `move` to the next probe direction, scaled to be as long as `reach` allows. */
 void p2pi_sketch_sums_aim(p2pi_sketch_sums *self);
-/** Take the change of the gradient along it. It is overwritten, and need not be finite. Returns true if a probe follows. */
+/**
+ * Record the gradient difference along `move`, which need not be finite and is overwritten. Returns true if another
+ * probe follows; otherwise the local sketch has been added to the sum.
+ */
 bool p2pi_sketch_sums_take(p2pi_sketch_sums *self, double *change);
 
-/** Add the sum of a child, from any bytes. */
+/** Add a child's encoded sum. Invalid input sets `is_broken`. */
 void p2pi_sketch_sums_add(p2pi_sketch_sums *self, const uint8_t *bytes, size_t len);
 /** Encode the complete sum for the parent, in `bytes`. Returns their number, or 0 if a term is missing. */
 size_t p2pi_sketch_sums_encode(p2pi_sketch_sums *self);
-/** At the root instead: encode the sketch of a metric. weight: of all nodes. The head of `sum` then has its level. */
+/**
+ * At the root, encode the mean into `bytes` as the sketch of a preconditioner, leaving its level in sum.head.
+ * `weight` is the nodes' total weight. Returns the encoded size, or 0 if there is no usable sketch.
+ */
 size_t p2pi_sketch_sums_conclude(p2pi_sketch_sums *self, double weight);
 
 #endif

@@ -3,7 +3,7 @@
 
 #include <math.h>
 
-/* Factor by which plain units may look worse. From a model of the epochs in NumPy, on eleven problems. */
+/* Plain units win unless they look worse by this factor. Chosen from a NumPy model on eleven problems. */
 static const double PREFERENCE = 32;
 
 static void
@@ -13,7 +13,7 @@ lower(double *least, double curvature)
         *least = curvature;
 }
 
-/* The change of the gradient along the move of the last epoch gives one curvature, in both kinds of units. */
+/* The secant over the last cycle gives one curvature estimate in each kind of units. */
 static void
 learn_from_move(p2pi_sketch_units *self, const p2pi_measurement *m, const p2pi_precond *last)
 {
@@ -31,8 +31,8 @@ learn_from_move(p2pi_sketch_units *self, const p2pi_measurement *m, const p2pi_p
 }
 
 /*
- * In plain units, a very flat entry hardly moves, so the moves hide it. An entry with a guessed scale does not count.
- * Test: a_guessed_scale_does_not_count_for_the_units.
+ * In plain units a very flat entry barely moves, so the secant misses it and the per-entry curvatures are needed too.
+ * Entries whose scale is only a guess are ignored. Test: a_guessed_scale_does_not_count_for_the_units.
  */
 static void
 learn_from_entries(p2pi_sketch_units *self, const p2pi_measurement *m)
@@ -66,8 +66,8 @@ known_or(double value, double guess)
 }
 
 /*
- * A table knows that its plain units are good. A program needs a move to find out.
- * Test: a_program_begins_with_a_sketch_in_its_scales.
+ * Built-in problems always use their plain units, which are known to be good. A user-defined problem uses the
+ * measured scales until a displacement allows a comparison. Test: a_program_begins_with_a_sketch_in_its_scales.
  */
 bool
 p2pi_sketch_units_are_plain(const p2pi_sketch_units *self, const p2p_problem *problem)
