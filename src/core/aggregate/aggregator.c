@@ -1,4 +1,4 @@
-/* The public interface of the rules. It checks the arguments, and drops invalid vectors. */
+/* The public aggregator interface, which validates its arguments and discards invalid input vectors. */
 #include <p2popt/aggregator.h>
 
 #include "core/aggregate/aggregator_family.h"
@@ -82,7 +82,7 @@ take_mixture(p2p_aggregator *self, size_t rows)
         m->row[i] = take(self, self->rows.dim, size);
 }
 
-/* What the members' tables ask for; a chain of one mixes nothing. */
+/* Allocate the scratch memory that the chain's vtables request. Only pre-aggregators need space for mixed vectors. */
 static p2p_status
 take_memory(p2p_aggregator *self)
 {
@@ -336,7 +336,7 @@ run(p2p_aggregator *self, int paired, p2p_vec z)
     return P2P_OK;
 }
 
-/* Pass the shares of the rule back through the pre-aggregators. The rule of a program need not report any. */
+/* Propagate the aggregator's shares back through the pre-aggregators. A custom aggregator need not report any. */
 static void
 trace_shares(p2p_aggregator *self)
 {

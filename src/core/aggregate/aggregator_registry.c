@@ -1,4 +1,4 @@
-/* Every rule by number: those of aggregators.def, then those that the program has registered. */
+/* The aggregator registry: the entries of aggregators.def, followed by those that the application has registered. */
 #include "core/aggregate/aggregator_family.h"
 #include "core/aggregate/rule.h"
 #include "core/base/fail.h"
@@ -69,7 +69,10 @@ p2p_aggregator_register(const p2p_aggregator_vt *given)
     return P2P_OK;
 }
 
-/* A rule has no status. It fails by a result that is not finite, and may give the reason to p2p_fail. */
+/*
+ * A custom aggregator returns no status. It signals failure with a non-finite result, and may pass the reason to
+ * p2p_fail.
+ */
 static p2p_status
 call_rule(const p2p_aggregator_vt *rule, const void *param, const p2p_aggregator_input *in, p2p_vec z)
 {

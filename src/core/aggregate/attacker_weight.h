@@ -1,4 +1,4 @@
-/* The options b and f of weighted rules: the maximum weight of the Byzantine neighbours. */
+/* The options b and f of weighted aggregators, which bound the total weight of the Byzantine neighbours. */
 #ifndef P2PI_ATTACKER_WEIGHT_H
 #define P2PI_ATTACKER_WEIGHT_H
 

@@ -34,7 +34,7 @@ option_f(const p2pi_chain_member *member, int64_t otherwise)
     return f != NULL ? *(const int64_t *)((const char *)member->param + f->offset) : otherwise;
 }
 
-/* A pre-aggregator's f=auto is the rule's f, or 1 if the rule has none. */
+/* A pre-aggregator with f=auto inherits f from the final aggregator, or uses 1 if that has no such option. */
 static void
 settle_attackers(p2pi_chain *chain)
 {

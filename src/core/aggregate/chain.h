@@ -1,4 +1,4 @@
-/* A spec as members in a row: pre-aggregators, then one rule. "nnm|trimmed-mean:f=1". */
+/* A parsed aggregator spec: a chain of pre-aggregators followed by one aggregator, as in "nnm|trimmed-mean:f=1". */
 #ifndef P2PI_CHAIN_H
 #define P2PI_CHAIN_H
 

@@ -1,12 +1,16 @@
 /*
- * Rules that shorten differences to at most tau: clip(u, tau) = u min(1, tau / ||u||). Centred clipping does so
- * around its own last answer; clipped gossip and CS+ around the node's own vector, with a radius chosen from the
- * distances and the weight b that attackers may have among the neighbours. As pre-aggregators: a fixed radius, and the
- * adaptive one of ARC. Comparative gradient clipping shortens the f longest vectors to the length of the next one.
- * It does the same with weight times length. It may repeat both cuts in the metric of the columns (column_precond.h).
- * At a bound and in a game, honest vectors are long although they agree. The rule then repeats c <- c + cgc(v - c).
+ * Aggregators based on clipping, clip(u, tau) = u min(1, tau / ||u||).
  *
- * Cost: O(m d), twice (centred clipping: twice an iteration).
+ * Centred clipping clips around its previous result. Clipped gossip and CS+ clip around the node's own vector, with a
+ * radius derived from the distances and from the total weight b that Byzantine neighbours may have. The
+ * pre-aggregators use either a fixed radius or the adaptive radius of ARC.
+ *
+ * Comparative gradient clipping (cgc) shortens the f longest vectors to the length of the next longest, and does the
+ * same for weight times length. It may repeat both steps in the norm of the column preconditioner (column_precond.h).
+ * At an active bound or in a variational inequality, honest vectors are long even when they agree, so cgc then
+ * iterates c <- c + cgc(v - c).
+ *
+ * Cost: two O(m d) passes (per iteration, for centred clipping).
  */
 #include "core/aggregate/attacker_weight.h"
 #include "core/aggregate/columns.h"

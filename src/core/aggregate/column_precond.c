@@ -155,7 +155,7 @@ lower(const precond_search *s, double *w, double most)
 static void
 find_least(const precond_search *s, double diagonal, double *w)
 {
-    double most = INFINITY; /* the first M_T replaces the metric of the diagonal */
+    double most = INFINITY; /* the first M_T replaces the diagonal preconditioner */
 
     memset(w, 0, s->n * s->n * sizeof *w);
     for (size_t i = 0; i < s->n; i++)

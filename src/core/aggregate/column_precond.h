@@ -1,16 +1,18 @@
 /*
- * The metric M of the columns, in which cgc measures the second length sqrt(g' M^-1 g) of a gradient of a linear model.
- * Correlated columns leave flat directions, in which a short vector moves the model far. There the second length is large.
+ * A Byzantine-robust preconditioner M for the feature columns of a linear model. Correlated columns create flat
+ * directions, along which even a short gradient moves the model a long way. cgc therefore also clips the Mahalanobis
+ * norm sqrt(g' M^-1 g), which is large in those directions.
  *
- * Site i has the moments C_i, the mean of a a' over its rows a. For each set T of f sites:
+ * Site i supplies its second moments C_i, the mean of a a' over its rows a. For each set T of f sites, let
  *
  *     M_T = weighted mean of the C_i outside T + (0.01 t / width + ridge) I
  *
- * t is the (f + 1)-th largest trace. M is below all M_T. One T is the set of the attackers, so false moments make no
- * direction cheaper than the honest rows make it. All roots need the same bits, so this file uses no BLAS.
+ * where t is the (f + 1)-th largest trace. M is a lower bound on every M_T. Since one T is the set of attackers,
+ * forged moments cannot make the norm smaller in any direction than the honest rows make it. All roots must compute
+ * bit-identical results, so BLAS is not used.
  *
- * A method can also step in such a metric, if the C_i are Hessians in any units. They are scaled by their confirmed
- * diagonal, and 1e-10 replaces 0.01. A direction that is flat in this M gets the usual curvature.
+ * M can also precondition a method's steps if the C_i are Hessians, in arbitrary units. They are then scaled by their
+ * confirmed diagonal, and 1e-10 replaces 0.01. A direction that is flat in this M is assigned the typical curvature.
  */
 #ifndef P2PI_COLUMN_PRECOND_H
 #define P2PI_COLUMN_PRECOND_H
@@ -63,7 +65,7 @@ p2pi_column_precond_moments(const p2pi_column_precond *self)
 bool p2pi_column_precond_has_too_many_sets(size_t nodes, size_t f);
 
 /**
- * Fill self->whitener. Any moments give a valid metric. P2P_ENOMEM.
+ * Fill self->whitener. The preconditioner is valid whatever the moments contain. P2P_ENOMEM.
  *
  * @param moments those of all nodes, one after another. Missing ones are 0.
  * @param weights positive numbers for all nodes. NULL: they are equal.

@@ -1,7 +1,7 @@
 /*
- * Kernels over blocks of coordinates. Rows are read in blocks of P2PI_COLUMNS entries and computed on as doubles
- * whatever their type, so that every rule is written once and a block stays in the caches. Every sum has one order:
- * within a block lanes that are folded in halves, then block after block.
+ * Blocked kernels for the aggregators. Rows are processed in blocks of P2PI_COLUMNS entries, so that a block stays in
+ * the cache, and in double precision regardless of their type, so that each aggregator is written only once. The
+ * summation order is fixed: the lanes of a block are folded in halves, and the blocks are then added in sequence.
  */
 #ifndef P2PI_COLUMNS_H
 #define P2PI_COLUMNS_H

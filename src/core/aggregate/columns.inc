@@ -1,6 +1,6 @@
 /*
- * Kernels on one block of one row, P2PI_COLUMNS entries, or n where said. The includer sets REAL, ABS(x), LARGEST and
- * FN(name).
+ * Kernels on one block of a row, which has P2PI_COLUMNS entries unless a length n is given. The including file
+ * defines REAL, ABS(x), LARGEST and FN(name).
  */
 
 P2PI_CLONES static void

@@ -1,5 +1,6 @@
 /*
- * The weighted mean: x + sum_j w_j (v_j - x), plain gossip. One Byzantine node can move it anywhere. At a hub without an own vector: the mean of what came, by weight.
+ * The weighted mean x + sum_j w_j (v_j - x) of plain gossip, which a single Byzantine node can move arbitrarily far.
+ * A parameter server without a vector of its own takes the weighted mean of the vectors it received.
  *
  * Cost: one pass over the vectors.
  */

@@ -1,7 +1,7 @@
 /*
- * Pre-aggregators that average before a rule decides. Nearest-neighbour mixing replaces each vector by the mean of
- * the m - f nearest to it, which gives any rule behind it the best order of robustness. Bucketing averages random
- * groups, the same at every node, to reduce the spread of the honest vectors.
+ * Pre-aggregators that average the inputs before robust aggregation. Nearest-neighbour mixing replaces each vector by
+ * the mean of its m - f nearest vectors, which makes the robustness of the following aggregator order-optimal.
+ * Bucketing averages random groups, identical at every node, to reduce the spread of the honest vectors.
  *
  * Cost: nearest-neighbour mixing O(m^2 d), bucketing O(m d).
  */

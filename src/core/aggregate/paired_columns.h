@@ -1,4 +1,4 @@
-/* Matrices of all pairs of rows. */
+/* Kernels that fill a matrix with one value for each pair of rows. */
 #ifndef P2PI_PAIRED_COLUMNS_H
 #define P2PI_PAIRED_COLUMNS_H
 

@@ -1,6 +1,6 @@
 /*
- * Pairs of rows of one block, in the type of the rows: a lane adds at most 32 terms before its sum is taken over into
- * a double. The includer sets REAL and FN(name).
+ * Pairwise kernels on one block. They compute in the element type of the rows, but a lane accumulates at most 32
+ * terms before its sum is transferred to a double. The including file defines REAL and FN(name).
  */
 
 typedef REAL FN(lanes) __attribute__((vector_size(64), may_alias));

@@ -1,4 +1,4 @@
-/* What a rule is given, the memory it may use, and the table that every rule fills. */
+/* The internal interface of an aggregator (aggregation rule): its input, its scratch memory and its vtable. */
 #ifndef P2PI_RULE_H
 #define P2PI_RULE_H
 
@@ -29,16 +29,16 @@ typedef struct {
     double *coefficient, *number; /* one a row */
     size_t *index;                /* one a row */
     const void **row;             /* one a row, for a list of some of them */
-    double *pair;                 /* as many matrices of rows x rows as the table asks for */
+    double *pair;                 /* as many rows x rows matrices as the vtable requests */
     double *block;                /* P2PI_RULE_BLOCKS and pre-aggregators: twice rows x P2PI_STRIDE */
-    p2p_view *view;               /* a program's own rule: one a row, */
-    void *work;                   /* and the memory that its table asks for */
+    p2p_view *view;               /* custom aggregators: one per row */
+    void *work;                   /* custom aggregators: the workspace that the vtable requests */
     p2p_vec memory;               /* P2PI_RULE_MEMORY: kept from call to call; zero at first */
     p2p_share *share;             /* one a row: the report of the member, see shares.h */
 } p2pi_scratch;
 
 enum {
-    P2PI_RULE_OWN = 1,        /* needs an own vector */
+    P2PI_RULE_OWN = 1,        /* requires the node's own vector */
     P2PI_RULE_NEIGHBOURS = 2, /* its minimum counts neighbours, not rows */
     P2PI_RULE_BLOCKS = 4,     /* uses scratch->block; implied by pairs */
     P2PI_RULE_MEMORY = 8,     /* uses scratch->memory */
@@ -50,9 +50,10 @@ enum {
 };
 
 /**
- * A rule, or a pre-aggregator: one table per member.
+ * The vtable of an aggregator or pre-aggregator.
  *
- * An option "f" (int64_t) is the member's number of attackers, handed over as rows->attackers; a member without it gets 0.
+ * If it has an option "f" (int64_t), the assumed number of attackers, that value is passed in rows->attackers.
+ * Otherwise rows->attackers is 0.
  */
 typedef struct {
     p2p_entry entry;
@@ -67,7 +68,10 @@ typedef struct {
      * rows are read for it, so the first member's also shows whether they are valid.
      */
     void (*pairs)(const p2pi_rule_input *rows, double *block, double *pair);
-    /** z = rule(rows), for at least the least number of rows. It reports its shares. NULL for a pre-aggregator. */
+    /**
+     * Aggregate the rows, of which there are at least the minimum number, into z and report their shares. NULL for a
+     * pre-aggregator.
+     */
     void (*apply)(const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z);
     /**
      * A pre-aggregator: fills matrix (outputs x rows->count) and the outputs' weights; output i then becomes
@@ -76,7 +80,7 @@ typedef struct {
     void (*mix)(const p2pi_rule_input *rows, p2pi_scratch *scratch, double *matrix, double *weight);
     /** Returns the number of outputs of a pre-aggregator. NULL: it has one output for each row. */
     size_t (*outputs)(const void *param, size_t rows);
-    const p2p_aggregator_vt *registered; /* a program's own rule, which takes the place of apply; else NULL */
+    const p2p_aggregator_vt *registered; /* a custom aggregator, called instead of apply; otherwise NULL */
 } p2pi_aggregator_vt;
 
 /** Parameters of members whose one option is f. */
@@ -89,14 +93,14 @@ typedef struct {
         "f", P2P_OPT_INT, text, "0", "1000000", "maximum number of Byzantine vectors", offsetof(type, f)             \
     }
 
-/** The table "f" alone: default 1. */
+/** An option table that contains only "f", with the default 1. */
 extern const p2p_option p2pi_rule_attackers_options[];
 
-/** z = the registered rule of the rows. P2P_EUSER: its result is not finite, and z is unchanged. */
+/** Apply a custom aggregator to the rows. If its result is not finite, returns P2P_EUSER and leaves z unchanged. */
 p2p_status p2pi_registered_apply(const p2p_aggregator_vt *rule, const p2pi_rule_input *rows, p2pi_scratch *scratch,
                                  p2p_vec z);
 
-/** Entry i of aggregators.def, then of the registered rules, as its table; NULL past the last. */
+/** Returns vtable i, counting aggregators.def and then the registered aggregators, or NULL past the last. */
 const p2pi_aggregator_vt *p2pi_aggregator_table(size_t i);
 
 #endif

@@ -7,7 +7,7 @@
 #include <p2popt/unstable/node_details.h>
 #include <stdio.h>
 
-/* ---- rules that give each row one coefficient */
+/* ---- aggregators that give each row one coefficient */
 
 static void
 set_shares(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch)
@@ -50,7 +50,7 @@ p2pi_shares_clip(p2pi_scratch *scratch, size_t j, double factor)
     return factor;
 }
 
-/* ---- rules that sort each coordinate. Their kernels move values without their rows, which is much faster. */
+/* ---- coordinate-wise aggregators. For speed, their kernels sort the values without tracking their rows. */
 
 enum { SAMPLE = 16 };
 

@@ -1,6 +1,6 @@
 /*
- * Each rule reports how it has used its rows, with one of these functions. They write scratch->share, whose entries
- * are zero when the rule is called. The shares need not add up to 1.
+ * An aggregator calls one of these functions to report how much each row contributed to its result (the row's share).
+ * They write to scratch->share, which is zeroed before the aggregator runs. The shares need not sum to 1.
  */
 #ifndef P2PI_SHARES_H
 #define P2PI_SHARES_H
@@ -35,8 +35,8 @@ void p2pi_shares_near_median(const p2pi_rule_input *rows, size_t cut, p2pi_scrat
 void p2pi_shares_unmix(const double *matrix, size_t outputs, const p2p_share *out, size_t inputs, p2p_share *in);
 
 /**
- * Get the shares of the last apply that returned P2P_OK: count + 1 entries in the order of its weights, owned by self.
- * Rules that sort each coordinate examine up to 16 coordinates, which change with p2p_aggregator_round.
+ * Get the shares of the last apply that returned P2P_OK: count + 1 entries in the order of its weights, owned by
+ * self. Coordinate-wise aggregators sample up to 16 coordinates, which change with p2p_aggregator_round.
  */
 const p2p_share *p2pi_aggregator_shares(const p2p_aggregator *self);
 

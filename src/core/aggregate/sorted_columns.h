@@ -1,4 +1,4 @@
-/* Rules that work on each coordinate by itself: their columns are sorted by a network, many at a time. */
+/* Kernels for coordinate-wise aggregators, which sort many columns at once with a sorting network. */
 #ifndef P2PI_SORTED_COLUMNS_H
 #define P2PI_SORTED_COLUMNS_H
 

@@ -1,6 +1,4 @@
-/*
- * Sorting the columns of a block in the type of its rows. The includer sets REAL and FN(name).
- */
+/* Sorts the columns of a block in the rows' element type. The including file defines REAL and FN(name). */
 
 /* Put the smaller of each two values above the larger. */
 static inline __attribute__((always_inline)) void

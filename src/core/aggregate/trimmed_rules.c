@@ -1,8 +1,8 @@
 /*
- * Rules that sort each coordinate and average the middle of it: trimmed mean, median, and their BRIDGE forms, where
- * a node's own value cannot be trimmed. The median is the trimmed mean that trims all it can.
+ * Coordinate-wise aggregators that sort the values and average the middle ones: the trimmed mean, the median, and
+ * their BRIDGE variants, which never trim the node's own value. The median is the trimmed mean with maximal trimming.
  *
- * Cost: a sorting network of O(m log^2 m) comparisons a coordinate, one pass over the vectors.
+ * Cost: one pass over the vectors, with a sorting network of O(m log^2 m) comparisons per coordinate.
  */
 #include "core/aggregate/shares.h"
 #include "core/aggregate/sorted_columns.h"

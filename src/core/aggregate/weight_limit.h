@@ -1,6 +1,6 @@
 /*
- * The harm of Byzantine nodes grows with their weight, without a bound near one half. The largest weights are therefore
- * cut to a common limit.
+ * Weight truncation. The error that Byzantine nodes can cause grows without bound as their total weight approaches
+ * one half, so the largest weights are capped at a common limit.
  *
  * Source: Portnoy, Tirosh, Hendler, Applied Sciences 12(17), 2022, arXiv:2004.04986.
  */
