@@ -15,7 +15,7 @@ struct p2pi_all_to_all {
     p2p_node *node;
     size_t nodes, pages, longest;
     int is_simulated;
-    float x[P2PI_PAGES_MAX], g[P2PI_PAGES_MAX]; /* of the own loop. To report layer k sends page k */
+    float x[P2PI_PAGES_MAX], g[P2PI_PAGES_MAX]; /* for the application-driven loop: reporting layer k sends page k */
     p2pi_page page[P2PI_PAGES_MAX];
 
     size_t unsent;       /* the pages below this one */

@@ -1,8 +1,9 @@
 /*
- * An all-to-all connects all nodes. In a hop, each node sends one message to each other node, and receives the messages of
- * the nodes that have not failed. A hop is a round of an ordinary node, which detects failures and lets nodes return.
+ * An all-to-all exchange. In each hop, every node sends one message to every other node and receives the messages of
+ * those that have not failed. A hop is implemented as a round of an ordinary node, which provides failure detection
+ * and rejoining.
  *
- * A message has a fixed number of pages, which travel separately. The last pages can leave early.
+ * A message consists of a fixed number of pages that are transmitted separately, so the last pages can be sent early.
  */
 #ifndef P2PI_ALL_TO_ALL_H
 #define P2PI_ALL_TO_ALL_H
@@ -39,7 +40,7 @@ typedef enum {
     P2PI_ALL_TO_ALL_WAITS,     /* the time is up */
     P2PI_ALL_TO_ALL_CONNECTED, /* once: the first hop can begin. Nothing was sent */
     P2PI_ALL_TO_ALL_CLOSED,    /* the messages have arrived, and the next hop begins with empty pages */
-    P2PI_ALL_TO_ALL_ENDED      /* the run has ended in order */
+    P2PI_ALL_TO_ALL_ENDED      /* the run ended normally */
 } p2pi_all_to_all_state;
 
 /** Send the remaining pages, and wait for the messages. The errors are those of p2p_node_run. */

@@ -90,7 +90,7 @@ start(void *instance, p2p_context *m)
         return p2p_fail(P2P_ENOTSUP,
                         "method \"" P2PI_ALL_TO_ALL_METHOD "\" works only within an averager or a study");
     m->separable = P2P_SEPARABLE_BY_LAYERS;
-    comm->x->kind = P2PI_STATE_COMMON; /* so that one end of a broken link sits out */
+    comm->x->kind = P2PI_STATE_COMMON; /* so that one end of a broken link isolates itself */
     P2P_TRY(p2pi_hop_open(&comm->hop, &model, comm->arena, &self->transfer));
     self->transfer->plain = 0; /* the length of a message is not known in advance */
     self->transfer->personal.message = p2pi_arena_array(comm->arena, comm->group.degree + 1, sizeof(p2pi_message));

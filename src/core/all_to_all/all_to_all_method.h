@@ -1,6 +1,6 @@
 /*
- * The method of the node of an all-to-all. In each round it sends one page to each neighbour for each entry of x, and
- * keeps the pages that arrive. The bytes belong to the all-to-all (all_to_all.h), and x stays 0.
+ * The method that implements an all-to-all on an ordinary node. In each round it sends every neighbour one page per
+ * entry of x and stores the pages it receives. The all-to-all (all_to_all.h) owns the buffers, and x stays 0.
  */
 #ifndef P2PI_ALL_TO_ALL_METHOD_H
 #define P2PI_ALL_TO_ALL_METHOD_H
@@ -18,7 +18,7 @@ typedef struct {
     int has_arrived;
 } p2pi_tray;
 
-/** One message for each node. The tray of the own rank has the message for all nodes whose own message is empty. */
+/** One message per node. The tray at this node's rank holds the default message for nodes whose tray is empty. */
 typedef struct {
     p2pi_tray *trays; /* by rank */
     int is_closed;    /* set by the method: no further message arrives in this round */

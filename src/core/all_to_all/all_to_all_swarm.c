@@ -6,7 +6,7 @@
 
 #include <stdio.h>
 
-/* Simulated nodes have no endpoints, and thus no cards. */
+/* Simulated nodes have no endpoints, and thus no peer records. */
 p2p_status
 p2pi_all_to_all_swarm_copy_nodes(p2p_swarm *self, const p2p_swarm *from)
 {

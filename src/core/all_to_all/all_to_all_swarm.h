@@ -1,10 +1,10 @@
-/* The description of the node of an all-to-all. */
+/* Builds the swarm configuration for the node that underlies an all-to-all. */
 #ifndef P2PI_ALL_TO_ALL_SWARM_H
 #define P2PI_ALL_TO_ALL_SWARM_H
 
 #include <p2popt/swarm.h>
 
-/** Give a description without nodes those of another one. P2P_ENOMEM. */
+/** Copy the nodes of `from` into a configuration that has none yet. P2P_ENOMEM. */
 p2p_status p2pi_all_to_all_swarm_copy_nodes(p2p_swarm *self, const p2p_swarm *from);
 
 /**
