@@ -219,7 +219,10 @@ step_rule(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
     return P2P_OK;
 }
 
-/* The vector is constant, so a compressor soon transmits it exactly. A rule that clips cuts it to the largest radius. */
+/*
+ * The vector is constant, so a compressor soon transmits it exactly. A clipping aggregator shortens it to the largest
+ * radius.
+ */
 static p2p_status
 worst(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
 {

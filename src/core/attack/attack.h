@@ -1,4 +1,7 @@
-/* Attacks that test a swarm. An attack on vectors is a function of the vectors that the Byzantine node knows. */
+/*
+ * Byzantine attacks for testing a swarm. A vector attack computes what to send from the vectors that the attacker
+ * knows.
+ */
 #ifndef P2PI_ATTACK_H
 #define P2PI_ATTACK_H
 

@@ -1,6 +1,7 @@
 /*
- * Attacks on vectors are filters. An attack reads the vectors of honest nodes from the board of the process. Without a
- * board, it uses the vectors that the neighbours have sent before. If it lacks vectors, the node sends honest ones.
+ * Implements vector attacks as filters. An attacker reads the honest nodes' vectors from the in-process board
+ * (board.h) or, without a board, uses the vectors that its neighbours sent earlier. If the vectors it needs are
+ * unavailable, it behaves honestly.
  */
 #ifndef P2PI_ATTACK_FILTER_H
 #define P2PI_ATTACK_FILTER_H

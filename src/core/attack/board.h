@@ -1,7 +1,8 @@
 /*
- * The vectors that honest nodes send, for Byzantine nodes in the same process that know everything. Each honest node
- * posts its vectors before compression. A Byzantine node holds its messages back until all honest nodes have posted
- * that hop. They need no message of that hop to do so, so there is no deadlock. All functions are thread-safe.
+ * A shared board that makes Byzantine nodes omniscient when the swarm runs in one process. Each honest node posts its
+ * vectors before compression, and a Byzantine node delays its messages until all honest nodes have posted for the
+ * current hop. This cannot deadlock, because posting does not depend on any message of that hop. All functions are
+ * thread-safe.
  */
 #ifndef P2PI_BOARD_H
 #define P2PI_BOARD_H

@@ -1,4 +1,4 @@
-/* The attack false-post changes the POST messages of its node (core/wire/stats_input.h). */
+/* The false-post attack, which falsifies the final statistics in a node's POST messages (core/wire/stats_input.h). */
 #ifndef P2PI_FALSE_POST_H
 #define P2PI_FALSE_POST_H
 

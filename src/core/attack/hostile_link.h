@@ -1,4 +1,7 @@
-/* A link that changes the bytes that a Byzantine node sends: nan, garbage, replay, silent, and forgery.h. */
+/*
+ * A link wrapper that tampers with a Byzantine node's outgoing bytes. It implements the attacks nan, garbage, replay
+ * and silent, and applies those of forgery.h.
+ */
 #ifndef P2PI_HOSTILE_LINK_H
 #define P2PI_HOSTILE_LINK_H
 
