@@ -1,6 +1,6 @@
 /*
- * Each request gets its own block. Large blocks come directly from the kernel, so their pages
- * cost no memory until they are written. Many buffers have space for a worst case that rarely occurs.
+ * Each allocation is a separate block. Large blocks come directly from the kernel, so their pages use no memory until
+ * they are written. This matters because many buffers are sized for a worst case that rarely occurs.
  */
 #include "core/base/arena.h"
 

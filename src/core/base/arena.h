@@ -1,4 +1,4 @@
-/* Zeroed memory that is freed together with its object. */
+/* An arena allocator: zero-initialised memory that is freed all at once with the object that owns it. */
 #ifndef P2PI_ARENA_H
 #define P2PI_ARENA_H
 

@@ -1,4 +1,4 @@
-/* Whole arrays in .npy files. */
+/* Input and output of whole arrays as .npy files. */
 #include <p2popt/unstable/array.h>
 
 #include "core/base/fail.h"

@@ -1,8 +1,8 @@
 /*
- * Assertions state the invariants of the code. Input from a user, a file or a peer must never make one false.
+ * Assertions of internal invariants. Input from a user, a file or a peer must never make one fail.
  *
- * All programs share the same objects, so the linker decides about the effect of a false assertion. The tests and the
- * builds with sanitizers link assertion_aborts.c. The installed library links assertion_ignored.c, and continues.
+ * All executables share the same object files, so the effect of a failed assertion is chosen at link time. Tests and
+ * sanitizer builds link assertion_aborts.c, whereas the installed library links assertion_ignored.c and continues.
  */
 #ifndef P2PI_ASSERTION_H
 #define P2PI_ASSERTION_H

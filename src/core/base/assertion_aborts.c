@@ -1,4 +1,4 @@
-/* A false assertion in a test, a fuzz target, the simulation, or a build with sanitizers. */
+/* Aborts on a failed assertion. Linked into the tests, the fuzz targets, the simulation and sanitizer builds. */
 #include "core/base/assertion.h"
 
 #include <stdio.h>

@@ -1,4 +1,4 @@
-/* A false assertion in the installed library, which must never end the program that uses it. */
+/* Ignores failed assertions, because the installed library must never terminate the application. */
 #include "core/base/assertion.h"
 
 void

@@ -1,4 +1,4 @@
-/* Monotonic time, and a wait for it. */
+/* The monotonic clock, and waiting with a timeout. */
 #ifndef P2PI_CLOCK_H
 #define P2PI_CLOCK_H
 

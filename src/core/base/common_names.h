@@ -1,4 +1,4 @@
-/* Names from PyTorch, Flower, scikit-learn and the papers, for members that have another name here. */
+/* Aliases that map the names used in PyTorch, Flower, scikit-learn and the literature to the spec names used here. */
 #ifndef P2PI_COMMON_NAMES_H
 #define P2PI_COMMON_NAMES_H
 

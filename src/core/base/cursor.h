@@ -1,4 +1,7 @@
-/* Little-endian reading and writing of bytes. After one short read or write, the cursor stays failed. */
+/*
+ * Bounds-checked little-endian serialisation. Errors are sticky: after a short read or write, the cursor stays
+ * failed.
+ */
 #ifndef P2PI_CURSOR_H
 #define P2PI_CURSOR_H
 

@@ -1,6 +1,6 @@
 /*
- * Most numbers in data files have few digits. A mantissa below 2^53 times or over a power of ten up to 10^22 takes
- * one correctly rounded operation. strtod reads all other numbers.
+ * A fast path for parsing the short decimals that dominate data files. A mantissa below 2^53 can be multiplied or
+ * divided by a power of ten up to 10^22 in one correctly rounded operation. All other numbers fall back to strtod.
  *
  * Source: Clinger, "How to read floating point numbers accurately", PLDI 1990.
  */

@@ -1,6 +1,6 @@
 /*
- * Decimal numbers in text, read and written with a point in every locale. src/ uses neither strtod nor printf for them:
- * tools/check-layers.
+ * Locale-independent parsing and formatting of decimal numbers. Code in src/ must use these functions instead of
+ * strtod and printf, which tools/check-layers enforces.
  */
 #ifndef P2PI_DECIMAL_H
 #define P2PI_DECIMAL_H

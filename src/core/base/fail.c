@@ -1,4 +1,4 @@
-/* Status texts and the message of a thread's last failure. */
+/* Status strings and the thread-local message of the last error. */
 #include "core/base/fail.h"
 
 #include "core/base/decimal.h"

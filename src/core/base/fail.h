@@ -11,7 +11,10 @@ p2p_status p2pi_fail_context(p2p_status status, const char *format, ...) P2P_PRI
 /** P2P_ENOMEM with the message "WHAT: no memory for N bytes". */
 p2p_status p2pi_fail_memory(const char *what, size_t bytes);
 
-/** Call a function of the program that returns a status. If it fails without p2p_fail, the message says so. */
+/**
+ * Invoke an application callback that returns a status. If it fails without calling p2p_fail, the error message says
+ * so.
+ */
 #define P2PI_CALLBACK(call) (p2pi_callback_begin(), p2pi_callback_end(call))
 void p2pi_callback_begin(void);
 p2p_status p2pi_callback_end(p2p_status status);

@@ -1,4 +1,4 @@
-/* Write to a temporary file, fsync, rename. */
+/* Files are replaced atomically by writing a temporary file, calling fsync and renaming it. */
 #include "core/base/file.h"
 #include "core/base/grow.h"
 #include "core/base/text.h"

@@ -1,4 +1,4 @@
-/* Files that appear whole or not at all, and files read whole. A signal does not end a wait for a pipe. */
+/* Atomic file writes and whole-file reads. Waiting on a pipe resumes after a signal. */
 #ifndef P2PI_FILE_H
 #define P2PI_FILE_H
 

@@ -1,6 +1,6 @@
 /*
- * Fingerprints and hash tables need a cheap hash that is the same on every machine. This is FNV-1a of Fowler, Noll and
- * Vo. It does not resist a forger. Some of its values travel in messages, so a change here changes the protocol.
+ * The FNV-1a hash (Fowler, Noll and Vo), a cheap and portable hash for fingerprints and hash tables. It is not
+ * cryptographically secure. Some hashes are sent in messages, so changing the function changes the protocol.
  */
 #ifndef P2PI_FNV_H
 #define P2PI_FNV_H
@@ -26,7 +26,7 @@ p2pi_fnv64_step(uint64_t hash, uint64_t word)
     return (hash ^ word) * UINT64_C(0x100000001b3);
 }
 
-/* ---- Many bytes. hash: the result for the preceding bytes, or a start */
+/* ---- Many bytes. hash: the result for the preceding bytes, or an initial value */
 
 static inline uint32_t
 p2pi_fnv32(uint32_t hash, const void *data, size_t len)

@@ -1,4 +1,7 @@
-/* Protects the program that calls the library. Each macro lasts until its block is left, also by an exception. */
+/*
+ * Scope guards that change a thread's state temporarily, so that the library does not disturb the host application.
+ * Each guard restores the state when its block is left, even by an exception.
+ */
 #ifndef P2PI_HOST_H
 #define P2PI_HOST_H
 
@@ -52,7 +55,7 @@ p2pi_restore_signals(sigset_t *before)
     pthread_sigmask(SIG_SETMASK, before, NULL);
 }
 
-/** As pthread_create. The thread blocks all signals, because they belong to the program. */
+/** Like pthread_create, but the new thread blocks all signals, because handling them is up to the application. */
 static inline int
 p2pi_start_thread(pthread_t *thread, void *(*run)(void *), void *argument)
 {

@@ -1,4 +1,6 @@
-/* Options that have an effect only with certain values of another option, as every with schedule=step. */
+/*
+ * Rejects options that would have no effect given the value of another option, such as `every` without schedule=step.
+ */
 #ifndef P2PI_IDLE_OPTIONS_H
 #define P2PI_IDLE_OPTIONS_H
 

@@ -1,4 +1,4 @@
-/* A file NAME_left_out.c stands in for a feature that an option of configure has left out. See p2popt-build(7). */
+/* Support for the stubs NAME_left_out.c, which replace features disabled at configure time. See p2popt-build(7). */
 #ifndef P2PI_LEFT_OUT_H
 #define P2PI_LEFT_OUT_H
 

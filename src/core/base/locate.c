@@ -1,4 +1,7 @@
-/* Finds installed files. It searches the folders of $P2POPT_DATADIR, then beside the library, then the folder that configure chose. */
+/*
+ * Locates installed data files by searching the folders in $P2POPT_DATADIR, then relative to the library, and finally
+ * the folder chosen at configure time.
+ */
 #include "config.h"
 
 #include <p2popt/unstable/data_details.h>

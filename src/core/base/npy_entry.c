@@ -1,4 +1,4 @@
-/* The values in the entries of a .npy file. */
+/* Decodes the elements of a .npy array. */
 #include "core/base/npy.h"
 #include "core/base/utf8.h"
 

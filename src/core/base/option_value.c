@@ -1,4 +1,4 @@
-/* Every message names the given value and the allowed values. */
+/* Parses and formats option values. Every error message states both the given value and the allowed ones. */
 #include "core/base/option_value.h"
 
 #include "core/base/decimal.h"

@@ -1,4 +1,4 @@
-/* The value of one option as text: read with its checks, and written. */
+/* Parsing, validation and formatting of a single option value. */
 #ifndef P2PI_OPTION_VALUE_H
 #define P2PI_OPTION_VALUE_H
 

@@ -1,4 +1,4 @@
-/* How a built-in method asks the engine for rotated(C). These bits extend two enumerations of p2popt/method.h. */
+/* Private flags with which a built-in method requests rotated(C). They extend two enumerations in p2popt/method.h. */
 #ifndef P2PI_ROTATION_FLAGS_H
 #define P2PI_ROTATION_FLAGS_H
 

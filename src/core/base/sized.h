@@ -1,4 +1,7 @@
-/* Public structs begin with their size, so that a program and the library may have different versions of them. */
+/*
+ * Versioned structs. Public structs begin with their size, so that the application and the library can be compiled
+ * against different versions of them.
+ */
 #ifndef P2PI_SIZED_H
 #define P2PI_SIZED_H
 
@@ -9,7 +12,7 @@
 #define P2PI_SIZE_WITH(type, member) (offsetof(type, member) + sizeof(((type *)0)->member))
 
 /**
- * Copy a struct of the program into `own`, which has `size` bytes. Members that the program lacks become 0.
+ * Copy the caller's struct into `own`, which has `size` bytes. Members missing from the caller's version become 0.
  *
  * @param what  name of the struct in the message.
  * @param least minimum size.
@@ -20,7 +23,7 @@ p2p_status p2pi_sized_read(const char *what, const void *given, size_t least, vo
 /** As p2pi_sized_read, but ignore the bytes after the first `size` instead of requiring them to be 0. */
 p2p_status p2pi_sized_read_prefix(const char *what, const void *given, size_t least, void *own, size_t size);
 
-/** Fill a struct of the program from `own`. It keeps its size. Members that the library lacks become 0. P2P_EINVAL. */
+/** Fill the caller's struct from `own`, preserving its size. Members unknown to the library become 0. P2P_EINVAL. */
 p2p_status p2pi_sized_write(const char *what, void *given, const void *own, size_t size);
 
 #endif

@@ -1,4 +1,4 @@
-/* Pieces of a longer text, without a copy. */
+/* String views: substrings that refer to a longer text without copying it. */
 #ifndef P2PI_SPAN_H
 #define P2PI_SPAN_H
 

@@ -1,4 +1,4 @@
-/* The parsers of the families write a p2p_spec with these functions. */
+/* Helpers with which the parser of each spec family fills in a p2p_spec. */
 #ifndef P2PI_SPEC_READER_H
 #define P2PI_SPEC_READER_H
 

@@ -1,4 +1,4 @@
-/* Builds short texts in fixed buffers. A text that is too long is truncated. */
+/* Builds short strings in fixed-size buffers, truncating on overflow. */
 #ifndef P2PI_TEXT_H
 #define P2PI_TEXT_H
 

@@ -1,4 +1,4 @@
-/* Numbers that fill a whole token. Each function returns 0 if the token is not such a number. */
+/* Parses an entire token as a number. Each function returns 0 if the token is not a valid number. */
 #ifndef P2PI_TOKEN_H
 #define P2PI_TOKEN_H
 

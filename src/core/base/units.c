@@ -1,6 +1,6 @@
 /*
- * People write "Mb" for megabits and for megabytes, and tc(8) reads "mbps" as megabytes per second. A wrong guess would
- * be wrong by a factor of 8, so the parser refuses these units.
+ * Parses quantities with units. "Mb" is used for both megabits and megabytes, and tc(8) reads "mbps" as megabytes per
+ * second. A wrong guess would be off by a factor of 8, so such ambiguous units are rejected.
  */
 #include "core/base/units_text.h"
 

@@ -1,6 +1,6 @@
 #include "core/base/utf8.h"
 
-/* Returns 0 for a code that is no character. */
+/* Returns 0 for a code point that is not a valid character. */
 static size_t
 length_of(uint32_t code)
 {

@@ -1,6 +1,6 @@
 /*
- * Small numbers should take few bytes. A varint is an unsigned number in LEB128: each byte has seven bits, the lowest ones
- * first, and its highest bit announces another byte. Only the shortest form is valid.
+ * Variable-length unsigned integers (LEB128). Each byte holds seven bits, least significant first, and its top bit is
+ * set if another byte follows. Only the shortest encoding is valid.
  */
 #ifndef P2PI_VARINT_H
 #define P2PI_VARINT_H

@@ -1,6 +1,6 @@
 /*
- * Linear algebra on dense matrices, which are stored row by row. dense_blas.c calls OpenBLAS and LAPACK. A build
- * without them has dense_plain.c, whose results are equal up to rounding.
+ * Linear algebra on dense row-major matrices. dense_blas.c implements it with OpenBLAS and LAPACK; builds without
+ * them use dense_plain.c, which gives the same results up to rounding.
  */
 #ifndef P2PI_DENSE_H
 #define P2PI_DENSE_H
@@ -62,7 +62,7 @@ p2p_status p2pi_dense_svd_work(size_t rows, size_t cols, int *count);
 /** A is overwritten. Returns false if the iteration has not converged. */
 bool p2pi_dense_svd(size_t rows, size_t cols, double *a, p2pi_dense_svd_space out);
 
-/* ---- For programs */
+/* ---- for the executables in apps/ */
 
 /** The results then do not depend on the number of processors. */
 void p2pi_dense_use_one_thread(void);

@@ -1,4 +1,4 @@
-/* LAPACK stores a matrix column by column, so it sees the transpose of each matrix. */
+/* Implements dense.h with BLAS and LAPACK. LAPACK is column-major, so it sees the transpose of each matrix. */
 #include "core/base/dense/dense.h"
 
 #include <cblas.h>

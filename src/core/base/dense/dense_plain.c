@@ -1,4 +1,4 @@
-/* The functions of dense.h for a build without BLAS and LAPACK, on the vector kernels of the library. */
+/* Implements dense.h with the library's vector kernels, for builds without BLAS and LAPACK. */
 #include "core/base/dense/dense.h"
 
 #include "core/base/left_out.h"

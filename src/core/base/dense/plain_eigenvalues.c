@@ -1,6 +1,6 @@
 /*
- * Householder reflections make a symmetric matrix tridiagonal, and bisection finds its eigenvalues. Their error is
- * a small multiple of the rounding error of the largest one. Only the lower triangle is read.
+ * Eigenvalues of a symmetric matrix by Householder tridiagonalisation and bisection. Their absolute error is a small
+ * multiple of the rounding error of the largest eigenvalue. Only the lower triangle is read.
  *
  * Golub, Van Loan, "Matrix Computations", 4th edition, sections 8.3.1 and 8.4.1.
  */

@@ -1,4 +1,6 @@
-/* Values in JSON. The programs include this header too, so model.json and their output have the same form. */
+/*
+ * Formatting of JSON values. The command-line tools share this header, so their output is consistent with model.json.
+ */
 #ifndef P2PI_JSON_VALUES_H
 #define P2PI_JSON_VALUES_H
 

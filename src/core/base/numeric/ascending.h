@@ -1,4 +1,4 @@
-/* The order of doubles for qsort and bsearch. */
+/* A comparison function on doubles for qsort and bsearch. */
 #ifndef P2PI_ASCENDING_H
 #define P2PI_ASCENDING_H
 

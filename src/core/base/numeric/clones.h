@@ -1,7 +1,8 @@
 /*
- * Kernels compiled for several instruction sets, the best chosen when the library is loaded. The results must not
- * differ: elementwise loops round each element equally at any width, sums go through core/base/numeric/sum.h, and the
- * whole library is compiled without contraction of a * b + c (configure.ac).
+ * Function multiversioning: a kernel is compiled for several instruction sets, and the best version is selected at
+ * load time. All versions must give identical results. This holds because elementwise loops round identically at any
+ * vector width, sums use core/base/numeric/sum.h, and the library is compiled without contraction of a * b + c
+ * (configure.ac).
  */
 #ifndef P2PI_CLONES_H
 #define P2PI_CLONES_H

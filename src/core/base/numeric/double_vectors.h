@@ -1,4 +1,7 @@
-/* Arrays of doubles as operands of the vector kernels. The names are short, so no interface of a module includes them. */
+/*
+ * Shorthands that wrap arrays of doubles as operands of the vector kernels. Their names have no prefix, so do not
+ * include this file from a module's interface.
+ */
 #ifndef P2PI_DOUBLE_VECTORS_H
 #define P2PI_DOUBLE_VECTORS_H
 

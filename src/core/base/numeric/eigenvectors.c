@@ -1,4 +1,6 @@
-/* Source: Golub, Van Loan, Matrix Computations, 4th edition, algorithms 8.3.1 to 8.3.3. */
+/*
+ * The symmetric QR algorithm. Source: Golub, Van Loan, Matrix Computations, 4th edition, algorithms 8.3.1 to 8.3.3.
+ */
 #include "core/base/numeric/eigenvectors.h"
 
 #include "core/base/numeric/double_vectors.h"

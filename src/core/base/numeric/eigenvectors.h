@@ -1,4 +1,4 @@
-/* Eigenvectors of a symmetric matrix of some hundred rows, also in a build without LAPACK. */
+/* Eigenvectors of a symmetric matrix with up to a few hundred rows. Does not require LAPACK. */
 #ifndef P2PI_EIGENVECTORS_H
 #define P2PI_EIGENVECTORS_H
 

@@ -1,4 +1,4 @@
-/* The ends of the spectrum of a symmetric operator that is known by its products. */
+/* The Lanczos method for the extreme eigenvalues of a symmetric operator, using only matrix-vector products. */
 #ifndef P2PI_LANCZOS_H
 #define P2PI_LANCZOS_H
 

@@ -1,4 +1,6 @@
-/* Shell's sort with Ciura's gaps: no memory, short, and quick for the few hundred rows a rule sees. */
+/*
+ * Shellsort with Ciura's gaps, which is short, allocates nothing, and is fast for an aggregator's few hundred rows.
+ */
 #include "core/base/numeric/ordering.h"
 
 static const size_t gaps[] = { 35426, 15746, 6998, 3110, 1382, 614, 273, 121, 53, 23, 10, 4, 1 };

@@ -1,4 +1,4 @@
-/* Sorting a few numbers, always to the same answer: equal keys keep the order of their indices. */
+/* Deterministic sorting of short arrays. Ties are broken by index. */
 #ifndef P2PI_ORDERING_H
 #define P2PI_ORDERING_H
 

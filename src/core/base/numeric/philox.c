@@ -1,4 +1,4 @@
-/* The plain kernel, and the choice of one. */
+/* The portable Philox kernel, and run-time selection of a faster one. */
 #include "core/base/numeric/philox.h"
 
 #include "core/base/numeric/processor.h"

@@ -1,6 +1,6 @@
 /*
- * Philox4x32-10, many blocks at a time. The plain kernel is Random123's function; a faster one replaces it where the
- * processor has the instructions, and equals it bit by bit.
+ * The Philox4x32-10 random number generator, computed many blocks at a time. The portable kernel uses Random123's
+ * function, and bit-identical SIMD kernels replace it on processors that support them.
  */
 #ifndef P2PI_PHILOX_H
 #define P2PI_PHILOX_H

@@ -1,6 +1,6 @@
 /*
- * Philox4x32-10 on vectors of 64-bit lanes, a block a lane: each word of the counter is the low half of a lane.
- * The high half is ignored after a multiplication. The includer sets
+ * Philox4x32-10 on SIMD vectors with one block per 64-bit lane. Each counter word occupies the low half of a lane,
+ * and the high half is ignored after a multiplication. The including file defines
  *
  *     FN(name), TARGET, VEC, LANES     the type of a vector and how many blocks it holds
  *     SET1(x), LOAD(p), STORE(p, v), ADD(a, b), XOR(a, b), XOR3(a, b, c)
@@ -10,7 +10,7 @@
  *     FIRST(a, b), SECOND(a, b)        in each 128 bits: a0 b0; a1 b1
  *     ORDER                            which block goes to which lane, so that the stores find them in order
  *
- * VECTORS of them are in flight: one chain of ten rounds is bound by the latency of its multiplications.
+ * VECTORS vectors are interleaved, because a single chain of ten rounds is limited by multiplication latency.
  */
 enum { FN(VECTORS) = 4, FN(GROUP) = FN(VECTORS) * LANES };
 

@@ -1,4 +1,4 @@
-/* Philox4x32-10 with AVX2 and with AVX-512: one source, two sets of instructions. */
+/* Instantiates philox_lanes.inc for AVX2 and AVX-512. */
 #include "core/base/numeric/philox.h"
 
 #ifdef __x86_64__

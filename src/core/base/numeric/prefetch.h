@@ -1,4 +1,7 @@
-/* The prefetcher of a processor stops at each page, and rests while a loop computes. Long loops therefore help it. */
+/*
+ * Software prefetching for long loops. The hardware prefetcher stops at page boundaries and idles while a loop
+ * computes.
+ */
 #ifndef P2PI_PREFETCH_H
 #define P2PI_PREFETCH_H
 

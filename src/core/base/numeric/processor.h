@@ -1,4 +1,4 @@
-/* Which kernels written for one set of instructions this processor runs. */
+/* Run-time detection of the instruction sets that the SIMD kernels require. */
 #ifndef P2PI_PROCESSOR_H
 #define P2PI_PROCESSOR_H
 

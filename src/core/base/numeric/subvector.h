@@ -1,4 +1,4 @@
-/* The n entries of a vector from entry `at` on, without a copy. */
+/* Zero-copy slices of a vector: n entries starting at index `at`. */
 #ifndef P2PI_SUBVECTOR_H
 #define P2PI_SUBVECTOR_H
 

@@ -1,6 +1,7 @@
 /*
- * Canonical sums: sixteen double accumulators, term i goes to accumulator i mod 16 in index order, then
- * a[j] += a[j + 8], + 4, + 2, + 1. The same bits on every machine, and two AVX-512 registers wide.
+ * Reproducible (canonical) summation. Term i is added, in index order, to accumulator i mod 16, and the accumulators
+ * are then folded by a[j] += a[j + k] for k = 8, 4, 2, 1. The result is bit-identical on every machine, and the
+ * sixteen doubles fit in two AVX-512 registers.
  */
 #ifndef P2PI_SUM_H
 #define P2PI_SUM_H

@@ -1,6 +1,6 @@
 /*
- * Vector kernels for both element types. Elementwise loops and canonical sums are our own, not BLAS: rounding must
- * not depend on the processor, because both ends of an edge repeat each other's arithmetic.
+ * Vector kernels for both element types. Elementwise loops and canonical sums avoid BLAS, because both ends of an
+ * edge repeat each other's arithmetic and rounding must therefore not depend on the processor.
  */
 #include <p2popt/vector.h>
 

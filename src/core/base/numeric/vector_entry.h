@@ -1,4 +1,4 @@
-/* One entry of a vector, for loops in which a call of p2p_vec_get would take most of the time. */
+/* Inline access to a vector entry, for loops in which calls to p2p_vec_get would dominate the running time. */
 #ifndef P2PI_VECTOR_ENTRY_H
 #define P2PI_VECTOR_ENTRY_H
 

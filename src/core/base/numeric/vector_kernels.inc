@@ -1,4 +1,4 @@
-/* Kernels for one element type. The includer sets REAL, ABS(x) and FN(name). */
+/* Kernels for one element type. The including file defines REAL, ABS(x) and FN(name). */
 
 P2PI_CLONES static void
 FN(fill)(size_t n, REAL a, REAL *y)

@@ -1,4 +1,4 @@
-/* Pages of memory and the heap of the C library. */
+/* Page-level memory management and control of the C library's heap. */
 #ifndef P2PI_OS_MEMORY_H
 #define P2PI_OS_MEMORY_H
 
@@ -16,7 +16,10 @@ void p2pi_os_discard_pages(void *array, size_t bytes);
 
 /** Return the free pages of the heap to the kernel. */
 void p2pi_os_trim_heap(void);
-/** Let malloc keep long blocks after they are freed. This affects the whole process, so only programs call it. */
+/**
+ * Make malloc retain large blocks after they are freed. This affects the whole process, so the library never calls
+ * it.
+ */
 void p2pi_os_keep_freed_memory(void);
 
 /** Returns the resident memory of this process in bytes, or 0 if it is unknown. Without /proc, it is the peak. */

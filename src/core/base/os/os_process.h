@@ -1,4 +1,4 @@
-/* Properties of this process. The library only reads them. Changes are for the programs in apps/. */
+/* Process-wide properties. The library only reads them; the functions that change them are for the tools in apps/. */
 #ifndef P2PI_OS_PROCESS_H
 #define P2PI_OS_PROCESS_H
 
