@@ -1,7 +1,7 @@
 /*
- * Compression in a basis of the sender (p2p_basis). A vector x is sent as C(R^-1 x), and receivers multiply it by R.
- * R is symmetric. It is sent once, as its upper triangle or its diagonal. Compressors get the diagonal of R^2 as the
- * weights of the entries.
+ * Compression in a sender-specific basis (p2p_basis). A vector x is sent as C(R^-1 x), and receivers multiply it by
+ * R. The symmetric matrix R is sent once, as its upper triangle or its diagonal. The diagonal of R^2 is passed to the
+ * compressor as per-entry weights.
  */
 #ifndef P2PI_BASIS_H
 #define P2PI_BASIS_H

@@ -1,4 +1,4 @@
-/* A communicator, as in MPI, holds the objects that all collectives of one method at one node share. */
+/* A communicator, as in MPI, holds the state shared by all the collectives that a method opens on one node. */
 #ifndef P2PI_COMMUNICATOR_H
 #define P2PI_COMMUNICATOR_H
 
@@ -17,7 +17,7 @@ typedef struct {
     const p2p_problem *problem; /* for its layers */
     const p2p_filter *filter;   /* NULL: none */
     uint32_t part;              /* number of the part of the vectors */
-    int skips_stragglers;       /* a hop may close without late neighbours */
+    int skips_stragglers;       /* a hop may finish without waiting for stragglers */
 
     p2pi_group group;
     p2pi_states states;

@@ -2,7 +2,7 @@
 
 #include <math.h>
 
-/* The first three numbers are tuned on the faults of BENCH=sgd. */
+/* The first three constants were chosen empirically on the fault scenarios of BENCH=sgd. */
 static const double DECAY = 0.8; /* factor of the trust in a silent round */
 enum {
     FULL_ROUNDS = 3,      /* silent rounds with full trust. So a node that is a little slower keeps its weight */

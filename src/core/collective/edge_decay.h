@@ -1,12 +1,15 @@
 /*
- * With noisy gradients, a silent edge stops pulling. An edge is *silent* while it is down, or late with patience.
+ * Decays the influence of silent edges when gradients are noisy. An edge is silent while it is down or while its
+ * neighbour is being skipped as a straggler.
  *
- * The dual vector of such an edge is an old gradient of the other side. Where f has little curvature, as in a network,
- * this constant force drives the model away. A late edge also ties the node to the old model of its neighbour.
+ * The dual vector of a silent edge represents a stale gradient from the other side. Where f has little curvature, as
+ * in a neural network, this constant force makes the model drift. An edge to a straggler also pulls the node towards
+ * that neighbour's stale model.
  *
- * So each edge has a *trust* from 0 to 1. It falls in silent rounds, and exchanges restore it much faster. The pull of
- * a late edge is multiplied by it, and d_i = sum_j trust_ij d_ij. The vectors d_ij do not change, so they stay opposite,
- * and a short fault costs little. With exact gradients, the trust stays 1. A node that resumes begins with full trust.
+ * Each edge therefore has a trust factor between 0 and 1, which decays in silent rounds and recovers much faster once
+ * exchanges resume. It scales the pull towards a straggler, and the dual vector becomes d_i = sum_j trust_ij d_ij.
+ * The d_ij themselves are unchanged, so d_ij = -d_ji still holds and a short fault costs little. With exact gradients
+ * the factor stays 1, and it starts at 1 when a node resumes.
  *
  * Tests: tests/unit/node/check_sgd_faults.c.
  */

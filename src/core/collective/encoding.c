@@ -73,8 +73,9 @@ narrow(const p2p_collective *c, const p2p_collective_config *config, p2p_compres
 }
 
 /*
- * A decoded copy of each message saves the second decoding after the check, but costs a vector for each member. Only
- * gossip without references needs it. Vectors of another size than the iterate may be large matrices.
+ * Keeping a decoded copy of each message avoids decoding it again after validation, but costs one vector per member.
+ * Only gossip without reference vectors needs it. Vectors whose size differs from the iterate's may be large
+ * matrices.
  */
 static bool
 decodes_on_arrival(const p2p_collective *c, size_t dim, const p2pi_transfer *model)
@@ -88,7 +89,7 @@ decodes_on_arrival(const p2p_collective *c, size_t dim, const p2pi_transfer *mod
     return c->shape.dim <= P2PI_SHORT_VECTOR && c->comm->group.nodes <= FEW_NODES;
 }
 
-/* A node with references decodes its own message, and those of its neighbours. */
+/* With innovation compression, a node decodes its own message as well as those of its neighbours. */
 static bool
 keeps_echo(const p2p_collective *c)
 {
@@ -300,7 +301,7 @@ move_at_neighbour(const p2p_collective *c, size_t neighbour, double a)
 
     if (sent.len == 0)
         return P2P_OK;
-    if (sent.bytes == c->used->out && q.data != h.data) /* with the rounding errors of the own reference */
+    if (sent.bytes == c->used->out && q.data != h.data) /* with the rounding errors of this node's reference */
         return p2pi_transfer_add(c->used, c->comm->group.degree, a, h);
     env = p2pi_transfer_unwrap(c->used, c->comm->group.rank, &sent);
     if (has_basis(c))

@@ -1,4 +1,4 @@
-/* The steps that most routes share: compressors, error feedback and references. */
+/* Encoding steps shared by most routes: compression, error feedback and reference vectors. */
 #ifndef P2PI_ENCODING_H
 #define P2PI_ENCODING_H
 

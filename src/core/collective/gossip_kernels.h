@@ -1,7 +1,7 @@
 /*
- * The loops of gossip. Memory limits their speed, so each loop reads all of its operands in one pass.
+ * The inner loops of gossip. They are memory-bound, so each is fused to read all of its operands in one pass.
  *
- * Operands marked loose may stand at any address (payloads do).
+ * Operands marked loose may be unaligned, as message payloads are.
  */
 #ifndef P2PI_GOSSIP_KERNELS_H
 #define P2PI_GOSSIP_KERNELS_H

@@ -1,6 +1,6 @@
-/* The kernels of gossip_kernels.h for one element type. The includer sets REAL and FN(name). */
+/* The kernels of gossip_kernels.h for one element type. The including file defines REAL and FN(name). */
 
-/* Reals at any address. */
+/* Unaligned reals. */
 typedef REAL FN(gossip_loose) __attribute__((aligned(1), may_alias));
 
 STRIP_FUNCTION int

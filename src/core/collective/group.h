@@ -27,16 +27,20 @@ typedef struct {
 typedef struct {
     uint32_t node;
     p2pi_hold hold;
-    uint32_t next;   /* with patience: 1 + the round of the last exchange; 0: none since the edge came up */
+    /* when skipping stragglers: 1 + the round of the last exchange, or 0 if none since the edge came up */
+    uint32_t next;
     uint8_t alive;   /* the edge has not failed */
     uint8_t heard;   /* the member has sent in this hop, and all of its messages have arrived */
     uint8_t refused; /* a vector of this hop was found to be invalid while it was used */
-    uint8_t late;    /* with patience: the member has not yet answered the last message, and gets no further one */
+    uint8_t late;    /* the member is a straggler: it is sent nothing more until it answers the last message */
     uint8_t silent;  /* with noisy gradients: silent rounds that still count (edge_decay.h) */
     uint8_t fresh;   /* the edge was restored in this hop, so the other end may not use it yet */
 } p2pi_group_member;
 
-/** The epochs of the references of an edge (restart_cycles.h). Only patience needs `mine`. */
+/**
+ * The restart cycles to which an edge's two reference vectors belong (restart_cycles.h). `mine` is needed only when
+ * skipping stragglers.
+ */
 typedef struct {
     uint32_t theirs, mine;
 } p2pi_edge_cycles;

@@ -10,8 +10,9 @@
 enum { RELEASED, PENDING, SHARED_GUESS, GUESS, FAILED };
 
 /*
- * A guess cancels the gradient of this node, so an absent neighbour would silence it. The first epoch repairs a wrong
- * guess, so a node that waits for it guesses only in this number of rounds. Not tuned.
+ * A guessed dual vector cancels this node's gradient, so guessing for as long as a neighbour is absent would suppress
+ * the node's contribution. The first restart cycle repairs a wrong guess, so a node that is waiting for it guesses in
+ * at most this many rounds. The value has not been tuned.
  */
 enum { GUESSES_MOST = 8 };
 enum { SPREAD = 8 }; /* number of different limits for the delays of an edge */
@@ -119,10 +120,12 @@ p2pi_hold_nothing(p2pi_comm *comm, uint8_t delays)
 }
 
 /*
- * The gradient determines a single unknown vector. Several ones share the rest equally, which is a worse guess.
+ * The gradient determines a single unknown dual vector. If several are unknown, they split the remainder equally,
+ * which is a worse guess.
  *
- * In an epoch, the gradient correction has made 0 the best guess. Any other one would stay with an absent neighbour, and
- * move the optimum of that epoch. Test: restart_cycles_make_progress_while_two_neighbours_take_turns.
+ * Within a restart cycle, the gradient correction makes 0 the best guess. Any other value would persist while the
+ * neighbour is absent and shift the optimum of that cycle. Test:
+ * restart_cycles_make_progress_while_two_neighbours_take_turns.
  */
 void
 p2pi_hold_guess(p2pi_comm *comm, const p2pi_state *duals, double a, p2p_view g)

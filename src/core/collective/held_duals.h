@@ -1,15 +1,16 @@
 /*
- * The dual vectors of an edge that is down. They stand for the gradients beyond the edge, so both ends hold them, and
- * the fixed point of the method does not move. After a release they are 0.
+ * Retains the dual vectors of a failed edge. They represent the gradients on the far side of the edge, so keeping
+ * them at both ends preserves the method's fixed point. Releasing them sets them to 0.
  *
- * The ends may have stopped in different rounds, or one may have lost its state. When the edge is restored, they
- * therefore exchange their vectors. The newer ones win, in a tie those of the lower rank, and the other end takes the
- * negative. Any choice keeps the method exact.
+ * The two ends may have stopped in different rounds, or one may have lost its state, so they exchange their vectors
+ * when the edge is restored. The newer vectors win, with ties going to the lower rank, and the other end adopts their
+ * negative. The method remains exact whichever is chosen.
  *
- * If both ends have lost their state, a wrong choice would set the whole swarm back. They postpone the edge until one of
- * them has no other unknown edge, because its gradient then determines the vectors. The number of delays is limited.
+ * If both ends have lost their state, a poor choice would set the whole swarm back. They therefore postpone restoring
+ * the edge, a limited number of times, until one of them has no other unknown edge and can derive the vectors from
+ * its gradient.
  *
- * Nothing is held with a robust aggregator, because a node then stores only the sum of its dual vectors.
+ * Nothing is retained with a robust aggregator, because a node then stores only the sum of its dual vectors.
  */
 #ifndef P2PI_HELD_DUALS_H
 #define P2PI_HELD_DUALS_H

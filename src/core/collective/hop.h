@@ -1,4 +1,4 @@
-/* The messages of one hop, in the order of sending, and the totals of all hops. */
+/* The messages of one hop in sending order, and cumulative counters over all hops. */
 #ifndef P2PI_HOP_H
 #define P2PI_HOP_H
 

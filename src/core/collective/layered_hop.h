@@ -1,4 +1,4 @@
-/* Decides whether messages can be divided at the borders of layers. */
+/* Decides whether a hop's messages can be split at layer boundaries. */
 #ifndef P2PI_LAYERED_HOP_H
 #define P2PI_LAYERED_HOP_H
 

@@ -1,4 +1,7 @@
-/* The vectors and numbers that a method keeps between rounds, by name, for checkpoints and for nodes that rejoin. */
+/*
+ * A registry of the named vectors and scalars that a method keeps between rounds, for checkpoints and rejoining
+ * nodes.
+ */
 #ifndef P2PI_NAMED_STATE_H
 #define P2PI_NAMED_STATE_H
 
@@ -23,7 +26,7 @@ typedef struct p2pi_state {
     p2pi_state_kind kind;
     p2p_vec first;
     size_t stride, count; /* bytes from one vector to the next; number of vectors */
-    /* with a filter or patience: the reference of this node, as each neighbour stores it */
+    /* with a filter or when skipping stragglers: each neighbour's copy of this node's reference vector */
     struct p2pi_state *at_neighbours;
 } p2pi_state;
 

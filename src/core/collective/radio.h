@@ -1,11 +1,11 @@
 /*
- * The channel of sums over all nodes. With awgn, all senders of a hop transmit at the same time, as by radio. A
- * receiver gets
+ * The channel model for sums over all nodes. awgn simulates over-the-air computation, in which all senders of a hop
+ * transmit simultaneously and the receiver observes
  *
  *     sum_i x_i + c / sqrt(P) sigma z,   z ~ N(0, I),
  *
- * for senders that all scale by sqrt(P) / c, c the largest ||x_i||, so that none spends more than P. The vectors of a
- * hop are cut into blocks. Each block has its own c and its own fraction of the power.
+ * Every sender scales its vector by sqrt(P) / c, where c is the largest ||x_i||, so that none exceeds the power
+ * budget P. The vectors of a hop are split into blocks, each with its own c and its own fraction of the power.
  *
  * Makkuva et al., ICML 2024, arXiv:2310.13033.
  */

@@ -1,9 +1,9 @@
 /*
- * Edges that fail and are restored. Both ends then send their shared state: their references and bases, and the dual
- * vectors of the edge (held_duals.h). One byte before each vector says whether it follows. A vector that is left out is 0,
- * as most of those of a node that has restarted.
+ * Resynchronises a failed edge when it is restored. Both ends send their shared state: their reference vectors, their
+ * bases and the edge's dual vectors (held_duals.h). Each vector is preceded by a presence byte, and an omitted vector
+ * is 0, as most are after a node restarts.
  *
- * The common state, which is equal at all nodes, is not part of it. A node copies it from one neighbour.
+ * The common state, which is identical at all nodes, is transferred separately by copying it from one neighbour.
  */
 #ifndef P2PI_RESYNC_H
 #define P2PI_RESYNC_H

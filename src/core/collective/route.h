@@ -1,4 +1,7 @@
-/* A collective, and the table of functions that each route implements. A new route is a file with such a table. */
+/*
+ * The state of a collective, and the vtable that each route implements. To add a route, define such a vtable in a new
+ * file.
+ */
 #ifndef P2PI_ROUTE_H
 #define P2PI_ROUTE_H
 
@@ -52,9 +55,9 @@ struct p2p_collective {
     p2p_vec stored;         /* the compression error, or the reference of this node; no data: none */
     p2pi_shared_range range;
     p2pi_filtered filtered;
-    p2p_edge *edges;      /* of gossip with references, by neighbour */
+    p2p_edge *edges;      /* of gossip with innovation compression, by neighbour */
     void *own;            /* state of the route */
-    p2p_vec sent, result; /* P2P_ALL_REDUCE: vectors that outlast their hop. Patient gossip: its Laplacian */
+    p2p_vec sent, result; /* P2P_ALL_REDUCE: vectors that outlast their hop. Straggler gossip: its Laplacian */
 
     /* This stage. */
     p2pi_transfer *used;

@@ -1,6 +1,6 @@
 /*
- * The aggregator of the swarm, applied to the vectors of a group. If fewer vectors are left than the aggregator needs,
- * the result is the first vector.
+ * Applies the swarm's aggregator to the vectors of a group. If fewer vectors remain than the aggregator requires, the
+ * result is the first vector.
  */
 #ifndef P2PI_SCREENING_H
 #define P2PI_SCREENING_H
@@ -20,10 +20,10 @@ typedef struct {
     const double *sites;                       /* weight of each node at a root; borrowed. NULL: they are equal */
     const struct p2pi_column_precond *precond; /* of the gradients at a root; borrowed. NULL: none */
     size_t few_owners;                         /* as in p2pi_engine_config */
-    p2p_view *vectors;                         /* scratch: the arguments of the rule, */
+    p2p_view *vectors;                         /* scratch: the arguments of the aggregator, */
     double *weights;
     size_t *members;         /* and their senders */
-    p2pi_share_tally *tally; /* NULL without a rule */
+    p2pi_share_tally *tally; /* NULL without an aggregator */
 } p2pi_screening;
 
 /** Open the aggregator for a root. An aggregator with a memory adds it to the states. Errors of p2p_aggregator_new. */
@@ -31,7 +31,7 @@ p2p_status p2pi_screening_init(p2pi_screening *self, p2pi_group *group, const ch
                                p2pi_states *states);
 /** Open it for gossip at every node. */
 p2p_status p2pi_screening_for_gossip(p2pi_screening *self, p2p_view shape, p2pi_states *states);
-/** Returns true if the open rule starts from its previous result. */
+/** Returns true if the open aggregator starts from its previous result. */
 bool p2pi_screening_has_memory(const p2pi_screening *self);
 
 /*

@@ -1,7 +1,7 @@
 /*
- * How the aggregator has used the vectors of each member of a group, over all rounds.
+ * Cumulative statistics on how much each group member's vectors contributed to the aggregate.
  *
- * A model forgets its early rounds. So round k counts k + 1 times in the means of weight and share.
+ * Early rounds have little influence on the final model, so round k counts k + 1 times in the mean weight and share.
  */
 #ifndef P2PI_SHARE_TALLY_H
 #define P2PI_SHARE_TALLY_H

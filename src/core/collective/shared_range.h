@@ -1,15 +1,17 @@
 /*
- * The range s_k = first decay^k of a quantiser. All nodes compute it, so it is not sent.
+ * Dynamic scaling of a quantiser. Every node computes the range s_k = first decay^k itself, so it is not transmitted.
  *
- * References can move by at most first min(k, 1 / (1 - decay)) in k rounds. If s_k became smaller than the rounding error
- * of such entries, it would have no effect. The range is then doubled, and decreases again.
+ * Reference vectors can move by at most first min(k, 1 / (1 - decay)) in k rounds. A range below the rounding error
+ * of entries of that size would have no effect, so it is doubled at that point and then decays again.
  *
- * When an edge of the swarm fails or is restored, the optimum moves, and the range may be too small to follow. From
- * then on, a node whose reference lags behind doubles its own range until the reference follows, and sends the number
- * of doublings with each message. With minibatches it does so from the start, because their noise does not decrease.
+ * When an edge of the swarm fails or is restored, the optimum shifts and the range may be too small to track it. From
+ * then on, a node whose reference lags behind doubles its own range until the reference catches up, and sends the
+ * number of doublings with each message. With minibatches it does so from the first round, because their noise does
+ * not decay.
  *
- * If `first` depends on a gradient of the program, it is not known before the first round, and the nodes cannot agree
- * on it. s_0 is then a small constant. Each node doubles it up to its own `first`, and adapts it from the start.
+ * If `first` depends on a gradient computed by the application, it is unknown before the first round and the nodes
+ * cannot agree on it. s_0 is then a small constant, which each node doubles up to its own `first` and adapts from the
+ * outset.
  */
 #ifndef P2PI_SHARED_RANGE_H
 #define P2PI_SHARED_RANGE_H

@@ -1,12 +1,12 @@
 /*
- * A transfer holds one message of each member of a group, all with the same compressor, during one hop.
+ * A transfer holds one message per group member for the duration of a hop, all encoded with the same compressor.
  *
- * Each message is checked when it arrives, and is then read in one of three ways. Plain reals are read in place. Other
- * messages are added directly from their bytes, or from the vector that their check has decoded.
+ * Each message is validated on arrival and later read in one of three ways. Uncompressed reals are read in place;
+ * other messages are accumulated either directly from their bytes or from a vector decoded during validation.
  *
- * A message may end with a trailer of floats: the tags of the method, the range of the quantiser, and 1 + the epoch.
- * With P2PI_DATED, doubles follow: the gain of the dual vectors, and the range of a quantiser that has no own range.
- * This range is negative if the sender has fitted it to the vector.
+ * A message may end with a trailer of floats: the method's tags, the quantiser's range, and 1 + the restart cycle.
+ * With P2PI_DATED, these are followed by doubles: the gain of the dual vectors, and the range for a quantiser that
+ * does not determine its own. That range is negative if the sender fitted it to the vector.
  */
 #ifndef P2PI_TRANSFER_H
 #define P2PI_TRANSFER_H
@@ -24,7 +24,7 @@ typedef struct {
     const uint8_t *bytes;
     size_t len;         /* 0: the sender has no vector */
     unsigned doublings; /* the sender has doubled its range this often (shared_range.h) */
-    uint32_t round;     /* in which it was sent; only with patience */
+    uint32_t round;     /* in which it was sent; only when skipping stragglers */
 } p2pi_message;
 
 enum {
@@ -36,7 +36,7 @@ enum {
     P2PI_ECHOED = 32,      /* encoding or checking a message leaves an echo, which costs a byte for each entry */
     P2PI_RECEIVED = 64,    /* this node never has a message of its own: it is a worker in a broadcast */
     P2PI_RANGED = 128,     /* each message has its own range */
-    P2PI_CYCLES = 512,     /* each message has the epoch of its sender (restart_cycles.h) */
+    P2PI_CYCLES = 512,     /* each message carries its sender's restart cycle (restart_cycles.h) */
     P2PI_DATED = 256       /* a message may be used in another round, so it has the gain and the range of its round */
 };
 
@@ -93,9 +93,9 @@ p2p_env p2pi_transfer_env(const p2pi_transfer *self, uint32_t sender, unsigned d
 p2p_env p2pi_transfer_unwrap(const p2pi_transfer *self, uint32_t sender, p2pi_message *message);
 /** Returns tag i of a checked message that is not empty. */
 float p2pi_transfer_tag(const p2pi_transfer *self, p2pi_message message, size_t i);
-/** Returns the epoch of such a message. */
+/** Returns the restart cycle of such a message. */
 uint32_t p2pi_transfer_cycle(const p2pi_transfer *self, p2pi_message message);
-/** Returns true if a checked message is not empty, and belongs to the epoch of this node. */
+/** Returns true if a validated message is non-empty and belongs to this node's restart cycle. */
 bool p2pi_transfer_counts(const p2pi_transfer *self, p2pi_message message);
 /** Returns the factor of w_ij for P2P_WEIGHTED, from the two messages of an edge. It is 0 unless both count. */
 double p2pi_transfer_weight(const p2pi_transfer *self, p2pi_message mine, p2pi_message theirs);

@@ -20,7 +20,7 @@ gossip_open(p2p_collective *c, const p2p_collective_config *config)
     return p2pi_encoding_open_memory(c, config);
 }
 
-/* A silent node with references has saved a vector. */
+/* A silent node with reference vectors has saved a vector. */
 static p2p_status
 gossip_send(p2p_collective *c, p2p_view x, int change)
 {
@@ -72,7 +72,7 @@ reals_of(const p2p_collective *c, size_t j)
 
 /*
  * s = own - R(own; v_j). An aggregator R does not divide s among the edges, so only the sum of the duals is kept. If
- * the own vector is not finite, neither is s, and the method ends as diverged.
+ * this node's vector is not finite, neither is s, and the method ends as diverged.
  */
 static p2p_status
 screened_laplacian(p2p_collective *c, double gain, const p2pi_state *duals, p2pi_gossip_result out)

@@ -1,6 +1,6 @@
 /*
- * P2P_GOSSIP. A neighbour that was not heard counts as having the vector of this node. Its edge then adds
- * nothing to a Laplacian, and its weight is added to that of this node.
+ * The P2P_GOSSIP route. A neighbour whose message is missing is treated as having this node's vector, so its edge
+ * contributes nothing to the Laplacian and its mixing weight moves to this node.
  */
 #ifndef P2PI_GOSSIP_ROUTE_H
 #define P2PI_GOSSIP_ROUTE_H

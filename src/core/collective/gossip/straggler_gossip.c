@@ -1,7 +1,7 @@
 /*
- * references->at_neighbours has the reference of this node on each edge. references->first is the vector that it
- * has sent last.
- * It becomes the reference of an edge that is restored (resync.h). c->own has the message of each open exchange.
+ * State of straggler-tolerant gossip: references->at_neighbours holds this node's reference vector for each edge.
+ * references->first is the vector that it sent last, which becomes the reference of a restored edge (resync.h).
+ * c->own holds the outgoing message of each unfinished exchange.
  */
 #include "core/collective/gossip/straggler_gossip.h"
 
@@ -133,8 +133,8 @@ weight_of(const p2p_collective *c, size_t j, p2pi_message own, p2pi_message othe
 }
 
 /*
- * A late edge keeps its dual vector, and pulls the node towards the middle of its references. Without this damping, a
- * ring with one slow link diverges.
+ * An edge to a straggler keeps its dual vector, and pulls the node towards the midpoint of its reference vectors.
+ * Without this damping, a ring with one slow link diverges.
  */
 static void
 pull(const p2p_collective *c, size_t j)

@@ -1,12 +1,13 @@
 /*
- * Gossip with references that does not need every neighbour in every round (swarm key patience).
+ * Gossip with innovation compression that can skip slow neighbours (the straggler-timeout setting).
  *
- * Each edge has its own two references, and counts its own exchanges. An exchange is one message in each direction. An
- * end that lacks the message of the other end is late (group.h): it keeps its own message, and sends no further one.
- * The references and the dual vector change only by the two messages of an exchange. Both ends thus make the same
- * change, possibly in different rounds, and never have to agree on who was late. The fixed point does not move.
+ * Each edge has its own pair of reference vectors and counts its own exchanges, where an exchange is one message in
+ * each direction. A node that is still waiting for its neighbour's message marks the edge as late (group.h), retains
+ * its own message and sends no further one. The references and the dual vector are updated only from the two messages
+ * of an exchange. Both ends therefore apply the same update, possibly in different rounds, without having to agree on
+ * who was late, and the fixed point is unchanged.
  *
- * If no edge is ever late, the arithmetic is that of gossip_route.h.
+ * Without stragglers, the arithmetic is identical to that of gossip_route.h.
  */
 #ifndef P2PI_STRAGGLER_GOSSIP_H
 #define P2PI_STRAGGLER_GOSSIP_H

@@ -1,16 +1,16 @@
 /*
- * An all-reduce of encoded messages. The compressor works in phases (p2pi_stage, core/compress/collective.h): a sum, a
- * maximum, a minimum, or the bytes of a leader. Each phase takes these hops:
+ * All-reduce of encoded messages. The compressor works in phases (p2pi_stage, core/compress/collective.h), each of
+ * which computes a sum, a maximum or a minimum, or distributes a leader's bytes. The number of hops per phase is:
  *
  *     complete graph   1         all nodes send to all, and each reduces in ascending order of node
  *     star             2         the root reduces in the same order, and sends the result back
  *     ring             2 (n-1)   each node adds its segment and passes it on; then the sums go around
  *
- * The nodes continue without a failed one, and a ring becomes a path (cut_ring.h). Means of reals are then those of
- * the other nodes. In sums of integers and in maxima, the failed node counts as 0.
+ * If a node fails, the others continue without it, and a ring becomes a path (cut_ring.h). Floating-point means then
+ * cover the remaining nodes, while the failed node counts as 0 in integer sums and in maxima.
  *
- * An all-reduce is lost if a ring changes while it runs, or if the leader is missing on a complete graph. A node that
- * notices this sends empty messages for the rest of it. No node therefore uses an incomplete sum.
+ * An all-reduce is abandoned if the ring changes while it runs, or if the leader is missing on a complete graph. A
+ * node that notices this sends empty messages in the remaining hops, so that no node uses an incomplete sum.
  */
 #ifndef P2PI_ALL_REDUCE_H
 #define P2PI_ALL_REDUCE_H

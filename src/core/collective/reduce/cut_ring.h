@@ -1,7 +1,7 @@
 /*
- * The schedule of an all-reduce on a ring that lacks edges. Each remaining path has its own sum, in the 2 (n - 1) hops
- * of a whole ring. In the first half, the sum grows from the first node of the path to the last one. In the second
- * half, the result travels back. A node needs to know only its own edges.
+ * The all-reduce schedule for a ring with failed edges. Each remaining path computes its own sum within the 2 (n - 1)
+ * hops of an intact ring: the sum accumulates from the first node to the last during the first half, and the result
+ * travels back during the second. A node only needs to know the state of its own edges.
  */
 #ifndef P2PI_CUT_RING_H
 #define P2PI_CUT_RING_H

@@ -101,7 +101,7 @@ screen(const p2p_collective *c, p2p_vec z)
     return p2pi_screen_all(&c->comm->screening, c->references != NULL ? c->references : &c->used->decoded, z);
 }
 
-/* With references, z is their mean plus gain times the mean of the messages. */
+/* With reference vectors, z is their mean plus gain times the mean of the messages. */
 static p2p_status
 gather_receive(p2p_collective *c, p2p_vec z)
 {

@@ -95,7 +95,7 @@ p2pi_tree_map_merge(p2pi_tree_map *self, const uint8_t *bits)
 
 /* ---- searches */
 
-/* Set the depths below the root, and list the nodes in reach by depth. Returns their number. */
+/* Set the depths below the root, and list the reachable nodes by depth. Returns their number. */
 static size_t
 search(p2pi_tree_map *self, uint32_t root)
 {

@@ -1,9 +1,9 @@
 /*
- * A map of the graph: the nodes that have reported their edges, and the edges that are down. Maps merge by a bitwise or.
- * All nodes with the same complete map find the same spanning tree in it.
+ * A link-state map of the graph, which records the nodes that have reported their edges and the edges that are down.
+ * Maps are merged by bitwise OR, and all nodes with the same complete map derive the same spanning tree.
  *
- * A root may have state that is worth keeping. It adds a claim to the map, with its rank and a digest of the members of its
- * tree. It stays the root if the new tree has the same members. Two claims spoil each other.
+ * A root whose state is worth keeping adds a claim to the map, consisting of its rank and a digest of its tree's
+ * members. It remains the root if the new tree has the same members. Conflicting claims invalidate each other.
  */
 #ifndef P2PI_TREE_MAP_H
 #define P2PI_TREE_MAP_H
@@ -28,14 +28,14 @@ p2p_status p2pi_tree_map_init(p2pi_tree_map *self, const p2pi_group *group, p2pi
 void p2pi_tree_map_begin(p2pi_tree_map *self, uint32_t members);
 /** Add the bits of another map. Returns true if one of them is new. */
 bool p2pi_tree_map_merge(p2pi_tree_map *self, const uint8_t *bits);
-/** Returns true if all nodes in reach have reported. */
+/** Returns true if all reachable nodes have reported. */
 bool p2pi_tree_map_is_complete(p2pi_tree_map *self);
 /**
- * Find a breadth-first tree of the nodes in reach. Without a valid claim, its root is a centre: no other root gives a lower
- * tree. In a graph of more than 32 nodes, it is the best of 32 candidates.
+ * Find a breadth-first tree of the reachable nodes. Without a valid claim, its root is a centre: no other root gives
+ * a shallower tree. In a graph of more than 32 nodes, it is the best of 32 candidates.
  *
  * @param relatives set to a p2pi_relative for each neighbour.
- * @param members   set to the digest of the nodes in reach, which is not 0.
+ * @param members   set to the digest of the reachable nodes, which is not 0.
  */
 p2p_tree p2pi_tree_map_span(p2pi_tree_map *self, uint8_t *relatives, uint32_t *members);
 

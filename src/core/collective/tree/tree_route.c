@@ -30,7 +30,7 @@ typedef struct {
     uint32_t is_stale;    /* DELIVERING: a discovery follows the delivery */
     uint32_t down_len;
     uint32_t members; /* digest of the nodes of the tree */
-    uint32_t claim;   /* the same for the last trip, if this node was its root and had a majority; else 0 */
+    uint32_t claim;   /* the same for the last round trip, if this node was its root and had a majority; else 0 */
 } tree_state;
 
 typedef struct {
@@ -128,7 +128,8 @@ post(p2p_collective *c, const uint8_t *bytes, size_t len, p2pi_relative receiver
     p2pi_counts *counts = &c->comm->hop.counts;
     bool leaves = false;
 
-    P2PI_ASSERT(len > 0 && (bytes[0] == MAP) == (receivers == P2PI_NO_RELATIVE)); /* trips stay in the tree */
+    /* round trips use only tree edges */
+    P2PI_ASSERT(len > 0 && (bytes[0] == MAP) == (receivers == P2PI_NO_RELATIVE));
     for (size_t j = 0; j < c->comm->group.degree; j++)
         if (receivers == P2PI_NO_RELATIVE || self->relative[j] == receivers) {
             c->used->personal.message[j] = (p2pi_message){ .bytes = bytes, .len = len };
@@ -237,7 +238,7 @@ take_map(tree_route *self, p2pi_message map)
         self->s->unsent = MAP;
 }
 
-/* Returns false if the message does not fit into the trip. */
+/* Returns false if the message does not fit the current round trip over the tree. */
 static bool
 take_trip(p2p_collective *c, size_t j)
 {

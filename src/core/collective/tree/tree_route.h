@@ -1,12 +1,12 @@
 /*
- * P2P_TREE: trips of messages up and down a spanning tree. A round is one hop, so all nodes have the same hops, whatever
- * they know about the tree.
+ * The P2P_TREE route: round trips up and down a spanning tree (convergecast, then broadcast). Each round is one hop,
+ * so all nodes execute the same hops regardless of what they know about the tree.
  *
- * If an edge of the tree fails, or an edge may bring nodes back, its ends begin a discovery of the graph. They flood their
- * maps (tree_map.h), and each node adds its own edges. The round in which a discovery began identifies it, and a later
- * discovery replaces an earlier one. A node whose map is complete sends it once more, and begins the first trip of the new
- * tree. Its neighbours have then left the old tree, and they get the whole map before its next message. A trip therefore
- * needs no number.
+ * When a tree edge fails, or an edge may reconnect lost nodes, its ends start a topology discovery. They flood their
+ * maps (tree_map.h), to which each node adds its own edges. A discovery is identified by the round in which it began,
+ * and supersedes earlier ones. A node whose map is complete sends it once more and begins the first round trip over
+ * the new tree. By then its neighbours have left the old tree, and they receive the complete map before its next
+ * message, so round trips need no sequence numbers.
  */
 #ifndef P2PI_TREE_ROUTE_H
 #define P2PI_TREE_ROUTE_H
