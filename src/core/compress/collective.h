@@ -1,7 +1,7 @@
 /*
- * Collective execution, for all-reduce rings and replicated hubs: every node emits a stage, the buffers of all are
- * reduced, every node absorbs the result, and in the end all hold the same vector. Compressors whose only stage is
- * P2PI_REDUCE_NONE have nothing but messages.
+ * Collective execution of a compressor, for ring all-reduce and replicated parameter servers. In each stage, every
+ * node emits a buffer, the buffers are reduced, and every node absorbs the result, so that all nodes end with the
+ * same vector. A compressor whose only stage is P2PI_REDUCE_NONE supports only point-to-point messages.
  *
  *     for stage 0 .. stages-1:   emit (all nodes)  ->  p2pi_stage_reduce over nodes  ->  absorb (all nodes)
  *     finish
@@ -44,7 +44,9 @@ p2p_status p2pi_collective_emit(p2p_compressor *self, size_t stage, p2p_view x, 
 void p2pi_stage_reduce(const p2pi_stage *stage, p2p_dtype type, size_t from, size_t count, uint8_t *into,
                        const uint8_t *other);
 
-/** What the reduction delivered; buf must stay until finish. P2P_EPROTO: no nodes can have sent what adds up to it.
+/**
+ * Absorb the result of the reduction. buf must remain valid until finish. Returns P2P_EPROTO if no valid inputs could
+ * have produced it.
  */
 p2p_status p2pi_collective_absorb(p2p_compressor *self, size_t stage, const p2p_env *env, const uint8_t *buf);
 

@@ -1,4 +1,6 @@
-/* The public functions: checks that every compressor needs, made once, around a codec in an arena. */
+/*
+ * The public compressor interface. It wraps an arena-allocated codec with the validation that every compressor needs.
+ */
 #include <p2popt/compressor.h>
 #include <p2popt/unstable/compressor_frames.h>
 

@@ -1,4 +1,4 @@
-/* Every compressor by number: first compressors.def, then the compressors that the program has registered. */
+/* The compressor registry: the entries of compressors.def, followed by those that the application has registered. */
 #include "core/compress/compressor_registry.h"
 
 #include "core/compress/custom_compressor.h"

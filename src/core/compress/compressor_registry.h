@@ -1,11 +1,11 @@
-/* Members and other names, for the parser of specs. */
+/* Enumerates the compressors and their aliases for the spec parser. */
 #ifndef P2PI_COMPRESSOR_REGISTRY_H
 #define P2PI_COMPRESSOR_REGISTRY_H
 
 #include "core/base/spec.h"
 #include "core/compress/compressor_table.h"
 
-/** The table of compressor i. Registered compressors follow the built-in ones. NULL after the last. */
+/** The vtable of compressor i. Registered compressors follow the built-in ones. NULL after the last. */
 const p2pi_compressor_vt *p2pi_compressor_member(size_t i);
 
 /** The member of that name; NULL if there is none. */

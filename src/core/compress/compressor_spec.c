@@ -1,13 +1,13 @@
 /*
- * Spec texts of compressors:
+ * Parses compressor specs, which have this grammar:
  *
  *     spec     = scheme "(" spec {"," spec} {"," option} ")"  |  part  |  sparsifier "+" quantiser  |  spec "+" part
  *     part     = name [":" option {"," option}]
  *
- * What may follow any spec is a scheme that says so: "topk:k=1%+lhc" is lhc(topk:k=1%).
+ * Some schemes may be appended to any spec: "topk:k=1%+lhc" means lhc(topk:k=1%).
  *
- * Inside parentheses key=value belongs to the scheme if that is one of its keys, else to the compressor before it;
- * the keys of schemes and parts differ (a test holds them to that).
+ * Inside parentheses, key=value belongs to the scheme if it has an option of that name, and otherwise to the
+ * preceding compressor. A test ensures that schemes and parts have distinct option names.
  */
 #include "core/base/spec_reader.h"
 #include "core/compress/compressor_registry.h"

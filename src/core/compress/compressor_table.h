@@ -1,11 +1,11 @@
 /*
- * How a compressor is made: what a member of the family fills in, and what an opened one can do.
+ * The internal compressor interface: the vtable that each compressor defines, and the operations of an open instance.
  *
- * A member is a sparsifier, a quantiser (both are parts, which a pipeline runs: pipeline_parts.h), or a scheme: a
- * wrapper around other compressors, or an algorithm with stages and state of its own.
+ * A compressor is a sparsifier, a quantiser or a scheme. Sparsifiers and quantisers are parts that a pipeline runs
+ * (pipeline_parts.h). A scheme either wraps other compressors or is an algorithm with its own stages and state.
  *
- * A scheme runs in two ways. Point to point, one message does it: encode at the sender, decode at each receiver.
- * Collectively, stages are run in order by all nodes; what absorb is given is what the stage's reduction delivered:
+ * A scheme has two modes. In point-to-point mode, the sender encodes a single message and each receiver decodes it.
+ * In collective mode, all nodes run the stages in sequence, and absorb receives the result of each stage's reduction:
  *
  *     for each stage: emit -> reduction -> absorb;  then finish
  */
@@ -137,9 +137,9 @@ typedef struct {
     size_t (*blocks)(const p2pi_codec *c, size_t stage);
 
     /**
-     * Collective execution, only called where no stage of c->info is P2PI_REDUCE_NONE: buf has the stage's bytes. x
-     * is given in stage 0, and stays as long as p2pi_collective_emit demands. absorb checks
-     * what came from others (P2P_EPROTO); its buffer stays as it is until finish.
+     * Collective execution, used only if no stage of c->info is P2PI_REDUCE_NONE. buf holds the stage's bytes. x is
+     * passed in stage 0 and remains valid for as long as p2pi_collective_emit requires. absorb validates the data
+     * from other nodes (P2P_EPROTO), and its buffer stays unchanged until finish.
      */
     p2p_status (*emit)(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf);
     p2p_status (*absorb)(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf);
@@ -147,7 +147,7 @@ typedef struct {
     p2p_status (*finish)(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual);
 } p2pi_scheme;
 
-/* ---- the table of a member */
+/* ---- the vtable of a compressor */
 
 typedef struct {
     p2p_entry entry;

@@ -1,4 +1,7 @@
-/* The traits of a compressor that follow from its spec alone. Its constants have those that depend on the shape. */
+/*
+ * Compressor traits that follow from the spec alone. Those that depend on the shape are in the compressor's
+ * constants.
+ */
 #ifndef P2PI_COMPRESSOR_TRAITS_H
 #define P2PI_COMPRESSOR_TRAITS_H
 

@@ -1,6 +1,6 @@
 /*
- * An echo is a second form of a message, which is not sent. It decodes to the same vector, and is longer but faster.
- * It arises when the sender encodes the message, or when a receiver checks it.
+ * An echo is a locally cached form of a message that is never sent. It is longer than the message, but decodes to the
+ * same vector more quickly. It is a by-product of encoding at the sender, or of validation at a receiver.
  */
 #ifndef P2PI_ECHO_H
 #define P2PI_ECHO_H

@@ -1,6 +1,7 @@
 /*
- * Layers that a program stores in 16 bits. identity and the sparsifiers send their entries in the same format, unless
- * the spec has option vt. Scales of quantisers and low-rank factors keep their format, because they need its range.
+ * Support for layers that the application stores in a 16-bit format. identity and the sparsifiers send their entries
+ * in that format unless the spec sets the vt option. Quantiser scales and low-rank factors keep their usual format,
+ * because they need its range.
  */
 #ifndef P2PI_HALF_LAYERS_H
 #define P2PI_HALF_LAYERS_H

@@ -1,4 +1,4 @@
-/* How a vector is looked at as a matrix, row by row, where no layer says it: about square. */
+/* Chooses a roughly square, row-major matrix shape for a vector when no layer specifies one. */
 #ifndef P2PI_MATRIX_SHAPE_H
 #define P2PI_MATRIX_SHAPE_H
 

@@ -1,6 +1,7 @@
 /*
- * Normal numbers cost much more than their compression, so a long vector is made of pieces of one sample. The vector
- * keeps its length, because the error of many compressors depends on it: that of qsgd grows with its square root.
+ * Generating Gaussian numbers costs much more than compressing them, so a long test vector is assembled from pieces
+ * of one sample. It must still have the full length, because the error of many compressors depends on the dimension;
+ * that of qsgd grows with its square root.
  */
 #include "core/compress/measured_error.h"
 

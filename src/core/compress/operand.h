@@ -1,4 +1,7 @@
-/* Common code of schemes: their options, properties and vectors, and calls of a codec or of its operand. */
+/*
+ * Helpers shared by the schemes: their options, properties and vectors, and calls to a codec or to the one that it
+ * wraps.
+ */
 #ifndef P2PI_OPERAND_H
 #define P2PI_OPERAND_H
 
@@ -50,7 +53,7 @@ p2p_status p2pi_codec_unframe(p2pi_codec *c, const p2p_env *env, const uint8_t *
 /** Most bytes that a frame may have more than its message. */
 size_t p2pi_codec_frame_extra(const p2pi_codec *c);
 
-/** For tables: the frame is the head of every frame, of the scheme's family, and the lean message. */
+/** For use in vtables: the frame consists of the standard header, with the scheme's family, and the lean message. */
 p2p_status p2pi_wrapped_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, size_t len, uint8_t *buf,
                               size_t *frame_len);
 p2p_status p2pi_wrapped_unframe(p2pi_codec *c, const p2p_env *env, const uint8_t *frame, size_t len, uint8_t *buf,

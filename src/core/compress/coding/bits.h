@@ -1,8 +1,8 @@
 /*
- * Bit streams: each byte is filled from its least significant bit, a number is put least significant bit first, so
- * that a reader loads 64 bits and shifts. A stream ends at a byte boundary; the padding bits are zero.
+ * LSB-first bit streams. Bytes are filled from the least significant bit and numbers are written in the same order,
+ * so that a reader can load 64 bits and shift. A stream is padded with zero bits to a byte boundary.
  *
- * The writer stores whole 64-bit words: it may touch P2PI_BITS_SPARE bytes beyond what it has written.
+ * The writer stores whole 64-bit words, so it may touch P2PI_BITS_SPARE bytes beyond the end of the stream.
  */
 #ifndef P2PI_BITS_H
 #define P2PI_BITS_H

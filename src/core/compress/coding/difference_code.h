@@ -1,16 +1,16 @@
 /*
- * A lossless code for a vector that is near a reference, which the receiver has. It is short if each difference has few
- * significant bits, so the sender first rounds the vector with p2pi_difference_round. Each entry has its own exponent.
- * Thus the relative precision of a difference is the same in all entries, whatever their units are.
+ * Lossless delta coding of a vector against a reference that the receiver already has. The code is short if the
+ * differences have few significant bits, so the sender first rounds the vector with p2pi_difference_round. Each entry
+ * has its own exponent, which gives all differences the same relative precision regardless of their units.
  *
  *     1 bit     the vector equals the reference, and nothing follows
  *     6 bits    the number of significant bits
  *     an entry  a symbol in the exponential Golomb code of order 2, and then
- *                   symbol 0:  the bit 0 if the entry equals its reference; else the bit 1 and the 64 bits of the entry
- *                   else:      the sign and the fraction of the difference. The symbol gives the change of the exponent
- *                              since the last such entry: 1, 2, 3, 4 ... stand for 0, -1, 1, -2 ...
+ *                   symbol 0:  the bit 0 if the entry equals its reference; else the bit 1 and its 64 bits
+ *                   else:      the sign and the fraction of the difference. The symbol gives the change of the
+ *                              exponent since the last such entry: 1, 2, 3, 4 ... stand for 0, -1, 1, -2 ...
  *
- * A usual entry costs its significant bits and 4 more. The code ends at a byte boundary (bits.h).
+ * A typical entry costs its significant bits plus 4. The code ends at a byte boundary (bits.h).
  */
 #ifndef P2PI_DIFFERENCE_CODE_H
 #define P2PI_DIFFERENCE_CODE_H

@@ -1,5 +1,6 @@
 /*
- * Codes of quantised entries under a generalised normal law, so that a code is known from two parameters:
+ * Models quantised entries with a generalised normal distribution, so that two parameters determine their entropy
+ * code:
  *
  *     f(x) = beta/(2 alpha Gamma(1/beta)) exp(-(|x|/alpha)^beta)      beta = 2 normal, 1 Laplace
  *

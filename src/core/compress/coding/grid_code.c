@@ -1,8 +1,9 @@
 /*
- * The code of p2p_grid_encode: the spacing in 2 bytes, and the output of a range coder.
+ * The format of p2p_grid_encode: the grid spacing in 2 bytes, followed by the output of an adaptive range coder.
  *
- * The coder gets the largest bit length of the integers. For each integer it then gets the bit length, the sign, and the
- * bits after the leading one. The probabilities of the lengths adapt, so a short vector needs no table.
+ * The stream begins with the largest bit length of the integers. Each integer is then coded as its bit length, its
+ * sign, and the bits after its leading one. The probabilities of the lengths are adaptive, which spares short vectors
+ * the cost of a frequency table.
  *
  * Sources: Martin, "Range encoding", 1979. Krichevsky, Trofimov, IEEE Trans. Inf. Theory 27(2), 1981.
  */

@@ -1,4 +1,4 @@
-/* The construction with its ties, canonical codes, and the decoder's table. */
+/* Huffman tree construction with deterministic tie-breaking, canonical code assignment, and the decoding table. */
 #include "core/compress/coding/huffman.h"
 
 #include "core/compress/kernels/byte_symbols.h"

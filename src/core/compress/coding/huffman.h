@@ -1,9 +1,11 @@
 /*
- * Canonical Huffman codes of symbols below P2PI_ALPHABET, no code longer than 15 bits.
+ * Canonical Huffman codes of at most 15 bits, for symbols below P2PI_ALPHABET.
  *
- * Huffman, "A method for the construction of minimum-redundancy codes", Proc. IRE 1952. Nodes of smallest count are
- * joined, ties by node number (leaves in symbol order, then joined nodes in order of creation); a length above 15
- * halves every count, (c + 1) >> 1, and builds again. Absent symbols have length 0, a lone symbol length 1.
+ * The nodes with the smallest counts are merged, with ties broken by node number (leaves in symbol order, then merged
+ * nodes in order of creation). If a code exceeds 15 bits, every count c is replaced by (c + 1) >> 1 and the tree is
+ * rebuilt. Absent symbols have length 0, and a lone symbol has length 1.
+ *
+ * Huffman, "A method for the construction of minimum-redundancy codes", Proc. IRE 1952.
  */
 #ifndef P2PI_HUFFMAN_H
 #define P2PI_HUFFMAN_H

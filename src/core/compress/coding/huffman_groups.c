@@ -1,4 +1,7 @@
-/* What is often used of the tables stays in the nearest cache; short lists have smaller ones or none. */
+/*
+ * Multi-symbol Huffman tables. Their frequently used entries stay in the L1 cache, and short lists use smaller tables
+ * or none.
+ */
 #include "core/compress/coding/huffman_groups.h"
 
 #include "core/base/numeric/clones.h"

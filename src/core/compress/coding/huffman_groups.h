@@ -1,6 +1,7 @@
 /*
- * Huffman codes of symbols that are bytes, several at a time: a look into a table finds the codes of neighbours, joined,
- * or the symbols that the next bits hold. The bits are those of p2pi_huffman_write and p2pi_huffman_read.
+ * Huffman coding of several byte-sized symbols at a time. One table lookup yields the concatenated codes of adjacent
+ * symbols or, when decoding, the symbols in the next bits. The format is that of p2pi_huffman_write and
+ * p2pi_huffman_read.
  */
 #ifndef P2PI_HUFFMAN_GROUPS_H
 #define P2PI_HUFFMAN_GROUPS_H

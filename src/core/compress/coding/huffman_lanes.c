@@ -1,7 +1,7 @@
 /*
- * Reads a long list of Huffman codes. Each look into a table gives several symbols, but must wait for the previous
- * one. Several lanes therefore read consecutive sections at the same time. A lane may start inside a code, but it soon
- * reaches a true border between codes. Its symbols are used from that border on.
+ * Interleaved decoding of a long Huffman stream. A table lookup yields several symbols but depends on the previous
+ * lookup, so several lanes decode consecutive sections at the same time. A lane may start in the middle of a code
+ * word, but Huffman codes self-synchronise: it soon reaches a true boundary, and its symbols are used from there on.
  *
  * Source: Klein, Wiseman, "Parallel Huffman decoding with applications to JPEG files", Computer Journal 46(5), 2003.
  */

@@ -1,4 +1,4 @@
-/* Writers and readers of the six index codes, and the one pass that sizes them all. */
+/* Encoders and decoders for the six index codes, and a single pass that computes the size of each. */
 #include "core/compress/coding/index_section.h"
 
 #include "core/compress/coding/integer_codes.h"

@@ -1,5 +1,5 @@
 /*
- * Codes of integers in a bit stream.
+ * Elias gamma, Elias delta and Rice codes for integers in a bit stream.
  *
  * Elias, "Universal codeword sets and representations of the integers", IEEE Trans. Information Theory 1975 (gamma,
  * delta); Rice and Plaunt 1971. With n = floor(log2 v) and "low n bits" = v - 2^n:

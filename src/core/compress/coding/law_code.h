@@ -1,8 +1,10 @@
 /*
- * The value section's codes of a law: Huffman codes from the counts of the law about a centre.
+ * Parametric codes for the value section: Huffman codes built from the counts that a fitted distribution (the "law")
+ * predicts around a centre.
  *
- * Behind the mode byte: u8 shape, i8 scale, varint alphabet A, varint centre + 1 (0: zigzag symbols, A odd), u32 CRC
- * of the code lengths, the stream. A receiver whose mathematical library gives other counts sees it from the CRC.
+ * The mode byte is followed by u8 shape, i8 scale, varint alphabet size A, varint centre + 1 (0 for zigzag symbols,
+ * with A odd), a u32 CRC of the code lengths, and the stream. The CRC lets a receiver detect that its maths library
+ * has produced a different code.
  */
 #ifndef P2PI_LAW_CODE_H
 #define P2PI_LAW_CODE_H

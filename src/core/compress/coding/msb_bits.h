@@ -1,4 +1,4 @@
-/* Bit streams whose bytes are filled from the most significant bit, numbers most significant bit first. */
+/* MSB-first bit streams: bytes are filled, and numbers are written, starting with the most significant bit. */
 #ifndef P2PI_MSB_BITS_H
 #define P2PI_MSB_BITS_H
 

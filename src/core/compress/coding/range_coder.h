@@ -1,8 +1,10 @@
 /*
  * A range coder (rANS) with 12-bit frequencies and 16-bit words.
  *
- * Duda, "Asymmetric numeral systems", arXiv:1311.2540. The state starts at 2^16, symbols are taken last to first; the
- * decoder gets the final state, then the words in reverse order of emission, and must end at 2^16 with none left.
+ * The encoder starts in state 2^16 and processes the symbols from last to first. The decoder reads the final state
+ * and then the words in reverse order of emission, and must finish in state 2^16 with no words left.
+ *
+ * Duda, "Asymmetric numeral systems", arXiv:1311.2540.
  */
 #ifndef P2PI_RANGE_CODER_H
 #define P2PI_RANGE_CODER_H

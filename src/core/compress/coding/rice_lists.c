@@ -1,4 +1,4 @@
-/* Nearly all codes are short enough; where four are not, they go one by one. */
+/* Four Rice codes nearly always fit in one word. A group that does not is coded one value at a time. */
 #include "core/compress/coding/rice_lists.h"
 
 #include "core/base/numeric/clones.h"

@@ -1,4 +1,4 @@
-/* Lists of Rice codes, four in one store or load: the bits of p2pi_put_rice, one code after the other. */
+/* Bulk Rice coding with four codes per load or store. The format is that of repeated calls to p2pi_put_rice. */
 #ifndef P2PI_RICE_LISTS_H
 #define P2PI_RICE_LISTS_H
 

@@ -1,6 +1,7 @@
 /*
- * The Rice parameter of a list: with b = max(0, bitlen(floor(sum / count)) - 1), the best of max(b - 1, 0), b, b + 1;
- * ties to the smallest. Three sums in the pass that sizes the other codes too.
+ * Chooses the Rice parameter for a list. With b = max(0, bitlen(floor(sum / count)) - 1), it is the best of max(b -
+ * 1, 0), b and b + 1, preferring the smallest in a tie. The three sizes are accumulated in the pass that also sizes
+ * the other codes.
  */
 #ifndef P2PI_RICE_PARAMETER_H
 #define P2PI_RICE_PARAMETER_H

@@ -1,6 +1,6 @@
 /*
- * Ternary symbols, five a byte, from five equal parts of the list so that both directions are vector loops; runs of
- * zero bytes may be shortened.
+ * Packs five ternary symbols per byte, with optional run-length coding of zero bytes. The symbols of a byte come from
+ * five equal parts of the list, so that both packing and unpacking vectorise.
  *
  * Lim, Andersen, Kaminsky, "3LC", arXiv:1802.07389 (quartic and zero-run coding).
  */

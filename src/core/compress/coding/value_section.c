@@ -1,4 +1,6 @@
-/* Sizes of the codes from symbol counts, the choice, writing; reading is in value_reader.c. */
+/*
+ * Computes the size of each code from the symbol counts, selects a code and writes it. value_reader.c is the decoder.
+ */
 #include "core/compress/coding/value_section.h"
 
 #include "core/base/assertion.h"
@@ -60,7 +62,7 @@ p2pi_symbols_start(p2pi_symbol_counts *c, p2pi_code code)
     c->sized = c->counted = code != P2PI_CODE_FIXED && code != P2PI_CODE_TRIT && code != P2PI_CODE_TRITZ;
 }
 
-/* From the table, before symbols come that it has no space for. */
+/* Switch from the histogram to per-bit tallies, before symbols arrive that are too large for the histogram. */
 static void
 leave_table(p2pi_symbol_counts *c)
 {

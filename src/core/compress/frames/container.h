@@ -1,9 +1,9 @@
 /*
- * One message made of several: of the layers of a vector, or of compressors one after the other. Both ends know how
- * many there are. Before each stands its length as a varint; the last has what is left.
+ * Concatenates several messages, such as those of a vector's layers or of successive compressors. Both ends know
+ * their number. Each is prefixed with its length as a varint, except the last, which takes the remaining bytes.
  *
- * The frame of such a message holds whole frames: its head; varint number of frames; for each a varint length and the
- * frame.
+ * A framed container holds complete frames: after its header comes the number of frames as a varint, and then a
+ * varint length and the frame for each.
  */
 #ifndef P2PI_CONTAINER_H
 #define P2PI_CONTAINER_H
@@ -35,10 +35,10 @@ p2p_status p2pi_container_decode_to(const p2pi_container *self, size_t i, const 
 /** Give a target the sum of what messages were decoded to, once all have been accepted; P2P_EPROTO: it is not finite. */
 p2p_status p2pi_container_give(const p2pi_target *t, p2p_vec sum);
 
-/** For tables: the first codec encodes x, and each later one encodes the compression error so far. */
+/** For use in vtables: the first codec encodes x, and each later one encodes the compression error so far. */
 p2p_status p2pi_container_encode_errors(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len);
 
-/** For tables. */
+/** For use in vtables. */
 p2p_status p2pi_container_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, size_t len, uint8_t *buf,
                                 size_t *frame_len);
 p2p_status p2pi_container_unframe(p2pi_codec *c, const p2p_env *env, const uint8_t *frame, size_t len, uint8_t *buf,

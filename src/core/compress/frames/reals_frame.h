@@ -1,7 +1,8 @@
 /*
- * Messages of schemes that send a fixed number of reals under a few parameters: frames as they are, in the full form.
+ * The message format of schemes that send a few parameters and a fixed number of reals. Each message is a complete
+ * frame:
  *
- *     the head of every frame; varint np, parameters; varint 0; varint n; n reals
+ *     frame header; varint np, parameters; varint 0; varint n; n reals
  */
 #ifndef P2PI_REALS_FRAME_H
 #define P2PI_REALS_FRAME_H

@@ -1,4 +1,4 @@
-/* The integers of a stage of collective execution, a chunk at a time. */
+/* Chunked access to the packed integers that a stage of collective execution reduces. */
 #ifndef P2PI_STAGE_FIELDS_H
 #define P2PI_STAGE_FIELDS_H
 

@@ -1,6 +1,7 @@
 /*
- * Full adders, for each bit of a word at once, turn eight words and what is left of those before into one word that
- * counts eightfold; these go the same way. The few words that are left are counted bit by bit.
+ * Counts bits with carry-save adders. Bitwise full adders reduce eight words and the remainder of earlier ones to a
+ * single word of weight eight, and those words are reduced in the same way. The few remaining words are counted bit
+ * by bit.
  */
 #include "core/compress/kernels/bit_counts.h"
 

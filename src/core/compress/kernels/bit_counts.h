@@ -1,4 +1,4 @@
-/* How many words of long lists have each of their bits. */
+/* Positional population count: for each bit position, the number of words in a long list that have that bit set. */
 #ifndef P2PI_BIT_COUNTS_H
 #define P2PI_BIT_COUNTS_H
 

@@ -1,6 +1,7 @@
 /*
- * Eight symbols are a word of 64 bits. Its fields are joined, and parted, in three steps over all words at a time:
- * neighbours to pairs, pairs to fours, fours to eights; eight fields of `width` bits are `width` bytes.
+ * Treats eight symbols as one 64-bit word. Its fields are packed or unpacked in three steps, each applied to all
+ * words: singles to pairs, pairs to fours, and fours to eights. Eight fields of `width` bits occupy exactly `width`
+ * bytes.
  */
 #include "core/compress/kernels/byte_symbols.h"
 

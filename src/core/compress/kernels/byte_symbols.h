@@ -1,6 +1,6 @@
 /*
- * Symbols below 256 as bytes: four times as many in a register, and in the nearest cache, as in 32 bits. Lists are
- * at most P2PI_CHUNK long.
+ * Kernels for symbols below 256 stored as bytes, so that registers and the L1 cache hold four times as many as with
+ * 32-bit symbols. Lists have at most P2PI_CHUNK elements.
  */
 #ifndef P2PI_BYTE_SYMBOLS_H
 #define P2PI_BYTE_SYMBOLS_H

@@ -1,4 +1,4 @@
-/* Each loop twice, from compress_kernels.inc. */
+/* Instantiates compress_kernels.inc for both element types. */
 #include "core/compress/kernels/compress_kernels.h"
 
 #include "core/base/numeric/clones.h"

@@ -1,4 +1,6 @@
-/* Loops over the entries of a vector, for both element types. Entries are given by the start of an array. */
+/*
+ * Elementwise compression kernels for both element types. Entries are passed as a pointer to the start of an array.
+ */
 #ifndef P2PI_COMPRESS_KERNELS_H
 #define P2PI_COMPRESS_KERNELS_H
 
@@ -32,7 +34,7 @@ p2pi_chunk_vec(p2pi_chunk *chunk, size_t n, p2p_dtype type)
     return v;
 }
 
-/** Findings of a scan; 0: every entry is zero or a normal number. */
+/** Result flags of a scan; 0: every entry is zero or a normal number. */
 enum { P2PI_SCAN_NONFINITE = 1, P2PI_SCAN_UNCLEAN = 2 /* denormals or -0 */ };
 int p2pi_scan(p2p_view x);
 

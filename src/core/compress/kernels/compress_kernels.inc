@@ -1,7 +1,7 @@
 /*
- * Loops for one element type. The includer sets REAL, BITS (the integer of its size), EXPONENT (its mask) and
- * FN(name). Magnitudes are fabs where the sign is asked for as well: two comparisons of one entry become a branch,
- * and then the loop has no vectors.
+ * Kernels for one element type. The including file defines REAL, BITS (the integer type of the same size), EXPONENT
+ * (the exponent mask) and FN(name). Loops that also need the sign use fabs for the magnitude, because two comparisons
+ * on one entry compile to a branch that prevents vectorisation.
  */
 
 static inline BITS

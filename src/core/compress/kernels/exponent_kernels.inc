@@ -1,6 +1,7 @@
 /*
- * From the entries of one type to symbols of one, as in symbol_kernels.inc. The includer sets REAL, BITS (the integer
- * of its size), MANTISSA (bits of it), TOP (the largest exponent field), SYMBOL and FN(name).
+ * Converts one element type to one symbol type, as in symbol_kernels.inc. The including file defines REAL, BITS (the
+ * integer type of the same size), MANTISSA (the number of mantissa bits), TOP (the largest exponent field), SYMBOL
+ * and FN(name).
  */
 
 /*

@@ -1,6 +1,7 @@
 /*
- * Eight symbols are `width` whole bytes. Up to width 8 they go by way of bytes, up to 15 as two 64-bit words. Symbols
- * of 16 bits are stored and loaded as they are; wider ones go one by one.
+ * Bit packing in groups of eight symbols, which occupy exactly `width` bytes. Widths up to 8 use the byte kernels,
+ * and widths up to 15 use two 64-bit words. 16-bit symbols are stored and loaded directly, and wider ones
+ * individually.
  */
 #include "core/compress/kernels/fixed_width.h"
 

@@ -1,4 +1,4 @@
-/* Lists of symbols in a fixed number of bits each, and their maximum: the loops that every message runs. */
+/* Fixed-width bit packing of symbol lists, and their maximum. These loops run for every message. */
 #ifndef P2PI_FIXED_WIDTH_H
 #define P2PI_FIXED_WIDTH_H
 

@@ -1,4 +1,4 @@
-/* Each loop for both element types, from float_kernels.inc and exponent_kernels.inc. */
+/* Instantiates float_kernels.inc and exponent_kernels.inc for both element types. */
 #include "core/compress/kernels/float_kernels.h"
 
 #include "core/base/numeric/clones.h"

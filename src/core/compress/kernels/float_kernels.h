@@ -1,4 +1,4 @@
-/* Loops over the bit patterns of floats: powers of two, and floats of fewer bits. */
+/* Kernels on floating-point bit patterns, for quantising to powers of two and to narrower floating-point formats. */
 #ifndef P2PI_FLOAT_KERNELS_H
 #define P2PI_FLOAT_KERNELS_H
 

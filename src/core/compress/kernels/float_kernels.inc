@@ -1,6 +1,6 @@
 /*
- * Loops for one element type. The includer sets REAL, BITS (the integer of its size), MANTISSA (bits of it), TOP (the
- * largest exponent field) and FN(name).
+ * Kernels for one element type. The including file defines REAL, BITS (the integer type of the same size), MANTISSA
+ * (the number of mantissa bits), TOP (the largest exponent field) and FN(name).
  */
 
 /* Patterns order like magnitudes; less 1, that of 0 is the largest. */

@@ -1,6 +1,7 @@
 /*
- * Three stages a pass, depth first: an eighth of the vector is done before the next is touched, and what fits a cache
- * is finished there. Loads and stores are a third of those of single stages.
+ * A radix-8 fast Walsh-Hadamard transform. Performing three stages per pass cuts the loads and stores to a third. It
+ * proceeds depth first, finishing one eighth of the vector before touching the next, so that a block that fits in a
+ * cache is completed there.
  */
 #include "core/compress/kernels/hadamard.h"
 

@@ -1,7 +1,7 @@
 /*
- * Conversions between floats and float16 or bfloat16 with AVX2 and F16C. They give the bits of float_kernels.h.
- * Both functions return 0 if they cannot do the work: the processor, the format or the type is another one, the
- * length is no multiple of 16, or an entry is too large. The caller then uses the general kernels.
+ * Conversion between float and float16 or bfloat16 with AVX2 and F16C, bit-identical to float_kernels.h. Both
+ * functions return 0 if the processor, format or type is unsupported, the length is not a multiple of 16, or an entry
+ * is too large. The caller then falls back to the general kernels.
  */
 #ifndef P2PI_HALVES_H
 #define P2PI_HALVES_H

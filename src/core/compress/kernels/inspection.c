@@ -1,4 +1,4 @@
-/* Parts are short enough to stay in the nearest cache for a second loop. */
+/* Inspects a vector in blocks that are short enough to stay in the L1 cache for a second loop. */
 #include "core/compress/kernels/inspection.h"
 
 #include "core/base/numeric/clones.h"

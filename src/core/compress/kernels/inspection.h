@@ -1,6 +1,6 @@
 /*
- * What every message begins with: one read of a vector that finds entries to refuse or to clean, and on the way the
- * norm that a quantiser wants.
+ * The first step in encoding a message: a single pass over the vector that detects entries to reject or flush to
+ * zero, and also computes the norm that the quantiser needs.
  */
 #ifndef P2PI_INSPECTION_H
 #define P2PI_INSPECTION_H

@@ -1,7 +1,7 @@
 /*
- * Loops for one element type: each looks for entries that are neither 0 nor normal numbers, and returns whether there
- * are any. The includer sets REAL, BITS (the integer of its size), LEAST and INFINITE (the patterns of the
- * smallest normal number and of infinity), ABS(x) and FN(name).
+ * Kernels for one element type. Each returns whether any entry is neither 0 nor a normal number. The including file
+ * defines REAL, BITS (the integer type of the same size), LEAST and INFINITE (the bit patterns of the smallest normal
+ * number and of infinity), ABS(x) and FN(name).
  */
 
 /*

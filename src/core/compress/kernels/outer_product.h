@@ -1,4 +1,4 @@
-/* The product of two thin factors. All nodes must get the same bits, which BLAS does not guarantee. */
+/* The product of two low-rank factors. All nodes need bit-identical results, which BLAS does not guarantee. */
 #ifndef P2PI_OUTER_PRODUCT_H
 #define P2PI_OUTER_PRODUCT_H
 

@@ -1,4 +1,4 @@
-/* The product for one element type. The includer sets REAL and FN(name). */
+/* The product for one element type. The including file defines REAL and FN(name). */
 
 /* n <= STRIP entries of a row. Their sums stay in registers. */
 __attribute__((always_inline)) static inline void

@@ -1,4 +1,7 @@
-/* Packed symbols are decoded and given to a target in one loop. The bits are those of the separate steps. */
+/*
+ * Fused kernels that decode packed symbols and apply them to a target, with results bit-identical to the separate
+ * steps.
+ */
 #ifndef P2PI_PACKED_VALUES_H
 #define P2PI_PACKED_VALUES_H
 

@@ -1,4 +1,4 @@
-/* The loops for one element type. The includer sets REAL and FN(name). */
+/* The loops for one element type. The including file defines REAL and FN(name). */
 
 P2PI_CLONES static void
 FN(packed_bits)(size_t n, const uint8_t *bits, REAL magnitude, const p2pi_target *t, REAL *restrict y)

@@ -1,6 +1,6 @@
 /*
- * Lists of reals, a chunk at a time: as they are in memory, by way of the type that the format belongs to, or, 16
- * bits each, by way of patterns.
+ * Serialises lists of reals in chunks. Depending on the wire format, they are copied directly, converted through the
+ * format's native type, or converted to 16-bit patterns.
  */
 #include "core/compress/kernels/compress_kernels.h"
 #include "core/compress/kernels/fixed_width.h"

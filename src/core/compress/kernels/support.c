@@ -1,4 +1,4 @@
-/* Eight symbols are a byte of bits, and a table knows which of these are set. */
+/* Reduces eight symbols to a one-byte mask, and looks up the positions of its set bits in a table. */
 #include "core/compress/kernels/support.h"
 
 #include "core/base/numeric/clones.h"

@@ -1,4 +1,4 @@
-/* The support of a list of symbols: the places of those that are not 0. */
+/* The support of a list of symbols: the indices of its non-zero elements. */
 #ifndef P2PI_SUPPORT_H
 #define P2PI_SUPPORT_H
 

@@ -1,6 +1,6 @@
 /*
- * Loops from entries of one type to symbols of one: 32 bits each, or bytes where none is above 255. The includer sets
- * REAL, COPYSIGN(a, b), SYMBOL, CODE (the signed integer of its size) and FN(name).
+ * Kernels that convert one element type to one symbol type: 32-bit integers, or bytes if no symbol exceeds 255. The
+ * including file defines REAL, COPYSIGN(a, b), SYMBOL, CODE (the signed integer type of SYMBOL's size) and FN(name).
  */
 
 /* t + u is not negative, so that truncation is floor; the minimum is taken before it, where it cannot overflow. The

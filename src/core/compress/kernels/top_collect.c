@@ -1,4 +1,4 @@
-/* The plain kernels, and the choice of one. */
+/* The portable kernels of top_collect.h, and run-time selection of a faster one. */
 #include "core/compress/kernels/top_collect.h"
 
 #include "core/base/numeric/processor.h"

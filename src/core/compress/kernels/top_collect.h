@@ -1,7 +1,7 @@
 /*
- * One read of a vector that keeps the entries of large magnitude. The magnitude of a float is its pattern without the
- * sign; patterns order like magnitudes. The plain kernel is replaced by a faster one where the processor has the
- * instructions; they find the same entries.
+ * Collects the large-magnitude entries of a vector in one pass. Magnitudes are compared as bit patterns with the sign
+ * cleared, which have the same order. SIMD kernels replace the portable one on processors that support them, and find
+ * the same entries.
  */
 #ifndef P2PI_TOP_COLLECT_H
 #define P2PI_TOP_COLLECT_H

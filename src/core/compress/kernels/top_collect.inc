@@ -1,7 +1,7 @@
 /*
- * The loop for one element type and one set of instructions. The includer sets REAL, KEY (its key), PATTERN (the
- * signed integer of its size), REACHED(x, least) (bit j: entry j of 32 has a pattern of at least that), TARGET, and
- * FN(name).
+ * The kernel for one element type and instruction set. The including file defines REAL, KEY (its sort key), PATTERN
+ * (the signed integer type of the same size), TARGET, FN(name) and REACHED(x, least), a 32-bit mask whose bit j is
+ * set if the pattern of entry j is at least `least`.
  */
 
 /* The first two places of a group are written even if they do not exist, because a branch cannot predict them. */

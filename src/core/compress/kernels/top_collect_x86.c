@@ -1,4 +1,4 @@
-/* Collecting with AVX2 and with AVX-512: a comparison gives a mask, and only its set bits are walked. */
+/* AVX2 and AVX-512 kernels for top_collect.h. A comparison yields a mask, and only its set bits are visited. */
 #include "core/compress/kernels/top_collect.h"
 
 #include "core/base/numeric/prefetch.h"

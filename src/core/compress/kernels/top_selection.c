@@ -1,7 +1,7 @@
 /*
- * Selection in one read of a long vector: a sample gives a magnitude that a few more than k entries reach, these are
- * collected, and the k-th largest among them is found digit by digit. If too few entries reach the magnitude, the
- * vector is read again with a smaller one.
+ * Top-k selection that usually reads a long vector only once. A sample provides a threshold that slightly more than k
+ * entries should reach. Those entries are collected, and radix selection finds the k-th largest among them. If too
+ * few reach the threshold, the pass is repeated with a lower one.
  */
 #include "core/compress/kernels/top_selection.h"
 

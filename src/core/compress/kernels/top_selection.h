@@ -1,4 +1,4 @@
-/* The k largest entries of a vector, ties to the lower index. */
+/* Selects the k largest entries of a vector, breaking ties in favour of the lower index. */
 #ifndef P2PI_TOP_SELECTION_H
 #define P2PI_TOP_SELECTION_H
 

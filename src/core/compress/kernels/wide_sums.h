@@ -1,6 +1,6 @@
 /*
- * Sums that show whether fields of one width are the shortest code for a long list of symbols, where these are too
- * many different ones to be counted each.
+ * Sums that determine whether fixed-width coding is shortest for a long list whose alphabet is too large for a
+ * histogram.
  */
 #ifndef P2PI_WIDE_SUMS_H
 #define P2PI_WIDE_SUMS_H

@@ -1,4 +1,4 @@
-/* Opening a pipeline: its parts, sizes, and the constants of the two together. */
+/* Opens a pipeline: sets up its parts, computes the sizes, and combines the constants of sparsifier and quantiser. */
 #include "core/compress/pipeline/pipeline.h"
 
 #include "core/base/varint.h"

@@ -1,4 +1,4 @@
-/* The scheme that runs a sparsifier, a quantiser, or a quantiser on what a sparsifier keeps. */
+/* The scheme that runs a sparsifier, a quantiser, or a sparsifier followed by a quantiser. */
 #ifndef P2PI_PIPELINE_H
 #define P2PI_PIPELINE_H
 

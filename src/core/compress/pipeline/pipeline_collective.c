@@ -1,6 +1,7 @@
 /*
- * Collective execution of linear compressors (identity, shared supports: a sum of reals) and additive ones (binary,
- * levels, unscaled signs: a sum of symbols in fields wide enough for all nodes). One stage.
+ * Single-stage collective execution of all-reducible pipelines. Linear compressors (identity, shared supports) sum
+ * reals. Additive ones (binary, levels, unscaled signs) sum symbols, in fields wide enough for the total over all
+ * nodes.
  */
 #include "core/compress/pipeline/pipeline.h"
 
@@ -34,7 +35,7 @@ is_identity(const p2pi_pipeline_work *p)
     return p->s != NULL && p->s->everything;
 }
 
-/* What adds up: symbols, or signed codes counted from the least. */
+/* Returns the values to sum: the symbols themselves, or signed codes as offsets from the smallest code. */
 static const uint32_t *
 summands(const p2pi_quantiser *q, const uint32_t *symbol, size_t n, uint32_t *shifted)
 {

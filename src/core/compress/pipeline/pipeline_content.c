@@ -1,4 +1,7 @@
-/* From a vector to the content of a message: clean, pick, measure, quantise. All writers of messages use these steps. */
+/*
+ * The steps that every pipeline encoder applies to a vector: clean it, select entries, measure the scales and
+ * quantise.
+ */
 #include "core/compress/pipeline/pipeline.h"
 
 #include "core/base/varint.h"
@@ -21,7 +24,7 @@ p2pi_pipeline_begin(p2pi_pipeline_work *p, const p2p_env *env)
                     p2p_dtype_name(type));
 }
 
-/* Compute the statistics that a quantiser needs before it measures the values. Returns findings as p2pi_scan. */
+/* Compute the statistics that a quantiser needs before it measures the values. Returns the flags of p2pi_scan. */
 static int
 inspect_values(p2pi_quantiser *q, p2p_view y)
 {

@@ -1,4 +1,4 @@
-/* From a message to values: everything is read and checked into scratch first, then given to the target. */
+/* Decodes a pipeline message. It is parsed into scratch memory and fully validated before the target is modified. */
 #include "core/compress/pipeline/pipeline.h"
 
 #include "core/base/varint.h"

@@ -1,4 +1,4 @@
-/* Chooses the form of a message and writes it: zero, reals, fields of one width, or coded symbols. */
+/* Chooses the form of a message and writes it: zero, reals, fixed-width fields, or coded symbols. */
 #include "core/compress/pipeline/pipeline.h"
 
 #include "core/compress/frames/reals_frame.h"

@@ -1,7 +1,7 @@
 /*
- * Symbols to bytes without a list of them: in fields of one width, chunk by chunk, straight from the entries. Whether
- * fields are the code to send is known when all symbols have been counted: a first chunk must suggest it, and what
- * was written stands if the counts of all confirm it.
+ * A fast path that quantises entries directly into fixed-width fields, chunk by chunk, without storing a symbol list.
+ * Whether that is the right code is known only once all symbols have been counted, so the path is speculative: it is
+ * taken if the first chunk favours it, and its output is kept if the complete counts agree.
  */
 #include "core/compress/pipeline/pipeline.h"
 
@@ -14,7 +14,7 @@
 
 enum { WIDEST = 16 /* bits of fields that are packed quickly */ };
 
-/* What is counted on the way: every symbol, or, where most of them are beyond the table of counts, their sums. */
+/* Statistics gathered while encoding: a histogram of the symbols, or their sums if most are too large for it. */
 typedef struct {
     int wide;
     p2pi_symbol_counts counts;

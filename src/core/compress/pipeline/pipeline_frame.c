@@ -1,5 +1,6 @@
 /*
- * The self-describing frame: its head, then the lean form with what the configuration implies filled in.
+ * The self-describing frame of a pipeline: a header, then the lean message with its implicit parameters made
+ * explicit.
  *
  *     varint np, np parameters; varint ns, ns scales; varint n; index section; value section or reals
  */

@@ -1,4 +1,6 @@
-/* Opening the parts of a pipeline, with the options that they share. The words stand in pipeline_parts.h. */
+/*
+ * Opens the parts of a pipeline and reads their shared options, whose allowed values are listed in pipeline_parts.h.
+ */
 #include "core/compress/pipeline/pipeline.h"
 
 p2p_status

@@ -1,9 +1,9 @@
 /*
  * The parts of a pipeline: SPARSIFIER, QUANTISER, or SPARSIFIER+QUANTISER.
  *
- * A sparsifier picks k entries and a factor; the quantiser turns the k values, or all d entries where there is no
- * sparsifier, into scales and unsigned symbols. What they have in common (cleaning the input, the zero message,
- * lossless coding, frames, checks, adding to a vector) is the pipeline's work: pipeline.c.
+ * A sparsifier selects k entries and a scaling factor. The quantiser converts those k values, or all d entries if
+ * there is no sparsifier, into scales and unsigned symbols. The pipeline (pipeline.c) does the work common to all
+ * parts: input cleaning, the zero message, lossless coding, framing, validation and accumulation into a vector.
  *
  * The pipeline also reads the options vt, index, code and dither of a part before it calls `open`. Memory and
  * constants are handled as for `open` in compressor_table.h.
@@ -99,8 +99,8 @@ typedef struct p2pi_quantiser_vt {
     /** Number of symbols for k values; NULL: one each. Others restore, and get no y to quantise, but its dim. */
     size_t (*symbols)(const p2pi_quantiser *self, size_t k);
     /**
-     * Instead of finding a norm: look at all entries of the y that measure is given next, which may have denormals.
-     * Returns findings as p2pi_scan; after UNCLEAN it is called again with these as 0.
+     * Called instead of computing a norm: scans all entries of the y that measure receives next, which may contain
+     * denormals. Returns the flags of p2pi_scan. After UNCLEAN, it is called again with those entries set to 0.
      */
     int (*inspect)(p2pi_quantiser *self, p2p_view y);
     /**
@@ -160,10 +160,10 @@ bool p2pi_scale_fits(const p2pi_quantiser *q, double scale);
 /** The dithers of entries at .. at + n - 1. A quantiser without P2P_RANDOM gets the number `fixed` instead. */
 void p2pi_quantiser_dithers(const p2pi_quantiser *q, size_t at, size_t n, double fixed, double *u);
 
-/** For tables: the only scale is the norm, rounded up. */
+/** For use in vtables: the only scale is the norm, rounded up. */
 void p2pi_measure_norm(p2pi_quantiser *self, p2p_view y);
 
-/** For tables: symbols [y < 0]; values that are the scale times the sign, or times the zigzag code. */
+/** For use in vtables: symbols [y < 0]; values that are the scale times the sign, or times the zigzag code. */
 void p2pi_quantise_signs(p2pi_quantiser *self, size_t at, p2p_view y, uint32_t *symbol);
 void p2pi_quantise_sign_bytes(p2pi_quantiser *self, size_t at, p2p_view y, uint8_t *symbol);
 void p2pi_dequantise_signs(const p2pi_quantiser *self, const uint32_t *symbol, size_t at, p2p_vec y);

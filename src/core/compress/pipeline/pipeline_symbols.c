@@ -1,4 +1,7 @@
-/* Symbols to bytes by way of their list: in any code, or in the sparse form of a dense quantiser. */
+/*
+ * The general encoding path, which stores the symbol list and writes it in any code or in a dense quantiser's sparse
+ * form.
+ */
 #include "core/compress/pipeline/pipeline.h"
 
 #include "core/base/varint.h"

@@ -1,11 +1,12 @@
 /*
- * binary, levels: quantisers of a bounded range under the scale s of the round, which both ends know without a message. These are the contractive-in-range quantisers of Dyna-COLD: with s above the largest innovation the next is
- * smaller, and s shrinks every round.
+ * binary, levels: quantisers with a bounded range, set by a per-round scale s that both ends know without
+ * communicating. These are the quantisers of Dyna-COLD, which are contractive within their range: if s exceeds the
+ * largest innovation, the next innovation is smaller, so s can shrink every round.
  *
  *     binary   z = [x < 0], decoded +- s/2;                                error at most s/2 where |x| <= s
  *     levels   cells of width w = 2^(1-bits) on [-1, 1], clipped: k = floor(x / s / w), decoded (k + 1/2) w s
  *
- * Codes of several nodes add. Zhang, You, Xie, arXiv:2105.06697.
+ * The codes are all-reducible. Zhang, You, Xie, arXiv:2105.06697.
  */
 #include "core/compress/kernels/compress_kernels.h"
 #include "core/compress/pipeline/pipeline_parts.h"

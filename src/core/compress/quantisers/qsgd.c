@@ -3,12 +3,12 @@
  *
  *     c_i = sign(x_i) min(floor((|x_i| / r) s + u_i), s),   decoded (r / s) c_i
  *
- * round=near: u = 1/2; round=floor: u = 0. qinf is the infinity norm with s = 2^(bits-1): the b-bit quantiser of LEAD
- * and COLD. Buckets are `bucket` consecutive entries (0: one), each with its own norm.
+ * round=near uses u = 1/2 and round=floor uses u = 0. qinf, the b-bit quantiser of LEAD and COLD, uses the infinity
+ * norm and s = 2^(bits-1). Each bucket of `bucket` consecutive entries has its own norm; 0 means a single bucket.
  *
- * Over buckets of b entries: norm=2 unbiased with omega = min(b/(4 s^2), sqrt b/s), since a coordinate's variance is
- * at most (r/s)^2/4 and at most (r/s) |x_i|; norm=inf min(b/(4 s^2), (1 + sqrt b)/(2 s)). round=near with norm=inf:
- * contractive, delta = 4 s^2/(4 s^2 + b - 1), tight.
+ * For buckets of b entries, norm=2 is unbiased with omega = min(b/(4 s^2), sqrt b/s), since a coordinate's variance
+ * is at most (r/s)^2/4 and at most (r/s) |x_i|. For norm=inf, omega = min(b/(4 s^2), (1 + sqrt b)/(2 s)). round=near
+ * with norm=inf is contractive, with the tight constant delta = 4 s^2/(4 s^2 + b - 1).
  *
  * Alistarh, Grubic, Li, Tomioka, Vojnovic, arXiv:1610.02132; qinf: Liu et al., arXiv:2007.00232.
  */

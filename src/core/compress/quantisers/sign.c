@@ -1,9 +1,11 @@
 /*
- * sign: one bit an entry, [x < 0], times one magnitude: the mean of |x| (norm=l1), ||x|| / sqrt d (norm=l2), or the
- * scale of the round that both ends know (norm=none: additive, a majority vote is the sign of the sum).
+ * sign: one bit per entry, [x < 0], with a common magnitude. This is the mean of |x| (norm=l1), ||x|| / sqrt d
+ * (norm=l2), or the per-round scale that both ends know (norm=none). The last variant is all-reducible, and the sign
+ * of the sum is a majority vote.
  *
- * l1 is contractive with delta(x) = ||x||_1^2 / (d ||x||^2) >= 1/d, about 2/pi on Gaussian vectors. l2 keeps the norm
- * and is not contractive: a vector of one entry has error 2 - 2/sqrt d. It is for methods that normalise.
+ * l1 is contractive with delta(x) = ||x||_1^2 / (d ||x||^2) >= 1/d, which is about 2/pi for Gaussian vectors. l2
+ * preserves the norm and is meant for normalised methods. It is not contractive: a vector with a single non-zero
+ * entry has the error 2 - 2/sqrt d.
  *
  * Bernstein et al., arXiv:1802.04434; Karimireddy et al., arXiv:1901.09847.
  */

@@ -1,14 +1,17 @@
 /*
- * steps: dithering with a step for each entry. In a block B of the vector, with N its norm and u a uniform number,
+ * steps: random dithering with a separate quantisation step h_j for each entry. In a block B with norm N, and with u
+ * uniformly distributed,
  *
  *     v_j  ->  N h_j sign(v_j) floor(|v_j| / (N h_j) + u)
  *
- * Where both ends know weights L_j of the entries (methods with smoothness matrices), errors are to be small in their
- * norm: of all steps with sum h_j^-2 = beta^2 the best are
+ * If both ends know per-entry weights L_j, as in methods with smoothness matrices, the error should be small in the
+ * weighted norm. Subject to sum h_j^-2 = beta^2, the optimal steps are
  *
- *     h_j = sqrt(t_B / L_j) / b_B,  t_B the sum of L_j over the block, b_B = beta t_B / sqrt(sum over blocks of t_B^2)
+ *     h_j = sqrt(t_B / L_j) / b_B,  t_B the sum of L_j over the block
+ *     b_B = beta t_B / sqrt(sum over blocks of t_B^2)
  *
- * Unbiased; the variance of entry j is at most N h_j |v_j|, so omega = the largest norm of a block's steps.
+ * The quantiser is unbiased. The variance of entry j is at most N h_j |v_j|, so omega is the largest norm of a
+ * block's steps.
  *
  *     message: a real for each block's norm, then for each entry a bit for its sign and the bits of ceil(1/h_j)
  *

@@ -1,4 +1,4 @@
-/* The steps of compressor steps, for who must know what error they leave. */
+/* Exposes the quantisation steps of the `steps` compressor to code that needs their error bounds. */
 #ifndef P2PI_STEPS_H
 #define P2PI_STEPS_H
 

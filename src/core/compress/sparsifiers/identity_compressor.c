@@ -1,6 +1,6 @@
 /*
- * identity: every entry as a real. What everything else is measured against; with a narrower wire format the simplest
- * lossy compressor.
+ * identity: sends every entry as a real. It is the uncompressed baseline and, with a narrower wire format, the
+ * simplest lossy compressor.
  */
 #include "core/compress/pipeline/pipeline_parts.h"
 

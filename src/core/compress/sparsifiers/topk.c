@@ -1,7 +1,8 @@
 /*
- * topk: keep the k entries of largest magnitude; ties go to the lower index, zeros of the lowest indices fill up.
+ * topk: keeps the k entries of largest magnitude. Ties, including those between zeros, go to the lower index.
  *
- * Contractive with delta = k/d, tight on equal magnitudes: the entries that are dropped have at most the mean energy.
+ * It is contractive with delta = k/d, because the dropped entries have at most the mean energy on average. The bound
+ * is tight when all magnitudes are equal.
  *
  * Alistarh et al., arXiv:1809.10505; Stich, Cordonnier, Jaggi, arXiv:1809.07599; Aji, Heafield, arXiv:1704.05021.
  */

@@ -1,11 +1,11 @@
 /*
- * ef14(C), ef21(C): compressors with memory, so that what was lost in one round is sent in a later one.
+ * ef14(C), ef21(C): error feedback, in which the compression error of one round is sent in a later one.
  *
  *     ef14   send q = C(x + e); e <- x + e - q; receivers use q
  *     ef21   send q = C(x - g); g <- g + q at both ends; receivers use g
  *
- * ef14 needs a contractive C: an unbiased one goes in scaled() first. With ef21 a receiver keeps a copy of g for each
- * sender, so it opens one compressor for each.
+ * ef14 needs a contractive C, so wrap an unbiased one in scaled() first. With ef21 a receiver keeps a copy of g for
+ * each sender, so it opens one compressor for each.
  *
  * Seide et al., Interspeech 2014, and Karimireddy et al., arXiv:1901.09847; Richtarik, Sokolov, Fatkhullin,
  * arXiv:2106.05203.

@@ -1,4 +1,7 @@
-/* How a vector is cut into layers: sizes as text, layers fused to blocks, and what part of a count each has. */
+/*
+ * Partitions a vector into layers: parses their sizes, fuses them into blocks, and divides a count such as k among
+ * them.
+ */
 #ifndef P2PI_LAYER_TABLE_H
 #define P2PI_LAYER_TABLE_H
 

@@ -1,10 +1,12 @@
 /*
- * layers(C, sizes=a/b/..): C on every layer of the vector by itself, each with its own scales and supports. A whole
- * vector's topk moves the budget to where the large entries are; layers keep a share of it in each: a count such as
- * k=1000 is of the whole vector, and divided by size. Layers of fewer than `dense` entries travel as they are; layers
- * one behind the other are fused to blocks of at most `fuse`. Draws are those of slot + 16 times the layer's number.
- * A layer RxC is a matrix, whose rows a low-rank C takes for its own. In a swarm, empty sizes are those of the
- * problem's layers. `others` names layers that have another compressor; a count in it is of that layer.
+ * layers(C, sizes=a/b/..): layer-wise compression, in which each layer has its own scales and support. Whereas topk
+ * on the whole vector spends its budget wherever the large entries are, this gives every layer a share: a count such
+ * as k=1000 refers to the whole vector and is divided in proportion to size.
+ *
+ * Layers with fewer than `dense` entries are sent uncompressed, and consecutive layers are fused into blocks of at
+ * most `fuse` entries. Layer i draws its random numbers from slot + 16 i. A layer RxC is a matrix, whose shape a
+ * low-rank C adopts. In a swarm, the sizes default to the problem's layers. `others` assigns different compressors to
+ * particular layers, and a count given there refers to that layer alone.
  *
  * Dutta et al., arXiv:1911.08250.
  */

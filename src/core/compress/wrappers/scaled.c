@@ -1,7 +1,7 @@
 /*
- * scaled(C, a): a C(x). With a = auto an unbiased C, and a quantiser behind a sparsifier, becomes contractive: from
- * E||C||^2 <= H <E C, x> and <E C, x> >= g ||x||^2 follows E||a C - x||^2 <= (1 - (2 a - a^2 H) g) ||x||^2, least at
- * a = 1/H. An unbiased C has H = 1 + omega, g = 1. The bytes are those of C.
+ * scaled(C, a) computes a C(x), using the same message as C. a=auto makes an unbiased C, or a sparsifier followed by
+ * a quantiser, contractive: E||C||^2 <= H <E C, x> and <E C, x> >= g ||x||^2 imply E||a C - x||^2 <= (1 - (2 a - a^2
+ * H) g) ||x||^2, which is smallest at a = 1/H. An unbiased C has H = 1 + omega and g = 1.
  *
  * Beznosikov, Horvath, Richtarik, Safaryan, arXiv:2002.12410.
  */
