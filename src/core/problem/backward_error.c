@@ -10,7 +10,7 @@ typedef struct {
     p2pi_backward_error error;
 } judged_point;
 
-/* Returns min(1, force / size). A size that is not finite proves nothing, so the result is then 1. */
+/* Returns min(1, force / size), or 1 if the size is not finite and therefore carries no information. */
 static double
 ratio(double force, double size)
 {

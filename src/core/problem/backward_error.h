@@ -1,14 +1,13 @@
 /*
- * A game has no value f whose error could be bounded, and a norm of F is dominated by the entries with the largest
- * units.
+ * The componentwise backward error of a point x, for a variational inequality whose feasible set has the form of
+ * limits.h. Such a problem has no objective whose error could be bounded, and a norm of F would be dominated by the
+ * entries with the largest units. The backward error is independent of the units of every entry:
  *
- * The backward error of a point x of a game whose set has limits (limits.h). It depends on the unit of no entry.
+ *     r_k = min(1, |the part of F_k not balanced by an active bound| / S_k)
  *
- *     r_k = min(1, |the part of F_k that no bound holds| / S_k)
- *
- * S_k is the change of F_k if each entry moves by its own size (core/preconditioner/game_probes.h), without an offset (spans.h).
- * On a simplex, F first loses its constant part. A large payoff can give an unused entry a large S_k,
- * so the best reply k has at least
+ * S_k is the change in F_k when each entry moves by its own magnitude (core/preconditioner/game_probes.h), excluding
+ * any offset (spans.h). On a simplex, the constant component of F is removed first. Because a large payoff can give
+ * an unused entry a large S_k, the best response k is assigned at least
  *
  *     r_k = min(1, duality gap / sum_j x_j S_j)^2
  *

@@ -323,8 +323,8 @@ size_at(const p2p_problem *problem, p2p_view x, const p2pi_evidence *e)
 
 /*
  * The floor grows with the square of the condition number, so it could excuse any error. It counts only up to this
- * value, at which the bound still proves half of the digits of f.
- * Test: test_a_huge_condition_number_excuses_no_error.
+ * value, at which the bound still certifies half of the digits of f. Test:
+ * test_a_huge_condition_number_excuses_no_error.
  */
 static double
 highest_floor(p2p_dtype type, double size)
@@ -351,7 +351,9 @@ p2pi_bound_raise_floor(const p2p_problem *problem, double first, p2pi_bound *bou
     bound->goal = fmax(bound->goal, floor);
 }
 
-/* A duality gap falls only like the gradient, and not like its square. So it proves half of the digits of the type. */
+/*
+ * A duality gap is proportional to the gradient rather than its square, so it certifies only half the type's digits.
+ */
 static double
 gap_goal(const p2p_problem *problem)
 {
@@ -493,7 +495,7 @@ p2pi_bound_forecasts_goal(p2p_problem *problem, p2p_view x, p2p_view g, double e
         return false;
     own.value = p2pi_own_value(problem, x);
     own.intercept = intercept_curvature_at(problem, x);
-    if (!p2pi_evidence_has_bound(problem, &own)) /* only a check can tell */
+    if (!p2pi_evidence_has_bound(problem, &own)) /* only a convergence check can tell */
         return true;
     return bound_at(problem, x, &own, g, (p2p_vec){ 0 }, &bound) == P2P_OK && bound.error <= bound.goal;
 }

@@ -1,20 +1,19 @@
 /*
- * A run must decide that it has converged, but no node knows f*. Small steps prove nothing, because a slow method has
- * them too.
+ * Upper bounds on the suboptimality of a point x, computed from the weighted mean g of the nodes' full gradients.
+ * They provide a stopping criterion although no node knows f*. Small steps would not do, because a slow method also
+ * takes small steps.
  *
- * Upper bounds on the error of a point x, from the weighted mean g of the full gradients of the nodes.
+ * If f is mu-strongly convex, f(y) + psi(y) >= f(x) + g'(y - x) + mu/2 |y - x|^2 + psi(y) for all y. The right-hand
+ * side has its minimum, which is at most f*, at y = prox(x - g/mu). Without psi or constraints, this gives f(x) - f*
+ * <= |g|^2 / (2 mu). If mu is valid only in a ball around x, the bound holds provided that 2 |y - x| is less than the
+ * radius: no point on the boundary is then better than x, so by convexity the optimum lies inside.
  *
- * If f is mu-strongly convex, f(y) + psi(y) >= f(x) + g'(y - x) + mu/2 |y - x|^2 + psi(y) for all y. The minimum of the
- * right side is at y = prox(x - g/mu), and it is at most f*. Without psi and without a set, this gives
- * f(x) - f* <= |g|^2 / (2 mu). If mu holds only in a ball around x, the bound holds if 2 |y - x| is below its radius:
- * no point on the surface is then better than x, so convexity puts the optimum inside.
+ * The intercepts b are not penalised, so mu can be too small to compute. Let c be the smallest curvature along b.
+ * Minimising over b lowers f by at most |g_b|^2 / (2 c) and changes the other entries of g by at most sqrt(L / c)
+ * |g_b|. The resulting function of the other entries is strongly convex, with the penalty as mu.
  *
- * The intercepts b have no penalty, so mu can be too small to be computed. Let c be the least curvature along b. The best b
- * lowers f by at most |g_b|^2 / (2 c), and changes the other entries of g by at most sqrt(L / c) |g_b|. The minimum of f
- * over b is strongly convex in these entries, with the penalty as mu.
- *
- * These bounds hold in any variables. A column of years makes mu tiny and L huge, so a large table uses its centred
- * variables (p2pi_problem_centres) for g, the constants and the radius.
+ * These bounds hold in any coordinates. A column of calendar years makes mu tiny and L huge, so a large built-in
+ * problem expresses g, the constants and the radius in centred variables (p2pi_problem_centres).
  *
  * Source: Nesterov, Introductory lectures on convex optimization, 2004, 2.1.3.
  */
@@ -56,8 +55,8 @@ void p2pi_evidence_add(p2pi_evidence *self, const p2pi_evidence *other, p2p_view
 /** Returns true for a lasso whose evidence shows no curvature. Its bound is its duality gap (lasso_gap.h). */
 bool p2pi_evidence_has_gap(const p2p_problem *problem, const p2pi_evidence *evidence);
 /**
- * Returns true for an average, a lasso, and a minimisation whose evidence shows a curvature. Otherwise a check needs
- * another figure, such as a residual.
+ * Returns true for an averaging problem, a lasso, or a minimisation whose evidence shows positive curvature.
+ * Otherwise a convergence check needs another optimality measure, such as a residual.
  */
 bool p2pi_evidence_has_bound(const p2p_problem *problem, const p2pi_evidence *evidence);
 /** Compute this bound at a feasible x, from the mean gradient g. Errors of the prox, and P2P_ENOMEM. */
@@ -67,14 +66,16 @@ p2p_status p2pi_bound_at(p2p_problem *problem, p2p_view x, const p2pi_evidence *
 double p2pi_bound_floor_after(const p2p_problem *problem, double first);
 /** If f* is 0, its rounding error is no goal. Machine precision then refers to the first bound. */
 void p2pi_bound_raise_floor(const p2p_problem *problem, double first, p2pi_bound *bound);
-/** Returns true if rounding can explain that the bound no longer falls, and the bound proves half of the digits of f. */
+/**
+ * Returns true if rounding can explain why the bound has stopped falling, and it certifies half of the digits of f.
+ */
 bool p2pi_bound_is_near_floor(const p2p_problem *problem, const p2pi_bound *bound);
 
 /** Returns true if the problem has a precision, and a node can forecast its bound without a Hessian. */
 bool p2pi_bound_has_forecast(const p2p_problem *problem);
 /**
- * Returns true if a check at x is likely to meet this precision. The value and the curvature of this node stand for those
- * of all nodes. g is their mean gradient, with an error of at most this norm.
+ * Returns true if a convergence check at x is likely to reach this precision, using this node's value and curvature
+ * as estimates for all nodes. g is their mean gradient, and `error` bounds the norm of its error.
  */
 bool p2pi_bound_forecasts_goal(p2p_problem *problem, p2p_view x, p2p_view g, double error);
 

@@ -1,4 +1,6 @@
-/* The points x with lower[k] <= x[k] <= upper[k] whose entries have a given sum. No function allocates memory. */
+/*
+ * A simplex with box constraints: lower[k] <= x[k] <= upper[k], with a given sum. No function here allocates memory.
+ */
 #ifndef P2PI_BOUNDED_SIMPLEX_H
 #define P2PI_BOUNDED_SIMPLEX_H
 

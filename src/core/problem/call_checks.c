@@ -1,4 +1,4 @@
-/* The checks and conversions around each call of a problem (call_checks.h). */
+/* Validation and type conversion around each evaluation of a problem (call_checks.h). */
 #include "core/problem/call_checks.h"
 
 #include "core/base/fail.h"

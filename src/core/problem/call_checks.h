@@ -1,6 +1,6 @@
 /**
- * Each call of a problem needs the same steps: checks of the shapes and of the result, and a change of the element
- * type. Built-in problems compute in double: a vector of doubles is used as it is, one of floats through scratch.
+ * Steps common to every evaluation of a problem: validating the shapes and the result, and converting the element
+ * type. Built-in problems compute in double precision, so float vectors are converted through scratch memory.
  */
 #ifndef P2PI_CALL_CHECKS_H
 #define P2PI_CALL_CHECKS_H
@@ -19,9 +19,9 @@ p2p_status p2pi_call_samples(const p2p_problem *self, const size_t *idx, size_t 
 p2p_status p2pi_call_finite(const p2p_problem *self, const char *what, p2p_view x, p2p_view g);
 /** P2P_ENOTSUP: the problem offers no "what". */
 p2p_status p2pi_call_lacks(const p2p_problem *self, const char *what);
-/** Returns the status of a callback of the program. An error message gets the name of the callback. */
+/** Returns the status of an application callback, adding the callback's name to any error message. */
 p2p_status p2pi_call_user(const char *what, p2p_status st);
-/** Call a member of the program's table. */
+/** Invoke a callback in the vtable of a user-defined problem. */
 #define P2PI_CALL_USER(self, member, ...)                                                                            \
     p2pi_call_user(#member, P2PI_CALLBACK((self)->user.member((self)->user_data, __VA_ARGS__)))
 

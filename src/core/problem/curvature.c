@@ -1,4 +1,4 @@
-/* Second order: Hessians and their products, and the matrices that bound them. */
+/* Second-order information: Hessians, Hessian-vector products, and matrices that bound the Hessian. */
 #include "core/problem/call_checks.h"
 
 #include "core/base/fail.h"
@@ -37,8 +37,8 @@ hessian_by_columns(p2p_problem *self, const double *x, double *hessian)
 }
 
 /*
- * Build the Hessian of a program from its products, which have the element type of the node. A rehearsal must not
- * call the program (`muted`), and gets the identity.
+ * Build the Hessian of a user-defined problem from Hessian-vector products in the node's element type. A dry run must
+ * not call the application (`muted`), so it uses the identity.
  */
 static p2p_status
 hessian_of_program(p2p_problem *self, p2p_view x, double *hessian)

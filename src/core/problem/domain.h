@@ -1,6 +1,7 @@
 /*
- * The set Z of a variational inequality, or the regulariser of a composite problem: one map for the whole vector, or
- * the product of one map a layer, as in "simplex|(box:lo=-1,hi=1)". Single entries may also have bounds.
+ * The feasible set Z of a variational inequality, or the regulariser of a composite problem. It is either one
+ * proximal map for the whole vector or a product with one map per layer, as in "simplex|(box:lo=-1,hi=1)". Individual
+ * entries may also have bounds.
  */
 #ifndef P2PI_DOMAIN_H
 #define P2PI_DOMAIN_H

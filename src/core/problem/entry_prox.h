@@ -1,4 +1,4 @@
-/* The prox of a problem with a step size for each entry. It lets a solver remove the units of the columns. */
+/* A problem's proximal operator with per-entry step sizes, which lets a solver compensate for the column scales. */
 #ifndef P2PI_ENTRY_PROX_H
 #define P2PI_ENTRY_PROX_H
 

@@ -1,4 +1,4 @@
-/* First order: values, gradients, sets and regularisers, of a built-in problem or of a user's. */
+/* First-order evaluation of built-in and user-defined problems: values, gradients, feasible sets and regularisers. */
 #include "core/problem/evaluation.h"
 
 #include "core/problem/call_checks.h"

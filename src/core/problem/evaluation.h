@@ -1,4 +1,4 @@
-/* The two halves of p2p_problem_grad, for a caller that can save the pass of the check. */
+/* p2p_problem_grad split into evaluation and validation, for callers that can avoid a separate validation pass. */
 #ifndef P2PI_EVALUATION_H
 #define P2PI_EVALUATION_H
 

@@ -1,4 +1,4 @@
-/* Finite differences against a problem's own gradient. */
+/* Verifies a problem's gradient against finite differences. */
 #include "core/problem/call_checks.h"
 
 #include "core/base/fail.h"
@@ -34,7 +34,10 @@ difference(p2p_problem *self, p2p_vec x, size_t i, double h, double *slope)
     return st;
 }
 
-/* The operator of a game has the negated derivative in the entries that it maximises over. Returns -1 for those. */
+/*
+ * Returns -1 for the entries that a saddle-point problem maximises over, where its operator is the negated
+ * derivative.
+ */
 static double
 sign_of(const p2p_problem *self, size_t i)
 {

@@ -1,4 +1,4 @@
-/* The labels of a built-in model, as the proof of a robust run needs them (core/certificate/error_bound.h). */
+/* Information on a built-in model's labels, for the certificate of a robust run (core/certificate/error_bound.h). */
 #ifndef P2PI_LABELS_H
 #define P2PI_LABELS_H
 

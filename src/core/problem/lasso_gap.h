@@ -1,9 +1,10 @@
 /*
- * A lasso with more columns than rows has no mu. Its residual is no substitute for a bound: with a weak penalty, it is
- * tiny at any exact fit, however many entries that has. The duality gap is a bound.
+ * Bounds the suboptimality of a lasso by its duality gap. With more columns than rows, a lasso is not strongly
+ * convex. Nor can the residual replace a bound, because with a weak penalty it is tiny at any exact fit, however
+ * dense.
  *
- * Let f = loss + lambda |w|_1, with a loss of squares whose gradient is g. The errors of the rows times
- * s = min(1, lambda / max |g_k|) are a feasible dual point, so
+ * Let f = loss + lambda |w|_1, where the squared loss has the gradient g. Scaling the rows' prediction errors by s =
+ * min(1, lambda / max |g_k|) gives a dual feasible point, so
  *
  *     f - f* <= (1 - s)^2 loss + lambda |w|_1 + s g'w
  *

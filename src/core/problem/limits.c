@@ -3,10 +3,7 @@
 #include <math.h>
 #include <p2popt/unstable/problem_details.h>
 
-/*
- * An entry counts as lying on its bound if it misses the bound by at most this number of rounding errors.
- * The number is tuned.
- */
+/* An entry within this many rounding errors of its bound is treated as lying on it. Chosen empirically. */
 enum { SNAP_ROUNDINGS = 16 };
 
 bool

@@ -1,9 +1,9 @@
 /*
- * A metric and a check treat each entry in its own units, so they must know which bound holds which entry. A prox
- * alone does not show that.
+ * An explicit per-entry form of a problem's constraints and regulariser: bounds, a 1-norm, and simplex totals. The
+ * preconditioner and the convergence checks treat each entry in its own units, so they need to know which bounds are
+ * active, and a proximal operator alone does not reveal that.
  *
- * The set of a problem, entry by entry: bounds, a 1-norm, and the totals of simplices. A ball and the prox of a program
- * have no such form. All arrays have one double for each entry of x.
+ * Balls and user-defined proximal operators have no such form. All arrays have one double per entry of x.
  */
 #ifndef P2PI_LIMITS_H
 #define P2PI_LIMITS_H
@@ -45,8 +45,8 @@ void p2pi_limits_fix_rounding(const p2p_problem *problem, p2p_vec x);
 /** y = argmin r(z) + sum_k (z_k - y_k)^2 / (2 steps[k]). */
 void p2pi_limits_prox(const p2p_problem *problem, const double *steps, double *y);
 /**
- * Apply this prox to any problem. A ball needs equal steps for its entries, and the prox of a program for all entries.
- * work: of the type of the problem. Errors of that prox.
+ * Apply this prox to any problem, and return its errors. A ball requires equal steps for its entries, and a
+ * user-defined prox for all entries. `work` has the problem's element type.
  */
 p2p_status p2pi_prox_with_steps(p2p_problem *problem, const double *steps, double *y, p2p_vec work);
 /** Clear held[k] unless x_k lies on a bound or kink, and the gradient g keeps it there. Returns true after a change. */

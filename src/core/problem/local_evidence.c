@@ -38,9 +38,9 @@ size_of(const double *a, const double *b, size_t count)
 }
 
 /*
- * Find the point y of the own set with the least p'y (local_evidence.h), and set `excess` to y - share. y is the
- * projection of a distant point: the large weight makes the cost negligible. Returns the uncertainty of p'y for a
- * largest price of 1. It is infinite if y follows the distant point, because the set may then be unbounded.
+ * Find the point y of this node's feasible set that minimises p'y (local_evidence.h), and set `excess` to y - share.
+ * y is the projection of a distant point: the large weight makes the cost negligible. Returns the uncertainty of p'y
+ * for a largest price of 1. It is infinite if y follows the distant point, because the set may then be unbounded.
  */
 static double
 probe(p2p_problem *problem, const double *mean, const double *x, double *work, double *excess)

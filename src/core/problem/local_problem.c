@@ -1,4 +1,7 @@
-/* Problems with local variables. For the engine, such a problem is a callback problem with the length of a message. */
+/*
+ * Coupled problems with per-node variables. The engine sees them as callback problems whose dimension is the message
+ * length.
+ */
 #include <p2popt/unstable/method_details.h>
 
 #include "core/base/host.h"
@@ -9,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Steps of a local solution if the program has no function `solve`. Tuned. */
+/* Gradient steps per local subproblem if the application provides no `solve`. Chosen empirically. */
 enum { GRADIENT_STEPS = 30 };
 enum { DIM_MAX = 1 << 24 }; /* entries of x, and shared entries of a message */
 
@@ -21,7 +24,7 @@ typedef struct {
     uint64_t *gradients; /* the counter of the enclosing p2p_problem */
 } local_problem;
 
-/* ---- the table */
+/* ---- the vtable */
 
 static p2p_status
 check_sizes(const p2p_local_vt *f)
@@ -85,7 +88,7 @@ upper_bound(const p2p_local_vt *f, size_t k)
     return f->hi != NULL ? f->hi[k] : INFINITY;
 }
 
-/* The program solves its local problem itself, or gives a gradient for `descend`, which also needs L. */
+/* The application either solves its subproblem itself, or provides the gradient and L that `descend` needs. */
 static p2p_status
 check_solver(const p2p_local_vt *f)
 {
@@ -114,7 +117,7 @@ copy_of(p2pi_arena *arena, const void *from, size_t count, size_t size)
     return to != NULL && from != NULL ? memcpy(to, from, count * size) : to;
 }
 
-/* Copy the table and its arrays into the problem, so that the program need not keep them. */
+/* Copy the vtable and its arrays into the problem, so that the application need not keep them. */
 static p2p_status
 attach(p2p_problem *problem, p2p_local_vt f, void *user)
 {

@@ -1,4 +1,4 @@
-/* Minibatch rules: which local samples step t looks at. */
+/* Minibatch sampling: selects the local samples for step t. */
 #include "core/problem/problems.h"
 
 #include <p2popt/oracle.h>

@@ -1,6 +1,6 @@
 /*
- * Problems as objects, and the problem of a program. The public headers p2popt/problem.h and
- * p2popt/unstable/node_details.h describe the functions with the prefix p2p_.
+ * The problem object, and the construction of user-defined problems. The p2p_ functions are documented in
+ * p2popt/problem.h and p2popt/unstable/node_details.h.
  */
 #include "core/problem/problems.h"
 
@@ -26,7 +26,7 @@ p2pi_problem_make_scratch(p2p_problem *self)
     return self->x && self->g ? P2P_OK : P2P_ENOMEM;
 }
 
-/* Check the table of a program. Its layers must follow each other without a gap, and their size must not overflow. */
+/* Validate the vtable of a user-defined problem. Its layers must be contiguous, and their size must not overflow. */
 static p2p_status
 check_table(const p2p_problem_vt *table)
 {
@@ -55,7 +55,7 @@ check_table(const p2p_problem_vt *table)
     return P2P_OK;
 }
 
-/* Bounds belong to a domain, so a table without a set gets the set "none". */
+/* Bounds belong to a domain, so a vtable without a set gets the set "none". */
 static p2p_status
 open_set(p2p_problem *self, const p2p_problem_vt *table)
 {
@@ -67,7 +67,7 @@ open_set(p2p_problem *self, const p2p_problem_vt *table)
     return P2P_OK;
 }
 
-/* The layers and the set are copied: the table's pointers to them are not used again. */
+/* The layers and the set are copied, so the vtable's pointers to them are not used again. */
 static p2p_status
 open_table(p2p_problem *self, const p2p_problem_vt *table)
 {

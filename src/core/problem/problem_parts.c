@@ -1,4 +1,4 @@
-/* The layers and the set of a problem. */
+/* The layers and the feasible set of a problem. */
 #include "core/problem/problems.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-/* Problem families: the table every built-in problem fills, and the instance behind p2p_problem. */
+/* The vtable that every built-in problem implements, and the struct behind p2p_problem. */
 #ifndef P2PI_PROBLEMS_H
 #define P2PI_PROBLEMS_H
 
@@ -22,7 +22,7 @@ enum {
     P2PI_PROBLEM_LINEAR = 16, /* the scores are products of x with the rows, so zeros of sparse rows cost nothing */
     P2PI_PROBLEM_SMOOTH = 32, /* f is convex, and its Hessian is continuous and bounded */
     P2PI_PROBLEM_PIECEWISE = 64, /* f is convex, and its Hessian is bounded but jumps */
-    P2PI_PROBLEM_OFFSET = 128,   /* the user chooses the origin of x, as in a program (spans.h) */
+    P2PI_PROBLEM_OFFSET = 128,   /* the user chooses the origin of x, as in a user-defined problem (spans.h) */
 };
 
 /** The link function of a regression. It decides how much weight an offset gives to its row. */
@@ -42,10 +42,13 @@ typedef struct {
     p2pi_link_function link; /* each problem that takes offsets has one */
     size_t state_size;       /* of the instance's own part; starts with the parameter struct (entry.param_size) */
     const void *model;       /* whatever the members of one file share: a row of their table */
-    /** Parameters are parsed, data is set: check both, set layers (p2pi_problem_layer), fill the own part. */
+    /**
+     * Called once the parameters are parsed and the data are set. Validates both, defines the layers
+     * (p2pi_problem_layer) and initialises the instance's private state.
+     */
     p2p_status (*open)(p2p_problem *self);
     /** f_i over the m samples idx (NULL: all m), its gradient; regularisers once. g is overwritten. */
-    double (*value)(p2p_problem *self, const double *x, const size_t *idx, size_t m); /* NULL-able for a game */
+    double (*value)(p2p_problem *self, const double *x, const size_t *idx, size_t m); /* may be NULL for a VI */
     void (*grad)(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g);
     void (*hvp)(p2p_problem *self, const double *x, const double *v, double *h); /* NULL-able */
     /** h is zeroed, dim x dim. NULL: column by column of hvp. */
@@ -67,17 +70,17 @@ typedef struct {
     void (*grad_f32)(p2p_problem *self, const float *x, const size_t *idx, size_t m, float *g); /* NULL-able */
     /** Fill an empty predictor, for the features as the data set has them. NULL: the problem predicts nothing. */
     p2p_status (*describe)(const p2p_problem *self, const double *x, struct p2pi_predictor *out);
-    /** Fill a metric of the columns, except its whitener. Returns false if the loss has none. NULL-able */
+    /** Fill in a column preconditioner, except for its whitener. Returns false if the loss has none. May be NULL. */
     bool (*precond_shape)(const p2p_problem *self, struct p2pi_column_precond *out);
     /** For a model whose score is a'x plus an offset: add the a of one row to a vector. NULL-able */
     void (*add_row)(const p2p_problem *self, size_t row, double *to);
 } p2pi_problem_vt;
 
 struct p2p_problem {
-    const p2pi_problem_vt *vt; /* NULL: the problem is that of a program, and `user` has its callbacks */
+    const p2pi_problem_vt *vt; /* NULL for a user-defined problem, whose callbacks are in `user` */
     p2p_problem_vt user;
     void *user_data;
-    p2p_optimiser optimiser; /* of an own loop; size 0: none */
+    p2p_optimiser optimiser; /* of an application-driven loop; size 0: none */
     p2pi_arena *arena;       /* holds everything pointed at, but the data */
     void *state;
     const char *spec;
@@ -88,13 +91,13 @@ struct p2p_problem {
     size_t layer_count, layer_capacity, dim, samples;
     unsigned flags;
     unsigned other_owners; /* calls of p2p_problem_share that no p2p_problem_destroy has matched yet */
-    bool has_raw_columns;  /* it is a convex model of a table that is not scaled */
+    bool has_raw_columns;  /* a convex model whose data set is not scaled */
     bool has_penalty;      /* it is a built-in model with a regulariser */
-    bool is_shared_game;   /* of a built-in game: each node has its own version of the whole operator */
+    bool is_shared_game;   /* of a built-in VI: each node has its own version of the whole operator */
     p2pi_domain domain;
     p2pi_labels labels;
     struct p2pi_regression *regression; /* NULL: the problem is no regression */
-    int muted; /* a rehearsal must not call the program, so its Hessian and its prox count as the identity */
+    int muted; /* a dry run must not call the application, so the Hessian and the prox act as the identity */
     p2p_dtype type;
     const p2p_data *data; /* the core does not look into it */
     struct {
@@ -113,7 +116,7 @@ struct p2p_problem {
     int weighs_samples;    /* the option weights is samples */
     int may_weigh_samples; /* the problem has this option, and the user has not set it to nodes */
     double weight;         /* f_i is multiplied by it */
-    int lacks_total;       /* the rows of a table have unequal weights, only because their total is not known */
+    int lacks_total;       /* the rows of a data set have unequal weights only because their total is unknown */
     double *x, *g;         /* a float node's vectors as doubles */
     double *hessian_work;  /* from the first Hessian on */
     int have_constants;    /* `constants` of a built-in problem was called, so the next two members are set */
@@ -133,10 +136,13 @@ struct p2p_problem {
     uint64_t gradients; /* evaluations so far, including those that an application-driven loop has reported */
 };
 
-/** Entries up to which a check can always afford the Hessian as a matrix (core/preconditioner/precond.h). */
+/** Dimension up to which a convergence check can always afford a dense Hessian (core/preconditioner/precond.h). */
 enum { P2PI_SMALL_MOST = 128 };
 
-/** Returns the centres with which the checks measure and bound, or NULL. The matrix of a small problem needs none. */
+/**
+ * Returns the centring that convergence checks use for measurements and bounds, or NULL. A small problem needs none,
+ * because it has a dense Hessian.
+ */
 static inline const p2pi_scales *
 p2pi_problem_centres(const p2p_problem *self)
 {
@@ -149,7 +155,7 @@ bool p2pi_problem_starts_apart(const p2p_problem *self);
 /** As p2p_problem_start, for a method that works in these scales. They may be NULL. */
 p2p_status p2pi_problem_start_in(p2p_problem *self, const p2pi_scales *scales, p2p_vec x);
 
-/** Returns false if the functions of the problem are callbacks of a program. */
+/** Returns false for a user-defined problem, whose functions are application callbacks. */
 bool p2pi_problem_is_built_in(const p2p_problem *self);
 
 /** After p2p_problem_constants: about the largest diagonal entry that a Hessian can have. L if it is unknown. */

@@ -1,4 +1,7 @@
-/* Proximal steps of simple functions and projections on simple sets, from texts such as "l1:lambda=0.01". */
+/*
+ * Proximal operators of simple functions and projections onto simple sets, selected by specs such as
+ * "l1:lambda=0.01".
+ */
 #ifndef P2PI_PROX_H
 #define P2PI_PROX_H
 

@@ -1,4 +1,4 @@
-/* Proximal steps for one element type. The includer sets REAL and FN(name). */
+/* Proximal steps for one element type. The including file defines REAL and FN(name). */
 
 static void
 FN(shrink)(size_t n, REAL t, REAL *x)

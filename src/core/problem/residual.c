@@ -8,9 +8,9 @@
 #include <p2popt/unstable/problem_details.h>
 #include <stdbool.h>
 
-/* These numbers are tuned, unless a comment gives another origin. */
+/* These constants were chosen empirically, unless a comment says otherwise. */
 
-/* The move of a probe, as a share of the size of the block or of the entry. */
+/* The finite-difference step, as a fraction of the size of the block or entry. */
 static const double probe_length = 1e-3;
 /* A block below this share of its largest size may tend to 0. */
 static const double shrunk = 1e-3;
@@ -28,7 +28,7 @@ static const double TINY_SIZE = 1e-15;
 static const double HUGE_STEP = 1e30;
 
 typedef struct {
-    double game;     /* the residual that the tolerance auto stands for in a game */
+    double game;     /* the residual that tolerance=auto means for a variational inequality */
     double minimum;  /* in a minimisation, whose error is often 1000 times its residual, and falls steadily */
     double vanished; /* a block below this share of the other blocks is rounding noise */
     double roundoff; /* the relative error of one rounding */
@@ -206,7 +206,7 @@ p2pi_residual_drop_small(const p2p_problem *problem, p2p_vec x, double share)
     return has_changed;
 }
 
-/* ---- the probes */
+/* ---- finite-difference probes */
 
 /* On a simplex, the probe for the entries only raises them. The projection then keeps the unused entries at 0. */
 p2p_status

@@ -1,32 +1,36 @@
 /*
- * A check needs a figure also if bound.h has none, as for a game or a problem without mu. A plain norm of the
- * gradient would depend on the units of x and f.
+ * The relative residual, which convergence checks use when bound.h offers no bound, as for a variational inequality
+ * or a problem without mu. Unlike a plain gradient norm, it is independent of the units of x and f. It requires no
+ * problem constants, but does not bound the error.
  *
- * The relative residual of a point x. It needs no constant of the problem, has no units, and is no bound on the error.
- * F is the mean gradient or operator, and P the prox of the problem. With root mean squares in each block:
+ * Let F be the mean gradient or operator and P the problem's prox. With |.| denoting the root mean square over a
+ * block,
  *
  *     X = |x|
  *     G = |F_i(P(x + 0.001 X s)) - F_i(x)| / 0.001     over all nodes, with s_k = (-1)^k (1 + sin(k^2) / 2)
  *     r = largest |x - P(x - (X / G) F(x))| / X        of the blocks
  *
- * G is the change of F if x changes by its own size. The irregular s lies in no null space that a problem is likely to
- * have. The blocks are the layers, unless the prox joins them. residual.c has the cases in which X or G vanishes.
+ * G estimates the change in F when x changes by its own magnitude. The irregular direction s is unlikely to lie in a
+ * problem's null space. The blocks are the layers, unless the prox couples them. residual.c handles the cases in
+ * which X or G vanishes.
  *
- * Large entries of a block can hide an entry with other units, and so can an x that grows without limit. A second probe
- * therefore moves each entry by its own size, and gives each entry k a residual that depends on the units of no entry:
+ * Large entries in a block, or an x that grows without bound, can mask an entry with different units. A second
+ * finite-difference probe therefore moves each entry by its own magnitude, which yields a residual for each entry k
+ * that is independent of all units:
  *
- *     S_k = largest |F_ik(x)| + |F_ik(P(x + 0.001 x s)) - F_ik(x)| / 0.001     of the nodes, rounded up to a power of 2
- *     r_k = min(1, |x - P(x - (X / G) F(x))|_k (G / X) / S_k) / (30 d)        if P acts on each entry by itself
+ *     S_k = largest |F_ik(x)| + |F_ik(P(x + 0.001 x s)) - F_ik(x)| / 0.001   of the nodes, rounded up to a power of 2
+ *     r_k = min(1, |x - P(x - (X / G) F(x))|_k (G / X) / S_k) / (30 d)       if P acts on each entry by itself
  *
- * On a simplex, one large payoff that is not in use can hide the others. The entry with the least F_k therefore gets
+ * On a simplex, one large unused payoff can mask the others, so the entry with the smallest F_k is assigned
  *
  *     r_k = min(1, sum_j x_j (F_j - F_k) / sum_j x_j S_j)^2                   the duality gap over the payoffs in use
  *
- * With bounds, k is the entry that the best reply fills last. x_j is then the distance from the lower bound, or from the
- * upper bound if F_j < F_k, and |F_j - F_k| replaces the difference.
+ * With bounds, k is the entry that the best response fills last. x_j is then the distance from the lower bound, or
+ * from the upper bound if F_j < F_k, and |F_j - F_k| replaces the difference.
  *
- * A slack row can make G as large as it likes. If the problem has bounds, r is therefore found once more, with G at most
- * the largest S_k of the entries that no bound holds. This r counts as r_k of the entry that moves most.
+ * An inactive constraint row can make G arbitrarily large. If the problem has bounds, r is therefore recomputed with
+ * G capped at the largest S_k among the entries without an active bound. The result counts as r_k of the entry that
+ * moves most.
  *
  * Sources: the natural residual is from Facchinei, Pang, Finite-Dimensional Variational Inequalities, 2003, 1.5.
  * 30 d r_k estimates the componentwise backward error of Oettli, Prager, Numer. Math. 6, 1964.
@@ -63,9 +67,9 @@ size_t p2pi_residual_scales(const p2p_problem *problem);
 double p2pi_residual_goal(const p2p_problem *problem);
 
 /**
- * Relative to its own size, a block that tends to 0 never converges. Set the blocks of x to 0 that have shrunk a lot, so
- * that a check can test this point. largest: the size of each block since it was last tried; it begins zeroed.
- * Returns true if x has changed.
+ * Relative to its own size, a block that tends to 0 never converges. Set the blocks of x to 0 that have shrunk a lot,
+ * so that a convergence check can test this point. largest: the size of each block since it was last tried; it begins
+ * zeroed. Returns true if x has changed.
  */
 bool p2pi_residual_try_zero(const p2p_problem *problem, p2p_vec x, double *largest);
 /** Set each entry to 0 that is below `share` times the size of its block. Returns true if x has changed. */

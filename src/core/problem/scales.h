@@ -1,15 +1,18 @@
 /*
- * A method is slow if the columns of a table differ in size, or lie far from 0. A column of years is nearly a multiple of
- * the column of ones, so its weight and the intercept form a very flat direction. The method therefore works on z, where
+ * Implicit standardisation of features. Methods converge slowly if the columns of a data set differ in scale or lie
+ * far from 0. A column of calendar years, for example, is nearly a multiple of the column of ones, so its weight and
+ * the intercept form a very flat direction. The method therefore works on z, where
  *
  *     x = C S z,   gradient in z = S C' gradient in x
  *
- * S is diagonal, and has the scales. They are powers of 2. C has the means m of the columns. It keeps the weights w, and
- * turns the intercept b of the centred columns into b - m'w. The rows never change, so sparse rows stay sparse. A prox
- * that leaves the intercepts alone is the same with and without C. The driver and the checks see only x.
+ * The diagonal matrix S holds the scales, which are powers of 2. C accounts for the column means m: it keeps the
+ * weights w and maps the intercept b of the centred columns to b - m'w. The data are never modified, so sparse rows
+ * stay sparse. A prox that ignores the intercepts is unaffected by C. The driver and the convergence checks see only
+ * x.
  *
- * The default SGD adds an *origin* to x: the last intercepts of the best constant prediction. Its default start is a value
- * of z. So it begins at that constant, and labels near 1e4 give the same steps as labels near 0.
+ * The default SGD also adds an origin to x, which sets the last intercepts to the best constant prediction. Its
+ * default initial point is a value of z, so training starts from that constant, and labels near 1e4 give the same
+ * steps as labels near 0.
  *
  * Source: Friedman, Hastie, Tibshirani, J. Stat. Softw. 33(1), 2010, section 2.3.
  */
@@ -49,7 +52,7 @@ double p2pi_scales_least(const p2pi_scales *self, size_t dim);
 /** Add the origin to x. */
 void p2pi_scales_add_origin(const p2pi_scales *self, p2p_vec x);
 
-/* ---- C alone, for a metric that has other factors. self NULL: C is the identity */
+/* ---- C alone, for a preconditioner with its own scaling. If self is NULL, C is the identity */
 
 /** v = C v */
 void p2pi_scales_uncentre(const p2pi_scales *self, p2p_vec v);

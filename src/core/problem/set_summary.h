@@ -1,14 +1,16 @@
 /*
- * Nodes with different sets or regularisers would solve different problems without an error.
- *
- * A text for the set or the regulariser of a problem, which nodes compare.
+ * A textual summary of a problem's feasible set or regulariser. Nodes compare it, because they would otherwise
+ * silently solve different problems if their sets or regularisers differed.
  */
 #ifndef P2PI_SET_SUMMARY_H
 #define P2PI_SET_SUMMARY_H
 
 #include <p2popt/problem.h>
 
-/** Call the program's `prox` at a few points, and hash the results. Different functions can have equal hashes. P2P_ENOMEM. */
+/**
+ * Call the application's `prox` at a few points, and hash the results. Different functions can have equal hashes.
+ * P2P_ENOMEM.
+ */
 p2p_status p2pi_problem_probe_prox(p2p_problem *self, unsigned long long *out);
 
 /** Write "none", "function prox", or the canonical spec of the set. A product or bounds add a hash. */

@@ -61,8 +61,8 @@ is_on_simplex(const p2p_problem *problem, size_t k)
 
 /*
  * Returns the last term of span_k (spans.h): about the width of the group of entries around x_k. Equal shares of a
- * simplex are no offset. They would make the goal of a game too strict.
- * Test: test_a_large_dominated_payoff_does_no_harm.
+ * simplex are not an offset, and treating them as one would make the tolerance of a game too strict. Test:
+ * test_a_large_dominated_payoff_does_no_harm.
  */
 static double
 width_at(const p2pi_spans *self, size_t k)

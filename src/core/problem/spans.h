@@ -1,15 +1,17 @@
 /*
- * A relative figure compares the error of x_k with |x_k|. But with Unix seconds or map coordinates, |x_k| is mostly an offset,
- * and the figure would accept an error that is larger than the whole problem. The span of an entry is its size without
- * such an offset. The start and the other entries show the offset, because they share it:
+ * Removes offsets from relative optimality measures, which compare the error in x_k with |x_k|. For Unix timestamps
+ * or map coordinates, |x_k| is mostly an offset, and such a measure would accept an error larger than the extent of
+ * the whole problem. The span of an entry is its magnitude without the offset, which is inferred from the initial
+ * point and the other entries because they share it:
  *
  *     span_k = min(|x_k|, |x_k - start_k|, d min_j |x_k - x_j|)        over j != k, with d entries
  *
- * d times the gap to the nearest entry is about the width of their group. In a very narrow group, the gap itself counts.
- * This term is left out on a simplex, whose entries are often equal. A span is at least a share of |x_k|,
- * so that a run that begins at its solution can end.
+ * d times the distance to the nearest entry approximates the width of their cluster; in a very narrow cluster, the
+ * distance itself is used. This term is omitted on a simplex, whose entries are often equal. A span is at least a
+ * certain fraction of |x_k|, so that a run that starts at its solution can terminate.
  *
- * Nothing shows the offset of a single entry that begins far from its solution. Test: tests/own/shifted_problems.py.
+ * The offset of a lone entry that starts far from its solution cannot be detected. Test:
+ * tests/own/shifted_problems.py.
  */
 #ifndef P2PI_SPANS_H
 #define P2PI_SPANS_H
@@ -26,7 +28,7 @@ typedef struct {
 
 /** Returns false if the problem has a natural origin, or if its type has no digits to spare for an offset. */
 bool p2pi_may_have_offset(const p2p_problem *problem);
-/** Returns the least share with which rounding lets a figure meet this goal. */
+/** Returns the smallest fraction of |x_k| at which rounding still lets an optimality measure reach this goal. */
 double p2pi_least_span(double goal);
 
 /** Get the span of each entry. */
