@@ -185,7 +185,7 @@ measure_strictly(dry_swarm *self, uint32_t rounds)
 {
     double speed;
 
-    has_warned(self); /* skip the warnings of the start */
+    has_warned(self); /* skip the start-up warnings */
     speed = measure(self, rounds);
     return has_warned(self) ? -INFINITY : speed;
 }

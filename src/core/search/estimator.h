@@ -1,10 +1,12 @@
 /*
- * Estimates of L and mu for a method that needs constants which the problem does not give. They use about 160 gradients of
- * one node and no messages. The caller computes the gradients, so they may come from a program.
+ * Estimates L and mu for methods that need them when the problem does not provide them. This takes about 160 local
+ * gradient evaluations and no messages. The caller evaluates the gradients (reverse communication), so they may come
+ * from the application.
  *
- * L is 1.5 times the largest |g - g'| / |x - x'| that three searches find: a power iteration at x_0, a gradient descent on
- * f_i, and a power iteration at its end. The descent finds a curvature that grows, as that of a Poisson regression. mu is
- * the least curvature along the descent, and at least L / 10000. A game has no descent. Neither number is a bound.
+ * L is 1.5 times the largest |g - g'| / |x - x'| seen in three phases: power iteration at x_0, gradient descent on
+ * f_i, and power iteration at the point reached. The descent detects curvature that grows along the way, as in
+ * Poisson regression, and is skipped for variational inequalities. mu is the smallest curvature along the descent,
+ * but at least L / 10000. Neither estimate is a guaranteed bound.
  */
 #ifndef P2PI_ESTIMATOR_H
 #define P2PI_ESTIMATOR_H

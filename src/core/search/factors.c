@@ -17,14 +17,14 @@ typedef struct {
 
 /* ---- the scope */
 
-/* The functions of a program's method run outside of its node only if the method allows this. */
+/* A custom method's callbacks may run outside its node only if the method allows it. */
 static bool
 method_fits(const p2p_method *method)
 {
     return (method->traits & P2P_METHOD_SEARCH) || p2pi_method_is_built_in(method);
 }
 
-/* The surrogate is a minimisation, a game or a consensus, without Byzantine nodes. */
+/* The surrogate models a minimisation, a variational inequality or a consensus problem, without Byzantine nodes. */
 static bool
 swarm_fits(const p2pi_engine_config *c)
 {
@@ -59,8 +59,9 @@ optimiser_fits(const p2p_entry *entry, const void *values)
 }
 
 /*
- * With an error floor, the best step size depends on the wanted accuracy. A short run says little about a step size that
- * changes. Some methods for games depend on the similarity of the nodes, which the surrogate does not model.
+ * With an error floor, the best step size depends on the required accuracy. A short run says little about a step size
+ * that changes. Some methods for variational inequalities depend on the similarity of the nodes, which the surrogate
+ * does not model.
  */
 static bool
 speed_is_predictable(const p2pi_engine_config *c, const p2p_method_options *o)

@@ -1,6 +1,7 @@
 /*
- * The unknowns of the search: factors of the values that the formulas of a method give. An option has a factor if its
- * type is P2P_OPT_STEP and its value is automatic. Factor 0 belongs to the first such option, usually the step size.
+ * The variables of the parameter search: factors that multiply the values given by a method's formulas. Each option
+ * of type P2P_OPT_STEP whose value is automatic has one. Factor 0 belongs to the first such option, usually the step
+ * size.
  */
 #ifndef P2PI_FACTORS_H
 #define P2PI_FACTORS_H

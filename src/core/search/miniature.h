@@ -1,4 +1,6 @@
-/* A miniature of a swarm: its method, compressor and graph, on a surrogate problem with any number of entries. */
+/*
+ * A scaled-down model of a swarm: its method, compressor and graph, applied to a surrogate problem of any dimension.
+ */
 #ifndef P2PI_MINIATURE_H
 #define P2PI_MINIATURE_H
 

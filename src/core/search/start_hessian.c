@@ -79,7 +79,7 @@ p2pi_start_hessian_point(const p2pi_start_hessian *self, uint32_t *draw)
 
 /* ---- the result of a pass */
 
-/* The probes give A = R^-T H R^-1. `matrix` becomes F with F'F = R'|A|R. */
+/* The finite-difference probes give A = R^-T H R^-1. `matrix` becomes F with F'F = R'|A|R. */
 static void
 find_root(const p2pi_start_hessian *self, const float *measured)
 {

@@ -1,10 +1,11 @@
 /*
- * A node measures the curvature of f_i before the rounds, in any units and without messages. The caller computes the
- * gradients, about 6 dim + 180.
+ * Estimates the Hessian of f_i before the first round, without messages and regardless of units. The caller evaluates
+ * the gradients, of which about 6 dim + 180 are needed.
  *
- * The curvature at x_0 may be far below that on the way, as for x^4 at 0. So the result is the sum of two Hessians: at the
- * end of the descent of estimator.h, and at x_0. Each takes three passes of probes (core/preconditioner/probes.h). A pass works in
- * the variables of the previous result, so it sees flatter directions.
+ * The curvature at x_0 may be far lower than along the optimisation path, as for x^4 at 0, so the result is the sum
+ * of the Hessians at x_0 and at the end of the descent of estimator.h. Each takes three passes of finite-difference
+ * probes (core/preconditioner/probes.h). Every pass is preconditioned with the previous result, which lets it resolve
+ * flatter directions.
  */
 #ifndef P2PI_START_HESSIAN_H
 #define P2PI_START_HESSIAN_H

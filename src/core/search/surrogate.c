@@ -12,7 +12,7 @@ typedef struct {
     double *normal;           /* of the reflections; its squared norm is 2 in each block */
     double *eigenvalue;       /* D_i */
     double *shift;            /* b_i */
-    double *real, *imaginary; /* of the eigenvalues of a game. `eigenvalue` is then L, and only weighs the error */
+    double *real, *imaginary; /* of the eigenvalues of a VI. `eigenvalue` is then L, and only weighs the error */
 } term;
 
 struct p2pi_surrogate {

@@ -1,15 +1,17 @@
 /*
- * A quadratic problem with the agreed constants of a swarm, whose optimum is known. Node i has the gradient
+ * A synthetic quadratic problem that has a known optimum and matches the constants agreed by the swarm. Node i has
+ * the gradient
  *
  *     g_i(x) = Q_i D_i Q_i (x - x*) + b_i,    sum_i b_i = 0.
  *
- * D_i is diagonal, and Q_i has one Householder reflection for each block of entries. A block has one eigenvalue L. Its
- * other eigenvalues begin at mu and are spread evenly on a logarithmic scale. The size of the blocks gives the Hessian
- * the agreed diagonal, which decides how much a compression error increases f. Even blocks are equal at all nodes, and
- * odd blocks differ. All common eigenvectors have about the same share of f(x_0) - f*.
+ * D_i is diagonal, and Q_i has one Householder reflection for each block of entries. A block has one eigenvalue L.
+ * Its other eigenvalues begin at mu and are spread evenly on a logarithmic scale. The size of the blocks gives the
+ * Hessian the agreed diagonal, which determines how much a compression error increases f. Even blocks are equal at
+ * all nodes, and odd blocks differ. All common eigenvectors have about the same share of f(x_0) - f*.
  *
- * In a game, D_i has 2 x 2 blocks with the eigenvalues a + i w and a - i w. Most of them are rotations with the weakest
- * damping a = mu, and some turn in opposite directions at different nodes. The error is the squared distance from x*.
+ * For a variational inequality, D_i has 2 x 2 blocks with the eigenvalues a + i w and a - i w. Most of them are
+ * rotations with the weakest damping a = mu, and some turn in opposite directions at different nodes. The error is
+ * the squared distance from x*.
  *
  * For a consensus method, f is 0 and node i starts at x* + b_i.
  */
