@@ -1,6 +1,6 @@
 /*
- * Faults of a simulated swarm: crashes with restarts, frozen nodes, and partitions. The seed determines their times and
- * places.
+ * Fault injection for a simulated swarm: crashes with restarts, frozen nodes and network partitions. The seed
+ * determines when and where they occur.
  */
 #ifndef P2PI_CHURN_H
 #define P2PI_CHURN_H

@@ -1,4 +1,4 @@
-/* Runs all machines of a swarm on the simulated network, with one thread and a virtual clock. */
+/* Runs the state machines of all nodes on the simulated network, with one thread and a virtual clock. */
 #ifndef P2PI_SIM_RUN_H
 #define P2PI_SIM_RUN_H
 
@@ -9,7 +9,7 @@ typedef struct p2pi_sim_run p2pi_sim_run;
 
 /** Makes the problem of a node; see p2p_swarm_run. */
 typedef p2p_status p2pi_problem_of(void *user, size_t rank, p2p_problem **out);
-/** Call this function of the program, and check its result. */
+/** Invoke this application callback and validate its result. */
 p2p_status p2pi_problem_from(p2pi_problem_of *problem_of, void *user, size_t rank, p2p_problem **out);
 /** The status of a node, with its message. The failure of a Byzantine node does not count. */
 p2p_status p2pi_honest_status(const p2pi_machine *machine);

@@ -1,4 +1,4 @@
-/* The simulator takes the place of the background threads of its nodes. */
+/* The public simulator interface. The simulator drives its nodes in place of their background threads. */
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/node/stepping.h"
