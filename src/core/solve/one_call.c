@@ -1,4 +1,7 @@
-/* The one call of a program. It makes a description and a problem of callbacks, and runs one node or all nodes. */
+/*
+ * Implements p2p_solve, the single-call interface. It builds a configuration and a problem from the application's
+ * callbacks, and then runs either one node or the whole swarm.
+ */
 #include <p2popt/oracle.h>
 #include <p2popt/solve.h>
 #include <p2popt/unstable/node_details.h>
@@ -63,8 +66,9 @@ check_cancel(const solve_call *self)
 /* ---- the callbacks of the nodes */
 
 /*
- * A node survives the failure of a probe, but the program must learn of it. Nodes in one process never wait, so the
- * next gradient cancels them. A real node instead leaves in order.
+ * A node would survive a failed finite-difference probe, but the application must learn of the error, so it is
+ * remembered. In-process nodes never wait and can be cancelled at their next gradient, whereas a networked node
+ * leaves the swarm normally.
  */
 static p2p_status
 gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
@@ -271,7 +275,10 @@ apply_settings(p2p_swarm *swarm, const char *settings)
     return st;
 }
 
-/* The caller asks for a verdict, so the checks stay on. A node with `rounds` and no `tolerance` would run every round. */
+/*
+ * The caller expects a verdict, so keep convergence checks enabled. A node with `rounds` but no `tolerance` would run
+ * all of its rounds.
+ */
 static p2p_status
 finish_swarm(solve_call *self)
 {
@@ -295,7 +302,10 @@ config_of(solve_call *self)
                               .user = self };
 }
 
-/* If this process has the functions of all nodes, it can evaluate the objective at a result that no check has seen. */
+/*
+ * If this process has the functions of all nodes, it can evaluate the objective at a result that no convergence check
+ * has seen.
+ */
 static p2p_status
 complete_objective(solve_call *self)
 {
