@@ -40,9 +40,9 @@ typedef struct {
 } advice_search;
 
 /*
- * Some methods start, but are poor advice: those for averages ignore the problem, those for games minimise slowly, and
- * others accept an aggregator that cannot protect them. Inexact methods and those with a root may exchange only
- * updates, which are zero in a consensus problem.
+ * Some methods would start but are poor suggestions: averaging methods ignore the problem, methods for variational
+ * inequalities minimise slowly, and others accept an aggregator that cannot protect them. Inexact and
+ * parameter-server methods may exchange only updates, which are zero in a consensus problem.
  */
 static bool
 is_useful(const advice_search *self, const p2p_method *method)

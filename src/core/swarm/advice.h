@@ -1,4 +1,7 @@
-/* Advice: the methods that a refusal recommends. No message names a method itself, because it may not fit either. */
+/*
+ * Suggests alternatives when a method is rejected. Error messages never hard-code a suggestion, because that method
+ * might be unsuitable too.
+ */
 #ifndef P2PI_ADVICE_H
 #define P2PI_ADVICE_H
 
@@ -10,8 +13,8 @@
 typedef bool p2pi_accepts_fn(void *user, const p2pi_description *values);
 
 /**
- * Append up to three methods of the catalogue to the last error, if the node accepts them in the place of the refused one.
- * The keys that are not given follow each method, as they would for the user.
+ * Append to the last error up to three catalogue methods that the node accepts in place of the rejected one.
+ * Unspecified settings take each method's defaults, as they would for the user.
  */
 void p2pi_advise(const p2p_swarm *swarm, const p2p_method *refused, const p2p_problem *problem,
                  p2pi_accepts_fn *accepts, void *user);

@@ -76,7 +76,7 @@ has_usable_host(const char *endpoint)
            (strspn(host, ALPHANUMERIC "[:") > 0 && strchr(host, '/') == NULL);
 }
 
-/* A card is valid if a description accepts it, and if it names no local file. */
+/* A peer record is valid if a configuration accepts it and it does not refer to a local file. */
 static p2p_status
 check(const p2p_card *card)
 {

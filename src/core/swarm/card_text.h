@@ -1,4 +1,7 @@
-/* Cards as one line of text, "KEY SIGNING-KEY ENDPOINT NAME", and as nodes of a description. */
+/*
+ * Converts peer records (p2p_card) to and from configuration entries and the one-line format "KEY SIGNING-KEY
+ * ENDPOINT NAME".
+ */
 #ifndef P2PI_CARD_TEXT_H
 #define P2PI_CARD_TEXT_H
 
@@ -10,7 +13,7 @@
 /** Bytes of the longest line, with its NUL. */
 enum { P2PI_CARD_TEXT = sizeof(p2p_card) };
 
-/** Make the card of this node. name may be NULL. P2P_EINVAL, P2P_ENOMEM. */
+/** Create this node's peer record. name may be NULL. P2P_EINVAL, P2P_ENOMEM. */
 p2p_status p2pi_card_make(p2p_card *out, const char *name, const char *endpoint, const p2p_identity *identity);
 
 /** Returns true if the keys and the endpoints are equal. */
@@ -23,9 +26,12 @@ p2p_status p2pi_card_parse(p2p_card *out, const char *text, size_t len);
 
 /** Append a node. Errors: as p2p_swarm_add and p2p_swarm_set_node_name. */
 p2p_status p2pi_swarm_add_card(p2p_swarm *swarm, const p2p_card *card);
-/** Get the card of a node. Facts that the description lacks are "". */
+/** Get a node's peer record. Fields missing from the configuration are "". */
 void p2pi_swarm_card(const p2p_swarm *swarm, size_t rank, p2p_card *out);
-/** As p2pi_swarm_card for a node of the description itself, even if a card has replaced it. */
+/**
+ * Like p2pi_swarm_card, but gets the founder listed in the configuration even if a signed peer record has replaced
+ * it.
+ */
 void p2pi_swarm_founder(const p2p_swarm *swarm, size_t rank, p2p_card *out);
 
 #endif

@@ -1,4 +1,4 @@
-/* The content of a swarm description: the values of its keys, its nodes, and its layout. */
+/* The in-memory form of a swarm configuration: its settings, its nodes and its layout. */
 #ifndef P2PI_DESCRIPTION_H
 #define P2PI_DESCRIPTION_H
 
@@ -21,11 +21,11 @@ typedef struct {
 #include "core/swarm/keys.def"
 #undef P2PI_KEY
     double straggler_seconds; /* INFINITY: never; NaN: auto */
-    bool is_service;          /* the key rounds is never */
+    bool is_service;          /* continuous mode (rounds: never) */
     int compresses_by_itself; /* the options of the method already select this compressor */
 } p2pi_description;
 
-/** The values of the key security. */
+/** The values of the `security` setting. */
 enum { P2PI_SECURITY_CURVE, P2PI_SECURITY_NONE, P2PI_SECURITY_INSECURE };
 
 enum { P2PI_KEYS_MAX = 40 };
@@ -38,7 +38,7 @@ typedef struct {
     unsigned line;           /* of the file; 0: none */
 } p2pi_member;
 
-/** The places of the keys in the arrays of a swarm. */
+/** The index of each setting in the arrays of a swarm. */
 enum {
 #define P2PI_KEY(name, member, ...) P2PI_KEY_##member,
 #include "core/swarm/keys.def"
@@ -47,31 +47,30 @@ enum {
 
 struct p2p_swarm {
     p2pi_description values;
-    char text[P2PI_KEYS_MAX]
-             [P2P_TEXT_MAX];            /* value of each key, as p2p_swarm_get returns it. A spec is as it was set */
-    unsigned line[P2PI_KEYS_MAX];       /* line of each key in the file; 0: none */
-    unsigned char given[P2PI_KEYS_MAX]; /* 0: the key has its default, which may follow from other keys */
-    char *path;                         /* of the file; NULL: none */
-    char *columns;                      /* the text of the key columns; NULL: none */
-    char *study;                        /* the text of the key study; NULL: none */
+    char text[P2PI_KEYS_MAX][P2P_TEXT_MAX]; /* each setting as p2p_swarm_get returns it; specs are kept verbatim */
+    unsigned line[P2PI_KEYS_MAX];           /* line of each setting in the file; 0: none */
+    unsigned char given[P2PI_KEYS_MAX];     /* 0: the setting has its default, which may depend on others */
+    char *path;                             /* of the file; NULL: none */
+    char *columns;                          /* the text of the `columns` setting; NULL: none */
+    char *study;                            /* the text of the `study` setting; NULL: none */
     p2pi_member *members;
     size_t count, capacity;
     struct p2pi_seat *cards; /* by seat (seats.h); NULL: the founders are the only members */
-    char *cards_file;        /* in which the cards are saved; NULL: none */
+    char *cards_file;        /* where signed peer records are saved; NULL: none */
     int is_launched;         /* a launcher has started the nodes, so they connect without a proxy */
-    p2pi_layout *layout;     /* once built, the description is fixed */
+    p2pi_layout *layout;     /* once built, the configuration is fixed */
 };
 
-/** Return P2P_EPARSE for an unknown key. The error suggests a key, or a name of the list `further`. */
+/** Return P2P_EPARSE for an unknown setting. The message suggests a similar setting, or a name from `further`. */
 p2p_status p2pi_swarm_unknown(const char *key, const char *further);
 
-/** Read a description from text. path appears in errors. */
+/** Read a configuration from text. path appears in errors. */
 p2p_status p2pi_swarm_parse(p2p_swarm **out, const char *path, const uint8_t *text, size_t len);
 
 /** Returns the row of p2p_swarm_options() that has this name or former name, or NULL. */
 const p2p_option *p2pi_swarm_find(const char *key);
 
-/** Returns true if the key was set, and false if it has its default. */
+/** Returns true if the setting was given explicitly, and false if it has its default. */
 bool p2pi_swarm_is_given(const p2p_swarm *self, const char *key);
 
 /** Build the layout, unless it exists. */
@@ -80,13 +79,19 @@ p2p_status p2pi_swarm_layout(p2p_swarm *self);
 /** As p2p_swarm_tolerated. P2P_ENOMEM. */
 p2p_status p2pi_swarm_tolerance(const p2p_swarm *self, size_t *f);
 
-/** Put "FILE:LINE: " before the last error if the key was read from a file. */
+/** Put "FILE:LINE: " before the last error if the setting was read from a file. */
 p2p_status p2pi_swarm_blame(const p2p_swarm *self, const char *key, p2p_status status);
 
-/** P2P_EINVAL unless a key pair is given exactly if security is curve. A description must not switch off encryption. */
+/**
+ * Returns P2P_EINVAL unless a key pair is given exactly when security is curve, so that a configuration cannot
+ * silently disable encryption.
+ */
 p2p_status p2pi_swarm_check_key_pair(const p2p_swarm *self, int given);
 
-/** Copy the lines of the key columns, which only the reader of tables interprets. P2P_EPARSE, P2P_EINVAL, P2P_ENOMEM. */
+/**
+ * Copy the text of the `columns` setting, which only the data set reader interprets. P2P_EPARSE, P2P_EINVAL,
+ * P2P_ENOMEM.
+ */
 p2p_status p2pi_swarm_set_columns(p2p_swarm *self, const char *text);
 
 #endif

@@ -1,4 +1,7 @@
-/* The input of one call of the compressor: the whole vector, a layer of the problem, or a block of layers. */
+/*
+ * Compression granularity: whether the compressor is applied to the whole vector, to each layer, or to blocks of
+ * layers.
+ */
 #ifndef P2PI_GRANULARITY_H
 #define P2PI_GRANULARITY_H
 

@@ -1,4 +1,4 @@
-/* Values that every node derives from the description. All nodes of a process share them. */
+/* Values that every node derives from the configuration. They are shared by all nodes in a process. */
 #ifndef P2PI_LAYOUT_H
 #define P2PI_LAYOUT_H
 
@@ -18,7 +18,7 @@ typedef struct {
     char draws[17];   /* p2pi_draws_text of this machine */
 } p2pi_layout;
 
-/** Sets *key if a key of the description has caused the error. */
+/** If a setting caused the error, *key is set to its name. */
 p2p_status p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm, const char **key);
 void p2pi_layout_destroy(p2pi_layout **self);
 

@@ -1,4 +1,4 @@
-/* Reads a p2p_node_config. Two of its parts may be NULL, and then have zeros. */
+/* Reads a p2p_node_config. Its two optional parts may be NULL, in which case they read as zeros. */
 #ifndef P2PI_NODE_CONFIG_H
 #define P2PI_NODE_CONFIG_H
 
@@ -6,7 +6,7 @@
 
 #include <p2popt/unstable/node_details.h>
 
-/** Copy the config of a program, which may have another size, and start libsodium. P2P_EINVAL, P2P_ENOTSUP, P2P_EIO. */
+/** Copy the caller's config, whose size may differ, and initialise libsodium. P2P_EINVAL, P2P_ENOTSUP, P2P_EIO. */
 p2p_status p2pi_config_take(p2p_node_config *out, const p2p_node_config *config);
 
 /** Copy config->table. Errors of p2pi_sized_read, after which `out` has zeros. */

@@ -1,4 +1,4 @@
-/* The endpoints, keys and names of the present members of a description. */
+/* The endpoints, public keys and names of the current members in a configuration. */
 #include "core/base/host.h"
 #include "core/swarm/seats.h"
 

@@ -1,6 +1,6 @@
 /*
- * Messages name a node by its rank, also on the wire. A node adds the names of its own description when a message
- * reaches the user, so no other node can choose them.
+ * Diagnostics identify nodes by rank, including on the wire. A node inserts the names from its own configuration only
+ * when it shows a message to the user, so that other nodes cannot choose them.
  */
 #ifndef P2PI_NODE_NAMES_H
 #define P2PI_NODE_NAMES_H

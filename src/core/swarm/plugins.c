@@ -152,7 +152,7 @@ is_in_name(char c)
     return isalnum((unsigned char)c) || c == '-' || c == '_';
 }
 
-/* The key of an option is no name. */
+/* An option key does not count as a use of the name. */
 static bool
 names(const char *spec, const char *name)
 {

@@ -4,7 +4,9 @@
 
 #include "core/swarm/description.h"
 
-/** Name each member of a plug-in that the description uses, with the version of its plug-in. "": there is none. */
+/**
+ * List each plug-in entry that the configuration uses, with the plug-in's version. The text is "" if there is none.
+ */
 void p2pi_plugins_in_use(const p2pi_description *values, char *text, size_t cap);
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * The COLD family cannot serve every graph, channel and compressor. The demands are the properties of a description that
- * call for another method. Only the table of default methods (run_plan.h) and the list of candidates read them.
+ * The COLD family does not support every graph, channel and compressor. Requirements are the properties of a
+ * configuration that call for a different method. They are used only to choose the default method (run_plan.h) and
+ * the tuning candidates.
  */
 #ifndef P2PI_REQUIREMENTS_H
 #define P2PI_REQUIREMENTS_H

@@ -1,4 +1,4 @@
-/* The limits for which the key rounds stands if it is auto. run_plan.c chooses between them. */
+/* The round limits that apply when the `rounds` setting is auto. run_plan.c chooses between them. */
 #ifndef P2PI_ROUND_LIMIT_H
 #define P2PI_ROUND_LIMIT_H
 
@@ -9,14 +9,17 @@
 enum {
     P2PI_USUAL_ROUNDS = 1000,
     P2PI_PLATEAU_ROUNDS = 20000,  /* a robust run with full gradients, which ends on a plateau */
-    P2PI_CHECKED_ROUNDS = 100000, /* an exact method that optimality checks end */
-    P2PI_HOPELESS_ROUNDS = 10000  /* from here on, such a run also ends if its figure no longer falls */
+    P2PI_CHECKED_ROUNDS = 100000, /* an exact method that is stopped by convergence checks */
+    P2PI_HOPELESS_ROUNDS = 10000  /* after this, such a run also ends if its optimality measure stalls */
 };
 
-/** The largest value of the key rounds. The value never also stands for it. */
+/** The maximum of the `rounds` setting, which also represents `never`. */
 #define P2PI_ENDLESS_ROUNDS INT64_C(4000000000)
 
-/** With patience, the fastest nodes count the rounds. They may do hundreds of them for each exchange with a slow node. */
+/**
+ * When stragglers are skipped, the fastest nodes set the round count, and may run hundreds of rounds per exchange
+ * with a slow node.
+ */
 static inline int
 p2pi_checked_rounds(const p2pi_description *v)
 {

@@ -19,7 +19,7 @@
 enum { KEY_TEXT = 40, SIGNATURE_TEXT = 2 * P2PI_SIGNATURE, BODY_AT = SIGNATURE_TEXT + 1, FILE_LIMIT = 64 << 20 };
 enum { SIGNED_MAX = 16 + P2P_TEXT_MAX + P2PI_SIGNED_CARD_TEXT };
 
-/* ---- reading cards */
+/* ---- reading peer records */
 
 static size_t
 signed_bytes(const p2p_swarm *swarm, const char *body, char bytes[SIGNED_MAX])
@@ -109,7 +109,7 @@ p2pi_seats_text(const p2p_swarm *swarm)
     return text;
 }
 
-/* ---- the file. It may have the cards of an earlier swarm, and a line that a crash has cut */
+/* ---- the file, which may contain peer records of an earlier swarm, or a line truncated by a crash */
 
 p2p_status
 p2pi_seats_load(p2p_swarm *swarm)
@@ -163,7 +163,7 @@ p2pi_seats_save(const p2p_swarm *swarm)
     return st;
 }
 
-/* ---- signing cards */
+/* ---- signing peer records */
 
 p2p_status
 p2p_swarm_set_admitter(p2p_swarm *self, const char *signing_key)
@@ -180,7 +180,7 @@ p2p_swarm_set_admitter(p2p_swarm *self, const char *signing_key)
     return p2p_swarm_set(self, "admitter", value.s);
 }
 
-/* Another process may have signed cards since the description was read. */
+/* Another process may have signed peer records since the configuration was read. */
 static p2p_status
 prepare_signing(p2p_swarm *swarm, const p2p_identity *admitter)
 {

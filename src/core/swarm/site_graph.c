@@ -9,8 +9,8 @@
 #include <string.h>
 
 /*
- * Only the founders count, because a later card must not change the graph. A launcher calls its nodes HOST/RANK,
- * which no file can know. See the_names_of_a_file_mean_the_sites in check_offer.c.
+ * Only the founders count, because a later peer record must not change the graph. A launcher calls its nodes
+ * HOST/RANK, which no file can know. See the_names_of_a_file_mean_the_sites in check_offer.c.
  */
 static const char *
 name_of(const p2p_swarm *swarm, size_t rank)

@@ -1,4 +1,7 @@
-/* The graph of a swarm. The names in a file of the user mean the sites of these names; see topology/site_names.h. */
+/*
+ * Builds a swarm's graph. Node names in a user's graph file refer to the sites with those names
+ * (topology/site_names.h).
+ */
 #ifndef P2PI_SITE_GRAPH_H
 #define P2PI_SITE_GRAPH_H
 

@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- the keys of the provider. Without one, their texts have no meaning */
+/* ---- the provider's settings, which are not interpreted if there is no provider */
 
 #define P2P_PROVIDER(name) extern const p2pi_provider_keys p2pi_keys_##name;
 #include "providers.def"

@@ -1,4 +1,4 @@
-/* Access to the lists of all families of specs. */
+/* Access to the registries of all spec families (methods, compressors, topologies and so on). */
 #ifndef P2PI_SPEC_FAMILIES_H
 #define P2PI_SPEC_FAMILIES_H
 
@@ -6,7 +6,7 @@
 #include <p2popt/unstable/listing.h>
 #include <p2popt/unstable/spec_traits.h>
 
-/** The parsers of the keys that only the provider of the built-in problems uses; see providers.def. */
+/** The parsers of the settings that only the provider of the built-in problems uses; see providers.def. */
 typedef struct {
     const p2p_entry *(*problem_at)(size_t i);
     p2p_status (*problem)(const char *text, p2p_spec *out);
@@ -17,14 +17,14 @@ typedef struct {
 
 const p2pi_provider_keys *p2pi_families_keys(void);
 
-/** The table of a parsed method. */
+/** The vtable of a parsed method. */
 static inline const p2p_method *
 p2pi_method_row(const p2p_spec *spec)
 {
     return (const void *)((const char *)spec->row - offsetof(p2p_method, entry));
 }
 
-/** Find the table of the method that a spec names. P2P_EPARSE. */
+/** Find the vtable of the method that a spec names. P2P_EPARSE. */
 p2p_status p2pi_families_method(const char *spec, const p2p_method **table);
 
 /**

@@ -1,4 +1,4 @@
-/* The swarm description in memory: keys by an option table, nodes in rank order. */
+/* The in-memory swarm configuration: settings described by an option table, and nodes in rank order. */
 #include <p2popt/node.h>
 #include <p2popt/swarm.h>
 #include <p2popt/unstable/study.h>
@@ -64,7 +64,7 @@ static const struct {
 
 static const p2p_entry description_entry = { "swarm", NULL, NULL, keys, sizeof(p2pi_description) };
 
-/* Returns the member that holds the parsed value of a key, or NULL if the key has no spec. */
+/* Returns the member that holds a setting's parsed spec, or NULL if the setting is not a spec. */
 static const p2p_spec *
 spec_of(const p2pi_description *v, const p2p_option *key)
 {
@@ -228,7 +228,7 @@ p2pi_swarm_find(const char *key)
     return p2pi_option_find(keys, p2pi_span_of(key));
 }
 
-/* Set a key that is not given. "": its usual default. */
+/* Assign a value to a setting that the user has not given. "" selects its usual default. */
 static p2p_status
 follow(p2p_swarm *self, const char *key, const char *value)
 {
@@ -254,7 +254,9 @@ follow_graph(p2p_swarm *self)
     return follow(self, "topology", p2pi_plan_default_graph(&self->values, facts, self->count));
 }
 
-/* The node reports a situation without a method, because a later key may still change it. */
+/*
+ * If no default method fits, the error is left for the node to report, because a later setting may still resolve it.
+ */
 static p2p_status
 follow_method(p2p_swarm *self)
 {
@@ -311,7 +313,10 @@ follow_rounds(p2p_swarm *self)
     return follow(self, "report-every", text);
 }
 
-/* A description stores local-sgd for fedavg, so that all nodes compare the same name. A registered method keeps its name. */
+/*
+ * A configuration stores local-sgd for fedavg, so that all nodes compare the same name. A registered method keeps its
+ * name.
+ */
 static const char *
 with_own_name(const char *key, const char *spec, char text[P2PI_SPEC_MAX])
 {
@@ -633,7 +638,7 @@ check_min_nodes(const p2p_swarm *self)
     return P2P_OK;
 }
 
-/* A study makes sums over all sites, and needs no other key of a run. */
+/* A study only computes sums over all sites, so it needs none of the other settings of a run. */
 static p2p_status
 check_study(const p2p_swarm *self)
 {

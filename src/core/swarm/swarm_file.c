@@ -1,4 +1,4 @@
-/* Reads and writes the file of a description. swarm_yaml.c has the parser. */
+/* Reads and writes configuration files. The parser is in swarm_yaml.c. */
 #include <p2popt/swarm.h>
 #include <p2popt/unstable/swarm_details.h>
 #include <p2popt/unstable/units.h>
@@ -17,7 +17,7 @@
 
 enum { FILE_LIMIT = 64 << 20 };
 
-/* A file beside the description takes precedence over one in the working folder. */
+/* A file next to the configuration takes precedence over one in the working folder. */
 static p2p_status
 look_beside(void *description, p2p_text *path)
 {
@@ -143,7 +143,7 @@ write_block(FILE *out, const char *comment, const char *key, const char *text)
         fprintf(out, "  %.*s\n", (int)(end - text), text);
 }
 
-/* A file has another default of connect-timeout, so it must state this key. */
+/* connect-timeout is always written, because its default is different when a configuration is read from a file. */
 static void
 write_description(FILE *out, const p2p_swarm *self)
 {

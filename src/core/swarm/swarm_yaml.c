@@ -1,6 +1,7 @@
 /*
- * The description as YAML: one mapping of keys to scalars, and `nodes`, a list of mappings with endpoint and key.
- * Anything else (nesting, anchors, tags with meaning, second documents) is an error with its line.
+ * Parses a YAML configuration: one mapping from settings to scalars, plus `nodes`, a list of mappings with endpoint
+ * and key. Anything else (nesting, anchors, meaningful tags, further documents) is reported as an error with its line
+ * number.
  */
 #include "core/swarm/swarm_yaml.h"
 
@@ -146,7 +147,7 @@ read_nodes(reading *r)
     return P2P_OK;
 }
 
-/* The signatures refer to the keys seats and admitter, which must precede the cards. */
+/* The signatures depend on the `seats` and `admitter` settings, which must therefore precede the peer records. */
 static p2p_status
 read_cards(reading *r)
 {
@@ -193,7 +194,7 @@ read_columns(reading *r)
     return here(r, line, st);
 }
 
-/* Read the value of one key. The current event is the key. */
+/* Read the value of one setting. The current event is its name. */
 static p2p_status
 read_pair(reading *r)
 {

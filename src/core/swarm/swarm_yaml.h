@@ -1,4 +1,4 @@
-/* The parser of a description. A build without libyaml has yaml_left_out.c. */
+/* The configuration parser. Builds without libyaml use the stub in yaml_left_out.c. */
 #ifndef P2PI_SWARM_YAML_H
 #define P2PI_SWARM_YAML_H
 

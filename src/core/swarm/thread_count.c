@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { AUTO_MOST = 4 }; /* the bandwidth of memory limits the gain, and the program needs cores too */
+enum { AUTO_MOST = 4 }; /* memory bandwidth limits the speed-up, and the application needs cores too */
 
 /* Nodes without an endpoint run in one process. */
 static bool

@@ -16,7 +16,10 @@
 
 /* ---- defaults */
 
-/* The protected methods for games, byz-ef21 among them, combine operators at a root. Clipping keeps their directions. */
+/*
+ * The robust methods for variational inequalities, including byz-ef21, aggregate operator values at a root. Clipping
+ * preserves their directions.
+ */
 p2p_text
 p2pi_tolerant_aggregator(const p2pi_description *values)
 {
