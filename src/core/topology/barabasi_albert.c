@@ -1,4 +1,6 @@
-/* Preferential attachment: nodes come one by one and join m others, chosen in proportion to their degrees. */
+/*
+ * Barabasi-Albert preferential attachment: each new node connects to m others, chosen in proportion to their degrees.
+ */
 #include "core/topology/generator.h"
 
 typedef struct {

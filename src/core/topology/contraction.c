@@ -1,6 +1,6 @@
 /*
- * How fast a schedule mixes. Where rounds are drawn, in the mean of their squares; else no eigenvalue of one matrix
- * says it, so the rounds are run.
+ * The mixing rate of a time-varying or directed graph. A random schedule may supply its mean-square contraction.
+ * Otherwise no eigenvalue of a single matrix gives the rate, so it is measured by simulating the rounds.
  */
 #include "core/topology/schedule.h"
 

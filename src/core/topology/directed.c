@@ -1,7 +1,7 @@
 /*
- * Directed graphs: a node sends along its outgoing edges and receives along its incoming ones. Without anybody's word
- * but its own it can only share itself out: node i gives 1 / (1 + out-degree) to each receiver and keeps as much, so
- * the columns of P sum to 1. Its rows need not.
+ * Directed graphs with push-sum weights. A node sends on its outgoing edges and receives on its incoming ones. Using
+ * only local knowledge, node i gives 1 / (1 + out-degree) to each receiver and keeps the same share, so P is
+ * column-stochastic but not necessarily row-stochastic.
  *
  * Source: Assran, Loizou, Ballas, Rabbat, ICML 2019, arXiv:1811.10792.
  */

@@ -1,7 +1,7 @@
 /*
- * The diameter by breadth-first searches that bound every node's eccentricity: a search from v gives
+ * Computes the diameter with breadth-first searches that bound every node's eccentricity: a search from v gives
  * max(ecc(v) - d(v, w), d(v, w)) <= ecc(w) <= ecc(v) + d(v, w). Takes and Kosters, "Determining the diameter of small
- * world networks", CIKM 2011. Real networks are done after a few searches.
+ * world networks", CIKM 2011. Real networks need only a few searches.
  */
 #include "core/topology/graph.h"
 

@@ -1,4 +1,6 @@
-/* Drawing from a stream without a logarithm or any other function of libm: the same choices on every machine. */
+/*
+ * Random sampling that avoids logarithms and all other libm functions, so that every machine makes the same choices.
+ */
 #ifndef P2PI_DRAWS_H
 #define P2PI_DRAWS_H
 

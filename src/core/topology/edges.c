@@ -1,4 +1,4 @@
-/* A growing list of edges, its order and its components. */
+/* A growable edge list, with sorting and connected components. */
 #include "core/topology/edges.h"
 
 #include "core/base/fail.h"

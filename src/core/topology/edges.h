@@ -1,4 +1,4 @@
-/* A list of edges: what generators and file readers make, and topologies are built from. */
+/* The edge list that generators and file readers produce, and from which topologies are built. */
 #ifndef P2PI_EDGES_H
 #define P2PI_EDGES_H
 

@@ -1,8 +1,9 @@
 /*
- * G(n, p): each pair of nodes is an edge with probability p, independently of the others. O(nodes + edges).
+ * Erdos-Renyi graphs G(n, p), in which each pair of nodes is an edge independently with probability p. Generation
+ * takes O(nodes + edges) time.
  *
- * Redrawn, the graph is another one in every round, with its Metropolis weights; it need not be connected. A node
- * draws the edges of its own and, for their weights, those of its neighbours.
+ * The time-varying variant draws a new, possibly disconnected graph with Metropolis weights in every round. A node
+ * draws its own edges and, to compute their weights, those of its neighbours.
  */
 #include "core/topology/generator.h"
 #include "core/topology/schedule.h"

@@ -1,8 +1,8 @@
 /*
- * The exponential graph, whole or a peer at a time: node i is joined to i + 1, i + 2, i + 4, ... modulo n.
+ * Static and one-peer exponential graphs: node i is joined to i + 1, i + 2, i + 4, ... modulo n.
  *
- * With one peer, node i sends in round k to i + 2^(k mod t) and receives from i - 2^(k mod t), t = ceil(log2 n), and takes the
- * mean of the two. With n a power of two, t rounds average exactly.
+ * With one peer, node i sends in round k to i + 2^(k mod t) and receives from i - 2^(k mod t), t = ceil(log2 n), and
+ * takes the mean of its own vector and the received one. With n a power of two, t rounds average exactly.
  *
  * Sources: Assran, Loizou, Ballas, Rabbat, ICML 2019, arXiv:1811.10792; Ying, Yuan, Chen, Hu, Pan, Yin, NeurIPS 2021,
  * arXiv:2110.13363.

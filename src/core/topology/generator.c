@@ -1,4 +1,4 @@
-/* Options of generators and mixing rules. */
+/* Options of the graph generators and the mixing weights. */
 #include "core/topology/generator.h"
 
 #include "core/base/option_value.h"

@@ -1,4 +1,6 @@
-/* The family of topologies: one table per generator, listed in topologies.def. The registry uses this interface. */
+/*
+ * The interface between the topology registry and the graph generators, whose vtables are listed in topologies.def.
+ */
 #ifndef P2PI_GENERATOR_H
 #define P2PI_GENERATOR_H
 
@@ -52,7 +54,7 @@ p2p_status p2pi_mixing_spec(const char *text, p2p_spec *out);
 /** Entry i of topologies.def, or NULL past the last. */
 const p2p_entry *p2pi_topology_entry(size_t i);
 
-/** Mixing rule i, or NULL past the last. */
+/** Returns the i-th kind of mixing weights, or NULL past the last. */
 const p2p_entry *p2pi_mixing_entry(size_t i);
 
 #endif

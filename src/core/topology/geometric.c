@@ -1,4 +1,4 @@
-/* Nodes at positions in space. Two nodes are neighbours if they are within the range of their radios. */
+/* Geometric graphs: nodes have positions in space, and are neighbours if they are within radio range. */
 #include "core/topology/generator.h"
 
 #include "core/base/decimal.h"

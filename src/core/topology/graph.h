@@ -1,4 +1,7 @@
-/* The topology itself: rows of neighbours (CSR) with their weights, and the functions that this module shares. */
+/*
+ * The internal form of a topology, weighted adjacency lists in CSR format, and the functions shared within this
+ * module.
+ */
 #ifndef P2PI_GRAPH_H
 #define P2PI_GRAPH_H
 
@@ -27,8 +30,8 @@ struct p2p_topology {
 };
 
 /**
- * Rows from a list of edges: sorts, merges what is given twice, takes the names over, checks connectivity. If the
- * list has weights they become W, checked; else weights are 0 until a mixing rule sets them.
+ * Build the rows from an edge list: sort it, merge duplicates, take over the names and check connectivity. If the
+ * list has weights, they are validated and become W. Otherwise the weights are 0 until p2pi_topology_mix sets them.
  */
 p2p_status p2pi_topology_assemble(p2p_topology **out, p2pi_edges *edges);
 
@@ -53,7 +56,7 @@ p2p_status p2pi_topology_note_weights(p2p_topology *self);
 /** The weights that a reader must take from a graph file for this mixing spec, which may be NULL. */
 p2pi_wanted_weights p2pi_mixing_wants(const char *spec);
 
-/** Apply a mixing rule by its spec; NULL or "auto" keeps weights that are there. */
+/** Set the mixing weights from a spec. NULL or "auto" keeps any existing weights. */
 p2p_status p2pi_topology_mix(p2p_topology *self, const char *spec);
 
 /**

@@ -1,4 +1,6 @@
-/* The options path and file have one path, files has several, and graph has a spec. */
+/*
+ * Finds the paths in a spec. The options `path` and `file` hold one path, `files` several, and `graph` a nested spec.
+ */
 #include "core/topology/graph_paths.h"
 
 #include "core/base/option_value.h"

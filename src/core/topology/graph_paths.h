@@ -1,4 +1,4 @@
-/* The paths of the files that the spec of a topology or of a mixing rule names. */
+/* Access to the file paths in the spec of a topology or of its mixing weights. */
 #ifndef P2PI_GRAPH_PATHS_H
 #define P2PI_GRAPH_PATHS_H
 

@@ -1,4 +1,4 @@
-/* A graph whose edges stand in its spec, as in edges:0-1/1-2. A description with it needs no file. */
+/* A graph whose edges are listed in its spec, as in edges:0-1/1-2, so that the configuration needs no graph file. */
 #include "core/base/token.h"
 #include "core/topology/generator.h"
 

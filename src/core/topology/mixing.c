@@ -1,4 +1,4 @@
-/* Mixing matrices: rules that set the weight of every edge; the rest of each row goes on the diagonal. */
+/* Mixing weights. Each scheme assigns a weight to every edge, and the diagonal takes the remainder of each row. */
 #include "core/base/spec_reader.h"
 #include "core/topology/generator.h"
 #include "core/topology/graph.h"

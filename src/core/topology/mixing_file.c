@@ -1,4 +1,4 @@
-/* W from the weights of a second graph file. */
+/* Reads the mixing matrix W from the edge weights of a separate graph file. */
 #include "core/topology/files/graph_files.h"
 #include "core/topology/graph.h"
 #include "core/topology/site_names.h"

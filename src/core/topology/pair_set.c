@@ -1,4 +1,4 @@
-/* Open addressing, at most half full. A removed pair leaves a mark that searches pass over. */
+/* A hash set with open addressing and a load factor of at most one half. Removal leaves a tombstone. */
 #include "core/topology/pair_set.h"
 
 #include "core/base/fail.h"

@@ -1,4 +1,4 @@
-/* A set of unordered pairs of nodes: which edges there are already. */
+/* A set of unordered node pairs, used to test whether an edge already exists. */
 #ifndef P2PI_PAIR_SET_H
 #define P2PI_PAIR_SET_H
 

@@ -1,6 +1,6 @@
 /*
- * A list of graphs that take turns: round k uses graph k modulo their number. Each is a file; it need not be
- * connected, only all of them together are. Weights are the file's, else Metropolis weights of the round's graph.
+ * A periodic sequence of graphs, each read from a file: round k uses graph k modulo their number. Only their union
+ * must be connected. Each graph uses the weights in its file, or Metropolis weights if there are none.
  */
 #include "core/topology/files/graph_files.h"
 #include "core/topology/generator.h"

@@ -1,7 +1,8 @@
 /*
- * Random regular graphs: every node gets `degree` stubs, stubs are paired at random, and a pair that would be a loop
- * or an edge that is there goes back; when what is left cannot be paired, all starts again. Close to uniform for
- * degrees that are small against the number of nodes. Above half of it the complement is drawn.
+ * Random regular graphs from the pairing model. Every node has `degree` stubs, which are paired at random. A pair
+ * that would form a loop or a duplicate edge is put back, and the process restarts if the remaining stubs cannot be
+ * paired. The result is close to uniform if the degree is small compared with the number of nodes. For a degree above
+ * half that number, the complement is generated instead.
  */
 #include "core/topology/generator.h"
 #include "core/topology/pair_set.h"

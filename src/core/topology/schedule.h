@@ -1,7 +1,6 @@
 /*
- * Graphs that change with the round, or whose edges have directions. The topology itself is then the graph of who may
- * talk to whom in any round, and the schedule says what of it a round uses. Every node finds that from the seed and
- * the round's number alone.
+ * Time-varying and directed graphs. The topology is the union of all edges that may ever be used, and the schedule
+ * selects those that are active in each round. Every node derives this from the seed and the round number alone.
  */
 #ifndef P2PI_SCHEDULE_H
 #define P2PI_SCHEDULE_H

@@ -1,4 +1,4 @@
-/* Graphs that need no options: ring, path, star, complete. One node is a graph without edges. */
+/* Graphs without options: ring, path, star and complete. With a single node, they have no edges. */
 #include "core/topology/generator.h"
 
 #include <math.h>

@@ -1,6 +1,7 @@
 /*
- * A graph file may name its nodes, and a swarm may name its sites, each in its own order. If both do, a name in the file
- * means the site of that name, and a number means that rank. Otherwise the order of the file gives the ranks.
+ * Matches the nodes of a graph file to the sites of a swarm, which may be listed in different orders. If both have
+ * names, a name in the file refers to the site with that name, and a number to that rank. Otherwise ranks follow the
+ * order in the file.
  */
 #ifndef P2PI_SITE_NAMES_H
 #define P2PI_SITE_NAMES_H

@@ -1,4 +1,6 @@
-/* Watts and Strogatz: a ring on which each node is joined to the k nearest, with some edges led elsewhere. */
+/*
+ * Watts-Strogatz small-world graphs: a ring in which each node is joined to its k nearest, with some edges rewired.
+ */
 #include "core/topology/generator.h"
 #include "core/topology/pair_set.h"
 

@@ -1,11 +1,11 @@
 /*
- * Extreme eigenvalues of a graph's Laplacian, weighted (I - W) or not, off the constant vector.
+ * Extreme eigenvalues of a graph's weighted (I - W) or unweighted Laplacian, excluding that of the constant vector.
  *
- * From the generator where it knows them and all weights are equal. A dense matrix up to DENSE nodes. Beyond, Lanczos'
- * iteration without reorthogonalisation: its extreme Ritz values converge all the same (Parlett, "The Symmetric
- * Eigenvalue Problem", chapter 13), and it needs three vectors. The constant vector, whose eigenvalue 0 would hide
- * the smallest, is not projected out but moved: adding s 11'/n with s the mean of the other eigenvalues puts it
- * inside the spectrum, where it cannot be an extreme one.
+ * If all weights are equal, the generator may know them in closed form. Otherwise graphs of up to DENSE nodes use a
+ * dense solver, and larger ones use Lanczos iteration without reorthogonalisation, which needs only three vectors and
+ * whose extreme Ritz values still converge (Parlett, "The Symmetric Eigenvalue Problem", chapter 13). The constant
+ * vector's eigenvalue 0 would hide the smallest one, so it is shifted into the interior of the spectrum by adding s
+ * 11'/n, where s is the mean of the other eigenvalues.
  */
 #include "core/topology/graph.h"
 

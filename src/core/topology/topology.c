@@ -1,4 +1,4 @@
-/* What every user of a topology calls once it is made. */
+/* Basic operations on a constructed topology. */
 #include "core/base/fnv.h"
 #include "core/topology/graph.h"
 #include "core/topology/schedule.h"

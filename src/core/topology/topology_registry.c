@@ -1,4 +1,4 @@
-/* The list of topologies, and how a spec becomes one. */
+/* The topology registry, and the construction of a topology from a spec. */
 #include "core/base/spec_reader.h"
 #include "core/topology/files/graph_files.h"
 #include "core/topology/generator.h"

@@ -1,4 +1,4 @@
-/* From a list of edges to rows of neighbours, and the sums and checks of W's rows. */
+/* Converts an edge list to adjacency rows, and sums and validates the rows of W. */
 #include "core/topology/graph.h"
 
 #include "core/base/fail.h"

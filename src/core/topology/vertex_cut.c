@@ -1,10 +1,11 @@
 /*
- * The fewest nodes whose loss cuts a graph apart. Of any most + 1 nodes one is in no cut of `most` nodes, and some
- * other node is behind the cut as seen from it: so it is enough to count disjoint ways from each of the first most +
- * 1 nodes to all others, Even, SIAM J. Computing 4(3), 1975; ways are counted by augmenting paths, Menger's theorem.
+ * Finds a minimum vertex cut of at most `most` nodes (Even, SIAM J. Computing 4(3), 1975). Among any most + 1 nodes,
+ * one lies outside the cut and is separated by it from some other node. By Menger's theorem, it therefore suffices to
+ * count the vertex-disjoint paths from each of the first most + 1 nodes to all others, which is done with augmenting
+ * paths.
  *
- * A node is split into an entry and an exit with space for one way between them; edges have space for any number, so
- * that what is full is a set of nodes.
+ * Each node is split into an entry and an exit joined by an arc of capacity 1. Edges have unlimited capacity, so that
+ * a minimum cut consists only of nodes.
  */
 #include "core/topology/graph.h"
 

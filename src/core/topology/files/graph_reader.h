@@ -1,6 +1,6 @@
 /*
- * The state that all parsers of graph files share: the place in the file, the nodes by their ids, and the edges.
- * After a failure, which is kept in `status`, these functions have no effect.
+ * State shared by all graph file parsers: the position in the file, the nodes indexed by id, and the edges. Errors
+ * are sticky: once `status` records a failure, these functions do nothing.
  */
 #ifndef P2PI_GRAPH_READER_H
 #define P2PI_GRAPH_READER_H

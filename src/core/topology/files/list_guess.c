@@ -1,4 +1,7 @@
-/* Distinguishes edge lists, adjacency lists and matrices by the ending of the file or else by the shape of its lines. */
+/*
+ * Distinguishes edge lists, adjacency lists and matrices by file extension or, failing that, by the shape of the
+ * lines.
+ */
 #include "core/topology/files/graph_formats.h"
 #include "core/topology/files/graph_lines.h"
 
