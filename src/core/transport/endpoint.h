@@ -1,4 +1,4 @@
-/* Addresses of nodes, as ZeroMQ takes them. */
+/* Node addresses in ZeroMQ's endpoint syntax. */
 #ifndef P2PI_ENDPOINT_H
 #define P2PI_ENDPOINT_H
 

@@ -1,4 +1,4 @@
-/* The address of this machine that other machines can reach, and a socket that listens there. */
+/* Finds an address at which other machines can reach this one, and opens a listening socket on it. */
 #ifndef P2PI_LISTENER_H
 #define P2PI_LISTENER_H
 
@@ -10,7 +10,7 @@ enum { P2PI_ADDRESS_TEXT = 64, P2PI_LISTENER_ENDPOINT = P2PI_ADDRESS_TEXT + 16 }
  * Find an address such as "10.0.0.1" or "[fd00::1]". Other machines may not know the name of a container.
  *
  * If `interface` is NULL, the address is the first of these that is not loopback: the source of the route to the host
- * `toward`, to the own host name, or of the default route, and any address. A machine without one gets loopback.
+ * `toward`, to the local host name, or of the default route, and any address. A machine without one gets loopback.
  *
  * @return P2P_OK; P2P_EINVAL: the interface has no address; P2P_EIO.
  */

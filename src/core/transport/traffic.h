@@ -1,6 +1,6 @@
 /*
- * The bytes that a message causes on a network. The counters of a node, the simulator and the choice of the timeouts all use these
- * functions. Sources: ZMTP 3.0 (ZeroMQ RFC 23) and CurveZMQ (RFC 26).
+ * The size of a message on the wire, including protocol overhead. The traffic counters, the simulator and the choice
+ * of timeouts all use these functions. Sources: ZMTP 3.0 (ZeroMQ RFC 23) and CurveZMQ (RFC 26).
  */
 #ifndef P2PI_TRAFFIC_H
 #define P2PI_TRAFFIC_H
@@ -8,8 +8,8 @@
 #include <stddef.h>
 
 /*
- * A message of at least P2PI_PIECE_BYTES travels in pieces, after an announcement (zmq/zmq_pieces.h). A piece has the
- * size of a record of TLS. Three neighbours that share a line of 56 kbit/s each get one within the default timeout.
+ * A message of at least P2PI_PIECE_BYTES is announced and then sent in pieces (zmq/zmq_pieces.h) the size of a TLS
+ * record. Three neighbours that share a 56 kbit/s uplink each receive one piece within the default timeout.
  */
 enum { P2PI_PIECE_BYTES = 1 << 14, P2PI_ANNOUNCEMENT_BYTES = 12 };
 

@@ -1,8 +1,9 @@
 /*
- * A link is the access of one node to the network. It sends packets to neighbours, which are named by their index in the
- * neighbourhood, and passes received packets to its client. The same node therefore runs on sockets and in simulation.
+ * The transport abstraction, which lets the same node run on sockets and in simulation. A link is one node's
+ * interface to the network: it sends packets to neighbours, identified by their index in the neighbourhood, and
+ * delivers received packets to its client.
  *
- * A packet is built once and shared by all its receivers: its bytes are never changed after the first send.
+ * A packet is built once and shared by all its receivers, so it is immutable after the first send.
  */
 #ifndef P2PI_TRANSPORT_H
 #define P2PI_TRANSPORT_H

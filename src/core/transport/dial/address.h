@@ -1,4 +1,4 @@
-/* A host and a port, as a proxy or a resolver takes them. */
+/* A host and port in the form that a proxy or resolver expects. */
 #ifndef P2PI_ADDRESS_H
 #define P2PI_ADDRESS_H
 

@@ -1,4 +1,4 @@
-/* The proxy that the environment names. The variables and their forms are those of curl(1). */
+/* Selects a proxy from the environment, using the same variables and syntax as curl(1). */
 #ifndef P2PI_PROXY_CHOICE_H
 #define P2PI_PROXY_CHOICE_H
 

@@ -1,4 +1,4 @@
-/* Asks a proxy for a connection: CONNECT of HTTP (RFCs 9110 and 7617), or SOCKS5 (RFCs 1928 and 1929). */
+/* Proxy handshakes: HTTP CONNECT (RFCs 9110 and 7617) and SOCKS5 (RFCs 1928 and 1929). */
 #ifndef P2PI_PROXY_DIALOGUE_H
 #define P2PI_PROXY_DIALOGUE_H
 

@@ -1,4 +1,7 @@
-/* A TCP connection for a short dialogue. Each function waits until the deadline, or until another thread cancels it. */
+/*
+ * A blocking TCP connection for short handshakes. Each call gives up at the deadline, or when another thread cancels
+ * it.
+ */
 #ifndef P2PI_STREAM_H
 #define P2PI_STREAM_H
 

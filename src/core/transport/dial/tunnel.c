@@ -187,7 +187,7 @@ p2pi_tunnel_close(p2pi_tunnel **tunnel, double linger)
     *tunnel = NULL;
 }
 
-/* On a slow line, a long message can take longer than the timeout of its receiver. */
+/* On a slow connection, a long message can take longer than the receiver's timeout. */
 void
 p2pi_tunnel_redial(p2pi_tunnel *self)
 {

@@ -1,9 +1,10 @@
 /*
- * A tunnel has a thread that dials, connects to a local socket, and copies the bytes between the two connections. If one
- * of them ends, it dials again. It sees only what the network sees, so CURVE runs from end to end.
+ * A tunnel is a thread that dials a remote peer, connects to a local socket and forwards bytes between the two,
+ * redialling whenever either connection closes. It sees only what the network sees, so CURVE encryption remains
+ * end-to-end.
  *
- * The local socket is in a private folder. The tunnel connects to it only when the partner is there, so no handshake
- * waits in vain.
+ * The local socket is in a private folder. The tunnel connects to it only after reaching the peer, so that no
+ * handshake starts before it can be answered.
  */
 #ifndef P2PI_TUNNEL_H
 #define P2PI_TUNNEL_H
@@ -14,7 +15,7 @@ typedef struct p2pi_tunnel p2pi_tunnel;
 
 /** Make the folder. P2P_EIO, P2P_ENOMEM. Close the tunnel also after an error. */
 p2p_status p2pi_tunnel_new(p2pi_tunnel **out, const p2pi_dial *dial);
-/** Returns ipc://PATH. Bind a socket to it before the start. */
+/** Returns ipc://PATH. Bind a socket to it before starting the tunnel. */
 const char *p2pi_tunnel_endpoint(const p2pi_tunnel *self);
 /** Start the thread. P2P_EIO. */
 p2p_status p2pi_tunnel_start(p2pi_tunnel *self);

@@ -31,7 +31,9 @@ typedef struct {
 
 enum { PIECE = -1 }; /* the reason of such an event */
 
-/* One direction of the line of a node. The connections share it, so a short packet does not wait for a long one. */
+/*
+ * A node's uplink or downlink. Its connections share the bandwidth, so a short packet does not wait for a long one.
+ */
 typedef struct {
     double free_at, short_free_at; /* end of the last transmission, and of the last short one */
 } line_queue;
@@ -39,7 +41,7 @@ typedef struct {
 /* To a neighbour. */
 typedef struct {
     double free_at;      /* end of the last transmission at the bandwidth of the connection */
-    double done_at;      /* end of the last transmission, also on the lines */
+    double done_at;      /* end of the last transmission, including the uplink and downlink */
     double repeated_at;  /* time at which TCP has sent the last lost segment for the last time */
     double long_done_at; /* the same for the last long message */
     size_t long_len;
@@ -148,7 +150,7 @@ push(p2pi_sim *self, event e)
     release_packet(NULL, e.packet);
 }
 
-/* Events of the current time in the heap are older than the events in the line. */
+/* Events of the current time in the heap are older than the events in the FIFO queue. */
 static bool
 pop(p2pi_sim *self, event *out)
 {
@@ -272,7 +274,10 @@ typedef struct {
     double first, last;
 } arrival;
 
-/* A packet passes its connection and the lines of both nodes at the same time. The slowest of them decides. */
+/*
+ * A packet crosses its connection, the sender's uplink and the receiver's downlink concurrently, so the slowest of
+ * them determines its arrival.
+ */
 static arrival
 arrival_of(sim_link *from, size_t neighbour, size_t len)
 {

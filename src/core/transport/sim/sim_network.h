@@ -1,6 +1,6 @@
 /*
- * The simulated network: a queue of events on a virtual clock. Events of one time come in the order they were made,
- * so a run is a function of its inputs. Packets are shared by counting.
+ * A discrete-event network simulator with a virtual clock. Simultaneous events are processed in order of creation,
+ * which makes runs deterministic. Packets are reference-counted.
  */
 #ifndef P2PI_SIM_NETWORK_H
 #define P2PI_SIM_NETWORK_H

@@ -1,4 +1,4 @@
-/* The processor of a simulated node. It converts the CPU time of this thread into time of the virtual clock. */
+/* Models a simulated node's processor by converting this thread's CPU time into virtual time. */
 #ifndef P2PI_SIM_PROCESSOR_H
 #define P2PI_SIM_PROCESSOR_H
 

@@ -1,4 +1,7 @@
-/* The file of an endpoint ipc://PATH. zmq_bind removes whatever it finds at PATH, and zmq_close leaves the socket there. */
+/*
+ * Manages the socket file of an ipc://PATH endpoint, because zmq_bind removes whatever it finds at PATH and zmq_close
+ * leaves the socket file behind.
+ */
 #ifndef P2PI_SOCKET_FILE_H
 #define P2PI_SOCKET_FILE_H
 

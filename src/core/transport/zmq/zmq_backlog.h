@@ -1,15 +1,16 @@
 /*
- * ZeroMQ limits the bytes of a frame and the messages of a queue, but not the frames of a message. It stores them all
- * before it delivers the first one, so a member could fill the memory of a node.
+ * Protects against memory exhaustion by a swarm member. ZeroMQ limits the frame size and the queue length but not the
+ * number of frames per message, and it buffers all of them before delivering the first.
  *
- * The *backlog* of a connection are the bytes that ZeroMQ has read, minus those of the delivered frames. The kernel
- * counts the first, and the link reports the second. An honest neighbour has only a few messages in transit, so a
- * connection with a larger backlog is closed. The thread of the guard makes the checks, because the node may compute.
+ * A connection's backlog is the number of bytes that ZeroMQ has read, as counted by the kernel, minus the bytes in
+ * delivered frames, as reported by the link. An honest neighbour has only a few messages in flight, so a connection
+ * with a larger backlog is closed. The guard thread does the monitoring, because the node's thread may be busy
+ * computing.
  *
- * A member can open many connections. Only the last one that has delivered its message has a limit of its own, and so has
- * each outgoing connection. All others share one limit.
+ * A member can open many connections, but only the one that most recently delivered a message from it has an
+ * individual limit, as does each outgoing connection. All others share a single limit.
  *
- * This needs the byte counts of TCP on Linux. A tunnel limits its connection itself (dial/splice.h).
+ * This requires Linux's TCP byte counters. A tunnel enforces its own limit (dial/splice.h).
  */
 #ifndef P2PI_ZMQ_BACKLOG_H
 #define P2PI_ZMQ_BACKLOG_H

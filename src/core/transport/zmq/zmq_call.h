@@ -1,4 +1,4 @@
-/* One request to a node and its reply, for a program that is not a node. */
+/* A single request-reply exchange with a node, for clients that are not nodes themselves. */
 #ifndef P2PI_ZMQ_CALL_H
 #define P2PI_ZMQ_CALL_H
 

@@ -1,12 +1,13 @@
 /*
- * Limits the half-open connections of a CURVE server: those that have not yet proved a key. The guard has its own
- * thread, because the thread of the node may compute for a long time. This thread also checks the backlogs.
+ * Limits the half-open (not yet authenticated) connections of a CURVE server. The guard runs on its own thread,
+ * because the node's thread may compute for a long time, and it also monitors the backlogs (zmq_backlog.h).
  *
- * The address of a stranger keeps one such connection until the handshake times out. New addresses displace old ones, so
- * no stranger can hold all places. The guard learns of a connection after ZeroMQ has accepted it, so a flood can exceed
- * the limits for a moment.
+ * An unknown address may keep one such connection until the handshake times out. New addresses evict old ones, so
+ * that no outsider can occupy every slot. The guard sees a connection only after ZeroMQ has accepted it, so a flood
+ * can exceed the limits briefly.
  *
- * Without the byte counts of Linux, a connection counts as half-open until any connection of its address has proved a key.
+ * Without Linux's byte counters, a connection counts as half-open until any connection from its address has
+ * authenticated.
  */
 #ifndef P2PI_ZMQ_GUARD_H
 #define P2PI_ZMQ_GUARD_H

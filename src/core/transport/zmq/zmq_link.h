@@ -1,10 +1,10 @@
 /*
- * The real network. A node binds one ROUTER, and connects one DEALER to each neighbour (zmq_peer.h). No socket drops a
- * message silently: a send fails if the neighbour is not connected, or if the queue is full.
+ * The ZeroMQ transport. A node binds one ROUTER, and connects one DEALER to each neighbour (zmq_peer.h). No socket
+ * drops a message silently: a send fails if the neighbour is not connected, or if the queue is full.
  *
- * With CURVE, a DEALER knows the key of its neighbour, and the ROUTER accepts only the keys of members (zmq_zap.h). The
- * sender of a message is the node whose key opened its connection. zmq_guard.h limits the connections of strangers,
- * and zmq_backlog.h the memory that a member can hold.
+ * With CURVE, a DEALER knows the key of its neighbour, and the ROUTER accepts only the keys of members (zmq_zap.h).
+ * The sender of a message is the node whose key opened its connection. zmq_guard.h limits unauthenticated
+ * connections, and zmq_backlog.h the memory that a member can tie up.
  */
 #ifndef P2PI_ZMQ_LINK_H
 #define P2PI_ZMQ_LINK_H

@@ -9,7 +9,7 @@ enum {
     LONG = 1 << 15,   /* bytes from which the memory of a frame is reused */
     RARE = 1 << 23,   /* bytes from which a buffer is kept only if its length has occurred before */
     RARE_USES = 2,    /* these uses of such a length do not count: a node receives the first model and forwards it */
-    IDLE_DEMANDS = 32 /* demands for each buffer of the list, after which an unused one is freed */
+    IDLE_DEMANDS = 32 /* requests per pooled buffer after which an unused one is freed */
 };
 
 typedef struct p2pi_zmq_buffer {

@@ -1,4 +1,7 @@
-/* Reuses the memory of long frames. New pages from the kernel cost several times more than the transfer of their bytes. */
+/*
+ * A buffer pool for large frames. Obtaining fresh pages from the kernel costs several times more than transferring
+ * their contents.
+ */
 #ifndef P2PI_ZMQ_MEMORY_H
 #define P2PI_ZMQ_MEMORY_H
 

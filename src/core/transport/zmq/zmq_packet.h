@@ -1,4 +1,4 @@
-/* Packets whose bytes are a message of ZeroMQ, so that receivers share them. Released packets are reused. */
+/* Packets backed by a ZeroMQ message, so that all receivers share one buffer. Released packets are reused. */
 #ifndef P2PI_ZMQ_PACKET_H
 #define P2PI_ZMQ_PACKET_H
 

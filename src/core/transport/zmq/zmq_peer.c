@@ -303,7 +303,7 @@ connect_again(p2pi_zmq_peer *self)
     connect_peer(self);
 }
 
-/* A neighbour that has refused the handshake may get a new description. A tunnel connects again by itself. */
+/* A neighbour that rejected the handshake may be given a new configuration. A tunnel reconnects by itself. */
 void
 p2pi_zmq_peer_retry(p2pi_zmq_peer *self)
 {

@@ -1,16 +1,16 @@
 /*
- * The connections with one neighbour. Messages to it leave by a DEALER that connects to its ROUTER. With CURVE, only
- * the holder of its key can be at the other end.
+ * The connections to one neighbour. Messages are normally sent through a DEALER connected to the neighbour's ROUTER.
+ * With CURVE, only the holder of the neighbour's key can be at the other end.
  *
- * A neighbour behind NAT accepts no connection. Messages to it then leave by the ROUTER, over the connection that the
- * neighbour has opened. This needs CURVE, because the key identifies that connection.
+ * A neighbour behind NAT cannot accept connections, so messages to it are sent through this node's ROUTER, over the
+ * connection that the neighbour opened. This requires CURVE, because the key identifies that connection.
  *
- * If both nodes are behind NAT, each DEALER reaches the ROUTER of the other node through a relay. Only the two nodes can
- * compute the tokens of these connections.
+ * If both nodes are behind NAT, each DEALER reaches the ROUTER of the other node through a relay. Only the two nodes
+ * can compute the tokens of these connections.
  *
- * A neighbour that ends closes its ROUTER while its last messages are still on their way. The loss of the DEALER therefore
- * becomes an event only when the connection of the neighbour ends too, or after `linger` seconds without a piece. In the middle
- * of a long message, this time is `timeout`.
+ * A neighbour that shuts down closes its ROUTER while its last messages are still in flight. The DEALER's
+ * disconnection is therefore reported only once the incoming connection has closed too, or no piece has arrived for
+ * `linger` seconds (`timeout` seconds in the middle of a long message).
  */
 #ifndef P2PI_ZMQ_PEER_H
 #define P2PI_ZMQ_PEER_H

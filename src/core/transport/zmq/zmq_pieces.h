@@ -1,13 +1,14 @@
 /*
- * A long message travels in pieces. Each piece is a message of ZeroMQ, so the receiver sees that bytes arrive.
+ * Fragmentation of long messages. Each piece is a separate ZeroMQ message, so that the receiver can observe progress.
  *
- * An announcement comes first, so a receiver on a very slow line knows why it waits. Its first frame has the length of
- * the message in 8 bytes and the rank of the sender in 4, little-endian. Its second frame is empty. The first piece has 1
- * to P2PI_PIECE_BYTES bytes. All other pieces have exactly P2PI_PIECE_BYTES, which no whole message has. So the receiver
- * also recognises pieces whose announcement was lost with a connection.
+ * An announcement is sent first, which tells a receiver on a very slow connection what it is waiting for. Its first
+ * frame holds the message length (8 bytes) and the sender's rank (4 bytes), little-endian, and its second frame is
+ * empty. The first piece has 1 to P2PI_PIECE_BYTES bytes and all others exactly P2PI_PIECE_BYTES. No unfragmented
+ * message has that length, so the receiver also recognises pieces whose announcement was lost with a connection.
  *
- * ZeroMQ needs two system calls for each frame. So a sender with a direct TCP connection joins the pieces of a message
- * that is longer than P2PI_JOINED_BYTES. On a slow line, the receiver follows a frame by the byte count of its kernel.
+ * ZeroMQ makes two system calls per frame, so a sender with a direct TCP connection coalesces the pieces of a message
+ * longer than P2PI_JOINED_BYTES. On a slow connection, the receiver tracks such a frame through the kernel's byte
+ * counter.
  */
 #ifndef P2PI_ZMQ_PIECES_H
 #define P2PI_ZMQ_PIECES_H
@@ -30,7 +31,7 @@ bool p2pi_zmq_pieces_send(const p2pi_zmq_way_out *way, p2pi_zmq_packet *packet);
 
 typedef struct {
     uint64_t len;
-    uint32_t rank; /* only CURVE proves it */
+    uint32_t rank; /* authenticated only with CURVE */
 } p2pi_announcement;
 
 /** Returns true if the first frame of a message announces pieces. */

@@ -1,6 +1,7 @@
 /*
- * Contexts of ZeroMQ, and sockets with the limits of a link. A signal interrupts even those calls of ZeroMQ that do not
- * wait, and SA_RESTART does not help. No function here fails because of a signal, so other files call only these.
+ * Wrappers for ZeroMQ contexts and sockets, which apply a link's limits. A signal interrupts even non-blocking ZeroMQ
+ * calls, regardless of SA_RESTART. These wrappers never fail because of a signal, so other files must use them
+ * instead.
  */
 #ifndef P2PI_ZMQ_SOCKET_H
 #define P2PI_ZMQ_SOCKET_H

@@ -1,4 +1,4 @@
-/* Connects a socket of ZeroMQ on any way: directly, through a proxy, or to a partner at a relay. */
+/* Connects a ZeroMQ socket directly, through a proxy, or through a relay. */
 #ifndef P2PI_ZMQ_TUNNEL_H
 #define P2PI_ZMQ_TUNNEL_H
 

@@ -1,6 +1,6 @@
 /*
  * Authentication for the CURVE servers of a context (ZAP, ZeroMQ RFC 27). A thread accepts members by their public
- * key, names them by their rank, and reports strangers.
+ * key, identifies them by rank, and reports unknown clients.
  */
 #ifndef P2PI_ZMQ_ZAP_H
 #define P2PI_ZMQ_ZAP_H
