@@ -1,6 +1,6 @@
 /*
- * A bundle has several short messages for one neighbour. They share the cost of a frame, of its encryption and of its
- * TCP segment. Each message but the last one has a prefix:
+ * A bundle coalesces several short messages for one neighbour, so that they share the overhead of framing, encryption
+ * and a TCP segment. Every message except the last has this prefix:
  *
  *     1 byte     0x01, with which no header begins
  *     LEB128     length of the message

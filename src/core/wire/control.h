@@ -97,8 +97,9 @@ p2p_status p2pi_edge_message_read(const uint8_t *bytes, size_t len, p2pi_edge_me
 typedef struct {
     int end, status; /* a p2p_end and a p2p_status */
     char reason[P2PI_REASON_MAX + 1];
-    int final;  /* no later session of the sender takes part in this run */
-    int resets; /* the session of a service has failed, and the receiver must begin a new one too. It has no status */
+    int final; /* no later session of the sender takes part in this run */
+    /* continuous mode: the session failed, and the receiver must also start a new one. Carries no status */
+    int resets;
 } p2pi_bye;
 
 static inline bool

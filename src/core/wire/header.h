@@ -1,5 +1,5 @@
 /*
- * The 64 bytes in front of every message that has no short header (short_header.h), little-endian:
+ * The 64-byte little-endian header of every message that does not use a short header (short_header.h):
  *
  *      0  magic "P2PO"        8  fingerprint of the swarm     32  sequence
  *      4  protocol version   16  sender                       40  dimension
@@ -8,8 +8,9 @@
  *      7  flags              28  hop  29  doublings           56  stop round
  *                            30  number                       60  CRC-32 of the 60 bytes before
  *
- * No field depends on the receiver, unless it was late (swarm key patience), so a broadcast has one header. The CRC detects accidents, because a damaged header
- * could end a swarm. The transport (CURVE, or the checksum of TCP) and the decoder check the payload.
+ * No field depends on the receiver unless it was skipped as a straggler (straggler-timeout), so a broadcast needs
+ * only one header. The CRC detects accidental corruption, because a damaged header could terminate the swarm. The
+ * payload is verified by the transport (CURVE or the TCP checksum) and by the decoder.
  */
 #ifndef P2PI_HEADER_H
 #define P2PI_HEADER_H

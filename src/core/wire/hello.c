@@ -123,7 +123,7 @@ same(const char *a, int a_len, const char *b, int b_len)
     return a_len == b_len && memcmp(a, b, (size_t)a_len) == 0;
 }
 
-/* The fields that do not follow from the description get advice. */
+/* For fields that do not come from the configuration, the error message includes advice. */
 static p2p_status
 differ(const field *f, const char *us, const char *them, const field *theirs)
 {

@@ -1,14 +1,15 @@
 /*
- * A hello is a list of named settings that must be equal at two nodes. A refusal can therefore name the one that
- * differs. Every later message has the fingerprint, which is a hash of the list.
+ * The handshake message. A hello lists the named settings on which two nodes must agree, so that a rejection can say
+ * which one differs. Every later message carries the fingerprint, a hash of this list.
  *
- * After the list come hashes of the names of the columns, if the node has data of its own. The fingerprint does not
- * contain them, because a file without names is accepted beside files with names.
+ * If the node has local data, the list is followed by hashes of the column names. They are excluded from the
+ * fingerprint, because files with and without column names may be used together.
  *
  *     count (1 byte), then per field: key length (1), key, value length (2), value
  *     count (2 bytes), then per column a hash (4): the label, then the features
  *
- * The first field is the release. The bytes up to its end, and the refusal, keep their form in all releases.
+ * The first field is the release. The format up to the end of that field, and that of the rejection, are the same in
+ * all releases.
  */
 #ifndef P2PI_HELLO_H
 #define P2PI_HELLO_H

@@ -1,4 +1,4 @@
-/* A hash as an integer: the first bytes of BLAKE2b, little-endian. */
+/* An integer hash formed from the first bytes of BLAKE2b, read as little-endian. */
 #ifndef P2PI_SHORT_HASH_H
 #define P2PI_SHORT_HASH_H
 

@@ -1,5 +1,6 @@
 /*
- * A short header omits all fields that its receiver knows from the handshake. That of a vector usually has 6 bytes:
+ * Header compression. A short header omits every field that the receiver knows from the handshake, and usually takes
+ * 6 bytes for a vector:
  *
  *     1 byte     0x80, plus a bit for each optional field that is present
  *     2 bytes    hash of all fields, the session and the length
@@ -7,11 +8,12 @@
  *     LEB128     the sender
  *     LEB128     optional: hop, doublings, number and end count unless they are 0, and the stop round if there is one
  *
- * The receiver takes the numbers that are nearest to those of the last vector, as in RFC 5795 (ROHC). The hash reveals
- * a wrong guess. Lost, repeated and reordered messages therefore have the same effects as with full headers.
+ * The receiver expands the truncated numbers to the values nearest those of the previous vector, as in RFC 5795
+ * (ROHC), and the hash detects a wrong guess. Lost, duplicated and reordered messages therefore behave as they do
+ * with full headers.
  *
- * The frequent control messages must also be readable after a loss. They begin with 0xc0 instead, and have their kind,
- * their sequence number and their round in LEB128.
+ * Frequent control messages must remain decodable after a loss, so they begin with 0xc0 instead and carry their kind,
+ * sequence number and round in LEB128.
  */
 #ifndef P2PI_SHORT_HEADER_H
 #define P2PI_SHORT_HEADER_H

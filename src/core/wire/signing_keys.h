@@ -1,6 +1,6 @@
 /*
- * CURVE keys cannot sign. The signing keys are derived from the CURVE secret by crypto_kdf of libsodium, so a node has
- * only one secret. The swarm description names both public keys of each node.
+ * Signing keys. CURVE keys cannot sign, so a signing key pair is derived from the CURVE secret with libsodium's
+ * crypto_kdf, which leaves a node with only one secret. The swarm configuration lists both public keys of each node.
  */
 #ifndef P2PI_SIGNING_KEYS_H
 #define P2PI_SIGNING_KEYS_H

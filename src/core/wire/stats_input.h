@@ -1,9 +1,10 @@
 /*
- * A POST message has the number of its pass (1 byte), and then the entries of a bulletin. The input of a site is
+ * The wire format of the final statistics of a robust run. A POST message contains its pass number (1 byte), followed
+ * by the entries of a bulletin. Each site's input consists of
  *
- *     the subject (32 bytes), 1 if the site objects or else 0 (1 byte), and the body: a post, a model, or nothing
+ *     the subject (32 bytes), an objection flag (1 byte, 0 or 1), and the body: statistics, a model, or nothing
  *
- * core/node/byzantine/final_stats.h explains these words.
+ * See core/node/byzantine/final_stats.h for the protocol.
  */
 #ifndef P2PI_STATS_INPUT_H
 #define P2PI_STATS_INPUT_H
