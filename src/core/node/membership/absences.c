@@ -2,7 +2,10 @@
 
 #include "core/base/grow.h"
 
-/* A node that was absent before keeps its first round. */
+/*
+ * Insert an absence, or merge it into the node's existing entry, which keeps its first round. Across separate
+ * absences, the entry keeps the largest count of reachable nodes.
+ */
 static void
 add(p2pi_absences *self, p2p_absence absence)
 {
@@ -44,8 +47,9 @@ forget(p2pi_absences *self, uint32_t rank)
 }
 
 /*
- * A member with a card that has been absent since round 0 is new. Its arrival is no return. The reports would
- * otherwise list it as a failed site. Test: failed_sites in seats.py.
+ * Close an open absence if the node is reachable again. An absence since round 0 is removed instead if it belongs to
+ * a newly admitted member, or to this node restarting from its saved state in continuous mode. Neither is a failure,
+ * so reports must not list it as one. Test: failed_sites in seats.py.
  */
 static void
 end_if_reached(p2pi_absences *self, const p2pi_node_state *node, p2p_absence *absence, const uint32_t *reached)
@@ -142,8 +146,9 @@ p2pi_absences_add_own(p2pi_absences *self, const p2pi_node_state *node, uint32_t
 }
 
 /*
- * The result includes this node, although it is absent now. Give it the entry that it had before. Returns false if it
- * then has no finished absence, so that the entry is dropped.
+ * Close the absence of a node that is unreachable now but included in the result. This node's own absence ends in the
+ * current round; any other reverts to its entry in `earlier`. Returns false if the absence is still open, in which
+ * case the caller drops it.
  */
 static bool
 end_absence(p2p_absence *absence, const p2pi_node_state *node, const p2pi_absences *earlier)

@@ -4,7 +4,7 @@
 
 #include <math.h>
 
-/* timeout = MEDIAN_FACTOR median + DEVIATION_FACTOR median absolute deviation. These numbers are tuned. */
+/* Weights of the median and the median absolute deviation in the timeout, chosen empirically. */
 enum { MEDIAN_FACTOR = 2, DEVIATION_FACTOR = 8 };
 
 void
@@ -13,7 +13,7 @@ p2pi_adaptive_timeout_received(p2pi_adaptive_timeout *self, double silence)
     self->longest = fmaxf(self->longest, (float)silence);
 }
 
-/* A round without a tick has no measured silence, and does not count. */
+/* Silences are measured at ticks, so a round without a tick yields no sample and is not counted. */
 void
 p2pi_adaptive_timeout_round(p2pi_adaptive_timeout *self)
 {
@@ -26,8 +26,8 @@ p2pi_adaptive_timeout_round(p2pi_adaptive_timeout *self)
 }
 
 /*
- * A neighbour that returns in the same session was only slow. It would time out again, so it gets twice the time.
- * Test: a_neighbour_that_was_only_slow_gets_more_time.
+ * A neighbour that rejoins in the same session was merely slow, and would exceed the same timeout again. Test:
+ * a_neighbour_that_was_only_slow_gets_more_time.
  */
 void
 p2pi_adaptive_timeout_returned(p2pi_adaptive_timeout *self, double seconds)

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Most repetitions of the cards to one neighbour in a round-timeout. Tuned. */
+/* Maximum retransmissions to one neighbour per round-timeout, chosen empirically. */
 enum { REPEATS_PER_TIMEOUT = 4 };
 
 enum { DIGEST = 8 }; /* bytes */
@@ -14,13 +14,13 @@ enum { DIGEST = 8 }; /* bytes */
 struct p2pi_card_exchange {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
-    p2p_swarm *swarm;  /* it borrows all but its cards */
-    uint32_t *serials; /* by seat, as far as p2pi_card_exchange_next has returned them */
+    p2p_swarm *swarm;  /* shallow copy of the configuration; owns only its peer records */
+    uint32_t *serials; /* by seat: last serial number seen by p2pi_card_exchange_next */
     struct {
-        uint32_t session;     /* of the neighbour, to which the other members refer */
-        uint64_t named, sent; /* digests of the cards: that the neighbour has reported, and that it was last sent */
+        uint32_t session;     /* the neighbour's session, to which the fields below apply */
+        uint64_t named, sent; /* digests last received from and last sent to the neighbour */
         double sent_at;
-        bool has_matched; /* this session has once had the cards of this node */
+        bool has_matched; /* latched by p2pi_card_exchange_lags once the session is up to date */
     } of[];
 };
 
@@ -61,7 +61,9 @@ p2pi_card_exchange_longest(const p2pi_node_state *node)
     return DIGEST + (size_t)node->values->seats * P2PI_SIGNED_CARD_TEXT;
 }
 
-/* It is 0 without cards, so the founders exchange nothing. */
+/*
+ * Hash the serial numbers of all seats. The digest is 0 until a record is issued, so the founders exchange nothing.
+ */
 static uint64_t
 digest_of(const p2pi_card_exchange *self)
 {
@@ -72,7 +74,10 @@ digest_of(const p2pi_card_exchange *self)
     return digest;
 }
 
-/* Without memory, the message counts as lost. */
+/*
+ * Send the digest followed by `cards`, which is empty in an acknowledgement. A failed allocation acts as a lost
+ * message.
+ */
 static void
 send_to(p2pi_card_exchange *self, size_t i, const char *cards)
 {
@@ -89,7 +94,7 @@ send_to(p2pi_card_exchange *self, size_t i, const char *cards)
     free(bytes);
 }
 
-/* A neighbour that has restarted may have other cards, so the node forgets what it knew about them. */
+/* Reset the state for a neighbour that has restarted, because it may now hold different records. */
 static void
 follow_session(p2pi_card_exchange *self, size_t i)
 {
@@ -159,8 +164,8 @@ p2pi_card_exchange_next(p2pi_card_exchange *self)
 }
 
 /*
- * The cards of a seat empty it and fill it in turn, so every second serial number is a removal. The seat of a founder
- * begins full, so its first card is one.
+ * Successive records alternately fill and empty a seat, so every second serial number is a removal. A founder's seat
+ * starts out occupied, so its first record is already a removal.
  */
 uint64_t
 p2pi_card_exchange_removals(const p2pi_card_exchange *self)
@@ -173,8 +178,9 @@ p2pi_card_exchange_removals(const p2pi_card_exchange *self)
 }
 
 /*
- * A neighbour that has missed a removal may still have the rounds and records that the removed member has forged. It
- * would spread them again, so its messages wait until it has the cards. Test: a_removal_ends_the_harm.
+ * A neighbour that missed a removal may still hold round numbers and link states forged by the removed member, and
+ * would spread them again. The caller therefore ignores such messages until the neighbour has reported the same peer
+ * records. Test: a_removal_ends_the_harm.
  */
 bool
 p2pi_card_exchange_lags(p2pi_card_exchange *self, size_t i)

@@ -1,12 +1,14 @@
 /*
- * A new card is given to one node, but all nodes must admit the new member, or exclude the removed one. PROTOCOL.md:
- * "A failure and a return".
+ * Anti-entropy protocol for the signed peer records ("cards") of a swarm with dynamic membership
+ * (core/swarm/seats.h). A new record is handed to one node, but every node must admit the new member or exclude the
+ * removed one. PROTOCOL.md: "Failure and rejoin".
  *
- * Keeps the signed cards of a swarm with seats (core/swarm/seats.h) equal at all nodes. The node has its own copy of the
- * description, so that a card changes no other node of its process.
+ * A CARDS message contains an 8-byte digest of the sender's records, followed by all the records or, in an
+ * acknowledgement, by none. A node retransmits its records until the neighbour reports the same digest, so nothing is
+ * sent while the membership is stable.
  *
- * A CARDS message has the digest of the cards of its sender (8 bytes), and then all these cards or none. A node repeats
- * its cards until the neighbour has named the same digest. If no member changes, there are no messages.
+ * Each node works on a private copy of the configuration, so that a record does not affect other nodes in the same
+ * process.
  */
 #ifndef P2PI_CARD_EXCHANGE_H
 #define P2PI_CARD_EXCHANGE_H
@@ -15,25 +17,28 @@
 
 typedef struct p2pi_card_exchange p2pi_card_exchange;
 
-/** Replace node->swarm by the copy, and test that its cards can be saved. P2P_EIO, P2P_ENOMEM. */
+/**
+ * Replace node->swarm with a private copy, load the saved peer records into it, and verify that they can be saved.
+ * Fails with P2P_EREFUSED if this node has lost its seat, or with P2P_EIO or P2P_ENOMEM.
+ */
 p2p_status p2pi_card_exchange_new(p2pi_card_exchange **out, p2pi_node_state *node, p2pi_outbox *outbox);
 void p2pi_card_exchange_free(p2pi_card_exchange *self);
-/** Returns the most bytes of a payload. */
+/** Returns the maximum payload size of a CARDS message. */
 size_t p2pi_card_exchange_longest(const p2pi_node_state *node);
 
-/** Process a CARDS message. It may have new cards also if it is P2PI_INVALID. */
+/** Process a CARDS message. Some records may have been accepted even if the result is P2PI_INVALID. */
 p2pi_change p2pi_card_exchange_take(p2pi_card_exchange *self, const p2pi_node_message *message);
-/** Take the cards of a description. Errors: as p2pi_seats_take. */
+/** Merge in the peer records of another configuration. Fails like p2pi_seats_take. */
 p2p_status p2pi_card_exchange_admit(p2pi_card_exchange *self, const p2p_swarm *swarm);
-/** Returns each seat once that has got a new card, then P2PI_NEVER. */
+/** Returns the next seat whose record has changed, or P2PI_NEVER if none is left. Each change is returned once. */
 uint32_t p2pi_card_exchange_next(p2pi_card_exchange *self);
-/** Send the messages that are due. self may be NULL. */
+/** Send the records to the neighbours that have not confirmed them, if a transmission is due. self may be NULL. */
 void p2pi_card_exchange_send(p2pi_card_exchange *self);
-/** Returns the number of removals, as far as p2pi_card_exchange_next has returned their cards. */
+/** Returns the total number of member removals, excluding changes that p2pi_card_exchange_next has yet to return. */
 uint64_t p2pi_card_exchange_removals(const p2pi_card_exchange *self);
-/** Returns true if this session of the neighbour may not know of a removal. self may be NULL. */
+/** Returns true if the current session of neighbour i may have missed a removal. self may be NULL. */
 bool p2pi_card_exchange_lags(p2pi_card_exchange *self, size_t i);
-/** This node has a new session. self may be NULL. */
+/** Forget what the neighbours have confirmed, because this node begins a new session. self may be NULL. */
 void p2pi_card_exchange_restart(p2pi_card_exchange *self);
 
 #endif

@@ -7,8 +7,8 @@ typedef struct {
     const p2pi_node_state *node;
     p2pi_subgraph graph;
     uint32_t *level; /* by rank: 1 + the distance from the start; 0: not reached */
-    uint32_t *queue;
-    size_t count; /* of the nodes in the queue */
+    uint32_t *queue; /* the ranks reached, in breadth-first order */
+    size_t count;    /* length of `queue` */
 } tree_search;
 
 static void
@@ -33,7 +33,10 @@ search_from(tree_search *s, uint32_t start)
     }
 }
 
-/* Search from the lowest rank in reach. The caller frees s->level. Returns false without memory. */
+/*
+ * Search from the lowest rank in this node's connected component, trying rank 0 first. The caller frees s->level.
+ * Returns false if out of memory.
+ */
 static bool
 search_from_root(tree_search *s)
 {
@@ -54,7 +57,7 @@ search_from_root(tree_search *s)
     return true;
 }
 
-/* The root is its own parent. */
+/* Returns the parent's rank, or `rank` itself for the root and for nodes outside the tree. */
 static uint32_t
 parent_of(const tree_search *s, uint32_t rank)
 {
@@ -66,7 +69,7 @@ parent_of(const tree_search *s, uint32_t rank)
     return rank;
 }
 
-/* The digest of a tree is the sum of these hashes of its edges. */
+/* Hash one tree edge. The digest of a tree is the sum of these hashes. */
 static uint64_t
 hash_of(uint32_t rank, uint32_t parent)
 {
@@ -86,7 +89,7 @@ p2pi_common_tree_init(p2pi_common_tree *self, const p2pi_node_state *node)
     return p2pi_arena_status(node->arena) == P2P_OK;
 }
 
-/* Fill `towards`. The queue has each parent before its children. */
+/* Fill the next-hop table `towards`. One pass suffices, because the queue lists parents before their children. */
 static void
 find_paths(p2pi_common_tree *self, const tree_search *s)
 {

@@ -1,7 +1,8 @@
 /*
- * An optimality check adds up vectors along a spanning tree, and failures cut that tree. Each node therefore computes
- * a new one from the link states, by a fixed rule. Equal link states give equal trees, so the nodes need no election.
- * A digest shows whether two nodes have the same tree. PROTOCOL.md: "A check".
+ * Computes the spanning tree over which convergence checks sum their vectors. Failures can cut the tree, so each node
+ * rebuilds it from its link-state database by a deterministic breadth-first search. Nodes with the same link states
+ * obtain the same tree without an election, and can verify this by comparing digests. p2pi_common_tree is declared in
+ * node_state.h. PROTOCOL.md: "Convergence checks".
  */
 #ifndef P2PI_COMMON_TREE_H
 #define P2PI_COMMON_TREE_H
@@ -14,14 +15,17 @@ typedef struct {
     const void *user;
 } p2pi_subgraph;
 
-/** Returns false without memory. */
+/** Allocate the arrays of the tree from the node's arena. Returns false if out of memory. */
 bool p2pi_common_tree_init(p2pi_common_tree *self, const p2pi_node_state *node);
 /**
- * Find the breadth-first tree from the lowest rank that this node can reach. The parent of a node is its first neighbour
- * that is closer to the root. Returns false without memory, and the tree then stays as it is.
+ * Build the breadth-first tree rooted at the lowest rank that this node can reach. A node's parent is its first
+ * neighbour that is closer to the root. Returns false, leaving the tree unchanged, if out of memory.
  */
 bool p2pi_common_tree_find(p2pi_common_tree *self, const p2pi_node_state *node, p2pi_subgraph graph);
-/** Returns twice the depth of such a tree, which is a bound of the diameter. Without memory, it returns the nodes less 1. */
+/**
+ * Returns an upper bound on the diameter of this node's connected component: twice the depth of the tree, capped at n
+ * - 1 for a swarm of n nodes. Returns n - 1 if out of memory.
+ */
 uint32_t p2pi_common_tree_diameter(const p2pi_node_state *node, p2pi_subgraph graph);
 
 #endif

@@ -23,8 +23,8 @@
 #include <string.h>
 
 /*
- * Add the keys of the compressor as the user has written them. The layers are not known before the sites have pooled
- * their columns.
+ * Add the compressor settings verbatim. They cannot be canonicalised yet, because the layers are unknown until the
+ * sites have pooled their column statistics.
  */
 static p2p_status
 add_written_compressor(p2pi_hello *hello, const p2pi_description *v)
@@ -34,7 +34,7 @@ add_written_compressor(p2pi_hello *hello, const p2pi_description *v)
     return p2pi_hello_add(hello, "layer", "%s", v->layer.s);
 }
 
-/* A compressor must be opened to get its canonical spec. */
+/* Add the compressor, in canonical form where possible. Obtaining that form requires a temporary instance. */
 static p2p_status
 add_compressor(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
 {
@@ -50,7 +50,7 @@ add_compressor(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *prob
         return p2pi_swarm_blame(node->swarm, "layer", st);
     if (strcmp(given, P2P_COMPRESSOR_AUTO) == 0)
         return p2pi_hello_add(hello, "compressor", "%s", node->values->compressor.s);
-    if (node->dim > UINT32_MAX) /* only the chunks of such a vector have compressors */
+    if (node->dim > UINT32_MAX) /* too long for one compressor; only its chunks are compressed */
         return p2pi_hello_add(hello, "compressor", "%s", given);
     st = p2pi_compressor_layered(&compressor, given, &shape, (p2pi_layers){ problem->layers, problem->layer_count });
     if (st != P2P_OK)
@@ -60,7 +60,7 @@ add_compressor(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *prob
     return st;
 }
 
-/* The formats of the layers decide those of the messages. */
+/* Add the element type. Half-precision layers are counted too, because they change the message format. */
 static p2p_status
 add_type(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *problem)
 {
@@ -76,7 +76,7 @@ add_type(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *prob
                           f16, bf16);
 }
 
-/* The spec of a built-in problem determines its kind and its set. Those of a program must be compared. */
+/* Add the kind and the feasible set of a user-defined problem. For a built-in problem, the spec implies both. */
 static p2p_status
 add_program(p2pi_hello *hello, const p2p_problem *problem)
 {
@@ -104,7 +104,10 @@ add_problem(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *p
                            : p2pi_hello_add(hello, "dimension", "from the columns of all sites");
 }
 
-/* A program can give its nodes shards of different sets. Sites that pool their columns compare the result instead. */
+/*
+ * Add a hash of the column scales and centres, which can differ if an application gives its nodes shards of different
+ * data sets. Sites that pool their column statistics compare the pooled result instead.
+ */
 static p2p_status
 add_scales(p2pi_hello *hello, const p2pi_description *v, const p2p_problem *problem)
 {
@@ -120,7 +123,7 @@ add_scales(p2pi_hello *hello, const p2pi_description *v, const p2p_problem *prob
     return p2pi_hello_add(hello, "scales of the columns", "hash %08lx", (unsigned long)sum);
 }
 
-/* Two plug-ins can give one name to different code. */
+/* Add the plug-ins in use, because two plug-ins can register different code under the same name. */
 static p2p_status
 add_plugins(p2pi_hello *hello, const p2pi_description *v)
 {
@@ -130,7 +133,10 @@ add_plugins(p2pi_hello *hello, const p2pi_description *v)
     return text[0] != '\0' ? p2pi_hello_add(hello, "plug-ins", "%s", text) : P2P_OK;
 }
 
-/* The path of a graph file differs between machines. The hash covers its content. */
+/*
+ * Callback that blanks the path of a graph file. Paths differ between machines, and the topology hash covers the
+ * content.
+ */
 static p2p_status
 leave_out(void *user, p2p_text *path)
 {
@@ -140,8 +146,11 @@ leave_out(void *user, p2p_text *path)
 }
 
 /*
- * How the hello treats a key of the description. FREE: it may differ. EQUAL: it must be equal, but may change when a
- * run resumes. FIXED: it is also part of run_id. CUSTOM: a function of this file adds it.
+ * How the handshake treats a setting:
+ *   - FREE: it may differ between nodes.
+ *   - EQUAL: it must match, but may change when a run resumes.
+ *   - FIXED: it must match and is part of run_id.
+ *   - CUSTOM: dedicated code in this file adds it.
  */
 typedef enum { KEY_FREE, KEY_EQUAL, KEY_FIXED, KEY_CUSTOM } key_comparison;
 
@@ -151,7 +160,10 @@ static const key_comparison comparisons[] = {
 #undef P2PI_KEY
 };
 
-/* A key with its default is left out, so a new key changes no hello of a swarm that does not use it. */
+/*
+ * Add all settings of the given class. Those at their default are omitted, so that introducing a setting does not
+ * change the hello of swarms that do not use it.
+ */
 static p2p_status
 add_plain_keys(p2pi_hello *hello, const p2pi_node_state *node, key_comparison comparison)
 {
@@ -207,8 +219,8 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
 }
 
 /*
- * The spec of a built-in problem determines its layers. Those of a program must be compared, and so must
- * P2P_PROBLEM_UPDATES, which changes automatic parameters.
+ * Add the layer layout of a user-defined problem, along with P2P_PROBLEM_UPDATES, which affects the automatic
+ * parameters. For a built-in problem, the spec implies the layers.
  */
 static p2p_status
 add_layers(p2pi_hello *hello, const p2p_problem *problem)
@@ -227,7 +239,7 @@ add_layers(p2pi_hello *hello, const p2p_problem *problem)
                           p2p_problem_flags(problem) & P2P_PROBLEM_UPDATES ? " updated in place" : "", hash);
 }
 
-/* Second moments have their own messages. */
+/* The applications' optimisers must agree on whether they keep second moments, because these need extra messages. */
 static p2p_status
 add_optimiser(p2pi_hello *hello, const p2pi_description *v, const p2p_problem *problem)
 {
@@ -237,7 +249,10 @@ add_optimiser(p2pi_hello *hello, const p2pi_description *v, const p2p_problem *p
                           problem->optimiser.squares.data != NULL ? "with" : "without");
 }
 
-/* The budget of the windows decides the hops of a vector with chunks. Without a problem, the length is not yet known. */
+/*
+ * Add the window size, which determines how many hops a chunked vector takes. If the problem does not exist yet, the
+ * vector length is unknown, so assume that it is chunked.
+ */
 static p2p_status
 add_window(p2pi_hello *hello, const p2p_problem *problem)
 {
@@ -247,7 +262,10 @@ add_window(p2pi_hello *hello, const p2p_problem *problem)
     return p2pi_hello_add(hello, "window", "%d", P2PI_WINDOW_BYTES);
 }
 
-/* Settings that may differ when a run resumes. A checkpoint has its own digest of the data. */
+/*
+ * Add the settings that may change when a run resumes. The data digest is among them because checkpoints store their
+ * own.
+ */
 static p2p_status
 add_changeable(p2pi_hello *hello, const p2pi_node_state *node, const p2pi_data_marks *data)
 {
@@ -263,8 +281,9 @@ add_changeable(p2pi_hello *hello, const p2pi_node_state *node, const p2pi_data_m
 }
 
 /*
- * Two programs may have different functions prox, so the hello has a hash of their results. Before the start, the
- * program must not be called. The hello is then a draft with the hash 0, which has the length of the final one.
+ * Add a hash of the results of the prox callback, to detect applications that use different proximal operators. The
+ * callback must not be called before the node starts, so until then the hello is a draft of the same length with a
+ * hash of 0.
  */
 static p2p_status
 add_prox(p2pi_hello *hello, p2p_problem *problem, int has_started)

@@ -8,7 +8,7 @@ struct p2pi_grace {
         bool is_down;
         bool is_new;         /* the edge leads to the new member of a seat, and has not been up yet */
         uint32_t round;      /* of the failure */
-        double since, until; /* times of the failure, and of the end of its grace */
+        double since, until; /* start and end of the grace period */
     } of[];
 };
 
@@ -20,8 +20,8 @@ p2pi_grace_new(const p2pi_node_state *node)
 }
 
 /*
- * A node that the swarm has begun without is known to be absent. Its edge gets no grace, which would only delay the
- * checks. Test: a_node_that_has_missed_the_start_costs_no_grace.
+ * If the swarm started without the neighbour, every node already knows that it is absent, so a grace period would
+ * only delay the checks. Test: a_node_that_has_missed_the_start_costs_no_grace.
  */
 void
 p2pi_grace_note(p2pi_grace *self, size_t i, bool is_up)
@@ -68,10 +68,10 @@ p2pi_grace_end(p2pi_grace *self)
 }
 
 /*
- * A grace could outlast the run, which would then end without a check. Unless the user has given return-timeout, a
- * grace therefore ends after half of the rounds that were left at the failure. The other half is kept for the optimum
- * of the other nodes. A failure in round 200 of 1000 has a grace until round 600 at most. Test:
- * the_result_of_the_last_check_passes_a_failure.
+ * Returns true if the grace period must end early because the run is short of rounds. Otherwise it could outlast the
+ * run, which would end without a convergence check. Unless the user has set return-timeout, it may use half of the
+ * rounds that remained at the failure, leaving the rest for the other nodes to converge. For example, after a failure
+ * in round 200 of 1000 it lasts until round 600 at most. Test: the_result_of_the_last_check_passes_a_failure.
  */
 static bool
 needs_rounds(const p2pi_node_state *node, uint32_t failed_in)

@@ -1,11 +1,11 @@
 /*
- * Most failures are short. If each one changed the tree of the checks, it would cancel the current check, and a swarm
- * with frequent restarts would get no verdict. PROTOCOL.md: "A check". Test:
- * a_short_absence_concerns_only_the_neighbours.
+ * Grace periods (hold-off timers) for this node's edges. Most failures are brief. If each one changed the spanning
+ * tree, it would cancel the convergence check in progress, and a swarm with frequent restarts would never reach a
+ * verdict.
  *
- * The grace of the edges of a node. If an edge fails, only its two ends know it for node->grace seconds. Checks go around
- * the edge meanwhile (core/node/checks/waves/tree_repair.c), and its dual vectors are held.
- * link_state.h reports the edge to the swarm when its grace is over.
+ * link_state.c therefore reports a failed edge to the swarm only after node->grace seconds. In the meantime, checks
+ * route around the edge (core/node/checks/waves/tree_repair.c) and its dual vectors are retained. PROTOCOL.md:
+ * "Convergence checks". Test: a_short_absence_concerns_only_the_neighbours.
  */
 #ifndef P2PI_GRACE_H
 #define P2PI_GRACE_H
@@ -18,17 +18,17 @@ typedef struct p2pi_grace p2pi_grace;
 
 p2pi_grace *p2pi_grace_new(const p2pi_node_state *node);
 
-/** The edge is up or down. Only the first call for a failure begins a grace. */
+/** Record the state of an edge. A transition from up to down starts its grace period. */
 void p2pi_grace_note(p2pi_grace *self, size_t i, bool is_up);
-/** No edge that is down now has any grace left. */
+/** Expire all running grace periods. */
 void p2pi_grace_end(p2pi_grace *self);
-/** Returns the seconds of grace that the edge has left. It has none if it is up, or if the neighbour cannot return. */
+/** Returns the seconds left in the edge's grace period, or 0 if the edge is up or the neighbour cannot rejoin. */
 double p2pi_grace_left(const p2pi_grace *self, size_t i);
 /** Returns true if the edge has not been up since p2pi_grace_expect. */
 bool p2pi_grace_is_new(const p2pi_grace *self, size_t i);
-/** Returns the round in which the edge has failed, or the current round if it is up. */
+/** Returns the round in which the edge failed, or the current round if it is up. */
 uint32_t p2pi_grace_failed_in(const p2pi_grace *self, size_t i);
-/** Begin a grace for the new member of a seat. */
+/** Start a fresh grace period, because the neighbour's seat has a new member. */
 void p2pi_grace_expect(p2pi_grace *self, size_t i);
 /** Returns the seconds for which the edge has been down, or 0. */
 double p2pi_grace_seconds_down(const p2pi_grace *self, size_t i);

@@ -13,22 +13,22 @@
 #include <string.h>
 
 /*
- * A node that waits for handshakes sends heartbeats after round-timeout / HEARTBEAT_DIVISOR, or after
- * HEARTBEAT_SECONDS_MAX if that is less. These numbers are tuned.
+ * While waiting for handshakes, a node sends heartbeats every round-timeout / HEARTBEAT_DIVISOR, capped at
+ * HEARTBEAT_SECONDS_MAX. Both values were chosen empirically.
  */
 enum { HEARTBEAT_DIVISOR = 4, HEARTBEAT_SECONDS_MAX = 1 };
 
-/* These numbers are tuned. */
-static const double retry = 1;      /* seconds between two hellos, at first */
-static const double retry_most = 8; /* and at most */
-static const double warn_after = 4; /* seconds without a connection until a warning; a power of two */
+/* In seconds, chosen empirically. */
+static const double retry = 1;      /* initial interval between hellos */
+static const double retry_most = 8; /* maximum interval between hellos */
+static const double warn_after = 4; /* delay of the NAT warning; must be a power of two to match log_after */
 
 struct p2pi_handshake {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
-    uint8_t *payload; /* of a hello: the run, then the settings */
-    size_t hello_len; /* of the settings */
-    int is_draft;     /* the hello still lacks the hash of the prox of the program (fingerprint.h) */
+    uint8_t *payload; /* this node's hello: the run, followed by the settings */
+    size_t hello_len; /* length of the settings in `payload` */
+    int is_draft;     /* the hello still lacks the hash of the prox callback (fingerprint.h) */
     const char *const *columns;
     double heartbeat_at;     /* time of the last heartbeat of this node */
     double log_after;        /* seconds after the start at which the missing neighbours are logged next */
@@ -76,11 +76,12 @@ p2pi_handshake_is_done(const p2pi_handshake *self, size_t i)
     return self->of[i].greeted && self->of[i].welcomed;
 }
 
-/* ---- hellos of this node */
+/* ---- outgoing hellos */
 
 /*
- * Returns the least seconds between two hellos to one neighbour. A link may hold messages back, and deliver them at
- * once. More hellos than heartbeats would then exceed the rate limit. Test: "faults 10000641" in regressions.sh.
+ * Returns the minimum interval between hellos to one neighbour, which even probes respect. A link may buffer messages
+ * and deliver them in a burst, so sending hellos more often than heartbeats could exceed the receiver's rate limit.
+ * Test: "faults 10000641" in regressions.sh.
  */
 static double
 least_pause(const p2pi_node_state *node)
@@ -89,8 +90,8 @@ least_pause(const p2pi_node_state *node)
 }
 
 /*
- * At the start a node greets all its neighbours. Repetitions at a fixed rate would then congest a slow line. Test:
- * unanswered_hellos_become_rare.
+ * Returns the retransmission interval. During start-up it backs off exponentially, because greeting all neighbours at
+ * a fixed rate would congest a slow uplink. Test: unanswered_hellos_become_rare.
  */
 static double
 pause_of(const p2pi_handshake *self, const p2pi_session *h)
@@ -100,9 +101,9 @@ pause_of(const p2pi_handshake *self, const p2pi_session *h)
 }
 
 /*
- * If the last welcome came from another session than the last hello, that hello may be a delayed one of an earlier
- * start. With may_ask, a repeated hello then has the flag GREET, which asks the neighbour for its current hello.
- * Test: "masks 962644" in regressions.sh.
+ * If the neighbour's last welcome and last hello came from different sessions, the hello may be a stale one from an
+ * earlier start. With may_ask, a retransmission then carries the GREET flag, which requests the neighbour's current
+ * hello. Test: "masks 962644" in regressions.sh.
  */
 static void
 send_hello(p2pi_handshake *self, size_t i, bool may_ask)
@@ -120,9 +121,9 @@ send_hello(p2pi_handshake *self, size_t i, bool may_ask)
 }
 
 /*
- * A node greets until it is welcomed. Before the rounds, it also greets a neighbour that has welcomed it but sends no
- * hello. That neighbour may since have got a delayed hello of an earlier start of this node. Test: "masks 13" in
- * regressions.sh.
+ * A node sends hellos until it is welcomed. Before the rounds, it also retries a neighbour that has welcomed it but
+ * sent no hello for round-timeout, because that neighbour may since have accepted a stale hello from an earlier
+ * session of this node. Test: "masks 13" in regressions.sh.
  */
 static bool
 needs_hello(const p2pi_handshake *self, const p2pi_session *h)
@@ -164,7 +165,10 @@ p2pi_handshake_probe(p2pi_handshake *self, size_t i)
     p2pi_handshake_greet_again(self, i);
 }
 
-/* The neighbour replies to a probe with its own hello, too. If that follows the welcome, the handshake is open again. */
+/*
+ * `welcomed` cannot be used here: the neighbour also answers a probe with a hello of its own, which can clear that
+ * flag again if it arrives after the welcome.
+ */
 bool
 p2pi_handshake_has_answered(const p2pi_handshake *self, size_t i)
 {
@@ -198,7 +202,7 @@ p2pi_handshake_welcome(p2pi_handshake *self, const p2pi_node_message *message, p
         return P2PI_INVALID;
     if (out->session != self->node->session)
         return P2PI_NO_CHANGE;
-    /* The welcome of another session counts when the hello of that session arrives. */
+    /* A welcome from an unknown session takes effect when that session's hello arrives. */
     h->welcomer = message->header.session;
     self->answered[message->from] = 1;
     if (h->number != 0 && h->number != h->welcomer)
@@ -229,9 +233,9 @@ p2pi_handshake_refused(p2pi_handshake *self, size_t i, int running)
                     endpoint ? endpoint : "", endpoint ? ")" : "", why);
 }
 
-/* ---- hellos of other nodes */
+/* ---- incoming hellos */
 
-/* Reply to the hello that is being received, with the reason in p2p_last_error(). session: of that hello. */
+/* Refuse the hello being processed, which came from `session`. The reason is taken from p2p_last_error(). */
 static void
 refuse(p2pi_handshake *self, uint32_t session)
 {
@@ -259,7 +263,10 @@ p2pi_handshake_check(p2pi_handshake *self, const p2pi_node_message *hello)
     return st;
 }
 
-/* Without memory for the message, the neighbour repeats its hello. */
+/*
+ * Send a welcome, followed by the missed-round counts (round_count.h) if the start values are fully agreed. A failed
+ * allocation is harmless, because the neighbour retransmits its hello.
+ */
 static void
 send_welcome(p2pi_handshake *self, size_t i, const p2pi_welcome *welcome)
 {
@@ -277,10 +284,11 @@ send_welcome(p2pi_handshake *self, size_t i, const p2pi_welcome *welcome)
 }
 
 /*
- * A known session may repeat its hello during the rounds because it has received the hello of a second start of this
- * node, on another machine. The neighbour uses the last hello, so this node sends its own again. It never delays this
- * reply, because two nodes with delayed replies would greet each other for ever. Before the rounds, slow links also
- * cause repeated hellos, so only a hello with the flag gets this reply. Test: a_node_outlives_other_starts_of_itself.
+ * A hello from a new session resets the handshake. If a known session repeats its hello during the rounds, it may
+ * have been greeted by a second instance of this node on another machine. The neighbour goes by the latest hello, so
+ * this node resends its own. It does so immediately or not at all, because two nodes with deferred replies would
+ * greet each other indefinitely. Before the rounds, slow links also cause repeats, so only a hello with the GREET
+ * flag is answered in this way. Test: a_node_outlives_other_starts_of_itself.
  */
 void
 p2pi_handshake_accept(p2pi_handshake *self, const p2pi_node_message *hello, const p2pi_welcome *agreed)
@@ -327,6 +335,7 @@ p2pi_handshake_complete(p2pi_handshake *self)
            !p2pi_is_latecomer(node, node->rank);
 }
 
+/* Describe what the start is waiting for: the incomplete handshakes or, if there are none, a more distant cause. */
 static void
 list_missing(const p2pi_handshake *self, const p2pi_wait_chain *awaited, char text[P2PI_WHY_ALL])
 {
@@ -347,8 +356,8 @@ list_missing(const p2pi_handshake *self, const p2pi_wait_chain *awaited, char te
 }
 
 /*
- * A neighbour that has completed all its handshakes has begun the agreement, in which silence counts as a failure.
- * Test: one_welcome_or_refusal_decides_nothing.
+ * Keep the neighbours with a completed handshake from timing out. They may already be agreeing on the start values,
+ * where silence counts as a failure. Test: one_welcome_or_refusal_decides_nothing.
  */
 static void
 send_heartbeats(p2pi_handshake *self, const p2pi_wait_chain *awaited)
@@ -359,7 +368,10 @@ send_heartbeats(p2pi_handshake *self, const p2pi_wait_chain *awaited)
             p2pi_wait_chain_send(awaited, i);
 }
 
-/* A node cannot distinguish a neighbour that has not started from one that it cannot reach in either direction. */
+/*
+ * Suggest NAT or a firewall as the cause for each remote, unrelayed neighbour with no contact in either direction.
+ * This is only a hint, because a neighbour that has not started looks the same.
+ */
 static void
 warn_of_nat(const p2pi_handshake *self)
 {
@@ -380,6 +392,10 @@ warn_of_nat(const p2pi_handshake *self)
     }
 }
 
+/*
+ * A robust node that can start without the missing neighbours does not time out here: p2pi_handshake_complete ends
+ * its wait.
+ */
 p2p_status
 p2pi_handshake_wait(p2pi_handshake *self, const p2pi_wait_chain *awaited, double started)
 {

@@ -9,35 +9,35 @@
 #include <math.h>
 #include <stdlib.h>
 
-/* Rounds after the last update until a node corrects a live edge that is recorded as down. Tuned. */
+/* Rounds for which a live edge may stay recorded as down before an endpoint corrects it. Chosen empirically. */
 enum { OVERDUE_ROUNDS = 2 };
 
 /*
- * With f > 0, most updates of one edge that are sent in a second. More could get this node quarantined
- * (quarantine.h). Test: honest_nodes_do_not_forward_a_flood. This number and the next ones are tuned.
+ * Maximum updates flooded per edge and second in a robust run. Forwarding more could get this node quarantined
+ * (quarantine.h). Test: honest_nodes_do_not_forward_a_flood. This and the following limits were chosen empirically.
  */
 enum { RATE = 4 };
-enum { REFRESH = 8 };       /* round timeouts between two repetitions of all updates */
-enum { REACHED = 1, LEFT }; /* marks of nodes */
+enum { REFRESH = 8 };       /* interval for reflooding all updates, in round timeouts */
+enum { REACHED = 1, LEFT }; /* values in the per-rank `marks` and `reached` arrays; 0: unreachable */
 /*
- * Rounds for which a failed edge without a grace stays in the tree. A lost message then cancels no check. Test:
- * a_short_failure_keeps_the_tree.
+ * In a run without a grace period, a failed edge stays in the tree for this many rounds, so that one lost message
+ * does not cancel a convergence check. Test: a_short_failure_keeps_the_tree.
  */
 enum { SPREAD_ROUNDS = 8 };
 /*
- * A forged update with the highest version could never be replaced, and a service would keep it for ever. An edge
- * changes less often than once a round, so a service ignores versions above its round plus this number. The ends of
- * the edge can then overtake each accepted version. Test: a_forged_version_does_not_last.
+ * A forged update with the maximum version could never be superseded, and in continuous mode it would persist
+ * indefinitely. An edge changes less than once per round, so that mode ignores versions more than this far above the
+ * current round. The endpoints can then supersede any accepted version. Test: a_forged_version_does_not_last.
  */
 enum { VERSION_LEAD = 1024 };
 
 typedef struct {
     p2pi_edge last;      /* the newest accepted update */
-    unsigned updates;    /* in this second */
+    unsigned updates;    /* accepted in the current one-second window; see RATE */
     uint32_t round;      /* of the last update */
-    int dropped;         /* this node has reported the failure itself, in its present session */
-    uint32_t changed_in; /* round in which `up` has last changed */
-    bool is_left_out;    /* of the graph from which the tree was computed */
+    int dropped;         /* this node's own latest report of the edge was a failure */
+    uint32_t changed_in; /* round in which `up` last changed */
+    bool is_left_out;    /* excluded from the tree by p2pi_link_state_renew_tree */
 } edge_record;
 
 struct p2pi_link_state {
@@ -45,17 +45,17 @@ struct p2pi_link_state {
     p2pi_outbox *outbox;
     p2pi_connectivity *graph;
     p2pi_common_tree *tree;
-    bool has_tree; /* *tree fits the records */
+    bool has_tree; /* *tree is up to date */
     p2pi_grace *grace;
     p2pi_presence *sites;
     edge_record *edges; /* each edge that has had an update */
     size_t count, capacity;
-    size_t logged;     /* nodes in reach according to the log */
-    size_t failed;     /* nodes that are out of reach and have not left */
-    double second;     /* start of the current second */
+    size_t logged;     /* reachable count last logged; any other count triggers a log line */
+    size_t failed;     /* unreachable nodes that had not left voluntarily, as last logged */
+    double second;     /* start of the current rate-limit window */
     double refresh_at; /* time at which all updates are repeated next; 0: not yet set */
     double *new_until; /* by seat: time until which its member counts as new; NULL: the swarm has no seats */
-    p2pi_link_state_quorum claims; /* updates that still lack their confirmation */
+    p2pi_link_state_quorum claims; /* updates awaiting confirmation */
     p2pi_absences absences;
     p2pi_broken_edges broken;
 };
@@ -132,6 +132,7 @@ exists(const p2p_topology *topology, uint32_t low, uint32_t high)
     return false;
 }
 
+/* Returns true if neither endpoint is an empty seat. */
 static bool
 joins_members(const p2pi_link_state *self, uint32_t a, uint32_t b)
 {
@@ -166,7 +167,7 @@ p2pi_link_state_renew_tree(p2pi_link_state *self)
 {
     const p2pi_node_state *node = self->node;
     const bool is_final =
-        node->grace > 0 || node->is_closing || node->round >= node->values->rounds; /* a known failure will last */
+        node->grace > 0 || node->is_closing || node->round >= node->values->rounds; /* exclude failed edges at once */
 
     for (size_t k = 0; k < self->count; k++) {
         edge_record *r = &self->edges[k];
@@ -182,8 +183,8 @@ p2pi_link_state_renew_tree(p2pi_link_state *self)
 }
 
 /*
- * Returns an upper bound of the diameter of the nodes in reach. With f > 0, the failure of a distant edge may never
- * be confirmed, so after any failure only the longest possible path is a safe bound. Test:
+ * Returns an upper bound on the diameter of the reachable graph. With f > 0, the failure of a distant edge may never
+ * be confirmed, so once any edge is down the only safe bound is n - 1. Test:
  * a_failure_gives_a_robust_swarm_the_longest_diameter.
  */
 static uint32_t
@@ -238,7 +239,7 @@ search(const p2pi_link_state *self, uint32_t *reached, uint32_t *queue)
     return count;
 }
 
-/* Returns true if a path of one or two edges to the node is up. */
+/* Returns true if this node has a working path of one or two edges to the neighbour with this rank. */
 static bool
 is_within_two_edges(const p2pi_link_state *self, uint32_t rank)
 {
@@ -253,9 +254,9 @@ is_within_two_edges(const p2pi_link_state *self, uint32_t rank)
 }
 
 /*
- * With f > 0, the failure of a distant edge may never be confirmed. The other edges of a failed neighbour would then
- * look like a path to it, and no report would name it. So a neighbour that this node has dropped counts as in reach
- * only if a path of at most two edges leads to it. Returns the number of nodes that stay marked. Test:
+ * Mark the reachable nodes and return their number. With f > 0, the failure of a distant edge may never be confirmed,
+ * so the other edges of a crashed neighbour would still look like a path to it, and no report would name it. A
+ * neighbour that this node has dropped therefore counts as reachable only over a path of at most two edges. Test:
  * the_neighbours_name_a_missing_site_of_a_sparse_robust_swarm.
  */
 static size_t
@@ -277,7 +278,7 @@ search_with_evidence(const p2pi_link_state *self, uint32_t *reached, uint32_t *q
     return count;
 }
 
-/* The rank of the end that has left the run, or P2PI_NEVER. */
+/* Returns the rank of the endpoint that left the run voluntarily, or P2PI_NEVER. */
 static uint32_t
 leaver_of(const p2pi_edge *edge)
 {
@@ -286,7 +287,7 @@ leaver_of(const p2pi_edge *edge)
     return edge->left == 1 ? edge->low : edge->high;
 }
 
-/* Returns true if the topology has an edge from this rank to a node in reach. */
+/* Returns true if this rank is adjacent to a reachable node in the topology. */
 static bool
 borders_reach(const p2pi_node_state *node, const uint32_t *marks, uint32_t rank)
 {
@@ -299,8 +300,8 @@ borders_reach(const p2pi_node_state *node, const uint32_t *marks, uint32_t rank)
 }
 
 /*
- * Mark the unreached nodes that the log must not call failed: those that have left, empty seats, and new members.
- * With f > 0, only the bye of a node proves that it has left.
+ * Mark as LEFT the unreachable ranks that must not be logged as failed: nodes that left voluntarily, empty seats, and
+ * new members that have yet to join. With f > 0, a departure is believed only from the node's own bye.
  */
 static void
 mark_leavers(const p2pi_link_state *self, uint32_t *marks)
@@ -319,7 +320,10 @@ mark_leavers(const p2pi_link_state *self, uint32_t *marks)
             marks[seat] = LEFT;
 }
 
-/* Returns the number of nodes without a mark, or 0 if nodes that have left cut all of them off. */
+/*
+ * Count the unmarked nodes. Returns 0 if none is adjacent to a reachable node, because they are then merely cut off
+ * by nodes that have left.
+ */
 static size_t
 count_failed(const p2pi_node_state *node, const uint32_t *marks)
 {
@@ -351,6 +355,7 @@ log_members(const p2pi_link_state *self, const char *unreached)
                       unreached);
 }
 
+/* Log how many nodes are reachable and which have failed. Updates `logged` and `failed`, and adds LEFT marks. */
 static void
 log_reach(p2pi_link_state *self, uint32_t *marks)
 {
@@ -376,8 +381,8 @@ log_reach(p2pi_link_state *self, uint32_t *marks)
 }
 
 /*
- * While a new member joins, it may report that its edges are still down. That is no failure. Test:
- * a_new_member_with_edges_that_are_down_has_not_failed.
+ * A joining member may report that its edges are still down, and so become unreachable again. Record it as not yet
+ * arrived, so that this does not count as a failure. Test: a_new_member_with_edges_that_are_down_has_not_failed.
  */
 static void
 await_new_members(p2pi_link_state *self, const uint32_t *reached)
@@ -393,7 +398,10 @@ await_new_members(p2pi_link_state *self, const uint32_t *reached)
     }
 }
 
-/* An edge or a seat has changed: find the nodes in reach, and update the diameter, the absences and the log. */
+/*
+ * Recompute reachability after an edge or a seat has changed, and update everything derived from it. A node that is
+ * still joining sees all others as unreachable, so it neither logs this nor enters it in the presence table.
+ */
 static void
 update_graph(p2pi_link_state *self)
 {
@@ -431,7 +439,7 @@ p2pi_link_state_seat(p2pi_link_state *self, uint32_t seat)
 
     self->new_until[seat] = self->node->now + P2PI_GRACE_MOST;
     self->has_tree = false;
-    self->logged = p2pi_is_empty(self->node, seat) ? 0 : self->graph->reached + 1; /* it has not arrived yet */
+    self->logged = p2pi_is_empty(self->node, seat) ? 0 : self->graph->reached + 1; /* log only a removal */
     if (i != P2PI_NOBODY)
         p2pi_grace_expect(self->grace, i);
     p2pi_absences_seat(&self->absences, self->node, seat);
@@ -439,7 +447,7 @@ p2pi_link_state_seat(p2pi_link_state *self, uint32_t seat)
     update_graph(self);
 }
 
-/* Returns NULL without memory. */
+/* Find or create the record of an edge. A new record is up, at version 0. Returns NULL if out of memory. */
 static edge_record *
 record_of(p2pi_link_state *self, uint32_t a, uint32_t b)
 {
@@ -463,7 +471,10 @@ flood(p2pi_link_state *self, const edge_record *r, size_t except)
             p2pi_outbox_control(self->outbox, i, P2PI_LINK_STATE, node->round, bytes, len);
 }
 
-/* Returns true if this node would learn that an end of the edge has failed. With f > 0, it may learn only a part of that. */
+/*
+ * Returns true if this node can distinguish a broken edge from a failed endpoint. It cannot while it is joining, or
+ * for other nodes' edges in a sparse graph with f > 0, where some updates are never confirmed.
+ */
 static bool
 can_judge(const p2pi_link_state *self, const p2pi_edge *edge)
 {
@@ -473,7 +484,7 @@ can_judge(const p2pi_link_state *self, const p2pi_edge *edge)
     return !self->absences.joining && (p2pi_max_faulty(node) == 0 || node->layout->figures.diameter == 1 || is_own);
 }
 
-/* The edges of a node that returns come up one after the other, so they are not recorded while the run lasts. */
+/* The edges of a rejoining node come up one at a time, so only at the end is it clear that one has stayed down. */
 void
 p2pi_link_state_finish(p2pi_link_state *self)
 {
@@ -486,8 +497,8 @@ p2pi_link_state_finish(p2pi_link_state *self)
 }
 
 /*
- * A node whose edge is up again has restarted, so it can fail later. The records of its other edges would hide that
- * failure. Test: a_node_that_has_left_and_returned_can_fail.
+ * A restored edge shows that both endpoints are back, so clear their `left` marks on all edges. A stale mark would
+ * disguise a later failure as a voluntary departure. Test: a_node_that_has_left_and_returned_can_fail.
  */
 static void
 forget_leavers(p2pi_link_state *self, const p2pi_edge *restored)
@@ -520,7 +531,7 @@ forward(p2pi_link_state *self, edge_record *r, uint32_t version, int up, int lef
     update_graph(self);
 }
 
-/* Make a new update for the edge to neighbour i. */
+/* Originate an update, with the next version, for the edge to neighbour i. */
 static void
 report(p2pi_link_state *self, size_t i, int up)
 {
@@ -534,7 +545,7 @@ report(p2pi_link_state *self, size_t i, int up)
     forward(self, r, r->last.version + (r->last.version < UINT32_MAX), up, left, P2PI_NOBODY);
 }
 
-/* Returns true if the swarm takes the edge to neighbour i for up, as it does during a grace. */
+/* Returns true if the swarm believes that the edge to neighbour i is up, as it does during a grace period. */
 static bool
 is_reported_up(const p2pi_link_state *self, size_t i)
 {
@@ -542,8 +553,9 @@ is_reported_up(const p2pi_link_state *self, size_t i)
 }
 
 /*
- * A node that restarts often would give a lost neighbour a new grace each time, and the checks would never finish. So
- * the clock of that site limits the grace. Test: restarts_do_not_renew_the_grace_of_a_lost_site.
+ * A node that keeps restarting would give a dead neighbour a fresh grace period each time, and the checks would never
+ * finish. The swarm-wide absence timer (presence.h) therefore caps the local one. Test:
+ * restarts_do_not_renew_the_grace_of_a_lost_site.
  */
 double
 p2pi_link_state_grace(const p2pi_link_state *self, size_t i)
@@ -577,7 +589,10 @@ p2pi_link_state_absent_from(const p2pi_link_state *self, size_t i)
     return since;
 }
 
-/* An edge that returns within its grace needs no update. It may still be the first edge of a node that joins. */
+/*
+ * An edge restored within its grace period needs no update. If this node is joining, the graph is still recomputed,
+ * because its first edge ends its own absence.
+ */
 void
 p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up)
 {
@@ -606,8 +621,9 @@ p2pi_link_state_end_grace(p2pi_link_state *self)
 }
 
 /*
- * The two ends of an edge count its versions independently. If their updates contradict, the failure wins. The nodes
- * would otherwise keep different graphs. Test: a_failure_wins_among_equal_versions.
+ * Returns true if the update supersedes the record r, which may be NULL. The two endpoints assign versions
+ * independently, so updates with the same version can conflict. With f = 0 the failure wins the tie, so that all
+ * nodes end up with the same graph. Test: a_failure_wins_among_equal_versions.
  */
 static bool
 is_new(const p2pi_node_state *node, const p2pi_edge *update, const edge_record *r)
@@ -618,8 +634,9 @@ is_new(const p2pi_node_state *node, const p2pi_edge *update, const edge_record *
 }
 
 /*
- * With f > 0, a node believes only itself about its own edges. It would otherwise forward a forged update, and the
- * others believe an end of the edge. Test: a_robust_node_knows_its_own_edges.
+ * Returns the edge state to store for an update. With f > 0, a running node substitutes what it knows about its own
+ * edges. Other nodes trust an endpoint, so forwarding a forged state would make them accept it. Test:
+ * a_robust_node_knows_its_own_edges.
  */
 static int
 state_of(const p2pi_node_state *node, const p2pi_edge *update)
@@ -655,7 +672,7 @@ p2pi_link_state_take(p2pi_link_state *self, const p2pi_node_message *message)
 }
 
 /*
- * Updates can be lost, so the node repeats all of them from time to time. The first call only sets that time. Test:
+ * Reflood all updates in case some were lost, and schedule the next refresh. The first call only schedules. Test:
  * lost_link_state_is_repeated.
  */
 static void
@@ -669,10 +686,14 @@ refresh(p2pi_link_state *self)
 }
 
 /*
- * A node that restarts has forgotten its versions, so an old update can win. Each end therefore corrects its edges:
- * at a refresh, at the end of a grace, as soon as a failed edge has carried two rounds, and at once if the neighbour
- * has sent no hello. A node that joins waits with the last rule, because it would count as alone. Returns true after
- * a correction. Test: an_edge_that_works_corrects_its_link_state.
+ * Report this node's edges whose record contradicts their actual state, and return true if there were any. This
+ * happens when a grace period expires, and when a stale update wins because a restarted node has forgotten its
+ * versions. An edge outside its grace period is corrected
+ *   - if `refreshes` is set;
+ *   - if it is down, in a run with a grace period;
+ *   - if it is live and has been recorded as down for more than OVERDUE_ROUNDS; or
+ *   - if it is down and the neighbour has sent no hello, unless this node is joining and would then appear isolated.
+ * Test: an_edge_that_works_corrects_its_link_state.
  */
 static bool
 correct_own_edges(p2pi_link_state *self, int refreshes)
@@ -768,8 +789,8 @@ p2pi_link_state_repeat(p2pi_link_state *self, size_t i)
 
     p2pi_presence_repeat(self->sites, i);
     /*
-     * The edges from a node that joins to silent neighbours have no update yet, and would count as up. Test:
-     * a_restarted_node_revives_no_other_node.
+     * A joining node has no records yet for its edges to silent neighbours, so they would be assumed up. Mark them as
+     * down first. Test: a_restarted_node_revives_no_other_node.
      */
     for (size_t k = 0; k < self->node->near.degree; k++)
         if (k != i && !p2pi_takes_part(self->node, k) && !self->node->sessions[k].greeted &&

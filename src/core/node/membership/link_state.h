@@ -1,10 +1,11 @@
 /*
- * A node sees only its own edges. But it must know which nodes are in reach, and the diameter and the spanning tree
- * of their graph. PROTOCOL.md: "The kinds of messages" and "A check".
+ * Link-state flooding, as in OSPF. A node observes only its own edges, but needs to know which nodes are reachable,
+ * and the diameter and spanning tree of their graph. PROTOCOL.md: "The kinds of messages" and "Convergence checks".
  *
- * Floods link-state updates: a node that loses or restores an edge informs its neighbours, and each node forwards the
- * updates that are new to it. An update counts if it comes from an end of its edge, or from f + 1 neighbours.
- * A failed edge is reported only after its grace (grace.h).
+ * A node that loses or restores an edge sends a versioned update to its neighbours, and every node forwards the
+ * updates that are new to it. An edge without any update is assumed to be up. With up to f faulty neighbours
+ * (quorum.h), an update is accepted only from an endpoint of the edge or from f + 1 neighbours. A failure is reported
+ * only after its grace period (grace.h).
  */
 #ifndef P2PI_LINK_STATE_H
 #define P2PI_LINK_STATE_H
@@ -21,49 +22,54 @@ p2pi_link_state *p2pi_link_state_new(const p2pi_node_state *node, p2pi_outbox *o
                                      p2pi_common_tree *tree);
 void p2pi_link_state_free(p2pi_link_state *self);
 
-/** The records of unreachable nodes, of broken edges and of all sites, which the component keeps up to date. */
+/** Accessors for the absences, the broken edges and the presence table, all owned by this component. */
 p2pi_absences *p2pi_link_state_absences(p2pi_link_state *self);
 const p2pi_broken_edges *p2pi_link_state_broken(const p2pi_link_state *self);
 p2pi_presence *p2pi_link_state_sites(const p2pi_link_state *self);
-/** At the end of the run: also record the edges that have stayed down since one of their ends has returned. */
+/** At the end of the run, record as broken the edges that are still down although neither endpoint is absent. */
 void p2pi_link_state_finish(p2pi_link_state *self);
-/** Returns false if the last update of the edge between these ranks has reported its failure, or if a seat is empty. */
+/** Returns false if the edge between these ranks was last reported down, or if either seat is empty. */
 bool p2pi_link_state_is_up(const p2pi_link_state *self, uint32_t a, uint32_t b);
 
-/** Before each hop of a run with checks: compute the tree again if its edges have changed. false: no memory. */
+/**
+ * Rebuild the spanning tree if its graph has changed. Call before each hop of a run with convergence checks. Returns
+ * false if out of memory.
+ */
 bool p2pi_link_state_renew_tree(p2pi_link_state *self);
 
-/** Returns the seconds for which the swarm does not yet learn that the edge to a neighbour is down. */
+/**
+ * Returns the seconds left until the failure of the edge to neighbour i is reported, or 0 if no report is being held.
+ */
 double p2pi_link_state_grace(const p2pi_link_state *self, size_t i);
-/** Returns the round in which the edge to a neighbour has failed, or the current round if it is up. */
+/** Returns the round in which the edge to neighbour i failed, or the current round if it is up. */
 uint32_t p2pi_link_state_failed_in(const p2pi_link_state *self, size_t i);
-/** Returns the round from which this node has missed a neighbour that greets it. It is 0 for a new member. */
+/** Returns the first round in which a rejoining neighbour was absent, or 0 for a new member. */
 uint32_t p2pi_link_state_absent_from(const p2pi_link_state *self, size_t i);
-/** Report the edges that are down now, whatever their grace. Returns true if the graph has changed. */
+/** End all grace periods and report the edges that are down. Returns true if the graph changed. */
 bool p2pi_link_state_end_grace(p2pi_link_state *self);
 
 /** Returns the seconds for which the edge to a neighbour has been down, or 0. */
 double p2pi_link_state_seconds_down(const p2pi_link_state *self, size_t i);
 
-/** A seat has got a new card. The edges of an empty seat are down without any update. */
+/** Update the graph after a seat's peer record has changed. The edges of an empty seat are implicitly down. */
 void p2pi_link_state_seat(p2pi_link_state *self, uint32_t seat);
-/** Returns true if the seat has got its card so recently that its member may not have joined yet. */
+/** Returns true if the seat's peer record is so recent that its member may not have joined yet. */
 bool p2pi_link_state_is_new(const p2pi_link_state *self, uint32_t seat);
 
-/** The edge to a neighbour is up or down. */
+/** Report that the edge to neighbour i is up or down, unless a grace period hides the change. */
 void p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up);
 /** Process a LINK_STATE message. P2PI_ACCEPTED: the update is new. */
 p2pi_change p2pi_link_state_take(p2pi_link_state *self, const p2pi_node_message *message);
 /**
- * After each round and tick: send the updates that the rate limit has delayed, repeat old ones, and log unconfirmed
- * ones. Returns true if the graph has changed, because the state of an edge of this node was wrong.
+ * Periodic work, after each round and tick: send rate-limited updates, refresh old ones, log unconfirmed ones, and
+ * correct the records of this node's own edges. Returns true if a correction changed the graph.
  */
 bool p2pi_link_state_review(p2pi_link_state *self);
-/** Correct the state of the edges of this node now. Returns true if the graph has changed. */
+/** Correct the records of this node's own edges without waiting for a refresh. Returns true if the graph changed. */
 bool p2pi_link_state_correct(p2pi_link_state *self);
-/** On a complete graph: returns true if all edges between the nodes in reach are up. */
+/** Returns true if all edges between reachable nodes are up. The topology must be a complete graph. */
 bool p2pi_link_state_is_clique(const p2pi_link_state *self);
-/** Send the table of the sites and all known updates to a neighbour that rejoins. */
+/** Send the presence table and all known updates to a rejoining neighbour. */
 void p2pi_link_state_repeat(p2pi_link_state *self, size_t i);
 
 #endif

@@ -55,7 +55,10 @@ is_live(const p2pi_node_state *node, uint32_t rank)
     return rank == node->rank || (i != P2PI_NOBODY && p2pi_takes_part(node, i));
 }
 
-/* A distant failure may never be confirmed. A claim is suspicious only if an end of the edge could have reported it. */
+/*
+ * A genuine distant failure may never be confirmed, so a claim is suspicious only if an endpoint is this node or a
+ * participating neighbour, which would have reported the failure directly.
+ */
 void
 p2pi_link_state_quorum_review(const p2pi_link_state_quorum *self, const p2pi_node_state *node)
 {

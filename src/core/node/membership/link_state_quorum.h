@@ -1,20 +1,23 @@
 /*
- * One Byzantine neighbour could report that distant edges have failed, and so make honest nodes count as absent. This
- * module keeps each forwarded link-state update until f + 1 neighbours have forwarded the same one (quorum.h).
- * PROTOCOL.md: "Byzantine nodes".
+ * Holds back a forwarded link-state update until f + 1 neighbours have sent the same one (quorum.h), as in certified
+ * propagation. Otherwise a single Byzantine neighbour could report distant edges as failed and make honest nodes
+ * appear absent. PROTOCOL.md: "Byzantine nodes".
  */
 #ifndef P2PI_LINK_STATE_QUORUM_H
 #define P2PI_LINK_STATE_QUORUM_H
 
 #include "core/node/common/node_state.h"
 
-/** Set all members to 0 first. The owner frees `items`. There is at most one for each neighbour and edge. */
+/** The unconfirmed claims, at most one per neighbour and edge. The owner zero-initialises this and frees `items`. */
 typedef struct {
     struct p2pi_unconfirmed_update *items;
     size_t count, capacity;
 } p2pi_link_state_quorum;
 
-/** Store the update that a neighbour has sent. Returns true if it is confirmed, or concerns an edge of the neighbour. */
+/**
+ * Returns true if the update can be accepted, because its sender is an endpoint of the edge or f other neighbours
+ * have sent it too. Otherwise stores it in place of the sender's previous claim about that edge.
+ */
 bool p2pi_link_state_quorum_add(p2pi_link_state_quorum *self, const p2pi_node_state *node, size_t from,
                                 const p2pi_edge *update);
 /** Remove the claims that an accepted update replaces. */

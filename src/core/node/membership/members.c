@@ -8,24 +8,24 @@
 #include <stdio.h>
 
 /*
- * First and largest number of rounds by which a RESTORE is ahead of both ends. The message must arrive before the
- * neighbour reaches that round, so the margin doubles after each miss. These numbers are tuned.
+ * Initial and maximum margin, in rounds, by which a restore round lies ahead of both endpoints. RESTORE must arrive
+ * before the neighbour reaches that round, so the margin doubles after each miss. Chosen empirically.
  */
 enum { MARGIN = 2, MARGIN_MAX = 1 << 20 };
 
 /* Heartbeats that may precede the state of a neighbour; see p2pi_members_overdue. */
 enum { OVERDUE_MOST = 1 };
 
-/* The content of a bye. Equal reports of f + 1 neighbours confirm an end. */
+/* The content of a bye. Matching reports from f + 1 neighbours confirm that the run has ended. */
 typedef struct {
     int end, status;
     uint32_t round; /* 0 after a failure, which nodes notice in different rounds */
 } end_report;
 
 typedef struct {
-    uint32_t margin; /* number of rounds by which the next RESTORE is ahead */
-    uint32_t named;  /* round of the attempt that the last DROPPED message has ended */
-    double named_at; /* time at which this node has last chosen a restore round */
+    uint32_t margin; /* lead of the next restore round; see MARGIN */
+    uint32_t named;  /* restore round pending at the last DROPPED, saved by check_dropped */
+    double named_at; /* when this node last chose a restore round */
     end_report bye;
     unsigned char overdue; /* heartbeats that arrived instead of the state */
     bool missed;           /* this node has logged an absence of the neighbour */
@@ -35,9 +35,9 @@ struct p2pi_members {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     size_t live;           /* neighbours that take part */
-    bool is_self_isolated; /* this node restores no edge (protocol/recovery/self_isolation.h) */
-    double paused_at;      /* NaN: the node does not pause */
-    double pause;          /* its length in seconds */
+    bool is_self_isolated; /* set by protocol/recovery/self_isolation.c */
+    double paused_at;      /* start of the pause; NaN: not paused */
+    double pause;          /* maximum duration of the pause, in seconds */
     p2pi_node_edge *edges;
     member of[];
 };
@@ -86,7 +86,7 @@ p2pi_members_set(p2pi_members *self, size_t i, p2pi_edge_state state)
 {
     const p2pi_edge_state old = self->edges[i].state;
 
-    /* A live edge becomes awaited only if a swarm with patience resumes. */
+    /* LIVE changes to AWAITED only when a swarm that skips stragglers resumes. */
     P2PI_ASSERT(state != P2PI_AWAITED || old == P2PI_ABSENT || (old == P2PI_LIVE && self->node->skips_stragglers));
     P2PI_ASSERT(state != P2PI_QUARANTINED || !p2pi_takes_part(self->node, i)); /* it is dropped first */
     self->live -= (size_t)p2pi_takes_part(self->node, i);
@@ -130,7 +130,10 @@ p2pi_members_drop(p2pi_members *self, size_t i, bool notify, const char *why)
 {
     const p2pi_node_state *node = self->node;
     const bool departed = self->edges[i].leaving;
-    /* A node that joins may need several attempts for an edge to a healthy neighbour. */
+    /*
+     * Restoring an edge can take several attempts. If the neighbour is responsive (it closed the edge itself or is
+     * sending heartbeats) and was never logged as absent, log a cancelled attempt instead of an absence.
+     */
     const bool answers = !notify || self->of[i].overdue > OVERDUE_MOST;
     const bool cancelled = self->edges[i].state == P2PI_AWAITED && answers && !departed && !self->of[i].missed;
 
@@ -206,7 +209,7 @@ p2pi_members_invite(p2pi_members *self, size_t i)
         send_dropped(self, i);
 }
 
-/* Returns true if this end of the edge names the restore rounds. */
+/* Returns true if this node is the endpoint that chooses restore rounds. */
 static bool
 leads(const p2pi_members *self, size_t i)
 {
@@ -229,7 +232,7 @@ awaits_state(const p2pi_members *self)
     return false;
 }
 
-/* Returns the earliest round in which this node has an edge to a neighbour with the model, or P2PI_NEVER. */
+/* Returns the earliest round in which this node is connected to a neighbour that holds the model, or P2PI_NEVER. */
 static uint32_t
 round_of_model(const p2pi_members *self)
 {
@@ -245,19 +248,20 @@ round_of_model(const p2pi_members *self)
 }
 
 /*
- * Choose the round in which the edge is restored, and send it. It is `margin` rounds after the later round of the two
- * ends. theirs: the round of the neighbour. named: the round of the last attempt, or P2PI_NEVER.
+ * Choose a restore round and send it in RESTORE. `theirs` is the neighbour's round, and `named` is the round of the
+ * previous attempt, or P2PI_NEVER. Normally the choice is `margin` rounds beyond the endpoint that is further ahead,
+ * and the margin doubles whenever the previous RESTORE arrived too late. The exceptions are:
  *
- * The margin doubles if the neighbour had reached the named round before the RESTORE arrived. If it had not passed
- * that round and its reply is late, one end has waited in vain instead. A large margin would then move the round
- * further ahead with each attempt, so it is reset (test: a_sparse_robust_swarm_merges_after_a_partition). It is also
- * reset near the end of the run (test: an_edge_returns_near_the_end). If no round is left for the edge, a run that
- * waits for absent sites restores it during the last check (test: a_site_that_returns_in_time_is_included).
- *
- * A node that waits at the start of a round for another edge names that round, if the neighbour is at least the
- * margin behind (test: test_a_restarted_optimizer_connects_with_the_current_model). Two nodes without the model have
- * no use for their edge, so it waits until this node has an edge to a neighbour with the model (test:
- * two_nodes_without_the_model_wait_for_another_edge).
+ *   - If the reply took longer than round-timeout and the neighbour has not passed the named round, an endpoint has
+ *     been waiting in vain. A large margin would push the round further out with each attempt, so it is reset. Test:
+ *     a_sparse_robust_swarm_merges_after_a_partition.
+ *   - The margin is also reset if it would reach the end of the run. Test: an_edge_returns_near_the_end.
+ *   - If still no round is left, a run that waits for absent sites restores the edge during the final check, and any
+ *     other run leaves it down. Test: a_site_that_returns_in_time_is_included.
+ *   - If this node is waiting for another edge at the start of a round, it names that round, provided that the
+ *     neighbour is at least the margin behind. Test: test_a_restarted_optimizer_connects_with_the_current_model.
+ *   - An edge between two nodes that both lack the model is useless, so it is postponed until this node is connected
+ *     to one that has it. Test: two_nodes_without_the_model_wait_for_another_edge.
  */
 static void
 name_restore_round(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named, bool begun)
@@ -294,7 +298,7 @@ name_restore_round(p2pi_members *self, size_t i, uint32_t theirs, uint32_t named
     p2pi_outbox_edge_message(self->outbox, i, P2PI_RESTORE, edge->restore, "");
 }
 
-/* The numbers of the attempts wrap around, so they are compared by their signed difference. */
+/* Attempt numbers wrap around, so they are compared with serial number arithmetic. */
 static bool
 is_outdated(const p2pi_node_edge *edge, const p2pi_edge_message *edge_message)
 {
@@ -302,8 +306,9 @@ is_outdated(const p2pi_node_edge *edge, const p2pi_edge_message *edge_message)
 }
 
 /*
- * A DROPPED of the current attempt takes the edge down. An older one may show that the neighbour lacks the RESTORE,
- * which the leading end then repeats or replaces.
+ * A DROPPED for the current attempt takes the edge down. An older one suggests that the pending RESTORE has not
+ * arrived, so the lower-ranked endpoint resends it, or names a new round if the neighbour has already reached the old
+ * one.
  */
 static p2pi_change
 check_dropped(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edge_message *edge_message)
@@ -326,8 +331,7 @@ check_dropped(p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edg
 }
 
 /*
- * An old or a repeated RESTORE has no effect. A new one for an edge that is up shows that the neighbour has dropped
- * it.
+ * Stale and duplicate RESTOREs are ignored. A new one for an edge that is up means that the neighbour has dropped it.
  */
 static p2pi_change
 check_restore(const p2pi_members *self, size_t i, const p2pi_header *h, const p2pi_edge_message *edge_message)
@@ -386,9 +390,9 @@ p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, con
 }
 
 /*
- * The neighbour sends its state when it begins the round. At its first heartbeat, it may be about to do so. A second
- * one shows that the state was lost. The heartbeats would keep this node waiting for ever. Test: "links 8000577" in
- * regressions.sh.
+ * The neighbour sends its state when it begins the restore round. One heartbeat from that round may precede the
+ * state, but a second means that the state was lost. Without this rule, the heartbeats would prevent a timeout and
+ * this node would wait indefinitely. Test: "links 8000577" in regressions.sh.
  */
 p2pi_change
 p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *heartbeat)
@@ -402,8 +406,8 @@ p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *heartbeat)
 /* ---- neighbours that end */
 
 /*
- * Returns true if neighbour i has ended in the same way as `a` says. Before the first round, any bye shows that the
- * swarm cannot begin.
+ * Returns true if the bye of neighbour i matches report `a`. During start-up any bye matches, because it shows that
+ * the swarm cannot begin.
  */
 static bool
 confirms(const p2pi_members *self, size_t i, const end_report *a)
@@ -469,7 +473,7 @@ p2pi_members_paused(const p2pi_members *self)
 }
 
 /*
- * The model of a returning neighbour may travel for longer than the pause lasts. Test:
+ * Transferring the model to a rejoining neighbour can take longer than the pause. Test:
  * a_node_returns_over_a_slow_line.
  */
 void
@@ -486,8 +490,8 @@ p2pi_members_pause_ends(const p2pi_members *self)
 }
 
 /*
- * Returns true if a pause for this neighbour makes sense. That includes one that has left without a final bye: a site
- * leaves when its machine reboots, and a program also leaves after an exception.
+ * Returns true if the neighbour is worth waiting for. This includes one that left with a non-final bye, as happens
+ * when its machine reboots or its application raises an exception.
  */
 static bool
 may_return(const p2pi_members *self, size_t i)

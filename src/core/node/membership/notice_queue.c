@@ -1,11 +1,11 @@
 #include "core/node/membership/notice_queue.h"
 
-/* Seconds between two repetitions of a notice. Tuned. */
+/* Retransmission interval, chosen empirically. */
 static const double pause_seconds = 0.5;
 
 /*
- * Notices that are repeated at a time. All repetitions together then stay below the rate limit (quarantine.h). Test:
- * many_notices_are_repeated_within_the_rate_limit.
+ * Maximum notices retransmitted to a neighbour at a time, which keeps the traffic below its rate limit
+ * (quarantine.h). Test: many_notices_are_repeated_within_the_rate_limit.
  */
 enum { REPEATED_MAX = 16 };
 
@@ -17,8 +17,8 @@ typedef struct queued_notice {
 
 typedef struct {
     queued_notice *open;             /* the first notice that is not settled; NULL: none */
-    uint32_t session;                /* of the neighbour, to which the deliveries refer */
-    double repeat_at, repeats_until; /* times of the next repetition, and of the end of all repetitions */
+    uint32_t session;                /* the neighbour's session, to which the delivery states apply */
+    double repeat_at, repeats_until; /* time of the next retransmission, and time to give up */
 } notice_receiver;
 
 struct p2pi_notice_queue {
@@ -123,6 +123,7 @@ p2pi_notice_queue_acknowledge(p2pi_notice_queue *self, const p2pi_node_message *
     transmit(self, message->from, &notice);
 }
 
+/* Returns the queue entry that matches `notice`, or NULL if there is none or it is settled for neighbour i. */
 static queued_notice *
 find_open(const p2pi_notice_queue *self, size_t i, const p2pi_notice *notice)
 {

@@ -5,20 +5,20 @@
 #include <math.h>
 #include <string.h>
 
-/* Rounds after the failure of a broken edge until its ends name each other (claim_other_ends). Tuned. */
+/* Rounds after an edge breaks before its endpoints report each other (claim_other_ends). Chosen empirically. */
 enum { BROKEN_ROUNDS = 2 };
-/* A withdrawal waits for at most connect-timeout divided by this number. Tuned. */
+/* A withdrawing node waits at most connect-timeout / WITHDRAWAL_DIVISOR for acknowledgements. Chosen empirically. */
 enum { WITHDRAWAL_DIVISOR = 30 };
 
-/* The notices about one node. Each of them enters the queue only once, so that its flood ends. */
+/* What is known about one node. Each notice about it is queued only once, so that flooding terminates. */
 typedef struct {
     uint16_t causes;  /* a bit for each cause of its withdrawals */
     uint8_t cause;    /* the newest of these causes */
-    bool is_queued;   /* the queue has the notice that it was missing */
-    bool is_claimed;  /* this node makes that notice itself */
-    bool is_received; /* a neighbour has sent that notice */
-    bool is_late;     /* it has left out more than half of the rounds */
-    bool is_recorded; /* this node has recorded an absence */
+    bool is_queued;   /* a "missing" notice about it is in the queue */
+    bool is_claimed;  /* this node itself reports it as missing */
+    bool is_received; /* a neighbour has reported it as missing */
+    bool is_late;     /* it skipped more than half of the rounds */
+    bool is_recorded; /* claim_absences has seen an absence of it */
     bool is_absent;   /* that absence had not ended at the last review */
 } notice_subject;
 
@@ -30,15 +30,15 @@ struct p2pi_notices {
     const p2pi_broken_edges *broken;
     p2pi_notice_queue *queue;
     notice_subject *subjects; /* by rank; NULL until they are needed */
-    uint32_t *unconfirmed;    /* for reports */
-    bool has_stop;            /* the queue has a notice of a stop */
-    bool is_ending;           /* this node is about to send its bye */
-    p2pi_notice withdrawal;   /* of this node; no cause: none */
-    double withdraws_until;   /* end of its wait for the acknowledgements */
+    uint32_t *unconfirmed;    /* result buffer of p2pi_notices_unconfirmed */
+    bool has_stop;            /* a stop notice is in the queue */
+    bool is_ending;           /* set by p2pi_notices_finish */
+    p2pi_notice withdrawal;   /* this node's own; its cause is P2PI_NO_CAUSE unless it withdraws */
+    double withdraws_until;   /* deadline for the acknowledgements of `withdrawal` */
     struct {
-        uint32_t stopped;   /* session whose own stop was logged */
-        uint32_t withdrawn; /* session whose withdrawal has arrived last */
-        uint32_t hello;     /* session of its last hello at that time */
+        uint32_t stopped;   /* the neighbour's last session whose stop request was logged */
+        uint32_t withdrawn; /* its last session that sent a withdrawal */
+        uint32_t hello;     /* session of its latest hello when its withdrawal arrived */
     } of[];
 };
 
@@ -48,7 +48,7 @@ withdraws(const p2pi_notices *self)
     return self->withdrawal.cause != P2PI_NO_CAUSE;
 }
 
-/* A withdrawal is out of date when a later session of its node has sent a hello. i may be P2PI_NOBODY. */
+/* Returns true if a new session of neighbour i has sent a hello since its withdrawal. i may be P2PI_NOBODY. */
 static bool
 has_started_again(const p2pi_notices *self, size_t i)
 {
@@ -56,8 +56,8 @@ has_started_again(const p2pi_notices *self, size_t i)
 }
 
 /*
- * Only nodes before their rounds need the withdrawal of another node, and only its newest one, until that node starts
- * again.
+ * Returns true if another node's withdrawal should be forwarded to neighbour i. Only its latest withdrawal is of
+ * interest, and only until the rounds begin or that node restarts.
  */
 static bool
 forwards_withdrawal(const p2pi_notices *self, const p2pi_notice *notice, size_t i)
@@ -71,8 +71,8 @@ forwards_withdrawal(const p2pi_notices *self, const p2pi_notice *notice, size_t 
 }
 
 /*
- * The filter of the queue: returns true if neighbour i needs this notice now. A node that withdraws sends nothing
- * else.
+ * The queue's filter: returns true if neighbour i needs this notice now. A withdrawing node sends only its
+ * withdrawal.
  */
 static bool
 is_for(const void *user, const p2pi_notice *notice, size_t i)
@@ -105,7 +105,7 @@ p2pi_notices_new(const p2pi_node_state *node, p2pi_outbox *outbox, const p2pi_ab
     return self->queue != NULL ? self : NULL;
 }
 
-/* Returns false without memory. */
+/* Allocate the per-rank arrays on first use. Returns false if out of memory. */
 static bool
 need_subjects(p2pi_notices *self)
 {
@@ -145,6 +145,9 @@ p2pi_notices_stop(p2pi_notices *self)
     p2pi_notice_queue_send(self->queue);
 }
 
+/*
+ * With f = 0, obey and forward a stop. Otherwise only log it, once per session, and only if it is the sender's own.
+ */
 static p2pi_change
 take_stop(p2pi_notices *self, const p2pi_node_message *message, uint32_t rank)
 {
@@ -168,7 +171,7 @@ p2pi_notices_finish(p2pi_notices *self)
     p2pi_notice_queue_send(self->queue);
 }
 
-/* ---- late nodes */
+/* ---- stragglers */
 
 static void
 add_late(p2pi_notices *self, uint32_t rank)
@@ -231,9 +234,9 @@ claim_absences(p2pi_notices *self)
 }
 
 /*
- * Each end of a broken edge reports the other end as missing, because distant nodes may not learn of the failure
- * (test: both_ends_stay_and_are_unconfirmed). It does not do so at once. A node that wakes up from a sleep loses its
- * edges one after the other, and may complete two rounds meanwhile. It would name healthy neighbours. Test:
+ * Report the other endpoint of each of this node's broken edges as missing, because distant nodes may not learn of
+ * the failure otherwise (test: both_ends_stay_and_are_unconfirmed). The report is delayed, because a node that wakes
+ * from sleep loses its edges one by one, possibly over two rounds, and would blame healthy neighbours. Test:
  * an_edge_that_has_just_broken_names_no_neighbour.
  */
 static void
@@ -250,8 +253,8 @@ claim_other_ends(p2pi_notices *self)
 }
 
 /*
- * All others seem absent to a node that is cut off. It must not name them when it rejoins. Test:
- * a_site_that_was_cut_off_names_no_other_site_as_missing.
+ * Originate the "missing" notices of a robust run. A node that is cut off sees all others as absent, so it retracts
+ * its claims to avoid spreading them when it rejoins. Test: a_site_that_was_cut_off_names_no_other_site_as_missing.
  */
 static void
 review_claims(p2pi_notices *self)
@@ -279,7 +282,7 @@ take_missing(p2pi_notices *self, uint32_t rank)
     if (rank == node->rank || !need_subjects(self) || self->subjects[rank].is_received)
         return P2PI_NO_CHANGE;
     self->subjects[rank].is_received = true;
-    if (!self->subjects[rank].is_recorded) /* the line names no sender, which may be an honest forwarder */
+    if (!self->subjects[rank].is_recorded) /* do not name the sender, which may be an honest forwarder */
         p2pi_node_log(node, has_left ? P2P_LOG_NOTICE : P2P_LOG_WARNING, "unconfirmed notice: node %u was missing",
                       rank);
     add_missing(self, rank);
@@ -307,8 +310,8 @@ p2pi_notices_unconfirmed(p2pi_notices *self, bool with_ends, size_t *count)
 /* ---- the withdrawal of this node */
 
 /*
- * The wait for the acknowledgements delays the end that the operator expects. It saves the other nodes a wait of up
- * to connect-timeout without a reason, so its limit is a share of that time.
+ * Waiting for acknowledgements delays this node's exit, but spares the others an unexplained wait of up to
+ * connect-timeout. The limit is therefore a small fraction of that timeout.
  */
 void
 p2pi_notices_withdraw(p2pi_notices *self, p2pi_excuse excuse)
@@ -334,7 +337,10 @@ seems_to_run(const p2pi_notices *self, size_t i)
     return self->node->sessions[i].greeted && !self->node->edges[i].leaving && !is_withdrawn;
 }
 
-/* After an interrupt, the operator expects a quick end. The node then waits for no neighbour that has yet to start. */
+/*
+ * Returns true if the withdrawal must still wait for neighbour i. After an interrupt the operator expects a prompt
+ * exit, so the node does not wait for neighbours that are not running.
+ */
 static bool
 awaits(const p2pi_notices *self, size_t i)
 {
@@ -364,14 +370,17 @@ log_withdrawal(const p2pi_node_state *node, const p2pi_notice *notice)
                   notice->column[0] != '\0' ? ": " : "", notice->column);
 }
 
-/* With a robust aggregator, a forwarded withdrawal could be forged. During the rounds, no node waits for a start. */
+/* Withdrawals are not forwarded in a robust run, where they could be forged, or once the rounds have begun. */
 static bool
 floods_withdrawals(const p2pi_node_state *node)
 {
     return node->tolerated == 0 && node->phase < P2PI_RUNNING;
 }
 
-/* Returns false if the node has withdrawn with this cause before. */
+/*
+ * Record, log and possibly forward a withdrawal. Returns false if the node has already withdrawn for this cause, or
+ * if out of memory.
+ */
 static bool
 add_withdrawal(p2pi_notices *self, const p2pi_notice *notice)
 {
@@ -393,7 +402,7 @@ add_withdrawal(p2pi_notices *self, const p2pi_notice *notice)
     return true;
 }
 
-/* Each start of a neighbour has its own line in the log. */
+/* Handle a neighbour's own withdrawal. It is logged once per session, even if the cause is the same as before. */
 static p2pi_change
 take_own_withdrawal(p2pi_notices *self, const p2pi_node_message *message, const p2pi_notice *notice)
 {
@@ -408,7 +417,7 @@ take_own_withdrawal(p2pi_notices *self, const p2pi_node_message *message, const 
     return P2PI_ACCEPTED;
 }
 
-/* A neighbour that also withdraws needs no notice. */
+/* If this node and the sender are both withdrawing, the sender's notice serves as an acknowledgement. */
 static p2pi_change
 take_withdrawal(p2pi_notices *self, const p2pi_node_message *message, const p2pi_notice *notice)
 {
@@ -429,8 +438,8 @@ take_withdrawal(p2pi_notices *self, const p2pi_node_message *message, const p2pi
 /* ---- all notices */
 
 /*
- * packet_dispatch.c does not test the session of a notice, because a withdrawal needs no handshake. The other topics need
- * this test.
+ * Check the fingerprint and session of a message. packet_dispatch.c skips this for notices, because withdrawals
+ * require no handshake, so it must be done here for the other topics.
  */
 static bool
 is_of_session(const p2pi_node_state *node, const p2pi_node_message *message)
@@ -440,7 +449,9 @@ is_of_session(const p2pi_node_state *node, const p2pi_node_message *message)
     return h->fingerprint == node->fingerprint && h->session == node->sessions[message->from].number;
 }
 
-/* A notice that comes before the handshake is not acknowledged, so its sender repeats it. */
+/*
+ * Except for withdrawals, a notice that precedes the handshake is left unacknowledged, so that it is retransmitted.
+ */
 p2pi_change
 p2pi_notices_take(p2pi_notices *self, const p2pi_node_message *message, p2pi_notice *out)
 {

@@ -7,27 +7,25 @@
 #include <p2popt/unstable/units.h>
 #include <stdio.h>
 
-/* Messages that may accompany one vector without counting against the rate limit. Tuned. */
+/* Messages that may accompany one vector without counting against the rate limit. Chosen empirically. */
 enum { PER_VECTOR = 4 };
-/* A backlog is discarded once it has filled the bucket to CAPACITY divided by this number. Tuned. */
+/* Backlogged messages are discarded once the bucket holds CAPACITY / BACKLOG_DIVISOR. Chosen empirically. */
 static const double BACKLOG_DIVISOR = 4.0;
 
-/* These numbers are tuned. */
+/* Chosen empirically. */
 enum {
     WORTH = 256,     /* valid vectors that cancel a strike */
     CAPACITY = 1024, /* of the leaky bucket for unneeded messages; see capacity_of */
     LEAK = 256       /* messages that leave the bucket in a second */
 };
 
-/*
- * An edge is quarantined if its penalty, which counts recent failures, exceeds PENALTY_MAX. These numbers are tuned.
- */
+/* Threshold on the flap penalty, chosen empirically. */
 enum {
     PENALTY_MAX = 10,
-    OUTLIER = 2 /* this limit grows by this multiple of the mean penalty of the other edges */
+    OUTLIER = 2 /* weight of the other edges' mean penalty, which is added to PENALTY_MAX */
 };
 
-/* Times, in round timeouts. These numbers are tuned. */
+/* Durations in round timeouts, chosen empirically. */
 enum {
     HALF_LIFE = 30, /* of the penalty */
     FIRST_QUARANTINE = 30,
@@ -43,17 +41,17 @@ typedef struct {
 
     double bucket, filled_at; /* unneeded messages in the leaky bucket, and the time of the last one */
     unsigned allowed;         /* messages that may still accompany the last vector */
-    double backlog;           /* messages that may have waited while this node did not run */
+    double backlog;           /* messages that skips_backlog may still discard without counting them */
 
     double penalty, failed_at; /* the penalty at the last failure of the edge, and its time */
-    double backoff; /* round timeouts of the last quarantine for stalls; 0: the neighbour has kept pace since */
-    double until;   /* end of a temporary quarantine; 0: none */
+    double backoff;            /* length of the last stall quarantine, in round timeouts; 0: none, or reset */
+    double until;              /* end of a temporary quarantine; 0: none */
 } record;
 
 struct p2pi_quarantine {
     const p2pi_node_state *node;
     p2pi_intake total;
-    uint64_t strangers; /* invalid messages of nodes that are no neighbours */
+    uint64_t strangers; /* invalid messages from senders that are not neighbours */
     record of[];
 };
 
@@ -147,7 +145,7 @@ p2pi_quarantine_good(p2pi_quarantine *self, size_t i)
 
 /* ---- the rate limit */
 
-/* An honest neighbour may send at once an update for each edge, and a notice and an acknowledgement for each node. */
+/* The bucket must absorb an honest burst: one update per edge, and one notice and acknowledgement per node. */
 static double
 capacity_of(const p2pi_node_state *node)
 {
@@ -194,10 +192,10 @@ p2pi_quarantine_held_back(p2pi_quarantine *self, size_t i, double seconds)
 }
 
 /*
- * After a sleep of this node, or behind a long message, the control messages of an honest neighbour arrive all at
- * once. They would fill its bucket, and the replies to them would exceed the rate limit at that neighbour. Returns
- * true if such a message is discarded without counting. The neighbour repeats the messages that still matter. Test:
- * the_other_sites_continue_and_name_the_missing_one.
+ * Returns true if a message should be discarded, uncounted, as part of a backlog. After this node was suspended, or
+ * behind a long message, an honest neighbour's control messages arrive in a burst. They would overflow its bucket,
+ * and the replies would exceed the neighbour's own rate limit. Discarding is safe because the neighbour retransmits
+ * whatever still matters. Test: the_other_sites_continue_and_name_the_missing_one.
  */
 static bool
 skips_backlog(record *r, double now)
@@ -258,7 +256,8 @@ penalty_of(const p2pi_quarantine *self, size_t i)
 }
 
 /*
- * If all edges fail often, the cause is the network or this node. The last neighbour is never quarantined. Tests:
+ * The threshold rises with the penalties of the other edges, because if all edges fail often, the fault lies with the
+ * network or this node. The last remaining neighbour is never quarantined for flapping. Tests:
  * edges_that_all_fail_are_not_quarantined, the_last_neighbour_is_not_quarantined.
  */
 bool
@@ -283,8 +282,9 @@ p2pi_quarantine_edge_failed(p2pi_quarantine *self, size_t i)
 }
 
 /*
- * A restart shows no bad link. A quarantine would leave out the data of the site, or hold up the checks that wait for it.
- * But an attacker could hide each failure behind a restart. Test: restarts_lead_to_no_quarantine.
+ * A restart is not evidence of a bad link, and a quarantine would exclude the site's data or delay the checks that
+ * wait for it. A robust run keeps the penalty, however, because an attacker could disguise every failure as a
+ * restart. Test: restarts_lead_to_no_quarantine.
  */
 void
 p2pi_quarantine_restarted(p2pi_quarantine *self, size_t i)
@@ -294,8 +294,9 @@ p2pi_quarantine_restarted(p2pi_quarantine *self, size_t i)
 }
 
 /*
- * Returns true if one more neighbour may be quarantined for stalls. If more than f neighbours stall, some of them are
- * honest. f + 1 other neighbours must remain, live or absent. Test: at_most_f_slow_neighbours_are_quarantined.
+ * Returns true if one more neighbour may be quarantined for stalling. The limit is f, because any larger group
+ * includes an honest node, and f + 1 other neighbours, live or absent, must remain. Test:
+ * at_most_f_slow_neighbours_are_quarantined.
  */
 static bool
 can_spare_one(const p2pi_quarantine *self)

@@ -6,7 +6,7 @@
 /* The last hello of a new session. */
 typedef struct {
     uint32_t session;
-    uint64_t received; /* bytes before it */
+    uint64_t received; /* bytes received from the neighbour before this hello */
 } sighting;
 
 typedef struct {
@@ -42,6 +42,7 @@ remember(p2pi_readmission *self, uint32_t finished)
         __atomic_store_n(self->finished, finished, __ATOMIC_RELAXED);
 }
 
+/* Set this node's run, clamped to the valid range, and mark all earlier runs as finished. */
 static void
 set_run(p2pi_readmission *self, double number, int has_begun)
 {
@@ -99,7 +100,7 @@ p2pi_readmission_refused(p2pi_readmission *self, size_t i, uint32_t left)
 
 /* ---- the runs of the neighbours */
 
-/* Returns true if a is surely an earlier run than b. The number of a run that has not begun may still rise. */
+/* Returns true if run a definitely precedes run b. The number of a run that has not begun may still increase. */
 static bool
 precedes(p2pi_run a, p2pi_run b)
 {
@@ -113,9 +114,9 @@ p2pi_readmission_order(const p2pi_readmission *self, size_t i)
 }
 
 /*
- * Returns true if the hello of a new session must wait, because a final bye of the old session may still be unread.
- * Each session has its own connection, and the link reads all connections in turn. The old one therefore has no bye
- * left if nothing has arrived between two hellos. Test: a_new_session_waits_until_the_old_one_is_silent.
+ * Returns true if the hello of a new session must wait because a final bye from the old session may still be unread.
+ * Each session has its own connection, and the link reads the connections in turn, so the old one is drained once
+ * nothing else arrives between two hellos. Test: a_new_session_waits_until_the_old_one_is_silent.
  */
 static bool
 bye_may_follow(p2pi_readmission *self, size_t i, sighting now)
@@ -129,8 +130,8 @@ bye_may_follow(p2pi_readmission *self, size_t i, sighting now)
 }
 
 /*
- * Returns true if the neighbour has sent a final bye, so that its new session belongs to the next run. A founded
- * service has no next run.
+ * Returns true if the neighbour has sent a final bye, so that its new session belongs to the next run. This never
+ * applies in continuous mode with saved state, which has only one run.
  */
 static bool
 has_left_for_good(const p2pi_node_state *node, size_t i)

@@ -1,12 +1,15 @@
 /*
- * A program may train twice on one swarm. Its second node would join the first run again if a neighbour were still in
- * it. PROTOCOL.md: "A failure and a return". Test: a_node_that_has_left_begins_a_new_run.
+ * Keeps successive runs of a swarm apart with generation numbers (p2popt-swarm(5), RUNS). If an application trains
+ * twice on the same swarm, its second node must not rejoin the first run just because a neighbour is still in it.
+ * PROTOCOL.md: "Failure and rejoin". Test: a_node_that_has_left_begins_a_new_run.
  *
- * Keeps the runs of a swarm apart (p2popt-swarm(5), RUNS). Runs are numbered from 1, and each hello has a p2pi_run.
+ * Runs are numbered from 1, and every hello carries a p2pi_run.
  *
- *   - A process counts the runs that it has finished. Its next node takes part only in a later run.
- *   - Nodes that begin a run agree on the largest of their numbers. A node that joins learns the number from welcomes.
- *   - A new process has no count. A neighbour that has received the final bye of its rank sends it the number.
+ *   - A process remembers the last run that it finished, and its next node takes part only in a later one.
+ *   - Nodes that start together agree on the largest of their numbers. A joining node learns the number from
+ *     welcomes.
+ *   - A new process has no history. A neighbour that received the final bye of its rank sends it the number in a
+ *     refusal.
  */
 #ifndef P2PI_READMISSION_H
 #define P2PI_READMISSION_H
@@ -23,22 +26,31 @@ typedef struct p2pi_readmission p2pi_readmission;
  */
 p2pi_readmission *p2pi_readmission_new(p2pi_node_state *node, p2pi_outbox *outbox, uint32_t *finished, int overtakes);
 
-/** Take the number that the nodes have agreed on. */
+/** Begin the run with the agreed number. */
 void p2pi_readmission_begin(p2pi_readmission *self, double number);
-/** A neighbour is in the rounds of this run. Returns true if f + 1 neighbours are, so that it is the run of this node. */
+/**
+ * Record that neighbour i is in run `number`. Once f + 1 neighbours are (quorum.h), adopt that run and return true.
+ */
 bool p2pi_readmission_join(p2pi_readmission *self, size_t i, uint32_t number);
-/** No later node of this process takes part in this run. */
+/** Mark the run as finished, so that no later node of this process joins it. */
 void p2pi_readmission_finish(p2pi_readmission *self);
 
 /**
- * Returns true if the sender of a hello must wait, and tells it the reason. It then repeats its hello.
+ * Returns true if a hello must be deferred, because it belongs to another run or the sender's previous session is
+ * still active. The sender receives a temporary refusal with the reason, and retries.
  *
- * @param received bytes from this neighbour so far, without hellos.
+ * @param received total bytes received from this neighbour, excluding hellos.
  */
 bool p2pi_readmission_defers(p2pi_readmission *self, const p2pi_node_message *hello, p2pi_run run, uint64_t received);
-/** Compare the run in the last hello of a neighbour with this run. -1: it is earlier. 1: it is later. 0: they may be one. */
+/**
+ * Returns -1 if the run in the neighbour's last hello precedes this node's, 1 if it follows it, and 0 if they may be
+ * the same.
+ */
 int p2pi_readmission_order(const p2pi_readmission *self, size_t i);
-/** A neighbour reports that this rank has left a run for good. P2P_EREFUSED: this node has joined that run. */
+/**
+ * Record a neighbour's report that this rank has permanently left run `left`. Once f + 1 neighbours agree, the node
+ * moves on to the following run, or fails with P2P_EREFUSED if it has already joined.
+ */
 p2p_status p2pi_readmission_refused(p2pi_readmission *self, size_t i, uint32_t left);
 
 #endif

@@ -3,8 +3,8 @@
 #include <math.h>
 
 /*
- * The pause between two attempts is at least PAUSE_LEAST seconds, which leaves time for a handshake. It doubles at
- * most DOUBLINGS_MAX times. These numbers are tuned.
+ * Attempts are at least PAUSE_LEAST seconds apart, to leave time for a handshake, and the interval doubles at most
+ * DOUBLINGS_MAX times. Both values were chosen empirically.
  */
 enum { PAUSE_LEAST = 2, DOUBLINGS_MAX = 2 };
 /* The first new connection may still restore the edge. A second one shows that it has not. */
@@ -42,9 +42,7 @@ p2pi_reconnect_connected(p2pi_reconnect *self, size_t i)
                       self->node->near.peers[i]);
 }
 
-/*
- * Returns true for an absent neighbour that may return. The failure detector decides on a neighbour that takes part.
- */
+/* Returns true for an absent neighbour that may rejoin. Participating neighbours are left to the failure detector. */
 static bool
 is_wanted(const p2pi_node_state *node, size_t i)
 {
@@ -53,7 +51,10 @@ is_wanted(const p2pi_node_state *node, size_t i)
     return !p2pi_takes_part(node, i) && edge->state != P2PI_QUARANTINED && !edge->finished;
 }
 
-/* Before the rounds, a node may have much to compute. */
+/*
+ * Returns the backoff in seconds. Before the rounds it starts from the maximum timeout, as the neighbour may be busy
+ * computing.
+ */
 static double
 pause_of(const p2pi_node_state *node, int attempts)
 {
@@ -64,7 +65,7 @@ pause_of(const p2pi_node_state *node, int attempts)
     return ldexp(fmax(timeout, PAUSE_LEAST), attempts < DOUBLINGS_MAX ? attempts : DOUBLINGS_MAX);
 }
 
-/* The link itself tries to reach a neighbour that has sent no hello yet. */
+/* Neighbours that have not yet sent a hello are skipped, because the transport retries those by itself. */
 void
 p2pi_reconnect_tick(p2pi_reconnect *self)
 {

@@ -1,6 +1,7 @@
 /*
- * Replaces the connections to a neighbour that does not answer. TCP cannot notice that they are dead if a proxy or a relay
- * acknowledges their bytes. A hello or a DROPPED message is no answer: its sender may receive nothing from this node.
+ * Replaces the connections to an unresponsive neighbour, with exponential backoff. TCP cannot detect a dead
+ * connection when a proxy or relay keeps acknowledging its bytes. Hellos and DROPPED messages do not count as
+ * responses, because a neighbour sends them even if it receives nothing from this node.
  */
 #ifndef P2PI_RECONNECT_H
 #define P2PI_RECONNECT_H
@@ -11,11 +12,11 @@ typedef struct p2pi_reconnect p2pi_reconnect;
 
 p2pi_reconnect *p2pi_reconnect_new(const p2pi_node_state *node);
 
-/** The neighbour has sent another kind of message. */
+/** Record a response, which is any message other than a hello or DROPPED. */
 void p2pi_reconnect_answered(p2pi_reconnect *self, size_t i);
 /** A connection has replaced a silent one. Warns if that repeatedly fails to restore the edge. */
 void p2pi_reconnect_connected(p2pi_reconnect *self, size_t i);
-/** Connect again to the neighbours for which that is due. */
+/** Reconnect to the absent neighbours whose backoff has expired. */
 void p2pi_reconnect_tick(p2pi_reconnect *self);
 
 #endif

@@ -14,11 +14,12 @@ excess(uint32_t a, uint32_t b)
     return a > b ? a - b : 0;
 }
 
-/* ---- the counts before this process */
+/* ---- counts from before this process started */
 
 /*
- * The row of another site has its missed rounds, and the row of this site its computed ones. The row after the last
- * rank has the round of these numbers. Each row is in descending order.
+ * Each row of `earlier` holds the f + 1 largest values reported for one quantity, in descending order. Row r holds
+ * the rounds missed by rank r, except that this node's own row holds the rounds that it computed. A final row holds
+ * the number of rounds that the reports cover.
  */
 static uint32_t *
 row_of(const p2pi_round_count *self, const p2pi_node_state *node, uint32_t row)
@@ -33,7 +34,7 @@ earlier(const p2pi_round_count *self, const p2pi_node_state *node, uint32_t row)
     return self->earlier != NULL ? row_of(self, node, row)[p2pi_max_faulty(node)] : 0;
 }
 
-/* Returns false without memory. */
+/* Allocate the arrays on first use. Returns false if out of memory. */
 static bool
 need_earlier(p2pi_round_count *self, const p2pi_node_state *node)
 {
@@ -45,7 +46,7 @@ need_earlier(p2pi_round_count *self, const p2pi_node_state *node)
     return self->earlier != NULL;
 }
 
-/* A row keeps only its f + 1 largest numbers. */
+/* Insert a value in sorted position, dropping the smallest of the row. */
 static void
 insert(p2pi_round_count *self, const p2pi_node_state *node, uint32_t row, uint32_t number)
 {
@@ -67,7 +68,10 @@ missed_since_start(const p2pi_round_count *self, uint32_t rank)
     return self->missed != NULL ? self->missed[rank] : 0;
 }
 
-/* missed: by rank, with any alignment, or NULL. Late numbers include the rounds that this process has counted itself. */
+/*
+ * Merge one report covering `rounds` rounds. `missed` is a possibly unaligned uint32_t array by rank, or NULL for
+ * zeros. A report that arrives late overlaps with this process's own counts, so those are subtracted.
+ */
 static void
 insert_all(p2pi_round_count *self, const p2pi_node_state *node, uint32_t rounds, const void *missed)
 {
@@ -112,7 +116,10 @@ count_missed(p2pi_round_count *self, const p2pi_node_state *node, uint32_t rank,
         self->missed[rank] += rounds;
 }
 
-/* A site that is absent in the first round has also missed those for which this node has no numbers. */
+/*
+ * A site that is absent in the first counted round is assumed to have missed all rounds since the last report as
+ * well.
+ */
 void
 p2pi_round_count_round(p2pi_round_count *self, const p2pi_node_state *node, const p2pi_absences *absences,
                        bool computed)

@@ -1,13 +1,11 @@
 /*
- * A run without checks has no check that lists its sites, but its verdict must still name the sites that the result
- * lacks.
+ * Counts the rounds that each site has missed. Without convergence checks, nothing else establishes which sites
+ * contributed to the result, yet the verdict must name those that did not. In such a run, a site is included if it
+ * computed at least half of the rounds.
  *
- * The rounds that each site has computed. The result of a run without checks includes the sites that have computed at
- * least half of the rounds.
- *
- * A node counts its own rounds, and the rounds in which other sites were out of reach. After a restart, it gets the earlier
- * counts from its checkpoint, and from the welcomes of its neighbours. It takes the largest count that f + 1 neighbours
- * support. A site that leaves out rounds with patience sends a notice (notices.h).
+ * A node counts the rounds that it computes and those in which other sites are unreachable. After a restart, it
+ * recovers the earlier counts from its checkpoint and its neighbours' welcomes, taking the largest value that f + 1
+ * neighbours support (quorum.h). A straggler that skips too many rounds announces this itself (notices.h).
  */
 #ifndef P2PI_ROUND_COUNT_H
 #define P2PI_ROUND_COUNT_H
@@ -16,29 +14,32 @@
 
 #include <stdbool.h>
 
-/** Set all members to 0 at the start. The memory is from the arena of the node, and each array is NULL until its use. */
+/** Zero-initialise this struct. The arrays are allocated from the node's arena on first use. */
 typedef struct {
     uint32_t counted;   /* rounds that this process has counted */
-    uint32_t computed;  /* those that it has not left out */
-    uint32_t *missed;   /* by rank: those in which the site was out of reach */
-    uint32_t *earlier;  /* for each rank and for the round: the f + 1 largest earlier numbers */
-    bool *has_welcomed; /* by neighbour: `earlier` has the counts of its welcome */
-    uint32_t *totals;   /* for p2pi_round_count_totals */
+    uint32_t computed;  /* counted rounds that this node did not skip */
+    uint32_t *missed;   /* by rank: rounds in which the site was unreachable */
+    uint32_t *earlier;  /* counts from before this process started; see row_of */
+    bool *has_welcomed; /* by neighbour: its welcome has been merged into `earlier` */
+    uint32_t *totals;   /* result buffer of p2pi_round_count_totals */
 } p2pi_round_count;
 
-/** A round is complete. computed: this node has not left it out. */
+/** Count a completed round. `computed` is false if this node skipped it. */
 void p2pi_round_count_round(p2pi_round_count *self, const p2pi_node_state *node, const p2pi_absences *absences,
                             bool computed);
-/** Returns the rounds to which the counts refer. A node that joins knows them before it has a round itself. */
+/**
+ * Returns the number of rounds that the counts cover. Until a joining node completes a round, this is the reported
+ * number.
+ */
 uint32_t p2pi_round_count_rounds(const p2pi_round_count *self, const p2pi_node_state *node);
 /** Returns the rounds that the site has missed, as far as this node knows. */
 uint32_t p2pi_round_count_missed(const p2pi_round_count *self, const p2pi_node_state *node, uint32_t rank);
 
-/** Returns the missed rounds of all sites, which are valid until the next call. NULL: all are 0, or no memory. */
+/** Returns the missed rounds by rank, valid until the next call, or NULL if all are 0 or allocation fails. */
 uint32_t *p2pi_round_count_totals(p2pi_round_count *self, const p2pi_node_state *node);
-/** The node has loaded the checkpoint of its current round. missed: the totals of that time, or NULL. */
+/** Restore the counts from the checkpoint of the current round. missed: the saved totals, or NULL. */
 void p2pi_round_count_resume(p2pi_round_count *self, const p2pi_node_state *node, const uint32_t *missed);
-/** The node joins, or has joined. Only the first welcome of a neighbour counts. */
+/** Merge the counts from a welcome received while or after joining. Only a neighbour's first welcome is used. */
 void p2pi_round_count_welcome(p2pi_round_count *self, const p2pi_node_state *node, size_t i,
                               const p2pi_welcome *welcome);
 

@@ -4,7 +4,7 @@
 
 #include <math.h>
 
-/* A component that lags by more than 2 diameters + FAR rounds skips them instead of computing them. Tuned. */
+/* Nodes that lag by more than 2 * diameter + FAR rounds skip them instead of computing them. Chosen empirically. */
 enum { FAR = 8 };
 
 static const p2pi_skip no_skip = { P2PI_NEVER, P2PI_NEVER };
@@ -18,7 +18,7 @@ typedef struct {
 struct p2pi_round_skip {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
-    p2pi_skip skip;
+    p2pi_skip skip; /* the pending skip, or no_skip */
     skip_peer of[];
 };
 
@@ -73,7 +73,7 @@ p2pi_round_skip_is_apart(const p2pi_round_skip *self, size_t i)
     return is_far_ahead(self, i) && self->of[i].round - self->node->round > p2p_swarm_size(self->node->swarm);
 }
 
-/* The header describes the danger. Test: a_site_that_cannot_rejoin_yet_is_not_quarantined. */
+/* Test: a_site_that_cannot_rejoin_yet_is_not_quarantined. */
 bool
 p2pi_round_skip_can_reach(const p2pi_round_skip *self, size_t i)
 {
@@ -134,7 +134,10 @@ p2pi_round_skip_propose(p2pi_round_skip *self, uint32_t to)
     announce(self, P2PI_NOBODY);
 }
 
-/* With f > 0, a skip is forwarded only when it is executed. Otherwise a neighbour could make this node flood the others. */
+/*
+ * Make a received skip the pending one if it is confirmed. With f > 0 it is forwarded only when executed, because a
+ * faulty neighbour could otherwise use this node to flood the others with messages.
+ */
 static void
 adopt(p2pi_round_skip *self, p2pi_skip skip, size_t from)
 {
@@ -148,8 +151,8 @@ adopt(p2pi_round_skip *self, p2pi_skip skip, size_t from)
 }
 
 /*
- * A node has only one pending skip. A forged one that begins in a distant round would block its own until then, so
- * with f > 0 a skip must begin soon. Test: a_distant_skip_blocks_no_other.
+ * Only one skip can be pending, so a forged skip scheduled for a distant round would block this node's own proposals
+ * until then. With f > 0, a skip must therefore take effect soon. Test: a_distant_skip_blocks_no_other.
  */
 p2pi_change
 p2pi_round_skip_take(p2pi_round_skip *self, const p2pi_node_message *message)

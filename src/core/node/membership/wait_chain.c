@@ -7,16 +7,16 @@
 typedef struct {
     uint32_t rank;
     uint32_t hops; /* edges from this node to that one; 0: no node is awaited */
-    uint32_t via;  /* rank of the neighbour on the way */
+    uint32_t via;  /* rank of the next hop */
 } awaited_node;
 
 struct p2pi_wait_chain {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     struct {
-        uint32_t rank, hops;
-        double at;       /* time of this report */
-        bool is_missing; /* in the rounds */
+        uint32_t rank, hops; /* the node that the neighbour waits for, and its distance; 0 hops: none */
+        double at;           /* time of this report */
+        bool is_missing;     /* set by p2pi_wait_chain_note during the rounds */
     } of[];
 };
 
@@ -26,7 +26,7 @@ p2pi_wait_chain_new(const p2pi_node_state *node, p2pi_outbox *outbox)
     return P2PI_COMPONENT(p2pi_wait_chain, node, .outbox = outbox);
 }
 
-/* The diameter limits the distance, so that an old report cannot circle for ever. */
+/* Distances beyond the diameter are discarded, so that a stale report cannot circulate and count to infinity. */
 void
 p2pi_wait_chain_take(p2pi_wait_chain *self, size_t i, const p2pi_heartbeat *heartbeat)
 {
@@ -55,6 +55,11 @@ is_awaited(const p2pi_wait_chain *self, size_t i)
                                              : p2pi_quorum_includes(self->node, i);
 }
 
+/*
+ * Find the nearest cause of the wait. An awaited neighbour is itself the cause if its handshake is incomplete, its
+ * report is older than round-timeout or, during the rounds, it is not waiting for anyone. Otherwise the shortest
+ * reported chain is extended by one hop.
+ */
 static awaited_node
 find_nearest(const p2pi_wait_chain *self)
 {

@@ -1,10 +1,10 @@
 /*
- * One missing site holds up the start or the rounds of all nodes, but only its neighbours notice it. The operators of the other
- * nodes would look for the cause at a healthy neighbour.
+ * Traces a wait back to the node that causes it. One missing site blocks the start-up or the rounds of the whole
+ * swarm, but only its neighbours see that it is missing, so operators elsewhere would suspect a healthy neighbour.
  *
- * Each heartbeat therefore names the nearest node for which its sender waits, and the distance to
- * it. This is distance-vector routing. A member can forge such a report, so only the log and the status use it.
- * Test: each_node_names_the_missing_site.
+ * As in distance-vector routing, each heartbeat names the nearest silent node that its sender is waiting for,
+ * directly or indirectly, and the distance to it. These reports can be forged, so they are used only for logs and
+ * status output. Test: each_node_names_the_missing_site.
  */
 #ifndef P2PI_WAIT_CHAIN_H
 #define P2PI_WAIT_CHAIN_H
@@ -15,11 +15,11 @@ typedef struct p2pi_wait_chain p2pi_wait_chain;
 
 p2pi_wait_chain *p2pi_wait_chain_new(const p2pi_node_state *node, p2pi_outbox *outbox);
 
-/** Store the report of neighbour i. After a hello or a welcome, it is empty. */
+/** Store the report of neighbour i. For a hello or a welcome, pass an empty heartbeat. */
 void p2pi_wait_chain_take(p2pi_wait_chain *self, size_t i, const p2pi_heartbeat *heartbeat);
-/** In the rounds: does this node wait for neighbour i? Reports before `since` are about an earlier wait. */
+/** Record whether the round is waiting for neighbour i. A report from before `since` is stale and is discarded. */
 void p2pi_wait_chain_note(p2pi_wait_chain *self, size_t i, bool is_missing, double since);
-/** Returns a heartbeat that has only the members `awaited` and `hops`. */
+/** Returns this node's report, as a heartbeat with only `awaited` and `hops` set. */
 p2pi_heartbeat p2pi_wait_chain_report(const p2pi_wait_chain *self);
 /** Send a heartbeat with the report of this node to neighbour i. */
 void p2pi_wait_chain_send(const p2pi_wait_chain *self, size_t i);
