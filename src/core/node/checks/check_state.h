@@ -46,6 +46,20 @@ enum { P2PI_GOOD_GAIN = 100 }; /* factor by which the figure falls between two c
 
 enum { P2PI_DATA_DIGESTS = 8 }; /* checks that new roots may begin before an earlier end arrives. Not tuned */
 
+/**
+ * The gradient that the checks have requested from an application-driven loop (check_gradients.c).
+ *
+ *     NO_REQUEST    -> TERMS_ASKED    p2pi_optimality_need hands out a point for the terms of this node
+ *     TERMS_ASKED   -> NO_REQUEST     the gradient arrives, or a new evaluation point makes it obsolete
+ *     either        -> CONFIRM_DUE    the point of an END must be verified against the data digest (check_end.c)
+ *     CONFIRM_DUE   -> CONFIRM_ASKED  p2pi_optimality_need hands out that point
+ *     CONFIRM_ASKED -> NO_REQUEST     the gradient arrives and is compared with the digest
+ *
+ * A gradient that arrives in NO_REQUEST or CONFIRM_DUE answers an obsolete request and is ignored. The CONFIRM states
+ * occur only in the wave END, and delay the verdict.
+ */
+typedef enum { P2PI_NO_REQUEST, P2PI_TERMS_ASKED, P2PI_CONFIRM_DUE, P2PI_CONFIRM_ASKED } p2pi_check_request;
+
 /** This part has no pointers, so that a checkpoint can copy it. Its arrays follow it. */
 typedef struct {
     p2pi_check_name check;
@@ -111,8 +125,7 @@ struct p2pi_optimality {
     double *largest;    /* size of each block, for p2pi_residual_try_zero */
     p2p_vec gradient;   /* that the node computes itself */
     uint32_t asked_in;  /* round after which the driver has computed the gradient at the point */
-    bool is_asking;     /* the driver computes a gradient that is still needed. A new point makes it useless */
-    bool must_confirm;  /* the point of the END counts only if the gradient of the driver matches the receipt */
+    p2pi_check_request request;
     struct {
         p2p_vec x;       /* from the round in which the iterates were copied; no entries: the variables are common */
         double residual; /* the largest one since that round */
@@ -427,7 +440,7 @@ p2p_status p2pi_check_try_zeros(p2pi_optimality *self);
 
 /** Compute the gradients that self->sums needs, unless the driver does. x: the iterate. Errors of the problem. */
 p2p_status p2pi_check_compute_gradients(p2pi_optimality *self, p2p_view x);
-/** Take the gradient that self->must_confirm has asked for. */
+/** Take the gradient that P2PI_CONFIRM_ASKED has asked for. */
 void p2pi_check_confirm(p2pi_optimality *self, p2p_view g);
 
 /* ---- tree_repair.c */

@@ -161,7 +161,7 @@ evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view 
     s->countdown = 0;
     s->check = check;
     s->evaluated = check;
-    self->is_asking = false;
+    self->request = P2PI_NO_REQUEST;
     begin_wave(self, GRADIENTS, P2PI_SENDS_WAVE | P2PI_AWAITS_SUM);
     memset(self->sites, 0, p2pi_rank_set_bytes(self->node));
     p2pi_rank_set_add(self->sites, self->node->rank);

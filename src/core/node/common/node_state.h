@@ -43,6 +43,17 @@ typedef enum {
     P2PI_ENDED
 } p2pi_phase;
 
+/**
+ * Why a node remains in P2PI_RUNNING after its last round (protocol/shutdown). Code that only needs to know whether the
+ * node stays tests the value for non-zero.
+ *
+ *     NO_STAY    -> LINGERING   p2pi_linger_begin: the result is reported, but a neighbour may still need this node
+ *     NO_STAY    -> CERTIFYING  a robust run ends, and exchanges its final statistics before it reports the result
+ *     CERTIFYING -> CONCLUDING  the exchange is over or abandoned; callbacks from the report cannot resume it
+ *     LINGERING, CONCLUDING -> NO_STAY   immediately before the node enters P2PI_ENDED
+ */
+typedef enum { P2PI_NO_STAY, P2PI_LINGERING, P2PI_CERTIFYING, P2PI_CONCLUDING } p2pi_stay;
+
 typedef enum {
     P2PI_ABSENT,  /* the edge is down, and may be restored */
     P2PI_AWAITED, /* the edge is restored in this round, but the state of the neighbour is still missing */
@@ -132,7 +143,7 @@ typedef struct {
      */
     double now;
     p2pi_phase phase;
-    bool stays;         /* the node has its result, and stays for neighbours that may return (linger.h) */
+    p2pi_stay stays;    /* non-zero while the node stays online after its last round */
     bool is_closing;    /* the rounds are over, and the last check has begun (final_average.h) */
     bool rejoins_late;  /* edges are also restored during the last check */
     bool lacks_model;   /* the node has joined without a model, and does no round until it has the common state */

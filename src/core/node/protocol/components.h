@@ -300,8 +300,7 @@ struct p2pi_machine {
         const uint32_t *finisher; /* rank of a neighbour that has completed the run; NULL: none */
         p2p_status status;
         char *message;
-        bool must_report; /* the node stays for the posts (certification.h) */
-        bool restarts;    /* only the session has ended */
+        bool restarts; /* only the session has ended */
     } end;
 };
 

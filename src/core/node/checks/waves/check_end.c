@@ -197,14 +197,13 @@ static void
 ask_to_confirm(p2pi_optimality *self)
 {
     self->s->has_point = false;
-    self->must_confirm = true;
-    self->is_asking = false;
+    self->request = P2PI_CONFIRM_DUE;
 }
 
 void
 p2pi_check_confirm(p2pi_optimality *self, p2p_view g)
 {
-    self->must_confirm = false;
+    self->request = P2PI_NO_REQUEST;
     if (matches_data_digest(self, g))
         accept_point(self);
 }
@@ -274,7 +273,7 @@ p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2
         if (has_data_digests && owes_gradient && self->s->has_point && needs_data_digest(self))
             ask_to_confirm(self);
     }
-    if (self->s->has_point || self->must_confirm || !(m->flags & P2PI_HAS_POINT))
+    if (self->s->has_point || p2pi_optimality_must_confirm(self) || !(m->flags & P2PI_HAS_POINT))
         return P2P_OK;
     return has_data_digests || p2pi_check_is_last(self) ? take_point(self) : P2P_OK;
 }
@@ -350,7 +349,7 @@ p2pi_optimality_verdict(const p2pi_optimality *self)
     v.found = self->s->found;
     if (self->s->result.findings.measure != P2P_MEASURE_NONE)
         v.check = self->s->result.made;
-    if (self->s->wave != P2PI_WAVE_END || self->s->countdown > 0 || self->must_confirm)
+    if (self->s->wave != P2PI_WAVE_END || self->s->countdown > 0 || p2pi_optimality_must_confirm(self))
         return v;
     if (!self->s->has_point || p2pi_check_is_outdated(self, self->s->result.made)) {
         v.end = P2P_END_STOPPED;

@@ -34,8 +34,8 @@ p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p_status *status)
     const bool is_repairing = self->node->grace > 0 && self->repair.is_open;
     const uint64_t wait = self->kind->asks_in_step && !is_repairing ? 2 * (uint64_t)self->node->graph.diameter : 0;
 
-    if (self->must_confirm) {
-        self->is_asking = true;
+    if (p2pi_optimality_must_confirm(self)) {
+        self->request = P2PI_CONFIRM_ASKED;
         *point = p2p_view_of(self->point);
         return P2PI_NEEDS_POINT;
     }
@@ -43,7 +43,7 @@ p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p_status *status)
         (need == P2PI_NEEDS_REPEAT && self->asked_in == self->node->round))
         return P2PI_NEEDS_NOTHING;
     self->asked_in = self->node->round;
-    self->is_asking = true;
+    self->request = P2PI_TERMS_ASKED;
     *status = p2pi_check_sums_point(&self->sums, point);
     return need;
 }
@@ -59,11 +59,11 @@ p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x)
 {
     const p2pi_check_need need = self->sums.need;
 
-    if (!self->is_asking)
-        return P2P_OK;
-    self->is_asking = false;
-    if (self->must_confirm)
+    if (self->request == P2PI_CONFIRM_ASKED)
         p2pi_check_confirm(self, g);
+    if (self->request != P2PI_TERMS_ASKED)
+        return P2P_OK;
+    self->request = P2PI_NO_REQUEST;
     if (need == P2PI_NEEDS_NOTHING)
         return P2P_OK;
     P2P_TRY(p2pi_check_sums_take(&self->sums, g, x));
@@ -75,7 +75,7 @@ p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x)
 bool
 p2pi_optimality_must_confirm(const p2pi_optimality *self)
 {
-    return self != NULL && self->must_confirm;
+    return self != NULL && (self->request == P2PI_CONFIRM_DUE || self->request == P2PI_CONFIRM_ASKED);
 }
 
 bool

@@ -209,8 +209,6 @@ p2pi_check_start_repair(p2pi_optimality *self, bool is_open)
 static void
 resign(p2pi_optimality *self)
 {
-    if (!p2pi_check_is_root(self))
-        return;
     self->repair.is_root = false;
     self->repair.is_open = false;
     self->repair.terms.lease_until = 0;
@@ -239,7 +237,8 @@ p2pi_optimality_join(p2pi_optimality *self)
     if (self == NULL || self->node->grace == 0)
         return;
     p2pi_check_review_repair(self);
-    resign(self);
+    if (p2pi_check_is_root(self))
+        resign(self);
     self->present.has_joined = true;
     self->present.lacks_start = true;
 }
@@ -402,8 +401,6 @@ yield_role(p2pi_optimality *self)
 {
     const p2pi_check_name evaluated = self->s->evaluated;
 
-    if (!p2pi_check_is_root(self))
-        return;
     resign(self);
     if (evaluated.point == p2pi_check_digest(p2p_view_of(self->point)))
         self->s->evaluated = evaluated;
@@ -414,7 +411,8 @@ adopt(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_p
 {
     const bool had_working_path = self->repair.terms.distance < p2p_swarm_size(self->node->swarm);
 
-    yield_role(self);
+    if (p2pi_check_is_root(self))
+        yield_role(self);
     self->repair.is_answered &= m->repair.number == self->repair.terms.number && had_working_path;
     self->repair.terms = m->repair;
     self->repair.terms.distance = (uint32_t)MIN(distance_over(self, i, m), UINT32_MAX);
@@ -454,11 +452,11 @@ static void
 take_own_repair(p2pi_optimality *self, const p2pi_check_message *m)
 {
     const p2pi_repair_terms *own = &self->repair.terms;
-    const bool is_news = !is_valid(self, own) || (is_of_root(self, m) && m->repair.number > own->number);
+    const bool is_later_in_term = is_of_root(self, m) && m->repair.number > own->number;
 
     if (p2pi_check_is_root(self))
         self->repair.terms.since = MIN(own->since, m->repair.since);
-    else if (is_valid(self, &m->repair) && is_news)
+    else if (is_valid(self, &m->repair) && (!is_valid(self, own) || is_later_in_term))
         hand_over(self, m->repair);
 }
 

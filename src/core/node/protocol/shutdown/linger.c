@@ -155,7 +155,7 @@ p2pi_linger_begin(p2pi_machine *self)
     if (!serves_result(self) && !(has_completed && node->tolerated == 0 && uses_relay(node)))
         return;
     self->run.waits_since = node->now;
-    self->node.stays = true;
+    self->node.stays = P2PI_LINGERING;
     p2pi_presence_flush(p2pi_sites_of(self));
     for (size_t i = 0; i < node->near.degree; i++) {
         const bool is_in_graph = p2pi_link_state_is_up(self->link_state, node->rank, node->near.peers[i]);

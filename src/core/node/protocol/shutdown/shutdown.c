@@ -232,8 +232,7 @@ report_end(p2pi_machine *self, p2p_end reason)
     log_unreached(self);
     p2pi_verdict_finish(self);
     p2pi_recording_save(self);
-    self->node.stays = p2pi_certification_begin(self);
-    self->end.must_report = self->node.stays;
+    self->node.stays = p2pi_certification_begin(self) ? P2PI_CERTIFYING : P2PI_NO_STAY;
     if (self->node.stays)
         p2pi_role_leave(self->given.role);
     else
@@ -244,16 +243,17 @@ report_end(p2pi_machine *self, p2p_end reason)
 static void
 stop_staying(p2pi_machine *self)
 {
-    const bool must_report = self->end.must_report;
+    const bool must_report = self->node.stays == P2PI_CERTIFYING;
 
-    self->end.must_report = false;
+    if (must_report)
+        self->node.stays = P2PI_CONCLUDING;
     p2pi_final_stats_give_up(self->final_stats);
     if (must_report)
         report_result(self);
     for (size_t i = 0; i < self->node.near.degree; i++)
         if (self->node.sessions[i].greeted && !p2pi_takes_part(&self->node, i) && !self->node.edges[i].finished)
             p2pi_shutdown_answer(self, i);
-    self->node.stays = false;
+    self->node.stays = P2PI_NO_STAY;
     close_down(self);
 }
 
@@ -272,7 +272,7 @@ p2pi_shutdown_finish(p2pi_machine *self, p2p_end reason)
     send_bye(self);
     if (!self->node.stays)
         close_down(self);
-    else if (p2pi_linger_advance(self) && !self->end.must_report) /* the last node has all byes, but no posts */
+    else if (p2pi_linger_advance(self) && self->node.stays != P2PI_CERTIFYING)
         stop_staying(self);
 }
 
@@ -287,7 +287,8 @@ p2pi_machine_abandon(p2pi_machine *self, p2p_status status)
         self->end.message = status == P2P_OK ? NULL : strdup(p2p_last_error());
     }
     self->node.on_log = NULL;
-    self->end.must_report = false;
+    if (self->node.stays == P2PI_CERTIFYING)
+        self->node.stays = P2PI_CONCLUDING; /* skips the report */
     if (self->end.restarts) {
         self->end.restarts = false;
         p2pi_provider_end(self->provider);
@@ -362,9 +363,8 @@ p2pi_shutdown_ok(p2pi_machine *self, p2p_status status)
 {
     if (status == P2P_OK)
         return true;
-    if (status == P2P_EDIVERGED && self->end.restarts)
-        return false;
-    if (status == P2P_EDIVERGED && p2pi_shutdown_restart(self, P2PI_RESTART_DIVERGENCE, p2p_last_error()))
+    if (status == P2P_EDIVERGED &&
+        (self->end.restarts || p2pi_shutdown_restart(self, P2PI_RESTART_DIVERGENCE, p2p_last_error())))
         return false;
     if (status == P2P_EDIVERGED && self->node.is_founded && self->node.phase == P2PI_RUNNING)
         p2pi_shutdown_finish(self, p2pi_shutdown_requested(self)); /* only this request has prevented the restart */
@@ -537,12 +537,15 @@ leaves_at_once(const p2pi_machine *self)
 }
 
 /* A request to stop does not end the posts, because they also follow a stop. Their waits have limits. */
-static void
-review_final_stats(p2pi_machine *self)
+static bool
+stay_is_over(p2pi_machine *self)
 {
+    if (self->node.stays == P2PI_CONCLUDING)
+        return false;
+    if (self->node.stays == P2PI_LINGERING)
+        return p2pi_shutdown_requested(self) != P2P_END_NONE || lacks_record(self) || p2pi_linger_advance(self);
     p2pi_final_stats_advance(self->final_stats);
-    if (self->end.leaves || lacks_record(self) || !p2pi_final_stats_are_open(self->final_stats))
-        stop_staying(self);
+    return self->end.leaves || lacks_record(self) || !p2pi_final_stats_are_open(self->final_stats);
 }
 
 void
@@ -550,13 +553,8 @@ p2pi_shutdown_review(p2pi_machine *self)
 {
     const p2p_end requested = p2pi_shutdown_requested(self);
 
-    if (self->node.stays && self->final_stats != NULL) {
-        if (self->end.must_report)
-            review_final_stats(self);
-        return;
-    }
     if (self->node.stays) {
-        if (requested != P2P_END_NONE || lacks_record(self) || p2pi_linger_advance(self))
+        if (stay_is_over(self))
             stop_staying(self);
         return;
     }
@@ -728,6 +726,14 @@ follow_restart(p2pi_machine *self, uint32_t sender)
     return p2pi_shutdown_restart(self, P2PI_RESTART_NEIGHBOUR, why);
 }
 
+/* Returns true if start-up can still succeed without neighbour i, which may come back or is not needed. */
+static bool
+startup_survives(const p2pi_machine *self, size_t i, const p2pi_bye *bye)
+{
+    return (p2pi_bye_is_failure(bye) && (self->node.phase == P2PI_JOINING || p2pi_joins_later(&self->node, i))) ||
+           (bye->end == P2P_END_LEFT && !has_missed_all_programs(self));
+}
+
 /*
  * The effect of a bye depends on the phase of this node. It is *confirmed* if f + 1 neighbours have ended in the same
  * way.
@@ -762,10 +768,7 @@ p2pi_shutdown_bye(p2pi_machine *self, p2pi_node_message *message)
     }
     if (!confirmed && claims_early_end(self, &bye, message->header.round))
         p2pi_quorum_ignore(&self->node, message->from, P2PI_BYE, "the end of the swarm");
-    /*
-     * If no round has a message, a neighbour can finish all of them while this node still agrees. Test:
-     * run-without-messages.
-     */
+    /* If the rounds need no messages, a neighbour can finish them during our start-up. Test: run-without-messages. */
     if (self->node.phase == P2PI_AGREEING && bye.end == P2P_END_ROUNDS)
         return P2PI_NO_CHANGE;
     if (self->node.phase < P2PI_RUNNING && p2pi_bye_is_failure(&bye) && self->node.founds_once) {
@@ -773,12 +776,7 @@ p2pi_shutdown_bye(p2pi_machine *self, p2pi_node_message *message)
         p2pi_node_log(&self->node, P2P_LOG_WARNING, "%s; the swarm waits for it to restart", p2p_last_error());
         return P2PI_NO_CHANGE;
     }
-    if (self->node.phase < P2PI_RUNNING && p2pi_bye_is_failure(&bye) && p2pi_joins_later(&self->node, message->from))
-        return P2PI_NO_CHANGE;
-    if (self->node.phase < P2PI_RUNNING && bye.end == P2P_END_LEFT && !has_missed_all_programs(self))
-        return P2PI_NO_CHANGE;
-    if ((self->node.phase < P2PI_RUNNING && !confirmed) ||
-        (self->node.phase == P2PI_JOINING && p2pi_bye_is_failure(&bye)))
+    if (self->node.phase < P2PI_RUNNING && (!confirmed || startup_survives(self, message->from, &bye)))
         return P2PI_NO_CHANGE;
     if (confirmed && (bye.end == P2P_END_TOLERANCE || bye.end == P2P_END_ROUNDS))
         self->end.finisher = &self->node.near.peers[message->from];
