@@ -1,7 +1,7 @@
 /*
- * The memory of the checks (check_state.h). A run that resumes must continue its check, so all state of a checkpoint
- * lies in one block without pointers: p2pi_check_progress, and then the arrays of divide_memory. A matrix or a sketch
- * is large, so its memory is taken only when a metric needs it.
+ * Allocation and checkpointing of the convergence checks. A resumed run must continue the check that was in progress,
+ * so all checkpointed state lives in one pointer-free block: p2pi_check_progress, followed by the arrays laid out by
+ * divide_memory. Matrices and sketches are large, and are allocated only when a preconditioner needs them.
  */
 #include "core/node/checks/check_state.h"
 
@@ -37,8 +37,8 @@ p2pi_check_scale_bytes(const p2pi_optimality *self, const p2pi_evidence *evidenc
 }
 
 /*
- * Returns the memory for the scales of the residual. It is taken even if no check uses them, so that the size of a
- * checkpoint does not depend on the flags.
+ * Returns the size of the residual's per-entry scales. They are allocated even if unused, so that the checkpoint size
+ * does not depend on the flags.
  */
 static size_t
 most_scale_bytes(const p2pi_optimality *self)
@@ -46,7 +46,7 @@ most_scale_bytes(const p2pi_optimality *self)
     return p2pi_residual_scales(self->problem) * sizeof(p2pi_entry_scale);
 }
 
-/* Returns 0 unless the checks give a game its epochs. */
+/* Returns 0 except for a variational inequality with restart cycles. */
 static size_t
 game_bytes(const p2pi_optimality *self)
 {
@@ -55,7 +55,7 @@ game_bytes(const p2pi_optimality *self)
     return is_game && (self->flags & P2PI_CHECKS_CYCLES) ? p2pi_game_cycle_bytes(self->node->dim) : 0;
 }
 
-/* The sums of the curvature are shorter than the metric. */
+/* The curvature sums are smaller than the preconditioner, so PRECOND determines the maximum. */
 size_t
 p2pi_optimality_longest(const p2pi_node_state *node)
 {
@@ -64,15 +64,16 @@ p2pi_optimality_longest(const p2pi_node_state *node)
 }
 
 /*
- * Decide whether the checks can measure, and take the memory for the metric and its probes. Returns false without
- * memory. A method without epochs needs the curvature only for its verdict, which is not worth a large matrix.
+ * Decide whether the checks can measure the curvature, and allocate the preconditioner and the probes. Returns false
+ * if out of memory. A method without restart cycles would use the curvature only for its verdict, which does not
+ * justify a large matrix.
  */
 static bool
 take_precond(p2pi_optimality *self)
 {
     const p2pi_node_state *node = self->node;
     const bool has_cycles = (self->flags & P2PI_CHECKS_CYCLES) != 0;
-    const bool is_in_step = (self->flags & P2PI_CHECKS_ASK) && !has_cycles; /* epochs have own probes */
+    const bool is_in_step = (self->flags & P2PI_CHECKS_ASK) && !has_cycles; /* cycles use their own probes */
     const bool measures =
         p2pi_has_limits(self->problem) && !p2pi_check_is_last(self) && (has_cycles || node->dim <= P2PI_SMALL_MOST);
     const size_t dim = measures || game_bytes(self) > 0 ? node->dim : 0;
@@ -90,6 +91,7 @@ take_precond(p2pi_optimality *self)
     return p2pi_arena_status(node->arena) == P2P_OK;
 }
 
+/* Move the preconditioner to a new block of at least `bytes` bytes. */
 static p2p_status
 grow_precond(p2pi_optimality *self, size_t bytes, bool fits_matrix)
 {
@@ -113,7 +115,7 @@ p2pi_check_reserve_matrix(p2pi_optimality *self)
     return grow_precond(self, p2pi_precond_bytes(self->precond.dim, true), true);
 }
 
-/* The arena frees nothing, so the memory grows only once. */
+/* The arena never frees memory, so grow to the maximum size at once. */
 p2p_status
 p2pi_check_reserve_sketch(p2pi_optimality *self, size_t sketch_bytes)
 {
@@ -133,7 +135,7 @@ p2pi_optimality_precond_bytes(const p2pi_optimality *self)
     return head->cycle != 0 ? p2pi_precond_bytes(self->precond.dim, head->asks_hessian) + head->sketch_bytes : 0;
 }
 
-/* A metric with a sketch may happen to be as long as one with a matrix. The memory for a matrix then holds it. */
+/* A preconditioner with a sketch may happen to have the size of one with a matrix; it then fits that memory too. */
 p2p_status
 p2pi_optimality_precond_memory(p2pi_optimality *self, size_t *bytes, void **out)
 {
@@ -168,6 +170,7 @@ take_vector(const p2pi_optimality *self, p2p_vec *v)
     return v->data != NULL;
 }
 
+/* Allocate the checkpointed block and the work vectors. Returns false if out of memory. */
 static bool
 take_memory(p2pi_optimality *self)
 {
@@ -265,10 +268,11 @@ p2pi_optimality_reset(p2pi_optimality *self)
 }
 
 /*
- * Returns true if the sums of a checkpoint stay valid. The sums for the next metric of a game give no verdict, and
- * the next epoch corrects a metric from other data. But an own loop may not have given its terms before the
- * checkpoint. Without these sums, a run that resumes would take another course. Test: "measured step sizes resume
- * with the same bytes" in tests/swarm/games.sh.
+ * Returns true if checkpointed sums may still be used, so that the resumed run follows the same trajectory. This is
+ * safe for the sums from which a variational inequality builds its preconditioner: they produce no verdict, and the
+ * next cycle corrects any effect of changed data. An application-driven loop is excluded because it may not have
+ * supplied its terms before the checkpoint.
+ * Test: "measured step sizes resume with the same bytes" in tests/swarm/games.sh.
  */
 static bool
 keeps_sums(const p2pi_optimality *self)
@@ -277,9 +281,10 @@ keeps_sums(const p2pi_optimality *self)
 }
 
 /*
- * The data may have changed since the checkpoint, so its gradients must not give a verdict. This node therefore sets
- * the count of its terms to 0, and such an incomplete sum has no result. With patience, the checkpoints may be of
- * different rounds, so a node forgets its check. Tests: test_the_sums_of_a_checkpoint_give_no_verdict_on_other_data,
+ * The data may have changed since the checkpoint, so its gradients must not produce a verdict. Setting `terms` to 0
+ * makes the sum incomplete, and the root discards it. If stragglers are skipped, the nodes' checkpoints may come from
+ * different rounds, so the check is dropped entirely.
+ * Tests: test_the_sums_of_a_checkpoint_give_no_verdict_on_other_data,
  * a_patient_node_forgets_the_check_of_its_checkpoint.
  */
 void
@@ -337,7 +342,8 @@ p2pi_check_find_data_digest(const p2pi_optimality *self, uint64_t made)
 }
 
 /*
- * A root may end the run and be cut off at once. The others then go on with a new root, until its end reaches them.
+ * Several digests are kept because a root may be cut off just after ending the run. The other nodes then run further
+ * checks under a new root until the old END reaches them.
  * Test: a_node_that_is_alone_at_the_end_reports_its_result.
  */
 void
@@ -366,10 +372,10 @@ p2pi_check_span_share(const p2pi_optimality *self, double goal)
 
 /* Waves of a check: START, ITERATES, POINT and GRADIENTS. Each takes at most diameter + 1 hops. */
 enum { WAVES = 4 };
-/* Rounds that a check allows for the gradients of an own loop. Tuned. */
+/* Rounds allowed for an application-driven loop to supply its gradients. Chosen empirically. */
 enum { DRIVER_ROUNDS = 4 };
 
-/* An own loop computes the gradients of a check only between its rounds, so such a check takes longer. */
+/* An application-driven loop computes gradients only between rounds, which lengthens the check. */
 uint64_t
 p2pi_check_longest(const p2pi_optimality *self)
 {

@@ -1,8 +1,8 @@
 /*
- * The nodes must compute sums at one common point, while the rounds continue and nodes fail. This file moves the
- * waves of such a check (optimality.h). A wave sets duties towards the neighbours, and p2pi_optimality_send does them
- * in the next hop. The kind (check_kind.h) decides on the content of the waves, and on their result. PROTOCOL.md: "A
- * check".
+ * The state machine that moves the waves of a convergence check over the tree while the rounds continue and nodes
+ * fail (optimality.h). Entering a wave marks messages as pending, and p2pi_optimality_send sends them in the next
+ * hop. Received messages are buffered, and applied by p2pi_optimality_hop. The content of the waves and the result
+ * are left to the kind of check (check_kind.h). PROTOCOL.md: "Convergence checks".
  */
 #include "core/node/checks/optimality.h"
 
@@ -22,7 +22,7 @@ enum {
 
 /* ---- sending */
 
-/* Returns the wave that the neighbour gets in this hop, and clears that duty. */
+/* Returns the wave to send to neighbour i in this hop, and clears its pending bit. */
 static uint32_t
 next_wave(p2pi_optimality *self, size_t i)
 {
@@ -69,7 +69,11 @@ p2pi_optimality_send(p2pi_optimality *self, size_t hop)
     }
 }
 
-/* The new duties replace those of the last wave. A new check or a new point may interrupt any wave but the end. */
+/*
+ * Enter a wave, and replace the previous wave's pending messages with the bits `towards_children`. A new check or
+ * point may interrupt any wave except END. Unless it belongs to the open repair, it also closes that repair and
+ * renews the root's lease.
+ */
 static void
 begin_wave(p2pi_optimality *self, uint32_t wave, unsigned towards_children)
 {
@@ -90,7 +94,7 @@ begin_wave(p2pi_optimality *self, uint32_t wave, unsigned towards_children)
     p2pi_check_note_sign(self);
 }
 
-/* Let the next hop send the sum to the parent, if it is complete. */
+/* Queue the sum for the parent if it is complete. */
 static void
 offer_sum(p2pi_optimality *self)
 {
@@ -100,7 +104,7 @@ offer_sum(p2pi_optimality *self)
 
 /* ---- the start */
 
-/* Enter the wave START. previous: the result of the last check, which this wave passes down the tree. */
+/* Enter the wave START, which carries the result of the previous check down the tree. */
 static void
 begin_check(p2pi_optimality *self, p2pi_check_name check, const p2pi_check_result *previous, uint32_t countdown)
 {
@@ -120,8 +124,9 @@ begin_check(p2pi_optimality *self, p2pi_check_name check, const p2pi_check_resul
 }
 
 /*
- * At the root: begin a check whose iterates are copied after `delay` hops. It waits at least diameter + 1 hops, so
- * that the start reaches all nodes before. A last call ends an open one, also at the nodes that no wave reaches.
+ * Root only. Start a check whose iterates are copied after `delay` hops, or after diameter + 1 if that is longer, so
+ * that START reaches every node in time. An open repair is closed by a further flood, which also reaches the nodes
+ * that the waves cannot.
  */
 static void
 lead(p2pi_optimality *self, uint64_t now, const p2pi_check_result *previous, double delay)
@@ -144,7 +149,7 @@ lead_without_result(p2pi_optimality *self, uint64_t now, double delay)
 /* ---- sums */
 
 /*
- * Enter the wave GRADIENTS at this point: pass it to the children, and begin the terms of this node. x: the iterate.
+ * Enter the wave GRADIENTS: forward the point to the children and start computing the local terms. x is the iterate.
  */
 static p2p_status
 evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view x)
@@ -172,7 +177,10 @@ evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view 
     return self->kind->evaluate(self, x, has_copy && s->is_on_time);
 }
 
-/* No sum waits for a child that is absent, and the root not for an overdue one. Any point gives a true bound, and a call finds missing gradients. */
+/*
+ * Returns true if the sum must still wait for a child. Absent children are skipped, and the root also skips overdue
+ * ones. This is safe because the measure is valid at any point, and tree repair collects missing gradients.
+ */
 static bool
 awaits_child(const p2pi_optimality *self)
 {
@@ -184,6 +192,7 @@ awaits_child(const p2pi_optimality *self)
     return false;
 }
 
+/* Returns true if the gradient sum covers exactly the sites of the common tree. */
 static bool
 has_all_sites(const p2pi_optimality *self)
 {
@@ -193,7 +202,7 @@ has_all_sites(const p2pi_optimality *self)
     return true;
 }
 
-/* At the root: returns true if the sum of the gradients has each site. Otherwise call the missing ones in due time. */
+/* Root only. Returns true if the gradient sum is complete; otherwise starts or repeats the repair when it is due. */
 static bool
 collects_all(p2pi_optimality *self)
 {
@@ -204,7 +213,7 @@ collects_all(p2pi_optimality *self)
     return false;
 }
 
-/* Send a complete sum to the parent. Returns true instead if this node is the root. */
+/* Returns true at the root if the sum is complete. Other nodes queue a complete sum for their parent instead. */
 static bool
 completes(p2pi_optimality *self)
 {
@@ -222,7 +231,7 @@ completes(p2pi_optimality *self)
     return false;
 }
 
-/* The point is in self->sum. A further point of the same check gets a later time. */
+/* Root only. Make self->sum the evaluation point. Each further point within a check needs a later time `made`. */
 static p2p_status
 evaluate_sum(p2pi_optimality *self, uint64_t made, p2p_view x)
 {
@@ -236,9 +245,7 @@ evaluate_sum(p2pi_optimality *self, uint64_t made, p2p_view x)
     return P2P_OK;
 }
 
-/*
- * At the root: the sum of the iterates is complete. Turn it into the point, or start again if the kind lacks a copy.
- */
+/* Root only. Turn the sum of the iterates into the point, or restart the check if a required copy is missing. */
 static p2p_status
 conclude_iterates(p2pi_optimality *self, uint64_t now, p2p_view x)
 {
@@ -252,7 +259,7 @@ conclude_iterates(p2pi_optimality *self, uint64_t now, p2p_view x)
     return evaluate_sum(self, self->s->check.made, x);
 }
 
-/* At the root: the sums at the point are complete. Go on with another point, end the run, or begin the next check. */
+/* Root only. Act on the complete gradient sum: evaluate another point, end the run, or start the next check. */
 static p2p_status
 conclude_gradients(p2pi_optimality *self, uint64_t now, p2p_view x, uint64_t bits)
 {
@@ -286,7 +293,10 @@ take_point(p2pi_optimality *self, const p2pi_check_message *m, p2p_view x)
     return evaluate(self, m->check, p2p_view_of(self->work), x);
 }
 
-/* The check of the parent replaces any other one. A parent that repeats its wave may lack the sum. */
+/*
+ * Apply a START or POINT, which replaces any other check. A repeated wave suggests that the parent has not received
+ * our sum, so it is sent again.
+ */
 static p2p_status
 follow(p2pi_optimality *self, const p2pi_check_message *m, uint64_t now, p2p_view x)
 {
@@ -302,7 +312,11 @@ follow(p2pi_optimality *self, const p2pi_check_message *m, uint64_t now, p2p_vie
     return P2P_OK;
 }
 
-/* A call waits for no hop, so it may have overtaken a wave. */
+/*
+ * Returns true if a START or POINT from neighbour i should be obeyed. Normally only the parent's count, but any
+ * neighbour may supply the point of the open repair. A REPAIR does not wait for hops and can overtake waves, so older
+ * waves are ignored while it is open.
+ */
 static bool
 follows(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 {
@@ -313,6 +327,7 @@ follows(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
     return i == self->repair.parent && (!self->repair.is_open || m->check.made > self->repair.check.made);
 }
 
+/* Dispatch a buffered message whose hop has closed. Sums that the node is not waiting for are dropped. */
 static p2p_status
 apply(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet, uint64_t now,
       p2p_view x)
@@ -332,9 +347,9 @@ apply(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_p
 }
 
 /*
- * Returns true if the message must wait. Its hop may still be open, or the neighbour may have learnt of a new tree
- * first. With patience, a child may also copy its iterate before its parent does. An end that comes over an edge that
- * is down belongs to no hop, and never waits.
+ * Returns true if the message must stay buffered: its hop is still open, the neighbour may have learnt of a new tree
+ * first, or a child has copied its iterate before this node because stragglers are skipped. An END over an edge that
+ * is down belongs to no hop and never waits.
  */
 static bool
 is_early(const p2pi_optimality *self, size_t i, const p2pi_check_message *m, uint64_t now)
@@ -347,8 +362,8 @@ is_early(const p2pi_optimality *self, size_t i, const p2pi_check_message *m, uin
 }
 
 /*
- * Apply the kept packets that need not wait, the older one of each neighbour first. A newer one that takes effect
- * makes the older one useless.
+ * Apply the buffered packets that are due, each neighbour's older one first. Applying the newer one discards the
+ * older.
  */
 static p2p_status
 apply_all(p2pi_optimality *self, uint64_t now, p2p_view x)
@@ -369,7 +384,7 @@ apply_all(p2pi_optimality *self, uint64_t now, p2p_view x)
     return st;
 }
 
-/* Compute the terms that an open call needs, and send what is due. x: the iterate, or else the point. */
+/* Compute the terms that an open repair needs, and send what is due. x is the iterate or, between hops, the point. */
 static p2p_status
 serve_repair(p2pi_optimality *self, p2p_view x)
 {
@@ -379,14 +394,17 @@ serve_repair(p2pi_optimality *self, p2p_view x)
     return P2P_OK;
 }
 
-/* Without a grace, the terms may depend on the iterate. Such a node takes a point only when its hop is closed. */
+/*
+ * Returns true if the node may evaluate a point between hops. Without a grace period the terms may depend on the
+ * iterate, which is available only when a hop closes.
+ */
 static bool
 computes_at_once(const p2pi_optimality *self)
 {
     return self->node->grace > 0;
 }
 
-/* Returns true for a call, and for the point and the sums of the open one. */
+/* Returns true for a REPAIR, and for the point and the answers of the open repair. */
 static bool
 belongs_to_repair(const p2pi_optimality *self, const p2pi_check_message *m)
 {
@@ -395,7 +413,9 @@ belongs_to_repair(const p2pi_optimality *self, const p2pi_check_message *m)
     return m->wave == P2PI_WAVE_REPAIR || (is_due && p2pi_check_is_repairing(self, m->check));
 }
 
-/* A node without edges has no hops, and the hops of the others may stand still. So a call takes effect at once. */
+/*
+ * Apply a repair message on arrival, because an isolated node closes no hops and those of the others may be stalled.
+ */
 static p2p_status
 apply_at_once(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
 {
@@ -444,8 +464,9 @@ p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
 /* ---- hops and rounds */
 
 /*
- * A root without a check in progress begins one: at the start of the run, or after a change of the tree. The check of
- * a new tree keeps the countdown of the old one. In a service or a swarm with seats, it begins at once.
+ * Start a check if the root has none in progress, as at the start of the run or after the tree has changed. A check
+ * on a new tree inherits the old countdown, except in continuous mode or with dynamic membership, where it starts
+ * immediately.
  */
 static void
 lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
@@ -464,7 +485,7 @@ lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
 }
 
 /*
- * If a node has returned with other data, the sums of the check are void, and the root begins another one.
+ * If a node has rejoined with different data, the sums are invalid and the root starts a new check.
  * Test: a_check_starts_again_if_a_node_returns_with_other_data.
  */
 p2p_status
@@ -477,7 +498,7 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
     P2P_TRY(self->repair.status);
     p2pi_check_review_repair(self);
     p2pi_check_review_offer(self, now);
-    P2P_TRY(p2pi_arena_status(self->node->arena)); /* a metric may have needed memory */
+    P2P_TRY(p2pi_arena_status(self->node->arena)); /* adopting a preconditioner may have failed to allocate */
     st = apply_all(self, now, x);
     s->hops++;
     if (s->countdown > 0) {
@@ -496,7 +517,9 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
     return P2P_OK;
 }
 
-/* The sums and the history of the former root are lost, so the new one begins a new check, at the planned time. */
+/*
+ * A new root has neither the sums nor the history of its predecessor, so it starts a new check at the planned time.
+ */
 void
 p2pi_optimality_begin_round(p2pi_optimality *self)
 {

@@ -1,30 +1,32 @@
 /*
- * Optimality checks: the swarm computes a figure for the error of its mean iterate (criteria.h). If this figure
- * meets the tolerance, all nodes end after the same round, and this mean is their solution. For a bound, the tolerance
- * "auto" is met if the bound is below its goal (core/problem/bound.h), or if rounding keeps it from falling.
+ * Convergence checks: distributed termination detection by broadcast and convergecast over a spanning tree.
  *
- * A check runs beside the rounds, and no node waits for it. Its messages precede the vectors of a hop and take effect
- * when that hop is closed, so a run does not depend on timing. A check has four waves on a tree that each node computes
- * from the link states (core/node/membership/common_tree.h):
+ * No node can tell from its own data whether the swarm has converged. The nodes therefore periodically evaluate an
+ * optimality measure at their mean iterate (criteria.h). If it meets the tolerance, they all stop after the same
+ * round and return that mean. An error bound meets the tolerance "auto" if it is below its goal
+ * (core/problem/bound.h) or if rounding errors prevent further progress.
  *
- *     START      is sent down the tree. It has the result of the previous check, and the number of hops until all
- *                nodes copy their iterates.
- *     ITERATES   are added up the tree.
- *     POINT      is their mean, and is sent down the tree.
- *     GRADIENTS  at the point are added up the tree. This sum names its sites.
+ * A check runs alongside the rounds and never blocks them. Its messages precede the vectors of a hop (one exchange
+ * with the neighbours) and take effect when that hop closes, so the outcome does not depend on timing. Four waves
+ * travel over the common tree, which each node computes from the link states (core/node/membership/common_tree.h):
  *
- * The *kind* of a check decides what the waves carry (check_kind.h): it serves a minimisation, a game or local variables,
- * or it is the last check. A check may also measure the curvature. The root then sends a new PRECOND
- * (core/preconditioner/precond.h). If f has not fallen since the last one, it shortens the move, and sends that POINT at once.
+ *     START      down  the previous result, and a countdown in hops until all nodes copy their iterates
+ *     ITERATES   up    the sum of these copies
+ *     POINT      down  their mean, which is the evaluation point
+ *     GRADIENTS  up    the sum of the gradients at that point, and the set of contributing sites
  *
- * If the result ends the run, END replaces the next START (check_end.c). No result ends a service (swarm key rounds = never).
+ * If the result ends the run, END replaces the next START (check_end.c). This never happens in continuous mode. The
+ * content of the waves depends on the kind of check (check_kind.h): minimisation, variational inequality ("game" in
+ * identifiers), coupled problem ("local"), or the final check of a run with noisy gradients ("last").
  *
- * No sum waits for an absent child. The root calls the sites that it lacks, and a silent root loses its role
- * (tree_repair.c). Only another root, another tree, or a node that returns with other data makes a check start again.
- * Any node can falsify a sum, so a swarm with a robust aggregator has no checks.
+ * A check may also measure the curvature, from which the root builds a preconditioner and broadcasts it as PRECOND
+ * (core/preconditioner/precond.h). The rounds between two preconditioners form a restart cycle. If f has not
+ * decreased during a cycle, the root backtracks and immediately sends another POINT.
  *
- * With patience, a message may take effect some rounds after it was sent. The bound holds for the mean of any copies,
- * from whatever rounds they are.
+ * Sums do not wait for absent children. The root collects missing sites by tree repair, and a silent root is replaced
+ * (tree_repair.c). A check restarts only if the root or the tree changes, or if a node rejoins with different data.
+ * If stragglers are skipped, the copies may come from different rounds; this is harmless because the measure is valid
+ * at any point. Any node could falsify a sum, so a swarm with a robust aggregator runs no checks.
  */
 #ifndef P2PI_OPTIMALITY_H
 #define P2PI_OPTIMALITY_H
@@ -36,140 +38,153 @@
 typedef struct p2pi_optimality p2pi_optimality;
 
 enum {
-    P2PI_CHECKS_ASK = 1,         /* the driver computes the gradients (p2pi_optimality_need) */
-    P2PI_CHECKS_GIVE_UP = 2,     /* a hopeless check ends the run, and so does the last one before the limit */
-    P2PI_CHECKS_CYCLES = 4,      /* the method continues in each new metric */
-    P2PI_CHECKS_LAST = 8,        /* the check after the rounds of a run with noisy gradients */
-    P2PI_CHECKS_NO_VERDICT = 16, /* the checks only begin the epochs of a game */
-    P2PI_CHECKS_WAIT = 32        /* the first epoch waits for a check that shows slow progress */
+    P2PI_CHECKS_ASK = 1,         /* the application computes the gradients (p2pi_optimality_need) */
+    P2PI_CHECKS_GIVE_UP = 2,     /* end the run if it is hopeless, or at the last check before the round limit */
+    P2PI_CHECKS_CYCLES = 4,      /* the method restarts with each new preconditioner */
+    P2PI_CHECKS_LAST = 8,        /* the final check, after the rounds of a run with noisy gradients */
+    P2PI_CHECKS_NO_VERDICT = 16, /* the checks only drive the restart cycles of a variational inequality */
+    P2PI_CHECKS_WAIT = 32        /* postpone the first restart cycle until a check finds slow progress */
 };
 
 p2pi_optimality *p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
                                      unsigned flags);
-/** Make the last check. validation may be NULL. */
+/** Create the final check. validation may be NULL. */
 p2pi_optimality *p2pi_optimality_new_last(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
                                           p2p_problem *validation);
-/** The terms of a node in the last check. A node without terms still passes the sums on, and gets the mean. */
+/** A node's contribution to the final check. Even without one, it forwards sums and receives the mean. */
 typedef struct {
-    bool has_model; /* its model is a term of the mean */
+    bool has_model; /* its model is included in the mean */
     bool has_data;  /* the result includes its site, and the scores include its rows */
 } p2pi_last_share;
 
-/** Call this before the first hop of the last check. */
+/** Call before the first hop of the final check. */
 void p2pi_optimality_share(p2pi_optimality *self, p2pi_last_share share);
-/** Let the last check ask a program for its loss, and perhaps for gradients (last_evaluations.c). P2P_ENOMEM. */
+/** Make the final check evaluate a user-defined loss, and optionally gradients (last_evaluations.c). P2P_ENOMEM. */
 p2p_status p2pi_optimality_question_program(p2pi_optimality *self, bool has_app_loop, bool tests_slope);
-/** Give x_0 to the last check. self may be NULL. */
+/** Give x_0 to the final check. self may be NULL. */
 void p2pi_optimality_note_start(p2pi_optimality *self, p2p_view x);
-/** For an own loop: the point that the last check asks for, or no data; the place of its loss, or NULL; its gradient. */
+/**
+ * Reverse communication between the final check and an application-driven loop. These functions return the next point
+ * to evaluate (without data if there is none), return where to store the loss (NULL if it is not needed), and accept
+ * the gradient.
+ */
 p2p_view p2pi_optimality_question(const p2pi_optimality *self, uint32_t *draw);
 double *p2pi_optimality_place_of_answer(p2pi_optimality *self);
 p2p_status p2pi_optimality_answer(p2pi_optimality *self, p2p_view g);
-/** Returns the scores of a last check that has given this node the mean, or else NULL. self may be NULL. */
+/** Returns the scores once the final check has delivered the mean to this node, otherwise NULL. self may be NULL. */
 const p2pi_scores *p2pi_optimality_scores(const p2pi_optimality *self);
 /** Release the packets. self may be NULL. */
 void p2pi_optimality_clear(p2pi_optimality *self);
 /** Forget the current check. self may be NULL. */
 void p2pi_optimality_reset(p2pi_optimality *self);
-/** The state for a checkpoint. */
+/** Returns the block of state to save in a checkpoint. */
 void *p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes);
-/** Returns the length of the metric in a checkpoint. 0: there is none. */
+/** Returns the size of the preconditioner in a checkpoint, or 0 if there is none. */
 size_t p2pi_optimality_precond_bytes(const p2pi_optimality *self);
-/** Get the memory of a metric of this length. *bytes changes if no metric has it. P2P_ENOMEM. */
+/**
+ * Get memory into which to load a preconditioner of *bytes bytes. Changes *bytes if that size is invalid. P2P_ENOMEM.
+ */
 p2p_status p2pi_optimality_precond_memory(p2pi_optimality *self, size_t *bytes, void **out);
 /**
- * Call this after the state was loaded. No bound of a checkpoint counts. If the run had ended at its tolerance, the
- * next check begins at once, and tests the same point. self may be NULL.
+ * Call after loading a checkpoint, whose results are discarded. If a check had ended the run, the next check starts
+ * immediately and evaluates the same point. self may be NULL.
  */
 void p2pi_optimality_resume(p2pi_optimality *self);
-/** Returns true until this check has failed. self may be NULL. */
+/** Returns true while the solution of a resumed run is being checked again and has not failed. self may be NULL. */
 bool p2pi_optimality_repeats(const p2pi_optimality *self);
 
-/** Call this before round 0, with x_0. self may be NULL. Errors of the prox. */
+/** Call with x_0 before round 0. self may be NULL. Returns errors from the prox. */
 p2p_status p2pi_optimality_start(p2pi_optimality *self, p2p_view x);
-/** The node joins a running swarm. self may be NULL. */
+/** Call when the node joins a running swarm. self may be NULL. */
 void p2pi_optimality_join(p2pi_optimality *self);
 /** Returns the rank of the root of the checks. */
 uint32_t p2pi_optimality_root(const p2pi_optimality *self);
-/** The root has been absent since this round, so no node need wait for the end of its promise. */
+/** Report that the root has been absent since this round, which shortens its lease. */
 void p2pi_optimality_miss_root(p2pi_optimality *self, uint32_t round);
 /** Call this before each round that the node computes. self may be NULL. */
 void p2pi_optimality_begin_round(p2pi_optimality *self);
 /** Call this before the first vector of a hop. `hop` counts from 0 in each round. */
 void p2pi_optimality_send(p2pi_optimality *self, size_t hop);
-/** Check a CHECK message, and keep it until its hop is closed. A call takes effect at once. */
+/** Validate a CHECK message and buffer it until its hop closes. Tree repair messages take effect immediately. */
 p2pi_change p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message);
 /** While `defers` is 1, the root does not begin a first check. */
 void p2pi_optimality_defer(p2pi_optimality *self, int defers);
-/** A hop was closed. x: the iterate. bits: sent by the method so far. Errors of the problem. */
+/**
+ * Advance the check after a hop has closed. x is the iterate, and `bits` the number of bits that the method has sent
+ * so far. Returns problem errors.
+ */
 p2p_status p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits);
-/** The edge to the neighbour is restored. self may be NULL. */
+/** Call when the edge to neighbour i is restored, to resend what it may have missed. self may be NULL. */
 void p2pi_optimality_edge_up(p2pi_optimality *self, size_t i);
-/** The neighbour asks to restore its edge. self may be NULL. */
+/** Call when neighbour i asks to restore its edge. self may be NULL. */
 void p2pi_optimality_greet(p2pi_optimality *self, size_t i);
-/** Returns the metric in which the method should work, or NULL. self may be NULL. */
+/** Returns the preconditioner that the method should use, or NULL. self may be NULL. */
 const p2pi_precond *p2pi_optimality_precond(const p2pi_optimality *self);
-/** Returns R'R of the metric, which the caller frees, or NULL if it has no matrix. self may be NULL. */
+/** Returns the preconditioner's matrix R'R, which the caller frees, or NULL if it has none. self may be NULL. */
 double *p2pi_optimality_hessian(const p2pi_optimality *self);
-/** Returns the most bytes of a payload. */
+/** Returns the maximum payload size of a CHECK message. */
 size_t p2pi_optimality_longest(const p2pi_node_state *node);
-/** Returns true once if the neighbour may have another tree. It should then get the link states again. */
+/**
+ * Returns and clears the suspicion that neighbour i has a different tree. The caller then resends the link states.
+ */
 bool p2pi_optimality_doubts_tree(p2pi_optimality *self, size_t i);
-/** Send the result that has ended the run again. A failure or a late round may have kept it from the neighbour. */
+/** Resend END, which the neighbour may have missed because of a failure or a skipped round. */
 void p2pi_optimality_repeat_end(p2pi_optimality *self, size_t i);
 /** Returns true if a check ends this node, but neighbour i continues with other nodes. self may be NULL. */
 bool p2pi_optimality_ends_apart(const p2pi_optimality *self, size_t i);
 /** Returns true if neighbour i has announced a result whose point it has yet to send to this node. self may be NULL. */
 bool p2pi_optimality_awaits_point(const p2pi_optimality *self, size_t i);
-/** Between two rounds: other nodes have ended. If their check is the reason, it ends this node, too. */
+/**
+ * Call between rounds when no further hop will close. Applies all buffered messages, and skips END's countdown.
+ */
 p2p_status p2pi_optimality_last_round(p2pi_optimality *self, p2p_view x);
-/** A round is complete. own, residual: of a problem with local variables. */
+/** Call after each round. `own` and `residual` are the per-node variables of a coupled problem and their residual. */
 void p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double residual);
 /**
- * Between two rounds, with P2PI_CHECKS_ASK: returns the gradient that the check needs now, and gets its point. All nodes
- * need theirs after the same round, so their programs stay in step, except in the epochs of a game and
- * after a fault. *status has the errors of the prox.
+ * With P2PI_CHECKS_ASK, call between rounds. Returns which gradient the check needs now, and sets *point. All nodes
+ * ask after the same round so that their applications stay in step, except after a fault or in the restart cycles of
+ * a variational inequality. *status receives errors from the prox.
  */
 p2pi_check_need p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p_status *status);
-/** Returns the place for the value of the program, if that gradient is at the point itself. Else NULL. */
+/** Returns where the application should store its loss, or NULL unless the request is P2PI_NEEDS_POINT. */
 double *p2pi_optimality_wanted_value(p2pi_optimality *self);
-/** Take that gradient. x: the iterate. Errors of the problem. */
+/** Supply the requested gradient. x is the iterate. Returns problem errors. */
 p2p_status p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x);
-/** Returns true if the node cannot end before the driver has given one more gradient. self may be NULL. */
+/** Returns true if the node needs one more gradient from the application to verify an END. self may be NULL. */
 bool p2pi_optimality_must_confirm(const p2pi_optimality *self);
-/** Returns true if the program has given two different gradients at one point. The node then completes no check. */
+/** Returns true if two gradients at the same point differed. The node then cannot complete any check. */
 bool p2pi_optimality_is_random(const p2pi_optimality *self);
-/** Returns true while the root calls missing sites. self may be NULL. */
+/** Returns true while an open tree repair is collecting missing sites. self may be NULL. */
 bool p2pi_optimality_is_repairing(const p2pi_optimality *self);
 /** Returns true at the root if only return-timeout keeps the run from ending. self may be NULL. */
 bool p2pi_optimality_awaits_return(const p2pi_optimality *self);
-/** Returns true at the root of a service whose last check has met the tolerance. self may be NULL. */
+/** Returns true at the root in continuous mode if the latest check met the tolerance. self may be NULL. */
 bool p2pi_optimality_meets_tolerance(const p2pi_optimality *self);
 
 typedef struct {
-    double bound; /* figure of the last check to which the tolerance applies, or NaN */
-    size_t nodes; /* whose data this figure includes */
+    double bound; /* the latest optimality measure to which the tolerance applies, or NaN */
+    size_t nodes; /* number of nodes whose data it covers */
     /** P2P_END_TOLERANCE; P2P_END_ROUNDS: the checks give up; P2P_END_STOPPED: the others end without this node. */
     p2p_end end;
     double value;   /* P2P_END_TOLERANCE: f at the point; else NaN */
-    p2p_view point; /* with the first two ends: the point of the check */
+    p2p_view point; /* for TOLERANCE and ROUNDS: the evaluation point */
     p2pi_findings found;
-    const uint8_t *missing; /* with the first two ends: a bit for each site that the check lacks; else NULL */
-    uint64_t check;         /* differs for each check; 0: the last one has given no figure */
-    bool has_ray; /* with P2P_END_ROUNDS: the game seems to have no solution (core/preconditioner/game_ray.h) */
+    const uint8_t *missing; /* for TOLERANCE and ROUNDS: rank set of the excluded sites; otherwise NULL */
+    uint64_t check;         /* identifies the latest check; 0 if it produced no measure */
+    bool has_ray;           /* for ROUNDS: there appears to be no solution (core/preconditioner/game_ray.h) */
 } p2pi_verdict;
 
-/** self may be NULL. */
+/** Returns the findings so far. `end` is P2P_END_NONE until a check has ended the run. self may be NULL. */
 p2pi_verdict p2pi_optimality_verdict(const p2pi_optimality *self);
 /** If a ray has ended the run, set the members of `out` that describe it. self may be NULL. */
 void p2pi_optimality_describe_ray(const p2pi_optimality *self, p2p_verdict *out);
-/** The verdict of the last check of a service, as if it had ended the run. Its `check` is 0 if the node lacks its point. */
+/** Returns the verdict of the latest check as if it had ended the run. `check` is 0 if the node lacks its point. */
 p2pi_verdict p2pi_optimality_interim(const p2pi_optimality *self);
 
-/** Note the step size of the method. It shows the root that its metric no longer fits. */
+/** Report the method's step size, from which the root can tell that the preconditioner no longer fits. */
 void p2pi_optimality_note_step(p2pi_optimality *self, double step);
 
-/** The digest of a point or a gradient. It is not 0. */
+/** Returns a non-zero checksum of a point or a gradient. */
 uint32_t p2pi_check_digest(p2p_view v);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * A kind of check says what the waves of optimality.c carry, and what the root concludes from their sums. Each kind is a
- * file kind_NAME.c with one table. check_kinds.c chooses it when the checks are made.
+ * The vtable that defines what the waves of optimality.c carry and what the root concludes from their sums. Each
+ * kind_NAME.c implements it, and check_kinds.c selects one when the checks are created.
  */
 #ifndef P2PI_CHECK_KIND_H
 #define P2PI_CHECK_KIND_H
@@ -10,17 +10,17 @@
 
 typedef struct {
     p2p_view x;      /* the iterate */
-    p2p_view own;    /* the local variables, if there are any */
-    double residual; /* of the local variables */
+    p2p_view own;    /* the per-node variables of a coupled problem */
+    double residual; /* their residual */
 } p2pi_round_outcome;
 
 typedef struct {
     p2pi_check_result result;
     double delay;        /* hops until the next check */
-    bool has_next_point; /* the check goes on with the point in `sum`, and has no result yet */
+    bool has_next_point; /* no result yet: the check continues at the point in `sum` */
 } p2pi_judgement;
 
-/** The operations are in the order of a check. Those with a status pass on the errors of the problem. */
+/** The operations, in the order in which a check calls them. A returned status reports errors from the problem. */
 typedef struct {
     /** At each node, after each round. */
     void (*note_round)(p2pi_optimality *self, const p2pi_round_outcome *round);
@@ -28,17 +28,20 @@ typedef struct {
     void (*copy_iterate)(p2pi_optimality *self, const p2pi_round_outcome *round);
     /** At the root: turn self->sum from the sum of the iterates into the POINT. */
     p2p_status (*choose_point)(p2pi_optimality *self);
-    /** At each node: begin its terms of GRADIENTS. has_copy: it has copied its iterate in the same round as the root. */
+    /**
+     * At each node: start computing its GRADIENTS terms. has_copy: it copied its iterate in the same round as the
+     * root.
+     */
     p2p_status (*evaluate)(p2pi_optimality *self, p2p_view x, bool has_copy);
-    /** At the root, with complete sums. `j` comes with the name of the check. bits: sent by the method so far. */
+    /** At the root: judge the complete sums. `j` already identifies the check. bits: sent by the method so far. */
     p2p_status (*conclude)(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j);
-    /** Returns the hops until the next check. Only check_decision.c calls these two, so the last check lacks them. */
+    /** Returns the hops until the next check. The final check needs neither this operation nor the next. */
     double (*delay)(const p2pi_optimality *self, uint64_t bits);
     /** Returns true if more rounds are useless. */
     bool (*is_hopeless)(const p2pi_optimality *self);
 
     bool needs_all_copies; /* the sums mean nothing unless each node has copied its iterate for this check */
-    bool asks_in_step;     /* the own loops of all nodes compute the gradients of a check after the same round */
+    bool asks_in_step;     /* all application-driven loops compute the check's gradients after the same round */
     bool can_hurry;        /* the root may begin a check early if its iterate has settled (p2pi_check_hurry) */
 } p2pi_check_kind;
 

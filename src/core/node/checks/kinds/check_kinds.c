@@ -1,6 +1,6 @@
 /*
- * The waves of optimality.c serve four kinds of checks, and know none of them. This file chooses the kind
- * (check_kind.h) once, from the problem and the flags.
+ * Constructors of the convergence checks. They select the kind (check_kind.h) from the problem and the flags, so that
+ * optimality.c does not depend on any particular kind.
  */
 #include "core/node/checks/check_state.h"
 

@@ -1,6 +1,6 @@
 /*
- * No site has all rows, so none can compute the scores of the mean model alone. Each site adds weighted terms instead
- * (check_scores.h). PROTOCOL.md: "A check".
+ * No site holds all the data, so the mean model is scored by summing weighted terms from every site. Comparing its
+ * loss with trivial baselines reveals a run that has learnt nothing. PROTOCOL.md: "Convergence checks".
  */
 #include "core/node/checks/kinds/check_scores.h"
 
@@ -9,7 +9,7 @@
 #include <math.h>
 #include <p2popt/unstable/problem_details.h>
 
-/* Two losses count as similar up to this relative difference. It is above the noise that a usual run leaves. */
+/* Relative difference up to which two losses count as similar. It exceeds the residual noise of a typical run. */
 static const double SIMILAR = 1e-3;
 
 static p2pi_score
@@ -32,7 +32,7 @@ accuracy_at(p2p_problem *problem, p2p_view x)
     return p2p_problem_accuracy(problem, x, &accuracy) == P2P_OK ? over_rows(problem, accuracy) : (p2pi_score){ 0 };
 }
 
-/* The values with which p2pi_scores_no_better compares that of x. */
+/* Evaluate the loss at the reference points that p2pi_scores_no_better compares with x. */
 static void
 add_comparisons(p2pi_scores *self, p2p_problem *problem, p2p_view x, p2p_vec work)
 {
@@ -85,7 +85,7 @@ p2pi_scores_mean(const p2pi_scores *self, int score)
     return self->of[score].weight > 0 ? self->of[score].sum / self->of[score].weight : NAN;
 }
 
-/* Returns true if the line through the start and the model has its lowest point near them. */
+/* Returns true if the points BEHIND and AHEAD bracket a minimum on the line through x_0 and the model. */
 static bool
 has_arrived(const p2pi_scores *self)
 {
@@ -97,10 +97,10 @@ has_arrived(const p2pi_scores *self)
 }
 
 /*
- * A loss similar to that of the constant has two causes. A short run has hardly left the constant, and its loss still
- * falls along its way. Or the optimum is nearly constant, as with a large penalty. Noise then leaves the model a little
- * above the constant. Tests: test_a_short_run_is_no_better_than_a_constant,
- * test_a_large_penalty_may_give_a_constant.
+ * A loss close to that of the constant prediction has two possible causes. A short run may have barely moved, with
+ * the loss still falling along its path; it must beat the constant by a margin. Or the optimum is nearly constant, as
+ * under a large penalty, and noise may leave the model slightly worse, which is accepted.
+ * Tests: test_a_short_run_is_no_better_than_a_constant, test_a_large_penalty_may_give_a_constant.
  */
 p2p_likeness
 p2pi_scores_no_better(const p2pi_scores *self, const p2p_problem *problem)

@@ -1,4 +1,4 @@
-/* The sums of the last check (optimality.h): the loss and the accuracy of the mean model over all sites. */
+/* The sums of the final check (optimality.h): the loss and accuracy of the mean model over all sites. */
 #ifndef P2PI_CHECK_SCORES_H
 #define P2PI_CHECK_SCORES_H
 
@@ -13,7 +13,7 @@ typedef struct {
 
 enum {
     P2PI_SCORE_VALUE,          /* f with the common regulariser, at the model x */
-    P2PI_SCORE_START_VALUE,    /* the same at x_0, the start of the default SGD or of a program */
+    P2PI_SCORE_START_VALUE,    /* the same at the initial point x_0 */
     P2PI_SCORE_CONSTANT_VALUE, /* at the best constant prediction */
     P2PI_SCORE_VALUE_BEHIND,   /* at x_0 - (x - x_0) */
     P2PI_SCORE_VALUE_AHEAD,    /* at x + (x - x_0) */
@@ -39,8 +39,8 @@ void p2pi_scores_add(p2pi_scores *self, const p2pi_scores *other);
 /** Returns NaN if the score is unknown. */
 double p2pi_scores_mean(const p2pi_scores *self, int score);
 /**
- * Compare the model with the best constant of the problem. If that is unknown, compare it with the start. An infinite
- * loss is no better than an unknown start.
+ * Returns the baseline, if any, that the model fails to beat: the best constant prediction or, if that is unknown,
+ * the initial point. An infinite loss fails even if the baseline's loss is unknown.
  */
 p2p_likeness p2pi_scores_no_better(const p2pi_scores *self, const p2p_problem *problem);
 

@@ -1,9 +1,10 @@
 /*
- * The scales of a game are unknown at the start, and its iterates may circle the solution. So the checks measure
- * scales and restart the method. PROTOCOL.md: "A check".
+ * Convergence checks for a variational inequality with restart cycles (core/preconditioner/game_cycle.h). Its scaling
+ * is initially unknown and its iterates may orbit the solution, so the checks measure scales and restart the method.
  *
- * The check of a game with epochs (core/preconditioner/game_cycle.h) has two points. The first one measures, and becomes the
- * origin of the next metric. The second one gives the verdict, while the new epoch already runs.
+ * Each check evaluates two points. The first is used to measure the scales, and becomes the origin of the next
+ * preconditioner. The second yields the verdict while the new cycle is already running. PROTOCOL.md: "Convergence
+ * checks".
  */
 #include "core/node/checks/stopping/criteria.h"
 
@@ -11,11 +12,11 @@
 #include <math.h>
 #include <p2popt/unstable/problem_details.h>
 
-/* ---- These numbers are tuned */
+/* ---- constants, chosen empirically */
 
-/* Hops of the shortest epoch. */
+/* Minimum length of a restart cycle, in hops. */
 enum { LEAST_HOPS = 40 };
-/* A later epoch lasts for the hops so far divided by this. */
+/* Later cycles last for the elapsed hops divided by this. */
 enum { CYCLE_DIVISOR = 12 };
 
 static void
@@ -31,7 +32,7 @@ copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
     p2pi_game_cycle_choose(self->game, self->sum);
 }
 
-/* The mean may miss the set. The prox with the step size FLT_MIN projects it, and is too short for a regulariser. */
+/* Make the mean feasible. A prox step of size FLT_MIN projects it without letting a regulariser act. */
 static p2p_status
 adjust_origin(p2pi_optimality *self)
 {
@@ -39,7 +40,7 @@ adjust_origin(p2pi_optimality *self)
     return p2pi_set_has_limits(self->problem) ? P2P_OK : p2p_problem_prox(self->problem, FLT_MIN, self->sum);
 }
 
-/* Put the entries that tend to 0 or to a bound there, because their relative error would never become small. */
+/* Snap entries that converge to 0 or to a bound, because their relative error would never become small. */
 static p2p_status
 adjust_point_of_verdict(p2pi_optimality *self)
 {
@@ -47,6 +48,7 @@ adjust_point_of_verdict(p2pi_optimality *self)
                                               : p2pi_check_try_zeros(self);
 }
 
+/* Choose the first point. A resumed solution skips the measurement and goes straight to the verdict. */
 static p2p_status
 choose_point(p2pi_optimality *self)
 {
@@ -59,9 +61,10 @@ choose_point(p2pi_optimality *self)
 }
 
 /*
- * An offset must not loosen the verdict, so the entries move by their spans. A noisy operator, as with finite
- * differences, may never reach that precision. A run that has stalled and no longer moves therefore takes the whole
- * sizes. Tests: test_four_jobs_keep_their_gaps, test_finite_differences_reach_a_solution_with_equal_entries.
+ * Start the probes that scale the backward error. Each entry is perturbed by its span rather than its magnitude, so
+ * that a large offset cannot loosen the verdict. A noisy operator, such as one using finite differences, may never
+ * reach that precision, so a run that has stalled and stopped moving falls back on the magnitudes.
+ * Tests: test_four_jobs_keep_their_gaps, test_finite_differences_reach_a_solution_with_equal_entries.
  */
 static void
 begin_sizes(p2pi_optimality *self, p2p_random draw)
@@ -80,8 +83,7 @@ begin_sizes(p2pi_optimality *self, p2p_random draw)
 }
 
 /*
- * The directions follow from the digest of the point. A run that resumes at its solution thus repeats the probes, and
- * gets the same figure.
+ * The probe directions are seeded with the point's digest, so a run resumed at its solution reproduces its measure.
  */
 static void
 begin_probes(p2pi_optimality *self)
@@ -113,9 +115,9 @@ delay(const p2pi_optimality *self, uint64_t bits)
 }
 
 /*
- * A linear program can spend nine tenths of its rounds on finding the active bounds, without a better figure. So a
- * game with bounds never counts as hopeless. Test: "the checks do not give up on the plateau of a linear program" in
- * tests/swarm/games.sh.
+ * A linear program can spend nine tenths of its rounds identifying the active bounds while the measure stagnates, so
+ * a problem with bounds is never considered hopeless.
+ * Test: "the checks do not give up on the plateau of a linear program" in tests/swarm/games.sh.
  */
 static bool
 is_hopeless(const p2pi_optimality *self)
@@ -126,8 +128,7 @@ is_hopeless(const p2pi_optimality *self)
 }
 
 /*
- * Returns true if the sums can give the next metric: all nodes have measured with the present one, and got finite
- * values.
+ * Returns true if a new preconditioner can be built: all nodes measured with the current one and got finite values.
  */
 static bool
 can_restart(const p2pi_optimality *self)
@@ -138,7 +139,10 @@ can_restart(const p2pi_optimality *self)
     return has_one_precond && self->s->terms == self->node->tree.size && p2pi_check_sums_are_finite(&self->sums);
 }
 
-/* The first point has no result. It gives the next metric, which may need another pass at the same point. */
+/*
+ * Build and publish the preconditioner from the first point, which yields no result. The check continues with another
+ * measuring pass at the same point if needed, and then with the point for the verdict.
+ */
 static p2p_status
 conclude_cycle(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
 {
@@ -158,9 +162,10 @@ conclude_cycle(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
 }
 
 /*
- * End the run if the game seems to have no solution (core/preconditioner/game_ray.h), and a complete check has missed its
- * goal. The ray may belong to other data if the run has just resumed, and the data of a service may still change.
- * Those runs continue. Test: test_an_infeasible_dispatch_ends_early_and_names_its_rows.
+ * End the run if a complete check missed its goal and the iterates diverge along a ray, which suggests that there is
+ * no solution (core/preconditioner/game_ray.h). A run that has just resumed continues because the ray may stem from
+ * older data, and so does one in continuous mode, whose data may yet change.
+ * Test: test_an_infeasible_dispatch_ends_early_and_names_its_rows.
  */
 static void
 end_on_ray(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_check_result *result)

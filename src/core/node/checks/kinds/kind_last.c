@@ -1,9 +1,10 @@
 /*
- * The last check follows the rounds of a run with noisy gradients (core/node/protocol/shutdown/final_average.h). It gives each node the
- * mean model, adds scores instead of gradients (check_scores.h), and always ends the run.
+ * The final check, which follows the rounds of a run with noisy gradients
+ * (core/node/protocol/shutdown/final_average.h). It delivers the mean model to every node, sums scores instead of
+ * gradients (check_scores.h), and always ends the run.
  *
- * A node may withhold its model or its scores (p2pi_last_share). The wave GRADIENTS collects the sites without scores, so
- * all nodes name the same sites, and these are the sites of the scores.
+ * A node may withhold its model or its scores (p2pi_last_share). The GRADIENTS wave collects the sites without
+ * scores, so that all nodes agree on which sites the result covers.
  */
 #include "core/node/checks/check_state.h"
 
@@ -16,6 +17,7 @@ p2pi_optimality_share(p2pi_optimality *self, p2pi_last_share share)
     self->scores.share = share;
 }
 
+/* A withheld model contributes zero, but is saved in self->point as the fallback for choose_point. */
 static void
 copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
 {
@@ -27,7 +29,7 @@ copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
     self->s->terms = 0;
 }
 
-/* If no node has offered its model, all take that of the root. */
+/* If no node contributed a model, all nodes take the root's. */
 static p2p_status
 choose_point(p2pi_optimality *self)
 {
@@ -37,6 +39,7 @@ choose_point(p2pi_optimality *self)
     return P2P_OK;
 }
 
+/* Score the mean model on the local data, or list this site as missing if it withholds its scores. */
 static p2p_status
 evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
 {

@@ -1,6 +1,6 @@
 /*
- * The check of a problem with local variables adds residuals instead of gradients (core/problem/local_evidence.h). The
- * solution of a node is its own x from the round in which the iterates were copied, so all copies must be from one round.
+ * Convergence checks for coupled problems, which sum residuals instead of gradients (core/problem/local_evidence.h).
+ * Each node's solution is the copy of its per-node variables, so all copies must come from the same round.
  */
 #include "core/node/checks/stopping/criteria.h"
 #include "core/problem/local_evidence.h"
@@ -8,7 +8,8 @@
 #include <math.h>
 
 /*
- * An edge that returns during a check could join two components with different prices. Its residual shows this.
+ * Track the largest residual since the copy. It reveals an edge that is restored during the check and joins two
+ * components with different prices.
  * Test: a_residual_after_the_copy_counts_for_local_variables.
  */
 static void
@@ -27,7 +28,7 @@ copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
     self->s->evaluated = (p2pi_check_name){ 0 };
 }
 
-/* A node without a copy spoils the count of the terms, so the check has no result. */
+/* A node without a timely copy does not count itself, so the root finds the sum incomplete and discards it. */
 static p2p_status
 evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
 {

@@ -1,7 +1,8 @@
 /*
- * No node can tell from its own gradient that the sum of all functions is minimal. So the check of a minimisation
- * adds the gradients of all nodes at the mean iterate. If f has risen in an epoch, the root backtracks instead of
- * judging the point. A game without epochs has the same check, with its operator as the gradient.
+ * Convergence checks for minimisation. A local gradient says nothing about the optimality of the sum, so the check
+ * adds up all gradients at the mean iterate. If f increased during a restart cycle, the root backtracks instead of
+ * assessing the point. A variational inequality without restart cycles uses the same check, with its operator in
+ * place of the gradient.
  */
 #include "core/node/checks/stopping/criteria.h"
 
@@ -32,7 +33,7 @@ choose_point(p2pi_optimality *self)
 static p2p_status
 evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
 {
-    (void)has_copy; /* any point gives a true figure */
+    (void)has_copy; /* the measure is valid at any point */
     p2pi_check_sums_begin(&self->sums, self->s->measures ? &self->precond : NULL);
     P2P_TRY(p2pi_check_begin_sketch(self));
     return p2pi_check_compute_gradients(self, x);

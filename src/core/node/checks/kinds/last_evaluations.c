@@ -1,7 +1,8 @@
 /*
- * The terms of a program in the last check: its loss at x_0 and at the mean, and its gradients for slope_test.h.
- * Question 0 is at x_0, and the others are at the mean. A program with callbacks answers all of them at once. An own
- * loop answers one after the other between two hops, and only if it has offered that.
+ * Evaluates a user-defined problem for the final check: the loss at x_0 and at the mean model, and minibatch
+ * gradients for slope_test.h. The evaluations are numbered by `question`; number 0 is at x_0 and the rest are at the
+ * mean. Callbacks are evaluated all at once. An application-driven loop, if it has opted in, receives one request at
+ * a time between hops.
  */
 #include "core/node/checks/check_state.h"
 #include "core/problem/bound.h"
@@ -55,14 +56,14 @@ wants_gradient(const p2pi_optimality *self)
     return self->program.question >= AT_MEAN && self->program.slopes != NULL;
 }
 
-/* No usual run reaches these draws in its rounds. */
+/* Returns the minibatch number, taken from the top of the range, which the rounds of a normal run never reach. */
 static uint32_t
 draw_of(const p2pi_optimality *self)
 {
     return P2P_ALL_SAMPLES - QUESTIONS + self->program.question;
 }
 
-/* value: with the regulariser. */
+/* Accumulate one evaluation and advance to the next. `value` includes the regulariser. */
 static void
 take_answer(p2pi_optimality *self, double value, p2p_view g)
 {
@@ -93,7 +94,7 @@ compute_gradient(p2pi_optimality *self)
     return p2pi_problem_unchecked_grad(self->problem, point_of(self), count > 0 ? rows : NULL, count, self->work);
 }
 
-/* As in p2p_node_give_value, NaN stands only for a loss that nobody has given. */
+/* As in p2p_node_give_value, NaN means that no loss is available, so a non-finite loss is mapped to infinity. */
 static double
 compute_value(const p2pi_optimality *self)
 {
@@ -104,7 +105,9 @@ compute_value(const p2pi_optimality *self)
     return isfinite(value) ? value : INFINITY;
 }
 
-/* A node that has resumed or joined does not know x_0. A site without a loss makes the pooled one unknown. */
+/*
+ * A resumed or rejoined node does not know x_0. An unavailable loss is NaN, which makes the pooled loss unknown too.
+ */
 p2p_status
 p2pi_check_question_program(p2pi_optimality *self)
 {
@@ -127,7 +130,7 @@ p2pi_check_question_program(p2pi_optimality *self)
     return P2P_OK;
 }
 
-/* ---- an own loop */
+/* ---- application-driven loops */
 
 p2p_view
 p2pi_optimality_question(const p2pi_optimality *self, uint32_t *draw)

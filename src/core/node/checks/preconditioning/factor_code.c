@@ -1,4 +1,4 @@
-/* The code of a factor is the sequence of its columns, each from the first row to the diagonal, as p2p_grid_encode writes it. */
+/* A factor is encoded column by column with p2p_grid_encode, each column from the first row to the diagonal. */
 #include "core/node/checks/preconditioning/factor_code.h"
 
 #include "core/base/assertion.h"
@@ -8,7 +8,7 @@
 #include <p2popt/unstable/kernels.h>
 #include <string.h>
 
-/* Room for the code of the longest column; see p2p_grid_bound. */
+/* Buffer size for the code of the longest column; see p2p_grid_bound. */
 enum { COLUMN_BYTES = 10 * P2PI_MATRIX_MOST };
 
 /* The grid spacing of a column is a power of 2, so that its multiples are exact. */

@@ -1,10 +1,11 @@
 /*
- * An edge rests while its ends work in different metrics. So each node must get the newest one, also after a failure
- * or a restart. PROTOCOL.md: "A check".
+ * Disseminates the preconditioner (core/preconditioner/precond.h). An edge is idle while its ends use different
+ * preconditioners, so every node must obtain the newest one, even after a failure or restart.
  *
- * The metric (core/preconditioner/precond.h) travels over the edges of each tree, and to each child that asks for it. A node takes
- * any metric that is newer than its own, and answers an older one with its own. Nothing waits for it: a check in which
- * some node has measured with another metric has no result, and its parent sends the metric again.
+ * It is forwarded along the tree and sent to any child that requests it. As in anti-entropy protocols, a node adopts
+ * any newer version and replies to an older one with its own. Nothing waits for delivery: if a node measured with a
+ * different version, the curvature sum is discarded and its parent resends the preconditioner. PROTOCOL.md:
+ * "Convergence checks".
  */
 #include "core/node/checks/check_state.h"
 
@@ -19,7 +20,7 @@ head_in(const void *bytes)
     return head;
 }
 
-/* Let the next hop send the metric over all edges of the tree, except the edge to `from`. */
+/* Queue the preconditioner for all tree neighbours except `from`. */
 static void
 pass_on(p2pi_optimality *self, size_t from)
 {
@@ -38,7 +39,7 @@ p2pi_check_adopt_precond(p2pi_optimality *self, const void *bytes, size_t from)
     if (p2pi_check_reserve_sketch(self, head.sketch_bytes) != P2P_OK)
         return;
     memmove(self->precond.head, bytes, p2pi_precond_length(self->node->dim, head));
-    if (head.made != self->repair.terms.precond) /* after a call, the nodes that lack its metric ask for it */
+    if (head.made != self->repair.terms.precond) /* a version named by a repair is sent only on request */
         pass_on(self, from);
 }
 
@@ -53,8 +54,9 @@ p2pi_check_publish_precond(p2pi_optimality *self, const p2pi_precond *next)
 }
 
 /*
- * A node may have failed before it has passed the metric on. So each node repeats it on the edges of a new tree.
- * Otherwise an edge would rest until the next check. Test: a_new_tree_gets_the_preconditioner_before_the_next_check.
+ * A node may have failed before forwarding the preconditioner, which would leave edges idle until the next check.
+ * Every node therefore resends it over a new tree.
+ * Test: a_new_tree_gets_the_preconditioner_before_the_next_check.
  */
 void
 p2pi_check_review_tree(p2pi_optimality *self)
@@ -75,8 +77,8 @@ p2pi_check_review_offer(p2pi_optimality *self, uint64_t now)
 }
 
 /*
- * An offer is a received metric that waits for the end of its hop. The newest metric wins. Among equal ones, the
- * earliest hop and then the first neighbour win, so the order of arrival has no effect.
+ * Returns true if a received preconditioner should replace the buffered one. The newest wins, with ties broken by the
+ * earlier hop and then the lower neighbour index, so that the order of arrival does not matter.
  */
 static bool
 replaces_offer(const p2pi_optimality *self, p2pi_precond_head head, uint64_t sent, size_t from)
@@ -92,9 +94,10 @@ replaces_offer(const p2pi_optimality *self, p2pi_precond_head head, uint64_t sen
 }
 
 /*
- * A newer metric takes effect when its hop is closed, so that the run does not depend on timing. A message over an
- * edge that is down belongs to no hop, nor does the metric of a call, so it takes effect at once. The sender of an older metric has missed the present
- * one, so it gets that one. Test: an_old_preconditioner_is_answered_with_the_new_one.
+ * A newer preconditioner is buffered until its hop closes, so that the run does not depend on timing. It takes effect
+ * immediately if it belongs to no hop, because its edge is down or a repair named it. The sender of an older version
+ * is sent the current one.
+ * Test: an_old_preconditioner_is_answered_with_the_new_one.
  */
 bool
 p2pi_check_take_precond(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_message *m)

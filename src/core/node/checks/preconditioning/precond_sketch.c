@@ -1,10 +1,12 @@
 /*
- * Scales do not see that entries are correlated, and a large problem cannot afford a matrix. A sketch of the Hessian
- * helps, but costs many gradients. Test: steep_directions_cost_few_rounds.
+ * Schedules randomised low-rank sketches of the Hessian (core/preconditioner/sketch_sums.h). Diagonal scaling ignores
+ * correlations between entries, and a large problem cannot afford a full matrix. A sketch captures the steepest
+ * directions but costs many gradients, so the root requests one with the point only if the check is likely to start a
+ * restart cycle.
  *
- * The sketches of a check (core/preconditioner/sketch_sums.h). The root orders them with the point, and only if this check will
- * probably begin an epoch. A node takes their memory at the first order. The verdict does not depend on them, so a sum that
- * lacks a sketch only leaves the next metric with the last one.
+ * The verdict does not depend on sketches. If a sum lacks one, the next preconditioner simply keeps the previous
+ * sketch.
+ * Test: steep_directions_cost_few_rounds.
  */
 #include "core/node/checks/check_state.h"
 #include "core/preconditioner/sketch_prox.h"
@@ -12,7 +14,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* Returns the most columns that the root may order. It is 0 if this run has no sketches. */
+/* Returns the maximum rank that the root may request, or 0 if this run uses no sketches. */
 static size_t
 rank_most(const p2pi_optimality *self)
 {
@@ -22,7 +24,7 @@ rank_most(const p2pi_optimality *self)
 }
 
 /*
- * The present sketch is good enough while the checks gain many digits, or come close to the goal.
+ * Returns true if the current sketch is good enough, because the measure is falling fast or is close to its goal.
  * Test: a_sketch_that_works_is_not_measured_again.
  */
 static bool
@@ -36,9 +38,10 @@ keeps_sketch(const p2pi_optimality *self)
 }
 
 /*
- * Returns the round from which the next sketch counts. The epochs of a large program can be short, so it counts from its
- * last sketch. It gets a sketch in plain units as soon as these are better, because correlated entries make its scales
- * look stale for a long time. The program of dna in BENCH=large would otherwise send a third more bytes.
+ * Returns the round from which the wait for the next sketch is counted, normally the start of the cycle. A large
+ * user-defined problem can have short cycles, so it counts from its last sketch. It does not wait at all once
+ * unscaled (plain) variables prove better, because correlated entries would make its scales look stale for a long
+ * time; the user-defined dna problem in BENCH=large would send a third more bytes.
  */
 static uint64_t
 last_sketch(const p2pi_optimality *self, bool is_plain)
@@ -49,9 +52,9 @@ last_sketch(const p2pi_optimality *self, bool is_plain)
 }
 
 /*
- * A column costs two gradients, so a sketch costs about as many as the rounds since the last one. It is due when the
- * rounds have doubled since then. The first metric of a program has
- * no sketch, because its scales are not yet known. A service that rests at its optimum begins no epoch.
+ * A sketch is due once the round count has doubled since the last one. Each column costs two gradients, so the rank
+ * is chosen to cost about as much as the rounds in between. None is requested before the scales are known, or while a
+ * run in continuous mode rests at its optimum and starts no cycle.
  */
 p2pi_sketch_order
 p2pi_check_order_sketch(const p2pi_optimality *self)
@@ -69,6 +72,7 @@ p2pi_check_order_sketch(const p2pi_optimality *self)
     return (p2pi_sketch_order){ (uint32_t)MIN((self->node->round - last) / 2, rank_most(self)), is_plain };
 }
 
+/* Add the probes that measure the curvature along recent moves (core/preconditioner/flat_directions.h). */
 static p2p_status
 begin_flat(p2pi_optimality *self)
 {
@@ -129,8 +133,9 @@ p2pi_check_allows_sketch(const p2pi_optimality *self, const p2pi_check_message *
 }
 
 /*
- * An epoch in which f has risen drops its sketch. Otherwise a quartic, whose curvature changes fast, fails in the next
- * epoch again. A stale metric drops it too. Test: test_a_quartic_above_128_entries_is_solved.
+ * The previous sketch is dropped if f increased during the cycle or the preconditioner is stale. Otherwise a function
+ * whose curvature changes quickly, such as a quartic, would fail again in the next cycle.
+ * Test: test_a_quartic_above_128_entries_is_solved.
  */
 void
 p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_precond *next, bool is_stale)

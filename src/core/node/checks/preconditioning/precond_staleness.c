@@ -1,27 +1,28 @@
 /*
- * The curvature of a program can change by many powers of 10 on its way, as that of a quartic does. A metric that lasts
- * until the rounds have doubled is then stale for most of its epoch. So the root of a large program tests how well the
- * metric still fits, and the checks follow each other faster while it does not. PROTOCOL.md: "A check".
+ * Detects a stale preconditioner. The curvature of a user-defined problem, such as a quartic, can change by many
+ * orders of magnitude during a run, so a preconditioner kept until the round count doubles would be stale for most of
+ * its cycle. For large problems of this type, the root tests the fit at every check, and checks more often while it
+ * is poor. PROTOCOL.md: "Convergence checks".
  *
- * A table keeps the long epochs. It has centres, and each check costs it many bytes.
+ * Built-in problems keep the long cycles, because their variables are centred and their checks cost many bytes.
  */
 #include "core/node/checks/check_state.h"
 
 #include <math.h>
 
-/* ---- These numbers are tuned on 15 problems of CUTEst. Each rule has also saved rounds on 14 others */
+/* ---- constants, chosen empirically on 15 CUTEst problems; each rule also saved rounds on 14 others */
 
-/* A metric is stale if a scale has changed by more than this many octaves. */
+/* The preconditioner is stale if a scale has changed by more than this many octaves. */
 static const double STALE_OCTAVES = 0.7;
-/* A direction with a lower curvature in the variables of the method is worth a new epoch. */
+/* A direction whose preconditioned curvature is below this justifies a new restart cycle. */
 static const double FLAT_CURVATURE = 0.02;
-/* The step size has collapsed below this share of the usual one. */
+/* The step size counts as collapsed below this fraction of the usual one. */
 static const double COLLAPSE_SHARE = 0.25;
 /* The usual step size is at most this. */
 static const double USUAL_STEP = 0.25;
-/* Factors of the delay after a stale metric, and after one that fits. */
+/* Factors applied to the check interval after replacing a stale preconditioner, and otherwise. */
 static const double DELAY_SHRINK = 0.5, DELAY_GROWTH = 1.25;
-/* The last check aims at the goal divided by this, so that it does not just miss it. */
+/* The schedule aims at the goal divided by this, to avoid a near miss. */
 enum { GOAL_MARGIN = 2 };
 
 bool
@@ -38,7 +39,7 @@ p2pi_optimality_note_step(p2pi_optimality *self, double step)
     self->s->step = step;
 }
 
-/* If the metric fits, one convex function has at most the curvature of all together, which allows the step 1 / nodes. */
+/* No convex term has more curvature than the whole sum, so a good preconditioner permits a step size of 1 / nodes. */
 static bool
 has_collapsed(const p2pi_optimality *self)
 {
@@ -48,8 +49,9 @@ has_collapsed(const p2pi_optimality *self)
 }
 
 /*
- * A guess and an entry on a bound do not count. Steep directions make single scales noisy, so only the mean counts if the
- * metric has any. Test: steep_directions_cost_few_rounds.
+ * Returns true if the scales have changed significantly, ignoring guessed scales and entries at a bound. If the
+ * preconditioner has steep directions, individual scales are noisy, so only the mean change counts.
+ * Test: steep_directions_cost_few_rounds.
  */
 static bool
 has_other_scales(const p2pi_optimality *self, const p2pi_precond *next)
@@ -89,7 +91,7 @@ p2pi_check_fit(const p2pi_optimality *self, const p2pi_precond *next, const p2pi
 
 /* ---- the next check */
 
-/* Returns the hops to the goal, at the rate since the last check. A bound falls like the square of the residual. */
+/* Extrapolates the hops to the goal from the rate since the previous check. A bound falls as the residual squared. */
 static double
 hops_left(const p2pi_optimality *self, double residual)
 {
@@ -103,8 +105,9 @@ hops_left(const p2pi_optimality *self, double residual)
 }
 
 /*
- * An epoch that has returned to its origin was too short to get below it, so the next one is longer. The delay counts
- * from the end of this check, and a restart loses about half a check.
+ * A cycle that backtracked all the way to its origin was too short to make progress, so the interval doubles. The
+ * predicted time to the goal is corrected because the delay counts from the end of this check, and a restart loses
+ * about half a check.
  */
 void
 p2pi_check_plan_fit(p2pi_optimality *self, p2pi_fit fit, double residual, bool is_renewed)

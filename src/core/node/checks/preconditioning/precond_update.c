@@ -1,13 +1,11 @@
 /*
- * A small gradient does not show a small error, and a method is slow if its variables are badly scaled. The measured
- * curvature solves both problems. But a Hessian is expensive, and each new metric restarts the method, so the root
- * must choose when they pay. PROTOCOL.md: "A check".
+ * The root's policy for measuring the curvature, replacing the preconditioner (core/preconditioner/precond.h) and
+ * backtracking. A small gradient does not imply a small error, and badly scaled variables slow the method down. The
+ * curvature addresses both, but a Hessian is expensive and every new preconditioner restarts the method, so the root
+ * must decide when they pay off. PROTOCOL.md: "Convergence checks".
  *
- * The root of a check that has measured the curvature: it gets the estimate of the error, and decides about the next
- * metric (core/preconditioner/precond.h).
- *
- * If the method has epochs, each check measures, except that a large table first waits for slow progress. Otherwise the
- * cheap residual comes first, and the checks measure only after it has met the tolerance.
+ * With restart cycles, every check measures the curvature, except that a large built-in problem waits until progress
+ * is slow. Without them, the checks measure it only after the cheaper residual has met the tolerance.
  */
 #include "core/base/fail.h"
 #include "core/node/checks/check_state.h"
@@ -19,29 +17,29 @@
 #include <string.h>
 
 enum {
-    CYCLES_PRICE = 150, /* rounds that a run with sketches needs at least, on the tables of BENCH=large */
-    MATRIX_PRICE = 4    /* in rounds for each entry: a run needs a few Hessians, and each costs dim gradients */
+    CYCLES_PRICE = 150, /* minimum rounds of a run with sketches, on the data sets of BENCH=large */
+    MATRIX_PRICE = 4    /* rounds per entry: a run needs a few Hessians, each costing dim gradients */
 };
 
-/* ---- These numbers are tuned */
+/* ---- constants, chosen empirically */
 
-/* Share of the move from the origin that each backtracking step but the last one keeps. */
+/* Fraction of the move from the origin that a backtracking step keeps, except the last. */
 static const double BACKTRACK_SHARE = 0.25;
-/* Divisor of the step limit after an epoch that needed backtracking. */
+/* The step limit is divided by this after a cycle that needed backtracking. */
 enum { LIMIT_SHRINK = 4 };
-/* Factor of the step limit after any other epoch. */
+/* It is multiplied by this after any other cycle. */
 enum { LIMIT_GROWTH = 2 };
 /* The step limit stays above 1 / (LIMIT_RANGE P2P_STEP_LIMIT_MAX). */
 enum { LIMIT_RANGE = 64 };
-/* The first check of a large table comes at the latest after CYCLES_PRICE hops divided by this. */
+/* A large built-in problem is first checked after at most CYCLES_PRICE / FIRST_DELAY_DIVISOR hops. */
 static const double FIRST_DELAY_DIVISOR = 3.0;
-/* Hops of the shortest epoch with a matrix, in addition to one hop for each entry. */
+/* A cycle with a matrix lasts at least this many hops, plus one per entry. */
 enum { SHORTEST_CYCLE = 16 };
-/* An epoch with a confirmed matrix is at most this multiple of the last one. */
+/* Maximum growth factor of the cycle length once the matrix is confirmed. */
 enum { CYCLE_GROWTH = 2 };
-/* A direction whose curvature is stretched by this factor costs the residual four digits of the error. */
+/* A direction stretched by this factor can hide four digits of the error from the residual. */
 static const double HIDING_STRETCH = 1e4;
-/* Checks without progress that may follow each other at once, to confirm a matrix. */
+/* Maximum number of back-to-back checks without progress, spent on confirming a matrix. */
 enum { REFINING_CHECKS = 3 };
 
 static bool
@@ -59,8 +57,7 @@ p2pi_check_measures(const p2pi_optimality *self)
 }
 
 /*
- * With P2PI_CHECKS_WAIT, only a check can find that the run is slow and needs epochs. The first check therefore comes
- * after a part of CYCLES_PRICE at the latest.
+ * With P2PI_CHECKS_WAIT, only a check can discover that the run needs restart cycles, so the first must come early.
  */
 double
 p2pi_check_first_delay_most(const p2pi_optimality *self)
@@ -69,8 +66,10 @@ p2pi_check_first_delay_most(const p2pi_optimality *self)
 }
 
 /*
- * A large table knows good scales, and is often solved before a sketch could pay. So its first epoch waits. A relative
- * figure begins near 1, which gives its mean rate so far. Test: tests/cli/cases/run-correlated-columns.
+ * A large built-in problem is already well scaled, and is often solved before a sketch could pay off. Cycles
+ * therefore start only if the run would need more than CYCLES_PRICE further hops at its average rate so far, assuming
+ * that the relative measure began near 1.
+ * Test: tests/cli/cases/run-correlated-columns.
  */
 bool
 p2pi_check_finds_slow(p2pi_optimality *self, const p2pi_findings *found)
@@ -94,13 +93,13 @@ p2pi_check_has_curvature(const p2pi_optimality *self)
            head->cycle == self->precond.head->cycle;
 }
 
-/* ---- the next metric */
+/* ---- the next preconditioner */
 
 /*
- * Returns true if a stationary point may still miss its goal, because x is mostly an offset (criterion_gradient.c), or
- * because its residual has stopped above the level that a bound needs.
- * The gradient of the present metric was rounded for the usual goal (check_rounding.c), so only a new epoch can come
- * closer. Test: test_a_minimisation_discounts_the_offset.
+ * Returns true if a stationary point may still miss its goal, because x is mostly an offset (criterion_gradient.c) or
+ * the residual has levelled off above what the bound requires. The current preconditioner's gradient was rounded for
+ * the usual goal (check_rounding.c), so only a new cycle can get closer.
+ * Test: test_a_minimisation_discounts_the_offset.
  */
 static bool
 needs_more_digits(const p2pi_optimality *self, const p2pi_newton_result *e)
@@ -113,8 +112,8 @@ needs_more_digits(const p2pi_optimality *self, const p2pi_newton_result *e)
 }
 
 /*
- * Returns true if the epoch has solved the problem, or gains digits fast. A bound may need far more digits than a
- * stationary point has, and has other units than the residual. So only residuals are compared.
+ * Returns true if the cycle has solved the problem or is converging fast. Progress is judged by residuals alone,
+ * because a bound has different units and may require far more digits than stationarity.
  * Test: test_a_slow_table_gets_its_epochs.
  */
 static bool
@@ -126,12 +125,13 @@ does_well(const p2pi_optimality *self, const p2pi_newton_result *e)
 }
 
 /*
- * Returns true if this check begins a new epoch. A restart loses the momentum of the method, so it needs a reason: a
- * Hessian, backtracking, an iterate at the radius, or a gradient that was rounded too much. Otherwise the epoch
- * continues while it gains digits fast. A large program then renews a metric that no longer fits (precond_staleness.c). Any
- * other epoch continues until it is over, and longer if it keeps its sketch. A trial point is only a guess,
- * so it begins an epoch only to leave a saddle. Tests: test_a_run_leaves_a_saddle_as_soon_as_a_trial_point_shows_it,
- * a_restart_cycle_ends_early_at_its_radius.
+ * Returns true if this check should start a new restart cycle. A restart discards the method's momentum, so it needs
+ * a reason: a Hessian, backtracking, an iterate at the trust radius, a gradient that was rounded too coarsely, or a
+ * tree repair. Otherwise a cycle that converges fast continues. If it does not, a large user-defined problem restarts
+ * when the preconditioner no longer fits (precond_staleness.c) or a sketch was requested; other problems restart when
+ * the round count has doubled, unless they are keeping their sketch. A trial point is only a guess, and starts a
+ * cycle only to escape a saddle.
+ * Tests: test_a_run_leaves_a_saddle_as_soon_as_a_trial_point_shows_it, a_restart_cycle_ends_early_at_its_radius.
  */
 static bool
 renews(const p2pi_optimality *self, const p2pi_precond *next, const p2pi_newton_result *e, p2pi_fit fit)
@@ -140,7 +140,7 @@ renews(const p2pi_optimality *self, const p2pi_precond *next, const p2pi_newton_
         return e->kind == P2PI_IS_SADDLE;
     if (next->head->asks_hessian || self->s->backtracks > 0 || e->is_at_radius || needs_more_digits(self, e))
         return true;
-    if (self->repair.is_open && !self->meets_tolerance) /* a site that misses rounds counts only by the correction */
+    if (self->repair.is_open && !self->meets_tolerance) /* absent sites count only via the gradient correction */
         return true;
     if (does_well(self, e))
         return false;
@@ -152,9 +152,10 @@ renews(const p2pi_optimality *self, const p2pi_precond *next, const p2pi_newton_
 }
 
 /*
- * Returns the longest step size of the next epoch, in variables whose curvature is about 1. If the functions of
- * single nodes are not convex, such steps can make the nodes oscillate, and f rises. So the limit shrinks after
- * backtracking, and otherwise recovers. Test: test_shorter_steps_hold_nodes_together_whose_functions_are_not_convex.
+ * Returns the maximum step size for the next cycle, in preconditioned variables with curvature near 1. If the local
+ * functions are non-convex, long steps can make the nodes oscillate and f increase, so the limit shrinks after
+ * backtracking and recovers otherwise.
+ * Test: test_shorter_steps_hold_nodes_together_whose_functions_are_not_convex.
  */
 static double
 step_limit(const p2pi_optimality *self)
@@ -166,7 +167,7 @@ step_limit(const p2pi_optimality *self)
                 P2P_STEP_LIMIT_MAX);
 }
 
-/* Returns the residual at which the run will end. A bound falls like its square, and may need far more digits. */
+/* Predicts the residual at which the run will end. A bound falls as its square, and may require far more digits. */
 static double
 final_residual(const p2pi_optimality *self, double residual)
 {
@@ -175,7 +176,10 @@ final_residual(const p2pi_optimality *self, double residual)
     return p2pi_check_needs_bound(self) ? fmin(usual, residual / sqrt(self->s->history.excess[0])) : usual;
 }
 
-/* Only a stationary point may be one of many optima, so only then the matrix is worth its memory. */
+/*
+ * Save the outgoing matrix for p2pi_optimality_hessian. This is worth the memory only at a stationary point, which
+ * may be one of many optima.
+ */
 static void
 keep_replaced(p2pi_optimality *self, const p2pi_newton_result *e)
 {
@@ -191,7 +195,7 @@ keep_replaced(p2pi_optimality *self, const p2pi_newton_result *e)
         memcpy(self->replaced.factor, self->precond.factor, entries * sizeof(double));
 }
 
-/* residual: at the origin of the next metric; NaN: unknown. */
+/* Finish and publish `next`. `residual` is the residual at its origin, or NaN if unknown. */
 static void
 renew(p2pi_optimality *self, const p2pi_precond *next, double residual)
 {
@@ -216,7 +220,7 @@ is_slow(const p2pi_optimality *self, p2pi_demand demand, double residual)
 }
 
 /*
- * Returns true if the metric stretches a direction so much that a small residual can hide a large error along it.
+ * Returns true if the preconditioner stretches a direction so much that a small residual can hide a large error.
  * Test: test_a_stretched_direction_solves_a_regression_with_a_year.
  */
 static bool
@@ -228,8 +232,9 @@ hides_error(const p2pi_optimality *self)
 }
 
 /*
- * A small problem always gets a matrix. One of medium size gets it only if the scales are not enough: the run is
- * slow, rounding keeps its residual above the tolerance, or its residual says little. Test: test_rounding_brings_a_matrix.
+ * A small problem always uses a full matrix. A medium-sized one does so only if diagonal scaling is insufficient: the
+ * run is slow, rounding keeps the residual above the tolerance, or the residual may hide the error.
+ * Test: test_rounding_brings_a_matrix.
  */
 static bool
 needs_matrix(const p2pi_optimality *self, p2pi_demand demand, const p2pi_newton_result *e)
@@ -244,8 +249,8 @@ needs_matrix(const p2pi_optimality *self, p2pi_demand demand, const p2pi_newton_
 }
 
 /*
- * Let the next checks measure the Hessian. The verdict waits for it. Its figures cannot be compared with the
- * residuals so far, so the history begins again.
+ * Make later checks measure the Hessian, and postpone the verdict until then. The history is cleared because the new
+ * measure is not comparable with the earlier residuals.
  */
 static void
 ask_for_hessian(p2pi_optimality *self, const p2pi_precond *next, p2pi_newton_result *e)
@@ -265,9 +270,9 @@ note_residual(p2pi_optimality *self, double residual)
 }
 
 /*
- * Long probes repair a step size that has collapsed, and stay while they find steeper entries. Otherwise they cost rounds.
- * A short epoch cannot afford to lose the progress since its check, so the nodes keep it unless f has risen lately,
- * or a site has missed rounds.
+ * Complete a preconditioner that has no matrix. Long probes cure a collapsed step size but otherwise cost rounds, so
+ * they stay on only while they find steeper entries. A short cycle cannot afford to lose the progress made since the
+ * check, so the nodes keep their iterates unless f has recently increased or a site has missed rounds.
  */
 static void
 complete_precond(p2pi_optimality *self, const p2pi_precond *next, p2pi_fit fit, bool keeps_long_probes)
@@ -281,8 +286,10 @@ complete_precond(p2pi_optimality *self, const p2pi_precond *next, p2pi_fit fit, 
 }
 
 /*
- * Scales that long probes have shortened make any gradient look small, so they give no verdict. If they would, the next
- * metric asks for no such probes. A matrix would not outlast a stale metric.
+ * Decide whether to publish `next`, and downgrade the estimate `e` if it cannot be trusted. Scales shrunk by long
+ * probes (P2PI_BLURRED) make any gradient look small, so a verdict based on them is withheld and the next cycle
+ * measures without such probes. No matrix is requested while the preconditioner is stale, because it would soon be
+ * stale too.
  */
 static void
 choose_precond(p2pi_optimality *self, p2pi_demand demand, const p2pi_precond *next, p2pi_newton_result *e)
@@ -354,9 +361,9 @@ lacks_only_confirmation(const p2pi_optimality *self, const p2pi_newton_result *e
 }
 
 /*
- * A matrix is unreliable until two checks agree on it. So its epochs are short until then, and can afterwards double
- * in length. Without epochs, a few checks follow each other at once, because they only refine the matrix. A check
- * that has made progress is also followed at once if its error estimate is missing or lacks only confirmation.
+ * A matrix is unreliable until two checks agree on it, so cycles stay short until then and may double in length
+ * afterwards. Without cycles, a few checks run back to back, since they only refine the matrix. A check that made
+ * progress is also followed immediately if its error estimate is missing or merely unconfirmed.
  */
 double
 p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_result *e, double usual)
@@ -376,8 +383,9 @@ p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_resu
 /* ---- backtracking */
 
 /*
- * Returns true if the point is the result of an epoch. The solution of a run that resumes is not: it has passed the
- * test of descent before. Test: a_resumed_solution_does_not_backtrack.
+ * Returns true if the point is the outcome of a restart cycle. A resumed solution is not, having already passed the
+ * descent test.
+ * Test: a_resumed_solution_does_not_backtrack.
  */
 static bool
 ends_cycle(const p2pi_optimality *self)
@@ -395,8 +403,8 @@ p2pi_check_rises(const p2pi_optimality *self)
 }
 
 /*
- * The gradient of a node may not be finite even at the origin. Each check would then backtrack in vain, for ever. So
- * the root begins a new epoch after the last backtracking step, in which that node fails.
+ * A node's gradient may be non-finite even at the origin, in which case every check would backtrack in vain. After
+ * the last step the root therefore starts a new cycle, in which that node fails with an error.
  * Test: test_a_run_fails_if_its_origin_has_lost_its_gradient.
  */
 bool
@@ -411,8 +419,9 @@ p2pi_check_reject_point(p2pi_optimality *self)
 }
 
 /*
- * The metric holds only near its origin, so an epoch can overshoot. As in a line search, the root then shortens the
- * move. Test: test_the_check_shortens_a_move_that_overshoots.
+ * The preconditioner is accurate only near its origin, so a cycle can overshoot. The root then shortens the move, as
+ * in a backtracking line search.
+ * Test: test_the_check_shortens_a_move_that_overshoots.
  */
 void
 p2pi_check_backtrack(p2pi_optimality *self)
@@ -428,7 +437,10 @@ p2pi_check_backtrack(p2pi_optimality *self)
     self->s->backtracks++;
 }
 
-/* The root replaces its metric in the last check too. The other nodes never get that one, and all need equal numbers. */
+/*
+ * All nodes must return the same matrix. If the check that ended the run replaced the root's preconditioner, the
+ * others never received it, so the root uses the previous one.
+ */
 double *
 p2pi_optimality_hessian(const p2pi_optimality *self)
 {

@@ -1,29 +1,31 @@
 /*
- * A check that comes too early wastes messages, and one that comes too late wastes rounds. A run that cannot reach
- * its goal should also end, with a figure for the point that it returns. The root therefore compares the figure of a
- * check with its goal, writes the result, and decides when the next check is due. PROTOCOL.md: "A check".
+ * The root's decision at the end of a check: compare the optimality measure with its goal, write the result and
+ * schedule the next check. Checking too early wastes messages, and checking too late wastes rounds. A run that cannot
+ * reach its goal is also ended by a check, so that the point it returns has a known accuracy. PROTOCOL.md:
+ * "Convergence checks".
  */
 #include "core/node/checks/stopping/criteria.h"
 #include "core/swarm/round_limit.h"
 
 #include <math.h>
 
-/* Whole vectors in each direction of an edge of the tree, on average: two go up, and one goes down. */
+/* Average number of full vectors per direction of a tree edge: two travel up and one travels down. */
 static const double VECTORS_OF_CHECK = 1.5;
 
-/* ---- These numbers are tuned */
+/* ---- constants, chosen empirically */
 
-/* Hops between two checks of a service that has met its tolerance. */
+/* Hops between checks in continuous mode while the tolerance is met. */
 enum { IDLE_HOPS = 16 };
-/* Columns of the Hessian of a table that cost as much as one gradient. */
+/* Number of Hessian columns of a built-in problem that cost as much as one gradient. */
 enum { COLUMNS_PER_GRADIENT = 8 };
-/* An early check must save at least the hops so far divided by this. */
+/* An early check must save at least the elapsed hops divided by this. */
 enum { HURRY_DIVISOR = 8 };
 
 /*
- * The delay follows from the cost of a check, in hops of the method. This cost is the larger one of sending and
- * computing. A node sends a few whole vectors, and reads all its samples. A mu that holds only within a radius also
- * needs a Hessian. That cost is ignored if the method itself sends more in a hop than the check, as with Hessians.
+ * The delay depends on the cost of a check, expressed in hops of the method: the larger of its communication (a few
+ * full vectors) and its computation (a pass over all samples). A strong convexity constant that holds only within a
+ * radius also requires a Hessian. That cost is ignored if the method sends more per hop than the check does, as
+ * second-order methods do.
  */
 double
 p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits)
@@ -50,7 +52,7 @@ hops_waited(const p2pi_optimality *self)
     return fmax((double)(self->s->hops - self->s->copied) - (double)p2pi_check_longest(self), 0);
 }
 
-/* Returns true if a call has delayed this check, and its new epoch discards the rounds since then (precond_update.c). */
+/* Returns true if a repair delayed this check, so that its restart discards the rounds since (precond_update.c). */
 static bool
 discards_wait(const p2pi_optimality *self)
 {
@@ -58,8 +60,9 @@ discards_wait(const p2pi_optimality *self)
 }
 
 /*
- * The rounds of the wait have made progress, so they are taken off the next delay. With patience, slow checks are
- * usual, so nothing is taken off. Test: the_wait_for_an_absent_node_shortens_the_next_delay.
+ * Rounds spent waiting for absent sites still made progress, so they are deducted from the next delay. Nothing is
+ * deducted if stragglers are skipped, because slow checks are then normal.
+ * Test: the_wait_for_an_absent_node_shortens_the_next_delay.
  */
 double
 p2pi_check_delay_after(const p2pi_optimality *self, uint64_t bits)
@@ -70,16 +73,17 @@ p2pi_check_delay_after(const p2pi_optimality *self, uint64_t bits)
 }
 
 /*
- * Returns true if the history has bounds, which fall like the square of the speed. A large table reports its residual
- * until its bound holds. With a sketch, the bound may begin to hold and meet its goal between two checks, so the
- * reported measure is not enough. Test: a_large_table_hurries_for_a_bound_that_it_does_not_report_yet.
+ * Returns true if the history contains error bounds, which fall as the square of the iterate's speed. The reported
+ * measure does not tell: a large built-in problem reports its residual until its bound is valid, and with a sketch
+ * the bound can become valid and meet its goal between two checks.
+ * Test: a_large_table_hurries_for_a_bound_that_it_does_not_report_yet.
  */
 static bool
 records_bound(const p2pi_optimality *self)
 {
     const bool has_bound = p2pi_evidence_has_bound(self->problem, &self->s->evidence);
 
-    if (p2pi_evidence_has_gap(self->problem, &self->s->evidence)) /* it falls only like the speed */
+    if (p2pi_evidence_has_gap(self->problem, &self->s->evidence)) /* a duality gap is linear in the speed */
         return false;
     return self->s->found.measure == P2P_MEASURE_BOUND || (has_bound && (self->flags & P2PI_CHECKS_WAIT));
 }
@@ -104,8 +108,8 @@ p2pi_check_makes_no_progress(const p2pi_optimality *self)
 }
 
 /*
- * Returns true if this check must be the last one of a long run: the figure no longer falls, or the next check might
- * not end within the limit of the rounds. The run would then return a point without a figure.
+ * Returns true if a long run should end with this check, because the measure has stopped falling or the next check
+ * might not finish before the round limit, which would leave the returned point unassessed.
  * Tests: test_a_hopeless_run_ends_early_with_the_figure_of_its_result, the_last_check_before_the_limit_ends_the_run.
  */
 static bool
@@ -119,8 +123,9 @@ gives_up(const p2pi_optimality *self, double delay)
 }
 
 /*
- * This check has no result, for example because its trial point has failed. If the run is about to give up, the next
- * check must give its figure, so it begins at once. Test: a_check_without_a_result_is_repeated_before_the_limit.
+ * Handle a check without a result, such as a failed trial. A run that is about to give up needs a measure to report,
+ * so the next check then starts immediately.
+ * Test: a_check_without_a_result_is_repeated_before_the_limit.
  */
 static void
 discard(const p2pi_optimality *self, p2pi_judgement *j)
@@ -153,10 +158,7 @@ p2pi_optimality_meets_tolerance(const p2pi_optimality *self)
     return self != NULL && self->meets_tolerance && p2pi_check_is_root(self);
 }
 
-/*
- * Fill the result from the assessment. Its flags say whether it meets the tolerance auto, or ends the run without
- * success.
- */
+/* Fill in the result, with flags that say whether it meets the tolerance auto or ends the run unsuccessfully. */
 static void
 write_result(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_judgement *j)
 {
@@ -180,8 +182,12 @@ write_result(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_judgeme
 }
 
 /*
- * A service that no longer meets its tolerance has new data. Against its old figures, the new ones would look like a
- * stall, so its history begins again. Test: a_service_that_follows_a_change_has_not_stalled.
+ * No result is written if too few nodes took part, if a trial point failed, or if the error estimate is still
+ * pending.
+ *
+ * In continuous mode, losing the tolerance means that the data have changed. The history is then cleared, because the
+ * new measures would look like a stall next to the old ones.
+ * Test: a_service_that_follows_a_change_has_not_stalled.
  */
 void
 p2pi_check_decide(p2pi_optimality *self, const p2pi_assessment *a, uint64_t bits, p2pi_judgement *j)

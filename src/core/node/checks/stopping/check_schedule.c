@@ -1,29 +1,35 @@
-/* The rules of check_schedule.h. Tests: few_checks_find_the_end, the_speed_shows_the_first_and_the_last_check. */
+/*
+ * Schedules checks by extrapolating linear convergence, and detects stalls (check_schedule.h).
+ * Tests: few_checks_find_the_end, the_speed_shows_the_first_and_the_last_check.
+ */
 #include "core/node/checks/stopping/check_schedule.h"
 
 #include <math.h>
 
-/* ---- These numbers are tuned */
+/* ---- constants, chosen empirically */
 
-/* The first check is due when the speed has fallen to this fraction. A bound has then gained about three digits. */
+/*
+ * The first check is due when the speed falls to this fraction of its peak. A bound has then gained about three
+ * digits.
+ */
 static const double FIRST_SLOWDOWN = 1.0 / 32;
-/* A figure counts as progress if it is below this share of the last figure that did. */
+/* A measure counts as progress if it is below this fraction of the last one that did. */
 static const double PROGRESS = 0.9;
-/* Checks without progress that a stalled or hopeless run has at least. */
+/* Minimum number of checks without progress before a run counts as stalled or hopeless. */
 enum { IDLE_CHECKS = 2 };
 /* A run has stalled at this multiple of the time of its last progress. */
 static const double STALLED_AFTER = 1.5;
 /* A run is hopeless at this multiple of the time of its last progress. */
 enum { HOPELESS_AFTER = 3 };
-/* Even with cheap checks, the cap of the delay is at least the time so far divided by this. */
+/* However cheap the checks, the cap on the delay is at least the elapsed time divided by this. */
 enum { DELAY_DIVISOR = 20 };
-/* Even with expensive checks, that cap is at most the time so far divided by this. */
+/* However expensive they are, the cap is at most the elapsed time divided by this. */
 enum { LONGEST_DELAY_DIVISOR = 2 };
-/* A delay of this multiple of the cost of a check makes the checks 1 % of the run. */
+/* With a delay of this many times their cost, the checks take 1 % of the run. */
 enum { HOPS_PER_COST = 100 };
-/* The next check aims at the goal divided by this, so that it does not just miss it. */
+/* The schedule aims at the goal divided by this, to avoid a near miss. */
 static const double GOAL_MARGIN = 1.1;
-/* The speed is a mean over at least the time so far divided by this. */
+/* The speed is averaged over at least the elapsed time divided by this. */
 enum { WATCH_DIVISOR = 32 };
 
 void
@@ -57,9 +63,10 @@ p2pi_check_is_hopeless(const p2pi_check_history *self)
 }
 
 /*
- * The next check is where a linear rate would reach the goal. A noisy bound can suggest a wrong rate, so the
- * delay is at most half of the run, and less if checks then cost at most 1 %.
- * The shortest delay balances the cost of checks against that of needless rounds, as in Young, CACM 17(9), 1974.
+ * Schedule the check for when linear convergence would reach the goal. A noisy measure can suggest a wrong rate, so
+ * the delay is capped at half the elapsed time, or less if the checks still cost at most 1 %. The minimum delay
+ * balances the cost of checks against that of needless rounds, like the checkpoint interval of Young, CACM 17(9),
+ * 1974.
  */
 double
 p2pi_check_delay(const p2pi_check_history *self, double now, double cost)
@@ -78,7 +85,7 @@ p2pi_check_delay(const p2pi_check_history *self, double now, double cost)
 
 /* ---- the speed of the iterate */
 
-/* The distance of two sketches is about that of their vectors. Source: Alon, Matias, Szegedy, STOC 1996. */
+/* A random-sign sketch approximately preserves distances. Source: Alon, Matias, Szegedy, STOC 1996. */
 void
 p2pi_check_watch(p2pi_check_history *self, p2p_view x, double now, double shortest)
 {
@@ -103,9 +110,9 @@ p2pi_check_watch(p2pi_check_history *self, p2p_view x, double now, double shorte
 }
 
 /*
- * Returns true if the last figure, scaled by the fall of the speed since then, is at most half of the goal. The
- * iterate may slow down for another reason, so each early check that has missed the goal doubles this margin. Test:
- * a_misleading_speed_causes_few_checks.
+ * Returns true if the latest measure, scaled by the slowdown since, is at most half the goal. The iterate can slow
+ * down for other reasons, so each early check that missed the goal doubles this margin.
+ * Test: a_misleading_speed_causes_few_checks.
  */
 static bool
 expects_goal(const p2pi_check_history *self, bool is_bound)

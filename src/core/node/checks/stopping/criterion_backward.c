@@ -1,7 +1,7 @@
 /*
- * The entries of a game have different units, so a norm of all residuals could hide an entry that is not solved.
- *
- * In the epochs of a game, the figure is the largest backward error of an entry (core/problem/backward_error.h).
+ * Stopping criterion for a variational inequality with restart cycles: the componentwise backward error
+ * (core/problem/backward_error.h). The entries have different units, so a norm of the residual could hide one that
+ * has not converged.
  */
 #include "core/node/checks/stopping/criteria.h"
 #include "core/problem/backward_error.h"
@@ -17,8 +17,9 @@ block_with(const p2p_problem *problem, size_t entry)
 }
 
 /*
- * One entry can keep the largest error at 1 until the end, which would look like a stall. So the history records the
- * mean error of the entries. Test: one_unsolved_entry_of_a_game_is_no_stall.
+ * A single entry can hold the maximum error at 1 until the very end, which would look like a stall, so progress is
+ * measured by the mean error.
+ * Test: one_unsolved_entry_of_a_game_is_no_stall.
  */
 p2p_status
 p2pi_assess_backward(p2pi_optimality *self, p2pi_assessment *a)

@@ -1,7 +1,6 @@
 /*
- * A small gradient alone does not show that f is near its minimum. With a strong convexity mu, it does.
- *
- * If the sums prove a curvature, the figure is a bound on f(x) - f* (core/problem/bound.h).
+ * Stopping criterion based on a certified bound on f(x) - f* (core/problem/bound.h). A small gradient alone does not
+ * imply that f is near its minimum, but it does if the sums establish strong convexity.
  */
 #include "core/node/checks/stopping/criteria.h"
 
@@ -19,8 +18,9 @@ is_at_floor(const p2pi_optimality *self, const p2pi_bound *b)
 }
 
 /*
- * A bound with a limit holds only near the optimum. With a tiny mu, rounding keeps it above its limit or its goal, and a
- * run at its optimum would never end. So a stall at a small residual lets the next checks estimate the error instead.
+ * Some bounds are valid only near the optimum. With a tiny mu, rounding errors keep such a bound above its validity
+ * limit or its goal, and a converged run would never end. After a stall at a small residual, later checks therefore
+ * estimate the error instead.
  * Test: tests/cli/cases/run-newton-ends.
  */
 static void
@@ -35,8 +35,9 @@ doubt_bound(p2pi_optimality *self, double residual)
 }
 
 /*
- * A bound holds only if it is within b.limit. Until then the check has no figure, and reports show the residual. At a
- * huge point the goal may overflow, which must not give a success. Test: test_a_goal_that_has_overflowed_is_not_met.
+ * The bound is valid only up to b.limit; above that, the check has no measure and reports show the residual. At a
+ * huge point the goal can overflow, which must not count as success.
+ * Test: test_a_goal_that_has_overflowed_is_not_met.
  */
 p2p_status
 p2pi_assess_bound(p2pi_optimality *self, p2pi_assessment *a)

@@ -1,4 +1,7 @@
-/* A mean gradient gives a bound or a residual. If the check has measured the curvature, the Newton step follows. */
+/*
+ * Combines the criteria that use the mean gradient: an error bound if one exists, otherwise a residual, followed by
+ * the Newton step if the goal is not met and the check has measured the curvature.
+ */
 #include "core/node/checks/stopping/criteria.h"
 
 #include <float.h>
@@ -8,11 +11,12 @@
 enum { STEP_ROUNDINGS = 16 };
 
 /*
- * Returns true if noise keeps the run from coming closer. A game can also stall on its way.
+ * Returns true if numerical noise prevents further progress. For a variational inequality a stall is not sufficient
+ * evidence, because it can also occur far from the solution.
  *
  * An offset can inflate the measured noise, so a check without progress must confirm it, unless the Newton step is as
- * small as the rounding errors of x. Without this exception, a run that starts at the optimum would need another restart
- * cycle, because an x that has not moved looks like a pure offset.
+ * small as the rounding errors of x. Without this exception, a run that starts at the optimum would need another
+ * restart cycle, because an x that has not moved looks like a pure offset.
  * Tests: test_a_minimisation_discounts_the_offset, test_a_warm_start_costs_less.
  */
 static bool
@@ -26,8 +30,9 @@ is_at_noise(const p2pi_optimality *self, const p2pi_assessment *a)
 }
 
 /*
- * A residual and a Newton step are relative to x. If x is mostly an offset, a useless point meets the goal. The
- * figure is then relative to the spans (core/problem/spans.h), until the run has reached its noise.
+ * Residuals and Newton steps are relative to x, so a useless point can meet the goal if x is mostly a constant
+ * offset. The measure is then taken relative to the spans (core/problem/spans.h), until the run reaches its noise
+ * floor.
  * Test: test_a_minimisation_discounts_the_offset.
  */
 static void

@@ -1,6 +1,6 @@
 /*
- * With local variables, the nodes have no common x whose gradient could be tested. The figure is therefore the norm
- * of the residuals of all nodes (core/problem/local_evidence.h).
+ * Stopping criterion for coupled problems. There is no common x whose gradient could be tested, so the measure is the
+ * norm of all nodes' residuals (core/problem/local_evidence.h).
  */
 #include "core/node/checks/stopping/criteria.h"
 #include "core/problem/local_evidence.h"
@@ -8,8 +8,9 @@
 #include <math.h>
 
 /*
- * Budgets that cannot be met end the run with an error. But absent nodes may return with their shares, so a check
- * without them only gives one warning. Test: test_a_budget_that_needs_an_absent_node_gives_only_a_warning.
+ * Infeasible budgets end the run with an error. If nodes are absent, their shares may restore feasibility when they
+ * return, so the check only warns, once.
+ * Test: test_a_budget_that_needs_an_absent_node_gives_only_a_warning.
  */
 static p2p_status
 check_budgets(p2pi_optimality *self)

@@ -1,15 +1,16 @@
 /*
- * On an ill-conditioned problem, a point with a small residual can be far from the solution. Test:
- * test_a_small_residual_is_no_success.
- *
- * If a check has measured the curvature, the figure is the length of a Newton step (core/preconditioner/newton_step.h).
+ * Stopping criterion that estimates the error by the length of a Newton step (core/preconditioner/newton_step.h). On
+ * an ill-conditioned problem, a point with a small residual can still be far from the solution, so this criterion is
+ * preferred to the residual whenever the curvature has been measured.
+ * Test: test_a_small_residual_is_no_success.
  */
 #include "core/node/checks/stopping/criteria.h"
 
 #include <math.h>
 
 /*
- * The tolerance of a table has the units of f, so it must not loosen the Newton step.
+ * A built-in problem's tolerance is in units of f and must not loosen this test, so a loose one is replaced by NaN
+ * (auto).
  * Test: test_a_tolerance_in_large_units_does_not_loosen_the_residual_of_a_flat_problem.
  */
 static double
@@ -22,9 +23,9 @@ newton_tolerance(const p2pi_optimality *self)
 }
 
 /*
- * Turn the estimate into the figure. Without a usable Hessian, the figure is the scaled residual. newton_step.c has
- * already decided whether the point is solved. If it is not, the goal is NaN, and a figure below the tolerance is
- * withheld, because it would end the run.
+ * Make the estimate the optimality measure, or the scaled residual if there is no usable Hessian. newton_step.c has
+ * already decided whether the point is a solution. If it is not, the goal is NaN, and a value below the tolerance is
+ * withheld because it would end the run.
  * Test: test_a_tolerance_in_large_units_does_not_loosen_the_residual_of_a_flat_problem.
  */
 static void
@@ -50,9 +51,10 @@ use_estimate(const p2pi_optimality *self, p2pi_assessment *a)
 }
 
 /*
- * If a table separates its classes, an entry grows without limit. The Newton step then shrinks for ever, but the error
- * stays. Only a method with epochs follows that entry until rounding stops it. For the others, the error is therefore the
- * measure of progress, and its stall ends the run. Test: tests/cli/cases/run-newton-ends.
+ * Returns true if progress is measured by the estimated error. On separable data an entry grows without bound, so the
+ * Newton step keeps shrinking while the error does not. Only a method with restart cycles follows that entry until
+ * rounding stops it; the others end when the error stalls.
+ * Test: tests/cli/cases/run-newton-ends.
  */
 static bool
 tracks_error(const p2pi_optimality *self)
@@ -60,7 +62,9 @@ tracks_error(const p2pi_optimality *self)
     return !(self->flags & P2PI_CHECKS_CYCLES) && p2pi_problem_is_built_in(self->problem);
 }
 
-/* A bound that does not hold yet counts until the root doubts it (criterion_bound.c). */
+/*
+ * Returns true if the bound decides. One that is not yet valid does so until the root gives up on it (doubt_bound).
+ */
 static bool
 relies_on_bound(const p2pi_optimality *self, const p2pi_assessment *a)
 {
@@ -84,8 +88,8 @@ replaces_bound(const p2pi_optimality *self, const p2pi_newton_result *e)
 }
 
 /*
- * A bound decides, unless rounding keeps it above the tolerance. After a saddle, the figures rise. That would
- * look like a stall and loosen the verdict, so the history begins again.
+ * An error bound takes precedence unless rounding keeps it above the tolerance. The measure rises while the run
+ * leaves a saddle, which would look like a stall and loosen the verdict, so the history is then cleared.
  * Tests: test_floats_within_a_program_with_constants_converge, test_the_way_down_from_a_saddle_is_no_stall.
  */
 p2p_status
@@ -112,7 +116,7 @@ p2pi_assess_newton(p2pi_optimality *self, p2pi_assessment *a)
     const double goal = isnan(tolerance) ? a->found.goal : tolerance;
     const double progress = tracks_error(self) && isfinite(e->error) ? e->error : e->progress;
 
-    if (e->kind == P2PI_IS_SADDLE && (self->flags & P2PI_CHECKS_CYCLES)) /* the figures will rise */
+    if (e->kind == P2PI_IS_SADDLE && (self->flags & P2PI_CHECKS_CYCLES)) /* the measure will rise */
         self->s->history = (p2pi_check_history){ 0 };
     else if (a->found.measure != P2P_MEASURE_NONE)
         p2pi_check_note_progress(self, progress, progress * goal / a->found.measure_value);

@@ -1,14 +1,15 @@
 /*
- * A game, or a minimisation without a known mu, has no bound on its error. The figure is then a relative residual
- * (core/problem/residual.h). If the checks can measure the curvature, a small residual only starts that measurement.
+ * Stopping criterion based on a relative residual (core/problem/residual.h), for problems without an error bound:
+ * variational inequalities, and minimisation without known strong convexity. If the checks can measure the curvature,
+ * a small residual only triggers that measurement.
  */
 #include "core/node/checks/stopping/criteria.h"
 
 #include <math.h>
 
 /*
- * The entries count only if the blocks meet the goal. An entry that tends to 0 would otherwise hide all progress. A
- * weak entry that is not solved must still prevent a success.
+ * Report the worst single entry if it misses the goal, so that a weakly scaled entry cannot pass unnoticed. This
+ * applies only once the blocks meet the goal, because an entry that converges to 0 would otherwise mask all progress.
  * Test: test_a_weak_entry_that_is_not_solved_gives_no_success.
  */
 static void
@@ -22,8 +23,8 @@ find_unsolved(const p2pi_largest_residual *r, double goal, p2pi_findings *found)
 }
 
 /*
- * Returns true if the run has stalled with half of the digits, so that a Newton step should decide. Rounding can keep
- * the residual above its goal, although the error is small.
+ * Returns true if the run has stalled with at least half the required digits. Rounding can keep the residual above
+ * its goal although the error is small, so the Newton step should decide.
  * Test: test_floats_within_a_program_with_constants_converge.
  */
 static bool
@@ -34,7 +35,8 @@ has_stalled_close(const p2pi_optimality *self, const p2pi_assessment *a)
 }
 
 /*
- * A small residual does not show a small error. The next checks estimate it, if the problem is small enough.
+ * A small residual does not imply a small error. If the curvature can be measured, withhold the result and let later
+ * checks estimate the error; otherwise report it as a gradient measure only.
  * Test: test_a_small_residual_is_no_success.
  */
 static void

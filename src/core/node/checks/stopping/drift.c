@@ -1,22 +1,26 @@
-/* The two tests of drift.h. Here, an entry is the sum of a group of `stride` entries of the iterate. */
+/*
+ * The two stationarity tests of drift.h. In this file, an entry is a weighted sum of `stride` entries of the iterate.
+ */
 #include "core/node/checks/stopping/drift.h"
 
 #include <math.h>
 #include <string.h>
 #include <sys/param.h>
 
-/* Factor by which the distance from the start grows in the second half of a run that travels. Tuned. */
+/*
+ * The travel test requires the distance from the start to grow by this factor in the second half. Chosen empirically.
+ */
 enum { TRAVEL = 2 };
 
 enum {
-    GROUPS = 1024,    /* of a minimisation, at most; a limit for the memory */
+    GROUPS = 1024,    /* maximum number of groups for a minimisation, which bounds the memory */
     BLOCKS = 20,      /* in the second half, as is usual for the method of batch means */
     LEAST_BLOCKS = 8, /* below this, a standard error is too uncertain */
 };
 
-/* In standard errors. With 20 blocks, an entry on a random walk exceeds it with the probability 1e-5 (Student's t). */
+/* Threshold in standard errors. With 20 blocks, a random walk exceeds it with probability 1e-5 (Student's t). */
 static const double SIGNIFICANT = 6;
-/* Above SIGNIFICANT, this probability falls at least with this power of the limit. */
+/* Beyond SIGNIFICANT, that probability decays at least as this power of the threshold. */
 static const double TAIL_POWER = 12;
 
 typedef struct {
@@ -26,11 +30,11 @@ typedef struct {
 
 struct p2pi_drift {
     size_t count, stride;
-    uint32_t limit;        /* of the rounds. A checkpoint has this member and all that follows */
-    uint32_t first;        /* round that this node has seen; 0: none */
+    uint32_t limit;        /* the round limit. This member and all later ones are checkpointed */
+    uint32_t first;        /* first round that this node saw; 0: none */
     uint32_t late, blocks; /* complete rounds and blocks of the second half */
     uint32_t is_whole;     /* the node has seen the first and the last round of the run */
-    uint32_t has_turned;   /* in the second half, the distance has not grown in some round */
+    uint32_t has_turned;   /* the distance failed to grow in some round of the second half */
     double half, distance; /* from the start: at the beginning of the second half, and now */
     watched_entry of[];
 };
@@ -56,7 +60,7 @@ p2pi_drift_memory(p2pi_drift *self, size_t *bytes)
     return (uint8_t *)self + offsetof(p2pi_drift, limit);
 }
 
-/* A run that resumes with another limit has another second half. */
+/* Clear the statistics, because a run resumed with a different round limit has a different second half. */
 static void
 start_over(p2pi_drift *self, uint32_t limit)
 {
@@ -80,7 +84,7 @@ entry_of(const p2pi_drift *self, p2p_view x, size_t k)
     return sum;
 }
 
-/* For the test of travel: measure the distance from the start, and note if it has not grown. */
+/* For the travel test: update the 1-norm distance from the start, and note if it has not grown. */
 static void
 note_distance(p2pi_drift *self, p2p_view x)
 {
@@ -95,10 +99,7 @@ note_distance(p2pi_drift *self, p2p_view x)
     self->distance = distance;
 }
 
-/*
- * For the test against noise: add the move of each entry in this block. The first call only marks the start of a
- * block.
- */
+/* For the noise test: accumulate each entry's move over this block. The first call only starts a block. */
 static void
 end_block(p2pi_drift *self, p2p_view x)
 {
@@ -143,7 +144,7 @@ p2pi_drift_travels(const p2pi_drift *self)
     return !self->has_turned && self->distance > TRAVEL * self->half;
 }
 
-/* The limit grows above GROUPS entries, so that a longer vector has no more false alarms. */
+/* The threshold rises beyond GROUPS entries, so that the false alarm rate does not grow with the dimension. */
 bool
 p2pi_drift_exceeds_noise(const p2pi_drift *self)
 {

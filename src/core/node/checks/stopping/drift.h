@@ -1,14 +1,16 @@
 /*
- * An inexact run has no checks, so it may end on its way to the solution. Each node therefore watches its own iterate
- * in the second half of the run. There are two tests:
+ * Detects an inexact run that ends before it has settled. Such a run has no convergence checks, so each node applies
+ * one of two stationarity tests to its own iterate during the second half of the run.
  *
- *   - Travel. The distance from the start has grown in each round, and has doubled. Noise would also shorten it. This
- *     test is lenient, because a good model may drift for ever.
- *   - Drift against noise, for a noisy game. The half is cut into blocks. For some entry, the mean move in a block is far
- *     above its standard error. At the noise floor, the moves cancel. A run that slows down on its way fails only this test.
+ * The *travel test* fires if the distance from the initial point grew in every round and more than doubled; noise
+ * would sometimes reduce it. It is deliberately lenient, because a good model may drift indefinitely.
  *
- * A game watches each entry alone, because the noise of other entries would hide its drift. The test of travel adds up
- * the entries anyway. So a minimisation watches sums of groups of entries, and its memory does not grow with the model.
+ * The *noise test*, for noisy variational inequalities, uses the method of batch means. It fires if some entry's mean
+ * move per block far exceeds its standard error, whereas at the noise floor the moves cancel. Unlike the travel test,
+ * it catches a run that slows down before it arrives.
+ *
+ * A variational inequality tracks every entry separately, because noise in the others would hide its drift. The
+ * travel test sums over the entries anyway, so a minimisation tracks groups of entries in bounded memory.
  */
 #ifndef P2PI_DRIFT_H
 #define P2PI_DRIFT_H
@@ -19,14 +21,17 @@
 
 typedef struct p2pi_drift p2pi_drift;
 
-/** The result is in the arena. NULL: P2P_ENOMEM. */
+/** Allocates from the arena. Returns NULL if out of memory. */
 p2pi_drift *p2pi_drift_new(p2pi_arena *arena, size_t dim, bool is_game);
-/** The state for a checkpoint. Without it, a finished run that resumes would pass both tests. */
+/** Returns the state to checkpoint. Without it, a finished run would pass both tests when resumed. */
 void *p2pi_drift_memory(p2pi_drift *self, size_t *bytes);
-/** Take the iterate after this number of complete rounds. limit: the rounds of the run. */
+/** Record the iterate after `round` completed rounds out of `limit`. */
 void p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit);
 
-/** The two tests. A run that is too short for a test counts as moving, unless its limit has changed or it has ended early. */
+/**
+ * Return true if the iterate is still moving. A run too short to test counts as moving, unless its round limit
+ * changed or it ended early.
+ */
 bool p2pi_drift_travels(const p2pi_drift *self);
 bool p2pi_drift_exceeds_noise(const p2pi_drift *self);
 

@@ -6,13 +6,13 @@
 
 enum {
     HALF = P2PI_SLOPE_DRAWS / 2, /* the first draws give a direction, and the others measure the noise along it */
-    USUAL_BATCH = 16             /* rows, if the program does not declare them */
+    USUAL_BATCH = 16             /* minibatch size assumed if the application declares none */
 };
 
-/* A better model would remove about a tenth of the loss. */
+/* At this steepness, a better model would remove about a tenth of the loss. */
 static const double STEEP = 0.1;
 
-/* The numbers in `sums`. Two numbers for each entry follow: the mean, and the mean square for single rows. */
+/* Indices into `sums`. From ENTRIES on, each entry has two numbers: its mean, and its mean square for single rows. */
 enum { SITES, CORRELATIONS, ENTRIES };
 
 typedef struct {
@@ -101,6 +101,7 @@ add_own_terms(p2pi_slope_test *self)
     self->sums[CORRELATIONS] += uncorrelated > 0 ? variance_of(self->along, HALF) / uncorrelated : 1;
 }
 
+/* The first half of the draws fixes a direction, and the second half samples the slope along it. */
 void
 p2pi_slope_test_take(p2pi_slope_test *self, unsigned draw, p2p_view g)
 {
@@ -137,7 +138,7 @@ p2pi_slope_test_add(p2pi_slope_test *self, const uint8_t *sums)
     }
 }
 
-/* At the solution, noise alone adds up to 1 / rows for each entry, with the rows of all draws. */
+/* Sampling noise alone contributes 1 / rows per entry, counting the rows of all draws, so this is subtracted. */
 double
 p2pi_slope_test_steepness(const p2pi_slope_test *self, size_t sites)
 {

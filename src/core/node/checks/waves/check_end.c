@@ -1,18 +1,20 @@
 /*
- * All nodes must end after the same round, and only with a verdict that holds for their own data. PROTOCOL.md: "An
- * end", and DATA_DIGESTS in "A check". Tests: the_end_carries_the_model,
- * a_check_starts_again_if_a_node_returns_with_other_data.
+ * The END wave, which stops all nodes after the same round, and the data digests, which ensure that a node accepts
+ * only a verdict that holds for its current data.
  *
- * The end of a run travels over all edges, with the sites that the result lacks. A neighbour that may have restarted also
- * gets the point.
+ * END is flooded over all edges with the result and the set of excluded sites. It includes the evaluation point for
+ * any neighbour that may lack it, for example after a restart.
  *
- * Such a node may have returned with other data, and the verdict is then not about its data. So each node leaves a
- * receipt with its neighbours: the digest of its gradient at the point. After a restart it gets the receipt back, and
- * takes the point only if it computes the same gradient there.
+ * A restarted node may have different data from those that were checked. Each node therefore deposits a *data
+ * digest*, the checksum of its gradient at the point, with its neighbours. After a restart it gets the digest back,
+ * and accepts the point only if it computes the same gradient there.
  *
- * A node that returns before the end gets the point from its parent, and makes a new receipt. If this differs from
- * its old one, or if the old one is lost, the news that the check is outdated is flooded, and the root begins another
- * one. If the root has already ended the run, the nodes with this news have no verdict.
+ * A node that rejoins during a check receives the point from its parent and computes a new digest. If that differs
+ * from the old one, or the old one is lost, it floods a notice that the check is outdated, and the root starts
+ * another. If the root has already ended the run, the nodes that have received the notice end without a verdict.
+ *
+ * PROTOCOL.md: "Shutdown" and "Convergence checks".
+ * Tests: the_end_carries_the_model, a_check_starts_again_if_a_node_returns_with_other_data.
  */
 #include "core/node/checks/check_state.h"
 #include "core/problem/evaluation.h"
@@ -20,7 +22,7 @@
 #include <math.h>
 #include <string.h>
 
-/* ---- the conditions of the end */
+/* ---- conditions for ending the run */
 
 static bool
 has_waited(const p2pi_node_state *node)
@@ -29,7 +31,7 @@ has_waited(const p2pi_node_state *node)
 }
 
 /*
- * A bound without the data of some nodes counts only if they have given no sign for return-timeout.
+ * A result that excludes some members counts only after they have been silent for return-timeout.
  * Test: a_result_without_a_node_waits_for_its_return.
  */
 bool
@@ -65,11 +67,12 @@ p2pi_check_ends_run(const p2pi_optimality *self, const p2pi_check_result *result
     return !self->node->values->is_service && (meets_tolerance(self, result) || (result->flags & P2PI_IS_LAST));
 }
 
-/* ---- receipts */
+/* ---- data digests */
 
 /*
- * This node has no receipt for the present check. Returns true if an earlier start may still have added its terms: the
- * root has this site, or all neighbours have lost its receipts, because they have restarted too.
+ * For a node without a digest for the current check: returns true if it may nevertheless have contributed before it
+ * restarted. Either the root lists this site, or the node joined in mid-check and no neighbour returned a digest,
+ * possibly because they restarted too.
  * Test: a_check_starts_again_if_a_node_returns_without_its_data_digest.
  */
 static bool
@@ -98,6 +101,7 @@ p2pi_check_make_data_digest(p2pi_optimality *self)
         self->pending[i] |= P2PI_SENDS_DATA_DIGESTS;
 }
 
+/* Send neighbour i this site's digest, the digest held on its behalf, and the newest outdated check. */
 void
 p2pi_check_send_data_digests(p2pi_optimality *self, size_t i, size_t hop)
 {
@@ -110,7 +114,7 @@ p2pi_check_send_data_digests(p2pi_optimality *self, size_t i, size_t hop)
         p2pi_check_send(self, i, &m);
 }
 
-/* Returns true if the gradient at the point of the result has the digest of the receipt, so the data are the same. */
+/* Returns true if g, the gradient at the result's point, matches the stored digest, so the data are unchanged. */
 static bool
 matches_data_digest(p2pi_optimality *self, p2p_view g)
 {
@@ -121,7 +125,7 @@ matches_data_digest(p2pi_optimality *self, p2p_view g)
 
 /* ---- results */
 
-/* Copy the result to the members that reports read. A result without a figure leaves the last figure there. */
+/* Copy the result to the members that reports read. A result without a measure leaves the previous one in place. */
 static void
 show_result(p2pi_check_progress *s)
 {
@@ -151,7 +155,8 @@ p2pi_check_note_result(p2pi_optimality *self, const p2pi_check_result *result)
 }
 
 /*
- * A receipt may say that the result is about old data. Without it, the nodes behind this one would accept the END.
+ * Queue END for all neighbours. Pending data digests are kept because they may mark the result as outdated, and the
+ * nodes downstream would otherwise accept it.
  * Test: the_end_does_not_overtake_the_news_of_other_data.
  */
 static void
@@ -161,7 +166,7 @@ spread_end(p2pi_optimality *self)
         self->pending[i] = (self->pending[i] & P2PI_SENDS_DATA_DIGESTS) | P2PI_SENDS_WAVE;
 }
 
-/* Give up the current check, and pass the end to all neighbours. The node ends after `countdown` hops. */
+/* Abandon the current check and forward END to all neighbours. The node stops after `countdown` hops. */
 static void
 adopt_end(p2pi_optimality *self, const p2pi_check_result *result, uint32_t countdown)
 {
@@ -192,7 +197,10 @@ accept_point(p2pi_optimality *self)
     spread_end(self);
 }
 
-/* An own loop gives its gradient only between two rounds. Test: test_a_program_that_returns_after_the_verdict. */
+/*
+ * Defer the comparison, because an application-driven loop supplies gradients only between rounds.
+ * Test: test_a_program_that_returns_after_the_verdict.
+ */
 static void
 ask_to_confirm(p2pi_optimality *self)
 {
@@ -208,7 +216,7 @@ p2pi_check_confirm(p2pi_optimality *self, p2p_view g)
         accept_point(self);
 }
 
-/* A result that lacks this site claims nothing about its data, and the last check certifies nothing. */
+/* No comparison is needed if the result excludes this site, or for the final check, which certifies nothing. */
 static bool
 needs_data_digest(const p2pi_optimality *self)
 {
@@ -216,8 +224,9 @@ needs_data_digest(const p2pi_optimality *self)
 }
 
 /*
- * Take the point of an END, for a node that has restarted. The node accepts it only if its gradient there matches its
- * receipt. Test: the_end_carries_the_model.
+ * Take the point attached to an END from self->work. If the result covers this site, the point is accepted only if
+ * the local gradient there matches the data digest.
+ * Test: the_end_carries_the_model.
  */
 static p2p_status
 take_point(p2pi_optimality *self)
@@ -257,12 +266,14 @@ p2pi_optimality_awaits_point(const p2pi_optimality *self, size_t i)
     return self != NULL && self->of[i].sent_stale_end && self->s->wave != P2PI_WAVE_END;
 }
 
+/* The first END fixes the result. A later one can still supply the point, if this node lacks it. */
 p2p_status
 p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
 {
     const size_t bytes = p2pi_rank_set_bytes(self->node);
     const bool has_data_digests = self->node->grace > 0 && !p2pi_check_is_last(self);
-    const bool owes_gradient = self->sums.need == P2PI_NEEDS_POINT; /* an own loop that has just returned */
+    /* an application-driven loop that just rejoined */
+    const bool owes_gradient = self->sums.need == P2PI_NEEDS_POINT;
 
     if (self->s->wave != P2PI_WAVE_END) {
         memset(self->missing, 0, bytes);
@@ -285,9 +296,10 @@ result_lacks(const p2pi_optimality *self, size_t i)
 }
 
 /*
- * A link that divides the swarm may still work in one direction, or return in the last rounds. Two nodes could then
- * end a hundred others with the optimum of their two sites. So only the result of a majority ends the sites that it
- * lacks. Test: a_minority_does_not_end_the_other_nodes.
+ * A link that partitions the swarm may still work in one direction, or recover in the last rounds. Two nodes could
+ * then stop a hundred others with the optimum of just their two sites, so only a majority's result ends the sites
+ * that it excludes.
+ * Test: a_minority_does_not_end_the_other_nodes.
  */
 bool
 p2pi_optimality_ends_apart(const p2pi_optimality *self, size_t i)
@@ -298,9 +310,9 @@ p2pi_optimality_ends_apart(const p2pi_optimality *self, size_t i)
 }
 
 /*
- * A neighbour has the point if it was in the check, its edge has never failed, and there has been no call, after which it
- * may have followed another root.
- * Any other one would end without a model. Tests: the_end_carries_the_model, the_model_of_a_majority_reaches_all_sites_that_it_lacks.
+ * A neighbour is certain to hold the point only if it took part in the check, its edge has never failed, and no
+ * repair or later check can have replaced the point. Any other neighbour could end without a model.
+ * Tests: the_end_carries_the_model, the_model_of_a_majority_reaches_all_sites_that_it_lacks.
  */
 static bool
 may_lack_point(const p2pi_optimality *self, size_t i)
@@ -333,8 +345,9 @@ p2pi_optimality_repeat_end(p2pi_optimality *self, size_t i)
 }
 
 /*
- * A node may have returned with other data just before the end. The result is then not about the present data, so it
- * gives no verdict. Test: an_end_gives_no_verdict_after_a_return_with_other_data.
+ * If a node rejoined with different data just before the end, the result does not describe the current data and
+ * yields no verdict.
+ * Test: an_end_gives_no_verdict_after_a_return_with_other_data.
  */
 p2pi_verdict
 p2pi_optimality_verdict(const p2pi_optimality *self)
@@ -367,7 +380,7 @@ p2pi_optimality_verdict(const p2pi_optimality *self)
     return v;
 }
 
-/* A node that has just restarted may lack the metric. */
+/* A node that has just restarted may lack the preconditioner, and then cannot list the growing entries. */
 void
 p2pi_optimality_describe_ray(const p2pi_optimality *self, p2p_verdict *out)
 {
@@ -386,7 +399,7 @@ p2pi_optimality_scores(const p2pi_optimality *self)
     return p2pi_optimality_verdict(self).end == P2P_END_ROUNDS ? &self->scores.sums : NULL;
 }
 
-/* A start only passes between nodes with equal trees, so the present tree is that of its result. */
+/* START passes only between nodes with the same tree, so the current tree is the one that its result refers to. */
 p2pi_verdict
 p2pi_optimality_interim(const p2pi_optimality *self)
 {

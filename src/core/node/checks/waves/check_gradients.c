@@ -1,6 +1,7 @@
 /*
- * The gradients that the terms of a node need (check_sums.h). The node computes them at once if it has the problem. An own
- * loop computes them itself, so the node asks for one after the other between two rounds.
+ * Obtains the gradients for a node's local terms (check_sums.h). A node that can evaluate the problem computes them
+ * all at once. With an application-driven loop it requests them one at a time between rounds, by reverse
+ * communication (p2pi_check_request).
  */
 #include "core/node/checks/check_state.h"
 #include "core/problem/evaluation.h"
@@ -23,8 +24,9 @@ p2pi_check_compute_gradients(p2pi_optimality *self, p2p_view x)
 }
 
 /*
- * The point reaches all nodes within two diameters. A repeat comes a round later, because the round may choose a
- * minibatch. A call does not wait, because its rounds may be slow, and the node may soon fail again.
+ * To keep the applications in step, the request waits two diameters, by which time every node has the point. A repair
+ * does not wait, because its rounds may be slow and the node may soon fail again. The repeated gradient is requested
+ * a round later, since the application may choose its minibatch by round.
  * Tests: test_programs_stay_in_step_during_the_checks, test_minibatches_at_one_node_end_the_checks.
  */
 p2pi_check_need

@@ -1,6 +1,6 @@
 /*
- * Writes and reads the fields of check_message.h. The bytes come from a peer, so the reader tests each length, and
- * refuses unknown waves and flags. PROTOCOL.md: "A check".
+ * Serialisation of the CHECK header (check_message.h). The input comes from a peer, so the reader checks every length
+ * and rejects unknown waves and flags. PROTOCOL.md: "Convergence checks".
  */
 #include "core/node/checks/waves/check_message.h"
 
@@ -185,6 +185,7 @@ p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_m
     return (size_t)(w.at - out);
 }
 
+/* Read the fields after the wave number, for any wave except DATA_DIGESTS. */
 static void
 read_wave(p2pi_reader *r, p2pi_check_message *out)
 {

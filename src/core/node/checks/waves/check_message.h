@@ -1,22 +1,24 @@
 /*
- * The start of a CHECK message (optimality.h). It has only the fields that its wave needs. Integers are in LEB128, except
- * for the digests. A time is its round and its hop.
+ * Wire format of the header of a CHECK message (optimality.h). Only the fields that the wave needs are sent. Integers
+ * other than digests use LEB128, and a time is encoded as a round and a hop. Every header starts with the wave and,
+ * except in DATA_DIGESTS, with flags, sent and check.
  *
- *     all waves    wave, and except in DATA_DIGESTS: flags, sent, check
- *     START        countdown and result
- *     ITERATES     nodes. The vector follows
- *     POINT        nothing more. The vector follows
- *     GRADIENTS    nodes and evidence. The vector, its sites and the blocks follow, and then the scales or the curvature
- *     END          countdown and result. The point may follow, and then the missing sites, if there are any
- *     PRECOND       nothing more. The metric follows
- *     DATA_DIGESTS     two receipts and outdated
- *     REPAIR         call and repair_flags. If it is open, the sites that the root has follow
+ *     wave          further fields         arrays after the header
+ *     START         countdown, result
+ *     ITERATES      nodes                  vector
+ *     POINT                                vector
+ *     GRADIENTS     nodes, evidence        vector, sites, blocks, and scales or curvature
+ *     END           countdown, result      point (optional), missing sites (if any)
+ *     PRECOND                              preconditioner
+ *     DATA_DIGESTS  two digests, outdated
+ *     REPAIR        repair, repair_flags   sites already counted (if open)
  *
- * With P2PI_NAMES_POINT, point_of_sender follows the check. ITERATES, POINT and PRECOND then also have bits and reference.
- * With P2PI_SKETCHES, the last field is the order in POINT, and else sketch_bytes.
+ * With P2PI_NAMES_POINT, point_of_sender follows `check`, and ITERATES, POINT and PRECOND add bits and reference.
+ * With P2PI_SKETCHES, the last field is `order` in POINT and sketch_bytes otherwise.
  *
- * The probes of a game replace all that follows the sites of GRADIENTS (core/preconditioner/game_probes.h).
- * In the last check, the scores replace all arrays of GRADIENTS but its sites, and the point of END. The missing sites follow them.
+ * For a variational inequality, the probe sums may replace everything after the sites of GRADIENTS
+ * (core/preconditioner/game_probes.h). In the final check, GRADIENTS carries scores, sites, optional slope sums and
+ * missing sites, and END carries the scores before its missing sites.
  */
 #ifndef P2PI_CHECK_MESSAGE_H
 #define P2PI_CHECK_MESSAGE_H
@@ -38,67 +40,67 @@ enum {
 /** Flags of a message. */
 enum {
     P2PI_IS_TRIAL = 1,    /* POINT: the root has set its small entries to 0 */
-    P2PI_HAS_POINT = 2,   /* END */
-    P2PI_MEASURES = 4,    /* POINT, GRADIENTS: the check measures for the next metric */
-    P2PI_HAS_HESSIAN = 8, /* GRADIENTS; PRECOND: it has a matrix */
-    P2PI_HAS_SLOPES = 16, /* GRADIENTS of the last check: the sums of slope_test.h follow the sites */
-    P2PI_SKETCHES = 32,   /* POINT: it orders a sketch. GRADIENTS, PRECOND: the packet ends with one */
-    P2PI_NAMES_POINT = 64 /* all but END: the checks send differences (delta_coding.c) */
+    P2PI_HAS_POINT = 2,   /* END: the point is attached */
+    P2PI_MEASURES = 4,    /* POINT, GRADIENTS: the check measures the curvature */
+    P2PI_HAS_HESSIAN = 8, /* GRADIENTS, PRECOND: a matrix is attached */
+    P2PI_HAS_SLOPES = 16, /* GRADIENTS of the final check: the sums of slope_test.h follow the sites */
+    P2PI_SKETCHES = 32,   /* POINT: requests a sketch. GRADIENTS, PRECOND: the packet ends with one */
+    P2PI_NAMES_POINT = 64 /* all but END: delta coding is in use (delta_coding.c) */
 };
 
-/** Flags of a call. Only the copy for the parent of the sender has the last three. */
+/** Flags of a REPAIR. The last three appear only in the copy for the sender's parent. */
 enum { P2PI_IS_OPEN = 1, P2PI_TO_PARENT = 2, P2PI_WANTS_PRECOND = 4, P2PI_WANTS_POINT = 8 };
 
-/** The fields of a call that describe its root (tree_repair.c). */
+/** The root's term and lease, as announced in a REPAIR (tree_repair.c). */
 typedef struct {
     uint32_t root;        /* its rank */
-    uint32_t since;       /* round since which it has been present */
-    uint32_t lease_until; /* round by which it promises its next sign; 0: there is no promise */
+    uint32_t since;       /* round since which it has been online */
+    uint32_t lease_until; /* last round of its lease; 0: no lease */
     uint32_t distance;    /* from the root to the sender */
-    uint64_t number;      /* grows with each call; 0: the checks use the common tree */
-    uint64_t precond;     /* `made` of its metric */
+    uint64_t number;      /* logical time of the repair, strictly increasing; 0: the common tree is in use */
+    uint64_t precond;     /* `made` of its preconditioner */
 } p2pi_repair_terms;
 
-/** Flags of a result: the bound meets the tolerance auto, or else the checks give up, perhaps because of a ray. */
+/** Flags of a result: it meets the tolerance auto; it ends the run regardless; the reason is a ray (game_ray.h). */
 enum { P2PI_IS_PRECISE = 1, P2PI_IS_LAST = 2, P2PI_HAS_RAY = 4 };
 
-/** The name of a check. A time is 2^32 round + hop. */
+/** Identifies a check and its evaluation point. A logical time is 2^32 * round + hop. */
 typedef struct {
-    uint64_t tree;  /* its digest */
-    uint64_t made;  /* time at which the root has begun the check */
-    uint64_t point; /* its digest of 32 bits; 0: the check has none yet */
+    uint64_t tree;  /* digest of the common tree */
+    uint64_t made;  /* time at which the root started the check or chose a further point */
+    uint64_t point; /* 32-bit digest of the point; 0: not chosen yet */
 } p2pi_check_name;
 
 typedef struct {
-    uint64_t made, point; /* of the name of its check */
-    double bound;         /* NaN: none */
+    uint64_t made, point; /* as in p2pi_check_name */
+    double bound;         /* the optimality measure to which the tolerance applies; NaN: none */
     double value;         /* f at the point */
-    uint32_t nodes;       /* whose data the sums include */
+    uint32_t nodes;       /* number of nodes whose data the sums include */
     uint32_t flags;
     p2pi_findings findings;
 } p2pi_check_result;
 
-/** The record that a node has computed a gradient for a check (check_end.c). */
+/** Fingerprint of the data that a node contributed to a check (check_end.c). */
 typedef struct {
-    uint64_t made;     /* of the name of that check; 0: there is none */
-    uint32_t gradient; /* its digest */
+    uint64_t made;     /* identifies the check; 0: none */
+    uint32_t gradient; /* digest of the local gradient at its point */
 } p2pi_check_data_digest;
 
 typedef struct {
     uint32_t wave, flags;
-    uint64_t sent; /* time */
+    uint64_t sent; /* logical time of sending */
     p2pi_check_name check;
-    uint32_t point_of_sender; /* its digest */
-    uint32_t reference; /* the digest of the point from which the vector is a difference; 0: the vector is whole */
-    uint32_t bits;      /* significant bits of the rounded difference; 0: the vector is not rounded */
-    uint32_t countdown; /* hops until all nodes copy their iterates, or end */
+    uint32_t point_of_sender; /* digest of the sender's evaluation point */
+    uint32_t reference;       /* digest of the point against which the vector is delta-coded; 0: not coded */
+    uint32_t bits;            /* significant bits of the rounded difference; 0: the vector is not rounded */
+    uint32_t countdown;       /* hops until all nodes copy their iterates, or end */
     p2pi_check_result result;
     uint32_t nodes; /* number of terms of the sum */
     p2pi_evidence evidence;
     p2pi_sketch_order order;
     uint32_t sketch_bytes;
     p2pi_check_data_digest of_sender, of_receiver;
-    uint64_t outdated; /* `made` of the newest check in which a node has returned with other data; 0: none */
+    uint64_t outdated; /* `made` of the newest check during which a node's data changed; 0: none */
     p2pi_repair_terms repair;
     uint32_t repair_flags;
 } p2pi_check_message;
@@ -107,9 +109,9 @@ enum { P2PI_CHECK_MESSAGE_MAX = 120 };
 
 /** Returns true if the message has the fields bits and reference. */
 bool p2pi_check_has_reference(const p2pi_check_message *message);
-/** Returns the number of bytes. */
+/** Encode the header, and return its length. */
 size_t p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_message *message);
-/** len: of the whole payload. Absent fields become 0. Returns the number of bytes that were read, or 0 if they are invalid. */
+/** Decode the header of a payload of len bytes, zeroing absent fields. Returns its length, or 0 if it is invalid. */
 size_t p2pi_check_message_read(const uint8_t *bytes, size_t len, p2pi_check_message *out);
 
 #endif

@@ -1,9 +1,9 @@
 /*
- * The arrays that follow the start of a CHECK message (check_message.h) depend on the wave, the flags and the kind of
- * the check. Sender and receiver must agree on them, so both use the predicates has_* of this file.
+ * Builds, validates and accumulates CHECK packets. Which arrays follow the header (check_message.h) depends on the
+ * wave, the flags and the kind of check, so sender and receiver derive the layout from the same has_* predicates.
  *
- * A received packet is tested for its length and its numbers, because one NaN would spoil all sums. It is then kept
- * until its hop is closed, when optimality.c applies it. PROTOCOL.md: "A check".
+ * A received packet is checked for length and numeric range, because a single NaN would corrupt every sum. It is then
+ * buffered until its hop closes and optimality.c applies it. PROTOCOL.md: "Convergence checks".
  */
 #include "core/base/cursor.h"
 #include "core/node/checks/check_state.h"
@@ -23,7 +23,7 @@ has_slopes(const p2pi_optimality *self, const p2pi_check_message *m)
     return p2pi_check_is_last(self) && m->wave == P2PI_WAVE_GRADIENTS && (m->flags & P2PI_HAS_SLOPES);
 }
 
-/* The changes are the sums of the probes of a game (core/preconditioner/game_probes.h). */
+/* The changes are the probe sums of a variational inequality (core/preconditioner/game_probes.h). */
 static bool
 has_changes(const p2pi_optimality *self, const p2pi_check_message *m)
 {
@@ -84,7 +84,7 @@ bytes_before_sites(const p2pi_optimality *self, const p2pi_check_message *m)
     return scores + (has_vector(self, m) ? p2pi_check_vector_bytes(self) : 0);
 }
 
-/* Returns the bytes of the arrays, which are the end of a packet. */
+/* Returns the total size of the arrays after the header. */
 static size_t
 bytes_of(const p2pi_optimality *self, const p2pi_check_message *m)
 {
@@ -107,6 +107,7 @@ bytes_of(const p2pi_optimality *self, const p2pi_check_message *m)
 
 /* ---- sending */
 
+/* Returns the flags that describe what this node would send in the given wave. */
 static uint32_t
 flags_of(const p2pi_optimality *self, uint32_t wave)
 {
@@ -248,6 +249,9 @@ changes_in(const p2pi_optimality *self, const p2pi_packet *packet)
     return packet->bytes + packet->len - p2pi_game_changes_bytes(self->node->dim);
 }
 
+/*
+ * Returns true if the vector in self->work is finite and the packet's other sums are in range. NaN fails each test.
+ */
 static bool
 has_valid_sums(const p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
 {
@@ -268,7 +272,7 @@ has_valid_sums(const p2pi_optimality *self, const p2pi_check_message *m, const p
            p2p_vec_first_nonfinite(p2p_view_of(self->work)) == self->work.dim;
 }
 
-/* Add the blocks of a child, and take the maxima of its scales of the entries. */
+/* Add a child's block sums, and merge its per-entry scales by taking the maximum. */
 static void
 add_blocks(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
 {
@@ -289,7 +293,8 @@ add_blocks(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet
 }
 
 /*
- * A child that has measured with another metric spoils the sum. It gets the metric of this node for the next check.
+ * Add a child's curvature and sketch. If it measured with a different preconditioner, the sum becomes unusable, and
+ * the child is sent ours for the next check.
  */
 static void
 add_curvature(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
@@ -380,10 +385,7 @@ spread_data_digests(p2pi_optimality *self)
         self->pending[k] |= P2PI_SENDS_DATA_DIGESTS;
 }
 
-/*
- * A node has returned with other data during the check `made`, so its result is void. The news is flooded with the
- * receipts.
- */
+/* Record that a node's data changed during the check `made`, and flood this with the data digests if it is news. */
 static void
 note_outdated(p2pi_optimality *self, uint64_t made)
 {
@@ -394,8 +396,9 @@ note_outdated(p2pi_optimality *self, uint64_t made)
 }
 
 /*
- * Keep the receipt of the neighbour (check_end.c). Two different receipts for one check show that its data have
- * changed. A node that has restarted gets its own receipt back.
+ * Store the neighbour's data digest (check_end.c); two different digests for one check mean that its data have
+ * changed. The message also returns our own digest, which a restarted node adopts and redistributes if it has not
+ * evaluated a point yet.
  */
 void
 p2pi_check_take_data_digests(p2pi_optimality *self, size_t i, const p2pi_check_message *m)

@@ -1,27 +1,29 @@
 /*
- * Whole vectors would make the checks of a large problem as expensive as its compressed rounds. But any point gives a true
- * figure, so the nodes may round the mean. They round its difference from the last point, which is short to send
- * (delta_coding.c). The gradients at the point are never rounded.
+ * Adaptive quantisation of the vectors in a check. At full precision, the checks of a large problem would cost as
+ * much as its compressed rounds. Since the optimality measure is valid at any point, the nodes may round the mean's
+ * difference from the previous point, which then compresses well (delta_coding.c). The gradient sums are never
+ * rounded.
  *
- * A fixed precision would fail. After a long interval or on an ill-conditioned problem, the rounded point could have a far
- * larger gradient than the mean. So a node keeps the bits that resolve the move of its last round. The method itself
- * disturbs the iterate at that level. Test: check_short_checks.c.
+ * A fixed precision would not work: after a long interval, or on an ill-conditioned problem, the rounded point could
+ * have a much larger gradient than the mean. Each node therefore keeps enough bits to resolve its latest step, the
+ * level at which the method itself perturbs the iterate.
+ * Test: check_short_checks.c.
  */
 #include "core/compress/coding/difference_code.h"
 #include "core/node/checks/check_state.h"
 
 #include <math.h>
 
-/* The point keeps this number of bits beyond the last move. With 0, dna and text of BENCH=large need more rounds. */
+/* Bits kept beyond the resolution of the latest step. With 0, dna and text in BENCH=large need more rounds. */
 enum { SPARE_BITS = 4 };
-/* These further bits keep the error of the gradient of a metric four times below the goal of the residual. */
+/* Extra bits that keep the rounding error of a preconditioner's gradient at a quarter of the target residual. */
 enum { GRADIENT_SPARE_BITS = 2 };
-/* The verdict may need more than that goal. With these bits, an epoch can still gain almost four digits. */
+/* The verdict may require more than that target. This minimum lets a restart cycle gain almost four digits. */
 enum { GRADIENT_BITS_LEAST = 12 };
 
 /*
- * Returns true if the checks round their vectors. Those with a Hessian do not: it is far longer than the vectors, and
- * a problem that needs it also needs all their digits.
+ * Returns true if the checks round their vectors. Checks with a Hessian do not, because it dwarfs the vectors, and a
+ * problem that needs one also needs full precision.
  */
 static bool
 may_round(const p2pi_optimality *self, const p2pi_precond *precond)
@@ -50,8 +52,8 @@ p2pi_check_remember_iterate(p2pi_optimality *self, p2p_view x)
 }
 
 /*
- * An entry needs log2(distance from the last point / last move) bits to resolve its last move. The vector gets the
- * mean of these numbers, which does not depend on the units of the entries.
+ * An entry needs log2(distance from the previous point / latest step) bits to resolve that step. The vector uses the
+ * average over its entries, which is independent of their units.
  */
 void
 p2pi_check_choose_bits(p2pi_optimality *self, p2p_view x)
@@ -74,6 +76,7 @@ p2pi_check_choose_bits(p2pi_optimality *self, p2p_view x)
         self->s->bits = (uint32_t)fmin(ceil(bits / count) + SPARE_BITS, P2PI_DIFFERENCE_BITS_MOST);
 }
 
+/* Round the first `count` entries of self->sum relative to `terms` times the previous point. */
 static void
 round_entries(p2pi_optimality *self, uint64_t terms, size_t count)
 {
@@ -88,8 +91,8 @@ round_entries(p2pi_optimality *self, uint64_t terms, size_t count)
 }
 
 /*
- * The error of a weight moves all scores by the mean of its column, which may be a million times its spread. So the
- * intercepts of a centred problem make up for these errors, and are not rounded.
+ * A rounding error in a weight shifts all predictions in proportion to the column's mean, which may be a million
+ * times its spread. For a centred problem, the intercepts therefore absorb these shifts and are not rounded.
  */
 void
 p2pi_check_round_sum(p2pi_optimality *self, uint64_t terms)
@@ -104,8 +107,8 @@ p2pi_check_round_sum(p2pi_optimality *self, uint64_t terms)
 }
 
 /*
- * An epoch converges to the point whose gradient is the error of this rounding (core/preconditioner/coordinates.h). With a
- * prox, the gradient does not tend to 0, so a relative error would never vanish.
+ * A restart cycle converges to a point whose gradient equals this rounding error (core/preconditioner/coordinates.h).
+ * With a prox the gradient does not tend to 0, so a relative error would never vanish, and nothing is rounded.
  * Test: the_gradient_of_a_preconditioner_is_exact_with_a_set.
  */
 void

@@ -1,6 +1,6 @@
 /*
- * An own loop computes one gradient at a time, between its rounds. So the terms of a node (check_sums.h) are a state
- * machine: `need` names the next gradient, and p2pi_check_sums_take advances it.
+ * Computes a node's terms (check_sums.h) by reverse communication, because an application-driven loop supplies one
+ * gradient at a time: `need` names the next gradient, and p2pi_check_sums_take consumes it.
  */
 #include "core/node/checks/waves/check_sums.h"
 
@@ -77,8 +77,8 @@ p2pi_check_sums_point(p2pi_check_sums *self, p2p_view *out)
 }
 
 /*
- * Returns true if the root may need the residual, and so the probe of this node. A convexity that holds everywhere
- * always gives a bound instead, and so does a lasso.
+ * Returns true if the root may need the residual, and hence this node's probe. Global strong convexity, or the
+ * duality gap of a lasso, always yields an error bound instead.
  */
 static bool
 needs_probe(const p2pi_check_sums *self, const p2pi_evidence *own)
@@ -88,7 +88,10 @@ needs_probe(const p2pi_check_sums *self, const p2pi_evidence *own)
     return is_game(self) || own->convexity == 0 || isfinite(own->radius);
 }
 
-/* A gradient that is not finite counts as 0. The node still takes its other gradients, to stay in step with the others. */
+/*
+ * Add the gradient at the point itself, and choose the next probe. A non-finite gradient is replaced by 0 and shows
+ * in the evidence; the node still evaluates its probes, to stay in step with the others.
+ */
 static p2p_status
 take_own(p2pi_check_sums *self, p2p_view g, p2p_view iterate, p2pi_check_need *next)
 {
@@ -110,8 +113,9 @@ take_own(p2pi_check_sums *self, p2p_view g, p2p_view iterate, p2pi_check_need *n
 }
 
 /*
- * Returns true if two gradients at one point show a random program. Threads may add the same numbers in another
- * order, so only the first half of the digits must agree. Test: test_another_order_of_a_sum_is_no_noise.
+ * Returns true if two gradients at the same point differ enough to be random. Threads may sum in a different order,
+ * so only the leading half of the digits must agree.
+ * Test: test_another_order_of_a_sum_is_no_noise.
  */
 static bool
 differs(p2p_view a, p2p_view b)

@@ -1,11 +1,11 @@
 /*
- * The last wave of an optimality check (optimality.h), without its messages: the terms of one node at the point, and
- * their sums. criteria.h turns these into a figure.
+ * The arithmetic of the GRADIENTS wave (optimality.h): one node's terms at the evaluation point and their sums, from
+ * which criteria.h computes the optimality measure.
  *
- * The terms take up to four gradients: at the point, at the two probes of the residual, and at the point again. Only the
- * first check of a program needs the last one. It shows whether the gradients are random, as with minibatches.
- * The probes for the curvature follow, if the check measures it (core/preconditioner/probes.h). The probes of a game replace
- * those of the residual.
+ * The terms require up to four gradients: one at the point, two at finite-difference probes that scale the residual,
+ * and a repeat at the point. The repeat detects random gradients, such as minibatches, and is needed only in the
+ * first check of a user-defined problem. Curvature probes follow if requested (core/preconditioner/probes.h). A
+ * variational inequality may replace the residual's probes with its own.
  */
 #ifndef P2PI_CHECK_SUMS_H
 #define P2PI_CHECK_SUMS_H
@@ -18,12 +18,16 @@
 #include <p2popt/verdict.h>
 #include <stdbool.h>
 
+/*
+ * The next gradient to compute. p2pi_check_sums_begin sets POINT, and p2pi_check_sums_take advances down the list,
+ * skipping what does not apply, and ends at NOTHING. GAME and CURVATURE repeat once per probe.
+ */
 typedef enum {
     P2PI_NEEDS_NOTHING,
     P2PI_NEEDS_POINT,    /* the gradient at the point */
     P2PI_NEEDS_PROBE,    /* at the probe for the blocks of the residual */
     P2PI_NEEDS_SCALES,   /* at the probe for its entries */
-    P2PI_NEEDS_GAME,     /* at a probe of a game */
+    P2PI_NEEDS_GAME,     /* at a probe of a variational inequality */
     P2PI_NEEDS_REPEAT,   /* at the point again */
     P2PI_NEEDS_CURVATURE /* at a probe for the curvature */
 } p2pi_check_need;
@@ -38,13 +42,13 @@ typedef struct {
     p2p_vec own, work;      /* the gradient of this node; scratch within one call */
     p2pi_probes *probes;    /* NULL: no check measures the curvature */
     p2pi_game_probes *game; /* of this point, or NULL. The owner sets it after p2pi_check_sums_begin */
-    double given_value;     /* at the point, by an own loop; NaN: none */
+    double given_value;     /* loss at the point, from an application-driven loop; NaN: none */
     p2pi_check_need need;
-    bool waits;        /* the first checks do not measure, and their residual may end the run */
-    bool measures;     /* this point gets the probes for the curvature */
-    bool needs_scales; /* it gets the probe for the entries */
-    bool must_repeat;  /* the program has not yet been tested for random gradients */
-    bool is_random;    /* that test has given two different gradients */
+    bool waits;        /* P2PI_CHECKS_WAIT: early checks skip the curvature, so a residual may end the run */
+    bool measures;     /* the curvature is probed at this point */
+    bool needs_scales; /* P2PI_NEEDS_SCALES applies at this point */
+    bool must_repeat;  /* the problem has not yet been tested for random gradients */
+    bool is_random;    /* that test found two different gradients */
 } p2pi_check_sums;
 
 /** The number of values of p2p_stall. */
@@ -53,36 +57,38 @@ enum { P2PI_STALLS = P2P_STALLED_BY_ROUNDING + 1 };
 /** The result of a check, as the root sends it. */
 typedef struct {
     double measure_value;
-    double goal;          /* that the tolerance auto stands for */
+    double goal;          /* the threshold that the tolerance auto stands for */
     double duality_gap;   /* NaN: there is none */
     uint32_t measure;     /* a p2p_measure */
     uint32_t block;       /* with the largest residual */
     uint32_t has_stalled; /* a p2p_stall */
-    uint64_t unsolved;    /* 1 + the entry whose residual has given the figure; 0: none */
+    uint64_t unsolved;    /* 1 + index of the unconverged entry that determines the measure; 0: none */
 } p2pi_findings;
 
-/** Returns true if a small residual cannot end the run, because the curvature gives a better figure. */
+/** Returns true if a small residual cannot end the run, because the curvature yields a better error estimate. */
 static inline bool
 p2pi_check_sums_prefer_curvature(const p2pi_check_sums *self)
 {
     return self->probes != NULL && !self->waits;
 }
 
-/** Returns the number of scales that belong to sums with this evidence. A check that measures ignores them. */
+/**
+ * Returns the number of per-entry scales in sums with this evidence. They are unused if the curvature is measured.
+ */
 size_t p2pi_check_sums_scales(const p2pi_check_sums *self, const p2pi_evidence *evidence);
 /** Returns the residual that ends a run with this tolerance. NaN: auto. */
 double p2pi_check_sums_goal(const p2pi_check_sums *self, double tolerance);
 
-/** Set the sums to 0. The point must be set. metric NULL: the check does not measure the curvature. */
+/** Reset the sums for the point, which must already be set. The curvature is measured unless precond is NULL. */
 void p2pi_check_sums_begin(p2pi_check_sums *self, const p2pi_precond *precond);
-/** Get the point of the gradient that self->need names. It is valid until `work` changes. Errors of the prox. */
+/** Get the point at which self->need wants a gradient. It is valid until `work` changes. Returns prox errors. */
 p2p_status p2pi_check_sums_point(p2pi_check_sums *self, p2p_view *out);
-/** Take that gradient. iterate: of this node. Errors of the problem. */
+/** Accumulate that gradient and advance self->need. `iterate` is the local iterate. Returns problem errors. */
 p2p_status p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iterate);
 
-/** Returns false if some node has no finite gradient at the point. The sums then give no figure. */
+/** Returns false if some node's gradient at the point is not finite, which makes the sums unusable. */
 bool p2pi_check_sums_are_finite(const p2pi_check_sums *self);
-/** Compute the residual of complete sums. `sum` must have the mean gradient. Errors of the prox. */
+/** Compute the residual from complete sums. `sum` must hold the mean gradient. Returns prox errors. */
 p2p_status p2pi_check_sums_residual(p2pi_check_sums *self, p2pi_residual *r, p2pi_findings *found);
 
 #endif

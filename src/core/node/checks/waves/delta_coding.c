@@ -1,11 +1,12 @@
 /*
- * A packet of a check travels as a difference from a point that its receiver has (PROTOCOL.md, "A check"). The code is
- * lossless, so the other files see only whole packets, and no result depends on which neighbour has which point.
+ * Delta coding of CHECK packets: a vector is sent as its difference from an evaluation point that the receiver
+ * already holds. The coding is lossless and invisible to the other files, so no result depends on which point a
+ * neighbour holds. PROTOCOL.md: "Convergence checks".
  *
- * Each message names the point of its sender. This knowledge may be out of date, for example after a restart. The receiver
- * then ignores the message, as if it was lost, and names its point again when the root calls (tree_repair.c).
+ * Messages advertise the digest of their sender's point. If that information is out of date, as after a restart, the
+ * receiver drops the coded message as if it were lost, and advertises its point again in the ensuing tree repair.
  *
- * The triangular factor at the end of a PRECOND is replaced by its lossless code (factor_code.h) in the same way.
+ * The triangular factor at the end of a PRECOND is also compressed losslessly here (factor_code.h).
  */
 #include "core/compress/coding/difference_code.h"
 #include "core/node/checks/check_state.h"
@@ -13,7 +14,7 @@
 
 #include <string.h>
 
-/* The part of a payload that has a code. The same number of bytes precede it in both forms. */
+/* Offset and uncoded size of the delta-coded part of a payload. The offset is the same in both forms. */
 typedef struct {
     size_t at, bytes;
 } coded_part;
@@ -72,6 +73,10 @@ shorten_factor(p2pi_optimality *self, const p2pi_check_message *m, p2pi_packet *
     *packet = shorter;
 }
 
+/*
+ * Encode the message's vector, or a preconditioner's origin and gradient. Returns the end, or NULL if it does not
+ * fit.
+ */
 static uint8_t *
 write_code(const p2pi_optimality *self, const p2pi_check_message *m, p2p_vec point, uint8_t *out, const uint8_t *end)
 {
@@ -91,7 +96,9 @@ write_code(const p2pi_optimality *self, const p2pi_check_message *m, p2p_vec poi
                                  end);
 }
 
-/* Returns NULL if the code is not shorter. */
+/*
+ * Returns a copy of `whole` that is delta-coded against `point`, or NULL if coding does not pay or memory runs out.
+ */
 static p2pi_packet *
 short_packet(p2pi_optimality *self, const p2pi_check_message *m, p2p_vec point, const p2pi_packet *whole)
 {
@@ -118,8 +125,8 @@ short_packet(p2pi_optimality *self, const p2pi_check_message *m, p2p_vec point, 
 }
 
 /*
- * The reference is the point that the neighbour is known to have. For a child, that is the former point until it gets
- * the new one.
+ * Code against the point that the neighbour is known to hold, which for a child is the previous point until it
+ * receives the new one. After sending POINT, we do not know which it holds until it tells us.
  */
 static void
 shorten_vectors(p2pi_optimality *self, size_t i, const p2pi_check_message *m, p2pi_packet **packet)
@@ -162,6 +169,7 @@ replace_packet(p2pi_optimality *self, p2pi_node_message *message, p2pi_packet *w
     return P2PI_NO_CHANGE;
 }
 
+/* The inverse of write_code. Returns the end of the code, or NULL if it is malformed. */
 static const uint8_t *
 read_code(const p2pi_optimality *self, const p2pi_check_message *m, const uint8_t *code, const uint8_t *end,
           uint8_t *out)
@@ -178,7 +186,7 @@ read_code(const p2pi_optimality *self, const p2pi_check_message *m, const uint8_
                                 (p2p_vec){ out + dim * sizeof(double), dim, P2P_F64 });
 }
 
-/* The length of the whole packet is known only after the code has been read. */
+/* Decode via a scratch packet, because the final length is known only once the code has been read. */
 static p2pi_change
 expand(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_message *m, coded_part part)
 {
@@ -204,7 +212,8 @@ expand(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_messa
 }
 
 /*
- * A difference from another point would decode to a wrong vector, so it is ignored.
+ * Note the sender's point and undo the delta coding. A message coded against a point that we do not hold would decode
+ * to a wrong vector, and is dropped.
  * Test: a_difference_from_another_point_is_ignored.
  */
 static p2pi_change
@@ -222,6 +231,7 @@ expand_vectors(p2pi_optimality *self, p2pi_node_message *message, const p2pi_che
     return expand(self, message, m, part);
 }
 
+/* Decode the factor of a PRECOND, if the packet is shorter than its uncoded form. `start` is the header length. */
 static p2pi_change
 expand_factor(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_message *m, size_t start)
 {
@@ -243,7 +253,7 @@ expand_factor(p2pi_optimality *self, p2pi_node_message *message, const p2pi_chec
     return p2pi_because(P2PI_INVALID, "preconditioner with a malformed, singular or non-finite factor");
 }
 
-/* A message with an invalid start or length is left for p2pi_check_unpack to refuse. */
+/* A message with an invalid header or length is left for p2pi_check_unpack to reject. */
 p2pi_change
 p2pi_check_expand(p2pi_optimality *self, p2pi_node_message *message)
 {

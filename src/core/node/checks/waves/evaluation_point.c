@@ -1,7 +1,7 @@
 /*
- * The mean of the iterates is not always a good point for a check. It may miss the set by rounding, and an entry that
- * tends to 0 never gets a small relative error. This file turns the sum of the iterates into the point, for several
- * kinds of checks (check_kind.h).
+ * Derives the evaluation point from the sum of the iterates, for several kinds of check (check_kind.h). The plain
+ * mean is not always suitable: rounding can make it infeasible, and an entry that converges to 0 never attains a
+ * small relative error.
  */
 #include "core/node/checks/check_state.h"
 
@@ -10,8 +10,9 @@
 #include <p2popt/unstable/problem_details.h>
 
 /*
- * The first check of a run with epochs takes x_0 as its point. No test of descent covers the rounds before the first
- * metric, so their iterates could be far worse than x_0. Test: test_a_start_at_the_solution_ends_at_once.
+ * With restart cycles, the first check evaluates x_0. No descent test covers the rounds before the first
+ * preconditioner, so their iterates could be much worse than x_0.
+ * Test: test_a_start_at_the_solution_ends_at_once.
  */
 p2p_status
 p2pi_optimality_start(p2pi_optimality *self, p2p_view x)
@@ -48,7 +49,9 @@ p2pi_check_take_mean(p2pi_optimality *self)
     return true;
 }
 
-/* The prox with the step size FLT_MIN projects the mean onto the set, and is too short for a regulariser to act. */
+/*
+ * A prox step of size FLT_MIN projects onto the feasible set, but is too short for a regulariser to have any effect.
+ */
 p2p_status
 p2pi_check_project_mean(p2pi_optimality *self)
 {
@@ -56,9 +59,10 @@ p2pi_check_project_mean(p2pi_optimality *self)
 }
 
 /*
- * If x* and f* are 0, the goal of the tolerance auto falls with the bound, and is never met. A start far from the
- * solution gives the same picture: a bound far below the first one. So the next check tries the point 0, which
- * separates the two cases. Test: test_a_bound_reaches_machine_precision_at_zero.
+ * If x* and f* are both 0, the automatic tolerance shrinks with the bound and is never met. The symptom is a bound
+ * far below the first one, but a distant initial point causes that too. Evaluating the point 0 distinguishes the two
+ * cases.
+ * Test: test_a_bound_reaches_machine_precision_at_zero.
  */
 bool
 p2pi_check_may_tend_to_zero(const p2pi_optimality *self, const p2pi_findings *found)
@@ -72,8 +76,9 @@ p2pi_check_may_tend_to_zero(const p2pi_optimality *self, const p2pi_findings *fo
 }
 
 /*
- * An entry that tends to 0 keeps a large relative residual, and would delay the end. So the point may have such
- * entries at 0. Test: test_a_check_tries_0_for_an_entry_that_tends_to_it.
+ * An entry that converges to 0 keeps a large relative residual and would delay termination, so the root tries a point
+ * with such entries set to 0. The result at a trial point is discarded unless it meets the goal.
+ * Test: test_a_check_tries_0_for_an_entry_that_tends_to_it.
  */
 p2p_status
 p2pi_check_try_zeros(p2pi_optimality *self)

@@ -1,15 +1,21 @@
 /*
- * A check must not depend on one edge, on one node, or on all sites being present at the same time. So no sum waits for
- * an absent child, and each sum of gradients names its sites. If sites are missing, the root keeps its sum, and floods a
- * *call*. A run without faults has no call. PROTOCOL.md: "A call". Tests: check_fault_costs.c.
+ * Tree repair and lease-based leader election for the convergence checks.
  *
- *   - A call builds a new tree, around the edges that are down. The later waves use this tree.
- *   - An *open* call names the point, and the sites that the root has. Each other site *answers* with its own terms.
- *     The nodes forward an answer unchanged. Only the root adds it, and only once.
- *   - Each call and each wave promises the next sign of the root by a certain round. If that round passes, a node makes
- *     itself the root. If two roots keep their promises, the root with the longer presence stays.
+ * A check must not depend on any single edge or node, nor on all sites being online at once. Sums therefore skip
+ * absent children, and each gradient sum lists its sites. If some are missing, the root keeps the partial sum and
+ * floods a REPAIR message. A fault-free run never needs one.
  *
- * Calls and answers belong to no hop, and also pass edges that are down. Nothing is acknowledged: the root calls again.
+ * The flood builds a shortest-path tree around the failed edges, which later waves use. An *open* repair also names
+ * the evaluation point and the sites already counted. Every other site answers with its local terms, which are
+ * forwarded unchanged to the root and added exactly once.
+ *
+ * The root holds a lease, measured in rounds, which each of its waves and repairs renews. A node that sees the lease
+ * expire claims the role. A root's *term* is identified by its rank and by `since`, the round from which it has been
+ * online; `number` orders the repairs within a term. If two terms have valid leases, the senior one wins: the lower
+ * `since`, and then the lower rank.
+ *
+ * Repairs and answers belong to no hop, and are also sent over edges that are down. Nothing is acknowledged; the root
+ * repeats the flood instead. PROTOCOL.md: "Convergence checks". Tests: check_fault_costs.c.
  */
 #include "core/node/checks/check_state.h"
 
@@ -18,23 +24,28 @@
 #include <sys/param.h>
 
 /*
- * Both are multiples of p2pi_check_longest. A root waits that long for the iterates, and again for the gradients, before
- * it calls. The third multiple lets its call arrive.
+ * Lease duration in multiples of p2pi_check_longest: one each for the root to wait for the iterates and the
+ * gradients, and one for its REPAIR to arrive.
  */
 enum { LEASE_CHECKS = 3 };
-/* Longest pause between two calls. Tuned. */
+/* Maximum interval between two repairs, in the same unit. Chosen empirically. */
 enum { PAUSE_MOST = 16 };
 
-/* ---- promises */
+/* ---- leases */
 
-/* The parts of a divided swarm have different rounds. A promise that has ended for one node must not return. */
+/*
+ * The clock for leases. The parts of a partitioned swarm are in different rounds, so the highest known round is used;
+ * otherwise a lease that has expired at one node could be revived by another.
+ */
 static uint32_t
 latest_round(const p2pi_optimality *self)
 {
     return MAX(self->node->round, self->repair.latest_round);
 }
 
-/* A round has at least one hop, so the result is never too early. */
+/*
+ * Returns the expiry of a lease whose root next acts in `hops` hops. Counting hops as rounds errs on the late side.
+ */
 static uint32_t
 round_after(const p2pi_optimality *self, uint64_t hops)
 {
@@ -42,14 +53,15 @@ round_after(const p2pi_optimality *self, uint64_t hops)
 }
 
 /*
- * After a root has failed, the parents of some nodes can form a cycle, in which the waves of two old checks replace each
- * other for ever. If these renewed the promise, no node would take over. So only a wave that is newer than all earlier ones
- * counts. Test: waves_that_circle_do_not_keep_a_failed_root_alive.
+ * After a root has failed, the parent pointers can form a cycle in which the waves of two old checks replace each
+ * other indefinitely. If they renewed the lease, no node would take over, so only a wave newer than all earlier ones
+ * counts.
+ * Test: waves_that_circle_do_not_keep_a_failed_root_alive.
  */
 void
 p2pi_check_note_sign(p2pi_optimality *self)
 {
-    /* The point of a check has the same time as its start, but follows it. */
+    /* POINT carries the same time as the START of its check, but must be ordered after it. */
     const uint64_t wave = self->s->check.made + (self->s->wave == P2PI_WAVE_GRADIENTS);
 
     if (wave <= self->repair.latest_wave && !p2pi_check_is_root(self))
@@ -60,7 +72,10 @@ p2pi_check_note_sign(p2pi_optimality *self)
         self->repair.shortened.lease_until = 0;
 }
 
-/* A node without rounds may still repeat a promise that the others have shortened. */
+/*
+ * Returns true if the lease has not expired. A node whose rounds are stalled may still advertise the full length of a
+ * lease that this node has shortened, so the shortened expiry takes precedence.
+ */
 static bool
 is_valid(const p2pi_optimality *self, const p2pi_repair_terms *terms)
 {
@@ -80,7 +95,10 @@ has_repair_point(const p2pi_optimality *self)
            p2pi_check_is_repairing(self, self->s->check);
 }
 
-/* A site whose terms the root has also needs the point. It may have restarted with other data (check_end.c). */
+/*
+ * Returns what this node must request from its parent. Even a site that the root has already counted needs the point,
+ * to detect whether it has restarted with different data (check_end.c).
+ */
 static uint32_t
 own_wants(const p2pi_optimality *self)
 {
@@ -90,6 +108,7 @@ own_wants(const p2pi_optimality *self)
     return (wants_precond ? P2PI_WANTS_PRECOND : 0) | (wants_point ? P2PI_WANTS_POINT : 0);
 }
 
+/* Send the current repair to neighbour i if its lease is valid. The parent's copy registers this node as a child. */
 static void
 send_repair(p2pi_optimality *self, size_t i)
 {
@@ -125,7 +144,10 @@ send_wave(p2pi_optimality *self, size_t i, uint32_t wave)
 
 /* ---- the tree */
 
-/* The child may have missed the wave. It gets a point even if its sum has arrived, because its data may have changed. */
+/*
+ * Resend the current START or POINT to a child that may have missed it; otherwise stop waiting for the neighbour's
+ * sum. The point is resent even if the child's sum has arrived, because its data may have changed.
+ */
 static void
 repeat_wave(p2pi_optimality *self, size_t i)
 {
@@ -147,7 +169,7 @@ set_child(p2pi_optimality *self, size_t i, bool is_child)
     repeat_wave(self, i);
 }
 
-/* Returns the rounds in which news reaches all nodes. */
+/* Returns the number of rounds that a flood needs to reach every node. */
 static uint32_t
 crossing(const p2pi_optimality *self)
 {
@@ -155,8 +177,8 @@ crossing(const p2pi_optimality *self)
 }
 
 /*
- * Another common tree has other sites, so it replaces the tree of a call, and its root takes the role. But a node that
- * has just joined learns of a tree that is old for the others.
+ * A new common tree may span different sites, so it replaces any repaired tree and its root takes over. A node that
+ * has only just joined does not take the role, because the tree that is new to it is old for the others.
  */
 void
 p2pi_check_review_repair(p2pi_optimality *self)
@@ -180,8 +202,8 @@ p2pi_check_review_repair(p2pi_optimality *self)
 /* ---- the root */
 
 /*
- * A child may be silent because it has another common tree, so it gets the link states again. The pause grows with the
- * wait, because an answer may need long on a slow line.
+ * A child may be silent because it has a different common tree, so it is sent the link states again. The retry
+ * interval grows with the time already waited, because an answer can take long on a slow link.
  */
 void
 p2pi_check_start_repair(p2pi_optimality *self, bool is_open)
@@ -201,11 +223,12 @@ p2pi_check_start_repair(p2pi_optimality *self, bool is_open)
     for (size_t i = 0; i < self->node->near.degree; i++) {
         self->of[i].doubts_tree |= is_open && (self->pending[i] & P2PI_AWAITS_SUM);
         self->pending[i] &=
-            is_open ? P2PI_SENDS_DATA_DIGESTS : (uint8_t)~P2PI_SENDS_PRECOND; /* the children ask for both */
+            is_open ? P2PI_SENDS_DATA_DIGESTS : (uint8_t)~P2PI_SENDS_PRECOND; /* children request what they lack */
     }
     flood(self);
 }
 
+/* Give up the root role and the check in progress. The node must be the root. */
 static void
 resign(p2pi_optimality *self)
 {
@@ -216,7 +239,10 @@ resign(p2pi_optimality *self)
     p2pi_optimality_reset(self);
 }
 
-/* Replace the promise of a former root, which is this node, by one that ends at once. The others then need not wait. */
+/*
+ * End one of this node's former terms by flooding a lease that lasts just long enough to reach every node. The others
+ * can then elect a successor without waiting, while this node holds back its own claim.
+ */
 static void
 hand_over(p2pi_optimality *self, p2pi_repair_terms former)
 {
@@ -230,7 +256,7 @@ hand_over(p2pi_optimality *self, p2pi_repair_terms former)
     flood(self);
 }
 
-/* Without a grace, the common tree loses an absent root at once, so the role need not move. */
+/* Without a grace period, an absent root drops out of the common tree immediately, so no election is needed. */
 void
 p2pi_optimality_join(p2pi_optimality *self)
 {
@@ -244,8 +270,9 @@ p2pi_optimality_join(p2pi_optimality *self)
 }
 
 /*
- * A node that has restarted or missed rounds is junior if it offers itself, and cannot know yet whether the root is silent. With
- * patience, such a root is too slow for its role.
+ * Track this node's uptime. After a restart or a gap in its rounds it loses its seniority, and must listen for a
+ * while before concluding that the root is silent. If stragglers are skipped, a root with such a gap is too slow for
+ * the role and hands it over.
  */
 static void
 note_presence(p2pi_optimality *self)
@@ -265,7 +292,10 @@ note_presence(p2pi_optimality *self)
     hand_over(self, self->repair.terms);
 }
 
-/* A root behind a dead link has refuted its absence by then (core/node/membership/presence.h). */
+/*
+ * The report is ignored if the root has started a repair since. Two crossings are enough for a root that is merely
+ * behind a dead link to refute its absence (core/node/membership/presence.h).
+ */
 void
 p2pi_optimality_miss_root(p2pi_optimality *self, uint32_t round)
 {
@@ -310,6 +340,7 @@ p2pi_check_leave_sum(p2pi_optimality *self)
         self->pending[i] &= P2PI_SENDS_NEWS;
 }
 
+/* Returns true if the open repair still needs this site, and the node has the point and preconditioner to answer. */
 static bool
 owes_answer(const p2pi_optimality *self)
 {
@@ -318,7 +349,10 @@ owes_answer(const p2pi_optimality *self)
     return own_wants(self) == 0 && !p2pi_rank_set_has(self->repair.sites, self->node->rank);
 }
 
-/* The root may have some of the other sites in the sum of this node, and would refuse it. */
+/*
+ * An answer must hold only local terms, because the root rejects a subtree sum that overlaps its own. It must also
+ * have been measured with the current preconditioner.
+ */
 bool
 p2pi_check_must_evaluate(const p2pi_optimality *self)
 {
@@ -327,6 +361,7 @@ p2pi_check_must_evaluate(const p2pi_optimality *self)
     return !self->is_alone_in_sum || self->measured_with != self->precond.head->made;
 }
 
+/* Send neighbour i its pending data digests, and the preconditioner and point if it has requested them. */
 static void
 serve_neighbour(p2pi_optimality *self, size_t i)
 {
@@ -340,7 +375,7 @@ serve_neighbour(p2pi_optimality *self, size_t i)
     self->of[i].wants = 0;
 }
 
-/* The receipts precede the answer, so that the news of other data is not later than the end of the run. */
+/* The data digests precede the answer, so that the root learns of changed data before it can end the run. */
 void
 p2pi_check_serve_repair(p2pi_optimality *self)
 {
@@ -357,7 +392,7 @@ p2pi_check_serve_repair(p2pi_optimality *self)
         send_wave(self, self->repair.parent, P2PI_WAVE_GRADIENTS);
 }
 
-/* A node forwards each site once in a call, so no answer can circle. */
+/* The root adds the answer. Other nodes forward each site at most once per repair, which prevents loops. */
 void
 p2pi_check_take_answer(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
 {
@@ -369,11 +404,11 @@ p2pi_check_take_answer(p2pi_optimality *self, size_t i, const p2pi_check_message
                             packet->bytes + P2PI_HEADER_BYTES, packet->len - P2PI_HEADER_BYTES);
 }
 
-/* ---- received calls */
+/* ---- received repairs */
 
 /*
- * A node that hears nothing also makes itself the root. It must not depose a root that the others hear, so that one
- * is senior while its promise lasts.
+ * Returns true if the term in the message beats the one that this node follows. A node that hears nothing claims the
+ * role too, but must not depose a root that the others still hear, so a valid lease yields only to a senior term.
  */
 static bool
 replaces_root(const p2pi_optimality *self, const p2pi_check_message *m)
@@ -385,7 +420,10 @@ replaces_root(const p2pi_optimality *self, const p2pi_check_message *m)
     return m->repair.since < own->since || (m->repair.since == own->since && m->repair.root < own->root);
 }
 
-/* An edge that is down may work in one direction only, so it counts more than any path of working edges. */
+/*
+ * Returns the distance to the root via neighbour i. An edge that is down may work in one direction only, so it costs
+ * more than any path of working edges.
+ */
 static uint64_t
 distance_over(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 {
@@ -393,8 +431,9 @@ distance_over(const p2pi_optimality *self, size_t i, const p2pi_check_message *m
 }
 
 /*
- * The END of an earlier root may still arrive, without its point. So a node that gives up the role keeps its last point, as
- * all other nodes do. Test: a_link_that_is_cut_in_the_last_rounds_costs_no_verdict.
+ * Resign in favour of another root, but remember the last evaluation point as every other node does, because the END
+ * of an earlier root may still arrive without its point.
+ * Test: a_link_that_is_cut_in_the_last_rounds_costs_no_verdict.
  */
 static void
 yield_role(p2pi_optimality *self)
@@ -406,6 +445,10 @@ yield_role(p2pi_optimality *self)
         self->s->evaluated = evaluated;
 }
 
+/*
+ * Follow the repair in this message with neighbour i as parent, and flood it on. The node answers again if the repair
+ * is new, or if its earlier answer took a path with a failed edge and may have been lost.
+ */
 static void
 adopt(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
 {
@@ -426,13 +469,14 @@ adopt(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_p
     flood(self);
 }
 
+/* Returns true if the message belongs to the term that this node follows. */
 static bool
 is_of_root(const p2pi_optimality *self, const p2pi_check_message *m)
 {
     return m->repair.root == self->repair.terms.root && m->repair.since == self->repair.terms.since;
 }
 
-/* Returns true if the message has a later call of the present root, or a shorter path to it. */
+/* For a message of the current term: returns true if it revives the lease, is newer, or offers a shorter path. */
 static bool
 is_better(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 {
@@ -444,9 +488,17 @@ is_better(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 }
 
 /*
- * A root that has restarted gets its former call back. It hands the role over, because it may restart again. If it has
- * taken the role again, its waves renew the former term at some nodes, so it continues that term. The order of the terms
- * must have no exception, or calls circle. Test: a_slow_node_follows_the_present_root.
+ * Handle a REPAIR that names this node as root: either an echo of its own flood, or a term from before it restarted
+ * or resigned that other nodes still follow.
+ *
+ * If the node is the root now, its waves also renew the old term at those nodes, because waves do not name their
+ * term. It therefore merges the terms by taking the earlier `since`. Letting the junior term win instead would break
+ * the total order of terms, and repairs could circulate indefinitely.
+ *
+ * Otherwise the others are waiting for a root that no longer acts. The node does not resume the role, since it may
+ * restart again, but ends the old lease with hand_over. It does so only if it knows no valid lease, or if the message
+ * supersedes its previous hand-over; it thus ignores echoes and does not disturb a successor.
+ * Test: a_slow_node_follows_the_present_root.
  */
 static void
 take_own_repair(p2pi_optimality *self, const p2pi_check_message *m)
@@ -461,8 +513,9 @@ take_own_repair(p2pi_optimality *self, const p2pi_check_message *m)
 }
 
 /*
- * A node normally answers the call of an outdated root with its own. If that root is senior, and its promise has expired only
- * because this node shortened it, the neighbour would answer with the same call again, and the two would echo for ever.
+ * Returns true if the node may reply to an outdated root's REPAIR with its own. It must not if that root is senior
+ * and its lease expired only because this node shortened it: the neighbour would reply with the same REPAIR, and the
+ * two would echo indefinitely.
  * Test: a_shortened_lease_causes_no_echo.
  */
 static bool
@@ -472,9 +525,10 @@ can_correct(const p2pi_optimality *self, const p2pi_check_message *m)
 }
 
 /*
- * The parent now serves another root, and this node does not. Waves do not name their root, so those of the new one would
- * renew the promise of the old one here. This node would then depose each new root in the name of one that has long
- * resigned. Test: the_waves_of_a_new_root_do_not_renew_the_lease_of_the_old_one.
+ * Detach from a parent that now follows a different root. Waves do not name their root, so the new root's waves would
+ * otherwise renew the old lease here, and this node would depose every new root on behalf of one that resigned long
+ * ago.
+ * Test: the_waves_of_a_new_root_do_not_renew_the_lease_of_the_old_one.
  */
 static void
 leave_parent(p2pi_optimality *self)
@@ -483,6 +537,10 @@ leave_parent(p2pi_optimality *self)
     self->repair.is_open = false;
 }
 
+/*
+ * Adopt a better repair, unless it comes from a child, which would create a cycle. Correct a neighbour that follows a
+ * losing term by sending it ours.
+ */
 void
 p2pi_check_take_repair(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
 {
@@ -504,11 +562,12 @@ p2pi_check_take_repair(p2pi_optimality *self, size_t i, const p2pi_check_message
     self->of[i].wants = m->repair_flags & (P2PI_WANTS_PRECOND | P2PI_WANTS_POINT);
 }
 
-/* ---- neighbours that return */
+/* ---- rejoining neighbours */
 
 /*
- * A restarted node needs its receipt before it gets a point. The preconditioner is large, so the call only names it, and the
- * node requests it from its parent. Test: a_restarted_node_requests_the_preconditioner.
+ * A restarted node needs its data digest back before it receives a point. The preconditioner is large, so the REPAIR
+ * only names it and the node requests it from its parent.
+ * Test: a_restarted_node_requests_the_preconditioner.
  */
 void
 p2pi_optimality_greet(p2pi_optimality *self, size_t i)

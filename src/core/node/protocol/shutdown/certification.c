@@ -6,10 +6,10 @@
 #include <math.h>
 #include <p2popt/unstable/problem_details.h>
 
-/* The limits of the figure without a `tolerance`. With the first, the model has three quarters of the possible gain. */
+/* Default limits if no `tolerance` is set. At ERROR_LIMIT, the model achieves three quarters of the possible gain. */
 static const double ERROR_LIMIT = 0.25;
 static const double LOSS_RATIO_LIMIT = 1;
-/* The place for the loss has this value until an own loop writes to it. */
+/* Sentinel in certification.loss until the application stores a loss there. */
 static const double NO_LOSS = -INFINITY;
 
 /* ---- the plan */
@@ -20,7 +20,10 @@ has_fact(const p2pi_machine *self, unsigned facts)
     return (self->plan.facts & facts) != 0;
 }
 
-/* An own loop that has fixed its step size and its rounds gets no gradient outside these rounds. */
+/*
+ * Returns true if exact gradients are available after the rounds. An application-driven loop with a fixed step size
+ * and round count does not expect further requests unless it has opted in.
+ */
 static bool
 has_exact_gradients(const p2pi_machine *self)
 {
@@ -32,6 +35,7 @@ has_exact_gradients(const p2pi_machine *self)
     return !has_fact(self, P2PI_RUN_RANDOM | P2PI_RUN_UPDATES);
 }
 
+/* Returns true if the local loss can be evaluated after the rounds. */
 static bool
 has_losses(const p2pi_machine *self)
 {
@@ -53,7 +57,10 @@ shape_of(const p2pi_machine *self)
                                                  !p2pi_error_bound_has_too_many_sets(sites, f, problem->dim));
 }
 
-/* Returns the reason why the run can prove nothing, or P2P_PROOF_NONE. A post would not pass the filter of a program. */
+/*
+ * Returns why the run cannot be certified, or P2P_PROOF_NONE. An application's filter is an obstacle because the
+ * final statistics would bypass it.
+ */
 static p2p_proof
 obstacle_of(const p2pi_machine *self)
 {
@@ -71,8 +78,8 @@ obstacle_of(const p2pi_machine *self)
 }
 
 /*
- * The figure is about the pooled rows. So a site counts with all its rows, although the aggregator limits its weight.
- * A false count cannot harm the set of the honest sites.
+ * The error bound refers to the pooled data, so a site is weighted by all its rows even if the aggregator caps its
+ * weight. A false count cannot affect the bound for the set of honest sites.
  */
 static double
 weight_of_site(const p2pi_machine *self)
@@ -104,7 +111,7 @@ make_start(p2pi_machine *self, size_t dim)
     return p2pi_arena_status(self->arena);
 }
 
-/* The loop of a program that only gives updates may have a huge model, and has no post. */
+/* A loop that supplies only updates has no final statistics, and its model may be too large to copy. */
 p2p_status
 p2pi_certification_keep_start(p2pi_machine *self)
 {
@@ -137,7 +144,7 @@ p2pi_certification_prepare(p2pi_machine *self)
     return self->final_stats != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
 }
 
-/* The swarm may have begun at the x_0 of another node. A node that resumes or joins knows only its own one. */
+/* The swarm may have started from another node's x_0. A node that resumes or joins knows only its own. */
 void
 p2pi_certification_start(p2pi_machine *self)
 {
@@ -154,9 +161,9 @@ has_result(const p2pi_machine *self)
 }
 
 /*
- * An attacker can hold one node in its last round for a timeout. A post then costs about two gradients for each entry, and
- * the slowest site has set the pace of the rounds. After a stop, the request of another node may come later, and that node
- * then waits for votes.
+ * Returns how long to wait for the other sites' statistics. An attacker can delay a node's last round by one timeout.
+ * The statistics then cost about two gradients per entry, timed by the mean round, which reflects the slowest site.
+ * After a stop request, another node may receive its own request later and then wait for votes.
  */
 static double
 seconds_for_stats(const p2pi_machine *self)
@@ -194,7 +201,10 @@ p2pi_certification_wanted_value(p2pi_machine *self)
     return own != NULL && p2pi_local_stats_wants_loss(own) ? &self->certification.loss : NULL;
 }
 
-/* An own loop shows only now whether it computes losses. This depends on its code, so an attacker cannot cause it. */
+/*
+ * Consume the application's evaluation. Only now does it become clear whether it computes losses at all. Giving up on
+ * that ground is safe, because it depends on local code that an attacker cannot influence.
+ */
 static p2p_status
 take_answer(p2pi_machine *self, p2pi_local_stats *own)
 {

@@ -1,32 +1,32 @@
 /*
- * A run with the key tolerate proves how good its model is (core/node/byzantine/final_stats.h). After its bye, the node
- * stays for the posts, as it does for absent neighbours (linger.h). It reports its result when they are over.
- * This file decides what a run can prove, gets the answers of the problem or of an own loop, and fills the verdict.
+ * Connects the node to the certification of a run with `max-byzantine` (core/node/byzantine/final_stats.h). After its
+ * bye, the node stays online to exchange final statistics (P2PI_CERTIFYING), and only then reports its result. This
+ * module decides whether the run can be certified, evaluates the local statistics, and fills in the verdict.
  */
 #ifndef P2PI_CERTIFICATION_H
 #define P2PI_CERTIFICATION_H
 
 #include "core/node/protocol/components.h"
 
-/** The program has not overwritten its x_0 yet: keep a copy. P2P_ENOMEM. */
+/** Copy x_0 before an application-driven loop overwrites it. P2P_ENOMEM. */
 p2p_status p2pi_certification_keep_start(p2pi_machine *self);
-/** The plan is known: make the component for the posts, if the run can prove something. P2P_ENOMEM. */
+/** Once the plan is known, create self->final_stats if the run can be certified. P2P_ENOMEM. */
 p2p_status p2pi_certification_prepare(p2pi_machine *self);
-/** The rounds begin. */
+/** Call when the rounds begin, to record the swarm's initial point. */
 void p2pi_certification_start(p2pi_machine *self);
-/** self->end has the reason. Returns true if the node must stay for the posts. */
+/** Start the exchange, after self->end.reason is set. Returns true if the node must stay for it. */
 bool p2pi_certification_begin(p2pi_machine *self);
 
 /** Returns true if p2pi_certification_step has work. */
 bool p2pi_certification_is_ready(const p2pi_machine *self);
-/** Compute the own post, or ask an own loop for its next gradient at self->run.point. */
+/** Compute the local statistics, or request the next gradient at self->run.point from an application-driven loop. */
 void p2pi_certification_step(p2pi_machine *self);
-/** Returns the place for the loss of an own loop, if the awaited gradient needs one. */
+/** Returns where the application should store its loss for the current request, or NULL if none is needed. */
 double *p2pi_certification_wanted_value(p2pi_machine *self);
 
-/** Returns true if the posts are over, and their figure covers this site. */
+/** Returns true if the exchange has finished and its error bound covers this site. */
 bool p2pi_certification_covers(const p2pi_machine *self, size_t rank);
-/** Set the members of a verdict that the posts decide. Returns false if they decide no outcome. */
+/** Fill in the certificate's part of the verdict. Returns false if it does not determine the outcome. */
 bool p2pi_certification_describe(const p2pi_machine *self, p2p_verdict *verdict);
 
 #endif

@@ -7,12 +7,12 @@
 #include "core/node/protocol/shutdown/site_coverage.h"
 
 /*
- * The last check gives up after this many times diameter + 1 hops. A check without failures needs five, and each
- * failure starts it again. Tuned.
+ * The final check gives up after this many times diameter + 1 hops. It needs five without failures, and each failure
+ * restarts it. Chosen empirically.
  */
 enum { CROSSINGS_MAX = 100 };
 
-/* The checkpoint comes first, so that a failure during the check cannot cost it. */
+/* The checkpoint is saved first, so that a failure during the check cannot lose it. */
 void
 p2pi_final_average_begin(p2pi_machine *self)
 {
@@ -25,8 +25,9 @@ p2pi_final_average_begin(p2pi_machine *self)
 }
 
 /*
- * With patience, a slow node leaves out its other rounds. After a failure, any node may learn of a stop too late. It
- * would wait in vain for the next vector, so it completes its round without it. Test: a_stop_gives_one_model.
+ * A straggler skips its remaining rounds. After a failure, any node may also learn of a stop too late; it would wait
+ * in vain for the neighbour's next vector, so it completes its round without it.
+ * Test: a_stop_gives_one_model.
  */
 void
 p2pi_final_average_follow(p2pi_machine *self, size_t i)
@@ -44,7 +45,9 @@ is_cut_off(const p2pi_machine *self)
     return self->node.near.degree > 0 && p2pi_members_live(self->members) == 0;
 }
 
-/* A node without neighbours ends with its own model, unless the others wait for it to rejoin. */
+/*
+ * Returns true if the node is isolated and must end with its local model, because nobody is waiting for it to rejoin.
+ */
 static bool
 is_left_behind(const p2pi_machine *self)
 {
@@ -79,8 +82,8 @@ p2pi_final_average_send(p2pi_machine *self)
 }
 
 /*
- * Returns true if the last check can get no further hop: a beat is missing, or CROSSINGS_MAX is reached. A neighbour
- * that has ended sends no beat. Its result, if it has one, has preceded its bye.
+ * Returns true if no further hop is possible, because a keep-alive is missing or CROSSINGS_MAX is reached. A
+ * neighbour that has ended sends no keep-alive, but any result that it had arrived before its bye.
  */
 static bool
 must_end(const p2pi_machine *self)

@@ -1,29 +1,26 @@
 /*
- * With noisy gradients, the nodes have different models after their last round, but the run must have one result.
- * PROTOCOL.md: "A check".
+ * Final averaging. With noisy gradients the nodes finish with different models, but the run must have a single
+ * result. After the last round, or a stop, extra hops therefore carry the final check, which gives every node the
+ * mean model (core/node/checks/optimality.h). The method's own model is untouched, so a resumed run is unaffected.
  *
- * The hops after the last round of a run with noisy gradients. They carry the last check, which gives all nodes the mean
- * of their models (core/node/checks/optimality.h). They also follow a stop. The method keeps its own model, so a run that
- * resumes is not affected.
- *
- * The method rests. In each hop, a node sends a *beat*, which is an empty vector, and waits for the beats of its
- * neighbours. So it detects failures as in a round, and the check starts again on the new tree.
- * If the run waits for absent sites, the check is suspended instead, and edges are restored between its hops.
+ * In each hop, a node sends an empty keep-alive vector (a "beat") and waits for those of its neighbours. Failures are
+ * thus detected as in a round, and the check restarts on the new tree. If the run waits for absent sites, the check
+ * is suspended instead, and edges are restored between hops. PROTOCOL.md: "Convergence checks".
  */
 #ifndef P2PI_FINAL_AVERAGE_H
 #define P2PI_FINAL_AVERAGE_H
 
 #include "core/node/protocol/components.h"
 
-/** The swarm has no further round, because of its limit or of a stop. Begin the last check, if the run has one. */
+/** Start the final check, if the run has one. Call when the round limit or the stop round is reached. */
 void p2pi_final_average_begin(p2pi_machine *self);
-/** A node that is still in its rounds follows a neighbour whose beats have begun. */
+/** Wind up the rounds of this node if neighbour i has already started sending keep-alives. */
 void p2pi_final_average_follow(p2pi_machine *self, size_t i);
-/** Returns true if the rounds are complete, and the last check needs another hop or has yet to send its result. */
+/** Returns true if the rounds are over and the final check needs another hop or has yet to deliver its result. */
 bool p2pi_final_average_is_due(const p2pi_machine *self);
 /** Send the messages of a hop. The caller flushes the outbox. P2P_ENOMEM. */
 p2p_status p2pi_final_average_send(p2pi_machine *self);
-/** The beats have arrived. P2P_ENOMEM, and errors of the prox. */
+/** Close the hop once the keep-alives have arrived. Returns P2P_ENOMEM or errors from the prox. */
 p2p_status p2pi_final_average_receive(p2pi_machine *self);
 
 #endif

@@ -4,8 +4,8 @@
 #include <p2popt/unstable/units.h>
 
 /*
- * An absence and its refutation get this time, and this number of times diameter + 1 rounds. On a ring, each of them needs
- * two diameters to go around a cut link.
+ * Time allowed for an absence report and its refutation: REFUTATION_SECONDS plus CROSSINGS * (diameter + 1) rounds.
+ * On a ring, each of the two needs two diameters to travel around a cut link.
  */
 enum { REFUTATION_SECONDS = 1, CROSSINGS = 4 };
 
@@ -31,10 +31,7 @@ uses_relay(const p2pi_node_state *node)
     return false;
 }
 
-/*
- * Returns true if a neighbour that takes part has not sent its bye. It may have failed without notice, so the node
- * stays.
- */
+/* Returns true if a live neighbour has not sent its bye, and so may have failed unnoticed. */
 static bool
 bye_is_missing(const p2pi_machine *self, size_t i)
 {
@@ -42,10 +39,11 @@ bye_is_missing(const p2pi_machine *self, size_t i)
 }
 
 /*
- * Returns true if the node waits for this neighbour until its grace period ends.
+ * Returns true if the node should wait for this neighbour until its grace period ends.
  *
- * If one end has just restarted, the table may not show the absence, and a bye would end the neighbour without a result. But
- * a node without rounds has only returned for the result, and its silent neighbours have exited.
+ * If either node has just restarted, the presence table may not show the absence, and a bye would end the neighbour
+ * without a result. A neighbour whose edge was never up is therefore awaited too. The exception is a node that has
+ * run no rounds: it returned only for the result, and its silent neighbours have exited.
  * Test: two_nodes_that_return_after_the_verdict_get_it.
  */
 static bool
@@ -84,9 +82,9 @@ is_unconfirmed(const p2pi_machine *self, size_t i)
     return fmin(since_end, fmin(site.age, since_message)) < node->swarm->values.round_timeout;
 }
 
-/* ---- beats */
+/* ---- the heartbeat barrier */
 
-/* A neighbour may itself wait for the timeout of a bye, so its beat gets more time. */
+/* The neighbour may itself be waiting for a bye to time out, so its heartbeat is allowed half a timeout more. */
 static bool
 beat_is_missing(p2pi_machine *self, size_t i)
 {
@@ -118,14 +116,14 @@ send_beat(p2pi_machine *self)
             p2pi_outbox_control(self->outbox, i, P2PI_HEARTBEAT, self->node.round, bytes, len);
 }
 
-/* A neighbour that is still in its rounds sends other heartbeats. */
+/* Heartbeats from a neighbour that is still running its rounds are not part of the barrier. */
 void
 p2pi_linger_take_beat(p2pi_machine *self, size_t i)
 {
     self->linger.beats[i] += p2pi_has_completed(&self->node, i);
 }
 
-/* A site that was just called absent may be alive. Its refutation needs the other nodes. */
+/* Returns true while a site that was just reported absent could still refute this through the other nodes. */
 static bool
 awaits_refutation(const p2pi_machine *self)
 {
@@ -138,7 +136,7 @@ awaits_refutation(const p2pi_machine *self)
 
 /* ---- the wait */
 
-/* The bye may not pass an edge that is down, so the other end learns from the table that it need not wait. */
+/* A bye may not cross an edge that is down, so the end is also published in the presence table. */
 static void
 report_end(p2pi_machine *self)
 {

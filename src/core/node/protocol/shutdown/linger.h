@@ -1,34 +1,37 @@
 /*
- * A node that is absent at the end of a run would find no neighbour when it returns, and would get no result.
- * PROTOCOL.md: "An end".
+ * Lingering: like TCP's TIME-WAIT state, it keeps a finished node online for peers that may have missed the end.
+ * Otherwise a node that was absent at the end would find no neighbour when it returned, and would never receive the
+ * result. A lingering node has already reported its own result and runs no rounds. PROTOCOL.md: "Shutdown".
  *
- * After a check has ended the run, a node stays for the neighbours that are absent and still have a grace. It has
- * reported its result, and does no rounds. A neighbour that returns joins as usual, and then gets the end and the bye.
+ * After a check has ended the run, the node waits for each absent neighbour until its grace period expires. One that
+ * returns rejoins as usual, and is sent END and the bye.
  *
- * A neighbour whose edge is down although it is not absent gets one round-timeout to acknowledge the end with its bye. This
- * also keeps a node that has returned for the result until the neighbours that wait for it have heard from it.
+ * A neighbour whose edge is down, but which is not known to be absent, has one round-timeout to acknowledge the end
+ * with its bye. This also keeps a node that returned for the result online until those waiting for it have heard from
+ * it.
  *
- * A neighbour may also have failed in the last rounds without notice. The node therefore waits for the bye of each
- * neighbour. If one is silent instead, its edge is dropped, and its grace begins.
+ * A neighbour may have failed unnoticed in the last rounds, so the node also waits for every live neighbour's bye. If
+ * one stays silent, its edge is dropped and its grace period begins.
  *
- * Perhaps only that link is cut. The neighbour can then refute its absence, but only while the other nodes still run. So
- * the byes are followed by as many *beats* as the diameter. A node sends each beat when it has the previous one of all
- * neighbours, so one missing bye keeps all nodes. Test: a_link_that_is_cut_in_the_last_rounds_costs_no_verdict.
+ * If only that link was cut, the neighbour can refute its absence, but only while the other nodes are there to relay
+ * it. The byes are therefore followed by a barrier of as many heartbeats ("beats") as the diameter. A node sends each
+ * one after receiving the previous one from all neighbours, so a single missing bye holds back every node.
+ * Test: a_link_that_is_cut_in_the_last_rounds_costs_no_verdict.
  */
 #ifndef P2PI_LINGER_H
 #define P2PI_LINGER_H
 
 #include "core/node/protocol/components.h"
 
-/** The node has its result. Set self->node.stays in a run with a grace period, or behind a relay. */
+/** Enter P2PI_LINGERING if a check ended a run with a grace period, or if a completed run uses a relay. */
 void p2pi_linger_begin(p2pi_machine *self);
-/** Returns true if the node stays for this neighbour, whose edge is down. */
+/** Returns true if the node is lingering for neighbour i, whose edge is down. */
 bool p2pi_linger_awaits(const p2pi_machine *self, size_t i);
-/** A heartbeat of a neighbour has arrived. */
+/** Count a heartbeat from neighbour i towards the barrier. */
 void p2pi_linger_take_beat(p2pi_machine *self, size_t i);
-/** Send the beats that are due. Returns true if no reason to stay is left. */
+/** Send the heartbeats that are due. Returns true if there is no reason left to linger. */
 bool p2pi_linger_advance(p2pi_machine *self);
-/** Call the absent neighbours. Returns a neighbour whose bye is overdue, or P2PI_NOBODY. */
+/** Try to reconnect to the awaited neighbours. Returns a neighbour whose bye is overdue, or P2PI_NOBODY. */
 size_t p2pi_linger_tick(p2pi_machine *self);
 
 #endif

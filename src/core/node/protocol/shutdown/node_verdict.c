@@ -13,6 +13,7 @@
 
 /* ---- the plan */
 
+/* Returns the P2PI_RUN_* facts of the configuration, together with those discovered during start-up. */
 static unsigned
 facts_of_node(const p2pi_machine *self)
 {
@@ -31,6 +32,7 @@ facts_of_node(const p2pi_machine *self)
     return facts;
 }
 
+/* Plan how the run ends, and resolve the automatic values of `rounds` and `return-timeout` accordingly. */
 static void
 plan_end(p2pi_machine *self, unsigned facts)
 {
@@ -75,8 +77,9 @@ make_checks(p2pi_machine *self)
 }
 
 /*
- * An own loop must expect the questions. A program with a given step size gets no gradient outside its rounds. At a bound,
- * the gradient of a solution does not vanish.
+ * Let the final check evaluate a user-defined minimisation; an application-driven loop must have opted in. The slope
+ * test is omitted with a user-given step size, where no gradients are requested outside the rounds, and with a prox,
+ * where the gradient need not vanish at the solution.
  */
 static p2p_status
 plan_questions(p2pi_machine *self)
@@ -110,8 +113,9 @@ is_noisy_game(const p2pi_machine *self)
 }
 
 /*
- * Make the test of drift for a program or a noisy game, unless its iterate is not expected to rest. The gradients of
- * a program may turn out to be random later. A built-in minimisation has its loss instead.
+ * Create the drift test for a user-defined problem or a noisy variational inequality, unless the iterate is not
+ * expected to settle. Even apparently exact user gradients may prove random later. A built-in minimisation is judged
+ * by its loss instead.
  */
 static p2p_status
 make_drift(p2pi_machine *self)
@@ -149,7 +153,7 @@ p2pi_verdict_prepare(p2pi_machine *self)
 
 /* ---- gradients for the checks */
 
-/* A check has found random gradients, which give no figure. The node makes a new plan, and goes on without checks. */
+/* Replan and continue without checks, because the gradients have proved random and yield no optimality measure. */
 static void
 end_checks(p2pi_machine *self)
 {
@@ -175,6 +179,7 @@ announce_limit(p2pi_machine *self)
         p2pi_termination_merge_stop(&self->termination, limit);
 }
 
+/* p2pi_verdict_asks for the final check. verdict.awaited counts the layers of the outstanding request, if any. */
 static bool
 last_check_asks(p2pi_machine *self, p2p_status *status)
 {
@@ -219,7 +224,7 @@ p2pi_verdict_gradient(p2pi_machine *self, size_t layer)
     self->verdict.reported = layer == SIZE_MAX ? self->verdict.awaited : self->verdict.reported + 1;
 }
 
-/* The gradient that the driver computes now belongs to a check, and must not reach the method. */
+/* Returns true if the gradient being computed is for a check, and must not reach the method. */
 bool
 p2pi_machine_checks(const p2pi_machine *self)
 {
@@ -254,8 +259,8 @@ p2pi_machine_offer_answers(p2pi_machine *self)
 /* ---- the evidence */
 
 /*
- * A method that guides the checks has its own bound on the suboptimality. This bound ends the run if it meets the
- * tolerance and includes all nodes. Otherwise it is only reported until a check has a figure.
+ * Some methods compute their own suboptimality bound. It ends the run if it meets the tolerance and covers all nodes;
+ * otherwise it is only reported until a check provides a measure.
  * Test: the_bound_of_a_method_needs_all_nodes_to_end_the_run.
  */
 static p2pi_verdict
@@ -305,7 +310,7 @@ p2pi_verdict_start(p2pi_machine *self)
     self->verdict.start_digest = p2pi_check_digest(p2pi_engine_iterate(self->engine));
 }
 
-/* Tell the test for a plateau how far the own loss has fallen since x_0, if it asks for that. */
+/* Tell the plateau test, if it asks, how far the local loss has fallen since x_0. */
 static void
 note_gain(const p2pi_machine *self)
 {
@@ -337,8 +342,9 @@ p2pi_verdict_round(p2pi_machine *self)
 }
 
 /*
- * A robust run has reached its limit or was stopped, and the nodes have not voted for a plateau. Returns true if the
- * model of this node is not on a plateau either. Test: test_minimize_succeeds_when_its_model_has_settled.
+ * Returns true if a robust run reached its limit or was stopped without a vote for a plateau, and the local model has
+ * not reached one either.
+ * Test: test_minimize_succeeds_when_its_model_has_settled.
  */
 static bool
 still_drifts(const p2pi_machine *self)
@@ -349,8 +355,8 @@ still_drifts(const p2pi_machine *self)
 }
 
 /*
- * Returns true if x still moves steadily at the limit of the rounds. A run with exact gradients, with checks or with
- * a test for a plateau has better evidence, and does not use this test.
+ * Returns true if x is still moving steadily at the round limit. Exact runs, and runs with checks or a plateau test,
+ * have better evidence and ignore this test.
  * Test: test_a_run_that_ends_on_its_way_has_no_success.
  */
 static bool
@@ -364,8 +370,9 @@ still_moves(const p2pi_machine *self)
 }
 
 /*
- * A noisy game with the tolerance auto has not converged if x still moves. A minibatch run with a budget of rounds has
- * tolerance 0, and asks for no verdict. Test: test_a_noisy_game_that_slows_down_on_its_way_has_no_success.
+ * A noisy variational inequality with the tolerance auto has not converged if x is still moving. A minibatch run with
+ * a fixed round budget has tolerance 0 and asks for no verdict.
+ * Test: test_a_noisy_game_that_slows_down_on_its_way_has_no_success.
  */
 static bool
 game_ends_on_its_way(const p2pi_machine *self)
@@ -386,7 +393,7 @@ log_unsolved_entry(const p2pi_machine *self)
                       (size_t)unsolved - 1);
 }
 
-/* Returns NaN if the last check has not given this score. */
+/* Returns NaN if the final check did not produce this score. */
 static double
 score_of(const p2pi_machine *self, int score)
 {
@@ -401,7 +408,7 @@ is_steep(const p2pi_machine *self)
     return p2pi_is_steep(score_of(self, P2PI_SCORE_STEEPNESS));
 }
 
-/* Note whether the scores show a fall of the loss. Warn if the model is on a slope, or the last check has given no mean. */
+/* Record whether the model beats its baseline. Warn if the loss is still falling steeply or no mean was obtained. */
 static void
 judge_last_check(p2pi_machine *self)
 {
@@ -418,8 +425,8 @@ judge_last_check(p2pi_machine *self)
 }
 
 /*
- * Returns true if the last check shows no fall of the loss although the library has chosen the step size. With a
- * given step size, the verdict only mentions this finding, and the outcome stays.
+ * Returns true if the final check shows no improvement although the library chose the step size. With a user-given
+ * step size, the verdict mentions this but the outcome is unchanged.
  * Test: test_minibatches_that_have_learnt_nothing_give_no_success.
  */
 static bool
@@ -429,8 +436,8 @@ has_not_learnt(const p2pi_machine *self)
 }
 
 /*
- * Warn if the result is no better than x_0 on the rows of this node. The rows of one site may prefer x_0 to a good
- * model, so the outcome stays. In a simulation, which knows all rows, the line is only a notice.
+ * Warn if the result is no better than x_0 on the local data. One site's data may favour x_0 over a good model, so
+ * the outcome is unchanged. A simulation has access to all the data, and logs only a notice.
  */
 static void
 compare_with_start(p2pi_machine *self)
@@ -443,7 +450,8 @@ compare_with_start(p2pi_machine *self)
 }
 
 /*
- * A robust run without posts has no other evidence, so a model that has not moved would pass unnoticed.
+ * A robust run without final statistics is compared with x_0, because a model that never moved would otherwise go
+ * unnoticed.
  * Test: test_a_robust_model_that_has_not_moved_is_reported.
  */
 void
@@ -463,9 +471,11 @@ p2pi_verdict_finish(p2pi_machine *self)
 }
 
 /*
- * Only a check can confirm a tolerance. A run that is stopped before has therefore missed it. A node that has done no
- * round when the others finish has no result, and one that leaves has an unfinished model. Tests: "a stop before the tolerance
- * auto keeps the model, and has status 1", a_node_without_the_model_has_missed_the_tolerance_auto.
+ * Returns true if the run ended before it could converge. Only a check can confirm the tolerance, so a run stopped
+ * earlier has missed it. A node that had not started when the others finished has no result, and one that leaves has
+ * an unfinished model.
+ * Tests: "a stop before the tolerance auto keeps the model, and has status 1",
+ * a_node_without_the_model_has_missed_the_tolerance_auto.
  */
 static bool
 is_stopped_early(const p2pi_machine *self)
@@ -483,12 +493,16 @@ is_stopped_early(const p2pi_machine *self)
     return self->plan.has_checks;
 }
 
+/*
+ * Classify the run: it met the tolerance; or there is evidence against it, including a tolerance that was required
+ * but not confirmed; or nothing is known beyond whether the method is exact.
+ */
 static p2p_outcome
 outcome_of(const p2pi_machine *self)
 {
     if (self->end.reason == P2P_END_TOLERANCE)
         return p2p_outcome_at_tolerance((p2p_measure)p2pi_verdict_of(self).found.measure);
-    if (self->plan.end == P2PI_ENDS_NEVER && self->plan.has_checks) /* its verdicts belong to its checks */
+    if (self->plan.end == P2PI_ENDS_NEVER && self->plan.has_checks) /* continuous mode has a verdict per check */
         return P2P_UNCHECKED;
     if (is_stopped_early(self) || still_drifts(self) || has_not_learnt(self) || game_ends_on_its_way(self))
         return P2P_NOT_CONVERGED;
@@ -507,7 +521,7 @@ p2pi_machine_lacks(const p2pi_machine *self, size_t rank)
     return false;
 }
 
-/* A member that was removed after the check is still a part of its result. */
+/* List the seats that the result covers. A member removed after the check is still part of its result. */
 static void
 list_members(const p2pi_machine *self, const uint8_t *missing, p2p_verdict *v)
 {
@@ -549,7 +563,7 @@ objective_at_result(const p2pi_machine *self)
     return checked.value;
 }
 
-/* A checkpoint lacks all that was sent after it, so the totals of the driver come first. */
+/* A checkpoint omits whatever was sent after it, so the driver's totals from earlier sessions take precedence. */
 p2pi_totals
 p2pi_machine_totals(const p2pi_machine *self)
 {

@@ -1,34 +1,37 @@
 /*
- * The last iterate alone does not tell the user whether the problem is solved. This module makes the components that
- * test the end of a run, as the plan says, and turns their evidence into the verdict (p2popt-verdict(7)). The
- * evidence comes from the optimality checks, from the bound of a method that guides them, from the last check, or
- * from the tests for a plateau and for drift.
+ * Determines the termination status of a run (p2popt-verdict(7)), since the last iterate alone does not tell the user
+ * whether the problem was solved. This module creates the tests that the run plan calls for, and combines their
+ * evidence: convergence checks, a method's own error bound, the final check, and the plateau and drift tests.
  */
 #ifndef P2PI_VERDICT_H
 #define P2PI_VERDICT_H
 
 #include "core/node/protocol/components.h"
 
-/** The engine exists: make the plan of the run, and the components for its end. P2P_ENOMEM. */
+/** Once the engine exists, complete the run plan and create its termination tests. P2P_ENOMEM. */
 p2p_status p2pi_verdict_prepare(p2pi_machine *self);
-/** The rounds begin. */
+/** Call when the rounds begin. A robust run records its initial point and loss for later comparison. */
 void p2pi_verdict_start(p2pi_machine *self);
-/** A round is complete. If the models of a robust run are on a plateau, lower the limit of the rounds. */
+/** Update the drift and plateau tests after a round. A plateau lowers the round limit. */
 void p2pi_verdict_round(p2pi_machine *self);
-/** The run ends, and self->end has the reason. */
+/** Compare the result with its baselines and log any warnings. Call after self->end.reason is set. */
 void p2pi_verdict_finish(p2pi_machine *self);
 
 /**
- * Between two rounds: returns true if the driver must first compute a gradient for a check, at self->run.point. It also
- * ends the checks of a program whose gradients are random. *status has the errors of the problem.
+ * Call between rounds. Passes on the gradient last requested for a check, and returns true if the application must
+ * compute another at self->run.point. Disables the checks if the gradients prove random. *status receives problem
+ * errors.
  */
 bool p2pi_verdict_asks(p2pi_machine *self, p2p_status *status);
-/** A layer of that gradient is final. SIZE_MAX: all layers. */
+/** Report that one layer of that gradient is ready, or all layers if `layer` is SIZE_MAX. */
 void p2pi_verdict_gradient(p2pi_machine *self, size_t layer);
 
-/** Between two rounds. */
+/** Returns the current findings of the checks or of the method's own bound. Call between rounds. */
 p2pi_verdict p2pi_verdict_of(const p2pi_machine *self);
-/** The verdict of p2pi_optimality_interim. `missing` has space for all nodes, and gets the ranks that it lacks. */
+/**
+ * Convert the result of p2pi_optimality_interim. `missing` receives the excluded ranks, and needs space for all
+ * nodes.
+ */
 p2p_verdict p2pi_verdict_of_check(const p2pi_machine *self, const p2pi_verdict *checked, uint32_t *missing);
 
 #endif

@@ -12,12 +12,12 @@
 #include <math.h>
 #include <string.h>
 
-/* Seconds for which a node that leaves lets its round wait for a neighbour. Tuned. */
+/* How long a leaving node waits for a neighbour to complete the round. Chosen empirically. */
 enum { LEAVE_SECONDS = 1 };
-/* A new session keeps a request to stop for this many times reset_pause. Tuned. */
+/* A new session holds a stop request back for this multiple of reset_pause. Chosen empirically. */
 enum { KEPT_STOP_PAUSES = 2 };
 
-/* Seconds between a reset of a service and its next attempt. The other nodes end their sessions meanwhile. Tuned. */
+/* Seconds between a reset and the next session, in which the other nodes end theirs. Chosen empirically. */
 static const double reset_pause = 2;
 
 p2pi_machine_state
@@ -43,7 +43,7 @@ p2pi_machine_look(const p2pi_machine *self)
     };
 }
 
-/* A node that has failed, or that has ended before its rounds, may return. */
+/* Returns whether the node has ended for good. One that failed, or ended before its rounds, may come back. */
 static p2pi_finality
 finality_of(const p2pi_machine *self)
 {
@@ -73,7 +73,7 @@ reason_to_send(const p2pi_machine *self)
     return p2pi_machine_look(self).message;
 }
 
-/* Before the rounds, a bye would end the other nodes. After a withdrawal, they wait for a restart instead. */
+/* During start-up a bye would end the other nodes, so the node withdraws instead, and they wait for it to restart. */
 static bool
 must_withdraw(const p2pi_machine *self, p2p_end reason)
 {
@@ -90,7 +90,10 @@ withdraw(p2pi_machine *self)
                           (p2pi_excuse){ .cause = lacks_record(self) ? P2PI_CAUSE_FILE : P2PI_CAUSE_INTERRUPT });
 }
 
-/* The result of the last check precedes the bye. For a neighbour that this result does not end, the node only leaves. */
+/*
+ * Send the bye, preceded by the result of any check that ended the run. A neighbour that this result does not end is
+ * told only that the node is leaving.
+ */
 static void
 send_bye_to(p2pi_machine *self, size_t i)
 {
@@ -113,7 +116,7 @@ send_bye_to(p2pi_machine *self, size_t i)
     p2pi_outbox_control(self->outbox, i, P2PI_BYE, self->node.round, bytes, p2pi_bye_write(bytes, &bye));
 }
 
-/* A neighbour that is about to join would end without a result, so it gets the bye only when it is in its rounds. */
+/* Neighbours that the node lingers for are skipped, because a bye would end them before they had the result. */
 static void
 send_bye(p2pi_machine *self)
 {
@@ -137,7 +140,9 @@ p2pi_shutdown_answer(p2pi_machine *self, size_t i)
     send_bye_to(self, i);
 }
 
-/* The error always names a node, so that it does not look like a failure of this one. */
+/*
+ * Convert a neighbour's bye into an error that always names a node, so that it is not mistaken for a local failure.
+ */
 static p2p_status
 failure_of(const p2pi_bye *bye, uint32_t sender)
 {
@@ -148,7 +153,7 @@ failure_of(const p2pi_bye *bye, uint32_t sender)
     return p2p_fail(status, "node %u has ended the run, and claims \"%s\"", sender, bye->reason);
 }
 
-/* The node keeps no packet after its end, so that its link can be closed. */
+/* Release all packets, so that the link can be closed. */
 static void
 release_packets(p2pi_machine *self)
 {
@@ -173,7 +178,7 @@ close_down(p2pi_machine *self)
     p2pi_role_leave(self->given.role);
 }
 
-/* After a regular end, the provider warns if the fit may not exist. */
+/* After a normal end, let the provider warn if the fit may not exist. */
 static void
 check_fit(p2pi_machine *self)
 {
@@ -186,8 +191,8 @@ check_fit(p2pi_machine *self)
 }
 
 /*
- * Name the absent nodes, which may not have got the request to stop. The grace has ended, so the absences include the
- * neighbours.
+ * Log the absent nodes, which may have missed the stop request. The grace periods have ended by now, so the list
+ * includes absent neighbours.
  */
 static void
 log_unreached(const p2pi_machine *self)
@@ -214,8 +219,8 @@ report_result(p2pi_machine *self)
 }
 
 /*
- * Fix the reason of the end, and give the program the checkpoint, the verdict and the last report. A robust run gives
- * the last two after its posts. Only the first call counts.
+ * Record why the run ended, save the checkpoint and report the result. A run that can be certified postpones the
+ * report until stop_staying. Only the first call has any effect.
  */
 static void
 report_end(p2pi_machine *self, p2p_end reason)
@@ -239,7 +244,10 @@ report_end(p2pi_machine *self, p2p_end reason)
         report_result(self);
 }
 
-/* The other neighbours have got their byes when the node began to stay. */
+/*
+ * End the stay, deliver any postponed report and shut down. Neighbours whose edges are down are sent a last bye; the
+ * others received theirs when the stay began.
+ */
 static void
 stop_staying(p2pi_machine *self)
 {
@@ -276,6 +284,7 @@ p2pi_shutdown_finish(p2pi_machine *self, p2p_end reason)
         stop_staying(self);
 }
 
+/* End immediately, without a checkpoint, a report or further log messages. */
 void
 p2pi_machine_abandon(p2pi_machine *self, p2p_status status)
 {
@@ -302,7 +311,10 @@ p2pi_machine_abandon(p2pi_machine *self, p2p_status status)
     close_down(self);
 }
 
-/* Byzantine nodes could read slowly, so the last f neighbours get only one timeout. */
+/*
+ * Returns true while bytes remain unsent. Progress extends drain->until, except for the last f neighbours, which
+ * could be Byzantine nodes reading slowly on purpose.
+ */
 bool
 p2pi_machine_drain(const p2pi_machine *self, p2pi_drain *drain, double now)
 {
@@ -310,7 +322,7 @@ p2pi_machine_drain(const p2pi_machine *self, p2pi_drain *drain, double now)
     size_t neighbours = 0;
     size_t unsent = 0;
 
-    if (node->edges == NULL) /* a new session has had no memory */
+    if (node->edges == NULL) /* a new session failed to allocate */
         return false;
     for (size_t i = 0; i < node->near.degree; i++) {
         const size_t bytes = p2pi_takes_part(node, i) ? p2pi_link_unsent(node->link, i) : 0;
@@ -346,7 +358,7 @@ p2pi_shutdown_restart(p2pi_machine *self, p2pi_restart_cause cause, const char *
             p2pi_outbox_control(self->outbox, i, P2PI_BYE, node->round, bytes, p2pi_bye_write(bytes, &bye));
     release_packets(self);
     p2pi_node_enter(&self->node, P2PI_ENDED);
-    self->node.graph.reached = 1; /* a mean of the program then waits for no other node */
+    self->node.graph.reached = 1; /* so that the application's means wait for no other node */
     self->end.restarts = true;
     self->restart_at = node->now + (resets ? reset_pause : 0);
     return true;
@@ -358,6 +370,7 @@ p2pi_machine_must_restart(const p2pi_machine *self, double now)
     return self->end.restarts && now >= self->restart_at;
 }
 
+/* In continuous mode, divergence only restarts the session. Any other error between sessions cancels the restart. */
 bool
 p2pi_shutdown_ok(p2pi_machine *self, p2p_status status)
 {
@@ -379,8 +392,9 @@ p2pi_shutdown_ok(p2pi_machine *self, p2p_status status)
 }
 
 /*
- * A study counts its own wait from the hop that lacked a site, which is later than the last sign of that site. Its rounds
- * must stay slow until then, or a site without neighbours would spin. Test: each_site_has_the_tables_or_says_what_to_do.
+ * Returns when the wait for absent sites ends. A study times its own wait from the first hop that lacked a site,
+ * which is later than the site's last message. Its rounds must stay slow until then, or an isolated site would spin.
+ * Test: each_site_has_the_tables_or_says_what_to_do.
  */
 static double
 end_of_wait(const p2pi_node_state *node)
@@ -403,7 +417,7 @@ p2pi_shutdown_awaits_return(const p2pi_machine *self)
 
 /* ---- votes */
 
-/* If the aggregator tolerates Byzantine nodes, a stop round counts only if this node was asked to stop itself. */
+/* With Byzantine tolerance, one neighbour's stop round is believed only if this node was asked to stop as well. */
 static bool
 trusts_one_neighbour(const p2pi_machine *self)
 {
@@ -427,7 +441,7 @@ p2pi_shutdown_merge_votes(p2pi_machine *self, size_t i, const p2pi_queued *vecto
  * A stop request to one node ends all nodes. If the aggregator tolerates Byzantine nodes, a request ends only the
  * nodes that received it. These nodes vote for the end, so that all nodes end after the same round if all received
  * it. After P2PI_ROBUST_STOP_SECONDS, a node no longer waits for the others. It ends with the nodes that have
- * received the request by then. A node whose program has finished votes too, but waits for all others.
+ * received the request by then. A node whose application has finished votes too, but waits for all others.
  */
 void
 p2pi_shutdown_vote(p2pi_machine *self)
@@ -465,9 +479,9 @@ p2pi_shutdown_due(const p2pi_machine *self)
 }
 
 /*
- * A check announces the end with a countdown of hops. The stop round may come first, because the node lags with
- * patience or has got a bye. The node then applies the result of the check at once, so that it ends with the same
- * model as the others. Test: the_result_of_the_last_check_passes_a_failure.
+ * END carries a countdown in hops, but the stop round may come first if the node is a straggler or has received a
+ * bye. The result is then applied immediately, so that the node ends with the same model as the others.
+ * Test: the_result_of_the_last_check_passes_a_failure.
  */
 p2p_status
 p2pi_shutdown_catch_up(p2pi_machine *self)
@@ -491,9 +505,9 @@ p2pi_shutdown_requested(const p2pi_machine *self)
 }
 
 /*
- * A request to stop may arrive while a service starts its sessions again. The node then has no neighbour, so it would
- * end at once, and the other nodes would never learn of the request. It therefore keeps the request for a short time,
- * in which its edges return. Test: a_stop_between_two_sessions_reaches_all_nodes.
+ * A stop request may arrive while the sessions of a continuous-mode swarm are restarting. With no neighbours, the
+ * node would end at once and the others would never hear of the request, so it waits briefly for its edges to return.
+ * Test: a_stop_between_two_sessions_reaches_all_nodes.
  */
 bool
 p2pi_shutdown_keeps_stop(const p2pi_machine *self)
@@ -510,9 +524,9 @@ is_held_up(const p2pi_machine *self, double seconds)
 }
 
 /*
- * Returns true if a stopped node no longer tries to end after the same round as the others. No node can be in its rounds
- * before this node has an engine, because the last agreement needs its numbers. A round waits long enough for a
- * neighbour that must itself wait for the timeout of a failed node, and for the vectors that are arriving.
+ * Returns true if a node that was asked to stop should give up on ending in the same round as the others. Without an
+ * engine it can do so at once, because no node can have started without its part in the last agreement. During the
+ * rounds it allows for a neighbour that is itself timing out a failed node, and for vectors in transit.
  */
 static bool
 stops_alone(const p2pi_machine *self)
@@ -525,7 +539,7 @@ stops_alone(const p2pi_machine *self)
 }
 
 /*
- * A node that leaves normally completes its round. It does not if it has none, or if a neighbour holds that round up.
+ * A leaving node normally completes its round, unless it has not started, is held up by a neighbour, or is suspended.
  */
 static bool
 leaves_at_once(const p2pi_machine *self)
@@ -536,7 +550,10 @@ leaves_at_once(const p2pi_machine *self)
            (self->run.activity == P2PI_BETWEEN && p2pi_suspension_holds(self));
 }
 
-/* A request to stop does not end the posts, because they also follow a stop. Their waits have limits. */
+/*
+ * Advance the stay, and return true if it should end now. A stop request ends lingering but not certification, which
+ * also follows a stop and has its own timeouts.
+ */
 static bool
 stay_is_over(p2pi_machine *self)
 {
@@ -643,7 +660,7 @@ p2pi_shutdown_has_served(const p2pi_machine *self)
     return self->end.serves && p2pi_members_live(self->members) == 0;
 }
 
-/* Returns true if the vectors of the sender may have spoilt the state of this node too. */
+/* Returns true if the sender's vectors may have corrupted this node's state too. */
 static bool
 may_corrupt_state(const p2pi_bye *bye)
 {
@@ -651,8 +668,9 @@ may_corrupt_state(const p2pi_bye *bye)
 }
 
 /*
- * A part of a divided swarm may diverge on its own data, and its bye may still arrive. Its vectors have not, so this node
- * goes on. Test: a_part_that_diverges_does_not_end_the_others.
+ * Returns true if the neighbour's divergence must end this node too. One side of a partition may diverge on its own
+ * data; its bye may still get through, but its vectors did not, so this node continues.
+ * Test: a_part_that_diverges_does_not_end_the_others.
  */
 static bool
 shares_divergence(const p2pi_machine *self, size_t i, const p2pi_bye *bye)
@@ -671,8 +689,9 @@ claims_early_end(const p2pi_machine *self, const p2pi_bye *bye, uint32_t round)
 }
 
 /*
- * Programs leave when their data end, so the run is over if all have left. Other nodes that leave may return. Test:
- * a_start_ends_if_all_other_programs_have_left.
+ * Application-driven loops leave when they run out of data, so the run is over once all have left. Other nodes that
+ * leave may come back.
+ * Test: a_start_ends_if_all_other_programs_have_left.
  */
 static bool
 has_missed_all_programs(const p2pi_machine *self)
@@ -681,8 +700,9 @@ has_missed_all_programs(const p2pi_machine *self)
 }
 
 /*
- * With patience, the other nodes may complete the run before this one. It then ends after its current round. Test:
- * a_request_stops_all_nodes.
+ * The edge is normally closed. A straggler, or a node in the final check, may legitimately lag behind a neighbour
+ * that has completed the run, so it keeps the edge and merely stops waiting for it.
+ * Test: a_request_stops_all_nodes.
  */
 p2pi_change
 p2pi_shutdown_without(p2pi_machine *self, size_t i)
@@ -697,11 +717,10 @@ p2pi_shutdown_without(p2pi_machine *self, size_t i)
 }
 
 /*
- * A neighbour has ended the run in this round, so this node ends there too. With patience, it leaves out the rounds
- * until then.
- *
- * The bye of a faster part of a divided swarm may still arrive. A node that goes on with other neighbours keeps its
- * rounds, or its part would end with an untrained model. Test: a_divided_patient_swarm_keeps_its_rounds.
+ * Adopt the round in which a neighbour ended as the stop round. A straggler skips ahead to it, unless the bye comes
+ * from the faster side of a partition that has reached the round limit: skipping would leave this side with an
+ * untrained model.
+ * Test: a_divided_patient_swarm_keeps_its_rounds.
  */
 static void
 follow_end(p2pi_machine *self, size_t i, const p2pi_bye *bye, uint32_t round)
@@ -714,8 +733,8 @@ follow_end(p2pi_machine *self, size_t i, const p2pi_bye *bye, uint32_t round)
 }
 
 /*
- * Restart a founded service because a neighbour asks for it. The log names that neighbour, so that the operators can
- * find a member that causes one restart after the other.
+ * Restart the session at a neighbour's request. The log names it, so that operators can identify a member that causes
+ * repeated restarts.
  */
 static bool
 follow_restart(p2pi_machine *self, uint32_t sender)
@@ -735,15 +754,14 @@ startup_survives(const p2pi_machine *self, size_t i, const p2pi_bye *bye)
 }
 
 /*
- * The effect of a bye depends on the phase of this node. It is *confirmed* if f + 1 neighbours have ended in the same
- * way.
+ * The effect of a bye depends on this node's phase. A bye is *confirmed* once f + 1 neighbours have ended in the same
+ * way, where f is the number of Byzantine neighbours tolerated.
  *
- * Before the rounds, a confirmed bye ends this node too, because the swarm cannot begin, or has ended. The early
- * returns are the exceptions, in which the start can still succeed: the sender may start again, or is no longer
- * needed.
+ * During start-up, a confirmed bye ends this node too, because the swarm cannot start or has already finished. The
+ * early returns cover the cases in which start-up can still succeed.
  *
- * In the rounds, a regular end of the sender sets the stop round of this node. A divergence restarts a founded
- * service, and ends any other run if it is confirmed. After the other byes, only the edge is dropped.
+ * During the rounds, a normal end sets this node's stop round. Divergence restarts a founded continuous-mode swarm
+ * and, if confirmed, ends any other run. All other byes only drop the edge.
  */
 p2pi_change
 p2pi_shutdown_bye(p2pi_machine *self, p2pi_node_message *message)

@@ -5,9 +5,9 @@
 
 #include <math.h>
 
-/* Both numbers are tuned on the faults of BENCH=sgd with sorted shards. */
+/* Both constants were chosen empirically on the faults of BENCH=sgd with sorted shards. */
 enum { GAP_MAX = 12 };                  /* rounds that a node may miss in a row without harm */
-static const double RECOVERY_MAX = 0.2; /* share of the rounds that suffices to learn the data of a site again */
+static const double RECOVERY_MAX = 0.2; /* fraction of the rounds that suffices to relearn a site's data */
 /* Rounds that pass while an edge is restored. The first attempt needs 2, and the second one 4. */
 enum { REJOIN_ROUNDS = 6 };
 
@@ -18,8 +18,8 @@ has_rejoined(const p2pi_machine *self)
 }
 
 /*
- * Returns the rounds that have passed since this site last computed one. A restarted node does not know that round,
- * because its checkpoint is older or missing, so it takes all rounds that it has missed according to its neighbours.
+ * Returns the number of rounds since this site last computed one. A restarted node cannot tell, because its
+ * checkpoint is older or missing, so it uses its neighbours' count of the rounds that it missed.
  */
 static uint32_t
 gap_before(const p2pi_machine *self, uint32_t round)
@@ -34,7 +34,7 @@ gap_before(const p2pi_machine *self, uint32_t round)
     return self->has_lost_state || missed < gap ? missed : gap;
 }
 
-/* Update the rounds that the node must still compute until is_behind is false. */
+/* Update age.recovery, the number of rounds that the node must still compute before it has caught up. */
 static void
 note_computed(p2pi_machine *self)
 {
@@ -49,8 +49,9 @@ note_computed(p2pi_machine *self)
 }
 
 /*
- * A node that is very slow, or has just returned, has an old model, which would spoil the final mean. The others have
- * also forgotten its data. So after a long gap, a node is behind until it has computed as many rounds as it has missed.
+ * A node that is very slow or has just rejoined holds a stale model, which would spoil the final mean, and the other
+ * models have forgotten its data. After a long gap it therefore counts as behind until it has computed as many rounds
+ * as it missed, up to RECOVERY_MAX.
  * Tests: the_mean_leaves_out_an_old_model, a_late_return_makes_the_result_partial.
  */
 static bool
@@ -59,7 +60,7 @@ is_behind(const p2pi_machine *self)
     return self->age.recovery > 0 || gap_before(self, self->node.round) > GAP_MAX;
 }
 
-/* The notice leaves as soon as the node can no longer compute half of the rounds. */
+/* The node notifies the others as soon as it can no longer compute half of the rounds. */
 void
 p2pi_site_coverage_round(p2pi_machine *self, bool computed)
 {
@@ -74,7 +75,7 @@ p2pi_site_coverage_round(p2pi_machine *self, bool computed)
         p2pi_notices_late(self->notices);
 }
 
-/* A run with checks needs no counts, and a large swarm would send them at each restart. */
+/* The per-site counts are omitted in a run with checks, which does not need them, to keep restarts cheap. */
 void
 p2pi_site_coverage_describe(p2pi_machine *self, p2pi_welcome *welcome)
 {
@@ -114,7 +115,9 @@ p2pi_site_coverage_is_at_risk(const p2pi_machine *self)
     return left <= 0;
 }
 
-/* Returns the rounds in which others have trained after this program. The vote for the end crosses the graph twice. */
+/*
+ * Returns how many rounds the others trained after this application finished, excluding two diameters for the vote.
+ */
 static double
 idle_rounds(const p2pi_machine *self)
 {
@@ -122,8 +125,9 @@ idle_rounds(const p2pi_machine *self)
 }
 
 /*
- * A node whose program has finished early follows the model of the others. They forget its data as fast as they would
- * learn them. Test: test_a_site_that_finishes_in_the_second_half_is_missing.
+ * A node whose application finished early keeps following the shared model, so its model counts. Its data may not,
+ * because the others forget them as fast as they would learn them.
+ * Test: test_a_site_that_finishes_in_the_second_half_is_missing.
  */
 p2pi_last_share
 p2pi_site_coverage_share(const p2pi_machine *self)
@@ -138,9 +142,9 @@ p2pi_site_coverage_share(const p2pi_machine *self)
 }
 
 /*
- * A node that fails or returns after the last check changes neither the solution nor its bound. A method may have its own
- * bound, without a check. If this bound includes all nodes, no node is absent from the solution.
- * Returns the sites that the last check lacks, or NULL if no check has ended the run.
+ * Finalise the recorded absences. A failure or rejoin after the deciding check affects neither the solution nor its
+ * bound, and the same holds for a method's own bound if it covers all nodes. Returns the sites that the check
+ * excludes, or NULL if no check ended the run.
  */
 static const uint8_t *
 settle_absences(p2pi_machine *self)
@@ -160,8 +164,10 @@ settle_absences(p2pi_machine *self)
 }
 
 /*
- * A run with checks may end between two of them. Its next check would include the nodes in reach. A node that has got no
- * result from a last check has only its own model. Test: a_node_without_the_mean_has_a_partial_result.
+ * Returns true if the result excludes `rank`, when no check has listed the sites. A node whose final check failed has
+ * only its local model. A run that ends between two checks covers the reachable nodes, as its next check would have.
+ * Other runs go by the rounds missed.
+ * Test: a_node_without_the_mean_has_a_partial_result.
  */
 static bool
 lacks(const p2pi_machine *self, const p2pi_absences *absences, uint32_t rank)
