@@ -208,6 +208,12 @@ ask_to_confirm(p2pi_optimality *self)
     self->request = P2PI_CONFIRM_DUE;
 }
 
+bool
+p2pi_optimality_must_confirm(const p2pi_optimality *self)
+{
+    return self != NULL && (self->request == P2PI_CONFIRM_DUE || self->request == P2PI_CONFIRM_ASKED);
+}
+
 void
 p2pi_check_confirm(p2pi_optimality *self, p2p_view g)
 {

@@ -75,12 +75,6 @@ p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x)
 }
 
 bool
-p2pi_optimality_must_confirm(const p2pi_optimality *self)
-{
-    return self != NULL && (self->request == P2PI_CONFIRM_DUE || self->request == P2PI_CONFIRM_ASKED);
-}
-
-bool
 p2pi_optimality_is_random(const p2pi_optimality *self)
 {
     return self->sums.is_random;

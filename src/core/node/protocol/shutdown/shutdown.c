@@ -749,8 +749,9 @@ follow_restart(p2pi_machine *self, uint32_t sender)
 static bool
 startup_survives(const p2pi_machine *self, size_t i, const p2pi_bye *bye)
 {
-    return (p2pi_bye_is_failure(bye) && (self->node.phase == P2PI_JOINING || p2pi_joins_later(&self->node, i))) ||
-           (bye->end == P2P_END_LEFT && !has_missed_all_programs(self));
+    if (bye->end == P2P_END_LEFT && !has_missed_all_programs(self))
+        return true;
+    return p2pi_bye_is_failure(bye) && (self->node.phase == P2PI_JOINING || p2pi_joins_later(&self->node, i));
 }
 
 /*
