@@ -3,30 +3,33 @@
 #include "core/base/assertion.h"
 #include "core/base/cursor.h"
 
-/* A neighbour may still want the copy of the last round, while this node restores an edge and then leads. */
+/*
+ * Up to three snapshots are in use: one from the previous round, one for a restored edge, and one announced as
+ * leader.
+ */
 enum { COPIES = 3 };
 
-/* A request is a digest. A reply is the digest, and then the state or nothing. */
+/* A request is a digest. A reply is the digest, optionally followed by the state. */
 enum { DIGEST_BYTES = 8 };
 
 typedef struct {
-    p2pi_packet *packet; /* a whole COMMON; NULL: none */
+    p2pi_packet *packet; /* a complete COMMON message; NULL: unused slot */
     uint64_t digest;
-    bool is_old; /* it was last announced before the current round */
+    bool is_old; /* not announced in this round, so released at its end */
 } state_copy;
 
 struct p2pi_common_state {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     state_copy copies[COPIES];
-    size_t next;     /* the place of the next copy */
+    size_t next;     /* next slot of `copies` to overwrite */
     size_t giver;    /* the neighbour whose state this node has requested; P2PI_NOBODY: none */
     uint64_t wanted; /* the digest that the giver has announced */
     struct {
-        bool has_got[COPIES]; /* the copy was sent to it, so a further request gets only the digest */
-        bool has_restored;    /* it has restored its edge, and p2pi_common_state_recall has not reported that */
-        uint32_t restored_in; /* the round of that event */
-        uint64_t digest;      /* of the common state that it had then */
+        bool has_got[COPIES]; /* by slot: already sent, so further requests get only the digest */
+        bool has_restored;    /* set by p2pi_common_state_note, cleared by p2pi_common_state_recall */
+        uint32_t restored_in; /* round in which the neighbour restored its edge */
+        uint64_t digest;      /* digest of its common state at that time */
     } of[];
 };
 
@@ -51,9 +54,9 @@ write_digest(uint8_t *out, uint64_t digest)
     p2pi_write_uint(&w, digest, DIGEST_BYTES);
 }
 
-/* ---- the giver */
+/* ---- sending side */
 
-/* Find the copy that a neighbour names by its digest. Returns COPIES if this node has no such copy. */
+/* Returns the slot of the snapshot with this digest, or COPIES if there is none. */
 static size_t
 place_of(const p2pi_common_state *self, uint64_t digest)
 {
@@ -128,7 +131,7 @@ p2pi_common_state_round(p2pi_common_state *self)
     }
 }
 
-/* ---- the taker */
+/* ---- receiving side */
 
 void
 p2pi_common_state_note(p2pi_common_state *self, size_t i, uint64_t digest)

@@ -7,21 +7,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { HEAD = 20, MESSAGE = 65536 }; /* bytes before the values of a contribution; maximum bytes of a message */
+enum { HEAD = 20, MESSAGE = 65536 }; /* size of a contribution's header, and maximum size of a message */
 
-static const double largest = 1e150; /* magnitude of a value, so that no sum overflows */
-static const double burst = 1;       /* seconds of unused pauses that later messages may use */
+static const double largest = 1e150; /* maximum magnitude of a value, so that sums cannot overflow */
+static const double burst = 1;       /* seconds of credit that the rate limiter can accumulate */
 
-/* The position of a contribution that only releases other nodes (p2pi_means_abstain). No result includes it. */
+/* The position that marks an abstention (p2pi_means_abstain). No result includes such a contribution. */
 static const uint64_t ABSTAINED = UINT64_MAX;
 
 typedef struct {
-    uint32_t number;   /* of its mean; 0: none */
-    uint32_t count;    /* of the values */
-    uint64_t position; /* of a blocking mean (means.h); 0: another mean */
-    int unsent;        /* the next message must include it */
+    uint32_t number;   /* sequence number of the mean; 0: empty slot */
+    uint32_t count;    /* number of values */
+    uint64_t position; /* see means.h; 0: non-blocking */
+    int unsent;        /* queued for sending */
     double *values;
-    int done; /* a node that has sent the contribution had finished its mean */
+    int done; /* some sender of this contribution had already finished the mean */
 } contribution;
 
 struct p2pi_means {
@@ -30,16 +30,16 @@ struct p2pi_means {
     size_t nodes;
     uint32_t number;       /* of the last mean that this node has begun */
     uint64_t position;     /* of this mean */
-    uint64_t called_at;    /* position of the last call of the program */
-    int open, stale;       /* the program waits for this mean; it did so at the last tick, too */
-    int overdue;           /* it did so at the last two ticks */
+    uint64_t called_at;    /* position of the application's last call */
+    int open, stale;       /* the mean has begun but not been returned; a tick has occurred since it began */
+    int overdue;           /* two ticks have occurred since; see p2pi_means_tick */
     uint64_t shortfalls;   /* means with too few contributions */
     double begun_at;       /* time at which this node began the mean */
     double sent_at;        /* time from which the pause before the next message counts */
-    size_t unsent, cursor; /* contributions to send; the one at which the next message begins */
+    size_t unsent, cursor; /* number of queued contributions; slot at which sending resumes */
     double *column;        /* scratch: a number for each node */
     uint8_t *has;          /* for each node: 1 if the last result includes its values */
-    contribution of[];     /* at 2 rank + number % 2 */
+    contribution of[];     /* indexed by 2 * rank + number % 2 */
 };
 
 p2pi_means *
@@ -64,8 +64,8 @@ p2pi_means_free(p2pi_means *self)
 }
 
 /*
- * Returns true if this node exchanges contributions with the neighbour. A program may wait for a mean at a gradient
- * before the rounds, when no edge is live yet.
+ * Returns true if this node exchanges contributions with the neighbour. Before the rounds no edge is live, but the
+ * application may already request a mean while evaluating a gradient, so a welcome suffices.
  */
 static bool
 is_partner(const p2pi_node_state *node, size_t i)
@@ -82,8 +82,8 @@ flood(p2pi_means *self, const void *payload, size_t len)
 }
 
 /*
- * Returns the number of contributions that complete a mean: one from each node in reach. Before the rounds, these are
- * the members that take part in the start.
+ * Returns the number of contributions that complete a mean: one per reachable node or, before the rounds, one per
+ * member that takes part in the start-up.
  */
 static size_t
 count_present(const p2pi_means *self)
@@ -100,8 +100,8 @@ count_present(const p2pi_means *self)
 /* ---- contributions */
 
 /*
- * Queue a contribution for the next message. A robust swarm accepts no forwarded one, so a node then queues only its
- * own.
+ * Queue a contribution for sending. A robust run rejects forwarded contributions, so there only this node's own are
+ * queued.
  */
 static void
 mark_unsent(p2pi_means *self, contribution *c)
@@ -115,8 +115,8 @@ mark_unsent(p2pi_means *self, contribution *c)
 }
 
 /*
- * Keep a contribution, unless a newer one has its place, and queue it for the neighbours. On a complete graph, its
- * author reaches all nodes itself, so it is only forwarded on request.
+ * Store a contribution if it is newer than the one in its slot, and queue it for sending. On a complete graph the
+ * author reaches every node directly, so other nodes forward it only on request.
  */
 static p2p_status
 store(p2pi_means *self, uint32_t rank, uint32_t number, uint64_t position, const double *values, size_t count)
@@ -138,7 +138,9 @@ store(p2pi_means *self, uint32_t rank, uint32_t number, uint64_t position, const
     return P2P_OK;
 }
 
-/* The contribution of a node to the current mean, or NULL. If this node was absent, it may be a later one. */
+/*
+ * Returns a node's contribution to the current mean, or NULL. If this node has fallen behind, a later one stands in.
+ */
 static const contribution *
 current(const p2pi_means *self, size_t rank)
 {
@@ -157,9 +159,9 @@ p2pi_means_lacks(const p2pi_means *self, size_t i)
 }
 
 /*
- * Returns true if the current mean need not wait for further contributions. Byzantine nodes can forge link-state
- * updates, so a robust node counts only its own edges. After round-timeout it does without f neighbours, if it has at
- * least 2 f + 1 contributions.
+ * Returns true if the current mean need not wait any longer. A robust node goes by its own edges, because link-state
+ * updates can be forged. After round-timeout it proceeds without up to f neighbours, provided that it has 2 f + 1
+ * contributions. With fewer, it gives up only if no participating neighbour is missing; see has_enough.
  */
 static bool
 is_complete(const p2pi_means *self)
@@ -179,12 +181,12 @@ is_complete(const p2pi_means *self)
     return missing <= (has_timed_out ? node->tolerated : 0);
 }
 
-/* ---- the program */
+/* ---- application interface */
 
 /*
- * Returns the number of the next mean of this node. A node that has missed means would wait in vain for their
- * contributions. It therefore jumps to the highest number that f + 1 nodes have reached, or past it if they have
- * finished that mean.
+ * Returns the sequence number of this node's next mean. A node that has missed means would wait in vain for their
+ * contributions, so it jumps to the highest number that f + 1 nodes have reached, or past it if they have finished
+ * that mean.
  */
 static uint32_t
 next_number(p2pi_means *self)
@@ -194,7 +196,7 @@ next_number(p2pi_means *self)
     for (size_t rank = 0; rank < self->nodes; rank++)
         self->column[rank] = fmax(self->of[2 * rank].number + (double)self->of[2 * rank].done,
                                   self->of[2 * rank + 1].number + (double)self->of[2 * rank + 1].done);
-    p2pi_mean_without_extremes(self->column, self->nodes, 0); /* sorts */
+    p2pi_mean_without_extremes(self->column, self->nodes, 0); /* called only to sort */
     return (uint32_t)fmax(self->number + 1,
                           max_faulty < self->nodes ? self->column[self->nodes - 1 - max_faulty] : 0);
 }
@@ -211,7 +213,7 @@ begin(p2pi_means *self, uint32_t number, uint64_t position, const double *values
     return P2P_OK;
 }
 
-/* The contribution of a node, if it belongs to the result. Else NULL. */
+/* Returns a node's contribution if its position matches, so that it enters the result, and otherwise NULL. */
 static const contribution *
 included(const p2pi_means *self, size_t rank)
 {
@@ -221,8 +223,8 @@ included(const p2pi_means *self, size_t rank)
 }
 
 /*
- * Returns true if a value remains without the f lowest and the f highest ones. An error would end the training of the
- * remaining nodes, so too few contributions cause only a warning.
+ * Returns true if a value remains after trimming f from each end. A shortfall causes only a warning, because an error
+ * would abort training on the surviving nodes.
  */
 static bool
 has_enough(p2pi_means *self)
@@ -241,8 +243,8 @@ has_enough(p2pi_means *self)
 }
 
 /*
- * Close the mean, and replace the values of the program by the result. Up to f contributions of another length count
- * as zeros, like any other Byzantine values.
+ * Close the mean and overwrite `values` with the result, or leave them unchanged if there are too few contributions.
+ * Up to f contributions of the wrong length are regarded as Byzantine and replaced by zeros; more are an error.
  */
 static p2p_status
 finish(p2pi_means *self, double *values, size_t count)
@@ -272,8 +274,8 @@ finish(p2pi_means *self, double *values, size_t count)
 }
 
 /*
- * Returns true if more than f nodes have used this number, or a higher one, for a blocking mean before the position.
- * These nodes may be blocked in that mean, which this node has passed. It must then abstain, or take a later number.
+ * Returns true if more than f nodes have used this or a higher sequence number for a blocking mean at an earlier
+ * position. They may still be blocked there, so this node must abstain or move on to a later number.
  */
 static bool
 is_taken(const p2pi_means *self, uint32_t number, uint64_t position)
@@ -303,8 +305,8 @@ p2pi_means_is_overdue(const p2pi_means *self)
 }
 
 /*
- * The mean stays open until it is complete. Otherwise a slow node would skip its number. It must have a number that a
- * program has used, because the other nodes would never complete it otherwise. Test:
+ * An abstention stays open until its mean is complete, because a slow node would otherwise skip that number. It must
+ * use a number that some application has used, or the other nodes would never complete it. Test:
  * a_blocking_mean_includes_the_nodes_that_ask.
  */
 void
@@ -320,8 +322,8 @@ p2pi_means_abstain(p2pi_means *self, uint64_t position)
 }
 
 /*
- * Returns true if a call of the program must begin a new mean, instead of continuing the open one. A complete open
- * mean is of no use if it belongs to another position, at this node or at others.
+ * Returns true if the application's call must start a new mean instead of polling the open one. An open mean is
+ * discarded once complete if it belongs to a different position, either at this node or at others.
  */
 static bool
 needs_number(const p2pi_means *self, uint64_t position)
@@ -403,8 +405,8 @@ count_arriving(const p2pi_node_state *node)
 }
 
 /*
- * While long messages arrive, the node asks for no repetition. The missing contribution may be queued behind such a
- * message, and a repetition would only fill the line further. Tests:
+ * No retransmission is requested while long messages are arriving from more than f neighbours. The missing
+ * contribution may simply be queued behind one, and a retransmission would add to the congestion. Tests:
  * a_mean_asks_for_no_repetition_behind_a_long_message, a_node_that_abstains_repeats_an_overdue_mean.
  */
 void
@@ -417,7 +419,7 @@ p2pi_means_tick(p2pi_means *self)
     self->overdue = self->stale;
     self->stale = 1;
     if (self->position == ABSTAINED && p2pi_means_is_overdue(self))
-        p2pi_means_repeat(self); /* the node that has asked may have failed before it reached all nodes */
+        p2pi_means_repeat(self); /* the initiator may have failed before reaching all nodes */
 }
 
 p2p_status

@@ -15,35 +15,36 @@
 static const double HELLO_SECONDS = 1;
 
 enum { DIGEST_BYTES = 6 }; /* the digest of x_0 travels as a double, which holds 48 bits exactly */
-/* Kept data may have KEPT_BASE bytes plus KEPT_MODELS models, up to KEPT_MOST bytes. */
+/* Kept data are limited to KEPT_BASE bytes plus KEPT_MODELS times the model size, and to KEPT_MOST bytes overall. */
 enum { KEPT_BASE = 65536, KEPT_MODELS = 4, KEPT_MOST = 1 << 30 };
 
 typedef struct {
-    p2pi_packet *model; /* received */
+    p2pi_packet *model; /* the MODEL received from this neighbour, or NULL */
     uint32_t session;   /* of its last request */
-    bool joins;         /* that request was for the model of a running swarm */
-    int wants;          /* it has asked for a model, and has not got the reply */
-    double served_at;   /* time of the last reply; -INFINITY: the link has not taken it */
+    bool joins;         /* that request was for joining, not for start-up */
+    int wants;          /* a request is waiting for its reply */
+    double served_at;   /* time of the last reply; -INFINITY: sending failed */
 } source;
 
 struct p2pi_model_transfer {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     void *own;           /* x_0 of this node: `stored`, or borrowed */
-    void *stored;        /* a vector, or NULL */
-    void *chosen;        /* a vector; NULL: a received model replaces `own` */
-    p2pi_packet *common; /* the chosen x_0, which all children in the tree get */
+    void *stored;        /* owned buffer for x_0, or NULL */
+    void *chosen;        /* buffer for the fetched model; NULL: use `own` instead */
+    p2pi_packet *common; /* cached MODEL with the chosen x_0, shared by all children */
     double *column;      /* scratch for a median */
     const void **rows;   /* scratch: the models of a median */
+    /* Advanced by p2pi_model_transfer_fetch, then by p2pi_model_transfer_choose or a reply without a vector. */
     enum { IDLE, FETCHING, FETCHED } state;
-    size_t first;              /* the neighbour that a joining node asks first; P2PI_NOBODY: the swarm starts */
-    size_t received;           /* number of the models that have arrived */
+    size_t first;              /* neighbour that a joining node asks first; P2PI_NOBODY: start-up */
+    size_t received;           /* number of models received */
     uint32_t round;            /* of the newest model that was received */
     double since, deferred_at; /* when the node began to ask; when a neighbour last deferred its reply */
     double looked_at;          /* time of the last p2pi_model_transfer_choose */
     void *kept;                /* the data of p2p_node_keep, which travel with each model */
     size_t kept_len;
-    int common_kept;  /* they belong to x_0, so they count in its digest, and are copied at the start too */
+    int common_kept;  /* the kept data enter the digest of x_0 and are copied at start-up too */
     bool is_left_out; /* the reply had no vector */
     source of[];
 };
@@ -179,8 +180,8 @@ p2pi_model_transfer_kept(const p2pi_model_transfer *self, size_t *len)
 /* ---- requests */
 
 /*
- * Returns true if a node copies one model, and false if it takes a median. At the start, a node that copies needs the
- * model that its neighbour has chosen. A median needs the initial models of the neighbours instead.
+ * Returns true if the node with this rank copies one model, and false if it takes a median. At start-up, the former
+ * needs the model that its neighbour has chosen, and the latter needs its neighbours' original x_0.
  */
 static bool
 copies_one_model(const p2pi_node_state *node, uint32_t rank)
@@ -200,9 +201,9 @@ asked_before(const p2pi_model_transfer *self, size_t i)
 }
 
 /*
- * Returns true if this node asks the neighbour for its model, and accepts one from it. A node that joins asks one
- * more neighbour after each round-timeout, or all at once for a median. At the start, a node asks its parent in the
- * tree. In a robust swarm, it asks all neighbours that do not just copy a model.
+ * Returns true if this node should request and accept a model from neighbour i. A joining node adds one neighbour per
+ * round-timeout, or asks all at once if it needs a median. At start-up, a node asks its parent in the tree or, in a
+ * robust run, all neighbours that do not merely copy a model themselves.
  */
 static bool
 is_needed(const p2pi_model_transfer *self, size_t i)
@@ -240,7 +241,7 @@ p2pi_model_transfer_fetch(p2pi_model_transfer *self, size_t first, int keeps_own
     return P2P_OK;
 }
 
-/* Returns the number of requested models whose pieces are arriving. The node must not give up on those. */
+/* Count the requested models that are in the middle of arriving. */
 static size_t
 count_arriving(const p2pi_model_transfer *self)
 {
@@ -258,8 +259,8 @@ p2pi_model_transfer_ask_all(p2pi_model_transfer *self)
 }
 
 /*
- * While a model arrives, a joining node sends empty requests with P2PI_FLAG_WAIT. Its neighbours have no other sign
- * of life from it, and would stop waiting.
+ * While a model is arriving, a joining node sends empty requests with P2PI_FLAG_WAIT as keep-alives. Its neighbours
+ * hear nothing else from it, and would otherwise stop waiting.
  */
 void
 p2pi_model_transfer_request(p2pi_model_transfer *self, size_t i)
@@ -275,8 +276,9 @@ p2pi_model_transfer_request(p2pi_model_transfer *self, size_t i)
 }
 
 /*
- * A session gets at most one model in a round-timeout, because requests are repeated until its first piece arrives.
- * Such a request may also have waited behind a long message.
+ * Requests are retransmitted until the first piece of the model arrives, so duplicates are ignored for round-timeout
+ * after a reply. They are also ignored for that long after a long message from the requester, behind which they may
+ * have been queued.
  */
 void
 p2pi_model_transfer_note_request(p2pi_model_transfer *self, const p2pi_node_message *message)
@@ -314,7 +316,7 @@ note_reply(p2pi_model_transfer *self, size_t i, bool is_sent)
     self->of[i].served_at = is_sent ? self->node->now : -INFINITY;
 }
 
-/* *packet is made at its first use, so that several neighbours cost the memory of one model. */
+/* *packet is built on first use and shared, so that serving several neighbours needs only one copy of the model. */
 static void
 send_model(p2pi_model_transfer *self, size_t i, const void *model, p2pi_packet **packet)
 {
@@ -332,6 +334,10 @@ p2pi_model_transfer_is_asked(const p2pi_model_transfer *self)
     return false;
 }
 
+/*
+ * During start-up, send the original or the chosen x_0 (see copies_one_model), and leave joining nodes waiting.
+ * Afterwards, send the iterate.
+ */
 void
 p2pi_model_transfer_serve(p2pi_model_transfer *self, p2p_view iterate)
 {
@@ -370,7 +376,7 @@ p2pi_model_transfer_defer(p2pi_model_transfer *self, size_t i)
 
 /* ---- received models */
 
-/* A model is refused unless this number is finite. The packet may not be aligned, so it is copied in pieces. */
+/* Compute the squared norm of a received model. The payload may be unaligned, so it is copied in blocks. */
 static double
 squared_norm(const p2pi_model_transfer *self, const uint8_t *model)
 {
@@ -388,8 +394,8 @@ squared_norm(const p2pi_model_transfer *self, const uint8_t *model)
 }
 
 /*
- * Process a reply without a vector (p2pi_model_transfer_serve_kept). Only a node that joins, and that trusts one
- * neighbour, can do without the vector.
+ * Process a reply without a vector (p2pi_model_transfer_serve_kept). This is valid only for a joining node with f =
+ * 0.
  */
 static p2pi_change
 take_kept_alone(p2pi_model_transfer *self, const p2pi_node_message *message)
@@ -433,7 +439,7 @@ p2pi_model_transfer_take(p2pi_model_transfer *self, p2pi_node_message *message)
     return P2PI_NO_CHANGE;
 }
 
-/* Choose the median of each entry, so that f Byzantine models cannot move it out of the honest range. */
+/* Take the coordinate-wise median, which f Byzantine models cannot move outside the honest range. */
 static void
 take_median(p2pi_model_transfer *self, int with_own)
 {
@@ -447,7 +453,7 @@ take_median(p2pi_model_transfer *self, int with_own)
     p2pi_vector_without_extremes(vector_at(self, self->chosen), self->rows, count, (count - 1) / 2, self->column);
 }
 
-/* Returns how many of the neighbours below `end` have sent these kept data with their model. */
+/* Count the neighbours with an index below `end` that sent exactly these kept data. */
 static size_t
 count_kept(const p2pi_model_transfer *self, size_t end, const void *kept, size_t len)
 {
@@ -462,7 +468,10 @@ count_kept(const p2pi_model_transfer *self, size_t end, const void *kept, size_t
     return equal;
 }
 
-/* Take the data on which more than `max_faulty` neighbours agree. */
+/*
+ * Adopt the kept data on which more than max_faulty neighbours agree. If there are none, keep the local data, and
+ * warn if these should be common to all nodes but too few neighbours share them.
+ */
 static void
 take_kept(p2pi_model_transfer *self, size_t max_faulty)
 {
@@ -485,9 +494,9 @@ take_kept(p2pi_model_transfer *self, size_t max_faulty)
 }
 
 /*
- * Returns true if the choice still waits for the model of this neighbour. With 2 f models and its own, a joining node
- * can take a median. It then does not wait for a neighbour without a hello, which has probably ended. Test:
- * a_robust_node_joins_soon_without_failed_neighbours.
+ * Returns true if the model of neighbour i is still worth waiting for. Once a joining node has 2 f models, it can
+ * form a median with its own, so it stops waiting for neighbours that have sent no hello and have probably ended.
+ * Test: a_robust_node_joins_soon_without_failed_neighbours.
  */
 static bool
 is_expected(const p2pi_model_transfer *self, size_t i, size_t max_faulty)
@@ -499,8 +508,8 @@ is_expected(const p2pi_model_transfer *self, size_t i, size_t max_faulty)
 }
 
 /*
- * Returns true if it is too early to choose. A joining node waits until it has 2 f + 1 models or expects no more, but
- * only for a limited time. At the start, quorum.h limits the wait.
+ * Returns true if it is too early to choose. A joining node waits until it has 2 f + 1 models, expects no more, or
+ * times out. At start-up, quorum.h limits the wait.
  */
 static bool
 must_wait(p2pi_model_transfer *self, size_t max_faulty)
@@ -518,8 +527,8 @@ must_wait(p2pi_model_transfer *self, size_t max_faulty)
 }
 
 /*
- * A large model may take longer than any timeout. The timeouts therefore stand still while more than f models arrive,
- * of which one is honest. Test: a_node_returns_over_a_slow_line.
+ * A large model can take longer to arrive than any timeout, so the timeouts are suspended while more than f models,
+ * and hence at least one honest one, are in transit. Test: a_node_returns_over_a_slow_line.
  */
 static void
 hold_timeouts(p2pi_model_transfer *self, size_t max_faulty)
@@ -533,7 +542,7 @@ hold_timeouts(p2pi_model_transfer *self, size_t max_faulty)
     self->deferred_at = self->node->now;
 }
 
-/* A node that joins counts its own x_0 only if it has too few other models. */
+/* A joining node includes its own x_0 in the median only if it needs it to reach 2 f + 1 models. */
 bool
 p2pi_model_transfer_choose(p2pi_model_transfer *self)
 {

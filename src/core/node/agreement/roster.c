@@ -6,13 +6,13 @@
 #include <math.h>
 #include <string.h>
 
-/* A node repeats its report, or its neighbours would forget it after round-timeout. */
+/* Reports are repeated because the neighbours discard them after round-timeout. */
 enum { REPORTS_PER_TIMEOUT = 4 };
-static const double LONGEST_PAUSE = 1; /* seconds between two reports */
+static const double LONGEST_PAUSE = 1; /* maximum interval between reports, in seconds */
 
 enum { HEAD = 12 }; /* bytes before the flags */
 
-/* The path of a node to the lowest rank that it knows. */
+/* A node's route to the lowest rank that it has heard of. */
 typedef struct {
     uint32_t leader;   /* that rank */
     uint32_t distance; /* in edges */
@@ -20,9 +20,9 @@ typedef struct {
 } route;
 
 typedef struct {
-    route route;        /* leader P2PI_NEVER: none is known */
+    route route;        /* as last reported; the leader is P2PI_NEVER if there is no current report */
     uint32_t session;   /* of the neighbour */
-    double received_at; /* or the time of its handshake */
+    double received_at; /* time of its last report, or else of its handshake */
     double sent_at;
 } neighbour;
 
@@ -31,11 +31,11 @@ struct p2pi_roster {
     p2pi_outbox *outbox;
     size_t nodes;
     route route;
-    uint8_t *message;  /* of this node */
-    uint8_t *flags;    /* by neighbour, then by rank: 1 if its report lacks the node. The last row is scratch */
+    uint8_t *message;  /* this node's current ROSTER payload */
+    uint8_t *flags;    /* by neighbour, then rank: 1 if missing from its report. The last row is scratch */
     uint32_t *tree;    /* the result: the parent of each rank, or P2PI_CUT_OFF */
     uint32_t *queue;   /* scratch for p2pi_layout_tree */
-    double changed_at; /* of the message */
+    double changed_at; /* when `message` last changed */
     neighbour of[];
 };
 
@@ -67,13 +67,13 @@ is_silent(const p2pi_roster *self, size_t i)
     return self->node->now - self->of[i].received_at > self->node->values->round_timeout;
 }
 
-/* Replace the report of this node. If it has changed, it is due at all neighbours at once. */
+/* Update this node's report. A change makes it due for all neighbours immediately. */
 static void
 set_message(p2pi_roster *self, route r, const uint8_t *missing)
 {
     p2pi_writer w = p2pi_writer_of(self->message, HEAD);
 
-    P2PI_ASSERT(!is_closed(self)); /* the tree of the start never changes */
+    P2PI_ASSERT(!is_closed(self)); /* the start-up tree never changes */
     if (memcmp(&r, &self->route, sizeof r) == 0 && memcmp(missing, self->message + HEAD, self->nodes) == 0)
         return;
     self->route = r;
@@ -99,9 +99,10 @@ count_present(const p2pi_roster *self, const uint8_t *missing)
 }
 
 /*
- * Returns true if the nodes that are present may begin the run. The founders fix the columns, so the first run waits
- * for all of them. After cards, a run needs more than half of the members, and of the founders among them. New
- * members that cannot reach the others thus begin no second run.
+ * Returns true if the nodes present may begin the run. As long as no peer records have been issued, this takes
+ * min-nodes or, by default, all founders, because they determine the columns. Afterwards it takes a majority of the
+ * members and a majority of the remaining founders, so that new members who are cut off from the rest cannot start a
+ * second run.
  */
 static bool
 suffices(const p2pi_roster *self, const uint8_t *missing)
@@ -111,7 +112,7 @@ suffices(const p2pi_roster *self, const uint8_t *missing)
     const size_t members = p2pi_seats_members(node->swarm);
     size_t founders = 0, present = 0;
 
-    if (node->founds_once) /* an absent member may have the state of an earlier founding */
+    if (node->founds_once) /* an absent member may hold saved state from an earlier start */
         return count >= members;
     if (node->swarm->cards == NULL)
         return count >= (least > 0 ? least : members);
@@ -130,7 +131,7 @@ close_with(p2pi_roster *self, const uint8_t *missing)
     const p2pi_node_state *node = self->node;
     const size_t count = count_present(self, missing);
 
-    if (node->values->seats > 0 ? count < 2 : !suffices(self, missing)) /* the leader may have other cards */
+    if (node->values->seats > 0 ? count < 2 : !suffices(self, missing)) /* the leader's records may differ */
         return false;
     if (p2pi_layout_tree(node->layout->topology, missing, self->tree, self->queue) < count) {
         memset(self->tree, 0xff, self->nodes * sizeof *self->tree);
@@ -179,8 +180,9 @@ p2pi_roster_take(p2pi_roster *self, const p2pi_node_message *message)
 /* ---- the nodes that are present */
 
 /*
- * Returns the shortest route to the lowest rank that a neighbour knows. After a failure of that leader, the old
- * routes are passed around and grow. They are ignored once they are longer than any path.
+ * Returns the shortest route to the lowest known rank, ignoring routes that lead back through this node (split
+ * horizon). If the leader fails, stale routes to it circulate and lengthen until they exceed the longest possible
+ * path and are dropped.
  */
 static route
 choose_route(const p2pi_roster *self)
@@ -200,8 +202,8 @@ choose_route(const p2pi_roster *self)
 }
 
 /*
- * Report this node and those that follow through it. The leader closes the roster if it has all members, or if it has
- * enough of them and its report has not changed for quiet_time.
+ * Merge the children's reports into this node's. The leader closes the roster if all members are present, or if
+ * enough are and its report has been stable for quiet_time.
  */
 static void
 collect(p2pi_roster *self)

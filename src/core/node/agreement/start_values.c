@@ -11,14 +11,14 @@ struct p2pi_start_values {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     uint32_t parent_session;                      /* session of the parent that has sent the last result */
-    p2pi_tree_reduce *reports[P2PI_AGREE_PHASES]; /* a p2pi_numbers of each child */
-    p2pi_proposals *proposals;                    /* used instead of the tree; NULL: the aggregator is the mean */
-    p2pi_welcome results;                         /* the current phase has the numbers of this node */
+    p2pi_tree_reduce *reports[P2PI_AGREE_PHASES]; /* by phase: one p2pi_numbers per child */
+    p2pi_proposals *proposals;                    /* replaces the tree in a robust run; otherwise NULL */
+    p2pi_welcome results;                         /* the slot of the current phase holds this node's proposal */
     struct {                                      /* the last report */
         size_t parent;
         uint32_t session; /* of the parent; 0: there is no report */
         unsigned phase;
-        double first_at, again_at; /* times of its first sending, and of its next repetition */
+        double first_at, again_at; /* times of its first and its next transmission */
     } sent;
 };
 
@@ -80,8 +80,8 @@ p2pi_start_values_conclude(p2pi_start_values *self, const p2pi_numbers *result)
 }
 
 /*
- * A parent that has restarted needs reports for the complete phases too. Their results give it the same maxima. Test:
- * "masks 962644" in regressions.sh.
+ * A parent that has restarted also needs reports for the completed phases. Sending their results as reports leads it
+ * to the same maxima. Test: "masks 962644" in regressions.sh.
  */
 static void
 repeat_results(p2pi_start_values *self)
@@ -95,7 +95,7 @@ repeat_results(p2pi_start_values *self)
         send_numbers(self, i, P2PI_AGREE, phase, &self->results.agreed[phase]);
 }
 
-/* A p2pi_combine_fn: raise the numbers in `user` to those of a child. */
+/* A p2pi_combine_fn that takes the element-wise maximum of `user` and a child's report. */
 static p2p_status
 take_maxima(void *user, uint32_t child, const void *bytes, size_t len)
 {
@@ -112,7 +112,11 @@ take_maxima(void *user, uint32_t child, const void *bytes, size_t len)
     return P2P_OK;
 }
 
-/* A report may be lost. Its repetitions have growing pauses, because those of many children can fill a slow line. */
+/*
+ * Returns true if the report should be sent now, and schedules its retransmission. The interval doubles up to
+ * round-timeout, because retransmissions from many children can saturate a slow link. A new parent, session or phase
+ * resets it.
+ */
 static bool
 is_report_due(p2pi_start_values *self, size_t parent, unsigned phase)
 {
@@ -130,7 +134,7 @@ is_report_due(p2pi_start_values *self, size_t parent, unsigned phase)
     return true;
 }
 
-/* This is p2pi_start_values_report in a swarm that uses the tree. */
+/* The tree-based case of p2pi_start_values_report. */
 static p2p_status
 report_to_parent(p2pi_start_values *self, p2pi_numbers *total)
 {
@@ -164,8 +168,8 @@ p2pi_start_values_report(p2pi_start_values *self, p2pi_numbers *total)
 }
 
 /*
- * Store the AGREE of a child. A child that reports for a complete phase has restarted or has missed the result.
- * Otherwise its first report counts. Without memory, a report counts as lost.
+ * Store a child's first AGREE of a phase. If the phase is already complete, the child has restarted or missed the
+ * result, so resend that instead. A failed allocation acts as a lost message.
  */
 static p2pi_change
 take_report(p2pi_start_values *self, size_t i, unsigned phase, const p2pi_numbers *numbers)

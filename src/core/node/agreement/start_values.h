@@ -1,12 +1,12 @@
 /*
- * Each node knows only its own L, mu and checkpoints, but all nodes must choose the same parameters and the same
- * first round. PROTOCOL.md: A start.
+ * A max all-reduce of the values needed at start-up. Each node knows only its local L, mu and checkpoints, but all
+ * must choose the same parameters and the same first round. PROTOCOL.md: "Start-up".
  *
- * Numbers that become their maximum over the swarm. They are combined up a spanning tree (tree_reduce.h), and the
- * result is sent down. A robust aggregator uses proposals.h instead.
+ * AGREE messages carry the element-wise maxima up a spanning tree (tree_reduce.h), and AGREED broadcasts the result
+ * down again. Robust runs use proposals.h instead.
  *
- * Phase 0 has the constants of the problem. Phase 1 has the numbers of the method and of the checkpoints. A node that
- * starts during the rounds receives both results in a welcome.
+ * There are two phases: phase 0 covers the constants of the problem, and phase 1 the values of the method and the
+ * checkpoints. A node that joins during the rounds receives both results in a welcome.
  */
 #ifndef P2PI_START_VALUES_H
 #define P2PI_START_VALUES_H
@@ -15,9 +15,10 @@
 #include "core/search/factors.h"
 
 /**
- * Numbers of phase 0: L, -mu, whether they are known, p2pi_problem_diagonal, the number of the run, and the
- * factors of the automatic parameters, which the root of the tree chooses. The digest of x_0 and its negative
- * follow, or zeros for the x_0 of a built-in problem. Their maxima add up to 0 only if all x_0 are equal.
+ * Indices of the values in phase 0: L, -mu (so that the maximum yields the smallest mu), how well these are known,
+ * p2pi_problem_diagonal, the run number, and the factors for the automatic parameters, which the root chooses. They
+ * are followed by the digest of x_0 and its negation, or by zeros if a built-in problem's x_0 is used. The maxima of
+ * these two sum to 0 only if all digests are equal.
  */
 enum {
     P2PI_AGREED_L,
@@ -30,8 +31,8 @@ enum {
 };
 
 /**
- * The values of P2PI_AGREED_UNKNOWN. P2PI_ESTIMATED: L or mu of some node is an estimate. P2PI_RANDOM: the
- * gradients of some node are random. L is then the largest one that a node knows.
+ * Values of P2PI_AGREED_UNKNOWN, of which the highest wins. P2PI_ESTIMATED: some node has only an estimate of L or
+ * mu. P2PI_RANDOM: some node has stochastic gradients, and L is the largest value that any node knows.
  */
 enum { P2PI_GIVEN, P2PI_ESTIMATED, P2PI_L_UNKNOWN, P2PI_RANDOM };
 
@@ -40,21 +41,27 @@ typedef struct p2pi_start_values p2pi_start_values;
 p2pi_start_values *p2pi_start_values_new(const p2pi_node_state *node, p2pi_outbox *outbox);
 void p2pi_start_values_free(p2pi_start_values *self);
 
-/** Set the numbers of this node for the current phase. */
+/** Set this node's values for the current phase. */
 void p2pi_start_values_propose(p2pi_start_values *self, const p2pi_numbers *own);
 /**
- * If this node and all children have their numbers, send the maximum to the parent. The root of the tree gets it in
- * *total instead. Otherwise *total is unchanged. Repeat this at each tick, because messages may be lost.
- * P2P_EPROTO: a child sent another count of numbers.
+ * Once this node has proposed and all children have reported, send the maxima to the parent or, at the root, store
+ * them in *total, which is otherwise left unchanged. In a robust run, advance the proposal exchange instead. Call at
+ * every tick, because messages can be lost. Returns P2P_EPROTO if a child sent the wrong number of values.
  */
 p2p_status p2pi_start_values_report(p2pi_start_values *self, p2pi_numbers *total);
 /** Complete the phase, and send its result to the children. */
 void p2pi_start_values_conclude(p2pi_start_values *self, const p2pi_numbers *result);
-/** Process an AGREE, an AGREED or a PROPOSE, which may complete the phase. P2PI_ACCEPTED: report again. */
+/**
+ * Process AGREE, AGREED or PROPOSE, which may complete the phase. On P2PI_ACCEPTED, call p2pi_start_values_report
+ * again.
+ */
 p2pi_change p2pi_start_values_take(p2pi_start_values *self, const p2pi_node_message *message);
 /** Store the welcome of a neighbour that is in its rounds. Returns true if the node must now join the swarm. */
 bool p2pi_start_values_welcome(p2pi_start_values *self, size_t i, const p2pi_welcome *welcome);
-/** Take the result of a phase from these welcomes. own: the numbers of this node. P2P_EPROTO. */
+/**
+ * Derive the result of a phase from the stored welcomes. Returns P2P_EPROTO if its length differs from that of `own`,
+ * this node's values.
+ */
 p2p_status p2pi_start_values_join(p2pi_start_values *self, unsigned phase, const p2pi_numbers *own);
 /** The number of complete phases, and their results. */
 const p2pi_welcome *p2pi_start_values_results(const p2pi_start_values *self);

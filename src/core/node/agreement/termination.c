@@ -34,8 +34,8 @@ stop_round_after(uint32_t completed, uint32_t reach)
 }
 
 /*
- * Returns the end count of a node that votes (termination.h). It grows only in a round with vectors, because only
- * these bring the counts of the neighbours.
+ * Returns the next end count of a voting node. It is unchanged in a silent round, which brings no counts from the
+ * neighbours.
  */
 static uint32_t
 next_end_count(const p2pi_termination *self, int exchanged)

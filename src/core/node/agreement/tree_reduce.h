@@ -1,9 +1,9 @@
 /*
- * A reduction over the spanning tree of the layout or the roster. Each node waits for a contribution of each child,
- * and combines them with its own value. It sends the combination to its parent. The combination at the root is the
- * result, which therefore also proves that every node of the tree is there.
+ * A reduction (convergecast) over the start-up spanning tree, which comes from the layout or the roster. Each node
+ * waits for a contribution from every child, combines them with its own value, and passes the outcome to its parent.
+ * A result at the root therefore also shows that every node in the tree is present.
  *
- * A contribution is a string of bytes. The caller checks it, and sends and repeats the messages.
+ * This module only stores the contributions, as opaque bytes. The caller validates, sends and retransmits them.
  */
 #ifndef P2PI_TREE_REDUCE_H
 #define P2PI_TREE_REDUCE_H
@@ -27,7 +27,7 @@ p2pi_tree_reduce *p2pi_tree_reduce_new(const p2pi_node_state *node);
 /** Free all contributions. self may be NULL. */
 void p2pi_tree_reduce_clear(p2pi_tree_reduce *self);
 
-/** Copy the contribution of child i, with len > 0. It replaces an earlier one. P2P_ENOMEM. */
+/** Store a copy of child i's contribution, replacing any earlier one. Requires len > 0. Fails with P2P_ENOMEM. */
 p2p_status p2pi_tree_reduce_put(p2pi_tree_reduce *self, size_t i, const void *bytes, size_t len);
 /** The contribution of child i, or NULL. */
 const void *p2pi_tree_reduce_get(const p2pi_tree_reduce *self, size_t i, size_t *len);
