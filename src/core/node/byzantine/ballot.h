@@ -1,4 +1,4 @@
-/* The proposals that a node has at the end of an exchange (proposals.h). */
+/* The proposals collected in one exchange, which proposals.c passes to phase_king.c or witnesses.c for evaluation. */
 #ifndef P2PI_BALLOT_H
 #define P2PI_BALLOT_H
 
@@ -9,9 +9,9 @@ enum { P2PI_PLAUSIBLE = 4 };
 
 typedef struct {
     const p2pi_node_state *node;
-    p2pi_proposal *own;             /* becomes the proposal of the next exchange */
+    p2pi_proposal *own;             /* this node's proposal, updated in place for the next exchange */
     const p2pi_proposal **received; /* by neighbour: of this exchange or a later one; NULL: none */
-    p2pi_numbers confirmed;         /* the largest own numbers that f + 1 of these nodes reach */
+    p2pi_numbers confirmed;         /* the (f + 1)-th largest inputs among this node and its neighbours */
     double *column;                 /* scratch: a number for each neighbour and for this node */
 } p2pi_ballot;
 

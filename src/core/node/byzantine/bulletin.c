@@ -7,10 +7,10 @@
 #include <zmq.h>
 
 enum { HEAD = 12 };   /* bytes of the author, the index and the length */
-enum { BURST = 100 }; /* messages to a neighbour in one second; its rate limit allows more */
+enum { BURST = 100 }; /* maximum messages per neighbour and second, below the receiver's rate limit */
 
-static const char context[] = "p2popt post"; /* begins the signed bytes, so that a signature fits no other message */
-/* Bytes that a signature covers. 17 are the fingerprint, the tag, the author and the index (write_signed). */
+static const char context[] = "p2popt post"; /* domain separation prefix for signatures */
+/* Length of the signed text. The fingerprint, tag, author and index take 17 bytes (write_signed). */
 enum { SIGNED = sizeof context + 17 + P2PI_DIGEST };
 
 typedef struct post_entry {
@@ -22,7 +22,7 @@ typedef struct post_entry {
 } post_entry;
 
 typedef struct {
-    post_entry *const *unsent; /* link to the first post that the neighbour has not got */
+    post_entry *const *unsent; /* list link to the first post not yet sent; NULL until the first send */
     double burst_at;           /* start of the second in which `burst` counts */
     unsigned burst;            /* messages in that second, at most BURST */
 } bulletin_peer;
@@ -32,10 +32,10 @@ struct p2pi_bulletin {
     p2pi_outbox *outbox;
     p2pi_bulletin_config config;
     p2pi_arena *arena;       /* holds this struct */
-    size_t nodes, signature; /* bytes of a signature; 0: there are none */
+    size_t nodes, signature; /* swarm size; signature length, or 0 if posts are unsigned */
     uint8_t secret[P2PI_SIGNING_SECRET];
     const post_entry **slots; /* by author, then by index */
-    post_entry *first, **end; /* the list of the posts that this node sends */
+    post_entry *first, **end; /* the posts that this node sends or forwards */
     bulletin_peer *of;
 };
 
@@ -74,10 +74,7 @@ write_signed(const p2pi_bulletin *self, const post_entry *e, uint8_t out[SIGNED]
     p2pi_write_bytes(&w, e->post.digest, P2PI_DIGEST);
 }
 
-/*
- * Returns true if the author has signed the post. Otherwise a node that forwards it may have forged it.
- * Test: posts_cross_a_sparse_graph.
- */
+/* Verify the author's signature, without which a forwarder could forge the post. Test: posts_cross_a_sparse_graph. */
 static bool
 is_signed(const p2pi_bulletin *self, const post_entry *e, const uint8_t *signature)
 {
@@ -133,7 +130,9 @@ p2pi_bulletin_get(const p2pi_bulletin *self, size_t author, size_t index)
     return e != NULL ? &e->post : NULL;
 }
 
-/* Store a copy of a post, and queue it if this node must send it. `head` points to the bytes. NULL: no memory. */
+/*
+ * Store a deep copy of `head` in wire format, and queue it if this node must send it. Returns NULL if out of memory.
+ */
 static post_entry *
 keep(p2pi_bulletin *self, const post_entry *head, const uint8_t *signature)
 {
@@ -179,9 +178,9 @@ p2pi_bulletin_post(p2pi_bulletin *self, size_t index, const void *bytes, size_t 
 /* ---- messages */
 
 /*
- * Read the next post of a message. Only the first version is kept. Without memory, a post counts as lost. Posts that
- * are not forwarded have no signature, so only their author may send them.
- * Test: a_post_without_a_signature_must_come_from_its_author.
+ * Read and store the next post of a message, unless a version is already known. A failed allocation acts as a lost
+ * post. Without forwarding there are no signatures, so a post must come directly from its author. Test:
+ * a_post_without_a_signature_must_come_from_its_author.
  */
 static p2pi_change
 take_post(p2pi_bulletin *self, p2pi_reader *r, uint32_t sender)
@@ -221,7 +220,7 @@ p2pi_bulletin_take(p2pi_bulletin *self, const p2pi_node_message *message)
     return change;
 }
 
-/* Send as many posts as fit into one message. Returns false if the link has not taken it. */
+/* Send as many unsent posts as fit in one message. Returns false if it could not be sent. */
 static bool
 send_some(p2pi_bulletin *self, size_t i)
 {
@@ -247,8 +246,8 @@ send_some(p2pi_bulletin *self, size_t i)
 }
 
 /*
- * Many posts at once could exceed the rate limit of the neighbour, so they leave in bursts.
- * Test: posts_are_sent_in_bursts_and_again_after_a_loss.
+ * At most BURST messages are sent per second, to stay within the neighbour's rate limit. Test:
+ * posts_are_sent_in_bursts_and_again_after_a_loss.
  */
 void
 p2pi_bulletin_send(p2pi_bulletin *self, size_t i, int again)

@@ -1,17 +1,17 @@
 /*
- * The agreement of byzantine_agreement.h needs messages from each node to all nodes, and a Byzantine node must not forge
- * those that it forwards.
+ * An authenticated broadcast, modelled as a bulletin board. byzantine_agreement.h needs messages from every node to
+ * every other, before or after the rounds, and a Byzantine node must not be able to forge those that it forwards.
  *
- * Posts that each node sends to all others, before or after the rounds. A post has an author and an index, and its first version
- * stays. Receivers know the author, but a Byzantine author can send different versions to different receivers.
+ * A post is identified by its author and an index, and a receiver keeps the first version that it sees. This does not
+ * prevent equivocation: a Byzantine author can still send different versions to different receivers.
  *
- * On a complete graph and on a star, a post crosses only the edges of its author. On other graphs the nodes forward it.
- * The author then signs it, unless the swarm has no keys. The signature covers the settings and the tag. It cannot cover
- * the run, because the nodes have no common number for it yet (doc/SECURITY.md).
+ * On a complete graph or a star, posts travel only over their author's edges. On other graphs they are flooded, and
+ * are signed if the swarm has keys. The signature covers the settings and the tag, but not the run number, which has
+ * not been agreed yet (doc/SECURITY.md).
  *
- * A message is a byte of the caller, and then one or more posts:
+ * A message consists of a tag byte chosen by the caller, followed by one or more posts:
  *
- *     author (4 bytes), index (4), length (4), the bytes, and the signature (64) if there is one
+ *     author (4 bytes), index (4), length (4), content, signature (64, if used)
  */
 #ifndef P2PI_BULLETIN_H
 #define P2PI_BULLETIN_H
@@ -28,27 +28,29 @@ typedef struct {
 } p2pi_post;
 
 typedef struct {
-    size_t indices;               /* number of the posts of one author */
-    size_t longest;               /* bytes of a message */
+    size_t indices;               /* number of post slots per author */
+    size_t longest;               /* maximum payload size of a message */
     uint8_t tag;                  /* first byte of each message */
     int forwards;                 /* the nodes pass on the posts of other authors */
     const p2p_identity *identity; /* NULL: the swarm has no keys */
-    bool is_final;                /* the kind of the messages is POST instead of COLUMNS */
+    bool is_final;                /* send POST messages (after the rounds) instead of COLUMNS */
 } p2pi_bulletin_config;
 
-/** P2P_ENOMEM; P2P_ENOTSUP: posts need a signature, but the description lacks a signing key. */
+/**
+ * Fails with P2P_ENOMEM, or with P2P_ENOTSUP if signatures are required but the configuration lacks a signing key.
+ */
 p2p_status p2pi_bulletin_new(p2pi_bulletin **out, const p2pi_node_state *node, p2pi_outbox *outbox,
                              const p2pi_bulletin_config *config);
 void p2pi_bulletin_destroy(p2pi_bulletin **self);
 
-/** Copy a post of this node. P2P_ENOTSUP: it does not fit into a message; P2P_ENOMEM. */
+/** Copy and queue a post by this node. Fails with P2P_ENOTSUP if it does not fit in a message, or with P2P_ENOMEM. */
 p2p_status p2pi_bulletin_post(p2pi_bulletin *self, size_t index, const void *bytes, size_t len);
 /** Returns a post, which the bulletin owns, or NULL. */
 const p2pi_post *p2pi_bulletin_get(const p2pi_bulletin *self, size_t author, size_t index);
 
 /** Process a message that begins with the tag. Returns P2PI_INVALID or no change. */
 p2pi_change p2pi_bulletin_take(p2pi_bulletin *self, const p2pi_node_message *message);
-/** Send the posts that a neighbour has not got. again: it may have lost some, so all are sent. */
+/** Send neighbour i the posts not yet sent to it. With `again`, start over from the first, in case some were lost. */
 void p2pi_bulletin_send(p2pi_bulletin *self, size_t i, int again);
 
 #endif

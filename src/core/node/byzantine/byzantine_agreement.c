@@ -15,27 +15,30 @@ typedef struct {
 } digest;
 
 static const digest none = { { 0 } };          /* the node has no input */
-static const digest abstention = { { 0xff } }; /* an echo without a digest */
+static const digest abstention = { { 0xff } }; /* echoed when no digest received n - f votes */
 
 /* The agreement on the input of one node. */
 typedef struct {
-    digest value;     /* the present choice, and at the end the result */
+    digest value;     /* the current choice, and finally the result */
     digest candidate; /* the only digest besides `none` that a king may choose */
     int is_sure;      /* n - f nodes have echoed the value in this phase, so the king is ignored */
 } site;
 
-/* Post s of a node is the input of node s. Post nodes + w - 1 is its exchange w, with a digest for each node. */
+/*
+ * Bulletin indices: an author's post s < nodes is its copy of node s's input. Post nodes + w - 1 is its message in
+ * exchange w, an array with one digest per node.
+ */
 struct p2pi_byzantine_agreement {
     const p2pi_node_state *node;
     p2pi_bulletin *bulletin;
     size_t nodes, f;
     int is_star, has_begun;
-    size_t exchange, last;        /* the inputs are exchange 0 */
+    size_t exchange, last;        /* current and final exchange; exchange 0 distributes the inputs */
     double began;                 /* time at which this exchange began */
-    double since;                 /* for p2pi_quorum_waits, while inputs are missing */
-    double grace_from;            /* time from which only the last f nodes are awaited; NaN: not yet */
+    double since;                 /* start of the wait for the last f inputs (waits_for_inputs) */
+    double grace_from;            /* when must_wait started this exchange's timer; NaN: not yet */
     int is_logged;                /* the log has named the missing nodes */
-    const p2pi_late_inputs *late; /* NULL: the rounds have not begun */
+    const p2pi_late_inputs *late; /* set by p2pi_byzantine_agreement_after_rounds; NULL at start-up */
     bool *has_missed;             /* by rank: the node has missed an exchange, and is not awaited again */
     site *sites;
     digest *outgoing; /* the next post of this node: a digest for each node */
@@ -116,7 +119,10 @@ same(const void *a, const void *b)
     return memcmp(a, b, P2PI_DIGEST) == 0;
 }
 
-/* Returns the post of an author in this exchange, or NULL. In exchange 0, it is the input of the author. */
+/*
+ * Returns an author's post in the given exchange, or NULL. After the rounds, an empty post resolves to the previous
+ * one.
+ */
 static const p2pi_post *
 post_of(const p2pi_byzantine_agreement *self, size_t author, size_t exchange)
 {
@@ -127,7 +133,10 @@ post_of(const p2pi_byzantine_agreement *self, size_t author, size_t exchange)
     return repeats ? post_of(self, author, exchange - 1) : post;
 }
 
-/* The digest that an author names for node s in this exchange, or NULL. */
+/*
+ * Returns the author's digest for node s in the current exchange, or NULL if it is missing, malformed or an
+ * abstention.
+ */
 static const digest *
 named_by(const p2pi_byzantine_agreement *self, size_t author, size_t s)
 {
@@ -137,7 +146,10 @@ named_by(const p2pi_byzantine_agreement *self, size_t author, size_t s)
     return all != NULL && !same(&all[s], &abstention) ? &all[s] : NULL;
 }
 
-/* Returns the count of *out, which is the majority of the named digests if they have one (Boyer and Moore). */
+/*
+ * Boyer-Moore majority vote over the digests for node s. Sets *out to the majority if there is one, and otherwise to
+ * an arbitrary candidate. Returns how often *out occurs.
+ */
 static size_t
 find_majority(const p2pi_byzantine_agreement *self, size_t s, digest *out)
 {
@@ -155,7 +167,7 @@ find_majority(const p2pi_byzantine_agreement *self, size_t s, digest *out)
     return count;
 }
 
-/* ---- closing an exchange. Each function returns the digest for the next one */
+/* ---- closing an exchange; each function returns the digest to post for node s in the next one */
 
 /* This node votes for the version of the input that it has received, or for `none`. */
 static digest
@@ -168,7 +180,7 @@ close_inputs(p2pi_byzantine_agreement *self, size_t s)
     return self->sites[s].value;
 }
 
-/* This node echoes only a digest with n - f votes. With more than 3 f nodes, only one digest can have as many. */
+/* Echo a digest only if it has n - f votes. With n > 3 f, honest nodes therefore never echo different digests. */
 static digest
 close_votes(const p2pi_byzantine_agreement *self, size_t s)
 {
@@ -178,7 +190,9 @@ close_votes(const p2pi_byzantine_agreement *self, size_t s)
     return find_majority(self, s, &majority) + self->f >= self->nodes ? majority : abstention;
 }
 
-/* One of f + 1 echoes is honest, so this node takes such a digest. The first phase also fixes the candidate. */
+/*
+ * Adopt a digest with f + 1 echoes, because at least one of them is honest. The first phase also fixes the candidate.
+ */
 static digest
 close_echoes(p2pi_byzantine_agreement *self, size_t s, size_t phase)
 {
@@ -195,8 +209,8 @@ close_echoes(p2pi_byzantine_agreement *self, size_t s, size_t phase)
 }
 
 /*
- * A node that is not sure follows the king, but only to the candidate or to `none`. A Byzantine king thus cannot
- * bring in a digest of its own. The king of phase p is node p - 1.
+ * A node that is not sure adopts the candidate if the king names it, and `none` otherwise, so a Byzantine king cannot
+ * introduce a digest of its own. The king of phase p > 0 is node p - 1.
  */
 static digest
 close_king(p2pi_byzantine_agreement *self, size_t s, size_t phase)
@@ -210,9 +224,9 @@ close_king(p2pi_byzantine_agreement *self, size_t s, size_t phase)
 }
 
 /*
- * The nodes agree only on digests, so a node could accept an input that it has never received. If a vote names
- * another digest for node s, this node therefore posts its copy of that input.
- * Test: a_node_posts_an_input_that_another_one_lacks.
+ * The nodes agree only on digests, so a node could decide on an input that it never received. This node therefore
+ * reposts its copy of node s's input if any vote names a different digest. Test:
+ * a_node_posts_an_input_that_another_one_lacks.
  */
 static p2p_status
 post_copy(p2pi_byzantine_agreement *self, size_t s)
@@ -226,6 +240,7 @@ post_copy(p2pi_byzantine_agreement *self, size_t s)
     return P2P_OK;
 }
 
+/* Post `outgoing`. After the rounds, an unchanged array is abbreviated to an empty post. */
 static p2p_status
 post_exchange(const p2pi_byzantine_agreement *self)
 {
@@ -265,8 +280,8 @@ close_exchange(p2pi_byzantine_agreement *self)
 /* ---- waiting */
 
 /*
- * Returns true if this exchange still waits for the post of the node. A node that has missed an exchange could delay
- * all the others too, so it is not awaited again. Test: a_silent_node_delays_only_one_exchange.
+ * Returns true if the current exchange is still waiting for this node's post. A node that has missed one exchange is
+ * not awaited again, or it could delay every later one too. Test: a_silent_node_delays_only_one_exchange.
  */
 static bool
 awaits(const p2pi_byzantine_agreement *self, uint32_t rank)
@@ -277,7 +292,7 @@ awaits(const p2pi_byzantine_agreement *self, uint32_t rank)
     return post_of(self, rank, self->exchange) == NULL && !self->has_missed[rank] && is_expected;
 }
 
-/* Returns the number of nodes that have reached this exchange. More than f include an honest one. */
+/* Count the nodes that have posted in the given exchange. */
 static size_t
 count_posts(const p2pi_byzantine_agreement *self, size_t exchange)
 {
@@ -313,9 +328,11 @@ waits_for_inputs(p2pi_byzantine_agreement *self, size_t missing)
 }
 
 /*
- * The last f inputs are awaited as long as handshakes, unless an honest node has begun to vote. A Byzantine node can
- * make an honest one wait for the whole time of an exchange, so each exchange has more time than the previous one.
- * Tests: the_votes_of_others_end_the_wait_for_an_input, a_silent_node_delays_only_one_exchange.
+ * Returns true if the current exchange must stay open. Its timer starts once at most f nodes are missing. The inputs
+ * have a separate, longer limit (waits_for_inputs), so there the timer starts only when more than f nodes, and hence
+ * an honest one, have begun to vote. A Byzantine node can make one honest node wait out a full timeout while the
+ * others move on, so each exchange allows more time than the previous one. Tests:
+ * the_votes_of_others_end_the_wait_for_an_input, a_silent_node_delays_only_one_exchange.
  */
 static bool
 must_wait(p2pi_byzantine_agreement *self)
@@ -332,7 +349,7 @@ must_wait(p2pi_byzantine_agreement *self)
     return !(node->now - self->grace_from >= exchange_seconds(self));
 }
 
-/* Log the missing nodes once after round-timeout. Fail if the exchange has lasted far longer than its time. */
+/* Log the missing nodes once after round-timeout, and fail if the exchange has far exceeded its time limit. */
 static p2p_status
 note_wait(p2pi_byzantine_agreement *self)
 {

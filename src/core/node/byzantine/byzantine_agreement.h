@@ -1,21 +1,24 @@
 /*
- * Honest nodes must compute the same columns and the same metric from the reports of all sites. A Byzantine site
- * could split them by sending different reports to different nodes. PROTOCOL.md: Byzantine nodes. Test:
- * equivocation_cannot_split_the_sites.
+ * Byzantine agreement on one input per node (interactive consistency). Honest nodes must derive the same columns,
+ * preconditioner and error bound from the reports of all sites, even if a Byzantine site sends different reports to
+ * different nodes. PROTOCOL.md: "Byzantine nodes". Test: equivocation_cannot_split_the_sites.
  *
- * Interactive consistency: each node has an input of bytes, and all honest nodes get the same list of all inputs.
- * The list has the input of each honest node. For a Byzantine node it has one of the versions that it has sent, or none.
- * This holds with more than 3 f nodes, if the messages of honest nodes arrive within round-timeout.
+ * All honest nodes obtain the same list of inputs, which are byte strings. It contains the input of every honest node
+ * and, for a Byzantine node, either one of the versions that it sent or nothing. This requires n > 3 f nodes, and
+ * that honest messages arrive within round-timeout.
  *
- * The nodes post their inputs (bulletin.h), and then agree on a digest for each node. A phase has three exchanges:
+ * The nodes broadcast their inputs (bulletin.h), and then run one instance of the phase king protocol per node, in
+ * parallel, to agree on the digest of its input. A phase consists of three exchanges, which the literature calls
+ * rounds:
  *
- *     vote    each node posts its digest
- *     echo    it posts the digest that has n - f votes. It takes one with f + 1 echoes, and is sure with n - f
- *     king    a node that is not sure takes the digest of the king
+ *     vote   each node posts its current digest
+ *     echo   it posts the digest that received n - f votes, if any; it then adopts a digest with f + 1 echoes,
+ *            and is sure of it with n - f
+ *     king   a node that is not sure adopts the king's digest
  *
- * The first phase has no king, and leaves only one candidate besides "none". The kings of f + 1 further phases choose
- * between these two. A node posts a copy of an input if a vote shows that another node lacks it.
- * The workers of a star depend on their root, so only the root collects the inputs, and there are no exchanges.
+ * The first phase has no king, and reduces the choice to one candidate or "none" (Turpin-Coan). Another f + 1 phases
+ * decide between these two. A node reposts an input if a vote shows that another node lacks it. On a star, the
+ * workers have to trust the root anyway, so it alone collects the inputs and there are no exchanges.
  *
  * Sources: Turpin, Coan, Information Processing Letters 18(2), 1984; Berman, Garay, Perry, FOCS 1989.
  */
@@ -26,46 +29,48 @@
 
 typedef struct p2pi_byzantine_agreement p2pi_byzantine_agreement;
 
-/** The function sets `indices` and `forwards` of the config. Errors of p2pi_bulletin_new. */
+/** config.indices and config.forwards are filled in here. Fails like p2pi_bulletin_new. */
 p2p_status p2pi_byzantine_agreement_new(p2pi_byzantine_agreement **out, const p2pi_node_state *node,
                                         p2pi_outbox *outbox, p2pi_bulletin_config config);
 void p2pi_byzantine_agreement_destroy(p2pi_byzantine_agreement **self);
 
-/** The rules for an agreement after the rounds. Several agreements may share them. */
+/** Parameters of an agreement that runs after the rounds. Successive agreements may share one instance. */
 typedef struct {
     size_t f;
-    double seconds;   /* the wait for the last f inputs */
-    bool *is_excused; /* by rank: the node is not awaited. An agreement adds the nodes that miss an exchange */
+    double seconds; /* how long to wait for the last f inputs */
+    /* by rank: do not wait for this node. The agreement also sets it for nodes that miss an exchange */
+    bool *is_excused;
 } p2pi_late_inputs;
 
 /**
- * Use these rules, which are borrowed, instead of those of the start. Call this at once, on a complete graph. An exchange
- * that equals the previous one of its author is then sent as an empty post, which saves most bytes if all are honest.
+ * Use the borrowed parameters `late` instead of the start-up rules. Call right after creation; the graph must be
+ * complete. In this mode, an empty post means "same as in my previous exchange", which saves most of the traffic when
+ * all nodes are honest.
  */
 void p2pi_byzantine_agreement_after_rounds(p2pi_byzantine_agreement *self, const p2pi_late_inputs *late);
 
-/** Returns the most seconds by which an attacker can make one honest node complete the list later than another one. */
+/** Returns the maximum time, in seconds, by which an attacker can make one honest node finish later than another. */
 double p2pi_byzantine_agreement_spread(const p2pi_byzantine_agreement *self);
 
-/** The caller passes the messages of this bulletin. */
+/** Returns the underlying bulletin board. The caller is responsible for sending and receiving its messages. */
 p2pi_bulletin *p2pi_byzantine_agreement_bulletin(p2pi_byzantine_agreement *self);
-/** The number of Byzantine nodes that the list tolerates: that of the node, and less than half of all nodes. */
+/** Returns the f in use: normally node->tolerated, reduced if necessary to less than half of the nodes. */
 size_t p2pi_byzantine_agreement_tolerated(const p2pi_byzantine_agreement *self);
 
-/** Returns true if this node has given its input. */
+/** Returns true if this node has submitted its input. */
 bool p2pi_byzantine_agreement_has_begun(const p2pi_byzantine_agreement *self);
-/** Give the input, after the handshakes. Errors of p2pi_bulletin_post. */
+/** Submit this node's input, once the handshakes are complete. Fails like p2pi_bulletin_post. */
 p2p_status p2pi_byzantine_agreement_begin(p2pi_byzantine_agreement *self, const void *bytes, size_t len);
 /**
- * Close the exchanges that are due. *done: the list is complete.
- * P2P_ETIMEDOUT: too many nodes are silent; P2P_ENOMEM.
+ * Close the exchanges that are due, and set *done if the list is complete, which never happens at a worker of a star.
+ * Fails with P2P_ETIMEDOUT if too many nodes are silent, or with P2P_ENOMEM.
  */
 p2p_status p2pi_byzantine_agreement_advance(p2pi_byzantine_agreement *self, int *done);
 
 /** Returns true during the first round-timeout of the last exchange. Other nodes may be done already. */
 bool p2pi_byzantine_agreement_is_ending(const p2pi_byzantine_agreement *self);
 
-/** The input of a node in the complete list, or NULL. */
+/** Returns the agreed input of a node, or NULL if it has none. The list must be complete. */
 const p2pi_post *p2pi_byzantine_agreement_get(const p2pi_byzantine_agreement *self, size_t rank);
 
 #endif

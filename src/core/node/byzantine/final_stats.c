@@ -16,19 +16,27 @@
 #include <sys/param.h>
 
 enum {
-    OBJECTIONS_MOST = 3,   /* of one site, so that it posts four times. Its next objection releases its post */
-    EARLY_PASSES = 3,      /* posts, models and posts */
-    MODEL_MOST = 1 << 20,  /* bytes of a model that a pass can carry. Each node keeps the models of all nodes */
-    FRAME_BYTES = 16,      /* of a message around one input (bulletin.h) */
-    ROUNDS_TO_GO_ON = 3,   /* nodes that stop together end within fewer rounds */
-    RESENDS_IN_TIMEOUT = 2 /* all posts are sent again after this part of round-timeout, and then less often */
+    OBJECTIONS_MOST = 3,   /* objections allowed per site; one more triggers release_stats */
+    EARLY_PASSES = 3,      /* statistics, models, and statistics again */
+    MODEL_MOST = 1 << 20,  /* maximum model size in bytes, since each node stores all nodes' models */
+    FRAME_BYTES = 16,      /* message overhead around one input (bulletin.h) */
+    ROUNDS_TO_GO_ON = 3,   /* nodes that stop together end fewer than this many rounds apart */
+    RESENDS_IN_TIMEOUT = 2 /* retransmit after round-timeout divided by this, then back off */
 };
 
+/*
+ * WAITING: the rounds are running. p2pi_final_stats_begin leads to ASKING.
+ * ASKING: the caller evaluates the local statistics. p2pi_final_stats_give leads to STATS.
+ * STATS: a statistics pass, which leads to MODELS, CONFIRMATIONS or OVER.
+ * MODELS: the models pass, which leads back to ASKING.
+ * CONFIRMATIONS: a confirmation pass, which leads to another one or to OVER.
+ * OVER: the result is available. Giving up also leads here.
+ */
 typedef enum { WAITING, ASKING, STATS, MODELS, CONFIRMATIONS, OVER } stats_stage;
 
 typedef struct {
-    double seen_at;       /* the last round of this node before the neighbour has ended */
-    uint32_t rounds_gone; /* of this node, from P2PI_ROBUST_STOP_SECONDS after that */
+    double seen_at;       /* time of this node's last round before the neighbour ended */
+    uint32_t rounds_gone; /* rounds completed since P2PI_ROBUST_STOP_SECONDS after seen_at */
 } stats_peer;
 
 struct p2pi_final_stats {
@@ -40,15 +48,15 @@ struct p2pi_final_stats {
     p2p_view start;
 
     stats_stage stage;
-    p2pi_byzantine_agreement **passes; /* each is made when it is needed */
-    size_t pass, pass_count;
-    uint8_t *objections; /* by rank */
+    p2pi_byzantine_agreement **passes; /* one agreement per pass, created on demand */
+    size_t pass, pass_count;           /* current pass, and maximum number of passes */
+    uint8_t *objections;               /* by rank: number of objections so far */
     p2pi_late_inputs late;
     double resend_at, resend_pause;
-    uint8_t *input; /* the next one of this node. It begins with the subject */
+    uint8_t *input; /* buffer for this node's next input, beginning with the subject */
 
     p2pi_all_stats all;
-    const double **all_stats; /* by rank: its part of `numbers`, or NULL */
+    const double **all_stats; /* by rank: the site's slice of `numbers`; NULL: missing or invalid */
     double *numbers;
     bool *is_covered;
     p2pi_proved result;
@@ -63,7 +71,7 @@ can_send_model(const p2pi_node_state *node)
     return node->dim * p2p_dtype_size(node->type) <= MODEL_MOST;
 }
 
-/* The size is that of a game, whose matrix is the largest. */
+/* Assumes the largest layout of the statistics, that of a variational inequality with its full Jacobian. */
 size_t
 p2pi_final_stats_longest(const p2pi_node_state *node, const p2p_problem *problem)
 {
@@ -109,6 +117,7 @@ p2pi_final_stats_free(p2pi_final_stats *self)
 
 /* ---- messages */
 
+/* Create the agreement for a pass, unless it exists. The pass number is the tag of its messages. */
 static p2p_status
 open_pass(p2pi_final_stats *self, size_t pass)
 {
@@ -145,9 +154,9 @@ p2pi_final_stats_decline(const p2pi_node_state *node, p2pi_outbox *outbox)
 }
 
 /*
- * An attacker can end a node as soon as that node is asked to stop. The request of this node may still come, so it
- * does not decline at once. Tests: an_attacker_cannot_split_nodes_that_stop_one_after_the_other,
- * a_node_that_stops_alone_does_not_wait_for_stats.
+ * An attacker can make a neighbour end as soon as that neighbour is asked to stop. This node's own stop request may
+ * be about to arrive, so it declines only after P2PI_ROBUST_STOP_SECONDS and ROUNDS_TO_GO_ON further rounds. Tests:
+ * an_attacker_cannot_split_nodes_that_stop_one_after_the_other, a_node_that_stops_alone_does_not_wait_for_stats.
  */
 void
 p2pi_final_stats_round(p2pi_final_stats *self)
@@ -163,7 +172,10 @@ p2pi_final_stats_round(p2pi_final_stats *self)
     }
 }
 
-/* An honest node that waits for this one is at most one pass ahead. */
+/*
+ * Only the current and the next pass are accepted, because an honest node that waits for this one cannot be further
+ * ahead. The tag P2PI_NO_PASS means that the sender declines to take part.
+ */
 p2pi_change
 p2pi_final_stats_take(p2pi_final_stats *self, const p2pi_node_message *message)
 {
@@ -180,7 +192,10 @@ p2pi_final_stats_take(p2pi_final_stats *self, const p2pi_node_message *message)
     return p2pi_bulletin_take(p2pi_byzantine_agreement_bulletin(self->passes[pass]), message);
 }
 
-/* A message can be lost with its connection. A slower neighbour may still need those of the previous pass. */
+/*
+ * Send new posts, and retransmit all with exponential backoff, because a broken connection can lose messages. The
+ * previous pass is included for the sake of slower neighbours.
+ */
 static void
 send_stats(p2pi_final_stats *self)
 {
@@ -204,7 +219,7 @@ send_stats(p2pi_final_stats *self)
 
 /* ---- the inputs */
 
-/* Give the input whose body has this length to the next pass. */
+/* Start the next pass with self->input, which must already hold the subject and a body of `body` bytes. */
 static p2p_status
 begin_pass(p2pi_final_stats *self, stats_stage stage, bool objects, size_t body)
 {
@@ -216,7 +231,7 @@ begin_pass(p2pi_final_stats *self, stats_stage stage, bool objects, size_t body)
     return p2pi_byzantine_agreement_begin(self->passes[self->pass], self->input, P2PI_INPUT_HEAD + body);
 }
 
-/* Make the own post the body of the input, and return its bytes. */
+/* Serialise the local statistics as the body of the next input, and return their size in bytes. */
 static size_t
 write_stats(const p2pi_final_stats *self)
 {
@@ -228,7 +243,9 @@ write_stats(const p2pi_final_stats *self)
     return size * sizeof(double);
 }
 
-/* Returns the agreed input of a site in the pass that has just ended, if it has a head. */
+/*
+ * Returns a site's agreed input from the pass that has just ended, or NULL if it is missing or shorter than a header.
+ */
 static const p2pi_post *
 input_of(const p2pi_final_stats *self, size_t rank)
 {
@@ -243,7 +260,7 @@ has_subject(const p2pi_post *input, const uint8_t *subject)
     return input != NULL && memcmp(input->bytes, subject, P2PI_DIGEST) == 0;
 }
 
-/* Count the inputs with this subject, or with any one for NULL. */
+/* Count the inputs with this subject, or all inputs if subject is NULL. */
 static size_t
 count_inputs(const p2pi_final_stats *self, const uint8_t *subject)
 {
@@ -254,7 +271,10 @@ count_inputs(const p2pi_final_stats *self, const uint8_t *subject)
     return count;
 }
 
-/* Returns the subject of all but f sites, or NULL. It need not be that of this node. */
+/*
+ * Returns the subject shared by at least n - f sites, or NULL. It may differ from this node's. Any such group
+ * contains one of the first f + 1 ranks, so only those are tried.
+ */
 static const uint8_t *
 common_subject(const p2pi_final_stats *self)
 {
@@ -267,7 +287,7 @@ common_subject(const p2pi_final_stats *self)
     return NULL;
 }
 
-/* The body of the input becomes the post of its site. */
+/* Decode the body of an input as the site's statistics. Invalid statistics count as missing. */
 static void
 read_stats(const p2pi_final_stats *self, size_t rank, const p2pi_post *input)
 {
@@ -281,6 +301,7 @@ read_stats(const p2pi_final_stats *self, size_t rank, const p2pi_post *input)
 
 /* ---- the passes */
 
+/* Start evaluating the local statistics at self->x, and make the digest of x the subject of the next input. */
 static void
 ask(p2pi_final_stats *self)
 {
@@ -290,7 +311,10 @@ ask(p2pi_final_stats *self)
     crypto_generichash(self->input, P2PI_DIGEST, self->x.data, p2pi_bytes_of(self->x), NULL, 0);
 }
 
-/* A confirmation counts only for the posts that its site has seen, so its subject covers all agreed inputs. */
+/*
+ * Hash the previous subject and all agreed inputs into the next subject. This hash chain binds a confirmation to
+ * exactly the statistics that its site has seen.
+ */
 static void
 renew_subject(const p2pi_final_stats *self, const uint8_t *earlier)
 {
@@ -304,6 +328,10 @@ renew_subject(const p2pi_final_stats *self, const uint8_t *earlier)
     crypto_generichash_final(&state, self->input, P2PI_DIGEST);
 }
 
+/*
+ * Start a confirmation pass. If the bound covers this site, check its rows against the bound's Newton steps, object
+ * if one fails, and attach the statistics if they were amended.
+ */
 static p2p_status
 confirm(p2pi_final_stats *self)
 {
@@ -321,7 +349,10 @@ confirm(p2pi_final_stats *self)
     return begin_pass(self, CONFIRMATIONS, !holds, is_amended ? write_stats(self) : 0);
 }
 
-/* The whole loss of the site becomes slack, which is true for any step. So the post needs no confirmation. */
+/*
+ * Turn the site's entire loss into slack, and clear its gradient and Hessian. This weakens the bound, but is valid
+ * for any step, so the site no longer has to confirm.
+ */
 static void
 release_stats(const p2pi_final_stats *self, size_t rank)
 {
@@ -333,7 +364,11 @@ release_stats(const p2pi_final_stats *self, size_t rank)
     memset(stats + kept, 0, (size - kept) * sizeof *stats);
 }
 
-/* A logistic figure is no bound before its confirmation, also if it misses the limit. */
+/*
+ * Compute the error bound, and then finish or start a confirmation pass. A finite logistic bound is valid only once
+ * confirmed, even if it misses the tolerance. Sites that have used up their objections are released, as are all sites
+ * when no pass is left.
+ */
 static p2p_status
 find_error_bound(p2pi_final_stats *self, const uint8_t *subject)
 {
@@ -351,6 +386,10 @@ find_error_bound(p2pi_final_stats *self, const uint8_t *subject)
     return confirm(self);
 }
 
+/*
+ * Evaluate a statistics pass. If the first pass shows that the models differ, reconcile them if possible. Otherwise
+ * compute the bound from the sites that share the common model.
+ */
 static p2p_status
 close_stats(p2pi_final_stats *self)
 {
@@ -376,7 +415,11 @@ is_model(const p2pi_final_stats *self, const p2pi_post *input)
            p2pi_gossip_is_finite(self->x.dim, self->x.type, input->bytes + P2PI_INPUT_HEAD);
 }
 
-/* Each entry of the trimmed mean lies between those of honest nodes. Test: an_equivocator_cannot_prevent_the_error_bound. */
+/*
+ * Replace x with the trimmed mean of the agreed models, projected onto the feasible set, and recompute the
+ * statistics. Each entry of that mean lies within the range of the honest models. Test:
+ * an_equivocator_cannot_prevent_the_error_bound.
+ */
 static p2p_status
 close_models(p2pi_final_stats *self)
 {
@@ -395,6 +438,7 @@ close_models(p2pi_final_stats *self)
     return P2P_OK;
 }
 
+/* Returns true if every covered site that has not been released confirms this subject without objecting. */
 static bool
 is_confirmed(const p2pi_final_stats *self, const uint8_t *subject)
 {
@@ -408,6 +452,10 @@ is_confirmed(const p2pi_final_stats *self, const uint8_t *subject)
     return true;
 }
 
+/*
+ * Finish if the bound is confirmed. Otherwise drop the sites that did not answer for the common subject, count the
+ * objections, apply the amended statistics, and compute a new bound.
+ */
 static p2p_status
 close_confirmations(p2pi_final_stats *self)
 {
@@ -431,6 +479,10 @@ close_confirmations(p2pi_final_stats *self)
     return find_error_bound(self, subject);
 }
 
+/*
+ * Complete as many passes as possible. An attacker can make honest nodes finish a pass at different times, so the
+ * passes after the first extend their wait for inputs by that spread.
+ */
 static p2p_status
 advance(p2pi_final_stats *self)
 {
@@ -451,7 +503,7 @@ advance(p2pi_final_stats *self)
     return P2P_OK;
 }
 
-/* ---- the functions for the node */
+/* ---- interface to the node */
 
 void
 p2pi_final_stats_give_up(p2pi_final_stats *self)
@@ -480,7 +532,7 @@ p2pi_final_stats_advance(p2pi_final_stats *self)
     self->result.is_met = p2pi_error_bound_meets(&self->all, self->result.error_bound);
 }
 
-/* The node waits for the neighbours of its last round, and for those that have ended just before. */
+/* Wait only for the neighbours that took part in the last round or ended shortly before it. */
 void
 p2pi_final_stats_begin(p2pi_final_stats *self, p2p_view x, p2p_view start, double seconds)
 {

@@ -12,7 +12,7 @@ enum { DIGEST = crypto_generichash_BYTES_MIN, MODEL_AT = P2PI_HEADER_BYTES + DIG
 typedef struct {
     p2pi_packet *packet[2]; /* at round % 2, because the neighbour may be one round ahead */
     uint32_t round[2];
-    int differs; /* its model may differ from the own one, so it gets the whole model in each round */
+    int differs; /* its model may differ from this node's, so send it the full model every round */
 } root;
 
 struct p2pi_model_sync {
@@ -45,7 +45,7 @@ p2pi_model_sync_clear(p2pi_model_sync *self)
         p2pi_packet_release(self->node, &self->of[i / 2].packet[i % 2]);
 }
 
-/* Returns the digest of the own model. It is computed only once in a round. */
+/* Returns the digest of the local model, cached for the current round. */
 static const uint8_t *
 own_digest(p2pi_model_sync *self)
 {
@@ -70,8 +70,8 @@ send_to(p2pi_model_sync *self, size_t i)
 }
 
 /*
- * A root that was absent has missed steps. Its vectors would come from an old model until the next comparison, so it
- * gets the model in its first round. Test: a_root_that_returns_gets_the_model_at_once.
+ * An absent root misses updates, and after rejoining would work with a stale model until the next comparison. It is
+ * therefore marked to receive the model in its first round back. Test: a_root_that_returns_gets_the_model_at_once.
  */
 void
 p2pi_model_sync_send(p2pi_model_sync *self)
@@ -104,7 +104,10 @@ p2pi_model_sync_take(p2pi_model_sync *self, p2pi_node_message *message)
     return P2PI_NO_CHANGE;
 }
 
-/* Compare the digests, and return the model of a neighbour. Without one, it is taken to equal the model of this node. */
+/*
+ * Update r->differs from this round's message, and return the neighbour's model. Returns the local model instead if
+ * the two are equal or the neighbour sent none.
+ */
 static const void *
 model_of(p2pi_model_sync *self, root *r)
 {
@@ -119,9 +122,9 @@ model_of(p2pi_model_sync *self, root *r)
 }
 
 /*
- * If at most f models differ from the own one, they may all be Byzantine, so the model stays as it is. The trimmed mean
- * would cost time, and could take the sign of a zero from them, which changes the digest.
- * Test: f_other_models_change_no_bit.
+ * If at most f models differ from the local one, they may all be Byzantine, so the model is left alone. Computing the
+ * trimmed mean anyway would waste time, and could flip the sign of a zero and thereby change the digest. Test:
+ * f_other_models_change_no_bit.
  */
 void
 p2pi_model_sync_apply(p2pi_model_sync *self)

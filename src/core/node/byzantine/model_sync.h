@@ -1,16 +1,17 @@
 /*
- * Keeps the models together if every node is a root and the aggregator tolerates f Byzantine nodes.
+ * Approximate Byzantine agreement on the model, for robust runs in which every node is a root (acts as a parameter
+ * server).
  *
- * Roots that receive different vectors get different models, after a failure or because a node equivocates. No leader
- * (protocol/recovery/rejoin.h) can be trusted to repair this. Instead, the nodes compare digests of their models every few
- * rounds. Two nodes with different digests send each other their models in each round, until these are equal. A node
- * replaces each entry of its model by the mean over all nodes without the f lowest and the f highest values. With more
- * than 3 f nodes, this contracts the range of the honest models: Dolev, Lynch, Pinter, Stark, Weihl, JACM 33(3), 1986.
+ * Roots drift apart if they receive different vectors, after a failure or because a node equivocates, and no leader
+ * (protocol/recovery/rejoin.h) can be trusted to repair this. Instead, the nodes compare model digests every few
+ * rounds, and two nodes that differ exchange their full models in every round until they match. Each node replaces
+ * its model with the coordinate-wise trimmed mean, dropping the f lowest and f highest values. With more than 3 f
+ * nodes, this contracts the range of the honest models (Dolev, Lynch, Pinter, Stark, Weihl, JACM 33(3), 1986).
  *
- * A MODEL_SYNC message has the digest, and then the model or nothing. It precedes the first vector of its round.
- * PROTOCOL.md: Byzantine nodes. Test: an_equivocator_does_not_split_the_roots.
+ * A MODEL_SYNC message contains the digest, optionally followed by the model, and precedes the first vector of its
+ * round. PROTOCOL.md: "Byzantine nodes". Test: an_equivocator_does_not_split_the_roots.
  *
- * Other nodes have NULL for this component, which all functions accept.
+ * In other runs the component is NULL, which all functions accept.
  */
 #ifndef P2PI_MODEL_SYNC_H
 #define P2PI_MODEL_SYNC_H

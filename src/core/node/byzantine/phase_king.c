@@ -5,7 +5,10 @@
 #include <math.h>
 #include <sys/param.h>
 
-/* Set the range of number k, and the claim that this node makes as king. Returns true if all results are equal. */
+/*
+ * Compute the trimmed range of value k, and the claim that this node would make as king. Returns true if all results
+ * are equal.
+ */
 static bool
 find_range(p2pi_phase_king *self, const p2pi_ballot *b, size_t k)
 {
@@ -17,7 +20,7 @@ find_range(p2pi_phase_king *self, const p2pi_ballot *b, size_t k)
     for (size_t i = 0; i < b->node->near.degree; i++)
         if (b->received[i] != NULL)
             column[count++] = b->received[i]->result.values[k];
-    p2pi_mean_without_extremes(column, count, 0); /* sorts */
+    p2pi_mean_without_extremes(column, count, 0); /* called only to sort */
     if (count > 2 * f) {
         self->low[k] = column[f];
         self->high[k] = column[count - 1 - f];
@@ -27,7 +30,8 @@ find_range(p2pi_phase_king *self, const p2pi_ballot *b, size_t k)
 }
 
 /*
- * Take the claims of the king with this rank, limited to the ranges. The own claims replace those of a silent king.
+ * Adopt the claims of the king with this rank, clamped to the ranges. If the king is silent, use this node's own
+ * claims.
  */
 static void
 follow(const p2pi_phase_king *self, const p2pi_ballot *b, uint32_t rank)

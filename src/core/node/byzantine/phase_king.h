@@ -1,17 +1,16 @@
 /*
- * Makes the agreed numbers equal on a complete graph, although Byzantine nodes equivocate.
+ * Makes the start values (proposals.h) identical on a complete graph, even if Byzantine nodes equivocate. This is a
+ * real-valued variant of the phase king protocol (Berman, Garay, ICALP 1989).
  *
- * The nodes 0 to f are king in turn, each for two exchanges. In the first exchange, each node finds the range of all
- * results without the f lowest and the f highest ones. In the second exchange, it takes the claim of the king,
- * limited to this range. An honest king claims the (2 f + 1)-th lowest result, which is in all ranges if there are
- * more than 4 f nodes. From then on, all ranges are one point. With any number of nodes, a result stays between two
- * honest ones.
+ * After the initial exchange, nodes 0 to f take turns as king, for two exchanges each. In the first, every node
+ * computes the range of all current results without the f lowest and f highest. In the second, it adopts the king's
+ * claim, clamped to that range. An honest king claims the (2 f + 1)-th lowest result, which lies in every honest
+ * node's range if there are more than 4 f nodes. From then on, all ranges are a single point. Even with fewer nodes,
+ * results stay within the range of the honest ones. A node stops early if it sees that all results are equal.
  *
- * byzantine_agreement.h cannot replace this protocol. Its exchanges have their own time limits, so a Byzantine node could
- * delay the start beyond the limit of quorum.h. It also needs all its exchanges if every node is honest. This
- * protocol then needs two.
- *
- * This is a variant of the phase king protocol: Berman, Garay, ICALP 1989.
+ * byzantine_agreement.h is not a substitute. It has a separate timeout for each exchange, so a Byzantine node could
+ * delay start-up beyond the limit in quorum.h. It also always runs all its exchanges, whereas this protocol needs
+ * only two if every node is honest.
  */
 #ifndef P2PI_PHASE_KING_H
 #define P2PI_PHASE_KING_H
@@ -19,7 +18,7 @@
 #include "core/node/byzantine/ballot.h"
 
 typedef struct {
-    double low[P2PI_AGREE_MAX], high[P2PI_AGREE_MAX];
+    double low[P2PI_AGREE_MAX], high[P2PI_AGREE_MAX]; /* trimmed range of each value in the current phase */
 } p2pi_phase_king;
 
 /** Close an exchange. Returns true if the result is final. */

@@ -8,36 +8,44 @@
 #include <math.h>
 #include <stdlib.h>
 
-/* These numbers are tuned, unless a comment gives another origin. */
+/* The following constants were chosen empirically, unless their comment gives a derivation. */
 
-/* In rounds: the windows of the movement and of the gain, the spans, and the divisor of the last round. */
+/*
+ * In rounds: the movement window, the interval between gain samples, the span lengths, and the stop round's
+ * granularity.
+ */
 enum { WINDOW = 25, GAIN_WINDOW = 250, FIRST_SPAN = 500, LONGEST_SPAN = 4000, END_MULTIPLE = 50 };
-enum { END_DIAMETERS = 4 };  /* that divisor is raised until it exceeds this number of diameters */
-enum { BLOCKS = 20 };        /* of a span */
+enum { END_DIAMETERS = 4 };  /* the granularity is raised until it exceeds this many diameters */
+enum { BLOCKS = 20 };        /* blocks per span */
 enum { STEADY_WINDOWS = 4 }; /* successive windows with a steady gain that make a plateau */
-/* The limit of t^2 is T_SQUARED + T_SQUARED_PER_LOG log(dim). For one entry, this is three standard deviations. */
+/* The threshold for t^2 is T_SQUARED + T_SQUARED_PER_LOG * log(dim), or three standard deviations for dim = 1. */
 static const double T_SQUARED = 9, T_SQUARED_PER_LOG = 4;
-/* Movement in a round, in units. It is about the ratio of the aggregate to the own gradient, far below any bias. */
+/*
+ * Maximum speed of a model at rest, in units per round. This is roughly the ratio of the aggregated to the local
+ * gradient, and is far below any bias of the aggregator.
+ */
 static const double resting = 4e-6;
-static const double rounding_errors = 64; /* that the model may collect in a window, each of one ulp */
-static const double widest_orbit = 0.25;  /* as a part of the distance from the start */
+static const double rounding_errors = 64; /* ulps of error that may accumulate in one window */
+static const double widest_orbit = 0.25;  /* maximum radius, relative to the distance from the start */
 static const double least_growth = 0.8,
-                    largest_growth = 1.05; /* of the orbit, from one half of a span to the other */
-static const double steady_gain = 0.01;    /* change of the gain that counts as none, as a share of its unit */
-static const double time_constants = 3;    /* after these, gradient descent has left 0.25 % of f - f* */
+                    largest_growth = 1.05; /* limits on the ratio of the radii in the two halves of a span */
+static const double steady_gain = 0.01;    /* largest relative change of a steady gain */
+static const double time_constants = 3;    /* after this many, gradient descent leaves e^-6 = 0.25 % of f - f* */
 
 static const double creeping = 0.05;  /* largest speed of a creeping model, in units per round */
 static const double slowing = 0.98;   /* largest ratio of its speeds in successive spans */
 static const double steepening = 1.2; /* largest growth of its local gradient from one span to the next */
 
-/* One entry of the model. The sums of a span are relative to `base`, so that a large offset costs them no digits. */
+/*
+ * History of one coordinate. Span statistics are relative to `base`, so that a large offset does not cost precision.
+ */
 typedef struct {
-    double first;    /* its value when the node began to watch */
+    double first;    /* its value when monitoring began */
     double anchor;   /* its value at the beginning of the window */
     double base;     /* its value at the beginning of the span */
     double sum;      /* over the rounds of this block */
     double previous; /* mean of the previous block */
-    double steps;    /* sum of the squared differences of successive blocks */
+    double steps;    /* sum of squared differences between successive block means */
     double mean;     /* over the span */
     double shift;    /* mean of the second half of the span, minus that of the first half */
 } entry_history;
@@ -46,19 +54,19 @@ struct p2pi_plateau {
     const p2pi_node_state *node;
     entry_history *entries;
     double *counts;       /* scratch: one for each neighbour */
-    uint32_t watched;     /* successive rounds that the node has seen. A restart or a skip begins them again */
+    uint32_t watched;     /* consecutive rounds observed; reset by a restart or a round skip */
     uint32_t round;       /* the last of them */
-    double farthest;      /* distance from the anchor in this window */
-    double gradient;      /* length of the own gradient */
+    double farthest;      /* maximum distance from the anchor in this window */
+    double gradient;      /* norm of the local gradient */
     double step;          /* the step size */
     double travelled;     /* the largest distance from the start, at the end of a window */
     double precision;     /* the movement in a window that rounding errors explain */
-    double movement;      /* in the last window */
+    double movement;      /* `farthest` of the last full window */
     bool has_movement;    /* a whole window was measured */
     bool rests;           /* the first kind of plateau in plateau.h */
     double squares[2];    /* the mean of |x - base|^2 in each half of the span */
     double gain;          /* at the beginning of the steady windows */
-    uint32_t steady;      /* their number */
+    uint32_t steady;      /* number of consecutive steady windows */
     bool has_fixed_mean;  /* the second kind, according to the last span */
     double speed;         /* distance per round in the last span; 0: no span was measured */
     double span_gradient; /* `gradient` at its end */
@@ -78,7 +86,7 @@ p2pi_plateau_new(const p2pi_node_state *node, size_t dim)
     return P2PI_COMPONENT(p2pi_plateau, node, .entries = entries, .counts = counts);
 }
 
-/* ---- the own model */
+/* ---- monitoring the local model */
 
 void
 p2pi_plateau_note_gradient(p2pi_plateau *self, double length, double step)
@@ -88,12 +96,12 @@ p2pi_plateau_note_gradient(p2pi_plateau *self, double length, double step)
 }
 
 /*
- * Returns the length with which movements are compared: one step along the own gradient, or the distance from the
- * start if that is shorter.
+ * Returns the unit of movement: one step along the local gradient, or the distance from the initial point if that is
+ * shorter.
  *
- * |x| would not do, and neither would the distance alone. With labels near 1e6, both are as large as the intercept,
- * and hide the movement of the other entries. The gradient alone would not do either, because it can be huge at a
- * bound. Tests: tests/cli/cases/tolerate-shifted-labels, a_run_ends_only_if_an_honest_model_has_settled.
+ * Neither |x| nor the distance alone would work, because with labels near 1e6 both are dominated by the intercept and
+ * hide the movement of the other coordinates. The gradient alone would not work either, because it can be huge at an
+ * active bound. Tests: tests/cli/cases/tolerate-shifted-labels, a_run_ends_only_if_an_honest_model_has_settled.
  */
 static double
 unit_of(const p2pi_plateau *self)
@@ -102,9 +110,9 @@ unit_of(const p2pi_plateau *self)
 }
 
 /*
- * Returns the movement in these rounds that counts as rest. If all sites have equal data, their gradients vanish at
- * the solution, and so does the unit. The rounding errors are therefore a lower limit.
- * Test: a_run_ends_only_if_an_honest_model_has_settled.
+ * Returns the largest movement over `rounds` rounds that still counts as rest. If all sites have the same data, the
+ * local gradients, and hence the unit, vanish at the solution, so the rounding error serves as a floor. Test:
+ * a_run_ends_only_if_an_honest_model_has_settled.
  */
 static double
 resting_movement(const p2pi_plateau *self, uint32_t rounds)
@@ -112,7 +120,7 @@ resting_movement(const p2pi_plateau *self, uint32_t rounds)
     return fmax(resting * rounds * unit_of(self), self->precision);
 }
 
-/* Decide whether the model has rested in this window, and make x the anchor of the next one. */
+/* Decide whether the model was at rest in this window, and make x the anchor of the next one. */
 static void
 close_window(p2pi_plateau *self, p2p_view x)
 {
@@ -136,9 +144,8 @@ close_window(p2pi_plateau *self, p2p_view x)
 }
 
 /*
- * Measure how far the model is from the anchor. An orbit can return to its anchor just at the end of a window, so
- * each round counts.
- * Test: a_run_ends_only_if_an_honest_model_has_settled.
+ * Track the maximum distance from the anchor. It is measured in every round, because an oscillating model could be
+ * back at the anchor just as the window ends. Test: a_run_ends_only_if_an_honest_model_has_settled.
  */
 static void
 watch_window(p2pi_plateau *self, p2p_view x)
@@ -156,8 +163,8 @@ watch_window(p2pi_plateau *self, p2p_view x)
 }
 
 /*
- * Add the mean of a block to the sums that has_fixed_mean tests. The first half of the span counts negatively in the
- * shift.
+ * Fold a block's mean into the span statistics. Blocks in the first half of the span enter `shift` with a negative
+ * sign.
  */
 static void
 close_block(p2pi_plateau *self, size_t dim, uint32_t block, uint32_t rounds)
@@ -177,14 +184,13 @@ close_block(p2pi_plateau *self, size_t dim, uint32_t block, uint32_t rounds)
 }
 
 /*
- * Returns true if noise explains the shift of each entry between the two halves of the span. This is a t test. Half
- * of the mean squared difference of successive blocks estimates the variance of a block. The shift is a difference of
- * two means of BLOCKS / 2 blocks, so it has 4 / BLOCKS of this variance.
+ * A t-test of whether noise explains each coordinate's shift between the two halves of the span. The variance of a
+ * block mean is estimated as half the mean squared successive difference. The shift is a difference of two averages
+ * of BLOCKS / 2 blocks, so its variance is 4 / BLOCKS times that.
  *
- * A steady drift has t^2 = 1000. The limit grows with the dimension, so that noise rarely exceeds it in any entry.
- * Each entry has its own test, so noise in one entry cannot hide the drift of another one. Shifts that fail the test
- * are ignored if together they are small enough for a model at rest.
- * Test: a_run_ends_only_if_an_honest_model_has_settled.
+ * A steady drift gives t^2 = 1000. Coordinates are tested separately, so that noise in one cannot mask drift in
+ * another, and the threshold grows with the dimension to correct for multiple testing. Significant shifts are still
+ * tolerated if together they are small enough to count as rest. Test: a_run_ends_only_if_an_honest_model_has_settled.
  */
 static bool
 has_fixed_mean(const p2pi_plateau *self, size_t dim)
@@ -202,9 +208,9 @@ has_fixed_mean(const p2pi_plateau *self, size_t dim)
 }
 
 /*
- * The t test takes any rotation for noise, even a spiral that still converges or diverges. So the radius around the
- * mean must be about equal in both halves of the span, and small against the distance from the start. A run may begin
- * at its solution, so one gradient step replaces that distance if it is longer.
+ * The t-test mistakes any rotation for noise, even a spiral that is still converging or diverging. The RMS radius
+ * around the span's mean must therefore be about the same in both halves, and small relative to the distance from the
+ * initial point. Because a run may start at its solution, that distance is taken to be at least one gradient step.
  * Test: a_run_ends_only_if_an_honest_model_has_settled.
  */
 static bool
@@ -252,8 +258,8 @@ judge_creep(p2pi_plateau *self, size_t dim, uint32_t span)
 }
 
 /*
- * Add x to the sums of the span, and test for a fixed mean at its end. Each span is as long as the run before it, up
- * to a limit. `index` counts the rounds from 0.
+ * Accumulate x into the span statistics, and run the tests at the end of a fully observed span, except the very
+ * first. Each span is as long as the run before it, up to LONGEST_SPAN. `index` is the zero-based round number.
  */
 static void
 watch_span(p2pi_plateau *self, p2p_view x, uint32_t index)
@@ -291,9 +297,9 @@ p2pi_plateau_wants_gain(const p2pi_plateau *self, double rate)
 }
 
 /*
- * Changes of the gain are compared with the gain itself. But a distant start makes the gain huge, and any change
- * would look small. So the unit is at most |g|^2 / (2 mu), the most by which the own loss can still fall.
- * Test: a_run_ends_only_if_an_honest_model_has_settled.
+ * Changes of the gain are measured relative to the gain itself. A distant initial point would make the gain huge and
+ * every change look small, so the scale is capped at |g|^2 / (2 mu), which bounds how far the local loss can still
+ * fall. Test: a_run_ends_only_if_an_honest_model_has_settled.
  */
 void
 p2pi_plateau_note_gain(p2pi_plateau *self, double gain, double convexity)
@@ -334,9 +340,9 @@ p2pi_plateau_count(const p2pi_plateau *self)
 }
 
 /*
- * Returns the end count of this node, as in agreement/termination.h, without the f lowest counts of its neighbours. A
- * node with at most f neighbours has no vote, because its aggregator no longer works. A node that is on no plateau
- * votes only if f + 1 neighbours are about to decide.
+ * Returns this node's next end count, as in agreement/termination.h but ignoring the f lowest counts of its
+ * neighbours. A node with at most f participating neighbours does not vote, because its aggregator no longer works. A
+ * node that is not on a plateau votes only if f + 1 neighbours are about to decide.
  */
 static uint32_t
 next_count(const p2pi_plateau *self, uint32_t reach)

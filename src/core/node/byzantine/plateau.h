@@ -1,22 +1,26 @@
 /*
- * The end of a robust run, which has no checks. Each node watches its own model. The model is on a *plateau* in four cases:
+ * The stopping criterion of robust runs, which have no convergence checks. Each node monitors its own model for a
+ * plateau. Movement is measured in "units": the length of one step along the local gradient, or the distance from the
+ * initial point if that is shorter. Both are invariant under translation of x. There are four kinds of plateau:
  *
- *   - It rests: it has moved by at most 1e-4 units in the last 25 rounds, or only by rounding errors. The *unit* is one step
- *     along the own gradient, or the distance from the start if that is shorter. Neither depends on the origin of x.
- *   - It moves around a fixed mean. A span of rounds has 20 blocks. For each entry, the means of the two halves of the
- *     span differ by no more than the steps between the means of the blocks explain. The first span ends with round 1000,
- *     and the spans grow. The orbit must be small against the distance from the start, and have
- *     the same radius in both halves.
- *   - It drifts, but the own loss has stayed within 1 % of its gain for 1000 rounds. Slow convergence along a flat
- *     direction looks the same. So this counts only after a run without attackers must have converged.
- *   - On a graph that is not complete, it creeps: it moves by at most 0.05 units per round, and it has slowed down without a
- *     growth of the local gradient since the previous span. This is first known after round 2000.
+ *   1. The model is at rest: over a window of 25 rounds, it has moved by at most 1e-4 units, or only by rounding
+ *      error.
+ *   2. It fluctuates around a fixed mean. This is a batch-means stationarity test: a span of rounds is divided into
+ *      20 blocks, and in each coordinate the means of its two halves must differ by no more than the block-to-block
+ *      noise explains. The fluctuation must also be small relative to the distance from the initial point, and
+ *      equally large in both halves. The first span tested ends in round 1000, and later spans are longer.
+ *   3. It drifts, but for 1000 rounds the local loss has varied by less than 1 % of the "gain", its decrease since
+ *      the start. Slow convergence along a flat direction looks the same, so this test applies only once a run
+ *      without attackers would have converged.
+ *   4. On a graph that is not complete, it creeps: it moves by at most 0.05 units per round, and has slowed down
+ *      since the previous span while the local gradient has not grown much. This can first be detected in round 2000.
  *
- * A node with such a model votes for the end, with an end count as in agreement/termination.h. It ignores the f lowest
- * counts of its neighbours, so f members can neither end the run nor prolong it. It also votes if f + 1 neighbours are
- * about to decide. The last round is a round number, so nodes that decide a little later still choose the same one.
+ * A node on a plateau votes to stop, using end counts as in agreement/termination.h. It ignores its neighbours' f
+ * lowest counts, so f Byzantine nodes can neither end nor prolong the run. It also votes if f + 1 neighbours are
+ * about to decide. The stop round is rounded up to a multiple of 50 or more, so that nodes that decide slightly later
+ * still choose the same one.
  *
- * PROTOCOL.md: An end. Test: a_run_ends_only_if_an_honest_model_has_settled.
+ * PROTOCOL.md: "Shutdown". Test: a_run_ends_only_if_an_honest_model_has_settled.
  */
 #ifndef P2PI_PLATEAU_H
 #define P2PI_PLATEAU_H
@@ -27,28 +31,32 @@
 
 typedef struct p2pi_plateau p2pi_plateau;
 
-/** In a header, these counts are added to this number. Lower ones belong to requests to stop. */
+/** Offset added to plateau counts in message headers, to distinguish them from the end counts of stop requests. */
 enum { P2PI_PLATEAU_COUNTS = 1 << 20 };
 
-/** The result is in the arena of the node. NULL: P2P_ENOMEM. */
+/** Allocates from the node's arena. Returns NULL if out of memory. */
 p2pi_plateau *p2pi_plateau_new(const p2pi_node_state *node, size_t dim);
 
-/** Note the end count in a vector of a neighbour. */
+/** Record the end count in the header of a vector from neighbour i. */
 void p2pi_plateau_hear(p2pi_plateau *self, size_t i, uint32_t end_count);
-/** Note the length of the own gradient and the step size, before the next functions of each round. */
+/** Record the norm of the local gradient and the step size. Call in each round, before the functions below. */
 void p2pi_plateau_note_gradient(p2pi_plateau *self, double length, double step);
-/** Returns true if the node must call the next function before p2pi_plateau_round. rate: the step size times mu. */
+/** Returns true if p2pi_plateau_note_gain must be called before p2pi_plateau_round. rate: the step size times mu. */
 bool p2pi_plateau_wants_gain(const p2pi_plateau *self, double rate);
-/** gain: the own loss at the start, minus the present one. NaN: it is unknown. */
+/** gain: the initial local loss minus the current one, or NaN if unknown. convexity: mu. */
 void p2pi_plateau_note_gain(p2pi_plateau *self, double gain, double convexity);
-/** A round is complete. Returns the number of rounds of the run if the node decides on the end, else P2PI_NEVER. */
+/**
+ * Update the tests and the vote after a round. Returns the stop round if this node decides, and otherwise P2PI_NEVER.
+ */
 uint32_t p2pi_plateau_round(p2pi_plateau *self, p2p_view x);
 /** The end count for the headers of the next round. */
 uint32_t p2pi_plateau_count(const p2pi_plateau *self);
 
-/** Returns true if the model of this node is on a plateau. The votes do not count. */
+/** Returns true if this node's model is on a plateau, regardless of the votes. */
 bool p2pi_plateau_is_reached(const p2pi_plateau *self);
-/** The movement of the model in the last 25 measured rounds, in units. Returns false if there are none. */
+/**
+ * Set *out to the model's movement in the last full window, in units. Returns false if no window has been measured.
+ */
 bool p2pi_plateau_movement(const p2pi_plateau *self, double *out);
 
 #endif

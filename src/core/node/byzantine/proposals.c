@@ -9,20 +9,20 @@
 #include <p2popt/unstable/topology_details.h>
 #include <string.h>
 
-static const double retry = 0.5; /* seconds after which an exchange is repeated */
+static const double retry = 0.5; /* retransmission interval, in seconds */
 
 typedef struct {
-    p2pi_proposal last[P2PI_AGREE_PHASES]; /* exchange 0: none */
-    int running;                           /* it is in its rounds, and the numbers are results from its welcome */
+    p2pi_proposal last[P2PI_AGREE_PHASES]; /* latest proposal in each phase; exchange 0: none */
+    int running;                           /* the neighbour is in its rounds, and `last` holds its results */
 } proposer;
 
 struct p2pi_proposals {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     p2pi_proposal sent[P2PI_AGREE_PHASES]; /* exchange P2PI_NEVER: the phase is complete */
-    double sent_at, advanced_at;
-    double lag; /* seconds for which this phase has waited for the last f neighbours */
-    int lags;   /* it did so at advanced_at */
+    double sent_at, advanced_at;           /* times of the last transmission and the last call of must_wait */
+    double lag;                            /* seconds for which this phase has waited for the last f neighbours */
+    int lags;                              /* only those were missing at advanced_at */
     p2pi_ballot ballot;
     p2pi_phase_king phase_king;
     proposer of[];
@@ -45,8 +45,8 @@ p2pi_proposals_new(const p2pi_node_state *node, p2pi_outbox *outbox)
 /* ---- the result */
 
 /*
- * Returns the last proposal of a neighbour in this phase. Returns NULL if it has sent none, or one with another count
- * of numbers, which cannot be compared with the own ones.
+ * Returns the neighbour's latest proposal in this phase, or NULL if there is none with the same number of values as
+ * `own`.
  */
 static const p2pi_proposal *
 proposal_of(const p2pi_proposals *self, size_t i, unsigned phase, const p2pi_numbers *own)
@@ -63,7 +63,7 @@ is_outlier(double number, double result)
     return number > P2PI_PLAUSIBLE * fmax(result, 0);
 }
 
-/* Tell the operator which neighbours have a number that the result does not cover. */
+/* Log the neighbours whose input k is an outlier and is therefore ignored. */
 static void
 log_outliers(const p2pi_proposals *self, unsigned phase, const p2pi_numbers *own, size_t k, double result)
 {
@@ -78,9 +78,8 @@ log_outliers(const p2pi_proposals *self, unsigned phase, const p2pi_numbers *own
 }
 
 /*
- * Returns the largest value of number k that f + 1 nodes reach. With at most 2 f numbers, that value may come from a
- * Byzantine node, and be far too low. The result is then at least the own number.
- * Test: the_result_suits_the_own_numbers.
+ * Returns the (f + 1)-th largest input k. Among at most 2 f inputs, that may be a Byzantine value that is far too
+ * low, so the result is then raised to at least this node's own input. Test: the_result_suits_the_own_numbers.
  */
 static double
 confirmed_of(p2pi_proposals *self, unsigned phase, const p2pi_numbers *own, size_t k)
@@ -101,8 +100,9 @@ confirmed_of(p2pi_proposals *self, unsigned phase, const p2pi_numbers *own, size
 }
 
 /*
- * Returns true if this node copies the numbers of neighbour i, because f + 1 neighbours have them as their result.
- * Tests: the_result_suits_the_own_numbers, honest_nodes_agree_on_the_largest_confirmed_number.
+ * Returns true if this node should copy the result of neighbour i, either because f + 1 running neighbours share it,
+ * or because i is the only neighbour and is past its first exchange. Tests: the_result_suits_the_own_numbers,
+ * honest_nodes_agree_on_the_largest_confirmed_number.
  */
 static bool
 is_adopted(const p2pi_proposals *self, size_t i, unsigned phase)
@@ -128,9 +128,10 @@ confirmed_numbers(p2pi_proposals *self, unsigned phase, const p2pi_numbers *own)
 }
 
 /*
- * A node keeps its own number if that is an outlier. L on a complete graph is the exception, because the roots of a common
- * model need equal step sizes. A node with its own model decides later (protocol/startup/startup.c).
- * Test: the_result_suits_the_own_numbers.
+ * Returns the values that this node will use: an adopted result if there is one, and otherwise `result`, except that
+ * the node keeps any input of its own that is an outlier. This does not apply to L on a complete graph, because roots
+ * that share a model need equal step sizes; a node with a model of its own decides later
+ * (protocol/startup/startup.c). Test: the_result_suits_the_own_numbers.
  */
 static p2pi_numbers
 final_numbers(const p2pi_proposals *self, unsigned phase, const p2pi_numbers *own, p2pi_numbers result)
@@ -162,7 +163,7 @@ send_to(p2pi_proposals *self, size_t i, const p2pi_proposal *proposal)
     p2pi_outbox_control(self->outbox, i, P2PI_PROPOSE, 0, bytes, p2pi_proposal_write(bytes, proposal));
 }
 
-/* Returns the number of neighbours for whose proposal the exchange of `sent` waits. */
+/* Count the neighbours that have not yet reached the exchange of `sent`. */
 static size_t
 count_missing(const p2pi_proposals *self, const p2pi_proposal *sent)
 {
@@ -173,9 +174,7 @@ count_missing(const p2pi_proposals *self, const p2pi_proposal *sent)
     return missing;
 }
 
-/*
- * Collect the proposals of this exchange for phase_king.h or witnesses.h. The first one gives the confirmed numbers.
- */
+/* Collect this exchange's proposals in the ballot. The first exchange also determines the confirmed values. */
 static void
 fill_ballot(p2pi_proposals *self, p2pi_proposal *sent)
 {
@@ -212,7 +211,7 @@ close_exchange(p2pi_proposals *self, int has_timed_out)
     return true;
 }
 
-/* The wait is over. If a neighbour is still missing, the time of the whole phase is used up. */
+/* Close the current exchange. If a neighbour is still missing, the phase has used up its time and ends here. */
 static void
 next_exchange(p2pi_proposals *self, p2pi_proposal *sent)
 {
@@ -226,8 +225,9 @@ next_exchange(p2pi_proposals *self, p2pi_proposal *sent)
 }
 
 /*
- * A Byzantine neighbour could delay each exchange until just before its time limit. So all exchanges of a phase share
- * one limit, and `lag` adds up the waits for the last f neighbours. Test: all_exchanges_share_one_time_limit.
+ * With a timeout per exchange, a Byzantine neighbour could delay every exchange almost to its limit. All exchanges of
+ * a phase therefore share one time budget, against which `lag` accumulates the waits for the last f neighbours. Test:
+ * all_exchanges_share_one_time_limit.
  */
 static bool
 must_wait(p2pi_proposals *self, const p2pi_proposal *sent)
@@ -267,8 +267,8 @@ p2pi_proposals_advance(p2pi_proposals *self, unsigned phase, p2pi_numbers *numbe
 }
 
 /*
- * A neighbour that repeats an exchange of a complete phase has missed the result.
- * Test: a_repeated_exchange_gets_the_result_again.
+ * A neighbour that retransmits a proposal for a completed phase has missed the result, so it is sent again. Test:
+ * a_repeated_exchange_gets_the_result_again.
  */
 p2pi_change
 p2pi_proposals_take(p2pi_proposals *self, const p2pi_node_message *message)

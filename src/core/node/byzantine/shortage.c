@@ -15,9 +15,8 @@ p2pi_shortage_init(p2pi_shortage *self, const p2pi_node_state *node)
 }
 
 /*
- * Returns the number of vectors that the aggregator gets, the own one included. A worker of a star gets its result
- * from the root, so it counts the nodes in reach instead of its neighbours.
- * Test: each_control_attack_fails.
+ * Count the vectors that reach the aggregator, including this node's. On a star the root aggregates, so a worker
+ * counts the reachable nodes instead of its neighbours. Test: each_control_attack_fails.
  */
 static size_t
 count_vectors(const p2pi_node_state *node)
@@ -32,8 +31,8 @@ count_vectors(const p2pi_node_state *node)
 }
 
 /*
- * A node may finish with too few vectors if its neighbours have left in order, but not if one has failed.
- * Test: a_node_may_finish_after_its_neighbours_have_left.
+ * A node may finish with too few vectors if its neighbours left voluntarily, but not if one has failed. Test:
+ * a_node_may_finish_after_its_neighbours_have_left.
  */
 static bool
 has_failed_neighbour(const p2pi_node_state *node)
@@ -68,8 +67,8 @@ begin(p2pi_shortage *self, const p2pi_node_state *node, size_t vectors)
 }
 
 /*
- * The edges of a node that rejoins are restored one after the other. The wait could end between them, so each further
- * vector begins it again. Test: each_restored_edge_renews_the_wait_for_vectors.
+ * The edges of a rejoining node are restored one at a time. Each additional vector restarts the wait, so that it
+ * cannot expire halfway through. Test: each_restored_edge_renews_the_wait_for_vectors.
  */
 p2p_status
 p2pi_shortage_round(p2pi_shortage *self, const p2pi_node_state *node, int may_leave)

@@ -5,38 +5,38 @@
 #include <math.h>
 #include <p2popt/unstable/units.h>
 
-/* These numbers are tuned. */
-enum { SLOWDOWN = 10 }; /* factor by which a site or a line may be slower than the others, and still take part */
-enum { QUEUE_MAX = 3 }; /* a longer queue of waiting nodes does not raise the debt faster */
+/* All constants were chosen empirically. */
+enum { SLOWDOWN = 10 }; /* factor by which a site or link may be slower than the others and still take part */
+enum { QUEUE_MAX = 3 }; /* longer chains of waiting nodes do not raise the penalty any faster */
 
-/* All times are in timeouts. */
-static const double drop_penalty = 1.5;     /* that a drop adds */
-static const double max_penalty = 4;        /* that leads to a quarantine */
-static const double longest_tick = 0.25;    /* time that one tick can add to a lag */
-static const double queued_free_lag = 0.75; /* lag without debt, if nodes of a complete graph wait for this node */
+/* In multiples of the timeout. */
+static const double drop_penalty = 1.5;     /* penalty for a drop after a full timeout of lag */
+static const double max_penalty = 4;        /* quarantine threshold */
+static const double longest_tick = 0.25;    /* maximum lag that one tick can add */
+static const double queued_free_lag = 0.75; /* penalty-free lag if others wait for this node; see free_lag */
 static const double catch_up_lag = 0.5;     /* wait for a neighbour that is catching up, in one attempt */
-static const double noted_lag = 0.5;        /* lag without an excuse from which the delay is logged */
-static const double repaid = 0.02;          /* debt that expires in one timeout */
+static const double noted_lag = 0.5;        /* unexcused lag above which the delay is logged */
+static const double repaid = 0.02;          /* decay of the penalty per timeout */
 
-/* The delays of one neighbour. stalls.h defines lag, work and debt. */
+/* Delay accounting for one neighbour. stalls.h defines lag, work and penalty. */
 typedef struct {
-    double lag, lagged_at;          /* timeouts in this hop; time of the last tick that counted */
+    double lag, lagged_at;          /* lag in this hop, in timeouts; time of the last tick at which it lagged */
     double work;                    /* seconds, as the neighbour has reported */
     double penalty;                 /* in timeouts */
-    double transfer, last_transfer; /* seconds in which its pieces have arrived, in this hop and in the one before */
+    double transfer, last_transfer; /* seconds spent receiving its long messages in this hop and the previous one */
     int excused;                    /* in this hop, it has reported that it waits for another node */
     int catches_up;                 /* in this hop, it has reported progress in the rounds that it has missed */
-    uint32_t reached;               /* largest earlier round that it has reported */
+    uint32_t reached;               /* highest round that it has reported while catching up */
 } account;
 
 struct p2pi_stalls {
     const p2pi_node_state *node;
-    uint32_t round;
+    uint32_t round; /* round and hop at the last tick */
     size_t hop;
     double previous, ticked_at; /* times of the last two ticks */
-    double timeout, passed;     /* seconds; timeouts between these ticks */
-    double work, waited_at;     /* seconds; time of the last tick at which this node waited */
-    uint32_t waited_in;         /* its round */
+    double timeout, passed;     /* effective timeout in seconds; time between those ticks, in timeouts */
+    double work, waited_at;     /* this node's work in seconds; time of the last tick at which it waited */
+    uint32_t waited_in;         /* round of that tick */
     double *column;             /* scratch: a number for each neighbour and for this node */
     account of[];
 };
@@ -57,8 +57,8 @@ p2pi_stalls_start(p2pi_stalls *self)
 }
 
 /*
- * Call this at a tick at which the node waits. If the wait is new, the time since the last wait was work. It is
- * divided by the rounds in between.
+ * Called at ticks at which the node is waiting. At the start of a new wait, the time since the previous wait, divided
+ * by the rounds in between, becomes the node's work.
  */
 static void
 measure_work(p2pi_stalls *self, int new_hop)
@@ -72,9 +72,9 @@ measure_work(p2pi_stalls *self, int new_hop)
 }
 
 /*
- * Returns the time that a slow honest site may need. It follows the median work of the nodes, which Byzantine reports
- * cannot raise at will: the median of more than 2 f values lies between two honest ones.
- * Tests: tests/cli/cases/run-robust-slow-site, the_last_neighbour_cannot_raise_the_timeout.
+ * Returns the time to allow a slow but honest site. It is based on the median work, which Byzantine reports cannot
+ * inflate, because the median of more than 2 f values lies between two honest ones. Tests:
+ * tests/cli/cases/run-robust-slow-site, the_last_neighbour_cannot_raise_the_timeout.
  */
 static double
 slow_site_seconds(const p2pi_stalls *self)
@@ -93,8 +93,8 @@ slow_site_seconds(const p2pi_stalls *self)
 }
 
 /*
- * Returns the time that a long message may need on a slow line. It follows the time that f + 1 neighbours reach.
- * Test: slow_neighbours_are_not_dead.
+ * Returns the time to allow a long message on a slow link, based on the (f + 1)-th longest transfer time. Test:
+ * slow_neighbours_are_not_dead.
  */
 static double
 slow_line_seconds(const p2pi_stalls *self)
@@ -162,9 +162,9 @@ p2pi_stalls_take(p2pi_stalls *self, const p2pi_node_message *message, const p2pi
 }
 
 /*
- * Returns the lag that adds no debt. On a complete graph, a slow site delays all nodes equally, so none waits for
- * this node. A queue shows that the neighbour delays only some nodes, so its debt begins earlier.
- * Test: a_member_that_stalls_stops_costing_time.
+ * Returns the lag that incurs no penalty. On a complete graph, a genuinely slow site delays all nodes equally, so
+ * none of them waits for this node. If some do, the neighbour is delaying nodes selectively, and its penalty starts
+ * sooner. Test: a_member_that_stalls_stops_costing_time.
  */
 static double
 free_lag(const p2pi_node_state *node)
@@ -173,9 +173,9 @@ free_lag(const p2pi_node_state *node)
 }
 
 /*
- * A neighbour that computes the rounds that it has missed lags for long. If that added to its debt, honest nodes
- * would be quarantined after a partition. So its edge is postponed instead.
- * Test: a_sparse_robust_swarm_merges_after_a_partition.
+ * Lag accumulates only between consecutive ticks at which the neighbour lags. A neighbour that is catching up on
+ * missed rounds lags for a long time, and penalising that would quarantine honest nodes after a partition, so its
+ * edge is postponed instead. Test: a_sparse_robust_swarm_merges_after_a_partition.
  */
 p2pi_change
 p2pi_stalls_lags(p2pi_stalls *self, size_t i)

@@ -5,11 +5,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { OBJECTION_EXCHANGES_MAX = 64 }; /* limits the start of a large swarm */
+enum { OBJECTION_EXCHANGES_MAX = 64 }; /* bounds the start-up time of a large swarm */
 
-/*
- * Returns the number of witnesses of a valid claim. One of f + 1 is honest, but a message has space only for a few.
- */
+/* Returns the number of witnesses required: f + 1, so that one is honest, but no more than fit in a message. */
 static size_t
 needed(const p2pi_node_state *node)
 {
@@ -17,7 +15,7 @@ needed(const p2pi_node_state *node)
 }
 
 /*
- * The first exchange makes the claims. Their flood gets twice the diameter, because absent nodes make paths longer.
+ * One exchange creates the claims. Flooding them is allowed twice the diameter, because absent nodes lengthen paths.
  */
 static size_t
 claim_exchanges(const p2pi_node_state *node)
@@ -26,8 +24,8 @@ claim_exchanges(const p2pi_node_state *node)
 }
 
 /*
- * Returns the number of exchanges in which an objection reaches all honest nodes, although f nodes do not forward it.
- * The honest nodes have f + 1 disjoint paths between them, which bounds the length of the shortest one.
+ * Returns the number of exchanges that an objection needs to reach all honest nodes even if f nodes suppress it. The
+ * honest nodes are assumed to be connected by f + 1 disjoint paths, which bounds the length of the shortest.
  */
 static size_t
 objection_exchanges(const p2pi_node_state *node)
@@ -38,8 +36,8 @@ objection_exchanges(const p2pi_node_state *node)
 }
 
 /*
- * Returns false if the node with this rank is known not to reach the value with its number k. Such a node is no
- * witness. Only the numbers of this node and its neighbours are known here.
+ * Returns true if the node with this rank could be a witness that input k is at least `value`. Only this node and its
+ * neighbours can be checked, and a silent neighbour fails; any other valid rank passes.
  */
 static bool
 may_reach(const p2pi_ballot *b, uint32_t rank, size_t k, double value)
@@ -67,7 +65,10 @@ own_claim(const p2pi_ballot *b, size_t k)
     return claim;
 }
 
-/* A total order of claims, so that all nodes choose the same largest one. More witnesses go before a larger value. */
+/*
+ * A total order on claims, so that all nodes choose the same maximum: by witness count, then value, then witness
+ * list.
+ */
 static int
 compare(const p2pi_claim *a, const p2pi_claim *b)
 {
@@ -79,9 +80,9 @@ compare(const p2pi_claim *a, const p2pi_claim *b)
 }
 
 /*
- * Returns true if this node may adopt and forward a claim. The claim must be no outlier here, and needs enough
- * different witnesses, none of which is known to be false.
- * Tests: a_node_forwards_only_a_credible_claim, a_false_witness_confirms_nothing.
+ * Returns true if this node may adopt and forward a claim. It must not be an outlier locally, and must name enough
+ * distinct witnesses, none of them known to be false. The MAX handles negative values such as -mu. Tests:
+ * a_node_forwards_only_a_credible_claim, a_false_witness_confirms_nothing.
  */
 static bool
 is_credible(const p2pi_ballot *b, const p2pi_claim *claim, size_t k)
@@ -97,7 +98,7 @@ is_credible(const p2pi_ballot *b, const p2pi_claim *claim, size_t k)
     return credible && claim->count == needed(b->node);
 }
 
-/* This is one step of the flood of the largest credible claim. */
+/* One flooding step: adopt the largest credible claim among the neighbours. */
 static void
 take_largest(const p2pi_ballot *b, size_t k)
 {
@@ -107,8 +108,8 @@ take_largest(const p2pi_ballot *b, size_t k)
 }
 
 /*
- * Set result k to the claim, or after an objection to the confirmed number. An objection is sent as a claim without
- * witnesses.
+ * Set result k to the claimed value or, if this node objects, to its confirmed value. An objection is encoded as a
+ * claim without witnesses.
  */
 static void
 conclude(const p2pi_ballot *b, size_t k, int objects)
@@ -119,7 +120,8 @@ conclude(const p2pi_ballot *b, size_t k, int objects)
 }
 
 /*
- * Returns true if this node must object. A neighbour has another claim or objects, or the own claim lacks witnesses.
+ * Returns true if this node must object: a neighbour objects or holds a different claim, or its own claim lacks
+ * witnesses.
  */
 static bool
 is_disputed(const p2pi_ballot *b, size_t k)

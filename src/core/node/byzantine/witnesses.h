@@ -1,14 +1,15 @@
 /*
- * Makes the agreed numbers equal on a graph that is not complete. Each node confirms numbers only among its
- * neighbours, so the nodes would get different step sizes. A plain flood of the maximum would let one Byzantine node
- * choose it. Test: a_false_witness_confirms_nothing.
+ * Makes the start values (proposals.h) identical on a graph that is not complete. Each node confirms values only
+ * within its neighbourhood, so the step sizes would differ, while simply flooding the maximum would let one Byzantine
+ * node dictate it. Test: a_false_witness_confirms_nothing.
  *
- * Each node claims its confirmed number, and names f + 1 nodes that reach it as witnesses. The first exchanges flood
- * the largest claim. The remaining exchanges flood objections. A node objects if a neighbour has another claim, if
- * the claim is an outlier here, or if it names this node or a neighbour without reason. A false claim names an honest
- * node, whose objection reaches all others along honest paths.
+ * Each node therefore claims its confirmed value and names f + 1 witnesses, which are nodes whose inputs are at least
+ * as large. The first exchanges flood the largest claim. A node refuses a claim that is an outlier locally, or that
+ * falsely names this node or a neighbour as a witness. The remaining exchanges flood objections, which a node raises
+ * if any neighbour holds a different claim. A false claim has to name an honest node, whose objection reaches all
+ * others along honest paths.
  *
- * The result is the claim if no node objects. Otherwise each node keeps its confirmed number.
+ * If no node objects, the claim is the result. Otherwise each node keeps its own confirmed value.
  */
 #ifndef P2PI_WITNESSES_H
 #define P2PI_WITNESSES_H
