@@ -4,12 +4,15 @@
 #include <math.h>
 
 enum {
-    SERIES_TERMS = 18,  /* of the logarithm. Each term is at most 1/9 of the previous one */
-    BISECTIONS = 80,    /* leave 1e-24 of the interval */
+    SERIES_TERMS = 18,  /* terms of the logarithm's series, each at most 1/9 of the previous one */
+    BISECTIONS = 80,    /* shrinks the interval by a factor of about 1e24 */
     CERTAIN_SCORE = 40, /* a logit whose probability rounds to 1 */
 };
 
-/* The last bit of log() depends on the C library, but all nodes must get the same figure. 0 counts as DBL_MIN. */
+/*
+ * A reproducible natural logarithm, computed from the atanh series. The last bit of log() depends on the C library,
+ * but all nodes must obtain the same error bound. Arguments are clamped to at least DBL_MIN.
+ */
 static double
 logarithm(double x)
 {
@@ -22,14 +25,14 @@ logarithm(double x)
     return t * sum + (exponent - 1) * M_LN2;
 }
 
-/* Half of the deviance of a count. */
+/* Returns half the Poisson deviance. */
 static double
 deviance(double count, double expected)
 {
     return fmax(0, count * (logarithm(count) - logarithm(expected)) - count + expected);
 }
 
-/* ---- the sums of a site */
+/* ---- statistics of one site */
 
 static bool
 has_two_classes(const p2pi_labels *labels)
@@ -59,7 +62,10 @@ offset_of(const p2pi_labels *labels, size_t row)
     return labels->offsets != NULL ? labels->offsets[row] : 0;
 }
 
-/* Returns the sum of the losses or the slopes of all rows at a constant score. */
+/*
+ * Returns the weighted sum of `pass`, the loss or its derivative, over all rows at a constant score plus their
+ * offsets.
+ */
 static double
 sum_at(const p2pi_labels *labels, p2pi_loss_pass *pass, size_t rows, double constant)
 {
@@ -74,7 +80,7 @@ sum_at(const p2pi_labels *labels, p2pi_loss_pass *pass, size_t rows, double cons
     return sum;
 }
 
-/* Returns the best constant score for a loss that has no formula for it. */
+/* Find the best constant score by bisection on the derivative, for losses without a closed form. */
 static double
 search_constant(const p2pi_labels *labels, size_t rows)
 {
@@ -89,7 +95,7 @@ search_constant(const p2pi_labels *labels, size_t rows)
     return constant;
 }
 
-/* Add a row to the sums of the means. Returns its mass. */
+/* Add a row's weighted label to `sums`, and return its mass: its weight, multiplied by the exposure for counts. */
 static double
 add_label(const p2pi_labels *labels, size_t row, double *sums)
 {
@@ -109,6 +115,11 @@ add_label(const p2pi_labels *labels, size_t row, double *sums)
     return weight;
 }
 
+/*
+ * Returns the part of the constant's loss that does not depend on the pooled means. This is the loss of the site's
+ * own best constant, except for cross-entropy and hinge losses without offsets, where the class frequencies account
+ * for everything and the base is 0.
+ */
 static double
 base_of(const p2pi_labels *labels, size_t rows, const double *means)
 {
@@ -162,6 +173,9 @@ p2pi_pool_means(const p2pi_site_stats_shape *shape, const double *const *all_sta
     }
 }
 
+/*
+ * Returns the mean hinge loss, at class frequencies `own`, of the constant that is optimal for frequencies `common`.
+ */
 static double
 hinge_of_shares(const double *own, const double *common, double width)
 {

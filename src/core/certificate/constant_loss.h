@@ -1,27 +1,34 @@
 /*
- * The loss of a constant prediction, from the label sums of the posts. The best constant of a set of sites follows from
- * the mean of their means. At a site, that constant has the loss
+ * Computes the baseline of the certificate, the loss of a constant prediction, from sufficient statistics of each
+ * site's labels (site_stats.h). A site reports its label means (class frequencies for classification), their total
+ * weight (`mass`), and a `base` term. The best constant for a set of sites follows from the mass-weighted average of
+ * their means, and its loss at one site is
  *
- *     base + mass * (the loss of one row whose label is the mean of the site)
+ *     base + mass * (the loss of one row whose label is the site's mean)
  *
- * This is exact for squares, counts and classes. Huber's loss and classes with offsets have no such sums: one outlier moves
- * the mean far from the best constant. They have only the base, which is the loss of the own best constant of the site.
- * No common constant has a smaller loss, so the figure can only grow.
+ * This is exact for least squares, counts and classification. The Huber loss, for which one outlier can move the mean
+ * far from the best constant, and classification with offsets have no such statistics. They report only the base,
+ * which is then the loss of the site's own best constant. No shared constant does better, so the resulting error
+ * bound is conservative.
  */
 #ifndef P2PI_CONSTANT_LOSS_H
 #define P2PI_CONSTANT_LOSS_H
 
 #include "core/certificate/site_stats.h"
 
-/** Returns the number of means that these labels need. */
+/** Returns the number of label means that a site reports for this loss. */
 size_t p2pi_count_means(const p2pi_labels *labels);
-/** Fill the mass, the base and the means of a post, which has zeros there. Each row counts `row_weight` times. */
+/** Fill in the mass, base and means of `stats`, which must be zero on entry. Every row is weighted by row_weight. */
 void p2pi_sum_labels(const p2pi_labels *labels, size_t rows, double row_weight, double *stats);
 
-/** Set `common` to the means of the sites whose post is not NULL. No site counts with more than `largest_mass`. */
+/**
+ * Set `common` to the mass-weighted average of the means of the non-NULL sites, capping each mass at largest_mass.
+ */
 void p2pi_pool_means(const p2pi_site_stats_shape *shape, const double *const *all_stats, size_t sites,
                      double largest_mass, double *common);
-/** Returns the loss of a site for the constant of these means. Without labels, it is the loss at x_0. */
+/**
+ * Returns a site's loss for the constant given by the pooled means `common`. Without labels, returns its loss at x_0.
+ */
 double p2pi_constant_loss(const p2pi_site_stats_shape *shape, const double *stats, const double *common);
 
 #endif

@@ -16,7 +16,9 @@ enum {
     SITES_MOST = 64,  /* bits of a site_mask */
     SETS_MOST = 20000 /* 16 sites with f = 3 have 14,893 sets, and 20 sites with f = 2 have 6,196 */
 };
-/* A set costs about 4 dim^3 operations. This limit of sets times dim^3 means a few seconds: 1024 sets of 128 entries. */
+/*
+ * Limit on sets * dim^3. A set costs about 4 dim^3 operations, so this allows a few seconds: 1024 sets at dim = 128.
+ */
 static const double WORK_MOST = 0x1p31;
 
 typedef uint64_t site_mask; /* a bit for each site that a set omits */
@@ -26,17 +28,20 @@ typedef struct {
     double error;
 } rated_set;
 
-/* A walk over all sets that omit few of the sites with a post. Each set costs two sums of matrices. */
+/*
+ * State of a depth-first enumeration of the subsets that omit a few sites. Prefix and suffix sums of the sites'
+ * matrices reduce the cost to two matrix additions per subset.
+ */
 typedef struct {
     const p2pi_all_stats *all;
-    const double **all_stats; /* of the present set */
+    const double **all_stats; /* by site; NULL: not in the current set */
     size_t size;              /* entries of a matrix */
-    double *tails;            /* matrix i: the sum over the sites from i on */
-    double *heads;            /* for each number of omissions: the sum over the sites so far */
+    double *tails;            /* suffix sums: matrix i is the sum over sites i and above */
+    double *heads;            /* prefix sums over the included sites, one per recursion level */
     double *matrix, *work;
     rated_set *sets; /* the results */
-    double *steps;   /* the same. NULL: they are not wanted */
-    size_t count;
+    double *steps;   /* the Newton step of each entry of `sets`; NULL: not wanted */
+    size_t count;    /* sets evaluated so far */
     p2pi_arena *arena;
 } set_walk;
 
@@ -72,7 +77,10 @@ add_matrix(const set_walk *self, double *to, const double *from)
         p2pi_factor_add(self->all->shape->dim, to, from, self->work);
 }
 
-/* The sums only grow. The subtraction of a huge false post would destroy the digits of the honest ones. */
+/*
+ * Sums are built by addition only. Subtracting a huge forged matrix would wipe out the honest ones through
+ * cancellation.
+ */
 static void
 add_site(const set_walk *self, double *to, size_t site)
 {
@@ -80,7 +88,10 @@ add_site(const set_walk *self, double *to, size_t site)
         add_matrix(self, to, self->all_stats[site] + p2pi_site_stats_matrix_at(self->all->shape));
 }
 
-/* Rate the present set, and those that also omit up to `more` of the sites from `next` on. head: the sum before it. */
+/*
+ * Evaluate the current set and, recursively, those that omit up to `more` further sites from `next` onwards. `head`
+ * holds the sum over the included sites before `next`, and is overwritten.
+ */
 static void
 visit(set_walk *self, double *head, size_t next, site_mask omitted, size_t more)
 {
@@ -104,7 +115,10 @@ visit(set_walk *self, double *head, size_t next, site_mask omitted, size_t more)
     }
 }
 
-/* Rate the sets that omit at most `most` of the given sites. The caller destroys the arena, also after P2P_ENOMEM. */
+/*
+ * Evaluate all sets that omit at most `most` of the given sites. The caller destroys self->arena, even after a
+ * failure.
+ */
 static p2p_status
 walk(set_walk *self, const p2pi_all_stats *all, const bool *is_given, size_t most, double *steps)
 {
@@ -128,7 +142,7 @@ walk(set_walk *self, const p2pi_all_stats *all, const bool *is_given, size_t mos
     return P2P_OK;
 }
 
-/* ---- the choice of the covered sites */
+/* ---- choosing the covered sites */
 
 static size_t
 count_sites(site_mask mask)
@@ -136,6 +150,7 @@ count_sites(site_mask mask)
     return (size_t)__builtin_popcountll(mask);
 }
 
+/* Returns the bound for the set without `omitted`: the largest error after removing up to f further sites. */
 static double
 error_bound_without(const set_walk *self, site_mask omitted)
 {
@@ -147,7 +162,10 @@ error_bound_without(const set_walk *self, site_mask omitted)
     return error_bound;
 }
 
-/* Improve *best by the figures that omit this number of sites. */
+/*
+ * Compute the bound for every way of omitting exactly `count` sites, and keep the smallest in *best if it improves on
+ * it.
+ */
 static p2p_status
 try_omissions(const p2pi_all_stats *all, const bool *has_stats, size_t count, rated_set *best)
 {

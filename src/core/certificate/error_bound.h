@@ -1,15 +1,17 @@
 /*
- * The figure of a robust run: a bound on the error of x that no f sites can make too small. It needs no trust in the
- * rounds that have led to x. p2popt-verdict(7): CERTIFYING A BYZANTINE-ROBUST RUN.
+ * The certificate of a robust run: an a posteriori bound on the error of x that f Byzantine sites cannot make too
+ * small. It does not rely on the rounds that produced x. p2popt-verdict(7): CERTIFYING A BYZANTINE-ROBUST RUN.
  *
- * The posts give the error of x on any set of sites (set_error.h). The figure of a set K is the largest error on K without
- * any f or fewer sites. One of these sets is exactly the honest sites of K, and no false post enters its error.
+ * The final statistics give the error of x on any set of sites (set_error.h). The bound for a set K is the largest
+ * error over all subsets obtained by removing up to f sites from K. One of these subsets consists of exactly the
+ * honest sites in K, and no forged statistics enter its error.
  *
- * The figure *covers* the largest K that meets the limit and omits at most f sites. Among sets of one size, the least
- * figure decides. If no K meets the limit, the least figure of all decides. A site without a post is always omitted.
- * An attacker can make an honest site look unusual, so an omitted site need not be an attacker.
+ * The reported bound "covers" the largest K that meets the tolerance and omits at most f sites, with ties going to
+ * the smaller bound. If no K meets the tolerance, the one with the smallest bound is used. Sites without statistics
+ * are always omitted. An omitted site is not necessarily an attacker, because an attacker can make an honest site
+ * look like an outlier.
  *
- * The same posts give the same bits on all machines.
+ * The same statistics give a bitwise identical result on every machine.
  */
 #ifndef P2PI_ERROR_BOUND_H
 #define P2PI_ERROR_BOUND_H
@@ -18,16 +20,20 @@
 
 #include <p2popt/status.h>
 
-/** Returns true if a node cannot afford the errors of all sets. Only the test of the losses is then possible. */
+/** Returns true if enumerating all subsets would be too expensive, which leaves only the loss test (loss_test.h). */
 bool p2pi_error_bound_has_too_many_sets(size_t sites, size_t f, size_t dim);
 
-/** Find the figure, and a flag for each site. With more than f missing posts, it is NaN and covers no site. P2P_ENOMEM. */
+/**
+ * Compute the error bound, and flag the sites that it covers. If more than f sites have no statistics, the bound is
+ * NaN and covers none. Fails with P2P_ENOMEM.
+ */
 p2p_status p2pi_error_bound_find(const p2pi_all_stats *all, double *error_bound, bool *is_covered);
 
 /**
- * List the Newton steps on which a logistic figure relies, for the sets that include one site. P2P_ENOMEM.
+ * List the Newton steps that `site` must confirm for a logistic bound (row_terms.h), one for each subset that
+ * contains it. Fails with P2P_ENOMEM.
  *
- * @param steps gets *count vectors from malloc.
+ * @param steps receives an array of *count vectors, which the caller frees, even after a failure.
  */
 p2p_status p2pi_error_bound_steps(const p2pi_all_stats *all, const bool *is_covered, size_t site, double **steps,
                                   size_t *count);

@@ -11,13 +11,18 @@
 #include <p2popt/unstable/problem_details.h>
 #include <string.h>
 
-enum { AT_START, AT_MODEL, FIRST_PROBE }; /* the questions */
+enum { AT_START, AT_MODEL, FIRST_PROBE }; /* request numbers; FIRST_PROBE + 2 k and the next one probe coordinate k */
 
-/* A Hessian has 16 digits, so its factor is damped by the root of 1e-12 (p2pi_factor_damp). */
+/*
+ * Damping of the factor (p2pi_factor_damp). An explicit Hessian has only 16 digits, so 1e-12 of its diagonal is
+ * added.
+ */
 static const double FLAT = 1e-6;
-/* A probe treats an entry as if it had moved by at least this share of its size, and of the largest move of an entry. */
+/*
+ * Floor on a coordinate's scale in probe_length, relative to its magnitude and to the largest displacement from x_0.
+ */
 static const double LEAST_MOVE = 1e-3;
-/* Gradients count as random if a repetition changes them by this share of the largest change by a probe. */
+/* Gradients count as stochastic if `noise` exceeds this fraction of `signal`. */
 static const double NOISE_MOST = 0.01;
 
 struct p2pi_local_stats {
@@ -25,17 +30,21 @@ struct p2pi_local_stats {
     const p2pi_site_stats_shape *shape;
     double weight;
     p2p_view x, start;
-    size_t question, end; /* the next question, and the one after the last */
-    double signal, noise; /* the largest change of an entry of the gradient: by a probe, and by the repetition */
+    size_t question, end; /* the pending request, and one past the last */
+    double signal, noise; /* largest change of a gradient entry in the probes, and in the repetition */
     double *stats;
     p2p_vec probe, g;
     double *point;       /* x as doubles */
     double *square;      /* the Hessian or the Jacobian, and scratch */
-    p2pi_row_terms rows; /* problem NULL: the model is not linear or logistic */
+    p2pi_row_terms rows; /* used only if has_rows() */
 };
 
 /* ---- the shape */
 
+/*
+ * Linear and logistic regression admit a rigorous bound, and other smooth problems an estimate. Non-convex problems,
+ * and those with a prox other than linear least squares, fall back on the loss test.
+ */
 static p2pi_certificate_kind
 kind_of(const p2p_problem *problem)
 {
@@ -68,6 +77,7 @@ p2pi_site_stats_shape_of(const p2p_problem *problem, bool has_matrix)
                                     .penalised = problem->dim - problem->intercept.count };
 }
 
+/* Returns true if row_terms.c computes the gradient and the matrix directly from the data. */
 static bool
 has_rows(const p2pi_local_stats *self)
 {
@@ -110,7 +120,7 @@ p2pi_local_stats_new(p2p_problem *problem, const p2pi_site_stats_shape *shape, d
     return p2pi_arena_status(arena) == P2P_OK ? self : NULL;
 }
 
-/* ---- the questions */
+/* ---- evaluation requests */
 
 void
 p2pi_local_stats_begin(p2pi_local_stats *self, p2p_view x, p2p_view start)
@@ -130,7 +140,10 @@ p2pi_local_stats_begin(p2pi_local_stats *self, p2p_view x, p2p_view start)
         p2p_vec_zero(vec(x.dim * x.dim, self->square));
 }
 
-/* The move from x_0 to x shows the units of an entry. The cube root of the precision suits central differences. */
+/*
+ * Returns the finite-difference step for coordinate k. The displacement from x_0 indicates the coordinate's scale,
+ * and the cube root of the machine epsilon is the usual relative step for central differences.
+ */
 static double
 probe_length(const p2pi_local_stats *self, size_t k)
 {
@@ -144,7 +157,7 @@ probe_length(const p2pi_local_stats *self, size_t k)
     return cbrt(p2p_dtype_epsilon(self->x.type)) * (unit > 0 ? unit : 1);
 }
 
-/* Returns entry k of a probe, as the type of x has it. */
+/* Returns coordinate k perturbed in direction `side` (+1 or -1), rounded to the element type of x. */
 static double
 probed_entry(const p2pi_local_stats *self, size_t k, double side)
 {
@@ -185,7 +198,9 @@ p2pi_local_stats_wants_loss(const p2pi_local_stats *self)
     return self->question < FIRST_PROBE && self->shape->kind != P2PI_BY_JACOBIAN;
 }
 
-/* The problem has multiplied its loss by its own weight, which the weight of the site replaces. */
+/*
+ * The problem's losses and gradients already include problem->weight. This factor replaces it with the site's weight.
+ */
 static double
 factor_of(const p2pi_local_stats *self)
 {
@@ -204,6 +219,7 @@ change_of(const p2pi_local_stats *self, p2p_view g)
     return change;
 }
 
+/* Accumulate one side of a central difference into its column of `square`. */
 static void
 take_probe(p2pi_local_stats *self, p2p_view g)
 {
@@ -254,7 +270,10 @@ p2pi_local_stats_run(p2pi_local_stats *self)
 
 /* ---- the matrix */
 
-/* The Hessian is scaled to a diagonal of 1, so that its units do not matter. A negative curvature counts as 0. */
+/*
+ * Factor the Hessian in `square` through a symmetric eigendecomposition, treating negative eigenvalues as 0. The
+ * matrix is first symmetrised and scaled to a unit diagonal, so that the units of the coordinates do not matter.
+ */
 static void
 factor_hessian(const p2pi_local_stats *self, double *factor)
 {
@@ -279,7 +298,10 @@ factor_hessian(const p2pi_local_stats *self, double *factor)
     p2pi_factor_damp(dim, factor, FLAT, values);
 }
 
-/* A program without values compares x with x_0 on its parabola. */
+/*
+ * If the application provides no loss values, take the loss at x as 0, and estimate that at x_0 from the quadratic
+ * model.
+ */
 static void
 estimate_start(const p2pi_local_stats *self)
 {
@@ -296,6 +318,7 @@ estimate_start(const p2pi_local_stats *self)
     self->stats[P2PI_STATS_BASE] = rise;
 }
 
+/* Complete the statistics of an estimate: store the Jacobian and x - x_0, or the factor of the Hessian. */
 static p2p_status
 finish_estimate(const p2pi_local_stats *self)
 {

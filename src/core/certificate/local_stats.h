@@ -1,8 +1,13 @@
 /*
- * A site computes its post (site_stats.h). It asks its problem a list of *questions*: the loss at x_0, the loss and the
- * gradient at x, and two gradients near x for each entry. Their differences give the matrix. The last
- * question repeats the gradient at x, because differences of random gradients would show a huge curvature. A built-in
- * model needs fewer questions. The caller may answer them one by one, as an own loop must.
+ * Computes this site's final statistics (site_stats.h). The interface uses reverse communication, so that an
+ * application-driven loop can serve the evaluation requests ("questions") one at a time. The requests are:
+ *
+ *   1. the loss at x_0;
+ *   2. the loss and the gradient at x;
+ *   3. two gradients near x per coordinate, whose central differences give the Hessian or Jacobian;
+ *   4. the gradient at x again, to detect stochastic gradients, whose differences would suggest a huge curvature.
+ *
+ * Requests that a problem does not need are skipped, for example the last two if it provides its Hessian.
  */
 #ifndef P2PI_LOCAL_STATS_H
 #define P2PI_LOCAL_STATS_H
@@ -12,33 +17,48 @@
 
 typedef struct p2pi_local_stats p2pi_local_stats;
 
-/** Returns the best kind of post for a problem. has_matrix: false if the swarm or the gradients allow none. */
+/**
+ * Choose the strongest kind of certificate that the problem supports, and return the layout of its statistics.
+ * has_matrix: false if the swarm or the gradients rule out a Hessian or Jacobian.
+ */
 p2pi_site_stats_shape p2pi_site_stats_shape_of(const p2p_problem *problem, bool has_matrix);
 
-/** The arguments are borrowed. weight: of the site, for its mean loss. NULL: P2P_ENOMEM. */
+/** The pointers are borrowed. weight: the factor applied to the site's mean loss. Returns NULL if out of memory. */
 p2pi_local_stats *p2pi_local_stats_new(p2p_problem *problem, const p2pi_site_stats_shape *shape, double weight,
                                        p2pi_arena *arena);
 
-/** Begin a post at x. Both vectors are borrowed, and have the type of the problem. */
+/**
+ * Begin computing the statistics at x. `start` is x_0. Both vectors are borrowed, and have the problem's element
+ * type.
+ */
 void p2pi_local_stats_begin(p2pi_local_stats *self, p2p_view x, p2p_view start);
-/** Returns the point of the next question. No data: there is none. */
+/** Returns the point of the pending evaluation request. Its data pointer is NULL when none is left. */
 p2p_view p2pi_local_stats_question(p2pi_local_stats *self);
-/** Returns true if that question also asks for the loss. */
+/** Returns true if the pending request asks for the loss. */
 bool p2pi_local_stats_wants_loss(const p2pi_local_stats *self);
-/** Returns true if it is the repetition. It needs another minibatch than the other questions, if there are any. */
+/**
+ * Returns true if the pending request is the repeated gradient. With minibatches, it must use a different batch from
+ * the others.
+ */
 bool p2pi_local_stats_repeats(const p2pi_local_stats *self);
-/** Answer it. loss: without the regulariser; NaN: it is unknown. Errors of the regulariser. */
+/**
+ * Supply the result of the pending request. loss: without the regulariser, or NaN if unknown. Fails if the
+ * regulariser does.
+ */
 p2p_status p2pi_local_stats_answer(p2pi_local_stats *self, double loss, p2p_view g);
-/** Let the problem answer all questions. Errors of the problem. */
+/** Serve all requests by calling the problem directly, and pass on its errors. */
 p2p_status p2pi_local_stats_run(p2pi_local_stats *self);
-/** Complete the post after the last answer. Errors of the Hessian; P2P_EINVAL: the gradients are random. */
+/**
+ * Complete the statistics after the last result. Fails with P2P_EINVAL if the gradients are stochastic, with
+ * P2P_EDIVERGED if the matrix is not finite, or with the error of the Hessian evaluation.
+ */
 p2p_status p2pi_local_stats_finish(p2pi_local_stats *self);
 
-/** Returns the numbers of the complete post. */
+/** Returns the completed statistics. */
 const double *p2pi_local_stats_numbers(const p2pi_local_stats *self);
-/** Returns x as doubles, or NULL if the post has no matrix. */
+/** Returns x as doubles, or NULL if the statistics include no matrix. */
 const double *p2pi_local_stats_point(const p2pi_local_stats *self);
-/** As p2pi_row_terms_confirm. It also amends the numbers. */
+/** Call p2pi_row_terms_confirm, and recompute the statistics if it amended any row. */
 bool p2pi_local_stats_confirm(p2pi_local_stats *self, const double *steps, size_t count, bool *is_amended);
 
 #endif

@@ -8,29 +8,30 @@
 #include <stdlib.h>
 
 /*
- * The search tests a figure that is larger by this margin. A huge false post with exactly the tested ratio would stay in
- * the set, and the honest sites would vanish in its rounding errors. Test: huge_stats_do_not_hide_the_honest_losses.
+ * largest_ratio tests a value that exceeds the current ratio by this margin. Otherwise a site with huge forged losses
+ * in exactly that ratio would stay in the set, and the honest losses would vanish in its rounding error. Test:
+ * huge_stats_do_not_hide_the_honest_losses.
  */
 static const double MARGIN = 1e-9;
 
 typedef struct {
     size_t site;
-    double loss, of_constant;
-    double excess; /* of the loss over some multiple of the other one */
+    double loss, of_constant; /* losses of x and of the constant */
+    double excess;            /* loss - ratio * of_constant, set by sort_by_excess */
 } compared_site;
 
 typedef struct {
     const p2pi_all_stats *all;
-    const double **all_stats; /* of the covered sites */
-    size_t count;             /* of these */
+    const double **all_stats; /* by site; NULL: not covered */
+    size_t count;             /* number of covered sites */
     size_t worst;             /* the site to omit next */
     compared_site *sites;
-    double *common, *values;
+    double *common, *values; /* pooled label means, which define the constant; scratch for sorting */
 } loss_comparison;
 
 /* ---- the constant */
 
-/* Sort one entry of the posts into self->values. */
+/* Returns one statistic of all covered sites in ascending order, using self->values. */
 static const double *
 sorted_entry(const loss_comparison *self, size_t entry)
 {
@@ -43,7 +44,9 @@ sorted_entry(const loss_comparison *self, size_t entry)
     return self->values;
 }
 
-/* Move each mean between those of honest sites. The shares of classes then get the sum 1 again. */
+/*
+ * Clamp each pooled mean to the sites' range without the f lowest and f highest, then renormalise class frequencies.
+ */
 static void
 limit_to_honest_range(const loss_comparison *self)
 {
@@ -60,7 +63,10 @@ limit_to_honest_range(const loss_comparison *self)
         self->common[k] /= sum;
 }
 
-/* The loss of a program may be negative at x_0. Both losses then rise by the same amount, which keeps their difference. */
+/*
+ * Fill self->sites with the losses of x and of the current constant. A user-defined loss can be negative at x_0. Both
+ * losses are then shifted so that the baseline becomes |F_0|, which preserves their difference.
+ */
 static void
 compare_with_constant(const loss_comparison *self)
 {
@@ -91,7 +97,7 @@ worst_first(const void *first, const void *second)
     return a->site < b->site ? -1 : 1;
 }
 
-/* Sort the sites by the loss that they have above this figure. */
+/* Sort the sites in descending order of their excess loss over the given ratio. */
 static void
 sort_by_excess(const loss_comparison *self, double error_bound)
 {
@@ -102,7 +108,7 @@ sort_by_excess(const loss_comparison *self, double error_bound)
     qsort(self->sites, self->count, sizeof *self->sites, worst_first);
 }
 
-/* Returns the figure of the first sites. */
+/* Returns the loss ratio of the first `count` sites together. */
 static double
 ratio_of(const loss_comparison *self, size_t count)
 {
@@ -116,9 +122,9 @@ ratio_of(const loss_comparison *self, size_t count)
 }
 
 /*
- * A set exceeds a figure if the excess of its sites is positive. The set with the largest excess leaves out the f best
- * sites, as far as their excess is negative. Its ratio is the next figure to test. Source: Dinkelbach, Management
- * Science 13(7), 1967.
+ * Maximise the ratio over all subsets by Dinkelbach's method (Management Science 13(7), 1967). A subset exceeds a
+ * trial ratio if its total excess is positive. That total is largest when up to f sites with the most negative excess
+ * are removed, and the ratio of the remaining sites becomes the next trial value.
  */
 static double
 largest_ratio(const loss_comparison *self)
@@ -138,7 +144,10 @@ largest_ratio(const loss_comparison *self)
     return fmax(tested, next);
 }
 
-/* Raise *figure to that of the present constant. self->worst then belongs to that constant. */
+/*
+ * If the current constant gives the largest ratio so far, store it in *error_bound, and its worst site in
+ * self->worst.
+ */
 static void
 test_constant(loss_comparison *self, double *error_bound)
 {
@@ -152,7 +161,11 @@ test_constant(loss_comparison *self, double *error_bound)
     self->worst = self->sites[0].site;
 }
 
-/* The last constant cannot replace the second one, because it drops a class that only one honest site has. */
+/*
+ * Returns the largest ratio over three constants: from the statistics as reported, with the masses capped at the (f +
+ * 1)-th largest, and with the means clamped as well. The third does not make the second redundant, because clamping
+ * removes a class that only one honest site has.
+ */
 static double
 bound_of(loss_comparison *self)
 {
@@ -169,6 +182,7 @@ bound_of(loss_comparison *self)
     return error_bound;
 }
 
+/* Omit the worst site up to `spare` times, until the tolerance is met, and report the best set encountered. */
 static void
 choose_sites(loss_comparison *self, size_t spare, double *error_bound, bool *is_covered)
 {

@@ -1,11 +1,13 @@
 /*
- * The figure of a run whose posts have no Hessians: the loss of x divided by that of a constant prediction, on the covered
- * sites without any f of them. Below 1, the model beats the constant on the honest sites. The figure then also bounds the
- * error, because no model has a negative loss. A program compares with x_0, and its figure is 1 + (F - F_0) / |F_0|.
+ * The fallback certificate for statistics without Hessians. It is the ratio of the loss of x to that of a constant
+ * prediction, maximised over all ways of removing up to f of the covered sites. A ratio below 1 shows that the model
+ * beats the constant on the honest sites, and then also bounds the error of set_error.h, because losses are
+ * non-negative. A user-defined problem is compared with x_0 instead, and its ratio is 1 + (F - F_0) / |F_0|.
  *
- * All sets use one constant, from the labels of the covered sites. The own constant of a set could be unbeatable: with
- * shards by label, a set may have only one class. An attacker could spoil that one constant by false label sums, such as
- * 1e12 rows with the label 1e9. So the model must also beat it after these sums are limited to the range of honest ones.
+ * All subsets are compared with the same constant, derived from the labels of all covered sites. A subset's own best
+ * constant could be unbeatable, because with data sharded by label it may contain only one class. An attacker could
+ * make the shared constant trivially bad by forging label statistics, such as 1e12 rows with the label 1e9, so the
+ * model must also beat the constants obtained by clamping these statistics to the honest range.
  */
 #ifndef P2PI_LOSS_TEST_H
 #define P2PI_LOSS_TEST_H
@@ -15,10 +17,11 @@
 #include <p2popt/status.h>
 
 /**
- * Omit the sites with the worst losses until the figure meets the limit. P2P_ENOMEM.
+ * Compute the ratio, greedily omitting the sites with the worst losses until it meets the tolerance. Fails with
+ * P2P_ENOMEM.
  *
- * @param spare      most sites to omit.
- * @param is_covered has the sites with a post at first.
+ * @param spare maximum number of sites to omit.
+ * @param is_covered on entry, the sites that have statistics; on return, those that the result covers.
  */
 p2p_status p2pi_loss_test(const p2pi_all_stats *all, size_t spare, double *error_bound, bool *is_covered);
 

@@ -7,16 +7,19 @@
 #include <string.h>
 
 /*
- * Columns count as collinear if they differ by less than this share of their length. Rounding errors of 1e-16 in the
- * gradient then add about 1e-8 to the error.
+ * Damping of the factor: columns that differ by less than this fraction of their norm are treated as collinear.
+ * Rounding errors of 1e-16 in the gradient then add about 1e-8 to the error.
  */
 static const double COLLINEAR = 1e-12;
 /*
- * An amended row uses this share of its way, so its step may double. With 2/3, the objections often do not end. With 1/3,
- * the figures of `worst_attack.py --real` are a tenth larger.
+ * After an amendment, q covers this fraction of the distance from p to the boundary, so the step may still double.
+ * With 2/3, the objections often fail to terminate; with 1/3, the bounds in `worst_attack.py --real` are 10 % larger.
  */
 static const double SHARE_USED = 0.5;
-/* An amended row that again uses this share of the way from p to 0 or 1 dominates its direction. Such a row uses all of it. */
+/*
+ * An amended row that again covers more than this fraction dominates its direction. A fully dominant row covers all
+ * of it.
+ */
 static const double DOMINATES = 0.9;
 /* The value of `kept` for a row whose loss is slack. */
 static const double RELEASED = -1;
@@ -26,7 +29,7 @@ typedef struct {
     double p, not_p; /* logistic: the probabilities of the label 1 and of the label 0 */
 } row_state;
 
-/* self->row gets the features. */
+/* Evaluate row j at x, leaving its dense feature vector in self->row. */
 static row_state
 read_row(const p2pi_row_terms *self, size_t j)
 {
@@ -45,6 +48,7 @@ read_row(const p2pi_row_terms *self, size_t j)
     return r;
 }
 
+/* Add row j to the gradient and the factor or, if it is released, add its loss to the slack. */
 static void
 add_row(const p2pi_row_terms *self, size_t j, double *stats)
 {
@@ -86,13 +90,16 @@ p2pi_row_terms_sum(const p2pi_row_terms *self, double *stats)
     p2pi_factor_damp(dim, factor, COLLINEAR, self->row);
 }
 
-/* Returns false if the row fails. */
+/*
+ * Check row j against all steps, and amend kept[j] as described in row_terms.h. Returns false if some q is
+ * infeasible.
+ */
 static bool
 confirm_row(const p2pi_row_terms *self, size_t j, const double *steps, size_t count)
 {
     const size_t dim = self->shape->dim;
     const row_state r = read_row(self, j);
-    double up = 0, down = 0; /* the largest shares of the ways from p to 1 and to 0 that a step uses */
+    double up = 0, down = 0; /* largest fractions of the distance from p to 1 and to 0 covered by any step */
 
     if (r.weight == 0 || self->kept[j] <= 0 || r.p * r.not_p == 0)
         return true;

@@ -6,16 +6,16 @@
 #include <math.h>
 #include <string.h>
 
-/* The error grows by this factor, so that rounding errors cannot put it below the true one. */
+/* Safety factor, so that rounding cannot push the computed error below the true one. */
 static const double ROUNDING_MARGIN = 1.0001;
-/* A singular Jacobian gets this share of the largest entry of each row on its diagonal. It exceeds the noise of probes. */
+/* Added to the diagonal of the row-scaled Jacobian, which may be singular. It exceeds the finite-difference noise. */
 static const double JACOBIAN_DAMPING = 1e-9;
-/* Most passes of coordinate descent for a lasso. Fewer passes only make the bound larger. */
+/* Maximum sweeps of coordinate descent for the lasso. Stopping early only loosens the bound. */
 enum { SWEEPS = 300 };
-/* They end if a pass gains less than this share of all earlier passes. */
+/* The sweeps stop once one achieves less than this fraction of the total progress. */
 static const double SETTLED = 1e-12;
 
-/* The order of the terms is fixed, so that all nodes get the same bits. */
+/* A dot product with a fixed summation order, so that all nodes obtain bitwise identical results. */
 static double
 inner(size_t dim, const double *a, const double *b)
 {
@@ -33,7 +33,7 @@ add_multiple(size_t dim, double *to, double factor, const double *from)
         to[k] += factor * from[k];
 }
 
-/* Returns the sum of one entry of the posts. */
+/* Returns the sum of one statistic over the sites in the set. */
 static double
 total(const p2pi_site_set *set, size_t entry)
 {
@@ -44,9 +44,9 @@ total(const p2pi_site_set *set, size_t entry)
     return sum;
 }
 
-/* ---- a lasso. With y = R'^-1 g, its squares at x + s are |u|^2 / 2 plus a constant, for u = R s + y */
+/* ---- lasso. With y = R'^-1 g and u = R s + y, the smooth part of the loss at x + s is |u|^2 / 2 plus a constant */
 
-/* Remove the part of v along a column. */
+/* Orthogonalise v against `column`. */
 static void
 project(size_t dim, double *v, const double *column)
 {
@@ -56,7 +56,9 @@ project(size_t dim, double *v, const double *column)
         add_multiple(dim, v, -inner(dim, v, column) / squares, column);
 }
 
-/* Fill the columns of R. The intercept has no penalty, so it is eliminated from them and from u. */
+/*
+ * Unpack R into dense columns. An intercept is not penalised, so it is projected out of the other columns and of u.
+ */
 static void
 take_columns(const p2pi_site_set *set, double *columns, double *u)
 {
@@ -72,7 +74,10 @@ take_columns(const p2pi_site_set *set, double *columns, double *u)
     project(dim, u, columns + penalised * dim);
 }
 
-/* One pass of coordinate descent on z = x + s. Returns a measure of its gain. */
+/*
+ * One sweep of soft-thresholding coordinate descent on z = x + s, updating the residual u. Returns a measure of
+ * progress.
+ */
 static double
 sweep(const p2pi_site_stats_shape *shape, const double *columns, double l1, double *z, double *u)
 {
@@ -91,8 +96,9 @@ sweep(const p2pi_site_stats_shape *shape, const double *columns, double l1, doub
 }
 
 /*
- * Any u whose slopes v = R'u are at most l1 gives the gap l1 |x|_1 + v'x + |y - u|^2 / 2. The u of the solution makes it
- * exact. The descent only comes near it, so u is scaled until its slopes are small enough.
+ * Returns a duality gap. Any u for which v = R'u satisfies |v|_inf <= l1 is dual feasible, with the gap l1 |x|_1 +
+ * v'x + |y - u|^2 / 2. At the optimal residual u, this equals the suboptimality of x. Coordinate descent only
+ * approximates that residual, so it is scaled down to be feasible.
  */
 static double
 lasso_gap(const p2pi_site_set *set, const double *y, double *work)
@@ -117,7 +123,7 @@ lasso_gap(const p2pi_site_set *set, const double *y, double *work)
     return fabs(gap) + inner(dim, u, u) / 2;
 }
 
-/* ---- a game */
+/* ---- variational inequalities */
 
 static void
 swap(double *a, double *b)
@@ -128,7 +134,10 @@ swap(double *a, double *b)
     *b = first;
 }
 
-/* v = J^-1 v, by Gaussian elimination with scaled rows. An entry on which nothing depends does not move. */
+/*
+ * v = J^-1 v, by Gaussian elimination with row scaling and partial pivoting. Overwrites j. Thanks to the damping, a
+ * coordinate that does not appear in the problem gets a zero step.
+ */
 static void
 solve_jacobian(size_t dim, double *j, double *v)
 {
@@ -161,7 +170,7 @@ solve_jacobian(size_t dim, double *j, double *v)
         v[i] = (v[i] - inner(dim - i - 1, j + i * dim + i + 1, v + i + 1)) / j[i * dim + i];
 }
 
-/* way: x - x_0. */
+/* Returns |s| / |x + s - x_0| for the Newton step s = -J^-1 g. `way` holds x - x_0. Both vectors are overwritten. */
 static double
 error_of_game(const p2pi_site_set *set, double *g, double *way)
 {
@@ -172,9 +181,9 @@ error_of_game(const p2pi_site_set *set, double *g, double *way)
     return inner(dim, g, g) == 0 ? 0 : sqrt(inner(dim, g, g) / inner(dim, way, way));
 }
 
-/* ---- a minimisation */
+/* ---- minimisation */
 
-/* Returns D. */
+/* Returns the D of set_error.h, given y = R'^-1 g, for which |y|^2 = 2 N. */
 static double
 suboptimality(const p2pi_site_set *set, const double *y, double *work)
 {
@@ -188,7 +197,10 @@ suboptimality(const p2pi_site_set *set, const double *y, double *work)
     return squares / 2;
 }
 
-/* If x does not beat the constant, the formula falls as D grows. An upper bound of D then gives no bound of the error. */
+/*
+ * Returns D / (C - F + D) for D = excess. If x does not beat the constant, this expression no longer increases with
+ * D, so an upper bound on D does not bound the error, and the result is then infinite.
+ */
 static double
 error_of_loss(const p2pi_site_set *set, double excess, const double *common)
 {
@@ -203,6 +215,7 @@ error_of_loss(const p2pi_site_set *set, double excess, const double *common)
     return excess / (lead + excess);
 }
 
+/* Overwrites g. If the loss F itself is a better bound than D, it is used instead, and `step` stays zero. */
 static double
 error_of_minimisation(const p2pi_site_set *set, double *g, const double *common, double *work, double *step)
 {

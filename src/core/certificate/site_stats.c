@@ -5,9 +5,9 @@
 
 #include <math.h>
 
-/* No number of a post is larger, so the sum of the squares of all numbers is finite. */
+/* Maximum magnitude of a statistic, which keeps sums of squares finite. */
 static const double LARGEST = 1e100;
-/* The shares of the classes may miss the sum 1 by this rounding error. */
+/* Rounding error allowed when checking that the class frequencies sum to 1. */
 static const double SHARES_ERROR = 1e-6;
 
 size_t

@@ -1,57 +1,64 @@
 /*
- * The post of a site at the end of a robust run. It is an array of numbers, which are sums over the rows of the site:
+ * Layout and validation of the final statistics that each site publishes at the end of a robust run. They summarise
+ * the site's rows in one array of doubles:
  *
- *     the head       the entries P2PI_POST_*
- *     the means      of the labels (constant_loss.h). A game has x - x_0 here
- *     the gradient   not in the test of the losses
- *     the matrix     the factor R of the Hessian R'R (hessian_factor.h), or the Jacobian of a game row by row
+ *     header     the entries P2PI_STATS_*
+ *     means      of the labels (constant_loss.h), or x - x_0 for a variational inequality (VI)
+ *     gradient   at x
+ *     matrix     the factor R of the Hessian R'R (hessian_factor.h), or the Jacobian of a VI in row-major order
  *
- * A factor cannot describe a Hessian that is asymmetric or indefinite. It also keeps twice as many digits of a flat
- * direction. The Hessian of a column with the values 1e9 + N(0, 1) would be singular in doubles.
+ * P2PI_BY_LOSSES omits the gradient and the matrix.
+ *
+ * Sending a factor has two advantages. A site cannot submit an asymmetric or indefinite Hessian, and directions of
+ * low curvature keep twice as many digits. For example, a column with the values 1e9 + N(0, 1) would make the Hessian
+ * itself singular in double precision.
  */
 #ifndef P2PI_SITE_STATS_H
 #define P2PI_SITE_STATS_H
 
 #include "core/problem/labels.h"
 
-/** The ways from the posts to the figure. set_error.h and loss_test.h have their formulas. */
+/** How the error bound is derived from the statistics. The formulas are in set_error.h and loss_test.h. */
 typedef enum {
-    P2PI_BY_LOSSES,
-    P2PI_BY_SQUARES,  /* a bound */
+    P2PI_BY_LOSSES,   /* a comparison with a baseline, without derivatives */
+    P2PI_BY_SQUARES,  /* a rigorous bound for least squares */
     P2PI_BY_LOGISTIC, /* a bound, once the sites have confirmed its steps (row_terms.h) */
-    P2PI_BY_NEWTON,   /* an estimate */
-    P2PI_BY_JACOBIAN  /* an estimate for a game */
+    P2PI_BY_NEWTON,   /* an estimate from the Newton decrement */
+    P2PI_BY_JACOBIAN  /* an estimate for a variational inequality */
 } p2pi_certificate_kind;
 
-/** It is equal at all nodes. */
+/** The layout and interpretation of the statistics, identical at all nodes. */
 typedef struct {
     p2pi_certificate_kind kind;
-    size_t dim, means; /* entries of x, and of the means */
+    size_t dim, means; /* dimension of x, and number of means */
     p2pi_label_loss loss;
-    double width;     /* of that loss */
-    double l1;        /* weight of the 1-norm in the loss of one row */
-    size_t penalised; /* the first entries of x, which that norm includes */
+    double width;     /* width parameter of the Huber or smoothed hinge loss */
+    double l1;        /* l1 penalty per unit of site weight */
+    size_t penalised; /* number of leading entries of x that are penalised */
 } p2pi_site_stats_shape;
 
 enum {
-    P2PI_STATS_WEIGHT, /* of the site: usually its rows */
+    P2PI_STATS_WEIGHT, /* weight of the site, usually its number of rows */
     P2PI_STATS_LOSS,   /* at x, with the penalty */
-    P2PI_STATS_SLACK,  /* the loss of the rows that the gradient and the matrix leave out */
+    P2PI_STATS_SLACK,  /* loss of the rows excluded from the gradient and the matrix (row_terms.h) */
     P2PI_STATS_MASS,   /* the weight of the means */
-    P2PI_STATS_BASE,   /* the loss of the own best constant, as far as the means lack it. Without labels: at x_0 */
-    P2PI_STATS_MEANS
+    P2PI_STATS_BASE,   /* base term of constant_loss.h or, without labels, the loss at x_0 */
+    P2PI_STATS_MEANS   /* index of the first mean */
 };
 
-/** The posts on which the nodes have agreed. */
+/** The agreed statistics of all sites. */
 typedef struct {
     const p2pi_site_stats_shape *shape;
-    const double *x;                /* only a 1-norm needs it */
+    const double *x;                /* the model; needed only with an l1 penalty */
     const double *const *all_stats; /* by site; NULL: it is missing */
-    size_t sites, f;                /* more than 3 f sites */
-    double limit;
+    size_t sites, f;                /* number of sites, and maximum number of Byzantine ones; sites > 3 f */
+    double limit;                   /* tolerance for the error bound */
 } p2pi_all_stats;
 
-/** A model with the same loss as the constant does not beat it, so the limit of the losses is strict. */
+/**
+ * Returns true if the bound meets the tolerance. The loss test is strict, because merely matching the constant is not
+ * enough.
+ */
 static inline bool
 p2pi_error_bound_meets(const p2pi_all_stats *all, double error_bound)
 {
@@ -70,12 +77,15 @@ p2pi_site_stats_matrix_at(const p2pi_site_stats_shape *shape)
     return p2pi_site_stats_gradient_at(shape) + (shape->kind != P2PI_BY_LOSSES ? shape->dim : 0);
 }
 
-/** Returns the entries of the matrix. */
+/** Returns the number of doubles in the matrix. */
 size_t p2pi_site_stats_matrix_size(const p2pi_site_stats_shape *shape);
-/** Returns the entries of a post. Each has 8 bytes in a message. */
+/** Returns the number of doubles in one site's statistics. Each takes 8 bytes on the wire. */
 size_t p2pi_site_stats_size(const p2pi_site_stats_shape *shape);
 
-/** Read any bytes. Returns false if no honest site can have written them. `stats` is then undefined. */
+/**
+ * Decode and validate untrusted bytes. Returns false, leaving `stats` undefined, if no honest site could have sent
+ * them.
+ */
 bool p2pi_site_stats_read(const p2pi_site_stats_shape *shape, const uint8_t *bytes, size_t len, double *stats);
 
 #endif
