@@ -1,3 +1,4 @@
+/* Chooses the chunk size, and tests whether the compressors can work chunk by chunk (chunks.h). */
 #include "core/engine/chunks.h"
 
 #include "core/compress/compressor_traits.h"
@@ -17,7 +18,7 @@ p2pi_chunk_entries(p2p_view x, size_t bytes)
     return entries;
 }
 
-/* Returns NaN if the number of entries in a message depends on the data. */
+/* Returns the size of a message in bits, or NaN if its number of entries depends on the data. */
 static double
 bits_of(const p2p_compressor *compressor)
 {
@@ -27,7 +28,10 @@ bits_of(const p2p_compressor *compressor)
                                                          : 8 * (double)p2p_compressor_bound(compressor);
 }
 
-/* A count such as k=10, or a rank, would apply to each chunk. Such a compressor has more bits for each entry there. */
+/*
+ * An absolute parameter, such as k=10 or a rank, would apply to every chunk and so multiply the traffic. This is
+ * detected by comparing the bits per entry on a chunk with those on the whole vector.
+ */
 static bool
 fits(const p2pi_transfer *t, size_t entries)
 {
@@ -45,7 +49,7 @@ fits(const p2pi_transfer *t, size_t entries)
     return proportional;
 }
 
-/* The rates of an optimiser have one number for each layer, so each chunk can send those of its own layers. */
+/* Recognises an optimiser's per-layer learning rates, of which each chunk can send those for its own layers. */
 static bool
 has_rates(const p2pi_part *whole, const p2pi_transfer *t)
 {

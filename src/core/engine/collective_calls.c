@@ -1,4 +1,7 @@
-/* The functions of p2popt/method.h that send and receive. They check the call, and pass it to the route. */
+/*
+ * The send and receive functions of p2popt/method.h. They validate the call and forward it to the collective's route.
+ * Those that return no status record misuse in p2pi_part.mistake.
+ */
 #include "core/engine/part.h"
 
 #include "core/collective/filtering.h"
@@ -27,6 +30,7 @@ check_shape(const p2p_context *m, const char *function, p2p_view v, p2p_view sha
 
 /* ---- senders */
 
+/* Returns true if the method may choose senders now, and if so makes the group use self->chosen. */
 static bool
 may_choose(p2pi_part *self, size_t count)
 {
@@ -86,6 +90,7 @@ p2p_tag(p2p_context *m, p2p_collective *c, const float *tags)
             p2pi_part_of(m)->mistake = "p2p_tag: tags must be finite and not negative";
 }
 
+/* Add c to the collectives that send in this stage. The stage has as many hops as the longest of them. */
 static void
 activate(p2pi_part *self, p2p_collective *c)
 {
@@ -98,6 +103,7 @@ activate(p2pi_part *self, p2p_collective *c)
     self->hops = c->hops > self->hops ? c->hops : self->hops;
 }
 
+/* Implements p2p_send and, with `change` set, p2p_send_change. */
 static p2p_status
 send(p2p_context *m, p2p_collective *c, p2p_view x, int change)
 {
@@ -163,6 +169,7 @@ p2p_rescale(p2p_context *m, p2p_collective *c, double factor)
 
 /* ---- receiving */
 
+/* Check that c has a result to read, and with `gossip` that it uses that route. References are always readable. */
 static p2p_status
 check_result(const p2p_context *m, const char *function, const p2p_collective *c, int gossip)
 {
@@ -222,6 +229,7 @@ p2p_laplacian_into(p2p_context *m, p2p_collective *c, double gain, p2p_duals *du
     return laplacian(m, __func__, c, gain, duals, (p2pi_gossip_result){ z, y, a });
 }
 
+/* Decode the message of group member j into scratch memory. Returns false if decoding fails. */
 static bool
 read_member(const p2p_collective *c, size_t j, p2p_heard *out)
 {

@@ -1,4 +1,4 @@
-/* p2p_open checks the configuration of a collective, and chooses its route. */
+/* Implements p2p_open, which validates the configuration of a collective, chooses its route and allocates it. */
 #include "core/base/rotation_flags.h"
 #include "core/base/sized.h"
 #include "core/engine/part.h"
@@ -35,7 +35,7 @@ static const struct {
     { P2P_WEIGHTED | P2P_OWN_RANGE, ON(P2P_GOSSIP), "P2P_WEIGHTED and P2P_OWN_RANGE need P2P_GOSSIP" },
 };
 
-/* These functions return the rule that a configuration breaks, or NULL. */
+/* Each wrong_* function returns a message describing the requirement that is violated, or NULL. */
 static const char *
 wrong_flags(const p2p_collective_config *c, unsigned traits)
 {
@@ -91,7 +91,7 @@ wrong_memory(const p2p_collective_config *c, p2p_view shape)
     return c->of != NULL && c->of->references == NULL ? "the collective `of` has no references" : NULL;
 }
 
-/* A robust aggregator needs one whole vector of every sender. */
+/* Most of these conditions arise because a robust aggregator needs one complete vector from every sender. */
 static const char *
 wrong_use(const p2pi_part *self, const p2p_collective_config *c)
 {
@@ -142,6 +142,7 @@ route_of(const p2p_collective_config *config)
     return config->flags & P2P_SUMMED ? &p2pi_route_summed : routes[config->route];
 }
 
+/* Replace the part's compressor by `wrapper` applied to the configured one. */
 static p2p_status
 wrap_compressor(p2pi_part *self, const char *wrapper)
 {
@@ -160,12 +161,15 @@ scale_compressor(p2pi_part *self)
     unsigned traits;
 
     P2P_TRY(p2pi_compressor_traits_of(self->configured, &traits));
-    if (traits & P2PI_SCALES) /* a part gets the scaled compressor of the whole vector */
+    if (traits & P2PI_SCALES) /* already scaled, as when a part inherits it from the whole vector */
         return P2P_OK;
     return wrap_compressor(self, "scaled");
 }
 
-/* A spec of the method may contain that of the swarm. */
+/*
+ * Record the features in use for compatibility.c, and allocate the arrays of p2p_sample if the route needs them. A
+ * method's compressor spec may wrap the configured one, hence the substring search.
+ */
 static p2p_status
 note_uses(p2pi_part *self, const p2p_collective *c, const p2p_collective_config *config)
 {
@@ -181,6 +185,7 @@ note_uses(p2pi_part *self, const p2p_collective *c, const p2p_collective_config 
     return self->chosen != NULL && self->drawn != NULL ? P2P_OK : P2P_ENOMEM;
 }
 
+/* Each compressing collective is given its own random stream, numbered from 1, unless the method chooses one. */
 static p2p_collective *
 new_collective(p2pi_part *self, const p2pi_route *route, const p2p_collective_config *config, int compresses)
 {
@@ -202,7 +207,10 @@ new_collective(p2pi_part *self, const p2pi_route *route, const p2p_collective_co
     return c;
 }
 
-/* A ball and the prox of a program allow a minimisation no other variables, and a filter allows no checks. */
+/*
+ * Set up restart cycles if they are requested and possible, and otherwise clear P2P_RESTARTS. A minimisation over a
+ * ball or with a user-defined prox cannot change variables, and a filter rules out the convergence checks.
+ */
 static p2p_status
 allow_restarts(p2pi_part *self, p2p_collective_config *config)
 {
@@ -237,7 +245,7 @@ open_collective(p2pi_part *self, const p2p_collective_config *config, int compre
     return note_uses(self, c, config);
 }
 
-/* The compressor of the swarm counts as compressing, even if it is identity. */
+/* The configured compressor counts as compressing even if it is the identity. */
 p2p_status
 p2p_open(p2p_context *m, p2p_collective **out, const p2p_collective_config *given)
 {

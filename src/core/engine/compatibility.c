@@ -1,3 +1,7 @@
+/*
+ * Rejects combinations of settings that cannot work (compatibility.h). The declared_* functions test the method's
+ * traits, and the used_* functions test what its `start` did (p2pi_part.uses).
+ */
 #include "core/engine/compatibility.h"
 
 #include "core/base/option_value.h"
@@ -126,14 +130,14 @@ count_states(const p2pi_part *part, p2pi_state_kind kind)
     return count;
 }
 
-/* Before the start of the method, this finds only some of the obstacles. */
+/* Before the method has started, only some of the obstacles can be detected. */
 const char *
 p2pi_obstacle_to_skipping(const p2pi_part *part)
 {
     if (!(part->method->traits & P2P_METHOD_PATIENT) || part->method->stage_count > 1 || part->passes > 1 ||
         (part->uses & P2PI_USES_ROOT))
         return "the method needs every message in its round";
-    const size_t references = part->setting.noisy_rounds > 0 ? 2 : 1; /* the sizes of the gradients have their own */
+    const size_t references = part->setting.noisy_rounds > 0 ? 2 : 1; /* one more for gradient_sizes.h */
 
     if (count_states(part, P2PI_STATE_REFERENCES) > references || count_states(part, P2PI_STATE_DUALS) > 1)
         return "its restarts require synchronous rounds; set restart=0";
@@ -195,7 +199,7 @@ used_topology(const p2pi_part *part)
     return P2P_OK;
 }
 
-/* Returns the number of different vectors that pass the aggregator. Collectives that share references count once. */
+/* Counts the distinct vectors that pass through the aggregator. Collectives sharing references count once. */
 static size_t
 count_screened(const p2pi_part *part)
 {
@@ -211,7 +215,7 @@ count_screened(const p2pi_part *part)
     return count;
 }
 
-/* The duals and trackers of exact gossip methods sum up the difference between the aggregator and the mean. */
+/* The duals and trackers of exact gossip methods accumulate the aggregator's deviation from the mean. */
 static bool
 accumulates_bias(const p2pi_part *part)
 {
@@ -241,7 +245,9 @@ used_aggregator(const p2pi_part *part)
     return P2P_OK;
 }
 
-/* A channel carries all-reduces, and weighted means of plain vectors. Duals and trackers would accumulate its noise. */
+/*
+ * A radio channel supports only all-reduce and plain weighted means. Duals and trackers would accumulate its noise.
+ */
 static p2p_status
 used_channel(const p2pi_part *part)
 {
@@ -255,7 +261,7 @@ used_channel(const p2pi_part *part)
                     part->setting.method);
 }
 
-/* The nodes send their amounts of work with their vectors. These numbers must arrive unchanged. */
+/* In fixed-duration rounds each node reports its amount of work with its vector, and that must arrive unaltered. */
 static p2p_status
 used_pace(const p2pi_part *part)
 {
@@ -270,7 +276,7 @@ used_pace(const p2pi_part *part)
     return P2P_OK;
 }
 
-/* This warning follows an earlier one, which would hide it from p2p_warn. */
+/* Appends to the warning directly, because p2p_warn would discard it if another one is pending. */
 static void
 warn_if_inexact(p2pi_part *part)
 {

@@ -4,13 +4,13 @@
 
 #include "core/engine/part.h"
 
-/** Before `start` of the method, by its traits. P2P_ENOTSUP. */
+/** Check the method's declared traits, before its `start` runs. Fails with P2P_ENOTSUP. */
 p2p_status p2pi_fits_declared(const p2pi_part *part, unsigned compressor_traits);
-/** After `start`, by the features that it has used. P2P_ENOTSUP. */
+/** Check the features that `start` actually used. Fails with P2P_ENOTSUP. */
 p2p_status p2pi_fits_started(p2pi_part *part, unsigned compressor_traits);
-/** Returns the reason why the swarm key patience cannot work, or NULL. */
+/** Returns the reason why the straggler-timeout setting cannot be used, or NULL. */
 const char *p2pi_obstacle_to_skipping(const p2pi_part *part);
-/** After the start: as the member `exact` of p2pi_engine_traits. */
+/** Computes p2pi_engine_traits.exact for a started method. */
 bool p2pi_is_exact(const p2pi_part *part);
 
 #endif

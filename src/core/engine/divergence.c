@@ -1,3 +1,4 @@
+/* Measures or estimates the length of each step, and applies the test of divergence.h. */
 #include "core/engine/divergence.h"
 
 #include "core/base/numeric/vector_entry.h"
@@ -7,7 +8,7 @@
 /* The movement of a vector with more than ALWAYS_UP_TO entries is measured only every MEASURE_EVERY rounds. */
 enum { ALWAYS_UP_TO = 4096, MEASURE_EVERY = 16 };
 
-/* In a large swarm, one of the many nodes notices a divergence. */
+/* A very large swarm can use a tiny sample, because it is enough that one of its nodes notices the divergence. */
 size_t
 p2pi_divergence_sample(size_t dim, size_t nodes)
 {
@@ -36,7 +37,7 @@ take_sample(p2pi_divergence *self, p2p_view x)
         p2p_vec_set(self->before, i, sampled_entry(self, x, i));
 }
 
-/* The result is not finite if an entry of x is not. */
+/* Estimate m_k from the sample and the change in norm. The result is non-finite if any entry of x is. */
 static double
 estimate(const p2pi_divergence *self, p2p_view x)
 {

@@ -1,13 +1,14 @@
 /*
- * Interface between the engine and its driver. The engine runs the method of one node, without network and clock.
- * Drivers are the node and the lockstep runner of the tests.
+ * The engine runs the optimisation method of one node. It does no networking and never waits; instead it hands tasks
+ * to its driver (reverse communication), which is the node or the lockstep runner of the tests.
  *
- * The driver begins a round and calls p2pi_engine_next in a loop. Each call returns a task. A hop has these tasks:
+ * The driver begins a round and calls p2pi_engine_next until the round is complete. One exchange of messages with the
+ * neighbours, called a hop, consists of these tasks:
  *
  *     SEND, SEND, ...  LISTEN (p2pi_engine_hear for each message, then p2pi_engine_close)
  *
- * GRADIENT and TIME can come anywhere before LISTEN. A round has any number of hops, also none. All nodes have the same
- * hops, with the same number of messages. A neighbour is an index into the neighbourhood of this node.
+ * GRADIENT and TIME may occur anywhere before LISTEN. A round has zero or more hops, and all nodes go through the
+ * same hops with the same number of messages. A `neighbour` argument is an index into this node's neighbourhood.
  */
 #ifndef P2PI_ENGINE_H
 #define P2PI_ENGINE_H
@@ -22,35 +23,37 @@
 
 typedef struct p2pi_engine p2pi_engine;
 
-/** P2P_EPARSE, P2P_EINVAL, P2P_ENOTSUP: the choices cannot work together. P2P_ENOMEM. */
+/** Fails with P2P_EPARSE, P2P_EINVAL or P2P_ENOTSUP for invalid or incompatible settings, or with P2P_ENOMEM. */
 p2p_status p2pi_engine_new(p2pi_engine **out, const p2pi_engine_config *config);
 void p2pi_engine_destroy(p2pi_engine **self);
 
-/** Properties that never change. */
+/** Properties that are fixed when the engine is created. */
 typedef struct {
-    int may_skip_stragglers; /* the method and all other settings allow the swarm key patience */
+    int may_skip_stragglers; /* the method and the other settings allow straggler-timeout */
     int gossips;             /* the method uses the mixing matrix */
-    int repeats;       /* every node computes the common model: after a change, all follow one (p2pi_engine_follow) */
-    int ring;          /* the nodes add their messages around a ring */
-    int guides_checks; /* the method has its own bound (p2pi_engine_conclusion) */
-    int explores;      /* as in p2p_context */
-    int needs_edges;   /* the result depends on each edge: with roots, directions, copies or an error floor */
-    int centre;        /* this node is the centre of a star, and the other nodes depend on it */
-    int common;        /* all nodes have the same model */
-    int uniform;       /* all neighbours get every vector */
-    int holds;         /* a failed edge keeps its dual vectors (core/collective/held_duals.h) */
-    int exact;         /* with these settings and full gradients, it converges to the solution of the problem */
-    int restarts;      /* the method accepts a metric (p2pi_engine_adopt) */
-    int divided;       /* the vectors have several parts (part.h) */
-    int ignores_start; /* a program has its own loop, and only the common state depends on x_0 */
-    size_t messages;   /* maximum number of messages in a hop */
-    size_t longest;    /* maximum bytes of a message */
-    size_t shared;     /* maximum bytes of p2pi_engine_shared_export */
-    size_t common_bytes; /* of p2pi_engine_common_export; 0: no node copies the state of another one */
+    /* all nodes replicate the common state, and copy it from one after a change (p2pi_engine_follow) */
+    int repeats;
+    int ring;          /* messages are summed by ring all-reduce */
+    int guides_checks; /* the method computes its own error bound (p2pi_engine_conclusion) */
+    int explores;      /* the method tolerates non-finite gradients, as in p2p_context */
+    /* losing an edge changes the result: roots, directed graphs, per-node variables, inexact methods */
+    int needs_edges;
+    int centre;          /* this node is the centre of a star, and the other nodes depend on it */
+    int common;          /* all nodes have the same model */
+    int uniform;         /* all neighbours get every vector */
+    int holds;           /* a failed edge keeps its dual vectors (core/collective/held_duals.h) */
+    int exact;           /* with these settings and full gradients, it converges to the solution of the problem */
+    int restarts;        /* the method accepts a preconditioner (p2pi_engine_adopt) */
+    int divided;         /* the vectors have several parts (part.h) */
+    int ignores_start;   /* the application drives the loop, and only the common state depends on x_0 */
+    size_t messages;     /* maximum number of messages in a hop */
+    size_t longest;      /* maximum bytes of a message */
+    size_t shared;       /* maximum bytes of p2pi_engine_shared_export */
+    size_t common_bytes; /* size of p2pi_engine_common_export; 0: there is no common state to copy */
 } p2pi_engine_traits;
 const p2pi_engine_traits *p2pi_engine_traits_of(const p2pi_engine *self);
 
-/** Get the numbers that become their maximum over the swarm before the first round. Returns their count. */
+/** Get the numbers that the driver must replace by their swarm-wide maximum before round 0. Returns their count. */
 size_t p2pi_engine_agreement(p2pi_engine *self, double *const **values);
 
 /* ---- rounds */
@@ -70,28 +73,29 @@ typedef struct {
     size_t hop;           /* SEND, LISTEN: increases within a round, from 0; it may exceed 255 */
     size_t number;        /* SEND: index of the message in its hop, in ascending order. LISTEN: their count, > 0 */
     int more;             /* SEND: further messages of this hop may follow */
-    p2pi_message message; /* SEND: valid until the hop is closed. An empty message is sent, too */
+    p2pi_message message; /* SEND: valid until the hop is closed; must be sent even if empty */
     /**
      * SEND: NULL if all neighbours get `message`. Else the message of each neighbour: `message` itself (same address),
      * an empty one, or another one. The array is valid until the next call of the engine.
      */
     const p2pi_message *each;
-    const uint8_t *late; /* SEND: 1 for each neighbour that gets no message, because it is late; NULL: none can be */
+    const uint8_t *late; /* SEND: 1 for each straggler, which is sent nothing; NULL: stragglers are not skipped */
 } p2pi_task;
 
-/** Begin a round. Rounds in between are skipped. */
+/** Begin the given round, skipping any rounds since the previous one. */
 void p2pi_engine_round(p2pi_engine *self, uint32_t round);
 /**
- * Before a round, with traits.restarts: continue in the variables of the metric. Nothing happens if it is not new.
- * An engine that has loaded a checkpoint needs its metric again. P2P_ENOMEM.
- * is_stale: the start point is not from a neighbour, so the first epoch also begins at its origin.
+ * Restart the method in the variables of a preconditioner, unless it already uses them. Requires traits.restarts, and
+ * is called between rounds. It must be repeated after loading a checkpoint. Fails with P2P_ENOMEM.
+ *
+ * @param is_stale the initial point did not come from a neighbour, so even the first cycle starts at its origin.
  */
 p2p_status p2pi_engine_adopt(p2pi_engine *self, const p2pi_precond *precond, uint32_t round, bool is_stale);
-/** Work up to the next task. P2P_EDIVERGED names the parameters. Other errors come from the method or the problem. */
+/** Run until the next task. Fails with P2P_EDIVERGED, or with an error from the method or the problem. */
 p2p_status p2pi_engine_next(p2pi_engine *self, p2pi_task *task);
 /** Returns false if p2pi_engine_next would return P2PI_TASK_TIME again: a gradient or a filter is not ready. */
 bool p2pi_engine_ready(const p2pi_engine *self);
-/** Returns true if the method accepts that the next gradient is not finite. */
+/** Returns true if the method tolerates a non-finite value for the next gradient. */
 bool p2pi_engine_explores(const p2pi_engine *self);
 /** Report that a layer of the gradient is final. SIZE_MAX: all layers. */
 void p2pi_engine_gradient(p2pi_engine *self, size_t layer);
@@ -99,12 +103,12 @@ void p2pi_engine_gradient(p2pi_engine *self, size_t layer);
 double p2pi_engine_step_size(const p2pi_engine *self);
 /** With config.paced: returns true if a local step waits for p2pi_engine_end_step. */
 bool p2pi_engine_in_step(const p2pi_engine *self);
-/** Describe the local step to the method, when its gradient is final. */
+/** Once the gradient is final, pass the local step to the method. step.last ends the round's local steps. */
 void p2pi_engine_end_step(p2pi_engine *self, p2p_local_step step);
 
 /**
- * Returns len bytes for one of traits.messages places, or NULL. They must not change until the next hop is closed.
- * len 0: the next hop does not need the place, and the result is NULL.
+ * Returns a buffer of `len` bytes for slot `place` (below traits.messages), or NULL. The driver must leave it
+ * untouched until the next hop is closed. If `len` is 0, the next hop does not need the slot and the result is NULL.
  */
 typedef uint8_t *p2pi_place_fn(void *user, size_t place, size_t len);
 /**
@@ -119,62 +123,68 @@ void p2pi_engine_place(p2pi_engine *self, p2pi_place_fn *provide, void *user);
  */
 p2p_status p2pi_engine_hear(p2pi_engine *self, size_t neighbour, uint32_t number, p2pi_message message);
 /**
- * Use the messages of the parts that are complete, while the other messages travel. The call is optional, and changes
- * no result unless a neighbour fails in this hop. Errors as in p2pi_engine_next.
+ * Process the parts whose messages have all arrived while the rest are still in flight. This is optional, and does
+ * not affect the result unless a neighbour fails during the hop. Errors are as for p2pi_engine_next.
  */
 p2p_status p2pi_engine_mix(p2pi_engine *self);
 /**
- * End the hop, and use its messages. If a message of a neighbour is missing, its edge is skipped. If the method has
- * references or dual vectors, the edge is dropped. With config.skips_stragglers, the neighbour is late instead: it gets no
- * message until a later hop has heard it. Errors as in p2pi_engine_next. P2P_ETIMEDOUT: the root of a star is
- * missing. The driver may then begin another round, after it has restored the edge.
+ * End the hop and process its messages. An edge with a missing message is skipped, and is also dropped if the method
+ * keeps reference or dual vectors. With config.skips_stragglers, the neighbour is instead marked as a straggler and
+ * is sent nothing until it is heard in a later hop.
+ *
+ * Errors are as for p2pi_engine_next, plus P2P_ETIMEDOUT if the root of a star is missing. In that case the driver
+ * may restore the edge and begin another round.
  */
 p2p_status p2pi_engine_close(p2pi_engine *self);
-/** Returns 1 if p2pi_engine_close has just found an invalid vector of the neighbour, and has left it out. */
+/** Returns 1 if the last p2pi_engine_close discarded an invalid vector from this neighbour. */
 int p2pi_engine_refused(const p2pi_engine *self, size_t neighbour);
 
 /* ---- edges and state */
 
-/** The edge has failed. It is skipped from now on, also in this hop, and its dual vectors are held. */
+/** Mark an edge as failed. It is skipped from the current hop onwards, and its dual vectors are retained. */
 void p2pi_engine_drop(p2pi_engine *self, size_t neighbour);
-/** The dual vectors of a failed edge become 0. */
+/** Set the dual vectors of a failed edge to 0. */
 void p2pi_engine_release(p2pi_engine *self, size_t neighbour);
-/** Before a round: hold the dual vectors of newly failed edges for `rounds` rounds, and release those that are due. */
+/** Before a round: retain the duals of newly failed edges for `rounds` rounds, and release those that expire. */
 void p2pi_engine_hold(p2pi_engine *self, uint32_t round, uint32_t rounds);
-/** Before a round with noisy gradients: silent edges lose their force (core/collective/edge_decay.h). */
+/** Before a round with noisy gradients: decay the influence of silent edges (core/collective/edge_decay.h). */
 void p2pi_engine_fade(p2pi_engine *self);
 /**
- * Before the first round: the node joins a running swarm, and has no state but its iterate. It postpones an edge at most
- * `delays` times.
+ * Call before the first round if the node joins a running swarm with no state but its iterate. It will postpone
+ * restoring an edge at most `delays` times.
  */
 void p2pi_engine_join(p2pi_engine *self, uint8_t delays);
-/** Some edge of the swarm has failed or was restored. down: some edge is down now. */
+/** Report that an edge anywhere in the swarm failed or was restored. `down`: at least one edge is now down. */
 void p2pi_engine_changed(p2pi_engine *self, int down);
 /** Multiply the common regulariser by this factor from now on. At first it is 1. */
 void p2pi_engine_weigh_regulariser(p2pi_engine *self, double weight);
-/** Multiply the own gradients by this further factor from now on. */
+/** Multiply the local gradients by this additional factor from now on. */
 void p2pi_engine_weigh_gradients(p2pi_engine *self, double factor);
-/** With traits.centre: the means of the root leave out its own vectors from now on. */
+/** With traits.centre: exclude the root's own vectors from its means from now on. */
 void p2pi_engine_abstain(p2pi_engine *self);
 /** Write the shared state for a neighbour (core/collective/resync.h), unless out is NULL. Returns its bytes. */
 size_t p2pi_engine_shared_export(const p2pi_engine *self, size_t neighbour, uint8_t *out);
-/** Check the export of a neighbour for the next two functions. P2P_EPROTO. */
+/** Validate a neighbour's export before passing it to the next two functions. Fails with P2P_EPROTO. */
 p2p_status p2pi_engine_shared_check(const p2pi_engine *self, const uint8_t *bytes, size_t len);
 /** Call this once before p2pi_engine_restore. Returns true at both ends if they must try again later (held_duals.h). */
 bool p2pi_engine_postpone(p2pi_engine *self, size_t neighbour, const uint8_t *bytes, size_t len);
 /** Restore an edge with the export of the neighbour. Both ends do so between the same two rounds. */
 void p2pi_engine_restore(p2pi_engine *self, size_t neighbour, const uint8_t *bytes, size_t len);
-/** Visit the state that is equal at all nodes, or write it. It has traits.common_bytes bytes. */
+/** Visit or export the state that is identical at all nodes, which is traits.common_bytes long. */
 void p2pi_engine_visit_common(const p2pi_engine *self, p2pi_bytes_fn *visit, void *user);
 void p2pi_engine_common_export(const p2pi_engine *self, uint8_t *out);
 /**
- * Copy the common state from the export of a neighbour. Both calls come after the first
- * P2PI_TASK_SEND of the same hop and before p2pi_engine_close, or both come before the same round. P2P_EPROTO.
+ * Overwrite the common state with a neighbour's export. Export and import must happen at the same position: either
+ * before the same round, or in the same hop between its first P2PI_TASK_SEND and p2pi_engine_close. Fails with
+ * P2P_EPROTO.
  */
 p2p_status p2pi_engine_follow(p2pi_engine *self, const uint8_t *bytes, size_t len);
-/** If every node is a root with a robust aggregator: the model, which the driver may change at that time. Else no data. */
+/**
+ * Returns the model if every node is a root with a robust aggregator, and otherwise a vector without data. The driver
+ * may modify it whenever p2pi_engine_follow would be allowed.
+ */
 p2p_vec p2pi_engine_root_model(const p2pi_engine *self);
-/** While a whole gradient is awaited: returns true if the state is still that from before the round. */
+/** While waiting for a whole gradient: returns true if the round has changed no state yet, so it can be repeated. */
 bool p2pi_engine_can_repeat(const p2pi_engine *self);
 /** Between two rounds: visit all state that later rounds depend on. Returns the first error of visit. */
 p2p_status p2pi_engine_memory(p2pi_engine *self, p2pi_memory_fn *visit, void *user);
@@ -186,21 +196,21 @@ p2pi_counts p2pi_engine_counts(const p2pi_engine *self);
 /** How the robust aggregator has used the vectors, as in p2p_report. The list is valid until the next call. */
 size_t p2pi_engine_shares(const p2pi_engine *self, const p2p_site_share **shares);
 
-/** With config.scales, the view does not follow the iterate until the next call. */
+/** Returns the iterate in the original variables. With config.scales it is a snapshot that each call refreshes. */
 p2p_view p2pi_engine_iterate(const p2pi_engine *self);
-/** Between two rounds. Without `conclude` of the method, the result has no bound. */
+/** Between rounds: returns the method's own error bound, which is NaN if it has no `conclude` callback. */
 p2p_conclusion p2pi_engine_conclusion(const p2pi_engine *self);
 /** Returns the personalised model, or a view without data. */
 p2p_view p2pi_engine_personal(const p2pi_engine *self);
 /** Before p2pi_engine_close: root mean square distance to the neighbours' references or plain vectors, or NaN. */
 double p2pi_engine_disagreement(const p2pi_engine *self);
-/** With a robust aggregator: the length of the last own gradient, as the method has got it. Otherwise 0. */
+/** With a robust aggregator, returns the norm of the last local gradient as the method saw it; otherwise 0. */
 double p2pi_engine_gradient_length(const p2pi_engine *self);
-/** Spec of the method with its automatic values. It is valid until the next call. */
+/** Returns the method's spec with automatic values resolved. It is valid until the next call. */
 const char *p2pi_engine_parameters(const p2pi_engine *self);
 /** The same values, in the struct of the method. */
 const p2p_method_options *p2pi_engine_options(const p2pi_engine *self);
-/** Returns a new warning for the user once, or NULL. It is valid until this thread gets the next one. */
+/** Returns and clears the pending warning, or NULL. The text is valid until this thread fetches another. */
 const char *p2pi_engine_warning(p2pi_engine *self);
 
 #endif

@@ -12,9 +12,9 @@
 #include <p2popt/unstable/filter.h>
 #include <p2popt/unstable/topology_details.h>
 
-/** A chunk stays in the cache between the passes of a method, and its header costs nothing. */
+/** Small enough for a chunk to stay in the cache between passes, and large enough to make its header negligible. */
 enum { P2PI_CHUNK_BYTES = 1 << 20 };
-/** The budget of config.window. It decides the hops, so the handshake compares it. */
+/** The budget for config.window. It determines the hops, so the handshake verifies that all nodes agree on it. */
 enum { P2PI_WINDOW_BYTES = 128 << 20 };
 
 /** Objects are borrowed until the engine is destroyed. Specs and `start` are copied. */
@@ -22,32 +22,33 @@ typedef struct {
     size_t rank;
     uint64_t seed;
     const p2p_topology *topology;
-    const p2p_topology_figures *figures; /* NULL: step and gossip must not be auto */
+    const p2p_topology_figures *figures; /* spectral properties; if NULL, step and gossip must not be auto */
     p2p_problem *problem;
-    const p2p_method *table;         /* of `method` */
+    const p2p_method *table;         /* vtable of `method` */
     const char *method, *aggregator; /* specs; aggregator NULL: mean */
-    const char *compressor;          /* spec; NULL or "auto": the swarm names none */
+    const char *compressor;          /* spec; NULL or "auto": none is configured */
     const char *channel;             /* spec; NULL: none */
     p2p_batch batch;
-    size_t noisy_rounds;                /* as in p2p_setting */
-    double smoothness, convexity;       /* agreed over the swarm; 0: unknown */
-    const p2pi_scales *scales;          /* the method works on their z. The two constants refer to z. NULL: none */
-    const p2pi_precond *robust_precond; /* instead: a fixed metric (fixed_precond.h), for one part. NULL: none */
-    const double *weights;              /* of all nodes, for the aggregator of a root; NULL: equal */
+    size_t noisy_rounds;          /* as in p2p_setting */
+    double smoothness, convexity; /* agreed over the swarm; 0: unknown */
+    const p2pi_scales *scales;    /* column scaling, to whose variables the two constants refer; NULL: none */
+    /* alternative to `scales` (fixed_precond.h); requires a single part. NULL: none */
+    const p2pi_precond *robust_precond;
+    const double *weights;                     /* of all nodes, for the aggregator of a root; NULL: equal */
     const struct p2pi_column_precond *precond; /* for the aggregator of a root; NULL: none */
-    size_t few_owners;        /* round 0: a root refuses an entry that at most this many vectors have */
+    size_t few_owners;        /* in round 0, a root rejects an entry that occurs in at most this many vectors */
     double gradient_factor;   /* multiplies each gradient; 0: none */
-    p2p_view start;           /* x_0; no data: that of the problem */
+    p2p_view start;           /* x_0; without data, the problem's initial point is used */
     p2p_vec gradient;         /* the driver computes gradients into it; no data: the engine uses the problem */
     int timed;                /* 1: measure the seconds in gradients */
     int paced;                /* 1: the driver ends the local steps of a round (p2pi_engine_end_step) */
-    int skips_stragglers;     /* 1: the driver may close a hop without late neighbours */
+    int skips_stragglers;     /* 1: the driver may close a hop without waiting for stragglers */
     p2pi_pool *pool;          /* shared by engines on one thread; NULL: the engine has its own */
     const p2p_filter *filter; /* NULL: none */
     size_t part;              /* minimum bytes of a part of whole layers (part.h); 0: no such parts */
     size_t chunk;             /* without `part`: bytes of a chunk (chunks.h); 0: no chunks */
     size_t window;            /* bytes of the messages of chunks that a node holds at once (windows.h); 0: no limit */
-    size_t threads;           /* that work on parts, with the calling one; 0, or with a filter: 1 */
+    size_t threads;           /* including the calling thread; taken as 1 if it is 0 or there is a filter */
 } p2pi_engine_config;
 
 #endif

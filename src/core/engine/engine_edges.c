@@ -1,4 +1,4 @@
-/* Edges that fail and are restored, and the state for checkpoints, in all parts of an engine. */
+/* Applies edge failures, resynchronisation and checkpointing to every part of an engine. */
 #include "core/engine/engine_state.h"
 
 #include "core/base/assertion.h"
@@ -80,7 +80,7 @@ p2pi_engine_weigh_gradients(p2pi_engine *self, double factor)
         self->parts.at[i]->gradient_factor *= factor;
 }
 
-/* A robust aggregator needs the vector of the root, which is the only one that it can trust. */
+/* Ignored with a robust aggregator, for which the root's own vector is the only one that it can trust. */
 void
 p2pi_engine_abstain(p2pi_engine *self)
 {
@@ -111,7 +111,7 @@ p2pi_engine_shared_check(const p2pi_engine *self, const uint8_t *bytes, size_t l
     return P2P_OK;
 }
 
-/* All parts have the same unknown edges, so they agree. */
+/* All parts know the same about their edges, so they reach the same decision. */
 bool
 p2pi_engine_postpone(p2pi_engine *self, size_t neighbour, const uint8_t *bytes, size_t len)
 {
@@ -179,7 +179,10 @@ p2pi_engine_root_model(const p2pi_engine *self)
                : (p2p_vec){ 0 };
 }
 
-/* Some methods send before their first gradient. A summed collective updates its error only in its last hop. */
+/*
+ * Some methods send before their first gradient, which may already have updated error feedback or a stateful
+ * compressor. A summed collective is exempt, because it updates its error only in its last hop.
+ */
 static bool
 has_changed_state(const p2pi_part *part)
 {

@@ -1,4 +1,4 @@
-/* Numbers and texts about an engine. */
+/* Reports on an engine: its iterate, traffic counters, resolved parameters, warnings and error messages. */
 #include "core/engine/engine_state.h"
 
 #include "core/base/crc32.h"
@@ -64,7 +64,7 @@ p2pi_engine_personal(const p2pi_engine *self)
     return self->parts.count == 1 ? p2p_view_of(self->parts.at[0]->context.personal) : p2p_nothing;
 }
 
-/* Each part sends a piece of every vector. */
+/* Each part sends a piece of every vector, so bits are summed over the parts but vectors are counted once. */
 p2pi_counts
 p2pi_engine_counts(const p2pi_engine *self)
 {
@@ -81,7 +81,7 @@ p2pi_engine_counts(const p2pi_engine *self)
     return sum;
 }
 
-/* The current window stands for the whole vector, because the messages of the others do not exist. */
+/* Extrapolates from the current window to the whole vector, because only its messages are in memory. */
 double
 p2pi_engine_disagreement(const p2pi_engine *self)
 {
@@ -113,7 +113,7 @@ print_parameters(const p2pi_engine *self, char *text, size_t cap)
         p2pi_text_append(text, cap, " over %s", self->parts.wrapped);
 }
 
-/* Each option may get another number later. */
+/* Reserves extra space for every option, because the method may change their values later. */
 p2p_status
 p2pi_engine_reserve_parameters(p2pi_engine *self)
 {

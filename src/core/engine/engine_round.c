@@ -1,4 +1,7 @@
-/* The life of a round. Each action does some work, chooses the next action, and may have a task for the driver. */
+/*
+ * The state machine of a round (see p2pi_action in engine_state.h). Each action does some work, selects the next
+ * action, and may produce a task for the driver.
+ */
 #include "core/engine/engine_state.h"
 
 #include "core/base/assertion.h"
@@ -10,7 +13,7 @@
 
 #include <sys/param.h>
 
-enum { PLACED_LEAST = 4096 }; /* bytes; the copy of a shorter message costs nothing */
+enum { PLACED_LEAST = 4096 }; /* bytes; shorter messages are cheap to copy */
 
 /* Run a job on the parts first .. end - 1. */
 static p2p_status
@@ -21,6 +24,7 @@ for_parts(p2pi_engine *self, p2pi_job_fn *job, size_t first, size_t end)
     return P2P_OK;
 }
 
+/* Evaluate the gradient at the point that `point` selects, or make it a task if the driver computes gradients. */
 static p2p_status
 ask_gradient(p2pi_engine *self, p2pi_point_fn *point, p2pi_task *task)
 {
@@ -55,6 +59,7 @@ run_agreed(p2pi_part *part)
     return part->method->agreed != NULL ? P2PI_CALLBACK(part->method->agreed(part->options, &part->context)) : P2P_OK;
 }
 
+/* Run the method's `agreed` callback once, now that the values of p2pi_engine_agreement are final. */
 static p2p_status
 settle(p2pi_engine *self)
 {
@@ -64,7 +69,7 @@ settle(p2pi_engine *self)
     return for_parts(self, run_agreed, 0, self->parts.count);
 }
 
-/* A checkpoint has the variables of its own run. */
+/* A checkpoint may have been saved under a different fixed preconditioner, so convert its iterate to this one. */
 static void
 restore_variables(p2pi_engine *self)
 {
@@ -87,7 +92,11 @@ p2pi_engine_round(p2pi_engine *self, uint32_t round)
         self->at.action = P2PI_ASK_ORIGIN;
 }
 
-/* The search for a first step size is needless in the new variables. */
+/*
+ * A cycle normally starts at its origin. It starts at the current iterate if the preconditioner says so, or if the
+ * node has just joined with a neighbour's iterate. `initial` is skipped, because no search for a first step size is
+ * needed in the new variables.
+ */
 p2p_status
 p2pi_engine_adopt(p2pi_engine *self, const p2pi_precond *precond, uint32_t round, bool is_stale)
 {
@@ -95,7 +104,7 @@ p2pi_engine_adopt(p2pi_engine *self, const p2pi_precond *precond, uint32_t round
 
     P2PI_ASSERT(self->traits.restarts && round > 0);
     P2P_TRY(p2pi_coordinates_build(part->coordinates, precond));
-    self->divergence.scale = 0; /* it has the units of x. The radius replaces this test for a divergence */
+    self->divergence.scale = 0; /* it is in the units of x; the trust region now guards against divergence */
     self->divergence.learning = 0;
     if (precond->head->cycle == p2pi_group_cycle(&part->comm.group))
         return P2P_OK;
@@ -172,6 +181,7 @@ begin_hop(p2pi_position *at)
     at->handed = 0;
 }
 
+/* Start the next stage by requesting the gradient for its `send`, or finish the round after the last stage. */
 static p2p_status
 begin_stage(p2pi_engine *self, p2pi_task *task)
 {
@@ -211,7 +221,10 @@ p2pi_engine_end_step(p2pi_engine *self, p2p_local_step step)
     self->at.action = P2PI_ENCODE;
 }
 
-/* Each thread encodes one part, and these parts travel while the next ones are encoded. A filter waits for all parts. */
+/*
+ * Encode up to one part per thread, so that their messages are in flight while the next parts are encoded. With a
+ * filter, nothing is sent until the whole window is encoded.
+ */
 static p2p_status
 encode(p2pi_engine *self)
 {
@@ -233,6 +246,7 @@ encode(p2pi_engine *self)
                                 count);
 }
 
+/* Fill in the SEND task for a transfer. task->each is set only if some neighbour needs a different message. */
 static void
 describe_message(p2pi_engine *self, const p2pi_transfer *t, p2pi_task *task)
 {
@@ -252,7 +266,10 @@ describe_message(p2pi_engine *self, const p2pi_transfer *t, p2pi_task *task)
     }
 }
 
-/* The gradient for `receive` is computed while the messages of the first hop travel. */
+/*
+ * Give the driver the next encoded message, or move on when there is none. The gradient for `receive` is requested
+ * after the first hop's messages have left, so that computation overlaps with communication.
+ */
 static p2p_status
 hand_out(p2pi_engine *self, p2pi_task *task)
 {
@@ -272,7 +289,9 @@ hand_out(p2pi_engine *self, p2pi_task *task)
                : P2P_OK;
 }
 
-/* A compressor that has once filled its bound will probably do so again. */
+/*
+ * Zero-copy sending needs a long message of known size. A compressor that has filled its bound probably will again.
+ */
 static bool
 is_worth_placing(const p2pi_transfer *t)
 {
@@ -306,7 +325,7 @@ p2pi_engine_hear(p2pi_engine *self, size_t neighbour, uint32_t number, p2pi_mess
     return p2p_fail(P2P_EPROTO, "message %u of a hop that has %zu", number, self->at.handed);
 }
 
-/* Returns true if the open parts before `end` have all messages of the member. */
+/* Returns true if the member is alive and all its messages for the unclosed parts before `end` have arrived. */
 static bool
 has_all(const p2pi_engine *self, size_t member, size_t end)
 {
@@ -317,6 +336,10 @@ has_all(const p2pi_engine *self, size_t member, size_t end)
     return all;
 }
 
+/*
+ * Record whether a member was heard in the unclosed parts before `end`. If the edge has references or duals
+ * (`tracked`), a missed message leaves its ends inconsistent, so it is dropped unless stragglers are skipped.
+ */
 static void
 note_heard(p2pi_engine *self, size_t member, size_t end)
 {
@@ -347,7 +370,7 @@ close_parts(p2pi_engine *self, size_t end)
     return for_parts(self, p2pi_stage_close, first, end);
 }
 
-/* Each thread gets one part. The last part, and all parts after a failure, wait for the end of the hop. */
+/* Closes one part per thread at a time. The last part, and every part after a failure, waits for the hop to end. */
 p2p_status
 p2pi_engine_mix(p2pi_engine *self)
 {
@@ -363,6 +386,7 @@ p2pi_engine_mix(p2pi_engine *self)
     return p2pi_engine_explain(self, st);
 }
 
+/* Process the remaining parts, then advance to the next hop, the next window or the next stage. */
 static p2p_status
 close_hop(p2pi_engine *self)
 {

@@ -1,4 +1,4 @@
-/* An engine, from its configuration to the first round. */
+/* Creates an engine from its configuration and prepares it for the first round. */
 #include "core/engine/compatibility.h"
 #include "core/engine/engine_state.h"
 
@@ -22,6 +22,10 @@ new_vector(p2pi_engine *self, p2p_vec *out)
     return out->data != NULL ? P2P_OK : P2P_ENOMEM;
 }
 
+/*
+ * Set x_0 and convert it to the scaled variables. If the problem gives each node a different initial point, only
+ * consensus methods use it, and the others start at 0.
+ */
 static p2p_status
 take_start(p2pi_engine *self, const p2pi_engine_config *config)
 {
@@ -42,8 +46,9 @@ take_start(p2pi_engine *self, const p2pi_engine_config *config)
     return new_vector(self, &self->unscaled);
 }
 
-/* ---- gradients before the first round. A program is asked for gradients only in rounds */
+/* ---- gradients before the first round; the application is asked for gradients only within rounds */
 
+/* Returns true if evaluating a gradient involves the application, through its loop or a user-defined problem. */
 static bool
 program_computes(const p2pi_engine *self)
 {
@@ -51,7 +56,10 @@ program_computes(const p2pi_engine *self)
            (self->gradients.final != NULL || !p2pi_problem_is_built_in(self->gradients.problem));
 }
 
-/* The nodes cannot agree on a range that `initial` will choose later, nor on any range if some of them may be Byzantine. */
+/*
+ * Withdraw the quantiser ranges from the start-up agreement. The nodes cannot agree on a range that `initial` has yet
+ * to choose, nor on any range if some of them may be Byzantine.
+ */
 static void
 make_ranges_local(p2pi_part *part)
 {
@@ -63,6 +71,7 @@ make_ranges_local(p2pi_part *part)
             }
 }
 
+/* Run the method's `initial` until it is done, or defer it to the first round if it needs the application. */
 static p2p_status
 initialise(p2pi_engine *self)
 {
@@ -83,7 +92,10 @@ initialise(p2pi_engine *self)
     return P2P_OK;
 }
 
-/* Without a gradient at x_0, the scale is learnt in the rounds that the farthest gradient needs to arrive. */
+/*
+ * Set up divergence detection. If the gradient at x_0 is not available yet, the scale is learnt during the first
+ * rounds, for long enough that the most distant node's gradient takes effect.
+ */
 static p2p_status
 watch_movement(p2pi_engine *self)
 {
@@ -111,7 +123,7 @@ watch_movement(p2pi_engine *self)
     return P2P_OK;
 }
 
-/* ---- the start */
+/* ---- construction */
 
 static void
 count_bytes(void *user, const void *data, size_t bytes)
@@ -169,7 +181,7 @@ start_parts(p2pi_engine *self, p2pi_engine_config config)
     return self->threads > 1 ? p2pi_thread_pool_new(&self->thread_pool, self->threads - 1) : P2P_OK;
 }
 
-/* The vectors of a method begin at 0, or are derived from x_0. If x_0 is 0, the two cases look the same. */
+/* A method's vectors either start at 0 or are derived from x_0. The two cannot be told apart if x_0 is 0. */
 static bool
 ignores_start(const p2pi_engine *self)
 {
@@ -181,6 +193,7 @@ ignores_start(const p2pi_engine *self)
     return true;
 }
 
+/* Switch to the variables of a robust run's fixed preconditioner, if there is one. */
 static p2p_status
 change_variables(p2pi_engine *self, const p2pi_engine_config *config)
 {

@@ -1,4 +1,4 @@
-/* The engine, for the files that implement engine.h. */
+/* The engine's private state, shared by the files that implement engine.h. */
 #ifndef P2PI_ENGINE_STATE_H
 #define P2PI_ENGINE_STATE_H
 
@@ -7,12 +7,22 @@
 #include "core/engine/gradients.h"
 #include "core/engine/thread_pool.h"
 
-/** The next action in a round. */
+/**
+ * The next action in a round. Brackets mark optional steps:
+ *
+ *     [ASK_ORIGIN, TAKE_ORIGIN]   at the start of a restart cycle
+ *     [ASK_INITIAL, RUN_INITIAL]  repeated until a deferred `initial` has finished
+ *     BEGIN_ROUND
+ *     BEGIN_STAGE, [LOCAL_STEP], then for each window and hop: ENCODE, [FILTER], HAND_OUT, LISTEN
+ *
+ * HAND_OUT returns to ENCODE while the window has unencoded parts. The driver ends LOCAL_STEP with
+ * p2pi_engine_end_step and LISTEN with p2pi_engine_close. After the last stage, BEGIN_STAGE leads to ROUND_OVER.
+ */
 typedef enum {
     P2PI_BEGIN_ROUND,
     P2PI_ASK_INITIAL,
     P2PI_RUN_INITIAL,
-    P2PI_ASK_ORIGIN, /* the gradient at the origin of a new metric */
+    P2PI_ASK_ORIGIN, /* request the gradient at the origin of a new restart cycle */
     P2PI_TAKE_ORIGIN,
     P2PI_BEGIN_STAGE,
     P2PI_LOCAL_STEP, /* the driver decides whether this pass is the last one */
@@ -23,17 +33,17 @@ typedef enum {
     P2PI_ROUND_OVER
 } p2pi_action;
 
-/** Position in a round. Only engine_round.c changes it. */
+/** Position within a round. After construction, only engine_round.c changes it. */
 typedef struct {
     p2pi_action action;
     uint32_t round;
-    int has_run;          /* a round was begun before */
-    size_t stage;         /* counted through all passes */
+    int has_run;          /* at least one round has begun */
+    size_t stage;         /* stage index, counted across all passes */
     size_t first, end;    /* the parts of this window (windows.h) */
-    size_t encoded;       /* the parts before this one have made their messages */
+    size_t encoded;       /* parts before this index have encoded their messages */
     size_t part, message; /* the next message to hand out */
-    size_t handed;        /* messages of this hop so far */
-    size_t closed;        /* the parts before this one have used the received messages */
+    size_t handed;        /* messages handed to the driver in this hop */
+    size_t closed;        /* parts before this index have processed the received messages */
 } p2pi_position;
 
 struct p2pi_engine {
@@ -43,17 +53,17 @@ struct p2pi_engine {
     size_t threads;
     p2pi_engine_traits traits;
     p2p_vec x;                          /* the iterate of the method */
-    p2p_vec unscaled;                   /* the result of p2pi_engine_iterate; no data: there are no scales */
-    const p2pi_precond *robust_precond; /* of the config */
+    p2p_vec unscaled;                   /* buffer for p2pi_engine_iterate; no data if there are no scales */
+    const p2pi_precond *robust_precond; /* from the configuration */
     p2pi_parts parts;
     p2pi_gradients gradients;
     p2pi_divergence divergence;
     p2pi_position at;
-    int settled;         /* `agreed` of the method has run */
-    int deferred;        /* `initial` needs a gradient of the program, and runs in the first round */
-    int32_t initialised; /* `initial` has run */
-    uint8_t *late;       /* of p2pi_task; NULL without patience */
-    p2pi_message *each;  /* of p2pi_task */
+    int settled;         /* the method's `agreed` callback has run */
+    int deferred;        /* `initial` needs a gradient from the application, so it runs in the first round */
+    int32_t initialised; /* `initial` has finished, or p2pi_engine_adopt made it unnecessary */
+    uint8_t *late;       /* storage for p2pi_task.late; NULL unless stragglers are skipped */
+    p2pi_message *each;  /* storage for p2pi_task.each */
     uint32_t printed;    /* checksum of the options that `parameters` shows */
     char *parameters;
     size_t parameters_size;
@@ -68,7 +78,7 @@ p2pi_first_part(const p2pi_engine *self)
 
 /** Allocate the text of p2pi_engine_parameters. P2P_ENOMEM. */
 p2p_status p2pi_engine_reserve_parameters(p2pi_engine *self);
-/** If st is P2P_EDIVERGED, add the round and the parameters to its message. Returns st. */
+/** Returns st, adding the round and parameters to P2P_EDIVERGED, or P2P_EUSER if a faulty gradient caused that. */
 p2p_status p2pi_engine_explain(const p2pi_engine *self, p2p_status st);
 /** Run `initial` of all parts. It sets self->initialised, unless the method asks for another call. */
 void p2pi_engine_run_initial(p2pi_engine *self);

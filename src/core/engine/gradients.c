@@ -1,3 +1,4 @@
+/* Assembles the evaluation point, draws the minibatch, and computes or awaits the gradient (gradients.h). */
 #include "core/engine/gradients.h"
 
 #include "core/base/clock.h"
@@ -52,8 +53,8 @@ offset_of(const p2pi_gradients *self, const p2pi_part *part)
 }
 
 /*
- * The last part begins the vectors. Usually all points are the iterate, which needs no copy. A driver with updates
- * keeps the point in g, so it needs no other vector.
+ * Concatenate the evaluation points of all parts. Usually each is a slice of the iterate, which starts at the last
+ * part, and nothing needs copying. If the driver supplies updates, the point is assembled in g to save a vector.
  */
 static p2p_status
 join_points(const p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *point, p2p_view *x)
@@ -82,7 +83,7 @@ join_points(const p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *
     return P2P_OK;
 }
 
-/* The variables of a metric replace the scales, and the part converts them. */
+/* During a restart cycle the preconditioner supersedes the column scales, and stages.c does the conversion. */
 static p2p_status
 gradient_at(p2pi_gradients *self, const p2p_context *m, p2p_view z, const size_t *samples, size_t count)
 {
@@ -112,7 +113,10 @@ compute(p2pi_gradients *self, const p2p_context *m, p2p_view x)
     return st;
 }
 
-/* In a stage, each of several parts checks its entries just before it uses them, so they are loaded only once. */
+/*
+ * Test the gradient for finiteness. Within a stage with several parts, each part tests its own entries just before
+ * using them, so that they are loaded from memory only once.
+ */
 static p2p_status
 check(p2pi_gradients *self, const p2pi_parts *parts, p2p_view x)
 {
@@ -124,7 +128,7 @@ check(p2pi_gradients *self, const p2pi_parts *parts, p2p_view x)
     return self->unchecked ? P2P_OK : p2pi_problem_check_grad(self->problem, x, p2p_view_of(self->g));
 }
 
-/* A method may have used g as scratch memory. Pages that are only read cost no memory. */
+/* Re-zero g if the method used it as scratch. Testing first avoids committing pages that were never written. */
 static p2p_status
 restore_zero(p2p_vec g)
 {

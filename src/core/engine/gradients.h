@@ -1,4 +1,7 @@
-/* The gradients that a method asks for. They come from the problem, or layer by layer from the driver. */
+/*
+ * Supplies the gradients that a method requests. The engine either evaluates the problem itself, or has the driver
+ * compute the gradient and report it layer by layer, so that sending can overlap with backpropagation.
+ */
 #ifndef P2PI_GRADIENTS_H
 #define P2PI_GRADIENTS_H
 
@@ -8,22 +11,23 @@
 typedef struct {
     p2p_problem *problem;
     p2p_batch batch;
-    size_t *samples; /* of a minibatch */
+    size_t *samples; /* indices of the current minibatch */
     p2p_vec g;
-    p2p_vec joined;            /* with several parts: their points */
+    p2p_vec joined;            /* with several parts: their evaluation points, concatenated */
     const p2pi_scales *scales; /* NULL: none */
-    p2p_vec point;             /* with scales: x of the point z */
-    uint8_t *final;            /* for each layer; NULL: the problem computes the gradients */
-    size_t pending;            /* the layers from this one on are final */
+    p2p_vec point;             /* with scales: the evaluation point in the original variables */
+    /* 1 for each layer that the driver has reported; NULL: the engine evaluates the problem */
+    uint8_t *final;
+    size_t pending; /* all layers from this index on are final; 0: the gradient is complete */
     int timed;
-    int unchecked;            /* the parts check their own entries of g */
-    double seconds, asked_at; /* in all gradients; when the driver was asked for the pending one */
+    int unchecked;            /* testing g for finiteness is left to the parts */
+    double seconds, asked_at; /* total time in gradients; time at which the pending one was requested */
 } p2pi_gradients;
 
 p2p_status p2pi_gradients_init(p2pi_gradients *self, const p2pi_engine_config *config, p2pi_arena *arena);
 /**
- * Call a point function of all parts, and compute the gradient there. If the driver must compute it, *x is the point.
- * Else *x is p2p_nothing.
+ * Ask every part for its evaluation point, and compute the gradient there. *x is set to that point if the driver must
+ * do the computation, and to p2p_nothing otherwise.
  */
 p2p_status p2pi_gradients_ask(p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *point, p2p_view *x);
 /** See p2pi_engine_gradient. */

@@ -1,3 +1,4 @@
+/* Step sizes, gradient clipping and the prox, as offered to methods through p2popt/method.h. */
 #include "core/engine/method_options.h"
 
 #include "core/engine/step_schedule.h"
@@ -17,6 +18,10 @@ step_at(const p2pi_part *self, double first, uint32_t round)
     return (self->uses & P2PI_USES_DUALS) && first > 0 ? fmax(step, 1e-9 * first) : step;
 }
 
+/*
+ * Resolve step=auto, normally to factor / L times the user's multiplier, and warn if a step that the user chose
+ * reaches limit / L. With limit = 0, `factor` is the step size itself and L is not needed.
+ */
 p2p_status
 p2p_auto_step(p2p_context *m, double factor, double limit)
 {
@@ -28,7 +33,7 @@ p2p_auto_step(p2p_context *m, double factor, double limit)
     if (times > 0 && (limit == 0 || (p2p_problem_flags(m->problem) & P2P_PROBLEM_ZERO)))
         step = limit == 0 ? times * factor : factor; /* without a gradient, any step size is right */
     else if (times > 0 && !(L > 0) && (p2p_problem_flags(m->problem) & P2P_PROBLEM_UPDATES))
-        step = times; /* the update has the learning rate of the program already */
+        step = times; /* the update already includes the application's learning rate */
     else if (times > 0 && !(L > 0) && (p2p_problem_flags(m->problem) & P2P_PROBLEM_NETWORK)) {
         step = times * fmin(factor, 0.3);
         p2p_warn(m,
@@ -65,7 +70,7 @@ p2pi_options_round(p2pi_part *self, uint32_t round, int follows)
     m->scheduled = step_at(self, 1, round);
 }
 
-/* ---- clipping: the largest entry is limited by the projection on a box */
+/* ---- clipping by norm, and by value (a projection onto a box) */
 
 void
 p2pi_options_clip(p2pi_part *self)
@@ -95,7 +100,7 @@ make_prox(p2pi_part *self)
     return P2P_OK;
 }
 
-/* Either the problem or the method has a regulariser, which is separable. */
+/* Apply the separable prox of the problem or of the method (never both) to entry k, allowing for its scale. */
 static void
 prox_of_entry(const p2pi_part *self, double step, p2p_vec z, size_t k)
 {
@@ -174,7 +179,7 @@ p2p_prox_by_entries(p2p_context *m, const double *steps, p2p_vec x)
     return P2P_OK;
 }
 
-/* ---- the start */
+/* ---- initialisation */
 
 p2p_status
 p2pi_options_start(p2pi_part *self)

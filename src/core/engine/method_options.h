@@ -6,7 +6,7 @@
 
 /** Read the options before `start` of the method. */
 p2p_status p2pi_options_start(p2pi_part *self);
-/** Begin a round, and set its step size. follows: the part has just finished the round before. */
+/** Set the step size for a new round. `follows` means that the part has just completed the preceding round. */
 void p2pi_options_round(p2pi_part *self, uint32_t round, int follows);
 void p2pi_options_clip(p2pi_part *self);
 

@@ -88,6 +88,7 @@ p2p_duals_sum(const p2p_context *m, const p2p_duals *duals)
     return p2p_view_of(p2pi_state_at(state, state->count - 1));
 }
 
+/* Returns false, recording a mistake, if a robust aggregator rules out per-edge dual vectors. */
 static bool
 has_edges(p2pi_part *self)
 {
@@ -151,7 +152,7 @@ p2p_graph(const p2p_context *m)
     return p2pi_part_of(m)->comm.group.topology;
 }
 
-/* The engine needs the last place for its own number. */
+/* The last slot is reserved for the engine's divergence scale. */
 p2p_status
 p2p_agree_max(p2p_context *m, double *out)
 {
@@ -207,7 +208,7 @@ p2p_constants(p2p_context *m, const char *spec, size_t dim, const p2p_compressor
     return error != NULL ? p2pi_pool_compressor_error(self->comm.pool, c, error) : P2P_OK;
 }
 
-/* ---- for all functions */
+/* ---- available in every callback */
 
 int
 p2p_coin(const p2p_context *m, uint32_t node, unsigned word, double p)

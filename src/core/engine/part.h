@@ -1,6 +1,7 @@
 /*
- * A part is one instance of a method, on consecutive entries of the vectors: all of them, some layers, or a chunk
- * (chunks.h). With t threads, any t consecutive parts share no memory that they write, so they can run at the same time.
+ * A part is one instance of a method, running on a contiguous range of the vectors: the whole vector, some layers, or
+ * a chunk (chunks.h). Methods therefore need no code for splitting long vectors. With t threads, any t consecutive
+ * parts share no writable memory and can run concurrently without locks.
  */
 #ifndef P2PI_PART_H
 #define P2PI_PART_H
@@ -11,15 +12,15 @@
 
 #include <p2popt/pace.h>
 
-/** The function of the method that runs now. */
 enum { P2PI_WRAPPER_MAX = sizeof "rotated()" }; /* characters that P2P_SCALED or P2PI_ROTATED adds to a spec */
 
+/* The method callback that is currently running, which determines the calls that it may make. */
 typedef enum { P2PI_IN_START, P2PI_IN_SEND, P2PI_IN_OTHER } p2pi_method_call;
 
-/** Features that `start` has used. */
+/** Features that the method's `start` used. p2p_open and method_state.c record them in p2pi_part.uses. */
 enum {
-    P2PI_USES_COMPRESSOR = 1, /* the compressor of the swarm */
-    P2PI_USES_RULE = 2,       /* the aggregator of the swarm */
+    P2PI_USES_COMPRESSOR = 1, /* the configured compressor */
+    P2PI_USES_RULE = 2,       /* the configured aggregator */
     P2PI_USES_RANGE = 4,
     P2PI_USES_DUALS = 8,
     P2PI_USES_ROOT = 16, /* any route but gossip */
@@ -29,44 +30,47 @@ enum {
 };
 
 enum { P2PI_AGREED_MAX = 8, P2PI_WARNING_MAX = 384 };
-enum { P2PI_PARTS_MAX = 256 }; /* the number of a part has 8 bits in the stream of random numbers */
+enum { P2PI_PARTS_MAX = 256 }; /* random streams have 8 bits for the part index */
 
 typedef struct {
     p2p_context context;
     p2p_setting setting;
     const p2p_method *method;
-    p2p_method_options *options; /* the instance of the method begins with them */
+    p2p_method_options *options; /* the method's instance, which begins with its options */
     p2pi_comm comm;
-    const char *configured, *compressor; /* compressor of the swarm, before and after P2P_SCALED or P2PI_ROTATED */
-    double chosen_step;                  /* option step as the user has set it */
-    const p2pi_scales *scales;           /* as in the config. A part with a prox has the whole vector */
-    p2pi_prox prox, box;                 /* of the options prox and clip-value */
-    double prox_weight;                  /* factor of the common regulariser */
-    double gradient_factor;              /* multiplies each gradient */
-    double gradient_length;              /* of the last gradient, in a robust run */
-    int paced;                           /* as in p2pi_engine_config */
-    int begins_window;                   /* it sends after the previous parts have completed the stage (windows.h) */
+    const char *configured, *compressor; /* compressor spec before and after P2P_SCALED or P2PI_ROTATED */
+    double chosen_step;                  /* the step option as the user gave it */
+    /* from the configuration; a part with a prox always covers the whole vector */
+    const p2pi_scales *scales;
+    p2pi_prox prox, box;    /* from the options prox and clip-value */
+    double prox_weight;     /* factor of the common regulariser */
+    double gradient_factor; /* multiplies each gradient */
+    double gradient_length; /* of the last gradient, in a robust run */
+    int paced;              /* as in p2pi_engine_config */
+    int begins_window;      /* first part of a later window; set by p2pi_windows_choose */
 
     /* Set by `start`. */
     p2p_collective *collectives;
-    p2pi_coordinates *coordinates; /* NULL: no collective has P2P_RESTARTS */
+    p2pi_coordinates *coordinates; /* NULL without P2P_RESTARTS or a fixed preconditioner */
     unsigned uses;
+    /* how often a round runs through the stages (p2p_repeat, p2pi_engine_end_step) */
     size_t passes;
+    /* numbers to replace by their swarm-wide maximum (p2p_agree_max) */
     double *agreed[P2PI_AGREED_MAX];
     size_t agreed_count;
-    uint8_t *chosen; /* for p2p_sample: one entry for each node */
+    uint8_t *chosen; /* 1 for each node that p2p_sample or p2p_select chose as a sender */
     size_t *drawn;
 
-    /* This stage. */
+    /* State of the current stage. */
     const p2p_stage *stage;
     p2p_local_step local_step; /* of this pass, if the part is paced */
     p2pi_method_call caller;
-    p2p_collective *active; /* collectives that have sent, in this order */
+    p2p_collective *active; /* collectives that have sent, in sending order */
     size_t hop, hops;
     int rescaled;                   /* p2p_rescale has changed the state in this stage */
-    int has_gradient;               /* g is new, and not yet clipped */
-    int unchecked;                  /* a new g may have entries that are not finite */
-    const char *mistake;            /* a wrong call of a function that returns no status; NULL: none */
+    int has_gradient;               /* set by p2pi_stage_point: g is new and has yet to be preprocessed */
+    int unchecked;                  /* set by gradients.c: this part must test a new g for finiteness */
+    const char *mistake;            /* describes misuse of a function that returns no status; NULL: none */
     char warning[P2PI_WARNING_MAX]; /* the oldest unread one, or "" */
 } p2pi_part;
 
@@ -76,7 +80,7 @@ p2pi_part_of(const p2p_context *m)
     return m->engine;
 }
 
-/** Returns the variables of the method, or NULL if they are those of the problem. */
+/** Returns the change of variables in effect, or NULL if no preconditioner has been adopted. */
 static inline p2pi_coordinates *
 p2pi_part_coordinates(const p2pi_part *self)
 {
@@ -84,7 +88,7 @@ p2pi_part_coordinates(const p2pi_part *self)
                                                                                               : NULL;
 }
 
-/** Returns the status of a function of the method, or P2P_EINVAL if it has made a mistake. */
+/** Returns the status `st` of a method callback, or P2P_EINVAL if it misused the API. */
 static inline p2p_status
 p2pi_part_status(const p2pi_part *self, p2p_status st)
 {

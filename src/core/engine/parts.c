@@ -1,3 +1,7 @@
+/*
+ * The method is first started on the undivided vector, to resolve its automatic parameters and learn whether it is
+ * separable. If the vector can be divided, that instance is replaced by one per part.
+ */
 #include "core/engine/parts.h"
 
 #include "core/aggregate/aggregator_family.h"
@@ -24,6 +28,7 @@ names_compressor(const p2pi_engine_config *config)
     return config->compressor != NULL && strcmp(config->compressor, P2P_COMPRESSOR_AUTO) != 0;
 }
 
+/* Returns the smallest edge weight of a static graph, or 0 for any other topology. */
 static double
 least_weight(const p2p_topology *topology)
 {
@@ -54,7 +59,7 @@ describe_graph(p2p_setting *s, const p2pi_group *g, const p2p_topology_figures *
     s->beta = figures->beta;
 }
 
-/* Returns the mean square of the largest weight of a node, over a sample of nodes. 1 is the bound for changing weights. */
+/* Returns the mean square of each node's largest weight over a sample of nodes, or the bound 1 if weights vary. */
 static double
 loudest_share(const p2p_topology *topology)
 {
@@ -96,8 +101,9 @@ describe_setting(p2pi_part *part, const p2pi_engine_config *config)
 }
 
 /*
- * One edge counts as a star, whose root sends a downlink and must not fail. Two programs can ask for two roots instead.
- * Built-in problems keep the star, because their checkpoints have its state.
+ * A two-node graph counts as a star, whose root sends a downlink and must not fail. A user-defined problem can make
+ * both nodes roots by asking for a complete graph. Built-in problems keep the star, because their checkpoints contain
+ * its state.
  */
 static p2p_status
 make_group(p2pi_group *group, const p2pi_engine_config *config, p2pi_arena *arena)
@@ -139,6 +145,7 @@ new_part(p2pi_parts *self, const p2pi_engine_config *config, p2p_vec x, p2p_vec 
     return make_group(&part->comm.group, config, arena);
 }
 
+/* With a prox or a variational inequality, the aggregator must measure lengths from its own result, not from 0. */
 static void
 centre_rule(const p2pi_part *part)
 {
@@ -163,7 +170,7 @@ start_method(p2pi_part *part, unsigned compressor_traits)
     return p2pi_fits_started(part, compressor_traits);
 }
 
-/* The options of the part are set. */
+/* Set up communication and start the method. The caller must have filled in the part's options. */
 static p2p_status
 start_part(p2pi_part *part, const p2pi_engine_config *config)
 {
@@ -208,11 +215,11 @@ p2pi_parts_clear(p2pi_parts *self)
 /** The vectors to divide. */
 typedef struct {
     p2p_vec x, g;
-    size_t chunk;  /* entries; 0: divide at the borders of layers */
-    void *options; /* of all parts */
+    size_t chunk;  /* entries per chunk; 0: divide at layer boundaries */
+    void *options; /* resolved options, copied into every part */
 } vectors;
 
-/* Returns the feature that needs whole vectors, or NULL. The result is equal at all nodes. */
+/* Names the feature that prevents dividing the vectors, or returns NULL. All nodes get the same result. */
 static const char *
 obstacle(const p2pi_part *whole, size_t chunk)
 {
@@ -260,7 +267,7 @@ add_part(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v, s
     return start_part(part, config);
 }
 
-/* Backpropagation finishes the last layer first. Each part takes layers until it has its size. */
+/* Group layers into parts of at least the requested size, starting with the last, as backpropagation does. */
 static p2p_status
 add_layers(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v)
 {
@@ -292,7 +299,7 @@ add_chunks(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v)
     return P2P_OK;
 }
 
-/* All parts get the automatic parameters that the method has chosen for the whole vector, and its warning. */
+/* Replace the undivided instance by parts, which inherit its automatic parameters and its warning. */
 static p2p_status
 divide(p2pi_parts *self, p2pi_engine_config config, vectors v, p2pi_arena *arena)
 {
@@ -330,8 +337,8 @@ start_whole(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v
 }
 
 /*
- * Two chunks stand for a long vector, if it will be divided. A test of the compressor on the whole vector would need four
- * vectors of memory, and a compressor takes at most 2^32 - 1 entries.
+ * Start the undivided instance. Two chunks stand in for a long vector that is going to be divided, because testing
+ * the compressor on all of it would take four vectors of memory, and compressors are limited to 2^32 - 1 entries.
  */
 static p2p_status
 start_undivided(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v)
@@ -366,7 +373,7 @@ p2pi_parts_init(p2pi_parts *self, const p2pi_engine_config *config, p2p_vec x, p
                         UINT32_MAX, why);
     if (config->gradient.data != NULL && config->filter == NULL && obstacle(self->at[0], 0) == NULL &&
         p2pi_hop_is_layered(&self->at[0]->comm.hop))
-        return divide(self, *config, (vectors){ x, g, 0, NULL }, arena); /* an own loop reports single layers */
+        return divide(self, *config, (vectors){ x, g, 0, NULL }, arena); /* the driver reports layer by layer */
     if (config->part > 0)
         p2p_warn(&self->at[0]->context, "method \"%s\": chunk-size=%zu has no effect, because %s needs whole vectors",
                  config->table->entry.name, config->part, why);

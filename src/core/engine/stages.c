@@ -1,3 +1,4 @@
+/* Invokes the method's callbacks and drives its collectives through the hops of a stage (stages.h). */
 #include "core/engine/stages.h"
 
 #include "core/base/assertion.h"
@@ -50,6 +51,7 @@ p2pi_stage_point(p2pi_part *self, p2pi_point_fn *point)
     return x;
 }
 
+/* Run a callback, after validating, preconditioning, weighting and clipping the gradient if it is new. */
 static p2p_status
 run(p2pi_part *self, p2p_status (*function)(void *, p2p_context *))
 {

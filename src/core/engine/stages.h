@@ -1,7 +1,8 @@
 /*
- * One stage of one part. The engine calls these functions in this order:
+ * Runs one stage of a method (gradient, send, receive) on one part. The engine calls these functions in order:
  *
- *     begin, point (for send), send, filter, point (for receive), close;  for each further hop: next_hop, filter, close
+ *     begin, point (for send), send, filter, point (for receive), close;  for each further hop: next_hop, filter,
+ *     close
  */
 #ifndef P2PI_STAGES_H
 #define P2PI_STAGES_H
@@ -10,14 +11,14 @@
 
 typedef p2p_view p2pi_point_fn(void *instance, p2p_context *m);
 
-/** number: counted from the first stage of the first pass. */
+/** `number` counts stages across all passes of the round. */
 void p2pi_stage_begin(p2pi_part *self, size_t number);
-/** Returns the point of a gradient, or p2p_nothing. point may be NULL. */
+/** Returns the point at which the callback wants a gradient, or p2p_nothing. The callback may be NULL. */
 p2p_view p2pi_stage_point(p2pi_part *self, p2pi_point_fn *point);
 p2p_status p2pi_stage_send(p2pi_part *self);
 p2p_status p2pi_stage_next_hop(p2pi_part *self);
 p2p_status p2pi_stage_filter(p2pi_part *self);
-/** Use the messages of the members that were heard. After the last hop, self->hop = self->hops. */
+/** Process the messages of this hop. The last hop also runs `receive`, and leaves self->hop == self->hops. */
 p2p_status p2pi_stage_close(p2pi_part *self);
 
 #endif

@@ -1,12 +1,12 @@
 /*
- * Step sizes by round, from lr = step:
+ * Step size (learning rate) schedules, as functions of the round t and the base step size lr:
  *
  *     const    lr                                       inv    lr / (1 + slope t)
  *     step     lr factor^floor(t / every)               sqrt   lr / sqrt(1 + slope t)
  *     cosine   least + (lr - least) (1 + cos(pi s)) / 2
  *     poly     least + (lr - least) (1 - s)^power,  s = min(t, total) / total
  *
- * and in the first `warmup` rounds (t + 1) / warmup of that.
+ * During the first `warmup` rounds, the result is multiplied by (t + 1) / warmup.
  */
 #ifndef P2PI_STEP_SCHEDULE_H
 #define P2PI_STEP_SCHEDULE_H

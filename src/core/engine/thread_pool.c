@@ -1,3 +1,4 @@
+/* One mutex guards the pool. `work` announces new jobs or shutdown, and `idle` that all jobs are done. */
 #include "core/engine/thread_pool.h"
 
 #include "core/base/fail.h"
@@ -15,14 +16,14 @@ struct p2pi_thread_pool {
     p2pi_job_fn *job;
     p2pi_part *const *parts;
     size_t count, taken, done;
-    size_t failed; /* first part with an error; count: none */
+    size_t failed; /* lowest index of a failed part, or `count`; its error is in the next two members */
     p2p_status status;
     char error[512];
     size_t threads;
     pthread_t thread[];
 };
 
-/* The lock is held, except during a job. */
+/* Run jobs until none is left. The caller holds the lock, which is released while a job runs. */
 static void
 take_jobs(p2pi_thread_pool *self)
 {

@@ -1,3 +1,4 @@
+/* Estimates message sizes and packs the parts greedily into windows (windows.h). */
 #include "core/engine/windows.h"
 
 #include "core/base/os/os_memory.h"
@@ -5,7 +6,7 @@
 
 #include <math.h>
 
-/* A sum has one transfer for each layer. A length that depends on the data counts as 0. */
+/* A summed collective has one transfer per layer. Data-dependent lengths count as 0. */
 static double
 bytes_of_message(const p2p_collective *c)
 {
@@ -18,8 +19,8 @@ bytes_of_message(const p2p_collective *c)
 }
 
 /*
- * Returns the bytes for each sender. The shortest message counts, so that a rare uncompressed one adds no hops. A
- * broadcast has only one sender, and travels only on a star.
+ * Estimates the bytes per sender from the shortest message, so that an occasional uncompressed one does not add hops.
+ * A broadcast has a single sender and is transmitted only on a star.
  */
 static double
 bytes_of_part(const p2pi_part *part)
@@ -35,7 +36,7 @@ bytes_of_part(const p2pi_part *part)
     return fmax(least, broadcast / (double)group->nodes);
 }
 
-/* On a topology that changes, only few neighbours send in a round. */
+/* On a time-varying graph, only a few neighbours send in each round. */
 static bool
 hears_all_neighbours(const p2pi_group *group)
 {

@@ -1,9 +1,10 @@
 /*
- * A window is a run of parts (part.h) that share their hops. It completes a stage before the next window sends.
+ * Flow control for very long vectors, which bounds the memory held in messages. A window is a range of consecutive
+ * parts (part.h) that share their hops, and it completes a stage before the next window sends.
  *
- * The messages of a node and of all its neighbours have one budget of bytes, config.window. If the messages of all parts
- * fit into it, there is only one window. Otherwise each window gets half of it: a neighbour is at most one hop ahead,
- * so a node holds the messages of at most two windows. All nodes have the same windows.
+ * config.window is the byte budget for the messages of a node and all its neighbours. If all parts fit, there is a
+ * single window. Otherwise each window is limited to half the budget, because a neighbour can be one hop ahead, so
+ * that a node holds the messages of up to two windows. All nodes compute the same windows.
  */
 #ifndef P2PI_WINDOWS_H
 #define P2PI_WINDOWS_H

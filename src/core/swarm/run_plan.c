@@ -1,3 +1,4 @@
+/* The decisions of run_plan.h, written as decision tables and predicates over the facts of a run. */
 #include "core/swarm/run_plan.h"
 
 #include "core/aggregate/aggregator_family.h"
@@ -64,6 +65,7 @@ p2pi_plan_uses_optimiser(const p2pi_description *v, const p2p_problem *problem)
     return problem != NULL && problem->optimiser.size > 0 && strcmp(v->method.row->name, "acold") == 0;
 }
 
+/* Returns true if `facts` contains every bit of `with` and no bit of `without`. */
 static bool
 matches(uint64_t facts, uint64_t with, uint64_t without)
 {
@@ -72,14 +74,14 @@ matches(uint64_t facts, uint64_t with, uint64_t without)
 
 /* ---- the graph */
 
-/* All are numbers of nodes. The first two are estimates. */
+/* Thresholds on the number of nodes. The first two are rough estimates. */
 enum {
-    RING_MOST = 4,   /* a ring has the fewest edges, but a longer one mixes slowly, and lost messages divide it */
-    FEW_SEATS = 16,  /* the connections of a complete graph grow with the square of its nodes */
+    RING_MOST = 4,   /* a ring has the fewest edges, but a longer one mixes slowly and is easily partitioned */
+    FEW_SEATS = 16,  /* a complete graph needs quadratically many connections */
     FEW_TRAINERS = 8 /* p2pi_plan_training; from bench/sgd.py */
 };
 
-/* In both graphs for seats, each seat has edges to lower ones. */
+/* In both graphs used for dynamic membership, every seat has edges to lower-numbered seats. */
 const char *
 p2pi_plan_required_graph(const p2pi_description *v)
 {
@@ -95,9 +97,9 @@ usual_graph(size_t nodes)
 }
 
 /*
- * SGD saves bytes by few neighbours or by many local steps, but the latter cost accuracy if the sites differ. With 64
- * nodes, 3 neighbours and 4 local steps give a better model than 11 neighbours and 16 local steps, for two thirds of
- * the bytes. A small swarm has few neighbours anyway. An odd degree needs an even number of nodes.
+ * SGD can save traffic with fewer neighbours or with more local steps, but local steps cost accuracy on non-IID data.
+ * On 64 nodes, 3 neighbours with 4 local steps give a better model than 11 neighbours with 16, for two thirds of the
+ * traffic. A small swarm has few neighbours anyway. A regular graph of odd degree requires an even number of nodes.
  */
 p2pi_training
 p2pi_plan_training(size_t nodes)
@@ -148,7 +150,10 @@ p2pi_plan_trains(unsigned facts)
     return (facts & (RUN(BATCH) | RUN(RANDOM))) && !(facts & others);
 }
 
-/* An optimiser has its own momentum. A service has no rule for noise, and a given step size may be a sign of noise. */
+/*
+ * An application's optimiser has momentum of its own. Continuous mode has no step size rule for noisy gradients, and
+ * an explicit step size there may indicate noise.
+ */
 static bool
 allows_momentum(unsigned facts)
 {
@@ -157,10 +162,10 @@ allows_momentum(unsigned facts)
     return !(facts & RUN(UPDATES)) && !matches(facts, RUN(SERVICE) | RUN(STEP), 0);
 }
 
-/* The demands follow the facts in the bits of a row. */
+/* In the masks of a row, the facts occupy the low 32 bits and the requirements the high 32 bits. */
 #define REQUIREMENTS(bits) ((uint64_t)(bits) << 32)
 #define ON(name) REQUIREMENTS(P2PI_ON_##name)
-/* These settings rule out the dual vector for an optimiser. */
+/* Any of these prevents acold from passing its dual vector to the application's optimiser. */
 #define NEEDS_PLAIN_UPDATES                                                                                          \
     (RUN(TOLERATE) | RUN(ROBUST) | RUN(PACED) | RUN(SERVICE) | RUN(STEP) | RUN(GAME) | RUN(PROX) | ON(CHANGING) |    \
      ON(CHANNEL) | ON(RANGE))
@@ -255,7 +260,7 @@ p2pi_plan_accept(const p2pi_default_method *method)
     return method->name != NULL ? P2P_OK : p2p_fail(P2P_ENOTSUP, "method auto: %s", method->reason);
 }
 
-/* A description without data is for a program, until a node has its problem. */
+/* Until the problem is known, a configuration without a data file is assumed to be for a user-defined problem. */
 const p2pi_default_method *
 p2pi_plan_default_of(const p2p_swarm *swarm, const p2p_problem *problem)
 {
@@ -307,7 +312,7 @@ p2pi_plan_method(const p2p_swarm *swarm, const p2p_problem *problem, p2p_spec *o
     return p2pi_fail_context(P2P_EINVAL, "`step` %s", step);
 }
 
-/* ---- obstacles to checks */
+/* ---- obstacles to convergence checks */
 
 static const struct {
     unsigned with, without;
@@ -345,6 +350,7 @@ read_options(const p2p_spec *method, void *values)
     return p2p_options_parse("method", method->row, colon != NULL ? colon + 1 : "", values);
 }
 
+/* Storage for the parsed options of any COLD method: the common ones, followed by its own. */
 typedef struct {
     p2p_method_options common;
     double own[8];
@@ -358,7 +364,10 @@ read_cold_options(const p2p_spec *method, cold_options *out)
            read_options(method, out) == P2P_OK;
 }
 
-/* A program that has fixed its method, its step size and its rounds gets no gradient outside these rounds. */
+/*
+ * The test costs extra gradients, so it is skipped if the application has fixed its method, step size and number of
+ * rounds.
+ */
 bool
 p2pi_plan_tests_noise(const p2p_swarm *swarm, const p2pi_description *v, const p2p_problem *problem)
 {
@@ -382,7 +391,7 @@ is_positive(const p2p_entry *method, const p2p_method_options *values, const cha
     return o != NULL && *(const double *)((const char *)values + o->offset) > 0;
 }
 
-/* A positive number for one of these options refers to the units of x. */
+/* Explicit values of these options are in the units of x, so they rule out scaling, as does a non-separable prox. */
 static bool
 options_allow_scales(const p2p_entry *method, const p2p_method_options *values)
 {
@@ -395,7 +404,7 @@ options_allow_scales(const p2p_entry *method, const p2p_method_options *values)
     return p2pi_prox_parse(&prox, p2pi_span_of(values->prox.s)) == P2P_OK && p2pi_prox_is_separable(&prox);
 }
 
-/* A method that cannot do without mu has an option for it. A robust swarm confirms estimates like given constants. */
+/* mu is estimated only for methods with a mu option. A robust swarm confirms estimates as it does given constants. */
 static unsigned
 estimable_constants(const p2p_method *method, unsigned facts)
 {
@@ -406,7 +415,10 @@ estimable_constants(const p2p_method *method, unsigned facts)
     return P2PI_SMOOTHNESS | fact(P2PI_CONVEXITY, has_mu);
 }
 
-/* A new member or a new table may have any curvature. Only a service takes the L of a program, whose objective may drift. */
+/*
+ * Returns true if a fixed L could become invalid, because a new member or new data may have any curvature. The
+ * exception is a user-defined problem in continuous mode, which keeps its declared L because its objective may drift.
+ */
 static bool
 prefers_measuring(unsigned facts)
 {
@@ -483,8 +495,9 @@ p2p_swarm_solver_notice(const p2p_swarm *swarm, const p2p_problem *problem, int 
 }
 
 /*
- * The prox of a method also moves the intercepts, so it would not be separable in centred variables. With minibatches, only
- * the default SGD gains from centres. Other step sizes are tuned for the columns as they are.
+ * Choose between centred and uncentred column scales. A method's prox option also acts on the intercepts, so it would
+ * not be separable after centring. With minibatches only the default SGD benefits from centring, since other step
+ * sizes are calibrated for the uncentred columns.
  */
 static const p2pi_scales *
 scales_of(const p2p_problem *problem, const p2p_method_options *values, unsigned facts, bool is_sgd)
@@ -499,6 +512,10 @@ scales_of(const p2p_problem *problem, const p2p_method_options *values, unsigned
     return is_sgd || !(facts & RUN(NOISY)) ? problem->centred : problem->scales;
 }
 
+/*
+ * Only the COLD family can measure its constants or use column scales. A small preconditioned problem does without
+ * the scales, whereas a large one uses them until its first restart cycle.
+ */
 p2pi_planned_constants
 p2pi_plan_constants(const p2pi_description *v, const p2p_problem *problem, unsigned more_facts)
 {
@@ -559,7 +576,7 @@ has_given_step(const p2p_spec *method)
     return read_options(method, &options) != P2P_OK || options.common.step > 0;
 }
 
-/* A given step size refers to the units of x. The objective of a service may leave its first Hessian behind. */
+/* An explicit step size is in the units of x, and in continuous mode the initial Hessian may become outdated. */
 bool
 p2pi_plan_changes_variables(const p2p_swarm *swarm, const p2p_problem *problem)
 {
@@ -604,7 +621,7 @@ p2pi_plan_step(p2pi_run_plan *self, const p2p_spec *method, const p2p_method_opt
     return st;
 }
 
-/* ---- the end */
+/* ---- termination */
 
 bool
 p2pi_plan_has_budget(const p2pi_description *v, unsigned more_facts)
@@ -613,9 +630,10 @@ p2pi_plan_has_budget(const p2pi_description *v, unsigned more_facts)
 }
 
 /*
- * A grace needs a method that keeps its fixed point while an edge is down, and a check that a node can join at any time.
- * Local variables and averages need copies from one round. An own loop in a service uses its iterate, which must soon
- * follow the sites that are present, as in examples/thermometer.c.
+ * A grace period requires a method that keeps its fixed point while an edge is down, and a convergence check that a
+ * node can join at any time. Per-node variables and averaging do not qualify, because their checks need values from a
+ * single round. Nor does an application-driven loop in continuous mode, whose iterate is in use and must quickly
+ * follow the sites that remain, as in examples/thermometer.c.
  */
 static bool
 allows_grace(unsigned facts, const p2pi_engine_traits *traits)
@@ -627,7 +645,10 @@ allows_grace(unsigned facts, const p2pi_engine_traits *traits)
     return traits->holds && !traits->needs_edges && !traits->guides_checks;
 }
 
-/* The mean trusts all nodes, and passes no filter. A common model needs the check only for its scores. */
+/*
+ * Final averaging trusts every node and bypasses filters. If the nodes already share one model, the final check is
+ * needed only to score a built-in minimisation.
+ */
 static bool
 needs_last_check(unsigned facts, const p2pi_engine_traits *traits)
 {
@@ -639,7 +660,7 @@ needs_last_check(unsigned facts, const p2pi_engine_traits *traits)
     return !traits->common || !(facts & (RUN(PROGRAM) | RUN(GAME)));
 }
 
-/* An average has no gradients, so it waits for no plateau. With the tolerance auto, given rounds are only a limit. */
+/* Averaging has no gradients, so it does not wait for a plateau. With tolerance auto, `rounds` is only a limit. */
 static p2pi_planned_end
 end_of(const p2pi_run_plan *self, const p2pi_description *v)
 {
@@ -662,14 +683,17 @@ limit_of(const p2pi_run_plan *self, const p2pi_description *v)
     return self->may_give_up ? p2pi_checked_rounds(v) : P2PI_USUAL_ROUNDS;
 }
 
-/* A penalty changes a model far more than the ninth digit of f does. A service must notice small changes of its data. */
+/*
+ * A penalty term changes the model far more than the ninth digit of f does, so higher accuracy would be wasted.
+ * Continuous mode still needs it to notice small changes in the data.
+ */
 double
 p2pi_plan_precision(const p2pi_description *v, const p2p_problem *problem)
 {
     return problem->has_penalty && isnan(v->tolerance) && !v->is_service ? 1e-8 : 0;
 }
 
-/* The start of an average is its input, and local variables have no common model. */
+/* Averaging cannot resume, because its initial point is its input, and per-node variables have no common model. */
 static bool
 allows_state(unsigned facts)
 {
@@ -682,7 +706,7 @@ wants_checks(const p2pi_description *v, bool is_exact)
     return isnan(v->tolerance) ? is_exact : v->tolerance > 0;
 }
 
-/* Sites with their own tables have no problem until they have pooled their columns. */
+/* Sites with separate data sets have no problem object until they pool their columns, so use the vtable's flags. */
 bool
 p2pi_plan_expects_state(const p2pi_description *v, const p2p_problem *problem, unsigned more_facts)
 {
