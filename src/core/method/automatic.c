@@ -3,7 +3,7 @@
 #include <math.h>
 #include <p2popt/topology.h>
 
-/* These numbers are tuned, unless a comment gives another origin. */
+/* These constants were chosen empirically, unless noted otherwise. */
 
 /* Relative squared error from which an unbiased compressor must be scaled. */
 static const double LOW_VARIANCE_MAX = 0.5;

@@ -2,7 +2,7 @@
 
 #include <math.h>
 
-/* These numbers are tuned, unless a comment gives another origin. */
+/* These constants were chosen empirically, unless noted otherwise. */
 
 /* The search looks for the step that changes the gradient by this share of its length. */
 static const double WANTED_CHANGE = 0.1;

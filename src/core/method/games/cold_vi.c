@@ -1,6 +1,7 @@
 /*
- * cold-vi and dyna-cold-vi are COLD and Dyna-COLD for games. By default they measure their step sizes (measured_vi.h).
- * With a fixed step size, they have the round of gossip/cold.c, with the optimistic operator in place of the gradient:
+ * cold-vi and dyna-cold-vi extend COLD and Dyna-COLD to variational inequalities (VIs). By default their step sizes
+ * are adaptive (measured_vi.h). With a fixed step size they run the round of gossip/cold.c, with the optimistic
+ * (forward-reflected) operator in place of the gradient:
  *
  *     y_i = x_i - step (2 F_i(x_i) - F_i(x_i') + d_i)        x' is the previous iterate, in round 0 x itself
  *     e_j <- e_j + C(y_j - e_j)
@@ -18,12 +19,12 @@
 #include <math.h>
 #include <p2popt/unstable/method_details.h>
 
-/* These numbers are tuned, unless a comment gives another origin. */
+/* These constants were chosen empirically, unless noted otherwise. */
 
 /* In units of 1 / L. Malitsky and Tam prove convergence below this step size. */
 static const double STEP_UNSTABLE = 0.5;
 /*
- * Fixed step sizes in units of 1 / L: the usual one, for an unbiased compressor if mu > 0, and for a coarse
+ * Fixed step sizes in units of 1 / L: the default, for a low-variance compressor when mu > 0, and for a coarse
  * compressor.
  */
 static const double USUAL_STEP = 0.4, MONOTONE_STEP = 0.2, COARSE_STEP = 0.1;
@@ -31,19 +32,19 @@ static const double USUAL_STEP = 0.4, MONOTONE_STEP = 0.2, COARSE_STEP = 0.1;
 static const double USUAL_GOSSIP = 0.5, LARGE_ERROR = 0.2, LARGE_ERROR_GOSSIP = 0.2;
 /* With measured step sizes, gossip is the lower of 0.3 and 0.4 / beta. LARGE_BETA is 0.4 / 0.3, rounded up. */
 static const double MEASURED_GOSSIP = 0.3, MEASURED_GOSSIP_BETA = 0.4, LARGE_BETA = 1.34;
-/* For a scaled or an oblivious compressor: gossip beta in units of delta, and dual / gossip. */
+/* For a scaled or magnitude-oblivious compressor (such as randk): gossip * beta / delta, and dual / gossip. */
 static const double OBLIVIOUS_GOSSIP = 0.2, OBLIVIOUS_DUAL_RATIO = 0.1;
 /* Limit of dual / gossip for one bit per entry, in units of delta. cold has the same value if mu is 0. */
 static const double ONE_BIT_DUAL_PER_DELTA = 1.25;
-/* Factor of the range per round if mu is 0, so that no rate is known. */
+/* Per-round decay of the quantiser range when mu is 0, so that no convergence rate is known. */
 static const double SLOW_DECAY = 0.999;
 
 typedef struct {
     p2p_method_options common;
     double gossip, dual;
-    double decay, scale; /* of the range */
+    double decay, scale; /* the quantiser range: its factor per round, and its initial value */
     p2pi_restart restart;
-    p2pi_measured_vi measured; /* a fixed step size has the next members instead */
+    p2pi_measured_vi measured; /* with an adaptive step size; a fixed one uses the members below instead */
     p2p_collective *e;         /* the references e_j */
     p2p_duals *d;              /* the dual variables d_i */
     p2p_vec last, ahead;       /* F_i(x_i'), and the optimistic operator */
@@ -100,8 +101,8 @@ update_d_and_x(void *instance, p2p_context *m)
 /* ---- automatic parameters */
 
 /*
- * Returns true if the method measures its step size. Only the round with a fixed step size has the restarts of
- * restart.h, so a given number of rounds between restarts selects that round.
+ * Returns true if the step size is adaptive. Only the fixed-step round implements the periodic restarts of restart.h,
+ * so an explicit restart interval selects that round.
  */
 static bool
 measures(const cold_vi *self, const p2p_context *m)
@@ -120,10 +121,9 @@ step_factor(const p2p_setting *at, p2pi_compressor_class loss)
 }
 
 /*
- * Set gossip and dual, unless they are given. gentle: gossip for a lossless or a gentle compressor
- * (p2pi_compressor_class). No curvature damps the noise of a compressor in a game, so the gains are smaller than
- * those of cold.
- * Test: tests/cli/cases/run-gains-suit-the-compressor.
+ * Set gossip and dual unless the user gave them. `gentle` is the gossip for a lossless or low-variance compressor
+ * (p2pi_compressor_class). A VI may have no curvature to damp the compression noise, so the gains are smaller than
+ * those of cold. Test: tests/cli/cases/run-gains-suit-the-compressor.
  */
 static void
 choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double gentle)
@@ -142,7 +142,7 @@ choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double ge
     p2pi_if_auto(&self->dual, self->gossip);
 }
 
-/* An automatic gossip also allows the method to scale the compressor (P2P_SCALED). A given one leaves it as it is. */
+/* The compressor may be scaled (P2P_SCALED) only if gossip is automatic. */
 static p2p_status
 choose_class_gains(cold_vi *self, p2p_context *m, p2pi_compression *c, unsigned *flags)
 {
@@ -159,8 +159,8 @@ choose_class_gains(cold_vi *self, p2p_context *m, p2pi_compression *c, unsigned 
 }
 
 /*
- * The gains by class are faster for gentle quantisers and for sparsifiers. All other compressors take the rule of
- * acold (error_gains.h), because their worst-case constants are missing or worsen with the dimension.
+ * The per-class gains converge faster for low-variance quantisers and for sparsifiers. All other compressors use the
+ * formulas of error_gains.h, because their worst-case constants are missing or worsen with the dimension.
  */
 static bool
 needs_error_gains(const p2p_compressor_constants *constants, const p2pi_compression *c)
@@ -275,7 +275,7 @@ initial_point(void *instance, p2p_context *m)
     return p2p_view_of(m->x);
 }
 
-/* The first range is the maximum of `scale` over the nodes. Only a node that joins uses this value of `last`. */
+/* The initial range is the maximum of `scale` over the nodes. Only a joining node uses this value of `last`. */
 static void
 initial(void *instance, p2p_context *m)
 {
@@ -291,7 +291,7 @@ initial(void *instance, p2p_context *m)
     p2p_vec_copy(self->last, p2p_view_of(m->g));
 }
 
-/* ---- the tables */
+/* ---- options and vtables */
 
 static const p2p_stage stages[] = { { point_of_y, send_y, NULL, update_d_and_x } };
 

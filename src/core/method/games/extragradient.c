@@ -1,7 +1,7 @@
 /*
- * The basic methods for variational inequalities. All nodes have the same vector x, and P is the projection on its
- * set. F is the mean of the operators F_i of the nodes. R is the aggregator of the swarm, which may tolerate Byzantine
- * nodes. Each evaluation of F or R is an all-reduce.
+ * The classical centralised methods for variational inequalities. All nodes hold the same x, P is the projection onto
+ * the feasible set, and F is the mean of the nodes' operators F_i. R is the configured aggregator, which may tolerate
+ * Byzantine nodes. Each evaluation of F or R is one all-reduce.
  *
  *     extragradient   h = P(x - step F(x));   x <- P(x - step F(h))
  *     popov           h = P(x - step g);      g <- F(h);  x <- P(x - step g)          initially g = F(x_0)
@@ -9,7 +9,7 @@
  *     seg-ra          h = P(x - step R(F_i(x)));   x <- P(x - step2 R(F_i(h)))
  *     sgda-ra         v_i <- momentum v_i + (1 - momentum) F_i(x);   x <- P(x - step R(v_i))
  *
- * Initially v_i = F_i(x_0). m-sgda-ra is sgda-ra with a positive momentum. A restart initialises g again.
+ * Initially v_i = F_i(x_0). m-sgda-ra is sgda-ra with positive momentum. A restart reinitialises g.
  *
  * Sources: Korpelevich, Ekonomika i Matematicheskie Metody 12, 1976; Popov, Mathematical Notes 28, 1980; Malitsky,
  * Tam, SIAM J. Optim. 2020, arXiv:1808.04162; with R: Tupitsa et al., NeurIPS 2023, arXiv:2311.04611.
@@ -22,7 +22,7 @@ typedef struct {
     double step2, momentum;
     p2pi_restart restart;
     p2p_collective *all;
-    int has_step2; /* the user has set it; else it follows the step size */
+    int has_step2; /* step2 was given explicitly; otherwise it follows the step size */
     p2p_vec h, g, v;
 } basic;
 
@@ -76,12 +76,13 @@ at_h(void *instance, p2p_context *m)
 {
     const basic *self = instance;
 
-    m->draw = self->g.data != NULL ? m->round + 1 : 2 * m->round + 1; /* popov has one operator in a round */
+    m->draw = self->g.data != NULL ? m->round + 1 : 2 * m->round + 1; /* popov draws one minibatch per round */
     return p2p_view_of(self->h);
 }
 
 /* ---- popov, frb */
 
+/* Returns true in the first round and after a restart, when there is no previous operator value g. */
 static bool
 is_fresh(const basic *self, const p2p_context *m)
 {
@@ -178,7 +179,7 @@ past_start(void *instance, p2p_context *m)
     return p2p_vector(m, "g", P2P_COMMON, 0, &self->g);
 }
 
-/* Descent-ascent spirals outwards in a game, unless step < 2 mu (1 - momentum) / (L^2 (1 + momentum)). */
+/* On a VI, descent-ascent spirals outwards unless step < 2 mu (1 - momentum) / (L^2 (1 + momentum)). */
 static p2p_status
 start_descent_ascent(basic *self, p2p_context *m)
 {
@@ -206,7 +207,7 @@ sgda_start(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-/* ---- the tables */
+/* ---- options and vtables */
 
 static const p2p_stage extra_stages[] = { { extra_at_x, send_operator, NULL, extra_half_step },
                                           { at_h, send_operator, NULL, whole_step } };

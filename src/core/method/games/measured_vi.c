@@ -1,3 +1,4 @@
+/* The round of measured_vi.h, with a backtracking step size that needs no extra operator evaluations. */
 #include "core/method/games/measured_vi.h"
 
 #include "core/method/method_steps.h"
@@ -5,17 +6,17 @@
 #include <math.h>
 #include <p2popt/unstable/method_details.h>
 
-/* These numbers are tuned, unless a comment gives another origin. */
-static const double LIMIT = 0.35;         /* of the step size times L_i. The optimistic step needs less than 1/2 */
-static const double GROWTH = 1.05;        /* of the step size in a round */
+/* These constants were chosen empirically, unless noted otherwise. */
+static const double LIMIT = 0.35;         /* bound on step * L_i; the optimistic step requires less than 1/2 */
+static const double GROWTH = 1.05;        /* maximum growth of the step size per round */
 static const double FIRST_STEP = 0.2;     /* after a restart, when L is about 1 */
 static const double FALLBACK_STEP = 1e-6; /* if no node has found a first step size */
-static const double MUCH_SHORTER = 0.75;  /* a step below this share of the tried one is measured again */
+static const double MUCH_SHORTER = 0.75;  /* a step cut below this fraction of the trial is measured again */
 enum { ROUNDINGS = 4 };                   /* a distance counts only above this number of rounding errors */
 
 /* ---- the step size */
 
-/* The factor of step=auto*F. After a restart, the checks can reduce it by their limit on the step size. */
+/* Returns the F of step=auto*F, reduced in a restart cycle in proportion to the step limit set by the checks. */
 static double
 factor_of(const p2pi_measured_vi *self, const p2p_context *m)
 {
@@ -23,12 +24,12 @@ factor_of(const p2pi_measured_vi *self, const p2p_context *m)
 }
 
 /*
- * Returns the step size that shorten_step tries first. A node whose search has found none returns 0, and waits for
- * the step size of a neighbour. If none has arrived after as many rounds as the diameter, no node has one.
+ * Returns the step size that shorten_step tries first. A node whose initial search failed returns 0 and waits for a
+ * neighbour's step size. If none arrives within the graph's diameter, no node has one, and the fallback is used.
  * Test: a_game_without_any_first_step_is_solved.
  *
- * A node without a slope only follows its neighbours, because a constant operator would raise the step size for ever.
- * Test: a_constant_operator_does_not_raise_the_step_size.
+ * A node that measures no slope only follows its neighbours, because a constant operator would otherwise raise the
+ * step size for ever. Test: a_constant_operator_does_not_raise_the_step_size.
  */
 static double
 longest_step(const p2pi_measured_vi *self, const p2p_context *m)
@@ -63,9 +64,8 @@ measure_slope(p2pi_measured_vi *self, p2p_context *m, double moved)
 }
 
 /*
- * Backtracking: reduce the step size until its product with L_i is within the limit. A long step can run into a
- * bound, which hides a part of the slope. So a much shorter step measures again.
- * Test: a_bound_does_not_hide_the_slope_of_an_operator.
+ * Backtrack until step * L_i is within the limit. A long step can run into a bound, which hides part of the slope, so
+ * the slope is measured again after a large reduction. Test: a_bound_does_not_hide_the_slope_of_an_operator.
  */
 static p2p_status
 shorten_step(p2pi_measured_vi *self, p2p_context *m)
@@ -96,8 +96,8 @@ remember(const p2pi_measured_vi *self, const p2p_context *m)
 }
 
 /*
- * A step size that the program sets during the run is a limit. Noise would look like a huge slope, so it is refused.
- * Test: test_noise_needs_a_step_size.
+ * A step size that the application sets during the run acts as an upper limit. Stochastic operators are rejected,
+ * because noise would look like a huge slope. Test: test_noise_needs_a_step_size.
  */
 p2p_status
 p2pi_measured_vi_send(p2pi_measured_vi *self, p2p_context *m)

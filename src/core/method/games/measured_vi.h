@@ -1,8 +1,7 @@
 /*
- * A game of a program seldom has a known L, and its players have different units.
- *
- * cold-vi with measured step sizes. The projection comes before the message. The fixed point then depends on no step
- * size, so each node has its own step size a_i. x' is the previous iterate.
+ * cold-vi with adaptive step sizes, since the Lipschitz constant L of a user-defined variational inequality is rarely
+ * known. Projecting before sending makes the fixed point independent of the step sizes, so each node can choose its
+ * own a_i. With x' the previous iterate:
  *
  *     L_i = |F_i(x_i) - F_i(x_i')| / |x_i - x_i'|
  *     a_i <- min(1.05 min_j a_j, 0.35 / L_i)                 over j = i and its neighbours
@@ -11,10 +10,11 @@
  *     s_i = sum_j W_ij (e_i - e_j) / max(a_i, a_j)
  *     d_i <- d_i + dual s_i
  *
- * L_i counts only the part of the change that passes the projection. So an entry that a bound holds does not shorten the
- * steps, nor does a constant on a simplex.
+ * L_i counts only the part of the operator's change that survives the projection, so neither an entry held at a bound
+ * nor a constant offset on a simplex shortens the steps.
  *
- * The checks scale the variables, restart the method, and may shorten its steps (core/preconditioner/game_cycle.h).
+ * To handle variables with different units, the convergence checks rescale them and restart the method. They may also
+ * limit its step size (core/preconditioner/game_cycle.h).
  *
  * Source: Malitsky, Tam, "A first-order algorithm for decentralised min-max problems", arXiv:2308.11876, has a fixed
  * step size and no compression.
@@ -31,13 +31,13 @@ typedef struct {
     p2p_collective *e;
     p2p_duals *d;
     p2p_vec s;
-    p2p_vec force, next; /* of this round */
+    p2p_vec force, next; /* scratch: the bracket that a_i multiplies, and the resulting iterate */
 } p2pi_measured_vi;
 
-/** The gains must be set. gains: for the collective of the references. */
+/** The caller must first set self->gossip and self->dual. `gains` configures the reference vectors. */
 p2p_status p2pi_measured_vi_start(p2pi_measured_vi *self, p2p_context *m, const p2p_method_options *options,
                                   p2pi_reference_gains gains);
-/** m->g is F_i(x_i). */
+/** The two halves of a round. On entry to the first, m->g is F_i(x_i). */
 p2p_status p2pi_measured_vi_send(p2pi_measured_vi *self, p2p_context *m);
 p2p_status p2pi_measured_vi_receive(p2pi_measured_vi *self, p2p_context *m);
 

@@ -1,5 +1,6 @@
 /*
- * acold is COLD with Nesterov momentum. A round has one gradient and one compressed message. p is 0 at first.
+ * acold is COLD with Nesterov momentum. Each round takes one gradient and one compressed message. Starting from p =
+ * 0:
  *
  *     v_i = x_i + p_i
  *     y_i = v_i - step (grad f_i(v_i) + d_i)
@@ -8,27 +9,25 @@
  *     d_i <- d_i + (theta dual / step) s_i
  *     x'  = prox_{step r}(y_i - theta gossip s_i);  p_i <- momentum (x' - x_i);  x_i <- x'
  *
- * The friction tau gives momentum = (1 - tau) / (1 + tau) and theta = min(1, 1 - momentum + lead). tau = 1 is COLD. The
- * message looks ahead by 1 / theta rounds, which keeps d stable under momentum.
+ * The damping tau determines momentum = (1 - tau) / (1 + tau) and theta = min(1, 1 - momentum + lead), so tau = 1
+ * gives plain COLD. The message extrapolates 1 / theta rounds ahead, which keeps d stable under momentum. v_i is
+ * projected onto the feasible set, outside which f may have no gradient. The gains gossip, dual and rate are derived
+ * from the compression error (error_gains.h).
  *
- * The safeguard of a node may reduce its momentum, down to 0. It needs no agreement, because p is 0 at a fixed point.
+ * A node's safeguard (safeguard.h) may reduce its momentum, down to 0. The nodes need not agree on this, because p is
+ * 0 at a fixed point.
  *
- * If L or mu is unknown, the nodes measure it (measured_step.h, measured_mu.h), so each has its own step and theta. An edge
- * then has the smaller theta / step of its ends, so that its duals cancel. The message has prox_{step r}(y_i) instead of
- * y_i, so that equal messages imply equal iterates.
+ * If L or mu is unknown, the nodes estimate it as they go (measured_step.h, measured_mu.h), so each has its own step
+ * and theta. An edge then uses the smaller theta / step of its two ends, so that their dual updates cancel, and the
+ * message is formed from prox_{step r}(y_i) instead of y_i, so that equal messages imply equal iterates.
  *
- * gossip, dual and rate follow from the error of the compressor (error_gains.h).
+ * Two variants have separate rounds: noisy_acold.h for stochastic gradients, and optimiser_acold.h for an application
+ * whose own optimiser takes the steps.
  *
- * v_i is projected on the set, outside of which f may have no gradient.
+ * There is no convergence proof. The constants come from a linear analysis with equal Hessians, and from experiments.
  *
- * With noisy gradients, the round has local steps and another step rule (noisy_acold.h). For a program with its own
- * optimiser, that optimiser takes the steps (optimiser_acold.h).
- *
- * The method has no proof of convergence. Its constants come from a linear analysis with equal Hessians, and from
- * experiments.
- *
- * Sources of its parts: COLD, arXiv:2105.06697; APAPC, arXiv:2006.11773; `rate` from LEAD, arXiv:2007.00232; the
- * friction c / k from Su, Boyd, Candes, arXiv:1503.01243.
+ * Sources: COLD, arXiv:2105.06697; APAPC, arXiv:2006.11773; `rate` from LEAD, arXiv:2007.00232; the damping c / k
+ * from Su, Boyd, Candes, arXiv:1503.01243.
  */
 #include "core/method/gossip/error_gains.h"
 #include "core/method/gossip/gossiping.h"
@@ -42,23 +41,23 @@
 #include <p2popt/unstable/method_details.h>
 #include <p2popt/unstable/problem_details.h>
 
-/* These numbers are tuned, unless a comment gives another origin. */
+/* These constants were chosen empirically, unless noted otherwise. */
 
 /* In units of 1 / L. From this step size on, Nesterov momentum near 1 diverges on a quadratic. */
 static const double STEP_UNSTABLE = 4.0 / 3;
 /*
- * The friction uses this share of a measured mu, because the measurement is too large at first. With the share 1, the
- * 60 problems of MEASURED=60 in check_measured.c need 6 % more rounds in the geometric mean.
+ * The damping uses this fraction of a measured mu, because early measurements are too large. With a fraction of 1,
+ * the 60 problems of MEASURED=60 in check_measured.c need 6 % more rounds (geometric mean).
  */
 static const double MEASURED_MU_SHARE = 0.6;
-/* c in the friction c / k of the early rounds k. It gives the momentum (k - 2) / (k + 2). */
+/* The c of the damping c / k in early rounds k, which gives the momentum (k - 2) / (k + 2). */
 static const double EARLY_DAMPING = 2;
 /* `lead` is at most gossip times the spectral gap, divided by this number. */
 static const double LEAD_GAP_DIVISOR = 4;
 
 /*
- * The tags travel with a message if the method measures. They are theta / step, which weights the edges
- * (P2P_WEIGHTED), the estimate of step times mu, and 1 / step.
+ * Scalars attached to each message when mu or the step size is measured: theta / step, which weights the edges
+ * (P2P_WEIGHTED), the estimate of step * mu, and 1 / step.
  */
 enum { TAG_GAIN, TAG_MU, TAG_STEP, TAGS };
 
@@ -66,17 +65,17 @@ typedef struct {
     p2p_method_options common;
     double gossip, dual, mu;
     int64_t local;           /* local steps in a round with noisy gradients */
-    p2pi_chosen_round round; /* only exact_round uses the members below */
+    p2pi_chosen_round round; /* set by acold_start; only exact_round uses the members below */
     p2p_collective *e;
     p2p_duals *d;
     p2p_vec p, v;
     p2pi_safeguard safeguard;
     p2pi_measured_step step;
     p2pi_measured_mu measured_mu;
-    p2p_vec work;      /* scratch; no data: there is no prox */
-    p2p_vec spare;     /* scratch; no data: there is no prox, or the method measures nothing */
+    p2p_vec work;      /* scratch, allocated only if there is a prox */
+    p2p_vec spare;     /* scratch, allocated only if there is a prox and measures() is true */
     double tau, theta; /* of this round */
-    double lead;       /* gossip times the least spectral gap that a failure can leave */
+    double lead;       /* gossip times the smallest spectral gap that failures can leave */
     double pull;       /* dual times the spectral gap */
 } acold;
 
@@ -100,9 +99,10 @@ known_mu(const acold *self, const p2p_context *m)
 }
 
 /*
- * The least friction balances the rate of x, step mu / (2 tau), with the rate of d, theta pull. The measured
- * curvature approaches mu from above, and too much friction costs more than too little.
- * Tests: chunks_reach_the_optimum, a_measured_mu_gives_the_accelerated_rate.
+ * Returns tau, which decays as c / k to a floor. The floor is at least Nesterov's sqrt(step mu), and balances the
+ * convergence rate of x, step mu / (2 tau), against that of d, theta pull. A measured mu is discounted, because it
+ * approaches the true value from above and too much damping costs more than too little. Tests:
+ * chunks_reach_the_optimum, a_measured_mu_gives_the_accelerated_rate.
  */
 static double
 damping(const acold *self, const p2p_context *m)
@@ -121,8 +121,8 @@ momentum_of(double tau)
 }
 
 /*
- * end = prox(x + move), where end may be x. The move gets the change that the prox makes, but not the rounding error of the
- * sum. `work` is overwritten.
+ * Compute end = prox(x + move), where `end` may alias x. The prox's correction is added to `move`, but the rounding
+ * error of the sum is not. `work` is overwritten.
  */
 static p2p_status
 advance(p2p_context *m, double step, p2p_vec move, p2p_vec end, p2p_vec work)
@@ -138,9 +138,8 @@ advance(p2p_context *m, double step, p2p_vec move, p2p_vec end, p2p_vec work)
 }
 
 /*
- * Returns the point v = x + p, projected on the set. This function cannot report an error of the prox. Such a prox
- * fails again later in this round, which reports it.
- * Test: random_problems_are_solved.
+ * Returns the extrapolated point v = x + p, projected onto the feasible set, or a probe point. A prox error cannot be
+ * reported here, but recurs and is reported later in the round. Test: random_problems_are_solved.
  */
 static p2p_view
 at_v(void *instance, p2p_context *m)
@@ -155,8 +154,8 @@ at_v(void *instance, p2p_context *m)
 }
 
 /*
- * After a step back (measured_step.h), the momentum would lead to the bad point again, so it becomes 0.
- * Test: a_step_back_ends_the_momentum.
+ * Set this round's step size, tau, theta and tags. After a rollback (measured_step.h) the momentum is cleared,
+ * because it would lead straight back to the bad point. Test: a_step_back_ends_the_momentum.
  */
 static p2p_status
 choose_step_and_damping(acold *self, p2p_context *m)
@@ -179,8 +178,8 @@ choose_step_and_damping(acold *self, p2p_context *m)
 }
 
 /*
- * Send x + (y - x) / theta. From here on, v holds the move y - x instead of y. A float would lose a small gradient
- * step if it were added to x first. Test: floats_keep_small_steps.
+ * Send x + (y - x) / theta. From here on v holds the displacement y - x rather than y, because in single precision a
+ * small gradient step would be lost if it were added to x first. Test: floats_keep_small_steps.
  */
 static p2p_status
 send_ahead(void *instance, p2p_context *m)
@@ -221,9 +220,9 @@ mix(acold *self, p2p_context *m)
 }
 
 /*
- * The safeguard watches only a run with a fixed step size. A measured step size falls by itself if the iterates
- * oscillate, and can grow again. The safeguard would reduce the momentum for the rest of the run.
- * Test: a_measured_step_size_keeps_the_momentum.
+ * The safeguard applies only with a fixed step size. An adaptive step size shrinks by itself when the iterates
+ * oscillate and can recover later, whereas the safeguard would reduce the momentum permanently. Test:
+ * a_measured_step_size_keeps_the_momentum.
  */
 static p2p_status
 update(void *instance, p2p_context *m)
@@ -247,9 +246,9 @@ static const p2p_stage exact_round = { at_v, send_ahead, NULL, update };
 /* ---- automatic parameters */
 
 /*
- * The look-ahead must stay stable after any failure of edges, so `lead` uses the least spectral gap that can remain.
- * No connected part of the graph has a spectral gap below w sin^2(pi / n), with w the least weight.
- * Test: acold_is_stable_if_only_a_path_is_left.
+ * The extrapolation must remain stable whichever edges fail, so `lead` uses a lower bound on the remaining spectral
+ * gap: w sin^2(pi / n) for any connected subgraph, where w is the smallest edge weight. Test:
+ * acold_is_stable_if_only_a_path_is_left.
  */
 static void
 describe_mixing(acold *self, const p2p_setting *at)
@@ -263,10 +262,7 @@ describe_mixing(acold *self, const p2p_setting *at)
 
 /* ---- start */
 
-/*
- * Returns true if the problem or the option `prox` has a set or a regulariser. Only then does a round need the move
- * of the prox.
- */
+/* Returns true if the problem or the `prox` option has constraints or a regulariser. */
 static bool
 has_prox(const acold *self, const p2p_context *m)
 {
@@ -308,8 +304,8 @@ start_with_optimiser(acold *self, p2p_context *m)
 }
 
 /*
- * Prepare the step size and mu, and give the references e the flags and tags that a measurement needs. A change of
- * variables (P2P_RESTARTS) would void a mu that the user has given, so such a run has none.
+ * Set up the estimation of the step size and mu, and add the flags and tags it needs to the configuration e.
+ * Preconditioning (P2P_RESTARTS) would invalidate a mu given by the user, and is disabled in that case.
  */
 static p2p_status
 start_measuring(acold *self, p2p_context *m, p2p_collective_config *e)
@@ -330,7 +326,7 @@ start_measuring(acold *self, p2p_context *m, p2p_collective_config *e)
     return has_prox(self, m) ? p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->spare) : P2P_OK;
 }
 
-/* This round refuses minibatches, because its momentum would add up the noise of 1 / tau of them. */
+/* This round rejects minibatches, because its momentum would accumulate the noise of 1 / tau of them. */
 static p2p_status
 start_exact(acold *self, p2p_context *m)
 {
@@ -378,7 +374,7 @@ initial(void *self, p2p_context *m)
     p2pi_measured_step_initial(&((acold *)self)->step, m);
 }
 
-/* ---- the tables */
+/* ---- options and vtables */
 
 P2PI_FORWARD_STAGES(acold, stages);
 

@@ -1,6 +1,8 @@
 /*
- * Relaxed ADMM on the edges, for problems with local variables (p2popt/local.h). A copy couples two shared entries. A
- * budget has a price at each node, and each edge couples these prices. With sums over the couplings of an entry:
+ * Relaxed edge-based ADMM for coupled problems with per-node variables (p2popt/local.h). Every constraint becomes a
+ * coupling, an equality between two values (couplings.h). A copy couples two shared entries directly. A budget, which
+ * constrains a sum over all nodes, has a price (multiplier) at each node, and every edge couples the prices at its
+ * ends. With sums taken over the couplings of an entry:
  *
  *     W = sum rho,  T = sum (rho z - u) / W
  *     shared entry:  solve with w = W, t = T;                v = x
@@ -8,8 +10,9 @@
  *     send C(v - e_i), and add it to the reference e_i
  *     z += 1.5 ((e_i + e_j)/2 - z);  u += 1.5 rho (e_i - e_j)/2
  *
- * Each price also has a coupling inside the node, whose other end keeps the price of an inequality at 0 or above.
- * admm_penalty.h chooses the first rho, and couplings.c adapts it.
+ * Here "solve" is the application's local problem with weight w and target t (p2p_local_solve). Each price also has a
+ * coupling within the node, whose other end keeps the price of an inequality non-negative. admm_penalty.h chooses the
+ * initial rho, and couplings.c adapts it.
  *
  * Sources: Bastianello, Carli, Schenato, Todescato, arXiv:1901.09252; Banjac, Rey, Goulart, Lygeros, ACC 2019.
  */
@@ -22,9 +25,9 @@
 #include <p2popt/unstable/topology_details.h>
 #include <string.h>
 
-/* What a block remembers, also for a warm start. */
+/* The persistent state of a block, which is also saved for a warm start. */
 typedef struct {
-    double rho;   /* the first penalty. It converts between the units of z and u */
+    double rho;   /* initial penalty, which converts between the units of z and u */
     double early; /* the largest |z| or |u| / rho of this node in the first rounds */
 } block_scale;
 
@@ -41,22 +44,25 @@ typedef struct {
     p2p_method_options common;
     double penalty;
     const p2p_local_vt *f;
-    p2p_vec state;  /* the scales, the own x, the prices, then all couplings */
+    p2p_vec state;  /* the block scales, the local x, the prices, then all couplings */
     double *price;  /* of each budget, in the state */
-    double *search; /* work of the search for the first penalty */
+    double *search; /* scratch for the search for the initial penalty */
     int has_begun;
-    p2pi_entry_size *sizes; /* like v */
+    p2pi_entry_size *sizes; /* for each entry of v: the magnitudes that normalise its residual */
     entry_block prices, shared;
     p2pi_admm_edge *edges;
     size_t degree;
+    /* the couplings of the prices within this node */
     p2pi_couplings *inner;
+    /* carries the offers that resynchronise edges (admm_edge.h) */
     p2p_collective *joining;
     p2p_vec offers;
-    int sends_offers;      /* in this round */
-    p2p_vec weights, sums; /* W and W T, like v */
-    p2p_vec w, t;          /* like the own x */
+    int sends_offers;      /* set by send_offers: this node sent offers in this round */
+    p2p_vec weights, sums; /* W and W T for each entry of v */
+    p2p_vec w, t;          /* weight and target for each entry of the local x */
     p2p_vec heard;         /* the new references of the neighbours, then of this node */
-    double residual;       /* of the own x; infinite unless all its couplings agree with their other ends */
+    /* of the local x; infinite unless all its couplings are synchronised with their other ends */
+    double residual;
 } admm;
 
 static double *
@@ -75,8 +81,9 @@ may_have_copies(const p2pi_admm_edge *e)
 }
 
 /*
- * A multiplier is the part of a budget that one end leaves to the other one. If each short fault took it away, the other
- * multipliers would move all the time, and the penalties would grow without a limit.
+ * Returns true if a failed edge still retains its budget multipliers. A multiplier is the part of a budget that one
+ * end cedes to the other. If every brief failure removed it, the other multipliers would never settle and the
+ * penalties would grow without bound.
  */
 static bool
 holds_budgets(const admm *s, const p2p_context *m, const p2pi_admm_edge *e)
@@ -84,7 +91,7 @@ holds_budgets(const admm *s, const p2p_context *m, const p2pi_admm_edge *e)
     return e->status->known && s->f->budgets > 0 && !p2p_is_released(m, (size_t)(e - s->edges));
 }
 
-/* The couplings of a warm start and of a checkpoint have their penalties. */
+/* Set the initial penalties. Couplings restored from a warm start or a checkpoint keep theirs. */
 static void
 begin(admm *s)
 {
@@ -101,8 +108,9 @@ begin(admm *s)
 }
 
 /*
- * After its hold, a failed edge loses its prices, so that the other nodes divide the budgets. Copies keep their terms.
- * In round 0, all ends have the same start. Without these terms, the first prices would overshoot.
+ * Accumulate W and W T. Once a failed edge is released, its price terms are dropped so that the remaining nodes share
+ * out the budgets, but its copies keep their terms. In round 0 all ends start equal, so the price terms are included
+ * before the edges are joined; otherwise the first prices would overshoot.
  */
 static void
 add_couplings(admm *s, const p2p_context *m)
@@ -122,7 +130,7 @@ add_couplings(admm *s, const p2p_context *m)
         p2pi_couplings_add(e->copies, weights + s->shared.offset, sums + s->shared.offset);
         is_complete &= e->status->known != 0;
     }
-    /* Without its unknown copies, the local problem may have no solution. A proximal term stands for them. */
+    /* While some copies are unknown the local problem may have no solution, so a proximal term stands in for them. */
     for (size_t k = s->shared.offset; k < s->weights.dim && !is_complete; k++)
         if (weights[k] == 0) {
             weights[k] = s->shared.scale->rho;
@@ -138,9 +146,9 @@ with_floors(p2pi_entry_size size, double rho, double least)
 }
 
 /*
- * A residual is relative to the largest value or multiplier of the block, but at most to 100 times that of its own entry,
- * whose unit may be another one. Either number may tend to 0, so each has a floor from the other one. The first rounds
- * give a lower floor, for entries at which both tend to 0.
+ * Turn the magnitudes into denominators for the residuals. Each becomes the block's largest value or multiplier,
+ * capped at 100 times the entry's own because its unit may differ. Either z or u may tend to 0, so each provides a
+ * floor for the other, and the first rounds provide a lower floor in case both do.
  */
 static void
 widen(const entry_block *b, p2pi_entry_size *sizes, int is_early)
@@ -162,7 +170,7 @@ widen(const entry_block *b, p2pi_entry_size *sizes, int is_early)
     }
 }
 
-/* Returns the size of the gradient of the cost: the largest price, or multiplier of a copy. */
+/* Update s->sizes. Returns the magnitude of the cost gradient: the largest price or copy multiplier. */
 static double
 measure(admm *s, const p2p_context *m)
 {
@@ -208,7 +216,7 @@ solve(admm *s, p2p_context *m)
     return P2P_OK;
 }
 
-/* The error of a compressed first message would spoil a warm start. */
+/* Round 0 is sent uncompressed, because a compression error would spoil a warm start. */
 static p2p_status
 send_block(p2p_context *m, const entry_block *b)
 {
@@ -218,7 +226,7 @@ send_block(p2p_context *m, const entry_block *b)
     return p2p_send(m, b->references, (p2p_view){ entries(m->x) + b->offset, b->dim, P2P_F64 });
 }
 
-/* An edge that was not heard in the last round needs no offer yet. */
+/* Send offers if some edge is not joined although its neighbour was heard in the previous round. */
 static p2p_status
 send_offers(admm *s, p2p_context *m)
 {
@@ -252,7 +260,7 @@ send(void *self, p2p_context *m)
 
 /* ---- receive */
 
-/* Returns the degree if the node is no neighbour. */
+/* Returns the index of the edge to `node`, or the degree if it is not a neighbour. */
 static size_t
 index_of(const admm *s, size_t node)
 {
@@ -279,7 +287,7 @@ hear_block(admm *s, p2p_context *m, const entry_block *b)
                         p2p_view_of(h.stored), b->rate, h.v);
 }
 
-/* Returns the residual of the terms that `send` has used. If the ends have used different terms, one has infinity. */
+/* Returns an edge's residual for the terms that `send` used, or infinity if its ends may have used different ones. */
 static double
 residual_of(const admm *s, const p2p_context *m, const p2pi_admm_edge *e)
 {
@@ -311,6 +319,7 @@ update_edge(admm *s, p2p_context *m, size_t j, p2p_view offers)
     return P2P_OK;
 }
 
+/* Update the couplings within the node. Their other end is the reported price, clipped at 0 for an inequality. */
 static void
 update_inner(admm *s, const double *v)
 {
@@ -358,8 +367,9 @@ conclude(const void *self, p2p_conclusion *out)
 /* ---- the start */
 
 /*
- * References of an unbiased compressor move by 1 / (1 + error), so that they converge. They lag by about the inverse of
- * `progress` rounds, and z and u must not be faster. All nodes need the same numbers, so the measured error is rounded.
+ * With an unbiased compressor, the references must move at the rate 1 / (1 + error) to converge. They lag by about 1
+ * / `progress` rounds, so the updates of z and u are damped to match. The factor is rounded because it comes from a
+ * measured error but must be identical at all nodes.
  */
 static p2p_status
 open_block(p2p_context *m, entry_block *b, const char *name, size_t offset, size_t dim)
@@ -383,7 +393,7 @@ open_block(p2p_context *m, entry_block *b, const char *name, size_t offset, size
     return p2p_open(m, &b->references, &config);
 }
 
-/* All nodes need vectors of one length. The compressor sends exactly the entries that are not 0. */
+/* Offers are padded to the maximum degree, so that all vectors have one length. Only non-zero entries are sent. */
 static p2p_status
 open_joining(admm *s, p2p_context *m)
 {
@@ -479,6 +489,7 @@ start(void *self, p2p_context *m)
     return make_vectors(s, m);
 }
 
+/* Propose initial penalties for the start-up agreement, from the warm start if there is one, or else by search. */
 static void
 initial(void *self, p2p_context *m)
 {

@@ -1,8 +1,9 @@
+/* Encodes, validates and merges the offers of admm_edge.h. */
 #include "core/method/gossip/admm_edge.h"
 
 #include <math.h>
 
-/* Most numbers are 0, and the message leaves them out. */
+/* Wire layout of an offer. Most values are 0 and are omitted from the message. */
 typedef struct {
     double receiver; /* 1 + rank */
     double joined, known, shared;
@@ -38,7 +39,10 @@ other_place(const p2pi_admm_edge *self, size_t entry)
     return self->rank < self->node ? self->f->width + entry : entry;
 }
 
-/* A warm start comes from the program, so its indices are checked. The copies of the other end hold until its offer. */
+/*
+ * Sanitise a warm start, which comes from the application. The neighbour's copies are kept until its offer arrives if
+ * their indices are valid, while the local ones are cleared and rebuilt by the caller.
+ */
 static void
 keep_other_copies(p2pi_admm_edge *self)
 {
@@ -187,7 +191,7 @@ join_prices(p2pi_admm_edge *self, const offer *theirs, double weight, const doub
     p2pi_couplings_restart(self->prices);
 }
 
-/* An end that has started again without its state takes the state of the other end. Otherwise both take the means. */
+/* An end that restarted without its state adopts that of the other end. Otherwise the two states are averaged. */
 p2p_status
 p2pi_admm_edge_join(p2pi_admm_edge *self, p2p_view offers, int has_sent, const double *own, const double *other)
 {

@@ -1,3 +1,4 @@
+/* Finds the weight of admm_penalty.h by solving the local problem once for each power of ten. */
 #include "core/method/gossip/admm_penalty.h"
 
 #include <math.h>
@@ -7,7 +8,7 @@
 
 enum { DECADES = 30 }; /* the weights are 1e30 to 1e-30 */
 
-/* The kind of target. It is added to the logarithms, so that the maxima come only from the best kind in the swarm. */
+/* Offsets that rank the kinds of target, so that the maxima come only from the best kind found in the swarm. */
 enum { DISTANT_POINT = 100, END_OF_SET = 200, USUAL_TARGET = 300 };
 
 static const double distant = 1e12;
@@ -25,7 +26,7 @@ block_of(const weight_search *s, const double *x)
     return (p2p_view){ x + s->first, s->count, P2P_F64 };
 }
 
-/* Returns the distance from the last result, or NaN if the solver has failed. */
+/* Solve with this weight. Returns the distance from the previous solution, or NaN if the solver failed. */
 static double
 move_to(weight_search *s, double weight)
 {
@@ -49,8 +50,9 @@ is_tenfold(double before, double after)
 }
 
 /*
- * Returns log10 of the weight, or NaN if the solution does not move, or moves without end. Solvers are inexact with extreme
- * weights. So the first peak after two regular rises counts, and the largest move only if there are no such rises.
+ * Returns log10 of the weight, or NaN if the solution never moves or never stops moving. Solvers are inaccurate at
+ * extreme weights, so the first peak after two regular tenfold rises is used, and the largest move only if there are
+ * no such rises.
  */
 static double
 find_peak(weight_search *s)
@@ -83,7 +85,7 @@ weight_of(double logarithm, int kind)
     return isnan(logarithm) ? (p2pi_admm_weight){ 0, 0 } : (p2pi_admm_weight){ kind + logarithm, kind - logarithm };
 }
 
-/* The target is the point of the set that is nearest to a distant one. */
+/* Search with a different target: the feasible point nearest to a distant one. */
 static p2pi_admm_weight
 find_from_afar(weight_search *s, double target)
 {
@@ -98,7 +100,10 @@ find_from_afar(weight_search *s, double target)
     return weight_of(find_peak(s), kind);
 }
 
-/* The usual target is the share, or 0. It gives no result if the node wants to stay there, like an idle generator. */
+/*
+ * The usual target is the node's budget share, or 0. It gives no result if that is already the node's optimum, as for
+ * an idle generator, so distant targets are tried next.
+ */
 p2pi_admm_weight
 p2pi_admm_find_weight(p2p_problem *problem, size_t first, size_t count, double *work)
 {

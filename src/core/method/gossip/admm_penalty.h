@@ -1,28 +1,29 @@
 /*
- * The first penalty of admm, in the units of the problem. If the weight w of the local problem falls, its solution moves
- * from the target to the optimum of the node. Each node finds the w at which it moves most, which is about the curvature
- * of its cost. The swarm takes the geometric mean of the largest and the smallest result.
+ * Chooses ADMM's initial penalty to match the units of the problem. As the weight w of the local problem decreases,
+ * its solution moves from the target to the node's own optimum. Each node finds the w at which it moves fastest,
+ * which approximates the curvature of its cost, and the swarm uses the geometric mean of the largest and smallest
+ * results.
  */
 #ifndef P2PI_ADMM_PENALTY_H
 #define P2PI_ADMM_PENALTY_H
 
 #include <p2popt/local.h>
 
-/** Numbers whose maxima over the nodes give the weight. Zeros: the node has no result. */
+/** An offset plus and minus log10(w), so that a max-reduction yields both extremes. Zeros mean no result. */
 typedef struct {
     double above, below;
 } p2pi_admm_weight;
 
-/** Doubles of `work` for each entry of the own x. */
+/** Doubles of `work` needed per entry of the local x. */
 enum { P2PI_ADMM_SEARCH_WORK = 4 };
 
-/** Search the weight for `count` entries of x, from `first`. Failed calls of the solver are ignored. */
+/** Search for the weight of the `count` entries of x starting at `first`. Failed solver calls are ignored. */
 p2pi_admm_weight p2pi_admm_find_weight(p2p_problem *problem, size_t first, size_t count, double *work);
 p2pi_admm_weight p2pi_admm_known_weight(double w);
 /** Returns 1 if no node has a result, because the costs then have no scale. */
 double p2pi_admm_agreed_weight(const p2pi_admm_weight *maxima);
 
-/** A price has about three couplings, and w is the inverse of the sum of their penalties. It is its own inverse. */
+/** Converts a weight to a price penalty, or back. w is 1 / (sum of penalties), and a price has about three. */
 double p2pi_admm_price_penalty(double w);
 
 #endif

@@ -26,6 +26,7 @@ typedef struct {
 
 /* ---- a round */
 
+/* Returns true in the pass that communicates: the first with delay=1, and otherwise the last. */
 static bool
 mixes(const choco *self, const p2p_context *m)
 {
@@ -146,7 +147,7 @@ squarm_start(void *instance, p2p_context *m)
     return p2p_vector(m, "v", P2P_OWN, 0, &self->v);
 }
 
-/* ---- the tables */
+/* ---- options and vtables */
 
 static const p2p_stage stages[] = { { choco_send_point, choco_send, choco_receive_point, choco_receive } };
 

@@ -1,5 +1,6 @@
 /*
- * COLD is the primal-dual form of NIDS, with references e_j that both ends of an edge update by the decoded difference.
+ * COLD is the primal-dual form of NIDS with innovation compression: nodes send only the compressed difference from a
+ * reference vector e_j, of which the sender and its neighbours keep identical copies.
  *
  *     y_i = x_i - step (grad f_i(x_i) + d_i)
  *     e_j <- e_j + C(y_j - e_j)                   for j = i and every neighbour j, which sends C(y_j - e_j)
@@ -7,11 +8,12 @@
  *     d_i <- d_i + (dual / step) s_i              by default, dual = gossip for unbiased C
  *     x_i <- prox_{step r}(y_i - gossip s_i)
  *
- * Dyna-COLD compresses in a shrinking range: C = scale_k Q(. / scale_k). Each message has the least range that holds
- * y_j - e_j. The options decay and scale select the rule of the paper, scale_{k+1} = decay scale_k. Its decay comes from
- * mu, which is often far too pessimistic.
+ * Dyna-COLD quantises within a shrinking range, C = scale_k Q(. / scale_k). By default each message uses the smallest
+ * range that contains y_j - e_j. Setting the option decay or scale selects the paper's schedule scale_{k+1} = decay
+ * scale_k, whose decay is derived from mu and is often far too pessimistic.
  *
- * measured_cold.c has the round for an unknown L. cold_parameters.c has the automatic step size, gains and range.
+ * See measured_cold.c for the round with unknown L, and cold_parameters.c for the automatic step size, gains and
+ * range.
  *
  * Source: Zhang, You, Xie, "Innovation compression for communication-efficient distributed optimization with linear
  * convergence", IEEE TAC 68(11), 2023, arXiv:2105.06697.
@@ -69,8 +71,8 @@ start(p2pi_cold *self, p2p_context *m, unsigned flags)
         e.tags = 1; /* 1 / step, which weights the edges */
 
         /*
-         * P2P_WIDENS marks a range that follows `decay`. That range would not suit new variables, so the run gets
-         * none. Test: a_range_with_a_decay_refuses_restarts.
+         * P2P_WIDENS marks a range that follows `decay`. It would not fit after a change of variables, so
+         * preconditioning is disabled. Test: a_range_with_a_decay_refuses_restarts.
          */
         e.flags = flags | P2P_WEIGHTED | (flags & P2P_WIDENS ? 0 : P2P_RESTARTS);
     } else {
@@ -109,7 +111,7 @@ dyna_cold_start(void *instance, p2p_context *m)
     return p2p_range(m, self->e, &self->scale, self->decay);
 }
 
-/* ---- the tables */
+/* ---- options and vtables */
 
 P2PI_FORWARD_STAGES(p2pi_cold, stages);
 

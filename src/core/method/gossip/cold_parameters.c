@@ -1,21 +1,24 @@
-/* The paper leaves the step size, the gains and the range to the user. These rules choose them for COLD and Dyna-COLD. */
+/*
+ * Automatic step size, gains and quantiser range for COLD and Dyna-COLD, which the paper leaves to the user. Here
+ * delta is the compressor's contraction constant, and gap the spectral gap of the mixing matrix.
+ */
 #include "core/method/gossip/cold_state.h"
 
 #include <math.h>
 
-/* These numbers are tuned, unless a comment gives another origin. */
+/* These constants were chosen empirically, unless noted otherwise. */
 
 /* In units of 1 / L. From this step size on, gradient descent diverges on a quadratic. */
 static const double STEP_UNSTABLE = 2;
 /* The largest automatic step size in units of 1 / L, with a margin to STEP_UNSTABLE. */
 static const double STEP_MAX = 1.9;
-/* The least automatic step size with a biased compressor, in units of 1 / L. */
+/* The smallest automatic step size with a biased compressor, in units of 1 / L. */
 static const double BIASED_STEP_LEAST = 0.1;
 /* gossip for a lossless or an unbiased compressor. With dual = gossip and no compression, this gives NIDS. */
 static const double USUAL_GOSSIP = 0.5;
 /* gossip for an unbiased compressor above P2PI_LARGE_ERROR. */
 static const double LARGE_ERROR_GOSSIP = 0.2;
-/* With one bit per entry, the automatic dual / gossip is at most this share of its limit (choose_dual). */
+/* With one bit per entry, the automatic dual / gossip is at most this fraction of its limit (choose_dual). */
 static const double ONE_BIT_LIMIT_SHARE = 0.625;
 /* The search of first_step.h finds a tenth of the inverse curvature. The first range must hold the full step. */
 static const double FIRST_STEP_GROWTH = 10;
@@ -27,11 +30,11 @@ is_biased(p2pi_compressor_class loss)
 }
 
 /*
- * The step size in units of 1 / L. With a biased compressor, coordinates of large curvature h contract at
- * 1 - dual gap / (gossip gap + step h), and flat ones at 1 - step mu. The square root balances the two rates. Other
- * compressors allow 2 / (L + mu) with a margin, but the noise of minibatches grows with the step size. With a
- * robust aggregator, the L of a node can exceed the agreed one.
- * Tests: a_node_may_join_late, cold_takes_shorter_steps_with_noise, tests/cli/cases/run-safe-parameters.
+ * Returns the step size in units of 1 / L. With a biased compressor, coordinates of high curvature h contract at 1 -
+ * dual gap / (gossip gap + step h) and flat ones at 1 - step mu, and the square root balances the two rates. Other
+ * compressors allow 2 / (L + mu), with a margin. It stays at 1 / L with minibatches, whose noise grows with the step
+ * size, and with a robust aggregator, where a node's L can exceed the agreed one. Tests: a_node_may_join_late,
+ * cold_takes_shorter_steps_with_noise, tests/cli/cases/run-safe-parameters.
  */
 static double
 step_factor(const p2pi_cold *self, const p2p_setting *at, p2pi_compressor_class loss)
@@ -46,12 +49,13 @@ step_factor(const p2pi_cold *self, const p2p_setting *at, p2pi_compressor_class 
 }
 
 /*
- * A dual below gossip damps the loop. With a biased compressor, the references lag by about 1 / delta rounds, and the
- * dual variable integrates this lag. dual = gossip would then need gossip of order delta step mu.
+ * Choosing dual below gossip damps the feedback loop. With a biased compressor the references lag by about 1 / delta
+ * rounds and the dual variable integrates this lag, so dual = gossip would require a gossip of order delta step mu.
  *
- * With one bit per entry, a single large entry lags by 1 / delta rounds. It oscillates more and more if dual / gossip
- * exceeds about 2 delta, unless its curvature damps it. The search does not see this, so the ratio has a limit.
- * Tests: a_node_may_join_late, tests/cli/cases/run-gains-suit-the-compressor, tests/cli/cases/run-safe-parameters.
+ * With one bit per entry, a single large entry lags by 1 / delta rounds. Unless its curvature damps it, it oscillates
+ * with growing amplitude once dual / gossip exceeds about 2 delta. The automatic parameter search does not detect
+ * this, so the ratio is capped. Tests: a_node_may_join_late, tests/cli/cases/run-gains-suit-the-compressor,
+ * tests/cli/cases/run-safe-parameters.
  */
 static void
 choose_dual(const p2p_setting *at, const p2pi_compression *c, double gossip, double *dual)
@@ -68,8 +72,8 @@ choose_dual(const p2p_setting *at, const p2pi_compression *c, double gossip, dou
 }
 
 /*
- * The error of a compressor returns into later messages, so a large one diverges with the usual gossip.
- * Test: tests/cli/cases/run-gains-suit-the-compressor.
+ * Compression error feeds back into later messages, so a large error makes the usual gossip unstable. Test:
+ * tests/cli/cases/run-gains-suit-the-compressor.
  */
 p2p_status
 p2pi_cold_gains(p2p_context *m, double *gossip, double *dual, p2pi_compression *c)

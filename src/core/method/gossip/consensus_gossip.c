@@ -110,7 +110,7 @@ initial(void *instance, p2p_context *m)
         self->scale = 2 * p2p_vec_norminf(p2p_view_of(m->x));
 }
 
-/* ---- the tables */
+/* ---- options and vtables */
 
 static const p2p_stage stages[] = { { NULL, consensus_send, NULL, consensus_receive } };
 static const p2p_option choco_options[] = { P2PI_OPTION_GOSSIP(consensus), P2PI_END };

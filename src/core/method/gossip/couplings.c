@@ -1,3 +1,4 @@
+/* The over-relaxed ADMM updates, residuals and penalty adaptation of couplings.h. */
 #include "core/method/gossip/couplings.h"
 
 #include <math.h>
@@ -112,7 +113,7 @@ p2pi_couplings_restart(p2pi_couplings *self)
     remember(self);
 }
 
-/* The ages are 5, 10, 15, 20, 26, 33 and so on, up to about 1000. The proof of convergence needs a last change. */
+/* rho adapts at ages 5, 10, 15, 20, 26, 33, ... up to about 1000. Convergence requires that it eventually stops. */
 static bool
 is_due(double age)
 {

@@ -1,8 +1,9 @@
 /*
- * Constraints a = b between the entries of two ends, for ADMM. Each end stores the common value z and the multiplier u
- * of each constraint, with opposite signs of u. Both ends do the same arithmetic, so they need no message for the state.
+ * ADMM consensus constraints a = b between entries at two ends, with an adaptive penalty. Each end stores the
+ * consensus value z and the multiplier u of every constraint, with opposite signs of u. Both ends perform the same
+ * arithmetic, so their state stays consistent without being sent.
  *
- * The structs have only doubles, because they lie in a vector that checkpoints save.
+ * All members are doubles because the structs live in a checkpointed vector.
  */
 #ifndef P2PI_COUPLINGS_H
 #define P2PI_COUPLINGS_H
@@ -11,7 +12,7 @@
 #include <stddef.h>
 
 typedef struct {
-    double used;       /* 0: the place is empty */
+    double used;       /* 0: the slot is empty */
     double own, other; /* indices of the entries at the two ends */
     double z, u;
     double z_before, u_before; /* at the last change of rho */
@@ -19,20 +20,20 @@ typedef struct {
 
 /** The couplings of two ends, in the same order at both. They share a penalty. */
 typedef struct {
-    double count; /* of places */
+    double count; /* number of slots */
     double rho;   /* 0: not yet chosen */
     double age;   /* updates since p2pi_couplings_restart */
     p2pi_coupling at[];
 } p2pi_couplings;
 
-/** The sizes of the values and of the multipliers of an entry. */
+/** The magnitudes of an entry's values and multipliers. */
 typedef struct {
     double z, u;
 } p2pi_entry_size;
 
-/** Number of doubles for `count` places. */
+/** Returns the number of doubles needed for `count` slots. */
 size_t p2pi_couplings_size(size_t count);
-/** Take the memory at *next, and advance *next. It has zeros, or z, u and rho of an earlier run. */
+/** Lay out couplings at *next and advance *next. The memory must hold zeros or the state of an earlier run. */
 p2pi_couplings *p2pi_couplings_take(double **next, size_t count);
 void p2pi_couplings_connect(p2pi_couplings *self, size_t place, size_t own, size_t other);
 bool p2pi_couplings_are_empty(const p2pi_couplings *self);
@@ -47,9 +48,9 @@ void p2pi_couplings_measure(const p2pi_couplings *self, p2pi_entry_size *sizes);
 double p2pi_couplings_residual(const p2pi_couplings *self, const double *own, const p2pi_entry_size *sizes);
 /** Update z and u from the entries of both ends, and rho if that is due. damping: 1 for the full step. */
 void p2pi_couplings_update(p2pi_couplings *self, const double *own, const double *other, double damping);
-/** Set rho, unless it is chosen. */
+/** Set rho unless it already has a value. */
 void p2pi_couplings_begin(p2pi_couplings *self, double rho);
-/** Begin the changes of rho again. */
+/** Restart the schedule on which rho is adapted. */
 void p2pi_couplings_restart(p2pi_couplings *self);
 
 #endif

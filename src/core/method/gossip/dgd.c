@@ -10,7 +10,7 @@
  * Let h be a curvature and l an eigenvalue of W. cta multiplies the error by l - step h, so it is stable only if
  * step < (1 + lambda_n)/L = (2 - beta)/L. atc multiplies it by l (1 - step h), so it is stable if step < 2/L. With
  * cta, the gradient is computed while the iterates travel. It mixes the results of the previous round, so delay=1
- * selects it, as for other methods. A robust aggregator can discard the own iterate. On a bipartite graph it then acts
+ * selects it, as for other methods. A robust aggregator can discard the local iterate. On a bipartite graph it then acts
  * like l = -1, so cta is unstable with every step size.
  *
  * one-peer is atc on a topology in which a node receives from one other node in each round. It therefore sends one
@@ -45,7 +45,10 @@ mixes(const dgd *self, const p2p_context *m)
     return m->pass == (is_cta(self) ? 0 : (size_t)self->local - 1);
 }
 
-/* The gradient is computed before sending, except in the pass of cta that sends: there, it is computed meanwhile. */
+/*
+ * Selects the minibatch, and returns true if the gradient is needed before sending. That holds except in the first
+ * pass of cta, where it overlaps with communication.
+ */
 static bool
 is_ahead(const dgd *self, p2p_context *m)
 {
@@ -132,7 +135,7 @@ one_peer_start(void *self, p2p_context *m)
     return start(self, m, 0);
 }
 
-/* ---- the tables */
+/* ---- options and vtables */
 
 static const p2p_stage stages[] = { { dgd_send_point, dgd_send, dgd_receive_point, dgd_receive } };
 

@@ -1,3 +1,4 @@
+/* Instantiates the kernel of edge_kernels.h for floats and doubles. */
 #include "core/method/gossip/edge_kernels.h"
 
 #include "core/base/numeric/clones.h"
@@ -10,7 +11,7 @@
 /* Gossip stalls if its weight times the difference is below half a rounding error. This covers weights from 1/32. */
 enum { ROUNDINGS = 16 };
 
-/* Returns 2^(level / 2) from the bits of a float, because a table would prevent vector code. Levels are finite. */
+/* Returns 2^(level / 2) for a finite level by bit manipulation, since a lookup table would prevent vectorisation. */
 static inline float
 size_of(float level)
 {

@@ -1,3 +1,4 @@
+/* Measures the compression error, decides on a random rotation, and applies the formulas of error_gains.h. */
 #include "core/method/gossip/error_gains.h"
 
 #include "core/base/spec.h"
@@ -27,8 +28,9 @@ is_rotated(const char *spec)
 }
 
 /*
- * A compressor with a fixed range needs the normalisation, however small its error is on standard normal entries. One
- * with its own error feedback stays as it is, so that the refusal by the references names what the user has written.
+ * A fixed-range compressor always needs the rotation's normalisation, however small its error on Gaussian input. One
+ * with built-in error feedback will be rejected later, and is left unwrapped so that the error message quotes what
+ * the user wrote.
  */
 bool
 p2pi_rotation_pays(const char *spec, unsigned traits, double error)

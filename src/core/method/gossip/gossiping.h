@@ -7,7 +7,7 @@
 /** Open a collective of compressed differences q. Receivers use h + q, then the reference h moves by rate q. */
 p2p_status p2pi_open_references(p2p_context *m, const char *name, double rate, unsigned flags, p2p_collective **out);
 
-/** P2P_EINVAL: gossip is above 1/beta, or dual is above gossip. */
+/** Fails with P2P_EINVAL if gossip exceeds 1/beta or dual exceeds gossip. */
 p2p_status p2pi_check_gains(const p2p_context *m, double gossip, double dual);
 
 /** x -= gossip sum_j w_ij (e_i - e_j). */
@@ -17,15 +17,15 @@ p2p_status p2pi_consensus_step(p2p_context *m, p2p_collective *e, double gossip)
 p2p_view p2pi_at_new_x(void *self, p2p_context *m);
 
 /**
- * Some methods conserve a sum over the swarm: the mean gradient in tracking, the mean of a consensus. A node stores
- * the flow over each edge, and holds its own term minus these flows. The sum is then also conserved if an edge fails.
- * *out is NULL if the edges change with the round.
+ * Create per-edge flows (flow updating) for a method that conserves a sum over the swarm, such as gradient tracking
+ * or average consensus. A node's value is its own term minus the accumulated flows over its edges, so the sum is
+ * conserved even if an edge fails. *out is NULL on a time-varying graph.
  */
 p2p_status p2pi_flows_new(p2p_context *m, p2p_duals **out);
 /** held = own - flows. If flows is NULL, held is unchanged. */
 void p2pi_flows_settle(const p2p_context *m, const p2p_duals *flows, p2p_vec own, p2p_vec held);
 
-/** A method with two forms of its round chooses one in `start`. The functions of `stage` get `state` as their instance. */
+/** The variant of its round that a method selected in `start`. The callbacks receive `state` as their instance. */
 typedef struct {
     const p2p_stage *stage;
     void *state;
@@ -37,7 +37,7 @@ typedef struct {
         const type *self = instance;                                                                                 \
         return self->round.stage->function(self->round.state, m);                                                    \
     }
-/** Define `list` for P2PI_STAGES. Its one stage calls the p2pi_chosen_round `round` of `type`, which has no receive_point. */
+/** Define `list` for P2PI_STAGES: one stage, without receive_point, that forwards to the member `round` of `type`. */
 #define P2PI_FORWARD_STAGES(type, list)                                                                              \
     P2PI_FORWARD(type, p2p_view, send_point)                                                                         \
     P2PI_FORWARD(type, p2p_status, send)                                                                             \

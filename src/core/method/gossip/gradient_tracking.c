@@ -1,13 +1,13 @@
 /*
- * Gradient tracking: t follows the mean gradient of the swarm, and x descends along t. A round sends two uncompressed
- * vectors, one after the other. gt-ogda is for games: it tracks the optimistic operator.
+ * Gradient tracking: t tracks the mean gradient of the swarm, and x descends along t. Each round sends two
+ * uncompressed vectors in turn. gt-ogda tracks the optimistic operator of a variational inequality.
  *
  *     order=atc:     x <- W (x - step t);   t <- W (t + g_new - g_old)
  *     order=diging:  x <- W x - step t;     t <- W t + g_new - g_old          t^0 = grad f_i(x^0)
  *     gt-ogda:       order=atc with g = 2 F_i(x^k) - F_i(x^{k-1}),             t^0 = F_i(x^0)
  *
- * W may change with the round, but must be doubly stochastic. If W is constant, t is g minus the flows
- * w_ij (t_i - t_j) of all rounds.
+ * W may vary over time but must be doubly stochastic. If it is constant, t is stored as g minus the accumulated flows
+ * w_ij (t_i - t_j), which preserves the sum of all t when an edge fails.
  *
  * Sources: Nedic, Olshevsky, Shi, SIAM J. Optim. 2017, arXiv:1607.03218; Qu, Li, IEEE TCNS 2018; Xu et al., CDC 2015;
  * the optimistic operator: Malitsky, Tam, SIAM J. Optim. 2020, arXiv:1808.04162.
@@ -136,7 +136,7 @@ initial(void *instance, p2p_context *m)
         p2p_vec_copy(self->f, p2p_view_of(m->g));
 }
 
-/* ---- the tables */
+/* ---- options and vtables */
 
 static const p2p_stage stages[] = { { NULL, send_x, NULL, receive_x }, { p2pi_at_new_x, send_t, NULL, receive_t } };
 

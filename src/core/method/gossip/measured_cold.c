@@ -1,7 +1,8 @@
 /*
- * The round of COLD if L is unknown. Each node measures its own step size (measured_step.h). It sends prox_{step r}(y_i)
- * instead of y_i, as PDFP does (Chen, Huang, Zhang, Inverse Problems 29(2), 2013). An edge has the larger step size of its
- * ends, and its weight is w_ij divided by this step size. The other equations are in cold.c.
+ * The round of COLD for unknown L, in which each node adapts its own step size (measured_step.h). To keep the fixed
+ * point independent of the step sizes, a node sends prox_{step r}(y_i) instead of y_i, as in PDFP (Chen, Huang,
+ * Zhang, Inverse Problems 29(2), 2013). The weight w_ij of an edge is divided by the larger step size of its two
+ * ends. The remaining equations are those of cold.c.
  */
 #include "core/method/gossip/cold_state.h"
 

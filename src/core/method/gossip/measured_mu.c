@@ -1,3 +1,4 @@
+/* The secant estimate of measured_mu.h, computed in cache-sized blocks. */
 #include "core/method/gossip/measured_mu.h"
 
 #include "core/method/first_step.h"
@@ -16,7 +17,7 @@ p2pi_measured_mu_start(p2pi_measured_mu *self, p2p_context *m)
     return p2p_vector(m, "mean-gradient", P2P_OWN, 0, &self->g);
 }
 
-/* Entries that pass all steps of the update together. Four such pieces of doubles fit into the first-level cache. */
+/* Entries per block. Blocks of four vectors of doubles fit in the L1 cache together. */
 enum { PIECE = 1024 };
 
 typedef struct {
@@ -24,7 +25,7 @@ typedef struct {
     double bend;        /* (x - X)'(g - G) */
 } secant;
 
-/* The last bit of hypot depends on the machine. */
+/* Replaces hypot, whose last bit depends on the platform. */
 static double
 join_norms(double a, double b)
 {

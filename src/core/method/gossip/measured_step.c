@@ -1,3 +1,4 @@
+/* The curvature probes, step size rule and initial search of measured_step.h. */
 #include "core/method/gossip/measured_step.h"
 
 #include "core/method/method_tables.h"
@@ -5,7 +6,7 @@
 #include <math.h>
 #include <p2popt/unstable/method_details.h>
 
-/* These numbers are tuned, unless a comment gives another origin. */
+/* These constants were chosen empirically, unless noted otherwise. */
 
 /* In round k, the step size grows by the factor 1 + GROWTH_POWER / (k + GROWTH_DELAY) at most. */
 static const double GROWTH_POWER = 6, GROWTH_DELAY = 20;
@@ -13,7 +14,7 @@ static const double GROWTH_POWER = 6, GROWTH_DELAY = 20;
 static const double STEP_MOST = 1e30;
 /* The largest tag. It is just below FLT_MAX. */
 static const double TAG_MOST = 1e38;
-/* A move counts only above this number of rounding errors of x. Below, the slope would be noise. */
+/* A step must exceed this many rounding errors of x, or the slope along it would be noise. */
 enum { MOVE_ROUNDINGS = 16 };
 /* Weight of the last change of the gradient in the direction of a probe. The old direction has the weight 1. */
 static const double NEW_DIRECTION_WEIGHT = 0.1;
@@ -28,17 +29,19 @@ enum { RESTART_PROBE_DELAY = 8 };
 static const double SUSPECT_SLOPE = 2;
 /* A probe is valid if it changes the gradient this many times as much as a repetition at x does. */
 static const double PROBE_TO_NOISE = 4;
-/* A step back divides the step size by this number. */
+/* A rollback divides the step size by this number. */
 static const double STEP_BACK_DIVISOR = 4;
 
-enum { STEPS_BACK_MAX = 20 }; /* in a row. The step size has then fallen by a factor of 1e12 */
+enum { STEPS_BACK_MAX = 20 }; /* consecutive rollbacks, which reduce the step size by 1e12 */
 
 /*
  * The first step size after a restart. The new variables make the mean curvature 1, but the curvature of one node may
  * be far above it.
  */
 static const double FIRST_STEP = 0.1;
-/* The same for a restart that keeps the iterate. Its epoch may have only 20 rounds. Tuned on 15 problems of CUTEst. */
+/*
+ * The same for a restart that keeps the iterate, whose cycle may last only 20 rounds. Chosen on 15 CUTEst problems.
+ */
 static const double CONTINUED_STEP = 0.3;
 
 /*
@@ -53,7 +56,7 @@ static bool
 measures_now(const p2pi_measured_step *self)
 {
     return p2pi_step_is_measured(self) &&
-           p2p_is_auto(self->options->step); /* the program may set it during the run */
+           p2p_is_auto(self->options->step); /* the application may set it during the run */
 }
 
 static bool
@@ -80,16 +83,15 @@ slope_to(const p2pi_measured_step *self, p2p_view x, p2p_view g)
 }
 
 /*
- * Set `trial` to the point of the next probe of the power iteration. Its direction is that of the last probe, plus a
- * little of the last change of the gradient. This term starts the iteration, and adds directions that have become
- * steep since.
+ * Set `trial` to the next probe point of the power iteration. The direction is the previous one plus a little of the
+ * latest gradient difference, which seeds the iteration and brings in directions that have since become steep.
  *
- * The probe should change the gradient about as much as the round has. It is longer if rounding errors could hide
- * that change, but never longer than the move of the round.
- * Tests: units_do_not_matter, random_problems_are_solved, rounding_errors_are_no_curvature.
+ * The probe should change the gradient about as much as the round did. It is lengthened if rounding could hide that
+ * change, but never beyond the round's own step. Tests: units_do_not_matter, random_problems_are_solved,
+ * rounding_errors_are_no_curvature.
  *
- * The inverse of a subnormal change overflows. f must not get a point that is not finite, so the probe is then at x.
- * Test: a_probe_is_finite_if_the_gradients_vanish.
+ * Dividing by a subnormal difference overflows. The probe is then placed at x, because f must never be evaluated at a
+ * non-finite point. Test: a_probe_is_finite_if_the_gradients_vanish.
  */
 static void
 aim_power_step(p2pi_measured_step *self, p2p_context *m, p2p_view x)
@@ -176,8 +178,9 @@ end_probe(p2pi_measured_step *self, const p2p_context *m)
 }
 
 /*
- * If many steps back do not help, f is at fault, and the run fails. After a restart the new variables may be at fault,
- * so the node holds on until a check ends the epoch. Test: only_a_restart_cycle_may_step_back_for_ever.
+ * If repeated rollbacks do not help, f is at fault and the run fails. In a restart cycle the preconditioner may be to
+ * blame instead, so the node keeps trying until a convergence check ends the cycle. Test:
+ * only_a_restart_cycle_may_step_back_for_ever.
  */
 p2p_view
 p2pi_measured_step_ask(const p2pi_measured_step *self, p2p_context *m, p2p_view x)
@@ -218,9 +221,10 @@ next_step(const p2pi_measured_step *self, const p2p_context *m)
 }
 
 /*
- * Returns the step size for the first round of this node. In round 0 it is the result of the search, about a tenth of
- * the inverse curvature. A node that joins later takes the whole inverse. Its neighbours follow the least step size,
- * so a cautious one would slow down the swarm. Test: a_joining_node_begins_with_the_inverse_curvature.
+ * Returns the step size for this node's first round. A restart cycle begins with a constant. In round 0 it is the
+ * result of the initial search, about a tenth of the inverse curvature. A node that joins later uses the full
+ * inverse, because its neighbours adopt the smallest step size and a cautious one would slow the whole swarm. Test:
+ * a_joining_node_begins_with_the_inverse_curvature.
  */
 static double
 first_step(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
@@ -258,9 +262,9 @@ step_forward(p2pi_measured_step *self, const p2p_context *m, p2p_view x)
 }
 
 /*
- * Returns true if the gradients are noisy, so that no slope can be measured. The search concludes this from two
- * different gradients at x_0. That test can also fire at a node that joins with very steep rows. A sum over all rows
- * has no noise, so such a node continues. Tests: random_gradients_need_a_step_size,
+ * Returns true if the gradients are stochastic, so that no slope can be measured. The initial search infers this from
+ * two different gradients at x_0, but can be misled at a joining node whose data have very high curvature. A full sum
+ * over samples is never noisy, so such a node continues. Tests: random_gradients_need_a_step_size,
  * steep_rows_of_a_joining_node_are_no_noise.
  */
 static bool
@@ -358,9 +362,8 @@ p2pi_measured_step_start(p2pi_measured_step *self, p2p_context *m, const p2p_met
 }
 
 /*
- * x_0 is projected first, because f may have no gradient outside its set. This function cannot report an error of the
- * prox. Such a prox fails again in the first round, which reports it.
- * Test: the_start_is_projected_before_its_gradient.
+ * x_0 is projected first, because f may have no gradient outside the feasible set. A prox error cannot be reported
+ * here, but recurs and is reported in the first round. Test: the_start_is_projected_before_its_gradient.
  */
 p2p_view
 p2pi_measured_step_point(p2pi_measured_step *self, p2p_context *m)

@@ -1,28 +1,29 @@
 /*
- * Programs rarely know L, and a bound on it can be far above the curvature near the iterates.
- *
- * The step size of a gossip method that does not know L. Each node has its own, and measures it in each round:
+ * Adaptive step sizes for gossip methods. Applications rarely know the smoothness constant L, and a global bound can
+ * be far above the curvature near the iterates, so each node estimates its own step size in every round k:
  *
  *     L_i = |g_i - g_i'| / |x_i - x_i'|                    ' marks the previous round
  *     step_i <- min((1 + 6 / (k + 20)) min_j step_j, 1 / L_i, cap / C_i)        j: i and its neighbours
  *
- * A step size falls at once, and the fall spreads by one hop in each round. It grows as k^6 at most. The nodes thus follow
- * a curvature that falls by orders of magnitude, and yet disturb a late run only a little.
+ * A reduction takes effect at once and spreads by one hop per round, while growth is limited to k^6. The nodes can
+ * thus follow a curvature that falls by orders of magnitude, without much disturbance late in a run.
  *
- * L_i is the curvature along the move. Flat directions hide a steep one until it has become unstable, so the node also
- * measures the largest curvature C_i, by a power iteration. Each of its steps is a probe: the round gets two more passes,
- * with the gradients at a point nearby and at x_i again. If the two gradients at x_i differ, the data have changed, and the
- * probe is void. The probes become rare, because the step size grows ever more slowly.
+ * L_i is the curvature along the last step, in which flat directions hide a steep one until it has become unstable.
+ * The node therefore also estimates the largest curvature C_i by power iteration. Each iteration is a
+ * finite-difference probe that adds two passes to the round, evaluating the gradient at a nearby point and again at
+ * x_i. If the two gradients at x_i differ, the data have changed and the probe is discarded. Probes become rarer as
+ * the growth of the step size slows.
  *
- * A change of the data between two rounds looks like a huge L_i. So an L_i far above C_i is replaced by a probe at x_i'.
+ * A change of data between rounds looks like a huge L_i, so an L_i far above C_i is measured again by a probe at
+ * x_i'. If a gradient is not finite, the node rolls back ("steps back") to its previous point and divides its step
+ * size by 4.
  *
- * If a gradient is not finite, the node steps back: it returns to its last point, and quarters its step size.
+ * No global agreement is needed. The method attaches its step size to each message as a tag and weights its edges
+ * accordingly (P2P_WEIGHTED). It must apply the prox before sending, so that its fixed point is independent of the
+ * step sizes.
  *
- * The nodes need no agreement. The method sends its step size in a tag, and weights its edges (P2P_WEIGHTED). It must
- * apply the prox before it sends, so that its fixed point does not depend on the step sizes.
- *
- * Source of the rule for one node: Malitsky, Mishchenko, "Adaptive gradient descent without descent", ICML 2020,
- * arXiv:1910.09529. The growth and the use in a swarm have no proof.
+ * Source of the single-node rule: Malitsky, Mishchenko, "Adaptive gradient descent without descent", ICML 2020,
+ * arXiv:1910.09529. The growth limit and the decentralised use are heuristics.
  */
 #ifndef P2PI_MEASURED_STEP_H
 #define P2PI_MEASURED_STEP_H
@@ -32,35 +33,38 @@
 #include <p2popt/method.h>
 #include <stdbool.h>
 
-/** The least step size. Its inverse travels in a tag, which is a float. */
+/** The smallest step size, chosen so that its inverse fits in a tag, which is a float. */
 #define P2PI_STEP_LEAST 1e-30
 
 typedef enum { P2PI_NO_PROBE, P2PI_PROBE_POWER, P2PI_PROBE_LAST_POINT } p2pi_probe_kind;
 
 typedef struct {
     const p2p_method_options *options; /* NULL: the step size is not measured */
-    double factor;                     /* of 1 / L_i, as in step=auto*0.5 */
+    double factor;                     /* multiplier of 1 / L_i, as in step=auto*0.5 */
     double cap;                        /* the largest product of the step size and C_i */
     p2pi_first_step first;
-    bool is_projected; /* x_0 is within the set */
+    bool is_projected; /* x_0 has been projected onto the feasible set */
 
-    /* The state of the node. A step size of 0 is unknown: the node rests until a neighbour has one. */
-    double least, largest; /* step sizes of this node and its neighbours */
-    double rounds;         /* that this node has measured. The first one sets x and g */
+    /* Checkpointed state. A step size of 0 means unknown, and the node takes no step until a neighbour has one. */
+    double least, largest; /* extreme step sizes in the neighbourhood; set by p2pi_measured_step_hear */
+    double rounds;         /* rounds measured by this node; the first only records x and g */
     double due;            /* value of `rounds` for the next step of the power iteration */
     double curvature;      /* C_i; 0: unknown */
-    double steps_back;     /* in a row, until this round */
+    double steps_back;     /* consecutive rollbacks, including this round */
     p2p_vec x, g;          /* the last point that was measured, and its gradient */
     p2p_vec direction;     /* of the power iteration; its length is 1, or 0 at first */
 
     /* This round. */
     double slope;          /* L_i; 0: unknown */
-    p2pi_probe_kind probe; /* that waits for a gradient */
+    p2pi_probe_kind probe; /* the probe in progress, if any */
     double probe_slope;    /* the same as L_i, between x_i and the probe */
     p2p_vec trial;         /* scratch, which the method may use after the probe */
 } p2pi_measured_step;
 
-/** The plan of a run withholds L only if this is true. It reads only `batch` and `robust` of the setting. */
+/**
+ * Returns true if adaptive step sizes are possible; only then does the run plan withhold L. Of `setting`, it reads
+ * only batch, noisy_rounds and robust.
+ */
 bool p2pi_step_is_measurable(const p2p_setting *setting, const p2p_problem *problem,
                              const p2p_method_options *options);
 
@@ -70,7 +74,7 @@ bool p2pi_step_is_measurable(const p2p_setting *setting, const p2p_problem *prob
  */
 p2p_status p2pi_measured_step_start(p2pi_measured_step *self, p2p_context *m, const p2p_method_options *options,
                                     double factor, double limit, double cap);
-/** Start a method with its own rule. Such a method uses only the first step size and the step sizes of its neighbours. */
+/** Start for a method with its own step size rule, which uses only the initial search and the neighbours' values. */
 p2p_status p2pi_measured_step_open(p2pi_measured_step *self, p2p_context *m, const p2p_method_options *options);
 
 static inline bool
@@ -79,16 +83,16 @@ p2pi_step_is_measured(const p2pi_measured_step *self)
     return self->options != NULL;
 }
 
-/** The functions initial_point and initial of the method. They project x_0, and search the first step size. */
+/** The method's initial_point and initial callbacks, which project x_0 and search for the first step size. */
 p2p_view p2pi_measured_step_point(p2pi_measured_step *self, p2p_context *m);
 void p2pi_measured_step_initial(p2pi_measured_step *self, p2p_context *m);
 
 /**
- * In `send_point`: returns x, which must be the same in all passes, or the point of a probe. The engine accepts a gradient
- * that is not finite, if the node can step back.
+ * Call in `send_point`. Returns a probe point, or x, which must be the same in all passes. Also tells the engine to
+ * accept a non-finite gradient if the node can recover from it.
  */
 p2p_view p2pi_measured_step_ask(const p2pi_measured_step *self, p2p_context *m, p2p_view x);
-/** First in `send`: use the gradient of this pass. */
+/** Call first in `send`, to process this pass's gradient and decide whether another pass follows. */
 void p2pi_measured_step_measure(p2pi_measured_step *self, p2p_context *m, p2p_view x);
 
 /** Returns true if another pass follows. `send` and `receive` must then do nothing else. */
@@ -99,13 +103,13 @@ p2pi_measured_step_probes(const p2pi_measured_step *self)
 }
 
 /**
- * In `send` of the last pass: set m->step, with m->g the gradient at x. A step back also sets m->x and m->g.
- * P2P_EINVAL: the gradients are random.
+ * Call in the `send` of the last pass, with m->g the gradient at x, to set m->step. A rollback also resets m->x and
+ * m->g. Fails with P2P_EINVAL if the gradients are stochastic.
  */
 p2p_status p2pi_measured_step_update(p2pi_measured_step *self, p2p_context *m, p2p_view x);
 /** Returns the tag gain / m->step, or 0 if the step size is unknown. */
 float p2pi_step_tag(const p2p_context *m, double gain);
-/** In `receive`: read the step sizes of the neighbours. Their tag number `tag` has the gain 1. */
+/** Call in `receive` to update `least` and `largest`. Tag number `tag` must hold p2pi_step_tag(m, 1). */
 void p2pi_measured_step_hear(p2pi_measured_step *self, p2p_context *m, const p2p_collective *c, size_t tag);
 
 #endif

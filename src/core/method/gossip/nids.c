@@ -92,7 +92,7 @@ nids_start(void *instance, p2p_context *m)
     return p2p_duals_new(m, "p", &self->p);
 }
 
-/* ---- the tables */
+/* ---- options and vtables */
 
 static const p2p_stage stages[] = { { p2pi_at_x, nids_send, NULL, nids_receive } };
 

@@ -1,5 +1,6 @@
 /*
- * The round of acold with noisy gradients. It has H local steps, and the momentum 1 - theta. Vectors act by entries:
+ * The round of acold for stochastic gradients: local SGD with H local steps, momentum 1 - theta, and dual vectors
+ * that correct for heterogeneous data. All operations are element-wise:
  *
  *     y = x_i;  H times:  y += p_i / H;  y = prox(y - t_i (g_i(y) + d_i))
  *     q_i = C(x_i + (y - x_i) / theta - e_i)                is sent
@@ -7,8 +8,9 @@
  *     d_ij += dual s_ij / H;  y -= gossip t_i sum_j s_ij
  *     p_i = (1 - theta) (y - x_i);  x_i = y
  *
- * The momentum multiplies a step by 1 / theta, so a given step size means t = theta step. The automatic one is
- * t = theta n^(1/4) r / size, times the schedule, with r from noisy_step.h and the sizes from gradient_sizes.h.
+ * Momentum amplifies a step by 1 / theta, so an explicit step size is applied as t = theta step. The automatic one is
+ * t = theta n^(1/4) r / size times the schedule, with r from noisy_step.h and the per-entry sizes from
+ * gradient_sizes.h.
  */
 #ifndef P2PI_NOISY_ACOLD_H
 #define P2PI_NOISY_ACOLD_H
@@ -23,8 +25,8 @@ typedef struct {
     double gossip, dual;
     p2pi_reference_gains references;
     size_t local;   /* H */
-    bool has_prox;  /* the run has a set or a regulariser */
-    int64_t rounds; /* of the schedule; not positive: it has no end, and the limit of the run must not matter */
+    bool has_prox;  /* the run has constraints or a regulariser */
+    int64_t rounds; /* length of the schedule; <= 0: unbounded, and the run's round limit must have no effect */
 } p2pi_noisy_options;
 
 p2p_status p2pi_noisy_acold_new(p2pi_chosen_round *out, p2p_context *m, p2pi_noisy_options options);

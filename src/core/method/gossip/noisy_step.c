@@ -1,18 +1,19 @@
+/* Initialises, mixes and updates the step length r and the brake b of noisy_step.h. */
 #include "core/method/gossip/noisy_step.h"
 
 #include <math.h>
 
-/* These numbers are tuned, unless a comment gives another origin. */
+/* These constants were chosen empirically, unless noted otherwise. */
 
 /* The first r is rms(x_0) divided by this number. */
 static const double FIRST_LENGTH_DIVISOR = 100;
-/* The least first r if x_0 shows no units, in the units of x. */
+/* Minimum initial r, in the units of x, if x_0 gives no hint of those units. */
 static const double FALLBACK_LENGTH = 1e-4;
 /* Two points count as equal up to this relative distance. */
 static const double SAME_POINT = 1e-6;
 /* wish = WISH_FACTOR distance / sqrt(H (round + WISH_DELAY)), with rounds from 0. */
 static const double WISH_FACTOR = 4, WISH_DELAY = 11;
-/* The least and the largest factor of r in a round. */
+/* Limits on the factor by which r changes in one round. */
 static const double LENGTH_FALL = 0.8, LENGTH_RISE = 2;
 /* Factor of b in each round, so that b forgets gradients after about 100 rounds. */
 static const double BRAKE_MEMORY = 0.99;
@@ -20,10 +21,9 @@ static const double BRAKE_MEMORY = 0.99;
 static const double shortest = 1e-25, longest = 1e30; /* floats must hold r, and the end of its schedule */
 
 /*
- * The first r follows the size of x_0. But x_0 may be only the projection of 0 on the set, as with a lower bound of
- * 1e-8. Its size then says nothing about the units, and r is at least FALLBACK_LENGTH. The first step reports an
- * error of the prox.
- * Test: a_tiny_bound_does_not_set_the_first_length.
+ * The initial r is proportional to the magnitude of x_0. If x_0 is merely the projection of 0, as with a lower bound
+ * of 1e-8, it says nothing about the units, and r is at least FALLBACK_LENGTH. A prox error is left for the first
+ * step to report. Test: a_tiny_bound_does_not_set_the_first_length.
  */
 static double
 first_length(p2p_context *m, p2p_vec scratch)
@@ -39,9 +39,9 @@ first_length(p2p_context *m, p2p_vec scratch)
 }
 
 /*
- * A node that joins waits for the r of a neighbour. If all nodes have joined, none has an r. So after as many rounds
- * as there are nodes, a node without an r begins like a new run.
- * Tests: a_short_absence_costs_little, noisy_nodes_move_even_if_all_have_joined.
+ * A joining node waits for a neighbour's r. If every node is in that position, none has one, so after as many rounds
+ * as there are nodes it initialises r as in a new run. Tests: a_short_absence_costs_little,
+ * noisy_nodes_move_even_if_all_have_joined.
  */
 void
 p2pi_noisy_step_begin(p2pi_noisy_step *self, p2p_context *m)
@@ -75,6 +75,7 @@ p2pi_noisy_step_tag(const p2pi_noisy_step *self, float tags[P2PI_NOISY_TAGS])
     tags[P2PI_TAG_INWARDS] = (float)fmin(fmax(-self->b, 0), longest);
 }
 
+/* One gossip step on r and b, skipping neighbours without an r. A node that has none copies a neighbour's. */
 static void
 mix(p2pi_noisy_step *self, const p2p_edge *edges, size_t count)
 {
@@ -114,7 +115,7 @@ p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_context *m, double local
         self->r = fmax(fmin(wish, self->b > 0 ? LENGTH_RISE * self->r : self->r), shortest);
 }
 
-/* Without a gain, r falls like 1 / sqrt(round), as the wish does at a constant distance. */
+/* If no distance is gained, r decays like 1 / sqrt(round), as `wish` does at a constant distance. */
 void
 p2pi_noisy_step_update_by_gain(p2pi_noisy_step *self, const p2p_context *m, bool leads_outwards, double *distance)
 {

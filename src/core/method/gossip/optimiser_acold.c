@@ -1,3 +1,4 @@
+/* The round of optimiser_acold.h, including its handling of nodes that have just joined or have stopped training. */
 #include "core/method/gossip/optimiser_acold.h"
 
 #include "core/method/gossip/cold_state.h"
@@ -9,27 +10,25 @@
 #include <math.h>
 #include <p2popt/unstable/problem_details.h>
 
-/* The most gossip beta. From 2 on, gossip alone diverges. The rest is a margin for d and for the compressor. */
+/* Cap on gossip * beta. Gossip alone diverges at 2, and the difference is a margin for d and the compressor. */
 static const double GOSSIP_MOST = 1.4;
-/*
- * dual / gossip, as a share of that of cold. Where f has no curvature, a long momentum makes the share 1 the limit of
- * stability.
- */
+/* dual / gossip relative to cold's ratio. Where f has no curvature, heavy momentum puts the stability limit at 1. */
 static const double DUAL_SHARE = 0.75;
-/* The factor of d_ij in a round in which an end has not trained. It halves d_ij in 7 rounds. Not tuned. */
+/* Decay of d_ij per round while either end is not training, a half-life of 7 rounds. The value is not optimised. */
 static const double IDLE_DECAY = 0.9;
 
 typedef struct {
     double gossip, dual;
-    const p2p_optimiser *program; /* the entries and layers of this part */
+    const p2p_optimiser *program; /* the application's optimiser, restricted to this part */
     const p2p_layer *layers;
     size_t layer_count;
     p2p_collective *e; /* the references e_j */
     p2p_duals *d;      /* the dual variables d_ij */
     p2pi_gradient_sizes sizes;
     p2p_collective *of_rates;
-    p2p_vec rates, recent; /* r of each layer in this round, and in the last round in which it was not 0 */
-    double rounds;         /* that this node has computed */
+    /* per layer: the r sent in this round (0: not training), and its slowly decaying maximum */
+    p2p_vec rates, recent;
+    double rounds; /* rounds completed by this node */
 } p2pi_optimiser_acold;
 
 static bool
@@ -39,8 +38,9 @@ has_sizes(const p2pi_optimiser_acold *self)
 }
 
 /*
- * A node that joins has no second moments, so Adam moves each entry by its full rate. The node drops these steps, and
- * takes the moments of its neighbours. Test: test_a_node_that_returns_gets_the_second_moments.
+ * True in the first round of a joining node. It has no second moments, so Adam would move every entry by the full
+ * learning rate. The node discards these steps and adopts its neighbours' moments. Test:
+ * test_a_node_that_returns_gets_the_second_moments.
  */
 static bool
 lacks_sizes(const p2pi_optimiser_acold *self, const p2p_context *m)
@@ -60,7 +60,7 @@ lacks_levels(const p2pi_optimiser_acold *self, const p2p_context *m)
 
 /* ---- a round */
 
-/* The program gets d_i with the point, because a silent edge fades between two rounds (edge_decay.h). */
+/* d_i is handed to the application only now, because silent edges decay between rounds (edge_decay.h). */
 static p2p_view
 at_x(void *instance, p2p_context *m)
 {
@@ -75,8 +75,8 @@ at_x(void *instance, p2p_context *m)
 }
 
 /*
- * The differences between the nodes come from the steps of earlier rounds, and gossip removes them only slowly. After a
- * steep fall of the learning rate, s_ij / t would mistake them for huge gradients. So r falls no faster than they do.
+ * Disagreement between nodes stems from earlier steps, and gossip removes it only slowly. After a sharp drop in the
+ * learning rate, s_ij / t would mistake it for a huge gradient, so r may fall no faster than the disagreement does.
  * Test: test_a_steep_fall_of_the_rate_keeps_the_duals_small.
  */
 static p2p_status
@@ -113,8 +113,9 @@ send_y(void *instance, p2p_context *m)
 }
 
 /*
- * A node that does not train ignores its d_i. Its edges would pull the neighbours back to its model, until all training
- * stops. So their dual vectors fade instead. Test: test_the_others_go_on_learning_after_a_site_has_finished.
+ * Update d_ij layer by layer. A node that is not training ignores its d_i, so its edges would pull the neighbours
+ * back to its model until all learning stopped. The duals of such edges decay instead. Test:
+ * test_the_others_go_on_learning_after_a_site_has_finished.
  */
 static void
 use_edge(p2pi_optimiser_acold *self, p2p_context *m, const p2p_edge *edge, const p2p_edge *levels, p2p_view rates)
@@ -172,9 +173,8 @@ is_fine(const p2pi_compression *c)
 }
 
 /*
- * With a fine compressor, gossip = 2 / (gap + beta) mixes fastest. Coarse compressors need the gains of cold, with
- * which the duals follow the optimiser too slowly.
- * *flags: those of e.
+ * With an accurate compressor, gossip = 2 / (gap + beta) mixes fastest. Coarse compressors need the gains of cold,
+ * with which the duals track the optimiser too slowly, hence the warning. *flags receives the flags for e.
  */
 static p2p_status
 choose_gains(p2p_context *m, double *gossip, double *dual, unsigned *flags)

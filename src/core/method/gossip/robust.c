@@ -1,13 +1,14 @@
 /*
- * Gradient steps with momentum, then a robust aggregator instead of the mean:
+ * Byzantine-robust decentralised SGD: gradient steps with momentum, followed by a robust aggregator in place of the
+ * mean.
  *
  *     both:           v_i <- momentum v_i + (1 - momentum) g_i(x_i);  y_i = x_i - step_k v_i
- *     robust-gossip:  y_i -> sent;  x_i <- rule(y_i; y_j)
- *     robust-choco:   q_i = C(y_i - e_i) -> sent;  e_j <- e_j + q_j;  x_i <- y_i + gossip (rule(e_i; e_j) - e_i)
+ *     robust-gossip:  y_i -> sent;  x_i <- aggregate(y_i; y_j)
+ *     robust-choco:   q_i = C(y_i - e_i) -> sent;  e_j <- e_j + q_j;  x_i <- y_i + gossip (aggregate(e_i; e_j) - e_i)
  *
- * A Byzantine node can choose its reference e_j freely. The rule bounds its effect, and no dual variable accumulates
- * it. With the mean, these methods are D-SGD and CHOCO-SGD. Momentum reduces the noise of stochastic gradients, and
- * the error of robust rules is proportional to this noise.
+ * A Byzantine node can choose its reference e_j freely, but the aggregator bounds its effect and there is no dual
+ * variable to accumulate it. With the mean as aggregator, these methods are D-SGD and CHOCO-SGD. Momentum helps
+ * because it reduces the gradient noise, to which the error of a robust aggregator is proportional.
  *
  * Sources: Fang, Yang, Bajwa, IEEE TSIPN 2022, arXiv:1908.08098; He, Karimireddy, Jaggi 2022, arXiv:2202.01545;
  * Farhadkhani et al., ICML 2023, arXiv:2209.10931; the references: Koloskova, Stich, Jaggi, arXiv:1902.00340.
@@ -98,7 +99,7 @@ choco_start(void *instance, p2p_context *m)
     return is_noisy ? p2pi_robust_step_start(&self->noisy, m, self->common.step) : P2P_OK;
 }
 
-/* ---- the tables */
+/* ---- options and vtables */
 
 static const p2p_stage gossip_stages[] = { { p2pi_at_x, robust_send, NULL, gossip_receive } };
 static const p2p_stage choco_stages[] = { { p2pi_at_x, robust_send, NULL, choco_receive } };

@@ -1,3 +1,4 @@
+/* The votes, trimmed means and winsorised sizes of robust_step.h. */
 #include "core/method/gossip/robust_step.h"
 
 #include "core/aggregate/aggregator_family.h"

@@ -1,13 +1,14 @@
+/* The tests for growth and for oscillation of safeguard.h. */
 #include "core/method/gossip/safeguard.h"
 
 #include <math.h>
 #include <stdbool.h>
 
-/* These numbers are tuned, unless a comment gives another origin. */
+/* These constants were chosen empirically, unless noted otherwise. */
 
 /*
- * The limit of the force, in units of its early values. A failure removes a dual vector, and the force then jumps to
- * a few times these values. Without a margin, even floats_keep_small_steps has a false alarm.
+ * The force limit as a multiple of the early forces. A failure removes a dual vector, which makes the force jump to a
+ * few times those values. Without a margin, even floats_keep_small_steps raises a false alarm.
  */
 enum { MARGIN = 8 };
 /* The limit is learnt during 2 (diameter + EXTRA_HOPS) rounds. */
@@ -16,9 +17,9 @@ enum { EXTRA_HOPS = 4 };
 enum { REVERSALS = 4 };
 /* A move is a reversal if its cosine with the push is below minus this number. */
 static const double REVERSAL_COSINE = 0.8;
-/* A reversal counts only if its force exceeds this share of the limit. */
+/* A reversal counts only if its force exceeds this fraction of the limit. */
 static const double LEAST_FORCE = 1e-4;
-/* An oscillation lasts if the force keeps this share of its size over these reversals. */
+/* An oscillation is undamped if the force retains this fraction of its size over the reversals. */
 static const double UNDAMPED = 0.9;
 /* Rounding errors of x that the distance between the move and the push must exceed. */
 enum { ROUNDING = 64 };
@@ -34,9 +35,10 @@ p2pi_safeguard_start(p2pi_safeguard *self, p2p_context *m)
 }
 
 /*
- * The limit is learnt in the rounds that the farthest gradient needs to arrive. Each alarm doubles it. A node that joins
- * near the optimum sees no force, because its dual vector balances its gradient. It learns from that vector instead.
- * Tests: an_unstable_run_converges_with_the_safeguard, small_forces_keep_the_momentum.
+ * Returns true if the force exceeds the limit, which is then raised to twice that force. The limit is learnt in the
+ * first rounds, long enough for the most distant node's gradient to take effect. A node that joins near the optimum
+ * sees no force, because its dual vector balances its gradient, so it also learns from that vector. Tests:
+ * an_unstable_run_converges_with_the_safeguard, small_forces_keep_the_momentum.
  */
 static bool
 grows(p2pi_safeguard *self, const p2p_context *m, double force, p2p_view dual)
@@ -79,8 +81,8 @@ oscillates(p2pi_safeguard *self, int reversed, double force)
 }
 
 /*
- * After a start at the optimum, the limit is itself a rounding error. So an alarm also needs a distance that x
- * resolves. Test: a_start_at_the_optimum_is_no_instability.
+ * If the run starts at the optimum, the limit is itself a rounding error, so an alarm also requires a distance above
+ * the resolution of x. Test: a_start_at_the_optimum_is_no_instability.
  */
 static bool
 is_rounding_error(p2p_view x, double distance)

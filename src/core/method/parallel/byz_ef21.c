@@ -25,7 +25,7 @@
 #include "core/method/parallel/compose.h"
 #include "core/method/parallel/step_guard.h"
 
-/* These numbers are tuned, unless a comment gives another origin. */
+/* These constants were chosen empirically, unless noted otherwise. */
 
 /* Rounds between the regular restarts of all roots. */
 enum { RESTART = 256 };
@@ -248,7 +248,7 @@ estimate_start(void *instance, p2p_context *m)
     return is_scaled ? p2pi_robust_step_start(&self->noisy, m, self->base.common.step) : P2P_OK;
 }
 
-/* ---- the tables */
+/* ---- options and vtables */
 
 static const p2pi_source estimate = {
     .start = estimate_start, .point = look_ahead, .compute = average, .step = descend, .chooses_step = 1

@@ -2,7 +2,7 @@
 
 #include <math.h>
 
-/* These numbers are tuned, unless a comment gives another origin. */
+/* These constants were chosen empirically, unless noted otherwise. */
 
 /* Successive reversals of the step that make an oscillation. */
 enum { REVERSALS = 4 };

@@ -665,7 +665,7 @@ start(void *instance, p2p_context *m)
     return open_tree(self, m);
 }
 
-/* ---- the tables */
+/* ---- options and vtables */
 
 static const p2p_stage stages[] = { { .send_point = next_point, .send = advance } };
 static const p2p_option options[] = { P2PI_OPTION(P2P_OPT_SIZE, "memory", "256MB", "0", NULL,
