@@ -1,13 +1,14 @@
 /*
- * The covariance-bound-agnostic filter (CAF): weights c_i, 1 at first; take weight away along the direction in which
- * the weighted vectors vary most, in proportion to the squared deviation, until m - 2f of it is left; answer the
- * weighted mean that had the least top eigenvalue.
+ * The covariance-bound-agnostic filter (CAF). Each vector starts with weight c_i = 1. An iteration finds the
+ * direction in which the weighted vectors vary most, and reduces each weight in proportion to the squared deviation
+ * along it, until the total weight is down to m - 2f. The result is the weighted mean from the iteration with the
+ * smallest top eigenvalue.
  *
  * With p_i = c_i / sum c and mu = sum p v, everything is computed in the m x m matrix K_ij = (v_i - mu)'(v_j - mu):
  * S_ij = sqrt(p_i p_j) K_ij has the covariance's non-zero spectrum, its top eigenpair (lambda, e) gives the direction
  * u = sum_j sqrt(p_j) e_j (v_j - mu) / sqrt(lambda), and u'(v_i - mu) = sum_j sqrt(p_j) e_j K_ij / sqrt(lambda).
  *
- * Cost: O(m^2 d) once, and O(m^3) for each of at most m repeats.
+ * Cost: O(m^2 d) once, and O(m^3) for each of at most m iterations.
  */
 #include "core/aggregate/paired_columns.h"
 #include "core/aggregate/shares.h"
@@ -15,7 +16,7 @@
 #include <math.h>
 #include <string.h>
 
-/* The matrices and vectors of one repeat; K and S are count x count. */
+/* The matrices and vectors of one iteration; K and S are count x count. */
 typedef struct {
     size_t count;
     const double *product; /* (v_i - z)'(v_j - z) for some z */
@@ -133,7 +134,9 @@ sum_of(size_t count, const double *x)
     return sum;
 }
 
-/* One repeat; returns false when there is nothing left to take away. *least: the least top eigenvalue so far. */
+/*
+ * Run one iteration. Returns false when no more weight can be removed. *least is the smallest top eigenvalue so far.
+ */
 static bool
 repeat(const filter *a, double *least)
 {

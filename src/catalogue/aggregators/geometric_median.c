@@ -4,9 +4,9 @@
  *     b_i = 1 / max(nu, ||v_i - z||),  z = sum_i c_i v_i,  c_i = b_i / sum b.
  *
  * Every z but the first is an affine combination of the rows, so its distances follow from the rows' inner products:
- * with G_ij = (v_i - z_0)'(v_j - z_0), ||v_i - z||^2 = G_ii - 2 (G c)_i + c'G c. That makes the cost two passes over
- * the vectors instead of one an iteration. Where the difference cancels (z has come close to a vector), the distances
- * of this iteration are taken from the vectors themselves.
+ * with G_ij = (v_i - z_0)'(v_j - z_0), ||v_i - z||^2 = G_ii - 2 (G c)_i + c'G c. This takes two passes over the
+ * vectors in total instead of one per iteration. When z comes so close to a vector that the formula suffers from
+ * cancellation, that iteration computes the distances from the vectors themselves.
  *
  * Cost: O(m^2 d), whatever the number of iterations; O(iters m d) while distances cancel.
  */

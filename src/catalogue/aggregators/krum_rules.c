@@ -1,7 +1,7 @@
 /*
- * Rules that score a vector by how near its nearest others are: Krum answers the best one, Multi-Krum the mean of the
- * q best, Bulyan trims around the median of those that Krum picks one after the other. The BRIDGE forms are the same
- * over own and neighbours.
+ * Aggregators that score each vector by the distances to its nearest neighbours. Krum returns the best vector and
+ * Multi-Krum the mean of the q best. Bulyan selects vectors by applying Krum repeatedly, and trims them around their
+ * median. The BRIDGE variants apply the same aggregators to the vectors of a node and its neighbours.
  *
  * Cost: O(m^2 d) for the distances; Bulyan another O(m^3 log m).
  */
@@ -11,8 +11,8 @@
 #include "core/base/numeric/ordering.h"
 
 /*
- * Krum's score of row i among the rows listed in left: the sum of its squared distances to the nearest others, count
- * less f less 2 of them but at least one. near is space for one number a row.
+ * Krum's score of row i among the rows listed in `left`: the sum of its squared distances to the nearest max(1, count
+ * - f - 2) other rows. `near` is scratch space for one number per row.
  */
 static double
 score(const p2pi_rule_input *rows, const double *pair, size_t count, const size_t *left, size_t i, double *near)
@@ -119,7 +119,7 @@ bulyan_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
     p2pi_sorted_near_median(&chosen, 2 * rows->attackers, s->block, z);
 }
 
-/* All forms of a rule have the same requirements. */
+/* All variants of an aggregator have the same requirements. */
 #define KRUM_NEEDS .least_f = 2, .least = 3, .breakdown = "(m-3)/2m", .pairs = p2pi_paired_distances
 #define BULYAN_NEEDS .least_f = 4, .least = 3, .breakdown = "1/4", .pairs = p2pi_paired_distances
 

@@ -1,6 +1,7 @@
 /*
- * Rules that keep the nearest: GTS drops weight b of the neighbours farthest from own, NNA f of them, IOS f times the
- * one farthest from the mean of what is left.
+ * Aggregators that discard the most distant vectors. GTS removes a total weight b from the neighbours farthest from
+ * the local vector, and NNA removes the f farthest neighbours. IOS runs f iterations, each of which removes the
+ * neighbour farthest from the mean of the remaining vectors.
  *
  * Cost: O(m d), twice; IOS O(f m d).
  */
@@ -22,7 +23,7 @@ gts_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
     p2pi_columns_from_first(rows, s->coefficient, s->number);
     for (size_t j = 0; j < rows->count; j++)
         s->number[j] = sqrt(s->number[j]);
-    s->number[0] = -1; /* own comes first */
+    s->number[0] = -1; /* the local vector sorts first */
     p2pi_order(rows->count, s->number, s->index);
     for (size_t k = 1; k < rows->count; k++)
         total += rows->weight[s->index[k]];
@@ -42,14 +43,14 @@ nna_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
     size_t kept = rows->count - rows->attackers;
 
     p2pi_columns_from_first(rows, s->coefficient, s->number);
-    s->number[0] = -1; /* own comes first, and stays */
+    s->number[0] = -1; /* the local vector sorts first and is always kept */
     p2pi_order(rows->count, s->number, s->index);
     for (size_t k = 1; k < rows->count; k++)
         s->coefficient[s->index[k]] = k < kept ? 1 / (double)kept : 0;
     p2pi_shares_pull(rows, s->coefficient, s, z);
 }
 
-/* coefficient = the weights of the rows with index 1 over their sum; own alone if there is none. */
+/* Set `coefficient` to the normalised weights of the rows marked in `left`. If all are 0, use the local vector. */
 static void
 weigh_rest(const p2pi_rule_input *rows, const size_t *left, double *coefficient)
 {
@@ -75,7 +76,7 @@ ios_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
         size_t farthest = 0;
 
         p2pi_columns_spread(rows, s->coefficient, s->number);
-        s->number[0] = -1; /* never own */
+        s->number[0] = -1; /* never remove the local vector */
         for (size_t j = 1; j < rows->count; j++)
             if (left[j] && s->number[j] > s->number[farthest])
                 farthest = j;

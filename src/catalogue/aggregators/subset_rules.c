@@ -1,12 +1,13 @@
 /*
- * Rules that look at every choice of m - f vectors and answer the mean of the tightest: of least diameter (MDA), or
- * of least total variance (MVA). Optimal in theory; the number of choices bounds m.
+ * Aggregators that search all subsets of m - f vectors and return the mean of the one with the smallest diameter
+ * (MDA) or the smallest total variance (MVA). They are optimal in theory, but the number of subsets limits them to
+ * small m.
  *
- * Choices are built up vector by vector in lexicographic order, and one that is already no tighter than the best so
- * far is given up: of equals the first wins. The variance of a choice is the sum of its squared distances over its
- * number, so both rules need the matrix of distances only.
+ * The search is branch and bound: subsets are built vector by vector in lexicographic order, and a partial subset is
+ * pruned as soon as it is no better than the best so far, so ties go to the first. The variance of a subset is the
+ * sum of its pairwise squared distances divided by its size, so both aggregators need only the distance matrix.
  *
- * Cost: O(m^2 d) for the distances, then at most binomial(m, f) choices of O(m^2).
+ * Cost: O(m^2 d) for the distances, then at most binomial(m, f) subsets at O(m^2) each.
  */
 #include "core/aggregate/paired_columns.h"
 #include "core/aggregate/shares.h"
@@ -16,7 +17,7 @@
 
 enum { MOST_CHOICES = 400000 };
 
-/* What adding row i to the taken rows makes of a choice's measure. */
+/* Returns the measure of a subset after adding one row to those already taken. */
 typedef double grow(const double *to_row, size_t taken, const size_t *choice, double measure);
 
 static double
@@ -40,7 +41,7 @@ typedef struct {
     const double *pair;
     size_t rows, size;
     size_t *choice;
-    double *best; /* 1 for the rows of the tightest choice so far */
+    double *best; /* 1 for the rows of the best subset so far */
     double least;
 } subset_search;
 

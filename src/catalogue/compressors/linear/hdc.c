@@ -1,12 +1,13 @@
 /*
- * hdc: superposed rows. x is a matrix, row by row; each row is multiplied entry by entry by its key, a random vector
- * of signs, and `ratio` rows are added up:
+ * hdc: compression by superposition, as in hyperdimensional computing. x is viewed as a row-major matrix. Each row is
+ * multiplied elementwise by its key, a random sign vector, and the rows are summed in groups of `ratio`:
  *
  *     m_g = sum of B_l W_l over the rows l of group g;   decoded: row l is B_l m_g
  *
- * The other rows of the group are noise: unbiased over the keys, omega = ratio - 1. Each round has other keys, so that
- * the noise of several rounds cancels. keys=own: each node has keys of its own, so that the mean of what several nodes
- * send has less of it. keys=shared: all have the same, and messages add.
+ * The other rows of the group act as noise, so the result is unbiased over the keys, with omega = ratio - 1. Keys are
+ * redrawn every round so that the noise averages out over time. With keys=own, each node draws different keys, which
+ * also reduces the noise in a mean over nodes. With keys=shared, all nodes use the same keys, and the messages are
+ * all-reducible.
  *
  * Rosato, Panella, Osipov, Kleyko, arXiv:2106.09831.
  */

@@ -1,10 +1,11 @@
 /*
- * jl: a random projection to m reals that all nodes of a round share (Johnson-Lindenstrauss).
+ * jl: a Johnson-Lindenstrauss random projection to m reals. All nodes use the same projection in a given round.
  *
- *     rademacher   A of random signs: A x / sqrt m, decoded A' y / sqrt m; omega = (d - 1)/m, for every x
- *     srht         z = H D x / sqrt N with the Walsh-Hadamard matrix H of N = the power of two not below d and random
- *                  signs D; N/m times m of its entries; decoded D H y / sqrt N; omega <= N/m - 1, d log d work instead
- *                  of d m
+ *     rademacher   sends y = A x / sqrt m for a random sign matrix A, and decodes it as A' y / sqrt m.
+ *                  omega = (d - 1)/m for every x
+ *     srht         computes z = H D x / sqrt N, where N is d rounded up to a power of two, H is the Walsh-Hadamard
+ *                  matrix and D holds random signs. Sends m entries of z, scaled by N/m, and decodes them as
+ *                  D H y / sqrt N. omega <= N/m - 1, and the cost is d log d instead of d m
  *
  * Linear and unbiased. Johnson, Lindenstrauss 1984; Achlioptas 2003; Ailon, Chazelle 2009.
  */

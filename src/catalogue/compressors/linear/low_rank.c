@@ -147,7 +147,7 @@ p2pi_low_rank_take(p2pi_low_rank *self, p2p_view x, const p2p_env *env)
     return P2P_OK;
 }
 
-/* A sender alone: its own part is the mean. */
+/* Run the stages without an all-reduce, using the local contribution as the mean. */
 static void
 factor(p2pi_low_rank *self, const p2p_env *env)
 {

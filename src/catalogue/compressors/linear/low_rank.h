@@ -1,9 +1,9 @@
 /*
- * Schemes that send a matrix as the product of two thin factors, out = P Q', and keep what was lost: V = x + e,
- * e = V - out. A vector is viewed as a matrix of rows x cols, row by row, padded with zeros.
+ * Common code for low-rank compressors, which send a matrix as the product of two thin factors, out = P Q', with
+ * error feedback: V = x + e, e = V - out. The vector is viewed as a row-major rows x cols matrix, padded with zeros.
  *
- * A message has both factors, so that receivers keep nothing; or the whole vector, in rounds that refresh what the
- * factors come from and where the factors would be no shorter. Both ends know which from the round.
+ * A message normally contains both factors, so receivers need no state. The whole vector is sent instead in refresh
+ * rounds, and when the factors would be no shorter. Both ends can tell which form is used from the round number.
  */
 #ifndef P2PI_LOW_RANK_H
 #define P2PI_LOW_RANK_H
@@ -12,7 +12,10 @@
 
 typedef struct p2pi_low_rank p2pi_low_rank;
 
-/** How a member comes from V to P and Q: at once, or in stages over sums of all nodes. NULL: nothing. */
+/**
+ * Vtable for computing P and Q from V, either directly or in stages that are summed over all nodes. NULL entries are
+ * skipped.
+ */
 typedef struct {
     /** Before the first message. */
     void (*start)(p2pi_low_rank *self, const p2p_env *env);
@@ -30,7 +33,7 @@ typedef struct {
 
 typedef enum {
     P2PI_MEMORY_COMMON, /* e = V - out */
-    P2PI_MEMORY_OWN,    /* e = V - what this node alone would give: P Q' with its own part of the last stage */
+    P2PI_MEMORY_OWN,    /* e = V - P Q', computed with this node's contribution to the last stage */
     P2PI_MEMORY_NONE
 } p2pi_low_rank_memory;
 
@@ -57,10 +60,11 @@ struct p2pi_low_rank {
     double *got_p, *got_q; /* those of a message */
     double *reals;         /* of a message or a stage */
     void *typed[2];        /* scratch for two factors in the element type */
-    double *mine;          /* own part of the last stage */
+    double *mine;          /* local contribution to the last stage */
     p2p_vec value;         /* of a whole message */
-    double begun;          /* 1 after start, which is state: a codec that goes on from elsewhere has begun, too */
-    p2pi_svd svd;          /* if the member opens it */
+    /* 1 after `start`. Part of the saved state, so that a restored codec does not start again */
+    double begun;
+    p2pi_svd svd; /* if the member opens it */
 };
 
 /** Options that all members have, at the start of their parameters. */

@@ -1,4 +1,7 @@
-/* Low rank over all nodes: each stage is a sum of reals, and the factors are of the mean of the nodes' matrices. */
+/*
+ * All-reduce for low-rank compressors. Each stage sums real numbers, so that the resulting factors approximate the
+ * mean of the nodes' matrices.
+ */
 #include "catalogue/compressors/linear/low_rank.h"
 
 #include <string.h>

@@ -1,4 +1,4 @@
-/* Singular vectors with unique signs. */
+/* Singular value decomposition with a sign convention that removes the sign ambiguity of the singular vectors. */
 #include "catalogue/compressors/linear/low_rank.h"
 
 #include "core/base/dense/dense.h"

@@ -1,12 +1,13 @@
 /*
- * lowrank, greedylore: factors from singular vectors.
+ * lowrank and greedylore: low-rank compressors based on the singular value decomposition.
  *
- *     lowrank      the best approximation of the rank: P = U S, Q = W;
- *                  contractive with delta = rank / min(rows, cols)
- *     greedylore   every tau rounds the whole of V, whose singular basis B of the shorter side is kept; else the rank
- *                  columns b_j of B with the largest (<b_j' V, w_j>)^2 for shared normals w_j, and what V has of them
+ *     lowrank      sends the best approximation of the given rank: P = U S, Q = W.
+ *                  Contractive with delta = rank / min(rows, cols)
+ *     greedylore   sends all of V every tau rounds, and stores the singular basis B of its shorter side. Other
+ *                  rounds project V onto the `rank` columns b_j of B with the largest (<b_j' V, w_j>)^2, where
+ *                  the w_j are Gaussian vectors shared by all nodes
  *
- * Eckart, Young 1936; Chen, He, Li, Jia, Yuan, arXiv:2507.08784 (greedylore; the probe is ours).
+ * Eckart, Young 1936; Chen, He, Li, Jia, Yuan, arXiv:2507.08784 (greedylore; the choice of test vectors is ours).
  */
 #include "catalogue/compressors/linear/low_rank.h"
 #include "core/compress/kernels/top_selection.h"

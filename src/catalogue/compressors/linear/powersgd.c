@@ -1,12 +1,13 @@
 /*
- * powersgd, powersgd+, acpsgd: a step of power iteration a round, from the factor of the round before.
+ * powersgd, powersgd+ and acpsgd: low-rank compression by one step of power iteration per round, warm-started from
+ * the previous round's factor.
  *
  *     powersgd    P = orth(V Q), Q = V' P, out = P Q'; Q is kept (warm=1) or drawn again (warm=0)
- *     powersgd+   the same, and every tau rounds the whole of V, from which Q is the right singular basis
- *     acpsgd      even rounds Q = orth(Q), P = V Q; odd rounds P = orth(P), Q = V' P; with first=q the other way round
+ *     powersgd+   the same, but every tau rounds all of V is sent and Q is reset to its right singular vectors
+ *     acpsgd      even rounds Q = orth(Q), P = V Q; odd rounds P = orth(P), Q = V' P; first=q swaps the two
  *
- * None has a contraction that holds for every V, since Q may be orthogonal to it; kept, Q follows the leading
- * subspace.
+ * None of them is contractive for every V, because Q may be orthogonal to V. With a warm start, however, Q tracks the
+ * dominant subspace.
  *
  * Vogels, Karimireddy, Jaggi, arXiv:1905.13727; Xie, Chen, Yuan, arXiv:2509.11254 (powersgd+); Zhang et al., ICDCS
  * 2023, arXiv:2306.08881 (acpsgd).

@@ -1,6 +1,7 @@
 /*
- * Schemes that are a linear map to a few reals, shared by all nodes, and one back: what is sent adds up, so
- * collective execution is one sum of reals; and one more where some reals depend on the sum of the others.
+ * Common code for compressors that apply a linear map to a few reals, and a second map to decode them. If all nodes
+ * share the map, the messages are all-reducible and collective execution is a single sum. A second sum is needed when
+ * some of the reals depend on the result of the first.
  */
 #ifndef P2PI_PROJECTION_H
 #define P2PI_PROJECTION_H
@@ -16,8 +17,8 @@ typedef struct {
     /** The last `late` reals, from x and from the others, which are those of the message. NULL: there are none. */
     void (*project_late)(p2pi_projection *self, const p2p_env *env, const double *x, double *reals);
     /**
-     * Memory: what travels or was summed becomes what is restored from; then what was restored is taken off. NULL:
-     * none.
+     * Error feedback, or NULL for none. `gather` merges the sent or summed reals with the memory before they are
+     * decoded, and `settle` then subtracts the decoded vector from the memory.
      */
     void (*gather)(p2pi_projection *self, double *reals);
     void (*settle)(p2pi_projection *self, const p2p_env *env, const double *restored);

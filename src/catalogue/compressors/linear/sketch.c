@@ -1,14 +1,16 @@
 /*
- * sketch: the count sketch. Each of `rows` hash functions gives every entry a column and a sign, and a cell is the
- * sum of sign x_i of the entries it gets. An entry is estimated by sign times cell, in each row: their mean (k=0),
- * which is unbiased with omega = (d - 1)/(rows cols), or the median, of which the k largest are kept (k > 0): heavy
- * hitters, found with probability 1 - exp(-c rows) if x_i^2 is above a constant times ||x||^2/cols.
+ * sketch: the count sketch. Each of `rows` hash functions assigns every entry a column and a sign, and a cell holds
+ * the signed sum of its entries. Each row thus estimates an entry as its sign times its cell. With k=0, the decoder
+ * takes the mean of these estimates, which is unbiased with omega = (d - 1)/(rows cols). With k > 0, it takes their
+ * median and keeps the k largest entries (the heavy hitters). An entry is found with probability 1 - exp(-c rows) if
+ * x_i^2 exceeds a constant times ||x||^2/cols.
  *
- * Hash functions are the same at every node, so cells of several nodes add. With k=0 each round has others: the errors
- * of the means cancel over the rounds. With k > 0 all rounds have the same, so that cells of several rounds add too.
+ * All nodes use the same hash functions, so their sketches can be summed. With k=0, the functions are redrawn every
+ * round so that the errors average out over time. With k > 0, they are fixed so that sketches from different rounds
+ * can be summed as well.
  *
- * second=1: the exact values at the heavy hitters travel too; of several nodes, in an exchange of their own.
- * memory=1: error feedback inside the sketch, U = momentum U + S(x), A += U, y restored from A, A -= S(y).
+ * second=1 also sends the exact values of the heavy hitters, which takes a second exchange in an all-reduce.
+ * memory=1 applies error feedback in sketch space: U = momentum U + S(x), A += U, y is decoded from A, A -= S(y).
  *
  * Charikar, Chen, Farach-Colton 2002; Ivkin et al., arXiv:1903.04488.
  */

@@ -1,10 +1,10 @@
 /*
- * sym-rank: the eigenvectors of a symmetric matrix that have the largest |eigenvalue|. For Hessians: the vector is the
- * matrix's upper triangle, see p2p_symmetric_pack, and its norm the matrix's Frobenius norm.
+ * sym-rank: truncated eigendecomposition of a symmetric matrix, intended for Hessians. The input vector is the packed
+ * upper triangle (see p2p_symmetric_pack), whose norm equals the Frobenius norm of the matrix.
  *
  *     M = sum_k l_k u_k u_k'  ->  the `rank` terms with the largest |l_k|, as l_k and u_k
  *
- * Contractive with delta = rank / side: what is dropped has at most the mean energy.
+ * Contractive with delta = rank / side, because the dropped terms are those with the least energy.
  *
  * Safaryan, Islamov, Qian, Richtarik, "FedNL", ICML 2022, arXiv:2106.02969.
  */

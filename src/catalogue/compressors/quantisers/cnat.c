@@ -1,10 +1,11 @@
 /*
- * cnat: natural compression, every entry to a power of two. |x| = m 2^E, 1 <= m < 2, goes up to 2^(E+1) with
- * probability m - 1 (round=near: iff m >= 1.5), never beyond the largest exponent. Unbiased with omega = 1/8 whatever
- * d is; near: contractive with delta = 8/9.
+ * cnat: natural compression, which rounds every entry to a power of two. |x| = m 2^E with 1 <= m < 2 is rounded up to
+ * 2^(E+1) with probability m - 1, but never beyond the largest exponent. This is unbiased with omega = 1/8 in any
+ * dimension. round=near rounds up if and only if m >= 1.5, which is contractive with delta = 8/9.
  *
- * With E' the exponent field, the symbol is 0 for 0, else 1 + 2 (E' - L) + [x < 0]; L, the smallest E' there is,
- * travels (form=offset) or is 0 (form=plain: 9 bits an entry of floats, 12 of doubles, in fields).
+ * Zero is encoded as the symbol 0, and any other entry as 1 + 2 (E' - L) + [x < 0], where E' is its exponent field.
+ * With form=offset, L is the smallest E' that occurs, and is sent with the message. With form=plain, L is 0, and
+ * fixed-width fields take 9 bits per float or 12 per double.
  *
  * Horvath, Ho, Horvath, Sahu, Canini, Richtarik, arXiv:1905.10988.
  */

@@ -1,8 +1,8 @@
 /*
- * ndither, edither: exponential dithering. With r the norm, rounded up, and t = |x|/r between the neighbours
- * l_j <= t < l_(j+1) of the levels 0, base^(1-s), .., 1/base, 1: up with probability (t - l_j)/(l_(j+1) - l_j), which
- * is unbiased; round=near: up iff that is at least 1/2. Decoded r sign(x) l_c. ndither, natural dithering, has
- * base 2.
+ * ndither and edither: exponential dithering with the levels 0, base^(1-s), .., 1/base, 1. Let r be the norm, rounded
+ * up, and let t = |x|/r lie between the levels l_j <= t < l_(j+1). Then t is rounded up with probability
+ * (t - l_j)/(l_(j+1) - l_j), which is unbiased; round=near rounds to the nearest level instead. Level c is decoded as
+ * r sign(x) l_c. ndither (natural dithering) uses base 2.
  *
  * omega = (b + 1/b + 2)/4 - 1 + a min(1, a), a = sqrt d b^(1-s).
  *

@@ -1,12 +1,13 @@
 /*
- * fosgd: flattened one-bit. N the least power of two not below d, z = (H D x, padded) / sqrt N with the
- * Walsh-Hadamard matrix H and random signs D that all nodes share; sent are the N signs of z + lambda (2 u - 1), u a
- * dither; decoded D H (+-lambda) / sqrt N.
+ * fosgd: one-bit quantisation after flattening by a randomised Hadamard transform. x is padded to length N, the
+ * smallest power of two >= d, and transformed to z = H D x / sqrt N, where H is the Walsh-Hadamard matrix and D holds
+ * random signs shared by all nodes. The message contains the N signs of z + lambda (2 u - 1) for a dither u, and is
+ * decoded as D H (+-lambda) / sqrt N.
  *
  *     mode=max   lambda = max |z|, rounded up: unbiased, error N lambda^2 - ||x||^2, about 2 ln(2 N) ||x||^2 once
  *                flattened and N ||x||^2 at worst
  *     mode=rel   lambda = c ||x|| / sqrt N: error at most c^2 ||x||^2, bias only where |z| > lambda
- *     mode=abs   lambda = c times the scale of the round: nothing but bits, which add
+ *     mode=abs   lambda = c times the scale of the round: only the signs are sent, and they can be summed
  *
  * Stollenwerk, Jacques, arXiv:2405.11095.
  */

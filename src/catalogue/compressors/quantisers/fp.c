@@ -1,8 +1,8 @@
 /*
- * fp: floats of fewer bits, binary16, bfloat16 and the two 8-bit formats of the OCP specification: nearest, ties to
- * even, or at random between the two neighbours; denormals of the format are kept, what is too large becomes the
- * largest. scale=max divides by max |x| / largest first, so that the format's range is used. Relative error of a
- * normal number at most 2^-(mantissa bits + 1).
+ * fp: conversion to a narrow floating-point format: binary16, bfloat16, or one of the two 8-bit formats of the OCP
+ * specification. Rounding is either to nearest (ties to even) or stochastic. Subnormal numbers are kept, and overflow
+ * saturates at the largest finite value. scale=max first scales max |x| to that value, so that the whole range of the
+ * format is used. The relative error of a normal number is at most 2^-(mantissa bits + 1).
  *
  * Micikevicius et al., arXiv:2209.05433; OCP 8-bit floating point specification, 2023.
  */

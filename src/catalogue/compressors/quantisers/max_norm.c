@@ -1,15 +1,15 @@
 /*
- * maxnorm, multiscale: quantisers whose codes add. All nodes share the scale w, the largest of their norms, and count
- * entries in steps of w/S:
+ * maxnorm and multiscale: all-reducible quantisers. The nodes agree on a scale w, the largest of their norms, and
+ * quantise each entry to a multiple of w/S:
  *
  *     stage 0   MAX   w = max_i norm(x_i), rounded up
  *     stage 1   MIN   multiscale: for each entry the largest level count S_t at which (|x|/w) S_t <= S_0 at all nodes
  *     last      SUM   c_i = sign(x_i) floor((|x_i|/w) S_t + u)
  *     out       (w/S_t) (sum of c_i)/n
  *
- * Sums of integers are the same in any order: all nodes hold the same bits. In a message alone the norm is the
- * sender's own, and each entry's symbol has its code and its t. k > 0: first k coordinates from a shared draw,
- * times d/k.
+ * Integer sums do not depend on the order of summation, so all nodes get bitwise identical results. A point-to-point
+ * message uses the sender's norm, and the symbol for each entry carries both its code and its t. With k > 0, the
+ * vector is first reduced to k random coordinates, the same at all nodes, and scaled by d/k.
  *
  * Unbiased; the variance of an entry is at most (w/S_0)^2/4. Vineeth S, "Unbiased single-scale and multi-scale
  * quantizers for distributed optimization", 2021; the scale is chosen before rounding, which keeps it unbiased.

@@ -1,4 +1,4 @@
-/* Inside maxnorm and multiscale: what their messages and their collective execution share. */
+/* Internals of maxnorm and multiscale that are shared by point-to-point messages and the all-reduce. */
 #ifndef P2PI_MAX_NORM_H
 #define P2PI_MAX_NORM_H
 

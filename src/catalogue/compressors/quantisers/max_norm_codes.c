@@ -1,4 +1,4 @@
-/* Scales and codes of maxnorm and multiscale, for messages and for sums. */
+/* Kernels that compute the scales and codes of maxnorm and multiscale, for both messages and the all-reduce. */
 #include "catalogue/compressors/quantisers/max_norm.h"
 
 #include "core/base/numeric/clones.h"

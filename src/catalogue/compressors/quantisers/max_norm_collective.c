@@ -1,4 +1,7 @@
-/* maxnorm and multiscale over all nodes: the largest norm, the smallest scales, the sum of the codes. */
+/*
+ * All-reduce for maxnorm and multiscale. Its stages find the largest norm, the smallest scales and the sum of the
+ * codes.
+ */
 #include "catalogue/compressors/quantisers/max_norm.h"
 
 #include "core/compress/frames/stage_fields.h"
@@ -101,7 +104,7 @@ p2pi_max_norm_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, 
     return P2P_OK;
 }
 
-/* Codes have no space for entries beyond the norm: it is at least this node's. */
+/* The agreed norm must be at least the local one, because the codes cannot represent entries that exceed it. */
 static p2p_status
 absorb_norm(p2pi_max_norm *w, p2p_dtype type, const uint8_t *buf)
 {
@@ -116,7 +119,7 @@ absorb_norm(p2pi_max_norm *w, p2p_dtype type, const uint8_t *buf)
     return P2P_OK;
 }
 
-/* The smallest of each entry are at most this node's own. */
+/* The agreed scale of each entry is a minimum over all nodes, so it cannot exceed the local one. */
 static p2p_status
 absorb_scales(p2pi_max_norm *w, const p2pi_stage *stage, const uint8_t *buf)
 {

@@ -1,7 +1,8 @@
 /*
- * onebit: [x < 0], and two magnitudes: the mean of the entries that are not negative and that of those that are. The
- * best approximation by two values for this split, so its contraction is at least that of sign:norm=l1. 1-bit SGD is
- * ef14(onebit). With columns=c two magnitudes for each column of a matrix of rows of c entries.
+ * onebit: sends the sign bit [x < 0] of each entry and two magnitudes, the means of the non-negative and of the
+ * negative entries. This is the best two-value approximation for that split, so it contracts at least as well as
+ * sign:norm=l1. 1-bit SGD is ef14(onebit). With columns=c, the vector is viewed as a matrix with c columns, each with
+ * its own pair of magnitudes.
  *
  * Seide, Fu, Droppo, Li, Yu, Interspeech 2014.
  */

@@ -1,7 +1,7 @@
 /*
- * round: steps of a width that both ends know, c = clip(floor(x / (step s) + 1/2), -limit, limit), decoded step s c;
- * s is the scale of the round. round=random replaces the 1/2 by a dither: unbiased within the range. Codes of several
- * nodes add.
+ * round: a uniform quantiser whose step is known to both ends. The code c = clip(floor(x / (step s) + 1/2), -limit,
+ * limit) is decoded as step s c, where s is the scale of the current round. round=random replaces the 1/2 with a
+ * dither, which is unbiased for entries within range. Codes from different nodes can be summed.
  *
  * In range (|x| <= step (limit + 1/2) s) the error is at most d (step s)^2 / 4.
  */

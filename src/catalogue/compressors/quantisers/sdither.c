@@ -1,9 +1,9 @@
 /*
- * sdither: sparse dithering. step = 2 ||x|| sqrt(nu / d) and q = floor(|x| / step + 1/2); the scale that is sent is
- * the least-squares one, <|x|, q> / <q, q>, decoded scale sign(x) q. Contractive with delta >= 1 - nu: the error is
- * at most d (step/2)^2 before the scale is improved. round=random replaces the 1/2 by a dither and sends step:
- * unbiased with omega <= nu for any nu. Few codes are not 0, at most d/(4 nu) units of them, and entropy coding makes
- * them cheap.
+ * sdither: sparse dithering. Entries are quantised to q = floor(|x| / step + 1/2), where step = 2 ||x|| sqrt(nu / d),
+ * and decoded as scale sign(x) q with the least-squares scale <|x|, q> / <q, q>. This is contractive with
+ * delta >= 1 - nu, because the error is at most d (step/2)^2 even before the scale is optimised. round=random
+ * replaces the 1/2 with a dither and sends step as the scale, which is unbiased with omega <= nu for any nu. The
+ * codes are small and often zero, so entropy coding makes them cheap.
  *
  * Albasyoni, Safaryan, Condat, Richtarik, arXiv:2010.03246.
  */

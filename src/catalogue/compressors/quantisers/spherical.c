@@ -1,18 +1,19 @@
 /*
- * spherical: every block of entries by the index of the first of a sequence of shared random directions that is close
- * enough, and its length. With g = sqrt(1 - alpha), r the norm of the block and rho its decoded length, candidate s_m
- * is accepted if cos(y, s_m) >= (w^2 + 1 - alpha) / (2 w), w = rho g / r, which is exactly error <= alpha r^2; if
- * none is, the closest. Decoded g rho s_m / ||s_m||: contractive with delta = 1 - alpha.
+ * spherical: vector quantisation with a shared random codebook. Each block of entries is encoded by its length and by
+ * the index of the first random direction that is close enough to it. Let g = sqrt(1 - alpha), r be the norm of the
+ * block, rho its decoded length, and w = rho g / r. Candidate s_m is accepted if
+ * cos(y, s_m) >= (w^2 + 1 - alpha) / (2 w), which is equivalent to error <= alpha r^2. If no candidate qualifies, the
+ * closest is used. The block is decoded as g rho s_m / ||s_m||, which is contractive with delta = 1 - alpha.
  *
- *     norms=log    one real R, the largest norm; 5 bits q a block: rho = R 2^(-j/2), j = 31 - q, the nearest half
+ *     norms=log    one real R, the largest norm; 5 bits q per block: rho = R 2^(-j/2), j = 31 - q, the nearest half
  *                  octave, or 0 (q = 0); symbol 32 m + q
- *     norms=real   one real a block; symbol m
+ *     norms=real   one real per block; symbol m
  *     norms=one    one real for all blocks; symbol m of the closest of all candidates. The real is the decoded length
  *                  with the least error. alpha is not used, and no constant is declared
  *
- * scale=unbiased (norms=real): cos >= g, decoded rho s_m / (kappa ||s_m||) with kappa the mean cosine of the cap:
- * unbiased with omega = 1/kappa^2 - 1. The index is geometric with the probability P of the cap, about log2(1/P)
- * + 1.5 bits.
+ * scale=unbiased (with norms=real) accepts a candidate if cos >= g, and decodes it as rho s_m / (kappa ||s_m||),
+ * where kappa is the mean cosine over the spherical cap. This is unbiased with omega = 1/kappa^2 - 1. If the cap has
+ * probability P, the index is geometrically distributed and costs about log2(1/P) + 1.5 bits.
  *
  * Albasyoni, Safaryan, Condat, Richtarik, arXiv:2010.03246; blocks, norms and the shared sequence are ours.
  */

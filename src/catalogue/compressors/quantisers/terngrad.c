@@ -1,7 +1,8 @@
 /*
- * terngrad: with r = ||x||_inf, rounded up, and a dither u: c_i = sign(x_i) min(floor(|x_i| / r + u_i), 1), decoded
- * r c_i. Unbiased; omega = (sqrt d - 1)/2 is reached where one entry is 1 + sqrt d times the others. clip > 0 cuts
- * the entries off at clip standard deviations first (the paper: 2.5), which is biased.
+ * terngrad: stochastic ternary quantisation. With r = ||x||_inf, rounded up, and a dither u, the code c_i = sign(x_i)
+ * min(floor(|x_i| / r + u_i), 1) is decoded as r c_i. This is unbiased with omega = (sqrt d - 1)/2, a bound that is
+ * attained when one entry is 1 + sqrt d times the others. clip > 0 first clips the entries at that many standard
+ * deviations (2.5 in the paper), which introduces bias.
  *
  * Wen et al., arXiv:1705.07878.
  */
@@ -60,7 +61,10 @@ terngrad_measure(p2pi_quantiser *self, p2p_view y)
     self->scale[0] = p2pi_real_up(self->real, largest);
 }
 
-/* 1 - u, on the grid of u: an entry is kept where u < |x| / r, as in other programs with the same random numbers. */
+/*
+ * 1 - u, on the grid of u: an entry is kept where u < |x| / r, as in other implementations with the same random
+ * numbers.
+ */
 static void
 mirror(unsigned bits, uint32_t *dither, size_t n)
 {

@@ -1,9 +1,10 @@
 /*
- * threelc: with M = s ||x||_inf, c = sign(x) where 2 |x| >= M and 0 elsewhere, decoded M c. Five codes a byte, runs
- * of zero bytes shortened; a larger s makes more zeros.
+ * threelc: the ternary quantiser of 3LC. With M = s ||x||_inf, the code c is sign(x) if 2 |x| >= M and 0 otherwise,
+ * and is decoded as M c. Five codes are packed into each byte, and runs of zeros are run-length encoded. A larger s
+ * produces more zeros.
  *
- * s = 1 is contractive with delta = 4/(d + 3), tight. s > 1 decodes the largest entry to s times itself and is no
- * contraction by itself; 3LC runs it under error feedback, as ef14(threelc).
+ * s = 1 is contractive with delta = 4/(d + 3), and this bound is tight. s > 1 magnifies the largest entry by s and is
+ * not a contraction on its own, so 3LC uses it with error feedback, as ef14(threelc).
  *
  * Lim, Andersen, Kaminsky, arXiv:1802.07389.
  */

@@ -1,7 +1,8 @@
 /*
- * adacomp: with the residual R, G = R + g and H = R + factor g; in bins of consecutive entries, those whose |H_i|
- * reaches the largest |G| of their bin are sent, as sign(G_i) s, s the mean of the bins' largest; R <- G - what is
- * sent. How much is sent follows from the activity of each bin.
+ * adacomp: adaptive residual compression. Given the residual R, let G = R + g and H = R + factor g. The vector is
+ * divided into bins of consecutive entries, and an entry is selected if |H_i| reaches the largest |G| in its bin. It
+ * is sent as sign(G_i) s, where s is the mean of the bin maxima, and the unsent part of G becomes the new R. The
+ * number of entries sent thus adapts to the activity in each bin.
  *
  * Chen et al., AAAI 2018, arXiv:1712.02679.
  */

@@ -1,7 +1,7 @@
 /*
- * arand: one entry, drawn with probability |x_i| / ||x||_1: the first i with S_i > u S_d, S the sums of |x| in order.
- * scale=0 sends x_i: contractive in the mean with delta = 1/d; scale=1 sends ||x||_1 sign x_i: unbiased with
- * omega <= d - 1.
+ * arand: sends a single entry, sampled with probability |x_i| / ||x||_1 as the first i with S_i > u S_d, where S
+ * holds the prefix sums of |x|. scale=0 sends x_i, which is contractive in expectation with delta = 1/d. scale=1
+ * sends ||x||_1 sign x_i, which is unbiased with omega <= d - 1.
  *
  * Beznosikov, Horvath, Richtarik, Safaryan, arXiv:2002.12410.
  */

@@ -1,6 +1,7 @@
 /*
- * bernoulli: keep each entry with probability p, or with whole=1 all of them or none. scale=1 divides by p: unbiased
- * with omega = 1/p - 1; scale=0: contractive with delta = p. The support follows from the seed and is not sent.
+ * bernoulli: keeps each entry with probability p or, with whole=1, keeps or drops the entire vector. scale=1 divides
+ * by p, which is unbiased with omega = 1/p - 1, while scale=0 is contractive with delta = p. The receiver derives the
+ * support from the seed, so no indices are sent.
  */
 #include "core/compress/compress_draws.h"
 #include "core/compress/kernels/compress_kernels.h"

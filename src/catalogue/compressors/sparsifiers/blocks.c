@@ -1,7 +1,8 @@
 /*
- * btopk, brandk: keep whole blocks of `block` consecutive entries (the last may be shorter), the k of largest sum of
- * squares or k at random. With B blocks, btopk is contractive with delta = k/B; brandk times B/k is unbiased with
- * omega = B/k - 1, unscaled contractive with delta = k/B. Indices within a block cost a bit each; brandk sends none.
+ * btopk and brandk: block sparsifiers. The vector is divided into B blocks of `block` consecutive entries, the last
+ * of which may be shorter. btopk keeps the k blocks with the largest sum of squares, and is contractive with
+ * delta = k/B. brandk keeps k random blocks; it is unbiased with omega = B/k - 1 if scaled by B/k, and otherwise
+ * contractive with delta = k/B. Indices within a block cost one bit each, and brandk sends no indices at all.
  *
  * Vogels, Karimireddy, Jaggi, arXiv:1905.13727 (as a baseline).
  */

@@ -1,13 +1,15 @@
 /*
- * clt: CLT-k of ScaleCom. With U = m + g, node (round mod n) names the k largest entries of its |U| and all nodes
- * send theirs at those places, so that payloads add and the support travels once:
+ * clt: cyclic local top-k (CLT-k) from ScaleCom. With U = m + g, node (round mod n) selects the k largest entries of
+ * its |U|, and every node sends its values at those indices. The payloads can therefore be summed, and the support is
+ * sent only once:
  *
  *     stage 0   BCAST  the leader's support, a frame without values
  *     stage 1   SUM    U at the support
  *     out       the mean there, 0 elsewhere;   m <- (1 - beta) m + beta (U - what was sent)
  *
- * beta = 1 is error feedback; 0.1 to 0.3 filter the memory, for large batches. In a message alone the support is the
- * sender's own: topk with a filtered memory. Contractive to the extent that the nodes' supports agree.
+ * beta = 1 is plain error feedback, while values from 0.1 to 0.3 low-pass filter the memory, which suits large
+ * batches. A point-to-point message uses the sender's support, which amounts to topk with a filtered memory. The
+ * compressor is contractive to the extent that the nodes' supports agree.
  *
  * Chen et al., NeurIPS 2020, arXiv:2104.11125.
  */
@@ -38,7 +40,7 @@ typedef struct {
     double *mean;        /* k, collective execution */
 } leading;
 
-/* ---- a message alone */
+/* ---- point-to-point messages */
 
 static p2p_status
 leader_open(p2pi_sparsifier *self)
@@ -105,7 +107,7 @@ clt_open(p2pi_codec *c, p2pi_arena *arena)
 
 /* ---- collective execution */
 
-/* Every node names its own largest entries: which node leads is for the exchange. */
+/* Every node writes the indices of its largest entries, and the collective decides which node is the leader. */
 static void
 write_support(const p2pi_codec *c, leading *w, uint8_t *buf)
 {

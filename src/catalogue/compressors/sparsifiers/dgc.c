@@ -1,10 +1,10 @@
 /*
- * dgc: the k largest by the threshold of a sample. Entries start, start + stride, ..; the ceil(|S| k/d)-th largest of
- * them is the threshold, which all entries must reach. If that selects more than upper k of them, the k largest of
- * these are kept; if fewer than lower k, the threshold is lowered by that factor, `iters` times at most. Never more
- * than k, the first ones, are sent.
+ * dgc: approximate top-k with a threshold estimated from a sample, as in deep gradient compression. The sample S
+ * consists of the entries start, start + stride, .., and the threshold is its ceil(|S| k/d)-th largest magnitude. If
+ * more than `upper` k entries reach the threshold, the k largest of them are kept. If fewer than `lower` k do, the
+ * threshold is multiplied by `lower`, up to `iters` times. In any case, only the first k selected entries are sent.
  *
- * Contractive in the mean; no constant holds for every vector but 1/d.
+ * Contractive in expectation, but no constant better than 1/d holds for every vector.
  *
  * Lin, Han, Mao, Wang, Dally, ICLR 2018, arXiv:1712.01887.
  */

@@ -1,13 +1,14 @@
 /*
- * fastsgd: what is kept of an entry is its sign and q = floor(log_base(1/|x_i|) + 1/2); kept are those with q <= tau,
- * as base^-q. With tau=auto, tau is the q of the entry that ends the wanted share of largest ones.
+ * fastsgd: logarithmic quantisation combined with a threshold. An entry is represented by its sign and
+ * q = floor(log_base(1/|x_i|) + 1/2). It is kept if q <= tau, and its magnitude is decoded as base^-q. tau=auto
+ * chooses tau so that the requested fraction of the largest entries is kept.
  *
- * A kept entry is off by a factor of at most sqrt(base), and what is dropped is below base^-(tau + 1/2). With a share
- * of the entries, k of d, contractive with delta = (k/d) (1 - (sqrt(base) - 1)^2).
+ * A kept entry is off by a factor of at most sqrt(base), and a dropped entry is smaller than base^-(tau + 1/2).
+ * Keeping k of d entries is contractive with delta = (k/d) (1 - (sqrt(base) - 1)^2).
  *
- * A message is u32 dimension, u32 count, f32 base, i32 least q, u8 bits of a q, u8 classes of gaps (0: a bitmap),
- * then widths of the classes, keys, and a value for each, q less the least one and the sign. Streams go most
- * significant bit first, and each ends at a byte boundary.
+ * Message layout: u32 dimension, u32 count, f32 base, i32 smallest q, u8 bits per q, u8 number of gap classes (0 for
+ * a bitmap), then the class widths, the keys (indices) and the values. A value consists of q minus the smallest q,
+ * and the sign. Each bit stream is written most significant bit first and padded to a byte boundary.
  *
  * Yang, Chen, Zeng, Gao, arXiv:2112.04291.
  */

@@ -1,6 +1,7 @@
 /*
- * Ascending indices as gaps in 1, 2 or 4 widths: each gap takes the narrowest class it fits, behind a flag of 0, 1 or
- * 2 bits that names the class. Gap j is i_j - i_(j-1) - 1, i_(-1) = -1; 0 takes one bit.
+ * Delta coding of ascending indices with 1, 2 or 4 classes of bit width. Each gap is stored in the narrowest class
+ * that fits it, after a prefix of 0, 1 or 2 bits that identifies the class. Gap j is i_j - i_(j-1) - 1, with
+ * i_(-1) = -1, and a gap of 0 takes one bit.
  */
 #ifndef P2PI_GAP_CLASSES_H
 #define P2PI_GAP_CLASSES_H

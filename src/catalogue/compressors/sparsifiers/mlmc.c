@@ -1,10 +1,12 @@
 /*
- * mlmc-topk, mlmc-bits: multilevel Monte Carlo, unbiased from biased. Of levels C^0 = 0, C^1, .., C^K, the last of
- * them exact, draw l with probability p_l and send (C^l(v) - C^(l-1)(v))/p_l.
+ * mlmc-topk and mlmc-bits: multilevel Monte Carlo, which builds an unbiased compressor from biased ones. Given levels
+ * C^0 = 0, C^1, .., C^K, of which the last is exact, it draws l with probability p_l and sends
+ * (C^l(v) - C^(l-1)(v))/p_l.
  *
- *     mlmc-topk   C^l keeps the l s largest: level l is the l-th block of s in the order of |v|.
- *                 adaptive=1: p_l as the norms of the blocks, the best there is, omega <= K - 1; adaptive=0: as 2^-l
- *     mlmc-bits   level l is bit l of |v_j|/max|v|, K bits; p_l as 2^-l. Unbiased up to K bits;
+ *     mlmc-topk   C^l keeps the l s largest entries, so level l is the l-th block of s entries in order of |v|.
+ *                 adaptive=1 makes p_l proportional to the block norms, which is optimal, with omega <= K - 1.
+ *                 adaptive=0 makes p_l proportional to 2^-l
+ *     mlmc-bits   level l is bit l of |v_j|/max|v|, and p_l is proportional to 2^-l. Unbiased up to K bits, with
  *                 second moment |v|_1 max|v|, which is at most (1 + sqrt d)/2 ||v||^2
  *
  * Zukerman, Hamoud, Levy, arXiv:2507.05508.
@@ -16,7 +18,7 @@
 #include <math.h>
 #include <string.h>
 
-/* p_l as 2^-l, l = 1 .. K. */
+/* p_l proportional to 2^-l, for l = 1 .. K. */
 static double
 halving(unsigned l, double levels)
 {

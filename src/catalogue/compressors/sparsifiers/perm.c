@@ -1,7 +1,7 @@
 /*
- * perm: every entry belongs to s of the nodes, and a node sends its own. Of the n columns of a fixed pattern, in which
- * column c has the entries floor(p/s) for p = c, c + n, c + 2n, .. below s d, each node gets another one in each round,
- * by a permutation that all share; receivers need no indices.
+ * perm: assigns every entry to s of the n nodes, and each node sends only the entries assigned to it. Column c of a
+ * fixed pattern contains the entries floor(p/s) for p = c, c + n, c + 2n, .. below s d. In each round, a shared
+ * random permutation gives each node a different column, so no indices need to be sent.
  *
  * Contractive with delta = s/n in expectation: all sets of s nodes are equally likely.
  *

@@ -1,11 +1,13 @@
 /*
- * permk: every node sends its own part of the coordinates, times the number of nodes, so that the mean over nodes is
- * exact where all hold the same vector. pi is a permutation of the d coordinates and sigma one of the n nodes, both
- * shared; node j owns p = sigma(j), the positions floor(p d / n) .. floor((p + 1) d / n) - 1 of pi.
+ * permk: partitions the coordinates among the nodes. Each node sends its part multiplied by the number of nodes, so
+ * the mean is exact if all nodes hold the same vector. The nodes share a permutation pi of the d coordinates and a
+ * permutation sigma of the n nodes. Node j owns part p = sigma(j), which consists of positions floor(p d / n) ..
+ * floor((p + 1) d / n) - 1 of pi.
  *
- * With part=rank pi is drawn as of node 0, and node j owns part j in every round: the form of arXiv:2302.07615.
+ * With part=rank, pi is drawn from node 0's random stream and node j owns part j in every round, as in
+ * arXiv:2302.07615.
  *
- * Unbiased with omega = n - 1. Where a node is missing its part is missing.
+ * Unbiased with omega = n - 1. If a node is absent, its coordinates are missing from the mean.
  *
  * Szlendak, Tyurin, Richtarik, arXiv:2110.03300.
  */

@@ -1,7 +1,7 @@
 /*
  * rtopk: keep k random entries among the r entries of largest magnitude. r = k is topk, and r = d is unscaled randk.
  *
- * Contractive in the mean with delta = k/d: the r entries have at least r/d of the energy, and k/r of it is kept.
+ * Contractive in expectation with delta = k/d: the r entries have at least r/d of the energy, and k/r of it is kept.
  * scale=1 multiplies the entries by r/k, so that the mean is top-r. This is comp-(k, r) of arXiv:2205.04180.
  *
  * Barnes, Inan, Isik, Ozgur, "rTop-k: a statistical estimation approach to distributed SGD", arXiv:2005.10761.

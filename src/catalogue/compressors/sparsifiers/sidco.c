@@ -1,15 +1,17 @@
 /*
- * sidco: the entries above a threshold that a law fitted to the magnitudes gives for the wanted share, in M stages:
- * the first keeps the share `first`, each later one is fitted to what exceeds the threshold so far. With mu the mean,
- * v the variance, L = -ln r, the upper r-quantile is
+ * sidco: threshold sparsification, where the threshold for the requested fraction of entries comes from a
+ * distribution fitted to their magnitudes. The fit has M stages. The first keeps the fraction `first`, and each later
+ * one is fitted to the excess over the current threshold. With mean mu, variance v and L = -ln r, the upper
+ * r-quantile is
  *
  *     exp     mu L
  *     gp      (s/xi)(e^(xi L) - 1), xi = (1 - mu^2/v)/2, s = mu (mu^2/v + 1)/2; generalised Pareto
  *     gamma   max(0, (mu/alpha)(L - ln Gamma(alpha))), alpha from q = -mean ln(e/mu); gp in later stages
  *
- * M adapts every `every` calls to the mean ratio rho of kept to wanted. adapt=1, the paper's rule, cannot leave M = 1
- * for tails heavier than the law; adapt=2 moves on in a direction that turns when |ln rho| grew. No count is
- * guaranteed, and no constant.
+ * Every `every` calls, M is adjusted according to rho, the mean ratio of kept to requested entries. adapt=1 is the
+ * paper's rule, which gets stuck at M = 1 if the tails are heavier than those of the fitted distribution. adapt=2
+ * keeps moving M in one direction, and reverses when |ln rho| grows. Neither the number of entries nor a contraction
+ * constant is guaranteed.
  *
  * The paper reads the whole vector in each stage. Our variant for long vectors reads it once: the M stages fit a
  * sample, and aim at several times k entries. These entries are collected, and a last fit reduces them to about k.
@@ -103,7 +105,7 @@ gamma_quantile(p2p_view x, double mean, double l)
     return fmax(0, mean / alpha * (l - p2pi_os_log_gamma(alpha)));
 }
 
-/* The law exp is used if the variance is only a rounding error. */
+/* The exponential distribution is used if the variance is only a rounding error. */
 static double
 fitted_quantile(p2pi_excess e, int pareto, double l)
 {

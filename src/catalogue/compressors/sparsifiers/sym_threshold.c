@@ -1,6 +1,7 @@
 /*
- * sym-threshold: the entries of a symmetric matrix of at least `lambda` times the largest magnitude. For Hessians: the
- * vector is the matrix's upper triangle, see p2p_symmetric_pack, which has entries off the diagonal times sqrt 2.
+ * sym-threshold: keeps the entries of a symmetric matrix whose magnitude is at least `lambda` times the largest. It
+ * is intended for Hessians. The input vector is the packed upper triangle (see p2p_symmetric_pack), in which
+ * off-diagonal entries are scaled by sqrt 2.
  *
  * Contractive with delta = 1 / (1 + (n^2 - 1) lambda^2) on n x n: at worst one entry of 1 is kept, on the diagonal,
  * and the others are just below lambda.

@@ -1,13 +1,14 @@
 /*
- * symwanda: prune a matrix of weights, row by row. W is out x in; what an entry W_kj is worth depends on what flows
- * through it, a_j = ||X_j||, the norm of input j over the samples, and c_k = ||Y_k||, that of output k:
+ * symwanda: activation-aware pruning of an out x in weight matrix W, row by row. The score of an entry W_kj depends
+ * on a_j = ||X_j||, the norm of input j over the samples, and on c_k = ||Y_k||, the norm of output k:
  *
  *     wanda   |W_kj| a_j
  *     ria     (|W_kj| / sum of row k + |W_kj| / sum of column j) a_j^(1/2)
  *     sym     |W_kj| (a_j + c_k), the cost of removing it alone under ||X dW'||_F + ||Y' dW||_F
  *
- * The norms are states of the compressor, "inputs" and "outputs", 1 until a program writes them. Receivers need none.
- * No constant: what is dropped may be larger than what is kept.
+ * The norms are stored in the compressor states "inputs" and "outputs", and are 1 until the application sets them.
+ * Receivers do not need them. There is no contraction constant, because the dropped entries may be larger than the
+ * kept ones.
  *
  * Yi, Richtarik, arXiv:2501.18980; Sun et al., arXiv:2306.11695 (wanda).
  */

@@ -1,8 +1,10 @@
 /*
- * threshold: keep the entries with |x_i| >= lambda times the scale of the round, or >= rel max |x|.
+ * threshold: keeps the entries with |x_i| >= lambda s, where s is the scale of the current round, or with
+ * |x_i| >= rel max |x|.
  *
- * Absolute: Delta^2 = d lambda^2 s^2, since what is lost is below lambda s each. Relative: contractive with
- * delta = 1 / (1 + (d - 1) rel^2), reached by one entry of 1 and the others just below rel.
+ * The absolute threshold has the error bound Delta^2 = d lambda^2 s^2, since each dropped entry is below lambda s.
+ * The relative threshold is contractive with delta = 1 / (1 + (d - 1) rel^2); the worst case has one entry equal to 1
+ * and all others just below rel.
  *
  * Dutta et al., arXiv:1911.08250; Sahu et al., arXiv:2108.00951.
  */

@@ -1,9 +1,10 @@
 /*
- * vgc: variance-based compression. r += g and v += g^2; entries with r_i^2 > alpha v_i are sent, as powers of two
- * within 2^7 of the largest: 4 bits for sign and exponent, and one parameter for the largest exponent T. What is sent
- * starts again from 0 (ef=1: from the rounding error), and v decays by zeta where nothing was sent.
+ * vgc: variance-based gradient compression. It accumulates r += g and v += g^2, and sends the entries with
+ * r_i^2 > alpha v_i, rounded to powers of two within a factor of 2^7 of the largest. Sign and exponent take 4 bits
+ * per entry, and the largest exponent T is sent once. A sent entry is reset to 0 (or to its rounding error, with
+ * ef=1), while v decays by zeta for all others.
  *
- * The memory is a delay, not a loss; no constant bounds it.
+ * Unsent entries are delayed rather than lost, but no constant bounds the accumulated residual.
  *
  * Tsuzuku, Imachi, Akiba, arXiv:1802.06058.
  */

@@ -1,6 +1,6 @@
 /*
- * induced(C1, C2): C1(x) + C2(x - C1(x)). From a contractive C1 and an unbiased C2 an unbiased compressor with
- * omega = omega_2 (1 - delta_1), for methods that need one.
+ * induced(C1, C2): the induced compressor C1(x) + C2(x - C1(x)). It combines a contractive C1 and an unbiased C2 into
+ * an unbiased compressor with omega = omega_2 (1 - delta_1), for methods that require one.
  *
  * Horvath, Richtarik, arXiv:2006.11077.
  */

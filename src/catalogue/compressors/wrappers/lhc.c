@@ -1,18 +1,20 @@
 /*
- * lhc(C): lossless homomorphic compression of what C keeps: which entries are not 0, and a sketch of them (peeling.h)
- * that adds up. A relay adds sketches without decoding; of the sum, the entries of all nodes are read back.
+ * lhc(C): lossless homomorphic compression of the output of C. A message contains the support and a linear sketch of
+ * the non-zero entries (peeling.h). Intermediate nodes can add sketches without decoding them, and the summed entries
+ * are recovered from the final sketch.
  *
- *     stage   MAX   arith=int: the exponent of the largest entry, which agrees on the fixed point
- *     stage   MAX   a bit an entry
+ *     stage   MAX   arith=int: the exponent of the largest entry, which determines the fixed-point scale
+ *     stage   MAX   the support, one bit per entry
  *     stage   SUM   the cells
- *     out     the mean, read back
+ *     out     the mean, recovered by peeling
  *
- * arith=int adds integers modulo 2^64, so that sums are exact and the same in any order: entries are multiples of
- * 2^-62 of the largest one, times the nodes. arith=float adds reals.
+ * arith=int adds integers modulo 2^64, so sums are exact and independent of their order. Its resolution is 2^-62
+ * times the largest entry times the number of nodes. arith=float adds floating-point numbers.
  *
- * A message alone is sketched until it can be read back: another salt, then more cells; if it would be as long as the
- * vector, the vector is sent. Layout: u8 form; plain: reals. Else varint entries, u8 salt, varint rows, i16 exponent
- * (int), the index section, cells.
+ * For a point-to-point message, the sender retries with other salts and then with more cells until the sketch is
+ * decodable. If the sketch would be as long as the vector, it sends the plain vector instead. A message starts with
+ * u8 form, followed either by the plain reals or by varint entries, u8 salt, varint rows, i16 exponent (arith=int
+ * only), the index section and the cells.
  *
  * Li, Xu, Chen, Dwivedula, Wu, He, Akella, Kim, arXiv:2402.07529.
  */
@@ -119,7 +121,7 @@ lhc_open(p2pi_codec *c, p2pi_arena *arena)
 
 /* ---- messages */
 
-/* Tables of which the entries can be read back, smaller than the vector. */
+/* Find hash tables that are smaller than the vector and from which all entries can be recovered. */
 static bool
 find_tables(p2pi_lhc *w, uint64_t seed, unsigned *salt, p2pi_peel_tables *t)
 {

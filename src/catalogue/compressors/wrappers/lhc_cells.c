@@ -1,4 +1,4 @@
-/* Entries into the cells of lhc and back, for messages and for sums. */
+/* Inserts entries into the cells of an lhc sketch and recovers them, for both messages and the all-reduce. */
 #include "catalogue/compressors/wrappers/lhc_cells.h"
 
 #include "core/compress/coding/bits.h"

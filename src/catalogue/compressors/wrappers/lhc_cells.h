@@ -1,4 +1,4 @@
-/* The state and the cells of lhc. Messages (lhc.c) and sums over all nodes (lhc_collective.c) share them. */
+/* State and sketch cells of lhc, shared by point-to-point messages (lhc.c) and the all-reduce (lhc_collective.c). */
 #ifndef P2PI_LHC_CELLS_H
 #define P2PI_LHC_CELLS_H
 

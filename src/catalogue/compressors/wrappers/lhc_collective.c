@@ -1,5 +1,4 @@
-/* lhc over all nodes. A cell modulo 2^64 travels as three numbers of 22 bits, whose sums have space for the carries.
- */
+/* All-reduce for lhc. Each 64-bit cell is sent as three 22-bit limbs, so that the sums have space for the carries. */
 #include "catalogue/compressors/wrappers/lhc_collective.h"
 #include "core/compress/frames/reals_frame.h"
 #include "core/compress/frames/stage_fields.h"

@@ -1,4 +1,4 @@
-/* The stages of lhc in a sum over all nodes. */
+/* The all-reduce stages of lhc. */
 #ifndef P2PI_LHC_COLLECTIVE_H
 #define P2PI_LHC_COLLECTIVE_H
 

@@ -1,7 +1,7 @@
 /*
- * multipass(C): C(x), then C of what that has lost, and so on, `passes` times; the parts add up. What is lost shrinks by
- * 1 - delta in each pass, where one topk of as many entries would keep them as they are; it pays with quantisers, and
- * where C is given.
+ * multipass(C): applies C to x and then to the remaining error, for `passes` passes in total. The receiver sums the
+ * parts. Each pass shrinks the squared error by a factor of 1 - delta. This is useful with quantisers, or when C is
+ * prescribed; with topk, a single pass with a larger k achieves the same.
  *
  * Huang, Chen, Yin, Yuan, arXiv:2206.03665.
  */

@@ -1,7 +1,8 @@
 /*
- * Sketches that give back what went in. Each entry is added, under a sign, to one cell in each of three tables, and
- * sketches of several vectors add up. Where the entries are known, one that is alone in a cell is read from it and
- * taken off its other cells, and so on: with about 1.23 cells for each entry nothing is left in the end.
+ * Invertible linear sketches with a peeling decoder. Each entry is added, with a random sign, to one cell in each of
+ * three hash tables, so sketches of different vectors can be summed. Given the support, the decoder repeatedly finds
+ * an entry that is alone in a cell, reads its value and subtracts it from its other cells. About 1.23 cells per entry
+ * are enough to recover all entries with high probability.
  *
  * The peeling order depends only on the indices, so it is found first and then applied to any values.
  *

@@ -1,5 +1,5 @@
 /*
- * Extragradient steps and uncompressed gossip. P is the projection on the set of the problem.
+ * Extragradient methods with uncompressed gossip for variational inequalities. P projects onto the feasible set.
  *
  *     d-eg:      h <- P(W^mixes (x - step F(x)));   x <- P(W^mixes (x - step F(h)))
  *     local-eg:  local times  h <- P(x - step F(x)), x <- P(x - step F(h));   x <- W x

@@ -1,9 +1,10 @@
 /*
- * Methods for similar operators. Node 0 uses its own operator F_0 instead of the mean, and solves the inner problem
+ * Common code for variational inequality methods that exploit similarity between the nodes' operators. Node 0 uses
+ * its local operator F_0 in place of the mean, and solves the inner problem
  *
  *     F_0(u) + base + (u - c) / step = 0,    c = (1 - p) x + p w
  *
- * on the set of the problem. It takes `local` extragradient steps of size eta from u = x. w is a snapshot of x.
+ * over the feasible set. It takes `local` extragradient steps of size eta from u = x. w is a snapshot of x.
  *
  * If node 0 fails on a complete graph, the lowest remaining node takes its place from the next round on.
  */
@@ -26,7 +27,7 @@ typedef struct {
     p2p_vec u, c, h;       /* h: half point */
 } p2pi_inner_game;
 
-/** The stage for the table of the method. Each pass runs one of `stages`, or a half step of the inner problem. */
+/** The stage to put in the method's vtable. Each pass runs one of `stages`, or a half step of the inner problem. */
 extern const p2p_stage p2pi_inner_stages[1];
 
 /**

@@ -1,6 +1,6 @@
 /*
  * MASHA: compressed extragradient with variance reduction around a snapshot w. F_i is the operator of node i, F is
- * their mean, and P is the projection on the set.
+ * their mean, and P is the projection onto the feasible set.
  *
  *     masha1 (unbiased):     c = (1 - p) x + p w;  h = P(c - step F(w));   q_i = C(F_i(h) - F_i(w)) -> root
  *                            x <- P(c - step (F(w) + mean q_i))
@@ -104,8 +104,8 @@ masha_receive(void *instance, p2p_context *m)
 /* ---- automatic parameters */
 
 /*
- * Returns step L of masha2. It is smaller if the game is not strongly monotone. A random compressor delays even large
- * entries by 1/delta rounds. With top-k and one node, quadratic games diverge from about 0.8 sqrt(delta) on.
+ * Returns step L of masha2. It is smaller if the operator is not strongly monotone. A random compressor delays even
+ * large entries by 1/delta rounds. With top-k and one node, quadratic games diverge from about 0.8 sqrt(delta) on.
  */
 static double
 feedback_step(const p2p_setting *at, const p2p_compressor_constants *c)

@@ -1,13 +1,14 @@
 /*
- * Optimistic MASHA: one operator and one compressed message per round, with variance reduction around a snapshot w.
- * F_i is the operator of node i, F is their mean, and P is the projection. x' and w' belong to the previous round.
+ * Optimistic MASHA: one operator evaluation and one compressed message per round, with variance reduction around a
+ * snapshot w. F_i is the operator of node i, F is their mean, and P is the projection. x' and w' belong to the
+ * previous round.
  *
  *     q_i = C(F_i(x) - F_i(w') + alpha (F_i(x) - F_i(x'))) -> root
  *     x <- P(x + p (w - x) - step (F(w') + mean q_i))
  *     with probability p, at all nodes together:  w = the x before this update
  *
- * A new w is x' in the next round, and w' only in the round after it. So F(w) travels uncompressed beside the next
- * message, and needs no further evaluation. Round 0 has x' = w' = w = x.
+ * A new w is x' in the next round, and w' only in the round after it. F(w) can therefore be sent uncompressed along
+ * with the next message, and needs no further evaluation. Round 0 has x' = w' = w = x.
  *
  * Source: Beznosikov, Gasnikov, "Compression and data similarity: combination of two techniques for
  * communication-efficient solving of distributed variational inequalities", arXiv:2206.09446. The equations are a
@@ -90,7 +91,7 @@ update(void *instance, p2p_context *m)
 
 /* ---- start */
 
-/* The variance grows with the age 1/p of the snapshot. The factors are from experiments. */
+/* The variance grows with the age 1/p of the snapshot. The factors were chosen empirically. */
 static p2p_status
 choose(const optimistic_masha *self, p2p_context *m)
 {

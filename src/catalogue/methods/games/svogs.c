@@ -1,6 +1,7 @@
 /*
- * SVOGS: stochastic variance-reduced optimistic gradient sliding, for games with similar operators. Node 0 solves an
- * inner problem with its own operator F_0. A few random nodes correct it in each round, relative to a snapshot w:
+ * SVOGS: stochastic variance-reduced optimistic gradient sliding, for variational inequalities with similar
+ * operators. Node 0 solves an inner problem with its local operator F_0. A few random nodes correct it in each round,
+ * relative to a snapshot w:
  *
  *     q_j = F_j(x) - F_j(w') + alpha (F_j(x) - F_j(x'))            from the nodes of the round
  *     base = F(w') + mean q_j - F_0(x) - alpha (F_0(x) - F_0(x'))

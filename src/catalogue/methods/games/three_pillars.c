@@ -1,6 +1,7 @@
 /*
- * Three pillars: similarity, compression and local steps. Node 0 solves an inner problem with its own operator F_0,
- * without communication. Compressed differences correct the result. P is the projection on the set, w the snapshot.
+ * Three pillars: similarity, compression and local steps. Node 0 solves an inner problem with its local operator F_0,
+ * without communication. Compressed differences correct the result. P is the projection onto the feasible set, and w
+ * is the snapshot.
  *
  *     node 0:  u ~ zero of F_0(u) - F_0(w) + F(w) + (u - c) / step,  c = x + p (w - x);  u and F_0(u) -> all
  *     node i:  q_i = C_i(F_i(w) - F_0(w) - F_i(u) + F_0(u)) -> root

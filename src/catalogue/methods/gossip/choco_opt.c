@@ -1,10 +1,12 @@
 /*
- * choco-opt: a step of any optimiser on the model of the node, then consensus by compressed differences.
+ * choco-opt: each node applies one step of an arbitrary optimiser to its local model, followed by a CHOCO gossip step
+ * with innovation compression.
  *
  *     z = x moved by the optimiser with g_i(x);  q_i = C(z - e_i) -> sent;  e_j <- e_j + q_j
  *     x = z + gossip sum_j w_ij (e_j - e_i)
  *
- * The moments of the optimiser are not sent. The references e start at 0, or with common=yes at the common x_0.
+ * The moments of the optimiser are not sent. The reference vectors e start at 0, or with common=yes at the common
+ * x_0.
  *
  * Source: Koloskova et al., ICLR 2020, arXiv:1907.09356.
  */

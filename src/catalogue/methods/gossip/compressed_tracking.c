@@ -1,5 +1,5 @@
 /*
- * Gradient tracking with compressed differences: C-GT, BEER and MoTEF. They send two vectors together.
+ * Gradient tracking with innovation compression: C-GT, BEER and MoTEF. Each sends two vectors per round.
  *
  *     cgt:   xd = h + C(x - h);  td = l + C(t - l);  h <- h + alpha_x (xd - h);  l <- l + alpha_y (td - l)
  *            x <- x - gossip (I - W) xd - step t;    t <- t - gossip (I - W) td + g_new - g_old
@@ -7,8 +7,8 @@
  *            t <- t - gossip (I - W) l + g_new - g_old;  l <- l + C(t - l)
  *     motef: beer for a momentum of the gradients, g_new = (1 - lambda) g_old + lambda grad f_i(x)
  *
- * Initially, t = g = grad f_i(x^0) and h = l = 0. If W is constant, t is g minus the flows over the edges. C-GT sends at
- * the beginning of a round. BEER sends at the end, so it mixes the references of the previous round.
+ * Initially, t = g = grad f_i(x^0) and h = l = 0. If W is constant, t is g minus the flows over the edges. C-GT sends
+ * at the beginning of a round. BEER sends at the end, so it mixes the reference vectors of the previous round.
  *
  * Sources: Liao, Li, Huang, Pu, IEEE TAC 2022, arXiv:2103.13748; Zhao, Li, Li, Richtarik, Chi, NeurIPS 2022,
  * arXiv:2201.13320; Islamov, Gao, Stich, ICLR 2025, arXiv:2405.20114.

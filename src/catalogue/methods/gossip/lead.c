@@ -1,5 +1,6 @@
 /*
- * LEAD. Round 0 sends x uncompressed. Later rounds are similar to COLD, but the reference moves only by alpha q:
+ * LEAD. Round 0 sends x uncompressed. Later rounds are similar to COLD, but the reference vector moves only by alpha
+ * q:
  *
  *     round 0:  h = x -> sent;  x <- x - step grad f(x)
  *     then:     y = x - step (grad f(x) + d);  q = C(y - h) -> sent
@@ -7,8 +8,8 @@
  *               h_j <- h_j + alpha q_j;  x <- prox_{step r}(x - step (grad f(x) + d))
  *
  * The paper stores W h as a running sum, whose rounding errors accumulate in d. This code computes the sum from the
- * references in each round, and stores d per edge. A run then ends at 3e-12 instead of 1e-9. The paper allows any
- * initial h.
+ * reference vectors in each round, and stores d per edge, so that a run levels off at 3e-12 instead of 1e-9. The
+ * paper allows any initial h.
  *
  * Sources: Liu, Li, Wang, Tang, Yan, "Linear convergent decentralized optimization with compression", ICLR 2021,
  * arXiv:2007.00232; the proximal step: Li, Liu, Tang, Yan, Yuan, "Decentralized composite optimization with

@@ -1,6 +1,6 @@
 /*
- * Stochastic gradient push, for directed graphs. A node divides a vector v and a weight w among its receivers. The
- * division by w removes the bias that unequal fractions cause in v.
+ * Stochastic gradient push, for directed graphs. Each node splits a vector v and a weight w among its out-neighbours.
+ * Dividing v by w removes the bias that unequal fractions introduce.
  *
  *     v_i <- sum_j p_ij (v_j - step_k g_j(x_j));   w_i <- sum_j p_ij w_j;   x_i = v_i / w_i;   v^0 = x^0, w^0 = 1
  *

@@ -1,18 +1,18 @@
 /*
- * SPPM-AS without a root. The cohort is a ball of the graph: the nodes at most `radius` hops from a random centre c,
- * which is equal at all nodes. The centre leads the cohort for K = inner rounds. Then its result is flooded through
- * the graph:
+ * A decentralised variant of SPPM-AS. The cohort is a ball in the graph: the nodes within `radius` hops of a random
+ * centre c, which all nodes draw identically. The centre leads the cohort for K = inner rounds, after which its
+ * result is flooded through the graph:
  *
  *     in each of K rounds    y is sent from c to the ball;  g_i(y) comes back, mixed by W in every hop;
  *                            y <- y - step ((W^radius g(y))_c + (y - x) / gamma)
  *     in the rounds after    x = y is flooded from c to all nodes
  *
- * W is doubly stochastic. The functions of the cohorts, sum_i (W^radius)_ci f_i, therefore have the mean f over all
- * centres, and none is less smooth than the f_i. Only the ball sends while it works. In a flood, each node sends
- * once.
+ * Because W is doubly stochastic, the cohort objectives sum_i (W^radius)_ci f_i average to f over all centres, and
+ * each is at least as smooth as the f_i. During the K rounds, only the nodes in the ball send messages. During a
+ * flood, each node sends once.
  *
- * Source: Yi, Kharisov, Sokolov, Richtarik, "Cohort squeeze", arXiv:2406.01115. The cohorts by W are not from this
- * paper.
+ * Source: Yi, Kharisov, Sokolov, Richtarik, "Cohort squeeze", arXiv:2406.01115. Weighting the cohort by W is not part
+ * of the paper.
  */
 #include "core/method/automatic.h"
 

@@ -1,12 +1,12 @@
 /*
- * a2sgd: a node sends two numbers in a round. They are the mean mu+ of the gradient entries that are not negative,
- * and the mean magnitude mu- of the other entries:
+ * a2sgd: each node sends only two numbers per round, the mean mu+ of its non-negative gradient entries and the mean
+ * magnitude mu- of the negative ones:
  *
  *     g_i += (mean mu+) - mu+ where g_i >= 0,  g_i -= (mean mu-) - mu- elsewhere;   x_i <- a step with g_i
  *     every `sync` rounds  x_i <- mean x
  *
- * The means come from an all-reduce if the topology has one, else from gossip. The models of the nodes differ. Nodes
- * with different data converge to their local optima.
+ * The numbers are averaged by all-reduce if the topology supports it, and otherwise by gossip. The nodes' models
+ * drift apart, and with heterogeneous data they converge to their local optima.
  *
  * The two means have no measurable effect on the result.
  *

@@ -7,8 +7,8 @@
  *         every entry of x <- the mean of w over the entry's s workers
  *         h_i <- h_i + (p eta / step) (x - w)  on the worker's own entries;  w <- x
  *
- * The iterate is x, the last mean. The sum of all h_i is 0. A failure or a return of a worker changes this
- * sum, so the nodes subtract the mean of the h_i from time to time. This adds 2 % to the bits of a worker.
+ * The iterate is x, the latest mean. The h_i must sum to 0, which no longer holds after a worker fails or rejoins, so
+ * the nodes periodically subtract the mean of the h_i. This adds 2 % to a worker's traffic.
  *
  * Source: Condat, Agarsky, Richtarik, arXiv:2210.13277.
  */

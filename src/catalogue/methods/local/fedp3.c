@@ -4,11 +4,11 @@
  *     w = x, with layers outside of L_i pruned;  tau times: w_l <- w_l - step g_l(w) for l in L_i
  *     x_l <- mean of w_l over the nodes with l in L_i; a layer that no node trains is unchanged
  *
- * A layer is a matrix with the bias vectors after it. On a star or a complete graph all nodes have the same x. On other
- * graphs x_l is the weighted mean over the node and the neighbours that send it. The message of a layer is a (w_l, 1),
- * with a the weight of the sender, so the last entry of a sum is its total weight.
+ * A layer consists of a weight matrix and the bias vectors that follow it. On a star or a complete graph all nodes
+ * have the same x. On other graphs x_l is the weighted mean over the node and the neighbours that send it. A layer is
+ * sent as (w_l, 1) times the sender's weight, so the last entry of a sum is its total weight.
  *
- * Yi, Gazagnadou, Richtarik, Lyu, ICLR 2024, arXiv:2404.09816, without its accounting of privacy.
+ * Yi, Gazagnadou, Richtarik, Lyu, ICLR 2024, arXiv:2404.09816, without its privacy accounting.
  */
 #include "core/method/parallel/optimiser.h"
 

@@ -1,5 +1,5 @@
 /*
- * LIEC-SGD: a worker applies the compression error of its message at once, to its local model x_i.
+ * LIEC-SGD: each worker immediately applies the compression error of its message to its local model x_i.
  *
  *     m_i = C(g_i(x_i)), sent;  r_i = g_i - m_i;  u = mean m_i + e;  v = C(u), down;  e <- u - v
  *     x_i <- x_i - step (v + r_i)

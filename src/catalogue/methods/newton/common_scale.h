@@ -1,8 +1,9 @@
 /*
- * Units of the entries of x that are equal at all nodes. In these units, no diagonal entry of a Hessian exceeds 1.
- * Without them, one feature with large values would hide all others from a compressor and from a trust region.
+ * A diagonal scaling of x that is shared by all nodes and under which no diagonal entry of a Hessian exceeds 1.
+ * Without it, a single feature with large values would dominate both the compressor and the trust region.
  *
- * Each hop takes the maximum of the curvatures of the neighbours. After one diameter of hops, all nodes agree.
+ * The nodes agree on it by max-consensus: each hop takes the maximum of the neighbours' curvatures, so the number of
+ * hops needed equals the diameter of the graph.
  */
 #ifndef P2PI_COMMON_SCALE_H
 #define P2PI_COMMON_SCALE_H

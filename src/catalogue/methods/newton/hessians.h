@@ -7,7 +7,7 @@
 
 #include "core/method/parallel/compose.h"
 
-/** The map by which H_i follows X_i is the variant of a row. newton.c has the equations. */
+/** The update rule for H_i, stored as the variant of the method's p2pi_row. See newton.c for the equations. */
 enum { P2PI_NEWTON_EF21, P2PI_NEWTON_FEDNL, P2PI_NEWTON_LAZY, P2PI_NEWTON_COIN, P2PI_NEWTON_COIN_COMPRESSED };
 
 /** The instance of a Newton method begins with this struct. */

@@ -1,5 +1,5 @@
 /*
- * Newton methods with compressed Hessians. The estimate H_i follows the Hessian X_i of worker i by a map:
+ * Newton methods with compressed Hessians. The estimate H_i tracks worker i's Hessian X_i by one of these updates:
  *
  *     fednl         H_i <- H_i + a C(X_i - H_i), after the update of x
  *     newton-3pc    H_i <- H_i + C(X_i - H_i)

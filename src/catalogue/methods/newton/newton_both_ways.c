@@ -1,6 +1,6 @@
 /*
  * newton-3pc-bc: Newton's method with compressed Hessians and a compressed model. Gradients are sent only in some
- * rounds. The iterate of the root is x, and the iterate of a worker is w.
+ * rounds. The root's iterate is x, and the workers' is w.
  *
  *     H_i <- H_i + C(X_i - H_i)           X_i is the Hessian at w
  *     z <- w, g = mean g_i(z)             in round 0, and with probability p at all nodes

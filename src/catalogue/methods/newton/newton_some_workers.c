@@ -5,7 +5,7 @@
  *         H_i <- H_i + C(X_i - H_i),  l_i <- ||H_i - X_i||,  v_i <- (H_i + l_i I) x - g_i(x)
  *     x <- (H + l I)^-1 v                  with the means of the latest values of all workers
  *
- * Workers send the changes of v_i and l_i, which are references.
+ * v_i and l_i are stored as reference vectors, so workers send only their changes.
  *
  * Source: Islamov, Qian, Hanzely, Safaryan, Richtarik, TMLR 2023, arXiv:2206.03588; "FedNL", arXiv:2106.02969.
  */

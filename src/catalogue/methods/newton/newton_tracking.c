@@ -5,10 +5,11 @@
  *     H <- mix(H + X_i(x) - previous X_i)      X_i is the Hessian of f_i; compressed differences are sent
  *     x <- mix(x - step (H + shift I)^-1 t)    trust_region.h chooses the shift
  *
- * Each mix has `hops` hops, and t and H travel together. A node stores the flows of t and H over each edge, so both
- * track the means of the remaining nodes after a failure. Hessians are in the units of common_scale.h.
+ * Each mixing step takes `hops` hops, and t and H are sent together. A node stores the flows of t and H over each
+ * edge, so both track the means of the remaining nodes after a failure. Hessians are scaled as described in
+ * common_scale.h.
  *
- * Source: Liu, Zhang, So, Ling, IEEE TSIPN 9, 2023, arXiv:2210.00184. p2popt-gossip(7) names our additions.
+ * Source: Liu, Zhang, So, Ling, IEEE TSIPN 9, 2023, arXiv:2210.00184. p2popt-gossip(7) describes our additions.
  */
 #include "catalogue/methods/gossip/chebyshev.h"
 #include "catalogue/methods/matrices.h"

@@ -1,15 +1,16 @@
 /*
- * The proximal Newton method with damping. In each round, the nodes add up their values, gradients and Hessians at a
- * trial point y. If F = f + psi has fallen there, y becomes x. The next trial point is
+ * The damped proximal Newton method. In each round, the nodes sum their function values, gradients and Hessians at a
+ * trial point y, which is accepted as the new x if F = f + psi has decreased. The next trial point is
  *
  *     y = argmin_z  g'(z - x) + (z - x)'(H + tau D)(z - x) / 2 + psi(z)
  *
- * Each node solves this problem without messages: by Cholesky if psi is 0, else by FISTA with restarts. The damping tau falls if F has followed this
- * model, and rises if it has not. D is the diagonal of the mean smoothness matrix. All lengths and eigenvalues are in its
- * metric, so the units of the columns do not matter. D is I if psi joins entries, as a ball does.
+ * Each node solves this subproblem locally, by Cholesky factorisation if psi is 0 and otherwise by FISTA with
+ * restarts. The damping tau decreases when the model predicts F well, and increases when it does not. The
+ * preconditioner D is the diagonal of the mean smoothness matrix. All lengths and eigenvalues are measured relative
+ * to D, so the units of the features do not matter. D is I if psi is not separable, as with a ball constraint.
  *
- * Sources: Lee, Sun, Saunders, "Proximal Newton-type methods", SIAM J. Optim. 24(3), 2014, arXiv:1206.1623; the damping
- * is that of Levenberg and Marquardt.
+ * Sources: Lee, Sun, Saunders, "Proximal Newton-type methods", SIAM J. Optim. 24(3), 2014, arXiv:1206.1623; the
+ * damping is that of Levenberg and Marquardt.
  */
 #include "catalogue/methods/matrices.h"
 #include "core/base/dense/dense.h"
@@ -38,9 +39,9 @@ typedef struct {
     p2p_vec steps, matrix, work, z, next;
 } proximal_newton;
 
-/* ---- the metric */
+/* ---- the diagonal preconditioner */
 
-/* The Hessian serves problems without a smoothness matrix. A program may have neither. */
+/* Without a smoothness matrix, the Hessian is used instead. A user-defined problem may provide neither. */
 static p2p_status
 find_diagonal(proximal_newton *self, p2p_context *m)
 {

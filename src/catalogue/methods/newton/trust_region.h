@@ -2,8 +2,9 @@
  * Newton directions in a trust region, for a Hessian H that may be inexact, singular or indefinite.
  *
  * The direction is (H + shift I)^-1 g. The shift is raised until the matrix is positive definite and the direction is
- * at most twice as long as the radius. It is then cut to the radius. The radius follows the slopes of f at both ends of
- * the previous direction, because nodes know the mean gradient much better than differences of f.
+ * at most twice as long as the radius. It is then truncated to the radius. The radius is adapted from the slopes of f
+ * at both ends of the previous direction, because nodes know the mean gradient much more accurately than differences
+ * of f.
  */
 #ifndef P2PI_TRUST_REGION_H
 #define P2PI_TRUST_REGION_H

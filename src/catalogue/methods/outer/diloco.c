@@ -48,7 +48,7 @@ outer_step(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-/* With the key `round-duration`, any round may have several passes. */
+/* With the `round-duration` setting, any round may have several passes. */
 static p2p_status
 start_paced(diloco *self, p2p_context *m, int64_t given_tau, int needs_limit)
 {

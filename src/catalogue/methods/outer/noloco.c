@@ -1,5 +1,5 @@
 /*
- * NoLoCo: DiLoCo in which a node averages only with its neighbours of the round.
+ * NoLoCo: a variant of DiLoCo in which each node averages only with its neighbours in the current round.
  *
  *     y_i = x_i after tau inner steps
  *     G_i = sum_j w_ij (x_j - y_j) + r (x_i - sum_j w_ij x_j),  with r = gossip / outer-step

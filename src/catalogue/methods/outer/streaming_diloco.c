@@ -7,9 +7,10 @@
  *     the outer optimiser updates x_p along the mean of the v_i
  *     (y_i)_p <- mix (y_i)_p + (1 - mix) x_p
  *
- * The engine computes one gradient while a message travels. A fragment therefore has one piece for each overlapped step.
- * The state is x - y instead of y, so that y follows if a node copies x from another node. Only receive changes the
- * state, also that of error feedback, so a program can save the state while a piece travels.
+ * The engine computes one gradient while a message is in flight, so a fragment is split into one piece per overlapped
+ * step. The state holds x - y rather than y, so that y stays consistent when a node copies x from another node. All
+ * state, including the error feedback, changes only on receiving, which lets the application save it while a piece is
+ * in flight.
  *
  * Source: Douillard et al., arXiv:2501.18512, Algorithm 2.
  */

@@ -1,5 +1,6 @@
 /*
- * Accelerated methods. The references h_i follow the gradients at a slow point w. All nodes update from the root's G.
+ * Accelerated methods with compressed gradients. The reference vectors h_i track the gradients at a slowly moving
+ * point w, and all nodes update from the estimate G computed by the root.
  *
  *     send q_i = C(g_i(at) - h_i) and s_i = C(g_i(w) - h_i);   G = mean h_i + mean q_i;   h_i <- h_i + lam s_i
  *

@@ -1,5 +1,6 @@
 /*
- * Rows that send differences to references in the uplink, and also compress the downlink.
+ * Methods with bidirectional compression: the uplink compresses the differences from reference vectors, and the
+ * downlink is compressed as well.
  *
  *     uplink     q_i = C(g_i - h_i);  G = mean (h_i + q_i);  h_i <- h_i + lam q_i
  *     artemis    x <- x - step C(G)

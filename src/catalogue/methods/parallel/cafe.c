@@ -1,5 +1,5 @@
 /*
- * CAFe: workers have no state of their own. They compress the difference to a prediction c that all nodes know.
+ * CAFe: compression with stateless workers, which send the difference from a prediction c that all nodes know.
  *
  *     send m_i = C(g_i(x) - c);   G = c + mean m_i;   x <- x - step G
  *

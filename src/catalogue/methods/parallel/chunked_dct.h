@@ -1,8 +1,9 @@
 /*
- * The orthonormal discrete cosine transform (DCT-II) of each chunk of each layer. A chunk of a matrix is a rectangle, with
- * a transform in both directions. Each of its sides is the largest divisor of the layer's side that is at most `side`.
+ * The orthonormal discrete cosine transform (DCT-II), applied to each layer in chunks. A matrix is divided into
+ * rectangular chunks, which are transformed along both axes. Each chunk dimension is the largest divisor of the
+ * corresponding layer dimension that does not exceed `side`.
  *
- * The coefficients of a chunk are consecutive. The chunks of a layer follow each other row by row.
+ * The coefficients of a chunk are stored contiguously, and the chunks of a layer are in row-major order.
  */
 #ifndef P2PI_CHUNKED_DCT_H
 #define P2PI_CHUNKED_DCT_H

@@ -1,14 +1,14 @@
 /*
- * Uplinks with shifts whose mean H all nodes know. Unlike references, they also work with an all-reduce. G is the
- * result of the downlink, and s the fraction of the nodes that send.
+ * Uplinks that use per-node shifts h_i whose mean H is known to all nodes. Unlike reference vectors, such shifts also
+ * work with an all-reduce. G is the result of the downlink, and s is the fraction of the nodes that send.
  *
  *     uplink      q_i             direction    then
  *     shift       C(v_i - h_i)    G + H        h_i += rate q_i;  H += rate s G
  *     tracking    C(v_i + e_i)    G            h_i += rate q_i;  H += rate G;  the source uses h_i and H
  *
- * H still contains the shift of a failed node. The root therefore stores all h_i, and adds the difference between
- * their mean and H to the mean of the messages. With an all-reduce, no node has all h_i. The nodes then get this
- * difference from time to time by an uncompressed all-reduce, and add it to H.
+ * After a node fails, H still includes its shift. To correct this, the root stores all h_i and adds the difference
+ * between their mean and H to the mean of the messages. With an all-reduce, no node has all h_i, so the nodes
+ * periodically compute this difference by an uncompressed all-reduce and add it to H.
  */
 #include "catalogue/methods/parallel/sources.h"
 

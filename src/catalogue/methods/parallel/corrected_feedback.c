@@ -1,5 +1,6 @@
 /*
- * ec-sgd-diana: error feedback for gradients whose differences between the nodes are removed by references h_i.
+ * ec-sgd-diana: error feedback combined with DIANA reference vectors h_i, which cancel the differences between the
+ * nodes' gradients.
  *
  *     worker   v_i = e_i + g_i(x) - h_i + H;  sends m_i = C(v_i) and s_i = Q(g_i(x) - h_i)
  *              e_i <- v_i - m_i;  h_i <- h_i + lam s_i

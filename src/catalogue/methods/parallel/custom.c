@@ -1,4 +1,4 @@
-/* Method compose: options choose the parts. */
+/* The `compose` method, whose source, uplink and downlink are selected by its options. */
 #include "catalogue/methods/parallel/flat_onebit.h"
 #include "catalogue/methods/parallel/sources.h"
 

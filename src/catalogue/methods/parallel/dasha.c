@@ -1,5 +1,6 @@
 /*
- * DASHA: worker i has an estimate h_i of its gradient. Its reference own_i follows h_i by compressed changes.
+ * DASHA: worker i keeps an estimate h_i of its gradient, which its reference vector own_i tracks through compressed
+ * updates.
  *
  *     round 0:  h_i = own_i = g_i(x), sent uncompressed.  With init=zero, own_i = 0 and nothing is sent.
  *     later:    send m_i = C(h' - h_i - a (own_i - h_i));  h_i <- h';  own_i <- own_i + m_i
@@ -12,7 +13,7 @@
  *
  * b_i is the gradient over a minibatch, which is the same at both points. x' is the model of the previous round.
  *
- * With a robust aggregator of the references this is Byz-DASHA-PAGE (Rammal et al., arXiv:2310.09804).
+ * Applying a robust aggregator to the reference vectors gives Byz-DASHA-PAGE (Rammal et al., arXiv:2310.09804).
  *
  * Source: Tyurin, Richtarik, "DASHA: distributed nonconvex optimization with communication compression, optimal
  * oracle complexity, and no client synchronization", ICLR 2023, arXiv:2202.01268.

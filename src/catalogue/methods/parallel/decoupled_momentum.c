@@ -1,12 +1,13 @@
 /*
- * DeMo: each node has its own momentum, and sends the largest coefficients of its cosine transform.
+ * DeMo: each node keeps a local momentum, and sends the largest coefficients of its cosine transform.
  *
  *     m_i <- momentum m_i + step DCT(g_i)
  *     q_i = the k largest entries of each chunk of m_i -> root;  m_i <- m_i - q_i
  *     q = for each entry, the mean over the nodes that have sent it -> all nodes
  *     x <- (1 - step wd) x - step sign(inverse DCT(q))
  *
- * The transform is linear, so m_i is stored as coefficients. This saves one of the three transforms of the authors' code.
+ * The transform is linear, so m_i is stored as coefficients. This saves one of the three transforms of the authors'
+ * code.
  *
  * Source: Peng, Quesnelle, Kingma, arXiv:2411.19870v1, as in their code github.com/bloc97/DeMo.
  */

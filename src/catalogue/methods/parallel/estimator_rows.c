@@ -1,5 +1,6 @@
 /*
- * Rows in which the root estimates the gradient, updates the model and broadcasts it: x <- x - step G.
+ * Parameter-server methods in which the root estimates the gradient, updates the model and broadcasts it:
+ * x <- x - step G.
  *
  *     dqsgd, dcgd    G = mean C(g_i)
  *     ef-sgd         q_i = C(g_i + e_i);  G = mean q_i;  e_i <- g_i + e_i - q_i
@@ -61,7 +62,7 @@ P2PI_ROW(ef_sgd_linear, p2pi_compose, "ef-sgd-linear",
          P2P_METHOD_EXACT, "randk:shared=1,scale=0", LINKS(p2pi_up_mean), .memory = P2P_ERROR,
          P2PI_NEEDS(P2P_LINEAR, "linear and shared; use randk:shared=1,scale=0"), .delta_over = 10);
 
-/* ---- differences to references */
+/* ---- differences from reference vectors */
 
 typedef struct {
     p2pi_compose base;

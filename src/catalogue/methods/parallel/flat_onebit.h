@@ -1,4 +1,4 @@
-/* Links that send one dithered bit per entry in both directions, after a random rotation. */
+/* An uplink and a downlink that each send one dithered bit per entry, after a random rotation. */
 #ifndef P2PI_FLAT_ONEBIT_H
 #define P2PI_FLAT_ONEBIT_H
 

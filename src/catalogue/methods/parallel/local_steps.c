@@ -1,5 +1,5 @@
 /*
- * Sources that take tau local steps from x:
+ * Methods with local steps. Their sources (see compose.h) take tau steps from x:
  *
  *     y = x;  tau times: y <- y - lr (g_i(y) - correction);   v = x - y
  *
@@ -7,8 +7,8 @@
  *     gate       h_i - h;  then h_i <- h_i + q_i / (tau lr), h <- h + out / (tau lr)
  *     scaffold   c_i - c;  then c_i <- c_i + v / (tau lr) - c is sent without compression, c <- mean c_i
  *
- * The optimiser updates x along the mean of v, with the step size glr. With the swarm key `round-duration`, v is the update of
- * one step (paced_steps.h), so the shifts use tau = 1.
+ * The optimiser updates x along the mean of v, with the step size glr. With the `round-duration` setting, v is the
+ * update of one step (paced_steps.h), so the shifts use tau = 1.
  *
  * McMahan et al., AISTATS 2017 (local-sgd); Haddadpour et al., arXiv:2007.01154 (fedcom, fedcomgate); Basu et al.,
  * arXiv:1906.02367 (qsparse-local); Karimireddy et al., arXiv:1910.06378 (scaffold).

@@ -1,6 +1,6 @@
 /*
- * Majority vote: each node sends the signs of its vector, and the root sends the signs of their sum. Random numbers
- * that are equal at all nodes decide ties.
+ * Majority vote: each node sends the signs of its vector, and the root sends the signs of their sum. Ties are broken
+ * by random numbers that all nodes share.
  *
  *     q_i = sign(v_i) -> root;  q = sign(sum_i q_i) -> all nodes;  x along q
  *

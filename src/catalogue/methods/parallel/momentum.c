@@ -1,5 +1,5 @@
 /*
- * Sources with momentum. e is the compression error of the uplink.
+ * Methods whose sources (see compose.h) apply momentum. e is the compression error of the uplink.
  *
  *     momentum    m = beta m + (1 - beta) g(x)
  *     global      lr g(x - lambda e) + beta (x' - x), with x' the model of the previous round

@@ -1,8 +1,8 @@
 /*
- * Training over a channel with noise. All messages of a node share its transmit power.
+ * Training over a noisy channel. All messages of a node share its transmit power.
  *
- *     laser    V = g + e. Rounds alternate between P = V orth(Q) and Q = V' orth(P). The noisy mean of the factor starts
- *              the next round. The direction is P Q', and e is V minus the product with the node's own factor.
+ *     laser    V = g + e. Rounds alternate between P = V orth(Q) and Q = V' orth(P). The noisy mean of the factor
+ *              starts the next round. The direction is P Q', and e is V minus the product with the local factor.
  *     zsgd     sends the gradient without compression.
  *     signum   sends the signs of a momentum. The direction is the sign of their noisy mean.
  *

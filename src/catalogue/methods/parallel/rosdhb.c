@@ -1,7 +1,7 @@
 /*
  * RoSDHB: sparsification and heavy-ball momentum, with a root that tolerates Byzantine workers. In each round all
- * nodes send the same k coordinates. So compression adds no variance between honest vectors that could hide an attack.
- * The root stores a momentum m_i for each worker, and combines them by the aggregator R:
+ * nodes send the same k coordinates, so compression adds no variance between honest vectors that could hide an
+ * attack. The root stores a momentum m_i for each worker, and combines them by the aggregator R:
  *
  *     worker     sends g_i(x) on mask_t = permutation(seed, node 0, round t)[0 .. k)
  *     root       m_i <- momentum m_i + (1 - momentum) (d/k) mask_t g_i;   sends R(m_1, .., m_n)

@@ -1,6 +1,6 @@
 /*
- * Error feedback for vectors v_i with less sampling noise than a minibatch gradient b_i. These methods also accept
- * quantisers with an absolute error.
+ * Error feedback for gradient estimates v_i with lower variance than a minibatch gradient b_i. These methods also
+ * accept quantisers with an absolute error.
  *
  *     ec-sgd     v_i = b_i(x). With sampling=importance, sample j of m has probability p_j = L_j / sum L and weight
  *                1 / (m p_j). The mean of the L_j then replaces L in the step size.

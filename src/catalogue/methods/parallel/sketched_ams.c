@@ -1,16 +1,16 @@
 /*
  * sketched-ams: AMSGrad on count sketches, whose size does not depend on d. All nodes choose the same k entries.
  *
- *     averaging=gradient     m_i = b m_i + (1 - b) g_i;  p_i = m_i + (lr_before / lr) e_i;  S(p_i), S(g_i) add up
+ *     averaging=gradient     m_i = b m_i + (1 - b) g_i;  p_i = m_i + (lr_before / lr) e_i;  S(p_i), S(g_i) are summed
  *                            h = U(mean S(g_i));  v = b2 v + (1 - b2) h^2;  top = max(top, v)
  *                            I = k largest |U(mean S(p_i))| / sqrt(top);  x_I -= lr mean p_i[I] / sqrt(top_I)
- *     averaging=parameter    m_i, v_i, top_i of g_i;  p_i = lr m_i / sqrt(top_i) + e_i;  S(p_i) add up
+ *     averaging=parameter    m_i, v_i, top_i of g_i;  p_i = lr m_i / sqrt(top_i) + e_i;  S(p_i) are summed
  *                            I = k largest |U(mean S(p_i))|;  x_I -= mean p_i[I]
  *     both                   e_i = p_i, 0 on I
  *
- * U takes the mean over the rows of the sketch, or the median with hashes=fixed. Fixed hash functions can hide an entry
- * in every round, so that its e grows without bound. v and top start at eps. A first all-reduce adds the sketches,
- * and a second one adds the k numbers p_i[I].
+ * U takes the mean over the rows of the sketch, or the median with hashes=fixed. Fixed hash functions can hide an
+ * entry in every round, so that its e grows without bound. v and top start at eps. A first all-reduce adds the
+ * sketches, and a second one adds the k numbers p_i[I].
  *
  * A sketch of a short vector is either longer than the vector or too noisy. The nodes then average their gradients
  * without compression, and all compute the same update with S = U = identity.

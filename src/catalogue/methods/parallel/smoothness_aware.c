@@ -1,11 +1,11 @@
 /*
- * dcgd+, diana+ and adiana+ are dqsgd, diana and adiana with messages that are compressed in the basis of the worker's
+ * dcgd+, diana+ and adiana+ are variants of dqsgd, diana and adiana that compress in the basis of the worker's
  * smoothness matrix M_i, f_i(y) <= f_i(x) + g'(y - x) + (y - x)'M_i(y - x)/2:
  *
  *     M_i^1/2 C(M_i^-1/2 v)  instead of  C(v)
  *
- * In the norm of M_i, E||C(v) - v||^2 <= S_i ||v||^2. S = max S_i replaces omega L in the step size. It is much smaller
- * if the curvatures of the coordinates differ.
+ * In the norm of M_i, E||C(v) - v||^2 <= S_i ||v||^2. S = max S_i replaces omega L in the step size. It is much
+ * smaller if the curvatures of the coordinates differ.
  *
  * M_i^1/2 is sent to the root in round 0, as d(d+1)/2 numbers. With smoothness=diagonal, a diagonal upper bound
  * replaces M_i, and d numbers are sent.

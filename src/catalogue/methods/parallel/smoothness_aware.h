@@ -1,4 +1,4 @@
-/* Compression in the basis of the smoothness matrix of a node. smoothness_aware.c has the equations. */
+/* Compression in the basis of a node's smoothness matrix. See smoothness_aware.c for the equations. */
 #ifndef P2PI_SMOOTHNESS_AWARE_H
 #define P2PI_SMOOTHNESS_AWARE_H
 

@@ -1,4 +1,7 @@
-/* Sources and links that several files use. Method compose chooses among them by its options. */
+/*
+ * Sources, uplinks and downlinks (see compose.h) that are shared between files. The `compose` method selects among
+ * them through its options.
+ */
 #ifndef P2PI_SOURCES_H
 #define P2PI_SOURCES_H
 

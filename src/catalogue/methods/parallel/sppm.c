@@ -1,5 +1,6 @@
 /*
- * SPPM-AS: the stochastic proximal point of a cohort, with several exchanges inside it.
+ * SPPM-AS: a stochastic proximal point method, in which a sampled cohort of workers computes each proximal step over
+ * several communication rounds.
  *
  *     every K rounds    all nodes draw the same cohort C of r workers, and z = x
  *     in each round     g_i(x) from the workers of C;  x <- x - step (mean g_i(x) + (x - z) / gamma)

@@ -1,6 +1,7 @@
 /*
- * Three-point compressors. The reference h of a worker follows its gradient x. The new h is a map of h, x and the
- * gradient y of the previous round. The direction is the mean of the new references.
+ * Three-point compressors (3PC). A worker's reference vector h tracks its gradient x. The new h is a function of
+ * three points: h, x and the previous round's gradient y. The search direction is the mean of the new reference
+ * vectors.
  *
  *     ef21-bc  h + C(x - h)
  *     lag      h if lazy, else x                                   lazy: ||x - h||^2 <= zeta ||x - y||^2
