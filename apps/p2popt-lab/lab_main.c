@@ -1,4 +1,4 @@
-/* p2popt-lab: the commands for research. */
+/* Entry point of p2popt-lab, which provides the research commands. */
 #include "common/program.h"
 #include "lab_commands.h"
 

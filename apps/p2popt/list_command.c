@@ -1,4 +1,4 @@
-/* p2popt list: what the registries hold. */
+/* p2popt list: prints the registered methods, compressors and other components, and the swarm settings. */
 #include "codec/compressor_class.h"
 #include "commands.h"
 #include "common/json_output.h"
@@ -14,7 +14,7 @@
 enum { OPTION_LONG = 256, OPTION_JSON };
 enum { CLASS_MAX = 256, HELP_COLUMN = 21, CLASS_COLUMN = 14, OPTION_COLUMN = 8 };
 
-/* The families, and the keys of a swarm description, which have no members but options of their own. */
+/* What can be listed: the families, and the swarm settings, which have options but no members. */
 enum { LIST_KEYS = P2P_FAMILY_COUNT, LIST_COUNT };
 static const char *const plurals[LIST_COUNT] = { "methods",     "compressors", "topologies", "mixings",  "problems",
                                                  "aggregators", "transports",  "attacks",    "channels", "settings" };

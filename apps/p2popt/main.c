@@ -1,4 +1,4 @@
-/* p2popt: the commands for users and for the operators of sites. */
+/* Entry point of p2popt, which provides the commands for users and site operators. */
 #include "commands.h"
 #include "common/program.h"
 

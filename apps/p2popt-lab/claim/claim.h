@@ -1,4 +1,4 @@
-/* The claim of a paper and the experiment that tests it. p2popt-claims(7) describes the file format. */
+/* A claim made by a paper, and the experiment that tests it. p2popt-claims(7) describes the file format. */
 #ifndef CLAIM_H
 #define CLAIM_H
 

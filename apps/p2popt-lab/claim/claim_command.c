@@ -1,4 +1,4 @@
-/* p2popt-lab claim: tests the claims of papers. */
+/* p2popt-lab claim: tests claims made in published papers. */
 #include "claim/claim_file.h"
 #include "claim/claim_plot.h"
 #include "claim/claim_report.h"

@@ -1,4 +1,4 @@
-/* An experiment tunes and measures the cases of a claim, and judges its inequalities. */
+/* Runs the experiment for a claim: tunes and measures each case, then tests the claim's inequalities. */
 #ifndef CLAIM_EXPERIMENT_H
 #define CLAIM_EXPERIMENT_H
 

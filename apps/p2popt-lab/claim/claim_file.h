@@ -1,4 +1,4 @@
-/* Finds and reads the files of claims. */
+/* Finds and reads claim files. */
 #ifndef CLAIM_FILE_H
 #define CLAIM_FILE_H
 

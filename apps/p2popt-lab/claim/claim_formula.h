@@ -1,4 +1,4 @@
-/* Inequalities such as "dgc.accuracy >= sgd.accuracy - 0.01". */
+/* Parses and evaluates inequalities such as "dgc.accuracy >= sgd.accuracy - 0.01". */
 #ifndef CLAIM_FORMULA_H
 #define CLAIM_FORMULA_H
 

@@ -1,4 +1,4 @@
-/* The plot of an experiment. */
+/* Plots the results of an experiment. */
 #ifndef CLAIM_PLOT_H
 #define CLAIM_PLOT_H
 

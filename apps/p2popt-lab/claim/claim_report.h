@@ -1,4 +1,4 @@
-/* The results of experiments as text. */
+/* Prints the results of experiments as text or Markdown. */
 #ifndef CLAIM_REPORT_H
 #define CLAIM_REPORT_H
 

@@ -1,4 +1,4 @@
-/* The figures of a study: the median curve of each method, with its interval as a band. */
+/* Plots the results of a comparison: each method's median curve, with its confidence interval as a band. */
 #ifndef COMPARE_FIGURE_H
 #define COMPARE_FIGURE_H
 

@@ -1,4 +1,4 @@
-/* The results of a study as text, as JSON, and as files. */
+/* Reports the results of a comparison as text, JSON and table files. */
 #ifndef COMPARE_REPORT_H
 #define COMPARE_REPORT_H
 

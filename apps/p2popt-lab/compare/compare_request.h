@@ -1,4 +1,4 @@
-/* The command line of p2popt-lab compare. */
+/* Parses the command line of p2popt-lab compare. */
 #ifndef COMPARE_REQUEST_H
 #define COMPARE_REQUEST_H
 
@@ -32,7 +32,7 @@ typedef struct {
 
 extern const command_option compare_options[];
 
-/** Read the arguments, and check the keys with the swarm. A mistake ends the process. */
+/** Parse the arguments, using the swarm to validate the settings. Exits on a usage error. */
 void compare_request_read(compare_request *self, const command *cmd, p2p_swarm *swarm, int argc, char **argv);
 
 /** Returns the value of an option, or NULL. */

@@ -196,7 +196,7 @@ choose_measure(compare_study *self, const trial_outcome *pilot)
     return P2P_OK;
 }
 
-/* Some problems, such as games, have no method that trains alone. */
+/* Some problems, such as variational inequalities, have no method that trains without communication. */
 static p2p_status
 try_control(compare_study *self, double nodes)
 {

@@ -1,4 +1,7 @@
-/* Turns a request into a contest: the commands of the methods, the control without communication, and the measure. */
+/*
+ * Builds a contest (contest.h) from the command line: one command per method, a control run without communication,
+ * and the measure by which they are ranked.
+ */
 #ifndef COMPARE_STUDY_H
 #define COMPARE_STUDY_H
 

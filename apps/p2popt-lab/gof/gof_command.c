@@ -88,7 +88,7 @@ print_json(const fit *f, const gof_verdict *v)
 
 /* ---- the whole */
 
-/* Read the description. The options replace its keys. */
+/* Read the configuration, and let the command-line options override its settings. */
 static p2p_status
 make_swarm_keys(fit *f)
 {

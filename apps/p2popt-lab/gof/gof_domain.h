@@ -1,13 +1,13 @@
 /*
- * Fewer symbols for a test of fit: shared random bits pick a map from k symbols to about 8 k / 2^s that keeps a share
- * of the distance between any two distributions.
+ * Domain compression for the goodness-of-fit test. s shared random bits select a map from k symbols to about
+ * 8 k / 2^s symbols that preserves a fraction of the distance between any two distributions.
  *
- *     m = max(1, 2^s / 4);  x goes to 2 (x div m) + T[r][x mod m], and stays as it is if m = 1
+ *     m = max(1, 2^s / 4);  x maps to 2 (x div m) + T[r][x mod m], or to itself if m = 1
  *
- * T is a public table of 2^s rows, a part of the protocol: all patterns of m bits while m <= 4, else drawn from a seed
- * that never changes. r is drawn by the swarm's seed.
+ * T is a public table with 2^s rows, and is part of the protocol. It contains all m-bit patterns if m <= 4, and is
+ * otherwise generated from a fixed seed. The row r is drawn using the swarm's seed.
  *
- * Acharya, Canonne, Han, Sun, Tyagi, COLT 2020, arXiv:1907.08743, has the idea and its bounds.
+ * For the technique and its bounds, see Acharya, Canonne, Han, Sun, Tyagi, COLT 2020, arXiv:1907.08743.
  */
 #ifndef GOF_DOMAIN_H
 #define GOF_DOMAIN_H

@@ -1,4 +1,4 @@
-/* The error rates of a test of fit. Many tests run on users whose symbols are drawn at random. */
+/* Estimates the error rates of the goodness-of-fit test by running it many times on randomly generated users. */
 #ifndef GOF_ERRORS_H
 #define GOF_ERRORS_H
 

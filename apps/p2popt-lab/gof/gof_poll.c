@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* ---- the method: tables spread by differences */
+/* ---- the method: flood the table of answers, sending only differences */
 
 typedef struct {
     p2p_method_options common;
@@ -14,7 +14,7 @@ typedef struct {
     p2p_collective *told;
 } poll_method;
 
-/* What the problem has for a gradient is the node's own part of the table. */
+/* The problem returns this node's part of the table in place of a gradient. */
 static p2p_status
 poll_start(void *instance, p2p_context *m)
 {
@@ -55,7 +55,7 @@ static const p2p_method poll_table = {
     .stage_count = 1,
 };
 
-/* ---- the rule: what anybody knows, if it can be an answer */
+/* ---- the aggregator: adopt any valid answer that a neighbour knows */
 
 typedef struct {
     int64_t most;

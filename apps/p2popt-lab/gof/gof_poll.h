@@ -1,9 +1,9 @@
 /*
- * A poll: every user answers once, and every node comes to know all answers.
+ * Collects one answer from every user and distributes all answers to every node.
  *
- * Nodes flood a table with an entry for each user: 1 + the answer, or 0 where it is not known yet. It travels as the
- * methods' vectors do, in differences from what the neighbours have already, so that an answer crosses each link once
- * each way; a node copies an entry from any neighbour that has it.
+ * The nodes flood a table with one entry per user, which holds 1 + the answer, or 0 while the answer is unknown. A
+ * node copies each entry from any neighbour that has it. As in innovation compression, only the differences from the
+ * previously sent table are transmitted, so each answer crosses each link once in each direction.
  */
 #ifndef GOF_POLL_H
 #define GOF_POLL_H
@@ -11,14 +11,14 @@
 #include "common/swarm_part.h"
 
 typedef struct {
-    p2p_swarm *swarm;     /* without method, compressor and aggregator: the poll's own are set */
+    p2p_swarm *swarm;     /* the poll sets the method, compressor and aggregator */
     const char *question; /* must be equal at all nodes, and becomes a part of the fingerprint */
     unsigned bits;        /* of an answer */
     size_t users;
     /** Set own[u] to the answer of each user u of the node; the others are GOF_SILENT already. */
     void (*ask)(void *user, size_t rank, uint32_t *own);
     void *user;
-    const swarm_part *part; /* who of the swarm is here */
+    const swarm_part *part; /* which nodes run in this process */
 } gof_poll;
 
 /**

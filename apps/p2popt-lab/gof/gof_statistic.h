@@ -1,7 +1,8 @@
 /*
- * The test statistic of a round. The L images are cut into M parts of 2^l - 1; user u reports for part u mod M which of
- * its images he holds, 1 and above, or 0. With m_b users and counts N_x in part b, q the expected distribution and
- * w_x = max(q_x, 1/2L),
+ * The chi-squared-type test statistic for one round. The L images (the symbols after domain compression) are split
+ * into M parts of size 2^l - 1. User u is assigned to part u mod M, and reports the position of their image in that
+ * part, counting from 1, or 0 if it lies elsewhere. With m_b users and counts N_x in part b, the expected
+ * distribution q, and w_x = max(q_x, 1/2L),
  *
  *     Z = sum_b sum_{x in b} [N_x (N_x - 1) m_b/(m_b - 1) - 2 m_b q_x N_x + m_b^2 q_x^2] / (w_x m_b^2),
  *

@@ -1,6 +1,7 @@
 /*
- * A test of fit: the question for each user, and the verdict on the answers. The users are divided among rounds, each with a
- * map of its own to fewer symbols; the least of their p-values, times their number, counts.
+ * The goodness-of-fit test: determines what each user reports, and evaluates the answers. The users are divided among
+ * several rounds, each with its own domain compression map (gof_domain.h). The rounds are combined by Bonferroni
+ * correction: the smallest p-value is multiplied by the number of rounds.
  */
 #ifndef GOF_TEST_H
 #define GOF_TEST_H

@@ -1,4 +1,4 @@
-/* The input of a test of fit: the reference distribution, and the symbols of the users of each node. */
+/* Input of the goodness-of-fit test: the reference distribution, and the symbols held by each node's users. */
 #ifndef GOF_USERS_H
 #define GOF_USERS_H
 
@@ -12,8 +12,8 @@ typedef struct {
 } gof_users;
 
 /**
- * Read both tables, and distribute the users among the nodes by a shard rule. Call gof_users_clear afterwards, also
- * after an error.
+ * Read both files, and partition the users among the nodes according to a shard spec. Call gof_users_clear
+ * afterwards, also after an error.
  *
  * @param reference, data paths as for p2p_data_read. Without a prefix, the format is csv.
  * @param column          of data: a name, or a number from 1. NULL: the last column.

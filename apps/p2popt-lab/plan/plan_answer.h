@@ -1,4 +1,4 @@
-/* What plans for one bandwidth come to, for people and as JSON. */
+/* Prints the predictions for one bandwidth, as text or JSON. */
 #ifndef PLAN_ANSWER_H
 #define PLAN_ANSWER_H
 

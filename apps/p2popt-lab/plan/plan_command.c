@@ -1,4 +1,4 @@
-/* p2popt-lab plan: predicts the time of a round from the layers of a training program, for several bandwidths. */
+/* p2popt-lab plan: predicts the round duration at several bandwidths from a model's per-layer profile. */
 #include "common/json_output.h"
 #include "common/progress.h"
 #include "lab_commands.h"
@@ -202,7 +202,10 @@ settle(planning *p)
 
 /* ---- what is measured here */
 
-/* Messages that do not add travel round the ring as they are. The hub of a program adds messages if it can. */
+/*
+ * Messages that are not all-reducible are forwarded around the ring unchanged. A training framework's parameter
+ * server sums the messages if the compressor allows it.
+ */
 static step_pattern
 pattern_of(const planning *p, unsigned traits)
 {

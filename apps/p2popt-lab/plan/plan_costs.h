@@ -1,4 +1,4 @@
-/* What a compressor costs on this machine, as the step model wants it. */
+/* Measures a compressor's running time and message size on this machine, as input for the step model. */
 #ifndef PLAN_COSTS_H
 #define PLAN_COSTS_H
 

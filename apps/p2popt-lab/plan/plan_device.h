@@ -1,4 +1,4 @@
-/* The times of compressors on another device, such as a GPU, from a file. */
+/* Reads compressor timings for another device, such as a GPU, from a file. */
 #ifndef PLAN_DEVICE_H
 #define PLAN_DEVICE_H
 

@@ -1,4 +1,4 @@
-/* The layers of a model and when their gradients are ready: from a file, or measured on a problem. */
+/* Reads a model profile, which lists the layers and the times at which their gradients become ready. */
 #ifndef PLAN_PROFILE_H
 #define PLAN_PROFILE_H
 

@@ -1,4 +1,6 @@
-/* The best grouping of layers into messages, and the best compressor for each layer, under a step model. */
+/*
+ * Uses the step model to search for the best grouping of layers into messages and the best compressor for each layer.
+ */
 #ifndef PLAN_SEARCH_H
 #define PLAN_SEARCH_H
 

@@ -1,5 +1,5 @@
 /*
- * The median time of what a loop does:
+ * Measures the median running time of a loop body:
  *
  *     plan_timing t = { 0 };
  *     while (timing_again(&t))

@@ -34,7 +34,7 @@ transfer(const step_compressor *c, double entries, const step_network *net)
                others * (entries / n) * (c->bytes.each / (double)net->entry) / net->additions;
     case STEP_ALL_GATHER:
         return others * net->latency + others * whole / net->bandwidth;
-    case STEP_HUB: /* all messages share the link of the hub, which decodes them and encodes the answer */
+    case STEP_HUB: /* all messages share the link of the server, which decodes them and encodes the reply */
         return 2 * net->latency + 2 * others * whole / net->bandwidth + others * cost(c->decode, entries) +
                cost(c->encode, entries);
     case STEP_ADDING_HUB:

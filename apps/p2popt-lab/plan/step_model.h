@@ -1,16 +1,17 @@
 /*
- * How long a synchronous training step takes: gradients become ready layer by layer, are encoded, travel and are
- * decoded, each on a server of its own that takes what comes first: the computing thread, a second one, the network.
+ * A queueing model of the duration of a synchronous training step. Gradients become ready layer by layer, and are
+ * then encoded, transmitted and decoded. The work is done by three first-come, first-served resources: the computing
+ * thread, a second thread and the network.
  *
  * Agarwal et al., arXiv:2103.00543 (transfer times, and why compression often does not pay); Wang et al., ByteComp,
- * arXiv:2205.14465 (the servers). Seconds, bytes and entries throughout.
+ * arXiv:2205.14465 (the queueing model). All quantities are in seconds, bytes or entries.
  */
 #ifndef STEP_MODEL_H
 #define STEP_MODEL_H
 
 #include <stddef.h>
 
-/** Who sends to whom: a ring that adds on the way, a ring that passes everything on, a hub, neighbours. */
+/** The communication pattern: ring all-reduce, ring all-gather, a parameter server, or gossip between neighbours. */
 typedef enum { STEP_ALL_REDUCE, STEP_ALL_GATHER, STEP_HUB, STEP_ADDING_HUB, STEP_GOSSIP } step_pattern;
 
 typedef struct {
@@ -55,7 +56,7 @@ typedef struct {
     int stage;
 } step_group;
 
-/** Where the time went: seconds that each server was busy. */
+/** The number of seconds for which each resource was busy. */
 typedef struct {
     double compute, code, network;
 } step_load;
@@ -63,7 +64,7 @@ typedef struct {
 /** From the moment that every node has its message until each has all that it needs. */
 double step_transfer(const step_compressor *c, double entries, const step_network *net);
 
-/** Bytes that leave a node (of a hub: one of the others) for a message of so many entries. */
+/** Bytes that a node (a worker, if there is a parameter server) sends for a message with this many entries. */
 double step_sent(const step_compressor *c, double entries, const step_network *net);
 
 /** Seconds in which a node encodes and decodes for a message of so many entries. */

@@ -1,4 +1,4 @@
-/* The options with which a compressor makes messages so many times as short as the vector is. */
+/* Finds the compressor options that achieve a given compression ratio. */
 #ifndef SWEEP_RATIO_H
 #define SWEEP_RATIO_H
 

@@ -1,4 +1,4 @@
-/* A row of the table of a sweep, as a line for people. */
+/* Prints one row of a sweep's results as a human-readable line. */
 #ifndef SWEEP_SUMMARY_H
 #define SWEEP_SUMMARY_H
 

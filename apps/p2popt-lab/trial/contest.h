@@ -1,4 +1,4 @@
-/* A comparison of the library whose contestants are commands. */
+/* Runs a statistical comparison (p2p_comparison) in which each contestant is a command line. */
 #ifndef CONTEST_H
 #define CONTEST_H
 

@@ -1,4 +1,6 @@
-/* A number in the output of a trial: "FIELD", "FIELD tail", or "FIELD when FIELD <= NUMBER". */
+/*
+ * Extracts a measurement from a trial's output, specified as "FIELD", "FIELD tail" or "FIELD when FIELD <= NUMBER".
+ */
 #ifndef TRIAL_MEASURE_H
 #define TRIAL_MEASURE_H
 

@@ -1,4 +1,4 @@
-/* Runs the commands of trials in a pool of jobs, and remembers their outcomes, so that equal commands run once. */
+/* Runs trial commands in a job pool and caches their outcomes, so that identical commands run only once. */
 #ifndef TRIAL_POOL_H
 #define TRIAL_POOL_H
 

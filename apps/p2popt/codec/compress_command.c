@@ -1,4 +1,4 @@
-/* p2popt compress: what compressors do to a vector, and vectors to frames and back. */
+/* p2popt compress: measures compressors on a vector, and encodes or decodes frames. */
 #include "codec/compress_measure.h"
 #include "codec/compress_report.h"
 #include "codec/compress_vector.h"

@@ -82,7 +82,7 @@ largest_difference(p2p_view x, p2p_view y)
     return largest;
 }
 
-/* One message: sums of what the figures average. */
+/* Compress one message, and add its measurements to the running sums. */
 static p2p_status
 draw(session *s, compress_figures *f, double *squares, double *variance)
 {

@@ -1,4 +1,4 @@
-/* What a compressor does to one vector: bits, errors against its declared constants, speed. */
+/* Measures a compressor on one vector: message size, error compared with its declared constants, and speed. */
 #ifndef COMPRESS_MEASURE_H
 #define COMPRESS_MEASURE_H
 
@@ -29,10 +29,10 @@ typedef struct {
     double encode, decode, add, copy; /* GB of vector a second, and memcpy's; NaN without timing */
 } compress_figures;
 
-/** Whether the figures keep to the constants: 1, 0, or -1 where there are none to keep to. */
+/** Returns 1 if the measurements satisfy the declared constants, 0 if not, and -1 if none are declared. */
 int compress_verdict(const compress_figures *f);
 
-/** Open the compressor for x, run it, and fill the figures. Errors are those of the library; P2P_ENOMEM. */
+/** Open the compressor for x, run it, and store the measurements. Errors are those of the library; P2P_ENOMEM. */
 p2p_status compress_measure(compress_figures *out, const char *spec, p2p_view x, const compress_setting *setting);
 
 #endif

@@ -1,4 +1,4 @@
-/* Figures as text for one compressor, a table for many, or JSON. */
+/* Prints compressor measurements: as text for one compressor, as a table for several, or as JSON. */
 #ifndef COMPRESS_REPORT_H
 #define COMPRESS_REPORT_H
 

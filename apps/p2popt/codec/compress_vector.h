@@ -1,4 +1,4 @@
-/* The vector that `p2popt compress` works on: from a file, generated, or a gradient. */
+/* The input vector of `p2popt compress`, which is read from a file, generated, or computed as a gradient. */
 #ifndef COMPRESS_VECTOR_H
 #define COMPRESS_VECTOR_H
 

@@ -1,4 +1,4 @@
-/* The class of a compressor in words: what methods may rely on. */
+/* Describes a compressor's class (the properties that methods may rely on) in words. */
 #ifndef COMPRESSOR_CLASS_H
 #define COMPRESSOR_CLASS_H
 

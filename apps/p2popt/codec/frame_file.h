@@ -1,4 +1,4 @@
-/* Frames in files. */
+/* File handling for frames, the self-describing form of a compressed vector. */
 #ifndef FRAME_FILE_H
 #define FRAME_FILE_H
 

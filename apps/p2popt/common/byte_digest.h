@@ -1,4 +1,4 @@
-/* A short name for some bytes: their FNV-1a hash of 64 bits. The library does not export its own function. */
+/* The 64-bit FNV-1a hash. It is duplicated here because the library does not export its implementation. */
 #ifndef BYTE_DIGEST_H
 #define BYTE_DIGEST_H
 

@@ -1,4 +1,4 @@
-/* CURVE certificates in czmq's format: NAME holds the public key, NAME_secret (mode 0600) both. */
+/* Key files in CZMQ's CURVE certificate format: NAME holds the public key, and NAME_secret (mode 0600) both keys. */
 #ifndef CERTIFICATE_H
 #define CERTIFICATE_H
 
@@ -25,7 +25,10 @@ p2p_status certificate_write(const char *path, const char *name, const p2p_ident
  */
 p2p_status certificate_rotate(const char *path, const char *name, const p2p_identity *identity);
 
-/** For a description with keys: returns the only *.cert_secret beside it, or else in the working folder. Or NULL. */
+/**
+ * For a configuration with public keys, returns the only *.cert_secret file in its folder or, failing that, in the
+ * working directory. Otherwise returns NULL.
+ */
 const char *certificate_find(const char *description);
 
 /** Returns the name of a site as a part of file names, which needs no quotes in a shell. Without a name: its rank. */

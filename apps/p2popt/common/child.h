@@ -1,4 +1,4 @@
-/* The child processes of the programs. A child that runs code of p2popt ends with its parent. */
+/* Starts and waits for child processes. A child that runs p2popt code terminates when its parent does. */
 #ifndef CHILD_H
 #define CHILD_H
 

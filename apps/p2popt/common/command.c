@@ -1,4 +1,4 @@
-/* Options, help and errors, the same for every subcommand. */
+/* Option parsing, help and error reporting for all subcommands. */
 #include "common/command.h"
 
 #include "common/completion.h"

@@ -1,4 +1,4 @@
-/* A command of p2popt or p2popt-lab, and what all of them share. */
+/* Facilities shared by all subcommands of p2popt and p2popt-lab: option parsing, errors and exit statuses. */
 #ifndef COMMAND_H
 #define COMMAND_H
 

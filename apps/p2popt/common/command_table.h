@@ -1,4 +1,4 @@
-/* The description of a command. Its parser, its help and its completions all come from it. */
+/* The declaration of a subcommand, from which its option parser, help text and shell completions are derived. */
 #ifndef COMMAND_TABLE_H
 #define COMMAND_TABLE_H
 

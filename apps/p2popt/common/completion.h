@@ -1,9 +1,9 @@
 /*
- * The completions of all shells. A script of completions/ calls `PROGRAM --complete WORD...` with the words of the line
- * up to the cursor. The last word is the unfinished one, and may be empty.
+ * Shell-independent command-line completion. The scripts in completions/ call `PROGRAM --complete WORD...` with the
+ * words up to the cursor. The last word is the one being completed, and may be empty.
  *
- * The answer has a line "CANDIDATE<tab>DESCRIPTION" for each whole word that begins with the last word.
- * The line ":files" or ":folders" asks the shell for paths too. The line ":open" asks it to append no space.
+ * The output contains a line "CANDIDATE<tab>DESCRIPTION" for each candidate that begins with that word. A line
+ * ":files" or ":folders" tells the shell to complete paths as well, and ":open" tells it not to append a space.
  */
 #ifndef COMPLETION_H
 #define COMPLETION_H

@@ -150,7 +150,7 @@ data_file_prepare(p2p_swarm *swarm, size_t *nodes)
         P2P_TRY(p2p_swarm_set(swarm, "data", copy.s));
     if (*nodes > 0 || !(p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_BY_COLUMN))
         return P2P_OK;
-    /* With tolerate, the notices depend on the number of nodes, so the next reading reports them. */
+    /* With max-byzantine, the notices depend on the number of nodes, so they are deferred to the next read. */
     if (strcmp(p2p_swarm_get(swarm, "max-byzantine"), "0") == 0)
         st = data_file_read_for(&data, swarm, 1);
     else

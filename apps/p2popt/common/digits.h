@@ -1,4 +1,4 @@
-/* The number of digits in the output for people. */
+/* Chooses the number of significant digits in human-readable output. */
 #ifndef DIGITS_H
 #define DIGITS_H
 

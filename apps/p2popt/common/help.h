@@ -1,4 +1,4 @@
-/* The help texts. They begin with examples, and fit the width of the terminal. */
+/* Prints the help texts, which begin with examples and are wrapped to the terminal width. */
 #ifndef HELP_H
 #define HELP_H
 

@@ -1,4 +1,4 @@
-/* Runs commands of p2popt and p2popt-lab side by side. A job is one such command in a child process. */
+/* Runs p2popt and p2popt-lab commands in parallel. Each job is one command in a child process. */
 #ifndef JOB_POOL_H
 #define JOB_POOL_H
 

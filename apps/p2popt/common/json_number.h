@@ -1,4 +1,4 @@
-/* Members of JSON objects that several commands read or write. */
+/* Helpers for JSON members that several commands read or write. */
 #ifndef JSON_NUMBER_H
 #define JSON_NUMBER_H
 

@@ -12,7 +12,10 @@ void json_promise(int promised);
 void json_note_error(const char *message);
 /** Print the result on standard output with the flags of json_dumpf, and release it. */
 void json_print(json_t *result, size_t flags);
-/** Keep the promise in a signal handler that calls _exit. Returns false if the object cannot be written. */
+/**
+ * Print the object required by json_promise from a signal handler that calls _exit. Returns false if the object
+ * cannot be written.
+ */
 bool json_print_stopped(void);
 /** Returns true if json_print got NULL instead of a result. */
 bool json_is_lost(void);

@@ -91,7 +91,7 @@ find_shipped(const p2p_swarm *swarm, const char *spec, char *path, size_t cap)
 
 /* ---- the solver */
 
-/* A game without a set has one solution if its derivative is regular. */
+/* An unconstrained variational inequality has a unique solution if its Jacobian is non-singular. */
 static bool
 has_one_solution(const p2p_objective *f)
 {

@@ -1,4 +1,4 @@
-/* The option --optimum: the source of the solution against which a run is measured. */
+/* The --optimum option, which selects the reference solution against which a run is measured. */
 #ifndef KNOWN_OPTIMUM_H
 #define KNOWN_OPTIMUM_H
 

@@ -1,6 +1,6 @@
 /*
- * The argument of --links: rates and times, separated by commas. Each rate begins a link, and a time after it is the
- * latency of that link. "1mbit,10ms,100mbit" has two links.
+ * Parses the argument of --links, a comma-separated list of rates and times. Each rate starts a new link, and may be
+ * followed by that link's latency. For example, "1mbit,10ms,100mbit" describes two links.
  */
 #ifndef LINK_LIST_H
 #define LINK_LIST_H

@@ -25,7 +25,7 @@ add_derivatives(const p2p_objective *self, double *sum, double *part, const doub
     return true;
 }
 
-/* An affine game is monotone if M + M' is positive semidefinite. The margin allows for rounded entries. */
+/* An affine operator is monotone if M + M' is positive semidefinite. The margin allows for rounded entries. */
 static void
 warn_unless_monotone(const p2p_objective *self)
 {

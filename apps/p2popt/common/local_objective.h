@@ -1,4 +1,4 @@
-/* The objective of a command that has all nodes on this machine. */
+/* Builds the global objective for commands that run all nodes on this machine. */
 #ifndef LOCAL_OBJECTIVE_H
 #define LOCAL_OBJECTIVE_H
 
@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-/** Read the data of a swarm description once, and print advice about them. is_byzantine: nodes to exclude. */
+/** Read the data named in the configuration once, and print advice about them. is_byzantine: nodes to exclude. */
 p2p_status local_objective_new(p2p_objective **out, const p2p_swarm *swarm, size_t nodes,
                                const unsigned char *is_byzantine);
 

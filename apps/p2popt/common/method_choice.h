@@ -1,4 +1,6 @@
-/* --method auto of run and init. It sets the method, and some keys of the swarm that the user has not given. */
+/*
+ * Implements --method auto for `run` and `init`, which chooses the method and some settings that the user left unset.
+ */
 #ifndef METHOD_CHOICE_H
 #define METHOD_CHOICE_H
 
@@ -34,7 +36,7 @@ enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
 typedef struct {
     const char *method; /* of the user, or "tuned"; NULL: auto */
     int links_given;
-    const char *keeps;    /* a key that the choice must not change, although the user has not given it; or NULL */
+    const char *keeps;    /* a setting to leave unchanged even though the user did not give it, or NULL */
     bool accepts_inexact; /* choose a method even if the graph rules out an exact result */
     p2p_choice rules;
 } method_choice;

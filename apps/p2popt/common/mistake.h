@@ -1,4 +1,4 @@
-/* Separates the mistakes of the user, which have the exit status 2, from failures. */
+/* Distinguishes usage errors, which exit with status 2, from run-time failures. */
 #ifndef MISTAKE_H
 #define MISTAKE_H
 

@@ -1,4 +1,4 @@
-/* The clock of the programs. */
+/* The monotonic clock used by the command-line tools. */
 #ifndef MONOTONIC_H
 #define MONOTONIC_H
 

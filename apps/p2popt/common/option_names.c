@@ -47,7 +47,10 @@ option_names_of(const char *name)
     return former_name != NULL ? (option_names){ name, 0, { former_name } } : *row;
 }
 
-/* Members of structs, and functions. A key of the swarm description needs no row: its option has its name. */
+/*
+ * Maps the struct members and functions named in library messages to command-line options. Swarm settings need no
+ * entry, because their options have the same names.
+ */
 static const char *const settings[][2] = {
     { "`accept_findings`", "--accept-findings" },
     { "`allow_missing`", "--allow-missing" },
@@ -82,7 +85,10 @@ with_options_of_node(void)
     is_node = true;
 }
 
-/* The reader advises data options. p2popt node has some as its own options, and the description has the others. */
+/*
+ * The data reader's messages suggest data options. p2popt node takes some of these on its command line, while the
+ * others belong in the configuration.
+ */
 static void
 name_data_options(option_text *text)
 {

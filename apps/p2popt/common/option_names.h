@@ -1,4 +1,4 @@
-/* The short forms and the other names of options. One table holds them, so they mean the same in all commands. */
+/* Short forms and aliases of options. They are kept in a single table so that they mean the same in every command. */
 #ifndef OPTION_NAMES_H
 #define OPTION_NAMES_H
 

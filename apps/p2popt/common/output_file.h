@@ -1,4 +1,4 @@
-/* A text file that appears whole or not at all: written as NAME.part beside its place, renamed at the end. */
+/* Atomic file output: the contents are written to NAME.part in the same folder, which is renamed when complete. */
 #ifndef OUTPUT_FILE_H
 #define OUTPUT_FILE_H
 

@@ -1,4 +1,4 @@
-/* Swarms in which each site has its own table. */
+/* Detects swarms in which each site has its own data file. */
 #ifndef OWN_TABLES_H
 #define OWN_TABLES_H
 
@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-/** Returns true if the key shard is "own", with or without options. */
+/** Returns true if the `shard` setting is "own", with or without options. */
 static inline bool
 has_own_tables(const p2p_swarm *swarm)
 {

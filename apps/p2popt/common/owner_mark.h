@@ -1,7 +1,8 @@
 /*
- * The mark by which a restarted command knows its own result. It is a file NAME.owner with a digest.
- * A run with checkpoints keeps the digest of each file of its result beside them. A service writes again and again,
- * and may be killed at any time. It therefore keeps the digest of its description beside the result.
+ * Ownership marks, which let a restarted command recognise the results that it wrote earlier. A mark is a file
+ * NAME.owner that contains a digest. A run with checkpoints stores the digest of each result file next to the
+ * checkpoints. In continuous mode, the result is rewritten repeatedly and the process may be killed at any time, so a
+ * digest of the configuration is stored next to the result instead.
  */
 #ifndef OWNER_MARK_H
 #define OWNER_MARK_H

@@ -1,4 +1,4 @@
-/* Charts as SVG, PNG or PDF files. The program gnuplot draws them. */
+/* Draws charts as SVG, PNG or PDF files, using gnuplot. */
 #ifndef PLOT_H
 #define PLOT_H
 

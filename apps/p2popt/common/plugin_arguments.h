@@ -1,4 +1,6 @@
-/* The option --plugin. Only the command line of the user loads code, and child processes get the same files. */
+/*
+ * The --plugin option. Plug-ins are loaded only from the user's command line, and are passed on to child processes.
+ */
 #ifndef PLUGIN_ARGUMENTS_H
 #define PLUGIN_ARGUMENTS_H
 

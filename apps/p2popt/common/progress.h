@@ -1,9 +1,9 @@
 /*
- * Shows long operations on standard error. A terminal gets one line that is redrawn. A file gets a line every two
- * seconds. Nothing is shown in the first two seconds after the first operation has begun.
+ * Shows the progress of long operations on standard error. On a terminal, a single line is redrawn; otherwise a line
+ * is printed every two seconds. Nothing is shown until two seconds after the first operation begins.
  *
- * A thread draws the line, so the elapsed time also advances during one long call. Operations may be nested. One
- * thread at a time begins and ends them. A child of fork shows nothing.
+ * A background thread draws the line, so the elapsed time advances even during a long call. Operations may be nested,
+ * but only one thread at a time may begin and end them. A forked child shows nothing.
  */
 #ifndef PROGRESS_H
 #define PROGRESS_H

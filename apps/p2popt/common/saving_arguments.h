@@ -1,4 +1,4 @@
-/* The options for checkpoints, and --start. They are the same for `p2popt run` and each of its nodes. */
+/* The checkpoint options and --start, which `p2popt run` shares with its nodes. */
 #ifndef SAVING_ARGUMENTS_H
 #define SAVING_ARGUMENTS_H
 

@@ -1,4 +1,4 @@
-/* Words for the commands that the tool prints. */
+/* Shell quoting for the command lines that the tool prints. */
 #ifndef SHELL_WORD_H
 #define SHELL_WORD_H
 

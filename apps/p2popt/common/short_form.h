@@ -50,7 +50,7 @@ void short_form_no_study(const command *cmd, short_form *self, p2p_status status
 /** Set only `output`, from the name of the file without its suffixes. The file need not exist. */
 void short_form_name_output(short_form *self, const char *file);
 
-/** Set only `path` and `output`, for a table whose options are chosen elsewhere. An error ends the process. */
+/** Set only `path` and `output`, for a data file whose options are chosen elsewhere. An error ends the process. */
 void short_form_name_table(const command *cmd, short_form *self, const char *file);
 
 /** Print the choices, if it is the short form. Call this after the checks of the command line, whose errors stand alone. */

@@ -1,4 +1,4 @@
-/* A thread for periodic work beside the main thread. It receives no signals, and its pauses can be ended early. */
+/* A background thread for periodic work. It receives no signals, and its sleep can be interrupted. */
 #ifndef SIDE_THREAD_H
 #define SIDE_THREAD_H
 

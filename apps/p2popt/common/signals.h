@@ -1,6 +1,6 @@
 /*
- * All handlers and masks of signals in the programs. The *stop signals* are SIGINT, SIGTERM and SIGHUP. SIGHUP is none
- * of them after nohup, or after signals_take_hangup.
+ * All signal handling in the command-line tools. The *stop signals* are SIGINT, SIGTERM and SIGHUP, except that
+ * SIGHUP does not stop the process under nohup or after signals_take_hangup.
  */
 #ifndef SIGNALS_H
 #define SIGNALS_H

@@ -7,8 +7,8 @@
 #include <stdio.h>
 
 typedef struct {
-    size_t count;     /* 0: the swarm has no key tolerate */
-    size_t tolerated; /* value of that key */
+    size_t count;     /* 0: max-byzantine is not set */
+    size_t tolerated; /* value of max-byzantine */
     double *of;
 } site_weights;
 

@@ -119,7 +119,7 @@ is_one_file(const char *output)
     return stat(output, &about) == 0 && !S_ISDIR(about.st_mode);
 }
 
-/* One user owns all rows, so the rule for sites does not apply. The caller destroys *out after an error too. */
+/* One user owns all rows, so disclosure control does not apply. The caller destroys *out after an error too. */
 static p2p_status
 solve_table(const command *cmd, const short_form *table, const char *output, p2p_study **out)
 {

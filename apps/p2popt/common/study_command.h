@@ -1,4 +1,4 @@
-/* The option --study, and the output of the results of a study. See p2popt-study(5). */
+/* The --study option, and printing of study results. See p2popt-study(5). */
 #ifndef STUDY_COMMAND_H
 #define STUDY_COMMAND_H
 
@@ -13,12 +13,15 @@ enum { OPTION_STUDY = 1901 };
 /** Print the tables, or study.json. folder: where the results are; NULL: nowhere. Returns an exit status. */
 int study_print(const command *cmd, const p2p_study *study, const char *folder, int json);
 
-/** Rehearse a study on the tables that are the remaining operands. output may be NULL. Returns an exit status. */
+/**
+ * Do a dry run of a study on the data files named by the remaining operands. output may be NULL. Returns an exit
+ * status.
+ */
 int study_dry_run(const command *cmd, const char *path, const char *output, int json, int argc, char **argv);
 
 /**
- * Fit the study that the short form stands for, and end the process. It returns if the command line is no short form,
- * or if no study fits. The table then has the reason.
+ * Fit the study that the short form implies, and exit. Returns only if the command line is not in short form, or if
+ * no study is suitable, in which case the reason is recorded in `table`.
  */
 void study_fit_table(const command *cmd, short_form *table, const char *output, int json);
 

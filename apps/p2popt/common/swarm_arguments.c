@@ -19,7 +19,7 @@ static const char *const headings[P2P_KEYS_UNLISTED] = {
     [P2P_KEYS_BYZANTINE] = GROUP_BYZANTINE, [P2P_KEYS_OUTPUT] = GROUP_OUTPUT,
 };
 
-/* The rows that do not follow from the keys. */
+/* Option rows that are not generated from the settings. */
 static const command_option further_rows[] = {
     OPTION_GROUP(GROUP_METHOD),
     PLUGIN_OPTION,
@@ -60,7 +60,7 @@ with_change(char help[HELP_SIZE], const char *change)
     return help;
 }
 
-/* Fill in the code, the argument and the help of a key. Other rows stay as they are. */
+/* Fill in the code, the argument and the help for a setting. Other rows stay as they are. */
 static command_option
 completed(command_option row)
 {

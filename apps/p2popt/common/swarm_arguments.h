@@ -1,4 +1,6 @@
-/* Every key of a swarm description is an option of the commands that make one: --method, --compressor, ... */
+/*
+ * Exposes every swarm setting as an option (--method, --compressor, ...) of the commands that create a configuration.
+ */
 #ifndef SWARM_ARGUMENTS_H
 #define SWARM_ARGUMENTS_H
 
@@ -7,9 +9,9 @@
 enum { OPTION_CHOSEN_KEY = 1998, OPTION_SWARM_KEY };
 
 /* clang-format off */
-/** A row of an option table that gives a key its place. NULL selects the argument or the help of the key. */
+/** Places a setting in an option table. A NULL argument or help text is taken from the setting's definition. */
 #define SWARM_KEY(name, argument, help) { name, OPTION_SWARM_KEY, argument, help }
-/** The same for a key whose default --method auto may change. The help appends the change to the default. */
+/** The same for a setting whose default --method auto may change. The help appends the change to the default. */
 #define CHOSEN_KEY(name, change) { name, OPTION_CHOSEN_KEY, NULL, change }
 #define PROBLEM_KEYS \
     SWARM_KEY("data", "FILE", "data file, or sample:NAME for a built-in data set; by default, its rows are divided among the nodes"), \
@@ -17,41 +19,42 @@ enum { OPTION_CHOSEN_KEY = 1998, OPTION_SWARM_KEY };
 /* clang-format on */
 
 /**
- * Append the keys of p2p_swarm_options() that the command does not have. Call it once: the table is static.
+ * Append the settings from p2p_swarm_options() that the command does not already list. Call it once: the table is
+ * static.
  *
  * @param defaults the swarm of the command before its first option. The help prints its values.
  */
 command swarm_arguments_join(const command *own, const p2p_swarm *defaults);
 
-/** Returns true if a swarm key has this option code. */
+/** Returns true if this option code belongs to a setting. */
 bool swarm_arguments_is_key(int opt);
-/** Returns the swarm key that has this option code. */
+/** Returns the name of the setting with this option code. */
 const char *swarm_arguments_key(int opt);
 
-/** Set that key in the swarm; what does not fit is a usage error and exit. */
+/** Apply that setting to the swarm. Exits with a usage error if the value is invalid. */
 void swarm_arguments_take(const command *self, p2p_swarm *swarm, int opt, const char *argument);
 
-/** Call this after the last option. A key that another given key leaves without effect is a usage error, which exits. */
+/** Call this after the last option. Exits with a usage error if one given setting makes another ineffective. */
 void swarm_arguments_check(const command *self, const p2p_swarm *swarm);
 
-/** Returns true if swarm_arguments_take has set the key to a value other than auto. */
+/** Returns true if swarm_arguments_take has given the setting a value other than auto. */
 bool swarm_arguments_given(const char *key);
-/** Returns the keys that the user has given, and a further one unless it is NULL. NULL ends the list. */
+/** Returns a NULL-terminated list of the settings that the user gave, plus `further` unless it is NULL. */
 const char *const *swarm_arguments_all_given(const char *further);
-/** Returns the key rounds as a number. For auto, it is that of a run without checks. */
+/** Returns the `rounds` setting as a number. For auto, this is the length of a run without convergence checks. */
 uint32_t swarm_arguments_rounds(const p2p_swarm *swarm);
-/** Only the commands with this option can make an open swarm or a service. */
+/** Only commands with this option can create a swarm with dynamic membership or in continuous mode. */
 #define SEATS_OPTION                                                                                                 \
     SWARM_KEY("seats", "N", "maximum number of members; setting it lets new sites join while the swarm is running")
 
-/** Returns true if the swarm has seats. */
+/** Returns true if the swarm uses dynamic membership. */
 static inline bool
 swarm_has_seats(const p2p_swarm *swarm)
 {
     return swarm != NULL && *p2p_swarm_get(swarm, "seats") != '0';
 }
 
-/** Returns the number of nodes that have a key. With seats, these are the members. */
+/** Returns the number of nodes with a public key. With dynamic membership, these are the current members. */
 static inline size_t
 swarm_count_keys(const p2p_swarm *swarm)
 {
@@ -62,7 +65,10 @@ swarm_count_keys(const p2p_swarm *swarm)
     return count;
 }
 
-/** The members may have changed since the description was read. Returns it with the saved cards, or else NULL. */
+/**
+ * Reread the configuration together with the saved peer records, because the membership may have changed. Returns
+ * NULL if this does not apply or fails.
+ */
 static inline p2p_swarm *
 swarm_read_members(const p2p_swarm *swarm, const char *description)
 {
@@ -71,7 +77,7 @@ swarm_read_members(const p2p_swarm *swarm, const char *description)
     return swarm_has_seats(swarm) && p2p_swarm_read(&present, description) == P2P_OK ? present : NULL;
 }
 
-/** Returns true if the key rounds is never. */
+/** Returns true in continuous mode (rounds: never). */
 static inline bool
 swarm_is_service(const p2p_swarm *swarm)
 {

@@ -1,4 +1,4 @@
-/* A swarm that a command runs by itself: all of its nodes in this process, or one that talks to the others. */
+/* Runs a swarm from within a command: either all nodes in this process, or one node that connects to the others. */
 #ifndef SWARM_PART_H
 #define SWARM_PART_H
 
@@ -7,7 +7,7 @@
 typedef struct {
     const char *usual;       /* the transport unless one is given */
     const char *transport;   /* of all nodes here: sim or inproc; NULL: none was given */
-    long long rank;          /* of this node in a description with endpoints; -1: all nodes */
+    long long rank;          /* of this node in a configuration with endpoints; -1: all nodes */
     const char *certificate; /* its key pair; NULL: security is not curve */
 } swarm_part;
 
@@ -26,7 +26,7 @@ p2p_status swarm_part_count(const p2p_swarm *swarm, size_t *nodes);
  */
 p2p_status swarm_part_fill(p2p_swarm *swarm, size_t nodes);
 
-/** Refuse an option that needs another option, or that would have no effect. A certificate gives the rank. */
+/** Refuse an option that needs another option, or that would have no effect. A key file determines the rank. */
 p2p_status swarm_part_check(swarm_part *self, const char *description);
 
 /**

@@ -1,8 +1,8 @@
 /*
- * The table of a sweep: tab-separated text that grows by a row and is whole at any time.
+ * The results table of a sweep: a tab-separated file that is replaced atomically whenever a row is added.
  *
- * Line 1 is a comment with the settings that all rows share, line 2 names the columns. The first columns tell rows
- * apart.
+ * The first line is a comment with the settings common to all rows, and the second names the columns. The leading
+ * columns identify each row.
  */
 #ifndef SWEEP_TABLE_H
 #define SWEEP_TABLE_H

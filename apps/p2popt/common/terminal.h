@@ -1,4 +1,4 @@
-/* The terminal of the user: colours and the line width. */
+/* Terminal output: colours, width and line wrapping. */
 #ifndef TERMINAL_H
 #define TERMINAL_H
 

@@ -1,4 +1,7 @@
-/* On the command line, the name of an existing file is a topology. Descriptions and offers always need "file:". */
+/*
+ * Accepts the name of an existing file as a topology on the command line. Configurations and meeting offers always
+ * require the "file:" prefix.
+ */
 #ifndef TOPOLOGY_WORD_H
 #define TOPOLOGY_WORD_H
 

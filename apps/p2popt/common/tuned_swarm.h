@@ -1,4 +1,4 @@
-/* --tuned of run and init: the swarm that p2popt tune --json has found. */
+/* The --tuned option of `run` and `init`, which loads the settings found by p2popt tune --json. */
 #ifndef TUNED_SWARM_H
 #define TUNED_SWARM_H
 
@@ -10,7 +10,8 @@
     }
 
 /**
- * Set the keys that the user has not given, and end the choice of a method. A wrong file is an error, and exits.
+ * Apply the settings that the user did not give, and disable automatic method selection. Exits if the file is
+ * invalid.
  *
  * @param path  NULL: nothing happens.
  * @param nodes becomes the number of nodes in the file if it is 0.

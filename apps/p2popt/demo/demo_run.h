@@ -1,4 +1,4 @@
-/* A run of the demo: p2popt run in a child process, and the numbers that it reports. */
+/* Executes p2popt run in a child process for the demo, and collects its results. */
 #ifndef DEMO_RUN_H
 #define DEMO_RUN_H
 

@@ -1,4 +1,4 @@
-/* The steps of the demo: their commands, their texts, and the checks of their results. */
+/* The steps of the demo, each with its command, its explanatory text and a check of its result. */
 #ifndef DEMO_STORY_H
 #define DEMO_STORY_H
 

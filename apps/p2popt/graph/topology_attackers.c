@@ -16,7 +16,7 @@ print_cut(const uint32_t *cut, size_t size)
     printf(" cut%s it apart", size == 1 ? "s" : "");
 }
 
-/* Trimming rules want 2 f + 1 disjoint paths between any two nodes, and as many neighbours. */
+/* Trimming aggregators require 2 f + 1 disjoint paths between any two nodes, and as many neighbours. */
 static p2p_status
 check_paths(const p2p_topology *t, size_t attackers, int *tolerates)
 {
@@ -121,7 +121,10 @@ heaviest_attackers(const p2p_topology *t, size_t attackers, double *most)
     return P2P_OK;
 }
 
-/* No weighted rule survives 2 b >= mu_2; what is proved needs rho b < mu_2. Gaucher et al., arXiv:2410.10418. */
+/*
+ * No weighted aggregator is robust if 2 b >= mu_2, and the known guarantees require rho b < mu_2. Gaucher et al.,
+ * arXiv:2410.10418.
+ */
 static p2p_status
 check_weights(const p2p_topology *t, size_t attackers)
 {

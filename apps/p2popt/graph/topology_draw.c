@@ -1,4 +1,4 @@
-/* The layout program reads DOT from a temporary file. Its picture gets its name only after a success. */
+/* Graphviz reads DOT from a temporary file. The image is moved into place only if the layout succeeds. */
 #include "graph/topology_draw.h"
 
 #include "common/child.h"

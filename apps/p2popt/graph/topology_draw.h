@@ -1,4 +1,4 @@
-/* Pictures of topologies, made by Graphviz' programs. */
+/* Draws topologies with Graphviz. */
 #ifndef TOPOLOGY_DRAW_H
 #define TOPOLOGY_DRAW_H
 

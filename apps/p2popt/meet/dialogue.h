@@ -1,4 +1,4 @@
-/* Questions on the terminal that do not block, so that a meeting goes on while a person thinks. */
+/* Non-blocking terminal prompts, so that a meeting can continue while the operator decides. */
 #ifndef DIALOGUE_H
 #define DIALOGUE_H
 

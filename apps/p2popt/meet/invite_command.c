@@ -1,4 +1,4 @@
-/* p2popt invite: print tickets, meet their holders, and run the node of this site. */
+/* p2popt invite: prints tickets, holds a meeting (rendezvous) with the invited sites, and runs this site's node. */
 #include "commands.h"
 #include "common/link_list.h"
 #include "common/method_choice.h"
@@ -28,7 +28,7 @@ typedef struct {
     const char *study; /* the argument of --study */
     const char *into;  /* the argument of --into */
     method_choice choice;
-    json_t *keys;                                    /* the keys of the swarm that are given, with their texts */
+    json_t *keys;                                    /* the settings that the user gave, with their values */
     char announced[sizeof((p2p_choice *)0)->reason]; /* the last choice that was printed */
 } invite_request;
 
@@ -81,7 +81,7 @@ approve(void *user, const p2p_card *guest, const char *code, int again)
                         guest->name[0] != '\0' ? guest->name : guest->endpoint, code);
 }
 
-/* A program without a table has its own defaults, so auto chooses nothing for it. */
+/* Without a data file, the application has its own defaults, so no method is chosen automatically. */
 static p2p_status
 choose(void *user, p2p_swarm *swarm)
 {
@@ -313,7 +313,10 @@ dry_run(invite_request *p, p2p_swarm *swarm)
     return command_flush(&p->cmd);
 }
 
-/* The node gets the cards also after a failure, because the guest may have its card by then. */
+/*
+ * The node is told to reload the peer records even after a failure, because the guest may already have received its
+ * record.
+ */
 static int
 invite_into(invite_request *p)
 {

@@ -1,4 +1,4 @@
-/* p2popt join: take part in a swarm with a ticket of p2popt invite. */
+/* p2popt join: joins a swarm using a ticket from p2popt invite. */
 #include "commands.h"
 #include "common/plugin_arguments.h"
 #include "common/short_form.h"

@@ -1,4 +1,4 @@
-/* Shows the settings of a meeting and what they reveal, and asks the operator of the site. */
+/* Shows the settings proposed in a meeting and what they would disclose, and asks for the site operator's consent. */
 #ifndef OFFER_REVIEW_H
 #define OFFER_REVIEW_H
 
@@ -14,13 +14,13 @@ typedef struct {
     /* private */
     int was_allowed;  /* by the dialogue */
     int was_accepted; /* by the dialogue */
-    size_t findings;  /* that the operator has not accepted */
+    size_t findings;  /* disclosure risks that the operator has not accepted */
     char reason[512]; /* why the run needs that consent */
 } offer_review;
 
-/** The question `agree` of p2p_meeting. It also fails if the table of the site does not fit the offer. */
+/** The `agree` callback of p2p_meeting. It also fails if the site's data set does not match the offer. */
 p2p_status offer_review_ask(offer_review *self, p2p_swarm *offer, size_t rank, int again);
-/** The question `confirm` of p2p_meeting. It shows the settings again. */
+/** The `confirm` callback of p2p_meeting. It shows the settings again. */
 p2p_status offer_review_confirm(offer_review *self, const p2p_swarm *swarm, size_t rank, int again);
 
 #endif

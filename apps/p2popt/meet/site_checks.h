@@ -1,4 +1,4 @@
-/* Checks of p2popt invite and p2popt join that the library cannot make. */
+/* Validation for p2popt invite and p2popt join that the library cannot do itself. */
 #ifndef SITE_CHECKS_H
 #define SITE_CHECKS_H
 

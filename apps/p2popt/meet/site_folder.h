@@ -1,4 +1,4 @@
-/* The folder of a site that has invited or joined. Its node also writes the results there. */
+/* The site folder that p2popt invite and p2popt join create. The node also writes its results there. */
 #ifndef SITE_FOLDER_H
 #define SITE_FOLDER_H
 

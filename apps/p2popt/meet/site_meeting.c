@@ -238,8 +238,8 @@ site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used)
 }
 
 /*
- * The result of an earlier swarm comes first, because a restart would take it for the end of the new run.
- * The description comes last. Until it is replaced, the same command continues the meeting.
+ * Move any earlier result aside first, because a restart would mistake it for the result of the new run. The
+ * configuration is written last: until it is replaced, repeating the command resumes the meeting.
  */
 static p2p_status
 write_folder(site_meeting *self, const p2p_swarm *swarm)
@@ -255,7 +255,10 @@ write_folder(site_meeting *self, const p2p_swarm *swarm)
     return p2p_swarm_write(swarm, self->folder.description);
 }
 
-/* The other sites are starting their nodes. A swarm without tables has none yet. */
+/*
+ * Tell the other sites, which are starting their nodes, that this one withdraws. A swarm without data files has no
+ * running nodes yet.
+ */
 static void
 withdraw(const site_meeting *self, p2p_swarm *swarm, p2p_status status)
 {

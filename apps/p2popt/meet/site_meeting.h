@@ -1,4 +1,4 @@
-/* p2popt invite and p2popt join share these options, the meeting, and the node that runs after it. */
+/* Code shared by p2popt invite and p2popt join: common options, the meeting, and running the node afterwards. */
 #ifndef SITE_MEETING_H
 #define SITE_MEETING_H
 
@@ -65,13 +65,14 @@ void site_meeting_init(site_meeting *self, const command *cmd, int argc, char **
 void site_meeting_identify(site_meeting *self, const char *word);
 /** Returns true if the option is one of MEETING_OPTIONS. A wrong argument ends the process. */
 bool site_meeting_take(site_meeting *self, int opt, int argc, char **argv);
-/** Call this if the site has no table. An option for the node then ends the process. */
+/** Call this if the site has no data file. Exits if any option for the node was given. */
 void site_meeting_expect_no_node(site_meeting *self);
 
 /**
- * Returns true if the command only restarts its node. It must then leave the table to the node, which withdraws if it fails.
+ * Returns true if the command only restarts its node. Reading the data must then be left to the node, which withdraws
+ * if that fails.
  *
- * @param file the table, which names the default of --output.
+ * @param file the data file, from whose name the default for --output is derived.
  */
 bool site_meeting_is_restart(site_meeting *self, short_form *table, const char *file);
 
@@ -86,13 +87,13 @@ void site_meeting_open(site_meeting *self, int stdin_is_used);
  */
 void site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used);
 
-/** Write the folder if the meeting has given a description, and destroy the description. Returns an exit status. */
+/** Write the folder if the meeting produced a configuration, which is then destroyed. Returns an exit status. */
 int site_meeting_end(site_meeting *self, p2p_swarm **swarm, p2p_status status);
 
 /** Print the command that restarts the node, and run the node. Returns an exit status. */
 int site_meeting_run_node(site_meeting *self);
 
-/** Print how a program uses the folder of a swarm without tables. Returns an exit status. */
+/** For a swarm without data files, explain how an application uses the folder. Returns an exit status. */
 int site_meeting_print_use(const site_meeting *self);
 
 #endif

@@ -1,4 +1,4 @@
-/* p2popt admit: have running nodes go by the keys that their swarm description has now, or remove a member. */
+/* p2popt admit: makes running nodes reload the public keys from their configuration, or removes a member. */
 #include "commands.h"
 #include "common/swarm_arguments.h"
 #include "operate/admitting_site.h"
@@ -40,7 +40,7 @@ find_member(const p2p_swarm *swarm, const char *word, size_t *rank)
     return p2p_fail(P2P_EINVAL, "--remove %s: expected the name or the rank of a member", word);
 }
 
-/* The node reads its own description, which may be another file than that of the folder. */
+/* The node reads its own configuration file, which may differ from the one in this folder. */
 static p2p_status
 pass_removal(const admitting_site *site, const char *folder)
 {

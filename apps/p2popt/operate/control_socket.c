@@ -54,7 +54,7 @@ is_owner(int fd)
     return p2pi_os_peer_user(fd, &user) == 0 && (user == geteuid() || user == 0);
 }
 
-/* Read the description again and go by its keys; the answer says how many there are. */
+/* Reread the configuration and adopt its public keys. The reply contains their number. */
 static json_t *
 admit(const control_socket *self)
 {

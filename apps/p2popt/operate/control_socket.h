@@ -1,6 +1,6 @@
 /*
- * A local socket through which the owner of a running node reads its status, updates its members and stops it.
- * A request is a line of JSON, the answer another; only processes of the same user, or of root, are answered.
+ * A Unix domain socket through which the owner of a running node can query its status, update its members or stop it.
+ * Each request and reply is one line of JSON. Only processes of the same user, or of root, are served.
  */
 #ifndef CONTROL_SOCKET_H
 #define CONTROL_SOCKET_H
@@ -15,7 +15,7 @@ typedef struct control_socket control_socket;
 typedef struct {
     p2p_node *node;
     const p2p_swarm *swarm;
-    const char *description; /* the file of the swarm description, for "admit" */
+    const char *description; /* path of the configuration file, for "admit" */
     int robust;              /* 1: the aggregator tolerates Byzantine nodes, so "stop" ends only this node */
 } controlled_node;
 

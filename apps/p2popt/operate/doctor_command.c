@@ -1,4 +1,4 @@
-/* p2popt doctor: whether this machine has what a node needs, and whether it is quick. */
+/* p2popt doctor: checks that this machine meets a node's requirements, and looks for causes of poor performance. */
 #include "commands.h"
 #include "common/json_output.h"
 #include "dense.h"

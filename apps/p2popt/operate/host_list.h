@@ -1,4 +1,4 @@
-/* The machines of a swarm, and the endpoints of their nodes. */
+/* Assigns a swarm's nodes to hosts and ports. */
 #ifndef HOST_LIST_H
 #define HOST_LIST_H
 

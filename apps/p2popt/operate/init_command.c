@@ -1,4 +1,4 @@
-/* p2popt init: a swarm description, a certificate for each node, and how to start them. */
+/* p2popt init: writes a swarm configuration and a key pair for each node, and explains how to start the nodes. */
 #include "commands.h"
 #include "common/certificate.h"
 #include "common/link_list.h"
@@ -46,8 +46,8 @@ typedef struct {
     short_form table;
     method_choice choice;
     p2p_topology *graph;     /* whose file names the sites; NULL: none */
-    p2p_shared_table shared; /* with own tables */
-    int keeps_defaults;      /* no --links, and the choice has set no key: a program may take another method */
+    p2p_shared_table shared; /* if each site has its own data file */
+    int keeps_defaults;      /* no --links and no setting was chosen, so the application may use another method */
 } init_request;
 
 static command self;
@@ -105,7 +105,10 @@ has_site_name(const p2p_topology *graph, size_t rank)
     return name != NULL && name[strspn(name, "0123456789")] != '\0' && strcmp(name, id) != 0;
 }
 
-/* A graph file gives the number of the sites, and their names if all have one. The description reports its errors. */
+/*
+ * A graph file determines the number of sites, and their names if all are named. Errors in it are reported later,
+ * when the configuration is validated.
+ */
 static void
 read_graph(init_request *p, const p2p_swarm *swarm)
 {
@@ -175,7 +178,10 @@ share_table(const init_request *p, p2p_swarm *swarm)
     return p2p_swarm_set(swarm, "data", p->shared.data.s);
 }
 
-/* The checked description may have other keys than the sites, and options that only read the table of this machine. */
+/*
+ * Build the configuration to distribute. The validated one may contain public keys other than those of the sites, and
+ * data options that apply only to this machine's file.
+ */
 static p2p_status
 describe_for_sites(const init_request *p, const p2p_swarm *checked, const p2p_identity *identities, p2p_swarm **out)
 {
@@ -196,7 +202,7 @@ describe_for_sites(const init_request *p, const p2p_swarm *checked, const p2p_id
     return p2p_swarm_topology(*out, &(const p2p_topology *){ NULL });
 }
 
-/* had_keys: an earlier description is there, whose keys may be at the sites by now. */
+/* had_keys: an earlier configuration exists, whose keys may already have been distributed to the sites. */
 static p2p_status
 write_certificates(const init_request *p, const p2p_swarm *swarm, const p2p_identity *identities, bool had_keys)
 {
@@ -267,8 +273,9 @@ check_program(p2p_swarm *swarm, const p2p_identity *identity, unsigned flags)
 }
 
 /*
- * These keys restrict the method. A refusal counts if it holds for each kind of program. Other errors may depend on the
- * model. Without these keys, the description may serve an averager, which has its own method.
+ * The settings listed here restrict the choice of method. Reject the configuration only if it is unsupported for
+ * every kind of user-defined problem, since other errors may depend on the model. Without these settings, the
+ * configuration may be meant for an averager, which has its own method.
  */
 static p2p_status
 check_programs(p2p_swarm *swarm, const p2p_identity *identity)
@@ -378,7 +385,7 @@ copy_graphs(p2p_swarm *swarm, const char *folder)
     return st;
 }
 
-/* The description is written last. */
+/* The configuration is written last. */
 static p2p_status
 write_all(const init_request *p, p2p_swarm *swarm, const p2p_identity *identities)
 {
@@ -490,7 +497,7 @@ print_hints(const init_request *p, const p2p_swarm *swarm)
     short_form_print(&self, &p->table);
     if (!p->keeps_defaults || p->choice.rules.graph_advice[0] != '\0')
         method_choice_print(&self, &p->choice);
-    if (p->has_problem || p->choice.method != NULL) /* else the problem of the program decides on the method */
+    if (p->has_problem || p->choice.method != NULL) /* otherwise the user-defined problem determines the method */
         summary_print_settings(stderr, "p2popt init: ", swarm);
     print_weights(swarm);
     if (needs_consent(swarm))
@@ -624,14 +631,16 @@ read_arguments(init_request *p, p2p_swarm *swarm, int argc, char **argv)
     check_idle_options(p, swarm);
 }
 
-/* The description gets the chosen topology by itself, when it has its nodes. */
+/* The topology is skipped, because the configuration selects the same one itself once it has its nodes. */
 static bool
 is_changed(const p2p_swarm *swarm, const p2p_swarm *chosen, const char *key)
 {
     return strcmp(key, "topology") != 0 && strcmp(p2p_swarm_get(chosen, key), p2p_swarm_get(swarm, key)) != 0;
 }
 
-/* Without a problem, a default stays unset, so that a program can tell it from a wish of the user. */
+/*
+ * Without a problem, defaults are left unset so that the application can tell them from the user's explicit choices.
+ */
 static p2p_status
 choose_for_program(init_request *p, p2p_swarm *swarm)
 {

@@ -1,4 +1,4 @@
-/* p2popt keygen: a node's key pair as a czmq certificate. */
+/* p2popt keygen: generates a node's key pair in CZMQ's certificate format. */
 #include "commands.h"
 #include "common/certificate.h"
 

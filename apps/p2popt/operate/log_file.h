@@ -1,4 +1,4 @@
-/* A file in place of standard error, so that whatever a process says is in it, and that can be rotated. */
+/* Redirects standard error to a log file, so that all diagnostics end up there, and supports log rotation. */
 #ifndef LOG_FILE_H
 #define LOG_FILE_H
 

@@ -1,4 +1,4 @@
-/* Names of the levels of p2p_log_fn. The words of --log-level have the same order. */
+/* Names of the p2p_log_fn levels, in the same order as the values of --log-level. */
 #ifndef LOG_LEVEL_H
 #define LOG_LEVEL_H
 

@@ -1,4 +1,4 @@
-/* The metrics of a node over HTTP, for Prometheus. */
+/* Serves a node's Prometheus metrics over HTTP. */
 #ifndef METRICS_SERVER_H
 #define METRICS_SERVER_H
 

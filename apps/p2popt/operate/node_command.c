@@ -1,4 +1,4 @@
-/* p2popt node: one node of a swarm, from the swarm's description and the node's own certificate. */
+/* p2popt node: runs one node of a swarm, given the configuration and the node's key file. */
 #include "operate/node_command.h"
 
 #include "commands.h"
@@ -71,7 +71,7 @@ typedef struct {
     json_t *own_model;      /* of this run, from an earlier start; NULL: none */
     uint32_t rank;
     int has_kept, written;    /* the exit status of keep_results */
-    const char *state_folder; /* of a service; NULL: none */
+    const char *state_folder; /* in continuous mode; NULL: none */
     int has_locks;            /* from before a reload */
     int advised, gives_up;
     int replaces;        /* an earlier result need not be kept */
@@ -81,9 +81,9 @@ typedef struct {
 
 static p2p_node *volatile running;
 static const node_run *volatile reading; /* set while the node reads its data, or withdraws */
-static volatile sig_atomic_t hangup;     /* SIGHUP has asked a service to read its table again */
+static volatile sig_atomic_t hangup;     /* SIGHUP has requested a data reload in continuous mode */
 static volatile sig_atomic_t signalled;  /* another signal that has asked the site to leave; 0: none */
-static volatile sig_atomic_t withdraws;  /* the start has failed, and its error is printed */
+static volatile sig_atomic_t withdraws;  /* start-up failed, and the error has been printed */
 static volatile sig_atomic_t has_rounds; /* the rounds have begun, so there is a model to lose */
 
 /* Reading data can take long and cannot be interrupted. No result exists yet, so the process ends at once. */
@@ -170,7 +170,7 @@ write_metrics(node_run *run, const p2p_report *r)
     dashboard_point(run->request->page.board, line);
 }
 
-/* The status is a text for people. The last report also announces the end of the service. */
+/* The status text is for humans. The last report also tells the service manager that the node is stopping. */
 static void
 notify_manager(const node_run *run, const p2p_report *r)
 {
@@ -182,7 +182,7 @@ notify_manager(const node_run *run, const p2p_report *r)
     service_notify(text);
 }
 
-/* A launched rank cannot return, because its key has ended with it. The launcher must restart all ranks. */
+/* A launched rank cannot rejoin, because its key is lost when it exits. The launcher must restart all ranks. */
 static void
 stop_if_incomplete(node_run *run, const p2p_report *r)
 {
@@ -268,7 +268,7 @@ write_vector(const node_run *run, p2p_view x, output_file *metrics)
     snprintf(name, sizeof name, "node-%zu.npy", run->request->rank);
     snprintf(path, sizeof path, "%s/%s", run->request->output, name);
     P2P_TRY(metrics != NULL ? output_commit_with(metrics, &array, path) : p2p_array_write(&array, path));
-    if (!p2p_node_publishes(running)) /* such a service records its owner instead */
+    if (!p2p_node_publishes(running)) /* continuous mode writes an ownership mark instead */
         saving_record_result(&run->request->saving, run->request->output, name);
     return P2P_OK;
 }
@@ -288,7 +288,7 @@ write_model(const node_run *run, node_outcome outcome)
     return st;
 }
 
-/* Only a check replaces the model of a check, also if that is from an earlier start. */
+/* A model from a convergence check may be replaced only by another such model, even across restarts. */
 static bool
 has_good_model(const node_run *run)
 {
@@ -304,7 +304,10 @@ has_good_model(const node_run *run)
     return is_checked;
 }
 
-/* A service continues its result of an earlier start. The model of another service may lie in the same folder. */
+/*
+ * In continuous mode, a restarted node keeps updating its earlier result. The ownership mark is needed because the
+ * folder may contain another swarm's model.
+ */
 static bool
 owns_result(const node_run *run)
 {
@@ -443,7 +446,7 @@ on_log(void *user, int level, size_t rank, const char *line)
                 log_level_name(level), with_options(line).s);
 }
 
-/* A service goes on if the file cannot be written, because the other nodes need this one. */
+/* In continuous mode, a node keeps running if the file cannot be written, because the other nodes depend on it. */
 static void
 on_check(void *user, const p2p_report *r)
 {
@@ -486,7 +489,7 @@ log_remedy(node_run *run)
     run->request->remedy = NULL;
 }
 
-/* A site that is not a neighbour delays only the start. */
+/* A site that is not a neighbour delays only start-up. */
 static bool
 misses_site(const p2p_health *health, const p2p_neighbour *neighbours)
 {
@@ -756,7 +759,10 @@ run_study(node_run *run)
     return st;
 }
 
-/* p2popt admit may have removed a key since SIGHUP has read the description. A node reads its cards itself. */
+/*
+ * p2popt admit may have removed a key since the configuration was reloaded on SIGHUP. With dynamic membership, the
+ * node reads the peer records itself.
+ */
 static void
 renew_keys(node_run *run, p2p_node *node)
 {
@@ -989,7 +995,7 @@ real_run(node_run *run)
     return has_left && run->ends_by_signal && run->written == EXIT_OK ? EXIT_SIGNAL + signalled : status;
 }
 
-/* Without --checkpoint, the state lies beside the description, like the cards. */
+/* Without --checkpoint, the state is stored next to the configuration, as the peer records are. */
 static const char *
 choose_state_folder(const node_request *request, char *buffer, size_t size)
 {

@@ -1,4 +1,4 @@
-/* The node of p2popt node, invite and join. */
+/* Runs a node on behalf of p2popt node, invite and join. */
 #ifndef NODE_COMMAND_H
 #define NODE_COMMAND_H
 

@@ -1,11 +1,14 @@
-/* How a running node stands, as JSON and as Prometheus text. */
+/* Reports the health of a running node as JSON or in the Prometheus text format. */
 #ifndef NODE_HEALTH_H
 #define NODE_HEALTH_H
 
 #include <jansson.h>
 #include <p2popt/unstable/all.h>
 
-/** The object that `p2popt status --json` prints; NULL without memory. description: the file of the swarm, or NULL. */
+/**
+ * The object that `p2popt status --json` prints; NULL without memory. `description` is the path of the configuration
+ * file, or NULL.
+ */
 json_t *node_health_json(p2p_node *node, const p2p_swarm *swarm, const char *description);
 
 /** Parse the result of p2p_swarm_ask. No string of the object has a control character. NULL: it is no JSON. */

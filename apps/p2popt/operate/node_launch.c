@@ -155,7 +155,7 @@ read_description(node_launch *self, const char *path)
     self->choice.method = "described";
 }
 
-/* A path with {rank} implies that each rank has its own table. */
+/* A path with {rank} implies that each rank has its own data file. */
 static void
 take_data(node_launch *self)
 {
@@ -195,7 +195,7 @@ node_launch_find(node_launch *self, const char *description, int argc, char **ar
                                                              : ""));
     swarm_arguments_check(cmd, self->swarm);
     take_data(self);
-    if (!p2p_swarm_is_given(self->swarm, "return-timeout")) /* a launched rank cannot return */
+    if (!p2p_swarm_is_given(self->swarm, "return-timeout")) /* a launched rank cannot rejoin */
         p2p_swarm_set(self->swarm, "return-timeout", "0");
 }
 
@@ -218,7 +218,7 @@ print_choices(node_launch *self, const p2p_swarm *swarm, size_t nodes)
         fprintf(stderr, "p2popt node: rank 0 is waiting for the other ranks at %s\n", getenv("P2POPT_MEET"));
 }
 
-/* The choices depend on the table, so only rank 0 makes them. */
+/* The choices depend on the data, so only rank 0 makes them. */
 static p2p_status
 choose(void *user, p2p_swarm *swarm, size_t nodes)
 {

@@ -1,4 +1,6 @@
-/* p2popt node under a launcher: the options of a description, the paths of a rank, and the start. */
+/*
+ * Runs p2popt node under a launcher such as srun or mpirun: settings given as options, per-rank paths, and start-up.
+ */
 #ifndef NODE_LAUNCH_H
 #define NODE_LAUNCH_H
 
@@ -8,10 +10,10 @@
 /** Zero it first. */
 typedef struct {
     command command;    /* p2popt node with the options of this module */
-    p2p_swarm *swarm;   /* has the settings of the options. NULL after the start */
+    p2p_swarm *swarm;   /* holds the settings given as options; NULL after start-up */
     const char *option; /* the name of the first of these options; NULL: none is given */
     p2p_launcher launcher;
-    p2p_launch place; /* the result of the start */
+    p2p_launch place; /* filled in during start-up */
 
     /* private */
     short_form table;
@@ -41,14 +43,14 @@ void node_launch_find(node_launch *self, const char *description, int argc, char
 const char *node_launch_path(node_launch *self, const char *path);
 
 /**
- * Meet the other ranks. The caller gets the description with all nodes, also after a failure.
+ * Meet the other ranks. The caller gets the configuration with all nodes, also after a failure.
  *
  * @param output is set to the folder of the short form if it is NULL.
  * @return as p2p_swarm_launched.
  */
 p2p_status node_launch_start(node_launch *self, p2p_swarm **swarm, const char **output);
 
-/** After the start: give the socket and the key pair to a config that has its swarm. */
+/** After node_launch_start, give the socket and the key pair to a config that has its swarm. */
 void node_launch_place(const node_launch *self, p2p_node_config *config);
 
 #endif

@@ -1,4 +1,4 @@
-/* The model file and the advice of a single node, which knows only its own rows. */
+/* Writes the model file and prints advice for a single node, which has only its local data. */
 #ifndef NODE_MODEL_H
 #define NODE_MODEL_H
 
@@ -20,9 +20,10 @@ typedef struct {
     int reached; /* 1 or 0; -1: there is no tolerance */
     node_estimate estimate;
     site_shares shares;
-    p2p_view x;         /* the model; no data: there is none */
-    uint32_t round;     /* of x */
-    double checked_at;  /* x is from a check of a service at this calendar time; 0: the run has ended */
+    p2p_view x;     /* the model; no data: there is none */
+    uint32_t round; /* of x */
+    /* continuous mode: wall-clock time of the convergence check that gave x; 0: the run has ended */
+    double checked_at;
     bool is_incomplete; /* the totals of `last` may lack those of earlier processes */
 } node_outcome;
 

@@ -251,7 +251,7 @@ node_request_place_attack(node_request *self)
     }
 }
 
-/* The folder of the secret key is private to the site. That of the description may be shared. */
+/* The secret key's folder is private to the site, whereas the configuration's folder may be shared. */
 void
 node_request_place_output(node_request *self, const p2p_swarm *swarm)
 {
@@ -270,7 +270,10 @@ node_request_place_output(node_request *self, const p2p_swarm *swarm)
     self->output = self->default_output;
 }
 
-/* The options of the command line replace those of the file and of the description. A file with an unknown suffix is text. */
+/*
+ * Command-line options override those from the file and the configuration. A file with an unknown suffix is read as
+ * text.
+ */
 p2p_status
 node_request_place_table(const node_request *self, p2p_swarm *swarm)
 {

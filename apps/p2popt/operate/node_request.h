@@ -1,4 +1,4 @@
-/* The settings of a node: from the command line of p2popt node, or from invite and join. */
+/* The options for running a node, taken from the command line of p2popt node or filled in by invite and join. */
 #ifndef NODE_REQUEST_H
 #define NODE_REQUEST_H
 
@@ -39,7 +39,7 @@ typedef struct {
     const char *byzantine;          /* ATTACK@NODES; NULL: none */
     char attack[P2P_TEXT_MAX + 32]; /* holds `byzantine` if the user has named no nodes */
     char default_output[4096];      /* holds `output` if the user has named no folder */
-    const char *table;              /* the file of this site; NULL: that of the description */
+    const char *table;              /* this site's data file; NULL: the one in the configuration */
     char reading[P2P_TEXT_MAX];     /* its options, each with a comma in front */
     size_t rank;
     uint32_t report_every;
@@ -50,11 +50,11 @@ typedef struct {
     int is_launched; /* a launcher gives the rank, and the node makes its key */
     int is_quiet;    /* only warnings and errors are printed, because rank 0 reports the run */
     node_launch launch;
-    const char *remedy; /* for a site that never returns. The log gets it after a long wait. NULL: none */
+    const char *remedy; /* advice to log after a long wait for a site that does not rejoin; NULL: none */
 
     /* p2popt run sets these. */
     int report_fd; /* -1: the node runs alone */
-    int shard_fd;  /* 0: the node reads the file of the description */
+    int shard_fd;  /* 0: the node reads the file named in the configuration */
     int listen_fd, report_health;
     uint32_t kill_after;
 
@@ -77,7 +77,7 @@ void node_request_read(node_request *self, const command *cmd, int argc, char **
 void node_request_place_attack(node_request *self);
 /** Set the default of --output, unless p2popt run or rank 0 of a launcher keeps the model. The rank must be known. */
 void node_request_place_output(node_request *self, const p2p_swarm *swarm);
-/** Give a description the table of this site. Errors of p2p_swarm_set_table. */
+/** Set this site's data file in the configuration. Fails as p2p_swarm_set_table does. */
 p2p_status node_request_place_table(const node_request *self, p2p_swarm *swarm);
 
 #endif

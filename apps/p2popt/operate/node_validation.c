@@ -25,7 +25,7 @@ node_validation_open(node_validation *self, p2p_swarm *swarm)
 
     if (!(p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_HOLDS_OUT) || *p2p_swarm_get(swarm, "data") == '\0')
         return P2P_OK;
-    if (p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_OWN_TABLES) /* the node divides its table itself */
+    if (p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_OWN_TABLES) /* the node splits its data set itself */
         return P2P_OK;
     P2P_TRY(data_file_prepare(swarm, &nodes));
     P2P_TRY(read_rows(&self->rows, swarm));

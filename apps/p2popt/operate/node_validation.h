@@ -1,4 +1,4 @@
-/* The rows that the shard rule holds out, as a problem for the reports of one node. */
+/* Wraps the rows that the partitioning holds out as a problem, so that a node can report validation scores. */
 #ifndef NODE_VALIDATION_H
 #define NODE_VALIDATION_H
 

@@ -1,6 +1,6 @@
 /*
- * p2popt probe: latency and bandwidth of the links of a swarm, by rounds that send nothing and rounds that send a lot.
- * A round takes as long as the slowest neighbour needs, as in any run.
+ * p2popt probe: measures the latency and bandwidth of a swarm's links by timing rounds with empty and with large
+ * messages. As in any run, the slowest neighbour determines the round duration.
  */
 #include "commands.h"
 #include "common/json_output.h"

@@ -1,4 +1,4 @@
-/* Reports the state of the process to its service manager, by the protocol of sd_notify(3). */
+/* Reports the process state to the service manager, using the sd_notify(3) protocol. */
 #ifndef SERVICE_NOTIFY_H
 #define SERVICE_NOTIFY_H
 

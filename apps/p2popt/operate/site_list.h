@@ -26,7 +26,7 @@ typedef struct {
 p2p_status site_list_add(site_list *self, const char *text);
 void site_list_clear(site_list *self);
 
-/** Append the site of this rank, which must be the next one, to a description. It fails like p2p_swarm_add. */
+/** Append the site of this rank, which must be the next one, to a configuration. It fails like p2p_swarm_add. */
 p2p_status site_list_enter(const site_list *self, size_t rank, p2p_swarm *swarm, const char *endpoint);
 
 #endif

@@ -1,4 +1,4 @@
-/* p2popt status: how a running node and its neighbours stand. */
+/* p2popt status: shows the state of a running node and its neighbours. */
 #include "commands.h"
 #include "common/certificate.h"
 #include "common/digits.h"
@@ -333,7 +333,7 @@ ask_all(const char *description, const char *certificate, const char *endpoint, 
     return P2P_OK;
 }
 
-/* The description is the operand, or the argument of --swarm. */
+/* The configuration file is the operand, or the argument of --swarm. */
 static int
 serve(web_page *page, const char *swarm, const char *certificate, char **operands, int count)
 {

@@ -1,4 +1,4 @@
-/* p2popt stop: end the run of a whole swarm, through one of its nodes. */
+/* p2popt stop: stops a whole swarm through one of its nodes. */
 #include "commands.h"
 #include "common/certificate.h"
 #include "common/plugin_arguments.h"

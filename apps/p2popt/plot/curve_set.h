@@ -1,4 +1,4 @@
-/* Curves from the results of run, node, sweep and compress. */
+/* Reads curves from the output of the run, node, sweep and compress commands. */
 #ifndef CURVE_SET_H
 #define CURVE_SET_H
 
@@ -42,7 +42,7 @@ typedef struct {
     size_t count;
 } curve;
 
-/** The failure or return that the sample i is the first to show. */
+/** Returns the failure or rejoin that first appears in sample i. */
 plot_event curve_event(const curve *self, size_t i);
 
 /** Curves with equal labels are repetitions with different seeds. Set all bytes to 0 at first. */

@@ -1,4 +1,4 @@
-/* The forest plot of a model: the ratio or the estimate of each feature, with its interval. */
+/* Builds a model's forest plot, which shows each feature's estimate or ratio with its confidence interval. */
 #ifndef FOREST_CHART_H
 #define FOREST_CHART_H
 

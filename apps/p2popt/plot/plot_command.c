@@ -1,4 +1,4 @@
-/* p2popt plot: draws the curves of runs, of sweeps, and of compared compressors. */
+/* p2popt plot: plots the results of runs, sweeps and compressor comparisons. */
 #include "commands.h"
 #include "plot/curve_chart.h"
 #include "plot/forest_chart.h"

@@ -1,4 +1,4 @@
-/* Finished runs on the web page, with their curves in common charts. */
+/* Shows finished runs on the web page, with their curves overlaid. */
 #ifndef RUNS_PAGE_H
 #define RUNS_PAGE_H
 

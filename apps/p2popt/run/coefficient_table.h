@@ -1,4 +1,4 @@
-/* The table of coefficients of a model, as a file and in the terminal. */
+/* Writes a model's coefficient table to a file or the terminal. */
 #ifndef COEFFICIENT_TABLE_H
 #define COEFFICIENT_TABLE_H
 

@@ -116,7 +116,9 @@ add_text(uint64_t digest, const char *text)
     return byte_digest_add(digest, 0);
 }
 
-/* These settings say what the model is. Others, such as the members and their endpoints, change while a service runs. */
+/*
+ * These settings identify the model. Others, such as the members and their endpoints, can change in continuous mode.
+ */
 static uint64_t
 digest_of_service(size_t rank, const p2p_swarm *swarm)
 {

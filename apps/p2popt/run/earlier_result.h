@@ -1,4 +1,7 @@
-/* A command that restarts cannot ask for --force. It moves its earlier result aside, so that nothing is lost. */
+/*
+ * Preserves earlier results. A restarted command cannot ask for --force, so it moves them aside instead of
+ * overwriting them.
+ */
 #ifndef EARLIER_RESULT_H
 #define EARLIER_RESULT_H
 
@@ -18,7 +21,7 @@ p2p_status earlier_result_keep(const char *folder, size_t rank, const char *mode
 /** The same for the result of p2popt run, if the new one lacks one of its sites. */
 p2p_status earlier_result_keep_fuller(const char *folder, const failed_sites *failed);
 
-/** Mark the result of a rank as that of the service with this description (owner_mark.h). P2P_EIO. */
+/** Mark a rank's result as belonging to the continuous-mode run with this configuration (owner_mark.h). P2P_EIO. */
 p2p_status earlier_result_set_owner(const char *folder, size_t rank, const p2p_swarm *swarm);
 bool earlier_result_has_owner(const char *folder, size_t rank, const p2p_swarm *swarm);
 

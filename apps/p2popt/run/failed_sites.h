@@ -1,4 +1,7 @@
-/* The sites that failed during a run, those that its result lacks, and the exit status of p2popt run and p2popt node. */
+/*
+ * Tracks which sites failed during a run and which are missing from its result, and derives the exit status of p2popt
+ * run and p2popt node.
+ */
 #ifndef FAILED_SITES_H
 #define FAILED_SITES_H
 

@@ -1,4 +1,4 @@
-/* Reasons for the failures of nodes. A common reason is printed once. */
+/* Collects the reasons why nodes failed, so that a reason shared by several nodes is printed only once. */
 #ifndef FAILURE_REASONS_H
 #define FAILURE_REASONS_H
 

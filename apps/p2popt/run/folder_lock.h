@@ -1,4 +1,7 @@
-/* Keeps a second run out of an output or checkpoint folder. A lock needs no file, and ends with its process. */
+/*
+ * Prevents two runs from using the same output or checkpoint folder. The lock needs no lock file, and is released
+ * when the process exits.
+ */
 #ifndef FOLDER_LOCK_H
 #define FOLDER_LOCK_H
 

@@ -1,4 +1,4 @@
-/* The solution of a game from a file, in the terminal. */
+/* Prints the solution of a game that was read from a file. */
 #ifndef GAME_OUTPUT_H
 #define GAME_OUTPUT_H
 

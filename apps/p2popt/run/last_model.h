@@ -1,4 +1,4 @@
-/* The newest finite iterate of a run. It is the result if the run fails, or ends within a round. */
+/* Keeps the latest finite iterate, which becomes the result if the run fails or ends in the middle of a round. */
 #ifndef LAST_MODEL_H
 #define LAST_MODEL_H
 

@@ -33,7 +33,8 @@ typedef struct {
     failed_sites failed; /* nodes that others could not reach. At the end, also the lost ones */
     failure_reasons *reasons;
     char first_loss[400]; /* for the error of a run without a result */
-    size_t spare;         /* sites that a result with status 0 may lack. With a figure, each node must succeed */
+    /* number of sites that may be missing with exit status 0; none if the verdict uses final statistics */
+    size_t spare;
     int missed;           /* a tolerance was asked for and not reached */
     int failure;          /* exit status */
     char parameters[512]; /* of the method, as node 0 has reported them */

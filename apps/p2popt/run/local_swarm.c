@@ -376,7 +376,7 @@ repeats_another(const child *c)
     return sscanf(c->why, "node %zu: ", &from) == 1 && from != c->rank;
 }
 
-/* A node that cannot start: the others cannot begin without it. The run has failed, and says so once. */
+/* A node that cannot start fails the whole run, because the others cannot begin without it. This is reported once. */
 static bool
 objects(const child *c)
 {
@@ -448,7 +448,7 @@ take(child *c)
         reap(c);
 }
 
-/* Once a node has ended orderly the others must follow: one that says nothing for this long is stuck. */
+/* Once one node has ended normally, the others must follow, so a node that stays silent for this long is stuck. */
 static double
 patience(const local_swarm *self)
 {
@@ -504,7 +504,7 @@ listen_to_all(local_swarm *self, volatile sig_atomic_t *interrupts)
     }
 }
 
-/* In the objector's words, without the line of a description that the user has not written. */
+/* Report the error of the node that could not start, omitting the location in the generated configuration. */
 static p2p_status
 objection(const local_swarm *self)
 {

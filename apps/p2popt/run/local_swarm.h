@@ -1,4 +1,4 @@
-/* A swarm of processes on this machine: this program once a node, each with its own socket, key and report pipe. */
+/* Runs a swarm on this machine with one process per node, each with its own socket, key and report pipe. */
 #ifndef LOCAL_SWARM_H
 #define LOCAL_SWARM_H
 
@@ -40,8 +40,8 @@ void local_swarm_kill(local_swarm *self, size_t rank, uint32_t round);
 /**
  * Start every node, listen to them, and return when all have ended.
  *
- * @param interrupts counted up by a signal handler: the first one asks the nodes to end orderly, the second kills
- * them.
+ * @param interrupts incremented by a signal handler: the first one asks the nodes to end normally, and the second
+ *     kills them.
  */
 p2p_status local_swarm_run(local_swarm *self, const char *log_level, const saving_arguments *saving,
                            const local_swarm_handlers *handlers, volatile sig_atomic_t *interrupts);

@@ -99,7 +99,7 @@ model_output_write_in(const model_output *self, const char *folder)
     return st;
 }
 
-/* The model of a network is large, and has no table. */
+/* A neural network's model is large and has no coefficient table. */
 void
 model_output_print(const model_output *self, FILE *out)
 {

@@ -1,4 +1,4 @@
-/* The file model.json of a command. */
+/* Writes model.json and prints the model at the end of a command. */
 #ifndef MODEL_OUTPUT_H
 #define MODEL_OUTPUT_H
 

@@ -1,4 +1,4 @@
-/* p2popt run --kill NODE:ROUND, a test of the failure and the return of a node. */
+/* p2popt run --kill NODE:ROUND, which kills and restarts a node to test failure and rejoin. */
 #ifndef PLANNED_KILL_H
 #define PLANNED_KILL_H
 

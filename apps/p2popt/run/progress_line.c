@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Checks can end an exact method long before the limit, and so can a robust run whose model has settled. */
+/* A run can end long before the round limit, through a convergence check or because a robust run has settled. */
 static bool
 runs_all_rounds(const p2p_swarm *swarm)
 {

@@ -1,4 +1,4 @@
-/* The rounds between two reports, if the user does not set them. */
+/* Chooses the default number of rounds between reports. */
 #ifndef REPORT_INTERVAL_H
 #define REPORT_INTERVAL_H
 

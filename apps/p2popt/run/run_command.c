@@ -1,4 +1,6 @@
-/* p2popt run: a whole swarm on this machine, as processes (tcp, ipc), as threads (inproc), or simulated (sim). */
+/*
+ * p2popt run: runs a whole swarm on this machine, as processes (tcp, ipc), as threads (inproc), or simulated (sim).
+ */
 #include "commands.h"
 #include "common/data_file.h"
 #include "common/json_output.h"

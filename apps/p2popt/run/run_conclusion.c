@@ -273,7 +273,9 @@ write_last_model(local_run *run, run_outcome outcome)
     return write_results(run, &outcome, run->model.x.data);
 }
 
-/* The run has no solution. Its JSON object has the usual members, with the figures of the last complete round. */
+/*
+ * The run has no solution. Its JSON object has the usual members, with the measurements from the last complete round.
+ */
 static void
 print_failure(local_run *run, p2p_status st, double seconds)
 {
@@ -300,7 +302,7 @@ print_failure(local_run *run, p2p_status st, double seconds)
         run_print_summary(&outcome);
 }
 
-/* A model needs rows that are not scaled, so the table is read again. The run has succeeded even if this fails. */
+/* A model needs unscaled rows, so the data file is read again. The run has succeeded even if this fails. */
 static run_fit
 fit_of(const local_run *run, const double *x)
 {

@@ -1,4 +1,4 @@
-/* The end of p2popt run: its files, its summary and its advice. */
+/* Finishes p2popt run: writes the result files, and prints the summary and any advice. */
 #ifndef RUN_CONCLUSION_H
 #define RUN_CONCLUSION_H
 

@@ -1,4 +1,4 @@
-/* Where the time of a run's rounds went, as a file that p2popt-lab plan takes for a model. */
+/* Records how the time in a round was spent, and writes it as a model profile for p2popt-lab plan. */
 #ifndef RUN_PROFILE_H
 #define RUN_PROFILE_H
 

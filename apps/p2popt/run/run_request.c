@@ -101,7 +101,7 @@ check_profile(const run_request *self, const p2p_swarm *swarm)
                                  self->profile));
 }
 
-/* Returns false for a key of the swarm description. */
+/* Returns false if the option is a swarm setting. */
 static bool
 take_option(run_request *self, p2p_swarm *swarm, int opt)
 {

@@ -1,4 +1,4 @@
-/* The command line of p2popt run. */
+/* Parses the command line of p2popt run. */
 #ifndef RUN_REQUEST_H
 #define RUN_REQUEST_H
 
@@ -25,7 +25,10 @@ typedef struct {
 /** The options without those that swarm_arguments_join adds. */
 extern const command_option run_options[];
 
-/** The swarm gets its keys, and the page gets --web. A usage error or an earlier result ends the process. */
+/**
+ * Apply the settings to the swarm and --web to the page. Exits on a usage error, or if an earlier result would be
+ * overwritten.
+ */
 void run_request_read(run_request *self, const command *cmd, p2p_swarm *swarm, web_page *page, int argc, char **argv);
 
 /** Returns true if the transport runs each node in its own process. */

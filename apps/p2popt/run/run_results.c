@@ -31,8 +31,8 @@ run_is_far(const run_outcome *o)
 }
 
 /*
- * An experiment with an attack and without the key tolerate has no figure. It fails if the attack has spoilt its model.
- * A constant can also be the optimum. Test: tolerate-false-comfort.
+ * An experiment with an attack but without max-byzantine has no error bound. It fails if the model is no better than
+ * a trivial baseline, unless it is near the optimum, which can itself be a constant. Test: tolerate-false-comfort.
  */
 static bool
 is_spoilt(const run_outcome *o)
@@ -66,7 +66,7 @@ run_reached(const run_outcome *o)
 
     if (verdict->proof != P2P_PROOF_NONE)
         return run_proof_reached(verdict, tolerance);
-    /* A residual is no bound, so the known optimum can refute it. */
+    /* A residual does not bound the error, so the known optimum can refute it. */
     if (o->end == P2P_END_TOLERANCE && verdict->measure >= P2P_MEASURE_RESIDUAL)
         return o->measure != P2P_GAP_SUBOPTIMALITY || o->last.gap <= tolerance || !run_is_far(o);
     if (o->end == P2P_END_TOLERANCE && tolerance <= 0)

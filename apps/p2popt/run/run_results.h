@@ -1,4 +1,6 @@
-/* What a run leaves: a line a round in run.jsonl, the solution, and the closing words or JSON object. */
+/*
+ * The output of a run: one line per reported round in run.jsonl, the solution, and the final summary as text or JSON.
+ */
 #ifndef RUN_RESULTS_H
 #define RUN_RESULTS_H
 
@@ -32,7 +34,7 @@ typedef struct {
     p2p_gap_kind measure;     /* what last.gap is */
     const site_work *work;    /* of each node, or NULL */
     const p2p_waiting *waits; /* of each node, or NULL */
-    const char *advice;       /* on patience; NULL or empty: none */
+    const char *advice;       /* on the straggler timeout; NULL or empty: none */
     run_profile times;        /* zeros: nodes do not report them */
     const site_weights *weights;
     const failed_sites *failed;
@@ -47,7 +49,7 @@ typedef struct {
 bool run_is_far(const run_outcome *outcome);
 /** Returns true if the model of a robust run has not settled within the limit of the rounds. */
 bool run_drifts(const run_outcome *outcome);
-/** As run_reached, for a run with the key tolerate. Only the verdict of the nodes counts. */
+/** As run_reached, for a run with max-byzantine. Only the verdict of the nodes counts. */
 int run_proof_reached(const p2p_verdict *verdict, double tolerance);
 /** 1 or 0; -1 if there is no tolerance. */
 int run_reached(const run_outcome *outcome);

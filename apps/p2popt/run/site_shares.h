@@ -1,4 +1,4 @@
-/* The shares of the sites in the results of the aggregator, for the summaries of p2popt run and p2popt node. */
+/* Reports each site's share in the aggregator's output, for the summaries of p2popt run and p2popt node. */
 #ifndef SITE_SHARES_H
 #define SITE_SHARES_H
 

@@ -1,4 +1,4 @@
-/* The share of its time in which a node has waited, and the neighbour that has caused most of it. */
+/* Reports the fraction of time that a node was idle, and the neighbour that it waited for most. */
 #ifndef SITE_WAITS_H
 #define SITE_WAITS_H
 

@@ -1,4 +1,4 @@
-/* The local steps of each node and its share of time in them, if the swarm has the key `round-duration`. */
+/* Reports each node's number of local steps and the fraction of time spent on them, when `round-duration` is set. */
 #ifndef SITE_WORK_H
 #define SITE_WORK_H
 

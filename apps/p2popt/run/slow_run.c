@@ -179,7 +179,7 @@ first_remedy(const slow_run *run, const char *other)
     return run->has_stalled ? other : "more --rounds";
 }
 
-/* The checks can give the COLD family a metric, which removes a bad condition. */
+/* The COLD family relies on convergence checks for the preconditioner that remedies ill-conditioning. */
 static bool
 lacks_checks(const slow_run *run)
 {

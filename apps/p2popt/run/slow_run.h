@@ -1,4 +1,4 @@
-/* Explains why a run was slow, and names a remedy. */
+/* Explains why a run was slow, and suggests a remedy. */
 #ifndef SLOW_RUN_H
 #define SLOW_RUN_H
 
@@ -14,7 +14,7 @@ typedef struct {
     uint32_t rounds;
     p2p_end end;
     int inaccurate;       /* the solution is known or suspected to be far from the optimum */
-    int no_better;        /* than the start */
+    int no_better;        /* the result does not improve on a trivial baseline */
     int has_stalled;      /* according to the verdict */
     int method_named;     /* the user has not left the choice to --method auto */
     const p2p_data *data; /* of any node, or NULL */

@@ -1,4 +1,4 @@
-/* Option f of the aggregator, for a swarm whose Byzantine nodes are known. */
+/* Sets the aggregator's option f for a swarm whose Byzantine nodes are known. */
 #ifndef TOLERATED_NODES_H
 #define TOLERATED_NODES_H
 

@@ -1,4 +1,4 @@
-/* p2popt solve: the known optimum of a problem, without any network. */
+/* p2popt solve: computes the optimum of a problem centrally, without any communication. */
 #include "commands.h"
 #include "common/data_file.h"
 #include "common/digits.h"
@@ -268,7 +268,7 @@ write_results(const solution *s, const solve_request *r)
     return vector;
 }
 
-/* Where the gradient need not vanish: games, and problems with a set or a regulariser. */
+/* The gradient need not vanish at the solution of a variational inequality, or with constraints or a regulariser. */
 static bool
 has_residual(const solution *s)
 {

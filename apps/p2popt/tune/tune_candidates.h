@@ -1,4 +1,4 @@
-/* The choices with which a search begins. */
+/* Lists the candidate settings from which the search starts. */
 #ifndef TUNE_CANDIDATES_H
 #define TUNE_CANDIDATES_H
 

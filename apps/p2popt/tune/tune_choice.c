@@ -32,7 +32,7 @@ tune_choice_swarm(const tune_choice *self, const p2p_swarm *base, p2p_swarm **ou
                                    { "round-timeout", self->timeout.s } };
 
     P2P_TRY(p2p_swarm_new(out));
-    /* it changes the defaults of other keys */
+    /* set first, because it changes the defaults of other settings */
     P2P_TRY(p2p_swarm_set(*out, "max-byzantine", p2p_swarm_get(base, "max-byzantine")));
     for (const p2p_option *o = p2p_swarm_options(); o->key != NULL; o++)
         if (strcmp(p2p_swarm_get(base, o->key), p2p_swarm_get(*out, o->key)) != 0)

@@ -1,4 +1,4 @@
-/* A choice has the keys of a swarm that differ between trials. */
+/* A choice holds the swarm settings that vary between trials. */
 #ifndef TUNE_CHOICE_H
 #define TUNE_CHOICE_H
 
@@ -17,7 +17,7 @@ p2p_text text_from(const char *text);
 /** Returns true if two specs differ at most in their options. */
 bool same_name(const p2p_text *a, const p2p_text *b);
 
-/** Make a swarm without nodes, from the choice and the other keys of `base`. Destroy *out also after an error. */
+/** Make a swarm without nodes, from the choice and the other settings of `base`. Destroy *out also after an error. */
 p2p_status tune_choice_swarm(const tune_choice *self, const p2p_swarm *base, p2p_swarm **out);
 
 /** Add step=0.1 if the step size of the method is automatic. A problem without L needs it. */
@@ -30,7 +30,7 @@ enum { KEEP_COMPRESSOR = 1, KEEP_BATCH = 2 };
  * Multiply one number of the choice, such as the step size or the bits of the compressor.
  *
  * @param number below TUNE_NUMBERS. The most important numbers come first.
- * @param keep   flags of the keys that must not change.
+ * @param keep   flags for the settings that must not change.
  * @return true if the choice has this number.
  */
 bool tune_choice_scale(tune_choice *self, size_t number, double factor, unsigned keep);

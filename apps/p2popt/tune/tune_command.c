@@ -1,4 +1,4 @@
-/* p2popt tune: find the fastest method, compressor, topology and parameters for each network. */
+/* p2popt tune: finds the fastest method, compressor, topology and parameters for each network. */
 #include "commands.h"
 #include "common/json_output.h"
 #include "common/link_list.h"

@@ -1,4 +1,4 @@
-/* The problem of a request, and the test that a run has reached the goal. */
+/* Opens the problem to be tuned, and tests whether a trial has reached the goal. */
 #ifndef TUNE_GOAL_H
 #define TUNE_GOAL_H
 

@@ -35,7 +35,7 @@ choose_reports(json_t *keys, const tuner *search)
         json_object_del(keys, "report-every");
 }
 
-/* Returns the keys of the swarm of the best trial. Nodes can detect only a tolerance, so other goals set the rounds. */
+/* Returns the settings of the best trial. Nodes can detect only a tolerance, so other goals set the rounds. */
 static json_t *
 best_keys(const tuner *search)
 {

@@ -1,4 +1,4 @@
-/* The question of tune: which settings reach this goal soonest, with this problem on this network? */
+/* The input of p2popt tune: the goal, the problem and the network for which the fastest settings are sought. */
 #ifndef TUNE_REQUEST_H
 #define TUNE_REQUEST_H
 
@@ -15,8 +15,8 @@ typedef struct {
 } named_specs;
 
 typedef struct {
-    p2p_swarm *swarm; /* all keys but method and compressor. The caller destroys it */
-    size_t nodes;     /* 0: the topology or the shard rule gives the number */
+    p2p_swarm *swarm; /* all settings except method and compressor. The caller destroys it */
+    size_t nodes;     /* 0: the topology or the partitioning determines the number */
     named_specs methods, compressors;
     const char *optimum, *byzantine;
     goal_kind goal;
@@ -26,7 +26,7 @@ typedef struct {
     size_t trials;
     char transport[P2P_TEXT_MAX]; /* spec of the simulator */
     int faults;                   /* nodes or messages fail in this network */
-    p2p_text own_shard;           /* the shard rule own, which the trials replace; "": another rule */
+    p2p_text own_shard;           /* the shard spec if it is `own`, which the trials replace; otherwise "" */
 } tune_request;
 
 #endif

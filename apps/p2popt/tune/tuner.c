@@ -246,7 +246,7 @@ tuner_search(tuner *self)
     return self->status != P2P_OK ? self->status : check_refusals(self);
 }
 
-/* The aggregator is not searched: a rule that is fast under one attack may fail under another. */
+/* The aggregator is not tuned, because one that is fast under one attack may fail under another. */
 static p2p_status
 defend(const tuner *self)
 {
@@ -262,7 +262,7 @@ defend(const tuner *self)
     return tolerate_nodes(request->swarm, request->nodes, self->goal.byzantine);
 }
 
-/* A site has only its own file. The trials distribute this file, and the result has the rule own again. */
+/* A site has only its local file, so the trials partition that file. The result specifies `shard: own` again. */
 static p2p_status
 replace_own_shard(tune_request *request)
 {

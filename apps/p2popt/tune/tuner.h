@@ -1,6 +1,7 @@
 /*
- * The search of tune. It tries all candidates, and then improves the numbers of the best ones by a coordinate
- * search. A trial ends as soon as it cannot win, so a good first candidate makes the others cheap.
+ * The search behind p2popt tune. It tries every candidate, and then refines the numeric parameters of the best ones
+ * by coordinate search. A trial is stopped as soon as it cannot win, so a good first candidate makes the others
+ * cheap.
  */
 #ifndef TUNER_H
 #define TUNER_H

@@ -1,6 +1,7 @@
 /*
- * The content of the web page. A command writes to it, and each browser reads it as a stream of events. Any thread may
- * call these functions. Writers ignore a NULL dashboard, so that a command without --web needs no conditions.
+ * The state shown on the web page. A command writes to it, and each browser reads it as a stream of events. All
+ * functions are thread-safe. Writes to a NULL dashboard are ignored, so callers need not test whether --web was
+ * given.
  */
 #ifndef DASHBOARD_H
 #define DASHBOARD_H
@@ -18,7 +19,7 @@ typedef struct {
     p2p_swarm *swarm;      /* with all nodes; borrowed. NULL: the page shows only `runs`, and takes no records */
     size_t rank;           /* the node that the button stops; NO_RANK: all nodes */
     const char *transport; /* of a run; else NULL */
-    int game;              /* the field `gap` is the error of a game */
+    int game;              /* the field `gap` is the error of a variational inequality */
     json_t *runs;          /* finished runs, as in EVENTS of p2popt-web(7); borrowed. NULL: none */
     const char *attack;    /* of a test, as ATTACK@NODES; else NULL */
 } dashboard_subject;

@@ -1,4 +1,4 @@
-/* A dashboard as server-sent events. */
+/* Streams a dashboard to a browser as server-sent events. */
 #ifndef EVENT_STREAM_H
 #define EVENT_STREAM_H
 

@@ -1,4 +1,4 @@
-/* The address and the start of a server of libmicrohttpd, for the web page and for the metrics. */
+/* Address parsing and start-up for the libmicrohttpd servers behind the web page and the Prometheus metrics. */
 #ifndef HTTP_SERVER_H
 #define HTTP_SERVER_H
 

@@ -1,4 +1,4 @@
-/* Joins the shares that single nodes report, for the web page. */
+/* Combines the aggregator shares reported by individual nodes, for display on the web page. */
 #ifndef SHARE_VIEW_H
 #define SHARE_VIEW_H
 

@@ -102,7 +102,7 @@ ask(asker *a, size_t rank)
     const double begun = monotonic_seconds();
     int replies;
 
-    if (p2p_swarm_endpoint(self->swarm, rank) == NULL) /* its seat was empty when the description was read */
+    if (p2p_swarm_endpoint(self->swarm, rank) == NULL) /* its seat was empty when the configuration was read */
         return;
     replies = enquire(self, rank) == P2P_OK;
     a->pause = replies ? 5 * (monotonic_seconds() - begun) : 0; /* a slow link is asked less often */

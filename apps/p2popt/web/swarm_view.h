@@ -1,4 +1,4 @@
-/* Joins the health records of single nodes into the state of all nodes and edges. */
+/* Combines the health records of individual nodes into a view of all nodes and edges. */
 #ifndef SWARM_VIEW_H
 #define SWARM_VIEW_H
 

@@ -1,4 +1,4 @@
-/* Decides which requests may see and stop a run. See SECURITY in p2popt-web(7). */
+/* Access control: decides which HTTP requests may view or stop a run. See SECURITY in p2popt-web(7). */
 #ifndef WEB_ACCESS_H
 #define WEB_ACCESS_H
 

@@ -1,4 +1,4 @@
-/* The files of the web page, and the installed JavaScript libraries. No other file can be served. */
+/* Serves the web page's static files and the installed JavaScript libraries. No other files are accessible. */
 #ifndef WEB_FILES_H
 #define WEB_FILES_H
 

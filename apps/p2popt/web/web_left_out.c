@@ -1,4 +1,4 @@
-/* The options --web and --metrics-listen in a build without libmicrohttpd. No page is ever wanted. */
+/* Stubs for --web and --metrics-listen in builds without libmicrohttpd, in which no page is ever opened. */
 #include "operate/metrics_server.h"
 #include "web/web_page.h"
 

@@ -1,4 +1,4 @@
-/* The option --web of run, node, status and plot: a server for the page of a dashboard. */
+/* The --web option of run, node, status and plot, which starts an HTTP server for the dashboard. */
 #ifndef WEB_PAGE_H
 #define WEB_PAGE_H
 
