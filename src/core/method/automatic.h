@@ -11,7 +11,7 @@
 
 #include <stdbool.h>
 
-/* The automatic parameters that cold and cold-vi share. They are tuned. */
+/* Automatic parameters shared by cold and cold-vi, chosen empirically. */
 #define P2PI_DUAL_RATIO_LEAST 0.02   /* dual / gossip is delta for a contractive compressor, but at least this */
 #define P2PI_ONE_BIT_DUAL_RATIO 0.04 /* the largest dual / gossip for one bit per entry */
 #define P2PI_DYNA_GOSSIP 0.2         /* gossip of the methods with a shrinking range */
@@ -72,13 +72,13 @@ p2p_status p2pi_check_gossip(const p2p_context *m, double gossip);
  */
 p2p_status p2pi_mixing_step(p2p_context *m, double factor, double limit, double steps);
 
-/** Returns true if the gradients are the updates of a program, and L is unknown. The program then sets the learning rate. */
+/** Returns true if the application supplies updates and L is unknown, so that it controls the learning rate. */
 bool p2pi_has_updates(const p2p_context *m);
 /** p2p_auto_step for a factor that offsets a momentum. Unlike a factor from a theorem, it also applies to updates. */
 p2p_status p2pi_momentum_step(p2p_context *m, double factor, double limit);
-/** P2P_ENOTSUP: the gradients are the updates of a program, which are noisy and never repeat a minibatch. */
+/** Fails with P2P_ENOTSUP if the application supplies updates, which are noisy and cannot repeat a minibatch. */
 p2p_status p2pi_need_gradients(const p2p_context *m);
-/** A method whose steps do not scale with the gradients calls this. It warns if they are the updates of a program. */
+/** Called by methods whose steps do not scale with the gradient. Warns if the application supplies updates. */
 void p2pi_normalises(p2p_context *m);
 
 /** Set *value to `chosen` if it is auto. A factor, as in auto*2, raises it to at most 1. */
@@ -86,8 +86,8 @@ void p2pi_if_auto(double *value, double chosen);
 /** Remove parentheses that enclose the whole text. */
 void p2pi_unwrap(p2p_text *text);
 /**
- * Returns true if the aggregator is robust and the graph is not complete. The aggregator can discard the own iterate. On a
- * bipartite graph, it then acts like the eigenvalue -1 of W.
+ * Returns true if the aggregator is robust and the graph is not complete. Such an aggregator can discard the local
+ * iterate, which on a bipartite graph acts like an eigenvalue -1 of W.
  */
 bool p2pi_may_oscillate(const p2p_setting *at);
 

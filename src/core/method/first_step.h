@@ -1,9 +1,10 @@
 /*
- * Without L, a method has no step size for its first round, and no fixed guess suits all units of x and f.
+ * A local, scale-invariant search for the initial step size. Without L a method has no step size for its first round,
+ * and no fixed guess suits all units of x and f.
  *
- * The search for a first step size t, in any units and without messages. The caller tries the points
- * x(t) = prox_{t r}(x_0 - t g_0), and the search finds the t that changes the gradient by a tenth. On a quadratic, this is
- * a tenth of the inverse curvature. A longer trial could overflow if the curvature grows, as that of exp(x).
+ * The caller evaluates the gradient at trial points x(t) = prox_{t r}(x_0 - t g_0), and the search finds the t that
+ * changes it by a tenth. On a quadratic, that is a tenth of the inverse curvature. A longer trial could overflow
+ * where the curvature grows, as it does for exp(x).
  */
 #ifndef P2PI_FIRST_STEP_H
 #define P2PI_FIRST_STEP_H
@@ -12,9 +13,7 @@
 
 #include <stdbool.h>
 
-/*
- * A difference of two points, or of two gradients, counts only above this number of rounding errors. Both are tuned.
- */
+/* Rounding errors that a difference of points, or of gradients, must exceed to count. Chosen empirically. */
 enum { P2PI_POINT_ROUNDINGS = 256, P2PI_GRADIENT_ROUNDINGS = 4 };
 
 typedef struct {

@@ -1,4 +1,4 @@
-/* The list of methods: the built-in ones of methods.def, then those that programs have registered. */
+/* The method registry: the built-in methods of methods.def, followed by those that the application registers. */
 #ifndef P2PI_METHOD_FAMILY_H
 #define P2PI_METHOD_FAMILY_H
 
@@ -6,10 +6,10 @@
 
 #include <stdbool.h>
 
-/** Table and entry of method i. NULL: there is no such method. */
+/** Return the vtable and the entry of method i, or NULL if there is no such method. */
 const p2p_method *p2pi_method_table(size_t i);
 const p2p_entry *p2pi_method_entry(size_t i);
-/** Returns false for a method that a program has registered. */
+/** Returns false for a custom method. */
 bool p2pi_method_is_built_in(const p2p_method *table);
 
 /** The graphs that a method accepts with its default options. */
@@ -21,7 +21,7 @@ typedef enum {
     P2PI_GRAPH_PAIRS /* each node has one sender in a round */
 } p2pi_graph_need;
 
-/** A method of a program says this by its traits. Its collectives are known only after its start, which needs a graph. */
+/** Custom methods declare this in their traits, since their collectives are unknown until they start on a graph. */
 p2pi_graph_need p2pi_method_graph_need(const p2p_method *table);
 
 #endif

@@ -81,7 +81,7 @@ p2p_method_evidence(const p2p_entry *entry)
     return NULL;
 }
 
-/* ---- methods of programs */
+/* ---- custom methods */
 
 static p2p_status
 check_table(const p2p_method *table)

@@ -1,4 +1,4 @@
-/* The tables of the built-in methods and of their options. */
+/* Macros that define the vtables and option tables of the built-in methods. */
 #ifndef P2PI_METHOD_TABLES_H
 #define P2PI_METHOD_TABLES_H
 
@@ -8,7 +8,7 @@
 /** A trait of the COLD family only: it measures its step size, and works with the scales of its problem. */
 enum { P2PI_METHOD_SCALES = 1 << 30 };
 
-/** Define the table of a method with the instance `type`, whose first `bytes` hold the options. */
+/** Define the vtable of a method whose instance is a `type`, of which the first `bytes` hold the options. */
 #define P2PI_TABLE(id, type, bytes, name, help, paper, options, ...)                                                 \
     const p2p_method p2pi_method_##id = {                                                                            \
         sizeof(p2p_method), { name, help, paper, options, bytes }, .instance_size = sizeof(type), __VA_ARGS__        \

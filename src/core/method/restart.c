@@ -1,6 +1,6 @@
 #include "core/method/restart.h"
 
-enum { USUAL = 500 }; /* rounds between two restarts. Tuned */
+enum { USUAL = 500 }; /* rounds between restarts; chosen empirically */
 
 /*
  * Without a set, or with strong monotonicity, the last iterate converges as fast by itself.

@@ -1,7 +1,7 @@
 /*
- * Restarts of methods for games. After a fixed number of rounds, the method continues from the mean of the iterates
- * and dual variables of these rounds. Without strong monotonicity, the iterates circle around the solution, and a set
- * keeps the circles from shrinking. Their mean is near the centre.
+ * Periodic restarts to the average, for variational inequalities. Without strong monotonicity the iterates circle the
+ * solution, and constraints can keep the circles from shrinking. Their average lies near the centre, so after a fixed
+ * number of rounds the method continues from the average of its iterates and dual variables.
  *
  * Source: Applegate, Hinder, Lu, Lubin, "Faster first-order primal-dual methods for linear programming using restarts
  * and sharpness", Math. Programming 201, 2023, arXiv:2105.12715.

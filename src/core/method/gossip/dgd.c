@@ -10,8 +10,8 @@
  * Let h be a curvature and l an eigenvalue of W. cta multiplies the error by l - step h, so it is stable only if
  * step < (1 + lambda_n)/L = (2 - beta)/L. atc multiplies it by l (1 - step h), so it is stable if step < 2/L. With
  * cta, the gradient is computed while the iterates travel. It mixes the results of the previous round, so delay=1
- * selects it, as for other methods. A robust aggregator can discard the local iterate. On a bipartite graph it then acts
- * like l = -1, so cta is unstable with every step size.
+ * selects it, as for other methods. A robust aggregator can discard the local iterate. On a bipartite graph it
+ * then acts like l = -1, so cta is unstable with every step size.
  *
  * one-peer is atc on a topology in which a node receives from one other node in each round. It therefore sends one
  * vector in each round, for any number of nodes.

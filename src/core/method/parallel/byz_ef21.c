@@ -1,25 +1,24 @@
 /*
- * Byz-EF21 with momentum: ef21 with the aggregator R in the place of the mean. The root holds an estimate h_i of each
- * gradient. A Byzantine node can choose its h_i freely, but no variable accumulates its effect.
+ * Byz-EF21 with momentum: EF21 with a robust aggregator R in place of the mean. The root holds an estimate h_i of
+ * each node's gradient. A Byzantine node can choose its h_i freely, but no variable accumulates the effect.
  *
  *     y = P(x + momentum v);  u_i <- (1 - eta) u_i + eta g_i(y);  q_i = C(u_i - h_i) -> root;  h_i <- h_i + q_i
  *     x' = prox(y - step R(h_1, .., h_n));  v <- x' - x, or 0 if (y - x') . (x' - x) > 0;  x <- x'
  *
- * P projects on the set.
- * The last condition restarts the momentum if it points uphill. A root also restarts it if the other roots have
- * corrected its x, because momentum would multiply the effect of an equivocation. All roots restart at regular rounds,
- * which makes their v equal again after such a correction.
+ * P projects onto the feasible set. The condition on v is an adaptive restart, which clears the momentum when it
+ * points uphill. A root also clears it when the other roots have corrected its x, because momentum would amplify an
+ * equivocation. In addition, all roots restart periodically, which makes their v equal again after such a correction.
  *
- * A game has no momentum, and g_i is the optimistic operator 2 F_i(x) - F_i(previous x). Its first message is not
- * compressed, so that the roots see the entries that are 0.
+ * For a variational inequality (VI) there is no momentum, and g_i is the optimistic operator 2 F_i(x) - F_i(previous
+ * x). The first message is then uncompressed, so that the roots can see which entries are 0.
  *
- * The optimistic step hardly damps a rotation, so a small push outwards makes it grow. A robust run therefore adds
- * pull L (x - a) to R, which makes a monotone game strongly monotone. The anchor a follows x slowly, as in the proximal
- * point method, so the solutions stay the same. A restart sets a = x.
+ * The optimistic step barely damps rotation, so even a small outward push makes it grow. A robust run therefore adds
+ * pull L (x - a) to R, which makes a monotone VI strongly monotone. The anchor a follows x slowly, as in the proximal
+ * point method, so the solutions are unchanged. A restart sets a = x.
  *
- * Sources: Rammal, Gruntkowska, Fedin, Gorbunov, Richtarik, AISTATS 2024, arXiv:2310.09804 (momentum 0, eta 1);
- * the restart: O'Donoghue, Candes, arXiv:1204.3982; the average u: Karimireddy, He, Jaggi, arXiv:2012.10333;
- * games: Malitsky, Tam, arXiv:1808.04162.
+ * Sources: Rammal, Gruntkowska, Fedin, Gorbunov, Richtarik, AISTATS 2024, arXiv:2310.09804 (momentum 0, eta 1); the
+ * restart: O'Donoghue, Candes, arXiv:1204.3982; the average u: Karimireddy, He, Jaggi, arXiv:2012.10333; VIs:
+ * Malitsky, Tam, arXiv:1808.04162.
  */
 #include "core/method/gossip/robust_step.h"
 #include "core/method/parallel/compose.h"
@@ -38,7 +37,7 @@ static const double pull = 1.0 / 8, follow = 1.0 / 16;
 static const double USUAL_MOMENTUM = 0.95;
 /* Weight of a noisy gradient in the average u. */
 static const double NOISY_ETA = 0.1;
-/* The step size of a game, in units of 1 / L. */
+/* The step size for a VI, in units of 1 / L. */
 static const double GAME_STEP = 0.3;
 /* In units of 1 / L: the limits in the proofs for the optimistic step, and for gradient descent. */
 static const double GAME_STEP_UNSTABLE = 0.5, STEP_UNSTABLE = 2;
@@ -47,7 +46,7 @@ typedef struct {
     p2pi_compose base;
     double momentum, eta;
     p2p_vec v, u;           /* the last move of x, and the average of the gradients. u has no data if eta is 1 */
-    p2p_vec before;         /* of a game: F_i at the previous x */
+    p2p_vec before;         /* for a VI: F_i at the previous x */
     p2p_vec lag;            /* x - a. No data: there is no anchor */
     p2p_vec y;              /* scratch */
     p2pi_step_guard guard;  /* shortens an automatic step size that is too large, if eta is 1 */
@@ -188,10 +187,9 @@ uses_robust_step(const byz_ef21 *self, const p2p_context *m)
 }
 
 /*
- * Set eta and momentum, unless they are given, and return the automatic step size times L. Momentum amplifies the
- * noise of minibatches and the lag of a coarse compressor, so such runs get none. Neither does a program that reports
- * the updates of its optimiser instead of gradients, because that optimiser has its own momentum.
- * Test: tests/cli/cases/run-gains-suit-the-compressor.
+ * Set eta and momentum unless the user gave them, and return the automatic step size times L. Momentum is turned off
+ * with minibatches or a coarse compressor, whose noise and lag it would amplify, and when the application supplies
+ * updates, because its optimiser has momentum already. Test: tests/cli/cases/run-gains-suit-the-compressor.
  */
 static double
 choose(byz_ef21 *self, const p2p_context *m, const p2pi_compression *c, int game)
@@ -212,9 +210,9 @@ choose(byz_ef21 *self, const p2p_context *m, const p2pi_compression *c, int game
 /* ---- start */
 
 /*
- * The step guard takes reversed steps for a step size that is too large. Noise also reverses steps, so a run with an
- * average of noisy gradients, or with the updates of a program, has no guard.
- * Test: noise_does_not_halve_the_step_size_of_byz_ef21.
+ * The step guard interprets reversed steps as a sign that the step size is too large. Noise also reverses steps, so
+ * the guard is disabled when noisy gradients are averaged or the application supplies updates. Test:
+ * noise_does_not_halve_the_step_size_of_byz_ef21.
  */
 static p2p_status
 estimate_start(void *instance, p2p_context *m)

@@ -1,4 +1,4 @@
-/* Start and stages of a composed method. */
+/* Initialises a composed method (compose.h) and runs its source, uplink and downlink as stages. */
 #include "core/method/parallel/compose.h"
 
 enum { MODE_EF21, MODE_MCM };
@@ -154,7 +154,7 @@ computes(const p2pi_compose *self, const p2p_context *m)
 
 typedef p2p_status paced_fn(p2pi_paced *self, p2p_context *m);
 
-/* With the key `round-duration`, a function for the work of the nodes comes before that of the link. Both may be NULL. */
+/* With round-duration set, run the function of paced_steps.h before that of the link. Either may be NULL. */
 static p2p_status
 run_link(paced_fn *paced, p2pi_part_fn *function, p2pi_compose *self, p2p_context *m)
 {

@@ -1,15 +1,16 @@
 /*
- * Common implementation of the data-parallel methods. A method is a row that names three parts:
+ * Common implementation of the data-parallel (parameter-server) methods. Each is described by a p2pi_row that
+ * combines three parts:
  *
  *     source      computes the vector of a node from its gradients
- *     uplink      sends these vectors to the root, which combines them to a direction
+ *     uplink      sends these vectors to the root, which combines them into a direction
  *     downlink    sends the direction, the update or the model to all nodes
  *
- * The downlink lets the optimiser update x along the direction. On a complete graph every node is a root. It repeats
- * the operations and the random numbers of the root, so the downlink costs no communication.
+ * The downlink has the optimiser update x along the direction. On a complete graph every node acts as a root and
+ * replicates its computation and random numbers, so the downlink needs no communication.
  *
- * The instance of a method is a struct that begins with p2pi_compose. The options and the state of its own parts
- * follow. All functions of the parts get this instance, and each of them may be NULL.
+ * A method's instance is a struct that begins with p2pi_compose, followed by the options and state of its specific
+ * parts. Every callback of a part receives this instance, and any of them may be NULL.
  */
 #ifndef P2PI_COMPOSE_H
 #define P2PI_COMPOSE_H
@@ -157,7 +158,7 @@ double p2pi_tracking_step(const p2p_setting *at, double rate, double variance);
 #define P2PI_NEEDS_UNBIASED P2PI_NEEDS(P2P_UNBIASED, "unbiased")
 #define P2PI_NEEDS_CONTRACTIVE P2PI_NEEDS(P2P_CONTRACTIVE, "contractive; wrap it in scaled()")
 
-/** Table of a method whose function id_start calls p2pi_compose_start. type: its instance. */
+/** Define the vtable of a method with instance `type`, whose id_start function calls p2pi_compose_start. */
 #define P2PI_COMPOSED(id, type, name, help, paper, options_, traits_, compressor_)                                   \
     P2PI_TABLE(id, type, sizeof(type), name, help, paper, options_, .traits = traits_, .start = id##_start,          \
                .agreed = p2pi_compose_agreed, P2PI_STAGES(p2pi_compose_stages), .compressor = compressor_)

@@ -248,8 +248,8 @@ p2pi_optimiser_auto_beta(p2pi_optimiser_param *p, const p2p_setting *at, int exa
 }
 
 /*
- * Adam moves every entry by about the step size, so a small network tolerates a larger one. An update of lans has a
- * fixed length, of which the noise of compression leaves only sqrt(share) for the gradient.
+ * Adam moves every entry by about the step size, so a small neural network tolerates a larger one. A lans update has
+ * a fixed length, of which compression noise leaves only the fraction sqrt(share) for the gradient.
  */
 p2p_status
 p2pi_optimiser_auto_step(const p2pi_optimiser_param *p, p2p_context *m, double share)

@@ -1,16 +1,16 @@
 /*
- * Local steps whose number differs between the nodes (swarm key `round-duration`). Node i moves from x to y_i with the work
- * a_i, the sum of the sizes of its steps.
+ * Normalised averaging for rounds of fixed duration (the round-duration setting), in which nodes complete different
+ * numbers of local steps. Node i moves from x to y_i, and its work a_i is the sum of its step sizes.
  *
  *     node i sends   v_i = (x - y_i) / a_i   and   1 / a_i
  *     direction      mean v_i / mean (1 / a_i)
  *
- * This is FedNova, with the harmonic mean of the a_i as its effective number of steps. Each node then has the same
- * weight in the objective. The direction leads to a convex combination of the y_i, so no update is ever magnified. The
- * arithmetic mean of the paper can diverge if the local steps come close to the optima of the nodes.
+ * This is FedNova with the harmonic mean of the a_i as the effective number of steps. Every node has the same weight
+ * in the objective, and the direction leads to a convex combination of the y_i, so no update is magnified. The
+ * paper's arithmetic mean can diverge when the local steps approach the nodes' own optima.
  *
- * An optimiser with momentum or second moments keeps its state from round to round. All of its steps therefore have the
- * same weight, unlike those of the paper, whose momentum starts at 0 in each round.
+ * An optimiser with momentum or second moments keeps its state across rounds. All its steps therefore carry the same
+ * weight, unlike in the paper, where the momentum restarts from 0 in each round.
  *
  * Source: Wang et al., arXiv:2007.07481.
  */
@@ -22,7 +22,7 @@
 #include <stdbool.h>
 
 typedef struct {
-    int on;            /* the swarm has the key `round-duration` */
+    int on;            /* round-duration is set */
     double limit;      /* a node shortens its steps, so that its work is at most this */
     double shortening; /* factor of the step size in this pass; 1 unless `on` */
     double size;       /* of this step; 1 unless `on` */
@@ -34,7 +34,7 @@ typedef struct {
 
 /** Returns true if step=auto will follow from L. Many such steps would lead each node to its own optimum. */
 bool p2pi_paced_needs_limit(const p2p_method_options *options, const p2p_setting *at);
-/** Set the limit to option tau; auto: none. P2P_ENOTSUP: the program takes the steps. */
+/** Set the limit from the option tau (auto: none). A limit is P2P_ENOTSUP if the application takes the steps. */
 p2p_status p2pi_paced_limit(p2pi_paced *self, p2p_context *m, int64_t tau);
 /** Allocate the state, and open the collectives of the weight. route: that of the v_i. */
 p2p_status p2pi_paced_open(p2pi_paced *self, p2p_context *m, p2p_route route);

@@ -1,9 +1,10 @@
 /*
- * Halves a step size if the gradient steps oscillate. A robust swarm ignores the f largest L, so its automatic step size
- * can be too large for one steep site. A rule that clips then turns the divergence into a lasting oscillation.
+ * Halves the step size when the gradient steps oscillate. A robust swarm ignores the f largest values of L, so its
+ * automatic step size can be too large for a site with high curvature. A clipping aggregator then turns the
+ * divergence into a sustained oscillation.
  *
- * All roots see the same steps, so they need no agreement. Byzantine nodes can cause a halving only where their vectors
- * outweigh the honest ones. There they can stop the progress anyway.
+ * All roots see the same steps, so no agreement is needed. Byzantine nodes can force a halving only where their
+ * vectors outweigh the honest ones, and there they could stop progress anyway.
  */
 #ifndef P2PI_STEP_GUARD_H
 #define P2PI_STEP_GUARD_H

@@ -1,14 +1,13 @@
 /*
- * Rows that average the gradients. Every node then applies the optimiser.
+ * Data-parallel training methods (compose.h) that average the gradients and then apply an optimiser at every node.
  *
  *     q_i = C(g_i + e_i);  e_i <- g_i + e_i - q_i with error feedback, else 0;  x along mean q_i
  *
  * Sources: see optimiser.h (sgd to lans); Li, Karimi, Li, arXiv:2205.05632 (comp-ams); Zhong et al., arXiv:2105.07829
  * (clan); Seide et al., Interspeech 2014 (onebit-sgd); Horvath et al., arXiv:1905.10988 (natural-sgd); Wen et al.,
- * arXiv:1705.07878 (terngrad); Chen et al., arXiv:1712.02679 (adacomp); Lim et al., arXiv:1802.07389 (3lc);
- * Vogels et al., arXiv:1905.13727 (powersgd); Xie et al., arXiv:2509.11254 (powersgd+); arXiv:2306.08881 (acpsgd);
- * Chen et al., arXiv:2507.08784 (greedylore); Chen et al., arXiv:2104.11125 (scalecom); Vineeth, arXiv:2109.12497
- * (qallreduce).
+ * arXiv:1705.07878 (terngrad); Chen et al., arXiv:1712.02679 (adacomp); Lim et al., arXiv:1802.07389 (3lc); Vogels et
+ * al., arXiv:1905.13727 (powersgd); Xie et al., arXiv:2509.11254 (powersgd+); arXiv:2306.08881 (acpsgd); Chen et al.,
+ * arXiv:2507.08784 (greedylore); Chen et al., arXiv:2104.11125 (scalecom); Vineeth, arXiv:2109.12497 (qallreduce).
  */
 #include "core/method/parallel/compose.h"
 
@@ -147,7 +146,7 @@ SUM_ROW(qallreduce_ms, "qallreduce-ms", "qallreduce with finer levels for small 
 
 /* ---- greedylore */
 
-/* Option up gets the schedule of the public program, unless it names another one. */
+/* Give the uplink compressor the schedule of the published implementation, unless the option up specifies one. */
 static p2p_status
 add_schedule(void *instance, p2p_context *m)
 {

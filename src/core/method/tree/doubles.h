@@ -1,4 +1,4 @@
-/* tree-lbfgs computes in doubles, whatever the type of the node is. */
+/* Double-precision vectors for tree-lbfgs, which computes in doubles regardless of the problem's element type. */
 #ifndef P2PI_DOUBLES_H
 #define P2PI_DOUBLES_H
 

@@ -1,5 +1,6 @@
 /*
- * H, the inverse of a sketch V V' + c I, improved by pairs of a step s and the change y of the gradient.
+ * The L-BFGS approximation H of the inverse Hessian. It starts from the inverse of a sketch V V' + c I, and is
+ * updated with pairs of a step s and the resulting gradient difference y.
  *
  * Source: Liu, Nocedal, "On the limited memory BFGS method for large scale optimization", Math. Program. 45, 1989.
  */

@@ -1,8 +1,9 @@
 /*
- * L-BFGS on a spanning tree, with compressed innovations and sketches of the curvature.
+ * L-BFGS over a spanning tree, with innovation compression and Hessian sketches.
  *
- * f is the sum of the f_i. All nodes have the best point b, which is the iterate, and a trial point x = b + s. Q(v, D)
- * rounds v to multiples of D. A trip goes up the tree, and down again:
+ * f is the sum of the f_i. Every node holds the best point b, which is the iterate, and a trial point x = b + s. Q(v,
+ * D) rounds v to multiples of D. One iteration is a round trip over the tree ("trip" for short), up to the root and
+ * back down:
  *
  *     node i   q = Q(grad f_i(x) + sum of the children's e - e_i, Dg),  e_i += q
  *              rise += mean over t = 1/4 .. 1 of s'(grad f_i(b + t s) - grad f_i(b))
@@ -12,9 +13,10 @@
  *              Dg = sqrt(12 gain / (n trace H)) / 16,  Dx = sqrt(12 min(gain / trace H^-1, |p|^2 / d)) / 16
  *     all      x += Q(b + p - x, Dx)
  *
- * The grids shrink with the gain, so the method is exact. There is no proof. In a new tree, the first trip finds the
- * point with the most work behind it, and all nodes restart there. They keep Dg and the goal of precision. A root that
- * stays the root of as many nodes also keeps H.
+ * The quantisation grids shrink with the gain, so the method has no error floor, although there is no convergence
+ * proof. When the tree changes, the first round trip finds the point with the most work behind it, and all nodes
+ * restart from there, keeping Dg and the target precision. H is kept too if the root and the number of nodes are
+ * unchanged.
  */
 #include "core/method/automatic.h"
 #include "core/method/tree/tree_root.h"
@@ -32,15 +34,15 @@ enum {
     FRACTIONS = 4,       /* gradients along a step */
     WILD = 100,          /* nothing is learnt from a step whose rise is this multiple of its gain */
     MARGIN = 16,         /* factor of the estimated rounding errors of a gradient */
-    RANK_STEP = 8,       /* growth of the rank with each trip */
-    PATIENCE = 100,      /* trips without progress, before the method gives a warning */
-    SHORT_TREE = 10,     /* a tree with fewer trips has spent much of its time on its start */
+    RANK_STEP = 8,       /* growth of the rank per round trip */
+    PATIENCE = 100,      /* round trips without progress before a warning */
+    SHORT_TREE = 10,     /* a tree that lasts fewer round trips spends much of its time starting up */
     SHORT_TREES_MAX = 10 /* in a row, before the method gives a warning */
 };
 
 /* The first byte of a step of the root. The change of x, the gain and Dg follow. */
 enum {
-    SKETCHES = 1,   /* the next trip has sketches */
+    SKETCHES = 1,   /* the next round trip carries sketches */
     ACCEPTS = 2,    /* b = x */
     PROVES = 4,     /* a bound on f(b) - f* ends the message */
     ADVANCES = 8,   /* the gradient has fallen to half of its least norm */
@@ -57,14 +59,14 @@ typedef struct {
     uint64_t advanced;                       /* round of the last progress */
     uint32_t flags;                          /* of the last message of the root */
     uint32_t is_precise, lacks_bound;        /* at b */
-    uint32_t chooses_point, needs_gradients; /* in this trip */
+    uint32_t chooses_point, needs_gradients; /* in this round trip */
     double gain, spacing;                    /* |g's| and Dg */
     double first_gain;                       /* the largest one after a restart. It sets the goal of precision */
     p2pi_trip_sums sums;                     /* of the subtree */
     double convexity;                        /* of the subtree */
 } tree_numbers;
 
-/* The numbers that travel with a point, in the first trip of a new tree. */
+/* The values sent along with a point in the first round trip over a new tree. */
 typedef struct {
     uint64_t work;
     double spacing, first_gain;
@@ -158,9 +160,9 @@ end_of_message(const p2pi_field_reader *in)
     return in->has_failed || in->left > 0 ? p2p_fail(P2P_EPROTO, "tree-lbfgs: a message cannot be decoded") : P2P_OK;
 }
 
-/* ---- the gradients of a trip. Pass 0 is at x, the next ones lie along the step, and the rest serve the sketch */
+/* ---- gradients of a round trip: pass 0 is at x, the next lie along the step, and the rest build the sketch */
 
-/* If the nodes have different starts, the first trip chooses one of them. */
+/* If the nodes have different initial points, the first round trip selects one of them. */
 static p2p_view
 next_point(void *instance, p2p_context *m)
 {
@@ -195,7 +197,7 @@ take_for_rise(tree_lbfgs *self, size_t pass)
     return pass + 1 < FRACTIONS && !is_wild(self);
 }
 
-/* Returns true if the trip needs another gradient, at self->vector. */
+/* Returns true if the round trip needs another gradient, at self->vector. */
 static bool
 take_gradient(tree_lbfgs *self, p2p_context *m)
 {
@@ -401,8 +403,9 @@ is_near_goal(tree_lbfgs *self)
 }
 
 /*
- * Returns the flags that describe the new best point. *bound is |grad f|^2 / (2 mu) for the mean of the f_i. Its margin
- * for rounding errors is only an estimate, so the bound is left to the optimality checks if the type is f32.
+ * Returns the flags that describe the new best point, and sets *bound to |grad f|^2 / (2 mu) for the mean of the f_i.
+ * Its margin for rounding errors is only an estimate, so in single precision the bound is left to the convergence
+ * checks.
  */
 static unsigned
 assess(tree_lbfgs *self, double *bound)
@@ -440,7 +443,7 @@ judge(tree_lbfgs *self, double *bound)
     return assess(self, bound);
 }
 
-/* The last byte has the trips behind the H that the root keeps. */
+/* The last byte is the number of round trips that went into the H that the root keeps. */
 static size_t
 write_chosen_point(tree_lbfgs *self, uint8_t *first)
 {
@@ -557,7 +560,7 @@ take_down(void *instance, const uint8_t *bytes, size_t len)
     return P2P_OK;
 }
 
-/* A check sends uncompressed vectors, and would cost as much as many trips. */
+/* A convergence check sends uncompressed vectors, and would cost as much as many round trips. */
 static void
 conclude(const void *instance, p2p_conclusion *out)
 {

@@ -4,7 +4,7 @@
 
 enum { PROBES = 4 };       /* of the trace of H */
 enum { FIRST_RADIUS = 4 }; /* relative to |x| */
-enum { FRAMING = 2 * 25 }; /* bytes around the two messages of an edge in a trip */
+enum { FRAMING = 2 * 25 }; /* header bytes of the two messages on an edge in one round trip */
 
 p2p_status
 p2pi_root_init(p2pi_tree_root *self, p2p_context *m, size_t columns, size_t pairs)
