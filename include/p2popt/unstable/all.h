@@ -1,7 +1,9 @@
 /*
- * All public headers, and those that serve only the tool and the Python package.
+ * Umbrella header for the stable API and for the unstable API that the command-line tools and the Python package use.
  *
- * Any release may change the headers of this folder. A program that uses them needs the library of its own release.
+ * The headers in this directory may change in any release, so an application that uses them must run with the release
+ * of the library that it was built against. Pointer arguments must not be NULL unless stated otherwise. When a
+ * function returns an error status, p2p_last_error() gives the details.
  */
 #ifndef P2POPT_UNSTABLE_ALL_H
 #define P2POPT_UNSTABLE_ALL_H

@@ -11,18 +11,18 @@ extern "C" {
 #endif
 
 /**
- * Read a .npy file: versions 1 to 3, one or two axes, C or Fortran order. float16 and float32 become P2P_F32.
- * float64, integers and booleans become P2P_F64.
+ * Read a one- or two-dimensional array from a .npy file (format versions 1 to 3, C or Fortran order). float16 and
+ * float32 are converted to P2P_F32; float64, integers and booleans are converted to P2P_F64.
  *
- * @return P2P_OK and *out, to be given to p2p_array_clear; P2P_EIO, P2P_EPARSE (what was found, what is allowed),
- *         P2P_ENOMEM.
+ * @param out receives the array, which the caller releases with p2p_array_clear. It is zeroed on error.
+ * @return P2P_OK; P2P_EPARSE if the file is malformed or unsupported; P2P_EIO; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_array_read(p2p_array *out, const char *path);
 
-/** Write one vector (axes 1) or matrix; the file appears whole or not at all. P2P_EIO. */
+/** Write a vector (axes = 1) or a matrix of rows x cols entries to a .npy file atomically. Fails with P2P_EIO. */
 P2P_API p2p_status p2p_array_write(const p2p_array *array, const char *path);
 
-/** Free the data of an array from p2p_array_read. */
+/** Free the data allocated by p2p_array_read and zero the struct. */
 P2P_API void p2p_array_clear(p2p_array *self);
 
 #ifdef __cplusplus

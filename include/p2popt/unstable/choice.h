@@ -1,4 +1,4 @@
-/* The automatic choice of a method. p2popt-methods(7) describes its rules. */
+/* Automatic selection of a method and related settings, following the rules in p2popt-methods(7). */
 #ifndef P2POPT_CHOICE_H
 #define P2POPT_CHOICE_H
 
@@ -10,55 +10,66 @@ extern "C" {
 
 /** The inputs and results of p2p_swarm_choose. All pointers are borrowed, and may be NULL. */
 typedef struct {
-    size_t size;               /* sizeof(p2p_choice) */
-    size_t nodes;              /* at least 1 */
-    p2p_problem *problem;      /* the function of one node. NULL: it is opened from the keys problem and data */
-    const char *const *given;  /* keys of the swarm that must keep their values. NULL ends the list */
-    double latency, bandwidth; /* of the links, in seconds and bytes per second. Both 0: as the transport has them */
-    const char *transport;     /* a spec of the simulator gives links and faults. Default: 10 Mbit/s and 30 ms */
-    int one_vector;            /* 1: a node must send one vector in each round, as for a profile of the round */
-    int is_attacked;           /* 1: some nodes run an attack, which needs plain vectors */
-    char reason[640];          /* result: the chosen keys with their values, and why it is not the usual method */
-    char graph_advice[1024]; /* result: if the graph is directed or time-varying, a warning that names a better one */
-    int loses_exactness;     /* result: 1 if that graph would give an exact result, and the given one cannot */
+    size_t size;              /* sizeof(p2p_choice) */
+    size_t nodes;             /* at least 1 */
+    p2p_problem *problem;     /* the problem of any one node; NULL opens it from the `problem` and `data` settings */
+    const char *const *given; /* NULL-terminated list of settings that must keep their values */
+    /*
+     * Link latency in seconds, and bandwidth per node in bytes per second. If both are 0, `transport` supplies them.
+     */
+    double latency, bandwidth;
+    const char *transport;   /* simulator spec that describes links and faults; default: 10 Mbit/s and 30 ms */
+    int one_vector;          /* 1 if each node must send one vector per round, as when profiling a round */
+    int is_attacked;         /* 1 if some nodes simulate an attack, which requires plain vectors */
+    char reason[640];        /* output: the chosen settings, and the reason if the method is not the usual one */
+    char graph_advice[1024]; /* output: for a directed or time-varying graph, a warning that suggests a better one */
+    int loses_exactness;     /* output: 1 if only the suggested graph would give an exact result */
 } p2p_choice;
 
 /**
- * Set the method, topology, compressor, batch, timeouts and end of the run as `--method auto` does, unless they are given.
+ * Choose the method, topology, compressor, batch size, timeouts and stopping criterion as `--method auto` does, and
+ * store them in the swarm. Settings that the user has given are kept.
  *
- * The choice depends on the problem, so choose once and give the description to all nodes. If the data cannot be read,
- * 1000 parameters and 1000 rows are assumed. A directed or time-varying graph is not an error: show `graph_advice` to
- * the user unless it is empty.
+ * Because the choice depends on the problem, make it once and distribute the resulting configuration to all nodes. If
+ * the data cannot be read, 1000 parameters and 1000 rows are assumed. A directed or time-varying graph is not an
+ * error; show `graph_advice` to the user if it is not empty.
  *
- * @return P2P_OK; P2P_EINVAL: an argument is NULL, nodes is 0, or the swarm is fixed; errors of p2p_topology_new.
- *         P2P_ENOTSUP: no method suits the problem with the given aggregator, compressor and topology.
+ * @return P2P_OK; P2P_EINVAL if an argument is NULL, nodes is 0 or the configuration is already in use; P2P_ENOTSUP
+ *     if no method supports the problem with the given aggregator, compressor and topology; an error of
+ *     p2p_topology_new.
  */
 P2P_API p2p_status p2p_swarm_choose(p2p_swarm *swarm, p2p_choice *choice);
 
-/** 1 if p2p_swarm_set or a file has set the key, even to its default. Otherwise 0: a program may choose the value. */
+/**
+ * Return 1 if the setting was assigned explicitly, by p2p_swarm_set or in a file, even if to its default value.
+ * Return 0 if it was not, or if there is no such setting.
+ */
 P2P_API int p2p_swarm_is_given(const p2p_swarm *swarm, const char *key);
 
 /**
- * Receives the specs of one candidate. They are valid during the call.
+ * Callback that receives the specs of one candidate. The strings are valid only during the call.
  *
- * @param compressor "": the default of the method.
- * @param topology   "": the topology of the swarm, because it or its mixing rule is given.
+ * @param compressor "" stands for the method's default compressor.
+ * @param topology "" stands for the swarm's topology, if the user has given the topology or the mixing weights.
  */
 typedef void p2p_candidate_fn(void *user, const char *method, const char *compressor, const char *topology);
 
 /**
- * List further settings that are worth a trial, the most promising first. p2popt-tune(1) begins its search with them.
- *
- * A node may still refuse a candidate. The swarm does not change.
+ * Call `visit` for each alternative configuration that is worth trying, the most promising first. p2popt-tune(1)
+ * starts its search from this list. The swarm is not modified, and a node may still reject a candidate.
  *
  * @param choice the inputs, as for p2p_swarm_choose.
- * @param method a spec: list only this method, on each suitable topology. NULL: list all methods that suit the problem.
- * @return as p2p_swarm_choose. The swarm may be fixed.
+ * @param method a method spec to list on each suitable topology, or NULL for all methods that suit the problem.
+ * @return as p2p_swarm_choose, except that the configuration may be in use.
  */
 P2P_API p2p_status p2p_swarm_candidates(const p2p_swarm *swarm, const p2p_choice *choice, const char *method,
                                         p2p_candidate_fn *visit, void *user);
 
-/** Parse a transport such as "sim:latency=50ms" into out, whose size is set. P2P_EINVAL, P2P_EPARSE. */
+/**
+ * Parse a simulator transport spec such as "sim:latency=50ms". The caller must set out->size first.
+ *
+ * @return P2P_OK; P2P_EPARSE or P2P_EINVAL if the spec is invalid or names another transport.
+ */
 P2P_API p2p_status p2p_sim_links_parse(const char *spec, p2p_sim_links *out);
 
 #ifdef __cplusplus

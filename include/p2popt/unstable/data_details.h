@@ -1,4 +1,7 @@
-/* Pipes, held-out rows, installed files, and the notices of the reader of data. */
+/*
+ * Further ways to read and partition data sets, and diagnostics from the reader. Strings, labels and schemas returned
+ * by the accessors are owned by the data set.
+ */
 #ifndef P2POPT_DATA_DETAILS_H
 #define P2POPT_DATA_DETAILS_H
 
@@ -9,86 +12,114 @@ extern "C" {
 #endif
 
 /**
- * As p2p_data_read, for a swarm with the setting max-byzantine. A table gets means and a scaling that `tolerated` shards cannot
- * control, and a notice for each column that rests on so few. shard->nodes also counts with P2P_ALL_RANKS.
+ * Like p2p_data_read, for a swarm with `max-byzantine`. For tabular data, the column means and scaling are estimated
+ * robustly, so that `tolerated` shards cannot control them, and a notice is recorded for each column whose
+ * information comes from no more shards than that. shard->nodes is therefore significant even with P2P_ALL_RANKS.
  */
 P2P_API p2p_status p2p_data_read_robustly(p2p_data **out, const char *path, const p2p_shard *shard, size_t tolerated);
 
 /**
- * Read new rows for a model, with the columns, levels, means and scaling of a schema.
+ * Read new rows for a trained model, applying the columns, levels, means and scaling of its schema.
  *
- * Columns are found by their names, and other columns are ignored. Without names, their order counts. No row is
- * dropped. Missing values are an error if both the schema and the path have missing=error. Otherwise they are treated
- * as with missing=mean. A level that the schema lacks sets no feature. A label that is absent or unknown is NaN.
+ * Columns are matched by name, or by position if they have no names, and extra columns are ignored. No rows are
+ * dropped. A missing value is an error if both the schema and the path specify missing=error, and is otherwise
+ * imputed as with missing=mean. A level that is not in the schema sets no feature. An absent or unknown label becomes
+ * NaN.
  *
- * A schema without features reads one column of a table, as the labels. label.name is a name or a number from 1, and
- * the option label of the path replaces it. Without both, the last column is read.
+ * If the schema has no features, a single column is read as the labels. It is selected by the path's `label` option,
+ * or else by label.name (a name or a 1-based index), and defaults to the last column.
  *
- * @param schema copied, without its sites.
- * @return as p2p_data_read. P2P_EINVAL also names a missing column, or a wrong member of the schema.
+ * @param out receives the data set, which the caller owns.
+ * @param schema is copied, except for its sites.
+ * @return as p2p_data_read; also P2P_EINVAL if a column is missing or the schema is invalid.
  */
 P2P_API p2p_status p2p_data_read_as(p2p_data **out, const char *path, const p2p_schema *schema);
 
 /**
- * Copy a pipe into memory, so that several nodes or processes of this user can read it.
+ * Buffer the contents of a pipe in memory, so that several nodes or processes of the same user can read them.
  *
  * @param path as for p2p_data_read.
- * @param fd   set to -1 if the path names no pipe. Else *out replaces the path until the caller closes *fd.
- * @return P2P_OK; P2P_EIO; P2P_EPARSE, P2P_EINVAL or P2P_ENOSPC for the format and its options.
+ * @param out receives a replacement for `path`, which is valid until *fd is closed. It is not set if *fd is -1.
+ * @param fd receives a descriptor that the caller must close, or -1 if the path is not a pipe.
+ * @return P2P_OK; P2P_EIO; P2P_EPARSE, P2P_EINVAL or P2P_ENOSPC if the format or its options are invalid or too long.
  */
 P2P_API p2p_status p2p_data_buffer(const char *path, p2p_text *out, int *fd);
 
-/** Write a shard to a descriptor, for another process of the same program. P2P_EIO. */
+/**
+ * Serialise a shard to fd, which stays open. The format depends on the struct layout, so only the same build of the
+ * library can import it. Fails with P2P_EIO.
+ */
 P2P_API p2p_status p2p_data_export(const p2p_data *self, int fd);
-/** Read such a shard. The writer must be trusted. *out is owned by the caller, and NULL on error. P2P_EIO, P2P_ENOMEM. */
+/**
+ * Read a shard written by p2p_data_export. The writer must be trusted.
+ *
+ * @param out receives the shard, which the caller owns, or NULL on error.
+ * @return P2P_OK; P2P_EIO; P2P_ENOMEM.
+ */
 P2P_API p2p_status p2p_data_import(p2p_data **out, int fd);
 
 /**
- * The rows that the rule's option validation holds out.
+ * Extract the rows held out by the `validation` option of a shard spec.
  *
  * @param whole, rule, nodes as for p2p_data_split.
- * @param out   owned by the caller; NULL if there are none, and on error.
+ * @param out receives a data set that the caller owns, or NULL if no rows are held out or on error.
  * @return as p2p_data_split.
  */
 P2P_API p2p_status p2p_data_validation(const p2p_data *whole, const char *rule, size_t nodes, p2p_data **out);
 
-/** Number of values in the column of the shard rule `column`, if the set has all rows of its file. Else 0. */
+/**
+ * With shard=column, return the number of distinct values in that column. Return 0 with other partitionings, or if
+ * the data set does not contain the whole file.
+ */
 P2P_API size_t p2p_data_sites(const p2p_data *self);
 
-/** The file in one line: `3 classes in column "kind" (last), 4 features, 150 rows, header, comma`. "": no file. */
+/**
+ * Return a one-line summary of the file, such as `3 classes in column "kind" (last), 4 features, 150 rows, header,
+ * comma`, or "" if the data did not come from a file.
+ */
 P2P_API const char *p2p_data_summary(const p2p_data *self);
 
-/** Notice i, from 0, about a guess of the reader that can be wrong, or about missing values. NULL after the last. */
+/** Return notice i (0-based) about missing values or a guess that the reader made, or NULL if i is out of range. */
 P2P_API const char *p2p_data_guess(const p2p_data *self, size_t i);
-/** The beginning of the notice about the column of the labels. It does not concern a problem with P2P_SPEC_VALUES. */
+/** Prefix of the notice about the guessed label column, which is irrelevant to problems with P2P_SPEC_VALUES. */
 #define P2P_LABEL_GUESS "the labels are read from column"
 
-/** Which features of a dense table differ in size by a factor of 1000 or more, and what to do; "" if none do. */
+/**
+ * Return a warning with advice if features of a dense data set differ in scale by a factor of 1000 or more, else "".
+ */
 P2P_API const char *p2p_data_unequal(const p2p_data *self);
 
 /**
- * Path of an installed file ("data/breast-cancer.svm.gz"): in the first of the folders in P2POPT_DATADIR (separated by
- * ':') that has it, else in ../share/p2popt beside the library, else in the configured folder. P2P_ENOSPC.
+ * Locate an installed file such as "data/breast-cancer.svm.gz". The search covers the colon-separated directories in
+ * P2POPT_DATADIR, then ../share/p2popt relative to the library, then the data directory configured at build time. If
+ * the file is not found, the call still succeeds and yields its path in that last directory.
+ *
+ * @param path a buffer of `cap` bytes, which receives the result.
+ * @return P2P_OK; P2P_ENOSPC if the buffer is too small.
  */
 P2P_API p2p_status p2p_data_locate(char *path, size_t cap, const char *relative);
 
 /**
- * All shards of a set in memory: parts[i] is what p2p_data_read with rank i gives, bit for bit.
+ * Partition an in-memory data set. parts[i] is bitwise identical to the shard that p2p_data_read returns for rank i.
  *
- * @param whole read with P2P_ALL_RANKS, or without a shard unless the rule is column. It may be destroyed afterwards.
- * @param rule  as in p2p_shard.
- * @param parts space for nodes pointers; each is owned by the caller. All NULL on error.
- * @return P2P_OK; P2P_EPARSE or P2P_EINVAL (the rule, or fewer rows than nodes); P2P_ENOMEM.
+ * @param whole a data set read with P2P_ALL_RANKS or, unless the partitioning is `column`, without a shard. It may be
+ *     destroyed after the call.
+ * @param rule the shard spec, as in p2p_shard.
+ * @param parts an array of `nodes` pointers, which receives shards that the caller owns. All are NULL on error.
+ * @return P2P_OK; P2P_EPARSE or P2P_EINVAL if the spec is invalid or a node would have no rows; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_data_split(const p2p_data *whole, const char *rule, size_t nodes, p2p_data **parts);
 
-/** The labels as they are in the file. Problems map them: two classes to -1 and +1, more to 0 .. K-1. */
+/**
+ * Return the labels as read, one per row. Classifiers later map two classes to -1 and +1, and K > 2 classes to 0 ..
+ * K-1.
+ */
 P2P_API const double *p2p_data_labels(const p2p_data *self);
 
-/** The columns of the set. The schema belongs to the set, as do the texts that other functions return. */
+/** Return the schema, which describes how the columns map to features. */
 P2P_API const p2p_schema *p2p_data_schema(const p2p_data *self);
 
-/** As rank: read all rows, for p2p_data_split with the same rule. */
+/** A value for p2p_shard.rank that reads all rows, for a later p2p_data_split with the same shard spec. */
 #define P2P_ALL_RANKS SIZE_MAX
 
 #ifdef __cplusplus

@@ -1,4 +1,4 @@
-/* The lists of methods, compressors and the other families. */
+/* Enumeration of the available methods, compressors and other components. The caller does not free any result. */
 #ifndef P2POPT_LISTING_H
 #define P2POPT_LISTING_H
 
@@ -8,7 +8,7 @@
 extern "C" {
 #endif
 
-/** The families that a registry lists. */
+/** The kinds of component that can be listed. */
 typedef enum {
     P2P_FAMILY_METHOD,
     P2P_FAMILY_COMPRESSOR,
@@ -22,19 +22,24 @@ typedef enum {
     P2P_FAMILY_COUNT
 } p2p_family;
 
-/** Returns the name of a family: "method", "compressor", ...; NULL beyond the last. */
+/** Return the name of a family, such as "method" or "compressor", or NULL if the value is out of range. */
 P2P_API const char *p2p_family_name(p2p_family family);
 
-/** Entries of a family, in the order of its list file. NULL for an index past the last. Static storage. */
+/** Return entry `index` of a family, in the order of its .def file, or NULL if either argument is out of range. */
 P2P_API const p2p_entry *p2p_family_entry(p2p_family family, size_t index);
 
-/** The names of the recommended members of a family, the most usual first. NULL for an index past the last. */
+/**
+ * Return the name of recommended member `index`, the most commonly used first, or NULL past the end of the list. Only
+ * methods and compressors have recommendations.
+ */
 P2P_API const char *p2p_family_recommended(p2p_family family, size_t index);
 
-/** The evidence of a method that no paper has published. */
+/** The result of p2p_method_evidence for a method that has not been published. */
 #define P2P_OWN_DESIGN "as our own design"
 
-/** How a built-in method was checked, such as P2P_OWN_DESIGN. NULL for all other entries. */
+/**
+ * Return a phrase such as P2P_OWN_DESIGN that says how a built-in method was validated, or NULL for any other entry.
+ */
 P2P_API const char *p2p_method_evidence(const p2p_entry *entry);
 
 #ifdef __cplusplus

@@ -1,4 +1,7 @@
-/* The calls that only the COLD family, `admm` and `tree-lbfgs` use: trees, tags, single edges and local variables. */
+/*
+ * Extensions to p2popt/method.h for the COLD family, `admm` and `tree-lbfgs`: reductions over a spanning tree,
+ * message tags, access to individual edges, and coupled problems with per-node variables.
+ */
 #ifndef P2POPT_METHOD_DETAILS_H
 #define P2POPT_METHOD_DETAILS_H
 
@@ -14,106 +17,142 @@ extern "C" {
 typedef struct {
     size_t nodes;
     size_t height, depth; /* hops from the root to the deepest node, and to this node */
-    size_t neighbours;    /* of this node in the graph */
+    size_t neighbours;    /* degree of this node in the communication graph */
 } p2p_tree;
 
 /**
- * The messages of P2P_TREE. The method writes and checks their bytes, and sends p2p_nothing once in every round.
+ * The callbacks of a P2P_TREE collective. The method encodes and validates the messages itself, and drives the
+ * collective by sending p2p_nothing once per round.
  *
- * A trip goes up the tree and down again, one hop in each round, so it takes 2 height rounds. The nodes choose a root
- * that makes the tree shallow. After a failure or a rejoin they build a new tree, and the current trip is lost.
- * If the new tree has the same nodes as the last one, and they are a majority, it also has the same root.
+ * Messages advance by one hop per round, so a round trip up and down the tree takes 2 * height rounds. The nodes
+ * choose a root that keeps the tree shallow. After a failure or a rejoin, they abandon the current round trip and
+ * rebuild the tree. The root stays the same if the new tree contains the same nodes as before and they form a
+ * majority.
  */
 typedef struct p2p_tree_functions {
-    void *self;                      /* the first argument of the functions */
-    size_t longest_up, longest_down; /* bytes of a message */
-    /** A new tree begins its first trip. p2p_open calls this for the first tree. */
+    void *self;                      /* passed to each callback as its first argument */
+    size_t longest_up, longest_down; /* maximum message size in each direction, in bytes */
+    /** Called before the first round trip over each new tree. For the initial tree, it is called from p2p_open. */
     void (*begin)(void *self, const p2p_tree *tree);
-    /** Add the message of a child, which is neighbour number `neighbour`. An error counts as a failure of the child. */
+    /**
+     * Accumulate a child's message; `neighbour` is its index among the neighbours. An error marks the child as
+     * failed.
+     */
     p2p_status (*merge)(void *self, size_t neighbour, const uint8_t *bytes, size_t len);
-    /** All children are merged. Write the message for the parent, and return its length. */
+    /** Called after all children are merged. Write up to longest_up bytes for the parent and return the length. */
     size_t (*up)(void *self, uint8_t *out);
-    /** At the root, instead of `up`: write the message for all nodes, and return its length. */
+    /** Replaces `up` at the root. Write up to longest_down bytes for all nodes and return the length. */
     size_t (*turn)(void *self, uint8_t *out);
-    /** Take the message of the root. All nodes get it at the end of the same round. An error begins a new tree. */
+    /**
+     * Process the root's message, which all nodes receive at the end of the same round. An error rebuilds the tree.
+     */
     p2p_status (*down)(void *self, const uint8_t *bytes, size_t len);
 } p2p_tree_functions;
 
 /**
- * Set the tags of the next messages of this node. The array has the length `tags` of the collective, and is copied. Tags
- * are 0 at first, and must be finite and not negative. Call this before p2p_send.
+ * Set the tags, a few scalars that accompany this node's subsequent messages. Call this before p2p_send.
+ *
+ * @param tags as many finite, non-negative values as the collective's `tags` member specifies. They are copied, and
+ *     are 0 until first set.
  */
 P2P_API void p2p_tag(p2p_context *m, p2p_collective *c, const float *tags);
 
 /**
- * Copy the tags of received message number i to `tags`, in ascending order of node. The message of this node is not
- * included. Returns 0 if there is no message i.
+ * In `receive`, copy the tags of the i-th received message to `tags`, which has the same length as for p2p_tag.
+ * Messages are ordered by sender rank and exclude this node's own. Returns 1, or 0 if there is no such message.
  */
 P2P_API int p2p_tags_of(p2p_context *m, const p2p_collective *c, size_t i, float *tags);
 
-/** The consensus step z = y + a s, with s and the duals as in p2p_laplacian. z may be y. */
+/**
+ * Compute the consensus step z = y + a s, where s, the dual update and the errors are as in p2p_laplacian. y and z
+ * must have the same dimension and type, and may be the same vector.
+ */
 P2P_API p2p_status p2p_laplacian_into(p2p_context *m, p2p_collective *c, double gain, p2p_duals *duals, p2p_view y,
                                       double a, p2p_vec z);
 
-/** An edge of gossip with references. Both ends see the same exchanges, with `own` and `other` swapped. */
+/**
+ * One edge of a gossip collective with reference vectors. Both ends see the same data, with `own` and `other`
+ * swapped.
+ */
 typedef struct {
     uint32_t node;
-    double weight;       /* w_ij; 0: the edge is down, and the other members are not set */
-    p2p_view own, other; /* the references of the two ends, with the messages of this stage */
+    double weight;       /* w_ij, or 0 if the edge is down, which leaves the references, tags and gain unset */
+    p2p_view own, other; /* the reference vectors of both ends, updated with this stage's messages */
     float own_tags[P2P_TAGS_MAX], other_tags[P2P_TAGS_MAX];
-    int is_late; /* with `straggler-timeout`: this stage completes no exchange on the edge, so it has no tags and no gain */
-    double dual_gain; /* m->dual_gain, on which both ends agree also with `straggler-timeout` */
-    /* Factor of d_ij in d_i, also if the edge is down. It is 1, but with noisy gradients it falls while the edge is silent. */
+    int is_late;      /* 1 if the straggler timeout skipped this exchange, so there are no tags and no gain */
+    double dual_gain; /* m->dual_gain, on which both ends agree even with `straggler-timeout` */
+    /*
+     * The coefficient of d_ij in d_i, valid even if the edge is down. It is normally 1, but with noisy gradients it
+     * decays while the edge is silent.
+     */
     double trust;
 } p2p_edge;
 
 /**
- * Describe the edges of gossip with references, for a method that weights each entry itself. Call this once in `receive`,
- * instead of a Laplacian. With `straggler-timeout`, each such collective needs the call.
+ * Expose the edges of a gossip collective with reference vectors, for a method that applies per-entry weights itself.
+ * Call this once in `receive`, in place of p2p_laplacian. With `straggler-timeout`, the call is mandatory for every
+ * such collective. It fails for collectives that have no reference vectors, or that use P2P_RESTARTS or an
+ * aggregator.
  *
- * @param edges set to an array with one entry for each neighbour. It is valid until `receive` returns.
- * @param count set to its length.
+ * @param edges receives an array with one entry per neighbour, owned by the collective and valid until `receive`
+ *     returns.
+ * @param count receives its length.
  */
 P2P_API p2p_status p2p_edges(p2p_context *m, p2p_collective *c, const p2p_edge **edges, size_t *count);
 
-/** d_ij for the neighbour j = node; no data: it is no neighbour. After a change of d_ij, call p2p_duals_add_up. */
+/**
+ * Return the writable dual vector d_ij of the edge to rank j = `node`, or a vector with NULL data if that node is not
+ * a neighbour. Call p2p_duals_add_up after modifying it. Neither function may be used with a robust aggregator.
+ */
 P2P_API p2p_vec p2p_duals_edge(p2p_context *m, p2p_duals *duals, uint32_t node);
 
-/** Compute d_i again from the vectors of the edges. Both ends of an edge must have made opposite changes. */
+/**
+ * Recompute d_i from the per-edge dual vectors. The two ends of an edge must have made equal and opposite changes.
+ */
 P2P_API void p2p_duals_add_up(p2p_context *m, p2p_duals *duals);
 
-/** Returns 1 if the last restart has kept the iterate, because the new variables differ little from the old ones. */
+/** Return 1 if the latest restart kept the iterate because the preconditioner changed only slightly. */
 P2P_API int p2p_restart_continues(const p2p_context *m);
-/** Returns 0 if p2p_prox changes no point in this round. */
+/** Return 0 if p2p_prox is known to be the identity in this round, otherwise 1. */
 P2P_API int p2p_has_prox(const p2p_context *m);
-/** Returns 1 if p2p_prox treats each entry separately, as with bounds and a 1-norm. */
+/** Return 1 if p2p_prox acts on each entry independently, as it does for box constraints and the 1-norm. */
 P2P_API int p2p_prox_is_separable(const p2p_context *m);
 
-/** As p2p_prox, with the step size steps[k] for entry k. All of them must be equal, unless the prox is separable. */
+/**
+ * Like p2p_prox, with step size steps[k] for entry k of x. Unless the operator is separable, all x.dim step sizes
+ * must be equal, because only the first is used.
+ */
 P2P_API p2p_status p2p_prox_by_entries(p2p_context *m, const double *steps, p2p_vec x);
 
-/* ---- local variables */
+/* ---- coupled problems */
 
-/** Returns the table of a problem with local variables, else NULL. Its `width` and `share` are filled in. */
+/**
+ * Return the vtable of a problem created by p2p_problem_local, or NULL for any other problem. It is owned by the
+ * problem, and the defaults of `width` and `share` are filled in.
+ */
 P2P_API const p2p_local_vt *p2p_local_table(const p2p_problem *problem);
 
 /**
- * Call `solve` of the table, or do the gradient steps.
+ * Minimise f_i(x) + sum_k w[k] (x[k] - t[k])^2 / 2 over the node's feasible set, with the `solve` callback if there
+ * is one, and otherwise approximately by projected gradient steps. w, t and x each have p2p_local_vt.dim entries.
  *
- * @param residual set to the largest entry of the last gradient step, times the smoothness; 0 with `solve`.
- * @return P2P_OK; P2P_EINVAL: the problem has no local variables; P2P_EUSER: a result is not finite; a callback's status.
+ * @param x the initial point on entry, and the result on return.
+ * @param residual receives the maximum norm of the last gradient step times the smoothness constant, or 0 with
+ *     `solve`.
+ * @return P2P_OK; P2P_EINVAL if this is not a coupled problem or the run has not started; P2P_EUSER if a result is
+ *     not finite; the status of a failed callback.
  */
 P2P_API p2p_status p2p_local_solve(p2p_problem *problem, const double *w, const double *t, double *x,
                                    double *residual);
 
-/** Returns the communication graph. It is valid as long as the node exists. */
+/** Return the communication graph, which is valid for the lifetime of the node. */
 P2P_API const p2p_topology *p2p_graph(const p2p_context *m);
 
 /**
- * Returns 1 if the edge to a neighbour has failed, and its hold is over. A method with P2P_METHOD_LOCAL should keep the
- * multipliers of the edge until then. "Failures" in p2popt-gossip(7) gives the length of a hold.
+ * Return 1 if the edge to a neighbour has failed and its dual vector is no longer retained. A P2P_METHOD_LOCAL method
+ * should keep the edge's multipliers until then. See "Failures" in p2popt-gossip(7) for the retention period.
  *
- * @param neighbour index in the neighbourhood of this node.
+ * @param neighbour an index into this node's neighbourhood, not a rank.
  */
 P2P_API int p2p_is_released(const p2p_context *m, size_t neighbour);
 

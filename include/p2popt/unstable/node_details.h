@@ -1,4 +1,4 @@
-/* Facts about nodes and their problems, for reports. */
+/* Diagnostics, test hooks and further controls for nodes, their problems and their results. */
 #ifndef P2POPT_NODE_DETAILS_H
 #define P2POPT_NODE_DETAILS_H
 
@@ -12,93 +12,130 @@
 extern "C" {
 #endif
 
-/** The settings of a node for tests and for the tool: the member `details` of p2p_node_config. Zeros mean none. */
+/**
+ * Optional settings for tests and the command-line tool, passed as p2p_node_config.details. Any member may be NULL.
+ */
 typedef struct p2p_node_details {
-    const char *byzantine; /* attack for a test, see --byzantine in p2popt-run(1) */
-    const p2p_filter
-        *filter; /* sees and changes the vectors that the node sends; copied. The node then has 1 thread */
+    const char *byzantine;    /* attack to simulate; see --byzantine in p2popt-run(1) */
+    const p2p_filter *filter; /* filter for outgoing vectors; it is copied, and restricts the node to one thread */
     /**
-     * The result of p2p_data_split for the data and the shard rule of the swarm; borrowed until the node is destroyed.
-     * The node uses the entry of its rank instead of reading the file. If the array or this entry is NULL, or with the
-     * rule own, it reads the file.
+     * Preloaded shards, as returned by p2p_data_split for the swarm's `data` and `shard` settings, and borrowed until
+     * the node is destroyed. The node uses the entry for its rank, and reads the file if the array or that entry is
+     * NULL. With shard=own, it also reads the file unless the entry comes from p2p_node_check_successor.
      */
     const p2p_data *const *shards;
 } p2p_node_details;
 
-/** The figures of a report for the tool: its member `details`. */
+/** Additional statistics for the command-line tool, available as p2p_report.details. */
 typedef struct p2p_report_details {
     /**
-     * How the robust aggregator of this node has used its own vectors and those of its neighbours, in ascending order
-     * of rank. None: it has combined no vectors, as at a worker of a star, or the aggregator is the mean.
+     * The influence of this node and of each neighbour in this node's robust aggregator, sorted by rank. The array is
+     * empty if the aggregator is the mean or the node has aggregated nothing, like a worker in a star.
      */
     const p2p_site_share *shares;
     size_t share_count;
-    /** The parts of the totals of the report that come from a checkpoint. This process has not sent them. */
+    /** The portion of the report's totals that was restored from a checkpoint rather than counted by this process. */
     uint64_t saved_bytes_out, saved_bytes_in, saved_bits, saved_vectors;
     double saved_bits_nominal;
-    /** 1: the rounds had begun before this process, so the totals may lack those of earlier processes of this node. */
+    /** 1 if this process joined a run in progress, so that the totals may omit the node's earlier processes. */
     int is_incomplete;
 } p2p_report_details;
 
 /**
- * Find the Byzantine nodes of a test: "ATTACK[:OPTIONS]@NODES", such as "sign-flip:scale=5@3,5-7".
+ * Parse an attack spec "ATTACK[:OPTIONS]@NODES", such as "sign-flip:scale=5@3,5-7", and report which nodes it
+ * selects.
  *
- * A Byzantine node follows the protocol, but an attack of p2popt-aggregators(7) changes its vectors, data or bytes. Its
- * failure is not a failure of the run. In p2p_swarm_run, attacks see the current vectors of the honest nodes. A single
- * node uses the earlier vectors of its neighbours. For p2p_node_new, a text without "@NODES" means that node.
+ * A simulated Byzantine node follows the protocol, while an attack from p2popt-aggregators(7) modifies its vectors,
+ * data or bytes. Its failure does not fail the run. Under p2p_swarm_run, attacks see the honest nodes' current
+ * vectors; a standalone node uses its neighbours' earlier vectors. p2p_node_new also accepts a spec without "@NODES",
+ * which then applies to that node.
  *
- * @param is_byzantine set to 1 for Byzantine nodes, else to 0; space for nodes entries.
- * @return P2P_OK; P2P_EPARSE (unknown attack or option, no nodes); P2P_EINVAL (no such node; half of them or more);
- *         P2P_ENOMEM.
+ * @param is_byzantine an array of `nodes` flags, which receives 1 for each Byzantine node and 0 for the others.
+ * @return P2P_OK; P2P_EPARSE if the attack or an option is unknown, or no nodes are listed; P2P_EINVAL if a rank is
+ *     out of range or at least half of the nodes are selected; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_byzantine_nodes(const char *text, size_t nodes, unsigned char *is_byzantine);
 
 /**
- * The rows that the node has read, or NULL. They belong to the node.
+ * Return the data set that the node has read, which the node owns, or NULL if there is none.
  *
- * With shard=own, the rows and the dimension exist only after the sites have agreed on their columns. The schema then
- * describes all sites. Its site_rows change when a site joins, so read them only while the node does not step.
+ * With shard=own, the data and the dimension are available only after the sites have agreed on their columns, and the
+ * schema then describes all sites. Its site_rows change when a site joins, so do not read them while the node is
+ * being stepped.
  */
 P2P_API const p2p_data *p2p_node_data(const p2p_node *self);
 
-/** Returns the Hessian of f as the checks have last measured it, dim x dim, or NULL. The caller frees it. */
+/**
+ * Return a copy of the dim x dim Hessian of f most recently measured by a convergence check, or NULL if none is
+ * available. The caller releases it with free().
+ */
 P2P_API double *p2p_node_hessian(const p2p_node *self);
 
-/** Notify the neighbours that the node does not start, as p2p_node_new does after an error. The last error is kept. */
+/**
+ * Tell the neighbours that this node will not start because of `status`, as p2p_node_new does after a local error.
+ * Delivery is best effort. For a valid config, p2p_last_error() is preserved.
+ */
 P2P_API void p2p_node_withdraw(const p2p_node_config *config, p2p_status status);
 
-/** Returns 1 if the node belongs to a service whose checks give its models, as far as it knows yet. */
+/**
+ * Return 1 if, as far as it knows so far, the node is in continuous mode and its convergence checks publish models.
+ */
 P2P_API int p2p_node_publishes(const p2p_node *self);
 /**
- * Read the data for a node that will replace this one, and test them against the columns and the step size of the swarm.
- * The running node does not change. Errors of p2p_node_new. P2P_EREFUSED: the data do not fit the swarm.
+ * Read the data for a node that is to replace this one, and check that they are compatible with the swarm's columns
+ * and step size. The running node is not affected.
  *
- * @param rows set to the tested rows, or to NULL if the columns are not pooled yet. The next node that gets them in
- *             its details does not read its file. The caller destroys them after that node.
+ * @param rows receives the validated data, or NULL on error or if the columns have not been pooled yet. Pass them to
+ *     the new node in p2p_node_details.shards so that it does not read the file again, and destroy them after that
+ *     node.
+ * @return as p2p_node_new; P2P_EREFUSED if the data are incompatible with the swarm.
  */
 P2P_API p2p_status p2p_node_check_successor(p2p_node *self, const p2p_node_config *config, p2p_data **rows);
 
-/** The end of the notice about a slow site or link, if straggler-timeout would help. */
+/** Appended to the notice about a slow site or link if a straggler timeout would help. */
 #define P2P_PATIENCE_ADVICE "with straggler-timeout=auto, the rounds continue without late neighbours"
 
-/** Returns 1 if an own loop is asked for the gradient at the point of a check. It may then add its value to the check. */
+/**
+ * In an application-driven loop, return 1 if the pending gradient request comes from a convergence check. The
+ * application may then also supply the objective value, with p2p_node_give_value.
+ */
 P2P_API int p2p_node_wants_value(const p2p_node *self);
-/** Let the last check of SGD ask an own loop for values and gradients too. Call this before the first p2p_node_next. */
+/**
+ * Allow the final check of a stochastic run to request values and gradients from an application-driven loop. Call
+ * this before the first p2p_node_next.
+ */
 P2P_API void p2p_node_offer_answers(p2p_node *self);
-/** Give the wanted value, before the gradient. A value that is not finite counts as infinite. */
+/**
+ * Supply the objective value at the requested point, before submitting the gradient. A non-finite value is treated as
+ * +infinity. The call has no effect unless p2p_node_wants_value returns 1.
+ */
 P2P_API void p2p_node_give_value(p2p_node *self, double value);
 
-/** Returns 1 if the share of a site is below a tenth of its weight. text is then set to a warning, cut at cap. */
+/**
+ * Return 1 if the aggregator has almost excluded a site: its share is below a tenth of its weight, and more than half
+ * of its coordinates were rejected. Only in that case, write a warning to `text`, truncated to `cap` bytes.
+ */
 P2P_API int p2p_share_warning(const p2p_site_share *site, char *text, size_t cap);
 
-/** Returns the name of a state: "connecting", "live", "absent", "refused", "gone". */
+/**
+ * Return a static name: "connecting", "live", "absent", "refused", "gone" or "empty"; "unknown" for any other value.
+ */
 P2P_API const char *p2p_neighbour_state_name(p2p_neighbour_state state);
 
-/** Return self for one more owner, in the same thread. Each owner calls p2p_problem_destroy, and the last one frees it. */
+/**
+ * Increment the reference count and return self. Release each reference with p2p_problem_destroy. The count is not
+ * atomic, so all owners must be on the same thread.
+ */
 P2P_API p2p_problem *p2p_problem_share(p2p_problem *self);
-/** One line on how a classifier reads the labels, such as its positive class. "": it takes them as they are. */
+/**
+ * Return a line, owned by self, that explains how a classifier interprets the labels (for example, which class is
+ * positive), or "" if they are used as they are.
+ */
 P2P_API const char *p2p_problem_notice(const p2p_problem *self);
-/** Returns 1 if the method of the swarm works in scaled or centred variables. *smoothness is then set to L in them. */
+/**
+ * If the swarm's method works in scaled or centred variables, set *smoothness to the Lipschitz constant L of the
+ * gradient in those variables and return 1. Return 0 otherwise, or if L is not available.
+ */
 P2P_API int p2p_problem_scaled_smoothness(p2p_problem *self, const p2p_swarm *swarm, double *smoothness);
 /**
  * Returns 1 if a setting turns off preconditioning or automatic step sizes in a method of the COLD family. *out is then
@@ -109,181 +146,214 @@ P2P_API int p2p_problem_scaled_smoothness(p2p_problem *self, const p2p_swarm *sw
  */
 P2P_API int p2p_swarm_solver_notice(const p2p_swarm *swarm, const p2p_problem *problem, int is_attacked,
                                     p2p_text *out);
-/** The same for the swarm and the problem of a node. */
+/** Like p2p_swarm_solver_notice, for the node's swarm and problem. */
 P2P_API int p2p_node_solver_notice(const p2p_node *self, p2p_text *out);
-/** Turn a gradient into the one for these variables. It stays if the method has none. */
+/** Transform the gradient g in place to the scaled or centred variables of the swarm's method, if it uses any. */
 P2P_API void p2p_problem_scale_gradient(const p2p_problem *self, const p2p_swarm *swarm, p2p_vec g);
-/** Returns 1 for a game whose matrix comes from a data set. */
+/** Return 1 for a variational inequality whose matrix is read from a data set. */
 P2P_API int p2p_problem_is_matrix(const p2p_problem *self);
-/** Returns the name that the header of such a matrix gives to entry k of x, or NULL. */
+/** Return the name of x[k] from the header of such a matrix, owned by self, or NULL if it has none. */
 P2P_API const char *p2p_problem_entry_name(const p2p_problem *self, size_t k);
 
 /**
- * Returns 1 if p2p_monitor_result includes the final iterate of the node.
+ * Return 1 if p2p_monitor_result includes the final iterate of node `rank`.
  *
- * @param absence set to the absence of the node in the reports of the result. `reachable` is 0 if there is none.
+ * @param absence receives the node's absence record from the reports that form the result. Its `reachable` member is
+ *     0 if there is no such record.
  */
 P2P_API int p2p_monitor_has_result(const p2p_monitor *self, size_t rank, p2p_absence *absence);
-/** Returns 1 if the result does not include the data of the site. A node that the monitor ignores is not missing. */
+/** Return 1 if the data of site `rank` are missing from the result. Nodes that the monitor ignores always give 0. */
 P2P_API int p2p_monitor_lacks(const p2p_monitor *self, size_t rank);
 
-/** Returns 1 if the run has ended, and the result of the node does not include the site. */
+/** Return 1 if the run has ended and site `rank` is missing from this node's result. */
 P2P_API int p2p_node_lacks(const p2p_node *self, size_t rank);
 /**
- * Returns 1 if the node knows that the site is out of reach, or has lost the edge to it within the grace. Any thread may
- * call this.
+ * Return 1 if the node knows that site `rank` is unreachable, or has lost the edge to it within the grace period.
+ * This function is thread-safe.
  */
 P2P_API int p2p_node_misses(p2p_node *self, size_t rank);
 
-/** The state of a site, as another node knows it. */
+/** The state of a site as seen by another node. */
 typedef enum {
-    P2P_SITE_UNKNOWN, /* there is no news of it */
+    P2P_SITE_UNKNOWN, /* nothing has been heard from it */
     P2P_SITE_RUNNING,
-    P2P_SITE_WAITING, /* its round has waited for long */
+    P2P_SITE_WAITING, /* it has been waiting in its current round for a long time */
     P2P_SITE_ALONE,   /* none of its edges is up */
     P2P_SITE_ENDED,
-    P2P_SITE_ABSENT /* a neighbour has lost it, and it has given no sign since */
+    P2P_SITE_ABSENT /* a neighbour lost contact with it, and it has not been heard from since */
 } p2p_site_state;
 
-/** The last news of a site. */
+/** The latest known status of a site. */
 typedef struct {
     p2p_site_state state;
-    uint32_t round;   /* 0: unknown */
-    uint32_t awaited; /* rank of the node for which it waits now, or most of the time; its own rank: none */
-    double age;       /* of the news, in seconds; NaN: there is none */
+    uint32_t round;   /* 0 if unknown */
+    uint32_t awaited; /* rank that it is waiting for, now or most of the time; its own rank if none */
+    double age;       /* age of this information in seconds, or NaN if there is none */
 } p2p_site;
 
-/** Let the node ask all sites for their state, at its next tick. A robust swarm does not reply. Any thread may call this. */
+/**
+ * Start a survey, in which the node asks all sites for their status at its next tick. Read the replies with
+ * p2p_node_sites. Nodes of a Byzantine-robust swarm do not reply. This function is thread-safe.
+ */
 P2P_API void p2p_node_survey(p2p_node *self);
-/** Copy the news of each rank of the swarm. Returns 0 instead if no survey has begun in the last seconds. */
+/**
+ * Copy the status of every rank to `sites`, an array of p2p_swarm_size entries, and return 1. Return 0 and leave the
+ * array untouched if no survey was started in the last few seconds. This function is thread-safe.
+ */
 P2P_API int p2p_node_sites(p2p_node *self, p2p_site *sites);
-/** Returns the rank of the site that holds up the start, or the rounds now or most of the time. SIZE_MAX: none does. */
+/**
+ * Return the rank of the bottleneck site, which is delaying start-up, the current round or most rounds, or SIZE_MAX
+ * if there is none. This function is thread-safe.
+ */
 P2P_API size_t p2p_node_pace(p2p_node *self);
-/** As p2p_swarm_ask, and the node then begins a survey. */
+/** Like p2p_swarm_ask, but also make the remote node start a survey (see p2p_node_survey). */
 P2P_API p2p_status p2p_swarm_survey(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint,
                                     double seconds, char **text);
-/** Returns 1 if the node has begun its round without any of its neighbours, because they have left. */
+/** Return 1 if the node is still running although all of its neighbours have left. */
 P2P_API int p2p_node_is_alone(p2p_node *self);
 
-/** Returns 1 if the objective, the accuracy and the validation figures of a report are those of a last check. */
+/** Return 1 if the report's objective, accuracy and validation scores come from a final check. */
 P2P_API int p2p_report_has_scores(const p2p_report *report);
 
-/** Returns the verdict of a run about which nothing is known. */
+/** Return an empty verdict, with `size` set and the measurements set to NaN. */
 P2P_API p2p_verdict p2p_verdict_none(void);
-/** Returns the outcome of a result with all sites whose figure has met the tolerance. */
+/**
+ * Return the outcome of a run that includes all sites and has met its tolerance in this measure: P2P_STATIONARY for
+ * P2P_MEASURE_GRADIENT, and P2P_CONVERGED otherwise.
+ */
 P2P_API p2p_outcome p2p_outcome_at_tolerance(p2p_measure measure);
-/** Returns "bound", "residual", "error" or "gradient", or NULL for no measure. */
+/**
+ * Return the static name of an optimality measure: "bound", "residual", "error", "gradient", "error-bound",
+ * "error-estimate" or "loss-ratio". Return NULL for P2P_MEASURE_NONE or an unknown value.
+ */
 P2P_API const char *p2p_measure_name(p2p_measure measure);
 
-/** Returns the name of a proof in JSON and in Python, such as "given". NULL for P2P_PROOF_NONE. */
+/** Return the static name of a certificate status in JSON and Python, such as "given", or NULL for P2P_PROOF_NONE. */
 P2P_API const char *p2p_proof_name(p2p_proof proof);
 
-/** Returns 1 if the posts of a robust run have decided the outcome. */
+/**
+ * Return 1 if the outcome of a robust run was decided by the sites' final statistics, or by there being too few of
+ * them.
+ */
 P2P_API int p2p_verdict_has_posts(const p2p_verdict *self);
 
-/** Returns 1 if the figure of a robust run covers the site with this rank. */
+/** Return 1 if the certificate of a robust run covers site `rank`. Ranks from P2P_COVERED_MAX upwards give 0. */
 P2P_API int p2p_verdict_covers(const p2p_verdict *self, size_t rank);
 
-/** With seats: returns 1 if the result includes the member with this rank. */
+/** With dynamic membership, return 1 if the result includes member `rank`. */
 P2P_API int p2p_verdict_has_member(const p2p_verdict *self, size_t rank);
-/** Add a site that the result lacks, after all lower ranks. The outcome becomes partial, unless it is "not converged". */
+/**
+ * Record that a site is missing from the result. Add ranks in ascending order; those that do not fit in `missing` are
+ * only counted. The outcome becomes P2P_PARTIAL unless it is P2P_NOT_CONVERGED.
+ */
 P2P_API void p2p_verdict_add_missing(p2p_verdict *self, uint32_t rank);
 
 /**
- * Find the errors that a node would report before its first round, without a socket.
+ * Check a node's configuration for the errors that it would report before its first round, without opening a socket.
  *
- * If the data file is not on this machine, or is only that of one site, the function finds the errors that do not
- * depend on the other data.
+ * If the data file is not on this machine, or contains the data of only one site, errors that depend on the
+ * unavailable data are not detected. The swarm counts as in use afterwards, so its settings can no longer be changed.
+ *
  * @return as p2p_node_new; P2P_ENOTSUP if config->own is set.
  */
 P2P_API p2p_status p2p_node_check(const p2p_node_config *config);
 
 /**
- * Leave the swarm at once, without callback and checkpoint, and close the sockets. The solution, the health and the
- * state remain available. A node with an own loop continues alone if all its neighbours have left. A worker of a star
- * instead waits for its root, as after a failure.
+ * Leave the swarm immediately and close the sockets, without invoking callbacks or writing a checkpoint. The node's
+ * solution, health and state remain available.
  *
- * @param seconds maximum time for messages that are still queued, from 0 to 86400. The node waits for more than a
- * minute only while the pieces of a long message leave. P2P_LEAVE_TO_REJOIN ends that wait.
- * @return P2P_OK, also after the end of the run; P2P_EINVAL.
+ * A node with an application-driven loop continues alone once all of its neighbours have left in this way, except
+ * that a worker in a star waits for its root as it would after a failure.
+ *
+ * @param seconds the maximum time to spend flushing queued messages, from 0 to 86400. The wait exceeds a minute only
+ *     while a long message is still being transmitted, and P2P_LEAVE_TO_REJOIN interrupts that wait.
+ * @return P2P_OK, even if the run has already ended; P2P_EINVAL for an invalid argument.
  */
 P2P_API p2p_status p2p_node_disconnect(p2p_node *self, double seconds);
 
 /**
- * Own loop: let the centre of a star serve the other nodes after the end of its own data. Call this function after
- * P2P_EVENT_GRADIENT. The program then reports gradients of zeros, or leaves x unchanged, until the run ends.
+ * In an application-driven loop, keep the centre of a star serving the workers after its own data have run out. Call
+ * this after P2P_EVENT_GRADIENT, and from then on submit zero gradients, or leave x unchanged, until the run ends.
  *
- * Each gather and all-reduce treats the vectors of this node like those of a failed worker, unless the aggregator is
- * robust. Gossip still mixes its model. The node ends with P2P_END_LEFT when all neighbours have left or failed. It
- * does no round without them.
+ * Unless the aggregator is robust, gathers and all-reduces then ignore this node's vectors, as they would those of a
+ * failed worker. Gossip still mixes its model. Once all neighbours have left or failed, the node ends with
+ * P2P_END_LEFT instead of running further rounds.
  *
- * @return P2P_OK; P2P_ENOTSUP: the node is no such centre, so it can disconnect; P2P_EINVAL: it is not in its rounds.
+ * @return P2P_OK; P2P_ENOTSUP if the node is not such a centre and can simply disconnect; P2P_EINVAL if it is not
+ *     running rounds.
  */
 P2P_API p2p_status p2p_node_serve(p2p_node *self);
 
-/** Returns 1 if the method uses the optimiser of an own loop (p2popt/own_optimiser.h), else 0. */
+/** Return 1 if the method uses the application's optimiser (p2popt/own_optimiser.h), otherwise 0. */
 P2P_API int p2p_node_uses_optimiser(const p2p_node *self);
 
-/** Returns 1 if the last result of p2p_node_mean or p2p_node_wait_mean includes the values of this rank, else 0. */
+/** Return 1 if node `rank` contributed to the latest result of p2p_node_mean or p2p_node_wait_mean, otherwise 0. */
 P2P_API int p2p_node_mean_has(p2p_node *self, size_t rank);
 
 /**
- * Own loop without g: report a local step that the program has applied to x. The call copies nothing and never waits.
+ * In an application-driven loop without a gradient buffer g, report a local step that the application has applied to
+ * x. The call copies no vectors and does not wait for the network.
  *
- * The next p2p_node_next sends all reported steps, and ends the round, also before its time. A program that never
- * calls this function gets P2P_EVENT_GRADIENT for each local step instead.
+ * The next p2p_node_next sends the accumulated steps and ends the round, even if its duration has not elapsed. An
+ * application that never calls this function receives P2P_EVENT_GRADIENT for every local step instead.
  *
- * @param size  of the step, such as its learning rate: 0 to 1e30. The merge divides the update by the sum of the sizes.
- * @param due   set to 1 if no further step fits into the round, else to 0.
- * @return P2P_OK; P2P_EINVAL: invalid size, the swarm has no key `round-duration`, the own loop has g, or the node does not
- *         wait for all layers of a gradient.
+ * @param size the step size, such as the learning rate, from 0 to 1e30. When updates are merged, each is divided by
+ *     the sum of its step sizes.
+ * @param due receives 1 if there is no time for another step in this round, otherwise 0.
+ * @return P2P_OK; P2P_EINVAL if size is out of range, `round-duration` is not set, the loop has a buffer g, or the
+ *     node is not waiting for all layers of a gradient.
  */
 P2P_API p2p_status p2p_node_local_step(p2p_node *self, double size, int *due);
 
 /**
- * Request the health of a node over the network.
+ * Query the health of a remote node, blocking until it replies or the timeout expires.
  *
- * @param identity key pair of any node of the swarm; NULL if security is not curve.
- * @param endpoint of the node that is asked, as the description has it.
- * @param seconds  how long to try.
- * @param text     set to the result of its on_ask, from malloc.
- * @return P2P_OK; P2P_EINVAL (no such endpoint, no identity); P2P_EREFUSED (the key is not in the description);
- *         P2P_ETIMEDOUT (no reply, or the node refuses this key); P2P_EIO; P2P_EPROTO; P2P_ENOMEM.
+ * @param identity the key pair of any node in the swarm; NULL unless `security` is curve.
+ * @param endpoint the endpoint of the node to query, as written in the configuration.
+ * @param seconds the timeout, at least 0.
+ * @param text receives the string produced by the node's on_ask callback. The caller releases it with free().
+ * @return P2P_OK; P2P_EINVAL for an unknown endpoint, a missing identity or a negative timeout; P2P_EREFUSED if the
+ *     key is not in the configuration; P2P_ETIMEDOUT if there is no reply, which includes the node rejecting the key;
+ *     P2P_EIO; P2P_EPROTO; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_swarm_ask(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint,
                                  double seconds, char **text);
 
 /**
- * Call p2p_node_stop at a node over the network. With security curve, a node accepts this only from its own key pair.
+ * Invoke p2p_node_stop on a remote node. With security=curve, a node accepts the request only from its own key pair.
+ * A node without an on_ask callback does not stop.
  *
- * @param text as in p2p_swarm_ask. It may be NULL.
- * @return as p2p_swarm_ask; P2P_EREFUSED if the identity belongs to another node. A node without on_ask does not stop.
+ * @param text as for p2p_swarm_ask, but may be NULL.
+ * @return as p2p_swarm_ask; also P2P_EREFUSED if the identity belongs to a different node.
  */
 P2P_API p2p_status p2p_swarm_stop(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint,
                                   double seconds, char **text);
 
-/** The program that has started this process. */
+/** The job launcher that started this process. */
 typedef struct {
     size_t size;        /* sizeof(p2p_launcher) */
-    const char *name;   /* "P2POPT_MEET", "torchrun" or "PMIx"; static. NULL: there is no launcher */
-    size_t rank, nodes; /* nodes is 0 with PMIx, whose variables do not have it */
+    const char *name;   /* static string "P2POPT_MEET", "torchrun" or "PMIx"; NULL without a launcher */
+    size_t rank, nodes; /* nodes is 0 with PMIx, whose environment variables do not give the job size */
 } p2p_launcher;
 
 /**
- * Find the launcher in the environment, without any communication.
+ * Detect the launcher from environment variables, without communicating. The caller must set out->size first.
  *
- * @return P2P_OK, also without a launcher; P2P_EINVAL: its variables are incomplete or invalid.
+ * @return P2P_OK, even if there is no launcher; P2P_EINVAL if its variables are incomplete or invalid.
  */
 P2P_API p2p_status p2p_launcher_find(p2p_launcher *out);
 
-/** Declare that the state of the program is wrong, between two tasks. The next settling takes that of another node. */
+/**
+ * Mark the application's state as invalid, so that it is replaced by another node's state the next time that the
+ * averager settles. The call is ignored while a task is in progress.
+ */
 P2P_API void p2p_averager_renounce(p2p_averager *self);
 
 /**
- * Copy the shares of the last health record, as in p2p_report_details. Any thread may call this function.
+ * Copy the aggregator shares (see p2p_report_details) from the latest health record. This function is thread-safe.
  *
- * @param shares space for the number of neighbours plus 1.
- * @return the number of entries that are set.
+ * @param shares an array with one entry per neighbour, plus one for this node.
+ * @return the number of entries written.
  */
 P2P_API size_t p2p_node_shares(p2p_node *self, p2p_site_share *shares);
 

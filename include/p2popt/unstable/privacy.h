@@ -1,19 +1,21 @@
 /*
- * The protection of the own table of a site (shard=own). See p2popt-privacy(7).
+ * Protection of a site's private data set (shard=own). See p2popt-privacy(7).
  *
- * The members limits, allow_unmasked, accept_findings and sent_log of p2p_table_config belong to the operator of the
- * site. No swarm description changes them. `limits` is "none", or a list of these options:
+ * The limits, allow_unmasked, accept_findings and sent_log members of p2p_table_config are controlled by the site's
+ * operator, and the swarm configuration cannot override them. `limits` is either "none" or a list of the following
+ * options, shown with their defaults:
  *
- *     rows=11          minimum rows at this site
- *     sites=1          minimum number of sites. A study of two sites needs the consent
- *     level-rows=3     minimum rows at this site of each level, unless there are none
- *     sums=200         maximum number of sums that the table gives, over all its studies
+ *     rows=11         minimum number of rows at this site
+ *     sites=1         minimum number of sites; a study with two sites requires consent
+ *     level-rows=3    minimum number of rows for each level that occurs at this site
+ *     sums=200        maximum number of sums released from this data set, over all studies
  *
- * In a study, `rows` and `level-rows` are limits only if they are given. Their defaults give findings.
+ * In a study, `rows` and `level-rows` are hard limits only if given explicitly. Falling below their defaults is
+ * reported as a disclosure risk instead. No limits apply in a swarm with a single node.
  *
- * A node that breaks a limit fails before its first round, and the other sites learn the reason. Without a consent that
- * it needs, p2p_node_new fails with P2P_EINVAL. The nodes of p2p_swarm_run and of a simulator have one owner, so they
- * need no consent, keep no record, and have the default limits "none".
+ * A node that violates a limit fails before its first round and tells the other sites why. If a required consent is
+ * missing, p2p_node_new fails with P2P_EINVAL. Nodes under p2p_swarm_run or in a simulator all have the same owner,
+ * so they require no consent, keep no disclosure record, and default to the limits "none".
  */
 #ifndef P2POPT_PRIVACY_H
 #define P2POPT_PRIVACY_H
@@ -24,21 +26,22 @@
 extern "C" {
 #endif
 
-/** The result of p2p_node_disclose. The program sets `size`; p2p_node_disclose sets the other members. */
+/** The result of p2p_node_disclose. The caller must set `size`. */
 typedef struct {
     size_t size;       /* sizeof(p2p_disclosure) */
-    char *text;        /* everything that would leave the site, as lines for people. The caller frees it */
-    char consent[512]; /* why the node needs allow_unmasked, whether it is set or not; "": it does not */
-    p2p_error refusal; /* the first limit that the table breaks; status P2P_OK: none */
-    size_t findings;   /* of a study, which `text` lists. With any, the node needs accept_findings */
+    char *text;        /* human-readable list of everything that would leave the site; release with free() */
+    char consent[512]; /* why allow_unmasked is required (even if already set), or "" if it is not */
+    p2p_error refusal; /* the first limit that the data violate; its status is P2P_OK if there is none */
+    size_t findings;   /* number of a study's disclosure risks listed in `text`; any requires accept_findings */
 } p2p_disclosure;
 
 /**
- * A dry run: read the table, and describe what the node would send. It opens no socket, and writes no file.
+ * Perform a dry run: read the site's data and describe what the node would send, without opening a socket or writing
+ * a file. A violated limit is reported in out->refusal.
  *
- * @param config its swarm, rank and table are used. The swarm needs no endpoints and no keys.
- * @return P2P_OK; P2P_EINVAL, P2P_EPARSE: a wrong limit, or the shard rule is not `own`; P2P_EIO: the record is
- *         unreadable; the errors of p2p_data_read.
+ * @param config supplies the swarm, rank and table members. The swarm need not contain endpoints or public keys.
+ * @return P2P_OK; P2P_EINVAL or P2P_EPARSE if a limit is invalid or `shard` is not `own`; P2P_EIO if the disclosure
+ *     record cannot be read; an error of p2p_data_read.
  */
 P2P_API p2p_status p2p_node_disclose(const p2p_node_config *config, p2p_disclosure *out);
 

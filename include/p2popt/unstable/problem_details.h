@@ -1,4 +1,7 @@
-/* The oracles of a problem that only the library and the tool use. */
+/*
+ * Problem oracles used only by the library and its tools. Every vector argument must have the problem's dimension and
+ * element type, or the call fails with P2P_EINVAL.
+ */
 #ifndef P2POPT_PROBLEM_DETAILS_H
 #define P2POPT_PROBLEM_DETAILS_H
 
@@ -9,39 +12,53 @@
 extern "C" {
 #endif
 
-/** Returns the element type of the vectors that the oracles take and give. */
+/** Return the element type of the oracles' input and output vectors. */
 P2P_API p2p_dtype p2p_problem_type(const p2p_problem *self);
 
-/** Attach the optimiser of an own loop. The struct has the size of this release, and is copied. */
+/**
+ * Attach the optimiser of an application-driven loop. The struct must have the full size of this release. It is
+ * copied shallowly, so the arrays that it points to remain borrowed.
+ */
 P2P_API void p2p_problem_set_optimiser(p2p_problem *self, const p2p_optimiser *optimiser);
-/** Returns the optimiser of an own loop, with the entries and the layers of this problem. NULL: there is none. */
+/** Return the attached optimiser, which covers this problem's entries and layers and is owned by self, or NULL. */
 P2P_API const p2p_optimiser *p2p_problem_optimiser(const p2p_problem *self);
 
-/** h = Hessian times v. P2P_ENOTSUP where not offered. */
+/**
+ * Compute the Hessian-vector product h = H(x) v. Fails with P2P_ENOTSUP if the problem does not provide it, and also
+ * fails if the result is not finite.
+ */
 P2P_API p2p_status p2p_problem_hvp(p2p_problem *self, p2p_view x, p2p_view v, p2p_vec h);
 
-/** Share of local samples classified correctly at x, in [0, 1]. P2P_ENOTSUP where there are no classes. */
+/**
+ * Compute the fraction of local samples that x classifies correctly. Fails with P2P_ENOTSUP except for classifiers.
+ */
 P2P_API p2p_status p2p_problem_accuracy(p2p_problem *self, p2p_view x, double *accuracy);
 
 /**
- * x = argmin_z r(z) + ||z - x||^2 / (2 step), r the common regulariser: for a set the nearest point, whatever the
- * step. x stays as it is where there is neither.
+ * Apply the proximal operator of the common regulariser r in place: x = argmin_z r(z) + ||z - x||^2 / (2 step). For a
+ * constraint set, this is the projection and does not depend on `step`. Without a regulariser or a set, x is
+ * unchanged. An error from a user-defined operator is passed on.
  */
 P2P_API p2p_status p2p_problem_prox(p2p_problem *self, double step, p2p_vec x);
 
 /**
- * How far z is from the solution of a game on a bounded set: the largest F'(z - w) over w in Z. It is 0 at a solution
- * and above elsewhere; for a bilinear f it is the duality gap, max_v f(u, v) - min_u f(u, v).
+ * Evaluate the gap function of a variational inequality on a bounded set Z, the maximum of F(z)'(z - w) over w in Z.
+ * It is 0 at a solution and positive elsewhere. For a bilinear saddle function, it equals the duality gap max_v f(u,
+ * v) - min_u f(u, v).
  *
- * @param z a point of the set.
- * @param f F at z, the mean over all nodes.
- * @return P2P_OK; P2P_ENOTSUP: no bounded set; P2P_EINVAL.
+ * @param z a point in Z.
+ * @param f the operator value F(z), averaged over all nodes.
+ * @return P2P_OK; P2P_ENOTSUP if the feasible set is unbounded; P2P_EINVAL.
  */
 P2P_API p2p_status p2p_problem_duality_gap(p2p_problem *self, p2p_view z, p2p_view f, double *gap);
 
 /**
- * Worst error of the gradient against central differences of step h on 20 random coordinates, relative to the largest
- * entry of the gradient or 1. About 1e-8 is right for doubles and h = 1e-6. Needs a value.
+ * Check the gradient at x against central differences along 20 pseudo-random coordinates.
+ *
+ * @param h the finite-difference step, positive and finite.
+ * @param worst receives the largest error, divided by the larger of 1 and the gradient's maximum norm. A correct
+ *     gradient gives about 1e-8 in double precision with h = 1e-6.
+ * @return P2P_OK; P2P_EINVAL; P2P_ENOTSUP if the problem has no function value; P2P_ENOMEM; an error of an oracle.
  */
 P2P_API p2p_status p2p_problem_check(p2p_problem *self, p2p_view x, double h, double *worst);
 

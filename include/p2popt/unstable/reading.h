@@ -1,4 +1,4 @@
-/* The progress of reading a data file, for programs that show it. */
+/* Progress reporting while a data file is read. */
 #ifndef P2POPT_READING_H
 #define P2POPT_READING_H
 
@@ -9,15 +9,16 @@ extern "C" {
 #endif
 
 /**
- * Called during a pass over a data file. The function must not read data itself, and must not throw an exception.
+ * Progress callback for a pass over a data file. It must not read data sets itself or throw an exception.
  *
- * @param path     valid during the call.
- * @param pass     1 or 2: each file is read twice.
- * @param fraction of the pass. Only the first call has 0. Only the last call has 1, also if the pass fails.
+ * @param path is valid only during the call.
+ * @param pass 1 or 2, since each file is read twice.
+ * @param fraction the progress of the pass. It is 0 only in the first call and 1 only in the last, which is made even
+ *     if the pass fails.
  */
 typedef void p2p_reading_fn(void *user, const char *path, int pass, double fraction);
 
-/** Observe the files that the calling thread reads from now on, by itself or in a node. NULL: no observer. */
+/** Set the callback for all files that the calling thread reads, directly or through a node. NULL removes it. */
 P2P_API void p2p_reading_observe(p2p_reading_fn *observer, void *user);
 
 #ifdef __cplusplus

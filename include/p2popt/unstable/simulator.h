@@ -1,10 +1,13 @@
 /*
- * Nodes of a program on a simulated network with a virtual clock. Unlike p2p_swarm_run, it accepts nodes with an own loop.
+ * A discrete-event network simulator that the application steps itself. Unlike p2p_swarm_run, it supports nodes with
+ * an application-driven loop.
  *
- * Only p2p_simulator_step advances the clock. A function of a node that would wait returns P2P_ETIMEDOUT at once. The
- * program then steps the simulator, and calls the function again. Equal calls give equal results and equal times.
+ * Only p2p_simulator_step advances the virtual clock. A node function that would block returns P2P_ETIMEDOUT
+ * immediately, and the application should then step the simulator and retry. The same sequence of calls always
+ * produces the same results and times.
  *
- * One thread at a time may use a simulator and its nodes. A NULL pointer gives P2P_EINVAL.
+ * A simulator and its nodes may be used by only one thread at a time. Functions that return a status reject NULL
+ * pointers with P2P_EINVAL.
  */
 #ifndef P2POPT_SIMULATOR_H
 #define P2POPT_SIMULATOR_H
@@ -19,33 +22,41 @@ extern "C" {
 typedef struct p2p_simulator p2p_simulator;
 
 /**
- * Make a network for one swarm.
+ * Create a simulated network for one swarm.
  *
- * @param latency   seconds of one direction.
- * @param bandwidth bytes per second of each link and direction; 0: no limit.
- * @return P2P_OK; P2P_EINVAL: a number is out of range; P2P_ENOMEM.
+ * @param out receives the simulator, which the caller owns, or NULL on error.
+ * @param nodes from 1 to P2P_TOPOLOGY_NODES_MAX.
+ * @param latency the one-way delay in seconds.
+ * @param bandwidth bytes per second for each link and direction; 0 means unlimited.
+ * @return P2P_OK; P2P_EINVAL if a number is out of range, negative or not finite; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_simulator_new(p2p_simulator **out, size_t nodes, double latency, double bandwidth);
-/** Free the network. Its nodes must be destroyed first. */
+/** Free the simulator and set *self to NULL. Its nodes must be destroyed first. *self may be NULL. */
 P2P_API void p2p_simulator_destroy(p2p_simulator **self);
 
 /**
- * Make a node on this network, which the caller owns. It has no socket, file descriptor or background thread.
+ * Create a node on this network. The caller owns the node, which has no socket, file descriptor or background thread.
  *
- * @return as p2p_node_new; P2P_EINVAL also if the rank is in use, or the topology differs from that of earlier nodes.
+ * @return as p2p_node_new; also P2P_EINVAL if the rank is in use or the topology differs from that of earlier nodes,
+ *     and P2P_ENOTSUP if a sent log is requested.
  */
 P2P_API p2p_status p2p_simulator_node(p2p_simulator *self, p2p_node **out, const p2p_node_config *config);
 
 /**
- * Advance the clock to the next event. The node of this event then works until it must wait.
+ * Advance the clock to the next event, and run the node concerned until it has to wait.
  *
- * @param rank set to the rank of the event.
- * @return P2P_OK; P2P_ETIMEDOUT: no event is left; P2P_ENOMEM.
+ * @param rank receives the rank of that node.
+ * @return P2P_OK; P2P_ETIMEDOUT if no events remain; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_simulator_step(p2p_simulator *self, size_t *rank);
-/** Add an event for a rank at a time in seconds, such as the end of a gradient. P2P_EINVAL, P2P_ENOMEM. */
+/**
+ * Schedule a wake-up event for a rank, for example to model the time taken by a gradient evaluation.
+ *
+ * @param time the absolute virtual time in seconds, which must be finite and not in the past.
+ * @return P2P_OK; P2P_EINVAL if the rank or time is out of range; P2P_ENOMEM.
+ */
 P2P_API p2p_status p2p_simulator_wake(p2p_simulator *self, size_t rank, double time);
-/** The virtual time in seconds. It begins at 0. */
+/** Return the virtual time in seconds, which starts at 0, or NaN if self is NULL. */
 P2P_API double p2p_simulator_now(const p2p_simulator *self);
 
 #ifdef __cplusplus

@@ -1,6 +1,6 @@
 /*
- * The table of coefficients of a regression. Only the model of a study has standard errors, intervals and p-values.
- * p2popt-regression(7) has the formulas.
+ * Coefficient tables for regression models. Standard errors, confidence intervals and p-values are available only for
+ * models fitted in a study. See p2popt-regression(7) for the formulas.
  */
 #ifndef P2POPT_STATISTICS_H
 #define P2POPT_STATISTICS_H
@@ -14,69 +14,73 @@ extern "C" {
 
 /* ---- fits */
 
-/** Returns 1 for a regression without a penalty, on a table or on rows from memory, with at most 1024 doubles in x. */
+/**
+ * Return 1 for an unpenalised double-precision regression that has a coefficient table (see p2p_model_statistics).
+ */
 P2P_API int p2p_problem_is_plain_fit(const p2p_problem *problem);
 
 /**
- * Test a logistic, Poisson or softmax regression without a penalty for separation, on the rows of this problem. See
- * FITS THAT DO NOT EXIST in p2popt-regression(7).
+ * Test an unpenalised logistic, Poisson or softmax regression for separation on this problem's rows. See FITS THAT DO
+ * NOT EXIST in p2popt-regression(7).
  *
- * @param residual the tolerance on the gradient at which the search for x has ended. 0 or NaN: none.
- * @return a constant line that says that the fit may not exist, or NULL.
+ * @param x the fitted coefficients, with the dimension of the problem.
+ * @param residual the gradient tolerance at which the solver stopped, or 0 or NaN if there was none.
+ * @return a static warning that the fit may not exist (also if memory for the test runs out), or NULL if there is no
+ *     sign of separation or the test does not apply.
  */
 P2P_API const char *p2p_problem_fit_warning(const p2p_problem *problem, p2p_view x, double residual);
 
-/* ---- the table */
+/* ---- the coefficient table */
 
-/** A row of the table, in the units of the file. A number is NaN if the model does not have it. */
+/** One row of the coefficient table, in the units of the data file. Unavailable values are NaN. */
 typedef struct {
     const char *name; /* "(intercept)", "age" or "smoker=yes" */
-    int is_reference; /* the other levels of the column are compared with this one. Its estimate is 0 */
+    int is_reference; /* 1 for the reference level of a categorical column, whose estimate is 0 */
     double estimate, standard_error;
-    double low, high;                    /* the Wald interval for a confidence of 95 % */
+    double low, high;                    /* 95 % Wald confidence interval */
     double statistic, p_value;           /* z, or t for a linear model. The test is two-sided */
     double ratio, ratio_low, ratio_high; /* exp of estimate, low and high */
 } p2p_term;
 
-/** The figures of a whole fit. A number is NaN if the model does not have it. */
+/** Summary statistics of a fit. Unavailable values are NaN. */
 typedef struct {
-    double rows;   /* of all sites that the fit includes */
-    double events; /* positive labels, or uncensored times */
+    double rows;   /* number of rows over all sites included in the fit */
+    double events; /* number of positive labels or uncensored times */
     double deviance, log_likelihood, aic;
-    double dispersion, degrees; /* of a linear model: the variance of the residuals, and its degrees of freedom */
+    double dispersion, degrees; /* linear models: residual variance and its degrees of freedom */
 } p2p_fit;
 
-/** The table of coefficients of a regression. */
+/** The coefficient table of a regression. */
 typedef struct {
     size_t size;       /* sizeof(p2p_statistics) of the library */
     const char *model; /* such as "logistic regression" */
-    const char *ratio; /* "odds ratio", "rate ratio" or "hazard ratio"; NULL: a linear model */
-    const char *note;  /* why there are no standard errors; NULL: there are some */
+    const char *ratio; /* "odds ratio", "rate ratio" or "hazard ratio"; NULL for a linear model */
+    const char *note;  /* why there are no standard errors, or NULL if they are available */
     const p2p_term *terms;
     size_t term_count;
-    int has_intercept; /* it is the first term */
+    int has_intercept; /* 1 if terms[0] is the intercept */
     p2p_fit fit;       /* all numbers are NaN outside a study */
-    /** Facts that a report of the table must mention, such as imputed values or a missing site. */
+    /** Caveats that must be reported with the table, such as imputed values or a missing site. */
     const char *const *caveats;
     size_t caveat_count;
-    const char *event; /* the modelled class, such as "status=dead"; NULL: the label has no classes */
-    size_t left_out;   /* rows of all sites that the fit lacks because of a missing value */
+    const char *event; /* the modelled class, such as "status=dead"; NULL if the label is not categorical */
+    size_t left_out;   /* number of rows dropped for missing values, over all sites */
 } p2p_statistics;
 
 /**
- * Get the table, which belongs to the model. NULL: the model is no linear, logistic, Poisson or Cox regression, has more
- * than 1024 parameters, or is that of a sample or a LIBSVM file.
+ * Return the coefficient table, which is owned by the model. Return NULL if the model is not a linear, logistic,
+ * Poisson or Cox regression, has more than 1024 parameters, or was trained on a bundled sample or a LIBSVM file.
  */
 P2P_API const p2p_statistics *p2p_model_statistics(const p2p_model *self);
 
-/** Write the terms as CSV. The file appears whole or not at all. P2P_EIO. */
+/** Write the terms to a CSV file atomically. Fails with P2P_EIO. */
 P2P_API p2p_status p2p_statistics_write(const p2p_statistics *self, const char *path);
 
 #define P2P_STATISTICS_LINE 256
 
 /**
- * Format the table for people, with at most `most` terms. Each line ends with a newline. The text is cut if cap is below
- * P2P_STATISTICS_LINE times (terms + caveats + 6).
+ * Format up to `most` terms as a human-readable table, with a newline after every line. The output is truncated to
+ * `cap` bytes, including the NUL; P2P_STATISTICS_LINE * (terms + caveats + 6) bytes are sufficient.
  */
 P2P_API void p2p_statistics_format(const p2p_statistics *self, size_t most, char *text, size_t cap);
 

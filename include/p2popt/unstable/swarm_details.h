@@ -1,4 +1,7 @@
-/* The text of a swarm description, its nodes, and the weights of its sites. */
+/*
+ * Serialisation and inspection of a swarm configuration: its settings, members and site weights. Strings returned by
+ * the member accessors are owned by the swarm.
+ */
 #ifndef P2POPT_SWARM_DETAILS_H
 #define P2POPT_SWARM_DETAILS_H
 
@@ -9,22 +12,39 @@
 extern "C" {
 #endif
 
-/** Write the description with a comment on every key; the file appears whole or not at all. */
+/**
+ * Write the configuration to a YAML file atomically, with an explanatory comment on each setting.
+ *
+ * @return P2P_OK; P2P_EINVAL if a node has no endpoint; P2P_EIO.
+ */
 P2P_API p2p_status p2p_swarm_write(const p2p_swarm *self, const char *path);
 
-/** The text that p2p_swarm_write writes. The caller frees it. P2P_EINVAL: a node has no endpoint; P2P_ENOMEM. */
+/**
+ * Like p2p_swarm_write, but store the YAML in *text, which the caller releases with free().
+ *
+ * @return P2P_OK; P2P_EINVAL if a node has no endpoint; P2P_ENOMEM. On error, *text is NULL.
+ */
 P2P_API p2p_status p2p_swarm_to_text(const p2p_swarm *self, char **text);
 
-/** A new description with the keys of another one, and without nodes. It can be changed. P2P_ENOMEM. */
+/**
+ * Create a modifiable configuration with the settings, columns and study of `from`, but no nodes. The caller owns
+ * *out. Fails with P2P_ENOMEM.
+ */
 P2P_API p2p_status p2p_swarm_copy_settings(p2p_swarm **out, const p2p_swarm *from);
 
-/** Give the nodes of a start to another description without nodes, for a run with other settings. P2P_EINVAL. */
+/**
+ * Copy the nodes and seats of `from` to `swarm`, so that the same members can run with different settings. Fails with
+ * P2P_EINVAL if `swarm` already has nodes.
+ */
 P2P_API p2p_status p2p_swarm_copy_nodes(p2p_swarm *swarm, const p2p_swarm *from);
 
-/** The keys of a description (method, compressor, topology, rounds, ...), with types, defaults, ranges, help. */
+/**
+ * Return a static array that gives the type, default, range and help text of every setting. It ends with an entry
+ * whose key is NULL.
+ */
 P2P_API const p2p_option *p2p_swarm_options(void);
 
-/** The groups of the keys, in the order of --help. */
+/** The groups of settings, in the order in which --help shows them. */
 typedef enum {
     P2P_KEYS_COMMON,
     P2P_KEYS_DATA,
@@ -34,55 +54,57 @@ typedef enum {
     P2P_KEYS_FAILURES,
     P2P_KEYS_BYZANTINE,
     P2P_KEYS_OUTPUT,
-    P2P_KEYS_UNLISTED /* the key is an option only of commands that name it */
+    P2P_KEYS_UNLISTED /* offered only by commands that list the setting explicitly */
 } p2p_key_group;
 
-/** A key as an option of a command. */
+/** How a setting is presented as a command-line option. */
 typedef struct {
     p2p_key_group group;
-    const char *argument; /* NULL: it follows from the type */
+    const char *argument; /* placeholder for the value, or NULL to derive it from the type */
 } p2p_key_usage;
 
-/** The usage of entry `index` of p2p_swarm_options(). */
+/** Return the presentation of p2p_swarm_options()[index]. An index out of range gives P2P_KEYS_UNLISTED. */
 P2P_API p2p_key_usage p2p_swarm_key_usage(size_t index);
 
 /** Returns the former name of a renamed setting, which the library still accepts, or NULL if the setting has none. */
 P2P_API const char *p2p_swarm_former_name(const char *key);
 
 /**
- * Number f of Byzantine nodes that the aggregator tolerates. It is 0 for the mean, and without memory.
- * For a rule without the option f, it depends on the topology (p2popt-swarm(5)), and is 1 until that is built.
+ * Return the number f of Byzantine nodes that the aggregator tolerates; 0 for the mean, or if memory runs out. For an
+ * aggregator without an `f` option, it depends on the topology (see p2popt-swarm(5)), and is 1 until that is built.
  */
 P2P_API size_t p2p_swarm_tolerated(const p2p_swarm *self);
 
 /**
- * Get the weights that a swarm with the setting max-byzantine gives to its sites. They follow the key rows, or else the shards
- * of a common file. Otherwise they are equal. The largest ones are cut, so that `max-byzantine` sites hold less than half.
+ * Compute the site weights of a swarm with `max-byzantine`. They are proportional to the `rows` setting or, failing
+ * that, to the shard sizes of a shared file, and are otherwise equal. The largest weights are capped so that any
+ * `max-byzantine` sites together hold less than half of the total.
  *
- * @param problem the function of one node, which knows the sizes of all shards. It may be NULL.
- * @param weights gets `nodes` numbers, which add up to 1.
- * @return P2P_OK; P2P_EINVAL: max-byzantine is 0, or the key rows has another length; P2P_ENOMEM.
+ * @param problem the problem of any one node, which supplies the shard sizes; may be NULL.
+ * @param weights receives `nodes` values that sum to 1.
+ * @return P2P_OK; P2P_EINVAL if `max-byzantine` or nodes is 0, or `rows` does not have `nodes` entries; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_swarm_weights(const p2p_swarm *swarm, const p2p_problem *problem, size_t nodes,
                                      double *weights);
 
 /**
- * Call `map` for each file that the keys topology and mixing name. The description may be in use.
+ * Call `map` for each file named in the `topology` and `mixing` settings, and store the paths that it returns. This
+ * is allowed even while the configuration is in use.
  *
- * @return P2P_OK; P2P_EINVAL, P2P_ENOSPC: a new path does not fit into its spec; an error of `map`.
+ * @return P2P_OK; P2P_EINVAL or P2P_ENOSPC if a new path cannot be represented in its spec; an error of `map`.
  */
 P2P_API p2p_status p2p_swarm_map_paths(p2p_swarm *self, p2p_path_fn *map, void *user);
 
-/** Endpoint of a node, or NULL. */
+/** Return a node's endpoint, or NULL if it has none. */
 P2P_API const char *p2p_swarm_endpoint(const p2p_swarm *self, size_t rank);
 
-/** Z85 key of a node, or NULL. */
+/** Return a node's CURVE public key in Z85, or NULL if it has none. */
 P2P_API const char *p2p_swarm_public_key(const p2p_swarm *self, size_t rank);
 
-/** Z85 key that verifies the signatures of a node, or NULL. */
+/** Return a node's public signing key in Z85, or NULL if it has none. */
 P2P_API const char *p2p_swarm_signing_key(const p2p_swarm *self, size_t rank);
 
-/** Name of a node, or NULL. */
+/** Return a node's name, or NULL if it has none. */
 P2P_API const char *p2p_swarm_node_name(const p2p_swarm *self, size_t rank);
 
 /** The text of p2p_swarm_label. */
@@ -90,35 +112,44 @@ typedef struct {
     char s[P2P_NAME_MAX + 32];
 } p2p_node_label;
 
-/** The words for a node in messages: "node 2 (bonn)", or "node 2" if it has no name or self is NULL. */
+/** Return a label for use in messages: "node 2 (bonn)", or "node 2" if the node has no name or self is NULL. */
 P2P_API p2p_node_label p2p_swarm_label(const p2p_swarm *self, size_t rank);
 
 /**
- * Set the key that verifies the signatures of a node (p2p_identity_signing_key). A robust swarm with shard own needs
- * it, unless its graph is complete. P2P_EINVAL: no node, no key.
+ * Set a node's public signing key (see p2p_identity_signing_key), which is copied. A Byzantine-robust swarm with
+ * shard=own requires signing keys unless its graph is complete.
+ *
+ * @return P2P_OK; P2P_EINVAL if the rank is out of range, the key is not 40 characters of Z85, or the configuration
+ *     is in use.
  */
 P2P_API p2p_status p2p_swarm_set_signing_key(p2p_swarm *self, size_t rank, const char *key);
 
 /**
- * Name a node, for logs and model files.
+ * Name a node for logs and model files.
  *
- * @param name printable UTF-8 without a comma, and not only digits.
- * @return P2P_OK; P2P_EINVAL: there is no such node, the name is invalid, or another node has it.
+ * @param name fewer than P2P_NAME_MAX bytes of printable UTF-8, without commas and not consisting only of digits. It
+ *     is copied.
+ * @return P2P_OK; P2P_EINVAL if the rank is out of range, the name is invalid or taken, or the configuration is in
+ *     use.
  */
 P2P_API p2p_status p2p_swarm_set_node_name(p2p_swarm *self, size_t rank, const char *name);
 
-/** Derive the public key, in Z85, that verifies the signatures of a node. P2P_EINVAL. */
+/** Derive an identity's public signing key, as 40 characters of Z85 and a NUL. Fails with P2P_EINVAL. */
 P2P_API p2p_status p2p_identity_signing_key(const p2p_identity *self, char key[41]);
 
-/** Set the key admitter from a result of p2p_identity_signing_key. p2p_swarm_invite does this itself. P2P_EINVAL. */
+/**
+ * Set `admitter`, the authority that admits new members, to a key from p2p_identity_signing_key followed by a fresh
+ * random identifier. p2p_swarm_invite does this automatically. Fails with P2P_EINVAL.
+ */
 P2P_API p2p_status p2p_swarm_set_admitter(p2p_swarm *self, const char *signing_key);
 
 /**
- * Give the lowest empty seat to a node. p2p_swarm_invite_into does this for the holder of a ticket.
+ * Assign the lowest empty seat to a node by signing its peer record, as p2p_swarm_invite_into does for a ticket
+ * holder.
  *
- * @param seat set to the rank of the node.
- * @return P2P_OK; P2P_EREFUSED: the identity does not have the admitting key; P2P_ENOSPC: no seat is empty;
- *         P2P_EINVAL: the card is invalid, or a member has its key, name or endpoint; P2P_EIO; P2P_ENOMEM.
+ * @param seat receives the node's rank.
+ * @return P2P_OK; P2P_EREFUSED if the identity is not the swarm's admitter; P2P_ENOSPC if all seats are taken;
+ *     P2P_EINVAL if the record is invalid or a member already uses its key, name or endpoint; P2P_EIO; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_swarm_fill_seat(p2p_swarm *self, const p2p_identity *admitter, const p2p_card *card,
                                        size_t *seat);
@@ -129,8 +160,9 @@ typedef struct {
 } p2p_code;
 
 /**
- * The swarm code: 120 bits of a hash of the nodes and of all keys except data, in six groups of four characters.
- * Sites with equal codes have the same members and settings. With seats, it covers only the founders. It is "" if swarm is NULL.
+ * Return the swarm code, a fingerprint that operators compare to confirm that their sites have the same members and
+ * settings. It is a 120-bit hash of the nodes, the study and all settings except `data`, written as six groups of
+ * four characters. With dynamic membership, only the founders are included. The code is "" if swarm is NULL.
  */
 P2P_API p2p_code p2p_swarm_code(const p2p_swarm *swarm);
 
