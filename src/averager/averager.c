@@ -1,4 +1,4 @@
-/* The functions of p2popt/averager.h. They check the call, and drive the protocol over the all-to-all. */
+/* Implements p2popt/averager.h: validates each call and drives the averager protocol over the all-to-all exchange. */
 #include "averager/averager_protocol.h"
 #include "averager/averager_swarm.h"
 #include "core/base/clock.h"
@@ -30,7 +30,7 @@ struct p2p_averager {
     p2p_averager_progress progress; /* as p2p_averager_look has returned it */
 };
 
-/* ---- the start and the end */
+/* ---- start-up and shutdown */
 
 static p2p_status
 check_config(const p2p_averager_config *config, const p2p_node_config *node)

@@ -1,13 +1,14 @@
 /*
- * Page 0 of a message (all_to_all.h) begins with its head. Numbers are little-endian, and the first byte has the kind:
+ * Wire format of the averager's messages. Page 0 of a message (all_to_all.h) starts with a header whose first byte
+ * gives the kind. Numbers are little-endian, and sizes are in bytes:
  *
- *     vote          nothing at all: the sender has all that it needs
- *     view change   kind, task, priority, steps (8), history (8), audience (4), and the note up to the end
- *     opening       kind + 8 if the step is the last + 16 if there is a note, view hash (4), [length (4), note], records
+ *     vote          empty: the sender has received everything that it needs
+ *     view change   kind, task, priority, steps (8), history (8), audience (4), then the note
+ *     opening       kind (+ 8 for the last step, + 16 with a note), view hash (4), [length (4), note], records
  *     slice         kind, records
- *     state         kind, steps (8), history (8), offset (8), total (8), and bytes of the state up to the end
+ *     state         kind, steps (8), history (8), offset (8), total (8), then a portion of the state
  *
- * The other pages have only records (slices.h).
+ * All further pages contain only records (slices.h).
  */
 #ifndef P2PI_AVERAGER_MESSAGE_H
 #define P2PI_AVERAGER_MESSAGE_H
@@ -34,7 +35,7 @@ typedef enum {
     P2PI_PRIORITY_NONE /* the node has joined a running swarm, and has not got its state */
 } p2pi_state_priority;
 
-/** Identifies the state of a program. */
+/** Identifies a version of the application's state. */
 typedef struct {
     uint64_t steps;
     uint64_t history; /* hash of the first state, and of the hops and the members of all steps */

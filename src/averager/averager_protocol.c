@@ -55,7 +55,7 @@ keep_notes(p2pi_averager_protocol *self, const uint8_t *is_kept)
     }
 }
 
-/* ---- the state of the program */
+/* ---- the application's state */
 
 void
 p2pi_protocol_adopt(p2pi_averager_protocol *self)
@@ -151,8 +151,8 @@ p2pi_protocol_send_early(p2pi_averager_protocol *self)
 }
 
 /*
- * A node that is no member gets an empty message, which it takes for a vote. It only needs to know that this is
- * no view change.
+ * A non-member receives an empty message, which it reads as a vote. It only needs to know that this is not a view
+ * change.
  */
 static void
 write_opening(p2pi_averager_protocol *self)
@@ -320,7 +320,9 @@ choose_members(p2pi_averager_protocol *self, p2pi_view_decision decision)
     p2pi_slices_assign(self->slices, self->is_member);
 }
 
-/* The program of an outdated node changes its state without a mean. That state counts only if the leader fails. */
+/*
+ * On an outdated node, the application updates its state without a mean. That state matters only if the leader fails.
+ */
 static int
 follow(p2pi_averager_protocol *self, p2pi_view_decision decision)
 {

@@ -1,15 +1,17 @@
 /*
- * The protocol of an averager, without a network: it writes the messages of a hop, and reads the received ones.
+ * The averager's state machine, a fault-tolerant all-reduce. It performs no I/O, but only produces and consumes the
+ * messages of each hop:
  *
- *     step        opening (the own gradient), slice (the means of the owner), vote. With one hop: only the opening
+ *     step        opening (local gradient), slice (each owner's means), vote; a one-hop step has only the opening
  *     gathering   opening (the note), vote
  *
- * If anything is missing or differs, the node begins a view change (view_change.h). Its view-change message also counts as
- * a vote against. A missing vote counts as a vote in favour, because this node has all that the voter had to send. So one
- * failure leaves all other nodes with the same result. After several failures, the histories may differ. The view hashes
- * of the next opening reveal this, and the next settling repairs it.
+ * If a message is missing or inconsistent, the node starts a view change (view_change.h), whose message also counts
+ * as a vote against. A missing vote counts in favour, because this node already has everything that the voter had to
+ * send. A single failure therefore leaves all other nodes with the same result. After several failures their
+ * histories may diverge, which the view hashes in the next opening detect and the next settling repairs.
  *
- * A view change is repeated until all nodes take part, and have got the messages of the same nodes in two hops in a row.
+ * A view change is repeated until all nodes take part and have heard from the same set of nodes in two consecutive
+ * hops.
  */
 #ifndef P2PI_AVERAGER_PROTOCOL_H
 #define P2PI_AVERAGER_PROTOCOL_H
@@ -33,7 +35,7 @@ typedef struct {
     p2pi_state_version version;
 
     p2pi_state_priority priority;
-    int is_settled;     /* the members are all nodes in reach, and they have the history of this node */
+    int is_settled;     /* the members are exactly the reachable nodes, and share this node's history */
     int is_behind;      /* in the last view change, the leader had another history */
     uint64_t history;   /* of the leader */
     uint8_t *is_member; /* by rank */
@@ -64,9 +66,9 @@ p2p_status p2pi_protocol_write(p2pi_averager_protocol *self);
 /** Use the messages of a closed hop, and set the event. P2P_EPROTO, P2P_ENOMEM, or that of p2pi_protocol_lost. */
 p2p_status p2pi_protocol_read(p2pi_averager_protocol *self, int *event);
 
-/** After P2P_AVERAGER_TAKE: the program has loaded the state. */
+/** Call this after P2P_AVERAGER_TAKE, once the application has loaded the state. */
 void p2pi_protocol_adopt(p2pi_averager_protocol *self);
-/** The state of the program is wrong. */
+/** Mark the application's state as invalid. */
 void p2pi_protocol_renounce(p2pi_averager_protocol *self);
 /** Returns P2P_EREFUSED, with the message that this node does not have the model. */
 p2p_status p2pi_protocol_lost(const p2pi_averager_protocol *self);

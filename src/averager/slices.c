@@ -378,7 +378,7 @@ keep_mean_error(p2pi_slices *self, uint64_t step, size_t k)
     s->mean_error = error;
 }
 
-/* After an overflow, the program skips the step and changes the scale of its loss. The errors then have no use. */
+/* After an overflow, the application skips the step and rescales its loss, so the compression errors are useless. */
 void
 p2pi_slices_commit(p2pi_slices *self, uint64_t step)
 {

@@ -1,12 +1,15 @@
 /*
- * The arithmetic of a step. A node keeps its gradient only in compressed form, so it can send the same bytes again.
+ * The arithmetic of an averaging step: a compressed reduce-scatter followed by an all-gather. A node stores its
+ * gradient only in compressed form, so that it can retransmit identical bytes.
  *
  *     hop 1    q_ik = C(g_ik + e_ik) goes to the owner of piece k
  *     hop 2    r_k = C(mean over i of q_ik + d_k) goes to all nodes
  *
- * With one hop, all nodes get all q_ik, and compute their mean. The errors e and d exist only for biased compressors.
- * A piece travels as a record: a varint and the bytes of the compressor. The varint is 0 if the layer is unused, 1 if
- * all entries are 0, 2 if one is not finite, and otherwise 2 plus the number of bytes.
+ * In the one-hop variant, every node receives all q_ik and averages them itself. The error-feedback terms e and d
+ * exist only for biased compressors.
+ *
+ * Each piece is sent as a record, which consists of a varint and the compressor's output. The varint is 0 if the
+ * layer is unused, 1 if all entries are zero, 2 if any entry is not finite, and otherwise 2 plus the length in bytes.
  */
 #ifndef P2PI_SLICES_H
 #define P2PI_SLICES_H

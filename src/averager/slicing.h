@@ -1,8 +1,8 @@
 /*
- * The division of a gradient, which is equal at all nodes.
+ * Partitions a gradient among the nodes, identically on every node.
  *
- * A piece has consecutive entries of one layer, and is compressed as a whole. The pieces of a node are its slice. Long
- * layers are divided into stripes, so that each page of a message (all_to_all.h) loads all links equally.
+ * A piece is a run of consecutive entries within one layer that is compressed as a unit, and the pieces owned by a
+ * node form its slice. Long layers are striped so that each page of a message (all_to_all.h) loads all links equally.
  */
 #ifndef P2PI_SLICING_H
 #define P2PI_SLICING_H

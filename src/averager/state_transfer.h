@@ -1,4 +1,4 @@
-/* The state of a program travels from one node to others, with one portion in each hop. */
+/* Transfers the application's state from one node to others, one portion per hop. */
 #ifndef P2PI_STATE_TRANSFER_H
 #define P2PI_STATE_TRANSFER_H
 

@@ -1,17 +1,17 @@
 /*
- * A view is the set of members and their leader. In a view change, each node sends its task and the version of its state to
- * all others, so all decide the same.
+ * Membership and leader election for the averager. A view is a set of members with a leader. In a view change, every
+ * node broadcasts its task and the version of its state, so that all nodes reach the same decision.
  *
- * The leader has the highest priority, then the most steps, then the most nodes with its history, then the lowest rank.
- * Before the first step, the number of nodes does not count.
- * A node with its history is current. The first rule that applies decides which nodes act. The others repeat the view change.
+ * The leader is chosen by highest priority, then most steps, then the number of nodes that share its history (ignored
+ * before the first step), then lowest rank. Nodes that share the leader's history are current, and the others are
+ * outdated. The first applicable rule below decides which nodes act, while the rest repeat the view change.
  *
- * 1. A current node that settles or leaves gives its state to the outdated nodes that do so.
- * 2. The current nodes that settle or leave are done. The last current nodes stay until no node is outdated.
- * 3. The nodes that gather do so.
- * 4. The current nodes do their step.
+ * 1. A current node that is settling or leaving sends its state to the outdated nodes that are settling or leaving.
+ * 2. Current nodes that are settling or leaving finish, except that the last ones stay until no node is outdated.
+ * 3. Nodes that are waiting to gather do so.
+ * 4. The current nodes perform their step.
  *
- * The step of an outdated node always ends at once, so that its program comes to the next settling.
+ * A step on an outdated node always ends immediately, so that its application proceeds to the next settling.
  */
 #ifndef P2PI_VIEW_CHANGE_H
 #define P2PI_VIEW_CHANGE_H
@@ -33,7 +33,10 @@ typedef struct {
     int is_uniform;   /* all nodes that take part are current, and none leaves */
 } p2pi_view_decision;
 
-/** messages: a view change or P2PI_MESSAGE_MISSING for each rank, with the own one. is_chosen gets an entry for each rank. */
+/**
+ * `messages` holds a view change or P2PI_MESSAGE_MISSING for every rank, including this node's. `is_chosen` receives
+ * one entry per rank.
+ */
 p2pi_view_decision p2pi_view_change_decide(const p2pi_averager_message *messages, size_t nodes, size_t rank,
                                            uint8_t *is_chosen);
 
