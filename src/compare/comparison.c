@@ -1,4 +1,7 @@
-/* Each call of p2p_comparison_next tries one more candidate of each contestant. The last trials measure. */
+/*
+ * Schedules the trials of a comparison. Each call of p2p_comparison_next tries one more candidate per contestant, and
+ * the final batch measures the tuned contestants.
+ */
 #include "compare/comparison_table.h"
 #include "compare/grid_search.h"
 #include "core/base/grow.h"

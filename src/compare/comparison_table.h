@@ -1,4 +1,4 @@
-/* The standings of a comparison as a table. */
+/* Formats the results of a comparison as a text, Markdown or LaTeX table. */
 #ifndef P2PI_COMPARISON_TABLE_H
 #define P2PI_COMPARISON_TABLE_H
 

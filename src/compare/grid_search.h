@@ -1,6 +1,6 @@
 /*
- * The tuning of one contestant: a coordinate search on a logarithmic scale. Each proposal changes one value of the best
- * setting so far. The search has no state other than its results, and no budget.
+ * Tunes one contestant by coordinate search on a logarithmic scale: each proposal changes one parameter of the best
+ * candidate so far. The results are the only state of the search, and the caller enforces the budget.
  */
 #ifndef P2PI_GRID_SEARCH_H
 #define P2PI_GRID_SEARCH_H

@@ -1,4 +1,4 @@
-/* A text with grids, such as "dgd:step={0.1|0.3},mixed={yes|no}". */
+/* Parses and expands text that contains parameter grids, such as "dgd:step={0.1|0.3},mixed={yes|no}". */
 #ifndef P2PI_GRID_TEXT_H
 #define P2PI_GRID_TEXT_H
 

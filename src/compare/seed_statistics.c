@@ -1,4 +1,4 @@
-/* Statistics over seeds. Scores are often skewed or infinite, so no function here takes their mean. */
+/* Medians and paired tests over seeds. Scores are often skewed or infinite, so they are never averaged directly. */
 #include "tables/statistics/distributions.h"
 
 #include <math.h>

@@ -1,4 +1,4 @@
-/* The default grid of a method. */
+/* Adds the default step-size grid to a method spec. */
 #include "core/base/decimal.h"
 #include "core/base/host.h"
 #include "core/base/spec.h"
