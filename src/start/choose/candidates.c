@@ -1,4 +1,4 @@
-/* The default method is not always the fastest. This is the list of the settings that p2popt tune tries first. */
+/* The configurations that `p2popt tune` tries first, since the default method is not always the fastest. */
 #include "core/base/host.h"
 #include "core/swarm/run_plan.h"
 #include "start/choose/situation.h"
@@ -28,7 +28,7 @@ enum {
 
 typedef struct {
     unsigned needs;   /* flags that the situation must have */
-    unsigned accepts; /* further demands that it may have */
+    unsigned accepts; /* further requirements that the situation may have */
     unsigned graphs;  /* that are tried if the topology is free */
     const char *method, *compressor;
 } tuning_candidate;
@@ -74,7 +74,7 @@ static const tuning_candidate table[] = {
     { IF(AVERAGE), TRAINING, GOSSIP, "choco-gossip", BITS },
     { IF(AVERAGE) | IF(RELIABLE), ANY_GRADIENT | IF(CHANGING), GOSSIP | ONE_PEER, "dgd:step=1", PLAIN },
 
-    /* A game. */
+    /* Variational inequalities. */
     { IF(GAME), IF(PROX) | TRAINING | IF(SKIPPING), GOSSIP, "cold-vi", BITS },
     { IF(GAME) | CENTRAL, IF(PROX) | IF(NOISE), HUB, "frb", PLAIN },
     { IF(GAME) | CENTRAL, IF(PROX) | IF(NOISE), HUB, "extragradient", "" },
@@ -112,7 +112,10 @@ static const tuning_candidate table[] = {
     { IF(ROBUST) | IF(GAME), IF(PROX) | ANY_GRADIENT | IF(CHANGING), GOSSIP, "d-eg", PLAIN },
 };
 
-/* A star ends if its root fails. A robust aggregator needs many neighbours. A program may send very long vectors. */
+/*
+ * A star does not survive the failure of its root, a robust aggregator needs many neighbours, and a user-defined
+ * problem may have very long vectors.
+ */
 static unsigned
 suitable_graphs(const p2pi_situation *self)
 {

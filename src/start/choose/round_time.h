@@ -1,4 +1,4 @@
-/* On slow links, a message can take longer than the timeouts, and longer than many gradients. This estimates its time. */
+/* Estimates transmission times, which on slow links can exceed both the timeouts and the cost of many gradients. */
 #ifndef P2PI_ROUND_TIME_H
 #define P2PI_ROUND_TIME_H
 

@@ -26,7 +26,7 @@ p2pi_situation_is_given(const p2pi_situation *self, const char *key)
     return false;
 }
 
-/* A mixing rule belongs to a graph, so it fixes the default topology. */
+/* Mixing weights are specific to a graph, so giving them also fixes the default topology. */
 bool
 p2pi_situation_topology_is_free(const p2pi_situation *self)
 {
@@ -58,7 +58,7 @@ flags_of_problem(p2p_problem *problem)
         return flags | convex;
     if (traits & P2PI_PROBLEM_SMOOTH)
         return flags | convex | P2PI_IF_SMOOTH;
-    if ((has | of_row) & P2P_PROBLEM_NETWORK) /* also a network that allows no guess of its step size */
+    if ((has | of_row) & P2P_PROBLEM_NETWORK) /* includes neural networks whose step size cannot be estimated */
         return flags | P2PI_IF_NETWORK;
     return has & (P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_UPDATES) ? flags : flags | P2PI_IF_CONVEX;
 }
@@ -136,7 +136,7 @@ add_problem_of_keys(p2pi_situation *self, const p2p_swarm *swarm)
     return P2P_OK;
 }
 
-/* ---- the other keys */
+/* ---- the other settings */
 
 /* Quantisers suit Hessians, and so do sparsifiers that keep enough of the largest entries. */
 static bool
@@ -254,7 +254,7 @@ add_graph(p2pi_situation *self, const p2p_swarm *swarm)
     return P2P_OK;
 }
 
-/* The choice gives a network minibatches. */
+/* The automatic choice trains a neural network with minibatches. */
 static void
 add_training(p2pi_situation *self)
 {

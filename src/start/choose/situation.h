@@ -1,4 +1,7 @@
-/* The situation of a swarm: the properties that select its candidates, and the numbers that give the time of a round. */
+/*
+ * Summarises a swarm for method selection: flags that filter the candidates, and the numbers needed to estimate the
+ * round duration.
+ */
 #ifndef P2PI_SITUATION_H
 #define P2PI_SITUATION_H
 
@@ -7,12 +10,12 @@
 #include <stdbool.h>
 
 enum {
-    /* Demands. A candidate must accept all that the situation has. */
+    /* Requirements. A candidate must accept every one that is set. */
     P2PI_IF_AVERAGE = 1 << 0,
     P2PI_IF_GAME = 1 << 1,
     P2PI_IF_NETWORK = 1 << 2,  /* a neural network */
     P2PI_IF_PROX = 1 << 3,     /* the problem has a set or a 1-norm */
-    P2PI_IF_NOISE = 1 << 4,    /* minibatches, or a program may replace the problem */
+    P2PI_IF_NOISE = 1 << 4,    /* minibatches, or the application may replace the problem */
     P2PI_IF_CHANGING = 1 << 5, /* the edges change with the round, or are directed */
     P2PI_IF_PUSH = 1 << 6,     /* only the columns of W sum to 1 */
     P2PI_IF_CHANNEL = 1 << 7,
@@ -22,8 +25,8 @@ enum {
     P2PI_IF_COARSE = 1 << 11,   /* it does not suit acold */
     P2PI_IF_RANGE = 1 << 12,    /* it needs a range from the method */
     P2PI_IF_PROFILE = 1 << 13,  /* the run must send one vector in each round, for a traffic profile */
-    P2PI_IF_PACED = 1 << 30,    /* the key every is not 0 */
-    P2PI_IF_SKIPPING = 1 << 29, /* the key patience is not never */
+    P2PI_IF_PACED = 1 << 30,    /* `round-duration` is not 0 */
+    P2PI_IF_SKIPPING = 1 << 29, /* `straggler-timeout` is not none */
     P2PI_REQUIREMENTS = ((1 << 14) - 1) | P2PI_IF_PACED | P2PI_IF_SKIPPING,
 
     /* Properties. A candidate may need them. */
@@ -36,10 +39,10 @@ enum {
     P2PI_IF_RELIABLE = 1 << 20, /* no failures are announced */
     P2PI_IF_WHOLE = 1 << 21,    /* no setting divides the vectors */
     P2PI_IF_UNBIASED = 1 << 22, /* the compressor is given, and is unbiased */
-    P2PI_IF_PROGRAM = 1 << 23,  /* the description has no data */
+    P2PI_IF_PROGRAM = 1 << 23,  /* the configuration names no data set */
     P2PI_IF_TREE = 1 << 26,     /* a method on a spanning tree can run, so it is worth a trial */
-    P2PI_IF_DOUBLE = 1 << 27,   /* the key dtype is f64 */
-    P2PI_IF_FINITE = 1 << 28    /* the swarm is no service, so a method may end the run */
+    P2PI_IF_DOUBLE = 1 << 27,   /* `dtype` is f64 */
+    P2PI_IF_FINITE = 1 << 28    /* not in continuous mode, so a method may end the run */
 };
 
 enum { P2PI_NETWORK_BATCH = 16 /* rows, unless the batch is given */ };
@@ -60,7 +63,7 @@ typedef struct {
 /** Check the inputs of a caller, and describe the situation. It borrows from the swarm. Errors of p2p_swarm_choose. */
 p2p_status p2pi_situation_find(p2pi_situation *out, const p2p_swarm *swarm, const p2p_choice *choice);
 
-/** Returns true if this key of the swarm must keep its value. */
+/** Returns true if this setting must keep its value. */
 bool p2pi_situation_is_given(const p2pi_situation *self, const char *key);
 bool p2pi_situation_topology_is_free(const p2pi_situation *self);
 /** Returns the size of the graph, which includes the empty seats. */

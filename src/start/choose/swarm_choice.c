@@ -1,6 +1,7 @@
 /*
- * The method auto of the tool and of Python. It writes the default graph and the default method of the plan into the
- * description, so that the user sees them. It adds the keys that depend on the links, which a node does not know.
+ * Implements the method `auto` for the command-line tool and Python. It writes the run plan's default graph and
+ * method into the configuration, where the user can see them, and adds the settings that depend on link speeds, which
+ * a node does not know.
  */
 #include "core/base/host.h"
 #include "core/base/sized.h"
@@ -36,7 +37,7 @@ typedef struct {
     const p2pi_default_method *method;
     double slowdown; /* of gossip by a coarse compressor; at least 1 */
     unsigned local_steps;
-    p2p_status status; /* the first error of a key */
+    p2p_status status; /* the first error from assigning a setting */
 } decision;
 
 #define EXPLAIN(self, ...)                                                                                           \
@@ -48,7 +49,7 @@ is_given(const decision *self, const char *key)
     return p2pi_situation_is_given(&self->situation, key);
 }
 
-/* ---- the keys */
+/* ---- settings */
 
 static void
 set(decision *self, const char *key, const char *value)
@@ -92,7 +93,7 @@ set_timeouts(decision *self)
 
 /* ---- minibatches */
 
-/* A program has its own defaults. */
+/* An application with a user-defined problem has its own defaults. */
 static bool
 has_budget(const decision *self)
 {
@@ -209,8 +210,8 @@ set_method(decision *self)
 }
 
 /*
- * The aggregator has followed the method, and the graph has followed the key tolerate. On a sparse graph, a given step
- * size refers to full gradients.
+ * By now, the aggregator has been derived from the method, and the graph from `max-byzantine`. On a sparse graph, an
+ * explicit step size is taken to refer to full gradients.
  */
 static p2p_status
 finish_tolerant(decision *self)

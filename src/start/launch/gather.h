@@ -1,4 +1,4 @@
-/* The exchange of cards through an all-gather of bytes. With P2POPT_SECRET, all bytes carry a MAC. */
+/* Exchanges peer records through an all-gather of bytes. If P2POPT_SECRET is set, a MAC authenticates all data. */
 #ifndef P2PI_GATHER_H
 #define P2PI_GATHER_H
 
@@ -7,7 +7,7 @@
 #include <p2popt/card.h>
 #include <p2popt/launch.h>
 
-/** Bytes of a note, with its NUL. It can hold all keys of a description. */
+/** Size of a note in bytes, including the NUL; enough for all settings of a configuration. */
 enum { P2PI_NOTE_SIZE = P2PI_KEYS_MAX * (P2P_TEXT_MAX + 32) };
 
 typedef struct {
@@ -17,8 +17,8 @@ typedef struct {
 } p2pi_launch_group;
 
 /**
- * @param note  a text, which rank 0 sends and the other ranks receive. If it is not empty, it needs a second all-gather.
- * @param cards gets the card of each rank.
+ * @param note  text that rank 0 sends to the other ranks. A non-empty note costs a second all-gather.
+ * @param cards receives the peer record of each rank.
  * @return as p2p_swarm_gather.
  */
 p2p_status p2pi_gather_cards(const p2pi_launch_group *group, const p2p_card *own, char note[P2PI_NOTE_SIZE],

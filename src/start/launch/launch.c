@@ -1,4 +1,7 @@
-/* The steps of a start: a key, a port, the settings of rank 0, the exchange of cards, and the nodes. */
+/*
+ * Starts a swarm under a job launcher. Each rank obtains a key pair and a port, receives the settings of rank 0,
+ * exchanges peer records with the others, and adds the nodes to its configuration.
+ */
 #include <p2popt/launch.h>
 #include <p2popt/unstable/swarm_details.h>
 
@@ -26,7 +29,7 @@ typedef struct {
     p2pi_launch_group group;
     p2pi_meeting_address meeting; /* used if the group has no all-gather */
     p2p_card own;
-    char note[P2PI_NOTE_SIZE]; /* a line KEY=VALUE for each key that rank 0 has set */
+    char note[P2PI_NOTE_SIZE]; /* one KEY=VALUE line for each setting that rank 0 has assigned */
 } start;
 
 static p2p_status

@@ -116,7 +116,7 @@ find_pmix(p2p_launcher *self)
     return read_number("PMIX_RANK", 0, P2PI_RANKS_MAX - 1, &self->rank);
 }
 
-/* Without these errors, a program might take each rank for a swarm of its own. */
+/* Without these errors, an application might run each rank as a separate swarm. */
 static p2p_status
 check_leftovers(void)
 {

@@ -1,4 +1,4 @@
-/* The variables that launchers set. */
+/* Reads the environment variables set by job launchers. */
 #ifndef P2PI_LAUNCHER_H
 #define P2PI_LAUNCHER_H
 

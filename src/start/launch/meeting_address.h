@@ -1,4 +1,4 @@
-/* The exchange of cards at the address P2POPT_MEET. */
+/* Exchanges peer records at the rendezvous address given by P2POPT_MEET. */
 #ifndef P2PI_MEETING_ADDRESS_H
 #define P2PI_MEETING_ADDRESS_H
 
@@ -14,8 +14,8 @@ typedef struct {
 } p2pi_meeting_address;
 
 /**
- * Read the variable, and wait until its host has an address, because the route to it selects the own address. Rank 0
- * does not wait: its name may appear only when it listens.
+ * Read the variable and wait until its host name resolves, because the route to that host determines the local
+ * address. Rank 0 does not wait, since its name may not be published until it is listening.
  *
  * @return P2P_OK; P2P_EINVAL; P2P_ETIMEDOUT.
  */

@@ -1,4 +1,4 @@
-/* The types and numbers are those of the PMIx Standard, whose binary interface is stable since version 2. */
+/* The types and constants below are taken from the PMIx Standard, whose ABI has been stable since version 2. */
 #include "start/launch/pmix_client.h"
 
 #include "core/base/os/os_process.h"

@@ -107,7 +107,10 @@ find_broken_edge(const p2pi_agenda *self, const p2pi_guest_list *list, const p2p
     return false;
 }
 
-/* A star needs no edge between guests, but a study needs all edges. With seats, each later member would depend on node 0. */
+/*
+ * A star needs no edges between guests, but a study needs all of them. With dynamic membership, a star would make
+ * every later member depend on node 0.
+ */
 static p2p_status
 avoid_edge(p2pi_agenda *self, p2pi_guest_list *list, const size_t ends[2])
 {
@@ -185,7 +188,8 @@ take_step(p2pi_agenda *self, p2pi_guest_list *list, int *is_done)
         *is_done = p2pi_guest_list_all_agree(list);
         return *is_done ? p2pi_journal_promise(self->journal, self->proposal.text) : P2P_OK;
     default:
-        if (list->is_approving && !self->proposal.has_agreed) /* the program has another question */
+        /* the application is still deciding whether to approve a guest */
+        if (list->is_approving && !self->proposal.has_agreed)
             return P2P_OK;
         P2P_TRY(p2pi_proposal_agree(&self->proposal));
         return begin(self, list, P2PI_STEP_SETTINGS);

@@ -1,4 +1,4 @@
-/* The side of the inviter in the steps of a proposal (proposal.h). */
+/* The inviter's side of the agreement on a proposal (proposal.h): leads the guests through its steps. */
 #ifndef P2PI_AGENDA_H
 #define P2PI_AGENDA_H
 
@@ -22,7 +22,7 @@ typedef struct {
     int has_tried_star;
 } p2pi_agenda;
 
-/** The function `lead` of a reception. When it is done, the journal has the proposal as its promise. */
+/** The `lead` callback of a reception. Once it is done, the journal records the commitment to the proposal. */
 p2p_status p2pi_agenda_lead(void *agenda, p2pi_guest_list *list, int *is_done);
 void p2pi_agenda_close(p2pi_agenda *self);
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Seconds for which a patient site waits for the first reply at a port, and at a relay. */
+/* Seconds to wait for the first reply, directly and through a relay, when the inviter is allowed to be offline. */
 enum { AT_PORT = 2, AT_RELAY = 20 };
 
 /* ---- the steps */
@@ -42,7 +42,7 @@ light_beacon(p2pi_attendance *self)
     return p2pi_beacon_start(&self->edges.beacon, m->listen_fd, m->identity->public_key);
 }
 
-/* An inviter that has decided opens no door, so each earlier step releases this site from its promise. */
+/* An inviter that has decided never reopens its socket, so seeing an earlier step releases this site's commitment. */
 static p2p_status
 begin_step(p2pi_attendance *self, const char *offer, size_t rank, size_t nodes)
 {
@@ -80,7 +80,7 @@ consider(void *user, const char *offer, size_t rank, size_t nodes, int again)
     P2P_TRY(p2pi_proposal_confirm(&self->proposal));
     if (self->step == P2PI_STEP_MEMBERS)
         return P2P_OK;
-    if (self->proposal.is_late) /* no other site depends on it, and the nodes that run prove no decision */
+    if (self->proposal.is_late) /* no other site depends on it, and running nodes do not imply a decision */
         return P2P_OK;
     return p2pi_journal_promise(&self->journal, self->proposal.text);
 }
@@ -103,7 +103,7 @@ has_missed_start(const p2pi_attendance *self)
     return p2pi_edge_test_found_node(&self->edges) || (self->last.found_node && self->edges.is_watch);
 }
 
-/* After a restart, this site may have found another port than that of its promise. */
+/* After a restart, this site may be listening on a different port from the one that it committed to. */
 static p2p_status
 start(p2pi_attendance *self, p2p_swarm **out)
 {

@@ -1,6 +1,6 @@
 /*
- * The side of a guest in the steps of a proposal (proposal.h). It lasts for several visits, because the
- * site visits again whenever the inviter has become silent.
+ * The guest's side of the agreement on a proposal (proposal.h). Its state spans several visits (visit.h), because the
+ * guest reconnects whenever the inviter falls silent.
  */
 #ifndef P2PI_ATTENDANCE_H
 #define P2PI_ATTENDANCE_H
@@ -23,19 +23,19 @@ typedef struct {
 } p2pi_attendance;
 
 /**
- * Read the journal. Close the attendance also after an error.
+ * Read the journal. The attendance must be closed even after an error.
  *
- * @param subject names the meeting.
- * @param data    the table of this site, or NULL.
+ * @param subject identifies the meeting.
+ * @param data    this site's data file, or NULL.
  */
 p2p_status p2pi_attendance_open(p2pi_attendance *self, const char *subject, const char *data);
 void p2pi_attendance_close(p2pi_attendance *self);
 
 /**
- * Visit the inviter once. Errors: as p2p_swarm_join.
+ * Visit the inviter once. The errors are those of p2p_swarm_join.
  *
- * @param is_patient the inviter may be away. The result is then P2P_OK, and *out is NULL.
- * @param out        the description if the swarm starts.
+ * @param is_patient tolerate an inviter that is offline, by returning P2P_OK with *out set to NULL.
+ * @param out        receives the configuration if the swarm starts.
  */
 p2p_status p2pi_attendance_visit(p2pi_attendance *self, int is_patient, p2p_swarm **out);
 

@@ -1,4 +1,4 @@
-/* Base32 (RFC 4648) in small letters and without padding. A double click selects such a word, and a shell keeps it. */
+/* Lower-case, unpadded Base32 (RFC 4648), which can be selected with a double click and needs no shell quoting. */
 #ifndef P2PI_BASE32_H
 #define P2PI_BASE32_H
 

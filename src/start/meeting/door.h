@@ -1,6 +1,7 @@
 /*
- * The socket of an inviter: a CURVE server at a port, or at a relay. Only a client that knows its public key completes
- * the handshake. The door accepts each key of a client, and reports it with the message. zmq_guard.h limits the others.
+ * The inviter's listening socket (the door): a CURVE server on a local port or behind a relay. Only clients that know
+ * its public key can complete the handshake, and zmq_guard.h limits connections that do not. Any client key is
+ * accepted, and is reported with each message.
  */
 #ifndef P2PI_DOOR_H
 #define P2PI_DOOR_H

@@ -1,10 +1,11 @@
 /*
- * The probes (probe.h) of one site for a proposal. They have two purposes.
+ * Probes (probe.h) the other sites of a proposal, for one of two purposes.
  *
- * A *test* finds the neighbours that this site reaches. An edge works if one of its ends reaches the other one.
+ * A *test* determines which neighbours this site can reach. An edge works if either end can reach the other.
  *
- * A *watch* replaces the last message of a meeting, which can be lost. A site that has promised and then misses the
- * inviter cannot know whether the swarm has started. It has started if another node of the proposal runs.
+ * A *watch* compensates for the loss of a meeting's final message. As in two-phase commit, a site that has committed
+ * and then loses contact with the inviter cannot tell whether the swarm has started. Finding another node of the
+ * proposal running shows that it has.
  */
 #ifndef P2PI_EDGE_TEST_H
 #define P2PI_EDGE_TEST_H
@@ -25,11 +26,11 @@ typedef struct {
 } p2pi_edge_test;
 
 /**
- * End the earlier probes, and begin new ones.
+ * Cancel any earlier probes and start new ones.
  *
- * @param proposal has cards.
+ * @param proposal must contain peer records.
  * @param door     the address of the meeting.
- * @return P2P_OK; P2P_EINVAL: the topology or a proxy is invalid; P2P_EIO; P2P_ENOMEM.
+ * @return P2P_OK; P2P_EINVAL if the topology or a proxy is invalid; P2P_EIO; P2P_ENOMEM.
  */
 p2p_status p2pi_edge_test_begin(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, const char *door);
 p2p_status p2pi_edge_test_watch(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, const char *door);

@@ -346,7 +346,7 @@ admit_by_secret(p2pi_guest_list *self, const p2pi_knock *knock, double now, size
         return P2PI_REFUSED_RANK;
     if (holds(self, *rank, knock))
         return P2PI_ADMITTED;
-    if (knock->stance == P2PI_GUEST_LEAVES) /* the farewell of a refused process is no claim */
+    if (knock->stance == P2PI_GUEST_LEAVES) /* a refused process that says goodbye is not claiming the place */
         return P2PI_REFUSED_RANK;
     return is_available(&self->places[*rank]) ? arrive(self, *rank, knock) : contest(&self->places[*rank], now);
 }

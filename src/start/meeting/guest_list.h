@@ -1,9 +1,9 @@
 /*
- * The tickets and the guests of an invitation. It has no socket and no clock.
+ * Tracks the tickets and guests of an invitation, without using sockets or a clock.
  *
- * The first valid knock with a ticket binds its place to the key of the guest. A place that is free again gets a new
- * ticket. So does the place of a guest that is absent: it is silent, or has left. That guest keeps the place if it returns
- * before the new ticket is used.
+ * The first valid join request (knock) with a ticket binds that ticket's place to the guest's key. A new ticket is
+ * issued when a place becomes free, and also when its guest falls silent or leaves. Such a guest keeps its place if
+ * it returns before the new ticket is used.
  */
 #ifndef P2PI_GUEST_LIST_H
 #define P2PI_GUEST_LIST_H
@@ -37,9 +37,9 @@ typedef struct {
 /** Set the first six members, and zero the others. */
 typedef struct {
     const p2p_meeting *meeting; /* for its log and its lifetime */
-    p2p_card *cards;            /* of all nodes. A rank without a guest has a zeroed card */
+    p2p_card *cards;            /* one peer record per rank, zeroed if the rank has no guest */
     size_t nodes;
-    const p2p_swarm *members; /* of a swarm with seats that the only guest joins; NULL: the swarm is new */
+    const p2p_swarm *members; /* the running swarm that the single guest is joining; NULL for a new swarm */
     size_t seat;              /* of that guest */
     const uint8_t *secret;    /* that all guests share, and with which they state their ranks. NULL: tickets */
 
@@ -47,9 +47,9 @@ typedef struct {
     p2pi_issued_ticket *tickets;
     size_t issued;
     uint64_t arrivals;
-    uint64_t roster;  /* counts the changes of the cards */
+    uint64_t roster;  /* incremented whenever the peer records change */
     uint64_t changes; /* counts the changes that p2pi_guest_list_encode must follow */
-    int is_approving; /* the program has not answered about a guest */
+    int is_approving; /* the application has yet to approve or reject a guest */
     p2pi_news news;   /* for all guests */
     char *offer;      /* NULL: none yet */
     uint8_t digest[P2PI_OFFER_DIGEST];
@@ -62,7 +62,10 @@ void p2pi_guest_list_close(p2pi_guest_list *self);
 /** Returns the maximum number of tickets. */
 size_t p2pi_guest_list_capacity(const p2pi_guest_list *self);
 
-/** Record the knock of a guest that has proved the key of its card. Its rank is set unless it is refused. */
+/**
+ * Record a knock from a guest that has proved possession of the key in its peer record. The rank is set unless the
+ * guest is refused.
+ */
 p2pi_admission p2pi_guest_list_admit(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank);
 /** Free a place. Later knocks with its ticket get this refusal. */
 void p2pi_guest_list_remove(p2pi_guest_list *self, size_t rank, p2pi_admission refusal);

@@ -1,8 +1,9 @@
 /*
- * A guest list in a journal:
+ * Serialises a guest list for the journal. Sizes are in bytes:
  *
  *     number of tickets (4), and for each: secret (16)  rank (4)  fate (1)  expiry as a calendar time (8)
- *     for each place of a guest: 1 + the index of its used ticket, or 0 (4). With a ticket: approved (1)  length (4)  card
+ *     for each guest's place: 1 + the index of the ticket used, or 0 (4)
+ *         if a ticket was used: approved (1)  length (4)  peer record
  */
 #include "core/base/cursor.h"
 #include "start/meeting/guest_list.h"

@@ -1,4 +1,4 @@
-/* p2p_swarm_invite: a reception with an agenda. */
+/* Implements p2p_swarm_invite by combining the inviter's message loop (reception.h) with the agreement (agenda.h). */
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/swarm/description.h"

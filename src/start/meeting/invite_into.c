@@ -1,6 +1,6 @@
 /*
- * p2p_swarm_invite_into: a reception for one guest, beside a swarm that runs. The guest first confirms the members. The
- * inviter then signs its card, and proposes the members with this card.
+ * Implements p2p_swarm_invite_into, a meeting that admits one guest to a running swarm. The guest first confirms the
+ * current members. The inviter then signs the guest's peer record and proposes the membership that includes it.
  */
 #include "core/base/fail.h"
 #include "core/base/host.h"
@@ -26,7 +26,7 @@ typedef struct {
     size_t seat;
     uint32_t columns; /* their digest */
     bool is_signed;
-    uint64_t roster; /* of the guest list, when the card was signed */
+    uint64_t roster; /* version of the guest list when the peer record was signed */
     p2p_card cards[2];
     p2pi_reception reception;
 } late_invitation;

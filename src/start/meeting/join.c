@@ -1,4 +1,4 @@
-/* p2p_swarm_join: the attendance of a guest. */
+/* Implements p2p_swarm_join on top of the guest's side of a meeting (attendance.h). */
 #include "core/base/clock.h"
 #include "core/base/host.h"
 #include "core/swarm/description.h"

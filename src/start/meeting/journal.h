@@ -1,9 +1,10 @@
 /*
- * The file in which a site saves its part of a meeting (p2p_meeting.journal). It is replaced as a whole:
+ * Persists a site's state in a meeting (p2p_meeting.journal), so that it can resume after a restart. The file is
+ * replaced atomically and contains these fields:
  *
  *     format  subject  endpoint  promise  guests
  *
- * The first four are texts that end with NUL.
+ * The first four are NUL-terminated strings. `promise` is the proposal to which the site has committed.
  */
 #ifndef P2PI_JOURNAL_H
 #define P2PI_JOURNAL_H
@@ -28,7 +29,7 @@ void p2pi_journal_close(p2pi_journal *self);
 
 /** Write the file, and wait until the disk has it. P2P_EIO. */
 p2p_status p2pi_journal_save(const p2pi_journal *self);
-/** Save another promise, or none if it is NULL. P2P_EIO, P2P_ENOMEM. */
+/** Save a commitment to this proposal, or clear the commitment if it is NULL. P2P_EIO, P2P_ENOMEM. */
 p2p_status p2pi_journal_promise(p2pi_journal *self, const char *proposal);
 void p2pi_journal_remove(const p2pi_journal *self);
 

@@ -10,8 +10,9 @@
 #include <string.h>
 
 /*
- * A thief must match a given pair code, which takes 2^80 trials. An inviter can vary two descriptions until their codes
- * collide, which takes only the square root of the trials. The swarm code is therefore longer.
+ * Someone who steals a ticket must match a given pair code, which takes 2^80 trials. A dishonest inviter, however,
+ * can vary two configurations until their codes collide. This birthday attack takes only the square root of the
+ * number of trials, so the swarm code is longer.
  */
 enum { PAIR_BYTES = 10, SWARM_BYTES = 15, GROUP = 4 };
 
@@ -50,7 +51,7 @@ p2pi_pair_code(const char *inviter, const char *guest, const uint8_t secret[P2PI
     return finish(&hash, PAIR_BYTES);
 }
 
-/* A key with its default is left out, so that a release with more keys computes the same code. */
+/* Settings at their defaults are omitted, so that a release with additional settings computes the same code. */
 p2p_code
 p2p_swarm_code(const p2p_swarm *swarm)
 {

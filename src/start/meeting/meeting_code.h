@@ -1,4 +1,4 @@
-/* The codes that people compare over another channel. p2popt/meeting.h declares the swarm code. */
+/* Fingerprints that operators compare out of band. The swarm code is declared in p2popt/unstable/swarm_details.h. */
 #ifndef P2PI_MEETING_CODE_H
 #define P2PI_MEETING_CODE_H
 

@@ -1,4 +1,4 @@
-/* The callbacks of the program that both sides of a meeting use. */
+/* Wrappers for the application callbacks that both the inviter and the guests use. */
 #ifndef P2PI_MEETING_LOG_H
 #define P2PI_MEETING_LOG_H
 

@@ -1,13 +1,13 @@
 /*
- * The messages of a meeting. A guest repeats its knock every second, and the inviter replies with its own state. So a
- * lost message or a new connection needs no treatment.
+ * Wire format of a meeting (the rendezvous before a run). Every second, a guest sends its whole state in a knock, and
+ * the inviter replies with its own, so lost messages and reconnections need no special handling. Sizes are in bytes:
  *
- *     knock    version (1)  stance (1)  trouble (1)  secret (16)  rank (4)  nodes (4)  digest of the last offer (32)
- *              proof (16)  reached (125)  card
+ *     knock    version (1)  stance (1)  trouble (1)  secret (16)  rank (4)  nodes (4)
+ *              digest of the last offer (32)  proof (16)  reached (125)  peer record
  *     reply    kind (1)  trouble (1)  rank (4)  nodes (4)  number (4)  text
  *
- * A guest connects with a one-time key, and the proof binds it to the key of the card. A node refuses that key, so a
- * knock never reaches a node.
+ * A guest connects with a one-time key, which `proof` binds to the key in its peer record. Running nodes reject the
+ * one-time key, so a knock can never reach a node.
  */
 #ifndef P2PI_MEETING_MESSAGE_H
 #define P2PI_MEETING_MESSAGE_H
@@ -137,7 +137,7 @@ void p2pi_offer_digest(p2pi_span offer, size_t nodes, uint8_t digest[P2PI_OFFER_
 
 /** Returns the text of P2PI_REPLY_CARDS from malloc, or NULL. */
 char *p2pi_cards_format(const p2p_card *cards, size_t count);
-/** P2P_EPROTO unless the text has `count` valid cards; P2P_ENOMEM. */
+/** Fails with P2P_EPROTO unless the text contains `count` valid peer records, or with P2P_ENOMEM. */
 p2p_status p2pi_cards_parse(p2p_card *cards, size_t count, p2pi_span text);
 
 #endif

@@ -128,7 +128,7 @@ inline_graph(p2p_swarm *offer, const p2p_swarm *swarm)
 
 /* ---- the whole offer */
 
-/* With another shard rule, a node would not apply the limits of its site. */
+/* With any other `shard` setting, a node would not apply its site's limits. */
 static p2p_status
 check(const p2p_swarm *offer, p2p_status status)
 {

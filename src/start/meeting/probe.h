@@ -1,8 +1,9 @@
 /*
- * A probe identifies the other end of an edge. That end is a node, or the beacon of a site that is in a meeting.
+ * Connectivity probes, which find out whether an endpoint is served by a running node or by the beacon of a site that
+ * is still in a meeting.
  *
- * A probe sends nine bytes, which a node takes for an unfinished greeting of ZeroMQ. A beacon replies with a hash of its
- * public key. A node sends its own greeting. Nothing is authenticated, so an answer must not replace a consent.
+ * A probe sends nine bytes, which a node treats as an incomplete ZeroMQ greeting and answers with its own greeting. A
+ * beacon replies with a hash of its public key. Nothing is authenticated, so a reply must never be taken as consent.
  */
 #ifndef P2PI_PROBE_H
 #define P2PI_PROBE_H
@@ -17,7 +18,7 @@ typedef struct {
     size_t rank;
     p2pi_dial dial;
     char key[41];    /* of the beacon */
-    unsigned wanted; /* the findings that end the attempts */
+    unsigned wanted; /* the probe results that stop further attempts */
     atomic_int has_found, attempts;
 } p2pi_edge_probe;
 

@@ -51,7 +51,7 @@ p2pi_proposal_format_late(const char *settings, const p2p_swarm *swarm, size_t s
     return text;
 }
 
-/* Returns the end of the cards of the founders. */
+/* Returns the end of the founders' peer records. */
 static const char *
 end_of_founders(const char *text)
 {
@@ -145,7 +145,7 @@ p2pi_proposal_take(p2pi_meeting_proposal *self, const char *text, size_t rank, s
     return copy[0] != SEPARATOR ? open_swarm(self, &self->swarm) : P2P_OK;
 }
 
-/* A card is a line that begins with the key. */
+/* Each peer record is a line that starts with the public key. */
 p2p_status
 p2pi_proposal_recall(p2pi_meeting_proposal *self, const char *text)
 {
@@ -205,7 +205,7 @@ p2pi_proposal_confirm(p2pi_meeting_proposal *self)
     return P2P_OK;
 }
 
-/* The program may have fixed self->swarm, so the caller gets another copy. */
+/* The application may have put self->swarm in use, which makes it read-only, so the caller receives a fresh copy. */
 p2p_status
 p2pi_proposal_conclude(p2pi_meeting_proposal *self, p2p_swarm **out)
 {

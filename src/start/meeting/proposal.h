@@ -1,14 +1,15 @@
 /*
- * A proposal names the members and the settings of a swarm. Each site asks its program to agree to it. It is the text
+ * A proposal lists the members and settings of a swarm, which the application at each site must approve. Its text is
  *
- *     the cards   "\f"   the settings (offer.h)
+ *     peer records   "\f"   settings (offer.h)
  *
- * It has no cards until all sites are known. The inviter sends it with the character of a step in front. The next step
- * begins when all sites have agreed, and another guest or card leads back to the first one.
+ * The peer records are omitted until all sites are known. The inviter prefixes the text with a character that
+ * identifies the current step, and advances once all sites have agreed. Any change of guest or peer record restarts
+ * the first step.
  *
- * For a guest that joins a swarm with seats, the cards are those of the founders. They are followed by
+ * For a guest that joins a swarm with dynamic membership, the peer records are the founders', and are followed by
  *
- *     "\v"   the seat of the guest   " "   p2pi_offer_columns of the inviter   "\n"   the signed cards (core/swarm/seats.h)
+ *     "\v"   guest's seat   " "   inviter's p2pi_offer_columns   "\n"   signed peer records (core/swarm/seats.h)
  */
 #ifndef P2PI_PROPOSAL_H
 #define P2PI_PROPOSAL_H
@@ -26,13 +27,13 @@ typedef enum {
 /** Set the first two members, and zero the others. */
 typedef struct {
     const p2p_meeting *meeting;
-    const char *data; /* the table of this site, or NULL */
+    const char *data; /* this site's data file, or NULL */
 
     char *text; /* NULL: none yet */
     size_t rank, nodes;
     int is_late;        /* the swarm has begun, and `nodes` counts its founders */
     p2p_swarm *preview; /* its nodes have no endpoints and no keys */
-    p2p_swarm *swarm;   /* NULL: the text has no cards */
+    p2p_swarm *swarm;   /* NULL if the text contains no peer records */
     int was_asked;      /* the present question is open. Set it to 0 if another one may have come between */
     int has_agreed;
     char confirmed[sizeof(p2p_code)]; /* the swarm code */
@@ -44,15 +45,15 @@ char *p2pi_proposal_format_late(const char *settings, const p2p_swarm *swarm, si
 
 /** Take an untrusted text. Answers remain valid for the parts that are equal. Errors: as p2pi_offer_open. */
 p2p_status p2pi_proposal_take(p2pi_meeting_proposal *self, const char *text, size_t rank, size_t nodes);
-/** Take a saved text with cards. The key of this site gives its rank. */
+/** Restore a saved proposal with peer records. This site finds its rank by its public key. */
 p2p_status p2pi_proposal_recall(p2pi_meeting_proposal *self, const char *text);
 void p2pi_proposal_clear(p2pi_meeting_proposal *self);
 
-/** Ask about the settings, unless the program has agreed. Returns its answer. */
+/** Ask the application to approve the settings, unless it already has. Returns its answer. */
 p2p_status p2pi_proposal_agree(p2pi_meeting_proposal *self);
 /** Ask about the settings, and then about the members. Returns the answer. */
 p2p_status p2pi_proposal_confirm(p2pi_meeting_proposal *self);
-/** Wait for both answers, and make the description. The caller destroys it. */
+/** Wait for both approvals and build the configuration, which the caller destroys. */
 p2p_status p2pi_proposal_conclude(p2pi_meeting_proposal *self, p2p_swarm **out);
 
 #endif

@@ -28,7 +28,7 @@ typedef struct {
     const p2p_meeting *meeting;
     p2pi_door *door;
     p2pi_guest_list list;
-    uint64_t asked;  /* serial of the guest about which the program was asked last */
+    uint64_t asked;  /* serial number of the guest last submitted to the application for approval */
     uint64_t saved;  /* the changes of the list that the journal has */
     size_t expected; /* tickets for which the door waits */
     char *cards;     /* their text, after all have agreed */
@@ -57,7 +57,7 @@ has_current_offer(const p2pi_guest_list *list)
     return list->offer != NULL && list->offered == list->roster;
 }
 
-/* An offer with cards is outdated as soon as a card changes. */
+/* An offer that contains peer records is out of date as soon as one of them changes. */
 static void
 answer(reception *self, size_t rank)
 {
@@ -153,7 +153,7 @@ proves_key(const reception *self, const p2pi_knock *knock, const p2pi_delivery *
            sodium_memcmp(proof, knock->proof, sizeof proof) == 0;
 }
 
-/* After the cards have left, the node of a guest can connect. Its messages are no knocks. */
+/* Once the peer records have been sent, a guest's node may connect, and its messages are not knocks. */
 static void
 take(reception *self, const p2pi_delivery *delivery)
 {
@@ -387,7 +387,7 @@ gather(reception *self)
     }
 }
 
-/* A guest that misses its cards finds the nodes (edge_test.h). */
+/* A guest that never receives the peer records discovers the running nodes instead (edge_test.h). */
 static void
 await_receipts(reception *self)
 {

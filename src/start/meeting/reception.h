@@ -1,6 +1,6 @@
 /*
- * The side of the inviter in a meeting. An approved guest gets the offer. When the meeting is done, all get the cards.
- * The inviter waits only a few seconds for their receipts.
+ * The inviter's message loop in a meeting. It sends the offer to each approved guest and, when the meeting is
+ * complete, the peer records to all of them. It then waits only a few seconds for their acknowledgements.
  */
 #ifndef P2PI_RECEPTION_H
 #define P2PI_RECEPTION_H

@@ -1,6 +1,7 @@
 /*
- * An all-gather of cards for ranks that share a secret. Rank 0 invites without questions, and the others state their
- * ranks. The key of its door follows from the secret, so the secret authenticates both sides.
+ * An all-gather of peer records among ranks that share a secret. Rank 0 acts as an inviter that needs no approvals,
+ * and the others state their ranks. The inviter's server key is derived from the secret, which therefore
+ * authenticates both sides.
  */
 #ifndef P2PI_SECRET_MEETING_H
 #define P2PI_SECRET_MEETING_H
@@ -22,9 +23,9 @@ typedef struct {
 } p2pi_secret_meeting;
 
 /**
- * @param all gets the cards of all nodes. A name that occurs twice is changed.
- * @return P2P_OK; P2P_EINVAL; P2P_EIO; P2P_EREFUSED: the secret, the rank or the number of nodes does not fit;
- *         P2P_ETIMEDOUT; P2P_EPROTO; P2P_ENOMEM.
+ * @param all receives the peer records of all nodes, with duplicate names made unique.
+ * @return P2P_OK; P2P_EINVAL; P2P_EIO; P2P_EREFUSED if the secret, rank or number of nodes does not match;
+ *     P2P_ETIMEDOUT; P2P_EPROTO; P2P_ENOMEM.
  */
 p2p_status p2pi_meet_with_secret(const p2pi_secret_meeting *config, p2p_card *all);
 

@@ -64,7 +64,7 @@ p2pi_ticket_format(const p2pi_ticket *ticket, char text[P2PI_TICKET_TEXT])
     sodium_memzero(bytes, sizeof bytes);
 }
 
-/* Returns false if the bytes are no ticket. */
+/* Returns false if the bytes are not a valid ticket. */
 static bool
 read_bytes(p2pi_ticket *out, const uint8_t *bytes, size_t len)
 {

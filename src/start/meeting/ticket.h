@@ -1,9 +1,10 @@
 /*
- * A ticket is "p2popt1" and the base32 of these bytes:
+ * Encoding of invitation tickets. A ticket is "p2popt1" followed by these bytes in Base32:
  *
- *     flags (1)  expiry (5)  key of the inviter (32)  secret (16)  HOST:PORT  checksum (4)
+ *     flags (1)  expiry (5)  inviter's public key (32)  secret (16)  HOST:PORT  checksum (4)
  *
- * The checksum finds mistakes. It does not authenticate: the inviter keeps its own list of secrets and times.
+ * The checksum only detects copying errors. For authentication, the inviter keeps its own list of secrets and expiry
+ * times.
  */
 #ifndef P2PI_TICKET_H
 #define P2PI_TICKET_H

@@ -225,7 +225,7 @@ receive(visit *self)
     return st;
 }
 
-/* The program may read a long table. That time is no silence of the inviter. */
+/* The application may take a long time to read its data, which must not be mistaken for the inviter being silent. */
 static p2p_status
 consider(visit *self)
 {
@@ -327,8 +327,8 @@ check_inviter(visit *self)
 /* ---- the whole visit */
 
 /*
- * A refusal acknowledges that the guest leaves. After the cards, the guest waits until the door closes, so that its node
- * does not find the door at the port of the inviter.
+ * The inviter acknowledges a departure with a refusal. After receiving the peer records, the guest waits for the
+ * meeting's socket to close, so that its node does not connect to that socket instead of the inviter's node.
  */
 static void
 say_farewell(visit *self, p2pi_stance stance)

@@ -1,4 +1,4 @@
-/* The side of a guest in a meeting. */
+/* The guest's message loop in a meeting. A visit is one period of contact with the inviter. */
 #ifndef P2PI_VISIT_H
 #define P2PI_VISIT_H
 
@@ -28,10 +28,11 @@ typedef struct {
 } p2pi_visit;
 
 /**
- * Wait for the cards. They belong to the last offer, to which the guest has agreed.
+ * Wait for the peer records. They belong to the latest offer, which the guest has accepted.
  *
- * @param cards of all nodes, from malloc. That of the guest is at the rank of the offer, and may have another name.
- *              With a ticket, it is NULL if the inviter is silent, or if a node has been found.
+ * @param cards receives the records of all nodes, which the caller frees. The guest's record is at the offered rank,
+ *     and may have been renamed. With a ticket, the result is NULL if the inviter is silent or a running node was
+ *     found.
  * @return as p2p_swarm_join.
  */
 p2p_status p2pi_visit_run(const p2pi_visit *config, p2p_card **cards);
