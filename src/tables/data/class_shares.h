@@ -1,4 +1,4 @@
-/* The share of each class in the rows of all nodes (p2pi_whole_set.class_shares). It gives the best constant prediction. */
+/* Class frequencies over all nodes (p2pi_whole_set.class_shares), which determine the best constant prediction. */
 #ifndef P2PI_CLASS_SHARES_H
 #define P2PI_CLASS_SHARES_H
 

@@ -1,4 +1,4 @@
-/* Labels as the classes of a classifier. */
+/* Interprets labels as the classes of a classifier. */
 #ifndef P2PI_CLASSES_H
 #define P2PI_CLASSES_H
 
@@ -14,7 +14,7 @@ typedef struct {
     double values[P2PI_CLASSES_MAX];
 } p2pi_class_list;
 
-/** Add labels. The list becomes empty if a label is no integer, or if there are too many. */
+/** Add labels. The list becomes empty if a label is not an integer, or if there are too many. */
 void p2pi_class_list_add(p2pi_class_list *self, const double *labels, size_t count);
 bool p2pi_class_list_has(const p2pi_class_list *self, double label);
 

@@ -1,4 +1,4 @@
-/* A column of numbers with a few distinct integers probably has codes, such as 0 and 1 for the sexes. */
+/* Detects numeric columns that probably encode categories, because they contain only a few distinct integers. */
 #ifndef P2PI_CODES_H
 #define P2PI_CODES_H
 

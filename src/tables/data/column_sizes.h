@@ -1,9 +1,9 @@
 /*
- * The size of each feature in the rows of all nodes, as powers of 2. All nodes have the same sizes, so they can derive
- * the same scales from them (tables/problems/column_scales.h).
+ * The magnitude of each feature over all nodes' rows, rounded to a power of 2. All nodes hold the same values, so
+ * they derive the same scale factors (tables/problems/column_scales.h).
  *
- * Frequent features also have their mean and their variance. A rare feature lies near 0 anyway. Its mean would cost a
- * text far more bytes than its size, and could show the value of one row.
+ * The mean and variance are kept only for features that are frequently nonzero. The mean of a rare feature is close
+ * to 0 anyway, would add many bytes for text data, and could reveal the value in a single row.
  */
 #ifndef P2PI_COLUMN_SIZES_H
 #define P2PI_COLUMN_SIZES_H

@@ -225,7 +225,7 @@ p2pi_profiles_confirm_scaling(p2pi_profile *whole, const p2pi_site_profiles *sit
     return P2P_OK;
 }
 
-/* ---- columns that no rule can protect */
+/* ---- columns that no aggregator can protect */
 
 /* Column i of `whole` at a site. NULL: the site has no value in it. */
 static const p2pi_column_profile *

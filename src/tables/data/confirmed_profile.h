@@ -1,12 +1,13 @@
 /*
- * A profile of all sites that f of them cannot control. It replaces the sum (profile_sum.h) in a robust swarm.
+ * Pools the sites' column statistics so that f Byzantine sites cannot control the result. In a robust swarm, this
+ * confirmed profile replaces the plain sum (profile_sum.h).
  *
- *     mean, variance      the mean over the sites, without the f lowest and the f highest values
- *     minimum, maximum    the extreme values that f + 1 sites reach
- *     levels, classes     those that f + 1 sites have
- *     rows, width         the sum and the maximum, with a limit for each site
+ *     mean, variance      trimmed mean over the sites, dropping the f lowest and f highest values
+ *     minimum, maximum    the most extreme values reached by f + 1 sites
+ *     levels, classes     those present at f + 1 sites
+ *     rows, width         the sum and the maximum, with each site's contribution capped
  *
- * Each number thus lies between those of two honest sites, or within a fixed factor of them.
+ * Each statistic therefore lies between the values of two honest sites, or within a fixed factor of them.
  */
 #ifndef P2PI_CONFIRMED_PROFILE_H
 #define P2PI_CONFIRMED_PROFILE_H
@@ -34,14 +35,15 @@ p2p_status p2pi_profiles_confirm(p2pi_profile *out, const p2pi_site_profiles *si
                                  p2pi_arena *arena);
 
 /**
- * Give the features of the profile of a common table the confirmed numbers of its shards. A column keeps its own if too
- * few shards have numbers in it, or if the confirmed ones do not vary. P2P_ENOMEM.
+ * Replace the feature statistics in a shared file's profile by the confirmed statistics of its shards. A column is
+ * left unchanged if too few shards have values in it, or if the confirmed values do not vary. P2P_ENOMEM.
  */
 p2p_status p2pi_profiles_confirm_scaling(p2pi_profile *whole, const p2pi_site_profiles *sites, p2pi_arena *arena);
 
 /**
- * Add the sites on which a feature of `whole` rests, if they are at most f: all other sites have one common value, or
- * lack its level. An attacker can claim the opposite effect, and no rule can tell which site lies.
+ * Report the features of `whole` whose information comes from at most f sites, because all other sites have the same
+ * constant value or lack the level. An attacker can claim the opposite effect for such a feature, and no aggregator
+ * can tell which site is lying.
  */
 void p2pi_profiles_find_unprotected(p2pi_differences *out, const p2pi_site_profiles *sites,
                                     const p2pi_profile *whole);

@@ -1,4 +1,4 @@
-/* A file is read twice. The scan finds the schema and the shards. The second pass stores the rows of one shard. */
+/* Reads a data file in two passes: a scan that finds the schema and the shards, and a pass that stores one shard. */
 #include "tables/data/data_read.h"
 
 #include "core/base/fail.h"
@@ -136,7 +136,7 @@ fill(filling *f, const p2p_schema *schema, const p2pi_partition *partition, size
     return P2P_OK;
 }
 
-/* column: that of the shard rule, or "". */
+/* `column` is the partitioning column, or "". */
 static p2p_status
 read_rows(p2p_data **out, p2pi_scan *s, const p2p_schema *schema, const p2p_shard *shard, const char *column)
 {

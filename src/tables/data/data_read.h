@@ -1,11 +1,13 @@
-/* The two passes of p2p_data_read for the shard rule `own`. Between them, the nodes can pool their profiles. */
+/*
+ * The two passes of p2p_data_read for shard=own, exposed separately so that sites can pool their profiles in between.
+ */
 #ifndef P2PI_DATA_READ_H
 #define P2PI_DATA_READ_H
 
 #include "tables/data/partition.h"
 #include "tables/data/scan.h"
 
-/** Read the file of one site, and check it against the options of the rule. */
+/** Scan one site's file and check it against the options of the shard spec. */
 p2p_status p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_rule *rule, p2pi_table_owner *owner);
 
 /**

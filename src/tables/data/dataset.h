@@ -12,9 +12,9 @@
 
 #include <p2popt/data.h>
 
-/** The column of the shard rule `column`. */
+/** The column that assigns rows to sites with shard=column. */
 typedef struct {
-    const char *column; /* as the rule names it */
+    const char *column; /* as named in the shard spec */
     size_t count;       /* distinct values; 0: there is no such column */
     const char *const *names;
     const uint32_t *of_row; /* index into names */
@@ -31,12 +31,12 @@ typedef struct {
     p2pi_label_sums label_sums; /* of the file that this node has read; 0 unless it has auxiliary columns */
     const char *const *site_names;
     const size_t *references; /* the reference level of each column (reference_levels.h); NULL: the first ones */
-    int is_user_table;        /* a table, and no installed sample. The defaults of problems depend on it */
+    int is_user_table;        /* tabular data other than a bundled sample; affects the defaults of problems */
     uint64_t imputed;         /* missing values of features, at all sites. A robust swarm does not know them */
     uint64_t incomplete;      /* rows that are left out for a missing value, at all sites */
     char unequal[P2PI_NOTICE_MAX];
     p2pi_interpretation read;
-    struct p2pi_scan *scan; /* of an own table that was read for a later node, which takes it; else NULL */
+    struct p2pi_scan *scan; /* scan of a local file, kept for a successor node that takes ownership; else NULL */
     uint64_t columns;       /* in this case, a digest of the pooled columns */
     /** In a robust swarm: the columns in which this site has levels without a feature, with only those levels. */
     const p2p_column *dropped;

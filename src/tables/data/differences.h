@@ -1,4 +1,4 @@
-/* The columns in which sites differ suspiciously. Nodes merge their lists in any order, and get the same list. */
+/* The list of columns that differ suspiciously between sites. Merging lists gives the same result in any order. */
 #ifndef P2PI_DIFFERENCES_H
 #define P2PI_DIFFERENCES_H
 

@@ -1,4 +1,4 @@
-/* A site cannot read its table if a column has no value at all. Unlike other errors, this one concerns all sites. */
+/* Handles columns that are entirely empty at a site. Unlike other read errors, this one concerns all sites. */
 #ifndef P2PI_EMPTY_COLUMNS_H
 #define P2PI_EMPTY_COLUMNS_H
 

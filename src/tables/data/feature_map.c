@@ -52,7 +52,7 @@ prepare(conversion *self, p2pi_scan *scan, const p2p_column *column, size_t sour
     return P2P_OK;
 }
 
-/* A table that was opened for the schema has its columns in this order already. */
+/* A file that was opened with the schema already has its columns in this order. */
 static p2p_status
 prepare_columns(p2pi_features *self, p2pi_scan *scan, const p2p_schema *schema)
 {

@@ -14,7 +14,7 @@ typedef struct p2pi_features p2pi_features;
  */
 p2p_status p2pi_features_new(p2pi_features **out, p2pi_scan *scan, const p2p_schema *schema);
 
-/** NaN for a label that is missing, or that is no level of the schema. */
+/** Returns NaN if the label is missing or is not a level of the schema. */
 double p2pi_features_label(const p2pi_features *self, double label);
 /** The result has the entries that the scan has counted. It is valid until the next call. */
 p2pi_record p2pi_features_of(const p2pi_features *self, const p2pi_record *row);

@@ -1,4 +1,4 @@
-/* Notices about guesses of a reader that can be wrong. Each notice names the option that replaces the guess. */
+/* Notices about guesses that the reader made. Each names the option that overrides the guess. */
 #ifndef P2PI_GUESSES_H
 #define P2PI_GUESSES_H
 
@@ -11,7 +11,7 @@ enum { P2PI_GUESSES_MAX = 16, P2PI_NOTICE_MAX = 320 };
 
 typedef struct {
     size_t count;
-    size_t warnings; /* the first texts are about probable errors of the table */
+    size_t warnings; /* number of leading notices that report probable errors in the data */
     char text[P2PI_GUESSES_MAX][P2PI_NOTICE_MAX];
     char culprit[65]; /* the name of the column that has caused an error; "": none. It may leave the site */
 } p2pi_guesses;

@@ -1,4 +1,4 @@
-/* Sums over the rows of a file that has weights w, trials t or offsets o. They give its best constant prediction. */
+/* Label sums that determine the best constant prediction for data with weights w, trials t or offsets o. */
 #ifndef P2PI_LABEL_SUMS_H
 #define P2PI_LABEL_SUMS_H
 

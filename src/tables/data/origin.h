@@ -1,4 +1,4 @@
-/* The file that a user's text for a data set names: "PATH", "csv:label=last:PATH", "sample:NAME". */
+/* Resolves a data spec ("PATH", "csv:label=last:PATH" or "sample:NAME") to a file, a format and its options. */
 #ifndef P2PI_ORIGIN_H
 #define P2PI_ORIGIN_H
 
@@ -15,7 +15,7 @@ typedef struct {
 /** Parse the text. P2P_EINVAL, P2P_EPARSE; P2P_EIO: the name has no known suffix, and no such file exists. */
 p2p_status p2pi_origin_find(p2pi_origin *out, const char *text);
 
-/** Returns true for a table that is no installed sample. */
+/** Returns true for a tabular file other than a bundled sample. */
 static inline bool
 p2pi_origin_is_user_table(const p2pi_origin *o)
 {

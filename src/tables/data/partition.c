@@ -1,8 +1,8 @@
 /*
- * Rules of sharding. Most put the rows in some order and cut it into nearly equal pieces: node i of n gets entries
- * floor(i N / n) to floor((i + 1) N / n) - 1. The Dirichlet rule (Hsu, Qi, Brown, arXiv:1909.06335) draws for each
- * class how much of it each node gets. Rows that are held out for validation are drawn first; the rule divides the
- * rest.
+ * Partitioning schemes. Most of them order the N rows and cut the sequence into nearly equal pieces, so that node i
+ * of n receives entries floor(i N / n) to floor((i + 1) N / n) - 1. Dirichlet partitioning (Hsu, Qi, Brown,
+ * arXiv:1909.06335) instead draws each node's proportion of every class. Validation rows are held out first, and only
+ * the remaining rows are partitioned.
  */
 #include "tables/data/partition.h"
 
@@ -65,7 +65,7 @@ shuffled(const partition_param *param, const p2pi_deck *m, p2pi_partition *out)
     return P2P_OK;
 }
 
-/* repeat_rows completes this rule, after the rows for validation are held out. */
+/* repeat_rows completes this scheme once the validation rows have been held out. */
 static p2p_status
 all(const partition_param *param, const p2pi_deck *m, p2pi_partition *out)
 {
@@ -297,7 +297,7 @@ by_column(const partition_param *param, const p2pi_deck *m, p2pi_partition *out)
     return P2P_OK;
 }
 
-/* One file cannot be the own file of every node. */
+/* A single file cannot serve as the local file of every node. */
 static p2p_status
 own(const partition_param *param, const p2pi_deck *m, p2pi_partition *out)
 {
@@ -448,7 +448,7 @@ hold_out(const partition_param *param, size_t rows, size_t held, size_t *order)
     return P2P_OK;
 }
 
-/* The rule sees the rows that are kept as if there were no others. */
+/* The scheme sees only the rows that are not held out. */
 static p2p_status
 partition_kept(const rule_vt *rule, const partition_param *param, const p2pi_deck *m, size_t held,
                p2pi_partition *out)

@@ -1,4 +1,7 @@
-/* Statistics of a data set from which its schema follows. The profiles of several sites add up to that of all rows. */
+/*
+ * A profile holds the column statistics from which a data set's schema is derived. The profiles of several sites can
+ * be merged into the profile of their combined rows.
+ */
 #ifndef P2PI_PROFILE_H
 #define P2PI_PROFILE_H
 
@@ -24,7 +27,7 @@ int p2pi_tally_order(const void *a, const void *b);
 
 /** A column without any value has no type. */
 typedef struct {
-    const char *name; /* NULL: the table has no header */
+    const char *name; /* NULL if the file has no header */
     size_t level_count;
     const char **levels;  /* ascending by strcmp */
     uint64_t count;       /* numbers; 0 in a column of text */
@@ -39,10 +42,10 @@ typedef struct {
 typedef struct {
     uint64_t rows;
     uint64_t incomplete;          /* further rows, which are left out for a missing value */
-    size_t width;                 /* features of a set that is no table; else 0 */
-    size_t count;                 /* columns with the label; 1 if the set is no table */
+    size_t width;                 /* number of features for non-tabular data, otherwise 0 */
+    size_t count;                 /* number of columns including the label; 1 for non-tabular data */
     p2pi_column_profile *columns; /* the label first */
-    p2pi_column_sizes sizes;      /* of the features of a set that is no table */
+    p2pi_column_sizes sizes;      /* feature magnitudes of non-tabular data */
     p2pi_class_list classes;      /* of labels that are numbers */
     p2p_scale scale;
     p2p_missing missing;

@@ -92,7 +92,7 @@ read_finite(p2pi_reader *r)
     return value;
 }
 
-/* A valid word is one that the reader of a table can produce. */
+/* A word is valid only if it could have been read from a data file. */
 static const char *
 read_word(p2pi_reader *r)
 {

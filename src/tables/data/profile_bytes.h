@@ -1,5 +1,5 @@
 /*
- * A profile in a message. Numbers are little-endian, and a text ends with NUL.
+ * Wire format of a profile. Sizes are in bytes, numbers are little-endian, and strings are NUL-terminated.
  *
  *     rows (8), width (4), scale (1), missing (1), whether the columns have names (1)
  *     number of classes (2), the classes (8 each)

@@ -10,15 +10,15 @@
 enum { P2PI_WEIGHTS, P2PI_OFFSETS, P2PI_TRIALS, P2PI_TIMES, P2PI_AUXILIARIES };
 
 /**
- * The arrays belong to the reader, and are valid during one visit. The row of a table has one entry for each column
- * until feature_map.h converts it. Text is then the number of its level, and a missing value is NaN.
+ * The arrays are owned by the reader and valid for one visit. Until feature_map.h converts it, a tabular row has one
+ * entry per column, with text represented by its level index and a missing value by NaN.
  */
 typedef struct {
     double label;
     size_t count;            /* entries */
     const uint32_t *columns; /* ascending from 0; NULL: 0 .. count - 1 */
     const double *values;
-    uint32_t site;           /* level in the column of the shard rule */
+    uint32_t site;           /* level index in the partitioning column */
     const double *auxiliary; /* P2PI_AUXILIARIES numbers; NULL: the file has none */
 } p2pi_record;
 

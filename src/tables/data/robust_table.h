@@ -1,4 +1,7 @@
-/* A common table in a swarm that tolerates f Byzantine nodes. Its shards count as sites with their own files. */
+/*
+ * Robust column statistics for a shared file in a swarm with up to f Byzantine nodes. Each shard is treated as a
+ * site.
+ */
 #ifndef P2PI_ROBUST_TABLE_H
 #define P2PI_ROBUST_TABLE_H
 
@@ -8,12 +11,12 @@
 #include <p2popt/data.h>
 
 /**
- * Read the file again, and give the features of scan->profile the means and the scaling of confirmed_profile.h.
+ * Reread the file, and replace the feature means and scaling in scan->profile by those of confirmed_profile.h.
  *
- * @param shard       has the rule and the number of nodes.
- * @param column      that of the rule, or "".
- * @param unprotected gets the columns that rest on at most f shards.
- * @return P2P_OK; errors of the file and of the rule.
+ * @param shard       supplies the shard spec and the number of nodes.
+ * @param column      the partitioning column, or "".
+ * @param unprotected receives the columns whose information comes from at most f shards.
+ * @return P2P_OK; an error from reading or partitioning the file.
  */
 p2p_status p2pi_robust_table(p2pi_scan *scan, const p2p_shard *shard, const char *column, size_t f,
                              p2pi_differences *unprotected);

@@ -1,7 +1,7 @@
 /*
- * Row products. A gradient reads each row twice, A x then A' s; doing both for a block of rows while it is in the
- * cache reads memory once, which two calls of a BLAS matrix-vector product cannot. Sums are canonical, so that a
- * gradient is the same on every machine.
+ * Matrix-vector products over data rows. A gradient uses each row twice, for A x and then A' s. Computing both while
+ * a block of rows is in the cache reads memory only once, which two BLAS calls could not achieve. The summation order
+ * is fixed, so that gradients are identical on every machine.
  */
 #include "tables/data/rows.h"
 

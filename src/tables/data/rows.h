@@ -1,4 +1,4 @@
-/* A data matrix by rows, dense or sparse, and the few products that gradients are made of. */
+/* A row-major data matrix, dense or sparse, and the products needed to compute gradients. */
 #ifndef P2PI_ROWS_H
 #define P2PI_ROWS_H
 

@@ -208,7 +208,7 @@ complete(p2pi_scan *self)
     for (size_t i = 0; i < p->count; i++)
         if (complete_column(self, i) != P2P_OK)
             return P2P_ENOMEM;
-    if (self->origin.input.param.trials.s[0] != '\0') /* successes are no classes */
+    if (self->origin.input.param.trials.s[0] != '\0') /* success counts are not classes */
         p2pi_profile_forget_classes(p);
     else if (p->columns[0].level_count == 0)
         p2pi_class_list_add(&p->classes, self->labels, self->rows);
@@ -324,7 +324,7 @@ scan_file(p2pi_scan **out, const char *path, const char *site, const p2p_schema 
         st = p2pi_scan_check(&self->origin, site);
     if (st == P2P_OK)
         st = first_pass(self, site, schema);
-    self->origin.input.columns = NULL; /* the scan may outlive the description */
+    self->origin.input.columns = NULL; /* the scan may outlive the configuration */
     if (owner != NULL)
         memcpy(owner->culprit, self->guesses.culprit, sizeof owner->culprit);
     if (st != P2P_OK)

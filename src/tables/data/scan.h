@@ -1,4 +1,4 @@
-/* The first pass over a data file. It finds the profile of the file, and the facts that shard rules need. */
+/* The first pass over a data file, which collects its profile and the information needed to partition it. */
 #ifndef P2PI_SCAN_H
 #define P2PI_SCAN_H
 
@@ -9,7 +9,7 @@
 
 typedef struct p2pi_scan {
     p2pi_origin origin;
-    p2pi_table table; /* zero if the format is no table */
+    p2pi_table table; /* zeroed for a non-tabular format */
     p2pi_guesses guesses;
     p2pi_title identifier; /* of p2pi_table_find_identifier */
     p2pi_arena *arena;
@@ -17,19 +17,19 @@ typedef struct p2pi_scan {
     p2pi_codes *codes; /* of the columns of the profile */
     uint64_t digest;   /* of the rows and of the options that change them. It is independent of the format */
     size_t rows, entries;
-    p2pi_column_sums sums; /* zero for a table */
+    p2pi_column_sums sums; /* zeroed for a tabular format */
 
     /* one for each row */
     double *labels;   /* as in the records */
     uint32_t *counts; /* entries */
-    uint32_t *sites;  /* index into site_names; NULL: the shard rule has no column */
+    uint32_t *sites;  /* index into site_names; NULL if there is no partitioning column */
     size_t label_capacity, count_capacity, site_capacity;
 
     size_t site_count;
     const char **site_names; /* numbers in ascending order, then words in the order of strcmp */
 } p2pi_scan;
 
-/** P2P_EINVAL if a shard rule names a column, and the format has none. */
+/** Fails with P2P_EINVAL if the shard spec names a column but the format has no columns. */
 p2p_status p2pi_scan_check(const p2pi_origin *origin, const char *site);
 
 /**
@@ -41,12 +41,12 @@ p2p_status p2pi_scan_check(const p2pi_origin *origin, const char *site);
 p2p_status p2pi_scan_new(p2pi_scan **out, const char *path, const char *site, const p2p_schema *schema);
 
 typedef struct {
-    const char *name;    /* of the site */
-    const char *columns; /* the key columns of its description, which is borrowed; NULL: none */
+    const char *name;                                 /* of the site */
+    const char *columns;                              /* the site's `columns` setting (borrowed), or NULL */
     char culprit[sizeof((p2pi_guesses *)0)->culprit]; /* is set after an error, as in p2pi_guesses */
 } p2pi_table_owner;
 
-/** As p2pi_scan_new, for the own file of a site. */
+/** Like p2pi_scan_new, for a site's local file. */
 p2p_status p2pi_scan_of_site(p2pi_scan **out, const char *path, p2pi_table_owner *owner);
 void p2pi_scan_destroy(p2pi_scan **self);
 

@@ -1,4 +1,4 @@
-/* Checks and copies of a schema. */
+/* Validates and copies schemas. */
 #ifndef P2PI_SCHEMAS_H
 #define P2PI_SCHEMAS_H
 
@@ -6,7 +6,7 @@
 
 #include <p2popt/schema.h>
 
-/** Take the schema of a program, up to its size. P2P_EINVAL names the wrong member. */
+/** Copy and validate a caller's schema, up to its `size`. On P2P_EINVAL, the message names the invalid member. */
 p2p_status p2pi_schema_take(p2p_schema *out, const p2p_schema *given);
 
 /** Replace the columns and the classes by copies in the arena. P2P_ENOMEM. */

@@ -1,6 +1,7 @@
 /*
- * A data set in a file, for another process of the same program. The file has the bytes of the structs, and then those
- * of their arrays. A stored pointer only says whether its array exists. One sequence of calls serves both directions.
+ * Serialises a data set for another process of the same executable. The file contains the raw structs followed by
+ * their arrays, and a stored pointer only indicates whether its array is present. The same sequence of calls performs
+ * both reading and writing.
  */
 #include "core/base/fail.h"
 #include "core/base/file.h"

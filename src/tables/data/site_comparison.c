@@ -1,6 +1,6 @@
 /*
- * Sites always differ: one has older patients, and another one lacks a rare level. A rule therefore needs both a
- * difference that populations hardly have, and enough rows to exclude chance.
+ * Some heterogeneity is normal: one site has older patients, and another lacks a rare level. Each test therefore
+ * requires both a difference that is implausible between real populations and enough rows to rule out chance.
  */
 #include "tables/data/site_comparison.h"
 
@@ -297,9 +297,9 @@ is_one_sided(const comparison *c)
 }
 
 /*
- * Another unit of values around 0, such as changes, shows only in the standard deviation. Its logarithm has the
- * standard error sqrt((kurtosis - 1) / (4 rows)). The rule assumes the kurtosis 5, and needs three such errors. A
- * column with one long tail has a larger kurtosis.
+ * For values centred on 0, such as changes, a different unit shows only in the standard deviation, whose logarithm
+ * has the standard error sqrt((kurtosis - 1) / (4 rows)). The test assumes a kurtosis of 5 and requires three
+ * standard errors. A column with one long tail has a larger kurtosis.
  */
 static bool
 has_other_spread(const comparison *c)

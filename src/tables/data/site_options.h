@@ -1,4 +1,4 @@
-/* Separates the data options that all sites share from those by which one site reads its file, and joins them again. */
+/* Splits data options into those shared by all sites and those specific to one site's file, and recombines them. */
 #ifndef P2PI_SITE_OPTIONS_H
 #define P2PI_SITE_OPTIONS_H
 

@@ -1,4 +1,4 @@
-/* Compares the sites of the shard rule `column`, as nodes with their own files do (site_comparison.h). */
+/* Applies the comparison between sites (site_comparison.h) to a single file that is partitioned with shard=column. */
 #ifndef P2PI_SITES_IN_FILE_H
 #define P2PI_SITES_IN_FILE_H
 
@@ -6,7 +6,9 @@
 #include "tables/data/differences.h"
 #include "tables/data/scan.h"
 
-/** Read a table again, and get the profiles of `count` sites in the arena of the scan. owners: the site of each row. */
+/**
+ * Reread the file and build the profiles of `count` sites in the scan's arena. `owners` gives the site of each row.
+ */
 p2p_status p2pi_sites_in_file_profiles(p2pi_profile **out, p2pi_scan *scan, const uint32_t *owners, size_t count);
 
 /**

@@ -1,4 +1,4 @@
-/* The shards of a data set in memory. They equal the shards of p2p_data_read. */
+/* Splits an in-memory data set into the same shards that p2p_data_read would produce. */
 
 #include "tables/data/partition.h"
 
@@ -92,7 +92,7 @@ p2p_data_validation(const p2p_data *whole, const char *rule, size_t nodes, p2p_d
     return st;
 }
 
-/* The kept rows take the place of the table among the sites. */
+/* The training part inherits the row counts of the whole local data set, so it keeps its weight among the sites. */
 p2p_status
 p2pi_own_table_split(const p2p_data *table, const char *rule, p2p_data **kept, p2p_data **held_out)
 {

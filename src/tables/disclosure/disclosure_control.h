@@ -1,4 +1,7 @@
-/* The rule that a site applies to its own rows in a study. See p2popt-privacy(7). Its texts must stay at the site. */
+/*
+ * Statistical disclosure control: the tests and noise with which a site protects its rows in a study. See
+ * p2popt-privacy(7). The messages produced here must not leave the site.
+ */
 #ifndef P2PI_DISCLOSURE_CONTROL_H
 #define P2PI_DISCLOSURE_CONTROL_H
 
@@ -10,7 +13,7 @@
 #include <p2popt/node.h>
 #include <stdbool.h>
 
-/** Fewer rows are a finding. They are a refusal if the operator has given the number. */
+/** A minimum row count. Falling below it is a disclosure risk, or a refusal if the operator set it explicitly. */
 typedef struct {
     size_t rows;
     bool is_given;
@@ -26,17 +29,17 @@ typedef struct {
 typedef struct {
     p2pi_disclosure_risk *lines;
     size_t count, capacity;
-    bool *covers;            /* of each row of the file: an operator who accepts the findings accepts this row */
+    bool *covers;            /* per row of the file: accepting the listed risks accepts the exposure of this row */
     p2p_error refusal;       /* the first line that no operator can accept; status P2P_OK: none */
     const char *rare_column; /* the first column with a rare level, borrowed from the study; NULL: none */
 } p2pi_disclosure_risks;
 
 /**
- * Step 1, before the consent: list all reasons why the sums of a study may reveal rows of this site.
+ * Step 1, before consent is given: list every way in which the study's sums might reveal rows of this site.
  *
- * @param out    clear it afterwards, also after an error.
- * @param record NULL: the table has no earlier studies.
- * @return P2P_OK, also with a refusal; the errors of p2pi_study_site_new.
+ * @param out    must be cleared afterwards, even after an error.
+ * @param record NULL if the data set has not been used in earlier studies.
+ * @return P2P_OK, even with a refusal; an error of p2pi_study_site_new.
  */
 p2p_status p2pi_disclosure_examine(p2pi_disclosure_risks *out, const p2pi_study_site *site,
                                    const p2pi_table_record *record, p2pi_minimum rows, p2pi_minimum level_rows);
@@ -47,7 +50,9 @@ typedef struct {
     const bool *is_accepted;   /* of each row of the file; NULL: the operator has accepted no row */
 } p2pi_protected_table;
 
-/** Steps 2 and 3: count each sum, test its point, and add the noise. The guard borrows the table. */
+/**
+ * Steps 2 and 3: a filter that counts each sum, tests its evaluation point and adds noise. It borrows its argument.
+ */
 p2pi_disclosure_filter p2pi_disclosure_noise_filter(p2pi_protected_table *table);
 
 #endif

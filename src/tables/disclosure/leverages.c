@@ -1,4 +1,4 @@
-/* Gram-Schmidt with a second pass. The leverage of a row is the sum of its squares in the orthonormal columns. */
+/* Gram-Schmidt with reorthogonalisation. A row's leverage is its squared norm in the orthonormal basis. */
 #include "tables/disclosure/leverages.h"
 
 #include "core/base/numeric/double_vectors.h"

@@ -1,7 +1,8 @@
 /*
- * The leverage of a row is the largest fraction that it has of the squares of any combination of some columns. It is at
- * least 1/m in a group of m rows. One number thus finds rare levels, outliers, and small differences between models,
- * subgroups or studies. A site uses only its own rows, so invented rows of other members do not weaken the test.
+ * Measures how exposed each row is by its leverage: the largest fraction that it contributes to the sum of squares of
+ * any linear combination of the given columns. In a group of m rows, the leverage is at least 1/m, so this one number
+ * detects rare levels, outliers, and small differences between models, subgroups or studies. A site uses only its
+ * local rows, so other members cannot weaken the test by fabricating data.
  */
 #ifndef P2PI_LEVERAGES_H
 #define P2PI_LEVERAGES_H

@@ -1,12 +1,15 @@
 /*
- * Let w be the weights of the rows in a matrix, and R'R = Z' diag(w) Z. The noise is
+ * Adds noise to a site's contributions to a study. Without it, even a passive member could solve the recorded sums
+ * for all rows of a rare level.
+ *
+ * Let w be the row weights of a matrix, and R'R = Z' diag(w) Z. The noise is
  *
  *     loss      0.01 s^2 e
- *     gradient  0.01 s R'e                    about 0.01 standard errors of a fit of this site alone
+ *     gradient  0.01 s R'e                    about 0.01 standard errors of a fit to this site alone
  *     matrix    0.01 R'(E + E')R / sqrt(2)    about 1 % in each direction
  *
- * e and E have standard normal entries. s is the standard deviation of the residuals of a linear model, and else about 1.
- * Without this noise, a member that only records the sums can solve them for all rows of a small level.
+ * where e and E have standard normal entries, and s is the residual standard deviation for a linear model and about 1
+ * otherwise.
  */
 #include "core/base/numeric/double_vectors.h"
 #include "tables/disclosure/disclosure_control.h"
@@ -62,7 +65,7 @@ make_symmetric(size_t n, double *e)
             e[i * n + k] = e[k * n + i] = (e[i * n + k] + e[k * n + i]) / M_SQRT2;
 }
 
-/* The names of the study and of the model are no part of the question, so they cannot give fresh noise. */
+/* The study and model names are not part of the query, so renaming them cannot produce fresh noise. */
 static p2pi_question
 question_of(const p2pi_design *d, const double *x, const double *inverse)
 {
@@ -215,7 +218,7 @@ allocate(tested_point *self)
     return P2P_OK;
 }
 
-/* A refused point counts too, because the refusal answers a question. The caller destroys the arena. */
+/* A refused point counts too, because the refusal itself reveals information. The caller destroys the arena. */
 static p2p_status
 test_point(tested_point *self, const double *x, const double *inverse)
 {
@@ -238,7 +241,7 @@ test_point(tested_point *self, const double *x, const double *inverse)
     return factorise(self, 1);
 }
 
-/* ---- the guard */
+/* ---- the disclosure filter */
 
 /* A rate that is too high would enlarge a Poisson gradient more than its noise. */
 static double
@@ -297,8 +300,9 @@ filter_share(void *table, const p2pi_design *d, const double *x, double *share)
 }
 
 /*
- * Only the diagonal of a sandwich leaves the site, so the test concerns its entries, and not all their combinations. No
- * finding can foresee the residuals, so an operator who accepts findings accepts each row here.
+ * Only the diagonal of the sandwich estimator leaves the site, so its entries are tested individually rather than in
+ * all combinations. The residuals are unknown when the disclosure risks are listed, so an operator who accepts those
+ * risks accepts every row here.
  */
 static p2p_status
 sum_variances(const tested_point *self, const double *inverse, double *variances)

@@ -20,13 +20,13 @@ typedef struct {
     p2pi_minimum level_rows;
     p2pi_leverages leverages;
     const char *earlier; /* the file of the study whose vectors are added; NULL: the new study */
-    bool *is_marked;     /* of each row of the file: the next finding names it */
+    bool *is_marked;     /* per row of the file: the next disclosure risk refers to it */
     size_t marked;
     bool *stands_out; /* of each row of the file */
     double *numbers;  /* an entry for each row of the file */
 } row_test;
 
-/* ---- findings */
+/* ---- disclosure risks */
 
 static void
 unmark(row_test *self)
@@ -59,7 +59,7 @@ marked_rows(const row_test *self)
 
 static p2p_status report(row_test *self, bool refuses, const char *format, ...) P2P_PRINTF(3, 4);
 
-/* Add a finding about the marked rows. Several models may give the same one. */
+/* Report a disclosure risk for the marked rows. Several models may produce the same one. */
 static p2p_status
 report(row_test *self, bool refuses, const char *format, ...)
 {
@@ -139,7 +139,7 @@ test_size(row_test *self, p2pi_minimum least)
                   rows, p2pi_plural(rows), least.rows, least.is_given ? ", the limit of this site" : "");
 }
 
-/* name: of a column, or of its level, as in "grade=2". Returns the name of the column in the table, or NULL. */
+/* Map a column or level name, such as "grade=2", to the name of its source column in the data file, or NULL. */
 static const char *
 source_of(const p2pi_study *study, const char *name)
 {
@@ -235,7 +235,7 @@ lower_to_ends(double next, const p2pi_study *study, const p2pi_condition *list, 
     return next;
 }
 
-/* Returns the smallest point of a column of the table that is above `after`, or infinity. */
+/* Returns the smallest point defined on a source column that is above `after`, or infinity. */
 static double
 next_point(const p2pi_study *study, const char *source, double after)
 {

@@ -1,4 +1,4 @@
-/* Digests by which a site recognises its table, and another version of it. They never leave the site. */
+/* Digests with which a site recognises a data set, or a modified version of it. They never leave the site. */
 #ifndef P2PI_TABLE_DIGESTS_H
 #define P2PI_TABLE_DIGESTS_H
 
@@ -19,7 +19,7 @@ typedef struct {
 /** P2P_EINVAL: the format has no columns. The errors of p2p_data_read. */
 p2p_status p2pi_table_digests_read(p2pi_table_digests *out, p2pi_origin *origin);
 
-/** Returns true if two tables have the same path, or about half of their rows or columns in common. */
+/** Returns true if two data sets have the same path, or share about half of their rows or columns. */
 bool p2pi_table_digests_resemble(const p2pi_table_digests *a, const p2pi_table_digests *b);
 
 #endif

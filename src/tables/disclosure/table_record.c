@@ -1,13 +1,14 @@
 /*
- * The folder has a file DIGEST.yaml for each study. Its first line is a comment with the options of the table. Nodes
- * append these lines to the file `record`, under a lock:
+ * On-disk format of a disclosure record. The directory contains one DIGEST.yaml per study, whose first line is a
+ * comment with the data options, and an append-only log named `record`, which nodes write under a lock:
  *
- *     secret HEX    of the noise
- *     marks HEX     of the table, once for each of its paths and orders
+ *     secret HEX    the seed of the noise
+ *     marks HEX     the data set's digests, once for each path and row order
  *     study DIGEST
- *     sum DIGEST    of its question
+ *     sum DIGEST    identifies the query that the sum answers
  *
- * A line is on the disk before its study or sum leaves the site. A crash can thus only cut a line that does not count.
+ * Each line reaches the disk before its study or sum leaves the site, so a crash can only truncate a line for
+ * something that was never released.
  */
 #include "tables/disclosure/table_record.h"
 

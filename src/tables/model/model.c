@@ -1,4 +1,4 @@
-/* Makes, reads and writes a model. */
+/* Creates, reads and writes trained models. */
 #include "core/base/fail.h"
 #include "core/base/file.h"
 #include "core/base/host.h"
@@ -95,7 +95,7 @@ take_training(p2p_training *own, const p2p_training *given, const p2p_problem *p
     return P2P_OK;
 }
 
-/* Rows from memory have no columns, unless the program describes them. */
+/* In-memory data have no column metadata unless the application supplies it. */
 static p2p_status
 name_columns(p2p_schema *schema, const p2p_column *columns)
 {
@@ -217,7 +217,7 @@ p2p_model_read(p2p_model **out, const char *path)
     return finish(out, st);
 }
 
-/* npz: the file of the arrays; NULL: it was not written. A name that is no UTF-8 cannot be stored. */
+/* npz: the file of the arrays; NULL: it was not written. A name that is not valid UTF-8 cannot be stored. */
 static p2p_status
 write_document(const p2p_model *self, const char *path, const char *npz)
 {

@@ -1,4 +1,4 @@
-/* Interprets the document of model.json, which may come from anywhere. Errors: P2P_EPARSE, P2P_ENOMEM. */
+/* Decodes and validates a model.json document, which is untrusted input. Errors: P2P_EPARSE, P2P_ENOMEM. */
 #ifndef P2PI_MODEL_DECODE_H
 #define P2PI_MODEL_DECODE_H
 

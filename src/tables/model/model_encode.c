@@ -13,7 +13,7 @@
 #include <string.h>
 #include <time.h>
 
-/* A larger linear model without names goes into the .npz file, like a network. */
+/* A larger linear model without feature names is stored in the .npz file, like a neural network. */
 enum { UNNAMED_MAX = 100000 };
 
 static const char *const kinds[] = { P2PI_MODEL_KINDS }, *const scales[] = { P2PI_MODEL_SCALES },
@@ -193,7 +193,7 @@ is_empty_seat(const p2p_training *t, size_t rank)
     return t->swarm != NULL && p2pi_seats_is_empty(t->swarm, rank) && !is_member(t, rank);
 }
 
-/* The members of a swarm with seats, and the check of a service. */
+/* The member list under dynamic membership, and the convergence check in continuous mode. */
 static json_t *
 check_json(const p2p_training *t)
 {

@@ -1,4 +1,4 @@
-/* Makes the document of model.json. */
+/* Encodes a model as a model.json document. */
 #ifndef P2PI_MODEL_ENCODE_H
 #define P2PI_MODEL_ENCODE_H
 

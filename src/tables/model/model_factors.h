@@ -1,4 +1,4 @@
-/* The member "factors" of model.json, by which a model of a study computes its features from raw rows. */
+/* The "factors" member of model.json, which describes how a study's model derives its features from raw rows. */
 #ifndef P2PI_MODEL_FACTORS_H
 #define P2PI_MODEL_FACTORS_H
 

@@ -1,4 +1,4 @@
-/* jansson converts numbers in the locale of the thread, and fails if its decimal point has several bytes. */
+/* jansson converts numbers in the thread's locale, and fails if that locale has a multi-byte decimal separator. */
 #include "tables/model/model_json.h"
 
 #include "core/base/file.h"

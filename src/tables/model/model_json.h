@@ -1,4 +1,4 @@
-/* Files of JSON, with a decimal point in every locale. */
+/* Locale-independent reading and writing of JSON files. */
 #ifndef P2PI_MODEL_JSON_H
 #define P2PI_MODEL_JSON_H
 

@@ -1,4 +1,4 @@
-/* A model is a JSON document. Without jansson no model can be made, so the other functions never get one. */
+/* Stubs for builds without jansson. Creating a model always fails, so the other functions never receive one. */
 #include "core/base/left_out.h"
 #include "tables/model/model_point.h"
 

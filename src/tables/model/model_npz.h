@@ -1,4 +1,4 @@
-/* The arrays of a model in a .npz file of NumPy. */
+/* Stores a model's arrays in a NumPy .npz file. */
 #ifndef P2PI_MODEL_NPZ_H
 #define P2PI_MODEL_NPZ_H
 

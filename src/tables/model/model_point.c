@@ -23,7 +23,7 @@ typedef struct {
 
 /* ---- features */
 
-/* Data that are no table have a column of numbers for each feature. */
+/* Non-tabular data have one numeric column per feature. */
 static size_t
 count_columns(const p2p_schema *schema)
 {

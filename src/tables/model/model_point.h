@@ -1,4 +1,7 @@
-/* The point of a problem that predicts like a trained model, whose columns, levels, classes and scaling may differ. */
+/*
+ * Converts a trained model to a parameter vector that makes the same predictions, for a problem whose columns,
+ * levels, classes and scaling may differ from the model's.
+ */
 #ifndef P2PI_MODEL_POINT_H
 #define P2PI_MODEL_POINT_H
 

@@ -1,4 +1,4 @@
-/* Reads new rows for a model, with the options of the training data that they need. */
+/* Reads new rows for prediction, reusing the relevant options of the model's training data. */
 #include "core/base/host.h"
 #include "core/base/text.h"
 #include "tables/model/model_factors.h"

@@ -1,4 +1,4 @@
-/* The scores of a model. */
+/* Computes a model's raw scores for rows of data. */
 #ifndef P2PI_MODEL_SCORES_H
 #define P2PI_MODEL_SCORES_H
 

@@ -1,4 +1,4 @@
-/* The members of p2p_model, and the words of its file. */
+/* The private definition of p2p_model, and the keywords used in its file. */
 #ifndef P2PI_MODEL_STATE_H
 #define P2PI_MODEL_STATE_H
 
@@ -16,7 +16,10 @@
 #define P2PI_MODEL_RESPONSES "score", "count", "relative risk", "probability"
 #define P2PI_MODEL_ENDS "rounds", "tolerance", "stopped", "failed", "left"
 
-/* A new model also gets its description from its document, so it predicts like one that was written and read. */
+/*
+ * Even a new model is decoded from its JSON document, so that it predicts exactly as it will after saving and
+ * loading.
+ */
 struct p2p_model {
     json_t *document;  /* model.json. It owns all texts */
     p2pi_arena *arena; /* holds the lists of the schema and of the info */

@@ -1,4 +1,4 @@
-/* Classes and probabilities from the scores of a model, and their quality. */
+/* Turns a model's scores into classes and probabilities, and measures the quality of the predictions. */
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "tables/model/model_scores.h"

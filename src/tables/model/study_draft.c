@@ -1,4 +1,7 @@
-/* The study that the short form stands for. It has no other range, because that would show the rows of the inviter. */
+/*
+ * Generates the study definition that corresponds to the short form (p2popt-data(7)). Ranges are declared only for
+ * binary codes, because any other range would reveal values from the inviter's rows.
+ */
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/base/spec.h"
@@ -212,8 +215,10 @@ add_model(drafter *self)
     ADD(self, "'\n");
 }
 
-/* The parser has the limits of a study, such as those of its columns and their names. A wider table can get a
- * plain fit without a study, if it has enough rows. */
+/*
+ * The parser enforces the limits of a study, such as those on its columns and their names. A wider data set can still
+ * be fitted without a study if it has enough rows.
+ */
 static p2p_status
 check_text(const drafter *self, bool is_alone)
 {

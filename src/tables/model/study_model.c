@@ -1,4 +1,4 @@
-/* A model with cuts, logarithms, splines or interactions has the raw columns, and the factors of each feature. */
+/* A model with cut points, logarithms, splines or interactions stores the raw columns and each feature's factors. */
 #include "tables/model/study_model.h"
 
 #include "core/base/json/json_values.h"

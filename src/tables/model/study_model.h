@@ -1,4 +1,4 @@
-/* A model of a study as a document of p2popt-model(5). Its fit must be done. */
+/* Exports a successfully fitted model of a study in the format of p2popt-model(5). */
 #ifndef P2PI_STUDY_MODEL_H
 #define P2PI_STUDY_MODEL_H
 

@@ -1,4 +1,4 @@
-/* Turns a table and its label into the specs of the data and the problem. */
+/* Derives the data spec and the problem spec from a data file and its label column. */
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/base/sized.h"

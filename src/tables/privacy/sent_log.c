@@ -26,7 +26,7 @@ struct p2pi_sent_log {
     message_tally of[][P2PI_KIND_END]; /* by receiver. The requester follows the nodes */
 };
 
-/* ---- the start */
+/* ---- opening the log */
 
 static json_t *
 sites_of(const p2p_swarm *swarm)

@@ -1,6 +1,6 @@
 /*
- * The sent log of a site: a file of JSON lines that lists what has left the site, to whom and when.
- * p2popt-run-files(5) describes the lines. The node only appends to the file.
+ * A site's sent log: an append-only audit log in JSON Lines format that records what left the site, when, and for
+ * whom. See p2popt-run-files(5) for the entries.
  */
 #ifndef P2PI_SENT_LOG_H
 #define P2PI_SENT_LOG_H

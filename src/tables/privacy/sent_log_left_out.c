@@ -1,4 +1,4 @@
-/* No log can be opened, so each `self` is NULL. */
+/* Stubs for builds without sent logs. Opening a log always fails, so `self` is always NULL. */
 #include "tables/privacy/sent_log.h"
 
 #include "core/base/left_out.h"

@@ -1,4 +1,6 @@
-/* The runs in which other sites may compute rows of a site. They need the consent of its operator. */
+/*
+ * Identifies runs in which other sites might reconstruct a site's rows, and which thus need its operator's consent.
+ */
 #ifndef P2PI_SITE_CONSENT_H
 #define P2PI_SITE_CONSENT_H
 
@@ -8,7 +10,7 @@ typedef struct {
     char why[512]; /* the reason, and what the other sites can compute. "": the run needs no consent */
 } p2pi_consent;
 
-/** Find the reason for a node with an own table. */
+/** Determine why a node with local data requires consent, if it does. */
 void p2pi_consent_find(p2pi_consent *out, const p2pi_site *site);
 
 /** P2P_EINVAL if the run needs a consent that the config does not give. */

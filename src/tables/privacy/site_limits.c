@@ -47,7 +47,9 @@ p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int 
     return P2P_OK;
 }
 
-/* The author of a description could otherwise switch the limits off, by calling the table a file of all nodes. */
+/*
+ * Otherwise, the author of a configuration could bypass the limits by declaring the file to be shared by all nodes.
+ */
 p2p_status
 p2pi_site_limits_refuse_idle(const p2p_node_config *config)
 {
@@ -61,7 +63,7 @@ p2pi_site_limits_refuse_idle(const p2p_node_config *config)
     return p2p_fail(P2P_EINVAL, "%s=%.40s has no effect with shard=%s: expected shard own", name, value, shard);
 }
 
-/* ---- the table */
+/* ---- the data set */
 
 p2p_status
 p2pi_own_table_scan(p2pi_scan **out, const p2p_swarm *swarm, size_t rank, const p2pi_shard_rule *rule,

@@ -1,4 +1,6 @@
-/* The limits of a site for its table. p2popt/unstable/privacy.h defines them, and doc/SECURITY.md has the reasons. */
+/*
+ * Enforces a site's privacy limits, which are defined in p2popt/unstable/privacy.h and justified in doc/SECURITY.md.
+ */
 #ifndef P2PI_SITE_LIMITS_H
 #define P2PI_SITE_LIMITS_H
 
@@ -10,11 +12,13 @@
 
 typedef struct {
     size_t rows, sites, level_rows;
-    size_t sums;                       /* of all studies of the table */
+    size_t sums;                       /* over all studies of the data set */
     bool gives_rows, gives_level_rows; /* the operator has given this limit */
 } p2pi_site_limits;
 
-/** A node with an own table. It has a scan, or a study and a record, or a problem of its program. */
+/**
+ * A node with local data. It has either a scan, a study with its record, or a problem supplied by the application.
+ */
 typedef struct {
     p2p_swarm *swarm;
     size_t rank;
@@ -32,10 +36,12 @@ typedef struct {
  */
 p2p_status p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int is_site);
 
-/** P2P_EINVAL if the config protects an own table. Call this if the node has none. */
+/**
+ * For a node without local data: fail with P2P_EINVAL if the config requests protection, which would have no effect.
+ */
 p2p_status p2pi_site_limits_refuse_idle(const p2p_node_config *config);
 
-/** As p2pi_site_scan, for the table of a node. It fills `owner`. */
+/** Like p2pi_site_scan, for a node's local file. Also fills in `owner`. */
 p2p_status p2pi_own_table_scan(p2pi_scan **out, const p2p_swarm *swarm, size_t rank, const p2pi_shard_rule *rule,
                                p2pi_table_owner *owner);
 
@@ -49,11 +55,16 @@ typedef struct {
     bool has_rare_level; /* scan->guesses.culprit then has its column */
 } p2pi_breach;
 
-/** Check a table before anything leaves the site. Remove from its profile what must not leave. */
+/**
+ * Check a data set against the limits before anything is sent, and strip its profile of what must not leave the site.
+ */
 void p2pi_site_limits_apply(const p2pi_site_limits *self, const p2p_swarm *swarm, p2pi_scan *scan,
                             p2pi_breach *breach);
 
-/** Check the limits of a study, and fill its zeroed findings. P2P_EREFUSED, P2P_EINVAL. Errors must stay at the site. */
+/**
+ * Check a study against the limits, and fill in its zero-initialised list of disclosure risks. Fails with
+ * P2P_EREFUSED or P2P_EINVAL, whose messages must not leave the site.
+ */
 p2p_status p2pi_site_limits_admit(const p2pi_site *site);
 
 #endif

@@ -1,9 +1,10 @@
 /*
- * The best constant prediction of a model: its last intercepts, while all other entries are 0. The default SGD begins
- * there, and the last check compares the result with it. It follows from the labels of all nodes, so it needs no message.
+ * The best constant prediction (the null model), in which only the output intercepts are nonzero. It is the initial
+ * point of the default SGD and the baseline for the final check. It follows from the labels of all nodes, so it
+ * requires no extra communication.
  *
- * The functions are for the end of `open`, after the scales. They set self->for_sgd, if all nodes know these labels.
- * Their only error is P2P_ENOMEM.
+ * Call these functions at the end of `open`, after choosing the scales. They set self->for_sgd if all nodes know
+ * those labels, and can fail only with P2P_ENOMEM.
  */
 #ifndef P2PI_BEST_CONSTANT_H
 #define P2PI_BEST_CONSTANT_H

@@ -1,4 +1,4 @@
-/* Makes a built-in problem from its spec and its data. */
+/* Creates a built-in problem from its spec and data. */
 #include "tables/problems/built_in.h"
 
 #include "core/base/fail.h"
@@ -84,7 +84,10 @@ usual_penalty(const p2p_problem *self)
     return option != NULL && option->min[0] != '(' ? option_named(self, "lambda") : NULL;
 }
 
-/* A table gets the model of statistical software. Other data keep that of the papers, whose optima are recorded. */
+/*
+ * A user's tabular data default to the model that statistical software fits. Other data keep the model used in the
+ * literature, whose optima are on record.
+ */
 static p2p_status
 complete_options(p2p_problem *self)
 {

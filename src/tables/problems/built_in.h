@@ -1,4 +1,4 @@
-/* The list of the built-in problems, and the functions that they share. */
+/* The registry of built-in problems, and their shared helpers. */
 #ifndef P2PI_BUILT_IN_H
 #define P2PI_BUILT_IN_H
 
@@ -12,14 +12,14 @@
 /** As p2p_spec_parse. */
 p2p_status p2pi_problem_spec(const char *text, p2p_spec *out);
 
-/** The table of a parsed problem. */
+/** The vtable for a parsed problem spec. */
 static inline const p2pi_problem_vt *
 p2pi_problem_row(const p2p_spec *spec)
 {
     return (const p2pi_problem_vt *)spec->row;
 }
 
-/** The table of the problem that a spec names, or NULL. */
+/** The vtable of the problem that a spec names, or NULL. */
 const p2pi_problem_vt *p2pi_problem_named(const char *spec);
 
 /** Index function of the family. */

@@ -1,4 +1,4 @@
-/* Parts that the built-in problems share: random data, a start, classes, and sizes of rows and columns. */
+/* Helpers shared by the built-in problems: random data, initial points, classes, and row and column magnitudes. */
 #include "tables/problems/built_in.h"
 
 #include "core/base/fail.h"

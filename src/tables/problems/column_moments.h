@@ -1,4 +1,4 @@
-/* The share of one site in the metric of the columns (core/aggregate/column_precond.h). */
+/* One site's contribution to the column preconditioner (core/aggregate/column_precond.h). */
 #ifndef P2PI_COLUMN_MOMENTS_H
 #define P2PI_COLUMN_MOMENTS_H
 
@@ -8,7 +8,9 @@
 /** The inverse of the usual curvature of a logistic or softmax loss near its minimum. That of least squares is 1. */
 enum { P2PI_FLAT_LOSS = 64 };
 
-/** Fill *out, except its whitener. Returns NULL, or the reason why a swarm with this problem can have no metric. */
+/**
+ * Fill in *out except for its whitener. Returns NULL, or the reason why this problem cannot use the preconditioner.
+ */
 const char *p2pi_column_moments_shape(p2pi_column_precond *out, const p2p_problem *problem, size_t f);
 
 /** Compute the p2pi_column_precond_moments numbers of these rows. Equal rows give equal bits on all machines. */

@@ -1,11 +1,12 @@
 /*
- * The scales of a linear model whose columns differ much in size (p2p_problem.scales). Each scale is the power of 2 that
- * brings its diagonal entry of the bound on the Hessian near to 1. No other diagonal gives a much smaller condition number.
+ * Diagonal (Jacobi) scaling for linear models whose columns differ greatly in magnitude (p2p_problem.scales). Each
+ * scale is the power of 2 that brings the corresponding diagonal entry of the Hessian bound close to 1. No other
+ * diagonal scaling gives a much smaller condition number.
  *
- * Columns that differ only in their frequency, such as words or levels, get no scales. They would need more rounds.
- * Beside such columns, only the intercept gets a scale.
+ * Columns that differ only in how often they are nonzero, such as word counts or level indicators, are not scaled,
+ * because that would slow convergence. With such columns, only the intercept is scaled.
  *
- * A model with intercepts gets a second set of scales, for its centred columns (p2p_problem.centred).
+ * A model with intercepts has a second set of scales for its centred columns (p2p_problem.centred).
  *
  * Source: van der Sluis, "Condition numbers and equilibration of matrices", Numerische Mathematik 14, 1969.
  */
@@ -26,11 +27,15 @@ typedef struct {
 } p2pi_linear_shape;
 
 /**
- * For `open`, when self->dim and the reference levels are known: set self->scales and self->centred if the columns need them, and if all nodes know
- * their sizes. Entries after the intercepts, such as further layers of a network, get the factor 1. P2P_ENOMEM.
+ * Call this from `open` once self->dim and the reference levels are known. It sets self->scales and self->centred if
+ * the columns need scaling and all nodes know their magnitudes. Entries after the intercepts, such as further layers
+ * of a neural network, have the factor 1. P2P_ENOMEM.
  */
 p2p_status p2pi_column_scales_choose(p2p_problem *self, const p2pi_linear_shape *shape);
-/** For `open` of a network, whose first layer has this number of outputs: set self->centred, without factors. P2P_ENOMEM. */
+/**
+ * Call this from `open` of a neural network, with the number of outputs of its first layer. It sets self->centred,
+ * without scale factors. P2P_ENOMEM.
+ */
 p2p_status p2pi_column_scales_centre_inputs(p2p_problem *self, size_t outputs);
 /** Returns true if the facts about all rows are equal at all nodes. A set that was made for other nodes may differ. */
 bool p2pi_knows_all_rows(const p2p_problem *self);

@@ -1,6 +1,6 @@
 /*
- * f_i = 0: nothing but agreement. Each node starts at a vector of its own, a row of a file or random; methods that
- * average find their mean.
+ * The average consensus problem, f_i = 0. Each node starts from its own vector, which is random or a row of a file,
+ * and an averaging method converges to their mean.
  */
 #include "tables/problems/built_in.h"
 

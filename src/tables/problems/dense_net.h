@@ -1,4 +1,4 @@
-/* A fully connected network: value and gradient of its loss over rows of data, in floats or in doubles. */
+/* Loss and gradient of a fully connected neural network over data rows, in single or double precision. */
 #ifndef P2PI_DENSE_NET_H
 #define P2PI_DENSE_NET_H
 

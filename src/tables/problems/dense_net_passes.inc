@@ -1,4 +1,4 @@
-/* Passes through a network; REAL, FN(name) and TYPE are set by the includer. */
+/* Forward and backward passes of a neural network. The including file defines REAL, FN(name) and TYPE. */
 
 static const REAL *
 FN(bias)(const p2pi_net *net, size_t l, const REAL *weights)

@@ -1,7 +1,9 @@
 /*
- * Linear models: f_i(x) = (1/m) sum_j phi(a_j'x, b_j) + r(x), one row of a table each. Gradient A' phi'(A x) / m +
- * grad r, Hessian A' diag(phi'') A / m + Hess r. An intercept is one more entry of x, behind the features, not
- * regularised. A row may have a weight, which multiplies phi, and an offset, which is added to a_j'x.
+ * Linear models f_i(x) = (1/m) sum_j phi(a_j'x, b_j) + r(x), with gradient A' phi'(A x) / m + grad r and Hessian A'
+ * diag(phi'') A / m + Hess r.
+ *
+ * The intercept, if any, is an unregularised entry of x after the features. A row may have a weight, which multiplies
+ * phi, and an offset, which is added to a_j'x.
  */
 #include "tables/problems/built_in.h"
 
@@ -501,7 +503,7 @@ usual_offset(const linear *s, const p2pi_label_sums *sums)
     return s->loss == &p2pi_loss_poisson ? log(sums->exposures / sums->trials) : sums->offsets / sums->trials;
 }
 
-/* Sites with their own tables pool their labels, but no weights, offsets or trials. */
+/* Sites with local files pool their label statistics, but not their weights, offsets or trials. */
 static p2p_status
 choose_constant(p2p_problem *self)
 {
@@ -564,7 +566,7 @@ linear_open(p2p_problem *self)
     return choose_constant(self);
 }
 
-/* ---- the table */
+/* ---- options and vtables */
 
 #define LAMBDA                                                                                                       \
     {                                                                                                                \

@@ -1,6 +1,6 @@
 /*
- * Losses phi(u, b) of linear models: u is the inner product of a row with x, b the row's label. They see a block of rows
- * at a time, so that the loop over a block has no call in it.
+ * Loss functions phi(u, b) for linear models, where u is the inner product of a row with x and b is its label. Each
+ * processes a block of rows at a time, to avoid a function call per row.
  */
 #ifndef P2PI_LINEAR_LOSSES_H
 #define P2PI_LINEAR_LOSSES_H

@@ -1,10 +1,10 @@
 /*
- * Matrix factorisation: cells (r, c) of a matrix M are known, U V' of rank k is to equal them.
+ * Matrix factorisation: fit a rank-k product U V' to the observed entries (r, c) of a matrix M.
  *
  *     f_i = (1/2m) sum_j e_j^2 + lambda/2 (|U|^2 + |V|^2),   e = u_r'v_c - M_rc
  *
- * A sample has two features, the cell's row and column from 0, and the label is the cell's value. A node's gradient
- * is zero, up to lambda, in the rows of U and V that its cells do not touch.
+ * Each sample has the entry's 0-based row and column as its two features, and the entry's value as its label. Apart
+ * from the regulariser, a node's gradient is zero in the rows of U and V that its samples do not touch.
  *
  * Source: Koren, Bell, Volinsky, "Matrix factorization techniques for recommender systems", IEEE Computer 2009.
  */

@@ -1,11 +1,11 @@
 /*
- * Games that consist of a matrix. The rows of a data set are its rows, with the label as one of the columns.
+ * Variational inequalities defined by a matrix, which is read from a data set with the label as an ordinary column.
  *
- *     matrix-game    max over u, min over v, on simplices:  u'A v        F(u, v) = (-A v, A'u)
+ *     matrix-game    max over u, min over v, on simplices:  u'A v       F(u, v) = (-A v, A'u)
  *     affine-game    rows [M q]                                         F(x) = M x + q
  *
- * A node has the whole matrix of its own operator, or some rows of a common one. It multiplies these rows by the number of
- * nodes, so that the mean of the operators is that of the file.
+ * A node holds either the whole matrix of its local operator or some rows of a shared matrix. In the latter case, it
+ * scales its rows by the number of nodes, so that the mean operator is the one in the file.
  */
 #include "tables/problems/built_in.h"
 
@@ -27,7 +27,7 @@ typedef struct {
     matrix_param param; /* first: options are parsed into it */
     size_t rows, first; /* of the whole matrix; index of the first row of this node */
     p2pi_rows own;      /* A or M */
-    double *q;          /* for the own rows; NULL: matrix-game */
+    double *q;          /* for the local rows; NULL for matrix-game */
     double offset;      /* each stored payoff is lower by this number */
     double *work;       /* an entry for each own row */
 } matrix_game;
@@ -91,7 +91,7 @@ affine_grad(p2p_problem *self, const double *x, const size_t *idx, size_t count,
         g[s->first + j] += s->q[j];
 }
 
-/* L is the largest singular value of the own rows. */
+/* L is the largest singular value of the local rows. */
 static p2p_status
 matrix_constants(p2p_problem *self, double *smoothness, double *convexity)
 {

@@ -1,7 +1,8 @@
 /*
- * Fully connected networks of any depth: a_0 a row of data, a_l = act(W_l a_{l-1} + b_l), scores from the last layer
- * without act. Cross-entropy of K classes as for softmax, or half the squared distance of one output from the label;
- * lambda/2 sum |W_l|^2, biases are free. Weights start uniform in +-sqrt(6 / (fan_in + fan_out)), biases at 0.
+ * Multilayer perceptrons of any depth: a_l = act(W_l a_{l-1} + b_l), where a_0 is a data row and the output layer has
+ * no activation. The loss is the softmax cross-entropy over K classes, or half the squared error of a single output,
+ * plus lambda/2 sum |W_l|^2; biases are not regularised. Weights are initialised uniformly in +-sqrt(6 / (fan_in +
+ * fan_out)), and biases to 0.
  *
  * Source: Glorot, Bengio, "Understanding the difficulty of training deep feedforward neural networks", AISTATS 2010.
  */

@@ -1,4 +1,4 @@
-/* The function from features to scores that the solution of a problem defines. A model stores and applies it. */
+/* A predictor is the mapping from features to scores defined by a problem's solution. Models store and apply it. */
 #ifndef P2PI_PREDICTOR_H
 #define P2PI_PREDICTOR_H
 

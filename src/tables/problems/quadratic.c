@@ -1,4 +1,7 @@
-/* f_i(x) = 1/2 (x - c_i)' D_i (x - c_i), D_i diagonal: the theory's test case. x* = sum D_i c_i / sum D_i. */
+/*
+ * A test problem with a closed-form solution: f_i(x) = 1/2 (x - c_i)' D_i (x - c_i) with diagonal D_i, so that
+ * x* = sum D_i c_i / sum D_i.
+ */
 #include "tables/problems/built_in.h"
 
 #include "core/base/numeric/clones.h"

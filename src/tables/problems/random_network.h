@@ -1,10 +1,10 @@
 /*
- * intRVFL, a hidden layer that is never trained: each feature, in [0, 1], becomes a vector of +1 up to its level and -1
- * behind, under signs of its own; these vectors are added up, and clipped:
+ * The fixed random hidden layer of intRVFL. Each feature x_f in [0, 1] is thermometer-coded as a vector F_f and
+ * multiplied by its own random signs K_f. The results are summed and clipped:
  *
  *     h = clip(sum_f K_f F_f, -kappa, kappa),   F_f[j] = +1 for j < floor(x_f hidden + 1/2), else -1
  *
- * Kleyko, Kheffache, Frady, Wiklund, Osipov, IEEE TNNLS 32(9), 2021.
+ * Source: Kleyko, Kheffache, Frady, Wiklund, Osipov, IEEE TNNLS 32(9), 2021.
  */
 #ifndef P2PI_RANDOM_NETWORK_H
 #define P2PI_RANDOM_NETWORK_H

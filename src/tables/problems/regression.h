@@ -1,8 +1,8 @@
 /*
- * Problems that are regression models. Their models have a table of coefficients.
+ * Common structure of the regression problems, from which their coefficient tables are built.
  *
- * With m rows, m f_i(x) = (sum of the losses) + m lambda/2 |features|^2. Layer 0 has a coefficient for each feature and
- * score. Layer 1, if there is one, has the intercepts.
+ * With m rows, m f_i(x) = (sum of the losses) + m lambda/2 |feature coefficients|^2. Layer 0 contains one coefficient
+ * per feature and score, and layer 1, if present, contains the intercepts.
  */
 #ifndef P2PI_REGRESSION_H
 #define P2PI_REGRESSION_H

@@ -1,6 +1,7 @@
 /*
- * Ridge regression of classes: W = argmin sum_j |W h_j - e_{y_j}|^2 + lambda sum_c sum_k d_k W_ck^2, by the singular
- * values of the rows, so that neither many rows nor many columns cost more than the lesser of both squared.
+ * Ridge regression on one-hot class labels: W = argmin sum_j |W h_j - e_{y_j}|^2 + lambda sum_c sum_k d_k W_ck^2. It
+ * is solved by singular value decomposition, so the cost is quadratic only in the smaller of the row and column
+ * counts.
  */
 #ifndef P2PI_RIDGE_H
 #define P2PI_RIDGE_H

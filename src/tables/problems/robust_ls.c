@@ -1,10 +1,10 @@
 /*
- * Least squares against an adversary who moves the labels, at a price:
+ * Robust least squares, in which an adversary perturbs the labels subject to a quadratic penalty:
  *
  *     min over x, max over y:  f_i = |A_i x - y_i|^2 / (2 m_i) - rho |y_i - b_i|^2 / (2 m_i),  rho > 1
  *
- * y has an entry for each row of the whole set; node i owns the block y_i, and its operator is 0 elsewhere. The
- * adversary's best answer leaves rho / (rho - 1) times least squares, with the same x*.
+ * y has one entry per row of the whole data set. Node i owns the block y_i, and its operator is zero in the other
+ * blocks. Maximising over y leaves rho / (rho - 1) times the least-squares objective, so x* is the same.
  */
 #include "tables/problems/built_in.h"
 
@@ -111,7 +111,7 @@ multiply(const p2p_problem *self, int transposed, const double *v, double *h)
     }
 }
 
-/* Place in a vector of all of entry i of x and the own block. */
+/* Map index i within (x, local block of y) to its index in the full vector. */
 static size_t
 place_of(const p2p_problem *self, size_t i)
 {

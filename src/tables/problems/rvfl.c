@@ -1,12 +1,13 @@
 /*
- * rvfl: a linear readout W, classes x hidden, of a random network that is equal at all nodes (random_network.h):
+ * Random vector functional link (RVFL) classifier: a classes x hidden linear readout W on top of a random hidden
+ * layer that all nodes share (random_network.h).
  *
  *     f_i(W) = (1/2m) [sum_j |W h_j - e_{y_j}|^2 + lambda sum_c sum_k d_k W_ck^2]
  *
- * Each node starts at the minimiser of its own f_i, for methods that average; others begin at 0 and minimise the sum.
- * Features are scaled to [0, 1] by their range in the whole data set.
+ * With an averaging method, each node starts at the minimiser of its f_i. Other methods start at 0 and minimise the
+ * sum. Features are scaled to [0, 1] by their range in the whole data set.
  *
- * Rosato, Panella, Osipov, Kleyko, arXiv:2106.00881 and 2106.09831.
+ * Source: Rosato, Panella, Osipov, Kleyko, arXiv:2106.00881 and 2106.09831.
  */
 #include "tables/problems/built_in.h"
 #include "tables/problems/random_network.h"

@@ -1,11 +1,11 @@
 /*
- * Saddle points of quadratics, each node with numbers of its own:
+ * Quadratic saddle-point problems with different random coefficients at each node:
  *
  *     min over u, max over v:  f_i = u'P u / 2 + u'B v - v'Q v / 2 - p'u + q'v,  P and Q diagonal
  *     F_i(u, v) = (P u + B v - p, -B'u + Q v - q)
  *
- * Members differ in the sizes of u and v and in what they draw. Uniform numbers are of the node's data stream: round 0
- * is for P, 1 for Q, 2 for B, 3 for p and 4 for q.
+ * The variants differ in the dimensions of u and v and in which coefficients are random. These are drawn uniformly
+ * from the node's data stream, using round 0 for P, 1 for Q, 2 for B, 3 for p and 4 for q.
  */
 #include "tables/problems/built_in.h"
 

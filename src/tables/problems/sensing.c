@@ -1,7 +1,7 @@
 /*
- * Low-rank matrix sensing: y_j = <S_j, X>, X = U V' of a given rank, or X itself. A row of data is S_j, row-major,
- * its label y_j. With e_j = <S_j, X> - y_j and G = (1/m) sum_j e_j S_j the gradients are G V and G'U, or G, plus
- * lambda times the parameter.
+ * Low-rank matrix sensing: recover X from measurements y_j = <S_j, X>, either in the factored form X = U V' of a
+ * given rank or directly. Each data row is S_j in row-major order, with label y_j. With e_j = <S_j, X> - y_j and
+ * G = (1/m) sum_j e_j S_j, the gradients are G V and G'U (or G in the direct form), plus lambda times the parameter.
  *
  * Source: Burer, Monteiro, Mathematical Programming 95, 2003 (the factored form).
  */

@@ -1,6 +1,7 @@
 /*
- * Separation: some columns predict the label of some rows perfectly, so a likelihood without a penalty has no maximum.
- * The gradient still tends to 0, and every method can report a success. The fitted values of these rows tend to 0 or 1.
+ * Detects separation, where some columns predict the labels of some rows perfectly, so that the unpenalised
+ * likelihood has no maximum. The gradient still tends to 0, so any method may report success. The symptom is that the
+ * fitted values of those rows tend to 0 or 1.
  *
  * Source: Albert, Anderson, Biometrika 71, 1984.
  */

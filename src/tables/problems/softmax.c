@@ -1,16 +1,16 @@
 /*
- * Softmax regression of K classes: W is K x p, z = W a, f_i = (1/m) sum_j [lse(z_j) - z_{j,c_j}] + lambda/2 |W|^2.
- * With P = softmax(z): gradient (P - Y)'A / m + lambda W.
+ * Softmax regression with K classes: f_i = (1/m) sum_j [lse(z_j) - z_{j,c_j}] + lambda/2 |W|^2, where W is K x p and
+ * z = W a. With P = softmax(z), the gradient is (P - Y)'A / m + lambda W.
  *
- * With intercepts, z = W a + b, and b follows W in x. A constant that is added to all of b changes no probability. The
- * term (sum b)^2 / (4 K) selects the solution with sum 0, as in scikit-learn, and leaves the minimum unchanged.
+ * With intercepts, z = W a + b, and b follows W in x. Adding a constant to all of b does not change the
+ * probabilities, so the term (sum b)^2 / (4 K) selects the solution with sum 0, as in scikit-learn, without changing
+ * the minimum.
  *
- * Rows are visited in blocks. Scores of a block are stored class by class, so that every step is a loop over rows.
+ * Rows are processed in blocks, whose scores are stored class by class so that every inner loop runs over rows. For
+ * sparse rows, values and gradients use the transpose of W, so that each nonzero touches one contiguous region of
+ * memory instead of K scattered ones.
  *
- * With sparse rows, a value or a gradient works on the transpose of W. An entry of a row then needs one place in memory
- * instead of K places.
- *
- * Source: Boehning, "Multinomial logistic regression algorithm", AISM 1992 (the Hessian's bound).
+ * Source: Boehning, "Multinomial logistic regression algorithm", AISM 1992 (the Hessian bound).
  */
 #include "tables/problems/built_in.h"
 

@@ -1,11 +1,13 @@
 /*
- * A generator that shifts noise z by theta, and a discriminator psi that distinguishes its samples from real ones, a:
+ * A minimal GAN. The generator shifts noise z by theta, and a linear discriminator psi tries to distinguish the
+ * result from real samples a:
  *
  *     min over theta, max over psi:  mean_j log s(psi'a_j) + mean_j log s(-psi'(theta + z_j))
  *                                    + lambda/2 |theta|^2 - gamma/2 |psi|^2,   s the logistic function
  *
- * Smooth, not monotone; stable where theta is mean a - mean z and psi is 0. Samples of a node: a = mean + normal/2,
- * mean uniform in [-1, 1) and common (data stream, node 0, round 5), normal from round 6; z = normal/2 from round 7.
+ * The operator is smooth but not monotone, and is stable at theta = mean a - mean z, psi = 0. Each node draws
+ * a = mean + normal/2 and z = normal/2 from rounds 6 and 7 of its data stream. The common mean is uniform in [-1, 1), and
+ * comes from round 5 of node 0's stream.
  *
  * Source: a linear discriminator as in Mescheder, Geiger, Nowozin, ICML 2018, arXiv:1801.04406, section 2.
  */

@@ -90,7 +90,9 @@ find_precond_of_hessians(p2pi_column_precond *out, const p2p_objective *all, siz
     return p2pi_column_precond_find(out, packed, weights, nodes, f) == P2P_OK;
 }
 
-/* Returns the metric in which cgc will measure, or NULL. It lives as long as the objective and `space`. */
+/*
+ * Returns the preconditioner that defines cgc's norm, or NULL. It is valid as long as the objective and `space` are.
+ */
 static const p2pi_column_precond *
 precond_of_rule(const p2p_objective *all, const p2p_swarm *swarm, p2pi_column_precond *space)
 {

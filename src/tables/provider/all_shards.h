@@ -1,4 +1,4 @@
-/* These functions read the shards of all nodes. Sites with their own files cannot use them. */
+/* Computations that read the shards of all nodes, and so require a shared data file. */
 #ifndef P2PI_ALL_SHARDS_H
 #define P2PI_ALL_SHARDS_H
 
@@ -7,7 +7,9 @@
 
 #include <p2popt/swarm.h>
 
-/** Fill the whitener of the metric of a common file. Errors of the file and of the problem. */
+/**
+ * Compute the whitener of the column preconditioner for a shared file. Passes on errors of the file and the problem.
+ */
 p2p_status p2pi_all_shards_precond(const p2p_swarm *swarm, p2pi_column_precond *precond);
 
 /**

@@ -27,7 +27,7 @@ typedef struct {
 typedef struct {
     p2pi_retransmission retransmission;
     int waits;         /* the neighbour has shown that it lacks the result */
-    uint32_t *rows;    /* in a service, by rank: as in its last result; 0: unknown */
+    uint32_t *rows;    /* continuous mode, by rank: as in its latest result, or 0 if unknown */
     uint32_t restored; /* as in its edge, when it was last sent the result */
 } column_peer;
 
@@ -40,7 +40,7 @@ struct p2pi_column_statistics {
     profile_bytes sum, result;
     profile_bytes saved; /* the result of the run that resumes */
     int accepted;
-    bool has_conflict; /* the sum is useless, because the tables do not fit together */
+    bool has_conflict; /* the sum is unusable because the sites' data are incompatible */
     size_t *rows;
     p2pi_differences differences;
     column_peer of[];
@@ -126,7 +126,7 @@ revision_in(const uint8_t *bytes, size_t rank)
     return bytes[offset_of(rank) + ROW_BYTES];
 }
 
-/* The profile of the result lacks the sites that have joined later, and has the first tables of the others. */
+/* The pooled profile omits sites that joined later, and reflects the original data of the others. */
 static p2p_status
 check_rows(const p2pi_column_statistics *self, const profile_bytes *m)
 {
@@ -248,7 +248,10 @@ bulletin_of(const p2pi_column_statistics *self)
     return self->robust != NULL ? p2pi_robust_columns_bulletin(self->robust) : NULL;
 }
 
-/* Each message repeats the posts. The neighbours of a node in its rounds need only its result. */
+/*
+ * Every message repeats the bulletin's posts. Once a node has started its rounds, its neighbours need only its
+ * result.
+ */
 void
 p2pi_column_statistics_send(p2pi_column_statistics *self)
 {
@@ -317,7 +320,7 @@ conclude(p2pi_column_statistics *self, const p2pi_profile *profile)
                                      : compose(self, &self->result, RESULT, profile);
 }
 
-/* The other nodes need the last posts of this one, even if it fails. */
+/* The other nodes need this node's last bulletin posts even if it fails. */
 static p2p_status
 add_robustly(p2pi_column_statistics *self, const p2pi_profile *own)
 {
@@ -345,7 +348,10 @@ p2pi_column_statistics_add(p2pi_column_statistics *self, const p2pi_profile *own
 
     if (st == P2P_OK && p2pi_tree_is_root(self->node))
         st = test(user, self->sum.profile);
-    /* Either table may be the wrong one, so no site of a service ends. The next sum of a child repeats the attempt. */
+    /*
+     * Either data set could be at fault, so in continuous mode neither site stops. A child's next sum triggers a
+     * retry.
+     */
     self->has_conflict = st == P2P_EREFUSED && self->node->founds_once;
     if (self->has_conflict) {
         p2pi_node_log(self->node, P2P_LOG_WARNING,
@@ -405,7 +411,7 @@ write_rows(p2pi_column_statistics *self, size_t rank, size_t rows, unsigned revi
     send_again_to_all(self);
 }
 
-/* Correct the entry of this node, if it has joined later or with another table. */
+/* Correct this node's row count if it joined late or with different data. */
 static void
 announce_rows(p2pi_column_statistics *self)
 {

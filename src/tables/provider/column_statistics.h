@@ -1,25 +1,26 @@
 /*
- * The agreement on the columns, if each site has its own file. It comes before the problem exists.
+ * Pools the column statistics of sites with local files, which must agree on a schema before the problem can be
+ * created.
  *
- * The profiles of the sites are added up the spanning tree (tree_reduce.h). Every node sends the result to all
- * neighbours, which check that it equals their own. A node that restarts or joins later gets the result in the same
- * way. The profile of the result never changes during a run. A site that rejoins with another number of rows floods
- * this number with the next revision. A service would use up the revisions. Its nodes instead copy each number from the
- * neighbour that leads to its site in the common tree, and the revision is 1 after any change.
+ * The sites' profiles are summed up the spanning tree (tree_reduce.h). Every node sends the result to its neighbours,
+ * which check it against their own copy, and nodes that restart or join late obtain it in the same way. The pooled
+ * profile never changes during a run, but a site that rejoins with a different row count floods that count with the
+ * next revision number. Continuous mode would exhaust the revision numbers, so there each node copies a site's count
+ * from the neighbour that leads towards it in the common tree, and the revision is 1 after any change.
  *
- * Each site then compares its own profile with the result. The differences that it finds are flooded. They travel ahead
- * of the start values, so all nodes have the same list before the first round.
+ * Each site then compares its profile with the result and floods any suspicious differences. These travel ahead of
+ * the initial values, so all nodes have the same list before the first round.
  *
- * A COLUMNS message without payload is a request for the result. The other messages are:
+ * An empty COLUMNS message requests the result. Otherwise, the first byte gives the type:
  *
- *     0: a sum, 1: the result (1 byte); for each node its rows or 0 (4 bytes), and their revision (1 byte);
- *        a profile (tables/data/profile_bytes.h)
- *     2 (1 byte); all differences that the sender knows (tables/data/differences.h). This message follows each result
- *     3 (1 byte); posts (byzantine/bulletin.h)
- *     4, 5: see moment_agreement.h
+ *     0, 1    a partial sum (0) or the result (1): for each node its row count or 0 (4 bytes) and the
+ *             revision (1 byte), then a profile (tables/data/profile_bytes.h)
+ *     2       all differences known to the sender (tables/data/differences.h); follows every result
+ *     3       bulletin posts (byzantine/bulletin.h)
+ *     4, 5    see moment_agreement.h
  *
- * No node can verify the sums of another one. A swarm that tolerates Byzantine nodes therefore finds its result by
- * tables/robust_columns.h. It sends posts instead of sums, and each node finds all differences itself.
+ * A node cannot verify another's partial sums, so a Byzantine-robust swarm uses robust_columns.h instead. It
+ * exchanges bulletin posts rather than sums, and every node computes all differences itself.
  */
 #ifndef P2PI_COLUMN_STATISTICS_H
 #define P2PI_COLUMN_STATISTICS_H
@@ -41,7 +42,9 @@ void p2pi_column_statistics_free(p2pi_column_statistics *self);
 /** P2PI_ACCEPTED: the message is stored. P2PI_EXPELLED: the neighbour has another result than this node. */
 p2pi_change p2pi_column_statistics_take(p2pi_column_statistics *self, const p2pi_node_message *message);
 
-/** Tests the sum of all sites before it becomes the result. P2P_EREFUSED: a table must change. */
+/**
+ * Validates the sum over all sites before it becomes the result. P2P_EREFUSED means that a site must fix its data.
+ */
 typedef p2p_status p2pi_sum_test(void *user, const p2pi_profile *sum);
 
 /** Add the profile of this node to those of its children, if all are there. P2P_EREFUSED names a difference. */

@@ -1,4 +1,4 @@
-/* Reads the data of a node, and makes its problem. Sites with their own files first pool their columns. */
+/* Reads a node's data and creates its problem. Sites with local files first pool their column statistics. */
 #include "core/base/fail.h"
 #include "core/base/text.h"
 #include "core/swarm/node_config.h"
@@ -31,7 +31,7 @@ defer(p2pi_tables *self, p2p_status status)
     return self->refusal.message != NULL ? P2P_OK : P2P_ENOMEM;
 }
 
-/* ---- the metric of the columns */
+/* ---- the column preconditioner */
 
 bool
 p2pi_loading_wants_precond(const p2pi_node_state *node)
@@ -39,7 +39,7 @@ p2pi_loading_wants_precond(const p2pi_node_state *node)
     return node->tolerated > 0 && p2pi_column_precond_obstacle(node->values, node->layout->topology) == NULL;
 }
 
-/* Returns true if the swarm has a metric for this problem. self->precond then has its shape. */
+/* Returns true if the swarm uses a column preconditioner for this problem, and stores its shape in self->precond. */
 static bool
 has_precond(p2pi_tables *self, const p2p_problem *problem)
 {
@@ -63,7 +63,7 @@ begin_precond_agreement(p2pi_tables *self)
     return p2pi_moment_agreement_begin(self->provider->agreement, &self->precond, moments, weights.of);
 }
 
-/* Sites with their own files give the node its problem only when they have agreed on the metric. */
+/* Sites with local files hand the problem to the node only after agreeing on the preconditioner. */
 static p2p_status
 use_own_problem(p2pi_tables *self)
 {
@@ -81,7 +81,7 @@ use_own_problem(p2pi_tables *self)
     return p2pi_provider_use(self->provider, self->own_problem);
 }
 
-/* Only the shards of an objective have a metric. */
+/* Only shards that come from a p2p_objective carry a preconditioner. */
 static p2p_status
 use_given_problem(p2pi_tables *self, const p2p_node_config *config)
 {
@@ -99,7 +99,10 @@ open_problem(const p2pi_node_state *node, const p2p_data *rows, p2p_problem **ou
                            (uint64_t)node->values->seed);
 }
 
-/* The site keeps the weight of its whole table, which the other sites know. Sums over both parts leave the site. */
+/*
+ * The site keeps the weight of its whole data set, which the others already know. Sums over both parts leave the
+ * site.
+ */
 static p2p_status
 open_with_validation(p2pi_tables *self)
 {
@@ -160,7 +163,7 @@ refuse_table(p2pi_tables *self, p2p_status scanned, p2pi_table_owner *owner)
     return withdraws ? scanned : defer(self, st);
 }
 
-/* Any other problem refuses the table when it is made, so nothing leaves the site. */
+/* Any other problem rejects the data on creation, so nothing leaves the site. */
 static bool
 can_use_own_table(const p2pi_problem_vt *problem)
 {
@@ -179,7 +182,7 @@ borrow_shard(p2pi_tables *self, const p2p_data *shard)
     return p2pi_data_borrow(&self->provider->data, shard);
 }
 
-/* The file may have changed since the rehearsal of this node. */
+/* Reuse the scan from this node's dry run if there is one, because the file may have changed since then. */
 static p2p_status
 scan_table(p2pi_tables *self, const p2p_data *given, const p2pi_shard_rule *rule)
 {
@@ -248,7 +251,7 @@ p2pi_loading_begin(p2pi_tables *self, const p2p_node_config *config)
     return self->scan == NULL && self->refusal.status == P2P_OK ? make_problem(self) : P2P_OK;
 }
 
-/* The start of a network suits inputs of about size 1. All nodes have the same sizes. */
+/* A neural network's initialisation assumes inputs of magnitude about 1. All nodes see the same magnitudes. */
 static void
 report_raw_columns(const p2pi_node_state *node, const p2pi_column_sizes *sizes)
 {
@@ -403,7 +406,10 @@ read_on_trial(p2p_data **out, p2pi_scan *scan, const p2pi_profile *pooled, const
     return st;
 }
 
-/* One wrong label adds a class. After the result, the problem would refuse it at all sites of a service. */
+/*
+ * A single wrong label adds a class. Once in the pooled result, it would make the problem fail at every site of a
+ * swarm in continuous mode.
+ */
 static p2p_status
 test_classes(void *user, const p2pi_profile *sum)
 {
@@ -428,7 +434,9 @@ test_classes(void *user, const p2pi_profile *sum)
     return p2pi_fail_context(P2P_EREFUSED, "the pooled labels do not fit");
 }
 
-/* A rehearsal leaves the scan with the rows. The next node needs it again if all sites pool new columns. */
+/*
+ * A dry run keeps the scan with the rows, because the successor node needs it if all sites pool their columns again.
+ */
 static p2p_status
 read_rows(p2pi_tables *self, const p2pi_profile *pooled, p2p_data **out)
 {

@@ -1,4 +1,4 @@
-/* Finds the errors of a node without starting it, also on a machine that lacks its data. */
+/* Detects a node's configuration errors without starting it, even on a machine that does not have its data. */
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/node/protocol/machine.h"
@@ -160,7 +160,7 @@ preflight(const p2p_node_config *config)
     struct stat file;
     p2p_status st;
 
-    if (config->swarm->study != NULL) /* it has no method, and p2p_node_disclose tests its table */
+    if (config->swarm->study != NULL) /* a study has no method, and p2p_node_disclose checks its data */
         return P2P_OK;
     if (config->problem != NULL || v->data.s[0] == '\0')
         return dry_run(*config, config->problem);

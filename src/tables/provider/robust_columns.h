@@ -1,9 +1,9 @@
 /*
- * The columns of all sites if the aggregator tolerates f > 0 Byzantine nodes. One of them could forge a sum.
+ * Pools column statistics in the presence of up to f > 0 Byzantine nodes, any of which could forge a partial sum.
  *
- * The nodes agree on the list of their profiles (byzantine_agreement.h). Each node then computes the same confirmed profile
- * (tables/data/confirmed_profile.h), and the same differences of the sites. A restarted node or a latecomer takes a
- * result that f + 1 neighbours have sent.
+ * The nodes run Byzantine agreement on the list of their profiles (byzantine_agreement.h). From that list, each
+ * computes the same confirmed profile (tables/data/confirmed_profile.h) and the same differences between sites. A
+ * node that restarts or joins late accepts a result once f + 1 neighbours have sent it.
  */
 #ifndef P2PI_ROBUST_COLUMNS_H
 #define P2PI_ROBUST_COLUMNS_H

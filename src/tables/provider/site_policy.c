@@ -1,4 +1,4 @@
-/* Applies the limits, the consent and the sent log of a site to its own table (src/tables/privacy). */
+/* Applies a site's policy (limits, consent and sent log; see src/tables/privacy) to its local data. */
 #include "core/swarm/node_config.h"
 #include "tables/privacy/disclosure.h"
 #include "tables/privacy/site_consent.h"
@@ -45,7 +45,7 @@ open_sent_log(p2pi_tables *self, const p2p_node_config *config, const p2pi_site 
     return P2P_OK;
 }
 
-/* A program may have read the table itself, and made a built-in problem of it. */
+/* The application may have read the local file itself and created a built-in problem from it. */
 static bool
 has_own_table(const p2pi_tables *self)
 {

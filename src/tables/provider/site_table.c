@@ -1,4 +1,4 @@
-/* The part of a table that belongs into the description of a swarm, and the file of one site. */
+/* Separates what the shared swarm configuration says about a data set from what is specific to one site's file. */
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/base/option_value.h"
@@ -50,7 +50,7 @@ allowed_classes(const p2p_spec *spec)
     return given != NULL ? strtoul(given + strlen("classes="), NULL, 10) : 0;
 }
 
-/* The classes are known if this table has as many as the problem allows. With trials, the labels are counts. */
+/* The classes are known if this file contains as many as the problem allows. With trials, the labels are counts. */
 static p2p_status
 list_columns(p2p_swarm *swarm, const p2pi_scan *scan)
 {
@@ -76,8 +76,9 @@ list_columns(p2p_swarm *swarm, const p2pi_scan *scan)
 }
 
 /*
- * Names that look like a row must not leave the site. A list would confirm an identifier as a feature, and the scan would
- * empty a pipe. The node reports the errors of the table.
+ * The columns are not listed if their names look like a data row, which must not leave the site, if the list would
+ * confirm an identifier as a feature, or if scanning would drain a pipe. Errors in the file are left for the node to
+ * report.
  */
 static p2p_status
 list_if_known(p2p_swarm *swarm, const p2pi_origin *origin)
@@ -95,7 +96,7 @@ list_if_known(p2p_swarm *swarm, const p2pi_origin *origin)
     return st;
 }
 
-/* Returns the key data without these options. */
+/* Returns the `data` setting without these options. */
 static p2p_text
 data_without(const p2p_swarm *swarm, const p2pi_origin *origin, const char *options)
 {

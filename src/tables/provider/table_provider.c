@@ -164,7 +164,7 @@ check_fit(p2pi_provider *provider, p2p_view x, const p2p_verdict *verdict)
         p2pi_node_log(self->node, P2P_LOG_WARNING, "%s", warning);
 }
 
-/* ---- services */
+/* ---- continuous mode */
 
 static p2pi_span
 columns_of(p2pi_provider *provider)
@@ -195,7 +195,7 @@ follow_rows(p2pi_provider *provider)
     return self->column_statistics != NULL && p2pi_column_statistics_follow(self->column_statistics);
 }
 
-/* ---- the tables of providers.def */
+/* ---- the vtables listed in providers.def */
 
 const p2pi_provider_vt p2pi_provider_tables = {
     .open = open_tables,

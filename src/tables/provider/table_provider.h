@@ -1,8 +1,8 @@
 /*
- * The provider of the built-in problems (core/node/provider/provider.h). These are the parts that its files share.
+ * State and functions shared by the files of the provider for built-in problems (core/node/provider/provider.h).
  *
- * Most nodes have their problem at once. Sites with their own files first pool their columns, by COLUMNS messages. The
- * provider also applies the limits of its site.
+ * Most nodes can create their problem immediately, but sites with local files must first pool their column statistics
+ * through COLUMNS messages. The provider also enforces the site's limits.
  */
 #ifndef P2PI_TABLE_PROVIDER_H
 #define P2PI_TABLE_PROVIDER_H
@@ -16,13 +16,13 @@ typedef struct {
     p2pi_provider *provider;
     const p2pi_node_state *node;
     p2p_problem *own_problem;
-    struct { /* NULL unless the site holds out rows of its own table */
+    struct { /* NULL unless the site holds out some of its local rows */
         p2p_data *kept, *held_out;
         p2p_problem *validation;
     } split;
     p2pi_scan *scan;                           /* instead of the problem and its data, until the columns are pooled */
     p2pi_column_statistics *column_statistics; /* NULL unless the sites pool their columns */
-    const p2p_data *tested;                    /* the rows of this scan, as a rehearsal has read them; NULL: none */
+    const p2p_data *tested;                    /* the rows of this scan as read by a dry run, or NULL */
     bool is_dry_run;
     p2pi_column_precond precond;
     p2pi_differences *logged; /* NULL until the columns are pooled */
@@ -34,7 +34,7 @@ typedef struct {
     p2pi_rows_digest digest;
     int has_digest;
     struct {                     /* site_policy.c */
-        p2pi_site_limits limits; /* all 0: the node has no own table */
+        p2pi_site_limits limits; /* zeroed if the node has no local data file */
         p2pi_sent_log *sent;     /* NULL: none */
         const char *agreed;      /* the reason of the consent; NULL: the run needs none */
     } site;
@@ -44,7 +44,7 @@ typedef struct {
 
 /** Give the node its problem. If the columns must be pooled first, set scan or refusal instead. */
 p2p_status p2pi_loading_begin(p2pi_tables *self, const p2p_node_config *config);
-/** Returns true if the description lets the aggregator use the metric of the columns. */
+/** Returns true if the configuration allows the aggregator to use the column preconditioner. */
 bool p2pi_loading_wants_precond(const p2pi_node_state *node);
 /** Operations of the provider. */
 void p2pi_loading_start(p2pi_provider *provider);

@@ -214,7 +214,7 @@ mix_lengths(const push_search *s, double mix)
         }
 }
 
-/* In the metric of the Hessians, the rule has no plain length. push = M wish, up to a factor. */
+/* With the Hessian preconditioner M, the aggregator ignores the Euclidean norm, so push is proportional to M wish. */
 static void
 choose_precond_push(const push_search *s)
 {
@@ -273,7 +273,7 @@ climb(push_search *s, double *out)
     }
 }
 
-/* ---- the starts */
+/* ---- initial directions */
 
 /* A push against the site with the longest gradient makes that gradient, and thus the radius, grow fastest. */
 static void

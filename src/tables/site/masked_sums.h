@@ -1,13 +1,14 @@
 /*
- * Exact sums over all sites, with one set of keys, and without a network. In each hop, each site sends one message to
- * all others. The first hop exchanges the keys. Each later hop carries one piece of the masked shares of a sum.
+ * The secure aggregation protocol: exact sums over all sites under one set of keys. It performs no I/O. In each hop,
+ * every site sends one message to all others. The first hop exchanges public keys, and each later hop carries one
+ * piece of the masked shares of a sum:
  *
  *     key     1, the public key (32)
  *     piece   2, the tag of the sum (32), the index of its first entry (4), the fixed-point numbers
  *
- * The tag is a hash of all keys and all earlier sums, and decides the masks (pair_masks.h). A site thus masks one share
- * for each tag, and sites with different earlier sums have no further sum. After a hop that lacks a fitting message of
- * some site, the caller must replace this object.
+ * The tag is a hash of all keys and all earlier sums, and determines the masks (pair_masks.h). A site therefore masks
+ * only one share per tag, and sites that disagree on an earlier sum cannot complete another. If any site's message in
+ * a hop is missing or does not match, the caller must replace this object.
  */
 #ifndef P2PI_MASKED_SUMS_H
 #define P2PI_MASKED_SUMS_H

@@ -1,12 +1,13 @@
 /*
- * Pairwise masks (Bonawitz et al., "Practical secure aggregation", CCS 2017, without their recovery).
+ * Pairwise masking for secure aggregation (Bonawitz et al., "Practical secure aggregation", CCS 2017), without
+ * dropout recovery.
  *
- * Each node makes a key pair that lives as long as this object. Two nodes derive a secret from their keys (crypto_kx).
- * For each sum, ChaCha20 expands it to a mask. The node with the lower rank adds the mask to its share, and the other
- * one subtracts it. The masks thus cancel in the sum over all nodes, and in no other sum.
+ * Each node generates a key pair for the lifetime of this object, and each pair of nodes derives a shared secret
+ * (crypto_kx), which ChaCha20 expands to a mask for every sum. The lower rank adds the mask to its share and the
+ * higher rank subtracts it, so the masks cancel only in the sum over all nodes.
  *
- * The masks of a sum depend on its tag: a hash of the keys of all nodes, and of a context. The caller has one context
- * for each share. One new key changes all masks of all nodes.
+ * The masks depend on the sum's tag, a hash of all nodes' keys and of a context. The caller must use a distinct
+ * context for each share. Replacing any one key changes every mask.
  */
 #ifndef P2PI_PAIR_MASKS_H
 #define P2PI_PAIR_MASKS_H

@@ -27,7 +27,7 @@ add_text(crypto_generichash_state *hash, const char *text)
         crypto_generichash_update(hash, (const uint8_t *)text, strlen(text) + 1);
 }
 
-/* The own key is left out, so that a site with a replaced key finds its pin. */
+/* This site's own public key is omitted, so that it still finds its pin after replacing the key. */
 static void
 name_pin(p2pi_table_pin *pin, const p2p_swarm *swarm, size_t own_rank)
 {
@@ -43,7 +43,7 @@ name_pin(p2pi_table_pin *pin, const p2p_swarm *swarm, size_t own_rank)
     crypto_generichash_final(&hash, pin->name, sizeof pin->name);
 }
 
-/* The digest covers everything of the table on which a sum depends. The record decides the noise. */
+/* The digest covers every aspect of the data on which a sum depends. The disclosure record determines the noise. */
 static void
 digest_table(uint8_t out[P2PI_RECORD_DIGEST], const p2pi_study_site *site, const p2pi_table_record *record)
 {
@@ -61,7 +61,7 @@ digest_table(uint8_t out[P2PI_RECORD_DIGEST], const p2pi_study_site *site, const
     crypto_generichash_final(&hash, out, P2PI_RECORD_DIGEST);
 }
 
-/* ---- the start */
+/* ---- start-up */
 
 static p2p_status
 blame(p2pi_study_admission *self, p2pi_cause cause, p2p_status status)
@@ -95,7 +95,7 @@ check_findings(const p2pi_disclosure_risks *findings, const p2p_node_config *con
                     config->rank, findings->count, p2pi_plural(findings->count));
 }
 
-/* The counts of a study already answer questions, so it enters the record before anything leaves the site. */
+/* Even a study's row counts reveal information, so the study is recorded before anything leaves the site. */
 static p2p_status
 admit(p2pi_study_admission *self, const p2p_node_config *config, const p2pi_site *site)
 {

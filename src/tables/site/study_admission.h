@@ -1,4 +1,7 @@
-/* The table of a site in a study, with its limits, its consent, its record and its sent log. Errors may quote cells. */
+/*
+ * Admits a site's data set to a study, and manages its limits, consent, disclosure record and sent log. Error
+ * messages may quote cells.
+ */
 #ifndef P2PI_STUDY_ADMISSION_H
 #define P2PI_STUDY_ADMISSION_H
 
@@ -14,7 +17,7 @@ typedef struct {
     p2pi_disclosure_filter filter; /* without functions, the sums are exact */
     p2pi_table_record *record;
     p2pi_disclosure_risks findings;
-    p2pi_protected_table table; /* of the guard */
+    p2pi_protected_table table; /* state of the disclosure filter */
     p2pi_table_pin pin;
     p2pi_consent consent;
     p2pi_sent_log *sent;  /* NULL: none */
@@ -24,7 +27,7 @@ typedef struct {
 } p2pi_study_admission;
 
 /**
- * Read the table, and apply the limits, the rule and the consent. Then enter the study into the record.
+ * Read the data, apply the limits, disclosure control and consent, and then add the study to the disclosure record.
  *
  * @param warn as in p2pi_study_setup.
  */
@@ -32,7 +35,9 @@ p2p_status p2pi_study_admission_open(p2pi_study_admission *self, const p2p_node_
                                      void (*warn)(void *user, const char *line), void *user);
 void p2pi_study_admission_clear(p2pi_study_admission *self);
 
-/** Begin a run of the study, which the caller owns. P2P_EREFUSED: the table has changed since an earlier run. */
+/**
+ * Start a run of the study, which the caller owns. Fails with P2P_EREFUSED if the data changed since an earlier run.
+ */
 p2p_status p2pi_study_admission_begin(p2pi_study_admission *self, p2p_study **out);
 
 #endif

@@ -1,12 +1,12 @@
 /*
- * Runs a study on top of an ordinary node, over its all-to-all. The node never sees the table.
+ * Runs a study over the all-to-all exchange of an ordinary node, which never sees the data.
  *
- * An attempt exchanges new keys, and then makes all sums of the study (masked_sums.h). A hop that lacks a site ends
- * the attempt, and the sites exchange keys until all are present again. The next attempt asks the same questions. It
- * gets the same noise and the same sums, so it reveals nothing new.
+ * Each attempt exchanges fresh keys and then computes all sums of the study (masked_sums.h). If a site is missing
+ * from a hop, the attempt is abandoned, and the sites repeat the key exchange until all are present again. The next
+ * attempt makes the same queries and obtains the same noise and sums, so it reveals nothing new.
  *
- * The first byte of each message says whether its sender is done: it has the results, or the sums have caused an error.
- * Such a site takes part in further attempts until all sites are done, but waits only for a short time.
+ * The first byte of each message says whether the sender is done, meaning that it has the results or that the sums
+ * caused an error. Such a site keeps taking part until all sites are done, but waits only briefly for them.
  */
 #include "core/all_to_all/all_to_all.h"
 #include "core/all_to_all/all_to_all_swarm.h"
@@ -60,7 +60,7 @@ warn(void *user, const char *line)
     p2pi_all_to_all_log(((p2p_study_node *)user)->all_to_all, P2P_LOG_WARNING, line);
 }
 
-/* ---- the start */
+/* ---- start-up */
 
 /* The other sites may take this long to return. */
 static double
@@ -85,7 +85,7 @@ describe_node(p2p_study_node *self, const p2p_swarm *given)
     snprintf(purpose, sizeof purpose, "study:hash=%s", sodium_bin2hex(hex, sizeof hex, hash, sizeof hash));
     P2P_TRY(p2pi_all_to_all_swarm_copy_nodes(self->swarm, given));
     P2P_TRY(p2pi_all_to_all_swarm_describe(self->swarm, purpose, LONGEST));
-    self->swarm->values.return_timeout = patience_of(given); /* the key has a lower maximum */
+    self->swarm->values.return_timeout = patience_of(given); /* may exceed the setting's maximum */
     return P2P_OK;
 }
 
@@ -431,7 +431,9 @@ end_study(p2p_study_node *self, p2p_status status)
     return status == P2P_OK ? P2P_OK : p2p_fail(status, "%s", error);
 }
 
-/* The program must get the results before the other sites learn of them, so the call returns before the next hop. */
+/*
+ * The application must receive the results before other sites learn that it has them, so return before the next hop.
+ */
 static p2p_status
 advance(p2p_study_node *self, double seconds, p2pi_all_to_all_state *state, p2p_study_event *event)
 {

@@ -1,5 +1,5 @@
 /*
- * Without a set, Newton's method finds the zero of F. On a set, extragradient steps solve the variational inequality.
+ * Unconstrained problems are solved by Newton's method for F = 0, and constrained ones by the extragradient method.
  *
  * Source: Korpelevich, "The extragradient method for finding saddle points and other problems", Matecon 12, 1976.
  */

@@ -1,4 +1,4 @@
-/* The solution of a game. */
+/* Centralised reference solver for variational inequalities. */
 #ifndef P2PI_EQUILIBRIUM_SOLVER_H
 #define P2PI_EQUILIBRIUM_SOLVER_H
 

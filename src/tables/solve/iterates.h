@@ -1,6 +1,6 @@
 /*
- * The mean of the iterates of many nodes, and their distance from it. If each node has its own row, the results do not
- * depend on the order of arrival. With fewer rows than nodes, nodes share rows, which bounds the memory.
+ * Accumulates the mean and the consensus distance of the nodes' iterates. With one buffer row per node, the results
+ * are independent of the order of arrival. To bound memory use, several nodes can share a row instead.
  */
 #ifndef P2PI_ITERATES_H
 #define P2PI_ITERATES_H

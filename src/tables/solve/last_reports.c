@@ -109,7 +109,7 @@ is_worse(const p2pi_last_reports *self, const kept_report *a, const kept_report 
     return a->reach < b->reach;
 }
 
-/* Checks that include different nodes are checks of different problems. */
+/* Convergence checks that include different sets of nodes refer to different problems. */
 static bool
 ends_like_speaker(const p2pi_last_reports *self, const kept_report *node)
 {

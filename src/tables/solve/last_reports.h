@@ -1,10 +1,10 @@
 /*
- * The last reports of the nodes, and the choice of those that form the result of the run.
+ * Stores the nodes' final reports and selects those that form the result of the run.
  *
- * After a fault in the last rounds, some nodes finish and others do not. A divided swarm may even finish with two
- * models. A mean over all of them would have no true verdict. So one node speaks for the run: it has reached at least
- * half of the swarm, has the best end, and includes the most nodes, in this order. The result belongs to the nodes that
- * have ended like the speaker.
+ * After a fault in the last rounds, only some nodes may finish, and a partitioned swarm may even finish with two
+ * models. No verdict would be valid for the mean of all of them, so one node is chosen to represent the run. In order
+ * of priority, this speaker can reach at least half of the swarm, has the best termination status, and includes the
+ * most nodes. The result is formed by the nodes that ended in the same way as the speaker.
  */
 #ifndef P2PI_LAST_REPORTS_H
 #define P2PI_LAST_REPORTS_H

@@ -127,7 +127,7 @@ set_weights(p2p_objective *self, const double *weights)
     forget_solution(self);
 }
 
-/* Nodes that get their problems from these shards find the metric of the columns there. */
+/* Attach the column preconditioner to the shards, for nodes whose problems are built from them. */
 static p2p_status
 find_precond(p2p_objective *self, const p2p_swarm *swarm, const double *weights)
 {

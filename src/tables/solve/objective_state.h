@@ -1,4 +1,4 @@
-/* The members of p2p_objective. */
+/* The private definition of p2p_objective. */
 #ifndef P2PI_OBJECTIVE_STATE_H
 #define P2PI_OBJECTIVE_STATE_H
 
@@ -17,7 +17,7 @@ struct p2p_objective {
     p2p_data *held_out;      /* NULL: no rows are held out */
     p2p_problem *validation; /* on these rows */
     double optimum;          /* of a minimisation; NaN: unknown */
-    double *solution;        /* of a game; NULL: unknown */
+    double *solution;        /* reference solution of a variational inequality, or NULL if unknown */
     bool is_robust;          /* p2p_objective_weigh has seen a swarm that tolerates attackers */
     double *g, *work;        /* scratch vectors */
 };

@@ -1,8 +1,10 @@
 /*
- * Accelerated proximal gradient steps of size 1/L. The momentum restarts whenever it points uphill, so convergence is
- * linear without a known strong convexity. The solver ends when the residual has reached the rounding error.
+ * Accelerated proximal gradient (FISTA) with step size 1/L. The momentum is reset whenever it points uphill, which
+ * gives linear convergence without knowing the strong convexity constant. The solver stops when the residual reaches
+ * the level of rounding error.
  *
- * If the problem has scales, L is that of the scaled problem, and each step size is multiplied by the square of its scale.
+ * If the problem has scales, L refers to the scaled problem, and each entry's step size is multiplied by its squared
+ * scale.
  *
  * Sources: Beck, Teboulle, SIAM J. Imaging Sciences 2009; O'Donoghue, Candes, "Adaptive restart for accelerated
  * gradient schemes", Foundations of Computational Mathematics 2015, arXiv:1204.3982 (the gradient scheme).

@@ -1,4 +1,4 @@
-/* The minimiser of a function with a regulariser, or on a set. */
+/* Centralised reference solver for minimisation with a non-smooth regulariser or a constraint set. */
 #ifndef P2PI_PROXIMAL_SOLVER_H
 #define P2PI_PROXIMAL_SOLVER_H
 

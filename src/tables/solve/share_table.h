@@ -1,9 +1,9 @@
 /*
- * The shares that each node has last reported, and the shares of the sites in the whole swarm.
+ * Combines the aggregator shares last reported by each node into the influence of each site on the whole swarm.
  *
- * A node that the others leave out still uses its own vector, but this does not influence them. So only the reports of
- * the other nodes count for a site, if there are any. They give the fraction of its weight that the site has kept.
- * A node that no other has heard takes no part in the swarm, so its report gives no weights.
+ * A node that the others exclude still uses its own vector, but this has no effect on them. The fraction of its
+ * weight that a site retains is therefore taken only from other nodes' reports, if there are any. A node that no
+ * other node has heard from is not taking part in the swarm, so its report contributes no weights.
  */
 #ifndef P2PI_SHARE_TABLE_H
 #define P2PI_SHARE_TABLE_H

@@ -1,9 +1,10 @@
 /*
- * Newton's method with a line search. Close to the minimum the value stops falling before the gradient does, because
- * rounding hides it: there a step is good if it makes the gradient smaller, and the end is where none does.
+ * Newton's method with a line search. Near the minimum, rounding hides the decrease in the objective while the
+ * gradient is still shrinking. There, a step is accepted if it reduces the gradient, and the solver stops when no
+ * step does.
  *
- * Source: Nocedal, Wright, "Numerical optimization", 2006: algorithms 3.2, 3.3 (added multiples of the
- * identity), 7.1.
+ * Source: Nocedal, Wright, "Numerical optimization", 2006: algorithms 3.2, 3.3 (added multiples of the identity),
+ * 7.1.
  */
 #include "tables/solve/smooth_solver.h"
 

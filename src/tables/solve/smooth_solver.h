@@ -1,4 +1,4 @@
-/* The minimiser of a smooth function. */
+/* Centralised reference solver for smooth unconstrained minimisation. */
 #ifndef P2PI_SMOOTH_SOLVER_H
 #define P2PI_SMOOTH_SOLVER_H
 

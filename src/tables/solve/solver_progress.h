@@ -1,4 +1,4 @@
-/* The iterations of a solver, the limits that end it before machine precision, and its callback. */
+/* Iteration counting, user-defined stopping criteria and the progress callback of the reference solvers. */
 #ifndef P2PI_SOLVER_PROGRESS_H
 #define P2PI_SOLVER_PROGRESS_H
 
@@ -13,7 +13,7 @@ typedef struct {
     uint32_t done; /* iterations, counted by the solver */
 } p2pi_solver_progress;
 
-/** Returns true if a limit of the program ends the solver at this residual. Such an end is no failure. */
+/** Returns true if one of the caller's limits stops the solver at this residual, which is not a failure. */
 static inline bool
 p2pi_solver_at_limit(const p2pi_solver_progress *self, double residual)
 {

@@ -1,6 +1,6 @@
 /*
- * A plain fit outside a study ends at any of its optima. This module moves it to the one that R and the studies report,
- * in which each term that follows from earlier ones is 0.
+ * With collinear terms, an unpenalised fit outside a study may end at any of its optima. This module moves it to the
+ * one that R and studies report, in which every term that is linearly dependent on earlier terms is 0.
  */
 #ifndef P2PI_DEPENDENT_TERMS_H
 #define P2PI_DEPENDENT_TERMS_H

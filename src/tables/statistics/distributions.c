@@ -1,6 +1,7 @@
 /*
- * libm has the normal distribution. For Student's t, P(|T| > t) = I_x(n/2, 1/2) with x = n / (n + t^2), and I is
- * evaluated by its continued fraction. The C libraries that have it, GSL and Rmath, are under the GPL.
+ * The normal distribution comes from libm. For Student's t, P(|T| > t) = I_x(n/2, 1/2) with x = n / (n + t^2). The
+ * incomplete beta function I is evaluated here by its continued fraction, because the C libraries that provide it,
+ * GSL and Rmath, are under the GPL.
  *
  * Source: NIST Digital Library of Mathematical Functions, 8.17.4 and 8.17.22.
  */

@@ -1,4 +1,4 @@
-/* The distribution of a coefficient divided by its standard error: Student's t, or the normal one if degrees is NaN. */
+/* Null distributions of test statistics: Student's t and F, or normal and chi-square if `degrees` is NaN. */
 #ifndef P2PI_DISTRIBUTIONS_H
 #define P2PI_DISTRIBUTIONS_H
 

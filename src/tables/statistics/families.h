@@ -1,4 +1,4 @@
-/* The properties of each family of regressions. */
+/* Properties of the regression families. */
 #ifndef P2PI_FAMILIES_H
 #define P2PI_FAMILIES_H
 

@@ -1,4 +1,4 @@
-/* The numbers of a term by their names, for the coefficient table in JSON and in CSV. */
+/* Names the numeric fields of a term, for coefficient tables in JSON and CSV. */
 #ifndef P2PI_TERM_NUMBERS_H
 #define P2PI_TERM_NUMBERS_H
 

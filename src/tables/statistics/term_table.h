@@ -1,4 +1,4 @@
-/* The member "statistics" of model.json. */
+/* Encodes and decodes the coefficient table, which is the "statistics" member of model.json. */
 #ifndef P2PI_TERM_TABLE_H
 #define P2PI_TERM_TABLE_H
 

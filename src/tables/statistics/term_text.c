@@ -1,4 +1,4 @@
-/* The table of coefficients as CSV, and as text for people. */
+/* Formats a coefficient table as CSV or human-readable text. */
 #include "core/base/decimal.h"
 #include "core/base/file.h"
 #include "core/base/host.h"

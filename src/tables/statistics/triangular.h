@@ -1,6 +1,6 @@
 /*
- * Upper triangular matrices, and the upper halves of symmetric ones, packed by columns. All nodes must compute the same
- * bits from the same sums, so these functions use no BLAS.
+ * Upper triangular and symmetric matrices in column-packed storage. These functions avoid BLAS, because all nodes
+ * must compute bitwise identical results from the same sums.
  */
 #ifndef P2PI_TRIANGULAR_H
 #define P2PI_TRIANGULAR_H

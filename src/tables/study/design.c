@@ -1,8 +1,9 @@
 /*
- * In a Cox model, each site is a stratum with its own baseline hazard. Row j has the score u and the risk r = exp(u). At
- * a time with d events, R is the sum of r over the rows that have at least this time, and D is that over the events:
+ * Cox models are stratified by site, so each site has its own baseline hazard. A row with score u has the risk
+ * r = exp(u). At a time with d events, let R be the sum of r over the rows still at risk, and D the sum over the events.
+ * With Efron's approximation for ties,
  *
- *     loss = sum over these times of ( sum_{k<d} log(R - (k/d) D) - sum over the events of u )
+ *     loss = sum over event times of ( sum_{k<d} log(R - (k/d) D) - sum over the events of u )
  *
  * Sources: Cox, JRSS B 34, 1972; Efron, JASA 72, 1977.
  */

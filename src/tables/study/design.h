@@ -1,4 +1,4 @@
-/* One model on the rows of one site: the matrix of its terms, its loss, and its exact share of a sum. */
+/* The design matrix of one model at one site, with its loss and its noise-free contribution (share) to a sum. */
 #ifndef P2PI_DESIGN_H
 #define P2PI_DESIGN_H
 

@@ -1,4 +1,4 @@
-/* A study takes each real number that leaves a site from these functions. Counts of rows do not pass them. */
+/* The disclosure filter, which produces every real number that leaves a site in a study. Row counts bypass it. */
 #ifndef P2PI_DISCLOSURE_FILTER_H
 #define P2PI_DISCLOSURE_FILTER_H
 
@@ -11,9 +11,9 @@ typedef struct {
 } p2pi_moments;
 
 /**
- * The functions return P2P_OK; P2P_EREFUSED: not at this point, so the fit halves its step or has no robust errors;
- * P2P_ENOSPC: the limit of sums is reached. The last error of these two is for the own operator. Other errors end the
- * node. A site that starts again repeats its calls.
+ * The functions return P2P_OK, P2P_EREFUSED if the site refuses to evaluate at this point (the fit then halves its
+ * step or omits robust standard errors), or P2P_ENOSPC if the limit on sums is reached. The messages of these two
+ * errors are for the local operator only. Any other error ends the node. A site that restarts repeats its calls.
  */
 typedef struct {
     /** As p2pi_design_share. */

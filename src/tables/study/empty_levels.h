@@ -1,6 +1,6 @@
 /*
- * A model drops each level that has no rows at any site. If `site` is a term, it also drops a site whose outcomes are
- * all equal: the coefficient of that site is infinite, and its rows then have no effect on the other terms.
+ * Drops from each model the levels that occur at no site. If `site` is a term, a site whose outcomes are all equal is
+ * dropped too, because its coefficient would be infinite and its rows would not affect the other terms.
  */
 #ifndef P2PI_EMPTY_LEVELS_H
 #define P2PI_EMPTY_LEVELS_H

@@ -1,4 +1,6 @@
 /*
+ * Parser for model formulas, with this grammar:
+ *
  *     formula   = family "(" variable ["," variable] ")" "~" summand {"+" summand}
  *     summand   = "1" | "offset(" variable ")" | product {"*" product}
  *     product   = variable {":" variable}

@@ -1,4 +1,4 @@
-/* The rows of one site in a study, and the design of each model on them. */
+/* One site's rows in a study, and the design matrix of each model. */
 #ifndef P2PI_SITE_VALUES_H
 #define P2PI_SITE_VALUES_H
 

@@ -1,9 +1,11 @@
 /*
- * Newton's method for one model of a study, from sums that may have noise. Sites that get the same sums have the same
- * state. Each point costs a site one of its sums, so the method has no line search, and only halves its steps.
+ * Newton's method for one model of a study, driven by sums that may be noisy. Sites that receive the same sums stay
+ * in the same state. Every evaluation counts against a site's limit on sums, so the method uses step halving instead
+ * of a full line search.
  *
- * A term has no estimate if the loss has no curvature in its direction. A dependent term lacks it at the first point,
- * and stays 0. Under separation, the curvature fades while some coefficients grow, and the others tend to their limits.
+ * A term cannot be estimated if the loss has no curvature in its direction. For a collinear term, this is so from the
+ * first point, and its coefficient stays 0. Under separation, the curvature vanishes gradually as some coefficients
+ * diverge, while the others converge.
  */
 #ifndef P2PI_STUDY_FIT_H
 #define P2PI_STUDY_FIT_H
@@ -47,7 +49,10 @@ p2p_status p2pi_study_fit_begin(p2pi_study_fit *self, p2pi_arena *arena);
 
 /** Entries of the next sum. 0: the fit has ended. */
 size_t p2pi_study_fit_count(const p2pi_study_fit *self);
-/** Write the share of this site. It is exact if the guard has no functions. Errors of the guard, and P2P_ENOMEM. */
+/**
+ * Compute this site's share, which is exact if the disclosure filter has no functions. Fails with an error of the
+ * filter or P2P_ENOMEM.
+ */
 p2p_status p2pi_study_fit_fill(const p2pi_study_fit *self, const p2pi_disclosure_filter *filter, double *share);
 void p2pi_study_fit_use(p2pi_study_fit *self, const double *sums);
 /** There is no sum, because a site has refused the point, or has reached its limit. */

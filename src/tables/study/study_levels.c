@@ -1,4 +1,4 @@
-/* A NUL ends each name, and an empty name ends each column. An entry of a sum has four bytes. */
+/* Names are NUL-terminated, and an empty name ends each column. Four bytes are packed into each entry of the sum. */
 #include "tables/study/study_levels.h"
 
 #include "core/base/text.h"

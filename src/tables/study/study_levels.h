@@ -1,4 +1,7 @@
-/* Pools the names of the levels of the columns with `codes: any`. Each site writes its names into its own entries. */
+/*
+ * Pools the level names of columns with `codes: any`, through a sum in which each site fills its own range of
+ * entries.
+ */
 #ifndef P2PI_STUDY_LEVELS_H
 #define P2PI_STUDY_LEVELS_H
 

@@ -1,4 +1,4 @@
-/* A study as its file declares it. See p2popt-study(5). */
+/* The parsed form of a study definition. See p2popt-study(5). */
 #ifndef P2PI_STUDY_PLAN_H
 #define P2PI_STUDY_PLAN_H
 
@@ -14,7 +14,7 @@
 /** A name with one of these characters needs backquotes in a formula. */
 #define P2PI_FORMULA_SIGNS " +-*/:~^|,()`"
 
-/** The options of a table that describe its format. The study declares all that the others would choose. */
+/** The data options that describe the file format. The study definition supersedes all other options. */
 #define P2PI_STUDY_DATA_OPTIONS "na|delimiter|decimal|header|arrays|encoding"
 
 enum { P2PI_STUDY_BYTES = 32 << 10, P2PI_TERMS_MAX = 256 /* of a model */, P2PI_TERM_FACTORS = 3 };
@@ -29,7 +29,7 @@ typedef enum {
 
 typedef struct {
     const char *name;
-    const char *source; /* the column of the table */
+    const char *source; /* the column in the data file */
     p2pi_declaration kind;
     size_t level_count;  /* of codes or cuts */
     const char **levels; /* the first one is the reference */

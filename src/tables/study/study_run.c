@@ -58,7 +58,7 @@ p2p_study_destroy(p2p_study **self)
     *self = NULL;
 }
 
-/* Returns true for a refusal of the guard, and passes its reason on. */
+/* Returns true if the disclosure filter refused, and passes on its reason. */
 static bool
 is_refusal(const p2p_study *self, p2p_status status)
 {

@@ -1,11 +1,11 @@
 /*
- * One site in the run of a study. The run is a sequence of sums over all sites, and knows nothing of their transport:
+ * One site's state machine for a study. A run is a sequence of sums over all sites, independent of their transport:
  *
  *     while ((count = p2pi_study_count(run)) > 0)
  *         fill a share, add the shares of all sites, and use the sums
  *
- * All models take their steps together. Before each sum of shares, the sites add their refusals. A refused sum is not
- * made at all, because it would show the shares of the other sites alone.
+ * All models advance in lockstep. Before each sum, the sites count their refusals. If any site refuses, the sum is
+ * skipped entirely, because it would reveal the total of the remaining sites.
  */
 #ifndef P2PI_STUDY_RUN_H
 #define P2PI_STUDY_RUN_H
@@ -18,10 +18,10 @@
 
 typedef struct {
     const char *origin, *text; /* of the study */
-    const char *data;          /* the table of this site */
+    const char *data;          /* this site's data file */
     size_t sites, rank;
     const char *const *names;             /* of the sites */
-    const p2pi_disclosure_filter *filter; /* borrowed. NULL: a rehearsal with exact sums */
+    const p2pi_disclosure_filter *filter; /* borrowed; NULL for a dry run with exact sums */
     /** Gets the reason why this site refuses a sum, and its other warnings. It may be NULL. */
     void (*warn)(void *user, const char *line);
     void *user;
@@ -53,7 +53,7 @@ struct p2p_study {
     int *is_refused;      /* the next sum of each model */
 };
 
-/** Parse the study, and read the table. An error may quote a cell. */
+/** Parse the study and read the data. An error message may quote a cell. */
 p2p_status p2pi_study_new(p2p_study **out, const p2pi_study_setup *setup);
 
 /** Entries of the next sum. 0: the run is complete. */

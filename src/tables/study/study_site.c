@@ -9,7 +9,7 @@
 
 #include <math.h>
 
-/* The table numbers its words as they appear. */
+/* The file reader numbers words in order of first appearance. */
 typedef struct {
     p2pi_study_site *site;
     p2pi_origin origin;
@@ -18,7 +18,7 @@ typedef struct {
     size_t value_capacity, place_capacity, cell_capacity;
 } site_reader;
 
-/* ---- the table */
+/* ---- the data file */
 
 static p2p_status
 check_options(const p2pi_origin *origin)
@@ -35,7 +35,7 @@ check_options(const p2pi_origin *origin)
     return P2P_OK;
 }
 
-/* The column `site` is the last one, and the table does not have it. */
+/* The `site` column comes last, and is not read from the file. */
 static p2p_status
 open_table(site_reader *r, const char *data)
 {
@@ -177,7 +177,7 @@ renumber(p2pi_study_site *self, size_t column, const size_t *numbers)
     }
 }
 
-/* A word that only rows outside the study have is no level, so it does not leave the site. */
+/* A word that only rows outside the study have is not a level, so it does not leave the site. */
 static p2p_status
 list_own_words(p2pi_study_site *self, size_t column, const p2pi_levels *words)
 {

@@ -1,17 +1,18 @@
-/* Reads the table of one site in a study. */
+/* Reads one site's data for a study. */
 #ifndef P2PI_STUDY_SITE_H
 #define P2PI_STUDY_SITE_H
 
 #include "tables/study/site_values.h"
 
 /**
- * Read a table. Until p2pi_study_site_pool, `site` and each column with pooled codes have only the levels of this site.
- * The terms span the same space before and after it. An error may quote a cell, so it must stay at the site.
+ * Read a data file. Until p2pi_study_site_pool is called, `site` and the columns with pooled codes have only this
+ * site's levels; pooling does not change the space that the terms span. An error message may quote a cell, so it must
+ * not leave the site.
  *
- * @param study borrowed.
- * @param data  as for p2p_data_read, with only the options that describe the format.
- * @param name  of the site.
- * @param guesses gets the report of the reader, also after an error. May be NULL.
+ * @param study   is borrowed.
+ * @param data    as for p2p_data_read, with only the options that describe the format.
+ * @param name    the name of the site.
+ * @param guesses receives the reader's notices, even after an error; may be NULL.
  */
 p2p_status p2pi_study_site_new(p2pi_study_site **out, const p2pi_study *study, const char *data, const char *name,
                                p2pi_guesses *guesses);

@@ -1,4 +1,4 @@
-/* The text of a study in the form in which the sites compare it. */
+/* Loads a study definition and normalises its text, so that sites can compare it. */
 #include "core/base/fail.h"
 #include "core/base/file.h"
 #include "core/base/text.h"

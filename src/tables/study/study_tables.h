@@ -1,4 +1,4 @@
-/* The tables of coefficients of a study, and the tests between its nested models. */
+/* Builds a study's coefficient tables and the tests between its nested models. */
 #ifndef P2PI_STUDY_TABLES_H
 #define P2PI_STUDY_TABLES_H
 

@@ -1,4 +1,4 @@
-/* Turns the values of a site into the designs of its models. */
+/* Builds the design matrix of each model from a site's values. */
 #ifndef P2PI_STUDY_TERMS_H
 #define P2PI_STUDY_TERMS_H
 

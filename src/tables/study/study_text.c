@@ -1,4 +1,4 @@
-/* The results of a study as text for people. */
+/* Formats the results of a study as human-readable text. */
 #include "core/base/decimal.h"
 #include "core/base/fail.h"
 #include "core/base/host.h"

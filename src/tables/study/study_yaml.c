@@ -1,4 +1,4 @@
-/* Reads the file of a study. formula.c reads its formulas. */
+/* Parses the YAML definition of a study, leaving the model formulas to formula.c. */
 #include "core/base/decimal.h"
 #include "core/base/fail.h"
 #include "core/base/text.h"
@@ -115,7 +115,7 @@ read_choice(study_reader *r, const yaml_node_t *node, const char *no, const char
     return p2p_fail(P2P_EPARSE, "\"%.40s\": expected %s or %s", text_of(r, node), no, yes);
 }
 
-/* Returns NaN for a text that is no number. */
+/* Returns NaN for a text that is not a number. */
 static double
 number_of(study_reader *r, const yaml_node_t *node)
 {
@@ -236,7 +236,7 @@ read_column(study_reader *r, const yaml_node_t *node, p2pi_study_column *c)
     return v[CUTS] ? name_intervals(r->study->arena, c) : P2P_OK;
 }
 
-/* The reader of a table gives each column one type. */
+/* The data reader assigns a single type to each column. */
 static p2p_status
 check_source(const p2pi_study *s, const p2pi_study_column *c)
 {

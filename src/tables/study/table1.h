@@ -1,4 +1,4 @@
-/* Table 1 of a study: the rows of each level, and the mean and spread of each number, in each group. */
+/* A study's descriptive statistics ("Table 1"): level counts, means and standard deviations for each group. */
 #ifndef P2PI_TABLE1_H
 #define P2PI_TABLE1_H
 

@@ -1,4 +1,7 @@
-/* Warns the own operator of a column whose size differs greatly from that at the other sites. It needs no further sum. */
+/*
+ * Warns the local operator if a column's magnitude differs greatly from that at the other sites, which suggests
+ * different units. The check requires no additional sums.
+ */
 #ifndef P2PI_UNIT_CHECK_H
 #define P2PI_UNIT_CHECK_H
 

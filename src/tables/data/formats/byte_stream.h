@@ -1,4 +1,4 @@
-/* The bytes of a text file. gzip_stream.c also unpacks gzip, and plain_stream.c refuses it. */
+/* Byte input from a text file. gzip_stream.c decompresses gzip input, whereas plain_stream.c rejects it. */
 #ifndef P2PI_BYTE_STREAM_H
 #define P2PI_BYTE_STREAM_H
 

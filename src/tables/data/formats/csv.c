@@ -1,4 +1,4 @@
-/* Text tables with commas, semicolons, tabs or blanks between their columns. */
+/* Reader for delimited text files whose columns are separated by commas, semicolons, tabs or spaces. */
 #include "tables/data/formats/csv_fields.h"
 #include "tables/data/formats/csv_header.h"
 #include "tables/data/formats/lines.h"

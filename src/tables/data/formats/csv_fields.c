@@ -1,6 +1,6 @@
 /*
- * No library fits here. libcsv has the LGPL, fast-cpp-csv-parser needs the columns at compile time, and zsv is not in
- * Debian 12. They also take one character as delimiter, not a run of blanks.
+ * This parser is hand-written because no library was suitable: libcsv is under the LGPL, fast-cpp-csv-parser needs
+ * the columns at compile time, and zsv is not in Debian 12. Nor do they accept a run of spaces as a delimiter.
  */
 #include "tables/data/formats/csv_fields.h"
 

@@ -1,4 +1,4 @@
-/* Divides the lines of a text file into fields, with the quotes of RFC 4180. */
+/* Splits the lines of a text file into fields, with RFC 4180 quoting. */
 #ifndef P2PI_CSV_FIELDS_H
 #define P2PI_CSV_FIELDS_H
 

@@ -22,7 +22,7 @@ typedef struct {
     size_t longer;        /* records with one field more than the first */
     size_t consecutive;   /* later records that have only consecutive numbers */
     const char **fields;  /* of the first record, after an empty name */
-    unsigned char *below; /* by column: findings in the later records */
+    unsigned char *below; /* per column: what was observed in the later records */
     sequence numbers;     /* of the first record */
 } head;
 
@@ -82,7 +82,7 @@ lacks_first_name(const head *self)
     return self->longer > 0 && self->longer == self->records - 1;
 }
 
-/* Number of words in the first record that have this finding. */
+/* Count the words in the first record for which this observation was made. */
 static size_t
 count_words(const head *self, int finding)
 {

@@ -1,4 +1,4 @@
-/* Decides whether the first record of a text table names the columns. */
+/* Guesses whether the first record of a CSV file is a header. */
 #ifndef P2PI_CSV_HEADER_H
 #define P2PI_CSV_HEADER_H
 

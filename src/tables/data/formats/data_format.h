@@ -1,4 +1,4 @@
-/* File formats. The format of a table only finds its cells. The files in data/table interpret them. */
+/* The interface to file formats. A tabular format only extracts cells, which the code in data/table interprets. */
 #ifndef P2PI_DATA_FORMAT_H
 #define P2PI_DATA_FORMAT_H
 
@@ -14,7 +14,7 @@ enum { P2PI_DECIMAL_POINT = 1, P2PI_DECIMAL_COMMA }; /* option decimal; 0: auto 
 /** The options that describe the file of one site, and not the meaning of its columns. */
 #define P2PI_READING_OPTIONS "na|delimiter|decimal|encoding|arrays"
 
-/** The options of all tables. A list has '/' between its words. */
+/** Options common to all tabular formats. List items are separated by '/'. */
 typedef struct {
     p2p_text label, use, skip, text, na, arrays, encoding;
     p2p_text weight, offset, exposure, trials, time, event, reference, site;
@@ -50,10 +50,10 @@ typedef struct {
     char path[P2PI_PATH_MAX]; /* for messages */
     char file[P2PI_PATH_MAX]; /* for open: the path, or the copy of a pipe */
     p2pi_table_param param;
-    const char *columns; /* the key columns of a description, see p2popt-swarm(5); NULL: none */
+    const char *columns; /* the `columns` setting (see p2popt-swarm(5)), or NULL */
 } p2pi_input;
 
-/** One row of a table. Cell k is texts[k], or numbers[k] if texts[k] is NULL. */
+/** One row of a tabular file. Cell k is texts[k], or numbers[k] if texts[k] is NULL. */
 typedef struct {
     size_t count;
     const char *const *texts;
@@ -65,7 +65,7 @@ typedef p2p_status p2pi_visit_cells(void *user, const p2pi_cells *row);
 /** Status of a visitor that needs no more rows. */
 #define P2PI_ENOUGH P2P_ENOSPC
 
-/** An open table. */
+/** An open tabular file. */
 typedef struct {
     const p2pi_input *input;
     p2pi_arena *arena;
@@ -74,7 +74,7 @@ typedef struct {
     /* set by the format */
     size_t width;        /* cells of each row */
     const char **names;  /* of the columns; NULL: there is no header */
-    int names_are_cells; /* the names look like a row of the table, so they must not leave the site */
+    int names_are_cells; /* the names look like a data row, so they must not leave the site */
     size_t label;        /* column that the structure of the file suggests as label, from 1; 0: none */
     char delimiter;      /* 0: the file is binary */
     const char *dialect; /* for the summary, such as "comma" */
@@ -85,7 +85,7 @@ typedef struct {
 typedef struct {
     p2p_entry entry;             /* name and options */
     const char *const *suffixes; /* of file names, with the dot; ends with NULL */
-    /** Visit all rows. NULL for tables, which have the functions below. */
+    /** Visit all rows. NULL for tabular formats, which implement the functions below instead. */
     p2p_status (*read_rows)(const p2pi_input *input, p2pi_visit_row *visit, void *user);
     p2p_status (*open)(p2pi_grid *grid);
     /** Visit all rows except the header. */

@@ -1,6 +1,6 @@
 /*
- * LIBSVM text: "label index:value index:value ...", indices from 1 and ascending. A line may be just a label, may
- * carry "qid:N" behind it (ignored) and a comment from '#'; empty lines are skipped.
+ * Reader for the LIBSVM text format, "label index:value index:value ...", with ascending 1-based indices. A line may
+ * consist of just a label. A "qid:N" after the label, comments starting with '#' and empty lines are ignored.
  *
  * Source: Chang, Lin, "LIBSVM: a library for support vector machines", ACM TIST 2011; SVMlight's qid.
  */

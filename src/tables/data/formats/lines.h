@@ -1,4 +1,4 @@
-/* Lines of a text file, plain or gzip; a file in parts is read as one. */
+/* Reads a plain or gzip-compressed text file line by line. A file that is split into parts is read as one. */
 #ifndef P2PI_LINES_H
 #define P2PI_LINES_H
 

@@ -1,4 +1,4 @@
-/* The arrays of a .npy or .npz file, in memory. An array in Fortran order cannot be read row by row from a stream. */
+/* Loads the arrays of a .npy or .npz file into memory, because Fortran-order arrays cannot be streamed row by row. */
 #ifndef P2PI_NPY_ARRAYS_H
 #define P2PI_NPY_ARRAYS_H
 

@@ -1,4 +1,7 @@
-/* Arrays of NumPy as a table. The arrays of a .npz file stand side by side, and each field of a record is a column. */
+/*
+ * Presents NumPy arrays as tabular data. The arrays of a .npz file are placed side by side, and each field of a
+ * structured array becomes a column.
+ */
 #include "core/base/fail.h"
 #include "tables/data/formats/npy_arrays.h"
 #include "tables/data/passes.h"

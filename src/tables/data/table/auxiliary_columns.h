@@ -1,4 +1,6 @@
-/* Columns of numbers that belong to the label and are no features: weights, offsets, exposures, trials and times. */
+/*
+ * Numeric columns that accompany the label instead of being features: weights, offsets, exposures, trials and times.
+ */
 #ifndef P2PI_AUXILIARY_COLUMNS_H
 #define P2PI_AUXILIARY_COLUMNS_H
 

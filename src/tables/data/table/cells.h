@@ -1,4 +1,4 @@
-/* The text of one cell: a number, a missing value or a word. */
+/* Parses the text of a cell as a number, a missing value or a word. */
 #ifndef P2PI_CELLS_H
 #define P2PI_CELLS_H
 
@@ -25,7 +25,7 @@ bool p2pi_number_is_missing(double value, const char *words);
 /**
  * Copy a text as UTF-8 without control characters, and without blanks at its ends. Returns false if it is too long.
  *
- * @param latin set to 1 if a byte is no UTF-8. The byte is then read as Latin-1.
+ * @param latin set to 1 if a byte is not valid UTF-8. The byte is then read as Latin-1.
  */
 bool p2pi_cell_word(char word[P2PI_WORD], const char *text, int *latin);
 

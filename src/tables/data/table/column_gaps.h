@@ -1,4 +1,4 @@
-/* Finds the columns whose missing values would cost most of the rows. */
+/* Finds the columns whose missing values would cause most rows to be dropped. */
 #ifndef P2PI_COLUMN_GAPS_H
 #define P2PI_COLUMN_GAPS_H
 
@@ -13,10 +13,11 @@ p2pi_survey_gaps(const p2pi_survey *survey, size_t i)
 }
 
 /**
- * Mark the optional columns with the most gaps as P2PI_GAPS_TOO_MANY, until half of the rows that have all required
- * columns are complete. One feature always remains. It reads the table again. Errors of the format, and P2P_ENOMEM.
+ * Mark the optional columns with the most missing values as P2PI_GAPS_TOO_MANY, until half of the rows that have all
+ * required columns are complete. At least one feature is kept. This rereads the file, so it can fail with an error of
+ * the format or P2P_ENOMEM.
  *
- * @param roles of each column of the survey. The label is required.
+ * @param roles one entry per column of the survey. The label is required.
  */
 p2p_status p2pi_gaps_choose(const p2pi_survey *survey, p2pi_gap_role *roles);
 

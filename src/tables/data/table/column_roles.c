@@ -80,7 +80,7 @@ next_letter(p2pi_span *name)
     return 0;
 }
 
-/* Blame a column that the table lacks, and propose a name of the table that differs only in case or blanks. */
+/* Report a column that is missing from the file, and suggest one whose name differs only in case or spaces. */
 static p2p_text
 miss_column(const p2pi_grid *grid, p2pi_span name)
 {
@@ -118,7 +118,7 @@ report_ignored(const p2pi_grid *grid, const unsigned char *is_known)
         p2pi_guess(grid->guesses, "these columns are not in the configuration, so they are ignored: %s", list);
 }
 
-/* ---- the columns of a description */
+/* ---- columns listed in the configuration */
 
 /* Each line is "KIND NAME", and the first one has the label. The scan reads the lines of the kind `class`. */
 static p2p_status
@@ -281,7 +281,7 @@ label_is(const role_finder *self, const char *word)
     return strcmp(self->param->label.s, word) == 0;
 }
 
-/* A place may have another column at each site, so only a name replaces the label of a description. */
+/* A position may refer to a different column at each site, so only a name can override the configured label. */
 static p2p_status
 find_label(role_finder *self)
 {
@@ -422,7 +422,7 @@ begin(role_finder *self, p2pi_roles *out, const p2pi_grid *grid, size_t columns)
     return p2pi_arena_status(grid->arena);
 }
 
-/* A table with exactly `features` columns has no label. */
+/* A file with exactly `features` columns has no label. */
 static p2p_status
 choose(role_finder *self, const p2pi_format *format, const char *site, size_t features)
 {

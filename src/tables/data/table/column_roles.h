@@ -1,4 +1,4 @@
-/* Decides which columns of a table are the label, the features and the site. The other columns are not read. */
+/* Decides which columns of a file hold the label, the features and the site. All other columns are skipped. */
 #ifndef P2PI_COLUMN_ROLES_H
 #define P2PI_COLUMN_ROLES_H
 
@@ -14,18 +14,19 @@ typedef enum { P2PI_UNTYPED, P2PI_NUMBERS, P2PI_WORDS, P2PI_CATEGORIES /* words 
 /** Columns are counted from 0. The arrays are in the arena of the grid. */
 typedef struct {
     size_t count;
-    size_t *used; /* the label, then the features. Only a table for a schema may lack the label */
+    size_t *used; /* the label, then the features; the label may be absent only when reading with a schema */
     size_t site;  /* or P2PI_NO_COLUMN */
-    size_t auxiliary[P2PI_AUXILIARY_OPTIONS]; /* or P2PI_NO_COLUMN. A table for a schema has only its offsets */
+    /* or P2PI_NO_COLUMN; only offsets are used when reading with a schema */
+    size_t auxiliary[P2PI_AUXILIARY_OPTIONS];
     int has_auxiliary;
     p2pi_column_type *types; /* of all columns of the grid */
 } p2pi_roles;
 
 /**
- * Follow the options of the grid, and guess the rest from its first rows.
+ * Assign roles according to the grid's options, and guess the rest from its first rows.
  *
- * @param site column of the shard rule; "": none.
- * @return P2P_OK; P2P_EINVAL: an option names no column, or contradicts another one; the errors of the format.
+ * @param site the partitioning column, or "".
+ * @return P2P_OK; P2P_EINVAL if an option names an unknown column or contradicts another; an error of the format.
  */
 p2p_status p2pi_roles_choose(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *grid, const char *site);
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 enum { FEW = 10, MANY = 30, FIRST_YEAR = 1500, LAST_YEAR = 2200 };
-enum { SAMPLE = 1000, SAMPLE_WIDTH = 1025 /* a wider table has no table of coefficients */ };
+enum { SAMPLE = 1000, SAMPLE_WIDTH = 1025 /* wider data sets have no coefficient table */ };
 
 static bool
 is_lower(char c)

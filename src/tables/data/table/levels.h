@@ -1,4 +1,4 @@
-/* A set of distinct words. Each word has a number: 0 for the first that was added, and so on. */
+/* Interns the levels of a categorical column, numbering distinct words from 0 in order of insertion. */
 #ifndef P2PI_LEVELS_H
 #define P2PI_LEVELS_H
 

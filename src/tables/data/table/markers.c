@@ -13,7 +13,7 @@ add_word(p2p_text *list, p2pi_span word)
                      (int)word.len, word.at);
 }
 
-/* A model knows its columns of numbers, so a new table needs no number beside the marker. */
+/* A model already knows which columns are numeric, so new data need not contain a number alongside the marker. */
 void
 p2pi_markers_list(const p2pi_survey *survey, p2p_text *list)
 {

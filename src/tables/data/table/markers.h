@@ -1,4 +1,4 @@
-/* Words such as "unknown" that stand among the numbers of a column, and mean a missing value. */
+/* Detects missing-value markers: words such as "unknown" in an otherwise numeric column. */
 #ifndef P2PI_MARKERS_H
 #define P2PI_MARKERS_H
 
@@ -10,8 +10,8 @@
 void p2pi_markers_list(const p2pi_survey *survey, p2p_text *list);
 
 /**
- * Replace the word auto in the option na of an open origin, by the usual words and the markers of its table. This costs
- * a pass. It ignores the errors of the table, which the next pass reports.
+ * Expand `auto` in the `na` option of an open origin to the usual markers plus those found in the file. This costs an
+ * extra pass. Errors in the file are ignored, because the next pass reports them.
  *
  * @param site, schema as for p2pi_table_open.
  */

@@ -1,6 +1,6 @@
 /*
- * Finds numbers that probably stand for a missing value, such as -99 among weights. A few such cells can spoil a fit, and
- * no person sees the tables of all sites.
+ * Detects sentinel numbers that probably mean a missing value, such as -99 in a column of weights. A few such cells
+ * can ruin a fit, and nobody is in a position to inspect the data of all sites.
  */
 #ifndef P2PI_MISSING_CODES_H
 #define P2PI_MISSING_CODES_H

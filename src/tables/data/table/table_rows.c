@@ -95,7 +95,7 @@ refuse_mixture(const p2pi_table *self, size_t k, const char *text)
     const char *advice =
         self->for_schema ? "" : "; text=COLUMN reads all values as categories, na=WORD reads a word as missing";
 
-    if (self->grid.input->columns != NULL) /* the description has decided the type */
+    if (self->grid.input->columns != NULL) /* the configuration has fixed the type */
         advice = "; correct the cell, or let na=auto/WORD read it as missing";
     if (self->roles.types[k] == P2PI_NUMBERS)
         return p2p_fail(P2P_EPARSE, "\"%.40s\": expected a finite number%s", text, advice);
@@ -193,7 +193,7 @@ read_value(p2pi_table *self, const p2pi_cells *row, size_t k, double *value)
     return at_cell(self, k, st);
 }
 
-/* Returns true for the most common cell: a number that changes none of the findings. */
+/* Fast path: returns true for an ordinary number, which reveals nothing new about the file. */
 static inline bool
 read_usual(const p2pi_table *self, const p2pi_cells *row, size_t k, double *value)
 {
@@ -350,7 +350,7 @@ p2pi_table_read(p2pi_table *self, p2pi_visit_row *visit, void *user)
     return P2P_OK;
 }
 
-/* ---- the table */
+/* ---- the file */
 
 /* The second column "a" becomes "a.1", as in pandas. Columns without a name are usually left out. */
 static p2p_status
@@ -389,7 +389,7 @@ clean_names(p2pi_table *self)
     return p2pi_arena_status(grid->arena);
 }
 
-/* With the shard rule `column`, the table has its sites already. A site with its own file replaces auto by its name. */
+/* With shard=column, the file already has a site column. A site with a local file replaces `auto` by its own name. */
 static p2p_status
 add_site_column(p2pi_table *self, const char *site)
 {

@@ -1,4 +1,4 @@
-/* Reads the cells of a table as records: numbers, levels and missing values. */
+/* Converts the cells of a tabular file to records of numbers, levels and missing values. */
 #ifndef P2PI_TABLE_ROWS_H
 #define P2PI_TABLE_ROWS_H
 
@@ -9,7 +9,7 @@
 /** The points in the numbers of a column. A later constant replaces an earlier one. */
 typedef enum { P2PI_NO_POINTS, P2PI_MAYBE_THOUSANDS, P2PI_SURE_POINTS } p2pi_points;
 
-/** Findings of the last pass. */
+/** Observations from the latest pass. */
 typedef struct {
     size_t rows, dropped; /* rows includes the dropped rows */
     size_t weightless;    /* further rows that are left out, because their weight or their trials are 0 */
@@ -27,17 +27,17 @@ typedef struct {
     p2p_missing missing;
     int for_schema;  /* no row is dropped, and labels may be missing */
     int lacks_means; /* of the schema, so no option can fill a gap */
-    int latin;       /* some text is no UTF-8 */
+    int latin;       /* some text is not valid UTF-8 */
     p2pi_table_counts counts;
     double *values;
     p2pi_extremes *extremes; /* in the order of roles.used; NULL after the first pass */
 } p2pi_table;
 
 /**
- * Open a table, and choose its columns. Zero it first. Close it afterwards, also after an error.
+ * Open a tabular file and select its columns. *self must be zeroed first, and closed even after an error.
  *
- * @param site   column of the shard rule; "": none.
- * @param schema the columns to read; NULL: the options of the input choose them.
+ * @param site   the partitioning column, or "".
+ * @param schema the columns to read, or NULL to select them by the input's options.
  */
 p2p_status p2pi_table_open(p2pi_table *self, const p2pi_format *format, const p2pi_input *input, const char *site,
                            const p2p_schema *schema, p2pi_guesses *guesses);
