@@ -6,8 +6,8 @@
  *                                    + lambda/2 |theta|^2 - gamma/2 |psi|^2,   s the logistic function
  *
  * The operator is smooth but not monotone, and is stable at theta = mean a - mean z, psi = 0. Each node draws
- * a = mean + normal/2 and z = normal/2 from rounds 6 and 7 of its data stream. The common mean is uniform in [-1, 1), and
- * comes from round 5 of node 0's stream.
+ * a = mean + normal/2 and z = normal/2 from rounds 6 and 7 of its data stream. The common mean is uniform in [-1, 1),
+ * and comes from round 5 of node 0's stream.
  *
  * Source: a linear discriminator as in Mescheder, Geiger, Nowozin, ICML 2018, arXiv:1801.04406, section 2.
  */

@@ -1,7 +1,7 @@
 /*
  * Cox models are stratified by site, so each site has its own baseline hazard. A row with score u has the risk
- * r = exp(u). At a time with d events, let R be the sum of r over the rows still at risk, and D the sum over the events.
- * With Efron's approximation for ties,
+ * r = exp(u). At a time with d events, let R be the sum of r over the rows still at risk, and D the sum over the
+ * events. With Efron's approximation for ties,
  *
  *     loss = sum over event times of ( sum_{k<d} log(R - (k/d) D) - sum over the events of u )
  *
