@@ -90,7 +90,7 @@ def test_sparse_rows_with_a_year_need_few_rounds():
     assert_allclose(fit.value, ridge_optimum(X.toarray(), y, penalty)[1], rtol=1e-7)
 
 
-def test_a_slow_table_gets_its_epochs():
+def test_a_slowly_converging_data_set_gets_restart_cycles():
     """Steep correlated columns make the scaled residual small from the start, while the bound is still huge."""
     random = np.random.default_rng(1)
     X = 100 * random.normal(size=(300, 3)) @ random.normal(size=(3, 600)) + random.normal(size=(300, 600))

@@ -139,7 +139,7 @@ def test_the_tolerance_is_the_limit():
         assert fit(X, y, "least-squares", tolerance=1e-6).verdict.proof == "above-limit"
 
 
-def test_a_call_fails_if_the_figure_omits_a_site_that_nobody_has_named():
+def test_a_call_fails_if_the_error_bound_omits_an_unnamed_site():
     X, y = table(False)
     y[SITE == 3] += 100
     unnamed, named = fit(X, y, "least-squares").verdict, fit(X, y, "least-squares", byzantine="stop@3").verdict
@@ -159,7 +159,7 @@ def test_a_call_fails_if_the_figure_omits_a_site_that_nobody_has_named():
         ("logistic", {"method": "robust-choco"}, None),
     ],
 )
-def test_each_kind_of_model_says_what_it_proves(problem, settings, measure):
+def test_each_kind_of_model_says_what_it_certifies(problem, settings, measure):
     verdict = fit(*table(True), problem, **settings).verdict
     assert (verdict.outcome, verdict.measure) == ("approximate", measure)
     assert ("estimate" in str(verdict)) == (measure == "error-estimate")

@@ -90,7 +90,7 @@ def slide(swarm, rank, steps=100, rate=0.01):
 
 
 @pytest.mark.parametrize("topology, nodes", [("complete", 4), ("torus", 9)])
-def test_tolerate_keeps_the_length_of_equal_updates(topology, nodes):
+def test_max_byzantine_keeps_the_length_of_equal_updates(topology, nodes):
     assert p2popt.simulate(nodes, max_byzantine=1, topology=topology).run(slide) == pytest.approx(
         [1] * nodes, abs=0.02
     )

@@ -158,7 +158,7 @@ def test_a_large_problem_gets_a_diagonal(method):
 
 
 @pytest.mark.parametrize("dim", [3, 200])
-def test_a_saved_state_has_the_metric(dim):
+def test_a_saved_state_includes_the_preconditioner(dim):
     random = np.random.default_rng(2)
     gradients, _ = least_squares(
         random.normal(size=(8 * dim, dim)) * np.geomspace(1, 1e6, dim), random.normal(size=8 * dim)
@@ -192,7 +192,7 @@ def test_shorter_steps_hold_nodes_together_whose_functions_are_not_convex():
 
 
 @pytest.mark.parametrize("saves_in", range(14, 20))
-def test_a_run_resumes_while_the_metric_travels(saves_in):
+def test_a_run_resumes_during_a_preconditioner_broadcast(saves_in):
     gradients, best = least_squares(HOUSES * [1, 1, 100], PRICES)
     simulation, work = p2popt.simulate(NODES, topology="path"), loop(gradients, np.zeros(3))
     first = simulation.run(lambda swarm, rank: work(swarm, rank, saves_in=saves_in))
@@ -201,7 +201,7 @@ def test_a_run_resumes_while_the_metric_travels(saves_in):
         assert_allclose(x, best, rtol=1e-6)
 
 
-def test_a_state_with_a_metric_needs_a_tolerance():
+def test_a_preconditioned_state_needs_a_tolerance():
     """Without checks, nodes in different epochs would never meet again, and no entry could leave its bound."""
     work = loop(least_squares(HOUSES, PRICES)[0], np.zeros(3))
     first = p2popt.simulate(NODES).run(lambda swarm, rank: work(swarm, rank, saves_in=30))
@@ -210,7 +210,7 @@ def test_a_state_with_a_metric_needs_a_tolerance():
 
 
 @pytest.mark.parametrize("leaves_in", range(14, 20))
-def test_the_metric_passes_a_node_that_has_left(leaves_in):
+def test_the_preconditioner_bypasses_a_node_that_has_left(leaves_in):
     """In some of these rounds, node 1 has the only copy for the nodes 2 and 3."""
     units = np.geomspace(1e-3, 1e3, 130)
 

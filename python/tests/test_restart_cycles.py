@@ -129,7 +129,7 @@ def test_a_run_leaves_a_saddle(bound):
     assert_allclose(abs(result.x), [1, 1], rtol=1e-6)
 
 
-def test_a_method_without_epochs_has_no_success_at_a_saddle():
+def test_a_method_without_restarts_does_not_succeed_at_a_saddle():
     result = p2popt.minimize(None, [3, 0], jac=[two_wells] * 2, method="cold:step=0.3", rounds=1000)
     assert result.x[1] == 0 and not result.success
 
@@ -164,7 +164,7 @@ def test_forward_differences_from_0_converge():
 
 
 @pytest.mark.parametrize("method", ["cold", "acold", "dyna-cold"])
-def test_a_small_table_gets_the_metric_and_keeps_its_bound(method):
+def test_a_small_data_set_is_preconditioned_and_keeps_its_bound(method):
     """With its L, cold needs thousands of rounds for these correlated columns."""
     random = np.random.default_rng(1)
     rows = random.normal(size=(400, 1)) + 0.15 * random.normal(size=(400, 20))

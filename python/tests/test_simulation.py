@@ -294,7 +294,7 @@ def test_wrong_bounds_are_refused(bounds, text):
         p2popt.simulate(3, method="extragradient").run(lambda swarm, rank: play(swarm, rank, **bounds))
 
 
-def test_patience_ends_with_the_same_checked_point_at_a_slow_node():
+def test_a_skipped_straggler_ends_with_the_same_checked_point():
     gradients = [0] * 4
 
     def solve(swarm, rank):

@@ -186,7 +186,7 @@ def test_ctrl_c_ends_an_endless_run(monkeypatch):
     signal.signal(signal.SIGINT, previous)
 
 
-def test_tolerate_minimises_the_objective_of_the_limited_weights():
+def test_max_byzantine_minimises_the_objective_of_the_limited_weights():
     result = p2popt.solve(X[:100], Y[:100], RIDGE, nodes=5, max_byzantine=1, rows="2000,600,300,120,60")
     weights = np.repeat(np.array([480, 480, 300, 120, 60]) / 1440, 20) / 20
     rows, labels = X[:100], Y[:100]
@@ -196,7 +196,7 @@ def test_tolerate_minimises_the_objective_of_the_limited_weights():
     assert 0 <= result.gap < 0.01 * result.optimum
 
 
-def test_tolerate_measures_rows_in_memory_in_the_metric_of_their_hessians(caplog):
+def test_max_byzantine_preconditions_in_memory_rows_with_their_hessians(caplog):
     random = np.random.default_rng(1)
     rows = random.normal(size=(700, 1)) + 0.1 * random.normal(size=(700, 3))
     labels = rows.sum(1) + random.normal(size=700)

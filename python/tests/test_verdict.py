@@ -119,7 +119,7 @@ def test_a_far_start_does_not_loosen_the_verdict(method, dtype, start):
     assert_allclose(points[0], np.linalg.solve(HESSIANS.sum(0), -OFFSETS.sum(0)), atol=1e-3)
 
 
-def test_a_metric_regains_the_digits_of_a_far_start():
+def test_preconditioning_regains_the_digits_of_a_far_start():
     points, node, _ = run(affine(HESSIANS), np.full(DIM, 1e12), {"smoothness": 0}, method="acold")
     assert node.verdict.outcome == "converged"
     assert_allclose(points[0], np.linalg.solve(HESSIANS.sum(0), -OFFSETS.sum(0)), rtol=1e-7)
@@ -182,7 +182,7 @@ def test_a_slack_row_does_not_loosen_the_verdict(dtype, copies, factor, limit, s
     assert not is_accepted(5.99 if dtype == np.float32 else 5.9998, 4, 2, 1, 0)
 
 
-def test_a_slack_row_does_not_shrink_the_figure():
+def test_a_slack_row_does_not_shrink_the_optimality_measure():
     verdict = verdict_at(np.array([1 + 1e-14, 0]), lambda x: x - [1, -1e30], lower=0)
     assert verdict.outcome == "converged" and 1e-15 < verdict.figure < 1e-13
 
@@ -326,7 +326,7 @@ def test_an_intercept_that_is_rounding_noise_ends_the_run():
     assert (fit.verdict.outcome, fit.verdict.measure) == ("stationary", "gradient") and fit.rounds < 1000
 
 
-def test_a_hopeless_run_ends_early_with_the_figure_of_its_result():
+def test_a_hopeless_run_ends_early_with_its_optimality_measure():
     with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
         fit = p2popt.solve(ROWS, LABELS, "ridge:lambda=1,intercept=no", 2, method="cold:step=1e-6", report_every=0)
     gradient = ROWS.T @ (ROWS @ fit.x - LABELS) / len(ROWS) + fit.x

@@ -29,8 +29,8 @@ check_keys(const p2p_swarm *swarm)
     static const char all[] = "an averager adds the gradients of all nodes in each step";
     const p2pi_description *v = &swarm->values;
 
-    if (v->tolerate > 0 || (v->aggregator.traits & P2P_SPEC_ROBUST))
-        return refuse(swarm, v->tolerate > 0 ? "max-byzantine" : "aggregator", "an averager trusts all nodes");
+    if (v->max_byzantine > 0 || (v->aggregator.traits & P2P_SPEC_ROBUST))
+        return refuse(swarm, v->max_byzantine > 0 ? "max-byzantine" : "aggregator", "an averager trusts all nodes");
     if (v->every > 0 || !isinf(v->straggler_seconds))
         return refuse(swarm, v->every > 0 ? "round-duration" : "straggler-timeout", all);
     if (p2pi_swarm_is_given(swarm, "method") && !is_plain_sgd(&v->method))

@@ -76,7 +76,7 @@ START_TEST(a_partition_heals)
 END_TEST
 
 /* The link stalls until the other edges have done further rounds. At last it is cut, so that messages are lost. */
-START_TEST(patience_outlasts_a_flapping_link)
+START_TEST(a_swarm_that_skips_stragglers_survives_a_flapping_link)
 {
     begin(1, KEYS("rounds=4000000000", "report-every=10", "straggler-timeout=auto", "method=acold"));
     for (int flap = 0; flap < 6; flap++) {
@@ -149,15 +149,15 @@ main(void)
 {
     const char *seeds = getenv("FAULT_SEEDS");
     Suite *suite = suite_create("faults of links");
-    TCase *tc = tcase_create("faults"), *patience = tcase_create("patience");
+    TCase *tc = tcase_create("faults"), *stragglers = tcase_create("stragglers");
 
     tcase_set_timeout(tc, 300);
     tcase_add_test(tc, edges_recover);
     tcase_add_test(tc, a_partition_heals);
     tcase_add_loop_test(tc, a_swarm_survives_its_schedule, 0, seeds ? SETTINGS * atoi(seeds) : 0);
     suite_add_tcase(suite, tc);
-    tcase_set_timeout(patience, 300);
-    tcase_add_test(patience, patience_outlasts_a_flapping_link);
-    suite_add_tcase(suite, patience);
+    tcase_set_timeout(stragglers, 300);
+    tcase_add_test(stragglers, a_swarm_that_skips_stragglers_survives_a_flapping_link);
+    suite_add_tcase(suite, stragglers);
     return run_suites(1, &suite);
 }

@@ -108,7 +108,7 @@ START_TEST(no_node_waits_for_a_slow_process)
 }
 END_TEST
 
-START_TEST(patient_processes_go_on_without_a_killed_one)
+START_TEST(processes_that_skip_stragglers_go_on_without_a_killed_one)
 {
     crowd_prepare(&c, 5, "tcp", 1,
                   KEYS("rounds=400", "straggler-timeout=auto", "topology=complete", "round-timeout=60"));
@@ -127,7 +127,7 @@ START_TEST(patient_processes_go_on_without_a_killed_one)
 }
 END_TEST
 
-START_TEST(a_request_stops_a_swarm_with_patience)
+START_TEST(a_request_stops_a_swarm_that_skips_stragglers)
 {
     crowd_prepare(&c, 4, "ipc", 0, KEYS("rounds=4000000000", "straggler-timeout=auto", "topology=ring"));
     for (size_t i = 0; i < 4; i++)
@@ -374,7 +374,7 @@ int
 main(void)
 {
     Suite *suite = suite_create("swarms of processes");
-    TCase *tc = tcase_create("swarms"), *patience = tcase_create("patience");
+    TCase *tc = tcase_create("swarms"), *stragglers = tcase_create("stragglers");
 
     tcase_set_timeout(tc, 300);
     tcase_add_loop_test(tc, processes_do_what_the_simulator_does, 0, 4);
@@ -391,10 +391,10 @@ main(void)
     tcase_add_test(tc, who_is_missing_is_named);
     tcase_add_test(tc, the_last_of_two_nodes_reports_the_failure);
     suite_add_tcase(suite, tc);
-    tcase_set_timeout(patience, 300);
-    tcase_add_test(patience, no_node_waits_for_a_slow_process);
-    tcase_add_test(patience, patient_processes_go_on_without_a_killed_one);
-    tcase_add_test(patience, a_request_stops_a_swarm_with_patience);
-    suite_add_tcase(suite, patience);
+    tcase_set_timeout(stragglers, 300);
+    tcase_add_test(stragglers, no_node_waits_for_a_slow_process);
+    tcase_add_test(stragglers, processes_that_skip_stragglers_go_on_without_a_killed_one);
+    tcase_add_test(stragglers, a_request_stops_a_swarm_that_skips_stragglers);
+    suite_add_tcase(suite, stragglers);
     return run_suites(1, &suite);
 }

@@ -29,7 +29,7 @@ accepts(const char *path, const json_t *file)
 
 /* Take note of an error, and of the first that is too large. */
 static void
-judge(run *r, const char *what, size_t node, double error, double allowed)
+assess(run *r, const char *what, size_t node, double error, double allowed)
 {
     if (!(error <= r->worst))
         r->worst = error;
@@ -51,9 +51,9 @@ compare(run *r, const char *what, size_t node, size_t count, const double *x, co
     double *y = golden_vector(count);
 
     if (golden_numbers(expected, count, y) != count)
-        judge(r, what, node, INFINITY, 0);
+        assess(r, what, node, INFINITY, 0);
     else
-        judge(r, what, node, golden_error(count, x, y), 1e-12);
+        assess(r, what, node, golden_error(count, x, y), 1e-12);
 }
 
 /* "hidden=5/4,act=tanh,classes=3": the first width is that of the data, the last the number of classes. */
@@ -281,7 +281,7 @@ compare_solution(run *r, const json_t *zstar)
         require(r, p2p_problem_grad(r->problems[i], (p2p_view){ z, r->dim, P2P_F64 }, NULL, 0, out));
         p2p_vec_axpy((p2p_vec){ sum, r->dim, P2P_F64 }, 1 / (double)r->nodes, p2p_view_of(out));
     }
-    judge(r, "operator at the solution", 0, p2p_vec_norm2((p2p_view){ sum, r->dim, P2P_F64 }), 1e-12);
+    assess(r, "operator at the solution", 0, p2p_vec_norm2((p2p_view){ sum, r->dim, P2P_F64 }), 1e-12);
 }
 
 static void
@@ -307,7 +307,7 @@ compare_all(run *r, const json_t *file)
         double expected = json_number_value(json_array_get(smoothness, i)), l, mu;
 
         require(r, p2p_problem_constants(r->problems[i], &l, &mu));
-        judge(r, "L", i, fabs(l - expected) / expected, 1e-9);
+        assess(r, "L", i, fabs(l - expected) / expected, 1e-9);
     }
 }
 

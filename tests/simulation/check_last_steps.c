@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { SITES = 3, STEPS = 14, SHORT = 5, PATIENCE = 180 /* seconds */, LOG_BYTES = 1 << 14 };
+enum { SITES = 3, STEPS = 14, SHORT = 5, MAX_WAIT = 180 /* seconds */, LOG_BYTES = 1 << 14 };
 
 typedef enum { KILL, INTERRUPT, CUT, MUTE, FAULTS } fault_kind;
 
@@ -174,7 +174,7 @@ run_trial(trial *t)
 {
     for (size_t i = 0; i < SITES; i++)
         start(t, i);
-    run_until(t, t->length + PATIENCE);
+    run_until(t, t->length + MAX_WAIT);
     return t;
 }
 
@@ -221,7 +221,7 @@ START_TEST(each_site_has_the_model_or_says_what_to_do)
     for (size_t k = 0; k < 2 * FAULTS * STEPS; k++) {
         trial *t = new_trial(victim);
 
-        t->length = k % 2 == 0 ? SHORT : PATIENCE;
+        t->length = k % 2 == 0 ? SHORT : MAX_WAIT;
         t->fault = (fault_kind)(k / 2 % FAULTS);
         t->step = calm->messages - 1 - k / 2 / FAULTS;
         run_trial(t);
@@ -246,7 +246,7 @@ START_TEST(all_sites_learn_of_an_interrupted_start)
     p2p_node_leave(t->cluster.node[2], P2P_LEAVE_TO_REJOIN);
     run_until(t, 4);
     start(t, 1);
-    run_until(t, PATIENCE);
+    run_until(t, MAX_WAIT);
     for (size_t rank = 0; rank < 2; rank++) {
         demand(t, rank,
                strstr(t->of[rank].log, "node 2 has withdrawn until it is restarted: it was interrupted") != NULL,
@@ -254,7 +254,7 @@ START_TEST(all_sites_learn_of_an_interrupted_start)
         demand(t, rank, strstr(t->of[rank].log, "Ctrl-C") != NULL, "does not say how to end its wait");
     }
     start(t, 2);
-    run_until(t, 2 * PATIENCE);
+    run_until(t, 2 * MAX_WAIT);
     for (size_t rank = 0; rank < SITES; rank++)
         demand(t, rank, !isnan(t->of[rank].result_at), "has no model");
     free_trial(t);

@@ -237,7 +237,7 @@ run_to_end(churn_run *self)
 static p2p_status
 describe(churn_run *self, p2p_swarm *swarm, uint64_t seed)
 {
-    const bool is_patient = self->kind != GAME && below(&self->random, 1) < 0.3;
+    const bool skips_stragglers = self->kind != GAME && below(&self->random, 1) < 0.3;
     char text[32];
 
     snprintf(text, sizeof text, "%u", (unsigned)(seed % INT32_MAX));
@@ -245,13 +245,13 @@ describe(churn_run *self, p2p_swarm *swarm, uint64_t seed)
     P2P_TRY(p2p_swarm_set(swarm, "search", "no"));
     P2P_TRY(p2p_swarm_set(swarm, "topology", "exponential"));
     P2P_TRY(p2p_swarm_set(swarm, "tolerance", self->kind == DECLARED ? "1e-10" : "1e-8"));
-    P2P_TRY(p2p_swarm_set(swarm, "straggler-timeout", is_patient ? "auto" : "never"));
+    P2P_TRY(p2p_swarm_set(swarm, "straggler-timeout", skips_stragglers ? "auto" : "never"));
     for (size_t rank = 0; rank < self->nodes; rank++)
         P2P_TRY(p2p_swarm_add(swarm, NULL, NULL));
     if (self->verbose)
         printf(
             "# kind %d, %zu entries, patience %d, crash every %g s, churn %d, %zu cuts, slow %g, loss %g, root %d\n",
-            self->kind, self->dim, is_patient, self->crash_every, (int)self->links.churn, self->cut_count,
+            self->kind, self->dim, skips_stragglers, self->crash_every, (int)self->links.churn, self->cut_count,
             self->links.slow, self->links.node_loss, (int)self->links.sick_root);
     return P2P_OK;
 }

@@ -9,7 +9,7 @@
 #include "random_choice.h"
 #include "service_sites.h"
 
-enum { ALL = (1 << SEATS) - 1, CHANGES_MAX = 12, PATIENCE = 3600 /* seconds */ };
+enum { ALL = (1 << SEATS) - 1, CHANGES_MAX = 12, MAX_WAIT = 3600 /* seconds */ };
 enum { JOINS, IS_REMOVED, DIE, RETURN, RESTART, EDIT, SPLIT, HEAL, CHANGE_KINDS };
 
 /* A round needs 0.05 s without a rest. */
@@ -38,7 +38,7 @@ check_calm_change(service *self)
     table_draw(&self->sites[rank].table, &self->random);
     P2P_TRY(service_kill(self, 1u << rank, 0));
     P2P_TRY(service_start(self, ALL));
-    P2P_TRY(service_reach_optimum(self, PATIENCE));
+    P2P_TRY(service_reach_optimum(self, MAX_WAIT));
     return self->has_stalled ? p2p_fail(P2P_EPROTO, "a verdict says that the run has stalled") : P2P_OK;
 }
 
@@ -102,9 +102,9 @@ run_study(service *self, int verbose)
     }
     service_split(self, 0);
     P2P_TRY(service_start(self, ALL));
-    P2P_TRY(service_reach_optimum(self, PATIENCE));
+    P2P_TRY(service_reach_optimum(self, MAX_WAIT));
     P2P_TRY(service_run(self, 30)); /* edges that return after this check cause another one */
-    P2P_TRY(service_reach_optimum(self, PATIENCE));
+    P2P_TRY(service_reach_optimum(self, MAX_WAIT));
     if (self->quarantines > 0)
         return p2p_fail(P2P_EPROTO, "an honest site was quarantined");
     P2P_TRY(check_rest(self));

@@ -137,9 +137,11 @@ describe(study *self, p2p_random *random, const char *rounds)
     static const char *const methods[] = { "acold", "acold", "acold", "cold:step=0.05" };
     const char *graph = PICK(random, graphs);
     const char *method = PICK(random, methods);
-    const char *patience = below(random, 1) < 0.5 ? "auto" : "never";
-    const char *const keys[][2] = { { "topology", graph }, { "method", method }, { "straggler-timeout", patience },
-                                    { "rounds", rounds },  { "tolerance", "0" }, { "round-timeout", "2" } };
+    const char *straggler_timeout = below(random, 1) < 0.5 ? "auto" : "never";
+    const char *const keys[][2] = {
+        { "topology", graph }, { "method", method }, { "straggler-timeout", straggler_timeout },
+        { "rounds", rounds },  { "tolerance", "0" }, { "round-timeout", "2" }
+    };
 
     P2P_TRY(p2p_swarm_new(&self->swarm));
     for (size_t i = 0; i < COUNT(keys); i++)
@@ -149,7 +151,7 @@ describe(study *self, p2p_random *random, const char *rounds)
     for (size_t i = 0; i < self->count; i++)
         P2P_TRY(p2p_swarm_add(self->swarm, NULL, NULL));
     if (self->verbose)
-        printf("# %s on a %s of %zu, patience %s\n", method, graph, self->count, patience);
+        printf("# %s on a %s of %zu, patience %s\n", method, graph, self->count, straggler_timeout);
     return P2P_OK;
 }
 
@@ -225,7 +227,7 @@ train(study *self)
 static const double STOPPED_LOSS_FACTOR = 2;
 
 static p2p_status
-judge(const study *self)
+assess(const study *self)
 {
     const double start = objective((double[DIM]){ 0 });
     const site *first = NULL;
@@ -259,7 +261,7 @@ sgd_study(uint64_t seed, int verbose)
     if (st == P2P_OK)
         st = train(&self);
     if (st == P2P_OK)
-        st = judge(&self);
+        st = assess(&self);
     p2pi_sim_run_destroy(&self.run);
     p2p_swarm_destroy(&self.swarm);
     return st;

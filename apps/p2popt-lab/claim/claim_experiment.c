@@ -290,7 +290,7 @@ verdict_of(const claim_experiment *self, size_t part)
 }
 
 static p2p_status
-judge(claim_experiment *self)
+evaluate_claim(claim_experiment *self)
 {
     const claim *c = self->claim;
 
@@ -323,7 +323,7 @@ claim_experiment_run(claim_experiment *out, const claim *c, const claim_design *
     out->runs = pool->runs - runs;
     out->cpu_seconds = pool->cpu_seconds - cpu_seconds;
     if (st == P2P_OK)
-        return judge(out);
+        return evaluate_claim(out);
     if (out->contest.culprit < c->case_count)
         return p2p_fail(st, "%s:%u: %s", c->path, c->cases[out->contest.culprit].line, p2p_last_error());
     return p2p_fail(st, "%s: %s", c->path, p2p_last_error());

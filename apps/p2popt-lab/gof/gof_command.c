@@ -140,7 +140,7 @@ test(fit *f, gof_verdict *v)
         return p2p_fail(P2P_ENOMEM, "no memory for %zu users", f->users.count);
     st = hold_poll(f, answers);
     if (st == P2P_OK)
-        st = gof_test_judge(&f->test, answers, v);
+        st = gof_test_decide(&f->test, answers, v);
     free(answers);
     return st;
 }

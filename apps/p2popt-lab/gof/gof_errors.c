@@ -42,7 +42,7 @@ run_test(error_study *s, const gof_statistic *source, p2p_random *random, gof_ve
     st = gof_test_open(&test);
     if (st == P2P_OK) {
         gof_test_ask(&test, 0, s->answers);
-        st = gof_test_judge(&test, s->answers, verdict);
+        st = gof_test_decide(&test, s->answers, verdict);
     }
     gof_test_clear(&test);
     return st;

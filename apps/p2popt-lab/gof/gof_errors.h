@@ -20,7 +20,7 @@ typedef struct {
  *
  * @param settings a test that is not open. Its users are ignored.
  * @return P2P_OK; P2P_EINVAL: the files have different numbers of symbols; the errors of gof_users_read_distribution
- *     and gof_test_judge.
+ *     and gof_test_decide.
  */
 p2p_status gof_errors_measure(gof_errors *out, const gof_experiment *experiment, const gof_test *settings);
 

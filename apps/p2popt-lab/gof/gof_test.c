@@ -130,7 +130,7 @@ gof_test_describe(const gof_test *self, char *text, size_t cap)
 /* ---- the verdict */
 
 static p2p_status
-judge_round(gof_test *self, unsigned t, const uint32_t *answers, uint32_t *own, gof_verdict *v)
+evaluate_round(gof_test *self, unsigned t, const uint32_t *answers, uint32_t *own, gof_verdict *v)
 {
     gof_round *r = &self->round[t];
     const size_t all = self->users->count, n = (all + self->rounds - 1 - t) / self->rounds;
@@ -159,7 +159,7 @@ judge_round(gof_test *self, unsigned t, const uint32_t *answers, uint32_t *own, 
 }
 
 p2p_status
-gof_test_judge(gof_test *self, const uint32_t *answers, gof_verdict *v)
+gof_test_decide(gof_test *self, const uint32_t *answers, gof_verdict *v)
 {
     const size_t all = self->users->count;
     uint32_t *own = malloc(all * sizeof *own);
@@ -167,7 +167,7 @@ gof_test_judge(gof_test *self, const uint32_t *answers, gof_verdict *v)
 
     *v = (gof_verdict){ .least = all };
     for (unsigned t = 0; t < self->rounds && st == P2P_OK; t++)
-        st = judge_round(self, t, answers, own, v);
+        st = evaluate_round(self, t, answers, own, v);
     free(own);
     v->needed = users_needed(self);
     return st;

@@ -45,6 +45,6 @@ void gof_test_ask(void *user, size_t rank, uint32_t *own);
 void gof_test_describe(const gof_test *self, char *text, size_t cap);
 
 /** P2P_EINVAL: a part of the symbols has fewer than two users. */
-p2p_status gof_test_judge(gof_test *self, const uint32_t *answers, gof_verdict *v);
+p2p_status gof_test_decide(gof_test *self, const uint32_t *answers, gof_verdict *v);
 
 #endif

@@ -60,7 +60,7 @@ fail(p2p_status status)
 
 /* Whether a compressor of the list takes the round's scale, so that --scale has a meaning. */
 static bool
-takes_scale(const compress_figures *f, size_t count)
+takes_scale(const compress_measurements *f, size_t count)
 {
     unsigned traits = 0;
 
@@ -74,27 +74,27 @@ measure(const codec_args *a, p2p_view x, char **specs, size_t count)
 {
     const char *origin = a->source.problem != NULL ? a->source.problem : a->source.generate;
     compress_subject subject = { a->source.path != NULL ? a->source.path : origin, x };
-    compress_figures *figures = calloc(count, sizeof *figures);
+    compress_measurements *measurements = calloc(count, sizeof *measurements);
     p2p_status st = P2P_OK;
     int kept = 1;
 
-    if (figures == NULL)
+    if (measurements == NULL)
         return fail(p2p_fail(P2P_ENOMEM, "no memory for %zu compressors", count));
     for (size_t i = 0; i < count && st == P2P_OK; i++) {
-        st = compress_measure(&figures[i], specs[i], x, &a->setting);
-        kept &= compress_verdict(&figures[i]) != 0;
+        st = compress_measure(&measurements[i], specs[i], x, &a->setting);
+        kept &= compress_verdict(&measurements[i]) != 0;
     }
-    if (st == P2P_OK && a->setting.env.scale != 0 && !takes_scale(figures, count))
+    if (st == P2P_OK && a->setting.env.scale != 0 && !takes_scale(measurements, count))
         st = p2p_fail(P2P_EINVAL, "--scale: expected a compressor that uses a per-round scale, such as binary");
     if (st == P2P_OK) {
         if (a->as_json)
-            compress_print_json(figures, count, &subject);
+            compress_print_json(measurements, count, &subject);
         else if (a->compare)
-            compress_print_table(figures, count, &subject);
+            compress_print_table(measurements, count, &subject);
         else
-            compress_print(figures, &subject);
+            compress_print(measurements, &subject);
     }
-    free(figures);
+    free(measurements);
     if (st != P2P_OK)
         return fail(st);
     return command_flush(&compress_command) != EXIT_OK || !kept ? EXIT_RUN : EXIT_OK;

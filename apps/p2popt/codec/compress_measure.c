@@ -84,7 +84,7 @@ largest_difference(p2p_view x, p2p_view y)
 
 /* Compress one message, and add its measurements to the running sums. */
 static p2p_status
-draw(session *s, compress_figures *f, double *squares, double *variance)
+draw(session *s, compress_measurements *f, double *squares, double *variance)
 {
     double norm = size_of(p2p_vec_norm2(s->x)), share = 1.0 / (double)f->draws, error;
     size_t frame_len;
@@ -127,7 +127,7 @@ allowed_error(const session *s, const p2p_compressor_constants *k)
 /* Any compressor of error a ||x||^2 spends at least (d/2) log2(1/a) bits; an unbiased one counts as a contractive one
  * of omega/(1 + omega). Safaryan, Shulgin, Richtarik, arXiv:2002.08958. */
 static double
-bits_bound(const compress_figures *f, size_t dim)
+bits_bound(const compress_measurements *f, size_t dim)
 {
     double a = f->constants.traits & P2P_UNBIASED ? f->error / (1 + f->error) : f->error;
 
@@ -137,7 +137,7 @@ bits_bound(const compress_figures *f, size_t dim)
 /* a = (1 - eta)/((1 - eta)^2 + omega) of a bias eta and a variance omega, with which any C comes nearest to being
  * contractive. Condat, Yi, Richtarik, arXiv:2205.04180. The mean of n messages has a part omega/n of chance. */
 static double
-best_scaling(const compress_figures *f, double variance)
+best_scaling(const compress_measurements *f, double variance)
 {
     const double n = (double)f->draws, omega = n > 1 ? variance * n / (n - 1) : 0,
                  kept = 1 - sqrt(fmax(0, square(f->bias) - omega / n));
@@ -146,7 +146,7 @@ best_scaling(const compress_figures *f, double variance)
 }
 
 static p2p_status
-measure_errors(session *s, compress_figures *f, const compress_setting *setting)
+measure_errors(session *s, compress_measurements *f, const compress_setting *setting)
 {
     const bool stateful = (f->constants.traits & P2P_STATEFUL) != 0;
     const bool repeats = stateful || (f->constants.traits & (P2P_RANDOM | P2P_SHARED)) != 0;
@@ -178,7 +178,7 @@ measure_errors(session *s, compress_figures *f, const compress_setting *setting)
 }
 
 int
-compress_verdict(const compress_figures *f)
+compress_verdict(const compress_measurements *f)
 {
     /* Rounding of the last place, and of dithers and scales in short formats. */
     const double slack = 1e-6;
@@ -227,9 +227,9 @@ time_it(session *s, int what, double seconds, double *speed)
 }
 
 p2p_status
-compress_measure(compress_figures *out, const char *spec, p2p_view x, const compress_setting *setting)
+compress_measure(compress_measurements *out, const char *spec, p2p_view x, const compress_setting *setting)
 {
-    compress_figures *f = out;
+    compress_measurements *f = out;
     double *const speeds[] = { &f->encode, &f->decode, &f->add, &f->copy };
     session s;
     p2p_status st = open_session(&s, spec, x, setting);

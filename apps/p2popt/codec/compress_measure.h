@@ -27,12 +27,13 @@ typedef struct {
     double scaling;    /* the part a of a message at which a C(x) comes nearest to x, at most 1; NaN: not known */
     double bits_bound; /* fewest bits that any compressor of this error needs; NaN where there is no bound */
     double encode, decode, add, copy; /* GB of vector a second, and memcpy's; NaN without timing */
-} compress_figures;
+} compress_measurements;
 
 /** Returns 1 if the measurements satisfy the declared constants, 0 if not, and -1 if none are declared. */
-int compress_verdict(const compress_figures *f);
+int compress_verdict(const compress_measurements *f);
 
 /** Open the compressor for x, run it, and store the measurements. Errors are those of the library; P2P_ENOMEM. */
-p2p_status compress_measure(compress_figures *out, const char *spec, p2p_view x, const compress_setting *setting);
+p2p_status compress_measure(compress_measurements *out, const char *spec, p2p_view x,
+                            const compress_setting *setting);
 
 #endif

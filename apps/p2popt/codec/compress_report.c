@@ -13,7 +13,7 @@
 enum { COLUMN = 12 };
 
 static const char *
-verdict_word(const compress_figures *f)
+verdict_word(const compress_measurements *f)
 {
     static const char *const words[] = { "nothing declared", "BROKEN", "kept" };
 
@@ -27,7 +27,7 @@ raw_bits(const compress_subject *s)
 }
 
 static void
-print_errors(const compress_figures *f)
+print_errors(const compress_measurements *f)
 {
     printf("error       %.*g of ||x||^2", NEAR_ONE(f->error));
     if (!isnan(f->error_allowed))
@@ -42,7 +42,7 @@ print_errors(const compress_figures *f)
 }
 
 void
-compress_print(const compress_figures *f, const compress_subject *s)
+compress_print(const compress_measurements *f, const compress_subject *s)
 {
     const double d = (double)s->x.dim;
     char text[512];
@@ -80,7 +80,7 @@ print_cell(int width, int digits, double value)
 }
 
 void
-compress_print_table(const compress_figures *f, size_t count, const compress_subject *s)
+compress_print_table(const compress_measurements *f, size_t count, const compress_subject *s)
 {
     const double d = (double)s->x.dim;
     size_t width = 10;
@@ -103,7 +103,7 @@ compress_print_table(const compress_figures *f, size_t count, const compress_sub
 }
 
 static json_t *
-result_of(const compress_figures *f, const compress_subject *s)
+result_of(const compress_measurements *f, const compress_subject *s)
 {
     const double d = (double)s->x.dim;
     const struct {
@@ -139,7 +139,7 @@ result_of(const compress_figures *f, const compress_subject *s)
 }
 
 void
-compress_print_json(const compress_figures *f, size_t count, const compress_subject *s)
+compress_print_json(const compress_measurements *f, size_t count, const compress_subject *s)
 {
     json_t *results = json_array(), *object;
 

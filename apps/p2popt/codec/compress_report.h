@@ -10,9 +10,9 @@ typedef struct {
     p2p_view x;
 } compress_subject;
 
-void compress_print(const compress_figures *f, const compress_subject *subject);
-void compress_print_table(const compress_figures *f, size_t count, const compress_subject *subject);
+void compress_print(const compress_measurements *f, const compress_subject *subject);
+void compress_print_table(const compress_measurements *f, size_t count, const compress_subject *subject);
 /** One object on one line, whatever the count. */
-void compress_print_json(const compress_figures *f, size_t count, const compress_subject *subject);
+void compress_print_json(const compress_measurements *f, size_t count, const compress_subject *subject);
 
 #endif

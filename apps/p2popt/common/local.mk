@@ -31,7 +31,7 @@ libtoolcommon_a_SOURCES = \
 	%D%/option_names.c %D%/option_names.h \
 	%D%/output_file.c %D%/output_file.h \
 	%D%/owner_mark.c %D%/owner_mark.h \
-	%D%/own_tables.h \
+	%D%/local_data.h \
 	%D%/plot.c %D%/plot.h \
 	%D%/plugin_arguments.c %D%/plugin_arguments.h \
 	%D%/program.c %D%/program.h \

@@ -1,8 +1,8 @@
 /* p2popt invite: prints tickets, holds a meeting (rendezvous) with the invited sites, and runs this site's node. */
 #include "commands.h"
 #include "common/link_list.h"
+#include "common/local_data.h"
 #include "common/method_choice.h"
-#include "common/own_tables.h"
 #include "common/short_form.h"
 #include "common/study_command.h"
 #include "common/terminal.h"
@@ -238,7 +238,7 @@ take_table(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
     p->table.is_own = 0; /* each guest names its own path */
     if (p->table.choice.path != NULL)
         draft_study(p, swarm);
-    if (has_own_tables(swarm)) {
+    if (has_local_data(swarm)) {
         const p2p_status st = p2p_swarm_share_columns(swarm, &(p2p_shared_table){ 0 });
 
         if (st != P2P_OK)

@@ -15,7 +15,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-enum { REQUEST_MOST = 4096, PATIENCE = 5 /* seconds that either side waits for the other */ };
+enum { REQUEST_MOST = 4096, TIMEOUT = 5 /* seconds that either side waits for the other */ };
 
 struct control_socket {
     controlled_node subject;
@@ -36,12 +36,12 @@ address_of(const char *path, struct sockaddr_un *at)
 }
 
 static void
-be_patient(int fd)
+set_timeouts(int fd)
 {
-    const struct timeval patience = { PATIENCE, 0 };
+    const struct timeval timeout = { TIMEOUT, 0 };
 
-    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
 }
 
 /* ---- the node's side */
@@ -111,7 +111,7 @@ attend(control_socket *self, int fd)
     ssize_t got = 1;
     json_t *request, *answer;
 
-    be_patient(fd);
+    set_timeouts(fd);
     while (len < sizeof line && memchr(line, '\n', len) == NULL &&
            (got = read(fd, line + len, sizeof line - len)) > 0)
         len += (size_t)got;
@@ -266,7 +266,7 @@ control_socket_ask(const char *endpoint, const char *what, json_t **answer)
             close(fd);
         return st;
     }
-    be_patient(fd);
+    set_timeouts(fd);
     if (dprintf(fd, "{\"ask\":\"%s\"}\n", what) > 0)
         *answer = json_loadfd(fd, 0, NULL);
     close(fd);

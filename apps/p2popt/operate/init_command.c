@@ -2,10 +2,10 @@
 #include "commands.h"
 #include "common/certificate.h"
 #include "common/link_list.h"
+#include "common/local_data.h"
 #include "common/method_choice.h"
 #include "common/option_names.h"
 #include "common/output_file.h"
-#include "common/own_tables.h"
 #include "common/plugin_arguments.h"
 #include "common/shell_word.h"
 #include "common/short_form.h"
@@ -186,7 +186,7 @@ static p2p_status
 describe_for_sites(const init_request *p, const p2p_swarm *checked, const p2p_identity *identities, p2p_swarm **out)
 {
     P2P_TRY(p2p_swarm_copy_settings(out, checked));
-    if (has_own_tables(checked))
+    if (has_local_data(checked))
         P2P_TRY(share_table(p, *out));
     for (size_t rank = 0; rank < p->nodes; rank++) {
         const char *endpoint = p2p_swarm_endpoint(checked, rank);
@@ -412,7 +412,7 @@ static void
 print_weights(const p2p_swarm *swarm)
 {
     const bool has_rows = *p2p_swarm_get(swarm, "rows") != '\0';
-    const bool shares_file = *p2p_swarm_get(swarm, "data") != '\0' && !has_own_tables(swarm);
+    const bool shares_file = *p2p_swarm_get(swarm, "data") != '\0' && !has_local_data(swarm);
     site_weights weights;
 
     if (site_weights_find(&weights, swarm, NULL, p2p_swarm_size(swarm)) == P2P_OK && weights.count > 0 &&
@@ -466,7 +466,7 @@ print_stop_hint(const init_request *p, const p2p_swarm *swarm)
 static bool
 needs_consent(const p2p_swarm *swarm)
 {
-    return p2p_swarm_size(swarm) > 1 && has_own_tables(swarm);
+    return p2p_swarm_size(swarm) > 1 && has_local_data(swarm);
 }
 
 /* An operator may get only this line, so its comment explains the consent. */
@@ -665,7 +665,7 @@ static p2p_status
 prepare(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
 {
     p2p_swarm *of_sites = NULL;
-    p2p_status st = has_own_tables(swarm) ? p2p_swarm_share_columns(swarm, &p->shared) : P2P_OK;
+    p2p_status st = has_local_data(swarm) ? p2p_swarm_share_columns(swarm, &p->shared) : P2P_OK;
 
     if (st == P2P_OK && matches_names(p, swarm))
         st = add_nodes(p, swarm, identities);
@@ -673,7 +673,7 @@ prepare(init_request *p, p2p_swarm *swarm, p2p_identity *identities)
         st = p->has_problem ? method_choice_apply(&p->choice, swarm, p->nodes, NULL) : choose_for_program(p, swarm);
     if (st == P2P_OK)
         st = check_all(p, swarm, identities);
-    if (st == P2P_OK && (p->sites.count > 0 || has_own_tables(swarm))) {
+    if (st == P2P_OK && (p->sites.count > 0 || has_local_data(swarm))) {
         st = describe_for_sites(p, swarm, identities, &of_sites);
         swarm = of_sites;
     }

@@ -211,7 +211,7 @@ parse_neighbour(json_t *object, p2p_neighbour *n)
 }
 
 static void
-parse_figures(const json_t *object, p2p_health *h)
+parse_measurements(const json_t *object, p2p_health *h)
 {
     h->round = (uint32_t)json_integer_value(json_object_get(object, "round"));
     h->bytes_out = (uint64_t)json_integer_value(json_object_get(object, "bytes_out"));
@@ -259,7 +259,7 @@ node_health_parse(const char *text, p2p_health *health, p2p_neighbour *neighbour
     }
     shares[0] = parse_share(object);
     health->running = strcmp(state, "running") == 0;
-    parse_figures(object, health);
+    parse_measurements(object, health);
     json_decref(object);
     return valid ? P2P_OK
                  : p2p_fail(P2P_EPROTO, "invalid reply: expected the status of a node with %zu neighbours",

@@ -1,7 +1,7 @@
 #include "operate/node_launch.h"
 
+#include "common/local_data.h"
 #include "common/option_names.h"
-#include "common/own_tables.h"
 #include "common/terminal.h"
 #include "os_process.h"
 
@@ -208,7 +208,7 @@ print_choices(node_launch *self, const p2p_swarm *swarm, size_t nodes)
         replace_path(&self->table.choice.data_spec, self->data.s) == P2P_OK)
         strcpy(self->table.output, "model");
     short_form_print(&self->command, &self->table);
-    if (self->table.choice.path != NULL && !has_own_tables(swarm))
+    if (self->table.choice.path != NULL && !has_local_data(swarm))
         terminal_line(stderr,
                       "p2popt node: splitting the rows of %s among %zu ranks; use --shard own if each rank has a "
                       "separate data set",

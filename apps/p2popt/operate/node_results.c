@@ -25,7 +25,7 @@ node_reached(p2p_node *node, const p2p_swarm *swarm)
     const p2p_verdict verdict = node_verdict(node);
 
     if (verdict.proof != P2P_PROOF_NONE)
-        return run_proof_reached(&verdict, node_has_tolerance(swarm));
+        return run_certificate_reached(&verdict, node_has_tolerance(swarm));
     return node_has_tolerance(swarm) || verdict.outcome == P2P_NOT_CONVERGED ? 0 : -1;
 }
 

@@ -45,7 +45,7 @@ typedef struct {
 typedef struct {
     double latency, bandwidth; /* seconds, and what a node sends in one */
     size_t neighbours;
-} link_figures;
+} link_measurements;
 
 /* ---- the method: silence, then vectors */
 
@@ -260,23 +260,24 @@ median_round(const stopwatch *w, size_t first, size_t last)
     return p2p_median_of(taken, n).median;
 }
 
-static link_figures
-figures_of(const probing *self, const stopwatch *w)
+static link_measurements
+measurements_of(const probing *self, const stopwatch *w)
 {
     const size_t half = (size_t)self->rounds;
     const double empty = median_round(w, 0, half), full = median_round(w, half, 2 * half);
 
-    return (link_figures){ empty, (double)w->neighbours * self->bytes / fmax(full - empty, 1e-12), w->neighbours };
+    return (link_measurements){ empty, (double)w->neighbours * self->bytes / fmax(full - empty, 1e-12),
+                                w->neighbours };
 }
 
 /* All share the round of the slowest. */
-static link_figures
+static link_measurements
 slowest(const probing *self)
 {
-    link_figures worst = { 0, INFINITY, 0 };
+    link_measurements worst = { 0, INFINITY, 0 };
 
     for (size_t i = 0; i < p2p_swarm_size(self->swarm); i++) {
-        const link_figures f = figures_of(self, &self->watch[i]);
+        const link_measurements f = measurements_of(self, &self->watch[i]);
 
         if (self->watch[i].neighbours == 0)
             continue;
@@ -288,7 +289,7 @@ slowest(const probing *self)
 }
 
 static void
-print(const probing *self, const link_figures *f)
+print(const probing *self, const link_measurements *f)
 {
     const size_t nodes = p2p_swarm_size(self->swarm);
     const p2p_quantity_text latency = p2p_quantity_format(P2P_TIME, f->latency);
@@ -375,7 +376,7 @@ run(int argc, char **argv)
     if (st == P2P_OK)
         st = measure(&p);
     if (st == P2P_OK) {
-        const link_figures f = slowest(&p);
+        const link_measurements f = slowest(&p);
 
         print(&p, &f);
     }

@@ -35,7 +35,7 @@ service_notify(const char *assignments)
 
 /* Half of the time after which the manager takes the process for dead; infinite without a watchdog. */
 static double
-patience(void)
+watchdog_interval(void)
 {
     const char *text = getenv("WATCHDOG_USEC");
     const double seconds = text != NULL ? strtod(text, NULL) * 1e-6 : 0;
@@ -52,5 +52,5 @@ service_works(void)
     if (now < due)
         return;
     service_notify(due < 0 ? "READY=1\nWATCHDOG=1" : "WATCHDOG=1");
-    due = now + patience();
+    due = now + watchdog_interval();
 }

@@ -1,6 +1,6 @@
 #include "operate/site_arguments.h"
 
-#include "common/own_tables.h"
+#include "common/local_data.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +13,7 @@ site_prepare(site_arguments *self, const char *output, p2p_node_config *config)
     self->table.limits = self->limits;
     self->table.allow_unmasked = self->allow_unmasked;
     self->table.accept_findings = self->accept_findings;
-    if (output != NULL && has_own_tables(config->swarm)) {
+    if (output != NULL && has_local_data(config->swarm)) {
         snprintf(self->sent_log, sizeof self->sent_log, "%s/sent.jsonl", output);
         self->table.sent_log = self->sent_log;
     }

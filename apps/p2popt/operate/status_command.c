@@ -18,7 +18,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
-enum { OPTION_JSON = 256, OPTION_ALL, OPTION_SWARM, OPTION_CERTIFICATE, OPTION_WEB, PATIENCE = 10 /* seconds */ };
+enum { OPTION_JSON = 256, OPTION_ALL, OPTION_SWARM, OPTION_CERTIFICATE, OPTION_WEB, TIMEOUT = 10 /* seconds */ };
 /* A node begins a survey at its next tick, and shows the replies at a later one. Ticks are at most a second apart. */
 enum { SURVEY_SECONDS = 5, POLLS_PER_SECOND = 4 };
 
@@ -241,7 +241,7 @@ ask_there(const char *description, const char *certificate, const char *site, bo
         st = certificate_read(certificate, &identity);
     if (st == P2P_OK)
         st = (surveys ? p2p_swarm_survey : p2p_swarm_ask)(swarm, certificate != NULL ? &identity : NULL, endpoint,
-                                                          PATIENCE, &text);
+                                                          TIMEOUT, &text);
     p2p_identity_clear(&identity);
     p2p_swarm_destroy(&swarm);
     if (st == P2P_OK && (*answer = node_health_loads(text)) == NULL)

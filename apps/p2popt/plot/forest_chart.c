@@ -11,7 +11,7 @@
 
 /* The three numbers have the same decimals. These show two digits of the width of the interval, and a small ratio. */
 static p2p_text
-figures_of(const plot_point *p, int is_ratio)
+estimate_text(const plot_point *p, int is_ratio)
 {
     const double width = isnan(p->low) ? fabs(p->x - is_ratio) / 10 : p->high - p->low;
     const double unit = is_ratio ? fmin(fmin(width, 0.5), fmin(p->low, p->x) * 10) : width;
@@ -46,7 +46,7 @@ fill(forest_chart *self, const p2p_statistics *table)
         self->points[i] = table->ratio != NULL ? (plot_point){ t->ratio, 0, t->ratio_low, t->ratio_high }
                                                : (plot_point){ t->estimate, 0, t->low, t->high };
         self->figures[i] =
-            t->is_reference ? (p2p_text){ "reference" } : figures_of(&self->points[i], table->ratio != NULL);
+            t->is_reference ? (p2p_text){ "reference" } : estimate_text(&self->points[i], table->ratio != NULL);
         self->series[i] = (plot_series){ t->name, &self->points[i], 1 };
     }
     snprintf(self->label, sizeof self->label, "%.40s%s", table->ratio != NULL ? table->ratio : "estimate",

@@ -450,7 +450,7 @@ take(child *c)
 
 /* Once one node has ended normally, the others must follow, so a node that stays silent for this long is stuck. */
 static double
-patience(const local_swarm *self)
+silence_timeout(const local_swarm *self)
 {
     return 5 + 2 * strtod(p2p_swarm_get(self->description, "round-timeout"), NULL);
 }
@@ -462,7 +462,7 @@ end_stuck(local_swarm *self)
 
     for (size_t rank = 0; rank < self->nodes; rank++)
         someone_ended |= self->children[rank].process.pid == 0 && self->children[rank].ended;
-    if (!someone_ended || monotonic_seconds() - self->heard < patience(self))
+    if (!someone_ended || monotonic_seconds() - self->heard < silence_timeout(self))
         return;
     for (size_t rank = 0; rank < self->nodes; rank++)
         if (self->children[rank].process.pid != 0 && self->children[rank].why[0] == '\0')

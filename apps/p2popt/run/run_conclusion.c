@@ -85,8 +85,8 @@ explain_slowness(const local_run *run, const run_outcome *o, const double *x)
                       .method_named = run->request.choice.method != NULL,
                       .inaccurate = run->missed || far };
 
-    const bool lacks_proof = p2p_verdict_has_posts(&o->last.verdict) && run->missed;
-    const bool has_other_cause = run_drifts(o) || o->last.verdict.has_ray || lacks_proof;
+    const bool lacks_certificate = p2p_verdict_has_posts(&o->last.verdict) && run->missed;
+    const bool has_other_cause = run_drifts(o) || o->last.verdict.has_ray || lacks_certificate;
 
     slow.parts = p2p_objective_problems(run->objective, &slow.count);
     if (run->request.byzantine == NULL && !has_other_cause)

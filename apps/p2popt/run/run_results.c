@@ -51,7 +51,7 @@ run_drifts(const run_outcome *o)
 }
 
 int
-run_proof_reached(const p2p_verdict *verdict, double tolerance)
+run_certificate_reached(const p2p_verdict *verdict, double tolerance)
 {
     if (verdict->outcome == P2P_NOT_CONVERGED)
         return 0;
@@ -65,7 +65,7 @@ run_reached(const run_outcome *o)
     double tolerance = tolerance_of(o);
 
     if (verdict->proof != P2P_PROOF_NONE)
-        return run_proof_reached(verdict, tolerance);
+        return run_certificate_reached(verdict, tolerance);
     /* A residual does not bound the error, so the known optimum can refute it. */
     if (o->end == P2P_END_TOLERANCE && verdict->measure >= P2P_MEASURE_RESIDUAL)
         return o->measure != P2P_GAP_SUBOPTIMALITY || o->last.gap <= tolerance || !run_is_far(o);
@@ -96,7 +96,7 @@ run_verdict(const run_outcome *o)
 }
 
 static void
-add_proof(json_t *object, const p2p_verdict *v)
+add_certificate(json_t *object, const p2p_verdict *v)
 {
     json_t *covered = json_array();
 
@@ -123,7 +123,7 @@ run_verdict_json(const p2p_verdict *v, const failed_sites *failed)
                        "still_moves", v->motion == P2P_MOTION_STEADY, "has_ray", v->has_ray, "growing", growing,
                        "missing", failed_sites_lacked_json(failed));
     if (v->proof != P2P_PROOF_NONE)
-        add_proof(object, v);
+        add_certificate(object, v);
     return object;
 }
 

@@ -50,7 +50,7 @@ bool run_is_far(const run_outcome *outcome);
 /** Returns true if the model of a robust run has not settled within the limit of the rounds. */
 bool run_drifts(const run_outcome *outcome);
 /** As run_reached, for a run with max-byzantine. Only the verdict of the nodes counts. */
-int run_proof_reached(const p2p_verdict *verdict, double tolerance);
+int run_certificate_reached(const p2p_verdict *verdict, double tolerance);
 /** 1 or 0; -1 if there is no tolerance. */
 int run_reached(const run_outcome *outcome);
 

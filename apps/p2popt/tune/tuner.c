@@ -1,6 +1,6 @@
 #include "tune/tuner.h"
 
-#include "common/own_tables.h"
+#include "common/local_data.h"
 #include "common/progress.h"
 #include "common/signals.h"
 #include "common/swarm_arguments.h"
@@ -268,7 +268,7 @@ replace_own_shard(tune_request *request)
 {
     const char *rule = p2p_swarm_get(request->swarm, "shard");
 
-    if (!has_own_tables(request->swarm))
+    if (!has_local_data(request->swarm))
         return P2P_OK;
     request->own_shard = text_from(rule);
     fprintf(stderr, "p2popt tune: notice: the trials split this site's file among the nodes. If the data are "

@@ -20,7 +20,7 @@ libinternal_la_SOURCES += \
 	%D%/coding/huffman.c %D%/coding/huffman.h \
 	%D%/coding/index_section.c %D%/coding/index_section.h \
 	%D%/coding/integer_codes.h %D%/coding/rice_parameter.h \
-	%D%/coding/law_code.c %D%/coding/law_code.h \
+	%D%/coding/parametric_code.c %D%/coding/parametric_code.h \
 	%D%/coding/range_coder.c %D%/coding/range_coder.h \
 	%D%/coding/trits.c %D%/coding/trits.h \
 	%D%/coding/value_reader.c %D%/coding/value_section.c %D%/coding/value_section.h

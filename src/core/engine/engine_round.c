@@ -71,7 +71,7 @@ settle(p2pi_engine *self)
 
 /* A checkpoint may have been saved under a different fixed preconditioner, so convert its iterate to this one. */
 static void
-restore_variables(p2pi_engine *self)
+convert_restored_iterate(p2pi_engine *self)
 {
     p2pi_coordinates *coordinates = p2pi_first_part(self)->coordinates;
 
@@ -85,7 +85,7 @@ p2pi_engine_round(p2pi_engine *self, uint32_t round)
 {
     const p2pi_coordinates *coordinates = p2pi_part_coordinates(p2pi_first_part(self));
 
-    restore_variables(self);
+    convert_restored_iterate(self);
     self->at.round = round;
     self->at.action = self->initialised ? P2PI_BEGIN_ROUND : P2PI_ASK_INITIAL;
     if (coordinates != NULL && p2pi_coordinates_origin(coordinates).data != NULL)

@@ -50,7 +50,7 @@ take_start(p2pi_engine *self, const p2pi_engine_config *config)
 
 /* Returns true if evaluating a gradient involves the application, through its loop or a user-defined problem. */
 static bool
-program_computes(const p2pi_engine *self)
+app_computes_gradients(const p2pi_engine *self)
 {
     return !(p2p_problem_flags(self->gradients.problem) & P2P_PROBLEM_ZERO) &&
            (self->gradients.final != NULL || !p2pi_problem_is_built_in(self->gradients.problem));
@@ -81,7 +81,7 @@ initialise(p2pi_engine *self)
     if (first->comm.screening.robust)
         make_ranges_local(first);
     while (!self->initialised) {
-        if (program_computes(self) && p2pi_stage_point(first, first->method->initial_point).data != NULL) {
+        if (app_computes_gradients(self) && p2pi_stage_point(first, first->method->initial_point).data != NULL) {
             self->deferred = 1;
             make_ranges_local(first);
             break;
@@ -117,7 +117,7 @@ watch_movement(p2pi_engine *self)
         scale = fmax(scale, first->context.step * first->gradient_factor * p2p_vec_norm2(p2p_view_of(g)));
     }
     p2pi_divergence_start(&self->divergence, v, scale);
-    if (program_computes(self) && !(first->method->traits & P2P_METHOD_AVERAGES))
+    if (app_computes_gradients(self) && !(first->method->traits & P2P_METHOD_AVERAGES))
         self->divergence.learning = 2 * (first->setting.diameter + 4);
     first->agreed[first->agreed_count++] = &self->divergence.scale;
     return P2P_OK;
@@ -195,7 +195,7 @@ ignores_start(const p2pi_engine *self)
 
 /* Switch to the variables of a robust run's fixed preconditioner, if there is one. */
 static p2p_status
-change_variables(p2pi_engine *self, const p2pi_engine_config *config)
+apply_fixed_precond(p2pi_engine *self, const p2pi_engine_config *config)
 {
     p2pi_part *part = p2pi_first_part(self);
 
@@ -219,7 +219,7 @@ set_up(p2pi_engine *self, const p2pi_engine_config *config)
     P2P_TRY(p2pi_gradients_init(&self->gradients, config, self->arena));
     P2P_TRY(take_start(self, config));
     P2P_TRY(start_parts(self, *config));
-    P2P_TRY(change_variables(self, config));
+    P2P_TRY(apply_fixed_precond(self, config));
     P2P_TRY(initialise(self));
     self->traits.ignores_start = ignores_start(self);
     if (config->skips_stragglers &&

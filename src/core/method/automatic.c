@@ -196,7 +196,7 @@ p2pi_auto_gossip(p2p_context *m, p2pi_compression *c, double *gossip)
 {
     c->flags = 0;
     if (p2p_is_auto(*gossip)) {
-        P2P_TRY(p2pi_need_figures(m, "gossip"));
+        P2P_TRY(p2pi_need_spectral_gap(m, "gossip"));
         P2P_TRY(p2pi_scaled_class_of(m, c));
         p2pi_biased_gossip(m, c, gossip);
     }
@@ -204,7 +204,7 @@ p2pi_auto_gossip(p2p_context *m, p2pi_compression *c, double *gossip)
 }
 
 p2p_status
-p2pi_need_figures(const p2p_context *m, const char *parameter)
+p2pi_need_spectral_gap(const p2p_context *m, const char *parameter)
 {
     if (m->setting->nodes == 1 || m->setting->gap > 0)
         return P2P_OK;

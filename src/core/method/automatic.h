@@ -42,7 +42,7 @@ typedef struct {
 p2p_status p2pi_compressor_class_of(p2p_context *m, p2pi_compression *out);
 /**
  * The same, but a P2PI_HIGH_VARIANCE compressor is described in its scaled form C / (1 + omega), which is contractive. The
- * method must then pass out->flags to p2p_open. P2P_ENOTSUP: delta is unknown. Test: harsh_compressors_are_scaled.
+ * method must then pass out->flags to p2p_open. P2P_ENOTSUP: delta is unknown. Test: high_variance_compressors_are_scaled.
  */
 p2p_status p2pi_scaled_class_of(p2p_context *m, p2pi_compression *out);
 /**
@@ -61,7 +61,7 @@ void p2pi_biased_gossip(p2p_context *m, const p2pi_compression *c, double *gossi
  */
 p2p_status p2pi_auto_gossip(p2p_context *m, p2pi_compression *c, double *gossip);
 /** P2P_EINVAL: spectral gap and beta of W are unknown, but an automatic parameter needs them. */
-p2p_status p2pi_need_figures(const p2p_context *m, const char *parameter);
+p2p_status p2pi_need_spectral_gap(const p2p_context *m, const char *parameter);
 /** P2P_ENOTSUP: the swarm has minibatches. */
 p2p_status p2pi_need_all_samples(const p2p_context *m);
 /** P2P_EINVAL: gossip is above 1/beta. */

@@ -141,7 +141,7 @@ append_ray(p2p_text *text, const p2p_verdict *self)
 }
 
 static void
-append_figures(p2p_text *text, const p2p_verdict *self)
+append_measures(p2p_text *text, const p2p_verdict *self)
 {
     if (self->outcome == P2P_STATIONARY)
         APPEND(*text, ": the gradient has vanished, but the error of the solution is unknown");
@@ -226,7 +226,7 @@ append_uncovered(p2p_text *text, const p2p_verdict *self)
 }
 
 static void
-append_proof(p2p_text *text, const p2p_verdict *self)
+append_certificate(p2p_text *text, const p2p_verdict *self)
 {
     const char *baseline = self->baseline == P2P_LIKE_CONSTANT ? "a constant prediction" : "the initial point";
     const bool is_above = self->proof == P2P_PROOF_ABOVE_LIMIT;
@@ -268,13 +268,13 @@ p2p_verdict_text(const p2p_verdict *given)
         return text;
     APPEND(text, "%s", p2p_outcome_name(self->outcome));
     if (p2p_verdict_has_posts(self))
-        append_proof(&text, self);
+        append_certificate(&text, self);
     else if (self->has_ray)
         append_ray(&text, self);
     else if (self->motion == P2P_MOTION_STEADY)
         APPEND(text, ": x is still moving steadily; allow more rounds or, if you set the step size, try another one");
     else
-        append_figures(&text, self);
+        append_measures(&text, self);
     if (self->motion == P2P_MOTION_DOWNHILL)
         APPEND(text, "; the loss is still falling steeply, so allow more rounds");
     if (self->no_better)

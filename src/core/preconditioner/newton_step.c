@@ -380,7 +380,7 @@ residual_tolerance(const p2pi_measurement *m, p2pi_demand demand)
  * test_rounding_without_an_estimate_names_a_tolerance_that_works.
  */
 static p2pi_solution_kind
-judge_residual(const p2pi_measurement *m, p2pi_demand demand, const p2pi_newton_result *r)
+classify_by_residual(const p2pi_measurement *m, p2pi_demand demand, const p2pi_newton_result *r)
 {
     if (r->residual <= residual_tolerance(m, demand))
         return P2PI_IS_STATIONARY;
@@ -400,7 +400,7 @@ judge_residual(const p2pi_measurement *m, p2pi_demand demand, const p2pi_newton_
  * tests/cli/cases/run-newton-ends, seed 1232 of tests/own/scaled_problems.py.
  */
 static void
-judge_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *out)
+classify_by_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *out)
 {
     const p2pi_measurement *m = s->m;
     const bool is_automatic = isnan(demand.tolerance);
@@ -426,7 +426,7 @@ judge_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *out)
     const double allowed = is_automatic && out->is_at_noise ? sqrt(goal) : goal;
     if (curvature <= 1 / AGREEMENT) {
         if (out->is_at_noise || out->progress <= goal)
-            out->kind = judge_residual(m, demand, out);
+            out->kind = classify_by_residual(m, demand, out);
     } else if ((noise <= sqrt(goal) * size || is_zero) && out->error <= allowed)
         out->kind = P2PI_IS_MINIMUM;
     else if (is_automatic && out->is_at_noise && out->residual <= sqrt(goal))
@@ -456,7 +456,7 @@ estimate_with_matrix(space *s, p2pi_demand demand, p2pi_newton_result *out)
     find_residual(s, &r, out);
     s->next->head->damping = DAMPING * ratio(r.slope, r.size + r.slope);
     if (is_measured)
-        judge_step(s, demand, r.size, out);
+        classify_by_step(s, demand, r.size, out);
     const bool is_flat = out->kind == P2PI_IS_STATIONARY || out->kind == P2PI_IS_IMPRECISE;
     if (is_flat && find_downhill(s, r.size, out->residual)) {
         perturb_along_step(s);
@@ -482,7 +482,7 @@ estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out
     out->is_at_noise = still_stalls(demand, out) && r.slope <= noise;
     if (r.size == 0 && r.slope <= noise)
         out->residual = 0;
-    out->kind = judge_residual(m, demand, out);
+    out->kind = classify_by_residual(m, demand, out);
 }
 
 /*

@@ -8,7 +8,7 @@ typedef struct {
     p2p_view x, f;
     const double *sizes;
     p2pi_backward_error error;
-} judged_point;
+} assessed_point;
 
 /* Returns min(1, force / size), or 1 if the size is not finite and therefore carries no information. */
 static double
@@ -42,7 +42,7 @@ free_force(p2pi_limits limits, double x_k, double f_k)
 
 /* Add the r_k of these entries to the result. level: the constant part of F on a simplex, and otherwise 0. */
 static void
-test_entries(judged_point *p, size_t from, size_t end, double level)
+test_entries(assessed_point *p, size_t from, size_t end, double level)
 {
     for (size_t k = from; k < end; k++) {
         const p2pi_limits limits = p2pi_limits_of(p->problem, k);
@@ -59,7 +59,7 @@ test_entries(judged_point *p, size_t from, size_t end, double level)
  * fall.
  */
 static double
-level_of(const judged_point *p, p2pi_simplex simplex)
+level_of(const assessed_point *p, p2pi_simplex simplex)
 {
     double sum = 0;
     double weight = 0;
@@ -83,7 +83,7 @@ level_of(const judged_point *p, p2pi_simplex simplex)
  * Test: large_terms_of_an_unused_entry_do_not_hide_a_better_reply.
  */
 static void
-test_gap(judged_point *p, p2pi_simplex simplex)
+test_gap(assessed_point *p, p2pi_simplex simplex)
 {
     size_t best = simplex.from;
     double least = INFINITY;
@@ -107,7 +107,7 @@ test_gap(judged_point *p, p2pi_simplex simplex)
 p2pi_backward_error
 p2pi_backward_error_at(const p2p_problem *problem, p2p_view x, p2p_view f, const double *sizes)
 {
-    judged_point p = { problem, x, f, .sizes = sizes };
+    assessed_point p = { problem, x, f, .sizes = sizes };
     p2pi_simplex simplex;
     size_t done = 0;
 

@@ -36,7 +36,7 @@ p2pi_call_samples(const p2p_problem *self, const size_t *idx, size_t count)
  * built-in problem has finite data, so only its point can be the cause. A point has diverged if its square overflows.
  */
 static bool
-is_fault_of_program(const p2p_problem *self, p2p_view x)
+is_callback_error(const p2p_problem *self, p2p_view x)
 {
     return self->vt == NULL && p2p_vec_norm2(x) < sqrt(x.type == P2P_F64 ? DBL_MAX : FLT_MAX);
 }
@@ -59,7 +59,7 @@ p2pi_call_finite(const p2p_problem *self, const char *what, p2p_view x, p2p_view
     if (i == g.dim)
         return P2P_OK;
     l = p2pi_layer_of_entry(self, i);
-    if (is_fault_of_program(self, x))
+    if (is_callback_error(self, x))
         return p2p_fail(P2P_EUSER, "problem \"%s\": %s in layer %s, index %zu, is not finite at a point of norm %.3g",
                         self->spec, what, self->layers[l].name, i - self->layers[l].offset, p2p_vec_norm2(x));
     return p2p_fail(P2P_EDIVERGED, "problem \"%s\": %s in layer %s, index %zu, is not finite: the iterates diverge",

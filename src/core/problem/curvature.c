@@ -41,7 +41,7 @@ hessian_by_columns(p2p_problem *self, const double *x, double *hessian)
  * not call the application (`muted`), so it uses the identity.
  */
 static p2p_status
-hessian_of_program(p2p_problem *self, p2p_view x, double *hessian)
+user_problem_hessian(p2p_problem *self, p2p_view x, double *hessian)
 {
     const size_t d = self->dim;
     double *work = p2pi_problem_hessian_work(self, 2 * d);
@@ -78,7 +78,7 @@ p2p_problem_hessian(p2p_problem *self, p2p_view x, double *hessian)
         return p2p_fail(P2P_ENOTSUP, "problem \"%s\": a Hessian of %zu x %zu: expected at most %zu", self->spec,
                         self->dim, self->dim, most);
     if (self->vt == NULL)
-        return hessian_of_program(self, x, hessian);
+        return user_problem_hessian(self, x, hessian);
     memset(hessian, 0, self->dim * self->dim * sizeof *hessian);
     if (self->vt->hessian != NULL)
         P2P_TRY(self->vt->hessian(self, p2pi_call_entries(x, self->x), hessian));

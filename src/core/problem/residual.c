@@ -403,7 +403,7 @@ is_held(p2pi_limits limits, double x_k, double g_k, double step)
 
 /*
  * Returns the limit of G: the largest S_k of the entries that no bound holds, or else the least S_k. A slack row
- * would otherwise make the residual too small. Test: test_a_slack_row_does_not_shrink_the_figure.
+ * would otherwise make the residual too small. Test: test_a_slack_row_does_not_shrink_the_optimality_measure.
  */
 static double
 free_scale(const p2p_problem *problem, size_t block, p2p_view x, p2p_view g, const p2pi_entry_scale *scales)

@@ -111,9 +111,9 @@ find_methods(advice_search *self)
 {
     const char *name;
 
-    if (self->swarm->values.tolerate > 0) {
-        try_name(self, p2pi_plan_default_method(P2PI_RUN_TOLERATE, P2PI_ON_COMPLETE)->name);
-        try_name(self, p2pi_plan_default_method(P2PI_RUN_TOLERATE, 0)->name);
+    if (self->swarm->values.max_byzantine > 0) {
+        try_name(self, p2pi_plan_default_method(P2PI_RUN_MAX_BYZANTINE, P2PI_ON_COMPLETE)->name);
+        try_name(self, p2pi_plan_default_method(P2PI_RUN_MAX_BYZANTINE, 0)->name);
     }
     for (size_t i = 0; self->count < NAMES_MAX - 1 && (name = p2p_family_recommended(P2P_FAMILY_METHOD, i)); i++)
         try_name(self, name);

@@ -20,7 +20,7 @@ libinternal_la_SOURCES += \
 	%D%/swarm.c \
 	%D%/swarm_file.c %D%/swarm_yaml.h \
 	%D%/thread_count.c %D%/thread_count.h \
-	%D%/tolerate.c %D%/tolerate.h
+	%D%/max_byzantine.c %D%/max_byzantine.h
 
 if WITH_YAML
 libinternal_la_SOURCES += %D%/swarm_yaml.c

@@ -1,7 +1,7 @@
 #include "core/swarm/requirements.h"
 
 #include "core/compress/compressor_traits.h"
-#include "core/swarm/tolerate.h"
+#include "core/swarm/max_byzantine.h"
 
 #include <p2popt/compressor.h>
 #include <p2popt/unstable/topology_details.h>

@@ -11,9 +11,9 @@
 #include "core/method/method_family.h"
 #include "core/problem/limits.h"
 #include "core/problem/scales.h"
+#include "core/swarm/max_byzantine.h"
 #include "core/swarm/round_limit.h"
 #include "core/swarm/spec_families.h"
-#include "core/swarm/tolerate.h"
 
 #include <p2popt/unstable/method_details.h>
 #include <p2popt/unstable/node_details.h>
@@ -41,7 +41,7 @@ facts_of_flags(unsigned flags)
 static unsigned
 facts_of(const p2pi_description *v, const p2p_problem *problem)
 {
-    const unsigned keys = fact(RUN(TOLERATE), v->tolerate > 0) | fact(RUN(SEATS), v->seats > 0) |
+    const unsigned keys = fact(RUN(MAX_BYZANTINE), v->max_byzantine > 0) | fact(RUN(SEATS), v->seats > 0) |
                           fact(RUN(ROBUST), v->aggregator.traits & P2P_SPEC_ROBUST) |
                           fact(RUN(SERVICE), v->is_service) | fact(RUN(PACED), v->every > 0) |
                           fact(RUN(BATCH), v->batch > 0) | fact(RUN(STEP), v->step > 0);
@@ -87,7 +87,7 @@ p2pi_plan_required_graph(const p2pi_description *v)
 {
     if (v->seats > FEW_SEATS)
         return "barabasi-albert:m=3";
-    return v->tolerate > 0 || v->every > 0 || v->seats > 0 ? "complete" : NULL;
+    return v->max_byzantine > 0 || v->every > 0 || v->seats > 0 ? "complete" : NULL;
 }
 
 static const char *
@@ -167,8 +167,8 @@ allows_momentum(unsigned facts)
 #define ON(name) REQUIREMENTS(P2PI_ON_##name)
 /* Any of these prevents acold from passing its dual vector to the application's optimiser. */
 #define NEEDS_PLAIN_UPDATES                                                                                          \
-    (RUN(TOLERATE) | RUN(ROBUST) | RUN(PACED) | RUN(SERVICE) | RUN(STEP) | RUN(GAME) | RUN(PROX) | ON(CHANGING) |    \
-     ON(CHANNEL) | ON(RANGE))
+    (RUN(MAX_BYZANTINE) | RUN(ROBUST) | RUN(PACED) | RUN(SERVICE) | RUN(STEP) | RUN(GAME) | RUN(PROX) |              \
+     ON(CHANGING) | ON(CHANNEL) | ON(RANGE))
 
 static const char for_seats[] = "the swarm has seats";
 static const char for_pace[] = "the rounds have a fixed duration";
@@ -192,9 +192,9 @@ static const p2pi_default_method default_methods[] = {
     { RUN(SEATS), ON(NO_MOMENTUM), "acold", for_seats },
     { RUN(SEATS), 0, "cold", for_seats },
 
-    { RUN(TOLERATE) | RUN(AVERAGE) | RUN(CHOICE), 0, "choco-gossip", NULL },
-    { RUN(TOLERATE) | ON(COMPLETE), 0, "byz-ef21", NULL },
-    { RUN(TOLERATE), 0, "robust-choco", NULL },
+    { RUN(MAX_BYZANTINE) | RUN(AVERAGE) | RUN(CHOICE), 0, "choco-gossip", NULL },
+    { RUN(MAX_BYZANTINE) | ON(COMPLETE), 0, "byz-ef21", NULL },
+    { RUN(MAX_BYZANTINE), 0, "robust-choco", NULL },
 
     { RUN(PACED) | RUN(PROGRAM), 0, "local-sgd", for_pace },
     { RUN(PACED) | RUN(PROX), 0, NULL, no_paced_method },
@@ -456,7 +456,7 @@ setting_against_precond(const p2pi_description *v, unsigned facts, const p2p_ent
         { !p2pi_schedule_is_constant(&options->schedule), "the step size schedule of the method" },
         { !options_allow_scales(method, options) || obstacle_to_checks(0, options->prox.s) != NULL,
           "the method option prox" },
-        { facts & RUN(ROBUST), facts & RUN(TOLERATE) ? "the setting max-byzantine" : "the setting aggregator" },
+        { facts & RUN(ROBUST), facts & RUN(MAX_BYZANTINE) ? "the setting max-byzantine" : "the setting aggregator" },
         { facts & RUN(ATTACKED), "the setting byzantine" },
         { facts & RUN(FILTER), "the message filter" },
         { facts & RUN(BATCH), "the setting batch" },
@@ -578,14 +578,14 @@ has_given_step(const p2p_spec *method)
 
 /* An explicit step size is in the units of x, and in continuous mode the initial Hessian may become outdated. */
 bool
-p2pi_plan_changes_variables(const p2p_swarm *swarm, const p2p_problem *problem)
+p2pi_plan_uses_robust_precond(const p2p_swarm *swarm, const p2p_problem *problem)
 {
     const p2pi_description *v = &swarm->values;
     const unsigned facts = p2pi_plan_facts(swarm, problem);
     const size_t nodes = p2p_topology_size(swarm->layout->topology);
     size_t f;
 
-    if (!matches(facts, RUN(TOLERATE), RUN(NOISY) | RUN(STEP) | RUN(SERVICE) | RUN(PACED) | RUN(LOCAL)))
+    if (!matches(facts, RUN(MAX_BYZANTINE), RUN(NOISY) | RUN(STEP) | RUN(SERVICE) | RUN(PACED) | RUN(LOCAL)))
         return false;
     if (!(facts & RUN(PROGRAM)) && !problem->has_raw_columns)
         return false;

@@ -14,8 +14,8 @@
 
 /** The facts of a run. */
 enum {
-    /* From the configuration. TOLERATE is max-byzantine > 0, and SERVICE is continuous mode. */
-    P2PI_RUN_TOLERATE = 1 << 0,
+    /* From the configuration. MAX_BYZANTINE is max-byzantine > 0, and SERVICE is continuous mode. */
+    P2PI_RUN_MAX_BYZANTINE = 1 << 0,
     P2PI_RUN_ROBUST = 1 << 1, /* a robust aggregator is configured */
     P2PI_RUN_SEATS = 1 << 2,
     P2PI_RUN_SERVICE = 1 << 3,
@@ -129,7 +129,7 @@ p2pi_planned_constants p2pi_plan_constants(const p2pi_description *values, const
  * Returns true if a robust run uses a fixed preconditioner (core/node/provider/robust_precond.h). Requires
  * swarm->layout.
  */
-bool p2pi_plan_changes_variables(const p2p_swarm *swarm, const p2p_problem *problem);
+bool p2pi_plan_uses_robust_precond(const p2p_swarm *swarm, const p2p_problem *problem);
 
 /* ---- the whole plan, when the method has started */
 

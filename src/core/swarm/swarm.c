@@ -18,9 +18,9 @@
 #include "core/base/units_text.h"
 #include "core/swarm/description.h"
 #include "core/swarm/granularity.h"
+#include "core/swarm/max_byzantine.h"
 #include "core/swarm/run_plan.h"
 #include "core/swarm/spec_families.h"
-#include "core/swarm/tolerate.h"
 #include "core/topology/graph_paths.h"
 #include "core/transport/endpoint.h"
 
@@ -289,7 +289,7 @@ static p2p_status
 follow_defaults(p2p_swarm *self)
 {
     p2pi_description *v = &self->values;
-    const bool tolerates = v->tolerate > 0;
+    const bool tolerates = v->max_byzantine > 0;
     p2p_text usual;
 
     P2P_TRY(follow(self, "tolerance", p2pi_plan_has_budget(v, 0) ? "0" : ""));
@@ -673,7 +673,7 @@ check_seats(const p2p_swarm *swarm)
                         "seats %zu: a study expects none, because the difference of two sums would reveal "
                         "the sums of a new site",
                         seats);
-    if (v->tolerate > 0 || (v->aggregator.traits & P2P_SPEC_ROBUST))
+    if (v->max_byzantine > 0 || (v->aggregator.traits & P2P_SPEC_ROBUST))
         return p2p_fail(
             P2P_EINVAL,
             "seats %zu: `max-byzantine` and robust aggregators expect none, because the admitting key could "
@@ -709,7 +709,8 @@ check_layout(p2p_swarm *self)
     if (self->values.seats > 0 && check_seats(self) != P2P_OK)
         return p2pi_swarm_blame(self, "seats", P2P_EINVAL);
     if (st == P2P_OK)
-        st = p2pi_tolerate_check(&self->values, self->layout->topology, p2pi_swarm_is_given(self, "method"), &key);
+        st = p2pi_max_byzantine_check(&self->values, self->layout->topology, p2pi_swarm_is_given(self, "method"),
+                                      &key);
     if (st != P2P_OK)
         return p2pi_swarm_blame(self, key, st);
     if (check_min_nodes(self) != P2P_OK)

@@ -1,9 +1,9 @@
 #include "start/choose/situation.h"
 
 #include "core/base/sized.h"
+#include "core/swarm/max_byzantine.h"
 #include "core/swarm/run_plan.h"
 #include "core/swarm/site_graph.h"
-#include "core/swarm/tolerate.h"
 #include "tables/data/origin.h"
 #include "tables/problems/built_in.h"
 
@@ -166,7 +166,7 @@ static bool
 allows_tree(const p2pi_situation *self, const p2p_swarm *swarm)
 {
     const unsigned needs = P2PI_IF_CONVEX | P2PI_IF_WHOLE | P2PI_IF_FINITE;
-    const bool is_trusted = swarm->values.tolerate == 0 && !self->choice.is_attacked;
+    const bool is_trusted = swarm->values.max_byzantine == 0 && !self->choice.is_attacked;
 
     return (self->flags & needs) == needs && is_trusted && !p2pi_situation_is_given(self, "compressor") &&
            !differs(swarm, "mixing", "auto");

@@ -8,10 +8,10 @@
 #include "core/base/text.h"
 #include "core/swarm/gossip_error.h"
 #include "core/swarm/graph_advice.h"
+#include "core/swarm/max_byzantine.h"
 #include "core/swarm/round_limit.h"
 #include "core/swarm/run_plan.h"
 #include "core/swarm/site_graph.h"
-#include "core/swarm/tolerate.h"
 #include "start/choose/round_time.h"
 
 #include <math.h>
@@ -177,7 +177,7 @@ find_method(decision *self)
     const unsigned of_profile = is->choice.one_vector ? P2PI_ON_NO_MOMENTUM : 0;
 
     if (is->has_unrelated_operators)
-        P2P_TRY(p2pi_tolerate_refuse_game(&self->swarm->values, is_given(self, "method")));
+        P2P_TRY(p2pi_max_byzantine_refuse_game(&self->swarm->values, is_given(self, "method")));
     self->method = p2pi_plan_default_method(is->facts, p2pi_requirements_of(self->swarm, self->graph) | of_profile);
     P2P_TRY(p2pi_plan_accept(self->method));
     self->slowdown = has_budget(self) ? gossip_slowdown(self) : 1;
@@ -223,10 +223,10 @@ finish_tolerant(decision *self)
     if (is_network && !is_given(self, "method") && (p2pi_graph_is_complete(self->graph) || !(v->step > 0)))
         set_number(self, "batch", P2PI_NETWORK_BATCH);
     set_timeouts(self);
-    EXPLAIN(self, ", because the swarm must tolerate %lld Byzantine node%s", (long long)v->tolerate,
-            v->tolerate > 1 ? "s" : "");
+    EXPLAIN(self, ", because the swarm must tolerate %lld Byzantine node%s", (long long)v->max_byzantine,
+            v->max_byzantine > 1 ? "s" : "");
     P2P_TRY(self->status);
-    return p2pi_tolerate_check(v, self->graph, is_given(self, "method"), &(const char *){ NULL });
+    return p2pi_max_byzantine_check(v, self->graph, is_given(self, "method"), &(const char *){ NULL });
 }
 
 static p2p_status
@@ -253,7 +253,7 @@ static p2p_status
 choose(decision *self)
 {
     const p2pi_description *v = &self->swarm->values;
-    const bool is_free = p2pi_situation_topology_is_free(&self->situation) && v->tolerate == 0;
+    const bool is_free = p2pi_situation_topology_is_free(&self->situation) && v->max_byzantine == 0;
     const char *topology =
         is_free ? p2pi_plan_default_graph(v, self->situation.facts, self->situation.choice.nodes) : v->topology.s;
 
@@ -262,7 +262,7 @@ choose(decision *self)
     P2P_TRY(find_method(self));
     advise_on_graph(self);
     set_method(self);
-    return v->tolerate > 0 ? finish_tolerant(self) : finish(self, topology);
+    return v->max_byzantine > 0 ? finish_tolerant(self) : finish(self, topology);
 }
 
 int

@@ -136,7 +136,7 @@ avoid_edge(p2pi_agenda *self, p2pi_guest_list *list, const size_t ends[2])
 
 /* The tests go on, so the meeting continues when an operator has opened a port. */
 static p2p_status
-judge_edges(p2pi_agenda *self, p2pi_guest_list *list)
+assess_edge_tests(p2pi_agenda *self, p2pi_guest_list *list)
 {
     p2pi_place_set own;
     const bool is_complete = p2pi_edge_test_result(&self->edges, &own) && p2pi_guest_list_all_agree(list);
@@ -181,7 +181,7 @@ take_step(p2pi_agenda *self, p2pi_guest_list *list, int *is_done)
     case P2PI_STEP_SETTINGS:
         return await_settings(self, list);
     case P2PI_STEP_EDGES:
-        return judge_edges(self, list);
+        return assess_edge_tests(self, list);
     case P2PI_STEP_MEMBERS:
         return await_members(self, list);
     case P2PI_STEP_PROMISE:

@@ -144,13 +144,13 @@ conclude_visit(p2pi_attendance *self, p2p_status st, p2p_swarm **out)
 }
 
 p2p_status
-p2pi_attendance_visit(p2pi_attendance *self, int is_patient, p2p_swarm **out)
+p2pi_attendance_visit(p2pi_attendance *self, int waits_for_inviter, p2p_swarm **out)
 {
-    const double patience = p2pi_endpoint_is_relay(self->ticket.address) ? AT_RELAY : AT_PORT;
+    const double timeout = p2pi_endpoint_is_relay(self->ticket.address) ? AT_RELAY : AT_PORT;
     const p2pi_visit visit = { .meeting = &self->meeting,
                                .ticket = &self->ticket,
                                .card = self->card,
-                               .seconds = is_patient ? patience : 0,
+                               .seconds = waits_for_inviter ? timeout : 0,
                                .consider = consider,
                                .user = self,
                                .edges = &self->edges,

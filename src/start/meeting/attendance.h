@@ -34,9 +34,9 @@ void p2pi_attendance_close(p2pi_attendance *self);
 /**
  * Visit the inviter once. The errors are those of p2p_swarm_join.
  *
- * @param is_patient tolerate an inviter that is offline, by returning P2P_OK with *out set to NULL.
+ * @param waits_for_inviter tolerate an inviter that is offline, by returning P2P_OK with *out set to NULL.
  * @param out        receives the configuration if the swarm starts.
  */
-p2p_status p2pi_attendance_visit(p2pi_attendance *self, int is_patient, p2p_swarm **out);
+p2p_status p2pi_attendance_visit(p2pi_attendance *self, int waits_for_inviter, p2p_swarm **out);
 
 #endif

@@ -32,7 +32,7 @@ check_ticket(const p2pi_attendance *self)
 
 /* A member on the same machine has a port that looks free, because its node has ended. */
 static p2p_status
-visit_with_free_port(p2pi_attendance *self, int is_patient, p2p_swarm **out)
+visit_with_free_port(p2pi_attendance *self, int waits_for_inviter, p2p_swarm **out)
 {
     p2p_status st;
 
@@ -41,7 +41,7 @@ visit_with_free_port(p2pi_attendance *self, int is_patient, p2p_swarm **out)
             strcpy(self->journal.endpoint, self->card.endpoint);
             P2P_TRY(p2pi_journal_save(&self->journal));
         }
-        st = p2pi_attendance_visit(self, is_patient, out);
+        st = p2pi_attendance_visit(self, waits_for_inviter, out);
         if (self->last.refusal == P2PI_REFUSED_DUPLICATE)
             p2pi_edge_test_close(&self->edges); /* its beacon has the port */
     } while (self->last.refusal == P2PI_REFUSED_DUPLICATE && p2pi_own_card_move(&self->card, &self->meeting));
@@ -49,7 +49,7 @@ visit_with_free_port(p2pi_attendance *self, int is_patient, p2p_swarm **out)
 }
 
 static double
-patience_of(const p2pi_attendance *self)
+max_wait(const p2pi_attendance *self)
 {
     return self->proposal.preview != NULL ? self->proposal.preview->values.connect_timeout : P2PI_INVITATION_SECONDS;
 }
@@ -66,9 +66,9 @@ attend(p2pi_attendance *self, p2p_swarm **out)
     while (st == P2P_OK && *out == NULL) {
         if (self->last.was_heard)
             heard = p2pi_clock();
-        if (p2pi_clock() - heard > patience_of(self))
+        if (p2pi_clock() - heard > max_wait(self))
             return p2p_fail(P2P_ETIMEDOUT, "the inviter at %s has not answered for %s: ask for a new ticket",
-                            self->ticket.address, p2p_quantity_format(P2P_TIME, patience_of(self)).s);
+                            self->ticket.address, p2p_quantity_format(P2P_TIME, max_wait(self)).s);
         P2P_TRY(visit_with_free_port(self, 1, out));
     }
     return st;

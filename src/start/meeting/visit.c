@@ -15,7 +15,7 @@
 
 enum { TICK = 50 /* milliseconds */, REPLY_LIMIT = P2PI_MEETING_NODES_MAX * P2PI_CARD_TEXT, BATCH = 64 };
 /* Seconds: between two knocks, until the first reply, the same with a connection, and until the door closes. */
-enum { PERIOD = 1, FIRST_REPLY = 10, PATIENCE = 120, FAREWELL = 2 };
+enum { PERIOD = 1, FIRST_REPLY = 10, CONNECTED_TIMEOUT = 120, FAREWELL = 2 };
 
 typedef struct {
     const p2pi_visit *config;
@@ -288,7 +288,7 @@ check_first_contact(const visit *self, double now)
 
     if (p2pi_tunnel_trouble(self->tunnel, trouble, sizeof trouble))
         return p2p_fail(P2P_EIO, "%s", trouble);
-    if (now - self->began < (self->is_connected ? PATIENCE : FIRST_REPLY))
+    if (now - self->began < (self->is_connected ? CONNECTED_TIMEOUT : FIRST_REPLY))
         return P2P_OK;
     if (self->failing_since > 0)
         return p2p_fail(P2P_EREFUSED,

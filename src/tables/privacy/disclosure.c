@@ -5,9 +5,9 @@
 #include "core/base/host.h"
 #include "core/base/sized.h"
 #include "core/swarm/description.h"
+#include "core/swarm/max_byzantine.h"
 #include "core/swarm/node_config.h"
 #include "core/swarm/round_limit.h"
-#include "core/swarm/tolerate.h"
 #include "tables/privacy/site_consent.h"
 
 #include <p2popt/unstable/privacy.h>
@@ -120,7 +120,7 @@ write_other_run(FILE *out, const p2pi_site *site, const p2p_topology *topology)
         fputs("  for an automatic step size: the typical size of each gradient entry, the step length,\n"
               "    and the slope of its loss along the path from the initial point\n",
               out);
-    if (v->tolerate > 0)
+    if (v->max_byzantine > 0)
         fputs("  in the final statistics sent to all sites: its loss, gradient and Hessian at the result,\n"
               "    and the number, mean and spread of its labels, or the number of rows in each class\n",
               out);

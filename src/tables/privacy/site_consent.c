@@ -1,9 +1,9 @@
 #include "tables/privacy/site_consent.h"
 
 #include "core/base/text.h"
+#include "core/swarm/max_byzantine.h"
 #include "core/swarm/node_config.h"
 #include "core/swarm/spec_families.h"
-#include "core/swarm/tolerate.h"
 
 static void
 add_reason(p2pi_consent *self, const char *reason, const char *consequence)
@@ -46,7 +46,7 @@ find_for_other_run(p2pi_consent *out, const p2pi_site *site)
         p2pi_column_precond_obstacle(&site->swarm->values, graph) == NULL)
         add_reason(out, "the aggregator is cgc",
                    "all sites may see the second-moment matrix of this site's features, or its Hessian");
-    if (site->swarm->values.tolerate > 0)
+    if (site->swarm->values.max_byzantine > 0)
         add_reason(out, "the run ends by exchanging final statistics",
                    "all sites may see its loss, gradient, Hessian and label sums");
 }

@@ -1,8 +1,8 @@
 #include "tables/provider/all_shards.h"
 
 #include "core/aggregate/aggregator_family.h"
+#include "core/swarm/max_byzantine.h"
 #include "core/swarm/run_plan.h"
-#include "core/swarm/tolerate.h"
 #include "tables/data/dataset.h"
 #include "tables/provider/worst_push.h"
 
@@ -23,7 +23,7 @@ make_objective(p2p_objective **out, const p2p_swarm *swarm)
     p2p_status st = P2P_OK;
 
     if (v->data.s[0] != '\0')
-        st = p2p_data_read_robustly(&data, v->data.s, &all, (size_t)v->tolerate);
+        st = p2p_data_read_robustly(&data, v->data.s, &all, (size_t)v->max_byzantine);
     if (st == P2P_OK)
         st = p2p_objective_new(out, v->problem.s, data, all.rule, all.nodes, (uint64_t)v->seed);
     p2p_data_destroy(&data);
@@ -100,7 +100,7 @@ precond_of_rule(const p2p_objective *all, const p2p_swarm *swarm, p2pi_column_pr
 
     if (shard == NULL || p2pi_column_precond_obstacle(&swarm->values, swarm->layout->topology) != NULL)
         return NULL;
-    if (!p2pi_plan_changes_variables(swarm, p2p_objective_problems(all, NULL)[0]))
+    if (!p2pi_plan_uses_robust_precond(swarm, p2p_objective_problems(all, NULL)[0]))
         return shard->precond;
     return find_precond_of_hessians(space, all, p2p_swarm_tolerated(swarm), shard->arena) ? space : NULL;
 }

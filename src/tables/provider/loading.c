@@ -1,9 +1,9 @@
 /* Reads a node's data and creates its problem. Sites with local files first pool their column statistics. */
 #include "core/base/fail.h"
 #include "core/base/text.h"
+#include "core/swarm/max_byzantine.h"
 #include "core/swarm/node_config.h"
 #include "core/swarm/run_plan.h"
-#include "core/swarm/tolerate.h"
 #include "tables/data/data_read.h"
 #include "tables/data/data_summary.h"
 #include "tables/data/empty_columns.h"
@@ -43,7 +43,7 @@ p2pi_loading_wants_precond(const p2pi_node_state *node)
 static bool
 has_precond(p2pi_tables *self, const p2p_problem *problem)
 {
-    if (!p2pi_loading_wants_precond(self->node) || p2pi_plan_changes_variables(self->node->swarm, problem))
+    if (!p2pi_loading_wants_precond(self->node) || p2pi_plan_uses_robust_precond(self->node->swarm, problem))
         return false;
     self->provider->precond_obstacle = p2pi_column_moments_shape(&self->precond, problem, self->node->tolerated);
     return self->provider->precond_obstacle == NULL;
@@ -218,7 +218,7 @@ read_data(p2pi_tables *self, const p2p_node_config *config)
     if (!rule.own && given != NULL)
         return borrow_shard(self, given);
     if (!rule.own || !can_use_own_table(problem))
-        return p2p_data_read_robustly(&self->provider->data, v->data.s, &shard, (size_t)v->tolerate);
+        return p2p_data_read_robustly(&self->provider->data, v->data.s, &shard, (size_t)v->max_byzantine);
     P2P_TRY(scan_table(self, given, &rule));
     if (self->scan == NULL)
         return P2P_OK;

@@ -160,7 +160,7 @@ multiply(const push_search *s, const double *matrix, const double *v, double *ou
 static double
 smoothness_of(push_search *s, size_t i)
 {
-    const bool has_variables = s->precond != NULL && s->precond->has_hessians;
+    const bool has_robust_precond = s->precond != NULL && s->precond->has_hessians;
     double length = 1;
 
     note(s, p2p_problem_hessian(s->parts[i], view(s->dim, s->x), s->hessian));
@@ -169,7 +169,7 @@ smoothness_of(push_search *s, size_t i)
     for (int k = 0; k < POWER_STEPS && length > 0; k++) {
         p2p_vec_scale(vec(s->dim, s->step), 1 / length);
         multiply(s, s->hessian, s->step, s->trial);
-        if (has_variables)
+        if (has_robust_precond)
             multiply(s, s->inverse, s->trial, s->step);
         else
             p2p_vec_copy(vec(s->dim, s->step), view(s->dim, s->trial));

@@ -64,7 +64,7 @@ warn(void *user, const char *line)
 
 /* The other sites may take this long to return. */
 static double
-patience_of(const p2p_swarm *swarm)
+max_wait(const p2p_swarm *swarm)
 {
     return fmax(swarm->values.connect_timeout, swarm->values.return_timeout);
 }
@@ -85,7 +85,7 @@ describe_node(p2p_study_node *self, const p2p_swarm *given)
     snprintf(purpose, sizeof purpose, "study:hash=%s", sodium_bin2hex(hex, sizeof hex, hash, sizeof hash));
     P2P_TRY(p2pi_all_to_all_swarm_copy_nodes(self->swarm, given));
     P2P_TRY(p2pi_all_to_all_swarm_describe(self->swarm, purpose, LONGEST));
-    self->swarm->values.return_timeout = patience_of(given); /* may exceed the setting's maximum */
+    self->swarm->values.return_timeout = max_wait(given); /* may exceed the setting's maximum */
     return P2P_OK;
 }
 
@@ -379,7 +379,7 @@ count_wait(p2p_study_node *self)
 static double
 longest_wait(const p2p_study_node *self)
 {
-    return self->is_done[self->rank] ? 3 * self->swarm->values.round_timeout : patience_of(self->swarm);
+    return self->is_done[self->rank] ? 3 * self->swarm->values.round_timeout : max_wait(self->swarm);
 }
 
 /* P2P_ETIMEDOUT: the other sites cannot make another attempt in time. */

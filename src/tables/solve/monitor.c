@@ -351,7 +351,7 @@ verdict_of_result(const p2p_monitor *self, const p2p_report *speaker)
 static void
 conclude(p2p_monitor *self, const p2p_report *speaker)
 {
-    const bool is_judged =
+    const bool is_assessed =
         p2p_verdict_has_posts(speaker->verdict) || (speaker->verdict->no_better && p2p_report_has_scores(speaker));
     p2p_round_figures f = unmeasured(self);
 
@@ -370,7 +370,7 @@ conclude(p2p_monitor *self, const p2p_report *speaker)
         self->last = f;
     }
     self->last.verdict = verdict_of_result(self, speaker);
-    if (self->config.objective != NULL && speaker->end == P2P_END_ROUNDS && !is_judged)
+    if (self->config.objective != NULL && speaker->end == P2P_END_ROUNDS && !is_assessed)
         self->last.verdict.no_better =
             p2pi_objective_no_better(self->config.objective, self->last.value, self->last.gap);
 }

@@ -127,7 +127,7 @@ number_text(double value, int is_ratio)
 }
 
 static void
-add_figure(const page *self, const char *before, double value, const char *after)
+add_statistic(const page *self, const char *before, double value, const char *after)
 {
     if (!isnan(value))
         ADD(self, ", %s%.*g%s", before, value == round(value) ? 15 : 6, value, after);
@@ -139,11 +139,11 @@ add_heading(const page *self)
     const p2p_statistics *t = self->table;
 
     ADD(self, "%.40s", t->model);
-    add_figure(self, "", t->fit.rows, " rows");
-    add_figure(self, "", t->fit.events, " events");
-    add_figure(self, "deviance ", t->fit.deviance, "");
-    add_figure(self, "AIC ", t->fit.aic, "");
-    add_figure(self, "residual standard error ", sqrt(t->fit.dispersion), "");
+    add_statistic(self, "", t->fit.rows, " rows");
+    add_statistic(self, "", t->fit.events, " events");
+    add_statistic(self, "deviance ", t->fit.deviance, "");
+    add_statistic(self, "AIC ", t->fit.aic, "");
+    add_statistic(self, "residual standard error ", sqrt(t->fit.dispersion), "");
     ADD(self, "\n");
     if (t->event != NULL)
         ADD(self, "the event is %.200s\n", t->event);

@@ -308,7 +308,7 @@ is_at_best_precision(const p2pi_study_fit *self, double earlier_decrement)
  * it drifts in one of three further steps.
  */
 static void
-judge(p2pi_study_fit *self, double earlier_decrement, const double *hessian)
+test_convergence(p2pi_study_fit *self, double earlier_decrement, const double *hessian)
 {
     enum { SETTLED = 2, WATCHED = SETTLED + 3 };
     bool is_steady = true;
@@ -361,7 +361,7 @@ accept(p2pi_study_fit *self, double loss, const double *gradient, const double *
     self->loss = loss;
     find_step(self, gradient, is_first_point);
     move(self, 1);
-    judge(self, earlier_decrement, hessian);
+    test_convergence(self, earlier_decrement, hessian);
     memcpy(self->hessian, hessian, bytes);
 }
 

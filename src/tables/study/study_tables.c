@@ -27,7 +27,7 @@ count_coefficients(const p2p_study *study, size_t model)
 
 /* The likelihood of counts has a sum of log(y!), which no site sends. */
 static p2p_fit
-figures_of(const p2p_study *study, size_t model)
+fit_statistics(const p2p_study *study, size_t model)
 {
     const p2pi_study_fit *fit = &study->fits[model];
     const p2pi_regression_family family = fit->design->family;
@@ -248,7 +248,7 @@ make_table(p2p_study *study, size_t model)
                                .ratio = family->ratio,
                                .terms = terms,
                                .has_intercept = m->family != P2PI_COX,
-                               .fit = figures_of(study, model),
+                               .fit = fit_statistics(study, model),
                                .event = event != NULL ? level_name(study, m->outcome.column, event) : NULL,
                                .left_out = study->incomplete };
     if (study->fits[model].is_perfect)

@@ -16,7 +16,7 @@ typedef struct {
 } weighted_sum;
 
 static void
-judge_ratio(p2p_study *self, size_t column, double ratio)
+assess_ratio(p2p_study *self, size_t column, double ratio)
 {
     char line[256] = "";
 
@@ -42,7 +42,7 @@ static void
 compare_squares(p2p_study *self, size_t column, weighted_sum own, weighted_sum all)
 {
     if (own.sum > 0 && all.sum - own.sum > rounding * all.sum)
-        judge_ratio(self, column, sqrt(own.sum / own.weight / mean_of_others(own, all)));
+        assess_ratio(self, column, sqrt(own.sum / own.weight / mean_of_others(own, all)));
 }
 
 static weighted_sum
@@ -99,7 +99,7 @@ p2pi_units_check_model(p2p_study *self, size_t model, const double *sums)
             if (v.transform != P2PI_LOGARITHM)
                 compare_squares(self, v.column, here, everywhere);
             else
-                judge_ratio(self, v.column, exp(here.sum / here.weight - mean_of_others(here, everywhere)));
+                assess_ratio(self, v.column, exp(here.sum / here.weight - mean_of_others(here, everywhere)));
         }
         k += p2pi_term_width(&site, term);
     }

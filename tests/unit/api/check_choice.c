@@ -147,7 +147,7 @@ START_TEST(a_named_method_gets_each_suitable_topology)
 END_TEST
 
 /* The keys name the problem, as for p2popt init. */
-START_TEST(tolerate_follows_the_graph_and_keeps_a_given_method)
+START_TEST(max_byzantine_follows_the_graph_and_keeps_a_given_method)
 {
     static const char *const given[] = { "method", NULL };
 
@@ -177,7 +177,7 @@ choice_suite(void)
     tcase_add_loop_test(tc, a_directed_or_time_varying_graph_gets_advice_but_no_error, 0, 3);
     tcase_add_test(tc, candidates_suit_the_problem);
     tcase_add_test(tc, a_named_method_gets_each_suitable_topology);
-    tcase_add_test(tc, tolerate_follows_the_graph_and_keeps_a_given_method);
+    tcase_add_test(tc, max_byzantine_follows_the_graph_and_keeps_a_given_method);
     suite_add_tcase(suite, tc);
     return suite;
 }

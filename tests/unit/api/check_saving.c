@@ -140,7 +140,7 @@ START_TEST(a_state_that_sending_has_changed_is_not_saved)
 }
 END_TEST
 
-START_TEST(the_last_program_continues_alone)
+START_TEST(the_last_app_loop_continues_alone)
 {
     DESCRIBE("method", "sgd", "topology", "complete", "rounds", "9", "search", "no");
     open_all(open_own);
@@ -173,7 +173,7 @@ saving_suite(void)
     tcase_add_loop_test(tc, methods_for_training_can_be_saved, 0, 5);
     tcase_add_test(tc, a_rescaled_error_is_not_saved);
     tcase_add_loop_test(tc, a_state_that_sending_has_changed_is_not_saved, 0, sizeof early / sizeof *early);
-    tcase_add_test(tc, the_last_program_continues_alone);
+    tcase_add_test(tc, the_last_app_loop_continues_alone);
     suite_add_tcase(suite, tc);
     return suite;
 }

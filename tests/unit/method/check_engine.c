@@ -240,7 +240,7 @@ START_TEST(texts_name_the_configuration_and_the_parameters)
 END_TEST
 
 /* An unbiased compressor that would diverge is scaled under automatic gossip, and the parameters say so. */
-START_TEST(harsh_compressors_are_scaled)
+START_TEST(high_variance_compressors_are_scaled)
 {
     static const char *const methods[] = { "cold", "choco", "choco-gossip", "cgt" };
 
@@ -518,7 +518,7 @@ engine_suite(void)
     tcase_add_test(tc, with_too_few_vectors_for_its_rule_a_node_keeps_its_own);
     tcase_add_test(tc, a_node_with_too_few_neighbours_for_its_rule_is_named);
     tcase_add_test(tc, texts_name_the_configuration_and_the_parameters);
-    tcase_add_loop_test(tc, harsh_compressors_are_scaled, 0, 4);
+    tcase_add_loop_test(tc, high_variance_compressors_are_scaled, 0, 4);
     tcase_add_test(tc, state_has_names_of_its_own);
     tcase_add_loop_test(tc, state_is_all_there_is, 0, 12);
     tcase_add_test(tc, minibatches_are_numbered_through);

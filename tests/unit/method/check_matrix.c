@@ -109,7 +109,7 @@ first_error(const matrix_row *row)
  * floor counts as a stall. A run that is still improving gets more blocks.
  */
 static void
-judge_block(run *r, size_t block)
+assess_block(run *r, size_t block)
 {
     const int exact = (r->row->method->traits & P2P_METHOD_EXACT) != 0;
     const size_t fewest = exact ? EXACT_BLOCKS : 4;
@@ -138,7 +138,7 @@ take_report(void *user, const p2p_report *report)
     r->end = report->end;
     add_iterate(&r->row->t, at, report->x);
     if (at != &r->last && at->nodes == r->row->t.n && !r->stop && r->round > 0 && r->round % (EVERY * LOOKS) == 0)
-        judge_block(r, r->round / (EVERY * LOOKS));
+        assess_block(r, r->round / (EVERY * LOOKS));
 }
 
 /* ---- runs */

@@ -106,7 +106,7 @@ check_result(size_t nodes, unsigned set, unsigned failed)
 
 static const char *const roots[] = { "method=gd", "method=ef21", "method=allreduce" };
 
-START_TEST(one_end_is_self_isolated)
+START_TEST(one_end_isolates_itself)
 {
     start(NODES, KEYS("topology=complete", roots[_i / 3]));
     run_until(0, 20);
@@ -120,7 +120,7 @@ START_TEST(one_end_is_self_isolated)
 }
 END_TEST
 
-START_TEST(the_end_with_more_broken_links_is_self_isolated)
+START_TEST(the_end_with_more_broken_links_isolates_itself)
 {
     start(NODES, KEYS("topology=complete", "method=gd"));
     run_until(0, 20);
@@ -159,7 +159,7 @@ START_TEST(it_returns_when_the_other_end_fails)
 END_TEST
 
 /* The ends have equally many missing edges, and the node that has stayed has the higher rank. */
-START_TEST(a_node_that_returns_is_self_isolated_first)
+START_TEST(a_rejoining_node_isolates_itself_first)
 {
     start(3, KEYS("topology=complete", "method=gd"));
     run_until(1, 20);
@@ -276,7 +276,7 @@ START_TEST(the_result_of_the_last_check_passes_a_failure)
 END_TEST
 
 /* The nodes 2 and 3 are faster, and their bye still arrives. It must not make the others leave out their rounds. */
-START_TEST(a_divided_patient_swarm_keeps_its_rounds)
+START_TEST(a_divided_swarm_that_skips_stragglers_keeps_its_rounds)
 {
     start(4, KEYS("topology=path", "method=cold", "straggler-timeout=auto"));
     run_until(0, 3);
@@ -386,18 +386,18 @@ broken_links_suite(void)
 
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, teardown);
-    tcase_add_loop_test(tc, one_end_is_self_isolated, 0, 3 * COUNT(roots));
-    tcase_add_test(tc, the_end_with_more_broken_links_is_self_isolated);
+    tcase_add_loop_test(tc, one_end_isolates_itself, 0, 3 * COUNT(roots));
+    tcase_add_test(tc, the_end_with_more_broken_links_isolates_itself);
     tcase_add_loop_test(tc, it_returns_when_the_link_works, 0, 3 * COUNT(roots));
     tcase_add_test(tc, it_returns_when_the_other_end_fails);
-    tcase_add_test(tc, a_node_that_returns_is_self_isolated_first);
+    tcase_add_test(tc, a_rejoining_node_isolates_itself_first);
     tcase_add_loop_test(tc, a_link_that_fails_at_the_end_is_named, 0, 2);
     tcase_add_test(tc, a_link_that_stays_down_after_a_return_is_named);
     tcase_add_loop_test(tc, a_slow_edge_returns_without_lost_rounds, 0, 2);
     tcase_add_test(tc, an_edge_returns_near_the_end);
     tcase_add_test(tc, a_neighbour_that_receives_nothing_times_out);
     tcase_add_loop_test(tc, the_result_of_the_last_check_passes_a_failure, 0, 3 * NODES);
-    tcase_add_test(tc, a_divided_patient_swarm_keeps_its_rounds);
+    tcase_add_test(tc, a_divided_swarm_that_skips_stragglers_keeps_its_rounds);
     tcase_add_loop_test(tc, a_flapping_link_is_named, 0, 3);
     tcase_add_loop_test(tc, exact_gossip_needs_no_single_edge, 0, 6);
     tcase_add_loop_test(tc, a_star_names_the_worker, 0, 3);

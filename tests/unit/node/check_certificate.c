@@ -222,7 +222,7 @@ clear(void)
 
 /* Nodes 0 and 1 are the attackers and the first kings. */
 static void
-expect_equal_proofs(void)
+expect_equal_certificates(void)
 {
     run_until(2, P2PI_NEVER);
     const p2p_verdict first = p2pi_machine_verdict(machine(2));
@@ -251,7 +251,7 @@ START_TEST(false_stats_neither_split_nor_hold_the_honest_nodes)
     run_until(2, 100);
     for (size_t rank = 2; rank < SITES && stops; rank++)
         p2pi_machine_stop(machine(rank), now());
-    expect_equal_proofs();
+    expect_equal_certificates();
     ck_assert_int_eq(out.end[2], stops ? P2P_END_STOPPED : P2P_END_ROUNDS);
     clear();
 }
@@ -291,7 +291,7 @@ START_TEST(an_attacker_cannot_split_nodes_that_stop_one_after_the_other)
         if (rank < 3 + (size_t)_i / 2)
             forge_bye(rank);
     }
-    expect_equal_proofs();
+    expect_equal_certificates();
     clear();
 }
 END_TEST
@@ -299,7 +299,7 @@ END_TEST
 START_TEST(an_equivocator_cannot_prevent_the_error_bound)
 {
     start("equivocate@0,1");
-    expect_equal_proofs();
+    expect_equal_certificates();
     clear();
 }
 END_TEST
@@ -309,7 +309,7 @@ START_TEST(a_crash_during_certification_does_not_prevent_the_error_bound)
     start(NULL);
     run_until(0, 400);
     p2pi_sim_run_kill(run, 0);
-    expect_equal_proofs();
+    expect_equal_certificates();
     clear();
 }
 END_TEST
@@ -329,7 +329,7 @@ START_TEST(an_attacker_that_falls_silent_for_one_node_cannot_exclude_it)
     start("false-post:kind=model@0,1");
     passed = _i;
     p2pi_sim_set_fate(p2pi_sim_run_network(run), silence_later, NULL);
-    expect_equal_proofs();
+    expect_equal_certificates();
     clear();
 }
 END_TEST
@@ -347,7 +347,7 @@ START_TEST(a_node_that_stops_alone_does_not_wait_for_stats)
     ck_assert_double_lt(now() - ended_at, P2PI_ROBUST_STOP_SECONDS + 0.5);
     ck_assert_int_eq(p2pi_machine_verdict(machine(0)).proof, P2P_PROOF_TOO_FEW_POSTS);
     ck_assert_int_eq(p2pi_machine_verdict(machine(0)).outcome, P2P_NOT_CONVERGED);
-    expect_equal_proofs();
+    expect_equal_certificates();
     clear();
 }
 END_TEST

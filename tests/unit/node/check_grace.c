@@ -569,7 +569,7 @@ START_TEST(a_node_that_is_alone_for_an_hour_says_that_the_swarm_may_have_ended)
 }
 END_TEST
 
-START_TEST(all_nodes_name_a_site_that_patience_neglects)
+START_TEST(all_nodes_name_a_neglected_straggler)
 {
     begin_with_loss(
         6, 0, KEYS("method=cold", "topology=ring", "rounds=500", "straggler-timeout=auto", "round-timeout=100"));
@@ -790,7 +790,7 @@ grace_suite(void)
     tcase_add_test(tc, nodes_that_restart_together_keep_their_rounds);
     tcase_add_loop_test(tc, one_neighbour_cannot_falsify_the_counts, 0, 2);
     tcase_add_test(tc, a_node_that_is_alone_for_an_hour_says_that_the_swarm_may_have_ended);
-    tcase_add_test(tc, all_nodes_name_a_site_that_patience_neglects);
+    tcase_add_test(tc, all_nodes_name_a_neglected_straggler);
     tcase_add_test(tc, a_stop_names_the_nodes_that_it_has_not_reached);
     tcase_add_test(tc, each_check_resets_the_age_of_the_last_check);
     tcase_add_test(tc, a_node_that_is_cut_off_records_its_absence);

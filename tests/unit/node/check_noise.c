@@ -7,7 +7,7 @@
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
-enum { NODES = 5, ROUNDS = 300, CLOSING_HOPS = 11 };
+enum { NODES = 5, ROUNDS = 300, FINAL_AVERAGE_HOPS = 11 };
 
 static p2p_swarm *swarm;
 static p2pi_sim_run *run;
@@ -81,11 +81,11 @@ start(const char *key)
 }
 
 static void
-run_to(uint32_t round, size_t closing_hops)
+run_to(uint32_t round, size_t final_average_hops)
 {
     const p2pi_machine *first = p2pi_sim_run_machine(run, 0);
 
-    while (first->node.round < round || first->final_average.hops < closing_hops)
+    while (first->node.round < round || first->final_average.hops < final_average_hops)
         ck_assert(p2pi_sim_run_step(run));
 }
 
@@ -162,7 +162,7 @@ START_TEST(a_restarted_node_takes_the_step_size_of_its_neighbours)
 }
 END_TEST
 
-START_TEST(a_slow_node_keeps_its_weight_with_patience)
+START_TEST(a_skipped_straggler_keeps_its_weight)
 {
     start("straggler-timeout=1ms");
     p2pi_sim_run_pace(run, 4, 1.8, 0);
@@ -214,8 +214,8 @@ noise_suite(void)
     tcase_add_test(tc, a_given_step_size_stays_constant);
     tcase_add_loop_test(tc, sets_and_a_1_norm_have_their_solutions, 0, 3);
     tcase_add_loop_test(tc, a_restarted_node_takes_the_step_size_of_its_neighbours, 0, 2);
-    tcase_add_test(tc, a_slow_node_keeps_its_weight_with_patience);
-    tcase_add_loop_test(tc, the_last_check_survives_a_failure_in_any_hop, 0, 3 * CLOSING_HOPS);
+    tcase_add_test(tc, a_skipped_straggler_keeps_its_weight);
+    tcase_add_loop_test(tc, the_last_check_survives_a_failure_in_any_hop, 0, 3 * FINAL_AVERAGE_HOPS);
     tcase_add_loop_test(tc, the_last_check_survives_a_lost_message, 0, 24);
     suite_add_tcase(suite, tc);
     return suite;

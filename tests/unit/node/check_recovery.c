@@ -663,7 +663,7 @@ START_TEST(heartbeats_behind_a_long_message_exceed_no_rate_limit)
 }
 END_TEST
 
-START_TEST(a_start_ends_if_all_other_programs_have_left)
+START_TEST(startup_ends_if_all_other_app_loops_have_left)
 {
     uint8_t bytes[P2PI_CONTROL_MAX];
     const size_t len = p2pi_bye_write(bytes, &(p2pi_bye){ .end = P2P_END_LEFT });
@@ -677,7 +677,7 @@ START_TEST(a_start_ends_if_all_other_programs_have_left)
 }
 END_TEST
 
-START_TEST(a_patient_node_hurries_to_a_neighbour_that_waits)
+START_TEST(a_node_that_skips_stragglers_hurries_to_a_waiting_neighbour)
 {
     uint8_t bytes[P2PI_CONTROL_MAX];
 
@@ -927,8 +927,8 @@ recovery_suite(void)
     tcase_add_checked_fixture(tc, NULL, teardown);
     tcase_add_test(tc, an_edge_that_has_just_broken_names_no_neighbour);
     tcase_add_test(tc, heartbeats_behind_a_long_message_exceed_no_rate_limit);
-    tcase_add_loop_test(tc, a_start_ends_if_all_other_programs_have_left, 0, 2);
-    tcase_add_test(tc, a_patient_node_hurries_to_a_neighbour_that_waits);
+    tcase_add_loop_test(tc, startup_ends_if_all_other_app_loops_have_left, 0, 2);
+    tcase_add_test(tc, a_node_that_skips_stragglers_hurries_to_a_waiting_neighbour);
     tcase_add_test(tc, a_round_that_waits_for_a_state_restores_another_edge_at_once);
     tcase_add_test(tc, a_lag_may_grow_with_the_timeouts_of_all_neighbours);
     tcase_add_test(tc, one_neighbour_keeps_no_node_from_three_that_wait);

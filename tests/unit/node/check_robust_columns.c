@@ -375,7 +375,7 @@ START_TEST(a_site_restarts_with_the_same_preconditioner)
 }
 END_TEST
 
-START_TEST(all_nodes_get_the_same_variables_despite_a_false_hessian)
+START_TEST(all_nodes_get_the_same_preconditioner_despite_a_false_hessian)
 {
     const p2pi_precond *first;
     uint32_t round;
@@ -446,7 +446,8 @@ robust_columns_suite(void)
     tcase_add_test(tc, a_site_with_other_columns_ends_alone);
     tcase_add_test(tc, a_site_restarts_with_the_same_columns);
     tcase_add_loop_test(tc, a_false_matrix_stops_no_node_and_splits_none, NO_LIE, FALSE_WHITENER);
-    tcase_add_loop_test(tc, all_nodes_get_the_same_variables_despite_a_false_hessian, NO_LIE, FALSE_WHITENER + 1);
+    tcase_add_loop_test(tc, all_nodes_get_the_same_preconditioner_despite_a_false_hessian, NO_LIE,
+                        FALSE_WHITENER + 1);
     tcase_add_test(tc, a_column_of_one_site_is_named);
     tcase_add_test(tc, a_site_restarts_with_the_same_preconditioner);
     tcase_add_loop_test(tc, a_signed_post_is_valid_only_for_its_tag, 0, 2);

@@ -1,7 +1,7 @@
 /*
  * The swarm key patience, on the virtual clock.
  *
- * PATIENCE_SETTINGS=N runs N random settings instead of a sample, from number PATIENCE_FIRST on. It prints their seconds
+ * STRAGGLER_SETTINGS=N runs N random settings instead of a sample, from number STRAGGLER_FIRST on. It prints their seconds
  * without and with patience.
  */
 #include "core/node/protocol/components.h"
@@ -454,8 +454,8 @@ static const char *const codes[][2] = {
     { "method=cold", "compressor=qinf:bits=2" },  { "method=dyna-cold", "compressor=binary" },
     { "method=acold", "compressor=qinf:bits=4" }, { "method=acold", "compressor=identity" }
 };
-static const char *const patiences[] = { "straggler-timeout=auto", "straggler-timeout=auto", "straggler-timeout=0",
-                                         "straggler-timeout=30ms" };
+static const char *const straggler_timeouts[] = { "straggler-timeout=auto", "straggler-timeout=auto",
+                                                  "straggler-timeout=0", "straggler-timeout=30ms" };
 static const char *const known_constants[] = { "L,mu", "L", "none" };
 enum { SLOW_NODE, SLOW_LINK, ALL_SPEEDS, JITTER, STALLS, LOSS, FLAPS, CRASHES, FAULTS };
 static const char *const fault_names[] = { "slow-node", "slow-link", "all-speeds", "jitter",
@@ -511,8 +511,8 @@ run_setting(uint64_t seed, int waits, char name[200])
     faults[1] = words[5] % 2 ? faults[0] : words[5] / 2 % FAULTS;
     describe(nodes, KEYS(graphs[words[1] % COUNT(graphs)], codes[words[2] % COUNT(codes)][0],
                          codes[words[2] % COUNT(codes)][1],
-                         waits ? "straggler-timeout=none" : patiences[words[3] % COUNT(patiences)], "tolerance=1e-8",
-                         "rounds=50000", "round-timeout=2", "return-timeout=1h"));
+                         waits ? "straggler-timeout=none" : straggler_timeouts[words[3] % COUNT(straggler_timeouts)],
+                         "tolerance=1e-8", "rounds=50000", "round-timeout=2", "return-timeout=1h"));
     net.random = random;
     net.ends_at = 10;
     condition = pow(10, 2 * uniform());
@@ -535,7 +535,7 @@ run_setting(uint64_t seed, int waits, char name[200])
 START_TEST(random_settings_reach_their_tolerance)
 {
     char name[200];
-    const double waiting = getenv("PATIENCE_SETTINGS") != NULL ? run_setting((uint64_t)_i, 1, name) : NAN;
+    const double waiting = getenv("STRAGGLER_SETTINGS") != NULL ? run_setting((uint64_t)_i, 1, name) : NAN;
     const double seconds = run_setting((uint64_t)_i, 0, name);
 
     if (!isnan(waiting))
@@ -557,10 +557,10 @@ END_TEST
 Suite *
 stragglers_suite(void)
 {
-    const char *settings = getenv("PATIENCE_SETTINGS"), *first = getenv("PATIENCE_FIRST");
+    const char *settings = getenv("STRAGGLER_SETTINGS"), *first = getenv("STRAGGLER_FIRST");
     const int from = first != NULL ? atoi(first) : 0;
     Suite *suite = suite_create("stragglers");
-    TCase *tc = tcase_create("patience"), *drawn = tcase_create("settings");
+    TCase *tc = tcase_create("stragglers"), *drawn = tcase_create("settings");
 
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, teardown);

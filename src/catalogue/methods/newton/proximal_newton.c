@@ -282,7 +282,7 @@ move(proximal_newton *self, p2p_context *m, double value)
 
 /* *ratio = the fall of F over its prediction. */
 static p2p_status
-judge_trial_point(proximal_newton *self, p2p_context *m, double *ratio)
+evaluate_trial_point(proximal_newton *self, p2p_context *m, double *ratio)
 {
     double value = 0;
 
@@ -319,7 +319,7 @@ receive(void *instance, p2p_context *m)
     double ratio, largest = 0;
 
     P2P_TRY(p2p_receive(m, self->sum, self->message));
-    P2P_TRY(judge_trial_point(self, m, &ratio));
+    P2P_TRY(evaluate_trial_point(self, m, &ratio));
     find_units(self, m);
     P2P_TRY(find_largest_eigenvalue(self, &largest));
     adapt_damping(self, ratio, largest);

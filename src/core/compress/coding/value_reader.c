@@ -4,7 +4,7 @@
 #include "core/base/varint.h"
 #include "core/compress/coding/huffman_groups.h"
 #include "core/compress/coding/integer_codes.h"
-#include "core/compress/coding/law_code.h"
+#include "core/compress/coding/parametric_code.h"
 #include "core/compress/coding/range_coder.h"
 #include "core/compress/coding/rice_lists.h"
 #include "core/compress/coding/trits.h"
@@ -194,7 +194,7 @@ read_mode(const uint8_t **at, const uint8_t *end, size_t n, uint32_t largest, ui
     case P2PI_CODE_TRITZ:
         return read_trits(at, end, n, code == P2PI_CODE_TRITZ, symbol);
     case P2PI_CODE_GENNORM:
-        return p2pi_law_read(at, end, n, symbol);
+        return p2pi_parametric_read(at, end, n, symbol);
     default:
         return p2p_fail(P2P_EPROTO, "value section: mode %u: expected 1 to 8, or 10", mode);
     }

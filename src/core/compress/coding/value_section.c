@@ -7,7 +7,7 @@
 #include "core/base/varint.h"
 #include "core/compress/coding/huffman_groups.h"
 #include "core/compress/coding/integer_codes.h"
-#include "core/compress/coding/law_code.h"
+#include "core/compress/coding/parametric_code.h"
 #include "core/compress/coding/range_coder.h"
 #include "core/compress/coding/rice_lists.h"
 #include "core/compress/coding/rice_parameter.h"
@@ -240,7 +240,7 @@ size_of(p2pi_value_code *out, const p2pi_symbol_counts *c, const uint32_t *symbo
     case P2PI_CODE_RANGE:
         return range_size(c, symbol, out->frequency);
     default:
-        return p2pi_law_size(out, c, code);
+        return p2pi_parametric_size(out, c, code);
     }
 }
 
@@ -319,7 +319,7 @@ p2pi_value_bound(size_t n, uint32_t largest, p2pi_code code)
     case P2PI_CODE_GENNORM:
     case P2PI_CODE_LAPLACE:
     case P2PI_CODE_NORMAL:
-        bits = p2pi_law_bound(n);
+        bits = p2pi_parametric_bound(n);
         break;
     default:
         bits = 8 + n * width;
@@ -413,7 +413,7 @@ p2pi_value_write(uint8_t *at, const p2pi_symbol_counts *c, const uint32_t *symbo
     case P2PI_CODE_GENNORM:
     case P2PI_CODE_LAPLACE:
     case P2PI_CODE_NORMAL:
-        return p2pi_law_write(at, c, symbol, code);
+        return p2pi_parametric_write(at, c, symbol, code);
     case P2PI_CODE_HUFFMAN:
         return write_huffman(at, c, symbol, code->length);
     case P2PI_CODE_RANGE:

@@ -121,12 +121,12 @@ step_factor(const p2p_setting *at, p2pi_compressor_class loss)
 }
 
 /*
- * Set gossip and dual unless the user gave them. `gentle` is the gossip for a lossless or low-variance compressor
+ * Set gossip and dual unless the user gave them. `low_variance_gossip` is the gossip for a lossless or low-variance compressor
  * (p2pi_compressor_class). A VI may have no curvature to damp the compression noise, so the gains are smaller than
  * those of cold. Test: tests/cli/cases/run-gains-suit-the-compressor.
  */
 static void
-choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double gentle)
+choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double low_variance_gossip)
 {
     if ((c->flags & P2P_SCALED) || p2pi_is_oblivious(c)) {
         p2pi_if_auto(&self->gossip, OBLIVIOUS_GOSSIP * c->delta / fmax(1, m->setting->beta));
@@ -138,7 +138,7 @@ choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double ge
                                               : fmax(c->delta, P2PI_DUAL_RATIO_LEAST)) *
                          self->gossip);
     }
-    p2pi_if_auto(&self->gossip, gentle);
+    p2pi_if_auto(&self->gossip, low_variance_gossip);
     p2pi_if_auto(&self->dual, self->gossip);
 }
 
@@ -190,7 +190,7 @@ choose_decay(cold_vi *self, p2p_context *m)
     self->decay = mu > 0 ? 1 - P2PI_DECAY_RATE_SHARE *
                                    fmin(P2PI_DECAY_RATE_MAX, fmin(m->step * mu, self->dual * m->setting->gap))
                          : SLOW_DECAY;
-    return p2pi_need_figures(m, "decay");
+    return p2pi_need_spectral_gap(m, "decay");
 }
 
 /* ---- start */
@@ -226,7 +226,7 @@ cold_vi_start(void *instance, p2p_context *m)
     P2P_TRY(p2p_constants(m, NULL, 0, &constants, NULL));
     P2P_TRY(p2pi_compressor_class_of(m, &c));
     if (p2p_is_auto(self->gossip))
-        P2P_TRY(p2pi_need_figures(m, "gossip"));
+        P2P_TRY(p2pi_need_spectral_gap(m, "gossip"));
     if (needs_error_gains(constants, &c))
         P2P_TRY(p2pi_error_gains(m, MEASURED_GOSSIP_BETA, &self->gossip, &self->dual, &references));
     else

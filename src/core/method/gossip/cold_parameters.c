@@ -81,7 +81,7 @@ p2pi_cold_gains(p2p_context *m, double *gossip, double *dual, p2pi_compression *
     const bool automatic = p2p_is_auto(*gossip);
 
     if (automatic)
-        P2P_TRY(p2pi_need_figures(m, "gossip"));
+        P2P_TRY(p2pi_need_spectral_gap(m, "gossip"));
     P2P_TRY(automatic ? p2pi_scaled_class_of(m, c) : p2pi_compressor_class_of(m, c));
     if (is_biased(c->loss))
         p2pi_biased_gossip(m, c, gossip);
@@ -126,7 +126,7 @@ choose_decay(p2pi_cold *self, p2p_context *m)
     }
     self->decay = 1 - P2PI_DECAY_RATE_SHARE * fmin(P2PI_DECAY_RATE_MAX, fmin(m->step * m->setting->convexity,
                                                                              self->dual * m->setting->gap));
-    return p2pi_need_figures(m, "decay");
+    return p2pi_need_spectral_gap(m, "decay");
 }
 
 p2p_status

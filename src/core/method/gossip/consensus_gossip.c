@@ -58,7 +58,7 @@ choose_gossip(consensus *self, p2p_context *m, p2pi_compression *c)
         return st;
     }
     p2pi_biased_gossip(m, c, &self->gossip);
-    return p2pi_need_figures(m, "gossip");
+    return p2pi_need_spectral_gap(m, "gossip");
 }
 
 /* ---- start */
@@ -92,7 +92,7 @@ dyna_start(void *instance, p2p_context *m)
     p2pi_if_auto(&self->gossip, 0.3);
     P2P_TRY(make_state(self, m, p2p_is_auto(self->decay) ? P2P_WIDENS : 0));
     if (p2p_is_auto(self->decay)) {
-        P2P_TRY(p2pi_need_figures(m, "decay"));
+        P2P_TRY(p2pi_need_spectral_gap(m, "decay"));
         self->decay = 1 - 0.7 * fmin(self->gossip * m->setting->gap, 0.1);
     }
     if (p2p_is_auto(self->scale))

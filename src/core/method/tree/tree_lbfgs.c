@@ -35,18 +35,18 @@ enum {
     WILD = 100,          /* nothing is learnt from a step whose rise is this multiple of its gain */
     MARGIN = 16,         /* factor of the estimated rounding errors of a gradient */
     RANK_STEP = 8,       /* growth of the rank per round trip */
-    PATIENCE = 100,      /* round trips without progress before a warning */
+    STALL_TRIPS = 100,   /* round trips without progress before a warning */
     SHORT_TREE = 10,     /* a tree that lasts fewer round trips spends much of its time starting up */
     SHORT_TREES_MAX = 10 /* in a row, before the method gives a warning */
 };
 
 /* The first byte of a step of the root. The change of x, the gain and Dg follow. */
 enum {
-    SKETCHES = 1,   /* the next round trip carries sketches */
-    ACCEPTS = 2,    /* b = x */
-    PROVES = 4,     /* a bound on f(b) - f* ends the message */
-    ADVANCES = 8,   /* the gradient has fallen to half of its least norm */
-    IS_PRECISE = 16 /* b has reached the rounding errors, or the precision of the problem */
+    SKETCHES = 1,      /* the next round trip carries sketches */
+    ACCEPTS = 2,       /* b = x */
+    CARRIES_BOUND = 4, /* a bound on f(b) - f* ends the message */
+    ADVANCES = 8,      /* the gradient has fallen to half of its least norm */
+    IS_PRECISE = 16    /* b has reached the rounding errors, or the precision of the problem */
 };
 
 /* The numbers for checkpoints. */
@@ -228,7 +228,7 @@ take_gradient(tree_lbfgs *self, p2p_context *m)
 static bool
 has_stalled(const tree_lbfgs *self)
 {
-    return self->m->round > 2 * self->s->advanced + PATIENCE * rounds_of_trip(self);
+    return self->m->round > 2 * self->s->advanced + STALL_TRIPS * rounds_of_trip(self);
 }
 
 static void
@@ -426,11 +426,11 @@ assess(tree_lbfgs *self, double *bound)
         return flags;
     *bound = norm * norm / (2 * s->convexity * nodes);
     flags |= *bound <= roundoff * s->first_gain / nodes ? IS_PRECISE : 0;
-    return flags | (*bound < P2PI_REAL_MAX ? PROVES : 0);
+    return flags | (*bound < P2PI_REAL_MAX ? CARRIES_BOUND : 0);
 }
 
 static unsigned
-judge(tree_lbfgs *self, double *bound)
+decide_flags(tree_lbfgs *self, double *bound)
 {
     tree_numbers *s = self->s;
 
@@ -438,7 +438,8 @@ judge(tree_lbfgs *self, double *bound)
         s->sums.rise = INFINITY;
     find_step(self);
     add_children(self);
-    if (!p2pi_root_judge(&self->root, &s->sums, s->flags & SKETCHES ? &self->sketch : NULL, self->step, self->vector))
+    if (!p2pi_root_assess_step(&self->root, &s->sums, s->flags & SKETCHES ? &self->sketch : NULL, self->step,
+                               self->vector))
         return 0;
     return assess(self, bound);
 }
@@ -467,7 +468,7 @@ write_down(void *instance, uint8_t *first)
 
     if (self->s->chooses_point)
         return write_chosen_point(self, first);
-    flags = judge(self, &bound);
+    flags = decide_flags(self, &bound);
     spacing = p2pi_root_step(&self->root, self->s->tree.nodes, random, change, self->vector);
     find_step(self);
     if (flags & ACCEPTS)
@@ -477,7 +478,7 @@ write_down(void *instance, uint8_t *first)
     p2pi_add(s, 1, change);
     out = p2pi_field_put_real(out, fabs(p2pi_inner(self->root.gradient, s)), P2PI_COARSE);
     out = p2pi_field_put_real(out, spacing.gradient, P2PI_COARSE);
-    if (flags & PROVES)
+    if (flags & CARRIES_BOUND)
         out = p2pi_field_put_real(out, bound, P2PI_COARSE);
     first[0] = (uint8_t)(flags | (p2pi_root_wants_sketch(&self->root, (size_t)(out - first)) ? SKETCHES : 0));
     return (size_t)(out - first);
@@ -523,7 +524,7 @@ accept_point(tree_lbfgs *self, unsigned flags, double bound)
     p2pi_assign(self->m->x, self->x);
     p2pi_assign(self->at_b, self->at_x);
     s->is_precise = (flags & IS_PRECISE) != 0;
-    s->lacks_bound = !(flags & PROVES) && !p2pi_bound_has_forecast(self->m->problem);
+    s->lacks_bound = !(flags & CARRIES_BOUND) && !p2pi_bound_has_forecast(self->m->problem);
     self->bound = self->has_evaluated ? bound : (double)NAN;
 }
 
@@ -542,7 +543,7 @@ take_down(void *instance, const uint8_t *bytes, size_t len)
     p2pi_field_take_vector(&in, self->change);
     s->gain = p2pi_field_take_real(&in, P2PI_COARSE);
     s->spacing = p2pi_field_take_real(&in, P2PI_COARSE);
-    bound = flags & PROVES ? p2pi_field_take_real(&in, P2PI_COARSE) : (double)NAN;
+    bound = flags & CARRIES_BOUND ? p2pi_field_take_real(&in, P2PI_COARSE) : (double)NAN;
     if (end_of_message(&in) != P2P_OK)
         return P2P_EPROTO;
     if (s->trips == 0)

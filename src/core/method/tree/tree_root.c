@@ -23,14 +23,15 @@ p2pi_root_restart(p2pi_tree_root *self, size_t nodes, double point)
 
 /* A rejected step also shows the curvature. The new radius is the minimum of a parabola along that step. */
 bool
-p2pi_root_judge(p2pi_tree_root *self, const p2pi_trip_sums *sums, p2pi_hessian_sketch *sketch, p2p_vec s, p2p_vec g)
+p2pi_root_assess_step(p2pi_tree_root *self, const p2pi_trip_sums *sums, p2pi_hessian_sketch *sketch, p2p_vec s,
+                      p2p_vec g)
 {
     p2pi_root_head *h = self->head;
     const double gain = -p2pi_inner(self->gradient, s);
     const bool accepts = ++h->trips == 1 || sums->rise <= gain;
 
     h->radius = accepts ? 4 * h->radius : p2pi_length(s) * fmin(fmax(fabs(gain) / (2 * sums->rise), 0.1), 0.5);
-    h->debt = (sketch != NULL ? sums->sketch_bytes : h->debt) - sums->plain_bytes - FRAMING;
+    h->unamortised_bytes = (sketch != NULL ? sums->sketch_bytes : h->unamortised_bytes) - sums->plain_bytes - FRAMING;
     h->sketched = sketch != NULL ? h->trips : h->sketched;
     if (accepts && sketch != NULL) {
         p2pi_inverse_reset(&self->inverse, sketch);
@@ -85,6 +86,7 @@ p2pi_root_wants_sketch(p2pi_tree_root *self, size_t bytes)
 {
     p2pi_root_head *h = self->head;
 
-    h->debt -= (double)bytes;
-    return h->debt <= 0 && h->trips > 2 && 5 * h->trips >= 7 * h->sketched && h->gains[0] > h->gains[2] / 16;
+    h->unamortised_bytes -= (double)bytes;
+    return h->unamortised_bytes <= 0 && h->trips > 2 && 5 * h->trips >= 7 * h->sketched &&
+           h->gains[0] > h->gains[2] / 16;
 }

@@ -25,7 +25,7 @@ typedef struct {
     double radius, gains[3];  /* the newest gain first */
     uint64_t nodes;           /* of the tree at the restart */
     double least_norm;        /* of the gradient at the last progress */
-    double debt;              /* bytes of the last sketch, minus those of the plain messages since then */
+    double unamortised_bytes; /* bytes of the last sketch, minus those of the plain messages since then */
 } p2pi_root_head;
 
 typedef struct {
@@ -48,8 +48,8 @@ void p2pi_root_restart(p2pi_tree_root *self, size_t nodes, double point);
  * @param sketch NULL if the round trip carried none.
  * @param s, g   x - b, and the gradient at x. Both are overwritten.
  */
-bool p2pi_root_judge(p2pi_tree_root *self, const p2pi_trip_sums *sums, p2pi_hessian_sketch *sketch, p2p_vec s,
-                     p2p_vec g);
+bool p2pi_root_assess_step(p2pi_tree_root *self, const p2pi_trip_sums *sums, p2pi_hessian_sketch *sketch, p2p_vec s,
+                           p2p_vec g);
 /** Choose the step p from b, and the grids of the next messages. work: scratch. */
 p2pi_spacings p2pi_root_step(p2pi_tree_root *self, size_t nodes, p2p_random random, p2p_vec p, p2p_vec work);
 /** Returns true if the next round trip should carry a sketch. `bytes` is the size of the step message. */

@@ -59,7 +59,7 @@ struct p2pi_final_stats {
     const double **all_stats; /* by rank: the site's slice of `numbers`; NULL: missing or invalid */
     double *numbers;
     bool *is_covered;
-    p2pi_proved result;
+    p2pi_certificate_result result;
     stats_peer of[];
 };
 
@@ -75,7 +75,7 @@ can_send_model(const p2pi_node_state *node)
 size_t
 p2pi_final_stats_longest(const p2pi_node_state *node, const p2p_problem *problem)
 {
-    if (node->values->tolerate == 0 || problem == NULL)
+    if (node->values->max_byzantine == 0 || problem == NULL)
         return 0;
     const size_t dim = problem->dim <= P2PI_SMALL_MOST ? problem->dim : 0;
     const size_t stats = sizeof(double) * (P2PI_STATS_MEANS + p2pi_count_means(&problem->labels) + dim * (dim + 2));
@@ -87,7 +87,7 @@ p2pi_final_stats_longest(const p2pi_node_state *node, const p2p_problem *problem
 p2pi_final_stats *
 p2pi_final_stats_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_final_stats_setup setup)
 {
-    const size_t sites = p2p_swarm_size(node->swarm), f = (size_t)node->values->tolerate;
+    const size_t sites = p2p_swarm_size(node->swarm), f = (size_t)node->values->max_byzantine;
     p2pi_final_stats *self = P2PI_COMPONENT(p2pi_final_stats, node, .outbox = outbox, .setup = setup);
 
     if (self == NULL)
@@ -580,7 +580,7 @@ p2pi_final_stats_are_open(const p2pi_final_stats *self)
     return self != NULL && self->stage > WAITING && self->stage < OVER;
 }
 
-const p2pi_proved *
+const p2pi_certificate_result *
 p2pi_final_stats_result(const p2pi_final_stats *self)
 {
     return self != NULL && self->stage == OVER ? &self->result : NULL;

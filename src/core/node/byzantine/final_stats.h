@@ -43,7 +43,7 @@ typedef struct {
     double error_bound;     /* NaN: more than f sites' statistics are missing, or the node gave up */
     const bool *is_covered; /* by rank: the bound applies to this site */
     bool is_met;            /* the bound meets the tolerance */
-} p2pi_proved;
+} p2pi_certificate_result;
 
 /** Returns the maximum payload size of a POST message, or 0 if problem is NULL or max-byzantine is not set. */
 size_t p2pi_final_stats_longest(const p2pi_node_state *node, const p2p_problem *problem);
@@ -86,7 +86,7 @@ void p2pi_final_stats_give_up(p2pi_final_stats *self);
 /** Returns true from the end of the rounds until the passes are over. */
 bool p2pi_final_stats_are_open(const p2pi_final_stats *self);
 /** Returns the result once the passes are over, and NULL before. */
-const p2pi_proved *p2pi_final_stats_result(const p2pi_final_stats *self);
+const p2pi_certificate_result *p2pi_final_stats_result(const p2pi_final_stats *self);
 /**
  * Returns the model being certified, which a models pass may have changed. Its data pointer is NULL before _begin.
  */

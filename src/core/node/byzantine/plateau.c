@@ -244,7 +244,7 @@ has_steady_orbit(const p2pi_plateau *self, size_t dim)
  * Test: a_sparse_graph_accepts_a_creeping_model.
  */
 static void
-judge_creep(p2pi_plateau *self, size_t dim, uint32_t span)
+detect_creep(p2pi_plateau *self, size_t dim, uint32_t span)
 {
     const double previous = self->speed;
     double variance = (self->squares[0] + self->squares[1]) / 2;
@@ -287,7 +287,7 @@ watch_span(p2pi_plateau *self, p2p_view x, uint32_t index)
         return;
     self->has_fixed_mean = has_fixed_mean(self, x.dim) && has_steady_orbit(self, x.dim);
     if (self->node->layout->figures.diameter > 1) /* the graph is not complete */
-        judge_creep(self, x.dim, span);
+        detect_creep(self, x.dim, span);
 }
 
 bool

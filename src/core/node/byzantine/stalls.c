@@ -16,7 +16,7 @@ static const double longest_tick = 0.25;    /* maximum lag that one tick can add
 static const double queued_free_lag = 0.75; /* penalty-free lag if others wait for this node; see free_lag */
 static const double catch_up_lag = 0.5;     /* wait for a neighbour that is catching up, in one attempt */
 static const double noted_lag = 0.5;        /* unexcused lag above which the delay is logged */
-static const double repaid = 0.02;          /* decay of the penalty per timeout */
+static const double penalty_decay = 0.02;   /* decay of the penalty per timeout */
 
 /* Delay accounting for one neighbour. stalls.h defines lag, work and penalty. */
 typedef struct {
@@ -97,7 +97,7 @@ slow_site_seconds(const p2pi_stalls *self)
  * slow_neighbours_are_not_dead.
  */
 static double
-slow_line_seconds(const p2pi_stalls *self)
+slow_uplink_seconds(const p2pi_stalls *self)
 {
     const p2pi_node_state *node = self->node;
 
@@ -121,13 +121,13 @@ p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout)
         measure_work(self, new_hop);
     self->previous = self->ticked_at;
     self->ticked_at = node->now;
-    self->timeout = waits ? fmax(timeout, fmax(slow_site_seconds(self), slow_line_seconds(self))) : timeout;
+    self->timeout = waits ? fmax(timeout, fmax(slow_site_seconds(self), slow_uplink_seconds(self))) : timeout;
     self->passed = fmin((node->now - self->previous) / self->timeout, longest_tick);
     for (size_t i = 0; i < node->near.degree; i++) {
         account *a = &self->of[i];
 
         if (p2pi_takes_part(node, i))
-            a->penalty = fmax(a->penalty - repaid * self->passed, 0);
+            a->penalty = fmax(a->penalty - penalty_decay * self->passed, 0);
         if (new_hop)
             *a = (account){ 0, NAN, a->work, a->penalty, .last_transfer = a->transfer, .reached = a->reached };
         if (p2pi_is_arriving(node, i) && p2pi_takes_part(node, i))

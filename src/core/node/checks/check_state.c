@@ -285,7 +285,7 @@ keeps_sums(const p2pi_optimality *self)
  * makes the sum incomplete, and the root discards it. If stragglers are skipped, the nodes' checkpoints may come from
  * different rounds, so the check is dropped entirely.
  * Tests: test_the_sums_of_a_checkpoint_give_no_verdict_on_other_data,
- * a_patient_node_forgets_the_check_of_its_checkpoint.
+ * a_node_that_skips_stragglers_forgets_its_checkpointed_check.
  */
 void
 p2pi_optimality_resume(p2pi_optimality *self)

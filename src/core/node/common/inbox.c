@@ -123,7 +123,7 @@ p2pi_inbox_complete(const p2pi_inbox *self, p2pi_node_message *message)
  * violation. Test: old_messages_do_not_hold_up_a_round.
  */
 static p2pi_change
-judge_gap(const p2pi_inbox *self, size_t i)
+handle_sequence_gap(const p2pi_inbox *self, size_t i)
 {
     if (!p2pi_takes_part(self->node, i))
         return P2PI_NO_CHANGE;
@@ -163,7 +163,7 @@ p2pi_inbox_heartbeat(p2pi_inbox *self, const p2pi_node_message *message)
 {
     if (self->beat > 0)
         count_beats(self, &self->of[message->from], &message->header, message->header.sequence);
-    return message->header.sequence > self->of[message->from].sequence ? judge_gap(self, message->from)
+    return message->header.sequence > self->of[message->from].sequence ? handle_sequence_gap(self, message->from)
                                                                        : P2PI_NO_CHANGE;
 }
 
@@ -182,7 +182,7 @@ p2pi_inbox_check(p2pi_inbox *self, p2pi_node_message *message)
         return P2PI_UNNEEDED;
     }
     if (h->sequence > q->sequence && self->beat == 0)
-        return judge_gap(self, message->from);
+        return handle_sequence_gap(self, message->from);
     if (self->beat > 0 || is_beat(self, h))
         return P2PI_ACCEPTED;
     if (h->dim != node->dim || h->type != node->type)
@@ -262,7 +262,7 @@ sequence_state(p2pi_inbox *self, size_t i, const p2pi_header *h, bool leads, boo
         if (!follows || edge->state != P2PI_LIVE || h->sequence < q->sequence)
             return P2PI_NO_CHANGE;
         if (h->sequence > q->sequence)
-            return judge_gap(self, i);
+            return handle_sequence_gap(self, i);
         q->sequence++;
         return P2PI_ACCEPTED;
     }

@@ -143,13 +143,13 @@ typedef struct {
      */
     double now;
     p2pi_phase phase;
-    p2pi_stay stays;    /* non-zero while the node stays online after its last round */
-    bool is_closing;    /* the rounds are over, and the last check has begun (final_average.h) */
-    bool rejoins_late;  /* edges are also restored during the last check */
-    bool lacks_model;   /* the node has joined without a model, and does no round until it has the common state */
-    uint32_t round;     /* number of complete rounds, and of the current round */
-    double mean_weight; /* mean weight of the reachable f_i (provider/weights.c) */
-    double grace;       /* grace period: seconds before an edge failure is announced (membership/grace.h) */
+    p2pi_stay stays;       /* non-zero while the node stays online after its last round */
+    bool in_final_average; /* the rounds are over, and the last check has begun (final_average.h) */
+    bool rejoins_late;     /* edges are also restored during the last check */
+    bool lacks_model;      /* the node has joined without a model, and does no round until it has the common state */
+    uint32_t round;        /* number of complete rounds, and of the current round */
+    double mean_weight;    /* mean weight of the reachable f_i (provider/weights.c) */
+    double grace;          /* grace period: seconds before an edge failure is announced (membership/grace.h) */
 
     /* written by one component each */
     const p2pi_node_edge *edges;   /* members.c */

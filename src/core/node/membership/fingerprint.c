@@ -206,8 +206,8 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
     P2P_TRY(p2pi_hello_add(hello, "batch", "%lld%s", (long long)v->batch, v->shuffle ? " shuffled" : ""));
     P2P_TRY(p2pi_hello_add(hello, "seed", "%lld", (long long)v->seed));
     P2P_TRY(p2pi_hello_add(hello, "draws", "%s", node->layout->draws));
-    if (v->tolerate > 0)
-        P2P_TRY(p2pi_hello_add(hello, "max-byzantine", "%lld, rows %s", (long long)v->tolerate,
+    if (v->max_byzantine > 0)
+        P2P_TRY(p2pi_hello_add(hello, "max-byzantine", "%lld, rows %s", (long long)v->max_byzantine,
                                v->rows.s[0] != '\0' ? v->rows.s : "not given"));
     if (v->every > 0)
         P2P_TRY(p2pi_hello_add(hello, "local steps", "for a fixed time"));

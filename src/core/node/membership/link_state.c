@@ -166,8 +166,8 @@ bool
 p2pi_link_state_renew_tree(p2pi_link_state *self)
 {
     const p2pi_node_state *node = self->node;
-    const bool is_final =
-        node->grace > 0 || node->is_closing || node->round >= node->values->rounds; /* exclude failed edges at once */
+    const bool is_final = node->grace > 0 || node->in_final_average ||
+                          node->round >= node->values->rounds; /* exclude failed edges at once */
 
     for (size_t k = 0; k < self->count; k++) {
         edge_record *r = &self->edges[k];
@@ -476,7 +476,7 @@ flood(p2pi_link_state *self, const edge_record *r, size_t except)
  * for other nodes' edges in a sparse graph with f > 0, where some updates are never confirmed.
  */
 static bool
-can_judge(const p2pi_link_state *self, const p2pi_edge *edge)
+can_attribute_failure(const p2pi_link_state *self, const p2pi_edge *edge)
 {
     const p2pi_node_state *node = self->node;
     const bool is_own = edge->low == node->rank || edge->high == node->rank;
@@ -489,7 +489,7 @@ void
 p2pi_link_state_finish(p2pi_link_state *self)
 {
     for (const edge_record *r = self->edges; r < self->edges + self->count; r++) {
-        if (r->last.up || !can_judge(self, &r->last) || !joins_members(self, r->last.low, r->last.high))
+        if (r->last.up || !can_attribute_failure(self, &r->last) || !joins_members(self, r->last.low, r->last.high))
             continue;
         if (!p2pi_absences_lacks(&self->absences, r->last.low) && !p2pi_absences_lacks(&self->absences, r->last.high))
             p2pi_broken_edges_note(&self->broken, &r->last, r->round);
@@ -523,7 +523,7 @@ forward(p2pi_link_state *self, edge_record *r, uint32_t version, int up, int lef
     r->round = self->node->round;
     if (changes)
         r->changed_in = r->round;
-    if (changes && can_judge(self, &r->last))
+    if (changes && can_attribute_failure(self, &r->last))
         p2pi_broken_edges_note(&self->broken, &r->last, r->round);
     p2pi_link_state_quorum_settle(&self->claims, &r->last);
     if (self->node->tolerated == 0 || ++r->updates <= RATE)

@@ -2,9 +2,9 @@
 
 #include "core/aggregate/aggregator_family.h"
 #include "core/problem/problems.h"
+#include "core/swarm/max_byzantine.h"
 #include "core/swarm/node_config.h"
 #include "core/swarm/run_plan.h"
-#include "core/swarm/tolerate.h"
 
 #include <p2popt/unstable/problem_details.h>
 
@@ -31,8 +31,8 @@ p2pi_provider_use(p2pi_provider *self, p2p_problem *problem)
     if (p2p_problem_type(problem) != node->type)
         return p2p_fail(P2P_EINVAL, "node %u: the problem has %s vectors, the swarm's dtype is %s", node->rank,
                         p2p_dtype_name(p2p_problem_type(problem)), p2p_dtype_name(node->type));
-    self->wants_variables = p2pi_plan_changes_variables(node->swarm, problem);
-    if (self->wants_variables && self->agreement == NULL) {
+    self->wants_robust_precond = p2pi_plan_uses_robust_precond(node->swarm, problem);
+    if (self->wants_robust_precond && self->agreement == NULL) {
         P2P_TRY(p2pi_moment_agreement_new(&self->agreement, node, self->setup.outbox));
         self->longest = P2PI_MOMENT_AGREEMENT_BYTES;
     }
@@ -72,20 +72,20 @@ p2pi_provider_report(p2pi_provider *self)
     const char *obstacle = p2pi_column_precond_obstacle(v, node->layout->topology);
 
     p2pi_weights_report(&self->weights, node, self->problem);
-    if (v->tolerate > 0 && !p2pi_graph_is_complete(node->layout->topology))
+    if (v->max_byzantine > 0 && !p2pi_graph_is_complete(node->layout->topology))
         p2pi_node_log(node, level,
                       "topology %s is not complete, so `max-byzantine` uses a weaker aggregator: the error is larger "
                       "even without an attack, and an attacker can move the model far; use topology complete",
                       v->topology.s);
-    if (v->tolerate > 0 && p2pi_tolerate_check_degree(v, node->layout->topology) != P2P_OK)
+    if (v->max_byzantine > 0 && p2pi_max_byzantine_check_degree(v, node->layout->topology) != P2P_OK)
         p2pi_node_log(node, level, "%s", p2p_last_error());
-    if (v->tolerate > 0 && (self->problem->flags & P2P_PROBLEM_GAME)) {
+    if (v->max_byzantine > 0 && (self->problem->flags & P2P_PROBLEM_GAME)) {
         p2pi_node_log(node, level,
                       "`max-byzantine` protects a variational inequality only if the nodes have similar operators "
                       "and the variables are similarly scaled");
         return;
     }
-    if (self->precond != NULL || self->wants_variables || node->tolerated == 0 ||
+    if (self->precond != NULL || self->wants_robust_precond || node->tolerated == 0 ||
         !p2pi_aggregator_is_for_gradients(v->aggregator.s))
         return;
     if (obstacle == NULL)

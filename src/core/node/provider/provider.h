@@ -62,7 +62,7 @@ struct p2pi_provider {
     size_t longest;             /* maximum size of a COLUMNS packet; 0 if none are used */
     p2pi_site_weights weights;
     p2pi_moment_agreement *agreement;          /* NULL unless the nodes may agree on a preconditioner */
-    bool wants_variables;                      /* the run uses robust_precond.h */
+    bool wants_robust_precond;                 /* the run uses robust_precond.h */
     const struct p2pi_column_precond *precond; /* for the aggregator; NULL: none */
     const char *precond_obstacle;              /* why `precond` is NULL; not set for a user-defined problem */
     p2pi_cause cause;                          /* reported to other sites in place of a confidential error message */

@@ -7,11 +7,11 @@
 #include "core/search/start_hessian.h"
 
 /* The three steps of robust_precond.h, and the two results. The variables stay UNCHANGED if the whitener is 0. */
-typedef enum { MEASURING, AGREEING, ESTIMATING, CHANGED, UNCHANGED } variables_phase;
+typedef enum { MEASURING, AGREEING, ESTIMATING, CHANGED, UNCHANGED } precond_phase;
 
 struct p2pi_robust_precond {
     p2pi_robust_precond_setup setup;
-    variables_phase phase;
+    precond_phase phase;
     p2p_vec start, g; /* x_0, which becomes z_0; scratch for a gradient */
     double *hessian;
     p2pi_start_hessian *measurement; /* NULL: the Hessian is private */
@@ -213,7 +213,7 @@ p2pi_robust_precond_run(p2pi_robust_precond *self)
 /* ---- the result */
 
 bool
-p2pi_robust_precond_are_final(const p2pi_robust_precond *self)
+p2pi_robust_precond_is_final(const p2pi_robust_precond *self)
 {
     return self->phase >= CHANGED;
 }

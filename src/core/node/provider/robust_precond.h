@@ -48,7 +48,7 @@ p2p_status p2pi_robust_precond_use(p2pi_robust_precond *self, p2p_view g);
 p2p_status p2pi_robust_precond_run(p2pi_robust_precond *self);
 
 /** Returns true once it is settled whether there is a preconditioner. Estimating L and mu must wait until then. */
-bool p2pi_robust_precond_are_final(const p2pi_robust_precond *self);
+bool p2pi_robust_precond_is_final(const p2pi_robust_precond *self);
 /** Returns NULL if `self` is NULL or unfinished, or if too few nodes measured any curvature. */
 const p2pi_precond *p2pi_robust_precond_get(const p2pi_robust_precond *self);
 /** Returns this node's L in the new variables. Requires a preconditioner. */

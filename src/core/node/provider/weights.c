@@ -12,7 +12,7 @@
 #include "core/aggregate/aggregator_family.h"
 #include "core/base/text.h"
 #include "core/problem/problems.h"
-#include "core/swarm/tolerate.h"
+#include "core/swarm/max_byzantine.h"
 
 #include <p2popt/oracle.h>
 #include <p2popt/unstable/swarm_details.h>
@@ -29,7 +29,7 @@ p2pi_weights_find(p2pi_site_weights *self, const p2pi_node_state *node, const p2
     double *weights;
 
     self->factor = 1;
-    if (node->values->tolerate == 0)
+    if (node->values->max_byzantine == 0)
         return P2P_OK;
     if ((weights = p2pi_arena_array(node->arena, nodes, sizeof *weights)) == NULL)
         return P2P_ENOMEM;
@@ -77,7 +77,7 @@ p2pi_weights_report(const p2pi_site_weights *self, const p2pi_node_state *node, 
  * Returns c with `max-byzantine`. It is 1 if the aggregator applies the weights, since the gradients are unweighted.
  */
 static double
-mean_of_tolerate(const p2pi_site_weights *self, const p2pi_node_state *node, const p2pi_absences *absences)
+robust_mean_weight(const p2pi_site_weights *self, const p2pi_node_state *node, const p2pi_absences *absences)
 {
     const size_t nodes = p2p_swarm_size(node->swarm);
     double sum = 0, present = 0;
@@ -121,5 +121,5 @@ p2pi_weights_in_reach(const p2pi_site_weights *self, const p2pi_node_state *node
 {
     if (problem->weighs_samples)
         *mean_weight = mean_of_rows(node, problem, absences);
-    return self->of != NULL ? mean_of_tolerate(self, node, absences) : *mean_weight;
+    return self->of != NULL ? robust_mean_weight(self, node, absences) : *mean_weight;
 }

@@ -209,11 +209,11 @@ static bool
 is_lost(p2pi_zmq_peer *self)
 {
     const p2pi_accepted *inbound = &self->inbound.connection;
-    const double patience = fmax(self->own->linger, self->at_router.packet != NULL ? self->own->timeout : 0);
+    const double timeout = fmax(self->own->linger, self->at_router.packet != NULL ? self->own->timeout : 0);
 
     if (inbound->socket == 0 || p2pi_accepted_look(inbound) == P2PI_ACCEPTED_CLOSED || is_answered_again(self))
         return true;
-    if (p2pi_clock() - fmax(self->lost_at, self->piece_at) < patience)
+    if (p2pi_clock() - fmax(self->lost_at, self->piece_at) < timeout)
         return false;
     if (self->incoming != NULL && self->inbound.alone_since == 0)
         p2pi_accepted_close(inbound);

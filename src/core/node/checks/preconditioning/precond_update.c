@@ -114,7 +114,7 @@ needs_more_digits(const p2pi_optimality *self, const p2pi_newton_result *e)
 /*
  * Returns true if the cycle has solved the problem or is converging fast. Progress is judged by residuals alone,
  * because a bound has different units and may require far more digits than stationarity.
- * Test: test_a_slow_table_gets_its_epochs.
+ * Test: test_a_slowly_converging_data_set_gets_restart_cycles.
  */
 static bool
 does_well(const p2pi_optimality *self, const p2pi_newton_result *e)

@@ -110,7 +110,7 @@ p2pi_check_makes_no_progress(const p2pi_optimality *self)
 /*
  * Returns true if a long run should end with this check, because the measure has stopped falling or the next check
  * might not finish before the round limit, which would leave the returned point unassessed.
- * Tests: test_a_hopeless_run_ends_early_with_the_figure_of_its_result, the_last_check_before_the_limit_ends_the_run.
+ * Tests: test_a_hopeless_run_ends_early_with_its_optimality_measure, the_last_check_before_the_limit_ends_the_run.
  */
 static bool
 gives_up(const p2pi_optimality *self, double delay)

@@ -259,7 +259,7 @@ take_final_stats(p2pi_machine *self, p2pi_node_message *message)
  * Abandon the current hop and skip to `round`, to break a deadlock that can arise with a straggler timeout. A
  * neighbour waits for this node's STATE in their restore round, while this node waits in an earlier round for nodes
  * that are in turn waiting for that neighbour. All of them send heartbeats, so none would time out. Test:
- * a_patient_node_hurries_to_a_neighbour_that_waits.
+ * a_node_that_skips_stragglers_hurries_to_a_waiting_neighbour.
  */
 static void
 hurry_to(p2pi_machine *self, uint32_t round)
@@ -311,7 +311,8 @@ has_begun_round(const p2pi_machine *self)
 {
     if (self->node.round >= self->node.values->rounds)
         return false;
-    return self->node.is_closing || self->run.activity > (p2pi_has_app_loop(self) ? P2PI_RESTORING : P2PI_BETWEEN);
+    return self->node.in_final_average ||
+           self->run.activity > (p2pi_has_app_loop(self) ? P2PI_RESTORING : P2PI_BETWEEN);
 }
 
 /*

@@ -463,8 +463,8 @@ list_all(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 void
 p2pi_recording_save(p2pi_machine *self)
 {
-    const bool is_in_round = self->run.activity > P2PI_RESTORING && !self->node.is_closing;
-    const bool is_last = self->node.is_closing && self->end.reason == P2P_END_NONE;
+    const bool is_in_round = self->run.activity > P2PI_RESTORING && !self->node.in_final_average;
+    const bool is_last = self->node.in_final_average && self->end.reason == P2P_END_NONE;
     const p2p_end end = is_last ? P2P_END_ROUNDS : self->end.reason;
     p2pi_traffic traffic;
 

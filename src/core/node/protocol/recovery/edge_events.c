@@ -71,7 +71,7 @@ void
 p2pi_edge_events_edge_up(p2pi_machine *self, size_t i)
 {
     record_own_absence(self);
-    p2pi_optimality_edge_up(self->node.is_closing ? self->last_check : self->optimality, i);
+    p2pi_optimality_edge_up(self->node.in_final_average ? self->last_check : self->optimality, i);
     p2pi_members_restore(self->members, i);
     p2pi_link_state_spread(self->link_state, i, 1);
     p2pi_edge_events_graph(self);
@@ -177,10 +177,10 @@ p2pi_edge_events_apply(p2pi_machine *self, size_t i, p2pi_change change)
 
 /*
  * Returns true if this application-driven loop should finish alone rather than pause. Such nodes leave when they run
- * out of data, so the one with the most data would otherwise wait in vain. Test: the_last_program_continues_alone.
+ * out of data, so the one with the most data would otherwise wait in vain. Test: the_last_app_loop_continues_alone.
  */
 static bool
-is_last_program(const p2pi_machine *self)
+is_last_app_loop(const p2pi_machine *self)
 {
     return p2pi_has_app_loop(self) && !self->run.needs_root && !self->node.lacks_model &&
            p2pi_members_all_left(self->members);
@@ -220,7 +220,7 @@ p2pi_edge_events_alone(p2pi_machine *self)
     }
     if (ends_with_known_result(self))
         return true;
-    if (is_last_program(self) && !p2pi_members_is_self_isolated(self->members))
+    if (is_last_app_loop(self) && !p2pi_members_is_self_isolated(self->members))
         return false;
     p2pi_edge_events_release(self);
     p2pi_shutdown_ok(self, p2pi_members_pause(self->members, p2pi_dual_retention_seconds(self), ignored,

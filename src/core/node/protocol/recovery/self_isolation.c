@@ -66,7 +66,7 @@ has_broken_edge(const p2pi_machine *self)
  * itself. If a working edge breaks, the worse-connected end (is_worst) goes first. If the edge merely failed to come
  * up, the end that has just returned goes, even if it is better connected, so that it does not evict an active node.
  * A slow edge needs several attempts, so every unsuccessful return doubles the times. Tests:
- * the_end_with_more_broken_links_is_self_isolated, a_node_that_returns_is_self_isolated_first.
+ * the_end_with_more_broken_links_isolates_itself, a_rejoining_node_isolates_itself_first.
  */
 static uint32_t
 tolerated_rounds(const p2pi_machine *self)

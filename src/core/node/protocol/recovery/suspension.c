@@ -7,7 +7,7 @@
  * only returned for the result waits for nobody, because its other neighbours may have exited.
  */
 bool
-p2pi_suspension_owes_result(const p2pi_machine *self)
+p2pi_suspension_has_pending_result(const p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
     bool is_pending = false;
@@ -41,7 +41,7 @@ p2pi_suspension_holds(const p2pi_machine *self)
         p2pi_members_next_restore(self->members) != P2PI_NEVER)
         return false;
     if (self->final_average.is_over || p2pi_optimality_verdict(self->last_check).end != P2P_END_NONE)
-        return p2pi_suspension_owes_result(self);
+        return p2pi_suspension_has_pending_result(self);
     if (node->now >= node->graph.lost_at || p2pi_members_live(self->members) == 0)
         return false;
     for (size_t i = 0; i < node->near.degree; i++) {

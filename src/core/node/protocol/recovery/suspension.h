@@ -11,6 +11,6 @@
 /** Between rounds, or hops of the final check, returns true while the node must wait for an absent site. */
 bool p2pi_suspension_holds(const p2pi_machine *self);
 /** Returns true if the node has the result of the final check, and stays for a neighbour that may return for it. */
-bool p2pi_suspension_owes_result(const p2pi_machine *self);
+bool p2pi_suspension_has_pending_result(const p2pi_machine *self);
 
 #endif

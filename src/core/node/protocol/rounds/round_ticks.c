@@ -117,7 +117,7 @@ lag_timeout(const p2pi_machine *self, int lags)
  * until the rest quarantine it. Test: one_neighbour_keeps_no_node_from_three_that_wait.
  */
 static p2pi_change
-judge_lag(p2pi_machine *self, size_t i)
+assess_lag(p2pi_machine *self, size_t i)
 {
     if (p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
         return P2PI_LOST;
@@ -142,7 +142,7 @@ limit_wait(p2pi_machine *self, size_t missing)
         if (p2pi_takes_part(&self->node, i) && !p2pi_stalls_has_penalty(self->stalls, i))
             p2pi_quarantine_kept_pace(self->quarantine, i);
     for (size_t i = 0; lags && i < self->node.near.degree; i++) {
-        const p2pi_change change = p2pi_bottleneck_delays(self, i) ? judge_lag(self, i) : P2PI_NO_CHANGE;
+        const p2pi_change change = p2pi_bottleneck_delays(self, i) ? assess_lag(self, i) : P2PI_NO_CHANGE;
 
         if (change == P2PI_LOST)
             p2pi_edge_events_stalled(self, i);

@@ -269,7 +269,7 @@ follow_precond(p2pi_machine *self)
  * resumes with a straggler timeout.
  */
 static void
-begin_closing_hop(p2pi_machine *self)
+begin_final_average_hop(p2pi_machine *self)
 {
     if (self->node.round >= self->node.values->rounds)
         p2pi_rejoin_round(self);
@@ -319,7 +319,7 @@ prepare_round(p2pi_machine *self)
     if (end == P2P_END_ROUNDS || end == P2P_END_STOPPED)
         p2pi_final_average_begin(self);
     if (p2pi_final_average_is_due(self)) {
-        begin_closing_hop(self);
+        begin_final_average_hop(self);
         return false;
     }
     if (end != P2P_END_NONE || self->end.leaves) {
@@ -363,7 +363,7 @@ static void
 begin_round(p2pi_machine *self)
 {
     p2p_status st = P2P_OK;
-    const bool asks_at_end = self->node.is_closing || p2pi_optimality_must_confirm(self->optimality);
+    const bool asks_at_end = self->node.in_final_average || p2pi_optimality_must_confirm(self->optimality);
     const bool may_ask =
         self->run.activity == P2PI_BETWEEN && (asks_at_end || p2pi_shutdown_due(self) == P2P_END_NONE);
     const bool asks = may_ask && p2pi_verdict_asks(self, &st);
@@ -428,7 +428,7 @@ p2pi_machine_step(p2pi_machine *self, double now)
         return;
     }
     p2pi_straggler_review(self->straggler, self->inbox);
-    if (self->run.activity == P2PI_LISTENING && self->node.is_closing)
+    if (self->run.activity == P2PI_LISTENING && self->node.in_final_average)
         p2pi_shutdown_ok(self, p2pi_final_average_receive(self));
     if (self->run.activity == P2PI_LISTENING && p2pi_shutdown_has_served(self))
         abandon_round(self); /* the momentum of the method would move the model */

@@ -1,7 +1,7 @@
 #include "core/node/protocol/shutdown/certification.h"
 
 #include "core/certificate/error_bound.h"
-#include "core/swarm/tolerate.h"
+#include "core/swarm/max_byzantine.h"
 
 #include <math.h>
 #include <p2popt/unstable/problem_details.h>
@@ -51,7 +51,7 @@ static p2pi_site_stats_shape
 shape_of(const p2pi_machine *self)
 {
     const p2p_problem *problem = self->provider->problem;
-    const size_t sites = p2p_swarm_size(self->node.swarm), f = (size_t)self->values->tolerate;
+    const size_t sites = p2p_swarm_size(self->node.swarm), f = (size_t)self->values->max_byzantine;
 
     return p2pi_site_stats_shape_of(problem, has_exact_gradients(self) &&
                                                  !p2pi_error_bound_has_too_many_sets(sites, f, problem->dim));
@@ -115,7 +115,7 @@ make_start(p2pi_machine *self, size_t dim)
 p2p_status
 p2pi_certification_keep_start(p2pi_machine *self)
 {
-    if (self->values->tolerate == 0 || !p2pi_has_app_loop(self) ||
+    if (self->values->max_byzantine == 0 || !p2pi_has_app_loop(self) ||
         (self->provider->problem->flags & P2P_PROBLEM_UPDATES))
         return P2P_OK;
     P2P_TRY(make_start(self, self->setup.start.dim));
@@ -128,7 +128,7 @@ p2pi_certification_prepare(p2pi_machine *self)
 {
     p2p_problem *problem = self->provider->problem;
 
-    if (self->values->tolerate == 0 || self->final_stats != NULL)
+    if (self->values->max_byzantine == 0 || self->final_stats != NULL)
         return P2P_OK;
     self->certification.obstacle = obstacle_of(self);
     if (self->certification.obstacle != P2P_PROOF_NONE)
@@ -245,7 +245,7 @@ p2pi_certification_step(p2pi_machine *self)
 bool
 p2pi_certification_covers(const p2pi_machine *self, size_t rank)
 {
-    const p2pi_proved *certified = p2pi_final_stats_result(self->final_stats);
+    const p2pi_certificate_result *certified = p2pi_final_stats_result(self->final_stats);
 
     return certified != NULL && certified->is_covered[rank];
 }
@@ -259,7 +259,7 @@ measure_of(p2pi_certificate_kind kind)
 }
 
 static p2p_proof
-proof_of(const p2pi_proved *certified, uint32_t rank)
+certificate_status(const p2pi_certificate_result *certified, uint32_t rank)
 {
     if (certified == NULL || isnan(certified->error_bound))
         return P2P_PROOF_TOO_FEW_POSTS;
@@ -271,12 +271,12 @@ proof_of(const p2pi_proved *certified, uint32_t rank)
 bool
 p2pi_certification_describe(const p2pi_machine *self, p2p_verdict *v)
 {
-    const p2pi_proved *certified = p2pi_final_stats_result(self->final_stats);
+    const p2pi_certificate_result *certified = p2pi_final_stats_result(self->final_stats);
 
     v->proof = self->certification.obstacle;
     if (self->final_stats == NULL || !has_result(self) || self->certification.obstacle != P2P_PROOF_NONE)
         return false;
-    v->proof = proof_of(certified, self->node.rank);
+    v->proof = certificate_status(certified, self->node.rank);
     v->outcome = v->proof == P2P_PROOF_GIVEN ? P2P_APPROXIMATE : P2P_NOT_CONVERGED;
     v->tolerance = limit_of(self);
     v->baseline = self->certification.shape.loss != P2PI_NO_LABELS ? P2P_LIKE_CONSTANT : P2P_LIKE_START;

@@ -16,9 +16,9 @@ enum { CROSSINGS_MAX = 100 };
 void
 p2pi_final_average_begin(p2pi_machine *self)
 {
-    if (self->last_check == NULL || self->node.is_closing)
+    if (self->last_check == NULL || self->node.in_final_average)
         return;
-    self->node.is_closing = true;
+    self->node.in_final_average = true;
     p2pi_optimality_share(self->last_check, p2pi_site_coverage_share(self));
     p2pi_outbox_vote(self->outbox, 0, self->termination.stop);
     p2pi_recording_save(self);
@@ -32,7 +32,7 @@ p2pi_final_average_begin(p2pi_machine *self)
 void
 p2pi_final_average_follow(p2pi_machine *self, size_t i)
 {
-    if (self->node.is_closing || !p2pi_inbox_has_beat(self->inbox, i))
+    if (self->node.in_final_average || !p2pi_inbox_has_beat(self->inbox, i))
         return;
     p2pi_termination_merge_stop(&self->termination, p2pi_inbox_stop_of_beats(self->inbox, i));
     p2pi_inbox_give_up(self->inbox, i);
@@ -62,9 +62,9 @@ is_left_behind(const p2pi_machine *self)
 bool
 p2pi_final_average_is_due(const p2pi_machine *self)
 {
-    if (p2pi_suspension_owes_result(self))
+    if (p2pi_suspension_has_pending_result(self))
         return true;
-    if (!self->node.is_closing || self->final_average.is_over)
+    if (!self->node.in_final_average || self->final_average.is_over)
         return false;
     return !is_left_behind(self) && p2pi_optimality_verdict(self->last_check).end == P2P_END_NONE;
 }

@@ -198,7 +198,7 @@ last_check_asks(p2pi_machine *self, p2p_status *status)
 bool
 p2pi_verdict_asks(p2pi_machine *self, p2p_status *status)
 {
-    if (self->node.is_closing)
+    if (self->node.in_final_average)
         return last_check_asks(self, status);
     if ((self->plan.facts & P2PI_RUN_RANDOM) && !self->noise.is_found)
         announce_limit(self);
@@ -246,8 +246,8 @@ p2pi_machine_wanted_value(p2pi_machine *self)
         return NULL;
     if (self->node.stays)
         return p2pi_certification_wanted_value(self);
-    return self->node.is_closing ? p2pi_optimality_place_of_answer(self->last_check)
-                                 : p2pi_optimality_wanted_value(self->optimality);
+    return self->node.in_final_average ? p2pi_optimality_place_of_answer(self->last_check)
+                                       : p2pi_optimality_wanted_value(self->optimality);
 }
 
 void
@@ -410,13 +410,13 @@ is_steep(const p2pi_machine *self)
 
 /* Record whether the model beats its baseline. Warn if the loss is still falling steeply or no mean was obtained. */
 static void
-judge_last_check(p2pi_machine *self)
+assess_last_check(p2pi_machine *self)
 {
     const p2pi_scores *scores = p2pi_optimality_scores(self->last_check);
 
     if (scores != NULL)
         self->verdict.no_better = p2pi_scores_no_better(scores, self->provider->problem);
-    else if (self->node.is_closing && self->end.reason != P2P_END_FAILED)
+    else if (self->node.in_final_average && self->end.reason != P2P_END_FAILED)
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
                       "the last convergence check produced no mean, so this node keeps its local model");
     if (is_steep(self) && self->end.reason == P2P_END_ROUNDS)
@@ -458,7 +458,7 @@ void
 p2pi_verdict_finish(p2pi_machine *self)
 {
     log_unsolved_entry(self);
-    judge_last_check(self);
+    assess_last_check(self);
     if (self->verdict.start_digest == 0 || self->end.reason != P2P_END_ROUNDS || self->final_stats != NULL)
         return;
     if (p2pi_check_digest(p2pi_engine_iterate(self->engine)) != self->verdict.start_digest) {

@@ -691,10 +691,10 @@ claims_early_end(const p2pi_machine *self, const p2pi_bye *bye, uint32_t round)
 /*
  * Application-driven loops leave when they run out of data, so the run is over once all have left. Other nodes that
  * leave may come back.
- * Test: a_start_ends_if_all_other_programs_have_left.
+ * Test: startup_ends_if_all_other_app_loops_have_left.
  */
 static bool
-has_missed_all_programs(const p2pi_machine *self)
+all_other_app_loops_have_left(const p2pi_machine *self)
 {
     return p2pi_has_app_loop(self) && p2pi_members_all_left(self->members);
 }
@@ -708,7 +708,7 @@ p2pi_change
 p2pi_shutdown_without(p2pi_machine *self, size_t i)
 {
     const p2pi_node_edge *edge = &self->node.edges[i];
-    const bool may_lag = self->node.skips_stragglers || self->node.is_closing;
+    const bool may_lag = self->node.skips_stragglers || self->node.in_final_average;
 
     if (!may_lag || edge->state != P2PI_LIVE || !p2pi_has_completed(&self->node, i))
         return p2pi_because(P2PI_CLOSED, "%s", edge->why);
@@ -720,7 +720,7 @@ p2pi_shutdown_without(p2pi_machine *self, size_t i)
  * Adopt the round in which a neighbour ended as the stop round. A straggler skips ahead to it, unless the bye comes
  * from the faster side of a partition that has reached the round limit: skipping would leave this side with an
  * untrained model.
- * Test: a_divided_patient_swarm_keeps_its_rounds.
+ * Test: a_divided_swarm_that_skips_stragglers_keeps_its_rounds.
  */
 static void
 follow_end(p2pi_machine *self, size_t i, const p2pi_bye *bye, uint32_t round)
@@ -749,7 +749,7 @@ follow_restart(p2pi_machine *self, uint32_t sender)
 static bool
 startup_survives(const p2pi_machine *self, size_t i, const p2pi_bye *bye)
 {
-    if (bye->end == P2P_END_LEFT && !has_missed_all_programs(self))
+    if (bye->end == P2P_END_LEFT && !all_other_app_loops_have_left(self))
         return true;
     return p2pi_bye_is_failure(bye) && (self->node.phase == P2PI_JOINING || p2pi_joins_later(&self->node, i));
 }

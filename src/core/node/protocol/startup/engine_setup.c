@@ -6,8 +6,8 @@
 #include "core/search/search.h"
 #include "core/swarm/advice.h"
 #include "core/swarm/granularity.h"
+#include "core/swarm/max_byzantine.h"
 #include "core/swarm/spec_families.h"
-#include "core/swarm/tolerate.h"
 
 #include <string.h>
 #include <sys/param.h>
@@ -150,7 +150,7 @@ few_owners(const p2pi_machine *self, const p2pi_description *v)
 {
     const bool is_game = (p2p_problem_flags(self->provider->problem) & P2P_PROBLEM_GAME) != 0;
 
-    return is_game && !v->allows_own_entries && self->given.filter.size == 0 ? 2 * (size_t)v->tolerate : 0;
+    return is_game && !v->allows_own_entries && self->given.filter.size == 0 ? 2 * (size_t)v->max_byzantine : 0;
 }
 
 /* Fill in an engine configuration from the values of agreement phase 0. *out borrows the buffer `compressor`. */
@@ -208,7 +208,7 @@ make_engine(const p2pi_machine *self, const p2pi_description *v, const double *c
     char compressor[P2PI_SPEC_MAX], method[P2PI_SPEC_MAX];
     p2pi_engine_config config;
 
-    P2P_TRY(p2pi_tolerate_protects(v, self->node.layout->topology, self->provider->problem));
+    P2P_TRY(p2pi_max_byzantine_protects(v, self->node.layout->topology, self->provider->problem));
     P2P_TRY(configure(self, v, constants, compressor, &config));
     if (v->search && constants[P2PI_AGREED_FACTORS] > 0) {
         P2P_TRY(p2pi_factors_multiply(&config, constants + P2PI_AGREED_FACTORS, method));
@@ -257,7 +257,7 @@ p2pi_engine_setup_make(p2pi_machine *self, const double *constants)
 
     p2pi_engine_setup_discard(self);
     if (p2pi_has_unrelated_operators(self->provider->problem))
-        P2P_TRY(p2pi_tolerate_refuse_game(self->node.values, p2pi_swarm_is_given(self->node.swarm, "method")));
+        P2P_TRY(p2pi_max_byzantine_refuse_game(self->node.values, p2pi_swarm_is_given(self->node.swarm, "method")));
     st = make_engine(self, self->node.values, constants, &self->engine);
     if (st != P2P_OK)
         return st == P2P_ENOTSUP ? refuse_method(self, constants) : st;

@@ -113,7 +113,7 @@ find_wanted(p2pi_machine *self)
  * a_node_with_a_filter_measures_no_hessian.
  */
 static p2p_status
-begin_variables(p2pi_machine *self)
+begin_robust_precond(p2pi_machine *self)
 {
     const p2pi_robust_precond_setup setup = { .problem = self->provider->problem,
                                               .agreement = self->provider->agreement,
@@ -128,7 +128,7 @@ begin_variables(p2pi_machine *self)
 
 /* Evaluate the gradients of the current step, unless the application supplies them, and advance if it is complete. */
 static p2p_status
-compute_variables(const p2pi_machine *self)
+compute_robust_precond(const p2pi_machine *self)
 {
     if (!p2pi_has_app_loop(self))
         P2P_TRY(p2pi_robust_precond_run(self->robust_precond));
@@ -137,22 +137,22 @@ compute_variables(const p2pi_machine *self)
 
 /* Go as far as possible through the three steps of robust_precond.h: measure, agree and estimate. */
 static p2p_status
-advance_variables(p2pi_machine *self)
+advance_robust_precond(p2pi_machine *self)
 {
     if (self->robust_precond == NULL)
-        P2P_TRY(begin_variables(self));
-    P2P_TRY(compute_variables(self));
+        P2P_TRY(begin_robust_precond(self));
+    P2P_TRY(compute_robust_precond(self));
     if (p2pi_provider_waits(self->provider))
         P2P_TRY(p2pi_provider_advance(self->provider, p2pi_handshake_complete(self->handshake)));
     P2P_TRY(p2pi_robust_precond_advance(self->robust_precond));
-    return compute_variables(self);
+    return compute_robust_precond(self);
 }
 
 /*
  * Returns true if a robust run has its preconditioner, which comes with an L and makes other estimates unnecessary.
  */
 static bool
-has_variables(const p2pi_machine *self)
+has_robust_precond(const p2pi_machine *self)
 {
     return p2pi_robust_precond_get(self->robust_precond) != NULL;
 }
@@ -211,10 +211,10 @@ begin(p2pi_machine *self)
 bool
 p2pi_estimation_advance(p2pi_machine *self)
 {
-    if (self->provider->wants_variables &&
-        (!p2pi_shutdown_ok(self, advance_variables(self)) || !p2pi_robust_precond_are_final(self->robust_precond)))
+    if (self->provider->wants_robust_precond && (!p2pi_shutdown_ok(self, advance_robust_precond(self)) ||
+                                                 !p2pi_robust_precond_is_final(self->robust_precond)))
         return false;
-    if (!self->estimate.has_begun && !has_variables(self)) {
+    if (!self->estimate.has_begun && !has_robust_precond(self)) {
         self->estimate.has_begun = 1;
         if (find_wanted(self) != 0 && !p2pi_shutdown_ok(self, begin(self)))
             return false;
@@ -261,7 +261,7 @@ p2pi_estimation_fill(const p2pi_machine *self, double *smoothness, double *conve
 {
     const unsigned wanted = self->estimate.wanted;
 
-    if (has_variables(self)) {
+    if (has_robust_precond(self)) {
         *smoothness = p2pi_robust_precond_smoothness(self->robust_precond);
         *convexity = 0;
         return P2PI_ESTIMATED;
@@ -282,11 +282,11 @@ p2pi_estimation_log(const p2pi_machine *self, const double *agreed, int level)
     const unsigned wanted = self->estimate.wanted;
     const char *method = p2pi_method_row(&self->node.values->method)->entry.name;
 
-    if (self->robust_precond != NULL && !has_variables(self))
+    if (self->robust_precond != NULL && !has_robust_precond(self))
         p2pi_node_log(&self->node, level,
                       "too few nodes measured a Hessian at the initial point, so the variables must be similarly "
                       "scaled, and an attacker can move the model far in flat directions");
-    if (has_variables(self))
+    if (has_robust_precond(self))
         p2pi_node_log(&self->node, P2P_LOG_NOTICE, "the method is preconditioned with the Hessians, with L = %.3g",
                       agreed[P2PI_AGREED_L]);
     else if (wanted == P2PI_SMOOTHNESS)

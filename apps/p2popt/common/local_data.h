@@ -1,6 +1,6 @@
 /* Detects swarms in which each site has its own data file. */
-#ifndef OWN_TABLES_H
-#define OWN_TABLES_H
+#ifndef LOCAL_DATA_H
+#define LOCAL_DATA_H
 
 #include <p2popt/unstable/spec_traits.h>
 
@@ -8,7 +8,7 @@
 
 /** Returns true if the `shard` setting is "own", with or without options. */
 static inline bool
-has_own_tables(const p2p_swarm *swarm)
+has_local_data(const p2p_swarm *swarm)
 {
     return (p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_OWN_TABLES) != 0;
 }

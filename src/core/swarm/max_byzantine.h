@@ -1,6 +1,6 @@
 /* The `max-byzantine` and `rows` settings: the defaults that they imply, their validation, and the site weights. */
-#ifndef P2PI_TOLERATE_H
-#define P2PI_TOLERATE_H
+#ifndef P2PI_MAX_BYZANTINE_H
+#define P2PI_MAX_BYZANTINE_H
 
 #include "core/swarm/description.h"
 
@@ -24,21 +24,21 @@ const char *p2pi_column_precond_obstacle(const p2pi_description *values, const p
  */
 bool p2pi_has_unrelated_operators(const p2p_problem *problem);
 /** For such a problem, returns P2P_ENOTSUP if max-byzantine is not 0 and no method is named. */
-p2p_status p2pi_tolerate_refuse_game(const p2pi_description *values, bool names_method);
+p2p_status p2pi_max_byzantine_refuse_game(const p2pi_description *values, bool names_method);
 
 /** P2P_EINVAL: the graph is not complete, and a node has too few neighbours for local aggregation. */
-p2p_status p2pi_tolerate_check_degree(const p2pi_description *values, const p2p_topology *graph);
+p2p_status p2pi_max_byzantine_check_degree(const p2pi_description *values, const p2p_topology *graph);
 
 /**
  * Returns P2P_EINVAL if the graph, the aggregator or `rows` is incompatible with max-byzantine, and sets *key to the
  * offending setting. The degree is not checked if a method is named explicitly.
  */
-p2p_status p2pi_tolerate_check(const p2pi_description *values, const p2p_topology *graph, bool names_method,
-                               const char **key);
+p2p_status p2pi_max_byzantine_check(const p2pi_description *values, const p2p_topology *graph, bool names_method,
+                                    const char **key);
 
 /** P2P_ENOTSUP: max-byzantine is not 0, but cannot protect the method on this problem. */
-p2p_status p2pi_tolerate_protects(const p2pi_description *values, const p2p_topology *graph,
-                                  const p2p_problem *problem);
+p2p_status p2pi_max_byzantine_protects(const p2pi_description *values, const p2p_topology *graph,
+                                       const p2p_problem *problem);
 
 /**
  * Parse a value of the `rows` setting. P2P_EINVAL.

@@ -1,4 +1,4 @@
-#include "core/compress/coding/law_code.h"
+#include "core/compress/coding/parametric_code.h"
 
 #include "core/base/crc32.h"
 #include "core/base/cursor.h"
@@ -110,7 +110,7 @@ plain_of(const p2pi_symbol_counts *c)
 }
 
 uint64_t
-p2pi_law_size(p2pi_value_code *out, const p2pi_symbol_counts *c, p2pi_code code)
+p2pi_parametric_size(p2pi_value_code *out, const p2pi_symbol_counts *c, p2pi_code code)
 {
     const uint64_t zigzag = size_with(out, c, zigzag_of(c), code), plain = size_with(out, c, plain_of(c), code);
 
@@ -118,7 +118,7 @@ p2pi_law_size(p2pi_value_code *out, const p2pi_symbol_counts *c, p2pi_code code)
 }
 
 uint64_t
-p2pi_law_bound(size_t n)
+p2pi_parametric_bound(size_t n)
 {
     return 8 * (PARAMETERS + CHECK + 2 * P2PI_VARINT_MAX) + n * (uint64_t)P2PI_HUFFMAN_LONGEST;
 }
@@ -132,7 +132,7 @@ check_of(const uint8_t *length, unsigned alphabet)
 }
 
 uint8_t *
-p2pi_law_write(uint8_t *at, const p2pi_symbol_counts *c, const uint32_t *symbol, const p2pi_value_code *code)
+p2pi_parametric_write(uint8_t *at, const p2pi_symbol_counts *c, const uint32_t *symbol, const p2pi_value_code *code)
 {
     const code_layout l = code->centre > 0 ? plain_of(c) : zigzag_of(c);
     p2pi_huffman_encoder e;
@@ -159,7 +159,7 @@ refuse(const char *what)
 
 /* The law and its layout, *at behind them. */
 static bool
-read_law(const uint8_t **at, const uint8_t *end, p2pi_gennorm_wire *wire, code_layout *l)
+read_distribution(const uint8_t **at, const uint8_t *end, p2pi_gennorm_wire *wire, code_layout *l)
 {
     uint64_t alphabet, centre;
 
@@ -176,7 +176,7 @@ read_law(const uint8_t **at, const uint8_t *end, p2pi_gennorm_wire *wire, code_l
 }
 
 p2p_status
-p2pi_law_read(const uint8_t **at, const uint8_t *end, size_t n, uint32_t *symbol)
+p2pi_parametric_read(const uint8_t **at, const uint8_t *end, size_t n, uint32_t *symbol)
 {
     p2pi_gennorm_wire wire;
     uint8_t length[P2PI_ALPHABET];
@@ -185,7 +185,7 @@ p2pi_law_read(const uint8_t **at, const uint8_t *end, size_t n, uint32_t *symbol
     p2pi_reader check;
     code_layout l;
 
-    if (!read_law(at, end, &wire, &l))
+    if (!read_distribution(at, end, &wire, &l))
         return refuse("the parameters of a distribution are missing or out of range");
     lengths_of(wire, l, length);
     check = p2pi_reader_of(*at, (size_t)(end - *at));

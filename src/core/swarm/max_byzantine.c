@@ -1,4 +1,4 @@
-#include "core/swarm/tolerate.h"
+#include "core/swarm/max_byzantine.h"
 
 #include "core/aggregate/aggregator_family.h"
 #include "core/aggregate/weight_limit.h"
@@ -28,7 +28,7 @@ p2pi_tolerant_aggregator(const p2pi_description *values)
 
     p2pi_text_append(spec.s, sizeof spec.s, "%s:f=%lld",
                      (p2pi_method_row(&values->method)->traits & clipped) == clipped ? "cgc" : "trimmed-mean",
-                     (long long)values->tolerate);
+                     (long long)values->max_byzantine);
     return spec;
 }
 
@@ -59,9 +59,9 @@ p2pi_has_unrelated_operators(const p2p_problem *problem)
 }
 
 p2p_status
-p2pi_tolerate_refuse_game(const p2pi_description *v, bool names_method)
+p2pi_max_byzantine_refuse_game(const p2pi_description *v, bool names_method)
 {
-    if (v->tolerate == 0 || names_method)
+    if (v->max_byzantine == 0 || names_method)
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP, "`max-byzantine` cannot protect a variational inequality whose nodes have unrelated "
                                  "operators: one attacker can make the result worse than the initial point; remove "
@@ -103,7 +103,7 @@ check_rows(const p2pi_description *v, size_t nodes, double *rows)
     P2P_TRY(p2pi_site_rows_parse(v->rows.s, rows, rows != NULL ? nodes : 0, &count));
     if (count == 0)
         return P2P_OK;
-    if (v->tolerate == 0)
+    if (v->max_byzantine == 0)
         return p2p_fail(
             P2P_EINVAL,
             "rows has no effect with `max-byzantine` 0: expected `max-byzantine` of at least 1, or no rows");
@@ -163,7 +163,7 @@ suitable_graphs(const p2pi_description *v, size_t nodes, size_t degree)
 
     p2pi_text_append(sparse.s, sizeof sparse.s, "random-regular:degree=%zu", degree);
     if (nodes > degree + 1 && p2p_topology_new(&graph, sparse.s, v->mixing.s, nodes, (uint64_t)v->seed) == P2P_OK &&
-        check_graph(sparse.s, graph, (size_t)v->tolerate) == P2P_OK)
+        check_graph(sparse.s, graph, (size_t)v->max_byzantine) == P2P_OK)
         p2pi_text_append(all.s, sizeof all.s, " or %s", sparse.s);
     p2p_topology_destroy(&graph);
     return all;
@@ -171,9 +171,9 @@ suitable_graphs(const p2pi_description *v, size_t nodes, size_t degree)
 
 /* The disjoint paths suffice for an agreement. But the hub of a wheel can still pull each of the other nodes. */
 p2p_status
-p2pi_tolerate_check_degree(const p2pi_description *v, const p2p_topology *graph)
+p2pi_max_byzantine_check_degree(const p2pi_description *v, const p2p_topology *graph)
 {
-    const size_t needed = 2 * (size_t)v->tolerate + 2;
+    const size_t needed = 2 * (size_t)v->max_byzantine + 2;
     const size_t rank = least_connected(graph);
     const size_t degree = p2p_topology_at(graph, rank).degree;
 
@@ -182,7 +182,7 @@ p2pi_tolerate_check_degree(const p2pi_description *v, const p2p_topology *graph)
     return p2p_fail(P2P_EINVAL,
                     "`max-byzantine` %lld needs %zu neighbours for each node, but node %zu of topology %s has %zu: "
                     "use topology %s",
-                    (long long)v->tolerate, needed, rank, v->topology.s, degree,
+                    (long long)v->max_byzantine, needed, rank, v->topology.s, degree,
                     suitable_graphs(v, p2p_topology_size(graph), needed).s);
 }
 
@@ -192,38 +192,38 @@ check_aggregator(const p2pi_description *v, size_t neighbours)
     size_t f;
 
     P2P_TRY(p2pi_aggregator_tolerance(v->aggregator.s, neighbours, &f));
-    if (f >= (size_t)v->tolerate)
+    if (f >= (size_t)v->max_byzantine)
         return P2P_OK;
     return p2p_fail(P2P_EINVAL,
                     "`max-byzantine` is %lld, but aggregator %s tolerates %zu: leave the aggregator out, or use %s",
-                    (long long)v->tolerate, v->aggregator.s, f, p2pi_tolerant_aggregator(v).s);
+                    (long long)v->max_byzantine, v->aggregator.s, f, p2pi_tolerant_aggregator(v).s);
 }
 
 p2p_status
-p2pi_tolerate_check(const p2pi_description *v, const p2p_topology *graph, bool names_method, const char **key)
+p2pi_max_byzantine_check(const p2pi_description *v, const p2p_topology *graph, bool names_method, const char **key)
 {
     *key = "rows";
     P2P_TRY(check_rows(v, p2p_topology_size(graph), NULL));
     *key = "max-byzantine";
-    if (v->tolerate == 0 && v->allows_own_entries) {
+    if (v->max_byzantine == 0 && v->allows_own_entries) {
         *key = "own-entries";
         return p2p_fail(P2P_EINVAL,
                         "own-entries has no effect with `max-byzantine` 0: expected `max-byzantine` of at least 1");
     }
-    if (v->tolerate == 0)
+    if (v->max_byzantine == 0)
         return P2P_OK;
-    P2P_TRY(check_graph(v->topology.s, graph, (size_t)v->tolerate));
+    P2P_TRY(check_graph(v->topology.s, graph, (size_t)v->max_byzantine));
     if (!names_method)
-        P2P_TRY(p2pi_tolerate_check_degree(v, graph));
+        P2P_TRY(p2pi_max_byzantine_check_degree(v, graph));
     return check_aggregator(v, p2p_topology_at(graph, least_connected(graph)).degree);
 }
 
 p2p_status
-p2pi_tolerate_protects(const p2pi_description *v, const p2p_topology *graph, const p2p_problem *problem)
+p2pi_max_byzantine_protects(const p2pi_description *v, const p2p_topology *graph, const p2p_problem *problem)
 {
     const p2p_method *method = p2pi_method_row(&v->method);
 
-    if (v->tolerate == 0)
+    if (v->max_byzantine == 0)
         return P2P_OK;
     if (p2p_local_table(problem) != NULL)
         return p2p_fail(P2P_ENOTSUP,
@@ -258,15 +258,15 @@ p2p_swarm_weights(const p2p_swarm *swarm, const p2p_problem *problem, size_t nod
 
     if (swarm == NULL || weights == NULL)
         return p2pi_fail_null(__func__);
-    if (swarm->values.tolerate == 0 || nodes == 0)
+    if (swarm->values.max_byzantine == 0 || nodes == 0)
         return p2p_fail(P2P_EINVAL, "weights of %zu nodes with `max-byzantine` %lld: expected at least 1 for both",
-                        nodes, (long long)swarm->values.tolerate);
+                        nodes, (long long)swarm->values.max_byzantine);
     for (size_t rank = 0; rank < nodes; rank++)
         weights[rank] = rows != NULL ? (double)rows[rank] : 1;
     P2P_TRY(check_rows(&swarm->values, nodes, weights));
     if ((work = calloc(nodes, sizeof *work)) == NULL)
         return p2pi_fail_memory("weights", nodes * sizeof *work);
-    p2pi_weights_limit(nodes, (size_t)swarm->values.tolerate, weights, work);
+    p2pi_weights_limit(nodes, (size_t)swarm->values.max_byzantine, weights, work);
     free(work);
     return P2P_OK;
 }
