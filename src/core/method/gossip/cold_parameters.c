@@ -33,7 +33,7 @@ is_biased(p2pi_compressor_class loss)
  * Returns the step size in units of 1 / L. With a biased compressor, coordinates of high curvature h contract at 1 -
  * dual gap / (gossip gap + step h) and flat ones at 1 - step mu, and the square root balances the two rates. Other
  * compressors allow 2 / (L + mu), with a margin. It stays at 1 / L with minibatches, whose noise grows with the step
- * size, and with a robust aggregator, where a node's L can exceed the agreed one. Tests: a_node_may_join_late,
+ * size, and with a robust aggregator, where a node's L can exceed the agreed one. Tests: a_node_may_join_later,
  * cold_takes_shorter_steps_with_noise, tests/cli/cases/run-safe-parameters.
  */
 static double
@@ -54,7 +54,7 @@ step_factor(const p2pi_cold *self, const p2p_setting *at, p2pi_compressor_class 
  *
  * With one bit per entry, a single large entry lags by 1 / delta rounds. Unless its curvature damps it, it oscillates
  * with growing amplitude once dual / gossip exceeds about 2 delta. The automatic parameter search does not detect
- * this, so the ratio is capped. Tests: a_node_may_join_late, tests/cli/cases/run-gains-suit-the-compressor,
+ * this, so the ratio is capped. Tests: a_node_may_join_later, tests/cli/cases/run-gains-suit-the-compressor,
  * tests/cli/cases/run-safe-parameters.
  */
 static void

@@ -1,7 +1,7 @@
 /*
  * Certification at the end of a robust run. The nodes agree on the final statistics of all sites
  * (core/certificate/site_stats.h), so that each computes the same error bound from them
- * (core/certificate/error_bound.h). PROTOCOL.md: "Byzantine nodes".
+ * (core/certificate/error_bound.h). PROTOCOL.md: "Final statistics".
  *
  * The protocol is a sequence of passes, each one a Byzantine agreement (byzantine_agreement.h). The agreed inputs
  * determine the next pass, so all honest nodes go through the same sequence:

@@ -5,7 +5,7 @@
  * It is forwarded along the tree and sent to any child that requests it. As in anti-entropy protocols, a node adopts
  * any newer version and replies to an older one with its own. Nothing waits for delivery: if a node measured with a
  * different version, the curvature sum is discarded and its parent resends the preconditioner. PROTOCOL.md:
- * "Convergence checks".
+ * "Preconditioner updates".
  */
 #include "core/node/checks/check_state.h"
 

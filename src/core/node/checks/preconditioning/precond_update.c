@@ -2,7 +2,7 @@
  * The root's policy for measuring the curvature, replacing the preconditioner (core/preconditioner/precond.h) and
  * backtracking. A small gradient does not imply a small error, and badly scaled variables slow the method down. The
  * curvature addresses both, but a Hessian is expensive and every new preconditioner restarts the method, so the root
- * must decide when they pay off. PROTOCOL.md: "Convergence checks".
+ * must decide when they pay off. PROTOCOL.md: "Preconditioner updates".
  *
  * With restart cycles, every check measures the curvature, except that a large built-in problem waits until progress
  * is slow. Without them, the checks measure it only after the cheaper residual has met the tolerance.

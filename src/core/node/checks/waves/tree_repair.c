@@ -15,7 +15,7 @@
  * `since`, and then the lower rank.
  *
  * Repairs and answers belong to no hop, and are also sent over edges that are down. Nothing is acknowledged; the root
- * repeats the flood instead. PROTOCOL.md: "Convergence checks". Tests: check_fault_costs.c.
+ * repeats the flood instead. PROTOCOL.md: "Tree repair". Tests: check_fault_costs.c.
  */
 #include "core/node/checks/check_state.h"
 

@@ -5,7 +5,7 @@
  *
  * In each hop, a node sends an empty keep-alive vector (a "beat") and waits for those of its neighbours. Failures are
  * thus detected as in a round, and the check restarts on the new tree. If the run waits for absent sites, the check
- * is suspended instead, and edges are restored between hops. PROTOCOL.md: "Convergence checks".
+ * is suspended instead, and edges are restored between hops. PROTOCOL.md: "The final check".
  */
 #ifndef P2PI_FINAL_AVERAGE_H
 #define P2PI_FINAL_AVERAGE_H

@@ -1,7 +1,7 @@
 /*
  * Lingering: like TCP's TIME-WAIT state, it keeps a finished node online for peers that may have missed the end.
  * Otherwise a node that was absent at the end would find no neighbour when it returned, and would never receive the
- * result. A lingering node has already reported its own result and runs no rounds. PROTOCOL.md: "Shutdown".
+ * result. A lingering node has already reported its own result and runs no rounds. PROTOCOL.md: "Lingering".
  *
  * After a check has ended the run, the node waits for each absent neighbour until its grace period expires. One that
  * returns rejoins as usual, and is sent END and the bye.
