@@ -144,9 +144,9 @@ typedef struct {
     double now;
     p2pi_phase phase;
     p2pi_stay stays;       /* non-zero while the node stays online after its last round */
-    bool in_final_average; /* the rounds are over, and the last check has begun (final_average.h) */
-    bool rejoins_late;     /* edges are also restored during the last check */
-    bool lacks_model;      /* the node has joined without a model, and does no round until it has the common state */
+    bool in_final_average; /* the rounds are over and the final check has begun (final_average.h) */
+    bool rejoins_late;     /* neighbours may still rejoin during the final check */
+    bool lacks_model;      /* joined without a model; runs no rounds until the common state arrives */
     uint32_t round;        /* number of complete rounds, and of the current round */
     double mean_weight;    /* mean weight of the reachable f_i (provider/weights.c) */
     double grace;          /* grace period: seconds before an edge failure is announced (membership/grace.h) */
@@ -160,7 +160,7 @@ typedef struct {
     p2pi_common_tree tree;         /* link_state.c */
     const p2pi_incoming *incoming; /* failure_detector.c: by neighbour */
     double congestion;             /* failure_detector.c: seconds by which long messages may delay any other one */
-    unsigned waiting;              /* failure_detector.c: length of the chain of nodes blocked on this one */
+    unsigned waiting;              /* message_handlers.c: length of the chain of nodes blocked on this one */
     uint64_t *ignored;             /* quorum.c: by neighbour, a bit for each kind of claim that was logged */
 } p2pi_node_state;
 

@@ -260,20 +260,20 @@ struct p2pi_machine {
         double usual_round;       /* moving average of the round duration in seconds; 0: unknown */
     } pace;
     struct {             /* linger.c */
-        uint32_t sent;   /* beats after the bye */
-        uint32_t *beats; /* by neighbour: those that have arrived */
+        uint32_t sent;   /* barrier heartbeats sent since the bye */
+        uint32_t *beats; /* barrier heartbeats received from each neighbour */
     } linger;
-    struct { /* final_average.c */
-        size_t hops;
-        bool is_over; /* the last check gets no further hop */
+    struct {          /* final_average.c */
+        size_t hops;  /* completed hops of the final check */
+        bool is_over; /* the final check runs no more hops */
     } final_average;
-    p2pi_round_count round_count; /* site_coverage.c. A welcome or a checkpoint has the rounds before a restart */
-    struct {                      /* site_coverage.c: the age of the own model */
-        uint32_t computed_in;     /* the round after the last one that this process has computed */
-        uint32_t recovery;        /* rounds to compute until the model has caught up after a long gap */
+    p2pi_round_count round_count; /* site_coverage.c: missed rounds; restored from a welcome or a checkpoint */
+    struct {                      /* site_coverage.c: staleness of the local model */
+        uint32_t computed_in;     /* 1 + the last round that this process computed; 0: none */
+        uint32_t recovery;        /* rounds still needed to catch up after a long absence */
     } age;
-    struct {             /* site_coverage.c */
-        uint32_t *ranks; /* with space for all nodes */
+    struct {             /* site_coverage.c: the sites missing from the result */
+        uint32_t *ranks; /* allocated for all nodes */
         size_t count;
     } missing;
     p2pi_work_clock work;    /* rounds.c, pacing.c */
@@ -291,16 +291,16 @@ struct p2pi_machine {
         p2pi_counts counts;
     } resumed;
     struct {                      /* shutdown.c */
-        double requested_at;      /* time of the request to stop; NaN: none */
-        int leaves;               /* the node was asked to end alone, while the others continue */
-        p2pi_finality finality;   /* if it leaves */
-        int serves;               /* the node is the centre of a star, and stays only for its neighbours */
-        uint32_t trained;         /* rounds, with the one in which the program has finished; 0: it goes on */
+        double requested_at;      /* when the node was asked to stop; NaN: no request */
+        int leaves;               /* the node was asked to leave while the others continue */
+        p2pi_finality finality;   /* whether it leaves for good */
+        int serves;               /* the node is the centre of a star and only serves its neighbours */
+        uint32_t trained;         /* 1 + the round in which the application finished training; 0: not yet */
         p2p_end reason;           /* P2P_END_NONE until the node ends */
         const uint32_t *finisher; /* rank of a neighbour that has completed the run; NULL: none */
         p2p_status status;
         char *message;
-        bool restarts; /* only the session has ended */
+        bool restarts; /* continuous mode: only the session ends, and a new one follows */
     } end;
 };
 
