@@ -301,6 +301,7 @@ START_TEST(a_post_without_a_signature_must_come_from_its_author)
 {
     begin_inputs();
     ck_assert_int_eq(deliver(1, 2, 2, "x", 1), P2PI_INVALID);
+    ck_assert_str_eq(p2p_last_error(), "broadcast message 2 of node 2: invalid, or from the wrong sender");
     ck_assert_ptr_null(p2pi_bulletin_get(bulletin(), 2, 2));
 }
 END_TEST

@@ -166,7 +166,7 @@ p2pi_bulletin_post(p2pi_bulletin *self, size_t index, const void *bytes, size_t 
     uint8_t text[SIGNED], signature[P2PI_SIGNATURE] = { 0 };
 
     if (1 + HEAD + len + self->signature > self->config.longest)
-        return p2p_fail(P2P_ENOTSUP, "final statistics of %zu bytes: expected at most %zu", len,
+        return p2p_fail(P2P_ENOTSUP, "a broadcast message of %zu bytes: expected at most %zu", len,
                         self->config.longest - 1 - HEAD - self->signature);
     crypto_generichash(head.post.digest, P2PI_DIGEST, bytes, len, NULL, 0);
     write_signed(self, &head, text);
@@ -194,13 +194,13 @@ take_post(p2pi_bulletin *self, p2pi_reader *r, uint32_t sender)
     signature = p2pi_read_bytes(r, self->signature);
     const bool is_well_formed = !r->failed && head.author < self->nodes && head.index < self->config.indices;
     if (!is_well_formed || (!self->config.forwards && head.author != sender))
-        return p2pi_because(P2PI_INVALID, "final statistics %u of node %u: invalid, or from the wrong sender",
+        return p2pi_because(P2PI_INVALID, "broadcast message %u of node %u: invalid, or from the wrong sender",
                             head.index, head.author);
     if (head.author == self->node->rank || p2pi_bulletin_get(self, head.author, head.index) != NULL)
         return P2PI_NO_CHANGE;
     crypto_generichash(head.post.digest, P2PI_DIGEST, head.post.bytes, head.post.len, NULL, 0);
     if (self->signature > 0 && !is_signed(self, &head, signature))
-        return p2pi_because(P2PI_INVALID, "final statistics %u of node %u: the signature is wrong", head.index,
+        return p2pi_because(P2PI_INVALID, "broadcast message %u of node %u: the signature is wrong", head.index,
                             head.author);
     keep(self, &head, signature);
     return P2PI_NO_CHANGE;
@@ -213,7 +213,7 @@ p2pi_bulletin_take(p2pi_bulletin *self, const p2pi_node_message *message)
     p2pi_change change = P2PI_NO_CHANGE;
 
     if (message->header.payload > self->config.longest)
-        return p2pi_because(P2PI_INVALID, "a batch of final statistics of %zu bytes: expected at most %zu",
+        return p2pi_because(P2PI_INVALID, "a broadcast batch of %zu bytes: expected at most %zu",
                             message->header.payload, self->config.longest);
     while (change == P2PI_NO_CHANGE && p2pi_reader_left(&r) > 0)
         change = take_post(self, &r, self->node->near.peers[message->from]);
