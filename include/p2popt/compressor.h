@@ -151,8 +151,8 @@ P2P_API p2p_status p2p_compressor_axpy(p2p_compressor *self, const p2p_env *env,
 /* ---- symmetric matrices */
 
 /**
- * Pack a symmetric matrix into the vector form that matrix compressors expect. The upper triangle of the row-major n
- * x n matrix is stored row by row in n (n + 1) / 2 entries. Off-diagonal entries are multiplied by sqrt(2), so that
+ * Pack a symmetric matrix into the vector form that matrix compressors expect. The upper triangle of the row-major
+ * n x n matrix is stored row by row in n (n + 1) / 2 entries. Off-diagonal entries are multiplied by sqrt(2), so that
  * the vector's Euclidean norm equals the Frobenius norm. If `packed` is shorter, it receives only the leading
  * entries.
  */

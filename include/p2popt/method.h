@@ -41,9 +41,9 @@ extern "C" {
 typedef struct p2p_collective p2p_collective;
 
 /**
- * A set of dual vectors, one for each of the node's edges. The two ends of an edge hold opposite vectors, d_ji =
- * -d_ij, so the sum over the swarm is zero. If the edge fails, both ends keep their vectors for a while and then
- * reset them to zero; see p2popt-gossip(7).
+ * A set of dual vectors, one for each of the node's edges. The two ends of an edge hold opposite vectors,
+ * d_ji = -d_ij, so the sum over the swarm is zero. If the edge fails, both ends keep their vectors for a while and
+ * then reset them to zero; see p2popt-gossip(7).
  */
 typedef struct p2p_duals p2p_duals;
 

@@ -62,8 +62,8 @@ P2P_API p2p_status p2p_problem_hessian(p2p_problem *self, p2p_view x, double *he
  */
 P2P_API p2p_status p2p_problem_constants(p2p_problem *self, double *smoothness, double *convexity);
 /**
- * Get the smoothness matrix of f_i. This matrix M has the largest eigenvalue L_i and satisfies f_i(y) <= f_i(x) +
- * g'(y - x) + (y - x)'M(y - x)/2, where g is the gradient at x.
+ * Get the smoothness matrix of f_i. This matrix M has the largest eigenvalue L_i and satisfies
+ * f_i(y) <= f_i(x) + g'(y - x) + (y - x)'M(y - x)/2, where g is the gradient at x.
  *
  * @param matrix receives dim x dim doubles in row-major order.
  * @return P2P_OK; P2P_ENOTSUP if the problem does not provide one.

@@ -116,7 +116,7 @@ check_state(const world *w, const p2pi_machine *m)
         if (s->kind == P2PI_STATE_DUALS && !is_sum_of_edges(node, s))
             return p2p_fail(P2P_EPROTO, "round %u: the dual \"%s\" of site %u is not the sum over its edges",
                             node->round, s->name, node->rank);
-    /* With patience, the ends of an edge apply an exchange at different times. */
+    /* With a straggler timeout, the ends of an edge apply an exchange at different times. */
     for (size_t i = 0; i < node->near.degree && !node->skips_stragglers && st == P2P_OK; i++) {
         const p2pi_machine *other = p2pi_sim_run_machine(w->run, node->near.peers[i]);
 

@@ -278,7 +278,10 @@ place_of(const plot_axis *axis, double value)
     return axis->logarithmic ? log10(value) : value;
 }
 
-/* Round numbers in the range, which includes 1. They are a seventh of the axis apart, so that their labels do not collide. */
+/*
+ * Round numbers in the range, which includes 1. They are a seventh of the axis apart, so that their labels do not
+ * collide.
+ */
 static void
 put_ratio_ticks(FILE *script, double low, double high)
 {

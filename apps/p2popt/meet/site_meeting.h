@@ -80,7 +80,8 @@ bool site_meeting_is_restart(site_meeting *self, short_form *table, const char *
 void site_meeting_open(site_meeting *self, int stdin_is_used);
 
 /**
- * Check the options, set `resumes`, claim the folder, save the key pair, and call site_meeting_open. An error ends the process.
+ * Check the options, set `resumes`, claim the folder, save the key pair, and call site_meeting_open. An error ends
+ * the process.
  *
  * @param folder        the default of --output.
  * @param stdin_is_used as for dialogue_open.

@@ -207,7 +207,10 @@ is_simulated(const run_outcome *o)
     return (p2p_spec_traits("transport", o->transport) & P2P_SPEC_SIMULATED) != 0;
 }
 
-/* This run's rounds a second while they lasted: the start of the processes is not in it. A simulation's clock is not the user's. */
+/*
+ * This run's rounds a second while they lasted: the start of the processes is not in it. A simulation's clock is not
+ * the user's.
+ */
 static double
 rate(const run_outcome *o)
 {

@@ -59,9 +59,9 @@ P2P_API const char *p2p_topology_notice(const p2p_topology *self);
  * Return the graph diameter in hops, which is the number of rounds that flooding needs in the worst case. It is
  * computed on construction, so this call takes O(1) time.
  *
- * The value is exact for the vertex-transitive graphs (ring, torus, complete, hypercube, exponential), whenever nodes
- * * (nodes + 2 edges) <= 6e7, and when the computed lower and upper bounds coincide. Otherwise it is an upper bound
- * of at most twice the true diameter.
+ * The value is exact for the vertex-transitive graphs (ring, torus, complete, hypercube, exponential), whenever
+ * nodes * (nodes + 2 edges) <= 6e7, and when the computed lower and upper bounds coincide. Otherwise it is an upper
+ * bound of at most twice the true diameter.
  */
 P2P_API size_t p2p_topology_diameter(const p2p_topology *self);
 
@@ -91,8 +91,8 @@ typedef struct {
  * Rings and paths with equal weights use closed forms. Other graphs with up to 2000 nodes use dense LAPACK routines,
  * which take O(nodes^3) time and give gap and beta to an absolute error of about 1e-14. Larger graphs use sparse
  * Lanczos iteration down to a relative residual of 1e-7 (or an absolute one of 8e-15). The residual bounds the
- * distance to an eigenvalue, and in practice at least eight digits are correct. Each iteration costs O(nodes +
- * edges), and about 20 / sqrt(gap) are needed, or nodes / 2 for long cycles.
+ * distance to an eigenvalue, and in practice at least eight digits are correct. Each iteration costs
+ * O(nodes + edges), and about 20 / sqrt(gap) are needed, or nodes / 2 for long cycles.
  *
  * Source: Parlett, "The Symmetric Eigenvalue Problem", chapter 13.
  *

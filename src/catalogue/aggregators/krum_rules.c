@@ -11,8 +11,8 @@
 #include "core/base/numeric/ordering.h"
 
 /*
- * Krum's score of row i among the rows listed in `left`: the sum of its squared distances to the nearest max(1, count
- * - f - 2) other rows. `near` is scratch space for one number per row.
+ * Krum's score of row i among the rows listed in `left`: the sum of its squared distances to the nearest
+ * max(1, count - f - 2) other rows. `near` is scratch space for one number per row.
  */
 static double
 score(const p2pi_rule_input *rows, const double *pair, size_t count, const size_t *left, size_t i, double *near)

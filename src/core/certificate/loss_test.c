@@ -162,9 +162,9 @@ test_constant(loss_comparison *self, double *error_bound)
 }
 
 /*
- * Returns the largest ratio over three constants: from the statistics as reported, with the masses capped at the (f +
- * 1)-th largest, and with the means clamped as well. The third does not make the second redundant, because clamping
- * removes a class that only one honest site has.
+ * Returns the largest ratio over three constants: from the statistics as reported, with the masses capped at the
+ * (f + 1)-th largest, and with the means clamped as well. The third does not make the second redundant, because
+ * clamping removes a class that only one honest site has.
  */
 static double
 bound_of(loss_comparison *self)

@@ -96,9 +96,9 @@ sweep(const p2pi_site_stats_shape *shape, const double *columns, double l1, doub
 }
 
 /*
- * Returns a duality gap. Any u for which v = R'u satisfies |v|_inf <= l1 is dual feasible, with the gap l1 |x|_1 +
- * v'x + |y - u|^2 / 2. At the optimal residual u, this equals the suboptimality of x. Coordinate descent only
- * approximates that residual, so it is scaled down to be feasible.
+ * Returns a duality gap. Any u for which v = R'u satisfies |v|_inf <= l1 is dual feasible, with the gap
+ * l1 |x|_1 + v'x + |y - u|^2 / 2. At the optimal residual u, this equals the suboptimality of x. Coordinate descent
+ * only approximates that residual, so it is scaled down to be feasible.
  */
 static double
 lasso_gap(const p2pi_site_set *set, const double *y, double *work)

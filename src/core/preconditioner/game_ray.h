@@ -1,8 +1,8 @@
 /*
  * Infeasibility detection. A variational inequality without a solution, such as an infeasible or unbounded linear
- * program, would run to its round limit, but its iterates diverge along a ray that serves as a certificate. Let d = x
- * - c be the displacement between the origins of two successive restart cycles (game_cycle.h), and D = F(x) - F(c).
- * If the feasible set contains the ray, F is affine and d'D = 0, then every solution z satisfies
+ * program, would run to its round limit, but its iterates diverge along a ray that serves as a certificate. Let
+ * d = x - c be the displacement between the origins of two successive restart cycles (game_cycle.h), and
+ * D = F(x) - F(c). If the feasible set contains the ray, F is affine and d'D = 0, then every solution z satisfies
  *
  *     (x - z)'D >= -F(x)'d                    (Farkas' lemma, for a linear program)
  *

@@ -1,7 +1,7 @@
 /*
  * Randomised Nystrom approximation of a node's local Hessian H. A user-defined problem supplies only gradients, and
- * the full Hessian would cost one evaluation per entry, but a few finite-difference products H q = (g(x + h q) -
- * g(x)) / h are enough to find the steepest directions:
+ * the full Hessian would cost one evaluation per entry, but a few finite-difference products
+ * H q = (g(x + h q) - g(x)) / h are enough to find the steepest directions:
  *
  *     Q = orthonormal basis of H (random signs), or I if it has as many columns as x has entries
  *     Q'H Q = U diag(w) U',  c = 0.9 min |w|,  V = (H - c I) Q U diag|w - c|^(-1/2)

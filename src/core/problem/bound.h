@@ -4,13 +4,13 @@
  * takes small steps.
  *
  * If f is mu-strongly convex, f(y) + psi(y) >= f(x) + g'(y - x) + mu/2 |y - x|^2 + psi(y) for all y. The right-hand
- * side has its minimum, which is at most f*, at y = prox(x - g/mu). Without psi or constraints, this gives f(x) - f*
- * <= |g|^2 / (2 mu). If mu is valid only in a ball around x, the bound holds provided that 2 |y - x| is less than the
- * radius: no point on the boundary is then better than x, so by convexity the optimum lies inside.
+ * side has its minimum, which is at most f*, at y = prox(x - g/mu). Without psi or constraints, this gives
+ * f(x) - f* <= |g|^2 / (2 mu). If mu is valid only in a ball around x, the bound holds provided that 2 |y - x| is
+ * less than the radius: no point on the boundary is then better than x, so by convexity the optimum lies inside.
  *
  * The intercepts b are not penalised, so mu can be too small to compute. Let c be the smallest curvature along b.
- * Minimising over b lowers f by at most |g_b|^2 / (2 c) and changes the other entries of g by at most sqrt(L / c)
- * |g_b|. The resulting function of the other entries is strongly convex, with the penalty as mu.
+ * Minimising over b lowers f by at most |g_b|^2 / (2 c) and changes the other entries of g by at most
+ * sqrt(L / c) |g_b|. The resulting function of the other entries is strongly convex, with the penalty as mu.
  *
  * These bounds hold in any coordinates. A column of calendar years makes mu tiny and L huge, so a large built-in
  * problem expresses g, the constants and the radius in centred variables (p2pi_problem_centres).

@@ -3,8 +3,8 @@
  * convex. Nor can the residual replace a bound, because with a weak penalty it is tiny at any exact fit, however
  * dense.
  *
- * Let f = loss + lambda |w|_1, where the squared loss has the gradient g. Scaling the rows' prediction errors by s =
- * min(1, lambda / max |g_k|) gives a dual feasible point, so
+ * Let f = loss + lambda |w|_1, where the squared loss has the gradient g. Scaling the rows' prediction errors by
+ * s = min(1, lambda / max |g_k|) gives a dual feasible point, so
  *
  *     f - f* <= (1 - s)^2 loss + lambda |w|_1 + s g'w
  *

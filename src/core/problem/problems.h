@@ -53,9 +53,15 @@ typedef struct {
     void (*hvp)(p2p_problem *self, const double *x, const double *v, double *h); /* NULL-able */
     /** h is zeroed, dim x dim. NULL: column by column of hvp. */
     p2p_status (*hessian)(p2p_problem *self, const double *x, double *h);
-    /** As hessian, for a convex f: h is below the Hessian within *radius of x, in the variables of p2pi_problem_centres. NULL-able */
+    /**
+     * As hessian, for a convex f: h is below the Hessian within *radius of x, in the variables of
+     * p2pi_problem_centres. NULL-able
+     */
     p2p_status (*least_hessian)(p2p_problem *self, const double *x, double *h, double *radius);
-    /** With intercept.penalty or a lasso: the least curvature along the intercepts, within intercept.radius of their values. */
+    /**
+     * With intercept.penalty or a lasso: the least curvature along the intercepts, within intercept.radius of their
+     * values.
+     */
     double (*intercept_curvature)(p2p_problem *self, const double *x);
     p2p_status (*constants)(p2p_problem *self, double *smoothness, double *convexity); /* NULL: both 0 */
     /** For scales of this problem: L of f_i in z, and the largest diagonal entry of the bound on its Hessian. NULL-able */

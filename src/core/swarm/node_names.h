@@ -7,7 +7,10 @@
 
 #include <p2popt/swarm.h>
 
-/** Turn each "node 2" and "site 2" outside of quotes into "node 2 (bonn)", as far as `cap` bytes allow. swarm may be NULL. */
+/**
+ * Turn each "node 2" and "site 2" outside of quotes into "node 2 (bonn)", as far as `cap` bytes allow. swarm may be
+ * NULL.
+ */
 void p2pi_swarm_add_names(const p2p_swarm *swarm, char *text, size_t cap);
 
 #endif

@@ -242,7 +242,8 @@ count_hidden_rows(const comparison *c)
 
 /*
  * Swapped codes leave the set of classes as it is, so only classes that other sites have too count. Each hidden row may
- * have the class. Sites with one class each are sorted, and not swapped. See differences_of_sites and small_sites_show_no_swapped_codes.
+ * have the class. Sites with one class each are sorted, and not swapped. See differences_of_sites and
+ * small_sites_show_no_swapped_codes.
  */
 static bool
 has_other_frequencies(const comparison *c)

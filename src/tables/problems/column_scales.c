@@ -82,8 +82,8 @@ find_scales(const column_set *self, double *scales)
 }
 
 /*
- * The column of ones can be far longer than all others, as with tf-idf. Its scale then gives it twice the size of the longest
- * with its penalty. A shorter one would lower mu, because the other columns nearly span it.
+ * The column of ones can be far longer than all others, as with tf-idf. Its scale then gives it twice the size of the
+ * longest with its penalty. A shorter one would lower mu, because the other columns nearly span it.
  */
 static double
 scale_of_intercept(const column_set *self)

@@ -1,8 +1,8 @@
 /*
  * Multilayer perceptrons of any depth: a_l = act(W_l a_{l-1} + b_l), where a_0 is a data row and the output layer has
  * no activation. The loss is the softmax cross-entropy over K classes, or half the squared error of a single output,
- * plus lambda/2 sum |W_l|^2; biases are not regularised. Weights are initialised uniformly in +-sqrt(6 / (fan_in +
- * fan_out)), and biases to 0.
+ * plus lambda/2 sum |W_l|^2; biases are not regularised. Weights are initialised uniformly in
+ * +-sqrt(6 / (fan_in + fan_out)), and biases to 0.
  *
  * Source: Glorot, Bengio, "Understanding the difficulty of training deep feedforward neural networks", AISTATS 2010.
  */

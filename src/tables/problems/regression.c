@@ -1,8 +1,8 @@
 /*
  * Reference levels (treatment coding). The indicators of a categorical column sum to 1 and are therefore collinear
- * with the intercept, so an unpenalised model has many minimisers. The objective is then replaced by f(P x) + c/2 |x
- * - P x|^2, where P zeroes the reference levels. This preserves the dimension, and makes every method converge to the
- * coefficients that R and statsmodels report.
+ * with the intercept, so an unpenalised model has many minimisers. The objective is then replaced by
+ * f(P x) + c/2 |x - P x|^2, where P zeroes the reference levels. This preserves the dimension, and makes every method
+ * converge to the coefficients that R and statsmodels report.
  */
 #include "tables/problems/built_in.h"
 

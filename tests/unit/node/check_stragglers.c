@@ -1,8 +1,8 @@
 /*
- * The swarm key patience, on the virtual clock.
+ * The `straggler-timeout` setting, on the virtual clock.
  *
  * STRAGGLER_SETTINGS=N runs N random settings instead of a sample, from number STRAGGLER_FIRST on. It prints their seconds
- * without and with patience.
+ * without and with a straggler timeout.
  */
 #include "core/node/protocol/components.h"
 #include "swarms.h"

@@ -1,7 +1,7 @@
 /*
- * Chooses the Rice parameter for a list. With b = max(0, bitlen(floor(sum / count)) - 1), it is the best of max(b -
- * 1, 0), b and b + 1, preferring the smallest in a tie. The three sizes are accumulated in the pass that also sizes
- * the other codes.
+ * Chooses the Rice parameter for a list. With b = max(0, bitlen(floor(sum / count)) - 1), it is the best of
+ * max(b - 1, 0), b and b + 1, preferring the smallest in a tie. The three sizes are accumulated in the pass that also
+ * sizes the other codes.
  */
 #ifndef P2PI_RICE_PARAMETER_H
 #define P2PI_RICE_PARAMETER_H

@@ -5,7 +5,8 @@
  */
 
 /*
- * With the sign moved to the lower end, patterns order like magnitudes: the largest reveals NaN and infinity and gives the largest magnitude. The smallest nonzero pattern reveals denormals and -0. Less 1, 0 is above all.
+ * With the sign moved to the lower end, patterns order like magnitudes: the largest reveals NaN and infinity and
+ * gives the largest magnitude. The smallest nonzero pattern reveals denormals and -0. Less 1, 0 is above all.
  */
 static inline int
 FN(odd)(size_t n, const REAL *x, BITS *largest)

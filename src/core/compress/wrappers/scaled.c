@@ -1,7 +1,8 @@
 /*
  * scaled(C, a) computes a C(x), using the same message as C. a=auto makes an unbiased C, or a sparsifier followed by
- * a quantiser, contractive: E||C||^2 <= H <E C, x> and <E C, x> >= g ||x||^2 imply E||a C - x||^2 <= (1 - (2 a - a^2
- * H) g) ||x||^2, which is smallest at a = 1/H. An unbiased C has H = 1 + omega and g = 1.
+ * a quantiser, contractive: E||C||^2 <= H <E C, x> and <E C, x> >= g ||x||^2 imply
+ * E||a C - x||^2 <= (1 - (2 a - a^2 H) g) ||x||^2, which is smallest at a = 1/H. An unbiased C has H = 1 + omega and
+ * g = 1.
  *
  * Beznosikov, Horvath, Richtarik, Safaryan, arXiv:2002.12410.
  */

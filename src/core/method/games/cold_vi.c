@@ -121,9 +121,9 @@ step_factor(const p2p_setting *at, p2pi_compressor_class loss)
 }
 
 /*
- * Set gossip and dual unless the user gave them. `low_variance_gossip` is the gossip for a lossless or low-variance compressor
- * (p2pi_compressor_class). A VI may have no curvature to damp the compression noise, so the gains are smaller than
- * those of cold. Test: tests/cli/cases/run-gains-suit-the-compressor.
+ * Set gossip and dual unless the user gave them. `low_variance_gossip` is the gossip for a lossless or low-variance
+ * compressor (p2pi_compressor_class). A VI may have no curvature to damp the compression noise, so the gains are
+ * smaller than those of cold. Test: tests/cli/cases/run-gains-suit-the-compressor.
  */
 static void
 choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double low_variance_gossip)

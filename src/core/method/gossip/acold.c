@@ -1,6 +1,6 @@
 /*
- * acold is COLD with Nesterov momentum. Each round takes one gradient and one compressed message. Starting from p =
- * 0:
+ * acold is COLD with Nesterov momentum. Each round takes one gradient and one compressed message. Starting from
+ * p = 0:
  *
  *     v_i = x_i + p_i
  *     y_i = v_i - step (grad f_i(v_i) + d_i)

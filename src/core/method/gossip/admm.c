@@ -367,8 +367,8 @@ conclude(const void *self, p2p_conclusion *out)
 /* ---- the start */
 
 /*
- * With an unbiased compressor, the references must move at the rate 1 / (1 + error) to converge. They lag by about 1
- * / `progress` rounds, so the updates of z and u are damped to match. The factor is rounded because it comes from a
+ * With an unbiased compressor, the references must move at the rate 1 / (1 + error) to converge. They lag by about
+ * 1 / `progress` rounds, so the updates of z and u are damped to match. The factor is rounded because it comes from a
  * measured error but must be identical at all nodes.
  */
 static p2p_status

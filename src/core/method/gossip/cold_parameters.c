@@ -30,10 +30,10 @@ is_biased(p2pi_compressor_class loss)
 }
 
 /*
- * Returns the step size in units of 1 / L. With a biased compressor, coordinates of high curvature h contract at 1 -
- * dual gap / (gossip gap + step h) and flat ones at 1 - step mu, and the square root balances the two rates. Other
- * compressors allow 2 / (L + mu), with a margin. It stays at 1 / L with minibatches, whose noise grows with the step
- * size, and with a robust aggregator, where a node's L can exceed the agreed one. Tests: a_node_may_join_later,
+ * Returns the step size in units of 1 / L. With a biased compressor, coordinates of high curvature h contract at
+ * 1 - dual gap / (gossip gap + step h) and flat ones at 1 - step mu, and the square root balances the two rates.
+ * Other compressors allow 2 / (L + mu), with a margin. It stays at 1 / L with minibatches, whose noise grows with the
+ * step size, and with a robust aggregator, where a node's L can exceed the agreed one. Tests: a_node_may_join_later,
  * cold_takes_shorter_steps_with_noise, tests/cli/cases/run-safe-parameters.
  */
 static double

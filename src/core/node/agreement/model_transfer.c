@@ -394,8 +394,8 @@ squared_norm(const p2pi_model_transfer *self, const uint8_t *model)
 }
 
 /*
- * Process a reply without a vector (p2pi_model_transfer_serve_kept). This is valid only for a joining node with f =
- * 0.
+ * Process a reply without a vector (p2pi_model_transfer_serve_kept). This is valid only for a joining node with
+ * f = 0.
  */
 static p2pi_change
 take_kept_alone(p2pi_model_transfer *self, const p2pi_node_message *message)

@@ -23,8 +23,8 @@ bool p2pi_common_tree_init(p2pi_common_tree *self, const p2pi_node_state *node);
  */
 bool p2pi_common_tree_find(p2pi_common_tree *self, const p2pi_node_state *node, p2pi_subgraph graph);
 /**
- * Returns an upper bound on the diameter of this node's connected component: twice the depth of the tree, capped at n
- * - 1 for a swarm of n nodes. Returns n - 1 if out of memory.
+ * Returns an upper bound on the diameter of this node's connected component: twice the depth of the tree, capped at
+ * n - 1 for a swarm of n nodes. Returns n - 1 if out of memory.
  */
 uint32_t p2pi_common_tree_diameter(const p2pi_node_state *node, p2pi_subgraph graph);
 
