@@ -125,6 +125,7 @@ base_of(const p2pi_labels *labels, size_t rows, const double *means)
 {
     double base = 0;
 
+    /* Multiclass problems have no row weights. Their squared loss is half the variance of the one-hot labels. */
     if (labels->classes != NULL) {
         for (size_t k = 0; k < labels->class_count && labels->loss == P2PI_SQUARES; k++)
             base += (double)rows * means[k] * (1 - means[k]) / 2;

@@ -90,7 +90,10 @@ p2p_tag(p2p_context *m, p2p_collective *c, const float *tags)
             p2pi_part_of(m)->mistake = "p2p_tag: tags must be finite and not negative";
 }
 
-/* Add c to the collectives that send in this stage. The stage has as many hops as the longest of them. */
+/*
+ * Add c to the collectives that send in this stage. The stage has as many hops as the longest of them. A P2P_OPTIONAL
+ * collective may send again within a stage, but is listed only once.
+ */
 static void
 activate(p2pi_part *self, p2p_collective *c)
 {
@@ -229,7 +232,11 @@ p2p_laplacian_into(p2p_context *m, p2p_collective *c, double gain, p2p_duals *du
     return laplacian(m, __func__, c, gain, duals, (p2pi_gossip_result){ z, y, a });
 }
 
-/* Decode the message of group member j into scratch memory. Returns false if decoding fails. */
+/*
+ * Decode the message of group member j into scratch memory. Returns false if decoding fails. j equals the degree for
+ * this node. out->stored is the vector kept for the sender: its P2P_STORED vector in a gather, or its reference
+ * vector in gossip. A member that sent no vector leaves out->v empty.
+ */
 static bool
 read_member(const p2p_collective *c, size_t j, p2p_heard *out)
 {

@@ -58,6 +58,7 @@ wrong_flags(const p2p_collective_config *c, unsigned traits)
     return NULL;
 }
 
+/* Returns the rule that c violates concerning tags (scalars sent with a vector) and related flags, or NULL. */
 static const char *
 wrong_tags(const p2pi_part *self, const p2p_collective_config *c)
 {
@@ -74,6 +75,10 @@ wrong_tags(const p2pi_part *self, const p2p_collective_config *c)
     return NULL;
 }
 
+/*
+ * Returns the rule that c violates concerning its memory, or NULL. c->of is another collective, whose reference
+ * vectors c shares or whose gather it relays.
+ */
 static const char *
 wrong_memory(const p2p_collective_config *c, p2p_view shape)
 {
@@ -225,6 +230,10 @@ allow_restarts(p2pi_part *self, p2p_collective_config *config)
     return self->coordinates != NULL ? p2pi_restart_cycles_open(&self->comm) : P2P_ENOMEM;
 }
 
+/*
+ * Create a collective and add it to the part. If stragglers are skipped, neighbours receive different messages, so
+ * gossip with reference vectors uses a route that tracks them per edge.
+ */
 static p2p_status
 open_collective(p2pi_part *self, const p2p_collective_config *config, int compresses, p2p_collective **out)
 {

@@ -440,6 +440,10 @@ p2pi_engine_explores(const p2pi_engine *self)
     return p2pi_first_part(self)->context.explores != 0;
 }
 
+/*
+ * Encoding waits only for the layers that the next part needs, and filtering waits for a filter that has a `ready`
+ * callback. Finished messages can always be handed out. Everything else needs the complete gradient.
+ */
 bool
 p2pi_engine_ready(const p2pi_engine *self)
 {

@@ -132,6 +132,7 @@ count_bytes(void *user, const void *data, size_t bytes)
     *(size_t *)user += bytes;
 }
 
+/* Derive the traits (engine.h). All parts run the same method, so the first determines everything but the sizes. */
 static p2pi_engine_traits
 traits_of(const p2pi_parts *parts)
 {
@@ -164,6 +165,10 @@ traits_of(const p2pi_parts *parts)
     return t;
 }
 
+/*
+ * Start the method on each part, with at most one thread per part, including the caller's. A message filter restricts
+ * the engine to one thread.
+ */
 static p2p_status
 start_parts(p2pi_engine *self, p2pi_engine_config config)
 {

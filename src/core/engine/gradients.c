@@ -25,6 +25,11 @@ has_updates(const p2pi_gradients *self)
     return (p2p_problem_flags(self->problem) & P2P_PROBLEM_UPDATES) != 0;
 }
 
+/*
+ * Allocate the buffers that the configuration needs. The vectors may be split into parts, each with its own instance
+ * of the method, either by layers (config->part) or into chunks (config->chunk); only then is `joined` needed. A
+ * driver that computes the gradients lends its buffer in config->gradient.
+ */
 p2p_status
 p2pi_gradients_init(p2pi_gradients *self, const p2pi_engine_config *config, p2pi_arena *arena)
 {

@@ -192,6 +192,10 @@ start_part(p2pi_part *part, const p2pi_engine_config *config)
     return start_method(part, p2p_compressor_constants_of(compressor)->traits);
 }
 
+/*
+ * A part that is still P2PI_IN_START never ran `start`, so its `end` callback is skipped. Part i shares the
+ * pool of part i - threads, so only the first `threads` parts can own one.
+ */
 void
 p2pi_parts_clear(p2pi_parts *self)
 {

@@ -135,6 +135,7 @@ admit_to_seats(p2p_node *self, const p2p_swarm *next)
     return P2P_OK;
 }
 
+/* With dynamic membership (seats > 0), import the peer records. Otherwise only the link needs the new keys. */
 p2p_status
 p2p_node_admit(p2p_node *self, p2p_swarm *swarm)
 {

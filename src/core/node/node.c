@@ -86,6 +86,10 @@ is_local_failure(const p2p_swarm *swarm, p2p_status status)
     return (swarm->values.shard.traits & P2P_SPEC_OWN_TABLES) || (status != P2P_EINVAL && status != P2P_ENOTSUP);
 }
 
+/*
+ * Tell the neighbours that this node cannot start, provided that they cannot detect the error themselves and the
+ * configuration is valid enough to reach them. The original status and error message are preserved.
+ */
 p2p_status
 p2pi_node_withdraw(const p2p_node_config *config, p2p_status status, p2pi_excuse excuse)
 {
@@ -145,6 +149,10 @@ make_machine(p2p_node *self, p2p_node_config config, int has_sockets, p2pi_excus
     return p2pi_machine_dry_run(self->driver.machine, &self->driver.limits);
 }
 
+/*
+ * Create the machine and connect it to the simulated `network` or, if that is NULL, to the real one. Only a real node
+ * announces a failure to its neighbours.
+ */
 static p2p_status
 set_up(p2p_node *self, const p2p_node_config *config, p2pi_sim *network, uint32_t *finished_runs)
 {

@@ -140,6 +140,7 @@ append_ray(p2p_text *text, const p2p_verdict *self)
         APPEND(*text, " (counted from 0)");
 }
 
+/* Append the optimality measure or the reason why there is none, with diagnostics if the run did not converge. */
 static void
 append_measures(p2p_text *text, const p2p_verdict *self)
 {
@@ -225,6 +226,7 @@ append_uncovered(p2p_text *text, const p2p_verdict *self)
         APPEND(*text, " and %u more", count - NAMED);
 }
 
+/* Append the certificate of a robust run, which compares the model with a baseline on the honest sites' data. */
 static void
 append_certificate(p2p_text *text, const p2p_verdict *self)
 {

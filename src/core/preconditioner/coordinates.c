@@ -78,6 +78,10 @@ p2pi_coordinates_cycle(const p2pi_coordinates *self)
 
 /* ---- starting a restart cycle */
 
+/*
+ * Build T from the matrix, allocating it on first use. T is restricted to the active face of the feasible set: it
+ * leaves the entries in precond->held fixed and preserves the sum of each simplex.
+ */
 static p2p_status
 build_face(p2pi_coordinates *self, const p2pi_precond *precond)
 {

@@ -472,6 +472,10 @@ setting_against_precond(const p2pi_description *v, unsigned facts, const p2p_ent
     return NULL;
 }
 
+/*
+ * Name the setting that turns off automatic step sizes or preconditioning, and return 0 if there is none.
+ * Preconditioning is mentioned only if the problem would otherwise allow it.
+ */
 int
 p2p_swarm_solver_notice(const p2p_swarm *swarm, const p2p_problem *problem, int is_attacked, p2p_text *out)
 {

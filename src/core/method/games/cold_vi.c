@@ -78,6 +78,7 @@ send_y(void *instance, p2p_context *m)
         return p2pi_measured_vi_send(&self->measured, m);
     p2p_vec_combine(self->ahead, 2, p2p_view_of(m->g), -1, p2p_view_of(before));
     p2p_vec_copy(self->last, p2p_view_of(m->g));
+    /* If a restart has lost d_i, estimate it so that it cancels the operator. Otherwise this has no effect. */
     p2p_duals_guess(m, self->d, -1, p2p_view_of(self->ahead));
     p2p_vec_combine3(m->g, 1, p2p_view_of(m->x), -m->step, p2p_view_of(self->ahead), -m->step,
                      p2p_duals_sum(m, self->d));

@@ -109,6 +109,7 @@ p2pi_measured_vi_send(p2pi_measured_vi *self, p2p_context *m)
                         m->setting->method);
     if (self->step.rounds == 0)
         remember(self, m);
+    /* If a restart has lost d_i, estimate it as -F_i(x_i). Otherwise this has no effect. */
     p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
     p2p_vec_combine3(self->force, 2, p2p_view_of(m->g), -1, p2p_view_of(self->step.g), 1, p2p_duals_sum(m, self->d));
     p2p_vec_axpy(self->force, self->gossip, p2p_view_of(self->s));
@@ -116,6 +117,7 @@ p2pi_measured_vi_send(p2pi_measured_vi *self, p2p_context *m)
     m->dual_gain = self->dual;
     P2P_TRY(p2pi_prox_step(m, m->step, self->force, self->next));
     P2P_TRY(shorten_step(self, m));
+    /* Attach 1 / a_i, which weights the edges and limits the neighbours' next step sizes. */
     p2p_tag(m, self->e, &(float){ p2pi_step_tag(m, 1) });
     return p2p_send(m, self->e, p2p_view_of(self->next));
 }
@@ -127,6 +129,7 @@ p2pi_measured_vi_receive(p2pi_measured_vi *self, p2p_context *m)
     self->step.rounds++;
     p2p_vec_copy(m->x, p2p_view_of(self->next));
     P2P_TRY(p2p_laplacian(m, self->e, m->dual_gain, self->d, self->s));
+    /* Find the smallest and largest a_j from tag 0, for longest_step. */
     p2pi_measured_step_hear(&self->step, m, self->e, 0);
     return P2P_OK;
 }

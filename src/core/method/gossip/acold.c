@@ -191,6 +191,7 @@ send_ahead(void *instance, p2p_context *m)
     if (p2pi_measured_step_probes(&self->step))
         return P2P_OK;
     P2P_TRY(choose_step_and_damping(self, m));
+    /* If a restart has lost d, estimate it as minus the gradient. Otherwise this has no effect. */
     p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
     p2p_vec_combine3(self->v, 1, p2p_view_of(self->p), -m->step, p2p_view_of(m->g), -m->step,
                      p2p_duals_sum(m, self->d));

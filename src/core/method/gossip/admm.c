@@ -226,7 +226,12 @@ send_block(p2p_context *m, const entry_block *b)
     return p2p_send(m, b->references, (p2p_view){ entries(m->x) + b->offset, b->dim, P2P_F64 });
 }
 
-/* Send offers if some edge is not joined although its neighbour was heard in the previous round. */
+/*
+ * Send offers if some edge is not joined although its neighbour was heard in the previous round. An offer contains
+ * this end's state of the edge and its list of copies, and the edge is joined once both ends send one in the same
+ * round. When no offer is due, an empty message is still sent, because `receive` uses this collective to enumerate
+ * the neighbours that were heard.
+ */
 static p2p_status
 send_offers(admm *s, p2p_context *m)
 {

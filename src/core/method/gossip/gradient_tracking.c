@@ -33,6 +33,7 @@ send_x(void *instance, p2p_context *m)
 {
     gt *self = instance;
 
+    /* If a restart has lost the flows, estimate their sum as g, which makes t zero as at a fixed point. */
     if (self->flows != NULL)
         p2p_duals_guess(m, self->flows, 1, p2p_view_of(self->g));
     p2pi_flows_settle(m, self->flows, self->g, self->t);

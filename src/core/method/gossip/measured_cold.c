@@ -20,6 +20,7 @@ at_x_or_probe(void *instance, p2p_context *m)
     return p2pi_measured_step_ask(&self->step, m, p2p_view_of(m->x));
 }
 
+/* Adapt the step size and send prox(y_i), leaving y_i = x_i - step (grad f_i(x_i) + d_i) in m->g. */
 static p2p_status
 send_prox_of_y(void *instance, p2p_context *m)
 {
@@ -30,8 +31,10 @@ send_prox_of_y(void *instance, p2p_context *m)
     if (p2pi_measured_step_probes(&self->step))
         return P2P_OK;
     P2P_TRY(p2pi_measured_step_update(&self->step, m, p2p_view_of(m->x)));
+    /* If a restart has lost d_i, estimate it as -grad f_i(x_i). Otherwise this has no effect. */
     p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
     p2p_vec_combine3(y, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g), -m->step, p2p_duals_sum(m, self->d));
+    /* The tag 1 / step weights the edges, so unlike in cold.c the gain is not divided by the step size. */
     m->dual_gain = self->dual;
     p2p_tag(m, self->e, (const float[]){ p2pi_step_tag(m, 1) });
     p2p_vec_copy(sent, p2p_view_of(y));
@@ -48,6 +51,7 @@ update_with_weights(void *instance, p2p_context *m)
     if (p2pi_measured_step_probes(&self->step))
         return P2P_OK;
     P2P_TRY(p2p_laplacian_into(m, self->e, m->dual_gain, self->d, y, -self->gossip * m->step, m->x));
+    /* Read the neighbours' step sizes from tag 0, for the next adaptation. */
     p2pi_measured_step_hear(&self->step, m, self->e, 0);
     return p2p_prox(m, m->step, m->x);
 }

@@ -43,6 +43,7 @@ nids_send(void *instance, p2p_context *m)
 
     if (r != 1)
         p2p_duals_blend(m, self->p, r, NULL, 0);
+    /* If a restart has lost p, estimate it as -step grad f(x). Otherwise this has no effect. */
     p2p_duals_guess(m, self->p, -m->step, p2p_view_of(m->g));
     if (self->begun == 0) {
         p2p_vec_combine(h, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g));

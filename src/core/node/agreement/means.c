@@ -83,7 +83,8 @@ flood(p2pi_means *self, const void *payload, size_t len)
 
 /*
  * Returns the number of contributions that complete a mean: one per reachable node or, before the rounds, one per
- * member that takes part in the start-up.
+ * member that takes part in the start-up. Vacant seats and latecomers, which the swarm starts without, do not
+ * contribute.
  */
 static size_t
 count_present(const p2pi_means *self)

@@ -283,6 +283,9 @@ is_of_this_check(const p2pi_optimality *self, const p2pi_check_message *m)
     return p2pi_check_is_in_progress(self) && m->check.made == self->s->check.made;
 }
 
+/*
+ * Adopt the root's choices for this check from a POINT, and evaluate its point, which was unpacked into self->work.
+ */
 static p2p_status
 take_point(p2pi_optimality *self, const p2pi_check_message *m, p2p_view x)
 {

@@ -134,6 +134,10 @@ needs_hello(const p2pi_handshake *self, const p2pi_session *h)
            (node->phase < P2PI_RUNNING && !h->greeted && node->now - h->hello_at >= node->values->round_timeout);
 }
 
+/*
+ * No hello goes to a vacant seat, or to a neighbour that has refused this node or sent a final bye. In continuous
+ * mode with saved state (is_founded), however, a neighbour may return even after a final bye.
+ */
 void
 p2pi_handshake_greet(p2pi_handshake *self, size_t i)
 {

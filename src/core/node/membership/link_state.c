@@ -355,7 +355,10 @@ log_members(const p2pi_link_state *self, const char *unreached)
                       unreached);
 }
 
-/* Log how many nodes are reachable and which have failed. Updates `logged` and `failed`, and adds LEFT marks. */
+/*
+ * Log how many nodes are reachable and which have failed. Updates `logged` and `failed`, and adds LEFT marks.
+ * Averagers and studies (p2pi_carries_messages) seek no optimum, so their message does not mention one.
+ */
 static void
 log_reach(p2pi_link_state *self, uint32_t *marks)
 {

@@ -147,6 +147,7 @@ p2pi_members_drop(p2pi_members *self, size_t i, bool notify, const char *why)
     p2pi_members_set(self, i, departed ? P2PI_DEPARTED : P2PI_ABSENT);
     const int level = p2pi_has_left(node, i) || self->is_self_isolated ? P2P_LOG_NOTICE : P2P_LOG_WARNING;
 
+    /* A vacant seat has no member to notify or to log as absent. */
     if (p2pi_is_empty(node, node->near.peers[i]))
         return true;
     if (cancelled)
@@ -378,6 +379,10 @@ p2pi_members_negotiate(p2pi_members *self, const p2pi_node_message *message, con
     edge->restore = P2PI_NEVER;
     edge->is_self_isolated = h->round == P2PI_NEVER;
     edge->lacks_model = (h->flags & P2PI_FLAG_NO_MODEL) != 0;
+    /*
+     * The edge stays down while either end is self-isolated. An isolated node can ignore DROPPED, but must decline a
+     * RESTORE below, or the neighbour would wait for it in the named round.
+     */
     if (edge->is_self_isolated || (self->is_self_isolated && h->kind == P2PI_DROPPED))
         return;
     if (leads(self, i))
@@ -525,6 +530,7 @@ p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *igno
                         "node %u: no neighbour is left after round %u, and the others may have finished; none has "
                         "rejoined in %s: %s",
                         node->rank, node->round, p2p_quantity_format(P2P_TIME, self->pause).s, failed);
+    /* In continuous mode with saved state, the node waits even if no current neighbour is expected back. */
     if (!can_rejoin && !node->is_founded)
         return p2p_fail(P2P_ETIMEDOUT, "node %u: no neighbour is left after round %u: %s", node->rank, node->round,
                         failed);

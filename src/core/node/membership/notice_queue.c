@@ -79,6 +79,10 @@ follow_session(p2pi_notice_queue *self, size_t i)
         q->delivery[i] = P2PI_NOTICE_UNSENT;
 }
 
+/*
+ * Send neighbour i its new notices and, if a retransmission is due, up to REPEATED_MAX unacknowledged ones. A notice
+ * that the filter rejects reverts to unsent, so that it goes out as soon as it is relevant again.
+ */
 static void
 send_to(p2pi_notice_queue *self, size_t i)
 {

@@ -85,6 +85,7 @@ p2pi_readmission_refused(p2pi_readmission *self, size_t i, uint32_t left)
     self->of[i].left = left;
     for (size_t k = 0; k < node->near.degree; k++)
         count += self->of[k].left == left;
+    /* A continuous swarm with saved state has only one run, so there is no later run to move on to. */
     if (node->is_founded || left < self->run->number || count <= p2pi_max_faulty(node))
         return P2P_OK;
     if (!self->run->has_begun) {

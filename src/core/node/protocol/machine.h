@@ -105,7 +105,7 @@ bool p2pi_machine_ready(const p2pi_machine *self);
 void p2pi_machine_step(p2pi_machine *self, double now);
 /** Time of the next tick. */
 double p2pi_machine_due(const p2pi_machine *self);
-/** Handle retries, heartbeats and timeouts. A call before the tick is due only sets the time. */
+/** Handle retries, heartbeats and timeouts. An early call only sets the time and serves urgent work. */
 void p2pi_machine_tick(p2pi_machine *self, double now);
 /** Call this before and after each step that takes time, and after received messages. It measures the waits. */
 void p2pi_machine_time_waits(p2pi_machine *self, double now);

@@ -49,7 +49,8 @@ take_filter(p2pi_machine *self, const p2p_node_config *config)
 
 /*
  * Returns true if the swarm may begin without some nodes, and so must agree on those that begin. A robust swarm has
- * no roster, because a Byzantine node could forge it.
+ * no roster, because a Byzantine node could forge it. A continuous node with saved state (is_founded) needs none
+ * either, because it always starts by joining.
  */
 static bool
 needs_roster(const p2pi_machine *self)
@@ -314,6 +315,10 @@ forget_session(p2pi_machine *self)
     self->resumed.traffic.bytes_in = received;
 }
 
+/*
+ * Begin a new session in continuous mode, rebuilding its components in a fresh arena and rejoining from the saved
+ * state.
+ */
 void
 p2pi_machine_restart(p2pi_machine *self, uint32_t session, double now)
 {

@@ -90,7 +90,10 @@ robust_mean_weight(const p2pi_site_weights *self, const p2pi_node_state *node, c
     return self->by_rule ? 1 : (double)nodes * sum / present;
 }
 
-/* Returns c for weights=samples, or 1 (no correction) if the row count of a reachable node is unknown. */
+/*
+ * Returns c for weights=samples, or 1 (no correction) if the row count of a reachable node is unknown. Vacant seats
+ * and absent nodes are excluded.
+ */
 static double
 mean_of_rows(const p2pi_node_state *node, const p2p_problem *problem, const p2pi_absences *absences)
 {

@@ -62,6 +62,9 @@ p2pi_check_order_sketch(const p2pi_optimality *self)
     const p2pi_precond_head *head = self->precond.head;
     const bool has_units = head->cycle != 0 || (self->flags & P2PI_CHECKS_WAIT);
 
+    /*
+     * A full Hessian supersedes the sketch, and a trial point (with speculatively zeroed entries) may be discarded.
+     */
     if (!has_units || head->asks_hessian || self->s->is_trial)
         return (p2pi_sketch_order){ 0 };
     const bool is_plain = head->cycle == 0 || p2pi_sketch_units_are_plain(&self->s->units, self->problem);
@@ -86,6 +89,10 @@ begin_flat(p2pi_optimality *self)
     return P2P_OK;
 }
 
+/*
+ * Prepare the extra probes of a check that measures the curvature. The sketch is skipped if the root requested none
+ * (rank 0) or wants the full Hessian.
+ */
 p2p_status
 p2pi_check_begin_sketch(p2pi_optimality *self)
 {
@@ -107,6 +114,7 @@ p2pi_check_begin_sketch(p2pi_optimality *self)
     return P2P_OK;
 }
 
+/* Fill in the sketch fields: POINT carries the root's request, and PRECOND and GRADIENTS the size of their sketch. */
 void
 p2pi_check_announce_sketch(const p2pi_optimality *self, p2pi_check_message *m)
 {
@@ -120,6 +128,10 @@ p2pi_check_announce_sketch(const p2pi_optimality *self, p2pi_check_message *m)
         m->flags |= P2PI_SKETCHES;
 }
 
+/*
+ * Validate a received message. A sketch may accompany only a preconditioner or a curvature measurement, never a full
+ * Hessian, and must respect this problem's limits on rank and size.
+ */
 bool
 p2pi_check_allows_sketch(const p2pi_optimality *self, const p2pi_check_message *m)
 {

@@ -73,6 +73,11 @@ has_other_scales(const p2pi_optimality *self, const p2pi_precond *next)
     return largest > STALE_OCTAVES;
 }
 
+/*
+ * Nothing is reported before the first preconditioner (cycle 0), or at a trial point, where the root has
+ * speculatively zeroed entries, so that the curvature need not be that at the iterates. A cycle has overshot if the
+ * check had to backtrack or the point lies at the trust radius.
+ */
 p2pi_fit
 p2pi_check_fit(const p2pi_optimality *self, const p2pi_precond *next, const p2pi_newton_result *e)
 {

@@ -260,6 +260,10 @@ ask_for_hessian(p2pi_optimality *self, const p2pi_precond *next, p2pi_newton_res
     self->s->history = (p2pi_check_history){ 0 };
 }
 
+/*
+ * Track the smallest residual, where 0 means none yet. A trial point has speculatively zeroed entries, so its
+ * residual does not reflect the method's progress.
+ */
 static void
 note_residual(p2pi_optimality *self, double residual)
 {
@@ -320,6 +324,10 @@ choose_precond(p2pi_optimality *self, p2pi_demand demand, const p2pi_precond *ne
     renew(self, next, e->residual);
 }
 
+/*
+ * Root only. Estimate the error at the evaluation point from the mean gradient in self->sum and the measured
+ * curvature. This also yields a candidate preconditioner, which choose_precond may publish.
+ */
 p2p_status
 p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_result *out)
 {
@@ -410,6 +418,7 @@ p2pi_check_rises(const p2pi_optimality *self)
 bool
 p2pi_check_reject_point(p2pi_optimality *self)
 {
+    /* A bad trial point may be due to its speculatively zeroed entries, so it is no reason to backtrack. */
     if (!ends_cycle(self) || self->s->is_trial)
         return false;
     if (self->s->backtracks < P2PI_BACKTRACKS_MOST)

@@ -48,6 +48,10 @@ discount_offset(p2pi_optimality *self, p2pi_assessment *a)
     a->goal = goal;
 }
 
+/*
+ * Use the error bound if the problem provides one, and otherwise the residual. If that misses the goal and the
+ * curvature was measured, try the Newton estimate. A success without a bound is then corrected for any offset in x.
+ */
 p2p_status
 p2pi_assess_gradient(p2pi_optimality *self, p2pi_assessment *a)
 {

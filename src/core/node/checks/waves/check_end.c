@@ -83,6 +83,11 @@ may_have_counted(const p2pi_optimality *self)
     return self->present.lacks_start && self->data_digest.made == 0;
 }
 
+/*
+ * Record a digest of the local gradient and queue it for the neighbours, so that changed data can be detected after a
+ * restart. Only runs with a grace period do this. The check is outdated if this site's earlier digest for it differs,
+ * or if the site may have contributed but that digest is lost.
+ */
 void
 p2pi_check_make_data_digest(p2pi_optimality *self)
 {
@@ -329,6 +334,10 @@ may_lack_point(const p2pi_optimality *self, size_t i)
     return result_lacks(self, i) || has_moved_on || edge->restored > 0 || edge->state != P2PI_LIVE;
 }
 
+/*
+ * Send END, unless the result is a minority's and excludes the neighbour. If sites can return for the result (during
+ * a grace period or the final check), a neighbour that may lack the point also receives it and the data digests.
+ */
 void
 p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop)
 {

@@ -156,6 +156,7 @@ write_curvature(const p2pi_optimality *self, const p2pi_check_message *m, uint8_
         memcpy(out + bytes_after_blocks(self, m) - m->sketch_bytes, self->sketches->bytes, m->sketch_bytes);
 }
 
+/* Send m to neighbour i with the arrays that its wave requires. If memory runs out, the message is lost. */
 void
 p2pi_check_send(p2pi_optimality *self, size_t i, const p2pi_check_message *m)
 {
@@ -206,6 +207,10 @@ p2pi_check_send_precond(p2pi_optimality *self, size_t i, size_t hop)
 
 /* ---- receiving */
 
+/*
+ * Parse a packet, copying its vector to self->work and its scores to self->scores.unpacked. Returns false if it is
+ * malformed, or involves curvature although this run never measures it (precond.dim is 0).
+ */
 bool
 p2pi_check_unpack(p2pi_optimality *self, const p2pi_packet *packet, p2pi_check_message *m)
 {
@@ -332,6 +337,11 @@ p2pi_check_join_sites(const p2pi_optimality *self, uint8_t *set, const p2pi_chec
     return has_any;
 }
 
+/*
+ * Add neighbour i's sums, which were just unpacked, unless a site would count twice. Scores, which occur only in the
+ * final check, take the place of the gradient. A neighbour that probed a variational inequality with a different
+ * preconditioner is sent this node's.
+ */
 void
 p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
 {

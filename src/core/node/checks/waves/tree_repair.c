@@ -313,6 +313,10 @@ p2pi_optimality_root(const p2pi_optimality *self)
     return self->repair.terms.root;
 }
 
+/*
+ * Claim the root role, and return true, once both the root's lease and this node's waiting period have expired.
+ * Elections take place only in runs with a grace period, and stop once a check has ended the run.
+ */
 bool
 p2pi_check_takes_role(p2pi_optimality *self)
 {

@@ -349,6 +349,10 @@ take_edge_message(p2pi_machine *self, p2pi_node_message *message)
     return P2PI_NO_CHANGE;
 }
 
+/*
+ * Buffer a STATE and apply it if it is due. If all nodes replicate the common state (the trait `repeats`), it may
+ * come from their leader over a live edge. Otherwise it only serves to restore an edge.
+ */
 static p2pi_change
 take_state(p2pi_machine *self, p2pi_node_message *message)
 {

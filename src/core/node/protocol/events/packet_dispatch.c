@@ -141,9 +141,13 @@ dispatch(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, const 
         change = check_session(self, message);
     if (change != P2PI_ACCEPTED)
         return change;
+    /* In continuous mode with saved state, ignore a session that began before the latest removal of a member. */
     if (rules->sender == P2PI_FROM_CURRENT && self->node.is_founded &&
         p2pi_card_exchange_lags(self->cards, message->from))
         return P2PI_NO_CHANGE;
+    /*
+     * A node that stays online after its last round is still P2PI_RUNNING, but accepts only kinds marked P2PI_ENDED.
+     */
     if (self->node.stays && !(rules->phases >> P2PI_ENDED & 1))
         return P2PI_NO_CHANGE;
     if (!(rules->phases >> self->node.phase & 1))
@@ -253,7 +257,9 @@ replace(p2pi_machine *self, size_t i)
 
 /*
  * The neighbour has rejected this node's key. With dynamic membership, a new member's peer record may not have
- * reached it yet, so rejections are ignored until max-round-timeout after the start.
+ * reached it yet, so rejections are ignored until max-round-timeout after the start. They are also ignored while the
+ * neighbour itself is so new that it may not have joined yet. With fixed membership (self->cards is NULL), every
+ * rejection counts. The link cannot tell whether the neighbour is in its rounds, so `running` is passed as 0.
  */
 static void
 note_refusal(p2pi_machine *self, size_t i)

@@ -131,6 +131,12 @@ tick_seconds(const p2pi_node_state *node)
                 connects ? CONNECTING_TICK_SECONDS : TICK_SECONDS_MAX);
 }
 
+/*
+ * Presence updates, application requests and straggler deadlines are served on every call, and the other timers only
+ * when the tick is due. A node that `stays` is online after its last round, to linger or to certify the result, and
+ * skips the work for the rounds. Between two sessions of continuous mode (end.restarts), the tick is only
+ * rescheduled.
+ */
 void
 p2pi_machine_tick(p2pi_machine *self, double now)
 {

@@ -59,6 +59,7 @@ p2pi_bottleneck_report(p2pi_machine *self, bool asks)
     const size_t cause = cause_of_long_wait(self);
     p2p_site_state state = P2P_SITE_RUNNING;
 
+    /* A node that is still online after its last round counts as ended. */
     if (self->node.stays)
         state = P2P_SITE_ENDED;
     else if (p2pi_members_live(self->members) == 0 && self->node.near.degree > 0)

@@ -28,6 +28,10 @@ traffic_of(const p2pi_machine *self)
     return (p2pi_traffic){ totals.bytes_out, totals.bytes_in };
 }
 
+/*
+ * In order of preference: the model for which a robust run exchanged final statistics, the mean from the final check
+ * (which has scores only once it has completed), the point of the check that ended the run, and the local variables.
+ */
 p2p_view
 p2pi_recording_point(const p2pi_machine *self)
 {
@@ -85,6 +89,7 @@ waits_of_run(const p2pi_machine *self)
                                 p2pi_processor_time(self->setup.processor, self->node.now) - self->run.began);
 }
 
+/* Count the neighbours, excluding vacant seats: ranks that have no member under dynamic membership. */
 static size_t
 count_neighbours(const p2pi_node_state *node)
 {
@@ -274,7 +279,8 @@ misses_neighbour(const p2pi_machine *self, size_t i)
 
 /*
  * Add the sites that the presence table shows as absent to `missed`, and return the number of reachable nodes.
- * graph.reached alone would still count a site during its grace period.
+ * graph.reached alone would still count a site during its grace period. Vacant seats count as neither absent nor
+ * reachable.
  */
 static size_t
 leave_out_absent_sites(const p2pi_machine *self, uint8_t *missed)

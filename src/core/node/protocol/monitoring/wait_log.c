@@ -151,6 +151,7 @@ log_round(const p2pi_machine *self)
                       self->node.round, who, p2p_quantity_format(P2P_TIME, timeout).s);
 }
 
+/* Returns true if neighbour i is inactive. A vacant seat has no member to wait for. */
 static bool
 is_away(const p2pi_machine *self, size_t i)
 {
@@ -164,6 +165,10 @@ is_alone(const p2pi_machine *self)
     return self->node.phase == P2PI_RUNNING && p2pi_members_paused(self->members);
 }
 
+/*
+ * Log what a paused node is waiting for. In continuous mode with saved state (is_founded), the wait has no time
+ * limit.
+ */
 static void
 log_pause(const p2pi_machine *self)
 {
@@ -329,6 +334,10 @@ advise(p2pi_machine *self)
 
 /* ---- idle time and the bottleneck */
 
+/*
+ * Close the current waiting interval, and open another if neighbours are delaying the round. It is attributed to a
+ * neighbour only if that is the sole cause.
+ */
 void
 p2pi_machine_time_waits(p2pi_machine *self, double now)
 {

@@ -126,6 +126,7 @@ p2pi_dual_retention_round(p2pi_machine *self)
         return;
     if (is_noisy(self))
         p2pi_engine_fade(self->engine);
+    /* An edge cannot return after the neighbour's final bye, or once its seat is vacant. */
     for (size_t i = 0; i < node->near.degree; i++)
         if (node->edges[i].finished || p2pi_is_empty(node, node->near.peers[i]) || is_given_up(self, i) ||
             has_expired(self, i))
@@ -143,7 +144,10 @@ p2pi_dual_retention_end(p2pi_machine *self, size_t i)
         p2pi_engine_release(self->engine, i);
 }
 
-/* Returns true if the other nodes finish by themselves once they have stopped waiting for this one. */
+/*
+ * Returns true if the other nodes finish by themselves once they have stopped waiting for this one. This excludes
+ * continuous mode, application-driven loops, and averagers and studies (p2pi_carries_messages).
+ */
 static bool
 has_bounded_wait(const p2pi_machine *self)
 {
@@ -173,6 +177,7 @@ p2pi_dual_retention_seconds(const p2pi_machine *self)
     const double timeout = isnan(node->values->return_timeout) ? P2PI_GRACE_MOST : node->values->return_timeout;
     const double limit = timeout + fmax(node->swarm->values.round_timeout, RECONNECT_SECONDS);
 
+    /* A continuous swarm with saved state never finishes, so it can always be rejoined. */
     if (node->is_founded)
         return INFINITY;
     return fmin(seconds_of_others(self), has_bounded_wait(self) ? limit : INFINITY);

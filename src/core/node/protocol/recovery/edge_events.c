@@ -55,6 +55,7 @@ record_own_absence(p2pi_machine *self)
     if (absences->joining)
         return;
     for (size_t i = 0; i < node->near.degree; i++) {
+        /* A vacant seat does not count as a neighbour. */
         if (p2pi_is_empty(node, node->near.peers[i]))
             continue;
         neighbours++;

@@ -17,7 +17,10 @@ common_digest(const p2pi_machine *self)
     return p2pi_short_hash_end(&hash, 8);
 }
 
-/* Returns true if this node gets the common model from node 0, instead of computing it. */
+/*
+ * Returns true if this node gets the common model from node 0, instead of computing it. The trait `repeats` means the
+ * opposite arrangement, in which every node computes its own replica.
+ */
 static bool
 is_worker(const p2pi_machine *self)
 {
@@ -124,6 +127,7 @@ leads_roots(p2pi_machine *self)
     return leader(self, 0) == P2PI_NOBODY;
 }
 
+/* A leader exists only if all nodes replicate the common state (the trait `repeats`). */
 void
 p2pi_rejoin_lead(p2pi_machine *self)
 {

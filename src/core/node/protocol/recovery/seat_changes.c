@@ -19,6 +19,7 @@ clear_edge(p2pi_machine *self, size_t i)
     p2pi_quarantine_pardon(self->quarantine, i);
 }
 
+/* Apply a changed peer record, which fills or vacates a seat, to the local edge (if any) and to the graph. */
 static void
 apply_card(p2pi_machine *self, uint32_t seat)
 {

@@ -107,6 +107,7 @@ p2pi_self_isolation_round(p2pi_machine *self)
 {
     const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
 
+    /* Isolation applies only if all nodes replicate the common state, and not to ring all-reduce. */
     if (!traits->repeats || traits->ring)
         return;
     /* After a rejoin or a partition, invite the remaining neighbours now rather than at the next tick. */

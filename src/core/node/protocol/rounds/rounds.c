@@ -64,6 +64,7 @@ listen_to_all(p2pi_machine *self, const p2pi_task *task)
     self->run.waits_since = self->node.now;
     p2pi_inbox_listen(self->inbox, task->hop, task->number);
     p2pi_straggler_listen(self->straggler, self->inbox);
+    /* If all nodes replicate the common state, their leader's STATE may already be buffered. */
     for (size_t i = 0; follows && i < self->node.near.degree; i++)
         p2pi_rejoin_state(self, i);
     p2pi_delivery_from_all(self);
@@ -266,7 +267,8 @@ follow_precond(p2pi_machine *self)
 
 /*
  * Begin a hop of the final check. Edges are restored first: those of a returning site, and all edges of a swarm that
- * resumes with a straggler timeout.
+ * resumes with a straggler timeout. This happens only at the round limit, which is the restore round of such a site,
+ * and not after an earlier stop request.
  */
 static void
 begin_final_average_hop(p2pi_machine *self)
@@ -277,8 +279,10 @@ begin_final_average_hop(p2pi_machine *self)
         self->run.activity = P2PI_RESTORING;
         return;
     }
+    /* Scores exist once the check has completed, so the node is here only for a returning neighbour. */
     if (p2pi_optimality_scores(self->last_check) != NULL) /* the neighbour needs only the result, sent before BYE */
         return;
+    /* Send nothing if the node has paused or ended for lack of neighbours, or must wait for an absent site. */
     if (p2pi_edge_events_alone(self) || p2pi_suspension_holds(self) ||
         !p2pi_shutdown_ok(self, p2pi_final_average_send(self)))
         return;

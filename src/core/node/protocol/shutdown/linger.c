@@ -75,6 +75,10 @@ is_unconfirmed(const p2pi_machine *self, size_t i)
     const double since_message = node->now - p2pi_failure_detector_received_at(self->failure_detector, i);
     const bool is_in_graph = p2pi_link_state_is_up(self->link_state, node->rank, node->near.peers[i]);
 
+    /*
+     * An edge that is down locally stays up in the swarm's graph until its failure is announced, normally after the
+     * grace period. From then on the neighbour is no longer awaited, and neither is a vacant seat.
+     */
     if (node->edges[i].state != P2PI_ABSENT || !is_in_graph || p2pi_is_empty(node, node->near.peers[i]))
         return false;
     if (since_end >= node->grace || (site.state == P2P_SITE_ENDED && site.age <= since_end))

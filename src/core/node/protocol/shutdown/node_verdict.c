@@ -239,6 +239,10 @@ p2pi_machine_tests_gradient(const p2pi_machine *self)
     return p2pi_machine_checks(self) || (self->node.phase == P2PI_RUNNING && p2pi_engine_explores(self->engine));
 }
 
+/*
+ * Route the application's objective value to whatever requested it: the certification after a robust run (`stays`),
+ * the final check (`is_closing`) or a periodic check.
+ */
 double *
 p2pi_machine_wanted_value(p2pi_machine *self)
 {
@@ -408,7 +412,10 @@ is_steep(const p2pi_machine *self)
     return p2pi_is_steep(score_of(self, P2PI_SCORE_STEEPNESS));
 }
 
-/* Record whether the model beats its baseline. Warn if the loss is still falling steeply or no mean was obtained. */
+/*
+ * Record whether the model beats its baseline. Warn if the loss is still falling steeply or no mean was obtained.
+ * Scores exist only if the final check delivered the mean to this node.
+ */
 static void
 assess_last_check(p2pi_machine *self)
 {
@@ -602,6 +609,10 @@ describe_work(const p2pi_machine *self, p2p_verdict *v)
     v->seconds = p2pi_processor_time(self->setup.processor, self->node.now) - totals.began;
 }
 
+/*
+ * Assemble the public verdict. Its optimality measure comes from the final statistics of a robust run, if there are
+ * any, and otherwise from the convergence checks. An automatic tolerance (NaN) is reported as the check's goal.
+ */
 p2p_verdict
 p2pi_machine_verdict(const p2pi_machine *self)
 {

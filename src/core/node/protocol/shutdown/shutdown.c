@@ -108,6 +108,7 @@ send_bye_to(p2pi_machine *self, size_t i)
     if (bye.status != P2P_OK && strncmp(message, "node ", 5) != 0)
         p2pi_text_append(bye.reason, sizeof bye.reason, "node %u: ", self->node.rank);
     p2pi_text_append(bye.reason, sizeof bye.reason, "%s", message);
+    /* With a grace period, even a neighbour whose edge is down may be waiting for the result. */
     if (p2pi_optimality_verdict(self->optimality).end != P2P_END_NONE &&
         (p2pi_takes_part(&self->node, i) || self->node.grace > 0))
         p2pi_optimality_repeat_end(self->optimality, i);
@@ -669,8 +670,8 @@ may_corrupt_state(const p2pi_bye *bye)
 
 /*
  * Returns true if the neighbour's divergence must end this node too. One side of a partition may diverge on its own
- * data; its bye may still get through, but its vectors did not, so this node continues.
- * Test: a_part_that_diverges_does_not_end_the_others.
+ * data; its bye may still get through, but its vectors did not, so this node continues. A continuous node with saved
+ * state (is_founded) restarts instead of ending. Test: a_part_that_diverges_does_not_end_the_others.
  */
 static bool
 shares_divergence(const p2pi_machine *self, size_t i, const p2pi_bye *bye)

@@ -181,6 +181,10 @@ lacks(const p2pi_machine *self, const p2pi_absences *absences, uint32_t rank)
     return has_missed_most(self, rank) || p2pi_notices_is_late(self->notices, rank);
 }
 
+/*
+ * Use the set of missing sites from a check if there is one, and otherwise the local records. Vacant seats are never
+ * missing, and a node that never began its rounds lists nothing.
+ */
 void
 p2pi_site_coverage_finish(p2pi_machine *self)
 {

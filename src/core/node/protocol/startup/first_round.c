@@ -66,6 +66,11 @@ begin_without(p2pi_machine *self, size_t i, const char *why)
         p2pi_members_set(self->members, i, P2PI_QUARANTINED);
 }
 
+/*
+ * Set the initial state of every edge. Unless the node is joining, also record the neighbours that the run begins
+ * without. When resuming with a straggler timeout, the other edges are resynchronised, because the checkpoints of
+ * their ends may be from different rounds.
+ */
 static void
 open_edges(p2pi_machine *self, bool joining)
 {
@@ -96,6 +101,7 @@ p2pi_first_round_begin(p2pi_machine *self, bool joining)
     self->run.waits_since = node->now;
     if (!self->is_from_state)
         p2pi_node_log(node, P2P_LOG_NOTICE, joining ? "joining a swarm that is already running" : "the rounds begin");
+    /* Averagers and studies use the rounds only for transport, so their parameters are not logged. */
     if (!p2pi_carries_messages(node))
         p2pi_node_log(node, P2P_LOG_NOTICE, "parameters: %s", p2pi_engine_parameters(self->engine));
     p2pi_recording_warning(self, level);

@@ -83,7 +83,8 @@ p2pi_initial_model_get(const p2pi_machine *self)
 
 /*
  * Returns true if a node that joins needs no model from this one, because it will copy the common state. The root of
- * a star copies no common state, so it needs the model of a worker.
+ * a star copies no common state, so it needs the model of a worker. The trait `repeats` means that all nodes
+ * replicate that state, so that any of them can supply it.
  */
 static bool
 gives_common_state(const p2pi_machine *self)

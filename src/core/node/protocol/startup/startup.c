@@ -255,6 +255,11 @@ log_graph_advice(const p2pi_machine *self, int level)
         p2pi_node_log(&self->node, level, "%s", advice.text);
 }
 
+/*
+ * Log how the run will be solved. Warnings that all nodes share are demoted to notices except at the root of the
+ * tree. Averagers and studies (p2pi_carries_messages) seek no optimum, so they omit the plan and the advice on the
+ * graph.
+ */
 static void
 log_plan(const p2pi_machine *self)
 {
@@ -351,7 +356,8 @@ open_agreement(p2pi_machine *self)
 
 /*
  * Enter P2PI_JOINING, and fetch the model from neighbour i, unless i is P2PI_NOBODY or a checkpoint supplies the
- * model. An application-driven loop fetches it even if it has a checkpoint.
+ * model. An application-driven loop fetches it even if it has a checkpoint. load_checkpoint later chooses between the
+ * two, because a stale model would set the neighbours back.
  */
 static p2p_status
 prepare_join(p2pi_machine *self, size_t i)
@@ -366,6 +372,10 @@ prepare_join(p2pi_machine *self, size_t i)
     P2P_TRY(p2pi_start_values_join(self->start_values, 0, &own));
     if (has_state)
         return P2P_OK;
+    /*
+     * Store the local x_0, or the saved model in continuous mode. The fetched model may overwrite it, except with a
+     * consensus method (p2pi_initial_model_is_own), for which x_0 is this node's input to the average.
+     */
     P2P_TRY(p2pi_initial_model_store(self));
     if (i == P2PI_NOBODY)
         return P2P_OK;
@@ -635,6 +645,7 @@ p2pi_startup_welcome(p2pi_machine *self, size_t i, const p2pi_welcome *welcome)
     const bool may_join = phase == P2PI_OPENING || (phase == P2PI_AGREEING && self->missed_start);
     bool is_confirmed;
 
+    /* A continuous node with saved state joins from that state instead (join_from_state). */
     if (self->node.is_founded || welcome->phases < P2PI_AGREE_PHASES || welcome->run < self->node.run.number)
         return;
     if (may_join || self->join_from != P2PI_NOBODY || self->has_lost_state)
