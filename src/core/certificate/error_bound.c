@@ -58,6 +58,7 @@ count_sets(size_t sites, size_t most)
     return sum;
 }
 
+/* The covered set omits up to f sites, and its bound removes up to f more, hence 2 f. */
 bool
 p2pi_error_bound_has_too_many_sets(size_t sites, size_t f, size_t dim)
 {
@@ -68,6 +69,7 @@ p2pi_error_bound_has_too_many_sets(size_t sites, size_t f, size_t dim)
 
 /* ---- the errors of the sets */
 
+/* Jacobians are added entry by entry. Hessians are stored as Cholesky factors, which need a factor update. */
 static void
 add_matrix(const set_walk *self, double *to, const double *from)
 {
@@ -183,6 +185,7 @@ try_omissions(const p2pi_all_stats *all, const bool *has_stats, size_t count, ra
     return st;
 }
 
+/* Omit 0, 1, 2, ... sites until the tolerance is met. Missing sites count towards the limit of f omissions. */
 p2p_status
 p2pi_error_bound_find(const p2pi_all_stats *all, double *error_bound, bool *is_covered)
 {
@@ -197,6 +200,7 @@ p2pi_error_bound_find(const p2pi_all_stats *all, double *error_bound, bool *is_c
         is_covered[site] = all->all_stats[site] != NULL && missing <= all->f;
     if (missing > all->f)
         return P2P_OK;
+    /* These statistics contain no derivatives. */
     if (all->shape->kind == P2PI_BY_LOSSES)
         return p2pi_loss_test(all, all->f - missing, error_bound, is_covered);
     P2PI_ASSERT(!p2pi_error_bound_has_too_many_sets(all->sites, all->f, all->shape->dim));

@@ -1,3 +1,11 @@
+/*
+ * What a site computes depends on the kind of certificate. P2PI_BY_LOSSES needs only losses. P2PI_BY_SQUARES and
+ * P2PI_BY_LOGISTIC are bounds whose derivatives come straight from the rows. P2PI_BY_NEWTON, and P2PI_BY_JACOBIAN for
+ * a variational inequality (VI), are estimates from a gradient and a Hessian or Jacobian. A Hessian is stored as its
+ * triangular factor R, with H = R'R.
+ *
+ * problem->vt is NULL for a user-defined problem, and has add_row only for a linear model.
+ */
 #include "core/certificate/local_stats.h"
 
 #include "core/base/numeric/double_vectors.h"
@@ -84,12 +92,14 @@ has_rows(const p2pi_local_stats *self)
     return self->shape->kind == P2PI_BY_SQUARES || self->shape->kind == P2PI_BY_LOGISTIC;
 }
 
+/* Returns true for the two kinds of estimate, which obtain their gradient through evaluation requests. */
 static bool
 wants_gradients(const p2pi_local_stats *self)
 {
     return self->shape->kind == P2PI_BY_NEWTON || self->shape->kind == P2PI_BY_JACOBIAN;
 }
 
+/* Returns true if the matrix must come from finite differences, because the problem cannot compute it. */
 static bool
 needs_probes(const p2pi_local_stats *self)
 {
@@ -102,6 +112,7 @@ needs_probes(const p2pi_local_stats *self)
 p2pi_local_stats *
 p2pi_local_stats_new(p2p_problem *problem, const p2pi_site_stats_shape *shape, double weight, p2pi_arena *arena)
 {
+    /* The loss test uses none of these buffers, so they get a token size. */
     const size_t dim = shape->kind != P2PI_BY_LOSSES ? shape->dim : 1;
     p2pi_local_stats *self = p2pi_arena_take(arena, sizeof *self);
 
@@ -125,6 +136,7 @@ p2pi_local_stats_new(p2p_problem *problem, const p2pi_site_stats_shape *shape, d
 void
 p2pi_local_stats_begin(p2pi_local_stats *self, p2p_view x, p2p_view start)
 {
+    /* Without labels there is no constant prediction, and the loss at x_0 is the baseline. A VI has no loss. */
     const bool needs_start = self->shape->loss == P2PI_NO_LABELS && self->shape->kind != P2PI_BY_JACOBIAN;
 
     self->x = x;
@@ -251,6 +263,9 @@ p2pi_local_stats_answer(p2pi_local_stats *self, double loss, p2p_view g)
     return P2P_OK;
 }
 
+/*
+ * NULL and 0 select all rows. A non-finite gradient does not fail here; finish_estimate checks the resulting matrix.
+ */
 p2p_status
 p2pi_local_stats_run(p2pi_local_stats *self)
 {
@@ -335,6 +350,7 @@ finish_estimate(const p2pi_local_stats *self)
         return p2p_fail(P2P_EDIVERGED, "the gradients near the result are not finite");
     if (self->shape->kind == P2PI_BY_JACOBIAN) {
         memcpy(matrix, square.data, square.dim * sizeof *matrix);
+        /* x - x_0 takes the place of the label means, which are averaged over the sites by their mass. */
         self->stats[P2PI_STATS_MASS] = self->weight;
         for (size_t k = 0; k < dim; k++)
             self->stats[P2PI_STATS_MEANS + k] = self->point[k] - p2p_vec_get(self->start, k);
@@ -353,6 +369,7 @@ p2pi_local_stats_finish(p2pi_local_stats *self)
 
     if (self->shape->loss != P2PI_NO_LABELS)
         p2pi_sum_labels(&problem->labels, problem->samples, self->weight / (double)problem->samples, self->stats);
+    /* Each row of a logistic model starts with its full curvature, which confirmations may reduce later. */
     for (size_t j = 0; self->rows.kept != NULL && j < problem->samples; j++)
         self->rows.kept[j] = 1;
     if (has_rows(self))

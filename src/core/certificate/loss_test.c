@@ -1,3 +1,8 @@
+/*
+ * The loss test (loss_test.h). Each site reports its label means, which are class frequencies in classification, and
+ * their total weight, the "mass". Pooling averages the means by mass, with a cap on each mass, and the result defines
+ * the constant prediction. all->f is the maximum number of Byzantine sites, and all->limit the tolerance.
+ */
 #include "core/certificate/loss_test.h"
 
 #include "core/base/arena.h"
@@ -59,6 +64,7 @@ limit_to_honest_range(const loss_comparison *self)
         self->common[k] = fmin(fmax(self->common[k], means[f]), means[self->count - 1 - f]);
         sum += self->common[k];
     }
+    /* A single mean is that of a regression label or a count, rather than a frequency. */
     for (size_t k = 0; k < count && count > 1 && sum > 0; k++)
         self->common[k] /= sum;
 }

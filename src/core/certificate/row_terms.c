@@ -41,6 +41,7 @@ read_row(const p2pi_row_terms *self, size_t j)
     self->problem->vt->add_row(self->problem, j, self->row);
     r.score = dot(dim, self->row, self->x) + (labels->offsets != NULL ? labels->offsets[j] : 0);
     if (self->shape->kind == P2PI_BY_LOGISTIC) {
+        /* The label -1 becomes 0. not_p is computed separately, because 1 - p would cancel for large scores. */
         r.label = fmax(r.label, 0);
         r.p = 1 / (1 + exp(-r.score));
         r.not_p = 1 / (1 + exp(r.score));
@@ -81,6 +82,7 @@ p2pi_row_terms_sum(const p2pi_row_terms *self, double *stats)
 
     stats[P2PI_STATS_SLACK] = 0;
     memset(gradient, 0, (dim + p2pi_triangle(dim)) * sizeof *stats);
+    /* Start with the ridge penalty, which leaves out the intercept at the end of x. */
     for (size_t k = 0; k < self->shape->penalised; k++) {
         gradient[k] = l2 * self->x[k];
         factor[p2pi_triangle_at(dim, k, k)] = sqrt(l2);
@@ -101,6 +103,7 @@ confirm_row(const p2pi_row_terms *self, size_t j, const double *steps, size_t co
     const row_state r = read_row(self, j);
     double up = 0, down = 0; /* largest fractions of the distance from p to 1 and to 0 covered by any step */
 
+    /* A row that contributes no curvature has a q that no step can move. */
     if (r.weight == 0 || self->kept[j] <= 0 || r.p * r.not_p == 0)
         return true;
     for (size_t k = 0; k < count; k++) {
@@ -111,6 +114,7 @@ confirm_row(const p2pi_row_terms *self, size_t j, const double *steps, size_t co
     }
     const double used = fmax(up, down);
 
+    /* kept < 1: the row was amended before. `up > down` is the label, 1 or 0, towards which q moves. */
     if (used > DOMINATES && self->kept[j] < 1)
         self->kept[j] = r.label == (up > down) ? RELEASED : 0;
     else if (used > SHARE_USED)

@@ -1,3 +1,8 @@
+/*
+ * The formulas of set_error.h. set->matrix is the packed upper triangle R with H = R'R or, with P2PI_BY_JACOBIAN, the
+ * Jacobian of a variational inequality (VI). The first shape->penalised entries of x carry the penalty, and an
+ * intercept follows them. The slack is the loss of the rows that a site has left out of g and H.
+ */
 #include "core/certificate/set_error.h"
 
 #include "core/certificate/constant_loss.h"
@@ -246,6 +251,10 @@ p2pi_set_error(const p2pi_site_set *set, double *work, double *step)
     const p2pi_site_stats_shape *shape = set->shape;
     double *common = work, *g = common + shape->means;
 
+    /*
+     * The pooled means define the best constant, or are x - x_0 for a VI. Masses are not capped, because the bound
+     * relies only on the set that contains no attacker (error_bound.h).
+     */
     p2pi_pool_means(shape, set->all_stats, set->sites, INFINITY, common);
     for (size_t k = 0; k < shape->dim; k++)
         g[k] = total(set, p2pi_site_stats_gradient_at(shape) + k);

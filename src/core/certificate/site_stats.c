@@ -24,6 +24,7 @@ p2pi_site_stats_size(const p2pi_site_stats_shape *shape)
     return p2pi_site_stats_matrix_at(shape) + p2pi_site_stats_matrix_size(shape);
 }
 
+/* Losses on labelled data are non-negative, whereas a loss without labels may have any sign. */
 static bool
 has_valid_head(const p2pi_site_stats_shape *shape, const double *stats)
 {
@@ -32,6 +33,7 @@ has_valid_head(const p2pi_site_stats_shape *shape, const double *stats)
     return shape->loss == P2PI_NO_LABELS || (stats[P2PI_STATS_LOSS] >= 0 && stats[P2PI_STATS_BASE] >= 0);
 }
 
+/* Class frequencies and mean counts are non-negative. Frequencies sum to 1, unless the site reports no mass. */
 static bool
 has_valid_means(const p2pi_site_stats_shape *shape, const double *stats)
 {

@@ -7,8 +7,8 @@
 enum { ERROR_MARGIN = 2 };
 
 /*
- * Returns a pessimistic estimate of f(x) - f(c). The weights are those of Simpson's rule, with one panel and with
- * two.
+ * Returns a pessimistic estimate of f(x) - f(c), from the slopes at 0, 1/4, 1/2 and 3/4 of the way and at the end.
+ * The weights are those of Simpson's rule, with one panel and with two.
  */
 static double
 largest_change(const double slopes[P2PI_LINE_PROBES], double at_end)
@@ -27,6 +27,7 @@ bool
 p2pi_descends(const p2p_problem *problem, const p2pi_precond *precond, const p2pi_curvature_head *measured,
               p2p_view x, p2p_view sum, double weight)
 {
+    /* size = |c / t| + |t g| for the scales t, and its square has the units of f. */
     double terms = precond->head->size * precond->head->size;
     double slope = 0;
     double penalty = 0;
@@ -36,6 +37,7 @@ p2pi_descends(const p2p_problem *problem, const p2pi_precond *precond, const p2p
         const double c_k = precond->origin[k];
 
         slope += p2p_vec_get(sum, k) * (x_k - c_k);
+        /* The gradients cover only the smooth part, so the change of the 1-norm is added separately. */
         penalty += p2pi_limits_of(problem, k).l1 * (fabs(x_k) - fabs(c_k));
         terms += fabs(precond->gradient[k] * c_k);
     }

@@ -1,6 +1,13 @@
 /*
  * Maps points and gradients between x and z (coordinates.h). T has three forms: the scales alone, a matrix (face.h),
  * or a sketch (sketch_map.h).
+ *
+ * The scale t_k is about H_kk^(-1/2). A matrix approximates the whole Hessian H. A sketch has low rank, and applies
+ * three factors to z: it stretches the flat directions, shrinks the steep ones, and multiplies by a diagonal d.
+ *
+ * The centred variables are those of a built-in problem whose feature means have been absorbed into the intercept
+ * (core/problem/scales.h). domain.active means that the problem has built-in constraints or a regulariser. A prox
+ * with step size 0 is a projection.
  */
 #include "core/preconditioner/coordinates.h"
 
@@ -96,6 +103,10 @@ build_face(p2pi_coordinates *self, const p2pi_precond *precond)
     return P2P_OK;
 }
 
+/*
+ * Build T and its prox from the sketch, allocating them on first use. An invalid sketch is not an error: every node
+ * rejects it and falls back on the scales.
+ */
 static p2p_status
 build_sketch(p2pi_coordinates *self, const p2pi_precond *precond)
 {
@@ -150,6 +161,7 @@ diagonal_of(const p2pi_coordinates *self)
     return self->has_sketch ? self->map->d : self->t;
 }
 
+/* Returns the feature centring C, or NULL (the identity) if the problem has none or T is a matrix. */
 static const p2pi_scales *
 centres_of(const p2pi_coordinates *self)
 {
@@ -160,6 +172,7 @@ centres_of(const p2pi_coordinates *self)
 void
 p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_precond *precond, uint32_t round, p2p_view x, p2p_vec z)
 {
+    /* Copy x first, because adopting overwrites z, which may alias it. */
     p2p_vec_convert(self->point, x);
     p2pi_coordinates_adopt(self, precond, round, z);
     p2p_vec_convert(self->in, p2p_view_of(self->point));
@@ -237,6 +250,7 @@ map_into_set(p2pi_coordinates *self, p2p_view z, p2p_vec x)
     const double precision = fmax(SNAP_SHARE, SNAP_ROUNDINGS * p2p_dtype_epsilon(self->problem->type));
     const double length = p2p_vec_norm2(z);
     const double *move = move_of(self, z).data;
+    /* How far each entry can move with |z| = 1. */
     const double *reach = self->has_sketch ? self->map->d : self->face.reach;
     const bool is_coupled = self->has_sketch || self->built.has_matrix;
 

@@ -90,6 +90,7 @@ bend_at(const uint8_t *bytes, size_t dim, size_t i)
     return bend;
 }
 
+/* Scales have no upper limit here, because guesses carry an offset. The negated comparisons also reject NaN. */
 bool
 p2pi_curvature_is_valid(const uint8_t *bytes, size_t dim, bool has_hessian)
 {

@@ -1,5 +1,8 @@
 /*
  * The basis of a face (face.h), and its prox. The prox is a quadratic programme, which an active-set method solves.
+ *
+ * R'R is the preconditioner's approximation of the Hessian, and t its scales, so a larger scale means a lower
+ * curvature. A held entry is one that stays on its bound, or on the kink of the 1-norm, for the whole restart cycle.
  */
 #include "core/preconditioner/face.h"
 
@@ -150,6 +153,7 @@ p2pi_face_build(p2pi_face *self, const p2pi_precond *precond, const uint8_t *hel
         p2p_vec_axpy(row, sqrt(damping) / p2pi_scale_value(precond->scales[i]), row_of(self, i));
         p2pi_triangle_add_row(self->rank, factor, row.data);
     }
+    /* Solve T F = Z in place, row by row. */
     for (size_t k = 0; k < dim; k++) {
         double *t = self->basis + k * dim;
 
@@ -314,6 +318,9 @@ activate_worst(programme *p, double slack)
     kink *worst = NULL;
 
     for (kink *k = p->kinks; k < p->kinks + p->count; k++) {
+        /*
+         * An inactive dual sits at one end of its range: z belongs below the kink at `low`, and above it at `high`.
+         */
         const double violation = k->dual == k->low ? excess_of(p, k) : -excess_of(p, k);
 
         if (!k->is_active && violation > slack) {
@@ -329,6 +336,10 @@ activate_worst(programme *p, double slack)
     return true;
 }
 
+/*
+ * Starting from the unconstrained z, alternately put z on all active kinks and activate the most violated one. A
+ * bound can push z in only one direction, so its dual range is a half-line.
+ */
 void
 p2pi_face_prox(const p2pi_face *self, double step, double *z)
 {

@@ -1,10 +1,16 @@
-/* Fills in the fields of a fixed preconditioner that a convergence check would normally provide. */
+/*
+ * Fills in the fields of a fixed preconditioner that a convergence check would normally provide.
+ *
+ * The matrix R'R approximates the Hessian, and `factor` holds the upper triangle R. The method works in variables z
+ * in which that matrix is the identity (coordinates.h).
+ */
 #include "core/preconditioner/fixed_precond.h"
 
 #include "core/base/numeric/double_vectors.h"
 
 #include <math.h>
 
+/* The trust radius, step_limit * size, is infinite. Only entries whose bounds coincide are held fixed. */
 p2p_status
 p2pi_fixed_precond_new(p2pi_precond *out, const p2p_problem *problem, p2pi_arena *arena)
 {
@@ -23,6 +29,7 @@ p2pi_fixed_precond_new(p2pi_precond *out, const p2p_problem *problem, p2pi_arena
     return P2P_OK;
 }
 
+/* The scale of entry k is (R'R)_kk^(-1/2), the reciprocal of the norm of column k. */
 void
 p2pi_fixed_precond_seal(const p2pi_precond *self)
 {
@@ -33,6 +40,7 @@ p2pi_fixed_precond_seal(const p2pi_precond *self)
             length = hypot(length, self->factor[p2pi_triangle_at(self->dim, i, k)]);
         self->scales[k] = p2pi_scale_of(1 / length);
     }
+    /* No convergence check made it, so its timestamp and first round are 0. */
     p2pi_precond_seal(self, 0, 0);
 }
 
@@ -42,6 +50,7 @@ p2pi_fixed_precond_enter(const p2pi_precond *self, p2pi_coordinates *coordinates
     p2p_view zero;
 
     p2pi_coordinates_join(coordinates, self, 0, x, z);
+    /* The origin in z serves as a zero vector. The stored mean gradient is 0 too, so the correction vanishes. */
     zero = p2pi_coordinates_origin(coordinates);
     p2pi_coordinates_set_correction(coordinates, zero);
     p2pi_coordinates_point(coordinates, p2p_view_of(z));

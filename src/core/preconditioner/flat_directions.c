@@ -1,4 +1,11 @@
-/* Builds the basis, each node's projected Hessian and the Ritz vectors of flat_directions.h. */
+/*
+ * Builds the basis, each node's projected Hessian and the Ritz vectors of flat_directions.h.
+ *
+ * A displacement of x is diag(d) S (I + U U')^(1/2) z, where S shrinks the steep directions (sketch_map.h). `basis`
+ * uses the sketch type only for its linear algebra: p2pi_sketch_decompose turns `matrix` into descending `values` and
+ * row `vectors`, _combine replaces the columns by the combinations in `vectors`, and _reduce keeps their leading
+ * singular directions, with the squared lengths in `values`. A "bend" is an entry of the projected Hessian.
+ */
 #include "core/preconditioner/flat_directions.h"
 
 #include "core/problem/scales.h"
@@ -109,6 +116,7 @@ p2pi_flat_directions_begin(p2pi_flat_directions *self, const p2pi_precond *preco
         self->stretch[count] = 1 + map->u.values[j];
         count += orthonormalise(self, count);
     }
+    /* The next free column is scratch for |x / d|, which keeps the probes above the rounding error of x. */
     p2pi_scales_divide(map->d, x, column_of(self, count));
     const double size = p2pi_length(column_of(self, count));
     const double moved = add_move(self, former, x, &count);
@@ -227,6 +235,10 @@ p2pi_flat_directions_append(p2pi_flat_directions *self, const p2pi_curvature_sum
     self->basis.head->count = 0;
     if (count == 0)
         return;
+    /*
+     * A sketch begins with its kind, which is still missing if there are no steep directions. U follows as a level of
+     * 0, a one-byte column count and the columns (sketch_sums.h).
+     */
     if (next->head->sketch_bytes == 0)
         out = p2pi_field_put(out, P2PI_ONLY_FLAT, 1);
     out = p2pi_field_put_real(out, 0, P2PI_FINE);

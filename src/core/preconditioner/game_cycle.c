@@ -1,4 +1,8 @@
-/* Chooses the restart point, scales, step limit and candidate solution of a VI (game_cycle.h). */
+/*
+ * Chooses the restart point, scales, step limit and candidate solution of a VI (game_cycle.h).
+ *
+ * In the preconditioner, `gradient` is F(c), and head->cycle identifies the restart cycle, or is 0 before the first.
+ */
 #include "core/preconditioner/game_cycle.h"
 
 #include "core/base/numeric/double_vectors.h"
@@ -304,6 +308,10 @@ review_step_limit(const p2pi_game_cycle *self, p2p_view x, p2p_view f, p2p_vec w
     return P2P_OK;
 }
 
+/*
+ * The first FIRST_PASSES calls set the scales to their targets outright. Later ones damp the update, and skip it if x
+ * has not moved. The origin is replaced last, because the steps before measure the move from the old one.
+ */
 p2p_status
 p2pi_game_cycle_renew(p2pi_game_cycle *self, p2p_view x, p2p_view f, p2p_vec work)
 {
@@ -349,6 +357,7 @@ p2pi_game_cycle_snap(const p2pi_game_cycle *self, p2p_vec out)
         p->y[k] = c[k];
         if (fmin(slack, fabs(c[k])) <= near * scale_at(self, k))
             p->y[k] = fabs(c[k]) < slack ? 0 : p2pi_limits_snap(limits, c[k], slack);
+        /* The projection works in the variables x / reach, so a snapped entry, whose reach is 0, stays in place. */
         p->reach[k] = fmin(p2pi_limits_slack(limits, p->y[k]), fabs(p->y[k]));
     }
     P2P_TRY(p2pi_game_probes_project(p, out));

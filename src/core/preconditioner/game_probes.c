@@ -1,4 +1,9 @@
-/* The probes of game_probes.h, and the sums of their changes. */
+/*
+ * The probes of game_probes.h, and the sums of their changes.
+ *
+ * The backward error is the optimality measure of a variational inequality. It compares each F_k with S_k, the change
+ * in F_k when every entry moves by its own magnitude. p2pi_residual_goal is its automatic tolerance.
+ */
 #include "core/preconditioner/game_probes.h"
 
 #include "core/base/numeric/double_vectors.h"
@@ -82,6 +87,7 @@ p2pi_game_probes_point(const p2pi_game_probes *self, p2p_view x, p2p_vec out)
     const double sign = self->done % 2 ? -1 : 1;
     p2p_random draw = self->draw;
 
+    /* Both probes of a pair draw the same direction, since `round` selects the position in the random stream. */
     draw.round = self->done / 2;
     p2p_random_uniform(&draw, x.dim, self->y);
     for (size_t k = 0; k < x.dim; k++) {

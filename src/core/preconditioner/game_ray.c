@@ -103,6 +103,7 @@ void
 p2pi_game_ray_follow(p2pi_game_ray *self, const p2p_problem *problem, const p2pi_precond *precond, p2p_view x,
                      p2p_view f)
 {
+    /* There is no move before the first cycle, and balls and user-defined proxes have no bounds to test against. */
     if (precond->head->cycle == 0 || !p2pi_set_has_limits(problem))
         return;
 
@@ -116,6 +117,7 @@ p2pi_game_ray_follow(p2pi_game_ray *self, const p2p_problem *problem, const p2pi
     if (self->first_gain == 0)
         self->first_gain = move.gain;
 
+    /* p2pi_residual_goal is the automatic tolerance. */
     const bool is_long = p2pi_residual_goal(problem) * move.gain >= self->first_gain;
 
     self->is_shown = is_long && is_flat(&ends, &move) && passes(&ends, &move, LAST_MARGIN);

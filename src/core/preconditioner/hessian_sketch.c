@@ -61,6 +61,7 @@ p2pi_sketch_decompose(p2pi_hessian_sketch *self, size_t n)
     p2pi_eigenvectors(n, self->matrix, self->values, self->vectors, self->work);
 }
 
+/* The new columns overwrite the old ones, so each block of entries is first copied to the scratch memory. */
 void
 p2pi_sketch_combine(p2pi_hessian_sketch *self, size_t first, size_t n, size_t count)
 {
@@ -80,6 +81,7 @@ p2pi_sketch_combine(p2pi_hessian_sketch *self, size_t first, size_t n, size_t co
     self->head->count = count;
 }
 
+/* A truncated SVD: with the eigenvectors E of the small Gram matrix V'V, the columns of V E are orthogonal. */
 double
 p2pi_sketch_reduce(p2pi_hessian_sketch *self, size_t rank)
 {

@@ -59,6 +59,7 @@ p2pi_field_take_real(p2pi_field_reader *in, p2pi_precision bytes)
     return (in->has_failed |= !(value <= P2PI_REAL_MAX)) ? 0 : value;
 }
 
+/* A length of 0 means that decoding failed. A vector is also refused if sums of its squares could overflow. */
 void
 p2pi_field_take_vector(p2pi_field_reader *in, p2p_vec v)
 {

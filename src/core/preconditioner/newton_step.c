@@ -5,6 +5,14 @@
  *
  * Here `noise` is the measured gradient error (probes.h) and `decrement` the length of the Newton step, both in the
  * preconditioned norm. `size` is |x / t|.
+ *
+ * The measurement `m` holds the checked point x, the mean gradient g and the sums over the nodes. The scale t_k is
+ * about H_kk^(-1/2). The scaled residual is slope / size, where `slope` is the length of a proximal gradient step in
+ * the variables x / t, and p2pi_residual_goal is its automatic tolerance.
+ *
+ * The face (face.h) consists of the moves T z that preserve simplex sums and leave the `held` entries on their bounds
+ * or kinks. T transforms a preconditioner's matrix into the identity. p2pi_face_push multiplies by T and
+ * p2pi_face_pull by T', and reach[k] is how far x_k can move with |z| = 1.
  */
 #include "core/preconditioner/newton_step.h"
 
@@ -210,11 +218,15 @@ find_step(space *s)
 
     unpack_factor(s->last, s->a);
     for (size_t pass = 0; pass < RELEASES_MOST; pass++) {
+        /*
+         * Without damping, the matrix is the identity in z, so a proximal gradient step of size 1 is the Newton step.
+         */
         p2pi_face_build(&s->face, s->next, s->next->held, 0);
         p2pi_face_pull(&s->face, s->m->g, s->z);
         p2p_vec_scale(vec(dim, s->z), -1);
         p2pi_face_prox(&s->face, 1, s->z);
         p2pi_face_push(&s->face, s->z, s->step);
+        /* The gradient of the model after the step is g + R'A R step. */
         multiply(s, dim, 1, plain(s->a, dim), plain(s->step, 1), s->work);
         multiply(s, dim, 1, plain(s->hessian, dim), plain(s->work, 1), s->work + dim);
         multiply(s, dim, 1, transposed(s->a, dim), plain(s->work + dim, 1), gradient);
@@ -323,6 +335,7 @@ find_downhill(space *s, double size, double residual)
     const double length = sqrt(p2pi_newton_goal(s->m->problem)) * (size > 0 ? size : 1);
 
     p2pi_face_build(&s->face, s->last, s->next->held, sqrt(s->m->sums->head.precision) + VALLEY_DAMPING * residual);
+    /* The face has the previous preconditioner's origin, but the move must be feasible from x. */
     memcpy(s->face.origin, s->m->x, s->dim * sizeof *s->m->x);
     if (!(eigenvalues_on_face(s, s->last, s->hessian).least < NEGATIVE))
         return false;
@@ -450,6 +463,7 @@ estimate_with_matrix(space *s, p2pi_demand demand, p2pi_newton_result *out)
     const bool is_measured = read_hessian(s);
     p2pi_scaled_residual r;
 
+    /* Hold exactly the entries that lie on a bound or kink and that the gradient keeps there. */
     memset(s->next->held, 1, s->dim);
     p2pi_limits_release(s->m->problem, s->m->x, s->m->g, s->next->held);
     refine_matrix(s);

@@ -1,6 +1,9 @@
 /*
  * Builds the Nystrom sketch one gradient at a time. The first probes optionally search for the step length h, the
  * next multiply H by random sign vectors (one power iteration), and the last multiply it by the basis Q.
+ *
+ * The result approximates H by V V' + c I, where c is called the level. A vector is "moderate" if it is finite and
+ * small enough that sums of its squares cannot overflow.
  */
 #include "core/preconditioner/nystrom.h"
 
@@ -107,6 +110,9 @@ correction_of(const p2pi_nystrom *self, double largest_change)
 {
     const double factor = share_of(self) * self->slope / largest_change;
 
+    /*
+     * Keep h if there is no gradient to compare with, or if it is close enough. This rule shortens h only at x = 0.
+     */
     if (self->slope == 0 || (factor < SLACK && (self->point > 0 || factor * SLACK > 1)))
         return 1;
     return fmin(fmax(factor, 1.0 / (H_FACTOR * H_FACTOR)), H_FACTOR);
@@ -192,6 +198,7 @@ finish(const p2pi_nystrom *self)
 {
     p2pi_hessian_sketch *sketch = self->sketch;
     const size_t n = self->width;
+    /* The second term is the rounding error of the gradient, amplified by the difference quotient. */
     const double noise = fmax(project(self), p2p_dtype_epsilon(self->type) / 2 * self->slope / self->h);
     double least = INFINITY, largest = 0;
 

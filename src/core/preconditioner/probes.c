@@ -2,6 +2,12 @@
  * The stages of probes.h as a state machine: p2pi_probes_point produces the next point, and take_for_STAGE consumes
  * its gradient. Probe lengths are powers of the precision, which is the relative error of a gradient (DBL_EPSILON or
  * FLT_EPSILON).
+ *
+ * The scale t_k is about H_kk^(-1/2), and R'R is the current preconditioner's approximation of the Hessian H. Its
+ * origin is the point at which the restart cycle began. sums.head.cycle is 0 while there is no preconditioner, and
+ * hence no origin. p2pi_curvature_has_hessian tells whether this check measures the Hessian instead of the scales.
+ * The centred variables are those of a built-in problem whose feature means have been absorbed into the intercept
+ * (core/problem/scales.h).
  */
 #include "core/preconditioner/probes.h"
 
@@ -330,6 +336,7 @@ update_scales(p2pi_probes *self)
         if (self->is_flat[k])
             t = g_at(self, k) != 0 ? flat_scale(self->size, x_at(self, k), g_at(self, k)) : old;
         else
+            /* Row k of the scaled Hessian has the norm old * change / length. Divide the scale by its square root. */
             t = sqrt(old * self->length / change);
         self->t[k] = p2pi_scale_value(p2pi_scale_of(t));
         largest = fmax(largest, fmax(self->t[k] / old, old / self->t[k]));
@@ -388,7 +395,11 @@ begin_long_pass(p2pi_probes *self)
 {
     double squares = 0;
 
-    if (!self->has_long_pass || !self->has_scales || p2p_vec_norminf(self->x) == 0) /* 0 is a trial point */
+    /*
+     * x = 0 is a trial point, whose entries the root has zeroed speculatively, so its displacement is not a real
+     * move.
+     */
+    if (!self->has_long_pass || !self->has_scales || p2p_vec_norminf(self->x) == 0)
         return false;
     for (size_t k = 0; k < self->dim; k++)
         if (!self->is_flat[k])
@@ -410,6 +421,7 @@ static void
 end_long_pass(p2pi_probes *self)
 {
     for (size_t k = 0; k < self->dim; k++) {
+        /* The value of `change` at which update_scales would divide the scale by BLUR_SHRINK. */
         const double most = SCALE_PROBES * pow(BLUR_SHRINK * BLUR_SHRINK * self->length / self->t[k], 2);
         const double seen = is_unchanged(self, k) ? 0 : fmin(self->change[k] / pow(self->longer, 2), most);
         const bool is_steeper = isfinite(self->change[k]) && seen > BLUR_RATIO * BLUR_RATIO * self->of_short[k];
@@ -421,6 +433,7 @@ end_long_pass(p2pi_probes *self)
     self->longer = 1;
 }
 
+/* Set `move` to the next random direction, which is drawn in the scaled and centred variables. */
 static void
 aim_for_scales(p2pi_probes *self)
 {
@@ -450,6 +463,7 @@ take_for_scales(p2pi_probes *self, p2p_view g)
 
 /* ---- the precision */
 
+/* Publish the precision. A check that measures the Hessian uses the preconditioner's scales, so it skips SCALES. */
 static void
 end_precision(p2pi_probes *self)
 {
@@ -731,11 +745,13 @@ p2pi_probes_begin(p2pi_probes *self, const p2pi_precond *precond, p2p_view x, p2
     self->sums.head = (p2pi_curvature_head){ .cycle = precond->head->cycle };
     self->sums.head.flags = precond->head->asks_hessian ? P2PI_WITH_HESSIAN : 0;
     begin_stage(self, PRECISION);
+    /* The scales are merged by their minimum, so they start at the largest value that a node can report. */
     for (size_t k = 0; k < self->dim; k++)
         self->sums.scales[k] = P2PI_UNUSED + P2PI_SCALE_MOST;
     if (!p2pi_curvature_has_hessian(&self->sums))
         return;
     memset(self->sums.hessian, 0, p2pi_triangle(self->dim) * sizeof(float));
+    /* With no held entries and no damping, the basis is simply R^-1. */
     p2pi_face_build(&self->face, precond, NULL, 0);
     for (size_t k = 0; k < self->dim; k++)
         self->t[k] = p2pi_scale_value(precond->scales[k]);
@@ -810,6 +826,7 @@ p2pi_probes_take(p2pi_probes *self, p2p_view g)
         [FLAT] = take_for_flat,
     };
 
+    /* Probe 0 of SCALES, HESSIAN and SKETCH only supplies the gradient at the base, for the later differences. */
     if (self->probe == 0 && (self->stage == SCALES || self->stage >= HESSIAN)) {
         p2p_vec_convert(vec(self->dim, self->at_base), g);
         self->probe = 1;

@@ -1,4 +1,9 @@
-/* The scaled residual of scaling.h. */
+/*
+ * The scaled residual of scaling.h.
+ *
+ * The centred variables are those of a built-in problem whose feature means have been absorbed into the intercept
+ * (core/problem/scales.h). The scales refer to them unless `centres` is NULL, in which case centring does nothing.
+ */
 #include "core/preconditioner/scaling.h"
 
 #include "core/base/numeric/double_vectors.h"
@@ -27,6 +32,7 @@ p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_precond *precond, do
     p2pi_limits_prox(m->problem, t, y);
     for (size_t k = 0; k < dim; k++) {
         t[k] = p2pi_scale_value(scales[k]);
+        /* domain.active: the problem has constraints or a regulariser. */
         y[k] = m->problem->domain.active ? (y[k] - x[k]) / t[k] : t[k] * g[k];
         t[k] = x[k] / t[k];
     }

@@ -22,7 +22,13 @@ p2pi_sketch_map_new(const p2p_problem *problem, p2pi_arena *arena)
     return p2pi_sketch_init(&self->w, problem->dim, rank, rank, arena) == P2P_OK ? self : NULL;
 }
 
-/* Decode D and V. With P2PI_OWN_UNITS, D is sent as one p2pi_scale per entry; otherwise it is known locally. */
+/*
+ * Decode D and V. The first byte is the kind of the sketch, which says where D comes from:
+ *
+ * P2PI_OWN_UNITS: it follows in the message, as one logarithmic p2pi_scale per entry.
+ * P2PI_PLAIN_UNITS: it is the column scales of a built-in problem, or else the identity.
+ * P2PI_ONLY_FLAT, the last kind, or no sketch at all: it is the preconditioner's scales, with no V and a level of 1.
+ */
 static void
 take_steep(p2pi_sketch_map *self, const p2pi_precond *precond, p2pi_field_reader *in)
 {
@@ -72,6 +78,7 @@ p2pi_sketch_map_build(p2pi_sketch_map *self, const p2pi_precond *precond)
     p2pi_field_reader in = { precond->sketch, precond->head->sketch_bytes, 0 };
 
     take_steep(self, precond, &in);
+    /* Any remaining bytes encode U. */
     *self->u.head = (p2pi_sketch_head){ 0 };
     if (in.left > 0)
         p2pi_sketch_take(&self->u, &in);

@@ -1,4 +1,9 @@
-/* The Newton method of sketch_prox.h, with its line search. */
+/*
+ * The Newton method of sketch_prox.h, with its line search.
+ *
+ * c is the origin of the restart cycle and d a diagonal scaling. The orthogonal columns of W (map->w, with their
+ * squared norms in `values`) are the steep directions. The method's variables are z = (I + W W')^(1/2) u.
+ */
 #include "core/preconditioner/sketch_prox.h"
 
 #include "core/problem/limits.h"
@@ -256,6 +261,10 @@ take_newton_step(p2pi_sketch_prox *self)
     return true;
 }
 
+/*
+ * Convert z to the variables u, solve F(a) = 0 starting from a = 0, and convert back. If P leaves y unchanged, a = 0
+ * is already the solution and z stays as it is.
+ */
 void
 p2pi_sketch_prox_apply(p2pi_sketch_prox *self, double step, double *z)
 {

@@ -1,4 +1,11 @@
-/* The sketch of one node, its sum with those of the children, and the mean at the root (sketch_sums.h). */
+/*
+ * The sketch of one node, its sum with those of the children, and the mean at the root (sketch_sums.h).
+ *
+ * A sketch is V V' + level I: the columns of V are the steepest directions, and the level is one curvature that
+ * stands for all others. Problems with at most P2PI_SMALL_MOST entries need none, because they get a full matrix. The
+ * centred variables are those of a built-in problem whose feature means have been absorbed into the intercept
+ * (core/problem/scales.h).
+ */
 #include "core/preconditioner/sketch_sums.h"
 
 #include "core/base/assertion.h"
@@ -58,6 +65,7 @@ p2pi_sketch_bytes_most(size_t dim)
     return rank > 0 ? P2PI_NUMBERS_MAX + (rank + 1 + flat_most(dim)) * p2p_grid_bound(dim) : 0;
 }
 
+/* `own` needs space for both Q and H Q (nystrom.h), and `sum` for two sketches side by side before truncation. */
 p2pi_sketch_sums *
 p2pi_sketch_sums_new(const p2p_problem *problem, p2pi_arena *arena)
 {
@@ -110,6 +118,7 @@ p2pi_sketch_sums_aim(p2pi_sketch_sums *self)
     p2pi_scales_uncentre(self->problem->centred, move);
 }
 
+/* Convert the difference into the product D H D q with the unit direction q, undoing the length chosen by _aim. */
 bool
 p2pi_sketch_sums_take(p2pi_sketch_sums *self, double *change)
 {
@@ -155,6 +164,10 @@ p2pi_sketch_sums_encode(p2pi_sketch_sums *self)
     return self->len;
 }
 
+/*
+ * Encode the kind and, for measured units, D as logarithmic scales. These are integers, so a grid spacing of 1 is
+ * exact. `move` serves as scratch.
+ */
 static uint8_t *
 put_units(const p2pi_sketch_sums *self, uint8_t *out)
 {
@@ -184,5 +197,6 @@ p2pi_sketch_sums_conclude(p2pi_sketch_sums *self, double weight)
     sum->head->level = fmax(sum->head->level / weight + dropped / P2PI_DROPPED_DIVISOR, sum->values[0] / RANGE_MOST);
     if (!(sum->head->level > LEVEL_LEAST && isfinite(sum->head->level)))
         return 0;
+    /* is_last is false, because the level already accounts for the dropped columns. */
     return (size_t)(p2pi_sketch_put(sum, put_units(self, self->bytes), self->order.rank, false) - self->bytes);
 }

@@ -1,4 +1,10 @@
-/* Estimates the least curvature in both kinds of units, and compares them (sketch_units.h). */
+/*
+ * Estimates the least curvature in both kinds of units, and compares them (sketch_units.h).
+ *
+ * The level of a sketch is the curvature that it assigns to all but its steepest directions. `m` holds the checked
+ * point and its mean gradient, and `last` those at the start of the restart cycle, unless its cycle is 0 (no
+ * preconditioner yet).
+ */
 #include "core/preconditioner/sketch_units.h"
 
 #include <math.h>
@@ -40,6 +46,7 @@ learn_from_entries(p2pi_sketch_units *self, const p2pi_measurement *m)
     double logarithms = 0, count = 0;
 
     for (size_t k = 0; k < m->problem->dim; k++) {
+        /* A guess is marked by an offset that puts it above the range of scales. */
         if (m->sums->scales[k] > P2PI_SCALE_MOST)
             continue;
         const double curvature = pow(p2pi_plain_unit(m->problem, k) / p2pi_scale_value(m->sums->scales[k]), 2);
@@ -74,6 +81,7 @@ p2pi_sketch_units_are_plain(const p2pi_sketch_units *self, const p2p_problem *pr
 {
     if (p2pi_problem_is_built_in(problem) || self->flattest[0] == 0 || self->typical == 0)
         return p2pi_problem_is_built_in(problem);
+    /* Until a sketch has been made in some units, its level is taken as the typical curvature: 1 in the scales. */
     const double in_scales = fmin(self->flattest[0], 1) / known_or(self->level[0], 1);
     const double in_plain_units = self->flattest[1] / known_or(self->level[1], self->typical);
 

@@ -165,6 +165,7 @@ p2pi_bulletin_post(p2pi_bulletin *self, size_t index, const void *bytes, size_t 
     post_entry head = { { bytes, len, { 0 } }, .author = self->node->rank, .index = (uint32_t)index };
     uint8_t text[SIGNED], signature[P2PI_SIGNATURE] = { 0 };
 
+    /* The 1 is the message's tag byte. */
     if (1 + HEAD + len + self->signature > self->config.longest)
         return p2p_fail(P2P_ENOTSUP, "a broadcast message of %zu bytes: expected at most %zu", len,
                         self->config.longest - 1 - HEAD - self->signature);
@@ -232,6 +233,7 @@ send_some(p2pi_bulletin *self, size_t i)
 
     for (; *end != NULL && len + (*end)->size <= self->config.longest; end = &(*end)->next)
         len += (*end)->size;
+    /* Posts belong to no round, so the header's round is 0. The payload is written in place below. */
     h = p2pi_outbox_header(self->outbox, self->config.is_final ? P2PI_POST : P2PI_COLUMNS, 0, len);
     if ((packet = p2pi_outbox_packet(self->outbox, &h, NULL)) == NULL)
         return false;

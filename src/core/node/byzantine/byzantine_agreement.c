@@ -55,6 +55,7 @@ p2pi_byzantine_agreement_new(p2pi_byzantine_agreement **out, const p2pi_node_sta
         return P2P_ENOMEM;
     *self = (p2pi_byzantine_agreement){ .node = node, .nodes = nodes, .grace_from = NAN };
     self->f = 2 * node->tolerated < self->nodes ? node->tolerated : (self->nodes - 1) / 2;
+    /* A connected graph with fewer edges than nodes is a tree, and a tree of diameter 2 is a star. */
     self->is_star = diameter == 2 && p2p_topology_edges(node->layout->topology) < nodes;
     self->last = self->is_star ? 0 : EXCHANGES_OF_PHASE * (self->f + 2);
     if ((self->sites = p2pi_arena_array(node->arena, nodes, sizeof *self->sites)) == NULL ||
@@ -268,6 +269,7 @@ close_exchange(p2pi_byzantine_agreement *self)
             self->outgoing[s] = close_votes(self, s);
         else
             self->outgoing[s] = kind == ECHO ? close_echoes(self, s, phase) : close_king(self, s, phase);
+        /* Exchange 1 is the first vote, in which each node names the version that it received. */
         st = self->exchange == 1 ? post_copy(self, s) : P2P_OK;
     }
     self->began = self->node->now;
@@ -287,6 +289,10 @@ static bool
 awaits(const p2pi_byzantine_agreement *self, uint32_t rank)
 {
     const size_t i = p2pi_neighbour_of(self->node, rank);
+    /*
+     * At start-up, a neighbour that is excused (a latecomer, for example) or has not completed its handshake is not
+     * expected. A node that is not a neighbour (P2PI_NOBODY) always is.
+     */
     const bool is_expected = self->late != NULL || i == P2PI_NOBODY || p2pi_quorum_includes(self->node, i);
 
     return post_of(self, rank, self->exchange) == NULL && !self->has_missed[rank] && is_expected;
@@ -303,7 +309,10 @@ count_posts(const p2pi_byzantine_agreement *self, size_t exchange)
     return count;
 }
 
-/* Returns the time for which this exchange waits for the last f nodes. must_wait explains why it grows. */
+/*
+ * Returns the time for which this exchange waits for the last f nodes. must_wait explains why it grows. `congestion`
+ * is the time by which long messages may delay others.
+ */
 static double
 exchange_seconds(const p2pi_byzantine_agreement *self)
 {
@@ -316,7 +325,10 @@ p2pi_byzantine_agreement_spread(const p2pi_byzantine_agreement *self)
     return (double)(self->last + 2) * self->node->values->round_timeout;
 }
 
-/* Returns true if the time for the last f inputs has not passed. */
+/*
+ * Returns true if the time for the last f inputs has not passed. It starts once at most f are missing, and at
+ * start-up lasts at most connect-timeout (quorum.h).
+ */
 static bool
 waits_for_inputs(p2pi_byzantine_agreement *self, size_t missing)
 {
@@ -346,6 +358,7 @@ must_wait(p2pi_byzantine_agreement *self)
         return false;
     if (isnan(self->grace_from) && missing <= self->f && (self->exchange > 0 || count_posts(self, 1) > self->f))
         self->grace_from = node->now;
+    /* Negated so that a timer that has not started (NaN) keeps the exchange open. */
     return !(node->now - self->grace_from >= exchange_seconds(self));
 }
 
@@ -380,6 +393,7 @@ p2pi_byzantine_agreement_is_ending(const p2pi_byzantine_agreement *self)
            self->node->now - self->began < self->node->values->round_timeout;
 }
 
+/* Any author's copy will do if it has the agreed digest, since the node itself may have sent another version. */
 const p2pi_post *
 p2pi_byzantine_agreement_get(const p2pi_byzantine_agreement *self, size_t rank)
 {
@@ -398,11 +412,13 @@ p2pi_byzantine_agreement_advance(p2pi_byzantine_agreement *self, int *done)
     p2p_status st = P2P_OK;
 
     *done = 0;
+    /* A worker of a star leaves the collection to the root. */
     if (self->is_star && self->node->near.degree == 1)
         return P2P_OK;
     while (st == P2P_OK && self->exchange <= self->last && !must_wait(self))
         st = close_exchange(self);
     *done = st == P2P_OK && self->exchange > self->last;
+    /* An input whose digest was agreed may still be on its way (post_copy). */
     for (size_t rank = 0; rank < self->nodes && *done; rank++)
         *done = same(&self->sites[rank].value, &none) || p2pi_byzantine_agreement_get(self, rank) != NULL;
     if (st != P2P_OK || *done)

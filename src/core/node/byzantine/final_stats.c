@@ -1,3 +1,11 @@
+/*
+ * The passes of final_stats.h. n is the number of sites and f the maximum number of Byzantine ones. The bound
+ * "covers" the sites to which it applies, and may omit up to f. An excused site is one that the agreements do not
+ * wait for.
+ *
+ * A neighbour is `greeted` once its hello has been accepted. p2pi_takes_part means that it is active in the current
+ * round, and p2pi_has_completed that it has announced the normal end of its run.
+ */
 #include "core/node/byzantine/final_stats.h"
 
 #include "core/base/assertion.h"
@@ -71,7 +79,11 @@ can_send_model(const p2pi_node_state *node)
     return node->dim * p2p_dtype_size(node->type) <= MODEL_MOST;
 }
 
-/* Assumes the largest layout of the statistics, that of a variational inequality with its full Jacobian. */
+/*
+ * The longest post holds the statistics, a model, or a digest per node. This assumes the largest layout of the
+ * statistics, that of a variational inequality with its full Jacobian. Above P2PI_SMALL_MOST, they contain no
+ * derivatives.
+ */
 size_t
 p2pi_final_stats_longest(const p2pi_node_state *node, const p2p_problem *problem)
 {
@@ -95,6 +107,9 @@ p2pi_final_stats_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_fina
     self->own = p2pi_local_stats_new(setup.problem, &self->setup.shape, setup.weight, node->arena);
     self->x =
         (p2p_vec){ p2pi_arena_array(node->arena, node->dim, p2p_dtype_size(node->type)), node->dim, node->type };
+    /*
+     * Only a logistic bound needs confirmations. There are enough passes for f + 1 sites to exhaust their objections.
+     */
     self->pass_count = EARLY_PASSES + (setup.shape.kind == P2PI_BY_LOGISTIC ? (OBJECTIONS_MOST + 1) * (f + 1) : 0);
     self->objections = p2pi_arena_take(node->arena, sites);
     self->passes = p2pi_arena_array(node->arena, self->pass_count, sizeof *self->passes);
@@ -207,6 +222,7 @@ send_stats(p2pi_final_stats *self)
         self->resend_at = node->now + self->resend_pause;
     }
     for (size_t i = 0; i < node->near.degree; i++) {
+        /* Retransmitting would waste bandwidth while a long message to this neighbour is still being sent. */
         const bool again = is_due && !p2pi_is_sending(node, i);
 
         if (!node->sessions[i].greeted || node->edges[i].state == P2PI_QUARANTINED)
@@ -396,6 +412,7 @@ close_stats(p2pi_final_stats *self)
     const uint8_t *subject = common_subject(self);
     const size_t inputs = count_inputs(self, NULL);
     const bool differ = subject == NULL || count_inputs(self, subject) < inputs;
+    /* advance has already incremented `pass`, so 1 means that the first pass has just ended. */
     const bool can_unite = self->pass == 1 && can_send_model(self->node) && inputs + self->all.f >= self->all.sites;
 
     if (differ && can_unite) {
@@ -431,6 +448,7 @@ close_models(p2pi_final_stats *self)
     for (size_t rank = 0; rank < self->all.sites; rank++)
         if (is_model(self, input_of(self, rank)))
             models[count++] = input_of(self, rank)->bytes + P2PI_INPUT_HEAD;
+    /* No statistics have been read yet, so `numbers` is free as scratch. */
     if (count > 2 * self->all.f)
         p2pi_vector_without_extremes(self->x, models, count, self->all.f, self->numbers);
     P2P_TRY(p2p_problem_prox(self->setup.problem, 0, self->x));

@@ -83,6 +83,7 @@ p2pi_model_sync_send(p2pi_model_sync *self)
             send_to(self, i);
 }
 
+/* Takes ownership of the packet, which is kept for p2pi_model_sync_apply in the round that it names. */
 p2pi_change
 p2pi_model_sync_take(p2pi_model_sync *self, p2pi_node_message *message)
 {

@@ -1,3 +1,8 @@
+/*
+ * The exchanges of phase_king.h. In the ballot, `own` is this node's proposal, updated in place, and received[i] that
+ * of neighbour i, or NULL if it is silent. A proposal holds its sender's inputs (also called `own`), current `result`
+ * and `claims`, one per start value k. f is node->tolerated.
+ */
 #include "core/node/byzantine/phase_king.h"
 
 #include "core/base/assertion.h"
@@ -21,6 +26,7 @@ find_range(p2pi_phase_king *self, const p2pi_ballot *b, size_t k)
         if (b->received[i] != NULL)
             column[count++] = b->received[i]->result.values[k];
     p2pi_mean_without_extremes(column, count, 0); /* called only to sort */
+    /* With too few results to trim, the range and the claim remain this node's own result. */
     if (count > 2 * f) {
         self->low[k] = column[f];
         self->high[k] = column[count - 1 - f];
@@ -36,6 +42,7 @@ find_range(p2pi_phase_king *self, const p2pi_ballot *b, size_t k)
 static void
 follow(const p2pi_phase_king *self, const p2pi_ballot *b, uint32_t rank)
 {
+    /* P2PI_NOBODY: this node is the king itself. */
     const size_t i = p2pi_neighbour_of(b->node, rank);
     const p2pi_proposal *king = i != P2PI_NOBODY && b->received[i] != NULL ? b->received[i] : b->own;
 
@@ -43,6 +50,10 @@ follow(const p2pi_phase_king *self, const p2pi_ballot *b, uint32_t rank)
         b->own->result.values[k] = fmin(fmax(king->claims[k].value, self->low[k]), self->high[k]);
 }
 
+/*
+ * Exchange 1 is the initial one, which proposals.c evaluates. King r has exchange 2 r + 2 for the ranges and 2 r + 3
+ * for its claim.
+ */
 bool
 p2pi_phase_king_exchange(p2pi_phase_king *self, const p2pi_ballot *b)
 {

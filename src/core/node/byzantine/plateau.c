@@ -1,3 +1,10 @@
+/*
+ * The plateau tests and the vote to stop (plateau.h).
+ *
+ * A node's end count is 0 while it does not vote, and otherwise 1 plus the minimum of its own and its neighbours'
+ * previous counts. It thus measures over how many hops the vote is known to be shared. A node decides when its count
+ * exceeds `reach`, the diameter of the graph, and then chooses a stop round more than `reach` rounds ahead.
+ */
 #include "core/node/byzantine/plateau.h"
 
 #include "core/base/assertion.h"
@@ -135,6 +142,7 @@ close_window(p2pi_plateau *self, p2p_view x)
     }
     self->travelled = fmax(self->travelled, sqrt(squares));
     self->precision = rounding_errors * ulp * fmax(p2p_vec_norm2(x), self->travelled);
+    /* The anchor is valid only if the end of the previous window was observed. */
     if (self->watched > WINDOW) {
         self->movement = self->farthest;
         self->rests = self->movement <= resting_movement(self, WINDOW);
@@ -219,6 +227,7 @@ has_steady_orbit(const p2pi_plateau *self, size_t dim)
     double before = self->squares[0], after = self->squares[1];
     double travelled = 0;
 
+    /* Recentre the mean squares from `base` to the span's mean. The means of the halves are mean -+ shift / 2. */
     for (const entry_history *e = self->entries; e < self->entries + dim; e++) {
         before -= e->mean * (e->mean - e->shift);
         after -= e->mean * (e->mean + e->shift);
@@ -283,6 +292,7 @@ watch_span(p2pi_plateau *self, p2p_view x, uint32_t index)
     }
     if (done % (span / BLOCKS) == 0)
         close_block(self, x.dim, done / (span / BLOCKS) - 1, span / BLOCKS);
+    /* Observing one extra block ensures that `sum` was cleared before the span began. */
     if (done != span || index < FIRST_SPAN || self->watched < span + span / BLOCKS)
         return;
     self->has_fixed_mean = has_fixed_mean(self, x.dim) && has_steady_orbit(self, x.dim);
@@ -290,6 +300,7 @@ watch_span(p2pi_plateau *self, p2p_view x, uint32_t index)
         detect_creep(self, x.dim, span);
 }
 
+/* Gradient descent has a time constant of 1 / rate rounds. The gain is sampled only after a few of them. */
 bool
 p2pi_plateau_wants_gain(const p2pi_plateau *self, double rate)
 {

@@ -1,3 +1,11 @@
+/*
+ * The exchanges of proposals.h. Start-up has two phases. Phase 0 agrees on the constants of the problem, of which the
+ * smoothness L is value 0, and phase 1 on the values of the method and the checkpoints. A node that joins during the
+ * rounds receives both results in its neighbours' welcomes.
+ *
+ * p2pi_max_faulty is f, or 0 at a node with a single neighbour. p2pi_quorum_includes selects the neighbours that take
+ * part in start-up, leaving out latecomers, for example.
+ */
 #include "core/node/byzantine/proposals.h"
 
 #include "core/base/assertion.h"
@@ -196,6 +204,7 @@ close_exchange(p2pi_proposals *self, int has_timed_out)
     const size_t diameter = node->layout->figures.diameter;
     const p2pi_proposal *own = self->ballot.own;
 
+    /* The root of a star finishes after one exchange. A worker needs a second one, to receive the root's result. */
     if (diameter <= 2 && p2p_topology_edges(node->layout->topology) < p2p_swarm_size(node->swarm)) /* a star */
         return has_timed_out || node->near.degree > 1 || own->exchange >= diameter;
     if (diameter == 1)
@@ -204,6 +213,7 @@ close_exchange(p2pi_proposals *self, int has_timed_out)
         p2pi_witnesses_object(&self->ballot);
     else if (!p2pi_witnesses_exchange(&self->ballot))
         return false;
+    /* A claim without witnesses is an objection. */
     if (own->phase == 0 && own->claims[0].count == 0)
         p2pi_node_log(node, P2P_LOG_WARNING,
                       "the nodes could not agree on the smoothness L, so their automatic step sizes may differ and "
@@ -238,6 +248,7 @@ must_wait(p2pi_proposals *self, const p2pi_proposal *sent)
     self->lag += self->lags ? node->now - self->advanced_at : 0;
     self->lags = missing > 0 && missing <= p2pi_max_faulty(node);
     self->advanced_at = node->now;
+    /* The wait is passed as if it had begun `lag` seconds ago. It is unlimited while more than f are missing. */
     return p2pi_quorum_waits(node, missing, &(double){ node->now - self->lag });
 }
 
@@ -280,10 +291,12 @@ p2pi_proposals_take(p2pi_proposals *self, const p2pi_node_message *message)
         return P2PI_INVALID;
     last = &self->of[i].last[got.phase];
     const bool repeats_exchange = got.exchange != P2PI_NEVER && got.exchange <= last->exchange;
+    /* node->phase is the node's life cycle. Once the rounds have begun, only active neighbours get an answer. */
     if (self->sent[got.phase].exchange == P2PI_NEVER && repeats_exchange &&
         (self->node->phase < P2PI_RUNNING || p2pi_takes_part(self->node, i)))
         send_to(self, i, &self->sent[got.phase]);
     *last = got;
+    /* A neighbour that sends an unfinished proposal is in start-up, and no longer counts as running. */
     self->of[i].running &= got.exchange == P2PI_NEVER;
     return P2PI_ACCEPTED;
 }

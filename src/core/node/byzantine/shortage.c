@@ -53,6 +53,7 @@ wait_seconds(const p2pi_node_state *node)
     return fmax(node->values->return_timeout, node->values->max_round_timeout);
 }
 
+/* Note a new shortage in the round that has just ended. Only the 1st, 2nd, 3rd, 4th, 8th, 16th, ... is logged. */
 static void
 begin(p2pi_shortage *self, const p2pi_node_state *node, size_t vectors)
 {

@@ -1,3 +1,8 @@
+/*
+ * The delay accounting of stalls.h. A hop is one exchange of vectors within a round, a tick is a periodic timer
+ * event, and f is node->tolerated. An edge is P2PI_AWAITED if it is being restored in this round and the neighbour's
+ * state has not arrived yet. A long message is one that arrives in pieces (p2pi_is_arriving).
+ */
 #include "core/node/byzantine/stalls.h"
 
 #include "core/node/common/quorum.h"
@@ -128,6 +133,7 @@ p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout)
 
         if (p2pi_takes_part(node, i))
             a->penalty = fmax(a->penalty - penalty_decay * self->passed, 0);
+        /* A new hop clears the lag and the neighbour's excuses. */
         if (new_hop)
             *a = (account){ 0, NAN, a->work, a->penalty, .last_transfer = a->transfer, .reached = a->reached };
         if (p2pi_is_arriving(node, i) && p2pi_takes_part(node, i))
@@ -144,6 +150,10 @@ p2pi_stalls_describe(const p2pi_stalls *self, p2pi_heartbeat *heartbeat)
     heartbeat->work_ms = (uint32_t)fmin(1e3 * self->work, UINT32_MAX);
 }
 
+/*
+ * A neighbour is catching up if its edge is being restored and it reports a round that is behind this node's but
+ * beyond any that it has reported before.
+ */
 void
 p2pi_stalls_take(p2pi_stalls *self, const p2pi_node_message *message, const p2pi_heartbeat *heartbeat)
 {
@@ -188,10 +198,12 @@ p2pi_stalls_lags(p2pi_stalls *self, size_t i)
     if (a->lag > catch_up_lag && a->catches_up && node->edges[i].state == P2PI_AWAITED)
         return p2pi_because(P2PI_POSTPONED, "it is catching up, and has reached round %u", a->reached);
     if (a->lag > (a->excused ? 1 : noted_lag))
+        /* This only logs the delay, once. */
         p2pi_quorum_delayed(node, i, a->lag * self->timeout);
     if (a->lag <= free_lag(node))
         return P2PI_NO_CHANGE;
     a->penalty += self->passed * (1 + (double)node->tolerated * fmin(node->waiting, QUEUE_MAX));
+    /* An excuse allows one more timeout of lag, or a fraction of one if other nodes are waiting for this one. */
     if (a->penalty <= max_penalty && a->lag <= 1 + a->excused / (1.0 + node->waiting))
         return P2PI_NO_CHANGE;
     return p2pi_because(P2PI_LOST, "it held up the round for %s%s",

@@ -1,3 +1,9 @@
+/*
+ * The exchanges of witnesses.h. In the ballot, `own` is this node's proposal, updated in place, and received[i] that
+ * of neighbour i, or NULL if it is silent. A proposal holds its sender's inputs (also called `own`), current `result`
+ * and `claims`, one per start value k. f is node->tolerated. A confirmed value is the (f + 1)-th largest input among
+ * this node and its neighbours.
+ */
 #include "core/node/byzantine/witnesses.h"
 
 #include "core/base/assertion.h"
