@@ -109,6 +109,10 @@ p2pi_inbox_complete(const p2pi_inbox *self, p2pi_node_message *message)
 {
     const queue *q = &self->of[message->from];
 
+    /*
+     * A short header (core/wire) is expanded from the sender's session and the sequence number and round of its last
+     * vector.
+     */
     if (!p2pi_header_is_short(message->packet->bytes, message->packet->len))
         return true;
     message->header.dim = self->node->dim;
@@ -158,6 +162,10 @@ count_beats(p2pi_inbox *self, queue *q, const p2pi_header *h, uint64_t next)
         want(self, q, false);
 }
 
+/*
+ * A heartbeat carries the sequence number of its sender's next vector, so a larger number than expected reveals a
+ * loss. During the final check, the gap is counted as keep-alives instead.
+ */
 p2pi_change
 p2pi_inbox_heartbeat(p2pi_inbox *self, const p2pi_node_message *message)
 {
@@ -167,7 +175,11 @@ p2pi_inbox_heartbeat(p2pi_inbox *self, const p2pi_node_message *message)
                                                                        : P2PI_NO_CHANGE;
 }
 
-/* Neighbours may begin their rounds before this node, but not before it has sized its queues. */
+/*
+ * During the rounds, vectors are accepted over a live edge, or behind the buffered STATE that will restore the edge.
+ * Neighbours may also begin their rounds before this node, but not before it has sized its queues. Duplicates are
+ * unneeded, and gaps are harmless once only keep-alives are awaited (count_beats).
+ */
 p2pi_change
 p2pi_inbox_check(p2pi_inbox *self, p2pi_node_message *message)
 {
@@ -284,6 +296,10 @@ p2pi_inbox_keep_state(p2pi_inbox *self, p2pi_node_message *message, bool follows
 
     if (p2pi_state_prefix_read(message->payload, h->payload, &prefix) != P2P_OK)
         return P2PI_INVALID;
+    /*
+     * Ignore a STATE addressed to an earlier start of this node, or left over from another attempt to restore the
+     * edge.
+     */
     if (prefix.session != self->node->session || prefix.attempt != self->node->edges[message->from].attempt)
         return P2PI_NO_CHANGE;
     if ((change = sequence_state(self, message->from, h, prefix.leads, follows)) != P2PI_ACCEPTED)
@@ -380,6 +396,7 @@ p2pi_inbox_waits(const p2pi_inbox *self, size_t i)
     return self->of[i].wanted && !(self->of[i].late && self->answered > 0);
 }
 
+/* Called between hops, when node->round is the round that this node has yet to begin. */
 bool
 p2pi_inbox_is_ahead(const p2pi_inbox *self, size_t i)
 {

@@ -13,6 +13,11 @@
  *
  * The hops of the final check, which follows the last round, carry only empty keep-alive vectors ("beats"). These are
  * counted rather than queued.
+ *
+ * A STATE message carries the state needed to restore a failed edge, or comes from the leader, the node whose common
+ * state the others copy (protocol/recovery/rejoin.h). A neighbour "takes part" (is active) if its edge is LIVE, or
+ * AWAITED: being restored in this round, with its STATE still to come. node->skips_stragglers is set if there is a
+ * straggler timeout.
  */
 #ifndef P2PI_INBOX_H
 #define P2PI_INBOX_H

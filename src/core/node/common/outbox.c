@@ -166,7 +166,11 @@ p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *pay
     return packet;
 }
 
-/* Returns true if a short header suffices. `previous` is the round of the last vector sent to the receiver. */
+/*
+ * Returns true if a short header suffices, which requires a small payload and either a frequent kind of control
+ * message or a vector whose round closely follows `previous`. That is the round of the last vector sent to the
+ * receiver; it is irrelevant for control messages.
+ */
 static bool
 is_short(const p2pi_outbox *self, const p2pi_header *h, uint32_t previous)
 {
@@ -287,6 +291,7 @@ p2pi_outbox_share(p2pi_outbox *self, size_t i, p2pi_packet *packet)
     return submit(self, i, packet, 0);
 }
 
+/* The packet has a full header, so a copy with a short one is sent in its place where possible. */
 bool
 p2pi_outbox_send(p2pi_outbox *self, size_t i, p2pi_packet *packet)
 {
@@ -345,10 +350,19 @@ p2pi_outbox_edge_message(p2pi_outbox *self, size_t i, p2pi_kind kind, uint32_t r
     p2pi_header h =
         header_for(self, i, p2pi_outbox_header(self, kind, round, p2pi_edge_message_write(bytes, &edge_message)));
 
+    /*
+     * The flag says that this node has joined but not yet received the model, which affects the choice of the restore
+     * round.
+     */
     h.flags = self->node->lacks_model ? P2PI_FLAG_NO_MODEL : 0;
     p2pi_outbox_send(self, i, p2pi_outbox_packet(self, &h, bytes));
 }
 
+/*
+ * The prefix names the receiver's session and the restore attempt, so that a stale STATE can be recognised. A STATE
+ * over a LIVE edge is marked as the leader's (protocol/recovery/rejoin.h); any other restores the edge. The next
+ * vector gets a full header, because the receiver may have missed the one that a short header would refer to.
+ */
 p2pi_packet *
 p2pi_outbox_state(p2pi_outbox *self, size_t i, uint64_t digest, size_t len)
 {
@@ -453,6 +467,7 @@ common_packet(p2pi_outbox *self, p2pi_header h, p2pi_message message, p2pi_packe
  */
 typedef enum { COMMON, INDIVIDUAL, EMPTY, LATE } receivers;
 
+/* task->each is set only if the neighbours are sent different messages. */
 static p2pi_message
 message_for(const p2pi_task *task, size_t i)
 {
@@ -501,6 +516,7 @@ send_to(p2pi_outbox *self, receivers group, const p2pi_task *task, p2pi_header h
         if (packet == NULL)
             return p2p_fail(P2P_ENOMEM, "node %u: no memory for a message of %zu bytes", h.sender,
                             message_for(task, i).len);
+        /* task->more is set while further vectors of this hop may follow, and could share a bundle with this one. */
         self->of[i].unreachable |= !submit(self, i, packet, !task->more);
         self->of[i].held.has_vector = self->of[i].held.packet != NULL;
         self->of[i].previous = h.round;
@@ -522,6 +538,7 @@ p2pi_outbox_vector(p2pi_outbox *self, const p2pi_task *task)
     header.doublings = (uint8_t)task->message.doublings;
     header.number = (uint16_t)task->number;
     self->totals.sequence++;
+    /* Without per-neighbour messages or a straggler timeout, all receivers are COMMON. */
     for (receivers group = COMMON;
          st == P2P_OK && group <= (task->each != NULL || self->node->skips_stragglers ? EMPTY : COMMON); group++)
         st = send_to(self, group, task, header);

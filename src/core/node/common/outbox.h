@@ -3,6 +3,9 @@
  * writes the sent log (a site's audit log). It also numbers the vectors so that receivers can detect losses, and
  * coalesces short messages into bundles. Sending functions that return a bool return false if the message could not
  * be sent. PROTOCOL.md: "The wire".
+ *
+ * A short header omits the fields that the receiver can infer from the handshake and the previous vector. A bundle is
+ * a single packet that holds several messages. The link is the transport, which also allocates the packets.
  */
 #ifndef P2PI_OUTBOX_H
 #define P2PI_OUTBOX_H

@@ -106,6 +106,10 @@ is_spare(const p2pi_node_state *node, size_t i)
 {
     const uint32_t peer = node->near.peers[i];
 
+    /*
+     * The rule requires continuous mode with a state folder, a roster (each rank's parent in the tree) and peer
+     * records.
+     */
     if (!node->founds_once || node->roster == NULL || node->swarm->cards == NULL)
         return false;
     return !node->sessions[i].greeted && node->roster[peer] != node->rank && node->roster[node->rank] != peer;

@@ -58,6 +58,9 @@ end_if_reached(p2pi_absences *self, const p2pi_node_state *node, p2p_absence *ab
         return;
     const bool is_own_restart = node->is_founded && absence->rank == node->rank;
 
+    /*
+     * A seat's serial number is 0 until a peer record is issued for it, so founders are not treated as new members.
+     */
     if (absence->from == 0 && (is_own_restart || p2pi_seats_serial(node->swarm, absence->rank) > 0))
         forget(self, absence->rank);
     else

@@ -2,6 +2,9 @@
  * Records which nodes were unreachable during the run, so that reports can name the sites whose data the result may
  * be missing. Each such node has one entry, which spans from the start of its first absence to the end of its last
  * one. link_state.c keeps the list up to date.
+ *
+ * An entry is {rank, first round, round of the return or P2P_STILL_ABSENT, number of nodes that remained reachable}.
+ * With dynamic membership each rank is a seat, and p2pi_is_empty means that it has no member.
  */
 #ifndef P2PI_ABSENCES_H
 #define P2PI_ABSENCES_H

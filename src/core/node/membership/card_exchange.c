@@ -42,6 +42,9 @@ p2pi_card_exchange_new(p2pi_card_exchange **out, p2pi_node_state *node, p2pi_out
     P2P_TRY(p2pi_seats_load(swarm));
     for (size_t seat = 0; seat < seats; seat++)
         serials[seat] = p2pi_seats_serial(swarm, seat);
+    /*
+     * A saved record for this seat that is newer than the configuration means that this node was removed or replaced.
+     */
     if (serials[node->rank] != p2pi_seats_serial(node->swarm, node->rank) || p2pi_seats_is_empty(swarm, node->rank))
         return p2p_fail(P2P_EREFUSED, "node %u has no seat: ask the inviting site for a ticket", node->rank);
     node->swarm = swarm;
@@ -104,6 +107,10 @@ follow_session(p2pi_card_exchange *self, size_t i)
     self->of[i].session = self->node->sessions[i].number;
 }
 
+/*
+ * A neighbour is sent the records once its hello is accepted (`greeted`): immediately if they have changed, and
+ * otherwise at the retransmission interval.
+ */
 void
 p2pi_card_exchange_send(p2pi_card_exchange *self)
 {
@@ -127,6 +134,10 @@ p2pi_card_exchange_send(p2pi_card_exchange *self)
     free(cards);
 }
 
+/*
+ * Merging fails with P2P_EPROTO if a record is forged or damaged. Records are acknowledged only if the digests then
+ * match; otherwise p2pi_card_exchange_send replies with this node's records. Acknowledgements are not answered.
+ */
 p2pi_change
 p2pi_card_exchange_take(p2pi_card_exchange *self, const p2pi_node_message *message)
 {

@@ -9,6 +9,9 @@
  *
  * Each node works on a private copy of the configuration, so that a record does not affect other nodes in the same
  * process.
+ *
+ * A seat is a rank that a member can occupy. Each new record for a seat has a higher serial number; 0 means that none
+ * has been issued. A session is one start of a node.
  */
 #ifndef P2PI_CARD_EXCHANGE_H
 #define P2PI_CARD_EXCHANGE_H

@@ -34,7 +34,10 @@ add_written_compressor(p2pi_hello *hello, const p2pi_description *v)
     return p2pi_hello_add(hello, "layer", "%s", v->layer.s);
 }
 
-/* Add the compressor, in canonical form where possible. Obtaining that form requires a temporary instance. */
+/*
+ * Add the compressor, in canonical form where possible, so that different spellings of one spec match. Obtaining that
+ * form requires a temporary instance. `given` is the spec combined with the granularity and layer settings.
+ */
 static p2p_status
 add_compressor(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
 {
@@ -114,6 +117,7 @@ add_scales(p2pi_hello *hello, const p2pi_description *v, const p2p_problem *prob
     const p2pi_scales *scales = p2pi_plan_constants(v, problem, 0).scales;
     uint32_t sum = 0;
 
+    /* The run does not rescale the columns. */
     if (scales == NULL)
         return P2P_OK;
     for (size_t k = 0; scales->factors != NULL && k < problem->dim; k++)
@@ -205,10 +209,15 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
     P2P_TRY(p2pi_hello_add(hello, "shard", "%s", v->shard.s));
     P2P_TRY(p2pi_hello_add(hello, "batch", "%lld%s", (long long)v->batch, v->shuffle ? " shuffled" : ""));
     P2P_TRY(p2pi_hello_add(hello, "seed", "%lld", (long long)v->seed));
+    /* A hash of sample normal variates, which differs between machines whose maths libraries round differently. */
     P2P_TRY(p2pi_hello_add(hello, "draws", "%s", node->layout->draws));
     if (v->max_byzantine > 0)
         P2P_TRY(p2pi_hello_add(hello, "max-byzantine", "%lld, rows %s", (long long)v->max_byzantine,
                                v->rows.s[0] != '\0' ? v->rows.s : "not given"));
+    /*
+     * Whether round-duration (`every`) and straggler-timeout are set is fixed, but their values may change on
+     * resuming.
+     */
     if (v->every > 0)
         P2P_TRY(p2pi_hello_add(hello, "local steps", "for a fixed time"));
     if (node->skips_stragglers)
@@ -256,6 +265,7 @@ add_optimiser(p2pi_hello *hello, const p2pi_description *v, const p2p_problem *p
 static p2p_status
 add_window(p2pi_hello *hello, const p2p_problem *problem)
 {
+    /* A chunk size of 0 means that the vector is short enough to be sent whole. */
     if (problem != NULL && p2pi_chunk_entries((p2p_view){ NULL, p2p_problem_dim(problem), p2p_problem_type(problem) },
                                               P2PI_CHUNK_BYTES) == 0)
         return P2P_OK;
@@ -297,6 +307,7 @@ add_prox(p2pi_hello *hello, p2p_problem *problem, int has_started)
     return p2pi_hello_add(hello, "function prox", "hash of its results %016llx", hash);
 }
 
+/* Each hash covers the fields added before it. The column names come last, and are part of neither. */
 p2p_status
 p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_problem *problem,
                       const p2pi_data_marks *data, int has_started)

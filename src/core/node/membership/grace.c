@@ -27,6 +27,7 @@ void
 p2pi_grace_note(p2pi_grace *self, size_t i, bool is_up)
 {
     const p2pi_node_state *node = self->node;
+    /* The exception ends once the latecomer has joined, which counts as restoring its edge. */
     const bool is_off_roster = p2pi_joins_later(node, i) && node->edges[i].restored == 0;
 
     if (!is_up && !self->of[i].is_down) {
@@ -84,6 +85,7 @@ p2pi_grace_left(const p2pi_grace *self, size_t i)
 {
     if (self->node->grace == 0 || !self->of[i].is_down)
         return 0;
+    /* `finished`: the neighbour has sent a final bye, so it will not return to this run. */
     if (self->node->edges[i].finished || needs_rounds(self->node, self->of[i].round))
         return 0;
     return fmax(0, self->of[i].until - self->node->now);

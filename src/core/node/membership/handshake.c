@@ -204,6 +204,7 @@ p2pi_handshake_welcome(p2pi_handshake *self, const p2pi_node_message *message, p
     if (p2pi_welcome_read(message->payload, message->header.payload, p2p_swarm_size(self->node->swarm), out) !=
         P2P_OK)
         return P2PI_INVALID;
+    /* A welcome echoes the session of the hello that it answers, which may be an earlier start of this node. */
     if (out->session != self->node->session)
         return P2PI_NO_CHANGE;
     /* A welcome from an unknown session takes effect when that session's hello arrives. */
@@ -228,6 +229,9 @@ p2pi_handshake_refused(p2pi_handshake *self, size_t i, int running)
         p2pi_node_log(node, P2P_LOG_WARNING, "node %u refuses this node: %s", rank, why);
     self->of[i].refused = 1;
     for (size_t k = 0; k < node->near.degree; k++) {
+        /*
+         * A removed neighbour (a vacant seat or a deleted key) will never answer, so it does not prevent unanimity.
+         */
         all = all && (self->of[k].refused || p2pi_is_removed(node, k));
         refusals += self->of[k].refused;
     }
@@ -327,6 +331,10 @@ count_missing(const p2pi_handshake *self)
     return missing;
 }
 
+/*
+ * The wait for the last f neighbours is timed from the first call. When it expires, the node proceeds only if
+ * min-nodes lets it do without them (p2pi_quorum_dispensable).
+ */
 bool
 p2pi_handshake_complete(p2pi_handshake *self)
 {
@@ -354,6 +362,10 @@ list_missing(const p2pi_handshake *self, const p2pi_wait_chain *awaited, char te
         p2pi_text_append(text, P2PI_WHY_ALL, "%snode %u%s%s: %s", text[0] ? "; " : "", node->near.peers[i],
                          endpoint ? " at " : "", endpoint ? endpoint : "", reason);
     }
+    /*
+     * With all handshakes complete and no distant cause reported, the node is waiting either to appear on the roster
+     * or for the pooled column statistics.
+     */
     if (text[0] == '\0' && !p2pi_wait_chain_describe(awaited, text))
         p2pi_text_append(text, P2PI_WHY_ALL,
                          p2pi_is_latecomer(node, node->rank) ? "distant nodes" : "the columns of other sites");
@@ -397,8 +409,9 @@ warn_of_nat(const p2pi_handshake *self)
 }
 
 /*
- * A robust node that can start without the missing neighbours does not time out here: p2pi_handshake_complete ends
- * its wait.
+ * A robust node (tolerated > 0) that has no roster to wait for and can start without the missing neighbours does not
+ * time out here: p2pi_handshake_complete ends its wait. General advice is logged only with the first notice, at
+ * log_after == 1.
  */
 p2p_status
 p2pi_handshake_wait(p2pi_handshake *self, const p2pi_wait_chain *awaited, double started)

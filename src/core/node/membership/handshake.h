@@ -8,6 +8,11 @@
  * which stale messages are recognised.
  *
  * f is the maximum number of faulty neighbours (quorum.h).
+ *
+ * In p2pi_session, `number` and `welcomer` are the sessions from which the neighbour's last hello and last welcome
+ * came (0: none), and `unanswered` counts the hellos sent to it in vain. The node is in phase OPENING during the
+ * handshakes and RUNNING during the rounds. If the swarm may start without some nodes, the roster lists those that
+ * start together, and the others are latecomers.
  */
 #ifndef P2PI_HANDSHAKE_H
 #define P2PI_HANDSHAKE_H

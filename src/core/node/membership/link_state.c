@@ -66,6 +66,7 @@ p2pi_link_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2pi_conne
 {
     p2pi_link_state *self = p2pi_arena_take(node->arena, sizeof *self);
 
+    /* Initially no edge is down, all members are reachable, the graph has never changed and no site is awaited. */
     *graph = (p2pi_connectivity){ 0, p2pi_seats_members(node->swarm), (uint32_t)node->layout->figures.diameter, NAN,
                                   -INFINITY };
     if (self == NULL || !p2pi_common_tree_init(tree, node))
@@ -162,6 +163,10 @@ may_be_in_tree(const void *self, uint32_t a, uint32_t b)
     return (edge == NULL || !edge->is_left_out) && joins_members(self, a, b);
 }
 
+/*
+ * SPREAD_ROUNDS does not apply if a grace period has already delayed the report of the failure, or once the rounds
+ * are over (in_final_average marks the final check), when the round counter no longer advances.
+ */
 bool
 p2pi_link_state_renew_tree(p2pi_link_state *self)
 {
@@ -194,6 +199,7 @@ bound_diameter(const p2pi_link_state *self)
     const uint32_t whole = (uint32_t)node->layout->figures.diameter;
     uint32_t bound;
 
+    /* With dynamic membership, vacant seats can lengthen paths even though no edge is recorded as down. */
     if (self->graph->down == 0 && node->values->seats == 0)
         return whole;
     if (node->tolerated > 0)
@@ -337,6 +343,9 @@ count_failed(const p2pi_node_state *node, const uint32_t *marks)
     return known ? count : 0;
 }
 
+/*
+ * The log line for dynamic membership. `unreached` lists the members that have failed or are cut off (count_failed).
+ */
 static void
 log_members(const p2pi_link_state *self, const char *unreached)
 {
@@ -462,6 +471,10 @@ record_of(p2pi_link_state *self, uint32_t a, uint32_t b)
     return &self->edges[self->count++];
 }
 
+/*
+ * Send an edge's latest update to the active neighbours other than `except`. Self-isolated neighbours (members.h) are
+ * included although their edges are down, because they must know which nodes are active to decide when to rejoin.
+ */
 static void
 flood(p2pi_link_state *self, const edge_record *r, size_t except)
 {
@@ -511,7 +524,11 @@ forget_leavers(p2pi_link_state *self, const p2pi_edge *restored)
             r->last.left = 0;
 }
 
-/* Accept an update: store it, flood it to all neighbours but `from`, and update the graph. left: as in p2pi_edge. */
+/*
+ * Accept an update: store it, flood it to all neighbours but `from`, and update the graph. `left` is 1 if the
+ * lower-ranked endpoint left the run voluntarily, 2 if the higher-ranked one did, and otherwise 0. An update that
+ * exceeds RATE is flooded later by send_delayed.
+ */
 static void
 forward(p2pi_link_state *self, edge_record *r, uint32_t version, int up, int left, size_t from)
 {
@@ -587,6 +604,10 @@ p2pi_link_state_absent_from(const p2pi_link_state *self, size_t i)
 
     if (p2pi_grace_is_new(self->grace, i))
         return 0;
+    /*
+     * No absence is recorded during a grace period, so `since` defaults to the current round. Use the edge's failure
+     * instead.
+     */
     if (p2pi_link_state_grace(self, i) > 0 && since == self->node->round)
         return p2pi_grace_failed_in(self->grace, i);
     return since;
@@ -663,6 +684,7 @@ p2pi_link_state_take(p2pi_link_state *self, const p2pi_node_message *message)
         return P2PI_INVALID;
     if (!exists(self->node->layout->topology, update.low, update.high))
         return p2pi_because(P2PI_INVALID, "edge %u-%u: not in the topology", update.low, update.high);
+    /* is_service: continuous mode, see VERSION_LEAD. */
     if (self->node->values->is_service && update.version > (uint64_t)self->node->round + VERSION_LEAD)
         return P2PI_NO_CHANGE;
     r = find(self, update.low, update.high);
@@ -685,6 +707,9 @@ refresh(p2pi_link_state *self)
 
     for (size_t k = 0; self->refresh_at > 0 && k < self->count; k++)
         flood(self, &self->edges[k], P2PI_NOBODY);
+    /*
+     * With many records, the interval grows so that refreshes average at most RATE messages per second and neighbour.
+     */
     self->refresh_at = node->now + fmax(REFRESH * node->values->round_timeout, (double)self->count / RATE);
 }
 
@@ -782,6 +807,7 @@ p2pi_link_state_is_clique(const p2pi_link_state *self)
     }
     for (size_t i = 0; i < self->node->near.degree; i++)
         near += (size_t)p2pi_takes_part(self->node, i);
+    /* If more nodes are reachable than directly connected, one of this node's own edges is down. */
     return near >= self->graph->reached;
 }
 

@@ -65,6 +65,7 @@ p2pi_link_state_quorum_review(const p2pi_link_state_quorum *self, const p2pi_nod
     for (size_t k = 0; k < self->count; k++) {
         const edge_claim *c = &self->items[k];
 
+        /* A claim is overdue after more rounds than there are nodes, which exceeds the length of any path. */
         if (!c->edge.up && (is_live(node, c->edge.low) || is_live(node, c->edge.high)) &&
             node->round - c->round > p2p_swarm_size(node->swarm))
             p2pi_quorum_ignore(node, c->from, P2PI_LINK_STATE, "a failure of edge %u-%u", c->edge.low, c->edge.high);

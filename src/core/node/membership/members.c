@@ -352,6 +352,10 @@ p2pi_members_check(p2pi_members *self, const p2pi_node_message *message, const p
     const uint32_t last = (uint32_t)self->node->values->rounds;
     const p2pi_header *h = &message->header;
 
+    /*
+     * Only the lower-ranked endpoint may send RESTORE. A message addressed to an earlier start (session) of this node
+     * is stale rather than invalid.
+     */
     P2PI_ASSERT(h->kind == P2PI_DROPPED || h->kind == P2PI_RESTORE);
     if (h->kind == P2PI_RESTORE && (leads(self, message->from) || h->round > last))
         return p2pi_because(P2PI_INVALID,
@@ -433,12 +437,17 @@ p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t rou
     self->edges[i].finished = (unsigned char)bye->final;
     self->of[i].bye = (end_report){ bye->end, bye->status, p2pi_bye_is_failure(bye) ? 0 : round };
     self->paused_at = NAN;
+    /* With f > 0 the reason may be false, so it is quoted as a claim. */
     if (bye->reason[0] && p2pi_max_faulty(self->node) > 0)
         snprintf(self->edges[i].why, P2PI_WHY, "it has ended, and claims \"%.170s\"", bye->reason);
     else if (bye->reason[0])
         p2pi_members_explain(self, i, bye->reason);
     else
         p2pi_members_explain(self, i, bye->end == P2P_END_LEFT ? "it has left" : "it has ended");
+    /*
+     * If the edge is already down, p2pi_members_drop will neither log the reason nor mark it as DEPARTED, so do that
+     * here.
+     */
     if (self->edges[i].state == P2PI_ABSENT && self->node->phase == P2PI_RUNNING && p2pi_bye_is_failure(bye))
         p2pi_node_log(self->node, P2P_LOG_WARNING, "node %u has given up: %s", self->node->near.peers[i],
                       self->edges[i].why);
@@ -452,6 +461,7 @@ p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t rou
 bool
 p2pi_members_all_left(const p2pi_members *self)
 {
+    /* The sequence number counts the vectors sent. A session number of 0 means that no hello has arrived. */
     const bool took_part = p2pi_outbox_totals(self->outbox).sequence > 0;
 
     for (size_t i = 0; i < self->node->near.degree; i++)
@@ -515,6 +525,7 @@ p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *igno
     bool can_rejoin = false;
 
     P2PI_ASSERT(self->live == 0);
+    /* Before a pause begins, paused_at is NaN and the comparison is false. */
     if (self->is_self_isolated || node->now - self->paused_at <= self->pause)
         return P2P_OK;
     for (size_t i = 0; i < node->near.degree; i++) {
@@ -525,6 +536,7 @@ p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *igno
     }
     if (failed[0] == '\0')
         p2pi_text_append(failed, sizeof failed, "their seats are empty, and only the inviting site can fill them");
+    /* A pause that is still in effect at this point has expired. */
     if (p2pi_members_paused(self))
         return p2p_fail(P2P_ETIMEDOUT,
                         "node %u: no neighbour is left after round %u, and the others may have finished; none has "

@@ -8,6 +8,11 @@
  * and then becomes LIVE. PROTOCOL.md: "The states of an edge" and "Failure and rejoin".
  *
  * f is the maximum number of faulty neighbours (quorum.h).
+ *
+ * A neighbour "takes part" while its edge is LIVE or AWAITED. An edge that is down is ABSENT if it may be restored,
+ * and otherwise DEPARTED or QUARANTINED. A bye is the message with which a neighbour ends. It sets the edge's
+ * `leaving` to P2PI_ENDS if the run is over, or to P2PI_LEAVES if only that neighbour is leaving. A final bye also
+ * sets `finished`: the neighbour will not return to this run even if it restarts.
  */
 #ifndef P2PI_MEMBERS_H
 #define P2PI_MEMBERS_H

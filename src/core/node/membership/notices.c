@@ -89,6 +89,10 @@ is_for(const void *user, const p2pi_notice *notice, size_t i)
         return node->sessions[i].number != 0 && (self->is_ending || p2pi_takes_part(node, i));
     if (notice->topic == P2PI_TOPIC_LATE)
         return p2pi_takes_part(node, i);
+    /*
+     * A "missing" notice. One whose claim was retracted (review_claims) is sent only if a neighbour has also reported
+     * it.
+     */
     subject = &self->subjects[notice->rank];
     return node->edges[i].state == P2PI_LIVE && (subject->is_claimed || subject->is_received);
 }
@@ -271,6 +275,10 @@ review_claims(p2pi_notices *self)
         self->subjects[rank].is_claimed = false;
 }
 
+/*
+ * Record and forward a "missing" notice about another node, once. It is logged only if this node has not seen the
+ * absence itself, and as a warning unless that node is a neighbour that left voluntarily.
+ */
 static p2pi_change
 take_missing(p2pi_notices *self, uint32_t rank)
 {

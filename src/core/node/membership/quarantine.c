@@ -219,6 +219,7 @@ p2pi_quarantine_admit(p2pi_quarantine *self, size_t i, p2pi_rate_limit limit)
         return P2PI_ACCEPTED;
     if (limit == P2PI_PER_VECTOR && p2pi_quarantine_accompanies(self, i))
         return P2PI_ACCEPTED;
+    /* Remember the connection on which this message arrived, for p2pi_quarantine_blame. */
     self->of[i].connection = node->link->vt->origin(node->link);
     if (limit != P2PI_LIMITED_FINAL && skips_backlog(&self->of[i], node->now))
         return P2PI_NO_CHANGE;
@@ -272,6 +273,7 @@ p2pi_quarantine_edge_failed(p2pi_quarantine *self, size_t i)
     r->failed_at = node->now;
     r->until = 0;
     for (size_t k = 0; k < node->near.degree; k++) {
+        /* The caller has already dropped edge i, so only the other edges can be live. */
         alone &= node->edges[k].state != P2PI_LIVE;
         others += k != i ? penalty_of(self, k) : 0;
     }
@@ -306,6 +308,7 @@ can_spare_one(const p2pi_quarantine *self)
 
     for (size_t i = 0; i < node->near.degree; i++) {
         suspended += node->edges[i].state == P2PI_QUARANTINED && self->of[i].backoff > 0;
+        /* The states before DEPARTED are ABSENT, AWAITED and LIVE. */
         remaining += node->edges[i].state < P2PI_DEPARTED;
     }
     return suspended < node->tolerated && remaining > node->tolerated + 1;

@@ -140,6 +140,11 @@ has_left_for_good(const p2pi_node_state *node, size_t i)
     return node->run.has_begun && node->edges[i].finished && !node->is_founded;
 }
 
+/*
+ * Hellos from non-neighbours are left to the handshake, and those repeated by an active session are never deferred.
+ * `later` marks the refusal as temporary, and `left` tells the sender which run it must not join. The reasons are
+ * worded for the log of the hello's sender, in which "it" is the refusing node.
+ */
 bool
 p2pi_readmission_defers(p2pi_readmission *self, const p2pi_node_message *hello, p2pi_run run, uint64_t received)
 {

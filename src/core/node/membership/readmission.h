@@ -10,6 +10,9 @@
  *     welcomes.
  *   - A new process has no history. A neighbour that received the final bye of its rank sends it the number in a
  *     refusal.
+ *
+ * A session is one start of a node. A final bye announces that no later session of its sender will take part in this
+ * run.
  */
 #ifndef P2PI_READMISSION_H
 #define P2PI_READMISSION_H

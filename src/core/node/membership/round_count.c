@@ -126,6 +126,7 @@ p2pi_round_count_round(p2pi_round_count *self, const p2pi_node_state *node, cons
 {
     const uint32_t rounds = self->counted == 0 ? excess(node->round, earlier(self, node, sites_of(node))) : 1;
 
+    /* A joining node has no valid list of absences until its first edge is live. */
     if (absences->joining)
         return;
     self->counted++;
@@ -151,6 +152,7 @@ p2pi_round_count_missed(const p2pi_round_count *self, const p2pi_node_state *nod
 {
     const uint64_t missed = (uint64_t)earlier(self, node, rank) + missed_since_start(self, rank);
 
+    /* This node's own row holds computed rounds (row_of), so it has missed all the others. */
     if (rank == node->rank)
         return excess(excess(p2pi_round_count_rounds(self, node), self->computed), earlier(self, node, rank));
     return missed < UINT32_MAX ? (uint32_t)missed : UINT32_MAX;

@@ -67,6 +67,10 @@ is_far_ahead(const p2pi_round_skip *self, size_t i)
            node->now - self->of[i].received_at <= p2pi_longest_timeout(node->values);
 }
 
+/*
+ * Neighbours on the same side are at most one round apart per edge of the path between them, so their lead is below
+ * the number of nodes.
+ */
 bool
 p2pi_round_skip_is_apart(const p2pi_round_skip *self, size_t i)
 {
@@ -105,6 +109,7 @@ uint32_t
 p2pi_round_skip_goal(const p2pi_round_skip *self, uint32_t next)
 {
     const p2pi_node_state *node = self->node;
+    /* Once f + 1 neighbours are already waiting for this node, only restore rounds equal to `next` count as near. */
     const uint32_t span = p2pi_round_skip_is_awaited(self) ? 0 : FAR;
     uint32_t far = P2PI_NEVER;
     size_t near = 0;
@@ -191,6 +196,7 @@ p2pi_round_skip_round(p2pi_round_skip *self)
 {
     const p2pi_skip skip = self->skip;
 
+    /* With f > 0, this is the forwarding that `adopt` has deferred. */
     if (skip.at == self->node->round && p2pi_max_faulty(self->node) > 0)
         announce(self, P2PI_NOBODY);
     if (skip.at <= self->node->round)

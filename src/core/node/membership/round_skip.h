@@ -9,6 +9,9 @@
  *
  * If f > 0 Byzantine nodes are tolerated, a node follows a skip only if more than f neighbours are waiting for it in
  * the target round or later. A node that does not follow is dropped by the others and rejoins by itself.
+ *
+ * A neighbour's restore round, edges[i].restore, is the round agreed for restoring its failed edge, or P2PI_NEVER
+ * (members.h). The neighbour waits for this node on reaching it.
  */
 #ifndef P2PI_ROUND_SKIP_H
 #define P2PI_ROUND_SKIP_H

@@ -188,6 +188,7 @@ send_to_all(p2pi_moment_agreement *self)
     const p2pi_node_state *node = self->node;
 
     for (size_t i = 0; i < node->near.degree; i++)
+        /* The handshake is complete in both directions. */
         if (node->sessions[i].greeted && node->sessions[i].welcomed) {
             const bool is_sent = send_to(self, i);
 
@@ -253,6 +254,7 @@ p2pi_moment_agreement_take(p2pi_moment_agreement *self, const p2pi_node_message 
         return p2pi_bulletin_take(p2pi_byzantine_agreement_bulletin(self->inputs), message);
     if (message->header.payload > 1)
         return take_whitener(self, message->from, message->payload, message->header.payload);
+    /* The tag alone is a request for the matrix, which send_to answers. */
     self->of[message->from].waits = true;
     return P2PI_NO_CHANGE;
 }

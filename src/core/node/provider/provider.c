@@ -31,6 +31,7 @@ p2pi_provider_use(p2pi_provider *self, p2p_problem *problem)
     if (p2p_problem_type(problem) != node->type)
         return p2p_fail(P2P_EINVAL, "node %u: the problem has %s vectors, the swarm's dtype is %s", node->rank,
                         p2p_dtype_name(p2p_problem_type(problem)), p2p_dtype_name(node->type));
+    /* Such a run agrees on the nodes' Hessians before the rounds, so it must accept COLUMNS messages of that size. */
     self->wants_robust_precond = p2pi_plan_uses_robust_precond(node->swarm, problem);
     if (self->wants_robust_precond && self->agreement == NULL) {
         P2P_TRY(p2pi_moment_agreement_new(&self->agreement, node, self->setup.outbox));
@@ -85,6 +86,10 @@ p2pi_provider_report(p2pi_provider *self)
                       "and the variables are similarly scaled");
         return;
     }
+    /*
+     * The last warning concerns a robust run whose aggregator clips gradients (cgc) without either kind of
+     * preconditioner. The obstacle comes from the configuration if there is one, and otherwise from the problem.
+     */
     if (self->precond != NULL || self->wants_robust_precond || node->tolerated == 0 ||
         !p2pi_aggregator_is_for_gradients(v->aggregator.s))
         return;
@@ -108,6 +113,7 @@ static const p2pi_provider_vt *const providers[] = {
     &program
 };
 
+/* providers[0] is the provider of the built-in problems, or `program` in a library built without them. */
 p2p_status
 p2pi_provider_new(p2pi_provider **out, const p2p_node_config *config, p2pi_provider_setup setup)
 {
@@ -124,6 +130,10 @@ p2pi_provider_new(p2pi_provider **out, const p2p_node_config *config, p2pi_provi
             P2P_EINVAL,
             "the swarm is configured as a study: expected p2p_study_node_new, or a site run by the p2popt command");
     P2P_TRY(self->vt->open(self, config));
+    /*
+     * The simulated attack "worst" needs a direction in which to push the model, which `open` should have searched
+     * for.
+     */
     if (p2pi_role_wants_push(setup.role) && setup.role->push.data == NULL)
         return p2p_fail(P2P_ENOTSUP,
                         "%s: the search needs a built-in convex problem with a minimum and at most 1000 entries, and "

@@ -17,8 +17,8 @@ struct p2pi_robust_precond {
     p2pi_start_hessian *measurement; /* NULL: the Hessian is private */
     p2pi_column_precond agreed;      /* holds the agreed whitening matrix W */
     p2pi_precond precond;
-    p2pi_coordinates *coordinates;
-    p2p_problem *in_z; /* the problem in the new variables, for the estimator */
+    p2pi_coordinates *coordinates; /* _point maps z to x, and _pull converts a gradient in x to one in z */
+    p2p_problem *in_z;             /* the problem in the new variables, for the estimator */
     p2pi_estimator *estimator;
 };
 
@@ -78,8 +78,10 @@ find_factor(const p2pi_robust_precond *self)
 
             column[i] = ((i == j) - dot(j - i, row + 1, column + i + 1)) / row[0];
         }
+        /* This rank-one Cholesky update also zeroes `column` for the next j. */
         p2pi_triangle_add_row(dim, self->precond.factor, column);
     }
+    /* Derive the preconditioner's scales and identifier from the finished factor. */
     p2pi_fixed_precond_seal(&self->precond);
 }
 
@@ -95,6 +97,7 @@ convert_attack(const p2pi_robust_precond *self, const p2pi_role *role)
     p2pi_fixed_precond_enter(&self->precond, self->coordinates, p2p_view_of(role->optimum), role->optimum);
     if (role->push.data == NULL)
         return;
+    /* The push transforms like a gradient, and is then rescaled to the length 1 + |optimum| in z. */
     p2pi_coordinates_pull(self->coordinates, role->push);
     if (p2pi_length(role->push) > 0)
         p2p_vec_scale(role->push, (1 + p2pi_length(role->optimum)) / p2pi_length(role->push));
@@ -126,11 +129,16 @@ begin_estimate(p2pi_robust_precond *self)
     const p2p_problem_vt table = { sizeof table, &whole, 1, .grad = gradient_in_z, .prox = prox_in_z };
 
     self->phase = UNCHANGED;
+    /*
+     * W is 0 if too few nodes measured any curvature. Otherwise it is non-singular, so testing its first row
+     * suffices.
+     */
     if (p2p_vec_norminf(view(self->start.dim, self->agreed.whitener)) == 0)
         return P2P_OK;
     find_factor(self);
     P2P_TRY(p2pi_coordinates_build(self->coordinates, &self->precond));
     convert_attack(self, self->setup.role);
+    /* Convert x_0 to z_0 in place. */
     p2pi_fixed_precond_enter(&self->precond, self->coordinates, p2p_view_of(self->start), self->start);
     P2P_TRY(p2p_problem_callback(&self->in_z, &table, self, self->start.type));
     P2P_TRY(p2pi_estimator_new(&self->estimator, self->in_z, p2p_view_of(self->start)));
@@ -154,6 +162,7 @@ begin_agreement(p2pi_robust_precond *self)
 p2p_status
 p2pi_robust_precond_advance(p2pi_robust_precond *self)
 {
+    /* The current step still needs a gradient. */
     if (p2pi_robust_precond_point(self, &(uint32_t){ 0 }).data != NULL)
         return P2P_OK;
     if (self->phase == MEASURING)
@@ -204,6 +213,7 @@ p2pi_robust_precond_run(p2pi_robust_precond *self)
         return p2pi_estimator_run(self->estimator);
     for (p2p_view x = p2pi_robust_precond_point(self, &draw); x.data != NULL;
          x = p2pi_robust_precond_point(self, &draw)) {
+        /* Use all samples (NULL, 0), and allow non-finite gradients at these exploratory points. */
         P2P_TRY(p2pi_problem_unchecked_grad(self->setup.problem, x, NULL, 0, self->g));
         p2pi_start_hessian_use(self->measurement, p2p_view_of(self->g));
     }

@@ -8,6 +8,8 @@
  * 3. Each node estimates its L in the new variables (core/search/estimator.h).
  *
  * The caller supplies the gradients for steps 1 and 3 (reverse communication), or calls p2pi_robust_precond_run.
+ *
+ * L is the smoothness constant (the Lipschitz constant of the gradient), and mu the strong convexity constant.
  */
 #ifndef P2PI_ROBUST_PRECOND_H
 #define P2PI_ROBUST_PRECOND_H

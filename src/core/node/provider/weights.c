@@ -36,6 +36,7 @@ p2pi_weights_find(p2pi_site_weights *self, const p2pi_node_state *node, const p2
     P2P_TRY(p2p_swarm_weights(node->swarm, problem, nodes, weights));
     self->of = weights;
     self->by_rule = p2pi_aggregator_is_for_gradients(node->values->aggregator.s);
+    /* The problem's gradients already include problem->weight, so the factor cancels it. */
     self->factor = (self->by_rule ? 1 : (double)nodes * weights[node->rank]) / problem->weight;
     return P2P_OK;
 }

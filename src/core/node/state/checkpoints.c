@@ -19,7 +19,7 @@ static const char digest_name[] = "digest of the rows";
 
 struct p2pi_checkpoints {
     const p2pi_node_state *node;
-    uint32_t every;       /* as checkpoint_every of the config */
+    uint32_t every;       /* rounds between checkpoints; 0: the default; UINT32_MAX: only at the end */
     bool may_join;        /* P2P_RESUME_IF_ANY: without a file, the node joins the nodes that resume */
     uint32_t last, whole; /* rounds of the last checkpoint and of the last whole one; 0: none */
     unsigned whole_ones;  /* whole checkpoints since the last partial one */
@@ -337,11 +337,16 @@ p2pi_checkpoints_choose(const p2pi_checkpoints *self, uint32_t rank, const p2pi_
     const bool resumes = p2pi_checkpoints_newest(self) > 0;
 
     *round = 0;
+    /* No node has a checkpoint to resume from, so this is a new run. */
     if (agreed->values[agreed->count - 1] <= 0)
         return check_unused(self);
     if (named >= P2PI_NEVER)
         return p2p_fail(P2P_EPROTO, "node %u: the others resume from round %g: expected a whole number below %u",
                         rank, named, P2PI_NEVER);
+    /*
+     * Round 0 wins if some node starts afresh and does not follow the others, because its 0 exceeds every negated
+     * round.
+     */
     if ((*round = (uint32_t)ceil(named)) == 0 || !(resumes || follows_others(self)))
         return p2p_fail(P2P_EREFUSED, "node %u: some nodes of the swarm resume and others do not: this one %s", rank,
                         resumes ? "does" : "does not");

@@ -247,6 +247,10 @@ p2pi_health_record_refusal(p2pi_health_record *self, uint32_t sender, const char
         p2pi_node_log(self->node, P2P_LOG_WARNING, "node %u was refused: %s", sender, why);
 }
 
+/*
+ * on_ask supplies the text of the reply, so a node without that callback serves no enquiries. A stop request bypasses
+ * the rate limit.
+ */
 bool
 p2pi_health_record_enquiry(p2pi_health_record *self, const p2pi_header *header)
 {
@@ -301,6 +305,7 @@ accuracy_at(p2p_problem *problem, p2p_view x)
     return problem != NULL && p2p_problem_accuracy(problem, x, &accuracy) == P2P_OK ? accuracy : NAN;
 }
 
+/* Returns true if a final check has supplied swarm-wide scores for the report. */
 int
 p2p_report_has_scores(const p2p_report *report)
 {
@@ -347,6 +352,7 @@ pass_on(p2pi_health_record *self, p2p_report_fn *callback, p2p_report *report)
     report->encode = self->gauges != NULL ? self->gauges->node.encode : NAN;
     report->decode = self->gauges != NULL ? self->gauges->node.decode : NAN;
     report->value = NAN;
+    /* `personal` is this node's personalised model, which only some methods keep. */
     report->personal_value = report->personal.data != NULL ? value_at(self, report->personal) : NAN;
     if (self->values)
         add_values(self, report);

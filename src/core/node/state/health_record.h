@@ -2,6 +2,9 @@
  * Tells the application and the operator how a node is doing, through report callbacks, replies to enquiries and the
  * health record. Other threads must not read state that the rounds are changing, so the record is double-buffered:
  * the node fills in private gauges and publishes a copy under a mutex.
+ *
+ * An enquiry is a status request that arrives over the network (p2p_swarm_ask). In a survey, this node asks all sites
+ * for their state (membership/presence.h).
  */
 #ifndef P2PI_HEALTH_RECORD_H
 #define P2PI_HEALTH_RECORD_H
@@ -24,10 +27,10 @@ typedef struct {
     double rests_until;           /* the distance is not measured again before this time, which limits its cost */
     double checked_at;            /* time of the last check; NaN: none */
     uint64_t check;               /* identifier of that convergence check */
-    uint8_t *missed;              /* a bit for each rank, as p2p_node_misses */
+    uint8_t *missed;              /* a bit for each rank that is unreachable or whose edge is in its grace period */
     const p2p_site_share *shares; /* of the engine */
     size_t share_count;
-    size_t pace;     /* as p2p_node_pace */
+    size_t pace;     /* rank of the site that is delaying the swarm, or P2PI_NOBODY */
     p2p_site *sites; /* two arrays by rank, the working and the published one; NULL before the first survey */
     double asked_at; /* time of the last survey */
     p2p_neighbour neighbours[];

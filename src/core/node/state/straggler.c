@@ -81,6 +81,7 @@ p2pi_straggler_deadline(const p2pi_straggler *self)
 {
     const double given = self->node->values->straggler_seconds;
 
+    /* `given` is NaN for straggler-timeout=auto. */
     if (!self->listens || isnan(self->answered) || (isnan(given) && !knows_usual(self)))
         return INFINITY;
     return fmax(self->answered, self->began + self->usual) +

@@ -55,6 +55,10 @@ p2pi_work_clock_report(p2pi_work_clock *self, double size, double every, double 
     return count_step(self, every, now);
 }
 
+/*
+ * The duration is a fraction of `every`. If the clock has stood still, a step of the library counts as the whole
+ * round. Its size is always 1, since only the application reports step sizes.
+ */
 p2p_local_step
 p2pi_work_clock_end_step(p2pi_work_clock *self, double every, double now)
 {
