@@ -2,6 +2,10 @@
  * Creates and destroys the components of a node in dependency order, and connects them to the driver. A restart in
  * continuous mode keeps the link, the outbox, the handshake component and the provider, and replaces only the
  * per-session components (open_session).
+ *
+ * A continuous node is "founded" (is_founded) once it has saved the results of start-up, from which it can rejoin on
+ * its own. founds_once means that it is configured to keep them in a file (continuous/service.h). The provider owns
+ * the local data and the problem, which is NULL while the sites have yet to pool their column statistics.
  */
 #include "core/attack/attack_filter.h"
 #include "core/base/assertion.h"
@@ -64,6 +68,7 @@ flips_labels(const p2pi_machine *self)
     return self->given.attack != NULL && p2pi_attack_tactic(self->given.attack) == P2PI_TACTIC_DATA;
 }
 
+/* Create the outbox and the provider and, with dynamic membership (`seats`), the exchange of peer records. */
 static p2p_status
 make_provider(p2pi_machine *self, const p2p_node_config *config)
 {
@@ -165,6 +170,7 @@ make_components(p2pi_machine *self, const p2p_node_config *config, const p2pi_se
     P2P_TRY(check_made(node, self->wait_chain));
     self->model_transfer = p2pi_model_transfer_new(node, outbox, self->setup.common_kept);
     P2P_TRY(check_made(node, self->model_transfer));
+    /* A simulated attacker's link modifies individual messages, so short headers and bundles are disabled. */
     if (self->given.attack != NULL)
         p2pi_outbox_use_full_headers(outbox);
     P2P_TRY(p2pi_checkpoints_open(&self->checkpoints, node, config, settings->run_id));
@@ -193,6 +199,7 @@ copy_values(p2pi_machine *self, const p2p_problem *problem)
         return P2P_ENOMEM;
     *self->values = *self->node.values;
     self->node.values = self->values;
+    /* A tolerance of 0 keeps the run from ending early. */
     if (expects_every_round(self, problem))
         self->values->tolerance = 0;
     if (self->values->rounds == P2P_AUTO_INT)
@@ -200,6 +207,10 @@ copy_values(p2pi_machine *self, const p2p_problem *problem)
     return P2P_OK;
 }
 
+/*
+ * Build the node from its configuration. The application's callbacks must not run yet (the 0 for
+ * p2pi_fingerprint_take), so the HELLO may remain a draft until p2pi_machine_start.
+ */
 static p2p_status
 assemble(p2pi_machine *self, const p2p_node_config *config)
 {
@@ -267,6 +278,7 @@ close_session(p2pi_machine *self)
     p2pi_final_stats_free(self->final_stats);
     p2pi_robust_precond_free(self->robust_precond);
     free(self->end.message);
+    /* The first session uses the machine's own arena, which must outlive it. */
     if (self->node.arena != self->arena)
         p2pi_arena_destroy(&self->node.arena);
 }
@@ -355,6 +367,7 @@ dry_run_successor(const p2pi_machine *self, p2pi_machine *next)
     return p2pi_startup_dry_run(next, p2pi_start_values_results(self->start_values));
 }
 
+/* Validate a new configuration on a temporary machine. On success, the caller owns the data that it read (*rows). */
 p2p_status
 p2pi_machine_check_successor(const p2pi_machine *self, const p2p_node_config *config, p2p_data **rows)
 {
@@ -382,13 +395,17 @@ raise_limits(const p2pi_machine *self, p2pi_link_limits *limits)
     limits->burst = MAX(limits->burst, p2pi_engine_traits_of(self->engine)->messages);
 }
 
-/* It is not yet known whether the application's gradients are stochastic, so the limits cover both cases. */
+/*
+ * It is not yet known whether the application's gradients are stochastic, so the limits cover both cases. A method
+ * that supports only the stochastic case is not rejected yet.
+ */
 p2p_status
 p2pi_machine_dry_run(p2pi_machine *self, p2pi_link_limits *limits)
 {
     p2p_status st;
 
     *limits = (p2pi_link_limits){ P2PI_OPEN_LONGEST, P2PI_OPEN_BURST, 1, p2pi_machine_transit(self) };
+    /* The dimension is unknown until the columns are pooled, so the provisional limits stand. */
     if (self->provider->problem == NULL)
         return P2P_OK;
     const bool accepts_noise = p2pi_estimation_dry_run_noise(self);
@@ -431,6 +448,7 @@ p2pi_machine_health_record(p2pi_machine *self)
 
 /* ---- at any time */
 
+/* If the problem has per-node variables (a local table), those are the solution and determine its dimension. */
 p2p_view
 p2pi_machine_solution(const p2pi_machine *self)
 {

@@ -1,3 +1,7 @@
+/*
+ * node.founds_once means that the node is configured to keep a state file. node.is_founded means that the state
+ * exists, if only in memory. P2PI_RUN_PROGRAM marks a user-defined problem.
+ */
 #include "core/node/protocol/continuous/service.h"
 
 #include "core/base/assertion.h"
@@ -68,6 +72,7 @@ read_state(p2pi_machine *self)
     P2P_TRY(p2pi_provider_restore(self->provider, state.columns));
     self->service.state = state;
     self->node.is_founded = true;
+    /* Convert the wall-clock time of the saved model (0: none has converged) to an offset from this start. */
     if (state.time != 0)
         self->service.published_after = fmin((double)state.time - (double)time(NULL), 0);
     return P2P_OK;
@@ -91,6 +96,7 @@ p2pi_service_open(p2pi_machine *self, const p2p_node_config *config)
         p2pi_plan_expects_state(node->values, self->provider->problem, p2pi_config_facts(self));
     p2p_status st;
 
+    /* The loop overwrites its x_0, which a later session needs if the saved model is discarded. */
     if (expects_state && p2pi_has_app_loop(self))
         P2P_TRY(copy_model(self, &self->service.start, p2p_view_of(self->setup.start)));
     self->service.published_after = NAN;
@@ -149,6 +155,7 @@ p2pi_service_found(p2pi_machine *self)
 
     if (!self->plan.keeps_state)
         p2pi_service_forget(self);
+    /* A model of the right dimension shows that the state already exists. */
     if (!self->plan.keeps_state || state->model.dim == node->dim)
         return P2P_OK;
     *state = (p2pi_service_state){ .name = name_of(self), .members = members_of(self) };
@@ -196,6 +203,8 @@ p2pi_service_welcome(const p2pi_machine *self)
 /*
  * Partitions with different step sizes would converge to a wrong model if they merged. Test:
  * a_site_of_another_founding_is_quarantined.
+ *
+ * The entries from P2PI_AGREED_DIGEST onwards describe only x_0, and are not compared.
  */
 bool
 p2pi_service_is_foreign(const p2pi_machine *self, const p2pi_welcome *welcome)
@@ -212,6 +221,7 @@ p2pi_service_is_foreign(const p2pi_machine *self, const p2pi_welcome *welcome)
 
 /*
  * The saved model is not used after a removal: the removed member may have forged one from which no method recovers.
+ * The fallback, service.start, is the x_0 of an application-driven loop, and empty for other nodes.
  */
 p2p_view
 p2pi_service_model(const p2pi_machine *self)
@@ -284,6 +294,7 @@ p2pi_service_is_stuck(p2pi_machine *self)
     const bool may_drift = (self->plan.facts & P2PI_RUN_PROGRAM) && !follows_divergence;
 
     self->service.unsolved_hops++;
+    /* An inexact method is expected to stall. Only the root of the tree, which has no parent, decides. */
     if (may_drift || !self->plan.is_exact || self->node.tree.parent != P2PI_NOBODY)
         return false;
     if (self->service.unsolved_hops < STALL_HOPS + 2 * self->service.stuck_after ||

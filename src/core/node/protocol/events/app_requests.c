@@ -29,6 +29,7 @@ position(const p2pi_machine *self)
 
 /* ---- calls from the application */
 
+/* The position 0 marks a non-blocking mean. */
 p2p_status
 p2pi_machine_mean(p2pi_machine *self, double *values, size_t count)
 {
@@ -102,6 +103,7 @@ p2pi_app_requests_tick(p2pi_machine *self, int due)
         return;
     if (due)
         p2pi_means_tick(self->means);
+    /* Release nodes that are blocked in a mean at a position that this node has already passed. */
     if (!p2pi_app_requests_blocked(self))
         p2pi_means_abstain(self->means, position(self));
     p2pi_means_send(self->means, mean_pause);

@@ -1,3 +1,9 @@
+/*
+ * Handlers and the components that they call return a p2pi_change. P2PI_ACCEPTED means that the message had an
+ * effect, and P2PI_UNNEEDED that it was useless and counts against the rate limit. The values from P2PI_INVALID
+ * upwards are faults; P2PI_EXPELLED quarantines the sender. node.stays is set while the node remains online after its
+ * last round.
+ */
 #include "core/node/protocol/events/message_handlers.h"
 
 #include "core/base/fail.h"
@@ -19,7 +25,7 @@
 
 /*
  * A HELLO or WELCOME may have completed a handshake, so advance start-up or, in a running node, invite the neighbour
- * to restore its edge.
+ * to restore its edge. The empty heartbeat clears the neighbour's last report of what it is waiting for.
  */
 static void
 after_greeting(p2pi_machine *self, size_t i)
@@ -116,6 +122,7 @@ take_refusal(p2pi_machine *self, p2pi_node_message *message)
 
     if (p2pi_refusal_read(message->payload, message->header.payload, &refusal) != P2P_OK)
         return P2PI_INVALID;
+    /* It is stale if it answers an earlier session of this node, or if the neighbour has already accepted a HELLO. */
     if (refusal.session != self->node.session || self->node.sessions[message->from].welcomed)
         return P2PI_NO_CHANGE;
     if (refusal.later) {
@@ -137,6 +144,10 @@ refuse_start(p2pi_machine *self, const p2pi_node_message *message)
     return P2PI_NO_CHANGE;
 }
 
+/*
+ * Process pooled column statistics. P2PI_EXPELLED means that the neighbour's result differs. That fails start-up,
+ * unless Byzantine neighbours are tolerated; then, as during the rounds, the sender is quarantined instead.
+ */
 static p2pi_change
 take_columns(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -150,6 +161,7 @@ take_columns(p2pi_machine *self, p2pi_node_message *message)
     return change;
 }
 
+/* The roster lists the nodes that start together, and exists only if the swarm may start without some. */
 static p2pi_change
 take_roster(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -162,6 +174,7 @@ take_roster(p2pi_machine *self, p2pi_node_message *message)
     return change;
 }
 
+/* Process start values. An accepted message may change this node's own report, which is then sent again. */
 static p2pi_change
 take_numbers(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -187,7 +200,10 @@ serve_model(p2pi_machine *self, p2pi_node_message *message)
     return P2PI_NO_CHANGE;
 }
 
-/* An empty MODEL does not advance start-up, so that the request is repeated at the next tick rather than at once. */
+/*
+ * An empty MODEL does not advance start-up, so that the request is repeated at the next tick rather than at once.
+ * With P2PI_FLAG_NO_MODEL, the model was omitted on purpose, so even an empty message is a full answer.
+ */
 static p2pi_change
 take_model(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -243,6 +259,7 @@ take_mean(p2pi_machine *self, p2pi_node_message *message)
     return p2pi_quarantine_accompanies(self->quarantine, message->from) ? P2PI_NO_CHANGE : P2PI_UNNEEDED;
 }
 
+/* These may be the last statistics that the certification was waiting for, in which case the node ends here. */
 static p2pi_change
 take_final_stats(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -333,13 +350,19 @@ take_edge_message(p2pi_machine *self, p2pi_node_message *message)
         return P2PI_NO_CHANGE;
     }
     change = p2pi_members_check(self->members, message, &edge_message);
+    /* P2PI_CLOSED means that this end must drop the edge before it negotiates. */
     if (change != P2PI_ACCEPTED && change != P2PI_CLOSED)
         return change;
     p2pi_edge_events_apply(self, message->from, change);
+    /* A restarted neighbour needs its data digest and the state of the convergence checks before it rejoins. */
     if (self->node.phase == P2PI_RUNNING)
         p2pi_optimality_greet(self->optimality, message->from);
     if (message->header.kind == P2PI_DROPPED)
         p2pi_round_skip_note(self->round_skip, message);
+    /*
+     * Do not answer a DROPPED from a distant, unconfirmed round: this node could not skip there, and the neighbour
+     * would wait in vain.
+     */
     if (self->node.phase == P2PI_RUNNING &&
         (message->header.kind == P2PI_RESTORE || p2pi_round_skip_can_reach(self->round_skip, message->from))) {
         p2pi_members_negotiate(self->members, message, &edge_message, has_begun_round(self));
@@ -417,6 +440,7 @@ take_link_state(p2pi_machine *self, p2pi_node_message *message)
     return change;
 }
 
+/* Merge presence updates. P2PI_ACCEPTED means that this node must report, to answer a survey or refute an entry. */
 static p2pi_change
 take_sites(p2pi_machine *self, p2pi_node_message *message)
 {
@@ -431,7 +455,8 @@ take_sites(p2pi_machine *self, p2pi_node_message *message)
 
 /*
  * Act on a stop request, or record why a neighbour withdrew. If its previous session still counts as live, that edge
- * is left to fail normally.
+ * is left to fail normally. During this node's own withdrawal, the notice may be the last acknowledgement that it
+ * needs.
  */
 static p2pi_change
 take_notice(p2pi_machine *self, p2pi_node_message *message)
@@ -448,6 +473,7 @@ take_notice(p2pi_machine *self, p2pi_node_message *message)
     return change;
 }
 
+/* Answer a health enquiry. One made with this node's own key may also ask it to stop. */
 static p2pi_change
 take_enquiry(p2pi_machine *self, p2pi_node_message *message)
 {

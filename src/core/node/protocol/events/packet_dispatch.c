@@ -3,6 +3,9 @@
  * stranger, another swarm or a neighbour's previous session. The header, sender, rate limit, session and phase are
  * checked in that order, and the message is then passed to its handler (message_handlers.h). This file also handles
  * the link's connection events. PROTOCOL.md: "The kinds of messages".
+ *
+ * A session is one start of a node. The checks return P2PI_ACCEPTED to let a message pass. P2PI_NO_CHANGE discards it
+ * silently, P2PI_UNNEEDED also counts it against the rate limit, and P2PI_INVALID penalises the sender.
  */
 #include "core/node/protocol/events/message_handlers.h"
 #include "core/node/protocol/recovery/dual_retention.h"
@@ -42,7 +45,10 @@ is_foreign(const p2pi_node_state *node, const p2pi_node_message *message)
            message->header.fingerprint != node->fingerprint;
 }
 
-/* Enforce `rule`, apart from the session. `sender` is the authenticated rank, or P2PI_SENDER_UNKNOWN. */
+/*
+ * Enforce `rule`, apart from the session. `sender` is the authenticated rank, or P2PI_SENDER_UNKNOWN. The rules are
+ * ordered by strictness. Messages from a vacant seat (p2pi_is_empty) are ignored.
+ */
 static p2pi_change
 check_sender(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, p2pi_sender_rule rule)
 {
@@ -92,6 +98,10 @@ check_session(p2pi_machine *self, p2pi_node_message *message)
     const bool drops_edge = message->header.kind == P2PI_DROPPED;
     const bool is_complete = p2pi_inbox_complete(self->inbox, message);
 
+    /*
+     * is_complete is false if the fields that a short header omits could not be reconstructed, because it matches
+     * neither the session nor the recent vectors.
+     */
     if (!is_complete || message->header.session != node->sessions[i].number) {
         if (may_have_old_session(self, i, drops_edge && is_complete))
             p2pi_handshake_greet_again(self->handshake, i);
@@ -237,6 +247,7 @@ arriving(void *user, uint32_t sender, size_t received, size_t len)
 
     if (i == P2PI_NOBODY || node->phase == P2PI_ENDED || node->edges[i].state == P2PI_QUARANTINED)
         return;
+    /* Other messages queue behind the long one and will arrive in a burst, which the rate limit must allow for. */
     if (p2pi_is_arriving(node, i))
         p2pi_quarantine_held_back(self->quarantine, i, node->now - node->incoming[i].piece_at);
     p2pi_failure_detector_piece(self->failure_detector, i, received, len);

@@ -43,7 +43,10 @@ greet_all(p2pi_machine *self)
         p2pi_handshake_greet(self->handshake, i);
 }
 
-/* The HELLO includes a hash of outputs of the application's prox, which may not be called until the node starts. */
+/*
+ * The HELLO includes a hash of outputs of the application's prox, which may not be called until the node starts. The
+ * argument 1 tells p2pi_fingerprint_take that it now may.
+ */
 static p2p_status
 complete_hello(p2pi_machine *self)
 {
@@ -75,7 +78,8 @@ p2pi_machine_start(p2pi_machine *self, double now)
 
 /*
  * Send heartbeats during the start-up agreement, and fail if more than f neighbours have been silent for
- * connect-timeout.
+ * connect-timeout. f is the number of Byzantine neighbours tolerated. Only neighbours that take part in start-up
+ * count.
  */
 static p2p_status
 check_agreement(p2pi_machine *self)
@@ -100,6 +104,9 @@ check_agreement(p2pi_machine *self)
     return P2P_OK;
 }
 
+/*
+ * Retransmit the HELLOs and this node's proposal (the 1 for p2pi_startup_advance), and check the start-up timeouts.
+ */
 static void
 tick_before_rounds(p2pi_machine *self)
 {
@@ -149,6 +156,7 @@ p2pi_machine_tick(p2pi_machine *self, double now)
         p2pi_straggler_review(self->straggler, self->inbox);
     if (now < self->clock.due || p2pi_machine_look(self).has_ended)
         return;
+    /* Messages have piled up meanwhile, and must not count as exceeding the rate limit. */
     if (now - self->clock.due > SLEEP_SECONDS)
         p2pi_quarantine_slept(self->quarantine, now - self->clock.due);
     p2pi_pacing_choose_timeout(self);
@@ -157,6 +165,7 @@ p2pi_machine_tick(p2pi_machine *self, double now)
         return;
     self->clock.due = fmin(self->clock.due, p2pi_failure_detector_due(self->failure_detector));
     p2pi_notices_review(self->notices);
+    /* The node has abandoned start-up, and only waits for its neighbours to acknowledge that. */
     if (self->node.phase == P2PI_WITHDRAWING) {
         p2pi_shutdown_review(self);
         return;

@@ -44,6 +44,9 @@ p2pi_bottleneck_slowest(const p2pi_machine *self)
     return has_failed || node->graph.down > 0 ? node->rank : (uint32_t)waiting.slowest;
 }
 
+/*
+ * Returns the rank at the end of the wait chain, or P2PI_NOBODY if there is no chain (0 hops) or the wait is short.
+ */
 static size_t
 cause_of_long_wait(const p2pi_machine *self)
 {

@@ -1,3 +1,8 @@
+/*
+ * The gauges are the working copy of the health record, and are NULL if the node keeps none. run.began is NaN until
+ * the rounds begin, and an activity beyond P2PI_RESTORING means that a round is under way. A checkpoint consists of
+ * named parts; p2pi_checkpoints_measure returns the size of one, or 0 if the file does not contain it.
+ */
 #include "core/node/protocol/monitoring/recording.h"
 
 #include "core/base/clock.h"
@@ -149,6 +154,7 @@ p2pi_recording_check(p2pi_machine *self)
     p2p_verdict verdict;
     p2p_report report;
 
+    /* `check` identifies the latest check, and is 0 if this node does not have its point. */
     if (checked.check == 0 || checked.check == self->reported_check)
         return;
     self->reported_check = checked.check;
@@ -192,6 +198,10 @@ details_of(const p2pi_machine *self)
     return details;
 }
 
+/*
+ * Pass a report to the application. The simulated processor is paused meanwhile, so that reporting takes no virtual
+ * time. The scores of a completed final check take precedence over the periodic checks.
+ */
 void
 p2pi_recording_report(p2pi_machine *self)
 {
@@ -207,6 +217,7 @@ p2pi_recording_report(p2pi_machine *self)
     if (report.end != P2P_END_NONE && report.end != P2P_END_FAILED && depends_on_edges(self))
         log_broken_edges(self);
     report.details = &details;
+    /* The application has an on_health callback, which gets a fresh record before each report. */
     if (p2pi_health_record_is_followed(self->health_record))
         p2pi_recording_health(self);
     p2pi_health_record_report(self->health_record, &report);
@@ -314,7 +325,10 @@ describe_reach(const p2pi_machine *self, p2pi_gauges *g)
             p2pi_rank_set_add(g->missed, node->near.peers[i]);
 }
 
-/* The array of sites is allocated at the first survey, from the arena that outlives sessions. */
+/*
+ * The array of sites is allocated at the first survey, from the arena that outlives sessions. It has two halves: the
+ * working copy and the published one. asked_at is NaN until a survey is requested.
+ */
 static void
 describe_sites(const p2pi_machine *self, p2pi_gauges *g)
 {
@@ -448,7 +462,7 @@ is_whole(const p2pi_machine *self)
            self->node.graph.reached == p2pi_seats_members(self->node.swarm);
 }
 
-/* The list borrows *traffic until it is written. */
+/* The list borrows *traffic until it is written. The round 0 tells the provider that this is a save. */
 static void
 list_all(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 {
@@ -464,7 +478,8 @@ list_all(p2pi_machine *self, p2pi_checkpoints *list, p2pi_traffic *traffic)
 
 /*
  * Nothing is saved in the middle of a round, or by a founded continuous node, which has a state file instead. A
- * finished run keeps its last checkpoint, so that every restart repeats the same convergence check.
+ * finished run keeps its last checkpoint, so that every restart repeats the same convergence check. The checkpoint at
+ * the start of the final check counts as the one for the end of the run.
  */
 void
 p2pi_recording_save(p2pi_machine *self)
@@ -490,6 +505,10 @@ p2pi_machine_save(p2pi_machine *self, const char *path, int untouched)
 
     if (isnan(self->run.began) || self->node.round == 0 || self->node.lacks_model)
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: no round has completed");
+    /*
+     * A round that has begun is no obstacle if no layer of its gradient has been reported and the engine can repeat
+     * it.
+     */
     if (self->run.activity > P2PI_RESTORING && !(untouched && p2pi_engine_can_repeat(self->engine)))
         return p2p_fail(P2P_ENOTSUP, "no checkpoint: round %u is only partly complete", self->node.round);
     if (self->exports == NULL && (self->exports = p2pi_checkpoints_new(&self->node, self->given.run_id)) == NULL)
@@ -534,7 +553,8 @@ load_with_check(p2pi_machine *self, uint32_t round)
 
 /*
  * Refuse a checkpoint that differs from this run in its use of restart cycles. For a small built-in problem, the
- * tolerance determines whether the method is preconditioned, and hence the layout of its state.
+ * tolerance determines whether the method is preconditioned, and hence the layout of its state. The part
+ * "coordinates" shows that the saved method was preconditioned.
  */
 static p2p_status
 check_kind_of_state(p2pi_machine *self, uint32_t round)
@@ -546,6 +566,7 @@ check_kind_of_state(p2pi_machine *self, uint32_t round)
         return P2P_OK;
     if (had_cycles && !has_cycles && self->optimality == NULL)
         return refuse_without_checks(self, round);
+    /* Every checkpoint has an "end count". If it cannot be found, leave the error to the load itself. */
     if (had_cycles || !has_cycles || p2pi_checkpoints_measure(self->checkpoints, round, "end count") == 0)
         return P2P_OK;
     return p2p_fail(P2P_EREFUSED,
@@ -554,7 +575,10 @@ check_kind_of_state(p2pi_machine *self, uint32_t round)
                     self->node.rank, round);
 }
 
-/* The registered parts must match the file exactly, so first find out which optional parts it contains. */
+/*
+ * The registered parts must match the file exactly, so first find out which optional parts it contains. With NULL,
+ * p2pi_model_transfer_keep only resizes the buffer for the application's data.
+ */
 p2p_status
 p2pi_recording_load(p2pi_machine *self, uint32_t round)
 {
@@ -617,6 +641,7 @@ p2pi_recording_stopwatch(const p2pi_machine *self)
 void
 p2pi_recording_consensus(p2pi_machine *self)
 {
+    /* Measure only in rounds in which the health record was published. */
     if (self->gauges == NULL || !self->gauges->ticked)
         return;
     const double begun = p2pi_clock();

@@ -1,3 +1,8 @@
+/*
+ * Each kind of wait has a condition and a log function in the table `waits`, and a timer whose log_after is 0 while
+ * the condition is false. The wait chain is the sequence of nodes that wait for each other, as reported by their
+ * heartbeats.
+ */
 #include "core/node/protocol/monitoring/wait_log.h"
 
 #include "core/base/fail.h"
@@ -143,6 +148,7 @@ log_round(const p2pi_machine *self)
         if (p2pi_bottleneck_delays(self, i))
             timeout = fmax(timeout, p2pi_failure_detector_seconds(self->failure_detector, i));
     list_neighbours(self, p2pi_bottleneck_delays, who);
+    /* The node that causes the wait is more than one hop away. */
     if (cause.hops > 1)
         p2pi_node_log(&self->node, P2P_LOG_NOTICE, "waiting in round %u for %s, which %s for node %u",
                       self->node.round, who, strchr(who, ',') != NULL ? "wait" : "waits", cause.awaited);
@@ -189,7 +195,7 @@ log_pause(const p2pi_machine *self)
 
 /*
  * Returns how many more seconds the swarm will wait for an absent site (presence.h), or at most 0 if it is not
- * waiting.
+ * waiting. Until its failure is announced (is_out), it is awaited only if the run has a grace period.
  */
 static double
 seconds_left_for(const p2pi_machine *self, uint32_t rank)
@@ -371,7 +377,11 @@ advice_on(const p2pi_machine *self, p2pi_pace pace)
            "if that site has columns or classes of its own";
 }
 
-/* Log once which site or link is the bottleneck. This is skipped in continuous mode and soon after a fault. */
+/*
+ * Log once which site or link is the bottleneck. This is skipped in continuous mode and soon after a fault. The node
+ * first publishes its own slowest neighbour, if it has one, and then waits until the reports consistently blame one
+ * site. An infinite pace_at means that the line has been logged.
+ */
 static void
 name_slowest(p2pi_machine *self)
 {
@@ -450,7 +460,10 @@ p2pi_wait_log_tick(p2pi_machine *self)
     name_slowest(self);
 }
 
-/* A node that completes its handshakes over outgoing connections, as if behind NAT, continues without listening. */
+/*
+ * A node that completes its handshakes over outgoing connections, as if behind NAT, continues without listening.
+ * P2P_ETIMEDOUT means that binding the address may still succeed on a retry.
+ */
 void
 p2pi_machine_unbound(p2pi_machine *self, p2p_status status, double now)
 {

@@ -1,3 +1,7 @@
+/*
+ * Only methods with the engine trait `holds` retain dual vectors. The grace period (node.grace seconds; 0: none) is
+ * the time for which a failed edge is not yet announced to the swarm. An automatic return-timeout is stored as NaN.
+ */
 #include "core/node/protocol/recovery/dual_retention.h"
 
 #include "core/node/membership/grace.h"
@@ -154,7 +158,10 @@ has_bounded_wait(const p2pi_machine *self)
     return !self->node.values->is_service && !p2pi_has_app_loop(self) && !p2pi_carries_messages(&self->node);
 }
 
-/* Returns connect-timeout, or longer if the other nodes would wait for this one or hold its dual vectors for longer. */
+/*
+ * Returns connect-timeout, or longer if the other nodes would wait for this one or hold its dual vectors for longer.
+ * The retention period is converted to seconds with the mean round duration so far.
+ */
 static double
 seconds_of_others(const p2pi_machine *self)
 {

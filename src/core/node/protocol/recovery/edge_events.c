@@ -1,3 +1,7 @@
+/*
+ * During a grace period (node.grace seconds; 0: none), an edge is down locally but its failure has not been announced
+ * to the swarm. p2pi_link_state_spread makes these announcements, with 1 for up and 0 for down.
+ */
 #include "core/node/protocol/recovery/edge_events.h"
 
 #include "core/node/protocol/continuous/service.h"
@@ -52,6 +56,7 @@ record_own_absence(p2pi_machine *self)
     size_t neighbours = 0;
     uint32_t from = 0;
 
+    /* A joining node has already recorded its absence. */
     if (absences->joining)
         return;
     for (size_t i = 0; i < node->near.degree; i++) {
@@ -64,6 +69,7 @@ record_own_absence(p2pi_machine *self)
         if (p2pi_link_state_failed_in(self->link_state, i) > from)
             from = p2pi_link_state_failed_in(self->link_state, i);
     }
+    /* With a single neighbour, the failure does not show which end was cut off. */
     if (neighbours > 1)
         p2pi_absences_add_own(absences, node, from);
 }
@@ -155,7 +161,11 @@ expel(p2pi_machine *self, size_t i)
     suspend(self, i, why);
 }
 
-/* A change can escalate: the quarantine component decides what unneeded and invalid messages lead to. */
+/*
+ * A change can escalate: the quarantine component decides what unneeded and invalid messages lead to. P2PI_LOST and
+ * P2PI_CLOSED both count as failures, but only the first notifies the neighbour. P2PI_POSTPONED is a deliberate drop,
+ * and P2PI_UNREACHABLE a failed send, which is left to the failure detector.
+ */
 p2pi_change
 p2pi_edge_events_apply(p2pi_machine *self, size_t i, p2pi_change change)
 {
@@ -179,6 +189,8 @@ p2pi_edge_events_apply(p2pi_machine *self, size_t i, p2pi_change change)
 /*
  * Returns true if this application-driven loop should finish alone rather than pause. Such nodes leave when they run
  * out of data, so the one with the most data would otherwise wait in vain. Test: the_last_app_loop_continues_alone.
+ *
+ * A worker that has lost its root cannot continue alone, nor can a node that has no model yet.
  */
 static bool
 is_last_app_loop(const p2pi_machine *self)
@@ -215,6 +227,10 @@ p2pi_edge_events_alone(p2pi_machine *self)
 
     if (p2pi_members_live(self->members) > 0 || self->node.near.degree == 0 || p2pi_service_has_one_member(self))
         return false;
+    /*
+     * Without neighbours there is no last round to agree on, so obey a request to end now, unless it must first reach
+     * neighbours that are restarting their sessions.
+     */
     if (p2pi_shutdown_requested(self) != P2P_END_NONE && !p2pi_shutdown_keeps_stop(self)) {
         p2pi_shutdown_finish(self, p2pi_shutdown_requested(self));
         return true;

@@ -1,3 +1,8 @@
+/*
+ * An edge is P2PI_AWAITED from the start of its restore round (edge.restore) until the neighbour's STATE arrives, and
+ * then P2PI_LIVE. In both states the neighbour "takes part". The "giver" is the neighbour from which the common state
+ * has been requested, and f is the number of Byzantine neighbours tolerated (node.tolerated).
+ */
 #include "core/node/protocol/recovery/rejoin.h"
 
 #include "core/base/cursor.h"
@@ -151,6 +156,7 @@ p2pi_rejoin_lead(p2pi_machine *self)
 static void
 follow(p2pi_machine *self, size_t i, uint64_t digest)
 {
+    /* The digest 0 means that the neighbour has no state to offer, and one that has sent its bye would not answer. */
     if (digest == 0 || self->node.edges[i].leaving || p2pi_common_state_giver(self->common_state) != P2PI_NOBODY)
         return;
     if (digest != common_digest(self))
@@ -214,6 +220,10 @@ use_state(p2pi_machine *self, size_t i, const p2pi_packet *packet)
 
     p2pi_state_prefix_read(packet->bytes + P2PI_HEADER_BYTES, P2PI_STATE_PREFIX_BYTES, &prefix);
     if (self->node.edges[i].state == P2PI_LIVE) {
+        /*
+         * Follow only while the hop still lacks the leader's vectors, which can then be held back until its state
+         * arrives.
+         */
         if (follows(self, i) && p2pi_inbox_lacks(self->inbox, i))
             follow(self, i, prefix.digest);
         return P2P_OK;
@@ -350,7 +360,8 @@ is_awaited_outside(const p2pi_machine *self, uint32_t round)
 
 /*
  * Restore the edges that are due. A node without neighbours skips straight to the next confirmed restore round, and
- * does so again if that edge fails. One with neighbours moves ahead only to meet another partition.
+ * does so again if that edge fails. One with neighbours moves ahead only to meet another partition. A straggler can
+ * do that alone, whereas synchronous nodes propose a skip to their whole partition.
  */
 static void
 restore_edges(p2pi_machine *self)

@@ -4,7 +4,10 @@
 #include "core/node/protocol/recovery/edge_events.h"
 #include "core/node/protocol/shutdown/shutdown.h"
 
-/* The next member of the seat inherits nothing: no session, no dual vector, no final bye and no quarantine. */
+/*
+ * The next member of the seat inherits nothing: no session, no dual vector, no final bye and no quarantine.
+ * p2pi_members_greeted forgets the bye by treating the neighbour as restarted.
+ */
 static void
 clear_edge(p2pi_machine *self, size_t i)
 {

@@ -80,6 +80,10 @@ tolerated_rounds(const p2pi_machine *self)
     return has_broken_edge(self) ? rounds : UNBROKEN_FACTOR * rounds;
 }
 
+/*
+ * Start probing the missing links, and drop every edge that is active or scheduled for restoration. P2PI_POSTPONED
+ * notifies the neighbour without counting a failure. `missing` is the neighbour to name in the log.
+ */
 static void
 self_isolate(p2pi_machine *self, size_t missing)
 {
@@ -120,6 +124,10 @@ p2pi_self_isolation_round(p2pi_machine *self)
                 self_isolate(self, i);
             break;
         }
+    /*
+     * A node without neighbours counts as returning until the graph is complete again, when rejoin.c clears
+     * edges_changed.
+     */
     if (p2pi_members_live(self->members) == 0) {
         self->self_isolation.was_alone = 1;
         self->unequal_rounds = 0;
@@ -182,6 +190,7 @@ p2pi_self_isolation_tick(p2pi_machine *self)
         return;
     }
     for (size_t i = 0; i < node->near.degree; i++)
+        /* Stay isolated while a node that has not ended is linked to the others but not to this one. */
         if (!is_connected(self, i) && node->edges[i].state != P2PI_DEPARTED && is_present(self, i)) {
             self->self_isolation.missing = i;
             p2pi_handshake_probe(self->handshake, i);

@@ -12,6 +12,9 @@ p2pi_suspension_has_pending_result(const p2pi_machine *self)
     const p2pi_node_state *node = &self->node;
     bool is_pending = false;
 
+    /*
+     * rejoins_late allows neighbours to rejoin during the final check, which has scores only once it has completed.
+     */
     if (!node->rejoins_late || p2pi_is_stopping(self) || p2pi_optimality_scores(self->last_check) == NULL)
         return false;
     for (size_t i = 0; i < node->near.degree; i++) {
@@ -19,6 +22,10 @@ p2pi_suspension_has_pending_result(const p2pi_machine *self)
         const p2p_site site = p2pi_presence_at(p2pi_sites_of(self), node->near.peers[i]);
         const bool is_awaited = site.state == P2P_SITE_ABSENT && site.age < p2pi_return_timeout(node);
 
+        /*
+         * An edge that was restored to a neighbour that has now completed the run is taken as the sign of such a
+         * return.
+         */
         if (p2pi_has_completed(node, i) && edge->restored > 0)
             return false;
         is_pending |= edge->state == P2PI_AWAITED || (is_awaited && edge->state != P2PI_LIVE && !edge->finished);
@@ -29,7 +36,8 @@ p2pi_suspension_has_pending_result(const p2pi_machine *self)
 /*
  * A node that follows each neighbour into its next hop needs no agreement on when to continue: the neighbours of a
  * returning site go on to the round in which their edge is restored, and thereby take the whole swarm with them. So
- * does a node that was asked to stop, or whose timeout expires first.
+ * does a node that was asked to stop, or whose timeout expires first. Neighbours whose bye was final (`finished`) are
+ * not awaited.
  */
 bool
 p2pi_suspension_holds(const p2pi_machine *self)
@@ -42,6 +50,7 @@ p2pi_suspension_holds(const p2pi_machine *self)
         return false;
     if (self->final_average.is_over || p2pi_optimality_verdict(self->last_check).end != P2P_END_NONE)
         return p2pi_suspension_has_pending_result(self);
+    /* lost_at is when return-timeout expires. A node without neighbours pauses instead (p2pi_edge_events_alone). */
     if (node->now >= node->graph.lost_at || p2pi_members_live(self->members) == 0)
         return false;
     for (size_t i = 0; i < node->near.degree; i++) {

@@ -1,3 +1,7 @@
+/*
+ * A hop "lacks" a neighbour while it still accepts vectors from it, and "waits" for it if it cannot close without
+ * them.
+ */
 #include "core/node/protocol/rounds/delivery.h"
 
 #include "core/base/assertion.h"
@@ -49,6 +53,7 @@ p2pi_delivery_from(p2pi_machine *self, size_t i)
         p2pi_shutdown_merge_votes(self, i, vector);
         if (!p2pi_inbox_lacks(self->inbox, i))
             p2pi_straggler_answered(self->straggler, i, vector->round);
+        /* Process the parts that are complete while the rest are still in flight. */
         if (p2pi_inbox_waits(self->inbox, i) && !p2pi_shutdown_ok(self, mix(self)))
             return P2PI_NO_CHANGE;
     }

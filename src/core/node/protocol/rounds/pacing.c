@@ -30,6 +30,7 @@ rest_during_repair(p2pi_machine *self)
         self->pace.repair_began_in = node->round;
     const double left = (double)node->values->rounds - self->pace.repair_began_in;
 
+    /* Keep the delay at 0 while the allowance lasts. The first round of this session also initialises slow_since. */
     if (node->round - self->pace.repair_began_in <=
             fmin((double)self->pace.repair_began_in / PAST_ROUNDS_DIVISOR, left / LEFT_ROUNDS_DIVISOR) ||
         self->run.rounds == 1)
@@ -73,6 +74,8 @@ measure_round(p2pi_machine *self)
  * A node that has just restarted has not measured a round yet. It keeps the full timeout, because the minimum would
  * make it drop healthy neighbours on a slow network. Test:
  * a_restarted_node_keeps_its_timeout_until_it_has_measured_a_round.
+ *
+ * node->swarm->values holds the configured timeouts; node->values and its alias self->values hold the current ones.
  */
 void
 p2pi_pacing_choose_timeout(p2pi_machine *self)
@@ -113,6 +116,7 @@ p2pi_pacing_choose(p2pi_machine *self)
     const double rest = rest_during_repair(self);
 
     measure_round(self);
+    /* Do not delay a swarm that has agreed on a stop round, or rounds that exchange no messages. */
     if (self->termination.stop != P2PI_NEVER || self->run.hops == 0)
         return;
     if (awaits || rest > 0)

@@ -1,3 +1,8 @@
+/*
+ * f is the number of Byzantine neighbours tolerated (p2pi_max_faulty), and self->stalls exists only in a run that
+ * tolerates some. An active neighbour (p2pi_takes_part) has an edge that is live, or P2PI_AWAITED: being restored in
+ * this round, with its STATE still to come.
+ */
 #include "core/node/protocol/rounds/round_ticks.h"
 
 #include "core/node/protocol/events/app_requests.h"
@@ -85,6 +90,9 @@ p2pi_round_take_cause(p2pi_machine *self, size_t i, const p2pi_heartbeat *heartb
     p2pi_wait_chain_take(self->wait_chain, i, heartbeat);
     const p2pi_heartbeat cause = p2pi_bottleneck_of_wait(self);
 
+    /*
+     * cause.hops is the distance to the blamed node, so only causes beyond this node's own neighbours are forwarded.
+     */
     if (cause.awaited == before || cause.hops < 2 || self->clock.forwards == 0 || node->tolerated > 0)
         return;
     self->clock.forwards--;
@@ -129,7 +137,7 @@ assess_lag(p2pi_machine *self, size_t i)
 
 /*
  * A Byzantine neighbour could hold up each hop without ever timing out. If at most f neighbours are missing, stalls.h
- * therefore limits the wait for them.
+ * therefore limits the wait for them. A neighbour with no stall penalty left has its quarantine backoff reset.
  */
 static void
 limit_wait(p2pi_machine *self, size_t missing)
@@ -171,6 +179,10 @@ check_mean(p2pi_machine *self)
     if (mean_is_overdue(self) && p2pi_link_state_correct(self->link_state))
         p2pi_edge_events_graph(self);
     for (size_t i = 0; i < self->node.near.degree && (p2pi_app_requests_blocked(self) || mean_is_overdue(self)); i++)
+        /*
+         * A neighbour that has sent its bye (`leaving`) would normally be dropped by the first hop that lacks its
+         * vector.
+         */
         if (p2pi_takes_part(&self->node, i) && self->node.edges[i].leaving)
             p2pi_edge_events_apply(self, i, p2pi_because(P2PI_CLOSED, "%s", self->node.edges[i].why));
         else if (p2pi_takes_part(&self->node, i) &&
@@ -211,6 +223,7 @@ p2pi_round_tick(p2pi_machine *self)
     if (self->stalls != NULL)
         limit_wait(self, count_missing(self));
     self->clock.forwards = node->now - self->run.waits_since > quiet ? node->graph.diameter : 0;
+    /* A survey (p2p_node_survey) asks every site to flood its status. */
     if (p2pi_health_record_wants_survey(self->health_record))
         p2pi_bottleneck_report(self, true);
     if (heartbeat_due)
@@ -235,6 +248,7 @@ p2pi_round_tick(p2pi_machine *self)
     check_mean(self);
     if (p2pi_link_state_review(self->link_state))
         p2pi_edge_events_graph(self);
+    /* A node without neighbours runs no rounds, so the tick must decide whether it keeps waiting. */
     if (p2pi_members_paused(self->members))
         p2pi_edge_events_alone(self);
     if (p2pi_members_is_self_isolated(self->members))

@@ -1,3 +1,9 @@
+/*
+ * self->optimality runs the periodic convergence checks, and self->last_check the final check, which averages the
+ * models after the rounds. Either may be NULL. termination.stop is the agreed early stop round, or P2PI_NEVER, and
+ * end.finisher is set once a neighbour has announced that it completed the run. If node.grace is positive, the
+ * failure of an edge is withheld from the swarm for that many seconds, so that the neighbour can return.
+ */
 #include "core/node/protocol/rounds/rounds.h"
 
 #include "core/base/assertion.h"
@@ -72,6 +78,7 @@ listen_to_all(p2pi_machine *self, const p2pi_task *task)
         p2pi_straggler_review(self->straggler, self->inbox);
 }
 
+/* Let the engine finish the hop. Robust servers first reconcile their models, once per round (model_sync.h). */
 static p2p_status
 close_in_engine(p2pi_machine *self)
 {
@@ -103,6 +110,7 @@ advance_check(p2pi_machine *self)
         return P2P_OK;
     const p2p_site root = p2pi_presence_at(p2pi_sites_of(self), p2pi_optimality_root(self->optimality));
 
+    /* This shortens the root's lease, so that another node can take over the checks sooner. */
     if (root.state == P2P_SITE_ABSENT && root.round > 0 && self->node.grace > 0)
         p2pi_optimality_miss_root(self->optimality, root.round);
     p2pi_optimality_defer(self->optimality, p2pi_engine_conclusion(self->engine).defers_checks);
@@ -131,6 +139,7 @@ close_hop(p2pi_machine *self)
     static const char why[] = "a vector with an entry that is not finite, or too large to be squared";
     const p2p_status st = close_in_engine(self);
 
+    /* A worker's only neighbour, at index 0, is its root. */
     if (st == P2P_ETIMEDOUT && self->node.near.degree == 1 && !p2pi_takes_part(&self->node, 0)) {
         p2pi_node_log(&self->node, P2P_LOG_WARNING, "%s", p2p_last_error());
         self->run.needs_root = 1;
@@ -179,8 +188,10 @@ close_round(p2pi_machine *self, bool computed)
     reports = p2pi_health_record_round(self->health_record);
     p2pi_failure_detector_round(self->failure_detector);
     p2pi_shutdown_vote(self);
+    /* The last round is reported during shutdown instead. */
     if (reports && p2pi_shutdown_due(self) == P2P_END_NONE)
         p2pi_recording_report(self);
+    /* A swarm that has been asked to stop no longer waits for absent neighbours. */
     if (self->termination.stop != P2PI_NEVER && self->end.finisher == NULL &&
         p2pi_link_state_end_grace(self->link_state))
         p2pi_edge_events_graph(self);
@@ -215,6 +226,7 @@ compute(p2pi_machine *self)
     p2p_status st;
 
     P2PI_ASSERT(self->run.activity == P2PI_COMPUTING);
+    /* With `round-duration`, the engine pauses after each local step to learn whether there is time for another. */
     if (p2pi_engine_in_step(self->engine))
         p2pi_pacing_end_step(self);
     do {
@@ -317,6 +329,7 @@ prepare_round(p2pi_machine *self)
     self->run.activity = P2PI_BETWEEN;
     if (!p2pi_service_hooks_before_round(self) || !p2pi_shutdown_ok(self, p2pi_shutdown_catch_up(self)))
         return false;
+    /* The application must first supply a gradient to verify the announced result; begin_round requests it. */
     if (p2pi_optimality_must_confirm(self->optimality))
         return false;
     end = p2pi_shutdown_due(self);
@@ -338,6 +351,7 @@ prepare_round(p2pi_machine *self)
         self->run.activity = P2PI_RESTORING;
         return false;
     }
+    /* The centre of a star that stayed only to serve its workers leaves after the last of them. */
     if (p2pi_shutdown_has_served(self)) {
         p2pi_shutdown_finish(self, P2P_END_LEFT);
         return false;
@@ -426,6 +440,7 @@ p2pi_machine_step(p2pi_machine *self, double now)
     if (isnan(self->run.began))
         self->run.began = now;
     self->run.point.data = NULL;
+    /* After the last round, the only work left is the certification of a robust run. */
     if (self->node.stays) {
         p2pi_certification_step(self);
         p2pi_shutdown_review(self);
@@ -440,6 +455,7 @@ p2pi_machine_step(p2pi_machine *self, double now)
         close_hop(self);
     if (self->run.activity == P2PI_COMPUTING) {
         compute(self);
+        /* The driver has asked to regain control between rounds. */
         if (self->setup.separate)
             return;
     }

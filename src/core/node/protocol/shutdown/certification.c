@@ -1,3 +1,9 @@
+/*
+ * Each site publishes ("posts") statistics of its data at the final model. The certificate derived from them bounds
+ * or estimates the error for a set of sites, which it is said to cover. The "shape" says which statistics are sent:
+ * normally the loss and its derivatives, but for P2PI_BY_LOSSES only losses, which are compared with a baseline. A
+ * "question" is a point at which the local problem must be evaluated.
+ */
 #include "core/node/protocol/shutdown/certification.h"
 
 #include "core/certificate/error_bound.h"
@@ -35,7 +41,10 @@ has_exact_gradients(const p2pi_machine *self)
     return !has_fact(self, P2PI_RUN_RANDOM | P2PI_RUN_UPDATES);
 }
 
-/* Returns true if the local loss can be evaluated after the rounds. */
+/*
+ * Returns true if the local loss can be evaluated after the rounds. A variational inequality has no loss, nor does an
+ * application that supplies only updates. A built-in problem (vt != NULL) needs no callback for it.
+ */
 static bool
 has_losses(const p2pi_machine *self)
 {
@@ -47,6 +56,7 @@ has_losses(const p2pi_machine *self)
                                    : problem->vt != NULL || problem->user.value != NULL;
 }
 
+/* Derivatives are used only if they are exact and there are few enough candidate sets of honest sites to examine. */
 static p2pi_site_stats_shape
 shape_of(const p2pi_machine *self)
 {
@@ -72,6 +82,7 @@ obstacle_of(const p2pi_machine *self)
         return P2P_PROOF_NO_COMMON_MODEL;
     if (has_filter || has_fact(self, P2PI_RUN_AVERAGE | P2PI_RUN_SERVICE))
         return P2P_PROOF_NO_POSTS;
+    /* The verdict's set of covered sites has a fixed size. */
     if (p2p_swarm_size(self->node.swarm) > P2P_COVERED_MAX)
         return P2P_PROOF_NO_POSTS;
     return shape_of(self).kind != P2PI_BY_LOSSES || has_losses(self) ? P2P_PROOF_NONE : P2P_PROOF_NO_POSTS;
@@ -79,7 +90,8 @@ obstacle_of(const p2pi_machine *self)
 
 /*
  * The error bound refers to the pooled data, so a site is weighted by all its rows even if the aggregator caps its
- * weight. A false count cannot affect the bound for the set of honest sites.
+ * weight. A false count cannot affect the bound for the set of honest sites. If the problem is not weighted by its
+ * samples, the `rows` setting gives the counts; without it, all sites weigh the same.
  */
 static double
 weight_of_site(const p2pi_machine *self)
@@ -178,6 +190,7 @@ seconds_for_stats(const p2pi_machine *self)
 bool
 p2pi_certification_begin(p2pi_machine *self)
 {
+    /* This obstacle may be local, so tell the others not to wait for this node's statistics. */
     if (self->certification.obstacle == P2P_PROOF_NO_POSTS && has_result(self))
         p2pi_final_stats_decline(&self->node, self->outbox);
     if (self->final_stats == NULL || !has_result(self) || isnan(self->run.began))
@@ -218,6 +231,11 @@ take_answer(p2pi_machine *self, p2pi_local_stats *own)
     return p2pi_local_stats_answer(own, has_loss ? self->certification.loss : NAN, p2p_view_of(self->setup.gradient));
 }
 
+/*
+ * verdict.awaited is non-zero if the application has been asked for an evaluation, which is complete by now. Once no
+ * question remains, or after an error, the statistics are handed over. A repeated gradient gets a different minibatch
+ * (run.draw).
+ */
 void
 p2pi_certification_step(p2pi_machine *self)
 {
@@ -268,6 +286,7 @@ certificate_status(const p2pi_certificate_result *certified, uint32_t rank)
     return certified->is_covered[rank] ? P2P_PROOF_GIVEN : P2P_PROOF_UNCOVERED;
 }
 
+/* The baseline is the best constant prediction if the data have labels, and otherwise the initial point. */
 bool
 p2pi_certification_describe(const p2pi_machine *self, p2p_verdict *v)
 {

@@ -12,7 +12,10 @@
  */
 enum { CROSSINGS_MAX = 100 };
 
-/* The checkpoint is saved first, so that a failure during the check cannot lose it. */
+/*
+ * The checkpoint is saved first, so that a failure during the check cannot lose it. The keep-alives carry the stop
+ * round, but no vote counter (0).
+ */
 void
 p2pi_final_average_begin(p2pi_machine *self)
 {
@@ -47,6 +50,8 @@ is_cut_off(const p2pi_machine *self)
 
 /*
  * Returns true if the node is isolated and must end with its local model, because nobody is waiting for it to rejoin.
+ * Nobody waits if the run does not allow rejoining during the final check (rejoins_late), if it is being stopped, or
+ * if a neighbour has already completed it.
  */
 static bool
 is_left_behind(const p2pi_machine *self)
@@ -94,6 +99,10 @@ must_end(const p2pi_machine *self)
     return self->final_average.hops > CROSSINGS_MAX * ((size_t)self->node.graph.diameter + 1);
 }
 
+/*
+ * Each hop also counts as a round for the check. The method is idle, so no sent bits, per-node variables or residual
+ * are passed.
+ */
 p2p_status
 p2pi_final_average_receive(p2pi_machine *self)
 {

@@ -1,3 +1,8 @@
+/*
+ * END is the message that carries the result of a check. The grace period (node.grace) is the time for which the
+ * swarm waits for a failed neighbour, and the presence table (p2pi_sites_of) holds the gossiped status of every site,
+ * with its age in seconds. While the node lingers, run.waits_since is the time at which its run ended.
+ */
 #include "core/node/protocol/shutdown/linger.h"
 
 #include <math.h>
@@ -187,6 +192,7 @@ p2pi_linger_advance(p2pi_machine *self)
     for (size_t i = 0; i < self->node.near.degree; i++)
         if (p2pi_has_completed(&self->node, i))
             p2pi_presence_end(p2pi_sites_of(self), i);
+    /* The node lingers only because of a relay, so the byes suffice and no barrier is needed. */
     if (!serves_result(self))
         return !awaits_neighbour(self);
     while (self->linger.sent < self->node.layout->figures.diameter && !awaits_neighbour(self))

@@ -1,3 +1,13 @@
+/*
+ * self->optimality runs the periodic convergence checks. self->last_check is the final check, which averages the
+ * models of a noisy run; its "scores" are the mean losses and similar statistics, and exist only once it has
+ * completed. self->final_stats certifies a robust run. Each is NULL if the run does not use it.
+ *
+ * The P2PI_RUN_* "facts" describe the run (core/swarm/run_plan.h). PROGRAM is a user-defined problem, GAME a
+ * variational inequality, AVERAGE pure averaging, NETWORK a neural network and SERVICE continuous mode. LOCAL means
+ * per-node variables, and UPDATES that the application supplies model updates instead of gradients. An automatic
+ * tolerance or return-timeout is stored as NaN.
+ */
 #include "core/node/protocol/shutdown/node_verdict.h"
 
 #include "core/node/checks/stopping/slope_test.h"
@@ -52,6 +62,11 @@ log_no_checks(const p2pi_machine *self)
                   "the nodes cannot check the tolerance and will run all rounds: %s", self->plan.obstacle);
 }
 
+/*
+ * Create the periodic checks and set the grace period. With GIVE_UP they may end a hopeless run, and with ASK they
+ * get their gradients from the application. With CYCLES they restart the method with each new preconditioner, which
+ * WAIT postpones until progress is slow. With NO_VERDICT, these restarts are their only purpose.
+ */
 static p2p_status
 make_checks(p2pi_machine *self)
 {
@@ -94,6 +109,7 @@ plan_questions(p2pi_machine *self)
     return p2pi_optimality_question_program(self->last_check, has_app_loop, tests_slope);
 }
 
+/* Create the final check. Its hops carry empty vectors ("beats"), which the inbox must be told to accept. */
 static p2p_status
 make_last_check(p2pi_machine *self)
 {
@@ -133,6 +149,7 @@ make_drift(p2pi_machine *self)
 p2p_status
 p2pi_verdict_prepare(p2pi_machine *self)
 {
+    /* The tests already exist if the node turned from the agreement to joining. */
     if (self->optimality != NULL || self->last_check != NULL || self->plateau != NULL)
         return P2P_OK;
     plan_end(self, facts_of_node(self));
@@ -141,6 +158,7 @@ p2pi_verdict_prepare(p2pi_machine *self)
     P2P_TRY(p2pi_certification_prepare(self));
     if (self->plan.has_last_check)
         P2P_TRY(make_last_check(self));
+    /* A variational inequality may need the checks for its restart cycles even if they give no verdict. */
     if (self->plan.has_checks || self->plan.restarts_game)
         return make_checks(self);
     if (self->plan.wants_checks && self->final_stats == NULL)
@@ -200,6 +218,7 @@ p2pi_verdict_asks(p2pi_machine *self, p2p_status *status)
 {
     if (self->node.in_final_average)
         return last_check_asks(self, status);
+    /* The randomness was found by a check (end_checks), and not by the swarm's test at start-up. */
     if ((self->plan.facts & P2PI_RUN_RANDOM) && !self->noise.is_found)
         announce_limit(self);
     if (self->optimality == NULL)
@@ -234,6 +253,7 @@ p2pi_machine_checks(const p2pi_machine *self)
 bool
 p2pi_machine_tests_gradient(const p2pi_machine *self)
 {
+    /* Trial points of the preconditioner's estimate or of the method may lie outside the domain of f. */
     if (self->robust_precond != NULL && p2pi_robust_precond_explores(self->robust_precond))
         return true;
     return p2pi_machine_checks(self) || (self->node.phase == P2PI_RUNNING && p2pi_engine_explores(self->engine));
@@ -241,7 +261,7 @@ p2pi_machine_tests_gradient(const p2pi_machine *self)
 
 /*
  * Route the application's objective value to whatever requested it: the certification after a robust run (`stays`),
- * the final check (`is_closing`) or a periodic check.
+ * the final check (`in_final_average`) or a periodic check.
  */
 double *
 p2pi_machine_wanted_value(p2pi_machine *self)
@@ -314,7 +334,10 @@ p2pi_verdict_start(p2pi_machine *self)
     self->verdict.start_digest = p2pi_check_digest(p2pi_engine_iterate(self->engine));
 }
 
-/* Tell the plateau test, if it asks, how far the local loss has fallen since x_0. */
+/*
+ * Tell the plateau test, if it asks, how far the local loss has fallen since x_0. start_digest is 0 if
+ * p2pi_verdict_start recorded no initial loss. The agreement holds mu negated.
+ */
 static void
 note_gain(const p2pi_machine *self)
 {
@@ -384,6 +407,10 @@ game_ends_on_its_way(const p2pi_machine *self)
     return is_noisy_game(self) && isnan(self->node.values->tolerance) && still_moves(self);
 }
 
+/*
+ * Name the entry that keeps the check from passing; `unsolved` is its index plus 1, or 0. If the check found a ray,
+ * which indicates that there is no solution, the verdict describes that instead.
+ */
 static void
 log_unsolved_entry(const p2pi_machine *self)
 {
@@ -528,7 +555,10 @@ p2pi_machine_lacks(const p2pi_machine *self, size_t rank)
     return false;
 }
 
-/* List the seats that the result covers. A member removed after the check is still part of its result. */
+/*
+ * List the seats that the result covers. A member removed after the check is still part of its result. `missing` is
+ * the check's set of excluded ranks; if it is NULL, the local records are used.
+ */
 static void
 list_members(const p2pi_machine *self, const uint8_t *missing, p2p_verdict *v)
 {
@@ -639,6 +669,7 @@ p2pi_machine_verdict(const p2pi_machine *self)
     list_members(self, p2pi_verdict_of(self).missing, &v);
     for (size_t k = 0; k < self->missing.count; k++)
         p2p_verdict_add_missing(&v, self->missing.ranks[k]);
+    /* A plateau lowers values->rounds, so report the original limit. */
     if (self->plateau != NULL)
         v.limit = (uint32_t)self->plan.rounds;
     if (still_moves(self))
@@ -655,6 +686,7 @@ p2pi_machine_verdict(const p2pi_machine *self)
     v.duality_gap = found.duality_gap;
     if (isnan(tolerance))
         v.tolerance = found.goal;
+    /* If the residual is measured layer by layer, name the layer that determines it. */
     if (v.measure == P2P_MEASURE_RESIDUAL && p2pi_residual_blocks(problem) > 1 && p2p_local_table(problem) == NULL)
         snprintf(v.layer, sizeof v.layer, "%s", problem->layers[found.block].name);
     return v;

@@ -1,3 +1,9 @@
+/*
+ * end.requested_at is the time of a stop request to this node, or NaN, and termination.stop is the agreed stop round,
+ * or P2PI_NEVER. end.restarts is set between two sessions of a founded node, that is, a continuous node with saved
+ * state. node.stays says why the node is still online after its last round: it is LINGERING for neighbours that may
+ * need the result, CERTIFYING a robust run, or CONCLUDING, which keeps callbacks from resuming the certification.
+ */
 #include "core/node/protocol/shutdown/shutdown.h"
 
 #include "core/base/text.h"
@@ -20,6 +26,10 @@ enum { KEPT_STOP_PAUSES = 2 };
 /* Seconds between a reset and the next session, in which the other nodes end theirs. Chosen empirically. */
 static const double reset_pause = 2;
 
+/*
+ * A failure without a message means that copying the message ran out of memory. A simulated attacker's filter can
+ * block only if it reads the honest nodes' vectors from the board.
+ */
 p2pi_machine_state
 p2pi_machine_look(const p2pi_machine *self)
 {
@@ -43,7 +53,10 @@ p2pi_machine_look(const p2pi_machine *self)
     };
 }
 
-/* Returns whether the node has ended for good. One that failed, or ended before its rounds, may come back. */
+/*
+ * Returns whether the node has ended for good. One that failed, or ended before its rounds, may come back. For a node
+ * that leaves, the driver decides (p2pi_machine_for_good).
+ */
 static p2pi_finality
 finality_of(const p2pi_machine *self)
 {
@@ -112,6 +125,7 @@ send_bye_to(p2pi_machine *self, size_t i)
     if (p2pi_optimality_verdict(self->optimality).end != P2P_END_NONE &&
         (p2pi_takes_part(&self->node, i) || self->node.grace > 0))
         p2pi_optimality_repeat_end(self->optimality, i);
+    /* The final check has scores only if it delivered its result. */
     if (p2pi_optimality_scores(self->last_check) != NULL && p2pi_takes_part(&self->node, i))
         p2pi_optimality_repeat_end(self->last_check, i);
     p2pi_outbox_control(self->outbox, i, P2PI_BYE, self->node.round, bytes, p2pi_bye_write(bytes, &bye));
@@ -126,6 +140,7 @@ send_bye(p2pi_machine *self)
         withdraw(self);
         return;
     }
+    /* Send pending contributions to means now, without the usual minimum interval. */
     if (self->means != NULL)
         p2pi_means_send(self->means, 0);
     p2pi_notices_finish(self->notices);
@@ -239,6 +254,7 @@ report_end(p2pi_machine *self, p2p_end reason)
     p2pi_verdict_finish(self);
     p2pi_recording_save(self);
     self->node.stays = p2pi_certification_begin(self) ? P2PI_CERTIFYING : P2PI_NO_STAY;
+    /* Tell any simulated attackers not to wait for more vectors from this node. */
     if (self->node.stays)
         p2pi_role_leave(self->given.role);
     else
@@ -299,6 +315,7 @@ p2pi_machine_abandon(p2pi_machine *self, p2p_status status)
     self->node.on_log = NULL;
     if (self->node.stays == P2PI_CERTIFYING)
         self->node.stays = P2PI_CONCLUDING; /* skips the report */
+    /* Between sessions, the byes have been sent and the packets released already. */
     if (self->end.restarts) {
         self->end.restarts = false;
         p2pi_provider_end(self->provider);
@@ -347,6 +364,7 @@ p2pi_shutdown_restart(p2pi_machine *self, p2pi_restart_cause cause, const char *
 
     if (!node->is_founded || node->phase != P2PI_RUNNING)
         return false;
+    /* The saved model may have caused the failure, so it is invalidated even if the node now ends instead. */
     if (resets)
         p2pi_service_doubt_model(self);
     if (p2pi_shutdown_requested(self) != P2P_END_NONE)
@@ -425,6 +443,10 @@ trusts_one_neighbour(const p2pi_machine *self)
     return p2pi_max_faulty(&self->node) == 0 || !isnan(self->end.requested_at);
 }
 
+/*
+ * The header's counter carries two kinds of vote. Values from P2PI_PLATEAU_COUNTS upwards are plateau votes, and do
+ * not count towards a stop.
+ */
 void
 p2pi_shutdown_merge_votes(p2pi_machine *self, size_t i, const p2pi_queued *vector)
 {
@@ -455,6 +477,7 @@ p2pi_shutdown_vote(p2pi_machine *self)
     const bool votes = (robust && stop_requested) || self->end.trained > 0;
 
     p2pi_termination_close(&self->termination, self->node.round, exchanged, votes, decides, graph->diameter);
+    /* Tell any neighbour that has stopped alone not to wait for this node's final statistics. */
     if (!stop_requested)
         p2pi_final_stats_round(self->final_stats);
     p2pi_verdict_round(self);
@@ -627,6 +650,9 @@ p2pi_machine_uses_optimiser(const p2pi_machine *self)
     return p2pi_plan_uses_optimiser(self->node.values, self->provider->problem);
 }
 
+/*
+ * The application has finished training. The node stays in the rounds and votes for the end until all others do too.
+ */
 p2p_status
 p2pi_machine_finish(p2pi_machine *self)
 {
@@ -641,6 +667,7 @@ p2pi_machine_finish(p2pi_machine *self)
     return P2P_OK;
 }
 
+/* Keep the centre of a star running for its workers, but exclude its own vectors from the means. */
 p2p_status
 p2pi_machine_serve(p2pi_machine *self)
 {
@@ -776,10 +803,12 @@ p2pi_shutdown_bye(p2pi_machine *self, p2pi_node_message *message)
         return P2PI_INVALID;
     if (bye.end == P2P_END_TOLERANCE && p2pi_optimality_awaits_point(self->optimality, message->from))
         return P2PI_NO_CHANGE; /* the sender repeats its bye after the point */
+    /* send_bye skipped this neighbour, which has now ended and can safely be told. */
     if (p2pi_linger_awaits(self, message->from))
         send_bye_to(self, message->from);
     confirmed = p2pi_members_bye(self->members, message->from, &bye, message->header.round);
     p2pi_presence_end(p2pi_sites_of(self), message->from);
+    /* Its vectors can have reached this node only if the edge has been up. */
     if (may_corrupt_state(&bye) && edge->was_up && follow_restart(self, message->header.sender))
         return P2PI_NO_CHANGE;
     if (self->node.stays) {
@@ -791,6 +820,9 @@ p2pi_shutdown_bye(p2pi_machine *self, p2pi_node_message *message)
     /* If the rounds need no messages, a neighbour can finish them during our start-up. Test: run-without-messages. */
     if (self->node.phase == P2PI_AGREEING && bye.end == P2P_END_ROUNDS)
         return P2PI_NO_CHANGE;
+    /*
+     * The first start-up of a continuous swarm (founds_once) needs every member, so wait for this one to come back.
+     */
     if (self->node.phase < P2PI_RUNNING && p2pi_bye_is_failure(&bye) && self->node.founds_once) {
         failure_of(&bye, message->header.sender);
         p2pi_node_log(&self->node, P2P_LOG_WARNING, "%s; the swarm waits for it to restart", p2p_last_error());

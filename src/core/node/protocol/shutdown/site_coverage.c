@@ -60,7 +60,10 @@ is_behind(const p2pi_machine *self)
     return self->age.recovery > 0 || gap_before(self, self->node.round) > GAP_MAX;
 }
 
-/* The node notifies the others as soon as it can no longer compute half of the rounds. */
+/*
+ * The node notifies the others as soon as it can no longer compute half of the rounds. This applies only without
+ * convergence checks, since a check lists the missing sites itself.
+ */
 void
 p2pi_site_coverage_round(p2pi_machine *self, bool computed)
 {
@@ -128,6 +131,8 @@ idle_rounds(const p2pi_machine *self)
  * A node whose application finished early keeps following the shared model, so its model counts. Its data may not,
  * because the others forget them as fast as they would learn them.
  * Test: test_a_site_that_finishes_in_the_second_half_is_missing.
+ *
+ * end.trained is 1 + the round in which the application finished, or 0.
  */
 p2pi_last_share
 p2pi_site_coverage_share(const p2pi_machine *self)
@@ -144,7 +149,8 @@ p2pi_site_coverage_share(const p2pi_machine *self)
 /*
  * Finalise the recorded absences. A failure or rejoin after the deciding check affects neither the solution nor its
  * bound, and the same holds for a method's own bound if it covers all nodes. Returns the sites that the check
- * excludes, or NULL if no check ended the run.
+ * excludes, or NULL if no check ended the run. Without such a result, the grace periods are ended so that recent
+ * failures count as absences, unless this node is merely leaving a swarm that continues.
  */
 static const uint8_t *
 settle_absences(p2pi_machine *self)
@@ -176,6 +182,7 @@ lacks(const p2pi_machine *self, const p2pi_absences *absences, uint32_t rank)
         return rank != self->node.rank;
     if (self->end.reason == P2P_END_TOLERANCE || self->plan.has_checks)
         return p2pi_absences_lacks(absences, rank);
+    /* This process has counted no rounds, so the missed rounds alone would not reveal a current absence. */
     if (self->round_count.counted == 0 && p2pi_absences_lacks(absences, rank))
         return true;
     return has_missed_most(self, rank) || p2pi_notices_is_late(self->notices, rank);

@@ -1,3 +1,8 @@
+/*
+ * `constants` is indexed by P2PI_AGREED_*. It holds L, -mu (negated for the max-reduction), a code that says whether
+ * L is unknown or the gradients are stochastic (P2PI_AGREED_UNKNOWN), and the multipliers found by the search. The
+ * entries that matter here end at P2PI_AGREED_DIGEST, which therefore serves as the length of the array.
+ */
 #include "core/node/protocol/startup/engine_setup.h"
 
 #include "core/base/fail.h"
@@ -38,6 +43,10 @@ longest_stats(const p2pi_machine *self)
     return MAX(self->provider->longest, p2pi_final_stats_longest(&self->node, self->provider->problem));
 }
 
+/*
+ * The engine's traits give the sizes of a vector message (`longest`), of an edge's state (`shared`) and of the
+ * replicated state (`common_bytes`). P2PI_STATE_AT allows for the header and the prefix of a STATE.
+ */
 size_t
 p2pi_machine_longest(const p2pi_machine *self)
 {
@@ -73,7 +82,10 @@ p2pi_machine_transit(const p2pi_machine *self)
 
 /* ---- the method */
 
-/* If the problem calls for a different method from the configuration's, the default compressor changes with it. */
+/*
+ * If the problem calls for a different method from the configuration's, the default compressor changes with it.
+ * compresses_by_itself is cleared because it described the options of the replaced method.
+ */
 p2p_status
 p2pi_engine_setup_method(p2pi_machine *self)
 {
@@ -98,6 +110,10 @@ check_idle_keys(const p2pi_description *v, const p2pi_engine_traits *traits)
     if ((v->mixing.traits & P2P_SPEC_SETS_WEIGHTS) && !traits->gossips)
         return p2p_fail(P2P_ENOTSUP, "mixing=%s has no effect with method=%s: expected mixing auto", v->mixing.s,
                         v->method.s);
+    /*
+     * A vacant seat is like a failed node, so the method must keep the dual vectors of missing edges (`holds`), and
+     * its result must not depend on those edges.
+     */
     if (v->seats > 0 && (!traits->holds || traits->needs_edges))
         return p2p_fail(P2P_ENOTSUP,
                         "seats=%lld with method=%s: expected a gossip method that stays exact when edges are missing",
@@ -119,6 +135,9 @@ fit_components(p2pi_machine *self)
     const p2pi_description *v = self->node.values;
     const p2p_vec model = p2pi_engine_root_model(self->engine);
 
+    /*
+     * A site that pools its columns (provider->longest > 0) has already opened its link with the provisional limit.
+     */
     if (self->provider->longest > 0 && p2pi_machine_longest(self) > P2PI_OPEN_LONGEST)
         return p2p_fail(P2P_ENOTSUP, "method %s: messages of %zu bytes: expected at most %d with shard own",
                         v->method.s, p2pi_machine_longest(self), P2PI_OPEN_LONGEST);
@@ -153,7 +172,11 @@ few_owners(const p2pi_machine *self, const p2pi_description *v)
     return is_game && !v->allows_own_entries && self->given.filter.size == 0 ? 2 * (size_t)v->max_byzantine : 0;
 }
 
-/* Fill in an engine configuration from the values of agreement phase 0. *out borrows the buffer `compressor`. */
+/*
+ * Fill in an engine configuration from the values of agreement phase 0. *out borrows the buffer `compressor`. A
+ * numeric `part` splits vectors into groups of whole layers of at least that many bytes, whereas auto splits them
+ * into chunks of a fixed size.
+ */
 static p2p_status
 configure(const p2pi_machine *self, const p2pi_description *v, const double *constants,
           char compressor[P2PI_SPEC_MAX], p2pi_engine_config *out)
@@ -256,11 +279,18 @@ p2pi_engine_setup_make(p2pi_machine *self, const double *constants)
     p2p_status st;
 
     p2pi_engine_setup_discard(self);
+    /*
+     * max-byzantine cannot protect such a problem, so it is refused unless the user accepts the risk by naming a
+     * method.
+     */
     if (p2pi_has_unrelated_operators(self->provider->problem))
         P2P_TRY(p2pi_max_byzantine_refuse_game(self->node.values, p2pi_swarm_is_given(self->node.swarm, "method")));
     st = make_engine(self, self->node.values, constants, &self->engine);
     if (st != P2P_OK)
         return st == P2P_ENOTSUP ? refuse_method(self, constants) : st;
+    /*
+     * With a common model the messages carry gradients, so a simulated attacker needs separate access to the iterate.
+     */
     if (self->given.role != NULL && p2pi_engine_traits_of(self->engine)->common)
         self->given.role->model = p2pi_robust_model(self);
     return fit_components(self);

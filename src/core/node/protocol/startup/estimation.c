@@ -1,3 +1,4 @@
+/* All measurements start at this node's own x_0, which p2pi_model_transfer_start returns for the argument 1. */
 #include "core/node/protocol/startup/estimation.h"
 
 #include "core/base/fail.h"
@@ -27,6 +28,7 @@ make_test_engine(p2pi_machine *self, double smoothness, double convexity, bool i
     void *zeros;
     p2p_status st;
 
+    /* An application-driven loop has already supplied x_0, and a built-in problem has no callbacks to mute. */
     if (self->setup.start.data != NULL || p2pi_problem_is_built_in(self->provider->problem))
         return p2pi_engine_setup_try(self, smoothness, convexity, is_random);
     if ((zeros = calloc(self->node.dim, p2p_dtype_size(self->node.type))) == NULL)
@@ -111,6 +113,8 @@ find_wanted(p2pi_machine *self)
 /*
  * A Hessian would bypass the application's filter, so a node with a filter does not measure one. Test:
  * a_node_with_a_filter_measures_no_hessian.
+ *
+ * The filter of a simulated attacker (given.role) does not count.
  */
 static p2p_status
 begin_robust_precond(p2pi_machine *self)
@@ -142,6 +146,7 @@ advance_robust_precond(p2pi_machine *self)
     if (self->robust_precond == NULL)
         P2P_TRY(begin_robust_precond(self));
     P2P_TRY(compute_robust_precond(self));
+    /* The agreement on the Hessians runs in the provider. */
     if (p2pi_provider_waits(self->provider))
         P2P_TRY(p2pi_provider_advance(self->provider, p2pi_handshake_complete(self->handshake)));
     P2P_TRY(p2pi_robust_precond_advance(self->robust_precond));
@@ -185,6 +190,7 @@ use_gradient(p2pi_machine *self, p2p_view g)
     return p2pi_robust_precond_use(self->robust_precond, g);
 }
 
+/* Store the estimates and release the estimator. They are not used if the gradients turned out to be random. */
 static void
 conclude(p2pi_machine *self)
 {
@@ -193,6 +199,7 @@ conclude(p2pi_machine *self)
     p2pi_estimator_destroy(&self->estimate.running);
 }
 
+/* Start the estimator, and run it to completion unless an application-driven loop must be asked for each gradient. */
 static p2p_status
 begin(p2pi_machine *self)
 {
@@ -275,7 +282,10 @@ p2pi_estimation_fill(const p2pi_machine *self, double *smoothness, double *conve
     return wanted != 0 ? P2PI_ESTIMATED : P2PI_GIVEN;
 }
 
-/* The agreed constants may include another node's estimate even if this node needed none. */
+/*
+ * The agreed constants may include another node's estimate even if this node needed none. The agreement computes
+ * maxima, so it holds mu negated.
+ */
 void
 p2pi_estimation_log(const p2pi_machine *self, const double *agreed, int level)
 {

@@ -36,7 +36,10 @@ log_mixing(const p2pi_machine *self, int level)
                       v->aggregator.s, v->mixing.s);
 }
 
-/* A neighbour that has ended or is quarantined keeps its state. */
+/*
+ * A neighbour that has ended or is quarantined keeps its state. In a joint start, the edge is live if the neighbour
+ * took part in the agreement (p2pi_quorum_includes).
+ */
 static void
 open_edge(p2pi_machine *self, size_t i, bool joining)
 {
@@ -76,6 +79,7 @@ open_edges(p2pi_machine *self, bool joining)
 {
     for (size_t i = 0; i < self->node.near.degree; i++)
         open_edge(self, i, joining);
+    /* Link-state updates that arrived during start-up have not reached the engine yet. */
     if (!isnan(self->node.graph.changed_at))
         p2pi_edge_events_graph(self);
     for (size_t i = 0; i < self->node.near.degree && !joining; i++)
@@ -107,10 +111,16 @@ p2pi_first_round_begin(p2pi_machine *self, bool joining)
     p2pi_recording_warning(self, level);
     log_granularity(self, level);
     log_mixing(self, level);
+    /*
+     * model_sync exists if every node is a robust server. Tolerating f equivocating nodes then takes 3 f + 1 servers.
+     */
     if (self->model_sync != NULL && node->near.degree < 3 * node->tolerated)
         p2pi_node_log(node, P2P_LOG_WARNING,
                       "a node that equivocates can drive %zu servers apart: use %zu nodes, or topology star",
                       node->near.degree + 1, 3 * node->tolerated + 1);
+    /*
+     * Record this node's own absence. Without a checkpoint, its start is the round given by the neighbour's WELCOME.
+     */
     if (joining && !p2pi_service_has_one_member(self))
         p2pi_absences_join(p2pi_link_state_absences(self->link_state), node,
                            self->resumed.round > 0 ? node->round : self->absent_from);

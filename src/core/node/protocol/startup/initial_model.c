@@ -1,3 +1,8 @@
+/*
+ * The local x_0 can come from an application-driven loop (setup.start), a trained model (node.start) or the problem.
+ * The model transfer component stores both it and any model fetched from the neighbours. p2pi_model_transfer_start
+ * returns the local point if its last argument is set, and otherwise prefers the fetched one.
+ */
 #include "core/node/protocol/startup/initial_model.h"
 
 #include "core/base/fail.h"
@@ -84,7 +89,8 @@ p2pi_initial_model_get(const p2pi_machine *self)
 /*
  * Returns true if a node that joins needs no model from this one, because it will copy the common state. The root of
  * a star copies no common state, so it needs the model of a worker. The trait `repeats` means that all nodes
- * replicate that state, so that any of them can supply it.
+ * replicate that state, so that any of them can supply it. `ignores_start` means that nothing but the common state
+ * depends on x_0.
  */
 static bool
 gives_common_state(const p2pi_machine *self)
@@ -100,6 +106,10 @@ p2pi_initial_model_serve(p2pi_machine *self)
     /* computing x can be expensive */
     if (self->node.lacks_model || !p2pi_model_transfer_is_asked(self->model_transfer))
         return;
+    /*
+     * Before the rounds there is no iterate, so the stored initial point is served. A node that will copy the common
+     * state gets only the application's data (p2p_node_keep).
+     */
     if (self->node.phase != P2PI_RUNNING)
         p2pi_model_transfer_serve(self->model_transfer, (p2p_view){ 0 });
     else if (gives_common_state(self))
@@ -116,6 +126,9 @@ p2pi_initial_model_serve(p2pi_machine *self)
 static bool
 may_be_mixed(const p2pi_machine *self)
 {
+    /*
+     * `divided` means that vectors are sent in several parts. run.point is cleared when the first layer is reported.
+     */
     if (self->node.phase != P2PI_RUNNING || !p2pi_engine_traits_of(self->engine)->divided)
         return false;
     return !gives_common_state(self) && self->run.activity >= P2PI_COMPUTING && self->run.point.data == NULL;
@@ -134,6 +147,7 @@ p2pi_initial_model_reply(p2pi_machine *self, size_t i)
 static p2p_status
 fetch_common(p2pi_machine *self)
 {
+    /* p2pi_initial_model_add_digest stored nothing if this node has the default x_0 of a built-in problem. */
     if (p2pi_model_transfer_start(self->model_transfer, 1).data == NULL) {
         P2P_TRY(p2pi_initial_model_store(self));
         if (p2pi_tree_is_root(&self->node))

@@ -41,6 +41,8 @@ conclude(p2pi_machine *self, p2p_view second)
 /*
  * A node that resumes takes the result from its checkpoint, because its method must stay the same.
  * Test: test_an_own_loop_resumes_and_ends_with_one_model.
+ *
+ * Other nodes evaluate at their own x_0 (the 1 for p2pi_model_transfer_start).
  */
 static p2p_status
 begin(p2pi_machine *self)
@@ -58,6 +60,7 @@ begin(p2pi_machine *self)
     if (self->noise.vectors == NULL)
         return p2pi_fail_memory("node", VECTORS * bytes);
     p2p_vec_copy(vector_of(self, START), p2pi_model_transfer_start(self->model_transfer, 1));
+    /* The application supplies the two gradients later, through p2pi_noise_test_use. */
     if (p2pi_has_app_loop(self))
         return P2P_OK;
     for (size_t g = FIRST; g <= SECOND; g++)

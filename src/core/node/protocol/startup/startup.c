@@ -1,3 +1,11 @@
+/*
+ * agreed[k] holds the results of phase k, and `phases` counts the completed phases. The entry P2PI_AGREED_UNKNOWN
+ * says how reliable L and mu are: given by every node (0), estimated, unknown, or affected by stochastic gradients.
+ *
+ * A run is robust if it tolerates Byzantine neighbours (node.tolerated > 0). A continuous node is founded
+ * (is_founded) if it has saved the start values of an earlier start-up. The provider's problem is NULL while the
+ * sites have yet to pool their column statistics.
+ */
 #include "core/node/protocol/startup/startup.h"
 
 #include "core/aggregate/aggregator_family.h"
@@ -54,6 +62,7 @@ curvature_of(const p2pi_machine *self, curvature *out)
     const p2pi_planned_constants planned = p2pi_plan_constants(self->node.values, problem, p2pi_config_facts(self));
 
     *out = (curvature){ 0 };
+    /* The method measures the curvature itself. */
     if (planned.are_ignored)
         return P2P_OK;
     if (planned.scales != NULL) {
@@ -231,6 +240,8 @@ load_checkpoint(p2pi_machine *self, uint32_t round, int joining, bool *has_state
  * If every node is a root, the models differ until all edges are restored. A restore round follows the later of the
  * two ends, so beginning one round ahead of the neighbours gives all edges the same one. Test:
  * a_node_that_joins_begins_in_the_round_of_its_model.
+ *
+ * The engine traits for these two cases are `holds` (dual vectors) and `repeats` (every node is a root).
  */
 static uint32_t
 first_round(const p2pi_machine *self, uint32_t model)
@@ -302,6 +313,10 @@ begin(p2pi_machine *self, int joining, uint32_t round)
         p2pi_termination_start(&self->termination);
         p2pi_optimality_reset(self->optimality);
     }
+    /*
+     * The node has no dual vectors. If the neighbour also left the model out of its reply, the rounds must wait for
+     * the common state, which contains it (recovery/rejoin.h).
+     */
     if (joining && !has_state) {
         p2pi_dual_retention_join(self);
         self->node.lacks_model = p2pi_model_transfer_is_left_out(self->model_transfer) &&
@@ -327,6 +342,7 @@ report_numbers(p2pi_machine *self)
     p2pi_numbers total = { 0 };
 
     P2P_TRY(p2pi_start_values_report(self->start_values, &total));
+    /* Only the root gets totals, and only once all its children have reported. */
     if (total.count == 0)
         return P2P_OK;
     if (searches && total.values[P2PI_AGREED_UNKNOWN] != P2PI_ESTIMATED)
@@ -385,7 +401,8 @@ prepare_join(p2pi_machine *self, size_t i)
 /*
  * Begin the rounds after the agreement. If the others resume from a round that this node cannot match, because it has
  * no checkpoint or only an older one (prefers_newest), it joins as after a failure. It sends its invitations
- * immediately, so that the neighbours do not wait for it.
+ * immediately, so that the neighbours do not wait for it. It cannot tell which neighbours hold the model, so it
+ * starts the fetch with neighbour 0 but asks them all.
  */
 static p2p_status
 begin_or_join(p2pi_machine *self)
@@ -443,6 +460,7 @@ check_smoothness(p2pi_machine *self)
     int depends = 0;
 
     P2P_TRY(curvature_of(self, &c));
+    /* Robust runs are handled by make_stable_engine. Otherwise, compare only with an L that every node has given. */
     if (self->node.tolerated > 0 || agreed[P2PI_AGREED_UNKNOWN] > 0 ||
         c.smoothness <= EQUAL_L_FACTOR * agreed[P2PI_AGREED_L])
         return P2P_OK;
@@ -500,6 +518,7 @@ check_members(const p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
 
+    /* SIZE_MAX means that no key was removed. With min-nodes, the swarm can start without that member. */
     if (node->layout->removed == SIZE_MAX || p2pi_quorum_allows_latecomers(node))
         return P2P_OK;
     for (size_t i = 0; i < node->near.degree; i++)
@@ -562,6 +581,8 @@ leave_opening(p2pi_machine *self)
  * Returns true while a restarted application-driven loop on a complete graph should briefly wait for more handshakes.
  * Its neighbours reconnect at different times, so its edges would otherwise be restored in different rounds and the
  * models would differ meanwhile (see first_round). Test: a_program_waits_for_all_handshakes_before_it_joins.
+ *
+ * Vacant seats (p2pi_is_empty) are not awaited.
  */
 static bool
 awaits_handshakes(const p2pi_machine *self)
@@ -577,6 +598,10 @@ awaits_handshakes(const p2pi_machine *self)
     return false;
 }
 
+/*
+ * The phase is tested afresh for each step, because one call may pass through several, and an error ends the node. A
+ * missing engine after phase 0 means that the node has not yet made its proposal for phase 1.
+ */
 void
 p2pi_startup_advance(p2pi_machine *self, int report)
 {
@@ -626,6 +651,10 @@ p2pi_startup_separate(p2pi_machine *self, size_t i, uint32_t session)
     static const p2pi_bye bye = { .end = P2P_END_LEFT, .final = 1 };
     const int order = p2pi_readmission_order(self->readmission, i);
 
+    /*
+     * order is negative if the neighbour is in an earlier run, positive for a later one, and 0 if it may be in this
+     * one.
+     */
     if (order == 0 || p2pi_takes_part(&self->node, i))
         return;
     if (session == self->node.sessions[i].number)
@@ -675,6 +704,7 @@ p2pi_startup_missed(p2pi_machine *self, size_t i)
         p2pi_handshake_greet_again(self->handshake, i);
 }
 
+/* why_unused is set if this node has ignored its continuous-mode state file. A refusal is then not fatal. */
 void
 p2pi_startup_refused(p2pi_machine *self, size_t i, int running, const char *why)
 {
