@@ -1,4 +1,9 @@
-/* Chooses the chunk size, and tests whether the compressors can work chunk by chunk (chunks.h). */
+/*
+ * Chooses the chunk size, and tests whether the compressors can work chunk by chunk (chunks.h).
+ *
+ * `whole` is the method's instance on the undivided vector. Each kind of message that it sends has a transfer, which
+ * is `plain` if the message is uncompressed.
+ */
 #include "core/engine/chunks.h"
 
 #include "core/compress/compressor_traits.h"
@@ -31,6 +36,8 @@ bits_of(const p2p_compressor *compressor)
 /*
  * An absolute parameter, such as k=10 or a rank, would apply to every chunk and so multiply the traffic. This is
  * detected by comparing the bits per entry on a chunk with those on the whole vector.
+ *
+ * A compressor that keeps state between rounds or works layer by layer is never split.
  */
 static bool
 fits(const p2pi_transfer *t, size_t entries)

@@ -1,6 +1,11 @@
 /*
  * The send and receive functions of p2popt/method.h. They validate the call and forward it to the collective's route.
  * Those that return no status record misuse in p2pi_part.mistake.
+ *
+ * A collective is a reusable group operation, and its route is its communication pattern, such as gossip or gather.
+ * It has one transfer (a set of messages) per compressor, of which c->used is the current one. Within a stage,
+ * c->active means that it has sent, and c->arrived that the neighbours' messages are in. Group members 0 .. degree -
+ * 1 are the neighbours, and member `degree` is this node.
  */
 #include "core/engine/part.h"
 
@@ -30,7 +35,10 @@ check_shape(const p2p_context *m, const char *function, p2p_view v, p2p_view sha
 
 /* ---- senders */
 
-/* Returns true if the method may choose senders now, and if so makes the group use self->chosen. */
+/*
+ * Returns true if the method may choose senders now, and if so makes the group use self->chosen. That array exists
+ * only if the method has opened a gather or a plain all-reduce.
+ */
 static bool
 may_choose(p2pi_part *self, size_t count)
 {
@@ -41,6 +49,7 @@ may_choose(p2pi_part *self, size_t count)
     return self->mistake == NULL;
 }
 
+/* Choose `count` senders from a random stream that all nodes share. Returns 1 if this node is among them. */
 int
 p2p_sample(p2p_context *m, size_t count, uint32_t round)
 {
@@ -67,6 +76,7 @@ p2p_select(p2p_context *m, const unsigned char *sends)
 
 /* ---- sending */
 
+/* Select compressor i for this stage: 0 is the main one, followed by the c->others alternatives. */
 void
 p2p_use_other(p2p_context *m, p2p_collective *c, size_t i)
 {
@@ -106,7 +116,11 @@ activate(p2pi_part *self, p2p_collective *c)
     self->hops = c->hops > self->hops ? c->hops : self->hops;
 }
 
-/* Implements p2p_send and, with `change` set, p2p_send_change. */
+/*
+ * Implements p2p_send and, with `change` set, p2p_send_change. The latter compresses x itself instead of its
+ * difference from the reference. Only a P2P_OPTIONAL collective may replace its message by sending again, and not
+ * with error feedback (P2P_ERROR), which the first message has already updated.
+ */
 static p2p_status
 send(p2p_context *m, p2p_collective *c, p2p_view x, int change)
 {
@@ -121,6 +135,7 @@ send(p2p_context *m, p2p_collective *c, p2p_view x, int change)
     if (x.data != NULL)
         P2P_TRY(check_shape(m, "p2p_send", x, c->shape));
     activate(self, c);
+    /* If stragglers are skipped, the gain travels with the message so that both ends of an edge use the same one. */
     c->used->gain = m->dual_gain;
     return c->route->send(c, p2pi_filter_own(c, x), change);
 }
@@ -137,6 +152,10 @@ p2p_send_change(p2p_context *m, p2p_collective *c, p2p_view d)
     return send(m, c, d, 1);
 }
 
+/*
+ * Decode this node's own message into q, unless the route has kept the result in c->sent. A P2P_RELAY broadcast may
+ * consist of forwarded messages, so it is read as a receiver would read it.
+ */
 p2p_status
 p2p_sent(p2p_context *m, p2p_collective *c, p2p_vec q)
 {
@@ -159,6 +178,7 @@ p2p_remembered(const p2p_context *m, const p2p_collective *c)
     return c != NULL ? p2p_view_of(c->stored) : p2p_nothing;
 }
 
+/* Scale the error feedback residual, if c has one. `rescaled` records that the round can no longer be repeated. */
 void
 p2p_rescale(p2p_context *m, p2p_collective *c, double factor)
 {
@@ -203,6 +223,10 @@ p2p_receive_into(p2p_context *m, p2p_collective *c, double a, p2p_view y, double
     return p2pi_mix(c, a, a != 0 ? y : p2p_view_of(z), b, z);
 }
 
+/*
+ * Compute s = sum_j w_ij (v_i - v_j) over the gossiped vectors, and add gain times each edge's term to its dual
+ * vector. out.z receives s, or y + a s if `out` has a y. Both `duals` and out.z are optional.
+ */
 static p2p_status
 laplacian(p2p_context *m, const char *function, p2p_collective *c, double gain, p2p_duals *duals,
           p2pi_gossip_result out)
@@ -251,6 +275,10 @@ read_member(const p2p_collective *c, size_t j, p2p_heard *out)
     return p2pi_transfer_get(c->used, j, v) == P2P_OK;
 }
 
+/*
+ * Read the i-th member that was heard, in order of rank and including this node, or return 0 if there is none. A
+ * gather omits a root that abstains because it has no more data.
+ */
 int
 p2p_hear_one(p2p_context *m, p2p_collective *c, size_t i, p2p_heard *out)
 {
@@ -272,6 +300,10 @@ p2p_hear_one(p2p_context *m, p2p_collective *c, size_t i, p2p_heard *out)
     return 0;
 }
 
+/*
+ * Read the tags (scalars sent with a vector) of the i-th neighbour heard, or return 0 if there is none. Empty
+ * messages and those from another restart cycle do not count.
+ */
 int
 p2p_tags_of(p2p_context *m, const p2p_collective *c, size_t i, float *tags)
 {
@@ -291,6 +323,10 @@ p2p_tags_of(p2p_context *m, const p2p_collective *c, size_t i, float *tags)
     return 0;
 }
 
+/*
+ * Expose the reference vectors at both ends of each edge, for a method that does its own mixing. That would bypass a
+ * robust aggregator, so it is refused if one applies to c (`is_screened`).
+ */
 p2p_status
 p2p_edges(p2p_context *m, p2p_collective *c, const p2p_edge **edges, size_t *count)
 {

@@ -1,4 +1,13 @@
-/* Implements p2p_open, which validates the configuration of a collective, chooses its route and allocates it. */
+/*
+ * Implements p2p_open, which validates the configuration of a collective, chooses its route and allocates it.
+ *
+ * A collective is a group operation that a method opens once and uses in every round. Its route is the communication
+ * pattern, and its memory is the state that compensates for compression: none (P2P_FORGET), error feedback
+ * (P2P_ERROR), reference vectors (P2P_REFERENCE) or one vector per node at the root (P2P_STORED). P2P_BY_RULE
+ * combines its vectors with the configured aggregator, and screening.robust means that this is not the mean.
+ * p2popt/method.h defines the other flags. `traits` are those of the compressor that the method names, or 0 if it
+ * uses the configured one.
+ */
 #include "core/base/rotation_flags.h"
 #include "core/base/sized.h"
 #include "core/engine/part.h"
@@ -70,6 +79,7 @@ wrong_tags(const p2pi_part *self, const p2p_collective_config *c)
         return "P2P_WEIGHTED needs a tag, and the aggregator mean";
     if ((c->flags & P2P_RESTARTS) && (!(c->flags & P2P_WEIGHTED) || c->memory != P2P_REFERENCE || c->dim > 0))
         return "P2P_RESTARTS needs P2P_WEIGHTED, P2P_REFERENCE and the size of the iterate";
+    /* `coordinates` exists if an earlier collective has enabled P2P_RESTARTS. */
     if (self->collectives != NULL && ((c->flags & P2P_RESTARTS) || self->coordinates != NULL))
         return "P2P_RESTARTS allows only one collective";
     return NULL;
@@ -96,7 +106,10 @@ wrong_memory(const p2p_collective_config *c, p2p_view shape)
     return c->of != NULL && c->of->references == NULL ? "the collective `of` has no references" : NULL;
 }
 
-/* Most of these conditions arise because a robust aggregator needs one complete vector from every sender. */
+/*
+ * Most of these conditions arise because a robust aggregator needs one complete vector from every sender. P2P_STORED
+ * is exempt, as the aggregator then sees the stored vectors instead of the messages.
+ */
 static const char *
 wrong_use(const p2pi_part *self, const p2p_collective_config *c)
 {
@@ -160,6 +173,7 @@ wrap_compressor(p2pi_part *self, const char *wrapper)
     return P2P_OK;
 }
 
+/* Implements P2P_SCALED, which divides an unbiased compressor by 1 + omega to make it contractive. */
 static p2p_status
 scale_compressor(p2pi_part *self)
 {
@@ -263,6 +277,7 @@ p2p_open(p2p_context *m, p2p_collective **out, const p2p_collective_config *give
     unsigned traits = 0;
 
     *out = NULL;
+    /* A caller that leaves `size` at 0 provides only the members up to `power`. */
     if (given->size == 0)
         memcpy(&config, given, P2PI_SIZE_WITH(p2p_collective_config, power));
     else

@@ -1,6 +1,10 @@
 /*
  * Rejects combinations of settings that cannot work (compatibility.h). The declared_* functions test the method's
  * traits, and the used_* functions test what its `start` did (p2pi_part.uses).
+ *
+ * A part is one instance of the method. In its `comm`, screening.robust means that the aggregator is not the mean,
+ * screening.gossip that such an aggregator replaces the weighted mean of gossip, and `radio` is the simulated noisy
+ * channel, if any. setting.topology is 0 for a static, undirected graph.
  */
 #include "core/engine/compatibility.h"
 
@@ -18,6 +22,10 @@ is_auto(const char *compressor)
     return compressor != NULL && strcmp(compressor, P2P_COMPRESSOR_AUTO) == 0;
 }
 
+/*
+ * A P2P_ABSOLUTE compressor bounds its error only within a fixed range. Unless it also has a relative error bound,
+ * the method must supply that range. `has` holds the compressor's traits.
+ */
 static p2p_status
 check_range(const p2pi_part *part, unsigned has)
 {
@@ -30,6 +38,11 @@ check_range(const p2pi_part *part, unsigned has)
                     part->configured, part->method->entry.name);
 }
 
+/*
+ * A method whose default compressor is "auto" takes its compression from its options, and accepts a configured
+ * compressor only if it has the uplink option `up`. The range test is postponed for a method that may rotate the
+ * compressor, because the rotation also normalises the vector.
+ */
 static p2p_status
 declared_compressor(const p2pi_part *part, unsigned has)
 {
@@ -130,7 +143,11 @@ count_states(const p2pi_part *part, p2pi_state_kind kind)
     return count;
 }
 
-/* Before the method has started, only some of the obstacles can be detected. */
+/*
+ * Before the method has started, only some of the obstacles can be detected. P2P_METHOD_PATIENT declares support for
+ * skipping stragglers, which requires a single stage of gossip per round. A second set of duals is the running mean
+ * of periodic restarts (restart.h).
+ */
 const char *
 p2pi_obstacle_to_skipping(const p2pi_part *part)
 {
@@ -247,6 +264,8 @@ used_aggregator(const p2pi_part *part)
 
 /*
  * A radio channel supports only all-reduce and plain weighted means. Duals and trackers would accumulate its noise.
+ *
+ * `mixes` recognises the latter: a single gossip collective without compression, duals or a robust aggregator.
  */
 static p2p_status
 used_channel(const p2pi_part *part)
@@ -297,6 +316,7 @@ warn_if_inexact(p2pi_part *part)
                          part->warning[0] != '\0' ? "; " : "", part->setting.method, cause.s);
 }
 
+/* Returns true if no collective loses information. Those with stream 0 do not compress. */
 static bool
 is_lossless(const p2pi_part *part)
 {
@@ -307,6 +327,9 @@ is_lossless(const p2pi_part *part)
     return true;
 }
 
+/*
+ * P2P_METHOD_SEARCH (automatic tuning) implies exactness, because only methods that reach the optimum may declare it.
+ */
 bool
 p2pi_is_exact(const p2pi_part *part)
 {

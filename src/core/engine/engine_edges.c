@@ -1,4 +1,10 @@
-/* Applies edge failures, resynchronisation and checkpointing to every part of an engine. */
+/*
+ * Applies edge failures, resynchronisation and checkpointing to every part of an engine.
+ *
+ * A part is an instance of the method on one range of the vectors. "Shared" state belongs to the two ends of an edge,
+ * such as reference and dual vectors, whereas "common" state is identical at all nodes. An export of either
+ * concatenates those of the parts. engine.h documents the public functions.
+ */
 #include "core/engine/engine_state.h"
 
 #include "core/base/assertion.h"
@@ -153,6 +159,7 @@ p2pi_engine_common_export(const p2pi_engine *self, uint8_t *out)
     p2pi_engine_visit_common(self, append_bytes, &w);
 }
 
+/* All parts are validated before any is overwritten, so that an invalid export changes nothing. */
 p2p_status
 p2pi_engine_follow(p2pi_engine *self, const uint8_t *bytes, size_t len)
 {
@@ -182,6 +189,8 @@ p2pi_engine_root_model(const p2pi_engine *self)
 /*
  * Some methods send before their first gradient, which may already have updated error feedback or a stateful
  * compressor. A summed collective is exempt, because it updates its error only in its last hop.
+ *
+ * t->out is set if the transfer is used in this hop, and `rescaled` if p2p_rescale has scaled the error feedback.
  */
 static bool
 has_changed_state(const p2pi_part *part)
@@ -205,6 +214,10 @@ p2pi_engine_can_repeat(const p2pi_engine *self)
     return self->at.stage == 0;
 }
 
+/*
+ * `coordinates` is the preconditioner's change of variables. `initialised` is needed only if the method's `initial`
+ * callback is deferred to the first round, where it would otherwise overwrite the restored state.
+ */
 p2p_status
 p2pi_engine_memory(p2pi_engine *self, p2pi_memory_fn *visit, void *user)
 {

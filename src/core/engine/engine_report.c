@@ -1,4 +1,9 @@
-/* Reports on an engine: its iterate, traffic counters, resolved parameters, warnings and error messages. */
+/*
+ * Reports on an engine: its iterate, traffic counters, resolved parameters, warnings and error messages.
+ *
+ * A part is an instance of the method on one range of the vectors. All parts have the same options, so the first one
+ * stands for the others.
+ */
 #include "core/engine/engine_state.h"
 
 #include "core/base/crc32.h"
@@ -18,6 +23,7 @@ p2pi_engine_traits_of(const p2pi_engine *self)
     return &self->traits;
 }
 
+/* Undo the change of variables in effect: the preconditioner (`coordinates`), or else the column scales. */
 p2p_view
 p2pi_engine_iterate(const p2pi_engine *self)
 {
@@ -81,7 +87,10 @@ p2pi_engine_counts(const p2pi_engine *self)
     return sum;
 }
 
-/* Extrapolates from the current window to the whole vector, because only its messages are in memory. */
+/*
+ * Extrapolates from the current window to the whole vector, because only its messages are in memory. A neighbour
+ * whose distance is unknown (NaN) is left out.
+ */
 double
 p2pi_engine_disagreement(const p2pi_engine *self)
 {
@@ -130,6 +139,7 @@ p2pi_engine_reserve_parameters(p2pi_engine *self)
     return self->parameters != NULL ? P2P_OK : P2P_ENOMEM;
 }
 
+/* The text is cached, and is formatted again only if the checksum of the options has changed. */
 const char *
 p2pi_engine_parameters(const p2pi_engine *self)
 {
@@ -171,6 +181,11 @@ p2pi_engine_warning(p2pi_engine *self)
     return read;
 }
 
+/*
+ * Add context to P2P_EDIVERGED. If the finiteness test was left to the parts (`unchecked`), a faulty gradient also
+ * appears as divergence, so it is diagnosed here. The advice is omitted for a parameter-server method without a step
+ * size, which has neither parameter.
+ */
 p2p_status
 p2pi_engine_explain(const p2pi_engine *self, p2p_status st)
 {

@@ -1,6 +1,12 @@
 /*
  * The state machine of a round (see p2pi_action in engine_state.h). Each action does some work, selects the next
  * action, and may produce a task for the driver.
+ *
+ * A round makes one or more passes through the method's stages (gradient, send, receive), and a stage consists of
+ * hops, each one exchange with the neighbours. A long vector is split into parts, each with its own instance of the
+ * method. To bound memory, only a window of consecutive parts, at.first .. at.end - 1, communicates at a time. Group
+ * member `degree` is this node. With a preconditioner, the method works in transformed variables (`coordinates`),
+ * which stay fixed for one restart cycle and are centred on its origin. Cycle 0 means no preconditioner.
  */
 #include "core/engine/engine_state.h"
 
@@ -88,6 +94,7 @@ p2pi_engine_round(p2pi_engine *self, uint32_t round)
     convert_restored_iterate(self);
     self->at.round = round;
     self->at.action = self->initialised ? P2PI_BEGIN_ROUND : P2PI_ASK_INITIAL;
+    /* A new cycle first needs the gradient at its origin, from which it corrects all later gradients. */
     if (coordinates != NULL && p2pi_coordinates_origin(coordinates).data != NULL)
         self->at.action = P2PI_ASK_ORIGIN;
 }
@@ -132,6 +139,7 @@ ask_initial(p2pi_engine *self, p2pi_task *task)
     return ask_gradient(self, p2pi_first_part(self)->method->initial_point, task);
 }
 
+/* The method sets context.again to request another gradient and another call, as in a step size search. */
 void
 p2pi_engine_run_initial(p2pi_engine *self)
 {
@@ -145,6 +153,10 @@ p2pi_engine_run_initial(p2pi_engine *self)
     self->initialised = !p2pi_first_part(self)->context.again;
 }
 
+/*
+ * Set each part's step size and mixing weights, and record x for the divergence test. A step size that is still auto
+ * is adaptive, and a divergence scale of 0 reduces the test to one for finiteness.
+ */
 static p2p_status
 begin_round(p2pi_engine *self)
 {
@@ -197,6 +209,7 @@ begin_stage(p2pi_engine *self, p2pi_task *task)
     for (size_t i = 0; i < self->parts.count; i++)
         p2pi_stage_begin(self->parts.at[i], self->at.stage);
     begin_hop(&self->at);
+    /* In a fixed-duration round, the driver decides at the start of each pass whether it is the last. */
     if (first->paced && first->stage == first->method->stages)
         self->at.action = P2PI_LOCAL_STEP;
     return ask_gradient(self, first->stage->send_point, task);
@@ -291,6 +304,9 @@ hand_out(p2pi_engine *self, p2pi_task *task)
 
 /*
  * Zero-copy sending needs a long message of known size. A compressor that has filled its bound probably will again.
+ *
+ * P2PI_LOCAL and P2PI_RECEIVED mark transfers in which this node transmits nothing, and `plain` ones are
+ * uncompressed.
  */
 static bool
 is_worth_placing(const p2pi_transfer *t)
@@ -313,6 +329,7 @@ p2pi_engine_place(p2pi_engine *self, p2pi_place_fn *provide, void *user)
 
 /* ---- receiving */
 
+/* Messages are numbered consecutively across the window, so find the part that owns this one. */
 p2p_status
 p2pi_engine_hear(p2pi_engine *self, size_t neighbour, uint32_t number, p2pi_message message)
 {
@@ -339,6 +356,8 @@ has_all(const p2pi_engine *self, size_t member, size_t end)
 /*
  * Record whether a member was heard in the unclosed parts before `end`. If the edge has references or duals
  * (`tracked`), a missed message leaves its ends inconsistent, so it is dropped unless stragglers are skipped.
+ *
+ * `heard` also requires that this hop carries vectors from the member. `fresh` marks an edge restored in this hop.
  */
 static void
 note_heard(p2pi_engine *self, size_t member, size_t end)
@@ -358,6 +377,7 @@ note_heard(p2pi_engine *self, size_t member, size_t end)
     }
 }
 
+/* Process the received messages of the parts before `end`. A hop that has sent nothing expects nothing either. */
 static p2p_status
 close_parts(p2pi_engine *self, size_t end)
 {
@@ -394,6 +414,7 @@ close_hop(p2pi_engine *self)
     const p2p_status st = close_parts(self, self->at.end);
     const bool complete = first->hop >= first->hops;
 
+    /* Only hops with messages are numbered, since the driver never sees the others. */
     for (size_t i = 0; i < self->parts.count; i++)
         self->parts.at[i]->comm.hop.number += self->at.handed > 0;
     if (complete) {
@@ -493,6 +514,7 @@ act(p2pi_engine *self, p2pi_task *task)
     }
 }
 
+/* P2PI_TASK_TIME also means "no task yet", so it is the result if the engine has to wait before it finds one. */
 p2p_status
 p2pi_engine_next(p2pi_engine *self, p2pi_task *task)
 {

@@ -1,4 +1,10 @@
-/* Creates an engine from its configuration and prepares it for the first round. */
+/*
+ * Creates an engine from its configuration and prepares it for the first round.
+ *
+ * A part is an instance of the method on one range of the vectors. Its `agreed` array points to the numbers that
+ * start-up replaces by their swarm-wide maximum. gradients.final is non-NULL if the driver computes the gradients, as
+ * in an application-driven loop, and P2P_PROBLEM_ZERO means pure averaging, with f = 0.
+ */
 #include "core/engine/compatibility.h"
 #include "core/engine/engine_state.h"
 
@@ -14,6 +20,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+/* Allocate a zeroed vector with the problem's dimension and type. */
 static p2p_status
 new_vector(p2pi_engine *self, p2p_vec *out)
 {
@@ -95,6 +102,9 @@ initialise(p2pi_engine *self)
 /*
  * Set up divergence detection. If the gradient at x_0 is not available yet, the scale is learnt during the first
  * rounds, for long enough that the most distant node's gradient takes effect.
+ *
+ * The scale is max(||x_0||, step ||g_0||), with g_0 converted ("pulled") to the method's variables. Nothing is learnt
+ * with P2P_METHOD_AVERAGES, whose x is the result of a single round and may change by any amount.
  */
 static p2p_status
 watch_movement(p2pi_engine *self)
@@ -143,11 +153,15 @@ traits_of(const p2pi_parts *parts)
     t.gossips = (first->uses & P2PI_USES_GOSSIP) != 0;
     t.ring = g->graph == P2PI_RING;
     t.common = first->comm.x->kind == P2PI_STATE_COMMON;
+    /* A single worker depends on the centre only if they have a common model. */
     t.centre = g->graph == P2PI_STAR && g->rank == 0 && g->degree > (t.common ? 0 : 1);
     t.holds = p2pi_holds_duals(&first->comm) || (first->method->traits & P2P_METHOD_LOCAL);
     t.repeats = g->graph != P2PI_STAR && p2pi_resync_has_common(&first->comm);
     t.needs_edges = (first->uses & P2PI_USES_ROOT) || (p2p_topology_traits(g->topology) & P2P_TOPOLOGY_DIRECTED) ||
                     (first->method->traits & P2P_METHOD_LOCAL) || !(first->method->traits & P2P_METHOD_EXACT);
+    /*
+     * `sends` is NULL on a static graph. Edges with references or duals (`tracked`) are used in every round anyway.
+     */
     t.uniform = (!(first->uses & P2PI_USES_ROOT) || g->graph == P2PI_COMPLETE) && (g->sends == NULL || g->tracked);
     t.guides_checks = first->method->conclude != NULL && !(first->method->traits & P2P_METHOD_LOCAL);
     t.explores = first->context.explores;
@@ -186,7 +200,10 @@ start_parts(p2pi_engine *self, p2pi_engine_config config)
     return self->threads > 1 ? p2pi_thread_pool_new(&self->thread_pool, self->threads - 1) : P2P_OK;
 }
 
-/* A method's vectors either start at 0 or are derived from x_0. The two cannot be told apart if x_0 is 0. */
+/*
+ * A method's vectors either start at 0 or are derived from x_0. The two cannot be told apart if x_0 is 0. Otherwise,
+ * if only the common state is non-zero, a node that copies it from a neighbour has no use for x_0.
+ */
 static bool
 ignores_start(const p2pi_engine *self)
 {

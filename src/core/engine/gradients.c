@@ -1,4 +1,9 @@
-/* Assembles the evaluation point, draws the minibatch, and computes or awaits the gradient (gradients.h). */
+/*
+ * Assembles the evaluation point, draws the minibatch, and computes or awaits the gradient (gradients.h).
+ *
+ * A part is an instance of the method on one range of the vectors. Parts are ordered from the end of the vector to
+ * its beginning, as backpropagation produces the layers.
+ */
 #include "core/engine/gradients.h"
 
 #include "core/base/clock.h"
@@ -100,6 +105,9 @@ gradient_at(p2pi_gradients *self, const p2p_context *m, p2p_view z, const size_t
     return P2P_OK;
 }
 
+/*
+ * Evaluate the gradient on the samples that the method lists, or else on minibatch m->draw, or else on all samples.
+ */
 static p2p_status
 compute(p2pi_gradients *self, const p2p_context *m, p2p_view x)
 {
@@ -121,6 +129,8 @@ compute(p2pi_gradients *self, const p2p_context *m, p2p_view x)
 /*
  * Test the gradient for finiteness. Within a stage with several parts, each part tests its own entries just before
  * using them, so that they are loaded from memory only once.
+ *
+ * A method that `explores` handles non-finite gradients itself.
  */
 static p2p_status
 check(p2pi_gradients *self, const p2pi_parts *parts, p2p_view x)

@@ -1,4 +1,10 @@
-/* Step sizes, gradient clipping and the prox, as offered to methods through p2popt/method.h. */
+/*
+ * Step sizes, gradient clipping and the prox, as offered to methods through p2popt/method.h.
+ *
+ * The method may work in transformed variables: those of a preconditioner if p2pi_part_coordinates is non-NULL, or
+ * else columns rescaled by `scales`. The regulariser or constraint set comes from the problem (its `domain`) or from
+ * the method's prox option, which is "free" if it is absent.
+ */
 #include "core/engine/method_options.h"
 
 #include "core/engine/step_schedule.h"
@@ -100,7 +106,10 @@ make_prox(p2pi_part *self)
     return P2P_OK;
 }
 
-/* Apply the separable prox of the problem or of the method (never both) to entry k, allowing for its scale. */
+/*
+ * Apply the separable prox of the problem or of the method (never both) to entry k, allowing for its scale. With x =
+ * scale z, the prox in z equals the prox in x with the step size multiplied by scale^2.
+ */
 static void
 prox_of_entry(const p2pi_part *self, double step, p2p_vec z, size_t k)
 {
@@ -149,6 +158,7 @@ p2p_restart_continues(const p2p_context *m)
     return coordinates != NULL && p2pi_coordinates_cycle(coordinates).continues;
 }
 
+/* A preconditioner always brings a prox, which confines x to its trust region. */
 int
 p2p_has_prox(const p2p_context *m)
 {
@@ -167,6 +177,7 @@ p2p_prox_is_separable(const p2p_context *m)
            p2pi_prox_is_separable(&part->prox);
 }
 
+/* Apply the prox with one step size per entry. If it is not separable, steps[0] applies to all entries. */
 p2p_status
 p2p_prox_by_entries(p2p_context *m, const double *steps, p2p_vec x)
 {
@@ -192,6 +203,7 @@ p2pi_options_start(p2pi_part *self)
     P2P_TRY(make_prox(self));
     if (!(self->options->clip_value > 0))
         return P2P_OK;
+    /* Clipping by value is the projection onto this box, whose bounds a and b are then scaled to the threshold. */
     P2P_TRY(p2pi_prox_parse(&self->box, p2pi_span_of("box:lo=-1,hi=1")));
     self->box.a *= self->options->clip_value;
     self->box.b *= self->options->clip_value;

@@ -8,6 +8,9 @@
 #include <p2popt/random.h>
 #include <stdarg.h>
 
+/*
+ * Register v for checkpoints, unless it is scratch. A rejoining node also copies P2P_COMMON state from a neighbour.
+ */
 static p2p_status
 add_state(p2pi_part *self, const char *name, p2p_keeping keeping, p2p_vec v)
 {
@@ -52,6 +55,10 @@ p2p_alloc_state(p2p_context *m, const char *name, size_t bytes)
 
 /* ---- dual vectors; a p2p_duals is a p2pi_state */
 
+/*
+ * Allocate one dual vector per edge, followed by their sum. `tracked` tells the engine that a missed message leaves
+ * the two ends of an edge inconsistent.
+ */
 static p2p_status
 add_duals(p2p_context *m, p2p_view shape, const char *name, p2p_duals **out)
 {
@@ -116,6 +123,7 @@ p2p_duals_add_up(p2p_context *m, p2p_duals *duals)
         p2pi_duals_add_up(&p2pi_part_of(m)->comm, (const p2pi_state *)duals);
 }
 
+/* duals = a duals + b others, on every edge and in their sum. `others` may be NULL. */
 void
 p2p_duals_blend(p2p_context *m, p2p_duals *duals, double a, const p2p_duals *others, double b)
 {
@@ -185,6 +193,10 @@ p2p_paced_step(const p2p_context *m)
     return p2pi_part_of(m)->local_step;
 }
 
+/*
+ * Give c's quantiser the range *first decay^k in round k. With minibatches or P2P_WIDENS, a node widens it if its
+ * reference vector cannot keep up.
+ */
 p2p_status
 p2p_range(p2p_context *m, p2p_collective *c, const double *first, double decay)
 {
@@ -197,6 +209,7 @@ p2p_range(p2p_context *m, p2p_collective *c, const double *first, double decay)
     return p2pi_shared_range_start(&c->range, c->comm);
 }
 
+/* An empty spec selects the configured compressor. *error, if wanted, is its measured relative squared error. */
 p2p_status
 p2p_constants(p2p_context *m, const char *spec, size_t dim, const p2p_compressor_constants **out, double *error)
 {
@@ -210,6 +223,7 @@ p2p_constants(p2p_context *m, const char *spec, size_t dim, const p2p_compressor
 
 /* ---- available in every callback */
 
+/* Returns 1 with probability p. Any node can reproduce the toss, and `word` distinguishes tosses within a round. */
 int
 p2p_coin(const p2p_context *m, uint32_t node, unsigned word, double p)
 {
@@ -221,6 +235,7 @@ p2p_coin(const p2p_context *m, uint32_t node, unsigned word, double p)
     return u < p;
 }
 
+/* Only one warning is stored, so a new one is discarded until the driver has read it. */
 void
 p2p_warn(p2p_context *m, const char *format, ...)
 {

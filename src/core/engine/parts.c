@@ -1,6 +1,9 @@
 /*
  * The method is first started on the undivided vector, to resolve its automatic parameters and learn whether it is
  * separable. If the vector can be divided, that instance is replaced by one per part.
+ *
+ * Parts are either groups of whole layers, of at least config->part bytes, or, if that is 0, equal chunks of
+ * config->chunk bytes. Each sees a problem restricted to its range.
  */
 #include "core/engine/parts.h"
 
@@ -43,6 +46,7 @@ least_weight(const p2p_topology *topology)
     return isfinite(least) ? least : 0;
 }
 
+/* `roots` counts the parameter servers: all nodes of a complete graph, the centre of a star, and otherwise none. */
 static void
 describe_graph(p2p_setting *s, const p2pi_group *g, const p2p_topology_figures *figures)
 {
@@ -76,6 +80,7 @@ loudest_share(const p2p_topology *topology)
     return sum / (double)sample;
 }
 
+/* Fill in what the method may know about the run. `radio` is the simulated noisy channel, if any. */
 static void
 describe_setting(p2pi_part *part, const p2pi_engine_config *config)
 {
@@ -181,6 +186,7 @@ start_part(p2pi_part *part, const p2pi_engine_config *config)
     P2P_TRY(p2pi_comm_compressor(&part->comm, names_compressor(config) ? config->compressor : "identity", 0,
                                  &compressor));
     part->comm.screening.sites = config->weights;
+    /* The aggregator's preconditioner refers to the whole vector, so a part with a restricted problem has none. */
     if (part->context.problem == config->problem)
         part->comm.screening.precond = config->precond;
     part->comm.screening.few_owners = config->few_owners;
@@ -223,7 +229,10 @@ typedef struct {
     void *options; /* resolved options, copied into every part */
 } vectors;
 
-/* Names the feature that prevents dividing the vectors, or returns NULL. All nodes get the same result. */
+/*
+ * Names the feature that prevents dividing the vectors, or returns NULL. All nodes get the same result. Agreed
+ * maxima, a change of basis, a quantiser range and clipping by norm all refer to the whole vector.
+ */
 static const char *
 obstacle(const p2pi_part *whole, size_t chunk)
 {
@@ -243,7 +252,10 @@ obstacle(const p2pi_part *whole, size_t chunk)
     return whole->comm.radio != NULL ? "the channel" : NULL;
 }
 
-/* Add a part for the entries from .. end - 1 of the vectors. */
+/*
+ * Add a part for the entries from .. end - 1 of the vectors. Concurrent parts need separate scratch pools, and part 0
+ * uses the engine's.
+ */
 static p2p_status
 add_range(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v, size_t from, size_t end,
           p2pi_part **out)
@@ -271,7 +283,10 @@ add_part(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v, s
     return start_part(part, config);
 }
 
-/* Group layers into parts of at least the requested size, starting with the last, as backpropagation does. */
+/*
+ * Group layers into parts of at least the requested size, starting with the last, as backpropagation does. If there
+ * are very many layers, `least` keeps the number of parts within P2PI_PARTS_MAX.
+ */
 static p2p_status
 add_layers(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v)
 {
@@ -313,6 +328,7 @@ divide(p2pi_parts *self, p2pi_engine_config config, vectors v, p2pi_arena *arena
     if ((v.options = p2pi_arena_take(arena, config.table->entry.param_size)) == NULL)
         return P2P_ENOMEM;
     memcpy(v.options, whole.options, config.table->entry.param_size);
+    /* With its parameters resolved, the method may not ask for scaled() or rotated() again, so apply it here. */
     if (self->wrapped != NULL) {
         snprintf(wrapped, sizeof wrapped, "%.*s(%s)", (int)strcspn(self->wrapped, "("), self->wrapped,
                  names_compressor(&config) ? config.compressor : "identity");
@@ -327,6 +343,7 @@ divide(p2pi_parts *self, p2pi_engine_config config, vectors v, p2pi_arena *arena
     return P2P_OK;
 }
 
+/* Parse the method's options, and start a single instance on the first `dim` entries. */
 static p2p_status
 start_whole(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v, size_t dim)
 {
@@ -343,6 +360,8 @@ start_whole(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v
 /*
  * Start the undivided instance. Two chunks stand in for a long vector that is going to be divided, because testing
  * the compressor on all of it would take four vectors of memory, and compressors are limited to 2^32 - 1 entries.
+ *
+ * If the trial fails or shows that the vector cannot be divided, start again at full length where that is possible.
  */
 static p2p_status
 start_undivided(p2pi_parts *self, const p2pi_engine_config *config, const vectors *v)
@@ -372,9 +391,11 @@ p2pi_parts_init(p2pi_parts *self, const p2pi_engine_config *config, p2p_vec x, p
         return P2P_OK;
     if ((why = obstacle(self->at[0], v.chunk)) == NULL)
         return divide(self, *config, v, arena);
+    /* The two-chunk stand-in remains only if the vector is too long to be used whole. */
     if (self->at[0]->context.x.dim < x.dim)
         return p2p_fail(P2P_ENOTSUP, "%zu entries: expected at most %u, because %s needs whole vectors", x.dim,
                         UINT32_MAX, why);
+    /* Compressors that treat each layer independently rule out chunks, but still allow division by layers. */
     if (config->gradient.data != NULL && config->filter == NULL && obstacle(self->at[0], 0) == NULL &&
         p2pi_hop_is_layered(&self->at[0]->comm.hop))
         return divide(self, *config, (vectors){ x, g, 0, NULL }, arena); /* the driver reports layer by layer */

@@ -1,4 +1,10 @@
-/* Invokes the method's callbacks and drives its collectives through the hops of a stage (stages.h). */
+/*
+ * Invokes the method's callbacks and drives its collectives through the hops of a stage (stages.h).
+ *
+ * A part is an instance of the method on one range of the vectors. A collective is one of its group operations, such
+ * as gossip or an all-reduce, and takes c->hops exchanges with the neighbours. self->active lists those that have
+ * sent in this stage.
+ */
 #include "core/engine/stages.h"
 
 #include "core/base/assertion.h"
@@ -32,6 +38,10 @@ p2pi_stage_begin(p2pi_part *self, size_t number)
     begin_hop(&self->comm);
 }
 
+/*
+ * The minibatch defaults to that of the round, and the callback may choose another. With a preconditioner, the point
+ * is converted from the method's variables to the problem's.
+ */
 p2p_view
 p2pi_stage_point(p2pi_part *self, p2pi_point_fn *point)
 {
@@ -51,7 +61,11 @@ p2pi_stage_point(p2pi_part *self, p2pi_point_fn *point)
     return x;
 }
 
-/* Run a callback, after validating, preconditioning, weighting and clipping the gradient if it is new. */
+/*
+ * Run a callback, after validating, preconditioning, weighting and clipping the gradient if it is new. Validation
+ * happens here only if gradients.c has left it to the parts (`unchecked`), and not for a method that handles
+ * non-finite gradients itself (`explores`).
+ */
 static p2p_status
 run(p2pi_part *self, p2p_status (*function)(void *, p2p_context *))
 {
@@ -71,7 +85,11 @@ run(p2pi_part *self, p2p_status (*function)(void *, p2p_context *))
     return p2pi_part_status(self, function != NULL ? P2PI_CALLBACK(function(self->options, &self->context)) : P2P_OK);
 }
 
-/* Messages are gone after their hop, so all collectives that read them in `receive` must end in the last hop. */
+/*
+ * Messages are gone after their hop, so all collectives that read them in `receive` must end in the last hop. A
+ * P2P_SUMMED all-reduce has added up its messages by then. context.bits is the method's adjustment to the nominal bit
+ * count.
+ */
 p2p_status
 p2pi_stage_send(p2pi_part *self)
 {
@@ -112,7 +130,11 @@ p2pi_stage_filter(p2pi_part *self)
     return P2P_OK;
 }
 
-/* References change after `receive`, in the order in which their messages were sent. */
+/*
+ * References change after `receive`, in the order in which their messages were sent. The route's `finish` does that.
+ * This is also where a scheduled quantiser range is tested for being too small, and where a message filter is shown
+ * the neighbours' vectors.
+ */
 static p2p_status
 receive(p2pi_part *self)
 {

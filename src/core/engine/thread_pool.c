@@ -49,6 +49,7 @@ work(void *pool)
 {
     p2pi_thread_pool *self = pool;
 
+    /* Flush subnormal numbers to zero, as the calling thread does. */
     p2pi_flush_enter();
     pthread_mutex_lock(&self->lock);
     for (take_jobs(self); !self->ending; take_jobs(self))

@@ -36,13 +36,20 @@ bytes_of_part(const p2pi_part *part)
     return fmax(least, broadcast / (double)group->nodes);
 }
 
-/* On a time-varying graph, only a few neighbours send in each round. */
+/*
+ * On a time-varying graph, only a few neighbours send in each round. `sends` is NULL on a static graph, and edges
+ * with references or duals (`tracked`) are used in every round regardless.
+ */
 static bool
 hears_all_neighbours(const p2pi_group *group)
 {
     return group->sends == NULL || group->tracked;
 }
 
+/*
+ * There is a single window if the user has asked for parts of whole layers (config->part), or if a hop need not bring
+ * vectors from every neighbour.
+ */
 void
 p2pi_windows_choose(const p2pi_parts *parts, const p2pi_engine_config *config)
 {
@@ -74,6 +81,7 @@ p2pi_window_end(const p2pi_parts *parts, size_t first)
     return end;
 }
 
+/* Only buffers that this hop used are discarded. Otherwise t->out is NULL or points to the driver's memory. */
 void
 p2pi_window_close(const p2pi_parts *parts, size_t first, size_t end)
 {

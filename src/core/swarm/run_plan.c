@@ -1,4 +1,12 @@
-/* The decisions of run_plan.h, written as decision tables and predicates over the facts of a run. */
+/*
+ * The decisions of run_plan.h, written as decision tables and predicates over the facts of a run.
+ *
+ * In the configuration `v`, `every` is round-duration, `part` is chunk-size, and `seats` is positive with dynamic
+ * membership. A tolerance of NaN means auto, and 0 means none. swarm->given marks the settings that the user has set.
+ * p2pi_has_limits holds for a minimisation whose constraints and regulariser a preconditioner can handle: bounds, an
+ * L1 penalty and simplices. A problem is small if it has at most P2PI_SMALL_MOST variables, so that a dense Hessian
+ * is affordable.
+ */
 #include "core/swarm/run_plan.h"
 
 #include "core/aggregate/aggregator_family.h"
@@ -135,6 +143,7 @@ p2pi_plan_graph_of_method(const p2pi_description *v, unsigned facts, size_t node
         return usual;
     if (need == P2PI_GRAPH_PAIRS)
         return "one-peer";
+    /* The remaining needs are a star, a root (star or complete graph), or sums (either of those, or a ring). */
     if (need != P2PI_GRAPH_STAR && is_complete)
         return usual;
     return need == P2PI_GRAPH_SUMS ? "ring" : "star";
@@ -182,7 +191,13 @@ static const char no_robust_method[] =
 static const char no_paced_method[] = "`round-duration` requires a minimisation problem without constraints or an L1 "
                                       "penalty, the aggregator mean, and a static graph: remove `round-duration`";
 
-/* The first row that matches decides. */
+/*
+ * The first row that matches decides.
+ *
+ * The requirements describe the graph and the user's compressor. ROOT: a star or a complete graph. CHANGING:
+ * time-varying or directed. PUSH: only the columns of W sum to 1. CHANNEL: the edges add noise. RANGE: the compressor
+ * needs a quantiser range from the method. NO_MOMENTUM: acold is unsuitable.
+ */
 static const p2pi_default_method default_methods[] = {
     { RUN(LOCAL), 0, "admm", "the problem has per-node variables" },
 
@@ -279,6 +294,7 @@ parse_default(const p2p_swarm *swarm, const p2p_problem *problem, p2p_spec *out)
     return p2p_spec_parse("method", method->name, out);
 }
 
+/* For a variational inequality, cold and dyna-cold stand for their -vi variants, with the same options. */
 static p2p_status
 choose_method(const p2p_swarm *swarm, const p2p_problem *problem, p2p_spec *out)
 {
@@ -327,6 +343,7 @@ static const struct {
     { RUN(NONCONVEX), 0, "the problem is not convex" },
 };
 
+/* Returns why convergence checks are impossible, or NULL. `prox` is the method's option of that name, or "". */
 static const char *
 obstacle_to_checks(unsigned facts, const char *prox)
 {
@@ -367,6 +384,9 @@ read_cold_options(const p2p_spec *method, cold_options *out)
 /*
  * The test costs extra gradients, so it is skipped if the application has fixed its method, step size and number of
  * rounds.
+ *
+ * It concerns only user-defined problems without `batch` that noise would turn into SGD training. The outcome affects
+ * the default method and, in the COLD family, the convergence checks and a step size that must be measured.
  */
 bool
 p2pi_plan_tests_noise(const p2p_swarm *swarm, const p2pi_description *v, const p2p_problem *problem)
@@ -502,6 +522,9 @@ p2p_swarm_solver_notice(const p2p_swarm *swarm, const p2p_problem *problem, int 
  * Choose between centred and uncentred column scales. A method's prox option also acts on the intercepts, so it would
  * not be separable after centring. With minibatches only the default SGD benefits from centring, since other step
  * sizes are calibrated for the uncentred columns.
+ *
+ * `for_sgd` additionally puts the origin at the best constant prediction. It and `centred` are NULL if the problem
+ * has no such scales.
  */
 static const p2pi_scales *
 scales_of(const p2p_problem *problem, const p2p_method_options *values, unsigned facts, bool is_sgd)
@@ -541,6 +564,7 @@ p2pi_plan_constants(const p2pi_description *v, const p2p_problem *problem, unsig
 
     plan.delays_cycles = has_precond && is_large && !prefers_measuring(facts);
     plan.are_ignored = needs_no_constants || has_precond || (prefers_measuring(facts) && can_measure);
+    /* Scaling changes L, so either the method must do without it or the problem must be able to recompute it. */
     const bool has_step_size = plan.are_ignored || (problem->vt != NULL && problem->vt->scaled_constants != NULL);
 
     if (plan.allows_scales && has_step_size && (!has_precond || is_large))
@@ -548,6 +572,7 @@ p2pi_plan_constants(const p2pi_description *v, const p2p_problem *problem, unsig
     return plan;
 }
 
+/* Get L in the scaled variables of the run. Returns 0 if the run does not scale them, or if that L is unavailable. */
 int
 p2p_problem_scaled_smoothness(p2p_problem *self, const p2p_swarm *swarm, double *smoothness)
 {
@@ -568,6 +593,7 @@ p2p_problem_scale_gradient(const p2p_problem *self, const p2p_swarm *swarm, p2p_
         p2pi_scales_pull(scales, g);
 }
 
+/* Options that cannot be parsed count as a given step size. `own` provides space for the options of any method. */
 static bool
 has_given_step(const p2p_spec *method)
 {
@@ -591,10 +617,15 @@ p2pi_plan_uses_robust_precond(const p2p_swarm *swarm, const p2p_problem *problem
 
     if (!matches(facts, RUN(MAX_BYZANTINE), RUN(NOISY) | RUN(STEP) | RUN(SERVICE) | RUN(PACED) | RUN(LOCAL)))
         return false;
+    /* Of the built-in problems, only convex models on unscaled data need it. */
     if (!(facts & RUN(PROGRAM)) && !problem->has_raw_columns)
         return false;
     if (problem->dim > P2PI_SMALL_MOST || !p2pi_has_limits(problem))
         return false;
+    /*
+     * It shares the requirements of the aggregator's column preconditioner: cgc on a complete graph, undivided
+     * vectors, and few enough sets of f nodes to enumerate.
+     */
     if (p2pi_column_precond_obstacle(v, swarm->layout->topology) != NULL)
         return false;
     if (p2pi_aggregator_tolerance(v->aggregator.s, nodes - 1, &f) != P2P_OK ||
@@ -646,12 +677,16 @@ allows_grace(unsigned facts, const p2pi_engine_traits *traits)
         return false;
     if (matches(facts, RUN(APP_LOOP) | RUN(SERVICE), 0))
         return false;
+    /* The method retains a failed edge's duals, is exact without that edge, and has no error bound of its own. */
     return traits->holds && !traits->needs_edges && !traits->guides_checks;
 }
 
 /*
  * Final averaging trusts every node and bypasses filters. If the nodes already share one model, the final check is
  * needed only to score a built-in minimisation.
+ *
+ * The final check averages the models of a noisy run. `keeps_model` lists the runs that return each node's model
+ * unchanged, as do those with plain updates from the application.
  */
 static bool
 needs_last_check(unsigned facts, const p2pi_engine_traits *traits)
@@ -664,7 +699,10 @@ needs_last_check(unsigned facts, const p2pi_engine_traits *traits)
     return !traits->common || !(facts & (RUN(PROGRAM) | RUN(GAME)));
 }
 
-/* Averaging has no gradients, so it does not wait for a plateau. With tolerance auto, `rounds` is only a limit. */
+/*
+ * Averaging has no gradients, so it does not wait for a plateau. With tolerance auto, `rounds` is only a limit. A run
+ * that tolerates Byzantine nodes cannot trust convergence checks, so without noise it ends once the model settles.
+ */
 static p2pi_planned_end
 end_of(const p2pi_run_plan *self, const p2pi_description *v)
 {

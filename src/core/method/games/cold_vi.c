@@ -67,7 +67,9 @@ point_of_y(void *instance, p2p_context *m)
     return p2p_view_of(m->x);
 }
 
-/* m->g is F_i(x_i) at first, and then holds y_i. */
+/*
+ * m->g is F_i(x_i) at first, and then holds y_i. In round 0 and after a periodic restart ("fresh"), x' is x itself.
+ */
 static p2p_status
 send_y(void *instance, p2p_context *m)
 {
@@ -125,6 +127,9 @@ step_factor(const p2p_setting *at, p2pi_compressor_class loss)
  * Set gossip and dual unless the user gave them. `low_variance_gossip` is the gossip for a lossless or low-variance
  * compressor (p2pi_compressor_class). A VI may have no curvature to damp the compression noise, so the gains are
  * smaller than those of cold. Test: tests/cli/cases/run-gains-suit-the-compressor.
+ *
+ * delta is the compressor's contraction constant, and beta the largest eigenvalue of I - W. The classes above
+ * P2PI_LOW_VARIANCE are the high-variance and biased ones. p2pi_if_auto leaves a value that is already set.
  */
 static void
 choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double low_variance_gossip)
@@ -233,6 +238,7 @@ cold_vi_start(void *instance, p2p_context *m)
     else
         P2P_TRY(choose_class_gains(self, m, &c, &references.flags));
     if (measures(self, m)) {
+        /* Let the convergence checks rescale the variables and restart the method, unless the user set restart=0. */
         references.flags |= self->restart.every != 0 ? P2P_RESTARTS : 0;
         return start_measured(self, m, references);
     }
@@ -253,6 +259,7 @@ dyna_cold_vi_start(void *instance, p2p_context *m)
 
     p2pi_if_auto(&self->dual, p2p_is_auto(self->gossip) ? P2PI_DYNA_DUAL : self->gossip);
     p2pi_if_auto(&self->gossip, fmax(P2PI_DYNA_GOSSIP, self->dual));
+    /* By default each message carries its own range. A scheduled range uses the fixed-step round. */
     if (measures(self, m) && p2p_is_auto(self->decay) && p2p_is_auto(self->scale))
         return start_measured(self, m, (p2pi_reference_gains){ 1, P2P_OWN_RANGE | P2P_RESTARTS });
     P2P_TRY(p2p_auto_step(m, COARSE_STEP, STEP_UNSTABLE));
@@ -264,6 +271,7 @@ dyna_cold_vi_start(void *instance, p2p_context *m)
     return p2p_range(m, self->e, &self->scale, self->decay);
 }
 
+/* An automatic initial range uses the operator over all samples, so that it does not depend on a minibatch. */
 static p2p_view
 initial_point(void *instance, p2p_context *m)
 {

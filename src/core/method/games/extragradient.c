@@ -140,6 +140,10 @@ sgda_send(void *instance, p2p_context *m)
 
 /* ---- start */
 
+/*
+ * The automatic step size is factor / L, and one of limit / L or more causes a warning. P2P_BY_RULE in `flags`
+ * selects R instead of the mean. Restarts periodically move x to the average of the iterates (restart.h).
+ */
 static p2p_status
 start(basic *self, p2p_context *m, double factor, double limit, unsigned flags)
 {
@@ -170,6 +174,7 @@ seg_start(void *instance, p2p_context *m)
     return st;
 }
 
+/* Start popov or frb, which reuse the previous operator value g. It is identical at all nodes (P2P_COMMON). */
 static p2p_status
 past_start(void *instance, p2p_context *m)
 {
@@ -179,7 +184,11 @@ past_start(void *instance, p2p_context *m)
     return p2p_vector(m, "g", P2P_COMMON, 0, &self->g);
 }
 
-/* On a VI, descent-ascent spirals outwards unless step < 2 mu (1 - momentum) / (L^2 (1 + momentum)). */
+/*
+ * On a VI, descent-ascent spirals outwards unless step < 2 mu (1 - momentum) / (L^2 (1 + momentum)). `stable` is
+ * three quarters of that bound, in units of 1 / L. With mu = 0, an automatic step size is refused unless the problem
+ * has constraints or a regulariser.
+ */
 static p2p_status
 start_descent_ascent(basic *self, p2p_context *m)
 {

@@ -1,4 +1,10 @@
-/* The round of measured_vi.h, with a backtracking step size that needs no extra operator evaluations. */
+/*
+ * The round of measured_vi.h, with a backtracking step size that needs no extra operator evaluations.
+ *
+ * In self->step, `least` and `largest` are the extreme step sizes in the neighbourhood (0: unknown), `slope` is L_i,
+ * and `rounds` counts this node's rounds since it started or restarted. m->restarted is positive once a convergence
+ * check has rescaled the variables. p2pi_resolved_distance returns 0 for a distance within rounding error.
+ */
 #include "core/method/games/measured_vi.h"
 
 #include "core/method/method_steps.h"
@@ -136,6 +142,7 @@ p2pi_measured_vi_receive(p2pi_measured_vi *self, p2p_context *m)
 
 /* ---- start */
 
+/* The single tag is 1 / a_i. P2P_WEIGHTED multiplies W_ij by the smaller tag of the edge, 1 / max(a_i, a_j). */
 p2p_status
 p2pi_measured_vi_start(p2pi_measured_vi *self, p2p_context *m, const p2p_method_options *options,
                        p2pi_reference_gains gains)

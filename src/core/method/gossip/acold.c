@@ -140,6 +140,8 @@ advance(p2p_context *m, double step, p2p_vec move, p2p_vec end, p2p_vec work)
 /*
  * Returns the extrapolated point v = x + p, projected onto the feasible set, or a probe point. A prox error cannot be
  * reported here, but recurs and is reported later in the round. Test: random_problems_are_solved.
+ *
+ * A prox with step size 0 is that projection.
  */
 static p2p_view
 at_v(void *instance, p2p_context *m)
@@ -187,6 +189,7 @@ send_ahead(void *instance, p2p_context *m)
     acold *self = instance;
     p2p_vec move = self->v;
 
+    /* A pass that only probes the curvature sends nothing, and is followed by another. */
     p2pi_measured_step_measure(&self->step, m, p2p_view_of(self->v));
     if (p2pi_measured_step_probes(&self->step))
         return P2P_OK;
@@ -195,6 +198,7 @@ send_ahead(void *instance, p2p_context *m)
     p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
     p2p_vec_combine3(self->v, 1, p2p_view_of(self->p), -m->step, p2p_view_of(m->g), -m->step,
                      p2p_duals_sum(m, self->d));
+    /* If the nodes measure and there is a prox, the message uses prox(y), while v keeps y - x. */
     if (self->spare.data != NULL) {
         p2p_vec_copy(move = m->g, p2p_view_of(self->v));
         P2P_TRY(advance(m, m->step, move, self->spare, self->work));
@@ -270,6 +274,7 @@ has_prox(const acold *self, const p2p_context *m)
     return (p2p_problem_flags(m->problem) & P2P_PROBLEM_PROX) || strcmp(self->common.prox.s, "none") != 0;
 }
 
+/* Start noisy_acold.h. An automatic step size decays linearly to 0 over the run (p2pi_auto_schedule). */
 static p2p_status
 start_with_noise(acold *self, p2p_context *m)
 {
@@ -311,6 +316,7 @@ start_with_optimiser(acold *self, p2p_context *m)
 static p2p_status
 start_measuring(acold *self, p2p_context *m, p2p_collective_config *e)
 {
+    /* The step size is 1 / L if L is known, and otherwise at most 1 / (largest measured curvature). */
     P2P_TRY(p2pi_measured_step_start(&self->step, m, &self->common, 1, STEP_UNSTABLE, 1));
     if (has_prox(self, m))
         P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->work));
@@ -321,6 +327,7 @@ start_measuring(acold *self, p2p_context *m, p2p_collective_config *e)
     e->flags = P2P_WEIGHTED;
     if (p2pi_step_is_measured(&self->step) && (self->mu == 0 || self->mu == m->setting->convexity))
         e->flags |= P2P_RESTARTS;
+    /* TAG_STEP comes last, so using it as the count omits that tag. */
     e->tags = p2pi_step_is_measured(&self->step) ? TAGS : TAG_STEP;
     if (self->mu == 0 || (e->flags & P2P_RESTARTS))
         P2P_TRY(p2pi_measured_mu_start(&self->measured_mu, m));
@@ -341,6 +348,7 @@ start_exact(acold *self, p2p_context *m)
     self->round = (p2pi_chosen_round){ &exact_round, self };
     p2pi_if_auto(&self->mu, m->setting->convexity);
     P2P_TRY(start_measuring(self, m, &e));
+    /* The 1 is gossip * beta without compression, where beta is the largest eigenvalue of I - W. */
     P2P_TRY(p2pi_error_gains(m, 1, &self->gossip, &self->dual, &references));
     e.rate = references.rate;
     e.flags |= references.flags;
@@ -352,6 +360,7 @@ start_exact(acold *self, p2p_context *m)
     return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
 }
 
+/* Choose one of the three rounds. noisy_rounds is positive if the gradients are stochastic. */
 static p2p_status
 acold_start(void *instance, p2p_context *m)
 {

@@ -71,6 +71,13 @@ entries(p2p_vec v)
     return v.data;
 }
 
+/*
+ * The status of an edge (admm_edge.h) is `joined` while both ends hold the same state, and `known` once they have
+ * done so, after which this node knows the neighbour's copies. `due` is 1 + the last round in which the neighbour was
+ * heard. The iterate v consists of f->budgets prices and f->shared shared entries, padded with zeros to f->width
+ * shared entries so that it has the same length at all nodes.
+ */
+
 /* ---- send */
 
 /* A neighbour that has not yet sent its offer may hold copies. */
@@ -170,7 +177,10 @@ widen(const entry_block *b, p2pi_entry_size *sizes, int is_early)
     }
 }
 
-/* Update s->sizes. Returns the magnitude of the cost gradient: the largest price or copy multiplier. */
+/*
+ * Update s->sizes. Returns the magnitude of the cost gradient: the largest price or copy multiplier. The early rounds
+ * last until the most distant node has had an effect.
+ */
 static double
 measure(admm *s, const p2p_context *m)
 {
@@ -190,6 +200,9 @@ measure(admm *s, const p2p_context *m)
     return gradient;
 }
 
+/*
+ * Solve the local problem for x (m->personal), and derive v. The solver's residual is made relative to the gradient.
+ */
 static p2p_status
 solve(admm *s, p2p_context *m)
 {
@@ -253,6 +266,7 @@ send(void *self, p2p_context *m)
 
     if (!s->has_begun)
         begin(s);
+    /* If the neighbour was not heard in the previous round, it may have made an update that this end has missed. */
     for (p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++)
         if (e->status->due != m->round)
             p2pi_admm_edge_drop(e);
@@ -282,6 +296,7 @@ heard_of(const admm *s, size_t j)
     return entries(s->heard) + j * s->weights.dim;
 }
 
+/* Compute each sender's new reference e + rate q, since the engine updates the stored ones only after `receive`. */
 static void
 hear_block(admm *s, p2p_context *m, const entry_block *b)
 {
@@ -292,7 +307,10 @@ hear_block(admm *s, p2p_context *m, const entry_block *b)
                         p2p_view_of(h.stored), b->rate, h.v);
 }
 
-/* Returns an edge's residual for the terms that `send` used, or infinity if its ends may have used different ones. */
+/*
+ * Returns an edge's residual for the terms that `send` used, or infinity if its ends may have used different ones. A
+ * silent edge that is not joined counts as 0 once it contributes neither budget multipliers nor copies.
+ */
 static double
 residual_of(const admm *s, const p2p_context *m, const p2pi_admm_edge *e)
 {
@@ -307,6 +325,7 @@ residual_of(const admm *s, const p2p_context *m, const p2pi_admm_edge *e)
                 p2pi_couplings_residual(e->copies, v + s->shared.offset, s->sizes + s->shared.offset));
 }
 
+/* Process a neighbour that was heard in this round. `offers` has no data if it sent none. */
 static p2p_status
 update_edge(admm *s, p2p_context *m, size_t j, p2p_view offers)
 {
@@ -352,6 +371,7 @@ receive(void *self, p2p_context *m)
     for (size_t i = 0; st == P2P_OK && p2p_hear_one(m, s->joining, i, &h); i++)
         if (h.node != m->setting->rank)
             st = update_edge(s, m, index_of(s, h.node), h.v);
+    /* Neighbours that were not heard also affect the residual. */
     for (const p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++)
         if (e->status->due <= m->round)
             s->residual = fmax(s->residual, residual_of(s, m, e));

@@ -1,4 +1,12 @@
-/* Encodes, validates and merges the offers of admm_edge.h. */
+/*
+ * Encodes, validates and merges the offers of admm_edge.h.
+ *
+ * A copy constrains a shared entry of its holder to equal a source entry at the neighbour. A price is the multiplier
+ * of a budget, a constraint on a sum over all nodes. Both are couplings with a consensus value z and a multiplier u,
+ * whose sign is opposite at the two ends. The application's indices count the f->budgets budget entries first,
+ * whereas couplings number the shared entries from 0. f->width bounds the number of shared entries at any node, and a
+ * "place" is a slot of `copies`.
+ */
 #include "core/method/gossip/admm_edge.h"
 
 #include <math.h>
@@ -135,6 +143,7 @@ check_own_copies(const p2pi_admm_edge *self, const offer *theirs)
     return P2P_OK;
 }
 
+/* Returns true if the untrusted offer has positive penalties, and each source is 0 or names a shared entry here. */
 static bool
 is_valid(const p2pi_admm_edge *self, const offer *theirs)
 {
@@ -156,6 +165,7 @@ mean_rho(double weight, double own, double other)
     return weight == 0 ? other : sqrt(own * other);
 }
 
+/* Adopt the neighbour's list of copies, and merge the two states, giving this end's the share `weight`. */
 static void
 join_copies(p2pi_admm_edge *self, const offer *theirs, double weight)
 {
@@ -178,6 +188,7 @@ join_copies(p2pi_admm_edge *self, const offer *theirs, double weight)
     p2pi_couplings_restart(copies);
 }
 
+/* Merge the multipliers in the same way. Offers omit z, which restarts from the mean of the current prices. */
 static void
 join_prices(p2pi_admm_edge *self, const offer *theirs, double weight, const double *own, const double *other)
 {

@@ -53,6 +53,10 @@ is_tenfold(double before, double after)
  * Returns log10 of the weight, or NaN if the solution never moves or never stops moving. Solvers are inaccurate at
  * extreme weights, so the first peak after two regular tenfold rises is used, and the largest move only if there are
  * no such rises.
+ *
+ * For a large w the move is proportional to 1 / w, hence the tenfold rises. A peak is located by averaging the
+ * exponents of the last three moves, weighted by their lengths. A largest move that is negligible relative to the
+ * solution gives no result.
  */
 static double
 find_peak(weight_search *s)
@@ -85,7 +89,10 @@ weight_of(double logarithm, int kind)
     return isnan(logarithm) ? (p2pi_admm_weight){ 0, 0 } : (p2pi_admm_weight){ kind + logarithm, kind - logarithm };
 }
 
-/* Search with a different target: the feasible point nearest to a distant one. */
+/*
+ * Search with a different target: the feasible point nearest to a distant one. The largest weight makes the solver
+ * act as a projection, and a result far short of the target shows that a bound was reached.
+ */
 static p2pi_admm_weight
 find_from_afar(weight_search *s, double target)
 {

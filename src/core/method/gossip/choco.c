@@ -102,7 +102,11 @@ choco_receive(void *instance, p2p_context *m)
 
 /* ---- automatic parameters */
 
-/* Momentum multiplies the effect of a step by 1 / (1 - momentum). */
+/*
+ * Momentum multiplies the effect of a step by 1 / (1 - momentum). `limit` is the stability bound on step L. The
+ * automatic step uses half of it, unless the application supplies updates that include its own learning rate. If mu
+ * is known, the default schedule is step / (1 + k step mu / 2).
+ */
 static p2p_status
 choose(choco *self, p2p_context *m, p2pi_compression *c)
 {
@@ -120,6 +124,7 @@ choose(choco *self, p2p_context *m, p2pi_compression *c)
 
 /* ---- start */
 
+/* A round has one pass per local step. The references move by the whole message (rate 1). */
 static p2p_status
 start(choco *self, p2p_context *m, unsigned flags)
 {
@@ -142,6 +147,7 @@ squarm_start(void *instance, p2p_context *m)
 {
     choco *self = instance;
 
+    /* P2P_SILENT allows a node that is not triggered to send nothing. */
     P2P_TRY(start(self, m, P2P_SILENT));
     m->separable = P2P_INSEPARABLE; /* a norm decides whether it sends */
     return p2p_vector(m, "v", P2P_OWN, 0, &self->v);

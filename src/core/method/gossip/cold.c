@@ -59,7 +59,11 @@ static const p2p_stage paper_round = { p2pi_at_x, send_y, NULL, update_d_and_x }
 
 /* ---- start */
 
-/* Choose the round, and open e and d. flags: those of e that the compressor or the range needs. */
+/*
+ * Choose the round, and open e and d. flags: those of e that the compressor or the range needs. With an adaptive step
+ * size, P2P_RESTARTS enables preconditioning. With a fixed one, P2P_BY_RULE lets the configured aggregator replace
+ * the weighted mean.
+ */
 static p2p_status
 start(p2pi_cold *self, p2p_context *m, unsigned flags)
 {
@@ -83,6 +87,7 @@ start(p2pi_cold *self, p2p_context *m, unsigned flags)
     return p2p_duals_new(m, "d", &self->d);
 }
 
+/* An adaptive step size depends on norms of the whole vector, so only a fixed one allows splitting it into chunks. */
 static p2p_status
 cold_start(void *instance, p2p_context *m)
 {
@@ -95,6 +100,7 @@ cold_start(void *instance, p2p_context *m)
     return start(self, m, flags);
 }
 
+/* With P2P_OWN_RANGE each message carries its range, so there is no schedule to set up. */
 static p2p_status
 dyna_cold_start(void *instance, p2p_context *m)
 {

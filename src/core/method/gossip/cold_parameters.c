@@ -1,6 +1,10 @@
 /*
  * Automatic step size, gains and quantiser range for COLD and Dyna-COLD, which the paper leaves to the user. Here
  * delta is the compressor's contraction constant, and gap the spectral gap of the mixing matrix.
+ *
+ * Compressors are classed as lossless, unbiased, biased (P2PI_CONTRACTIVE) or biased with one bit per entry. An
+ * oblivious one, such as randk, does not prefer large entries. p2pi_if_auto sets only a value that is still auto, so
+ * the first call that applies wins.
  */
 #include "core/method/gossip/cold_state.h"
 
@@ -82,6 +86,7 @@ p2pi_cold_gains(p2p_context *m, double *gossip, double *dual, p2pi_compression *
 
     if (automatic)
         P2P_TRY(p2pi_need_spectral_gap(m, "gossip"));
+    /* Only with an automatic gossip is a high-variance compressor scaled down to a contractive one. */
     P2P_TRY(automatic ? p2pi_scaled_class_of(m, c) : p2pi_compressor_class_of(m, c));
     if (is_biased(c->loss))
         p2pi_biased_gossip(m, c, gossip);
@@ -165,7 +170,10 @@ p2pi_cold_initial_point(void *instance, p2p_context *m)
     return p2p_view_of(m->x);
 }
 
-/* The first range is the maximum of `scale` over the nodes. */
+/*
+ * The first range is the maximum of `scale` over the nodes. It must cover both x_0 and the first gradient step.
+ * During the step size search, m->g belongs to a trial point and self->step.g to x_0.
+ */
 void
 p2pi_cold_initial(void *instance, p2p_context *m)
 {

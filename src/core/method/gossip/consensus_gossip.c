@@ -32,6 +32,10 @@ consensus_send(void *instance, p2p_context *m)
     return p2p_send(m, self->e, p2p_view_of(m->x));
 }
 
+/*
+ * Add this round's exchange to the flows, and set x = own - flows. A time-varying graph has no flows, so x is updated
+ * directly from the Laplacian in m->g.
+ */
 static p2p_status
 consensus_receive(void *instance, p2p_context *m)
 {
@@ -46,7 +50,10 @@ consensus_receive(void *instance, p2p_context *m)
 
 /* ---- automatic parameters */
 
-/* A scaled compressor reports its own contraction. */
+/*
+ * A scaled compressor reports its own contraction. Scaling turns a high-variance compressor into a contractive one,
+ * which then takes the gain for biased compressors. beta is the largest eigenvalue of I - W.
+ */
 static p2p_status
 choose_gossip(consensus *self, p2p_context *m, p2pi_compression *c)
 {
@@ -84,6 +91,10 @@ choco_start(void *instance, p2p_context *m)
     return make_state(self, m, c.flags);
 }
 
+/*
+ * The range must shrink more slowly than the disagreement, whose rate is about gossip times the spectral gap. As that
+ * is an estimate, a range with automatic decay may widen again (P2P_WIDENS).
+ */
 static p2p_status
 dyna_start(void *instance, p2p_context *m)
 {

@@ -72,6 +72,7 @@ p2pi_couplings_measure(const p2pi_couplings *self, p2pi_entry_size *sizes)
         }
 }
 
+/* The primal residual is distance / size.z, and the dual one is rho distance / size.u. */
 double
 p2pi_couplings_residual(const p2pi_couplings *self, const double *own, const p2pi_entry_size *sizes)
 {
@@ -124,7 +125,10 @@ is_due(double age)
     return due == age;
 }
 
-/* rho moves half of the way to |du| / |dz| on a logarithmic scale, like the primal weight of PDLP. */
+/*
+ * rho moves half of the way to |du| / |dz| on a logarithmic scale, like the primal weight of PDLP. It changes by a
+ * factor of at most 4, and `noise` keeps it steady once both differences are mere rounding errors.
+ */
 static void
 adapt(p2pi_couplings *self)
 {

@@ -89,12 +89,14 @@ dgd_receive(void *instance, p2p_context *m)
         return P2P_OK;
     if (!is_cta(self))
         return p2p_receive(m, self->mix, m->x);
+    /* x = sum_j w_ij x_j - step g */
     P2P_TRY(p2p_receive_into(m, self->mix, -m->step, p2p_view_of(m->g), 1, m->x));
     return p2p_prox(m, m->step, m->x);
 }
 
 /* ---- automatic parameters */
 
+/* Prefer cta, unless a robust aggregator on an incomplete graph may make it oscillate (see above). */
 static void
 choose_order(dgd *self, p2p_context *m)
 {
@@ -110,6 +112,7 @@ choose_order(dgd *self, p2p_context *m)
 
 /* ---- start */
 
+/* The automatic step size is half the stability limit, limit / L. P2P_BY_RULE in `flags` enables the aggregator. */
 static p2p_status
 start(dgd *self, p2p_context *m, unsigned flags)
 {

@@ -67,6 +67,9 @@ send_t(void *instance, p2p_context *m)
     return p2p_send(m, self->mix_t, p2p_view_of(self->t));
 }
 
+/*
+ * On a time-varying graph there are no flows, and t is mixed directly. Otherwise update them and set t = g - flows.
+ */
 static p2p_status
 receive_t(void *instance, p2p_context *m)
 {
@@ -93,6 +96,10 @@ step_factor(const p2p_setting *at, double share)
 
 /* ---- start */
 
+/*
+ * `share` is the coefficient of ((1 + l) / l)^2 in the automatic step size, and a step size of limit / L or more
+ * causes a warning. A robust aggregator on an incomplete graph can act like l = -1, which leaves no stable step.
+ */
 static p2p_status
 start(gt *self, p2p_context *m, double share, double limit)
 {

@@ -42,6 +42,9 @@ send_prox_of_y(void *instance, p2p_context *m)
     return p2p_send(m, self->e, p2p_view_of(sent));
 }
 
+/*
+ * Update d_i and set x_i = prox(y_i - gossip step s_i). The factor `step` offsets the division in the edge weights.
+ */
 static p2p_status
 update_with_weights(void *instance, p2p_context *m)
 {

@@ -47,6 +47,10 @@ update_piece(p2p_vec mean_x, p2p_vec mean_g, p2p_view x, p2p_view g, double kept
     p2p_vec_combine(mean_g, 1, g, -kept, dg);
 }
 
+/*
+ * The first call only initialises the means. A drift within rounding error is ignored, and the first measurement is
+ * adopted in full.
+ */
 void
 p2pi_measured_mu_update(p2pi_measured_mu *self, const p2p_context *m, p2p_view x, double damping, double mixing)
 {

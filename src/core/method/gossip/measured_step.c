@@ -1,4 +1,10 @@
-/* The curvature probes, step size rule and initial search of measured_step.h. */
+/*
+ * The curvature probes, step size rule and initial search of measured_step.h.
+ *
+ * m->restarted is the round in which the current preconditioner was adopted, or 0. Such a restart zeroes the
+ * checkpointed state and makes the curvature about 1. While m->explores is set, the engine passes non-finite
+ * gradients on instead of failing. A prox with step size 0 projects onto the feasible set.
+ */
 #include "core/method/gossip/measured_step.h"
 
 #include "core/method/method_tables.h"
@@ -323,7 +329,10 @@ p2pi_measured_step_hear(p2pi_measured_step *self, p2p_context *m, const p2p_coll
 
 /* ---- start */
 
-/* The rule follows the steepest slope and the least step size. Noise, or a Byzantine node, would drive it to 0. */
+/*
+ * The rule follows the steepest slope and the least step size. Noise, or a Byzantine node, would drive it to 0. Also
+ * excluded are averaging (f = 0), neural networks, and applications that supply updates instead of gradients.
+ */
 bool
 p2pi_step_is_measurable(const p2p_setting *setting, const p2p_problem *problem, const p2p_method_options *options)
 {
@@ -364,6 +373,8 @@ p2pi_measured_step_start(p2pi_measured_step *self, p2p_context *m, const p2p_met
 /*
  * x_0 is projected first, because f may have no gradient outside the feasible set. A prox error cannot be reported
  * here, but recurs and is reported in the first round. Test: the_start_is_projected_before_its_gradient.
+ *
+ * The search evaluates x_0 while first.step is 0, and then the trial points prox(x_0 - step g_0).
  */
 p2p_view
 p2pi_measured_step_point(p2pi_measured_step *self, p2p_context *m)
@@ -378,12 +389,14 @@ p2pi_measured_step_point(p2pi_measured_step *self, p2p_context *m)
     m->explores = step > 0;
     if (step == 0)
         return p2p_view_of(m->x);
+    /* The first trial is so short that it repeats x_0. Drawing another minibatch for it reveals noisy gradients. */
     m->draw = self->first.trials == 0;
     p2p_vec_combine(self->trial, 1, p2p_view_of(m->x), -step, p2p_view_of(self->g));
     (void)p2p_prox(m, step, self->trial);
     return p2p_view_of(self->trial);
 }
 
+/* The first call stores g_0, and later calls assess a trial. m->again asks the engine for another gradient. */
 void
 p2pi_measured_step_initial(p2pi_measured_step *self, p2p_context *m)
 {

@@ -42,6 +42,7 @@ nids_send(void *instance, p2p_context *m)
     const p2p_vec h = self->h, u = m->g;
 
     if (r != 1)
+        /* p <- r p */
         p2p_duals_blend(m, self->p, r, NULL, 0);
     /* If a restart has lost p, estimate it as -step grad f(x). Otherwise this has no effect. */
     p2p_duals_guess(m, self->p, -m->step, p2p_view_of(m->g));
@@ -70,6 +71,10 @@ nids_receive(void *instance, p2p_context *m)
 
 /* ---- start */
 
+/*
+ * beta is 1 - lambda_min(W). A robust aggregator can act like an eigenvalue of -1, for which the same condition gives
+ * lazy < 2/3. The automatic step size is 1 / L, and the stability limit 2 / L.
+ */
 static p2p_status
 nids_start(void *instance, p2p_context *m)
 {

@@ -60,7 +60,11 @@ lacks_levels(const p2pi_optimiser_acold *self, const p2p_context *m)
 
 /* ---- a round */
 
-/* d_i is handed to the application only now, because silent edges decay between rounds (edge_decay.h). */
+/*
+ * d_i is handed to the application only now, because silent edges decay between rounds (edge_decay.h). The
+ * application fills in the rates of the layers that it trains. `uses_squares` tells it whether this round needs its
+ * second moments.
+ */
 static p2p_view
 at_x(void *instance, p2p_context *m)
 {
@@ -139,6 +143,7 @@ use_edge(p2pi_optimiser_acold *self, p2p_context *m, const p2p_edge *edge, const
     }
 }
 
+/* Update d_ij on each live edge (weight > 0) whose learning rates have arrived, then take the gossip step. */
 static p2p_status
 update_d_and_x(void *instance, p2p_context *m)
 {
@@ -223,6 +228,7 @@ p2pi_optimiser_acold_new(p2pi_chosen_round *out, p2p_context *m, double *gossip,
     *self = (p2pi_optimiser_acold){ .gossip = *gossip, .dual = *dual, .program = p2p_problem_optimiser(m->problem) };
     p2p_problem_layers(m->problem, &self->layer_count, &self->layers);
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
+    /* Fix the step size at 1, since the optimiser's updates already include its learning rate. */
     P2P_TRY(p2p_auto_step(m, 1, 0));
     P2P_TRY(p2p_open(m, &self->e, &e));
     P2P_TRY(p2p_duals_new(m, "d", &self->d));

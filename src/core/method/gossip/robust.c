@@ -29,6 +29,7 @@ typedef struct {
 
 /* ---- a round */
 
+/* If the automatic rule is on (`votes` is set), it multiplies m->g by per-entry step sizes, so the step here is 1. */
 static p2p_status
 robust_send(void *instance, p2p_context *m)
 {
@@ -48,6 +49,7 @@ gossip_receive(void *instance, p2p_context *m)
     return p2p_receive(m, ((robust *)instance)->mix, m->x);
 }
 
+/* x += gossip (aggregate - e_i), with m->g as scratch. */
 static p2p_status
 choco_receive(void *instance, p2p_context *m)
 {
@@ -67,6 +69,7 @@ start_momentum(robust *self, p2p_context *m)
     return self->momentum > 0 ? p2p_vector(m, "v", P2P_OWN, 0, &self->v) : P2P_OK;
 }
 
+/* The automatic step size is 1 / L, with the stability limit 2 / L and one gradient step per exchange. */
 static p2p_status
 start(robust *self, p2p_context *m)
 {
@@ -84,6 +87,7 @@ gossip_start(void *instance, p2p_context *m)
     return p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE);
 }
 
+/* The rule of robust_step.h applies with a robust aggregator, noisy gradients and step=auto. */
 static p2p_status
 choco_start(void *instance, p2p_context *m)
 {

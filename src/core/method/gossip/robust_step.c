@@ -1,4 +1,10 @@
-/* The votes, trimmed means and winsorised sizes of robust_step.h. */
+/*
+ * The votes, trimmed means and winsorised sizes of robust_step.h.
+ *
+ * r is a step length that follows the distance from x_0, and b is a running sum of <gradient, x_0 - x>. The size of
+ * an entry is the root of its gradients' second moment, sent as an integer level on a logarithmic scale. f is the
+ * number of Byzantine neighbours that the aggregator tolerates.
+ */
 #include "core/method/gossip/robust_step.h"
 
 #include "core/aggregate/aggregator_family.h"
@@ -47,6 +53,7 @@ p2pi_robust_step_send(p2pi_robust_step *self, p2p_context *m)
     const double length = p2pi_noisy_step_length(&self->length, m, self->factor);
 
     self->length.b += p2pi_noisy_step_outwards(&self->length, g, p2p_view_of(m->x));
+    /* Update the local sizes with this round's single gradient, and store the resulting step sizes in t. */
     p2pi_gradient_sizes_take(&self->sizes, g, self->zero, 1, length, self->t);
     for (size_t k = 0; k < g.dim; k++) {
         const double size = p2pi_entry(p2p_view_of(self->pooled), k);
@@ -72,7 +79,10 @@ insert(double *values, size_t count, double value)
     return count + 1;
 }
 
-/* Sorting makes the sum bitwise equal at all nodes that have heard the same votes. */
+/*
+ * Sorting makes the sum bitwise equal at all nodes that have heard the same votes. `own` is the result if trimming
+ * would leave nothing.
+ */
 static double
 trimmed_vote(const p2pi_robust_step *self, p2p_context *m, size_t entry, double own)
 {
@@ -121,6 +131,7 @@ p2pi_robust_step_receive(p2pi_robust_step *self, p2p_context *m)
     if (self->votes == NULL)
         return P2P_OK;
     P2P_TRY(p2p_edges(m, self->sizes.collective, &edges, &degree));
+    /* Pool the sizes whenever levels were exchanged, and in this node's first round, when it has none yet. */
     if (self->sizes.is_new || self->length.rounds == 1)
         for (size_t k = 0; k < self->pooled.dim; k++)
             p2p_vec_set(self->pooled, k, pooled_size(self, edges, degree, k));

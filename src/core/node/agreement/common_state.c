@@ -94,10 +94,12 @@ p2pi_common_state_announce(p2pi_common_state *self, size_t i, uint64_t digest)
     if (k == COPIES)
         return;
     self->copies[k].is_old = false;
+    /* The edge is being restored in this round, so the neighbour may need the snapshot again. */
     if (self->node->edges[i].state == P2PI_AWAITED)
         self->of[i].has_got[k] = false;
 }
 
+/* Requests over an edge that is down are ignored. The caller applies the returned change to the edge. */
 p2pi_change
 p2pi_common_state_serve(p2pi_common_state *self, const p2pi_node_message *message)
 {

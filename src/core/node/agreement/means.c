@@ -1,3 +1,7 @@
+/*
+ * The all-gather of means.h. node->tolerated is f, and a run is "robust" if it is positive. A diameter above 1 means
+ * that the graph is not complete.
+ */
 #include "core/node/agreement/means.h"
 
 #include "core/base/cursor.h"
@@ -366,6 +370,7 @@ p2pi_means_repeat(p2pi_means *self)
         mark_unsent(self, &self->of[i]);
 }
 
+/* Send as many queued contributions as fit in one message. The next call resumes at the cursor. */
 void
 p2pi_means_send(p2pi_means *self, double pause)
 {
@@ -385,6 +390,7 @@ p2pi_means_send(p2pi_means *self, double pause)
         p2pi_write_uint(&w, c->number, 4);
         p2pi_write_uint(&w, c->position, 8);
         p2pi_write_uint(&w, c->count, 2);
+        /* The `done` flag: this node has finished all earlier means, and the current one unless it is open. */
         p2pi_write_uint(&w, c->number + (uint32_t)self->open <= self->number, 2);
         for (size_t k = 0; k < c->count; k++)
             p2pi_write_double(&w, c->values[k]);
@@ -423,6 +429,10 @@ p2pi_means_tick(p2pi_means *self)
         p2pi_means_repeat(self); /* the initiator may have failed before reaching all nodes */
 }
 
+/*
+ * A robust run accepts only the sender's own contributions. An out-of-range value is the sender's fault, so
+ * P2P_EINVAL from `store` becomes a protocol error.
+ */
 p2p_status
 p2pi_means_take(p2pi_means *self, const p2pi_node_message *message)
 {

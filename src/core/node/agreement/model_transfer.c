@@ -1,3 +1,9 @@
+/*
+ * The requests, replies and medians of model_transfer.h. node->tolerated is the swarm's f. p2pi_max_faulty is the
+ * same, except that it is 0 at a node with a single neighbour. A node fetches before its first round, so its edges
+ * are still down (P2PI_ABSENT) unless the neighbour has left or been excluded. P2PI_AGREEING is the start-up phase in
+ * which the nodes agree on x_0.
+ */
 #include "core/node/agreement/model_transfer.h"
 
 #include "core/base/cursor.h"
@@ -216,11 +222,13 @@ is_needed(const p2pi_model_transfer *self, size_t i)
     if (self->first != P2PI_NOBODY)
         return !copies_one_model(node, node->rank) ||
                asked_before(self, i) * node->values->round_timeout <= node->now - self->since;
+    /* Two nodes would each wait to copy the other's model, so they use the tree even in a robust run. */
     if (node->tolerated == 0 || p2p_swarm_size(node->swarm) == 2)
         return i == p2pi_tree_parent(node);
     return p2pi_quorum_includes(node, i) && !copies_one_model(node, rank);
 }
 
+/* A robust run never overwrites the local x_0, which its own median and those of its neighbours may need. */
 p2p_status
 p2pi_model_transfer_fetch(p2pi_model_transfer *self, size_t first, int keeps_own)
 {
@@ -279,6 +287,8 @@ p2pi_model_transfer_request(p2pi_model_transfer *self, size_t i)
  * Requests are retransmitted until the first piece of the model arrives, so duplicates are ignored for round-timeout
  * after a reply. They are also ignored for that long after a long message from the requester, behind which they may
  * have been queued.
+ *
+ * A request from a new session (a restarted neighbour) or for a different purpose is never a duplicate.
  */
 void
 p2pi_model_transfer_note_request(p2pi_model_transfer *self, const p2pi_node_message *message)
@@ -413,6 +423,11 @@ take_kept_alone(p2pi_model_transfer *self, const p2pi_node_message *message)
     return P2PI_NO_CHANGE;
 }
 
+/*
+ * An empty MODEL defers the reply and restarts the timeout. It is invalid if the sender may be Byzantine, as it could
+ * then stall this node indefinitely. An accepted packet is taken over from `message`, for the median and the kept
+ * data.
+ */
 p2pi_change
 p2pi_model_transfer_take(p2pi_model_transfer *self, p2pi_node_message *message)
 {
@@ -471,6 +486,8 @@ count_kept(const p2pi_model_transfer *self, size_t end, const void *kept, size_t
 /*
  * Adopt the kept data on which more than max_faulty neighbours agree. If there are none, keep the local data, and
  * warn if these should be common to all nodes but too few neighbours share them.
+ *
+ * Each candidate is compared with the neighbours before it, so max_faulty matches make max_faulty + 1 senders.
  */
 static void
 take_kept(p2pi_model_transfer *self, size_t max_faulty)
@@ -510,6 +527,8 @@ is_expected(const p2pi_model_transfer *self, size_t i, size_t max_faulty)
 /*
  * Returns true if it is too early to choose. A joining node waits until it has 2 f + 1 models, expects no more, or
  * times out. At start-up, quorum.h limits the wait.
+ *
+ * A joining node without any model always counts one as missing, because it may have further neighbours to ask.
  */
 static bool
 must_wait(p2pi_model_transfer *self, size_t max_faulty)

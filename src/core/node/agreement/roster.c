@@ -1,3 +1,9 @@
+/*
+ * The election of roster.h. With dynamic membership (seats > 0), each rank is a seat that may be vacant. The founders
+ * are the members in the original configuration. Later changes are signed peer records (swarm->cards), so a seat with
+ * serial number 0 has never changed hands. node->founds_once is set in continuous mode with saved state. Filling the
+ * tree with 0xff bytes sets every parent to P2PI_CUT_OFF.
+ */
 #include "core/node/agreement/roster.h"
 
 #include "core/base/assertion.h"
@@ -124,7 +130,10 @@ suffices(const p2pi_roster *self, const uint8_t *missing)
     return 2 * count > members && 2 * present > founders;
 }
 
-/* Make these nodes the final roster, and build its tree. Returns false if they are too few, or not connected. */
+/*
+ * Make these nodes the final roster, and build its tree. Returns false if they are too few, or not connected. With
+ * dynamic membership, the leader's decision that they suffice is trusted.
+ */
 static bool
 close_with(p2pi_roster *self, const uint8_t *missing)
 {
@@ -225,6 +234,10 @@ collect(p2pi_roster *self)
         close_with(self, missing);
 }
 
+/*
+ * A neighbour's report is discarded when it falls silent or restarts, which changes its session number (0: no hello
+ * yet). Reports go only to neighbours whose hello this node has accepted (`greeted`).
+ */
 void
 p2pi_roster_advance(p2pi_roster *self)
 {

@@ -1,3 +1,9 @@
+/*
+ * The all-reduce of start_values.h. results.phases counts the completed phases, and is thus the index of the current
+ * one, whose count is 0 until this node has proposed. It is unrelated to node->phase, the stage of the node's life
+ * cycle. A neighbour's session number changes when it restarts. In a robust run (node->tolerated > 0), neighbours
+ * exchange proposals directly, since a Byzantine node in a tree could falsify the result.
+ */
 #include "core/node/agreement/start_values.h"
 
 #include "core/base/assertion.h"
@@ -170,6 +176,9 @@ p2pi_start_values_report(p2pi_start_values *self, p2pi_numbers *total)
 /*
  * Store a child's first AGREE of a phase. If the phase is already complete, the child has restarted or missed the
  * result, so resend that instead. A failed allocation acts as a lost message.
+ *
+ * Once the rounds have begun, only a child that takes part in them is answered. Any other gets the results in a
+ * welcome.
  */
 static p2pi_change
 take_report(p2pi_start_values *self, size_t i, unsigned phase, const p2pi_numbers *numbers)
@@ -199,12 +208,14 @@ p2pi_start_values_take(p2pi_start_values *self, const p2pi_node_message *message
         return p2pi_proposals_take(self->proposals, message);
     if (p2pi_agree_read(message->payload, h->payload, &phase, &numbers) != P2P_OK)
         return P2PI_INVALID;
+    /* Nodes outside the roster are not in the tree. Until the roster is final, that applies to all nodes. */
     if (p2pi_joins_later(node, message->from) || p2pi_is_latecomer(node, node->rank))
         return P2PI_NO_CHANGE;
     if (h->kind == P2PI_AGREE ? !p2pi_tree_is_child(node, message->from) : message->from != p2pi_tree_parent(node))
         return p2pi_because(P2PI_INVALID, "%s from the wrong side of the tree", p2pi_kind_name(h->kind));
     if (h->kind == P2PI_AGREE)
         return take_report(self, message->from, phase, &numbers);
+    /* Ignore a repeated result, or one that does not match what this node has proposed so far. */
     if (phase != self->results.phases || numbers.count == 0 || numbers.count != self->results.agreed[phase].count)
         return P2PI_NO_CHANGE;
     self->parent_session = h->session;
@@ -223,6 +234,7 @@ p2pi_start_values_welcome(p2pi_start_values *self, size_t i, const p2pi_welcome 
     return true;
 }
 
+/* A robust node combines the welcomes of several neighbours. Any other has already copied the results from one. */
 p2p_status
 p2pi_start_values_join(p2pi_start_values *self, unsigned phase, const p2pi_numbers *own)
 {
