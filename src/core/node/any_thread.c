@@ -1,6 +1,8 @@
 /*
  * The public functions that callbacks and other threads may call while a node is running. The machine is not
  * thread-safe, so each of them sets an atomic flag, reads a published copy, or takes the node lock (node_lock.h).
+ *
+ * The *machine* is the node's protocol state machine (protocol/machine.h). The public headers document each function.
  */
 #include "core/base/host.h"
 #include "core/base/sized.h"
@@ -121,7 +123,10 @@ has_same_founder(const p2p_swarm *a, const p2p_swarm *b, size_t seat)
     return strcmp(x->public_key, y->public_key) == 0 && strcmp(x->signing_key, y->signing_key) == 0;
 }
 
-/* Apply the new peer records and then reject edited keys, in that order so that an edit cannot block a removal. */
+/*
+ * Apply the new peer records and then reject edited keys, in that order so that an edit cannot block a removal.
+ * Serial 0 means that a seat has no peer record, so its keys are those of the founder in the configuration.
+ */
 static p2p_status
 admit_to_seats(p2p_node *self, const p2p_swarm *next)
 {

@@ -37,6 +37,7 @@ static p2p_status
 make_problem(p2pi_app_loop *self, const p2p_own_loop *own)
 {
     const p2p_layer whole = { "x", own->x.dim, 1, 0, 0 };
+    /* Without a gradient buffer, the application updates x in place (P2P_PROBLEM_UPDATES). */
     const unsigned flags = (own->game ? P2P_PROBLEM_GAME : 0) | (own->g.data == NULL ? P2P_PROBLEM_UPDATES : 0);
     const p2p_problem_vt table = { .size = sizeof table,
                                    .layers = own->layer_count > 0 ? own->layers : &whole,
@@ -71,6 +72,10 @@ is_like(p2p_vec v, p2p_vec x)
     return v.data != NULL && v.dim == x.dim && v.type == x.type;
 }
 
+/*
+ * Validate the buffers that an application's optimiser shares with the method, and attach them to the problem. They
+ * apply only to in-place updates. The caller's struct may end before `squares`.
+ */
 static p2p_status
 take_optimiser(p2p_problem *problem, const p2p_own_loop *own)
 {
@@ -109,6 +114,7 @@ p2pi_app_loop_init(p2pi_app_loop *self, const p2p_own_loop *given)
     if (self->point.data == NULL || self->awaited == NULL)
         return p2pi_fail_memory("application-driven loop", own.x.dim * p2p_dtype_size(own.x.type));
     p2p_vec_copy(self->point, p2p_view_of(own.x));
+    /* A prox step of size 0 projects x_0 onto the feasible set. */
     return p2p_problem_prox(self->problem, 0, self->point);
 }
 
@@ -193,7 +199,10 @@ take_whole(p2pi_app_loop *self, p2pi_machine *machine)
     return true;
 }
 
-/* Validate all layers before passing any on, so that the application can recompute them all after an error. */
+/*
+ * Validate all layers before passing any on, so that the application can recompute them all after an error.
+ * Validation is skipped if a convergence check or the method is probing a point and handles non-finite values itself.
+ */
 static p2p_status
 take_layers(p2pi_app_loop *self, size_t first, size_t end, p2pi_machine *machine)
 {

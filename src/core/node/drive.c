@@ -105,6 +105,7 @@ p2pi_drive_link(p2pi_link **out, const p2p_node_config *config, void *context, p
     const bool is_on_network = context == NULL;
     const char *address = is_on_network && config->listen != NULL ? config->listen : own.endpoint;
     const bool is_encrypted = is_on_network && v->security == P2PI_SECURITY_CURVE;
+    /* In continuous mode or with dynamic membership, a neighbour's unusable endpoint is not an error. */
     const bool is_open = v->is_service || v->seats > 0;
     const p2pi_zmq_config zmq = {
         .context = context,
@@ -124,6 +125,7 @@ p2pi_drive_link(p2pi_link **out, const p2p_node_config *config, void *context, p
         .linger = fmin(v->round_timeout, P2PI_LINGER_MOST),
         /* Long messages can saturate the uplink and stall a healthy connection. */
         .timeout = p2pi_pieces(limits.longest) > 0 ? p2pi_longest_timeout(v) : v->round_timeout,
+        /* Nodes started by a launcher bypass any proxy. */
         .direct = config->swarm->is_launched,
         .client = client,
         .is_lenient = is_open,
@@ -146,6 +148,7 @@ p2pi_drive_open(p2pi_driver *self, const p2p_node_config *config, void *context)
 {
     p2p_node_config present = *config;
 
+    /* Use the machine's view of the swarm, whose members may be newer than those in the configuration. */
     present.swarm = (p2p_swarm *)p2pi_machine_swarm(self->machine);
     P2P_TRY(p2pi_drive_link(&self->link, &present, context, self->limits, p2pi_machine_client(self->machine)));
     p2pi_machine_attach(self->machine, self->link);
@@ -170,7 +173,10 @@ p2pi_drive_join(p2pi_driver *self, const p2p_node_config *config, p2pi_sim *netw
     return P2P_OK;
 }
 
-/* Milliseconds until the machine must be stepped again if no message arrives. age: seconds since its start. */
+/*
+ * Milliseconds until the machine must be stepped again if no message arrives. age: seconds since its start. Only a
+ * straggler timeout makes the driver wake at the machine's exact deadline; otherwise it polls.
+ */
 static int
 milliseconds_to_wait(const p2pi_machine *machine, double age)
 {
@@ -238,6 +244,7 @@ obey_requests(p2pi_driver *self, double now)
     }
     if (__atomic_load_n(self->stop, __ATOMIC_RELAXED))
         p2pi_machine_stop(self->machine, now);
+    /* Bar this rank from rejoining, unless a suspension was also requested. */
     if (leave == P2PI_LEAVE)
         p2pi_machine_for_good(self->machine, P2PI_FINAL);
     if (leave != 0)
@@ -268,6 +275,9 @@ attend(p2pi_driver *self, int got)
 {
     const double now = p2pi_clock();
     const p2p_swarm *members = p2pi_machine_new_members(self->machine);
+    /*
+     * Binding is retried here, because the host name may not have resolved to this machine when the link was opened.
+     */
     const p2p_status bound = p2pi_zmq_bind(self->link);
 
     if (members != NULL && p2pi_drive_admit(self->link, members, p2pi_machine_look(self->machine).rank) != P2P_OK)
@@ -280,6 +290,7 @@ attend(p2pi_driver *self, int got)
         return;
     self->attended = now;
     p2pi_zmq_attend(self->link);
+    /* The message size limit was only a guess if the dimension was unknown when the link was opened. */
     if (self->limits.provisional)
         p2pi_zmq_tighten(self->link, p2pi_machine_longest(self->machine));
 }
@@ -336,6 +347,7 @@ step_simulated(p2pi_driver *self, double now)
     asks = p2pi_machine_ready(self->machine) && compute(self, now);
     p2pi_machine_time_waits(self->machine, now);
     due = p2pi_machine_due(self->machine);
+    /* Queue a tick unless one is already queued for that time or earlier. */
     if (isfinite(due) && (self->simulated.wake_at <= now || due < self->simulated.wake_at)) {
         self->simulated.wake_at = due;
         p2pi_sim_wake(self->simulated.network, self->simulated.rank, P2PI_SIM_WAKE, due);
@@ -349,6 +361,10 @@ p2pi_drive_now(const p2pi_driver *self)
     return self->simulated.network != NULL ? p2pi_sim_now(self->simulated.network) : p2pi_clock();
 }
 
+/*
+ * Compute if the machine has work, and otherwise wait for a message. p2pi_machine_time_waits brackets the
+ * computation, so that it is not counted as waiting for neighbours.
+ */
 p2p_event_kind
 p2pi_drive_step(p2pi_driver *self, int max_wait, int *due)
 {
@@ -384,6 +400,7 @@ p2pi_drive_restart(p2pi_driver *self)
 
     if (!p2pi_machine_must_restart(self->machine, now))
         return;
+    /* A random non-zero number distinguishes the new session from earlier ones. */
     p2pi_machine_restart(self->machine, 1 + randombytes_uniform(UINT32_MAX), now);
     self->round = p2pi_machine_look(self->machine).round;
 }

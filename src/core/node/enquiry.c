@@ -43,6 +43,7 @@ read_health(const char *endpoint, uint8_t *reply, size_t len)
     P2P_TRY(p2pi_header_read(&h, reply, len));
     if (h.kind != P2PI_HEALTH)
         return p2p_fail(P2P_EPROTO, "%s: unexpected reply of kind %s", endpoint, p2pi_kind_name(h.kind));
+    /* The extra byte is the NUL that p2pi_zmq_call appends. */
     memmove(reply, reply + P2PI_HEADER_BYTES, h.payload + 1);
     p2pi_text_make_printable((char *)reply);
     return P2P_OK;
@@ -70,6 +71,10 @@ name_sender(p2pi_header *h, const p2p_swarm *swarm, const p2p_identity *identity
     return P2P_OK;
 }
 
+/*
+ * Repeat the request for up to `seconds`, and return the reply in *text, which the caller frees. `flags` turns the
+ * query into a stop or a survey of all sites. The nodes of a launcher are contacted without a proxy.
+ */
 static p2p_status
 enquire(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint, double seconds, unsigned flags,
         char **text)

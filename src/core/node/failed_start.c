@@ -19,7 +19,11 @@ typedef struct {
     p2pi_notices *notices;
 } messenger;
 
-/* The node reads only the notices of its neighbours, because these acknowledge its withdrawal. */
+/*
+ * The node reads only the notices of its neighbours, because these acknowledge its withdrawal. `sender` is the rank
+ * that the link has authenticated, if any, and must then match the header. The decoded notice is discarded, since
+ * p2pi_notices_take records the acknowledgement itself.
+ */
 static void
 arrived(void *user, uint32_t sender, p2pi_packet *packet)
 {
@@ -96,6 +100,7 @@ make_components(messenger *self)
     node->sessions = p2pi_arena_array(node->arena, node->near.degree, sizeof *node->sessions);
     node->edges = p2pi_arena_array(node->arena, node->near.degree, sizeof *node->edges);
     self->outbox = p2pi_outbox_new(node);
+    /* A node that only withdraws needs no records of absences or broken edges. */
     self->notices = p2pi_notices_new(node, self->outbox, NULL, NULL);
     return node->sessions != NULL && node->edges != NULL && self->outbox != NULL && self->notices != NULL;
 }

@@ -2,6 +2,9 @@
  * Creates and destroys the public p2p_node, which combines a machine, its driver and its link. Endpoints and keys are
  * validated first, because a mistake would otherwise show up only as a timeout. If creation fails for a local reason,
  * the node tells its neighbours (failed_start.h).
+ *
+ * The *machine* is the protocol state machine, the *driver* its event loop (drive.h), and the *link* its transport.
+ * An *excuse* is the cause of failure that a withdrawal reports. config.own describes an application-driven loop.
  */
 #include "core/base/fail.h"
 #include "core/base/host.h"
@@ -54,6 +57,10 @@ check_keys(const p2p_node_config *config)
     return P2P_OK;
 }
 
+/*
+ * A vacant seat (dynamic membership) needs no endpoint. An outbound endpoint marks a node that accepts no
+ * connections.
+ */
 p2p_status
 p2pi_node_check_link(const p2p_node_config *config)
 {
@@ -104,6 +111,10 @@ p2pi_node_withdraw(const p2p_node_config *config, p2p_status status, p2pi_excuse
     return p2p_fail(status, "%s", error);
 }
 
+/*
+ * Apply the site policy, which checks the operator's consent and opens the log of sent data, and then open the
+ * sockets. A policy failure is announced to the neighbours.
+ */
 static p2p_status
 open_link(p2p_node *self, const p2p_node_config *config)
 {
@@ -122,7 +133,9 @@ open_link(p2p_node *self, const p2p_node_config *config)
 
 /*
  * Create the machine, and do a dry run to find the message sizes for the link. An application-driven loop gets a
- * placeholder problem (app_loop.h). `has_sockets` is 0 on a simulated network.
+ * placeholder problem (app_loop.h). `has_sockets` is 0 on a simulated network. `session` distinguishes this start
+ * from earlier ones, and `separate` makes a step return after each round. On a real network, other nodes may have
+ * other owners (`is_site`), and a hello may overtake the previous session's messages (`overtakes`).
  */
 static p2p_status
 make_machine(p2p_node *self, p2p_node_config config, int has_sockets, p2pi_excuse *excuse)
@@ -232,6 +245,7 @@ p2p_node_open(p2p_node **out, const char *swarm_file, const char *key_file, p2p_
     if (st == P2P_OK)
         st = p2p_identity_read(&identity, key_file);
     if (st == P2P_OK)
+        /* The 1 says that a key pair is given, so this fails unless security is curve. */
         st = p2pi_swarm_check_key_pair(config.swarm, 1);
     if (st == P2P_OK)
         st = p2p_swarm_rank_of(config.swarm, identity.public_key, &config.rank);
@@ -255,6 +269,7 @@ p2p_node_destroy(p2p_node **node)
     if (self == NULL || (self->node_lock != NULL && p2pi_node_lock_is_held(self->node_lock)))
         return;
     p2pi_node_lock_destroy(&self->node_lock);
+    /* Leave if still attached to a real or simulated network. Only a new process may then rejoin this run. */
     if (self->driver.link != NULL || self->listed != NULL)
         p2pi_drive_abandon(&self->driver, P2PI_FINAL_IN_PROCESS);
     if (self->listed != NULL) {

@@ -2,6 +2,10 @@
  * The ways to run a node: to completion, step by step, from an application-driven loop or on a background thread. All
  * of them call `work`, which steps the driver under the node lock and records events for `advance` to deliver to the
  * application.
+ *
+ * self->own.problem is set only for an application-driven loop, and self->news.fd is valid only if there is a
+ * background thread. Three macros act until the end of their block: P2PI_HOLD_NODE_LOCK takes the recursive lock,
+ * P2PI_FOREGROUND pauses the background thread and then wakes it, and P2PI_FLUSHED flushes denormal numbers to zero.
  */
 #include "core/node/stepping.h"
 
@@ -61,7 +65,10 @@ work(p2p_node *self, int max_wait, int *due)
     return kind;
 }
 
-/* This is the p2pi_background_fn of a node. A new event makes the descriptor of p2p_node_fd readable. */
+/*
+ * This is the p2pi_background_fn of a node. A new event makes the descriptor of p2p_node_fd readable. Returns the
+ * milliseconds for which the thread may sleep, or -1 once the run has ended.
+ */
 static int
 work_in_background(void *node)
 {
@@ -305,6 +312,7 @@ p2p_node_next(p2p_node *self, double seconds, p2p_event *event)
     p2p_event now = { .size = sizeof now };
 
     P2P_TRY(check_seconds(seconds, INFINITY, __func__));
+    /* Without an event, an error is the only way to tell the caller that the run has ended. */
     if (event == NULL && has_reported_end(self))
         return p2p_fail(P2P_EINVAL, "%s: the run has ended, so the node takes no more gradients", __func__);
     P2P_TRY(take_layer(self, P2P_ALL_LAYERS));
@@ -329,7 +337,10 @@ p2p_node_local_step(p2p_node *self, double size, int *due)
     return p2pi_machine_local_step(self->driver.machine, size, p2pi_drive_now(&self->driver), due);
 }
 
-/* This is one attempt of p2p_node_wait_mean. The time of the wait does not count as computation. */
+/*
+ * This is one attempt of p2p_node_wait_mean. The time of the wait does not count as computation. P2P_ETIMEDOUT means
+ * that the mean of the nodes' values is not complete yet.
+ */
 static p2p_status
 try_mean(p2p_node *self, double *values, size_t count)
 {
@@ -374,6 +385,7 @@ p2p_node_save(p2p_node *self, const char *path)
         return p2pi_fail_null(__func__);
     P2P_TRY(check_call(self, NULL, __func__));
     P2PI_HOLD_NODE_LOCK(self->node_lock);
+    /* The last argument says that a gradient is outstanding and none of its layers has been reported. */
     return p2pi_machine_save(self->driver.machine, path, p2pi_app_loop_awaits_all(&self->own));
 }
 
@@ -393,6 +405,10 @@ p2p_node_finish(p2p_node *self)
     return p2pi_machine_finish(self->driver.machine);
 }
 
+/*
+ * Leave the run for good (P2PI_FINAL) and close the sockets, allowing time for queued messages to be sent. The node
+ * itself remains readable.
+ */
 p2p_status
 p2p_node_disconnect(p2p_node *self, double seconds)
 {

@@ -2,6 +2,10 @@
  * Formats a p2p_verdict, so that the command, the logs and applications all describe it in the same words. The line
  * gives the outcome, the optimality measure or the unmet stopping criterion, and any sites missing from the result
  * (p2popt-verdict(7)).
+ *
+ * In p2p_verdict, `figure` is the value of the optimality measure, and `no_better` the trivial baseline, if any, that
+ * the result failed to beat. `proof` is the state of a Byzantine-robust run's certificate, which is computed from the
+ * sites' final statistics (*posts*).
  */
 #include "core/base/sized.h"
 #include "core/base/text.h"

@@ -170,7 +170,10 @@ take_vector(const p2pi_optimality *self, p2p_vec *v)
     return v->data != NULL;
 }
 
-/* Allocate the checkpointed block and the work vectors. Returns false if out of memory. */
+/*
+ * Allocate the checkpointed block and the work vectors. Returns false if out of memory. The final check sums no
+ * gradients, and only a large problem keeps its former point for delta coding.
+ */
 static bool
 take_memory(p2pi_optimality *self)
 {
@@ -238,6 +241,7 @@ p2pi_check_state_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_probl
     if (!take_memory(self) || !take_precond(self))
         return NULL;
     divide_memory(self);
+    /* Only a user-defined gradient can be random, which the first check tests by evaluating it twice. */
     self->sums.must_repeat = !p2pi_problem_is_built_in(problem) && !(problem->flags & P2P_PROBLEM_ZERO);
     self->s->bound = NAN;
     return self;
@@ -296,6 +300,7 @@ p2pi_optimality_resume(p2pi_optimality *self)
         return;
     s = self->s;
     self->present.round = self->node->round;
+    /* Make p2pi_check_review_repair rebuild the parent and children, which are not checkpointed. */
     self->repair.tree = 0;
     if (s->wave == P2PI_WAVE_END) {
         const bool has_finished = s->has_point && s->countdown == 0;
@@ -379,6 +384,7 @@ enum { DRIVER_ROUNDS = 4 };
 uint64_t
 p2pi_check_longest(const p2pi_optimality *self)
 {
+    /* The average number of hops per round, rounded up. */
     const uint64_t round = self->s->hops / (self->node->round + 1) + 1;
 
     return WAVES * ((uint64_t)self->node->graph.diameter + 1) +

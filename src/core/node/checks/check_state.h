@@ -18,6 +18,15 @@
  *     preconditioning/precond_sketch.c     requests and collects Hessian sketches
  *     preconditioning/precond_broadcast.c  distributes the preconditioner
  *     check_state.c                        allocation and checkpoints
+ *
+ * A problem *has limits* if its constraints and regulariser consist only of bounds, 1-norms and simplices, or if it
+ * has none (p2pi_set_has_limits). p2pi_has_limits also requires a minimisation whose f is not identically 0
+ * (P2P_PROBLEM_ZERO). A problem is *small* up to P2PI_SMALL_MOST entries. The *evidence* consists of the scalars that
+ * accompany a gradient sum, such as the total weight, f, L and mu. A tolerance of NaN stands for auto.
+ *
+ * A preconditioner's *origin* is the point at which its restart cycle begins. In its head, `cycle` is a digest of the
+ * contents, or 0 if there is no preconditioner yet; `made` orders the versions; and `asks_hessian` means that the
+ * checks measure the full Hessian rather than one scale per entry.
  */
 #ifndef P2PI_CHECK_STATE_H
 #define P2PI_CHECK_STATE_H

@@ -3,6 +3,11 @@
  * fail (optimality.h). Entering a wave marks messages as pending, and p2pi_optimality_send sends them in the next
  * hop. Received messages are buffered, and applied by p2pi_optimality_hop. The content of the waves and the result
  * are left to the kind of check (check_kind.h). PROTOCOL.md: "Convergence checks".
+ *
+ * check_state.h documents the state. `now`, `sent` and `made` are logical times (round and hop), and `made`
+ * identifies a check. A neighbour *takes part* if it is active in the current round. A repair is *open* while the
+ * root collects missing gradients site by site, bypassing the sums along the tree. A *grace period* (node->grace > 0)
+ * keeps a failed node in the common tree for a while, so that it can return.
  */
 #include "core/node/checks/optimality.h"
 
@@ -34,6 +39,10 @@ next_wave(p2pi_optimality *self, size_t i)
         self->pending[i] &= (uint8_t)~P2PI_SENDS_WAVE;
         if (wave == END)
             return END;
+        /*
+         * A node that collects GRADIENTS passes down the POINT; one that collects ITERATES may still have to pass
+         * down START.
+         */
         return wave == GRADIENTS ? POINT : START;
     }
     if (!(self->pending[i] & P2PI_SENDS_SUM))
@@ -55,6 +64,7 @@ p2pi_optimality_send(p2pi_optimality *self, size_t hop)
             continue;
         if (self->pending[i] & P2PI_SENDS_DATA_DIGESTS)
             p2pi_check_send_data_digests(self, i, hop);
+        /* A preconditioner built by the check that ended the run stays private to the root. */
         if ((self->pending[i] & P2PI_SENDS_PRECOND) && !p2pi_check_has_private_precond(self))
             p2pi_check_send_precond(self, i, hop);
         self->pending[i] &= (uint8_t)~P2PI_SENDS_NEWS;
@@ -110,6 +120,7 @@ begin_check(p2pi_optimality *self, p2pi_check_name check, const p2pi_check_resul
 {
     p2pi_check_progress *s = self->s;
 
+    /* A check has evaluated a point without ending the run, so a resumed solution has had its second test. */
     if (s->wave == GRADIENTS)
         self->repeats = false;
     p2pi_check_note_result(self, previous);
@@ -213,7 +224,10 @@ collects_all(p2pi_optimality *self)
     return false;
 }
 
-/* Returns true at the root if the sum is complete. Other nodes queue a complete sum for their parent instead. */
+/*
+ * Returns true at the root if the sum is complete. Other nodes queue a complete sum for their parent instead. A node
+ * whose own terms are outstanding must wait, and one with random gradients never completes a sum.
+ */
 static bool
 completes(p2pi_optimality *self)
 {
@@ -310,6 +324,7 @@ follow(p2pi_optimality *self, const p2pi_check_message *m, uint64_t now, p2p_vie
     if (m->wave == POINT)
         return take_point(self, m, x);
     begin_check(self, m->check, &m->result, m->countdown);
+    /* A START from an earlier hop has an outdated countdown, so the copy may not coincide with the root's. */
     if (m->sent != now && !self->node->skips_stragglers)
         self->s->is_on_time = false;
     return P2P_OK;
@@ -432,10 +447,16 @@ apply_at_once(p2pi_optimality *self, size_t i, const p2pi_check_message *m, cons
     else if (m->wave == GRADIENTS)
         p2pi_check_take_answer(self, i, m, packet);
     else if (m->wave == POINT && follows(self, i, m))
+        /* The time 0 is a placeholder, because only START uses it. */
         P2P_TRY(follow(self, m, 0, p2p_view_of(self->point)));
     return computes_at_once(self) ? serve_repair(self, p2p_view_of(self->point)) : P2P_OK;
 }
 
+/*
+ * A stale END is one that lacks a point that this node needs; it is dropped because its sender will repeat it with
+ * the point. Digests and preconditioners also reach apply_at_once, since the open repair may be waiting to pass them
+ * on.
+ */
 p2pi_change
 p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
 {
@@ -470,7 +491,8 @@ p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
 /*
  * Start a check if the root has none in progress, as at the start of the run or after the tree has changed. A check
  * on a new tree inherits the old countdown, except in continuous mode or with dynamic membership, where it starts
- * immediately.
+ * immediately. The first check also starts immediately if it tests a resumed solution, supplies the first
+ * preconditioner, or is the final check.
  */
 static void
 lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
@@ -548,6 +570,10 @@ p2pi_optimality_last_round(p2pi_optimality *self, p2p_view x)
     return st;
 }
 
+/*
+ * Copy the iterate once START's countdown has expired. If a change of tree has suspended the check, the node misses
+ * the agreed round.
+ */
 void
 p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double residual)
 {
@@ -565,5 +591,6 @@ p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double re
     s->evidence = (p2pi_evidence){ 0 };
     begin_wave(self, ITERATES, P2PI_AWAITS_SUM);
     self->kind->copy_iterate(self, &round);
+    /* A leaf has no child to wait for, so this queues its sum at once. */
     completes(self);
 }

@@ -1,6 +1,8 @@
 /*
  * No site holds all the data, so the mean model is scored by summing weighted terms from every site. Comparing its
  * loss with trivial baselines reveals a run that has learnt nothing. PROTOCOL.md: "Convergence checks".
+ *
+ * A problem knows its best constant prediction if `for_sgd` is not NULL: it is the origin of those SGD variables.
  */
 #include "core/node/checks/kinds/check_scores.h"
 
@@ -46,6 +48,7 @@ add_comparisons(p2pi_scores *self, p2p_problem *problem, p2p_view x, p2p_vec wor
     if (p2pi_problem_start_in(problem, problem->for_sgd, work) != P2P_OK)
         return;
     self->of[P2PI_SCORE_START_VALUE] = value_at(problem, at);
+    /* work holds x_0. It becomes 2 x_0 - x, and then 2 x - x_0. */
     p2p_vec_axpby(work, -1, x, 2);
     self->of[P2PI_SCORE_VALUE_BEHIND] = value_at(problem, at);
     p2p_vec_axpby(work, 1.5, x, -0.5);

@@ -5,6 +5,9 @@
  * Each check evaluates two points. The first is used to measure the scales, and becomes the origin of the next
  * preconditioner. The second yields the verdict while the new cycle is already running. PROTOCOL.md: "Convergence
  * checks".
+ *
+ * s->measures is set at the first point and clear at the second. p2pi_set_has_limits is true unless the problem has a
+ * ball or a user-defined prox. The verdict then uses the componentwise backward error, and otherwise the residual.
  */
 #include "core/node/checks/stopping/criteria.h"
 
@@ -25,6 +28,7 @@ note_round(p2pi_optimality *self, const p2pi_round_outcome *round)
     p2pi_game_cycle_note(self->game, round->x);
 }
 
+/* Contribute the last iterate or the cycle's average, whichever has the smaller residual. */
 static void
 copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
 {
@@ -55,6 +59,7 @@ choose_point(p2pi_optimality *self)
     const bool only_tests = self->repeats && !(self->flags & P2PI_CHECKS_NO_VERDICT);
 
     self->s->measures = !only_tests;
+    /* x_0 or a resumed solution may replace the mean, and must not be adjusted. */
     if (!p2pi_check_take_mean(self))
         return P2P_OK;
     return self->s->measures ? adjust_origin(self) : adjust_point_of_verdict(self);
@@ -63,7 +68,8 @@ choose_point(p2pi_optimality *self)
 /*
  * Start the probes that scale the backward error. Each entry is perturbed by its span rather than its magnitude, so
  * that a large offset cannot loosen the verdict. A noisy operator, such as one using finite differences, may never
- * reach that precision, so a run that has stalled and stopped moving falls back on the magnitudes.
+ * reach that precision, so a run that has stalled and stopped moving falls back on the magnitudes. An entry's span is
+ * its magnitude without the offset that it shares with x_0 or other entries (core/problem/spans.h).
  * Tests: test_four_jobs_keep_their_gaps, test_finite_differences_reach_a_solution_with_equal_entries.
  */
 static void
@@ -101,6 +107,7 @@ static p2p_status
 evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
 {
     (void)has_copy;
+    /* NULL disables the curvature probes, which apply only to minimisation. */
     p2pi_check_sums_begin(&self->sums, NULL);
     if (p2pi_check_probes_game(self, self->s->measures))
         begin_probes(self);
@@ -155,6 +162,7 @@ conclude_cycle(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
     P2P_TRY(p2pi_game_cycle_renew(self->game, p2p_view_of(self->point), p2p_view_of(self->sum), self->work));
     p2pi_check_publish_precond(self, &self->precond);
     p2p_vec_copy(self->sum, p2p_view_of(self->point));
+    /* `passes` counts the initial scaling passes that remain to be made at x_0. */
     self->s->measures = self->game->s->passes > 0;
     j->has_next_point = self->s->measures || !(self->flags & P2PI_CHECKS_NO_VERDICT);
     j->delay = delay(self, bits);
@@ -177,6 +185,7 @@ end_on_ray(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_check_res
         result->flags |= P2PI_IS_LAST | P2PI_HAS_RAY;
 }
 
+/* At the second point, assess the weighted mean of the operators. A non-finite sum yields no result. */
 static p2p_status
 conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
 {

@@ -60,6 +60,9 @@ evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
     return P2P_OK;
 }
 
+/*
+ * End the run (P2PI_IS_LAST). The steepness is already pooled over the sites, so it travels as a score of weight 1.
+ */
 static p2p_status
 conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
 {

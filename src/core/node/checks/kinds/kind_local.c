@@ -25,6 +25,9 @@ copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
     p2p_vec_copy(self->sum, round->x);
     p2p_vec_copy(self->local.x, round->own);
     self->local.residual = round->residual;
+    /*
+     * The copy has overwritten the solution of the previous check, so this node no longer holds that result's point.
+     */
     self->s->evaluated = (p2pi_check_name){ 0 };
 }
 

@@ -3,6 +3,8 @@
  * adds up all gradients at the mean iterate. If f increased during a restart cycle, the root backtracks instead of
  * assessing the point. A variational inequality without restart cycles uses the same check, with its operator in
  * place of the gradient.
+ *
+ * s->measures means that the check also measures the curvature at its point (precond_update.c).
  */
 #include "core/node/checks/stopping/criteria.h"
 
@@ -20,6 +22,7 @@ copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
     p2p_vec_copy(self->sum, round->x);
 }
 
+/* Take the mean and zero the entries that appear to converge to 0, unless x_0 or a resumed solution replaces it. */
 static p2p_status
 choose_point(p2pi_optimality *self)
 {
@@ -39,6 +42,10 @@ evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
     return p2pi_check_compute_gradients(self, x);
 }
 
+/*
+ * A point with a non-finite gradient or a higher f yields no result. The root then evaluates a point closer to the
+ * start of the cycle if it can backtrack, and otherwise schedules the next check.
+ */
 static p2p_status
 conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
 {

@@ -3,6 +3,8 @@
  * gradients for slope_test.h. The evaluations are numbered by `question`; number 0 is at x_0 and the rest are at the
  * mean. Callbacks are evaluated all at once. An application-driven loop, if it has opted in, receives one request at
  * a time between hops.
+ *
+ * self->sums.need is P2PI_NEEDS_POINT while evaluations remain, and P2PI_CHECKS_ASK marks an application-driven loop.
  */
 #include "core/node/checks/check_state.h"
 #include "core/problem/bound.h"
@@ -13,6 +15,7 @@
 
 enum { AT_START, AT_MEAN, QUESTIONS = AT_MEAN + P2PI_SLOPE_DRAWS };
 
+/* Enable these evaluations and allocate their buffers. `start` takes only its shape from self->work. */
 p2p_status
 p2pi_optimality_question_program(p2pi_optimality *self, bool has_app_loop, bool tests_slope)
 {
@@ -81,6 +84,10 @@ take_answer(p2pi_optimality *self, double value, p2p_view g)
         self->sums.need = P2PI_NEEDS_NOTHING;
 }
 
+/*
+ * Compute the current question's gradient into self->work, on a minibatch drawn with replacement or, without one, on
+ * all samples. A non-finite gradient is not an error here.
+ */
 static p2p_status
 compute_gradient(p2pi_optimality *self)
 {
@@ -115,6 +122,7 @@ p2pi_check_question_program(p2pi_optimality *self)
 
     if (!self->program.has_start)
         self->scores.sums.of[P2PI_SCORE_START_VALUE] = unknown;
+    /* The evaluations were never enabled with p2pi_optimality_question_program. */
     if (self->program.start.data == NULL) {
         self->scores.sums.of[P2PI_SCORE_VALUE] = unknown;
         return P2P_OK;
@@ -147,6 +155,7 @@ p2pi_optimality_place_of_answer(p2pi_optimality *self)
     return self->sums.need != P2PI_NEEDS_NOTHING && wants_value(self) ? &self->sums.given_value : NULL;
 }
 
+/* The application's loss excludes the regulariser psi, so it is added here. */
 p2p_status
 p2pi_optimality_answer(p2pi_optimality *self, p2p_view g)
 {

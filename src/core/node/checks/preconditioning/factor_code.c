@@ -56,6 +56,7 @@ p2pi_factor_encode(size_t dim, const double *factor, uint8_t *code, size_t capac
     for (size_t k = 0; k < dim; k++) {
         for (size_t i = 0; i <= k; i++)
             column[i] = decoded[i] = factor[p2pi_triangle_at(dim, i, k)];
+        /* The encoder rounds `decoded` in place, so a difference from `column` means that the code is lossy. */
         const size_t used = p2p_grid_encode(k + 1, decoded, spacing_for(column[k]), bytes);
 
         if (used > capacity - len || memcmp(column, decoded, (k + 1) * sizeof *column) != 0)

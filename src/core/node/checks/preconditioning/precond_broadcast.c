@@ -6,6 +6,9 @@
  * any newer version and replies to an older one with its own. Nothing waits for delivery: if a node measured with a
  * different version, the curvature sum is discarded and its parent resends the preconditioner. PROTOCOL.md:
  * "Preconditioner updates".
+ *
+ * In a preconditioner's head, `made` is its version, and `cycle` is a digest of its contents, or 0 if there is no
+ * preconditioner yet. The *offer* is a received preconditioner that waits for its hop to close.
  */
 #include "core/node/checks/check_state.h"
 
@@ -43,6 +46,7 @@ p2pi_check_adopt_precond(p2pi_optimality *self, const void *bytes, size_t from)
         pass_on(self, from);
 }
 
+/* The version is the time of the check, raised if necessary so that it exceeds the current version. */
 void
 p2pi_check_publish_precond(p2pi_optimality *self, const p2pi_precond *next)
 {
@@ -110,6 +114,7 @@ p2pi_check_take_precond(p2pi_optimality *self, p2pi_node_message *message, const
 
     if (head.sketch_bytes != m->sketch_bytes)
         return false;
+    /* A variational inequality (self->game) has no Hessian. */
     if (!p2pi_precond_is_valid(bytes, self->node->dim, has_matrix) || (head.asks_hessian && self->game != NULL))
         return false;
     if (p2pi_precond_is_newer(*self->precond.head, head))

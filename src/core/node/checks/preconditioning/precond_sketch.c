@@ -7,6 +7,11 @@
  * The verdict does not depend on sketches. If a sum lacks one, the next preconditioner simply keeps the previous
  * sketch.
  * Test: steep_directions_cost_few_rounds.
+ *
+ * A sketch is taken either in the measured scales or in the problem's *plain* units. Its bytes may also describe
+ * *flat* directions of low curvature; P2PI_ONLY_FLAT means that there are no steep ones, or no sketch at all.
+ * head->cycle is 0 before the first preconditioner. p2pi_check_follows_fit is true for a large user-defined problem
+ * without a matrix.
  */
 #include "core/node/checks/check_state.h"
 #include "core/preconditioner/sketch_prox.h"
@@ -14,7 +19,10 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* Returns the maximum rank that the root may request, or 0 if this run uses no sketches. */
+/*
+ * Returns the maximum rank that the root may request, or 0 if this run uses no sketches. Sketches require restart
+ * cycles, curvature probes and a feasible set without a simplex.
+ */
 static size_t
 rank_most(const p2pi_optimality *self)
 {
@@ -25,6 +33,7 @@ rank_most(const p2pi_optimality *self)
 
 /*
  * Returns true if the current sketch is good enough, because the measure is falling fast or is close to its goal.
+ * `excess` is the measure over its goal in the last two checks, newest first; `since` counts checks without progress.
  * Test: a_sketch_that_works_is_not_measured_again.
  */
 static bool
@@ -60,6 +69,7 @@ p2pi_sketch_order
 p2pi_check_order_sketch(const p2pi_optimality *self)
 {
     const p2pi_precond_head *head = self->precond.head;
+    /* P2PI_CHECKS_WAIT marks a large built-in problem, whose plain units are already well scaled. */
     const bool has_units = head->cycle != 0 || (self->flags & P2PI_CHECKS_WAIT);
 
     /*
@@ -75,7 +85,10 @@ p2pi_check_order_sketch(const p2pi_optimality *self)
     return (p2pi_sketch_order){ (uint32_t)MIN((self->node->round - last) / 2, rank_most(self)), is_plain };
 }
 
-/* Add the probes that measure the curvature along recent moves (core/preconditioner/flat_directions.h). */
+/*
+ * Add the probes that measure the curvature along recent moves (core/preconditioner/flat_directions.h). Only
+ * unconstrained problems stretch such directions, and nothing is probed if the moves span none.
+ */
 static p2p_status
 begin_flat(p2pi_optimality *self)
 {
@@ -154,10 +167,12 @@ p2pi_check_attach_sketch(p2pi_optimality *self, const p2pi_precond *next, bool i
 {
     const double weight = self->s->evidence.weight;
     size_t len = self->is_sketching ? p2pi_sketch_sums_conclude(self->sketches, weight) : 0;
+    /* Only the steep part can be kept, because the flat directions are appended again below. */
     size_t kept = self->flat != NULL ? self->flat->map->steep_bytes : self->precond.head->sketch_bytes;
 
     if (self->s->backtracks > 0 || is_stale)
         kept = 0;
+    /* The level c of the sketch V V' + c I helps to choose the units of the next one. */
     if (len > 0)
         self->s->units.level[self->s->order.is_plain] = self->sketches->sum.head->level;
     next->head->sketch_bytes = (uint32_t)(len > 0 ? len : kept);

@@ -5,6 +5,10 @@
  * is poor. PROTOCOL.md: "Preconditioner updates".
  *
  * Built-in problems keep the long cycles, because their variables are centred and their checks cost many bytes.
+ *
+ * An entry's *scale* is about the inverse square root of its curvature, and is stored as a logarithm. A value above
+ * P2PI_SCALE_MOST marks a guess, made where no node found any curvature. `is_renewed` means that the check replaces
+ * the preconditioner.
  */
 #include "core/node/checks/check_state.h"
 
@@ -96,7 +100,11 @@ p2pi_check_fit(const p2pi_optimality *self, const p2pi_precond *next, const p2pi
 
 /* ---- the next check */
 
-/* Extrapolates the hops to the goal from the rate since the previous check. A bound falls as the residual squared. */
+/*
+ * Extrapolates the hops to the goal from the rate since the previous check. A bound falls as the residual squared.
+ * Without a bound, the goal is tightened to discount any offset in x. Returns infinity unless the residual is
+ * falling.
+ */
 static double
 hops_left(const p2pi_optimality *self, double residual)
 {

@@ -6,6 +6,14 @@
  *
  * With restart cycles, every check measures the curvature, except that a large built-in problem waits until progress
  * is slow. Without them, the checks measure it only after the cheaper residual has met the tolerance.
+ *
+ * A preconditioner has one scale per entry, and possibly a full *matrix* or a low-rank *sketch* of the Hessian. Its
+ * *origin* is the point at which its restart cycle begins, and head->cycle is 0 until there is one. `next` is the
+ * candidate built by the current check. The estimate `e` calls a point STATIONARY if the gradient has vanished but
+ * the error is unknown, and IMPRECISE if rounding keeps the gradient above the tolerance.
+ *
+ * self->meets_tolerance is set only in continuous mode, while the run rests at its optimum. history.since counts the
+ * checks since the last progress, and history.excess[0] is the latest measure over its goal.
  */
 #include "core/base/fail.h"
 #include "core/node/checks/check_state.h"
@@ -276,7 +284,8 @@ note_residual(p2pi_optimality *self, double residual)
 /*
  * Complete a preconditioner that has no matrix. Long probes cure a collapsed step size but otherwise cost rounds, so
  * they stay on only while they find steeper entries. A short cycle cannot afford to lose the progress made since the
- * check, so the nodes keep their iterates unless f has recently increased or a site has missed rounds.
+ * check, so the nodes keep their iterates unless f has recently increased or a site has missed rounds. Long probes
+ * measure the scales over the length of a typical move instead of locally.
  */
 static void
 complete_precond(p2pi_optimality *self, const p2pi_precond *next, p2pi_fit fit, bool keeps_long_probes)
@@ -379,6 +388,7 @@ p2pi_check_delay_with_matrix(const p2pi_optimality *self, const p2pi_newton_resu
     const double shortest = SHORTEST_CYCLE + (double)self->node->dim;
     const double last = self->s->history.at[0] - self->s->history.at[1];
 
+    /* Without a matrix, only the limit from precond_staleness.c applies, if it has set one. */
     if (self->node->dim > P2PI_SMALL_MOST && !self->precond.head->asks_hessian)
         return self->s->history.fit.delay > 0 ? fmin(usual, self->s->history.fit.delay) : usual;
     if ((isnan(e->error) || lacks_only_confirmation(self, e)) && self->s->history.since == 0)

@@ -3,6 +3,10 @@
  * schedule the next check. Checking too early wastes messages, and checking too late wastes rounds. A run that cannot
  * reach its goal is also ended by a check, so that the point it returns has a known accuracy. PROTOCOL.md:
  * "Convergence checks".
+ *
+ * Delays are in hops, and `bits` is the number of bits that the method has sent. p2pi_check_measures is true if the
+ * checks measure the curvature. At a *trial point*, the root has speculatively zeroed small entries. An open repair
+ * means that the check had to collect sites missing from its sum (tree_repair.c).
  */
 #include "core/node/checks/stopping/criteria.h"
 #include "core/swarm/round_limit.h"
@@ -88,7 +92,10 @@ records_bound(const p2pi_optimality *self)
     return self->s->found.measure == P2P_MEASURE_BOUND || (has_bound && (self->flags & P2PI_CHECKS_WAIT));
 }
 
-/* The speed of the iterate may show that the goal is reached long before the planned check (check_schedule.h). */
+/*
+ * The speed of the iterate may show that the goal is reached long before the planned check (check_schedule.h). The
+ * check is brought forward only if the remaining countdown clearly exceeds the duration of a check.
+ */
 bool
 p2pi_check_is_due_early(p2pi_optimality *self)
 {
@@ -158,7 +165,11 @@ p2pi_optimality_meets_tolerance(const p2pi_optimality *self)
     return self != NULL && self->meets_tolerance && p2pi_check_is_root(self);
 }
 
-/* Fill in the result, with flags that say whether it meets the tolerance auto or ends the run unsuccessfully. */
+/*
+ * Fill in the result, with flags that say whether it meets the tolerance auto or ends the run unsuccessfully. A stall
+ * caused by rounding errors ends the run at once if the checks may give up. The reported goal is raised to an
+ * accepted measure, because a criterion may accept one that is limited by noise.
+ */
 static void
 write_result(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_judgement *j)
 {
@@ -197,6 +208,7 @@ p2pi_check_decide(p2pi_optimality *self, const p2pi_assessment *a, uint64_t bits
     const bool awaits_estimate = p2pi_check_measures(self) && a->found.measure == P2P_MEASURE_NONE;
 
     P2PI_ASSERT(self->s->wave == P2PI_WAVE_GRADIENTS && self->sums.need == P2PI_NEEDS_NOTHING);
+    /* Remember that only absent nodes prevent the end, for as long as the graph stays the same. */
     self->met_for = is_met && !is_complete ? self->node->graph.changed_at : NAN;
     if (self->meets_tolerance && !is_met)
         p2pi_check_start_over(self);
@@ -206,6 +218,7 @@ p2pi_check_decide(p2pi_optimality *self, const p2pi_assessment *a, uint64_t bits
     j->delay = self->meets_tolerance ? IDLE_HOPS : self->kind->delay(self, bits);
     if (p2pi_check_measures(self) && !is_met)
         j->delay = p2pi_check_delay_with_matrix(self, &a->estimate, j->delay);
+    /* Slow progress enables the restart cycles, and the next check must supply their preconditioner. */
     if (!is_met && p2pi_check_finds_slow(self, &a->found))
         j->delay = 0;
     if (!is_met && discards_wait(self) && !self->s->is_trial) /* the next check may wait as long */
@@ -216,6 +229,7 @@ p2pi_check_decide(p2pi_optimality *self, const p2pi_assessment *a, uint64_t bits
         discard(self, j);
     else
         write_result(self, a, j);
+    /* If the solution may be exactly 0, the next check tests that point at once. */
     if (p2pi_check_may_tend_to_zero(self, &j->result.findings))
         j->delay = 0;
 }

@@ -35,6 +35,7 @@ enum { WATCH_DIVISOR = 32 };
 void
 p2pi_check_record(p2pi_check_history *self, double at, double bound, double goal)
 {
+    /* The first check is not expected to meet the goal, so starting it early does not count as a miss. */
     self->motion.misses += self->motion.has_hurried && self->at[0] > 0;
     self->motion.has_hurried = false;
     self->motion.checked = self->motion.speed;

@@ -2,6 +2,9 @@
  * Stopping criterion for a variational inequality with restart cycles: the componentwise backward error
  * (core/problem/backward_error.h). The entries have different units, so a norm of the residual could hide one that
  * has not converged.
+ *
+ * Each entry of the residual is divided by its change when x moves by its own magnitude, which the nodes measure
+ * with probes. A block is a layer of x, or all of x if the prox couples the layers.
  */
 #include "core/node/checks/stopping/criteria.h"
 #include "core/problem/backward_error.h"
@@ -33,6 +36,7 @@ p2pi_assess_backward(p2pi_optimality *self, p2pi_assessment *a)
                                 .block = block_with(self->problem, error.entry) };
     a->goal = p2pi_check_tolerance_or(self, a->found.goal);
     p2pi_check_note_progress(self, error.mean, a->goal);
+    /* After a stall, report the worst entry. `unsolved` counts from 1, because 0 means none. */
     if (!p2pi_meets_goal(a) && p2pi_check_has_stalled(&self->s->history))
         a->found.unsolved = 1 + (uint64_t)error.entry;
     if (!self->problem->domain.bounded)

@@ -1,6 +1,9 @@
 /*
  * Stopping criterion based on a certified bound on f(x) - f* (core/problem/bound.h). A small gradient alone does not
  * imply that f is near its minimum, but it does if the sums establish strong convexity.
+ *
+ * The *floor* of a bound is the value that rounding errors alone would give it. A tolerance of NaN stands for auto.
+ * s->is_close means that the root no longer waits for a bound to become valid (doubt_bound).
  */
 #include "core/node/checks/stopping/criteria.h"
 
@@ -50,9 +53,11 @@ p2pi_assess_bound(p2pi_optimality *self, p2pi_assessment *a)
         p2pi_bound_at(self->problem, p2p_view_of(self->point), &s->evidence, p2p_view_of(self->sum), self->work, &b));
     if (s->is_close && b.error > b.limit)
         return p2pi_assess_residual(self, a);
+    /* The residual is needed only if the bound can be invalid or is unknown. */
     if (isfinite(b.limit) || isnan(b.error))
         P2P_TRY(p2pi_check_sums_residual(&self->sums, &residual, &a->found));
     if (b.error <= b.limit) {
+        /* If f* is 0, precision relative to f is unattainable, so the first bound also serves as a scale. */
         if (s->first == 0 && isfinite(b.error))
             s->first = fmin(b.error, b.size);
         p2pi_bound_raise_floor(self->problem, s->first, &b);

@@ -16,7 +16,9 @@ enum { STEP_ROUNDINGS = 16 };
  *
  * An offset can inflate the measured noise, so a check without progress must confirm it, unless the Newton step is as
  * small as the rounding errors of x. Without this exception, a run that starts at the optimum would need another
- * restart cycle, because an x that has not moved looks like a pure offset.
+ * restart cycle, because an x that has not moved looks like a pure offset. history.since counts the checks since the
+ * last progress. `has_stopped` means that the steps died out during the restart cycle; a variational inequality
+ * without cycles has no such evidence.
  * Tests: test_a_minimisation_discounts_the_offset, test_a_warm_start_costs_less.
  */
 static bool
@@ -32,7 +34,7 @@ is_at_noise(const p2pi_optimality *self, const p2pi_assessment *a)
 /*
  * Residuals and Newton steps are relative to x, so a useless point can meet the goal if x is mostly a constant
  * offset. The measure is then taken relative to the spans (core/problem/spans.h), until the run reaches its noise
- * floor.
+ * floor. `share` is the fraction of the size of x that is not an offset.
  * Test: test_a_minimisation_discounts_the_offset.
  */
 static void

@@ -3,6 +3,10 @@
  * an ill-conditioned problem, a point with a small residual can still be far from the solution, so this criterion is
  * preferred to the residual whenever the curvature has been measured.
  * Test: test_a_small_residual_is_no_success.
+ *
+ * The estimate classifies the point as a MINIMUM (the error meets the tolerance), STATIONARY (the gradient has
+ * vanished but the error is unknown), a SADDLE, IMPRECISE (rounding keeps the gradient above the tolerance), or
+ * UNSOLVED. A tolerance of NaN stands for auto, and history.since counts the checks since the last progress.
  */
 #include "core/node/checks/stopping/criteria.h"
 
@@ -98,12 +102,14 @@ p2pi_assess_newton(p2pi_optimality *self, p2pi_assessment *a)
     const bool has_bound = relies_on_bound(self, a);
     const double tolerance = has_bound ? NAN : newton_tolerance(self);
     const p2pi_check_history *history = &self->s->history;
+    /* The last member is the Newton progress at the stall, or 0 if the history records another quantity. */
     const p2pi_demand demand = { tolerance, a->found.measure_value, p2pi_check_has_stalled(history),
                                  has_bound || tracks_error(self) ? 0 : history->least };
     const p2pi_newton_result *e = &a->estimate;
 
     if (!has_bound)
         a->found = (p2pi_findings){ 0 };
+    /* The curvature is unusable unless all nodes measured it with the same preconditioner. */
     if (!p2pi_check_has_curvature(self))
         return P2P_OK;
     P2P_TRY(p2pi_check_estimate(self, demand, &a->estimate));
@@ -119,6 +125,7 @@ p2pi_assess_newton(p2pi_optimality *self, p2pi_assessment *a)
     if (e->kind == P2PI_IS_SADDLE && (self->flags & P2PI_CHECKS_CYCLES)) /* the measure will rise */
         self->s->history = (p2pi_check_history){ 0 };
     else if (a->found.measure != P2P_MEASURE_NONE)
+        /* Rescale the goal, so that the schedule sees the ratio of the measure to its goal. */
         p2pi_check_note_progress(self, progress, progress * goal / a->found.measure_value);
     return P2P_OK;
 }

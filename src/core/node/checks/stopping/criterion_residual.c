@@ -2,6 +2,10 @@
  * Stopping criterion based on a relative residual (core/problem/residual.h), for problems without an error bound:
  * variational inequalities, and minimisation without known strong convexity. If the checks can measure the curvature,
  * a small residual only triggers that measurement.
+ *
+ * The residual is computed per block (normally a layer of x) and per entry. a->found is only reported, whereas
+ * a->measure_value can end the run and stays NaN if it must not. Setting s->is_close makes later checks measure the
+ * curvature; the history is then cleared because their measure is a different one.
  */
 #include "core/node/checks/stopping/criteria.h"
 
@@ -52,6 +56,10 @@ doubt_residual(p2pi_optimality *self, p2pi_assessment *a)
     self->s->history = (p2pi_check_history){ 0 };
 }
 
+/*
+ * The residual may end the run only if no entry is unsolved and it is at most `loosest`, the limit that no tolerance
+ * can relax. doubt_residual applies only to a minimisation without a ball or a user-defined prox (p2pi_has_limits).
+ */
 p2p_status
 p2pi_assess_residual(p2pi_optimality *self, p2pi_assessment *a)
 {

@@ -112,6 +112,7 @@ p2pi_slope_test_take(p2pi_slope_test *self, unsigned draw, p2p_view g)
 
         add_to(own, p2p_vec_get(g, k));
         slope += self->own[k].direction * p2p_vec_get(g, k);
+        /* Weight each entry as the steepness does: its mean over its mean square. */
         if (draw + 1 == HALF && own->squares > 0)
             self->own[k].direction = own->sum / own->squares;
     }

@@ -15,6 +15,10 @@
  *
  * PROTOCOL.md: "Shutdown" and "Convergence checks".
  * Tests: the_end_carries_the_model, a_check_starts_again_if_a_node_returns_with_other_data.
+ *
+ * `made` identifies a check. The *grace period* (node->grace) is the time for which a failed node stays in the tree
+ * so that it can return. p2pi_check_is_last marks the final check of a run with noisy gradients, whereas the result
+ * flag P2PI_IS_LAST ends any run, even if it misses the tolerance.
  */
 #include "core/node/checks/check_state.h"
 #include "core/problem/evaluation.h"
@@ -42,6 +46,7 @@ p2pi_check_includes_enough(const p2pi_node_state *node, size_t nodes)
     return nodes == p2pi_seats_members(node->swarm) || (nodes == node->graph.reached && has_waited(node));
 }
 
+/* The first comparison holds if a check met the tolerance with too few nodes, and the graph has not changed since. */
 bool
 p2pi_optimality_awaits_return(const p2pi_optimality *self)
 {
@@ -51,6 +56,7 @@ p2pi_optimality_awaits_return(const p2pi_optimality *self)
            self->node->graph.reached < p2pi_seats_members(self->node->swarm) && !has_waited(self->node);
 }
 
+/* With the tolerance auto (NaN), the root decides and sets P2PI_IS_PRECISE. */
 static bool
 meets_tolerance(const p2pi_optimality *self, const p2pi_check_result *result)
 {
@@ -184,6 +190,10 @@ adopt_end(p2pi_optimality *self, const p2pi_check_result *result, uint32_t count
     spread_end(self);
 }
 
+/*
+ * The result excludes the sites outside the tree and, in the final check, those already listed for withholding their
+ * scores. A countdown of one diameter lets END reach every node in time.
+ */
 void
 p2pi_check_begin_end(p2pi_optimality *self, const p2pi_check_result *result)
 {
@@ -288,6 +298,7 @@ p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2
 
     if (self->s->wave != P2PI_WAVE_END) {
         memset(self->missing, 0, bytes);
+        /* The set of excluded sites ends the packet, and is omitted if it is empty. */
         if (m->result.nodes < p2p_swarm_size(self->node->swarm))
             memcpy(self->missing, packet->bytes + packet->len - bytes, bytes);
         self->scores.sums = self->scores.unpacked;
@@ -297,6 +308,7 @@ p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2
     }
     if (self->s->has_point || p2pi_optimality_must_confirm(self) || !(m->flags & P2PI_HAS_POINT))
         return P2P_OK;
+    /* Without digests, the node cannot verify that a point it never evaluated holds for its data. */
     return has_data_digests || p2pi_check_is_last(self) ? take_point(self) : P2P_OK;
 }
 
@@ -361,7 +373,8 @@ p2pi_optimality_repeat_end(p2pi_optimality *self, size_t i)
 
 /*
  * If a node rejoined with different data just before the end, the result does not describe the current data and
- * yields no verdict.
+ * yields no verdict. P2P_END_STOPPED stands for an end without a verdict, and P2P_END_ROUNDS for a result that misses
+ * the tolerance or comes from the final check.
  * Test: an_end_gives_no_verdict_after_a_return_with_other_data.
  */
 p2pi_verdict

@@ -2,6 +2,9 @@
  * Obtains the gradients for a node's local terms (check_sums.h). A node that can evaluate the problem computes them
  * all at once. With an application-driven loop it requests them one at a time between rounds, by reverse
  * communication (p2pi_check_request).
+ *
+ * P2PI_CHECKS_ASK marks such a loop. The gradient at the evaluation point also yields the *data digest*, a checksum
+ * with which a restarted node *confirms* that the result in an END holds for its current data (check_end.c).
  */
 #include "core/node/checks/check_state.h"
 #include "core/problem/evaluation.h"
@@ -15,6 +18,10 @@ p2pi_check_compute_gradients(p2pi_optimality *self, p2p_view x)
         return P2P_OK;
     while (self->sums.need != P2PI_NEEDS_NOTHING) {
         P2P_TRY(p2pi_check_sums_point(&self->sums, &at));
+        /*
+         * If f is identically 0, the buffer stays zero. A non-finite gradient is no error, because the root can
+         * backtrack.
+         */
         if (!(self->problem->flags & P2P_PROBLEM_ZERO))
             P2P_TRY(p2pi_problem_unchecked_grad(self->problem, at, NULL, 0, self->gradient));
         P2P_TRY(p2pi_check_sums_take(&self->sums, p2p_view_of(self->gradient), x));
@@ -56,6 +63,7 @@ p2pi_optimality_wanted_value(p2pi_optimality *self)
     return self->sums.need == P2PI_NEEDS_POINT ? &self->sums.given_value : NULL;
 }
 
+/* Ignore a gradient whose request has become obsolete, because a new point, a new check or END has arrived since. */
 p2p_status
 p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x)
 {

@@ -1,6 +1,9 @@
 /*
  * Serialisation of the CHECK header (check_message.h). The input comes from a peer, so the reader checks every length
  * and rejects unknown waves and flags. PROTOCOL.md: "Convergence checks".
+ *
+ * The second argument of p2pi_read_varint is the largest valid value. A failed read sets r->failed, which is tested
+ * once at the end.
  */
 #include "core/node/checks/waves/check_message.h"
 
@@ -44,6 +47,7 @@ write_result(p2pi_writer *w, const p2pi_check_result *p)
     p2pi_write_double(w, f->measure_value);
     p2pi_write_double(w, f->goal);
     p2pi_write_double(w, f->duality_gap);
+    /* The type of measure and the type of stall share one number. */
     p2pi_write_varint(w, P2PI_STALLS * (uint64_t)f->measure + f->has_stalled);
     p2pi_write_varint(w, f->block);
     p2pi_write_varint(w, f->unsolved);

@@ -4,6 +4,10 @@
  *
  * A received packet is checked for length and numeric range, because a single NaN would corrupt every sum. It is then
  * buffered until its hop closes and optimality.c applies it. PROTOCOL.md: "Convergence checks".
+ *
+ * The *sites* are the set of ranks that a sum includes. *Scores* (losses and accuracies) and *slopes* (slope_test.h)
+ * replace the gradient in the final check. The *evidence* holds the scalars that accompany a gradient sum, and
+ * self->game is set for a variational inequality with restart cycles.
  */
 #include "core/base/cursor.h"
 #include "core/node/checks/check_state.h"
@@ -140,6 +144,7 @@ p2pi_check_message_of(const p2pi_optimality *self, uint32_t wave, size_t hop)
                              .nodes = (uint32_t)s->terms,
                              .evidence = s->evidence };
 
+    /* With delta coding, advertise the point that this node holds, so that the neighbour can code against it. */
     if (p2pi_check_sends_differences(self) && wave != P2PI_WAVE_END && wave != P2PI_WAVE_DATA_DIGESTS) {
         m.flags |= P2PI_NAMES_POINT;
         m.point_of_sender = p2pi_check_digest(p2p_view_of(self->point));
@@ -351,6 +356,7 @@ p2pi_check_add_sums(p2pi_optimality *self, size_t i, const p2pi_check_message *m
         return;
     self->is_alone_in_sum = false;
     self->s->terms += m->nodes;
+    /* The sum of the iterates keeps the highest precision that any node needs (check_rounding.c). */
     if (m->bits > self->s->bits)
         self->s->bits = m->bits;
     if (has_scores(self, m)) {
@@ -442,6 +448,9 @@ p2pi_check_read(p2pi_optimality *self, p2pi_node_message *message, p2pi_check_me
     return P2PI_ACCEPTED;
 }
 
+/*
+ * A neighbour is at most one hop ahead, so two slots suffice. P2PI_UNNEEDED charges a third packet to its rate limit.
+ */
 p2pi_change
 p2pi_check_keep(p2pi_optimality *self, p2pi_node_message *message)
 {

@@ -8,6 +8,9 @@
  * have a much larger gradient than the mean. Each node therefore keeps enough bits to resolve its latest step, the
  * level at which the method itself perturbs the iterate.
  * Test: check_short_checks.c.
+ *
+ * s->bits is the number of significant bits kept; 0 disables the rounding. domain.active means that the problem has
+ * constraints or a regulariser.
  */
 #include "core/compress/coding/difference_code.h"
 #include "core/node/checks/check_state.h"
@@ -53,7 +56,8 @@ p2pi_check_remember_iterate(p2pi_optimality *self, p2p_view x)
 
 /*
  * An entry needs log2(distance from the previous point / latest step) bits to resolve that step. The vector uses the
- * average over its entries, which is independent of their units.
+ * average over its entries, which is independent of their units. self->sum holds the previous round's iterate if
+ * has_last_iterate is set; otherwise nothing is rounded.
  */
 void
 p2pi_check_choose_bits(p2pi_optimality *self, p2p_view x)
@@ -102,6 +106,7 @@ p2pi_check_round_sum(p2pi_optimality *self, uint64_t terms)
     if (self->s->bits == 0)
         return;
     p2pi_scales_centre(centred, self->sum);
+    /* The weights precede the intercepts. Without centres, all entries are rounded. */
     round_entries(self, terms, centred != NULL ? centred->outputs * centred->features : self->sum.dim);
     p2pi_scales_uncentre(centred, self->sum);
 }
@@ -114,6 +119,7 @@ p2pi_check_round_sum(p2pi_optimality *self, uint64_t terms)
 void
 p2pi_check_round_gradient(const p2pi_optimality *self, const p2pi_precond *next, double residual)
 {
+    /* `residual` is relative to head->size, so this is the target length of the scaled gradient. */
     const double goal = residual * next->head->size;
     double length = 0;
 

@@ -1,6 +1,10 @@
 /*
  * Computes a node's terms (check_sums.h) by reverse communication, because an application-driven loop supplies one
  * gradient at a time: `need` names the next gradient, and p2pi_check_sums_take consumes it.
+ *
+ * The *evidence* holds the scalars that accompany a gradient (core/problem/bound.h). Its `convexity` holds within
+ * `radius` of the point, and `rounding` is infinite if a gradient is not finite. The residual is normalised by sums
+ * per *block* (normally a layer of x) and by *scales* per entry (core/problem/residual.h).
  */
 #include "core/node/checks/waves/check_sums.h"
 
@@ -15,6 +19,9 @@ is_game(const p2pi_check_sums *self)
     return (self->problem->flags & P2P_PROBLEM_GAME) != 0;
 }
 
+/*
+ * No scales are needed if another criterion decides: the Newton step, that of a coupled problem, or an error bound.
+ */
 size_t
 p2pi_check_sums_scales(const p2pi_check_sums *self, const p2pi_evidence *evidence)
 {
@@ -98,6 +105,7 @@ take_own(p2pi_check_sums *self, p2p_view g, p2p_view iterate, p2pi_check_need *n
     p2pi_evidence own;
 
     P2P_TRY(p2pi_evidence_of(self->problem, p2p_view_of(self->point), iterate, g, &own));
+    /* The problem of an application-driven loop has no loss function, so the application may supply the value. */
     if (isnan(own.value))
         own.value = self->given_value;
     if (isfinite(own.rounding))
@@ -143,6 +151,7 @@ p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iterate)
     } else if (self->need == P2PI_NEEDS_SCALES)
         p2pi_residual_raise(p2p_view_of(self->own), g, self->scales);
     else {
+        /* P2PI_NEEDS_REPEAT. A non-finite gradient was replaced by 0, and cannot be compared. */
         self->is_random = p2pi_check_sums_are_finite(self) && differs(p2p_view_of(self->own), g);
         self->must_repeat = false;
     }
@@ -182,6 +191,7 @@ p2pi_check_sums_residual(p2pi_check_sums *self, p2pi_residual *r, p2pi_findings 
     const p2pi_entry_scale *scales = has_scales ? self->scales : NULL;
 
     P2P_TRY(p2pi_residual_at(self->problem, x, g, self->blocks, scales, self->evidence->weight, self->work, r));
+    /* fmax would replace an unknown residual with the centred one. */
     if (!isnan(r->of_blocks.value))
         r->of_blocks.value = fmax(r->of_blocks.value, centred_residual(self));
     *found = (p2pi_findings){ r->of_blocks.value, p2pi_residual_goal(self->problem), NAN, P2P_MEASURE_RESIDUAL,

@@ -7,6 +7,9 @@
  * receiver drops the coded message as if it were lost, and advertises its point again in the ensuing tree repair.
  *
  * The triangular factor at the end of a PRECOND is also compressed losslessly here (factor_code.h).
+ *
+ * m->reference is the digest of the point against which a vector is coded, or 0 if it is not coded. The receiving
+ * functions return P2PI_NO_CHANGE to continue with the packet, and P2PI_UNNEEDED to drop it.
  */
 #include "core/compress/coding/difference_code.h"
 #include "core/node/checks/check_state.h"
@@ -75,7 +78,8 @@ shorten_factor(p2pi_optimality *self, const p2pi_check_message *m, p2pi_packet *
 
 /*
  * Encode the message's vector, or a preconditioner's origin and gradient. Returns the end, or NULL if it does not
- * fit.
+ * fit. Entries that do not fit the given number of significant bits are sent in full, so the minimum of 1 is still
+ * lossless for an unrounded vector. The gradient is coded against zero.
  */
 static uint8_t *
 write_code(const p2pi_optimality *self, const p2pi_check_message *m, p2p_vec point, uint8_t *out, const uint8_t *end)

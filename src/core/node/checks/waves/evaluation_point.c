@@ -2,6 +2,9 @@
  * Derives the evaluation point from the sum of the iterates, for several kinds of check (check_kind.h). The plain
  * mean is not always suitable: rounding can make it infeasible, and an entry that converges to 0 never attains a
  * small relative error.
+ *
+ * s->first is the first error bound of the run, or 0 if there is none. s->measures means that the check measures the
+ * curvature. A prox step of size 0 is a projection onto the feasible set.
  */
 #include "core/node/checks/check_state.h"
 
@@ -28,6 +31,7 @@ p2pi_optimality_start(p2pi_optimality *self, p2p_view x)
     return p2p_problem_prox(self->problem, 0, self->point);
 }
 
+/* Track the speed of the root's iterate for the schedule, averaged over at least one round trip across the graph. */
 void
 p2pi_check_watch_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
 {
@@ -37,6 +41,10 @@ p2pi_check_watch_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
         p2pi_check_watch(&self->s->history, round->x, hops, 2 * (double)self->node->graph.diameter + 2);
 }
 
+/*
+ * self->point replaces the mean if it holds a resumed solution (`repeats`), or x_0 before the first preconditioner
+ * (cycle 0). The mean is rounded for delta coding as a sum of one term.
+ */
 bool
 p2pi_check_take_mean(p2pi_optimality *self)
 {
@@ -77,7 +85,9 @@ p2pi_check_may_tend_to_zero(const p2pi_optimality *self, const p2pi_findings *fo
 
 /*
  * An entry that converges to 0 keeps a large relative residual and would delay termination, so the root tries a point
- * with such entries set to 0. The result at a trial point is discarded unless it meets the goal.
+ * with such entries set to 0. The result at a trial point is discarded unless it meets the goal. There are three
+ * candidates: the point 0; without an error bound, zeros for the blocks that have shrunk greatly; and, if the last
+ * check found an unsolved entry, zeros for all entries that are negligible within their block.
  * Test: test_a_check_tries_0_for_an_entry_that_tends_to_it.
  */
 p2p_status
@@ -86,6 +96,7 @@ p2pi_check_try_zeros(p2pi_optimality *self)
     p2pi_check_progress *s = self->s;
 
     if (p2pi_check_may_tend_to_zero(self, &s->found)) {
+        /* This keeps the next check from trying 0 again. */
         s->first = 0;
         s->is_trial = true;
         p2p_vec_zero(self->sum);
@@ -94,6 +105,7 @@ p2pi_check_try_zeros(p2pi_optimality *self)
     if (s->found.measure != P2P_MEASURE_BOUND)
         s->is_trial = p2pi_residual_try_zero(self->problem, self->sum, self->largest) && s->measures;
     if (s->measures) {
+        /* Unlike a projection, this keeps the digits of small entries. */
         p2pi_limits_fix_rounding(self->problem, self->sum);
         return P2P_OK;
     }

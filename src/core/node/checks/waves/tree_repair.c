@@ -16,6 +16,11 @@
  *
  * Repairs and answers belong to no hop, and are also sent over edges that are down. Nothing is acknowledged; the root
  * repeats the flood instead. PROTOCOL.md: "Tree repair". Tests: check_fault_costs.c.
+ *
+ * The *common tree* is the spanning tree that all nodes compute from the link states. A failed node stays in it for
+ * the *grace period* (node->grace). A neighbour *takes part* if it is active in the current round, and may be
+ * *reachable* even if it is not. Logical times such as `made`, `number` and `sent` have the round in their upper 32
+ * bits. P2PI_SENDS_NEWS covers the pending data digests (check_end.c) and the preconditioner.
  */
 #include "core/node/checks/check_state.h"
 
@@ -68,6 +73,7 @@ p2pi_check_note_sign(p2pi_optimality *self)
         return;
     self->repair.latest_wave = MAX(self->repair.latest_wave, wave);
     self->repair.terms.lease_until = round_after(self, self->s->countdown);
+    /* The root is evidently alive, so undo p2pi_optimality_miss_root. */
     if (self->repair.shortened.root == self->repair.terms.root)
         self->repair.shortened.lease_until = 0;
 }
@@ -179,6 +185,7 @@ crossing(const p2pi_optimality *self)
 /*
  * A new common tree may span different sites, so it replaces any repaired tree and its root takes over. A node that
  * has only just joined does not take the role, because the tree that is new to it is old for the others.
+ * present.since is 0 for a node that has been present from the start.
  */
 void
 p2pi_check_review_repair(p2pi_optimality *self)
@@ -392,6 +399,7 @@ p2pi_check_serve_repair(p2pi_optimality *self)
         return;
     P2PI_ASSERT(!p2pi_check_must_evaluate(self));
     self->repair.is_answered = true;
+    /* Do not queue the answer behind a long message that is still being sent. The root will repeat the repair. */
     if (!p2pi_is_sending(self->node, self->repair.parent))
         send_wave(self, self->repair.parent, P2PI_WAVE_GRADIENTS);
 }
@@ -570,7 +578,8 @@ p2pi_check_take_repair(p2pi_optimality *self, size_t i, const p2pi_check_message
 
 /*
  * A restarted node needs its data digest back before it receives a point. The preconditioner is large, so the REPAIR
- * only names it and the node requests it from its parent.
+ * only names it and the node requests it from its parent. The greeting is sent once per session (one start of the
+ * neighbour), and only while the edge is down.
  * Test: a_restarted_node_requests_the_preconditioner.
  */
 void
@@ -583,6 +592,10 @@ p2pi_optimality_greet(p2pi_optimality *self, size_t i)
     send_repair(self, i);
 }
 
+/*
+ * The neighbour may have restarted, so forget which point it holds for delta coding, and resend what it may have
+ * missed. Its data may have changed too, so a root in continuous mode no longer assumes that the tolerance is met.
+ */
 void
 p2pi_optimality_edge_up(p2pi_optimality *self, size_t i)
 {
