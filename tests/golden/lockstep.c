@@ -280,7 +280,7 @@ take_state(lockstep *self, size_t from, size_t to)
     st = p2pi_engine_shared_check(self->engines[to], bytes, len);
     if (st == P2P_OK)
         p2pi_engine_restore(self->engines[to], index_of(self, to, from), bytes, len);
-    if (st == P2P_OK && from == 0 && traits->common_bytes > 0 && !traits->repeats) {
+    if (st == P2P_OK && from == 0 && traits->common_bytes > 0 && !traits->replicates_state) {
         p2pi_engine_common_export(self->engines[from], bytes);
         st = p2pi_engine_follow(self->engines[to], bytes, traits->common_bytes);
     }

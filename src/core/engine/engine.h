@@ -32,7 +32,7 @@ typedef struct {
     int may_skip_stragglers; /* the method and the other settings allow straggler-timeout */
     int gossips;             /* the method uses the mixing matrix */
     /* all nodes replicate the common state, and copy it from one after a change (p2pi_engine_follow) */
-    int repeats;
+    int replicates_state;
     int ring;          /* messages are summed by ring all-reduce */
     int guides_checks; /* the method computes its own error bound (p2pi_engine_conclusion) */
     int explores;      /* the method tolerates non-finite gradients, as in p2p_context */

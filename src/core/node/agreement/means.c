@@ -98,7 +98,7 @@ count_present(const p2pi_means *self)
     if (self->node->phase >= P2PI_RUNNING)
         return self->node->graph.reached;
     for (uint32_t rank = 0; rank < self->nodes; rank++)
-        count += !p2pi_is_latecomer(self->node, rank) && !p2pi_is_empty(self->node, rank);
+        count += !p2pi_is_latecomer(self->node, rank) && !p2pi_is_vacant_seat(self->node, rank);
     return count > 0 ? count : self->nodes;
 }
 

@@ -260,7 +260,7 @@ p2pi_has_left(const p2pi_node_state *node, size_t i)
 
 /** Returns true if the rank is a seat without a member. */
 static inline bool
-p2pi_is_empty(const p2pi_node_state *node, uint32_t rank)
+p2pi_is_vacant_seat(const p2pi_node_state *node, uint32_t rank)
 {
     return node->values->seats > 0 && p2pi_seats_is_empty(node->swarm, rank);
 }
@@ -269,7 +269,7 @@ p2pi_is_empty(const p2pi_node_state *node, uint32_t rank)
 static inline bool
 p2pi_is_removed(const p2pi_node_state *node, size_t i)
 {
-    if (p2pi_is_empty(node, node->near.peers[i]))
+    if (p2pi_is_vacant_seat(node, node->near.peers[i]))
         return true;
     return node->layout->removed != SIZE_MAX && p2p_swarm_public_key(node->swarm, node->near.peers[i]) == NULL;
 }
@@ -363,7 +363,7 @@ p2pi_packet_release(const p2pi_node_state *node, p2pi_packet **packet)
 size_t p2pi_neighbour_of(const p2pi_node_state *node, uint32_t rank);
 
 /** Returns true if the rounds only carry the messages of an averager or a study, and seek no optimum. */
-bool p2pi_carries_messages(const p2pi_node_state *node);
+bool p2pi_is_averager_or_study(const p2pi_node_state *node);
 
 void p2pi_node_log(const p2pi_node_state *node, int level, const char *format, ...) P2P_PRINTF(3, 4);
 /** Returns true if the count-th occurrence of a repeating event should be logged: 1, 2, 3, 4, 8, 16, ... */

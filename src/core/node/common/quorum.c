@@ -120,7 +120,7 @@ p2pi_quorum_excuses(const p2pi_node_state *node, size_t i)
 {
     if (is_spare(node, i))
         return true;
-    return p2pi_joins_later(node, i) || p2pi_is_empty(node, node->near.peers[i]) ||
+    return p2pi_joins_later(node, i) || p2pi_is_vacant_seat(node, node->near.peers[i]) ||
            (p2pi_max_faulty(node) > 0 && node->edges[i].state >= P2PI_DEPARTED);
 }
 

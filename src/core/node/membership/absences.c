@@ -83,7 +83,7 @@ p2pi_absences_update(p2pi_absences *self, const p2pi_node_state *node, const uin
     for (size_t i = self->count; i-- > 0;)
         end_if_reached(self, node, &self->list[i], reached);
     for (uint32_t rank = 0; rank < nodes; rank++)
-        if (!reached[rank] && !p2pi_is_empty(node, rank))
+        if (!reached[rank] && !p2pi_is_vacant_seat(node, rank))
             add(self, (p2p_absence){ rank, node->round, P2P_STILL_ABSENT, (uint32_t)node->graph.reached });
 }
 
@@ -91,7 +91,7 @@ void
 p2pi_absences_seat(p2pi_absences *self, const p2pi_node_state *node, uint32_t seat)
 {
     forget(self, seat);
-    if (!self->joining && !p2pi_is_empty(node, seat))
+    if (!self->joining && !p2pi_is_vacant_seat(node, seat))
         add(self, (p2p_absence){ seat, 0, P2P_STILL_ABSENT, (uint32_t)node->graph.reached });
 }
 
@@ -188,6 +188,6 @@ p2pi_absences_settle(p2pi_absences *self, const p2pi_node_state *node, const p2p
     for (uint32_t rank = 0; missing != NULL && rank < nodes; rank++)
         included -= p2pi_rank_set_has(missing, rank);
     for (uint32_t rank = 0; missing != NULL && rank < nodes; rank++)
-        if (p2pi_rank_set_has(missing, rank) && !p2pi_is_empty(node, rank))
+        if (p2pi_rank_set_has(missing, rank) && !p2pi_is_vacant_seat(node, rank))
             add(self, (p2p_absence){ rank, node->round, P2P_STILL_ABSENT, included });
 }

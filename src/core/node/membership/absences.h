@@ -4,7 +4,7 @@
  * one. link_state.c keeps the list up to date.
  *
  * An entry is {rank, first round, round of the return or P2P_STILL_ABSENT, number of nodes that remained reachable}.
- * With dynamic membership each rank is a seat, and p2pi_is_empty means that it has no member.
+ * With dynamic membership each rank is a seat, and p2pi_is_vacant_seat means that it has no member.
  */
 #ifndef P2PI_ABSENCES_H
 #define P2PI_ABSENCES_H

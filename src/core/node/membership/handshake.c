@@ -146,7 +146,7 @@ p2pi_handshake_greet(p2pi_handshake *self, size_t i)
 
     if (!needs_hello(self, h) || h->refused || never_returns)
         return;
-    if (!p2pi_is_empty(self->node, self->node->near.peers[i]) &&
+    if (!p2pi_is_vacant_seat(self->node, self->node->near.peers[i]) &&
         self->node->now - h->hello_at >= fmax(pause_of(self, h), retry))
         send_hello(self, i, true);
 }
@@ -357,7 +357,7 @@ list_missing(const p2pi_handshake *self, const p2pi_wait_chain *awaited, char te
         const char *endpoint = p2p_swarm_endpoint(node->swarm, node->near.peers[i]), *why = node->edges[i].why;
         const char *reason = why[0] ? why : "no answer";
 
-        if (p2pi_handshake_is_done(self, i) || p2pi_is_empty(node, node->near.peers[i]))
+        if (p2pi_handshake_is_done(self, i) || p2pi_is_vacant_seat(node, node->near.peers[i]))
             continue;
         p2pi_text_append(text, P2PI_WHY_ALL, "%snode %u%s%s: %s", text[0] ? "; " : "", node->near.peers[i],
                          endpoint ? " at " : "", endpoint ? endpoint : "", reason);

@@ -137,7 +137,7 @@ exists(const p2p_topology *topology, uint32_t low, uint32_t high)
 static bool
 joins_members(const p2pi_link_state *self, uint32_t a, uint32_t b)
 {
-    return !p2pi_is_empty(self->node, a) && !p2pi_is_empty(self->node, b);
+    return !p2pi_is_vacant_seat(self->node, a) && !p2pi_is_vacant_seat(self->node, b);
 }
 
 bool
@@ -321,8 +321,8 @@ mark_leavers(const p2pi_link_state *self, uint32_t *marks)
         if (p2pi_has_left(node, i) && !marks[node->near.peers[i]])
             marks[node->near.peers[i]] = LEFT;
     for (uint32_t seat = 0; seat < node->values->seats; seat++)
-        if (!marks[seat] &&
-            (p2pi_is_empty(node, seat) || (p2pi_link_state_is_new(self, seat) && borders_reach(node, marks, seat))))
+        if (!marks[seat] && (p2pi_is_vacant_seat(node, seat) ||
+                             (p2pi_link_state_is_new(self, seat) && borders_reach(node, marks, seat))))
             marks[seat] = LEFT;
 }
 
@@ -366,7 +366,7 @@ log_members(const p2pi_link_state *self, const char *unreached)
 
 /*
  * Log how many nodes are reachable and which have failed. Updates `logged` and `failed`, and adds LEFT marks.
- * Averagers and studies (p2pi_carries_messages) seek no optimum, so their message does not mention one.
+ * Averagers and studies (p2pi_is_averager_or_study) seek no optimum, so their message does not mention one.
  */
 static void
 log_reach(p2pi_link_state *self, uint32_t *marks)
@@ -388,7 +388,7 @@ log_reach(p2pi_link_state *self, uint32_t *marks)
     else
         p2pi_node_log(node, self->failed != before ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
                       "%zu of %zu nodes are reachable%s; failed: %s", reached, n,
-                      p2pi_carries_messages(node) ? "" : ", and continue towards the optimum of their own data",
+                      p2pi_is_averager_or_study(node) ? "" : ", and continue towards the optimum of their own data",
                       failed);
 }
 
@@ -451,7 +451,7 @@ p2pi_link_state_seat(p2pi_link_state *self, uint32_t seat)
 
     self->new_until[seat] = self->node->now + P2PI_GRACE_MOST;
     self->has_tree = false;
-    self->logged = p2pi_is_empty(self->node, seat) ? 0 : self->graph->reached + 1; /* log only a removal */
+    self->logged = p2pi_is_vacant_seat(self->node, seat) ? 0 : self->graph->reached + 1; /* log only a removal */
     if (i != P2PI_NOBODY)
         p2pi_grace_expect(self->grace, i);
     p2pi_absences_seat(&self->absences, self->node, seat);
@@ -621,7 +621,7 @@ void
 p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up)
 {
     p2pi_grace_note(self->grace, i, up);
-    if (p2pi_is_empty(self->node, self->node->near.peers[i]))
+    if (p2pi_is_vacant_seat(self->node, self->node->near.peers[i]))
         return;
     if (up && self->node->grace > 0 && is_reported_up(self, i)) {
         if (self->absences.joining)
@@ -735,7 +735,7 @@ correct_own_edges(p2pi_link_state *self, int refreshes)
 
         if (node->edges[i].state == P2PI_AWAITED) /* the attempt to restore the edge may fail */
             continue;
-        if (p2pi_is_empty(node, node->near.peers[i]))
+        if (p2pi_is_vacant_seat(node, node->near.peers[i]))
             continue;
         p2pi_grace_note(self->grace, i, live);
         if (p2pi_link_state_grace(self, i) > 0)

@@ -148,7 +148,7 @@ p2pi_members_drop(p2pi_members *self, size_t i, bool notify, const char *why)
     const int level = p2pi_has_left(node, i) || self->is_self_isolated ? P2P_LOG_NOTICE : P2P_LOG_WARNING;
 
     /* A vacant seat has no member to notify or to log as absent. */
-    if (p2pi_is_empty(node, node->near.peers[i]))
+    if (p2pi_is_vacant_seat(node, node->near.peers[i]))
         return true;
     if (cancelled)
         p2pi_node_log(node, P2P_LOG_NOTICE, "the link to node %u did not come up in round %u", node->near.peers[i],
@@ -530,7 +530,7 @@ p2pi_members_pause(p2pi_members *self, double seconds, const unsigned char *igno
         return P2P_OK;
     for (size_t i = 0; i < node->near.degree; i++) {
         can_rejoin |= may_return(self, i) && !(ignored != NULL && ignored[node->near.peers[i]]);
-        if (!p2pi_is_empty(node, node->near.peers[i]))
+        if (!p2pi_is_vacant_seat(node, node->near.peers[i]))
             p2pi_text_append(failed, sizeof failed, "%snode %u: %s", failed[0] ? "; " : "", node->near.peers[i],
                              self->edges[i].why);
     }

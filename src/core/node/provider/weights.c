@@ -107,7 +107,7 @@ mean_of_rows(const p2pi_node_state *node, const p2p_problem *problem, const p2pi
     for (uint32_t rank = 0; rank < nodes; rank++) {
         const size_t count = problem->shards.rows[rank];
 
-        if (p2pi_is_empty(node, rank) || (rank != node->rank && p2pi_absences_lacks(absences, rank)))
+        if (p2pi_is_vacant_seat(node, rank) || (rank != node->rank && p2pi_absences_lacks(absences, rank)))
             continue;
         if (count == 0 && node->values->seats > 0) /* the member has not joined yet */
             continue;

@@ -373,13 +373,13 @@ take_edge_message(p2pi_machine *self, p2pi_node_message *message)
 }
 
 /*
- * Buffer a STATE and apply it if it is due. If all nodes replicate the common state (the trait `repeats`), it may
+ * Buffer a STATE and apply it if it is due. If all nodes replicate the common state (the trait `replicates_state`), it may
  * come from their leader over a live edge. Otherwise it only serves to restore an edge.
  */
 static p2pi_change
 take_state(p2pi_machine *self, p2pi_node_message *message)
 {
-    const bool follows = self->engine != NULL && p2pi_engine_traits_of(self->engine)->repeats;
+    const bool follows = self->engine != NULL && p2pi_engine_traits_of(self->engine)->replicates_state;
     const p2pi_change change = p2pi_inbox_keep_state(self->inbox, message, follows);
 
     if (change == P2PI_ACCEPTED)

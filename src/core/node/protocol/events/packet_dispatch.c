@@ -47,14 +47,15 @@ is_foreign(const p2pi_node_state *node, const p2pi_node_message *message)
 
 /*
  * Enforce `rule`, apart from the session. `sender` is the authenticated rank, or P2PI_SENDER_UNKNOWN. The rules are
- * ordered by strictness. Messages from a vacant seat (p2pi_is_empty) are ignored.
+ * ordered by strictness. Messages from a vacant seat (p2pi_is_vacant_seat) are ignored.
  */
 static p2pi_change
 check_sender(p2pi_machine *self, uint32_t sender, p2pi_node_message *message, p2pi_sender_rule rule)
 {
     const p2pi_header *h = &message->header;
 
-    if (message->from != P2PI_NOBODY && p2pi_is_empty(&self->node, h->sender)) /* the link may still have its key */
+    if (message->from != P2PI_NOBODY &&
+        p2pi_is_vacant_seat(&self->node, h->sender)) /* the link may still have its key */
         return P2PI_NO_CHANGE;
     if (rule >= P2PI_FROM_NEIGHBOUR && message->from == P2PI_NOBODY) {
         p2p_fail(P2P_EPROTO, "%s from a node that is not a neighbour", p2pi_kind_name(h->kind));

@@ -101,7 +101,7 @@ count_neighbours(const p2pi_node_state *node)
     size_t count = 0;
 
     for (size_t i = 0; i < node->near.degree; i++)
-        count += !p2pi_is_empty(node, node->near.peers[i]);
+        count += !p2pi_is_vacant_seat(node, node->near.peers[i]);
     return count;
 }
 
@@ -231,7 +231,7 @@ state_of(const p2pi_machine *self, size_t i)
 {
     const p2pi_node_edge *edge = &self->node.edges[i];
 
-    if (p2pi_is_empty(&self->node, self->node.near.peers[i]))
+    if (p2pi_is_vacant_seat(&self->node, self->node.near.peers[i]))
         return P2P_NEIGHBOUR_EMPTY;
     if (self->node.sessions[i].refused || edge->state == P2PI_QUARANTINED)
         return P2P_NEIGHBOUR_REFUSED;
@@ -281,7 +281,7 @@ describe_check(const p2pi_machine *self, p2pi_gauges *g)
 static bool
 misses_neighbour(const p2pi_machine *self, size_t i)
 {
-    if (p2pi_is_empty(&self->node, self->node.near.peers[i]))
+    if (p2pi_is_vacant_seat(&self->node, self->node.near.peers[i]))
         return false;
     if (self->node.phase < P2PI_RUNNING)
         return !p2pi_handshake_is_done(self->handshake, i);
@@ -300,7 +300,7 @@ leave_out_absent_sites(const p2pi_machine *self, uint8_t *missed)
     size_t present = 1;
 
     for (uint32_t rank = 0; rank < p2p_swarm_size(node->swarm); rank++) {
-        if (rank == node->rank || p2pi_is_empty(node, rank))
+        if (rank == node->rank || p2pi_is_vacant_seat(node, rank))
             continue;
         if (p2pi_presence_at(p2pi_sites_of(self), rank).state == P2P_SITE_ABSENT)
             p2pi_rank_set_add(missed, rank);

@@ -161,7 +161,7 @@ log_round(const p2pi_machine *self)
 static bool
 is_away(const p2pi_machine *self, size_t i)
 {
-    return !p2pi_takes_part(&self->node, i) && !p2pi_is_empty(&self->node, self->node.near.peers[i]);
+    return !p2pi_takes_part(&self->node, i) && !p2pi_is_vacant_seat(&self->node, self->node.near.peers[i]);
 }
 
 /* The condition for log_pause: the node has no neighbours left, or has isolated itself (self_isolation.h). */

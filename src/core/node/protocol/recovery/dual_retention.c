@@ -132,7 +132,7 @@ p2pi_dual_retention_round(p2pi_machine *self)
         p2pi_engine_fade(self->engine);
     /* An edge cannot return after the neighbour's final bye, or once its seat is vacant. */
     for (size_t i = 0; i < node->near.degree; i++)
-        if (node->edges[i].finished || p2pi_is_empty(node, node->near.peers[i]) || is_given_up(self, i) ||
+        if (node->edges[i].finished || p2pi_is_vacant_seat(node, node->near.peers[i]) || is_given_up(self, i) ||
             has_expired(self, i))
             p2pi_dual_retention_end(self, i);
     if (is_in_grace(self))
@@ -150,12 +150,12 @@ p2pi_dual_retention_end(p2pi_machine *self, size_t i)
 
 /*
  * Returns true if the other nodes finish by themselves once they have stopped waiting for this one. This excludes
- * continuous mode, application-driven loops, and averagers and studies (p2pi_carries_messages).
+ * continuous mode, application-driven loops, and averagers and studies (p2pi_is_averager_or_study).
  */
 static bool
 has_bounded_wait(const p2pi_machine *self)
 {
-    return !self->node.values->is_service && !p2pi_has_app_loop(self) && !p2pi_carries_messages(&self->node);
+    return !self->node.values->is_service && !p2pi_has_app_loop(self) && !p2pi_is_averager_or_study(&self->node);
 }
 
 /*

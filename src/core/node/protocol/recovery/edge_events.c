@@ -61,7 +61,7 @@ record_own_absence(p2pi_machine *self)
         return;
     for (size_t i = 0; i < node->near.degree; i++) {
         /* A vacant seat does not count as a neighbour. */
-        if (p2pi_is_empty(node, node->near.peers[i]))
+        if (p2pi_is_vacant_seat(node, node->near.peers[i]))
             continue;
         neighbours++;
         if (p2pi_link_state_grace(self->link_state, i) == 0)

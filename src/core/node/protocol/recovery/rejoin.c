@@ -23,7 +23,7 @@ common_digest(const p2pi_machine *self)
 }
 
 /*
- * Returns true if this node gets the common model from node 0, instead of computing it. The trait `repeats` means the
+ * Returns true if this node gets the common model from node 0, instead of computing it. The trait `replicates_state` means the
  * opposite arrangement, in which every node computes its own replica.
  */
 static bool
@@ -31,7 +31,7 @@ is_worker(const p2pi_machine *self)
 {
     const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
 
-    return traits->common_bytes > 0 && !traits->repeats && self->node.rank > 0;
+    return traits->common_bytes > 0 && !traits->replicates_state && self->node.rank > 0;
 }
 
 /* Snapshot the common state for neighbours to request, and return its digest, or 0 if this node cannot supply it. */
@@ -132,13 +132,13 @@ leads_roots(p2pi_machine *self)
     return leader(self, 0) == P2PI_NOBODY;
 }
 
-/* A leader exists only if all nodes replicate the common state (the trait `repeats`). */
+/* A leader exists only if all nodes replicate the common state (the trait `replicates_state`). */
 void
 p2pi_rejoin_lead(p2pi_machine *self)
 {
     const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
 
-    if (!traits->repeats || !(traits->ring ? leads_on_ring(self) : leads_roots(self)))
+    if (!traits->replicates_state || !(traits->ring ? leads_on_ring(self) : leads_roots(self)))
         return;
     const uint64_t digest = store_common(self);
 
@@ -193,7 +193,7 @@ catch_up(p2pi_machine *self)
 {
     if (p2pi_rejoin_waits(self) || p2pi_members_live(self->members) == 0)
         return true;
-    if (p2pi_engine_traits_of(self->engine)->repeats)
+    if (p2pi_engine_traits_of(self->engine)->replicates_state)
         follow_if_restored(self, leader(self, 0));
     else if (is_worker(self))
         follow_if_restored(self, 0);

@@ -7,7 +7,7 @@
  * of a parameter-server method. STATE carries only its digest, and a node whose digest differs fetches the state from
  * one neighbour (common_state.h). A worker fetches it from its root.
  *
- * If every node acts as a root (the engine trait `repeats`), the source is the leader: the node that has sent the
+ * If every node acts as a root (the engine trait `replicates_state`), the source is the leader: the node that has sent the
  * most vectors, with ties going to the lowest rank. A node that restores its edge to the leader copies the state
  * before the round. One that joined without a model (model_transfer.h) falls back on any neighbour.
  *

@@ -11,7 +11,7 @@
 static void
 clear_edge(p2pi_machine *self, size_t i)
 {
-    const bool is_empty = p2pi_is_empty(&self->node, self->node.near.peers[i]);
+    const bool is_empty = p2pi_is_vacant_seat(&self->node, self->node.near.peers[i]);
 
     p2pi_members_greeted(self->members, i, true);
     p2pi_edge_events_apply(self, i,
@@ -29,7 +29,7 @@ apply_card(p2pi_machine *self, uint32_t seat)
     const p2pi_node_state *node = &self->node;
     const size_t i = p2pi_neighbour_of(node, seat);
 
-    if (p2pi_is_empty(node, seat))
+    if (p2pi_is_vacant_seat(node, seat))
         p2pi_node_log(node, P2P_LOG_NOTICE, "seat %u is empty: its member was removed", seat);
     else
         p2pi_node_log(node, P2P_LOG_NOTICE, "node %u is a new member, with the key %s", seat,

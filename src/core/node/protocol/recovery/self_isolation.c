@@ -112,7 +112,7 @@ p2pi_self_isolation_round(p2pi_machine *self)
     const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
 
     /* Isolation applies only if all nodes replicate the common state, and not to ring all-reduce. */
-    if (!traits->repeats || traits->ring)
+    if (!traits->replicates_state || traits->ring)
         return;
     /* After a rejoin or a partition, invite the remaining neighbours now rather than at the next tick. */
     for (size_t i = 0; self->unequal_rounds == 1 && !has_broken_edge(self) && i < self->node.near.degree; i++)

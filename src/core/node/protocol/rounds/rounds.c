@@ -62,7 +62,7 @@ send_vector(p2pi_machine *self, const p2pi_task *task)
 static void
 listen_to_all(p2pi_machine *self, const p2pi_task *task)
 {
-    const bool follows = p2pi_engine_traits_of(self->engine)->repeats;
+    const bool follows = p2pi_engine_traits_of(self->engine)->replicates_state;
 
     P2PI_ASSERT(self->run.activity == P2PI_COMPUTING && task->hop == self->run.hops);
     self->run.activity = P2PI_LISTENING;

@@ -84,7 +84,7 @@ is_unconfirmed(const p2pi_machine *self, size_t i)
      * An edge that is down locally stays up in the swarm's graph until its failure is announced, normally after the
      * grace period. From then on the neighbour is no longer awaited, and neither is a vacant seat.
      */
-    if (node->edges[i].state != P2PI_ABSENT || !is_in_graph || p2pi_is_empty(node, node->near.peers[i]))
+    if (node->edges[i].state != P2PI_ABSENT || !is_in_graph || p2pi_is_vacant_seat(node, node->near.peers[i]))
         return false;
     if (since_end >= node->grace || (site.state == P2P_SITE_ENDED && site.age <= since_end))
         return false;

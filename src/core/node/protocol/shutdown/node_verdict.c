@@ -563,7 +563,7 @@ static void
 list_members(const p2pi_machine *self, const uint8_t *missing, p2p_verdict *v)
 {
     for (uint32_t seat = 0; seat < self->node.values->seats; seat++) {
-        const bool is_present = !p2pi_is_empty(&self->node, seat) && !p2pi_machine_lacks(self, seat);
+        const bool is_present = !p2pi_is_vacant_seat(&self->node, seat) && !p2pi_machine_lacks(self, seat);
 
         if (missing != NULL ? !p2pi_rank_set_has(missing, seat) : is_present)
             p2pi_rank_set_add(v->members, seat);
@@ -580,7 +580,7 @@ p2pi_verdict_of_check(const p2pi_machine *self, const p2pi_verdict *checked, uin
     memset(v.members, 0, sizeof v.members);
     list_members(self, checked->missing, &v);
     for (uint32_t rank = 0; rank < p2p_swarm_size(self->node.swarm); rank++)
-        if (p2pi_rank_set_has(checked->missing, rank) && !p2pi_is_empty(&self->node, rank)) {
+        if (p2pi_rank_set_has(checked->missing, rank) && !p2pi_is_vacant_seat(&self->node, rank)) {
             missing[v.missing_count] = rank;
             p2p_verdict_add_missing(&v, rank);
         }

@@ -418,7 +418,7 @@ p2pi_shutdown_ok(p2pi_machine *self, p2p_status status)
 static double
 end_of_wait(const p2pi_node_state *node)
 {
-    if (p2pi_carries_messages(node))
+    if (p2pi_is_averager_or_study(node))
         return node->graph.changed_at + p2pi_return_timeout(node) - node->grace;
     return node->graph.lost_at;
 }

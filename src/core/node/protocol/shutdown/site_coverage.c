@@ -207,7 +207,7 @@ p2pi_site_coverage_finish(p2pi_machine *self)
     for (uint32_t rank = 0; rank < nodes; rank++) {
         const bool is_lacking = checked != NULL ? p2pi_rank_set_has(checked, rank) : lacks(self, absences, rank);
 
-        if (is_lacking && !p2pi_is_empty(&self->node, rank))
+        if (is_lacking && !p2pi_is_vacant_seat(&self->node, rank))
             self->missing.ranks[self->missing.count++] = rank;
     }
 }

@@ -88,7 +88,7 @@ p2pi_initial_model_get(const p2pi_machine *self)
 
 /*
  * Returns true if a node that joins needs no model from this one, because it will copy the common state. The root of
- * a star copies no common state, so it needs the model of a worker. The trait `repeats` means that all nodes
+ * a star copies no common state, so it needs the model of a worker. The trait `replicates_state` means that all nodes
  * replicate that state, so that any of them can supply it. `ignores_start` means that nothing but the common state
  * depends on x_0.
  */
@@ -97,7 +97,7 @@ gives_common_state(const p2pi_machine *self)
 {
     const p2pi_engine_traits *traits = p2pi_engine_traits_of(self->engine);
 
-    return traits->ignores_start && (traits->repeats || self->node.rank == 0);
+    return traits->ignores_start && (traits->replicates_state || self->node.rank == 0);
 }
 
 void

@@ -241,7 +241,7 @@ load_checkpoint(p2pi_machine *self, uint32_t round, int joining, bool *has_state
  * two ends, so beginning one round ahead of the neighbours gives all edges the same one. Test:
  * a_node_that_joins_begins_in_the_round_of_its_model.
  *
- * The engine traits for these two cases are `holds` (dual vectors) and `repeats` (every node is a root).
+ * The engine traits for these two cases are `holds` (dual vectors) and `replicates_state` (every node is a root).
  */
 static uint32_t
 first_round(const p2pi_machine *self, uint32_t model)
@@ -253,7 +253,7 @@ first_round(const p2pi_machine *self, uint32_t model)
         return 1;
     if (!follows_model || model < self->node.round || model >= last)
         return self->node.round;
-    return model + (p2pi_engine_traits_of(self->engine)->repeats != 0);
+    return model + (p2pi_engine_traits_of(self->engine)->replicates_state != 0);
 }
 
 static void
@@ -268,7 +268,7 @@ log_graph_advice(const p2pi_machine *self, int level)
 
 /*
  * Log how the run will be solved. Warnings that all nodes share are demoted to notices except at the root of the
- * tree. Averagers and studies (p2pi_carries_messages) seek no optimum, so they omit the plan and the advice on the
+ * tree. Averagers and studies (p2pi_is_averager_or_study) seek no optimum, so they omit the plan and the advice on the
  * graph.
  */
 static void
@@ -281,9 +281,9 @@ log_plan(const p2pi_machine *self)
     if (method != named && p2pi_swarm_is_given(node->swarm, "method"))
         p2pi_node_log(node, level, "the problem is a variational inequality, so method \"%s\" runs as \"%s\"",
                       named->name, method->name);
-    if (!p2pi_carries_messages(node))
+    if (!p2pi_is_averager_or_study(node))
         p2pi_node_log(node, P2P_LOG_NOTICE, "%s", p2pi_plan_text(&self->plan, node->values).s);
-    if (!p2pi_carries_messages(node) && !p2pi_swarm_is_given(node->swarm, "method"))
+    if (!p2pi_is_averager_or_study(node) && !p2pi_swarm_is_given(node->swarm, "method"))
         log_graph_advice(self, level);
     p2pi_estimation_log(self, p2pi_start_values_results(self->start_values)->agreed[0].values, level);
 }
@@ -582,7 +582,7 @@ leave_opening(p2pi_machine *self)
  * Its neighbours reconnect at different times, so its edges would otherwise be restored in different rounds and the
  * models would differ meanwhile (see first_round). Test: a_program_waits_for_all_handshakes_before_it_joins.
  *
- * Vacant seats (p2pi_is_empty) are not awaited.
+ * Vacant seats (p2pi_is_vacant_seat) are not awaited.
  */
 static bool
 awaits_handshakes(const p2pi_machine *self)
@@ -593,7 +593,7 @@ awaits_handshakes(const p2pi_machine *self)
         node->now - self->clock.started > HANDSHAKE_SECONDS)
         return false;
     for (size_t i = 0; i < node->near.degree; i++)
-        if (!p2pi_handshake_is_done(self->handshake, i) && !p2pi_is_empty(node, node->near.peers[i]))
+        if (!p2pi_handshake_is_done(self->handshake, i) && !p2pi_is_vacant_seat(node, node->near.peers[i]))
             return true;
     return false;
 }
