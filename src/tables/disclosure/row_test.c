@@ -79,7 +79,7 @@ report(row_test *self, bool refuses, const char *format, ...)
     for (size_t i = 0; i < out->count; i++)
         if (strcmp(out->lines[i].s, line.s) == 0)
             return P2P_OK;
-    P2P_TRY(p2pi_grow("findings", &out->lines, &out->capacity, out->count + 1, sizeof line));
+    P2P_TRY(p2pi_grow("disclosure risks", &out->lines, &out->capacity, out->count + 1, sizeof line));
     out->lines[out->count++] = line;
     return P2P_OK;
 }

@@ -351,7 +351,7 @@ p2pi_check_estimate(p2pi_optimality *self, p2pi_demand demand, p2pi_newton_resul
     p2p_status st;
 
     if (memory == NULL)
-        return p2pi_fail_memory("metric", bytes);
+        return p2pi_fail_memory("preconditioner", bytes);
     m.g = memory + dim;
     next = p2pi_precond_in(memory + 2 * dim, dim, has_hessian);
     p2p_vec_convert((p2p_vec){ m.x, dim, P2P_F64 }, p2p_view_of(self->point));
