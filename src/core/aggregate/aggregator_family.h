@@ -24,6 +24,9 @@ p2p_status p2pi_aggregator_tolerance(const char *spec, size_t neighbours, size_t
 /** Get the number of vectors that a spec requires, including the node's own: from 2 to limit + 1. Errors as above. */
 p2p_status p2pi_aggregator_minimum(const char *spec, size_t limit, size_t *count);
 
+/** Determine whether a spec is robust only if the vector passed as the node's own is honest. Errors as above. */
+p2p_status p2pi_aggregator_trusts_own(const char *spec, bool *trusts);
+
 /** Returns true if a valid spec names a gradient-only aggregator. Such an aggregator uses the site weights. */
 bool p2pi_aggregator_is_for_gradients(const char *spec);
 

@@ -144,6 +144,23 @@ p2pi_aggregator_minimum(const char *spec, size_t limit, size_t *count)
     return st;
 }
 
+p2p_status
+p2pi_aggregator_trusts_own(const char *spec, bool *trusts)
+{
+    p2pi_arena *arena;
+    p2pi_chain chain;
+    p2p_status st = p2pi_arena_new(&arena);
+    unsigned traits = 0;
+
+    if (st == P2P_OK)
+        st = p2pi_chain_parse(&chain, arena, spec);
+    for (size_t i = 0; st == P2P_OK && i < chain.count && !(traits & P2PI_RULE_MIXES_OWN); i++)
+        traits |= chain.member[i].vt->traits;
+    *trusts = (traits & P2PI_RULE_ANCHORED) != 0;
+    p2pi_arena_destroy(&arena);
+    return st;
+}
+
 static bool
 rule_has_trait(const char *spec, unsigned trait)
 {

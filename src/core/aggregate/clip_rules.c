@@ -306,7 +306,7 @@ typedef struct {
 } clip_param;
 
 static const p2p_option clip_options[] = { { "tau", P2P_OPT_REAL, "1", "(0", "1e100",
-                                             "clipping radius around the local vector, or around 0 on a server",
+                                             "clipping radius around the local vector (on a server, node 0's)",
                                              offsetof(clip_param, tau) },
                                            { .key = NULL } };
 
@@ -362,7 +362,7 @@ const p2pi_aggregator_vt p2pi_aggregator_clipped_gossip = {
                .source = "He, Karimireddy, Jaggi 2022, arXiv:2202.01545",
                .options = clipped_gossip_options,
                .param_size = sizeof(clipped_gossip_param) },
-    .traits = P2PI_RULE_OWN | P2PI_RULE_WEIGHTED,
+    .traits = P2PI_RULE_OWN | P2PI_RULE_ANCHORED | P2PI_RULE_WEIGHTED,
     .least = 1,
     .breakdown = "a small fraction of the neighbours' weight",
     .apply = clipped_gossip_apply,
@@ -374,7 +374,7 @@ const p2pi_aggregator_vt p2pi_aggregator_cs_plus = {
                .source = "Gaucher, Dieuleveut, Hendrikx, ICML 2025, arXiv:2410.10418",
                .options = cs_plus_options,
                .param_size = sizeof(p2pi_attacker_weight) },
-    .traits = P2PI_RULE_OWN | P2PI_RULE_WEIGHTED,
+    .traits = P2PI_RULE_OWN | P2PI_RULE_ANCHORED | P2PI_RULE_WEIGHTED,
     .least = 1,
     .breakdown = "1/2 of the neighbours' weight",
     .apply = cs_plus_apply,
@@ -386,7 +386,7 @@ const p2pi_aggregator_vt p2pi_aggregator_clip = {
                .source = "Karimireddy, He, Jaggi, ICML 2021, arXiv:2012.10333",
                .options = clip_options,
                .param_size = sizeof(clip_param) },
-    .traits = P2PI_RULE_SHORTENS,
+    .traits = P2PI_RULE_SHORTENS | P2PI_RULE_ANCHORED,
     .least = 1,
     .breakdown = "0",
     .mix = clip_mix,
@@ -398,7 +398,7 @@ const p2pi_aggregator_vt p2pi_aggregator_arc = {
                .source = "Allouah et al., ICLR 2025, arXiv:2405.14432",
                .options = arc_options,
                .param_size = sizeof(p2pi_rule_attackers) },
-    .traits = P2PI_RULE_SHORTENS,
+    .traits = P2PI_RULE_SHORTENS | P2PI_RULE_ANCHORED,
     .least_f = 2,
     .least = 1,
     .breakdown = "1/2",

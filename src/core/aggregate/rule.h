@@ -46,7 +46,8 @@ enum {
     P2PI_RULE_GRADIENTS = 32, /* compares lengths, which suits no iterates. It takes the weights of the sites */
     P2PI_RULE_WEIGHTED = 64,  /* its result depends on the weights of the rows */
     P2PI_RULE_TRUSTS = 128,   /* it tolerates no Byzantine vector */
-    P2PI_RULE_SHORTENS = 256  /* of a pre-aggregator: each output is its input, or that input shortened */
+    P2PI_RULE_SHORTENS = 256, /* of a pre-aggregator: each output is its input, or that input shortened */
+    P2PI_RULE_ANCHORED = 512  /* assumes that the own vector is honest: it centres on it, or never discards it */
 };
 
 /**

@@ -239,6 +239,25 @@ p2pi_max_byzantine_protects(const p2pi_description *v, const p2p_topology *graph
                     method->traits & P2P_METHOD_RANGE ? " (compressor sign also sends one bit for each entry)" : "");
 }
 
+/* All servers must get the same result, so each passes the lowest rank's vector as its own (p2pi_screen_all). */
+p2p_status
+p2pi_max_byzantine_check_server(const p2pi_description *v)
+{
+    const long long f = v->max_byzantine;
+    bool trusts;
+
+    if (f == 0)
+        return P2P_OK;
+    P2P_TRY(p2pi_aggregator_trusts_own(v->aggregator.s, &trusts));
+    if (!trusts)
+        return P2P_OK;
+    return p2p_fail(
+        P2P_EINVAL,
+        "`max-byzantine` cannot protect method \"%s\" with aggregator %s, because every node would trust "
+        "the vector of node 0: leave the aggregator out, or use cgc:f=%lld, trimmed-mean:f=%lld or geomed",
+        v->method.row->name, v->aggregator.s, f, f);
+}
+
 /* ---- weights */
 
 /* Each node has counted the shards of a common file itself. It cannot verify the rows of another site. */

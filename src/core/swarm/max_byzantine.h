@@ -40,6 +40,9 @@ p2p_status p2pi_max_byzantine_check(const p2pi_description *values, const p2p_to
 p2p_status p2pi_max_byzantine_protects(const p2pi_description *values, const p2p_topology *graph,
                                        const p2p_problem *problem);
 
+/** For a parameter-server method, returns P2P_EINVAL if max-byzantine is not 0 but the aggregator trusts one node. */
+p2p_status p2pi_max_byzantine_check_server(const p2pi_description *values);
+
 /**
  * Parse a value of the `rows` setting. P2P_EINVAL.
  *

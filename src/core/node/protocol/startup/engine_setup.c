@@ -238,6 +238,8 @@ make_engine(const p2pi_machine *self, const p2pi_description *v, const double *c
         config.method = method;
     }
     P2P_TRY(p2pi_engine_new(out, &config));
+    if (!p2pi_engine_traits_of(*out)->gossips)
+        P2P_TRY(p2pi_max_byzantine_check_server(v));
     return check_idle_keys(v, p2pi_engine_traits_of(*out));
 }
 
