@@ -287,7 +287,7 @@ p2p_verdict_text(const p2p_verdict *given)
         APPEND(text, "; the result is no better than %s",
                self->no_better == P2P_LIKE_CONSTANT ? "a constant prediction" : "the initial point");
     if (self->proof == P2P_PROOF_NO_COMMON_MODEL)
-        APPEND(text, "; the error cannot be certified without a common model (use a complete graph)");
+        APPEND(text, "; the error cannot be certified without a parameter-server method on a complete graph");
     else if (self->proof == P2P_PROOF_NO_POSTS)
         APPEND(text, "; the error cannot be certified, because this kind of run does not exchange final statistics");
     if (self->missing_count > 0)

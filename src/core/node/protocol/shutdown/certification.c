@@ -293,6 +293,8 @@ p2pi_certification_describe(const p2pi_machine *self, p2p_verdict *v)
     const p2pi_certificate_result *certified = p2pi_final_stats_result(self->final_stats);
 
     v->proof = self->certification.obstacle;
+    if (v->proof == P2P_PROOF_NO_COMMON_MODEL && has_fact(self, P2PI_RUN_AVERAGE | P2PI_RUN_SERVICE))
+        v->proof = P2P_PROOF_NO_POSTS; /* another graph or method would not help */
     if (self->final_stats == NULL || !has_result(self) || self->certification.obstacle != P2P_PROOF_NONE)
         return false;
     v->proof = certificate_status(certified, self->node.rank);
