@@ -501,9 +501,10 @@ print_hints(const init_request *p, const p2p_swarm *swarm)
         summary_print_settings(stderr, "p2popt init: ", swarm);
     print_weights(swarm);
     if (needs_consent(swarm))
-        terminal_line(stderr, "p2popt init: --allow-unmasked turns off secure aggregation: other sites see each "
-                              "site's column sums and gradients or Hessians, and may be able to reconstruct its "
-                              "records; p2popt node --dry-run shows the details");
+        terminal_line(stderr, "p2popt init: this run has no secure aggregation, so each site must consent with "
+                              "--allow-unmasked: other sites see each site's column sums and gradients or Hessians, "
+                              "and may be able to reconstruct its records; p2popt node --dry-run shows "
+                              "the details");
     if (swarm_has_seats(swarm))
         terminal_line(stderr,
                       "p2popt init: node 0 holds the admitting key and can add members with p2popt invite --into %s",
