@@ -72,7 +72,7 @@ stays_away() {
         ends "$pid" 60
         is "$status" 1 status || return 1
     done
-    cat 0.err 1.err >both.err && said both.err "the study timed out after 8 s" "node 2 is missing" && [ ! -e 0/out/study.json ]
+    cat 0.err 1.err >both.err && said both.err "the study timed out after 8 s (connect-timeout)" "node 2 is missing" && [ ! -e 0/out/study.json ]
 }
 check "without it, they end without results" stays_away
 

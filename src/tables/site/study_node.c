@@ -382,6 +382,13 @@ longest_wait(const p2p_study_node *self)
     return self->is_done[self->rank] ? 3 * self->swarm->values.round_timeout : max_wait(self->swarm);
 }
 
+/* Returns the setting that determines max_wait. A site that is done waits less, but reports no timeout. */
+static const char *
+wait_setting(const p2p_swarm *swarm)
+{
+    return max_wait(swarm) > swarm->values.connect_timeout ? "return-timeout" : "connect-timeout";
+}
+
 /* P2P_ETIMEDOUT: the other sites cannot make another attempt in time. */
 static p2p_status
 check_wait(p2p_study_node *self)
@@ -400,8 +407,8 @@ check_wait(p2p_study_node *self)
                         reason);
     if (self->waited <= longest_wait(self))
         return P2P_OK;
-    return p2p_fail(P2P_ETIMEDOUT, "node %zu: the study timed out after %s (return-timeout): %s", self->rank,
-                    p2p_quantity_format(P2P_TIME, longest_wait(self)).s, reason);
+    return p2p_fail(P2P_ETIMEDOUT, "node %zu: the study timed out after %s (%s): %s", self->rank,
+                    p2p_quantity_format(P2P_TIME, longest_wait(self)).s, wait_setting(self->swarm), reason);
 }
 
 /* ---- the end */
