@@ -132,6 +132,7 @@ node_model_explain(const node_outcome *o, FILE *out)
                      .parts = &s.problem,
                      .count = 1,
                      .data = p2p_node_data(o->node),
+                     .parameters = o->last->parameters,
                      .rounds = o->last->round,
                      .end = o->last->end,
                      .inaccurate = o->reached == 0 };

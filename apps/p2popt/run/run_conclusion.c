@@ -78,6 +78,7 @@ explain_slowness(const local_run *run, const run_outcome *o, const double *x)
     slow_run slow = { .swarm = run->swarm,
                       .data = p2p_objective_shard(run->objective, 0),
                       .x = x,
+                      .parameters = o->parameters,
                       .rounds = o->last.round,
                       .end = o->end,
                       .no_better = o->last.verdict.no_better,

@@ -15,6 +15,7 @@ enum { DENSE_MAX = 256, DIGITS = 20, LARGE_CONDITION = 100, SLOW_MIXING = 20 };
 /* From this relative squared error on, a message carries more noise than signal, and gossip is several times slower. */
 static const double COARSE_ERROR = 1;
 enum { ERROR_ENTRIES = 4096 }; /* at least this many entries are compressed to estimate that error */
+enum { ERROR_SEED = 1 };       /* of the test vectors; it differs from the compressor's seed, 0 */
 
 /* out = (h T)', where x = T z has the variables z of the method. Two calls give the Hessian in z. h is overwritten. */
 static void
@@ -78,7 +79,7 @@ spectral_gap(p2p_swarm *swarm)
     return figures.gap;
 }
 
-/* x and q have the shape of the compressor. A rotation makes any vector look random, so a constant one will do. */
+/* x and q have the shape of the compressor. The test vectors are Gaussian. */
 static double
 mean_error(p2p_compressor *compressor, p2p_vec x, p2p_vec q, uint8_t *message)
 {
@@ -86,35 +87,46 @@ mean_error(p2p_compressor *compressor, p2p_vec x, p2p_vec q, uint8_t *message)
     double sum = 0;
     size_t len;
 
-    p2p_vec_fill(x, 1);
     for (uint32_t round = 0; round < draws; round++) {
         const p2p_env env = { .round = round, .scale = 1 };
+        p2p_random random = p2p_random_open(ERROR_SEED, 0, round, 0);
 
+        p2p_random_normal(&random, x.dim, x.data);
         if (p2p_compressor_encode(compressor, p2p_view_of(x), &env, message, p2p_compressor_bound(compressor),
                                   &len) != P2P_OK ||
             p2p_compressor_decode(compressor, &env, message, len, q) != P2P_OK)
             return NAN;
-        sum += pow(p2p_vec_distance(p2p_view_of(q), p2p_view_of(x)), 2);
+        sum += pow(p2p_vec_distance(p2p_view_of(q), p2p_view_of(x)), 2) / p2p_vec_dot(p2p_view_of(x), p2p_view_of(x));
     }
-    return sum / (double)x.dim / draws;
+    return sum / draws;
 }
 
-/* The relative squared error of rotated(C), which is comparable between all classes. NaN: C cannot be rotated. */
+/* Test vectors say nothing about a compressor whose error depends on earlier messages or on the method's range. */
+static bool
+is_measurable(const p2p_compressor *compressor)
+{
+    const unsigned traits = p2p_compressor_constants_of(compressor)->traits;
+
+    return !(traits & P2P_ABSOLUTE) && (traits & (P2P_STATEFUL | P2P_ADAPTIVE)) != P2P_STATEFUL;
+}
+
+/* The relative squared error of the compressor, including any rotation that the method has added. NaN: unknown. */
 static double
 compression_error(const slow_run *run)
 {
     const size_t dim = p2p_problem_dim(run->parts[0]);
+    const bool is_rotated = run->parameters != NULL && strstr(run->parameters, " over rotated(") != NULL;
     const p2p_topology *topology;
     char spec[P2P_TEXT_MAX + sizeof "rotated()"];
     p2p_compressor *compressor;
     double error = NAN, *x;
 
-    snprintf(spec, sizeof spec, "rotated(%s)", p2p_swarm_spec(run->swarm, "compressor")->s);
+    snprintf(spec, sizeof spec, is_rotated ? "rotated(%s)" : "%s", p2p_swarm_spec(run->swarm, "compressor")->s);
     if (p2p_swarm_topology(run->swarm, &topology) != P2P_OK ||
         p2p_compressor_new(&compressor, spec, &(p2p_shape){ dim, P2P_F64, p2p_topology_size(topology) }) != P2P_OK)
         return NAN;
     x = malloc(2 * dim * sizeof *x + p2p_compressor_bound(compressor));
-    if (x != NULL)
+    if (x != NULL && is_measurable(compressor))
         error = mean_error(compressor, (p2p_vec){ x, dim, P2P_F64 }, (p2p_vec){ x + dim, dim, P2P_F64 },
                            (uint8_t *)(x + 2 * dim));
     free(x);

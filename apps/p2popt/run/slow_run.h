@@ -10,7 +10,8 @@ typedef struct {
     p2p_swarm *swarm;
     p2p_problem *const *parts; /* the problems that this process has, in double precision */
     size_t count;
-    const double *x; /* the solution */
+    const double *x;        /* the solution */
+    const char *parameters; /* the method as it ran, as in p2p_report */
     uint32_t rounds;
     p2p_end end;
     int inaccurate;       /* the solution is known or suspected to be far from the optimum */
