@@ -390,7 +390,11 @@ close_parts(p2pi_engine *self, size_t end)
     return for_parts(self, p2pi_stage_close, first, end);
 }
 
-/* Closes one part per thread at a time. The last part, and every part after a failure, waits for the hop to end. */
+/*
+ * Overlap computation with communication by processing the parts that have arrived while the rest are in flight.
+ * Parts are closed in batches of one per thread, once every neighbour has delivered them. The window's last batch is
+ * left for the end of the hop, as are all remaining parts if any neighbour is down.
+ */
 p2p_status
 p2pi_engine_mix(p2pi_engine *self)
 {

@@ -175,7 +175,10 @@ p2pi_face_push(const p2pi_face *self, const double *z, double *move)
         move[k] = p2p_vec_dot(row_of(self, k), view(self->rank, z));
 }
 
-/* The rows of T for the free entries form an upper triangle, so back substitution gives z. */
+/*
+ * The rows of T for the free entries, excluding each simplex's partner, form an upper triangle, so back substitution
+ * gives z. A partner has no column of its own, because the sum of its simplex determines it.
+ */
 void
 p2pi_face_locate(const p2pi_face *self, const p2pi_precond *precond, const double *x, double *z)
 {

@@ -553,9 +553,14 @@ p2pi_plan_constants(const p2pi_description *v, const p2p_problem *problem, unsig
 
     if (!read_cold_options(&v->method, &options))
         return plan;
+    /*
+     * An explicit step size (STEP) refers to the original units of x, which scaling would change. Runs with a robust
+     * aggregator are never scaled either.
+     */
     plan.allows_scales = !(facts & (RUN(STEP) | RUN(ROBUST))) && options_allow_scales(v->method.row, &options.common);
     if (problem == NULL)
         return plan;
+    /* In SGD training, acold uses a parameter-free step size that needs neither L nor mu (noisy_step.h). */
     const bool needs_no_constants = p2pi_plan_trains(facts) && strcmp(v->method.row->name, "acold") == 0;
     const bool can_measure = p2pi_step_is_measurable(&setting, problem, &options.common);
     const bool has_precond = problem_allows_precond(problem) &&

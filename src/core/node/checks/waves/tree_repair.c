@@ -343,6 +343,10 @@ p2pi_check_takes_role(p2pi_optimality *self)
 
 /* ---- the other nodes */
 
+/*
+ * Stop summing along the tree, because an open repair collects the sites individually. Pending messages are
+ * cancelled, except for the data digests and the preconditioner.
+ */
 void
 p2pi_check_leave_sum(p2pi_optimality *self)
 {

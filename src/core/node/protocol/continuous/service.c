@@ -211,6 +211,10 @@ p2pi_service_is_foreign(const p2pi_machine *self, const p2pi_welcome *welcome)
 {
     const p2pi_numbers *own = &self->service.state.agreed[0], *other = &welcome->agreed[0];
 
+    /*
+     * Both nodes must have completed start-up. agreed[0] then identifies the founding: it holds the problem's
+     * constants, the run number and the factors for the automatic parameters.
+     */
     if (!self->node.is_founded || welcome->phases < P2PI_AGREE_PHASES)
         return false;
     for (size_t k = 0; k < P2PI_AGREED_DIGEST; k++)

@@ -216,6 +216,11 @@ take_model(p2pi_machine *self, p2pi_node_message *message)
 
 /* ---- rounds */
 
+/*
+ * Validate and queue a vector, then pass the engine those of the sender's vectors that are due. A valid vector also
+ * counts in the sender's favour: it helps to cancel a strike for an invalid message, and exempts a few accompanying
+ * messages from the rate limit (quarantine.h).
+ */
 static p2pi_change
 take_vector(p2pi_machine *self, p2pi_node_message *message)
 {

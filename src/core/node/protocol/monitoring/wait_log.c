@@ -350,6 +350,7 @@ p2pi_machine_time_waits(p2pi_machine *self, double now)
     size_t missing = P2PI_NOBODY, count = 0;
 
     p2pi_wait_clock_stop(self->wait_clock, now);
+    /* Idle time is measured only during the rounds. run.began is NaN until the first one begins. */
     if (self->node.phase != P2PI_RUNNING || isnan(self->run.began))
         return;
     for (size_t i = 0; i < self->node.near.degree && count < 2; i++)
@@ -357,6 +358,10 @@ p2pi_machine_time_waits(p2pi_machine *self, double now)
             missing = i;
             count++;
         }
+    /*
+     * A simulated processor may be busy beyond `now`, and that time must not count as idle. Outside a simulation,
+     * p2pi_processor_time returns `now`.
+     */
     if (count > 0)
         p2pi_wait_clock_start(self->wait_clock, count == 1 ? missing : P2PI_NOBODY,
                               p2pi_processor_time(self->setup.processor, now));

@@ -159,6 +159,10 @@ p2pi_linger_begin(p2pi_machine *self)
     const p2pi_node_state *node = &self->node;
     const bool has_completed = self->end.reason == P2P_END_TOLERANCE || self->end.reason == P2P_END_ROUNDS;
 
+    /*
+     * A node with no result to serve lingers only so that a relay delivers its last vectors (see uses_relay). Runs
+     * that tolerate Byzantine nodes (node->tolerated > 0) skip that wait.
+     */
     if (!serves_result(self) && !(has_completed && node->tolerated == 0 && uses_relay(node)))
         return;
     self->run.waits_since = node->now;
@@ -167,6 +171,10 @@ p2pi_linger_begin(p2pi_machine *self)
     for (size_t i = 0; i < node->near.degree; i++) {
         const bool is_in_graph = p2pi_link_state_is_up(self->link_state, node->rank, node->near.peers[i]);
 
+        /*
+         * If the edge is down but its failure has not been announced to the swarm, the neighbour may still be
+         * waiting for this node, and has to learn of its end through the other nodes.
+         */
         if (node->edges[i].state == P2PI_ABSENT && is_in_graph)
             report_end(self);
         if (!p2pi_linger_awaits(self, i))
