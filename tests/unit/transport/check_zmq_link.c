@@ -1212,16 +1212,34 @@ fork_idle_child(void)
     return ends[0];
 }
 
+/*
+ * Gives p a port that its link has to bind itself. The returned socket keeps other processes from being assigned that
+ * port on any address, but does not obstruct a listener with SO_REUSEADDR.
+ */
+static int
+reserve_port(party *p)
+{
+    struct sockaddr_in at = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_ANY) };
+    const int fd = socket(AF_INET, SOCK_STREAM, 0);
+
+    ck_assert_int_eq(bind(fd, (struct sockaddr *)&at, sizeof at), 0);
+    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int)), 0);
+    getsockname(fd, (struct sockaddr *)&at, &(socklen_t){ sizeof at });
+    snprintf(p->endpoint, sizeof p->endpoint, "tcp://127.0.0.1:%u", ntohs(at.sin_port));
+    close(p->fd);
+    p->fd = 0;
+    return fd;
+}
+
 /* The neighbour sees its connection close, and reaches a new link at the same endpoint. 0: TCP, 1: wildcard, 2: ipc. */
 START_TEST(a_forked_child_does_not_keep_the_endpoint)
 {
     const p2pi_zmq_member members[2] = { { .rank = 7 }, { .rank = 9 } };
-    int child;
+    int reservation, child;
 
     listen_on(&a);
     listen_on(&b);
-    close(a.fd);
-    a.fd = 0;
+    reservation = reserve_port(&a);
     if (_i == 2)
         snprintf(a.endpoint, sizeof a.endpoint, "ipc://@p2popt-check-%ld", (long)getpid());
     ck_ok(open_party(&b, &a, 7, 0, NULL, members));
@@ -1238,6 +1256,7 @@ START_TEST(a_forked_child_does_not_keep_the_endpoint)
     wait_for(b.down && b.up == 2);
     ck_assert(send_text(&b, "after", 5));
     wait_for(a.got == 2);
+    close(reservation);
     close(child);
     ck_assert_int_gt(wait(NULL), 0);
     close_both();
