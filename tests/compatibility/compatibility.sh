@@ -67,7 +67,7 @@ resumes() {
 
 still_runs() { begin "$1" $rounds "$1.new" >out && is "$(lines report out | tail -n 1)" $rounds "last round"; }
 
-refuses_checkpoint() { ! resume "$1" 2>err && said err "release must be unchanged"; }
+refuses_checkpoint() { ! resume "$1" 2>err && grep 'checkpoint format [0-9]*, but this release reads format [0-9]' err; }
 
 reads_keys() {
     "$P2POPT" node --swarm sites.yaml --key node-0.cert_secret --dry-run &&

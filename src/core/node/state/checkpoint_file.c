@@ -122,8 +122,11 @@ check_file(const p2pi_checkpoint *self, const char *path, const uint8_t *bytes, 
     if (len < HEAD + SUM)
         return p2p_fail(P2P_EPARSE, "%s: offset %zu: truncated: expected at least %d bytes", path, len, HEAD + SUM);
     if (field(bytes, AT_VERSION, 4) != P2PI_CHECKPOINT_VERSION)
-        return p2p_fail(P2P_EREFUSED, "%s: offset %d: a checkpoint of another version: expected %d", path, AT_VERSION,
-                        P2PI_CHECKPOINT_VERSION);
+        return p2p_fail(
+            P2P_EREFUSED,
+            "%s: offset %d: checkpoint format %u, but this release reads format %d; resume with the release "
+            "that wrote it, or start a new run",
+            path, AT_VERSION, (unsigned)field(bytes, AT_VERSION, 4), P2PI_CHECKPOINT_VERSION);
     if (field(bytes, AT_LENGTH, 8) != len)
         return p2p_fail(P2P_EPARSE, "%s: offset %zu: the file ends here: expected %llu bytes", path, len,
                         (unsigned long long)field(bytes, AT_LENGTH, 8));

@@ -15,7 +15,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { P2PI_CHECKPOINT_VERSION = 1 };
+/** The format number. Each minor release raises it, because the parts are images of private structs. */
+enum { P2PI_CHECKPOINT_VERSION = 2 };
 
 /** A named memory region to save or load. Both its name and its size must match the file. */
 typedef struct {

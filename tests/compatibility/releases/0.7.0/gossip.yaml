@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "wC@&^cXTUD0OoXjF&^9lY<x$+J+YIN+Cu6<*G9bD"
-    signing-key: "-S)(REeb:$F8X^)hR^B^d>F9VfzusjR2&FNjR{tT"
+    key: "K?{Hyv{/WzKX*FSv&/!@*xE<r}6:t#dNw+1]#DCS"
+    signing-key: "eE)5nIOLP+sPMNhc&jaF9%7TyDraNojv!%DUUMAM"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "1Nzmt/<Dp-0E<E:]]uak8L*vi+XQf[>c9](j<9Fo"
-    signing-key: "&P(<>D6DPj/*]#e3d+:#(E^TddBXFX-V8Kkfh*fI"
+    key: "ophrUq^UwvbnL)y[BDgSxQt*%en?UW2N}M4fat]e"
+    signing-key: "i&@M$X3>]y05EJ[nD.2SX}2<QO>5@bJ=(Le{Mf&7"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "jJ1s=9?[&EvZdZ%Z!uKKBK?U.*u:(:@d>+ZE4=Pz"
-    signing-key: "@f<!O1IenUND*tD5gK@au6JtF2@Z}HTkja5PDUcm"
+    key: "Vw{3avxHA8xQw)wf(rj3bCPl35?!Hnnk44EazMZC"
+    signing-key: "[R#)Wn=&[<B%rS&aEG/0bWu.Bb^Umn+p-yg2%ss1"

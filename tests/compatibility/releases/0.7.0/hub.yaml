@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "IuU.-gck-Q<^IxK.]GXrUe=c[}NV]R*h$eH:e:$p"
-    signing-key: "sj0N])%&NZ@COai0kL.d52YcF+[4TsdShtPb!jW&"
+    key: "JgX+Rp3HA<+EON&?ixP$7EpKcC/f-i7QfFmC#r71"
+    signing-key: "^%gupUfd/5NuV9Ua8Ix=)s[W*.w7FQ4/=4Q&UBU-"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: ":-L$bh-O((&>$es@[ssSxf?vlmi#4PITSDjF(Wt7"
-    signing-key: "::ly-Nipo[dC<z#5)^P&1X$V%8#-sN/BtS?eaY%s"
+    key: "CCqm]5197u%4Gs((GdK6iL5fH=!Zvv(0T:y7CZ%?"
+    signing-key: "6+&q^Fwpo%/KZt#w(pa{.]3-L&ybo4UxdgS3Chs="

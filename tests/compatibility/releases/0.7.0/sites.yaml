@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "2Ue&@DFZ+/iUh=rF^.YNvw#okip<TfEe>u>P4z%7"
-    signing-key: "dI:p6XT?ji[:@2W{>pB.?)tRk8x{3t!LM9G}ly.4"
+    key: "H:pfFMo(OSXqTYErqZD!SMh9MkZvck%mCO%B}Xdw"
+    signing-key: "X[2V=30kaMU>DSCVM-lNy^}(V4Cn>1/i&kD3e2=s"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "}t.Br3@2TV]+aB=Gz0@Egt5@Z!apyrw9mGtk(kF0"
-    signing-key: "w.8m/(t43wPQ:/XR^QZ3tWJp.hd#KjHZGS5N0Zxv"
+    key: "-aDMD@F0WrPO<??s!+j%GDm^3?)G4gX<rbWc7m*F"
+    signing-key: "/(QPt5Gha./@V?LksiBGA4Bp4otz2:4uxBRH<lb<"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "PK)$gx]1<#{AY=%m]%y?yFJh6Xq<<ldYp(cJAed&"
-    signing-key: "Q8b%MbfxC*T:8nbslf:JB/GKN6Si2hd]<f]eq^fz"
+    key: "@-PuHGIPz(D^oJ!/rZB(:t50OZ]HS33HF!?k)C?I"
+    signing-key: "jfxGGa#c6/Z^V.EC/uIgwKmnV+!r+NzjOiaLT?mv"
