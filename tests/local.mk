@@ -34,8 +34,13 @@ quick = api cli python method readme transports golden base aggregate compress d
 .PHONY: check-quick check-long
 check-quick: all-am
 	+@logs=$$($(select_suites) "$(quick)" $(TEST_LOGS)) && $(make_logs)
-check-long: test-programs
-	+@logs=$$($(select_suites) "$(quick)" $(TEST_LOGS)) && logs=$$(printf '%s\n' $(TEST_LOGS) | grep -vxF "$$logs") && \
+check-long:
+	+@$(MAKE) -s check-except T="$(quick)"
+
+# `make check-except T="NAME..."` runs all suites but the named ones.
+.PHONY: check-except
+check-except: test-programs
+	+@logs=$$($(select_suites) "$(T)" $(TEST_LOGS)) && logs=$$(printf '%s\n' $(TEST_LOGS) | grep -vxF "$$logs") && \
 		$(make_logs)
 
 # The suites whose result depends most on the compiler, or on the replacements in src/core/base/os.

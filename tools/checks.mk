@@ -59,8 +59,9 @@ lint:
 
 # These builds omit the tests with the tag "once", whose result no compiler or sanitizer changes.
 clang sanitize: export CK_EXCLUDE_TAGS = once
+# SANITIZE_EXCEPT may name further suites to omit.
 sanitize:
-	$(call suites,$@,check once=)
+	$(call suites,$@,$(if $(SANITIZE_EXCEPT),check-except T="$(SANITIZE_EXCEPT)",check) once=)
 clang:
 	$(call suites,$@,check-portable)
 
