@@ -60,7 +60,7 @@ a.o b.o:
 	@echo "  CC      " \$@ && touch \$@
 libinternal.la: a.o b.o
 	echo "build ${PWD##*/}" >>$work/done && touch libinternal.la
-check check-abi check-arm64 check-bench check-claims check-launch check-long check-portable check-quick check-valgrind: all
+check check-except check-abi check-arm64 check-bench check-claims check-launch check-long check-portable check-quick check-valgrind: all
 	echo "\$@ ${PWD##*/}\$\$AS" >>$work/done && [ ${PWD##*/} != "\$\$DIES" ] && echo "$result"
 check-frameworks: all
 	echo "\$@ \$\$FRAMEWORKS" >>$work/done && echo "ok 2 - b # SKIP no GPU" >tests/frameworks.log && echo "$result, 1 skipped"
@@ -94,7 +94,7 @@ printf '#!/bin/sh\nmkdir "$1"\n' >"$work/tree/tools/arm64-sysroot"
 printf '#!/bin/sh\necho "ok 1 - a"\n' >"$work/tree/tools/check-systems"
 chmod +x "$work/tree/configure" "$work"/bin/* "$work"/tree/tools/*
 export work
-unset FRAMEWORKS CONFIGURE_FLAGS AS PRIVATE
+unset SANITIZE_EXCEPT FRAMEWORKS CONFIGURE_FLAGS AS PRIVATE
 # The machine has all programs of this one, except micromamba.
 mkdir "$work/system"
 for folder in /usr/bin /bin; do ln -s "$folder"/* "$work/system" 2>/dev/null; done
@@ -116,7 +116,7 @@ check "the tests find a package that was installed after the demo" "$status $las
 check "CI prints the seconds of the demo, of the builds and of each check" \
     "$(echo "$said" | sed -n 's/^== \([^:]*\):.* [0-9]\{1,3\} s$/\1/p' | paste -s -d ,)" \
     "make all,tools/setup demo,make all,quick,tools/setup check,make test-programs,quick,claims,bench,lint,abi,sanitize,clang,long"
-work_of_ci="build clang,build gcc,build sanitize,check sanitize,check-abi gcc,check-bench gcc,check-claims gcc,\
+work_of_ci="build clang,build gcc,build sanitize,check-abi gcc,check-bench gcc,check-claims gcc,check-except sanitize,\
 check-long gcc,check-portable clang,check-quick gcc as 65534,lint"
 check "CI repeats no work, and runs only the quick suites without privileges" "$done" "$work_of_ci"
 check "the build shows its progress" "$(echo "$said" | grep ' files)$' | paste -s -d , | tr -s ' ')" \
