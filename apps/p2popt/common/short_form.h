@@ -44,7 +44,7 @@ bool short_form_take(const command *cmd, short_form *self, int argc, char **argv
 /** Returns true if the user asked for a model that only a study can fit, which is the Cox model. */
 bool short_form_needs_study(const short_form *self);
 
-/** Note the last error as the reason why this is no study. It ends the process if only a study has the model. */
+/** Record the last error as the reason why this run is not a study. Exits if the model requires a study. */
 void short_form_no_study(const command *cmd, short_form *self, p2p_status status);
 
 /** Set only `output`, from the name of the file without its suffixes. The file need not exist. */
