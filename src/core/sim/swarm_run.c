@@ -22,13 +22,22 @@
 
 /* ---- simulated */
 
+/* As with a real node, pthread_cancel must not take effect in a callback, where it would abandon a half-finished step. */
+static bool
+step_uncancelled(p2pi_sim_run *run)
+{
+    P2PI_NO_CANCEL;
+
+    return p2pi_sim_run_step(run);
+}
+
 static p2p_status
 run_sim(const p2p_node_config *config, const p2p_sim_links *links, p2pi_problem_of *problem_of, volatile int *stop)
 {
     P2PI_FLUSHED;
     __attribute__((cleanup(p2pi_sim_run_destroy))) p2pi_sim_run *run = NULL;
     P2P_TRY(p2pi_sim_run_new(&run, config, links, problem_of, stop));
-    while (p2pi_sim_run_step(run))
+    while (step_uncancelled(run))
         pthread_testcancel();
     return p2pi_sim_run_status(run);
 }

@@ -259,6 +259,29 @@ START_TEST(a_cancelled_swarm_frees_its_nodes)
 }
 END_TEST
 
+static void
+cancel_in_report(void *user, const p2p_report *report)
+{
+    (void)user, (void)report;
+    pthread_cancel(pthread_self());
+    pthread_testcancel();
+    calls++;
+}
+
+START_TEST(a_simulation_is_not_cancelled_within_a_callback)
+{
+    pthread_t thread;
+    void *result;
+
+    DESCRIBE("rounds", "4000000000");
+    programs->config.on_report = cancel_in_report;
+    calls = 0;
+    ck_assert_int_eq(pthread_create(&thread, NULL, run, "sim"), 0);
+    pthread_join(thread, &result);
+    ck_assert(result == PTHREAD_CANCELED && calls > 0);
+}
+END_TEST
+
 Suite *
 host_suite(void)
 {
@@ -274,6 +297,7 @@ host_suite(void)
     tcase_add_test(tc, a_destroyed_node_informs_its_neighbours);
     tcase_add_test(tc, a_node_continues_after_its_thread_is_cancelled);
     tcase_add_loop_test(tc, a_cancelled_swarm_frees_its_nodes, 0, 2);
+    tcase_add_test(tc, a_simulation_is_not_cancelled_within_a_callback);
     suite_add_tcase(suite, tc);
     return suite;
 }
