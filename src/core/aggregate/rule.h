@@ -47,7 +47,7 @@ enum {
     P2PI_RULE_WEIGHTED = 64,  /* its result depends on the weights of the rows */
     P2PI_RULE_TRUSTS = 128,   /* it tolerates no Byzantine vector */
     P2PI_RULE_SHORTENS = 256, /* of a pre-aggregator: each output is its input, or that input shortened */
-    P2PI_RULE_ANCHORED = 512  /* assumes that the own vector is honest: it centres on it, or never discards it */
+    P2PI_RULE_ANCHORED = 512  /* trusts the local vector, by centring on it or never discarding it */
 };
 
 /**

@@ -76,7 +76,7 @@ check_resumption(const char *method)
         ck_assert_msg(memcmp(expected[i], programs[i].x, sizeof *expected) == 0, "%s: node %zu differs", method, i);
 }
 
-/* check_app_loop.c checks which methods may refuse an own loop. */
+/* check_app_loop.c tests which methods may reject an application-driven loop. */
 START_TEST(every_method_resumes_exactly_or_refuses_to_save)
 {
     const char *method = p2p_family_entry(P2P_FAMILY_METHOD, (size_t)_i)->name;

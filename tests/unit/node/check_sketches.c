@@ -1,4 +1,4 @@
-/* Above 128 entries, the metric has a sketch of the Hessian (precond_sketch.c, core/preconditioner/sketch_*.c). */
+/* Above 128 parameters, the preconditioner uses a sketch of the Hessian (precond_sketch.c, sketch_*.c). */
 #include "core/node/checks/waves/check_message.h"
 #include "core/wire/bundle.h"
 #include "core/wire/short_header.h"

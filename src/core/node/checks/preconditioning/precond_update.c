@@ -428,7 +428,7 @@ p2pi_check_rises(const p2pi_optimality *self)
 bool
 p2pi_check_reject_point(p2pi_optimality *self)
 {
-    /* A bad trial point may be due to its speculatively zeroed entries, so it is no reason to backtrack. */
+    /* Do not backtrack from a trial point, which may be bad only because of its speculatively zeroed entries. */
     if (!ends_cycle(self) || self->s->is_trial)
         return false;
     if (self->s->backtracks < P2PI_BACKTRACKS_MOST)
