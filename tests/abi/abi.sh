@@ -18,14 +18,16 @@ exports_all() {
 }
 check "the library exports each recorded function" exports_all
 
+# old_program_runs HEADERS
 old_program_runs() {
-    $cc -I"$recorded" -shared -fPIC "$SRCDIR/tests/abi/old_plugin.c" -o plugin.so "$library" &&
-        $cc -I"$recorded" "$SRCDIR/tests/abi/old_program.c" -o program "$library" &&
+    $cc -I"$1" -shared -fPIC "$SRCDIR/tests/abi/old_plugin.c" -o plugin.so "$library" &&
+        $cc -I"$1" "$SRCDIR/tests/abi/old_program.c" -o program "$library" &&
         LD_LIBRARY_PATH=$BUILDDIR/.libs ./program ./plugin.so >out &&
         said out "tolerance=1e-9: 1.0000, 3 sites, converged" "tolerance=0: 1.0000, 3 sites" \
             "report: 5 entries, 0 missing, converged" "node: 0 neighbours, converged"
 }
-check "a program and a plug-in with the recorded headers run" old_program_runs
+check "a program and a plug-in with the recorded headers run" old_program_runs "$recorded"
+check "and with those of 0.6.0, whose structs are the smallest" old_program_runs "$recorded-0.6.0"
 
 # One line for each struct of the stable headers: its name, and whether it grows or never changes.
 kinds_of_structs() {

@@ -15,8 +15,7 @@ struct p2p_simulator;
 typedef struct {
     size_t size;
     const p2p_node_config *node;
-    struct p2p_simulator
-        *simulator;
+    struct p2p_simulator *simulator;
     const p2p_averager_layer *layers;
     size_t layer_count;
     uint64_t steps, digest;

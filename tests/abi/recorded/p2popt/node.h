@@ -137,8 +137,7 @@ typedef struct {
     int listen_fd;
     uint32_t report_every;
     const char *checkpoint;
-    uint32_t
-        checkpoint_every;
+    uint32_t checkpoint_every;
     p2p_resume resume;
     p2p_report_fn *on_report;
     p2p_log_fn *on_log;
@@ -198,8 +197,7 @@ typedef struct {
     double slow;
     double slow_link;
     double cut;
-    double cut_for,
-        cut_every;
+    double cut_for, cut_every;
     int64_t one_way;
     double packet_loss;
     double node_loss;

@@ -77,6 +77,10 @@ typedef struct {
     uint8_t covered[P2P_COVERED_MAX / 8];
     p2p_proof proof;
     p2p_likeness baseline;
+    uint64_t rounds;
+    uint64_t gradients;
+    uint64_t bytes_sent;
+    double seconds;
 } p2p_verdict;
 P2P_API const char *p2p_outcome_name(p2p_outcome outcome);
 P2P_API p2p_text p2p_verdict_text(const p2p_verdict *self);
