@@ -7,7 +7,7 @@
 restarts() {
     rm -f done-?
     P2POPT_SECRET=0123456789abcdef timeout 600 "$PYTHON" -m torch.distributed.run --standalone --nproc_per_node 2 \
-        --max_restarts 1 --monitor_interval 1 -r 1 --tolerance 0 -t 1 "$SRCDIR/tests/launch/mean_of_ranks.py" >log 2>&1 ||
+        --max_restarts 1 --monitor_interval 1 --redirects 1 --tee 1 "$SRCDIR/tests/launch/mean_of_ranks.py" >log 2>&1 ||
         { tail -n 30 log; return 1; }
     is "$(cat done-? | xargs)" "torchrun torchrun" launchers
 }
