@@ -17,8 +17,9 @@ slow() {
 }
 check "one site has a tenth of the speed" slow
 
+# By default, an isolated node gives up after five minutes, so a longer outage needs a longer return-timeout.
 vpn() {
-    describe vpn $hosts && site_on_host 0 && site_on_host 1 && site_on_host 2 && together || return 1
+    describe vpn $hosts --return-timeout 600 && site_on_host 0 && site_on_host 1 && site_on_host 2 && together || return 1
     cut_off 2 add && missed && sleep "$(scaled 0 360)" && cut_off 2 del && succeeds_and_reports
 }
 check_as_root "the VPN of a site fails for six minutes" vpn
