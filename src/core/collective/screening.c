@@ -78,8 +78,12 @@ is_present(const p2pi_state *vectors, const p2pi_group_member *member)
     return vectors->kind == P2PI_STATE_REFERENCES ? member->alive : member->heard;
 }
 
+/*
+ * With too few vectors, fall back on this node's, because any other may come from an attacker.
+ * Test: with_too_few_vectors_a_server_ignores_node_0.
+ */
 static p2p_status
-apply(p2pi_screening *self, size_t count, p2p_vec z)
+apply(p2pi_screening *self, const p2pi_state *vectors, size_t count, p2p_vec z)
 {
     p2p_status st;
 
@@ -90,7 +94,7 @@ apply(p2pi_screening *self, size_t count, p2p_vec z)
         p2pi_share_tally_add(self->tally, count, self->members, p2pi_aggregator_shares(self->rule));
     if (st != P2P_ENOTSUP)
         return st;
-    p2p_vec_copy(z, self->vectors[0]);
+    p2p_vec_copy(z, p2p_view_of(p2pi_state_of(vectors, self->group->degree)));
     return P2P_OK;
 }
 
@@ -113,7 +117,7 @@ p2pi_screen_neighbours(p2pi_screening *self, const p2pi_state *vectors, p2p_vec 
         } else {
             self->weights[0] += g->weight[j];
         }
-    st = apply(self, count, z);
+    st = apply(self, vectors, count, z);
     for (size_t i = p2p_aggregator_refused(self->rule, &refused); i-- > 0;)
         g->member[self->members[1 + refused[i]]].refused = 1;
     return st;
@@ -165,5 +169,5 @@ p2pi_screen_all(p2pi_screening *self, const p2pi_state *vectors, p2p_vec z)
         check_owners(self, p2p_view_of(p2pi_state_of(vectors, g->degree)), count) != P2P_OK)
         return P2P_ENOTSUP;
     p2pi_aggregator_use_precond(self->rule, self->precond);
-    return count > 0 ? apply(self, count, z) : P2P_OK;
+    return count > 0 ? apply(self, vectors, count, z) : P2P_OK;
 }

@@ -1,6 +1,6 @@
 /*
  * Applies the swarm's aggregator to the vectors of a group. If fewer vectors remain than the aggregator requires, the
- * result is the first vector.
+ * result is this node's vector.
  */
 #ifndef P2PI_SCREENING_H
 #define P2PI_SCREENING_H
@@ -40,7 +40,7 @@ bool p2pi_screening_has_memory(const p2pi_screening *self);
 
 /** z = R(own; neighbours), with their weights. The weight of a missing neighbour is added to that of this node. */
 p2p_status p2pi_screen_neighbours(p2pi_screening *self, const p2pi_state *vectors, p2p_vec z);
-/** z = R(all members), with the weights of the sites. The result is bitwise identical at all roots. */
+/** z = R(all members), with the weights of the sites. With enough vectors, it is bitwise identical at all roots. */
 p2p_status p2pi_screen_all(p2pi_screening *self, const p2pi_state *vectors, p2p_vec z);
 
 #endif

@@ -222,6 +222,24 @@ START_TEST(with_too_few_vectors_for_its_rule_a_node_keeps_its_own)
 }
 END_TEST
 
+/* Krum needs all five vectors, but node 4 has lost node 3. It must take a step along its own gradient. */
+START_TEST(with_too_few_vectors_a_server_ignores_node_0)
+{
+    double x[6], g[6];
+
+    trial_close(&t);
+    trial_open(&t, "complete", 5, "quadratic:dim=6", P2P_F64, 1);
+    t.aggregator = "krum:f=1";
+    ck_ok(trial_start(&t, "gd:step=0.1", "identity"));
+    memcpy(x, p2pi_engine_iterate(t.swarm.engines[4]).data, sizeof x);
+    ck_ok(p2p_problem_grad(t.problems[4], (p2p_view){ x, 6, P2P_F64 }, NULL, 0, (p2p_vec){ g, 6, P2P_F64 }));
+    lockstep_drop(&t.swarm, 3, 4);
+    ck_ok(lockstep_round(&t.swarm, 0));
+    for (size_t k = 0; k < 6; k++)
+        ck_assert_double_eq_tol(p2p_vec_get(p2pi_engine_iterate(t.swarm.engines[4]), k), x[k] - 0.1 * g[k], 1e-12);
+}
+END_TEST
+
 START_TEST(a_node_with_too_few_neighbours_for_its_rule_is_named)
 {
     trial_close(&t);
@@ -516,6 +534,7 @@ engine_suite(void)
     tcase_add_loop_test(tc, a_robust_rule_takes_the_place_of_the_mean, 0, sizeof ruled / sizeof *ruled);
     tcase_add_loop_test(tc, a_node_that_hears_nobody_goes_on_alone, 0, LONELY);
     tcase_add_test(tc, with_too_few_vectors_for_its_rule_a_node_keeps_its_own);
+    tcase_add_test(tc, with_too_few_vectors_a_server_ignores_node_0);
     tcase_add_test(tc, a_node_with_too_few_neighbours_for_its_rule_is_named);
     tcase_add_test(tc, texts_name_the_configuration_and_the_parameters);
     tcase_add_loop_test(tc, high_variance_compressors_are_scaled, 0, 4);
