@@ -326,6 +326,18 @@ def test_no_operator_can_accept_an_identifier():
         refuses('"patient" identifies people', plan({"age": {}, **columns}, "logistic(ill) ~ age", **keys), ACCEPT)
 
 
+def test_a_text_identifier_is_refused_if_each_person_has_several_rows():
+    make_sites()
+    for site, codes in zip("abc", (2, 20, 2)):
+        path = Path(f"{site}/t.csv")
+        header, *rows = path.read_text().splitlines()
+        rows = [f"{row},P{j % codes},W{j % codes}\n" for j, row in enumerate(rows)]
+        path.write_text(f"{header},patient_id,ward\n" + "".join(rows))
+    model = "logistic(ill) ~ age"
+    refuses('"patient_id" identifies people', plan({"age": {}, "patient_id": {"codes": "any"}}, model), ACCEPT)
+    runs(plan({"age": {}, "ward": {"codes": "any"}}, model))
+
+
 def test_the_consent_says_when_the_sums_of_one_site_can_be_read():
     make_sites()
     for model, by, count in ("logistic(ill) ~ age", "all", 0), ("logistic(ill) ~ age + site", "site", 1):

@@ -86,6 +86,7 @@ report(row_test *self, bool refuses, const char *format, ...)
 
 /* ---- identifiers */
 
+/* Codes repeat if a person has several rows, so they must also pass the test for integers, which uses the name. */
 static bool
 identifies_people(const row_test *self, size_t column)
 {
@@ -95,14 +96,17 @@ identifies_people(const row_test *self, size_t column)
     size_t count = 0;
 
     if (p2pi_has_codes(c)) {
+        size_t codes = 0;
+
         for (size_t k = 0; k < site->levels[column].count; k++) {
             size_t j = 0;
 
             while (j < site->rows && site->values[j * width + column] != (double)k)
                 j++;
-            count += j < site->rows;
+            codes += j < site->rows;
         }
-        return (count >= FEW_CODES && count == site->rows) || (count >= MANY_CODES && 2 * count > site->rows);
+        if ((codes >= FEW_CODES && codes == site->rows) || (codes >= MANY_CODES && 2 * codes > site->rows))
+            return true;
     }
     for (size_t j = 0; j < site->file_rows; j++)
         if (!isnan(site->cells[j * width + column]))
