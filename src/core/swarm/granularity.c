@@ -150,6 +150,6 @@ p2pi_granularity_idle(const p2pi_description *v, const p2p_problem *problem)
     if (v->compressor.row != NULL && !(v->compressor.traits & P2P_SPEC_COMPRESSES))
         return "the compressor is identity";
     if (v->compresses_by_itself)
-        return bucket_bytes(v->granularity.s) > 0 ? "the method uses its own compression" : NULL;
+        return "the method uses its own compression";
     return count < 2 ? "the problem has only one layer" : NULL;
 }
