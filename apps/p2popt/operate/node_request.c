@@ -47,7 +47,8 @@ const command_option node_options[] = {
     OPTION_GROUP(GROUP_OUTPUT),
     FORCE_OPTION,
     { "json", OPTION_NODE_JSON, NULL, "print the result as one JSON object instead of the summary" },
-    { "report-every", OPTION_NODE_REPORT_EVERY, "N", "rounds between progress reports [from the configuration]" },
+    { "report-every", OPTION_NODE_REPORT_EVERY, "N",
+      "rounds between progress reports; 0: only the last round [from the configuration]" },
     { "log", OPTION_NODE_LOG, "FILE", "write the log to this file instead of standard error; SIGHUP reopens it" },
     { "log-level", OPTION_NODE_LOG_LEVEL, "error|warning|notice|debug",
       "lowest severity of messages to log [notice]" },
@@ -145,7 +146,9 @@ node_request_take(node_request *self, const command *cmd, int opt, const char *a
         web_page_want(&self->page, cmd, argument);
         return true;
     case OPTION_NODE_REPORT_EVERY:
-        self->report_every = (uint32_t)command_integer(cmd, "report-every", argument, 1, UINT32_MAX);
+        self->report_every = (uint32_t)command_integer(cmd, "report-every", argument, 0, UINT32_MAX);
+        if (self->report_every == 0) /* in p2p_node_config, 0 would select the configured interval */
+            self->report_every = UINT32_MAX;
         return true;
     case OPTION_NODE_LOG_LEVEL:
         self->log_level = command_choice(cmd, opt, argument);
