@@ -43,6 +43,16 @@ in_model() {
         is "$(json failed_sites <site0/model.json | json rank)" 3 "failed rank"
 }
 check "the model file names the site" in_model
+# warnings COUNT FOLDER...: how often predict mentions failed sites for each model.
+warnings() {
+    wanted=$1
+    shift
+    for folder; do
+        "$P2POPT" predict --model $folder sample:heart >predict.out 2>predict.err &&
+            is "$(grep -c 'sites failed' predict.err)" $wanted "warnings for $folder" || return 1
+    done
+}
+check "predict warns about a model that lacks a site" warnings 1 site0
 
 # has_caught_up: node 3 has computed more than half of the rounds.
 has_caught_up() {
@@ -54,6 +64,7 @@ lose_last_node && node 3 && wait_for 60 grep 'reachable again' 0.err && wait_for
 "$P2POPT" stop control-0 >stop.out
 check "a site that has rejoined is named with its rounds, and the status is 0" names 0 $pid0 0 rounds
 check "this site names itself" names 3 $pid3 0 rounds
+check "predict does not warn about a site that has rejoined" warnings 0 site0 site3
 
 simulated() {
     "$P2POPT" run --nodes 6 --method cold --transport sim:latency=0.01,churn=2 --problem quadratic:dim=3 --rounds 5000 --tolerance 0 \
