@@ -63,7 +63,7 @@ def tune(options):
 
 
 def compare(name, options, graph, links, rivals):
-    options += f" --links {links}"
+    options += f" --links {links}" + ("" if "--accuracy" in options else " --gap 1e-6")
     given = f"{options} --topology {graph}" if graph else options
     seconds, choice = tune(f"{given} --trials 1")
     on_its_graph = f"{options} --topology {graph or choice.split()[-1]} --trials 1 --method"

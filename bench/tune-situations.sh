@@ -26,10 +26,11 @@ seconds() { best seconds "$1" | awk '{ printf "%.3g", $1 }'; }
 
 # compare NAME NETWORKS PROBLEM SETTING
 compare() {
+    case $3 in *--gap* | *--accuracy*) goal= ;; *) goal="--gap 1e-6" ;; esac
     for network in $2; do
         # shellcheck disable=SC2254 # The pattern may have wildcards.
         case $1/$network in $pattern) ;; *) continue ;; esac
-        tune="$P2POPT tune --quiet --json --nodes 8 --transport sim:cpu=1,$(links_of "$network") $3"
+        tune="$P2POPT tune --quiet --json --nodes 8 --transport sim:cpu=1,$(links_of "$network") $3 $goal"
         manual=$(seconds "$($tune $4 --search no --trials 1 2>/dev/null)")
         found=$($tune --seconds "$BUDGET" 2>/dev/null)
         verdict=ok

@@ -12,9 +12,9 @@ both() {
     tune "$@" --json >"$name.json" && tune "$@" >"$name.out"
 }
 
-decided() { both best $problem && said best.out reached costlier "best of" "p2popt run --nodes 4 --topology ring"; }
+decided() { both best $problem --gap 1e-6 && said best.out reached costlier "best of" "p2popt run --nodes 4 --topology ring"; }
 check "some candidates reach the gap, and others end when they cannot win" decided
-again() { tune $problem --json | cmp - best.json; }
+again() { tune $problem --gap 1e-6 --json | cmp - best.json; }
 check "the same trials with the same ends" again
 
 # as_promised NAME: the command in NAME.out, on real processes, sends what the best trial in NAME.json did, and ends there.
@@ -35,6 +35,23 @@ tolerance() {
         is "$(printf %.9f "$(json virtual_seconds <repeated.json)")" "$(printf %.9f "$(best_of proven seconds)")" seconds
 }
 check "--tuned ends at the tolerance after the promised seconds" tolerance
+# Within 1 %, because a run sends about 60 bytes more per neighbour, however many rounds it has.
+near() { awk -v a="$1" -v b="$2" 'BEGIN { print a, b; exit !(a > 0.99 * b && a < 1.01 * b) }'; }
+by_default() {
+    both usual $problem --trials 1 && said usual.out "rounds to convergence" && ! grep -e --tolerance usual.out || return 1
+    for settings in "$problem" "--tuned usual.json"; do
+        "$P2POPT" run $settings --transport sim:latency=0.03,line=1e5 --json >plain.json 2>plain.err &&
+            is "$(json rounds <plain.json)" "$(best_of usual rounds)" rounds &&
+            near "$(json bytes_per_node <plain.json)" "$(best_of usual bytes_per_node)" || return 1
+    done
+}
+check "without a goal, a trial has the rounds and the traffic of a plain run" by_default
+unchecked() {
+    for setting in "--batch 16" "--method dgd" "--topology complete --max-byzantine 1"; do
+        tune $problem $setting --trials 1 --rounds 2 | grep -F "f - f* <= 1e-06" || return 1
+    done
+}
+check "without convergence checks, the default goal is a gap" unchecked
 
 # best NETWORK OPTION...
 best() { network=$1 && shift && tune --quiet --transport "sim:$network" "$@"; }
@@ -46,7 +63,7 @@ links() {
 check "the answer depends on the links" links
 first() {
     network=$1 && shift
-    tune --trials 1 --json --nodes 5 --problem quadratic:dim=500 --method gd --transport "sim:$network" "$@" >first.json &&
+    tune --trials 1 --gap 1e-6 --json --nodes 5 --problem quadratic:dim=500 --method gd --transport "sim:$network" "$@" >first.json &&
         best_of first seconds
 }
 shared() { below "$(first bandwidth=3000)" "$(first line=1e4)" && below "$(first line=1e4)" "$(first bandwidth=2200)"; }
@@ -62,15 +79,15 @@ bits() {
 }
 check "seconds and bits have different winners" bits
 faults() {
-    best latency=0.03,churn=3,churn-every=0.3,churn-for=0.3 $problem --method cold --trials 1 --rounds 1000000000 >faults.out
+    best latency=0.03,churn=3,churn-every=0.3,churn-for=0.3 $problem --gap 1e-6 --method cold --trials 1 --rounds 1000000000 >faults.out
 }
 check "a trial ends at its goal after nodes have rejoined" faults
 check "an inexact method gets a smaller step size" tune --nodes 4 --problem quadratic --topology directed-ring \
     --gap 1e-2 --rounds 1000
 patient() {
     for graph in complete star; do
-        best latency=0.1,line=1000 --nodes 3 --problem quadratic:dim=2000 --topology $graph --method gd --trials 2 >long.out &&
-            said long.out "--round-timeout 600" || return 1
+        best latency=0.1,line=1000 --nodes 3 --problem quadratic:dim=2000 --topology $graph --method gd --trials 2 \
+            --gap 1e-6 >long.out && said long.out "--round-timeout 600" || return 1
     done
 }
 check "a line that is too slow for one piece gets a longer timeout" patient
@@ -105,7 +122,7 @@ accuracy() {
     both right $network --accuracy 0.85 --method adam && as_promised right && below 0.85 "$(json accuracy <real.json)"
 }
 check "the printed command reaches an accuracy" accuracy
-game() { tune --nodes 4 --problem quadratic-game:dim=6 --trials 5 >game.out && said game.out "|z - z*|"; }
+game() { tune --nodes 4 --problem quadratic-game:dim=6 --gap 1e-6 --trials 5 >game.out && said game.out "|z - z*|"; }
 check "a game by the distance to its solution" game
 
 # refuses TEXT OPTION...

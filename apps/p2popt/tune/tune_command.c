@@ -41,12 +41,13 @@ static const command_option options[] = {
               "compressor to try; may be repeated [the compressors that suit each method]"),
     SWARM_KEY("topology", "TOPOLOGY", "communication graph [chosen for each method]"),
     { "gap", OPTION_GAP, "X",
-      "goal: reach this suboptimality, optimality measure of a variational inequality, or consensus distance "
-      "[1e-6]" },
+      "goal: reach this suboptimality, optimality measure of a variational inequality, or consensus distance" },
     { "loss", OPTION_LOSS, "X", "goal: reach this objective value" },
     { "accuracy", OPTION_ACCURACY, "X",
       "goal: reach this accuracy (0 to 1), on the validation data if there is any" },
-    SWARM_KEY("tolerance", NULL, "goal: the nodes stop by themselves at this tolerance"),
+    SWARM_KEY("tolerance", NULL,
+              "goal: the nodes stop by themselves at this tolerance [as in run; without convergence checks, the goal "
+              "is --gap 1e-6]"),
     SWARM_KEY("rounds", "N", "maximum number of rounds of a trial [50000]"),
     OPTION_GROUP(GROUP_METHOD),
     { "minimise", OPTION_MINIMISE, "seconds|bits", "the cost to minimise [seconds]" },
@@ -262,7 +263,7 @@ run(int argc, char **argv)
     st = p2p_swarm_new(&t.request.swarm);
     if (st == P2P_OK)
         st = p2p_swarm_set(t.request.swarm, "rounds", "50000");
-    if (st == P2P_OK) /* the goal ends a trial, and only the goal --tolerance needs convergence checks */
+    if (st == P2P_OK) /* every goal other than a tolerance results in a fixed number of rounds */
         st = p2p_swarm_set(t.request.swarm, "tolerance", "0");
     if (st != P2P_OK)
         return command_failure(&tune_command, st);

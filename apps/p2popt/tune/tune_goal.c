@@ -82,7 +82,7 @@ find_constants(tune_goal *self)
     return P2P_OK;
 }
 
-/* The default goal is a gap, if the problem has one. */
+/* For runs without convergence checks, the default goal is a gap, if the problem has one. */
 static p2p_status
 prepare_gap(tune_goal *self, const tune_request *request)
 {

@@ -5,8 +5,8 @@
 #include "tune/tune_request.h"
 
 typedef struct {
-    goal_kind kind; /* GOAL_NONE: f* is unknown, and the request has no goal */
-    double target;
+    goal_kind kind;           /* GOAL_NONE: f* is unknown, and the request has no goal */
+    double target;            /* NaN: the automatic tolerance */
     p2p_objective *objective; /* of the honest nodes */
     p2p_problem *first;       /* function of one honest node */
     unsigned char *byzantine; /* flag of each node */

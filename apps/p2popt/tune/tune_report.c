@@ -5,6 +5,7 @@
 #include "common/swarm_arguments.h"
 #include "common/terminal.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -59,11 +60,12 @@ best_keys(const tuner *search)
 static json_t *
 trial_json(const tune_trial *t)
 {
-    return json_pack("{s:s, s:s, s:o, s:s, s:s, s:s, s:o, s:o, s:I, s:o, s:o}", "method", t->choice.method.s,
+    return json_pack("{s:s, s:s, s:o, s:s, s:s, s:s, s:o, s:o, s:o, s:I, s:o, s:o}", "method", t->choice.method.s,
                      "compressor", t->compressor.s, "topology", json_text(t->choice.topology.s), "batch",
                      t->choice.batch.s, "end", ends[t->end], "parameters", t->parameters.s, "bits_per_node",
-                     json_number(t->bits), "gap", json_number(t->measure), "rounds", (json_int_t)t->rounds, "seconds",
-                     json_number(t->seconds), "why", json_text(t->message.s));
+                     json_number(t->bits), "bytes_per_node", json_number(t->bytes), "gap", json_number(t->measure),
+                     "rounds", (json_int_t)t->rounds, "seconds", json_number(t->seconds), "why",
+                     json_text(t->message.s));
 }
 
 json_t *
@@ -126,7 +128,7 @@ print_row(const tune_trial *t)
         printf("%-8s  %s: %s\n", ends[t->end], t->choice.method.s, t->message.s);
     else
         printf("%-8s %8s %9s %6u %8.3g %-11.*s %-15.*s %s\n", ends[t->end],
-               p2p_quantity_format(P2P_TIME, t->seconds).s, p2p_quantity_format(P2P_BITS, t->bits).s, t->rounds,
+               p2p_quantity_format(P2P_TIME, t->seconds).s, p2p_quantity_format(P2P_SIZE, t->bytes).s, t->rounds,
                t->measure, name_length(&t->choice.topology), t->choice.topology.s, name_length(&t->choice.method),
                t->choice.method.s, t->compressor.s);
 }
@@ -146,7 +148,7 @@ successor(const tuner *search, const tune_trial *last)
 void
 tune_report_table(const tuner *search)
 {
-    printf("%-8s %8s %9s %6s %8s %-11s %-15s %s\n", "end", "time", "payload", "rounds", "measure", "topology",
+    printf("%-8s %8s %9s %6s %8s %-11s %-15s %s\n", "end", "time", "traffic", "rounds", "measure", "topology",
            "method", "compressor");
     for (const tune_trial *t = successor(search, NULL); t != NULL; t = successor(search, t))
         if (has_row(search, t))
@@ -195,7 +197,9 @@ tune_report_best(const tuner *search)
     const tune_goal *goal = &search->goal;
     char text[64] = "a smaller loss";
 
-    if (goal->kind != GOAL_NONE)
+    if (isnan(goal->target))
+        strcpy(text, "convergence");
+    else if (goal->kind != GOAL_NONE)
         snprintf(text, sizeof text, "%s %s %g", tune_goal_name(goal),
                  goal->kind == GOAL_ACCURACY ? ">=" : "<=", goal->target);
     if (best == NULL) {
@@ -204,7 +208,7 @@ tune_report_best(const tuner *search)
         return;
     }
     terminal_line(stdout, "best of %zu trials: %s, %s per node and %u rounds to %s", search->count,
-                  p2p_quantity_format(P2P_TIME, best->seconds).s, p2p_quantity_format(P2P_BITS, best->bits).s,
+                  p2p_quantity_format(P2P_TIME, best->seconds).s, p2p_quantity_format(P2P_SIZE, best->bytes).s,
                   best->rounds, text);
     print_command(search);
 }
@@ -217,7 +221,7 @@ tune_report_notices(const tuner *search)
 
     for (const tune_trial *t = search->trials; t < search->trials + search->count; t++)
         undecided |=
-            t->end == TRIAL_TIME && !((search->request->by_bits ? t->bits : t->seconds) > tuner_cost(search, best));
+            t->end == TRIAL_TIME && !((search->request->by_bits ? t->bytes : t->seconds) > tuner_cost(search, best));
     if (best == NULL && search->count > 0 && search->trials->message.s[0] != '\0')
         fprintf(stderr, "p2popt tune: notice: first trial: %s\n", search->trials->message.s);
     if (best != NULL && undecided)

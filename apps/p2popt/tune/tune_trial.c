@@ -50,10 +50,11 @@ on_round(void *user, const p2p_round_figures *round)
     trial->measure = tune_goal_measure(self->goal, round);
     trial->seconds = round->seconds;
     trial->bits = round->bits;
+    trial->bytes = round->bytes;
     trial->rounds = round->round;
     if (has_reached(self, round))
         decide(self, TRIAL_REACHED);
-    else if ((self->request->by_bits ? round->bits : round->seconds) > self->limits.cost)
+    else if ((self->request->by_bits ? round->bytes : round->seconds) > self->limits.cost)
         decide(self, TRIAL_COSTLIER);
     else if (self->limits.rounds > 0 && round->round >= self->limits.rounds)
         decide(self, TRIAL_ROUNDS);
@@ -176,7 +177,7 @@ tune_trial_run(tune_trial *self, const tune_request *request, const tune_goal *g
                                         .user = &w };
     p2p_status st = p2p_monitor_new(&w.monitor, &config);
 
-    *self = (tune_trial){ .choice = self->choice, .measure = NAN, .seconds = NAN, .bits = NAN };
+    *self = (tune_trial){ .choice = self->choice, .measure = NAN, .seconds = NAN, .bits = NAN, .bytes = NAN };
     if (st == P2P_OK) {
         st = simulate(&w);
         if (st != P2P_OK && !w.decided) {

@@ -20,7 +20,8 @@ typedef enum {
 typedef struct {
     tune_choice choice;
     trial_end end;
-    double measure, seconds, bits; /* after the last measured round; bits: mean payload of a node */
+    double measure, seconds; /* after the last measured round */
+    double bits, bytes;      /* mean payload and mean total traffic of a node */
     uint32_t rounds;
     p2p_text parameters; /* the method with its automatic values, or "" */
     p2p_text compressor; /* of the choice, or the default of the method */
@@ -28,7 +29,7 @@ typedef struct {
 } tune_trial;
 
 typedef struct {
-    double cost; /* seconds or bits, as request->by_bits selects */
+    double cost; /* seconds or bytes, as request->by_bits selects */
     double cpu_seconds;
     uint32_t rounds; /* 0: the limit of the request */
 } trial_limits;

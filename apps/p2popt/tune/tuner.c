@@ -26,7 +26,7 @@ tuner_cost(const tuner *self, const tune_trial *trial)
 {
     if (trial == NULL || trial->end != TRIAL_REACHED)
         return INFINITY;
-    return self->request->by_bits ? trial->bits : trial->seconds;
+    return self->request->by_bits ? trial->bytes : trial->seconds;
 }
 
 static bool
@@ -81,6 +81,39 @@ try_choice(tuner *self, const tune_choice *choice, double max_cost, double share
 }
 
 /* ---- candidates */
+
+/* Returns true if an exact method has convergence checks, as p2pi_plan_end decides for the nodes. */
+static bool
+allows_checks(const tuner *self, const p2p_swarm *swarm)
+{
+    const bool is_convex = !(p2p_problem_flags(self->goal.first) & (P2P_PROBLEM_NETWORK | P2P_PROBLEM_NONCONVEX));
+    const bool is_noisy = strcmp(p2p_swarm_get(swarm, "batch"), "0") != 0 ||
+                          (p2p_swarm_spec(swarm, "channel")->traits & P2P_SPEC_NOISY);
+    const bool is_robust =
+        self->request->byzantine != NULL || (p2p_swarm_spec(swarm, "aggregator")->traits & P2P_SPEC_ROBUST);
+
+    return is_convex && !is_noisy && !is_robust;
+}
+
+/* If any candidate stops by itself, the default goal is to converge as in p2popt run, with checks and preconditioner. */
+static void
+prefer_convergence(void *user, const tune_choice *choice)
+{
+    tuner *self = user;
+    p2p_swarm *swarm;
+
+    if (tune_choice_swarm(choice, self->request->swarm, &swarm) == P2P_OK && allows_checks(self, swarm)) {
+        const bool is_lossy = p2p_swarm_spec(swarm, "compressor")->traits & P2P_SPEC_COMPRESSES;
+
+        if (p2p_swarm_spec(swarm, "method")->traits &
+            (P2P_SPEC_EXACT | (is_lossy ? 0 : P2P_SPEC_EXACT_IF_LOSSLESS))) {
+            self->goal.kind = GOAL_TOLERANCE;
+            self->goal.target = NAN;
+            self->status = p2p_swarm_set(self->request->swarm, "tolerance", "auto");
+        }
+    }
+    p2p_swarm_destroy(&swarm);
+}
 
 /* The first candidate that reduces the loss gives the goal, if there is none. */
 static void
@@ -228,6 +261,8 @@ tuner_search(tuner *self)
 {
     p2p_status st;
 
+    if (self->request->goal == GOAL_NONE)
+        P2P_TRY(tune_candidates(self->request, &self->goal, prefer_convergence, self));
     self->count = 0;
     self->best = NULL;
     self->complete = 1;
