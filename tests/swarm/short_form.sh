@@ -26,6 +26,8 @@ chooses() {
 }
 check "two texts are logistic" chooses y,x 'ill, x' label=y logistic
 check "and so are any two numbers" chooses y,x '2 + j % 2 * 2, x' label=y,text=y logistic:positive=4 -p logistic:positive=4
+larger() { chooses y,x '2 + j % 2 * 8, x' label=y,text=y logistic && said err 'the positive class is "10"'; }
+check "of which the larger is the event by default" larger
 check "three texts are softmax" chooses y,x '"c" j % 3, x' label=y softmax:lambda=0.001
 check "and so are ten integers" chooses y,x 'j % 10, x' label=y softmax:lambda=0.001
 check "also with gaps" chooses y,x 'j % 3 * 5, x' label=y,text=y softmax:lambda=0.001

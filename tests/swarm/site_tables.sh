@@ -160,4 +160,9 @@ numbers() {
         ! predicts 0 2>err && said err 'positive=0: expected the class "1" or "2"'
 }
 check "the predictions do not depend on it" numbers
+codes() {
+    table 0 40 'ill = 2' && table 1 40 'ill = 10' && table 2 40 'ill = ill == "yes" ? 10 : 2' &&
+        columns=skip=patient,text=ill && swarm logistic && is "$ends" 000 statuses && all_said 'the positive class is "10"'
+}
+check "the larger of two codes is positive, also at sites that have only one class" codes
 plan

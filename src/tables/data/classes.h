@@ -32,7 +32,7 @@ p2p_status p2pi_classes_signs(const p2pi_classes *self, double *scale, double *s
 
 /** P2P_EINVAL, with the option of this problem as the remedy, unless one of the two texts is evidently the event. */
 p2p_status p2pi_event_require_evident(const char *a, const char *b, const char *problem);
-/** Returns true if these two texts are a pair such as "no" and "yes", in this order. Capital letters do not matter. */
+/** Returns true for a pair such as "no" and "yes" (in this order, ignoring case), or for two ascending numbers. */
 bool p2pi_event_is_evident(const char *no, const char *yes);
 
 /**

@@ -117,7 +117,7 @@ is_event(const drafter *self, const p2p_text codes[2], size_t k)
 {
     if (self->event.s[0] != '\0')
         return strcmp(codes[k].s, self->event.s) == 0;
-    return self->survey.columns[0].words == 0 ? k == 1 : p2pi_event_is_evident(codes[!k].s, codes[k].s);
+    return p2pi_event_is_evident(codes[!k].s, codes[k].s);
 }
 
 static p2p_status
