@@ -26,6 +26,7 @@ as_promised() {
 }
 as_printed() { as_promised best && awk -v gap="$(json gap <real.json)" 'BEGIN { exit !(gap <= 1e-6) }'; }
 check "the printed command reaches the gap on processes, with the bits that were promised" as_printed
+check "the rounds for a gap do not limit a run with a tolerance" "$P2POPT" run --tuned best.json --tolerance 1e-12 --transport sim
 
 below() { awk -v a="$1" -v b="$2" 'BEGIN { if (a != "" && a + 0 < b + 0) exit 0; print a " is not below " b; exit 1 }'; }
 tolerance() {

@@ -20,6 +20,10 @@ static p2p_status
 take_key(const char *path, p2p_swarm *swarm, const json_t *keys, const char *key)
 {
     const char *value = json_string_value(json_object_get(keys, key));
+    const char *tolerance = json_string_value(json_object_get(keys, "tolerance"));
+    const bool has_fixed_rounds = tolerance != NULL && strcmp(tolerance, "0") == 0;
+    const bool adds_tolerance =
+        swarm_arguments_given("tolerance") && strcmp(p2p_swarm_get(swarm, "tolerance"), "0") != 0;
 
     if (value == NULL)
         return p2p_fail(P2P_EPARSE, "%s: setting %s: expected a string", path, key);
@@ -27,7 +31,7 @@ take_key(const char *path, p2p_swarm *swarm, const json_t *keys, const char *key
         note_difference(path, key, value, p2p_swarm_get(swarm, key));
         return P2P_OK;
     }
-    if (strcmp(key, "rounds") == 0 && swarm_arguments_given("tolerance") && !json_object_get(keys, "tolerance"))
+    if (strcmp(key, "rounds") == 0 && has_fixed_rounds && adds_tolerance)
         return P2P_OK;
     if (p2p_swarm_set(swarm, key, value) == P2P_OK)
         return P2P_OK;
