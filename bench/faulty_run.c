@@ -5,15 +5,20 @@
  *
  * The last node is killed in round KILL, and restarts without a checkpoint in round RETURN; 0 means never. It computes
  * SLOW times as long as the others. LOSS is the share of lost messages. The keys are those of the swarm description.
+ * Near the end of a run, the others pause for the absent node and would reach round RETURN only after return-timeout,
+ * so the node restarts after ABSENCE_SECONDS_MAX at the latest.
  * The output has the number of sites that the result of node 0 lacks, and then the entries of its model.
  */
 #include "bench.h"
 #include "core/sim/sim_run.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 enum { NODES = 1, KILL, RETURN, LOSS, SLOW, KEYS }; /* places of the arguments */
+
+enum { ABSENCE_SECONDS_MAX = 60 }; /* simulated; well below the default return-timeout */
 
 static void
 on_report(void *user, const p2p_report *report)
@@ -27,9 +32,12 @@ on_report(void *user, const p2p_report *report)
 }
 
 static void
-run_to(p2pi_sim_run *run, uint32_t round)
+run_to(p2pi_sim_run *run, uint32_t round, double seconds_max)
 {
-    while (p2pi_machine_look(p2pi_sim_run_machine(run, 0)).round < round && p2pi_sim_run_step(run))
+    const double deadline = p2pi_sim_now(p2pi_sim_run_network(run)) + seconds_max;
+
+    while (p2pi_machine_look(p2pi_sim_run_machine(run, 0)).round < round &&
+           p2pi_sim_now(p2pi_sim_run_network(run)) < deadline && p2pi_sim_run_step(run))
         continue;
 }
 
@@ -44,14 +52,14 @@ run_with_faults(const p2p_node_config *config, char **argv)
 
     bench_must(p2pi_sim_run_new(&run, config, &links, NULL, NULL), "faulty_run");
     if (atoi(argv[KILL]) > 0) {
-        run_to(run, (uint32_t)atoi(argv[KILL]));
+        run_to(run, (uint32_t)atoi(argv[KILL]), INFINITY);
         p2pi_sim_run_kill(run, last);
     }
     if (atoi(argv[RETURN]) > 0) {
-        run_to(run, (uint32_t)atoi(argv[RETURN]));
+        run_to(run, (uint32_t)atoi(argv[RETURN]), ABSENCE_SECONDS_MAX);
         bench_must(p2pi_sim_run_revive(run, last), "faulty_run");
     }
-    run_to(run, UINT32_MAX);
+    run_to(run, UINT32_MAX, INFINITY);
     p2pi_sim_run_destroy(&run);
 }
 
