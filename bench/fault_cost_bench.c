@@ -2,12 +2,13 @@
  * Seconds and bytes up to the verdict under each kind of fault, for the default method and for tree-lbfgs. The yardstick
  * is the run of that method without a fault.
  *
- * Usage: fault_cost_bench [--mixed] DATA NODES... With --mixed, it measures only acold with six mixed faults, which is
- * feasible for large swarms. Runs with restarts also list their bytes by kind of message, without framing and encryption.
+ * Usage: fault_cost_bench [--mixed] DATA SEED NODES... SEED determines the quantisation noise and the random
+ * faults. With --mixed, it measures only acold with six mixed faults, which is feasible for large swarms. Runs with
+ * restarts also list their bytes by kind of message, without framing and encryption.
  *
  * The links have 50 ms and 10 Mbit/s, and a round computes for 10 ms. A run
  * without a verdict from all sites counts as infinite. It is given up after TIME_FACTOR times the simulated seconds of the
- * run without a fault. The slowest run with a verdict needs 15 times as long.
+ * run without a fault.
  */
 #include "bench.h"
 #include "core/sim/sim_run.h"
@@ -97,9 +98,9 @@ crash_one(p2pi_sim_run *run, p2p_random *random, size_t nodes, double *back_at)
 }
 
 static fault_cost
-run_to_verdict(p2pi_sim_run *run, size_t nodes, double crashes, double seconds_max, const int *outcome)
+run_to_verdict(p2pi_sim_run *run, size_t nodes, uint64_t seed, double crashes, double seconds_max, const int *outcome)
 {
-    p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_CHANNEL);
+    p2p_random random = p2p_random_open(seed, 0, 0, P2P_STREAM_CHANNEL);
     double *back_at = calloc(2 * nodes, sizeof *back_at), *bytes = back_at + nodes;
     double crash_at = crashes > 0 ? 2 : INFINITY, looked_at = 0;
     fault_cost cost = { 0 };
@@ -132,10 +133,13 @@ run_to_verdict(p2pi_sim_run *run, size_t nodes, double crashes, double seconds_m
 }
 
 static fault_cost
-measure(const char *data, size_t nodes, const char *method, const fault_setting *setting, double seconds_max)
+measure(const char *data, const char *seed, size_t nodes, const char *method, const fault_setting *setting,
+        double seconds_max)
 {
     const char *const keys[] = { "data",
                                  data,
+                                 "seed",
+                                 seed,
                                  "problem",
                                  "logistic:lambda=1e-3",
                                  "shard",
@@ -160,7 +164,8 @@ measure(const char *data, size_t nodes, const char *method, const fault_setting 
     for (size_t rank = 0; rank < nodes; rank++)
         bench_must(p2p_swarm_add(config.swarm, NULL, NULL), "fault costs");
     bench_must(p2pi_sim_run_new(&run, &config, &links, NULL, NULL), "fault costs");
-    const fault_cost cost = run_to_verdict(run, nodes, setting->crashes, seconds_max, &outcome);
+    const fault_cost cost =
+        run_to_verdict(run, nodes, strtoull(seed, NULL, 10), setting->crashes, seconds_max, &outcome);
 
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&config.swarm);
@@ -182,12 +187,12 @@ report_kinds(const char *run, const char *size, const fault_cost *cost, const fa
 
 /* tree-lbfgs has no straggler timeout. */
 static void
-compare(const char *data, size_t nodes, const char *method, bool has_patience, bool only_mixed)
+compare(const char *data, const char *seed, size_t nodes, const char *method, bool has_patience, bool only_mixed)
 {
     fault_cost clean = { 0 };
     char name[64], size[32];
 
-    snprintf(size, sizeof size, "%zu nodes", nodes);
+    snprintf(size, sizeof size, "%zu nodes, seed %s", nodes, seed);
     for (const fault_setting *s = settings; s < settings + sizeof settings / sizeof *settings; s++) {
         if (s->patience != NULL && !has_patience)
             continue;
@@ -195,7 +200,7 @@ compare(const char *data, size_t nodes, const char *method, bool has_patience, b
             continue;
         const double most = s->crashes > 0 ? SECONDS_MAX_WITH_RESTARTS : SECONDS_MAX;
         const fault_cost cost =
-            measure(data, nodes, method, s, s == settings ? most : fmin(TIME_FACTOR * clean.seconds, most));
+            measure(data, seed, nodes, method, s, s == settings ? most : fmin(TIME_FACTOR * clean.seconds, most));
 
         snprintf(name, sizeof name, "%s, %s", method, s->name);
         bench_row("fault costs", name, size, cost.seconds, "s", clean.seconds);
@@ -213,12 +218,12 @@ main(int argc, char **argv)
     const bool only_mixed = argc > 1 && strcmp(argv[1], "--mixed") == 0;
     const int data = only_mixed ? 2 : 1;
 
-    if (argc < data + 2)
-        bench_fail("usage", "fault_cost_bench [--mixed] DATA NODES...");
-    for (int k = data + 1; k < argc; k++) {
-        compare(argv[data], strtoul(argv[k], NULL, 10), "acold", true, only_mixed);
+    if (argc < data + 3)
+        bench_fail("usage", "fault_cost_bench [--mixed] DATA SEED NODES...");
+    for (int k = data + 2; k < argc; k++) {
+        compare(argv[data], argv[data + 1], strtoul(argv[k], NULL, 10), "acold", true, only_mixed);
         if (!only_mixed)
-            compare(argv[data], strtoul(argv[k], NULL, 10), "tree-lbfgs", false, false);
+            compare(argv[data], argv[data + 1], strtoul(argv[k], NULL, 10), "tree-lbfgs", false, false);
     }
     return 0;
 }

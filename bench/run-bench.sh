@@ -34,10 +34,10 @@ measure() {
     engine) bench/engine_bench ${quick:+-s 0.02 -t 1} ./p2popt ${quick:+100} ;;
     faults)
         if [ -n "$quick" ]; then
-            bench/fault_cost_bench sample:heart 16 && bench/fault_bench 6 1 12
+            bench/fault_cost_bench sample:heart 1 16 && bench/fault_bench 6 1 12
         else
-            bench/fault_cost_bench sample:spam 32 256 && bench/fault_cost_bench --mixed sample:spam 1024 &&
-                bench/fault_bench 64 3 1024 10000
+            for seed in 1 2 3 4 5; do bench/fault_cost_bench sample:spam $seed 32 256 || return; done
+            bench/fault_cost_bench --mixed sample:spam 1 1024 && bench/fault_bench 64 5 1024 10000
         fi
         ;;
     floods) python_bench floods.py ./p2popt ${quick:+1} ;;

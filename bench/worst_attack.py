@@ -2,8 +2,9 @@
 
 Usage: worst_attack.py [--quick | --graphs | --random COUNT [FIRST_SEED] | --real COUNT [FIRST_SEED]], in the build folder.
 
-Without an option, it prints f - f* of the honest sites after 1000 rounds for the samples, shuffled and sorted by label. "one length" is
-the same run with the key part, which leaves cgc only its plain length. --graphs compares sparse graphs.
+Without an option, it prints f - f* of the honest sites after 1000 rounds for the samples, shuffled and sorted by label,
+as the median and the range of five seeds. "one length" is the same run with chunk-size set, so that cgc clips only the Euclidean norm.
+--graphs compares sparse graphs.
 --random draws scaled tables, raw tables, programs, programs with bounds, shared games, and networks with minibatches.
 In half of the tables, one site has columns that are up to 30 times wider. It counts the runs that an
 attacker ends, and the results that are worse than none: the best constant prediction, or the start of a game.
@@ -45,19 +46,30 @@ def run(*options):
     return done.returncode, json.loads(done.stdout)
 
 
-def samples(rows, limit):
-    print(f"{'':48}{'no attack':>10}{'worst':>10}{'one length':>12}", file=sys.stderr)
+def seed_options(shard, seed):
+    return ["--seed", seed, "--shard", f"shuffled:seed={seed}" if shard == "shuffled" else shard]
+
+
+def median_and_range(runs):
+    gaps = [result["gap"] for _, result in runs]
+    star = "*" if any(status for status, _ in runs) else ""
+    return f"{np.median(gaps):.2g} ({min(gaps):.2g} to {max(gaps):.2g}){star}"
+
+
+def samples(rows, seeds, limit):
+    print(f"{'':48}{'no attack':>32}{'worst':>32}{'one length':>32}", file=sys.stderr)
     for name, problem, attackers in rows:
         for shard in ("shuffled", "by-label"):
             f = attackers.count(",") + 1
-            common = ["--nodes", 9, "--data", f"sample:{name}", "--problem", problem, "--shard", shard, *limit]
+            common = ["--nodes", 9, "--data", f"sample:{name}", "--problem", problem, *limit]
             attack = ["--max-byzantine", f, "--byzantine", f"worst@{attackers}"]
-            runs = [run(*common, *more) for more in (attack[:2], attack, attack + ["--chunk-size", "1GB"])]
-            cells = [f"{result['gap']:.2g}{'*' if status else ''}" for status, result in runs]
+            variants = attack[:2], attack, attack + ["--chunk-size", "1GB"]
+            columns = [[run(*common, *more, *seed_options(shard, seed)) for seed in seeds] for more in variants]
             label = f"{name}, {shard}, {problem.split(':')[1]}, f={f}"
-            print(f"{label:48}{cells[0]:>10}{cells[1]:>10}{cells[2]:>12}", file=sys.stderr)
-            print("row", "worst attack", label, "worst", f"{runs[1][1]['gap']:.3g}", "f - f*", 0, 0, sep="\t")
-    print("*: not converged", file=sys.stderr)
+            print(f"{label:48}", *(f"{median_and_range(runs):>32}" for runs in columns), sep="", file=sys.stderr)
+            median = np.median([result["gap"] for _, result in columns[1]])
+            print("row", "worst attack", label, "worst", f"{median:.3g}", "f - f*", 0, 0, sep="\t")
+    print("*: a run has not converged", file=sys.stderr)
 
 
 def draw_sites(random, seed):
@@ -329,6 +341,6 @@ if __name__ == "__main__":
         with tempfile.TemporaryDirectory() as name:
             real_problems(run, Path(name), *map(int, sys.argv[2:]))
     elif sys.argv[1:] == ["--quick"]:
-        samples(SAMPLES[:1], ["--rounds", 5, "--tolerance", 0])
+        samples(SAMPLES[:1], [1], ["--rounds", 5, "--tolerance", 0])
     else:
-        samples(SAMPLES, ["--rounds", 1000, "--tolerance", 0])
+        samples(SAMPLES, [1, 2, 3, 4, 5], ["--rounds", 1000, "--tolerance", 0])
