@@ -37,13 +37,15 @@ substitute = sed -e 's|[@]prefix[@]|$(prefix)|' -e 's|[@]exec_prefix[@]|$(exec_p
 	-e 's|[@]libdir[@]|$(libdir)|' -e 's|[@]includedir[@]|$(includedir)|' \
 	-e 's|[@]pkgdatadir[@]|$(pkgdatadir)|' -e 's|[@]PACKAGE_VERSION[@]|$(PACKAGE_VERSION)|' \
 	-e 's|[@]library_libs[@]|$(library_libs)|'
+# Paths relative to the prefix let pkg-config --define-prefix find an installation that has been moved.
+substitute_pc = $(substitute) -e '/dir=/s|=$(prefix)/|=$${prefix}/|'
 
 # Made at every make, for `make install prefix=...`, and exchanged only if it says something else. The object with the
 # data folder follows it, and so does whatever is linked: another prefix needs another path to the library.
 .PHONY: always
 always:
 p2popt.pc: $(srcdir)/p2popt.pc.in always
-	$(AM_V_at)$(substitute) $(srcdir)/p2popt.pc.in | cmp -s - $@ || $(substitute) $(srcdir)/p2popt.pc.in >$@
+	$(AM_V_at)$(substitute_pc) $(srcdir)/p2popt.pc.in | cmp -s - $@ || $(substitute_pc) $(srcdir)/p2popt.pc.in >$@
 src/core/base/locate.lo: p2popt.pc
 
 # Folders that are ours alone, if nobody has put anything else there.

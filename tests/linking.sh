@@ -13,6 +13,11 @@ compiles() {
         LD_LIBRARY_PATH=$BUILDDIR/.libs ./embed >embed.out && said embed.out "3.000000 3.000000 5.000000"
 }
 check "a program needs no package but p2popt to compile and link" compiles
+is_relocatable() {
+    PKG_CONFIG_PATH=$work/packages pkg-config --define-variable=prefix=/moved --cflags --libs p2popt >moved.out &&
+        said moved.out I/moved/include L/moved/lib
+}
+check "the paths follow the prefix of a moved installation" is_relocatable
 links_statically() { flags_of --static --libs >static.out && said static.out -lzmq -lsodium -ljansson && ! grep microhttpd static.out; }
 check "static linking names the libraries that the library uses" links_statically
 # Threads of nodes that still run would crash without its code.
