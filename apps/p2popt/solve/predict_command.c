@@ -160,7 +160,8 @@ print_notices(const job *self)
         fprintf(stderr, "p2popt: notice: %s: sites may have failed during training; see unconfirmed_sites\n",
                 self->model_path);
     if (self->info->warning_count > 0)
-        fprintf(stderr, "p2popt: notice: %s: the sites differed; see warnings\n", self->model_path);
+        fprintf(stderr, "p2popt: notice: %s: the sites' data differed; see warnings in that file\n",
+                self->model_path);
     if (self->predicted->foreign > 0)
         fprintf(stderr, "p2popt: notice: %zu labels are not classes of the model, and count as wrong\n",
                 self->predicted->foreign);
