@@ -8,6 +8,7 @@ meeting() { python3 "$SRCDIR/tests/swarm/meeting/meetings.py" "$@"; }
 
 check "a guest that reboots continues with the same command" meeting reboot returns
 check "another site replaces a guest that never returns" meeting reboot replaced
+check "a restarted inviter shows an unused ticket unchanged" meeting same_ticket
 check "after the meeting, the same command restarts the node" meeting restart
 check "the guests find the node of an inviter that has failed after its decision" meeting lost_decision
 check "if a guest fails for good after its promise, the advice leads to a swarm" meeting lost_for_good

@@ -84,7 +84,7 @@ is_available(const p2pi_place *place)
 }
 
 p2p_status
-p2pi_guest_list_issue(p2pi_guest_list *self, double now, const p2pi_issued_ticket **out)
+p2pi_guest_list_issue(p2pi_guest_list *self, double epoch, double now, const p2pi_issued_ticket **out)
 {
     *out = NULL;
     for (size_t rank = 1; rank < self->nodes && self->secret == NULL; rank++) {
@@ -98,6 +98,7 @@ p2pi_guest_list_issue(p2pi_guest_list *self, double now, const p2pi_issued_ticke
         if (place->open == NULL) {
             place->open = &self->tickets[self->issued++];
             *place->open = (p2pi_issued_ticket){ .rank = rank, .expiry = now + self->meeting->lifetime };
+            place->open->calendar_expiry = epoch + place->open->expiry;
             randombytes_buf(place->open->secret, P2PI_SECRET_BYTES);
             self->changes++;
         }

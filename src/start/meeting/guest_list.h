@@ -20,8 +20,9 @@ typedef struct {
     uint8_t secret[P2PI_SECRET_BYTES];
     size_t rank;
     double expiry;
-    p2pi_admission fate; /* P2PI_ADMITTED: it is unused and valid */
-    int was_shown;       /* since its place has become available */
+    double calendar_expiry; /* converted only once, so that a ticket has the same text whenever it is shown */
+    p2pi_admission fate;    /* P2PI_ADMITTED: it is unused and valid */
+    int was_shown;          /* since its place has become available */
 } p2pi_issued_ticket;
 
 typedef struct {
@@ -72,8 +73,11 @@ void p2pi_guest_list_remove(p2pi_guest_list *self, size_t rank, p2pi_admission r
 /** Find the silent guests and the expired tickets. */
 void p2pi_guest_list_review(p2pi_guest_list *self, double now);
 
-/** Get the next ticket that must be shown. *out is NULL if there is none. P2P_EREFUSED: no spare ticket is left. */
-p2p_status p2pi_guest_list_issue(p2pi_guest_list *self, double now, const p2pi_issued_ticket **out);
+/**
+ * Get the next ticket that must be shown, or NULL if there is none. `epoch` is the calendar time at which now is 0.
+ * P2P_EREFUSED: no spare ticket is left.
+ */
+p2p_status p2pi_guest_list_issue(p2pi_guest_list *self, double epoch, double now, const p2pi_issued_ticket **out);
 
 /** Replace the offer by a copy of the text, with `step` in front. P2P_ENOMEM. */
 p2p_status p2pi_guest_list_publish(p2pi_guest_list *self, char step, const char *text);
@@ -85,8 +89,8 @@ bool p2pi_guest_list_all_approved(const p2pi_guest_list *self);
 /** Log that two sites cannot reach each other, unless that is the news already. */
 void p2pi_guest_list_report_edge(p2pi_guest_list *self, size_t a, size_t b);
 
-/** Returns the tickets and the guests as bytes from malloc, or NULL. `epoch` is the calendar time at which now is 0. */
-uint8_t *p2pi_guest_list_encode(const p2pi_guest_list *self, double epoch, size_t *len);
+/** Returns the tickets and the guests as bytes from malloc, or NULL. */
+uint8_t *p2pi_guest_list_encode(const p2pi_guest_list *self, size_t *len);
 /** Restore them in a new list. The guests count as present. Returns false if the bytes are invalid. */
 bool p2pi_guest_list_decode(p2pi_guest_list *self, const uint8_t *bytes, size_t len, double epoch, double now);
 

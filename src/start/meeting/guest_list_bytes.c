@@ -13,7 +13,7 @@
 enum { TICKET_BYTES = P2PI_SECRET_BYTES + 13, PLACE_BYTES = 9 + P2PI_CARD_TEXT };
 
 uint8_t *
-p2pi_guest_list_encode(const p2pi_guest_list *self, double epoch, size_t *len)
+p2pi_guest_list_encode(const p2pi_guest_list *self, size_t *len)
 {
     const size_t cap = 4 + self->issued * TICKET_BYTES + self->nodes * PLACE_BYTES;
     uint8_t *bytes = malloc(cap);
@@ -27,7 +27,7 @@ p2pi_guest_list_encode(const p2pi_guest_list *self, double epoch, size_t *len)
         p2pi_write_bytes(&w, ticket->secret, sizeof ticket->secret);
         p2pi_write_uint(&w, ticket->rank, 4);
         p2pi_write_uint(&w, ticket->fate, 1);
-        p2pi_write_double(&w, epoch + ticket->expiry);
+        p2pi_write_double(&w, ticket->calendar_expiry);
     }
     for (size_t rank = 1; rank < self->nodes; rank++) {
         const p2pi_place *place = &self->places[rank];
@@ -52,7 +52,8 @@ read_ticket(p2pi_guest_list *self, p2pi_reader *r, double epoch)
     const uint8_t *secret = p2pi_read_bytes(r, sizeof ticket->secret);
     const uint64_t rank = p2pi_read_uint(r, 4), fate = p2pi_read_uint(r, 1);
 
-    ticket->expiry = p2pi_read_double(r) - epoch;
+    ticket->calendar_expiry = p2pi_read_double(r);
+    ticket->expiry = ticket->calendar_expiry - epoch;
     if (r->failed || rank == 0 || rank >= self->nodes || fate >= P2PI_REFUSALS)
         return false;
     memcpy(ticket->secret, secret, sizeof ticket->secret);

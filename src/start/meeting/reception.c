@@ -237,7 +237,7 @@ hand_out(const reception *self, const p2pi_issued_ticket *issued)
     char text[P2PI_TICKET_TEXT];
 
     memcpy(ticket.secret, issued->secret, sizeof ticket.secret);
-    ticket.expiry = (uint64_t)ceil((double)time(NULL) + issued->expiry - p2pi_clock());
+    ticket.expiry = (uint64_t)ceil(issued->calendar_expiry);
     p2pi_ticket_format(&ticket, text);
     self->meeting->on_ticket(self->meeting->user, p2pi_guest_list_rank(&self->list, issued->rank), text);
     sodium_memzero(&ticket, sizeof ticket);
@@ -255,7 +255,7 @@ save(reception *self)
     if (journal->guests != NULL)
         sodium_memzero(journal->guests, journal->guests_len);
     free(journal->guests);
-    journal->guests = p2pi_guest_list_encode(&self->list, (double)time(NULL) - p2pi_clock(), &journal->guests_len);
+    journal->guests = p2pi_guest_list_encode(&self->list, &journal->guests_len);
     return journal->guests != NULL ? p2pi_journal_save(journal) : p2pi_fail_memory("meeting", journal->guests_len);
 }
 
@@ -273,7 +273,9 @@ issue_tickets(reception *self)
     const p2pi_issued_ticket *issued;
 
     for (;;) {
-        P2P_TRY(p2pi_guest_list_issue(&self->list, p2pi_clock(), &issued));
+        const double now = p2pi_clock();
+
+        P2P_TRY(p2pi_guest_list_issue(&self->list, (double)time(NULL) - now, now, &issued));
         P2P_TRY(save(self));
         P2P_TRY(expect_callers(self));
         if (issued == NULL)

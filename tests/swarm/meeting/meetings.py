@@ -235,14 +235,19 @@ def steps(*trials):
 
 def all_steps(parties="inviter,guest", faults="cut,kill,full", kinds="message,file"):
     """A trial mostly waits, so each series of steps has several lanes. Each lane takes every third step."""
-    lanes = 3
+    lanes, failures = 3, []
 
     def lane(kind, fault, party, first):
-        outcomes = (try_step(party, fault, f"{kind}:{number}") for number in itertools.count(first, lanes))
-        return set(itertools.takewhile(lambda outcome: outcome != "absent", outcomes))
+        for number in itertools.count(first, lanes):
+            outcome = try_step(party, fault, f"{kind}:{number}")
+            if outcome == "absent" and number > first:
+                return
+            if outcome != "ok":
+                failures.append(f"{party},{fault},{kind}:{number}")
 
     plan = itertools.product(kinds.split(","), faults.split(","), parties.split(","), range(1, lanes + 1))
-    assert all(outcomes == {"ok"} for outcomes in in_parallel(lane, plan, 15 * lanes))
+    in_parallel(lane, plan, 15 * lanes)
+    assert not failures, "to repeat the failed trials: meetings.py steps " + " ".join(failures)
 
 
 def plain(runs):
@@ -269,6 +274,18 @@ def reboot(remedy):
         else:
             d.join(a.ticket(2), "--yes")
         have_model(a, c, b if remedy == "returns" else d)
+
+
+def same_ticket():
+    """If the text of an unused ticket changed, the operator might send it to a second site as a new one."""
+    with Sites("ab") as (a, b):
+        a.invite()
+        unused = a.ticket(1)
+        a.skip(2)
+        b.join(a.ticket(0), "--yes")
+        a.says("has agreed")
+        a.start()
+        assert until(lambda: re.search(r"ticket for node 2.*?^(p2popt1\S+)\n", a.log, re.S | re.M))[1] == unused
 
 
 def restart():

@@ -30,7 +30,7 @@ issue(double now)
     const p2pi_issued_ticket *ticket;
 
     p2pi_guest_list_review(&list, now);
-    ck_ok(p2pi_guest_list_issue(&list, now, &ticket));
+    ck_ok(p2pi_guest_list_issue(&list, 5000, now, &ticket));
     return ticket != NULL ? ticket->secret : NULL;
 }
 
@@ -131,7 +131,7 @@ START_TEST(a_restored_list_has_the_tickets_and_the_guests)
     memcpy(second, issue(0), sizeof second);
     ck_assert_int_eq(knock("thief", first, 1), P2PI_ADMITTED);
     p2pi_guest_list_remove(&list, 1, P2PI_REFUSED_BY_INVITER);
-    bytes = p2pi_guest_list_encode(&list, 5000, &len);
+    bytes = p2pi_guest_list_encode(&list, &len);
     close_list();
     open_list();
     ck_assert(p2pi_guest_list_decode(&list, bytes, len, 5090, 0));
@@ -148,7 +148,7 @@ START_TEST(the_number_of_tickets_is_limited)
 
     for (int i = 0; i < 2 + P2PI_SPARE_TICKETS; i++)
         ck_assert_ptr_nonnull(issue(200.0 * i));
-    ck_fails(p2pi_guest_list_issue(&list, 1e6, &ticket), P2P_EREFUSED, "invite again");
+    ck_fails(p2pi_guest_list_issue(&list, 5000, 1e6, &ticket), P2P_EREFUSED, "invite again");
 }
 END_TEST
 
