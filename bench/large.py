@@ -11,54 +11,20 @@ Prints rows for run-bench.sh, and the tables of bench/README.md on standard erro
 """
 import json
 import os
-import subprocess
 import sys
 import tempfile
 import time
 import warnings
-from dataclasses import dataclass
 from pathlib import Path
 
 import numpy as np
 import p2popt
 from large_problems import PROBLEMS, PROGRAMS, read
+from process_cost import Cost, measure
 from scipy.optimize import minimize
 from sklearn.linear_model import Lasso, LogisticRegression
 
 NODES, ACCURACY, PROVEN, AGREEMENT = 4, 1e-6, 1e-8, 1e-7
-
-
-@dataclass
-class Cost:
-    seconds: float
-    peak: float  # bytes: the sum of the peaks of all processes
-    rounds: int = 0
-    sent: float = 0  # bytes of one node
-
-
-def note_peaks(pid: str, peaks: dict) -> None:
-    try:
-        status = dict(line.split(":", 1) for line in Path(f"/proc/{pid}/status").read_text().splitlines())
-        peaks[pid] = 1024 * int(status["VmHWM"].split()[0])
-        for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
-            note_peaks(child, peaks)
-    except (OSError, KeyError):  # the process has ended
-        pass
-
-
-def measure(*command) -> tuple[Cost, str]:
-    """Run a command, and return its cost and its output."""
-    with tempfile.TemporaryFile("w+") as out, tempfile.TemporaryFile("w+") as errors:
-        process, peaks = subprocess.Popen(list(map(str, command)), stdout=out, stderr=errors), {}
-        while not (ended := os.wait4(process.pid, os.WNOHANG))[0]:
-            note_peaks(str(process.pid), peaks)
-            time.sleep(0.02)
-        process.returncode = os.waitstatus_to_exitcode(ended[1])
-        out.seek(0)
-        errors.seek(0)
-        if process.returncode != 0:
-            sys.exit(f"{process.args} has failed: {errors.read()}")
-        return Cost(ended[2].ru_utime + ended[2].ru_stime, sum(peaks.values())), out.read()
 
 
 # ---- the solvers in Python. Each runs in a process of its own
@@ -167,11 +133,8 @@ class Contest:
 
     def swarm(self, *options) -> Cost:
         """Run up to the verdict."""
-        data = f"npy:label=1:{self.path}" if self.path.suffix == ".npy" else self.path
-        problem = f"{self.problem.model}:lambda={self.problem.penalty!r},intercept=yes,weights=samples"
-        cost, out = measure(
-            self.tool, "run", "--nodes", NODES, "--data", data, "--problem", problem, "--json", "-q", *options
-        )
+        problem = self.problem.options(self.path)
+        cost, out = measure(self.tool, "run", "--nodes", NODES, *problem, "--json", "-q", *options)
         result = json.loads(out)
         cost.rounds, cost.sent = result["rounds"], result["bytes_per_node"]
         self.judge(result["method"], result["verdict"]["outcome"], result["value"])

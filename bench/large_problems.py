@@ -119,6 +119,11 @@ class Problem:
                 print("%g" % label, *cells[begin:end], file=file)
         return folder / "rows.svm"
 
+    def options(self, path: Path) -> list[str]:
+        """Return the options with which `p2popt run` fits the model to the file from write()."""
+        data = f"npy:label=1:{path}" if path.suffix == ".npy" else str(path)
+        return ["--data", data, "--problem", f"{self.model}:lambda={self.penalty!r},intercept=yes,weights=samples"]
+
     def parameters(self, A, labels) -> int:
         return (A.shape[1] + 1) * (int(labels.max()) + 1 if self.model == "softmax" else 1)
 

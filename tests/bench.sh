@@ -33,6 +33,10 @@ script() {
         ;;
     plan-on-a-link) prints "^sign( +$number){3}\$" without_goal "$bench/plan-on-a-link.sh" sign ;;
     read_speed) prints "^sparse.svm .* scikit-learn $number" env ROWS=100 "$PYTHON" "$bench/read_speed.py" "$P2POPT" ;;
+    regressions)
+        prints "^long-vector +CPU seconds( +$number){3}" without_goal \
+            "$PYTHON" "$bench/regressions.py" --shrink 100 --repeats 1 "$BUILDDIR" "$BUILDDIR"
+        ;;
     search_grid) prints "^cold .*$number" "$BUILDDIR/bench/search_grid" logistic:lambda=0.1 sample:heart cold ;;
     train-digits) prints "^choco-adam +$number %" without_goal env ROUNDS=24 "$bench/train-digits.sh" ;;
     tune-situations)
@@ -43,7 +47,7 @@ script() {
 }
 
 parts=$(sed -n "s/^\(usual\|others\)='\(.*\)'\$/\2/p" "$bench/run-bench.sh")
-scripts='auto_situations footprint loop_gain nist plan-on-a-link read_speed search_grid train-digits tune-situations'
+scripts='auto_situations footprint loop_gain nist plan-on-a-link read_speed regressions search_grid train-digits tune-situations'
 [ $# -gt 0 ] || set -- $parts $scripts
 for name; do
     case $name in

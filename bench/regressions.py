@@ -1,0 +1,192 @@
+#!/usr/bin/env python3
+"""Compares the rounds, traffic, peak memory and CPU time of two builds on short runs; see bench/README.md.
+
+Exits with status 1 if a run fails, or if the new build needs over 10 % more of anything or exceeds a limit.
+"""
+import argparse
+import json
+import os
+import re
+import shlex
+import statistics
+import sys
+import tempfile
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+from large_problems import PROBLEMS, Problem
+from process_cost import measure
+
+BENCH = Path(__file__).resolve().parent
+ALLOWED_RATIO = 1.1
+MIN_ROWS = 1000  # of a shrunken problem, so that every class occurs and the honest nodes have similar data
+ROW = "{:<12} {:<21} {:>10} {:>10} {:>6} {:>7}  {}"
+
+
+class Build:
+    """The command, headers, library and Python package of a build directory or an installation prefix."""
+
+    def __init__(self, name: str):
+        root = Path(name).resolve()
+        if (root / ".libs/libp2popt.so").exists():
+            source = Path(re.search(r"^abs_top_srcdir = (.*)", (root / "Makefile").read_text(), re.M)[1])
+            self.tool, self.include, self.library = root / "p2popt", source / "include", root / ".libs/libp2popt.so"
+            packages = [source / "python", root / "python"]
+        else:
+            self.tool, self.include = root / "bin/p2popt", root / "include"
+            self.library = next(root.glob("lib*/**/libp2popt.so"), None)
+            packages = [path.parent for path in root.glob("**/*-packages/p2popt")] if self.library else []
+        if not (packages and self.tool.exists()):
+            raise argparse.ArgumentTypeError(
+                f"{name}: expected a build directory or a prefix with the command, the library and the Python package"
+            )
+        self.environment = os.environ | {
+            "LD_LIBRARY_PATH": os.pathsep.join(
+                filter(None, [str(self.library.parent), os.getenv("LD_LIBRARY_PATH")])
+            ),
+            "P2POPT_LIBRARY": str(self.library),
+            "PYTHONPATH": os.pathsep.join(map(str, packages)),
+            "OPENBLAS_NUM_THREADS": "1",  # idle BLAS threads spin, which would count as CPU time
+        }
+
+
+# Each of the next four functions describes a kind of run. It returns a function that prepares the run for a build in
+# an empty folder, with the problem size divided by `shrink`, and returns the command line.
+
+
+def fit(problem: Problem, options: str):
+    def prepare(build, folder, shrink):
+        sized = replace(problem)
+        sized.shrink(shrink)
+        sized.rows = max(sized.rows, MIN_ROWS)
+        return [build.tool, "run", "--json", "-q", *sized.options(sized.write(folder)), *options.split()]
+
+    return prepare
+
+
+def game(dim: int, options: str):
+    def prepare(build, folder, shrink):
+        problem = f"quadratic-game:dim={2 * (dim // 2 // shrink)}"
+        return [build.tool, "run", "--json", "-q", "--problem", problem, *options.split()]
+
+    return prepare
+
+
+def user_defined(dim: int, bounds: str):
+    def prepare(build, folder, shrink):
+        compiler, program = shlex.split(os.getenv("CC", "cc")), folder / "solve"
+        source = BENCH / "regressions_solve.c"
+        measure(*compiler, "-O2", "-I", build.include, source, build.library, "-lm", "-o", program)
+        return [program, dim // shrink, bounds]
+
+    return prepare
+
+
+def training_loop(dim: int, rounds: int, method: str, compressor: str):
+    def prepare(build, folder, shrink):
+        return [sys.executable, "-B", BENCH / "regressions_loop.py", dim // shrink, rounds, method, compressor]
+
+    return prepare
+
+
+@dataclass
+class Run:
+    prepare: callable
+    must_converge: bool = True
+    limits: dict = field(default_factory=dict)  # upper limits on members of the run's JSON output
+
+
+DENSE = replace(PROBLEMS["dense"], rows=20_000)
+ATTACKED = "--transport sim --nodes 7 --shard shuffled --byzantine sign-flip@6 --max-byzantine 1"
+RUNS = {
+    "dense": Run(fit(DENSE, "--nodes 4")),
+    "sparse": Run(fit(replace(PROBLEMS["text"], rows=5000, features=20_000), "--nodes 4")),
+    "softmax": Run(fit(replace(PROBLEMS["softmax"], rows=2000, features=2000), "--nodes 4")),
+    "sgd": Run(fit(DENSE, "--transport sim --nodes 4 --batch 64 --rounds 1000"), must_converge=False),
+    "vi": Run(game(1000, "--transport sim --nodes 4")),
+    "robust": Run(fit(replace(DENSE, rows=10_000, features=50), ATTACKED), must_converge=False),
+    "unbounded": Run(user_defined(30_000, "unbounded")),
+    "bounded": Run(user_defined(100_000, "bounded"), limits={"total / callback CPU": 15}),
+    "loop": Run(
+        training_loop(200_000, 400, "dgd:step=0.1", "identity"), must_converge=False, limits={"late / early CPU": 1.5}
+    ),
+    "long-vector": Run(training_loop(2_000_000, 20, "choco:step=0.1", "topk:k=1%"), must_converge=False),
+}
+
+
+def run_once(name: str, build: Build, command: list) -> dict:
+    cost, output = measure(*command, env=build.environment)
+    result = json.loads(output)
+    if RUNS[name].must_converge and result["verdict"]["outcome"] not in ("converged", "stationary"):
+        sys.exit(f"{name} ended as '{result['verdict']['outcome']}' with {build.library}, but should converge")
+    return {
+        "rounds": result["rounds"],
+        "MB sent per node": result["bytes_per_node"] / 1e6,
+        "peak memory, MB": cost.peak / 1e6,
+        "CPU seconds": cost.seconds,
+        **{quantity: result[quantity] for quantity in RUNS[name].limits},
+    }
+
+
+def sample(name: str, builds: list[Build], repeats: int, shrink: int) -> list[list[dict]]:
+    """Return the measurements of each build. The order old, new, new, old, ... cancels a trend in the load."""
+    samples = [[] for _ in builds]
+    with tempfile.TemporaryDirectory() as folder:
+        commands = [RUNS[name].prepare(build, Path(tempfile.mkdtemp(dir=folder)), shrink) for build in builds]
+        turns = list(zip(builds, commands, samples))
+        for _ in range(repeats):
+            for build, command, measurements in turns:
+                measurements.append(run_once(name, build, command))
+            turns.reverse()
+    return samples
+
+
+def report(name: str, quantity: str, old: list, new: list) -> bool:
+    """Print one row, and return whether it is marked."""
+    estimate = min if quantity == "CPU seconds" else statistics.median  # interference can only add time
+    before, after = estimate(old), estimate(new)
+    spread = max((max(values) - min(values)) / estimate(values) for values in (old, new))
+    if limit := RUNS[name].limits.get(quantity):
+        is_marked = after > limit
+        remark = f"ABOVE THE LIMIT OF {limit}" if is_marked else f"limit {limit}"
+    else:
+        is_marked = after > ALLOWED_RATIO * before
+        remark = "REGRESSION" if is_marked else ""
+    cells = f"{before:.4g}", f"{after:.4g}", f"{after / before:.2f}", f"{spread:.0%}" if len(old) > 1 else ""
+    print(ROW.format(name, quantity, *cells, remark).rstrip(), flush=True)
+    return is_marked
+
+
+def parse_arguments():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("old", type=Build, help="build directory or installation prefix of the baseline")
+    parser.add_argument("new", type=Build, help="the same for the build under test")
+    parser.add_argument("runs", nargs="*", default=list(RUNS), help=f"any of {', '.join(RUNS)} (default: all)")
+    parser.add_argument("--repeats", type=int, default=3, metavar="N", help="repeats of each run (default: 3)")
+    parser.add_argument(
+        "--shrink", type=int, default=1, metavar="N", help="divide the sizes by N, to test the script"
+    )
+    arguments = parser.parse_intermixed_args()
+    for name in arguments.runs:
+        if name not in RUNS:
+            parser.error(f"unknown run {name}: expected one of {', '.join(RUNS)}")
+    for option in "repeats", "shrink":
+        if not 1 <= (value := getattr(arguments, option)) <= 100:
+            parser.error(f"--{option} {value}: expected a number from 1 to 100")
+    return arguments
+
+
+def main() -> int:
+    arguments, marked = parse_arguments(), []
+    print(ROW.format("run", "quantity", "old", "new", "ratio", "spread", "").rstrip())
+    for name in arguments.runs:
+        old, new = sample(name, [arguments.old, arguments.new], arguments.repeats, arguments.shrink)
+        for quantity in old[0]:
+            if report(name, quantity, [row[quantity] for row in old], [row[quantity] for row in new]):
+                marked.append(f"{name} ({quantity})")
+    print("\nMarked: " + ", ".join(marked) if marked else "\nNo regressions.")
+    return 1 if marked else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
