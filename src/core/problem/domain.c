@@ -58,27 +58,11 @@ p2pi_domain_parse(p2pi_domain *out, p2pi_arena *arena, const char *text, size_t 
                                    : p2pi_fail_context(st, "set of layer %zu (%s)", i, layers[i].name);
         out->active |= !p2pi_prox_is_free(&part->prox);
         out->bounded &= p2pi_prox_is_bounded(&part->prox);
+        part->limits = p2pi_prox_limits(&part->prox);
         part->offset = layers[i].offset;
         part->dim = end_of(&layers[out->count == 1 ? count - 1 : i]) - part->offset;
     }
     return P2P_OK;
-}
-
-const p2pi_prox *
-p2pi_domain_prox_at(const p2pi_domain *domain, size_t k)
-{
-    size_t first = 0;
-    size_t end = domain->count;
-
-    while (end - first > 1) {
-        const size_t middle = (first + end) / 2;
-
-        if (domain->parts[middle].offset <= k)
-            first = middle;
-        else
-            end = middle;
-    }
-    return &domain->parts[first].prox;
 }
 
 /* ---- the bounds of single entries */

@@ -14,6 +14,7 @@
 
 typedef struct {
     p2pi_prox prox;
+    p2pi_limits limits; /* p2pi_prox_limits, cached for loops over the entries */
     size_t offset, dim;
     p2pi_bounded_simplex simplex; /* lower is NULL unless the part is a simplex with bounds */
 } p2pi_domain_part;
@@ -36,10 +37,26 @@ typedef struct {
  */
 p2p_status p2pi_domain_parse(p2pi_domain *out, p2pi_arena *arena, const char *text, size_t count,
                              const p2p_layer *layers);
-/** The map of the part that has entry k. The domain has parts. */
-const p2pi_prox *p2pi_domain_prox_at(const p2pi_domain *domain, size_t k);
 /** Add the bounds of p2p_problem_vt to a parsed domain. P2P_EINVAL, P2P_ENOMEM. */
 p2p_status p2pi_domain_set_bounds(p2pi_domain *self, p2pi_arena *arena, const double *lower, const double *upper);
+
+/** Returns the part that contains entry k. The domain must have parts. */
+static inline const p2pi_domain_part *
+p2pi_domain_part_at(const p2pi_domain *domain, size_t k)
+{
+    size_t first = 0;
+    size_t end = domain->count;
+
+    while (end - first > 1) {
+        const size_t middle = (first + end) / 2;
+
+        if (domain->parts[middle].offset <= k)
+            first = middle;
+        else
+            end = middle;
+    }
+    return &domain->parts[first];
+}
 
 void p2pi_domain_apply(const p2pi_domain *self, double step, p2p_vec x);
 /** As p2pi_domain_apply for one part, without the bounds of other sets than a simplex. x has only its entries. */

@@ -8,12 +8,8 @@
 #ifndef P2PI_LIMITS_H
 #define P2PI_LIMITS_H
 
+#include "core/base/numeric/inline_math.h"
 #include "core/problem/problems.h"
-
-typedef struct {
-    double lower, upper;
-    double l1; /* weight of |x_k| */
-} p2pi_limits;
 
 /** The entries from .. end - 1 have this sum. */
 typedef struct {
@@ -26,17 +22,53 @@ bool p2pi_prox_has_limits(const p2pi_prox *prox);
 bool p2pi_set_has_limits(const p2p_problem *problem);
 /** Returns true for a minimisation with a common gradient whose set has this form. */
 bool p2pi_has_limits(const p2p_problem *problem);
-/** It accepts any problem. The bounds are numbers of the type of the problem. */
-p2pi_limits p2pi_limits_of(const p2p_problem *problem, size_t k);
 /** Get the next simplex. *part is 0 at first. Returns false after the last one. */
 bool p2pi_next_simplex(const p2p_problem *problem, size_t *part, p2pi_simplex *out);
 
+/** Returns the limits of entry k of any problem. The bounds are rounded to the problem's element type. */
+static inline __attribute__((always_inline)) p2pi_limits
+p2pi_limits_of(const p2p_problem *problem, size_t k)
+{
+    const p2pi_domain *domain = &problem->domain;
+
+    if (!domain->active)
+        return (p2pi_limits){ -INFINITY, INFINITY, 0 };
+    p2pi_limits limits = p2pi_domain_part_at(domain, k)->limits;
+
+    if (domain->lower != NULL) {
+        limits.lower = p2pi_fmax(limits.lower, domain->lower[k]);
+        limits.upper = p2pi_fmin(limits.upper, domain->upper[k]);
+    }
+    if (problem->type == P2P_F32) {
+        /* Without `volatile`, gcc 12.2 at -O2 removes both conversions. */
+        const volatile float lower = (float)limits.lower, upper = (float)limits.upper;
+
+        limits.lower = lower;
+        limits.upper = upper;
+    }
+    return limits;
+}
+
 /** Returns true if x_k lies on a bound, or on the kink of the 1-norm. */
-bool p2pi_is_at_limit(p2pi_limits limits, double x_k);
+static inline bool
+p2pi_is_at_limit(p2pi_limits limits, double x_k)
+{
+    return x_k <= limits.lower || x_k >= limits.upper || (x_k == 0 && limits.l1 > 0);
+}
+
+/** Returns a bound or kink that is at most this far from x_k, and otherwise x_k. */
+static inline double
+p2pi_limits_snap(p2pi_limits limits, double x_k, double distance)
+{
+    if (x_k - limits.lower <= distance)
+        return limits.lower;
+    if (limits.upper - x_k <= distance)
+        return limits.upper;
+    return limits.l1 > 0 && fabs(x_k) <= distance ? 0 : x_k;
+}
+
 /** Returns the distance from x_k to its nearer bound. */
 double p2pi_limits_slack(p2pi_limits limits, double x_k);
-/** Set x_k to a bound or kink that is at most this far away. */
-double p2pi_limits_snap(p2pi_limits limits, double x_k, double distance);
 /** Returns the limit of entry k if x_k misses it only by rounding errors, and otherwise x_k. */
 double p2pi_limits_fix_entry(const p2p_problem *problem, size_t k, double x_k);
 /** Remove the rounding errors by which x misses its set. Unlike a projection, this keeps the digits of small entries. */

@@ -104,18 +104,20 @@ p2pi_prox_is_simplex(const p2pi_prox *self)
     return self->kind == SIMPLEX;
 }
 
-void
-p2pi_prox_of_entry(const p2pi_prox *self, double *lower, double *upper, double *l1)
+p2pi_limits
+p2pi_prox_limits(const p2pi_prox *self)
 {
-    if (self->kind == L1)
-        *l1 = self->a;
-    if (self->kind == ORTHANT || self->kind == SIMPLEX)
-        *lower = 0;
-    if (self->kind == SIMPLEX)
-        *upper = self->a;
-    if (self->kind == BOX) {
-        *lower = self->a;
-        *upper = self->b;
+    switch (self->kind) {
+    case L1:
+        return (p2pi_limits){ -INFINITY, INFINITY, self->a };
+    case ORTHANT:
+        return (p2pi_limits){ 0, INFINITY, 0 };
+    case SIMPLEX:
+        return (p2pi_limits){ 0, self->a, 0 };
+    case BOX:
+        return (p2pi_limits){ self->a, self->b, 0 };
+    default:
+        return (p2pi_limits){ -INFINITY, INFINITY, 0 };
     }
 }
 

@@ -16,6 +16,12 @@ typedef struct {
     double a, b; /* lambda; lo, hi; radius; total */
 } p2pi_prox;
 
+/** The effect of r on a single entry x_k. */
+typedef struct {
+    double lower, upper;
+    double l1; /* weight of |x_k| */
+} p2pi_limits;
+
 /** Parentheses around the text are taken off: they protect a comma. @return P2P_EPARSE, P2P_EINVAL: the message
  * lists what is allowed. */
 p2p_status p2pi_prox_parse(p2pi_prox *out, p2pi_span text);
@@ -39,8 +45,8 @@ bool p2pi_prox_allows_bounds(const p2pi_prox *self);
 /** Whether r is a sum over the entries, so that each entry may have its own step size. */
 bool p2pi_prox_is_separable(const p2pi_prox *self);
 bool p2pi_prox_is_simplex(const p2pi_prox *self);
-/** Narrow the bounds of one entry to those of r, and set the weight of its absolute value. */
-void p2pi_prox_of_entry(const p2pi_prox *self, double *lower, double *upper, double *l1);
+/** Returns the limits of each entry. A ball has none. */
+p2pi_limits p2pi_prox_limits(const p2pi_prox *self);
 /** Whether r is that of a bounded set, which prox_lowest needs. */
 bool p2pi_prox_is_bounded(const p2pi_prox *self);
 /** The least g'w over the points w of a bounded set. */

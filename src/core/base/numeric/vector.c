@@ -201,10 +201,7 @@ p2p_vec_get(p2p_view x, size_t i)
 void
 p2p_vec_set(p2p_vec y, size_t i, double value)
 {
-    if (y.type == P2P_F32)
-        ((float *)y.data)[i] = (float)value;
-    else
-        ((double *)y.data)[i] = value;
+    p2pi_set_entry(y, i, value);
 }
 
 void
