@@ -11,6 +11,7 @@
 #include "compressor_specs.h"
 
 #include "core/compress/collective.h"
+#include "core/compress/echo.h"
 
 #include <p2popt/unstable/compressor_frames.h>
 #include <stdio.h>
@@ -81,6 +82,22 @@ find(uint16_t mark)
 
 /* ---- what arrives */
 
+/* A node decodes the echo instead of the message, so both must give the vector y. */
+static void
+compare_echo(p2p_compressor *c, p2p_vec y, const uint8_t *bytes, size_t len)
+{
+    static double storage[MOST];
+    p2pi_arena *arena;
+    p2pi_echo echo;
+
+    demand(p2pi_arena_new(&arena) == P2P_OK && p2pi_echo_open(&echo, c, arena) == P2P_OK);
+    if (p2pi_compressor_check_with_echo(c, &env, bytes, len, &echo) == P2P_OK && echo.len > 0) {
+        demand(p2p_compressor_decode(c, &env, echo.bytes, echo.len, (p2p_vec){ storage, y.dim, y.type }) == P2P_OK);
+        demand(memcmp(storage, y.data, y.dim * p2p_dtype_size(y.type)) == 0);
+    }
+    p2pi_arena_destroy(&arena);
+}
+
 static void
 receive(p2p_compressor *c, p2p_vec y, const uint8_t *bytes, size_t len)
 {
@@ -93,6 +110,7 @@ receive(p2p_compressor *c, p2p_vec y, const uint8_t *bytes, size_t len)
     demand(checked == decoded || tracked);
     if (decoded == P2P_OK) {
         demand(p2p_vec_first_nonfinite(p2p_view_of(y)) == y.dim);
+        compare_echo(c, y, bytes, len);
         demand(p2p_compressor_axpy(c, &env, bytes, len, 1, 0, y) == P2P_OK || tracked);
         demand(p2p_compressor_nominal_bits(c, bytes, len) >= 0);
     }

@@ -139,9 +139,8 @@ START_TEST(an_echo_decodes_as_its_message)
 
     ck_ok(p2pi_echo_open(&echo, c, arena));
     ck_ok(p2pi_compressor_check_with_echo(c, &env, message, len, &echo));
-    ck_assert(echo.len > len || (echo.len == 0 && _i > 0));
-    if (echo.len > 0)
-        ck_ok(p2p_compressor_decode(c, &env, echo.bytes, echo.len, (p2p_vec){ found, D, P2P_F64 }));
+    ck_assert_uint_gt(echo.len, len);
+    ck_ok(p2p_compressor_decode(c, &env, echo.bytes, echo.len, (p2p_vec){ found, D, P2P_F64 }));
     ck_assert_mem_eq(found, wanted, sizeof found);
     ck_assert_int_eq(p2pi_compressor_check_with_echo(c, &env, message, len - 1, &echo), P2P_EPROTO);
     ck_assert_uint_eq(echo.len, 0);

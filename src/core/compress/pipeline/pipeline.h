@@ -83,8 +83,8 @@ void p2pi_pipeline_quantise(const p2pi_pipeline_work *p, const p2pi_pipeline_con
 /** Flags, number of values and scales of a message; returns the byte behind them. */
 uint8_t *p2pi_pipeline_write_head(const p2pi_pipeline_work *p, const p2pi_pipeline_content *m, uint8_t *at);
 
-/** The n symbols of the echo are in their place, as fields of 8 bits. Put the head of the message before them. */
-void p2pi_pipeline_complete_echo(p2pi_echo *echo, const uint8_t *head, size_t len, size_t n);
+/** Copy the head of the message in front of the echo's n symbols, which are bytes. Returns the copy. */
+uint8_t *p2pi_pipeline_complete_echo(p2pi_echo *echo, const uint8_t *head, size_t len, size_t n);
 
 /**
  * The message of what was measured, dim entries: any code; or, if it returns 1, fields of one width. With an inspection
