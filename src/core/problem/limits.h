@@ -69,6 +69,10 @@ p2pi_limits_snap(p2pi_limits limits, double x_k, double distance)
 
 /** Returns the distance from x_k to its nearer bound. */
 double p2pi_limits_slack(p2pi_limits limits, double x_k);
+/** Returns the distance from a limit, relative to |x_k|, that counts as a rounding error. */
+double p2pi_limits_rounding(const p2p_problem *problem);
+/** Remove the rounding errors by which the entries of each simplex miss their total. */
+void p2pi_limits_restore_totals(const p2p_problem *problem, p2p_vec x);
 /** Returns the limit of entry k if x_k misses it only by rounding errors, and otherwise x_k. */
 double p2pi_limits_fix_entry(const p2p_problem *problem, size_t k, double x_k);
 /** Remove the rounding errors by which x misses its set. Unlike a projection, this keeps the digits of small entries. */
