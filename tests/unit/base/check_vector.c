@@ -1,6 +1,10 @@
 /* Vector kernels in both types against plain loops. */
 #include "runner.h"
 
+#include "core/base/numeric/fused.h"
+#include "core/base/numeric/inline_math.h"
+#include "core/preconditioner/precond.h"
+
 #include <math.h>
 #include <p2popt/random.h>
 #include <p2popt/unstable/kernels.h>
@@ -284,6 +288,58 @@ START_TEST(formulas_have_their_values_and_need_their_operands)
 }
 END_TEST
 
+START_TEST(a_ramp_sum_weights_every_entry)
+{
+    const p2p_view x = p2p_view_of(draw(xs, _i % 2 ? P2P_F32 : P2P_F64, dims[_i / 2], 1));
+    double expected = 0;
+
+    for (size_t i = 0; i < x.dim; i++)
+        expected += (1 + 0.01 * (double)i) * p2p_vec_get(x, i);
+    ck_assert_double_eq_tol(p2pi_ramp_sum(x, 0.01), expected, 1e-10);
+}
+END_TEST
+
+static void
+assert_same(double a, double b)
+{
+    if (a != b && !(isnan(a) && isnan(b)))
+        ck_abort_msg("%a differs from %a", a, b);
+}
+
+START_TEST(inline_functions_agree_with_libm)
+{
+    static const double values[] = { 0, 1, -1.7, DBL_TRUE_MIN, DBL_MIN, -DBL_MAX, INFINITY, -INFINITY, NAN };
+    const size_t count = sizeof values / sizeof *values;
+
+    for (size_t i = 0; i < count; i++) {
+        const double x = values[i];
+
+        for (size_t j = 0; j < count; j++) {
+            assert_same(p2pi_fmin(x, values[j]), fmin(x, values[j]));
+            assert_same(p2pi_fmax(x, values[j]), fmax(x, values[j]));
+        }
+        for (int exponent = -1100; exponent <= 1100; exponent++)
+            assert_same(p2pi_ldexp(x, exponent), ldexp(x, exponent));
+        if (isnormal(x))
+            assert_same(ldexp((double)p2pi_significand(x), p2pi_ilogb(x) - P2PI_FRACTION_BITS), fabs(x));
+    }
+}
+END_TEST
+
+START_TEST(tabulated_scales_agree_with_libm)
+{
+    for (int scale = -P2PI_SCALE_MOST; scale <= P2PI_SCALE_MOST; scale++) {
+        const double exact = exp2(scale / (double)P2PI_SCALES_PER_OCTAVE);
+
+        ck_assert_double_eq_tol(p2pi_scale_value((p2pi_scale)scale) / exact, 1, 2 * DBL_EPSILON);
+        ck_assert_int_eq(p2pi_scale_of(exp2((scale - 0.499999) / P2PI_SCALES_PER_OCTAVE)), scale);
+        ck_assert_int_eq(p2pi_scale_of(exp2((scale + 0.499999) / P2PI_SCALES_PER_OCTAVE)), scale);
+    }
+    ck_assert_int_eq(p2pi_scale_of(0), -P2PI_SCALE_MOST);
+    ck_assert_int_eq(p2pi_scale_of(INFINITY), P2PI_SCALE_MOST);
+}
+END_TEST
+
 Suite *
 vector_suite(void)
 {
@@ -299,6 +355,9 @@ vector_suite(void)
     tcase_add_loop_test(tc, norms_of_extreme_vectors_do_not_overflow, 0, 4);
     tcase_add_loop_test(tc, the_first_nonfinite_entry_is_found, 0, 8);
     tcase_add_loop_test(tc, formulas_have_their_values_and_need_their_operands, 0, 2 * (P2P_MAP_QUOTIENT + 1));
+    tcase_add_loop_test(tc, a_ramp_sum_weights_every_entry, 0, 14);
+    tcase_add_test(tc, inline_functions_agree_with_libm);
+    tcase_add_test(tc, tabulated_scales_agree_with_libm);
     tcase_add_test(tc, types_convert);
     tcase_add_test(tc, operands_that_do_not_match_give_nan);
     suite_add_tcase(suite, tc);
