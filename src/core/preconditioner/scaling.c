@@ -16,25 +16,29 @@ p2pi_scaled_residual
 p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_precond *precond, double *work)
 {
     const size_t dim = m->problem->dim;
-    double *t = work; /* first the squares of the scales, and at last x / t */
-    double *y = work + dim, *x = work + 2 * dim, *g = work + 3 * dim;
+    double *x = work, *y = work + dim; /* y is first the gradient, and at last the scaled step */
     const p2pi_scales *centres = p2pi_precond_centres(precond->head, m->problem);
     const p2pi_scale *scales = precond->scales;
 
     p2p_vec_copy(vec(dim, x), view(dim, m->x));
-    p2p_vec_copy(vec(dim, g), view(dim, m->g));
+    p2p_vec_copy(vec(dim, y), view(dim, m->g));
     p2pi_scales_centre(centres, vec(dim, x));
-    p2pi_scales_centre_gradient(centres, vec(dim, g));
-    for (size_t k = 0; k < dim; k++) {
-        t[k] = p2pi_scale_value(scales[k]) * p2pi_scale_value(scales[k]);
-        y[k] = x[k] - t[k] * g[k];
+    p2pi_scales_centre_gradient(centres, vec(dim, y));
+    /* domain.active: the problem has constraints or a regulariser. */
+    if (m->problem->domain.active) {
+        double *steps = work + 2 * dim;
+
+        for (size_t k = 0; k < dim; k++) {
+            steps[k] = p2pi_scale_value(scales[k]) * p2pi_scale_value(scales[k]);
+            y[k] = x[k] - steps[k] * y[k];
+        }
+        p2pi_limits_prox(m->problem, steps, y);
     }
-    p2pi_limits_prox(m->problem, t, y);
     for (size_t k = 0; k < dim; k++) {
-        t[k] = p2pi_scale_value(scales[k]);
-        /* domain.active: the problem has constraints or a regulariser. */
-        y[k] = m->problem->domain.active ? (y[k] - x[k]) / t[k] : t[k] * g[k];
-        t[k] = x[k] / t[k];
+        const double t = p2pi_scale_value(scales[k]);
+
+        y[k] = m->problem->domain.active ? (y[k] - x[k]) / t : t * y[k];
+        x[k] /= t;
     }
-    return (p2pi_scaled_residual){ p2p_vec_norm2(view(dim, t)), p2p_vec_norm2(view(dim, y)) };
+    return (p2pi_scaled_residual){ p2p_vec_norm2(view(dim, x)), p2p_vec_norm2(view(dim, y)) };
 }

@@ -22,7 +22,7 @@ typedef struct {
     double slope; /* |(prox(x - t^2 g) - x) / t| */
 } p2pi_scaled_residual;
 
-/** Reads only the head and the scales of the preconditioner. `work` must hold 4 dim doubles. */
+/** Reads only the head and the scales of the preconditioner. `work` must hold 3 dim doubles. */
 p2pi_scaled_residual p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_precond *precond, double *work);
 
 #endif

@@ -39,8 +39,7 @@ p2pi_check_adopt_precond(p2pi_optimality *self, const void *bytes, size_t from)
 
     if (head.asks_hessian && p2pi_check_reserve_matrix(self) != P2P_OK)
         return;
-    if (p2pi_check_reserve_sketch(self, head.sketch_bytes) != P2P_OK)
-        return;
+    P2PI_ASSERT(p2pi_precond_length(self->node->dim, head) <= self->precond_capacity);
     memmove(self->precond.head, bytes, p2pi_precond_length(self->node->dim, head));
     if (head.made != self->repair.terms.precond) /* a version named by a repair is sent only on request */
         pass_on(self, from);

@@ -190,29 +190,30 @@ read_code(const p2pi_optimality *self, const p2pi_check_message *m, const uint8_
                                 (p2p_vec){ out + dim * sizeof(double), dim, P2P_F64 });
 }
 
-/* Decode via a scratch packet, because the final length is known only once the code has been read. */
+/*
+ * The final length is known only once the code has been read, so the packet is allocated for the worst case and then
+ * truncated. That is safe because it is never sent.
+ */
 static p2pi_change
 expand(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_message *m, coded_part part)
 {
     const uint8_t *payload = message->packet->bytes + P2PI_HEADER_BYTES;
     const uint8_t *end = message->packet->bytes + message->packet->len;
-    p2pi_packet *scratch = new_packet(self, (size_t)(end - payload) + part.bytes, NULL);
-    p2pi_packet *whole;
+    p2pi_packet *whole = new_packet(self, (size_t)(end - payload) + part.bytes, NULL);
 
-    if (scratch == NULL)
+    if (whole == NULL)
         return P2PI_UNNEEDED;
-    uint8_t *out = scratch->bytes + P2PI_HEADER_BYTES;
+    uint8_t *out = whole->bytes + P2PI_HEADER_BYTES;
     const uint8_t *rest = read_code(self, m, payload + part.at, end, out + part.at);
 
     if (rest == NULL) {
-        p2pi_packet_release(self->node, &scratch);
+        p2pi_packet_release(self->node, &whole);
         return p2pi_because(P2PI_INVALID, "check with a difference that does not decode");
     }
     memcpy(out, payload, part.at);
     memcpy(out + part.at + part.bytes, rest, (size_t)(end - rest));
-    whole = new_packet(self, part.at + part.bytes + (size_t)(end - rest), out);
-    p2pi_packet_release(self->node, &scratch);
-    return whole != NULL ? replace_packet(self, message, whole) : P2PI_UNNEEDED;
+    whole->len = P2PI_HEADER_BYTES + part.at + part.bytes + (size_t)(end - rest);
+    return replace_packet(self, message, whole);
 }
 
 /*
