@@ -9,6 +9,7 @@
 #include "core/preconditioner/sketch_sums.h"
 
 #include "core/base/assertion.h"
+#include "core/base/workspace.h"
 
 #include <math.h>
 #include <p2popt/unstable/kernels.h>
@@ -77,8 +78,6 @@ p2pi_sketch_sums_new(const p2p_problem *problem, p2pi_arena *arena)
         return NULL;
     self->problem = problem;
     self->units = p2pi_arena_array(arena, dim, sizeof(double));
-    self->reach = p2pi_arena_array(arena, dim, sizeof(double));
-    self->move = p2pi_arena_array(arena, dim, sizeof(double));
     self->bytes = p2pi_arena_take(arena, p2pi_sketch_bytes_most(dim));
     return p2pi_sketch_init(&self->sum, dim, rank, 2 * rank, arena) == P2P_OK ? self : NULL;
 }
@@ -96,6 +95,21 @@ p2pi_sketch_sums_begin(p2pi_sketch_sums *self, p2pi_sketch_order order, const p2
     for (size_t k = 0; k < precond->dim; k++)
         self->units[k] = order.is_plain ? p2pi_plain_unit(self->problem, k) : p2pi_scale_value(precond->scales[k]);
     p2pi_nystrom_begin(&self->nystrom, &self->own, random, order.rank + SPARE);
+}
+
+static void
+release_columns_from(const p2pi_hessian_sketch *sketch, size_t first)
+{
+    const p2p_vec column = p2pi_nth(sketch->columns, first);
+
+    p2pi_workspace_release(vec((sketch->capacity - first) * column.dim, column.data));
+}
+
+void
+p2pi_sketch_sums_end(p2pi_sketch_sums *self)
+{
+    release_columns_from(&self->sum, 0);
+    p2pi_workspace_release(vec(self->problem->dim, self->units));
 }
 
 /* ---- the sketch of this node */
@@ -128,7 +142,9 @@ p2pi_sketch_sums_take(p2pi_sketch_sums *self, double *change)
     if (p2pi_nystrom_take(&self->nystrom, vec(self->problem->dim, change)))
         return true;
     p2pi_sketch_reduce(&self->own, self->order.rank);
+    release_columns_from(&self->own, self->order.rank); /* before the sum grows, to lower the peak */
     p2pi_sketch_add(&self->sum, &self->own);
+    release_columns_from(&self->own, 0);
     self->has_own = true;
     return false;
 }
@@ -159,8 +175,10 @@ is_complete(const p2pi_sketch_sums *self)
 size_t
 p2pi_sketch_sums_encode(p2pi_sketch_sums *self)
 {
-    if (self->len == 0 && is_complete(self))
+    if (self->len == 0 && is_complete(self)) {
         self->len = (size_t)(p2pi_sketch_put(&self->sum, self->bytes, self->order.rank, false) - self->bytes);
+        release_columns_from(&self->sum, self->order.rank);
+    }
     return self->len;
 }
 
@@ -194,6 +212,7 @@ p2pi_sketch_sums_conclude(p2pi_sketch_sums *self, double weight)
     p2p_vec_scale(vec((size_t)sum->head->count * sum->columns.dim, sum->columns.data), 1 / sqrt(weight));
     const double dropped = p2pi_sketch_reduce(sum, self->order.rank);
 
+    release_columns_from(sum, self->order.rank);
     sum->head->level = fmax(sum->head->level / weight + dropped / P2PI_DROPPED_DIVISOR, sum->values[0] / RANGE_MOST);
     if (!(sum->head->level > LEVEL_LEAST && isfinite(sum->head->level)))
         return 0;

@@ -43,13 +43,14 @@ typedef struct {
     p2pi_nystrom nystrom;
     p2pi_hessian_sketch own, sum; /* of this node, and of its subtree */
     double *units;                /* D */
-    double *reach;                /* set by probes.c: how far a probe may move each entry; 0 excludes the entry */
-    double *move;                 /* displacement of the next probe */
-    double length;                /* its length in the variables x / D */
-    bool has_own;                 /* the sum includes this node */
-    bool is_broken;               /* the sketch of a child is missing or invalid */
-    uint8_t *bytes;               /* the encoded sum */
-    size_t len;                   /* 0: it is not yet encoded */
+    /* The next two are borrowed from the workspace of the probes (p2pi_probes_add_sketch). */
+    double *reach;  /* set by probes.c: how far a probe may move each entry; 0 excludes the entry */
+    double *move;   /* displacement of the next probe */
+    double length;  /* its length in the variables x / D */
+    bool has_own;   /* the sum includes this node */
+    bool is_broken; /* the sketch of a child is missing or invalid */
+    uint8_t *bytes; /* the encoded sum */
+    size_t len;     /* 0: it is not yet encoded */
 } p2pi_sketch_sums;
 
 /** Returns the maximum rank of a sketch in a check, or 0 if sketches are not used at this dimension. */
@@ -81,5 +82,7 @@ size_t p2pi_sketch_sums_encode(p2pi_sketch_sums *self);
  * `weight` is the nodes' total weight. Returns the encoded size, or 0 if there is no usable sketch.
  */
 size_t p2pi_sketch_sums_conclude(p2pi_sketch_sums *self, double weight);
+/** Release the memory of the sum, which is then unusable until the next p2pi_sketch_sums_begin. */
+void p2pi_sketch_sums_end(p2pi_sketch_sums *self);
 
 #endif

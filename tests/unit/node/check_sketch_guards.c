@@ -201,6 +201,8 @@ sums_of(response *respond)
 
     ck_assert_ptr_nonnull(sums);
     p2pi_sketch_sums_begin(sums, (p2pi_sketch_order){ RANK, true }, &precond, stream());
+    sums->reach = p2pi_arena_array(arena, DIM, sizeof(double));
+    sums->move = p2pi_arena_array(arena, DIM, sizeof(double));
     p2p_vec_fill(vec(DIM, sums->reach), 1);
     do {
         p2pi_sketch_sums_aim(sums);
