@@ -206,6 +206,7 @@ rvfl_hessian(p2p_problem *self, const double *x, double *h)
         w[i] = 1 / (double)self->samples;
     while (p2pi_pick_next(&b, self->samples, p2pi_rows_block(&s->h)))
         p2pi_rows_gram(&s->h, b.first, b.count, w, h, d, work);
+    p2pi_rows_gram_finish(&s->h, h, d);
     for (size_t k = 0; k < n; k++)
         h[k * d + k] += s->decay[k];
     for (size_t c = 1; c < s->k; c++)

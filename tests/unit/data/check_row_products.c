@@ -3,8 +3,10 @@
 #include "data_entries.h"
 
 #include <math.h>
+#include <stdlib.h>
 
-enum { ROWS = 50, COLS = 60, VECTORS = 7, DIM = (COLS + 1) * VECTORS };
+/* 47 vectors need groups of every width, and two of the widest. */
+enum { ROWS = 50, COLS = 60, VECTORS = 47, DIM = (COLS + 1) * VECTORS };
 
 static size_t starts[ROWS + 1];
 static uint32_t columns[ROWS * COLS];
@@ -58,10 +60,10 @@ END_TEST
 
 START_TEST(interleaved_vectors_give_the_same_bits)
 {
-    double u[VECTORS * ROWS], sums[COLS * VECTORS] = { 0 }, work[P2PI_ROWS_SUMS * VECTORS];
+    double u[VECTORS * ROWS], sums[COLS * VECTORS] = { 0 };
 
-    p2pi_rows_times_many(&sparse, all, VECTORS, x, u, ROWS, work);
-    p2pi_rows_add_many(&sparse, all, VECTORS, u, ROWS, sums, work);
+    p2pi_rows_times_many(&sparse, all, VECTORS, x, u, ROWS);
+    p2pi_rows_add_many(&sparse, all, VECTORS, u, ROWS, sums);
     for (size_t c = 0; c < VECTORS; c++) {
         double vector[COLS], products[ROWS], sum[COLS] = { 0 };
 
@@ -103,6 +105,31 @@ START_TEST(softmax_is_the_mean_over_its_rows)
 }
 END_TEST
 
+/* Only the lower triangle of such a Hessian is computed from the rows. */
+START_TEST(wide_hessians_agree_with_their_products)
+{
+    enum { WIDE = 150, FEW = 3 };
+    static const char *const specs[] = { "ridge:intercept=yes", "softmax:intercept=yes", "rvfl:hidden=150" };
+    double product[DIM], *h;
+    p2p_problem *problem;
+    p2p_data *data;
+
+    ck_ok(p2p_data_from_dense(&data, FEW, WIDE, values, labels));
+    ck_ok(p2p_problem_new(&problem, specs[_i], data, P2P_F64, 0, 1, 0));
+    const size_t dim = p2p_problem_dim(problem);
+    const p2p_view at = { x, dim, P2P_F64 };
+
+    ck_assert_ptr_nonnull(h = calloc(dim * dim, sizeof *h));
+    ck_ok(p2p_problem_hessian(problem, at, h));
+    ck_ok(p2p_problem_hvp(problem, at, at, (p2p_vec){ product, dim, P2P_F64 }));
+    for (size_t i = 0; i < dim; i++)
+        ck_assert_double_eq_tol(p2p_vec_dot((p2p_view){ h + i * dim, dim, P2P_F64 }, at), product[i], 1e-10);
+    free(h);
+    p2p_problem_destroy(&problem);
+    p2p_data_destroy(&data);
+}
+END_TEST
+
 Suite *
 row_products_suite(void)
 {
@@ -114,6 +141,7 @@ row_products_suite(void)
     tcase_add_loop_test(tc, dense_products_have_eight_lanes, 1, 26);
     tcase_add_test(tc, interleaved_vectors_give_the_same_bits);
     tcase_add_test(tc, softmax_is_the_mean_over_its_rows);
+    tcase_add_loop_test(tc, wide_hessians_agree_with_their_products, 0, 3);
     suite_add_tcase(suite, tc);
     return suite;
 }
