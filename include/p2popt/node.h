@@ -329,7 +329,7 @@ typedef struct {
     p2p_ask_fn *on_ask;      /* NULL: status queries get no reply */
     int values;              /* 1: reports include the objective, at the cost of a pass over the local data */
     p2p_round_fn *on_round;  /* not supported by p2p_swarm_run */
-    size_t threads;          /* number of threads that encode and mix chunks; 0: the `threads` setting */
+    size_t threads;          /* number of threads for built-in gradients and chunks; 0: the `threads` setting */
     const p2p_own_loop *own; /* selects an application-driven loop instead of `problem` */
     /**
      * If 1, a library thread keeps the node running between the application's calls, from the first step on.

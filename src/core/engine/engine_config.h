@@ -48,7 +48,7 @@ typedef struct {
     size_t part;              /* minimum bytes of a part of whole layers (part.h); 0: no such parts */
     size_t chunk;             /* without `part`: bytes of a chunk (chunks.h); 0: no chunks */
     size_t window;            /* bytes of the messages of chunks that a node holds at once (windows.h); 0: no limit */
-    size_t threads;           /* including the calling thread; taken as 1 if it is 0 or there is a filter */
+    size_t threads;           /* including the calling thread; 0: one. With a filter, the parts use only one */
 } p2pi_engine_config;
 
 #endif

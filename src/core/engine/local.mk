@@ -19,5 +19,4 @@ libinternal_la_SOURCES += \
 	%D%/parts.c %D%/parts.h \
 	%D%/stages.c %D%/stages.h \
 	%D%/step_schedule.c %D%/step_schedule.h \
-	%D%/windows.c %D%/windows.h \
-	%D%/thread_pool.c %D%/thread_pool.h
+	%D%/windows.c %D%/windows.h

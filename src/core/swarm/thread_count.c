@@ -21,15 +21,30 @@ share_host(const char *a, const char *b)
     return port != NULL && !p2pi_endpoint_is_relay(a) && strncmp(a, b, (size_t)(port - a) + 1) == 0;
 }
 
+/* Returns the thread count of one of `nodes` nodes on this machine. */
+static size_t
+threads_among(const p2p_swarm *swarm, size_t nodes, size_t wanted)
+{
+    if (wanted > 0 || swarm->values.threads != P2P_AUTO_INT)
+        return wanted > 0 ? wanted : (size_t)swarm->values.threads;
+    const size_t share = p2pi_os_processors() / MAX(nodes, 1);
+
+    return share > 1 ? MIN(share, AUTO_MOST) : 1;
+}
+
 size_t
 p2pi_swarm_threads(const p2p_swarm *swarm, size_t rank, size_t wanted)
 {
-    size_t cores, nodes = 1;
+    const size_t cores = p2pi_os_processors();
+    size_t nodes = 1;
 
-    if (wanted > 0 || swarm->values.threads != P2P_AUTO_INT)
-        return wanted > 0 ? wanted : (size_t)swarm->values.threads;
-    cores = p2pi_os_processors();
     for (size_t i = 0; i < p2p_swarm_size(swarm) && nodes < cores; i++)
         nodes += i != rank && share_host(p2p_swarm_endpoint(swarm, rank), p2p_swarm_endpoint(swarm, i));
-    return MIN(cores / nodes, AUTO_MOST);
+    return threads_among(swarm, nodes, wanted);
+}
+
+size_t
+p2pi_swarm_threads_in_process(const p2p_swarm *swarm, size_t wanted)
+{
+    return threads_among(swarm, p2p_swarm_size(swarm), wanted);
 }

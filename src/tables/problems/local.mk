@@ -16,6 +16,7 @@ libinternal_la_SOURCES += \
 	%D%/regression.c %D%/regression.h \
 	%D%/ridge.c %D%/ridge.h \
 	%D%/robust_ls.c \
+	%D%/row_slices.c %D%/row_slices.h \
 	%D%/rvfl.c \
 	%D%/saddle.c \
 	%D%/sensing.c \

@@ -4,6 +4,7 @@ check_problems_SOURCES = \
 	%D%/check_models.c \
 	%D%/check_oracle.c \
 	%D%/check_problems.c \
+	%D%/check_row_slices.c \
 	%D%/check_rvfl.c
 check_problems_CPPFLAGS = $(unit_cppflags)
 check_problems_CFLAGS = $(unit_cflags)

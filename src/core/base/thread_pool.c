@@ -1,5 +1,5 @@
 /* One mutex guards the pool. `work` announces new jobs or shutdown, and `idle` that all jobs are done. */
-#include "core/engine/thread_pool.h"
+#include "core/base/thread_pool.h"
 
 #include "core/base/fail.h"
 #include "core/base/host.h"
@@ -14,9 +14,9 @@ struct p2pi_thread_pool {
     pthread_cond_t work, idle;
     int ending;
     p2pi_job_fn *job;
-    p2pi_part *const *parts;
+    const void *context;
     size_t count, taken, done;
-    size_t failed; /* lowest index of a failed part, or `count`; its error is in the next two members */
+    size_t failed; /* lowest index of a failed job, or `count`; its error is in the next two members */
     p2p_status status;
     char error[512];
     size_t threads;
@@ -32,7 +32,7 @@ take_jobs(p2pi_thread_pool *self)
         p2p_status st;
 
         pthread_mutex_unlock(&self->lock);
-        st = self->job(self->parts[i]);
+        st = self->job(self->context, i);
         pthread_mutex_lock(&self->lock);
         if (st != P2P_OK && i < self->failed) {
             self->failed = i;
@@ -98,14 +98,14 @@ p2pi_thread_pool_destroy(p2pi_thread_pool **pool)
 
 /* A cancelled thread would keep the lock, so cancellation waits until all jobs are done. */
 static p2p_status
-run_together(p2pi_thread_pool *self, p2pi_job_fn *job, p2pi_part *const *parts, size_t count)
+run_together(p2pi_thread_pool *self, p2pi_job_fn *job, const void *context, size_t count)
 {
     int cancellation;
 
     pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancellation);
     pthread_mutex_lock(&self->lock);
     self->job = job;
-    self->parts = parts;
+    self->context = context;
     self->count = self->failed = count;
     self->taken = self->done = 0;
     pthread_cond_broadcast(&self->work);
@@ -118,11 +118,11 @@ run_together(p2pi_thread_pool *self, p2pi_job_fn *job, p2pi_part *const *parts, 
 }
 
 p2p_status
-p2pi_thread_pool_run(p2pi_thread_pool *self, p2pi_job_fn *job, p2pi_part *const *parts, size_t count)
+p2pi_thread_pool_run(p2pi_thread_pool *self, p2pi_job_fn *job, const void *context, size_t count)
 {
     if (self != NULL && count > 1)
-        return run_together(self, job, parts, count);
+        return run_together(self, job, context, count);
     for (size_t i = 0; i < count; i++)
-        P2P_TRY(job(parts[i]));
+        P2P_TRY(job(context, i));
     return P2P_OK;
 }
