@@ -121,7 +121,7 @@ check "a run that is no study needs the consent" unmasked 3
 check "a robust aggregator needs it" unmasked 3 --method dgd --aggregator trimmed-mean:f=1 --topology complete
 check "a sparse graph needs it" unmasked 4 --topology ring
 check "compression needs it" unmasked 3 --compressor qinf:bits=4
-sketched() { unmasked 3 --method tree-lbfgs && needs_consent "sketches of the Hessian"; }
+sketched() { unmasked 3 --method tree-lbfgs && needs_consent "Hessians or sketches of them"; }
 check "the consent names the sketches of tree-lbfgs" sketched
 check "two sites need it" unmasked 2
 agreed() { trains && said 1.err "accepted by the operator" && said 1/out/sent.jsonl '"masked":false'; }

@@ -45,6 +45,8 @@ p2pi_column_precond_obstacle(const p2pi_description *v, const p2p_topology *grap
 {
     if (!p2pi_aggregator_is_for_gradients(v->aggregator.s))
         return "the aggregator is not cgc";
+    if (v->is_first_order)
+        return "`second-order` is no";
     if (!p2pi_graph_is_complete(graph))
         return "the graph is not complete";
     return v->part > 0 ? "`chunk-size` splits the vectors" : NULL;

@@ -699,6 +699,24 @@ check_seats(const p2p_swarm *swarm)
     return P2P_OK;
 }
 
+static p2p_status
+check_second_order(const p2p_swarm *self)
+{
+    const p2pi_description *v = &self->values;
+
+    if (!v->is_first_order)
+        return P2P_OK;
+    if (self->study != NULL)
+        return p2p_fail(P2P_EINVAL,
+                        "`second-order` no: expected auto, because a study sums the Hessians of its sites");
+    if (p2pi_method_row(&v->method)->traits & P2P_METHOD_SKETCHES)
+        return p2p_fail(
+            P2P_EINVAL,
+            "`second-order` no: method %s sends Hessian information: expected auto, or a first-order method",
+            v->method.row->name);
+    return P2P_OK;
+}
+
 /* Only the graph shows whether a topology is complete, is a star, or changes. */
 static p2p_status
 check_layout(p2p_swarm *self)
@@ -715,6 +733,8 @@ check_layout(p2p_swarm *self)
         return p2pi_swarm_blame(self, key, st);
     if (check_min_nodes(self) != P2P_OK)
         return p2pi_swarm_blame(self, "min-nodes", P2P_EINVAL);
+    if (check_second_order(self) != P2P_OK)
+        return p2pi_swarm_blame(self, "second-order", P2P_EINVAL);
     return self->study != NULL ? check_study(self) : P2P_OK;
 }
 

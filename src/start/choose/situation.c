@@ -180,13 +180,14 @@ add_keys(p2pi_situation *self, const p2p_swarm *swarm)
                        !differs(swarm, "chunk-size", "auto");
     const bool has_compressor = p2pi_situation_is_given(self, "compressor");
 
-    if (!whole || (has_compressor && !suits_hessians(&swarm->values.compressor, self->dim)))
+    if (!whole || swarm->values.is_first_order ||
+        (has_compressor && !suits_hessians(&swarm->values.compressor, self->dim)))
         self->flags &= ~(unsigned)P2PI_IF_HESSIAN;
     self->flags |= whole ? P2PI_IF_WHOLE : 0;
     self->flags |= batch > 0 ? P2PI_IF_NOISE : 0;
     self->flags |= swarm->values.aggregator.traits & P2P_SPEC_ROBUST ? P2PI_IF_ROBUST : 0;
     self->flags |= swarm->values.is_service ? 0 : P2PI_IF_FINITE;
-    self->flags |= allows_tree(self, swarm) ? P2PI_IF_TREE : 0;
+    self->flags |= !swarm->values.is_first_order && allows_tree(self, swarm) ? P2PI_IF_TREE : 0;
     if (batch > 0 || ((self->flags & P2PI_IF_NETWORK) && !p2pi_situation_is_given(self, "batch")))
         self->samples = fmin(self->samples, batch > 0 ? batch : P2PI_NETWORK_BATCH);
     self->flags |= swarm->values.every > 0 ? P2PI_IF_PACED : 0;

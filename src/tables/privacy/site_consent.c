@@ -40,7 +40,7 @@ find_for_other_run(p2pi_consent *out, const p2pi_site *site)
         add_reason(out, "the swarm has dynamic membership",
                    "the holder of the admitting key can add members without asking");
     if (p2pi_method_row(&site->swarm->values.method)->traits & P2P_METHOD_SKETCHES)
-        add_reason(out, "the method sends sketches of the Hessian",
+        add_reason(out, "the method sends Hessians or sketches of them",
                    "the neighbours will learn more about the rows than from gradients");
     if (p2p_swarm_topology(site->swarm, &graph) == P2P_OK &&
         p2pi_column_precond_obstacle(&site->swarm->values, graph) == NULL)

@@ -9,6 +9,7 @@ Suite *byzantine_suite(void);
 Suite *optimality_suite(void);
 Suite *overhead_suite(void);
 Suite *short_checks_suite(void);
+Suite *second_order_suite(void);
 Suite *sketches_suite(void);
 Suite *precond_guards_suite(void);
 Suite *factor_code_suite(void);
@@ -53,6 +54,7 @@ main(void)
         optimality_suite(),
         overhead_suite(),
         short_checks_suite(),
+        second_order_suite(),
         sketches_suite(),
         precond_guards_suite(),
         column_statistics_suite(),

@@ -36,6 +36,7 @@ check_node_SOURCES = \
 	%D%/check_robust_rules.c \
 	%D%/check_certificate.c \
 	%D%/check_plateau.c \
+	%D%/check_second_order.c \
 	%D%/check_sgd_faults.c \
 	%D%/check_short_checks.c \
 	%D%/check_sketch_guards.c \

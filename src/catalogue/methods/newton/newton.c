@@ -93,8 +93,8 @@ static const p2p_option lazy_options[] = { P2PI_NEWTON_OPTIONS("auto"), INIT, ZE
 static const p2p_option bernoulli_options[] = { P2PI_NEWTON_OPTIONS("auto"), INIT, P, P2PI_END };
 
 #define ROW(id, name, help, paper, options, compressor, traits, words, map)                                          \
-    P2PI_ROW(id, newton, name, help, paper, options, P2P_METHOD_EXACT, compressor, .up = &uplink,                    \
-             .down = &p2pi_down_model, P2PI_NEEDS(traits, words), .variant = map)
+    P2PI_ROW(id, newton, name, help, paper, options, P2P_METHOD_EXACT | P2P_METHOD_SKETCHES, compressor,             \
+             .up = &uplink, .down = &p2pi_down_model, P2PI_NEEDS(traits, words), .variant = map)
 
 ROW(fednl, "fednl", "FedNL: Newton's method with compressed Hessian differences", "arXiv:2106.02969", fednl_options,
     NULL, P2P_UNBIASED | P2P_CONTRACTIVE, "unbiased or contractive", P2PI_NEWTON_FEDNL);

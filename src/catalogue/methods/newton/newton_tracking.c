@@ -230,4 +230,5 @@ static const p2p_option options[] = {
 
 P2PI_METHOD(newton_tracking, newton_tracking, t, "newton-tracking",
             "Newton's method on any graph, with compressed Hessians: exact in few rounds, for small convex models",
-            "arXiv:2210.00184", options, .traits = P2P_METHOD_EXACT, .start = start, P2PI_STAGES(stages));
+            "arXiv:2210.00184", options, .traits = P2P_METHOD_EXACT | P2P_METHOD_SKETCHES, .start = start,
+            P2PI_STAGES(stages));

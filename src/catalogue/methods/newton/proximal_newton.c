@@ -374,5 +374,5 @@ static const p2p_option options[] = { P2PI_END };
 
 P2PI_METHOD(proximal_newton, proximal_newton, sum, "proximal-newton",
             "damped Newton method on summed Hessians; supports an L1 penalty or a constraint set", "arXiv:1206.1623",
-            options, .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX, .start = start, P2PI_STAGES(stages),
-            .compressor = "identity");
+            options, .traits = P2P_METHOD_EXACT | P2P_METHOD_SKETCHES | P2P_METHOD_PROX, .start = start,
+            P2PI_STAGES(stages), .compressor = "identity");

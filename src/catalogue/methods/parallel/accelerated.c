@@ -177,7 +177,7 @@ adiana_plus_start(void *instance, p2p_context *m)
 }
 
 P2PI_COMPOSED(adiana_plus, accelerated, "adiana+", "adiana with smoothness-aware compression", "arXiv:2106.03524",
-              plus_options, P2P_METHOD_EXACT, NULL);
+              plus_options, P2P_METHOD_EXACT | P2P_METHOD_SKETCHES, NULL);
 
 /* ---- canita */
 

@@ -128,7 +128,7 @@ static const p2p_option diana_options[] = { P2PI_STEP, P2PI_LAM("lam|alpha", "(0
                                       .choose = choose };                                                            \
         return p2pi_aware_start(instance, m, &row);                                                                  \
     }                                                                                                                \
-    P2PI_COMPOSED(id, p2pi_aware, name, help, "arXiv:2106.03524", options, traits, NULL)
+    P2PI_COMPOSED(id, p2pi_aware, name, help, "arXiv:2106.03524", options, (traits) | P2P_METHOD_SKETCHES, NULL)
 
 ROW(dcgd_plus, "dcgd+", "dqsgd with smoothness-aware compression; inexact", dcgd_options, 0, &p2pi_up_mean);
 ROW(diana_plus, "diana+", "diana with smoothness-aware compression; exact", diana_options, P2P_METHOD_EXACT,
