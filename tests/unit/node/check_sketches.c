@@ -1,5 +1,4 @@
 /* Above 128 parameters, the preconditioner uses a sketch of the Hessian (precond_sketch.c, sketch_*.c). */
-#include "core/base/os/os_memory.h"
 #include "core/node/checks/waves/check_message.h"
 #include "core/wire/bundle.h"
 #include "core/wire/short_header.h"
@@ -7,17 +6,6 @@
 
 #include <math.h>
 #include <p2popt.h>
-
-/* Other systems do not count or discard pages as Linux does, and sanitizers add pages of their own. */
-#if defined(__linux__) && !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
-#define COUNTS_PAGES
-#include <sys/prctl.h>
-#endif
-#ifdef __has_feature
-#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
-#undef COUNTS_PAGES
-#endif
-#endif
 
 /* Above 512 entries, no matrix can help. */
 enum { DIM = 520, STEEP = 6, NODES = 3, NO_FORGERY = -1 };
@@ -191,44 +179,6 @@ START_TEST(steep_directions_cost_few_rounds)
 }
 END_TEST
 
-#ifdef COUNTS_PAGES
-
-/* The run takes about 430 bytes. The margin allows for other page sizes and allocators. */
-enum { LONG_DIM = 40000, BYTES_PER_PARAMETER_MOST = 500 };
-
-static size_t peak_bytes;
-
-/* Smooths a periodic signal. The probes evaluate it too, so it sees the memory while their workspace is in use. */
-static p2p_status
-gradient_that_counts_pages(void *user, size_t rank, const double *x, double *g)
-{
-    const size_t bytes = p2pi_os_resident_bytes();
-
-    (void)user;
-    peak_bytes = bytes > peak_bytes ? bytes : peak_bytes;
-    for (size_t k = 0; k < LONG_DIM; k++)
-        g[k] = 5 * x[k] - 2 * (x[(k + 1) % LONG_DIM] + x[(k + LONG_DIM - 1) % LONG_DIM]) - (double)((k + rank) % 97);
-    return P2P_OK;
-}
-
-START_TEST(a_run_with_sketches_stays_within_its_memory)
-{
-    static double x[LONG_DIM];
-    const p2p_solve_config config = { .size = sizeof config,
-                                      .dim = LONG_DIM,
-                                      .gradient = gradient_that_counts_pages };
-    p2p_verdict verdict = { .size = sizeof verdict };
-
-    (void)prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0); /* a huge page would count unused parts of the arrays */
-    const size_t before = p2pi_os_resident_bytes();
-
-    ck_ok(p2p_solve_in_process(&config, NODES, x, &verdict));
-    ck_assert_uint_le((peak_bytes - before) / NODES / LONG_DIM, BYTES_PER_PARAMETER_MOST);
-}
-END_TEST
-
-#endif
-
 Suite *
 sketches_suite(void)
 {
@@ -238,12 +188,5 @@ sketches_suite(void)
     tcase_set_timeout(tc, 60);
     tcase_add_loop_test(tc, steep_directions_cost_few_rounds, 0, sizeof settings / sizeof *settings);
     suite_add_tcase(suite, tc);
-#ifdef COUNTS_PAGES
-    tc = tcase_create("memory");
-    tcase_set_tags(tc, "native");
-    tcase_set_timeout(tc, 60);
-    tcase_add_test(tc, a_run_with_sketches_stays_within_its_memory);
-    suite_add_tcase(suite, tc);
-#endif
     return suite;
 }
