@@ -77,6 +77,7 @@ once = \
 	%D%/swarm/bound.sh \
 	%D%/swarm/games.sh \
 	%D%/swarm/verdict.sh \
+	%D%/golden/regenerate.sh \
 	%D%/python.sh \
 	%D%/python-extras.sh \
 	%D%/random.sh \

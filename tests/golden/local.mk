@@ -33,6 +33,7 @@ tests_golden_golden_run_CFLAGS = $(AM_CFLAGS) $(JANSSON_CFLAGS)
 tests_golden_golden_run_LDADD = $(internal_ldadd) $(JANSSON_LIBS)
 dist_check_SCRIPTS += %D%/golden.sh
 EXTRA_DIST += \
+	%D%/README.md %D%/compare_cases.py \
 	%D%/accelerated %D%/accelerated.py \
 	%D%/byzantine \
 	%D%/compressors \
@@ -42,8 +43,9 @@ EXTRA_DIST += \
 	%D%/other-sizes \
 	%D%/outer-steps %D%/outer_steps.py \
 	%D%/problems \
+	%D%/reference/byzantine.py %D%/reference/common.py %D%/reference/gossip.py %D%/reference/vi.py \
 	%D%/systems \
 	%D%/training \
 	%D%/vi
 TESTS += %D%/golden.sh
-%D%/golden.log: %D%/golden-run$(EXEEXT)
+%D%/golden.log %D%/regenerate.log: %D%/golden-run$(EXEEXT)
