@@ -21,8 +21,8 @@ enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
                                   "stops at a tolerance, otherwise 1000 [auto]"), \
     OPTION_GROUP(GROUP_METHOD), \
     LR_OPTION, \
-    SWARM_KEY("tolerance", "X|auto", "end at this bound on f - f*, or else at this relative residual; 0: run all " \
-                                     "rounds, without checks [auto]"), \
+    SWARM_KEY("tolerance", "X|auto", "end at this bound on f - f*, which holds for any method, or else at this " \
+                                     "relative residual; 0: run all rounds, without checks [auto]"), \
     OPTION_GROUP(GROUP_DATA), \
     CHOSEN_KEY("batch", "chooses 16 for neural networks"), \
     OPTION_GROUP(GROUP_FAILURES), \

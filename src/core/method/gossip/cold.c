@@ -13,7 +13,7 @@
  * scale_k, whose decay is derived from mu and is often far too pessimistic.
  *
  * See measured_cold.c for the round with unknown L, and cold_parameters.c for the automatic step size, gains and
- * range.
+ * range. doc/THEORY.md proves that the round below converges linearly for small enough gains.
  *
  * Source: Zhang, You, Xie, "Innovation compression for communication-efficient distributed optimization with linear
  * convergence", IEEE TAC 68(11), 2023, arXiv:2105.06697.
@@ -133,7 +133,8 @@ static const p2p_option dyna_cold_options[] = { STEP("2/L"), GAINS, RANGE, P2PI_
                 .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_PATIENT | P2PI_METHOD_SCALES | (traits_),  \
                 .start = id##_start, .initial_point = p2pi_cold_initial_point, .initial = p2pi_cold_initial,         \
                 .compressor = compressor_, P2PI_STAGES(stages))
-ROW(cold, "cold", "COLD: exact and linearly convergent, with any contractive or unbiased compressor",
-    "arXiv:2105.06697", 0, NULL);
-ROW(dyna_cold, "dyna-cold", "Dyna-COLD: exact and linearly convergent, with one bit per entry in a shrinking range",
+#define GUARANTEE                                                                                                    \
+    "linear convergence is proved for small enough gains (gossip, dual), but the automatic ones are usually larger"
+ROW(cold, "cold", "COLD: exact, with a contractive or unbiased compressor; " GUARANTEE, "arXiv:2105.06697", 0, NULL);
+ROW(dyna_cold, "dyna-cold", "Dyna-COLD: exact, with one bit per entry in a shrinking range; " GUARANTEE,
     "arXiv:2105.06697", P2P_METHOD_RANGE, "binary");
