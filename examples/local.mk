@@ -1,7 +1,8 @@
 # The scripts use the command-line tool, and the programs use only the library. The tests run all of them.
 # The files of the two lists nobase_dist_example_* are installed in $(docdir)/examples.
 exampledir = $(docdir)
-nobase_dist_example_SCRIPTS = %D%/by-hand.sh %D%/cournot.py %D%/embed.py %D%/fashion.sh %D%/own-method.sh %D%/platoon.py
+nobase_dist_example_SCRIPTS = %D%/by-hand.sh %D%/cournot.py %D%/embed.py %D%/fashion.sh %D%/own-method.sh %D%/platoon.py \
+	%D%/power_flow.py
 nobase_dist_example_DATA = %D%/CMakeLists.txt %D%/train.py %D%/classify.c %D%/embed.c %D%/factorise.c \
 	%D%/factorise-alone.c %D%/federated.c %D%/game.c %D%/network.c %D%/rule.c %D%/sensors.c %D%/thermometer.c \
 	%D%/adam.c %D%/charge.c %D%/constraint.c %D%/localise.c %D%/plugin.c %D%/line.c %D%/listen.c

@@ -135,12 +135,14 @@ typedef struct {
     uint8_t covered[P2P_COVERED_MAX / 8];
     p2p_proof proof;       /* with `max-byzantine`: whether the result could be certified */
     p2p_likeness baseline; /* with `max-byzantine`: the model for which `figure` would be 1 */
-    /* The remaining members describe the work of the reporting node, so they differ between nodes. */
+    /* The next four members describe the work of the reporting node, so they differ between nodes. */
     uint64_t rounds;     /* completed rounds */
     uint64_t gradients;  /* evaluations of its gradient or operator, including those for convergence checks */
     uint64_t bytes_sent; /* to all neighbours, including framing and encryption */
     /** Time since the first round, which is virtual in a simulation. In solve.h, the call's wall-clock time. */
     double seconds;
+    /** 1: a variational inequality was restarted from a point that one node computed by Newton's method. */
+    uint64_t has_newton_restart;
 } p2p_verdict;
 
 /**

@@ -40,6 +40,7 @@ class Verdict:
     gradients: int  #: its evaluations of the gradient or operator, including those for convergence checks
     bytes_sent: int  #: by that node to all its neighbours, including framing and encryption
     seconds: float  #: seconds since its first round, in virtual time in a simulation
+    has_newton_restart: bool  #: a variational inequality restarted from a point that one node computed
     _text: str = dataclasses.field(repr=False)
 
     def __str__(self) -> str:
@@ -74,6 +75,7 @@ def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
         v.gradients,
         v.bytes_sent,
         v.seconds,
+        bool(v.has_newton_restart),
         text(line.s),
     )
 

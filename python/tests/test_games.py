@@ -36,13 +36,15 @@ def test_a_large_dominated_payoff_does_no_harm(large):
 
 def test_an_offset_of_all_payoffs_costs_no_rounds():
     payoffs = np.array([[0, -1, 2], [1, 0, -3], [-2, 3, 0]])
-    plain, raised = (assert_solved(games.zero_sum(games.deal(payoffs + offset, 3))) for offset in (0, 100))
+    plain, raised = (
+        assert_solved(games.zero_sum(games.deal(payoffs + offset, 3)), second_order="no") for offset in (0, 100)
+    )
     assert raised.round < 1.3 * plain.round
 
 
 def test_a_restart_keeps_the_progress_of_the_easiest_game():
     game = games.affine(games.deal(np.eye(4), 4), games.deal(-np.arange(1.0, 5), 4), (4,))
-    assert assert_solved(game).round <= 2 * assert_solved(game, method="cold-vi:restart=0").round
+    assert assert_solved(game, second_order="no").round <= 2 * assert_solved(game, method="cold-vi:restart=0").round
 
 
 def test_a_chain_of_stages_does_not_overflow():
@@ -56,6 +58,7 @@ def test_a_chain_of_stages_does_not_overflow():
 @pytest.mark.parametrize("seed, family", enumerate([{}, {"curved": 1}, {"no_limit": 1e30}]))
 def test_a_random_program_is_solved_in_raw_units(seed, family):
     assert_solved(games.planted_program(seed, **family))
+    assert_solved(games.planted_program(seed, **family), second_order="no")
 
 
 def test_a_run_without_checks_keeps_one_step_size():
@@ -89,7 +92,7 @@ def test_a_start_near_0_is_no_divergence():
 
 
 def test_the_steps_shrink_if_single_operators_are_not_monotone():
-    assert_solved(games.complementarity(), topology="path", rounds=3000, tolerance="auto")
+    assert_solved(games.complementarity(), topology="path", rounds=3000, tolerance="auto", second_order="no")
 
 
 @pytest.mark.parametrize("spec", ["ball:r=1", "l1:lambda=1"])

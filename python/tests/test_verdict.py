@@ -327,7 +327,7 @@ def test_an_intercept_that_is_rounding_noise_ends_the_run():
 
 
 def test_a_hopeless_run_ends_early_with_its_optimality_measure():
-    with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
+    with pytest.warns(p2popt.ToleranceWarning, match="not converged.*an explicit `rounds` continues the run"):
         fit = p2popt.solve(ROWS, LABELS, "ridge:lambda=1,intercept=no", 2, method="cold:step=1e-6", report_every=0)
     gradient = ROWS.T @ (ROWS @ fit.x - LABELS) / len(ROWS) + fit.x
     mu = 1 + np.mean([np.linalg.eigvalsh(half.T @ half / len(half))[0] for half in np.split(ROWS, 2)])

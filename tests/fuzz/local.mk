@@ -9,6 +9,7 @@ fuzz_programs = \
 	fuzz_edges \
 	fuzz_factor \
 	fuzz_graphml \
+	fuzz_jacobian \
 	fuzz_libsvm \
 	fuzz_precond \
 	fuzz_model \
@@ -98,6 +99,11 @@ fuzz_factor_SOURCES = %D%/fuzz_factor.c $(fuzz_driver)
 fuzz_factor_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"factor\"
 fuzz_factor_LDFLAGS = $(fuzz_ldflags)
 fuzz_factor_LDADD = $(internal_ldadd)
+
+fuzz_jacobian_SOURCES = %D%/fuzz_jacobian.c $(fuzz_driver)
+fuzz_jacobian_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"jacobian\"
+fuzz_jacobian_LDFLAGS = $(fuzz_ldflags)
+fuzz_jacobian_LDADD = $(internal_ldadd)
 
 fuzz_precond_SOURCES = %D%/fuzz_precond.c $(fuzz_driver)
 fuzz_precond_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"precond\"

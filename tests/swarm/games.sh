@@ -27,6 +27,8 @@ matrix() {
         said 1.out "converged" "duality gap" "1            0.42857" "right        0.71428" "row player: 0.14285"
 }
 check "own payoffs are averaged" matrix
+discloses() { said 1.err "it learns the matrix of the game" && said 0.err "Newton restart" && said 1.out "Newton point"; }
+check "the consent, the log and the summary mention the Newton steps" discloses
 
 shapes() {
     echo 7,7 >>1/game.csv
@@ -73,9 +75,17 @@ plateau() {
         for (k = 0; k < n; k++) { m[k, n + k] = 1; m[n + k, k] = -1 }
         for (k = 1; k < n; k++) { m[k - 1, n + k] = -0.9; m[n + k, k - 1] = 0.9 }
         for (i = 0; i < 2 * n; i++) for (k = 0; k <= 2 * n; k++) printf "%g%s", m[i, k], k < 2 * n ? "," : "\n" }' >chain.csv
-    "$P2POPT" run --quiet --transport sim --nodes 2 --optimum none --problem affine-game:set=orthant --data chain.csv
+    "$P2POPT" run --quiet --transport sim --nodes 2 --optimum none --problem affine-game:set=orthant --data chain.csv \
+        --second-order no
 }
 check "the checks do not give up on the plateau of a linear program" plateau
+
+# This skew-symmetric matrix has a condition number of 101, and needs about 22,000 rounds without Newton steps.
+spiral() {
+    printf '%s\n' 0,1.02,0,1,1 -1.02,0,-1,0,2 0,1,0,1.02,3 -1,0,-1.02,0,5 >skew.csv
+    "$P2POPT" run --quiet --transport sim --nodes 2 --optimum none --problem affine-game --data skew.csv --second-order no
+}
+check "the checks do not give up on a slow spiral" spiral
 
 # Four jobs need 600 s between them, and their times are Unix seconds. The run begins at 0.
 jobs_in_unix_seconds() {
@@ -90,7 +100,8 @@ check "a game from a file has a true verdict far from 0" jobs_in_unix_seconds
 
 # The checkpoints are from before the first metric, from its passes, from an epoch, and from the waves of a check.
 resumes() {
-    set -- --quiet --force --transport inproc --nodes 4 --topology ring --problem matrix-game --method cold-vi
+    set -- --quiet --force --transport inproc --nodes 4 --topology ring --problem matrix-game --method cold-vi \
+        --second-order no
     "$P2POPT" run "$@" --rounds 150 --tolerance 0 --output whole >log || return 1
     for round in 3 14 54 68 71 73; do
         "$P2POPT" run "$@" --rounds $round --tolerance 0 --checkpoint saved$round >log &&
@@ -99,6 +110,24 @@ resumes() {
     done
 }
 check "measured step sizes resume with the same bytes" resumes
+
+# The checkpoints are from the first Newton attempt. None runs near the round limit, so the last checkpoint is no use.
+repeats_attempt() {
+    set -- --quiet --force --transport sim --nodes 4 --topology ring --problem matrix-game --tolerance 0
+    "$P2POPT" run "$@" --rounds 300 --output whole >log || return 1
+    for round in 72 77 86; do
+        "$P2POPT" run "$@" --rounds 140 --checkpoint-every $round --checkpoint attempt$round >log || return 1
+        for file in "attempt$round"/*.previous; do
+            mv "$file" "${file%.previous}" || return 1
+        done
+        "$P2POPT" run "$@" --rounds 300 --checkpoint attempt$round --resume --output rest >log || return 1
+        for folder in whole rest; do
+            tail -c +129 $folder/solution.npy | od -A n -v -t f8 | xargs -n 1 >$folder.txt
+        done
+        paste whole.txt rest.txt | awk '{ sum += ($1 - $2) ^ 2 } END { exit !(NR > 0 && sum < 1e-18) }' || return 1
+    done
+}
+check "a resumed run reaches the same solution with Newton restart points" repeats_attempt
 
 on_its_way() {
     ! "$P2POPT" run --quiet --transport sim --nodes 2 --problem robust-ls --data sample:heart --batch 4 --rounds 10 \

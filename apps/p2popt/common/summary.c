@@ -109,6 +109,13 @@ summary_print_verdict(const p2p_verdict *verdict)
 }
 
 void
+summary_print_restart(const p2p_verdict *verdict)
+{
+    if (verdict->has_newton_restart)
+        summary_field("Restart", "from a Newton point, which one node computed from the summed Jacobian");
+}
+
+void
 summary_print_bound(const p2p_verdict *verdict, p2p_end end)
 {
     char tolerance[48] = "";

@@ -32,6 +32,8 @@ typedef struct {
 void summary_print_run(const summary_run *run);
 /** Print the field Verdict, unless it would only repeat the outcome. */
 void summary_print_verdict(const p2p_verdict *verdict);
+/** Print the field Restart if the run used a Newton restart point. */
+void summary_print_restart(const p2p_verdict *verdict);
 /** Print the field Error bound, if the verdict has a bound on f - f*. */
 void summary_print_bound(const p2p_verdict *verdict, p2p_end end);
 /** Print the fields Accuracy and Validation. Values that are NaN are omitted. */

@@ -95,6 +95,7 @@ print_quality(const node_outcome *o, const p2p_verdict *verdict)
     summary_print_bound(verdict, p2p_node_end(o->node));
     if (!is_certified || swarm_has_seats(o->swarm))
         summary_print_verdict(verdict);
+    summary_print_restart(verdict);
     if (p2p_report_has_scores(r))
         summary_print_scores(r->accuracy, r->validation_value, r->validation_accuracy);
 }

@@ -122,6 +122,8 @@ run_verdict_json(const p2p_verdict *v, const failed_sites *failed)
                        v->layer[0] != '\0' ? json_text(v->layer) : json_null(), "no_better", v->no_better,
                        "still_moves", v->motion == P2P_MOTION_STEADY, "has_ray", v->has_ray, "growing", growing,
                        "missing", failed_sites_lacked_json(failed));
+    if (v->has_newton_restart)
+        json_object_set_new(object, "has_newton_restart", json_true());
     if (v->proof != P2P_PROOF_NONE)
         add_certificate(object, v);
     return object;
@@ -357,6 +359,7 @@ print_quality(const run_outcome *o, const p2p_verdict *verdict)
     if (!is_bound_unconfirmed)
         summary_print_bound(verdict, o->end);
     print_verdict(o, verdict);
+    summary_print_restart(verdict);
     summary_field("Consensus", "distance %.3g between the nodes' models", o->last.consensus_distance);
     summary_print_scores(o->accuracy, o->validation_value, o->validation_accuracy);
     if (o->fit.rows > 0)

@@ -36,6 +36,9 @@ find_for_other_run(p2pi_consent *out, const p2pi_site *site)
     add_reason(out, "secure aggregation is off",
                "neighbours receive this site's column statistics, gradients and Hessian information, and may be able "
                "to reconstruct individual records");
+    if ((site->swarm->values.problem.traits & P2P_SPEC_VALUES) && !site->swarm->values.is_first_order)
+        add_reason(out, "one site may compute Newton steps from the summed Jacobians",
+                   "it learns the matrix of the game, and a neighbour may learn this site's matrix");
     if (site->swarm->values.seats > 0)
         add_reason(out, "the swarm has dynamic membership",
                    "the holder of the admitting key can add members without asking");

@@ -24,6 +24,7 @@ static const scenario scenarios[] = {
     { LARGE, 0, "topology=ring", 1e-5 },
     { SMALL, 0, "method=gt", 1e-5 },
     { SMALL, 0, "max-byzantine=1", 0.05 },
+    { SMALL, P2P_PROBLEM_GAME, "topology=ring", 1e-3 },
 };
 
 static const scenario *current;

@@ -52,6 +52,14 @@ check_node_CPPFLAGS = $(unit_cppflags)
 check_node_CFLAGS = $(unit_cflags)
 check_node_LDADD = $(unit_ldadd)
 
+check_PROGRAMS += check_newton_restarts
+TESTS += check_newton_restarts
+check_newton_restarts_SOURCES = %D%/check_affine_vi.c %D%/check_newton_restarts.c %D%/swarms.c %D%/swarms.h
+check_newton_restarts_CPPFLAGS = $(unit_cppflags)
+check_newton_restarts_CFLAGS = $(unit_cflags)
+check_newton_restarts_LDADD = $(unit_ldadd)
+check_newton_restarts_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=calloc,--wrap=p2pi_affine_vi_iterate
+
 # Edges are restored after two faults that are up to RESYNC_DEPTH messages apart. This takes minutes.
 .PHONY: check-resync
 check-resync: check_node$(EXEEXT)

@@ -273,6 +273,19 @@ conclude_iterates(p2pi_optimality *self, uint64_t now, p2p_view x)
     return evaluate_sum(self, self->s->check.made, x);
 }
 
+/*
+ * Root only. No wave renews the lease while a computation spans many hops, so a closed repair does.
+ * Test: the_root_keeps_its_role_during_a_long_computation.
+ */
+static void
+keep_lease(p2pi_optimality *self)
+{
+    if (self->s->hops < self->s->repeat_at)
+        return;
+    p2pi_check_start_repair(self, false);
+    self->s->repeat_at = self->s->hops + p2pi_check_longest(self);
+}
+
 /* Root only. Act on the complete gradient sum: evaluate another point, end the run, or start the next check. */
 static p2p_status
 conclude_gradients(p2pi_optimality *self, uint64_t now, p2p_view x, uint64_t bits)
@@ -282,7 +295,9 @@ conclude_gradients(p2pi_optimality *self, uint64_t now, p2p_view x, uint64_t bit
 
     if (st == P2P_OK && j.has_next_point)
         return evaluate_sum(self, now, x);
-    if (p2pi_check_ends_run(self, &j.result))
+    if (j.is_unfinished)
+        keep_lease(self);
+    else if (p2pi_check_ends_run(self, &j.result))
         p2pi_check_begin_end(self, &j.result);
     else
         lead(self, now, &j.result, j.delay);

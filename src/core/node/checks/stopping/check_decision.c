@@ -156,6 +156,7 @@ p2pi_check_start_over(p2pi_optimality *self)
     self->origin = (double)self->s->hops - 1;
     self->s->history = (p2pi_check_history){ 0 };
     self->s->first = 0;
+    self->newton.allows_verdict = false;
     self->meets_tolerance = false;
 }
 

@@ -159,6 +159,8 @@ p2pi_check_note_result(p2pi_optimality *self, const p2pi_check_result *result)
 {
     p2pi_check_progress *s = self->s;
 
+    if ((result->flags & P2PI_HAS_NEWTON_RESTART) && self->game != NULL)
+        self->game->s->has_newton_restart = true;
     s->result = *result;
     s->has_point = holds_point_of(s, result);
     if (s->has_point)
@@ -410,11 +412,14 @@ p2pi_optimality_verdict(const p2pi_optimality *self)
 
 /* A node that has just restarted may lack the preconditioner, and then cannot list the growing entries. */
 void
-p2pi_optimality_describe_ray(const p2pi_optimality *self, p2p_verdict *out)
+p2pi_optimality_describe_game(const p2pi_optimality *self, p2p_verdict *out)
 {
     const uint32_t most = sizeof out->growing / sizeof *out->growing;
 
-    if (self == NULL || !p2pi_optimality_verdict(self).has_ray)
+    if (self == NULL)
+        return;
+    out->has_newton_restart = self->game != NULL && self->game->s->has_newton_restart;
+    if (!p2pi_optimality_verdict(self).has_ray || out->measure == P2P_MEASURE_NONE)
         return;
     out->has_ray = 1;
     if (self->game != NULL && self->precond.head->cycle != 0)

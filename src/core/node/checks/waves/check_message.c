@@ -63,7 +63,7 @@ read_result(p2pi_reader *r, p2pi_check_result *p)
     p->bound = p2pi_read_double(r);
     p->value = p2pi_read_double(r);
     p->nodes = read_number(r);
-    p->flags = (uint32_t)p2pi_read_varint(r, P2PI_IS_PRECISE | P2PI_IS_LAST | P2PI_HAS_RAY);
+    p->flags = (uint32_t)p2pi_read_varint(r, P2PI_IS_PRECISE | P2PI_IS_LAST | P2PI_HAS_RAY | P2PI_HAS_NEWTON_RESTART);
     f->measure_value = p2pi_read_double(r);
     f->goal = p2pi_read_double(r);
     f->duality_gap = p2pi_read_double(r);

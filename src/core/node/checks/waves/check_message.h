@@ -19,6 +19,9 @@
  * For a variational inequality, the probe sums may replace everything after the sites of GRADIENTS
  * (core/preconditioner/game_probes.h). In the final check, GRADIENTS carries scores, sites, optional slope sums and
  * missing sites, and END carries the scores before its missing sites.
+ *
+ * In a Newton attempt, a POINT with P2PI_IS_TRIAL and P2PI_MEASURES requests the Jacobian. GRADIENTS announces it like
+ * a sketch, and carries it before the probe sums (core/preconditioner/jacobian_sums.h).
  */
 #ifndef P2PI_CHECK_MESSAGE_H
 #define P2PI_CHECK_MESSAGE_H
@@ -39,7 +42,7 @@ enum {
 
 /** Flags of a message. */
 enum {
-    P2PI_IS_TRIAL = 1,    /* POINT: the root has set its small entries to 0 */
+    P2PI_IS_TRIAL = 1,    /* POINT: the root has set its small entries to 0, or it belongs to a Newton attempt */
     P2PI_HAS_POINT = 2,   /* END: the point is attached */
     P2PI_MEASURES = 4,    /* POINT, GRADIENTS: the check measures the curvature */
     P2PI_HAS_HESSIAN = 8, /* GRADIENTS, PRECOND: a matrix is attached */
@@ -61,8 +64,13 @@ typedef struct {
     uint64_t precond;     /* `made` of its preconditioner */
 } p2pi_repair_terms;
 
-/** Flags of a result: it meets the tolerance auto; it ends the run regardless; the reason is a ray (game_ray.h). */
-enum { P2PI_IS_PRECISE = 1, P2PI_IS_LAST = 2, P2PI_HAS_RAY = 4 };
+/** Flags of a result. */
+enum {
+    P2PI_IS_PRECISE = 1,        /* it meets the tolerance auto */
+    P2PI_IS_LAST = 2,           /* it ends the run regardless */
+    P2PI_HAS_RAY = 4,           /* the reason is a ray (game_ray.h) */
+    P2PI_HAS_NEWTON_RESTART = 8 /* the run has restarted from a Newton point (newton_attempts.h) */
+};
 
 /** Identifies a check and its evaluation point. A logical time is 2^32 * round + hop. */
 typedef struct {
@@ -98,7 +106,7 @@ typedef struct {
     uint32_t nodes; /* number of terms of the sum */
     p2pi_evidence evidence;
     p2pi_sketch_order order;
-    uint32_t sketch_bytes;
+    uint32_t sketch_bytes; /* length of the attached sketch or Jacobian */
     p2pi_check_data_digest of_sender, of_receiver;
     uint64_t outdated; /* `made` of the newest check during which a node's data changed; 0: none */
     p2pi_repair_terms repair;

@@ -1,0 +1,169 @@
+"""Newton restart points for variational inequalities and constrained programs, and the verdicts that rely on them."""
+
+import os
+import pathlib
+import runpy
+import signal
+
+import numpy as np
+import processes
+import pytest
+from numpy.testing import assert_allclose
+
+import p2popt
+
+optimize = pytest.importorskip("scipy.optimize")
+
+MASSES = np.array([1, 1, 1, 1000.0])
+FORCES = 9.81 * np.cumsum(MASSES[::-1])[::-1]
+
+
+def contact(rank):
+    """In a resting stack, each contact carries the weight above it."""
+    gaps = np.eye(4) - np.eye(4, k=-1)
+    return lambda x: np.eye(4)[rank] * (gaps @ (x @ gaps / MASSES - 9.81))
+
+
+def solve_stack(operators=None, **keywords):
+    operators = operators or [contact(rank) for rank in range(4)]
+    return p2popt.solve_vi(operators, np.zeros(4), bounds=[(0, None)], **keywords)
+
+
+def assert_solved(result, expected):
+    assert result.success, result.message
+    assert_allclose(result.x, expected, rtol=1e-5, atol=1e-8)
+
+
+def test_a_stiff_contact_problem_is_solved():
+    result = solve_stack(rounds=1000)
+    assert_solved(result, FORCES)
+    assert result.verdict.has_newton_restart
+
+
+def test_an_operator_that_is_flat_at_the_start_is_solved():
+    """At first, all residuals of this Huber regression exceed the threshold. At the solution, none does."""
+    rng = np.random.default_rng(0)
+    rows = np.c_[rng.normal(5, 1, size=(80, 2)), np.ones(80)]
+    labels = rows @ [1, 2, 20] + rng.uniform(-0.3, 0.3, 80)
+    operators = [lambda w, a=rows[i::4], b=labels[i::4]: a.T @ np.clip(a @ w - b, -1, 1) for i in range(4)]
+    assert_solved(p2popt.solve_vi(operators, np.zeros(3), rounds=1000), np.linalg.lstsq(rows, labels, None)[0])
+
+
+def project_on_total(total, **keywords):
+    jac = [lambda x, c=np.array([-1.0, -2, 3]) + i - 1.5: x - c for i in range(4)]
+    balance = optimize.LinearConstraint([[1, 1, 0]], total, total)
+    return p2popt.minimize(
+        None, np.zeros(3), jac=jac, bounds=[(0, None)], constraints=balance, rounds=600, **keywords
+    )
+
+
+@pytest.mark.parametrize("second_order", ["auto", "no"])
+@pytest.mark.parametrize("sign", [1, -1])
+def test_a_right_hand_side_may_be_zero_up_to_rounding(sign, second_order):
+    assert_solved(project_on_total(sign * (0.1 + 0.2 - 0.3), second_order=second_order), [0, 0, 3])
+
+
+@pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+def test_a_small_infeasibility_is_no_rounding_error():
+    assert not project_on_total(-1e-9).success
+
+
+def fit(dim, independence, start=None, **keywords):
+    """Least squares with an inactive constraint. Column 1 differs from column 0 by the fraction `independence`."""
+    rows = np.random.default_rng(0).normal(size=(20 * dim, dim))
+    rows[:, 1] = (1 - independence) * rows[:, 0] + independence * rows[:, 1]
+    rows *= np.resize([1, 2, 3, 5, 8], dim)
+    exact = np.r_[-1, np.linspace(2, 5, dim - 1)]
+    jac = [lambda w, h=rows[i::4].T @ rows[i::4]: h @ (w - exact) for i in range(4)]
+    inactive = optimize.LinearConstraint(np.ones((1, dim)), -np.inf, 1000)
+    start = np.zeros(dim) if start is None else start
+    return p2popt.minimize(None, start, jac=jac, constraints=inactive, rounds=3000, **keywords), exact
+
+
+@pytest.mark.parametrize("dim", [5, 200])
+def test_a_flat_direction_causes_no_false_success(dim):
+    assert_solved(*fit(dim, 1e-4))
+
+
+def test_a_first_order_verdict_says_that_it_rests_on_the_residual():
+    result, exact = fit(5, 1e-4, second_order="no")
+    assert "not an error bound" in result.message and not result.verdict.has_newton_restart
+    assert_solved(fit(5, 1e-4, start=result.x)[0], exact)
+
+
+def test_an_easy_problem_needs_no_jacobian():
+    result, exact = fit(200, 1)
+    assert_solved(result, exact)
+    assert not result.verdict.has_newton_restart
+
+
+def test_newton_steps_avoid_a_saddle_point():
+    rng = np.random.default_rng(0)
+    basis = np.linalg.qr(rng.normal(size=(8, 8)))[0]
+    hessian = basis * np.r_[np.geomspace(1, 0.1, 7), -0.01] @ basis.T
+    saddle = 0.1 * rng.normal(size=8)
+    result = p2popt.solve_vi([lambda x: hessian @ (x - saddle)] * 2, np.zeros(8), bounds=[(-1, 1)], rounds=5000)
+    free = abs(result.x) < 1
+    assert result.success and np.linalg.eigvalsh(hessian[np.ix_(free, free)])[0] > 0
+
+
+@pytest.mark.parametrize("value", [np.nan, np.inf])
+def test_a_trial_point_may_have_no_finite_operator(value):
+    """The iterates are still far below half of the solution when the first Newton step gets there."""
+    failures = [value]
+
+    def operator(x):
+        return np.full(4, failures.pop()) if failures and x[3] > FORCES[3] / 2 else contact(3)(x)
+
+    assert_solved(solve_stack([contact(0), contact(1), contact(2), operator], rounds=1000), FORCES)
+    assert not failures
+
+
+def solve_on_socket(swarm, dies):
+    """Only the probes for a Jacobian differ from the previous point in exactly two entries."""
+    previous = np.zeros(4)
+
+    def operator(x):
+        if dies and x.all() and previous.all() and np.count_nonzero(x != previous) == 2:
+            os.kill(os.getpid(), signal.SIGKILL)
+        previous[:] = x
+        return contact(swarm.rank)(x)
+
+    return solve_stack(operator, swarm=swarm)
+
+
+def test_real_nodes_converge_if_the_root_is_killed_during_an_attempt():
+    swarm = processes.local_swarm(4)
+    with processes.started(lambda own: solve_on_socket(own, own.rank == 0), swarm) as (root, *others):
+        root.join(processes.PATIENCE)
+        assert root.exitcode == -signal.SIGKILL
+        with processes.Process(solve_on_socket, swarm.replace(rank=0), False) as restarted:
+            for node in restarted, *others:
+                assert_solved(node.result(), FORCES)
+
+
+def test_the_power_flow_example_agrees_with_scipy_over_tcp(tmp_path, monkeypatch):
+    grid = runpy.run_path(str(pathlib.Path(__file__).parents[2] / "examples" / "power_flow.py"))
+    costs = [grid["cost_of"](region) for region in range(3)]
+    expected = optimize.minimize(
+        lambda x: sum(cost(x)[0] for cost in costs),
+        np.zeros(39),
+        jac=lambda x: sum(cost(x)[1] for cost in costs),
+        bounds=grid["BOUNDS"],
+        constraints=grid["CONSTRAINTS"],
+        method="SLSQP",
+    )
+    assert np.isclose(abs(grid["FLOWS"] @ expected.x), grid["LIMITS"]).any()
+
+    monkeypatch.setenv("PATH", os.environ["BUILDDIR"], prepend=":")
+    folder = tmp_path / "grid"
+    p2popt.init(folder, nodes=3, host="127.0.0.1", port_base=5600)
+    text = (folder / "swarm.yaml").read_text()
+    for rank, port in enumerate(processes.free_ports(3)):
+        text = text.replace(f':{5600 + rank}"', f':{port}"')
+    (folder / "swarm.yaml").write_text(text)
+    region = lambda rank: processes.Process(grid["main"], folder / "swarm.yaml", folder / f"node-{rank}.cert_secret")
+    with region(0) as first, region(1) as second, region(2) as third:
+        for result in first.result(), second.result(), third.result():
+            assert result.success and result.nit < 1000
+            assert_allclose(result.x, expected.x, rtol=1e-3, atol=1e-4)

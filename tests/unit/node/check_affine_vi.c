@@ -1,0 +1,112 @@
+/* The interior-point solver of the Newton attempts, on problems with known solutions. */
+#include "core/preconditioner/affine_vi.h"
+#include "runner.h"
+
+#include <math.h>
+
+enum { DIM = 30 };
+
+static void
+solve(p2pi_affine_vi *vi)
+{
+    p2pi_affine_vi_start(vi, 1, 1e-13);
+    ck_assert(p2pi_affine_vi_iterate(vi, INFINITY));
+}
+
+/* Maximise 3 u + 5 v subject to u <= 4, 2 v <= 12 and 3 u + 2 v <= 18. The multipliers follow u and v. */
+START_TEST(a_linear_program_is_solved_with_its_multipliers)
+{
+    static const double a[5][5] = { { 0, 0, 1, 0, 3 }, { 0, 0, 0, 2, 2 }, { -1, 0 }, { 0, -2 }, { -3, -2 } };
+    static const double f[] = { -3, -5, 4, 12, 18 }, expected[] = { 2, 6, 0, 1.5, 1 };
+    p2pi_affine_vi *vi = p2pi_affine_vi_new(5);
+
+    memcpy(vi->a, a, sizeof a);
+    memcpy(vi->f, f, sizeof f);
+    for (size_t k = 0; k < vi->n; k++)
+        vi->upper[k] = INFINITY;
+    solve(vi);
+    ck_assert_double_lt(relative_error(vi->n, vi->solution, expected), 1e-12);
+    p2pi_affine_vi_destroy(&vi);
+}
+END_TEST
+
+/* The planted entries are free, inside their box, on either bound, and fixed. */
+static const struct {
+    double lower, upper, solution, force;
+} kinds[] = {
+    { -INFINITY, INFINITY, -7, 0 }, { -1, 2, 0.5, 0 }, { -3, INFINITY, -3, 2 }, { 0, 4, 4, -1 }, { 0, 0, 0, 5 }
+};
+enum { KINDS = sizeof kinds / sizeof *kinds };
+
+/* A is a skew-symmetric matrix plus `diagonal` times the identity. */
+static p2pi_affine_vi *
+planted(double diagonal)
+{
+    p2pi_affine_vi *vi = p2pi_affine_vi_new(DIM);
+
+    for (int i = 0; i < DIM; i++) {
+        vi->lower[i] = kinds[i % KINDS].lower;
+        vi->upper[i] = kinds[i % KINDS].upper;
+        vi->f[i] = kinds[i % KINDS].force;
+        for (int k = 0; k < DIM; k++) {
+            vi->a[i * DIM + k] = i == k ? diagonal : sin((i - k) * (1.0 + i * k));
+            vi->f[i] -= vi->a[i * DIM + k] * kinds[k % KINDS].solution;
+        }
+    }
+    return vi;
+}
+
+START_TEST(a_planted_solution_is_found_with_exact_bounds)
+{
+    p2pi_affine_vi *vi = planted(pow(1e-4, _i));
+
+    solve(vi);
+    for (size_t k = 0; k < DIM; k++)
+        ck_assert_double_le(fabs(vi->solution[k] - kinds[k % KINDS].solution),
+                            kinds[k % KINDS].force != 0 ? 0 : 1e-10);
+    p2pi_affine_vi_destroy(&vi);
+}
+END_TEST
+
+START_TEST(a_small_budget_only_spreads_the_work)
+{
+    p2pi_affine_vi *whole = planted(1), *spread = planted(1);
+    int pauses = 0;
+
+    solve(whole);
+    p2pi_affine_vi_start(spread, 1, 1e-13);
+    while (!p2pi_affine_vi_iterate(spread, 1))
+        pauses++;
+    ck_assert_int_gt(pauses, 3);
+    ck_assert_mem_eq(whole->solution, spread->solution, DIM * sizeof(double));
+    p2pi_affine_vi_destroy(&whole);
+    p2pi_affine_vi_destroy(&spread);
+}
+END_TEST
+
+START_TEST(a_problem_without_a_solution_ends_at_a_feasible_point)
+{
+    p2pi_affine_vi *vi = p2pi_affine_vi_new(1);
+
+    vi->f[0] = -1;
+    vi->lower[0] = _i ? -INFINITY : 0;
+    vi->upper[0] = INFINITY;
+    solve(vi);
+    ck_assert(isfinite(vi->solution[0]) && vi->solution[0] >= vi->lower[0]);
+    p2pi_affine_vi_destroy(&vi);
+}
+END_TEST
+
+Suite *
+affine_vi_suite(void)
+{
+    Suite *suite = suite_create("affine_vi");
+    TCase *tc = tcase_create("affine_vi");
+
+    tcase_add_test(tc, a_linear_program_is_solved_with_its_multipliers);
+    tcase_add_loop_test(tc, a_planted_solution_is_found_with_exact_bounds, 0, 4);
+    tcase_add_test(tc, a_small_budget_only_spreads_the_work);
+    tcase_add_loop_test(tc, a_problem_without_a_solution_ends_at_a_feasible_point, 0, 2);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
