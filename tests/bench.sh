@@ -32,6 +32,10 @@ script() {
             PYTHONPATH="$SRCDIR/python:python" "$PYTHON" "$bench/nist.py" . acold
         ;;
     plan-on-a-link) prints "^sign( +$number){3}\$" without_goal "$bench/plan-on-a-link.sh" sign ;;
+    public_vis)
+        prints "^2 of 2 solved" env P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
+            "$PYTHON" -B "$bench/public_vis.py" . josephy td-grid
+        ;;
     read_speed) prints "^sparse.svm .* scikit-learn $number" env ROWS=100 "$PYTHON" "$bench/read_speed.py" "$P2POPT" ;;
     regressions)
         prints "^long-vector +CPU seconds( +$number){3}" without_goal \
@@ -47,7 +51,7 @@ script() {
 }
 
 parts=$(sed -n "s/^\(usual\|others\)='\(.*\)'\$/\2/p" "$bench/run-bench.sh")
-scripts='auto_situations footprint loop_gain nist plan-on-a-link read_speed regressions search_grid train-digits tune-situations'
+scripts='auto_situations footprint loop_gain nist plan-on-a-link public_vis read_speed regressions search_grid train-digits tune-situations'
 [ $# -gt 0 ] || set -- $parts $scripts
 for name; do
     case $name in
