@@ -7,6 +7,7 @@ libinternal_la_SOURCES += \
 	%D%/transport.c %D%/transport.h \
 	%D%/dial/address.c %D%/dial/address.h \
 	%D%/dial/dial.c %D%/dial/dial.h \
+	%D%/dial/lookup.c %D%/dial/lookup.h \
 	%D%/dial/proxy_choice.c %D%/dial/proxy_choice.h \
 	%D%/dial/proxy_dialogue.c %D%/dial/proxy_dialogue.h \
 	%D%/dial/splice.c %D%/dial/splice.h \

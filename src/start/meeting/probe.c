@@ -164,7 +164,9 @@ run_beacon(void *user)
     struct pollfd fds[] = { { self->listen_fd, POLLIN, 0 }, { self->threads.cancel.fd, POLLIN, 0 } };
 
     while (poll(fds, 2, -1) <= 0 || fds[1].revents == 0) {
-        p2pi_stream stream = { p2pi_os_accept(self->listen_fd), fds[1].fd, p2pi_clock() + QUESTION };
+        p2pi_stream stream = { .fd = p2pi_os_accept(self->listen_fd),
+                               .cancel = fds[1].fd,
+                               .deadline = p2pi_clock() + QUESTION };
 
         if (stream.fd >= 0)
             serve(self, &stream);

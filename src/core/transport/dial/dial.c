@@ -48,6 +48,8 @@ p2pi_dial_connect(const p2pi_dial *self, p2pi_stream *stream)
 
     stream->deadline = p2pi_clock() + ANSWER_MOST;
     st = p2pi_stream_connect(stream, proxy != NULL ? &proxy->address : &self->to);
+    if (st != P2P_OK && !p2pi_dial_is_needed(self))
+        return st;
     if (st != P2P_OK)
         return proxy == NULL ? p2pi_fail_context(st, "the relay %s cannot be reached", self->to.text)
                              : p2pi_fail_context(st, "the proxy %s (%s) cannot be reached", proxy->address.text,

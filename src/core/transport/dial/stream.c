@@ -2,13 +2,12 @@
 
 #include "core/base/clock.h"
 #include "core/base/os/os_descriptor.h"
+#include "core/transport/dial/lookup.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <math.h>
-#include <netdb.h>
 #include <poll.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -44,25 +43,37 @@ connect_to(p2pi_stream *self, const struct addrinfo *address, double deadline)
     return error == 0 ? P2P_OK : fail_with(error);
 }
 
+/* The resolver has timeouts of its own, so its time does not count. Returns 0, or an error of getaddrinfo. */
+static int
+await_addresses(p2pi_stream *self, p2pi_lookup *lookup, const struct addrinfo **addresses)
+{
+    struct pollfd fds[] = { { p2pi_lookup_fd(lookup), POLLIN, 0 }, { self->cancel, POLLIN, 0 } };
+    const double began = p2pi_clock();
+
+    while (poll(fds, 2, -1) < 0 && errno == EINTR)
+        continue;
+    self->deadline += p2pi_clock() - began;
+    return p2pi_lookup_result(lookup, addresses);
+}
+
 /* An address that does not answer gets half of the remaining time, if there is another one. */
 p2p_status
 p2pi_stream_connect(p2pi_stream *self, const p2pi_address *to)
 {
-    const struct addrinfo wanted = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV };
-    struct addrinfo *all;
+    p2pi_lookup *lookup = p2pi_lookup_start(to->host, to->port);
+    const struct addrinfo *all = NULL;
+    const int error = lookup != NULL ? await_addresses(self, lookup, &all) : EAI_MEMORY;
     p2p_status st = P2P_EIO;
-    char port[16];
-    int error;
 
-    snprintf(port, sizeof port, "%u", to->port);
-    if ((error = getaddrinfo(to->host, port, &wanted, &all)) != 0)
-        return p2p_fail(P2P_EIO, "%s", gai_strerror(error));
+    self->is_unresolved = error != 0;
+    if (self->is_unresolved)
+        st = p2p_fail(P2P_EIO, P2PI_LOOKUP_FAILURE, to->host, gai_strerror(error));
     for (const struct addrinfo *a = all; a != NULL && st != P2P_OK; a = a->ai_next) {
         st = connect_to(self, a, a->ai_next != NULL ? (p2pi_clock() + self->deadline) / 2 : self->deadline);
         if (st)
             p2pi_stream_close(self);
     }
-    freeaddrinfo(all);
+    p2pi_lookup_release(&lookup);
     return st;
 }
 

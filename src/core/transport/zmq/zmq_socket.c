@@ -3,7 +3,6 @@
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/transport/endpoint.h"
-#include "core/transport/host_name.h"
 #include "core/transport/traffic.h"
 
 #include <errno.h>
@@ -119,7 +118,7 @@ p2pi_zmq_socket(void *context, int type, const char *endpoint, size_t bound, dou
                             p2pi_zmq_set(socket, ZMQ_RCVHWM, P2PI_HIGH_WATER) &&
                             p2pi_zmq_set(socket, ZMQ_LINGER, (int)(linger * 1000)) &&
                             p2pi_zmq_set(socket, ZMQ_HANDSHAKE_IVL, HANDSHAKE_MOST);
-    if (has_limits && set_keepalive(socket) && p2pi_zmq_set(socket, ZMQ_IPV6, p2pi_host_needs_ipv6(endpoint)) &&
+    if (has_limits && set_keepalive(socket) && p2pi_zmq_set(socket, ZMQ_IPV6, strchr(endpoint, '[') != NULL) &&
         zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &most, sizeof most) == 0)
         return socket;
     zmq_close(socket);

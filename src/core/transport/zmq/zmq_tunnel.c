@@ -1,5 +1,6 @@
 #include "core/transport/zmq/zmq_tunnel.h"
 
+#include "core/transport/host_name.h"
 #include "core/transport/zmq/zmq_socket.h"
 
 static p2p_status
@@ -12,6 +13,29 @@ fail_for(const char *endpoint)
  * The role in CURVE does not depend on the side that binds. A socket that connects with ZMQ_IMMEDIATE drops its unread
  * messages when the connection ends. A bound one keeps them, so a way that receives has a tunnel too.
  */
+static bool
+needs_tunnel(const p2pi_dial *dial, const p2pi_way *way)
+{
+    return p2pi_dial_is_needed(dial) || (way->receives && dial->to.port != 0);
+}
+
+bool
+p2pi_zmq_would_resolve(const p2pi_way *way)
+{
+    p2pi_dial dial;
+
+    return p2pi_host_is_named(way->endpoint) && p2pi_dial_plan(&dial, way) == P2P_OK && !needs_tunnel(&dial, way);
+}
+
+p2p_status
+p2pi_zmq_connect_directly(void *socket, const char *endpoint)
+{
+    if (p2pi_zmq_set(socket, ZMQ_IPV6, p2pi_host_needs_ipv6(endpoint)) &&
+        p2pi_zmq_apply(zmq_connect, socket, endpoint))
+        return P2P_OK;
+    return fail_for(endpoint);
+}
+
 p2p_status
 p2pi_zmq_connect(p2pi_tunnel **out, void *socket, const p2pi_way *way)
 {
@@ -19,8 +43,8 @@ p2pi_zmq_connect(p2pi_tunnel **out, void *socket, const p2pi_way *way)
 
     *out = NULL;
     P2P_TRY(p2pi_dial_plan(&dial, way));
-    if (!p2pi_dial_is_needed(&dial) && !(way->receives && dial.to.port != 0))
-        return p2pi_zmq_apply(zmq_connect, socket, way->endpoint) ? P2P_OK : fail_for(way->endpoint);
+    if (!needs_tunnel(&dial, way))
+        return p2pi_zmq_connect_directly(socket, way->endpoint);
     P2P_TRY(p2pi_tunnel_new(out, &dial));
     return p2pi_zmq_apply(zmq_bind, socket, p2pi_tunnel_endpoint(*out)) ? p2pi_tunnel_start(*out)
                                                                         : fail_for(way->endpoint);

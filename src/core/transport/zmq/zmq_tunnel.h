@@ -13,6 +13,11 @@
  */
 p2p_status p2pi_zmq_connect(p2pi_tunnel **out, void *socket, const p2pi_way *way);
 
+/** Returns true if ZeroMQ itself would resolve a host name for this way. A node passes it an address (host_name.h). */
+bool p2pi_zmq_would_resolve(const p2pi_way *way);
+/** Connect without a tunnel, over IPv6 if the endpoint needs it. P2P_EIO. */
+p2p_status p2pi_zmq_connect_directly(void *socket, const char *endpoint);
+
 /** End what p2pi_zmq_connect has begun with this endpoint, and close the tunnel at once. */
 void p2pi_zmq_disconnect(p2pi_tunnel **tunnel, void *socket, const char *endpoint);
 
