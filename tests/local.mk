@@ -130,6 +130,7 @@ once = \
 	%D%/swarm/features.sh \
 	%D%/swarm/status.sh \
 	%D%/swarm/daemon.sh \
+	%D%/swarm/operations.sh \
 	%D%/swarm/endings.sh \
 	%D%/swarm/masked_runs.sh \
 	%D%/swarm/withdrawals.sh \
@@ -184,7 +185,7 @@ check-valgrind:
 
 # Not called tests/man: make would build that from man.sh, by its built-in rule, and distribute it.
 EXTRA_DIST += %D%/page-checks
-EXTRA_DIST += %D%/libzmq_host.c %D%/swarm/connections
+EXTRA_DIST += %D%/libzmq_host.c %D%/swarm/connections %D%/swarm/fake_resolver.c
 
 EXTRA_DIST += %D%/pytest_tap.py %D%/random_runs.py %D%/in_terminal.py
 EXTRA_DIST += %D%/browser/conftest.py %D%/browser/overlaps.js %D%/browser/test_page.py %D%/browser/test_server.py

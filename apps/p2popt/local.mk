@@ -31,6 +31,8 @@ p2popt_SOURCES = \
 	%D%/operate/host_list.c %D%/operate/host_list.h \
 	%D%/operate/init_command.c \
 	%D%/operate/keygen_command.c \
+	%D%/operate/blocked_output.c %D%/operate/blocked_output.h \
+	%D%/operate/finished_run.c %D%/operate/finished_run.h \
 	%D%/operate/log_file.c %D%/operate/log_file.h %D%/operate/log_level.h \
 	%D%/operate/metrics_server.h \
 	%D%/operate/node_command.c %D%/operate/node_command.h \

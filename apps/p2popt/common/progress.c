@@ -6,6 +6,7 @@
 
 #include <math.h>
 #include <p2popt/unstable/units.h>
+#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -82,6 +83,9 @@ prepare(void)
 static void
 draw(const char *line)
 {
+    /* Waiting for a blocked stream would hold its lock, and so stop every thread that logs. */
+    if (poll(&(struct pollfd){ fileno(stderr), POLLOUT, 0 }, 1, 0) == 0)
+        return;
     if (display.terminal)
         fprintf(stderr, "\r\033[K%.*s", terminal_width(stderr) - 1, line);
     else

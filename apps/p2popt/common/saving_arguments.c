@@ -70,15 +70,8 @@ digest_of(const char *output, const char *name, uint64_t *digest)
     char path[PATH_SIZE];
 
     snprintf(path, sizeof path, "%s/%s", output, name);
-    FILE *file = fopen(path, "re");
-
-    if (file == NULL)
-        return false;
     *digest = BYTE_DIGEST_START;
-    for (int byte; (byte = getc_unlocked(file)) != EOF;)
-        *digest = byte_digest_add(*digest, (uint8_t)byte);
-    fclose(file);
-    return true;
+    return byte_digest_add_file(digest, path);
 }
 
 /* A mark that cannot be written only makes the next start keep the result. */

@@ -96,6 +96,20 @@ signals_die(int number)
     raise(number);
 }
 
+static void
+do_nothing(int number)
+{
+    (void)number;
+}
+
+/* SIGURG is ignored by default, so its handler changes nothing else. */
+void
+signals_interrupt(pthread_t thread)
+{
+    set_handler(SIGURG, do_nothing, SA_RESTART);
+    pthread_kill(thread, SIGURG);
+}
+
 void
 signals_block(sigset_t *before)
 {

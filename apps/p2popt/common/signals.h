@@ -5,6 +5,7 @@
 #ifndef SIGNALS_H
 #define SIGNALS_H
 
+#include <pthread.h>
 #include <signal.h>
 #include <stdbool.h>
 
@@ -31,6 +32,9 @@ void signals_take_hangup(signals_handler *handler);
 void signals_ignore_broken_pipes(void);
 /** End this process by a signal. A handler may call this. */
 void signals_die(int number);
+
+/** Make a thread restart the read or write in which it is blocked. */
+void signals_interrupt(pthread_t thread);
 
 /** Block all signals until signals_restore. A thread that starts in between receives none. */
 void signals_block(sigset_t *before);

@@ -107,15 +107,6 @@ earlier_result_keep_fuller(const char *folder, const failed_sites *failed)
     return P2P_OK;
 }
 
-/* The final 0 separates the texts. */
-static uint64_t
-add_text(uint64_t digest, const char *text)
-{
-    for (; text != NULL && *text != '\0'; text++)
-        digest = byte_digest_add(digest, (uint8_t)*text);
-    return byte_digest_add(digest, 0);
-}
-
 /*
  * These settings identify the model. Others, such as the members and their endpoints, can change in continuous mode.
  */
@@ -123,10 +114,10 @@ static uint64_t
 digest_of_service(size_t rank, const p2p_swarm *swarm)
 {
     static const char *const keys[] = { "name", "problem", "data", "shard", "seed" };
-    uint64_t digest = add_text(BYTE_DIGEST_START, p2p_swarm_public_key(swarm, rank));
+    uint64_t digest = byte_digest_add_text(BYTE_DIGEST_START, p2p_swarm_public_key(swarm, rank));
 
     for (size_t k = 0; k < sizeof keys / sizeof *keys; k++)
-        digest = add_text(digest, p2p_swarm_get(swarm, keys[k]));
+        digest = byte_digest_add_text(digest, p2p_swarm_get(swarm, keys[k]));
     return digest;
 }
 

@@ -1,0 +1,20 @@
+/*
+ * Keeps a node working when nobody reads its output, as under a stalled log collector or on a paused terminal.
+ *
+ * The descriptors are shared with other processes, so they cannot be made non-blocking, and a queue in front of them
+ * would lose the last lines before a crash. Writes therefore stay synchronous, and a watchdog thread steps in only when
+ * a stream is blocked: it redirects the descriptor and interrupts the pending write, which the system then restarts.
+ */
+#ifndef BLOCKED_OUTPUT_H
+#define BLOCKED_OUTPUT_H
+
+#include <stdbool.h>
+
+/** Until the process ends, count and drop the lines that standard error does not accept. Call it on the main thread. */
+void blocked_output_watch(void);
+/** The process must end, so writes to a blocked standard output may now fail. A signal handler may call this. */
+void blocked_output_hurry(void);
+/** Returns true if results were lost for that reason. */
+bool blocked_output_lost_results(void);
+
+#endif

@@ -1,0 +1,120 @@
+#!/bin/sh
+# Faults in a node's surroundings: a silent name server, output that nobody reads, and a restart after the end of the run.
+. "$SRCDIR/tests/swarm_lib.sh"
+
+cc -shared -fPIC -o resolver.so "$SRCDIR/tests/swarm/fake_resolver.c" -ldl || exit 99
+free_port() { python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'; }
+
+# scene OPTION...: end any nodes of the last test, and create a swarm on local sockets in a new folder.
+scene() {
+    for pid in $started; do has_ended "$pid" || kill -9 "$pid"; done
+    started=
+    mkdir "$work/$n" && cd "$work/$n" && awk 'BEGIN { print "a,b,y"; for (i = 0; i < 200; i++) print sin(i) "," cos(3 * i) "," sin(7 * i) }' >rows.csv &&
+        "$P2POPT" init --output s --port-base 7000 "$@" >/dev/null && sed -i "s|tcp://127.0.0.1:700|ipc://$PWD/|" s/swarm.yaml
+}
+endless() { scene --data sample:heart --tolerance 0 --rounds 100000000 --round-duration 10ms --report-every 1 "$@"; }
+set_endpoint() { sed -i "s|ipc://$PWD/$1|$2|" s/swarm.yaml; }
+# node RANK OPTION...
+node() {
+    rank=$1
+    shift
+    LD_PRELOAD=$work/resolver.so "$P2POPT" node --swarm s/swarm.yaml --key "s/node-$rank.cert_secret" --checkpoint "saved-$rank" \
+        --resume-if-any "$@" >"$rank.out" 2>"$rank.log" 3<&- &
+    eval "pid$rank=$!"
+    started="$started $!"
+}
+exits() { ends "$1" 60 && is "$status" "$2" "exit status"; }
+logs() { wait_for 60 grep -qF "$2" "$1" || said "$@"; }
+rounds() { cat "s/result-$1"/*.jsonl* "s/result-$1"/.*.jsonl* 2>/dev/null | wc -l; }
+has_rounds() { [ "$(rounds "$1")" -gt "$2" ]; }
+advances() { wait_for 60 has_rounds "$1" $(($(rounds "$1") + 20)) || { echo "node $1 is stuck" && false; }; }
+
+# ---- name look-ups
+
+silent_name_server() {
+    endless --nodes 3 --topology complete --round-timeout 2 && set_endpoint 2 "tcp://far.test:$(free_port)" || return 1
+    echo 127.0.0.1 >far.test
+    node 0 && node 1 && node 2 && advances 2 && : >far.test && kill -9 "$pid2" || return 1
+    logs 0.log "cannot resolve the host name far.test" && advances 0 && advances 1 && ! grep 'node [01] is absent' 0.log 1.log &&
+        kill "$pid0" && exits "$pid0" 143
+}
+check "a look-up that hangs delays neither the other links nor the shutdown" silent_name_server
+
+# After its move, node 1 cannot reach node 0, so it is node 0 that must find the new address.
+moves_to() {
+    endless --nodes 2 && set_endpoint 1 "tcp://far.test:$(free_port)" || return 1
+    node 0 && logs 0.log "cannot resolve the host name far.test" && echo 127.0.0.1 >far.test || return 1
+    node 1 && advances 1 && kill -9 "$pid1" && exits "$pid1" 137 && rm -r s/result-1 && echo "$1" >far.test || return 1
+    sed -i "s|ipc://$PWD/0|ipc://$PWD/nowhere|" s/swarm.yaml
+    node 1 && advances 1
+}
+check "a neighbour is found when its name appears, and again at a new address" moves_to 127.0.0.2
+if python3 -c 'import socket; socket.create_server(("::1", 0), family=socket.AF_INET6)' 2>/dev/null; then
+    check "the new address may be IPv6" moves_to ::1
+else
+    skip "the new address may be IPv6" "no IPv6 loopback"
+fi
+
+# pending_look_up ENDPOINT ENDPOINT
+pending_look_up() {
+    endless --nodes 2 && set_endpoint 0 "$1" && set_endpoint 1 "$2" && : >far.test || return 1
+    node 0 && logs 0.log "waiting for" && wait_for 60 test -e pending && kill "$pid0" && exits "$pid0" 143
+}
+check "a node ends while its own name is being looked up" pending_look_up tcp://far.test:7000 nat
+check "a node ends while its relay is being looked up" pending_look_up relay://far.test:7000 relay://far.test:7000
+
+# ---- blocked output
+
+# block FILE: make it a full pipe, which descriptor 3 keeps open.
+block() { mkfifo "$1" && exec 3<>"$1" && ! dd if=/dev/zero of="$1" bs=4096 oflag=nonblock 2>/dev/null; }
+has_files() { [ -s s/result-1/model.json ] && [ -s saved-1/node-1.checkpoint ]; }
+
+blocked_log() {
+    endless --nodes 2 && block 1.log && node 0 && node 1 && advances 1 || return 1
+    kill "$pid1" && exits "$pid1" 143 && has_files && said 1.out "Result files"
+}
+check "a node with a blocked log takes part, and ends after SIGTERM with its results" blocked_log
+
+log_recovers() {
+    endless --nodes 2 && block 1.log && node 0 && node 1 && advances 1 || return 1
+    cat 1.log >collected 3<&- &
+    started="$started $!"
+    logs collected "while the log was blocked" && grep -aq 'dropped [1-9][0-9]* line' collected && kill "$pid0" && logs collected "node 0"
+}
+check "a log that recovers tells how many lines are missing" log_recovers
+
+blocked_results() {
+    endless --nodes 2 && block 1.out && node 0 && node 1 && advances 1 || return 1
+    kill "$pid1" && exits "$pid1" 1 && has_files && said 1.log "standard output was blocked"
+}
+check "a summary that cannot be printed after SIGTERM is an error" blocked_results
+exec 3<&-
+
+# ---- restarts after the end
+
+both_exit() { node 0 && node 1 && exits "$pid0" "$1" && exits "$pid1" "$1"; }
+listing() { ls -Ai s/result-0 saved-0 && cksum s/result-0/* saved-0/*; }
+
+converged() {
+    scene --nodes 2 --data sample:heart --tolerance 1e-2 && both_exit 0 && listing >before || return 1
+    node 0 && exits "$pid0" 0 && said 0.out "already finished" s/result-0/model.json && listing | cmp - before &&
+        ! grep "for up to" 0.log || return 1
+    cp s/result-0/node-0.npy rough.npy && sed -i 's/^tolerance:.*/tolerance: 1e-15/' s/swarm.yaml
+    node 0 && logs 0.log "for up to" && node 1 && exits "$pid0" 0 && exits "$pid1" 0 && ! cmp rough.npy s/result-0/node-0.npy
+}
+check "a converged node points to its result, and continues with a smaller tolerance" converged
+
+out_of_rounds() {
+    scene --nodes 2 --data sample:heart --rounds 3 && both_exit 1 || return 1
+    node 0 --json && exits "$pid0" 1 && is "$(json end <0.out)" finished end || return 1
+    sed -i 's/^rounds:.*/rounds: 10000/' s/swarm.yaml && both_exit 0
+}
+check "a node that ran out of rounds repeats its status, and continues with more rounds" out_of_rounds
+
+changed_data() {
+    scene --nodes 2 --data rows.csv --problem least-squares && both_exit 0 && listing >before || return 1
+    sed -i '2s/^0,/0.5,/' rows.csv
+    node 0 && exits "$pid0" 1 && said 0.log "the data have changed" && [ ! -s 0.out ] && listing | cmp - before
+}
+check "changed data are not answered with the old result" changed_data
+plan
