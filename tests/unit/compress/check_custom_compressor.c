@@ -150,6 +150,8 @@ START_TEST(an_invalid_message_changes_nothing)
     for (size_t len = 0; len <= sizeof bad; len++)
         ck_assert_int_eq(p2p_compressor_decode(c, &env, (const uint8_t *)bad, len, (p2p_vec){ y, D, P2P_F64 }),
                          P2P_EPROTO);
+    ck_fails(p2p_compressor_decode(c, &env, (const uint8_t *)bad, 0, (p2p_vec){ y, D, P2P_F64 }), P2P_EPROTO,
+             "0 bytes: expected 1 to");
     ck_assert_mem_eq(y, x, sizeof y);
     p2p_compressor_destroy(&c);
 }

@@ -1,21 +1,21 @@
 /*
  * Input never triggers an assertion. One node sends random messages that are well-formed and nearly fit the state of
- * their receiver, while nodes fail and return. Or it alters its messages of the checks. A false assertion aborts the
- * case. FORGERY_SEEDS=N runs more cases.
+ * their receiver, while nodes fail and return. Or it alters or composes messages of the checks. A false assertion
+ * aborts the case, as does a memory error under the sanitizers. FORGERY_SEEDS=N runs more cases.
  */
 #include "core/base/varint.h"
 #include "core/node/protocol/components.h"
 #include "core/wire/bundle.h"
 #include "core/wire/short_header.h"
+#include "forged_checks.h"
 #include "swarms.h"
 
 #include <math.h>
-#include <p2popt/random.h>
 #include <stdlib.h>
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
-enum { NODES = 4, EVENTS = 120, USUAL_SEEDS = 40 };
+enum { NODES = 4, EVENTS = 120, USUAL_SEEDS = 40, SANITIZED_SEEDS = 4 };
 
 static const char *const settings[][4] = {
     { "topology=ring", "method=cold", "compressor=qinf:bits=4", "straggler-timeout=none" },
@@ -30,23 +30,6 @@ static const char *const settings[][4] = {
 enum { SETTINGS = sizeof settings / sizeof *settings };
 
 static outcome out;
-static p2p_random draws;
-
-static uint32_t
-below(uint32_t end)
-{
-    uint32_t word;
-
-    p2p_random_words(&draws, 1, &word);
-    return word % end;
-}
-
-/* The value itself is the most frequent one. */
-static uint32_t
-near(uint32_t value)
-{
-    return below(2) == 0 ? value : value + below(6) - 1;
-}
 
 /* Each entry has a rank, a version, a round, a state, an awaited site and an age in milliseconds. */
 static size_t
@@ -164,7 +147,7 @@ START_TEST(forged_messages_trigger_no_assertion)
 }
 END_TEST
 
-/* ---- checks. Only a true message has the name of the current check, so the forger alters its own messages. */
+/* ---- checks. A message must name the current check, so the forger alters its own or reads the receiver's state. */
 
 static const char *const checked[][4] = {
     { "problem=quadratic:dim=6", "method=acold", "tolerance=1e-12" },
@@ -176,6 +159,7 @@ static const char *const checked[][4] = {
     { "problem=quadratic:dim=140", "method=acold", "tolerance=1e-12" }, /* sketches, and differences of vectors */
 };
 enum { CHECKED = sizeof checked / sizeof *checked, USUAL_CHECK_SEEDS = 8, FIELD_BYTES = 32, RESTARTS = 8 };
+enum { MAX_STEPS = 2500 };
 
 typedef struct {
     uint32_t rank;
@@ -255,6 +239,37 @@ START_TEST(altered_checks_trigger_no_assertion)
 }
 END_TEST
 
+START_TEST(composed_checks_do_no_harm)
+{
+    const char *const *keys = checked[_i % CHECKED];
+    const p2p_sim_links links = { .latency = 0.005, .compute = 0.002 };
+    p2p_swarm *swarm =
+        swarm_of(NODES, KEYS("topology=ring", "rounds=60", "search=no", "round-timeout=0.2", "max-round-timeout=0.4",
+                             "return-timeout=2", keys[0], keys[1], keys[2], keys[3]));
+    p2p_node_config config = config_of(swarm, &out);
+    p2pi_sim_run *run;
+    size_t sent = 0;
+
+    draws = p2p_random_open((uint64_t)_i, 0, 0, 0);
+    const uint32_t forger = below(NODES), period = 3U << below(4);
+
+    ck_ok(p2pi_sim_run_new(&run, &config, &links, NULL, NULL));
+    for (int step = 0; step < MAX_STEPS && p2pi_sim_run_step(run); step++) {
+        p2pi_machine *sender = p2pi_sim_run_machine(run, forger);
+
+        if (sender == NULL || sender->node.phase == P2PI_ENDED || (sent > 0 && below(period) != 0))
+            continue;
+        const size_t i = below((uint32_t)sender->node.near.degree);
+        const p2pi_machine *receiver = p2pi_sim_run_machine(run, sender->node.near.peers[i]);
+
+        sent += receiver != NULL && forge_check(sender, i, receiver);
+    }
+    ck_with_log(&out, sent > 0, "%s", "the run had no check");
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&swarm);
+}
+END_TEST
+
 static int
 seeds_or(int usual)
 {
@@ -263,15 +278,32 @@ seeds_or(int usual)
     return seeds != NULL ? (int)strtol(seeds, NULL, 10) : usual;
 }
 
-Suite *
+static Suite *
 forgeries_suite(void)
 {
     Suite *suite = suite_create("forgeries");
     TCase *messages = tcase_create("forgeries"), *checks = tcase_create("altered-checks");
+    TCase *composed = tcase_create("composed-checks"), *more = tcase_create("more-forgeries");
 
-    tcase_add_loop_test(messages, forged_messages_trigger_no_assertion, 0, SETTINGS * seeds_or(USUAL_SEEDS));
+    tcase_add_loop_test(messages, forged_messages_trigger_no_assertion, 0, SETTINGS * seeds_or(SANITIZED_SEEDS));
+    tcase_add_loop_test(more, forged_messages_trigger_no_assertion, SETTINGS * seeds_or(SANITIZED_SEEDS),
+                        SETTINGS * USUAL_SEEDS);
+    tcase_set_tags(more, "once");
     tcase_add_loop_test(checks, altered_checks_trigger_no_assertion, 0, CHECKED * seeds_or(USUAL_CHECK_SEEDS));
+    tcase_add_loop_test(composed, composed_checks_do_no_harm, 0, CHECKED * seeds_or(USUAL_CHECK_SEEDS));
+    suite_add_tcase(suite, composed);
     suite_add_tcase(suite, messages);
+    suite_add_tcase(suite, more);
     suite_add_tcase(suite, checks);
     return suite;
+}
+
+Suite *guards_suite(void);
+
+int
+main(void)
+{
+    Suite *suites[] = { guards_suite(), forgeries_suite() };
+
+    return run_suites(sizeof suites / sizeof *suites, suites);
 }

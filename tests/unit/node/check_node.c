@@ -42,7 +42,6 @@ Suite *notices_suite(void);
 Suite *requests_suite(void);
 Suite *recovery_suite(void);
 Suite *members_suite(void);
-Suite *forgeries_suite(void);
 Suite *faults_suite(void);
 Suite *pace_suite(void);
 Suite *stragglers_suite(void);
@@ -83,7 +82,6 @@ main(void)
         control_suite(),
         shutdown_suite(),
         members_suite(),
-        forgeries_suite(),
         robust_columns_suite(),
         robust_rules_suite(),
         noise_suite(),

@@ -281,6 +281,39 @@ START_TEST(a_smoothness_that_has_overflowed_does_not_look_forged)
 }
 END_TEST
 
+/* Two nodes have f_i(x) = mu_i |x|^2 / 2 with mu_i = 1 and 3, so f(x) - f* = |x|^2, which is 25 at x = (3, 4). */
+static p2pi_bound
+bound_of_two_nodes(double radius, double other_radius)
+{
+    double x[DIM] = { 3, 4 }, sum[DIM] = { 12, 16 }, mean[DIM] = { 6, 8 }, work[DIM];
+    p2pi_evidence all = { .weight = 1, .smoothness = 1, .convexity = 1, .radius = radius };
+    const p2pi_evidence other = { .weight = 1, .smoothness = 3, .convexity = 3, .radius = other_radius };
+    p2pi_bound bound;
+
+    p2pi_evidence_add(&all, &other, p2p_view_of(vector(sum)));
+    ck_ok(p2pi_bound_at(problem, p2p_view_of(vector(x)), &all, p2p_view_of(vector(mean)), vector(work), &bound));
+    return bound;
+}
+
+START_TEST(the_bound_is_tight_for_an_isotropic_quadratic)
+{
+    ck_assert_double_ge(bound_of_two_nodes(INFINITY, INFINITY).error, 25);
+    ck_assert_double_eq_tol(bound_of_two_nodes(INFINITY, INFINITY).error, 25, 1e-12);
+    p2p_problem_destroy(&problem);
+    problem = new_problem("box:lo=1,hi=9"); /* f* = 2 */
+    ck_assert_double_eq_tol(bound_of_two_nodes(INFINITY, INFINITY).error, 23, 1e-12);
+}
+END_TEST
+
+/* The optimum is at a distance of 5, so the curvature must hold within 10 at every node. */
+START_TEST(the_bound_holds_only_within_the_smallest_radius)
+{
+    ck_assert_double_gt(bound_of_two_nodes(10.1, 100).limit, 25);
+    ck_assert_double_lt(bound_of_two_nodes(9.9, 100).limit, 25);
+    ck_assert_double_lt(bound_of_two_nodes(100, 9.9).limit, 25);
+}
+END_TEST
+
 /* ---- an epoch */
 
 START_TEST(a_restart_cycle_continues_without_a_gradient_at_its_origin)
@@ -446,6 +479,8 @@ precond_guards_suite(void)
     tcase_add_test(tc, a_force_within_the_rounding_of_x_shows_no_ray);
     tcase_add_test(tc, a_stall_widens_the_margin_of_the_noise);
     tcase_add_test(tc, a_smoothness_that_has_overflowed_does_not_look_forged);
+    tcase_add_test(tc, the_bound_is_tight_for_an_isotropic_quadratic);
+    tcase_add_test(tc, the_bound_holds_only_within_the_smallest_radius);
     tcase_add_test(tc, the_probes_of_a_game_at_rest_stay_above_rounding);
     tcase_add_test(tc, an_entry_on_its_bound_does_not_lengthen_the_probes_of_a_game);
     tcase_add_test(tc, a_long_move_does_not_set_large_entries_to_0);

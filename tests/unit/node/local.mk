@@ -12,7 +12,6 @@ check_node_SOURCES = \
 	%D%/check_events.c \
 	%D%/check_factor_code.c \
 	%D%/check_fault_costs.c \
-	%D%/check_forgeries.c \
 	%D%/check_grace.c \
 	%D%/check_granularity.c \
 	%D%/check_link_state.c \
@@ -59,6 +58,15 @@ check_newton_restarts_CPPFLAGS = $(unit_cppflags)
 check_newton_restarts_CFLAGS = $(unit_cflags)
 check_newton_restarts_LDADD = $(unit_ldadd)
 check_newton_restarts_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=calloc,--wrap=p2pi_affine_vi_iterate
+
+# These have a program of their own, so that they run under the sanitizers even where check_node would take too long.
+check_PROGRAMS += check_forgeries
+TESTS += check_forgeries
+check_forgeries_SOURCES = %D%/check_forgeries.c %D%/check_message_guards.c %D%/forged_checks.c %D%/forged_checks.h \
+	%D%/swarms.c %D%/swarms.h
+check_forgeries_CPPFLAGS = $(unit_cppflags)
+check_forgeries_CFLAGS = $(unit_cflags)
+check_forgeries_LDADD = $(unit_ldadd)
 
 # Edges are restored after two faults that are up to RESYNC_DEPTH messages apart. This takes minutes.
 .PHONY: check-resync

@@ -120,6 +120,23 @@ START_TEST(a_dialogue_leaves_the_bytes_of_the_partner)
 }
 END_TEST
 
+START_TEST(a_truncated_status_line_is_refused)
+{
+    static const char reply[] = "HTTP/1.1 2\r\n\r\n";
+    p2pi_stream stream = { .cancel = -1, .deadline = p2pi_clock() + 600 };
+    p2pi_proxy proxy;
+    int ends[2];
+
+    ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+    stream.fd = ends[0];
+    ck_assert_int_eq(write(ends[1], reply, sizeof reply), sizeof reply);
+    ck_ok(p2pi_proxy_read(&proxy, "https_proxy", "http://gate"));
+    ck_assert_int_eq(p2pi_proxy_ask(&stream, &proxy, &proxy.address), P2P_EPROTO);
+    close(ends[0]);
+    close(ends[1]);
+}
+END_TEST
+
 Suite *proxy_suite(void);
 
 Suite *
@@ -133,6 +150,7 @@ proxy_suite(void)
     tcase_add_loop_test(tc, no_proxy_has_domains_and_networks, 0, sizeof exceptions / sizeof *exceptions);
     tcase_add_test(tc, the_variables_have_an_order);
     tcase_add_loop_test(tc, a_dialogue_leaves_the_bytes_of_the_partner, 0, sizeof dialogues / sizeof *dialogues);
+    tcase_add_test(tc, a_truncated_status_line_is_refused);
     suite_add_tcase(suite, tc);
     return suite;
 }

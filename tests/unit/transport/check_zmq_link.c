@@ -4,7 +4,7 @@
 #include "core/base/os/os_descriptor.h"
 #include "core/transport/zmq/zmq_call.h"
 #include "core/transport/zmq/zmq_link.h"
-#include "core/transport/zmq/zmq_packet.h"
+#include "core/transport/zmq/zmq_pieces.h"
 #include "core/transport/zmq/zmq_socket.h"
 #include "runner.h"
 
@@ -496,6 +496,55 @@ START_TEST(incomplete_messages_are_discarded)
     ck_assert(b.len == sizeof piece + 9 && b.pieces == 8);
     zmq_close(dealer);
     zmq_ctx_term(context);
+    close_both();
+}
+END_TEST
+
+START_TEST(a_piece_longer_than_the_rest_of_its_message_is_refused)
+{
+    static uint8_t bytes[2 * P2PI_PIECE_BYTES], space[3 * P2PI_PIECE_BYTES];
+    p2pi_zmq_packet packet = { .base = { .bytes = space, .len = sizeof bytes } };
+    p2pi_zmq_assembly assembly = { .packet = &packet, .received = P2PI_PIECE_BYTES };
+    /* With this excess, the remaining length wraps around to a whole number of pieces. */
+    const size_t wrapping = SIZE_MAX % P2PI_PIECE_BYTES + 1;
+
+    ck_assert(
+        !p2pi_zmq_assembly_add(&assembly, &(p2pi_packet){ .bytes = bytes, .len = P2PI_PIECE_BYTES + wrapping }));
+    ck_assert(p2pi_zmq_assembly_add(&assembly, &(p2pi_packet){ .bytes = bytes, .len = P2PI_PIECE_BYTES }));
+}
+END_TEST
+
+START_TEST(only_a_neighbour_may_announce_a_long_message)
+{
+    void *context = zmq_ctx_new();
+    void *dealer = zmq_socket(context, ZMQ_DEALER), *monitor;
+    int fd;
+
+    bound = 100000;
+    open_both(0);
+    ck_assert(p2pi_zmq_set(dealer, ZMQ_LINGER, 0) &&
+              p2pi_zmq_monitor(&monitor, context, dealer, ZMQ_EVENT_DISCONNECTED));
+    ck_assert_int_eq(zmq_connect(dealer, a.endpoint), 0);
+    send_first_piece(dealer, P2PI_PIECE_BYTES + 1, (const uint8_t *)"x", 1); /* in the name of node a itself */
+    wait_for(p2pi_zmq_has(monitor, ZMQ_POLLIN));
+    ck_assert(p2pi_zmq_event(monitor, &fd) == ZMQ_EVENT_DISCONNECTED && a.pieces == 0);
+    p2pi_zmq_socket_close(dealer, monitor);
+    zmq_ctx_term(context);
+    close_both();
+}
+END_TEST
+
+START_TEST(a_queued_message_of_a_removed_key_is_discarded)
+{
+    open_both(1);
+    wait_for(a.up && b.up);
+    ck_assert_int_eq(send_text(&b, "too late", 100), 1);
+    while (!p2pi_zmq_pending(a.link))
+        poll(NULL, 0, 1);
+    ck_ok(p2pi_zmq_admit(a.link, 1, &(p2pi_zmq_member){ .rank = 7, .public_key = a.identity.public_key }));
+    p2pi_zmq_attend(a.link);
+    wait_for(b.refused);
+    ck_assert_uint_eq(a.got, 0);
     close_both();
 }
 END_TEST
@@ -1375,6 +1424,9 @@ zmq_link_suite(void)
     tcase_add_test(tc, a_buffer_is_reused_after_its_last_frame);
     tcase_add_test(tc, a_huge_buffer_is_kept_from_its_third_use);
     tcase_add_test(tc, incomplete_messages_are_discarded);
+    tcase_add_test(tc, a_piece_longer_than_the_rest_of_its_message_is_refused);
+    tcase_add_test(tc, only_a_neighbour_may_announce_a_long_message);
+    tcase_add_test(tc, a_queued_message_of_a_removed_key_is_discarded);
     tcase_add_test(tc, bytes_within_a_frame_are_signs_of_life);
     tcase_add_test(tc, the_queue_of_a_neighbour_has_limited_bytes);
     tcase_add_test(tc, stray_pieces_beyond_two_messages_are_reported);

@@ -1,0 +1,468 @@
+/* Length, index and sender checks on bytes from the network. Each message here is valid except for one field. */
+#include "core/all_to_all/all_to_all_method.h"
+#include "core/collective/reduce/relayed_mean.h"
+#include "core/compress/frames/frame_head.h"
+#include "core/node/byzantine/bulletin.h"
+#include "core/node/checks/check_state.h"
+#include "core/node/protocol/events/message_handlers.h"
+#include "core/node/provider/moment_agreement.h"
+#include "core/swarm/seats.h"
+#include "swarms.h"
+
+#include <p2popt/unstable/all.h>
+#include <stdio.h>
+
+enum { NODES = 4, ROUNDS = 1000, BUFFER = 4096 };
+
+/* The call returns this result, for this reason. */
+#define ck_refused(call, result, reason)                                                                             \
+    do {                                                                                                             \
+        ck_assert_int_eq(call, result);                                                                              \
+        ck_assert_msg(strstr(p2p_last_error(), reason) != NULL, "another reason: %s", p2p_last_error());             \
+    } while (0)
+
+static outcome out;
+static p2p_swarm *swarm;
+static p2pi_sim_run *run;
+static p2pi_machine *machine; /* node 0 of a ring, after its first rounds */
+static p2pi_node_state *node;
+static p2pi_node_message message;
+
+static void
+start_swarm(const char *const *keys)
+{
+    swarm = swarm_of(NODES, keys);
+    const p2p_node_config config = config_of(swarm, &out);
+
+    ck_ok(p2pi_sim_run_new(&run, &config, &(p2p_sim_links){ .latency = 0.005 }, quadratic_of, NULL));
+    machine = p2pi_sim_run_machine(run, 0);
+    node = &machine->node;
+}
+
+static void
+set_up(void)
+{
+    start_swarm((const char *const[]){ "topology=ring", "method=acold", "rounds=1000", "tolerance=1e-12", NULL });
+    while (node->round < 2)
+        ck_assert(p2pi_sim_run_step(run));
+}
+
+static void
+tear_down(void)
+{
+    p2pi_packet_release(node, &message.packet);
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&swarm);
+}
+
+/* Returns a message from the first neighbour, which replaces the last one. A NULL payload stands for zeros. */
+static p2pi_node_message *
+message_of(p2pi_kind kind, const void *payload, size_t len)
+{
+    p2pi_outbox *outbox = p2pi_sim_run_machine(run, node->near.peers[0])->outbox;
+
+    p2pi_packet_release(node, &message.packet);
+    message.header = p2pi_outbox_header(outbox, kind, node->round, len);
+    message.packet = p2pi_outbox_packet(machine->outbox, &message.header, payload);
+    message.payload = message.packet->bytes + P2PI_HEADER_BYTES;
+    if (payload == NULL)
+        memset(message.packet->bytes + P2PI_HEADER_BYTES, 0, len);
+    return &message;
+}
+
+/* ---- rounds */
+
+START_TEST(only_a_neighbour_may_send_a_heartbeat)
+{
+    const uint32_t opposite = 2;
+    const p2pi_header header = p2pi_outbox_header(p2pi_sim_run_machine(run, opposite)->outbox, P2PI_HEARTBEAT, 0, 0);
+
+    p2pi_machine_client(machine).arrived(machine, opposite, p2pi_outbox_packet(machine->outbox, &header, NULL));
+    ck_log(&out, "from a node that is not a neighbour");
+}
+END_TEST
+
+static p2pi_inbox *
+empty_inbox(void)
+{
+    p2pi_inbox *inbox = p2pi_inbox_new(node);
+
+    node->phase = P2PI_OPENING; /* queues are sized during start-up */
+    ck_ok(p2pi_inbox_reserve(inbox, 1));
+    node->phase = P2PI_RUNNING;
+    return inbox;
+}
+
+START_TEST(a_vector_needs_the_dimension_and_a_round_that_is_not_over)
+{
+    p2pi_inbox *inbox = empty_inbox();
+
+    message_of(P2PI_DATA, NULL, 1)->header.sequence = 0;
+    ck_assert_int_eq(p2pi_inbox_check(inbox, &message), P2PI_ACCEPTED);
+    message.header.dim++;
+    ck_refused(p2pi_inbox_check(inbox, &message), P2PI_INVALID, "entries");
+    message.header.dim--;
+    message.header.round--;
+    ck_refused(p2pi_inbox_check(inbox, &message), P2PI_INVALID, "which is over");
+    p2pi_inbox_free(inbox);
+}
+END_TEST
+
+static p2pi_change
+offer_state(uint32_t session, int attempt)
+{
+    uint8_t bytes[P2PI_STATE_PREFIX_BYTES];
+
+    p2pi_state_prefix_write(bytes, &(p2pi_state_prefix){ .session = session, .attempt = (uint16_t)attempt });
+    return p2pi_inbox_keep_state(machine->inbox, message_of(P2PI_STATE, bytes, sizeof bytes), false);
+}
+
+START_TEST(the_state_of_another_attempt_or_session_is_ignored)
+{
+    p2pi_node_edge *edge = (p2pi_node_edge *)&node->edges[0];
+
+    edge->state = P2PI_AWAITED;
+    edge->attempt = 2;
+    ck_assert_int_eq(offer_state(node->session, 1), P2PI_NO_CHANGE);
+    ck_assert_int_eq(offer_state(node->session, 3), P2PI_NO_CHANGE);
+    ck_assert_int_eq(offer_state(node->session + 1, 2), P2PI_NO_CHANGE);
+    ck_assert_int_eq(offer_state(node->session, 2), P2PI_ACCEPTED);
+}
+END_TEST
+
+static p2pi_change
+offer_skip(uint32_t at, uint32_t to)
+{
+    uint8_t bytes[P2PI_CONTROL_MAX];
+    const size_t len = p2pi_skip_write(bytes, &(p2pi_skip){ at, to });
+
+    return p2pi_round_skip_take(machine->round_skip, message_of(P2PI_SKIP, bytes, len));
+}
+
+START_TEST(a_skip_leads_forwards_and_stays_within_the_run)
+{
+    ck_assert_int_eq(offer_skip(1, 1), P2PI_INVALID);
+    ck_assert_int_eq(offer_skip(1, ROUNDS), P2PI_INVALID);
+    ck_assert_int_eq(offer_skip(1, ROUNDS - 1), P2PI_NO_CHANGE);
+}
+END_TEST
+
+START_TEST(a_link_state_update_names_an_edge_of_the_graph)
+{
+    uint8_t bytes[P2PI_CONTROL_MAX];
+    const size_t len = p2pi_edge_write(bytes, &(p2pi_edge){ .low = 1, .high = 3, .version = 1 });
+
+    ck_assert_int_eq(p2pi_message_kinds[P2PI_LINK_STATE].take(machine, message_of(P2PI_LINK_STATE, bytes, len)),
+                     P2PI_INVALID);
+}
+END_TEST
+
+/* ---- convergence checks */
+
+static p2pi_change
+read_check(p2pi_check_message m, size_t array_bytes)
+{
+    uint8_t bytes[BUFFER] = { 0 };
+    const size_t len = p2pi_check_message_write(bytes, &m) + array_bytes;
+
+    return p2pi_check_read(machine->optimality, message_of(P2PI_CHECK, bytes, len), &m);
+}
+
+START_TEST(a_check_has_its_exact_length_and_existing_nodes)
+{
+    const p2pi_check_message point = { .wave = P2PI_WAVE_POINT };
+    const size_t vector = SWARM_DIM * sizeof(double);
+
+    ck_assert_int_eq(read_check(point, vector), P2PI_ACCEPTED);
+    ck_assert_int_eq(read_check(point, vector + 1), P2PI_INVALID);
+    ck_assert_int_eq(read_check(point, vector - 1), P2PI_INVALID);
+    for (uint32_t excess = 0; excess <= 1; excess++) {
+        const p2pi_change expected = excess ? P2PI_INVALID : P2PI_ACCEPTED;
+        const p2pi_check_message end = { .wave = P2PI_WAVE_END, .result.nodes = NODES + excess };
+        const p2pi_check_message sum = { .wave = P2PI_WAVE_ITERATES, .nodes = NODES + excess };
+        const p2pi_check_message repair = { .wave = P2PI_WAVE_REPAIR, .repair.root = NODES - 1 + excess };
+
+        ck_assert_int_eq(read_check(end, 0), expected);
+        ck_assert_int_eq(read_check(sum, vector), expected);
+        ck_assert_int_eq(read_check(repair, 0), expected);
+    }
+}
+END_TEST
+
+static bool
+takes_precond(uint32_t claimed_sketch_bytes)
+{
+    const p2pi_precond_head head = { .cycle = 1, .step_limit = 1, .sketch_bytes = claimed_sketch_bytes };
+    const p2pi_check_message m = { .wave = P2PI_WAVE_PRECOND };
+    uint8_t bytes[BUFFER] = { 0 };
+
+    memcpy(bytes, &head, sizeof head);
+    return p2pi_check_take_precond(machine->optimality,
+                                   message_of(P2PI_CHECK, bytes, p2pi_precond_bytes(SWARM_DIM, false)), &m);
+}
+
+START_TEST(a_preconditioner_cannot_claim_a_longer_sketch_than_it_carries)
+{
+    ck_assert(!takes_precond(BUFFER));
+    ck_assert(takes_precond(0));
+}
+END_TEST
+
+/* ---- start-up and membership */
+
+static p2pi_change
+offer_roster(uint8_t leader, uint8_t distance)
+{
+    const uint8_t bytes[3 * sizeof(uint32_t) + NODES] = { leader, [sizeof(uint32_t)] = distance };
+    const uint32_t *tree;
+
+    return p2pi_roster_take(p2pi_roster_new(node, machine->outbox, &tree),
+                            message_of(P2PI_ROSTER, bytes, sizeof bytes));
+}
+
+START_TEST(a_roster_has_a_leader_and_a_distance_within_the_swarm)
+{
+    ck_assert_int_eq(offer_roster(NODES - 1, NODES - 1), P2PI_ACCEPTED);
+    ck_assert_int_eq(offer_roster(NODES, 1), P2PI_INVALID);
+    ck_assert_int_eq(offer_roster(1, NODES), P2PI_INVALID);
+}
+END_TEST
+
+START_TEST(a_welcome_has_as_many_numbers_as_the_node_expects)
+{
+    ck_refused(p2pi_start_values_join(machine->start_values, 0, &(p2pi_numbers){ .count = 1 }), P2P_EPROTO,
+               "a welcome");
+}
+END_TEST
+
+START_TEST(a_model_is_neither_too_short_nor_too_long)
+{
+    const size_t least = SWARM_DIM * sizeof(double), most = least + p2pi_model_transfer_kept_max(node);
+    p2pi_model_transfer *transfer = p2pi_model_transfer_new(node, machine->outbox, 0);
+
+    ((p2pi_node_edge *)node->edges)->state = P2PI_ABSENT;
+    ck_ok(p2pi_model_transfer_fetch(transfer, 0, 0));
+    ck_refused(p2pi_model_transfer_take(transfer, message_of(P2PI_MODEL, NULL, least - 1)), P2PI_INVALID,
+               "a model of");
+    ck_refused(p2pi_model_transfer_take(transfer, message_of(P2PI_MODEL, NULL, most + 1)), P2PI_INVALID,
+               "a model of");
+    p2pi_model_transfer_free(transfer);
+}
+END_TEST
+
+START_TEST(peer_records_have_a_digest_and_a_limited_length)
+{
+    p2p_swarm *seated = swarm_of(NODES, (const char *const[]){ "seats=4", NULL });
+    p2pi_node_state member = *node;
+    p2pi_card_exchange *cards;
+
+    member.values = &seated->values;
+    ck_ok(p2pi_card_exchange_new(&cards, &member, machine->outbox));
+    const size_t lengths[] = { 1, p2pi_card_exchange_longest(&member) + 1 };
+
+    for (size_t k = 0; k < 2; k++)
+        ck_refused(p2pi_card_exchange_take(cards, message_of(P2PI_CARDS, NULL, lengths[k])), P2PI_INVALID,
+                   "expected a digest");
+    p2pi_card_exchange_free(cards);
+    p2p_swarm_destroy(&seated);
+}
+END_TEST
+
+START_TEST(a_peer_record_has_a_body_and_an_existing_seat)
+{
+    p2p_swarm *seated = swarm_of(NODES, (const char *const[]){ "seats=4", NULL });
+    char line[BUFFER];
+
+    snprintf(line, sizeof line, "%0*d 4 1\n", 2 * P2PI_SIGNATURE, 0);
+    ck_refused(p2pi_seats_take(seated, (p2pi_span){ line, strlen(line) }), P2P_EPROTO, "one of 4 seats");
+    snprintf(line, sizeof line, "%0*d \n", 2 * P2PI_SIGNATURE, 0);
+    ck_refused(p2pi_seats_take(seated, (p2pi_span){ line, strlen(line) }), P2P_EPROTO, "a seat and a serial number");
+    p2p_swarm_destroy(&seated);
+}
+END_TEST
+
+/* ---- robust runs */
+
+START_TEST(a_post_comes_from_its_author_in_a_batch_of_limited_length)
+{
+    enum { AUTHOR = 1, LENGTH = 9, EMPTY_POST = 13 };
+    uint8_t bytes[EMPTY_POST + 1] = { [AUTHOR] = 2 };
+    p2pi_bulletin *bulletin;
+
+    ck_ok(p2pi_bulletin_new(&bulletin, node, machine->outbox,
+                            &(p2pi_bulletin_config){ .indices = 1, .longest = EMPTY_POST }));
+    ck_assert_int_eq(p2pi_bulletin_take(bulletin, message_of(P2PI_POST, bytes, EMPTY_POST)), P2PI_INVALID);
+    bytes[AUTHOR] = (uint8_t)node->near.peers[0];
+    ck_assert_int_eq(p2pi_bulletin_take(bulletin, message_of(P2PI_POST, bytes, EMPTY_POST)), P2PI_NO_CHANGE);
+    bytes[LENGTH] = 1;
+    ck_assert_int_eq(p2pi_bulletin_take(bulletin, message_of(P2PI_POST, bytes, EMPTY_POST + 1)), P2PI_INVALID);
+    p2pi_bulletin_destroy(&bulletin);
+}
+END_TEST
+
+START_TEST(a_whitening_matrix_is_complete)
+{
+    enum { WHITENER_TAG = 5 };
+    const uint8_t bytes[sizeof(double)] = { WHITENER_TAG };
+    p2pi_column_precond precond = { .features = 1, .classes = 1, .whitener = &(double){ 0 } };
+    p2pi_moment_agreement *agreement;
+
+    ck_ok(p2pi_moment_agreement_new(&agreement, node, machine->outbox));
+    ck_ok(p2pi_moment_agreement_begin(agreement, &precond, NULL, NULL));
+    ck_assert_int_eq(p2pi_moment_agreement_take(agreement, message_of(P2PI_COLUMNS, bytes, sizeof bytes)),
+                     P2PI_INVALID);
+    p2pi_moment_agreement_free(agreement);
+}
+END_TEST
+
+START_TEST(a_claim_has_a_limited_number_of_witnesses)
+{
+    p2pi_proposal proposal = { .own.count = 1, .result.count = 1 };
+    uint8_t bytes[P2PI_CONTROL_MAX] = { 0 };
+    const size_t len = p2pi_proposal_write(bytes, &proposal);
+    uint8_t *witnesses = &bytes[len - 1];
+
+    *witnesses = P2PI_WITNESSES_MAX;
+    ck_ok(p2pi_proposal_read(bytes, len + *witnesses * sizeof(uint32_t), &proposal));
+    ++*witnesses;
+    ck_refused(p2pi_proposal_read(bytes, len + *witnesses * sizeof(uint32_t), &proposal), P2P_EPROTO, "witnesses");
+}
+END_TEST
+
+/* ---- vectors */
+
+START_TEST(a_relayed_message_ends_within_its_packet)
+{
+    static const uint8_t bytes[] = { 0, 100, 0 }; /* the mark of a relay, and a length that exceeds the rest */
+    p2pi_group group = { .nodes = 1, .rank = 1 };
+    p2pi_transfer broadcast = { .group = &group }, gathered = { .group = &group };
+
+    ck_assert_ptr_nonnull(p2pi_relay_new(&broadcast, &gathered, node->arena));
+    ck_refused(broadcast.accept(&broadcast, 0, (p2pi_message){ .bytes = bytes, .len = sizeof bytes }), P2P_EPROTO,
+               "truncated");
+}
+END_TEST
+
+START_TEST(a_page_fits_into_its_tray)
+{
+    static uint8_t sent[9], received[sizeof sent];
+    p2pi_tray trays[NODES];
+    p2pi_page page = { .trays = trays };
+
+    for (size_t rank = 0; rank < NODES; rank++)
+        trays[rank] = (p2pi_tray){ .out = sent, .in = received, .writer.at = sent + sizeof sent };
+    ck_ok(p2pi_all_to_all_method_register());
+    start_swarm((const char *const[]){ "topology=complete", "method=channel:longest=8", "rounds=1", NULL });
+    do
+        for (size_t rank = 0; rank < NODES; rank++)
+            if (p2pi_sim_run_machine(run, rank)->engine != NULL)
+                p2pi_all_to_all_method_attach(p2pi_sim_run_machine(run, rank)->engine, &page);
+    while (!page.is_closed && p2pi_sim_run_step(run));
+    ck_log(&out, "a message of 9 bytes: expected at most 8");
+    tear_down();
+}
+END_TEST
+
+static const p2p_env env = { .scale = 1 };
+
+static p2p_compressor *
+encode(const char *spec, uint8_t bytes[BUFFER], size_t *len)
+{
+    static const double x[] = { 1, -2, 3, -4 };
+    p2p_compressor *compressor;
+
+    ck_ok(p2p_compressor_new(&compressor, spec, &(p2p_shape){ 4, P2P_F64, 1 }));
+    ck_ok(p2p_compressor_encode(compressor, (p2p_view){ x, 4, P2P_F64 }, &env, bytes, BUFFER, len));
+    return compressor;
+}
+
+/* The header is made to agree with the length. */
+static p2p_status
+unframe(p2p_compressor *compressor, uint8_t *frame, size_t len)
+{
+    uint8_t lean[BUFFER];
+
+    frame[P2PI_FRAME_HEAD - sizeof(uint32_t)] = (uint8_t)(len - P2PI_FRAME_HEAD);
+    return p2p_compressor_unframe(compressor, &env, frame, len, lean, sizeof lean, &len);
+}
+
+START_TEST(a_container_has_exactly_its_frames)
+{
+    uint8_t lean[BUFFER], frame[BUFFER] = { 0 };
+    size_t len;
+    p2p_compressor *compressor = encode("layers(sign,sizes=2/2)", lean, &len);
+
+    ck_ok(p2p_compressor_frame(compressor, &env, lean, len, frame, sizeof frame, &len));
+    ck_ok(unframe(compressor, frame, len));
+    ck_refused(p2p_compressor_unframe(compressor, &env, frame, len - 1, lean, sizeof lean, &(size_t){ 0 }),
+               P2P_EPROTO, "after its header");
+    ck_refused(unframe(compressor, frame, P2PI_FRAME_HEAD - 1), P2P_EPROTO, "shorter than its header");
+    ck_refused(unframe(compressor, frame, len + 1), P2P_EPROTO, "left over");
+    ck_refused(unframe(compressor, frame, P2PI_FRAME_HEAD), P2P_EPROTO, "number of frames");
+    frame[P2PI_FRAME_HEAD]++;
+    ck_refused(unframe(compressor, frame, len), P2P_EPROTO, "number of frames");
+    memmove(frame + P2PI_FRAME_HEAD + 1, frame + P2PI_FRAME_HEAD, len - P2PI_FRAME_HEAD);
+    memcpy(frame + P2PI_FRAME_HEAD, (uint8_t[]){ 0x82, 0 }, 2); /* an overlong code for 2 */
+    ck_refused(unframe(compressor, frame, len + 1), P2P_EPROTO, "number of frames");
+    p2p_compressor_destroy(&compressor);
+}
+END_TEST
+
+START_TEST(a_sparse_message_has_no_more_values_than_its_compressor_keeps)
+{
+    uint8_t bytes[BUFFER];
+    size_t len;
+    p2p_compressor *compressor = encode("topk:k=2", bytes, &len);
+
+    bytes[0] |= P2PI_FLAG_SPARSE;
+    bytes[1] = 3;
+    ck_refused(p2p_compressor_check(compressor, &env, bytes, len), P2P_EPROTO, "number of values");
+    p2p_compressor_destroy(&compressor);
+}
+END_TEST
+
+START_TEST(a_small_float_is_a_number)
+{
+    uint8_t bytes[BUFFER];
+    size_t len;
+    p2p_compressor *compressor = encode("fp:type=e4m3,code=fixed", bytes, &len);
+
+    bytes[len - 1] = 0x7f; /* NaN */
+    ck_refused(p2p_compressor_check(compressor, &env, bytes, len), P2P_EPROTO, "does not represent any value");
+    p2p_compressor_destroy(&compressor);
+}
+END_TEST
+
+Suite *guards_suite(void);
+
+Suite *
+guards_suite(void)
+{
+    Suite *suite = suite_create("guards");
+    TCase *in_run = tcase_create("guards-in-a-run"), *alone = tcase_create("guards");
+
+    tcase_add_checked_fixture(in_run, set_up, tear_down);
+    tcase_add_test(in_run, only_a_neighbour_may_send_a_heartbeat);
+    tcase_add_test(in_run, a_vector_needs_the_dimension_and_a_round_that_is_not_over);
+    tcase_add_test(in_run, the_state_of_another_attempt_or_session_is_ignored);
+    tcase_add_test(in_run, a_skip_leads_forwards_and_stays_within_the_run);
+    tcase_add_test(in_run, a_link_state_update_names_an_edge_of_the_graph);
+    tcase_add_test(in_run, a_check_has_its_exact_length_and_existing_nodes);
+    tcase_add_test(in_run, a_preconditioner_cannot_claim_a_longer_sketch_than_it_carries);
+    tcase_add_test(in_run, a_roster_has_a_leader_and_a_distance_within_the_swarm);
+    tcase_add_test(in_run, a_welcome_has_as_many_numbers_as_the_node_expects);
+    tcase_add_test(in_run, a_model_is_neither_too_short_nor_too_long);
+    tcase_add_test(in_run, peer_records_have_a_digest_and_a_limited_length);
+    tcase_add_test(alone, a_peer_record_has_a_body_and_an_existing_seat);
+    tcase_add_test(in_run, a_post_comes_from_its_author_in_a_batch_of_limited_length);
+    tcase_add_test(in_run, a_whitening_matrix_is_complete);
+    tcase_add_test(alone, a_claim_has_a_limited_number_of_witnesses);
+    tcase_add_test(in_run, a_relayed_message_ends_within_its_packet);
+    tcase_add_test(alone, a_page_fits_into_its_tray);
+    tcase_add_test(alone, a_container_has_exactly_its_frames);
+    tcase_add_test(alone, a_sparse_message_has_no_more_values_than_its_compressor_keeps);
+    tcase_add_test(alone, a_small_float_is_a_number);
+    suite_add_tcase(suite, in_run);
+    suite_add_tcase(suite, alone);
+    return suite;
+}
