@@ -9,6 +9,9 @@
 static const double FIRST_LENGTH_DIVISOR = 100;
 /* Minimum initial r, in the units of x, if x_0 gives no hint of those units. */
 static const double FALLBACK_LENGTH = 1e-4;
+/* Factor by which r grows per round from a tiny x_0, and the rounds that suffice to get from `shortest` to the above. */
+static const double SEARCH_RISE = 32;
+enum { SEARCH_ROUNDS = 16 };
 /* Two points count as equal up to this relative distance. */
 static const double SAME_POINT = 1e-6;
 /* wish = WISH_FACTOR distance / sqrt(H (round + WISH_DELAY)), with rounds from 0. */
@@ -104,6 +107,22 @@ length_for(double distance, double local, uint32_t round)
     return WISH_FACTOR * distance / sqrt(local * (round + WISH_DELAY));
 }
 
+/*
+ * A tiny x_0 may show the units of the problem, or may be just a residue, from which the usual rule would need hundreds
+ * of rounds to recover. In the first rounds, r therefore grows quickly for as long as descent leads outwards, up to
+ * the length with which a run from 0 begins. Returns the resulting lower limit of r.
+ * Test: test_a_tiny_initial_point_is_as_good_as_zero.
+ */
+static double
+least_length(const p2pi_noisy_step *self, const p2p_context *m, bool leads_outwards)
+{
+    if (m->round >= SEARCH_ROUNDS || !leads_outwards)
+        return shortest;
+    const double first = p2p_vec_norm2(p2p_view_of(self->origin)) / sqrt((double)m->x.dim) / FIRST_LENGTH_DIVISOR;
+
+    return first > 0 && first < FALLBACK_LENGTH ? fmin(SEARCH_RISE * self->r, FALLBACK_LENGTH) : shortest;
+}
+
 void
 p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_context *m, double local, const p2p_edge *edges, size_t count)
 {
@@ -112,7 +131,7 @@ p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_context *m, double local
     mix(self, edges, count);
     self->b *= BRAKE_MEMORY;
     if (self->follows == 0)
-        self->r = fmax(fmin(wish, self->b > 0 ? LENGTH_RISE * self->r : self->r), shortest);
+        self->r = fmax(fmin(wish, self->b > 0 ? LENGTH_RISE * self->r : self->r), least_length(self, m, self->b > 0));
 }
 
 /* If no distance is gained, r decays like 1 / sqrt(round), as `wish` does at a constant distance. */
@@ -126,7 +145,7 @@ p2pi_noisy_step_update_by_gain(p2pi_noisy_step *self, const p2p_context *m, bool
     *distance = now;
     self->b *= BRAKE_MEMORY;
     if (self->follows == 0)
-        self->r = fmax(fmin(fmin(earned, wish), LENGTH_RISE * self->r), shortest);
+        self->r = fmax(fmin(fmin(earned, wish), LENGTH_RISE * self->r), least_length(self, m, leads_outwards));
 }
 
 p2p_status
