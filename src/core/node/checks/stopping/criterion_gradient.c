@@ -10,6 +10,11 @@
 /* A Newton step below this many rounding errors of x, in the preconditioned norm, is noise. Chosen empirically. */
 enum { STEP_ROUNDINGS = 16 };
 
+/* A mean cross-entropy below this means that every row is predicted almost perfectly. */
+static const double SEPARATED_LOSS = 1e-8;
+/* Relative sizes of a Newton step that still moves an entry of x, but no longer lowers the loss. Chosen empirically. */
+static const double MOVING_ENTRY = 1e-2, IDLE_DECREMENT = 1e-7;
+
 /*
  * Returns true if numerical noise prevents further progress. For a variational inequality a stall is not sufficient
  * evidence, because it can also occur far from the solution.
@@ -50,6 +55,40 @@ discount_offset(p2pi_optimality *self, p2pi_assessment *a)
     a->goal = goal;
 }
 
+/* Report a point as stationary if this measure meets both the goal and a given tolerance. */
+static void
+accept_if_below(const p2pi_optimality *self, double measure, double goal, p2pi_assessment *a)
+{
+    goal = fmin(goal, self->node->values->tolerance);
+    if (!(measure <= goal))
+        return;
+    a->found = (p2pi_findings){
+        .measure_value = measure, .goal = goal, .duality_gap = NAN, .measure = P2P_MEASURE_GRADIENT
+    };
+    a->measure_value = measure;
+    a->goal = goal;
+}
+
+/*
+ * On separable data, an unpenalised classifier has no minimiser. Its gradient and curvature vanish together as x
+ * grows, so only rounding errors would end the run. If all rows are separable, the loss tends to 0 and bounds the
+ * slope of each row, so it serves as the measure of stationarity. If only some classes of a softmax model are, no two
+ * checks agree on the curvature, and the residual decides once two checks have brought no progress.
+ * Test: test_separable_data_end_promptly.
+ */
+static void
+accept_separation(const p2pi_optimality *self, p2pi_assessment *a)
+{
+    const p2pi_newton_result *e = &a->estimate;
+    const double goal = p2pi_residual_goal(self->problem);
+    const bool is_softmax = self->problem->labels.classes != NULL;
+    const bool is_idle = is_softmax && e->error > MOVING_ENTRY && e->progress <= fmax(goal, IDLE_DECREMENT);
+
+    if (is_idle && !e->is_confirmed && self->s->history.since > 1 && (self->flags & P2PI_CHECKS_CYCLES))
+        accept_if_below(self, e->residual, goal, a);
+    accept_if_below(self, self->s->evidence.value / self->s->evidence.weight, SEPARATED_LOSS, a);
+}
+
 /*
  * Use the error bound if the problem provides one, and otherwise the residual. If that misses the goal and the
  * curvature was measured, try the Newton estimate. A success without a bound is then corrected for any offset in x.
@@ -65,5 +104,7 @@ p2pi_assess_gradient(p2pi_optimality *self, p2pi_assessment *a)
         P2P_TRY(p2pi_assess_newton(self, a));
     if (p2pi_meets_goal(a) && a->found.measure != P2P_MEASURE_BOUND)
         discount_offset(self, a);
+    if (self->problem->labels.loss == P2PI_CROSS_ENTROPY && !self->problem->has_penalty)
+        accept_separation(self, a);
     return P2P_OK;
 }
