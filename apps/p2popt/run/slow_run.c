@@ -11,6 +11,7 @@
 #include <string.h>
 
 enum { DENSE_MAX = 256, DIGITS = 20, LARGE_CONDITION = 100, SLOW_MIXING = 20 };
+enum { SHORT_RUN = 1000 }; /* rounds that a run with a good step size may well need */
 
 /* From this relative squared error on, a message carries more noise than signal, and gossip is several times slower. */
 static const double COARSE_ERROR = 1;
@@ -249,7 +250,10 @@ explain_graph(const slow_run *run, double gap, FILE *out)
 static void
 explain_method(const slow_run *run, double condition, FILE *out)
 {
-    if (isnan(condition))
+    if (run->rounds < SHORT_RUN && !run->has_stalled && !run->no_better)
+        terminal_line(out, "slow: the run reached its round limit before it could converge. Try more --rounds, or "
+                           "omit that option");
+    else if (isnan(condition))
         terminal_line(out, "slow: the condition number is unknown. Try %s, or p2popt tune for the step size",
                       first_remedy(run, "another method"));
     else
