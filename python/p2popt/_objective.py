@@ -61,6 +61,7 @@ class Objective:
         self._model: _LinearModel | None = None
         self._check_model: _LinearModel | None = None
         self._begins_check = True
+        self.start: np.ndarray | None = None  # the initial point, once the node has made it feasible
         self.is_noisy = False  # a finite difference has encountered noise
 
     def begin_check(self) -> None:

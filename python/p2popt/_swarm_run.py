@@ -34,7 +34,7 @@ class SwarmRun:
         on_report = ffi.callback("void(void *, p2p_report *)", self._report, onerror=self._fail)
         problem_of = ffi.callback("p2p_status(void *, size_t, p2p_problem **)", self._problem_of, onerror=self._fail)
         watch = sized("p2p_monitor_config", nodes=len(self._swarm), dim=self.x.size, on_round=on_round)
-        watch.objective, watch.ignored = self._objective, self.is_byzantine
+        watch.objective, watch.ignored, watch.start = self._objective, self.is_byzantine, start
         watch.quality = "accuracy" in self.FIELDS
         self._monitor = new("p2p_monitor", lib.p2p_monitor_new, watch)
         attack = ffi.new("char[]", byzantine.encode()) if byzantine else ffi.NULL

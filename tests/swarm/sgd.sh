@@ -92,9 +92,10 @@ check "the default learns from that column" centres
 
 fails_to_learn() {
     ! run $heart --rounds 3 --method cold --step 'auto*1000' && said run.json "not converged" &&
-        run $heart --rounds 3 --method cold --step 1000
+        ! run $heart --rounds 3 --method cold --step 1000 && said run.json "not converged" &&
+        run $heart --rounds 3 --method cold --step 1000 --tolerance 0
 }
-check "an automatic step size must lower the loss" fails_to_learn
+check "a loss that has risen fails the run, except with a given step size and the tolerance 0" fails_to_learn
 
 links_choose() {
     set -- --data sample:digits --problem mlp --rounds 20 --tolerance 0

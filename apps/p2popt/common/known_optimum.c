@@ -10,6 +10,7 @@
 
 enum { SOLVER_MOST = 4096 }; /* entries, unless the user asks for the solver */
 enum { SHORT_RUN = 100 };    /* rounds */
+static const double VANISHED_LOSS = 1e-6;
 
 static p2p_status
 check_entries(const char *path, const p2p_array *x)
@@ -135,12 +136,14 @@ solve(p2p_objective *f)
 {
     const size_t dim = p2p_objective_dim(f);
     double *x = calloc(dim, sizeof *x);
+    p2p_solver_result result = { .size = sizeof result };
     p2p_status st;
 
     if (x == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for an optimum of %zu entries", dim);
-    st = local_objective_solve(f, (p2p_solver_config){ 0 }, x, NULL);
-    if (st == P2P_OK)
+    st = local_objective_solve(f, (p2p_solver_config){ 0 }, x, &result);
+    /* Separable data have no optimum, and no run comes within a relative distance of the infimum 0. */
+    if (st == P2P_OK && !(result.warning != NULL && result.value < VANISHED_LOSS))
         st = p2p_objective_set_solution(f, x);
     free(x);
     return st;
@@ -180,7 +183,9 @@ find(const char *wish, const p2p_swarm *swarm, p2p_objective *f, bool may_solve)
         return solve_on_request(f);
     if (strcmp(wish, "auto") != 0)
         return read_solution(wish, f);
-    if (find_shipped(swarm, p2p_problem_spec(local_objective_first(f)), path, sizeof path))
+    const bool has_bounds = p2p_problem_flags(local_objective_first(f)) & P2P_PROBLEM_PROX;
+
+    if (!has_bounds && find_shipped(swarm, p2p_problem_spec(local_objective_first(f)), path, sizeof path))
         return read_solution(path, f);
     if (may_solve)
         solve_if_unique(f);

@@ -110,9 +110,17 @@ saving_claim_result(const saving_arguments *arguments, const char *output, const
 /* ---- the node */
 
 p2p_status
+saving_read_start(saving_arguments *arguments)
+{
+    if (arguments->start == NULL || arguments->model != NULL)
+        return P2P_OK;
+    return p2p_model_read(&arguments->model, arguments->start);
+}
+
+p2p_status
 saving_prepare(saving_arguments *arguments, p2p_node_config *config, p2p_table_config *table)
 {
-    const p2p_status st = arguments->start != NULL ? p2p_model_read(&arguments->model, arguments->start) : P2P_OK;
+    const p2p_status st = saving_read_start(arguments);
 
     table->start = arguments->model;
     config->checkpoint = arguments->folder;

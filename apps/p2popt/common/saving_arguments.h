@@ -22,7 +22,7 @@ typedef struct {
     uint32_t every;    /* as in p2p_node_config */
     int resume;        /* as in p2p_node_config */
     const char *start; /* file of a model; NULL: none */
-    p2p_model *model;  /* its content, after saving_prepare */
+    p2p_model *model;  /* its content, after saving_read_start or saving_prepare */
 } saving_arguments;
 
 /** Returns true if the option is one of these, and then takes its argument. */
@@ -36,6 +36,8 @@ void saving_record_result(const saving_arguments *arguments, const char *output,
 /** Returns true if the run resumes, and has written this file and model.json. A stale mark is deleted. */
 bool saving_claim_result(const saving_arguments *arguments, const char *output, const char *name);
 
+/** Read the model of --start, if there is one and it has not been read yet. It fails like p2p_model_read. */
+p2p_status saving_read_start(saving_arguments *arguments);
 /** Copy the arguments to the config of a node, which borrows the model. It fails like p2p_model_read. */
 p2p_status saving_prepare(saving_arguments *arguments, p2p_node_config *config, p2p_table_config *table);
 void saving_clear(saving_arguments *arguments);

@@ -12,10 +12,10 @@ typedef struct {
     int has_terminal;
 
     /* private */
-    int was_allowed;  /* by the dialogue */
-    int was_accepted; /* by the dialogue */
-    size_t findings;  /* disclosure risks that the operator has not accepted */
-    char reason[512]; /* why the run needs that consent */
+    int was_allowed;   /* by the dialogue */
+    int was_accepted;  /* by the dialogue */
+    size_t findings;   /* disclosure risks that the operator has not accepted */
+    char reason[1024]; /* why the run needs that consent */
 } offer_review;
 
 /** The `agree` callback of p2p_meeting. It also fails if the site's data set does not match the offer. */

@@ -9,7 +9,7 @@ enum { OPTION_LIMITS = 650, OPTION_ALLOW_UNMASKED, OPTION_DRY_RUN, OPTION_ACCEPT
 /* clang-format off */
 #define SITE_OPTIONS                                                                                                 \
     OPTION_GROUP("Privacy of local data"),                                                                        \
-    { "limits", OPTION_LIMITS, "LIMITS", "this site's disclosure control limits [rows=11,sites=1,level-rows=3,sums=200]" },            \
+    { "limits", OPTION_LIMITS, "LIMITS", "this site's disclosure control limits [rows=11,sites=1,level-rows=3,sums=200]; allow-identifiers=yes sends categories that seem to identify people" },            \
     { "accept-findings", OPTION_ACCEPT_FINDINGS, NULL, "accept the disclosure risks that a study reports for this site's records" },   \
     OPTION_GROUP(GROUP_COMMON),                                                                                      \
     { "dry-run", OPTION_DRY_RUN, NULL, "print everything that would leave this site, and send nothing" },            \

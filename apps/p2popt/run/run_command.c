@@ -227,6 +227,8 @@ open_monitor(local_run *run)
     P2P_TRY(known_optimum(run->request.optimum, run->swarm, run->objective));
     for (size_t rank = 0; rank < run->nodes; rank++)
         run->shards[rank] = p2p_objective_shard(run->objective, rank);
+    P2P_TRY(saving_read_start(&run->request.saving));
+    config.start = run->request.saving.model;
     config.dim = p2p_objective_dim(run->objective);
     config.objective = run->objective;
     config.quality = !run->request.quiet || run->request.output != NULL || run->page.wanted;
@@ -335,7 +337,6 @@ run_here(local_run *run)
     if (st == P2P_OK)
         st =
             p2p_swarm_run(&config, run->request.transport, NULL, shares_problems(run) ? shared_problem : NULL, &stop);
-    saving_clear(&run->request.saving);
     return st;
 }
 
@@ -404,6 +405,7 @@ run(int argc, char **argv)
     last_model_clear(&run.model);
     failure_reasons_destroy(&run.reasons);
     p2p_monitor_destroy(&run.monitor);
+    saving_clear(&run.request.saving);
     p2p_objective_destroy(&run.objective);
     p2p_swarm_destroy(&run.swarm);
     free(run.is_byzantine);

@@ -51,6 +51,7 @@ typedef struct {
     int quality;                  /* 1 to measure accuracies too, at the cost of another pass over the data */
     p2p_monitor_fn *on_round;     /* may be NULL */
     void *user;
+    const struct p2p_model *start; /* borrowed; the model from which the run starts, or NULL */
 } p2p_monitor_config;
 
 /**
@@ -98,6 +99,12 @@ P2P_API size_t p2p_monitor_result(const p2p_monitor *self, double *x, p2p_end *e
  * @return the length of the array; 0 without a robust aggregator.
  */
 P2P_API size_t p2p_monitor_shares(p2p_monitor *self, const p2p_site_share **shares);
+
+/**
+ * Return 1 if a loss is clearly worse than the initial loss, as defined in p2popt-verdict(7). The monitor applies this
+ * test to its objective. It is also available to callers that evaluate the global loss themselves.
+ */
+P2P_API int p2p_monitor_loss_has_risen(double start_value, double value);
 
 #ifdef __cplusplus
 }

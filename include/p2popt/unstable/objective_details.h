@@ -9,11 +9,11 @@ extern "C" {
 #endif
 
 /**
- * Adapt the objective to a Byzantine-robust swarm. If `max-byzantine` is nonzero, replace the node weights by those
- * of p2p_swarm_weights, which discards the reference solution. If the aggregator can use a column preconditioner,
- * also compute it and attach it to the shards.
+ * Adapt the objective to a swarm. A linear or softmax model takes the bounds in the method's option `prox`. If
+ * `max-byzantine` is nonzero, replace the node weights by those of p2p_swarm_weights, which discards the reference
+ * solution. If the aggregator can use a column preconditioner, also compute it and attach it to the shards.
  *
- * @return P2P_OK; P2P_ENOMEM; an error of p2p_swarm_weights.
+ * @return P2P_OK; P2P_ENOMEM; P2P_EINVAL or P2P_EPARSE for an unsuitable `prox`; an error of p2p_swarm_weights.
  */
 P2P_API p2p_status p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm);
 

@@ -10,6 +10,9 @@
  *     level-rows=3    minimum number of rows for each level that occurs at this site
  *     sums=200        maximum number of sums released from this data set, over all studies
  *
+ * Outside a study, the further option allow-identifiers=yes lets the node send categories that seem to identify
+ * people. "none" does not imply it.
+ *
  * In a study, `rows` and `level-rows` are hard limits only if given explicitly. Falling below their defaults is
  * reported as a disclosure risk instead. No limits apply in a swarm with a single node.
  *
@@ -28,11 +31,11 @@ extern "C" {
 
 /** The result of p2p_node_disclose. The caller must set `size`. */
 typedef struct {
-    size_t size;       /* sizeof(p2p_disclosure) */
-    char *text;        /* human-readable list of everything that would leave the site; release with free() */
-    char consent[512]; /* why allow_unmasked is required (even if already set), or "" if it is not */
-    p2p_error refusal; /* the first limit that the data violate; its status is P2P_OK if there is none */
-    size_t findings;   /* number of a study's disclosure risks listed in `text`; any requires accept_findings */
+    size_t size;        /* sizeof(p2p_disclosure) */
+    char *text;         /* human-readable list of everything that would leave the site; release with free() */
+    char consent[1024]; /* why allow_unmasked is required (even if already set), or "" if it is not */
+    p2p_error refusal;  /* the first limit that the data violate; its status is P2P_OK if there is none */
+    size_t findings;    /* number of a study's disclosure risks listed in `text`; any requires accept_findings */
 } p2p_disclosure;
 
 /**

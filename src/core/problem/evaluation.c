@@ -108,9 +108,15 @@ p2p_problem_start(p2p_problem *self, p2p_vec x)
 p2p_status
 p2pi_problem_start_in(p2p_problem *self, const p2pi_scales *scales, p2p_vec x)
 {
+    /* With any method, a regression network would ruin its hidden units on the way to labels far from 0. */
+    const bool is_regression_network = (self->flags & P2P_PROBLEM_NONCONVEX) && self->labels.loss == P2PI_SQUARES;
+
     P2P_TRY(p2p_problem_start(self, x));
-    if (scales != NULL && scales == self->for_sgd)
-        p2pi_scales_to_x(scales, p2p_view_of(x), x);
+    if (self->for_sgd == NULL || (scales != self->for_sgd && !is_regression_network))
+        return P2P_OK;
+    /* Only the intercepts move, so x stays within its bounds. */
+    p2pi_scales_uncentre(self->for_sgd, x);
+    p2pi_scales_add_origin(self->for_sgd, x);
     return P2P_OK;
 }
 
@@ -143,4 +149,13 @@ p2p_problem_duality_gap(p2p_problem *self, p2p_view z, p2p_view f, double *gap)
         return p2pi_call_lacks(self, "bounded set");
     *gap = p2p_vec_dot(f, z) - p2pi_domain_lowest(&self->domain, f);
     return P2P_OK;
+}
+
+bool
+p2pi_loss_has_risen(double start_value, double value)
+{
+    /* Minibatch noise leaves a run that starts at the optimum up to a few per cent above it. Chosen empirically. */
+    static const double NOISE_MARGIN = 0.1;
+
+    return isnan(start_value) ? isinf(value) : !(value <= start_value + NOISE_MARGIN * fabs(start_value));
 }

@@ -2,6 +2,7 @@
 #include "core/base/grow.h"
 #include "core/base/text.h"
 #include "tables/data/guesses.h"
+#include "tables/data/table/column_verdict.h"
 #include "tables/disclosure/disclosure_control.h"
 #include "tables/disclosure/leverages.h"
 
@@ -9,7 +10,7 @@
 #include <p2popt/unstable/table.h>
 #include <stdlib.h>
 
-enum { NAMED_ROWS_MAX = 10, CLOSE_ROWS_MAX = 4, FEW_CODES = 10, MANY_CODES = 30 };
+enum { NAMED_ROWS_MAX = 10, CLOSE_ROWS_MAX = 4 };
 
 /* The weights of an honest fit can raise this leverage until its row stands out. */
 static const double notable_leverage = 0.2;
@@ -86,7 +87,7 @@ report(row_test *self, bool refuses, const char *format, ...)
 
 /* ---- identifiers */
 
-/* Codes repeat if a person has several rows, so they must also pass the test for integers, which uses the name. */
+/* The second test covers the whole file, because a cohort may contain only a few of its people. */
 static bool
 identifies_people(const row_test *self, size_t column)
 {
@@ -105,7 +106,7 @@ identifies_people(const row_test *self, size_t column)
                 j++;
             codes += j < site->rows;
         }
-        if ((codes >= FEW_CODES && codes == site->rows) || (codes >= MANY_CODES && 2 * codes > site->rows))
+        if (p2pi_categories_are_identifiers(c->source, codes, site->rows))
             return true;
     }
     for (size_t j = 0; j < site->file_rows; j++)

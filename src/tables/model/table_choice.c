@@ -252,7 +252,6 @@ choose_problem(chooser *self)
 static bool
 label_needs_text(const chooser *self)
 {
-    const p2pi_problem_vt *problem = p2pi_problem_named(self->choice.problem_spec.s);
     const p2pi_column_facts *c = &self->survey.columns[0];
     const p2pi_classes classes = p2pi_classes_of(c->values, c->distinct_numbers);
     size_t count = 0;
@@ -260,7 +259,7 @@ label_needs_text(const chooser *self)
 
     if (is_text(self, 0))
         return p2pi_column_verdict(&self->survey, 0) == P2PI_COLUMN_CODES;
-    if (problem == NULL || !p2pi_problem_has_classes(problem) || is_given(self, "trials"))
+    if (!p2pi_problem_has_classes(self->choice.problem_spec.s) || is_given(self, "trials"))
         return false;
     return c->distinct_numbers <= P2PI_SURVEY_DISTINCT &&
            p2pi_classes_numbers(&classes, &count, &scale, &shift) != P2P_OK;

@@ -28,6 +28,32 @@ find_for_study(p2pi_consent *out, const p2pi_site *site)
                    "the other site can compute the counts and the sums of this site alone");
 }
 
+/* No rule recognises every identifier, so the operator must see which columns have their values sent. */
+static void
+add_categories(p2pi_consent *self, const p2pi_profile *profile)
+{
+    enum { LIST_BYTES = 200 }; /* leaves room for all other reasons */
+    char list[LIST_BYTES] = "";
+    size_t more = 0;
+
+    for (size_t i = 0; i < profile->count; i++) {
+        const p2pi_mention mention = p2pi_profile_mention(profile, i);
+        const char *name = profile->columns[i].name != NULL ? profile->columns[i].name : mention.s;
+
+        if (profile->columns[i].level_count == 0)
+            continue;
+        if (strlen(list) + strlen(name) + sizeof ", " > sizeof list)
+            more++;
+        else
+            p2pi_text_append(list, sizeof list, "%s%s", list[0] != '\0' ? ", " : "", name);
+    }
+    if (list[0] != '\0' || more > 0)
+        p2pi_text_append(self->why, sizeof self->why, "; category names are sent to all sites for these columns: %s",
+                         list);
+    if (more > 0)
+        p2pi_text_append(self->why, sizeof self->why, " and %zu more, which a dry run lists", more);
+}
+
 static void
 find_for_other_run(p2pi_consent *out, const p2pi_site *site)
 {
@@ -39,6 +65,8 @@ find_for_other_run(p2pi_consent *out, const p2pi_site *site)
     if ((site->swarm->values.problem.traits & P2P_SPEC_VALUES) && !site->swarm->values.is_first_order)
         add_reason(out, "one site may compute Newton steps from the summed Jacobians",
                    "it learns the matrix of the game, and a neighbour may learn this site's matrix");
+    if (site->scan != NULL)
+        add_categories(out, &site->scan->profile);
     if (site->swarm->values.seats > 0)
         add_reason(out, "the swarm has dynamic membership",
                    "the holder of the admitting key can add members without asking");

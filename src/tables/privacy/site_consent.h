@@ -7,7 +7,7 @@
 #include "tables/privacy/site_limits.h"
 
 typedef struct {
-    char why[512]; /* the reason, and what the other sites can compute. "": the run needs no consent */
+    char why[1024]; /* the reason, and what the other sites can compute. "": the run needs no consent */
 } p2pi_consent;
 
 /** Determine why a node with local data requires consent, if it does. */

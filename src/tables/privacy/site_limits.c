@@ -5,13 +5,14 @@
 #include "core/swarm/run_plan.h"
 #include "core/swarm/seats.h"
 #include "tables/data/data_read.h"
+#include "tables/data/table/column_verdict.h"
 #include "tables/problems/built_in.h"
 
 #include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 
 typedef struct {
-    int64_t rows, sites, level_rows, sums;
+    int64_t rows, sites, level_rows, sums, allow_identifiers;
 } limits_param;
 
 static const p2p_option options[] = {
@@ -20,6 +21,8 @@ static const p2p_option options[] = {
     { "level-rows", P2P_OPT_INT, "3", "1", "1e9", "minimum rows per level", offsetof(limits_param, level_rows) },
     { "sums", P2P_OPT_INT, "200", "0", "1e9", "maximum number of sums over all studies of the data set",
       offsetof(limits_param, sums) },
+    { "allow-identifiers", P2P_OPT_BOOL, "no", NULL, NULL, "send categories that seem to identify people",
+      offsetof(limits_param, allow_identifiers) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 static const p2p_entry entry = { "limits", "the limits of a site", "", options, sizeof(limits_param) };
@@ -33,11 +36,13 @@ p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int 
     limits_param given;
 
     *out = (p2pi_site_limits){ 1, 1, 1, .sums = SIZE_MAX };
+    out->allows_identifiers = !is_site || p2p_swarm_size(config->swarm) == 1;
     if (strcmp(text, "none") == 0)
         return P2P_OK;
     P2P_TRY(p2pi_spec_parse("site", &entry, p2pi_span_of(text), &given));
     if (p2p_swarm_size(config->swarm) == 1)
         return P2P_OK;
+    out->allows_identifiers = given.allow_identifiers != 0;
     out->rows = (size_t)given.rows;
     out->level_rows = (size_t)given.level_rows;
     out->sums = (size_t)given.sums;
@@ -153,16 +158,52 @@ check_names(const p2pi_site_limits *self, p2pi_scan *scan, p2pi_breach *breach)
     return P2P_OK;
 }
 
+/* The options text and use, and the list of columns, silence the scan, but they come from the shared configuration. */
+static bool
+is_identifier(const p2pi_scan *scan, size_t i)
+{
+    const p2pi_column_profile *c = &scan->profile.columns[i];
+
+    if (c->tally_count == 0 || !p2pi_scan_is_table(scan))
+        return false;
+    return p2pi_categories_are_identifiers(c->name, c->tally_count, scan->rows) ||
+           (i > 0 &&
+            strcmp(scan->identifier.s, p2pi_column_title(&scan->table.grid, scan->table.roles.used[i]).s) == 0);
+}
+
+/* The codes of a numeric column only serve to compare the sites, so the run can do without them. */
+static void
+forget_identifying_codes(p2pi_scan *scan)
+{
+    for (size_t i = 1; i < scan->profile.count; i++)
+        if (scan->profile.columns[i].level_count == 0 && is_identifier(scan, i))
+            scan->profile.columns[i].tally_count = 0;
+}
+
+/* A person with several rows passes the limit level-rows, and would get a coefficient that reveals their outcome. */
+static p2p_status
+check_identifiers(const p2pi_scan *scan)
+{
+    for (size_t i = 0; i < scan->profile.count; i++)
+        if (scan->profile.columns[i].level_count > 0 && is_identifier(scan, i))
+            return p2p_fail(
+                P2P_EREFUSED,
+                "%s seems to identify people, so its values must not leave the site: start that node with `limits` "
+                "allow-identifiers=yes if they are harmless, or leave it out with skip=COLUMN",
+                p2pi_profile_mention(&scan->profile, i).s);
+    return P2P_OK;
+}
+
 void
 p2pi_site_limits_apply(const p2pi_site_limits *self, const p2p_swarm *swarm, p2pi_scan *scan, p2pi_breach *breach)
 {
-    const p2pi_problem_vt *problem = p2pi_problem_row(&swarm->values.problem);
     p2p_status st;
 
     *breach = (p2pi_breach){ .error.status = P2P_OK };
-    if (problem == NULL ||
-        !p2pi_problem_has_classes(problem)) /* the labels of a regression must not leave the site */
+    if (!p2pi_problem_has_classes(swarm->values.problem.s)) /* the labels of a regression must not leave the site */
         p2pi_profile_forget_classes(&scan->profile);
+    if (!self->allows_identifiers)
+        forget_identifying_codes(scan);
     p2pi_profile_forget_rare_codes(&scan->profile, self->level_rows);
     if (self->level_rows > 1)
         p2pi_column_sizes_forget_rare_means(&scan->profile.sizes, (double)scan->profile.rows,
@@ -172,6 +213,8 @@ p2pi_site_limits_apply(const p2pi_site_limits *self, const p2p_swarm *swarm, p2p
         st = check_rows(self, scan, breach);
     if (st == P2P_OK)
         st = check_names(self, scan, breach);
+    if (st == P2P_OK && !self->allows_identifiers)
+        st = check_identifiers(scan);
     if (st == P2P_OK)
         return;
     breach->error.status = st;

@@ -14,6 +14,7 @@ typedef struct {
     size_t rows, sites, level_rows;
     size_t sums;                       /* over all studies of the data set */
     bool gives_rows, gives_level_rows; /* the operator has given this limit */
+    bool allows_identifiers;           /* as the names of categories */
 } p2pi_site_limits;
 
 /**

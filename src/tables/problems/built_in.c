@@ -28,16 +28,6 @@ p2pi_problem_entry(size_t i)
     return i < MEMBERS ? &members[i]->entry : NULL;
 }
 
-const p2pi_problem_vt *
-p2pi_problem_named(const char *spec)
-{
-    p2pi_span name, options;
-    size_t index;
-
-    p2pi_spec_split(p2pi_span_of(spec), &name, &options);
-    return p2pi_spec_find("problem", name, p2pi_problem_entry, &index) == P2P_OK ? members[index] : NULL;
-}
-
 p2p_status
 p2pi_problem_spec(const char *text, p2p_spec *out)
 {
@@ -47,6 +37,15 @@ p2pi_problem_spec(const char *text, p2p_spec *out)
     out->traits = (members[i]->traits & P2PI_PROBLEM_VALUES ? P2P_SPEC_VALUES : 0) |
                   (strstr(out->s, "intercept=0") != NULL ? P2P_SPEC_NO_INTERCEPT : 0);
     return P2P_OK;
+}
+
+bool
+p2pi_problem_has_classes(const char *spec)
+{
+    p2p_spec canonical;
+
+    return p2pi_problem_spec(spec, &canonical) == P2P_OK && p2pi_problem_row(&canonical)->accuracy != NULL &&
+           strstr(canonical.s, "loss=squares") == NULL;
 }
 
 /* ---- making */
@@ -157,7 +156,7 @@ open_built_in(p2p_problem *self)
 
     if (self->data != NULL && (traits & P2PI_PROBLEM_VALUES))
         P2P_TRY(refuse_text(&self->data->schema));
-    if (self->data != NULL && self->data->schema.label.level_count > 0 && !p2pi_problem_has_classes(self->vt))
+    if (self->data != NULL && self->data->schema.label.level_count > 0 && !p2pi_problem_has_classes(self->spec))
         return p2p_fail(
             P2P_EINVAL,
             "the labels are text, such as \"%.40s\": expected numbers; csv:label=COLUMN:FILE selects another column",

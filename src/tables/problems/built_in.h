@@ -19,18 +19,11 @@ p2pi_problem_row(const p2p_spec *spec)
     return (const p2pi_problem_vt *)spec->row;
 }
 
-/** The vtable of the problem that a spec names, or NULL. */
-const p2pi_problem_vt *p2pi_problem_named(const char *spec);
-
 /** Index function of the family. */
 const p2p_entry *p2pi_problem_entry(size_t i);
 
-/** Returns true if the labels of the problem are classes. */
-static inline bool
-p2pi_problem_has_classes(const p2pi_problem_vt *vt)
-{
-    return vt->accuracy != NULL;
-}
+/** Returns true if the loss of this spec takes its labels as classes, and false for numbers or an invalid spec. */
+bool p2pi_problem_has_classes(const char *spec);
 
 /* p2p_problem_new finds these two options by their names. It replaces auto before `open`, and applies the weights. */
 enum { P2PI_WEIGHTS_AUTO, P2PI_WEIGHTS_NODES, P2PI_WEIGHTS_SAMPLES };

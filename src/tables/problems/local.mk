@@ -2,6 +2,7 @@ libinternal_la_SOURCES += \
 	%D%/best_constant.c %D%/best_constant.h \
 	%D%/built_in.c %D%/built_in.h \
 	%D%/built_in_parts.c \
+	%D%/coefficient_bounds.c %D%/coefficient_bounds.h \
 	%D%/column_moments.c %D%/column_moments.h \
 	%D%/column_scales.c %D%/column_scales.h \
 	%D%/consensus.c \

@@ -15,18 +15,21 @@
 
 typedef struct {
     double rho;
-    int64_t weights;
+    int64_t intercept, weights;
 } robust_param;
 
 typedef struct {
     robust_param param; /* first: options are parsed into it */
+    p2pi_rows a;        /* with a column of ones for the intercept, which is the last entry of x */
     double *product;    /* scratch for the derivative: twice p + m_i entries */
 } robust_ls;
 
 static size_t
 features_of(const p2p_problem *self)
 {
-    return self->data->rows.cols;
+    const robust_ls *s = self->state;
+
+    return p2pi_rows_width(&s->a);
 }
 
 /* The node's block of y in a vector of all. */
@@ -41,6 +44,8 @@ robust_open(p2p_problem *self)
 {
     robust_ls *s = self->state;
 
+    s->a = self->data->rows;
+    s->a.ones = (int)s->param.intercept;
     self->flags |= P2P_PROBLEM_GAME;
     P2P_TRY(p2pi_problem_layer(self, "x", features_of(self), 1, 0));
     P2P_TRY(p2pi_problem_layer(self, "y", self->data->total, 1, P2P_LAYER_MAX));
@@ -58,7 +63,7 @@ robust_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
     double sum = 0;
     double u[P2PI_BLOCK]; /* A x */
 
-    for (p2pi_pick pick = { idx, 0, 0 }; p2pi_rows_next(&self->data->rows, &pick, m, x, u);) {
+    for (p2pi_pick pick = { idx, 0, 0 }; p2pi_rows_next(&s->a, &pick, m, x, u);) {
         for (size_t i = 0; i < pick.count; i++) {
             const size_t j = p2pi_pick_at(&pick, i);
 
@@ -78,14 +83,14 @@ robust_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, dou
     double u[P2PI_BLOCK]; /* A x */
 
     memset(g, 0, self->dim * sizeof *g);
-    for (p2pi_pick pick = { idx, 0, 0 }; p2pi_rows_next(&self->data->rows, &pick, m, x, u);) {
+    for (p2pi_pick pick = { idx, 0, 0 }; p2pi_rows_next(&s->a, &pick, m, x, u);) {
         for (size_t i = 0; i < pick.count; i++) {
             const size_t j = p2pi_pick_at(&pick, i);
 
             u[i] = share * (u[i] - y[j]);
             own[j] += u[i] + share * s->param.rho * (y[j] - b[j]);
         }
-        p2pi_rows_add(&self->data->rows, pick, u, g);
+        p2pi_rows_add(&s->a, pick, u, g);
     }
 }
 
@@ -100,14 +105,14 @@ multiply(const p2p_problem *self, int transposed, const double *v, double *h)
     double u[P2PI_BLOCK]; /* A x */
 
     memset(h, 0, p * sizeof *h);
-    for (p2pi_pick pick = { NULL, 0, 0 }; p2pi_rows_next(&self->data->rows, &pick, m, v, u);) {
+    for (p2pi_pick pick = { NULL, 0, 0 }; p2pi_rows_next(&s->a, &pick, m, v, u);) {
         for (size_t i = 0; i < pick.count; i++) {
             const double y = v[p + pick.first + i];
 
             h[p + pick.first + i] = share * (sign * u[i] + (s->param.rho - 1) * y);
             u[i] = share * (u[i] - sign * y);
         }
-        p2pi_rows_add(&self->data->rows, pick, u, h);
+        p2pi_rows_add(&s->a, pick, u, h);
     }
 }
 
@@ -180,12 +185,15 @@ robust_constants(p2p_problem *self, double *smoothness, double *convexity)
 static p2p_status
 robust_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
 {
+    const robust_ls *s = self->state;
+
     out->kind = P2P_MODEL_LINEAR;
-    return p2pi_predictor_layer(out, 1, features_of(self), x, NULL);
+    return p2pi_predictor_layer(out, 1, s->a.cols, x, s->a.ones ? x + s->a.cols : NULL);
 }
 
 static const p2p_option robust_options[] = {
     { "rho", P2P_OPT_REAL, "4", "(1", NULL, "penalty for changing a label", offsetof(robust_param, rho) },
+    P2PI_INTERCEPT_OPTION(robust_param, intercept),
     P2PI_WEIGHTS_OPTION(robust_param, weights),
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };

@@ -17,8 +17,11 @@ can_separate(const p2p_problem *self)
 {
     const p2pi_regression_family family = p2pi_regression_of(self)->family;
 
-    if (p2pi_regression_of(self)->lambda > 0 || (self->flags & P2P_PROBLEM_PROX))
+    if (self->has_penalty)
         return false;
+    for (size_t k = 0; self->domain.upper != NULL && k < self->dim; k++)
+        if (isfinite(self->domain.upper[k])) /* a box, unlike the orthant, keeps all coefficients finite */
+            return false;
     return family == P2PI_LOGISTIC || family == P2PI_POISSON || family == P2PI_SOFTMAX;
 }
 

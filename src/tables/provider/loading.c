@@ -7,6 +7,7 @@
 #include "tables/data/data_read.h"
 #include "tables/data/data_summary.h"
 #include "tables/data/empty_columns.h"
+#include "tables/problems/coefficient_bounds.h"
 #include "tables/problems/column_moments.h"
 #include "tables/provider/all_shards.h"
 #include "tables/provider/table_provider.h"
@@ -63,10 +64,28 @@ begin_precond_agreement(p2pi_tables *self)
     return p2pi_moment_agreement_begin(self->provider->agreement, &self->precond, moments, weights.of);
 }
 
+/*
+ * A game has no decaying step size and no loss to test, so with minibatches it would write a noisy model and report
+ * success. Other data than a user's table serve to study methods, where this is expected.
+ */
+static p2p_status
+apply_settings(const p2pi_description *v, p2p_problem *problem)
+{
+    const bool fits_table = problem->vt->describe != NULL && problem->data->whole->is_user_table;
+
+    if (fits_table && (problem->flags & P2P_PROBLEM_GAME) && v->batch > 0)
+        return p2p_fail(P2P_EINVAL,
+                        "`batch` %lld: problem %s cannot fit a table accurately with minibatches: expected 0, or the "
+                        "problem least-squares, which has the same solution",
+                        (long long)v->batch, problem->vt->entry.name);
+    return p2pi_coefficient_bounds_set(problem, &v->method);
+}
+
 /* Sites with local files hand the problem to the node only after agreeing on the preconditioner. */
 static p2p_status
 use_own_problem(p2pi_tables *self)
 {
+    P2P_TRY(apply_settings(self->node->values, self->own_problem));
     if (!has_precond(self, self->own_problem))
         return p2pi_provider_use(self->provider, self->own_problem);
     self->precond.whitener =
@@ -85,6 +104,7 @@ use_own_problem(p2pi_tables *self)
 static p2p_status
 use_given_problem(p2pi_tables *self, const p2p_node_config *config)
 {
+    P2P_TRY(apply_settings(self->node->values, config->problem));
     if (has_precond(self, config->problem))
         self->provider->precond = config->problem->data->precond;
     return p2pi_provider_use_given(self->provider, config);
@@ -421,7 +441,7 @@ test_classes(void *user, const p2pi_profile *sum)
     p2pi_shard_rule rule;
     p2p_status st;
 
-    if (!node->founds_once || classes == 2 || !p2pi_problem_has_classes(p2pi_problem_row(&node->values->problem)))
+    if (!node->founds_once || classes == 2 || !p2pi_problem_has_classes(node->values->problem.s))
         return P2P_OK;
     P2P_TRY(p2pi_partition_check(node->values->shard.s, &rule));
     st = read_on_trial(&rows, self->scan, sum, &rule);

@@ -85,6 +85,8 @@ try_substitute(const p2p_node_config *config, const p2pi_origin *origin, const p
     data->own = rule->own;
     data->whole->is_user_table = p2pi_origin_is_user_table(origin);
     data->is_substitute = 1;
+    if (origin->input.param.scale != P2P_SCALE_NONE) /* any scaling rules out the same constraints */
+        data->schema.scale = P2P_SCALE_STANDARD;
     st = add_auxiliaries(data, &origin->input.param);
     if (st == P2P_OK)
         st = open_problem(&problem, config, data);

@@ -43,7 +43,7 @@ allowed_classes(const p2p_spec *spec)
     const p2pi_problem_vt *problem = p2pi_problem_row(spec);
     const char *given = strstr(spec->s, "classes=");
 
-    if (problem == NULL || !p2pi_problem_has_classes(problem))
+    if (problem == NULL || !p2pi_problem_has_classes(spec->s))
         return 0;
     if (p2pi_option_find(problem->entry.options, p2pi_span_of("classes")) == NULL)
         return 2;

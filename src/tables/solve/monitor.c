@@ -4,6 +4,7 @@
  */
 #include "core/base/host.h"
 #include "core/base/sized.h"
+#include "core/problem/evaluation.h"
 #include "tables/solve/iterates.h"
 #include "tables/solve/last_reports.h"
 #include "tables/solve/objective_state.h"
@@ -347,6 +348,27 @@ verdict_of_result(const p2p_monitor *self, const p2p_report *speaker)
     return verdict;
 }
 
+int
+p2p_monitor_loss_has_risen(double start_value, double value)
+{
+    return p2pi_loss_has_risen(start_value, value);
+}
+
+/* A report with scores comes from a final check, which has already tested whether the loss has risen. */
+static void
+compare_with_start(p2p_monitor *self, const p2p_report *speaker)
+{
+    p2p_objective *f = self->config.objective;
+    p2p_verdict *verdict = &self->last.verdict;
+
+    verdict->no_better = p2pi_objective_no_better(f, self->last.value, self->last.gap);
+    if (!f->must_descend || p2p_report_has_scores(speaker) ||
+        !p2pi_loss_has_risen(p2pi_objective_start_value(f, self->config.start), self->last.value))
+        return;
+    verdict->no_better = P2P_LIKE_START;
+    verdict->outcome = P2P_NOT_CONVERGED;
+}
+
 /* After a fault, the last round may be that of other nodes than those of the result. */
 static void
 conclude(p2p_monitor *self, const p2p_report *speaker)
@@ -371,8 +393,7 @@ conclude(p2p_monitor *self, const p2p_report *speaker)
     }
     self->last.verdict = verdict_of_result(self, speaker);
     if (self->config.objective != NULL && speaker->end == P2P_END_ROUNDS && !is_assessed)
-        self->last.verdict.no_better =
-            p2pi_objective_no_better(self->config.objective, self->last.value, self->last.gap);
+        compare_with_start(self, speaker);
 }
 
 static p2p_status

@@ -4,6 +4,8 @@
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/base/numeric/double_vectors.h"
+#include "tables/model/model_point.h"
+#include "tables/problems/coefficient_bounds.h"
 #include "tables/problems/column_moments.h"
 
 #include <math.h>
@@ -157,6 +159,17 @@ find_precond(p2p_objective *self, const p2p_swarm *swarm, const double *weights)
     return st;
 }
 
+/* Robust runs have their own verdict, and the tolerance 0 asks for none. */
+static bool
+must_descend(const p2p_problem *problem, const p2p_swarm *swarm)
+{
+    if ((p2p_swarm_spec(swarm, "aggregator")->traits & P2P_SPEC_ROBUST) ||
+        strcmp(p2p_swarm_get(swarm, "tolerance"), "0") == 0)
+        return false;
+    return !(problem->flags & (P2P_PROBLEM_GAME | P2P_PROBLEM_ZERO)) &&
+           !p2pi_method_changes_problem(problem, p2p_swarm_spec(swarm, "method"));
+}
+
 p2p_status
 p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm)
 {
@@ -165,6 +178,9 @@ p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm)
 
     if (self == NULL || swarm == NULL)
         return p2pi_fail_null(__func__);
+    for (size_t rank = 0; rank < self->nodes; rank++)
+        P2P_TRY(p2pi_coefficient_bounds_set(self->problems[rank], p2p_swarm_spec(swarm, "method")));
+    self->must_descend = must_descend(self->problems[0], swarm);
     self->is_robust = p2p_swarm_tolerated(swarm) > 0;
     if (strcmp(p2p_swarm_get(swarm, "max-byzantine"), "0") == 0)
         return find_precond(self, swarm, NULL);
@@ -353,6 +369,23 @@ best_constant(p2p_objective *self, double *x, double value)
         }
     }
     return value;
+}
+
+/* If each node has its own initial point, the methods that minimise f start at 0. */
+double
+p2pi_objective_start_value(p2p_objective *self, const p2p_model *start)
+{
+    const p2p_vec x = vec(self->mean.dim, self->g);
+    p2p_status st = P2P_OK;
+    double value = NAN;
+    size_t matched;
+
+    p2p_vec_zero(x);
+    if (start != NULL)
+        st = p2pi_model_point(start, self->problems[0], x, &matched);
+    else if (!p2pi_problem_starts_apart(self->problems[0]))
+        st = p2pi_problem_start_in(self->problems[0], NULL, x);
+    return st == P2P_OK && p2p_objective_value(self, x.data, &value) == P2P_OK ? value : NAN;
 }
 
 p2p_likeness

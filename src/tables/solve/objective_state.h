@@ -19,6 +19,7 @@ struct p2p_objective {
     double optimum;          /* of a minimisation; NaN: unknown */
     double *solution;        /* reference solution of a variational inequality, or NULL if unknown */
     bool is_robust;          /* p2p_objective_weigh has seen a swarm that tolerates attackers */
+    bool must_descend;       /* a run of that swarm fails if its loss rises */
     double *g, *work;        /* scratch vectors */
 };
 
@@ -26,5 +27,7 @@ struct p2p_objective {
 double p2pi_objective_gap(p2p_objective *self, const double *x, double value);
 /** Returns no_better of the verdict for a point with this value and this measure. 0 if that is unknown. */
 p2p_likeness p2pi_objective_no_better(p2p_objective *self, double value, double gap);
+/** Returns f at the initial point of a run, or NaN if that is unknown. `start` is NULL without a warm start. */
+double p2pi_objective_start_value(p2p_objective *self, const struct p2p_model *start);
 
 #endif

@@ -71,6 +71,8 @@ entry_json(const p2p_problem *problem, const char *name, size_t entry, double es
 static const char *
 note_of(const p2p_problem *problem, const p2p_training *t)
 {
+    if (problem->domain.lower != NULL)
+        return "the coefficients have bounds, which can bias their estimates";
     if (!p2pi_problem_is_plain(problem))
         return "the model has a penalty, which biases its estimates";
     if (t->tolerated > 0)

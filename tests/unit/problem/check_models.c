@@ -362,14 +362,16 @@ START_TEST(every_problem_is_listed)
 
     for (i = 0; i < SPECS && strncmp(specs[i], name, strlen(name)) != 0; i++)
         continue;
-    ck_assert_msg(i < SPECS || p2pi_problem_named(name)->value == NULL, "%s is not tested", name);
+    ck_assert_msg(i < SPECS ||
+                      ((const p2pi_problem_vt *)p2p_family_entry(P2P_FAMILY_PROBLEM, (size_t)_i))->value == NULL,
+                  "%s is not tested", name);
 }
 END_TEST
 
 /* The limits of a site need the link, to find a row that its offset singles out. */
 START_TEST(a_problem_has_a_link_exactly_if_it_takes_offsets)
 {
-    const p2pi_problem_vt *row = p2pi_problem_named(p2p_family_entry(P2P_FAMILY_PROBLEM, (size_t)_i)->name);
+    const p2pi_problem_vt *row = (const p2pi_problem_vt *)p2p_family_entry(P2P_FAMILY_PROBLEM, (size_t)_i);
 
     ck_assert_msg((row->link != P2PI_NO_LINK) == (row->auxiliaries >> P2PI_OFFSETS & 1), "%s", row->entry.name);
 }

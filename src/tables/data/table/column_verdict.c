@@ -4,6 +4,7 @@
 #include <string.h>
 
 enum { FEW = 10, MANY = 30, FIRST_YEAR = 1500, LAST_YEAR = 2200 };
+enum { PERSONAL_LETTERS = 32 }; /* more than any name that is_personal knows */
 enum { SAMPLE = 1000, SAMPLE_WIDTH = 1025 /* wider data sets have no coefficient table */ };
 
 static bool
@@ -16,6 +17,12 @@ static bool
 is_upper(char c)
 {
     return c >= 'A' && c <= 'Z';
+}
+
+static bool
+is_letter(char c)
+{
+    return is_lower(c) || is_upper(c);
 }
 
 /* The words have no capital letters, and end with NULL. The text may have capital letters. */
@@ -61,18 +68,74 @@ last_word(const char *name)
 {
     const char *word = name + strlen(name);
 
-    while (word > name && (is_lower(word[-1]) || is_upper(word[-1])) && !begins_with_capital(word))
+    while (word > name && is_letter(word[-1]) && !begins_with_capital(word))
         word--;
     return word;
 }
 
+/* `letters` is a name in lower case without separators. */
 static bool
-is_name_of_identifier(const char *name)
+is_personal(const char *letters)
 {
-    static const char *const names[] = { "index", "row", "obs", "case", "subject", "patient", "person", NULL };
-    static const char *const words[] = { "id", "uuid", "mrn", "ssn", NULL };
+    static const char *const details[] = { "surname",   "forename", "firstname",  "lastname", "familyname",
+                                           "givenname", "fullname", "maidenname", "email",    "emailaddress",
+                                           "mrn",       "ssn",      NULL };
+    static const char *const owners[] = {
+        "patient",    "pat",     "pt",        "subject", "subj",     "participant",
+        "respondent", "person",  "case",      "client",  "customer", "member",
+        "employee",   "student", "user",      "record",  "nhs",      "socialsecurity",
+        "passport",   "phone",   "telephone", NULL
+    };
+    static const char *const endings[] = { "id",     "identifier", "no",   "nr",  "nbr",  "num",
+                                           "number", "key",        "code", "ref", "name", NULL };
 
-    return is_among(name, names) || is_among(last_word(name), words);
+    for (const char *const *owner = owners; *owner != NULL; owner++)
+        if (strncmp(letters, *owner, strlen(*owner)) == 0 && is_among(letters + strlen(*owner), endings))
+            return true;
+    return is_among(letters, details);
+}
+
+/* Returns true if the last words of a name denote a person, as in "Patient No.", PATNO, contactEmail and e-mail. */
+static bool
+names_person(const char *name)
+{
+    char letters[PERSONAL_LETTERS + 1] = "";
+    size_t first = PERSONAL_LETTERS;
+
+    for (size_t i = strlen(name); i-- > 0 && first > 0;) {
+        if (!is_letter(name[i]))
+            continue;
+        letters[--first] = (char)(is_upper(name[i]) ? name[i] - 'A' + 'a' : name[i]);
+        if ((i == 0 || !is_letter(name[i - 1]) || begins_with_capital(name + i)) && is_personal(letters + first))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Two values are a flag, such as whether someone has an email address. Vaguer names also suit ordinary categories, so
+ * they need more values.
+ */
+static bool
+is_identifier_by_name(const char *name, size_t distinct, size_t rows)
+{
+    static const char *const names[] = { "index",  "row",         "obs",  "case", "subject", "patient",
+                                         "person", "participant", "name", "pid",  "usubjid", NULL };
+    static const char *const words[] = {
+        "id", "uuid", "guid", "identifier", "pseudonym", "phone", "telephone", NULL
+    };
+
+    if (names_person(name))
+        return distinct > 2 || distinct == rows;
+    return (is_among(name, names) || is_among(last_word(name), words)) && (distinct >= FEW || distinct == rows);
+}
+
+bool
+p2pi_categories_are_identifiers(const char *name, size_t count, size_t rows)
+{
+    const bool are_mostly_unique = (count >= FEW && count == rows) || (count >= MANY && 2 * count > rows);
+
+    return are_mostly_unique || (name != NULL && count > 0 && is_identifier_by_name(name, count, rows));
 }
 
 /* Such a name can also belong to a count, as node_number does. The letters "id" alone also end fluid and lipid. */
@@ -80,9 +143,7 @@ static bool
 ends_like_identifier(const char *name)
 {
     static const char *const endings[] = { "no", "nr", "num", "number", "key", "code", NULL };
-    static const char *const names[] = {
-        "patientid", "patid", "pid", "subjectid", "subjid", "caseid", "studyid", NULL
-    };
+    static const char *const names[] = { "studyid", NULL };
 
     return is_among(last_word(name), endings) || is_among(name, names);
 }
@@ -97,7 +158,7 @@ is_identifier(const char *name, const p2pi_column_facts *c, size_t rows)
         return false;
     if (c->counted == rows && distinct >= FEW && (c->values[0] < FIRST_YEAR || c->values[0] > LAST_YEAR))
         return true;
-    if (is_name_of_identifier(name) && (distinct >= FEW || distinct == rows))
+    if (is_identifier_by_name(name, distinct, rows))
         return true;
     return ends_like_identifier(name) && !c->repeats && c->distinct_numbers >= MANY;
 }

@@ -21,6 +21,12 @@ p2pi_column_quality p2pi_column_verdict(const p2pi_survey *survey, size_t i);
 /** Find an identifier or free text among the features, unless an option confirms it. "": there is none. P2P_ENOMEM. */
 p2p_status p2pi_table_find_identifier(const p2pi_table *table, p2pi_title *out);
 
+/**
+ * Returns true if the categories of a column seem to identify people, whatever the options say. Studies and other runs
+ * share this rule. `name` is NULL if the file has no header.
+ */
+bool p2pi_categories_are_identifiers(const char *name, size_t count, size_t rows);
+
 /** Returns true if a column has words, and all of them stand for a missing value, such as "." or "unknown". */
 bool p2pi_column_has_markers(const p2pi_column_facts *c);
 

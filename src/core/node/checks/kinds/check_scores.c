@@ -7,6 +7,7 @@
 #include "core/node/checks/kinds/check_scores.h"
 
 #include "core/problem/bound.h"
+#include "core/problem/evaluation.h"
 
 #include <math.h>
 #include <p2popt/unstable/problem_details.h>
@@ -34,25 +35,33 @@ accuracy_at(p2p_problem *problem, p2p_view x)
     return p2p_problem_accuracy(problem, x, &accuracy) == P2P_OK ? over_rows(problem, accuracy) : (p2pi_score){ 0 };
 }
 
-/* Evaluate the loss at the reference points that p2pi_scores_no_better compares with x. */
+/* Returns the loss at the feasible point nearest to x_0 + t (x - x_0), where x_0 is the start of the default SGD. */
+static p2pi_score
+value_on_line(p2p_problem *problem, p2p_view x, double t, p2p_vec work)
+{
+    if (p2pi_problem_start_in(problem, problem->for_sgd, work) != P2P_OK)
+        return (p2pi_score){ 0 };
+    p2p_vec_axpby(work, t, x, 1 - t);
+    p2pi_domain_apply(&problem->domain, 0, work);
+    return value_at(problem, p2p_view_of(work));
+}
+
+/*
+ * Evaluate the loss at the reference points that is_like_constant needs. If the bounds exclude 0, the smallest
+ * coefficients that they allow stand in for the constant.
+ */
 static void
 add_comparisons(p2pi_scores *self, p2p_problem *problem, p2p_view x, p2p_vec work)
 {
-    const p2p_view at = p2p_view_of(work);
-
-    if (problem->for_sgd != NULL) {
-        p2p_vec_zero(work);
-        p2pi_scales_add_origin(problem->for_sgd, work);
-        self->of[P2PI_SCORE_CONSTANT_VALUE] = value_at(problem, at);
-    }
-    if (p2pi_problem_start_in(problem, problem->for_sgd, work) != P2P_OK)
+    if (problem->for_sgd == NULL)
         return;
-    self->of[P2PI_SCORE_START_VALUE] = value_at(problem, at);
-    /* work holds x_0. It becomes 2 x_0 - x, and then 2 x - x_0. */
-    p2p_vec_axpby(work, -1, x, 2);
-    self->of[P2PI_SCORE_VALUE_BEHIND] = value_at(problem, at);
-    p2p_vec_axpby(work, 1.5, x, -0.5);
-    self->of[P2PI_SCORE_VALUE_AHEAD] = value_at(problem, at);
+    p2p_vec_zero(work);
+    p2pi_domain_apply(&problem->domain, 0, work);
+    p2pi_scales_uncentre(problem->for_sgd, work);
+    p2pi_scales_add_origin(problem->for_sgd, work);
+    self->of[P2PI_SCORE_CONSTANT_VALUE] = value_at(problem, p2p_view_of(work));
+    self->of[P2PI_SCORE_VALUE_BEHIND] = value_on_line(problem, x, -1, work);
+    self->of[P2PI_SCORE_VALUE_AHEAD] = value_on_line(problem, x, 2, work);
 }
 
 p2pi_scores
@@ -105,18 +114,32 @@ has_arrived(const p2pi_scores *self)
  * under a large penalty, and noise may leave the model slightly worse, which is accepted.
  * Tests: test_a_short_run_is_no_better_than_a_constant, test_a_large_penalty_may_give_a_constant.
  */
+static bool
+is_like_constant(const p2pi_scores *self, const p2p_problem *problem)
+{
+    const double constant = p2pi_scores_mean(self, P2PI_SCORE_CONSTANT_VALUE);
+    const double margin = SIMILAR * fabs(constant);
+    double limit = constant - margin;
+
+    if (has_arrived(self))
+        limit = problem->has_penalty || problem->domain.active ? constant + margin : constant;
+    return !isnan(constant) && !(p2pi_scores_mean(self, P2PI_SCORE_VALUE) < limit);
+}
+
+/* A warm start may fit its data almost exactly, so a rise that is negligible next to the constant's loss is noise. */
+bool
+p2pi_scores_have_risen(const p2pi_scores *self)
+{
+    const double negligible = SIMILAR * fmax(p2pi_scores_mean(self, P2PI_SCORE_CONSTANT_VALUE), 0);
+
+    return p2pi_loss_has_risen(p2pi_scores_mean(self, P2PI_SCORE_START_VALUE) + negligible,
+                               p2pi_scores_mean(self, P2PI_SCORE_VALUE));
+}
+
 p2p_likeness
 p2pi_scores_no_better(const p2pi_scores *self, const p2p_problem *problem)
 {
-    const bool has_constant = problem->for_sgd != NULL;
-    const double other = p2pi_scores_mean(self, has_constant ? P2PI_SCORE_CONSTANT_VALUE : P2PI_SCORE_START_VALUE);
-    const double margin = SIMILAR * fabs(other);
-    const double value = p2pi_scores_mean(self, P2PI_SCORE_VALUE);
-    double limit = has_constant ? other - margin : other;
-
-    if (has_arrived(self))
-        limit = problem->has_penalty ? other + margin : other;
-    if (isnan(other) ? !isinf(value) : value < limit)
-        return P2P_LIKE_NONE;
-    return has_constant ? P2P_LIKE_CONSTANT : P2P_LIKE_START;
+    if (is_like_constant(self, problem))
+        return P2P_LIKE_CONSTANT;
+    return p2pi_scores_have_risen(self) ? P2P_LIKE_START : P2P_LIKE_NONE;
 }

@@ -29,7 +29,7 @@ typedef struct {
 } p2pi_scores;
 
 /**
- * Compute the terms of one site with a built-in problem at x. A game has none.
+ * Compute the terms of one site with a built-in problem at x, except for the initial loss. A game has none.
  *
  * @param validation may be NULL.
  * @param work       scratch like x.
@@ -38,10 +38,9 @@ p2pi_scores p2pi_scores_at(p2p_problem *problem, p2p_problem *validation, p2p_vi
 void p2pi_scores_add(p2pi_scores *self, const p2pi_scores *other);
 /** Returns NaN if the score is unknown. */
 double p2pi_scores_mean(const p2pi_scores *self, int score);
-/**
- * Returns the baseline, if any, that the model fails to beat: the best constant prediction or, if that is unknown,
- * the initial point. An infinite loss fails even if the baseline's loss is unknown.
- */
+/** Returns true if the model is clearly worse than the initial point (p2pi_loss_has_risen). */
+bool p2pi_scores_have_risen(const p2pi_scores *self);
+/** Returns the best constant prediction if the model fails to beat it, or the initial point if the loss has risen. */
 p2p_likeness p2pi_scores_no_better(const p2pi_scores *self, const p2p_problem *problem);
 
 #endif

@@ -8,6 +8,7 @@
  */
 #include "core/node/checks/check_state.h"
 
+#include <math.h>
 #include <string.h>
 
 void
@@ -57,6 +58,9 @@ evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
     if (!p2pi_problem_is_built_in(self->problem))
         return p2pi_check_question_program(self);
     self->scores.sums = p2pi_scores_at(self->problem, self->scores.validation, p2p_view_of(self->point), self->work);
+    /* A node that has resumed or rejoined does not know its initial loss, which makes the sum unknown too. */
+    self->scores.sums.of[P2PI_SCORE_START_VALUE] =
+        self->scores.start.weight > 0 ? self->scores.start : (p2pi_score){ NAN, 1 };
     return P2P_OK;
 }
 

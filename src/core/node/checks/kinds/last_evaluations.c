@@ -35,7 +35,11 @@ p2pi_optimality_question_program(p2pi_optimality *self, bool has_app_loop, bool 
 void
 p2pi_optimality_note_start(p2pi_optimality *self, p2p_view x)
 {
-    if (self == NULL || self->program.start.data == NULL)
+    if (self == NULL)
+        return;
+    if (p2pi_problem_is_built_in(self->problem) && !(self->problem->flags & P2P_PROBLEM_GAME))
+        self->scores.start = (p2pi_score){ p2pi_own_value(self->problem, x), self->problem->weight };
+    if (self->program.start.data == NULL)
         return;
     p2p_vec_copy(self->program.start, x);
     self->program.has_start = true;

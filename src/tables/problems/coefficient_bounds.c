@@ -1,0 +1,122 @@
+#include "tables/problems/coefficient_bounds.h"
+
+#include "core/base/fail.h"
+#include "core/base/option_value.h"
+
+#include <p2popt/method.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* A plug-in may use the name prox for an option of its own. */
+static p2p_status
+read_prox(const p2p_spec *method, p2pi_prox *out)
+{
+    const p2p_option *all = method->row != NULL ? method->row->options : NULL;
+    const p2p_option *prox = all != NULL ? p2pi_option_find(all, p2pi_span_of("prox")) : NULL;
+    p2pi_span name, options, value, key;
+
+    p2pi_spec_split(p2pi_span_of(method->s), &name, &options);
+    if (prox == NULL || prox->offset != offsetof(p2p_method_options, prox))
+        options.len = 0;
+    while (options.len > 0 && p2pi_span_next(&options, ',', &value))
+        if (p2pi_span_next(&value, '=', &key) && p2pi_span_is(key, "prox"))
+            return p2pi_prox_parse(out, value.len > 0 ? value : p2pi_span_of("none"));
+    return p2pi_prox_parse(out, p2pi_span_of("none"));
+}
+
+/* The model reports x_k / spread. Intercepts are free, and so are reference levels, whose coefficient is always 0. */
+static void
+convert_limits(const p2p_problem *self, p2pi_limits limits, double *lower, double *upper)
+{
+    const p2p_schema *schema = &self->data->schema;
+    const size_t coefficients = self->dim - self->intercept.count;
+    size_t feature = 0;
+
+    for (size_t k = 0; k < self->dim; k++) {
+        const bool is_free = k >= coefficients || p2pi_problem_is_reference(self, k);
+
+        lower[k] = is_free ? -INFINITY : limits.lower;
+        upper[k] = is_free ? INFINITY : limits.upper;
+    }
+    for (size_t i = 0; i < schema->column_count; i++) {
+        const p2p_column *column = &schema->columns[i];
+
+        for (size_t k = feature; column->level_count == 0 && k < coefficients; k += self->data->rows.cols) {
+            lower[k] *= column->spread;
+            upper[k] *= column->spread;
+        }
+        feature += column->level_count > 0 ? column->level_count : 1;
+    }
+}
+
+static p2p_status
+add_bounds(p2p_problem *self, p2pi_limits limits)
+{
+    double *lower;
+    p2p_status st;
+
+    if (self->domain.count == 0)
+        P2P_TRY(p2pi_problem_set(self, "none"));
+    if ((lower = calloc(2 * self->dim, sizeof *lower)) == NULL)
+        return p2pi_fail_memory("bounds", 2 * self->dim * sizeof *lower);
+    convert_limits(self, limits, lower, lower + self->dim);
+    st = p2pi_domain_set_bounds(&self->domain, self->arena, lower, lower + self->dim);
+    free(lower);
+    self->flags |= self->domain.active ? P2P_PROBLEM_PROX : 0;
+    self->lasso = 0; /* its duality gap ignores bounds, and would never vanish */
+    return st;
+}
+
+/* An application may use the same problem for a second run with another method. */
+static void
+remove_bounds(p2p_problem *self)
+{
+    self->domain.lower = self->domain.upper = NULL;
+    self->domain.bounded = 0;
+    self->lasso = self->labels.l2 == 0 ? self->labels.l1 : 0;
+    if (self->labels.l1 > 0)
+        return;
+    self->domain = (p2pi_domain){ 0 };
+    self->flags &= ~(unsigned)P2P_PROBLEM_PROX;
+}
+
+/* rvfl maps each column to [0, 1] itself, so its weights are the same with any scaling. */
+static bool
+reports_other_units(const p2p_problem *self)
+{
+    return self->data->schema.scale != P2P_SCALE_NONE && strcmp(self->vt->entry.name, "rvfl") != 0;
+}
+
+p2p_status
+p2pi_coefficient_bounds_set(p2p_problem *self, const p2p_spec *method)
+{
+    const bool is_linear = (self->vt->traits & P2PI_PROBLEM_LINEAR) && !(self->flags & P2P_PROBLEM_GAME);
+    p2pi_prox prox;
+    p2p_text set;
+
+    if (self->data == NULL || self->vt->describe == NULL)
+        return P2P_OK;
+    if (self->domain.lower != NULL)
+        remove_bounds(self);
+    P2P_TRY(read_prox(method, &prox));
+    const p2pi_limits limits = p2pi_prox_limits(&prox);
+    const bool is_set = p2pi_prox_is_bounded(&prox) || isfinite(limits.lower);
+
+    if (is_set && is_linear && p2pi_prox_is_separable(&prox))
+        return add_bounds(self, limits);
+    if (!is_set || !reports_other_units(self))
+        return P2P_OK;
+    p2pi_prox_format(&prox, set.s, sizeof set.s);
+    return p2p_fail(P2P_EINVAL,
+                    "prox=%s would constrain the weights of the scaled columns, not those that the model reports: "
+                    "expected %sunscaled data, as in csv:scale=none:FILE",
+                    set.s, is_linear ? "box, orthant, or " : "");
+}
+
+bool
+p2pi_method_changes_problem(const p2p_problem *self, const p2p_spec *method)
+{
+    p2pi_prox prox;
+
+    return self->domain.lower == NULL && read_prox(method, &prox) == P2P_OK && !p2pi_prox_is_free(&prox);
+}
