@@ -179,3 +179,60 @@ def test_a_network_on_16_sorted_sites():
     result = fit(pixels[:8000], labels[:8000], "mlp:hidden=16,lambda=1e-4", 16, shard="by-label")
     assert np.mean(result.model.scores(pixels[8000:]).argmax(1) == labels[8000:]) > 0.797
     assert result.frame()["bytes_per_node"].iloc[-1] <= 1.5e6
+
+
+def test_single_precision_learns_as_fast_as_double():
+    labels = 2.3 + SCORES + NOISE
+    single, double = (fit(A, labels, "ridge", 12, rounds=100, dtype=dtype).x for dtype in ("f32", "f64"))
+    assert max(np.mean((WITH_ONES @ x - labels) ** 2) for x in (single, double)) < 1.1
+
+
+def minimize_iid(start, unit=1, **settings):
+    """Return the result on two similar sites, and its loss divided by that of the true coefficients."""
+    labels, rng = unit * (SCORES / 4 + NOISE), np.random.default_rng(0)
+
+    def loss(x):
+        return np.mean((A @ x - labels) ** 2) / 2
+
+    def gradient(x):
+        k = rng.integers(1600, size=16)
+        return A[k].T @ (A[k] @ x - labels[k]) / 16
+
+    result = p2popt.minimize([loss] * 2, np.zeros(10) + start, jac=[gradient] * 2, **settings)
+    return result, 2 * loss(result.x) / np.mean((unit * NOISE) ** 2)
+
+
+@pytest.mark.parametrize("start, unit", [(1e-6, 1), (1e-9, 1), (1e-17, 1), (1e-40, 1), (1e-9, 1e-9)])
+def test_a_tiny_initial_point_is_as_good_as_zero(start, unit):
+    assert minimize_iid(start, unit, rounds=100)[1] < 1.05
+
+
+@pytest.mark.parametrize("method", ["dgd:step=1.8", "sgd:step=2.2", "acold:step=16"])
+@pytest.mark.parametrize("options", [{}, {"batch": 16}])
+def test_a_run_that_ends_above_its_start_fails(method, options):
+    with pytest.warns(p2popt.ToleranceWarning, match="no better than the initial point"):
+        result = minimize_iid(0, method=method, rounds=10, **options)[0]
+    assert not result.success and result.verdict.value > 2 * result.verdict.start_value
+    assert minimize_iid(0, method=method, rounds=10, tol=0, **options)[0].verdict.outcome != "not converged"
+
+
+@pytest.mark.parametrize("method", ["acold", "dgd:step=0.05", "sgd:step=0.05"])
+def test_a_warm_start_at_the_optimum_succeeds(method):
+    result = minimize_iid(np.linalg.lstsq(A, SCORES / 4 + NOISE, rcond=None)[0], method=method, rounds=100)[0]
+    assert result.success and result.verdict.value > result.verdict.start_value
+
+
+def test_the_loss_may_rise_from_an_infeasible_start():
+    result = minimize_iid(0, method="dgd:step=0.05", rounds=50, bounds=[(3, 4)])[0]
+    assert result.verdict.outcome == "approximate"
+
+
+@pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+@pytest.mark.parametrize("batch", [0, 16])
+def test_a_built_in_model_is_compared_with_its_own_start(batch):
+    def outcome(step, **settings):
+        settings.update(method=f"dgd:step={step}", batch=batch, rounds=10, shard="by-label", topology="path")
+        return p2popt.solve(A, np.exp(SCORES / 6), "ridge", 8, **settings).verdict.outcome
+
+    assert outcome(0.6) == "not converged" and outcome(0.6, tolerance=0) == "approximate"
+    assert outcome(1e-4) == outcome(1e-4, start=np.full(11, 100)) == "approximate"

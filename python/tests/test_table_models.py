@@ -1,0 +1,134 @@
+"""The models that the command fits to a CSV file, and what it tells the other sites about that file."""
+
+import json
+import os
+import subprocess
+
+import numpy as np
+import p2popt
+import pytest
+
+rng = np.random.default_rng(1)
+X = rng.normal(size=(200, 3)) * [10, 5, 0.5] + [20, 10, 1]
+NOISE = rng.normal(size=200)
+RUN = "run t.csv --label y --transport sim --force --output out"
+
+
+@pytest.fixture(autouse=True)
+def in_empty_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def tool(arguments):
+    return subprocess.run([os.environ["P2POPT"], *arguments.split()], capture_output=True, text=True)
+
+
+def write(labels, third=X[:, 2], name="c"):
+    with open("t.csv", "w") as file:
+        file.write(f"a,b,{name},y\n")
+        file.writelines(f"{a},{b},{c},{y}\n" for a, b, c, y in zip(X[:, 0], X[:, 1], third, labels))
+
+
+def coefficients():
+    with open("out/model.json") as file:
+        model = json.load(file)
+    return np.array([model["coefficients"][name] for name in "abc"] + [model["intercept"]])
+
+
+def test_a_regression_network_learns_integer_labels():
+    write(labels := np.round(110 + X @ [1, -1, 4] + 3 * NOISE))
+    assert tool(f"{RUN} --problem mlp:hidden=8,loss=squares").returncode == 0
+    predicted = np.array(tool("predict --model out t.csv").stdout.split()[1:], float)
+    assert np.sqrt(np.mean((predicted - labels) ** 2)) < 3.6
+
+
+def test_a_regression_network_refuses_text_labels():
+    write(np.where(NOISE > 0, "high", "low"))
+    assert "the labels are text" in tool(f"{RUN} --problem mlp:loss=squares").stderr
+
+
+@pytest.mark.parametrize(
+    "method, slope, bound",
+    [
+        ("acold:prox=(box:lo=0,hi=1)", 0.3, None),
+        ("acold:prox=(box:lo=0,hi=1)", 1.05, 1),
+        ("cold:prox=orthant", -0.05, 0),
+        ("nids:prox=(box:lo=0.1,hi=1)", 0.05, 0.1),
+    ],
+)
+def test_bounds_are_in_the_units_of_the_file(method, slope, bound):
+    write(labels := -50 + X @ [0.5, slope, 0.6] + 0.1 * NOISE)
+    run = tool(f"{RUN} --json --method {method}")
+    assert run.returncode == 0 and json.loads(run.stdout)["verdict"]["outcome"] == "converged"
+    rows = np.c_[X, np.ones(200)]
+    expected = np.linalg.lstsq(rows, labels, rcond=None)[0]
+    if bound is not None:
+        expected = np.insert(np.linalg.lstsq(rows[:, [0, 2, 3]], labels - bound * X[:, 1], rcond=None)[0], 1, bound)
+    assert coefficients() == pytest.approx(expected, abs=1e-5)
+
+
+@pytest.mark.parametrize("options", ["ball:r=1", "l1-ball", "simplex", "orthant --problem mlp:loss=squares"])
+@pytest.mark.parametrize("command", [RUN, "init t.csv --label y --nodes 3"])
+def test_other_sets_need_unscaled_columns(command, options):
+    write(NOISE)
+    run = tool(f"{command} --method acold:prox={options}")
+    assert run.returncode == 2 and "scale=none" in run.stderr.splitlines()[-1]
+
+
+@pytest.mark.parametrize(
+    "problem, labels",
+    [
+        ("logistic", 1 * (X[:, 0] > 20)),
+        ("softmax:lambda=0", np.digitize(X[:, 0], [15, 25])),
+        ("softmax:lambda=0", (X[:, 0] > 15) * (1 + (X[:, 1] + 5 * NOISE > 10))),  # only class 0 is separable
+    ],
+)
+@pytest.mark.parametrize("dtype", ["f32", "f64"])
+def test_separable_data_end_promptly(problem, labels, dtype):
+    for seed in range(4):
+        with pytest.warns(RuntimeWarning, match="the fit may not exist"):
+            fit = p2popt.solve(X, labels, problem, 4, seed=seed, dtype=dtype, rounds=3000)
+        assert fit.verdict.outcome == "stationary"
+
+
+@pytest.mark.parametrize("rounds", [1, 20])
+def test_a_small_round_limit_is_named_as_the_cause(rounds):
+    write(X[:, 0] + NOISE)
+    advice = tool(f"{RUN} --rounds {rounds}").stdout.partition("slow:")[2]
+    assert "round limit" in advice and "step size" not in advice
+
+
+def dry_run(name, form="--data csv:label=y:t.csv --shard own", options="", people=20):
+    """Show what a site would send if each value of the third column has several rows."""
+    write(NOISE, [f"P-{k % people}" for k in range(200)], name)
+    assert tool(f"init {form} --problem ridge --nodes 3 --force").returncode == 0
+    return tool(f"node --swarm swarm/swarm.yaml --key swarm/node-0.cert_secret --dry-run {options} t.csv")
+
+
+@pytest.mark.parametrize("name", ["patient_id", "patient_no", "PatientNr", "surname", "Last Name", "contact_e-mail"])
+def test_identifiers_stay_at_their_site(name):
+    refused = dry_run(name, people=5)
+    assert refused.returncode != 0 and "seems to identify people" in refused.stderr
+    left_out = dry_run(name, "t.csv --label y")
+    assert left_out.returncode == 0 and "P-1" not in left_out.stdout
+
+
+@pytest.mark.parametrize("option", ["text=patient_no", "use=a/patient_no", "index=no"])
+def test_only_the_operator_can_allow_identifiers(option):
+    form = f"csv:{option}:t.csv --label y"
+    assert "seems to identify people" in dry_run("patient_no", form, "--allow-unmasked --limits none").stderr
+    assert dry_run("patient_no", form, "--limits allow-identifiers=yes").returncode == 0
+
+
+@pytest.mark.parametrize("name", ["diagnosis_code", "ward_no", "drug_name", "outpatient_code"])
+def test_the_consent_lists_ordinary_categories(name):
+    run = dry_run(name, "t.csv --label y")
+    assert run.returncode == 0 and f"category names are sent to all sites for these columns: {name}" in run.stdout
+
+
+@pytest.mark.parametrize("offset", [300, 1e3, 3e3, 1e4, 3e4])
+@pytest.mark.parametrize("nodes", [2, 3])
+def test_huber_finds_labels_far_from_zero(offset, nodes):
+    rows = (X - X.mean(0)) / X.std(0)
+    fit = p2popt.solve(rows, offset + rows @ [1, -0.6, 0.8] + 0.7 * NOISE, "huber:lambda=0.01", nodes, rounds=2000)
+    assert fit.verdict.outcome == "converged" and fit.x == pytest.approx([1, -0.6, 0.8, offset], abs=0.2)
