@@ -157,5 +157,5 @@ p2pi_loss_has_risen(double start_value, double value)
     /* Minibatch noise leaves a run that starts at the optimum up to a few per cent above it. Chosen empirically. */
     static const double NOISE_MARGIN = 0.1;
 
-    return isnan(start_value) ? isinf(value) : !(value <= start_value + NOISE_MARGIN * fabs(start_value));
+    return !isfinite(start_value) ? isinf(value) : !(value <= start_value + NOISE_MARGIN * fabs(start_value));
 }

@@ -80,6 +80,26 @@ loss_of_bowl(void *user, size_t rank, const double *x, double *value)
     return failing_call > 0 ? p2p_fail(P2P_EUSER, "the sensor is broken") : P2P_OK;
 }
 
+START_TEST(a_loss_that_has_risen_is_not_converged)
+{
+    static const char *const settings[] = { "method=dgd:step=2.2 rounds=6",
+                                            "method=dgd:step=2.2 rounds=6 tolerance=0",
+                                            "method=dgd:step=0.5 rounds=6" };
+    unsigned short seed[3] = { 1, 2, 3 };
+    const p2p_solve_config problem = { .size = sizeof problem,
+                                       .dim = 1,
+                                       .gradient = noisy_bowl,
+                                       .user = seed,
+                                       .settings = settings[_i],
+                                       .value = loss_of_bowl };
+    p2p_verdict verdict = { .size = sizeof verdict };
+
+    failing_call = 0;
+    ck_ok(p2p_solve_in_process(&problem, 3, (double[]){ 0 }, &verdict));
+    ck_assert_int_eq(verdict.outcome, _i == 0 ? P2P_NOT_CONVERGED : P2P_APPROXIMATE);
+}
+END_TEST
+
 START_TEST(the_last_check_has_the_loss_and_the_slope)
 {
     unsigned short seed[3] = { 1, 2, 3 };
@@ -546,6 +566,7 @@ one_call_suite(void)
     tcase_add_loop_test(all, the_reports_name_the_default_method, 0, sizeof defaults / sizeof *defaults);
     tcase_add_test(all, each_layer_has_its_own_set);
     tcase_add_test(all, the_verdict_has_the_objective_and_the_work);
+    tcase_add_loop_test(all, a_loss_that_has_risen_is_not_converged, 0, 3);
     tcase_add_loop_test(all, the_objective_includes_the_regulariser_with_and_without_convergence, 0, 2);
     tcase_add_loop_test(all, a_stop_returns_the_latest_iterate_as_not_converged, 0, 2);
     suite_add_tcase(suite, all);
