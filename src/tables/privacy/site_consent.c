@@ -32,7 +32,7 @@ find_for_study(p2pi_consent *out, const p2pi_site *site)
 static void
 add_categories(p2pi_consent *self, const p2pi_profile *profile)
 {
-    enum { LIST_BYTES = 200 }; /* leaves room for all other reasons */
+    enum { LIST_BYTES = 200 }; /* leaves space for all other reasons */
     char list[LIST_BYTES] = "";
     size_t more = 0;
 
