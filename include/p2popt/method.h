@@ -228,7 +228,7 @@ enum {
      * uncompressed.
      */
     P2P_METHOD_ROBUST = 32768,
-    /** The method sends Hessian sketches, which reveal more about the local data than gradients do. */
+    /** The method sends Hessians or sketches of them. They reveal more than gradients, and need `second-order`. */
     P2P_METHOD_SKETCHES = 1 << 16,
     /** The method uses a gather, broadcast or all-reduce, so its default topology is a star or a complete graph. */
     P2P_METHOD_ROOT = 1 << 17

@@ -1,6 +1,7 @@
 #include "tables/privacy/site_consent.h"
 
 #include "core/base/text.h"
+#include "core/problem/problems.h"
 #include "core/swarm/max_byzantine.h"
 #include "core/swarm/node_config.h"
 #include "core/swarm/spec_families.h"
@@ -57,12 +58,19 @@ add_categories(p2pi_consent *self, const p2pi_profile *profile)
 static void
 find_for_other_run(p2pi_consent *out, const p2pi_site *site)
 {
+    const p2pi_description *v = &site->swarm->values;
+    const bool is_average = (((const p2pi_problem_vt *)v->problem.row)->flags & P2P_PROBLEM_ZERO) != 0;
+    const bool is_game = (v->problem.traits & P2P_SPEC_VALUES) && !is_average;
     const p2p_topology *graph;
 
-    add_reason(out, "secure aggregation is off",
-               "neighbours receive this site's column statistics, gradients and Hessian information, and may be able "
-               "to reconstruct individual records");
-    if ((site->swarm->values.problem.traits & P2P_SPEC_VALUES) && !site->swarm->values.is_first_order)
+    add_reason(
+        out, "secure aggregation is off",
+        v->is_first_order
+            ? "neighbours receive this site's column statistics and gradients, and may be able to "
+              "reconstruct individual records"
+            : "neighbours receive this site's column statistics, gradients and Hessian information, and may be able "
+              "to reconstruct individual records");
+    if (is_game && !v->is_first_order)
         add_reason(out, "one site may compute Newton steps from the summed Jacobians",
                    "it learns the matrix of the game, and a neighbour may learn this site's matrix");
     if (site->scan != NULL)
@@ -79,7 +87,8 @@ find_for_other_run(p2pi_consent *out, const p2pi_site *site)
                    "all sites may see the second-moment matrix of this site's features, or its Hessian");
     if (site->swarm->values.max_byzantine > 0)
         add_reason(out, "the run ends by exchanging final statistics",
-                   "all sites may see its loss, gradient, Hessian and label sums");
+                   v->is_first_order ? "all sites may see its loss and label sums"
+                                     : "all sites may see its loss, gradient, Hessian and label sums");
 }
 
 void
