@@ -6,6 +6,7 @@
 #include "core/transport/dial/address.h"
 #include "core/transport/dial/dial.h"
 #include "core/transport/endpoint.h"
+#include "core/transport/host_name.h"
 #include "core/transport/listener.h"
 #include "core/transport/zmq/zmq_socket.h"
 #include "start/meeting/meeting_log.h"
@@ -89,15 +90,34 @@ listen_as(p2p_meeting *m, const char *host, const char *earlier, char endpoint[E
     return P2P_OK;
 }
 
+/* The application can cancel the wait for a slow name server. */
+static p2p_status
+resolve(p2pi_resolver *resolver, const p2p_meeting *m, const char *address)
+{
+    static const double tick_seconds = 0.05;
+    p2p_status st = P2P_OK;
+
+    while (st == P2P_OK && !p2pi_resolver_poll(resolver, address, tick_seconds))
+        st = p2pi_meeting_wait(m);
+    if (st != P2P_OK)
+        p2pi_resolver_clear(resolver);
+    return st;
+}
+
 /* Only a ticket that names this machine leads to a loopback address. */
 static p2p_status
-guess_host(char host[P2PI_ADDRESS_TEXT], const char *address)
+guess_host(char host[P2PI_ADDRESS_TEXT], const p2p_meeting *m, const char *address)
 {
+    p2pi_resolver resolver = { 0 };
     p2pi_address inviter = { .host = "" };
 
     if (address != NULL && p2pi_endpoint_is_local(address)) {
         strcpy(host, strchr(address, '[') != NULL ? "[::1]" : "127.0.0.1");
         return P2P_OK;
+    }
+    if (address != NULL && p2pi_host_is_named(address)) {
+        P2P_TRY(resolve(&resolver, m, address));
+        address = resolver.endpoint[0] != '\0' ? resolver.endpoint : NULL;
     }
     if (address != NULL)
         p2pi_address_read(&inviter, address + strlen("tcp://"), strlen(address) - strlen("tcp://"), 0);
@@ -128,7 +148,7 @@ find_endpoint(p2p_meeting *m, const char *address, const char *earlier, char end
                               "listen %.80s has no effect at a site with the endpoint %s: expected a host too",
                               m->listen, endpoint);
     }
-    P2P_TRY(guess_host(host, address));
+    P2P_TRY(guess_host(host, m, address));
     P2P_TRY(listen_as(m, host, earlier, endpoint));
     p2pi_meeting_log(m, P2P_LOG_NOTICE,
                      "guessing that the others reach this site at %s; if not, give a host or use a relay", endpoint);

@@ -3,6 +3,7 @@
 #include "core/base/clock.h"
 #include "core/base/fail.h"
 #include "core/transport/endpoint.h"
+#include "core/transport/host_name.h"
 #include "core/transport/zmq/zmq_socket.h"
 #include "core/transport/zmq/zmq_tunnel.h"
 #include "start/meeting/meeting_log.h"
@@ -23,6 +24,8 @@ typedef struct {
     const char *address;
     void *context, *dealer, *monitor;
     p2pi_tunnel *tunnel;
+    bool is_named; /* the connection is direct, and needs the resolver */
+    p2pi_resolver resolver;
     p2p_identity one_time;
     p2pi_knock knock;
     p2pi_visit_log log;
@@ -57,12 +60,32 @@ connect_to_door(visit *self)
         !p2pi_zmq_monitor(&self->monitor, self->context, self->dealer, ZMQ_EVENT_ALL))
         return p2p_fail(P2P_EIO, "cannot connect to %s: %s", ticket->address, zmq_strerror(zmq_errno()));
     p2pi_ticket_token(ticket->secret, way.token);
-    return p2pi_zmq_connect(&self->tunnel, self->dealer, &way);
+    self->is_named = p2pi_zmq_would_resolve(&way);
+    return self->is_named ? P2P_OK : p2pi_zmq_connect(&self->tunnel, self->dealer, &way);
+}
+
+/* The name may appear late, or move to another address. */
+static p2p_status
+follow_name(visit *self)
+{
+    p2pi_resolver *resolver = &self->resolver;
+    char before[sizeof resolver->endpoint];
+
+    if (!self->is_named || self->is_connected)
+        return P2P_OK;
+    memcpy(before, resolver->endpoint, sizeof before);
+    if (!p2pi_resolver_poll(resolver, self->address, 0) || strcmp(before, resolver->endpoint) == 0)
+        return P2P_OK;
+    if (before[0] != '\0')
+        p2pi_zmq_disconnect(&self->tunnel, self->dealer, before);
+    resolver->is_in_use = false;
+    return resolver->endpoint[0] != '\0' ? p2pi_zmq_connect_directly(self->dealer, resolver->endpoint) : P2P_OK;
 }
 
 static void
 disconnect(visit *self)
 {
+    p2pi_resolver_clear(&self->resolver);
     p2pi_zmq_socket_close(self->dealer, self->monitor);
     p2pi_zmq_context_end(self->context);
     p2pi_tunnel_close(&self->tunnel, 0.5);
@@ -72,6 +95,8 @@ static void
 take_events(visit *self)
 {
     for (int event, value; (event = p2pi_zmq_event(self->monitor, &value)) != 0;) {
+        if (event == ZMQ_EVENT_CONNECTED || event == ZMQ_EVENT_DISCONNECTED)
+            self->resolver.is_in_use = event == ZMQ_EVENT_CONNECTED;
         if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED || event == ZMQ_EVENT_DISCONNECTED)
             self->is_connected = event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
         if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED)
@@ -290,6 +315,10 @@ check_first_contact(const visit *self, double now)
         return p2p_fail(P2P_EIO, "%s", trouble);
     if (now - self->began < (self->is_connected ? CONNECTED_TIMEOUT : FIRST_REPLY))
         return P2P_OK;
+    if (self->is_named && self->resolver.endpoint[0] == '\0') {
+        p2pi_resolver_explain(&self->resolver, self->address, trouble, sizeof trouble);
+        return p2p_fail(P2P_ETIMEDOUT, "%s", trouble);
+    }
     if (self->failing_since > 0)
         return p2p_fail(P2P_EREFUSED,
                         "the ticket does not belong to the process at %s, or the link is failing: repeat the "
@@ -358,6 +387,8 @@ await_cards(visit *self)
         if (st != P2P_OK || self->cards != NULL)
             break;
         st = check_inviter(self);
+        if (st == P2P_OK)
+            st = follow_name(self);
         if (st == P2P_OK)
             st = p2pi_meeting_wait(self->meeting);
         if (st == P2P_OK)
