@@ -3,6 +3,7 @@
 . "$SRCDIR/tests/swarm_lib.sh"
 
 cc -shared -fPIC -o resolver.so "$SRCDIR/tests/swarm/fake_resolver.c" -ldl || exit 99
+export ASAN_OPTIONS="${ASAN_OPTIONS-}:verify_asan_link_order=0"
 free_port() { python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'; }
 
 # scene OPTION...: end any nodes of the last test, and create a swarm on local sockets in a new folder.
@@ -14,14 +15,19 @@ scene() {
 }
 endless() { scene --data sample:heart --tolerance 0 --rounds 100000000 --round-duration 10ms --report-every 1 "$@"; }
 set_endpoint() { sed -i "s|ipc://$PWD/$1|$2|" s/swarm.yaml; }
+# launch NUMBER ARGUMENT...
+launch() {
+    number=$1
+    shift
+    LD_PRELOAD=$work/resolver.so "$P2POPT" "$@" >"$number.out" 2>"$number.log" 3<&- &
+    eval "pid$number=$!"
+    started="$started $!"
+}
 # node RANK OPTION...
 node() {
     rank=$1
     shift
-    LD_PRELOAD=$work/resolver.so "$P2POPT" node --swarm s/swarm.yaml --key "s/node-$rank.cert_secret" --checkpoint "saved-$rank" \
-        --resume-if-any "$@" >"$rank.out" 2>"$rank.log" 3<&- &
-    eval "pid$rank=$!"
-    started="$started $!"
+    launch "$rank" node --swarm s/swarm.yaml --key "s/node-$rank.cert_secret" --checkpoint "saved-$rank" --resume-if-any "$@"
 }
 exits() { ends "$1" 60 && is "$status" "$2" "exit status"; }
 logs() { wait_for 60 grep -qF "$2" "$1" || said "$@"; }
@@ -63,6 +69,20 @@ pending_look_up() {
 check "a node ends while its own name is being looked up" pending_look_up tcp://far.test:7000 nat
 check "a node ends while its relay is being looked up" pending_look_up relay://far.test:7000 relay://far.test:7000
 
+meet() { launch "$@" rows.csv --name "site$1" --output "site$1" --yes --allow-unmasked; }
+ticket() { grep '^p2popt1[a-z2-7]*$' 0.out; }
+guest_stops() {
+    rm -f pending && meet 1 join "$(ticket)" "$@" && wait_for 60 test -e pending && kill "$pid1" && exits "$pid1" 1 &&
+        said 1.log "stopped before"
+}
+named_inviter() {
+    endless --nodes 2 && echo 127.0.0.1 >far.test || return 1
+    meet 0 invite --nodes 2 --label y --host "far.test:$(free_port)" && wait_for 60 ticket && : >far.test || return 1
+    guest_stops && guest_stops --host 127.0.0.1 && echo 127.0.0.1 >far.test || return 1
+    meet 1 join "$(ticket)" --host 127.0.0.1 && exits "$pid1" 0 && exits "$pid0" 0
+}
+check "a guest ends while its inviter is being looked up, and joins once the name resolves" named_inviter
+
 # ---- blocked output
 
 # block FILE: make it a full pipe, which descriptor 3 keeps open.
@@ -75,13 +95,33 @@ blocked_log() {
 }
 check "a node with a blocked log takes part, and ends after SIGTERM with its results" blocked_log
 
-log_recovers() {
-    endless --nodes 2 && block 1.log && node 0 && node 1 && advances 1 || return 1
-    cat 1.log >collected 3<&- &
+collect() {
+    cat <&3 >collected &
     started="$started $!"
-    logs collected "while the log was blocked" && grep -aq 'dropped [1-9][0-9]* line' collected && kill "$pid0" && logs collected "node 0"
 }
-check "a log that recovers tells how many lines are missing" log_recovers
+is_diverted() { readlink "/proc/$1/fd/2" | grep -q '^pipe:'; }
+
+log_recovers() {
+    endless --nodes 2 && block 1.log && node 0 && node 1 && advances 1 && wait_for 60 is_diverted "$pid1" || return 1
+    seq -f 'line %060g' 2000 >"/proc/$pid1/fd/2" && collect || return 1
+    logs collected 0000002000 && grep -aq 'dropped [1-9][0-9]* lines while' collected && kill "$pid0" && logs collected "node 0"
+}
+check "a log that recovers gets the latest lines, and the number of the others" log_recovers
+
+late_error() {
+    endless --nodes 2 && rm s/swarm.yaml && block 1.log && node 1 && wait_for 60 is_diverted "$pid1" || return 1
+    collect && exits "$pid1" 1 && logs collected s/swarm.yaml
+}
+check "a fatal error waits for a blocked log" late_error
+
+blocked_run() {
+    endless --nodes 2 && block 1.log || return 1
+    launch 1 run --nodes 2 --data sample:heart --tolerance 0 --rounds 100000000 --round-duration 10ms --report-every 1 \
+        --transport "$1" --log-level debug --output s/result-1
+    advances 1 && kill "$pid1" && exits "$pid1" 0 && [ -s s/result-1/model.json ]
+}
+check "a run of processes with a blocked log ends after SIGTERM with its results" blocked_run tcp
+check "so does a run of threads" blocked_run inproc
 
 blocked_results() {
     endless --nodes 2 && block 1.out && node 0 && node 1 && advances 1 || return 1
@@ -98,7 +138,7 @@ listing() { ls -Ai s/result-0 saved-0 && cksum s/result-0/* saved-0/*; }
 converged() {
     scene --nodes 2 --data sample:heart --tolerance 1e-2 && both_exit 0 && listing >before || return 1
     node 0 && exits "$pid0" 0 && said 0.out "already finished" s/result-0/model.json && listing | cmp - before &&
-        ! grep "for up to" 0.log || return 1
+        ! grep -E "for up to|check that|ask one" 0.log && is "$(grep -c "already finished" 0.log)" 1 notices || return 1
     cp s/result-0/node-0.npy rough.npy && sed -i 's/^tolerance:.*/tolerance: 1e-15/' s/swarm.yaml
     node 0 && logs 0.log "for up to" && node 1 && exits "$pid0" 0 && exits "$pid1" 0 && ! cmp rough.npy s/result-0/node-0.npy
 }

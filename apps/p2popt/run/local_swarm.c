@@ -5,6 +5,7 @@
 #include "common/monotonic.h"
 #include "common/plugin_arguments.h"
 #include "common/temporary_folder.h"
+#include "operate/blocked_output.h"
 #include "os_descriptor.h"
 #include "os_file.h"
 #include "os_process.h"
@@ -263,6 +264,7 @@ start_node(child *c)
     node_words words;
     const child_request request = { .own_program = p2pi_os_own_program(),
                                     .argv = words.argv,
+                                    .err = blocked_output_open_log(),
                                     .kept = fds,
                                     .kept_count = NODE_FDS,
                                     .is_shielded = 1 };
@@ -273,6 +275,8 @@ start_node(child *c)
         if (st != P2P_OK)
             p2p_fail(st, "node %zu: %s", c->rank, p2p_last_error());
     }
+    if (request.err != NULL)
+        fclose(request.err);
     for (int i = 0; i < NODE_FDS; i++)
         if (fds[i] >= 0)
             close(fds[i]);

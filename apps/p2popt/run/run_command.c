@@ -11,6 +11,7 @@
 #include "common/progress.h"
 #include "common/signals.h"
 #include "common/swarm_part.h"
+#include "operate/blocked_output.h"
 #include "operate/log_level.h"
 #include "run/folder_lock.h"
 #include "run/local_swarm.h"
@@ -42,6 +43,7 @@ on_signal(int number)
     const local_run *run = unstarted;
 
     (void)number;
+    blocked_output_hurry();
     if (run != NULL) {
         unlink(run->rounds.part);
         if (run->missed)
@@ -83,6 +85,7 @@ on_round(void *user, const p2p_round_figures *f)
 static void
 print_line(const char *what, size_t rank, const char *line)
 {
+    blocked_output_await_log();
     progress_clear();
     fprintf(stderr, "node %zu: %s%s\n", rank, what, with_options(line).s);
 }
@@ -392,6 +395,7 @@ run(int argc, char **argv)
     run.nodes = run.request.nodes;
     run.missed = has_tolerance(run.swarm);
     unstarted = &run;
+    blocked_output_watch(run_command.name);
     signals_catch(on_signal);
     signals_ignore_broken_pipes();
     st = run_swarm(&run);
@@ -412,6 +416,8 @@ run(int argc, char **argv)
     free(run.shards);
     free(run.work);
     free(run.waits);
+    if (st == P2P_OK && blocked_output_lost_results())
+        st = p2p_fail(P2P_EIO, "standard output was blocked, so the summary is incomplete");
     if (st != P2P_OK)
         return command_failure(&self, st);
     if (command_flush(&self) != EXIT_OK)
