@@ -49,6 +49,17 @@ def test_an_operator_that_is_flat_at_the_start_is_solved():
     assert_solved(p2popt.solve_vi(operators, np.zeros(3), rounds=1000), np.linalg.lstsq(rows, labels, None)[0])
 
 
+@pytest.mark.parametrize("ridge, others", [(1e-6, 0), (0, 1)])
+def test_an_operator_may_be_partly_or_nearly_flat_at_the_start(ridge, others):
+    rows = np.c_[np.random.default_rng(0).normal(5, 1, size=(80, 2)), np.ones(80)]
+    exact = np.r_[1, 2, 20, np.ones(others)]
+
+    def operator(w):
+        return np.r_[rows.T @ np.clip(rows @ (w - exact)[:3], -1, 1), (w - exact)[3:]] + ridge * (w - exact)
+
+    assert_solved(p2popt.solve_vi([operator] * 2, 0 * exact, rounds=600), exact)
+
+
 def project_on_total(total, **keywords):
     jac = [lambda x, c=np.array([-1.0, -2, 3]) + i - 1.5: x - c for i in range(4)]
     balance = optimize.LinearConstraint([[1, 1, 0]], total, total)
@@ -68,13 +79,17 @@ def test_a_small_infeasibility_is_no_rounding_error():
     assert not project_on_total(-1e-9).success
 
 
-def fit(dim, independence, start=None, **keywords):
-    """Least squares with an inactive constraint. Column 1 differs from column 0 by the fraction `independence`."""
+def least_squares(dim, independence, nodes=2):
+    """Returns the gradients and the solution. Column 1 differs from column 0 by the fraction `independence`."""
     rows = np.random.default_rng(0).normal(size=(20 * dim, dim))
     rows[:, 1] = (1 - independence) * rows[:, 0] + independence * rows[:, 1]
     rows *= np.resize([1, 2, 3, 5, 8], dim)
     exact = np.r_[-1, np.linspace(2, 5, dim - 1)]
-    jac = [lambda w, h=rows[i::4].T @ rows[i::4]: h @ (w - exact) for i in range(4)]
+    return [lambda w, h=rows[i::nodes].T @ rows[i::nodes]: h @ (w - exact) for i in range(nodes)], exact
+
+
+def fit(dim, independence, start=None, **keywords):
+    jac, exact = least_squares(dim, independence, nodes=4)
     inactive = optimize.LinearConstraint(np.ones((1, dim)), -np.inf, 1000)
     start = np.zeros(dim) if start is None else start
     return p2popt.minimize(None, start, jac=jac, constraints=inactive, rounds=3000, **keywords), exact
@@ -83,6 +98,53 @@ def fit(dim, independence, start=None, **keywords):
 @pytest.mark.parametrize("dim", [5, 200])
 def test_a_flat_direction_causes_no_false_success(dim):
     assert_solved(*fit(dim, 1e-4))
+
+
+def solve_in_loop(operators, start, state=None):
+    """Returns x, the verdict, and the final states of all nodes."""
+
+    def work(swarm, rank):
+        x, f = start.copy(), np.zeros_like(start)
+        with p2popt.Node(swarm, x, f, game=True, state=state and state[rank]) as node:
+            while node.next():
+                f[:] = operators[rank](x)
+            return x, node.verdict, node.state()
+
+    points, verdicts, states = zip(*p2popt.simulate(len(operators), rounds=1000, tolerance="auto").run(work))
+    return points[0], verdicts[0], states
+
+
+@pytest.mark.parametrize("dim, independence, dtype", [(5, 3e-3, "f4"), (140, 3e-3, "f4"), (140, 3e-6, "f8")])
+def test_newton_steps_follow_a_flat_direction_near_rounding_level(dim, independence, dtype):
+    operators, exact = least_squares(dim, independence)
+    x, verdict, _ = solve_in_loop(operators, np.zeros(dim, dtype))
+    assert verdict.outcome == "converged"
+    assert_allclose(x, exact, atol=0.1)
+
+
+@pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+def test_the_result_of_a_failed_run_is_not_trusted_on_resuming():
+    """The first problem has no solution. That of the second lies along a flat direction from where the first ended."""
+    end, verdict, state = solve_in_loop([lambda x: [-1, 1]] * 2, np.zeros(2))
+    assert verdict.growing
+    hessian = 1 + 1e-9 * np.eye(2)
+    x, verdict, _ = solve_in_loop([lambda x: hessian @ (x - 2 * end) / end[0]] * 2, np.zeros(2), state=state)
+    assert verdict.outcome == "converged"
+    assert_allclose(x, 2 * end, rtol=1e-3)
+
+
+def test_a_loose_tolerance_saves_rounds():
+    operators, _ = least_squares(140, 1)
+    loose, default = (p2popt.solve_vi(operators, np.zeros(140), tol=tol) for tol in (1e-2, None))
+    assert loose.success and loose.nit < default.nit
+
+
+@pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+def test_a_verdict_that_is_withheld_at_the_round_limit_is_explained(caplog):
+    operators, _ = least_squares(140, 1e-4)
+    rounds = p2popt.solve_vi(operators, np.zeros(140), second_order="no").nit + 10
+    assert not p2popt.solve_vi(operators, np.zeros(140), rounds=rounds).success
+    assert caplog.text.count("too few rounds may remain") == 1
 
 
 def test_a_first_order_verdict_says_that_it_rests_on_the_residual():
