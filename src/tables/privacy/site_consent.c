@@ -1,7 +1,6 @@
 #include "tables/privacy/site_consent.h"
 
 #include "core/base/text.h"
-#include "core/problem/problems.h"
 #include "core/swarm/max_byzantine.h"
 #include "core/swarm/node_config.h"
 #include "core/swarm/spec_families.h"
@@ -59,7 +58,7 @@ static void
 find_for_other_run(p2pi_consent *out, const p2pi_site *site)
 {
     const p2pi_description *v = &site->swarm->values;
-    const bool is_average = (((const p2pi_problem_vt *)v->problem.row)->flags & P2P_PROBLEM_ZERO) != 0;
+    const bool is_average = strcmp(v->problem.row->name, "consensus") == 0;
     const bool is_game = (v->problem.traits & P2P_SPEC_VALUES) && !is_average;
     const p2p_topology *graph;
 
