@@ -106,7 +106,7 @@ identifies_people(const row_test *self, size_t column)
                 j++;
             codes += j < site->rows;
         }
-        if (p2pi_categories_are_identifiers(c->source, codes, site->rows))
+        if (p2pi_categories_are_identifiers(c->source, codes, site->rows, NULL))
             return true;
     }
     for (size_t j = 0; j < site->file_rows; j++)

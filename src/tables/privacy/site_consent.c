@@ -40,7 +40,7 @@ add_categories(p2pi_consent *self, const p2pi_profile *profile)
         const p2pi_mention mention = p2pi_profile_mention(profile, i);
         const char *name = profile->columns[i].name != NULL ? profile->columns[i].name : mention.s;
 
-        if (profile->columns[i].level_count == 0)
+        if (profile->columns[i].level_count == 0 && (i > 0 || profile->classes.count == 0))
             continue;
         if (strlen(list) + strlen(name) + sizeof ", " > sizeof list)
             more++;

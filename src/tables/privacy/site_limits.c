@@ -163,10 +163,13 @@ static bool
 is_identifier(const p2pi_scan *scan, size_t i)
 {
     const p2pi_column_profile *c = &scan->profile.columns[i];
+    const p2pi_class_list *classes = &scan->profile.classes;
 
+    if (i == 0 && c->level_count == 0 && p2pi_scan_is_table(scan))
+        return p2pi_categories_are_identifiers(c->name, classes->count, scan->rows, classes->values);
     if (c->tally_count == 0 || !p2pi_scan_is_table(scan))
         return false;
-    return p2pi_categories_are_identifiers(c->name, c->tally_count, scan->rows) ||
+    return p2pi_categories_are_identifiers(c->name, c->tally_count, scan->rows, NULL) ||
            (i > 0 &&
             strcmp(scan->identifier.s, p2pi_column_title(&scan->table.grid, scan->table.roles.used[i]).s) == 0);
 }
@@ -185,12 +188,13 @@ static p2p_status
 check_identifiers(const p2pi_scan *scan)
 {
     for (size_t i = 0; i < scan->profile.count; i++)
-        if (scan->profile.columns[i].level_count > 0 && is_identifier(scan, i))
+        if ((i == 0 || scan->profile.columns[i].level_count > 0) && is_identifier(scan, i))
             return p2p_fail(
                 P2P_EREFUSED,
                 "%s seems to identify people, so its values must not leave the site: start that node with `limits` "
-                "allow-identifiers=yes if they are harmless, or leave it out with skip=COLUMN",
-                p2pi_profile_mention(&scan->profile, i).s);
+                "allow-identifiers=yes if they are harmless, or %s",
+                p2pi_profile_mention(&scan->profile, i).s,
+                i > 0 ? "leave it out with skip=COLUMN" : "choose another label");
     return P2P_OK;
 }
 

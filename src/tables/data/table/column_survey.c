@@ -31,7 +31,9 @@ add_word(p2pi_column_facts *c, const char *text)
 
     c->words++;
     c->has_long_text |= !p2pi_cell_word(word, text, &latin);
-    return c->levels.count <= P2PI_SURVEY_DISTINCT ? p2pi_levels_add(&c->levels, word, &number) : P2P_OK;
+    if (c->levels.count > P2PI_SURVEY_DISTINCT && p2pi_levels_find(&c->levels, word) == SIZE_MAX)
+        return P2P_OK;
+    return p2pi_levels_add(&c->levels, word, &number);
 }
 
 static p2p_status

@@ -4,7 +4,8 @@
 #include <string.h>
 
 enum { FEW = 10, MANY = 30, FIRST_YEAR = 1500, LAST_YEAR = 2200 };
-enum { PERSONAL_LETTERS = 32 }; /* more than any name that is_personal knows */
+enum { PHRASE_LETTERS = 48 };    /* only this many letters at the end of a name are examined */
+enum { LONG_INTEGER = 1000000 }; /* a telephone number has at least seven digits */
 enum { SAMPLE = 1000, SAMPLE_WIDTH = 1025 /* wider data sets have no coefficient table */ };
 
 static bool
@@ -73,79 +74,120 @@ last_word(const char *name)
     return word;
 }
 
-/* `letters` is a name in lower case without separators. */
-static bool
-is_personal(const char *letters)
-{
-    static const char *const details[] = { "surname",   "forename", "firstname",  "lastname", "familyname",
-                                           "givenname", "fullname", "maidenname", "email",    "emailaddress",
-                                           "mrn",       "ssn",      NULL };
-    static const char *const owners[] = {
-        "patient",    "pat",     "pt",        "subject", "subj",     "participant",
-        "respondent", "person",  "case",      "client",  "customer", "member",
-        "employee",   "student", "user",      "record",  "nhs",      "socialsecurity",
-        "passport",   "phone",   "telephone", NULL
-    };
-    static const char *const endings[] = { "id",     "identifier", "no",   "nr",  "nbr",  "num",
-                                           "number", "key",        "code", "ref", "name", NULL };
+typedef enum {
+    WORD_PERSON = 1 << 0,
+    WORD_ROLE = 1 << 1, /* may denote a person, or something else: a use case, or the prothrombin time */
+    WORD_ID = 1 << 2,
+    WORD_PERSONAL_ID = 1 << 3,
+    WORD_CONTACT = 1 << 4,
+    WORD_PHONE = 1 << 5, /* may also be a kind of device */
+    WORD_NUMBER = 1 << 6,
+    WORD_CODE = 1 << 7,
+    WORD_SUFFIXES = WORD_NUMBER | WORD_CODE /* these only qualify an earlier word: num_patient is a count */
+} word_kind;
 
-    for (const char *const *owner = owners; *owner != NULL; owner++)
-        if (strncmp(letters, *owner, strlen(*owner)) == 0 && is_among(letters + strlen(*owner), endings))
-            return true;
-    return is_among(letters, details);
+static const struct {
+    word_kind kind;
+    const char *words; /* each is followed by a space */
+} vocabulary[] = {
+    { WORD_PERSON, "patient subject subj participant respondent person client customer member employee student user "
+                   "nhs socialsecurity passport " },
+    { WORD_ROLE, "pat pt case record " },
+    { WORD_ID, "id uuid guid identifier pseudonym studyid usubjid " },
+    { WORD_PERSONAL_ID, "mrn ssn " },
+    { WORD_CONTACT, "surname forename firstname lastname familyname givenname fullname maidenname email " },
+    { WORD_PHONE, "phone telephone " },
+    { WORD_NUMBER, "# no nr nbr num number key ref hash " },
+    { WORD_CODE, "code name addr address " },
+};
+
+/* Split lower-case letters into known words, and add their kinds to those of the earlier words. 0 if that fails. */
+static unsigned
+kinds_in_phrase(const char *letters, unsigned earlier)
+{
+    unsigned kinds = 0;
+
+    if (letters[0] == '\0')
+        return earlier;
+    for (size_t i = 0; i < sizeof vocabulary / sizeof *vocabulary; i++) {
+        if (earlier == 0 && (vocabulary[i].kind & WORD_SUFFIXES))
+            continue;
+        for (const char *word = vocabulary[i].words; *word != '\0';) {
+            const size_t length = strcspn(word, " ");
+
+            if (strncmp(letters, word, length) == 0)
+                kinds |= kinds_in_phrase(letters + length, earlier | vocabulary[i].kind);
+            word += length + 1;
+        }
+    }
+    return kinds;
 }
 
-/* Returns true if the last words of a name denote a person, as in "Patient No.", PATNO, contactEmail and e-mail. */
-static bool
-names_person(const char *name)
+/* Returns the kinds of the known words that end a name, as in "Patient No.", PATNO, id2, contactEmail and e-mail. */
+static unsigned
+kinds_in_name(const char *name)
 {
-    char letters[PERSONAL_LETTERS + 1] = "";
-    size_t first = PERSONAL_LETTERS;
+    char letters[PHRASE_LETTERS + 1] = "";
+    size_t first = PHRASE_LETTERS;
+    unsigned kinds = 0;
 
     for (size_t i = strlen(name); i-- > 0 && first > 0;) {
-        if (!is_letter(name[i]))
+        if (!is_letter(name[i]) && name[i] != '#')
             continue;
         letters[--first] = (char)(is_upper(name[i]) ? name[i] - 'A' + 'a' : name[i]);
-        if ((i == 0 || !is_letter(name[i - 1]) || begins_with_capital(name + i)) && is_personal(letters + first))
-            return true;
+        if (i == 0 || !is_letter(name[i - 1]) || begins_with_capital(name + i))
+            kinds |= kinds_in_phrase(letters + first, 0);
     }
-    return false;
+    return kinds;
 }
 
 /*
  * Two values are a flag, such as whether someone has an email address. Vaguer names also suit ordinary categories, so
- * they need more values.
+ * they need more values. Short integers are not contact details, but counts such as calls_by_phone.
  */
 static bool
-is_identifier_by_name(const char *name, size_t distinct, size_t rows)
+is_identifier_by_name(const char *name, size_t distinct, size_t rows, bool has_short_integers)
 {
-    static const char *const names[] = { "index",  "row",         "obs",  "case", "subject", "patient",
-                                         "person", "participant", "name", "pid",  "usubjid", NULL };
-    static const char *const words[] = {
-        "id", "uuid", "guid", "identifier", "pseudonym", "phone", "telephone", NULL
-    };
+    static const char *const personal_names[] = { "patient", "person", "participant", NULL };
+    static const char *const vague_names[] = { "index", "row", "obs", "case", "subject", "name", "pid", NULL };
+    const unsigned ignored = has_short_integers ? WORD_CONTACT | WORD_PHONE : 0;
+    const unsigned kinds = kinds_in_name(name) & ~ignored;
+    const bool is_numbered = (kinds & (WORD_PERSON | WORD_ROLE | WORD_PHONE)) && (kinds & (WORD_ID | WORD_NUMBER));
+    const bool is_coded = (kinds & (WORD_PERSON | WORD_ROLE)) && (kinds & WORD_CODE);
+    const bool is_detail = (kinds & (WORD_PERSONAL_ID | WORD_CONTACT)) || (is_coded && (kinds & WORD_PERSON));
+    const bool is_vague = is_coded || (kinds & (WORD_ID | WORD_PHONE)) || is_among(name, vague_names);
 
-    if (names_person(name))
+    if (is_numbered || is_detail || is_among(name, personal_names))
         return distinct > 2 || distinct == rows;
-    return (is_among(name, names) || is_among(last_word(name), words)) && (distinct >= FEW || distinct == rows);
+    return is_vague && (distinct >= FEW || distinct == rows);
+}
+
+static size_t
+count_short(const double *integers, size_t count)
+{
+    size_t found = 0;
+
+    for (size_t k = 0; k < count; k++)
+        found += integers[k] < LONG_INTEGER;
+    return found;
 }
 
 bool
-p2pi_categories_are_identifiers(const char *name, size_t count, size_t rows)
+p2pi_categories_are_identifiers(const char *name, size_t count, size_t rows, const double *numbers)
 {
     const bool are_mostly_unique = (count >= FEW && count == rows) || (count >= MANY && 2 * count > rows);
+    const bool are_short = numbers != NULL && 2 * count_short(numbers, count) > count;
 
-    return are_mostly_unique || (name != NULL && count > 0 && is_identifier_by_name(name, count, rows));
+    return are_mostly_unique || (name != NULL && count > 0 && is_identifier_by_name(name, count, rows, are_short));
 }
 
-/* Such a name can also belong to a count, as node_number does. The letters "id" alone also end fluid and lipid. */
+/* Such a name can also belong to a count, as node_number does. */
 static bool
 ends_like_identifier(const char *name)
 {
     static const char *const endings[] = { "no", "nr", "num", "number", "key", "code", NULL };
-    static const char *const names[] = { "studyid", NULL };
 
-    return is_among(last_word(name), endings) || is_among(name, names);
+    return is_among(last_word(name), endings);
 }
 
 /* Consecutive years are a feature. */
@@ -158,7 +200,7 @@ is_identifier(const char *name, const p2pi_column_facts *c, size_t rows)
         return false;
     if (c->counted == rows && distinct >= FEW && (c->values[0] < FIRST_YEAR || c->values[0] > LAST_YEAR))
         return true;
-    if (is_identifier_by_name(name, distinct, rows))
+    if (is_identifier_by_name(name, distinct, rows, 2 * count_short(c->values, c->distinct_numbers) > distinct))
         return true;
     return ends_like_identifier(name) && !c->repeats && c->distinct_numbers >= MANY;
 }
@@ -210,6 +252,21 @@ p2pi_column_verdict(const p2pi_survey *survey, size_t i)
     return c->numbers > 0 ? P2PI_COLUMN_CODES : P2PI_COLUMN_PLAIN;
 }
 
+/* A classification such as diagnosis_code can have hundreds of levels, but they recur. */
+static bool
+is_classification(const p2pi_survey *survey, size_t i)
+{
+    static const char *const endings[] = { "code", NULL };
+    const p2pi_grid *grid = &survey->table.grid;
+    const p2pi_levels *levels = &survey->columns[i].levels;
+    size_t rows = 0;
+
+    for (size_t k = 0; k < levels->count; k++)
+        rows += levels->sorted[k].added;
+    return rows > 2 * levels->count && grid->names != NULL &&
+           is_among(last_word(grid->names[survey->table.roles.used[i]]), endings);
+}
+
 /* At a small site, an ordinary category has few rows for each level too. */
 static bool
 identifies_rows(const p2pi_survey *survey, size_t i)
@@ -219,7 +276,7 @@ identifies_rows(const p2pi_survey *survey, size_t i)
 
     if (verdict != P2PI_COLUMN_FREE_TEXT)
         return verdict == P2PI_COLUMN_IDENTIFIER;
-    return distinct >= MANY || (distinct >= FEW && distinct == survey->rows);
+    return (distinct >= MANY && !is_classification(survey, i)) || (distinct >= FEW && distinct == survey->rows);
 }
 
 /* The scan reports the errors of the file. */
