@@ -1,9 +1,11 @@
 /* First-order evaluation of built-in and user-defined problems: values, gradients, feasible sets and regularisers. */
 #include "core/problem/evaluation.h"
 
+#include "core/base/option_value.h"
 #include "core/problem/call_checks.h"
 
 #include <math.h>
+#include <p2popt/method.h>
 #include <p2popt/unstable/problem_details.h>
 
 p2p_status
@@ -151,11 +153,44 @@ p2p_problem_duality_gap(p2p_problem *self, p2p_view z, p2p_view f, double *gap)
     return P2P_OK;
 }
 
+/* A plug-in may use the name prox for an option of its own. */
+p2p_status
+p2pi_prox_of_method(const p2p_spec *method, p2pi_prox *out)
+{
+    const p2p_option *all = method->row != NULL ? method->row->options : NULL;
+    const p2p_option *prox = all != NULL ? p2pi_option_find(all, p2pi_span_of("prox")) : NULL;
+    p2pi_span name, options, value, key;
+
+    p2pi_spec_split(p2pi_span_of(method->s), &name, &options);
+    if (prox == NULL || prox->offset != offsetof(p2p_method_options, prox))
+        options.len = 0;
+    while (options.len > 0 && p2pi_span_next(&options, ',', &value))
+        if (p2pi_span_next(&value, '=', &key) && p2pi_span_is(key, "prox"))
+            return p2pi_prox_parse(out, value.len > 0 ? value : p2pi_span_of("none"));
+    return p2pi_prox_parse(out, p2pi_span_of("none"));
+}
+
+/* If the bounds exclude 0, the smallest coefficients that they allow stand in for the constant. */
 bool
-p2pi_loss_has_risen(double start_value, double value)
+p2pi_problem_constant_model(const p2p_problem *self, p2p_vec x)
+{
+    if (self->for_sgd == NULL)
+        return false;
+    p2p_vec_zero(x);
+    p2pi_domain_apply(&self->domain, 0, x);
+    p2pi_scales_uncentre(self->for_sgd, x);
+    p2pi_scales_add_origin(self->for_sgd, x);
+    return true;
+}
+
+bool
+p2pi_loss_has_risen(double start_value, double value, double constant_value)
 {
     /* Minibatch noise leaves a run that starts at the optimum up to a few per cent above it. Chosen empirically. */
     static const double NOISE_MARGIN = 0.1;
+    /* A warm start may fit its data almost exactly, so a rise by this fraction of the constant's loss is noise too. */
+    static const double NEGLIGIBLE = 1e-3;
+    const double margin = NOISE_MARGIN * fabs(start_value) + NEGLIGIBLE * fmax(constant_value, 0);
 
-    return !isfinite(start_value) ? isinf(value) : !(value <= start_value + NOISE_MARGIN * fabs(start_value));
+    return !isfinite(start_value) ? isinf(value) : !(value <= start_value + margin);
 }

@@ -1,28 +1,10 @@
 #include "tables/problems/coefficient_bounds.h"
 
 #include "core/base/fail.h"
-#include "core/base/option_value.h"
+#include "core/problem/evaluation.h"
 
-#include <p2popt/method.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* A plug-in may use the name prox for an option of its own. */
-static p2p_status
-read_prox(const p2p_spec *method, p2pi_prox *out)
-{
-    const p2p_option *all = method->row != NULL ? method->row->options : NULL;
-    const p2p_option *prox = all != NULL ? p2pi_option_find(all, p2pi_span_of("prox")) : NULL;
-    p2pi_span name, options, value, key;
-
-    p2pi_spec_split(p2pi_span_of(method->s), &name, &options);
-    if (prox == NULL || prox->offset != offsetof(p2p_method_options, prox))
-        options.len = 0;
-    while (options.len > 0 && p2pi_span_next(&options, ',', &value))
-        if (p2pi_span_next(&value, '=', &key) && p2pi_span_is(key, "prox"))
-            return p2pi_prox_parse(out, value.len > 0 ? value : p2pi_span_of("none"));
-    return p2pi_prox_parse(out, p2pi_span_of("none"));
-}
 
 /* The model reports x_k / spread. Intercepts are free, and so are reference levels, whose coefficient is always 0. */
 static void
@@ -98,7 +80,7 @@ p2pi_coefficient_bounds_set(p2p_problem *self, const p2p_spec *method)
         return P2P_OK;
     if (self->domain.lower != NULL)
         remove_bounds(self);
-    P2P_TRY(read_prox(method, &prox));
+    P2P_TRY(p2pi_prox_of_method(method, &prox));
     const p2pi_limits limits = p2pi_prox_limits(&prox);
     const bool is_set = p2pi_prox_is_bounded(&prox) || isfinite(limits.lower);
 
@@ -111,12 +93,4 @@ p2pi_coefficient_bounds_set(p2p_problem *self, const p2p_spec *method)
                     "prox=%s would constrain the weights of the scaled columns, not those that the model reports: "
                     "expected %sunscaled data, as in csv:scale=none:FILE",
                     set.s, is_linear ? "box, orthant, or " : "");
-}
-
-bool
-p2pi_method_changes_problem(const p2p_problem *self, const p2p_spec *method)
-{
-    p2pi_prox prox;
-
-    return self->domain.lower == NULL && read_prox(method, &prox) == P2P_OK && !p2pi_prox_is_free(&prox);
 }

@@ -17,7 +17,4 @@
  */
 p2p_status p2pi_coefficient_bounds_set(p2p_problem *self, const p2p_spec *method);
 
-/** Returns true if the method has a prox that is not part of the problem, and thus minimises another function. */
-bool p2pi_method_changes_problem(const p2p_problem *self, const p2p_spec *method);
-
 #endif

@@ -351,7 +351,7 @@ verdict_of_result(const p2p_monitor *self, const p2p_report *speaker)
 int
 p2p_monitor_loss_has_risen(double start_value, double value)
 {
-    return p2pi_loss_has_risen(start_value, value);
+    return p2pi_loss_has_risen(start_value, value, NAN);
 }
 
 /* A report with scores comes from a final check, which has already tested whether the loss has risen. */
@@ -363,7 +363,7 @@ compare_with_start(p2p_monitor *self, const p2p_report *speaker)
 
     verdict->no_better = p2pi_objective_no_better(f, self->last.value, self->last.gap);
     if (!f->must_descend || p2p_report_has_scores(speaker) ||
-        !p2pi_loss_has_risen(p2pi_objective_start_value(f, self->config.start), self->last.value))
+        !p2pi_objective_has_risen(f, self->config.start, self->mean, self->last.value))
         return;
     verdict->no_better = P2P_LIKE_START;
     verdict->outcome = P2P_NOT_CONVERGED;

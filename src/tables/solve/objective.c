@@ -4,6 +4,7 @@
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/base/numeric/double_vectors.h"
+#include "core/problem/evaluation.h"
 #include "tables/model/model_point.h"
 #include "tables/problems/coefficient_bounds.h"
 #include "tables/problems/column_moments.h"
@@ -166,8 +167,7 @@ must_descend(const p2p_problem *problem, const p2p_swarm *swarm)
     if ((p2p_swarm_spec(swarm, "aggregator")->traits & P2P_SPEC_ROBUST) ||
         strcmp(p2p_swarm_get(swarm, "tolerance"), "0") == 0)
         return false;
-    return !(problem->flags & (P2P_PROBLEM_GAME | P2P_PROBLEM_ZERO)) &&
-           !p2pi_method_changes_problem(problem, p2p_swarm_spec(swarm, "method"));
+    return !(problem->flags & (P2P_PROBLEM_GAME | P2P_PROBLEM_ZERO));
 }
 
 p2p_status
@@ -180,6 +180,9 @@ p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm)
         return p2pi_fail_null(__func__);
     for (size_t rank = 0; rank < self->nodes; rank++)
         P2P_TRY(p2pi_coefficient_bounds_set(self->problems[rank], p2p_swarm_spec(swarm, "method")));
+    P2P_TRY(self->problems[0]->domain.lower != NULL
+                ? p2pi_prox_parse(&self->prox, p2pi_span_of("none"))
+                : p2pi_prox_of_method(p2p_swarm_spec(swarm, "method"), &self->prox));
     self->must_descend = must_descend(self->problems[0], swarm);
     self->is_robust = p2p_swarm_tolerated(swarm) > 0;
     if (strcmp(p2p_swarm_get(swarm, "max-byzantine"), "0") == 0)
@@ -372,8 +375,8 @@ best_constant(p2p_objective *self, double *x, double value)
 }
 
 /* If each node has its own initial point, the methods that minimise f start at 0. */
-double
-p2pi_objective_start_value(p2p_objective *self, const p2p_model *start)
+static double
+start_value(p2p_objective *self, const p2p_model *start)
 {
     const p2p_vec x = vec(self->mean.dim, self->g);
     p2p_status st = P2P_OK;
@@ -385,7 +388,23 @@ p2pi_objective_start_value(p2p_objective *self, const p2p_model *start)
         st = p2pi_model_point(start, self->problems[0], x, &matched);
     else if (!p2pi_problem_starts_apart(self->problems[0]))
         st = p2pi_problem_start_in(self->problems[0], NULL, x);
-    return st == P2P_OK && p2p_objective_value(self, x.data, &value) == P2P_OK ? value : NAN;
+    p2pi_prox_apply(&self->prox, 0, x);
+    if (st != P2P_OK || p2p_objective_value(self, x.data, &value) != P2P_OK)
+        return NAN;
+    return value + p2pi_prox_value(&self->prox, p2p_view_of(x));
+}
+
+bool
+p2pi_objective_has_risen(p2p_objective *self, const p2p_model *start, const double *x, double value)
+{
+    const size_t dim = self->mean.dim;
+    double constant = NAN;
+
+    if (!p2pi_problem_constant_model(self->problems[0], vec(dim, self->g)) ||
+        p2p_objective_value(self, self->g, &constant) != P2P_OK)
+        constant = NAN;
+    return p2pi_loss_has_risen(start_value(self, start), value + p2pi_prox_value(&self->prox, view(dim, x)),
+                               constant);
 }
 
 p2p_likeness

@@ -2,6 +2,7 @@
 #ifndef P2PI_OBJECTIVE_STATE_H
 #define P2PI_OBJECTIVE_STATE_H
 
+#include "core/problem/prox.h"
 #include "tables/solve/mean_problem.h"
 
 #include <p2popt/unstable/objective.h>
@@ -20,6 +21,7 @@ struct p2p_objective {
     double *solution;        /* reference solution of a variational inequality, or NULL if unknown */
     bool is_robust;          /* p2p_objective_weigh has seen a swarm that tolerates attackers */
     bool must_descend;       /* a run of that swarm fails if its loss rises */
+    p2pi_prox prox;          /* of the method of that swarm, unless the problems have taken it over */
     double *g, *work;        /* scratch vectors */
 };
 
@@ -27,7 +29,7 @@ struct p2p_objective {
 double p2pi_objective_gap(p2p_objective *self, const double *x, double value);
 /** Returns no_better of the verdict for a point with this value and this measure. 0 if that is unknown. */
 p2p_likeness p2pi_objective_no_better(p2p_objective *self, double value, double gap);
-/** Returns f at the initial point of a run, or NaN if that is unknown. `start` is NULL without a warm start. */
-double p2pi_objective_start_value(p2p_objective *self, const struct p2p_model *start);
+/** Apply p2pi_loss_has_risen to a result x with this value. `start` is NULL without a warm start. */
+bool p2pi_objective_has_risen(p2p_objective *self, const struct p2p_model *start, const double *x, double value);
 
 #endif

@@ -46,19 +46,12 @@ value_on_line(p2p_problem *problem, p2p_view x, double t, p2p_vec work)
     return value_at(problem, p2p_view_of(work));
 }
 
-/*
- * Evaluate the loss at the reference points that is_like_constant needs. If the bounds exclude 0, the smallest
- * coefficients that they allow stand in for the constant.
- */
+/* Evaluate the loss at the reference points that is_like_constant needs. */
 static void
 add_comparisons(p2pi_scores *self, p2p_problem *problem, p2p_view x, p2p_vec work)
 {
-    if (problem->for_sgd == NULL)
+    if (!p2pi_problem_constant_model(problem, work))
         return;
-    p2p_vec_zero(work);
-    p2pi_domain_apply(&problem->domain, 0, work);
-    p2pi_scales_uncentre(problem->for_sgd, work);
-    p2pi_scales_add_origin(problem->for_sgd, work);
     self->of[P2PI_SCORE_CONSTANT_VALUE] = value_at(problem, p2p_view_of(work));
     self->of[P2PI_SCORE_VALUE_BEHIND] = value_on_line(problem, x, -1, work);
     self->of[P2PI_SCORE_VALUE_AHEAD] = value_on_line(problem, x, 2, work);
@@ -126,14 +119,12 @@ is_like_constant(const p2pi_scores *self, const p2p_problem *problem)
     return !isnan(constant) && !(p2pi_scores_mean(self, P2PI_SCORE_VALUE) < limit);
 }
 
-/* A warm start may fit its data almost exactly, so a rise that is negligible next to the constant's loss is noise. */
 bool
 p2pi_scores_have_risen(const p2pi_scores *self)
 {
-    const double negligible = SIMILAR * fmax(p2pi_scores_mean(self, P2PI_SCORE_CONSTANT_VALUE), 0);
-
-    return p2pi_loss_has_risen(p2pi_scores_mean(self, P2PI_SCORE_START_VALUE) + negligible,
-                               p2pi_scores_mean(self, P2PI_SCORE_VALUE));
+    return p2pi_loss_has_risen(p2pi_scores_mean(self, P2PI_SCORE_START_VALUE),
+                               p2pi_scores_mean(self, P2PI_SCORE_VALUE),
+                               p2pi_scores_mean(self, P2PI_SCORE_CONSTANT_VALUE));
 }
 
 p2p_likeness
