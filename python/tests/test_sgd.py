@@ -236,3 +236,18 @@ def test_a_built_in_model_is_compared_with_its_own_start(batch):
 
     assert outcome(0.6) == "not converged" and outcome(0.6, tolerance=0) == "approximate"
     assert outcome(1e-4) == outcome(1e-4, start=np.full(11, 100)) == "approximate"
+
+
+@pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+@pytest.mark.parametrize(
+    "start, method, outcome",
+    [
+        (0, "nids:step=2.5,prox=(l1:lambda=0.001)", "not converged"),
+        (0, "nids:prox=(box:lo=-99,hi=99),step=2.5", "not converged"),
+        (1, "nids:prox=l1:lambda=0.5,step=0.5", "unchecked"),
+        (1, "nids:step=0.5,prox=(box:lo=3,hi=4)", "unchecked"),
+    ],
+)
+def test_the_prox_of_the_method_is_part_of_the_loss(start, method, outcome):
+    losses, gradients = [lambda x: (x[0] - 1) ** 2 / 2] * 2, [lambda x: x - 1] * 2
+    assert p2popt.minimize(losses, [start], jac=gradients, method=method, rounds=6).verdict.outcome == outcome

@@ -101,7 +101,11 @@ def test_a_small_round_limit_is_named_as_the_cause(rounds):
 def dry_run(name, form="--data csv:label=y:t.csv --shard own", options="", people=20):
     """Show what a site would send if each value of the third column has several rows."""
     write(NOISE, [f"P-{k % people}" for k in range(200)], name)
-    assert tool(f"init {form} --problem ridge --nodes 3 --force").returncode == 0
+    return dry_run_of_file(f"{form} --problem ridge", options)
+
+
+def dry_run_of_file(form, options=""):
+    assert tool(f"init {form} --nodes 3 --force").returncode == 0
     return tool(f"node --swarm swarm/swarm.yaml --key swarm/node-0.cert_secret --dry-run {options} t.csv")
 
 
@@ -124,6 +128,67 @@ def test_only_the_operator_can_allow_identifiers(option):
 def test_the_consent_lists_ordinary_categories(name):
     run = dry_run(name, "t.csv --label y")
     assert run.returncode == 0 and f"category names are sent to all sites for these columns: {name}" in run.stdout
+
+
+@pytest.mark.parametrize(
+    "names, people",
+    [
+        ("ID_number id_no ID# id2 studyid pt_code phone", 15),
+        ("patient# id_patient mrn_no mrn_number patient_id_hash email_addr patient subject_uuid PATNO", 8),
+    ],
+)
+def test_identifiers_are_recognised_by_their_words(names, people):
+    assert [name for name in names.split() if "identify people" not in dry_run(name, people=people).stderr] == []
+
+
+@pytest.mark.parametrize("name", ["use_case_code", "pt_code", "type_of_patient", "study_id"])
+def test_an_ambiguous_name_may_have_a_few_levels(name):
+    assert f"for these columns: {name}" in dry_run(name, "t.csv --label y", people=4).stdout
+
+
+@pytest.mark.parametrize("name", ["calls_by_phone", "days_since_email", "visits_per_patient", "num_patient", "pt"])
+def test_counts_are_features(name):
+    write(NOISE, np.arange(200) % 15, name)
+    run = tool(RUN)
+    assert run.returncode == 0 and "left out" not in run.stderr
+
+
+def test_telephone_numbers_are_left_out():
+    write(NOISE, 5550100 + np.arange(200) % 15, "phone")
+    assert 'left out as identifiers: "phone"' in tool(RUN).stderr
+
+
+@pytest.mark.parametrize(
+    "name, levels, is_identifier", [("diagnosis_code", 120, False), ("sample_code", 480, True), ("chart", 120, True)]
+)
+def test_a_code_may_have_many_levels_if_they_recur(name, levels, is_identifier):
+    with open("t.csv", "w") as file:
+        file.writelines([f"{name},y\n"] + [f"C{k % levels},{k % 7}\n" for k in range(480)])
+    run = dry_run_of_file("--data csv:label=y:t.csv --shard own --problem ridge", "--limits none")
+    assert (run.returncode != 0) == ("seems to identify" in run.stderr) == is_identifier
+
+
+@pytest.mark.parametrize("name, is_identifier", [("patient_id", True), ("calls_by_phone", False)])
+def test_numeric_classes_are_categories(name, is_identifier):
+    write(NOISE, np.arange(200) % 15, name)
+    form = f"--data csv:label={name}:t.csv --shard own --problem softmax"
+    run = dry_run_of_file(form)
+    assert (run.returncode != 0) == ("seems to identify people" in run.stderr) == is_identifier
+    assert f"for these columns: {name}" in dry_run_of_file(form, "--limits allow-identifiers=yes").stdout
+
+
+def test_a_warm_start_at_an_exact_fit_succeeds():
+    write(4 + X @ [3, -1, 2])
+    assert tool("run t.csv --label y --transport sim --nodes 2 --output first").returncode == 0
+    assert tool(f"{RUN} --nodes 2 --start first/model.json --method choco --rounds 50").returncode == 0
+
+
+def test_the_loss_includes_the_penalty_of_the_method():
+    write(X[:, 0] + NOISE)
+    diverging = f"{RUN} --nodes 2 --method nids:step=2.2,prox=l1:lambda=0.001 --rounds 15"
+    assert tool(diverging).returncode == 1 and tool(f"{diverging} --tolerance 0").returncode == 0
+    assert tool("run t.csv --label y --transport sim --output first").returncode == 0
+    assert tool(f"{RUN} --start first/model.json --method nids:prox=l1:lambda=5 --rounds 50").returncode == 0
 
 
 @pytest.mark.parametrize("offset", [300, 1e3, 3e3, 1e4, 3e4])

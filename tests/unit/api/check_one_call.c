@@ -100,6 +100,45 @@ START_TEST(a_loss_that_has_risen_is_not_converged)
 }
 END_TEST
 
+static p2p_status
+shared_bowl(void *user, size_t rank, const double *x, double *g)
+{
+    (void)user;
+    (void)rank;
+    g[0] = x[0] - 1 + 1e-9; /* like a rounding error */
+    return P2P_OK;
+}
+
+static p2p_status
+loss_of_shared_bowl(void *user, size_t rank, const double *x, double *value)
+{
+    (void)rank;
+    return loss_of_bowl(user, 0, x, value);
+}
+
+START_TEST(a_rise_allows_for_the_prox_and_for_rounding)
+{
+    static const struct {
+        const char *settings;
+        p2p_outcome outcome;
+    } cases[] = { { "method=dgd:step=0.5 rounds=6", P2P_APPROXIMATE },
+                  { "method=nids:step=3,prox=l1:lambda=0.01 rounds=6", P2P_NOT_CONVERGED },
+                  { "method=nids:step=3,prox=l1:lambda=0.01 rounds=6 tolerance=0", P2P_UNCHECKED },
+                  { "method=nids:step=0.5,prox=l1:lambda=0.5 rounds=6", P2P_UNCHECKED },
+                  { "method=nids:step=0.5,prox=(box:lo=3,hi=4) rounds=6", P2P_UNCHECKED } };
+    const p2p_solve_config problem = { .size = sizeof problem,
+                                       .dim = 1,
+                                       .gradient = shared_bowl,
+                                       .settings = cases[_i].settings,
+                                       .value = loss_of_shared_bowl };
+    p2p_verdict verdict = { .size = sizeof verdict };
+
+    failing_call = 0;
+    ck_ok(p2p_solve_in_process(&problem, 3, (double[]){ 1 }, &verdict));
+    ck_assert_int_eq(verdict.outcome, cases[_i].outcome);
+}
+END_TEST
+
 START_TEST(the_last_check_has_the_loss_and_the_slope)
 {
     unsigned short seed[3] = { 1, 2, 3 };
@@ -567,6 +606,7 @@ one_call_suite(void)
     tcase_add_test(all, each_layer_has_its_own_set);
     tcase_add_test(all, the_verdict_has_the_objective_and_the_work);
     tcase_add_loop_test(all, a_loss_that_has_risen_is_not_converged, 0, 3);
+    tcase_add_loop_test(all, a_rise_allows_for_the_prox_and_for_rounding, 0, 5);
     tcase_add_loop_test(all, the_objective_includes_the_regulariser_with_and_without_convergence, 0, 2);
     tcase_add_loop_test(all, a_stop_returns_the_latest_iterate_as_not_converged, 0, 2);
     suite_add_tcase(suite, all);
