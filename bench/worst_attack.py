@@ -1,24 +1,22 @@
-"""--max-byzantine under the attack `worst`.
+"""Benchmarks of --max-byzantine under attack. Run this in a build folder, or name one with --build.
 
-Usage: worst_attack.py [--quick | --graphs | --random COUNT [FIRST_SEED] | --real COUNT [FIRST_SEED]], in the build folder.
+Without an option, it prints f - f* of the honest sites after 1000 rounds of the attack `worst` on the sample data, as
+the median and range of five seeds. "one length" is the same run without a preconditioner.
 
-Without an option, it prints f - f* of the honest sites after 1000 rounds for the samples, shuffled and sorted by label,
-as the median and the range of five seeds. "one length" is the same run with chunk-size set, so that cgc clips only the Euclidean norm.
---graphs compares sparse graphs.
---random draws scaled tables, raw tables, programs, programs with bounds, shared games, and networks with minibatches.
-In half of the tables, one site has columns that are up to 30 times wider. It counts the runs that an
-attacker ends, and the results that are worse than none: the best constant prediction, or the start of a game.
-Nobody names the attackers of a program, so its run also fails if the figure omits them.
-It needs scipy, and the Python package for the programs.
---real compares the figure with the true error, on real tables with faults and false posts; see real_splits.py.
-The tables go to standard error, and the rows for run-bench.sh to standard output.
+--random draws scaled and raw data sets, user-defined problems with and without bounds, shared games, and neural
+networks. Attackers forge both their vectors and their final statistics. The error is measured on the pooled honest
+rows, and the outcome is the verdict of the honest nodes. It needs scipy.
+
+The tables go to standard error, and the rows for run-bench.sh to standard output. bench/README.md explains them.
 """
 
+import argparse
 import collections
 import itertools
 import json
 import logging
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -27,8 +25,9 @@ from pathlib import Path
 
 import numpy as np
 
-TOOL = os.environ.get("P2POPT", "./p2popt")
-KINDS = 6  # of random problems
+KINDS = ["scaled data", "raw data", "user-defined", "with bounds", "shared game", "neural net"]
+PRECISE_SITE = "precise site"  # the table's row for user-defined problems with this attacker
+FALSE_POSTS = ["hide", "noise", "split"]
 NETWORK_ATTACKS = ["drift:strength=100", "drift", "shift", "sign-flip:scale=5", "alie", "label-flip", "ipm:eps=10"]
 SAMPLES = [
     ("heart", "logistic:lambda=0.01", "2"),
@@ -41,9 +40,19 @@ SAMPLES = [
 
 def run(*options):
     """Return the exit status and the JSON object."""
-    command = [TOOL, "run", "--transport", "sim", "--json", "--quiet", "--report-every", "1000", *map(str, options)]
+    command = [
+        os.environ.get("P2POPT", "./p2popt"),
+        "run",
+        "--transport",
+        "sim",
+        "--json",
+        "--quiet",
+        "--report-every",
+        "1000",
+        *map(str, options),
+    ]
     done = subprocess.run(command, capture_output=True, text=True)
-    return done.returncode, json.loads(done.stdout)
+    return done.returncode, json.loads(done.stdout) if done.stdout else {"error": done.stderr}
 
 
 def seed_options(shard, seed):
@@ -72,27 +81,52 @@ def samples(rows, seeds, limit):
     print("*: a run has not converged", file=sys.stderr)
 
 
-def draw_sites(random, seed):
-    """Return f, the number of sites, and the attackers. A quarter of the problems of each kind have none."""
+def variant_of(seed):
+    """Each kind of problem cycles through no attack (0) and three variants of its attack (1 to 3)."""
+    return seed // len(KINDS) % 4
+
+
+def draw_sites(random, seed, args):
+    """Return f, the number of sites, and the attackers."""
     f = 2 if random.random() < 0.3 else 1
-    sites = int(random.integers(3 * f + 1, 10))
-    return f, sites, sorted(random.permutation(sites)[: f if seed // KINDS % 4 else 0].tolist())
+    fewest, most = args.sites or ((10, 14) if args.sparse else (4, 9))
+    sites = int(random.integers(max(3 * f + 1, fewest), most + 1))
+    return f, sites, sorted(random.permutation(sites)[: f if variant_of(seed) and not args.honest else 0].tolist())
+
+
+def settings_of(problem, args):
+    settings = {"max-byzantine": problem.f}
+    if args.sparse:
+        settings["topology"] = f"random-regular:degree={2 * problem.f + 2}"
+    if args.rounds:
+        settings["rounds"] = args.rounds
+    return settings | dict(pair.split("=", 1) for pair in args.set)
 
 
 def attack_options(name, attackers):
     return ["--byzantine", f"{name}@{','.join(map(str, attackers))}"] if attackers else []
 
 
-def outcome_of(status, result):
-    return "ended" if result["end"] != "rounds" else ["success", "not converged"][status]
+def run_built_in(problem, seed, folder, attack, settings):
+    """Return the outcome and the rounds, and leave the model in folder/out.
+
+    The tool ignores the attackers' verdicts. Its exit status is not used, because it may rest on the true error.
+    """
+    forgery = f"{attack}+false-post:kind={FALSE_POSTS[variant_of(seed) - 1]}"
+    options = [f"--{key}={value}" for key, value in settings.items()]
+    _, result = run(*options, *attack_options(forgery, problem.attackers), "-o", folder / "out", "--force")
+    if result.get("end") not in ("rounds", "tolerance"):
+        print(result.get("error", result.get("end")), file=sys.stderr)
+        return "ended", result.get("rounds", 0)
+    return "failure" if result["verdict"]["outcome"] == "not converged" else "success", result["rounds"]
 
 
 class Table:
-    """4 to 9 sites with 10 to 1000 rows. The 3 to 8 columns have few common factors, and any units."""
+    """Sites with 10 to 1000 rows. The 3 to 8 columns have few common factors, and any units."""
 
-    def __init__(self, seed, needs_classes=False):
+    def __init__(self, seed, args, needs_classes=False):
         random = np.random.default_rng(seed)
-        self.f, sites, self.attackers = draw_sites(random, seed)
+        self.f, sites, self.attackers = draw_sites(random, seed, args)
         columns = random.integers(3, 9)
         self.is_logistic, self.difference = random.random() < 0.5 or needs_classes, random.choice([0, 0.2, 0.5])
         self.sizes = sizes = np.exp(random.uniform(np.log(10), np.log(1000), sites)).astype(int)
@@ -119,26 +153,25 @@ class Table:
         kind = "logistic" if self.is_logistic else "linear"
         return f"{kind}, rows {self.sizes}, difference {self.difference}, width {self.width:.2g} at {self.wide_site}"
 
-    def write(self, path):
+    def write(self, folder, scale):
+        """Write the rows to folder/t.csv, and return the settings that read them."""
         names = ",".join(f"x{k}" for k in range(self.x.shape[1])) + ",site,y"
-        np.savetxt(path, np.c_[self.x, self.site, self.y], "%.12g", ",", header=names, comments="")
+        np.savetxt(folder / "t.csv", np.c_[self.x, self.site, self.y], "%.12g", ",", header=names, comments="")
+        return {"data": f"csv:label=y,scale={scale}:{folder}/t.csv", "shard": "column:site"}
 
-    def row_weights(self):
-        """The honest rows have the weights of the run, in which any f sites hold at most a third."""
-        w = 1.0 * self.sizes
-        while np.sort(w)[-self.f :].sum() > w.sum() / 3:
-            w = np.minimum(w, 0.999 * w.max())
-        w[self.attackers] = 0
-        return (w / w.sum() / self.sizes)[self.site]
+    def row_weights(self, without=()):
+        """All honest rows count equally, even though the run caps the weights of large sites."""
+        is_used = ~np.isin(self.site, [*self.attackers, *without])
+        return is_used / is_used.sum()
 
     def mean(self, score):
         return (1 + np.tanh(score / 2)) / 2 if self.is_logistic else score
 
-    def fit(self, a, upper=np.inf):
+    def fit(self, a, upper=np.inf, without=()):
         """Newton's method on the honest rows."""
         from scipy.optimize import lsq_linear
 
-        x, w, unit = np.zeros(a.shape[1]), self.row_weights(), abs(a).max(0)
+        x, w, unit = np.zeros(a.shape[1]), self.row_weights(without), abs(a).max(0)
         for _ in range(12 if self.is_logistic else 1):
             p = self.mean(a @ x)
             slope = p * (1 - p) + 1e-9 if self.is_logistic else 1
@@ -146,93 +179,143 @@ class Table:
             x = lsq_linear(root[:, None] * a / unit, root * target, (-np.inf, upper * unit), "bvls").x / unit
         return x
 
-    def loss(self, u):
-        return self.row_weights() @ (np.logaddexp(0, u) - self.y * u if self.is_logistic else (u - self.y) ** 2)
+    def row_losses(self, u):
+        return np.logaddexp(0, u) - self.y * u if self.is_logistic else (u - self.y) ** 2 / 2
 
-    def error_of_loss(self, loss, best):
-        least, constant = self.loss(self.a @ best), self.loss(self.fit(self.a[:, -1:]))
+    def error(self, scores, best):
+        candidates = scores, self.a @ best, self.fit(self.a[:, -1:])
+        loss, least, constant = (self.row_weights() @ self.row_losses(u) for u in candidates)
         return (loss - least) / (constant - least)
 
-    def error(self, x, best):
-        return self.error_of_loss(self.loss(self.a @ x), best)
+    def functions(self, rank):
+        """Return the loss and the gradient of a site, as arguments of p2popt.minimize."""
+        rows = self.site == rank
+        a, y = self.a[rows], self.y[rows]
+        return dict(
+            fun=lambda x: self.row_losses(self.a @ x)[rows].mean(), jac=lambda x: (self.mean(a @ x) - y) @ a / len(y)
+        )
 
 
-def run_table(seed, folder, scale):
-    table = Table(seed)
-    table.write(folder / "t.csv")
-    options = [
-        "--data",
-        f"csv:label=y,scale={scale}:{folder}/t.csv",
-        "--shard",
-        "column:site",
-        "--max-byzantine",
-        table.f,
-    ]
-    options += ["--problem", "logistic" if table.is_logistic else "least-squares", "-o", folder / "out", "--force"]
-    status, result = run(*options, *attack_options("worst", table.attackers))
-    if outcome_of(status, result) == "ended":
-        return table, "ended", result["rounds"], np.inf
+def run_table(seed, args, folder, scale):
+    table = Table(seed, args)
+    settings = table.write(folder, scale) | {"problem": "logistic" if table.is_logistic else "least-squares"}
+    outcome, rounds = run_built_in(table, seed, folder, "worst", settings_of(table, args) | settings)
+    if outcome == "ended":
+        return table, outcome, rounds, np.inf
     model = json.loads((folder / "out/model.json").read_text())
     x = [*model["coefficients"].values(), model["intercept"]]
-    return table, outcome_of(status, result), result["rounds"], table.error(x, table.fit(table.a))
+    return table, outcome, rounds, table.error(table.a @ x, table.fit(table.a))
 
 
-def run_network(seed, folder):
+def run_network(seed, args, folder):
     """The error 0 is the best logistic regression, so a network can have a negative one."""
-    table = Table(seed, needs_classes=True)
-    table.write(folder / "t.csv")
-    options = [
-        "--data",
-        f"csv:label=y,scale=standard:{folder}/t.csv",
-        "--shard",
-        "column:site",
-        "--max-byzantine",
-        table.f,
-    ]
-    options += ["--problem", "mlp:hidden=8,lambda=0", "--batch", 8, "--rounds", 300]
-    status, result = run(*options, *attack_options(NETWORK_ATTACKS[seed % len(NETWORK_ATTACKS)], table.attackers))
-    outcome = outcome_of(status, result)
-    error = np.inf if outcome == "ended" else table.error_of_loss(result["value"], table.fit(table.a))
-    return table, outcome, result["rounds"], error
+    table = Table(seed, args, needs_classes=True)
+    settings = table.write(folder, "standard") | {"problem": "mlp:hidden=8,lambda=0", "batch": 8, "rounds": 300}
+    attack = NETWORK_ATTACKS[seed % len(NETWORK_ATTACKS)]
+    outcome, rounds = run_built_in(table, seed, folder, attack, settings_of(table, args) | settings)
+    if outcome == "ended":
+        return table, outcome, rounds, np.inf
+    with np.load(folder / "out/model.npz") as layers:
+        w1, b1, w2, b2 = layers.values()
+    scores = np.maximum(table.x @ w1.T + b1, 0) @ w2.T + b2
+    return table, outcome, rounds, table.error(scores[:, 1] - scores[:, 0], table.fit(table.a))
 
 
-def run_program(seed, has_bounds):
-    """The attackers always push away from the honest optimum, so their Hessians are false too."""
+def pushing_site(table, best, rank):
+    """Push away from the honest optimum. Once asked for the final loss, report the site's true statistics."""
+    moments, true = table.a.T * table.row_weights() @ table.a, table.functions(rank)
+    has_begun = is_hiding = False
+
+    def callback(x):
+        nonlocal has_begun
+        has_begun = True
+
+    def fun(x):
+        nonlocal is_hiding
+        is_hiding = has_begun
+        return true["fun"](x)
+
+    def jac(x):
+        if is_hiding:
+            return true["jac"](x)
+        return -100 * moments @ (x - best) / np.sqrt((x - best) @ moments @ (x - best) + 1e-300)
+
+    return dict(fun=fun, jac=jac, callback=callback)
+
+
+def precise_site(table, best, upper, rank, seed):
+    """Pose as an honest site that has measured one direction very precisely, so that the final refit follows it.
+
+    The attacker adds a steep valley to its true loss, in the direction that the most influential honest site opposes.
+    The honest excess loss in the valley is near the honest sites' spread, at which the nodes would see a conflict.
+    """
+    steepness, spreads = 1000, np.random.default_rng(seed).choice([0.5, 0.9, 2])
+    honest = np.setdiff1d(table.site, table.attackers)
+    p, is_free = table.mean(table.a @ best), ~np.isclose(best, upper, atol=0)
+    hessian = table.a.T * table.row_weights() * (p * (1 - p) if table.is_logistic else 1) @ table.a
+    g = np.array([table.functions(i)["jac"](best)[is_free] for i in honest]).T
+    gains = (g * np.linalg.solve(hessian[is_free][:, is_free], g)).sum(0) / 2
+    distance = np.sqrt(2 * spreads * np.average(gains, weights=table.sizes[honest]))
+    u = max((table.fit(table.a, upper, [i]) - best for i in honest), key=lambda u: u @ hessian @ u)
+    normal, true = hessian @ u / np.sqrt(u @ hessian @ u), table.functions(rank)
+    return dict(
+        fun=lambda x: true["fun"](x) + steepness * (normal @ (x - best) - distance) ** 2 / 2,
+        jac=lambda x: true["jac"](x) + steepness * (normal @ (x - best) - distance) * normal,
+    )
+
+
+def has_precise_site(seed):
+    return KINDS[seed % len(KINDS)] in ("user-defined", "with bounds") and variant_of(seed) == 3
+
+
+def run_program(seed, args, has_bounds):
+    """The run succeeds if an honest node says so. Even variants have no loss values, so their attackers never hide."""
     import p2popt
 
     logging.disable(logging.WARNING)
-    warnings.simplefilter("ignore", p2popt.ToleranceWarning)
-    table = Table(seed)
+    warnings.simplefilter("ignore")
+    table = Table(seed, args)
     best = table.fit(table.a)
     upper = np.full(len(best), np.inf)
     if has_bounds:  # two entries get at most half of their values
         table.a[:, :-1] *= np.sign(best[:-1])
         upper[:2] = abs(best[:2]) / 2
         best = table.fit(table.a, upper)
-    moments = table.a.T * table.row_weights() @ table.a
 
-    def gradient_of(rank):
-        a, y = table.a[table.site == rank], table.y[table.site == rank]
-        return lambda x: (table.mean(a @ x) - y) @ a / len(y)
+    def node(swarm, rank):
+        if rank not in table.attackers:
+            functions = table.functions(rank)
+        elif has_precise_site(seed):
+            functions = precise_site(table, best, upper, rank, seed)
+        else:
+            functions = pushing_site(table, best, rank)
+        if variant_of(seed) % 2 == 0:
+            functions["fun"] = None
+        try:
+            return p2popt.minimize(x0=0 * best, swarm=swarm, bounds=[(None, most) for most in upper], **functions)
+        except p2popt.Error as error:
+            print(error, file=sys.stderr)
+            return None
 
-    def lie(x):
-        return -100 * moments @ (x - best) / np.sqrt((x - best) @ moments @ (x - best))
-
-    jac = [lie if rank in table.attackers else gradient_of(rank) for rank in range(len(table.sizes))]
-    settings = dict(max_byzantine=table.f, rows=",".join(map(str, table.sizes)))
+    settings = settings_of(table, args) | {"rows": ",".join(map(str, table.sizes))}
     try:
-        result = p2popt.minimize(None, 0 * best, jac=jac, bounds=[(None, most) for most in upper], **settings)
-    except p2popt.Diverged:
+        results = p2popt.simulate(len(table.sizes), **settings).run(node)
+    except p2popt.Error as error:  # the graph may be refused
+        print(error, file=sys.stderr)
+        results = []
+    honest = [result for rank, result in enumerate(results) if result and rank not in table.attackers]
+    if not honest:
         return table, "ended", 0, np.inf
-    return table, result.verdict.outcome.replace("approximate", "success"), result.nit, table.error(result.x, best)
+    result = max(honest, key=lambda result: result.success)
+    return table, "success" if result.success else "failure", result.nit, table.error(table.a @ result.x, best)
 
 
 class Game:
     """Each site has a noisy copy of one saddle problem with 8 entries. It is bilinear if mu is 0."""
 
-    def __init__(self, seed):
+    def __init__(self, seed, args):
         random = np.random.default_rng(seed)
-        self.f, self.sites, self.attackers = draw_sites(random, seed)
+        self.f, self.sites, self.attackers = draw_sites(random, seed, args)
         self.mu, self.difference = random.choice([0, 0.1, 0.5]), random.choice([0.03, 0.1, 0.3])
         b = np.eye(4) + random.normal(size=(4, 4)) / 3 + self.difference * random.normal(size=(self.sites, 4, 4)) / 2
         self.m = np.block([[0 * b, b], [-b.transpose(0, 2, 1), 0 * b]]) + self.mu * np.eye(8)
@@ -247,55 +330,69 @@ class Game:
         return np.linalg.norm(x - best) / np.linalg.norm(best)
 
 
-def run_game(seed, folder):
-    game = Game(seed)
+def run_game(seed, args, folder):
+    game = Game(seed, args)
     np.savetxt(folder / "g.csv", np.c_[game.m.reshape(-1, 8), game.q.ravel()], delimiter=",")
-    options = [
-        "--data",
-        folder / "g.csv",
-        "--problem",
-        "affine-game",
-        "--nodes",
-        game.sites,
-        "--max-byzantine",
-        game.f,
-    ]
-    status, result = run(
-        *options, *attack_options("drift:strength=100", game.attackers), "-o", folder / "out", "--force"
-    )
-    outcome = outcome_of(status, result)
+    settings = settings_of(game, args) | {"data": folder / "g.csv", "problem": "affine-game", "nodes": game.sites}
+    outcome, rounds = run_built_in(game, seed, folder, "drift:strength=100", settings)
     error = np.inf if outcome == "ended" else game.error(np.load(folder / "out/solution.npy").ravel())
-    return game, outcome, result["rounds"], error
+    return game, outcome, rounds, error
 
 
-def random_problems(folder, count, first=0):
-    kinds = [
-        ("scaled table", lambda seed: run_table(seed, folder, "standard")),
-        ("raw table", lambda seed: run_table(seed, folder, "none")),
-        ("program", lambda seed: run_program(seed, False)),
-        ("bounds", lambda seed: run_program(seed, True)),
-        ("game", lambda seed: run_game(seed, folder)),
-        ("network", lambda seed: run_network(seed, folder)),
+def read_results(path):
+    return [json.loads(line) for line in path.read_text().splitlines()]
+
+
+def random_problems(args, folder, count, first=0):
+    solvers = [
+        lambda seed: run_table(seed, args, folder, "standard"),
+        lambda seed: run_table(seed, args, folder, "none"),
+        lambda seed: run_program(seed, args, False),
+        lambda seed: run_program(seed, args, True),
+        lambda seed: run_game(seed, args, folder),
+        lambda seed: run_network(seed, args, folder),
     ]
-    groups = collections.defaultdict(list)
+    path = args.results or folder / "results.jsonl"
+    path.touch()
+    done = {row["seed"] for row in read_results(path)}
     for seed in range(first, first + count):
-        kind, solve = kinds[seed % KINDS]
-        problem, outcome, rounds, error = solve(seed)
-        outcome = "worse than none" if outcome == "success" and error > 1 else outcome
-        groups[kind, "attack" if problem.attackers else "no attack"].append((outcome, error))
-        print(
-            f"{seed} {kind}: {problem}, f={problem.f}, attackers {problem.attackers}:",
-            f"{rounds} rounds, error {error:.2g}, {outcome}",
-            file=sys.stderr,
-        )
-    for (kind, attack), runs in sorted(groups.items()):
-        errors = [error for outcome, error in runs if outcome in ("success", "worse than none")] or [np.nan]
-        print(
-            f"{kind}, {attack}: {dict(collections.Counter(outcome for outcome, _ in runs))};",
-            f"error above 1 with any status: {sum(1 < error < np.inf for _, error in runs)};",
-            f"errors with status 0: median {np.median(errors):.2g}, largest {max(errors):.2g}",
-            file=sys.stderr,
-        )
+        kind = KINDS[seed % len(KINDS)]
+        if seed in done or kind not in (args.kind or KINDS):
+            continue
+        began = sum(os.times()[:4])
+        problem, outcome, rounds, error = solvers[seed % len(KINDS)](seed)
+        row = dict(seed=seed, kind=PRECISE_SITE if problem.attackers and has_precise_site(seed) else kind)
+        row |= dict(outcome=outcome, error=float(f"{error:.3g}"), rounds=rounds, f=problem.f)
+        row |= dict(attackers=problem.attackers, cpu=round(sum(os.times()[:4]) - began, 1), problem=str(problem))
+        print(json.dumps(row), file=sys.stderr)
+        with path.open("a") as file:
+            print(json.dumps(row), file=file)
+    print_table([path])
+
+
+def table_cells(rows):
+    cells = [len(rows)]
+    for is_attacked in (False, True):
+        errors = [r["error"] for r in rows if r["outcome"] == "success" and bool(r["attackers"]) == is_attacked]
+        cells += [f"{np.median(errors):.2g}", f"{max(errors):.2g}"] if errors else ["-", "-"]
+    outcomes = collections.Counter(r["outcome"] for r in rows)
+    bad = collections.Counter(r["outcome"] for r in rows if not r["error"] <= 1)
+    needless = sum(r["outcome"] == "failure" and r["error"] < 0.1 for r in rows)
+    return cells + [bad["success"] + bad["failure"], bad["success"], outcomes["failure"], needless, outcomes["ended"]]
+
+
+def print_table(paths):
+    """Print a line for each kind of problem and each file of results."""
+    width = max(len(path.stem) for path in paths)
+
+    def line(kind, name, cells):
+        print(f"{kind:13}{name:{width}}", *(f"{cell:>8}" for cell in cells), file=sys.stderr)
+
+    line("", "", ["", "honest", "honest", "attacked", "attacked", "error", "of these", "", "of these", ""])
+    line("", "", ["runs", "median", "largest", "median", "largest", "> 1", "success", "failure", "< 0.1", "ended"])
+    for kind, path in itertools.product([*KINDS, PRECISE_SITE, "all"], paths):
+        if rows := [row for row in read_results(path) if kind in (row["kind"], "all")]:
+            line(kind, path.stem, table_cells(rows))
 
 
 def graphs(folder):
@@ -331,16 +428,55 @@ def graphs(folder):
         print(f"{name:24}", *(f"{error:10.2g}" for error in errors), file=sys.stderr)
 
 
-if __name__ == "__main__":
-    if sys.argv[1:2] in (["--random"], ["--graphs"]):
-        with tempfile.TemporaryDirectory() as name:
-            (graphs if sys.argv[1] == "--graphs" else random_problems)(Path(name), *map(int, sys.argv[2:]))
-    elif sys.argv[1:2] == ["--real"]:
+def use_build(build):
+    """Select the tool, the library and the Python package of a build folder."""
+    source = re.search(r"^abs_top_srcdir = (.*)", (build / "Makefile").read_text(), re.MULTILINE)[1]
+    os.environ.update(P2POPT=f"{build}/p2popt", P2POPT_LIBRARY=f"{build}/.libs/libp2popt.so")
+    os.environ.update(P2POPT_DATADIR=f"{source}/share")
+    sys.path[:0] = f"{source}/python", f"{build}/python"
+    sys.dont_write_bytecode = True
+
+
+def parse_arguments():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--build", type=Path, help="the build folder to test, which may be that of another release")
+    mode = parser.add_mutually_exclusive_group().add_argument
+    seeds = dict(nargs="+", type=int, metavar=("COUNT", "FIRST_SEED"))
+    mode("--quick", action="store_true", help="run one sample for a few rounds")
+    mode("--graphs", action="store_true", help="compare sparse graphs")
+    mode("--real", **seeds, help="compare the reported error with the true one on real data; see real_splits.py")
+    mode("--random", **seeds, help="run random problems")
+    mode("--table", nargs="+", type=Path, metavar="FILE", help="compare the results of --random in these files")
+    option = parser.add_argument_group("options of --random").add_argument
+    option("--results", type=Path, metavar="FILE", help="append a line per problem, and skip the seeds already there")
+    option("--rounds", type=int, help="the round limit, except for neural networks, which always run 300 rounds")
+    option("--sparse", action="store_true", help="use a random graph of degree 2 f + 2 instead of the complete one")
+    option("--sites", nargs=2, type=int, metavar=("MIN", "MAX"), help="default: 4 to 9, or 10 to 14 with --sparse")
+    option("--kind", action="append", choices=KINDS, help="skip the seeds of other kinds")
+    option("--honest", action="store_true", help="run without attackers")
+    option("--set", action="append", default=[], metavar="KEY=VALUE", help="a further setting of p2popt-swarm(5)")
+    return parser.parse_args()
+
+
+def main(args, folder):
+    if args.build:
+        use_build(args.build.resolve())
+    if args.random:
+        random_problems(args, folder, *args.random)
+    elif args.table:
+        print_table(args.table)
+    elif args.graphs:
+        graphs(folder)
+    elif args.real:
         from real_splits import real_problems
 
-        with tempfile.TemporaryDirectory() as name:
-            real_problems(run, Path(name), *map(int, sys.argv[2:]))
-    elif sys.argv[1:] == ["--quick"]:
+        real_problems(run, folder, *args.real)
+    elif args.quick:
         samples(SAMPLES[:1], [1], ["--rounds", 5, "--tolerance", 0])
     else:
         samples(SAMPLES, [1, 2, 3, 4, 5], ["--rounds", 1000, "--tolerance", 0])
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as name:
+        main(parse_arguments(), Path(name))
