@@ -39,6 +39,7 @@ typedef struct {
     size_t few_owners;        /* in round 0, a root rejects an entry that occurs in at most this many vectors */
     double gradient_factor;   /* multiplies each gradient; 0: none */
     p2p_view start;           /* x_0; without data, the problem's initial point is used */
+    p2p_view origin;          /* the run's x_0 if `start` is a later model, as for a node that joins; copied */
     p2p_vec gradient;         /* the driver computes gradients into it; no data: the engine uses the problem */
     int timed;                /* 1: measure the seconds in gradients */
     int paced;                /* 1: the driver ends the local steps of a round (p2pi_engine_end_step) */

@@ -17,6 +17,7 @@ libinternal_la_SOURCES += \
 	%D%/divergence.c %D%/divergence.h \
 	%D%/part.h \
 	%D%/parts.c %D%/parts.h \
+	%D%/slope_guard.c \
 	%D%/stages.c %D%/stages.h \
 	%D%/step_schedule.c %D%/step_schedule.h \
 	%D%/windows.c %D%/windows.h

@@ -52,6 +52,7 @@ typedef struct {
     /* Set by `start`. */
     p2p_collective *collectives;
     p2pi_coordinates *coordinates; /* NULL without P2P_RESTARTS or a fixed preconditioner */
+    p2p_vec origin;                /* the x_0 of slope_guard.c; no data: the guard is disabled */
     unsigned uses;
     /* how often a round runs through the stages (p2p_repeat, p2pi_engine_end_step) */
     size_t passes;

@@ -1,6 +1,7 @@
 /* Sites with their own tables agree on their columns and on their metric, although node 0 changes its messages. */
 #include "core/aggregate/column_precond.h"
 #include "core/base/cursor.h"
+#include "core/engine/engine_state.h"
 #include "core/node/byzantine/bulletin.h"
 #include "core/node/protocol/components.h"
 #include "core/swarm/description.h"
@@ -48,7 +49,7 @@ static outcome said;
 static uint32_t nodes;
 static mischief kind;
 static const char *other_tables; /* of all nodes but the first; NULL: those above */
-static bool uses_cgc, is_raw;
+static bool uses_cgc, is_raw, is_first_order;
 static matrix_lie lie;
 static unsigned lies_told;
 static unsigned victims; /* bit k - 1 is set if node k gets changed messages */
@@ -66,6 +67,8 @@ describe(uint32_t rank, const char *topology, const char *table, int has_keys)
     ck_ok(p2p_swarm_set(swarms[rank], "data", data));
     if (is_raw)
         ck_ok(p2p_swarm_set(swarms[rank], "max-byzantine", "1"));
+    if (is_first_order)
+        ck_ok(p2p_swarm_set(swarms[rank], "second-order", "no"));
     if (uses_cgc) {
         ck_ok(p2p_swarm_set(swarms[rank], "method", "byz-ef21"));
         ck_ok(p2p_swarm_set(swarms[rank], "aggregator", "cgc"));
@@ -114,6 +117,7 @@ close_sites(void)
     other_tables = NULL;
     uses_cgc = false;
     is_raw = false;
+    is_first_order = false;
     lie = NO_LIE;
 }
 
@@ -396,6 +400,21 @@ START_TEST(all_nodes_get_the_same_preconditioner_despite_a_false_hessian)
 }
 END_TEST
 
+START_TEST(a_restarted_node_keeps_the_initial_point_of_its_slope_guard)
+{
+    is_first_order = true;
+    open_sites_with_lie(NO_LIE);
+    office_kill(&office, 2);
+    start(2);
+    run_to(30);
+    const p2pi_part *part = p2pi_first_part(office.machine[2]->engine);
+
+    ck_assert_ptr_nonnull(part->origin.data);
+    ck_assert_double_eq(p2p_vec_norm2(p2p_view_of(part->origin)), 0);
+    ck_assert_double_gt(p2p_vec_norm2(p2p_view_of(part->context.x)), 0);
+}
+END_TEST
+
 /* ---- signatures */
 
 static p2pi_bulletin *
@@ -450,6 +469,7 @@ robust_columns_suite(void)
                         FALSE_WHITENER + 1);
     tcase_add_test(tc, a_column_of_one_site_is_named);
     tcase_add_test(tc, a_site_restarts_with_the_same_preconditioner);
+    tcase_add_test(tc, a_restarted_node_keeps_the_initial_point_of_its_slope_guard);
     tcase_add_loop_test(tc, a_signed_post_is_valid_only_for_its_tag, 0, 2);
     suite_add_tcase(suite, tc);
     return suite;
