@@ -6,9 +6,9 @@ p2pi_column_moments_shape(p2pi_column_precond *out, const p2p_problem *problem, 
     if (problem->vt == NULL || problem->vt->precond_shape == NULL || !problem->vt->precond_shape(problem, out))
         return "the problem is not a least-squares, logistic or softmax regression";
     if (p2pi_column_precond_width(out) > P2PI_COLUMN_PRECOND_WIDTH)
-        return "the model has more than 256 columns";
-    if (f >= problem->nodes || p2pi_column_precond_has_too_many_sets(problem->nodes, f))
-        return "there are more than 200 sets of nodes that could attack";
+        return "the model has more than 511 columns";
+    if (!p2pi_column_precond_is_affordable(problem->nodes, f, p2pi_column_precond_width(out)))
+        return "there are too many sets of nodes that could attack";
     return NULL;
 }
 

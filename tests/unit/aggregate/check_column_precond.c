@@ -130,9 +130,16 @@ END_TEST
 
 START_TEST(the_number_of_sets_has_a_limit)
 {
-    ck_assert(!p2pi_column_precond_has_too_many_sets(200, 1) && p2pi_column_precond_has_too_many_sets(201, 1));
-    ck_assert(!p2pi_column_precond_has_too_many_sets(20, 2) && p2pi_column_precond_has_too_many_sets(21, 2));
-    ck_assert(p2pi_column_precond_has_too_many_sets(3001, 1000));
+    static const struct {
+        size_t nodes, f, width;
+    } largest[] = { { 200, 1, 256 }, { 25, 1, 511 }, { 9, 2, 511 }, { 115, 2, 100 }, { 35, 3, 2 } };
+
+    for (size_t i = 0; i < sizeof largest / sizeof *largest; i++) {
+        ck_assert(p2pi_column_precond_is_affordable(largest[i].nodes, largest[i].f, largest[i].width));
+        ck_assert(!p2pi_column_precond_is_affordable(largest[i].nodes + 1, largest[i].f, largest[i].width));
+    }
+    ck_assert(!p2pi_column_precond_is_affordable(4, 1, 512));
+    ck_assert(!p2pi_column_precond_is_affordable(3001, 1000, 2));
 }
 END_TEST
 

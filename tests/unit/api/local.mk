@@ -10,6 +10,7 @@ check_api_SOURCES = \
 	%D%/check_one_call.c \
 	%D%/check_app_loop.c \
 	%D%/check_preconditions.c \
+	%D%/check_robust_sizes.c \
 	%D%/check_saving.c \
 	%D%/check_second_run.c \
 	%D%/check_sets.c \
