@@ -26,7 +26,7 @@ static const scenario scenarios[] = {
     { .dim = 129, .honest = 6, .attackers = 1, .settings = "max-byzantine=1 rounds=300", .limit = 0.05 },
     { .dim = 4, .honest = 19, .attackers = 2, .settings = "max-byzantine=2 rounds=300", .limit = 0.05 },
     /* Only the slope guard protects these runs. */
-    { .dim = 1000, .honest = 6, .attackers = 1, .settings = "max-byzantine=1 rounds=1000", .limit = 0.25 },
+    { .dim = 1000, .honest = 6, .attackers = 1, .settings = "max-byzantine=1 rounds=1000", .limit = 0.05 },
     { .dim = 10,
       .honest = 5,
       .attackers = 2,
