@@ -7,6 +7,7 @@
 #include "core/preconditioner/fixed_precond.h"
 
 #include "core/base/numeric/double_vectors.h"
+#include "core/base/numeric/portable_hypot.h"
 
 #include <math.h>
 
@@ -37,7 +38,7 @@ p2pi_fixed_precond_seal(const p2pi_precond *self)
         double length = 0;
 
         for (size_t i = 0; i <= k; i++)
-            length = hypot(length, self->factor[p2pi_triangle_at(self->dim, i, k)]);
+            length = p2pi_hypot(length, self->factor[p2pi_triangle_at(self->dim, i, k)]);
         self->scales[k] = p2pi_scale_of(1 / length);
     }
     /* No convergence check made it, so its timestamp and first round are 0. */
