@@ -41,7 +41,7 @@ typedef p2p_status p2p_value_fn(void *user, size_t rank, const double *x, double
 
 /**
  * Observe the progress of a run, and optionally stop it. It is called on the calling thread after every round except
- * the last one. p2p_solve_in_process calls it only for node 0.
+ * the last one. p2p_solve_in_process calls it only for node 0 or, with `max-byzantine`, for the fastest node.
  *
  * After a request to stop, the function is not called again, and all nodes end together a few rounds later. The call
  * then returns P2P_OK with the node's latest iterate and the outcome P2P_NOT_CONVERGED, unless the run has met its
@@ -129,8 +129,12 @@ P2P_API p2p_status p2p_solve(const p2p_solve_config *problem, const char *swarm_
  * The verdict counts the work of one node, normally node 0. If `value` is given, the verdict always contains the
  * objective at x, even if the run has not converged.
  *
+ * With `max-byzantine` f, a certificate that excludes up to f nodes is a success unless it is only a loss ratio, so
+ * check verdict->covered. Up to f nodes may also diverge or have a gradient that is not finite. The others then
+ * continue, and a success has the outcome P2P_PARTIAL.
+ *
  * @param nodes the number of nodes, at least 1. The callbacks are called with every rank from 0 to nodes - 1.
- * @return as for p2p_solve. If one node fails, all of them stop.
+ * @return as for p2p_solve. Any other failure of one node stops all of them.
  */
 P2P_API p2p_status p2p_solve_in_process(const p2p_solve_config *problem, size_t nodes, double *x,
                                         p2p_verdict *verdict);

@@ -70,9 +70,10 @@ enum { P2P_SEATS_MAX = 256 };
  * Byzantine-robust run.
  */
 typedef enum {
-    P2P_LIKE_NONE,    /* the result is better than the baselines, or was not compared */
-    P2P_LIKE_START,   /* the initial point */
-    P2P_LIKE_CONSTANT /* the best constant prediction, which ignores all features */
+    P2P_LIKE_NONE,     /* the result is better than the baselines, or was not compared */
+    P2P_LIKE_START,    /* the initial point */
+    P2P_LIKE_CONSTANT, /* the best constant prediction, which ignores all features */
+    P2P_LIKE_ONE_SITE  /* the model that a typical node would fit to its own data alone */
 } p2p_likeness;
 
 /** Whether the run has stopped making progress. */

@@ -44,8 +44,14 @@ class SwarmRun:
         status = lib.p2p_swarm_run(config, transport.encode(), ffi.NULL, problem_of, self._stop)
         if self._error is not None:
             raise self._error
-        check(status)
+        if kept() or not lib.p2p_swarm_survives(self._swarm.handle, status, self._count_without_result()):
+            check(status)
         self._conclude()
+
+    def _count_without_result(self) -> int:
+        absence = ffi.new("p2p_absence *")
+        honest = (rank for rank in range(len(self._swarm)) if not self.is_byzantine[rank])
+        return sum(not lib.p2p_monitor_has_result(self._monitor, rank, absence) for rank in honest)
 
     def _conclude(self) -> None:
         """Collect the result, allowing for nodes that a late fault left without a final report or the final model."""

@@ -22,7 +22,7 @@ from ._member import delayed_interrupt, is_in_callback, node_callback
 from ._waiting import interruptible
 from .errors import InvalidArgument, RunEnded, check
 from .swarm import Swarm
-from .verdict import Verdict, verdict_of, warn_unless_converged
+from .verdict import Verdict, verdict_of, warn_of_exclusions, warn_unless_converged
 
 # Python handles signals only between two calls of the library. This is the longest wait in one call, in seconds.
 _SLICE = 0.1
@@ -308,13 +308,19 @@ class Node:
             Timeout: a neighbour did not connect, or all neighbours have failed.
         """
         was_running = not self._event.end
+        if not self._advance() and was_running:
+            warn_of_exclusions(self.verdict, stacklevel=2)
+            if self._event.end == lib.P2P_END_ROUNDS:
+                warn_unless_converged(self.verdict, self.round, stacklevel=2)
+        return not self._event.end
+
+    def _advance(self) -> bool:
+        """Do the work of `next`, without warnings about the result."""
         self._wait(lib.p2p_node_next, _SLICE, self._event)
         if not self._event.end:
             self.swarm.host.compute()
         else:
             self._verdict = self.verdict
-        if was_running and self._event.end == lib.P2P_END_ROUNDS:
-            warn_unless_converged(self.verdict, self.round, stacklevel=2)
         return not self._event.end
 
     def _wait(self, function: Callable[..., int], *arguments: Any) -> None:
@@ -374,9 +380,13 @@ class Node:
         """The termination status. Once `next` has returned False, it is final and remains available after `close`."""
         if self._verdict is not None:
             return self._verdict
+        missing = (rank for rank in range(len(self.swarm)) if lib.p2p_node_lacks(self._node, rank))
+        return verdict_of(self._raw_verdict(), missing)
+
+    def _raw_verdict(self) -> Any:
         verdict = sized("p2p_verdict")
         check(lib.p2p_node_verdict(self._node, verdict))
-        return verdict_of(verdict, (rank for rank in range(len(self.swarm)) if lib.p2p_node_lacks(self._node, rank)))
+        return verdict
 
     @property
     def report(self) -> Report:

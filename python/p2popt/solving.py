@@ -18,7 +18,7 @@ from .errors import Diverged, Error, InvalidArgument, NotSupported, check, new
 from .model import Model
 from .swarm import Swarm
 from .topology import Topology
-from .verdict import warn_unless_converged
+from .verdict import warn_of_exclusions, warn_unless_converged
 
 if TYPE_CHECKING:
     import matplotlib.axes
@@ -333,6 +333,7 @@ def solve(
     _warn_of_small_shares(result._shares, is_byzantine)
     _warn_of_separation(objective, result)
     warn_unless_converged(result.verdict, result.rounds, stacklevel=2)
+    warn_of_exclusions(result.verdict, stacklevel=2, expected=np.flatnonzero(list(is_byzantine)))
     if result.verdict.no_better and result._tolerated:
         warnings.warn(str(result.verdict), RuntimeWarning, stacklevel=2)
     return result

@@ -36,6 +36,7 @@ class Verdict:
     start_value: float  #: the same at the initial point, for a user-defined problem with minibatches
     proof: str | None  #: with `max_byzantine`, "given" if the error limit is met, or why not ("above-limit" ...)
     covered: tuple[int, ...]  #: with `max_byzantine`, the ranks whose data `figure` covers
+    excluded: tuple[int, ...]  #: the ranks that such a certificate leaves out, which need not be attackers
     rounds: int  #: completed rounds of the reporting node
     gradients: int  #: its evaluations of the gradient or operator, including those for convergence checks
     bytes_sent: int  #: by that node to all its neighbours, including framing and encryption
@@ -71,6 +72,7 @@ def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
         v.start_value,
         text(lib.p2p_proof_name(v.proof)) if v.proof else None,
         tuple(rank for rank in range(v.sites) if lib.p2p_verdict_covers(v, rank)),
+        tuple(rank for rank in range(v.sites) if lib.p2p_verdict_excludes(v, rank)),
         v.rounds,
         v.gradients,
         v.bytes_sent,
@@ -84,3 +86,12 @@ def warn_unless_converged(verdict: Verdict, rounds: int, stacklevel: int) -> Non
     """Issue a ToleranceWarning if the outcome is "not converged"."""
     if verdict.outcome == "not converged":
         warnings.warn(f"after {rounds} rounds, {verdict}", ToleranceWarning, stacklevel=stacklevel + 1)
+
+
+def warn_of_exclusions(verdict: Verdict, stacklevel: int, expected: Iterable[int] = ()) -> None:
+    """Issue a RuntimeWarning if a successful robust run leaves out other sites than the `expected` ones."""
+    ranks = sorted({*verdict.excluded, *verdict.missing} - {*expected})
+    if ranks and verdict.proof and verdict.outcome != "not converged":
+        sites = f"site{'s' * (len(ranks) > 1)} {', '.join(map(str, ranks))}"
+        message = f"the result excludes {sites}, whose data may be faulty or merely differ from the others"
+        warnings.warn(message, RuntimeWarning, stacklevel=stacklevel + 1)

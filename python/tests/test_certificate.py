@@ -8,7 +8,7 @@ import pytest
 
 import p2popt
 
-pytestmark = pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+pytestmark = pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning", "ignore:the result excludes")
 
 SITES, ROWS = 5, 80
 SITE = np.repeat(np.arange(SITES), ROWS)
@@ -139,11 +139,13 @@ def test_the_tolerance_is_the_limit():
         assert fit(X, y, "least-squares", tolerance=1e-6).verdict.proof == "above-limit"
 
 
-def test_a_call_fails_if_the_error_bound_omits_an_unnamed_site():
+def test_a_call_warns_if_the_error_bound_omits_an_unnamed_site():
     X, y = table(False)
     y[SITE == 3] += 100
-    unnamed, named = fit(X, y, "least-squares").verdict, fit(X, y, "least-squares", byzantine="stop@3").verdict
-    assert (unnamed.outcome, unnamed.proof, unnamed.covered) == ("not converged", "uncovered", (0, 1, 2, 4))
+    with pytest.warns(RuntimeWarning) as caught:
+        unnamed, named = fit(X, y, "least-squares").verdict, fit(X, y, "least-squares", byzantine="stop@3").verdict
+    assert sum("the result excludes site 3" in str(warning.message) for warning in caught) == 1
+    assert (unnamed.outcome, unnamed.proof, unnamed.covered) == ("approximate", "given", (0, 1, 2, 4))
     assert str(unnamed).endswith("this excludes site 3") and "attack" not in str(unnamed)
     assert (named.outcome, named.covered) == ("approximate", unnamed.covered)
 
@@ -172,12 +174,13 @@ def test_a_saved_model_records_what_its_bound_covers(tmp_path):
     result = fit(X, y, "least-squares")
     result.model.save(tmp_path / "model.json")
     assert json.loads((tmp_path / "model.json").read_text())["verdict"] == {
-        "outcome": "not converged",
+        "outcome": "approximate",
         "measure": "error-bound",
         "figure": result.verdict.figure,
         "tolerance": 0.25,
-        "proof": "uncovered",
+        "proof": "given",
         "covered": [0, 1, 2, 4],
+        "excluded": [3],
     }
 
 
@@ -199,11 +202,12 @@ def means_of_sets():
 
 
 @pytest.mark.parametrize("has_values", [True, False])
-def test_a_program_compares_its_estimate_with_its_start(has_values):
+def test_a_program_compares_its_estimate_with_the_spread(has_values):
     fun = [lambda x, c=c: (x - c) @ (x - c) / 2 for c in CENTRES] if has_values else None
     result = p2popt.minimize(fun, [1, 1], jac=[lambda x, c=c: x - c for c in CENTRES], max_byzantine=1)
-    expected = max(np.sum((result.x - c) ** 2) / np.sum((1 - c) ** 2) for c in means_of_sets())
-    assert result.success and "1 = the initial point" in result.message
+    sets = [CENTRES, *(np.delete(CENTRES, site, 0) for site in range(SITES))]
+    expected = max(np.sum((result.x - s.mean(0)) ** 2) / s.var(0).sum() for s in sets)
+    assert result.success and "a typical site fits alone" in result.message
     assert result.verdict.figure == pytest.approx(expected, rel=1e-3)
 
 
@@ -214,9 +218,9 @@ def test_a_parabola_does_not_replace_a_loss_that_is_not_finite(value):
     assert not result.success and result.verdict.proof == "too-few-posts"
 
 
-def test_a_program_with_bounds_needs_values():
+def test_a_program_without_hessians_needs_values():
     fun, jac = [lambda x, c=c: (x - c) @ (x - c) / 2 for c in CENTRES], [lambda x, c=c: x - c for c in CENTRES]
-    settings = dict(jac=jac, bounds=[(0, 2)] * 2, max_byzantine=1)
+    settings = dict(jac=jac, bounds=[(0, 2)] * 2, max_byzantine=1, second_order="no")
     assert p2popt.minimize(fun, [0, 0], **settings).verdict.measure == "loss-ratio"
     result = p2popt.minimize(None, [0, 0], **settings)
     assert result.success and result.verdict.proof == "no-posts"

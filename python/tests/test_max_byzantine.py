@@ -7,7 +7,7 @@ import pytest
 
 import p2popt
 
-pytestmark = pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+pytestmark = pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning", "ignore:the result excludes")
 
 COSTS = np.array([10.0, 8, 6, 4, 2])
 
@@ -100,7 +100,8 @@ def test_an_active_bound_does_not_help_an_attacker(method):
         ({}, 100, "approximate"),
         ({"rounds": 900}, 100, "approximate"),
         ({"rounds": 20}, 20, "approximate"),
-        ({"rounds": 500, "method": "byz-ef21:step=1e-6"}, 500, "the model is still drifting"),
+        ({"rounds": 500, "method": "byz-ef21:step=1e-6"}, 500, "approximate"),  # after a refit
+        ({"rounds": 500, "method": "byz-ef21:step=1e-6", "second_order": "no"}, 500, "the model is still drifting"),
         # Without a common model, there is no figure.
         ({"rounds": 20, "method": "robust-choco"}, 20, "not converged: a robust run needs at least 50 rounds"),
         ({"rounds": 500, "method": "robust-choco:step=1e-6"}, 500, "either slow convergence or an attack"),

@@ -5,7 +5,7 @@ import pytest
 
 import p2popt
 
-pytestmark = pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+pytestmark = pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning", "ignore:the result excludes")
 
 RANDOM = np.random.default_rng(1)
 ROWS = np.c_[RANDOM.integers(2010, 2025, 400), RANDOM.normal(500, 100, 400), np.ones(400)]

@@ -89,6 +89,30 @@ restarts_under_attack() {
 }
 check "real nodes train with an attacker while an honest node is killed and restarted" restarts_under_attack
 
+# Two rounds are far too few, so only a refit can succeed. Node 4 sends false vectors and false final statistics.
+refits_under_attack() {
+    mkdir refit && "$P2POPT" init --nodes 5 --output refit --max-byzantine 1 --data sample:heart --shard shuffled \
+        --problem logistic:lambda=0.1 --method byz-ef21:step=1e-6 --rounds 2 --tolerance auto --round-timeout 10 \
+        --port-base 28960 >refit/hints || return 1
+    for rank in 0 1 2 3 4; do
+        set -- --swarm refit/swarm.yaml --rank $rank --key refit/node-$rank.cert --output refit/$rank
+        [ $rank != 4 ] || set -- "$@" --byzantine sign-flip+false-post:kind=nan
+        "$P2POPT" node "$@" >refit/$rank.log 2>&1 &
+        eval "pid$rank=$!"
+        started="$started $!"
+    done
+    for rank in 0 1 2 3; do
+        eval "ends \$pid$rank 120"
+        is "$status" 0 "status of node $rank" || { cat refit/$rank.log; return 1; }
+        cmp refit/0/node-0.npy refit/$rank/node-$rank.npy || return 1
+    done
+    ends $! 120
+    started=$silent
+    is "$status" 1 "status of the excluded node" && said refit/4.log "the model does not cover" || return 1
+    json verdict <refit/0/model.json | tr -d ' \n' | grep -F '"excluded":[4]'
+}
+check "real nodes end a refit with identical models despite an attacker" refits_under_attack
+
 # is_silent_in_the_post: the others prove their model without that site.
 is_silent_in_the_post() {
     ends $silent 300 && started='' && is "$status" 0 status || { cat silent.out silent.err; return 1; }

@@ -369,7 +369,7 @@ report_solution(local_run *run, double seconds, double *x)
         outcome.fit = fit_of(run, x);
     p2p_objective_validate(run->objective, x, &outcome.validation_value, &outcome.validation_accuracy);
     run->missed = run_reached(&outcome) == 0;
-    run->spare = p2p_verdict_has_posts(&outcome.last.verdict) ? 0 : p2p_swarm_tolerated(run->swarm);
+    run->spare = p2p_swarm_tolerated(run->swarm);
     if (run->request.json)
         run_print_json(&outcome);
     else
@@ -393,14 +393,26 @@ keep_failed_curve(local_run *run)
         perror(path);
 }
 
-/* The library fails if one node was cut off. As with processes, the result of the other nodes counts. */
+static size_t
+count_without_result(const local_run *run)
+{
+    p2p_absence absence;
+    size_t count = 0;
+
+    for (size_t rank = 0; rank < run->nodes; rank++)
+        count += !run->is_byzantine[rank] && !p2p_monitor_has_result(run->monitor, rank, &absence);
+    return count;
+}
+
+/* The library fails if one node was cut off or has broken down. As with processes, the result of the other nodes counts. */
 static p2p_status
 excuse_absent_nodes(const local_run *run, p2p_status st)
 {
     const size_t finished = p2p_monitor_result(run->monitor, NULL, NULL), absent = count_absent(run);
     const bool is_stopped_majority = absent > 0 && finished > absent && finished + absent == run->nodes;
+    const bool was_cut_off = st == P2P_ETIMEDOUT && (has_finished(run) || is_stopped_majority);
 
-    if (st != P2P_ETIMEDOUT || !(has_finished(run) || is_stopped_majority))
+    if (!was_cut_off && !p2p_swarm_survives(run->swarm, st, count_without_result(run)))
         return st;
     fprintf(stderr, "p2popt run: warning: %s\n", with_options(p2p_last_error()).s);
     return P2P_OK;

@@ -98,13 +98,16 @@ run_verdict(const run_outcome *o)
 static void
 add_certificate(json_t *object, const p2p_verdict *v)
 {
-    json_t *covered = json_array();
+    json_t *covered = json_array(), *excluded = json_array();
 
     for (uint32_t rank = 0; rank < v->sites; rank++)
         if (p2p_verdict_covers(v, rank))
             json_array_append_new(covered, json_integer(rank));
+        else if (p2p_verdict_excludes(v, rank))
+            json_array_append_new(excluded, json_integer(rank));
     json_object_set_new(object, "proof", json_string(p2p_proof_name(v->proof)));
     json_object_set_new(object, "covered", covered);
+    json_object_set_new(object, "excluded", excluded);
 }
 
 json_t *

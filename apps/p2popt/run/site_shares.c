@@ -24,23 +24,30 @@ print_heading(const site_shares *self)
 static void
 print_uncovered_names(const site_shares *self, const p2p_verdict *verdict)
 {
-    const bool has_error_bound = p2p_verdict_has_posts(verdict) && verdict->proof != P2P_PROOF_TOO_FEW_POSTS;
-
-    for (uint32_t rank = 0; rank < verdict->sites && has_error_bound; rank++) {
+    for (uint32_t rank = 0; rank < verdict->sites; rank++) {
         const char *name = p2p_swarm_node_name(self->swarm, rank);
 
         if (name == NULL && self->names != NULL)
             name = self->names[rank];
-        if (name != NULL && !p2p_verdict_covers(verdict, rank))
+        if (name != NULL && p2p_verdict_excludes(verdict, rank))
             summary_field("Excluded", "site %u is \"%s\"", (unsigned)rank, name);
     }
 }
 
-/* The outcome "not converged" does not say whether the model is of any use. */
-static void
-print_advice(const p2p_verdict *verdict)
+static bool
+excludes_unexpected_site(const site_shares *self, const p2p_verdict *verdict)
 {
-    if (verdict->proof == P2P_PROOF_UNCOVERED)
+    for (uint32_t rank = 0; rank < verdict->sites; rank++)
+        if (p2p_verdict_excludes(verdict, rank) && (self->attackers == NULL || !self->attackers[rank]))
+            return true;
+    return false;
+}
+
+/* The outcome alone does not say for which sites the model is of any use. */
+static void
+print_advice(const site_shares *self, const p2p_verdict *verdict)
+{
+    if (verdict->proof != P2P_PROOF_ABOVE_LIMIT && excludes_unexpected_site(self, verdict))
         summary_field("Advice",
                       "the model meets the tolerance on the covered sites; check the data of the excluded sites");
     else if (verdict->proof == P2P_PROOF_ABOVE_LIMIT && verdict->measure == P2P_MEASURE_LOSS_RATIO)
@@ -60,7 +67,7 @@ site_shares_print(const site_shares *self, const p2p_verdict *verdict)
     if (robust || self->attack != NULL)
         print_heading(self);
     print_uncovered_names(self, verdict);
-    print_advice(verdict);
+    print_advice(self, verdict);
 }
 
 void

@@ -11,6 +11,16 @@ static const double LARGEST = 1e100;
 static const double SHARES_ERROR = 1e-6;
 
 size_t
+p2pi_count_missing(const p2pi_all_stats *all)
+{
+    size_t count = 0;
+
+    for (size_t site = 0; site < all->sites; site++)
+        count += all->all_stats[site] == NULL;
+    return count;
+}
+
+size_t
 p2pi_site_stats_matrix_size(const p2pi_site_stats_shape *shape)
 {
     if (shape->kind == P2PI_BY_LOSSES)

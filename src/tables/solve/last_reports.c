@@ -18,7 +18,8 @@ typedef struct {
 struct p2pi_last_reports {
     size_t nodes;
     p2pi_iterates *iterates;
-    unsigned char *is_member; /* a flag for each node */
+    unsigned char *is_member;     /* a flag for each node */
+    const p2p_verdict **verdicts; /* by rank; NULL: the node has no report */
     const kept_report *speaker;
     kept_report of[];
 };
@@ -33,7 +34,8 @@ p2pi_last_reports_new(size_t nodes, size_t dim)
     self->nodes = nodes;
     self->iterates = p2pi_iterates_new(nodes, dim);
     self->is_member = calloc(nodes, 1);
-    if (self->iterates == NULL || self->is_member == NULL)
+    self->verdicts = calloc(nodes, sizeof(const p2p_verdict *));
+    if (self->verdicts == NULL || self->iterates == NULL || self->is_member == NULL)
         p2pi_last_reports_destroy(&self);
     return self;
 }
@@ -49,6 +51,7 @@ p2pi_last_reports_destroy(p2pi_last_reports **self)
     }
     free((*self)->iterates);
     free((*self)->is_member);
+    free((*self)->verdicts);
     free(*self);
     *self = NULL;
 }
@@ -96,12 +99,21 @@ merit_of(const kept_report *node)
     return node->report.end == P2P_END_TOLERANCE ? 2 : node->report.end == P2P_END_ROUNDS;
 }
 
+/* A node that has dropped out of the certification may have missed a refit of the model. */
+static bool
+has_dropped_out(const kept_report *node)
+{
+    return node->verdict.proof == P2P_PROOF_TOO_FEW_POSTS;
+}
+
 /* If both nodes were stopped, the later round wins. The earlier report lacks the absences after its round. */
 static bool
 is_worse(const p2pi_last_reports *self, const kept_report *a, const kept_report *b)
 {
     if (has_half(self, a) != has_half(self, b))
         return has_half(self, b);
+    if (has_dropped_out(a) != has_dropped_out(b))
+        return has_dropped_out(a);
     if (merit_of(a) != merit_of(b))
         return merit_of(a) < merit_of(b);
     if (merit_of(a) == 0 && a->report.round != b->report.round)
@@ -116,6 +128,8 @@ ends_like_speaker(const p2pi_last_reports *self, const kept_report *node)
     const kept_report *speaker = self->speaker;
 
     if (node->report.end == P2P_END_NONE || (node != speaker && lacks(&speaker->report, node->report.rank)))
+        return false;
+    if (has_dropped_out(node) != has_dropped_out(speaker))
         return false;
     if (merit_of(speaker) == 0)
         return true;
@@ -144,7 +158,7 @@ p2pi_last_reports_take(p2pi_last_reports *self, const p2p_report *report)
     }
     node->verdict = report->verdict != NULL ? *report->verdict : p2p_verdict_none();
     node->report = *report;
-    node->report.verdict = &node->verdict;
+    node->report.verdict = self->verdicts[report->rank] = &node->verdict;
     node->report.details = NULL;
     node->report.missing = node->missing;
     node->report.absences = node->absences;
@@ -163,6 +177,15 @@ const p2p_report *
 p2pi_last_reports_speaker(const p2pi_last_reports *self)
 {
     return self->speaker != NULL ? &self->speaker->report : NULL;
+}
+
+const p2p_verdict *
+p2pi_last_reports_verdict(const p2pi_last_reports *self)
+{
+    const size_t rank = p2p_verdict_choose(self->verdicts, self->nodes);
+
+    return self->speaker->verdict.proof != P2P_PROOF_NONE && rank < self->nodes ? self->verdicts[rank]
+                                                                                : &self->speaker->verdict;
 }
 
 const p2p_report *

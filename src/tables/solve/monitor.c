@@ -307,36 +307,19 @@ int
 p2p_monitor_lacks(const p2p_monitor *self, size_t rank)
 {
     const p2p_report *speaker = p2pi_last_reports_speaker(self->final);
-    const bool has_error_bound = speaker != NULL && p2p_verdict_has_posts(speaker->verdict) &&
-                                 speaker->verdict->proof != P2P_PROOF_TOO_FEW_POSTS;
-    const bool has_failed = has_error_bound && rank < self->config.nodes &&
+    const bool has_failed = speaker != NULL && rank < self->config.nodes &&
                             p2pi_last_reports_of(self->final, rank) == NULL &&
-                            !p2p_verdict_covers(speaker->verdict, rank);
+                            p2p_verdict_excludes(speaker->verdict, rank);
 
     return (has_failed || p2pi_last_reports_lack(self->final, rank)) &&
            (self->config.ignored == NULL || !self->config.ignored[rank]);
-}
-
-/* A robust run succeeds only if each node does. The result lacks an uncovered node that has no last report. */
-static p2p_verdict
-worst_verdict(const p2p_monitor *self, const p2p_report *speaker)
-{
-    const p2p_verdict *worst = speaker->verdict;
-
-    for (size_t rank = 0; rank < self->config.nodes && worst->proof == P2P_PROOF_GIVEN; rank++) {
-        const p2p_report *report = p2pi_last_reports_of(self->final, rank);
-
-        if (report != NULL && report->verdict->outcome == P2P_NOT_CONVERGED)
-            worst = report->verdict;
-    }
-    return *worst;
 }
 
 /* A run with ignored nodes is a test with attackers, so it is not exact. */
 static p2p_verdict
 verdict_of_result(const p2p_monitor *self, const p2p_report *speaker)
 {
-    p2p_verdict verdict = worst_verdict(self, speaker);
+    p2p_verdict verdict = *p2pi_last_reports_verdict(self->final);
 
     if (verdict.outcome == P2P_PARTIAL)
         verdict.outcome =

@@ -57,11 +57,73 @@ START_TEST(a_robust_call_settles_in_any_units)
     p2p_verdict verdict = { .size = sizeof verdict };
 
     ck_ok(p2p_solve_in_process(&problem, 4, x, &verdict));
-    /* Node 3 has a false gradient. The call fails, because the figure cannot cover that node. */
-    ck_assert_int_eq(verdict.outcome, P2P_NOT_CONVERGED);
-    ck_assert(verdict.proof == P2P_PROOF_UNCOVERED && verdict.covered[0] == 7 && verdict.figure < 1e-6);
+    /* Node 3 has a false gradient, so the certificate excludes it. */
+    ck_assert_int_eq(verdict.outcome, P2P_APPROXIMATE);
+    ck_assert(verdict.proof == P2P_PROOF_GIVEN && verdict.covered[0] == 7 && verdict.baseline == P2P_LIKE_ONE_SITE);
     ck_assert_double_eq_tol(x[0], 1, 1e-6);
     ck_assert_double_eq_tol(x[1], 1e6, 1);
+}
+END_TEST
+
+static p2p_status
+sensor(void *user, size_t rank, const double *x, double *g)
+{
+    g[0] = x[0] - ((const double *)user)[rank];
+    return P2P_OK;
+}
+
+/* Three of four normal readings often agree by chance, which must not discredit the fourth. */
+START_TEST(four_honest_sensors_succeed)
+{
+    double readings[4];
+    const p2p_solve_config problem = {
+        .size = sizeof problem, .dim = 1, .gradient = sensor, .user = readings, .settings = "max-byzantine=1"
+    };
+    unsigned short seed[3] = { 1, 2, 3 };
+    int good = 0;
+
+    for (int run = 0; run < 20; run++) {
+        p2p_verdict verdict = { .size = sizeof verdict };
+        double x = 0;
+
+        for (size_t rank = 0; rank < 4; rank++) {
+            const double radius = sqrt(-2 * log(erand48(seed)));
+
+            readings[rank] = 21 + 0.2 * radius * cos(2 * M_PI * erand48(seed));
+        }
+        ck_ok(p2p_solve_in_process(&problem, 4, &x, &verdict));
+        good += verdict.outcome == P2P_APPROXIMATE && verdict.covered[0] == 0xf && fabs(x - 21) < 0.4;
+    }
+    ck_assert_int_ge(good, 19);
+}
+END_TEST
+
+/* The first *user nodes are broken. */
+static p2p_status
+broken_bowl(void *user, size_t rank, const double *x, double *g)
+{
+    g[0] = rank < *(size_t *)user ? NAN : x[0] - (double)rank;
+    return P2P_OK;
+}
+
+/* With a given step size, the first gradient is evaluated in the rounds, and otherwise during start-up. */
+START_TEST(a_broken_node_is_one_of_the_tolerated_faults)
+{
+    size_t broken = 1;
+    const p2p_solve_config problem = { .size = sizeof problem,
+                                       .dim = 1,
+                                       .gradient = broken_bowl,
+                                       .user = &broken,
+                                       .settings =
+                                           _i == 0 ? "max-byzantine=1" : "max-byzantine=1 method=byz-ef21:step=0.5" };
+    double x = 0;
+    p2p_verdict verdict = { .size = sizeof verdict };
+
+    ck_ok(p2p_solve_in_process(&problem, 5, &x, &verdict));
+    ck_assert(verdict.outcome == P2P_PARTIAL && verdict.proof == P2P_PROOF_GIVEN && verdict.covered[0] == 0x1e);
+    ck_assert_double_eq_tol(x, 2.5, 0.6);
+    broken = 2;
+    ck_assert_int_eq(p2p_solve_in_process(&problem, 5, &x, &verdict), P2P_EUSER);
 }
 END_TEST
 
@@ -600,6 +662,8 @@ one_call_suite(void)
     tcase_add_test(all, each_failure_of_the_gradient_ends_the_call);
     tcase_add_test(all, the_last_check_has_the_loss_and_the_slope);
     tcase_add_test(all, a_robust_call_settles_in_any_units);
+    tcase_add_test(all, four_honest_sensors_succeed);
+    tcase_add_loop_test(all, a_broken_node_is_one_of_the_tolerated_faults, 0, 2);
     tcase_add_test(all, a_signal_or_a_thread_cancels_the_call);
     tcase_add_test(all, wrong_problems_are_refused);
     tcase_add_loop_test(all, the_reports_name_the_default_method, 0, sizeof defaults / sizeof *defaults);

@@ -1,6 +1,7 @@
 /* The proof of a robust run: the parser and the figure without a network, and the posts of simulated swarms. */
 #include "core/base/cursor.h"
 #include "core/certificate/error_bound.h"
+#include "core/certificate/spread_limit.h"
 #include "core/node/protocol/components.h"
 #include "swarms.h"
 
@@ -33,7 +34,7 @@ set_stats(size_t site, double distance)
 static double
 bound_of(const p2pi_site_stats_shape *shape, size_t f, double limit)
 {
-    const p2pi_all_stats all = { shape, NULL, all_stats, SITES, f, limit };
+    const p2pi_all_stats all = { .shape = shape, .all_stats = all_stats, .sites = SITES, .f = f, .limit = limit };
     double error_bound;
 
     ck_ok(p2pi_error_bound_find(&all, &error_bound, is_covered));
@@ -155,6 +156,33 @@ START_TEST(huge_stats_do_not_hide_the_honest_losses)
 }
 END_TEST
 
+/* The expected values are ceil(f / n / m * scipy.stats.f.isf(0.01 / comb(n, f), d, d * m)), with m = n - f - 1. */
+START_TEST(the_default_tolerance_is_a_quantile_of_the_f_distribution)
+{
+    ck_assert_double_eq(p2pi_spread_limit(4, 1, 1), 50);
+    ck_assert_double_eq(p2pi_spread_limit(4, 1, 2), 5);
+    ck_assert_double_eq(p2pi_spread_limit(5, 1, 1), 7);
+    ck_assert_double_eq(p2pi_spread_limit(7, 2, 1), 8);
+    ck_assert_double_eq(p2pi_spread_limit(7, 2, 6), 1);
+    ck_assert_double_eq(p2pi_spread_limit(44, 1, 128), 1);
+}
+END_TEST
+
+START_TEST(only_a_strong_certificate_overrules_a_failing_node)
+{
+    p2p_verdict good = { .outcome = P2P_APPROXIMATE, .proof = P2P_PROOF_GIVEN, .covered = { 0xa } };
+    p2p_verdict bad = { .outcome = P2P_NOT_CONVERGED, .proof = P2P_PROOF_UNCOVERED };
+    const p2p_verdict *const verdicts[] = { NULL, &good, &bad, &good };
+
+    good.measure = P2P_MEASURE_ERROR_BOUND;
+    ck_assert_uint_eq(p2p_verdict_choose(verdicts, COUNT(verdicts)), 1);
+    good.measure = P2P_MEASURE_LOSS_RATIO;
+    ck_assert_uint_eq(p2p_verdict_choose(verdicts, COUNT(verdicts)), 2);
+    good.proof = bad.proof = P2P_PROOF_NO_COMMON_MODEL;
+    ck_assert_uint_eq(p2p_verdict_choose(verdicts, COUNT(verdicts)), 2);
+}
+END_TEST
+
 /* ---- swarms */
 
 static outcome out;
@@ -183,15 +211,23 @@ problem_of(void *user, size_t rank, p2p_problem **problem)
 }
 
 static void
-start(const char *attack)
+start_with(const char *attack, const char *const *settings)
 {
     p2p_node_config config;
 
-    swarm = swarm_of(SITES, (const char *const[]){ "max-byzantine=2", "rounds=400", "round-timeout=1", NULL });
+    swarm = swarm_of(SITES, settings);
     config = config_of(swarm, &out);
     details.byzantine = attack;
     config.details = &details;
     ck_ok(p2pi_sim_run_new(&run, &config, &(p2p_sim_links){ .latency = 0.01 }, problem_of, NULL));
+}
+
+/* Five remaining sites can end slightly above the default limit of 1. Stating it as the tolerance allows a refit. */
+static void
+start(const char *attack)
+{
+    start_with(attack,
+               (const char *const[]){ "max-byzantine=2", "rounds=400", "tolerance=1", "round-timeout=1", NULL });
 }
 
 static p2pi_machine *
@@ -222,7 +258,7 @@ clear(void)
 
 /* Nodes 0 and 1 are the attackers and the first kings. */
 static void
-expect_equal_certificates(void)
+expect_equal_results(bool must_succeed)
 {
     run_until(2, P2PI_NEVER);
     const p2p_verdict first = p2pi_machine_verdict(machine(2));
@@ -231,11 +267,17 @@ expect_equal_certificates(void)
         run_until(rank, P2PI_NEVER);
         const p2p_verdict v = p2pi_machine_verdict(machine(rank));
 
-        ck_with_log(&out, v.proof == P2P_PROOF_GIVEN, "node %zu: %s", rank, p2p_verdict_text(&v).s);
+        ck_with_log(&out, v.proof == P2P_PROOF_GIVEN || !must_succeed, "node %zu: %s", rank, p2p_verdict_text(&v).s);
         ck_assert(v.figure == first.figure);
         ck_assert_mem_eq(v.covered, first.covered, sizeof v.covered);
         ck_assert_mem_eq(out.x[rank], out.x[2], sizeof out.x[2]);
     }
+}
+
+static void
+expect_equal_certificates(void)
+{
+    expect_equal_results(true);
 }
 
 static const char *const false_stats[] = { "hide", "noise", "split", "nan", "short", "long", "model", "silent" };
@@ -352,6 +394,50 @@ START_TEST(a_node_that_stops_alone_does_not_wait_for_stats)
 }
 END_TEST
 
+/* The rounds leave x near 0, so only a refit can lead to a certificate. Returns once node 0 has taken its first step. */
+static void
+start_refit(const char *attack)
+{
+    start_with(attack, (const char *const[]){ "max-byzantine=2", "method=byz-ef21:step=1e-6", "rounds=5",
+                                              "tolerance=auto", "round-timeout=1", NULL });
+    for (p2p_view x = { 0 }; x.data == NULL || p2p_vec_norminf(x) < 0.01;
+         x = p2pi_final_stats_model(machine(0)->final_stats))
+        ck_assert(p2pi_sim_run_step(run));
+    ck_assert(p2pi_final_stats_are_open(machine(0)->final_stats));
+}
+
+enum { CRASH, LEAVE, STOP_ONE, STOP_ALL, REFIT_FAULTS };
+
+START_TEST(a_refit_survives_a_fault)
+{
+    start_refit(NULL);
+    if (_i == CRASH)
+        p2pi_sim_run_kill(run, 0);
+    else if (_i == LEAVE)
+        p2pi_machine_leave(machine(0), now());
+    else
+        for (size_t rank = 0; rank < (_i == STOP_ALL ? SITES : 1); rank++)
+            p2pi_machine_stop(machine(rank), now());
+    expect_equal_certificates();
+    ck_assert_double_eq_tol(out.x[2][0], 5, 0.5);
+    if (_i == LEAVE)
+        ck_assert(out.x[0][0] < 0.01 && p2pi_machine_verdict(machine(0)).outcome == P2P_NOT_CONVERGED);
+    clear();
+}
+END_TEST
+
+START_TEST(false_stats_do_not_split_a_refit)
+{
+    char attack[64];
+
+    snprintf(attack, sizeof attack, "false-post:kind=%s@1", false_stats[_i]);
+    start_refit(attack);
+    /* Valid but random statistics can keep the refit from arriving. */
+    expect_equal_results(strcmp(false_stats[_i], "noise") != 0);
+    clear();
+}
+END_TEST
+
 Suite *
 certificate_suite(void)
 {
@@ -371,6 +457,13 @@ certificate_suite(void)
     tcase_add_test(tc, a_crash_during_certification_does_not_prevent_the_error_bound);
     tcase_add_loop_test(tc, an_attacker_that_falls_silent_for_one_node_cannot_exclude_it, 0, 50);
     tcase_add_test(tc, a_node_that_stops_alone_does_not_wait_for_stats);
+    suite_add_tcase(suite, tc);
+    tc = tcase_create("refit");
+    tcase_set_timeout(tc, 60);
+    tcase_add_test(tc, the_default_tolerance_is_a_quantile_of_the_f_distribution);
+    tcase_add_test(tc, only_a_strong_certificate_overrules_a_failing_node);
+    tcase_add_loop_test(tc, a_refit_survives_a_fault, 0, REFIT_FAULTS);
+    tcase_add_loop_test(tc, false_stats_do_not_split_a_refit, 0, COUNT(false_stats));
     suite_add_tcase(suite, tc);
     return suite;
 }
