@@ -49,7 +49,7 @@ static outcome said;
 static uint32_t nodes;
 static mischief kind;
 static const char *other_tables; /* of all nodes but the first; NULL: those above */
-static bool uses_cgc, is_raw, is_first_order;
+static bool uses_cgc, is_raw, is_first_order, has_common_table;
 static matrix_lie lie;
 static unsigned lies_told;
 static unsigned victims; /* bit k - 1 is set if node k gets changed messages */
@@ -67,6 +67,11 @@ describe(uint32_t rank, const char *topology, const char *table, int has_keys)
     ck_ok(p2p_swarm_set(swarms[rank], "data", data));
     if (is_raw)
         ck_ok(p2p_swarm_set(swarms[rank], "max-byzantine", "1"));
+    if (has_common_table) {
+        ck_ok(p2p_swarm_set(swarms[rank], "shard", "contiguous"));
+        ck_ok(p2p_swarm_set(swarms[rank], "data", "csv:label=ill,scale=none:common.csv"));
+        write_text("common.csv", "ill,dose\nno,10\nyes,20\nno,30\nyes,40\nno,20\nyes,10\nno,20\nyes,50\n");
+    }
     if (is_first_order)
         ck_ok(p2p_swarm_set(swarms[rank], "second-order", "no"));
     if (uses_cgc) {
@@ -118,6 +123,7 @@ close_sites(void)
     uses_cgc = false;
     is_raw = false;
     is_first_order = false;
+    has_common_table = false;
     lie = NO_LIE;
 }
 
@@ -415,6 +421,22 @@ START_TEST(a_restarted_node_keeps_the_initial_point_of_its_slope_guard)
 }
 END_TEST
 
+/* All nodes compute for longer than any timeout, either before their handshakes or after exchanging their Hessians. */
+START_TEST(a_slow_preconditioner_does_not_exhaust_the_connect_timeout)
+{
+    victims = 0;
+    is_raw = uses_cgc = true;
+    has_common_table = true;
+    open_sites(4, "topology=complete", tables[3], 0);
+    for (uint32_t i = 0; _i == 1 && i < nodes; i++)
+        while (office.machine[i]->node.phase < P2PI_AGREEING && office.now < 300)
+            step();
+    office_wait(&office, office.now + 0.5);
+    office_wait(&office, office.now + 100);
+    run_to(3);
+}
+END_TEST
+
 /* ---- signatures */
 
 static p2pi_bulletin *
@@ -470,6 +492,7 @@ robust_columns_suite(void)
     tcase_add_test(tc, a_column_of_one_site_is_named);
     tcase_add_test(tc, a_site_restarts_with_the_same_preconditioner);
     tcase_add_test(tc, a_restarted_node_keeps_the_initial_point_of_its_slope_guard);
+    tcase_add_loop_test(tc, a_slow_preconditioner_does_not_exhaust_the_connect_timeout, 0, 2);
     tcase_add_loop_test(tc, a_signed_post_is_valid_only_for_its_tag, 0, 2);
     suite_add_tcase(suite, tc);
     return suite;
