@@ -24,8 +24,9 @@ typedef enum {
 } p2p_outcome;
 
 /**
- * The optimality measure reported in the `figure` member of a verdict. P2P_MEASURE_BOUND is in the units of the
- * objective, whereas the others are dimensionless. The last three occur only with the `max-byzantine` setting.
+ * The optimality measure reported in the `figure` member of a verdict. P2P_MEASURE_BOUND and
+ * P2P_MEASURE_SUBOPTIMALITY are in the units of the objective, whereas the others are dimensionless. Those from
+ * P2P_MEASURE_ERROR_BOUND to P2P_MEASURE_LOSS_RATIO occur only with the `max-byzantine` setting.
  */
 typedef enum {
     P2P_MEASURE_NONE,     /* no measure is available */
@@ -39,7 +40,8 @@ typedef enum {
      */
     P2P_MEASURE_ERROR_BOUND,
     P2P_MEASURE_ERROR_ESTIMATE, /* a Newton estimate of the relative excess loss, which may be too small */
-    P2P_MEASURE_LOSS_RATIO      /* a bound on the loss of those nodes, divided by that of the `baseline` */
+    P2P_MEASURE_LOSS_RATIO,     /* a bound on the loss of those nodes, divided by that of the `baseline` */
+    P2P_MEASURE_SUBOPTIMALITY   /* f(x) - f*, estimated by a Newton step */
 } p2p_measure;
 
 /**

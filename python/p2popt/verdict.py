@@ -20,7 +20,7 @@ class Verdict:
     """
 
     outcome: str  #: "converged", "stationary", "not converged", "partial", "approximate" or "unchecked"
-    measure: str | None  #: "bound" on f - f*, relative "error", "residual", "gradient", a robust measure or None
+    measure: str | None  #: "bound", "suboptimality", "error", "residual", "gradient", a robust measure or None
     figure: float  #: value of the optimality measure that `measure` names
     tolerance: float  #: the threshold with which `figure` is compared
     duality_gap: float  #: available for a variational inequality on a bounded set

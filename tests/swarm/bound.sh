@@ -29,10 +29,12 @@ draw() {
     }'
 }
 
+# holds SEED [TOLERANCE]
 holds() {
+    given=${2-}
     set -- $(draw "$1")
     echo "$*"
-    task="--nodes $1 --problem $2 --data t.svm --shard contiguous --json" tolerance=$3
+    task="--nodes $1 --problem $2 --data t.svm --shard contiguous --json" tolerance=${given:-$3}
     shift 3
     "$P2POPT" run $task "$@" --tolerance "$tolerance" --rounds 1500 --transport sim --optimum none --quiet >run.json
     case $?,$(json reached <run.json) in
@@ -49,7 +51,7 @@ count=${BOUND_COUNT:-40} first=${BOUND_SEED:-1}
 for seed in $(seq "$first" $((first + count - 1))); do
     check "problem $seed" holds "$seed"
 done
-stays_finite() { holds 150 && is "$(json end <run.json)" rounds end; }
+stays_finite() { holds 150 1e-30 && is "$(json end <run.json)" rounds end; }
 check "the range of dyna-cold does not grow if 1 - decay is below the precision of floats" stays_finite
 echo "# $(wc -l <reached) of $count runs have reached their tolerance"
 check "at least a quarter of the runs reach their tolerance" test "$(wc -l <reached)" -ge $((count / 4))

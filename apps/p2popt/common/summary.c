@@ -115,6 +115,14 @@ summary_print_restart(const p2p_verdict *verdict)
         summary_field("Restart", "from a Newton point, which one node computed from the summed Jacobian");
 }
 
+const char *
+summary_measure_label(p2p_measure measure)
+{
+    if (measure == P2P_MEASURE_SUBOPTIMALITY)
+        return "estimated f - f*";
+    return measure == P2P_MEASURE_BOUND ? "error bound" : "relative residual";
+}
+
 void
 summary_print_bound(const p2p_verdict *verdict, p2p_end end)
 {

@@ -34,6 +34,8 @@ void summary_print_run(const summary_run *run);
 void summary_print_verdict(const p2p_verdict *verdict);
 /** Print the field Restart if the run used a Newton restart point. */
 void summary_print_restart(const p2p_verdict *verdict);
+/** Returns the label of an optimality measure in a progress line. */
+const char *summary_measure_label(p2p_measure measure);
 /** Print the field Error bound, if the verdict has a bound on f - f*. */
 void summary_print_bound(const p2p_verdict *verdict, p2p_end end);
 /** Print the fields Accuracy and Validation. Values that are NaN are omitted. */

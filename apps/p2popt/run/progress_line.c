@@ -2,6 +2,7 @@
 
 #include "common/monotonic.h"
 #include "common/progress.h"
+#include "common/summary.h"
 
 #include <math.h>
 #include <stdbool.h>
@@ -74,8 +75,7 @@ describe(FILE *out, const progress_line *self, const p2p_round_figures *f)
         fprintf(out, "  ETA %s", p2p_quantity_format(P2P_TIME, ceil(left)).s);
     progress_print_quality(out, f->accuracy, f->validation_value, f->validation_accuracy);
     if (f->verdict.proof == P2P_PROOF_NONE)
-        print_number(out, f->verdict.measure == P2P_MEASURE_BOUND ? "error bound" : "relative residual",
-                     f->verdict.figure);
+        print_number(out, summary_measure_label(f->verdict.measure), f->verdict.figure);
     print_number(out, "consensus distance", f->consensus_distance);
     fprintf(out, "  %s sent per node", p2p_quantity_format(P2P_SIZE, f->bytes).s);
     if (!isnan(round_time))

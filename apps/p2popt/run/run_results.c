@@ -58,6 +58,12 @@ run_certificate_reached(const p2p_verdict *verdict, double tolerance)
     return tolerance > 0 ? 1 : -1;
 }
 
+static bool
+has_relative_measure(const p2p_verdict *verdict)
+{
+    return verdict->measure >= P2P_MEASURE_RESIDUAL && verdict->measure != P2P_MEASURE_SUBOPTIMALITY;
+}
+
 int
 run_reached(const run_outcome *o)
 {
@@ -67,13 +73,13 @@ run_reached(const run_outcome *o)
     if (verdict->proof != P2P_PROOF_NONE)
         return run_certificate_reached(verdict, tolerance);
     /* A residual does not bound the error, so the known optimum can refute it. */
-    if (o->end == P2P_END_TOLERANCE && verdict->measure >= P2P_MEASURE_RESIDUAL)
+    if (o->end == P2P_END_TOLERANCE && has_relative_measure(verdict))
         return o->measure != P2P_GAP_SUBOPTIMALITY || o->last.gap <= tolerance || !run_is_far(o);
     if (o->end == P2P_END_TOLERANCE && tolerance <= 0)
         return 1;
     if (tolerance <= 0)
         return verdict->outcome == P2P_NOT_CONVERGED || is_spoilt(o) ? 0 : -1;
-    if (o->measure != P2P_GAP_SUBOPTIMALITY && verdict->measure >= P2P_MEASURE_RESIDUAL)
+    if (o->measure != P2P_GAP_SUBOPTIMALITY && has_relative_measure(verdict))
         return 0;
     /* The rounding errors of a large f must not refute the bound of the nodes. */
     if (o->end == P2P_END_TOLERANCE)
@@ -317,8 +323,7 @@ print_gap(const run_outcome *o)
 static void
 print_verdict(const run_outcome *o, const p2p_verdict *verdict)
 {
-    const bool has_missed = verdict->outcome == P2P_NOT_CONVERGED,
-               is_relative = verdict->measure >= P2P_MEASURE_RESIDUAL;
+    const bool has_missed = verdict->outcome == P2P_NOT_CONVERGED, is_relative = has_relative_measure(verdict);
 
     if (verdict->proof == P2P_PROOF_NONE && is_relative && has_missed && o->end == P2P_END_TOLERANCE)
         summary_field(
@@ -326,7 +331,7 @@ print_verdict(const run_outcome *o, const p2p_verdict *verdict)
             "not converged: the nodes stopped at a relative %s of %.3g, which is too large for this problem. "
             "Try a smaller --tolerance, with --dtype f64",
             p2p_measure_name(verdict->measure), verdict->figure);
-    else if (verdict->proof != P2P_PROOF_NONE || is_relative || run_drifts(o))
+    else if (verdict->proof != P2P_PROOF_NONE || verdict->measure > P2P_MEASURE_BOUND || run_drifts(o))
         summary_print_verdict(verdict);
     else if (is_unconfirmed(o, verdict))
         summary_field("Verdict", "not converged: the run ended before the nodes confirmed their result");

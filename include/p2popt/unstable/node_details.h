@@ -224,7 +224,7 @@ P2P_API p2p_verdict p2p_verdict_none(void);
 P2P_API p2p_outcome p2p_outcome_at_tolerance(p2p_measure measure);
 /**
  * Return the static name of an optimality measure: "bound", "residual", "error", "gradient", "error-bound",
- * "error-estimate" or "loss-ratio". Return NULL for P2P_MEASURE_NONE or an unknown value.
+ * "error-estimate", "loss-ratio" or "suboptimality". Return NULL for P2P_MEASURE_NONE or an unknown value.
  */
 P2P_API const char *p2p_measure_name(p2p_measure measure);
 

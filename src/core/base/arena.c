@@ -96,6 +96,16 @@ p2pi_arena_take(p2pi_arena *self, size_t bytes)
 }
 
 void *
+p2pi_arena_try(p2pi_arena *self, size_t bytes)
+{
+    const int had_failed = self->failed;
+    void *memory = p2pi_arena_take(self, bytes);
+
+    self->failed = had_failed;
+    return memory;
+}
+
+void *
 p2pi_arena_array(p2pi_arena *self, size_t count, size_t size)
 {
     size_t bytes;

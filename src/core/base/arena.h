@@ -12,6 +12,8 @@ typedef struct p2pi_arena p2pi_arena;
 p2p_status p2pi_arena_new(p2pi_arena **out);
 /** Returns zeroed memory, or NULL with an error message. It is aligned to 64 if bytes >= 1024 or bytes % 64 == 0. */
 void *p2pi_arena_take(p2pi_arena *self, size_t bytes);
+/** The same for memory that the caller can do without: a failure does not show in p2pi_arena_status. */
+void *p2pi_arena_try(p2pi_arena *self, size_t bytes);
 /** count entries of size bytes; refuses an overflowing product. */
 void *p2pi_arena_array(p2pi_arena *self, size_t count, size_t size);
 /** A copy of a text. */

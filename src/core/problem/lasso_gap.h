@@ -23,6 +23,7 @@ typedef struct {
     p2p_view x, g;
     double value;              /* f */
     double rounding;           /* bound on the norm of the error of g */
+    double intercept_rounding; /* bound on the error of g_b */
     double intercept;          /* c */
     double smoothness;         /* L. With scales, H_kk is at most L (least factor / factor of k)^2 */
     const p2pi_scales *scales; /* may be NULL */

@@ -64,5 +64,7 @@ p2p_status p2pi_problem_signs(p2p_problem *self, const char *positive, int is_ev
 p2p_status p2pi_problem_measure_diagonal(p2p_problem *self, const p2pi_rows *a, double largest);
 /** Returns the largest norm of a row, after its columns are centred. centres may be NULL. */
 double p2pi_longest_row(const p2pi_rows *a, const p2pi_scales *centres);
+/** Returns the length of one row, in the same variables. */
+double p2pi_row_length(const p2pi_rows *a, size_t row, const p2pi_scales *centres);
 
 #endif

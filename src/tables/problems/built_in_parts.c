@@ -159,13 +159,19 @@ centred_square(const p2pi_rows *a, size_t row, const p2pi_scales *centres)
 }
 
 double
+p2pi_row_length(const p2pi_rows *a, size_t row, const p2pi_scales *centres)
+{
+    return sqrt(centres != NULL ? centred_square(a, row, centres) : p2pi_rows_square(a, row));
+}
+
+double
 p2pi_longest_row(const p2pi_rows *a, const p2pi_scales *centres)
 {
-    double square = 0;
+    double length = 0;
 
     for (size_t j = 0; j < a->rows; j++)
-        square = fmax(square, centres != NULL ? centred_square(a, j, centres) : p2pi_rows_square(a, j));
-    return sqrt(square);
+        length = fmax(length, p2pi_row_length(a, j, centres));
+    return length;
 }
 
 double

@@ -6,6 +6,7 @@ libinternal_la_SOURCES += \
 	%D%/column_moments.c %D%/column_moments.h \
 	%D%/column_scales.c %D%/column_scales.h \
 	%D%/consensus.c \
+	%D%/gradient_error.c %D%/gradient_error.h \
 	%D%/linear.c \
 	%D%/linear_losses.c %D%/linear_losses.h \
 	%D%/matfac.c \

@@ -86,6 +86,14 @@ pinned_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, dou
     pin_vector(r, x, g);
 }
 
+static p2pi_gradient_error
+pinned_gradient_error(p2p_problem *self, const double *x, const p2pi_scales *centres)
+{
+    const reference_levels *r = references_of(self);
+
+    return r->inner->gradient_error(self, project(self, x, r->x), centres);
+}
+
 static void
 pinned_hvp(p2p_problem *self, const double *x, const double *v, double *h)
 {
@@ -149,6 +157,7 @@ replace_functions(p2pi_problem_vt *vt)
 {
     REPLACE(vt, value);
     REPLACE(vt, grad);
+    REPLACE(vt, gradient_error);
     REPLACE(vt, hvp);
     REPLACE(vt, hessian);
     REPLACE(vt, least_hessian);

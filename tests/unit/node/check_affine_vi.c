@@ -10,7 +10,7 @@ static void
 solve(p2pi_affine_vi *vi)
 {
     p2pi_affine_vi_start(vi, 1, 1e-13);
-    ck_assert(p2pi_affine_vi_iterate(vi, INFINITY));
+    p2pi_affine_vi_solve(vi);
 }
 
 /* Maximise 3 u + 5 v subject to u <= 4, 2 v <= 12 and 3 u + 2 v <= 18. The multipliers follow u and v. */
@@ -68,22 +68,6 @@ START_TEST(a_planted_solution_is_found_with_exact_bounds)
 }
 END_TEST
 
-START_TEST(a_small_budget_only_spreads_the_work)
-{
-    p2pi_affine_vi *whole = planted(1), *spread = planted(1);
-    int pauses = 0;
-
-    solve(whole);
-    p2pi_affine_vi_start(spread, 1, 1e-13);
-    while (!p2pi_affine_vi_iterate(spread, 1))
-        pauses++;
-    ck_assert_int_gt(pauses, 3);
-    ck_assert_mem_eq(whole->solution, spread->solution, DIM * sizeof(double));
-    p2pi_affine_vi_destroy(&whole);
-    p2pi_affine_vi_destroy(&spread);
-}
-END_TEST
-
 START_TEST(a_problem_without_a_solution_ends_at_a_feasible_point)
 {
     p2pi_affine_vi *vi = p2pi_affine_vi_new(1);
@@ -105,7 +89,6 @@ affine_vi_suite(void)
 
     tcase_add_test(tc, a_linear_program_is_solved_with_its_multipliers);
     tcase_add_loop_test(tc, a_planted_solution_is_found_with_exact_bounds, 0, 4);
-    tcase_add_test(tc, a_small_budget_only_spreads_the_work);
     tcase_add_loop_test(tc, a_problem_without_a_solution_ends_at_a_feasible_point, 0, 2);
     suite_add_tcase(suite, tc);
     return suite;

@@ -7,9 +7,12 @@
 #include <p2popt/unstable/kernels.h>
 #include <string.h>
 
-enum { DIM = 12, ENTRIES_MOST = P2PI_MATRIX_MOST * (P2PI_MATRIX_MOST + 1) / 2 };
+/* The code treats all dimensions alike, so larger ones would only cost time. */
+static double scratch[P2PI_CHEAP_MATRIX_MOST];
 
-static const size_t dims[] = { 1, 2, DIM, P2PI_SMALL_MOST, P2PI_MATRIX_MOST };
+enum { DIM = 12, ENTRIES_MOST = P2PI_CHEAP_MATRIX_MOST * (P2PI_CHEAP_MATRIX_MOST + 1) / 2 };
+
+static const size_t dims[] = { 1, 2, DIM, P2PI_SMALL_MOST, P2PI_CHEAP_MATRIX_MOST };
 static double exact[ENTRIES_MOST], rounded[ENTRIES_MOST];
 static uint8_t code[sizeof exact], decoded[sizeof exact + 1];
 
@@ -33,7 +36,7 @@ expect_round_trip(size_t dim, const double *factor)
     const size_t len = p2pi_factor_encode(dim, factor, code, sizeof code);
 
     ck_assert_uint_gt(len, 0);
-    ck_assert(p2pi_factor_decode(dim, code, len, decoded + 1)); /* unaligned, as in a packet */
+    ck_assert(p2pi_factor_decode(dim, code, len, decoded + 1, scratch)); /* unaligned, as in a packet */
     ck_assert_mem_eq(decoded + 1, factor, p2pi_triangle(dim) * sizeof *factor);
     return len;
 }
@@ -90,7 +93,7 @@ START_TEST(a_code_of_the_wrong_length_is_rejected)
     const size_t len = expect_round_trip(DIM, rounded);
 
     for (size_t given = 0; given <= len + 1; given++)
-        ck_assert_int_eq(p2pi_factor_decode(DIM, code, given, decoded), given == len);
+        ck_assert_int_eq(p2pi_factor_decode(DIM, code, given, decoded, scratch), given == len);
 }
 END_TEST
 
@@ -99,7 +102,7 @@ START_TEST(the_diagonal_must_be_positive)
     size_t len = p2p_grid_encode(1, (double[]){ 1 }, 1, code);
 
     len += p2p_grid_encode(2, (double[]){ 5, _i }, 1, code + len);
-    ck_assert_int_eq(p2pi_factor_decode(2, code, len, decoded), _i > 0);
+    ck_assert_int_eq(p2pi_factor_decode(2, code, len, decoded, scratch), _i > 0);
 }
 END_TEST
 
@@ -110,7 +113,7 @@ START_TEST(a_non_finite_factor_is_rejected)
     const size_t len = expect_round_trip(1, (double[]){ 1 });
 
     memcpy(code, spacings[_i], sizeof *spacings);
-    ck_assert(!p2pi_factor_decode(1, code, len, decoded));
+    ck_assert(!p2pi_factor_decode(1, code, len, decoded, scratch));
 }
 END_TEST
 

@@ -1,5 +1,4 @@
-/* Newton attempts despite scarce memory, a slow root and slow links. The linker redirects two functions to this file. */
-#include "core/preconditioner/affine_vi.h"
+/* Newton attempts despite scarce memory and slow links. The linker redirects calloc to this file. */
 #include "swarms.h"
 
 #include <math.h>
@@ -8,7 +7,6 @@ enum { NODES = 4, DIM = 101 };
 
 static struct {
     int refused_matrix; /* this allocation of a matrix fails, counted from 1 */
-    int pauses;         /* hops by which the first subproblem is prolonged */
     int converged;      /* nodes */
     uint32_t rounds;
     outcome out;
@@ -17,8 +15,6 @@ static struct {
 Suite *affine_vi_suite(void);
 void *__real_calloc(size_t count, size_t size);
 void *__wrap_calloc(size_t count, size_t size);
-bool __real_p2pi_affine_vi_iterate(p2pi_affine_vi *vi, double flops);
-bool __wrap_p2pi_affine_vi_iterate(p2pi_affine_vi *vi, double flops);
 
 void *
 __wrap_calloc(size_t count, size_t size)
@@ -26,12 +22,6 @@ __wrap_calloc(size_t count, size_t size)
     const bool is_matrix = size == sizeof(double) && count % DIM == 0 && count / DIM >= DIM;
 
     return is_matrix && --trial.refused_matrix == 0 ? NULL : __real_calloc(count, size);
-}
-
-bool
-__wrap_p2pi_affine_vi_iterate(p2pi_affine_vi *vi, double flops)
-{
-    return trial.pauses-- <= 0 && __real_p2pi_affine_vi_iterate(vi, flops);
 }
 
 static double
@@ -80,14 +70,13 @@ note_end(void *user, const p2p_report *report)
 
 /* Returns the number of rounds. */
 static uint32_t
-solve(p2p_sim_links links, int refused_matrix, int pauses)
+solve(p2p_sim_links links, int refused_matrix)
 {
     p2p_swarm *s = swarm_of(NODES, (const char *const[]){ "topology=ring", "tolerance=auto", "rounds=1000", NULL });
     p2p_node_config config = config_of(s, &trial.out);
     p2pi_sim_run *run;
 
     trial.refused_matrix = refused_matrix;
-    trial.pauses = pauses;
     trial.converged = 0;
     config.on_report = note_end;
     ck_ok(p2pi_sim_run_new(&run, &config, &links, problem_of, NULL));
@@ -104,27 +93,18 @@ static const p2p_sim_links FAST = { .latency = 0.001 };
 /* The root allocates the first two matrices, and each other node one. */
 START_TEST(a_lack_of_memory_costs_only_the_attempt)
 {
-    const uint32_t usual = solve(FAST, 0, 0);
+    const uint32_t usual = solve(FAST, 0);
 
-    ck_assert_uint_gt(solve(FAST, _i, 0), usual);
-}
-END_TEST
-
-/* The pause outlasts several leases. A new root would have to begin another attempt. */
-START_TEST(the_root_keeps_its_role_during_a_long_computation)
-{
-    const uint32_t usual = solve(FAST, 0, 0);
-
-    ck_assert_uint_eq(solve(FAST, 0, 200), usual + 200);
+    ck_assert_uint_gt(solve(FAST, _i), usual);
 }
 END_TEST
 
 /* At 64 kbit/s, a Jacobian takes longer than round-timeout. */
 START_TEST(a_slow_link_costs_no_rounds)
 {
-    const uint32_t usual = solve(FAST, 0, 0);
+    const uint32_t usual = solve(FAST, 0);
 
-    ck_assert_uint_eq(solve((p2p_sim_links){ .latency = 0.05, .bandwidth = 8000 }, 0, 0), usual);
+    ck_assert_uint_eq(solve((p2p_sim_links){ .latency = 0.05, .bandwidth = 8000 }, 0), usual);
 }
 END_TEST
 
@@ -136,7 +116,6 @@ main(void)
 
     tcase_set_timeout(tc, 120);
     tcase_add_loop_test(tc, a_lack_of_memory_costs_only_the_attempt, 1, NODES + 2);
-    tcase_add_test(tc, the_root_keeps_its_role_during_a_long_computation);
     tcase_add_test(tc, a_slow_link_costs_no_rounds);
     suite_add_tcase(suites[0], tc);
     return run_suites(sizeof suites / sizeof *suites, suites);

@@ -290,7 +290,7 @@ bound_of_two_nodes(double radius, double other_radius)
     const p2pi_evidence other = { .weight = 1, .smoothness = 3, .convexity = 3, .radius = other_radius };
     p2pi_bound bound;
 
-    p2pi_evidence_add(&all, &other, p2p_view_of(vector(sum)));
+    p2pi_evidence_add(problem, &all, &other, p2p_view_of(vector(sum)));
     ck_ok(p2pi_bound_at(problem, p2p_view_of(vector(x)), &all, p2p_view_of(vector(mean)), vector(work), &bound));
     return bound;
 }

@@ -74,11 +74,12 @@ choose_result(const p2pi_optimality *checks, p2pi_check_result *result)
 static void
 choose_evidence(p2pi_evidence *e)
 {
-    double *const fields[] = { &e->weight, &e->value,    &e->smoothness, &e->convexity,
-                               &e->radius, &e->rounding, &e->spread };
+    double *const fields[] = { &e->weight, &e->value, &e->smoothness, &e->convexity, &e->rounding, &e->spread };
 
     for (size_t k = 0; k < sizeof fields / sizeof *fields; k++)
         *fields[k] = any_number();
+    e->radius = (float)any_number();
+    e->intercept_rounding = (float)any_number();
 }
 
 static void

@@ -57,7 +57,15 @@ check_newton_restarts_SOURCES = %D%/check_affine_vi.c %D%/check_newton_restarts.
 check_newton_restarts_CPPFLAGS = $(unit_cppflags)
 check_newton_restarts_CFLAGS = $(unit_cflags)
 check_newton_restarts_LDADD = $(unit_ldadd)
-check_newton_restarts_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=calloc,--wrap=p2pi_affine_vi_iterate
+check_newton_restarts_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=calloc
+
+check_PROGRAMS += check_dense_hessians
+TESTS += check_dense_hessians
+check_dense_hessians_SOURCES = %D%/check_dense_hessians.c %D%/swarms.c %D%/swarms.h
+check_dense_hessians_CPPFLAGS = $(unit_cppflags)
+check_dense_hessians_CFLAGS = $(unit_cflags)
+check_dense_hessians_LDADD = $(unit_ldadd)
+check_dense_hessians_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2pi_arena_try,--wrap=p2pi_dense_spectrum
 
 # These have a program of their own, so that they run under the sanitizers even where check_node would take too long.
 check_PROGRAMS += check_forgeries

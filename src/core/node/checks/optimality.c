@@ -273,19 +273,6 @@ conclude_iterates(p2pi_optimality *self, uint64_t now, p2p_view x)
     return evaluate_sum(self, self->s->check.made, x);
 }
 
-/*
- * Root only. No wave renews the lease while a computation spans many hops, so a closed repair does.
- * Test: the_root_keeps_its_role_during_a_long_computation.
- */
-static void
-keep_lease(p2pi_optimality *self)
-{
-    if (self->s->hops < self->s->repeat_at)
-        return;
-    p2pi_check_start_repair(self, false);
-    self->s->repeat_at = self->s->hops + p2pi_check_longest(self);
-}
-
 /* Root only. Act on the complete gradient sum: evaluate another point, end the run, or start the next check. */
 static p2p_status
 conclude_gradients(p2pi_optimality *self, uint64_t now, p2p_view x, uint64_t bits)
@@ -295,9 +282,7 @@ conclude_gradients(p2pi_optimality *self, uint64_t now, p2p_view x, uint64_t bit
 
     if (st == P2P_OK && j.has_next_point)
         return evaluate_sum(self, now, x);
-    if (j.is_unfinished)
-        keep_lease(self);
-    else if (p2pi_check_ends_run(self, &j.result))
+    if (p2pi_check_ends_run(self, &j.result))
         p2pi_check_begin_end(self, &j.result);
     else
         lead(self, now, &j.result, j.delay);
@@ -539,7 +524,7 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
     P2P_TRY(self->repair.status);
     p2pi_check_review_repair(self);
     p2pi_check_review_offer(self, now);
-    P2P_TRY(p2pi_arena_status(self->node->arena)); /* adopting a preconditioner may have failed to allocate */
+    P2P_TRY(p2pi_arena_status(self->node->arena));
     st = apply_all(self, now, x);
     s->hops++;
     if (s->countdown > 0) {

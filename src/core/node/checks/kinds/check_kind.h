@@ -18,15 +18,7 @@ typedef struct {
     p2pi_check_result result;
     double delay;        /* hops until the next check */
     bool has_next_point; /* no result yet: the check continues at the point in `sum` */
-    bool is_unfinished;  /* no result yet: the root has more to compute, so call `conclude` again in the next hop */
 } p2pi_judgement;
-
-/**
- * The floating-point operations after which `conclude` should set `is_unfinished`. A node sends nothing while it
- * computes, so its neighbours would take a long computation for a failure. This is under a second without LAPACK, and
- * counting operations instead of time keeps runs reproducible.
- */
-#define P2PI_FLOPS_PER_HOP 5e8
 
 /** The operations, in the order in which a check calls them. A returned status reports errors from the problem. */
 typedef struct {

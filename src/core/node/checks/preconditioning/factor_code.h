@@ -18,12 +18,15 @@ enum { P2PI_FACTOR_BITS = 10 };
 
 /** Round R so that it can be encoded. A singular or non-finite factor becomes non-finite. Cost: O(dim^3). */
 void p2pi_factor_round(size_t dim, double *factor);
-/** Returns the length of the code, or 0 if it would exceed `capacity` bytes or would not reproduce R exactly. */
+/**
+ * Returns the length of the code, or 0 if it would exceed `capacity` bytes or would not reproduce R exactly, or if
+ * memory runs out.
+ */
 size_t p2pi_factor_encode(size_t dim, const double *factor, uint8_t *code, size_t capacity);
 /**
  * Returns false unless the code takes exactly len bytes and describes a finite factor with a positive diagonal.
- * `factor` may have any alignment.
+ * `factor` may have any alignment. `column` is scratch of dim entries.
  */
-bool p2pi_factor_decode(size_t dim, const uint8_t *code, size_t len, void *factor);
+bool p2pi_factor_decode(size_t dim, const uint8_t *code, size_t len, void *factor, double *column);
 
 #endif

@@ -14,6 +14,9 @@
 
 #include <string.h>
 
+/* After a lack of memory, the next request for a Hessian waits until the run is this many times as long. */
+enum { RETRY_FACTOR = 4 };
+
 static p2pi_precond_head
 head_in(const void *bytes)
 {
@@ -32,13 +35,45 @@ pass_on(p2pi_optimality *self, size_t from)
             self->pending[i] |= P2PI_SENDS_PRECOND;
 }
 
+/* The history is cleared because residuals replace the Newton steps. */
+static void
+postpone_matrix(p2pi_optimality *self)
+{
+    self->matrix_due_at = RETRY_FACTOR * self->s->hops;
+    self->s->history = (p2pi_check_history){ 0 };
+}
+
+/*
+ * Any node may publish the next version with only the scales, which spreads like one from the root. It depends only on
+ * the current version, so nodes that do this at the same time agree. Test: a_run_continues_without_its_matrix.
+ */
+void
+p2pi_optimality_drop_matrix(p2pi_optimality *self)
+{
+    p2pi_precond_head *head = self->precond.head;
+
+    p2pi_node_log(self->node, P2P_LOG_WARNING,
+                  "not enough memory for a dense Hessian of %zu parameters: the run continues without it",
+                  self->node->dim);
+    head->asks_hessian = head->has_matrix = false;
+    head->damping = 0;
+    p2pi_precond_seal(&self->precond, head->made + 1, head->round);
+    postpone_matrix(self);
+    pass_on(self, P2PI_NOBODY);
+}
+
 void
 p2pi_check_adopt_precond(p2pi_optimality *self, const void *bytes, size_t from)
 {
     const p2pi_precond_head head = head_in(bytes);
 
-    if (head.asks_hessian && p2pi_check_reserve_matrix(self) != P2P_OK)
+    if (head.asks_hessian && p2pi_check_reserve_matrix(self) != P2P_OK) {
+        memmove(self->precond.head, bytes, p2pi_precond_bytes(self->node->dim, false));
+        p2pi_optimality_drop_matrix(self);
         return;
+    }
+    if (self->precond.head->asks_hessian && !head.asks_hessian && head.made == self->precond.head->made + 1)
+        postpone_matrix(self); /* another node has dropped it */
     P2PI_ASSERT(p2pi_precond_length(self->node->dim, head) <= self->precond_capacity);
     memmove(self->precond.head, bytes, p2pi_precond_length(self->node->dim, head));
     if (head.made != self->repair.terms.precond) /* a version named by a repair is sent only on request */

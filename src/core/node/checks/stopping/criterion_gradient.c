@@ -102,7 +102,7 @@ p2pi_assess_gradient(p2pi_optimality *self, p2pi_assessment *a)
         P2P_TRY(p2pi_assess_residual(self, a));
     if (self->s->measures && !p2pi_meets_goal(a))
         P2P_TRY(p2pi_assess_newton(self, a));
-    if (p2pi_meets_goal(a) && a->found.measure != P2P_MEASURE_BOUND)
+    if (p2pi_meets_goal(a) && a->found.measure != P2P_MEASURE_BOUND && a->found.measure != P2P_MEASURE_SUBOPTIMALITY)
         discount_offset(self, a);
     if (self->problem->labels.loss == P2PI_CROSS_ENTROPY && !self->problem->has_penalty)
         accept_separation(self, a);

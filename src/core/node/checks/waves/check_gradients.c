@@ -6,6 +6,7 @@
  * P2PI_CHECKS_ASK marks such a loop. The gradient at the evaluation point also yields the *data digest*, a checksum
  * with which a restarted node *confirms* that the result in an END holds for its current data (check_end.c).
  */
+#include "core/base/keep_alive.h"
 #include "core/node/checks/check_state.h"
 #include "core/problem/evaluation.h"
 
@@ -25,6 +26,7 @@ p2pi_check_compute_gradients(p2pi_optimality *self, p2p_view x)
         if (!(self->problem->flags & P2P_PROBLEM_ZERO))
             P2P_TRY(p2pi_problem_unchecked_grad(self->problem, at, NULL, 0, self->gradient));
         P2P_TRY(p2pi_check_sums_take(&self->sums, p2p_view_of(self->gradient), x));
+        p2pi_keep_alive();
     }
     p2pi_check_make_data_digest(self);
     return P2P_OK;

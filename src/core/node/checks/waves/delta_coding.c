@@ -15,6 +15,7 @@
 #include "core/node/checks/check_state.h"
 #include "core/node/checks/preconditioning/factor_code.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* Offset and uncoded size of the delta-coded part of a payload. The offset is the same in both forms. */
@@ -247,12 +248,16 @@ expand_factor(p2pi_optimality *self, p2pi_node_message *message, const p2pi_chec
 
     if (len <= at || len >= whole_len)
         return P2PI_NO_CHANGE;
-    p2pi_packet *whole = new_packet(self, whole_len, NULL);
+    double *column = malloc(self->node->dim * sizeof *column);
+    p2pi_packet *whole = column != NULL ? new_packet(self, whole_len, NULL) : NULL;
+    const bool is_valid = whole != NULL && p2pi_factor_decode(self->node->dim, payload + at, len - at,
+                                                              whole->bytes + P2PI_HEADER_BYTES + at, column);
 
+    free(column);
     if (whole == NULL)
         return P2PI_UNNEEDED;
     memcpy(whole->bytes + P2PI_HEADER_BYTES, payload, at);
-    if (p2pi_factor_decode(self->node->dim, payload + at, len - at, whole->bytes + P2PI_HEADER_BYTES + at))
+    if (is_valid)
         return replace_packet(self, message, whole);
     p2pi_packet_release(self->node, &whole);
     return p2pi_because(P2PI_INVALID, "preconditioner with a malformed, singular or non-finite factor");

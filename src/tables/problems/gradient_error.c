@@ -1,0 +1,93 @@
+#include "tables/problems/gradient_error.h"
+
+#include "core/base/numeric/sum.h"
+#include "tables/problems/built_in.h"
+
+#include <math.h>
+#include <sys/param.h>
+
+static const double UNIT_ROUNDOFF = DBL_EPSILON / 2;
+/* After the inner product: adding the intercept, adding the offset, and the caller's shift by the error itself. */
+enum { FINAL_ROUNDINGS = 3 };
+/* p2pi_rows_times has at least LANES accumulators. Folding them, or the remainder of a row, takes a few roundings. */
+enum { LANES = 8, LANE_ROUNDINGS = 8 };
+
+double
+p2pi_score_error(const p2pi_rows *a, size_t row, const double *w, double constants)
+{
+    const size_t begin = a->columns != NULL ? a->starts[row] : row * a->cols;
+    const size_t count = a->columns != NULL ? a->starts[row + 1] - begin : a->cols;
+    const size_t roundings = MIN(count, count / LANES + LANE_ROUNDINGS);
+    double terms = 0;
+
+    if (a->columns == NULL)
+        P2PI_SUM(terms, count, i, fabs(a->values[begin + i] * w[i]));
+    for (size_t i = begin; a->columns != NULL && i < begin + count; i++)
+        terms += fabs(a->values[i] * w[a->columns[i]]);
+    return UNIT_ROUNDOFF * ((double)roundings * terms + FINAL_ROUNDINGS * (terms + constants));
+}
+
+/* Both the entries of a sparse row and the centres are ascending. */
+static void
+add_centred(const p2pi_error_sums *self, size_t row, double slope)
+{
+    const p2pi_rows *a = self->a;
+    size_t i = a->columns != NULL ? a->starts[row] : 0;
+
+    for (size_t k = 0; k < self->centres->centre_count; k++) {
+        const p2pi_centre c = self->centres->centres[k];
+        double entry = a->columns == NULL ? a->values[row * a->cols + c.feature] : 0;
+
+        for (; a->columns != NULL && i < a->starts[row + 1] && a->columns[i] <= c.feature; i++)
+            entry = a->columns[i] == c.feature ? a->values[i] : 0;
+        self->centred[k] += slope * (entry - c.mean);
+    }
+}
+
+void
+p2pi_error_sums_add(p2pi_error_sums *self, size_t row, double slope, double error)
+{
+    const double length = p2pi_row_length(self->a, row, self->centres);
+
+    self->of_slopes.whole += error * length;
+    self->of_slopes.intercepts += error;
+    self->magnitudes.whole += fabs(slope) * length;
+    self->magnitudes.intercepts += fabs(slope);
+    if (self->centred != NULL)
+        add_centred(self, row, slope);
+}
+
+double
+p2pi_error_of_means(const p2pi_error_sums *self, const double *g, double lambda, const double *w)
+{
+    double error = 0;
+
+    for (size_t k = 0; k < self->centres->centre_count; k++) {
+        const p2pi_centre c = self->centres->centres[k];
+        const double shift = c.mean * g[self->a->cols];
+        const double reference = self->centred[k] / (double)self->a->rows + lambda * w[c.feature];
+
+        error = hypot(error, fabs(g[c.feature] - shift - reference) + DBL_EPSILON * fabs(shift));
+    }
+    return error;
+}
+
+/*
+ * The means count twice: the sum is taken over the uncentred rows, and centring it then adds the error of the intercept
+ * times the means.
+ */
+p2pi_gradient_error
+p2pi_error_sums_total(const p2pi_error_sums *self, double penalty)
+{
+    const double rows = (double)self->a->rows, of_sum = rows * UNIT_ROUNDOFF + P2PI_FORMULA_ERROR;
+    double means = 0;
+
+    for (size_t k = 0; self->centres != NULL && self->centred == NULL && k < self->centres->centre_count; k++)
+        means = hypot(means, self->centres->centres[k].mean);
+    const double terms = self->magnitudes.whole + 2 * means * self->magnitudes.intercepts;
+
+    return (p2pi_gradient_error){
+        .whole = (self->of_slopes.whole + of_sum * terms) / rows + P2PI_FORMULA_ERROR * penalty,
+        .intercepts = (self->of_slopes.intercepts + of_sum * self->magnitudes.intercepts) / rows,
+    };
+}

@@ -1,0 +1,134 @@
+/* Dense Hessians despite scarce memory and slow arithmetic. The linker redirects two functions to this file. */
+#include "core/base/arena.h"
+#include "core/base/clock.h"
+#include "swarms.h"
+
+#include <math.h>
+#include <stdatomic.h>
+
+enum { NODES = 3, DIM = 130 };
+
+/* Three times the round timeout of `solve`. */
+static const double PAUSE_SECONDS = 3;
+
+static atomic_int allocations, first_refused, pauses, solved, memory_warnings, other_warnings;
+
+void *__real_p2pi_arena_try(p2pi_arena *self, size_t bytes);
+void *__wrap_p2pi_arena_try(p2pi_arena *self, size_t bytes);
+bool __real_p2pi_dense_spectrum(size_t n, const double *a, double *values, double *vectors, bool wants_vectors);
+bool __wrap_p2pi_dense_spectrum(size_t n, const double *a, double *values, double *vectors, bool wants_vectors);
+
+void *
+__wrap_p2pi_arena_try(p2pi_arena *self, size_t bytes)
+{
+    const int number = bytes >= sizeof(float) * DIM * DIM ? ++allocations : -1;
+
+    return __real_p2pi_arena_try(self, first_refused <= number ? SIZE_MAX : bytes);
+}
+
+bool
+__wrap_p2pi_dense_spectrum(size_t n, const double *a, double *values, double *vectors, bool wants_vectors)
+{
+    if (pauses-- > 0)
+        p2pi_await(-1, PAUSE_SECONDS);
+    return __real_p2pi_dense_spectrum(n, a, values, vectors, wants_vectors);
+}
+
+static double
+error_at(p2p_view x, size_t k)
+{
+    return p2p_vec_get(x, k % DIM) - 2 - cos((double)(k % DIM * (k % DIM)));
+}
+
+/* An elastic ring with the condition number 5000. It is slow, but solvable without a matrix. */
+static p2p_status
+gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
+{
+    (void)user, (void)idx, (void)count;
+    for (size_t k = 0; k < DIM; k++) {
+        const double bend = 6 * error_at(x, k + 2) - 4 * (error_at(x, k + 1) + error_at(x, k + 3)) + error_at(x, k) +
+                            error_at(x, k + 4);
+
+        p2p_vec_set(g, (k + 2) % DIM, error_at(x, k + 2) + 300 * bend);
+    }
+    return P2P_OK;
+}
+
+static p2p_status
+problem_of(void *user, size_t rank, p2p_problem **out)
+{
+    const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1 };
+    const p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient };
+
+    (void)user, (void)rank;
+    return p2p_problem_callback(out, &table, NULL, P2P_F64);
+}
+
+static void
+note_end(void *user, const p2p_report *report)
+{
+    bool is_solved = report->end == P2P_END_TOLERANCE;
+
+    (void)user;
+    for (size_t k = 0; is_solved && k < DIM; k++)
+        is_solved = fabs(error_at(report->x, k)) < 1e-3;
+    solved += is_solved;
+}
+
+static void
+note_line(void *user, int level, size_t rank, const char *line)
+{
+    (void)user, (void)rank;
+    if (strstr(line, "not enough memory for a dense Hessian") != NULL)
+        memory_warnings++;
+    else if (level <= P2P_LOG_WARNING)
+        other_warnings++;
+}
+
+static void
+solve(const char *transport, int first)
+{
+    p2p_swarm *s = swarm_of(NODES, (const char *const[]){ "topology=path", "tolerance=auto", "rounds=10000",
+                                                          "round-timeout=1s", "max-round-timeout=1s", NULL });
+    const p2p_node_config config = { .size = sizeof config, .swarm = s, .on_report = note_end, .on_log = note_line };
+
+    allocations = solved = memory_warnings = other_warnings = 0;
+    first_refused = first;
+    ck_ok(p2p_swarm_run(&config, transport, NULL, problem_of, NULL));
+    p2p_swarm_destroy(&s);
+    ck_assert_int_eq(solved, NODES);
+    ck_assert_int_eq(other_warnings, 0);
+}
+
+/* The root fails first, then a leaf, the workspace of the root, a change of variables, and the second workspace. */
+static const int failing[] = { 1, 2 * NODES, 2 * NODES + 1, 3 * NODES + 1, 3 * NODES + 2 };
+
+/* All allocations from one on fail. The root must not ask again in every check. */
+START_TEST(a_run_continues_without_its_matrix)
+{
+    solve("sim", failing[_i]);
+    ck_assert_int_gt(memory_warnings, 0);
+    ck_assert_int_le(memory_warnings, 2 * NODES);
+}
+END_TEST
+
+START_TEST(a_node_that_factorises_is_not_taken_for_dead)
+{
+    pauses = 1;
+    solve("inproc", INT32_MAX);
+    ck_assert_int_le(pauses, 0);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("dense_hessians");
+    TCase *tc = tcase_create("dense_hessians");
+
+    tcase_set_timeout(tc, 120);
+    tcase_add_loop_test(tc, a_run_continues_without_its_matrix, 0, sizeof failing / sizeof *failing);
+    tcase_add_test(tc, a_node_that_factorises_is_not_taken_for_dead);
+    suite_add_tcase(suite, tc);
+    return run_suites(1, &suite);
+}
