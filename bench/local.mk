@@ -58,6 +58,6 @@ bench-convergence: %D%/convergence_bench$(EXEEXT) %D%/aggregator_bench$(EXEEXT) 
 
 EXTRA_DIST += %D%/language_model.py %D%/large_regression.py %D%/alternatives.py %D%/floods.py %D%/gossip.py %D%/memory.sh %D%/read_speed.py %D%/sgd.py %D%/strangers.py %D%/torch_bench.py %D%/torch_costs.py %D%/torch_training.py
 EXTRA_DIST += %D%/gossip_compressors.py %D%/loop_gain.py
-EXTRA_DIST += %D%/large.py %D%/large_problems.py %D%/overhead.py %D%/process_cost.py
+EXTRA_DIST += %D%/large.py %D%/large_problems.py %D%/overhead.py %D%/process_cost.py %D%/sizes.py %D%/sizes_restart.py
 EXTRA_DIST += %D%/regressions.py %D%/regressions_loop.py %D%/regressions_solve.c
 EXTRA_DIST += %D%/torch_adam.py %D%/torch_gossip.py %D%/torch_compressors.py %D%/torch_links.py %D%/torch_slow_node.py

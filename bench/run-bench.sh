@@ -2,7 +2,7 @@
 # Runs the bench programs of a build folder, prints a table and writes results.json beside them.
 # Usage: run-bench.sh [--quick] [PART...], in the build folder. With --quick, the sizes are tiny and the numbers useless.
 usual='engine sim overlap compressors alternatives memory aggregators gradients kernels'
-others='coarse convergence faults floods gossip language large link masks networks overhead peers regression robust robust-sgd sgd strangers torch worst'
+others='coarse convergence faults floods gossip language large link masks networks overhead peers regression restart robust robust-sgd sgd sizes strangers torch worst'
 quick=
 [ "${1-}" != --quick ] || { quick=$1 && shift; }
 rows=bench/rows.tsv
@@ -54,10 +54,12 @@ measure() {
     overlap) bench/overlap_bench ;;
     peers) python_bench peers.py ${quick:+--entries 1000 --turns 1 --rounds 2} && bench/cipher_bench ;;
     regression) python_bench large_regression.py ./p2popt ${quick:+4000} ;;
+    restart) python_bench sizes_restart.py ${quick:+300} ;;
     robust) python_bench robust_rules.py $quick ;;
     robust-sgd) python_bench robust_sgd.py ./p2popt $quick ;;
     sgd) python_bench sgd.py ./p2popt $quick ;;
     sim) bench/sim_bench ./p2popt ${quick:+20 10 5} ;;
+    sizes) python_bench sizes.py ${quick:+20} ;;
     strangers) python_bench strangers.py ./p2popt ${quick:+2} ;;
     torch) python_bench torch_bench.py ${quick:+--quick link size slow-node adam adam-costs ten-million costs compressors} ;;
     worst) python_bench worst_attack.py $quick ;;
