@@ -15,7 +15,7 @@ import p2popt
 
 LIMITS = 128, 512, 1024, 2048
 CONDITIONS = {"easy": 1e2, "hard": 1e7}
-NODES, ROUNDS = 2, 12000
+NODES, ROUNDS = 2, 20000
 
 
 def problem(dim, condition, nodes):
