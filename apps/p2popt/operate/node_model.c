@@ -59,10 +59,14 @@ void
 node_model_choose(node_outcome *o, const last_model *kept)
 {
     const p2p_end end = p2p_node_end(o->node);
+    const p2p_verdict verdict = node_verdict(o->node);
 
     o->x = end != P2P_END_FAILED ? p2p_node_solution(o->node) : (p2p_view){ 0 };
     o->round = o->last->round;
-    if (end >= P2P_END_STOPPED && kept->round > 0) {
+    /* A certificate refers to the model after the final passes, which also follow a stop. */
+    const bool has_certificate = p2p_verdict_has_posts(&verdict) && verdict.proof != P2P_PROOF_TOO_FEW_POSTS;
+
+    if (end >= P2P_END_STOPPED && kept->round > 0 && !has_certificate) {
         o->x = p2p_view_of(kept->x);
         o->round = kept->round;
     }
