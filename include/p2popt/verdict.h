@@ -51,13 +51,17 @@ typedef enum {
  * bound or only an estimate. See p2popt-verdict(7).
  */
 typedef enum {
-    P2P_PROOF_NONE,            /* `max-byzantine` is not set, or this node has no result */
-    P2P_PROOF_GIVEN,           /* `figure` meets the tolerance and covers this node's data */
-    P2P_PROOF_UNCOVERED,       /* it meets the tolerance, but excludes this node's data */
-    P2P_PROOF_ABOVE_LIMIT,     /* it exceeds the tolerance */
-    P2P_PROOF_TOO_FEW_POSTS,   /* too few nodes sent valid final statistics for the same model */
-    P2P_PROOF_NO_COMMON_MODEL, /* no certificate is possible, because each node has a different model */
-    P2P_PROOF_NO_POSTS         /* no certificate is possible, because such a run exchanges no statistics */
+    P2P_PROOF_NONE,                /* `max-byzantine` is not set, or this node has no result */
+    P2P_PROOF_GIVEN,               /* `figure` meets the tolerance and covers this node's data */
+    P2P_PROOF_UNCOVERED,           /* it meets the tolerance, but excludes this node's data */
+    P2P_PROOF_ABOVE_LIMIT,         /* it exceeds the tolerance */
+    P2P_PROOF_TOO_FEW_POSTS,       /* too few nodes sent valid final statistics for the same model */
+    P2P_PROOF_NO_COMMON_MODEL,     /* no certificate is possible, because each node has a different model */
+    P2P_PROOF_NO_POSTS,            /* no certificate is possible, because such a run exchanges no statistics */
+    P2P_PROOF_NONCONVEX,           /* a sparse graph cannot certify a neural network or another non-convex model */
+    P2P_PROOF_TOO_MANY_PARAMETERS, /* a sparse graph cannot certify a model of this size */
+    P2P_PROOF_TOO_MANY_SITES,      /* there are too many nodes for this `max-byzantine` and this model */
+    P2P_PROOF_NO_HESSIANS          /* a sparse graph needs Hessians for a certificate, but this run cannot use them */
 } p2p_proof;
 
 /** The maximum number of nodes for which a Byzantine-robust run can be certified. */

@@ -113,6 +113,54 @@ refits_under_attack() {
 }
 check "real nodes end a refit with identical models despite an attacker" refits_under_attack
 
+torus_node() {
+    rank=$1
+    shift
+    : >"torus/$rank.log"
+    P2POPT_PROGRESS=0 "$P2POPT" node "torus/$rank.csv" --swarm torus/swarm.yaml --rank "$rank" --allow-unmasked \
+        --key "torus/node-$rank.cert" --control "torus/control-$rank" --output "torus/$rank" "$@" >>"torus/$rank.log" 2>&1 &
+    eval "pid$rank=$!"
+    started="$started $!"
+}
+torus_logs() { wait_for 120 grep -q "$2" "torus/$1.log" || { tail -n 8 torus/*.log; return 1; }; }
+
+# Each site has a table in raw units, whose labels have noise with an RMSE of 0.29. The attacker is a neighbour of node 1.
+fits_raw_tables_on_a_torus() {
+    mkdir torus && "$P2POPT" init --nodes 9 --output torus --topology torus --max-byzantine 1 --shard own \
+        --data csv:label=y,scale=none:site.csv --problem least-squares --rounds 4000000000 --tolerance 0.25 \
+        --report-every 50 --round-timeout 10 --port-base 28960 >torus/hints || return 1
+    honest="0 1 2 3 5 6 7 8"
+    for rank in $honest 4; do
+        awk -v state=$((rank + 1)) 'function uniform() { return (state = state * 16807 % 2147483647) / 2147483647 }
+            BEGIN { print "pressure,flow,y"
+                for (i = 0; i < 100; i++) {
+                    pressure = 1000 + 30 * uniform(); flow = uniform() / 100
+                    print pressure "," flow "," pressure / 5 + 700 * flow + uniform() } }' >"torus/$rank.csv"
+    done
+    for rank in $honest; do torus_node "$rank"; done
+    torus_node 4 --byzantine sign-flip
+    attacker=$!
+    torus_logs 1 " 4 of 4 neighbours" && kill -9 "$pid1" && torus_logs 0 " 3 of 4 neighbours" || return 1
+    torus_node 1
+    torus_logs 1 " 4 of 4 neighbours" || return 1
+    stoppers=
+    for rank in $honest 4; do
+        "$P2POPT" stop "torus/control-$rank" >/dev/null 2>&1 &
+        stoppers="$stoppers $!"
+    done
+    wait $stoppers
+    for rank in $honest; do
+        eval "ends \$pid$rank 120"
+        is "$status" 0 "status of node $rank" || { tail -n 30 "torus/$rank.log"; return 1; }
+        said "torus/$rank/model.json" '"proof": "given"' && cmp torus/0/node-0.npy "torus/$rank/node-$rank.npy" || return 1
+    done
+    ends "$attacker" 120
+    started=$silent
+    "$P2POPT" predict --json --model torus/1/model.json --output torus/predictions.csv torus/1.csv |
+        json rmse | awk '{ print } $1 > 0.2 && $1 < 0.33 { good = 1 } END { exit !good }'
+}
+check "real nodes fit raw tables on a torus despite an attacker and a restart" fits_raw_tables_on_a_torus
+
 # is_silent_in_the_post: the others prove their model without that site.
 is_silent_in_the_post() {
     ends $silent 300 && started='' && is "$status" 0 status || { cat silent.out silent.err; return 1; }

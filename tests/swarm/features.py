@@ -110,7 +110,11 @@ def byzantine_peers(problem):
         Path("operators.csv").write_text("".join(operators))
         options = "--problem affine-game --data operators.csv"
     assert simulate(f"{options} {attack}")["gap"] > MAX_ERROR["A"]
-    return entry_of(problem, simulate(f"{options} {attack} --max-byzantine 1"))
+    entry = entry_of(problem, simulate(f"{options} {attack} --max-byzantine 1"))
+    if problem != VI:
+        sparse = simulate(f"{options} {attack} --max-byzantine 1 --nodes 9 --topology torus --rounds 300")
+        assert entry_of(problem, sparse) == entry and sparse["verdict"]["measure"] == "error-bound"
+    return entry
 
 
 def until(condition):

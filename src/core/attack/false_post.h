@@ -4,7 +4,11 @@
 
 #include "core/wire/header.h"
 
-/** Returns a forged payload from malloc, or NULL, and sets its length in h. kind: a P2PI_FORGE_* of attack.h. */
-uint8_t *p2pi_false_post_new(size_t neighbour, p2pi_header *h, const uint8_t *payload, int kind, uint64_t seed);
+/**
+ * Returns a forged payload from malloc, or NULL, and sets its length in h. kind: a P2PI_FORGE_* of attack.h.
+ * signature: the length of each post's signature, which is kept and so exposes the forgery.
+ */
+uint8_t *p2pi_false_post_new(size_t neighbour, p2pi_header *h, const uint8_t *payload, int kind, uint64_t seed,
+                             size_t signature);
 
 #endif

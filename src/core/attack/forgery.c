@@ -59,7 +59,7 @@ send_false_post(const p2pi_forgery *self, size_t i, p2pi_header h, const uint8_t
 
     if (kind == P2PI_FORGE_SILENT)
         return 1;
-    uint8_t *forged = p2pi_false_post_new(i, &h, payload, kind, self->role->seed);
+    uint8_t *forged = p2pi_false_post_new(i, &h, payload, kind, self->role->seed, self->signature);
     const int sent = forged != NULL ? send_padded(self, i, &h, forged, h.payload) : 0;
 
     free(forged);

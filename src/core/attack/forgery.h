@@ -9,6 +9,7 @@
 typedef struct {
     p2pi_link *link;
     const p2pi_role *role;
+    size_t signature;             /* bytes after each post; 0: posts are unsigned */
     uint32_t rounds;              /* of the run */
     uint32_t first[P2PI_TACTICS]; /* 1 + the round in which each attack began; 0: it has not */
 } p2pi_forgery;

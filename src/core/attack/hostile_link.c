@@ -107,12 +107,13 @@ reconnect(p2pi_link *link, size_t neighbour)
 }
 
 p2pi_link *
-p2pi_hostile_link_wrap(p2pi_hostile_link *self, p2pi_link *inner, const p2pi_role *role, uint32_t rounds)
+p2pi_hostile_link_wrap(p2pi_hostile_link *self, p2pi_link *inner, const p2pi_role *role, uint32_t rounds,
+                       size_t signature)
 {
     static const p2pi_link_vt vt = { make_packet, release, send_packet, answer, origin, cut, reconnect, NULL };
 
     *self = (p2pi_hostile_link){ .base = { &vt }, .inner = inner, .attack = role->attack, .seed = role->seed };
-    self->forgery = (p2pi_forgery){ .link = inner, .role = role, .rounds = rounds };
+    self->forgery = (p2pi_forgery){ .link = inner, .role = role, .signature = signature, .rounds = rounds };
     return &self->base;
 }
 

@@ -16,8 +16,9 @@ typedef struct {
     p2pi_packet first; /* replay: copy of the first vector */
 } p2pi_hostile_link;
 
-/** Returns the link through which the node sends. inner and role are borrowed. rounds: of the run. */
-p2pi_link *p2pi_hostile_link_wrap(p2pi_hostile_link *self, p2pi_link *inner, const p2pi_role *role, uint32_t rounds);
+/** Returns the link through which the node sends. inner and role are borrowed. rounds: of the run. signature: see p2pi_forgery. */
+p2pi_link *p2pi_hostile_link_wrap(p2pi_hostile_link *self, p2pi_link *inner, const p2pi_role *role, uint32_t rounds,
+                                  size_t signature);
 void p2pi_hostile_link_clear(p2pi_hostile_link *self);
 
 #endif

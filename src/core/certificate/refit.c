@@ -25,6 +25,7 @@ struct p2pi_refit {
     const p2pi_all_stats *all;
     p2pi_certified_model *model;
     p2pi_certified_model original; /* the result of the rounds */
+    bool is_biased;                /* that result comes from gossip on a sparse graph */
     bool has_begun;
     size_t omitted;     /* sites that the target omits, including those without statistics */
     size_t omitted_end; /* the refit gives up once `omitted` reaches this */
@@ -41,13 +42,13 @@ typedef struct {
 } refit_target;
 
 p2pi_refit *
-p2pi_refit_new(const p2pi_all_stats *all, p2pi_certified_model *model, p2pi_arena *arena)
+p2pi_refit_new(const p2pi_all_stats *all, p2pi_certified_model *model, bool is_biased, p2pi_arena *arena)
 {
     p2pi_refit *self = p2pi_arena_take(arena, sizeof *self);
 
     if (self == NULL)
         return NULL;
-    *self = (p2pi_refit){ .all = all, .model = model, .original = *model };
+    *self = (p2pi_refit){ .all = all, .model = model, .original = *model, .is_biased = is_biased };
     self->original.x.data = p2pi_arena_array(arena, model->x.dim, p2p_dtype_size(model->x.type));
     self->original.is_covered = p2pi_arena_array(arena, all->sites, sizeof(bool));
     self->step = p2pi_arena_array(arena, model->x.dim, sizeof(double));
@@ -187,7 +188,7 @@ count_excluded(const p2pi_all_stats *all, const p2pi_certified_model *model)
 static bool
 is_mediocre(const p2pi_refit *self)
 {
-    return p2pi_is_relative_to_spread(self->all->shape) && self->model->error_bound > 1;
+    return self->is_biased || (p2pi_is_relative_to_spread(self->all->shape) && self->model->error_bound > 1);
 }
 
 static bool
@@ -195,7 +196,9 @@ is_improvement(const p2pi_refit *self)
 {
     const size_t before = count_excluded(self->all, &self->original), after = count_excluded(self->all, self->model);
 
-    return after < before || (after == before && self->model->error_bound < self->original.error_bound);
+    if (after != before)
+        return after < before;
+    return (self->is_biased && after <= self->all->f) || self->model->error_bound < self->original.error_bound;
 }
 
 p2p_status

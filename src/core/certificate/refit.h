@@ -3,7 +3,7 @@
  * discounts unusual sites even if they are honest, so its model can be biased. If the certificate fails or excludes a
  * site, the nodes therefore take damped Newton steps towards the optimum of the largest set of sites whose conflict
  * (subsets.h) is small. That optimum replaces the model if it is certified for more sites, with ties going to the
- * smaller bound.
+ * smaller bound. A model from gossip on a sparse graph is always biased, so it is always refitted and loses a tie.
  *
  * This module only makes the decisions, and its caller exchanges the statistics. They depend on nothing but the agreed
  * statistics, so all honest nodes take the same steps.
@@ -34,7 +34,7 @@ typedef enum {
 } p2pi_refit_task;
 
 /** Borrows `all`, which needs a problem, and `model`, which the refit modifies. Returns NULL if out of memory. */
-p2pi_refit *p2pi_refit_new(const p2pi_all_stats *all, p2pi_certified_model *model, p2pi_arena *arena);
+p2pi_refit *p2pi_refit_new(const p2pi_all_stats *all, p2pi_certified_model *model, bool is_biased, p2pi_arena *arena);
 
 /** Call this whenever a certificate is complete. *next is never P2PI_REFIT_CERTIFY. Fails with P2P_ENOMEM. */
 p2p_status p2pi_refit_review(p2pi_refit *self, p2pi_refit_task *next);

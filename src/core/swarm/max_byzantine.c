@@ -52,6 +52,14 @@ p2pi_column_precond_obstacle(const p2pi_description *v, const p2p_topology *grap
     return v->part > 0 ? "`chunk-size` splits the vectors" : NULL;
 }
 
+bool
+p2pi_may_share_moments(const p2pi_description *v, const p2p_topology *graph)
+{
+    if (p2pi_graph_is_complete(graph))
+        return p2pi_column_precond_obstacle(v, graph) == NULL;
+    return v->max_byzantine > 0 && !v->is_first_order && v->part <= 0;
+}
+
 /* ---- checks */
 
 bool

@@ -17,6 +17,8 @@ bool p2pi_graph_is_complete(const p2p_topology *graph);
  * Returns NULL if the configuration lets the aggregator use the column preconditioner, or else the reason why not.
  */
 const char *p2pi_column_precond_obstacle(const p2pi_description *values, const p2p_topology *graph);
+/** Returns true if the settings let the sites agree on a preconditioner from their column moments or Hessians. */
+bool p2pi_may_share_moments(const p2pi_description *values, const p2p_topology *graph);
 
 /**
  * Returns true for a built-in variational inequality whose nodes draw their operators independently, or have parts of

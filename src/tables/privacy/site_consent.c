@@ -80,9 +80,8 @@ find_for_other_run(p2pi_consent *out, const p2pi_site *site)
     if (p2pi_method_row(&site->swarm->values.method)->traits & P2P_METHOD_SKETCHES)
         add_reason(out, "the method sends Hessians or sketches of them",
                    "the neighbours will learn more about the rows than from gradients");
-    if (p2p_swarm_topology(site->swarm, &graph) == P2P_OK &&
-        p2pi_column_precond_obstacle(&site->swarm->values, graph) == NULL)
-        add_reason(out, "the aggregator is cgc",
+    if (p2p_swarm_topology(site->swarm, &graph) == P2P_OK && p2pi_may_share_moments(&site->swarm->values, graph))
+        add_reason(out, "the run is robust",
                    "all sites may see the second-moment matrix of this site's features, or its Hessian");
     if (site->swarm->values.max_byzantine > 0)
         add_reason(out, "the run ends by exchanging final statistics",

@@ -484,7 +484,7 @@ START_TEST(a_silent_attacker_still_replies)
     p2pi_role *role;
 
     ck_ok(p2pi_role_new(&role, "silent", 4, 1));
-    link = p2pi_hostile_link_wrap(&hostile, &inner, role, 10);
+    link = p2pi_hostile_link_wrap(&hostile, &inner, role, 10, 0);
     p2pi_header_write(&(p2pi_header){ .kind = P2PI_DATA, .sender = 1 }, bytes);
     ck_assert_int_eq(link->vt->send(link, 0, &packet), 1);
     p2pi_header_write(&(p2pi_header){ .kind = P2PI_HEALTH, .sender = 1 }, bytes);

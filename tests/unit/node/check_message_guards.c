@@ -307,7 +307,7 @@ START_TEST(a_whitening_matrix_is_complete)
     p2pi_column_precond precond = { .features = 1, .classes = 1, .whitener = &(double){ 0 } };
     p2pi_moment_agreement *agreement;
 
-    ck_ok(p2pi_moment_agreement_new(&agreement, node, machine->outbox));
+    ck_ok(p2pi_moment_agreement_new(&agreement, node, machine->outbox, NULL));
     ck_ok(p2pi_moment_agreement_begin(agreement, &precond, NULL, NULL));
     ck_assert_int_eq(p2pi_moment_agreement_take(agreement, message_of(P2PI_COLUMNS, bytes, sizeof bytes)),
                      P2PI_INVALID);

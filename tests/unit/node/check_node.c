@@ -22,6 +22,7 @@ Suite *noise_suite(void);
 Suite *sgd_faults_suite(void);
 Suite *plateau_suite(void);
 Suite *certificate_suite(void);
+Suite *sparse_certificate_suite(void);
 Suite *control_suite(void);
 Suite *sim_suite(void);
 Suite *resync_suite(void);
@@ -94,6 +95,7 @@ main(void)
         sketch_guards_suite(),
         faults_suite(),
         certificate_suite(),
+        sparse_certificate_suite(),
         factor_code_suite(),
     };
 

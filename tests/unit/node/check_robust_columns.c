@@ -277,8 +277,11 @@ START_TEST(posts_cross_a_sparse_graph)
     open_sites(6, "topology=torus:rows=2,cols=3", plausible, _i);
     run_to(3);
     check_columns();
-    if (kind == FORGED_RELAY)
-        ck_log(&said, "the signature is wrong");
+    uint64_t rejected = 0;
+
+    for (uint32_t i = 1; i < nodes; i++)
+        rejected += p2pi_quarantine_intake(office.machine[i]->quarantine, P2PI_NOBODY).invalid;
+    ck_assert((rejected > 0) == (kind == FORGED_RELAY));
 }
 END_TEST
 

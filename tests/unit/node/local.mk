@@ -34,6 +34,7 @@ check_node_SOURCES = \
 	%D%/check_robust_columns.c \
 	%D%/check_robust_rules.c \
 	%D%/check_certificate.c \
+	%D%/check_sparse_certificate.c \
 	%D%/check_plateau.c \
 	%D%/check_second_order.c \
 	%D%/check_sgd_faults.c \
@@ -47,6 +48,7 @@ check_node_SOURCES = \
 	%D%/post_office.h \
 	%D%/swarms.c \
 	%D%/swarms.h
+EXTRA_DIST += %D%/sensor_rows.txt
 check_node_CPPFLAGS = $(unit_cppflags)
 check_node_CFLAGS = $(unit_cflags)
 check_node_LDADD = $(unit_ldadd)

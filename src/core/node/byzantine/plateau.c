@@ -243,7 +243,7 @@ has_steady_orbit(const p2pi_plateau *self, size_t dim)
 }
 
 /*
- * The method for sparse graphs has neither momentum nor a preconditioner, so a good model can creep along a flat
+ * The method for sparse graphs has no momentum and often no preconditioner, so a good model can creep along a flat
  * direction for many thousands of rounds. Accept this once the gradient that drives it is negligible against the local
  * gradient, which at that point reflects only the differences between the sites. The model must also be slowing down, as
  * gradient descent does, because a constant speed indicates a bias or a long way to go (tolerate-stops-too-early). A

@@ -93,4 +93,10 @@ bool p2pi_members_all_left(const p2pi_members *self);
 /** Returns the latest round in which a neighbour ended normally, or 0. */
 uint32_t p2pi_members_last_bye(const p2pi_members *self);
 
+/**
+ * Returns true if the neighbour has reached the regular end of a robust run on a sparse graph. The plateau vote can
+ * end such nodes a few rounds apart, so the neighbour does not count as missing.
+ */
+bool p2pi_members_has_finished(const p2pi_members *self, size_t i);
+
 #endif

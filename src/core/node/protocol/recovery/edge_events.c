@@ -95,6 +95,8 @@ drop(p2pi_machine *self, size_t i, int notify, const char *why)
     if (!p2pi_members_drop(self->members, i, notify, why))
         return;
     p2pi_engine_drop(self->engine, i);
+    if (p2pi_members_has_finished(self->members, i))
+        return;
     if (was_live)
         p2pi_presence_miss(p2pi_sites_of(self), i, p2pi_failure_detector_received_at(self->failure_detector, i));
     p2pi_link_state_spread(self->link_state, i, 0);

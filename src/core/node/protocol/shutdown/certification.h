@@ -10,7 +10,7 @@
 
 /** Copy x_0 before an application-driven loop overwrites it. P2P_ENOMEM. */
 p2p_status p2pi_certification_keep_start(p2pi_machine *self);
-/** Once the plan is known, create self->final_stats if the run can be certified. P2P_ENOMEM. */
+/** Once the plan is known, create self->final_stats if the run can be certified. P2P_ENOMEM, P2P_ENOTSUP. */
 p2p_status p2pi_certification_prepare(p2pi_machine *self);
 /** Call when the rounds begin, to record the swarm's initial point. */
 void p2pi_certification_start(p2pi_machine *self);

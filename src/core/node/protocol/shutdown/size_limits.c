@@ -37,11 +37,14 @@ log_robust(const p2pi_machine *self)
 
     if (nodes > P2PI_COMPLETE_MOST && self->node.near.degree + 1 < nodes)
         log_limit(self, "node limit", "a complete default graph");
-    if (self->values->is_first_order || self->node.near.degree + 1 < nodes)
+    if (self->values->is_first_order || (self->node.near.degree + 1 < nodes && self->values->max_byzantine == 0))
         return;
     if (!log_dim_limit(self, P2PI_COLUMN_PRECOND_WIDTH, precond) && !p2pi_column_precond_is_affordable(nodes, f, dim))
         log_limit(self, "work limit", precond);
-    if (self->final_stats != NULL && !log_dim_limit(self, P2PI_SMALL_MOST, certificate) &&
+    const p2p_proof obstacle = self->certification.obstacle;
+    const bool is_too_large = obstacle == P2P_PROOF_TOO_MANY_PARAMETERS || obstacle == P2P_PROOF_TOO_MANY_SITES;
+
+    if ((self->final_stats != NULL || is_too_large) && !log_dim_limit(self, P2PI_SMALL_MOST, certificate) &&
         p2pi_error_bound_has_too_many_sets(nodes, f, dim))
         log_limit(self, "work limit", certificate);
 }

@@ -1,0 +1,526 @@
+/* The final passes of a robust run on a sparse graph, in the simulator and with signatures. */
+#include "core/base/cursor.h"
+#include "core/node/protocol/components.h"
+#include "core/wire/short_header.h"
+#include "core/wire/signing_keys.h"
+#include "swarms.h"
+
+#include <math.h>
+#include <p2popt/solve.h>
+#include <p2popt/unstable/swarm_details.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <zmq.h>
+
+Suite *sparse_certificate_suite(void);
+
+enum { SITES = 9, LAST = SITES - 1, POST_HEAD = 12, TIME_LIMIT = 300 };
+
+static outcome out;
+static p2p_swarm *swarm;
+static p2pi_sim_run *run;
+static p2p_identity keys[SITES], identity;
+static size_t attackers; /* the lowest ranks, which are also the first kings */
+static double centre;    /* of the sites' optima */
+static double accuracy;  /* of a certified model */
+static unsigned changes; /* messages or posts that the test has interfered with */
+
+/* ---- the swarm */
+
+static double
+local_optimum(size_t rank, size_t k)
+{
+    return centre + sin(1.7 * (double)rank + 0.9 * (double)k);
+}
+
+static p2p_status
+gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
+{
+    (void)idx, (void)count;
+    for (size_t k = 0; k < x.dim; k++)
+        p2p_vec_set(g, k, pow(10, (double)k) * (p2p_vec_get(x, k) - local_optimum((size_t)user, k)));
+    return P2P_OK;
+}
+
+/* The simulator has one configuration for all nodes, so this also selects the keys of the node being created. */
+static p2p_status
+problem_of(void *user, size_t rank, p2p_problem **problem)
+{
+    static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1 };
+    const p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient };
+
+    (void)user;
+    identity = keys[rank];
+    return p2p_problem_callback(problem, &table, (void *)rank, P2P_F64);
+}
+
+static void
+start_run(p2pi_sim_fate *fate)
+{
+    p2p_node_config config = config_of(swarm, &out);
+
+    config.identity = &identity;
+    ck_ok(p2pi_sim_run_new(&run, &config, &(p2p_sim_links){ .latency = 0.01 }, problem_of, NULL));
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), fate, NULL);
+}
+
+static void
+describe(size_t f)
+{
+    swarm = swarm_of(0, (const char *const[]){ f == 1 ? "max-byzantine=1" : "max-byzantine=2",
+                                               f == 1 ? "topology=torus" : "topology=random-regular:degree=6",
+                                               "rounds=60", "tolerance=auto", "round-timeout=1", "connect-timeout=20",
+                                               "security=curve", NULL });
+    for (size_t rank = 0; rank < SITES; rank++) {
+        ck_assert_int_eq(zmq_curve_keypair(keys[rank].public_key, keys[rank].secret_key), 0);
+        ck_ok(p2p_swarm_add_identity(swarm, NULL, &keys[rank]));
+    }
+    attackers = changes = 0;
+    centre = 5;
+    accuracy = 1e-4;
+}
+
+static void
+clear(void)
+{
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&swarm);
+}
+
+static p2pi_machine *
+machine(size_t rank)
+{
+    return p2pi_sim_run_machine(run, rank);
+}
+
+static double
+now(void)
+{
+    return p2pi_sim_now(p2pi_sim_run_network(run));
+}
+
+static void
+step(void)
+{
+    if (!p2pi_sim_run_step(run) || now() > TIME_LIMIT)
+        ck_abort_msg("the run is stuck after %g s:\n%s", now(), end_of_log(&out));
+}
+
+static void
+run_until(size_t rank, uint32_t round)
+{
+    while (machine(rank)->node.round < round && !p2pi_machine_look(machine(rank)).has_ended)
+        step();
+}
+
+static void
+restart(size_t rank)
+{
+    p2pi_sim_run_kill(run, rank);
+    identity = keys[rank];
+    ck_ok(p2pi_sim_run_revive(run, rank));
+}
+
+/* The model must be the optimum of the sites that its certificate covers. */
+static void
+expect_optimum(size_t rank, const p2p_verdict *v)
+{
+    for (size_t k = 0; k < SWARM_DIM; k++) {
+        double residual = 0;
+
+        for (size_t site = 0; site < SITES; site++)
+            residual += p2p_verdict_covers(v, site) * (out.x[rank][k] - local_optimum(site, k));
+        ck_assert_double_eq_tol(residual / SITES, 0, accuracy);
+    }
+}
+
+/* Run to the end, check what must hold after any fault, and return the number of honest nodes with a certificate. */
+static size_t
+count_certified(void)
+{
+    const double *model = NULL;
+    size_t count = 0;
+
+    for (size_t rank = attackers; rank < SITES; rank++)
+        run_until(rank, P2PI_NEVER);
+    for (size_t rank = attackers; rank < SITES; rank++) {
+        const p2p_verdict v = p2pi_machine_verdict(machine(rank));
+        char blame[40];
+
+        snprintf(blame, sizeof blame, "node %zu is quarantined", rank);
+        ck_with_log(&out, strstr(out.log, blame) == NULL, "%s", blame);
+        if (v.proof != P2P_PROOF_GIVEN)
+            continue;
+        if (count++ == 0)
+            model = out.x[rank];
+        ck_assert_mem_eq(out.x[rank], model, sizeof out.x[rank]);
+        expect_optimum(rank, &v);
+    }
+    return count;
+}
+
+static void
+expect_certified(size_t least)
+{
+    const size_t count = count_certified();
+
+    ck_with_log(&out, count >= least, "%zu nodes have a certificate", count);
+}
+
+/* ---- posts on the wire (PROTOCOL.md) */
+
+typedef struct {
+    uint8_t *head, *content;
+    size_t author, index, len, size;
+} wire_post;
+
+/* Returns the payload of a POST message that has posts, and otherwise NULL. */
+static uint8_t *
+payload_of(const p2pi_packet *packet)
+{
+    p2pi_header h;
+
+    if (p2pi_any_header_read(&h, packet->bytes, packet->len) != P2P_OK || h.kind != P2PI_POST || h.payload <= 1)
+        return NULL;
+    return packet->bytes + packet->len - h.payload;
+}
+
+static int
+pass_of(const p2pi_packet *packet)
+{
+    const uint8_t *payload = payload_of(packet);
+
+    return payload != NULL ? payload[0] : -1;
+}
+
+/* Advance to the next post of the message, starting from a zeroed one. */
+static bool
+next_post(const p2pi_packet *packet, wire_post *post)
+{
+    post->head = post->head != NULL ? post->head + post->size : payload_of(packet) + 1;
+    if (post->head == packet->bytes + packet->len)
+        return false;
+    p2pi_reader r = p2pi_reader_of(post->head, POST_HEAD);
+
+    post->author = (size_t)p2pi_read_uint(&r, 4);
+    post->index = (size_t)p2pi_read_uint(&r, 4);
+    post->len = (size_t)p2pi_read_uint(&r, 4);
+    post->content = post->head + POST_HEAD;
+    post->size = POST_HEAD + post->len + P2PI_SIGNATURE;
+    return true;
+}
+
+static void
+sign_as(size_t author, int pass, uint8_t *head, size_t len)
+{
+    static const char context[] = "p2popt post";
+    uint8_t text[sizeof context + 18 + P2PI_DIGEST], secret[P2PI_SIGNING_SECRET], public_key[P2PI_SIGNING_PUBLIC];
+    p2pi_writer w = p2pi_writer_of(text, sizeof text);
+
+    head[0] = (uint8_t)author;
+    p2pi_write_bytes(&w, context, sizeof context);
+    p2pi_write_uint(&w, machine(author)->node.fingerprint, 8);
+    p2pi_write_uint(&w, 1, 1);
+    p2pi_write_uint(&w, (uint64_t)pass, 1);
+    p2pi_write_bytes(&w, head, 8);
+    crypto_generichash(w.at, P2PI_DIGEST, head + POST_HEAD, len, NULL, 0);
+    ck_ok(p2pi_signing_keys(&keys[author], secret, public_key));
+    crypto_sign_detached(head + POST_HEAD + len, NULL, text, sizeof text, secret);
+}
+
+/* ---- forwarders */
+
+enum { DROPS, IS_SILENT, ALTERS, EQUIVOCATES, TACTICS };
+static int tactic;
+
+/* Keep only the sender's own posts. */
+static void
+drop_forwarded(p2pi_packet *packet, size_t sender)
+{
+    uint8_t *const payload = payload_of(packet);
+    size_t len = 1;
+    p2pi_header h;
+
+    ck_ok(p2pi_any_header_read(&h, packet->bytes, packet->len));
+    for (wire_post post = { 0 }; next_post(packet, &post);)
+        if (post.author == sender) {
+            memmove(payload + len, post.head, post.size);
+            len += post.size;
+        }
+    packet->len -= h.payload - len;
+    h.payload = len;
+    h.session = machine(sender)->node.session;
+    if (p2pi_header_is_short(packet->bytes, packet->len))
+        p2pi_short_header_write(&h, packet->bytes);
+    else
+        p2pi_header_write(&h, packet->bytes);
+}
+
+static int
+tamper(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    const int pass = from < attackers && to >= attackers ? pass_of(packet) : -1;
+
+    (void)user, (void)delay;
+    if (pass < 0)
+        return 1;
+    changes++;
+    for (wire_post post = { 0 }; next_post(packet, &post);) {
+        const bool equivocates = tactic == EQUIVOCATES && post.author < attackers && to % 2 == 1;
+
+        if (post.len > 0 && (equivocates || (tactic == ALTERS && post.author != from)))
+            post.content[post.len - sizeof(double)] ^= 1;
+        if (equivocates)
+            sign_as(post.author, pass, post.head, post.len);
+    }
+    if (tactic == DROPS)
+        drop_forwarded(packet, from);
+    return tactic != IS_SILENT;
+}
+
+START_TEST(forwarders_cannot_split_a_sparse_swarm)
+{
+    const size_t f = 1 + (size_t)_i / TACTICS;
+
+    describe(f);
+    attackers = f;
+    tactic = _i % TACTICS;
+    start_run(tamper);
+    expect_certified(SITES - f);
+    ck_assert_uint_gt(changes, 0);
+    ck_assert(tactic != DROPS || p2pi_machine_verdict(machine(LAST)).covered[0] == UINT8_MAX);
+    ck_assert((strstr(out.log, "the signature is wrong") != NULL) == (tactic == ALTERS));
+}
+END_TEST
+
+/* ---- faults */
+
+enum { PASSES = 3 }; /* of an honest run: models, statistics and one step of the refit */
+enum { STOP_ONE, STOP_ALL, LOSS, RESTART, FAULTS };
+enum { LOSS_PERIOD = 7 };
+static int latest_pass[SITES];
+static bool is_lossy;
+
+static int
+watch(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    (void)user, (void)to, (void)delay;
+    if (pass_of(packet) > latest_pass[from])
+        latest_pass[from] = pass_of(packet);
+    return !is_lossy || ++changes % LOSS_PERIOD != 0;
+}
+
+static void
+start_watching(void)
+{
+    is_lossy = false;
+    for (size_t rank = 0; rank < SITES; rank++)
+        latest_pass[rank] = -1;
+    start_run(watch);
+}
+
+START_TEST(the_final_passes_survive_a_fault)
+{
+    const int fault = _i % FAULTS, pass = _i / FAULTS;
+
+    describe(pass == 1 ? 2 : 1);
+    start_watching();
+    while (latest_pass[0] < pass)
+        step();
+    is_lossy = fault == LOSS;
+    if (fault == RESTART) {
+        restart(0);
+        accuracy = 0.2; /* the gossip model remains if its certificate already covers this site */
+    }
+    for (size_t rank = 0; rank < SITES; rank++)
+        if (fault == STOP_ALL || (fault == STOP_ONE && rank == 0))
+            p2pi_machine_stop(machine(rank), now());
+    expect_certified(SITES - (fault == RESTART));
+}
+END_TEST
+
+START_TEST(a_stop_during_the_rounds_is_certified)
+{
+    describe(1);
+    start_run(NULL);
+    for (uint32_t rank = 0; rank < SITES; rank++) {
+        run_until(rank, 10 + rank);
+        p2pi_machine_stop(machine(rank), now());
+    }
+    expect_certified(SITES);
+    ck_assert_int_eq(out.end[LAST], P2P_END_STOPPED);
+}
+END_TEST
+
+/* The tiny step keeps the others from reaching a plateau. */
+START_TEST(a_node_that_stops_alone_neither_waits_nor_ends_the_others)
+{
+    describe(1);
+    ck_ok(p2p_swarm_set(swarm, "rounds", "400"));
+    ck_ok(p2p_swarm_set(swarm, "method", "robust-choco:step=1e-9"));
+    start_run(NULL);
+    run_until(0, 10);
+    p2pi_machine_stop(machine(0), now());
+    run_until(0, P2PI_NEVER);
+    ck_assert_int_eq(p2pi_machine_verdict(machine(0)).proof, P2P_PROOF_TOO_FEW_POSTS);
+    ck_assert_uint_lt(machine(LAST)->node.round, 400);
+    expect_certified(SITES - 1);
+    ck_assert_uint_eq(out.round[LAST], 400);
+}
+END_TEST
+
+/* The first _i nodes end early, as after a plateau vote that has succeeded in only one region. */
+START_TEST(nodes_that_finish_apart_are_not_missing)
+{
+    describe(1);
+    start_run(NULL);
+    run_until(0, 10);
+    for (int rank = 0; rank < _i; rank++)
+        machine((size_t)rank)->values->rounds = 20;
+    out.log[0] = '\0';
+    expect_certified(SITES);
+    ck_assert((out.round[LAST] < 60) == (_i > 1)); /* one node could be an attacker */
+    for (size_t rank = 0; rank < SITES; rank++)
+        ck_assert(out.end[rank] == P2P_END_ROUNDS && out.absent[rank] == 0 && out.unconfirmed[rank] == 0);
+    ck_with_log(&out, !strstr(out.log, "gone") && !strstr(out.log, "missing") && !strstr(out.log, "unconfirmed"),
+                "%s", "a node is blamed");
+}
+END_TEST
+
+/* ---- replays */
+
+static struct {
+    uint8_t payload[1 << 16];
+    size_t len;
+} recording[PASSES];
+
+static uint8_t *
+append(int pass, const wire_post *post)
+{
+    uint8_t *copy = recording[pass].payload + 1 + recording[pass].len;
+
+    recording[pass].payload[0] = (uint8_t)pass;
+    recording[pass].len += post->size;
+    ck_assert_uint_lt(recording[pass].len, sizeof recording[pass].payload);
+    return memcpy(copy, post->head, post->size);
+}
+
+/* A node ignores posts in its own name, so node 0 also prepares a copy of each input under its own signature. */
+static int
+record(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    const int pass = from == 0 && to == 1 ? pass_of(packet) : -1;
+
+    (void)user, (void)delay;
+    for (wire_post post = { 0 }; pass >= 0 && pass < PASSES && next_post(packet, &post);) {
+        append(pass, &post);
+        if (post.index == post.author)
+            sign_as(0, pass, append(pass, &post), post.len);
+    }
+    return 1;
+}
+
+/* The data change between the runs. Node 0 replays the passes from _i on, each before the honest nodes begin it. */
+START_TEST(replayed_posts_are_not_certified)
+{
+    describe(1);
+    memset(recording, 0, sizeof recording);
+    start_run(record);
+    expect_certified(SITES);
+    p2pi_sim_run_destroy(&run);
+    centre = -5;
+    attackers = 1;
+    start_watching();
+    run_until(0, 10);
+    for (int pass = _i; pass < PASSES; pass++) {
+        while (latest_pass[1] < pass - 1 && pass > 1 && !p2pi_machine_look(machine(1)).has_ended)
+            step();
+        for (size_t i = 0; i < machine(0)->node.near.degree; i++)
+            p2pi_outbox_control(machine(0)->outbox, i, P2PI_POST, 0, recording[pass].payload,
+                                1 + recording[pass].len);
+    }
+    ck_assert_uint_eq(count_certified(), 0);
+    ck_assert_int_eq(p2pi_machine_verdict(machine(1)).outcome, P2P_NOT_CONVERGED);
+    ck_assert_ptr_null(strstr(out.log, "the signature is wrong"));
+}
+END_TEST
+
+/* ---- the calibration of a sensor in raw units */
+
+enum { ROWS = 100, FEATURES = 4 };
+static double readings[SITES * ROWS][FEATURES + 1];
+
+static double
+residual_of(const double *row, const double *x)
+{
+    return row[0] * x[0] + row[1] * x[1] + row[2] * x[2] + row[3] * x[3] - row[FEATURES];
+}
+
+static p2p_status
+sensor_gradient(void *user, size_t rank, const double *x, double *g)
+{
+    (void)user;
+    memset(g, 0, FEATURES * sizeof *g);
+    for (size_t j = rank * ROWS; j < (rank + 1) * ROWS; j++)
+        for (size_t k = 0; k < FEATURES; k++)
+            g[k] += residual_of(readings[j], x) * readings[j][k] / ROWS;
+    return P2P_OK;
+}
+
+static void
+read_sensors(void)
+{
+    char path[4096], number[32];
+
+    snprintf(path, sizeof path, "%s/tests/unit/node/sensor_rows.txt", getenv("SRCDIR"));
+    FILE *file = fopen(path, "r");
+
+    ck_assert_ptr_nonnull(file);
+    for (size_t j = 0; j < (size_t)SITES * ROWS; j++)
+        for (size_t k = 0; k <= FEATURES && fscanf(file, "%31s", number) == 1; k++)
+            readings[j][k] = strtod(number, NULL);
+    fclose(file);
+}
+
+/* numpy.linalg.lstsq gives an RMSE of 1.98. Without Hessians, node 0 alone settles, on a model with 5.7. */
+START_TEST(one_call_succeeds_only_with_a_good_model)
+{
+    const bool is_first_order = _i == 1;
+    const p2p_solve_config problem = { .size = sizeof problem,
+                                       .dim = FEATURES,
+                                       .gradient = sensor_gradient,
+                                       .settings = is_first_order
+                                                       ? "max-byzantine=1 topology=torus rounds=4500 second-order=no"
+                                                       : "max-byzantine=1 topology=torus rounds=4500" };
+    p2p_verdict verdict = { .size = sizeof verdict };
+    double x[FEATURES] = { 0, 1, 0, 0 }, squares = 0;
+
+    read_sensors();
+    ck_ok(p2p_solve_in_process(&problem, SITES, x, &verdict));
+    for (size_t j = 0; j < (size_t)SITES * ROWS; j++)
+        squares += pow(residual_of(readings[j], x), 2);
+    ck_assert_int_eq(verdict.outcome, is_first_order ? P2P_NOT_CONVERGED : P2P_APPROXIMATE);
+    if (!is_first_order)
+        ck_assert_double_eq_tol(sqrt(squares / (SITES * ROWS)), 1.98, 0.01);
+}
+END_TEST
+
+Suite *
+sparse_certificate_suite(void)
+{
+    Suite *suite = suite_create("sparse_certificate");
+    TCase *tc = tcase_create("sparse_passes");
+
+    tcase_set_timeout(tc, 60);
+    tcase_add_checked_fixture(tc, NULL, clear);
+    tcase_add_loop_test(tc, forwarders_cannot_split_a_sparse_swarm, 0, 2 * TACTICS);
+    tcase_add_loop_test(tc, the_final_passes_survive_a_fault, 0, PASSES * FAULTS);
+    tcase_add_test(tc, a_stop_during_the_rounds_is_certified);
+    tcase_add_test(tc, a_node_that_stops_alone_neither_waits_nor_ends_the_others);
+    tcase_add_loop_test(tc, nodes_that_finish_apart_are_not_missing, 1, 4);
+    tcase_add_loop_test(tc, replayed_posts_are_not_certified, 0, PASSES);
+    tcase_add_loop_test(tc, one_call_succeeds_only_with_a_good_model, 0, 2);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
