@@ -295,8 +295,8 @@ def solve(
             X in the same order, and its classes are matched by label.
         settings: settings of p2popt-swarm(5), with "_" for "-". The default method "auto" also chooses the topology,
             the compressor and the batch size unless you set them, and logs its reasons. `max_byzantine=1` makes the
-            swarm robust against one Byzantine node. If such a run can bound or estimate its relative error, which
-            requires a complete graph, `tolerance` is the limit for it (0.25 by default).
+            swarm robust against one Byzantine node. If such a run can bound or estimate its relative error,
+            `tolerance` is the limit for it (0.25 by default).
 
     Returns:
         A `Result`, even if the run has not converged.
