@@ -370,17 +370,17 @@ START_TEST(a_node_that_stops_alone_neither_waits_nor_ends_the_others)
 }
 END_TEST
 
-/* The first _i nodes end early, as after a plateau vote that has succeeded in only one region. */
+/* The first 1, 2, 4 or 8 nodes end early, as after a plateau vote that has succeeded in only one region. */
 START_TEST(nodes_that_finish_apart_are_not_missing)
 {
     describe(1);
     start_run(NULL);
     run_until(0, 10);
-    for (int rank = 0; rank < _i; rank++)
+    for (int rank = 0; rank < 1 << _i; rank++)
         machine((size_t)rank)->values->rounds = 20;
     out.log[0] = '\0';
     expect_certified(SITES);
-    ck_assert((out.round[LAST] < 60) == (_i > 1)); /* one node could be an attacker */
+    ck_assert((out.round[LAST] < 60) == (_i > 0)); /* one node could be an attacker */
     for (size_t rank = 0; rank < SITES; rank++)
         ck_assert(out.end[rank] == P2P_END_ROUNDS && out.absent[rank] == 0 && out.unconfirmed[rank] == 0);
     ck_with_log(&out, !strstr(out.log, "gone") && !strstr(out.log, "missing") && !strstr(out.log, "unconfirmed"),
@@ -518,7 +518,7 @@ sparse_certificate_suite(void)
     tcase_add_loop_test(tc, the_final_passes_survive_a_fault, 0, PASSES * FAULTS);
     tcase_add_test(tc, a_stop_during_the_rounds_is_certified);
     tcase_add_test(tc, a_node_that_stops_alone_neither_waits_nor_ends_the_others);
-    tcase_add_loop_test(tc, nodes_that_finish_apart_are_not_missing, 1, 4);
+    tcase_add_loop_test(tc, nodes_that_finish_apart_are_not_missing, 0, 4);
     tcase_add_loop_test(tc, replayed_posts_are_not_certified, 0, PASSES);
     tcase_add_loop_test(tc, one_call_succeeds_only_with_a_good_model, 0, 2);
     suite_add_tcase(suite, tc);

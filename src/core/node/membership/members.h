@@ -98,5 +98,7 @@ uint32_t p2pi_members_last_bye(const p2pi_members *self);
  * end such nodes a few rounds apart, so the neighbour does not count as missing.
  */
 bool p2pi_members_has_finished(const p2pi_members *self, size_t i);
+/** Returns true if more than f neighbours have finished in that way, by this node's round and before round `limit`. */
+bool p2pi_members_have_finished_early(const p2pi_members *self, uint32_t limit);
 
 #endif
