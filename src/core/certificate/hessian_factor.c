@@ -4,33 +4,12 @@
 #include <string.h>
 
 void
-p2pi_factor_add_row(size_t dim, double *factor, double *row)
-{
-    for (size_t i = 0; i < dim; i++) {
-        double *restrict upper = factor + p2pi_triangle_at(dim, i, i), *restrict rest = row + i;
-
-        if (rest[0] == 0)
-            continue;
-        const double unit = fmax(fabs(upper[0]), fabs(rest[0])); /* so that no square underflows */
-        const double a = upper[0] / unit, b = rest[0] / unit, length = sqrt(a * a + b * b);
-        const double c = a / length, s = b / length;
-
-        for (size_t k = 0; k < dim - i; k++) {
-            const double above = upper[k];
-
-            upper[k] = c * above + s * rest[k];
-            rest[k] = c * rest[k] - s * above;
-        }
-    }
-}
-
-void
 p2pi_factor_add(size_t dim, double *factor, const double *other, double *work)
 {
     for (size_t i = 0; i < dim; i++) {
         memset(work, 0, i * sizeof *work);
         memcpy(work + i, other + p2pi_triangle_at(dim, i, i), (dim - i) * sizeof *work);
-        p2pi_factor_add_row(dim, factor, work);
+        p2pi_triangle_add_row(dim, factor, work);
     }
 }
 
@@ -44,7 +23,7 @@ p2pi_factor_damp(size_t dim, double *factor, double share, double *work)
             squares += factor[p2pi_triangle_at(dim, i, k)] * factor[p2pi_triangle_at(dim, i, k)];
         memset(work, 0, dim * sizeof *work);
         work[k] = share * sqrt(squares);
-        p2pi_factor_add_row(dim, factor, work);
+        p2pi_triangle_add_row(dim, factor, work);
     }
 }
 

@@ -7,10 +7,8 @@
 #ifndef P2PI_HESSIAN_FACTOR_H
 #define P2PI_HESSIAN_FACTOR_H
 
-#include "core/preconditioner/precond.h"
+#include "core/preconditioner/face.h"
 
-/** Rank-one update R'R += row row', by Givens rotations. Overwrites `row`. */
-void p2pi_factor_add_row(size_t dim, double *factor, double *row);
 /** R'R += S'S, where S is the factor `other`. work: dim entries. */
 void p2pi_factor_add(size_t dim, double *factor, const double *other, double *work);
 /** R'R += share^2 diag(R'R), after which only an all-zero column has a zero pivot. work: dim entries. */

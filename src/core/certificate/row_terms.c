@@ -69,7 +69,7 @@ add_row(const p2pi_row_terms *self, size_t j, double *stats)
 
     p2p_vec_axpy(vec(dim, stats + p2pi_site_stats_gradient_at(self->shape)), weight * slope, view(dim, self->row));
     p2p_vec_scale(vec(dim, self->row), sqrt(weight * curvature));
-    p2pi_factor_add_row(dim, stats + p2pi_site_stats_matrix_at(self->shape), self->row);
+    p2pi_triangle_add_row(dim, stats + p2pi_site_stats_matrix_at(self->shape), self->row);
 }
 
 void
