@@ -24,7 +24,8 @@ typedef struct {
 static const scenario scenarios[] = {
     /* The preconditioner needs few rounds. */
     { .dim = 129, .honest = 6, .attackers = 1, .settings = "max-byzantine=1 rounds=300", .limit = 0.05 },
-    { .dim = 4, .honest = 19, .attackers = 2, .settings = "max-byzantine=2 rounds=300", .limit = 0.05 },
+    /* This tolerance excludes no site, which saves thousands of subsets and keeps a refit from repairing the model. */
+    { .dim = 4, .honest = 19, .attackers = 2, .settings = "max-byzantine=2 tolerance=1e30", .limit = 0.05 },
     /* Only the slope guard protects these runs. */
     { .dim = 1000, .honest = 6, .attackers = 1, .settings = "max-byzantine=1 rounds=1000", .limit = 0.05 },
     { .dim = 10,
@@ -103,7 +104,6 @@ robust_sizes_suite(void)
     Suite *suite = suite_create("robust_sizes");
     TCase *tc = tcase_create("all");
 
-    tcase_set_timeout(tc, 240); /* each of 21 nodes evaluates thousands of subsets for the certificate */
     tcase_add_loop_test(tc, attackers_cannot_push_the_model_along_flat_directions, 0,
                         sizeof scenarios / sizeof *scenarios);
     suite_add_tcase(suite, tc);
