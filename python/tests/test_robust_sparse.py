@@ -36,6 +36,27 @@ def test_an_active_bound(dtype):
     assert result.x[:3] == pytest.approx(pooled_fit([(a[:, :3], y) for a, y in sites]), rel=0.01)
 
 
+def test_a_simplex():
+    centres = [0.4, 1, -1] + np.outer(np.linspace(-0.1, 0.1, 9), [1, -1, 1])
+    jac = [lambda x, c=c: x - c for c in centres]
+    result = p2popt.minimize(None, np.ones(3) / 3, jac=jac, set="simplex", rounds=60, **TORUS)
+    assert result.verdict.proof == "given" and result.x == pytest.approx([0.2, 0.8, 0], abs=1e-5)
+
+
+def test_application_driven_loops_end_with_the_refitted_model():
+    def loop(swarm, rank):
+        x, g = np.zeros(4), np.zeros(4)
+        with p2popt.Node(swarm, x, g) as node:
+            while node.next():
+                g[:] = jac[rank](x)
+        return x, node.verdict.proof
+
+    jac = gradients(sites := raw_sites())
+    with p2popt.simulate(9, rounds=60, tolerance=1, **TORUS) as sim:
+        for x, proof in sim.run(loop):
+            assert proof == "given" and x == pytest.approx(pooled_fit(sites), rel=1e-4)
+
+
 @pytest.mark.parametrize("factor", [np.nan, -1000])
 def test_a_node_that_diverges_does_not_end_the_call(factor):
     faulty, *honest = gradients(sites := raw_sites())
