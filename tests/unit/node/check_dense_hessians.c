@@ -1,6 +1,8 @@
-/* Dense Hessians despite scarce memory and slow arithmetic. The linker redirects two functions to this file. */
+/* Dense Hessians despite scarce memory and slow arithmetic. The linker redirects three functions to this file. */
 #include "core/base/arena.h"
 #include "core/base/clock.h"
+#include "core/node/checks/check_state.h"
+#include "core/swarm/round_limit.h"
 #include "swarms.h"
 
 #include <math.h>
@@ -13,10 +15,30 @@ static const double PAUSE_SECONDS = 3;
 
 static atomic_int allocations, first_refused, pauses, solved, memory_warnings, other_warnings;
 
+/* The node `rank` cannot allocate a message that holds a triangle of entries of this size. 0 means no limit. */
+typedef struct {
+    uint32_t rank;
+    size_t entry_bytes;
+} packet_limit;
+
+static packet_limit refused_packets;
+
+p2pi_packet *__real_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload);
+p2pi_packet *__wrap_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload);
 void *__real_p2pi_arena_try(p2pi_arena *self, size_t bytes);
 void *__wrap_p2pi_arena_try(p2pi_arena *self, size_t bytes);
 bool __real_p2pi_dense_spectrum(size_t n, const double *a, double *values, double *vectors, bool wants_vectors);
 bool __wrap_p2pi_dense_spectrum(size_t n, const double *a, double *values, double *vectors, bool wants_vectors);
+
+p2pi_packet *
+__wrap_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload)
+{
+    const size_t limit = refused_packets.entry_bytes * p2pi_triangle(DIM);
+
+    if (limit > 0 && header->sender == refused_packets.rank && header->payload >= limit)
+        return NULL;
+    return __real_p2pi_outbox_packet(self, header, payload);
+}
 
 void *
 __wrap_p2pi_arena_try(p2pi_arena *self, size_t bytes)
@@ -112,6 +134,34 @@ START_TEST(a_run_continues_without_its_matrix)
 }
 END_TEST
 
+/* A leaf cannot send its Hessian, the root cannot send the factor, or its child cannot decode it. */
+static const packet_limit packet_limits[] = { { 2, sizeof(float) }, { 0, sizeof(double) }, { 1, sizeof(double) } };
+
+START_TEST(a_run_continues_if_its_matrix_fits_no_message)
+{
+    refused_packets = packet_limits[_i];
+    solve("sim", INT32_MAX);
+    refused_packets = (packet_limit){ 0 };
+    ck_assert_int_gt(memory_warnings, 0);
+    ck_assert_int_le(memory_warnings, 2 * NODES);
+}
+END_TEST
+
+/* A real run of this size would take minutes. At its average rate, it would reach the goal within the price. */
+START_TEST(a_stalled_run_tries_a_matrix_before_it_gives_up)
+{
+    const p2pi_node_state node = { .dim = P2PI_MATRIX_MOST, .round = P2PI_HOPELESS_ROUNDS };
+    p2pi_check_progress progress = { .hops = P2PI_HOPELESS_ROUNDS };
+    const p2pi_optimality checks = { .node = &node, .s = &progress };
+    const double residual = 1e-7, goal = 1e-9;
+
+    ck_assert(!p2pi_check_matrix_pays_off(&checks, residual, goal));
+    for (int hops = 2000; hops < P2PI_HOPELESS_ROUNDS; hops *= 2)
+        p2pi_check_record(&progress.history, hops, residual, goal);
+    ck_assert(p2pi_check_matrix_pays_off(&checks, residual, goal));
+}
+END_TEST
+
 START_TEST(a_node_that_factorises_is_not_taken_for_dead)
 {
     pauses = 1;
@@ -128,6 +178,9 @@ main(void)
 
     tcase_set_timeout(tc, 120);
     tcase_add_loop_test(tc, a_run_continues_without_its_matrix, 0, sizeof failing / sizeof *failing);
+    tcase_add_loop_test(tc, a_run_continues_if_its_matrix_fits_no_message, 0,
+                        sizeof packet_limits / sizeof *packet_limits);
+    tcase_add_test(tc, a_stalled_run_tries_a_matrix_before_it_gives_up);
     tcase_add_test(tc, a_node_that_factorises_is_not_taken_for_dead);
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);

@@ -67,7 +67,7 @@ check_dense_hessians_SOURCES = %D%/check_dense_hessians.c %D%/swarms.c %D%/swarm
 check_dense_hessians_CPPFLAGS = $(unit_cppflags)
 check_dense_hessians_CFLAGS = $(unit_cflags)
 check_dense_hessians_LDADD = $(unit_ldadd)
-check_dense_hessians_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2pi_arena_try,--wrap=p2pi_dense_spectrum
+check_dense_hessians_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2pi_arena_try,--wrap=p2pi_dense_spectrum,--wrap=p2pi_outbox_packet
 
 # These have a program of their own, so that they run under the sanitizers even where check_node would take too long.
 check_PROGRAMS += check_forgeries

@@ -12,6 +12,7 @@
  */
 #include "core/node/checks/check_state.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 /* After a lack of memory, the next request for a Hessian waits until the run is this many times as long. */
@@ -78,6 +79,25 @@ p2pi_check_adopt_precond(p2pi_optimality *self, const void *bytes, size_t from)
     memmove(self->precond.head, bytes, p2pi_precond_length(self->node->dim, head));
     if (head.made != self->repair.terms.precond) /* a version named by a repair is sent only on request */
         pass_on(self, from);
+}
+
+void
+p2pi_check_adopt_scales(p2pi_optimality *self, const void *bytes)
+{
+    const size_t len = p2pi_precond_bytes(self->node->dim, false);
+    void *copy = malloc(len);
+    p2pi_precond_head *head = copy;
+
+    if (copy == NULL)
+        return;
+    memcpy(copy, bytes, len);
+    head->has_matrix = false;
+    if (head->asks_hessian && p2pi_precond_is_valid(copy, self->node->dim, false) &&
+        p2pi_precond_is_newer(*head, *self->precond.head)) {
+        memcpy(self->precond.head, copy, len);
+        p2pi_optimality_drop_matrix(self);
+    }
+    free(copy);
 }
 
 /* The version is the time of the check, raised if necessary so that it exceeds the current version. */

@@ -245,8 +245,9 @@ expand_factor(p2pi_optimality *self, p2pi_node_message *message, const p2pi_chec
     const size_t len = message->packet->len - P2PI_HEADER_BYTES;
     const size_t whole_len = start + p2pi_precond_bytes(self->node->dim, true);
     const size_t at = whole_len - factor_bytes(self, m);
+    const bool may_use_matrix = self->sums.probes != NULL && !self->node->values->is_first_order;
 
-    if (len <= at || len >= whole_len)
+    if (len <= at || len >= whole_len || !may_use_matrix)
         return P2PI_NO_CHANGE;
     double *column = malloc(self->node->dim * sizeof *column);
     p2pi_packet *whole = column != NULL ? new_packet(self, whole_len, NULL) : NULL;
@@ -254,8 +255,10 @@ expand_factor(p2pi_optimality *self, p2pi_node_message *message, const p2pi_chec
                                                               whole->bytes + P2PI_HEADER_BYTES + at, column);
 
     free(column);
-    if (whole == NULL)
+    if (whole == NULL) {
+        p2pi_check_adopt_scales(self, payload + start);
         return P2PI_UNNEEDED;
+    }
     memcpy(whole->bytes + P2PI_HEADER_BYTES, payload, at);
     if (is_valid)
         return replace_packet(self, message, whole);
