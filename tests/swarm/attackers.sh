@@ -143,12 +143,8 @@ fits_raw_tables_on_a_torus() {
     torus_logs 1 " 4 of 4 neighbours" && kill -9 "$pid1" && torus_logs 0 " 3 of 4 neighbours" || return 1
     torus_node 1
     torus_logs 1 " 4 of 4 neighbours" || return 1
-    stoppers=
-    for rank in $honest 4; do
-        "$P2POPT" stop "torus/control-$rank" >/dev/null 2>&1 &
-        stoppers="$stoppers $!"
-    done
-    wait $stoppers
+    # The requests must arrive within a second, which may be too short to start nine processes.
+    "$P2POPT" stop torus/control-? || return 1
     for rank in $honest; do
         eval "ends \$pid$rank 120"
         is "$status" 0 "status of node $rank" || { tail -n 30 "torus/$rank.log"; return 1; }
