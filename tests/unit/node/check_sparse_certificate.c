@@ -257,6 +257,63 @@ drop_forwarded(p2pi_packet *packet, size_t sender)
         p2pi_header_write(&h, packet->bytes);
 }
 
+/* Each attacker has one version of its input for the even ranks, and one for the odd ranks. */
+static struct {
+    uint8_t digests[2][P2PI_DIGEST];
+    int begun, forged; /* numbers of passes */
+} versions[SITES];
+
+static void
+equivocate(const wire_post *post, int pass, size_t parity)
+{
+    uint8_t *digest = versions[post->author].digests[parity];
+
+    if (post->index == post->author) {
+        post->content[post->len - sizeof(double)] ^= (uint8_t)parity;
+        crypto_generichash(digest, P2PI_DIGEST, post->content, post->len, NULL, 0);
+        versions[post->author].begun = pass + 1;
+    } else if (post->index >= SITES && post->len > 0)
+        memcpy(post->content + P2PI_DIGEST * post->author, digest, P2PI_DIGEST);
+    sign_as(post->author, pass, post->head, post->len);
+}
+
+/* Send signed posts of `len` zero bytes, for `count` consecutive indices, to all neighbours. */
+static void
+send_posts(size_t author, int pass, size_t index, size_t count, size_t len)
+{
+    uint8_t payload[1 << 13] = { (uint8_t)pass };
+    const size_t size = POST_HEAD + len + P2PI_SIGNATURE;
+
+    ck_assert_uint_lt(count * size, sizeof payload);
+    for (size_t k = 0; k < count; k++) {
+        uint8_t *head = payload + 1 + k * size;
+        p2pi_writer w = p2pi_writer_of(head, POST_HEAD);
+
+        p2pi_write_uint(&w, author, 4);
+        p2pi_write_uint(&w, index + k, 4);
+        p2pi_write_uint(&w, len, 4);
+        sign_as(author, pass, head, len);
+    }
+    for (size_t i = 0; i < machine(author)->node.near.degree; i++)
+        p2pi_outbox_control(machine(author)->outbox, i, P2PI_POST, 0, payload, 1 + count * size);
+}
+
+/* The posts after the first vote are mostly empty, so pre-empt them with full ones, which `equivocate` can change. */
+static void
+run_with_full_posts(void)
+{
+    const size_t exchanges = 3 * (attackers + 2);
+
+    memset(versions, 0, sizeof versions);
+    while (!p2pi_machine_look(machine(LAST)).has_ended) {
+        step();
+        for (size_t rank = 0; rank < attackers; rank++)
+            if (versions[rank].forged < versions[rank].begun)
+                send_posts(rank, versions[rank].forged++, SITES + 1, exchanges - 1, (size_t)SITES * P2PI_DIGEST);
+    }
+    ck_assert_int_gt(versions[0].forged, 0);
+}
+
 static int
 tamper(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 {
@@ -267,12 +324,10 @@ tamper(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *dela
         return 1;
     changes++;
     for (wire_post post = { 0 }; next_post(packet, &post);) {
-        const bool equivocates = tactic == EQUIVOCATES && post.author < attackers && to % 2 == 1;
-
-        if (post.len > 0 && (equivocates || (tactic == ALTERS && post.author != from)))
+        if (post.len > 0 && tactic == ALTERS && post.author != from)
             post.content[post.len - sizeof(double)] ^= 1;
-        if (equivocates)
-            sign_as(post.author, pass, post.head, post.len);
+        if (tactic == EQUIVOCATES && post.author < attackers)
+            equivocate(&post, pass, to % 2);
     }
     if (tactic == DROPS)
         drop_forwarded(packet, from);
@@ -287,6 +342,8 @@ START_TEST(forwarders_cannot_split_a_sparse_swarm)
     attackers = f;
     tactic = _i % TACTICS;
     start_run(tamper);
+    if (tactic == EQUIVOCATES)
+        run_with_full_posts();
     expect_certified(SITES - f);
     ck_assert_uint_gt(changes, 0);
     ck_assert(tactic != DROPS || p2pi_machine_verdict(machine(LAST)).covered[0] == UINT8_MAX);
@@ -294,7 +351,90 @@ START_TEST(forwarders_cannot_split_a_sparse_swarm)
 }
 END_TEST
 
+enum { JUNK_BYTES = 4000 };
+
+static int
+count_junk(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    (void)user, (void)to, (void)delay;
+    for (wire_post post = { 0 }; from >= attackers && pass_of(packet) >= 0 && next_post(packet, &post);)
+        changes += post.len == JUNK_BYTES;
+    return 1;
+}
+
+/* _i is the index of a copy of an input, or of a vote. */
+START_TEST(oversized_posts_are_not_forwarded)
+{
+    describe(1);
+    attackers = 1;
+    start_run(count_junk);
+    run_until(0, 10);
+    send_posts(0, 0, (size_t)_i, 1, JUNK_BYTES);
+    expect_certified(SITES - 1);
+    ck_assert_uint_eq(changes, 0);
+    ck_assert_ptr_nonnull(strstr(out.log, "invalid length"));
+}
+END_TEST
+
 /* ---- faults */
+
+enum { TORUS_SITES = 16, SILENT_SITE = 10 };
+
+/* Node 1 posts late, so that node 0 hears from it only by waiting. */
+static int
+cut_one_edge(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    const bool is_post = pass_of(packet) >= 0;
+
+    (void)user;
+    if (is_post && from == 1)
+        *delay += 0.2;
+    return from + to != 1 && !(is_post && from == SILENT_SITE);
+}
+
+/* The detour between nodes 0 and 1 has three edges, and a silent site uses up the fault budget. */
+START_TEST(a_broken_edge_does_not_count_as_a_faulty_site)
+{
+    swarm = swarm_of(TORUS_SITES, (const char *const[]){ "max-byzantine=1", "topology=torus", "rounds=60",
+                                                         "tolerance=auto", "round-timeout=1", NULL });
+    p2p_node_config config = config_of(swarm, &out);
+
+    ck_ok(p2pi_sim_run_new(&run, &config, &(p2p_sim_links){ .latency = 0.01 }, quadratic_of, NULL));
+    run_until(0, 10);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), cut_one_edge, NULL);
+    for (size_t rank = 0; rank < TORUS_SITES; rank++) {
+        if (rank == SILENT_SITE)
+            continue;
+        run_until(rank, P2PI_NEVER);
+        ck_with_log(&out, p2pi_machine_verdict(machine(rank)).proof == P2P_PROOF_GIVEN, "node %zu has no certificate",
+                    rank);
+        ck_assert_mem_eq(out.x[rank], out.x[0], sizeof out.x[0]);
+    }
+}
+END_TEST
+
+static int
+count_declines(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    p2pi_header h;
+
+    (void)user, (void)to, (void)delay;
+    if (from == 0 && p2pi_any_header_read(&h, packet->bytes, packet->len) == P2P_OK)
+        changes += h.kind == P2PI_POST && h.payload == 1;
+    return 1;
+}
+
+START_TEST(a_site_with_a_local_obstacle_declines)
+{
+    describe(1);
+    start_run(count_declines);
+    run_until(0, 10);
+    machine(0)->final_stats = NULL; /* its arena owns it */
+    machine(0)->certification.obstacle = _i == 0 ? P2P_PROOF_NO_HESSIANS : P2P_PROOF_NONCONVEX;
+    expect_certified(SITES - 1);
+    ck_assert_uint_eq(changes, machine(0)->node.near.degree);
+}
+END_TEST
 
 enum { PASSES = 3 }; /* of an honest run: models, statistics and one step of the refit */
 enum { STOP_ONE, STOP_ALL, LOSS, RESTART, FAULTS };
@@ -515,6 +655,9 @@ sparse_certificate_suite(void)
     tcase_set_timeout(tc, 60);
     tcase_add_checked_fixture(tc, NULL, clear);
     tcase_add_loop_test(tc, forwarders_cannot_split_a_sparse_swarm, 0, 2 * TACTICS);
+    tcase_add_loop_test(tc, oversized_posts_are_not_forwarded, LAST, SITES + 1);
+    tcase_add_test(tc, a_broken_edge_does_not_count_as_a_faulty_site);
+    tcase_add_loop_test(tc, a_site_with_a_local_obstacle_declines, 0, 2);
     tcase_add_loop_test(tc, the_final_passes_survive_a_fault, 0, PASSES * FAULTS);
     tcase_add_test(tc, a_stop_during_the_rounds_is_certified);
     tcase_add_test(tc, a_node_that_stops_alone_neither_waits_nor_ends_the_others);
