@@ -10,7 +10,7 @@
 #include <string.h>
 
 /* The code treats all dimensions alike, so larger ones would only cost time. */
-static double scratch[P2PI_CHEAP_MATRIX_MOST];
+static double scratch[P2PI_CHEAP_MATRIX_DIM_MAX];
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
@@ -41,7 +41,7 @@ LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
     if (len < 2)
         return 0;
-    const size_t dim = 1 + (size_t)(bytes[0] | bytes[1] << 8) % P2PI_CHEAP_MATRIX_MOST;
+    const size_t dim = 1 + (size_t)(bytes[0] | bytes[1] << 8) % P2PI_CHEAP_MATRIX_DIM_MAX;
     double *factor = malloc(p2pi_triangle(dim) * sizeof *factor);
 
     require(factor != NULL);

@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SMALL = 4, LARGE = P2PI_SMALL_MOST + 1, PROBES_MOST = 1000 };
+enum { SMALL = 4, LARGE = P2PI_SMALL_DIM_MAX + 1, PROBES_MOST = 1000 };
 /* Three sketches of the largest rank outgrow the memory of their sum. */
 enum { ORDERED_RANK = 3, CHILDREN = 3 };
 

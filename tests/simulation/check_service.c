@@ -200,7 +200,7 @@ START_TEST(sites_with_damaged_files_wait_for_the_state)
     change_table(0);
     change_table(1);
     ck_ok(service_run(&sites, 100));
-    ck_assert(!machine_of(0)->node.is_founded && !machine_of(1)->node.is_founded);
+    ck_assert(!machine_of(0)->node.has_saved_startup && !machine_of(1)->node.has_saved_startup);
     start_all();
     ck_assert_uint_eq(sites.quarantines, 0);
 }
@@ -506,12 +506,12 @@ forge_round(size_t sender)
 static void
 forge_precond(size_t sender)
 {
-    p2pi_optimality *checks = machine_of(sender)->optimality;
+    p2pi_checker *checks = machine_of(sender)->periodic_checks;
 
     p2pi_precond_seal(&checks->precond, UINT64_MAX, machine_of(sender)->node.round);
     p2pi_check_adopt_precond(checks, checks->precond.head, P2PI_NOBODY);
     ck_ok(service_run(&sites, 10));
-    ck_assert(machine_of(2)->optimality->precond.head->made == UINT64_MAX);
+    ck_assert(machine_of(2)->periodic_checks->precond.head->timestamp == UINT64_MAX);
 }
 
 static int
@@ -544,7 +544,7 @@ START_TEST(a_removal_ends_the_harm)
     for (size_t rank = 0; rank < 3; rank++) {
         check_rows(rank, 1);
         ck_assert_uint_lt(sites.sites[rank].round, 10000);
-        ck_assert_uint_lt(machine_of(rank)->optimality->precond.head->made >> 32, 10000);
+        ck_assert_uint_lt(machine_of(rank)->periodic_checks->precond.head->timestamp >> 32, 10000);
         ck_assert_uint_eq(machine_of(rank)->node.graph.down, 0);
     }
 }
@@ -595,7 +595,7 @@ START_TEST(a_removed_key_ends_the_harm_without_seats)
     p2pi_machine_client(machine_of(2)).changed(machine_of(2), 1, P2PI_LINK_REMOVED);
     ck_ok(service_reach_optimum(&sites, SOON));
     ck_assert_uint_lt(sites.sites[1].round, 10000);
-    ck_assert_uint_lt(machine_of(1)->optimality->precond.head->made >> 32, 10000);
+    ck_assert_uint_lt(machine_of(1)->periodic_checks->precond.head->timestamp >> 32, 10000);
 }
 END_TEST
 

@@ -272,7 +272,7 @@ p2pi_all_to_all_list_missing(const p2pi_all_to_all *self, char *text, size_t cap
         return;
     text[0] = '\0';
     for (size_t i = 0; i < node->near.degree; i++)
-        if (!p2pi_takes_part(node, i))
+        if (!p2pi_edge_is_active(node, i))
             p2pi_text_append(text, cap, "%snode %u is missing: %s", text[0] != '\0' ? "; " : "", node->near.peers[i],
                              node->edges[i].why);
 }

@@ -23,7 +23,7 @@ p2pi_curvature_has_hessian(const p2pi_curvature_sums *self)
 static size_t
 bends_of(size_t dim, bool has_hessian)
 {
-    return dim > P2PI_SMALL_MOST && !has_hessian ? p2pi_triangle(P2PI_FLAT_BASIS) : 0;
+    return dim > P2PI_SMALL_DIM_MAX && !has_hessian ? p2pi_triangle(P2PI_FLAT_BASIS) : 0;
 }
 
 size_t

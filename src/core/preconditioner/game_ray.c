@@ -104,7 +104,7 @@ p2pi_game_ray_follow(p2pi_game_ray *self, const p2p_problem *problem, const p2pi
                      p2p_view f)
 {
     /* There is no move before the first cycle, and balls and user-defined proxes have no bounds to test against. */
-    if (precond->head->cycle == 0 || !p2pi_set_has_limits(problem))
+    if (!p2pi_precond_exists(precond) || !p2pi_set_is_preconditionable(problem))
         return;
 
     const cycle_ends ends = { problem, precond, x, f };

@@ -29,7 +29,7 @@
 typedef struct p2pi_probes p2pi_probes;
 
 /**
- * Borrows the problem, which must satisfy p2pi_has_limits. Returns NULL if out of memory.
+ * Borrows the problem, which must satisfy p2pi_is_preconditionable_minimisation. Returns NULL if out of memory.
  *
  * @param is_in_step if true, all nodes make the same number of probes, even those that need fewer.
  */

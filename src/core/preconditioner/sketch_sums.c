@@ -2,7 +2,7 @@
  * The sketch of one node, its sum with those of the children, and the mean at the root (sketch_sums.h).
  *
  * A sketch is V V' + level I: the columns of V are the steepest directions, and the level is one curvature that
- * stands for all others. Problems with at most P2PI_SMALL_MOST entries need none, because they get a full matrix. The
+ * stands for all others. Problems with at most P2PI_SMALL_DIM_MAX entries need none, because they get a full matrix. The
  * centred variables are those of a built-in problem whose feature means have been absorbed into the intercept
  * (core/problem/scales.h).
  */
@@ -38,7 +38,7 @@ p2pi_sketch_rank_most(size_t dim)
     const double vectors = MEMORY_MOST / sizeof(double) / (double)dim;
     const size_t fitting = (size_t)fmax((vectors - OTHER_VECTORS) / COLUMN_VECTORS, 0);
 
-    return dim > P2PI_SMALL_MOST ? MIN(MIN(RANK_MOST, fitting), p2pi_sketch_affordable_rank(dim)) : 0;
+    return dim > P2PI_SMALL_DIM_MAX ? MIN(MIN(RANK_MOST, fitting), p2pi_sketch_affordable_rank(dim)) : 0;
 }
 
 /* Flat directions cost as much arithmetic as steep ones. Up to this size, they take at most 15 MB. */

@@ -18,10 +18,10 @@ typedef struct {
 } p2pi_simplex;
 
 /** Return true if a part of a set, or the whole set, has this form. Most functions below need that. */
-bool p2pi_prox_has_limits(const p2pi_prox *prox);
-bool p2pi_set_has_limits(const p2p_problem *problem);
+bool p2pi_prox_is_preconditionable(const p2pi_prox *prox);
+bool p2pi_set_is_preconditionable(const p2p_problem *problem);
 /** Returns true for a minimisation with a common gradient whose set has this form. */
-bool p2pi_has_limits(const p2p_problem *problem);
+bool p2pi_is_preconditionable_minimisation(const p2p_problem *problem);
 /** Get the next simplex. *part is 0 at first. Returns false after the last one. */
 bool p2pi_next_simplex(const p2p_problem *problem, size_t *part, p2pi_simplex *out);
 

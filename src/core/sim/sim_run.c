@@ -241,7 +241,7 @@ p2pi_sim_run_new(p2pi_sim_run **out, const p2p_node_config *config, const p2p_si
     self->count = p2p_topology_size(config->swarm->layout->topology);
     if (links->churn > 0 && links->latency + links->compute == 0) {
         st = p2p_fail(P2P_EINVAL, "sim: churn needs time to pass: set latency or compute");
-    } else if (config->swarm->values.every > 0 && links->compute + links->cpu == 0) {
+    } else if (config->swarm->values.round_duration > 0 && links->compute + links->cpu == 0) {
         st = p2p_fail(P2P_EINVAL, "sim: `round-duration` needs local steps that take time: set compute or cpu");
     } else if (links->slow > 1 && links->compute + links->cpu == 0) {
         st = p2p_fail(P2P_EINVAL, "sim: slow=%g has no effect: set compute or cpu", links->slow);

@@ -118,9 +118,9 @@ p2pi_granular_compressor(const p2pi_description *v, const p2p_problem *problem, 
     p2p_problem_layers(problem, &count, &layers);
     text[0] = '\0';
     if (v->layer.s[0] != '\0') {
-        if (v->part > 0)
+        if (v->chunk_size > 0)
             return p2p_fail(P2P_EINVAL, "settings layer and chunk-size=%lld cannot be combined: expected one of them",
-                            (long long)v->part);
+                            (long long)v->chunk_size);
         if (entries > 0)
             return p2p_fail(P2P_EINVAL, "setting layer cannot be combined with granularity %s, which joins layers",
                             by);

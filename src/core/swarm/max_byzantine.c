@@ -49,7 +49,7 @@ p2pi_column_precond_obstacle(const p2pi_description *v, const p2p_topology *grap
         return "`second-order` is no";
     if (!p2pi_graph_is_complete(graph))
         return "the graph is not complete";
-    return v->part > 0 ? "`chunk-size` splits the vectors" : NULL;
+    return v->chunk_size > 0 ? "`chunk-size` splits the vectors" : NULL;
 }
 
 bool
@@ -57,7 +57,7 @@ p2pi_may_share_moments(const p2pi_description *v, const p2p_topology *graph)
 {
     if (p2pi_graph_is_complete(graph))
         return p2pi_column_precond_obstacle(v, graph) == NULL;
-    return v->max_byzantine > 0 && !v->is_first_order && v->part <= 0;
+    return v->max_byzantine > 0 && !v->is_first_order && v->chunk_size <= 0;
 }
 
 /* ---- checks */

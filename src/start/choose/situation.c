@@ -132,7 +132,7 @@ add_problem_of_keys(p2pi_situation *self, const p2p_swarm *swarm)
         return P2P_OK;
     if (*path != '\0')
         return assume_problem(self, swarm, path);
-    self->facts |= P2PI_RUN_PROGRAM;
+    self->facts |= P2PI_RUN_USER_DEFINED;
     return P2P_OK;
 }
 
@@ -190,7 +190,7 @@ add_keys(p2pi_situation *self, const p2p_swarm *swarm)
     self->flags |= !swarm->values.is_first_order && allows_tree(self, swarm) ? P2PI_IF_TREE : 0;
     if (batch > 0 || ((self->flags & P2PI_IF_NETWORK) && !p2pi_situation_is_given(self, "batch")))
         self->samples = fmin(self->samples, batch > 0 ? batch : P2PI_NETWORK_BATCH);
-    self->flags |= swarm->values.every > 0 ? P2PI_IF_PACED : 0;
+    self->flags |= swarm->values.round_duration > 0 ? P2PI_IF_PACED : 0;
     self->flags |= isinf(swarm->values.straggler_seconds) ? 0 : P2PI_IF_SKIPPING;
     self->entry = differs(swarm, "dtype", "f64") ? sizeof(float) : sizeof(double);
     self->flags |= self->entry == sizeof(double) ? P2PI_IF_DOUBLE : 0;
@@ -260,7 +260,7 @@ static void
 add_training(p2pi_situation *self)
 {
     if (self->flags & P2PI_IF_NETWORK)
-        self->facts |= P2PI_RUN_NETWORK | (p2pi_situation_is_given(self, "batch") ? 0 : P2PI_RUN_BATCH);
+        self->facts |= P2PI_RUN_NEURAL_NETWORK | (p2pi_situation_is_given(self, "batch") ? 0 : P2PI_RUN_BATCH);
     self->flags |= p2pi_plan_trains(self->facts) ? P2PI_IF_TRAINS : 0;
 }
 

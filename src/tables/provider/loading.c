@@ -37,7 +37,7 @@ defer(p2pi_tables *self, p2p_status status)
 bool
 p2pi_loading_wants_precond(const p2pi_node_state *node)
 {
-    return node->tolerated > 0 && p2pi_column_precond_obstacle(node->values, node->layout->topology) == NULL;
+    return p2pi_is_robust(node) && p2pi_column_precond_obstacle(node->values, node->layout->topology) == NULL;
 }
 
 /* Returns true if the swarm uses a column preconditioner for this problem, and stores its shape in self->precond. */
@@ -441,7 +441,7 @@ test_classes(void *user, const p2pi_profile *sum)
     p2pi_shard_rule rule;
     p2p_status st;
 
-    if (!node->founds_once || classes == 2 || !p2pi_problem_has_classes(node->values->problem.s))
+    if (!node->saves_startup || classes == 2 || !p2pi_problem_has_classes(node->values->problem.s))
         return P2P_OK;
     P2P_TRY(p2pi_partition_check(node->values->shard.s, &rule));
     st = read_on_trial(&rows, self->scan, sum, &rule);
@@ -489,7 +489,7 @@ read_table(p2pi_tables *self)
         self->provider->cause = P2PI_CAUSE_CONTENT; /* the error quotes cells */
         return st;
     }
-    if (node->tolerated > 0) {
+    if (p2pi_is_robust(node)) {
         P2P_TRY(p2pi_site_note_confirmed(data, own, pooled));
         p2pi_node_log(node, P2P_LOG_NOTICE,
                       "the sites have agreed on their columns: %zu features, with robust means and scaling",

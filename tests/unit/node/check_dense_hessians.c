@@ -150,9 +150,9 @@ END_TEST
 /* A real run of this size would take minutes. At its average rate, it would reach the goal within the price. */
 START_TEST(a_stalled_run_tries_a_matrix_before_it_gives_up)
 {
-    const p2pi_node_state node = { .dim = P2PI_MATRIX_MOST, .round = P2PI_HOPELESS_ROUNDS };
+    const p2pi_node_state node = { .dim = P2PI_MATRIX_DIM_MAX, .round = P2PI_HOPELESS_ROUNDS };
     p2pi_check_progress progress = { .hops = P2PI_HOPELESS_ROUNDS };
-    const p2pi_optimality checks = { .node = &node, .s = &progress };
+    const p2pi_checker checks = { .node = &node, .s = &progress };
     const double residual = 1e-7, goal = 1e-9;
 
     ck_assert(!p2pi_check_matrix_pays_off(&checks, residual, goal));

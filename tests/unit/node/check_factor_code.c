@@ -8,11 +8,11 @@
 #include <string.h>
 
 /* The code treats all dimensions alike, so larger ones would only cost time. */
-static double scratch[P2PI_CHEAP_MATRIX_MOST];
+static double scratch[P2PI_CHEAP_MATRIX_DIM_MAX];
 
-enum { DIM = 12, ENTRIES_MOST = P2PI_CHEAP_MATRIX_MOST * (P2PI_CHEAP_MATRIX_MOST + 1) / 2 };
+enum { DIM = 12, ENTRIES_MOST = P2PI_CHEAP_MATRIX_DIM_MAX * (P2PI_CHEAP_MATRIX_DIM_MAX + 1) / 2 };
 
-static const size_t dims[] = { 1, 2, DIM, P2PI_SMALL_MOST, P2PI_CHEAP_MATRIX_MOST };
+static const size_t dims[] = { 1, 2, DIM, P2PI_SMALL_DIM_MAX, P2PI_CHEAP_MATRIX_DIM_MAX };
 static double exact[ENTRIES_MOST], rounded[ENTRIES_MOST];
 static uint8_t code[sizeof exact], decoded[sizeof exact + 1];
 

@@ -475,13 +475,13 @@ START_TEST(the_end_does_not_overtake_the_news_of_other_data)
 {
     begin_with(6, wan, KEYS("topology=path", "tolerance=1e-10"), problem_of);
     run_for(1);
-    while (machine(1)->optimality->s->wave != P2PI_WAVE_END)
+    while (machine(1)->periodic_checks->s->wave != P2PI_WAVE_END)
         ck_assert(p2pi_sim_run_step(run));
-    p2pi_check_message news = p2pi_check_message_of(machine(2)->optimality, P2PI_WAVE_DATA_DIGESTS, 0);
+    p2pi_check_message news = p2pi_check_message_of(machine(2)->periodic_checks, P2PI_WAVE_DATA_DIGESTS, 0);
 
-    news.outdated = machine(1)->optimality->s->result.made;
+    news.outdated = machine(1)->periodic_checks->s->result.timestamp;
     p2pi_sim_set_fate(p2pi_sim_run_network(run), delay_by_half_a_hop, NULL);
-    p2pi_check_send(machine(2)->optimality, 1, &news);
+    p2pi_check_send(machine(2)->periodic_checks, 1, &news);
     p2pi_outbox_flush(machine(2)->outbox);
     p2pi_sim_set_fate(p2pi_sim_run_network(run), NULL, NULL);
     run_for(100);
@@ -533,7 +533,7 @@ START_TEST(a_forged_absence_does_not_last)
     p2pi_outbox_control(machine(3)->outbox, 0, P2PI_SITES, machine(3)->node.round, bytes, (size_t)(w.at - bytes));
     run_for(1);
     for (size_t rank = 0; rank < nodes; rank++)
-        ck_assert_int_ne(p2pi_presence_at(p2pi_sites_of(machine(rank)), 0).state, P2P_SITE_ABSENT);
+        ck_assert_int_ne(p2pi_presence_at(p2pi_presence_of(machine(rank)), 0).state, P2P_SITE_ABSENT);
     run_to_success();
 }
 END_TEST
@@ -551,7 +551,7 @@ START_TEST(a_sick_root_costs_no_more_than_another_sick_node)
     links.sick_root = 1;
     begin_with(16, links, keys, NULL);
     run_for(other / 2);
-    ck_assert_uint_ne(p2pi_optimality_root(machine(8)->optimality), 0);
+    ck_assert_uint_ne(p2pi_checker_root(machine(8)->periodic_checks), 0);
     ck_assert_double_lt(run_to_success(), 1.5 * other);
 }
 END_TEST
@@ -690,14 +690,14 @@ count_in_wave(uint32_t wave)
     size_t count = 0;
 
     for (size_t rank = 0; rank < nodes; rank++)
-        count += machine(rank)->optimality != NULL && machine(rank)->optimality->s->wave == wave;
+        count += machine(rank)->periodic_checks != NULL && machine(rank)->periodic_checks->s->wave == wave;
     return count;
 }
 
 static void
 set_parent(size_t rank, uint32_t parent, uint32_t child)
 {
-    p2pi_optimality *checks = machine(rank)->optimality;
+    p2pi_checker *checks = machine(rank)->periodic_checks;
 
     checks->repair.parent = p2pi_neighbour_of(checks->node, parent);
     checks->repair.is_root = false;
@@ -716,7 +716,7 @@ START_TEST(waves_that_circle_do_not_keep_a_failed_root_alive)
         ck_assert(p2pi_sim_run_step(run));
     for (uint32_t rank = 0; rank < nodes; rank++) {
         set_parent(rank, (rank + 3) % 4, (rank + 1) % 4);
-        machine(rank)->optimality->s->check.made += rank;
+        machine(rank)->periodic_checks->s->check.timestamp += rank;
     }
     run_to_success();
 }
@@ -727,7 +727,7 @@ START_TEST(the_waves_of_a_new_root_do_not_renew_the_lease_of_the_old_one)
 {
     begin_with(4, wan, KEYS("topology=path", "tolerance=1e-10"), problem_of);
     run_for(1);
-    p2pi_optimality *checks = machine(3)->optimality;
+    p2pi_checker *checks = machine(3)->periodic_checks;
     const p2pi_repair_terms old = checks->repair.terms;
     const p2pi_check_message repair = { .wave = P2PI_WAVE_REPAIR,
                                         .repair = { .root = 2, .since = 5, .lease_until = old.lease_until } };
@@ -860,12 +860,12 @@ START_TEST(a_restarted_node_requests_the_preconditioner)
     message_counts counts = { 0 };
 
     begin_kind(1, wan);
-    while (p2pi_optimality_precond(machine(5)->optimality) == NULL)
+    while (p2pi_checker_precond(machine(5)->periodic_checks) == NULL)
         ck_assert(p2pi_sim_run_step(run));
     run_for(0.3);
     restart(5, 0.2);
     p2pi_sim_set_fate(p2pi_sim_run_network(run), count_messages, &counts);
-    while (p2pi_optimality_precond(machine(5)->optimality) == NULL || p2pi_members_live(machine(5)->members) < 7)
+    while (p2pi_checker_precond(machine(5)->periodic_checks) == NULL || p2pi_members_live(machine(5)->members) < 7)
         ck_assert(p2pi_sim_run_step(run));
     ck_assert_uint_lt(counts.preconditioners[5], machine(5)->node.near.degree);
     run_to_success();
@@ -904,7 +904,7 @@ START_TEST(a_restarted_node_keeps_its_timeout_until_it_has_measured_a_round)
     p2pi_sim_run_kill(run, 6);
     restart(5, 5);
     for (; machine(5)->pace.usual_round == 0 && now() < 200; run_for(0.1)) {
-        const double known_for = now() - p2pi_presence_changed_at(p2pi_sites_of(machine(5)));
+        const double known_for = now() - p2pi_presence_changed_at(p2pi_presence_of(machine(5)));
 
         unmeasured = fmax(unmeasured, known_for);
         ck_assert_double_eq(machine(5)->node.values->round_timeout, 10);
@@ -918,7 +918,7 @@ START_TEST(a_shortened_lease_causes_no_echo)
 {
     begin(8, wan, NULL);
     run_for(1);
-    p2pi_optimality *checks = machine(3)->optimality;
+    p2pi_checker *checks = machine(3)->periodic_checks;
     const uint32_t round = machine(3)->node.round;
     const uint64_t sent = p2pi_outbox_totals(machine(3)->outbox).bytes;
     p2pi_check_message repair = { .wave = P2PI_WAVE_REPAIR, .repair = { .root = 0, .lease_until = round + 100 } };

@@ -165,7 +165,7 @@ read_check(p2pi_check_message m, size_t array_bytes)
     uint8_t bytes[BUFFER] = { 0 };
     const size_t len = p2pi_check_message_write(bytes, &m) + array_bytes;
 
-    return p2pi_check_read(machine->optimality, message_of(P2PI_CHECK, bytes, len), &m);
+    return p2pi_check_read(machine->periodic_checks, message_of(P2PI_CHECK, bytes, len), &m);
 }
 
 START_TEST(a_check_has_its_exact_length_and_existing_nodes)
@@ -197,7 +197,7 @@ takes_precond(uint32_t claimed_sketch_bytes)
     uint8_t bytes[BUFFER] = { 0 };
 
     memcpy(bytes, &head, sizeof head);
-    return p2pi_check_take_precond(machine->optimality,
+    return p2pi_check_take_precond(machine->periodic_checks,
                                    message_of(P2PI_CHECK, bytes, p2pi_precond_bytes(SWARM_DIM, false)), &m);
 }
 

@@ -96,11 +96,11 @@ START_TEST(invalid_messages_are_refused)
     p2pi_machine *m;
 
     ck_ok(p2pi_sim_run_new(&run, &config, &links, quadratic_of, NULL));
-    for (m = p2pi_sim_run_machine(run, 0); m->optimality == NULL;)
+    for (m = p2pi_sim_run_machine(run, 0); m->periodic_checks == NULL;)
         ck_assert(p2pi_sim_run_step(run));
     message.packet = m->node.link->vt->packet(m->node.link, P2PI_HEADER_BYTES + message.header.payload);
     memset(message.packet->bytes, _i % 2 ? 0xff : 0, message.packet->len);
-    ck_assert_int_eq(p2pi_optimality_take(m->optimality, &message), P2PI_INVALID);
+    ck_assert_int_eq(p2pi_checker_take(m->periodic_checks, &message), P2PI_INVALID);
     p2pi_packet_release(&m->node, &message.packet);
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);

@@ -208,7 +208,7 @@ static uint32_t
 digest_of_mean(size_t nodes)
 {
     const p2p_view first = p2pi_engine_iterate(node(0)->engine);
-    const p2p_view mean = p2pi_optimality_verdict(node(0)->last_check).point;
+    const p2p_view mean = p2pi_checker_verdict(node(0)->final_check).point;
 
     for (size_t k = 0; k < first.dim; k++) {
         double sum = 0;
@@ -331,7 +331,7 @@ survives_fault(const char *const *keys, int fault, size_t rank, double at)
     start_small(keys[0], keys[1]);
     run_to(2);
     pass_seconds(at);
-    if (node(0)->last_check->s->wave == P2PI_WAVE_END)
+    if (node(0)->final_check->s->wave == P2PI_WAVE_END)
         return false;
     if (fault == PARTITION)
         p2pi_sim_side(p2pi_sim_run_network(run), rank, 1);

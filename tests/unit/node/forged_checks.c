@@ -40,14 +40,14 @@ any_number(void)
 }
 
 static uint32_t
-nodes_of(const p2pi_optimality *checks)
+nodes_of(const p2pi_checker *checks)
 {
     return (uint32_t)p2p_swarm_size(checks->node->swarm);
 }
 
 /* END is rare, because it ends the run. */
 static uint32_t
-any_wave(const p2pi_optimality *checks)
+any_wave(const p2pi_checker *checks)
 {
     static const uint32_t waves[] = { P2PI_WAVE_START,        P2PI_WAVE_ITERATES,  P2PI_WAVE_POINT,
                                       P2PI_WAVE_POINT,        P2PI_WAVE_GRADIENTS, P2PI_WAVE_GRADIENTS,
@@ -59,10 +59,10 @@ any_wave(const p2pi_optimality *checks)
 }
 
 static void
-choose_result(const p2pi_optimality *checks, p2pi_check_result *result)
+choose_result(const p2pi_checker *checks, p2pi_check_result *result)
 {
     result->made = checks->s->evaluated.made;
-    result->point = checks->s->evaluated.point;
+    result->point_digest = checks->s->evaluated.point_digest;
     result->nodes = below(nodes_of(checks) + 1);
     result->flags = below(2 * P2PI_HAS_RAY);
     result->bound = any_number();
@@ -83,7 +83,7 @@ choose_evidence(p2pi_evidence *e)
 }
 
 static void
-choose_repair(const p2pi_optimality *checks, p2pi_check_message *m)
+choose_repair(const p2pi_checker *checks, p2pi_check_message *m)
 {
     m->repair = checks->repair.terms;
     if (one_in(2))
@@ -97,7 +97,7 @@ choose_repair(const p2pi_optimality *checks, p2pi_check_message *m)
 }
 
 static void
-choose_sketch(const p2pi_optimality *checks, p2pi_check_message *m)
+choose_sketch(const p2pi_checker *checks, p2pi_check_message *m)
 {
     const uint32_t longest = (uint32_t)p2pi_sketch_bytes_most(checks->node->dim);
 
@@ -111,7 +111,7 @@ choose_sketch(const p2pi_optimality *checks, p2pi_check_message *m)
 }
 
 static p2pi_check_message
-choose_fields(const p2pi_optimality *checks)
+choose_fields(const p2pi_checker *checks)
 {
     p2pi_check_message m = { .wave = any_wave(checks), .result = checks->s->result };
 
@@ -119,12 +119,12 @@ choose_fields(const p2pi_optimality *checks)
     m.check = one_in(3) ? checks->repair.check : checks->s->check;
     m.check.tree = checks->node->tree.digest;
     m.check.made += one_in(4) ? below(3) : 0;
-    m.check.point = one_in(6) ? below(3) : m.check.point;
+    m.check.point_digest = one_in(6) ? below(3) : m.check.point_digest;
     m.countdown = below(4);
     m.nodes = below(nodes_of(checks) + 1);
     m.flags = below(2 * P2PI_HAS_POINT);
     m.flags |= checks->precond.dim > 0 && one_in(2) ? P2PI_MEASURES : 0;
-    m.flags |= checks->game == NULL && checks->node->dim <= P2PI_MATRIX_MOST && one_in(3) ? P2PI_HAS_HESSIAN : 0;
+    m.flags |= checks->game == NULL && checks->node->dim <= P2PI_MATRIX_DIM_MAX && one_in(3) ? P2PI_HAS_HESSIAN : 0;
     m.flags |= one_in(2) ? P2PI_HAS_SLOPES : 0;
     if (m.wave == P2PI_WAVE_END || one_in(4))
         choose_result(checks, &m.result);
@@ -137,14 +137,14 @@ choose_fields(const p2pi_optimality *checks)
         m.of_sender = m.of_receiver = (p2pi_check_data_digest){ checks->s->check.made, below(2) };
         m.outdated = one_in(4) ? checks->s->check.made : 0;
     }
-    if (checks->node->dim > P2PI_MATRIX_MOST && one_in(2))
+    if (checks->node->dim > P2PI_MATRIX_DIM_MAX && one_in(2))
         choose_sketch(checks, &m);
     return m;
 }
 
 /* A successor of the receiver's preconditioner. Its sketch is sometimes shorter than it claims. */
 static void
-fill_precond(const p2pi_optimality *checks, const p2pi_check_message *m, uint8_t *arrays)
+fill_precond(const p2pi_checker *checks, const p2pi_check_message *m, uint8_t *arrays)
 {
     const size_t dim = checks->node->dim;
     const bool has_matrix = (m->flags & P2PI_HAS_HESSIAN) != 0;
@@ -160,7 +160,7 @@ fill_precond(const p2pi_optimality *checks, const p2pi_check_message *m, uint8_t
     head->step_limit = 1;
     head->has_matrix = has_matrix;
     head->sketch_bytes = m->sketch_bytes + (one_in(10) ? EXCESS_BYTES : 0);
-    head->asks_hessian = has_matrix || (dim <= P2PI_MATRIX_MOST && checks->game == NULL && one_in(2));
+    head->asks_hessian = has_matrix || (dim <= P2PI_MATRIX_DIM_MAX && checks->game == NULL && one_in(2));
     head->continues = !head->asks_hessian && one_in(2);
     head->asks_long_probes = !head->asks_hessian && one_in(2);
     for (size_t k = 0; has_matrix && k < dim; k++) {
@@ -170,7 +170,7 @@ fill_precond(const p2pi_optimality *checks, const p2pi_check_message *m, uint8_t
 }
 
 static void
-fill_arrays(const p2pi_optimality *checks, const p2pi_check_message *m, uint8_t *arrays, size_t len)
+fill_arrays(const p2pi_checker *checks, const p2pi_check_message *m, uint8_t *arrays, size_t len)
 {
     if (has_vector(checks, m)) {
         const double entry = any_number();
@@ -198,8 +198,8 @@ fill_arrays(const p2pi_optimality *checks, const p2pi_check_message *m, uint8_t 
 bool
 forge_check(p2pi_machine *sender, size_t i, const p2pi_machine *receiver)
 {
-    const bool is_last = receiver->last_check != NULL;
-    const p2pi_optimality *checks = is_last ? receiver->last_check : receiver->optimality;
+    const bool is_last = receiver->final_check != NULL;
+    const p2pi_checker *checks = is_last ? receiver->final_check : receiver->periodic_checks;
 
     if (checks == NULL)
         return false;

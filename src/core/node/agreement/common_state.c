@@ -111,7 +111,7 @@ p2pi_common_state_serve(p2pi_common_state *self, const p2pi_node_message *messag
     if (message->header.payload != DIGEST_BYTES)
         return p2pi_because(P2PI_INVALID, "common-request of %zu bytes: expected %d", message->header.payload,
                             DIGEST_BYTES);
-    if (!p2pi_takes_part(self->node, i))
+    if (!p2pi_edge_is_active(self->node, i))
         return P2PI_NO_CHANGE;
     if (k == COPIES || self->of[i].has_got[k])
         is_sent =

@@ -74,7 +74,7 @@ p2pi_means_free(p2pi_means *self)
 static bool
 is_partner(const p2pi_node_state *node, size_t i)
 {
-    return node->phase < P2PI_RUNNING ? node->sessions[i].welcomed : p2pi_takes_part(node, i);
+    return node->phase < P2PI_RUNNING ? node->sessions[i].welcomed : p2pi_edge_is_active(node, i);
 }
 
 static void
@@ -113,7 +113,7 @@ mark_unsent(p2pi_means *self, contribution *c)
 {
     const bool own = (size_t)(c - self->of) / 2 == self->node->rank;
 
-    if (c->number > 0 && !c->unsent && (own || self->node->tolerated == 0)) {
+    if (c->number > 0 && !c->unsent && (own || !p2pi_is_robust(self->node))) {
         c->unsent = 1;
         self->unsent++;
     }
@@ -177,7 +177,7 @@ is_complete(const p2pi_means *self)
 
     for (size_t rank = 0; rank < self->nodes; rank++)
         count += current(self, rank) != NULL;
-    if (node->tolerated == 0)
+    if (!p2pi_is_robust(node))
         return count >= count_present(self);
     for (size_t i = 0; i < node->near.degree; i++)
         missing += (size_t)p2pi_means_lacks(self, i);
@@ -342,7 +342,7 @@ p2pi_means_get(p2pi_means *self, uint64_t position, double *values, size_t count
 {
     if (values == NULL || count == 0 || count > P2P_MEAN_MAX)
         return p2p_fail(P2P_EINVAL, "mean of %zu values: expected an array of 1 to %d", count, P2P_MEAN_MAX);
-    if (self->node->tolerated > 0 && self->node->layout->figures.diameter > 1)
+    if (p2pi_is_robust(self->node) && self->node->layout->figures.diameter > 1)
         return p2p_fail(P2P_ENOTSUP, "mean with aggregator %s: expected topology complete",
                         p2p_swarm_get(self->node->swarm, "aggregator"));
     self->called_at = position;
@@ -451,7 +451,7 @@ p2pi_means_take(p2pi_means *self, const p2pi_node_message *message)
         for (size_t k = 0; k < count && k < P2P_MEAN_MAX; k++)
             values[k] = p2pi_read_double(&r);
         const bool is_well_formed = !r.failed && count != 0 && count <= P2P_MEAN_MAX && number != P2PI_NEVER;
-        if (!is_well_formed || rank >= self->nodes || (self->node->tolerated > 0 && rank != message->header.sender))
+        if (!is_well_formed || rank >= self->nodes || (p2pi_is_robust(self->node) && rank != message->header.sender))
             return p2p_fail(P2P_EPROTO, "mean: an invalid contribution of %zu values for node %u", count, rank);
         st = store(self, rank, number, position, values, count);
         self->of[2 * rank + number % 2].done |= done && self->of[2 * rank + number % 2].number == number;

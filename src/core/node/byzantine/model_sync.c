@@ -77,7 +77,7 @@ void
 p2pi_model_sync_send(p2pi_model_sync *self)
 {
     for (size_t i = 0; self != NULL && i < self->node->near.degree; i++)
-        if (!p2pi_takes_part(self->node, i))
+        if (!p2pi_edge_is_active(self->node, i))
             self->of[i].differs = 1;
         else if (self->of[i].differs || self->node->round % EVERY == 1)
             send_to(self, i);
@@ -136,7 +136,7 @@ p2pi_model_sync_apply(p2pi_model_sync *self)
         return;
     self->rows[count++] = self->x.data;
     for (size_t i = 0; i < self->node->near.degree; i++)
-        if (p2pi_takes_part(self->node, i))
+        if (p2pi_edge_is_active(self->node, i))
             others += (self->rows[count++] = model_of(self, &self->of[i])) != self->x.data;
     if (others > self->node->tolerated && count > 2 * self->node->tolerated)
         p2pi_vector_without_extremes(self->x, self->rows, count, self->node->tolerated, self->column);

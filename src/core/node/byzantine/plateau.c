@@ -362,7 +362,7 @@ next_count(const p2pi_plateau *self, uint32_t reach)
     size_t live = 0;
 
     for (size_t i = 0; i < self->node->near.degree; i++)
-        if (p2pi_takes_part(self->node, i))
+        if (p2pi_edge_is_active(self->node, i))
             self->counts[live++] = self->of[i];
     if (live <= f)
         return 0;

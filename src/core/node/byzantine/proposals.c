@@ -293,7 +293,7 @@ p2pi_proposals_take(p2pi_proposals *self, const p2pi_node_message *message)
     const bool repeats_exchange = got.exchange != P2PI_NEVER && got.exchange <= last->exchange;
     /* node->phase is the node's life cycle. Once the rounds have begun, only active neighbours get an answer. */
     if (self->sent[got.phase].exchange == P2PI_NEVER && repeats_exchange &&
-        (self->node->phase < P2PI_RUNNING || p2pi_takes_part(self->node, i)))
+        (self->node->phase < P2PI_RUNNING || p2pi_edge_is_active(self->node, i)))
         send_to(self, i, &self->sent[got.phase]);
     *last = got;
     /* A neighbour that sends an unfinished proposal is in start-up, and no longer counts as running. */

@@ -9,7 +9,7 @@ p2p_status
 p2pi_shortage_init(p2pi_shortage *self, const p2pi_node_state *node)
 {
     *self = (p2pi_shortage){ .since = NAN };
-    if (node->tolerated == 0 || node->near.degree == 0)
+    if (!p2pi_is_robust(node) || node->near.degree == 0)
         return P2P_OK;
     return p2pi_aggregator_minimum(node->values->aggregator.s, p2p_swarm_size(node->swarm), &self->needed);
 }
@@ -26,7 +26,7 @@ count_vectors(const p2pi_node_state *node)
     if (node->near.degree == 1)
         return node->graph.reached;
     for (size_t i = 0; i < node->near.degree; i++)
-        count += (size_t)p2pi_takes_part(node, i);
+        count += (size_t)p2pi_edge_is_active(node, i);
     return count;
 }
 
@@ -38,7 +38,7 @@ static bool
 has_failed_neighbour(const p2pi_node_state *node)
 {
     for (size_t i = 0; i < node->near.degree; i++)
-        if (!p2pi_takes_part(node, i) && !p2pi_has_left(node, i))
+        if (!p2pi_edge_is_active(node, i) && !p2pi_has_left(node, i))
             return true;
     return false;
 }

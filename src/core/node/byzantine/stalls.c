@@ -89,7 +89,7 @@ slow_site_seconds(const p2pi_stalls *self)
 
     self->column[count++] = self->work;
     for (size_t i = 0; i < node->near.degree; i++)
-        if (p2pi_takes_part(node, i))
+        if (p2pi_edge_is_active(node, i))
             self->column[count++] = self->of[i].work;
     if (count <= 2 * node->tolerated)
         return 0;
@@ -131,12 +131,12 @@ p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout)
     for (size_t i = 0; i < node->near.degree; i++) {
         account *a = &self->of[i];
 
-        if (p2pi_takes_part(node, i))
+        if (p2pi_edge_is_active(node, i))
             a->penalty = fmax(a->penalty - penalty_decay * self->passed, 0);
         /* A new hop clears the lag and the neighbour's excuses. */
         if (new_hop)
             *a = (account){ 0, NAN, a->work, a->penalty, .last_transfer = a->transfer, .reached = a->reached };
-        if (p2pi_is_arriving(node, i) && p2pi_takes_part(node, i))
+        if (p2pi_is_arriving(node, i) && p2pi_edge_is_active(node, i))
             a->transfer += self->passed * self->timeout;
     }
     self->round = node->round;

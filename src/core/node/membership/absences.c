@@ -56,7 +56,7 @@ end_if_reached(p2pi_absences *self, const p2pi_node_state *node, p2p_absence *ab
 {
     if (!reached[absence->rank] || absence->until != P2P_STILL_ABSENT)
         return;
-    const bool is_own_restart = node->is_founded && absence->rank == node->rank;
+    const bool is_own_restart = node->has_saved_startup && absence->rank == node->rank;
 
     /*
      * A seat's serial number is 0 until a peer record is issued for it, so founders are not treated as new members.

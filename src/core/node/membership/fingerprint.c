@@ -218,7 +218,7 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
      * Whether round-duration (`every`) and straggler-timeout are set is fixed, but their values may change on
      * resuming.
      */
-    if (v->every > 0)
+    if (v->round_duration > 0)
         P2P_TRY(p2pi_hello_add(hello, "local steps", "for a fixed time"));
     if (node->skips_stragglers)
         P2P_TRY(p2pi_hello_add(hello, "straggler-timeout", "yes"));

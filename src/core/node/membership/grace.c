@@ -83,7 +83,7 @@ needs_rounds(const p2pi_node_state *node, uint32_t failed_in)
 double
 p2pi_grace_left(const p2pi_grace *self, size_t i)
 {
-    if (self->node->grace == 0 || !self->of[i].is_down)
+    if (!p2pi_has_grace_period(self->node) || !self->of[i].is_down)
         return 0;
     /* `finished`: the neighbour has sent a final bye, so it will not return to this run. */
     if (self->node->edges[i].finished || needs_rounds(self->node, self->of[i].round))

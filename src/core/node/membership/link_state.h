@@ -8,10 +8,9 @@
  * only after its grace period (grace.h).
  *
  * A neighbour "takes part" (is active) if its edge is LIVE, or AWAITED: being restored in this round, with its STATE
- * still to come. `greeted` means that its hello has been accepted. A run is robust if node->tolerated > 0, and has a
- * grace period if node->grace > 0. With dynamic membership (values->seats > 0) each rank is a seat, which is "empty"
- * while it has no member. absences.joining is set while this node is joining a running swarm and has no live edge
- * yet.
+ * still to come. `greeted` means that its hello has been accepted. With dynamic membership (values->seats > 0) each
+ * rank is a seat, which is "empty" while it has no member. absences.joining is set while this node is joining a
+ * running swarm and has no live edge yet.
  */
 #ifndef P2PI_LINK_STATE_H
 #define P2PI_LINK_STATE_H

@@ -52,7 +52,7 @@ is_live(const p2pi_node_state *node, uint32_t rank)
 {
     const size_t i = p2pi_neighbour_of(node, rank);
 
-    return rank == node->rank || (i != P2PI_NOBODY && p2pi_takes_part(node, i));
+    return rank == node->rank || (i != P2PI_NOBODY && p2pi_edge_is_active(node, i));
 }
 
 /*

@@ -86,9 +86,9 @@ is_for(const void *user, const p2pi_notice *notice, size_t i)
     if (notice->topic == P2PI_TOPIC_WITHDRAWAL)
         return forwards_withdrawal(self, notice, i);
     if (notice->topic == P2PI_TOPIC_STOP)
-        return node->sessions[i].number != 0 && (self->is_ending || p2pi_takes_part(node, i));
+        return node->sessions[i].number != 0 && (self->is_ending || p2pi_edge_is_active(node, i));
     if (notice->topic == P2PI_TOPIC_LATE)
-        return p2pi_takes_part(node, i);
+        return p2pi_edge_is_active(node, i);
     /*
      * A "missing" notice. One whose claim was retracted (review_claims) is sent only if a neighbour has also reported
      * it.
@@ -180,7 +180,7 @@ p2pi_notices_finish(p2pi_notices *self)
 static void
 add_late(p2pi_notices *self, uint32_t rank)
 {
-    if (self->node->tolerated > 0 || !need_subjects(self) || self->subjects[rank].is_late)
+    if (p2pi_is_robust(self->node) || !need_subjects(self) || self->subjects[rank].is_late)
         return;
     self->subjects[rank].is_late = true;
     p2pi_node_log(self->node, rank == self->node->rank ? P2P_LOG_WARNING : P2P_LOG_NOTICE,
@@ -265,7 +265,7 @@ review_claims(p2pi_notices *self)
 {
     const p2pi_node_state *node = self->node;
 
-    if (node->tolerated == 0 || node->phase != P2PI_RUNNING)
+    if (!p2pi_is_robust(node) || node->phase != P2PI_RUNNING)
         return;
     if (self->absences->count + self->broken->count == 0 || !need_subjects(self))
         return;
@@ -285,7 +285,7 @@ take_missing(p2pi_notices *self, uint32_t rank)
     const p2pi_node_state *node = self->node;
     const bool has_left = p2pi_has_left(node, p2pi_neighbour_of(node, rank));
 
-    if (node->tolerated == 0)
+    if (!p2pi_is_robust(node))
         return p2pi_because(P2PI_INVALID, "a notice of a missing node needs a robust aggregator");
     if (rank == node->rank || !need_subjects(self) || self->subjects[rank].is_received)
         return P2PI_NO_CHANGE;
@@ -382,7 +382,7 @@ log_withdrawal(const p2pi_node_state *node, const p2pi_notice *notice)
 static bool
 floods_withdrawals(const p2pi_node_state *node)
 {
-    return node->tolerated == 0 && node->phase < P2PI_RUNNING;
+    return !p2pi_is_robust(node) && node->phase < P2PI_RUNNING;
 }
 
 /*

@@ -48,7 +48,7 @@ is_wanted(const p2pi_node_state *node, size_t i)
 {
     const p2pi_node_edge *edge = &node->edges[i];
 
-    return !p2pi_takes_part(node, i) && edge->state != P2PI_QUARANTINED && !edge->finished;
+    return !p2pi_edge_is_active(node, i) && edge->state != P2PI_QUARANTINED && !edge->finished;
 }
 
 /*

@@ -102,7 +102,7 @@ mean_of_rows(const p2pi_node_state *node, const p2p_problem *problem, const p2pi
     size_t present = 0, rows = 0;
 
     /* A Byzantine site could forge the row count of its own file. */
-    if (problem->shards.count != nodes || (problem->shards.are_claimed && node->tolerated > 0))
+    if (problem->shards.count != nodes || (problem->shards.are_claimed && p2pi_is_robust(node)))
         return 1;
     for (uint32_t rank = 0; rank < nodes; rank++) {
         const size_t count = problem->shards.rows[rank];

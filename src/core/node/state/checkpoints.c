@@ -98,7 +98,7 @@ p2pi_checkpoints_open(p2pi_checkpoints **out, const p2pi_node_state *node, const
     if (access(config->checkpoint, F_OK) != 0)
         return p2p_fail(P2P_EIO, "checkpoint folder %s does not exist: create it first", config->checkpoint);
     /* A continuous node with saved state resumes from its state file, not from checkpoints. */
-    return config->resume && !node->is_founded ? find_files(self, config) : P2P_OK;
+    return config->resume && !node->has_saved_startup ? find_files(self, config) : P2P_OK;
 }
 
 /* Returns true if the file was written for the current data, and hence for the same objective. */

@@ -1,11 +1,11 @@
 /*
- * The vtable that defines what the waves of optimality.c carry and what the root concludes from their sums. Each
+ * The vtable that defines what the waves of checker.c carry and what the root concludes from their sums. Each
  * kind_NAME.c implements it, and check_kinds.c selects one when the checks are created.
  */
 #ifndef P2PI_CHECK_KIND_H
 #define P2PI_CHECK_KIND_H
 
-#include "core/node/checks/optimality.h"
+#include "core/node/checks/checker.h"
 #include "core/node/checks/waves/check_message.h"
 
 typedef struct {
@@ -23,22 +23,22 @@ typedef struct {
 /** The operations, in the order in which a check calls them. A returned status reports errors from the problem. */
 typedef struct {
     /** At each node, after each round. */
-    void (*note_round)(p2pi_optimality *self, const p2pi_round_outcome *round);
+    void (*note_round)(p2pi_checker *self, const p2pi_round_outcome *round);
     /** At each node: set self->sum to its term of ITERATES. */
-    void (*copy_iterate)(p2pi_optimality *self, const p2pi_round_outcome *round);
+    void (*copy_iterate)(p2pi_checker *self, const p2pi_round_outcome *round);
     /** At the root: turn self->sum from the sum of the iterates into the POINT. */
-    p2p_status (*choose_point)(p2pi_optimality *self);
+    p2p_status (*choose_point)(p2pi_checker *self);
     /**
      * At each node: start computing its GRADIENTS terms. has_copy: it copied its iterate in the same round as the
      * root.
      */
-    p2p_status (*evaluate)(p2pi_optimality *self, p2p_view x, bool has_copy);
+    p2p_status (*evaluate)(p2pi_checker *self, p2p_view x, bool has_copy);
     /** At the root: judge the complete sums. `j` already identifies the check. bits: sent by the method so far. */
-    p2p_status (*conclude)(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j);
+    p2p_status (*conclude)(p2pi_checker *self, uint64_t bits, p2pi_judgement *j);
     /** Returns the hops until the next check. The final check needs neither this operation nor the next. */
-    double (*delay)(const p2pi_optimality *self, uint64_t bits);
+    double (*delay)(const p2pi_checker *self, uint64_t bits);
     /** Returns true if more rounds are useless. */
-    bool (*is_hopeless)(const p2pi_optimality *self);
+    bool (*is_hopeless)(const p2pi_checker *self);
 
     bool needs_all_copies; /* the sums mean nothing unless each node has copied its iterate for this check */
     bool asks_in_step;     /* all application-driven loops compute the check's gradients after the same round */

@@ -1,4 +1,4 @@
-/* The sums of the final check (optimality.h): the loss and accuracy of the mean model over all sites. */
+/* The sums of the final check (checker.h): the loss and accuracy of the mean model over all sites. */
 #ifndef P2PI_CHECK_SCORES_H
 #define P2PI_CHECK_SCORES_H
 

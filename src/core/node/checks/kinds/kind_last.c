@@ -12,15 +12,15 @@
 #include <string.h>
 
 void
-p2pi_optimality_share(p2pi_optimality *self, p2pi_last_share share)
+p2pi_checker_share(p2pi_checker *self, p2pi_last_share share)
 {
-    P2PI_ASSERT(p2pi_check_is_last(self));
+    P2PI_ASSERT(p2pi_check_is_final(self));
     self->scores.share = share;
 }
 
 /* A withheld model contributes zero, but is saved in self->point as the fallback for choose_point. */
 static void
-copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
+copy_iterate(p2pi_checker *self, const p2pi_round_outcome *round)
 {
     p2p_vec_copy(self->sum, round->x);
     if (self->scores.share.has_model)
@@ -32,7 +32,7 @@ copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
 
 /* If no node contributed a model, all nodes take the root's. */
 static p2p_status
-choose_point(p2pi_optimality *self)
+choose_point(p2pi_checker *self)
 {
     if (self->s->terms > 0)
         return p2pi_check_project_mean(self);
@@ -42,7 +42,7 @@ choose_point(p2pi_optimality *self)
 
 /* Score the mean model on the local data, or list this site as missing if it withholds its scores. */
 static p2p_status
-evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
+evaluate(p2pi_checker *self, p2p_view x, bool has_copy)
 {
     (void)x;
     (void)has_copy;
@@ -65,10 +65,10 @@ evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
 }
 
 /*
- * End the run (P2PI_IS_LAST). The steepness is already pooled over the sites, so it travels as a score of weight 1.
+ * End the run (P2PI_ENDS_RUN). The steepness is already pooled over the sites, so it travels as a score of weight 1.
  */
 static p2p_status
-conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
+conclude(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
 {
     const p2pi_slope_test *slopes = self->program.slopes;
 
@@ -77,7 +77,7 @@ conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
         self->scores.sums.of[P2PI_SCORE_STEEPNESS] =
             (p2pi_score){ p2pi_slope_test_steepness(slopes, (size_t)self->s->terms), 1 };
     j->result.nodes = (uint32_t)self->s->terms;
-    j->result.flags = P2PI_IS_LAST;
+    j->result.flags = P2PI_ENDS_RUN;
     return P2P_OK;
 }
 

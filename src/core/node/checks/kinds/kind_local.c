@@ -13,14 +13,14 @@
  * Test: a_residual_after_the_copy_counts_for_local_variables.
  */
 static void
-note_round(p2pi_optimality *self, const p2pi_round_outcome *round)
+note_round(p2pi_checker *self, const p2pi_round_outcome *round)
 {
     p2pi_check_watch_iterate(self, round);
     self->local.residual = fmax(self->local.residual, round->residual);
 }
 
 static void
-copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
+copy_iterate(p2pi_checker *self, const p2pi_round_outcome *round)
 {
     p2p_vec_copy(self->sum, round->x);
     p2p_vec_copy(self->local.x, round->own);
@@ -28,12 +28,12 @@ copy_iterate(p2pi_optimality *self, const p2pi_round_outcome *round)
     /*
      * The copy has overwritten the solution of the previous check, so this node no longer holds that result's point.
      */
-    self->s->evaluated = (p2pi_check_name){ 0 };
+    self->s->evaluated = (p2pi_check_id){ 0 };
 }
 
 /* A node without a timely copy does not count itself, so the root finds the sum incomplete and discards it. */
 static p2p_status
-evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
+evaluate(p2pi_checker *self, p2p_view x, bool has_copy)
 {
     (void)x;
     if (has_copy) {
@@ -48,7 +48,7 @@ evaluate(p2pi_optimality *self, p2p_view x, bool has_copy)
 }
 
 static p2p_status
-conclude(p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
+conclude(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
 {
     p2pi_assessment a = P2PI_NO_ASSESSMENT;
 

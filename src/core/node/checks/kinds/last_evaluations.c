@@ -4,7 +4,7 @@
  * mean. Callbacks are evaluated all at once. An application-driven loop, if it has opted in, receives one request at
  * a time between hops.
  *
- * self->sums.need is P2PI_NEEDS_POINT while evaluations remain, and P2PI_CHECKS_ASK marks an application-driven loop.
+ * self->sums.need is P2PI_NEEDS_POINT while evaluations remain.
  */
 #include "core/node/checks/check_state.h"
 #include "core/problem/bound.h"
@@ -17,12 +17,12 @@ enum { AT_START, AT_MEAN, QUESTIONS = AT_MEAN + P2PI_SLOPE_DRAWS };
 
 /* Enable these evaluations and allocate their buffers. `start` takes only its shape from self->work. */
 p2p_status
-p2pi_optimality_question_program(p2pi_optimality *self, bool has_app_loop, bool tests_slope)
+p2pi_checker_question_program(p2pi_checker *self, bool has_app_loop, bool tests_slope)
 {
     const p2pi_node_state *node = self->node;
     const size_t batch = (size_t)node->values->batch;
 
-    self->flags |= has_app_loop ? P2PI_CHECKS_ASK : 0;
+    self->flags |= has_app_loop ? P2PI_CHECKS_APP_LOOP : 0;
     self->program.start = self->work;
     self->program.start.data = p2pi_arena_take(node->arena, p2pi_check_vector_bytes(self));
     if (self->problem->samples > 0 && batch > 0)
@@ -33,7 +33,7 @@ p2pi_optimality_question_program(p2pi_optimality *self, bool has_app_loop, bool 
 }
 
 void
-p2pi_optimality_note_start(p2pi_optimality *self, p2p_view x)
+p2pi_checker_note_start(p2pi_checker *self, p2p_view x)
 {
     if (self == NULL)
         return;
@@ -46,33 +46,33 @@ p2pi_optimality_note_start(p2pi_optimality *self, p2p_view x)
 }
 
 static p2p_view
-point_of(const p2pi_optimality *self)
+point_of(const p2pi_checker *self)
 {
     return p2p_view_of(self->program.question == AT_START ? self->program.start : self->point);
 }
 
 static bool
-wants_value(const p2pi_optimality *self)
+wants_value(const p2pi_checker *self)
 {
     return self->program.question <= AT_MEAN;
 }
 
 static bool
-wants_gradient(const p2pi_optimality *self)
+wants_gradient(const p2pi_checker *self)
 {
     return self->program.question >= AT_MEAN && self->program.slopes != NULL;
 }
 
 /* Returns the minibatch number, taken from the top of the range, which the rounds of a normal run never reach. */
 static uint32_t
-draw_of(const p2pi_optimality *self)
+draw_of(const p2pi_checker *self)
 {
     return P2P_ALL_SAMPLES - QUESTIONS + self->program.question;
 }
 
 /* Accumulate one evaluation and advance to the next. `value` includes the regulariser. */
 static void
-take_answer(p2pi_optimality *self, double value, p2p_view g)
+take_answer(p2pi_checker *self, double value, p2p_view g)
 {
     const int score = self->program.question == AT_START ? P2PI_SCORE_START_VALUE : P2PI_SCORE_VALUE;
 
@@ -93,7 +93,7 @@ take_answer(p2pi_optimality *self, double value, p2p_view g)
  * all samples. A non-finite gradient is not an error here.
  */
 static p2p_status
-compute_gradient(p2pi_optimality *self)
+compute_gradient(p2pi_checker *self)
 {
     const p2pi_description *v = self->node->values;
     const p2p_batch batch = { (size_t)v->batch, false };
@@ -107,7 +107,7 @@ compute_gradient(p2pi_optimality *self)
 
 /* As in p2p_node_give_value, NaN means that no loss is available, so a non-finite loss is mapped to infinity. */
 static double
-compute_value(const p2pi_optimality *self)
+compute_value(const p2pi_checker *self)
 {
     if (!wants_value(self) || self->problem->user.value == NULL)
         return NAN;
@@ -120,13 +120,13 @@ compute_value(const p2pi_optimality *self)
  * A resumed or rejoined node does not know x_0. An unavailable loss is NaN, which makes the pooled loss unknown too.
  */
 p2p_status
-p2pi_check_question_program(p2pi_optimality *self)
+p2pi_check_question_program(p2pi_checker *self)
 {
     const p2pi_score unknown = { NAN, 1 };
 
     if (!self->program.has_start)
         self->scores.sums.of[P2PI_SCORE_START_VALUE] = unknown;
-    /* The evaluations were never enabled with p2pi_optimality_question_program. */
+    /* The evaluations were never enabled with p2pi_checker_question_program. */
     if (self->program.start.data == NULL) {
         self->scores.sums.of[P2PI_SCORE_VALUE] = unknown;
         return P2P_OK;
@@ -134,7 +134,7 @@ p2pi_check_question_program(p2pi_optimality *self)
     self->program.question = self->program.has_start ? AT_START : AT_MEAN;
     self->sums.given_value = NAN;
     self->sums.need = P2PI_NEEDS_POINT;
-    while (!(self->flags & P2PI_CHECKS_ASK) && self->sums.need != P2PI_NEEDS_NOTHING) {
+    while (!(self->flags & P2PI_CHECKS_APP_LOOP) && self->sums.need != P2PI_NEEDS_NOTHING) {
         if (wants_gradient(self))
             P2P_TRY(compute_gradient(self));
         take_answer(self, compute_value(self), p2p_view_of(self->work));
@@ -145,7 +145,7 @@ p2pi_check_question_program(p2pi_optimality *self)
 /* ---- application-driven loops */
 
 p2p_view
-p2pi_optimality_question(const p2pi_optimality *self, uint32_t *draw)
+p2pi_checker_question(const p2pi_checker *self, uint32_t *draw)
 {
     if (self->sums.need == P2PI_NEEDS_NOTHING)
         return p2p_nothing;
@@ -154,14 +154,14 @@ p2pi_optimality_question(const p2pi_optimality *self, uint32_t *draw)
 }
 
 double *
-p2pi_optimality_place_of_answer(p2pi_optimality *self)
+p2pi_checker_place_of_answer(p2pi_checker *self)
 {
     return self->sums.need != P2PI_NEEDS_NOTHING && wants_value(self) ? &self->sums.given_value : NULL;
 }
 
 /* The application's loss excludes the regulariser psi, so it is added here. */
 p2p_status
-p2pi_optimality_answer(p2pi_optimality *self, p2p_view g)
+p2pi_checker_answer(p2pi_checker *self, p2p_view g)
 {
     double psi;
 

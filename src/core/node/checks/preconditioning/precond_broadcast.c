@@ -7,7 +7,7 @@
  * different version, the curvature sum is discarded and its parent resends the preconditioner. PROTOCOL.md:
  * "Preconditioner updates".
  *
- * In a preconditioner's head, `made` is its version, and `cycle` is a digest of its contents, or 0 if there is no
+ * In a preconditioner's head, `timestamp` is its version, and `cycle` is a digest of its contents, or 0 if there is no
  * preconditioner yet. The *offer* is a received preconditioner that waits for its hop to close.
  */
 #include "core/node/checks/check_state.h"
@@ -29,7 +29,7 @@ head_in(const void *bytes)
 
 /* Queue the preconditioner for all tree neighbours except `from`. */
 static void
-pass_on(p2pi_optimality *self, size_t from)
+pass_on(p2pi_checker *self, size_t from)
 {
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (i != from && (self->of[i].is_child || self->repair.parent == i))
@@ -38,7 +38,7 @@ pass_on(p2pi_optimality *self, size_t from)
 
 /* The history is cleared because residuals replace the Newton steps. */
 static void
-postpone_matrix(p2pi_optimality *self)
+postpone_matrix(p2pi_checker *self)
 {
     self->matrix_due_at = RETRY_FACTOR * self->s->hops;
     self->s->history = (p2pi_check_history){ 0 };
@@ -49,7 +49,7 @@ postpone_matrix(p2pi_optimality *self)
  * the current version, so nodes that do this at the same time agree. Test: a_run_continues_without_its_matrix.
  */
 void
-p2pi_optimality_drop_matrix(p2pi_optimality *self)
+p2pi_checker_drop_matrix(p2pi_checker *self)
 {
     p2pi_precond_head *head = self->precond.head;
 
@@ -58,31 +58,31 @@ p2pi_optimality_drop_matrix(p2pi_optimality *self)
                   self->node->dim);
     head->asks_hessian = head->has_matrix = false;
     head->damping = 0;
-    p2pi_precond_seal(&self->precond, head->made + 1, head->round);
+    p2pi_precond_seal(&self->precond, head->timestamp + 1, head->round);
     postpone_matrix(self);
     pass_on(self, P2PI_NOBODY);
 }
 
 void
-p2pi_check_adopt_precond(p2pi_optimality *self, const void *bytes, size_t from)
+p2pi_check_adopt_precond(p2pi_checker *self, const void *bytes, size_t from)
 {
     const p2pi_precond_head head = head_in(bytes);
 
     if (head.asks_hessian && p2pi_check_reserve_matrix(self) != P2P_OK) {
         memmove(self->precond.head, bytes, p2pi_precond_bytes(self->node->dim, false));
-        p2pi_optimality_drop_matrix(self);
+        p2pi_checker_drop_matrix(self);
         return;
     }
-    if (self->precond.head->asks_hessian && !head.asks_hessian && head.made == self->precond.head->made + 1)
+    if (self->precond.head->asks_hessian && !head.asks_hessian && head.timestamp == self->precond.head->timestamp + 1)
         postpone_matrix(self); /* another node has dropped it */
     P2PI_ASSERT(p2pi_precond_length(self->node->dim, head) <= self->precond_capacity);
     memmove(self->precond.head, bytes, p2pi_precond_length(self->node->dim, head));
-    if (head.made != self->repair.terms.precond) /* a version named by a repair is sent only on request */
+    if (head.timestamp != self->repair.terms.precond) /* a version named by a repair is sent only on request */
         pass_on(self, from);
 }
 
 void
-p2pi_check_adopt_scales(p2pi_optimality *self, const void *bytes)
+p2pi_check_adopt_scales(p2pi_checker *self, const void *bytes)
 {
     const size_t len = p2pi_precond_bytes(self->node->dim, false);
     void *copy = malloc(len);
@@ -95,18 +95,19 @@ p2pi_check_adopt_scales(p2pi_optimality *self, const void *bytes)
     if (head->asks_hessian && p2pi_precond_is_valid(copy, self->node->dim, false) &&
         p2pi_precond_is_newer(*head, *self->precond.head)) {
         memcpy(self->precond.head, copy, len);
-        p2pi_optimality_drop_matrix(self);
+        p2pi_checker_drop_matrix(self);
     }
     free(copy);
 }
 
 /* The version is the time of the check, raised if necessary so that it exceeds the current version. */
 void
-p2pi_check_publish_precond(p2pi_optimality *self, const p2pi_precond *next)
+p2pi_check_publish_precond(p2pi_checker *self, const p2pi_precond *next)
 {
-    const uint64_t after_last = self->precond.head->made + 1;
+    const uint64_t after_last = self->precond.head->timestamp + 1;
 
-    p2pi_precond_seal(next, self->s->check.made > after_last ? self->s->check.made : after_last, self->node->round);
+    p2pi_precond_seal(next, self->s->check.timestamp > after_last ? self->s->check.timestamp : after_last,
+                      self->node->round);
     if (p2pi_precond_is_valid((const void *)next->head, next->dim, next->head->has_matrix))
         p2pi_check_adopt_precond(self, next->head, P2PI_NOBODY);
 }
@@ -117,7 +118,7 @@ p2pi_check_publish_precond(p2pi_optimality *self, const p2pi_precond *next)
  * Test: a_new_tree_gets_the_preconditioner_before_the_next_check.
  */
 void
-p2pi_check_review_tree(p2pi_optimality *self)
+p2pi_check_review_tree(p2pi_checker *self)
 {
     if (self->last_tree != self->node->tree.digest)
         pass_on(self, P2PI_NOBODY);
@@ -125,7 +126,7 @@ p2pi_check_review_tree(p2pi_optimality *self)
 }
 
 void
-p2pi_check_review_offer(p2pi_optimality *self, uint64_t now)
+p2pi_check_review_offer(p2pi_checker *self, uint64_t now)
 {
     if (self->offer.packet == NULL || self->offer.sent > now)
         return;
@@ -139,7 +140,7 @@ p2pi_check_review_offer(p2pi_optimality *self, uint64_t now)
  * earlier hop and then the lower neighbour index, so that the order of arrival does not matter.
  */
 static bool
-replaces_offer(const p2pi_optimality *self, p2pi_precond_head head, uint64_t sent, size_t from)
+replaces_offer(const p2pi_checker *self, p2pi_precond_head head, uint64_t sent, size_t from)
 {
     p2pi_precond_head offered;
 
@@ -158,7 +159,7 @@ replaces_offer(const p2pi_optimality *self, p2pi_precond_head head, uint64_t sen
  * Test: an_old_preconditioner_is_answered_with_the_new_one.
  */
 bool
-p2pi_check_take_precond(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_message *m)
+p2pi_check_take_precond(p2pi_checker *self, p2pi_node_message *message, const p2pi_check_message *m)
 {
     const bool has_matrix = (m->flags & P2PI_HAS_HESSIAN) != 0;
     const p2pi_packet *packet = message->packet;
@@ -178,7 +179,7 @@ p2pi_check_take_precond(p2pi_optimality *self, p2pi_node_message *message, const
         self->pending[message->from] |= P2PI_SENDS_PRECOND;
     if (!p2pi_precond_is_newer(head, *self->precond.head))
         return true;
-    if (!p2pi_takes_part(self->node, message->from) || head.made == self->repair.terms.precond)
+    if (!p2pi_edge_is_active(self->node, message->from) || head.timestamp == self->repair.terms.precond)
         p2pi_check_adopt_precond(self, bytes, message->from);
     else if (replaces_offer(self, head, m->sent, message->from)) {
         p2pi_packet_release(self->node, &self->offer.packet);
@@ -192,8 +193,8 @@ p2pi_check_take_precond(p2pi_optimality *self, p2pi_node_message *message, const
 }
 
 const p2pi_precond *
-p2pi_optimality_precond(const p2pi_optimality *self)
+p2pi_checker_precond(const p2pi_checker *self)
 {
-    return self != NULL && (self->flags & P2PI_CHECKS_CYCLES) && self->precond.head->cycle != 0 ? &self->precond
-                                                                                                : NULL;
+    return self != NULL && (self->flags & P2PI_CHECKS_CYCLES) && p2pi_precond_exists(&self->precond) ? &self->precond
+                                                                                                     : NULL;
 }

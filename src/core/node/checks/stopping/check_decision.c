@@ -32,7 +32,7 @@ enum { HURRY_DIVISOR = 8 };
  * second-order methods do.
  */
 double
-p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits)
+p2pi_check_next_delay(const p2pi_checker *self, uint64_t bits)
 {
     const double hops = (double)self->s->hops, batch = (double)self->node->values->batch;
     const double bytes =
@@ -51,14 +51,14 @@ p2pi_check_next_delay(const p2pi_optimality *self, uint64_t bits)
 
 /* Returns the hops for which this check has waited for absent sites. */
 static double
-hops_waited(const p2pi_optimality *self)
+hops_waited(const p2pi_checker *self)
 {
     return fmax((double)(self->s->hops - self->s->copied) - (double)p2pi_check_longest(self), 0);
 }
 
 /* Returns true if a repair delayed this check, so that its restart discards the rounds since (precond_update.c). */
 static bool
-discards_wait(const p2pi_optimality *self)
+discards_wait(const p2pi_checker *self)
 {
     return self->repair.is_open && (self->flags & P2PI_CHECKS_CYCLES);
 }
@@ -69,7 +69,7 @@ discards_wait(const p2pi_optimality *self)
  * Test: the_wait_for_an_absent_node_shortens_the_next_delay.
  */
 double
-p2pi_check_delay_after(const p2pi_optimality *self, uint64_t bits)
+p2pi_check_delay_after(const p2pi_checker *self, uint64_t bits)
 {
     const double delay = p2pi_check_next_delay(self, bits);
 
@@ -83,13 +83,13 @@ p2pi_check_delay_after(const p2pi_optimality *self, uint64_t bits)
  * Test: a_large_table_hurries_for_a_bound_that_it_does_not_report_yet.
  */
 static bool
-records_bound(const p2pi_optimality *self)
+records_bound(const p2pi_checker *self)
 {
     const bool has_bound = p2pi_evidence_has_bound(self->problem, &self->s->evidence);
 
     if (p2pi_evidence_has_gap(self->problem, &self->s->evidence)) /* a duality gap is linear in the speed */
         return false;
-    return self->s->found.measure == P2P_MEASURE_BOUND || (has_bound && (self->flags & P2PI_CHECKS_WAIT));
+    return self->s->found.measure == P2P_MEASURE_BOUND || (has_bound && (self->flags & P2PI_CHECKS_DELAY_CYCLES));
 }
 
 /*
@@ -97,7 +97,7 @@ records_bound(const p2pi_optimality *self)
  * check is brought forward only if the remaining countdown clearly exceeds the duration of a check.
  */
 bool
-p2pi_check_is_due_early(p2pi_optimality *self)
+p2pi_check_is_due_early(p2pi_checker *self)
 {
     p2pi_check_progress *s = self->s;
     const bool leads_start =
@@ -109,7 +109,7 @@ p2pi_check_is_due_early(p2pi_optimality *self)
 }
 
 bool
-p2pi_check_makes_no_progress(const p2pi_optimality *self)
+p2pi_check_makes_no_progress(const p2pi_checker *self)
 {
     return p2pi_check_is_hopeless(&self->s->history);
 }
@@ -120,7 +120,7 @@ p2pi_check_makes_no_progress(const p2pi_optimality *self)
  * Tests: test_a_hopeless_run_ends_early_with_its_optimality_measure, the_last_check_before_the_limit_ends_the_run.
  */
 static bool
-gives_up(const p2pi_optimality *self, double delay)
+gives_up(const p2pi_checker *self, double delay)
 {
     const double round = self->node->round, hops = delay + 2 * (double)p2pi_check_longest(self);
 
@@ -135,14 +135,14 @@ gives_up(const p2pi_optimality *self, double delay)
  * Test: a_check_without_a_result_is_repeated_before_the_limit.
  */
 static void
-discard(const p2pi_optimality *self, p2pi_judgement *j)
+discard(const p2pi_checker *self, p2pi_judgement *j)
 {
     if (gives_up(self, j->delay))
         j->delay = 0;
 }
 
 void
-p2pi_check_discard(const p2pi_optimality *self, uint64_t bits, p2pi_judgement *j)
+p2pi_check_discard(const p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
 {
     j->delay = self->kind->delay(self, bits);
     discard(self, j);
@@ -151,7 +151,7 @@ p2pi_check_discard(const p2pi_optimality *self, uint64_t bits, p2pi_judgement *j
 /* ---- the result */
 
 void
-p2pi_check_start_over(p2pi_optimality *self)
+p2pi_check_start_over(p2pi_checker *self)
 {
     self->origin = (double)self->s->hops - 1;
     self->s->history = (p2pi_check_history){ 0 };
@@ -161,7 +161,7 @@ p2pi_check_start_over(p2pi_optimality *self)
 }
 
 bool
-p2pi_optimality_meets_tolerance(const p2pi_optimality *self)
+p2pi_checker_meets_tolerance(const p2pi_checker *self)
 {
     return self != NULL && self->meets_tolerance && p2pi_check_is_root(self);
 }
@@ -172,7 +172,7 @@ p2pi_optimality_meets_tolerance(const p2pi_optimality *self)
  * accepted measure, because a criterion may accept one that is limited by noise.
  */
 static void
-write_result(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_judgement *j)
+write_result(const p2pi_checker *self, const p2pi_assessment *a, p2pi_judgement *j)
 {
     const p2pi_check_progress *s = self->s;
     p2pi_check_result *result = &j->result;
@@ -184,12 +184,12 @@ write_result(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_judgeme
         result->value = s->evidence.value / s->evidence.weight;
     if (p2pi_meets_goal(a)) {
         result->findings.goal = fmax(a->found.goal, a->measure_value);
-        result->flags = isnan(self->node->values->tolerance) ? P2PI_IS_PRECISE : 0;
+        result->flags = p2pi_has_auto_tolerance(self->node) ? P2PI_IS_PRECISE : 0;
     } else if (a->found.has_stalled == P2P_STALLED_BY_ROUNDING) {
-        result->flags = self->flags & P2PI_CHECKS_GIVE_UP ? P2PI_IS_LAST : 0;
+        result->flags = self->flags & P2PI_CHECKS_GIVE_UP ? P2PI_ENDS_RUN : 0;
     } else {
         result->findings.has_stalled = p2pi_check_has_stalled(&s->history);
-        result->flags = gives_up(self, j->delay) ? P2PI_IS_LAST : 0;
+        result->flags = gives_up(self, j->delay) ? P2PI_ENDS_RUN : 0;
     }
 }
 
@@ -202,7 +202,7 @@ write_result(const p2pi_optimality *self, const p2pi_assessment *a, p2pi_judgeme
  * Test: a_service_that_follows_a_change_has_not_stalled.
  */
 void
-p2pi_check_decide(p2pi_optimality *self, const p2pi_assessment *a, uint64_t bits, p2pi_judgement *j)
+p2pi_check_decide(p2pi_checker *self, const p2pi_assessment *a, uint64_t bits, p2pi_judgement *j)
 {
     const bool is_met = p2pi_meets_goal(a);
     const bool is_complete = p2pi_check_includes_enough(self->node, (size_t)self->s->terms);

@@ -1,5 +1,5 @@
 /*
- * Chooses when to run the next convergence check (optimality.h). All times and costs are in hops.
+ * Chooses when to run the next convergence check (checker.h). All times and costs are in hops.
  *
  * The delay is derived from the cost of a check and the recent optimality measures. With long vectors a check is so
  * expensive that the delay can exceed the rest of the run, so the root also monitors the speed of its iterate, which

@@ -28,18 +28,18 @@ p2pi_meets_goal(const p2pi_assessment *a)
 
 /* ---- criterion_NAME.c. Gradient sums must already be averaged. They return problem errors or P2P_ENOMEM */
 
-p2p_status p2pi_assess_local(p2pi_optimality *self, p2pi_assessment *a);
-p2p_status p2pi_assess_backward(p2pi_optimality *self, p2pi_assessment *a);
-p2p_status p2pi_assess_bound(p2pi_optimality *self, p2pi_assessment *a);
-p2p_status p2pi_assess_residual(p2pi_optimality *self, p2pi_assessment *a);
+p2p_status p2pi_assess_local(p2pi_checker *self, p2pi_assessment *a);
+p2p_status p2pi_assess_backward(p2pi_checker *self, p2pi_assessment *a);
+p2p_status p2pi_assess_bound(p2pi_checker *self, p2pi_assessment *a);
+p2p_status p2pi_assess_residual(p2pi_checker *self, p2pi_assessment *a);
 /** On entry, `a` holds the findings of p2pi_assess_bound or p2pi_assess_residual. */
-p2p_status p2pi_assess_newton(p2pi_optimality *self, p2pi_assessment *a);
+p2p_status p2pi_assess_newton(p2pi_checker *self, p2pi_assessment *a);
 /** Applies whichever of the previous three criteria suit the problem. */
-p2p_status p2pi_assess_gradient(p2pi_optimality *self, p2pi_assessment *a);
+p2p_status p2pi_assess_gradient(p2pi_checker *self, p2pi_assessment *a);
 
 /* ---- check_decision.c */
 
 /** Root only. Write the check's result and the delay before the next check to `j`. */
-void p2pi_check_decide(p2pi_optimality *self, const p2pi_assessment *a, uint64_t bits, p2pi_judgement *j);
+void p2pi_check_decide(p2pi_checker *self, const p2pi_assessment *a, uint64_t bits, p2pi_judgement *j);
 
 #endif

@@ -25,7 +25,7 @@ block_with(const p2p_problem *problem, size_t entry)
  * Test: one_unsolved_entry_of_a_game_is_no_stall.
  */
 p2p_status
-p2pi_assess_backward(p2pi_optimality *self, p2pi_assessment *a)
+p2pi_assess_backward(p2pi_checker *self, p2pi_assessment *a)
 {
     const p2p_view x = p2p_view_of(self->point), f = p2p_view_of(self->sum);
     const double *sizes = p2pi_game_probes_sizes(&self->game->probes, self->s->evidence.weight);

@@ -27,7 +27,7 @@ static const double MOVING_ENTRY = 1e-2, IDLE_DECREMENT = 1e-7;
  * Tests: test_a_minimisation_discounts_the_offset, test_a_warm_start_costs_less.
  */
 static bool
-is_at_noise(const p2pi_optimality *self, const p2pi_assessment *a)
+is_at_noise(const p2pi_checker *self, const p2pi_assessment *a)
 {
     if (a->estimate.is_at_noise)
         return self->s->history.since > 0 || a->estimate.progress <= STEP_ROUNDINGS * DBL_EPSILON;
@@ -43,7 +43,7 @@ is_at_noise(const p2pi_optimality *self, const p2pi_assessment *a)
  * Test: test_a_minimisation_discounts_the_offset.
  */
 static void
-discount_offset(p2pi_optimality *self, p2pi_assessment *a)
+discount_offset(p2pi_checker *self, p2pi_assessment *a)
 {
     const double goal = p2pi_check_tolerance_or(self, a->found.goal);
     const double share = p2pi_check_span_share(self, fmin(goal, a->found.goal));
@@ -57,7 +57,7 @@ discount_offset(p2pi_optimality *self, p2pi_assessment *a)
 
 /* Report a point as stationary if this measure meets both the goal and a given tolerance. */
 static void
-accept_if_below(const p2pi_optimality *self, double measure, double goal, p2pi_assessment *a)
+accept_if_below(const p2pi_checker *self, double measure, double goal, p2pi_assessment *a)
 {
     goal = fmin(goal, self->node->values->tolerance);
     if (!(measure <= goal))
@@ -77,7 +77,7 @@ accept_if_below(const p2pi_optimality *self, double measure, double goal, p2pi_a
  * Test: test_separable_data_end_promptly.
  */
 static void
-accept_separation(const p2pi_optimality *self, p2pi_assessment *a)
+accept_separation(const p2pi_checker *self, p2pi_assessment *a)
 {
     const p2pi_newton_result *e = &a->estimate;
     const double goal = p2pi_residual_goal(self->problem);
@@ -94,7 +94,7 @@ accept_separation(const p2pi_optimality *self, p2pi_assessment *a)
  * curvature was measured, try the Newton estimate. A success without a bound is then corrected for any offset in x.
  */
 p2p_status
-p2pi_assess_gradient(p2pi_optimality *self, p2pi_assessment *a)
+p2pi_assess_gradient(p2pi_checker *self, p2pi_assessment *a)
 {
     if (p2pi_evidence_has_bound(self->problem, &self->s->evidence))
         P2P_TRY(p2pi_assess_bound(self, a));

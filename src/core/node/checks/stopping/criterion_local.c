@@ -13,7 +13,7 @@
  * Test: test_a_budget_that_needs_an_absent_node_gives_only_a_warning.
  */
 static p2p_status
-check_budgets(p2pi_optimality *self)
+check_budgets(p2pi_checker *self)
 {
     const p2p_status st = p2pi_local_feasibility(self->problem, self->point.data, &self->s->evidence, self->sum.data);
 
@@ -27,7 +27,7 @@ check_budgets(p2pi_optimality *self)
 }
 
 p2p_status
-p2pi_assess_local(p2pi_optimality *self, p2pi_assessment *a)
+p2pi_assess_local(p2pi_checker *self, p2pi_assessment *a)
 {
     const p2pi_bound b = p2pi_local_bound(&self->s->evidence);
 

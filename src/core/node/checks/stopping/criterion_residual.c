@@ -32,7 +32,7 @@ find_unsolved(const p2pi_largest_residual *r, double goal, p2pi_findings *found)
  * Test: test_floats_within_a_program_with_constants_converge.
  */
 static bool
-has_stalled_close(const p2pi_optimality *self, const p2pi_assessment *a)
+has_stalled_close(const p2pi_checker *self, const p2pi_assessment *a)
 {
     return p2pi_check_sums_prefer_curvature(&self->sums) && p2pi_check_has_stalled(&self->s->history) &&
            a->measure_value <= sqrt(p2pi_residual_goal(self->problem));
@@ -44,7 +44,7 @@ has_stalled_close(const p2pi_optimality *self, const p2pi_assessment *a)
  * Test: test_a_small_residual_is_no_success.
  */
 static void
-doubt_residual(p2pi_optimality *self, p2pi_assessment *a)
+doubt_residual(p2pi_checker *self, p2pi_assessment *a)
 {
     if (!p2pi_check_sums_prefer_curvature(&self->sums)) {
         a->found.measure = P2P_MEASURE_GRADIENT;
@@ -58,10 +58,10 @@ doubt_residual(p2pi_optimality *self, p2pi_assessment *a)
 
 /*
  * The residual may end the run only if no entry is unsolved and it is at most `loosest`, the limit that no tolerance
- * can relax. doubt_residual applies only to a minimisation without a ball or a user-defined prox (p2pi_has_limits).
+ * can relax. doubt_residual applies only to a minimisation without a ball or a user-defined prox (p2pi_is_preconditionable_minimisation).
  */
 p2p_status
-p2pi_assess_residual(p2pi_optimality *self, p2pi_assessment *a)
+p2pi_assess_residual(p2pi_checker *self, p2pi_assessment *a)
 {
     const double loosest = p2pi_check_sums_goal(&self->sums, INFINITY);
     p2pi_residual r;
@@ -75,7 +75,7 @@ p2pi_assess_residual(p2pi_optimality *self, p2pi_assessment *a)
     p2pi_check_note_progress(self, r.of_blocks.value, a->goal);
     if (a->found.unsolved == 0 && r.of_blocks.value <= loosest)
         a->measure_value = a->found.measure_value;
-    if (p2pi_has_limits(self->problem) && (p2pi_meets_goal(a) || has_stalled_close(self, a)))
+    if (p2pi_is_preconditionable_minimisation(self->problem) && (p2pi_meets_goal(a) || has_stalled_close(self, a)))
         doubt_residual(self, a);
     return P2P_OK;
 }

@@ -16,9 +16,8 @@
  * PROTOCOL.md: "Shutdown" and "Convergence checks".
  * Tests: the_end_carries_the_model, a_check_starts_again_if_a_node_returns_with_other_data.
  *
- * `made` identifies a check. The *grace period* (node->grace) is the time for which a failed node stays in the tree
- * so that it can return. p2pi_check_is_last marks the final check of a run with noisy gradients, whereas the result
- * flag P2PI_IS_LAST ends any run, even if it misses the tolerance.
+ * `timestamp` identifies a check. The *grace period* (node->grace) is the time for which a failed node stays in the tree
+ * so that it can return.
  */
 #include "core/node/checks/check_state.h"
 #include "core/problem/evaluation.h"
@@ -48,7 +47,7 @@ p2pi_check_includes_enough(const p2pi_node_state *node, size_t nodes)
 
 /* The first comparison holds if a check met the tolerance with too few nodes, and the graph has not changed since. */
 bool
-p2pi_optimality_awaits_return(const p2pi_optimality *self)
+p2pi_checker_awaits_return(const p2pi_checker *self)
 {
     if (self == NULL || !p2pi_check_is_root(self))
         return false;
@@ -58,7 +57,7 @@ p2pi_optimality_awaits_return(const p2pi_optimality *self)
 
 /* With the tolerance auto (NaN), the root decides and sets P2PI_IS_PRECISE. */
 static bool
-meets_tolerance(const p2pi_optimality *self, const p2pi_check_result *result)
+meets_tolerance(const p2pi_checker *self, const p2pi_check_result *result)
 {
     const double tolerance = self->node->values->tolerance;
 
@@ -68,9 +67,9 @@ meets_tolerance(const p2pi_optimality *self, const p2pi_check_result *result)
 }
 
 bool
-p2pi_check_ends_run(const p2pi_optimality *self, const p2pi_check_result *result)
+p2pi_check_ends_run(const p2pi_checker *self, const p2pi_check_result *result)
 {
-    return !self->node->values->is_service && (meets_tolerance(self, result) || (result->flags & P2PI_IS_LAST));
+    return !self->node->values->is_service && (meets_tolerance(self, result) || (result->flags & P2PI_ENDS_RUN));
 }
 
 /* ---- data digests */
@@ -82,11 +81,11 @@ p2pi_check_ends_run(const p2pi_optimality *self, const p2pi_check_result *result
  * Test: a_check_starts_again_if_a_node_returns_without_its_data_digest.
  */
 static bool
-may_have_counted(const p2pi_optimality *self)
+may_have_counted(const p2pi_checker *self)
 {
     if (p2pi_check_is_repairing(self, self->s->check) && p2pi_rank_set_has(self->repair.sites, self->node->rank))
         return true;
-    return self->present.lacks_start && self->data_digest.made == 0;
+    return self->present.lacks_start && self->data_digest.timestamp == 0;
 }
 
 /*
@@ -95,18 +94,18 @@ may_have_counted(const p2pi_optimality *self)
  * or if the site may have contributed but that digest is lost.
  */
 void
-p2pi_check_make_data_digest(p2pi_optimality *self)
+p2pi_check_make_data_digest(p2pi_checker *self)
 {
-    const uint64_t made = self->s->check.made;
+    const uint64_t timestamp = self->s->check.timestamp;
 
-    if (self->node->grace == 0)
+    if (!p2pi_has_grace_period(self->node))
         return;
-    const p2pi_check_data_digest *earlier = p2pi_check_find_data_digest(self, made);
+    const p2pi_check_data_digest *earlier = p2pi_check_find_data_digest(self, timestamp);
     const uint32_t gradient = p2pi_check_digest(p2p_view_of(self->sums.own));
 
-    if (earlier != NULL ? earlier->gradient != gradient : may_have_counted(self))
-        self->outdated = made;
-    self->data_digest = (p2pi_check_data_digest){ made, gradient };
+    if (earlier != NULL ? earlier->gradient_digest != gradient : may_have_counted(self))
+        self->outdated = timestamp;
+    self->data_digest = (p2pi_check_data_digest){ timestamp, gradient };
     p2pi_check_keep_data_digest(self, self->data_digest);
     for (size_t i = 0; i < self->node->near.degree; i++)
         self->pending[i] |= P2PI_SENDS_DATA_DIGESTS;
@@ -114,24 +113,24 @@ p2pi_check_make_data_digest(p2pi_optimality *self)
 
 /* Send neighbour i this site's digest, the digest held on its behalf, and the newest outdated check. */
 void
-p2pi_check_send_data_digests(p2pi_optimality *self, size_t i, size_t hop)
+p2pi_check_send_data_digests(p2pi_checker *self, size_t i, size_t hop)
 {
     p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_DATA_DIGESTS, hop);
 
     m.of_sender = self->data_digest;
     m.of_receiver = self->of[i].data_digest;
     m.outdated = self->outdated;
-    if (m.of_sender.made > 0 || m.of_receiver.made > 0 || m.outdated > 0)
+    if (m.of_sender.timestamp > 0 || m.of_receiver.timestamp > 0 || m.outdated > 0)
         p2pi_check_send(self, i, &m);
 }
 
 /* Returns true if g, the gradient at the result's point, matches the stored digest, so the data are unchanged. */
 static bool
-matches_data_digest(p2pi_optimality *self, p2p_view g)
+matches_data_digest(p2pi_checker *self, p2p_view g)
 {
-    const p2pi_check_data_digest *data_digest = p2pi_check_find_data_digest(self, self->s->result.made);
+    const p2pi_check_data_digest *data_digest = p2pi_check_find_data_digest(self, self->s->result.timestamp);
 
-    return data_digest != NULL && p2pi_check_digest(g) == data_digest->gradient;
+    return data_digest != NULL && p2pi_check_digest(g) == data_digest->gradient_digest;
 }
 
 /* ---- results */
@@ -151,11 +150,12 @@ show_result(p2pi_check_progress *s)
 static bool
 holds_point_of(const p2pi_check_progress *s, const p2pi_check_result *result)
 {
-    return s->evaluated.point != 0 && result->made == s->evaluated.made && result->point == s->evaluated.point;
+    return s->evaluated.point_digest != 0 && result->timestamp == s->evaluated.timestamp &&
+           result->point_digest == s->evaluated.point_digest;
 }
 
 void
-p2pi_check_note_result(p2pi_optimality *self, const p2pi_check_result *result)
+p2pi_check_note_result(p2pi_checker *self, const p2pi_check_result *result)
 {
     p2pi_check_progress *s = self->s;
 
@@ -173,7 +173,7 @@ p2pi_check_note_result(p2pi_optimality *self, const p2pi_check_result *result)
  * Test: the_end_does_not_overtake_the_news_of_other_data.
  */
 static void
-spread_end(p2pi_optimality *self)
+spread_end(p2pi_checker *self)
 {
     for (size_t i = 0; i < self->node->near.degree; i++)
         self->pending[i] = (self->pending[i] & P2PI_SENDS_DATA_DIGESTS) | P2PI_SENDS_WAVE;
@@ -181,7 +181,7 @@ spread_end(p2pi_optimality *self)
 
 /* Abandon the current check and forward END to all neighbours. The node stops after `countdown` hops. */
 static void
-adopt_end(p2pi_optimality *self, const p2pi_check_result *result, uint32_t countdown)
+adopt_end(p2pi_checker *self, const p2pi_check_result *result, uint32_t countdown)
 {
     P2PI_ASSERT(self->s->wave != P2PI_WAVE_END);
     p2pi_check_note_result(self, result);
@@ -197,17 +197,17 @@ adopt_end(p2pi_optimality *self, const p2pi_check_result *result, uint32_t count
  * scores. A countdown of one diameter lets END reach every node in time.
  */
 void
-p2pi_check_begin_end(p2pi_optimality *self, const p2pi_check_result *result)
+p2pi_check_begin_end(p2pi_checker *self, const p2pi_check_result *result)
 {
     P2PI_ASSERT(self->s->wave == P2PI_WAVE_GRADIENTS && !self->node->values->is_service);
-    if (!p2pi_check_is_last(self))
+    if (!p2pi_check_is_final(self))
         memset(self->missing, 0, p2pi_rank_set_bytes(self->node));
     p2pi_rank_set_join(self->node, self->missing, self->node->tree.missing);
     adopt_end(self, result, self->node->graph.diameter);
 }
 
 static void
-accept_point(p2pi_optimality *self)
+accept_point(p2pi_checker *self)
 {
     self->s->has_point = true;
     show_result(self->s);
@@ -219,20 +219,20 @@ accept_point(p2pi_optimality *self)
  * Test: test_a_program_that_returns_after_the_verdict.
  */
 static void
-ask_to_confirm(p2pi_optimality *self)
+ask_to_confirm(p2pi_checker *self)
 {
     self->s->has_point = false;
     self->request = P2PI_CONFIRM_DUE;
 }
 
 bool
-p2pi_optimality_must_confirm(const p2pi_optimality *self)
+p2pi_checker_must_confirm(const p2pi_checker *self)
 {
     return self != NULL && (self->request == P2PI_CONFIRM_DUE || self->request == P2PI_CONFIRM_ASKED);
 }
 
 void
-p2pi_check_confirm(p2pi_optimality *self, p2p_view g)
+p2pi_check_confirm(p2pi_checker *self, p2p_view g)
 {
     self->request = P2PI_NO_REQUEST;
     if (matches_data_digest(self, g))
@@ -241,9 +241,9 @@ p2pi_check_confirm(p2pi_optimality *self, p2p_view g)
 
 /* No comparison is needed if the result excludes this site, or for the final check, which certifies nothing. */
 static bool
-needs_data_digest(const p2pi_optimality *self)
+needs_data_digest(const p2pi_checker *self)
 {
-    return !p2pi_check_is_last(self) && !p2pi_rank_set_has(self->missing, self->node->rank);
+    return !p2pi_check_is_final(self) && !p2pi_rank_set_has(self->missing, self->node->rank);
 }
 
 /*
@@ -252,14 +252,14 @@ needs_data_digest(const p2pi_optimality *self)
  * Test: the_end_carries_the_model.
  */
 static p2p_status
-take_point(p2pi_optimality *self)
+take_point(p2pi_checker *self)
 {
-    if (p2pi_check_digest(p2p_view_of(self->work)) != self->s->result.point)
+    if (p2pi_check_digest(p2p_view_of(self->work)) != self->s->result.point_digest)
         return P2P_OK;
     p2p_vec_copy(self->point, p2p_view_of(self->work));
     if (!needs_data_digest(self))
         accept_point(self);
-    else if (self->flags & P2PI_CHECKS_ASK)
+    else if (self->flags & P2PI_CHECKS_APP_LOOP)
         ask_to_confirm(self);
     else {
         P2P_TRY(p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->point), NULL, 0, self->gradient));
@@ -275,26 +275,26 @@ take_point(p2pi_optimality *self)
  * Test: an_end_that_is_delayed_by_an_outage_costs_no_verdict.
  */
 bool
-p2pi_check_is_stale_end(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+p2pi_check_is_stale_end(const p2pi_checker *self, size_t i, const p2pi_check_message *m)
 {
-    const bool sender_lingers = self->node->grace > 0 && meets_tolerance(self, &m->result);
+    const bool sender_lingers = p2pi_has_grace_period(self->node) && meets_tolerance(self, &m->result);
     const bool lacks_point = !(m->flags & P2PI_HAS_POINT) && !holds_point_of(self->s, &m->result);
 
-    return sender_lingers && lacks_point && !p2pi_takes_part(self->node, i);
+    return sender_lingers && lacks_point && !p2pi_edge_is_active(self->node, i);
 }
 
 bool
-p2pi_optimality_awaits_point(const p2pi_optimality *self, size_t i)
+p2pi_checker_awaits_point(const p2pi_checker *self, size_t i)
 {
     return self != NULL && self->of[i].sent_stale_end && self->s->wave != P2PI_WAVE_END;
 }
 
 /* The first END fixes the result. A later one can still supply the point, if this node lacks it. */
 p2p_status
-p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2pi_packet *packet)
+p2pi_check_take_end(p2pi_checker *self, const p2pi_check_message *m, const p2pi_packet *packet)
 {
     const size_t bytes = p2pi_rank_set_bytes(self->node);
-    const bool has_data_digests = self->node->grace > 0 && !p2pi_check_is_last(self);
+    const bool has_data_digests = p2pi_has_grace_period(self->node) && !p2pi_check_is_final(self);
     /* an application-driven loop that just rejoined */
     const bool owes_gradient = self->sums.need == P2PI_NEEDS_POINT;
 
@@ -308,14 +308,14 @@ p2pi_check_take_end(p2pi_optimality *self, const p2pi_check_message *m, const p2
         if (has_data_digests && owes_gradient && self->s->has_point && needs_data_digest(self))
             ask_to_confirm(self);
     }
-    if (self->s->has_point || p2pi_optimality_must_confirm(self) || !(m->flags & P2PI_HAS_POINT))
+    if (self->s->has_point || p2pi_checker_must_confirm(self) || !(m->flags & P2PI_HAS_POINT))
         return P2P_OK;
     /* Without digests, the node cannot verify that a point it never evaluated holds for its data. */
-    return has_data_digests || p2pi_check_is_last(self) ? take_point(self) : P2P_OK;
+    return has_data_digests || p2pi_check_is_final(self) ? take_point(self) : P2P_OK;
 }
 
 static bool
-result_lacks(const p2pi_optimality *self, size_t i)
+result_lacks(const p2pi_checker *self, size_t i)
 {
     return p2pi_rank_set_has(self->missing, self->node->near.peers[i]);
 }
@@ -327,9 +327,9 @@ result_lacks(const p2pi_optimality *self, size_t i)
  * Test: a_minority_does_not_end_the_other_nodes.
  */
 bool
-p2pi_optimality_ends_apart(const p2pi_optimality *self, size_t i)
+p2pi_checker_ends_apart(const p2pi_checker *self, size_t i)
 {
-    if (self == NULL || self->s->wave != P2PI_WAVE_END || p2pi_check_is_last(self))
+    if (self == NULL || self->s->wave != P2PI_WAVE_END || p2pi_check_is_final(self))
         return false;
     return result_lacks(self, i) && 2 * (size_t)self->s->result.nodes <= p2pi_seats_members(self->node->swarm);
 }
@@ -340,10 +340,11 @@ p2pi_optimality_ends_apart(const p2pi_optimality *self, size_t i)
  * Tests: the_end_carries_the_model, the_model_of_a_majority_reaches_all_sites_that_it_lacks.
  */
 static bool
-may_lack_point(const p2pi_optimality *self, size_t i)
+may_lack_point(const p2pi_checker *self, size_t i)
 {
     const p2pi_node_edge *edge = &self->node->edges[i];
-    const bool has_moved_on = self->repair.terms.number > 0 || self->s->evaluated.made != self->s->result.made;
+    const bool has_moved_on =
+        self->repair.terms.number > 0 || self->s->evaluated.timestamp != self->s->result.timestamp;
 
     return result_lacks(self, i) || has_moved_on || edge->restored > 0 || edge->state != P2PI_LIVE;
 }
@@ -353,12 +354,12 @@ may_lack_point(const p2pi_optimality *self, size_t i)
  * a grace period or the final check), a neighbour that may lack the point also receives it and the data digests.
  */
 void
-p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop)
+p2pi_check_send_end(p2pi_checker *self, size_t i, size_t hop)
 {
     p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_END, hop);
-    const bool serves_returns = self->node->grace > 0 || self->node->rejoins_late;
+    const bool serves_returns = p2pi_has_grace_period(self->node) || self->node->rejoins_late;
 
-    if (p2pi_optimality_ends_apart(self, i))
+    if (p2pi_checker_ends_apart(self, i))
         return;
     if (self->s->has_point && serves_returns && may_lack_point(self, i)) {
         m.flags = P2PI_HAS_POINT;
@@ -368,7 +369,7 @@ p2pi_check_send_end(p2pi_optimality *self, size_t i, size_t hop)
 }
 
 void
-p2pi_optimality_repeat_end(p2pi_optimality *self, size_t i)
+p2pi_checker_repeat_end(p2pi_checker *self, size_t i)
 {
     p2pi_check_send_end(self, i, 0);
 }
@@ -380,7 +381,7 @@ p2pi_optimality_repeat_end(p2pi_optimality *self, size_t i)
  * Test: an_end_gives_no_verdict_after_a_return_with_other_data.
  */
 p2pi_verdict
-p2pi_optimality_verdict(const p2pi_optimality *self)
+p2pi_checker_verdict(const p2pi_checker *self)
 {
     p2pi_verdict v = { .bound = NAN, .value = NAN };
 
@@ -391,14 +392,14 @@ p2pi_optimality_verdict(const p2pi_optimality *self)
     v.point = p2p_view_of(p2pi_check_is_local(self) ? self->local.x : self->point);
     v.found = self->s->found;
     if (self->s->result.findings.measure != P2P_MEASURE_NONE)
-        v.check = self->s->result.made;
-    if (self->s->wave != P2PI_WAVE_END || self->s->countdown > 0 || p2pi_optimality_must_confirm(self))
+        v.check = self->s->result.timestamp;
+    if (self->s->wave != P2PI_WAVE_END || self->s->countdown > 0 || p2pi_checker_must_confirm(self))
         return v;
-    if (!self->s->has_point || p2pi_check_is_outdated(self, self->s->result.made)) {
+    if (!self->s->has_point || p2pi_check_is_outdated(self, self->s->result.timestamp)) {
         v.end = P2P_END_STOPPED;
         return v;
     }
-    if (p2pi_check_is_last(self))
+    if (p2pi_check_is_final(self))
         v.nodes = self->s->result.nodes;
     v.missing = self->missing;
     v.end = P2P_END_ROUNDS;
@@ -412,35 +413,35 @@ p2pi_optimality_verdict(const p2pi_optimality *self)
 
 /* A node that has just restarted may lack the preconditioner, and then cannot list the growing entries. */
 void
-p2pi_optimality_describe_game(const p2pi_optimality *self, p2p_verdict *out)
+p2pi_checker_describe_game(const p2pi_checker *self, p2p_verdict *out)
 {
     const uint32_t most = sizeof out->growing / sizeof *out->growing;
 
     if (self == NULL)
         return;
     out->has_newton_restart = self->game != NULL && self->game->s->has_newton_restart;
-    if (!p2pi_optimality_verdict(self).has_ray || out->measure == P2P_MEASURE_NONE)
+    if (!p2pi_checker_verdict(self).has_ray || out->measure == P2P_MEASURE_NONE)
         return;
     out->has_ray = 1;
-    if (self->game != NULL && self->precond.head->cycle != 0)
+    if (self->game != NULL && p2pi_precond_exists(&self->precond))
         out->growing_count = p2pi_game_ray_entries(self->problem, &self->precond, out->growing, most);
 }
 
 const p2pi_scores *
-p2pi_optimality_scores(const p2pi_optimality *self)
+p2pi_checker_scores(const p2pi_checker *self)
 {
-    return p2pi_optimality_verdict(self).end == P2P_END_ROUNDS ? &self->scores.sums : NULL;
+    return p2pi_checker_verdict(self).end == P2P_END_ROUNDS ? &self->scores.sums : NULL;
 }
 
 /* START passes only between nodes with the same tree, so the current tree is the one that its result refers to. */
 p2pi_verdict
-p2pi_optimality_interim(const p2pi_optimality *self)
+p2pi_checker_interim(const p2pi_checker *self)
 {
     const p2pi_check_progress *s = self->s;
-    p2pi_verdict v = p2pi_optimality_verdict(self);
+    p2pi_verdict v = p2pi_checker_verdict(self);
 
     if (s->wave != P2PI_WAVE_START || !s->has_point || s->evaluated.tree != self->node->tree.digest ||
-        p2pi_check_is_outdated(self, s->result.made))
+        p2pi_check_is_outdated(self, s->result.timestamp))
         v.check = 0;
     v.missing = self->node->tree.missing;
     v.end = meets_tolerance(self, &s->result) ? P2P_END_TOLERANCE : P2P_END_ROUNDS;

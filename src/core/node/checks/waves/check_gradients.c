@@ -3,19 +3,19 @@
  * all at once. With an application-driven loop it requests them one at a time between rounds, by reverse
  * communication (p2pi_check_request).
  *
- * P2PI_CHECKS_ASK marks such a loop. The gradient at the evaluation point also yields the *data digest*, a checksum
- * with which a restarted node *confirms* that the result in an END holds for its current data (check_end.c).
+ * The gradient at the evaluation point also yields the *data digest*, a checksum with which a restarted node
+ * *confirms* that the result in an END holds for its current data (check_end.c).
  */
 #include "core/base/keep_alive.h"
 #include "core/node/checks/check_state.h"
 #include "core/problem/evaluation.h"
 
 p2p_status
-p2pi_check_compute_gradients(p2pi_optimality *self, p2p_view x)
+p2pi_check_compute_gradients(p2pi_checker *self, p2p_view x)
 {
     p2p_view at;
 
-    if (self->flags & P2PI_CHECKS_ASK)
+    if (self->flags & P2PI_CHECKS_APP_LOOP)
         return P2P_OK;
     while (self->sums.need != P2PI_NEEDS_NOTHING) {
         P2P_TRY(p2pi_check_sums_point(&self->sums, &at));
@@ -39,13 +39,13 @@ p2pi_check_compute_gradients(p2pi_optimality *self, p2p_view x)
  * Tests: test_programs_stay_in_step_during_the_checks, test_minibatches_at_one_node_end_the_checks.
  */
 p2pi_check_need
-p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p_status *status)
+p2pi_checker_need(p2pi_checker *self, p2p_view *point, p2p_status *status)
 {
     const p2pi_check_need need = self->sums.need;
-    const bool is_repairing = self->node->grace > 0 && self->repair.is_open;
+    const bool is_repairing = p2pi_has_grace_period(self->node) && self->repair.is_open;
     const uint64_t wait = self->kind->asks_in_step && !is_repairing ? 2 * (uint64_t)self->node->graph.diameter : 0;
 
-    if (p2pi_optimality_must_confirm(self)) {
+    if (p2pi_checker_must_confirm(self)) {
         self->request = P2PI_CONFIRM_ASKED;
         *point = p2p_view_of(self->point);
         return P2PI_NEEDS_POINT;
@@ -60,14 +60,14 @@ p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p_status *status)
 }
 
 double *
-p2pi_optimality_wanted_value(p2pi_optimality *self)
+p2pi_checker_wanted_value(p2pi_checker *self)
 {
     return self->sums.need == P2PI_NEEDS_POINT ? &self->sums.given_value : NULL;
 }
 
 /* Ignore a gradient whose request has become obsolete, because a new point, a new check or END has arrived since. */
 p2p_status
-p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x)
+p2pi_checker_gradient(p2pi_checker *self, p2p_view g, p2p_view x)
 {
     const p2pi_check_need need = self->sums.need;
 
@@ -85,7 +85,7 @@ p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x)
 }
 
 bool
-p2pi_optimality_is_random(const p2pi_optimality *self)
+p2pi_checker_is_random(const p2pi_checker *self)
 {
     return self->sums.is_random;
 }

@@ -38,8 +38,8 @@ write_result(p2pi_writer *w, const p2pi_check_result *p)
 {
     const p2pi_findings *f = &p->findings;
 
-    write_time(w, p->made);
-    p2pi_write_uint(w, p->point, 4);
+    write_time(w, p->timestamp);
+    p2pi_write_uint(w, p->point_digest, 4);
     p2pi_write_double(w, p->bound);
     p2pi_write_double(w, p->value);
     p2pi_write_varint(w, p->nodes);
@@ -58,12 +58,13 @@ read_result(p2pi_reader *r, p2pi_check_result *p)
 {
     p2pi_findings *f = &p->findings;
 
-    p->made = read_time(r);
-    p->point = p2pi_read_uint(r, 4);
+    p->timestamp = read_time(r);
+    p->point_digest = p2pi_read_uint(r, 4);
     p->bound = p2pi_read_double(r);
     p->value = p2pi_read_double(r);
     p->nodes = read_number(r);
-    p->flags = (uint32_t)p2pi_read_varint(r, P2PI_IS_PRECISE | P2PI_IS_LAST | P2PI_HAS_RAY | P2PI_HAS_NEWTON_RESTART);
+    p->flags =
+        (uint32_t)p2pi_read_varint(r, P2PI_IS_PRECISE | P2PI_ENDS_RUN | P2PI_HAS_RAY | P2PI_HAS_NEWTON_RESTART);
     f->measure_value = p2pi_read_double(r);
     f->goal = p2pi_read_double(r);
     f->duality_gap = p2pi_read_double(r);
@@ -77,15 +78,15 @@ read_result(p2pi_reader *r, p2pi_check_result *p)
 static void
 write_data_digest(p2pi_writer *w, p2pi_check_data_digest data_digest)
 {
-    write_time(w, data_digest.made);
-    p2pi_write_uint(w, data_digest.gradient, 4);
+    write_time(w, data_digest.timestamp);
+    p2pi_write_uint(w, data_digest.gradient_digest, 4);
 }
 
 static void
 read_data_digest(p2pi_reader *r, p2pi_check_data_digest *data_digest)
 {
-    data_digest->made = read_time(r);
-    data_digest->gradient = (uint32_t)p2pi_read_uint(r, 4);
+    data_digest->timestamp = read_time(r);
+    data_digest->gradient_digest = (uint32_t)p2pi_read_uint(r, 4);
 }
 
 static void
@@ -166,8 +167,8 @@ p2pi_check_message_write(uint8_t out[P2PI_CHECK_MESSAGE_MAX], const p2pi_check_m
     p2pi_write_varint(&w, m->flags);
     write_time(&w, m->sent);
     p2pi_write_uint(&w, m->check.tree, 8);
-    write_time(&w, m->check.made);
-    p2pi_write_uint(&w, m->check.point, 4);
+    write_time(&w, m->check.timestamp);
+    p2pi_write_uint(&w, m->check.point_digest, 4);
     if (m->flags & P2PI_NAMES_POINT)
         p2pi_write_uint(&w, m->point_of_sender, 4);
     if (p2pi_check_has_reference(m)) {
@@ -199,8 +200,8 @@ read_wave(p2pi_reader *r, p2pi_check_message *out)
                                                    P2PI_HAS_SLOPES | P2PI_SKETCHES | P2PI_NAMES_POINT);
     out->sent = read_time(r);
     out->check.tree = p2pi_read_uint(r, 8);
-    out->check.made = read_time(r);
-    out->check.point = p2pi_read_uint(r, 4);
+    out->check.timestamp = read_time(r);
+    out->check.point_digest = p2pi_read_uint(r, 4);
     if (out->flags & P2PI_NAMES_POINT)
         out->point_of_sender = (uint32_t)p2pi_read_uint(r, 4);
     if (p2pi_check_has_reference(out)) {

@@ -1,5 +1,5 @@
 /*
- * Wire format of the header of a CHECK message (optimality.h). Only the fields that the wave needs are sent. Integers
+ * Wire format of the header of a CHECK message (checker.h). Only the fields that the wave needs are sent. Integers
  * other than digests use LEB128, and a time is encoded as a round and a hop. Every header starts with the wave and,
  * except in DATA_DIGESTS, with flags, sent and check.
  *
@@ -61,43 +61,43 @@ typedef struct {
     uint32_t lease_until; /* last round of its lease; 0: no lease */
     uint32_t distance;    /* from the root to the sender */
     uint64_t number;      /* logical time of the repair, strictly increasing; 0: the common tree is in use */
-    uint64_t precond;     /* `made` of its preconditioner */
+    uint64_t precond;     /* `timestamp` of its preconditioner */
 } p2pi_repair_terms;
 
 /** Flags of a result. */
 enum {
     P2PI_IS_PRECISE = 1,        /* it meets the tolerance auto */
-    P2PI_IS_LAST = 2,           /* it ends the run regardless */
+    P2PI_ENDS_RUN = 2,          /* it ends the run regardless */
     P2PI_HAS_RAY = 4,           /* the reason is a ray (game_ray.h) */
     P2PI_HAS_NEWTON_RESTART = 8 /* the run has restarted from a Newton point (newton_attempts.h) */
 };
 
 /** Identifies a check and its evaluation point. A logical time is 2^32 * round + hop. */
 typedef struct {
-    uint64_t tree;  /* digest of the common tree */
-    uint64_t made;  /* time at which the root started the check or chose a further point */
-    uint64_t point; /* 32-bit digest of the point; 0: not chosen yet */
-} p2pi_check_name;
+    uint64_t tree;         /* digest of the common tree */
+    uint64_t timestamp;    /* time at which the root started the check or chose a further point */
+    uint64_t point_digest; /* 32-bit digest of the point; 0: not chosen yet */
+} p2pi_check_id;
 
 typedef struct {
-    uint64_t made, point; /* as in p2pi_check_name */
-    double bound;         /* the optimality measure to which the tolerance applies; NaN: none */
-    double value;         /* f at the point */
-    uint32_t nodes;       /* number of nodes whose data the sums include */
+    uint64_t timestamp, point_digest; /* as in p2pi_check_id */
+    double bound;                     /* the optimality measure to which the tolerance applies; NaN: none */
+    double value;                     /* f at the point */
+    uint32_t nodes;                   /* number of nodes whose data the sums include */
     uint32_t flags;
     p2pi_findings findings;
 } p2pi_check_result;
 
 /** Fingerprint of the data that a node contributed to a check (check_end.c). */
 typedef struct {
-    uint64_t made;     /* identifies the check; 0: none */
-    uint32_t gradient; /* digest of the local gradient at its point */
+    uint64_t timestamp;       /* identifies the check; 0: none */
+    uint32_t gradient_digest; /* digest of the local gradient at its point */
 } p2pi_check_data_digest;
 
 typedef struct {
     uint32_t wave, flags;
     uint64_t sent; /* logical time of sending */
-    p2pi_check_name check;
+    p2pi_check_id check;
     uint32_t point_of_sender; /* digest of the sender's evaluation point */
     uint32_t reference;       /* digest of the point against which the vector is delta-coded; 0: not coded */
     uint32_t bits;            /* significant bits of the rounded difference; 0: the vector is not rounded */
@@ -108,7 +108,7 @@ typedef struct {
     p2pi_sketch_order order;
     uint32_t sketch_bytes; /* length of the attached sketch or Jacobian */
     p2pi_check_data_digest of_sender, of_receiver;
-    uint64_t outdated; /* `made` of the newest check during which a node's data changed; 0: none */
+    uint64_t outdated; /* `timestamp` of the newest check during which a node's data changed; 0: none */
     p2pi_repair_terms repair;
     uint32_t repair_flags;
 } p2pi_check_message;

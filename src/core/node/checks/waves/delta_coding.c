@@ -24,7 +24,7 @@ typedef struct {
 } coded_part;
 
 static coded_part
-part_of(const p2pi_optimality *self, const p2pi_check_message *m, size_t start)
+part_of(const p2pi_checker *self, const p2pi_check_message *m, size_t start)
 {
     if (m->wave == P2PI_WAVE_PRECOND)
         return (coded_part){ start + sizeof(p2pi_precond_head), 2 * self->node->dim * sizeof(double) };
@@ -39,7 +39,7 @@ reference_of(const p2pi_check_message *m, p2p_vec point)
 }
 
 static p2pi_packet *
-new_packet(p2pi_optimality *self, size_t len, const void *payload)
+new_packet(p2pi_checker *self, size_t len, const void *payload)
 {
     const p2pi_header header = p2pi_outbox_header(self->outbox, P2PI_CHECK, self->node->round, len);
 
@@ -48,18 +48,18 @@ new_packet(p2pi_optimality *self, size_t len, const void *payload)
 
 /* Returns the size of the uncoded factor at the end of this message, or 0 if it has none. */
 static size_t
-factor_bytes(const p2pi_optimality *self, const p2pi_check_message *m)
+factor_bytes(const p2pi_checker *self, const p2pi_check_message *m)
 {
     const bool has_factor = m->wave == P2PI_WAVE_PRECOND && (m->flags & P2PI_HAS_HESSIAN);
 
-    return has_factor && self->node->dim <= P2PI_MATRIX_MOST ? p2pi_triangle(self->node->dim) * sizeof(double) : 0;
+    return has_factor && self->node->dim <= P2PI_MATRIX_DIM_MAX ? p2pi_triangle(self->node->dim) * sizeof(double) : 0;
 }
 
 /* ---- sending */
 
 /* The code is used only if it is strictly shorter, so that the receiver can tell the two forms apart by their length. */
 static void
-shorten_factor(p2pi_optimality *self, const p2pi_check_message *m, p2pi_packet **packet)
+shorten_factor(p2pi_checker *self, const p2pi_check_message *m, p2pi_packet **packet)
 {
     const size_t len = (*packet)->len - P2PI_HEADER_BYTES, bytes = factor_bytes(self, m);
     p2pi_packet *scratch = bytes > 0 ? new_packet(self, len, (*packet)->bytes + P2PI_HEADER_BYTES) : NULL;
@@ -83,7 +83,7 @@ shorten_factor(p2pi_optimality *self, const p2pi_check_message *m, p2pi_packet *
  * lossless for an unrounded vector. The gradient is coded against zero.
  */
 static uint8_t *
-write_code(const p2pi_optimality *self, const p2pi_check_message *m, p2p_vec point, uint8_t *out, const uint8_t *end)
+write_code(const p2pi_checker *self, const p2pi_check_message *m, p2p_vec point, uint8_t *out, const uint8_t *end)
 {
     const p2pi_difference_reference from = reference_of(m, point);
     const p2p_view origin = { self->precond.origin, self->precond.dim, P2P_F64 };
@@ -105,7 +105,7 @@ write_code(const p2pi_optimality *self, const p2pi_check_message *m, p2p_vec poi
  * Returns a copy of `whole` that is delta-coded against `point`, or NULL if coding does not pay or memory runs out.
  */
 static p2pi_packet *
-short_packet(p2pi_optimality *self, const p2pi_check_message *m, p2p_vec point, const p2pi_packet *whole)
+short_packet(p2pi_checker *self, const p2pi_check_message *m, p2p_vec point, const p2pi_packet *whole)
 {
     const uint8_t *given = whole->bytes + P2PI_HEADER_BYTES;
     const size_t len = whole->len - P2PI_HEADER_BYTES;
@@ -134,7 +134,7 @@ short_packet(p2pi_optimality *self, const p2pi_check_message *m, p2p_vec point, 
  * receives the new one. After sending POINT, we do not know which it holds until it tells us.
  */
 static void
-shorten_vectors(p2pi_optimality *self, size_t i, const p2pi_check_message *m, p2pi_packet **packet)
+shorten_vectors(p2pi_checker *self, size_t i, const p2pi_check_message *m, p2pi_packet **packet)
 {
     p2pi_check_message named = *m;
     p2pi_packet *shorter;
@@ -156,7 +156,7 @@ shorten_vectors(p2pi_optimality *self, size_t i, const p2pi_check_message *m, p2
 }
 
 void
-p2pi_check_shorten(p2pi_optimality *self, size_t i, const p2pi_check_message *m, p2pi_packet **packet)
+p2pi_check_shorten(p2pi_checker *self, size_t i, const p2pi_check_message *m, p2pi_packet **packet)
 {
     shorten_factor(self, m, packet);
     shorten_vectors(self, i, m, packet);
@@ -165,7 +165,7 @@ p2pi_check_shorten(p2pi_optimality *self, size_t i, const p2pi_check_message *m,
 /* ---- receiving */
 
 static p2pi_change
-replace_packet(p2pi_optimality *self, p2pi_node_message *message, p2pi_packet *whole)
+replace_packet(p2pi_checker *self, p2pi_node_message *message, p2pi_packet *whole)
 {
     p2pi_packet_release(self->node, &message->packet);
     message->packet = whole;
@@ -176,7 +176,7 @@ replace_packet(p2pi_optimality *self, p2pi_node_message *message, p2pi_packet *w
 
 /* The inverse of write_code. Returns the end of the code, or NULL if it is malformed. */
 static const uint8_t *
-read_code(const p2pi_optimality *self, const p2pi_check_message *m, const uint8_t *code, const uint8_t *end,
+read_code(const p2pi_checker *self, const p2pi_check_message *m, const uint8_t *code, const uint8_t *end,
           uint8_t *out)
 {
     const p2pi_difference_reference from = reference_of(m, self->point);
@@ -196,7 +196,7 @@ read_code(const p2pi_optimality *self, const p2pi_check_message *m, const uint8_
  * truncated. That is safe because it is never sent.
  */
 static p2pi_change
-expand(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_message *m, coded_part part)
+expand(p2pi_checker *self, p2pi_node_message *message, const p2pi_check_message *m, coded_part part)
 {
     const uint8_t *payload = message->packet->bytes + P2PI_HEADER_BYTES;
     const uint8_t *end = message->packet->bytes + message->packet->len;
@@ -223,7 +223,7 @@ expand(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_messa
  * Test: a_difference_from_another_point_is_ignored.
  */
 static p2pi_change
-expand_vectors(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_message *m, size_t start)
+expand_vectors(p2pi_checker *self, p2pi_node_message *message, const p2pi_check_message *m, size_t start)
 {
     if (!(m->flags & P2PI_NAMES_POINT) || !p2pi_check_sends_differences(self))
         return P2PI_NO_CHANGE;
@@ -239,7 +239,7 @@ expand_vectors(p2pi_optimality *self, p2pi_node_message *message, const p2pi_che
 
 /* Decode the factor of a PRECOND, if the packet is shorter than its uncoded form. `start` is the header length. */
 static p2pi_change
-expand_factor(p2pi_optimality *self, p2pi_node_message *message, const p2pi_check_message *m, size_t start)
+expand_factor(p2pi_checker *self, p2pi_node_message *message, const p2pi_check_message *m, size_t start)
 {
     const uint8_t *payload = message->packet->bytes + P2PI_HEADER_BYTES;
     const size_t len = message->packet->len - P2PI_HEADER_BYTES;
@@ -268,7 +268,7 @@ expand_factor(p2pi_optimality *self, p2pi_node_message *message, const p2pi_chec
 
 /* A message with an invalid header or length is left for p2pi_check_unpack to reject. */
 p2pi_change
-p2pi_check_expand(p2pi_optimality *self, p2pi_node_message *message)
+p2pi_check_expand(p2pi_checker *self, p2pi_node_message *message)
 {
     const size_t len = message->packet->len - P2PI_HEADER_BYTES;
     p2pi_check_message m;

@@ -19,7 +19,7 @@
  *
  * The *common tree* is the spanning tree that all nodes compute from the link states. A failed node stays in it for
  * the *grace period* (node->grace). A neighbour *takes part* if it is active in the current round, and may be
- * *reachable* even if it is not. Logical times such as `made`, `number` and `sent` have the round in their upper 32
+ * *reachable* even if it is not. Logical times such as `timestamp`, `number` and `sent` have the round in their upper 32
  * bits. P2PI_SENDS_NEWS covers the pending data digests (check_end.c) and the preconditioner.
  */
 #include "core/node/checks/check_state.h"
@@ -43,7 +43,7 @@ enum { PAUSE_MOST = 16 };
  * otherwise a lease that has expired at one node could be revived by another.
  */
 static uint32_t
-latest_round(const p2pi_optimality *self)
+latest_round(const p2pi_checker *self)
 {
     return MAX(self->node->round, self->repair.latest_round);
 }
@@ -52,7 +52,7 @@ latest_round(const p2pi_optimality *self)
  * Returns the expiry of a lease whose root next acts in `hops` hops. Counting hops as rounds errs on the late side.
  */
 static uint32_t
-round_after(const p2pi_optimality *self, uint64_t hops)
+round_after(const p2pi_checker *self, uint64_t hops)
 {
     return (uint32_t)MIN(latest_round(self) + hops + LEASE_CHECKS * p2pi_check_longest(self), UINT32_MAX);
 }
@@ -64,16 +64,16 @@ round_after(const p2pi_optimality *self, uint64_t hops)
  * Test: waves_that_circle_do_not_keep_a_failed_root_alive.
  */
 void
-p2pi_check_note_sign(p2pi_optimality *self)
+p2pi_check_note_sign(p2pi_checker *self)
 {
     /* POINT carries the same time as the START of its check, but must be ordered after it. */
-    const uint64_t wave = self->s->check.made + (self->s->wave == P2PI_WAVE_GRADIENTS);
+    const uint64_t wave = self->s->check.timestamp + (self->s->wave == P2PI_WAVE_GRADIENTS);
 
     if (wave <= self->repair.latest_wave && !p2pi_check_is_root(self))
         return;
     self->repair.latest_wave = MAX(self->repair.latest_wave, wave);
     self->repair.terms.lease_until = round_after(self, self->s->countdown);
-    /* The root is evidently alive, so undo p2pi_optimality_miss_root. */
+    /* The root is evidently alive, so undo p2pi_checker_miss_root. */
     if (self->repair.shortened.root == self->repair.terms.root)
         self->repair.shortened.lease_until = 0;
 }
@@ -83,7 +83,7 @@ p2pi_check_note_sign(p2pi_optimality *self)
  * lease that this node has shortened, so the shortened expiry takes precedence.
  */
 static bool
-is_valid(const p2pi_optimality *self, const p2pi_repair_terms *terms)
+is_valid(const p2pi_checker *self, const p2pi_repair_terms *terms)
 {
     const p2pi_repair_terms *cut = &self->repair.shortened;
     const bool is_cut = cut->lease_until > 0 && cut->root == terms->root && cut->number >= terms->number;
@@ -95,7 +95,7 @@ is_valid(const p2pi_optimality *self, const p2pi_repair_terms *terms)
 /* ---- sending */
 
 static bool
-has_repair_point(const p2pi_optimality *self)
+has_repair_point(const p2pi_checker *self)
 {
     return p2pi_check_is_in_progress(self) && self->s->wave == P2PI_WAVE_GRADIENTS &&
            p2pi_check_is_repairing(self, self->s->check);
@@ -106,9 +106,9 @@ has_repair_point(const p2pi_optimality *self)
  * to detect whether it has restarted with different data (check_end.c).
  */
 static uint32_t
-own_wants(const p2pi_optimality *self)
+own_wants(const p2pi_checker *self)
 {
-    const bool wants_precond = self->precond.dim > 0 && self->precond.head->made < self->repair.terms.precond;
+    const bool wants_precond = self->precond.dim > 0 && self->precond.head->timestamp < self->repair.terms.precond;
     const bool wants_point = self->repair.is_open && !has_repair_point(self);
 
     return (wants_precond ? P2PI_WANTS_PRECOND : 0) | (wants_point ? P2PI_WANTS_POINT : 0);
@@ -116,7 +116,7 @@ own_wants(const p2pi_optimality *self)
 
 /* Send the current repair to neighbour i if its lease is valid. The parent's copy registers this node as a child. */
 static void
-send_repair(p2pi_optimality *self, size_t i)
+send_repair(p2pi_checker *self, size_t i)
 {
     p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_REPAIR, 0);
 
@@ -126,7 +126,7 @@ send_repair(p2pi_optimality *self, size_t i)
     m.check = self->repair.check;
     m.check.tree = self->repair.tree;
     m.repair = self->repair.terms;
-    m.repair.precond = MAX(m.repair.precond, self->precond.head->made); /* a node that lacks it requests it */
+    m.repair.precond = MAX(m.repair.precond, self->precond.head->timestamp); /* a node that lacks it requests it */
     m.repair_flags = self->repair.is_open ? P2PI_IS_OPEN : 0;
     if (i == self->repair.parent)
         m.repair_flags |= P2PI_TO_PARENT | own_wants(self);
@@ -134,14 +134,14 @@ send_repair(p2pi_optimality *self, size_t i)
 }
 
 static void
-flood(p2pi_optimality *self)
+flood(p2pi_checker *self)
 {
     for (size_t i = 0; i < self->node->near.degree; i++)
         send_repair(self, i);
 }
 
 static void
-send_wave(p2pi_optimality *self, size_t i, uint32_t wave)
+send_wave(p2pi_checker *self, size_t i, uint32_t wave)
 {
     const p2pi_check_message m = p2pi_check_message_of(self, wave, 0);
 
@@ -155,7 +155,7 @@ send_wave(p2pi_optimality *self, size_t i, uint32_t wave)
  * sum. The point is resent even if the child's sum has arrived, because its data may have changed.
  */
 static void
-repeat_wave(p2pi_optimality *self, size_t i)
+repeat_wave(p2pi_checker *self, size_t i)
 {
     const bool has_point = self->s->wave == P2PI_WAVE_GRADIENTS && !self->repair.is_open;
 
@@ -166,7 +166,7 @@ repeat_wave(p2pi_optimality *self, size_t i)
 }
 
 static void
-set_child(p2pi_optimality *self, size_t i, bool is_child)
+set_child(p2pi_checker *self, size_t i, bool is_child)
 {
     if (self->of[i].is_child == is_child)
         return;
@@ -177,7 +177,7 @@ set_child(p2pi_optimality *self, size_t i, bool is_child)
 
 /* Returns the number of rounds that a flood needs to reach every node. */
 static uint32_t
-crossing(const p2pi_optimality *self)
+crossing(const p2pi_checker *self)
 {
     return self->node->graph.diameter + 1;
 }
@@ -188,7 +188,7 @@ crossing(const p2pi_optimality *self)
  * present.since is 0 for a node that has been present from the start.
  */
 void
-p2pi_check_review_repair(p2pi_optimality *self)
+p2pi_check_review_repair(p2pi_checker *self)
 {
     const p2pi_common_tree *tree = &self->node->tree;
     const bool is_new = self->present.since > 0 && self->node->round <= self->present.since + crossing(self);
@@ -213,7 +213,7 @@ p2pi_check_review_repair(p2pi_optimality *self)
  * interval grows with the time already waited, because an answer can take long on a slow link.
  */
 void
-p2pi_check_start_repair(p2pi_optimality *self, bool is_open)
+p2pi_check_start_repair(p2pi_checker *self, bool is_open)
 {
     p2pi_check_progress *s = self->s;
     const uint64_t longest = p2pi_check_longest(self);
@@ -223,7 +223,7 @@ p2pi_check_start_repair(p2pi_optimality *self, bool is_open)
     s->repeat_at = s->hops + pause;
     self->repair.terms.number = MAX(p2pi_check_time(self, 0), self->repair.terms.number + 1);
     self->repair.terms.lease_until = round_after(self, is_open ? pause : s->countdown);
-    self->repair.terms.precond = self->precond.head->made;
+    self->repair.terms.precond = self->precond.head->timestamp;
     self->repair.check = s->check;
     self->repair.is_open = is_open;
     memcpy(self->repair.sites, self->sites, p2pi_rank_set_bytes(self->node));
@@ -237,13 +237,13 @@ p2pi_check_start_repair(p2pi_optimality *self, bool is_open)
 
 /* Give up the root role and the check in progress. The node must be the root. */
 static void
-resign(p2pi_optimality *self)
+resign(p2pi_checker *self)
 {
     self->repair.is_root = false;
     self->repair.is_open = false;
     self->repair.terms.lease_until = 0;
     self->meets_tolerance = false;
-    p2pi_optimality_reset(self);
+    p2pi_checker_reset(self);
 }
 
 /*
@@ -251,7 +251,7 @@ resign(p2pi_optimality *self)
  * can then elect a successor without waiting, while this node holds back its own claim.
  */
 static void
-hand_over(p2pi_optimality *self, p2pi_repair_terms former)
+hand_over(p2pi_checker *self, p2pi_repair_terms former)
 {
     const uint32_t round = latest_round(self);
 
@@ -265,9 +265,9 @@ hand_over(p2pi_optimality *self, p2pi_repair_terms former)
 
 /* Without a grace period, an absent root drops out of the common tree immediately, so no election is needed. */
 void
-p2pi_optimality_join(p2pi_optimality *self)
+p2pi_checker_join(p2pi_checker *self)
 {
-    if (self == NULL || self->node->grace == 0)
+    if (self == NULL || !p2pi_has_grace_period(self->node))
         return;
     p2pi_check_review_repair(self);
     if (p2pi_check_is_root(self))
@@ -282,7 +282,7 @@ p2pi_optimality_join(p2pi_optimality *self)
  * the role and hands it over.
  */
 static void
-note_presence(p2pi_optimality *self)
+note_presence(p2pi_checker *self)
 {
     const p2pi_node_state *node = self->node;
     const bool was_present = !self->present.has_joined && node->round <= self->present.round + crossing(self);
@@ -304,7 +304,7 @@ note_presence(p2pi_optimality *self)
  * behind a dead link to refute its absence (core/node/membership/presence.h).
  */
 void
-p2pi_optimality_miss_root(p2pi_optimality *self, uint32_t round)
+p2pi_checker_miss_root(p2pi_checker *self, uint32_t round)
 {
     const uint64_t last_sign = self->repair.terms.number >> 32;
 
@@ -315,7 +315,7 @@ p2pi_optimality_miss_root(p2pi_optimality *self, uint32_t round)
 }
 
 uint32_t
-p2pi_optimality_root(const p2pi_optimality *self)
+p2pi_checker_root(const p2pi_checker *self)
 {
     return self->repair.terms.root;
 }
@@ -325,11 +325,11 @@ p2pi_optimality_root(const p2pi_optimality *self)
  * Elections take place only in runs with a grace period, and stop once a check has ended the run.
  */
 bool
-p2pi_check_takes_role(p2pi_optimality *self)
+p2pi_check_takes_role(p2pi_checker *self)
 {
     const p2pi_node_state *node = self->node;
 
-    if (node->grace == 0 || self->s->wave == P2PI_WAVE_END)
+    if (!p2pi_has_grace_period(node) || self->s->wave == P2PI_WAVE_END)
         return false;
     note_presence(self);
     if (node->round <= MAX(self->repair.terms.lease_until, self->present.waits_until))
@@ -348,7 +348,7 @@ p2pi_check_takes_role(p2pi_optimality *self)
  * cancelled, except for the data digests and the preconditioner.
  */
 void
-p2pi_check_leave_sum(p2pi_optimality *self)
+p2pi_check_leave_sum(p2pi_checker *self)
 {
     self->s->adding = false;
     for (size_t i = 0; i < self->node->near.degree; i++)
@@ -357,7 +357,7 @@ p2pi_check_leave_sum(p2pi_optimality *self)
 
 /* Returns true if the open repair still needs this site, and the node has the point and preconditioner to answer. */
 static bool
-owes_answer(const p2pi_optimality *self)
+owes_answer(const p2pi_checker *self)
 {
     if (!self->repair.is_open || self->repair.is_answered || p2pi_check_is_root(self))
         return false;
@@ -369,16 +369,16 @@ owes_answer(const p2pi_optimality *self)
  * have been measured with the current preconditioner.
  */
 bool
-p2pi_check_must_evaluate(const p2pi_optimality *self)
+p2pi_check_must_evaluate(const p2pi_checker *self)
 {
     if (!owes_answer(self) || self->sums.need != P2PI_NEEDS_NOTHING)
         return false;
-    return !self->is_alone_in_sum || self->measured_with != self->precond.head->made;
+    return !self->is_alone_in_sum || self->measured_with != self->precond.head->timestamp;
 }
 
 /* Send neighbour i its pending data digests, and the preconditioner and point if it has requested them. */
 static void
-serve_neighbour(p2pi_optimality *self, size_t i)
+serve_neighbour(p2pi_checker *self, size_t i)
 {
     if (self->pending[i] & P2PI_SENDS_DATA_DIGESTS)
         p2pi_check_send_data_digests(self, i, 0);
@@ -392,7 +392,7 @@ serve_neighbour(p2pi_optimality *self, size_t i)
 
 /* The data digests precede the answer, so that the root learns of changed data before it can end the run. */
 void
-p2pi_check_serve_repair(p2pi_optimality *self)
+p2pi_check_serve_repair(p2pi_checker *self)
 {
     if (own_wants(self) != 0 || self->s->wave == P2PI_WAVE_END)
         return;
@@ -410,7 +410,7 @@ p2pi_check_serve_repair(p2pi_optimality *self)
 
 /* The root adds the answer. Other nodes forward each site at most once per repair, which prevents loops. */
 void
-p2pi_check_take_answer(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
+p2pi_check_take_answer(p2pi_checker *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
 {
     if (p2pi_check_is_root(self)) {
         if (has_repair_point(self))
@@ -427,7 +427,7 @@ p2pi_check_take_answer(p2pi_optimality *self, size_t i, const p2pi_check_message
  * role too, but must not depose a root that the others still hear, so a valid lease yields only to a senior term.
  */
 static bool
-replaces_root(const p2pi_optimality *self, const p2pi_check_message *m)
+replaces_root(const p2pi_checker *self, const p2pi_check_message *m)
 {
     const p2pi_repair_terms *own = &self->repair.terms;
 
@@ -441,9 +441,10 @@ replaces_root(const p2pi_optimality *self, const p2pi_check_message *m)
  * more than any path of working edges.
  */
 static uint64_t
-distance_over(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+distance_over(const p2pi_checker *self, size_t i, const p2pi_check_message *m)
 {
-    return (uint64_t)m->repair.distance + (p2pi_takes_part(self->node, i) ? 1 : p2p_swarm_size(self->node->swarm));
+    return (uint64_t)m->repair.distance +
+           (p2pi_edge_is_active(self->node, i) ? 1 : p2p_swarm_size(self->node->swarm));
 }
 
 /*
@@ -452,12 +453,12 @@ distance_over(const p2pi_optimality *self, size_t i, const p2pi_check_message *m
  * Test: a_link_that_is_cut_in_the_last_rounds_costs_no_verdict.
  */
 static void
-yield_role(p2pi_optimality *self)
+yield_role(p2pi_checker *self)
 {
-    const p2pi_check_name evaluated = self->s->evaluated;
+    const p2pi_check_id evaluated = self->s->evaluated;
 
     resign(self);
-    if (evaluated.point == p2pi_check_digest(p2p_view_of(self->point)))
+    if (evaluated.point_digest == p2pi_check_digest(p2p_view_of(self->point)))
         self->s->evaluated = evaluated;
 }
 
@@ -466,7 +467,7 @@ yield_role(p2pi_optimality *self)
  * is new, or if its earlier answer took a path with a failed edge and may have been lost.
  */
 static void
-adopt(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
+adopt(p2pi_checker *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
 {
     const bool had_working_path = self->repair.terms.distance < p2p_swarm_size(self->node->swarm);
 
@@ -487,14 +488,14 @@ adopt(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_p
 
 /* Returns true if the message belongs to the term that this node follows. */
 static bool
-is_of_root(const p2pi_optimality *self, const p2pi_check_message *m)
+is_of_root(const p2pi_checker *self, const p2pi_check_message *m)
 {
     return m->repair.root == self->repair.terms.root && m->repair.since == self->repair.terms.since;
 }
 
 /* For a message of the current term: returns true if it revives the lease, is newer, or offers a shorter path. */
 static bool
-is_better(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+is_better(const p2pi_checker *self, size_t i, const p2pi_check_message *m)
 {
     const p2pi_repair_terms *own = &self->repair.terms;
 
@@ -517,7 +518,7 @@ is_better(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
  * Test: a_slow_node_follows_the_present_root.
  */
 static void
-take_own_repair(p2pi_optimality *self, const p2pi_check_message *m)
+take_own_repair(p2pi_checker *self, const p2pi_check_message *m)
 {
     const p2pi_repair_terms *own = &self->repair.terms;
     const bool is_later_in_term = is_of_root(self, m) && m->repair.number > own->number;
@@ -535,7 +536,7 @@ take_own_repair(p2pi_optimality *self, const p2pi_check_message *m)
  * Test: a_shortened_lease_causes_no_echo.
  */
 static bool
-can_correct(const p2pi_optimality *self, const p2pi_check_message *m)
+can_correct(const p2pi_checker *self, const p2pi_check_message *m)
 {
     return !replaces_root(self, m) || m->repair.lease_until < latest_round(self);
 }
@@ -547,7 +548,7 @@ can_correct(const p2pi_optimality *self, const p2pi_check_message *m)
  * Test: the_waves_of_a_new_root_do_not_renew_the_lease_of_the_old_one.
  */
 static void
-leave_parent(p2pi_optimality *self)
+leave_parent(p2pi_checker *self)
 {
     self->repair.parent = P2PI_NOBODY;
     self->repair.is_open = false;
@@ -558,7 +559,7 @@ leave_parent(p2pi_optimality *self)
  * losing term by sending it ours.
  */
 void
-p2pi_check_take_repair(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
+p2pi_check_take_repair(p2pi_checker *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
 {
     const bool is_child = (m->repair_flags & P2PI_TO_PARENT) != 0;
 
@@ -587,9 +588,9 @@ p2pi_check_take_repair(p2pi_optimality *self, size_t i, const p2pi_check_message
  * Test: a_restarted_node_requests_the_preconditioner.
  */
 void
-p2pi_optimality_greet(p2pi_optimality *self, size_t i)
+p2pi_checker_greet(p2pi_checker *self, size_t i)
 {
-    if (self == NULL || self->of[i].greeted == self->node->sessions[i].number || p2pi_takes_part(self->node, i))
+    if (self == NULL || self->of[i].greeted == self->node->sessions[i].number || p2pi_edge_is_active(self->node, i))
         return;
     self->of[i].greeted = self->node->sessions[i].number;
     p2pi_check_send_data_digests(self, i, 0);
@@ -601,7 +602,7 @@ p2pi_optimality_greet(p2pi_optimality *self, size_t i)
  * missed. Its data may have changed too, so a root in continuous mode no longer assumes that the tolerance is met.
  */
 void
-p2pi_optimality_edge_up(p2pi_optimality *self, size_t i)
+p2pi_checker_edge_up(p2pi_checker *self, size_t i)
 {
     if (self == NULL)
         return;
@@ -618,16 +619,16 @@ p2pi_optimality_edge_up(p2pi_optimality *self, size_t i)
 }
 
 bool
-p2pi_optimality_is_repairing(const p2pi_optimality *self)
+p2pi_checker_is_repairing(const p2pi_checker *self)
 {
     return self != NULL && self->repair.is_open && self->s->wave != P2PI_WAVE_END;
 }
 
 bool
-p2pi_optimality_doubts_tree(p2pi_optimality *self, size_t i)
+p2pi_checker_doubts_tree(p2pi_checker *self, size_t i)
 {
     const bool doubts = self->of[i].doubts_tree;
 
     self->of[i].doubts_tree = false;
-    return doubts && p2pi_takes_part(self->node, i);
+    return doubts && p2pi_edge_is_active(self->node, i);
 }

@@ -1,6 +1,6 @@
 /*
- * node.founds_once means that the node is configured to keep a state file. node.is_founded means that the state
- * exists, if only in memory. P2PI_RUN_PROGRAM marks a user-defined problem.
+ * node.saves_startup means that the node is configured to keep a state file. node.has_saved_startup means that the state
+ * exists, if only in memory. P2PI_RUN_USER_DEFINED marks a user-defined problem.
  */
 #include "core/node/protocol/continuous/service.h"
 
@@ -33,7 +33,7 @@ add_key(p2pi_short_hash *hash, const p2p_swarm *swarm, size_t rank)
 static uint64_t
 name_of(const p2pi_machine *self)
 {
-    const uint64_t numbers[] = { self->given.run_id, self->node.rank, self->node.founds_once };
+    const uint64_t numbers[] = { self->given.run_id, self->node.rank, self->node.saves_startup };
     p2pi_short_hash hash;
 
     p2pi_short_hash_begin(&hash);
@@ -71,7 +71,7 @@ read_state(p2pi_machine *self)
                         self->service.path);
     P2P_TRY(p2pi_provider_restore(self->provider, state.columns));
     self->service.state = state;
-    self->node.is_founded = true;
+    self->node.has_saved_startup = true;
     /* Convert the wall-clock time of the saved model (0: none has converged) to an offset from this start. */
     if (state.time != 0)
         self->service.published_after = fmin((double)state.time - (double)time(NULL), 0);
@@ -110,7 +110,7 @@ p2pi_service_open(p2pi_machine *self, const p2p_node_config *config)
     self->service.path = p2pi_arena_take(node->arena, size);
     P2P_TRY(p2pi_arena_status(node->arena));
     snprintf(self->service.path, size, "%s/node-%u.state", folder, node->rank);
-    node->founds_once = expects_state;
+    node->saves_startup = expects_state;
     if (access(self->service.path, F_OK) != 0)
         return P2P_OK;
     st = read_state(self);
@@ -128,7 +128,7 @@ p2pi_service_report(const p2pi_machine *self)
             &self->node, P2P_LOG_WARNING,
             "%s; the node will fetch the problem from a neighbour, or set up the swarm again with all members",
             self->service.why_unused);
-    if (self->node.founds_once && self->node.values->min_nodes > 0)
+    if (self->node.saves_startup && self->node.values->min_nodes > 0)
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
                       "min-nodes has no effect in continuous mode: the first start requires all members, and a "
                       "restart requires no others");
@@ -161,7 +161,7 @@ p2pi_service_found(p2pi_machine *self)
     *state = (p2pi_service_state){ .name = name_of(self), .members = members_of(self) };
     memcpy(state->agreed, p2pi_start_values_results(self->start_values)->agreed, sizeof state->agreed);
     P2P_TRY(copy_model(self, &state->model, p2pi_engine_iterate(self->engine)));
-    node->is_founded = true;
+    node->has_saved_startup = true;
     save(self);
     return P2P_OK;
 }
@@ -169,9 +169,9 @@ p2pi_service_found(p2pi_machine *self)
 void
 p2pi_service_forget(p2pi_machine *self)
 {
-    if (self->node.is_founded && self->service.path != NULL)
+    if (self->node.has_saved_startup && self->service.path != NULL)
         unlink(self->service.path);
-    self->node.is_founded = false;
+    self->node.has_saved_startup = false;
 }
 
 /*
@@ -184,7 +184,7 @@ p2pi_service_doubt_model(p2pi_machine *self)
 {
     const bool follows_stall = self->service.stuck_after == self->service.unsolved_hops;
 
-    if ((self->plan.facts & P2PI_RUN_PROGRAM) && !follows_stall)
+    if ((self->plan.facts & P2PI_RUN_USER_DEFINED) && !follows_stall)
         self->service.unsolved_hops = self->service.stuck_after = 0;
     self->service.state.members = 0;
     save(self);
@@ -195,7 +195,7 @@ p2pi_service_welcome(const p2pi_machine *self)
 {
     p2pi_welcome welcome = { .phases = P2PI_AGREE_PHASES };
 
-    P2PI_ASSERT(self->node.is_founded);
+    P2PI_ASSERT(self->node.has_saved_startup);
     memcpy(welcome.agreed, self->service.state.agreed, sizeof welcome.agreed);
     return welcome;
 }
@@ -215,7 +215,7 @@ p2pi_service_is_foreign(const p2pi_machine *self, const p2pi_welcome *welcome)
      * Both nodes must have completed start-up. agreed[0] then identifies the founding: it holds the problem's
      * constants, the run number and the factors for the automatic parameters.
      */
-    if (!self->node.is_founded || welcome->phases < P2PI_AGREE_PHASES)
+    if (!self->node.has_saved_startup || welcome->phases < P2PI_AGREE_PHASES)
         return false;
     for (size_t k = 0; k < P2PI_AGREED_DIGEST; k++)
         if (k >= other->count || own->values[k] != other->values[k])
@@ -240,7 +240,7 @@ p2pi_service_model(const p2pi_machine *self)
 bool
 p2pi_service_has_one_member(const p2pi_machine *self)
 {
-    return self->node.is_founded && p2pi_seats_members(self->node.swarm) == 1;
+    return self->node.has_saved_startup && p2pi_seats_members(self->node.swarm) == 1;
 }
 
 /* ---- publishing converged models */
@@ -276,7 +276,7 @@ p2pi_service_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
     if (verdict->outcome == P2P_NOT_CONVERGED || is_outvoted)
         return false;
     self->service.published_after = self->node.now - self->clock.started;
-    if (self->node.is_founded) {
+    if (self->node.has_saved_startup) {
         p2p_vec_convert(self->service.state.model, x);
         self->service.state.time = (uint64_t)time(NULL);
         self->service.state.members = members_of(self);
@@ -295,14 +295,14 @@ bool
 p2pi_service_is_stuck(p2pi_machine *self)
 {
     const bool follows_divergence = self->service.state.members == 0 && self->service.stuck_after == 0;
-    const bool may_drift = (self->plan.facts & P2PI_RUN_PROGRAM) && !follows_divergence;
+    const bool may_drift = (self->plan.facts & P2PI_RUN_USER_DEFINED) && !follows_divergence;
 
     self->service.unsolved_hops++;
     /* An inexact method is expected to stall. Only the root of the tree, which has no parent, decides. */
     if (may_drift || !self->plan.is_exact || self->node.tree.parent != P2PI_NOBODY)
         return false;
     if (self->service.unsolved_hops < STALL_HOPS + 2 * self->service.stuck_after ||
-        !p2pi_optimality_verdict(self->optimality).found.has_stalled)
+        !p2pi_checker_verdict(self->periodic_checks).found.has_stalled)
         return false;
     self->service.stuck_after = self->service.unsolved_hops;
     return true;
@@ -321,7 +321,7 @@ p2pi_service_model_age(const p2pi_machine *self)
 bool
 p2pi_machine_publishes(const p2pi_machine *self)
 {
-    if (self->node.is_founded)
+    if (self->node.has_saved_startup)
         return true;
     return self->plan.end == P2PI_ENDS_NEVER && self->plan.has_checks;
 }

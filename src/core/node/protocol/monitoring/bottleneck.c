@@ -63,13 +63,13 @@ p2pi_bottleneck_report(p2pi_machine *self, bool asks)
     p2p_site_state state = P2P_SITE_RUNNING;
 
     /* A node that is still online after its last round counts as ended. */
-    if (self->node.stays)
+    if (self->node.stays_after_run)
         state = P2P_SITE_ENDED;
     else if (p2pi_members_live(self->members) == 0 && self->node.near.degree > 0)
         state = P2P_SITE_ALONE;
     else if (cause != P2PI_NOBODY)
         state = P2P_SITE_WAITING;
-    p2pi_presence_report(p2pi_sites_of(self), state,
+    p2pi_presence_report(p2pi_presence_of(self), state,
                          state == P2P_SITE_WAITING ? (uint32_t)cause : p2pi_bottleneck_slowest(self), asks);
 }
 
@@ -77,7 +77,7 @@ p2pi_bottleneck_report(p2pi_machine *self, bool asks)
 static uint32_t
 next_in_chain(const p2pi_machine *self, uint32_t rank)
 {
-    const p2p_site site = p2pi_presence_at(p2pi_sites_of(self), rank);
+    const p2p_site site = p2pi_presence_at(p2pi_presence_of(self), rank);
 
     if (rank == self->node.rank)
         return p2pi_bottleneck_slowest(self);

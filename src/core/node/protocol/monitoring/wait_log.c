@@ -161,7 +161,7 @@ log_round(const p2pi_machine *self)
 static bool
 is_away(const p2pi_machine *self, size_t i)
 {
-    return !p2pi_takes_part(&self->node, i) && !p2pi_is_vacant_seat(&self->node, self->node.near.peers[i]);
+    return !p2pi_edge_is_active(&self->node, i) && !p2pi_is_vacant_seat(&self->node, self->node.near.peers[i]);
 }
 
 /* The condition for log_pause: the node has no neighbours left, or has isolated itself (self_isolation.h). */
@@ -172,8 +172,7 @@ is_alone(const p2pi_machine *self)
 }
 
 /*
- * Log what a paused node is waiting for. In continuous mode with saved state (is_founded), the wait has no time
- * limit.
+ * Log what a paused node is waiting for. In continuous mode with saved state, the wait has no time limit.
  */
 static void
 log_pause(const p2pi_machine *self)
@@ -185,7 +184,7 @@ log_pause(const p2pi_machine *self)
     if (p2pi_members_is_self_isolated(self->members))
         p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the link to node %u, as long as the other nodes continue",
                       node->near.peers[self->self_isolation.missing]);
-    else if (node->is_founded)
+    else if (node->has_saved_startup)
         p2pi_node_log(node, P2P_LOG_NOTICE, "no neighbour is connected; waiting for %s, as long as this node runs",
                       awaited);
     else
@@ -201,10 +200,10 @@ static double
 seconds_left_for(const p2pi_machine *self, uint32_t rank)
 {
     const p2pi_node_state *node = &self->node;
-    const p2p_site site = p2pi_presence_at(p2pi_sites_of(self), rank);
+    const p2p_site site = p2pi_presence_at(p2pi_presence_of(self), rank);
     const bool is_out = p2pi_absences_lacks(p2pi_link_state_absences(self->link_state), rank);
 
-    if (site.state != P2P_SITE_ABSENT || (is_out ? !p2pi_shutdown_awaits_return(self) : node->grace == 0))
+    if (site.state != P2P_SITE_ABSENT || (is_out ? !p2pi_shutdown_awaits_return(self) : !p2pi_has_grace_period(node)))
         return 0;
     return fmax(node->grace, p2pi_return_timeout(node)) - site.age;
 }
@@ -392,13 +391,13 @@ name_slowest(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
     const bool has_faults =
-        node->now - p2pi_presence_changed_at(p2pi_sites_of(self)) < node->swarm->values.max_round_timeout;
+        node->now - p2pi_presence_changed_at(p2pi_presence_of(self)) < node->swarm->values.max_round_timeout;
 
     if (node->phase != P2PI_RUNNING || node->values->is_service || has_faults || isinf(self->waits.pace_at))
         return;
     if (!self->waits.has_reported && p2pi_bottleneck_slowest(self) != node->rank) {
         self->waits.has_reported = true;
-        p2pi_presence_report(p2pi_sites_of(self), P2P_SITE_RUNNING, p2pi_bottleneck_slowest(self), false);
+        p2pi_presence_report(p2pi_presence_of(self), P2P_SITE_RUNNING, p2pi_bottleneck_slowest(self), false);
     }
     const p2pi_pace pace = p2pi_bottleneck_of_pace(self);
 

@@ -72,7 +72,7 @@ static bool
 is_behind_dead_link(const p2pi_machine *self, size_t i)
 {
     const p2pi_node_state *node = &self->node;
-    const p2p_site site = p2pi_presence_at(p2pi_sites_of(self), node->near.peers[i]);
+    const p2p_site site = p2pi_presence_at(p2pi_presence_of(self), node->near.peers[i]);
 
     return site.state != P2P_SITE_ABSENT && site.age > node->values->round_timeout &&
            node->round > (uint64_t)site.round + 2 * node->graph.diameter;
@@ -97,7 +97,7 @@ is_given_up(const p2pi_machine *self, size_t i)
 {
     const p2pi_node_state *node = &self->node;
 
-    return node->grace > 0 && !node->edges[i].was_up && !p2pi_shutdown_awaits_return(self) &&
+    return p2pi_has_grace_period(node) && !node->edges[i].was_up && !p2pi_shutdown_awaits_return(self) &&
            p2pi_absences_lacks(p2pi_link_state_absences(self->link_state), node->near.peers[i]);
 }
 
@@ -144,7 +144,7 @@ p2pi_dual_retention_round(p2pi_machine *self)
 void
 p2pi_dual_retention_end(p2pi_machine *self, size_t i)
 {
-    if (self->node.phase == P2PI_RUNNING && !p2pi_takes_part(&self->node, i))
+    if (self->node.phase == P2PI_RUNNING && !p2pi_edge_is_active(&self->node, i))
         p2pi_engine_release(self->engine, i);
 }
 
@@ -185,7 +185,7 @@ p2pi_dual_retention_seconds(const p2pi_machine *self)
     const double limit = timeout + fmax(node->swarm->values.round_timeout, RECONNECT_SECONDS);
 
     /* A continuous swarm with saved state never finishes, so it can always be rejoined. */
-    if (node->is_founded)
+    if (node->has_saved_startup)
         return INFINITY;
     return fmin(seconds_of_others(self), has_bounded_wait(self) ? limit : INFINITY);
 }

@@ -33,12 +33,12 @@ p2pi_edge_events_graph(p2pi_machine *self)
 }
 
 p2p_status
-p2pi_edge_events_tree(p2pi_machine *self, p2pi_optimality *check)
+p2pi_edge_events_tree(p2pi_machine *self, p2pi_checker *check)
 {
     if (!p2pi_link_state_renew_tree(self->link_state))
         return p2p_fail(P2P_ENOMEM, "node %u: no memory", self->node.rank);
     for (size_t i = 0; i < self->node.near.degree; i++)
-        if (p2pi_optimality_doubts_tree(check, i))
+        if (p2pi_checker_doubts_tree(check, i))
             p2pi_link_state_repeat(self->link_state, i);
     return P2P_OK;
 }
@@ -78,7 +78,7 @@ void
 p2pi_edge_events_edge_up(p2pi_machine *self, size_t i)
 {
     record_own_absence(self);
-    p2pi_optimality_edge_up(self->node.in_final_average ? self->last_check : self->optimality, i);
+    p2pi_checker_edge_up(self->node.in_final_average ? self->final_check : self->periodic_checks, i);
     p2pi_members_restore(self->members, i);
     p2pi_link_state_spread(self->link_state, i, 1);
     p2pi_edge_events_graph(self);
@@ -98,7 +98,7 @@ drop(p2pi_machine *self, size_t i, int notify, const char *why)
     if (p2pi_members_has_finished(self->members, i))
         return;
     if (was_live)
-        p2pi_presence_miss(p2pi_sites_of(self), i, p2pi_failure_detector_received_at(self->failure_detector, i));
+        p2pi_presence_miss(p2pi_presence_of(self), i, p2pi_failure_detector_received_at(self->failure_detector, i));
     p2pi_link_state_spread(self->link_state, i, 0);
     p2pi_edge_events_graph(self);
 }
@@ -124,7 +124,7 @@ suspend(p2pi_machine *self, size_t i, const char *why)
 static void
 fail_edge(p2pi_machine *self, size_t i, int notify, const char *why)
 {
-    const bool counts = p2pi_takes_part(&self->node, i) && !self->node.edges[i].leaving;
+    const bool counts = p2pi_edge_is_active(&self->node, i) && !self->node.edges[i].leaving;
 
     drop(self, i, notify, why);
     if (counts && p2pi_quarantine_edge_failed(self->quarantine, i))
@@ -209,13 +209,13 @@ is_last_app_loop(const p2pi_machine *self)
 static bool
 ends_with_known_result(p2pi_machine *self)
 {
-    if (self->node.grace == 0 || self->optimality == NULL)
+    if (!p2pi_has_grace_period(&self->node) || self->periodic_checks == NULL)
         return false;
-    if (!p2pi_shutdown_ok(self, p2pi_optimality_last_round(self->optimality, p2pi_engine_iterate(self->engine))))
+    if (!p2pi_shutdown_ok(self, p2pi_checker_last_round(self->periodic_checks, p2pi_engine_iterate(self->engine))))
         return true;
-    if (p2pi_optimality_must_confirm(self->optimality))
+    if (p2pi_checker_must_confirm(self->periodic_checks))
         return true;
-    if (p2pi_optimality_verdict(self->optimality).end != P2P_END_TOLERANCE)
+    if (p2pi_checker_verdict(self->periodic_checks).end != P2P_END_TOLERANCE)
         return false;
     p2pi_shutdown_finish(self, P2P_END_TOLERANCE);
     return true;

@@ -29,7 +29,7 @@ void p2pi_edge_events_stalled(p2pi_machine *self, size_t i);
  * Update the spanning tree for a convergence check, and resend the link state to neighbours whose tree differs.
  * P2P_ENOMEM.
  */
-p2p_status p2pi_edge_events_tree(p2pi_machine *self, p2pi_optimality *check);
+p2p_status p2pi_edge_events_tree(p2pi_machine *self, p2pi_checker *check);
 /** Flush the outbox, and report any unreachable neighbours to the failure detector. */
 void p2pi_edge_events_flush(p2pi_machine *self);
 

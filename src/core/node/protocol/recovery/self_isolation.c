@@ -36,7 +36,7 @@ count_missing(const p2pi_machine *self, uint32_t rank)
 static bool
 lacks(const p2pi_machine *self, size_t i)
 {
-    return !p2pi_takes_part(&self->node, i) && is_missing(self, self->node.rank, self->node.near.peers[i]);
+    return !p2pi_edge_is_active(&self->node, i) && is_missing(self, self->node.rank, self->node.near.peers[i]);
 }
 
 /* Returns true if this node has more missing edges than the other end of each of them, or as many and a higher rank. */
@@ -101,7 +101,7 @@ self_isolate(p2pi_machine *self, size_t missing)
             p2pi_handshake_probe(self->handshake, i);
     p2pi_members_self_isolate(self->members, true);
     for (size_t i = 0; i < node->near.degree; i++)
-        if (p2pi_takes_part(node, i) || node->edges[i].restore != P2PI_NEVER)
+        if (p2pi_edge_is_active(node, i) || node->edges[i].restore != P2PI_NEVER)
             p2pi_edge_events_apply(self, i, p2pi_because(P2PI_POSTPONED, "%s", why));
 }
 

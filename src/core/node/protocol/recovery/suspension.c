@@ -15,11 +15,11 @@ p2pi_suspension_has_pending_result(const p2pi_machine *self)
     /*
      * rejoins_late allows neighbours to rejoin during the final check, which has scores only once it has completed.
      */
-    if (!node->rejoins_late || p2pi_is_stopping(self) || p2pi_optimality_scores(self->last_check) == NULL)
+    if (!node->rejoins_late || p2pi_is_stopping(self) || p2pi_checker_scores(self->final_check) == NULL)
         return false;
     for (size_t i = 0; i < node->near.degree; i++) {
         const p2pi_node_edge *edge = &node->edges[i];
-        const p2p_site site = p2pi_presence_at(p2pi_sites_of(self), node->near.peers[i]);
+        const p2p_site site = p2pi_presence_at(p2pi_presence_of(self), node->near.peers[i]);
         const bool is_awaited = site.state == P2P_SITE_ABSENT && site.age < p2pi_return_timeout(node);
 
         /*
@@ -48,13 +48,13 @@ p2pi_suspension_holds(const p2pi_machine *self)
     if (!p2pi_waits_for_sites(self) || p2pi_is_stopping(self) ||
         p2pi_members_next_restore(self->members) != P2PI_NEVER)
         return false;
-    if (self->final_average.is_over || p2pi_optimality_verdict(self->last_check).end != P2P_END_NONE)
+    if (self->final_average.is_over || p2pi_checker_verdict(self->final_check).end != P2P_END_NONE)
         return p2pi_suspension_has_pending_result(self);
     /* lost_at is when return-timeout expires. A node without neighbours pauses instead (p2pi_edge_events_alone). */
     if (node->now >= node->graph.lost_at || p2pi_members_live(self->members) == 0)
         return false;
     for (size_t i = 0; i < node->near.degree; i++) {
-        if (p2pi_has_completed(node, i) || (p2pi_takes_part(node, i) && p2pi_inbox_is_ahead(self->inbox, i)))
+        if (p2pi_has_completed(node, i) || (p2pi_edge_is_active(node, i) && p2pi_inbox_is_ahead(self->inbox, i)))
             return false;
         gone_for_good += node->edges[i].finished;
     }

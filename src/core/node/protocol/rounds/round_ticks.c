@@ -1,7 +1,7 @@
 /*
  * f is the number of Byzantine neighbours tolerated (p2pi_max_faulty), and self->stalls exists only in a run that
- * tolerates some. An active neighbour (p2pi_takes_part) has an edge that is live, or P2PI_AWAITED: being restored in
- * this round, with its STATE still to come.
+ * tolerates some. An active neighbour has an edge that is live, or P2PI_AWAITED: being restored in this round, with
+ * its STATE still to come.
  */
 #include "core/node/protocol/rounds/round_ticks.h"
 
@@ -93,11 +93,11 @@ p2pi_round_take_cause(p2pi_machine *self, size_t i, const p2pi_heartbeat *heartb
     /*
      * cause.hops is the distance to the blamed node, so only causes beyond this node's own neighbours are forwarded.
      */
-    if (cause.awaited == before || cause.hops < 2 || self->clock.forwards == 0 || node->tolerated > 0)
+    if (cause.awaited == before || cause.hops < 2 || self->clock.forwards == 0 || p2pi_is_robust(node))
         return;
     self->clock.forwards--;
     for (size_t k = 0; k < node->near.degree; k++)
-        if (p2pi_takes_part(node, k) && !p2pi_bottleneck_delays(self, k))
+        if (p2pi_edge_is_active(node, k) && !p2pi_bottleneck_delays(self, k))
             send_heartbeat(self, k);
 }
 
@@ -147,7 +147,7 @@ limit_wait(p2pi_machine *self, size_t missing)
     p2pi_stalls_tick(self->stalls, self->run.activity >= P2PI_COMPUTING ? self->run.hops : 0, missing > 0,
                      lag_timeout(self, lags));
     for (size_t i = 0; i < self->node.near.degree; i++)
-        if (p2pi_takes_part(&self->node, i) && !p2pi_stalls_has_penalty(self->stalls, i))
+        if (p2pi_edge_is_active(&self->node, i) && !p2pi_stalls_has_penalty(self->stalls, i))
             p2pi_quarantine_kept_pace(self->quarantine, i);
     for (size_t i = 0; lags && i < self->node.near.degree; i++) {
         const p2pi_change change = p2pi_bottleneck_delays(self, i) ? assess_lag(self, i) : P2PI_NO_CHANGE;
@@ -183,9 +183,9 @@ check_mean(p2pi_machine *self)
          * A neighbour that has sent its bye (`leaving`) would normally be dropped by the first hop that lacks its
          * vector.
          */
-        if (p2pi_takes_part(&self->node, i) && self->node.edges[i].leaving)
+        if (p2pi_edge_is_active(&self->node, i) && self->node.edges[i].leaving)
             p2pi_edge_events_apply(self, i, p2pi_because(P2PI_CLOSED, "%s", self->node.edges[i].why));
-        else if (p2pi_takes_part(&self->node, i) &&
+        else if (p2pi_edge_is_active(&self->node, i) &&
                  p2pi_failure_detector_expired(self->failure_detector, i, self->run.waits_since))
             p2pi_edge_events_apply(self, i, P2PI_LOST);
 }
@@ -231,10 +231,10 @@ p2pi_round_tick(p2pi_machine *self)
     for (size_t i = 0; i < node->near.degree; i++) {
         if (has_timed_out(self, i))
             p2pi_edge_events_apply(self, i, P2PI_LOST);
-        else if (p2pi_takes_part(node, i) && shows_life && node->now - waits_since(self, i) > quiet) {
+        else if (p2pi_edge_is_active(node, i) && shows_life && node->now - waits_since(self, i) > quiet) {
             self->clock.alive_at = node->now;
             send_heartbeat(self, i);
-        } else if (!p2pi_takes_part(node, i) && reports_round && node->edges[i].restore != P2PI_NEVER)
+        } else if (!p2pi_edge_is_active(node, i) && reports_round && node->edges[i].restore != P2PI_NEVER)
             send_heartbeat(self, i);
         else if (heartbeat_due && p2pi_handshake_is_done(self->handshake, i) &&
                  p2pi_round_skip_can_reach(self->round_skip, i))

@@ -19,10 +19,10 @@ enum { CROSSINGS_MAX = 100 };
 void
 p2pi_final_average_begin(p2pi_machine *self)
 {
-    if (self->last_check == NULL || self->node.in_final_average)
+    if (self->final_check == NULL || self->node.in_final_average)
         return;
     self->node.in_final_average = true;
-    p2pi_optimality_share(self->last_check, p2pi_site_coverage_share(self));
+    p2pi_checker_share(self->final_check, p2pi_site_coverage_share(self));
     p2pi_outbox_vote(self->outbox, 0, self->termination.stop);
     p2pi_recording_save(self);
 }
@@ -71,7 +71,7 @@ p2pi_final_average_is_due(const p2pi_machine *self)
         return true;
     if (!self->node.in_final_average || self->final_average.is_over)
         return false;
-    return !is_left_behind(self) && p2pi_optimality_verdict(self->last_check).end == P2P_END_NONE;
+    return !is_left_behind(self) && p2pi_checker_verdict(self->final_check).end == P2P_END_NONE;
 }
 
 p2p_status
@@ -81,7 +81,7 @@ p2pi_final_average_send(p2pi_machine *self)
 
     p2pi_outbox_hold(self->outbox);
     p2pi_app_requests_send(self);
-    p2pi_optimality_send(self->last_check, self->final_average.hops);
+    p2pi_checker_send(self->final_check, self->final_average.hops);
     p2pi_inbox_await_beat(self->inbox);
     return p2pi_outbox_vector(self->outbox, &beat);
 }
@@ -111,11 +111,11 @@ p2pi_final_average_receive(p2pi_machine *self)
     self->run.activity = P2PI_BETWEEN;
     if (p2pi_link_state_review(self->link_state))
         p2pi_edge_events_graph(self);
-    P2P_TRY(p2pi_edge_events_tree(self, self->last_check));
-    P2P_TRY(p2pi_optimality_hop(self->last_check, self->final_average.hops++, x, 0));
-    p2pi_optimality_round(self->last_check, x, p2p_nothing, 0);
+    P2P_TRY(p2pi_edge_events_tree(self, self->final_check));
+    P2P_TRY(p2pi_checker_hop(self->final_check, self->final_average.hops++, x, 0));
+    p2pi_checker_round(self->final_check, x, p2p_nothing, 0);
     self->final_average.is_over = must_end(self);
     if (self->final_average.is_over || is_cut_off(self)) /* the result may have arrived already */
-        return p2pi_optimality_last_round(self->last_check, x);
+        return p2pi_checker_last_round(self->final_check, x);
     return P2P_OK;
 }

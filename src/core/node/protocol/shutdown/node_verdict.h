@@ -29,7 +29,7 @@ void p2pi_verdict_gradient(p2pi_machine *self, size_t layer);
 /** Returns the current findings of the checks or of the method's own bound. Call between rounds. */
 p2pi_verdict p2pi_verdict_of(const p2pi_machine *self);
 /**
- * Convert the result of p2pi_optimality_interim. `missing` receives the excluded ranks, and needs space for all
+ * Convert the result of p2pi_checker_interim. `missing` receives the excluded ranks, and needs space for all
  * nodes.
  */
 p2p_verdict p2pi_verdict_of_check(const p2pi_machine *self, const p2pi_verdict *checked, uint32_t *missing);

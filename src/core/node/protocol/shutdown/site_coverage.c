@@ -178,7 +178,7 @@ settle_absences(p2pi_machine *self)
 static bool
 lacks(const p2pi_machine *self, const p2pi_absences *absences, uint32_t rank)
 {
-    if (self->last_check != NULL && (self->end.reason == P2P_END_ROUNDS || self->end.reason == P2P_END_STOPPED))
+    if (self->final_check != NULL && (self->end.reason == P2P_END_ROUNDS || self->end.reason == P2P_END_STOPPED))
         return rank != self->node.rank;
     if (self->end.reason == P2P_END_TOLERANCE || self->plan.has_checks)
         return p2pi_absences_lacks(absences, rank);
@@ -202,8 +202,8 @@ p2pi_site_coverage_finish(p2pi_machine *self)
     if (isnan(self->run.began))
         return;
     checked = settle_absences(self);
-    if (p2pi_optimality_scores(self->last_check) != NULL) /* SGD forgets the data of a site that is absent by then */
-        checked = p2pi_optimality_verdict(self->last_check).missing;
+    if (p2pi_checker_scores(self->final_check) != NULL) /* SGD forgets the data of a site that is absent by then */
+        checked = p2pi_checker_verdict(self->final_check).missing;
     for (uint32_t rank = 0; rank < nodes; rank++) {
         const bool is_lacking = checked != NULL ? p2pi_rank_set_has(checked, rank) : lacks(self, absences, rank);
 

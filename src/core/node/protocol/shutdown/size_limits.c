@@ -44,7 +44,7 @@ log_robust(const p2pi_machine *self)
     const p2p_proof obstacle = self->certification.obstacle;
     const bool is_too_large = obstacle == P2P_PROOF_TOO_MANY_PARAMETERS || obstacle == P2P_PROOF_TOO_MANY_SITES;
 
-    if ((self->final_stats != NULL || is_too_large) && !log_dim_limit(self, P2PI_SMALL_MOST, certificate) &&
+    if ((self->final_stats != NULL || is_too_large) && !log_dim_limit(self, P2PI_SMALL_DIM_MAX, certificate) &&
         p2pi_error_bound_has_too_many_sets(nodes, f, dim))
         log_limit(self, "work limit", certificate);
 }
@@ -55,16 +55,16 @@ log_minimisation(const p2pi_machine *self, const p2p_verdict *verdict)
     const p2p_problem *problem = self->provider->problem;
 
     if (problem->vt != NULL && problem->vt->least_hessian != NULL && !problem->has_penalty)
-        log_dim_limit(self, P2PI_LOCAL_MU_MOST, "an error bound without a penalty");
-    if (self->values->is_first_order || !p2pi_has_limits(problem))
+        log_dim_limit(self, P2PI_LOCAL_MU_DIM_MAX, "an error bound without a penalty");
+    if (self->values->is_first_order || !p2pi_is_preconditionable_minimisation(problem))
         return;
     if (!p2pi_engine_traits_of(self->engine)->restarts) {
         if (verdict->measure != P2P_MEASURE_BOUND)
-            log_dim_limit(self, P2PI_SMALL_MOST, "an error estimate without preconditioning");
+            log_dim_limit(self, P2PI_SMALL_DIM_MAX, "an error estimate without preconditioning");
     } else if (verdict->stall == P2P_STALLED_BY_ROUNDING)
-        log_dim_limit(self, P2PI_CHEAP_MATRIX_MOST, "a Hessian that only estimates the error");
+        log_dim_limit(self, P2PI_CHEAP_MATRIX_DIM_MAX, "a Hessian that only estimates the error");
     else
-        log_dim_limit(self, P2PI_MATRIX_MOST, "a dense Hessian");
+        log_dim_limit(self, P2PI_MATRIX_DIM_MAX, "a dense Hessian");
 }
 
 void
@@ -76,9 +76,9 @@ p2pi_size_limits_log(const p2pi_machine *self)
 
     if (verdict.outcome != P2P_NOT_CONVERGED)
         return;
-    if (self->node.tolerated > 0)
+    if (p2pi_is_robust(&self->node))
         log_robust(self);
-    if (self->optimality == NULL)
+    if (self->periodic_checks == NULL)
         return;
     if (!(self->plan.facts & P2PI_RUN_GAME))
         log_minimisation(self, &verdict);

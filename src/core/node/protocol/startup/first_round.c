@@ -87,7 +87,7 @@ open_edges(p2pi_machine *self, bool joining)
             begin_without(self, i, "the swarm started without it, as min-nodes allows");
         else if (p2pi_checkpoints_lacks(self->checkpoints, i))
             begin_without(self, i, "it had failed when the checkpoint was written");
-        else if (!p2pi_takes_part(&self->node, i))
+        else if (!p2pi_edge_is_active(&self->node, i))
             begin_without(self, i, self->node.edges[i].why);
         else if (self->node.skips_stragglers && self->resumed.round > 0)
             p2pi_rejoin_resume(self, i);
@@ -125,7 +125,7 @@ p2pi_first_round_begin(p2pi_machine *self, bool joining)
         p2pi_absences_join(p2pi_link_state_absences(self->link_state), node,
                            self->resumed.round > 0 ? node->round : self->absent_from);
     if (joining)
-        p2pi_optimality_join(self->optimality);
+        p2pi_checker_join(self->periodic_checks);
     if (self->stalls != NULL)
         p2pi_stalls_start(self->stalls);
     p2pi_verdict_start(self);

@@ -63,7 +63,7 @@ p2p_status
 p2pi_initial_model_add_digest(p2pi_machine *self, p2pi_numbers *own)
 {
     double *digests = own->values + P2PI_AGREED_DIGEST;
-    const bool robust = self->node.tolerated > 0;
+    const bool robust = p2pi_is_robust(&self->node);
 
     own->count = P2PI_AGREED_DIGEST + 2;
     digests[0] = digests[1] = 0;

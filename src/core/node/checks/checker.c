@@ -1,15 +1,14 @@
 /*
  * The state machine that moves the waves of a convergence check over the tree while the rounds continue and nodes
- * fail (optimality.h). Entering a wave marks messages as pending, and p2pi_optimality_send sends them in the next
- * hop. Received messages are buffered, and applied by p2pi_optimality_hop. The content of the waves and the result
+ * fail (checker.h). Entering a wave marks messages as pending, and p2pi_checker_send sends them in the next
+ * hop. Received messages are buffered, and applied by p2pi_checker_hop. The content of the waves and the result
  * are left to the kind of check (check_kind.h). PROTOCOL.md: "Convergence checks".
  *
- * check_state.h documents the state. `now`, `sent` and `made` are logical times (round and hop), and `made`
- * identifies a check. A neighbour *takes part* if it is active in the current round. A repair is *open* while the
- * root collects missing gradients site by site, bypassing the sums along the tree. A *grace period* (node->grace > 0)
- * keeps a failed node in the common tree for a while, so that it can return.
+ * check_state.h documents the state. `now`, `sent` and `timestamp` are logical times (round and hop), and `timestamp`
+ * identifies a check. A repair is *open* while the root collects missing gradients site by site, bypassing the sums
+ * along the tree. A *grace period* keeps a failed node in the common tree for a while, so that it can return.
  */
-#include "core/node/checks/optimality.h"
+#include "core/node/checks/checker.h"
 
 #include "core/node/checks/check_state.h"
 
@@ -29,7 +28,7 @@ enum {
 
 /* Returns the wave to send to neighbour i in this hop, and clears its pending bit. */
 static uint32_t
-next_wave(p2pi_optimality *self, size_t i)
+next_wave(p2pi_checker *self, size_t i)
 {
     const uint32_t wave = self->s->wave;
 
@@ -53,14 +52,14 @@ next_wave(p2pi_optimality *self, size_t i)
 }
 
 void
-p2pi_optimality_send(p2pi_optimality *self, size_t hop)
+p2pi_checker_send(p2pi_checker *self, size_t hop)
 {
     p2pi_check_review_repair(self);
     p2pi_check_review_tree(self);
     for (size_t i = 0; i < self->node->near.degree; i++) {
         uint32_t wave;
 
-        if (!p2pi_takes_part(self->node, i))
+        if (!p2pi_edge_is_active(self->node, i))
             continue;
         if (self->pending[i] & P2PI_SENDS_DATA_DIGESTS)
             p2pi_check_send_data_digests(self, i, hop);
@@ -85,7 +84,7 @@ p2pi_optimality_send(p2pi_optimality *self, size_t hop)
  * renews the root's lease.
  */
 static void
-begin_wave(p2pi_optimality *self, uint32_t wave, unsigned towards_children)
+begin_wave(p2pi_checker *self, uint32_t wave, unsigned towards_children)
 {
     P2PI_ASSERT(self->s->wave != END);
     P2PI_ASSERT(wave != ITERATES || (self->s->wave == START && self->s->countdown == 0));
@@ -106,7 +105,7 @@ begin_wave(p2pi_optimality *self, uint32_t wave, unsigned towards_children)
 
 /* Queue the sum for the parent if it is complete. */
 static void
-offer_sum(p2pi_optimality *self)
+offer_sum(p2pi_checker *self)
 {
     if (self->repair.parent != P2PI_NOBODY && self->s->wave != START && !self->s->adding && !self->repair.is_open)
         self->pending[self->repair.parent] |= P2PI_SENDS_SUM;
@@ -116,7 +115,7 @@ offer_sum(p2pi_optimality *self)
 
 /* Enter the wave START, which carries the result of the previous check down the tree. */
 static void
-begin_check(p2pi_optimality *self, p2pi_check_name check, const p2pi_check_result *previous, uint32_t countdown)
+begin_check(p2pi_checker *self, p2pi_check_id check, const p2pi_check_result *previous, uint32_t countdown)
 {
     p2pi_check_progress *s = self->s;
 
@@ -140,9 +139,9 @@ begin_check(p2pi_optimality *self, p2pi_check_name check, const p2pi_check_resul
  * that the waves cannot.
  */
 static void
-lead(p2pi_optimality *self, uint64_t now, const p2pi_check_result *previous, double delay)
+lead(p2pi_checker *self, uint64_t now, const p2pi_check_result *previous, double delay)
 {
-    const p2pi_check_name check = { self->node->tree.digest, now, 0 };
+    const p2pi_check_id check = { self->node->tree.digest, now, 0 };
     const bool was_repairing = self->repair.is_open;
 
     P2PI_ASSERT(p2pi_check_is_root(self));
@@ -152,7 +151,7 @@ lead(p2pi_optimality *self, uint64_t now, const p2pi_check_result *previous, dou
 }
 
 static void
-lead_without_result(p2pi_optimality *self, uint64_t now, double delay)
+lead_without_result(p2pi_checker *self, uint64_t now, double delay)
 {
     lead(self, now, &(p2pi_check_result){ .bound = NAN }, delay);
 }
@@ -163,10 +162,10 @@ lead_without_result(p2pi_optimality *self, uint64_t now, double delay)
  * Enter the wave GRADIENTS: forward the point to the children and start computing the local terms. x is the iterate.
  */
 static p2p_status
-evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view x)
+evaluate(p2pi_checker *self, p2pi_check_id check, p2p_view point, p2p_view x)
 {
     p2pi_check_progress *s = self->s;
-    const bool has_copy = s->wave == ITERATES && s->check.made == check.made && s->check.tree == check.tree;
+    const bool has_copy = s->wave == ITERATES && s->check.timestamp == check.timestamp && s->check.tree == check.tree;
 
     if (p2pi_check_sends_differences(self))
         p2p_vec_copy(self->former_point, p2p_view_of(self->point));
@@ -182,7 +181,7 @@ evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view 
     memset(self->sites, 0, p2pi_rank_set_bytes(self->node));
     p2pi_rank_set_add(self->sites, self->node->rank);
     self->is_alone_in_sum = true;
-    self->measured_with = self->precond.head->made;
+    self->measured_with = self->precond.head->timestamp;
     if (self->repair.is_open)
         p2pi_check_leave_sum(self);
     return self->kind->evaluate(self, x, has_copy && s->is_on_time);
@@ -193,19 +192,19 @@ evaluate(p2pi_optimality *self, p2pi_check_name check, p2p_view point, p2p_view 
  * ones. This is safe because the measure is valid at any point, and tree repair collects missing gradients.
  */
 static bool
-awaits_child(const p2pi_optimality *self)
+awaits_child(const p2pi_checker *self)
 {
     if (p2pi_check_is_root(self) && self->s->hops >= self->s->repeat_at)
         return false;
     for (size_t i = 0; i < self->node->near.degree; i++)
-        if ((self->pending[i] & P2PI_AWAITS_SUM) && p2pi_takes_part(self->node, i))
+        if ((self->pending[i] & P2PI_AWAITS_SUM) && p2pi_edge_is_active(self->node, i))
             return true;
     return false;
 }
 
 /* Returns true if the gradient sum covers exactly the sites of the common tree. */
 static bool
-has_all_sites(const p2pi_optimality *self)
+has_all_sites(const p2pi_checker *self)
 {
     for (uint32_t rank = 0; rank < p2p_swarm_size(self->node->swarm); rank++)
         if (p2pi_rank_set_has(self->sites, rank) == p2pi_rank_set_has(self->node->tree.missing, rank))
@@ -215,7 +214,7 @@ has_all_sites(const p2pi_optimality *self)
 
 /* Root only. Returns true if the gradient sum is complete; otherwise starts or repeats the repair when it is due. */
 static bool
-collects_all(p2pi_optimality *self)
+collects_all(p2pi_checker *self)
 {
     if (has_all_sites(self))
         return true;
@@ -229,7 +228,7 @@ collects_all(p2pi_optimality *self)
  * whose own terms are outstanding must wait, and one with random gradients never completes a sum.
  */
 static bool
-completes(p2pi_optimality *self)
+completes(p2pi_checker *self)
 {
     if (!p2pi_check_is_in_progress(self) || !self->s->adding || self->sums.need != P2PI_NEEDS_NOTHING ||
         self->sums.is_random)
@@ -245,11 +244,11 @@ completes(p2pi_optimality *self)
     return false;
 }
 
-/* Root only. Make self->sum the evaluation point. Each further point within a check needs a later time `made`. */
+/* Root only. Make self->sum the evaluation point. Each further point within a check needs a later time `timestamp`. */
 static p2p_status
-evaluate_sum(p2pi_optimality *self, uint64_t made, p2p_view x)
+evaluate_sum(p2pi_checker *self, uint64_t timestamp, p2p_view x)
 {
-    const p2pi_check_name check = { self->s->check.tree, made, p2pi_check_digest(p2p_view_of(self->sum)) };
+    const p2pi_check_id check = { self->s->check.tree, timestamp, p2pi_check_digest(p2p_view_of(self->sum)) };
     const bool was_repairing = self->repair.is_open;
 
     self->repair.is_open = false;
@@ -261,7 +260,7 @@ evaluate_sum(p2pi_optimality *self, uint64_t made, p2p_view x)
 
 /* Root only. Turn the sum of the iterates into the point, or restart the check if a required copy is missing. */
 static p2p_status
-conclude_iterates(p2pi_optimality *self, uint64_t now, p2p_view x)
+conclude_iterates(p2pi_checker *self, uint64_t now, p2p_view x)
 {
     if (self->kind->needs_all_copies && self->s->terms < self->node->tree.size) {
         lead_without_result(self, now, 0);
@@ -270,14 +269,16 @@ conclude_iterates(p2pi_optimality *self, uint64_t now, p2p_view x)
     self->s->is_trial = false;
     self->s->backtracks = 0;
     P2P_TRY(self->kind->choose_point(self));
-    return evaluate_sum(self, self->s->check.made, x);
+    return evaluate_sum(self, self->s->check.timestamp, x);
 }
 
 /* Root only. Act on the complete gradient sum: evaluate another point, end the run, or start the next check. */
 static p2p_status
-conclude_gradients(p2pi_optimality *self, uint64_t now, p2p_view x, uint64_t bits)
+conclude_gradients(p2pi_checker *self, uint64_t now, p2p_view x, uint64_t bits)
 {
-    p2pi_judgement j = { .result = { .made = self->s->check.made, .point = self->s->check.point, .bound = NAN } };
+    p2pi_judgement j = {
+        .result = { .timestamp = self->s->check.timestamp, .point_digest = self->s->check.point_digest, .bound = NAN }
+    };
     const p2p_status st = self->kind->conclude(self, bits, &j);
 
     if (st == P2P_OK && j.has_next_point)
@@ -292,16 +293,16 @@ conclude_gradients(p2pi_optimality *self, uint64_t now, p2p_view x, uint64_t bit
 /* ---- received messages */
 
 static bool
-is_of_this_check(const p2pi_optimality *self, const p2pi_check_message *m)
+is_of_this_check(const p2pi_checker *self, const p2pi_check_message *m)
 {
-    return p2pi_check_is_in_progress(self) && m->check.made == self->s->check.made;
+    return p2pi_check_is_in_progress(self) && m->check.timestamp == self->s->check.timestamp;
 }
 
 /*
  * Adopt the root's choices for this check from a POINT, and evaluate its point, which was unpacked into self->work.
  */
 static p2p_status
-take_point(p2pi_optimality *self, const p2pi_check_message *m, p2p_view x)
+take_point(p2pi_checker *self, const p2pi_check_message *m, p2p_view x)
 {
     self->s->bits = m->bits;
     self->s->is_trial = (m->flags & P2PI_IS_TRIAL) != 0;
@@ -315,9 +316,9 @@ take_point(p2pi_optimality *self, const p2pi_check_message *m, p2p_view x)
  * our sum, so it is sent again.
  */
 static p2p_status
-follow(p2pi_optimality *self, const p2pi_check_message *m, uint64_t now, p2p_view x)
+follow(p2pi_checker *self, const p2pi_check_message *m, uint64_t now, p2p_view x)
 {
-    if (is_of_this_check(self, m) && m->check.point == self->s->check.point) {
+    if (is_of_this_check(self, m) && m->check.point_digest == self->s->check.point_digest) {
         offer_sum(self);
         return P2P_OK;
     }
@@ -336,22 +337,22 @@ follow(p2pi_optimality *self, const p2pi_check_message *m, uint64_t now, p2p_vie
  * waves are ignored while it is open.
  */
 static bool
-follows(const p2pi_optimality *self, size_t i, const p2pi_check_message *m)
+follows(const p2pi_checker *self, size_t i, const p2pi_check_message *m)
 {
     if (p2pi_check_is_root(self))
         return false;
     if (p2pi_check_is_repairing(self, m->check))
         return m->wave == POINT;
-    return i == self->repair.parent && (!self->repair.is_open || m->check.made > self->repair.check.made);
+    return i == self->repair.parent && (!self->repair.is_open || m->check.timestamp > self->repair.check.timestamp);
 }
 
 /* Dispatch a buffered message whose hop has closed. Sums that the node is not waiting for are dropped. */
 static p2p_status
-apply(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet, uint64_t now,
-      p2p_view x)
+apply(p2pi_checker *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet, uint64_t now, p2p_view x)
 {
     const p2pi_check_progress *s = self->s;
-    const bool is_of_this_wave = is_of_this_check(self, m) && m->check.point == s->check.point && m->wave == s->wave;
+    const bool is_of_this_wave =
+        is_of_this_check(self, m) && m->check.point_digest == s->check.point_digest && m->wave == s->wave;
 
     if (m->wave == END)
         return p2pi_check_take_end(self, m, packet);
@@ -370,10 +371,10 @@ apply(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_p
  * is down belongs to no hop and never waits.
  */
 static bool
-is_early(const p2pi_optimality *self, size_t i, const p2pi_check_message *m, uint64_t now)
+is_early(const p2pi_checker *self, size_t i, const p2pi_check_message *m, uint64_t now)
 {
     if (m->wave == END)
-        return m->sent > now && p2pi_takes_part(self->node, i);
+        return m->sent > now && p2pi_edge_is_active(self->node, i);
     if (m->sent > now || m->check.tree != self->node->tree.digest)
         return true;
     return m->wave == ITERATES && self->s->wave == START && is_of_this_check(self, m);
@@ -384,7 +385,7 @@ is_early(const p2pi_optimality *self, size_t i, const p2pi_check_message *m, uin
  * older.
  */
 static p2p_status
-apply_all(p2pi_optimality *self, uint64_t now, p2p_view x)
+apply_all(p2pi_checker *self, uint64_t now, p2p_view x)
 {
     p2p_status st = P2P_OK;
 
@@ -404,7 +405,7 @@ apply_all(p2pi_optimality *self, uint64_t now, p2p_view x)
 
 /* Compute the terms that an open repair needs, and send what is due. x is the iterate or, between hops, the point. */
 static p2p_status
-serve_repair(p2pi_optimality *self, p2p_view x)
+serve_repair(p2pi_checker *self, p2p_view x)
 {
     if (p2pi_check_must_evaluate(self))
         P2P_TRY(evaluate(self, self->s->check, p2p_view_of(self->point), x));
@@ -417,14 +418,14 @@ serve_repair(p2pi_optimality *self, p2p_view x)
  * iterate, which is available only when a hop closes.
  */
 static bool
-computes_at_once(const p2pi_optimality *self)
+computes_at_once(const p2pi_checker *self)
 {
-    return self->node->grace > 0;
+    return p2pi_has_grace_period(self->node);
 }
 
 /* Returns true for a REPAIR, and for the point and the answers of the open repair. */
 static bool
-belongs_to_repair(const p2pi_optimality *self, const p2pi_check_message *m)
+belongs_to_repair(const p2pi_checker *self, const p2pi_check_message *m)
 {
     const bool is_due = m->wave == GRADIENTS || (m->wave == POINT && computes_at_once(self));
 
@@ -435,10 +436,10 @@ belongs_to_repair(const p2pi_optimality *self, const p2pi_check_message *m)
  * Apply a repair message on arrival, because an isolated node closes no hops and those of the others may be stalled.
  */
 static p2p_status
-apply_at_once(p2pi_optimality *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
+apply_at_once(p2pi_checker *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet)
 {
     const bool has_begun =
-        p2pi_check_is_last(self) ? self->node->in_final_average : self->node->phase == P2PI_RUNNING;
+        p2pi_check_is_final(self) ? self->node->in_final_average : self->node->phase == P2PI_RUNNING;
 
     if (!has_begun || self->s->wave == END)
         return P2P_OK;
@@ -458,7 +459,7 @@ apply_at_once(p2pi_optimality *self, size_t i, const p2pi_check_message *m, cons
  * on.
  */
 p2pi_change
-p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
+p2pi_checker_take(p2pi_checker *self, p2pi_node_message *message)
 {
     p2pi_check_message m;
     const p2pi_change change = p2pi_check_read(self, message, &m);
@@ -495,7 +496,7 @@ p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message)
  * preconditioner, or is the final check.
  */
 static void
-lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
+lead_if_needed(p2pi_checker *self, uint64_t now, uint64_t bits)
 {
     if (!p2pi_check_is_root(self) || p2pi_check_is_in_progress(self) || self->s->wave == END)
         return;
@@ -504,7 +505,7 @@ lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
         lead_without_result(self, now, 0);
     } else if (self->s->wave != NO_WAVE)
         lead_without_result(self, now, self->s->countdown);
-    else if (self->repeats || p2pi_check_begins_with_cycle(self) || p2pi_check_is_last(self))
+    else if (self->repeats || p2pi_check_begins_with_cycle(self) || p2pi_check_is_final(self))
         lead_without_result(self, now, 0);
     else if (!self->is_deferred)
         lead_without_result(self, now, fmin(p2pi_check_next_delay(self, bits), p2pi_check_first_delay_most(self)));
@@ -515,7 +516,7 @@ lead_if_needed(p2pi_optimality *self, uint64_t now, uint64_t bits)
  * Test: a_check_starts_again_if_a_node_returns_with_other_data.
  */
 p2p_status
-p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits)
+p2pi_checker_hop(p2pi_checker *self, size_t hop, p2p_view x, uint64_t bits)
 {
     const uint64_t now = p2pi_check_time(self, hop);
     p2pi_check_progress *s = self->s;
@@ -533,7 +534,7 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
     }
     P2P_TRY(st);
     P2P_TRY(serve_repair(self, x));
-    if (p2pi_check_is_root(self) && s->wave == GRADIENTS && p2pi_check_is_outdated(self, s->check.made))
+    if (p2pi_check_is_root(self) && s->wave == GRADIENTS && p2pi_check_is_outdated(self, s->check.timestamp))
         lead_without_result(self, now, 0);
     if (completes(self))
         return s->wave == ITERATES ? conclude_iterates(self, now, x) : conclude_gradients(self, now, x, bits);
@@ -547,7 +548,7 @@ p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits
  * A new root has neither the sums nor the history of its predecessor, so it starts a new check at the planned time.
  */
 void
-p2pi_optimality_begin_round(p2pi_optimality *self)
+p2pi_checker_begin_round(p2pi_checker *self)
 {
     if (self == NULL)
         return;
@@ -561,7 +562,7 @@ p2pi_optimality_begin_round(p2pi_optimality *self)
 }
 
 p2p_status
-p2pi_optimality_last_round(p2pi_optimality *self, p2p_view x)
+p2pi_checker_last_round(p2pi_checker *self, p2p_view x)
 {
     const p2p_status st = apply_all(self, UINT64_MAX, x);
 
@@ -575,7 +576,7 @@ p2pi_optimality_last_round(p2pi_optimality *self, p2p_view x)
  * the agreed round.
  */
 void
-p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double residual)
+p2pi_checker_round(p2pi_checker *self, p2p_view x, p2p_view own, double residual)
 {
     const p2pi_round_outcome round = { x, own, residual };
     p2pi_check_progress *s = self->s;

@@ -28,29 +28,29 @@
  * If stragglers are skipped, the copies may come from different rounds; this is harmless because the measure is valid
  * at any point. Any node could falsify a sum, so a swarm with a robust aggregator runs no checks.
  */
-#ifndef P2PI_OPTIMALITY_H
-#define P2PI_OPTIMALITY_H
+#ifndef P2PI_CHECKER_H
+#define P2PI_CHECKER_H
 
 #include "core/node/checks/kinds/check_scores.h"
 #include "core/node/checks/waves/check_sums.h"
 #include "core/node/common/outbox.h"
 
-typedef struct p2pi_optimality p2pi_optimality;
+typedef struct p2pi_checker p2pi_checker;
 
 enum {
-    P2PI_CHECKS_ASK = 1,         /* the application computes the gradients (p2pi_optimality_need) */
-    P2PI_CHECKS_GIVE_UP = 2,     /* end the run if it is hopeless, or at the last check before the round limit */
-    P2PI_CHECKS_CYCLES = 4,      /* the method restarts with each new preconditioner */
-    P2PI_CHECKS_LAST = 8,        /* the final check, after the rounds of a run with noisy gradients */
-    P2PI_CHECKS_NO_VERDICT = 16, /* the checks only drive the restart cycles of a variational inequality */
-    P2PI_CHECKS_WAIT = 32        /* postpone the first restart cycle until a check finds slow progress */
+    P2PI_CHECKS_APP_LOOP = 1,     /* the application computes the gradients (p2pi_checker_need) */
+    P2PI_CHECKS_GIVE_UP = 2,      /* end the run if it is hopeless, or at the last check before the round limit */
+    P2PI_CHECKS_CYCLES = 4,       /* the method restarts with each new preconditioner */
+    P2PI_CHECKS_FINAL = 8,        /* the final check, after the rounds of a run with noisy gradients */
+    P2PI_CHECKS_NO_VERDICT = 16,  /* the checks only drive the restart cycles of a variational inequality */
+    P2PI_CHECKS_DELAY_CYCLES = 32 /* postpone the first restart cycle until a check finds slow progress */
 };
 
-p2pi_optimality *p2pi_optimality_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
-                                     unsigned flags);
+p2pi_checker *p2pi_checker_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
+                               unsigned flags);
 /** Create the final check. validation may be NULL. */
-p2pi_optimality *p2pi_optimality_new_last(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
-                                          p2p_problem *validation);
+p2pi_checker *p2pi_checker_new_last(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_problem *problem,
+                                    p2p_problem *validation);
 /** A node's contribution to the final check. Even without one, it forwards sums and receives the mean. */
 typedef struct {
     bool has_model; /* its model is included in the mean */
@@ -58,110 +58,110 @@ typedef struct {
 } p2pi_last_share;
 
 /** Call before the first hop of the final check. */
-void p2pi_optimality_share(p2pi_optimality *self, p2pi_last_share share);
+void p2pi_checker_share(p2pi_checker *self, p2pi_last_share share);
 /** Make the final check evaluate a user-defined loss, and optionally gradients (last_evaluations.c). P2P_ENOMEM. */
-p2p_status p2pi_optimality_question_program(p2pi_optimality *self, bool has_app_loop, bool tests_slope);
+p2p_status p2pi_checker_question_program(p2pi_checker *self, bool has_app_loop, bool tests_slope);
 /** Give x_0 to the final check. self may be NULL. */
-void p2pi_optimality_note_start(p2pi_optimality *self, p2p_view x);
+void p2pi_checker_note_start(p2pi_checker *self, p2p_view x);
 /**
  * Reverse communication between the final check and an application-driven loop. These functions return the next point
  * to evaluate (without data if there is none), return where to store the loss (NULL if it is not needed), and accept
  * the gradient.
  */
-p2p_view p2pi_optimality_question(const p2pi_optimality *self, uint32_t *draw);
-double *p2pi_optimality_place_of_answer(p2pi_optimality *self);
-p2p_status p2pi_optimality_answer(p2pi_optimality *self, p2p_view g);
+p2p_view p2pi_checker_question(const p2pi_checker *self, uint32_t *draw);
+double *p2pi_checker_place_of_answer(p2pi_checker *self);
+p2p_status p2pi_checker_answer(p2pi_checker *self, p2p_view g);
 /** Returns the scores once the final check has delivered the mean to this node, otherwise NULL. self may be NULL. */
-const p2pi_scores *p2pi_optimality_scores(const p2pi_optimality *self);
+const p2pi_scores *p2pi_checker_scores(const p2pi_checker *self);
 /** Release the packets. self may be NULL. */
-void p2pi_optimality_clear(p2pi_optimality *self);
+void p2pi_checker_clear(p2pi_checker *self);
 /** Forget the current check. self may be NULL. */
-void p2pi_optimality_reset(p2pi_optimality *self);
+void p2pi_checker_reset(p2pi_checker *self);
 /** Returns the block of state to save in a checkpoint. */
-void *p2pi_optimality_memory(p2pi_optimality *self, size_t *bytes);
+void *p2pi_checker_memory(p2pi_checker *self, size_t *bytes);
 /** Returns the size of the preconditioner in a checkpoint, or 0 if there is none. */
-size_t p2pi_optimality_precond_bytes(const p2pi_optimality *self);
+size_t p2pi_checker_precond_bytes(const p2pi_checker *self);
 /**
  * Get memory into which to load a preconditioner of *bytes bytes. Changes *bytes if that size is invalid. P2P_ENOMEM.
  */
-p2p_status p2pi_optimality_precond_memory(p2pi_optimality *self, size_t *bytes, void **out);
+p2p_status p2pi_checker_precond_memory(p2pi_checker *self, size_t *bytes, void **out);
 /**
  * Call after loading a checkpoint, whose results are discarded. If a check had ended the run, the next check starts
  * immediately and evaluates the same point. self may be NULL.
  */
-void p2pi_optimality_resume(p2pi_optimality *self);
+void p2pi_checker_resume(p2pi_checker *self);
 /** Returns true while the solution of a resumed run is being checked again and has not failed. self may be NULL. */
-bool p2pi_optimality_repeats(const p2pi_optimality *self);
+bool p2pi_checker_repeats(const p2pi_checker *self);
 
 /** Call with x_0 before round 0. self may be NULL. Returns errors from the prox. */
-p2p_status p2pi_optimality_start(p2pi_optimality *self, p2p_view x);
+p2p_status p2pi_checker_start(p2pi_checker *self, p2p_view x);
 /** Call when the node joins a running swarm. self may be NULL. */
-void p2pi_optimality_join(p2pi_optimality *self);
+void p2pi_checker_join(p2pi_checker *self);
 /** Returns the rank of the root of the checks. */
-uint32_t p2pi_optimality_root(const p2pi_optimality *self);
+uint32_t p2pi_checker_root(const p2pi_checker *self);
 /** Report that the root has been absent since this round, which shortens its lease. */
-void p2pi_optimality_miss_root(p2pi_optimality *self, uint32_t round);
+void p2pi_checker_miss_root(p2pi_checker *self, uint32_t round);
 /** Call this before each round that the node computes. self may be NULL. */
-void p2pi_optimality_begin_round(p2pi_optimality *self);
+void p2pi_checker_begin_round(p2pi_checker *self);
 /** Call this before the first vector of a hop. `hop` counts from 0 in each round. */
-void p2pi_optimality_send(p2pi_optimality *self, size_t hop);
+void p2pi_checker_send(p2pi_checker *self, size_t hop);
 /** Validate a CHECK message and buffer it until its hop closes. Tree repair messages take effect immediately. */
-p2pi_change p2pi_optimality_take(p2pi_optimality *self, p2pi_node_message *message);
+p2pi_change p2pi_checker_take(p2pi_checker *self, p2pi_node_message *message);
 /** While `defers` is 1, the root does not begin a first check. */
-void p2pi_optimality_defer(p2pi_optimality *self, int defers);
+void p2pi_checker_defer(p2pi_checker *self, int defers);
 /**
  * Advance the check after a hop has closed. x is the iterate, and `bits` the number of bits that the method has sent
  * so far. Returns problem errors.
  */
-p2p_status p2pi_optimality_hop(p2pi_optimality *self, size_t hop, p2p_view x, uint64_t bits);
+p2p_status p2pi_checker_hop(p2pi_checker *self, size_t hop, p2p_view x, uint64_t bits);
 /** Call when the edge to neighbour i is restored, to resend what it may have missed. self may be NULL. */
-void p2pi_optimality_edge_up(p2pi_optimality *self, size_t i);
+void p2pi_checker_edge_up(p2pi_checker *self, size_t i);
 /** Call when neighbour i asks to restore its edge. self may be NULL. */
-void p2pi_optimality_greet(p2pi_optimality *self, size_t i);
+void p2pi_checker_greet(p2pi_checker *self, size_t i);
 /** Returns the preconditioner that the method should use, or NULL. self may be NULL. */
-const p2pi_precond *p2pi_optimality_precond(const p2pi_optimality *self);
+const p2pi_precond *p2pi_checker_precond(const p2pi_checker *self);
 /** Returns the preconditioner's matrix R'R, which the caller frees, or NULL if it has none. self may be NULL. */
-double *p2pi_optimality_hessian(const p2pi_optimality *self);
+double *p2pi_checker_hessian(const p2pi_checker *self);
 /** Make all nodes continue without the current matrix, because this one lacks the memory to use it. */
-void p2pi_optimality_drop_matrix(p2pi_optimality *self);
+void p2pi_checker_drop_matrix(p2pi_checker *self);
 /** Returns the maximum payload size of a CHECK message. */
-size_t p2pi_optimality_longest(const p2pi_node_state *node, const p2p_problem *problem);
+size_t p2pi_checker_longest(const p2pi_node_state *node, const p2p_problem *problem);
 /**
  * Returns and clears the suspicion that neighbour i has a different tree. The caller then resends the link states.
  */
-bool p2pi_optimality_doubts_tree(p2pi_optimality *self, size_t i);
+bool p2pi_checker_doubts_tree(p2pi_checker *self, size_t i);
 /** Resend END, which the neighbour may have missed because of a failure or a skipped round. */
-void p2pi_optimality_repeat_end(p2pi_optimality *self, size_t i);
+void p2pi_checker_repeat_end(p2pi_checker *self, size_t i);
 /** Returns true if a check ends this node, but neighbour i continues with other nodes. self may be NULL. */
-bool p2pi_optimality_ends_apart(const p2pi_optimality *self, size_t i);
+bool p2pi_checker_ends_apart(const p2pi_checker *self, size_t i);
 /** Returns true if neighbour i has announced a result whose point it has yet to send to this node. self may be NULL. */
-bool p2pi_optimality_awaits_point(const p2pi_optimality *self, size_t i);
+bool p2pi_checker_awaits_point(const p2pi_checker *self, size_t i);
 /**
  * Call between rounds when no further hop will close. Applies all buffered messages, and skips END's countdown.
  */
-p2p_status p2pi_optimality_last_round(p2pi_optimality *self, p2p_view x);
+p2p_status p2pi_checker_last_round(p2pi_checker *self, p2p_view x);
 /** Call after each round. `own` and `residual` are the per-node variables of a coupled problem and their residual. */
-void p2pi_optimality_round(p2pi_optimality *self, p2p_view x, p2p_view own, double residual);
+void p2pi_checker_round(p2pi_checker *self, p2p_view x, p2p_view own, double residual);
 /**
- * With P2PI_CHECKS_ASK, call between rounds. Returns which gradient the check needs now, and sets *point. All nodes
+ * With P2PI_CHECKS_APP_LOOP, call between rounds. Returns which gradient the check needs now, and sets *point. All nodes
  * ask after the same round so that their applications stay in step, except after a fault or in the restart cycles of
  * a variational inequality. *status receives errors from the prox.
  */
-p2pi_check_need p2pi_optimality_need(p2pi_optimality *self, p2p_view *point, p2p_status *status);
+p2pi_check_need p2pi_checker_need(p2pi_checker *self, p2p_view *point, p2p_status *status);
 /** Returns where the application should store its loss, or NULL unless the request is P2PI_NEEDS_POINT. */
-double *p2pi_optimality_wanted_value(p2pi_optimality *self);
+double *p2pi_checker_wanted_value(p2pi_checker *self);
 /** Supply the requested gradient. x is the iterate. Returns problem errors. */
-p2p_status p2pi_optimality_gradient(p2pi_optimality *self, p2p_view g, p2p_view x);
+p2p_status p2pi_checker_gradient(p2pi_checker *self, p2p_view g, p2p_view x);
 /** Returns true if the node needs one more gradient from the application to verify an END. self may be NULL. */
-bool p2pi_optimality_must_confirm(const p2pi_optimality *self);
+bool p2pi_checker_must_confirm(const p2pi_checker *self);
 /** Returns true if two gradients at the same point differed. The node then cannot complete any check. */
-bool p2pi_optimality_is_random(const p2pi_optimality *self);
+bool p2pi_checker_is_random(const p2pi_checker *self);
 /** Returns true while an open tree repair is collecting missing sites. self may be NULL. */
-bool p2pi_optimality_is_repairing(const p2pi_optimality *self);
+bool p2pi_checker_is_repairing(const p2pi_checker *self);
 /** Returns true at the root if only return-timeout keeps the run from ending. self may be NULL. */
-bool p2pi_optimality_awaits_return(const p2pi_optimality *self);
+bool p2pi_checker_awaits_return(const p2pi_checker *self);
 /** Returns true at the root in continuous mode if the latest check met the tolerance. self may be NULL. */
-bool p2pi_optimality_meets_tolerance(const p2pi_optimality *self);
+bool p2pi_checker_meets_tolerance(const p2pi_checker *self);
 
 typedef struct {
     double bound; /* the latest optimality measure to which the tolerance applies, or NaN */
@@ -177,14 +177,14 @@ typedef struct {
 } p2pi_verdict;
 
 /** Returns the findings so far. `end` is P2P_END_NONE until a check has ended the run. self may be NULL. */
-p2pi_verdict p2pi_optimality_verdict(const p2pi_optimality *self);
+p2pi_verdict p2pi_checker_verdict(const p2pi_checker *self);
 /** Set the members of `out` that describe a ray and a Newton restart. self may be NULL. */
-void p2pi_optimality_describe_game(const p2pi_optimality *self, p2p_verdict *out);
+void p2pi_checker_describe_game(const p2pi_checker *self, p2p_verdict *out);
 /** Returns the verdict of the latest check as if it had ended the run. `check` is 0 if the node lacks its point. */
-p2pi_verdict p2pi_optimality_interim(const p2pi_optimality *self);
+p2pi_verdict p2pi_checker_interim(const p2pi_checker *self);
 
 /** Report the method's step size, from which the root can tell that the preconditioner no longer fits. */
-void p2pi_optimality_note_step(p2pi_optimality *self, double step);
+void p2pi_checker_note_step(p2pi_checker *self, double step);
 
 /** Returns a non-zero checksum of a point or a gradient. */
 uint32_t p2pi_check_digest(p2p_view v);
