@@ -54,7 +54,7 @@ bench_must(p2p_status status, const char *what)
  */
 #define BENCH_BEST_WITHIN(seconds, budget, statement)                                                                \
     do {                                                                                                             \
-        const double bench_least = 1e-5, bench_end = bench_worked() + (budget);                                      \
+        const double bench_min = 1e-5, bench_end = bench_worked() + (budget);                                        \
         int bench_repeats = 1;                                                                                       \
                                                                                                                      \
         (seconds) = 1e300;                                                                                           \
@@ -63,7 +63,7 @@ bench_must(p2p_status status, const char *what)
                                                                                                                      \
             BENCH_BEST(                                                                                              \
                 bench_once, 1, for (int bench_j = 0; bench_j < bench_repeats; bench_j++) { statement; });            \
-            if (bench_once < bench_least && bench_repeats < 1 << 20)                                                 \
+            if (bench_once < bench_min && bench_repeats < 1 << 20)                                                   \
                 bench_repeats *= 2;                                                                                  \
             else if (bench_once / bench_repeats < (seconds))                                                         \
                 (seconds) = bench_once / bench_repeats;                                                              \

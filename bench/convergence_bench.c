@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { NODES = 8, NEIGHBOURS = 2, ROUNDS = 20000, THREADS = 2, APART = 64, DIM_MOST = 1000 };
+enum { NODES = 8, NEIGHBOURS = 2, ROUNDS = 20000, THREADS = 2, APART = 64, DIM_MAX = 1000 };
 static const char problem[] = "logistic:lambda=0.01";
 static const double goal = 1e-6;
 
@@ -58,7 +58,7 @@ typedef struct {
     const char *name;
     p2p_data *shard[NODES];
     size_t dim;
-    double smoothness, optimum[DIM_MOST], norm; /* of x* */
+    double smoothness, optimum[DIM_MAX], norm; /* of x* */
 } task;
 
 typedef struct {
@@ -161,7 +161,7 @@ open_task(task *self, const char *data)
         self->smoothness = fmax(self->smoothness, L);
         p2p_problem_destroy(&f);
     }
-    if (self->dim > DIM_MOST)
+    if (self->dim > DIM_MAX)
         bench_fail(data, "more than 1000 features");
     self->norm = -1; /* no goal yet */
     simulate(&solving, &exact);

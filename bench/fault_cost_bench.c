@@ -21,14 +21,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SECONDS_MAX = 600, TIME_FACTOR = 20, ABSENCE_MOST = 10 };
+enum { SECONDS_MAX = 600, TIME_FACTOR = 20, ABSENCE_MAX = 10 };
 /* A further limit with restarts. Without a grace, each one floods its links, so a simulated second costs about two real ones. */
 enum { SECONDS_MAX_WITH_RESTARTS = 90 };
 
 typedef struct {
     const char *name, *patience;
     p2p_sim_links links;
-    double crashes; /* in a second. Each node returns within ABSENCE_MOST seconds */
+    double crashes; /* in a second. Each node returns within ABSENCE_MAX seconds */
 } fault_setting;
 
 static const fault_setting settings[] = {
@@ -93,7 +93,7 @@ crash_one(p2pi_sim_run *run, p2p_random *random, size_t nodes, double *back_at)
 
     if (back_at[rank] > 0)
         return;
-    back_at[rank] = p2pi_sim_now(p2pi_sim_run_network(run)) + ABSENCE_MOST * u[1];
+    back_at[rank] = p2pi_sim_now(p2pi_sim_run_network(run)) + ABSENCE_MAX * u[1];
     p2pi_sim_run_kill(run, rank);
 }
 

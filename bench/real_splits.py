@@ -34,7 +34,7 @@ MODELS = {
 FAULTS = ["units of the label", "shifted label", "units of a column", "missing code", "shuffled labels"]
 VECTOR_ATTACKS = ["worst", "label-flip", "drift:strength=100", "equivocate", "sign-flip", "alie"]
 FALSE_POSTS = ["hide", "hide", "split", "split", "noise", "nan", "short", "long", "model", "object", "silent"]
-ROWS_MOST, COLUMNS_MOST = 2500, 8
+ROWS_MAX, COLUMNS_MAX = 2500, 8
 
 
 def read_table(source):
@@ -53,13 +53,13 @@ class Split:
         self.random = random = np.random.default_rng(seed)
         source, label, splitters, self.kind = TABLES[seed % len(TABLES)]
         frame, by = read_table(source), random.choice(splitters)
-        frame = frame.sample(min(len(frame), ROWS_MOST), random_state=seed).sort_values(by, kind="stable")
+        frame = frame.sample(min(len(frame), ROWS_MAX), random_state=seed).sort_values(by, kind="stable")
         self.f = 2 if random.random() < 0.25 else 1
         self.sites = int(random.integers(3 * self.f + 1, 10))
         cuts = np.cumsum(random.uniform(1, 4, self.sites))
         self.site = np.searchsorted(cuts / cuts[-1], (np.arange(len(frame)) + 0.5) / len(frame))
         self.y = 1.0 * (frame[label] > 0 if self.kind == "event" else frame[label]).to_numpy()
-        self.x = frame.drop(columns=[label, by]).to_numpy(float)[:, :COLUMNS_MOST]
+        self.x = frame.drop(columns=[label, by]).to_numpy(float)[:, :COLUMNS_MAX]
         self.model = random.choice(MODELS[self.kind])
         self.choose_columns()
         self.name = f"{source} by {by}, {self.sites} sites, f={self.f}, {self.problem}, {self.columns}"

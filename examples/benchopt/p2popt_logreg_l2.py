@@ -12,7 +12,7 @@ from benchopt.stopping_criterion import SufficientProgressCriterion
 
 import p2popt
 
-NEWTON_MOST = 1000  # maximum number of features for Newton methods
+NEWTON_MAX = 1000  # maximum number of features for Newton methods
 
 
 class Solver(BaseSolver):
@@ -28,8 +28,8 @@ class Solver(BaseSolver):
     stopping_criterion = SufficientProgressCriterion(patience=5, strategy="iteration")
 
     def skip(self, X, y, lmbd):
-        if self.method.startswith("newton") and X.shape[1] > NEWTON_MOST:
-            return True, f"Hessians of more than {NEWTON_MOST} features are too large"
+        if self.method.startswith("newton") and X.shape[1] > NEWTON_MAX:
+            return True, f"Hessians of more than {NEWTON_MAX} features are too large"
         return False, None
 
     def set_objective(self, X, y, lmbd):

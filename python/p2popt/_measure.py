@@ -11,7 +11,7 @@ from .errors import Diverged, InvalidArgument
 
 FIELDS = {name: name for name in ("gap", "accuracy", "validation_value", "validation_accuracy")}
 FIELDS.update(SwarmRun.FIELDS, nominal_bits_per_node="nominal")
-_GAP_LEAST = 1e-13  # a smaller suboptimality is a rounding error
+_GAP_MIN = 1e-13  # a smaller suboptimality is a rounding error
 _MINIMUM_ERROR = 1e-8  # the relative error that a known minimum may have
 _UNITS = {"seconds": _units.TIME, "bits": _units.BITS, "bytes": _units.SIZE}
 
@@ -35,12 +35,12 @@ class Trial:
     def __init__(self, *arguments: Any) -> None:
         run = _QuietRun(*arguments)
         for row in run.rows:
-            if row["gap"] < -max(_MINIMUM_ERROR * abs(row["value"]), _GAP_LEAST):
+            if row["gap"] < -max(_MINIMUM_ERROR * abs(row["value"]), _GAP_MIN):
                 raise InvalidArgument(
                     f"value {row['value']:.9g} is below the known minimum {row['value'] - row['gap']:.9g}: "
                     "the run has another objective, or the minimum is wrong"
                 )
-        self.rows, self.diverged = [{**row, "gap": max(row["gap"], _GAP_LEAST)} for row in run.rows], run.diverged
+        self.rows, self.diverged = [{**row, "gap": max(row["gap"], _GAP_MIN)} for row in run.rows], run.diverged
 
     def at(self, report: int, field: str) -> float:
         """Return a field of a report. A run that has ended keeps its last value, unless it has diverged."""

@@ -28,7 +28,7 @@ _FORMATS = {
     "latex": lib.P2P_COMPARISON_LATEX,
 }
 _VERDICTS = {lib.P2P_WORSE: "loses", lib.P2P_UNDECIDED: "undecided", lib.P2P_BETTER: "wins"}
-_POINTS_MOST = 200
+_POINTS_MAX = 200
 _LINES = "-", "--", "-.", (0, (5, 1)), (0, (3, 1, 1, 1, 1, 1)), (0, (7, 3))
 # The title of each axis, and its scale.
 _COSTS = {
@@ -83,7 +83,7 @@ def _standing(found: Any, contestant: Contestant, is_first: bool) -> Standing:
 def _curve(trials: list[Trial], field: str) -> np.ndarray:
     """Return the median over the seeds and its interval, with shape (3, m) for m evenly spaced reports."""
     reports = max(len(trial.rows) for trial in trials)
-    chosen = np.linspace(0, reports - 1, min(reports, _POINTS_MOST)).astype(int)
+    chosen = np.linspace(0, reports - 1, min(reports, _POINTS_MAX)).astype(int)
     found = [lib.p2p_median_of([trial.at(report, field) for trial in trials], len(trials)) for report in chosen]
     return np.array([(one.median, one.low, one.high) for one in found]).reshape(-1, 3).T
 

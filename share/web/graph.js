@@ -4,7 +4,7 @@ import { chooseLayout, nearest } from './layout.js';
 
 const STATES = { running: 'running', connecting: 'connecting', failed: 'failed', silent: 'not replying',
                  ended: 'ended', unknown: 'unknown' };
-const DRAWN_MOST = 6000, PLATE = { width: 78, height: 20 };
+const DRAWN_MAX = 6000, PLATE = { width: 78, height: 20 };
 
 const svg = byId('graph');
 const layers = Object.fromEntries(['edges', 'plates', 'rates', 'nodes', 'ranks', 'halo']
@@ -54,7 +54,7 @@ function drawRates() {
 
 function drawEdges() {
   const [least, most] = d3.extent(run.edges, load), widest = Math.max(1.5, Math.min(3, layout.spacing / 8));
-  const tooMany = run.edges.length > DRAWN_MOST;
+  const tooMany = run.edges.length > DRAWN_MAX;
   const drawn = tooMany ? run.edges.filter(e => touches(e) || isDown(e)) : run.edges;
   const marks = run.nodes.length > 8 && drawn.filter(touches).length <= 32; // more dark edges would hide the nodes
   const ink = d3.sum(drawn, e => Math.min(geometry(e).length, layout.reach ?? Infinity)) * widest;

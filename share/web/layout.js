@@ -3,7 +3,7 @@
 //   spacing  minimum distance between two nodes
 //   reach    if set: a longer edge leaves the picture at one side and returns at the other, as on a torus
 
-const CIRCLE_MOST = 80, FORCE_MOST = 2000, FORCE_EDGES_MOST = 20000;
+const CIRCLE_MAX = 80, FORCE_MAX = 2000, FORCE_EDGES_MAX = 20000;
 
 function circle(count, hub, width, height) {
   const outer = count - (hub ? 1 : 0), radius = Math.min(width, height) / 2 - (count > 32 ? 14 : 28);
@@ -77,9 +77,9 @@ export function chooseLayout(count, edges) {
 
   if (columns)
     return (w, h) => grid(count, columns, w, h);
-  if (count <= 8 || (count <= CIRCLE_MOST && (chain || star)))
+  if (count <= 8 || (count <= CIRCLE_MAX && (chain || star)))
     return (w, h) => circle(count, star, w, h);
-  if (chain || count > FORCE_MOST || edges.length > FORCE_EDGES_MOST)
+  if (chain || count > FORCE_MAX || edges.length > FORCE_EDGES_MAX)
     return (w, h) => foldedCircle(count, w, h);
   const nodes = simulate(count, edges);
   return (w, h) => snap(nodes, w, h);

@@ -2,7 +2,7 @@
 import { gapName } from './curves.js';
 import { byId, bytes, count, duration, element, known, percent, plural, real, setText } from './format.js';
 
-const LINES_MOST = 500;
+const LINES_MAX = 500;
 const PARTS = { gradient: 'Gradient', encoding: 'Encoding', waiting: 'Waiting' };
 
 let labels = [];
@@ -96,7 +96,7 @@ export function addLog(lines) {
   const log = byId('log'), follows = log.scrollTop + log.clientHeight >= log.scrollHeight - 8;
 
   lines.forEach(line => addLine(log, line));
-  while (log.childElementCount > LINES_MOST)
+  while (log.childElementCount > LINES_MAX)
     log.firstChild.remove();
   if (follows)
     log.scrollTop = log.scrollHeight;

@@ -6,12 +6,12 @@ const COLUMNS = [
   ['round', 'Rounds', count], ['gap', 'Suboptimality', real], ['value', 'Loss', real], ['accuracy', 'Accuracy', percent],
   ['bytes_per_node', 'Sent per node', bytes], ['seconds', 'Time', duration],
 ];
-const TONES = 7, NAME_MOST = 16;
+const TONES = 7, NAME_MAX = 16;
 
 // Repetitions have equal labels, and share a colour. The charts use numbers instead of long labels.
 function named(runs) {
   const labels = [...new Set(runs.map(run => run.label))];
-  const numbered = labels.some(label => label.length > NAME_MOST);
+  const numbered = labels.some(label => label.length > NAME_MAX);
 
   return runs.map(run => {
     const i = labels.indexOf(run.label);

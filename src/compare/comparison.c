@@ -13,9 +13,9 @@
 
 #define LEVEL 0.05 /* of the paired test */
 
-/* A set has SET_SIZE consecutive seeds. Tuning takes its seeds from the first TUNING_SEEDS_MOST. */
-enum { SETS = 1000000, SET_SIZE = 1000, TUNING_SEEDS_MOST = 100, SEEDS_MOST = SET_SIZE - TUNING_SEEDS_MOST };
-enum { CANDIDATES_PER_GRID = 8, CANDIDATES_MOST = 100 };
+/* A set has SET_SIZE consecutive seeds. Tuning takes its seeds from the first TUNING_SEEDS_MAX. */
+enum { SETS = 1000000, SET_SIZE = 1000, TUNING_SEEDS_MAX = 100, SEEDS_MAX = SET_SIZE - TUNING_SEEDS_MAX };
+enum { CANDIDATES_PER_GRID = 8, CANDIDATES_MAX = 100 };
 
 typedef struct {
     char *label, *text;
@@ -25,8 +25,8 @@ typedef struct {
     size_t capacity;
     p2pi_setting setting;  /* of the open trials */
     char *filled, *values; /* its two texts */
-    double scores[SEEDS_MOST], bounds[SEEDS_MOST];
-    unsigned char failed[SEEDS_MOST]; /* the run has diverged, or has missed its target */
+    double scores[SEEDS_MAX], bounds[SEEDS_MAX];
+    unsigned char failed[SEEDS_MAX]; /* the run has diverged, or has missed its target */
 } competitor;
 
 typedef enum { TUNING, MEASURING, COMPLETE, FAILED } phase;
@@ -68,12 +68,12 @@ read_config(p2p_comparison_config *own, const p2p_comparison_config *given)
     if (given != NULL)
         P2P_TRY(p2pi_sized_read("p2p_comparison_config", given, P2PI_SIZE_WITH(p2p_comparison_config, seeds), own,
                                 sizeof *own));
-    P2P_TRY(take_number(&own->candidates, "candidates", 0, 0, CANDIDATES_MOST));
-    P2P_TRY(take_number(&own->tuning_seeds, "tuning_seeds", 2, 1, TUNING_SEEDS_MOST));
+    P2P_TRY(take_number(&own->candidates, "candidates", 0, 0, CANDIDATES_MAX));
+    P2P_TRY(take_number(&own->tuning_seeds, "tuning_seeds", 2, 1, TUNING_SEEDS_MAX));
     if (own->seed >= SETS)
         return p2p_fail(P2P_EINVAL, "comparison: seed=%llu: expected 0 to %d", (unsigned long long)own->seed,
                         SETS - 1);
-    return take_number(&own->seeds, "seeds", 10, 2, SEEDS_MOST);
+    return take_number(&own->seeds, "seeds", 10, 2, SEEDS_MAX);
 }
 
 static p2p_status
@@ -188,7 +188,7 @@ seeds_of_phase(const p2p_comparison *self)
 static uint64_t
 first_seed(const p2p_comparison *self)
 {
-    return self->config.seed * SET_SIZE + (self->phase == TUNING ? 0 : TUNING_SEEDS_MOST);
+    return self->config.seed * SET_SIZE + (self->phase == TUNING ? 0 : TUNING_SEEDS_MAX);
 }
 
 /* Ask for the setting of a contestant with each seed of the phase. */
@@ -343,7 +343,7 @@ beats(p2p_comparison *self, size_t winner, size_t loser)
 {
     const competitor *e = &self->entries[loser];
     const double *scores = self->entries[winner].scores;
-    double improved[SEEDS_MOST];
+    double improved[SEEDS_MAX];
 
     improve(improved, e, self->config.seeds);
     if (!is_better(self, scores, e->scores) || !is_better(self, scores, improved))

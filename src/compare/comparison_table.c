@@ -8,7 +8,7 @@
 #include <string.h>
 
 enum { METHOD, TUNED, TRIED, MEDIAN, INTERVAL, VERDICT, COLUMNS };
-enum { CELL_SIZE = 1024, DIGITS_LEAST = 3, DIGITS_MOST = 10, SEEDS_OF_INTERVAL = 6 };
+enum { CELL_SIZE = 1024, DIGITS_MIN = 3, DIGITS_MAX = 10, SEEDS_OF_INTERVAL = 6 };
 
 typedef struct {
     char cells[COLUMNS][CELL_SIZE];
@@ -74,7 +74,7 @@ append_number(const table *t, char *cell, double value)
 static int
 digits_of(const p2p_standing *standings, size_t count)
 {
-    double digits = DIGITS_LEAST;
+    double digits = DIGITS_MIN;
 
     for (size_t i = 1; i < count; i++) {
         const double a = standings[0].score.median, b = standings[i].score.median;
@@ -82,7 +82,7 @@ digits_of(const p2p_standing *standings, size_t count)
         if (standings[i].verdict != P2P_UNDECIDED && a != b)
             digits = fmax(digits, 1 - floor(log10(fabs(a - b) / fmax(fabs(a), fabs(b)))));
     }
-    return (int)fmin(digits, DIGITS_MOST);
+    return (int)fmin(digits, DIGITS_MAX);
 }
 
 static void

@@ -575,7 +575,7 @@ END_TEST
 int
 main(void)
 {
-    Suite *suite = suite_create("compressor contract"), *suites[] = { suite, message_digests_suite() };
+    Suite *suite = suite_create("contract_compressors"), *suites[] = { suite, message_digests_suite() };
     TCase *tc = tcase_create("messages");
     int specs = (int)compressor_spec_count();
 

@@ -4,7 +4,7 @@
  *
  * After messages changed on purpose, in the build folder:
  *
- *     DIGESTS=print CK_RUN_SUITE="message digests" ./check_contract_compressors | grep '^{' \
+ *     DIGESTS=print CK_RUN_SUITE=message_digests ./check_contract_compressors | grep '^{' \
  *         >../../tests/contract/message_digests.inc
  */
 #include "compressor_specs.h"
@@ -125,7 +125,7 @@ END_TEST
 Suite *
 message_digests_suite(void)
 {
-    Suite *suite = suite_create("message digests");
+    Suite *suite = suite_create("message_digests");
     TCase *tc = tcase_create("bytes");
 
     tcase_add_loop_test(tc, messages_are_what_they_were, 0, (int)compressor_spec_count());

@@ -257,7 +257,7 @@ register_methods(void)
 int
 main(void)
 {
-    Suite *suite = suite_create("outside-methods");
+    Suite *suite = suite_create("outside_methods");
     TCase *tc = tcase_create("swarms");
 
     tcase_add_unchecked_fixture(tc, register_methods, NULL);

@@ -52,8 +52,8 @@ START_TEST(nodes_gather)
 {
     p2p_random random = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_CHANNEL);
     const size_t n = 16;
-    double draws[2 * SWARM_MOST];
-    size_t left[SWARM_MOST];
+    double draws[2 * SWARM_NODES_MAX];
+    size_t left[SWARM_NODES_MAX];
 
     p2p_random_uniform(&random, 2 * n, draws);
     for (size_t i = 0; i < n; i++)
@@ -74,7 +74,7 @@ START_TEST(a_node_is_killed_many_times)
 {
     const int kills = at_length ? KILLS : FEW;
     const size_t victim = (size_t)_i;
-    long held[SWARM_MOST];
+    long held[SWARM_NODES_MAX];
 
     begin(NODES, KEYS("compressor=qinf:bits=2", "return-timeout=0", "round-timeout=60"));
     crowd_start_all(&c);

@@ -148,7 +148,7 @@ int
 main(void)
 {
     const char *seeds = getenv("FAULT_SEEDS");
-    Suite *suite = suite_create("faults of links");
+    Suite *suite = suite_create("faults");
     TCase *tc = tcase_create("faults"), *stragglers = tcase_create("stragglers");
 
     tcase_set_timeout(tc, 300);

@@ -221,7 +221,7 @@ END_TEST
 int
 main(void)
 {
-    Suite *suite = suite_create("attackers at the wire");
+    Suite *suite = suite_create("quarantine");
     TCase *bytes = tcase_create("bytes"), *honest = tcase_create("honest");
 
     tcase_set_timeout(bytes, 300);

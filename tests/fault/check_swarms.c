@@ -373,7 +373,7 @@ END_TEST
 int
 main(void)
 {
-    Suite *suite = suite_create("swarms of processes");
+    Suite *suite = suite_create("swarms");
     TCase *tc = tcase_create("swarms"), *stragglers = tcase_create("stragglers");
 
     tcase_set_timeout(tc, 300);

@@ -28,7 +28,7 @@ enum { TIME_LIMIT = 60000 };
 
 /* How many gradients each node has begun since its first report, and how much slower than the others it is to be. */
 struct crowd_pace {
-    atomic_uint gradients[SWARM_MOST], slower[SWARM_MOST];
+    atomic_uint gradients[SWARM_NODES_MAX], slower[SWARM_NODES_MAX];
 };
 
 /* ---- in the process of a node */
@@ -294,7 +294,7 @@ be_relay(crowd *c, const relay_route *routes, size_t count, const int orders[2])
 void
 crowd_relay(crowd *c)
 {
-    relay_route routes[SWARM_MOST * SWARM_MOST];
+    relay_route routes[SWARM_NODES_MAX * SWARM_NODES_MAX];
     size_t count = 0;
     int orders[2];
 
@@ -485,7 +485,7 @@ all_passed(const crowd *c, uint32_t *from, uint32_t rounds)
 void
 crowd_until_whole(crowd *c, uint32_t rounds)
 {
-    uint32_t from[SWARM_MOST];
+    uint32_t from[SWARM_NODES_MAX];
 
     memcpy(from, c->made, sizeof from);
     while (!all_passed(c, from, rounds))

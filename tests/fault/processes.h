@@ -35,28 +35,28 @@ typedef struct {
     const char *const *keys; /* of the description, as swarm_of takes them */
     const char *scheme;      /* "tcp" or "ipc" */
     int secure;
-    p2p_identity identity[SWARM_MOST];
-    char endpoint[SWARM_MOST][96];
-    int listener[SWARM_MOST]; /* 0: the node binds its endpoint itself */
-    uint16_t port[SWARM_MOST];
+    p2p_identity identity[SWARM_NODES_MAX];
+    char endpoint[SWARM_NODES_MAX][96];
+    int listener[SWARM_NODES_MAX]; /* 0: the node binds its endpoint itself */
+    uint16_t port[SWARM_NODES_MAX];
     char folder[64]; /* of ipc sockets */
     int pipe[2];
-    pid_t pid[SWARM_MOST];
-    uint32_t round[SWARM_MOST]; /* last reported */
-    size_t absent[SWARM_MOST];  /* neighbours, in the same report */
-    uint32_t made[SWARM_MOST];  /* rounds, without those that a node leaves out after an absence */
-    size_t absences;            /* reports that lack a neighbour */
+    pid_t pid[SWARM_NODES_MAX];
+    uint32_t round[SWARM_NODES_MAX]; /* last reported */
+    size_t absent[SWARM_NODES_MAX];  /* neighbours, in the same report */
+    uint32_t made[SWARM_NODES_MAX];  /* rounds, without those that a node leaves out after an absence */
+    size_t absences;                 /* reports that lack a neighbour */
     outcome seen;
-    p2p_status status[SWARM_MOST];
-    char message[SWARM_MOST][512];
-    int over[SWARM_MOST];       /* its result is in */
-    long allocated[SWARM_MOST]; /* KiB, at the last report */
-    pid_t relay;                /* 0: nodes reach each other directly */
+    p2p_status status[SWARM_NODES_MAX];
+    char message[SWARM_NODES_MAX][512];
+    int over[SWARM_NODES_MAX];       /* its result is in */
+    long allocated[SWARM_NODES_MAX]; /* KiB, at the last report */
+    pid_t relay;                     /* 0: nodes reach each other directly */
     int orders;
-    size_t ordered, done;                   /* done: orders the relay had when its last fault was over */
-    char route[SWARM_MOST][SWARM_MOST][32]; /* endpoints at the relay */
-    double pause[SWARM_MOST];               /* seconds that its gradients take; set between prepare and start */
-    struct crowd_pace *pace;                /* shared with all processes */
+    size_t ordered, done;                             /* done: orders the relay had when its last fault was over */
+    char route[SWARM_NODES_MAX][SWARM_NODES_MAX][32]; /* endpoints at the relay */
+    double pause[SWARM_NODES_MAX]; /* seconds that its gradients take; set between prepare and start */
+    struct crowd_pace *pace;       /* shared with all processes */
 } crowd;
 
 /** Settings in which a process differs from the crowd. */

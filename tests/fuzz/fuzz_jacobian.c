@@ -30,7 +30,7 @@ LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     const size_t sent = p2pi_jacobian_sums_write(node, NULL);
     uint8_t *code = malloc(sent > 0 ? sent : 1);
 
-    require(code != NULL && sent <= p2pi_jacobian_bytes_most(problem.dim));
+    require(code != NULL && sent <= p2pi_jacobian_bytes_max(problem.dim));
     require(p2pi_jacobian_sums_write(node, code) == sent && p2pi_jacobian_sums_add(parent, code, sent));
     for (size_t i = 0; i < problem.dim * problem.dim; i++)
         require(isfinite(node->sum[i]) && parent->sum[i] == node->sum[i]);

@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SMALL = 4, LARGE = P2PI_SMALL_DIM_MAX + 1, PROBES_MOST = 1000 };
+enum { SMALL = 4, LARGE = P2PI_SMALL_DIM_MAX + 1, PROBES_MAX = 1000 };
 /* Three sketches of the largest rank outgrow the memory of their sum. */
 enum { ORDERED_RANK = 3, CHILDREN = 3 };
 
@@ -110,7 +110,7 @@ order_sketch(const p2p_problem *problem, const p2pi_precond *precond, p2pi_arena
 static void
 add_sketches(p2pi_sketch_sums *sketches, const input_parts *in, const p2pi_precond *next, p2pi_arena *arena)
 {
-    const size_t most = p2pi_sketch_bytes_most(next->dim);
+    const size_t most = p2pi_sketch_bytes_max(next->dim);
 
     for (size_t child = 0; child < CHILDREN; child++)
         p2pi_sketch_sums_add(sketches, in->sketch, in->sketch_len);
@@ -145,7 +145,7 @@ measure(const p2pi_measurement *m, const p2pi_precond *precond, p2pi_sketch_sums
             require(isfinite(data[0][k]) && data[0][k] >= limits.lower && data[0][k] <= limits.upper);
         }
         gradient(NULL, p2p_view_of(x), NULL, 0, g);
-        require(++count <= PROBES_MOST);
+        require(++count <= PROBES_MAX);
     } while (p2pi_probes_take(probes, p2p_view_of(g)));
     return p2pi_probes_sums(probes);
 }
@@ -188,7 +188,7 @@ split(const p2p_problem *problem, const uint8_t *bytes, size_t len, input_parts 
     const size_t dim = problem->dim;
     const size_t of_precond = p2pi_precond_bytes(dim, dim == SMALL);
     const size_t of_sums = p2pi_curvature_bytes(dim, dim == SMALL);
-    const size_t most = p2pi_sketch_suits_set(problem) ? p2pi_sketch_bytes_most(dim) : 0;
+    const size_t most = p2pi_sketch_suits_set(problem) ? p2pi_sketch_bytes_max(dim) : 0;
     p2pi_precond_head head;
 
     if (len < of_precond + of_sums)

@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { INPUT_MOST = 4096 }; /* a socket takes this without waiting */
+enum { INPUT_MAX = 4096 }; /* a socket takes this without waiting */
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
@@ -37,7 +37,7 @@ reply_to(const char *url, const uint8_t *bytes, size_t len)
 int
 LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
-    char *text = len <= INPUT_MOST ? calloc(len + 1, 1) : NULL;
+    char *text = len <= INPUT_MAX ? calloc(len + 1, 1) : NULL;
     p2pi_proxy proxy;
 
     if (text == NULL)

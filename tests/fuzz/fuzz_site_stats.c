@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { DIM = 2, SITES = 5, ATTACKER = 2, NUMBERS_MOST = 16 };
+enum { DIM = 2, SITES = 5, ATTACKER = 2, NUMBERS_MAX = 16 };
 
 static const p2pi_site_stats_shape shapes[] = {
     { P2PI_BY_SQUARES, DIM, 1, .loss = P2PI_SQUARES },
@@ -83,7 +83,7 @@ static void
 compare_with_honest(const p2pi_site_stats_shape *shape, const double *forged)
 {
     const double x[DIM] = { 1, -1 };
-    double honest[NUMBERS_MOST] = { 0 }, truth, error_bound, *steps;
+    double honest[NUMBERS_MAX] = { 0 }, truth, error_bound, *steps;
     const double *all_stats[SITES] = { honest, honest, NULL, honest, honest };
     __attribute__((cleanup(p2p_problem_destroy))) p2p_problem *problem =
         p2pi_is_relative_to_spread(shape) ? new_problem() : NULL;
@@ -111,7 +111,7 @@ compare_with_honest(const p2pi_site_stats_shape *shape, const double *forged)
 int
 LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
-    double forged[NUMBERS_MOST];
+    double forged[NUMBERS_MAX];
 
     if (len == 0)
         return 0;

@@ -124,7 +124,7 @@ END_TEST
 int
 main(void)
 {
-    Suite *suite = suite_create("left out");
+    Suite *suite = suite_create("left_out");
     TCase *all = tcase_create("all");
 
     tcase_add_checked_fixture(all, enter_folder, leave_folder);

@@ -4,7 +4,7 @@
 
 #include "trial/contest.h"
 
-enum { CLAIM_ITEMS = CONTESTANTS_MOST, CLAIM_TERMS = 12, CLAIM_FILE_SIZE = 8192, CLAIM_PATH_SIZE = 4096 };
+enum { CLAIM_ITEMS = CONTESTANTS_MAX, CLAIM_TERMS = 12, CLAIM_FILE_SIZE = 8192, CLAIM_PATH_SIZE = 4096 };
 
 /** The index of no case or measure. */
 #define CLAIM_NONE SIZE_MAX

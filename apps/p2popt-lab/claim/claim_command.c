@@ -170,7 +170,7 @@ read_arguments(testing *t, int argc, char **argv)
         else if (opt == OPTION_SEED)
             set = command_integer(&claim_command, "seed", optarg, 0, LAST_SET);
         else if (opt == OPTION_JOBS)
-            t->pool.jobs.size = (size_t)command_integer(&claim_command, "jobs", optarg, 1, JOBS_MOST);
+            t->pool.jobs.size = (size_t)command_integer(&claim_command, "jobs", optarg, 1, JOBS_MAX);
         else
             t->output = optarg;
     }

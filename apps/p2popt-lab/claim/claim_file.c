@@ -18,7 +18,7 @@
 #define PARTS "expected an entry \"expect\" in each part, and none before the first part"
 #define SUFFIX ".claim"
 
-enum { LABEL_MOST = 64, TUNING_SEEDS_MOST = 100 };
+enum { LABEL_MAX = 64, TUNING_SEEDS_MAX = 100 };
 
 typedef struct {
     claim *claim;
@@ -82,8 +82,8 @@ read_case(const claim_reader *r, char *words)
 
     if (r->command == NULL)
         return p2p_fail(P2P_EPARSE, "case %s: expected an entry \"command\" before it", label);
-    if (strlen(label) > LABEL_MOST)
-        return p2p_fail(P2P_EPARSE, "case %s: expected a label of at most %d bytes", label, LABEL_MOST);
+    if (strlen(label) > LABEL_MAX)
+        return p2p_fail(P2P_EPARSE, "case %s: expected a label of at most %d bytes", label, LABEL_MAX);
     strcpy(added.label, label);
     return add_case(r->claim, &added);
 }
@@ -182,8 +182,8 @@ read_tuning_seeds(claim *c, const char *words)
     char *end;
 
     c->tuning_seeds = strtoul(words, &end, 10);
-    if (*end != '\0' || c->tuning_seeds < 1 || c->tuning_seeds > TUNING_SEEDS_MOST)
-        return p2p_fail(P2P_EPARSE, "tuning-seeds %s: expected an integer from 1 to %d", words, TUNING_SEEDS_MOST);
+    if (*end != '\0' || c->tuning_seeds < 1 || c->tuning_seeds > TUNING_SEEDS_MAX)
+        return p2p_fail(P2P_EPARSE, "tuning-seeds %s: expected an integer from 1 to %d", words, TUNING_SEEDS_MAX);
     return P2P_OK;
 }
 

@@ -8,7 +8,7 @@
 typedef struct {
     plot_chart chart;
     plot_series series[CLAIM_ITEMS];
-    plot_point points[CLAIM_ITEMS][CONTEST_POINTS_MOST];
+    plot_point points[CLAIM_ITEMS][CONTEST_POINTS_MAX];
     char labels[CLAIM_ITEMS][128];
 } claim_drawing;
 

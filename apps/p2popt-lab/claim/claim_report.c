@@ -3,7 +3,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-enum { DIGITS = 3, DIGITS_MOST = 12 };
+enum { DIGITS = 3, DIGITS_MAX = 12 };
 
 static const char *const verdicts[] = { "reproduced", "NOT reproduced", "undecided", "only modelled" };
 
@@ -48,7 +48,7 @@ digits_of(double left, double right)
 {
     const double difference = fabs(left - right) / fmax(fabs(left), fabs(right));
 
-    return difference > 0 ? (int)fmin(fmax(DIGITS, 1 - floor(log10(difference))), DIGITS_MOST) : DIGITS;
+    return difference > 0 ? (int)fmin(fmax(DIGITS, 1 - floor(log10(difference))), DIGITS_MAX) : DIGITS;
 }
 
 static void

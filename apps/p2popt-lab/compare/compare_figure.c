@@ -28,8 +28,8 @@ static const quantity quantities[] = {
 
 typedef struct {
     plot_chart chart;
-    plot_series series[CONTESTANTS_MOST];
-    plot_point points[CONTESTANTS_MOST][CONTEST_POINTS_MOST];
+    plot_series series[CONTESTANTS_MAX];
+    plot_point points[CONTESTANTS_MAX][CONTEST_POINTS_MAX];
 } drawing;
 
 static quantity

@@ -85,8 +85,8 @@ add_option(const reader *r, const char *name, const char *value)
 {
     compare_request *self = r->request;
 
-    if (self->option_count == COMPARE_OPTIONS_MOST)
-        exit(command_usage_error(r->command, "too many options: the limit is %d", COMPARE_OPTIONS_MOST));
+    if (self->option_count == COMPARE_OPTIONS_MAX)
+        exit(command_usage_error(r->command, "too many options: the limit is %d", COMPARE_OPTIONS_MAX));
     self->options[self->option_count++] = (compare_option){ name, value };
 }
 
@@ -95,9 +95,9 @@ add_method(const reader *r)
 {
     compare_request *self = r->request;
 
-    if (self->method_count == COMPARE_METHODS_MOST)
-        exit(command_usage_error(r->command, "--method %s: expected at most %d methods", optarg,
-                                 COMPARE_METHODS_MOST));
+    if (self->method_count == COMPARE_METHODS_MAX)
+        exit(
+            command_usage_error(r->command, "--method %s: expected at most %d methods", optarg, COMPARE_METHODS_MAX));
     self->methods[self->method_count++] = (compare_method){ .spec = optarg };
 }
 
@@ -142,7 +142,7 @@ take_option(reader *r, int opt)
     else if (opt == OPTION_SEED)
         self->config.seed = number_of(r, opt, 0, 999999);
     else if (opt == OPTION_JOBS)
-        self->jobs = number_of(r, opt, 1, JOBS_MOST);
+        self->jobs = number_of(r, opt, 1, JOBS_MAX);
     else if (opt == OPTION_OUTPUT)
         self->output = optarg;
     else if (opt == OPTION_JSON)

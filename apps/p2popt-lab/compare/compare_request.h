@@ -5,7 +5,7 @@
 #include "common/command.h"
 #include "trial/contest.h"
 
-enum { COMPARE_METHODS_MOST = CONTESTANTS_MOST - 1, COMPARE_OPTIONS_MOST = 100 };
+enum { COMPARE_METHODS_MAX = CONTESTANTS_MAX - 1, COMPARE_OPTIONS_MAX = 100 };
 
 /** A method with the options that follow it. NULL: not given. */
 typedef struct {
@@ -20,8 +20,8 @@ typedef struct {
 
 /** The texts belong to argv. */
 typedef struct {
-    compare_method methods[COMPARE_METHODS_MOST];
-    compare_option options[COMPARE_OPTIONS_MOST];
+    compare_method methods[COMPARE_METHODS_MAX];
+    compare_option options[COMPARE_OPTIONS_MAX];
     size_t method_count, option_count;
     unsigned long rounds;
     const char *measure, *output; /* may be NULL */

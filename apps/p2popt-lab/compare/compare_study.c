@@ -8,7 +8,7 @@
 #define WORD TRIAL_SEPARATOR
 #define ONE_ROUND WORD "--rounds" WORD "1"
 
-enum { LOCAL_STEPS_MOST = 1000000 };
+enum { LOCAL_STEPS_MAX = 1000000 };
 
 /* ---- commands */
 
@@ -137,7 +137,7 @@ add_control(compare_study *self, double nodes)
         put_common(out, r, 1);
         fprintf(out, WORD "--nodes" WORD "%.0f" WORD "--topology" WORD "star", nodes);
         fprintf(out, WORD "--method" WORD "local-sgd:step=auto*{1},tau=%lu" ONE_ROUND,
-                r->rounds < LOCAL_STEPS_MOST ? r->rounds : LOCAL_STEPS_MOST);
+                r->rounds < LOCAL_STEPS_MAX ? r->rounds : LOCAL_STEPS_MAX);
     }
     return end_command(self, i, out);
 }
@@ -262,6 +262,6 @@ compare_study_clear(compare_study *self)
 {
     contest_clear(&self->contest);
     trial_pool_clear(&self->pool);
-    for (size_t i = 0; i < CONTESTANTS_MOST; i++)
+    for (size_t i = 0; i < CONTESTANTS_MAX; i++)
         free(self->commands[i]);
 }

@@ -13,7 +13,7 @@ enum { COMPARE_TEXT_SIZE = 1024 };
 typedef struct {
     const compare_request *request;
     contest contest; /* the methods, and then the control */
-    char labels[CONTESTANTS_MOST][COMPARE_TEXT_SIZE], *commands[CONTESTANTS_MOST];
+    char labels[CONTESTANTS_MAX][COMPARE_TEXT_SIZE], *commands[CONTESTANTS_MAX];
     const char *measure_text;
     trial_measure measure;
     char measure_words[COMPARE_TEXT_SIZE];

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { DRAWS = 999, MAPS = 3, SHARED_MOST = 12 };
+enum { DRAWS = 999, MAPS = 3, SHARED_MAX = 12 };
 
 static void
 clear_round(gof_round *r)
@@ -59,8 +59,7 @@ usual_rounds(unsigned shared)
 static p2p_status
 choose_bits(gof_test *self)
 {
-    const unsigned most = least(gof_useful_bits(self->users->symbols, self->bits), SHARED_MOST),
-                   rounds = self->rounds;
+    const unsigned most = least(gof_useful_bits(self->users->symbols, self->bits), SHARED_MAX), rounds = self->rounds;
     unsigned best = 0;
     double fewest = INFINITY;
     p2p_status st = P2P_OK;

@@ -30,7 +30,7 @@ enum {
 };
 /* Bytes of the full header of a message between nodes. */
 enum { NODE_HEADER = 64 };
-enum { COMPRESSORS_MOST = 33, BANDWIDTHS_MOST = 32, ROWS_MOST = 2 * COMPRESSORS_MOST + 1 };
+enum { COMPRESSORS_MAX = 33, BANDWIDTHS_MAX = 32, ROWS_MAX = 2 * COMPRESSORS_MAX + 1 };
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
@@ -76,7 +76,7 @@ typedef struct {
     const char *model, *costs;
     step_pattern pattern;
     step_network net;
-    link_speed speed[BANDWIDTHS_MOST];
+    link_speed speed[BANDWIDTHS_MAX];
     size_t speeds;
     double target, fuse; /* fuse: bytes of a bucket; 0: none */
     double fuse_timeout;
@@ -85,7 +85,7 @@ typedef struct {
     plan_profile profile;
     plan_device device;
     costs_bench bench;
-    step_compressor compressor[COMPRESSORS_MOST]; /* the first does not compress */
+    step_compressor compressor[COMPRESSORS_MAX]; /* the first does not compress */
     size_t compressors;
 } planning;
 
@@ -96,7 +96,7 @@ take_speeds(planning *p, const char *list)
 {
     const char *text = list;
 
-    for (p->speeds = 0; p->speeds < BANDWIDTHS_MOST;) {
+    for (p->speeds = 0; p->speeds < BANDWIDTHS_MAX;) {
         link_speed *s = &p->speed[p->speeds++];
         const size_t length = strcspn(text, ",");
 
@@ -110,7 +110,7 @@ take_speeds(planning *p, const char *list)
     }
     exit(command_usage_error(
         &plan_command, "--bandwidth %s: expected rates such as 100mbit or 12MB, at most %d, separated by commas",
-        list, BANDWIDTHS_MOST));
+        list, BANDWIDTHS_MAX));
 }
 
 static double
@@ -245,8 +245,8 @@ add_compressor(planning *p, const char *spec)
     unsigned traits;
     size_t worst;
 
-    if (p->compressors == COMPRESSORS_MOST)
-        return p2p_fail(P2P_EINVAL, "%s: expected at most %d compressors", spec, COMPRESSORS_MOST - 1);
+    if (p->compressors == COMPRESSORS_MAX)
+        return p2p_fail(P2P_EINVAL, "%s: expected at most %d compressors", spec, COMPRESSORS_MAX - 1);
     P2P_TRY(costs_measure(c, &traits, &p->bench, spec, &worst));
     if (p->costs != NULL)
         P2P_TRY(device_times(&p->device, c));
@@ -333,8 +333,8 @@ make_plans(const planning *p, plan_row *rows, step_group *groups)
 static p2p_status
 answer(planning *p)
 {
-    static plan_row rows[ROWS_MOST];
-    step_group *groups = calloc(ROWS_MOST * p->profile.job.count, sizeof *groups);
+    static plan_row rows[ROWS_MAX];
+    step_group *groups = calloc(ROWS_MAX * p->profile.job.count, sizeof *groups);
     json_t *speeds = json_array();
 
     if (groups == NULL) {

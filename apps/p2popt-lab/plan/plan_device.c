@@ -42,9 +42,9 @@ read_line(plan_device *self, char *line, size_t number, size_t entry)
 
     if (spec == NULL || *spec == '#')
         return P2P_OK;
-    if (i == DEVICE_COMPRESSORS_MOST || find(self, spec) < i)
+    if (i == DEVICE_COMPRESSORS_MAX || find(self, spec) < i)
         return p2p_fail(P2P_EPARSE, "%s:%zu: %.60s: expected at most %d compressors, each of them once", self->path,
-                        number, spec, DEVICE_COMPRESSORS_MOST);
+                        number, spec, DEVICE_COMPRESSORS_MAX);
     if (!read_cost(&self->encode[i], &rest, entry) || !read_cost(&self->decode[i], &rest, entry) ||
         strtok_r(NULL, BLANKS, &rest) != NULL)
         return p2p_fail(P2P_EPARSE, "%s:%zu: %.60s: expected two times and rates, such as 100us 12GB 30us 12GB",

@@ -6,12 +6,12 @@
 
 #include <p2popt/unstable/all.h>
 
-enum { DEVICE_COMPRESSORS_MOST = 32 };
+enum { DEVICE_COMPRESSORS_MAX = 32 };
 
 typedef struct {
     const char *path;
-    char *specs[DEVICE_COMPRESSORS_MOST + 1]; /* ends with NULL */
-    step_cost encode[DEVICE_COMPRESSORS_MOST], decode[DEVICE_COMPRESSORS_MOST];
+    char *specs[DEVICE_COMPRESSORS_MAX + 1]; /* ends with NULL */
+    step_cost encode[DEVICE_COMPRESSORS_MAX], decode[DEVICE_COMPRESSORS_MAX];
     size_t count;
 } plan_device;
 

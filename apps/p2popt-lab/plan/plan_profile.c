@@ -20,7 +20,7 @@ add_layer(plan_profile *p, const char *name, double entries, double gap)
 {
     const size_t count = p->job.count;
     step_layer *layers = (step_layer *)p->job.layers;
-    char(*names)[PROFILE_NAME_MOST] = p->names;
+    char(*names)[PROFILE_NAME_MAX] = p->names;
 
     if ((count & (count - 1)) == 0) { /* full: 0, 1, 2, 4, ... */
         const size_t capacity = count > 0 ? 2 * count : 1;
@@ -33,7 +33,7 @@ add_layer(plan_profile *p, const char *name, double entries, double gap)
             return p2p_fail(P2P_ENOMEM, "no memory for %zu layers", capacity);
     }
     layers[count] = (step_layer){ entries, gap };
-    snprintf(names[count], PROFILE_NAME_MOST, "%s", name);
+    snprintf(names[count], PROFILE_NAME_MAX, "%s", name);
     p->job.count++;
     return P2P_OK;
 }
@@ -83,7 +83,7 @@ is_count(double entries)
 static p2p_status
 read_line(plan_profile *p, const char *path, size_t number, char *line)
 {
-    char name[PROFILE_NAME_MOST], time[32];
+    char name[PROFILE_NAME_MAX], time[32];
     double entries, gap;
 
     line[strcspn(line, "\r\n")] = '\0';

@@ -6,11 +6,11 @@
 
 #include <p2popt/unstable/all.h>
 
-enum { PROFILE_NAME_MOST = 32 };
+enum { PROFILE_NAME_MAX = 32 };
 
 typedef struct {
     step_job job; /* its layers belong to the profile */
-    char (*names)[PROFILE_NAME_MOST];
+    char (*names)[PROFILE_NAME_MAX];
     /* Of the run that it was taken from, 0 for what is not known. */
     double together, nodes, degree, entry; /* entry: its bytes */
     double encode, decode, exchange;       /* seconds of a round, without a compressor */

@@ -43,7 +43,7 @@ typedef struct {
     const step_job *job;
     const step_compressor *compressor;
     const step_network *net;
-    size_t cut[PLAN_GROUPS_MOST + 1], count;
+    size_t cut[PLAN_GROUPS_MAX + 1], count;
     double seconds;
 } grouping;
 
@@ -59,7 +59,7 @@ time_grouping(const grouping *g, step_load *load, step_group *groups)
 static double
 time_with_cut(grouping *g, size_t which, size_t at)
 {
-    step_group groups[PLAN_GROUPS_MOST];
+    step_group groups[PLAN_GROUPS_MAX];
 
     g->cut[which] = at;
     return time_grouping(g, NULL, groups);
@@ -116,7 +116,7 @@ void
 plan_by_groups(step_plan *out, const step_job *job, const step_compressor *c, const step_network *net)
 {
     const double gain = 0.05;
-    const size_t most = job->together ? 1 : PLAN_GROUPS_MOST;
+    const size_t most = job->together ? 1 : PLAN_GROUPS_MAX;
     grouping best = { .job = job, .compressor = c, .net = net, .cut = { 0, job->count }, .count = 1 };
     double before;
 

@@ -6,7 +6,7 @@
 
 #include "plan/step_model.h"
 
-enum { PLAN_GROUPS_MOST = 4 };
+enum { PLAN_GROUPS_MAX = 4 };
 
 /** A way to send a job's layers: groups has space for as many as there are layers. */
 typedef struct {
@@ -27,7 +27,7 @@ void plan_by_buckets(step_plan *out, const step_job *job, const step_compressor 
                      const step_network *net);
 
 /**
- * At most PLAN_GROUPS_MOST messages of neighbouring layers, all by one compressor.
+ * At most PLAN_GROUPS_MAX messages of neighbouring layers, all by one compressor.
  *
  * Each further message adds fixed costs, but overlaps more of the computation. The time therefore has one minimum in
  * the position of a cut, and bisection finds it. The search moves each cut until no cut changes. It adds cuts while a

@@ -29,7 +29,7 @@ enum {
     OPTION_QUIET,
     OPTION_BYZANTINE
 };
-enum { SETTINGS_MOST = 40, VALUES_MOST = 256, LINE_SIZE = 8192, WORD_SIZE = 1024 };
+enum { SETTINGS_MAX = 40, VALUES_MAX = 256, LINE_SIZE = 8192, WORD_SIZE = 1024 };
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
@@ -61,16 +61,16 @@ static const char *const results[] = { "end",           "rounds",  "value", "gap
 /* An option of p2popt run with the values it takes. */
 typedef struct {
     const char *name;
-    const char *value[VALUES_MOST];
-    const char *why_not[VALUES_MOST]; /* a value that no run can have; NULL: it can */
+    const char *value[VALUES_MAX];
+    const char *why_not[VALUES_MAX]; /* a value that no run can have; NULL: it can */
     size_t count;
 } setting;
 
 typedef struct {
     const char *output;
-    setting settings[SETTINGS_MOST];
+    setting settings[SETTINGS_MAX];
     size_t count;
-    double ratio[VALUES_MOST];
+    double ratio[VALUES_MAX];
     size_t ratios;
     size_t missing, added; /* rows that the table lacked at the start; rows since then */
     int quiet;
@@ -102,8 +102,8 @@ add_value(sweep *s, const char *name, const char *value)
         at = &s->settings[s->count++];
         at->name = name;
     }
-    if (at->count == VALUES_MOST)
-        exit(command_usage_error(&self, "--%s: expected at most %d values", name, VALUES_MOST));
+    if (at->count == VALUES_MAX)
+        exit(command_usage_error(&self, "--%s: expected at most %d values", name, VALUES_MAX));
     at->value[at->count++] = value;
 }
 
@@ -119,12 +119,12 @@ take(sweep *s, p2p_swarm *checked, int opt)
         add_value(s, "nodes", optarg);
         break;
     case OPTION_RATIO:
-        if (s->ratios == VALUES_MOST)
-            exit(command_usage_error(&self, "--ratio: expected at most %d values", VALUES_MOST));
+        if (s->ratios == VALUES_MAX)
+            exit(command_usage_error(&self, "--ratio: expected at most %d values", VALUES_MAX));
         s->ratio[s->ratios++] = command_number(&self, "ratio", optarg, 1, 1e9);
         break;
     case OPTION_JOBS:
-        s->jobs.size = (size_t)command_integer(&self, "jobs", optarg, 1, JOBS_MOST);
+        s->jobs.size = (size_t)command_integer(&self, "jobs", optarg, 1, JOBS_MAX);
         break;
     case OPTION_QUIET:
         s->quiet = 1;
@@ -166,8 +166,8 @@ add_ratio(setting *to, const char *name, double ratio, const p2p_shape *shape)
     char spec[RATIO_TEXT], why[RATIO_TEXT], asked[RATIO_TEXT];
 
     P2P_TRY(ratio_spec(name, ratio, shape, spec, why));
-    if (to->count == VALUES_MOST)
-        return p2p_fail(P2P_EINVAL, "--ratio: expected at most %d compressors in total", VALUES_MOST);
+    if (to->count == VALUES_MAX)
+        return p2p_fail(P2P_EINVAL, "--ratio: expected at most %d compressors in total", VALUES_MAX);
     snprintf(asked, sizeof asked, "%.200s/%g", name, ratio);
     to->value[to->count] = strdup(spec[0] != '\0' ? spec : asked);
     to->why_not[to->count] = spec[0] != '\0' ? NULL : strdup(why);
@@ -378,17 +378,17 @@ default_tolerance(const sweep *s, size_t combination)
 static p2p_status
 start(sweep *s, size_t combination, const char *key)
 {
-    static char words[SETTINGS_MOST][WORD_SIZE];
+    static char words[SETTINGS_MAX][WORD_SIZE];
     sweep_folder folder = table_folder(s->output, key);
-    char *argv[SETTINGS_MOST + 10] = { "p2popt",
-                                       "run",
-                                       "--json",
-                                       "--quiet",
-                                       default_method(s, combination),
-                                       "--output",
-                                       folder.s,
-                                       "--force",
-                                       default_tolerance(s, combination) };
+    char *argv[SETTINGS_MAX + 10] = { "p2popt",
+                                      "run",
+                                      "--json",
+                                      "--quiet",
+                                      default_method(s, combination),
+                                      "--output",
+                                      folder.s,
+                                      "--force",
+                                      default_tolerance(s, combination) };
 
     for (size_t i = 0; i < s->count; i++) {
         const setting *at = &s->settings[i];

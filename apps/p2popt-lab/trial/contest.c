@@ -111,7 +111,7 @@ median_at(const contest *self, size_t contestant, size_t report, const char *fie
 
 size_t
 contest_curve(const contest *self, size_t contestant, const char *x, const char *y,
-              plot_point out[CONTEST_POINTS_MOST])
+              plot_point out[CONTEST_POINTS_MAX])
 {
     double *values = calloc(self->seeds, sizeof *values);
     size_t reports = 0, count;
@@ -119,7 +119,7 @@ contest_curve(const contest *self, size_t contestant, const char *x, const char 
     for (size_t s = 0; s < self->seeds && values != NULL; s++)
         if (contest_outcome(self, contestant, s)->reports.count > reports)
             reports = contest_outcome(self, contestant, s)->reports.count;
-    count = reports < CONTEST_POINTS_MOST ? reports : CONTEST_POINTS_MOST;
+    count = reports < CONTEST_POINTS_MAX ? reports : CONTEST_POINTS_MAX;
     for (size_t k = 0; k < count; k++) {
         const size_t report = count > 1 ? k * (reports - 1) / (count - 1) : 0;
         const p2p_median of_y = median_at(self, contestant, report, y, values);
@@ -128,7 +128,7 @@ contest_curve(const contest *self, size_t contestant, const char *x, const char 
             (plot_point){ median_at(self, contestant, report, x, values).median, of_y.median, of_y.low, of_y.high };
     }
     free(values);
-    while (count > 1 && out[count - 2].y == TRIAL_GAP_LEAST) /* the curve ends where it reaches the floor */
+    while (count > 1 && out[count - 2].y == TRIAL_GAP_MIN) /* the curve ends where it reaches the floor */
         count--;
     return count;
 }

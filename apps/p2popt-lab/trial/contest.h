@@ -8,7 +8,7 @@
 
 #include <p2popt/unstable/comparison.h>
 
-enum { CONTESTANTS_MOST = 16, CONTEST_POINTS_MOST = 300 };
+enum { CONTESTANTS_MAX = 16, CONTEST_POINTS_MAX = 300 };
 
 /** The least value that a field of the output can have. */
 typedef struct {
@@ -19,9 +19,9 @@ typedef struct {
 /** Zero it, and fill the first six members. */
 typedef struct {
     p2p_comparison_config config;
-    p2p_contestant contestants[CONTESTANTS_MOST]; /* each text is a command of trial_pool_start, with grids */
-    const trial_measure *goals[CONTESTANTS_MOST]; /* NULL: the text has no grid, and its score is 0 */
-    contest_minimum minima[CONTESTANTS_MOST];
+    p2p_contestant contestants[CONTESTANTS_MAX]; /* each text is a command of trial_pool_start, with grids */
+    const trial_measure *goals[CONTESTANTS_MAX]; /* NULL: the text has no grid, and its score is 0 */
+    contest_minimum minima[CONTESTANTS_MAX];
     size_t count;
     size_t bounded; /* number of leading contestants whose trials get a bound. A control has no further rounds */
 
@@ -46,7 +46,7 @@ const trial_outcome *contest_outcome(const contest *self, size_t contestant, siz
 
 /** Get the median curve of a contestant, with the interval of y. Returns the number of points. */
 size_t contest_curve(const contest *self, size_t contestant, const char *x, const char *y,
-                     plot_point out[CONTEST_POINTS_MOST]);
+                     plot_point out[CONTEST_POINTS_MAX]);
 
 /** Print the candidates of the tuning with their scores, in one line. */
 void contest_print_candidates(FILE *out, const p2p_standing *standing);

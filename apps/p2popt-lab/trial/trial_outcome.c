@@ -7,12 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { FIELDS_MOST = 32 };
+enum { FIELDS_MAX = 32 };
 
 static double
 without_rounding(const char *field, double value)
 {
-    return strcmp(field, "gap") == 0 && value < TRIAL_GAP_LEAST ? TRIAL_GAP_LEAST : value;
+    return strcmp(field, "gap") == 0 && value < TRIAL_GAP_MIN ? TRIAL_GAP_MIN : value;
 }
 
 double
@@ -37,7 +37,7 @@ exactly_reported(const trial_outcome *self, size_t report, const char *field)
 
     if (column == NULL || report >= self->reports.count)
         return NAN;
-    return self->reports.numbers[report * FIELDS_MOST + (size_t)json_integer_value(column)];
+    return self->reports.numbers[report * FIELDS_MAX + (size_t)json_integer_value(column)];
 }
 
 double
@@ -53,7 +53,7 @@ trial_check_minimum(const trial_outcome *self, const char *field, double minimum
 
     for (size_t i = 0; i < self->reports.count; i++)
         lowest = fmin(lowest, exactly_reported(self, i, field));
-    if (lowest < minimum - fmax(TRIAL_MINIMUM_ERROR * fabs(minimum), TRIAL_GAP_LEAST))
+    if (lowest < minimum - fmax(TRIAL_MINIMUM_ERROR * fabs(minimum), TRIAL_GAP_MIN))
         return p2p_fail(
             P2P_EINVAL,
             "%s %.9g is below the known minimum %.9g: the run has another objective, or the minimum is wrong", field,
@@ -67,13 +67,13 @@ fill_row(json_t *columns, double *row, json_t *line)
     const char *field;
     json_t *value;
 
-    for (size_t c = 0; c < FIELDS_MOST; c++)
+    for (size_t c = 0; c < FIELDS_MAX; c++)
         row[c] = NAN;
     json_object_foreach(line, field, value)
     {
         const size_t known = json_object_size(columns);
 
-        if (json_is_number(value) && json_object_get(columns, field) == NULL && known < FIELDS_MOST)
+        if (json_is_number(value) && json_object_get(columns, field) == NULL && known < FIELDS_MAX)
             json_object_set_new(columns, field, json_integer((json_int_t)known));
         if (json_is_number(value) && json_object_get(columns, field) != NULL)
             row[json_integer_value(json_object_get(columns, field))] = json_number_value(value);
@@ -98,10 +98,10 @@ read_reports(trial_reports *out, FILE *file)
     json_t *line;
 
     if ((out->columns = json_object()) == NULL ||
-        (out->numbers = calloc(lines + 1, FIELDS_MOST * sizeof *out->numbers)) == NULL)
+        (out->numbers = calloc(lines + 1, FIELDS_MAX * sizeof *out->numbers)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for %zu reports", lines);
     while (out->count < lines && (line = json_loadf(file, JSON_DISABLE_EOF_CHECK, NULL)) != NULL) {
-        fill_row(out->columns, out->numbers + FIELDS_MOST * out->count++, line);
+        fill_row(out->columns, out->numbers + FIELDS_MAX * out->count++, line);
         json_decref(line);
     }
     return P2P_OK;

@@ -7,7 +7,7 @@
 #include <p2popt/unstable/all.h>
 
 /** A smaller suboptimality is a rounding error of f(x) - f*, which must decide nothing. It counts as this value. */
-#define TRIAL_GAP_LEAST 1e-13
+#define TRIAL_GAP_MIN 1e-13
 /** The relative error that a known minimum may have. */
 #define TRIAL_MINIMUM_ERROR 1e-8
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { WORDS_MOST = 256, OPTIONS_SIZE = 64, REPORTS_KEPT = 500000 };
+enum { WORDS_MAX = 256, OPTIONS_SIZE = 64, REPORTS_KEPT = 500000 };
 
 struct trial_record {
     trial_record *next;
@@ -34,8 +34,8 @@ split_words(char **argv, size_t *count, char *words)
 
     for (char *word = strtok_r(words, TRIAL_SEPARATOR, &rest); word != NULL;
          word = strtok_r(NULL, TRIAL_SEPARATOR, &rest)) {
-        if (*count == WORDS_MOST)
-            return p2p_fail(P2P_EPARSE, "the command is too long: the limit is %d words", WORDS_MOST);
+        if (*count == WORDS_MAX)
+            return p2p_fail(P2P_EPARSE, "the command is too long: the limit is %d words", WORDS_MAX);
         argv[(*count)++] = word;
     }
     return P2P_OK;
@@ -60,7 +60,7 @@ take_outcome(void *user, const job_outcome *job)
 static p2p_status
 start_job(trial_pool *self, trial_record *record)
 {
-    char *argv[WORDS_MOST + 4] = { 0 }, *words = strdup(record->words);
+    char *argv[WORDS_MAX + 4] = { 0 }, *words = strdup(record->words);
     size_t count = 0;
     p2p_status st =
         words != NULL ? split_words(argv, &count, words) : p2p_fail(P2P_ENOMEM, "no memory for a command");

@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-enum { JOBS_MOST = 256 };
+enum { JOBS_MAX = 256 };
 
 /** A job that has ended. The pool owns the members. */
 typedef struct {
@@ -21,16 +21,16 @@ typedef p2p_status job_fn(void *user, const job_outcome *outcome);
 
 /** Set the first three members, and zero the rest. */
 typedef struct {
-    size_t size; /* jobs at a time, 1 to JOBS_MOST */
+    size_t size; /* jobs at a time, 1 to JOBS_MAX */
     job_fn *on_end;
     void *user;
 
     /* private */
-    child_process children[JOBS_MOST];
+    child_process children[JOBS_MAX];
     struct job_slot {
         size_t number;
         FILE *out, *err;
-    } slots[JOBS_MOST];
+    } slots[JOBS_MAX];
 } job_pool;
 
 /**

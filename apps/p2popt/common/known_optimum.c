@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SOLVER_MOST = 4096 }; /* entries, unless the user asks for the solver */
-enum { SHORT_RUN = 100 };    /* rounds */
+enum { SOLVER_MAX = 4096 }; /* entries, unless the user asks for the solver */
+enum { SHORT_RUN = 100 };   /* rounds */
 static const double VANISHED_LOSS = 1e-6;
 
 static p2p_status
@@ -167,7 +167,7 @@ solve_on_request(p2p_objective *f)
 static void
 solve_if_unique(p2p_objective *f)
 {
-    if (p2p_objective_dim(f) <= SOLVER_MOST &&
+    if (p2p_objective_dim(f) <= SOLVER_MAX &&
         (p2p_problem_is_plain_fit(local_objective_first(f)) || has_one_solution(f)))
         solve(f);
 }

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { DEPTH_MOST = 4, LINE_SIZE = 512 };
+enum { DEPTH_MAX = 4, LINE_SIZE = 512 };
 
 static const double redraw_seconds = 0.1, usual_seconds = 2;
 
@@ -26,8 +26,8 @@ static struct {
     int prepared, quiet, terminal, drawn;
     double interval;        /* seconds between two lines that are not redrawn */
     double due, single_due; /* times of the next line of operations, and of the next line outside them */
-    size_t depth;           /* operations beyond DEPTH_MOST are only counted */
-    operation open[DEPTH_MOST];
+    size_t depth;           /* operations beyond DEPTH_MAX are only counted */
+    operation open[DEPTH_MAX];
     side_thread ticker;
 } display;
 
@@ -117,7 +117,7 @@ draw_operations(void)
     if (display.quiet || display.depth == 0 || now < display.due ||
         (out = fmemopen(line, sizeof line - 1, "w")) == NULL)
         return;
-    for (size_t i = 0; i < display.depth && i < DEPTH_MOST; i++) {
+    for (size_t i = 0; i < display.depth && i < DEPTH_MAX; i++) {
         fputs(i > 0 ? " | " : "", out);
         describe(out, &display.open[i], now);
     }
@@ -151,7 +151,7 @@ progress_begin(const char *format, ...)
     va_end(args);
     pthread_mutex_lock(&lock);
     prepare();
-    if (display.depth < DEPTH_MOST)
+    if (display.depth < DEPTH_MAX)
         display.open[display.depth] = o;
     if (display.depth++ == 0 && !display.quiet)
         side_thread_start(&display.ticker, tick, NULL);
@@ -164,7 +164,7 @@ progress_update(double fraction, const char *format, ...)
     va_list args;
 
     pthread_mutex_lock(&lock);
-    if (display.depth > 0 && display.depth <= DEPTH_MOST) {
+    if (display.depth > 0 && display.depth <= DEPTH_MAX) {
         operation *o = &display.open[display.depth - 1];
 
         va_start(args, format);

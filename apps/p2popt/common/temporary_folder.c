@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { OPEN_FOLDERS_MOST = 4 };
+enum { OPEN_FOLDERS_MAX = 4 };
 
 p2p_status
 temporary_folder_make(temporary_folder *self, const char *purpose)
@@ -38,6 +38,6 @@ void
 temporary_folder_remove(temporary_folder *self)
 {
     if (self->path[0] != '\0')
-        nftw(self->path, remove_entry, OPEN_FOLDERS_MOST, FTW_DEPTH | FTW_PHYS);
+        nftw(self->path, remove_entry, OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS);
     self->path[0] = '\0';
 }

@@ -26,7 +26,7 @@ enum {
     OPTION_JSON,
     OPTION_BYZANTINE
 };
-enum { ATTACKERS_MOST = 64 };
+enum { ATTACKERS_MAX = 64 };
 
 /* Which options a verb takes. */
 enum {
@@ -413,7 +413,7 @@ take(arguments *a, int opt)
         a->largest = 1;
         break;
     case OPTION_BYZANTINE:
-        a->attackers = (size_t)command_integer(&topology_command, "byzantine", optarg, 1, ATTACKERS_MOST);
+        a->attackers = (size_t)command_integer(&topology_command, "byzantine", optarg, 1, ATTACKERS_MAX);
         break;
     case OPTION_FORMAT:
         a->format = (file_format)command_choice(&topology_command, opt, optarg);

@@ -15,7 +15,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-enum { REQUEST_MOST = 4096, TIMEOUT = 5 /* seconds that either side waits for the other */ };
+enum { REQUEST_MAX = 4096, TIMEOUT = 5 /* seconds that either side waits for the other */ };
 
 struct control_socket {
     controlled_node subject;
@@ -106,7 +106,7 @@ respond(const control_socket *self, const json_t *request)
 static void
 attend(control_socket *self, int fd)
 {
-    char line[REQUEST_MOST];
+    char line[REQUEST_MAX];
     size_t len = 0;
     ssize_t got = 1;
     json_t *request, *answer;

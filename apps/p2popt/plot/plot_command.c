@@ -19,7 +19,7 @@ enum {
     OPTION_FOREST,
     OPTION_WEB
 };
-enum { LABELS_MOST = 64 };
+enum { LABELS_MAX = 64 };
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
@@ -42,7 +42,7 @@ static const command_option options[] = {
 };
 
 typedef struct {
-    const char *output, *script, *title, *labels[LABELS_MOST];
+    const char *output, *script, *title, *labels[LABELS_MAX];
     size_t label_count;
     chart_axes axes;
     double width;
@@ -87,8 +87,8 @@ take_option(plot_request *r, int opt)
         r->title = optarg;
         break;
     case OPTION_LABEL:
-        if (r->label_count == LABELS_MOST)
-            exit(command_usage_error(&plot_command, "--label: expected at most %d labels", LABELS_MOST));
+        if (r->label_count == LABELS_MAX)
+            exit(command_usage_error(&plot_command, "--label: expected at most %d labels", LABELS_MAX));
         r->labels[r->label_count++] = optarg;
         break;
     case OPTION_FOREST:

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-enum { POINTS_MOST = 1024 };
+enum { POINTS_MAX = 1024 };
 
 static json_t *
 point_json(const curve_sample *sample)
@@ -22,7 +22,7 @@ point_json(const curve_sample *sample)
 static json_t *
 run_json(const curve *c, const char *label)
 {
-    const size_t stride = c->count / POINTS_MOST + 1;
+    const size_t stride = c->count / POINTS_MAX + 1;
     json_t *points = json_array(), *marks = json_array();
 
     for (size_t i = 0; i < c->count; i++) {

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-enum { WARNINGS_MOST = 5 };
+enum { WARNINGS_MAX = 5 };
 
 static void
 print_heading(const site_shares *self)
@@ -80,11 +80,11 @@ site_shares_warn(const site_shares *self, const char *command)
     for (size_t k = 0; k < self->count; k++) {
         const bool is_honest = self->attackers == NULL || !self->attackers[self->of[k].rank];
 
-        if (is_honest && p2p_share_warning(&self->of[k], text, sizeof text) && count++ < WARNINGS_MOST)
+        if (is_honest && p2p_share_warning(&self->of[k], text, sizeof text) && count++ < WARNINGS_MAX)
             fprintf(stderr, "p2popt %s: warning: %s%s\n", command, self->observer != NULL ? "at this node, " : "",
                     text);
     }
-    if (count > WARNINGS_MOST)
+    if (count > WARNINGS_MAX)
         fprintf(stderr, "p2popt %s: warning: the aggregator excluded %zu sites in total\n", command, count);
 }
 

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { POINTS_MOST = 1024, MARKS_MOST = 100, LINES_MOST = 4000, WATCHED_SECONDS = 5 };
+enum { POINTS_MAX = 1024, MARKS_MAX = 100, LINES_MAX = 4000, WATCHED_SECONDS = 5 };
 
 struct dashboard {
     pthread_mutex_t lock;
@@ -182,7 +182,7 @@ add_mark(dashboard *self, json_t *point)
     if (event == PLOT_NO_EVENT)
         return;
     json_array_append_new(self->marks, json_pack("{s:s, s:O}", "event", plot_event_names[event], "point", point));
-    if (json_array_size(self->marks) > MARKS_MOST)
+    if (json_array_size(self->marks) > MARKS_MAX)
         json_array_remove(self->marks, 0);
 }
 
@@ -195,9 +195,9 @@ add_point(dashboard *self, json_t *point)
     self->latest = json_incref(point);
     if (self->points++ % self->stride == 0)
         json_array_append(self->kept, point);
-    if (json_array_size(self->kept) < POINTS_MOST)
+    if (json_array_size(self->kept) < POINTS_MAX)
         return;
-    for (size_t i = 1; i <= POINTS_MOST / 2; i++)
+    for (size_t i = 1; i <= POINTS_MAX / 2; i++)
         json_array_remove(self->kept, i);
     self->stride *= 2;
 }
@@ -237,7 +237,7 @@ dashboard_log(dashboard *self, int level, size_t rank, const char *line)
                               json_text(with_options(line).s));
 
     self->lines += json_array_append_new(self->log, entry) == 0;
-    if (json_array_size(self->log) > LINES_MOST)
+    if (json_array_size(self->log) > LINES_MAX)
         json_array_remove(self->log, 0);
     pthread_mutex_unlock(&self->lock);
 }

@@ -8,7 +8,7 @@
 #include <string.h>
 
 /* A stranger needs no token to keep a connection open. A browser opens up to 6. */
-enum { CONNECTIONS_MOST = 64, PER_ADDRESS = 24, IDLE_SECONDS = 30 };
+enum { CONNECTIONS_MAX = 64, PER_ADDRESS = 24, IDLE_SECONDS = 30 };
 
 static bool
 is_number(const char *text)
@@ -70,7 +70,7 @@ http_start(struct MHD_Daemon **out, http_address *address, MHD_AccessHandlerCall
 
     signals_block(&before);
     *out = MHD_start_daemon(flags, 0, NULL, NULL, answer, user, MHD_OPTION_SOCK_ADDR, &address->socket.any,
-                            MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MOST, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
+                            MHD_OPTION_CONNECTION_LIMIT, CONNECTIONS_MAX, MHD_OPTION_PER_IP_CONNECTION_LIMIT,
                             PER_ADDRESS, MHD_OPTION_CONNECTION_TIMEOUT, IDLE_SECONDS, MHD_OPTION_END);
     signals_restore(&before);
     if (*out == NULL)

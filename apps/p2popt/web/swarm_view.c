@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* Rates and times are means over a window of whole rounds. If the rounds pause, the rates still change. */
-static const double window_least = 1, window_most = 10; /* seconds */
+static const double window_min = 1, window_max = 10; /* seconds */
 
 /* An edge, as one of its nodes sees it. */
 typedef struct {
@@ -103,7 +103,7 @@ static void
 advance(node_view *n, int simulated, double now)
 {
     const bool has_rounds = n->last.round > n->before.round;
-    const int complete = now - n->opened >= (has_rounds ? window_least : window_most);
+    const int complete = now - n->opened >= (has_rounds ? window_min : window_max);
 
     if (complete || (has_rounds && !n->settled))
         measure(n, simulated, now);

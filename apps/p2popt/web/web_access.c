@@ -5,15 +5,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TOKEN_LEAST = 16, RANDOM_BYTES = 16 };
+enum { TOKEN_MIN = 16, RANDOM_BYTES = 16 };
 
 static p2p_status
 take_token(web_access *self, const char *given)
 {
     const size_t length = strspn(given, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_");
 
-    if (given[length] != '\0' || length < TOKEN_LEAST || length >= sizeof self->token)
-        return p2p_fail(P2P_EINVAL, "P2POPT_WEB_TOKEN: expected %d to %zu letters, digits, '-' and '_'", TOKEN_LEAST,
+    if (given[length] != '\0' || length < TOKEN_MIN || length >= sizeof self->token)
+        return p2p_fail(P2P_EINVAL, "P2POPT_WEB_TOKEN: expected %d to %zu letters, digits, '-' and '_'", TOKEN_MIN,
                         sizeof self->token - 1);
     strcpy(self->token, given);
     return P2P_OK;

@@ -15,7 +15,7 @@
 #include <math.h>
 #include <string.h>
 
-enum { MOST_CHOICES = 400000 };
+enum { CHOICES_MAX = 400000 };
 
 /* Returns the measure of a subset after adding one row to those already taken. */
 typedef double grow(const double *to_row, size_t taken, const size_t *choice, double measure);
@@ -109,10 +109,10 @@ few_choices(size_t rows, size_t attackers)
 
     for (size_t k = 1; k <= attackers; k++)
         choices = choices * (double)(rows - attackers + k) / (double)k;
-    if (choices <= MOST_CHOICES)
+    if (choices <= CHOICES_MAX)
         return true;
     p2p_fail(P2P_EINVAL, "f=%zu of %zu vectors requires searching %.3g subsets: expected at most %d", attackers, rows,
-             choices, MOST_CHOICES);
+             choices, CHOICES_MAX);
     return false;
 }
 

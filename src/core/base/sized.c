@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-enum { SIZE_MOST = 4096 }; /* a larger size is taken for uninitialised memory */
+enum { BYTES_MAX = 4096 }; /* a larger size is taken for uninitialised memory */
 
 static p2p_status
 size_of(const char *what, const void *given, size_t least, size_t *size)
@@ -10,7 +10,7 @@ size_of(const char *what, const void *given, size_t least, size_t *size)
     if (given == NULL)
         return p2p_fail(P2P_EINVAL, "%s: NULL: expected a struct", what);
     memcpy(size, given, sizeof *size);
-    if (*size >= least && *size <= SIZE_MOST && *size % sizeof(size_t) == 0)
+    if (*size >= least && *size <= BYTES_MAX && *size % sizeof(size_t) == 0)
         return P2P_OK;
     return p2p_fail(P2P_EINVAL, "%s: size %zu: expected sizeof of the struct, at least %zu", what, *size, least);
 }

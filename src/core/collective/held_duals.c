@@ -14,7 +14,7 @@ enum { RELEASED, PENDING, SHARED_GUESS, GUESS, FAILED };
  * the node's contribution. The first restart cycle repairs a wrong guess, so a node that is waiting for it guesses in
  * at most this many rounds. The value has not been tuned.
  */
-enum { GUESSES_MOST = 8 };
+enum { GUESSES_MAX = 8 };
 enum { SPREAD = 8 }; /* number of different limits for the delays of an edge */
 
 bool
@@ -139,7 +139,7 @@ p2pi_hold_guess(p2pi_comm *comm, const p2pi_state *duals, double a, p2p_view g)
     if (unknown == 0 || !p2pi_is_held(comm, duals) || p2pi_group_cycle(&comm->group) != 0)
         return;
     for (size_t j = 0; comm->group.cycles != NULL && j < degree; j++) {
-        if (member[j].hold.unknown && member[j].hold.guesses == GUESSES_MOST)
+        if (member[j].hold.unknown && member[j].hold.guesses == GUESSES_MAX)
             return;
         member[j].hold.guesses += member[j].hold.unknown;
     }

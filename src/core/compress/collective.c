@@ -29,7 +29,7 @@ p2pi_collective_blocks(p2p_compressor *self, size_t stage)
 }
 
 size_t
-p2pi_collective_most(p2p_compressor *self)
+p2pi_collective_stages_max(p2p_compressor *self)
 {
     const p2pi_codec *c = p2pi_compressor_codec(self);
 

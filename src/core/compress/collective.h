@@ -21,7 +21,7 @@ size_t p2pi_collective_stages(p2p_compressor *self, const p2p_env *env, const p2
 size_t p2pi_collective_blocks(p2p_compressor *self, size_t stage);
 
 /** Most stages that any round has. */
-size_t p2pi_collective_most(p2p_compressor *self);
+size_t p2pi_collective_stages_max(p2p_compressor *self);
 
 /**
  * This node's part of a stage.

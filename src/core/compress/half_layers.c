@@ -36,7 +36,7 @@ p2pi_narrow_spec(p2pi_layers layers, char *spec, size_t cap)
         format &= layers.at[i].flags;
         any |= layers.at[i].flags & HALF;
     }
-    if (format != any && layers.count <= P2PI_LAYERS_MOST) {
+    if (format != any && layers.count <= P2PI_LAYERS_MAX) {
         st = p2pi_compressor_traits_of(spec, &traits);
         if (st == P2P_OK && (traits & P2PI_IDENTITY))
             snprintf(spec, cap, "layers(identity)");

@@ -8,7 +8,7 @@
 #include <p2popt/problem.h>
 
 /** Maximum number of layers. */
-enum { P2PI_LAYERS_MOST = 4095 };
+enum { P2PI_LAYERS_MAX = 4095 };
 
 /** Consecutive layers that cover a vector. count 0: the layers are unknown. */
 typedef struct {

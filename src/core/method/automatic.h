@@ -12,7 +12,7 @@
 #include <stdbool.h>
 
 /* Automatic parameters shared by cold and cold-vi, chosen empirically. */
-#define P2PI_DUAL_RATIO_LEAST 0.02   /* dual / gossip is delta for a contractive compressor, but at least this */
+#define P2PI_DUAL_RATIO_MIN 0.02     /* dual / gossip is delta for a contractive compressor, but at least this */
 #define P2PI_ONE_BIT_DUAL_RATIO 0.04 /* the largest dual / gossip for one bit per entry */
 #define P2PI_DYNA_GOSSIP 0.2         /* gossip of the methods with a shrinking range */
 #define P2PI_DYNA_DUAL 0.1           /* their dual */

@@ -8,9 +8,9 @@
 p2pi_scale
 p2pi_curvature_scale(const p2pi_curvature_sums *self, size_t k)
 {
-    const int scale = (self->scales[k] + P2PI_SCALE_MOST) % P2PI_FLAT - P2PI_SCALE_MOST;
+    const int scale = (self->scales[k] + P2PI_SCALE_MAX) % P2PI_FLAT - P2PI_SCALE_MAX;
 
-    return (p2pi_scale)(scale < P2PI_SCALE_MOST ? scale : P2PI_SCALE_MOST);
+    return (p2pi_scale)(scale < P2PI_SCALE_MAX ? scale : P2PI_SCALE_MAX);
 }
 
 bool
@@ -41,7 +41,7 @@ static bool
 is_moderate(const p2pi_curvature_sums *self)
 {
     for (size_t i = 0; i < p2pi_triangle(self->dim); i++)
-        if (!(fabsf(self->hessian[i]) <= P2PI_CURVATURE_MOST))
+        if (!(fabsf(self->hessian[i]) <= P2PI_CURVATURE_MAX))
             return false;
     return true;
 }
@@ -100,13 +100,13 @@ p2pi_curvature_is_valid(const uint8_t *bytes, size_t dim, bool has_hessian)
     if (has_hessian != p2pi_curvature_has_hessian(&sums))
         return false;
     for (size_t i = 0; has_hessian && i < p2pi_triangle(dim); i++)
-        if (!(fabsf(float_at(bytes, i)) <= P2PI_CURVATURE_MOST))
+        if (!(fabsf(float_at(bytes, i)) <= P2PI_CURVATURE_MAX))
             return false;
     for (size_t k = 0; !has_hessian && k < dim; k++)
-        if (scale_at(bytes, k) < -P2PI_SCALE_MOST)
+        if (scale_at(bytes, k) < -P2PI_SCALE_MAX)
             return false;
     for (size_t i = 0; i < bends_of(dim, has_hessian); i++)
-        if (!(fabsf(bend_at(bytes, dim, i)) <= P2PI_CURVATURE_MOST))
+        if (!(fabsf(bend_at(bytes, dim, i)) <= P2PI_CURVATURE_MAX))
             return false;
     return sums.head.precision >= 0 && sums.head.precision < 1 && sums.head.noise >= 0;
 }

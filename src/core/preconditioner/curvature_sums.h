@@ -21,10 +21,10 @@ enum {
 
 enum { P2PI_LINE_PROBES = 4 };
 
-#define P2PI_CURVATURE_MOST 1e30F /* largest Hessian entry accepted, so that sums cannot overflow */
+#define P2PI_CURVATURE_MAX 1e30F /* largest Hessian entry accepted, so that sums cannot overflow */
 
 /** Offsets added to a scale that is only a guess, so that the minimum over the nodes prefers measured scales. */
-enum { P2PI_FLAT = 4 * P2PI_SCALE_MOST /* no curvature */, P2PI_UNUSED = 2 * P2PI_FLAT /* no gradient either */ };
+enum { P2PI_FLAT = 4 * P2PI_SCALE_MAX /* no curvature */, P2PI_UNUSED = 2 * P2PI_FLAT /* no gradient either */ };
 
 typedef struct {
     uint32_t cycle; /* identifies the preconditioner that the probes used */

@@ -17,7 +17,7 @@
 /* Curvature of a direction after stretching. It is below 1 because it adds to the largest curvature. */
 static const double TARGET = 0.35;
 /* A direction is stretched only if its curvature grows by this factor. */
-static const double LEAST_GAIN = 2;
+static const double GAIN_MIN = 2;
 /* Curvature that quantising a column may add, as a fraction of TARGET. */
 static const double ROUNDING_SHARE = 0.02;
 /* Probe length, as a fraction of the displacement since the previous check. */
@@ -26,7 +26,7 @@ static const double PROBE_SHARE = 1e-3;
 /* Lowest curvature that the single-precision sums resolve. Successive checks can stretch further than this. */
 static const double RESOLUTION = 1e-6;
 /* Lowest curvature that is compensated for. The map loses about the square root of this factor in precision. */
-static const double CURVATURE_LEAST = 1e-10;
+static const double CURVATURE_MIN = 1e-10;
 /* A vector counts as a new direction if more than this fraction of its length lies outside the span. */
 static const double INDEPENDENT = 1e-6;
 
@@ -173,7 +173,7 @@ p2pi_flat_directions_take(p2pi_flat_directions *self, size_t j, p2p_vec change, 
 
 /* Also leaves the eigendecomposition of the mean matrix in `basis`, for find_flattest. */
 double
-p2pi_flat_directions_least(p2pi_flat_directions *self, const p2pi_curvature_sums *sums, double weight)
+p2pi_flat_directions_min_curvature(p2pi_flat_directions *self, const p2pi_curvature_sums *sums, double weight)
 {
     const size_t n = (size_t)self->basis.head->count;
 
@@ -211,8 +211,8 @@ find_flattest(p2pi_flat_directions *self)
         if (!p2pi_is_moderate(column_of(self, j)))
             return 0;
     }
-    p2pi_sketch_reduce(basis, P2PI_FLAT_MOST);
-    while (count < basis->head->count && TARGET * basis->values[count] > LEAST_GAIN)
+    p2pi_sketch_reduce(basis, P2PI_FLAT_MAX);
+    while (count < basis->head->count && TARGET * basis->values[count] > GAIN_MIN)
         count++;
     return count;
 }
@@ -228,7 +228,7 @@ p2pi_flat_directions_append(p2pi_flat_directions *self, const p2pi_curvature_sum
     const double spacing = sqrt(12 * ROUNDING_SHARE * TARGET / (double)next->dim);
     uint8_t *out = next->sketch + next->head->sketch_bytes;
 
-    if (isinf(p2pi_flat_directions_least(self, sums, weight)) || !p2pi_sketch_map_build(self->map, next))
+    if (isinf(p2pi_flat_directions_min_curvature(self, sums, weight)) || !p2pi_sketch_map_build(self->map, next))
         return;
     const size_t count = find_flattest(self);
 
@@ -246,7 +246,7 @@ p2pi_flat_directions_append(p2pi_flat_directions *self, const p2pi_curvature_sum
     for (size_t j = 0; j < count; j++) {
         const double square = self->basis.values[j];
 
-        p2p_vec_scale(column_of(self, j), sqrt((TARGET * fmin(square, 1 / CURVATURE_LEAST) - 1) / square));
+        p2p_vec_scale(column_of(self, j), sqrt((TARGET * fmin(square, 1 / CURVATURE_MIN) - 1) / square));
         out = p2pi_field_put_vector(out, column_of(self, j), spacing);
     }
     next->head->sketch_bytes = (uint32_t)(out - next->sketch);

@@ -36,7 +36,7 @@ void p2pi_flat_directions_take(p2pi_flat_directions *self, size_t j, p2p_vec cha
 /* ---- at the root, once the sums are complete; `weight` is the total weight of the nodes */
 
 /** Returns the lowest curvature within the span, in the variables z, or infinity if the basis is empty. */
-double p2pi_flat_directions_least(p2pi_flat_directions *self, const p2pi_curvature_sums *sums, double weight);
+double p2pi_flat_directions_min_curvature(p2pi_flat_directions *self, const p2pi_curvature_sums *sums, double weight);
 /** Append the flat directions to the (possibly empty) sketch of `next`. This destroys the basis. */
 void p2pi_flat_directions_append(p2pi_flat_directions *self, const p2pi_curvature_sums *sums, double weight,
                                  const p2pi_precond *next);

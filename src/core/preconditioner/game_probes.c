@@ -14,7 +14,7 @@
 #include <string.h>
 
 /* Smallest ratio of two entries of X in a projection. FLT_MIN times its square is still a normal double. */
-static const double RATIO_LEAST = 1e-100;
+static const double RATIO_MIN = 1e-100;
 
 /* ---- constants, chosen empirically */
 
@@ -24,8 +24,8 @@ enum { PROBES = 8 };
 enum { ROUNDINGS = 8 };
 /* The probes for the backward error move each entry by this fraction of its magnitude. */
 static const double OWN_SHARE = 1e-3;
-/* The entries of a direction s have magnitudes uniform in [DIRECTION_LEAST, DIRECTION_LEAST + 1]. */
-static const double DIRECTION_LEAST = 0.5;
+/* The entries of a direction s have magnitudes uniform in [DIRECTION_MIN, DIRECTION_MIN + 1]. */
+static const double DIRECTION_MIN = 0.5;
 
 void
 p2pi_game_probes_begin(p2pi_game_probes *self, uint32_t cycle, p2p_random draw)
@@ -69,7 +69,7 @@ set_steps(const p2pi_game_probes *self)
     const double longest = fmax(p2p_vec_norminf(view(self->problem->dim, self->reach)), DBL_MIN);
 
     for (size_t k = 0; k < self->problem->dim; k++)
-        self->steps[k] = (double)FLT_MIN * pow(fmax(self->reach[k] / longest, RATIO_LEAST), 2);
+        self->steps[k] = (double)FLT_MIN * pow(fmax(self->reach[k] / longest, RATIO_MIN), 2);
 }
 
 p2p_status
@@ -93,7 +93,7 @@ p2pi_game_probes_point(const p2pi_game_probes *self, p2p_view x, p2p_vec out)
     for (size_t k = 0; k < x.dim; k++) {
         const double u = 2 * self->y[k] - 1;
 
-        self->y[k] = p2p_vec_get(x, k) + sign * self->reach[k] * (u + copysign(DIRECTION_LEAST, u));
+        self->y[k] = p2p_vec_get(x, k) + sign * self->reach[k] * (u + copysign(DIRECTION_MIN, u));
     }
     return p2pi_game_probes_project(self, out);
 }

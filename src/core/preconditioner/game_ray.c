@@ -6,11 +6,11 @@
 #include <math.h>
 
 /* Safety margins for the summation in F, in rounding errors. They were not fitted to experiments. */
-enum { LEAST_FORCE = 64, MOST_CURVATURE = 4 };
+enum { FORCE_MIN = 64, CURVATURE_MAX = 4 };
 
-static const double MOST_STOPPED = 0.1;  /* fraction of a move that may head for a bound; above qinf's noise */
-static const double LAST_MARGIN = 10;    /* safety factor for the final cycle; typical noise allows it */
-static const double LEAST_WEIGHT = 1e-3; /* slowest listed entry relative to the fastest; arbitrary */
+static const double STOPPED_MAX = 0.1; /* fraction of a move that may head for a bound; above qinf's noise */
+static const double LAST_MARGIN = 10;  /* safety factor for the final cycle; typical noise allows it */
+static const double WEIGHT_MIN = 1e-3; /* slowest listed entry relative to the fastest; arbitrary */
 
 /* The two ends of a cycle: c and F(c) are in the preconditioner, and f = F(x). */
 typedef struct {
@@ -82,9 +82,9 @@ largest_loss(const cycle_ends *e, double radius)
 static bool
 passes(const cycle_ends *e, const cycle_move *move, double margin)
 {
-    const double rounding = LEAST_FORCE * p2p_dtype_epsilon(e->x.type) * move->size * move->length;
+    const double rounding = FORCE_MIN * p2p_dtype_epsilon(e->x.type) * move->size * move->length;
 
-    return margin * move->stopped <= MOST_STOPPED * move->length &&
+    return margin * move->stopped <= STOPPED_MAX * move->length &&
            move->gain > rounding + largest_loss(e, margin * move->length);
 }
 
@@ -96,7 +96,7 @@ passes(const cycle_ends *e, const cycle_move *move, double margin)
 static bool
 is_flat(const cycle_ends *e, const cycle_move *move)
 {
-    return move->curvature <= MOST_CURVATURE * p2p_dtype_epsilon(e->x.type) * move->gain;
+    return move->curvature <= CURVATURE_MAX * p2p_dtype_epsilon(e->x.type) * move->gain;
 }
 
 void
@@ -151,7 +151,7 @@ uint32_t
 p2pi_game_ray_entries(const p2p_problem *problem, const p2pi_precond *precond, uint32_t *out, uint32_t most)
 {
     for (uint32_t count = 0; count < most; count++) {
-        const double least = count > 0 ? LEAST_WEIGHT * weight_of(problem, precond, out[0]) : 0;
+        const double least = count > 0 ? WEIGHT_MIN * weight_of(problem, precond, out[0]) : 0;
         double best = least;
 
         for (size_t k = 0; k < precond->dim; k++) {

@@ -29,7 +29,7 @@ static const double INDEPENDENT = 0.5;
 /* Eigenvalues below this fraction of the largest are ignored. */
 static const double EIGENVALUE_SHARE = 1e-9;
 /* Absolute floor on the eigenvalues, which keeps the level positive for a function without curvature. */
-static const double EIGENVALUE_LEAST = 1e-100;
+static const double EIGENVALUE_MIN = 1e-100;
 /* The level relative to the smallest eigenvalue. It is below 1 because V divides by their difference. */
 static const double LEVEL_SHARE = 0.9;
 
@@ -207,7 +207,7 @@ finish(const p2pi_nystrom *self)
         least = fmin(least, fabs(sketch->values[j]));
         largest = fmax(largest, fabs(sketch->values[j]));
     }
-    least = fmax(fmax(least, EIGENVALUE_SHARE * largest), fmax(noise, EIGENVALUE_LEAST));
+    least = fmax(fmax(least, EIGENVALUE_SHARE * largest), fmax(noise, EIGENVALUE_MIN));
     sketch->head->level = LEVEL_SHARE * least;
     for (size_t j = 0; j < n; j++) {
         p2pi_add(product(self, j), -sketch->head->level, direction(self, j));

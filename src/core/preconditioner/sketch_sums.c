@@ -21,31 +21,31 @@ enum { COLUMN_VECTORS = 10 };
 enum { OTHER_VECTORS = 16 };
 
 enum {
-    RANK_MOST = 32, /* chosen from a NumPy model of the restart cycles on three real data sets */
-    SPARE = 2       /* directions that a node measures beyond the rank. The flattest one only gives the level */
+    RANK_MAX = 32, /* chosen from a NumPy model of the restart cycles on three real data sets */
+    SPARE = 2      /* directions that a node measures beyond the rank. The flattest one only gives the level */
 };
 
 /* Bytes per node for the sums, preconditioner, map and prox together. The manual documents this limit. */
-static const double MEMORY_MOST = 256e6;
+static const double MEMORY_MAX = 256e6;
 /* Maximum ratio of the largest eigenvalue to the level. The map loses about this factor in precision. */
-static const double RANGE_MOST = 1e9;
+static const double RANGE_MAX = 1e9;
 /* A lower level is that of a function without any curvature (nystrom.c). */
-static const double LEVEL_LEAST = 1e-90;
+static const double LEVEL_MIN = 1e-90;
 
 size_t
-p2pi_sketch_rank_most(size_t dim)
+p2pi_sketch_rank_max(size_t dim)
 {
-    const double vectors = MEMORY_MOST / sizeof(double) / (double)dim;
+    const double vectors = MEMORY_MAX / sizeof(double) / (double)dim;
     const size_t fitting = (size_t)fmax((vectors - OTHER_VECTORS) / COLUMN_VECTORS, 0);
 
-    return dim > P2PI_SMALL_DIM_MAX ? MIN(MIN(RANK_MOST, fitting), p2pi_sketch_affordable_rank(dim)) : 0;
+    return dim > P2PI_SMALL_DIM_MAX ? MIN(MIN(RANK_MAX, fitting), p2pi_sketch_affordable_rank(dim)) : 0;
 }
 
 /* Flat directions cost as much arithmetic as steep ones. Up to this size, they take at most 15 MB. */
 static size_t
-flat_most(size_t dim)
+flat_max(size_t dim)
 {
-    return p2pi_sketch_rank_most(dim) >= P2PI_FLAT_BASIS ? P2PI_FLAT_MOST : 0;
+    return p2pi_sketch_rank_max(dim) >= P2PI_FLAT_BASIS ? P2PI_FLAT_MAX : 0;
 }
 
 /*
@@ -55,15 +55,15 @@ flat_most(size_t dim)
 bool
 p2pi_sketch_stretches(const p2p_problem *problem)
 {
-    return flat_most(problem->dim) > 0 && !problem->domain.active && !p2pi_problem_is_built_in(problem);
+    return flat_max(problem->dim) > 0 && !problem->domain.active && !p2pi_problem_is_built_in(problem);
 }
 
 size_t
-p2pi_sketch_bytes_most(size_t dim)
+p2pi_sketch_bytes_max(size_t dim)
 {
-    const size_t rank = p2pi_sketch_rank_most(dim);
+    const size_t rank = p2pi_sketch_rank_max(dim);
 
-    return rank > 0 ? P2PI_NUMBERS_MAX + (rank + 1 + flat_most(dim)) * p2p_grid_bound(dim) : 0;
+    return rank > 0 ? P2PI_NUMBERS_MAX + (rank + 1 + flat_max(dim)) * p2p_grid_bound(dim) : 0;
 }
 
 /* `own` needs space for both Q and H Q (nystrom.h), and `sum` for two sketches side by side before truncation. */
@@ -71,14 +71,14 @@ p2pi_sketch_sums *
 p2pi_sketch_sums_new(const p2p_problem *problem, p2pi_arena *arena)
 {
     const size_t dim = problem->dim;
-    const size_t rank = p2pi_sketch_rank_most(dim);
+    const size_t rank = p2pi_sketch_rank_max(dim);
     p2pi_sketch_sums *self = p2pi_arena_take(arena, sizeof *self);
 
     if (self == NULL || p2pi_sketch_init(&self->own, dim, rank, 2 * (rank + SPARE), arena) != P2P_OK)
         return NULL;
     self->problem = problem;
     self->units = p2pi_arena_array(arena, dim, sizeof(double));
-    self->bytes = p2pi_arena_take(arena, p2pi_sketch_bytes_most(dim));
+    self->bytes = p2pi_arena_take(arena, p2pi_sketch_bytes_max(dim));
     return p2pi_sketch_init(&self->sum, dim, rank, 2 * rank, arena) == P2P_OK ? self : NULL;
 }
 
@@ -213,8 +213,8 @@ p2pi_sketch_sums_conclude(p2pi_sketch_sums *self, double weight)
     const double dropped = p2pi_sketch_reduce(sum, self->order.rank);
 
     release_columns_from(sum, self->order.rank);
-    sum->head->level = fmax(sum->head->level / weight + dropped / P2PI_DROPPED_DIVISOR, sum->values[0] / RANGE_MOST);
-    if (!(sum->head->level > LEVEL_LEAST && isfinite(sum->head->level)))
+    sum->head->level = fmax(sum->head->level / weight + dropped / P2PI_DROPPED_DIVISOR, sum->values[0] / RANGE_MAX);
+    if (!(sum->head->level > LEVEL_MIN && isfinite(sum->head->level)))
         return 0;
     /* is_last is false, because the level already accounts for the dropped columns. */
     return (size_t)(p2pi_sketch_put(sum, put_units(self, self->bytes), self->order.rank, false) - self->bytes);

@@ -54,11 +54,11 @@ typedef struct {
 } p2pi_sketch_sums;
 
 /** Returns the maximum rank of a sketch in a check, or 0 if sketches are not used at this dimension. */
-size_t p2pi_sketch_rank_most(size_t dim);
+size_t p2pi_sketch_rank_max(size_t dim);
 /** Returns true if this problem's preconditioners may stretch flat directions. */
 bool p2pi_sketch_stretches(const p2p_problem *problem);
 /** Returns the maximum encoded size of a sketch, in a check or in a preconditioner. */
-size_t p2pi_sketch_bytes_most(size_t dim);
+size_t p2pi_sketch_bytes_max(size_t dim);
 
 /** Borrows the problem. Returns NULL if out of memory. */
 p2pi_sketch_sums *p2pi_sketch_sums_new(const p2p_problem *problem, p2pi_arena *arena);

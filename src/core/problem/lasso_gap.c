@@ -10,7 +10,7 @@ p2pi_lasso_gap(const p2p_problem *problem, const p2pi_lasso_point *at)
     const double lambda = problem->lasso;
     const double slope = weights < problem->dim ? fabs(p2p_vec_get(at->g, weights)) + at->intercept_rounding : 0;
     const double of_intercept = slope > 0 ? slope * slope / (2 * at->intercept) : 0;
-    const double change = sqrt(2 * of_intercept * at->smoothness) * p2pi_scales_least(at->scales, problem->dim);
+    const double change = sqrt(2 * of_intercept * at->smoothness) * p2pi_scales_min(at->scales, problem->dim);
     double largest = lambda, one_norm = 0, product = 0;
 
     for (size_t k = 0; k < weights; k++) {

@@ -48,7 +48,7 @@ void p2pi_scales_to_z(const p2pi_scales *self, p2p_vec x);
 void p2pi_scales_pull(const p2pi_scales *self, p2p_vec g);
 
 /** Returns the least factor. It is 1 if self is NULL. */
-double p2pi_scales_least(const p2pi_scales *self, size_t dim);
+double p2pi_scales_min(const p2pi_scales *self, size_t dim);
 /** Add the origin to x. */
 void p2pi_scales_add_origin(const p2pi_scales *self, p2p_vec x);
 

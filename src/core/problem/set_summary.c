@@ -9,7 +9,7 @@
 #include <string.h>
 
 /* The sizes of the points at which a prox is probed, and the factor between two of them. Powers of 2 are exact. */
-static const double LEAST_SCALE = 0x1p-12, LARGEST_SCALE = 0x1p24, SCALE_FACTOR = 64;
+static const double SCALE_MIN = 0x1p-12, SCALE_MAX = 0x1p24, SCALE_FACTOR = 64;
 
 /* A step of the FNV hash, for a whole word. The shift lets the high bits of a word reach the low bits. */
 static uint64_t
@@ -55,7 +55,7 @@ p2pi_problem_probe_prox(p2p_problem *self, unsigned long long *out)
 
     if (x.data == NULL)
         return p2pi_fail_memory("problem", self->dim * p2p_dtype_size(self->type));
-    for (double scale = LEAST_SCALE; scale <= LARGEST_SCALE; scale *= SCALE_FACTOR) {
+    for (double scale = SCALE_MIN; scale <= SCALE_MAX; scale *= SCALE_FACTOR) {
         hash = mix(hash, (uint64_t)probe(self, scale, x));
         hash = mix(hash, (uint64_t)probe(self, -scale, x));
     }

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { AUTO_MOST = 4 }; /* memory bandwidth limits the speed-up, and the application needs cores too */
+enum { AUTO_MAX = 4 }; /* memory bandwidth limits the speed-up, and the application needs cores too */
 
 /* Nodes without an endpoint run in one process. */
 static bool
@@ -29,7 +29,7 @@ threads_among(const p2p_swarm *swarm, size_t nodes, size_t wanted)
         return wanted > 0 ? wanted : (size_t)swarm->values.threads;
     const size_t share = p2pi_os_processors() / MAX(nodes, 1);
 
-    return share > 1 ? MIN(share, AUTO_MOST) : 1;
+    return share > 1 ? MIN(share, AUTO_MAX) : 1;
 }
 
 size_t

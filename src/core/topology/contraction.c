@@ -15,7 +15,7 @@
 enum {
     SETTLE = 32,      /* rounds before the measure: the slowest direction takes over */
     ROUNDS_LOG = 8,   /* 2^8 measured, */
-    ROUNDS_LEAST = 4, /* at least 2^4, */
+    ROUNDS_MIN = 4,   /* at least 2^4, */
     VISITS = 20000000 /* and in between so many that edges are visited at most this often */
 };
 
@@ -101,7 +101,7 @@ measure(mixing_trial *t)
     int log = ROUNDS_LOG;
     uint32_t round = 0;
 
-    while (log > ROUNDS_LEAST && ldexp((double)t->topology->edges, log) > VISITS)
+    while (log > ROUNDS_MIN && ldexp((double)t->topology->edges, log) > VISITS)
         log--;
     normalise(t);
     for (; round < SETTLE + (1u << log); round++) {

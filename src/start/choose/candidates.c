@@ -120,7 +120,7 @@ static unsigned
 suitable_graphs(const p2pi_situation *self)
 {
     const unsigned unsuitable =
-        (self->flags & P2PI_IF_RELIABLE ? 0u : STAR) | (self->choice.nodes > P2PI_COMPLETE_MOST ? COMPLETE : 0u);
+        (self->flags & P2PI_IF_RELIABLE ? 0u : STAR) | (self->choice.nodes > P2PI_COMPLETE_NODES_MAX ? COMPLETE : 0u);
 
     if (self->flags & P2PI_IF_PACED)
         return COMPLETE;
@@ -135,7 +135,7 @@ static void
 visit_graphs(const p2pi_situation *situation, const tuning_candidate *c, p2p_candidate_fn *visit, void *user)
 {
     const unsigned suitable = c->graphs & suitable_graphs(situation);
-    const unsigned chosen = suitable != 0 || situation->choice.nodes > P2PI_COMPLETE_MOST ? suitable : COMPLETE;
+    const unsigned chosen = suitable != 0 || situation->choice.nodes > P2PI_COMPLETE_NODES_MAX ? suitable : COMPLETE;
 
     if (!p2pi_situation_topology_is_free(situation)) {
         visit(user, c->method, c->compressor, "");

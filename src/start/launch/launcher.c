@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SECRET_LEAST = 16 }; /* characters */
+enum { SECRET_MIN = 16 }; /* characters */
 
 /* A rank and a number of ranks, for a meeting. */
 typedef struct {
@@ -35,11 +35,11 @@ p2pi_variable(const char *name)
 p2p_status
 p2pi_launcher_secret(const char **secret)
 {
-    if ((*secret = p2pi_variable("P2POPT_SECRET")) == NULL || strlen(*secret) >= SECRET_LEAST)
+    if ((*secret = p2pi_variable("P2POPT_SECRET")) == NULL || strlen(*secret) >= SECRET_MIN)
         return P2P_OK;
     return p2p_fail(P2P_EINVAL,
                     "P2POPT_SECRET has %zu characters: expected at least %d, as from openssl rand -hex 16",
-                    strlen(*secret), SECRET_LEAST);
+                    strlen(*secret), SECRET_MIN);
 }
 
 static p2p_status

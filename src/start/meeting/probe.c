@@ -14,7 +14,7 @@
 
 enum { GREETING = 0xff /* the first byte of ZMTP */, LENGTH = 9, THREADS = 32 };
 /* Seconds: for an answer, for the bytes of a probe, and at most between two attempts. */
-enum { ANSWER = 8, QUESTION = 1, PAUSE_MOST = 10 };
+enum { ANSWER = 8, QUESTION = 1, PAUSE_MAX = 10 };
 
 static const uint8_t question[LENGTH] = { GREETING, 'p', '2', 'p', 'o', 'p', 't', ' ', '?' };
 
@@ -102,7 +102,7 @@ run_probes(void *user)
     p2pi_prober *self = user;
     const size_t first = self->started++;
 
-    for (int pause = 0, is_open = 1; is_open && !is_cancelled(&self->threads, pause); pause += pause < PAUSE_MOST) {
+    for (int pause = 0, is_open = 1; is_open && !is_cancelled(&self->threads, pause); pause += pause < PAUSE_MAX) {
         is_open = 0;
         for (size_t i = first; i < self->count && !is_cancelled(&self->threads, 0); i += THREADS) {
             if (!self->probes[i].has_found)

@@ -5,7 +5,7 @@
 #include <math.h>
 
 /* A class without rows gets this share, so that its logit is finite. */
-static const double LEAST_SHARE = 1e-6;
+static const double SHARE_MIN = 1e-6;
 
 /* Sets *origin to `count` zeros, which the caller fills. */
 static p2p_status
@@ -55,7 +55,7 @@ p2pi_best_constant_of_classes(p2p_problem *self, size_t classes)
             logits[(size_t)place] = data->whole->class_shares[k];
     }
     for (size_t k = 0; k < classes; k++) {
-        logits[k] = log(fmax(logits[k], LEAST_SHARE));
+        logits[k] = log(fmax(logits[k], SHARE_MIN));
         mean += logits[k] / (double)classes;
     }
     for (size_t k = 0; k < classes; k++)

@@ -18,7 +18,7 @@ enum { SHORT_EXPONENT = -2 };
  * The columns are centred if the squares of mean / deviation add up to more than this. The angle between the columns and
  * the ones then costs a factor of about 3 in the condition number.
  */
-static const double OFFSETS_LEAST = 0.25;
+static const double OFFSETS_MIN = 0.25;
 /* A mean is rounded to this many bits below the deviation. Other orders of the sums then rarely change the variables. */
 enum { MEAN_BITS = 10 };
 
@@ -147,7 +147,7 @@ has_offsets(const p2pi_column_sizes *sizes)
 
         offsets += m->mean != 0 ? m->mean / m->variance * m->mean : 0;
     }
-    return offsets > OFFSETS_LEAST;
+    return offsets > OFFSETS_MIN;
 }
 
 /* A constant column becomes empty. A column of 0 and 1 keeps its unit, however frequent the 1 is. */

@@ -7,14 +7,13 @@
 
 /* The first three constants determine the order of summation, so changing them changes the last bits of results. */
 enum {
-    SLICES_MOST = 16, /* bounds the memory of the partial sums */
-    PRODUCTS_LEAST =
-        1 << 18, /* multiplications in the scores of a slice; they take far longer than waking a thread */
+    SLICES_MAX = 16,        /* bounds the memory of the partial sums */
+    PRODUCTS_MIN = 1 << 18, /* multiplications in the scores of a slice; they take far longer than waking a thread */
     /*
      * Stored entries of a slice per column. Clearing and adding a partial sum costs at most about as much as one entry
      * per column, so this limits the overhead to a few per cent, and leaves very wide sparse data in one slice.
      */
-    ENTRIES_PER_COLUMN_LEAST = 16,
+    ENTRIES_PER_COLUMN_MIN = 16,
     CACHE_LINE = 16 /* doubles in the longest common cache line, which two threads should not share */
 };
 
@@ -23,7 +22,7 @@ struct p2pi_row_slices {
     /* Without threads, the second pair serves all later slices too, so the pages of the others are never touched. */
     struct {
         double *sum, *scratch; /* the first slice uses the caller's vector as its sum */
-    } buffers[SLICES_MOST];
+    } buffers[SLICES_MAX];
 };
 
 /* Returns a power of two, so that the usual numbers of threads get equal shares. */
@@ -31,10 +30,10 @@ static size_t
 count_slices(const p2pi_rows *a, size_t scores)
 {
     const size_t entries = a->columns != NULL ? a->starts[a->rows] : a->rows * a->cols;
-    const size_t entries_least = MAX(PRODUCTS_LEAST / scores, ENTRIES_PER_COLUMN_LEAST * a->cols);
-    size_t count = SLICES_MOST;
+    const size_t entries_min = MAX(PRODUCTS_MIN / scores, ENTRIES_PER_COLUMN_MIN * a->cols);
+    size_t count = SLICES_MAX;
 
-    while (count > 1 && entries / count < entries_least)
+    while (count > 1 && entries / count < entries_min)
         count /= 2;
     return count;
 }
@@ -80,7 +79,7 @@ p2pi_row_slices_sum(const p2pi_row_slices *self, p2pi_slice_fn *add, const void 
 {
     p2pi_thread_pool *threads = self->problem->thread_pool;
     const size_t count = idx == NULL ? self->problem->slices : 1, dim = self->problem->dim;
-    p2pi_row_slice slices[SLICES_MOST];
+    p2pi_row_slice slices[SLICES_MAX];
     const slice_jobs jobs = { .add = add, .pass = pass, .dim = dim, .slices = slices };
 
     for (size_t i = 0; i < count; i++) {

@@ -12,7 +12,7 @@
 #include <p2popt/unstable/problem_details.h>
 #include <stdlib.h>
 
-enum { NEWTON_MOST = 4096, NEWTON_STEPS = 100, STEPS_MAX = 400000, CHECK_EVERY = 100 };
+enum { NEWTON_MAX = 4096, NEWTON_STEPS = 100, STEPS_MAX = 400000, CHECK_EVERY = 100 };
 
 typedef struct {
     const p2pi_mean_problem *mean;
@@ -70,9 +70,9 @@ solve_freely(game_search *s)
     const size_t all = s->dim * s->dim;
     p2p_status st = P2P_ENOMEM;
 
-    if (s->dim > NEWTON_MOST)
+    if (s->dim > NEWTON_MAX)
         return p2p_fail(P2P_ENOTSUP, "problem \"%s\": %zu entries: expected at most %d",
-                        p2p_problem_spec(s->mean->parts[0]), s->dim, NEWTON_MOST);
+                        p2p_problem_spec(s->mean->parts[0]), s->dim, NEWTON_MAX);
     s->jacobian = malloc(2 * all * sizeof *s->jacobian);
     s->pivots = malloc(s->dim * sizeof *s->pivots);
     s->part = s->jacobian + all;

@@ -16,7 +16,7 @@
 #include <p2popt/unstable/problem_details.h>
 #include <stdlib.h>
 
-enum { STEPS_MAX = 300, CHOLESKY_MOST = 4096 };
+enum { STEPS_MAX = 300, CHOLESKY_MAX = 4096 };
 
 /* The sum being minimised, and the vectors a step needs, dim entries each. */
 typedef struct {
@@ -192,7 +192,7 @@ p2pi_solve_smooth(const p2pi_mean_problem *f, p2pi_solver_progress *progress, do
     s.residual = s.work + dim;
     s.along = s.residual + dim;
     s.product = s.along + dim;
-    if (dim <= CHOLESKY_MOST) {
+    if (dim <= CHOLESKY_MAX) {
         s.hessian = malloc(dim * dim * sizeof *s.hessian);
         s.hessian_part = f->count > 1 ? malloc(dim * dim * sizeof *s.hessian) : s.hessian;
         if (s.hessian == NULL || s.hessian_part == NULL)

@@ -417,7 +417,7 @@ END_TEST
 Suite *
 app_loop_suite(void)
 {
-    Suite *suite = suite_create("app loop");
+    Suite *suite = suite_create("app_loop");
     TCase *all = tcase_create("every method"), *tc = tcase_create("own loop");
     int methods = 0;
 

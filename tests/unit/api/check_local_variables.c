@@ -145,7 +145,7 @@ END_TEST
 Suite *
 local_suite(void)
 {
-    Suite *suite = suite_create("local");
+    Suite *suite = suite_create("local_variables");
     TCase *tc = tcase_create("local");
 
     tcase_add_test(tc, a_node_gives_its_own_variables);

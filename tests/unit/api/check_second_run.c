@@ -92,7 +92,7 @@ END_TEST
 Suite *
 second_run_suite(void)
 {
-    Suite *suite = suite_create("second run");
+    Suite *suite = suite_create("second_run");
     TCase *tc = tcase_create("second run");
 
     tcase_add_checked_fixture(tc, NULL, close_programs);

@@ -328,15 +328,15 @@ END_TEST
 
 START_TEST(tabulated_scales_agree_with_libm)
 {
-    for (int scale = -P2PI_SCALE_MOST; scale <= P2PI_SCALE_MOST; scale++) {
+    for (int scale = -P2PI_SCALE_MAX; scale <= P2PI_SCALE_MAX; scale++) {
         const double exact = exp2(scale / (double)P2PI_SCALES_PER_OCTAVE);
 
         ck_assert_double_eq_tol(p2pi_scale_value((p2pi_scale)scale) / exact, 1, 2 * DBL_EPSILON);
         ck_assert_int_eq(p2pi_scale_of(exp2((scale - 0.499999) / P2PI_SCALES_PER_OCTAVE)), scale);
         ck_assert_int_eq(p2pi_scale_of(exp2((scale + 0.499999) / P2PI_SCALES_PER_OCTAVE)), scale);
     }
-    ck_assert_int_eq(p2pi_scale_of(0), -P2PI_SCALE_MOST);
-    ck_assert_int_eq(p2pi_scale_of(INFINITY), P2PI_SCALE_MOST);
+    ck_assert_int_eq(p2pi_scale_of(0), -P2PI_SCALE_MAX);
+    ck_assert_int_eq(p2pi_scale_of(INFINITY), P2PI_SCALE_MAX);
 }
 END_TEST
 

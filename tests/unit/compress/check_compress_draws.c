@@ -68,7 +68,7 @@ END_TEST
 Suite *
 compress_draws_suite(void)
 {
-    Suite *suite = suite_create("draws");
+    Suite *suite = suite_create("compress_draws");
     TCase *tc = tcase_create("streams");
 
     tcase_add_loop_test(tc, subsets_are_tails_of_permutations, 0, 6);

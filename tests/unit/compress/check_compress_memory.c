@@ -105,7 +105,7 @@ END_TEST
 int
 main(void)
 {
-    Suite *suite = suite_create("compressors without memory");
+    Suite *suite = suite_create("compress_memory");
     TCase *tc = tcase_create("memory");
     int specs = (int)compressor_spec_count();
 

@@ -194,7 +194,7 @@ END_TEST
 Suite *
 compressor_specs_suite(void)
 {
-    Suite *suite = suite_create("compressor specs");
+    Suite *suite = suite_create("compressor_specs");
     TCase *tc = tcase_create("texts");
 
     tcase_add_loop_test(tc, canonical_texts, 0, 22);

@@ -69,7 +69,7 @@ END_TEST
 Suite *
 grid_code_suite(void)
 {
-    Suite *suite = suite_create("grid code");
+    Suite *suite = suite_create("grid_code");
     TCase *tc = tcase_create("grid code");
 
     tcase_add_loop_test(tc, the_decoder_gets_the_rounded_vector, 0, 15);

@@ -127,7 +127,7 @@ END_TEST
 Suite *
 huffman_groups_suite(void)
 {
-    Suite *suite = suite_create("huffman groups");
+    Suite *suite = suite_create("huffman_groups");
     TCase *tc = tcase_create("groups");
 
     tcase_add_loop_test(tc, groups_have_the_codes_of_single_symbols, 0, (int)(sizeof lists / sizeof *lists));

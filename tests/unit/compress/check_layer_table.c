@@ -148,7 +148,7 @@ END_TEST
 Suite *
 layer_table_suite(void)
 {
-    Suite *s = suite_create("layer table");
+    Suite *s = suite_create("layer_table");
     TCase *tc = tcase_create("layers");
 
     tcase_add_loop_test(tc, layers_are_fused_up_to_a_size, 0, 4);

@@ -160,7 +160,7 @@ END_TEST
 Suite *
 message_bits_suite(void)
 {
-    Suite *suite = suite_create("message bits");
+    Suite *suite = suite_create("message_bits");
     TCase *tc = tcase_create("messages");
 
     tcase_add_loop_test(tc, messages_cost_what_the_formula_says, 0, sizeof costs / sizeof *costs);

@@ -153,7 +153,7 @@ END_TEST
 Suite *
 pipeline_fields_suite(void)
 {
-    Suite *suite = suite_create("pipeline fields");
+    Suite *suite = suite_create("pipeline_fields");
     TCase *tc = tcase_create("fields");
 
     tcase_add_loop_test(tc, fields_are_those_of_the_list, 0, sizeof cases / sizeof *cases);

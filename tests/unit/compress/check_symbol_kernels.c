@@ -260,7 +260,7 @@ Suite *
 symbol_kernels_suite(void)
 {
     const int count = sizeof lengths / sizeof *lengths;
-    Suite *s = suite_create("symbol kernels");
+    Suite *s = suite_create("symbol_kernels");
     TCase *tc = tcase_create("loops");
 
     tcase_add_loop_test(tc, exponents_go_up_where_the_fraction_is_above_the_dither, 0, 8);

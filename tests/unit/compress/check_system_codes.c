@@ -411,7 +411,7 @@ END_TEST
 Suite *
 system_codes_suite(void)
 {
-    Suite *suite = suite_create("codes of systems");
+    Suite *suite = suite_create("system_codes");
     TCase *tc = tcase_create("codes");
 
     tcase_add_loop_test(tc, gap_classes_are_the_best_there_are, 0, 20);

@@ -146,7 +146,7 @@ END_TEST
 Suite *
 top_selection_suite(void)
 {
-    Suite *suite = suite_create("top selection");
+    Suite *suite = suite_create("top_selection");
     TCase *tc = tcase_create("select");
 
     tcase_set_timeout(tc, 60);

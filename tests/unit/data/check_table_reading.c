@@ -262,7 +262,7 @@ END_TEST
 Suite *
 tables_suite(void)
 {
-    Suite *suite = suite_create("tables");
+    Suite *suite = suite_create("table_reading");
     TCase *tc = tcase_create("text");
 
     tcase_add_checked_fixture(tc, enter_folder, leave_folder);

@@ -109,7 +109,7 @@ END_TEST
 Suite *
 byz_ef21_suite(void)
 {
-    Suite *suite = suite_create("byz-ef21");
+    Suite *suite = suite_create("byz_ef21");
     TCase *tc = tcase_create("byz-ef21");
 
     tcase_add_loop_test(tc, it_equals_the_reference, 0, 2);

@@ -73,7 +73,7 @@ END_TEST
 Suite *
 control_variates_suite(void)
 {
-    Suite *suite = suite_create("control variates");
+    Suite *suite = suite_create("control_variates");
     TCase *tc = tcase_create("control variates");
 
     tcase_add_loop_test(tc, the_rest_find_their_own_optimum, 0, 9);

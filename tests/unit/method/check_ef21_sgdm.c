@@ -75,7 +75,7 @@ END_TEST
 Suite *
 ef21_sgdm_suite(void)
 {
-    Suite *suite = suite_create("ef21-sgdm");
+    Suite *suite = suite_create("ef21_sgdm");
     TCase *tc = tcase_create("ef21-sgdm");
 
     tcase_set_timeout(tc, 60);

@@ -295,7 +295,7 @@ END_TEST
 int
 main(void)
 {
-    Suite *suite = suite_create("method-memory");
+    Suite *suite = suite_create("method_memory");
     TCase *tc = tcase_create("methods");
 
     tcase_add_loop_test(tc, a_round_allocates_nothing, 0, (int)count_methods());

@@ -256,7 +256,7 @@ END_TEST
 Suite *
 robust_step_suite(void)
 {
-    Suite *suite = suite_create("robust-step");
+    Suite *suite = suite_create("robust_step");
     TCase *tc = tcase_create("robust-step");
 
     tcase_add_checked_fixture(tc, set_up, tear_down);

@@ -82,7 +82,7 @@ END_TEST
 Suite *
 adaptive_timeout_suite(void)
 {
-    Suite *suite = suite_create("deadlines");
+    Suite *suite = suite_create("adaptive_timeout");
     TCase *tc = tcase_create("deadlines");
 
     tcase_add_checked_fixture(tc, begin, NULL);

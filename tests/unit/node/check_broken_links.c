@@ -13,7 +13,7 @@ enum { NODES = 5, ALL = (1 << NODES) - 1, ROUNDS = 600 };
 static outcome out;
 static p2p_swarm *swarm;
 static p2pi_sim_run *run;
-static unsigned char is_cut[SWARM_MOST][SWARM_MOST];
+static unsigned char is_cut[SWARM_NODES_MAX][SWARM_NODES_MAX];
 
 static double lateness;           /* seconds that the messages between the nodes 0 and 1 take longer */
 static const char *timeout = "1"; /* of a round */
@@ -88,7 +88,7 @@ finish(void)
 static void
 check_result(size_t nodes, unsigned set, unsigned failed)
 {
-    int present[SWARM_MOST];
+    int present[SWARM_NODES_MAX];
 
     for (size_t i = 0; i < nodes; i++)
         present[i] = set >> i & 1;

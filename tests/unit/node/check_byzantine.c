@@ -26,7 +26,7 @@ sharpness(size_t k)
 static const double *
 middle(size_t rank)
 {
-    static double middles[SWARM_MOST][SWARM_DIM];
+    static double middles[SWARM_NODES_MAX][SWARM_DIM];
     p2p_random random = p2p_random_open(1, 100, 0, P2P_STREAM_DATA);
     double base[SWARM_DIM];
 
@@ -97,7 +97,7 @@ static double
 error_with(const setting *s, const char *rule, const char *attack, const char *transport)
 {
     char keys[5][96], byzantine[96];
-    unsigned char is_byzantine[SWARM_MOST] = { 0 };
+    unsigned char is_byzantine[SWARM_NODES_MAX] = { 0 };
     p2p_node_config config;
     p2p_swarm *swarm;
     p2p_status st;
@@ -249,7 +249,7 @@ START_TEST(threads_do_what_the_simulator_does)
 {
     static const char *const attacks[] = { "sign-flip", "alie", "ipm", "mimic", "dissensus", "equivocate" };
     const double simulated = error_with(&settings[2], "cs-plus:f=2", attacks[_i], "sim");
-    double x[SWARM_MOST][SWARM_DIM];
+    double x[SWARM_NODES_MAX][SWARM_DIM];
 
     memcpy(x, out.x, sizeof x);
     ck_assert_double_eq(error_with(&settings[2], "cs-plus:f=2", attacks[_i], "inproc"), simulated);

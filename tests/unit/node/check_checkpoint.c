@@ -204,7 +204,7 @@ END_TEST
 Suite *
 checkpoint_suite(void)
 {
-    Suite *suite = suite_create("checkpoints");
+    Suite *suite = suite_create("checkpoint");
     TCase *tc = tcase_create("files");
 
     tcase_add_checked_fixture(tc, set_up, clear);

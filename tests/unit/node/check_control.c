@@ -19,12 +19,12 @@
 enum { ROUNDS = 80 };
 
 static outcome out;
-static size_t gradients[SWARM_MOST];
+static size_t gradients[SWARM_NODES_MAX];
 static p2p_swarm *swarm;
 static p2pi_sim_run *run;
 static char title[300];
 static double stage_seconds;
-static size_t steep = SWARM_MOST; /* rank of a node whose objective has the factor 100 */
+static size_t steep = SWARM_NODES_MAX; /* rank of a node whose objective has the factor 100 */
 
 static double
 factor_of(size_t rank)
@@ -409,8 +409,8 @@ static struct {
     double seconds;
     uint32_t first, last; /* delayed rounds */
     int victims, excuses; /* victims: 0 all neighbours, 1 the first one, 2 another one in each round */
-    double arrival[SWARM_MOST];
-    uint32_t round[SWARM_MOST];
+    double arrival[SWARM_NODES_MAX];
+    uint32_t round[SWARM_NODES_MAX];
 } stall;
 
 /* Only heartbeats overtake a delayed vector. They hide that it was sent. */
@@ -892,7 +892,7 @@ START_TEST(a_steep_node_takes_shorter_steps)
     steep = 2;
     start(s, "gts:f=1", NULL);
     finish(s);
-    steep = SWARM_MOST;
+    steep = SWARM_NODES_MAX;
     expect_unharmed(s, ROUNDS, 1e-6);
 }
 END_TEST

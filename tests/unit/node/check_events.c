@@ -178,7 +178,7 @@ END_TEST
 Suite *
 events_suite(void)
 {
-    Suite *suite = suite_create("node events");
+    Suite *suite = suite_create("events");
     TCase *tc = tcase_create("events");
 
     tcase_add_test(tc, three_nodes_run_in_one_thread);

@@ -10,10 +10,10 @@
 /* The code treats all dimensions alike, so larger ones would only cost time. */
 static double scratch[P2PI_CHEAP_MATRIX_DIM_MAX];
 
-enum { DIM = 12, ENTRIES_MOST = P2PI_CHEAP_MATRIX_DIM_MAX * (P2PI_CHEAP_MATRIX_DIM_MAX + 1) / 2 };
+enum { DIM = 12, ENTRIES_MAX = P2PI_CHEAP_MATRIX_DIM_MAX * (P2PI_CHEAP_MATRIX_DIM_MAX + 1) / 2 };
 
 static const size_t dims[] = { 1, 2, DIM, P2PI_SMALL_DIM_MAX, P2PI_CHEAP_MATRIX_DIM_MAX };
-static double exact[ENTRIES_MOST], rounded[ENTRIES_MOST];
+static double exact[ENTRIES_MAX], rounded[ENTRIES_MAX];
 static uint8_t code[sizeof exact], decoded[sizeof exact + 1];
 
 /* The units of the columns span 24 orders of magnitude, and each row is `decay` times as large as the one above it. */

@@ -15,7 +15,7 @@
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
-enum { NODES_MOST = 32, DIM = 10 };
+enum { NODES_MAX = 32, DIM = 10 };
 
 static const double tolerance = 1e-10;
 static const p2p_sim_links wan = { .size = sizeof wan, .latency = 0.05 };
@@ -23,13 +23,13 @@ static outcome out;
 static p2p_swarm *swarm;
 static p2pi_sim_run *run;
 static size_t nodes;
-static double steepness[NODES_MOST]; /* the true curvature, as a multiple of the declared one */
+static double steepness[NODES_MAX]; /* the true curvature, as a multiple of the declared one */
 static struct {
     p2p_outcome outcome;
     double at; /* time of the last report */
     uint64_t bytes;
     double seconds;
-} result[NODES_MOST];
+} result[NODES_MAX];
 
 static double
 now(void)
@@ -80,7 +80,7 @@ problem_of(void *user, size_t rank, p2p_problem **problem)
 static double
 gap_of(const p2p_report *report)
 {
-    bool lacks[NODES_MOST] = { false };
+    bool lacks[NODES_MAX] = { false };
     double gap = 0;
 
     for (size_t i = 0; i < report->missing_count; i++)
@@ -811,8 +811,8 @@ END_TEST
 /* ---- protocol traffic */
 
 typedef struct {
-    size_t site_updates;                /* SITES messages of all nodes */
-    size_t preconditioners[NODES_MOST]; /* by receiver */
+    size_t site_updates;               /* SITES messages of all nodes */
+    size_t preconditioners[NODES_MAX]; /* by receiver */
 } message_counts;
 
 static int
@@ -976,7 +976,7 @@ END_TEST
 Suite *
 faults_suite(void)
 {
-    Suite *suite = suite_create("faults");
+    Suite *suite = suite_create("fault_costs");
     TCase *tc = tcase_create("faults");
 
     tcase_add_checked_fixture(tc, NULL, end);

@@ -16,8 +16,8 @@ static outcome out;
 static p2p_swarm *swarm;
 static p2pi_sim_run *run;
 static size_t nodes;
-static p2p_verdict verdicts[SWARM_MOST];
-static double centres[SWARM_MOST]; /* the data of a node */
+static p2p_verdict verdicts[SWARM_NODES_MAX];
+static double centres[SWARM_NODES_MAX]; /* the data of a node */
 static p2p_report_fn *fill_outcome;
 static p2p_node_config saving; /* has the members for checkpoints */
 
@@ -58,7 +58,7 @@ problem_of(void *user, size_t rank, p2p_problem **problem)
 static double
 gap_of(const p2p_report *report)
 {
-    bool lacks[SWARM_MOST] = { false };
+    bool lacks[SWARM_NODES_MAX] = { false };
     double gap = 0;
 
     for (size_t i = 0; i < report->missing_count; i++)
@@ -660,7 +660,7 @@ START_TEST(no_verdict_under_random_faults_is_false)
                                               "topology=complete" };
     static const char *const methods[] = { "method=acold", "method=cold", "method=nids", "method=gt" };
     p2p_random random = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_CHANNEL);
-    double back_at[SWARM_MOST] = { 0 };
+    double back_at[SWARM_NODES_MAX] = { 0 };
     size_t proven = 0;
 
     begin_with_loss(6 + (size_t)(5 * draw(&random)), draw(&random) < 0.3 ? 0.001 : 0,

@@ -169,7 +169,7 @@ END_TEST
 Suite *
 link_state_suite(void)
 {
-    Suite *suite = suite_create("link state");
+    Suite *suite = suite_create("link_state");
     TCase *tc = tcase_create("updates");
 
     tcase_add_checked_fixture(tc, setup, teardown);

@@ -438,7 +438,7 @@ Suite *guards_suite(void);
 Suite *
 guards_suite(void)
 {
-    Suite *suite = suite_create("guards");
+    Suite *suite = suite_create("message_guards");
     TCase *in_run = tcase_create("guards-in-a-run"), *alone = tcase_create("guards");
 
     tcase_add_checked_fixture(in_run, set_up, tear_down);

@@ -20,7 +20,7 @@ static const char *name_of_node_4; /* NULL: none */
 static struct {
     notice_fault fault;
     unsigned count;
-    unsigned notices[SWARM_MOST][SWARM_MOST], acknowledgements[SWARM_MOST][SWARM_MOST];
+    unsigned notices[SWARM_NODES_MAX][SWARM_NODES_MAX], acknowledgements[SWARM_NODES_MAX][SWARM_NODES_MAX];
 } network;
 
 static int
@@ -33,7 +33,7 @@ fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
     (void)user, (void)delay;
     if (p2pi_header_read(&h, packet->bytes, packet->len) != P2P_OK || h.kind != P2PI_NOTICE)
         return 1;
-    ck_ok(p2pi_notice_read(payload, h.payload, SWARM_MOST, &notice));
+    ck_ok(p2pi_notice_read(payload, h.payload, SWARM_NODES_MAX, &notice));
     if (!notice.is_acknowledgement)
         return ++network.notices[from][to] > network.count || network.fault != LOSE_NOTICES;
     if (++network.acknowledgements[from][to] > network.count)

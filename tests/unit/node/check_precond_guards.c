@@ -218,8 +218,8 @@ END_TEST
 START_TEST(a_scale_at_the_end_of_its_range_gives_no_success)
 {
     for (int sign = -1; sign <= 1; sign += 2) {
-        ck_assert_int_eq(kind_with_scale((p2pi_scale)(sign * (P2PI_SCALE_MOST - 1)), 1e-200, 0), P2PI_IS_STATIONARY);
-        ck_assert_int_eq(kind_with_scale((p2pi_scale)(sign * P2PI_SCALE_MOST), 1e-200, 0), P2PI_UNSOLVED);
+        ck_assert_int_eq(kind_with_scale((p2pi_scale)(sign * (P2PI_SCALE_MAX - 1)), 1e-200, 0), P2PI_IS_STATIONARY);
+        ck_assert_int_eq(kind_with_scale((p2pi_scale)(sign * P2PI_SCALE_MAX), 1e-200, 0), P2PI_UNSOLVED);
     }
 }
 END_TEST
@@ -239,7 +239,7 @@ END_TEST
 
 START_TEST(a_huge_sum_of_hessians_does_not_look_forged)
 {
-    float huge[] = { 2 * P2PI_CURVATURE_MOST, 0, 1 };
+    float huge[] = { 2 * P2PI_CURVATURE_MAX, 0, 1 };
     const p2pi_curvature_sums sums = { .dim = DIM, .head.flags = P2PI_WITH_HESSIAN, .hessian = huge };
     uint8_t *message = p2pi_arena_take(arena, p2pi_curvature_bytes(DIM, true));
 

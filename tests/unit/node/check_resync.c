@@ -329,7 +329,7 @@ END_TEST
 Suite *
 resync_suite(void)
 {
-    Suite *suite = suite_create("restored edges");
+    Suite *suite = suite_create("resync");
     TCase *tc = tcase_create("explored");
 
     tcase_set_timeout(tc, 3600);

@@ -487,7 +487,7 @@ END_TEST
 Suite *
 sgd_faults_suite(void)
 {
-    Suite *suite = suite_create("sgd-faults");
+    Suite *suite = suite_create("sgd_faults");
     TCase *tc = tcase_create("sgd-faults");
 
     tcase_set_timeout(tc, 60);

@@ -274,7 +274,7 @@ END_TEST
 Suite *
 short_faults_suite(void)
 {
-    Suite *suite = suite_create("short faults");
+    Suite *suite = suite_create("short_faults");
     TCase *tc = tcase_create("held");
 
     tcase_set_timeout(tc, 120);

@@ -667,7 +667,7 @@ typedef struct {
     double late, swapped, lost, doubled, spoilt; /* probabilities */
     size_t count;
     const p2pi_sim_run *run;
-    double free_at[SWARM_MOST][SWARM_MOST];
+    double free_at[SWARM_NODES_MAX][SWARM_NODES_MAX];
 } weather;
 
 static double

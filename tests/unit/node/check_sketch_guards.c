@@ -252,7 +252,7 @@ END_TEST
 static bool
 accepts(double length, double scale)
 {
-    uint8_t *bytes = p2pi_arena_take(arena, p2pi_sketch_bytes_most(DIM));
+    uint8_t *bytes = p2pi_arena_take(arena, p2pi_sketch_bytes_max(DIM));
     double scales[DIM];
 
     p2p_vec_fill(vec(DIM, scales), scale);

@@ -333,7 +333,7 @@ END_TEST
 Suite *
 slow_lines_suite(void)
 {
-    Suite *suite = suite_create("slow lines");
+    Suite *suite = suite_create("slow_lines");
     TCase *tc = tcase_create("pieces");
 
     tcase_set_timeout(tc, 120);

@@ -25,10 +25,10 @@ static p2p_node_config config;
 /* The links, beyond those of the simulator. They keep the order of their messages, as TCP does. */
 static struct {
     p2p_random random;
-    double delay[SWARM_MOST][SWARM_MOST], last[SWARM_MOST][SWARM_MOST];
+    double delay[SWARM_NODES_MAX][SWARM_NODES_MAX], last[SWARM_NODES_MAX][SWARM_NODES_MAX];
     double jitter, loss;         /* mean seconds; probability */
     double flaps_every, ends_at; /* the link from node 0 to its first neighbour is cut for a third of each period */
-    size_t sent[SWARM_MOST][SWARM_MOST];
+    size_t sent[SWARM_NODES_MAX][SWARM_NODES_MAX];
     double check_lost_at; /* 0: no message of a check was lost */
 } net;
 
@@ -136,7 +136,7 @@ expect_optimum(double distance)
 /* ---- problems: f_i(x) = sum_k a_ik (x_k - c_ik)^2 / 2 */
 
 static struct {
-    double a[SWARM_MOST][SWARM_DIM], c[SWARM_MOST][SWARM_DIM];
+    double a[SWARM_NODES_MAX][SWARM_DIM], c[SWARM_NODES_MAX][SWARM_DIM];
     int hides; /* 1: the nodes do not know mu; 2: nor L */
 } quadratic;
 
@@ -190,7 +190,7 @@ static void
 draw_problem(double condition, int hides)
 {
     quadratic.hides = hides;
-    for (size_t i = 0; i < SWARM_MOST; i++)
+    for (size_t i = 0; i < SWARM_NODES_MAX; i++)
         for (size_t k = 0; k < SWARM_DIM; k++) {
             quadratic.a[i][k] = (1 + uniform()) / pow(condition, (double)k / (SWARM_DIM - 1));
             quadratic.c[i][k] = 10 * uniform() - 3;

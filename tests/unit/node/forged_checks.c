@@ -99,7 +99,7 @@ choose_repair(const p2pi_checker *checks, p2pi_check_message *m)
 static void
 choose_sketch(const p2pi_checker *checks, p2pi_check_message *m)
 {
-    const uint32_t longest = (uint32_t)p2pi_sketch_bytes_most(checks->node->dim);
+    const uint32_t longest = (uint32_t)p2pi_sketch_bytes_max(checks->node->dim);
 
     if (m->wave == P2PI_WAVE_POINT) {
         m->flags = P2PI_MEASURES | P2PI_SKETCHES;

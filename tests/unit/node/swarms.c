@@ -135,7 +135,7 @@ on_report(void *user, const p2p_report *report)
     size_t rank = report->rank;
 
     o->reports++;
-    if (report->end == P2P_END_NONE || rank >= SWARM_MOST)
+    if (report->end == P2P_END_NONE || rank >= SWARM_NODES_MAX)
         return;
     o->ended++;
     o->end[rank] = report->end;
@@ -143,9 +143,9 @@ on_report(void *user, const p2p_report *report)
     o->absent[rank] = report->absent;
     o->failed[rank] = o->unconfirmed[rank] = 0;
     for (size_t k = 0; k < report->absence_count; k++)
-        o->failed[rank] |= report->absences[k].rank < SWARM_MOST ? 1u << report->absences[k].rank : 0;
+        o->failed[rank] |= report->absences[k].rank < SWARM_NODES_MAX ? 1u << report->absences[k].rank : 0;
     for (size_t k = 0; k < report->unconfirmed_count; k++)
-        o->unconfirmed[rank] |= report->unconfirmed[k] < SWARM_MOST ? 1u << report->unconfirmed[k] : 0;
+        o->unconfirmed[rank] |= report->unconfirmed[k] < SWARM_NODES_MAX ? 1u << report->unconfirmed[k] : 0;
     o->bits[rank] = report->bits_sent;
     o->seconds[rank] = report->seconds;
     o->local_steps[rank] = report->local_steps;

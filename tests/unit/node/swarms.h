@@ -6,18 +6,18 @@
 #include "core/wire/header.h"
 #include "runner.h"
 
-enum { SWARM_MOST = 16, SWARM_DIM = 6, LOG_SIZE = 1 << 16 };
+enum { SWARM_NODES_MAX = 16, SWARM_DIM = 6, LOG_SIZE = 1 << 16 };
 
 /** What the reports and the log of a run said. */
 typedef struct {
     size_t ended; /* nodes that came to an end */
-    p2p_end end[SWARM_MOST];
-    uint32_t round[SWARM_MOST];
-    size_t absent[SWARM_MOST];
-    unsigned failed[SWARM_MOST], unconfirmed[SWARM_MOST]; /* bit i is set if the last report names node i */
-    double x[SWARM_MOST][SWARM_DIM];
-    uint64_t bits[SWARM_MOST], local_steps[SWARM_MOST];
-    double seconds[SWARM_MOST], busy[SWARM_MOST];
+    p2p_end end[SWARM_NODES_MAX];
+    uint32_t round[SWARM_NODES_MAX];
+    size_t absent[SWARM_NODES_MAX];
+    unsigned failed[SWARM_NODES_MAX], unconfirmed[SWARM_NODES_MAX]; /* bit i is set if the last report names node i */
+    double x[SWARM_NODES_MAX][SWARM_DIM];
+    uint64_t bits[SWARM_NODES_MAX], local_steps[SWARM_NODES_MAX];
+    double seconds[SWARM_NODES_MAX], busy[SWARM_NODES_MAX];
     size_t reports;
     char log[LOG_SIZE];
 } outcome;

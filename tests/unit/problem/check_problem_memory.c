@@ -208,7 +208,7 @@ END_TEST
 int
 main(void)
 {
-    Suite *s = suite_create("problems without memory");
+    Suite *s = suite_create("problem_memory");
     TCase *tc = tcase_create("problems without memory");
 
     tcase_add_checked_fixture(tc, open_all, close_all);

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { STORED = 32 /* entries per row */, DIM_MOST = 1024, NODES = 2 };
+enum { STORED = 32 /* entries per row */, DIM_MAX = 1024, NODES = 2 };
 
 typedef struct {
     const char *spec;
@@ -58,7 +58,7 @@ data_of(const sliced_case *c)
 START_TEST(slices_add_up_to_the_gradient)
 {
     const sliced_case *c = &cases[_i];
-    double x[DIM_MOST], undivided[DIM_MOST], serial[DIM_MOST], parallel[DIM_MOST];
+    double x[DIM_MAX], undivided[DIM_MAX], serial[DIM_MAX], parallel[DIM_MAX];
     size_t *rows = calloc(c->rows, sizeof *rows);
     p2p_random random = p2p_random_open(2, 0, 0, P2P_STREAM_DATA);
     p2p_data *data = data_of(c);
@@ -99,7 +99,7 @@ END_TEST
 
 typedef struct {
     p2p_problem *problems[NODES];
-    double model[DIM_MOST]; /* in the last report of node 0 */
+    double model[DIM_MAX]; /* in the last report of node 0 */
     bool had_threads;
 } sliced_run;
 

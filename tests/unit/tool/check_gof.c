@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { USERS_MOST = 6000, SYMBOLS = 256 };
+enum { USERS_MAX = 6000, SYMBOLS = 256 };
 
 typedef struct {
     double z, deviation, p_value;
@@ -19,7 +19,7 @@ typedef struct {
 static outcome
 test_fit(const double *p, size_t symbols, unsigned bits, unsigned shared, uint64_t seed, size_t n, const uint32_t *x)
 {
-    static uint32_t answers[USERS_MOST];
+    static uint32_t answers[USERS_MAX];
     double q[SYMBOLS];
     gof_domain domain;
     gof_statistic s;
@@ -68,7 +68,7 @@ START_TEST(another_implementation_agrees)
     json_t *golden = read_golden();
     const json_t *c = json_array_get(golden, (size_t)_i), *value;
     const size_t symbols = (size_t)number(c, "k");
-    static uint32_t x[USERS_MOST];
+    static uint32_t x[USERS_MAX];
     double p[SYMBOLS];
     outcome o;
     size_t n;
@@ -95,7 +95,7 @@ rejected(unsigned shared, double lean)
 {
     enum { TESTS = 60 };
     double p[SYMBOLS], u[2];
-    static uint32_t x[USERS_MOST];
+    static uint32_t x[USERS_MAX];
     int count = 0;
 
     for (size_t i = 0; i < SYMBOLS; i++)
@@ -105,14 +105,14 @@ rejected(unsigned shared, double lean)
         uint32_t side[SYMBOLS / 2];
 
         p2p_random_words(&sides, SYMBOLS / 2, side);
-        for (size_t i = 0; i < USERS_MOST; i++) {
+        for (size_t i = 0; i < USERS_MAX; i++) {
             uint32_t pair;
 
             p2p_random_uniform(&r, 2, u);
             pair = (uint32_t)(u[0] * SYMBOLS / 2);
             x[i] = 2 * pair + ((u[1] < 0.5 + lean / 2) == (side[pair] >> 31));
         }
-        count += test_fit(p, SYMBOLS, 2, shared, t, USERS_MOST, x).p_value <= 0.05;
+        count += test_fit(p, SYMBOLS, 2, shared, t, USERS_MAX, x).p_value <= 0.05;
     }
     return (double)count / TESTS;
 }

@@ -18,7 +18,7 @@ END_TEST
 Suite *
 log_file_suite(void)
 {
-    Suite *s = suite_create("log file");
+    Suite *s = suite_create("log_file");
     TCase *t = tcase_create("signals");
 
     tcase_add_test(t, the_handler_keeps_errno);

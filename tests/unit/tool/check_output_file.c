@@ -125,7 +125,7 @@ END_TEST
 Suite *
 output_file_suite(void)
 {
-    Suite *s = suite_create("output file");
+    Suite *s = suite_create("output_file");
     TCase *t = tcase_create("files");
 
     tcase_add_checked_fixture(t, make_folder, remove_folder);

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { MOST_LAYERS = 40 };
+enum { LAYERS_MAX = 40 };
 
 static const double gigabit = 1e9 / 8;
 static const step_compressor plain = { .name = "none", .pattern = STEP_ALL_REDUCE, .bytes = { 0, 4 } };
@@ -139,12 +139,12 @@ START_TEST(grouping_is_near_the_best_of_all)
 {
     const step_compressor topk = { "topk", STEP_ALL_GATHER, { 8, 0.08 }, { 8e-4, 1e-9 }, { 1e-4, 1e-10 } };
     const step_network net = network(4, gigabit, 1e-4);
-    step_layer layers[MOST_LAYERS];
-    const step_job job = { 0.01, 0, layers, MOST_LAYERS, 0 };
-    step_group groups[MOST_LAYERS];
+    step_layer layers[LAYERS_MAX];
+    const step_job job = { 0.01, 0, layers, LAYERS_MAX, 0 };
+    step_group groups[LAYERS_MAX];
     step_plan single = { .groups = groups }, grouped = { .groups = groups };
 
-    for (size_t i = 0; i < MOST_LAYERS; i++)
+    for (size_t i = 0; i < LAYERS_MAX; i++)
         layers[i] = (step_layer){ 2e4 + 3e3 * (double)(i % 7), 6e-4 };
     plan_by_layer(&single, &job, &topk, &net);
     plan_by_groups(&grouped, &job, &topk, &net);
@@ -194,8 +194,8 @@ START_TEST(another_implementation_agrees)
     json_error_t error;
     json_t *golden;
     const json_t *c;
-    step_layer layers[MOST_LAYERS];
-    step_group groups[MOST_LAYERS];
+    step_layer layers[LAYERS_MAX];
+    step_group groups[LAYERS_MAX];
     step_plan plan = { .groups = groups };
     step_job job = { .layers = layers };
     step_compressor both[2] = { plain };
@@ -206,7 +206,7 @@ START_TEST(another_implementation_agrees)
     ck_assert_msg(golden != NULL, "%s: %s", path, error.text);
     job.forward = number(golden, "forward");
     job.count = json_array_size(json_object_get(golden, "gaps"));
-    ck_assert_uint_le(job.count, MOST_LAYERS);
+    ck_assert_uint_le(job.count, LAYERS_MAX);
     for (size_t i = 0; i < job.count; i++)
         layers[i] = (step_layer){ json_number_value(json_array_get(json_object_get(golden, "sizes"), i)),
                                   json_number_value(json_array_get(json_object_get(golden, "gaps"), i)) };

@@ -152,7 +152,7 @@ END_TEST
 Suite *
 report_pipe_suite(void)
 {
-    Suite *s = suite_create("report pipe");
+    Suite *s = suite_create("report_pipe");
     TCase *t = tcase_create("records");
 
     tcase_add_checked_fixture(t, open_pipe, close_pipe);

@@ -587,7 +587,7 @@ END_TEST
 Suite *
 graph_files_suite(void)
 {
-    Suite *s = suite_create("graph files");
+    Suite *s = suite_create("graph_files");
     TCase *tc = tcase_create("graph files");
 
     tcase_add_checked_fixture(tc, make_folder, remove_folder);

@@ -85,7 +85,7 @@ END_TEST
 int
 main(void)
 {
-    Suite *s = suite_create("topology without memory");
+    Suite *s = suite_create("topology_memory");
     TCase *tc = tcase_create("topology without memory");
 
     tcase_add_loop_test(tc, every_allocation_may_fail, 0, sizeof calls / sizeof *calls);

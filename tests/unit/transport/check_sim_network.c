@@ -251,7 +251,7 @@ END_TEST
 Suite *
 sim_network_suite(void)
 {
-    Suite *suite = suite_create("sim network");
+    Suite *suite = suite_create("sim_network");
     TCase *tc = tcase_create("events");
 
     tcase_add_test(tc, an_ideal_network_keeps_order);

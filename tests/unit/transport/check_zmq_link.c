@@ -1406,7 +1406,7 @@ END_TEST
 Suite *
 zmq_link_suite(void)
 {
-    Suite *suite = suite_create("zmq link");
+    Suite *suite = suite_create("zmq_link");
     TCase *tc = tcase_create("two nodes");
 
     tcase_set_timeout(tc, 60);

@@ -36,7 +36,7 @@ END_TEST
 Suite *
 signing_keys_suite(void)
 {
-    Suite *suite = suite_create("signing keys");
+    Suite *suite = suite_create("signing_keys");
     TCase *tc = tcase_create("signing keys");
 
     tcase_add_checked_fixture(tc, setup, NULL);

@@ -22,7 +22,7 @@
 #include <math.h>
 #include <string.h>
 
-enum { ROWS_MOST = 64 };
+enum { ROWS_MAX = 64 };
 
 typedef struct {
     p2p_count cols, k;
@@ -127,7 +127,7 @@ means(const sketch *w, size_t d, const double *cells, double *y)
 static void
 pick_heavy(sketch *w, size_t d, const double *cells)
 {
-    double row[ROWS_MOST];
+    double row[ROWS_MAX];
 
     for (size_t i = 0; i < d; i++) {
         for (size_t j = 0; j < w->rows; j++)

@@ -21,7 +21,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-enum { LEVELS_MOST = 1 << 20, COMP_COORDINATES = 2 };
+enum { LEVELS_MAX = 1 << 20, COMP_COORDINATES = 2 };
 enum { NORM_2, NORM_INF };
 
 /* ---- coordinates */
@@ -136,10 +136,10 @@ read_levels(p2pi_max_norm *w, const char *text)
     while (*at != '\0') {
         char *end;
         unsigned long level = strtoul(at, &end, 10);
-        const bool is_level = *at >= '0' && *at <= '9' && level >= 1 && level <= LEVELS_MOST;
+        const bool is_level = *at >= '0' && *at <= '9' && level >= 1 && level <= LEVELS_MAX;
         const bool ends_well = *end == '\0' || (*end == '/' && end[1] != '\0');
 
-        if (!is_level || w->count == P2PI_SCALES_MOST || !ends_well)
+        if (!is_level || w->count == P2PI_SCALES_MAX || !ends_well)
             break;
         w->level[w->count++] = (uint32_t)level;
         at = *end == '/' ? end + 1 : end;
@@ -153,7 +153,7 @@ read_levels(p2pi_max_norm *w, const char *text)
     return p2p_fail(P2P_EINVAL,
                     "compressor \"multiscale\": levels=%.80s: expected up to %d different numbers from 1 to %d, such "
                     "as 7/31/127",
-                    text, P2PI_SCALES_MOST, LEVELS_MOST);
+                    text, P2PI_SCALES_MAX, LEVELS_MAX);
 }
 
 static p2p_status

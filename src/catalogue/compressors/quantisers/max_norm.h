@@ -5,7 +5,7 @@
 #include "core/compress/compress_draws.h"
 #include "core/compress/pipeline/pipeline.h"
 
-enum { P2PI_SCALES_MOST = 16 };
+enum { P2PI_SCALES_MAX = 16 };
 
 typedef struct {
     int64_t level;
@@ -18,7 +18,7 @@ typedef struct {
 typedef struct {
     const p2pi_max_norm_param *o;
     size_t count;
-    uint32_t level[P2PI_SCALES_MOST]; /* ascending */
+    uint32_t level[P2PI_SCALES_MAX]; /* ascending */
     unsigned comp, dither;
     p2pi_subset subset;
     /* collective execution: */

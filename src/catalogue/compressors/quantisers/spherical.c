@@ -25,7 +25,7 @@
 
 enum { SCALE_CONTRACTIVE, SCALE_UNBIASED };
 enum { NORMS_LOG, NORMS_REAL, NORMS_ONE };
-enum { RADIUS_BITS = 5, RADII = 1 << RADIUS_BITS, BLOCK_MOST = 64 };
+enum { RADIUS_BITS = 5, RADII = 1 << RADIUS_BITS, BLOCK_MAX = 64 };
 
 typedef struct {
     double alpha;
@@ -36,9 +36,9 @@ typedef struct {
     size_t block, tries;
     int log, one; /* norms */
     double g;
-    double gain[BLOCK_MOST + 1]; /* what a decoded direction of so many entries is multiplied by */
-    double *direction, *length;  /* normals, an even number a candidate, and the norm of its first `block` */
-    size_t even, drawn;          /* candidates that are there, of the round that follows */
+    double gain[BLOCK_MAX + 1]; /* what a decoded direction of so many entries is multiplied by */
+    double *direction, *length; /* normals, an even number a candidate, and the norm of its first `block` */
+    size_t even, drawn;         /* candidates that are there, of the round that follows */
     p2p_random next;
     uint64_t seed;
     uint32_t round, slot;
@@ -262,7 +262,7 @@ block_of(const sphere *w, p2p_view y, size_t i)
 static uint32_t
 block_symbol(sphere *w, const spherical_param *o, p2p_view y, double r, double scale)
 {
-    double unit[BLOCK_MOST], rho = scale, ratio;
+    double unit[BLOCK_MAX], rho = scale, ratio;
     uint32_t q = 0, m;
 
     if (w->log && r > 0) {
@@ -284,7 +284,7 @@ measure_with_one_length(p2pi_quantiser *self, p2p_view y)
 {
     sphere *w = self->work;
     const size_t blocks = spherical_symbols(self, y.dim);
-    double unit[BLOCK_MOST], length = 0;
+    double unit[BLOCK_MAX], length = 0;
 
     for (size_t i = 0; i < blocks; i++) {
         const p2p_view part = block_of(w, y, i);

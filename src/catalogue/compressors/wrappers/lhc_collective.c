@@ -6,8 +6,8 @@
 
 #include <math.h>
 
-enum { LIMBS = 3, LIMB_BITS = 22, LIMB_MOST = (1 << LIMB_BITS) - 1 };
-enum { EXPONENT_ORIGIN = 1200, EXPONENT_MOST = 2 * EXPONENT_ORIGIN };
+enum { LIMBS = 3, LIMB_BITS = 22, LIMB_MAX = (1 << LIMB_BITS) - 1 };
+enum { EXPONENT_ORIGIN = 1200, EXPONENT_MAX = 2 * EXPONENT_ORIGIN };
 
 /* Contents of stages. arith=float has no exponent. A vector that is shorter than its sketch has only values. */
 enum { EXPONENT, SUPPORT, CELLS, VALUES };
@@ -25,7 +25,7 @@ void
 p2pi_lhc_set_stages(p2pi_codec *c, const p2pi_lhc *w)
 {
     const size_t cells = p2pi_peel_cells(w->tables);
-    const uint64_t largest = (uint64_t)LIMB_MOST * c->shape.nodes;
+    const uint64_t largest = (uint64_t)LIMB_MAX * c->shape.nodes;
     p2pi_stage *stage = c->info.stage;
 
     c->info.modular = 1;
@@ -38,7 +38,7 @@ p2pi_lhc_set_stages(p2pi_codec *c, const p2pi_lhc *w)
         return;
     c->info.stages = 0;
     if (w->integers)
-        stage[c->info.stages++] = p2pi_fields_stage(P2PI_REDUCE_MAX, 1, EXPONENT_MOST);
+        stage[c->info.stages++] = p2pi_fields_stage(P2PI_REDUCE_MAX, 1, EXPONENT_MAX);
     stage[c->info.stages++] = p2pi_fields_stage(P2PI_REDUCE_MAX, c->shape.dim, 1);
     stage[c->info.stages++] = w->integers
                                   ? p2pi_fields_stage(P2PI_REDUCE_SUM, LIMBS * cells, (uint32_t)largest)
@@ -77,7 +77,7 @@ put_limbs(const p2pi_lhc *w, const p2pi_stage *stage, uint8_t *buf)
     for (size_t at = 0, n; at < stage->count; at += n) {
         n = p2pi_chunk_length(stage->count, at);
         for (size_t i = 0; i < n; i++)
-            field[i] = (uint32_t)(w->integer_cell[(at + i) / LIMBS] >> (at + i) % LIMBS * LIMB_BITS) & LIMB_MOST;
+            field[i] = (uint32_t)(w->integer_cell[(at + i) / LIMBS] >> (at + i) % LIMBS * LIMB_BITS) & LIMB_MAX;
         p2pi_fields_put(stage, at, n, field, buf);
     }
 }
@@ -134,8 +134,8 @@ absorb_exponent(p2pi_lhc *w, const p2pi_stage *stage, size_t nodes, const uint8_
     uint32_t field;
 
     p2pi_fields_get(stage, 0, 1, buf, &field);
-    if (field > EXPONENT_MOST)
-        return p2p_fail(P2P_EPROTO, "reduced stage: an exponent is %u: expected at most %d", field, EXPONENT_MOST);
+    if (field > EXPONENT_MAX)
+        return p2p_fail(P2P_EPROTO, "reduced stage: an exponent is %u: expected at most %d", field, EXPONENT_MAX);
     w->exponent = p2pi_lhc_exponent(ldexp(0.5, (int)field - EXPONENT_ORIGIN), nodes);
     return P2P_OK;
 }
@@ -159,9 +159,9 @@ get_limbs(p2pi_lhc *w, const p2pi_stage *stage, size_t nodes, const uint8_t *buf
         n = p2pi_chunk_length(stage->count, at);
         p2pi_fields_get(stage, at, n, buf, field);
         for (size_t i = 0; i < n; i++) {
-            if (field[i] > (uint64_t)LIMB_MOST * nodes)
+            if (field[i] > (uint64_t)LIMB_MAX * nodes)
                 return p2p_fail(P2P_EPROTO, "reduced stage: part %zu of the cells is %u: expected at most %llu",
-                                at + i, field[i], (unsigned long long)LIMB_MOST * nodes);
+                                at + i, field[i], (unsigned long long)LIMB_MAX * nodes);
             w->integer_cell[(at + i) / LIMBS] += (uint64_t)field[i] << (at + i) % LIMBS * LIMB_BITS;
         }
     }

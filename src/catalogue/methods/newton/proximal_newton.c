@@ -21,7 +21,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-enum { DIM_MAX = 1024, INNER_MAX = 20000, INNER_LEAST = 200 };
+enum { DIM_MAX = 1024, INNER_MAX = 20000, INNER_MIN = 200 };
 static const double inner_products = 1e8; /* multiplications for one trial point */
 static const double invisible = 1e-13;    /* a smaller relative change of F may be a rounding error */
 
@@ -180,7 +180,7 @@ solve_exactly(proximal_newton *self, const p2p_context *m)
 static p2p_status
 find_trial_point(proximal_newton *self, p2p_context *m, double smoothness)
 {
-    const double limit = fmin(fmax(inner_products / (double)(self->dim * self->dim), INNER_LEAST), INNER_MAX);
+    const double limit = fmin(fmax(inner_products / (double)(self->dim * self->dim), INNER_MIN), INNER_MAX);
     double age = 0;
 
     if (!(p2p_problem_flags(m->problem) & P2P_PROBLEM_PROX) && solve_exactly(self, m))

@@ -129,7 +129,7 @@ open_transfer(reduction *self, p2pi_transfer model)
     for (size_t s = 0; s < self->count; s++)
         model.bound = self->phases[s].bytes > model.bound ? self->phases[s].bytes : model.bound;
     model.bound += self->comm->group.graph == P2PI_RING;
-    for (size_t s = 0; s < p2pi_collective_most(model.compressor); s++)
+    for (size_t s = 0; s < p2pi_collective_stages_max(model.compressor); s++)
         if ((self->buffers[s] = p2pi_arena_take(arena, model.bound + SPARE)) == NULL)
             return P2P_ENOMEM;
     if ((self->scratch = p2pi_arena_take(arena, model.bound + SPARE)) == NULL ||
@@ -167,7 +167,7 @@ p2pi_all_reduce_open(p2pi_comm *comm, const char *spec, size_t stream, size_t di
 size_t
 p2pi_all_reduce_hops(const p2pi_transfer *transfer)
 {
-    return p2pi_collective_most(transfer->compressor) * p2pi_segment_hops(transfer->group);
+    return p2pi_collective_stages_max(transfer->compressor) * p2pi_segment_hops(transfer->group);
 }
 
 /* A missing node counts as the mean of the others in a sum of reals, and as 0 in a sum of integers. */

@@ -18,7 +18,7 @@
 #include <p2popt/vector.h>
 #include <stdint.h>
 
-enum { P2PI_DIFFERENCE_BITS_MOST = 53 };
+enum { P2PI_DIFFERENCE_BITS_MAX = 53 };
 
 /** The reference is factor times the vector. A vector without data is 0. Its type may differ from that of x. */
 typedef struct {

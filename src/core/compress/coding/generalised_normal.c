@@ -4,7 +4,7 @@
 
 #include <math.h>
 
-enum { SHAPE_MOST = 127, HALVINGS = 60, TERMS = 500 };
+enum { SHAPE_MAX = 127, HALVINGS = 60, TERMS = 500 };
 
 enum { SPIKE_STEPS = UINT8_MAX - P2PI_GENNORM_SPIKES };
 
@@ -74,12 +74,12 @@ round_spike(p2pi_gennorm law)
 p2pi_gennorm_wire
 p2pi_gennorm_round(p2pi_gennorm law)
 {
-    const double shape = SHAPE_MOST * log(law.beta / least_beta) / log(most_beta / least_beta);
+    const double shape = SHAPE_MAX * log(law.beta / least_beta) / log(most_beta / least_beta);
     const double scale = law.alpha > 0 ? 16 * log2(law.alpha) : INT8_MIN;
 
     if (law.beta < least_beta || (law.beta < 1 && scale < INT8_MIN))
         return round_spike(law);
-    return (p2pi_gennorm_wire){ (uint8_t)nearest(shape, 0, SHAPE_MOST), (int8_t)nearest(scale, INT8_MIN, INT8_MAX) };
+    return (p2pi_gennorm_wire){ (uint8_t)nearest(shape, 0, SHAPE_MAX), (int8_t)nearest(scale, INT8_MIN, INT8_MAX) };
 }
 
 p2pi_gennorm
@@ -93,7 +93,7 @@ p2pi_gennorm_of(p2pi_gennorm_wire wire)
     } else if (wire.shape == P2PI_GENNORM_NORMAL)
         law.beta = 2;
     else if (wire.shape != P2PI_GENNORM_LAPLACE)
-        law.beta = least_beta * pow(most_beta / least_beta, wire.shape / (double)SHAPE_MOST);
+        law.beta = least_beta * pow(most_beta / least_beta, wire.shape / (double)SHAPE_MAX);
     return law;
 }
 

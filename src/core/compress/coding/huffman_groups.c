@@ -9,7 +9,7 @@
 #include "core/compress/kernels/byte_symbols.h"
 #include "core/compress/kernels/compress_kernels.h"
 
-enum { JOINT_CODES = 1 << 14, ROOT = 1 << 7 /* of that */, MOST_JOINED = 4, LONGEST_JOINT = 32 };
+enum { JOINT_CODES = 1 << 14, ROOT = 1 << 7 /* of that */, JOINED_MAX = 4, LONGEST_JOINT = 32 };
 
 /* Codes one behind the other. */
 typedef struct {
@@ -52,7 +52,7 @@ fill_joint_codes(joint_codes *t, const p2pi_huffman_encoder *e, size_t alphabet,
     t->joined = 1;
     for (size_t s = 0; s < alphabet; s++)
         t->code[s] = e->length[s] > 0 ? (joint){ e->bits[s], e->length[s] } : (joint){ 0, 0 };
-    while (t->joined < MOST_JOINED && t->count * t->count <= capacity && 2 * t->joined * e->longest <= LONGEST_JOINT)
+    while (t->joined < JOINED_MAX && t->count * t->count <= capacity && 2 * t->joined * e->longest <= LONGEST_JOINT)
         square(t);
 }
 

@@ -13,7 +13,7 @@
 
 #include <sys/param.h>
 
-enum { BITS = 11, LOOKS = P2PI_BITS_ONCE / BITS, MOST_SYMBOLS = 6, WORTH_A_TABLE = 1 << 13 };
+enum { BITS = 11, LOOKS = P2PI_BITS_ONCE / BITS, SYMBOLS_MAX = 6, WORTH_A_TABLE = 1 << 13 };
 
 /* Bits of a section are a multiple of UNIT, so that lanes start at a border if all codes are equally long. A lane may
  * read MARGIN bits after its section. A code has at least one bit, so both numbers also bound the symbols. */
@@ -45,7 +45,7 @@ fill_with_code(uint64_t *group, unsigned w, unsigned entry, const uint64_t *shor
     for (uint32_t bits = 0, all = 1u << (w - length); bits < all; bits++) {
         uint64_t rest = shorter[all + bits];
 
-        for (uint32_t n = all / 2; rest >> 56 == MOST_SYMBOLS; n /= 2)
+        for (uint32_t n = all / 2; rest >> 56 == SYMBOLS_MAX; n /= 2)
             rest = shorter[n + (bits & (n - 1))];
         group[bits << length] = first + (rest & UINT64_C(0xFF000000000000FF)) + (rest >> 8 << 16);
     }

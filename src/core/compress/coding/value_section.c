@@ -128,7 +128,7 @@ p2pi_symbols_add_bytes(p2pi_symbol_counts *c, const uint8_t *symbol, size_t n)
     const uint32_t largest = p2pi_bytes_largest(symbol, n);
     uint32_t wide[P2PI_CHUNK];
 
-    if (c->sized && (!c->counted || largest - p2pi_bytes_least(symbol, n) >= FEW_BYTES)) {
+    if (c->sized && (!c->counted || largest - p2pi_bytes_min(symbol, n) >= FEW_BYTES)) {
         for (size_t at = 0; at < n; at += P2PI_CHUNK) {
             p2pi_bytes_widen(symbol + at, p2pi_chunk_length(n, at), wide);
             p2pi_symbols_add(c, wide, p2pi_chunk_length(n, at));

@@ -3,7 +3,7 @@
 #include "core/base/varint.h"
 #include "core/compress/kernels/compress_kernels.h"
 
-enum { HEAD_MOST = P2PI_FRAME_HEAD + (P2PI_FRAME_PARAMS + 3) * P2PI_VARINT_MAX };
+enum { HEAD_MAX = P2PI_FRAME_HEAD + (P2PI_FRAME_PARAMS + 3) * P2PI_VARINT_MAX };
 
 /* Write the bytes before the reals. Returns the place of the reals. */
 static uint8_t *
@@ -24,7 +24,7 @@ write_prefix(const p2pi_reals_frame *f, uint8_t *buf)
 size_t
 p2pi_reals_frame_bytes(const p2pi_reals_frame *f)
 {
-    uint8_t head[HEAD_MOST];
+    uint8_t head[HEAD_MAX];
 
     return (size_t)(write_prefix(f, head) - head) + f->count * p2pi_real_bytes(f->head.real);
 }
@@ -41,7 +41,7 @@ p2pi_reals_frame_write(const p2pi_reals_frame *f, p2p_view values, uint8_t *buf,
 p2p_status
 p2pi_reals_frame_read(const p2pi_reals_frame *f, const uint8_t *buf, size_t len, p2p_vec values)
 {
-    uint8_t begin[HEAD_MOST];
+    uint8_t begin[HEAD_MAX];
     size_t before = (size_t)(write_prefix(f, begin) - begin), bad;
 
     P2P_TRY(p2pi_frame_head_check(&f->head, buf, len));

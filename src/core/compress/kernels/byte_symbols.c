@@ -38,7 +38,7 @@ least_byte(const uint8_t *symbol, size_t n)
 }
 
 uint32_t
-p2pi_bytes_least(const uint8_t *symbol, size_t n)
+p2pi_bytes_min(const uint8_t *symbol, size_t n)
 {
     return least_byte(symbol, n);
 }

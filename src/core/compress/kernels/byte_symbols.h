@@ -10,7 +10,7 @@
 
 uint32_t p2pi_bytes_largest(const uint8_t *symbol, size_t n);
 
-uint32_t p2pi_bytes_least(const uint8_t *symbol, size_t n);
+uint32_t p2pi_bytes_min(const uint8_t *symbol, size_t n);
 
 enum { P2PI_BYTES_COUNTED = 1 << 13 };
 

@@ -44,7 +44,7 @@ read_layers(const char *at, size_t dim, p2pi_layer_span *layer)
             ++at;
             times = read_size(&at, (dim - begin) / size);
         }
-        if (size == 0 || times == 0 || count + times > P2PI_LAYERS_MOST)
+        if (size == 0 || times == 0 || count + times > P2PI_LAYERS_MAX)
             return 0;
         for (; times > 0; times--, count++, begin += size, l.begin = begin)
             if (layer != NULL)
@@ -62,7 +62,7 @@ p2pi_layer_table_read(p2pi_layer_table *out, const char *sizes, size_t dim, p2pi
         return p2p_fail(P2P_EINVAL,
                         "compressor \"layers\": sizes=%.80s: expected 1 to %d positive sizes that add up to %zu, "
                         "such as 784x10/10, or 784x10*3 for equal ones",
-                        sizes, P2PI_LAYERS_MOST, dim);
+                        sizes, P2PI_LAYERS_MAX, dim);
     if ((out->layer = p2pi_arena_array(arena, out->count, sizeof *out->layer)) == NULL)
         return P2P_ENOMEM;
     if (*sizes != '\0')
@@ -75,9 +75,9 @@ p2pi_layer_table_read(p2pi_layer_table *out, const char *sizes, size_t dim, p2pi
 p2p_status
 p2pi_layer_table_of(p2pi_layer_table *out, p2pi_layers layers, p2pi_arena *arena)
 {
-    if (layers.count > P2PI_LAYERS_MOST)
+    if (layers.count > P2PI_LAYERS_MAX)
         return p2p_fail(P2P_EINVAL, "compressor \"layers\": the problem has %zu layers: expected at most %d",
-                        layers.count, P2PI_LAYERS_MOST);
+                        layers.count, P2PI_LAYERS_MAX);
     *out = (p2pi_layer_table){ 0, layers.count, p2pi_arena_array(arena, layers.count, sizeof *out->layer) };
     if (out->layer == NULL)
         return P2P_ENOMEM;

@@ -141,7 +141,7 @@ choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double lo
         p2pi_biased_gossip(m, c, &self->gossip);
         p2pi_if_auto(&self->dual,
                      (c->loss == P2PI_ONE_BIT ? fmin(P2PI_ONE_BIT_DUAL_RATIO, ONE_BIT_DUAL_PER_DELTA * c->delta)
-                                              : fmax(c->delta, P2PI_DUAL_RATIO_LEAST)) *
+                                              : fmax(c->delta, P2PI_DUAL_RATIO_MIN)) *
                          self->gossip);
     }
     p2pi_if_auto(&self->gossip, low_variance_gossip);

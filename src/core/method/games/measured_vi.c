@@ -86,7 +86,7 @@ shorten_step(p2pi_measured_vi *self, p2p_context *m)
         P2P_TRY(measure_slope(self, m, moved));
         if (m->step * self->step.slope <= limit)
             break;
-        m->step = fmax(limit / self->step.slope, P2PI_STEP_LEAST);
+        m->step = fmax(limit / self->step.slope, P2PI_STEP_MIN);
         P2P_TRY(p2pi_prox_step(m, m->step, self->force, self->next));
     }
     return P2P_OK;

@@ -17,7 +17,7 @@ static const double STEP_UNSTABLE = 2;
 /* The largest automatic step size in units of 1 / L, with a margin to STEP_UNSTABLE. */
 static const double STEP_MAX = 1.9;
 /* The smallest automatic step size with a biased compressor, in units of 1 / L. */
-static const double BIASED_STEP_LEAST = 0.1;
+static const double BIASED_STEP_MIN = 0.1;
 /* gossip for a lossless or an unbiased compressor. With dual = gossip and no compression, this gives NIDS. */
 static const double USUAL_GOSSIP = 0.5;
 /* gossip for an unbiased compressor above P2PI_LARGE_ERROR. */
@@ -46,7 +46,7 @@ step_factor(const p2pi_cold *self, const p2p_setting *at, p2pi_compressor_class 
     const double L = at->smoothness, mu = at->convexity;
 
     if (is_biased(loss))
-        return mu > 0 ? fmin(1, fmax(BIASED_STEP_LEAST, sqrt(self->dual * at->gap * L / mu))) : 1;
+        return mu > 0 ? fmin(1, fmax(BIASED_STEP_MIN, sqrt(self->dual * at->gap * L / mu))) : 1;
     const bool is_exact = at->batch == 0 && at->noisy_rounds == 0;
 
     return is_exact && L > 0 && !at->robust ? fmin(STEP_MAX, 2 / (1 + mu / L)) : 1;
@@ -68,7 +68,7 @@ choose_dual(const p2p_setting *at, const p2pi_compression *c, double gossip, dou
 
     if (c->loss == P2PI_CONTRACTIVE)
         p2pi_if_auto(dual,
-                     (p2pi_is_oblivious(c) ? c->delta * c->delta : fmax(c->delta, P2PI_DUAL_RATIO_LEAST)) * gossip);
+                     (p2pi_is_oblivious(c) ? c->delta * c->delta : fmax(c->delta, P2PI_DUAL_RATIO_MIN)) * gossip);
     else if (c->loss == P2PI_ONE_BIT && p2p_is_auto(*dual))
         *dual =
             fmin(p2p_auto_factor(*dual) * fmin(P2PI_ONE_BIT_DUAL_RATIO, ONE_BIT_LIMIT_SHARE * limit), limit) * gossip;

@@ -34,7 +34,7 @@
 #include <stdbool.h>
 
 /** The smallest step size, chosen so that its inverse fits in a tag, which is a float. */
-#define P2PI_STEP_LEAST 1e-30
+#define P2PI_STEP_MIN 1e-30
 
 typedef enum { P2PI_NO_PROBE, P2PI_PROBE_POWER, P2PI_PROBE_LAST_POINT } p2pi_probe_kind;
 

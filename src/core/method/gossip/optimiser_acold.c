@@ -11,7 +11,7 @@
 #include <p2popt/unstable/problem_details.h>
 
 /* Cap on gossip * beta. Gossip alone diverges at 2, and the difference is a margin for d and the compressor. */
-static const double GOSSIP_MOST = 1.4;
+static const double GOSSIP_MAX = 1.4;
 /* dual / gossip relative to cold's ratio. Where f has no curvature, heavy momentum puts the stability limit at 1. */
 static const double DUAL_SHARE = 0.75;
 /* Decay of d_ij per round while either end is not training, a half-life of 7 rounds. The value is not optimised. */
@@ -193,7 +193,7 @@ choose_gains(p2p_context *m, double *gossip, double *dual, unsigned *flags)
         p2p_warn(m, "method \"acold\": the compressor is too coarse for an optimiser, so the model may be far less "
                     "accurate: use qinf:bits=4 and more steps per round");
     if (beta > 0 && is_fine(&c))
-        p2pi_if_auto(gossip, fmin(2 / (m->setting->gap + beta), GOSSIP_MOST / beta));
+        p2pi_if_auto(gossip, fmin(2 / (m->setting->gap + beta), GOSSIP_MAX / beta));
     P2P_TRY(p2pi_cold_gains(m, gossip, dual, &c));
     if (has_automatic_dual)
         *dual *= DUAL_SHARE;

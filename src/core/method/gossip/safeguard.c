@@ -18,7 +18,7 @@ enum { REVERSALS = 4 };
 /* A move is a reversal if its cosine with the push is below minus this number. */
 static const double REVERSAL_COSINE = 0.8;
 /* A reversal counts only if its force exceeds this fraction of the limit. */
-static const double LEAST_FORCE = 1e-4;
+static const double FORCE_MIN = 1e-4;
 /* An oscillation is undamped if the force retains this fraction of its size over the reversals. */
 static const double UNDAMPED = 0.9;
 /* Rounding errors of x that the distance between the move and the push must exceed. */
@@ -71,7 +71,7 @@ static bool
 oscillates(p2pi_safeguard *self, int reversed, double force)
 {
     const double before = self->before;
-    const bool counts = reversed && force > LEAST_FORCE * self->limit;
+    const bool counts = reversed && force > FORCE_MIN * self->limit;
 
     if (counts && ++self->reversals < REVERSALS)
         return false;

@@ -11,7 +11,7 @@ static const double REVERSAL_COSINE = 0.7;
 /* An oscillation lasts if the step keeps this share of its length over these reversals. */
 static const double UNDAMPED = 0.9;
 /* A step counts only above this share of |x|, because rounding errors reverse tiny steps. */
-static const double LEAST_STEP = 1e-5;
+static const double STEP_MIN = 1e-5;
 
 p2p_status
 p2pi_step_guard_start(p2pi_step_guard *self, p2p_context *m)
@@ -61,7 +61,7 @@ p2pi_step_guard_watch(p2pi_step_guard *self, p2p_context *m, p2p_view step, int 
     const bool is_late = self->rounds++ < m->round;
 
     if (self->previous.data == NULL ||
-        !oscillates(self, step, corrected && !is_late ? INFINITY : LEAST_STEP * p2p_vec_norm2(p2p_view_of(m->x))))
+        !oscillates(self, step, corrected && !is_late ? INFINITY : STEP_MIN * p2p_vec_norm2(p2p_view_of(m->x))))
         return false;
     if (self->halvings++ == 0 && m->setting->rank == 0)
         p2p_warn(m, "method \"%s\": the model oscillates in round %u, so the nodes reduce the step size",

@@ -54,8 +54,8 @@ p2pi_termination_close(p2pi_termination *self, uint32_t completed, int exchanged
     self->end_count = votes ? next_end_count(self, exchanged) : 0;
     self->minimum = UINT32_MAX;
     self->silence = exchanged ? 0 : self->silence + 1;
-    if (!exchanged && self->silence <= P2PI_SILENCE_MOST && self->stop < P2PI_NEVER - 1)
+    if (!exchanged && self->silence <= P2PI_SILENCE_MAX && self->stop < P2PI_NEVER - 1)
         self->stop++;
-    if (self->end_count > reach || decides || (votes && self->silence > P2PI_SILENCE_MOST))
+    if (self->end_count > reach || decides || (votes && self->silence > P2PI_SILENCE_MAX))
         p2pi_termination_merge_stop(self, stop_round_after(completed, reach));
 }

@@ -12,7 +12,7 @@
  * count and the stop round are piggybacked on the header of every vector.
  *
  * Some methods have silent rounds, in which no node sends vectors. Such a round leaves the count unchanged and
- * postpones the stop round by one. Because a method might never send again, postponement ends after P2PI_SILENCE_MOST
+ * postpones the stop round by one. Because a method might never send again, postponement ends after P2PI_SILENCE_MAX
  * consecutive silent rounds, and a vote then counts as a decision.
  */
 #ifndef P2PI_TERMINATION_H
@@ -20,7 +20,7 @@
 
 #include <stdint.h>
 
-enum { P2PI_SILENCE_MOST = 1000 };
+enum { P2PI_SILENCE_MAX = 1000 };
 
 typedef struct {
     uint32_t end_count; /* after the last round that was closed */

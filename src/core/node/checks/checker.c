@@ -508,7 +508,7 @@ lead_if_needed(p2pi_checker *self, uint64_t now, uint64_t bits)
     else if (self->repeats || p2pi_check_begins_with_cycle(self) || p2pi_check_is_final(self))
         lead_without_result(self, now, 0);
     else if (!self->is_deferred)
-        lead_without_result(self, now, fmin(p2pi_check_next_delay(self, bits), p2pi_check_first_delay_most(self)));
+        lead_without_result(self, now, fmin(p2pi_check_next_delay(self, bits), p2pi_check_first_delay_max(self)));
 }
 
 /*

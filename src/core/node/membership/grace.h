@@ -12,7 +12,7 @@
 
 #include "core/node/common/node_state.h"
 
-enum { P2PI_GRACE_MOST = 300 /* seconds */ };
+enum { P2PI_GRACE_MAX = 300 /* seconds */ };
 
 typedef struct p2pi_grace p2pi_grace;
 

@@ -3,10 +3,10 @@
 #include <math.h>
 
 /*
- * Attempts are at least PAUSE_LEAST seconds apart, to leave time for a handshake, and the interval doubles at most
+ * Attempts are at least PAUSE_MIN seconds apart, to leave time for a handshake, and the interval doubles at most
  * DOUBLINGS_MAX times. Both values were chosen empirically.
  */
-enum { PAUSE_LEAST = 2, DOUBLINGS_MAX = 2 };
+enum { PAUSE_MIN = 2, DOUBLINGS_MAX = 2 };
 /* The first new connection may still restore the edge. A second one shows that it has not. */
 enum { CONNECTIONS_UNTIL_WARNING = 2 };
 
@@ -62,7 +62,7 @@ pause_of(const p2pi_node_state *node, int attempts)
     const double timeout =
         node->phase == P2PI_RUNNING ? fmin(node->values->round_timeout + node->congestion, most) : most;
 
-    return ldexp(fmax(timeout, PAUSE_LEAST), attempts < DOUBLINGS_MAX ? attempts : DOUBLINGS_MAX);
+    return ldexp(fmax(timeout, PAUSE_MIN), attempts < DOUBLINGS_MAX ? attempts : DOUBLINGS_MAX);
 }
 
 /* Neighbours that have not yet sent a hello are skipped, because the transport retries those by itself. */

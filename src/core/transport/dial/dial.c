@@ -12,10 +12,10 @@
 #include <string.h>
 
 enum {
-    ANSWER_MOST = 8,   /* seconds for a connection, and again for the reply of a proxy */
-    PARTNER_MOST = 25, /* seconds. Routers and proxies forget a connection that is silent for long */
-    TIMEOUT_LEAST = 2,
-    TIMEOUT_MOST = 600
+    ANSWER_MAX = 8,   /* seconds for a connection, and again for the reply of a proxy */
+    PARTNER_MAX = 25, /* seconds. Routers and proxies forget a connection that is silent for long */
+    TIMEOUT_MIN = 2,
+    TIMEOUT_MAX = 600
 };
 
 p2p_status
@@ -25,7 +25,7 @@ p2pi_dial_plan(p2pi_dial *self, const p2pi_way *way)
     const char *address = relay || strncmp(way->endpoint, "tcp://", 6) == 0 ? strchr(way->endpoint, '/') + 2 : "";
     char token[2 * sizeof way->token + 1];
 
-    *self = (p2pi_dial){ .timeout = fmin(fmax(way->timeout, TIMEOUT_LEAST), TIMEOUT_MOST) };
+    *self = (p2pi_dial){ .timeout = fmin(fmax(way->timeout, TIMEOUT_MIN), TIMEOUT_MAX) };
     if (!p2pi_address_read(&self->to, address, strlen(address), 0))
         return relay ? p2p_fail(P2P_EINVAL, "%.80s: expected relay://HOST:PORT", way->endpoint) : P2P_OK;
     if (relay)
@@ -46,7 +46,7 @@ p2pi_dial_connect(const p2pi_dial *self, p2pi_stream *stream)
     const p2pi_proxy *proxy = self->proxy.kind != P2PI_PROXY_NONE ? &self->proxy : NULL;
     p2p_status st;
 
-    stream->deadline = p2pi_clock() + ANSWER_MOST;
+    stream->deadline = p2pi_clock() + ANSWER_MAX;
     st = p2pi_stream_connect(stream, proxy != NULL ? &proxy->address : &self->to);
     if (st != P2P_OK && !p2pi_dial_is_needed(self))
         return st;
@@ -55,7 +55,7 @@ p2pi_dial_connect(const p2pi_dial *self, p2pi_stream *stream)
                              : p2pi_fail_context(st, "the proxy %s (%s) cannot be reached", proxy->address.text,
                                                  proxy->variable);
     p2pi_os_watch_connection(stream->fd, self->timeout);
-    stream->deadline = p2pi_clock() + ANSWER_MOST;
+    stream->deadline = p2pi_clock() + ANSWER_MAX;
     if (proxy != NULL) {
         st = p2pi_proxy_ask(stream, proxy, &self->to);
         if (st != P2P_OK)
@@ -94,7 +94,7 @@ p2pi_dial_meet(const p2pi_dial *self, p2pi_stream *stream)
 {
     if (self->request[0] == '\0')
         return P2P_OK;
-    stream->deadline = p2pi_clock() + PARTNER_MOST;
+    stream->deadline = p2pi_clock() + PARTNER_MAX;
     P2P_TRY(send_request(self, stream));
     return await_partner(self, stream);
 }

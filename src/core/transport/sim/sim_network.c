@@ -233,19 +233,19 @@ p2pi_sim_sick_node(const p2pi_sim *self)
 
 /* The numbers of TCP in Linux: bytes of a segment, segments in flight, and the least and longest timeout in seconds. */
 enum { SEGMENT_BYTES = 1448, WINDOW = 10 };
-static const double TIMEOUT_LEAST = 0.2, TIMEOUT_MOST = 120;
+static const double TIMEOUT_MIN = 0.2, TIMEOUT_MAX = 120;
 
 /* Returns the seconds until a segment gets through. The timeout doubles with each loss (RFC 6298). */
 static double
 delay_of_segment(p2pi_sim *self, double loss, double round_trip)
 {
     double delay = 0;
-    double timeout = round_trip + TIMEOUT_LEAST;
+    double timeout = round_trip + TIMEOUT_MIN;
     double u;
 
     for (p2p_random_uniform(&self->random, 1, &u); u < loss; p2p_random_uniform(&self->random, 1, &u)) {
         delay += timeout;
-        timeout = fmin(2 * timeout, TIMEOUT_MOST);
+        timeout = fmin(2 * timeout, TIMEOUT_MAX);
     }
     return delay;
 }

@@ -15,9 +15,9 @@
 #include <string.h>
 #include <sys/resource.h>
 
-enum { HANDSHAKE_MOST = 15000, TIMEOUT_LEAST = 2000, TIMEOUT_MOST = 600000, CONNECT_MOST = 8000 }; /* milliseconds */
-enum { HOP_MOST = 512 }; /* messages; this limits the memory that a flood takes */
-enum { Z85_KEY = 40 };   /* characters */
+enum { HANDSHAKE_MAX = 15000, TIMEOUT_MIN = 2000, TIMEOUT_MAX = 600000, CONNECT_MAX = 8000 }; /* milliseconds */
+enum { HOP_MAX = 512 }; /* messages; this limits the memory that a flood takes */
+enum { Z85_KEY = 40 };  /* characters */
 
 static p2p_status
 check_files(size_t wanted)
@@ -117,7 +117,7 @@ p2pi_zmq_socket(void *context, int type, const char *endpoint, size_t bound, dou
     const bool has_limits = p2pi_zmq_set(socket, ZMQ_SNDHWM, P2PI_HIGH_WATER) &&
                             p2pi_zmq_set(socket, ZMQ_RCVHWM, P2PI_HIGH_WATER) &&
                             p2pi_zmq_set(socket, ZMQ_LINGER, (int)(linger * 1000)) &&
-                            p2pi_zmq_set(socket, ZMQ_HANDSHAKE_IVL, HANDSHAKE_MOST);
+                            p2pi_zmq_set(socket, ZMQ_HANDSHAKE_IVL, HANDSHAKE_MAX);
     if (has_limits && set_keepalive(socket) && p2pi_zmq_set(socket, ZMQ_IPV6, strchr(endpoint, '[') != NULL) &&
         zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &most, sizeof most) == 0)
         return socket;
@@ -159,15 +159,15 @@ in_pieces(size_t messages, size_t longest)
 bool
 p2pi_zmq_limit(void *socket, size_t burst, size_t longest, double timeout)
 {
-    const int milliseconds = (int)fmin(fmax(1000 * timeout, TIMEOUT_LEAST), TIMEOUT_MOST);
+    const int milliseconds = (int)fmin(fmax(1000 * timeout, TIMEOUT_MIN), TIMEOUT_MAX);
     /* Two hops can be in transit, and ZeroMQ reports free space only after half of the queue. */
     const int queue = in_pieces(P2PI_HIGH_WATER + 4 * burst, longest);
     /* Two hops can arrive while the node computes. If they had to wait, TCP would end the connection. */
-    const size_t of_hops = 2 * (burst < HOP_MOST ? burst : HOP_MOST);
+    const size_t of_hops = 2 * (burst < HOP_MAX ? burst : HOP_MAX);
     /* Frames with joined pieces must not multiply the memory of the reserve. */
     const size_t reserve = P2PI_HIGH_WATER / (longest_frame(longest) / P2PI_PIECE_BYTES);
     const int inbound = in_pieces(reserve + of_hops, longest);
-    const int to_connect = milliseconds < CONNECT_MOST ? milliseconds : CONNECT_MOST;
+    const int to_connect = milliseconds < CONNECT_MAX ? milliseconds : CONNECT_MAX;
 
     return p2pi_zmq_set(socket, ZMQ_SNDHWM, queue) && p2pi_zmq_set(socket, ZMQ_RCVHWM, inbound) &&
            p2pi_zmq_set(socket, ZMQ_TCP_MAXRT, milliseconds) && p2pi_zmq_set(socket, ZMQ_CONNECT_TIMEOUT, to_connect);

@@ -205,7 +205,7 @@ read_wave(p2pi_reader *r, p2pi_check_message *out)
     if (out->flags & P2PI_NAMES_POINT)
         out->point_of_sender = (uint32_t)p2pi_read_uint(r, 4);
     if (p2pi_check_has_reference(out)) {
-        out->bits = (uint32_t)p2pi_read_varint(r, P2PI_DIFFERENCE_BITS_MOST);
+        out->bits = (uint32_t)p2pi_read_varint(r, P2PI_DIFFERENCE_BITS_MAX);
         out->reference = (uint32_t)p2pi_read_uint(r, 4);
     }
     if (has_result(out)) {

@@ -34,7 +34,7 @@
  */
 enum { LEASE_CHECKS = 3 };
 /* Maximum interval between two repairs, in the same unit. Chosen empirically. */
-enum { PAUSE_MOST = 16 };
+enum { PAUSE_MAX = 16 };
 
 /* ---- leases */
 
@@ -217,7 +217,7 @@ p2pi_check_start_repair(p2pi_checker *self, bool is_open)
 {
     p2pi_check_progress *s = self->s;
     const uint64_t longest = p2pi_check_longest(self);
-    const uint64_t pause = MIN(MAX(longest, (s->hops - s->copied) / 2), PAUSE_MOST * longest);
+    const uint64_t pause = MIN(MAX(longest, (s->hops - s->copied) / 2), PAUSE_MAX * longest);
 
     P2PI_ASSERT(p2pi_check_is_root(self));
     s->repeat_at = s->hops + pause;

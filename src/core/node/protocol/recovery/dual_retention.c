@@ -103,7 +103,7 @@ is_given_up(const p2pi_machine *self, size_t i)
 
 /*
  * Without a round limit, rounds_to_hold keeps growing, so a long-running swarm would take very long to adapt to a
- * lost node. Retention therefore also ends after return-timeout, or after P2PI_GRACE_MOST seconds if that setting is
+ * lost node. Retention therefore also ends after return-timeout, or after P2PI_GRACE_MAX seconds if that setting is
  * auto. Test: test_a_dead_sensor_leaves_the_average.
  */
 static bool
@@ -113,7 +113,7 @@ has_expired(const p2pi_machine *self, size_t i)
     const double given = node->values->return_timeout;
 
     return node->values->rounds == P2PI_ENDLESS_ROUNDS &&
-           p2pi_link_state_seconds_down(self->link_state, i) > (isnan(given) ? P2PI_GRACE_MOST : given);
+           p2pi_link_state_seconds_down(self->link_state, i) > (isnan(given) ? P2PI_GRACE_MAX : given);
 }
 
 /*
@@ -181,7 +181,7 @@ double
 p2pi_dual_retention_seconds(const p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
-    const double timeout = isnan(node->values->return_timeout) ? P2PI_GRACE_MOST : node->values->return_timeout;
+    const double timeout = isnan(node->values->return_timeout) ? P2PI_GRACE_MAX : node->values->return_timeout;
     const double limit = timeout + fmax(node->swarm->values.round_timeout, RECONNECT_SECONDS);
 
     /* A continuous swarm with saved state never finishes, so it can always be rejoined. */

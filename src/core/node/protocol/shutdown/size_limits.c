@@ -35,7 +35,7 @@ log_robust(const p2pi_machine *self)
     static const char precond[] = "the robust preconditioner", certificate[] = "a certified error";
     const size_t nodes = p2p_swarm_size(self->node.swarm), f = self->node.tolerated, dim = self->node.dim;
 
-    if (nodes > P2PI_COMPLETE_MOST && self->node.near.degree + 1 < nodes)
+    if (nodes > P2PI_COMPLETE_NODES_MAX && self->node.near.degree + 1 < nodes)
         log_limit(self, "node limit", "a complete default graph");
     if (self->values->is_first_order || (self->node.near.degree + 1 < nodes && self->values->max_byzantine == 0))
         return;
@@ -83,5 +83,5 @@ p2pi_size_limits_log(const p2pi_machine *self)
     if (!(self->plan.facts & P2PI_RUN_GAME))
         log_minimisation(self, &verdict);
     else if (p2pi_engine_traits_of(self->engine)->restarts && !self->values->is_first_order)
-        log_dim_limit(self, P2PI_JACOBIAN_MOST, "Newton restarts");
+        log_dim_limit(self, P2PI_JACOBIAN_DIM_MAX, "Newton restarts");
 }
