@@ -144,7 +144,9 @@ simulate(run *self, const pair *p)
 static void
 open_task(task *self, const char *data)
 {
-    static const pair exact = { "nids", "identity", 1.8, "lazy=0.5", 0, 0 };
+    static const pair exact = {
+        .method = "nids", .compressor = "identity", .step = 1.8, .more = "lazy=0.5", .rounds = 0, .bits = 0
+    };
     run solving = { .of = self, .last = self->optimum };
 
     memset(self, 0, sizeof *self);
@@ -153,7 +155,9 @@ open_task(task *self, const char *data)
         p2p_problem *f = NULL;
         double L, mu;
 
-        if (p2p_data_read(&self->shard[i], data, &(p2p_shard){ sizeof(p2p_shard), NODES, i, NULL }) != P2P_OK ||
+        if (p2p_data_read(&self->shard[i], data,
+                          &(p2p_shard){ .size = sizeof(p2p_shard), .nodes = NODES, .rank = i, .rule = NULL }) !=
+                P2P_OK ||
             p2p_problem_new(&f, problem, self->shard[i], P2P_F64, i, NODES, 0) != P2P_OK ||
             p2p_problem_constants(f, &L, &mu) != P2P_OK)
             bench_fail(data, p2p_last_error());

@@ -23,7 +23,7 @@ static int turns = 5;
 static double
 raw_rate(size_t size, int curve, int rounds)
 {
-    raw_ring ring = { NODES, curve, HEADER + FLAGS + size, rounds };
+    raw_ring ring = { .nodes = NODES, .curve = curve, .size = HEADER + FLAGS + size, .rounds = rounds };
 
     return rounds / raw_ring_run(&ring);
 }

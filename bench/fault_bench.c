@@ -61,7 +61,7 @@ tiny_gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_v
 static p2p_status
 tiny_problem(void *user, size_t rank, p2p_problem **out)
 {
-    static const p2p_layer layer = { "x", 4, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "x", .rows = 4, .cols = 1, .offset = 0, .flags = 0 };
     p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = tiny_gradient };
 
     if (!((const trial_result *)user)->measures) {
@@ -141,7 +141,7 @@ measure_faults(size_t nodes, int seed)
         const char *name;
         double loss, churn;
     } faults[] = { { "loss of 1e-3", 1e-3, 0 }, { "churn of 1 %", 0, 0.01 }, { "churn of 10 %", 0, 0.1 } };
-    trial_setting s = { nodes, "logistic:lambda=1e-3", .data = "sample:breast-cancer" };
+    trial_setting s = { .nodes = nodes, .problem = "logistic:lambda=1e-3", .data = "sample:breast-cancer" };
     const double usual = run_once(&s, seed).rounds;
     char size[64];
 
@@ -188,8 +188,10 @@ main(int argc, char **argv)
     for (int seed = 1; seed <= atoi(argv[2]); seed++)
         measure_faults((size_t)atoi(argv[1]), seed);
     for (int measures = 0; measures < 2 && argc > 3; measures++) {
-        measure_growth((trial_setting){ (size_t)atoi(argv[1]), .crashes = 0.01, .measures = measures }, argv + 3);
-        measure_growth((trial_setting){ (size_t)atoi(argv[1]), .crashes = 0.1, .measures = measures }, argv + 3);
+        measure_growth((trial_setting){ .nodes = (size_t)atoi(argv[1]), .crashes = 0.01, .measures = measures },
+                       argv + 3);
+        measure_growth((trial_setting){ .nodes = (size_t)atoi(argv[1]), .crashes = 0.1, .measures = measures },
+                       argv + 3);
     }
     return 0;
 }

@@ -76,7 +76,11 @@ start_relay(const relay_route *routes)
         _exit(0);
     }
     for (int i = 0; i < NODES; i++) {
-        const relay_order order = { routes[i].from, routes[i].to, RELAY_THROTTLE, bytes_per_second, 3600 };
+        const relay_order order = { .from = routes[i].from,
+                                    .to = routes[i].to,
+                                    .fault = RELAY_THROTTLE,
+                                    .amount = bytes_per_second,
+                                    .seconds = 3600 };
 
         close(routes[i].listener);
         if (write(orders[1], &order, sizeof order) < 0)
@@ -94,8 +98,9 @@ add_nodes(p2p_swarm *swarm)
 
     for (uint32_t i = 0; i < NODES; i++) {
         routes[i] = (relay_route){ .from = 1 - i, .to = i, .listener = listen_anywhere(&port) };
-        trainers[i].config =
-            (p2p_node_config){ sizeof(p2p_node_config), swarm, i, .listen_fd = listen_anywhere(&routes[i].port) };
+        trainers[i].config = (p2p_node_config){
+            .size = sizeof(p2p_node_config), .swarm = swarm, .rank = i, .listen_fd = listen_anywhere(&routes[i].port)
+        };
         snprintf(endpoint, sizeof endpoint, "tcp://127.0.0.1:%u", port);
         check(p2p_swarm_add(swarm, endpoint, NULL));
     }
@@ -121,14 +126,16 @@ open_node(trainer *self)
 {
     static const char *const names[LAYERS] = { "W1", "W2", "W3", "W4", "W5", "W6", "W7", "W8" };
     p2p_layer layers[LAYERS];
-    const p2p_own_loop own = {
-        sizeof own, { self->x, DIM, P2P_F32 }, { self->g, DIM, P2P_F32 }, layers, .layer_count = LAYERS
-    };
+    const p2p_own_loop own = { .size = sizeof own,
+                               .x = { self->x, DIM, P2P_F32 },
+                               .g = { self->g, DIM, P2P_F32 },
+                               .layers = layers,
+                               .layer_count = LAYERS };
     p2p_node_config config = self->config;
     p2p_node *node;
 
     for (size_t i = 0; i < LAYERS; i++)
-        layers[i] = (p2p_layer){ names[i], WIDTH, 1, i * WIDTH, 0 };
+        layers[i] = (p2p_layer){ .name = names[i], .rows = WIDTH, .cols = 1, .offset = i * WIDTH, .flags = 0 };
     p2p_vec_zero(own.x);
     config.own = &own;
     config.background = self->variant->background;

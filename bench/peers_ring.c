@@ -61,8 +61,10 @@ static void
 run_node(p2p_node_config config, task *t)
 {
     static double normal[PERIOD];
-    const p2p_layer layer = { "x", t->dim, 1, 0, 0 };
-    const p2p_problem_vt table = { sizeof table, &layer, 1, .grad = gradient, .smoothness = 1, .convexity = 1 };
+    const p2p_layer layer = { .name = "x", .rows = t->dim, .cols = 1, .offset = 0, .flags = 0 };
+    const p2p_problem_vt table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .smoothness = 1, .convexity = 1
+    };
     p2p_random random = p2p_random_open(1, (uint32_t)config.rank, 0, P2P_STREAM_METHOD);
     p2p_node *node;
 
@@ -134,7 +136,7 @@ main(int argc, char **argv)
     for (size_t i = 0; i < nodes; i++)
         fd[i] = add_node(swarm, &identity[i]);
     for (size_t i = 0; i < nodes; i++) {
-        p2p_node_config config = { sizeof config, swarm, i, .listen_fd = fd[i] };
+        p2p_node_config config = { .size = sizeof config, .swarm = swarm, .rank = i, .listen_fd = fd[i] };
 
         if (strcmp(p2p_swarm_get(swarm, "security"), "curve") == 0)
             config.identity = &identity[i];

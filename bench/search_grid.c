@@ -156,7 +156,7 @@ compare(const experiment *e)
 static void
 open_shard(experiment *e, const char *problem, const char *data, size_t i)
 {
-    const p2p_shard shard = { sizeof shard, e->nodes, i, getenv("SHARD") };
+    const p2p_shard shard = { .size = sizeof shard, .nodes = e->nodes, .rank = i, .rule = getenv("SHARD") };
     p2p_data *rows;
     double L, mu;
 
@@ -185,7 +185,7 @@ find_minimum(experiment *e)
 static void
 open_experiment(experiment *e, const char *problem, const char *data)
 {
-    *e = (experiment){ (size_t)atoi(setting("NODES", "8")), .config = { .seed = 1, .convexity = INFINITY } };
+    *e = (experiment){ .nodes = (size_t)atoi(setting("NODES", "8")), .config = { .seed = 1, .convexity = INFINITY } };
     for (size_t k = 0; k < 2; k++) {
         require(p2p_topology_new(&e->graphs[k], k == 0 ? "ring" : "star", NULL, e->nodes, 1));
         require(p2p_topology_measure(e->graphs[k], &e->figures[k]));

@@ -46,7 +46,9 @@ run(p2p_node *node, p2p_event *event)
 int
 main(int argc, char **argv)
 {
-    const p2p_own_loop own = { sizeof own, { &x, 1, P2P_F64 }, { &g, 1, P2P_F64 }, .smoothness = 1, .convexity = 1 };
+    const p2p_own_loop own = {
+        .size = sizeof own, .x = { &x, 1, P2P_F64 }, .g = { &g, 1, P2P_F64 }, .smoothness = 1, .convexity = 1
+    };
     p2p_identity key;
     p2p_node_config config = { .size = sizeof config, .identity = &key, .own = &own };
     p2p_event event = { .size = sizeof event };

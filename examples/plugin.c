@@ -72,8 +72,11 @@ static const p2p_option method_options[2] = { /* an empty row ends the table */
 };
 static const p2p_method method = {
     .size = sizeof method,
-    .entry = { "my-ef21", "error feedback with references", "examples/plugin.c", method_options,
-               offsetof(my_ef21, h) },
+    .entry = { .name = "my-ef21",
+               .help = "error feedback with references",
+               .source = "examples/plugin.c",
+               .options = method_options,
+               .param_size = offsetof(my_ef21, h) },
     .traits = P2P_METHOD_EXACT | P2P_METHOD_ROOT,
     .instance_size = sizeof(my_ef21),
     .start = start,
@@ -146,8 +149,11 @@ decode(p2p_compressor_call *call, const uint8_t *buf, size_t len, p2p_vec y)
 static const p2p_option compressor_options[2] = { { "size", P2P_OPT_INT, "4", "1", "256", "entries of a block", 0 } };
 static const p2p_compressor_vt compressor = {
     .size = sizeof compressor,
-    .entry = { "my-block-max", "the largest entry of each block", "examples/plugin.c", compressor_options,
-               sizeof(int64_t) },
+    .entry = { .name = "my-block-max",
+               .help = "the largest entry of each block",
+               .source = "examples/plugin.c",
+               .options = compressor_options,
+               .param_size = sizeof(int64_t) },
     .open = open_blocks,
     .encode = encode,
     .decode = decode,
@@ -177,7 +183,11 @@ medoid(const void *param, const p2p_aggregator_input *in, p2p_vec z)
 
 static const p2p_aggregator_vt aggregator = {
     .size = sizeof aggregator,
-    .entry = { "my-medoid", "the most central vector", "examples/plugin.c", NULL, 0 },
+    .entry = { .name = "my-medoid",
+               .help = "the most central vector",
+               .source = "examples/plugin.c",
+               .options = NULL,
+               .param_size = 0 },
     .least = 1,
     .breakdown = "1/2",
     .apply = medoid,

@@ -52,7 +52,11 @@ static const p2p_option near_options[] = { { "width", P2P_OPT_REAL, "1", "0", NU
                                            { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 } };
 static const p2p_aggregator_vt near_rule = {
     .size = sizeof near_rule,
-    .entry = { "my-near", "mean of the values near the median", "examples/rule.c", near_options, sizeof(near_param) },
+    .entry = { .name = "my-near",
+               .help = "mean of the values near the median",
+               .source = "examples/rule.c",
+               .options = near_options,
+               .param_size = sizeof(near_param) },
     .least = 1,
     .breakdown = "1/2",
     .work_size = sizeof(double),
@@ -72,7 +76,7 @@ gradient(void *row, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
-    static const p2p_layer layer = { "x", DIM, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt f = {
         .size = sizeof f, .layers = &layer, .layer_count = 1, .grad = gradient, .smoothness = 1, .convexity = 1
     };

@@ -36,7 +36,7 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static p2p_status
 start_sensor(sensor *s, size_t rank, p2p_swarm *swarm)
 {
-    static const p2p_layer layer = { "average", 1, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "average", .rows = 1, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt f = {
         .size = sizeof f, .layers = &layer, .layer_count = 1, .grad = gradient, .smoothness = 1, .convexity = 1
     };

@@ -61,9 +61,11 @@ follow_average(p2p_node *node, const char *path)
 int
 main(int argc, char **argv)
 {
-    const p2p_own_loop own = {
-        sizeof own, { &average, 1, P2P_F64 }, { &gradient, 1, P2P_F64 }, .smoothness = 1, .convexity = 1
-    };
+    const p2p_own_loop own = { .size = sizeof own,
+                               .x = { &average, 1, P2P_F64 },
+                               .g = { &gradient, 1, P2P_F64 },
+                               .smoothness = 1,
+                               .convexity = 1 };
     p2p_identity identity;
     p2p_node_config config = { .size = sizeof config, .identity = &identity, .own = &own, .background = 1 };
     p2p_node *node = NULL;

@@ -48,7 +48,7 @@ AC_DEFUN([P2P_SYSTEM], [
   P2P_CHECK_FEATURE([so_peercred], [sys/socket.h], [return SO_PEERCRED + sizeof(struct ucred);])
   P2P_CHECK_FEATURE([getpeereid], [sys/types.h unistd.h], [(void)getpeereid; return getpeereid(0, 0, 0);])
 
-  # A program may unload the library, as plugins do at exit, while threads of its nodes are still running.
+  # An application may unload the library, as plugins do at exit, while its node threads are still running.
   P2P_CHECK_LINKER([nodelete], [-Wl,-z,nodelete])
   # clang gives the resolvers of target_clones default visibility, hence the pattern of the script beside P2P_API.
   echo '{ local: p2pi_*; };' >libp2popt.map

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Each benchmark runs with tiny sizes, and prints its figures. No test looks at their values. Arguments select benchmarks.
+# Runs each benchmark at a tiny size and checks that it prints measurements, whatever their values.
+# The arguments select benchmarks.
 . "$SRCDIR/tests/swarm_lib.sh"
 bench=$SRCDIR/bench
 export OPENBLAS_NUM_THREADS=1 PYTHONDONTWRITEBYTECODE=1

@@ -65,7 +65,7 @@ adam() {
     wait
     is "$(grep -c '^x = 7\.[45].*, approximate$' adam.out)" 4 results && is "$(sort -u adam.out | wc -l)" 1 models
 }
-check "adam.c finds the optimum of unlike sites with its own optimiser" adam
+check "adam.c finds the optimum on non-IID data with a custom optimiser" adam
 five_lines() { [ "$(diff "$SRCDIR/examples/factorise-alone.c" "$SRCDIR/examples/factorise.c" | grep -c '^[<>]')" -le 5 ]; }
 check "a training loop joins a swarm with five changed lines" five_lines
 factorise() {

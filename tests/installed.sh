@@ -27,7 +27,7 @@ audiences() {
     names_header p2p_solve p2popt.h && names_header p2p_send p2popt/extension.h && names_header p2p_data_read p2popt/tables.h &&
         ! cc -E -P -I"$SRCDIR/include" "$SRCDIR/include/p2popt.h" | grep -w 'p2p_send\|p2p_data_read'
 }
-check "programs, authors of methods and users of tables have their own headers" audiences
+check "there are separate headers for applications, custom methods and data sets" audiences
 needs mandoc "the pages lint" mandoc -Tlint -Wwarning "$man3"/*.3
 links_exist() {
     sed -n 's/^\.\(It \)\{0,1\}Xr \(p2p[^ ]*\) \([1357]\).*/man\3\/\2.\3/p' "$man3"/*.3 | sort -u | (cd "$man3/.." && xargs ls >/dev/null)

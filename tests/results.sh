@@ -35,7 +35,7 @@ record() {
 
 lists_every_method() {
     "$P2POPT" list methods --json | sed -n 's/.*"name": *"\([^"]*\)".*/\1/p' |
-        grep -vx admm >names # its problems come from programs
+        grep -vx admm >names # it solves only user-defined problems
     cut -d ' ' -f 4 "$table" >recorded
     [ -s names ] && ! grep -vxFf recorded names
 }

@@ -21,7 +21,7 @@ function fail(text) {
     failed = 1
 }
 
-# Older programs do not set the padding of a struct, and their `size` does not show that they lack a member there.
+# Older applications leave struct padding uninitialised, and `size` cannot show that they lack a member placed there.
 function check_new_member(name, offset) {
     if (!(type in can_grow))
         fail(type "." name " is new, but the struct has no member `size`: expected no change")

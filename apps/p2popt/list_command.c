@@ -43,8 +43,8 @@ static void
 describe_range(const p2p_option *option, char *text, size_t cap)
 {
     const char *min = option->min, *max = option->max;
-    int open_min = min != NULL && *min == '(';
-    int open_max = max != NULL && *max != '\0' && max[strlen(max) - 1] == ')';
+    bool open_min = min != NULL && *min == '(';
+    bool open_max = max != NULL && *max != '\0' && max[strlen(max) - 1] == ')';
     const char *lower = open_min ? "above" : "at least", *upper = open_max ? "below" : "at most";
 
     text[0] = '\0';
@@ -147,7 +147,7 @@ mark_of(p2p_family family, const p2p_entry *entry)
 }
 
 static void
-print_member(p2p_family family, const p2p_entry *entry, int full)
+print_member(p2p_family family, const p2p_entry *entry, bool full)
 {
     const char *source = "    source:", *mark = mark_of(family, entry);
     const char *evidence = p2p_method_evidence(entry);
@@ -166,7 +166,7 @@ print_member(p2p_family family, const p2p_entry *entry, int full)
 }
 
 static void
-print_keys(int full)
+print_keys(bool full)
 {
     if (full) {
         print_options(p2p_swarm_options());
@@ -182,7 +182,7 @@ json_options(const p2p_option *option)
     json_t *list = json_array();
 
     for (; option != NULL && option->key != NULL; option++) {
-        int choice = option->type == P2P_OPT_CHOICE;
+        bool choice = option->type == P2P_OPT_CHOICE;
 
         json_array_append_new(list, json_pack("{s:s%, s:s, s:s, s:s?, s:s?, s:s?, s:s}", "key", option->key,
                                               (size_t)key_length(option), "type", type_names[option->type], "default",
@@ -217,7 +217,7 @@ typedef struct {
 } choice;
 
 static void
-print_choice(choice chosen, int full)
+print_choice(choice chosen, bool full)
 {
     const p2p_entry *entry;
 
@@ -303,7 +303,7 @@ choose_all(int words, char **word, choice *chosen)
 
 /* Several choices stand each under its family's name. */
 static void
-print_choices(size_t count, const choice *chosen, int full)
+print_choices(size_t count, const choice *chosen, bool full)
 {
     for (size_t i = 0; i < count; i++) {
         if (count > 1)
@@ -325,7 +325,8 @@ print_json(size_t count, const choice *chosen)
 static int
 run(int argc, char **argv)
 {
-    int opt, full = 0, as_json = 0;
+    int opt;
+    bool full = false, as_json = false;
     choice *chosen;
     size_t count;
 

@@ -217,5 +217,5 @@ if __name__ == "__main__":
     print("game, rounds of the prototype; rounds to the verdict (error) with x and F times", *UNITS)
     for make, rounds in ROUNDS.items():
         runs = [solve(make(), *units) for units in UNITS]
-        figures = [f"{n.round}{'' if n.end == 'tolerance' else ' NOT'} ({make().error(x):.0e})" for n, x in runs]
-        print(make.__name__, rounds, *figures, sep="\t", flush=True)
+        columns = [f"{n.round}{'' if n.end == 'tolerance' else ' NOT'} ({make().error(x):.0e})" for n, x in runs]
+        print(make.__name__, rounds, *columns, sep="\t", flush=True)

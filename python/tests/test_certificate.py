@@ -1,4 +1,4 @@
-"""The figure of a run with max-byzantine, against numpy."""
+"""The certified error bound of a run with max-byzantine, compared with numpy."""
 
 import itertools
 import json
@@ -202,7 +202,7 @@ def means_of_sets():
 
 
 @pytest.mark.parametrize("has_values", [True, False])
-def test_a_program_compares_its_estimate_with_the_spread(has_values):
+def test_a_user_problem_compares_its_estimate_with_the_spread(has_values):
     fun = [lambda x, c=c: (x - c) @ (x - c) / 2 for c in CENTRES] if has_values else None
     result = p2popt.minimize(fun, [1, 1], jac=[lambda x, c=c: x - c for c in CENTRES], max_byzantine=1)
     sets = [CENTRES, *(np.delete(CENTRES, site, 0) for site in range(SITES))]
@@ -218,7 +218,7 @@ def test_a_parabola_does_not_replace_a_loss_that_is_not_finite(value):
     assert not result.success and result.verdict.proof == "too-few-posts"
 
 
-def test_a_program_without_hessians_needs_values():
+def test_a_user_problem_without_hessians_needs_values():
     fun, jac = [lambda x, c=c: (x - c) @ (x - c) / 2 for c in CENTRES], [lambda x, c=c: x - c for c in CENTRES]
     settings = dict(jac=jac, bounds=[(0, 2)] * 2, max_byzantine=1, second_order="no")
     assert p2popt.minimize(fun, [0, 0], **settings).verdict.measure == "loss-ratio"

@@ -1,4 +1,4 @@
-"""Keys and descriptions from Python."""
+"""Creating key pairs and swarm configurations from Python."""
 
 import os
 
@@ -15,9 +15,9 @@ def folder_and_command(tmp_path, monkeypatch):
 
 def test_sites_make_their_own_keys():
     keys = [p2popt.keygen(name) for name in ("a.cert", "b.cert")]
-    description = p2popt.init("swarm", site=["a.cert", "b.cert"], round_timeout="30s", force=False)
-    assert [p2popt.Swarm.read(description, key).rank for key in keys] == [0, 1]
-    assert not list(description.parent.glob("*_secret"))
+    swarm_file = p2popt.init("swarm", site=["a.cert", "b.cert"], round_timeout="30s", force=False)
+    assert [p2popt.Swarm.read(swarm_file, key).rank for key in keys] == [0, 1]
+    assert not list(swarm_file.parent.glob("*_secret"))
 
 
 def test_errors_are_those_of_the_command():

@@ -1,4 +1,4 @@
-"""p2popt.compare against p2popt-lab compare, and with own code."""
+"""p2popt.compare: agreement with p2popt-lab compare, and comparisons that include custom code."""
 
 import json
 import math

@@ -351,7 +351,7 @@ except KeyboardInterrupt:
 """
 
 
-def test_a_program_that_has_caught_an_interrupt_can_be_started_again():
+def test_an_application_can_restart_after_catching_an_interrupt():
     def node(rank):
         model, sync = hooked(
             nn.Linear(1, 1), p2popt.Swarm(endpoints, rank=rank, security="none", connect_timeout=300)

@@ -1,4 +1,7 @@
-"""cold-vi on own operators without constants. `python3 games.py` runs all games in all units, and prints the rounds."""
+"""cold-vi on user-defined operators with unknown constants.
+
+`python3 games.py` runs every problem at every scale and prints the number of rounds.
+"""
 
 import dataclasses
 

@@ -1,4 +1,4 @@
-"""Each test has a rare problem that needs one special rule of the checks or of the metric."""
+"""Each test solves an unusual problem that needs one safeguard of the convergence checks or the preconditioner."""
 
 import games
 import numpy as np
@@ -58,7 +58,7 @@ CENTRES = np.random.default_rng(0).uniform(1, 2, (2, 5)).astype(np.float32)
 
 
 @pytest.mark.parametrize("constants", [{"smoothness": 2}, {"convexity": 0.5}])
-def test_floats_within_a_program_with_constants_converge(constants):
+def test_single_precision_with_given_constants_converges(constants):
     swarm = {"rounds": 1000, "tolerance": "auto"}
     x, node = run(lambda x, rank, _: x.astype(np.float32) - CENTRES[rank], np.zeros(5), swarm, **constants)
     assert node.verdict.outcome == "converged"
@@ -90,7 +90,7 @@ def test_a_narrow_interval_does_not_spoil_the_sketch():
 
 
 def play(operator, start, step, rounds, **options):
-    """A given step size keeps a game without epochs. Returns the outcome."""
+    """Return the outcome of a run with a fixed step size, which disables the restart cycles."""
     swarm = {"method": f"cold-vi:step={step}", "rounds": rounds, "tolerance": "auto"}
     return run(lambda x, *_: operator(x), start, swarm, game=True, **options)[1].verdict.outcome
 
@@ -176,7 +176,7 @@ def test_a_loose_tolerance_does_not_loosen_the_residual_of_a_wide_table():
 
 
 def test_minibatches_that_have_learnt_nothing_give_no_success():
-    """Each row occurs with both labels, so the start is the solution."""
+    """Each row occurs with both labels, so the initial point is the solution."""
     rows = np.repeat(np.random.default_rng(0).normal(size=(20, 2)), 2, axis=0)
     fit = p2popt.solve(rows, np.tile([1.0, -1], 20), "least-squares", 2, batch=1, rounds=50)
     assert fit.verdict.no_better and fit.verdict.outcome == "not converged"

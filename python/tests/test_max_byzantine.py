@@ -1,4 +1,4 @@
-"""The setting max-byzantine protects a program, or refuses it."""
+"""With max-byzantine, a user-defined problem is either protected against attackers or rejected."""
 
 import re
 
@@ -102,7 +102,7 @@ def test_an_active_bound_does_not_help_an_attacker(method):
         ({"rounds": 20}, 20, "approximate"),
         ({"rounds": 500, "method": "byz-ef21:step=1e-6"}, 500, "approximate"),  # after a refit
         ({"rounds": 500, "method": "byz-ef21:step=1e-6", "second_order": "no"}, 500, "the model is still drifting"),
-        # Without a common model, there is no figure.
+        # No error bound can be computed unless the nodes share a model.
         ({"rounds": 20, "method": "robust-choco"}, 20, "not converged: a robust run needs at least 50 rounds"),
         ({"rounds": 500, "method": "robust-choco:step=1e-6"}, 500, "either slow convergence or an attack"),
     ],

@@ -25,7 +25,7 @@ def minimize(jac, dim=3, **settings):
 
 
 @pytest.mark.parametrize("units, size", [(1, 1), ([1e-9, 1e6, 1], 1e9), ([1e5, 1e-8, 1e-3], 1e-9)])
-def test_a_program_has_any_units(units, size):
+def test_a_user_problem_may_use_any_units(units, size):
     assert minimize(gradients(ROWS * units, SALES * size)) * units / size == pytest.approx(fit(), rel=0.01)
 
 

@@ -1,4 +1,4 @@
-"""Newton restart points for variational inequalities and constrained programs, and the verdicts that rely on them."""
+"""Newton restart points for variational inequalities and constrained problems, and the verdicts that use them."""
 
 import os
 import pathlib

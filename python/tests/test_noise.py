@@ -1,4 +1,4 @@
-"""Programs with noisy gradients; see p2popt-sgd(7)."""
+"""User-defined problems with stochastic gradients; see p2popt-sgd(7)."""
 
 import numpy as np
 import p2popt
@@ -71,12 +71,12 @@ def loop(swarm, rank, rounds=np.inf, **keywords):
 
 @pytest.mark.parametrize("settings, game", [({}, True), ({"rounds": "never"}, False), ({"method": "cold"}, False)])
 def test_the_advice_works_as_printed(settings, game):
-    def program(swarm, rank):
+    def application(swarm, rank):
         return loop(swarm, rank, 100, game=game)[0]
 
     with pytest.raises(p2popt.Error, match="as step=0.1"):
-        p2popt.simulate(4, **settings).run(program)
-    assert np.allclose(p2popt.simulate(4, step=0.1, **settings).run(program), 1.5, atol=0.3)
+        p2popt.simulate(4, **settings).run(application)
+    assert np.allclose(p2popt.simulate(4, step=0.1, **settings).run(application), 1.5, atol=0.3)
 
 
 def test_an_own_loop_resumes_and_ends_with_one_model():
@@ -86,7 +86,7 @@ def test_an_own_loop_resumes_and_ends_with_one_model():
 
 
 def test_a_mean_works_at_each_gradient():
-    def program(swarm, rank):
+    def application(swarm, rank):
         x, g, gradient, means = np.zeros(2), np.zeros(2), noisy(rank), []
         with p2popt.Node(swarm, x, g) as node:
             while node.next():
@@ -94,7 +94,7 @@ def test_a_mean_works_at_each_gradient():
                 means.append(node.mean([rank + len(means)])[0])
         return means
 
-    assert p2popt.simulate(5, rounds=2).run(program) == [list(range(2, 12))] * 5
+    assert p2popt.simulate(5, rounds=2).run(application) == [list(range(2, 12))] * 5
 
 
 def test_an_averager_refuses_a_step_size():

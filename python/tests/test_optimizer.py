@@ -537,7 +537,7 @@ def test_the_state_of_the_optimizer_alone_restores_frozen_parameters():
 
 
 @pytest.mark.parametrize("dtype", [torch.float32, torch.bfloat16])
-def test_leave_keeps_weights_that_the_program_has_loaded(dtype):
+def test_leave_keeps_weights_loaded_by_the_application(dtype):
     model = network().to(dtype)
     optimizer = Optimizer(momentum(model), model, exact_swarm(1, rank=0))
     train(model, optimizer, 0, range(3))

@@ -73,7 +73,7 @@ def adam(model, _rank=0):
 
 
 @pytest.mark.parametrize("topology", ["ring", "complete", "star"])
-def test_adam_finds_the_optimum_of_unlike_sites(topology, caplog):
+def test_adam_finds_the_optimum_on_non_iid_data(topology, caplog):
     assert solve(adam, topology=topology) == pytest.approx(7.5, abs=0.1)
     assert "biased" not in caplog.text
 
@@ -185,7 +185,7 @@ def test_adamw_learns_sorted_digits_on_a_ring():
 
 
 @pytest.mark.parametrize("with_closure", [False, True])
-def test_the_program_clips_and_accumulates_only_its_own_gradients(with_closure):
+def test_the_application_clips_and_accumulates_only_local_gradients(with_closure):
     """The clipped gradients 1, 2, 3 and -7 have the mean -1/4, so 100 steps raise x by 0.25."""
 
     def node(swarm, rank):
@@ -591,7 +591,7 @@ def test_adam_and_sgd_refuse_each_other():
         ({"method": "acold:gossip=2"}, {}, "gossip=2: expected less than 2/beta = 1.5"),
     ],
 )
-def test_a_program_with_its_own_optimiser_learns_of_its_mistakes(keys, arrays, message):
+def test_misuse_of_a_custom_optimiser_is_reported(keys, arrays, message):
     def node(swarm, _rank):
         shared = OptimiserArrays(**copy.deepcopy({"dual": np.zeros(3), "rates": np.zeros(1), **arrays}))
         with p2popt.Node(swarm, np.zeros(3), _optimiser=shared) as own:

@@ -138,7 +138,7 @@ def test_a_restarted_script_with_its_own_counter_is_warned(counts_itself, method
     assert len(advice) == len(expected) and all(map(str.startswith, advice, expected))
 
 
-# ---- the state at the start
+# ---- the initial state
 
 
 @pytest.mark.parametrize("method, topology", [("diloco", "complete"), ("cold", "path"), ("sgd", "star")])

@@ -6,7 +6,7 @@ import traceback
 import numpy as np
 import pytest
 from processes import local_swarm, run
-from test_own_method import CHURN, GAINS, assert_equal_runs, program, redefine, solve
+from test_own_method import CHURN, GAINS, application, assert_equal_runs, redefine, solve
 
 import p2popt
 from p2popt import own
@@ -94,7 +94,7 @@ def test_shared_numbers_give_all_nodes_the_same_support():
 
 def test_the_bytes_of_a_compressor_cross_the_sockets():
     settings = dict(topology="ring", method=f"cold:{GAINS}", compressor="py-topk:k=2", rounds=20)
-    real, simulated = run(program, local_swarm(3, **settings)), p2popt.simulate(3, **settings).run(program)
+    real, simulated = run(application, local_swarm(3, **settings)), p2popt.simulate(3, **settings).run(application)
     np.testing.assert_array_equal([x for x, _ in real], [x for x, _ in simulated])
     assert [bits for _, bits in real] == [20 * 2 * (8 + 64)] * 3
 
@@ -170,8 +170,8 @@ def test_an_aggregator_has_the_iterates_of_the_built_in_one(method, topology, at
 
 def test_an_aggregator_runs_in_processes():
     settings = dict(method="robust-gossip:step=0.5", rounds=10, topology="complete", compressor="identity")
-    real = run(program, local_swarm(4, aggregator=TrimmedMean, **settings))
-    expected = p2popt.simulate(4, aggregator="trimmed-mean:f=1", **settings).run(program)
+    real = run(application, local_swarm(4, aggregator=TrimmedMean, **settings))
+    expected = p2popt.simulate(4, aggregator="trimmed-mean:f=1", **settings).run(application)
     np.testing.assert_allclose([x for x, _ in real], [x for x, _ in expected], atol=1e-14)
 
 

@@ -77,7 +77,7 @@ def redefine(round, start=lambda self, node: None, **options):
     return type("Short", (own.Method,), {"start": start, "round": round, **options}, name="py-short")
 
 
-def program(swarm, rank=None, **arguments):
+def application(swarm, rank=None, **arguments):
     """Minimise the mean of |x - rank|^2 / 2, weighted by entry."""
     x, g = np.zeros(6), np.zeros(6)
     with p2popt.Node(swarm, x, g, smoothness=1, **arguments) as node:
@@ -114,9 +114,9 @@ def test_cold_has_the_iterates_of_the_built_in_method_after_failures():
 
 def test_processes_and_the_simulator_have_the_result_of_the_built_in_method():
     settings = dict(topology="ring", compressor="qinf:bits=3", rounds=25)
-    expected = p2popt.simulate(4, method=f"cold:{GAINS}", **settings).run(program)
-    simulated = p2popt.simulate(4, method=f"py-cold:{GAINS}", **settings).run(program)
-    real = run(program, local_swarm(4, method=f"py-cold:{GAINS}", **settings))
+    expected = p2popt.simulate(4, method=f"cold:{GAINS}", **settings).run(application)
+    simulated = p2popt.simulate(4, method=f"py-cold:{GAINS}", **settings).run(application)
+    real = run(application, local_swarm(4, method=f"py-cold:{GAINS}", **settings))
     for results in simulated, real:
         np.testing.assert_allclose([x for x, _ in results], [x for x, _ in expected], atol=1e-12)
         assert [bits for _, bits in results] == [bits for _, bits in expected]
@@ -159,7 +159,7 @@ def test_a_server_method_follows_its_equations():
         v = 0.5 * v + m.mean(axis=0)
         x = x - 0.2 * (1 + 1 / t) * v
     for topology in "star", "complete":
-        results = p2popt.simulate(3, method=HeavyBall, topology=topology, rounds=8).run(program)
+        results = p2popt.simulate(3, method=HeavyBall, topology=topology, rounds=8).run(application)
         np.testing.assert_allclose([result for result, _ in results], [x] * 3, atol=1e-14)
 
 
@@ -226,7 +226,7 @@ def test_a_checkpoint_has_the_whole_state():
 
     sim, states = p2popt.simulate(3, method=HeavyBall, topology="star", compressor="topk:k=2", rounds=9), {}
     whole = sim.run(saving)
-    resumed = sim.run(lambda swarm, rank: program(swarm, state=states[rank])[0])
+    resumed = sim.run(lambda swarm, rank: application(swarm, state=states[rank])[0])
     np.testing.assert_array_equal(resumed, whole)
 
 
@@ -357,7 +357,7 @@ def failing_method(rounds):
         lambda method: solve(method, rounds=5000),
         lambda method: solve(method, rounds=5000, transport="inproc"),
         lambda method: solve(method, rounds=5000, byzantine="sign-flip@2"),
-        lambda method: p2popt.simulate(4, method=method, rounds=5000).run(program),
+        lambda method: p2popt.simulate(4, method=method, rounds=5000).run(application),
     ],
     ids=["sim", "inproc", "byzantine", "simulate"],
 )
@@ -372,7 +372,7 @@ def test_an_exception_ends_the_run_and_keeps_its_traceback(call):
 def test_an_exception_ends_only_its_own_process():
     def node(swarm):
         try:
-            return len(program(swarm))
+            return len(application(swarm))
         except LookupError as error:
             return traceback.extract_tb(error.__traceback__)[-1].name
 

@@ -1,4 +1,4 @@
-"""Rounds of a fixed time for the local steps of a program. Node 2 is four times slower than the other two."""
+"""Fixed-duration rounds in which the application takes local steps. Node 2 is four times slower than the others."""
 
 import itertools
 

@@ -1,4 +1,4 @@
-"""Problems of a program in raw units: the common metric, and the verdict from a Newton step. The reference is numpy."""
+"""Unscaled user-defined problems: the shared preconditioner and the Newton-step verdict, compared with numpy."""
 
 import numpy as np
 import pytest
@@ -25,7 +25,7 @@ def least_squares(a, y):
 
 
 def loop(gradients, start, **node):
-    """Returns an own loop. It gives the result, the node, and its state in the round `saves_in`."""
+    """Return an application-driven loop, which returns the result, the node, and its state in round `saves_in`."""
 
     def work(swarm, rank, state=None, saves_in=None):
         x, g, saved = np.array(start), np.zeros_like(start), None
@@ -61,7 +61,7 @@ def test_a_parabola_over_years_is_solved(method):
 
 
 def test_a_small_residual_is_no_success():
-    """With a given L there is no metric, and the parabola stays almost a straight line."""
+    """Specifying L disables the preconditioner, so the parabola remains almost a straight line."""
     gradients, _ = least_squares(*PARABOLA)
     with pytest.warns(p2popt.ToleranceWarning, match="estimated relative error"):
         run(gradients, np.zeros(3), {"smoothness": 1e14}, method="acold", rounds=1500, tolerance=1e-6)
@@ -69,7 +69,7 @@ def test_a_small_residual_is_no_success():
 
 @pytest.mark.parametrize("inside", [False, True])
 def test_floats_are_solved_as_far_as_they_allow(inside):
-    """A program may compute with floats although its vectors have doubles."""
+    """An application may compute in single precision even though its vectors hold doubles."""
     a = (HOUSES * [1, 1, 100]).astype(np.float32)
     gradients, _ = least_squares(a, PRICES.astype(np.float32))
     rounded = [lambda x, of=of: of(x.astype(np.float32)) for of in gradients]
@@ -202,7 +202,7 @@ def test_a_run_resumes_during_a_preconditioner_broadcast(saves_in):
 
 
 def test_a_preconditioned_state_needs_a_tolerance():
-    """Without checks, nodes in different epochs would never meet again, and no entry could leave its bound."""
+    """Without checks, nodes in different restart cycles would never resynchronise, nor an entry leave its bound."""
     work = loop(least_squares(HOUSES, PRICES)[0], np.zeros(3))
     first = p2popt.simulate(NODES).run(lambda swarm, rank: work(swarm, rank, saves_in=30))
     with pytest.raises(p2popt.Refused, match="round 30 contains a preconditioner.*tolerance"):

@@ -10,7 +10,7 @@ import p2popt
 
 torch = pytest.importorskip("torch")
 
-ROUNDS, SEED, SYMBOLS = 24, 2, 64  # with fewer rounds, the bytes of the start would decide
+ROUNDS, SEED, SYMBOLS = 24, 2, 64  # with fewer rounds, the start-up traffic would dominate
 
 
 def test_the_recipe_is_the_measured_training_with_a_quarter_of_a_bit():

@@ -43,7 +43,7 @@ def remove_before_a_mean(node):
     assert node.mean([4], quiet=True) == [4]
 
 
-def test_a_program_fills_and_empties_a_seat():
+def test_an_application_fills_and_empties_a_seat():
     tickets, members, seen = queue.Queue(), [], []
     ticket = lambda: tickets.get(timeout=PATIENCE)
     here = dict(host="127.0.0.1", approve=True, send=tickets.put)

@@ -108,20 +108,20 @@ def minimize(labels, nodes, start=0, has_loss=True, **settings):
 
 
 @pytest.mark.filterwarnings("error")
-def test_the_verdict_has_the_loss_of_a_program():
+def test_the_verdict_reports_the_loss_of_a_user_problem():
     result = minimize(SCORES + NOISE, 4, rounds=200)
     assert result.success and result.fun < 0.55 and not result.verdict.is_steep
     assert result.verdict.value == pytest.approx(result.fun)
     assert result.verdict.start_value == pytest.approx(np.mean((SCORES + NOISE) ** 2) / 2)
 
 
-def test_a_program_whose_loss_has_risen_has_no_success():
+def test_a_user_problem_fails_if_its_loss_has_risen():
     solution = np.linalg.lstsq(WITH_ONES, FAR, rcond=None)[0]
     with pytest.warns(p2popt.ToleranceWarning, match="no better than the initial point"):
         assert not minimize(FAR, 4, solution, rounds=20).success
 
 
-def test_a_program_that_is_worse_than_a_constant_gets_a_warning():
+def test_a_user_model_worse_than_a_constant_causes_a_warning():
     with pytest.warns(RuntimeWarning, match="the loss is still falling steeply"):
         result = minimize(FAR, 10, has_loss=False, topology="path", rounds=250)
     assert result.verdict.is_steep and error_of(result.x) > FAR.std()

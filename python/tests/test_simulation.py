@@ -1,4 +1,4 @@
-"""Python functions on simulated nodes, and the methods with local steps of a program."""
+"""Python functions on simulated nodes, and the methods in which the application takes local steps."""
 
 import contextlib
 import threading

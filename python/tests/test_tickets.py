@@ -69,7 +69,7 @@ def test_mistakes_have_one_line():
         p2popt.Swarm.invite(1)
 
 
-def test_the_tool_invites_for_a_program(pool, tmp_path):
+def test_the_tool_invites_for_an_application(pool, tmp_path):
     command = [os.environ["P2POPT"], "invite", "--nodes", "2", "--yes", "--output", tmp_path]
     command += ["--host", f"127.0.0.1:{free_ports(1)[0]}"]
     command += [f"--{key}={value}" for key, value in {**SETTINGS, "connect-timeout": PATIENCE}.items()]

@@ -1,4 +1,7 @@
-"""The verdicts of own loops and of solve. The residual is computed again from the formulas of src/core/problem/residual.h."""
+"""The verdicts of application-driven loops and of solve.
+
+The residual is recomputed from the formulas in src/core/problem/residual.h.
+"""
 
 import warnings
 
@@ -276,7 +279,7 @@ def test_minibatches_at_one_node_end_the_checks(caplog):
     assert not caplog.records
 
 
-def test_programs_stay_in_step_during_the_checks():
+def test_applications_stay_in_step_during_the_checks():
     def gradient(x, rank, node):
         assert node.mean([rank, node.round]).tolist() == [1, node.round]
         return affine(HESSIANS)(x, rank)

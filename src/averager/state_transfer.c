@@ -36,7 +36,9 @@ p2pi_taking_add(p2pi_taking *self, size_t sender, const p2pi_averager_message *m
 
     if (message->offset == 0) {
         p2pi_taking_clear(self);
-        *self = (p2pi_taking){ NULL, (size_t)message->total, 0, sender, message->version };
+        *self = (p2pi_taking){
+            .bytes = NULL, .len = (size_t)message->total, .received = 0, .giver = sender, .version = message->version
+        };
     } else if (!continues(self, sender, message))
         return P2P_OK;
     if ((grown = realloc(self->bytes, self->received + message->len + 1)) == NULL)

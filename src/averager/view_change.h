@@ -18,6 +18,8 @@
 
 #include "averager/averager_message.h"
 
+#include <stdbool.h>
+
 typedef enum {
     P2PI_VIEW_AGAIN,
     P2PI_VIEW_GIVE,     /* to the chosen nodes */
@@ -30,7 +32,7 @@ typedef enum {
 typedef struct {
     p2pi_view_action action;
     uint64_t history; /* of the leader */
-    int is_uniform;   /* all nodes that take part are current, and none leaves */
+    bool is_uniform;  /* all active nodes are current, and none leaves */
 } p2pi_view_decision;
 
 /**

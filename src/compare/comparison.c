@@ -205,8 +205,14 @@ add_trials(p2p_comparison *self, size_t i)
     if (e->filled == NULL || e->values == NULL)
         return no_memory();
     for (size_t s = 0; s < seeds_of_phase(self); s++)
-        self->trials[self->trial_count++] =
-            (p2p_trial){ i, e->filled, first_seed(self) + s, self->phase == MEASURING, optional, NAN, 0, NAN };
+        self->trials[self->trial_count++] = (p2p_trial){ .contestant = i,
+                                                         .text = e->filled,
+                                                         .seed = first_seed(self) + s,
+                                                         .measuring = self->phase == MEASURING,
+                                                         .optional = optional,
+                                                         .score = NAN,
+                                                         .shortfall = 0,
+                                                         .bound = NAN };
     return P2P_OK;
 }
 
@@ -263,7 +269,7 @@ probe_of(const competitor *e, const p2p_trial *trials, size_t seeds)
 
     for (const p2p_trial *t = trials; t < trials + seeds; t++) {
         if (isnan(t->score))
-            return (p2pi_probe){ .setting = e->setting, .refused = 1 };
+            return (p2pi_probe){ .setting = e->setting, .refused = true };
         if (e->sign * t->score == INFINITY)
             probe.misses++;
         else

@@ -98,7 +98,7 @@ fill_head(const table *t, table_row *row, const char *measure, size_t seeds)
 }
 
 static void
-fill_row(const table *t, table_row *row, const p2p_standing *s, const char *tuned, int is_first)
+fill_row(const table *t, table_row *row, const p2p_standing *s, const char *tuned, bool is_first)
 {
     static const char *const verdicts[] = { "loses", "undecided", "wins" };
     size_t tried = 0;
@@ -172,7 +172,10 @@ char *
 p2pi_comparison_table(const p2p_standing *standings, const p2pi_tuned_text *tuned, size_t count,
                       p2p_comparison_format format, const char *measure)
 {
-    const table t = { format, digits_of(standings, count), calloc(count + 1, sizeof(table_row)), count + 1 };
+    const table t = { .format = format,
+                      .digits = digits_of(standings, count),
+                      .rows = calloc(count + 1, sizeof(table_row)),
+                      .count = count + 1 };
     const size_t capacity = (count + 2) * sizeof(table_row);
     char *out = t.rows != NULL ? calloc(capacity, 1) : NULL;
 

@@ -75,7 +75,7 @@ is_on_line(const p2pi_grid_search *self, size_t g, const p2pi_probe *probe)
 }
 
 static bool
-was_tried(const p2pi_grid_search *self, size_t g, double value, int on_line)
+was_tried(const p2pi_grid_search *self, size_t g, double value, bool on_line)
 {
     for (const p2pi_probe *p = self->probes; p < self->probes + self->count; p++)
         if (p->setting.of[g] == value && (!on_line || is_on_line(self, g, p)))
@@ -101,7 +101,7 @@ takes_integers(const p2pi_grid_search *self, size_t g)
 
 /* The nearest probe above (side 1) or below (side -1) a value. NULL: there is none. */
 static const p2pi_probe *
-next_probe(const p2pi_grid_search *self, size_t g, double from, int side, int on_line)
+next_probe(const p2pi_grid_search *self, size_t g, double from, int side, bool on_line)
 {
     const bool integers = takes_integers(self, g);
     const p2pi_probe *nearest = NULL;
@@ -119,7 +119,7 @@ next_probe(const p2pi_grid_search *self, size_t g, double from, int side, int on
 }
 
 static const p2pi_probe *
-neighbour(const p2pi_grid_search *self, size_t g, int side, int on_line)
+neighbour(const p2pi_grid_search *self, size_t g, int side, bool on_line)
 {
     return next_probe(self, g, best_value(self, g), side, on_line);
 }
@@ -158,7 +158,7 @@ propose_listed(const p2pi_grid_search *self, p2pi_setting *out)
 {
     for (size_t g = 0; g < self->text.count; g++)
         for (size_t i = 0; i < self->text.grids[g].count; i++)
-            if (!was_tried(self, g, self->text.grids[g].values[i], 0)) {
+            if (!was_tried(self, g, self->text.grids[g].values[i], false)) {
                 out->of[g] = self->text.grids[g].values[i];
                 return true;
             }
@@ -174,11 +174,11 @@ propose_extension(const p2pi_grid_search *self, p2pi_setting *out)
         const size_t g = i / 2;
         const int side = i % 2 == 0 ? first_side : -first_side;
 
-        if (!self->text.grids[g].numeric || neighbour(self, g, side, 0) != NULL)
+        if (!self->text.grids[g].numeric || neighbour(self, g, side, false) != NULL)
             continue;
         const double value = rounded(self, g, out->of[g] * pow(outer_ratio(&self->text.grids[g], side), side));
 
-        if (isnormal(value) && !was_tried(self, g, value, 1)) {
+        if (isnormal(value) && !was_tried(self, g, value, true)) {
             out->of[g] = value;
             return true;
         }
@@ -195,7 +195,7 @@ typedef struct {
 static void
 consider(const p2pi_grid_search *self, refinement *widest, refinement other)
 {
-    if (other.width > widest->width && !was_tried(self, other.grid, other.value, 1))
+    if (other.width > widest->width && !was_tried(self, other.grid, other.value, true))
         *widest = other;
 }
 
@@ -203,7 +203,7 @@ consider(const p2pi_grid_search *self, refinement *widest, refinement other)
 static void
 consider_side(const p2pi_grid_search *self, refinement *widest, size_t g, int side)
 {
-    const p2pi_probe *near = neighbour(self, g, side, 1), *any = neighbour(self, g, side, 0);
+    const p2pi_probe *near = neighbour(self, g, side, true), *any = neighbour(self, g, side, false);
 
     if (near != NULL)
         consider(self, widest,
@@ -250,8 +250,8 @@ p2pi_grid_search_propose(const p2pi_grid_search *self, p2pi_setting *out)
 /* ---- resolution */
 
 /*
- * The score improves from the runner-up to the best value. It may continue to improve in the gap behind the best value,
- * and the estimate is the same slope over at most the same distance. Returns the logarithm of the factor.
+ * The score improves from the runner-up to the best value. It may continue to improve in the gap behind the best
+ * value, and the estimate is the same slope over at most the same distance. Returns the logarithm of the factor.
  */
 static double
 gain_of_grid(const p2pi_grid_search *self, size_t g)
@@ -267,21 +267,23 @@ gain_of_grid(const p2pi_grid_search *self, size_t g)
     if (second == NULL || has_failed(best) || !isnormal(best->score / second->score) ||
         best->score / second->score < 0)
         return 0;
-    behind = neighbour(self, g, second->setting.of[g] < best_value(self, g) ? 1 : -1, 0);
+    behind = neighbour(self, g, second->setting.of[g] < best_value(self, g) ? 1 : -1, false);
     return log(best->score / second->score) *
            (behind != NULL ? fmin(distance(self, g, behind) / distance(self, g, second), 1) : 1);
 }
 
 /* The logarithmic distance of two results. NaN or infinite: they have none, as after a divergence. */
 static double
-gain_between(const p2pi_probe *a, const p2pi_probe *b, int by_score)
+gain_between(const p2pi_probe *a, const p2pi_probe *b, bool by_score)
 {
     if (a->misses != b->misses)
         return NAN;
     return fabs(log(by_score ? a->score / b->score : a->shortfall / b->shortfall));
 }
 
-/* If each extension gains at most half as much as the one before, all further ones gain at most as much as the last. */
+/*
+ * If each extension gains at most half as much as the one before, all further ones gain at most as much as the last.
+ */
 static bool
 has_settled(const p2pi_grid_search *self)
 {
@@ -293,8 +295,8 @@ has_settled(const p2pi_grid_search *self)
     while (next.of[g] == best_value(self, g))
         g++;
     const int inwards = next.of[g] > best_value(self, g) ? -1 : 1;
-    const p2pi_probe *best = &self->probes[self->best], *second = neighbour(self, g, inwards, 0);
-    const p2pi_probe *third = second != NULL ? next_probe(self, g, second->setting.of[g], inwards, 0) : NULL;
+    const p2pi_probe *best = &self->probes[self->best], *second = neighbour(self, g, inwards, false);
+    const p2pi_probe *third = second != NULL ? next_probe(self, g, second->setting.of[g], inwards, false) : NULL;
 
     if (third == NULL)
         return false;

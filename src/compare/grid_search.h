@@ -7,10 +7,12 @@
 
 #include "compare/grid_text.h"
 
+#include <stdbool.h>
+
 /** The result of a setting. Lower is better, and the members decide in this order. */
 typedef struct {
     p2pi_setting setting;
-    int refused;
+    bool refused;
     size_t misses;    /* seeds with an infinite score */
     double score;     /* mean of the other seeds */
     double shortfall; /* mean */

@@ -16,7 +16,7 @@ parse_grid(p2pi_grid_axis *out, const char *brace)
 {
     const int length = (int)strcspn(brace + 1, "{}") + 1;
 
-    *out = (p2pi_grid_axis){ .words = brace + 1, .numeric = 1 };
+    *out = (p2pi_grid_axis){ .words = brace + 1, .numeric = true };
     if (brace[length] != '}' || length == 1)
         return p2p_fail(P2P_EPARSE, "\"%.*s\": expected a grid such as {0.1|0.3}", (int)strcspn(brace, " \n"), brace);
     for (const char *word = out->words, *end; word <= brace + length; word += strcspn(word, "|}") + 1) {

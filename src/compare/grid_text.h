@@ -11,7 +11,7 @@ enum { P2PI_GRIDS = 8, P2PI_GRID_VALUES = 32 };
 typedef struct {
     const char *words; /* the text after the brace */
     size_t count;
-    int numeric;                     /* all words are positive numbers */
+    bool numeric;                    /* all words are positive numbers */
     double values[P2PI_GRID_VALUES]; /* these numbers, or else the indices of the words */
 } p2pi_grid_axis;
 

@@ -54,7 +54,7 @@ find_value(const char *spec, const p2p_option *option)
 static int
 print_grid(char *out, size_t capacity, const char *spec, const char *value)
 {
-    const int automatic = strncmp(value, "auto", 4) == 0, has_factor = automatic && value[4] == '*';
+    const bool automatic = strncmp(value, "auto", 4) == 0, has_factor = automatic && value[4] == '*';
     const char *number = value + 4 * automatic + has_factor;
     const int length = (int)strcspn(number, ",");
 

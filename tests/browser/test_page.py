@@ -331,8 +331,8 @@ def test_status_shows_a_failed_node_and_stops_the_others(start, node, page):
 def test_text_of_a_peer_is_no_markup(node, page):
     markup = "<img src=x onerror=alert(1)>"
     page.open(node(0, "--web"), "Starting")
-    description = Path("swarm/swarm.yaml").read_text()
-    Path("hostile.yaml").write_text(f'name: "{markup}"\n{description}')
+    swarm_file = Path("swarm/swarm.yaml").read_text()
+    Path("hostile.yaml").write_text(f'name: "{markup}"\n{swarm_file}')
     node(1, "--swarm hostile.yaml")
     page.expect("#log .text", markup)
     assert page.texts("main img") == []

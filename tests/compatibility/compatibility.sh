@@ -81,10 +81,10 @@ version=$("$P2POPT" --version | cut -d ' ' -f 2)
 for folder in "$releases"/*; do
     release=${folder##*/}
     cp -R "$folder" "$work" && cd "$work/$release" && chmod -R u+w,go= . || exit 99
-    for description in *.yaml; do
-        name=${description%.yaml}
+    for swarm_file in *.yaml; do
+        name=${swarm_file%.yaml}
         if [ "${release%.*}" != "${version%.*}" ]; then
-            check "$release: $description still runs" still_runs "$name"
+            check "$release: $swarm_file still runs" still_runs "$name"
             [ ! -d "$name" ] || check "$release: the checkpoints of $name are refused" refuses_checkpoint "$name"
             continue
         fi

@@ -1,5 +1,5 @@
 /*
- * For compatibility.sh: `recorded_swarm begin|resume DESCRIPTION ROUNDS FOLDER` simulates a swarm that has its
+ * For compatibility.sh: `recorded_swarm begin|resume CONFIGURATION ROUNDS FOLDER` simulates a swarm that has its
  * checkpoints in FOLDER. The lines of the output begin with these words:
  *
  *     handshake   the swarm code, and each field of the first hello
@@ -64,7 +64,7 @@ print_report(void *user, const p2p_report *report)
 }
 
 static p2p_status
-run(int resume, const char *description, const char *rounds, const char *folder)
+run(int resume, const char *swarm_file, const char *rounds, const char *folder)
 {
     p2p_node_config config = { .size = sizeof config,
                                .report_every = 1,
@@ -72,7 +72,7 @@ run(int resume, const char *description, const char *rounds, const char *folder)
                                .checkpoint_every = UINT32_MAX,
                                .resume = resume,
                                .on_report = print_report };
-    p2p_status st = p2p_swarm_read(&config.swarm, description);
+    p2p_status st = p2p_swarm_read(&config.swarm, swarm_file);
 
     if (st != P2P_OK)
         return st;
@@ -88,7 +88,7 @@ int
 main(int argc, char **argv)
 {
     if (argc != 5) {
-        fputs("usage: recorded_swarm begin|resume DESCRIPTION ROUNDS FOLDER\n", stderr);
+        fputs("usage: recorded_swarm begin|resume CONFIGURATION ROUNDS FOLDER\n", stderr);
         return 2;
     }
     if (run(strcmp(argv[1], "resume") == 0 ? P2P_RESUME : 0, argv[2], argv[3], argv[4]) == P2P_OK)

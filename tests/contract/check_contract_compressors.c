@@ -18,7 +18,7 @@
 static const size_t dims[] = { 1, 31, 32, 33, 1000 };
 enum { DIMS = 5, MOST = 1000, CAP = 1 << 16, GUARD = 64 };
 
-static const p2p_env env = { 17, 2, 9, 1, 0.75 };
+static const p2p_env env = { .seed = 17, .node = 2, .round = 9, .slot = 1, .scale = 0.75 };
 
 /* As ck_ok and ck_assert_msg, but without a word to Check while all is well: these run millions of times. */
 #define MUST_DO(call)                                                                                                \
@@ -97,8 +97,13 @@ static point
 open_point(size_t spec, size_t dim, p2p_dtype type)
 {
     p2p_shape shape = { dim, type, 4 };
-    point p = { NULL, { storage_x, dim, type }, { storage_y, dim, type }, { storage_z, dim, type }, 0,
-                0,    compressor_spec_at(spec) };
+    point p = { .c = NULL,
+                .x = { storage_x, dim, type },
+                .y = { storage_y, dim, type },
+                .z = { storage_z, dim, type },
+                .len = 0,
+                .traits = 0,
+                .spec = compressor_spec_at(spec) };
 
     MUST_DO(p2p_compressor_new(&p.c, p.spec, &shape));
     p.traits = p2p_compressor_constants_of(p.c)->traits;

@@ -69,7 +69,7 @@ digest_of(const char *spec)
         cap = p2p_compressor_bound(c);
         ck_assert((message = malloc(cap)) != NULL);
         for (uint32_t round = 0; round < ROUNDS; round++) {
-            const p2p_env env = { 7, 2, round, 1, 16 };
+            const p2p_env env = { .seed = 7, .node = 2, .round = round, .slot = 1, .scale = 16 };
 
             ck_ok(p2p_compressor_encode(c, p2p_view_of(x), &env, message, cap, &len));
             hash = add(hash, message, len);

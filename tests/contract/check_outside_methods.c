@@ -1,4 +1,4 @@
-/* Methods of a program, one for each kind of communication. This test uses only the public interface. */
+/* Custom methods, one for each kind of communication. This test uses only the public interface. */
 #include "runner.h"
 
 #include <math.h>
@@ -177,7 +177,7 @@ rotation(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec g)
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
-    static const p2p_layer whole = { "x", DIM, 1, 0, 0 };
+    static const p2p_layer whole = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
     static const p2p_layer players[] = { { "u", HALF, 1, 0, 0 }, { "v", HALF, 1, HALF, P2P_LAYER_MAX } };
     run *r = user;
     const unsigned game = r->example->problem;

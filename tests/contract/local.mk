@@ -9,7 +9,7 @@ check_contract_compressors_CPPFLAGS = $(unit_cppflags)
 check_contract_compressors_CFLAGS = $(unit_cflags)
 check_contract_compressors_LDADD = $(unit_ldadd)
 
-# Methods of a program: this test sees only public headers and exported symbols. One method comes from the manual.
+# Custom methods: this test sees only public headers and exported symbols. One method comes from the manual.
 check_PROGRAMS += check_outside_methods
 TESTS += check_outside_methods
 check_outside_methods_SOURCES = %D%/check_outside_methods.c

@@ -130,7 +130,8 @@ START_TEST(a_torus_is_parted)
     crowd_until_round(&c, 0, GAP);
     for (uint32_t i = 0; i < 8; i++)
         for (uint32_t j = 8; j < 16; j++)
-            crowd_order_both(&c, (relay_order){ i, j, RELAY_STALL, 0, PARTED });
+            crowd_order_both(
+                &c, (relay_order){ .from = i, .to = j, .fault = RELAY_STALL, .amount = 0, .seconds = PARTED });
     crowd_until_log(&c, "node 0: node 12 is absent");
     crowd_outlast_faults(&c);
     end(P2P_END_TOLERANCE);

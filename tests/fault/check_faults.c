@@ -68,9 +68,10 @@ END_TEST
 START_TEST(a_partition_heals)
 {
     begin(1, KEYS("rounds=4000000000", "round-timeout=0.5"));
-    crowd_order_both(&c, (relay_order){ 0, 5, RELAY_STALL, 0, 3600 });
-    crowd_order_until(&c, (relay_order){ 2, 3, RELAY_STALL, 0, 0 }, "3 of 6 nodes are reachable");
-    crowd_order_both(&c, (relay_order){ 0, 5, RELAY_NOTHING, 0, 0 });
+    crowd_order_both(&c, (relay_order){ .from = 0, .to = 5, .fault = RELAY_STALL, .amount = 0, .seconds = 3600 });
+    crowd_order_until(&c, (relay_order){ .from = 2, .to = 3, .fault = RELAY_STALL, .amount = 0, .seconds = 0 },
+                      "3 of 6 nodes are reachable");
+    crowd_order_both(&c, (relay_order){ .from = 0, .to = 5, .fault = RELAY_NOTHING, .amount = 0, .seconds = 0 });
     end_whole(1e-6);
 }
 END_TEST
@@ -80,12 +81,14 @@ START_TEST(a_swarm_that_skips_stragglers_survives_a_flapping_link)
 {
     begin(1, KEYS("rounds=4000000000", "report-every=10", "straggler-timeout=auto", "method=acold"));
     for (int flap = 0; flap < 6; flap++) {
-        crowd_order_both(&c, (relay_order){ 0, 1, flap < 4 ? RELAY_STALL : RELAY_CUT, 0, 3600 });
+        crowd_order_both(
+            &c, (relay_order){
+                    .from = 0, .to = 1, .fault = flap < 4 ? RELAY_STALL : RELAY_CUT, .amount = 0, .seconds = 3600 });
         crowd_until_round(&c, 0, c.round[0] + 100);
         if (flap < 4)
             ck_with_log(&c.seen, strstr(c.seen.log, "is absent") == NULL, "%s",
                         "the rounds have waited for a timeout");
-        crowd_order_both(&c, (relay_order){ 0, 1, RELAY_NOTHING, 0, 0 });
+        crowd_order_both(&c, (relay_order){ .from = 0, .to = 1, .fault = RELAY_NOTHING, .amount = 0, .seconds = 0 });
         crowd_until_round(&c, 0, c.round[0] + 50);
     }
     end_whole(1e-6);

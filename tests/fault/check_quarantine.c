@@ -187,7 +187,8 @@ START_TEST(a_relay_gains_nothing_from_recordings)
     crowd_until_log(&c, "node 2: node 1 is back");
     crowd_until_whole(&c, 20);
     c.seen.log[0] = '\0';
-    crowd_order_until(&c, (relay_order){ 1, 2, RELAY_REPLAY, 0, 0 }, "node 2: node 1 is absent");
+    crowd_order_until(&c, (relay_order){ .from = 1, .to = 2, .fault = RELAY_REPLAY, .amount = 0, .seconds = 0 },
+                      "node 2: node 1 is absent");
     crowd_outlast_faults(&c);
     crowd_stop_at_optimum(&c, 0, 150, 1e-4);
     ck_with_log(&c.seen, count_lines("restarted") + count_lines("bad message") == 0, "%s",
@@ -205,8 +206,9 @@ START_TEST(honest_nodes_are_not_exposed)
         c.pause[i] = 0.001;
     crowd_start_all(&c);
     crowd_until_round(&c, 0, 20);
-    crowd_order(&c, (relay_order){ 1, 2, RELAY_CUT, 0, 0.2 });
-    crowd_order_until(&c, (relay_order){ 5, 6, RELAY_STALL, 0, 0 }, "node 5: node 6 is absent");
+    crowd_order(&c, (relay_order){ .from = 1, .to = 2, .fault = RELAY_CUT, .amount = 0, .seconds = 0.2 });
+    crowd_order_until(&c, (relay_order){ .from = 5, .to = 6, .fault = RELAY_STALL, .amount = 0, .seconds = 0 },
+                      "node 5: node 6 is absent");
     crowd_signal(&c, 4, SIGKILL);
     crowd_start(&c, 4, NULL);
     crowd_outlast_faults(&c);

@@ -341,7 +341,7 @@ START_TEST(who_is_missing_is_named)
 }
 END_TEST
 
-/* Return false if node 1 was killed before its rounds: connect-timeout also limits the start. */
+/* Return false if node 1 was killed before its first round, since connect-timeout also limits start-up. */
 static bool
 kill_second_in_its_rounds(void)
 {

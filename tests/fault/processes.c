@@ -305,7 +305,9 @@ crowd_relay(crowd *c)
 
             if (i == j)
                 continue;
-            *w = (relay_route){ (uint32_t)i, (uint32_t)j, listen_anywhere(&port), c->port[j] };
+            *w = (relay_route){
+                .from = (uint32_t)i, .to = (uint32_t)j, .listener = listen_anywhere(&port), .port = c->port[j]
+            };
             snprintf(c->route[i][j], sizeof c->route[i][j], "tcp://127.0.0.1:%u", port);
             count++;
         }
@@ -332,7 +334,8 @@ void
 crowd_order_both(crowd *c, relay_order o)
 {
     crowd_order(c, o);
-    crowd_order(c, (relay_order){ o.to, o.from, o.fault, o.amount, o.seconds });
+    crowd_order(
+        c, (relay_order){ .from = o.to, .to = o.from, .fault = o.fault, .amount = o.amount, .seconds = o.seconds });
 }
 
 void

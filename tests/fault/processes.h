@@ -32,7 +32,7 @@ typedef struct {
 
 typedef struct {
     size_t n;
-    const char *const *keys; /* of the description, as swarm_of takes them */
+    const char *const *keys; /* the settings, in the format of swarm_of */
     const char *scheme;      /* "tcp" or "ipc" */
     int secure;
     p2p_identity identity[SWARM_NODES_MAX];
@@ -61,12 +61,11 @@ typedef struct {
 
 /** Settings in which a process differs from the crowd. */
 typedef struct {
-    const char *const *keys; /* NULL: the crowd's */
-    const p2p_identity
-        *identity;         /* of its own; the description it has names this key at its rank. NULL: the crowd's */
-    const char *byzantine; /* as in p2p_node_config */
-    spoil how;             /* it spoils its vectors, */
-    uint32_t from;         /* from this round */
+    const char *const *keys;      /* NULL: the crowd's */
+    const p2p_identity *identity; /* a separate key, listed at its rank in its configuration; NULL for the crowd's */
+    const char *byzantine;        /* as in p2p_node_config */
+    spoil how;                    /* it spoils its vectors, */
+    uint32_t from;                /* from this round */
 } oddity;
 
 /** Prepare endpoints and keys; nothing runs yet. */

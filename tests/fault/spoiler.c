@@ -187,8 +187,14 @@ send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
     return send_spoilt(self, neighbour, packet, &h);
 }
 
-static const p2pi_link_vt link_vt = { make_packet, release_packet, send_packet, answer_packet,
-                                      find_origin, cut_origin,     reconnect,   NULL };
+static const p2pi_link_vt link_vt = { .packet = make_packet,
+                                      .release = release_packet,
+                                      .send = send_packet,
+                                      .reply = answer_packet,
+                                      .origin = find_origin,
+                                      .disconnect = cut_origin,
+                                      .reconnect = reconnect,
+                                      .unsent = NULL };
 
 spoiler *
 spoiler_new(p2pi_link *link, spoil how, uint32_t from)

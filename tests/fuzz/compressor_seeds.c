@@ -17,7 +17,7 @@
 enum { DIM = 40, NODES = 4, CAP = 1 << 14 };
 enum { LEAN_F32 = 1, FRAME_F64 = 1 | 4 | 8, STAGES_F64 = 1 | 4 | 16 }; /* forms of fuzz_compress.c */
 
-static const p2p_env env = { 17, 2, 9, 1, 0.75 };
+static const p2p_env env = { .seed = 17, .node = 2, .round = 9, .slot = 1, .scale = 0.75 };
 
 static void
 demand(int holds, const char *what)

@@ -223,7 +223,7 @@ close_hop(void)
     }
 }
 
-/* ---- the programs */
+/* ---- the applications */
 
 static p2p_averager_task tasks[NODES];
 

@@ -29,7 +29,7 @@ typedef struct {
 static variant variants[VARIANTS];
 static size_t count;
 
-static const p2p_env env = { 17, 2, 9, 1, 0.75 };
+static const p2p_env env = { .seed = 17, .node = 2, .round = 9, .slot = 1, .scale = 0.75 };
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);

@@ -1,9 +1,9 @@
 /*
- * The input is a metric and the sums of the curvature, as a neighbour sends them. If they are valid, a node uses them.
- * The node begins an epoch, measures its own curvature, adds the sums, and takes the Newton step.
+ * The input is a preconditioner and the curvature sums, as a neighbour sends them. If they are valid, the node
+ * begins a restart cycle, measures its local curvature, adds the sums, and takes the Newton step.
  *
  *     shape (1 byte)   the row of `shapes`. The small ones have a matrix
- *     metric           p2pi_precond_length, which includes its sketch
+ *     preconditioner   p2pi_precond_length, which includes its sketch
  *     sums             p2pi_curvature_bytes
  *     sketch           the rest, which may be empty: the sum of the sketches of a child
  */
@@ -32,7 +32,7 @@ typedef struct {
 } input_parts;
 
 _Static_assert(sizeof(p2pi_precond_head) == 48 && sizeof(p2pi_curvature_head) == 56,
-               "the files in corpus/metric must follow a change of these structs, or they test nothing");
+               "the files in corpus/precond must follow a change of these structs, or they test nothing");
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
@@ -106,7 +106,7 @@ order_sketch(const p2p_problem *problem, const p2pi_precond *precond, p2pi_arena
     return sketches;
 }
 
-/* The node adds the sketches of its children. It passes the sum on, and then makes the next metric as a root does. */
+/* The node adds its children's sketches, forwards the sum, and then builds the next preconditioner like a root. */
 static void
 add_sketches(p2pi_sketch_sums *sketches, const input_parts *in, const p2pi_precond *next, p2pi_arena *arena)
 {
@@ -123,7 +123,7 @@ add_sketches(p2pi_sketch_sums *sketches, const input_parts *in, const p2pi_preco
     check_map(sketches->problem, next, arena);
 }
 
-/* No metric may lead to a probe that is not finite or beyond a bound, or to probes without an end. */
+/* Whatever the preconditioner, every probe must be finite and within the bounds, and probing must terminate. */
 static p2pi_curvature_sums *
 measure(const p2pi_measurement *m, const p2pi_precond *precond, p2pi_sketch_sums *sketches, p2pi_arena *arena)
 {
@@ -158,7 +158,7 @@ run_check(p2p_problem *problem, const input_parts *in, p2pi_arena *arena)
     const p2pi_precond next = new_precond(dim, arena);
     double x[LARGE];
     double g[LARGE];
-    p2pi_measurement m = { problem, NULL, 1, x, g };
+    p2pi_measurement m = { .problem = problem, .sums = NULL, .weight = 1, .x = x, .g = g };
     p2pi_curvature_sums *sums;
     p2pi_sketch_sums *sketches = NULL;
     p2pi_newton_result result;
@@ -207,7 +207,7 @@ split(const p2p_problem *problem, const uint8_t *bytes, size_t len, input_parts 
 static void
 run_shape(size_t dim, const char *set, const uint8_t *bytes, size_t len)
 {
-    const p2p_layer whole = { "x", dim, 1, 0, 0 };
+    const p2p_layer whole = { .name = "x", .rows = dim, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = {
         .size = sizeof table, .layers = &whole, .layer_count = 1, .grad = gradient, .set = set
     };

@@ -21,7 +21,7 @@ reply_to(const char *url, const uint8_t *bytes, size_t len)
     p2pi_dial dial;
     int ends[2];
 
-    if (p2pi_dial_plan(&dial, &(p2pi_way){ "relay://relay.example:443", .direct = 1 }) != P2P_OK ||
+    if (p2pi_dial_plan(&dial, &(p2pi_way){ .endpoint = "relay://relay.example:443", .direct = 1 }) != P2P_OK ||
         p2pi_proxy_read(&dial.proxy, "https_proxy", url) != P2P_OK ||
         socketpair(AF_UNIX, SOCK_STREAM, 0, ends) != 0 || write(ends[1], bytes, len) != (ssize_t)len ||
         shutdown(ends[1], SHUT_WR) != 0)

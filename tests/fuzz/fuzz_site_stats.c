@@ -4,7 +4,7 @@
  *     shape (1 byte)   the row of `shapes`
  *     post             the rest
  *
- * Whatever it says, the figure must be a number that is not below the error of the honest sites that it covers.
+ * For any input, the error bound must be a number no smaller than the error on the honest sites that it covers.
  */
 #include "core/certificate/error_bound.h"
 

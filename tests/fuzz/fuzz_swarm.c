@@ -1,4 +1,4 @@
-/* Swarm descriptions: what is read is written, and reads back the same. */
+/* Swarm configurations: any configuration that parses must be unchanged after it is written and read back. */
 #define _GNU_SOURCE /* memfd_create */
 #include "core/swarm/description.h"
 

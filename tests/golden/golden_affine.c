@@ -22,7 +22,7 @@ operator_at(void *user, p2p_view z, const size_t *idx, size_t count, p2p_vec g)
 p2p_status
 golden_affine_open(p2p_problem **out, golden_affine *operator, double * numbers, size_t dim, const char *set)
 {
-    const p2p_layer layer = { "z", dim, 1, 0, 0 };
+    const p2p_layer layer = { .name = "z", .rows = dim, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = { .size = sizeof table,
                                    .layers = &layer,
                                    .layer_count = 1,

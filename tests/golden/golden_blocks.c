@@ -66,11 +66,16 @@ table_of(const json_t *file)
         double shape[2] = { 1, 1 };
 
         golden_numbers(json_array_get(layer, 1), 2, shape);
-        layers[i] =
-            (p2p_layer){ json_string_value(json_array_get(layer, 0)), (size_t)shape[0], (size_t)shape[1], offset, 0 };
+        layers[i] = (p2p_layer){ .name = json_string_value(json_array_get(layer, 0)),
+                                 .rows = (size_t)shape[0],
+                                 .cols = (size_t)shape[1],
+                                 .offset = offset,
+                                 .flags = 0 };
         offset += layers[i].rows * layers[i].cols;
     }
-    return (p2p_problem_vt){ sizeof(p2p_problem_vt), layers, json_array_size(list), .grad = next_gradient };
+    return (p2p_problem_vt){
+        .size = sizeof(p2p_problem_vt), .layers = layers, .layer_count = json_array_size(list), .grad = next_gradient
+    };
 }
 
 static p2p_status
@@ -189,8 +194,10 @@ static void
 run_batches(const json_t *file, const char *kind, int shuffle)
 {
     enum { NODE = 3, SAMPLES = 13 };
-    const p2p_layer layer = { "x", 1, 1, 0, 0 };
-    const p2p_problem_vt table = { sizeof table, &layer, 1, SAMPLES, .grad = next_gradient };
+    const p2p_layer layer = { .name = "x", .rows = 1, .cols = 1, .offset = 0, .flags = 0 };
+    const p2p_problem_vt table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .samples = SAMPLES, .grad = next_gradient
+    };
     const json_t *expected = json_object_get(json_object_get(file, "batches"), kind);
     const p2p_batch batch = { json_array_size(json_array_get(expected, 0)), shuffle };
     p2p_problem *problem = NULL;

@@ -138,7 +138,11 @@ static void
 run_hdc(const char *name, const json_t *file)
 {
     enum { ROUND = 1 }; /* of the case's signs */
-    const p2p_env env = { (uint64_t)integer(file, "seed"), (uint32_t)integer(file, "node"), ROUND, 0, 1 };
+    const p2p_env env = { .seed = (uint64_t)integer(file, "seed"),
+                          .node = (uint32_t)integer(file, "node"),
+                          .round = ROUND,
+                          .slot = 0,
+                          .scale = 1 };
     char spec[128];
     double *found, nominal, error = 0;
     size_t dim, count = golden_numbers(json_object_get(file, "encoded"), 0, NULL), len;
@@ -330,8 +334,11 @@ static void
 run_layerwise(const char *name, const json_t *file)
 {
     const json_t *layers = json_object_get(file, "layers"), *layer;
-    p2p_env env = { (uint64_t)integer(file, "seed"), (uint32_t)integer(file, "node"),
-                    (uint32_t)integer(file, "round"), 0, 1 };
+    p2p_env env = { .seed = (uint64_t)integer(file, "seed"),
+                    .node = (uint32_t)integer(file, "node"),
+                    .round = (uint32_t)integer(file, "round"),
+                    .slot = 0,
+                    .scale = 1 };
     char spec[64];
     double error = 0;
     size_t i;

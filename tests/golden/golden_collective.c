@@ -182,7 +182,11 @@ send_sketch(swarm *s, size_t memory, p2p_env env, const char *frame, const json_
 static void
 run_sketches(swarm *s, const json_t *sketch, const json_t *inputs)
 {
-    p2p_env env = { (uint64_t)json_integer_value(json_object_get(sketch, "seed")), 0, 0, 0, 1 };
+    p2p_env env = { .seed = (uint64_t)json_integer_value(json_object_get(sketch, "seed")),
+                    .node = 0,
+                    .round = 0,
+                    .slot = 0,
+                    .scale = 1 };
     const json_t *steps = json_object_get(sketch, "steps"), *step;
     size_t round;
 
@@ -244,7 +248,9 @@ int
 golden_collective(const char *key, const json_t *rounds, const json_t *inputs, const json_t *file)
 {
     char spec[128];
-    const kind low_rank = { key, spec, "lowrank_seed", "E", 1e-9, 0 };
+    const kind low_rank = {
+        .key = key, .spec = spec, .seed = "lowrank_seed", .memory = "E", .tolerance = 1e-9, .levels = 0
+    };
     swarm s = { .kind = golden_low_rank_spec(key, file, spec, sizeof spec) ? &low_rank : kind_of(key) };
     size_t round;
 
@@ -257,7 +263,11 @@ golden_collective(const char *key, const json_t *rounds, const json_t *inputs, c
         if (p2p_compressor_new(&s.c[j], s.kind->spec, &(p2p_shape){ s.dim, P2P_F64, s.nodes }) != P2P_OK)
             s.why = p2p_last_error();
     for (round = 0; round < json_array_size(rounds) && s.why == NULL; round++) {
-        p2p_env env = { (uint64_t)json_integer_value(json_object_get(file, s.kind->seed)), 0, (uint32_t)round, 0, 1 };
+        p2p_env env = { .seed = (uint64_t)json_integer_value(json_object_get(file, s.kind->seed)),
+                        .node = 0,
+                        .round = (uint32_t)round,
+                        .slot = 0,
+                        .scale = 1 };
 
         s.record = json_array_get(rounds, round);
         run_round(&s, env, json_array_get(inputs, round));

@@ -38,8 +38,11 @@ static p2p_env
 env_of(const json_t *object)
 {
     const json_t *scale = json_object_get(object, "scale");
-    p2p_env env = { integer_of(object, "seed"), integer_of(object, "node"), integer_of(object, "round"),
-                    integer_of(object, "slot"), scale ? json_number_value(scale) : 1 };
+    p2p_env env = { .seed = integer_of(object, "seed"),
+                    .node = integer_of(object, "node"),
+                    .round = integer_of(object, "round"),
+                    .slot = integer_of(object, "slot"),
+                    .scale = scale ? json_number_value(scale) : 1 };
 
     return env;
 }
@@ -344,7 +347,7 @@ run_swarm(const json_t *file, const char *path)
 
     json_object_foreach(json_object_get(file, "cases"), key, c)
     {
-        p2p_env env = { integer_of(file, "seed"), 1, 0, 0, 1 };
+        p2p_env env = { .seed = integer_of(file, "seed"), .node = 1, .round = 0, .slot = 0, .scale = 1 };
         char name[256], spec[256];
         const char *why = "no such input";
         double error = NAN;
@@ -439,7 +442,7 @@ run_refused(const json_t *file, const char *path)
 
     json_array_foreach(file, index, c)
     {
-        p2p_env env = { 3, 1, 2, 0, 1 };
+        p2p_env env = { .seed = 3, .node = 1, .round = 2, .slot = 0, .scale = 1 };
         size_t at = integer_of(c, "at"), len;
         const char *value = text_of(c, "value");
         char name[256];

@@ -135,7 +135,7 @@ dgc_run(const char *path, const json_t *file)
     exchange e = { .nodes = (size_t)json_integer_value(json_object_get(file, "n")),
                    .dim = json_array_size(json_array_get(json_array_get(inputs, 0), 0)),
                    .sender = (size_t)json_integer_value(json_object_get(file, "node")) };
-    const p2p_layer layer = { "x", e.dim, 1, 0, 0 };
+    const p2p_layer layer = { .name = "x", .rows = e.dim, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = grad };
     char name[256], method[256];
     p2pi_engine_config config = { .seed = (uint64_t)json_integer_value(json_object_get(file, "seed")),

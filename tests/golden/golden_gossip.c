@@ -179,10 +179,13 @@ read_layers(const gossip_case *c, p2p_layer layers[LAYERS_MAX])
     const json_t *shapes = json_object_get(c->file, "layers");
     size_t count = 0, offset = 0;
 
-    layers[0] = (p2p_layer){ names[0], c->d, 1, 0, 0 };
+    layers[0] = (p2p_layer){ .name = names[0], .rows = c->d, .cols = 1, .offset = 0, .flags = 0 };
     for (; count < json_array_size(shapes) && count < LAYERS_MAX; count++) {
-        layers[count] = (p2p_layer){ names[count], (size_t)matrix_entry(shapes, count, 0),
-                                     (size_t)matrix_entry(shapes, count, 1), offset, 0 };
+        layers[count] = (p2p_layer){ .name = names[count],
+                                     .rows = (size_t)matrix_entry(shapes, count, 0),
+                                     .cols = (size_t)matrix_entry(shapes, count, 1),
+                                     .offset = offset,
+                                     .flags = 0 };
         offset += layers[count].rows * layers[count].cols;
     }
     return count > 0 ? count : 1;

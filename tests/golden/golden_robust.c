@@ -84,7 +84,9 @@ make_forged(robust_case *c, size_t to)
 static p2p_status
 encode_forged(robust_case *c, uint32_t round, uint8_t *bytes)
 {
-    const p2p_env env = { c->swarm.seed, (uint32_t)c->attacker, round, 0, 1 };
+    const p2p_env env = {
+        .seed = c->swarm.seed, .node = (uint32_t)c->attacker, .round = round, .slot = 0, .scale = 1
+    };
     const p2p_vec forged = vector_of(c, c->forged), estimate = vector_of(c, c->estimate);
     p2p_status st;
 
@@ -108,7 +110,7 @@ say(void *user, uint32_t round, size_t from, size_t to, p2pi_message *message)
     if ((!c->tracked || c->encoded == round) && (st = make_forged(c, to)) == P2P_OK)
         st = encode_forged(c, round, bytes);
     c->encoded = round + 1;
-    *message = (p2pi_message){ bytes, c->len, 0, 0 };
+    *message = (p2pi_message){ .bytes = bytes, .len = c->len, .doublings = 0, .round = 0 };
     return st;
 }
 
@@ -157,7 +159,7 @@ static p2p_status
 make_problems(robust_case *c)
 {
     const json_t *problem = json_object_get(c->file, "problem");
-    const p2p_layer layer = { "x", c->d, 1, 0, 0 };
+    const p2p_layer layer = { .name = "x", .rows = c->d, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = {
         .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = golden_diagonal_gradient
     };

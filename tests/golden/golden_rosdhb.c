@@ -68,7 +68,7 @@ say(void *user, uint32_t round, size_t from, size_t to, p2pi_message *message)
     if (from < c->honest)
         return P2P_OK;
     st = make_forged(c);
-    *message = (p2pi_message){ c->forged, 1 + c->k * sizeof(double), 0, 0 };
+    *message = (p2pi_message){ .bytes = c->forged, .len = 1 + c->k * sizeof(double), .doublings = 0, .round = 0 };
     return st;
 }
 
@@ -88,7 +88,7 @@ static p2p_status
 make_problems(hub_case *c)
 {
     const json_t *problem = json_object_get(c->file, "problem");
-    const p2p_layer layer = { "x", c->d, 1, 0, 0 };
+    const p2p_layer layer = { .name = "x", .rows = c->d, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = {
         .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = golden_diagonal_gradient
     };

@@ -77,7 +77,11 @@ static p2p_status
 open_matrices(system_case *c)
 {
     const json_t *G = json_object_get(c->file, "G"), *first = json_array_get(G, 0);
-    const p2p_layer layer = { "W", json_array_size(first), json_array_size(json_array_get(first, 0)), 0, 0 };
+    const p2p_layer layer = { .name = "W",
+                              .rows = json_array_size(first),
+                              .cols = json_array_size(json_array_get(first, 0)),
+                              .offset = 0,
+                              .flags = 0 };
 
     c->n = json_array_size(G);
     c->d = layer.rows * layer.cols;
@@ -98,7 +102,11 @@ open_blocks(system_case *c)
     if (gradients == NULL || sscanf(gradients, "normal(%llu,", &seed) != 1)
         return p2p_fail(P2P_EPARSE, "expected gradients normal(SEED, ...)");
     for (size_t i = 0; i < count; i++)
-        layers[i] = (p2p_layer){ "block", (size_t)(ends[2 * i + 1] - ends[2 * i]), 1, (size_t)ends[2 * i], 0 };
+        layers[i] = (p2p_layer){ .name = "block",
+                                 .rows = (size_t)(ends[2 * i + 1] - ends[2 * i]),
+                                 .cols = 1,
+                                 .offset = (size_t)ends[2 * i],
+                                 .flags = 0 };
     c->n = (size_t)json_integer_value(json_object_get(c->file, "n"));
     c->d = (size_t)json_integer_value(json_object_get(c->file, "d"));
     return open_given(c, layers, count, (given){ .seed = seed });

@@ -87,7 +87,7 @@ translate(const char *golden)
     for (size_t i = 0; i < sizeof translations / sizeof *translations; i++)
         if (strcmp(golden, translations[i].golden) == 0)
             return translations[i];
-    return (translation){ golden, golden, "star", 0 };
+    return (translation){ .golden = golden, .method = golden, .topology = "star", .flags = 0 };
 }
 
 static void

@@ -164,7 +164,7 @@ forged(void *user, uint32_t round, size_t from, size_t to, p2pi_message *message
     st = p2pi_attack_apply(c->attack, &scene, (p2p_vec){ c->forged, c->d, P2P_F64 });
     c->bytes[0] = 0;
     memcpy(c->bytes + 1, c->forged, c->d * sizeof *c->forged);
-    *message = (p2pi_message){ c->bytes, 1 + c->d * sizeof *c->forged, 0, 0 };
+    *message = (p2pi_message){ .bytes = c->bytes, .len = 1 + c->d * sizeof *c->forged, .doublings = 0, .round = 0 };
     return st;
 }
 

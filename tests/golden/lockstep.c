@@ -172,7 +172,8 @@ lockstep_begin(lockstep *self, size_t i, uint32_t round)
 p2p_status
 lockstep_hand(p2pi_engine *to, size_t neighbour, uint32_t slot, const uint8_t *bytes, size_t len)
 {
-    return p2pi_engine_hear(to, neighbour, slot, (p2pi_message){ bytes, len, 0, 0 });
+    return p2pi_engine_hear(to, neighbour, slot,
+                            (p2pi_message){ .bytes = bytes, .len = len, .doublings = 0, .round = 0 });
 }
 
 static p2p_status

@@ -63,7 +63,7 @@ described() {
         three --swarm settings.yaml --allow-unmasked --output model && end_with 0 $pid0 $pid1 $pid2 &&
         is_optimal model/model.json
 }
-check "a description without nodes has the settings" described
+check "a configuration without nodes supplies the settings" described
 
 saved="site-{rank}.csv --label outcome $crawl --checkpoint saved --resume-if-any --output model"
 # resumes ROUND: from this round, and with the result of a run without interruptions.

@@ -153,8 +153,9 @@ fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 static p2p_status
 run_swarm(const p2p_node_config *config, int64_t faults)
 {
-    const p2p_sim_links links = { sizeof links, .latency = 0.01, .churn = faults, .churn_every = 0.5,
-                                  .churn_for = 0.5 };
+    const p2p_sim_links links = {
+        .size = sizeof links, .latency = 0.01, .churn = faults, .churn_every = 0.5, .churn_for = 0.5
+    };
     p2pi_sim_run *run = NULL;
     p2p_status st = p2pi_sim_run_new(&run, config, &links, problem_of, NULL);
 

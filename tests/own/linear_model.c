@@ -1,5 +1,5 @@
 /*
- * Solves one problem of scaled_problems.py as a program of a user would: it gives the gradient, and no constant.
+ * Solves one problem from scaled_problems.py as an application would, supplying the gradient but no constants.
  *
  *     linear_model f64|f32|f32-inside LOSS LAYERS SET TRANSPORT [KEY=VALUE]...
  *
@@ -146,7 +146,9 @@ make_layers(size_t count)
         const size_t from = l * given.dim / count;
 
         snprintf(names[l], sizeof names[l], "x%zu", l);
-        given.layers[l] = (p2p_layer){ names[l], (l + 1) * given.dim / count - from, 1, from, 0 };
+        given.layers[l] = (p2p_layer){
+            .name = names[l], .rows = (l + 1) * given.dim / count - from, .cols = 1, .offset = from, .flags = 0
+        };
     }
     return given.layers != NULL;
 }

@@ -1,5 +1,5 @@
 /*
- * Solves one problem of random_problems.py as a program of a user would: it gives the operator, and no constant.
+ * Solves one problem from random_problems.py as an application would, supplying the operator but no constants.
  *
  *     own_problem callback|loop GAME NODES DIM SPLIT ROWS LOSS X-UNIT F-UNIT SET [KEY=VALUE]...
  *

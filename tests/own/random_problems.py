@@ -176,24 +176,24 @@ class Problem:
 
 
 def judge(problem, ends):
-    """Returns the outcome, which begins with "!" for a defect, and its figures."""
+    """Return the outcome, which begins with "!" for a defect, and a line of details."""
     if isinstance(ends, str):
         return "! failed", ends
     if len(ends) != problem.nodes or not all(np.array_equal(ends[0], end, equal_nan=True) for end in ends):
         return "! the nodes have different results", ""
-    (rounds, outcome, measure, figure, tolerance), z = ends[0, :5], ends[0, 5:] / problem.x_unit
+    (rounds, outcome, measure, reported, tolerance), z = ends[0, :5], ends[0, 5:] / problem.x_unit
     is_game, outcome = problem.kind == "game", OUTCOMES[int(outcome)]
     residual = min(1, problem.backward_error(z)) if is_game else problem.residual(z, tolerance)
     error = np.linalg.norm(z - problem.solution) / np.linalg.norm(problem.solution)
-    figures = f"{rounds:.0f} rounds, residual {figure:.3g}, by numpy {residual:.3g}, error {error:.3g}"
-    if outcome not in OUTCOMES[2:5] or (outcome != "not converged" and not figure <= tolerance):
-        return f"! {outcome}", figures
+    details = f"{rounds:.0f} rounds, residual {reported:.3g}, by numpy {residual:.3g}, error {error:.3g}"
+    if outcome not in OUTCOMES[2:5] or (outcome != "not converged" and not reported <= tolerance):
+        return f"! {outcome}", details
     if measure != RESIDUAL:
-        return ("! falsely converged" if outcome == "converged" and error > SMALL_ERROR else outcome), figures
-    agrees = residual <= 3 * figure + 1e-9 if is_game else abs(residual - figure) <= 0.01 * figure + 1e-13
-    if not agrees or (outcome == "converged") != (figure <= tolerance):
-        return "! the residual is wrong", figures
-    return outcome + (" with a large error" if outcome == "converged" and error > LARGE_ERROR else ""), figures
+        return ("! falsely converged" if outcome == "converged" and error > SMALL_ERROR else outcome), details
+    agrees = residual <= 3 * reported + 1e-9 if is_game else abs(residual - reported) <= 0.01 * reported + 1e-13
+    if not agrees or (outcome == "converged") != (reported <= tolerance):
+        return "! the residual is wrong", details
+    return outcome + (" with a large error" if outcome == "converged" and error > LARGE_ERROR else ""), details
 
 
 def main(first=1, count=24):
@@ -204,10 +204,10 @@ def main(first=1, count=24):
         problem, driver = Problem(rng), rng.choice(["callback", "callback", "loop"])
         method = "cold-vi" if problem.kind == "game" else rng.choice(["cold", "dyna-cold", "acold"])
         settings = [f"method={method}", f"topology={rng.choice(TOPOLOGIES[2 * (problem.nodes < 3):])}"]
-        outcome, figures = judge(problem, problem.solve(driver, settings))
+        outcome, details = judge(problem, problem.solve(driver, settings))
         outcomes[outcome] += 1
         title = f"{problem.name}, set {problem.blocks[0].kind}, {problem.nodes} nodes, {driver}, {' '.join(settings)}"
-        print(f"{'not ok' if outcome[0] == '!' else 'ok'} {number} - seed {seed}, {outcome}: {title}; {figures}")
+        print(f"{'not ok' if outcome[0] == '!' else 'ok'} {number} - seed {seed}, {outcome}: {title}; {details}")
         sys.stdout.flush()
     solved = sum(n for outcome, n in outcomes.items() if outcome.startswith(("converged", "stationary")))
     print("#", dict(outcomes))

@@ -105,22 +105,22 @@ class Problem:
 
 
 def judge(problem, summary, x):
-    """Returns the outcome, which begins with "!" for a defect, and its figures."""
+    """Return the outcome, which begins with "!" for a defect, and a line of details."""
     if x is None and summary.get("end") == "stopped" and problem.faults >= problem.nodes:
         return "without a node", "all nodes were down at once"
     if x is None:
         return "! failed", summary.get("error")
     gap, verdict = problem.gap(x.ravel()), summary["verdict"]
-    figures = f"{summary['rounds']} rounds, {verdict['measure']} {verdict['figure']}, f - f* by numpy {gap:.3g}"
+    details = f"{summary['rounds']} rounds, {verdict['measure']} {verdict['figure']}, f - f* by numpy {gap:.3g}"
     noise = 1e-17 * (abs(float(problem.value(problem.optimum))) + problem.first_gap)
     if not gap <= problem.first_gap + noise:
-        return "! diverged", figures
+        return "! diverged", details
     if not summary["reached"]:
-        return "not converged", figures
+        return "not converged", details
     if verdict["figure"] is None:
-        return "! converged without a figure", figures
+        return "! converged without an optimality measure", details
     limit = verdict["figure"] if verdict["measure"] == "bound" else 1e-4 * problem.first_gap
-    return "converged" if gap <= limit + noise and verdict["figure"] <= verdict["tolerance"] else "! wrong", figures
+    return "converged" if gap <= limit + noise and verdict["figure"] <= verdict["tolerance"] else "! wrong", details
 
 
 def losses(problem, seed, ours, rival):
@@ -143,14 +143,14 @@ def main(first=None, count="16", rival=None):
     for number, seed in enumerate(seeds, 1):
         problem = Problem(np.random.default_rng(seed))
         summary, x = problem.solve("tree-lbfgs", seed)
-        outcome, figures = judge(problem, summary, x)
+        outcome, details = judge(problem, summary, x)
         if seed in LATE_OUTAGES and not (outcome == "converged" and has_all_sites()):
             outcome = f"! {outcome} without all sites"
         lost = losses(problem, seed, summary, rival) if rival else []
         outcomes.update([outcome, *(f"loses in {name}" for name in lost)])
-        figures += f"; loses to {rival} in {' and '.join(lost)}" if lost else ""
+        details += f"; loses to {rival} in {' and '.join(lost)}" if lost else ""
         result = "not ok" if outcome[0] == "!" else "ok"
-        print(f"{result} {number} - seed {seed}, {outcome}: {problem.title()}; {figures}", flush=True)
+        print(f"{result} {number} - seed {seed}, {outcome}: {problem.title()}; {details}", flush=True)
     print("#", dict(outcomes))
     return outcomes["converged"] < 0.9 * count
 

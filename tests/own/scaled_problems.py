@@ -1,4 +1,4 @@
-"""scaled_problems.py [FIRST COUNT [KEY=VALUE]...]: badly scaled regressions of a program, one for each seed. It prints TAP.
+"""scaled_problems.py [FIRST COUNT [KEY=VALUE]...]: badly scaled user-defined regressions, one per seed. Prints TAP.
 
 Each column and the objective have their own unit, from 1e-6 to 1e6. The columns are correlated, the shards are unequal and
 may be sorted, and each fifth run has faults. Each seventh problem has from 129 to 2,000 sparse columns. From seed
@@ -21,10 +21,10 @@ TOPOLOGIES = ["complete", "path", "ring", "ring", "star", "exponential"]
 SAMPLE = [
     *range(8, 43),
     91,  # the noise at a node with few rows looks large
-    105,  # the start nearly overflows, which made the scales far too small
+    105,  # the initial point nearly overflows, which made the scales far too small
     1232,  # the first check must find the floats, although its probes are too short
     1365,  # faults hit both nodes at once
-    1481,  # the gradient at the start is above 1e150
+    1481,  # the initial gradient is above 1e150
     1394,  # the scales of a matrix are far too small for a while
 ]
 FIRST_WIDE_SEED = 10000
@@ -60,7 +60,7 @@ def add_frequent_columns(rng, a):
 
 
 class Problem:
-    """A linear term plants the solution z. The program sees x = z / unit, and the objective times `value`."""
+    """A linear term plants the solution z. The application sees x = z / unit, and the objective times `value`."""
 
     def __init__(self, rng, seed):
         is_wide = seed >= FIRST_WIDE_SEED
@@ -156,11 +156,10 @@ def judge(problem, run):
         message = run.stderr.decode().strip()
         return Result("overflowed" if "is not finite" in message else "! failed", text=message)
     outcome = ends[0][0]
-    rounds, sent, gradients, _, figure, *x = map(float, ends[0][1:])
+    rounds, sent, gradients, _, measure, *x = map(float, ends[0][1:])
     error = problem.error(np.array(x), outcome == "converged")
-    text = (
-        f"{rounds:.0f} rounds, {gradients:.0f} gradients, {sent / 1e3:.0f} kB, figure {figure:.2g}, error {error:.2g}"
-    )
+    text = f"{rounds:.0f} rounds, {gradients:.0f} gradients, {sent / 1e3:.0f} kB, "
+    text += f"measure {measure:.2g}, error {error:.2g}"
     if int(ends[-1][4]) > 0:
         outcome = "! a point outside the bounds"
     elif outcome in ("converged", "stationary") and any(end[0] == outcome and end[5:] != ends[0][5:] for end in ends):

@@ -1,4 +1,4 @@
-"""shifted_problems.py [FIRST COUNT]: random games and constrained programs, each near 0 and far from it. It prints TAP.
+"""shifted_problems.py [FIRST COUNT]: random VIs and constrained problems, near 0 and far from it. Prints TAP.
 
 Each problem has one planted solution. The second run shifts it by 1e6 or 1e9, with its start or without. That run may end
 without a solution. But if it is a success, its error must be about that of the first run, plus 1e-11 of the shift. Both runs

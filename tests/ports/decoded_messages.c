@@ -50,7 +50,7 @@ pass_messages(const char *spec, p2p_dtype type, int encodes)
     require(p2p_compressor_new(&c, spec, &(p2p_shape){ DIM, type, NODES }) == P2P_OK, spec);
     require((message = malloc(cap = p2p_compressor_bound(c))) != NULL, spec);
     for (uint32_t round = 0; round < ROUNDS; round++) {
-        const p2p_env env = { 7, 2, round, 1, 16 };
+        const p2p_env env = { .seed = 7, .node = 2, .round = round, .slot = 1, .scale = 16 };
 
         if (encodes) {
             fill(x, round);

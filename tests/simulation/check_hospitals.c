@@ -70,7 +70,13 @@ END_TEST
 /* The slow site lags by more than round-timeout. */
 START_TEST(a_robust_swarm_waits_for_a_site_with_a_tenth_of_the_speed)
 {
-    static const recipe robust = { 6, "dgd", "identity", "complete", "sign-flip", keep, .speedup = 10 };
+    static const recipe robust = { .seed = 6,
+                                   .method = "dgd",
+                                   .compressor = "identity",
+                                   .topology = "complete",
+                                   .attack = "sign-flip",
+                                   .on_log = keep,
+                                   .speedup = 10 };
 
     run(&robust, &scenarios[0].fault, 1);
     for (size_t site = 1; site < SITES - 1; site++)
@@ -81,9 +87,16 @@ END_TEST
 /* The restarted site has forgotten that site 7 is quarantined. */
 START_TEST(a_byzantine_site_cannot_hold_back_a_restarted_one)
 {
-    static const recipe robust = { 7, "gd", "identity", "complete", "replay", keep, .speedup = 1 };
+    static const recipe robust = { .seed = 7,
+                                   .method = "gd",
+                                   .compressor = "identity",
+                                   .topology = "complete",
+                                   .attack = "replay",
+                                   .on_log = keep,
+                                   .speedup = 1 };
 
-    run(&robust, &(fault){ FAULT_CRASH, 1 << 3, 105 * MINUTE + _i * 2 * MINUTE, .seconds = 90 }, 1);
+    run(&robust,
+        &(fault){ .kind = FAULT_CRASH, .sites = 1 << 3, .at = 105 * MINUTE + _i * 2 * MINUTE, .seconds = 90 }, 1);
     ck_assert_msg(!strstr(logs[0], "node 3 is quarantined"), "%.2000s", logs[0]);
 }
 END_TEST
@@ -91,7 +104,13 @@ END_TEST
 /* Each site has one neighbour in the other half of the cube. The slow half lags, and can confirm no skip. */
 START_TEST(a_sparse_robust_swarm_merges_after_a_partition)
 {
-    static const recipe cube = { 8, "dgd", "identity", "hypercube", "sign-flip", keep, .speedup = 1 };
+    static const recipe cube = { .seed = 8,
+                                 .method = "dgd",
+                                 .compressor = "identity",
+                                 .topology = "hypercube",
+                                 .attack = "sign-flip",
+                                 .on_log = keep,
+                                 .speedup = 1 };
     static const fault faults[] = { { FAULT_PARTITION, 0xf0, HOUR, .seconds = 6 * HOUR },
                                     { FAULT_SLOW_SITE, 1, HOUR, .seconds = 6 * HOUR } };
 
@@ -108,9 +127,15 @@ END_TEST
 /* The sites 1, 2 and 4 are the neighbours of site 0. None of them gets a confirmation that the other two edges are down. */
 START_TEST(the_neighbours_name_a_missing_site_of_a_sparse_robust_swarm)
 {
-    static const recipe cube = { 8, "dgd", "identity", "hypercube", "sign-flip", keep, .speedup = 1 };
+    static const recipe cube = { .seed = 8,
+                                 .method = "dgd",
+                                 .compressor = "identity",
+                                 .topology = "hypercube",
+                                 .attack = "sign-flip",
+                                 .on_log = keep,
+                                 .speedup = 1 };
 
-    run(&cube, &(fault){ FAULT_CRASH, 1, HOUR, .seconds = HOUR }, 1);
+    run(&cube, &(fault){ .kind = FAULT_CRASH, .sites = 1, .at = HOUR, .seconds = HOUR }, 1);
     for (size_t site = 1; site <= 4; site *= 2) {
         ck_assert_uint_eq(total.absent[site] & 1, 1);
         ck_logged(site, "; failed: 0");
@@ -122,9 +147,15 @@ END_TEST
 /* Site 0 takes all other sites for failed while it is cut off. */
 START_TEST(a_site_that_was_cut_off_names_no_other_site_as_missing)
 {
-    static const recipe cube = { 8, "dgd", "identity", "hypercube", "sign-flip", keep, .speedup = 1 };
+    static const recipe cube = { .seed = 8,
+                                 .method = "dgd",
+                                 .compressor = "identity",
+                                 .topology = "hypercube",
+                                 .attack = "sign-flip",
+                                 .on_log = keep,
+                                 .speedup = 1 };
 
-    run(&cube, &(fault){ FAULT_PARTITION, 1, HOUR, .seconds = HOUR }, 1);
+    run(&cube, &(fault){ .kind = FAULT_PARTITION, .sites = 1, .at = HOUR, .seconds = HOUR }, 1);
     ck_logged(3, "node 0 was missing");
     for (size_t site = 1; site < SITES - 1; site++)
         for (const char *at = logs[site]; (at = strstr(at, " was missing")) != NULL; at++)
@@ -135,7 +166,13 @@ END_TEST
 /* Site 6 needs both of its honest neighbours to confirm their round, but site 2 returns later. */
 START_TEST(a_site_that_cannot_rejoin_yet_is_not_quarantined)
 {
-    static const recipe cube = { 9, "dgd", "identity", "hypercube", "garbage-bytes", keep, .speedup = 1 };
+    static const recipe cube = { .seed = 9,
+                                 .method = "dgd",
+                                 .compressor = "identity",
+                                 .topology = "hypercube",
+                                 .attack = "garbage-bytes",
+                                 .on_log = keep,
+                                 .speedup = 1 };
     static const fault faults[] = { { FAULT_CRASH, 1 << 6, HOUR, .seconds = 2 * HOUR },
                                     { FAULT_CRASH, 1 << 2, 2 * HOUR, .seconds = 5 * HOUR } };
 
@@ -150,7 +187,9 @@ START_TEST(a_link_that_fails_again_and_again_is_quarantined_once)
     fault faults[20];
 
     for (size_t i = 0; i < 20; i++)
-        faults[i] = (fault){ FAULT_PARTITION, 1, HOUR + (double)i * 7 * MINUTE, .seconds = 4 * MINUTE };
+        faults[i] = (fault){
+            .kind = FAULT_PARTITION, .sites = 1, .at = HOUR + (double)i * 7 * MINUTE, .seconds = 4 * MINUTE
+        };
     run(&swarms[0], faults, 20);
     ck_logged(1, line);
     ck_assert_ptr_null(strstr(strstr(logs[1], line) + 1, line));
@@ -159,7 +198,13 @@ END_TEST
 
 START_TEST(roots_do_not_diverge_while_single_edges_are_down)
 {
-    static const recipe canita = { 5, "canita", "identity", "complete", NULL, keep, .speedup = 10 };
+    static const recipe canita = { .seed = 5,
+                                   .method = "canita",
+                                   .compressor = "identity",
+                                   .topology = "complete",
+                                   .attack = NULL,
+                                   .on_log = keep,
+                                   .speedup = 10 };
     static const fault cuts[] = { { FAULT_CUT, 0x0f, HOUR, .seconds = 4 * HOUR },
                                   { FAULT_CUT, 0x70, HOUR, .seconds = 4 * HOUR } };
 
@@ -172,7 +217,7 @@ START_TEST(a_duplicate_of_a_state_is_ignored)
     fault faults[5] = { { FAULT_DUPLICATE, 0xfe, 0, .seconds = 2 * HOUR } };
 
     for (size_t i = 1; i < 5; i++)
-        faults[i] = (fault){ FAULT_CRASH, 1, (double)i * 20 * MINUTE, .seconds = MINUTE };
+        faults[i] = (fault){ .kind = FAULT_CRASH, .sites = 1, .at = (double)i * 20 * MINUTE, .seconds = MINUTE };
     run(&swarms[2], faults, 5);
     for (size_t site = 0; site < SITES; site++)
         ck_assert_msg(!strstr(logs[site], "bad message") && !strstr(logs[site], "were lost"), "%.2000s", logs[site]);

@@ -103,7 +103,7 @@ start(trial *t, size_t rank)
                                      .on_log = on_log,
                                      .user = t };
 
-    t->of[rank] = (site_view){ cluster_now(&t->cluster), NAN, NAN, "" };
+    t->of[rank] = (site_view){ .started = cluster_now(&t->cluster), .result_at = NAN, .ended_at = NAN, .log = "" };
     ck_ok(p2p_simulator_node(t->cluster.simulator, &t->cluster.node[rank], &config));
     p2pi_sim_set_fate(t->cluster.node[rank]->driver.simulated.network, fate, t);
 }
@@ -233,7 +233,7 @@ START_TEST(each_site_has_the_model_or_says_what_to_do)
 }
 END_TEST
 
-/* ---- the start */
+/* ---- start-up */
 
 /* Site 1 learns the cause from the centre, although it starts later. */
 START_TEST(all_sites_learn_of_an_interrupted_start)

@@ -712,7 +712,7 @@ START_TEST(a_long_sum_has_pieces_and_different_sums_end_the_attempt)
 }
 END_TEST
 
-/* ---- descriptions */
+/* ---- configurations */
 
 START_TEST(a_study_refuses_the_keys_of_other_runs)
 {

@@ -459,7 +459,7 @@ START_TEST(the_service_recovers_from_a_huge_cell)
         sites.sites[culprit].table.a[3][0] = 0.5;
         restart(1u << culprit);
     }
-    ck_ok(service_reach_optimum(&sites, _i < 12 ? SOON : 4 * SOON)); /* the figure may first fall from 1e294 */
+    ck_ok(service_reach_optimum(&sites, _i < 12 ? SOON : 4 * SOON)); /* the optimality measure may start at 1e294 */
 }
 END_TEST
 
@@ -481,7 +481,9 @@ forge_edges(size_t sender)
     uint8_t bytes[P2PI_CONTROL_MAX];
 
     for (uint32_t low = 0; low < 2; low++)
-        forge(sender, P2PI_LINK_STATE, bytes, p2pi_edge_write(bytes, &(p2pi_edge){ low, 2, UINT32_MAX, 0, 0 }));
+        forge(
+            sender, P2PI_LINK_STATE, bytes,
+            p2pi_edge_write(bytes, &(p2pi_edge){ .low = low, .high = 2, .version = UINT32_MAX, .up = 0, .left = 0 }));
 }
 
 /* Node 1 gets the most rows, and the last revision. */
@@ -713,7 +715,7 @@ START_TEST(a_site_of_another_founding_is_quarantined)
 }
 END_TEST
 
-/* Node 3 is new to node 0. It has been in reach, and then reports that its edges are still down. */
+/* Node 3 is new to node 0. It is reachable at first, but then reports that its edges are still down. */
 START_TEST(a_new_member_with_edges_that_are_down_has_not_failed)
 {
     found(3, with_seats);

@@ -6,11 +6,11 @@
 #include <stdio.h>
 
 enum { NODES_MAX = 20, CUTS_MAX = 3, LARGE = 140, SECONDS_MAX = 3000 };
-/* A method without epochs starts again with each crash, so its faults end after these seconds. */
+/* A method without restart cycles starts afresh after every crash, so its faults stop after this many seconds. */
 enum { SECONDS_OF_FAULTS = 60 };
 typedef enum { MEASURED, DECLARED, GAME } problem_kind; /* the first two say where L and mu come from */
 
-/* The limit on f - f* if the problem declares mu. The other figures are relative, and imply it with a wide margin. */
+/* The limit on f - f* if mu is declared. The other stopping criteria are relative, and imply it by a wide margin. */
 static const double tolerance = 1e-10;
 
 typedef struct churn_run churn_run;
@@ -249,10 +249,10 @@ describe(churn_run *self, p2p_swarm *swarm, uint64_t seed)
     for (size_t rank = 0; rank < self->nodes; rank++)
         P2P_TRY(p2p_swarm_add(swarm, NULL, NULL));
     if (self->verbose)
-        printf(
-            "# kind %d, %zu entries, patience %d, crash every %g s, churn %d, %zu cuts, slow %g, loss %g, root %d\n",
-            self->kind, self->dim, skips_stragglers, self->crash_every, (int)self->links.churn, self->cut_count,
-            self->links.slow, self->links.node_loss, (int)self->links.sick_root);
+        printf("# kind %d, %zu entries, straggler timeout %d, crash every %g s, churn %d, %zu cuts, slow %g, loss "
+               "%g, root %d\n",
+               self->kind, self->dim, skips_stragglers, self->crash_every, (int)self->links.churn, self->cut_count,
+               self->links.slow, self->links.node_loss, (int)self->links.sick_root);
     return P2P_OK;
 }
 
@@ -267,7 +267,7 @@ churn_study(uint64_t seed, int verbose)
     self.nodes = (size_t)between(&self.random, 6, NODES_MAX);
     self.kind = PICK(&self.random, kinds);
     self.dim = self.kind == MEASURED && below(&self.random, 1) < 0.2 ? LARGE : 8;
-    self.layer = (p2p_layer){ "x", self.dim, 1, 0, 0 };
+    self.layer = (p2p_layer){ .name = "x", .rows = self.dim, .cols = 1, .offset = 0, .flags = 0 };
     config.on_log = verbose ? on_log : NULL;
     draw_faults(&self);
     P2P_TRY(p2p_swarm_new(&config.swarm));

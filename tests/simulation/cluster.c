@@ -55,7 +55,7 @@ cluster_wake(cluster *self, size_t site, double time)
 }
 
 p2p_status
-cluster_run_for(cluster *self, cluster_program *program, void *user, double seconds)
+cluster_run_for(cluster *self, cluster_app *app, void *user, double seconds)
 {
     const double until = cluster_wake(self, 0, cluster_now(self) + seconds);
     size_t site;
@@ -65,21 +65,21 @@ cluster_run_for(cluster *self, cluster_program *program, void *user, double seco
 
         if (st != P2P_OK) /* the clock stands still while no site runs */
             return st == P2P_ETIMEDOUT ? P2P_OK : st;
-        if (program != NULL)
-            P2P_TRY(program(user, site));
+        if (app != NULL)
+            P2P_TRY(app(user, site));
     }
     return P2P_OK;
 }
 
 p2p_status
-cluster_run(cluster *self, cluster_program *program, void *user, double seconds)
+cluster_run(cluster *self, cluster_app *app, void *user, double seconds)
 {
     const double deadline = cluster_now(self) + seconds;
     p2p_status st = P2P_OK;
     size_t site;
 
     while (st == P2P_OK && cluster_now(self) < deadline && p2p_simulator_step(self->simulator, &site) == P2P_OK)
-        st = program(user, site);
+        st = app(user, site);
     for (site = 0; st == P2P_OK && site < self->count; site++)
         if (self->node[site] != NULL)
             st = p2p_fail(P2P_ETIMEDOUT, "site %zu has not ended after %g s", site, seconds);

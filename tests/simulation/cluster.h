@@ -1,9 +1,9 @@
 /*
- * A few sites whose programs start and end their own nodes, on the virtual clock. The studies use only the interface of
- * programs, and judge only the results.
+ * A few sites whose applications start and stop their nodes, on the virtual clock. The studies use only the API
+ * that is available to applications, and judge only the results.
  *
  *     table_study.c     sites with CSV files, as under p2popt node: signals, crashes, edited files and second runs
- *     program_study.c   programs with their own loops, which train several models in turn, leave early and crash
+ *     app_study.c       application-driven loops that train several models in turn, leave early and crash
  *     fleet_study.c     one site is late, absent, or has a gradient that is not finite
  *     masked_study.c    a study with masks over a faulty network, with sites that fail and return
  *     seat_study.c      a service whose sites join, are removed, restart, change their tables and are partitioned
@@ -22,24 +22,24 @@ typedef struct {
     int verbose;
 } cluster;
 
-/** The program of a site does all work that is due. A failure ends the study. */
-typedef p2p_status cluster_program(void *user, size_t site);
+/** A site's application, which does all the work that is due. A failure ends the study. */
+typedef p2p_status cluster_app(void *user, size_t site);
 
 /** Close the cluster also after a failure. */
 p2p_status cluster_open(cluster *self, size_t count, int verbose);
 void cluster_close(cluster *self);
 
-/** Make a description for `count` sites. keys has names and values in turn, and ends with NULL. */
+/** Create a configuration for `count` sites. keys alternates setting names and values, and ends with NULL. */
 p2p_status cluster_describe(p2p_swarm **out, size_t count, const char *const *keys);
 
 /** Seconds since the cluster was opened. */
 double cluster_now(const cluster *self);
-/** Call the program of a site at this time, and return the time. INFINITY: never. */
+/** Schedule a call to the site's application at this time (INFINITY for never), and return the time. */
 double cluster_wake(cluster *self, size_t site, double time);
-/** Let this time pass. The nodes may still run afterwards. program may be NULL. */
-p2p_status cluster_run_for(cluster *self, cluster_program *program, void *user, double seconds);
-/** Run the programs until no event is left. It fails if nodes are still running after `seconds`. */
-p2p_status cluster_run(cluster *self, cluster_program *program, void *user, double seconds);
+/** Let this time pass. The nodes may still run afterwards. app may be NULL. */
+p2p_status cluster_run_for(cluster *self, cluster_app *app, void *user, double seconds);
+/** Run the applications until no event is left. Fails if nodes are still running after `seconds`. */
+p2p_status cluster_run(cluster *self, cluster_app *app, void *user, double seconds);
 
 /** Destroy the node of a site, and end its process. The next node does not know the earlier runs. */
 void cluster_exit(cluster *self, size_t site);
@@ -52,7 +52,7 @@ p2p_log_fn cluster_on_log;
 
 /** Each study is a function of its seed. A failure has a message. */
 p2p_status table_study(uint64_t seed, int verbose);
-p2p_status program_study(uint64_t seed, int verbose);
+p2p_status app_study(uint64_t seed, int verbose);
 p2p_status fleet_study(uint64_t seed, int verbose);
 p2p_status masked_study(uint64_t seed, int verbose);
 p2p_status seat_study(uint64_t seed, int verbose);

@@ -112,7 +112,10 @@ draw_sensors(study *self, p2p_random *random)
     for (size_t i = 0; i < SENSORS; i++) {
         sensor *s = &self->sensors[i];
 
-        *s = (sensor){ self->trouble == KEEPS_WAITING ? 3 : below(random, 20), between(random, 0.01, 1), -1, NULL };
+        *s = (sensor){ .target = self->trouble == KEEPS_WAITING ? 3 : below(random, 20),
+                       .start_at = between(random, 0.01, 1),
+                       .bad_gradient = -1,
+                       .problem = NULL };
         if (i == self->troubled && self->trouble == BAD_GRADIENT)
             s->bad_gradient = 5 + (long)below(random, 100);
         else if (i == self->troubled && self->trouble == NEVER_STARTS)

@@ -54,7 +54,9 @@ are_opposite(size_t dim, const double *a, const double *b)
     return 1;
 }
 
-/* An edge rests while its ends have different epochs, and each end learns a new epoch with the next message. */
+/*
+ * An edge is idle while its ends are in different restart cycles. Each learns of a new cycle from the next message.
+ */
 static int
 knows_cycle(edge_end a, edge_end b)
 {
@@ -245,7 +247,7 @@ invariants_describe(const world *w)
 
         if (m == NULL)
             continue;
-        p2pi_node_log(&m->node, 3, "at the end: phase %d, round %u, activity %d, %zu in reach", (int)m->node.phase,
+        p2pi_node_log(&m->node, 3, "at the end: phase %d, round %u, activity %d, %zu reachable", (int)m->node.phase,
                       m->node.round, (int)m->run.activity, m->node.graph.reached);
         for (size_t i = 0; i < m->node.near.degree; i++) {
             const p2pi_node_edge *e = &m->node.edges[i];

@@ -325,7 +325,9 @@ link_study(uint64_t seed, int verbose)
 
     do {
         self = (study){ .random = self.random,
-                        .recipe = { seed, .compressor = "auto", .on_log = verbose ? world_print_log : NULL,
+                        .recipe = { .seed = seed,
+                                    .compressor = "auto",
+                                    .on_log = verbose ? world_print_log : NULL,
                                     .speedup = SPEEDUP } };
         draw_method(&self, given);
         self.recipe.hides = world_hiding(self.recipe.seed, self.recipe.method);

@@ -34,7 +34,7 @@ check_study_cuts_CFLAGS = $(unit_cflags)
 check_study_cuts_LDADD = $(unit_ldadd)
 simulation_SOURCES = %D%/simulate.c $(world_sources) $(study_sources) \
 	%D%/churn_study.c %D%/churn_study.h %D%/fleet_study.c %D%/sgd_study.c %D%/sgd_study.h %D%/link_study.c %D%/link_study.h \
-	%D%/model_check.c %D%/model_check.h %D%/program_study.c \
+	%D%/model_check.c %D%/model_check.h %D%/app_study.c \
 	%D%/masked_study.c %D%/seat_study.c %D%/service_sites.c %D%/service_sites.h %D%/table_study.c \
 	apps/p2popt/operate/node_model.c apps/p2popt/run/failed_sites.c apps/p2popt/run/model_output.c \
 	apps/p2popt/run/game_output.c apps/p2popt/common/option_names.c apps/p2popt/run/coefficient_table.c \

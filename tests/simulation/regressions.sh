@@ -11,7 +11,7 @@ while read -r part seed subject; do
     }
     echo "ok $count - $part $seed: $subject"
 done <<END
-programs 700330 a node that rejoins asks the next neighbour for the model if the first one leaves
+apps 700330 a node that rejoins asks the next neighbour for the model if the first one leaves
 links 7000489:cafe a slow edge stays down after one of its ends has returned
 links 8000223:3pcv1 the same, and the other end is quarantined
 links 8000312:dasha the same, after another edge has failed
@@ -34,7 +34,7 @@ masks 83 the same, after a kill
 masks 962644 the same, and the live session sends only short headers
 links 963883 a link of proximal-newton fails in the last rounds, and its ends lack the last sums
 links 623596 an edge of a ring flaps until the end, and no site is out of reach
-links 1568101967 dyna-cold gets a metric while links fail
+links 1568101967 dyna-cold builds a preconditioner while links fail
 tables 7100754 a site returns with other rows while the others stay after their end
 END
 echo "1..$count"

@@ -26,7 +26,7 @@ check_rest(service *self)
                     first->round - round, p2p_verdict_text(&first->verdict).s);
 }
 
-/* Only repeated faults can keep the figures from falling. */
+/* Only repeated faults can keep the optimality measure from decreasing. */
 static p2p_status
 check_calm_change(service *self)
 {

@@ -37,7 +37,7 @@ struct service {
     cluster cluster;
     p2pi_sim *network;
     p2p_random random;
-    const char *const *keys; /* more names and values of the description, in turn */
+    const char *const *keys; /* additional settings, as alternating names and values */
     size_t founders;
     bool allows_missing;
     bool skips_solver; /* a site reads more than TABLES_KEPT tables during a check */
@@ -46,7 +46,7 @@ struct service {
     size_t unwanted;  /* a seat that node 0 empties in its next on_check; 0: none */
     bool has_stalled; /* according to a verdict */
     p2p_identity admitter;
-    p2p_swarm *signer; /* the description with all cards */
+    p2p_swarm *signer; /* the configuration with all peer records */
     char folder[FOLDER_MAX];
     char failure[400];
     service_site sites[SEATS];

@@ -1,4 +1,4 @@
-/* The problem is that of a program, so the nodes have no scores that could turn a bad result into a bad status. */
+/* The problem is user-defined, so the nodes have no scores that could turn a bad result into a failure status. */
 #include "sgd_study.h"
 
 #include "core/base/fail.h"
@@ -32,7 +32,7 @@ typedef struct {
 
 /* ---- the problem: a sum of tanh units fits sin(2 t) */
 
-/* The weights are x plus fixed offsets, so the start 0 has no symmetry. Returns the loss, and sets the gradient. */
+/* Returns the loss and sets the gradient. The weights are x plus fixed offsets, which break the symmetry at x = 0. */
 static double
 loss_at(const double *x, double t, double *g)
 {
@@ -151,7 +151,7 @@ describe(study *self, p2p_random *random, const char *rounds)
     for (size_t i = 0; i < self->count; i++)
         P2P_TRY(p2p_swarm_add(self->swarm, NULL, NULL));
     if (self->verbose)
-        printf("# %s on a %s of %zu, patience %s\n", method, graph, self->count, straggler_timeout);
+        printf("# %s on a %s of %zu, straggler-timeout %s\n", method, graph, self->count, straggler_timeout);
     return P2P_OK;
 }
 
@@ -165,7 +165,9 @@ draw_sites(study *self, p2p_random *random, uint64_t seed)
         const double width = is_sorted ? 4 / (double)self->count : 4;
         const double low = is_sorted ? (double)i * width - 2 : -2;
 
-        self->sites[i] = (site){ p2p_random_open(seed, (uint32_t)i, 1, P2P_STREAM_CHANNEL), .low = low, low + width };
+        self->sites[i] = (site){ .random = p2p_random_open(seed, (uint32_t)i, 1, P2P_STREAM_CHANNEL),
+                                 .low = low,
+                                 .high = low + width };
     }
 }
 

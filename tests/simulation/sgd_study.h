@@ -1,6 +1,6 @@
 /*
  * Sites train a small network with noisy gradients, under random faults. A result with the status 0 must be better than
- * the start on the data of all sites, and all nodes with this status must have the same model.
+ * the initial point on the pooled data, and all nodes with this status must have the same model.
  */
 #ifndef SGD_STUDY_H
 #define SGD_STUDY_H

@@ -6,7 +6,7 @@
  *     SEED      first seed. Default: a new one
  *     EPISODES  number of episodes. A single episode prints its log. Default: no limit
  *     DURATION  seconds after which no further episode begins. Default: 120, or no limit with EPISODES
- *     PART      runs only this part of an episode: faults, links, churn, tables, programs, fleet, masks, seats or sgd
+ *     PART      runs only this part of an episode: faults, links, churn, tables, apps, fleet, masks, seats or sgd
  *     METHOD    replaces the drawn method, as "METHOD COMPRESSOR TOPOLOGY"
  *     LISTED    replaces the method that the part links draws from the list of all methods
  *     SPEEDUP   rounds per minute. 60 tries more seeds in the same time, and fewer years. Default: 60, and 1 for
@@ -120,10 +120,15 @@ draw_recipe(p2p_random *random, uint64_t seed)
     if (kind >= 0.85 && strcmp(c.method, "gd") != 0 && seed % 3 == 0)
         graph = "hypercube";
     if (sscanf(setting("METHOD", ""), "%127s %127s %127s", given[0], given[1], given[2]) == 3)
-        return (recipe){ seed, given[0], given[1], given[2], .speedup = speedup };
-    return (recipe){
-        seed, c.method, c.compressor, graph, kind < 0.85 ? NULL : PICK(random, attacks), .speedup = speedup
-    };
+        return (recipe){
+            .seed = seed, .method = given[0], .compressor = given[1], .topology = given[2], .speedup = speedup
+        };
+    return (recipe){ .seed = seed,
+                     .method = c.method,
+                     .compressor = c.compressor,
+                     .topology = graph,
+                     .attack = kind < 0.85 ? NULL : PICK(random, attacks),
+                     .speedup = speedup };
 }
 
 /* A fault lasts from 10 seconds to 3 hours. One site never crashes alone, because the clock needs a running site. */
@@ -200,10 +205,9 @@ passes(uint64_t seed, int verbose, tally *total)
 {
     return (!is_chosen("faults") || survives_faults(seed, verbose, total)) &&
            passes_study("links", link_study, seed, verbose) && passes_study("tables", table_study, seed, verbose) &&
-           passes_study("programs", program_study, seed, verbose) &&
-           passes_study("fleet", fleet_study, seed, verbose) && passes_study("masks", masked_study, seed, verbose) &&
-           passes_study("seats", seat_study, seed, verbose) && passes_study("sgd", sgd_study, seed, verbose) &&
-           passes_study("churn", churn_study, seed, verbose);
+           passes_study("apps", app_study, seed, verbose) && passes_study("fleet", fleet_study, seed, verbose) &&
+           passes_study("masks", masked_study, seed, verbose) && passes_study("seats", seat_study, seed, verbose) &&
+           passes_study("sgd", sgd_study, seed, verbose) && passes_study("churn", churn_study, seed, verbose);
 }
 
 /* Years are counted in rounds of one minute, so time in which the sites only wait adds nothing. */
@@ -228,11 +232,11 @@ main(void)
     tally total = { 0 };
     int failures = 0;
 
-    if (!is_chosen("faults") && !is_chosen("links") && !is_chosen("tables") && !is_chosen("programs") &&
+    if (!is_chosen("faults") && !is_chosen("links") && !is_chosen("tables") && !is_chosen("apps") &&
         !is_chosen("fleet") && !is_chosen("masks") && !is_chosen("seats") && !is_chosen("sgd") &&
         !is_chosen("churn")) {
         fprintf(stderr,
-                "simulate: PART=%s: expected faults, links, churn, tables, programs, fleet, masks, seats or sgd\n",
+                "simulate: PART=%s: expected faults, links, churn, tables, apps, fleet, masks, seats or sgd\n",
                 getenv("PART"));
         return 2;
     }

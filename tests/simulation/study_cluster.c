@@ -137,7 +137,9 @@ pass_fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *d
 p2p_status
 study_cluster_start(study_cluster *self, size_t rank)
 {
-    static const p2p_table_config table = { sizeof table, "rows=1", .allow_unmasked = 1, .accept_findings = 1 };
+    static const p2p_table_config table = {
+        .size = sizeof table, .limits = "rows=1", .allow_unmasked = 1, .accept_findings = 1
+    };
     study_site *s = &self->of[rank];
     const p2p_node_config config = {
         .size = sizeof config, .swarm = s->swarm, .rank = rank, .on_log = on_log, .user = self, .table = &table

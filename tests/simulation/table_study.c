@@ -169,9 +169,12 @@ static p2p_status
 check_model(const study *self, const site *s)
 {
     p2p_node *node = self->cluster.node[s->rank];
-    node_outcome outcome = {
-        node, s->swarm, &s->last, &s->failed, p2p_node_end(node) == P2P_END_TOLERANCE, .estimate = { NAN, 0 }
-    };
+    node_outcome outcome = { .node = node,
+                             .swarm = s->swarm,
+                             .last = &s->last,
+                             .failed = &s->failed,
+                             .reached = p2p_node_end(node) == P2P_END_TOLERANCE,
+                             .estimate = { NAN, 0 } };
     const site_table *tables[CLUSTER_MAX];
     char path[PATH_BYTES];
     p2p_status st;

@@ -51,10 +51,15 @@ problem_of(void *user, size_t site, p2p_problem **out)
 {
     struct site_data *data = &((world *)user)->data[site];
     double rows[DIM][DIM] = { { 0 } }, labels[DIM];
-    const p2p_local_vt local = { sizeof local, .dim = DIM, .budgets = DIM, .equalities = DIM, .solve = solve };
+    const p2p_local_vt local = {
+        .size = sizeof local, .dim = DIM, .budgets = DIM, .equalities = DIM, .solve = solve
+    };
     const recipe *r = &((world *)user)->recipe;
-    static const p2p_layer layer = { "x", DIM, 1, 0, 0 };
-    const p2p_problem_vt hidden = { sizeof hidden, &layer, 1, .grad = gradient,
+    static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
+    const p2p_problem_vt hidden = { .size = sizeof hidden,
+                                    .layers = &layer,
+                                    .layer_count = 1,
+                                    .grad = gradient,
                                     .smoothness = r->hides == HIDES_MU ? 2 : 0 };
     p2p_status st;
 

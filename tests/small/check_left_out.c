@@ -94,7 +94,8 @@ END_TEST
 START_TEST(a_site_does_not_start_without_its_sent_log)
 {
     p2p_node_config config = { .size = sizeof config,
-                               .table = &(p2p_table_config){ sizeof(p2p_table_config), .sent_log = "sent.jsonl" } };
+                               .table = &(p2p_table_config){ .size = sizeof(p2p_table_config),
+                                                             .sent_log = "sent.jsonl" } };
     p2p_node *node;
 
     write_text("table.csv", table);
@@ -109,7 +110,7 @@ START_TEST(a_site_does_not_start_without_its_sent_log)
 }
 END_TEST
 
-START_TEST(a_description_is_not_parsed)
+START_TEST(a_configuration_is_not_parsed)
 {
     p2p_swarm *swarm;
 
@@ -135,7 +136,7 @@ main(void)
     tcase_add_test(all, only_graphs_in_xml_are_refused);
     tcase_add_test(all, models_need_json);
     tcase_add_test(all, a_site_does_not_start_without_its_sent_log);
-    tcase_add_test(all, a_description_is_not_parsed);
+    tcase_add_test(all, a_configuration_is_not_parsed);
     suite_add_tcase(suite, all);
     return run_suites(1, &suite);
 }

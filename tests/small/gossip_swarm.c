@@ -5,7 +5,7 @@
  *     gossip_swarm NODES keys >keys          the key pairs for the next form
  *     gossip_swarm NODES RANK KEY=VALUE...   one encrypted node, with its socket in the current folder
  *
- * The keys are swarm keys, and `checkpoint`: a folder in which the nodes save, and from which they resume.
+ * A key is either a swarm setting or `checkpoint`, the folder that the nodes save to and resume from.
  */
 #include <p2popt.h>
 #include <stdio.h>

@@ -97,7 +97,7 @@ common="topology=edges:0-1/1-2/2-3/3-4/4-0/0-2 problem=logistic:lambda=0.05 data
 gives_equal_results() { small 5 sim $common "$@" >small.out && full 5 sim $common "$@" >full.out && agree small.out full.out 5; }
 # The eigenvalues of the two libraries differ in their last bits. With a quantiser, this difference can grow until it is
 # as large as the compression error, and then falls with it. So acold is compared in its first rounds, and at the optimum.
-# The differences for a metric magnify rounding errors too, and parts switch the metric off.
+# The preconditioner's finite differences also magnify rounding errors; chunked messages disable it.
 while read -r settings; do
     unless "$no_full" "both libraries agree: $settings" gives_equal_results $settings
 done <<END

@@ -45,7 +45,7 @@ hidden_neighbours() {
 }
 if { make_network && hide 1; } 2>/dev/null; then
     check_as_root "nodes with the endpoint nat take part, and rejoin" behind_nat nat nat
-    check_as_root "nodes behind NAT take part although the description has addresses" behind_nat 10.9.1.2 10.9.2.2
+    check_as_root "nodes behind NAT participate despite their configured addresses" behind_nat 10.9.1.2 10.9.2.2
     check_as_root "nodes behind one NAT continue after a partition" hidden_partition
     check_as_root "the handshake and probe report neighbours that cannot connect" hidden_neighbours
 else

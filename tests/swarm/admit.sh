@@ -18,7 +18,7 @@ node() {
     pid=$!
     started="$started $pid"
 }
-# keys CERTIFICATE...: the description with the keys of these alone, in the order of the ranks; "" deletes a key.
+# keys CERTIFICATE...: the configuration with only these keys, in rank order; "" deletes a key.
 keys() {
     for certificate; do
         if [ -n "$certificate" ]; then
@@ -77,7 +77,7 @@ restarts() {
     fourth=$pid
     told 3 "^node 3: running" && told 3 "^0 live"
 }
-check "a member rejoins with the description that lacks a key" restarts
+check "a member rejoins with a configuration that lacks a key" restarts
 returns() {
     kill -KILL $third
     keys s/node-0.cert s/node-1.cert s/node-2.cert s/node-3.cert
@@ -98,7 +98,7 @@ broken() {
     "$P2POPT" admit node-1 2>admit.err
     is $? 1 status && said admit.err "swarm.yaml:1:"
 }
-check "a description with a mistake changes nothing" broken
+check "an invalid configuration changes nothing" broken
 
 has_run() { [ "$(round)" -gt "$1" ]; }
 replaced() {

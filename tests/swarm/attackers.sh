@@ -157,10 +157,10 @@ fits_raw_tables_on_a_torus() {
 }
 check "real nodes fit raw tables on a torus despite an attacker and a restart" fits_raw_tables_on_a_torus
 
-# is_silent_in_the_post: the others prove their model without that site.
+# The other nodes certify their model without the silent site.
 is_silent_in_the_post() {
     ends $silent 300 && started='' && is "$status" 0 status || { cat silent.out silent.err; return 1; }
     tr '\n' ' ' <silent.out | grep 'the relative excess loss is at most .* excludes *site *1'
 }
-check "real nodes end with a figure if an attacker is silent in the post" is_silent_in_the_post
+check "real nodes report an error bound if an attacker withholds its final statistics" is_silent_in_the_post
 plan

@@ -56,8 +56,8 @@ check "the range of dyna-cold does not grow if 1 - decay is below the precision 
 echo "# $(wc -l <reached) of $count runs have reached their tolerance"
 check "at least a quarter of the runs reach their tolerance" test "$(wc -l <reached)" -ge $((count / 4))
 
-# The check is part of a checkpoint, so the interruptions fall into its waves. Only a run without a metric, as
-# with a given step size, can go on without checks.
+# A checkpoint includes the convergence check in progress, so the interruptions are timed to hit its waves. A run
+# can continue without checks only if it has no preconditioner, for example because its step size is given.
 resumes() {
     set -- --nodes 6 --topology ring --method cold --problem quadratic:dim=129 --transport sim --quiet --tolerance 1e-9
     "$P2POPT" run "$@" --rounds 2000 --output whole --force || return 1
@@ -73,9 +73,10 @@ check "a resumed run returns the same point, and can have another tolerance" res
 
 small() { "$P2POPT" run --nodes 4 --method cold --problem quadratic --transport sim --quiet --resume-if-any "$@" 2>small.err; }
 keeps_its_kind() {
-    ! small --checkpoint metric --rounds 30 --tolerance auto && ! small --checkpoint metric --rounds 60 --tolerance 0 &&
-        said small.err "contains a preconditioner, which requires convergence checks" && small --checkpoint metric &&
+    ! small --checkpoint precond --rounds 30 --tolerance auto &&
+        ! small --checkpoint precond --rounds 60 --tolerance 0 &&
+        said small.err "contains a preconditioner, which requires convergence checks" && small --checkpoint precond &&
         small --checkpoint plain --rounds 30 --tolerance 0 && ! small --checkpoint plain && said small.err "a run without a preconditioner"
 }
-check "a small problem resumes with its metric, or without one" keeps_its_kind
+check "a small problem resumes as it was saved, with or without a preconditioner" keeps_its_kind
 plan

@@ -69,7 +69,8 @@ unchecked sim:latency=20ms,churn=6,churn-every=2,churn-for=2 matrix-game --round
 converged sim bilinear-game:set=(simplex|ball:r=0.2)
 END
 
-# Each of 60 stages passes on at most 90 %, and the last one is maximised. The figure stays near 1 for long.
+# Each of 60 stages passes on at most 90 %, and the last one is maximised. The optimality measure stays near 1 for
+# a long time.
 plateau() {
     awk 'BEGIN { n = 60; m[n - 1, 2 * n] = -1; m[n, 2 * n] = 100
         for (k = 0; k < n; k++) { m[k, n + k] = 1; m[n + k, k] = -1 }
@@ -98,7 +99,8 @@ jobs_in_unix_seconds() {
 }
 check "a game from a file has a true verdict far from 0" jobs_in_unix_seconds
 
-# The checkpoints are from before the first metric, from its passes, from an epoch, and from the waves of a check.
+# The checkpoints are taken before the first preconditioner, while it is being built, within a restart cycle, and
+# during the waves of a convergence check.
 resumes() {
     set -- --quiet --force --transport inproc --nodes 4 --topology ring --problem matrix-game --method cold-vi \
         --second-order no

@@ -2,7 +2,7 @@
 # The folder of p2popt init needs no graph file outside it, and its nodes may start in different working folders.
 . "$SRCDIR/tests/swarm_lib.sh"
 
-# node FOLDER RANK DESCRIPTION: start a node in this working folder.
+# node FOLDER RANK CONFIGURATION: start a node in this working folder.
 node() {
     (cd "$1" && exec "$P2POPT" node --swarm "$3" --key "$work/machine/node-$2.cert_secret") >"log-$2" 2>&1 &
     started="$started $!"

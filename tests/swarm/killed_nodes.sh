@@ -10,15 +10,15 @@ sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" swarm/swarm.yaml >swarm.yaml
 
 # node NAME SWARM RANK CERTIFICATE [OPTION]...: start it; $pid is its process.
 node() {
-    name=$1 description=$2 rank=$3 certificate=$4
+    name=$1 swarm_file=$2 rank=$3 certificate=$4
     shift 4
-    "$P2POPT" node --swarm "$description" --rank "$rank" --key "$certificate" "$@" \
+    "$P2POPT" node --swarm "$swarm_file" --rank "$rank" --key "$certificate" "$@" \
         >"$name.out" 2>"$name.err" &
     pid=$!
     started="$started $pid"
 }
 
-# Seven nodes wait for the eighth. A stranger takes its place: same description, but a key of its own.
+# Seven nodes wait for the eighth. An impostor takes its place, with the same configuration but a different key.
 members=
 for rank in 0 1 2 3 4 5 6; do
     node node-$rank swarm.yaml $rank swarm/node-$rank.cert_secret --output results

@@ -40,7 +40,7 @@ calm() {
         cp 1/out/study.json calm.json && records >calm.records && is "$(ls state/p2popt/pins)" "" pins &&
         said 1/out/sent.jsonl '"masked":true' '"first","to":0,"message":"data","from_rows":true' '"total","to":2,"message":"data"'
 }
-check "three nodes run the study of their description, and log what they send" calm
+check "three nodes run the configured study and log what they send" calm
 
 ask() {
     "$P2POPT" status --json --swarm swarm.yaml --key s/node-0.cert_secret \

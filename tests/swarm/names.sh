@@ -109,7 +109,7 @@ killed_site() {
         said table ", up for " && kill -KILL $pid && ends $pid 60 &&
         will_show "^2 (hof) absent" --all control && said table "swarm: 2 of 3 nodes reachable"
 }
-check "a site that is absent is not in reach, also during its grace" killed_site
+check "an absent site is not counted as reachable, even during its grace period" killed_site
 restarted_site() {
     node hof --force
     will_show "^2 (hof) running" --all control && said table "swarm: 3 of 3 nodes reachable"
@@ -118,7 +118,7 @@ restarted_site() {
     for pid in $first $second $pid; do ends $pid 60; done
     is $shown 0 "line of status" && said hof.out "not totals for the whole run" && ! grep "not totals" ulm.out bonn.out
 }
-check "only the site that has restarted says that its figures are no totals" restarted_site
+check "only the restarted site warns that its statistics do not cover the whole run" restarted_site
 
 robust_sites() {
     describe --method robust-gossip --aggregator median --rounds 4000000000 --tolerance 0 --report-every 0 --round-timeout 60 || return 1

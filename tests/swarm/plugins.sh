@@ -164,8 +164,8 @@ __attribute__((constructor)) static void mark(void) { fclose(fopen("'"$work"'/ma
 harmless() { ! "$@" && [ ! -e marked ]; }
 check "an abbreviation loads nothing" harmless p2popt list --plug mark.so
 check "the argument of another option loads nothing" harmless p2popt run $heart --transport --plugin=mark.so
-description() { (echo "$1" && cat swarm/swarm.yaml) >evil.yaml && harmless p2popt node --swarm evil.yaml --rank 0; }
-check "a description loads nothing" description 'plugin: "./mark.so"'
+with_setting() { (echo "$1" && cat swarm/swarm.yaml) >evil.yaml && harmless p2popt node --swarm evil.yaml --rank 0; }
+check "a configuration file cannot load a plugin" with_setting 'plugin: "./mark.so"'
 claim() {
     printf 'paper none\nclaim none\ncommand run %s --rounds 2\ncase a %s\nmeasure loss value\nexpect a.loss < 1\n' "$heart" "$1" >a.claim
     shift

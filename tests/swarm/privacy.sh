@@ -84,7 +84,7 @@ weights() {
     tables 'treated = j < 5' && describe 3 --data csv:label=ill,weight=treated:mine.csv && alone --dry-run
     is $? 2 status && said 1.err "has 5 rows"
 }
-check "a description cannot give rows the weight 0 until too few are left" weights
+check "a configuration cannot give rows zero weight until too few are left" weights
 # The only complete row of site 1 would be its first vector.
 values() {
     tables &&
@@ -99,12 +99,12 @@ no_key() {
     describe 3 && echo "limits: none" >>swarm.yaml && alone
     is $? 2 status && said 1.err '"limits"'
 }
-check "a description has no key for the limits" no_key
+check "the limits cannot be set in the configuration" no_key
 common_file() {
     tables && describe 3 --shard contiguous --connect-timeout 5 && alone --limits rows=11
     is $? 2 status && said 1.err "has no effect with shard=contiguous"
 }
-check "a site with limits refuses a description that calls its table a common file" common_file
+check "a site with limits rejects a configuration that declares its data a shared file" common_file
 one_owner() { table 0 5 && "$P2POPT" run 0/mine.csv --label glucose --problem ridge --nodes 2 --output mine; }
 check "one user who runs all nodes has no limits" one_owner
 

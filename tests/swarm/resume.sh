@@ -15,9 +15,10 @@ halves() {
     run "$@" --rounds 17 --tolerance 0 --checkpoint "$name.saved" >"$name.first" 2>"$name.err" &&
         run "$@" --rounds 40 --tolerance 0 --checkpoint "$name.saved" --resume --output "$name.resumed" >"$name.second" 2>"$name.err"
 }
-figures() { for key in rounds value gap bits_per_node consensus_distance; do json $key <"$1" || echo none; done; }
+key_results() { for key in rounds value gap bits_per_node consensus_distance; do json $key <"$1" || echo none; done; }
 equal_results() {
-    cmp "$1/solution.npy" "$1.resumed/solution.npy" && figures "$1.json" >"$1.a" && figures "$1.second" >"$1.b" &&
+    cmp "$1/solution.npy" "$1.resumed/solution.npy" &&
+        key_results "$1.json" >"$1.a" && key_results "$1.second" >"$1.b" &&
         cmp "$1.a" "$1.b"
 }
 

@@ -10,9 +10,9 @@ describe() {
 }
 # node SWARM RANK [OPTION]...
 node() {
-    description=$1 rank=$2
+    swarm_file=$1 rank=$2
     shift 2
-    "$P2POPT" node --swarm "$description" --rank "$rank" --allow-missing \
+    "$P2POPT" node --swarm "$swarm_file" --rank "$rank" --allow-missing \
         --key "first/node-$rank.cert_secret" \
         --checkpoint saved --checkpoint-every 20 --output results "$@" >"node-$rank.out" 2>"node-$rank.err" &
     pid=$!
@@ -50,8 +50,8 @@ hub_dies() {
 }
 check "workers end without their hub, and say what to go on from" hub_dies
 
-# The new hub has another address and another key; the others know it by a new description. The round is the last that all
-# were in.
+# The new server has a different address and key, which the others learn from a new configuration. The round is the
+# last one that all nodes reached.
 round_of() { od -An -tu4 -j24 -N4 "$1" | tr -d ' '; }
 goes_on() {
     "$P2POPT" keygen other.cert >other.key && mv other.cert_secret first/node-0.cert_secret || return 1

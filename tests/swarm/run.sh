@@ -115,7 +115,7 @@ alone() {
     "$P2POPT_LAB" sweep "$@" $same --output alone.tsv --quiet &&
         awk 'NR > 2 && !/(^|\t)rounds\t5\t/ { print; failed = 1 } END { exit failed || NR < 3 }' alone.tsv
 }
-methods=$("$P2POPT" list methods | cut -d' ' -f1 | grep -vx admm) # its problems come from programs
+methods=$("$P2POPT" list methods | cut -d' ' -f1 | grep -vx admm) # it solves only user-defined problems
 check "every method works alone" alone complete auto $(echo "$methods" | grep -v -e '^dyna-' -e '^one-peer$')
 check "so do those that need a quantiser of a known range" alone complete binary $(echo "$methods" | grep '^dyna-')
 check "and one that meets one neighbour a round" alone one-peer identity one-peer

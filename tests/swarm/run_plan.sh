@@ -48,7 +48,7 @@ check "cold keeps its options on a game" has_plan "cold-vi, the step size is giv
     $game --method cold:step=0.01 --rounds never
 check "dyna-cold names its form for games" has_plan 'method "dyna-cold" runs as "dyna-cold-vi"' $game --method dyna-cold
 
-# If two keys do not work with a table, init also refuses them for a program.
+# If two settings are incompatible for a data set, init also rejects them for a user-defined problem.
 is_refused_or_runs() {
     case $* in *game*) problem= ;; *) problem=$table ;; esac
     init "$@" $problem

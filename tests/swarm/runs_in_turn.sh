@@ -1,5 +1,5 @@
 #!/bin/sh
-# Each site starts the tool several times with one description. Each start is a run of its own.
+# Each site starts the tool several times with the same configuration. Each invocation is a separate run.
 . "$SRCDIR/tests/swarm_lib.sh"
 
 # site RANK

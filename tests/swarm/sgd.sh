@@ -136,11 +136,11 @@ equals_run() {
     set -- --data sample:digits --problem mlp:hidden=16 --shard by-label:validation=20% --rounds 100 --tolerance 0
     consent=
     nodes_agree "$@" && run --topology ring "$@" && holds "$(result validation_accuracy) > 0.9" || return
-    for figure in value accuracy validation_value validation_accuracy; do
-        holds "($(json $figure <0/node.json) - $(result $figure)) ^ 2 < 1e-20" || return
+    for quantity in value accuracy validation_value validation_accuracy; do
+        holds "($(json $quantity <0/node.json) - $(result $quantity)) ^ 2 < 1e-20" || return
     done
 }
-check "real nodes end with the model and the figures of run" equals_run
+check "real nodes end with the same model, loss and accuracy as run" equals_run
 
 validates_own_tables() {
     customers 1
@@ -150,5 +150,5 @@ validates_own_tables() {
     nodes_agree --data t.csv --problem logistic --shard own:validation=25% --batch 16 --rounds 100 &&
         holds "$(json validation_accuracy <0/node.json) > 0.7 && $(json validation_value <0/node.json) != $(json value <0/node.json)"
 }
-check "unequal sites add the figures of their own rows for validation" validates_own_tables
+check "sites of unequal size combine the validation results of their local rows" validates_own_tables
 plan

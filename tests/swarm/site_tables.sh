@@ -116,7 +116,7 @@ names() {
         said 2.err '"P2-0"' && ! grep P2- 0.err 0.out 1.err 1.out && ! ls ?/out/model.json
 }
 check "names with two visits stay at their site" names header=yes
-check "the description cannot allow them" names text=patient
+check "the configuration cannot allow them" names text=patient
 rare_level() {
     tables 'if (j == 0) sex = "diverse"' && withdraws "has a level with too few rows: sex" &&
         ! grep diverse 0.err 2.err &&

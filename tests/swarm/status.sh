@@ -27,29 +27,29 @@ check "no node is there: connecting" told "^node 1: connecting, round 0"
 node 0
 node 2
 last=$pid
-# The figures below need some rounds.
+# The statistics below are available only after some rounds.
 everyone() { told "^node 1: running, round [1-9][0-9][0-9]" && told "^0 live" && told "^2 live"; }
 check "the neighbours are live" everyone
 
-figures() {
+json_status() {
     "$P2POPT" status --json "ipc://$work/node-1" >status.json && is "$(json rank <status.json)" 1 rank &&
         is "$(json state <status.json)" running state && [ "$(json round <status.json)" -gt 0 ] &&
         [ "$(json bytes_in <status.json)" -gt 1000 ]
 }
-# The loss of the node's own data: ln 2 at the start, and less soon.
+# The loss on the node's local data is ln 2 at the initial point, and soon falls.
 objective() {
     told "^iterate: value 0\.[1-5][0-9]* after round [1-9]" && "$P2POPT" status --json node-1 >status.json &&
         [ "$(json value_round <status.json)" -gt 0 ] && said 1.err "  local objective 0."
 }
-check "the same as JSON, and by an ipc endpoint" figures
+check "the same as JSON, and by an ipc endpoint" json_status
 check "the value of the node's objective at its last report" objective
 whole() {
     told "^swarm: 3 of 3 nodes reachable, no check, last checkpoint [0-9].* ago" &&
         told "^0 live [0-9]* [0-9.]* *[a-z]* [1-9][0-9]* [0-9.]* *[A-Za-z]*/s"
 }
-check "the nodes in reach, the age of the checkpoint, and the exchanges" whole
+check "the reachable nodes, the checkpoint age, and the exchanges" whole
 
-# As from another machine: with the description and any node's key pair. Node 0 is no friend of node 2's.
+# Query as another machine would, with the configuration and any node's key pair. Node 0 is not adjacent to node 2.
 abroad() {
     "$P2POPT" status --json --swarm swarm.yaml --key s/node-2.cert "ipc://$work/$(port 0)" >abroad.json &&
         is "$(json rank <abroad.json)" 0 rank && is "$(json state <abroad.json)" running state

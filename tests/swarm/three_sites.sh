@@ -27,7 +27,7 @@ tuned() {
         p2popt init --tuned tuned.json --force --output swarm && train swarm ulm bonn hof &&
         cmp ulm/out/model.json hof/out/model.json
 }
-check "tuning at one site gives the sites a description with which they find one model" tuned
+check "tuning at one site produces a configuration with which all sites find the same model" tuned
 
 # Three copies of a table have the same objective as one.
 copies() {

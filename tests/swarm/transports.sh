@@ -18,12 +18,12 @@ for transport in ipc inproc sim; do
     check "$transport gives the solution of tcp, byte for byte" cmp tcp/solution.npy $transport/solution.npy
 done
 
-# The figures that do not depend on time are the same as well.
+# The reported values that do not depend on timing are the same as well.
 lines() { json gap <"$1/run.jsonl"; json bits_per_node <"$1/run.jsonl"; json round <"$1/run.jsonl"; }
-same_figures() {
-    lines tcp >tcp.figures && lines sim >sim.figures && cmp tcp.figures sim.figures
+same_reports() {
+    lines tcp >tcp.reports && lines sim >sim.reports && cmp tcp.reports sim.reports
 }
-check "the reported rounds are the same, too" same_figures
+check "the reported rounds are the same, too" same_reports
 reported() { is "$(json round <tcp/run.jsonl | tr '\n' ' ')" "7 14 21 28 35 42 49 56 60 " rounds; }
 check "every seventh round is reported, and the last" reported
 

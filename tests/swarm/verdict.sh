@@ -40,7 +40,7 @@ misses() {
         said 0.out "not converged: f - f* is at most" && said 1.out '"outcome": "not converged"' '"reached": false' &&
         said 0/out/model.json '"reached": false'
 }
-check "a limit that comes first gives the figure, the model and the status 1" misses
+check "a run that hits its limit first reports the optimality measure and the model, with status 1" misses
 
 counts() {
     fit --rounds 100 --tolerance 0 && is "$ends" 00 statuses && said 0.out "after 100 rounds" "; unchecked" && ! grep warning 0.err

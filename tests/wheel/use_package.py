@@ -17,13 +17,13 @@ p2popt.solve([[0], [1], [3]], [0, 1, 2], "ridge", nodes=3)
 
 sites = ["alice", "bob"]
 keys = [p2popt.keygen(f"{site}.cert") for site in sites]
-description = p2popt.init("swarm", site=[f"{site}.cert" for site in sites], connect_timeout=300)
-description.write_text(description.read_text().replace("tcp://127.0.0.1:", "ipc://"))
+swarm_file = p2popt.init("swarm", site=[f"{site}.cert" for site in sites], connect_timeout=300)
+swarm_file.write_text(swarm_file.read_text().replace("tcp://127.0.0.1:", "ipc://"))
 
 
 def prepare(key):
     model = torch.nn.Linear(1, 1, bias=False)
-    sync = p2popt.torch.DataParallel(model, p2popt.Swarm.read(description, key))
+    sync = p2popt.torch.DataParallel(model, p2popt.Swarm.read(swarm_file, key))
     return model, sync, torch.optim.SGD(model.parameters(), lr=0.2)
 
 

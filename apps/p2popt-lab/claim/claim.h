@@ -4,6 +4,8 @@
 
 #include "trial/contest.h"
 
+#include <stdbool.h>
+
 enum { CLAIM_ITEMS = CONTESTANTS_MAX, CLAIM_TERMS = 12, CLAIM_FILE_SIZE = 8192, CLAIM_PATH_SIZE = 4096 };
 
 /** The index of no case or measure. */
@@ -23,7 +25,7 @@ typedef struct {
     const char *command, *arguments;
     size_t replaces; /* the case in whose place a control is tested. CLAIM_NONE: this is no control */
     size_t goal;     /* the measure by which it is tuned, or CLAIM_NONE */
-    int maximise;
+    bool maximise;
     unsigned line;
     contest_minimum minimum;
 } claim_case;

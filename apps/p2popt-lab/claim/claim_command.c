@@ -32,13 +32,13 @@ static const command_option options[] = {
 };
 
 typedef struct {
-    int all;
+    bool all;
     bool as_recorded; /* the design is that of the recorded verdicts */
     claim_design design;
     trial_pool pool;
     const char *output; /* NULL: no files */
     output_file table;
-    int no_gnuplot;
+    bool no_gnuplot;
     size_t unexpected;
     int failure; /* exit status of the last error; 0: none */
 } testing;
@@ -136,7 +136,7 @@ test_claims(testing *t, const claim *claims, size_t count)
 
 /* All files are read before the first experiment, so that a mistake costs no time. */
 static void
-handle(testing *t, char *const *names, size_t count, int only_list)
+handle(testing *t, char *const *names, size_t count, bool only_list)
 {
     claim *claims = calloc(count, sizeof *claims);
     p2p_status st = P2P_OK;
@@ -164,7 +164,7 @@ read_arguments(testing *t, int argc, char **argv)
 
     while ((opt = command_next_option(&claim_command, argc, argv)) != -1) {
         if (opt == OPTION_ALL)
-            t->all = 1;
+            t->all = true;
         else if (opt == OPTION_SHORT)
             is_short = true;
         else if (opt == OPTION_SEED)
@@ -193,7 +193,7 @@ run(int argc, char **argv)
 
     read_arguments(&t, argc, argv);
     if (optind < argc)
-        handle(&t, argv + optind, (size_t)(argc - optind), 0);
+        handle(&t, argv + optind, (size_t)(argc - optind), false);
     else if (succeeds(&t, claim_list(&installed)))
         handle(&t, installed.gl_pathv, installed.gl_pathc, !t.all);
     globfree(&installed);

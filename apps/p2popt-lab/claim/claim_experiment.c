@@ -138,7 +138,7 @@ favoured_value(const claim_experiment *self, size_t of_case, size_t measure, siz
 {
     const claim_case *c = &self->claim->cases[of_case];
     const trial_measure *m = &self->claim->measures[measure].of_trial;
-    const int maximise = measure == c->goal ? c->maximise : trial_measure_is_accuracy(m);
+    const bool maximise = measure == c->goal ? c->maximise : trial_measure_is_accuracy(m);
     const double least = value_of(self, of_case, measure, s) >= 0 ? 0 : -INFINITY;
     const double improved = improved_value(self, of_case, measure, s);
     double bound = NAN;
@@ -163,7 +163,7 @@ test_formula(const claim_experiment *self, const claim_formula *formula, size_t 
              claim_favour favour)
 {
     const size_t seeds = self->contest.seeds;
-    const int less = formula->relation[0] == '<', or_equal = formula->relation[1] == '=';
+    const bool less = formula->relation[0] == '<', or_equal = formula->relation[1] == '=';
     double sides[2][CLAIM_SEEDS];
     const double *lower = sides[!less], *higher = sides[less];
     size_t holding = 0;
@@ -183,8 +183,11 @@ test_formula(const claim_experiment *self, const claim_formula *formula, size_t 
             sides[side][s] = claim_formula_side(formula, side, &values);
         holding += or_equal ? higher[s] - lower[s] >= 0 : higher[s] > lower[s];
     }
-    return (claim_check){ p2p_paired_less(lower, higher, seeds, or_equal, self->level), CLAIM_NO_FAVOUR,
-                          p2p_median_of(sides[0], seeds), p2p_median_of(sides[1], seeds), holding };
+    return (claim_check){ .result = p2p_paired_less(lower, higher, seeds, or_equal, self->level),
+                          .doubt = CLAIM_NO_FAVOUR,
+                          .left = p2p_median_of(sides[0], seeds),
+                          .right = p2p_median_of(sides[1], seeds),
+                          .holding = holding };
 }
 
 static p2p_status
@@ -275,7 +278,7 @@ static claim_verdict
 verdict_of(const claim_experiment *self, size_t part)
 {
     const claim *c = self->claim;
-    int decided = controls_fail(self, part);
+    bool decided = controls_fail(self, part);
 
     if (c->modelled != NULL)
         return CLAIM_MODELLED;

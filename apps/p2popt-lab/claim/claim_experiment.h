@@ -4,6 +4,8 @@
 
 #include "claim/claim.h"
 
+#include <stdbool.h>
+
 enum { CLAIM_SEEDS = 30 };
 
 /** The seeds and the strictness of an experiment. */
@@ -13,8 +15,8 @@ typedef struct {
 } claim_design;
 
 /**
- * A case loses only if it would also lose with better tuning, and then with more rounds too. These assumptions are its
- * favours. A comparison has the same rule.
+ * A case loses only if it would also lose with better tuning, and then with more rounds too. These assumptions are
+ * its favours. A comparison has the same rule.
  */
 typedef enum { CLAIM_NO_FAVOUR, CLAIM_BETTER_TUNING, CLAIM_MORE_ROUNDS } claim_favour;
 
@@ -39,7 +41,7 @@ typedef struct {
     char *commands[CLAIM_ITEMS];
     claim_check checks[CLAIM_ITEMS];     /* for each formula */
     claim_control controls[CLAIM_ITEMS]; /* for each case that is a control */
-    int lacks_control;
+    bool lacks_control;
     claim_verdict verdict, parts[CLAIM_ITEMS];
     size_t runs; /* that no earlier claim has made, with their processor time */
     double cpu_seconds;

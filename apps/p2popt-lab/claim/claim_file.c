@@ -76,9 +76,14 @@ static p2p_status
 read_case(const claim_reader *r, char *words)
 {
     const char *label = strsep(&words, " ");
-    claim_case added = {
-        "", r->command, words != NULL ? words : "", CLAIM_NONE, CLAIM_NONE, 0, r->line, { NULL, 0 }
-    };
+    claim_case added = { .label = "",
+                         .command = r->command,
+                         .arguments = words != NULL ? words : "",
+                         .replaces = CLAIM_NONE,
+                         .goal = CLAIM_NONE,
+                         .maximise = false,
+                         .line = r->line,
+                         .minimum = { NULL, 0 } };
 
     if (r->command == NULL)
         return p2p_fail(P2P_EPARSE, "case %s: expected an entry \"command\" before it", label);

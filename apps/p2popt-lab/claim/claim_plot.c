@@ -47,7 +47,7 @@ draw_bars(claim_drawing *d, const claim_experiment *e)
         const p2p_median value = claim_experiment_median(e, i, m);
 
         snprintf(d->labels[bar], sizeof d->labels[bar], "%s.%s", c->cases[i].label, c->measures[m].label);
-        d->points[bar][0] = (plot_point){ (double)bar, value.median, value.low, value.high };
+        d->points[bar][0] = (plot_point){ .x = (double)bar, .y = value.median, .low = value.low, .high = value.high };
         d->series[d->chart.count++] = (plot_series){ d->labels[bar], d->points[bar], 1 };
     }
 }

@@ -2,28 +2,29 @@
 
 #include <limits.h>
 #include <math.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
 typedef struct {
     const char *field;
     plot_axis axis;
-    int is_cost; /* it grows with the rounds */
+    bool is_cost; /* it grows with the rounds */
 } quantity;
 
 static const quantity quantities[] = {
-    { "round", { "Rounds", 0 }, 1 },
-    { "seconds", { "Time (s)", 0 }, 1 },
-    { "bits_per_node", { "Payload per node (bits)", 0 }, 1 },
-    { "nominal_bits_per_node", { "Compare the number of bits that two methods send", 0 }, 1 },
-    { "bytes_per_node", { "Traffic per node (bytes)", 0 }, 1 },
-    { "gap", { "Suboptimality", 1 }, 0 },
-    { "residual", { "Write the table and plots for a paper", 1 }, 0 },
-    { "consensus_distance", { "Consensus distance", 1 }, 0 },
-    { "value", { "Loss", 0 }, 0 },
-    { "accuracy", { "Accuracy", 0 }, 0 },
-    { "validation_value", { "Validation loss", 0 }, 0 },
-    { "validation_accuracy", { "Validation accuracy", 0 }, 0 },
+    { "round", { "Rounds", false }, true },
+    { "seconds", { "Time (s)", false }, true },
+    { "bits_per_node", { "Payload per node (bits)", false }, true },
+    { "nominal_bits_per_node", { "Compare the number of bits that two methods send", false }, true },
+    { "bytes_per_node", { "Traffic per node (bytes)", false }, true },
+    { "gap", { "Suboptimality", true }, false },
+    { "residual", { "Write the table and plots for a paper", true }, false },
+    { "consensus_distance", { "Consensus distance", true }, false },
+    { "value", { "Loss", false }, false },
+    { "accuracy", { "Accuracy", false }, false },
+    { "validation_value", { "Validation loss", false }, false },
+    { "validation_accuracy", { "Validation accuracy", false }, false },
 };
 
 typedef struct {
@@ -43,7 +44,7 @@ quantity_of(const char *field)
 
 /* The field or the trigger of the measure that is a cost, or that is none. The rounds have their own figure. */
 static quantity
-choose(const compare_study *study, int is_cost)
+choose(const compare_study *study, bool is_cost)
 {
     const char *const fields[] = { study->measure.field, study->measure.trigger };
 
@@ -80,7 +81,7 @@ write_figure(drawing *d, const compare_study *study, quantity x, const char *fol
 {
     static const char *const suffixes[] = { "pdf", "svg" };
     const contest *c = &study->contest;
-    const quantity y = choose(study, 0);
+    const quantity y = choose(study, false);
 
     d->chart = (plot_chart){
         .title = "", .style = PLOT_LINES, .x = x.axis, .y = y.axis, .series = d->series, .count = c->count
@@ -107,7 +108,7 @@ compare_write_figures(const compare_study *study, const char *folder)
                               : p2p_fail(P2P_ENOMEM, "no memory for a plot");
 
     if (st == P2P_OK)
-        st = write_figure(d, study, choose(study, 1), folder, "cost");
+        st = write_figure(d, study, choose(study, true), folder, "cost");
     free(d);
     return st;
 }

@@ -6,6 +6,7 @@
 #include "common/shell_word.h"
 
 #include <inttypes.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -61,7 +62,7 @@ void
 compare_print_notices(FILE *out, const compare_study *study)
 {
     const size_t methods = study->request->method_count;
-    int finite = 0, spread = 0;
+    bool finite = false, spread = false;
 
     for (size_t i = 0; i < methods; i++) {
         const p2p_standing *s = standing_of(study, i);
@@ -105,7 +106,7 @@ command_json(const p2p_standing *s)
 }
 
 static json_t *
-row_json(const p2p_standing *s, int is_first)
+row_json(const p2p_standing *s, bool is_first)
 {
     static const char *const verdicts[] = { "loses", "undecided", "wins" };
     json_t *candidates = json_array(), *scores = json_array();

@@ -146,7 +146,7 @@ take_option(reader *r, int opt)
     else if (opt == OPTION_OUTPUT)
         self->output = optarg;
     else if (opt == OPTION_JSON)
-        self->json = 1;
+        self->json = true;
     else if (opt == OPTION_QUIET)
         progress_quiet();
     else

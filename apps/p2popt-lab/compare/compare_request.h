@@ -5,6 +5,8 @@
 #include "common/command.h"
 #include "trial/contest.h"
 
+#include <stdbool.h>
+
 enum { COMPARE_METHODS_MAX = CONTESTANTS_MAX - 1, COMPARE_OPTIONS_MAX = 100 };
 
 /** A method with the options that follow it. NULL: not given. */
@@ -27,7 +29,7 @@ typedef struct {
     const char *measure, *output; /* may be NULL */
     p2p_comparison_config config;
     size_t jobs;
-    int json;
+    bool json;
 } compare_request;
 
 extern const command_option compare_options[];

@@ -43,7 +43,7 @@ put_option(FILE *out, const char *name, const char *value)
 }
 
 static void
-put_common(FILE *out, const compare_request *r, int is_control)
+put_common(FILE *out, const compare_request *r, bool is_control)
 {
     fputs("p2popt" WORD "run", out);
     for (const compare_option *o = r->options; o < r->options + r->option_count; o++) {
@@ -106,7 +106,7 @@ add_method(compare_study *self, size_t i, const char *ending)
     P2P_TRY(p2p_step_grid(spec, sizeof spec, m->spec));
     name_method(self->labels[i], m);
     if ((out = begin_command(self, i, &size)) != NULL) {
-        put_common(out, self->request, 0);
+        put_common(out, self->request, false);
         put_option(out, "method", spec);
         put_option(out, "compressor", m->compressor);
         put_option(out, "aggregator", m->aggregator);
@@ -134,7 +134,7 @@ add_control(compare_study *self, double nodes)
 
     strcpy(self->labels[i], CONTROL_LABEL);
     if (out != NULL) {
-        put_common(out, r, 1);
+        put_common(out, r, true);
         fprintf(out, WORD "--nodes" WORD "%.0f" WORD "--topology" WORD "star", nodes);
         fprintf(out, WORD "--method" WORD "local-sgd:step=auto*{1},tau=%lu" ONE_ROUND,
                 r->rounds < LOCAL_STEPS_MAX ? r->rounds : LOCAL_STEPS_MAX);
@@ -216,8 +216,8 @@ try_control(compare_study *self, double nodes)
 /* ---- the study */
 
 /*
- * All methods get the same number of rounds. The reports of p2popt run depend on the clock, and are too coarse for the
- * first passage of a limit.
+ * All methods get the same number of rounds. The reports of p2popt run depend on the clock, and are too coarse for
+ * the first passage of a limit.
  */
 static void
 choose_rounds(char *out, size_t capacity, const compare_study *self)

@@ -6,6 +6,7 @@
 #include "gof/gof_test.h"
 #include "lab_commands.h"
 
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -40,7 +41,7 @@ typedef struct {
     const char *needless; /* name of a given option that --alternative does not use */
     double level;
     long long nodes;
-    int json;
+    bool json;
     swarm_part part;
     p2p_swarm *swarm;
     gof_users users;
@@ -313,7 +314,7 @@ take(fit *f, int opt)
         f->experiment.trials = (size_t)command_integer(self, "trials", optarg, 1, TRIALS_MAX);
         break;
     case OPTION_JSON:
-        f->json = 1;
+        f->json = true;
         break;
     default:
         take_input(f, opt);

@@ -47,7 +47,11 @@ static const p2p_option poll_options[] = { { "question", P2P_OPT_TEXT, "", NULL,
 static const p2p_stage poll_stage = { .send = poll_send, .receive = poll_receive };
 static const p2p_method poll_table = {
     .size = sizeof(p2p_method),
-    .entry = { "poll", "floods the answers of a poll", NULL, poll_options, offsetof(poll_method, told) },
+    .entry = { .name = "poll",
+               .help = "floods the answers of a poll",
+               .source = NULL,
+               .options = poll_options,
+               .param_size = offsetof(poll_method, told) },
     .traits = P2P_METHOD_RANGE,
     .instance_size = sizeof(poll_method),
     .start = poll_start,
@@ -85,7 +89,11 @@ static const p2p_option union_options[] = { { "most", P2P_OPT_INT, "65536", "1",
 
 static const p2p_aggregator_vt union_table = {
     .size = sizeof(p2p_aggregator_vt),
-    .entry = { "union", "copies a neighbour's answers", NULL, union_options, sizeof(union_param) },
+    .entry = { .name = "union",
+               .help = "copies a neighbour's answers",
+               .source = NULL,
+               .options = union_options,
+               .param_size = sizeof(union_param) },
     .least = 1,
     .breakdown = "0",
     .apply = union_apply,
@@ -130,7 +138,7 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
     polling *self = user;
-    const p2p_layer table = { "answers", self->poll->users, 1, 0, 0 };
+    const p2p_layer table = { .name = "answers", .rows = self->poll->users, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt vt = { .size = sizeof vt, .layers = &table, .layer_count = 1, .grad = own_answers };
 
     self->voters[rank] = (voter){ self->poll, rank };

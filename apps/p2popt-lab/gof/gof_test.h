@@ -10,6 +10,8 @@
 #include "gof/gof_statistic.h"
 #include "gof/gof_users.h"
 
+#include <stdbool.h>
+
 enum { GOF_ROUNDS_MAX = 64, GOF_AUTO = 99 /* bits or rounds that are not given */ };
 
 /** Users of one round: those whose number leaves the round's when divided by the rounds. */
@@ -24,7 +26,7 @@ typedef struct {
     const gof_users *users; /* borrowed */
     uint64_t seed;
     unsigned bits, wished, rounds; /* of an answer; shared ones, and rounds, or GOF_AUTO */
-    int normal;                    /* p-values by the normal distribution, not by draws */
+    bool normal;                   /* p-values by the normal distribution, not by draws */
     double eps;
     unsigned shared; /* as many of those wished for as help */
     gof_round round[GOF_ROUNDS_MAX];

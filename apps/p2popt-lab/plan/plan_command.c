@@ -81,7 +81,7 @@ typedef struct {
     double target, fuse; /* fuse: bytes of a bucket; 0: none */
     double fuse_timeout;
     int type; /* p2p_dtype; -1: not given */
-    int second_thread, json;
+    bool second_thread, json;
     plan_profile profile;
     plan_device device;
     costs_bench bench;
@@ -164,10 +164,10 @@ take(planning *p, int opt)
         p->costs = optarg;
         break;
     case OPTION_THREAD:
-        p->second_thread = 1;
+        p->second_thread = true;
         break;
     case OPTION_JSON:
-        p->json = 1;
+        p->json = true;
         break;
     }
 }
@@ -302,7 +302,10 @@ mixes(const planning *p)
     return !p->profile.job.together || (p->profile.job.count > 1 && p->pattern != STEP_ALL_REDUCE);
 }
 
-/* All that is worth a row: what travels together in one part; other models as they are and in groups; the best mixture. */
+/*
+ * All that is worth a row: what travels together in one part; other models as they are and in groups; the best
+ * mixture.
+ */
 static size_t
 make_plans(const planning *p, plan_row *rows, step_group *groups)
 {

@@ -3,6 +3,7 @@
 #include "plan/plan_timing.h"
 
 #include <math.h>
+#include <stdbool.h>
 #include <stdlib.h>
 
 /* A message of one size. */
@@ -26,7 +27,10 @@ time_message(sample *s, const costs_bench *bench, p2p_compressor *c, size_t dim,
     } while (st == P2P_OK && bench->timed && timing_again(&encode));
     while (st == P2P_OK && bench->timed && timing_again(&decode))
         st = p2p_compressor_decode(c, &env, buf, len, (p2p_vec){ bench->decoded, dim, x.type });
-    *s = (sample){ (double)dim, (double)len, timing_median(&encode), timing_median(&decode) };
+    *s = (sample){ .entries = (double)dim,
+                   .bytes = (double)len,
+                   .encode = timing_median(&encode),
+                   .decode = timing_median(&decode) };
     return st;
 }
 
@@ -93,12 +97,14 @@ farthest(const step_cost *line, const sample *s, size_t count)
 }
 
 p2p_status
-costs_open(costs_bench *out, const p2p_shape *shape, int parts, int timed)
+costs_open(costs_bench *out, const p2p_shape *shape, bool parts, bool timed)
 {
     p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_INIT);
     const p2p_vec x = { calloc(shape->dim, p2p_dtype_size(shape->type)), shape->dim, shape->type };
 
-    *out = (costs_bench){ x, calloc(x.dim, sizeof(double)), shape->nodes, parts, timed };
+    *out = (costs_bench){
+        .x = x, .decoded = calloc(x.dim, sizeof(double)), .nodes = shape->nodes, .parts = parts, .timed = timed
+    };
     if (x.data == NULL || out->decoded == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for vectors of %zu entries", x.dim);
     p2p_random_normal(&random, x.dim, out->decoded);

@@ -6,21 +6,24 @@
 
 #include <p2popt/unstable/all.h>
 
+#include <stdbool.h>
+
 /** A vector of normal numbers, on which all compressors are measured. */
 typedef struct {
     p2p_vec x;
     void *decoded;
     size_t nodes;
-    int parts, timed;
+    bool parts, timed;
 } costs_bench;
 
 /**
  * Draw the vector. Call costs_close afterwards, also after P2P_ENOMEM.
  *
- * @param parts 1: costs are least-squares lines through six sizes up to that of the shape. 0: they are for this size.
- * @param timed 0: only bytes are counted, and all times are 0.
+ * @param parts fit the costs by least squares to six sizes up to that of the shape, instead of measuring only that
+ *         size.
+ * @param timed if false, only bytes are counted, and all times are 0.
  */
-p2p_status costs_open(costs_bench *out, const p2p_shape *shape, int parts, int timed);
+p2p_status costs_open(costs_bench *out, const p2p_shape *shape, bool parts, bool timed);
 void costs_close(costs_bench *self);
 
 /**

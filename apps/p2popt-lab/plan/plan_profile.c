@@ -54,10 +54,12 @@ read_comment(plan_profile *p, const char *line)
     const struct {
         const char *word;
         double *value;
-        int whole;
-    } words[] = { { "forward", &p->job.forward, 0 }, { "update", &p->job.update, 0 }, { "together", &p->together, 1 },
-                  { "encode", &p->encode, 0 },       { "decode", &p->decode, 0 },     { "exchange", &p->exchange, 0 },
-                  { "nodes", &p->nodes, 1 },         { "degree", &p->degree, 1 },     { "entry", &p->entry, 1 } };
+        bool whole;
+    } words[] = { { "forward", &p->job.forward, false }, { "update", &p->job.update, false },
+                  { "together", &p->together, true },    { "encode", &p->encode, false },
+                  { "decode", &p->decode, false },       { "exchange", &p->exchange, false },
+                  { "nodes", &p->nodes, true },          { "degree", &p->degree, true },
+                  { "entry", &p->entry, true } };
     char word[16], text[32], *end;
 
     if (sscanf(line, "# %15s %31[^\n]", word, text) != 2 || strchr("0123456789+-.", text[0]) == NULL)

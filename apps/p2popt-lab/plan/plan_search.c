@@ -65,7 +65,9 @@ time_with_cut(grouping *g, size_t which, size_t at)
     return time_grouping(g, NULL, groups);
 }
 
-/* Put one cut where the time is least between its neighbours: one valley, so by halving; then a look to both sides. */
+/*
+ * Put one cut where the time is least between its neighbours: one valley, so by halving; then a look to both sides.
+ */
 static void
 place(grouping *g, size_t which)
 {
@@ -93,7 +95,10 @@ place(grouping *g, size_t which)
     g->cut[which] = best;
 }
 
-/* A cut more, first within group `within`, then all of them again until none moves. Returns false if there is no space. */
+/*
+ * A cut more, first within group `within`, then all of them again until none moves. Returns false if there is no
+ * space.
+ */
 static bool
 add_cut(grouping *g, size_t within)
 {
@@ -148,7 +153,7 @@ typedef struct {
 
 /* Keep a change of one layer if the step becomes shorter by more than rounding. */
 static bool
-try_layer(plan_choice *c, size_t layer, const step_compressor *compressor, int second_thread)
+try_layer(plan_choice *c, size_t layer, const step_compressor *compressor, bool second_thread)
 {
     step_group *g = &c->plan->groups[layer];
     const step_group old = *g;
@@ -183,7 +188,9 @@ last_idle(const plan_choice *c)
     return first;
 }
 
-/* The largest layer after `before` in the order by falling size, the later of equal ones first; count: there is none. */
+/*
+ * The largest layer after `before` in the order by falling size, the later of equal ones first; count: there is none.
+ */
 static size_t
 next_by_size(const step_job *job, size_t before, size_t from)
 {
@@ -214,7 +221,7 @@ move_class(plan_choice *c, double entries)
 
         if (c->job->layers[i].entries != entries || groups[i].compressor == c->compressors)
             continue;
-        groups[i].second_thread = 1;
+        groups[i].second_thread = true;
         moved = i + 1;
         seconds = step_time(c->job, groups, c->plan->count, c->net, &load);
         if (seconds < c->plan->seconds) {
@@ -225,14 +232,14 @@ move_class(plan_choice *c, double entries)
     }
     for (size_t i = best; i < moved; i++)
         if (c->job->layers[i].entries == entries)
-            groups[i].second_thread = 0;
+            groups[i].second_thread = false;
 }
 
 void
 plan_by_choice(step_plan *out, const step_job *job, const step_compressor *compressors, size_t count,
-               int second_thread, const step_network *net)
+               bool second_thread, const step_network *net)
 {
-    plan_choice c = { out, job, net, compressors, count };
+    plan_choice c = { .plan = out, .job = job, .net = net, .compressors = compressors, .count = count };
     double size = -1;
     size_t from;
     int better;
@@ -241,7 +248,7 @@ plan_by_choice(step_plan *out, const step_job *job, const step_compressor *compr
     from = last_idle(&c);
     for (size_t i = next_by_size(job, job->count, from); i < job->count; i = next_by_size(job, i, from))
         for (size_t k = 1; k < count; k++)
-            try_layer(&c, i, &compressors[k], 0);
+            try_layer(&c, i, &compressors[k], false);
     for (size_t i = next_by_size(job, job->count, 0); second_thread && i < job->count; i = next_by_size(job, i, 0)) {
         if (job->layers[i].entries != size)
             move_class(&c, job->layers[i].entries);

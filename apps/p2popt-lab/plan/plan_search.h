@@ -6,6 +6,8 @@
 
 #include "plan/step_model.h"
 
+#include <stdbool.h>
+
 enum { PLAN_GROUPS_MAX = 4 };
 
 /** A way to send a job's layers: groups has space for as many as there are layers. */
@@ -39,12 +41,12 @@ void plan_by_groups(step_plan *out, const step_job *job, const step_compressor *
 /**
  * A compressor for each layer, or none (compressors[0]), on either thread.
  *
- * From nothing compressed: layers by falling size, each by what helps most, those left out that end before the network
- * is idle for the last time; then the earliest of each size go to the second thread, if there is one; last, single
- * layers change as long as that helps. Wang et al., ByteComp, arXiv:2205.14465.
+ * From nothing compressed: layers by falling size, each by what helps most, those left out that end before the
+ * network is idle for the last time; then the earliest of each size go to the second thread, if there is one; last,
+ * single layers change as long as that helps. Wang et al., ByteComp, arXiv:2205.14465.
  */
 void plan_by_choice(step_plan *out, const step_job *job, const step_compressor *compressors, size_t count,
-                    int second_thread, const step_network *net);
+                    bool second_thread, const step_network *net);
 
 /**
  * The least ratio of compression, at no cost of its own, that brings a step to a share of a lone node's speed.

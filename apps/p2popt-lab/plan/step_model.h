@@ -9,6 +9,7 @@
 #ifndef STEP_MODEL_H
 #define STEP_MODEL_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /** The communication pattern: ring all-reduce, ring all-gather, a parameter server, or gossip between neighbours. */
@@ -43,14 +44,14 @@ typedef struct {
     double forward, update;
     const step_layer *layers;
     size_t count;
-    int together; /* a node sends all groups as one message, when the last is encoded */
+    bool together; /* a node sends all groups as one message, when the last is encoded */
 } step_job;
 
 /** Neighbouring layers that travel as one message. */
 typedef struct {
     size_t first, count;
     const step_compressor *compressor;
-    int second_thread; /* encoded and decoded during the computation */
+    bool second_thread; /* encoded and decoded during the computation */
     /* Where the group is in the simulation. */
     double entries, due;
     int stage;

@@ -14,6 +14,7 @@
 #include "sweep/sweep_summary.h"
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -73,9 +74,9 @@ typedef struct {
     double ratio[VALUES_MAX];
     size_t ratios;
     size_t missing, added; /* rows that the table lacked at the start; rows since then */
-    int quiet;
+    bool quiet;
     char columns[LINE_SIZE]; /* their names */
-    int named;               /* they have been printed */
+    bool named;              /* they have been printed */
     sweep_table table;
     job_pool jobs;
 } sweep;
@@ -127,7 +128,7 @@ take(sweep *s, p2p_swarm *checked, int opt)
         s->jobs.size = (size_t)command_integer(&self, "jobs", optarg, 1, JOBS_MAX);
         break;
     case OPTION_QUIET:
-        s->quiet = 1;
+        s->quiet = true;
         progress_quiet();
         break;
     default:
@@ -285,7 +286,7 @@ print_row(sweep *s, const char *row)
     }
     if (!s->named)
         puts(s->columns);
-    s->named = 1;
+    s->named = true;
     puts(row);
 }
 

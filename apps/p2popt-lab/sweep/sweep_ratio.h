@@ -12,7 +12,8 @@ enum { RATIO_TEXT = 256 };
 bool ratio_can_change(const char *name);
 
 /**
- * Find k, bits or levels, whichever the compressor has, by encoding a normal vector: the most that keeps to the ratio.
+ * Find k, bits or levels, whichever the compressor has, by encoding a normal vector: the most that keeps to the
+ * ratio.
  *
  * @param name  of a compressor that has one of them.
  * @param ratio bits of the vector over bits of the message, indices and scales included; above 1.

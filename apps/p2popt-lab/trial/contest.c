@@ -124,8 +124,10 @@ contest_curve(const contest *self, size_t contestant, const char *x, const char 
         const size_t report = count > 1 ? k * (reports - 1) / (count - 1) : 0;
         const p2p_median of_y = median_at(self, contestant, report, y, values);
 
-        out[k] =
-            (plot_point){ median_at(self, contestant, report, x, values).median, of_y.median, of_y.low, of_y.high };
+        out[k] = (plot_point){ .x = median_at(self, contestant, report, x, values).median,
+                               .y = of_y.median,
+                               .low = of_y.low,
+                               .high = of_y.high };
     }
     free(values);
     while (count > 1 && out[count - 2].y == TRIAL_GAP_MIN) /* the curve ends where it reaches the floor */

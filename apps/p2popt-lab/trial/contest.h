@@ -35,8 +35,8 @@ typedef struct {
  * Tune and measure. Call contest_clear afterwards.
  *
  * @param name shown with the progress.
- * @return P2P_OK; P2P_EINVAL: a command has a mistake, lacks its goal, or is below a known minimum; P2P_EIO: a command
- * failed.
+ * @return P2P_OK; P2P_EINVAL: a command has a mistake, lacks its goal, or is below a known minimum; P2P_EIO: a
+ * command failed.
  */
 p2p_status contest_run(contest *self, trial_pool *pool, const char *name);
 void contest_clear(contest *self);

@@ -15,14 +15,16 @@ typedef struct {
     measure_reading reading;
     /* MEASURE_WHEN reads the first report in which the field trigger has fallen, or risen, to the limit. */
     const char *trigger;
-    int rising;
+    bool rising;
     double limit;
 } trial_measure;
 
 /** Parse words that single blanks separate. The measure points into them, and they are changed. P2P_EPARSE. */
 p2p_status trial_measure_parse(trial_measure *out, char *words);
 
-/** Returns true if the field is an accuracy. Its worst value is 0, and the worst value of other fields is infinite. */
+/**
+ * Returns true if the field is an accuracy. Its worst value is 0, and the worst value of other fields is infinite.
+ */
 bool trial_measure_is_accuracy(const trial_measure *self);
 
 /**

@@ -6,6 +6,8 @@
 
 #include <p2popt/unstable/all.h>
 
+#include <stdbool.h>
+
 /** A smaller suboptimality is a rounding error of f(x) - f*, which must decide nothing. It counts as this value. */
 #define TRIAL_GAP_MIN 1e-13
 /** The relative error that a known minimum may have. */
@@ -22,8 +24,8 @@ typedef struct {
 typedef struct {
     json_t *result; /* the standard output, with the member cpu_seconds. NULL: the command has crashed */
     trial_reports reports;
-    int diverged;
-    int is_refused;   /* the error is a mistake in the command */
+    bool diverged;
+    bool is_refused;  /* the error is a mistake in the command */
     char error[1024]; /* "": the command has succeeded or diverged */
 } trial_outcome;
 

@@ -39,7 +39,7 @@ enum { MEASURE = 1, ENCODE = 2, DECODE = 4, ALL = 7 };
 typedef struct {
     unsigned mode;
     const char *spec, *encode, *decode, *output;
-    int compare, as_json;
+    bool compare, as_json;
     compress_source source;
     compress_setting setting;
 } codec_args;
@@ -76,7 +76,7 @@ measure(const codec_args *a, p2p_view x, char **specs, size_t count)
     compress_subject subject = { a->source.path != NULL ? a->source.path : origin, x };
     compress_measurements *measurements = calloc(count, sizeof *measurements);
     p2p_status st = P2P_OK;
-    int kept = 1;
+    bool kept = true;
 
     if (measurements == NULL)
         return fail(p2p_fail(P2P_ENOMEM, "no memory for %zu compressors", count));
@@ -161,7 +161,7 @@ static p2p_status
 write_vector(p2p_compressor *c, const codec_args *a, const uint8_t *frame, size_t len, size_t dim, p2p_dtype type)
 {
     const p2p_env env = env_of(a);
-    p2p_array y = { malloc(dim * p2p_dtype_size(type)), dim, 1, 1, type };
+    p2p_array y = { .data = malloc(dim * p2p_dtype_size(type)), .rows = dim, .cols = 1, .axes = 1, .type = type };
     uint8_t *lean = malloc(len);
     size_t lean_len;
     p2p_status st = P2P_OK;
@@ -303,7 +303,7 @@ take(codec_args *a, int opt)
         a->output = optarg;
         break;
     case OPTION_COMPARE:
-        a->compare = 1;
+        a->compare = true;
         break;
     case OPTION_SEED:
         a->source.seed = a->setting.env.seed = (uint64_t)integer("seed", 0, INT64_MAX);
@@ -333,7 +333,7 @@ take(codec_args *a, int opt)
         a->decode = optarg;
         break;
     case OPTION_JSON:
-        a->as_json = 1;
+        a->as_json = true;
         break;
     default:
         take_source(&a->source, opt);

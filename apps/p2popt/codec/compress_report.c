@@ -47,7 +47,7 @@ compress_print(const compress_measurements *f, const compress_subject *s)
     const double d = (double)s->x.dim;
     char text[512];
 
-    compressor_class_text(&f->constants, 1, text, sizeof text);
+    compressor_class_text(&f->constants, true, text, sizeof text);
     printf("compressor  %s\n", f->spec);
     terminal_field(stdout, COLUMN, "class", "%s", text);
     terminal_field(stdout, COLUMN, "vector", "%s, %zu entries, %s, norm %.3g, largest %.3g", s->name, s->x.dim,

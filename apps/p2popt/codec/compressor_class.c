@@ -1,6 +1,7 @@
 #include "codec/compressor_class.h"
 #include "common/digits.h"
 
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,7 +14,7 @@ add(char *text, size_t cap, const char *word)
 }
 
 void
-compressor_class_text(const p2p_compressor_constants *k, int numbers, char *text, size_t cap)
+compressor_class_text(const p2p_compressor_constants *k, bool numbers, char *text, size_t cap)
 {
     static const struct {
         unsigned trait;
@@ -56,7 +57,7 @@ compressor_class_of_entry(const char *name, char *text, size_t cap)
     for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
         snprintf(spec, sizeof spec, forms[i], name);
         if (p2p_compressor_new(&c, spec, &shape) == P2P_OK) {
-            compressor_class_text(p2p_compressor_constants_of(c), 0, text, cap);
+            compressor_class_text(p2p_compressor_constants_of(c), false, text, cap);
             p2p_compressor_destroy(&c);
             return;
         }

@@ -23,7 +23,7 @@ certificate_new(p2p_identity *identity)
 
 /* Claim the final name with an empty file, so that no one else's certificate is ever replaced. */
 static p2p_status
-claim(const char *path, int force)
+claim(const char *path, bool force)
 {
     int fd;
 
@@ -87,7 +87,7 @@ save(zcert_t *certificate, const p2p_identity *identity, const char *path, const
 }
 
 p2p_status
-certificate_write(const char *path, const char *name, const p2p_identity *identity, int force)
+certificate_write(const char *path, const char *name, const p2p_identity *identity, bool force)
 {
     char secret[PATH_SIZE], signing_key[41];
     uint8_t public_key[32], secret_key[32];
@@ -150,7 +150,7 @@ certificate_rotate(const char *path, const char *name, const p2p_identity *ident
     P2P_TRY(st);
     P2P_TRY(keep(secret, old_secret));
     P2P_TRY(keep(path, old));
-    return certificate_write(path, name, identity, 1);
+    return certificate_write(path, name, identity, true);
 }
 
 void

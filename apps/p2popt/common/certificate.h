@@ -4,6 +4,8 @@
 
 #include "common/command.h"
 
+#include <stdbool.h>
+
 /** As p2p_identity_new. After this function and after certificate_read, the process writes no core dump. */
 p2p_status certificate_new(p2p_identity *identity);
 
@@ -15,7 +17,7 @@ p2p_status certificate_new(p2p_identity *identity);
  * @param force replace files that exist; otherwise they are an error.
  * @return P2P_OK; P2P_EIO (the message names the file).
  */
-p2p_status certificate_write(const char *path, const char *name, const p2p_identity *identity, int force);
+p2p_status certificate_write(const char *path, const char *name, const p2p_identity *identity, bool force);
 
 /**
  * Replace a key pair by a new one and keep the old one as PATH.old and PATH.old_secret, in place of any kept before.
@@ -37,7 +39,10 @@ p2p_text site_file_name(const p2p_swarm *swarm, size_t rank);
 /** Remove both files. */
 void certificate_remove(const char *path);
 
-/** The key pair of what a user names: from FILE_secret where there is one, else from FILE itself. As p2p_identity_read. */
+/**
+ * The key pair of what a user names: from FILE_secret where there is one, else from FILE itself. As
+ * p2p_identity_read.
+ */
 p2p_status certificate_read(const char *file, p2p_identity *identity);
 
 #endif

@@ -3,6 +3,7 @@
 #define CHILD_H
 
 #include <p2popt/status.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <sys/types.h>
 
@@ -22,7 +23,7 @@ typedef struct {
     FILE *in, *out, *err; /* NULL: the stream of this process */
     const int *kept;      /* descriptors that stay open in the child. A negative one is skipped */
     size_t kept_count;
-    int is_shielded; /* see signals_shield */
+    bool is_shielded; /* see signals_shield */
 } child_request;
 
 /** Start a program. P2P_EIO, or P2P_ENOTSUP if there is no such program. */

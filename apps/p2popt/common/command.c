@@ -39,7 +39,7 @@ command_begin(const command *self, int argc, char **argv)
     for (const command_option *o = self->options; o != NULL && o->name != NULL; o++)
         for (int i = 1; i < argc && strcmp(o->name, "json") == 0 && strcmp(argv[i], "--") != 0; i++)
             if (strcmp(argv[i], "--json") == 0)
-                json_promise(1);
+                json_promise(true);
     if (progress_check_environment() != P2P_OK)
         exit(command_usage_error(self, "%s, or never", p2p_last_error()));
 }
@@ -65,9 +65,11 @@ fill_tables(const command *self, getopt_tables *tables)
         if (command_row_is_group(row))
             continue;
         assert(n + OTHER_NAMES_MAX < MAX_NAMES);
-        tables->longs[n++] = (struct option){ row->name, argument_kind(row), NULL, FIRST_ROW + i };
+        tables->longs[n++] =
+            (struct option){ .name = row->name, .has_arg = argument_kind(row), .flag = NULL, .val = FIRST_ROW + i };
         for (const char *const *other = names.other; *other != NULL; other++)
-            tables->longs[n++] = (struct option){ *other, argument_kind(row), NULL, FIRST_ROW + i };
+            tables->longs[n++] =
+                (struct option){ .name = *other, .has_arg = argument_kind(row), .flag = NULL, .val = FIRST_ROW + i };
         if (names.letter != 0)
             tables->shorts[s++] = names.letter;
         if (names.letter != 0 && row->argument != NULL)
@@ -109,7 +111,7 @@ find_help(const command *self, int argc, char **argv)
 static _Noreturn void
 answer(const command *self, int opt)
 {
-    json_promise(0);
+    json_promise(false);
     if (opt != OPTION_VERSION)
         help_of_command(self, opt == OPTION_HELP_ALL);
     else
@@ -135,7 +137,7 @@ command_next_option(const command *self, int argc, char **argv)
     int opt;
 
     if (argc > 2 && strcmp(argv[1], COMPLETION_REQUEST) == 0) {
-        json_promise(0);
+        json_promise(false);
         completion_of_command(self, argc - 2, argv + 2);
         exit(command_flush(self));
     }

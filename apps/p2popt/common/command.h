@@ -7,7 +7,9 @@
 #include <getopt.h>
 #include <p2popt/unstable/all.h>
 
-/** Exit statuses of the tool. If a command returns EXIT_SIGNAL plus a signal number, the process ends by that signal. */
+/**
+ * Exit statuses of the tool. If a command returns EXIT_SIGNAL plus a signal number, the process ends by that signal.
+ */
 enum { EXIT_OK = 0, EXIT_RUN = 1, EXIT_USAGE = 2, EXIT_SIGNAL = 128 };
 
 enum { OPTION_FORCE = 1100 };
@@ -40,7 +42,9 @@ void command_no_operands(const command *self, int argc, char **argv);
 
 /** One line on stderr, "PROGRAM NAME: ...", with a hint at --help; returns EXIT_USAGE. */
 int command_usage_error(const command *self, const char *format, ...) P2P_PRINTF(2, 3);
-/** Print the usage error for a word that is none of `names`, such as "a, b or c". The message begins with `prefix`. */
+/**
+ * Print the usage error for a word that is none of `names`, such as "a, b or c". The message begins with `prefix`.
+ */
 int command_unknown_word(const command *self, const char *prefix, const char *word, const char *names);
 
 /** The library's last message on stderr; returns EXIT_USAGE for P2P_EINVAL, EPARSE and ENOTSUP, else EXIT_RUN. */

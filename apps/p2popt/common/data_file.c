@@ -113,7 +113,8 @@ report_once(const p2p_data *data, const char *path, const char *problem)
 p2p_status
 data_file_read(p2p_data **out, const char *path, const char *rule, const char *problem)
 {
-    P2P_TRY(p2p_data_read(out, path, &(p2p_shard){ sizeof(p2p_shard), 1, P2P_ALL_RANKS, rule }));
+    P2P_TRY(p2p_data_read(
+        out, path, &(p2p_shard){ .size = sizeof(p2p_shard), .nodes = 1, .rank = P2P_ALL_RANKS, .rule = rule }));
     report_once(*out, path, problem);
     return P2P_OK;
 }
@@ -121,7 +122,9 @@ data_file_read(p2p_data **out, const char *path, const char *rule, const char *p
 p2p_status
 data_file_read_quietly(p2p_data **out, const p2p_swarm *swarm, size_t nodes)
 {
-    const p2p_shard all = { sizeof all, nodes, P2P_ALL_RANKS, p2p_swarm_get(swarm, "shard") };
+    const p2p_shard all = {
+        .size = sizeof all, .nodes = nodes, .rank = P2P_ALL_RANKS, .rule = p2p_swarm_get(swarm, "shard")
+    };
 
     return p2p_data_read_robustly(out, p2p_swarm_get(swarm, "data"), &all,
                                   strtoul(p2p_swarm_get(swarm, "max-byzantine"), NULL, 10));

@@ -81,7 +81,8 @@ static void
 print_group(const command *self, const char *title)
 {
     const command_option *row;
-    int inside = 0, printed = 0;
+    int printed = 0;
+    bool inside = false;
 
     for (size_t i = 0; (row = command_row(self, i)) != NULL; i++) {
         if (command_row_is_group(row))

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -64,7 +65,7 @@ free_slot(job_pool *self, size_t i)
 
 /* Returns self->size if no slot is in this state. */
 static size_t
-find_slot(const job_pool *self, int is_busy)
+find_slot(const job_pool *self, bool is_busy)
 {
     size_t i = 0;
 
@@ -93,8 +94,10 @@ finish_one(job_pool *self)
     rewind(self->slots[i].out);
     rewind(self->slots[i].err);
     result = json_loadf(self->slots[i].out, 0, NULL);
-    st = self->on_end(self->user,
-                      &(job_outcome){ self->slots[i].number, result, self->slots[i].err, &self->children[i] });
+    st = self->on_end(self->user, &(job_outcome){ .number = self->slots[i].number,
+                                                  .result = result,
+                                                  .messages = self->slots[i].err,
+                                                  .child = &self->children[i] });
     json_decref(result);
     free_slot(self, i);
     P2P_TRY(st);
@@ -109,7 +112,7 @@ job_pool_start(job_pool *self, char *const words[], size_t number)
     size_t i;
 
     P2P_TRY(check_signals());
-    while ((i = find_slot(self, 0)) == self->size)
+    while ((i = find_slot(self, false)) == self->size)
         P2P_TRY(finish_one(self));
     P2P_TRY(add_plugins(argv, words));
     P2P_TRY(find_program(path, words[0]));
@@ -126,7 +129,7 @@ p2p_status
 job_pool_wait(job_pool *self)
 {
     P2P_TRY(check_signals());
-    while (find_slot(self, 1) < self->size)
+    while (find_slot(self, true) < self->size)
         P2P_TRY(finish_one(self));
     return P2P_OK;
 }

@@ -34,7 +34,8 @@ typedef struct {
 } job_pool;
 
 /**
- * Start a job with the plug-ins of this process. If the pool is full, the call first waits for the end of another job.
+ * Start a job with the plug-ins of this process. If the pool is full, the call first waits for the end of another
+ * job.
  *
  * @param words the program, which is this one or is in the same folder, then its command and options, then NULL.
  * @return P2P_OK; P2P_EIO, also if signals_stopped; P2P_EINVAL: a word is the option --plugin.

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static int pending, lost;
+static bool pending, lost;
 static char error[2048];
 
 static void
@@ -18,7 +18,7 @@ keep_promise(void)
 }
 
 void
-json_promise(int promised)
+json_promise(bool promised)
 {
     if (promised && !pending)
         atexit(keep_promise);
@@ -42,7 +42,7 @@ json_print(json_t *result, size_t flags)
     json_dumpf(result, stdout, flags);
     putchar('\n');
     json_decref(result);
-    pending = 0;
+    pending = false;
 }
 
 bool

@@ -6,8 +6,11 @@
 
 #include <stdbool.h>
 
-/** 1: if the process exits without a call of json_print, it prints an object with "end": "failed" and "error". */
-void json_promise(int promised);
+/**
+ * While `promised` is true, a process that exits without calling json_print prints an object with "end": "failed" and
+ * "error".
+ */
+void json_promise(bool promised);
 /** Keep the first error message for the member "error". */
 void json_note_error(const char *message);
 /** Print the result on standard output with the flags of json_dumpf, and release it. */

@@ -72,7 +72,7 @@ find_shipped(const p2p_swarm *swarm, const char *spec, char *path, size_t cap)
     char table[4096], row[512], tag[32], relative[128];
     double lambda;
     FILE *rows;
-    int found = 0;
+    bool found = false;
 
     if (strncmp(data, "sample:", 7) != 0 || !is_pooled(spec) ||
         strcmp(p2p_swarm_get(swarm, "max-byzantine"), "0") != 0 ||

@@ -105,7 +105,11 @@ show_progress(void *objective, uint32_t iterations, double residual)
 p2p_status
 local_objective_solve(p2p_objective *self, p2p_solver_config limits, double *x, p2p_solver_result *result)
 {
-    const p2p_solver_config config = { sizeof config, limits.iterations, limits.tolerance, show_progress, self };
+    const p2p_solver_config config = { .size = sizeof config,
+                                       .iterations = limits.iterations,
+                                       .tolerance = limits.tolerance,
+                                       .on_progress = show_progress,
+                                       .user = self };
     p2p_status st;
 
     progress_begin("solving");

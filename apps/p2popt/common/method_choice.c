@@ -19,7 +19,7 @@ take_link(const command *cmd, method_choice *self, const char *argument)
                                  argument, links.count));
     self->rules.latency = links.link->latency;
     self->rules.bandwidth = links.link->bandwidth;
-    self->links_given = 1;
+    self->links_given = true;
 }
 
 bool

@@ -8,6 +8,8 @@
 
 #include <p2popt/unstable/all.h>
 
+#include <stdbool.h>
+
 enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
 
 /* clang-format off */
@@ -35,7 +37,7 @@ enum { OPTION_METHOD = 1500, OPTION_LINKS, OPTION_LR };
 /** It starts zeroed. */
 typedef struct {
     const char *method; /* of the user, or "tuned"; NULL: auto */
-    int links_given;
+    bool links_given;
     const char *keeps;    /* a setting to leave unchanged even though the user did not give it, or NULL */
     bool accepts_inexact; /* choose a method even if the graph rules out an exact result */
     p2p_choice rules;
@@ -47,9 +49,10 @@ bool method_choice_take(const command *cmd, method_choice *self, p2p_swarm *swar
 /**
  * Choose, unless the user has named a method. The swarm must not be fixed yet.
  *
- * @param problem the function of one node. NULL: it is opened from the swarm, whose data may be on other machines only.
- * @return P2P_OK; errors of the topology; P2P_ENOTSUP: only the direction or the changes of the edges rule out an exact
- *         result.
+ * @param problem the function of one node. NULL: it is opened from the swarm, whose data may be on other machines
+ *         only.
+ * @return P2P_OK; errors of the topology; P2P_ENOTSUP: only the direction or the changes of the edges rule out an
+ *         exact result.
  */
 p2p_status method_choice_apply(method_choice *self, p2p_swarm *swarm, size_t nodes, p2p_problem *problem);
 

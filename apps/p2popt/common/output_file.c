@@ -15,7 +15,7 @@ typedef struct made_folder {
 
 /* The folders that this process has made. A folder comes before its parent. */
 static const made_folder *made;
-static int keeps_folders;
+static bool keeps_folders;
 
 void
 output_remove_empty_folders(void)
@@ -27,7 +27,7 @@ output_remove_empty_folders(void)
 void
 output_keep_folders(void)
 {
-    keeps_folders = 1;
+    keeps_folders = true;
 }
 
 static bool

@@ -24,8 +24,8 @@ p2p_status output_begin(output_file *self, const char *folder, const char *name)
 /** Flush, fsync, rename. On an error nothing is left behind. P2P_EIO. */
 p2p_status output_commit(output_file *self);
 /**
- * Commit self and write the array to path. Both are tried, and an error of either is P2P_EIO. The array is the second:
- * if self does not fit on the disk, its removal frees the space that the array needs.
+ * Commit self and write the array to path. Both are tried, and an error of either is P2P_EIO. The array is the
+ * second: if self does not fit on the disk, its removal frees the space that the array needs.
  */
 p2p_status output_commit_with(output_file *self, const p2p_array *array, const char *path);
 /** Begin, write and commit a file. P2P_EIO. */

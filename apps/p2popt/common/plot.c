@@ -48,8 +48,8 @@ plot_event_between(double before, double after)
 /* ---- the script */
 
 /*
- * gnuplot expands nothing between single quotes, so a label cannot run a command. An apostrophe is a string of its own,
- * because gnuplot misreads a doubled quote at the start of a string.
+ * gnuplot expands nothing between single quotes, so a label cannot run a command. An apostrophe is a string of its
+ * own, because gnuplot misreads a doubled quote at the start of a string.
  */
 static void
 put_text(FILE *script, const char *text)

@@ -33,7 +33,7 @@ typedef struct {
 
 typedef struct {
     const char *label;
-    int logarithmic;
+    bool logarithmic;
 } plot_axis;
 
 typedef enum {

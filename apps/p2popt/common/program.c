@@ -104,7 +104,9 @@ prepare_process(void)
     /* Nodes often share a terminal or a log. Each line is one write, however many calls print it. */
     setvbuf(stderr, error_line, _IOLBF, sizeof error_line);
     allow_many_files();
-    /* ZeroMQ allocates long messages in every round. New pages for each would take a quarter of the time of a node. */
+    /*
+     * ZeroMQ allocates long messages in every round. New pages for each would take a quarter of the time of a node.
+     */
     p2pi_os_keep_freed_memory();
     /* Several nodes share a machine, and results must not depend on the number of its processors. */
     p2pi_dense_use_one_thread();

@@ -23,7 +23,7 @@ typedef struct {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct {
-    int prepared, quiet, terminal, drawn;
+    bool prepared, quiet, terminal, drawn;
     double interval;        /* seconds between two lines that are not redrawn */
     double due, single_due; /* times of the next line of operations, and of the next line outside them */
     size_t depth;           /* operations beyond DEPTH_MAX are only counted */
@@ -60,8 +60,8 @@ static void
 forget_after_fork(void)
 {
     pthread_mutex_init(&lock, NULL);
-    display.ticker.running = display.drawn = 0;
-    display.quiet = 1;
+    display.ticker.running = display.drawn = false;
+    display.quiet = true;
 }
 
 static void
@@ -72,7 +72,7 @@ prepare(void)
     if (display.prepared)
         return;
     read_delay(&seconds);
-    display.prepared = 1;
+    display.prepared = true;
     display.terminal = terminal_is_smart(stderr);
     display.interval = isfinite(seconds) ? seconds : usual_seconds;
     display.due = monotonic_seconds() + seconds;
@@ -198,7 +198,7 @@ progress_clear(void)
     fflush(stderr);
     if (display.terminal)
         display.due = fmax(display.due, monotonic_seconds() + redraw_seconds);
-    display.drawn = 0;
+    display.drawn = false;
     pthread_mutex_unlock(&lock);
 }
 
@@ -217,7 +217,7 @@ void
 progress_quiet(void)
 {
     pthread_mutex_lock(&lock);
-    display.quiet = 1;
+    display.quiet = true;
     pthread_mutex_unlock(&lock);
 }
 

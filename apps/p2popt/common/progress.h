@@ -26,7 +26,8 @@ void progress_postpone(void);
 void progress_quiet(void);
 
 /**
- * Returns true if a line outside an operation is due, and then begins the next interval. The first one is due at once.
+ * Returns true if a line outside an operation is due, and then begins the next interval. The first one is due at
+ * once.
  *
  * @param redraws the caller uses progress_show, so a terminal can get more lines.
  */

@@ -42,8 +42,8 @@ p2p_status saving_read_start(saving_arguments *arguments);
 p2p_status saving_prepare(saving_arguments *arguments, p2p_node_config *config, p2p_table_config *table);
 void saving_clear(saving_arguments *arguments);
 
-/** The same as arguments of `p2popt node`, from argv[n] on; returns the next n. */
 enum { SAVING_WORDS = 7, SAVING_TEXT = 24 };
+/** Write at most SAVING_WORDS arguments for `p2popt node`, starting at argv[n]. Returns the next free index. */
 int saving_words(const saving_arguments *arguments, char **argv, int n, char every[SAVING_TEXT]);
 
 #endif

@@ -21,8 +21,8 @@ typedef struct {
     p2p_text path;
     char output[P2P_TEXT_MAX + 8];
     size_t nodes;      /* that the short form has chosen, or 0 */
-    int is_own;        /* it has chosen --shard own */
-    int is_study;      /* it has become a study */
+    bool is_own;       /* it has chosen --shard own */
+    bool is_study;     /* it has become a study */
     p2p_text no_study; /* or the reason why it could not */
 } short_form;
 
@@ -53,10 +53,15 @@ void short_form_name_output(short_form *self, const char *file);
 /** Set only `path` and `output`, for a data file whose options are chosen elsewhere. An error ends the process. */
 void short_form_name_table(const command *cmd, short_form *self, const char *file);
 
-/** Print the choices, if it is the short form. Call this after the checks of the command line, whose errors stand alone. */
+/**
+ * Print the choices, if it is the short form. Call this after the checks of the command line, whose errors stand
+ * alone.
+ */
 void short_form_print(const command *cmd, const short_form *self);
 
-/** Returns `given` if it is not NULL. Otherwise returns the folder of the short form, such as patients-model, or NULL. */
+/**
+ * Returns `given` if it is not NULL. Otherwise returns the folder of the short form, such as patients-model, or NULL.
+ */
 const char *short_form_output(short_form *self, const char *given);
 
 /** Print the command that applies the model in this folder, if the short form has chosen the folder. */

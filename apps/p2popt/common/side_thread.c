@@ -29,7 +29,7 @@ side_thread_pause(side_thread *self, double seconds)
 {
     const double until = monotonic_seconds() + seconds;
     const struct timespec deadline = { (time_t)until, (long)(1e9 * (until - floor(until))) };
-    int ending;
+    bool ending;
 
     pthread_mutex_lock(&self->lock);
     while (!self->ending && pthread_cond_timedwait(&self->woken, &self->lock, &deadline) == 0)
@@ -45,7 +45,7 @@ side_thread_end(side_thread *self)
     if (!self->running)
         return;
     pthread_mutex_lock(&self->lock);
-    self->ending = 1;
+    self->ending = true;
     pthread_cond_signal(&self->woken);
     pthread_mutex_unlock(&self->lock);
 }
@@ -58,5 +58,5 @@ side_thread_join(side_thread *self)
     side_thread_end(self);
     pthread_join(self->thread, NULL);
     pthread_cond_destroy(&self->woken);
-    self->running = 0;
+    self->running = false;
 }

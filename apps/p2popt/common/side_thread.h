@@ -9,7 +9,7 @@ typedef struct {
     pthread_t thread;
     pthread_mutex_t lock;
     pthread_cond_t woken;
-    int running, ending;
+    bool running, ending;
 } side_thread;
 
 /** Returns 0, or the error number of pthread_create. */

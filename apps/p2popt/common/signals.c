@@ -1,9 +1,10 @@
 #include "common/signals.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 
 static volatile sig_atomic_t stop_signal;
-static int hangup_is_taken;
+static bool hangup_is_taken;
 
 static void
 set_handler(int number, signals_handler *handler, int flags)
@@ -74,7 +75,7 @@ signals_release(void)
 void
 signals_take_hangup(signals_handler *handler)
 {
-    hangup_is_taken = 1;
+    hangup_is_taken = true;
     set_handler(SIGHUP, handler, SA_RESTART);
 }
 

@@ -40,7 +40,9 @@ void signals_interrupt(pthread_t thread);
 void signals_block(sigset_t *before);
 void signals_restore(const sigset_t *before);
 
-/** Get the mask of a child that only its parent stops. SIGTERM waits for its handler. SIGINT and SIGHUP stay blocked. */
+/**
+ * Get the mask of a child that only its parent stops. SIGTERM waits for its handler. SIGINT and SIGHUP stay blocked.
+ */
 void signals_shield(sigset_t *mask);
 
 #endif

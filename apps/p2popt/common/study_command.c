@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 int
-study_print(const command *cmd, const p2p_study *study, const char *folder, int json)
+study_print(const command *cmd, const p2p_study *study, const char *folder, bool json)
 {
     char *text;
     p2p_status st = json ? p2p_study_json(study, &text) : p2p_study_format(study, &text);
@@ -51,7 +51,7 @@ option_beyond(const command *cmd, const char *allowed)
 
 /* It destroys the study. Returns an exit status. */
 static int
-publish(const command *cmd, p2p_study *study, const char *output, int json)
+publish(const command *cmd, p2p_study *study, const char *output, bool json)
 {
     p2p_status st = P2P_OK;
     int status;
@@ -78,7 +78,7 @@ warn(const char *line)
 }
 
 int
-study_dry_run(const command *cmd, const char *path, const char *output, int json, int argc, char **argv)
+study_dry_run(const command *cmd, const char *path, const char *output, bool json, int argc, char **argv)
 {
     const char *option = option_beyond(cmd, " study output force json quiet help ");
     p2p_study *study = NULL;
@@ -150,7 +150,7 @@ refuse_table(const command *cmd, short_form *table, p2p_status status)
     char reason[512];
 
     snprintf(reason, sizeof reason, "%s", p2p_last_error());
-    table->is_study = 1;
+    table->is_study = true;
     short_form_print(cmd, table);
     if (strcmp(problem, "least-squares") == 0)
         problem = "ridge";
@@ -163,7 +163,7 @@ refuse_table(const command *cmd, short_form *table, p2p_status status)
 }
 
 void
-study_fit_table(const command *cmd, short_form *table, const char *output, int json)
+study_fit_table(const command *cmd, short_form *table, const char *output, bool json)
 {
     static const char *const results[] = { "model.json", "study.json", "study.yaml", "solution.npy", "run.jsonl" };
     p2p_study *study = NULL;
@@ -182,7 +182,7 @@ study_fit_table(const command *cmd, short_form *table, const char *output, int j
     }
     for (size_t i = 0; i < sizeof results / sizeof *results; i++)
         command_protect_in(cmd, output, results[i]);
-    table->is_study = 1;
+    table->is_study = true;
     short_form_print(cmd, table);
     status = publish(cmd, study, output, json);
     if (status != EXIT_OK)

@@ -44,7 +44,9 @@ plural(size_t count)
     return count == 1 ? "" : "s";
 }
 
-/* The status begins with the outcome, unless the run was interrupted or its outcome is neither success nor failure. */
+/*
+ * The status begins with the outcome, unless the run was interrupted or its outcome is neither success nor failure.
+ */
 static const char *
 status_word(const summary_run *run)
 {

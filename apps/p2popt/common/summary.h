@@ -40,7 +40,9 @@ const char *summary_measure_label(p2p_measure measure);
 void summary_print_bound(const p2p_verdict *verdict, p2p_end end);
 /** Print the fields Accuracy and Validation. Values that are NaN are omitted. */
 void summary_print_scores(double accuracy, double validation_loss, double validation_accuracy);
-/** Print the fields Traffic and Compression: the bytes sent, and the size of a vector with and without compression. */
+/**
+ * Print the fields Traffic and Compression: the bytes sent, and the size of a vector with and without compression.
+ */
 void summary_print_traffic(const p2p_swarm *swarm, size_t dim, summary_traffic sent);
 
 /** Print the topology, method and compressor of a swarm that has not run yet. Each line begins with the prefix. */

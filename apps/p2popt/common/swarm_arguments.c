@@ -72,9 +72,10 @@ completed(command_option row)
         assert(names[i][0] != '\0');
     if (row.code == OPTION_CHOSEN_KEY)
         row.help = with_change(helps[i], row.help);
-    return (command_option){ row.name, FIRST_KEY + i,
-                             row.argument != NULL ? row.argument : argument_of(&p2p_swarm_options()[i]),
-                             row.help != NULL ? row.help : helps[i] };
+    return (command_option){ .name = row.name,
+                             .code = FIRST_KEY + i,
+                             .argument = row.argument != NULL ? row.argument : argument_of(&p2p_swarm_options()[i]),
+                             .help = row.help != NULL ? row.help : helps[i] };
 }
 
 /* A swarm stores yes as 1, and a time in seconds. */

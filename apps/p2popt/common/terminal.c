@@ -41,7 +41,9 @@ terminal_width(FILE *out)
     return width > 0 ? (int)width : USUAL_WIDTH;
 }
 
-/* Returns the length of the longest beginning of the text that fits and ends with a word. It has at least one word. */
+/*
+ * Returns the length of the longest beginning of the text that fits and ends with a word. It has at least one word.
+ */
 static int
 fitting_words(const char *text, int columns)
 {
@@ -124,7 +126,7 @@ terminal_command(FILE *out, int indent, const char *line)
 
     for (int column = indent + 2; *line != '\0'; column = indent + CONTINUATION_INDENT) {
         const int length = fitting_options(line, width - column);
-        const int goes_on = line[length] != '\0';
+        const bool goes_on = line[length] != '\0';
 
         fprintf(out, "%*s%s%.*s%s%s\n", column, column == indent + 2 ? "$ " : "", terminal_colour(out, STYLE_COMMAND),
                 length, line, goes_on ? " \\" : "", terminal_colour(out, STYLE_PLAIN));

@@ -40,7 +40,8 @@ serve(web_page *page, const demo_step *steps)
     }
     puts("\nThe web page shows simulated time for the three runs of part 1.");
     fflush(stdout);
-    return runs_page_serve(page, (run_list){ folders, DEMO_STEPS, names, DEMO_STEPS });
+    return runs_page_serve(
+        page, (run_list){ .paths = folders, .count = DEMO_STEPS, .labels = names, .label_count = DEMO_STEPS });
 }
 
 static int

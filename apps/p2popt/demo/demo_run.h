@@ -4,6 +4,8 @@
 
 #include <p2popt/unstable/all.h>
 
+#include <stdbool.h>
+
 enum { DEMO_LINE_SIZE = 512, DEMO_RUNS_AT_ONCE = 2 };
 
 typedef struct {
@@ -12,7 +14,7 @@ typedef struct {
 
     /* The result. An unknown number is NaN. */
     char error[400]; /* "": the run ended normally */
-    int reached;     /* the bound and the suboptimality are within the tolerance */
+    bool reached;    /* the bound and the suboptimality are within the tolerance */
     double rounds, bytes, suboptimality, accuracy;
     double loss_ratio; /* robust runs: bound on the loss, relative to that of a constant prediction */
     double simulated_seconds;

@@ -144,7 +144,10 @@ run_step(demo_step *step, size_t i, const char *folder)
     terminal_command(stdout, INDENT, runs[0].line);
     fflush(stdout);
     st = demo_run_all(runs, repeats ? 2 : 1);
-    *step = (demo_step){ plan[i].name, repeats ? step->repeated.folder : step->run.folder, runs[0], runs[1] };
+    *step = (demo_step){ .name = plan[i].name,
+                         .folder = repeats ? step->repeated.folder : step->run.folder,
+                         .run = runs[0],
+                         .repeated = runs[1] };
     return st;
 }
 

@@ -1,6 +1,7 @@
 #include "graph/topology_attackers.h"
 #include "common/terminal.h"
 
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -18,7 +19,7 @@ print_cut(const uint32_t *cut, size_t size)
 
 /* Trimming aggregators require 2 f + 1 disjoint paths between any two nodes, and as many neighbours. */
 static p2p_status
-check_paths(const p2p_topology *t, size_t attackers, int *tolerates)
+check_paths(const p2p_topology *t, size_t attackers, bool *tolerates)
 {
     const size_t nodes = p2p_topology_size(t), wanted = 2 * attackers + 1;
     uint32_t *cut = malloc(wanted * sizeof *cut);
@@ -145,7 +146,7 @@ check_weights(const p2p_topology *t, size_t attackers)
 }
 
 p2p_status
-attackers_check(const p2p_topology *t, size_t attackers, int *tolerates)
+attackers_check(const p2p_topology *t, size_t attackers, bool *tolerates)
 {
     if (p2p_topology_traits(t) != 0)
         return p2p_fail(P2P_ENOTSUP, "--byzantine: expected a topology that is the same in every round");

@@ -4,15 +4,20 @@
 
 #include <p2popt/unstable/all.h>
 
+#include <stdbool.h>
+
 /**
  * Print the effect of `attackers` Byzantine nodes at the worst places.
  *
- * @param tolerates set to 1 if the honest nodes always stay connected.
+ * @param tolerates set to true if the honest nodes always stay connected.
  * @return P2P_OK; P2P_ENOMEM, P2P_ENOTSUP.
  */
-p2p_status attackers_check(const p2p_topology *t, size_t attackers, int *tolerates);
+p2p_status attackers_check(const p2p_topology *t, size_t attackers, bool *tolerates);
 
-/** Check that control messages are protected against `attackers` > 0 nodes. P2P_EINVAL gives the reason why they are not. */
+/**
+ * Check that control messages are protected against `attackers` > 0 nodes. P2P_EINVAL gives the reason why they are
+ * not.
+ */
 p2p_status attackers_control(const p2p_topology *t, size_t attackers);
 
 #endif

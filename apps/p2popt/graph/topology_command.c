@@ -48,7 +48,7 @@ typedef struct {
     uint64_t seed;
     const char *mixing, *output, *engine;
     file_format format; /* FORMATS: not given */
-    int largest, as_json;
+    bool largest, as_json;
 } arguments;
 
 /* What a verb does with one operand. */
@@ -57,7 +57,7 @@ typedef int verb_action(const arguments *a, const char *operand);
 typedef struct {
     const char *name;
     unsigned takes;
-    int many; /* any number of operands, else one */
+    bool many; /* any number of operands, else one */
     verb_action *action;
 } verb;
 
@@ -197,7 +197,7 @@ check(const arguments *a, const char *path)
     p2p_topology *t;
     const char *notice;
     p2p_status status;
-    int tolerates = 1;
+    bool tolerates = true;
 
     if (p2p_topology_read(&t, path, a->mixing, a->largest) != P2P_OK) {
         fprintf(stderr, "p2popt topology: %s\n", with_options(p2p_last_error()).s);
@@ -209,7 +209,7 @@ check(const arguments *a, const char *path)
     status = a->attackers > 0 ? attackers_check(t, a->attackers, &tolerates) : P2P_OK;
     if (status != P2P_OK) {
         command_failure(&topology_command, status);
-        tolerates = 0;
+        tolerates = false;
     }
     p2p_topology_destroy(&t);
     return command_flush(&topology_command) != EXIT_OK || !tolerates ? EXIT_RUN : EXIT_OK;
@@ -336,11 +336,11 @@ draw(const arguments *a, const char *spec)
 /* ---- the command */
 
 static const verb verbs[] = {
-    { "make", TAKES_NODES | TAKES_MIXING | TAKES_FORMAT | TAKES_OUTPUT, 0, make },
-    { "convert", TAKES_MIXING | TAKES_LARGEST | TAKES_FORMAT | TAKES_OUTPUT, 0, convert },
-    { "check", TAKES_MIXING | TAKES_LARGEST | TAKES_BYZANTINE, 1, check },
-    { "describe", TAKES_NODES | TAKES_MIXING | TAKES_JSON, 0, describe },
-    { "draw", TAKES_NODES | TAKES_MIXING | TAKES_OUTPUT | TAKES_ENGINE, 0, draw },
+    { "make", TAKES_NODES | TAKES_MIXING | TAKES_FORMAT | TAKES_OUTPUT, false, make },
+    { "convert", TAKES_MIXING | TAKES_LARGEST | TAKES_FORMAT | TAKES_OUTPUT, false, convert },
+    { "check", TAKES_MIXING | TAKES_LARGEST | TAKES_BYZANTINE, true, check },
+    { "describe", TAKES_NODES | TAKES_MIXING | TAKES_JSON, false, describe },
+    { "draw", TAKES_NODES | TAKES_MIXING | TAKES_OUTPUT | TAKES_ENGINE, false, draw },
 };
 
 static const command_option options[] = {
@@ -410,7 +410,7 @@ take(arguments *a, int opt)
         a->mixing = optarg;
         break;
     case OPTION_LARGEST:
-        a->largest = 1;
+        a->largest = true;
         break;
     case OPTION_BYZANTINE:
         a->attackers = (size_t)command_integer(&topology_command, "byzantine", optarg, 1, ATTACKERS_MAX);
@@ -426,7 +426,7 @@ take(arguments *a, int opt)
         a->engine = optarg;
         break;
     case OPTION_JSON:
-        a->as_json = 1;
+        a->as_json = true;
         break;
     }
 }

@@ -10,10 +10,10 @@
 #include <unistd.h>
 
 static int terminal = -1;
-static int is_shown; /* the cursor stands after a question */
+static bool is_shown; /* the cursor stands after a question */
 
 bool
-dialogue_open(int stdin_is_used)
+dialogue_open(bool stdin_is_used)
 {
     if (isatty(STDIN_FILENO))
         terminal = STDIN_FILENO;
@@ -27,7 +27,7 @@ dialogue_interrupt(void)
 {
     if (is_shown)
         fputc('\n', stderr);
-    is_shown = 0;
+    is_shown = false;
 }
 
 /* A terminal delivers whole lines. Another word than yes or no repeats the question. */
@@ -42,7 +42,7 @@ read_answer(void)
         dialogue_interrupt();
         return P2P_EREFUSED;
     }
-    is_shown = 0;
+    is_shown = false;
     line[strcspn(line, " \t\r\n")] = '\0';
     if (strcasecmp(line, "y") == 0 || strcasecmp(line, "yes") == 0)
         return P2P_OK;
@@ -50,7 +50,7 @@ read_answer(void)
 }
 
 p2p_status
-dialogue_ask(int again, const char *format, ...)
+dialogue_ask(bool again, const char *format, ...)
 {
     va_list arguments;
 
@@ -66,7 +66,7 @@ dialogue_ask(int again, const char *format, ...)
         va_end(arguments);
         fputs(" [y/n] ", stderr);
         fflush(stderr);
-        is_shown = 1;
+        is_shown = true;
     }
     return read_answer();
 }

@@ -4,19 +4,21 @@
 
 #include "common/command.h"
 
+#include <stdbool.h>
+
 /**
  * Find the terminal. Returns false if there is none.
  *
  * @param stdin_is_used the standard input has another purpose, so the terminal of the process is opened.
  */
-bool dialogue_open(int stdin_is_used);
+bool dialogue_open(bool stdin_is_used);
 
 /**
- * Print a question unless again is 1, and look for its answer.
+ * Print a question unless `again` is true, and look for its answer.
  *
  * @return P2P_OK: yes; P2P_ETIMEDOUT: no answer yet; P2P_EREFUSED: no, or there is no terminal. No error is recorded.
  */
-p2p_status dialogue_ask(int again, const char *format, ...) P2P_PRINTF(2, 3);
+p2p_status dialogue_ask(bool again, const char *format, ...) P2P_PRINTF(2, 3);
 
 /** Call this before other output. It ends the line of an open question, which dialogue_ask then prints again. */
 void dialogue_interrupt(void);

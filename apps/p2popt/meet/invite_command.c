@@ -23,7 +23,7 @@ typedef struct {
     site_meeting site; /* first, because the callbacks get its address */
     command cmd;
     size_t nodes;
-    int has_table;
+    bool has_table;
     short_form table;
     const char *study; /* the argument of --study */
     const char *into;  /* the argument of --into */
@@ -134,7 +134,7 @@ take_option(invite_request *p, p2p_swarm *swarm, int opt)
 
 /* Returns the first given option that a study cannot follow, or NULL. */
 static const char *
-option_beyond_study(const invite_request *p, int has_label)
+option_beyond_study(const invite_request *p, bool has_label)
 {
     static const char *const harmless[] = { "name",          "connect-timeout",   "return-timeout",
                                             "round-timeout", "max-round-timeout", "problem",
@@ -162,7 +162,7 @@ option_beyond_study(const invite_request *p, int has_label)
 static void
 check_study_options(const invite_request *p)
 {
-    const char *option = p->table.label != NULL ? "label" : option_beyond_study(p, 0);
+    const char *option = p->table.label != NULL ? "label" : option_beyond_study(p, false);
 
     if (option != NULL && strcmp(option, "seats") == 0)
         exit(command_usage_error(&p->cmd, "--seats: not allowed in a study, because the difference between two "
@@ -186,14 +186,14 @@ take_study(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
         st = p2p_swarm_set_study(swarm, p->study, NULL);
     if (st != P2P_OK)
         exit(command_failure(&p->cmd, st));
-    p->has_table = 1;
+    p->has_table = true;
 }
 
 /* The short form is a study, unless it asks for more than a study can do. */
 static void
 draft_study(invite_request *p, p2p_swarm *swarm)
 {
-    const char *option = option_beyond_study(p, 1);
+    const char *option = option_beyond_study(p, true);
     char *text = NULL;
     p2p_text data;
     p2p_status st = option != NULL ? p2p_fail(P2P_ENOTSUP, "a study has no option --%s", option)
@@ -210,7 +210,7 @@ draft_study(invite_request *p, p2p_swarm *swarm)
     free(text);
     if (st != P2P_OK)
         exit(command_failure(&p->cmd, st));
-    p->table.is_study = 1;
+    p->table.is_study = true;
 }
 
 /* The short form would assume that a missing file is on another machine. */
@@ -235,7 +235,7 @@ take_table(invite_request *p, p2p_swarm *swarm, int argc, char **argv)
         short_form_name_table(&p->cmd, &p->table, p2p_swarm_get(swarm, "data"));
         p2p_swarm_set(swarm, "data", p->table.path.s);
     }
-    p->table.is_own = 0; /* each guest names its own path */
+    p->table.is_own = false; /* each guest names its own path */
     if (p->table.choice.path != NULL)
         draft_study(p, swarm);
     if (has_local_data(swarm)) {
@@ -307,7 +307,7 @@ dry_run(invite_request *p, p2p_swarm *swarm)
     if (st == P2P_OK)
         st = choose(p, swarm);
     if (st == P2P_OK)
-        st = offer_review_ask(&review, swarm, 0, 0);
+        st = offer_review_ask(&review, swarm, 0, false);
     if (st != P2P_OK)
         return command_failure(&p->cmd, st);
     return command_flush(&p->cmd);
@@ -331,7 +331,7 @@ invite_into(invite_request *p)
         admitting_site_close(&own);
         return command_failure(&p->cmd, st);
     }
-    site_meeting_open(&p->site, 0);
+    site_meeting_open(&p->site, false);
     p->has_table = *p2p_swarm_get(own.swarm, "data") != '\0';
     meeting->identity = &own.identity;
     meeting->on_ticket = print_ticket;
@@ -348,8 +348,8 @@ invite_into(invite_request *p)
 }
 
 /*
- * The method is chosen when all guests have arrived, which is too late to refuse the graph. Other errors wait until then,
- * because a graph file may name the guests.
+ * The method is chosen when all guests have arrived, which is too late to refuse the graph. Other errors wait until
+ * then, because a graph file may name the guests.
  */
 static p2p_status
 check_graph(const invite_request *p, const p2p_swarm *settings)
@@ -376,7 +376,7 @@ meet(invite_request *p, const p2p_swarm *settings)
 
     if (st != P2P_OK)
         return command_failure(&p->cmd, st);
-    site_meeting_begin(&p->site, p->has_table ? p->table.output : "site", 0);
+    site_meeting_begin(&p->site, p->has_table ? p->table.output : "site", false);
     short_form_print(&p->cmd, &p->table);
     if (p->site.resumes)
         return site_meeting_end(&p->site, &swarm, P2P_OK);

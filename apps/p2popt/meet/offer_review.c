@@ -91,8 +91,8 @@ present(offer_review *self, p2p_swarm *offer, size_t rank)
 
     self->site->allow_unmasked &= !self->was_allowed;
     self->site->accept_findings &= !self->was_accepted;
-    self->was_allowed = 0;
-    self->was_accepted = 0;
+    self->was_allowed = false;
+    self->was_accepted = false;
     self->findings = 0;
     self->reason[0] = '\0';
     P2P_TRY(st);
@@ -126,7 +126,7 @@ question_of(const offer_review *self)
 }
 
 p2p_status
-offer_review_ask(offer_review *self, p2p_swarm *offer, size_t rank, int again)
+offer_review_ask(offer_review *self, p2p_swarm *offer, size_t rank, bool again)
 {
     p2p_status st;
 
@@ -145,16 +145,16 @@ offer_review_ask(offer_review *self, p2p_swarm *offer, size_t rank, int again)
         return p2p_fail(P2P_EINVAL, "%s; --allow-unmasked agrees to this, but --yes does not", self->reason);
     st = dialogue_ask(again, "%s", question_of(self));
     if (st == P2P_OK && self->findings > 0) {
-        self->site->accept_findings = 1;
-        self->was_accepted = 1;
+        self->site->accept_findings = true;
+        self->was_accepted = true;
     }
     if (st == P2P_OK && needs_consent)
-        self->site->allow_unmasked = self->was_allowed = 1;
+        self->site->allow_unmasked = self->was_allowed = true;
     return explain_refusal(st);
 }
 
 p2p_status
-offer_review_confirm(offer_review *self, const p2p_swarm *swarm, size_t rank, int again)
+offer_review_confirm(offer_review *self, const p2p_swarm *swarm, size_t rank, bool again)
 {
     p2p_swarm *defaults;
     p2p_status st;

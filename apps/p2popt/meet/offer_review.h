@@ -4,23 +4,25 @@
 
 #include "operate/site_arguments.h"
 
+#include <stdbool.h>
+
 typedef struct {
     const command *cmd;
     site_arguments *site; /* a yes sets its allow_unmasked and accept_findings, if the run needs them */
     const char *folder;   /* of the site, for the sent log; or NULL */
-    int asks;             /* 1: ask in any case. 0: ask only for the consent of p2popt-privacy(7) */
-    int has_terminal;
+    bool asks;            /* always ask, even if p2popt-privacy(7) requires no consent */
+    bool has_terminal;
 
     /* private */
-    int was_allowed;   /* by the dialogue */
-    int was_accepted;  /* by the dialogue */
+    bool was_allowed;  /* by the dialogue */
+    bool was_accepted; /* by the dialogue */
     size_t findings;   /* disclosure risks that the operator has not accepted */
     char reason[1024]; /* why the run needs that consent */
 } offer_review;
 
 /** The `agree` callback of p2p_meeting. It also fails if the site's data set does not match the offer. */
-p2p_status offer_review_ask(offer_review *self, p2p_swarm *offer, size_t rank, int again);
+p2p_status offer_review_ask(offer_review *self, p2p_swarm *offer, size_t rank, bool again);
 /** The `confirm` callback of p2p_meeting. It shows the settings again. */
-p2p_status offer_review_confirm(offer_review *self, const p2p_swarm *swarm, size_t rank, int again);
+p2p_status offer_review_confirm(offer_review *self, const p2p_swarm *swarm, size_t rank, bool again);
 
 #endif

@@ -29,7 +29,10 @@ typedef struct {
 
 /** Record the run. P2P_EIO. */
 p2p_status site_folder_record(const site_folder *self, const p2p_swarm *swarm, const site_run *run);
-/** Returns true and completes *run if run->command has started a run here that has not ended, and that has no node now. */
+/**
+ * Returns true and completes *run if run->command has started a run here that has not ended, and that has no node
+ * now.
+ */
 bool site_folder_is_interrupted(const site_folder *self, site_run *run);
 
 #endif

@@ -50,7 +50,7 @@ site_meeting_take(site_meeting *self, int opt, int argc, char **argv)
         self->meeting.host = optarg;
         return true;
     case OPTION_SITE_YES:
-        self->yes = 1;
+        self->yes = true;
         return true;
     case OPTION_SITE_OUTPUT:
         self->output = optarg;
@@ -87,7 +87,7 @@ site_meeting_expect_no_node(site_meeting *self)
 static p2p_status
 on_wait(void *user)
 {
-    static int has_explained;
+    static bool has_explained;
     const site_meeting *self = user;
     const bool invites = self->meeting.on_ticket != NULL;
 
@@ -162,7 +162,7 @@ resume(site_meeting *self)
 }
 
 void
-site_meeting_open(site_meeting *self, int stdin_is_used)
+site_meeting_open(site_meeting *self, bool stdin_is_used)
 {
     p2p_meeting *m = &self->meeting;
     p2p_status st;
@@ -211,7 +211,7 @@ save_key(site_meeting *self)
         P2P_TRY(certificate_read(self->key, &self->identity));
     else
         P2P_TRY(certificate_new(&self->identity));
-    return certificate_write(path, name_of(self), &self->identity, 1);
+    return certificate_write(path, name_of(self), &self->identity, true);
 }
 
 static p2p_status
@@ -224,7 +224,7 @@ prepare_folder(site_meeting *self)
 }
 
 void
-site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used)
+site_meeting_begin(site_meeting *self, const char *folder, bool stdin_is_used)
 {
     p2p_status st = site_folder_name(&self->folder, self->output != NULL ? self->output : folder);
 
@@ -251,7 +251,7 @@ write_folder(site_meeting *self, const p2p_swarm *swarm)
     self->run.allow_unmasked = self->node.site.allow_unmasked;
     self->run.accept_findings = self->node.site.accept_findings;
     P2P_TRY(site_folder_record(&self->folder, swarm, &self->run));
-    P2P_TRY(certificate_write(self->folder.certificate, name_of(self), &self->identity, 1));
+    P2P_TRY(certificate_write(self->folder.certificate, name_of(self), &self->identity, true));
     return p2p_swarm_write(swarm, self->folder.description);
 }
 

@@ -9,6 +9,8 @@
 #include "operate/node_request.h"
 #include "run/failed_sites.h"
 
+#include <stdbool.h>
+
 enum {
     OPTION_SITE_NAME = 700,
     OPTION_SITE_HOST,
@@ -48,8 +50,8 @@ typedef struct {
     const command *cmd;
     const char *output;
     const char *key; /* the argument of --key, or NULL */
-    int yes;
-    int resumes; /* the meeting has ended earlier, so only the node starts */
+    bool yes;
+    bool resumes; /* the meeting has ended earlier, so only the node starts */
     site_run run;
     site_list expected;
     p2p_meeting meeting; /* its user is this struct */
@@ -77,7 +79,7 @@ void site_meeting_expect_no_node(site_meeting *self);
 bool site_meeting_is_restart(site_meeting *self, short_form *table, const char *file);
 
 /** Check the options, and set the common callbacks. An error ends the process. */
-void site_meeting_open(site_meeting *self, int stdin_is_used);
+void site_meeting_open(site_meeting *self, bool stdin_is_used);
 
 /**
  * Check the options, set `resumes`, claim the folder, save the key pair, and call site_meeting_open. An error ends
@@ -86,7 +88,7 @@ void site_meeting_open(site_meeting *self, int stdin_is_used);
  * @param folder        the default of --output.
  * @param stdin_is_used as for dialogue_open.
  */
-void site_meeting_begin(site_meeting *self, const char *folder, int stdin_is_used);
+void site_meeting_begin(site_meeting *self, const char *folder, bool stdin_is_used);
 
 /** Write the folder if the meeting produced a configuration, which is then destroyed. Returns an exit status. */
 int site_meeting_end(site_meeting *self, p2p_swarm **swarm, p2p_status status);

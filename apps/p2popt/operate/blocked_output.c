@@ -62,7 +62,9 @@ take_line(char line[PIPE_BUF])
     return len;
 }
 
-/* The oldest lines give way, because the last ones say why a run has ended. Returns true if any are still unwritten. */
+/*
+ * The oldest lines give way, because the last ones say why a run has ended. Returns true if any are still unwritten.
+ */
 static bool
 drain_sink(void)
 {
@@ -122,7 +124,10 @@ replay_line(void)
     return len > 0;
 }
 
-/* Another process may fill the log again at any moment, and the watchdog must never block. So this has its own thread. */
+/*
+ * Another process may fill the log again at any moment, and the watchdog must never block. So this has its own
+ * thread.
+ */
 static void *
 replay(void *unused)
 {

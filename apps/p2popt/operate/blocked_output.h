@@ -1,9 +1,11 @@
 /*
- * Keeps a node or a run working when nobody reads its output, as under a stalled log collector or on a paused terminal.
+ * Keeps a node or a run working when nobody reads its output, as under a stalled log collector or on a paused
+ * terminal.
  *
  * The descriptors are shared with other processes, so they cannot be made non-blocking, and a queue in front of them
- * would lose the last lines before a crash. Writes therefore stay synchronous, and a watchdog thread steps in only when
- * a stream is blocked: it redirects the descriptor and interrupts the pending write, which the system then restarts.
+ * would lose the last lines before a crash. Writes therefore stay synchronous, and a watchdog thread steps in only
+ * when a stream is blocked: it redirects the descriptor and interrupts the pending write, which the system then
+ * restarts.
  */
 #ifndef BLOCKED_OUTPUT_H
 #define BLOCKED_OUTPUT_H
@@ -13,7 +15,8 @@
 
 /**
  * From now on, keep the latest lines that standard error does not accept, count the others, and write both when it
- * recovers. exit() waits for that, but only briefly after a signal. Call it on the main thread, with the command's name.
+ * recovers. exit() waits for that, but only briefly after a signal. Call it on the main thread, with the command's
+ * name.
  */
 void blocked_output_watch(const char *name);
 /** Only the main thread can be interrupted, so any other calls this before it writes to standard error. */

@@ -16,7 +16,7 @@ typedef struct {
     p2p_node *node;
     const p2p_swarm *swarm;
     const char *description; /* path of the configuration file, for "admit" */
-    int robust;              /* 1: the aggregator tolerates Byzantine nodes, so "stop" ends only this node */
+    bool robust;             /* the aggregator tolerates Byzantine nodes, so "stop" ends only this node */
 } controlled_node;
 
 /**

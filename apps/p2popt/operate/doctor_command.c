@@ -51,7 +51,7 @@ kernels(void)
 static finding
 look_at_processor(void)
 {
-    finding f = { "processor", GOOD, "", NULL };
+    finding f = { .what = "processor", .verdict = GOOD, .found = "", .advice = NULL };
 
     snprintf(f.found, sizeof f.found, "kernels for %s", kernels());
     return f;
@@ -61,12 +61,15 @@ look_at_processor(void)
 static finding
 look_at_blas(void)
 {
-    finding f = { "blas", GOOD, "", NULL };
+    finding f = { .what = "blas", .verdict = GOOD, .found = "", .advice = NULL };
     const p2pi_dense_library blas = p2pi_dense_describe();
     const char *core = blas.kernels;
 
     if (core == NULL)
-        return (finding){ "blas", GOOD, "none: this build was configured with --without-blas", NULL };
+        return (finding){ .what = "blas",
+                          .verdict = GOOD,
+                          .found = "none: this build was configured with --without-blas",
+                          .advice = NULL };
     snprintf(f.found, sizeof f.found, "%.100s, kernel %.40s", blas.version, core);
     if (has_avx2() && (strcmp(core, "Prescott") == 0 || strcmp(core, "Core2") == 0 || strcmp(core, "generic") == 0)) {
         f.verdict = WARNING;
@@ -78,7 +81,7 @@ look_at_blas(void)
 static finding
 look_at_zmq(void)
 {
-    finding f = { "libzmq", GOOD, "", NULL };
+    finding f = { .what = "libzmq", .verdict = GOOD, .found = "", .advice = NULL };
     int major, minor, patch;
 
     zmq_version(&major, &minor, &patch);
@@ -94,7 +97,7 @@ look_at_zmq(void)
 static finding
 look_at_sodium(void)
 {
-    finding f = { "libsodium", GOOD, "", NULL };
+    finding f = { .what = "libsodium", .verdict = GOOD, .found = "", .advice = NULL };
 
     snprintf(f.found, sizeof f.found, "%s", sodium_version_string());
     if (sodium_init() < 0) {
@@ -107,7 +110,7 @@ look_at_sodium(void)
 static finding
 look_at_files(void)
 {
-    finding f = { "files", GOOD, "", NULL };
+    finding f = { .what = "files", .verdict = GOOD, .found = "", .advice = NULL };
     struct rlimit limit;
 
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
@@ -149,7 +152,8 @@ run(int argc, char **argv)
                                               look_at_files };
     enum { LOOKS = sizeof looks / sizeof *looks };
     finding findings[LOOKS];
-    int opt, as_json = 0, bad = 0;
+    int opt;
+    bool as_json = false, bad = false;
 
     while ((opt = command_next_option(&doctor_command, argc, argv)) != -1)
         as_json |= opt == OPTION_JSON;

@@ -1,9 +1,10 @@
 /*
- * Recognises the restart of a node whose run is over, which would otherwise wait for neighbours that have finished too.
+ * Recognises the restart of a node whose run is over, which would otherwise wait for neighbours that have finished
+ * too.
  *
  * A run that ends by itself leaves two marks beside its checkpoints (owner_mark.h): one for its settings, result and
- * exit status, and one for its data files. The checkpoint also has a digest of the rows, but a site with local data can
- * compare that only after it has pooled its column statistics with the neighbours.
+ * exit status, and one for its data files. The checkpoint also has a digest of the rows, but a site with local data
+ * can compare that only after it has pooled its column statistics with the neighbours.
  */
 #ifndef FINISHED_RUN_H
 #define FINISHED_RUN_H

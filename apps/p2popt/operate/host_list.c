@@ -36,7 +36,7 @@ is_wildcard(const char *name, const char *end)
 static p2p_status
 add_host(host_list *self, const char *text, size_t length)
 {
-    const int brackets = length > 2 && text[0] == '[' && text[length - 1] == ']';
+    const bool brackets = length > 2 && text[0] == '[' && text[length - 1] == ']';
     char name[HOST_SIZE - 2];
 
     snprintf(name, sizeof name, "%.*s", (int)length - 2 * brackets, text + brackets);

@@ -10,7 +10,7 @@ enum { HOSTS_MAX = 1024, HOST_SIZE = 244 };
 
 typedef struct {
     size_t count;
-    int blocks; /* 1: consecutive ranks share a host. 0: the hosts take turns */
+    bool blocks; /* consecutive ranks share a host, instead of being assigned round-robin */
     int port_base;
     struct {
         char name[HOST_SIZE]; /* an IPv6 address has brackets */

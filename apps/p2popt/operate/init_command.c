@@ -42,12 +42,12 @@ typedef struct {
     host_list hosts;
     site_list sites; /* none: this command makes the key pairs */
     const char *output;
-    int has_problem; /* --problem or --data is given */
+    bool has_problem; /* --problem or --data is given */
     short_form table;
     method_choice choice;
     p2p_topology *graph;     /* whose file names the sites; NULL: none */
     p2p_shared_table shared; /* if each site has its own data file */
-    int keeps_defaults;      /* no --links and no setting was chosen, so the application may use another method */
+    bool keeps_defaults;     /* no --links and no setting was chosen, so the application may use another method */
 } init_request;
 
 static command self;
@@ -261,7 +261,12 @@ static p2p_status
 check_program(p2p_swarm *swarm, const p2p_identity *identity, unsigned flags)
 {
     static const p2p_layer layer = { .name = "x", .rows = 16, .cols = 16 };
-    const p2p_problem_vt table = { sizeof table, &layer, 1, UINT16_MAX, flags, .grad = no_gradient };
+    const p2p_problem_vt table = { .size = sizeof table,
+                                   .layers = &layer,
+                                   .layer_count = 1,
+                                   .samples = UINT16_MAX,
+                                   .flags = flags,
+                                   .grad = no_gradient };
     const p2p_dtype type = strcmp(p2p_swarm_get(swarm, "dtype"), "f64") == 0 ? P2P_F64 : P2P_F32;
     p2p_node_config config = { .size = sizeof config, .swarm = swarm, .identity = secured(swarm) ? identity : NULL };
     p2p_status st;
@@ -366,7 +371,9 @@ begin_copy(void *user, p2p_text *path)
     return st;
 }
 
-/* A copy may replace the source of another one, so all files are read first. Two specs name fewer than P2P_TEXT_MAX. */
+/*
+ * A copy may replace the source of another one, so all files are read first. Two specs name fewer than P2P_TEXT_MAX.
+ */
 static p2p_status
 copy_graphs(p2p_swarm *swarm, const char *folder)
 {
@@ -601,7 +608,7 @@ read_options(init_request *p, p2p_swarm *swarm, int argc, char **argv)
             break;
         case OPTION_TUNED:
             tuned_file = optarg;
-            p->has_problem = 1;
+            p->has_problem = true;
             break;
         default:
             if (method_choice_take(&self, &p->choice, swarm, opt, optarg))
@@ -656,7 +663,7 @@ choose_for_program(init_request *p, p2p_swarm *swarm)
     for (const p2p_option *option = p2p_swarm_options(); st == P2P_OK && option->key != NULL; option++)
         if (is_changed(swarm, chosen, option->key)) {
             st = p2p_swarm_set(swarm, option->key, p2p_swarm_get(chosen, option->key));
-            p->keeps_defaults = 0;
+            p->keeps_defaults = false;
         }
     p2p_swarm_destroy(&chosen);
     return st;

@@ -3,6 +3,7 @@
 #include "common/certificate.h"
 
 #include <sodium.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -30,7 +31,8 @@ run(int argc, char **argv)
 {
     const char *path, *name = NULL;
     p2p_identity identity;
-    int opt, rotate, signing;
+    int opt;
+    bool rotate, signing;
     p2p_status st;
 
     while ((opt = command_next_option(&keygen_command, argc, argv)) != -1)

@@ -189,8 +189,10 @@ fraction_at(const json_t *object, const char *key)
 static p2p_share
 parse_share(const json_t *object)
 {
-    return (p2p_share){ fraction_at(object, "weight"), fraction_at(object, "share"), fraction_at(object, "clipped"),
-                        fraction_at(object, "rejected") };
+    return (p2p_share){ .weight = fraction_at(object, "weight"),
+                        .share = fraction_at(object, "share"),
+                        .clipped = fraction_at(object, "clipped"),
+                        .rejected = fraction_at(object, "rejected") };
 }
 
 static bool
@@ -228,7 +230,10 @@ parse_measurements(const json_t *object, p2p_health *h)
     h->waiting = site_waits_from_json(object);
 }
 
-/* The library has replaced the control characters, but an escape could bring them back. A node needs only two escapes. */
+/*
+ * The library has replaced the control characters, but an escape could bring them back. A node needs only two
+ * escapes.
+ */
 json_t *
 node_health_loads(const char *text)
 {
@@ -250,8 +255,8 @@ node_health_parse(const char *text, p2p_health *health, p2p_neighbour *neighbour
 {
     json_t *object = node_health_loads(text), *list = NULL;
     const char *state = "";
-    int valid = json_unpack(object, "{s:s, s:o}", "state", &state, "neighbours", &list) == 0 &&
-                json_array_size(list) == health->neighbours;
+    bool valid = json_unpack(object, "{s:s, s:o}", "state", &state, "neighbours", &list) == 0 &&
+                 json_array_size(list) == health->neighbours;
 
     for (size_t i = 0; valid && i < health->neighbours; i++) {
         valid = parse_neighbour(json_array_get(list, i), &neighbours[i]);

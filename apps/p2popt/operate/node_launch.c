@@ -258,7 +258,7 @@ warn_of_replaced(const node_launch *self, const p2p_swarm *given)
 }
 
 static p2p_status
-keep_own_data(node_launch *self, int is_short_form)
+keep_own_data(node_launch *self, bool is_short_form)
 {
     p2p_text spec = self->own_data;
 

@@ -97,7 +97,7 @@ model_of(const node_outcome *o, const solved *s)
     if (o->checked_at > 0)
         training.bound = model_output_bound(P2P_END_TOLERANCE, o->last->verdict);
     site_shares_describe(&o->shares, &training);
-    return (model_output){ s->problem, s->x, training, .failed = o->failed };
+    return (model_output){ .problem = s->problem, .x = s->x, .training = training, .failed = o->failed };
 }
 
 p2p_status

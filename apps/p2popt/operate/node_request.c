@@ -65,7 +65,7 @@ const command_option node_options[] = {
 typedef struct {
     int code;
     const char **text;
-    int *flag;
+    bool *flag;
 } option_place;
 
 /* Another option gets the code 0. */
@@ -130,7 +130,7 @@ node_request_take(node_request *self, const command *cmd, int opt, const char *a
     if (place.text != NULL)
         *place.text = argument;
     if (place.flag != NULL)
-        *place.flag = 1;
+        *place.flag = true;
     switch (opt) {
     case OPTION_NODE_RANK:
         self->rank = (size_t)command_integer(cmd, "rank", argument, 0, UINT32_MAX);
@@ -192,7 +192,7 @@ take_launcher(node_request *self, int argc, char **argv)
         exit(command_usage_error(&launch->command,
                                  "--listen requires --key; with a launcher, use --interface instead"));
     node_launch_find(launch, self->description, argc, argv);
-    self->is_launched = 1;
+    self->is_launched = true;
     self->rank = launch->launcher.rank;
     self->output = node_launch_path(launch, self->output);
     self->log = node_launch_path(launch, self->log);

@@ -7,6 +7,8 @@
 #include "operate/site_arguments.h"
 #include "web/web_page.h"
 
+#include <stdbool.h>
+
 enum {
     OPTION_NODE_SWARM = 720,
     OPTION_NODE_RANK,
@@ -46,16 +48,18 @@ typedef struct {
     saving_arguments saving;
     site_arguments site;
     web_page page;
-    int log_level, json, allow_missing;
-    int is_launched; /* a launcher gives the rank, and the node makes its key */
-    int is_quiet;    /* only warnings and errors are printed, because rank 0 reports the run */
+    int log_level;
+    bool json, allow_missing;
+    bool is_launched; /* a launcher gives the rank, and the node makes its key */
+    bool is_quiet;    /* only warnings and errors are printed, because rank 0 reports the run */
     node_launch launch;
     const char *remedy; /* advice to log after a long wait for a site that does not rejoin; NULL: none */
 
     /* p2popt run sets these. */
     int report_fd; /* -1: the node runs alone */
     int shard_fd;  /* 0: the node reads the file named in the configuration */
-    int listen_fd, report_health;
+    int listen_fd;
+    bool report_health;
     uint32_t kill_after;
 
     /* private: the texts of two numbers */
@@ -68,7 +72,9 @@ extern const command_option node_options[];
 void node_request_init(node_request *self);
 /** Returns true if the option is one of node_options. The argument is borrowed. A wrong one ends the process. */
 bool node_request_take(node_request *self, const command *cmd, int opt, const char *argument);
-/** Returns the argument of an option that invite and join can set, "" for a flag, or NULL if the option is not set. */
+/**
+ * Returns the argument of an option that invite and join can set, "" for a flag, or NULL if the option is not set.
+ */
 const char *node_request_argument(node_request *self, int opt);
 
 /** Read the command line of p2popt node. A usage error ends the process. Call node_launch_close afterwards. */

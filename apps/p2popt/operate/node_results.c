@@ -105,8 +105,10 @@ node_print_summary(const node_outcome *o, bool has_failed)
 {
     const p2p_report *r = o->last;
     const p2p_verdict verdict = node_verdict(o->node);
-    const summary_traffic sent = { (double)r->bytes_out, (double)r->bits_sent, (double)r->vectors_sent,
-                                   "by this node" };
+    const summary_traffic sent = { .bytes = (double)r->bytes_out,
+                                   .bits = (double)r->bits_sent,
+                                   .vectors = (double)r->vectors_sent,
+                                   .whose = "by this node" };
     p2p_text notice;
 
     summary_print_run(&(summary_run){ .swarm = o->swarm,

@@ -29,7 +29,7 @@ enum { ROUNDS_MAX = 1000, NODES_MAX = 100000 };
 typedef struct {
     size_t neighbours;                  /* to how many it sends in a round */
     double seconds[2 * ROUNDS_MAX + 1]; /* when each round was over */
-    int disturbed;                      /* a node has failed, so the times leave out its link */
+    bool disturbed;                     /* a node has failed, so the times leave out its link */
 } stopwatch;
 
 typedef struct {
@@ -37,7 +37,7 @@ typedef struct {
     swarm_part part;
     long long nodes, rounds; /* of each kind */
     double bytes;
-    int json;
+    bool json;
     p2p_swarm *swarm;
     stopwatch *watch; /* a node each */
 } probing;
@@ -78,7 +78,11 @@ static const p2p_option probe_options[] = { { "silent", P2P_OPT_INT, "1", "1", "
 static const p2p_stage probe_stage = { .send = probe_send };
 static const p2p_method probe_table = {
     .size = sizeof(p2p_method),
-    .entry = { "probe", "sends nothing, then vectors", NULL, probe_options, offsetof(probe_method, vectors) },
+    .entry = { .name = "probe",
+               .help = "sends nothing, then vectors",
+               .source = NULL,
+               .options = probe_options,
+               .param_size = offsetof(probe_method, vectors) },
     .instance_size = sizeof(probe_method),
     .start = probe_start,
     .stages = &probe_stage,
@@ -101,7 +105,9 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
     const probing *self = user;
-    const p2p_layer layer = { "x", (size_t)(self->bytes / sizeof(double)), 1, 0, 0 };
+    const p2p_layer layer = {
+        .name = "x", .rows = (size_t)(self->bytes / sizeof(double)), .cols = 1, .offset = 0, .flags = 0
+    };
     const p2p_problem_vt table = {
         .size = sizeof table, .layers = &layer, .layer_count = 1, .flags = P2P_PROBLEM_ZERO, .grad = nothing
     };
@@ -171,8 +177,10 @@ make_swarm(probing *self)
     return swarm_part_fill(self->swarm, (size_t)self->nodes);
 }
 
-/* To how many a node sends in a round first .. last - 1 in which it sends at all, on average: on a graph that changes,
- * fewer than it knows. */
+/*
+ * To how many a node sends in a round first .. last - 1 in which it sends at all, on average: on a graph that
+ * changes, fewer than it knows.
+ */
 static p2p_status
 count_neighbours(const p2p_topology *topology, size_t node, uint32_t first, uint32_t last, size_t *usual)
 {
@@ -247,8 +255,10 @@ measure(probing *self)
 
 /* ---- what they say */
 
-/* Median time of rounds first + 1 .. last, without the first of them; of two at a time, since a node that began before
- * its neighbour has its rounds in pairs. */
+/*
+ * Median time of rounds first + 1 .. last, without the first of them; of two at a time, since a node that began
+ * before its neighbour has its rounds in pairs.
+ */
 static double
 median_round(const stopwatch *w, size_t first, size_t last)
 {
@@ -357,7 +367,7 @@ take(probing *p, int opt)
         p->rounds = command_integer(self, "rounds", optarg, 4, ROUNDS_MAX);
         break;
     case OPTION_JSON:
-        p->json = 1;
+        p->json = true;
         break;
     }
 }

@@ -9,7 +9,9 @@
  */
 void service_notify(const char *assignments);
 
-/** The process does its work: the first call says that it is ready, later ones feed the watchdog as often as it needs. */
+/**
+ * The process does its work: the first call says that it is ready, later ones feed the watchdog as often as it needs.
+ */
 void service_works(void);
 
 #endif

@@ -4,6 +4,8 @@
 
 #include "common/command.h"
 
+#include <stdbool.h>
+
 enum { OPTION_LIMITS = 650, OPTION_ALLOW_UNMASKED, OPTION_DRY_RUN, OPTION_ACCEPT_FINDINGS };
 
 /* clang-format off */
@@ -19,12 +21,15 @@ enum { OPTION_LIMITS = 650, OPTION_ALLOW_UNMASKED, OPTION_DRY_RUN, OPTION_ACCEPT
 /** Zero it first. */
 typedef struct {
     const char *limits;
-    int allow_unmasked, accept_findings, dry_run;
+    bool allow_unmasked, accept_findings, dry_run;
     char sent_log[4200];
     p2p_table_config table; /* from site_prepare */
 } site_arguments;
 
-/** Copy the arguments to a config that has its swarm. The config borrows them. output: the folder of the model, or NULL. */
+/**
+ * Copy the arguments to a config that has its swarm. The config borrows them. output: the folder of the model, or
+ * NULL.
+ */
 void site_prepare(site_arguments *self, const char *output, p2p_node_config *config);
 
 /** For --dry-run: print what would leave the site. Returns the error with which the node would refuse to train. */

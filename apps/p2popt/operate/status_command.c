@@ -356,7 +356,8 @@ run(int argc, char **argv)
     web_page page = { 0 };
     struct stat about;
     json_t *answer;
-    int opt, json = 0, all = 0;
+    int opt;
+    bool json = false, all = false;
     p2p_status st;
 
     while ((opt = command_next_option(self, argc, argv)) != -1)
@@ -371,10 +372,10 @@ run(int argc, char **argv)
             web_page_take(&page, self, argc, argv);
             break;
         case OPTION_ALL:
-            all = 1;
+            all = true;
             break;
         default:
-            json = 1;
+            json = true;
         }
     if (page.wanted)
         return json ? command_usage_error(self, "--json: expected either --json or --web")

@@ -27,7 +27,7 @@ print_unreached(const char *endpoint, const json_t *ranks)
 
 /* health: of the node when it got the request. */
 static void
-print_stop(const char *endpoint, long long rank, int robust, const json_t *health)
+print_stop(const char *endpoint, long long rank, bool robust, const json_t *health)
 {
     printf("%s: node %lld %s\n", endpoint, rank,
            robust ? "is stopping; with a robust aggregator, each node must be stopped separately"
@@ -79,13 +79,14 @@ stop_member(const p2p_swarm *swarm, const p2p_identity *identity, size_t rank)
 static int
 stop_members(const p2p_swarm *swarm, const p2p_identity *identity)
 {
-    int status = EXIT_OK, asked = 0;
+    int status = EXIT_OK;
+    bool asked = false;
     p2p_status st;
 
     for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++) {
         if (!is_asked(swarm, identity, rank))
             continue;
-        asked = 1;
+        asked = true;
         st = stop_member(swarm, identity, rank);
         if (st != P2P_OK)
             status = command_failure(&stop_command, st);

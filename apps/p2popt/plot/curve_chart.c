@@ -77,18 +77,20 @@ repeats(const curve *a, const curve *b)
 static plot_point
 mean_point(const curve_set *set, const curve *c, const double *sample, chart_axes axes)
 {
-    plot_point p = { sample[axes.x], sample[axes.y], sample[axes.y], sample[axes.y] };
+    plot_point p = { .x = sample[axes.x], .y = sample[axes.y], .low = sample[axes.y], .high = sample[axes.y] };
     double count = 1;
 
     for (const curve *other = set->curves; other < set->curves + set->count; other++)
         if (repeats(other, c)) {
             const double y = value_at(other, axes.y, sample[CURVE_ROUNDS]);
 
-            p = (plot_point){ p.x + value_at(other, axes.x, sample[CURVE_ROUNDS]), p.y + y, fmin(p.low, y),
-                              fmax(p.high, y) };
+            p = (plot_point){ .x = p.x + value_at(other, axes.x, sample[CURVE_ROUNDS]),
+                              .y = p.y + y,
+                              .low = fmin(p.low, y),
+                              .high = fmax(p.high, y) };
             count++;
         }
-    return (plot_point){ p.x / count, p.y / count, p.low, p.high };
+    return (plot_point){ .x = p.x / count, .y = p.y / count, .low = p.low, .high = p.high };
 }
 
 static int

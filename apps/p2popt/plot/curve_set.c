@@ -12,18 +12,18 @@
 #include <unistd.h>
 
 const quantity_names curve_quantities[CURVE_QUANTITIES] = {
-    { "rounds", "round", "", "Rounds", 0 },
-    { "bits", "bits_per_node", "payload_bits", "Payload per node", 0 },
-    { "bytes", "bytes_per_node", "bytes_out", "Traffic per node", 0 },
-    { "seconds", "seconds", "", "Time (s)", 0 },
-    { "gap", "gap", "", "Suboptimality", 1 },
-    { "loss", "value", "", "Loss", 0 },
-    { "error", "error", "", "Relative squared error", 1 },
-    { "consensus", "consensus_distance", "", "Consensus distance", 1 },
-    { "bound", "residual", "", "Bound on the suboptimality", 1 },
-    { "accuracy", "accuracy", "", "Accuracy", 0 },
-    { "validation-loss", "validation_value", "", "Validation loss", 0 },
-    { "validation-accuracy", "validation_accuracy", "", "Validation accuracy", 0 },
+    { "rounds", "round", "", "Rounds", false },
+    { "bits", "bits_per_node", "payload_bits", "Payload per node", false },
+    { "bytes", "bytes_per_node", "bytes_out", "Traffic per node", false },
+    { "seconds", "seconds", "", "Time (s)", false },
+    { "gap", "gap", "", "Suboptimality", true },
+    { "loss", "value", "", "Loss", false },
+    { "error", "error", "", "Relative squared error", true },
+    { "consensus", "consensus_distance", "", "Consensus distance", true },
+    { "bound", "residual", "", "Bound on the suboptimality", true },
+    { "accuracy", "accuracy", "", "Accuracy", false },
+    { "validation-loss", "validation_value", "", "Validation loss", false },
+    { "validation-accuracy", "validation_accuracy", "", "Validation accuracy", false },
 };
 
 enum { LABEL_SIZE = sizeof((curve *)0)->label, PATH_SIZE = 4400 };
@@ -254,7 +254,7 @@ read_sweep(curve_set *self, input *in)
 static void
 append_family(char label[LABEL_SIZE], const char *spec)
 {
-    for (int first = 1; *spec != '\0';) {
+    for (bool first = true; *spec != '\0';) {
         const size_t length = 1 + strcspn(spec + 1, ":,+)"), key = strcspn(spec, "=");
         const bool option = *spec == ':' || *spec == ',';
         char word[LABEL_SIZE];
@@ -263,7 +263,7 @@ append_family(char label[LABEL_SIZE], const char *spec)
         snprintf(word, sizeof word, "%c%.*s", option && first ? ':' : *spec, (int)length - 1, spec + 1);
         if (!option || key >= length || strspn(spec + key + 1, "0123456789.-") == 0) {
             append(label, word);
-            first = 0;
+            first = false;
         }
         spec += length;
     }
@@ -307,7 +307,7 @@ read_json(curve_set *self, input *in)
 }
 
 p2p_status
-curve_set_read(curve_set *self, const char *path, int several)
+curve_set_read(curve_set *self, const char *path, bool several)
 {
     input in = { .path = path, .prefix = several ? path : "" };
     struct stat about;

@@ -4,6 +4,8 @@
 
 #include "common/plot.h"
 
+#include <stdbool.h>
+
 /** Quantities before CURVE_GAP can be the x axis. */
 typedef enum {
     CURVE_ROUNDS,
@@ -25,7 +27,7 @@ typedef struct {
     const char *name;          /* on the command line */
     const char *key, *own_key; /* in run.jsonl; in node-I.jsonl if it differs */
     const char *label;
-    int logarithmic; /* by default */
+    bool logarithmic; /* by default */
 } quantity_names;
 
 extern const quantity_names curve_quantities[CURVE_QUANTITIES];
@@ -53,12 +55,13 @@ typedef struct {
 } curve_set;
 
 /**
- * Add the curves of an output folder, a .jsonl file, a table of sweep, or the JSON of compress. "-" is standard input.
+ * Add the curves of an output folder, a .jsonl file, a table of sweep, or the JSON of compress. "-" is standard
+ * input.
  *
- * @param several 1: there are other paths, so the labels of a sweep or of compressors begin with the path.
+ * @param several true if there are other paths, so the labels of a sweep or of compressors begin with the path.
  * @return P2P_OK; P2P_EIO; P2P_EPARSE with file:line; P2P_ENOMEM.
  */
-p2p_status curve_set_read(curve_set *self, const char *path, int several);
+p2p_status curve_set_read(curve_set *self, const char *path, bool several);
 void curve_set_clear(curve_set *self);
 
 #endif

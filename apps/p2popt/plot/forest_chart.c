@@ -11,7 +11,7 @@
 
 /* The three numbers have the same decimals. These show two digits of the width of the interval, and a small ratio. */
 static p2p_text
-estimate_text(const plot_point *p, int is_ratio)
+estimate_text(const plot_point *p, bool is_ratio)
 {
     const double width = isnan(p->low) ? fabs(p->x - is_ratio) / 10 : p->high - p->low;
     const double unit = is_ratio ? fmin(fmin(width, 0.5), fmin(p->low, p->x) * 10) : width;
@@ -43,8 +43,9 @@ fill(forest_chart *self, const p2p_statistics *table)
     for (size_t i = 0; i < count; i++) {
         const p2p_term *t = &table->terms[first + i];
 
-        self->points[i] = table->ratio != NULL ? (plot_point){ t->ratio, 0, t->ratio_low, t->ratio_high }
-                                               : (plot_point){ t->estimate, 0, t->low, t->high };
+        self->points[i] = table->ratio != NULL
+                              ? (plot_point){ .x = t->ratio, .y = 0, .low = t->ratio_low, .high = t->ratio_high }
+                              : (plot_point){ .x = t->estimate, .y = 0, .low = t->low, .high = t->high };
         self->figures[i] =
             t->is_reference ? (p2p_text){ "reference" } : estimate_text(&self->points[i], table->ratio != NULL);
         self->series[i] = (plot_series){ t->name, &self->points[i], 1 };

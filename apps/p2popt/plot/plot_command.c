@@ -47,7 +47,7 @@ typedef struct {
     chart_axes axes;
     double width;
     int for_picture; /* code of an option that only a picture has, or 0 */
-    int forest;
+    bool forest;
     web_page page;
 } plot_request;
 
@@ -92,7 +92,7 @@ take_option(plot_request *r, int opt)
         r->labels[r->label_count++] = optarg;
         break;
     case OPTION_FOREST:
-        r->forest = 1;
+        r->forest = true;
         break;
     case OPTION_WIDTH:
         r->width = command_number(&plot_command, "width", optarg, 6, 50);
@@ -174,8 +174,10 @@ serve_paths(plot_request *r, char **paths, int count)
     if (r->for_picture != 0)
         return p2p_fail(P2P_EINVAL, "--%s applies only to an image: omit either it or --web",
                         command_row_of(&plot_command, r->for_picture)->name);
-    return runs_page_serve(&r->page,
-                           (run_list){ (const char *const *)paths, (size_t)count, r->labels, r->label_count });
+    return runs_page_serve(&r->page, (run_list){ .paths = (const char *const *)paths,
+                                                 .count = (size_t)count,
+                                                 .labels = r->labels,
+                                                 .label_count = r->label_count });
 }
 
 static int

@@ -15,7 +15,8 @@ typedef struct {
  * Read the runs, print the URL, and serve the page until Ctrl-C.
  *
  * @param page has taken --web, and is not open.
- * @return P2P_OK; P2P_EINVAL: an input is no run, or the labels do not fit; errors of curve_set_read and web_page_open.
+ * @return P2P_OK; P2P_EINVAL: an input is no run, or the labels do not fit; errors of curve_set_read and
+ *         web_page_open.
  */
 p2p_status runs_page_serve(web_page *page, run_list runs);
 

@@ -98,7 +98,10 @@ entry_of(const failed_sites *self, size_t rank)
 
     if (!self->unfinished[rank])
         return self->of[rank];
-    return (p2p_absence){ (uint32_t)rank, known != NULL ? known->from : self->last_round, P2P_STILL_ABSENT, 1 };
+    return (p2p_absence){ .rank = (uint32_t)rank,
+                          .from = known != NULL ? known->from : self->last_round,
+                          .until = P2P_STILL_ABSENT,
+                          .reachable = 1 };
 }
 
 void
@@ -161,8 +164,8 @@ count_lacked(const failed_sites *self)
 }
 
 /*
- * A node dates a failure by its own round, which can be earlier than that of the failed node. The node of --kill would
- * then be missing in rounds that it has reported, so its absence begins at the planned round. Test:
+ * A node dates a failure by its own round, which can be earlier than that of the failed node. The node of --kill
+ * would then be missing in rounds that it has reported, so its absence begins at the planned round. Test:
  * a_slow_witness_does_not_advance_a_kill.
  */
 static bool
@@ -286,7 +289,7 @@ failed_sites_lacked_json(const failed_sites *self)
 
 /* At most one part of a divided swarm has more than half. */
 int
-failed_sites_status(const failed_sites *self, size_t spare, int allow_missing, int missed)
+failed_sites_status(const failed_sites *self, size_t spare, bool allow_missing, bool missed)
 {
     const size_t lacked = count_lacked(self);
 

@@ -19,7 +19,7 @@ typedef struct {
     size_t nodes;
     size_t members;            /* the nodes without the empty seats */
     p2p_absence *of;           /* by rank; reachable is 0 if the node was never absent */
-    int majority;              /* the absences were reported by nodes that reached at least half of the swarm */
+    bool majority;             /* the absences were reported by nodes that reached at least half of the swarm */
     unsigned char *noticed;    /* by rank; 1: an unconfirmed notice has named the node */
     unsigned char *unfinished; /* by rank; 1: the node has missed the end, but the result includes its data */
     unsigned char *lacked;     /* by rank; 1: the result does not include the site */
@@ -76,7 +76,9 @@ json_t *failed_sites_unconfirmed_json(const failed_sites *self);
 /** An array of the ranks that the result lacks. self may be NULL. */
 json_t *failed_sites_lacked_json(const failed_sites *self);
 
-/** Exit status of a run that has a result. spare: sites that it may lack. missed: a tolerance was set and not reached. */
-int failed_sites_status(const failed_sites *self, size_t spare, int allow_missing, int missed);
+/**
+ * Exit status of a run that has a result. spare: sites that it may lack. missed: a tolerance was set and not reached.
+ */
+int failed_sites_status(const failed_sites *self, size_t spare, bool allow_missing, bool missed);
 
 #endif

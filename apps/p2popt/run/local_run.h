@@ -12,6 +12,8 @@
 #include "run/run_request.h"
 #include "run/site_work.h"
 
+#include <stdbool.h>
+
 typedef struct {
     run_request request;
     p2p_swarm *swarm;
@@ -35,7 +37,7 @@ typedef struct {
     char first_loss[400]; /* for the error of a run without a result */
     /* number of sites that may be missing with exit status 0; none if the verdict uses final statistics */
     size_t spare;
-    int missed;           /* a tolerance was asked for and not reached */
+    bool missed;          /* a tolerance was asked for and not reached */
     int failure;          /* exit status */
     char parameters[512]; /* of the method, as node 0 has reported them */
     char advice[400];     /* the first notice that recommends a straggler timeout */

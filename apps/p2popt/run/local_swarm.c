@@ -34,8 +34,8 @@ typedef struct {
     int listen_fd; /* -1: the node binds its endpoint itself */
     int report_fd;
     uint32_t kill_after; /* round after which the process is killed and started again; 0: none */
-    int heard;           /* it has reported a round */
-    int ended;           /* it has sent its last report */
+    bool heard;          /* it has reported a round */
+    bool ended;          /* it has sent its last report */
     p2p_status status;   /* its failure; P2P_OK: it has reported none */
     char why[WHY_SIZE];  /* message of this failure */
     report_reader reader;
@@ -46,7 +46,7 @@ typedef struct {
 struct local_swarm {
     p2p_swarm *description;
     size_t nodes, running;
-    int secured;
+    bool secured;
     char *description_text;
     const char *byzantine;         /* NULL: none */
     const p2p_data *const *shards; /* NULL: none */
@@ -233,8 +233,8 @@ write_words(node_words *w, const child *c, const int *fds)
 }
 
 /*
- * The caller closes fds, also after an error. Only the node keeps its socket, so a failed node refuses connections. The
- * socket of a node that will start again stays open, so that no other program takes its port.
+ * The caller closes fds, also after an error. Only the node keeps its socket, so a failed node refuses connections.
+ * The socket of a node that will start again stays open, so that no other program takes its port.
  */
 static p2p_status
 open_descriptors(child *c, int *fds)
@@ -267,7 +267,7 @@ start_node(child *c)
                                     .err = blocked_output_open_log(),
                                     .kept = fds,
                                     .kept_count = NODE_FDS,
-                                    .is_shielded = 1 };
+                                    .is_shielded = true };
 
     write_words(&words, c, fds);
     if (st == P2P_OK) {
@@ -441,7 +441,9 @@ reap(child *c)
 static void
 take(child *c)
 {
-    const report_handlers handlers = { c, on_report, on_log, on_failure, on_health };
+    const report_handlers handlers = {
+        .user = c, .report = on_report, .log = on_log, .failure = on_failure, .health = on_health
+    };
     const int got = report_reader_take(&c->reader, c->report_fd, &handlers);
 
     if (got < 0) {
@@ -462,7 +464,7 @@ silence_timeout(const local_swarm *self)
 static void
 end_stuck(local_swarm *self)
 {
-    int someone_ended = 0;
+    bool someone_ended = false;
 
     for (size_t rank = 0; rank < self->nodes; rank++)
         someone_ended |= self->children[rank].process.pid == 0 && self->children[rank].ended;
@@ -496,7 +498,7 @@ listen_to_all(local_swarm *self, volatile sig_atomic_t *interrupts)
     self->heard = monotonic_seconds();
     while (self->running > 0) {
         if (*interrupts > answered) {
-            int first = *interrupts == 1;
+            bool first = *interrupts == 1;
 
             answered = *interrupts;
             signal_all(self, first ? SIGTERM : SIGKILL);

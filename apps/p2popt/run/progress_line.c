@@ -14,9 +14,8 @@ static bool
 runs_all_rounds(const p2p_swarm *swarm)
 {
     const char *tolerance = p2p_swarm_get(swarm, "tolerance");
-    const bool may_end_early =
-        (p2p_swarm_spec(swarm, "method")->traits & (P2P_SPEC_EXACT | P2P_SPEC_EXACT_IF_LOSSLESS)) ||
-        (p2p_swarm_spec(swarm, "aggregator")->traits & P2P_SPEC_ROBUST);
+    const bool may_end_early = p2p_is_exact_method(p2p_swarm_spec(swarm, "method")->traits, false) ||
+                               (p2p_swarm_spec(swarm, "aggregator")->traits & P2P_SPEC_ROBUST);
 
     return strcmp(tolerance, "0") == 0 || (strcmp(tolerance, "auto") == 0 && !may_end_early);
 }
@@ -26,7 +25,7 @@ progress_line_begin(progress_line *self, const p2p_swarm *swarm, p2p_gap_kind ga
 {
     static const char *const names[] = { "f - f*", "duality gap", "distance to solution", "residual" };
 
-    *self = (progress_line){ .starting = 1, .gap_name = names[gap] };
+    *self = (progress_line){ .starting = true, .gap_name = names[gap] };
     if (runs_all_rounds(swarm))
         self->last_round = (uint32_t)strtoul(p2p_swarm_get(swarm, "rounds"), NULL, 10);
     progress_begin("waiting for the first report");
@@ -37,7 +36,7 @@ progress_line_end(progress_line *self)
 {
     if (self->starting)
         progress_end();
-    self->starting = 0;
+    self->starting = false;
     progress_clear();
 }
 

@@ -4,11 +4,13 @@
 
 #include <p2popt/unstable/all.h>
 
+#include <stdbool.h>
+
 typedef struct {
     double first_time;    /* of the first report. The time before it is not that of rounds */
     uint32_t first_round; /* of that report */
     uint32_t last_round;  /* 0: unknown, because a convergence check may end the run */
-    int starting;         /* no round is complete yet */
+    bool starting;        /* no round is complete yet */
     const char *gap_name; /* what the gap of a round measures */
 } progress_line;
 

@@ -201,7 +201,7 @@ static int
 handle_whole(report_reader *self, const report_handlers *handlers)
 {
     size_t at = 0;
-    int ok = 1;
+    bool ok = true;
 
     while (ok && self->have - at >= sizeof(record_head)) {
         record_head head;

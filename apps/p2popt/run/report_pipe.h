@@ -29,7 +29,9 @@ typedef struct {
     p2p_health_fn *health;
 } report_handlers;
 
-/** Read what is there once and handle whole records. 1: go on; 0: the writer is gone; -1: no memory, or not records. */
+/**
+ * Read what is there once and handle whole records. 1: go on; 0: the writer is gone; -1: no memory, or not records.
+ */
 int report_reader_take(report_reader *self, int fd, const report_handlers *handlers);
 void report_reader_clear(report_reader *self);
 

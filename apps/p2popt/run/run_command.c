@@ -34,8 +34,8 @@ static const local_run *_Atomic unstarted; /* the run until its nodes start; NUL
 /* ---- signals and the events of the nodes */
 
 /*
- * Reading data can take long and cannot be interrupted. No result exists yet, so the process ends at once. In a run without
- * processes, a second signal has no effect, because no other process could write the model.
+ * Reading data can take long and cannot be interrupted. No result exists yet, so the process ends at once. In a run
+ * without processes, a second signal has no effect, because no other process could write the model.
  */
 static void
 on_signal(int number)
@@ -110,8 +110,10 @@ on_lost(void *user, size_t rank, const char *why)
     snprintf(line, sizeof line, "same reason as node %zu", like);
     print_line("failed: ", rank, like == rank ? why : line);
     if (!run_has_finished_with(run, rank)) {
-        failed_sites_add(&run->lost,
-                         (p2p_absence){ (uint32_t)rank, p2p_monitor_last(run->monitor)->round, P2P_STILL_ABSENT, 1 });
+        failed_sites_add(&run->lost, (p2p_absence){ .rank = (uint32_t)rank,
+                                                    .from = p2p_monitor_last(run->monitor)->round,
+                                                    .until = P2P_STILL_ABSENT,
+                                                    .reachable = 1 });
         p2p_objective_exclude(run->objective, rank);
         known_optimum_renew(run->request.optimum, run->swarm, run->objective);
     }
@@ -276,8 +278,12 @@ choose_method(local_run *run)
 static p2p_status
 run_processes(local_run *run)
 {
-    const local_swarm_handlers handlers = { run,     on_report,   on_log,
-                                            on_lost, on_stopping, run->page.wanted ? on_health : NULL };
+    const local_swarm_handlers handlers = { .user = run,
+                                            .report = on_report,
+                                            .log = on_log,
+                                            .lost = on_lost,
+                                            .stopping = on_stopping,
+                                            .health = run->page.wanted ? on_health : NULL };
     /* The page and the summary need the notices. */
     const char *log_level = run->request.level < P2P_LOG_NOTICE ? "notice" : run->request.log_level;
     local_swarm *processes;

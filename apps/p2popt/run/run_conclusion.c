@@ -40,7 +40,9 @@ model_of(const local_run *run, const run_outcome *o, const double *x)
                                     .end = o->end,
                                     .objective = run->objective,
                                     .is_stationary = o->last.verdict.outcome == P2P_STATIONARY };
-    model_output model = { local_objective_first(run->objective), x, training, &run->failed };
+    model_output model = {
+        .problem = local_objective_first(run->objective), .x = x, .training = training, .failed = &run->failed
+    };
 
     site_shares_describe(&o->shares, &model.training);
     return model;
@@ -52,9 +54,9 @@ write_results(local_run *run, const run_outcome *o, double *x)
 {
     const p2p_verdict verdict = run_verdict(o);
     model_output model = model_of(run, o, x);
-    const p2p_array solution = { x, o->dim, 1, 1, P2P_F64 };
+    const p2p_array solution = { .data = x, .rows = o->dim, .cols = 1, .axes = 1, .type = P2P_F64 };
     char path[4200];
-    int written;
+    bool written;
 
     model.training.verdict = &verdict;
     if (!command_is_forced() && !is_written(run, earlier_result_keep_fuller(run->request.output, &run->failed)))
@@ -234,8 +236,8 @@ add_lost_processes(local_run *run)
 }
 
 /*
- * f and f* cover the nodes that are present at the end. A simulated node fails without a call of on_lost. If it fails in
- * the last rounds, no other node misses it, but the monitor still waits for its report.
+ * f and f* cover the nodes that are present at the end. A simulated node fails without a call of on_lost. If it fails
+ * in the last rounds, no other node misses it, but the monitor still waits for its report.
  */
 static void
 exclude_absent_nodes(local_run *run)
@@ -404,7 +406,10 @@ count_without_result(const local_run *run)
     return count;
 }
 
-/* The library fails if one node was cut off or has broken down. As with processes, the result of the other nodes counts. */
+/*
+ * The library fails if one node was cut off or has broken down. As with processes, the result of the other nodes
+ * counts.
+ */
 static p2p_status
 excuse_absent_nodes(const local_run *run, p2p_status st)
 {

@@ -134,13 +134,13 @@ take_option(run_request *self, p2p_swarm *swarm, int opt)
         self->profile = optarg;
         break;
     case OPTION_JSON:
-        self->json = 1;
+        self->json = true;
         break;
     case OPTION_ALLOW_MISSING:
-        self->allow_missing = 1;
+        self->allow_missing = true;
         break;
     case OPTION_QUIET:
-        self->quiet = 1;
+        self->quiet = true;
         progress_quiet();
         break;
     case OPTION_LOG_LEVEL:
@@ -172,8 +172,9 @@ run_request_read(run_request *self, const command *cmd, p2p_swarm *swarm, web_pa
     const char *study = NULL;
     int opt;
 
-    *self =
-        (run_request){ cmd, .transport = "tcp", .optimum = "auto", .log_level = "warning", .level = P2P_LOG_WARNING };
+    *self = (run_request){
+        .command = cmd, .transport = "tcp", .optimum = "auto", .log_level = "warning", .level = P2P_LOG_WARNING
+    };
     while ((opt = command_next_option(cmd, argc, argv)) != -1)
         if (opt == OPTION_WEB)
             web_page_take(page, cmd, argc, argv);

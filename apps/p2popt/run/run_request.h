@@ -8,14 +8,16 @@
 #include "run/planned_kill.h"
 #include "web/web_page.h"
 
+#include <stdbool.h>
+
 typedef struct {
     const command *command;
     size_t nodes; /* 0: the topology or the data decide */
     const char *transport, *output, *optimum, *log_level, *tuned, *profile;
     const char *byzantine; /* NULL: all nodes are honest */
-    int json, quiet, allow_missing;
-    int level; /* number of log_level */
-    int spare; /* the run may report less often than the default */
+    bool json, quiet, allow_missing;
+    int level;  /* number of log_level */
+    bool spare; /* the run may report less often than the default */
     saving_arguments saving;
     planned_kill kill;
     short_form table;

@@ -377,8 +377,10 @@ print_quality(const run_outcome *o, const p2p_verdict *verdict)
 static void
 print_cost(const run_outcome *o)
 {
-    summary_print_traffic(o->swarm, o->dim,
-                          (summary_traffic){ o->last.bytes, o->last.bits, o->last.vectors, "per node" });
+    summary_print_traffic(
+        o->swarm, o->dim,
+        (summary_traffic){
+            .bytes = o->last.bytes, .bits = o->last.bits, .vectors = o->last.vectors, .whose = "per node" });
     if (!is_simulated(o) && rate(o) > 0)
         summary_field("Speed", "%s per round", p2p_quantity_format(P2P_TIME, 1 / rate(o)).s);
     site_work_print_all(o->work, o->swarm);

@@ -17,7 +17,10 @@ typedef struct {
     const p2p_swarm *swarm;         /* the names of its nodes have precedence; may be NULL */
 } site_shares;
 
-/** Print the aggregator, the attack, the names of uncovered sites, and advice. The mean without an attack prints nothing. */
+/**
+ * Print the aggregator, the attack, the names of uncovered sites, and advice. The mean without an attack prints
+ * nothing.
+ */
 void site_shares_print(const site_shares *self, const p2p_verdict *verdict);
 /** Print a warning on standard error for each site that was left out. command: "run" or "node". */
 void site_shares_warn(const site_shares *self, const char *command);

@@ -55,7 +55,9 @@ site_waits_print(p2p_waiting self, const char *node, const char *slowest)
         summary_field("Waiting", "%s was idle %.0f %% of the time", node, 100 * self.share);
 }
 
-/* A slow node makes its neighbours wait, and they make their neighbours wait. Only the slow node waits little itself. */
+/*
+ * A slow node makes its neighbours wait, and they make their neighbours wait. Only the slow node waits little itself.
+ */
 static double
 excess_wait(const p2p_waiting *of, size_t rank)
 {

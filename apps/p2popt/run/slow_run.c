@@ -6,6 +6,7 @@
 
 #include <math.h>
 #include <p2popt/unstable/node_details.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,12 +14,16 @@
 enum { DENSE_MAX = 256, DIGITS = 20, LARGE_CONDITION = 100, SLOW_MIXING = 20 };
 enum { SHORT_RUN = 1000 }; /* rounds that a run with a good step size may well need */
 
-/* From this relative squared error on, a message carries more noise than signal, and gossip is several times slower. */
+/*
+ * From this relative squared error on, a message carries more noise than signal, and gossip is several times slower.
+ */
 static const double COARSE_ERROR = 1;
 enum { ERROR_ENTRIES = 4096 }; /* at least this many entries are compressed to estimate that error */
 enum { ERROR_SEED = 1 };       /* of the test vectors; it differs from the compressor's seed, 0 */
 
-/* out = (h T)', where x = T z has the variables z of the method. Two calls give the Hessian in z. h is overwritten. */
+/*
+ * out = (h T)', where x = T z has the variables z of the method. Two calls give the Hessian in z. h is overwritten.
+ */
 static void
 scale_and_transpose(const slow_run *run, size_t d, double *h, double *out)
 {
@@ -34,7 +39,7 @@ static double
 curvature_at_solution(const slow_run *run, size_t d)
 {
     double *sum = calloc(2 * d * d, sizeof *sum), least = 0;
-    int ok = sum != NULL;
+    bool ok = sum != NULL;
 
     for (size_t i = 0; i < run->count && ok; i++) {
         ok = p2p_problem_hessian(run->parts[i], (p2p_view){ run->x, d, P2P_F64 }, sum + d * d) == P2P_OK;
@@ -108,7 +113,7 @@ is_measurable(const p2p_compressor *compressor)
 {
     const unsigned traits = p2p_compressor_constants_of(compressor)->traits;
 
-    return !(traits & P2P_ABSOLUTE) && (traits & (P2P_STATEFUL | P2P_ADAPTIVE)) != P2P_STATEFUL;
+    return !(traits & P2P_ABSOLUTE) && !p2p_has_error_feedback(traits);
 }
 
 /* The relative squared error of the compressor, including any rotation that the method has added. NaN: unknown. */
@@ -160,10 +165,9 @@ static bool
 is_inexact(const slow_run *run)
 {
     const unsigned method = p2p_swarm_spec(run->swarm, "method")->traits;
+    const bool is_lossy = p2p_swarm_spec(run->swarm, "compressor")->traits & P2P_SPEC_COMPRESSES;
 
-    if (method & P2P_SPEC_EXACT_IF_LOSSLESS)
-        return p2p_swarm_spec(run->swarm, "compressor")->traits & P2P_SPEC_COMPRESSES;
-    return !(method & P2P_SPEC_EXACT);
+    return !p2p_is_exact_method(method, is_lossy);
 }
 
 /* Returns false if the run has no error floor. */
@@ -274,7 +278,7 @@ void
 slow_run_explain(const slow_run *run, FILE *out)
 {
     double condition, gap, digits;
-    int by_floor, by_compressor, by_condition, by_graph;
+    bool by_floor, by_compressor, by_condition, by_graph;
 
     if (run->count == 0 || !slow_run_is(run))
         return;
@@ -289,9 +293,9 @@ slow_run_explain(const slow_run *run, FILE *out)
         p2p_swarm_tolerated(run->swarm) == 0 && condition >= LARGE_CONDITION && digits * condition >= run->rounds;
     by_graph = 1 / gap >= SLOW_MIXING && digits / gap >= run->rounds;
     if (run->no_better) /* more rounds would not help */
-        by_condition = by_graph = 0;
+        by_condition = by_graph = false;
     if (by_compressor && !lacks_checks(run)) /* the preconditioner deals with the condition number */
-        by_condition = 0;
+        by_condition = false;
     if (by_condition)
         explain_condition(run, condition, out);
     if (by_graph)

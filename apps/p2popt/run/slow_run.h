@@ -14,10 +14,10 @@ typedef struct {
     const char *parameters; /* the method as it ran, as in p2p_report */
     uint32_t rounds;
     p2p_end end;
-    int inaccurate;       /* the solution is known or suspected to be far from the optimum */
-    int no_better;        /* the result does not improve on a trivial baseline */
-    int has_stalled;      /* according to the verdict */
-    int method_named;     /* the user has not left the choice to --method auto */
+    bool inaccurate;      /* the solution is known or suspected to be far from the optimum */
+    bool no_better;       /* the result does not improve on a trivial baseline */
+    bool has_stalled;     /* according to the verdict */
+    bool method_named;    /* the user has not left the choice to --method auto */
     const p2p_data *data; /* of any node, or NULL */
 } slow_run;
 

@@ -13,7 +13,7 @@ enum { OPTION_JSON = 256, OPTION_MODEL, OPTION_OUTPUT };
 
 typedef struct {
     const char *model_path, *data_path, *output;
-    int json;
+    bool json;
     p2p_model *model;
     const p2p_model_info *info;
     p2p_data *data;
@@ -209,7 +209,7 @@ read_arguments(int argc, char **argv)
         else if (opt == OPTION_OUTPUT)
             self.output = optarg;
         else
-            self.json = 1;
+            self.json = true;
     if (self.model_path == NULL)
         exit(command_usage_error(&predict_command, "--model is missing"));
     if (argc - optind != 1)

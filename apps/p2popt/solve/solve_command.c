@@ -76,7 +76,7 @@ typedef struct {
     size_t nodes;
     uint64_t seed;
     p2p_solver_config limits;
-    int json, check;
+    bool json, check;
 } solve_request;
 
 /* A problem per node, on its shard, and what is found. */
@@ -144,10 +144,10 @@ read_request(int argc, char **argv)
             r.limits.tolerance = command_number(&solve_command, "tolerance", optarg, 0, 1e300);
             break;
         case OPTION_JSON:
-            r.json = 1;
+            r.json = true;
             break;
         case OPTION_CHECK:
-            r.check = 1;
+            r.check = true;
             break;
         }
     if (study != NULL)
@@ -217,7 +217,7 @@ describe(solution *s)
 static p2p_status
 write_solution(const solution *s, const char *path)
 {
-    p2p_array array = { s->x, s->dim, 1, 1, P2P_F64 };
+    p2p_array array = { .data = s->x, .rows = s->dim, .cols = 1, .axes = 1, .type = P2P_F64 };
     const p2p_layer *layers;
     size_t count;
 
@@ -246,7 +246,7 @@ model_of(const solution *s, const solve_request *r)
                                     .objective = s->objective,
                                     .reached = model_output_reached(s->found.converged) };
 
-    return (model_output){ s->parts[0], s->x, training, NULL };
+    return (model_output){ .problem = s->parts[0], .x = s->x, .training = training, .failed = NULL };
 }
 
 static p2p_status
@@ -303,7 +303,7 @@ print_json(const solution *s, const solve_request *r)
 }
 
 static void
-print_text(const solution *s, const solve_request *r, int written)
+print_text(const solution *s, const solve_request *r, bool written)
 {
     const model_output model = model_of(s, r);
 

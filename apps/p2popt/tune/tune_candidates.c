@@ -39,9 +39,9 @@ static void
 on_candidate(void *user, const char *method, const char *compressor, const char *topology)
 {
     const tune_listing *self = user;
-    const tune_choice choice = { text_from(method),
-                                 text_from(self->compressor != NULL ? self->compressor : compressor),
-                                 *topology != '\0' ? text_from(topology) : self->automatic.topology,
+    const tune_choice choice = { .method = text_from(method),
+                                 .compressor = text_from(self->compressor != NULL ? self->compressor : compressor),
+                                 .topology = *topology != '\0' ? text_from(topology) : self->automatic.topology,
                                  .batch = self->automatic.batch };
 
     visit_compressors(self, choice);
@@ -76,10 +76,10 @@ ask_rules(tune_listing *self)
     if (st == P2P_OK)
         st = method_choice_apply(&self->inputs, swarm, self->request->nodes, self->goal->first);
     if (st == P2P_OK)
-        self->automatic =
-            (tune_choice){ text_from(p2p_swarm_get(swarm, "method")), text_from(p2p_swarm_get(swarm, "compressor")),
-                           text_from(p2p_swarm_get(swarm, "topology")),
-                           .batch = text_from(p2p_swarm_get(swarm, "batch")) };
+        self->automatic = (tune_choice){ .method = text_from(p2p_swarm_get(swarm, "method")),
+                                         .compressor = text_from(p2p_swarm_get(swarm, "compressor")),
+                                         .topology = text_from(p2p_swarm_get(swarm, "topology")),
+                                         .batch = text_from(p2p_swarm_get(swarm, "batch")) };
     p2p_swarm_destroy(&swarm);
     return st;
 }
@@ -87,7 +87,10 @@ ask_rules(tune_listing *self)
 p2p_status
 tune_candidates(const tune_request *request, const tune_goal *goal, candidate_fn *visit, void *user)
 {
-    tune_listing self = { request, goal, visit, user,
+    tune_listing self = { .request = request,
+                          .goal = goal,
+                          .visit = visit,
+                          .user = user,
                           .inputs.rules = { .transport = request->transport,
                                             .is_attacked = request->byzantine != NULL } };
 

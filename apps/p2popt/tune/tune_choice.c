@@ -101,11 +101,11 @@ typedef enum { REAL, WHOLE, MOMENTUM } number_kind;
 static const struct {
     const char *key;
     number_kind kind;
-    int implicit; /* the default of the method counts if the spec lacks the option */
+    bool implicit; /* the default of the method counts if the spec lacks the option */
 } numbers[TUNE_NUMBERS] = {
-    { "step", REAL, 1 },  { "tau", WHOLE, 1 },   { "local", WHOLE, 0 }, { "beta", MOMENTUM, 0 },
-    { "bits", WHOLE, 0 }, { "k", WHOLE, 0 },     { "hops", WHOLE, 0 },  { "p", REAL, 1 },
-    { "part", WHOLE, 0 }, { "gossip", REAL, 0 }, { "dual", REAL, 0 },   { "batch", WHOLE, 0 },
+    { "step", REAL, true },   { "tau", WHOLE, true },    { "local", WHOLE, false }, { "beta", MOMENTUM, false },
+    { "bits", WHOLE, false }, { "k", WHOLE, false },     { "hops", WHOLE, false },  { "p", REAL, true },
+    { "part", WHOLE, false }, { "gossip", REAL, false }, { "dual", REAL, false },   { "batch", WHOLE, false },
 };
 
 static double

@@ -8,6 +8,7 @@
 #include "common/swarm_arguments.h"
 #include "tune/tune_report.h"
 
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -69,7 +70,7 @@ typedef struct {
     short_form table;
     link_list links;
     const char *transport;
-    int default_link, json, quiet;
+    bool default_link, json, quiet;
 } tuning;
 
 static command self;
@@ -182,9 +183,9 @@ read_arguments(tuning *t, int argc, char **argv)
         else if (opt == OPTION_TRANSPORT)
             t->transport = optarg;
         else if (opt == OPTION_JSON)
-            t->json = 1;
+            t->json = true;
         else if (opt == OPTION_QUIET)
-            t->quiet = 1;
+            t->quiet = true;
         else
             take_search_option(&t->request, opt);
     set_network(t);

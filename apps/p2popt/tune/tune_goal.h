@@ -4,6 +4,8 @@
 
 #include "tune/tune_request.h"
 
+#include <stdbool.h>
+
 typedef struct {
     goal_kind kind;           /* GOAL_NONE: f* is unknown, and the request has no goal */
     double target;            /* NaN: the automatic tolerance */
@@ -13,7 +15,7 @@ typedef struct {
     size_t honest;
     double initial;    /* f(x_0), for GOAL_NONE */
     double smoothness; /* largest L of a node; 0: unknown */
-    int average;       /* the nodes only average their vectors */
+    bool average;      /* the nodes only average their vectors */
 } tune_goal;
 
 /** Read the data, and set request->nodes. Call tune_goal_close afterwards, also after an error. */

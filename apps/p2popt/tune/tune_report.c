@@ -217,7 +217,7 @@ void
 tune_report_notices(const tuner *search)
 {
     const tune_trial *best = search->best;
-    int undecided = !search->complete;
+    bool undecided = !search->complete;
 
     for (const tune_trial *t = search->trials; t < search->trials + search->count; t++)
         undecided |=

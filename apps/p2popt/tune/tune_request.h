@@ -4,6 +4,8 @@
 
 #include "common/command.h"
 
+#include <stdbool.h>
+
 typedef enum { GOAL_NONE, GOAL_GAP, GOAL_LOSS, GOAL_ACCURACY, GOAL_TOLERANCE } goal_kind;
 
 enum { NAMED_MAX = 32 };
@@ -21,11 +23,11 @@ typedef struct {
     const char *optimum, *byzantine;
     goal_kind goal;
     double target;
-    int by_bits;
+    bool by_bits;
     double seconds; /* limits of one search */
     size_t trials;
     char transport[P2P_TEXT_MAX]; /* spec of the simulator */
-    int faults;                   /* nodes or messages fail in this network */
+    bool faults;                  /* nodes or messages fail in this network */
     p2p_text own_shard;           /* the shard spec if it is `own`, which the trials replace; otherwise "" */
 } tune_request;
 

@@ -166,7 +166,11 @@ end_of_error(p2p_status st)
 p2p_status
 tune_trial_run(tune_trial *self, const tune_request *request, const tune_goal *goal, trial_limits limits)
 {
-    watch w = { self, request, goal, limits, .deadline = command_cpu_clock() + limits.cpu_seconds };
+    watch w = { .trial = self,
+                .request = request,
+                .goal = goal,
+                .limits = limits,
+                .deadline = command_cpu_clock() + limits.cpu_seconds };
     const bool needs_f = goal->kind != GOAL_ACCURACY && goal->kind != GOAL_TOLERANCE;
     const p2p_monitor_config config = { .size = sizeof config,
                                         .nodes = request->nodes,

@@ -82,35 +82,20 @@ try_choice(tuner *self, const tune_choice *choice, double max_cost, double share
 
 /* ---- candidates */
 
-/* Returns true if an exact method has convergence checks, as p2pi_plan_end decides for the nodes. */
-static bool
-allows_checks(const tuner *self, const p2p_swarm *swarm)
-{
-    const bool is_convex = !(p2p_problem_flags(self->goal.first) & (P2P_PROBLEM_NETWORK | P2P_PROBLEM_NONCONVEX));
-    const bool is_noisy = strcmp(p2p_swarm_get(swarm, "batch"), "0") != 0 ||
-                          (p2p_swarm_spec(swarm, "channel")->traits & P2P_SPEC_NOISY);
-    const bool is_robust =
-        self->request->byzantine != NULL || (p2p_swarm_spec(swarm, "aggregator")->traits & P2P_SPEC_ROBUST);
-
-    return is_convex && !is_noisy && !is_robust;
-}
-
-/* If any candidate stops by itself, the default goal is to converge as in p2popt run, with checks and preconditioner. */
+/*
+ * If any candidate stops by itself, the default goal is to converge as in p2popt run, with checks and preconditioner.
+ */
 static void
 prefer_convergence(void *user, const tune_choice *choice)
 {
     tuner *self = user;
     p2p_swarm *swarm;
 
-    if (tune_choice_swarm(choice, self->request->swarm, &swarm) == P2P_OK && allows_checks(self, swarm)) {
-        const bool is_lossy = p2p_swarm_spec(swarm, "compressor")->traits & P2P_SPEC_COMPRESSES;
-
-        if (p2p_swarm_spec(swarm, "method")->traits &
-            (P2P_SPEC_EXACT | (is_lossy ? 0 : P2P_SPEC_EXACT_IF_LOSSLESS))) {
-            self->goal.kind = GOAL_TOLERANCE;
-            self->goal.target = NAN;
-            self->status = p2p_swarm_set(self->request->swarm, "tolerance", "auto");
-        }
+    if (tune_choice_swarm(choice, self->request->swarm, &swarm) == P2P_OK &&
+        p2p_swarm_expects_checks(swarm, self->goal.first, self->request->byzantine != NULL)) {
+        self->goal.kind = GOAL_TOLERANCE;
+        self->goal.target = NAN;
+        self->status = p2p_swarm_set(self->request->swarm, "tolerance", "auto");
     }
     p2p_swarm_destroy(&swarm);
 }
@@ -134,8 +119,8 @@ find_goal(void *user, const tune_choice *choice)
 }
 
 /*
- * Returns true if a longer timeout or a smaller step size may cure the trial. The error of an inexact method falls with its
- * step size, which is worth many rounds if nothing has reached the goal.
+ * Returns true if a longer timeout or a smaller step size may cure the trial. The error of an inexact method falls
+ * with its step size, which is worth many rounds if nothing has reached the goal.
  */
 static bool
 find_remedy(const tuner *self, const tune_trial *trial, tune_choice *out)
@@ -205,7 +190,7 @@ next_finalist(const tuner *self, const tune_trial *const *finalists, size_t coun
     const tune_trial *next = NULL;
 
     for (const tune_trial *t = self->trials; t < self->trials + self->count; t++) {
-        int known = 0;
+        bool known = false;
 
         for (size_t i = 0; i < count; i++)
             known |= same_name(&t->choice.method, &finalists[i]->choice.method) &&
@@ -265,7 +250,7 @@ tuner_search(tuner *self)
         P2P_TRY(tune_candidates(self->request, &self->goal, prefer_convergence, self));
     self->count = 0;
     self->best = NULL;
-    self->complete = 1;
+    self->complete = true;
     self->deadline = command_cpu_clock() + self->request->seconds;
     signals_watch();
     progress_begin("tune");

@@ -8,13 +8,15 @@
 
 #include "tune/tune_trial.h"
 
+#include <stdbool.h>
+
 typedef struct {
     tune_request *request;
     tune_goal goal;
     tune_trial *trials;
     size_t count;
     const tune_trial *best; /* NULL: no trial has reached the goal */
-    int complete;           /* 0: the time or the trials have run out, or a signal has arrived */
+    bool complete;          /* the search was not cut short by a signal or by the time or trial limit */
     double deadline;        /* of command_cpu_clock */
     p2p_status status;
 } tuner;

@@ -24,7 +24,7 @@ struct dashboard {
     json_t *marks; /* the last points at which the number of missing nodes has changed */
     json_t *log;   /* the last lines */
     uint64_t lines;
-    int fresh; /* a health record has arrived since the last point of means */
+    bool fresh; /* a health record has arrived since the last point of means */
     const char *end;
     double read_at;
 };
@@ -151,7 +151,7 @@ dashboard_health(dashboard *self, const p2p_health *health, const p2p_neighbour 
     if (!enter(self))
         return;
     swarm_view_take(self->view, health, neighbours, monotonic_seconds());
-    self->fresh = 1;
+    self->fresh = true;
     pthread_mutex_unlock(&self->lock);
 }
 
@@ -220,7 +220,7 @@ dashboard_point_of_means(dashboard *self)
     if (!enter(self))
         return;
     means = self->fresh ? swarm_view_means(self->view) : NULL;
-    self->fresh = 0;
+    self->fresh = false;
     if (means != NULL)
         add_point(self, means);
     pthread_mutex_unlock(&self->lock);
@@ -278,7 +278,9 @@ dashboard_read(dashboard *self, dashboard_cursor *cursor)
         json_object_set_new(event, "edges", swarm_view_edges(self->view));
         json_object_set_new(event, "shares", share_view_sites(self->shares));
     }
-    *cursor = (dashboard_cursor){ cursor->events + 1, self->points, self->lines, self->end != NULL };
+    *cursor = (dashboard_cursor){
+        .events = cursor->events + 1, .points = self->points, .lines = self->lines, .ended = self->end != NULL
+    };
     self->read_at = monotonic_seconds();
     pthread_mutex_unlock(&self->lock);
     return event;

@@ -21,7 +21,7 @@ static bool
 encode(event_stream *self, const json_t *event)
 {
     FILE *out;
-    int written;
+    bool written;
 
     free(self->text);
     self->text = NULL;

@@ -6,11 +6,13 @@
 #include <netinet/in.h>
 #include <p2popt/status.h>
 
+#include <stdbool.h>
+
 typedef struct {
     const char *option, *text; /* for errors, such as "web" and "8080" */
     char host[64];             /* as in a URL: "127.0.0.1" or "[::1]" */
     unsigned port;             /* 0: any free port, until http_start sets it */
-    int loopback, wildcard;
+    bool loopback, wildcard;
     union {
         struct sockaddr any;
         struct sockaddr_in v4;
@@ -18,7 +20,9 @@ typedef struct {
     } socket;
 } http_address;
 
-/** Parse PORT, HOST or HOST:PORT. HOST is localhost (the default), A.B.C.D or [IPv6]. Borrows the texts. P2P_EINVAL. */
+/**
+ * Parse PORT, HOST or HOST:PORT. HOST is localhost (the default), A.B.C.D or [IPv6]. Borrows the texts. P2P_EINVAL.
+ */
 p2p_status http_address_parse(http_address *out, const char *option, const char *text);
 
 /** Serve with one thread for each connection, until MHD_stop_daemon. The threads receive no signals. P2P_EIO. */

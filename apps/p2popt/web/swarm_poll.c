@@ -18,7 +18,7 @@ typedef struct {
 } asker;
 
 typedef struct {
-    int asked, replies;
+    bool asked, replies;
     p2p_neighbour_state *edges; /* in the last reply */
 } asked_node;
 
@@ -100,7 +100,7 @@ ask(asker *a, size_t rank)
     swarm_poll *self = a->poll;
     asked_node *node = &self->nodes[rank];
     const double begun = monotonic_seconds();
-    int replies;
+    bool replies;
 
     if (p2p_swarm_endpoint(self->swarm, rank) == NULL) /* its seat was empty when the configuration was read */
         return;
@@ -113,7 +113,7 @@ ask(asker *a, size_t rank)
     if (!node->asked || replies != node->replies)
         dashboard_log(self->board, replies ? P2P_LOG_NOTICE : P2P_LOG_WARNING, rank,
                       replies ? "the node replies" : p2p_last_error());
-    node->asked = 1;
+    node->asked = true;
     node->replies = replies;
 }
 

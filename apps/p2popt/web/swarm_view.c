@@ -18,30 +18,30 @@ typedef struct {
 
 typedef struct {
     uint64_t serial; /* larger for newer records; 0: there is no record */
-    int silent, failed;
+    bool silent, failed;
     p2p_health last, before;            /* before: at the start of the window */
     double opened;                      /* time of that start */
-    int settled;                        /* a whole window has passed */
+    bool settled;                       /* a whole window has passed */
     double gradient, encoding, waiting; /* seconds of a round */
     edge_end *ends;
 } node_view;
 
 struct swarm_view {
     const p2p_topology *topology;
-    int simulated;
+    bool simulated;
     uint64_t records;
     size_t count;
     node_view nodes[];
 };
 
 swarm_view *
-swarm_view_new(const p2p_topology *topology, int simulated)
+swarm_view_new(const p2p_topology *topology, bool simulated)
 {
     const size_t count = p2p_topology_size(topology);
     swarm_view *self = calloc(1, sizeof *self + count * sizeof *self->nodes);
 
     if (self != NULL)
-        *self = (swarm_view){ topology, simulated, .count = count };
+        *self = (swarm_view){ .topology = topology, .simulated = simulated, .count = count };
     for (size_t i = 0; self != NULL && i < count; i++)
         if ((self->nodes[i].ends = calloc(p2p_topology_at(topology, i).degree + 1, sizeof(edge_end))) == NULL)
             swarm_view_destroy(&self);
@@ -74,7 +74,7 @@ static void
 restart(node_view *n, double now)
 {
     open_window(n, now);
-    n->settled = 0;
+    n->settled = false;
     n->gradient = n->encoding = n->waiting = NAN;
     for (edge_end *e = n->ends; e < n->ends + n->last.neighbours; e++)
         e->out = e->in = NAN;
@@ -82,7 +82,7 @@ restart(node_view *n, double now)
 
 /* The virtual clock stands still during the work of a node, and on an ideal network it never moves. */
 static void
-measure(node_view *n, int simulated, double now)
+measure(node_view *n, bool simulated, double now)
 {
     const p2p_health *a = &n->before, *b = &n->last;
     const double rounds = b->round - a->round, passed = b->seconds - a->seconds;
@@ -100,10 +100,10 @@ measure(node_view *n, int simulated, double now)
 }
 
 static void
-advance(node_view *n, int simulated, double now)
+advance(node_view *n, bool simulated, double now)
 {
     const bool has_rounds = n->last.round > n->before.round;
-    const int complete = now - n->opened >= (has_rounds ? window_min : window_max);
+    const bool complete = now - n->opened >= (has_rounds ? window_min : window_max);
 
     if (complete || (has_rounds && !n->settled))
         measure(n, simulated, now);
@@ -122,7 +122,7 @@ swarm_view_take(swarm_view *self, const p2p_health *health, const p2p_neighbour 
         n->serial > 0 && n->before.running && health->seconds >= n->last.seconds && health->round >= n->last.round;
 
     n->serial = ++self->records;
-    n->silent = n->failed = 0;
+    n->silent = n->failed = false;
     n->last = *health;
     for (size_t k = 0; k < health->neighbours; k++)
         n->ends[k].last = neighbours[k];

@@ -5,10 +5,12 @@
 #include <jansson.h>
 #include <p2popt/unstable/all.h>
 
+#include <stdbool.h>
+
 typedef struct swarm_view swarm_view;
 
 /** The topology is borrowed. simulated: the nodes have a virtual clock. Returns NULL without memory. */
-swarm_view *swarm_view_new(const p2p_topology *topology, int simulated);
+swarm_view *swarm_view_new(const p2p_topology *topology, bool simulated);
 void swarm_view_destroy(swarm_view **self);
 
 /** Copy a record that has arrived at the time `now`. A record that does not fit the topology is ignored. */

@@ -8,7 +8,9 @@ typedef struct {
     char token[129]; /* "": none is needed */
 } web_access;
 
-/** Take the token from P2POPT_WEB_TOKEN, or make one unless the address is a loopback address. P2P_EINVAL, P2P_EIO. */
+/**
+ * Take the token from P2POPT_WEB_TOKEN, or make one unless the address is a loopback address. P2P_EINVAL, P2P_EIO.
+ */
 p2p_status web_access_open(web_access *self, const http_address *address);
 
 /** These functions return NULL if the request is allowed, and else the reason. */

@@ -48,7 +48,7 @@ web_page_want(web_page *self, const command *caller, const char *address)
         st = web_files_find(&server.files);
     if (st != P2P_OK)
         exit(command_failure(caller, st));
-    self->wanted = 1;
+    self->wanted = true;
     self->address = address;
 }
 

@@ -5,6 +5,8 @@
 #include "common/command.h"
 #include "web/dashboard.h"
 
+#include <stdbool.h>
+
 #define WEB_OPTION(opt)                                                                                              \
     {                                                                                                                \
         "web", opt, "[ADDRESS]", "serve a live dashboard of the run [127.0.0.1, a free port]"                        \
@@ -15,7 +17,7 @@ typedef p2p_status web_stop_fn(void *user);
 
 /** Set all bytes to 0 at first. A process serves one page at a time. */
 typedef struct {
-    int wanted;          /* --web was given */
+    bool wanted;         /* --web was given */
     const char *address; /* its argument, or the default */
     dashboard *board;    /* NULL: the page is not open */
 } web_page;

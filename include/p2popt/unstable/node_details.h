@@ -374,6 +374,12 @@ P2P_API void p2p_averager_renounce(p2p_averager *self);
  */
 P2P_API size_t p2p_node_shares(p2p_node *self, p2p_site_share *shares);
 
+/**
+ * Predict whether a run of the swarm's method on `problem` has convergence checks if `tolerance` is auto.
+ * `is_attacked` is 1 for an experiment with Byzantine nodes. The method's options are not considered.
+ */
+P2P_API int p2p_swarm_expects_checks(const p2p_swarm *swarm, const p2p_problem *problem, int is_attacked);
+
 #ifdef __cplusplus
 }
 #endif

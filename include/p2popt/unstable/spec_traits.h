@@ -4,6 +4,7 @@
 #ifndef P2POPT_SPEC_TRAITS_H
 #define P2POPT_SPEC_TRAITS_H
 
+#include <p2popt/compressor.h>
 #include <p2popt/option.h>
 #include <p2popt/swarm.h>
 
@@ -62,6 +63,24 @@ P2P_API unsigned p2p_spec_traits(const char *family, const char *text);
  * p2p_swarm_get for the original text.
  */
 P2P_API const p2p_spec *p2p_swarm_spec(const p2p_swarm *self, const char *key);
+
+/** Return whether a method with these p2p_spec.traits is exact, given whether its messages are compressed. */
+static inline int
+p2p_is_exact_method(unsigned traits, int is_compressed)
+{
+    return (traits & P2P_SPEC_EXACT) || ((traits & P2P_SPEC_EXACT_IF_LOSSLESS) && !is_compressed);
+}
+
+/**
+ * Return whether a compressor carries its compression error over to later messages.
+ *
+ * @param traits those of p2p_compressor_constants_of, rather than those of its spec.
+ */
+static inline int
+p2p_has_error_feedback(unsigned traits)
+{
+    return (traits & P2P_STATEFUL) && !(traits & P2P_ADAPTIVE);
+}
 
 #ifdef __cplusplus
 }

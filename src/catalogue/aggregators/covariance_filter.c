@@ -12,6 +12,7 @@
  */
 #include "core/aggregate/paired_columns.h"
 #include "core/aggregate/shares.h"
+#include "core/base/numeric/jacobi.h"
 
 #include <math.h>
 #include <string.h>
@@ -43,34 +44,6 @@ centre(const filter *a)
             a->k[i * a->count + j] = a->product[i * a->count + j] - h[i] - h[j] + around;
 }
 
-/* Rotate rows and columns i and j of the symmetric S so that S_ij vanishes; the rows of vectors follow. */
-static void
-rotate(const filter *a, size_t i, size_t j)
-{
-    size_t n = a->count;
-    double *s = a->s, *e = a->vectors;
-    double theta = (s[j * n + j] - s[i * n + i]) / (2 * s[i * n + j]);
-    double t = (theta < 0 ? -1 : 1) / (fabs(theta) + sqrt(theta * theta + 1));
-    double cosine = 1 / sqrt(t * t + 1), sine = t * cosine;
-
-    for (size_t k = 0; k < n; k++) {
-        double x = s[k * n + i], y = s[k * n + j];
-
-        s[k * n + i] = cosine * x - sine * y;
-        s[k * n + j] = sine * x + cosine * y;
-    }
-    for (size_t k = 0; k < n; k++) {
-        double x = s[i * n + k], y = s[j * n + k];
-
-        s[i * n + k] = cosine * x - sine * y;
-        s[j * n + k] = sine * x + cosine * y;
-        x = e[i * n + k];
-        y = e[j * n + k];
-        e[i * n + k] = cosine * x - sine * y;
-        e[j * n + k] = sine * x + cosine * y;
-    }
-}
-
 /* Jacobi's method: the largest eigenvalue of S, whose eigenvector is row *top of vectors. S is destroyed. */
 static double
 top_eigenpair(const filter *a, size_t *top)
@@ -78,22 +51,15 @@ top_eigenpair(const filter *a, size_t *top)
     enum { SWEEPS = 60 };
     size_t n = a->count;
     double trace = 0;
-    int rotated = 1;
 
     memset(a->vectors, 0, n * n * sizeof *a->vectors);
     for (size_t i = 0; i < n; i++) {
         a->vectors[i * n + i] = 1;
         trace += fabs(a->s[i * n + i]);
     }
-    for (int sweep = 0; sweep < SWEEPS && rotated; sweep++) {
-        rotated = 0;
-        for (size_t i = 0; i < n; i++)
-            for (size_t j = i + 1; j < n; j++)
-                if (fabs(a->s[i * n + j]) > 1e-17 * trace) {
-                    rotate(a, i, j);
-                    rotated = 1;
-                }
-    }
+    for (int sweep = 0; sweep < SWEEPS; sweep++)
+        if (!p2pi_jacobi_sweep(n, a->s, a->vectors, 1e-17 * trace))
+            break;
     *top = 0;
     for (size_t i = 1; i < n; i++)
         if (a->s[i * n + i] > a->s[*top * n + *top])
@@ -102,8 +68,8 @@ top_eigenpair(const filter *a, size_t *top)
 }
 
 /*
- * Compute a multiple of the squared deviation of each row along the top direction. Returns the largest one of the rows
- * with weight. The scaling is exact, and prevents an overflow for the huge vectors of an attacker.
+ * Compute a multiple of the squared deviation of each row along the top direction. Returns the largest one of the
+ * rows with weight. The scaling is exact, and prevents an overflow for the huge vectors of an attacker.
  */
 static double
 deviations(const filter *a, double lambda, const double *e, double *deviation)

@@ -14,7 +14,9 @@
 
 static const p2p_option gts_options[] = { P2PI_OPTIONS_ATTACKER_WEIGHT(0), { .key = NULL } };
 
-/* The neighbour at the boundary keeps a part of its weight. A rounding error must leave no weight to a huge vector. */
+/*
+ * The neighbour at the boundary keeps a part of its weight. A rounding error must leave no weight to a huge vector.
+ */
 static void
 gts_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 {

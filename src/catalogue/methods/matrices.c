@@ -1,5 +1,7 @@
 #include "catalogue/methods/matrices.h"
 
+#include "core/base/numeric/jacobi.h"
+
 #include <math.h>
 #include <string.h>
 
@@ -51,32 +53,9 @@ p2pi_solve_positive(size_t n, double *a, double *b)
     return true;
 }
 
-/* ---- Jacobi: A = V diag V', the columns of V are eigenvectors */
+/* ---- Jacobi: A = V' diag V, the rows of V are eigenvectors */
 
 enum { SWEEPS_MAX = 40 };
-
-static void
-rotate(size_t n, double *x, size_t step, size_t other, double c, double s)
-{
-    for (size_t k = 0; k < n; k++, x += step) {
-        const double p = x[0], q = x[other];
-
-        x[0] = c * p - s * q;
-        x[other] = s * p + c * q;
-    }
-}
-
-/* Make a_pq zero. */
-static void
-annihilate(size_t n, double *a, double *v, size_t p, size_t q)
-{
-    const double t2 = (a[q * n + q] - a[p * n + p]) / (2 * a[p * n + q]);
-    const double t = (t2 >= 0 ? 1 : -1) / (fabs(t2) + sqrt(t2 * t2 + 1)), c = 1 / sqrt(t * t + 1), s = t * c;
-
-    rotate(n, a + p, n, q - p, c, s);           /* columns */
-    rotate(n, a + p * n, 1, (q - p) * n, c, s); /* rows */
-    rotate(n, v + p, n, q - p, c, s);
-}
 
 static double
 off_diagonal(size_t n, const double *a)
@@ -100,10 +79,7 @@ diagonalise(size_t n, double *a, double *v)
     for (size_t k = 0; k < n; k++)
         v[k * n + k] = 1;
     for (int sweep = 0; sweep < SWEEPS_MAX && off_diagonal(n, a) > 1e-34 * all; sweep++)
-        for (size_t p = 0; p < n; p++)
-            for (size_t q = p + 1; q < n; q++)
-                if (a[p * n + q] != 0)
-                    annihilate(n, a, v, p, q);
+        p2pi_jacobi_sweep(n, a, v, 0);
 }
 
 void
@@ -114,17 +90,17 @@ p2pi_solve_clipped(size_t n, double *a, double least, double *b, double *v, doub
         double sum = 0;
 
         for (size_t i = 0; i < n; i++)
-            sum += v[i * n + k] * b[i];
+            sum += v[k * n + i] * b[i];
         y[k] = sum / fmax(a[k * n + k], least);
     }
     for (size_t i = 0; i < n; i++) {
         b[i] = 0;
         for (size_t k = 0; k < n; k++)
-            b[i] += v[i * n + k] * y[k];
+            b[i] += v[k * n + i] * y[k];
     }
 }
 
-/* out = V diag(f) V' */
+/* out = V' diag(f) V */
 static void
 assemble(size_t n, const double *v, const double *f, size_t step, double *out)
 {
@@ -133,7 +109,7 @@ assemble(size_t n, const double *v, const double *f, size_t step, double *out)
             double sum = 0;
 
             for (size_t k = 0; k < n; k++)
-                sum += v[i * n + k] * f[k * step] * v[j * n + k];
+                sum += v[k * n + i] * f[k * step] * v[k * n + j];
             out[i * n + j] = out[j * n + i] = sum;
         }
 }

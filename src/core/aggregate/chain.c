@@ -49,7 +49,7 @@ static p2p_status
 check_order(const p2pi_chain *chain, const char *spec)
 {
     for (size_t i = 0; i < chain->count; i++) {
-        int last = i + 1 == chain->count, is_rule = chain->member[i].vt->mix == NULL;
+        bool last = i + 1 == chain->count, is_rule = chain->member[i].vt->mix == NULL;
 
         if (last && !is_rule)
             return p2p_fail(P2P_EPARSE,
@@ -138,7 +138,7 @@ p2pi_aggregator_minimum(const char *spec, size_t limit, size_t *count)
     if (st == P2P_OK)
         st = p2pi_chain_parse(&chain, arena, spec);
     if (st == P2P_OK)
-        while (*count <= limit && p2pi_chain_check(&chain, P2P_ENOTSUP, *count, 1, 0) != P2P_OK)
+        while (*count <= limit && p2pi_chain_check(&chain, P2P_ENOTSUP, *count, true, 0) != P2P_OK)
             ++*count;
     p2pi_arena_destroy(&arena);
     return st;
@@ -198,11 +198,11 @@ p2pi_chain_outputs(const p2pi_chain_member *member, size_t rows)
 }
 
 static p2p_status
-check_member(const p2pi_chain *chain, const p2pi_chain_member *member, p2p_status status, size_t rows, int own,
+check_member(const p2pi_chain *chain, const p2pi_chain_member *member, p2p_status status, size_t rows, bool own,
              size_t f)
 {
     const p2pi_aggregator_vt *vt = member->vt;
-    int neighbours = own && (vt->traits & P2PI_RULE_NEIGHBOURS);
+    bool neighbours = own && (vt->traits & P2PI_RULE_NEIGHBOURS);
     size_t have = rows - (size_t)neighbours, need = vt->least_f * f + vt->least;
 
     if (!own && (vt->traits & P2PI_RULE_OWN))
@@ -220,7 +220,7 @@ check_member(const p2pi_chain *chain, const p2pi_chain_member *member, p2p_statu
 }
 
 p2p_status
-p2pi_chain_check(const p2pi_chain *chain, p2p_status status, size_t rows, int own, size_t refused)
+p2pi_chain_check(const p2pi_chain *chain, p2p_status status, size_t rows, bool own, size_t refused)
 {
     for (size_t i = 0; i < chain->count; i++) {
         const p2pi_chain_member *member = &chain->member[i];

@@ -2,6 +2,8 @@
 #ifndef P2PI_CHAIN_H
 #define P2PI_CHAIN_H
 
+#include <stdbool.h>
+
 #include "core/aggregate/rule.h"
 #include "core/base/arena.h"
 
@@ -29,6 +31,6 @@ size_t p2pi_chain_attackers(const p2pi_chain_member *member, size_t refused);
 size_t p2pi_chain_outputs(const p2pi_chain_member *member, size_t rows);
 
 /** Whether every member can work on what reaches it; returns status, with the message, if one cannot. */
-p2p_status p2pi_chain_check(const p2pi_chain *chain, p2p_status status, size_t rows, int own, size_t refused);
+p2p_status p2pi_chain_check(const p2pi_chain *chain, p2p_status status, size_t rows, bool own, size_t refused);
 
 #endif

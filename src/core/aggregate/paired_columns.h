@@ -8,8 +8,8 @@
 void p2pi_paired_distances(const p2pi_rule_input *rows, double *block, double *pair);
 
 /**
- * pair[i * count + j] = (v_i - z)'(v_j - z), z the coordinate-wise median of the rows. A distant outlier hardly moves z, so
- * what these products say about the honest rows does not cancel. block: twice rows x P2PI_STRIDE.
+ * pair[i * count + j] = (v_i - z)'(v_j - z), z the coordinate-wise median of the rows. A distant outlier hardly moves
+ * z, so what these products say about the honest rows does not cancel. block: twice rows x P2PI_STRIDE.
  */
 void p2pi_paired_products(const p2pi_rule_input *rows, double *block, double *pair);
 

@@ -18,7 +18,7 @@ FN(paired_load)(const REAL *v, const REAL *centre, REAL *block)
  * the additions of one do not wait for each other.
  */
 INLINE void
-FN(add_pairs)(int product, size_t width, const REAL *x, const REAL *y, double *pair)
+FN(add_pairs)(bool product, size_t width, const REAL *x, const REAL *y, double *pair)
 {
     enum { LANES = 64 / sizeof(REAL) };
     FN(lanes) sum[TILE] = { { 0 } };
@@ -40,7 +40,7 @@ FN(add_pairs)(int product, size_t width, const REAL *x, const REAL *y, double *p
 
 /* The upper triangle, with the diagonal if product. */
 INLINE void
-FN(add_triangle)(int product, size_t count, const REAL *block, double *pair)
+FN(add_triangle)(bool product, size_t count, const REAL *block, double *pair)
 {
     const size_t stride = P2PI_STRIDE_OF(REAL);
 
@@ -67,13 +67,13 @@ FN(add_triangle)(int product, size_t count, const REAL *block, double *pair)
 P2PI_CLONES static void
 FN(paired_distances)(size_t count, const REAL *block, double *pair)
 {
-    FN(add_triangle)(0, count, block, pair);
+    FN(add_triangle)(false, count, block, pair);
 }
 
 P2PI_CLONES static void
 FN(paired_products)(size_t count, const REAL *block, double *pair)
 {
-    FN(add_triangle)(1, count, block, pair);
+    FN(add_triangle)(true, count, block, pair);
 }
 
 /* One block of all pairs: products about centre, or distances where it is NULL. */

@@ -71,7 +71,9 @@ load_column(const p2pi_rule_input *rows, size_t first, size_t k, double *value)
             rows->type == P2P_F32 ? (double)((const float *)rows->row[j])[at] : ((const double *)rows->row[j])[at];
 }
 
-/* Count the rows at the places from `low` to before `high` in the order of the keys. Equal keys share their places. */
+/*
+ * Count the rows at the places from `low` to before `high` in the order of the keys. Equal keys share their places.
+ */
 static void
 count_places(size_t count, const double *key, size_t *index, size_t low, size_t high, p2p_share *share)
 {

@@ -20,8 +20,8 @@ void p2pi_shares_of_pull(const p2pi_rule_input *rows, const double *c, p2pi_scra
 double p2pi_shares_clip(p2pi_scratch *scratch, size_t j, double factor);
 
 /*
- * For p2pi_sorted_trimmed and p2pi_sorted_near_median, and before them, because z may be a row. Both functions examine
- * a sample of the coordinates, and overwrite scratch->number and scratch->index.
+ * For p2pi_sorted_trimmed and p2pi_sorted_near_median, and before them, because z may be a row. Both functions
+ * examine a sample of the coordinates, and overwrite scratch->number and scratch->index.
  */
 void p2pi_shares_trimmed(const p2pi_rule_input *rows, size_t first, size_t cut, p2pi_scratch *scratch);
 void p2pi_shares_near_median(const p2pi_rule_input *rows, size_t cut, p2pi_scratch *scratch);

@@ -14,7 +14,7 @@ enum { GROUP = 16 }; /* rows sorted in registers */
 
 /* The mean that sorted_middle's sum is one of. */
 static void
-middle_mean(const p2pi_rule_input *rows, size_t at, size_t first, size_t cut, int own, double *sorted, double *mean)
+middle_mean(const p2pi_rule_input *rows, size_t at, size_t first, size_t cut, bool own, double *sorted, double *mean)
 {
     double number = (double)(rows->count - first - 2 * cut + (own != 0));
 
@@ -29,11 +29,11 @@ middle_mean(const p2pi_rule_input *rows, size_t at, size_t first, size_t cut, in
 void
 p2pi_sorted_median(const p2pi_rule_input *rows, size_t at, double *sorted, double *median)
 {
-    middle_mean(rows, at, 0, (rows->count - 1) / 2, 0, sorted, median);
+    middle_mean(rows, at, 0, (rows->count - 1) / 2, false, sorted, median);
 }
 
 void
-p2pi_sorted_trimmed(const p2pi_rule_input *rows, size_t first, size_t cut, int own, double *sorted, p2p_vec z)
+p2pi_sorted_trimmed(const p2pi_rule_input *rows, size_t first, size_t cut, bool own, double *sorted, p2p_vec z)
 {
     double mean[P2PI_COLUMNS];
 

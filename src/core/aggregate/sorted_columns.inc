@@ -13,7 +13,9 @@ FN(compare_exchange)(REAL *upper, REAL *lower)
     }
 }
 
-/* block = count rows, at most GROUP, each column sorted while its values are in registers. A row may be the block's. */
+/*
+ * block = count rows, at most GROUP, each column sorted while its values are in registers. A row may be the block's.
+ */
 INLINE void
 FN(sort_group)(size_t count, const REAL *const *row, REAL *block)
 {
@@ -144,7 +146,7 @@ FN(sorted_sum)(const REAL *own, size_t count, const REAL *block, double *sum)
  * if own.
  */
 static void
-FN(sorted_middle)(const p2pi_rule_input *rows, size_t at, size_t first, size_t cut, int own, REAL *sorted,
+FN(sorted_middle)(const p2pi_rule_input *rows, size_t at, size_t first, size_t cut, bool own, REAL *sorted,
                   double *sum)
 {
     const size_t stride = P2PI_STRIDE_OF(REAL);

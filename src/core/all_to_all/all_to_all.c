@@ -14,23 +14,23 @@ struct p2pi_all_to_all {
     p2pi_arena *arena;
     p2p_node *node;
     size_t nodes, pages, longest;
-    int is_simulated;
+    bool is_simulated;
     float x[P2PI_PAGES_MAX], g[P2PI_PAGES_MAX]; /* for the application-driven loop: reporting layer k sends page k */
     p2pi_page page[P2PI_PAGES_MAX];
 
     size_t unsent;       /* the pages below this one */
-    int awaits;          /* the node waits for the pages of `round` */
+    bool awaits;         /* the node waits for the pages of `round` */
     uint32_t round;      /* of the open hop */
     uint32_t closed;     /* round of the last closed hop */
     uint32_t last_heard; /* 1 + the last round with a message; 0: there was none */
-    int is_connected;
+    bool is_connected;
 };
 
 static void
 clear_pages(p2pi_all_to_all *self)
 {
     for (size_t k = 0; k < self->pages; k++) {
-        self->page[k].is_closed = 0;
+        self->page[k].is_closed = false;
         for (p2pi_tray *t = self->page[k].trays; t < self->page[k].trays + self->nodes; t++)
             t->writer = p2pi_writer_of(t->out, self->longest);
     }
@@ -65,7 +65,7 @@ make_node(p2pi_all_to_all *self, p2p_node_config config, p2p_simulator *simulato
                                .layer_count = self->pages };
 
     for (size_t k = 0; k < self->pages; k++)
-        layers[k] = (p2p_layer){ "page", 1, 1, k, 0 };
+        layers[k] = (p2p_layer){ .name = "page", .rows = 1, .cols = 1, .offset = k, .flags = 0 };
     config.own = &own;
     config.background = 1;
     return simulator != NULL ? p2p_simulator_node(simulator, &self->node, &config)
@@ -146,7 +146,7 @@ open_hop(p2pi_all_to_all *self, uint32_t round)
     P2PI_HOLD_NODE_LOCK(self->node->node_lock);
 
     p2pi_all_to_all_method_attach(self->node->driver.machine->engine, self->page);
-    self->is_connected = self->awaits = 1;
+    self->is_connected = self->awaits = true;
     self->round = round;
 }
 
@@ -167,14 +167,14 @@ close_hop(p2pi_all_to_all *self)
 
 /* A hop is complete before the node asks for the next one, which takes long if no neighbour is left. */
 static p2p_status
-advance(p2pi_all_to_all *self, double seconds, p2pi_all_to_all_state *state, int *is_idle)
+advance(p2pi_all_to_all *self, double seconds, p2pi_all_to_all_state *state, bool *is_idle)
 {
     static const double longest_wait = 0.1;
     p2p_event event = { .size = sizeof event };
     p2p_status st;
 
     self->unsent = self->awaits ? 0 : self->unsent;
-    self->awaits = 0;
+    self->awaits = false;
     st = p2p_node_next(self->node, fmin(seconds, longest_wait), &event);
     *is_idle = st == P2P_ETIMEDOUT && event.end == P2P_END_NONE;
     if (close_hop(self))
@@ -192,7 +192,7 @@ p2p_status
 p2pi_all_to_all_wait(p2pi_all_to_all *self, double seconds, p2pi_all_to_all_state *state)
 {
     const double deadline = p2pi_clock() + seconds;
-    int is_idle;
+    bool is_idle;
 
     *state = P2PI_ALL_TO_ALL_WAITS;
     for (;;) {

@@ -59,7 +59,7 @@ uint32_t p2pi_all_to_all_round(const p2pi_all_to_all *self);
 
 /** The state of the other nodes. */
 typedef enum {
-    P2PI_OTHERS_REMAIN, /* some take part, or have failed and may return */
+    P2PI_OTHERS_REMAIN, /* some are active, or have failed and may return */
     P2PI_OTHERS_LEFT,   /* all have left, and the last one has done no hop without this node */
     P2PI_OTHERS_WENT_ON /* all have left, after hops without this node */
 } p2pi_others;
@@ -67,7 +67,7 @@ typedef enum {
 p2pi_others p2pi_all_to_all_others(const p2pi_all_to_all *self);
 /** Returns true if another node has left for good, and sets its rank. */
 bool p2pi_all_to_all_find_finished(const p2pi_all_to_all *self, size_t *rank);
-/** List the nodes that do not take part, with the reasons. The text stays as it is if all take part. */
+/** List the inactive nodes, with the reasons. The text stays as it is if all are active. */
 void p2pi_all_to_all_list_missing(const p2pi_all_to_all *self, char *text, size_t cap);
 
 /* ---- services of the node */

@@ -5,6 +5,8 @@
 #ifndef P2PI_ALL_TO_ALL_METHOD_H
 #define P2PI_ALL_TO_ALL_METHOD_H
 
+#include <stdbool.h>
+
 #include "core/base/cursor.h"
 #include "core/engine/engine.h"
 
@@ -15,13 +17,13 @@ typedef struct {
     uint8_t *out, *in; /* of the length of the option `longest` */
     p2pi_writer writer;
     size_t received; /* bytes at `in` */
-    int has_arrived;
+    bool has_arrived;
 } p2pi_tray;
 
 /** One message per node. The tray at this node's rank holds the default message for nodes whose tray is empty. */
 typedef struct {
     p2pi_tray *trays; /* by rank */
-    int is_closed;    /* set by the method: no further message arrives in this round */
+    bool is_closed;   /* set by the method: no further message arrives in this round */
 } p2pi_page;
 
 /** Register the method, unless that was done. Errors as in p2p_method_register. */

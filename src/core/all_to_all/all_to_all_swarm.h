@@ -10,7 +10,8 @@ p2p_status p2pi_all_to_all_swarm_copy_nodes(p2p_swarm *self, const p2p_swarm *fr
 /**
  * Set the keys that an all-to-all needs.
  *
- * @param purpose a spec with the settings of the user of the all-to-all. The handshake refuses a node with another one.
+ * @param purpose a spec with the settings of the user of the all-to-all. The handshake refuses a node with
+ * another one.
  * @param longest bytes of a page.
  */
 p2p_status p2pi_all_to_all_swarm_describe(p2p_swarm *self, const char *purpose, size_t longest);

@@ -26,7 +26,7 @@ typedef struct {
     uint32_t node, round;
     p2p_view optimum; /* drift: of the honest nodes, of any type. No data: 0 stands in for it */
     p2p_view push;    /* worst: the direction in which to pull the model, with the length 1 */
-    int gradients;    /* drift, worst: the vectors are gradients, not models */
+    bool gradients;   /* drift, worst: the vectors are gradients, not models */
     p2p_view model;   /* drift: the point of these gradients. No data: it is unknown */
     uint32_t kind;    /* step-rule: the position of this vector among those of the method, as in p2p_passing */
 } p2pi_attack_scene;

@@ -200,7 +200,9 @@ p2pi_role_make_filter(p2pi_role *role, const p2p_topology *topology, uint64_t se
 
     role->topology = topology;
     role->seed = seed;
-    role->filter = (p2p_filter){ sizeof role->filter, role->name, .user = role, .observe = observe, .ready = ready };
+    role->filter = (p2p_filter){
+        .size = sizeof role->filter, .name = role->name, .user = role, .observe = observe, .ready = ready
+    };
     if (attack == NULL || p2pi_attack_tactic(attack) != P2PI_TACTIC_VALUE)
         return P2P_OK;
     role->filter.change = change;

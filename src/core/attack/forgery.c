@@ -69,7 +69,9 @@ send_false_post(const p2pi_forgery *self, size_t i, p2pi_header h, const uint8_t
 static void
 forge_bye(const p2pi_forgery *self, size_t i, const p2pi_header *h)
 {
-    static const p2pi_bye bye = { P2P_END_FAILED, P2P_EDIVERGED, .reason = "forged failure of the attack bye" };
+    static const p2pi_bye bye = { .end = P2P_END_FAILED,
+                                  .status = P2P_EDIVERGED,
+                                  .reason = "forged failure of the attack bye" };
     uint8_t bytes[P2PI_CONTROL_MAX];
 
     forge(self, i, *h, P2PI_BYE, bytes, p2pi_bye_write(bytes, &bye));
@@ -85,7 +87,7 @@ forge_link_state(const p2pi_forgery *self, size_t i, const p2pi_header *h)
         const p2p_neighbourhood near = p2p_topology_at(self->role->topology, low);
 
         for (size_t k = 0; k < near.degree; k++) {
-            const p2pi_edge edge = { low, near.peers[k], UINT32_MAX, 0, 0 };
+            const p2pi_edge edge = { .low = low, .high = near.peers[k], .version = UINT32_MAX, .up = 0, .left = 0 };
 
             if (edge.low < edge.high && edge.low != h->sender && edge.high != h->sender)
                 forge(self, i, *h, P2PI_LINK_STATE, bytes, p2pi_edge_write(bytes, &edge));

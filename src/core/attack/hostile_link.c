@@ -110,7 +110,14 @@ p2pi_link *
 p2pi_hostile_link_wrap(p2pi_hostile_link *self, p2pi_link *inner, const p2pi_role *role, uint32_t rounds,
                        size_t signature)
 {
-    static const p2pi_link_vt vt = { make_packet, release, send_packet, answer, origin, cut, reconnect, NULL };
+    static const p2pi_link_vt vt = { .packet = make_packet,
+                                     .release = release,
+                                     .send = send_packet,
+                                     .reply = answer,
+                                     .origin = origin,
+                                     .disconnect = cut,
+                                     .reconnect = reconnect,
+                                     .unsent = NULL };
 
     *self = (p2pi_hostile_link){ .base = { &vt }, .inner = inner, .attack = role->attack, .seed = role->seed };
     self->forgery = (p2pi_forgery){ .link = inner, .role = role, .signature = signature, .rounds = rounds };

@@ -5,6 +5,8 @@
 #ifndef P2PI_HOSTILE_LINK_H
 #define P2PI_HOSTILE_LINK_H
 
+#include <stdbool.h>
+
 #include "core/attack/forgery.h"
 
 typedef struct {
@@ -12,11 +14,14 @@ typedef struct {
     const p2pi_attack *attack;
     uint64_t seed;
     p2pi_forgery forgery;
-    int begun;         /* the node has sent a vector */
+    bool begun;        /* the node has sent a vector */
     p2pi_packet first; /* replay: copy of the first vector */
 } p2pi_hostile_link;
 
-/** Returns the link through which the node sends. inner and role are borrowed. rounds: of the run. signature: see p2pi_forgery. */
+/**
+ * Returns the link through which the node sends. inner and role are borrowed. rounds: of the run. signature: see
+ * p2pi_forgery.
+ */
 p2pi_link *p2pi_hostile_link_wrap(p2pi_hostile_link *self, p2pi_link *inner, const p2pi_role *role, uint32_t rounds,
                                   size_t signature);
 void p2pi_hostile_link_clear(p2pi_hostile_link *self);

@@ -31,7 +31,7 @@ struct p2pi_arena {
     arena_block *blocks;
     scratch_array *scratch;
     size_t next_slot, free_slot;
-    int failed;
+    bool failed;
 };
 
 p2p_status
@@ -53,8 +53,8 @@ is_mapped(size_t size)
 }
 
 /*
- * Huge pages save a third of the time of a pass over several arrays. The kernel may refuse them. The beginning has small
- * pages, because many arrays use only a few percent of their length.
+ * Huge pages save a third of the time of a pass over several arrays. The kernel may refuse them. The beginning has
+ * small pages, because many arrays use only a few percent of their length.
  */
 static void *
 map_zeros(size_t bytes)
@@ -70,7 +70,7 @@ map_zeros(size_t bytes)
 static void *
 refuse(p2pi_arena *self, size_t bytes)
 {
-    self->failed = 1;
+    self->failed = true;
     p2pi_fail_memory("arena", bytes);
     return NULL;
 }
@@ -98,7 +98,7 @@ p2pi_arena_take(p2pi_arena *self, size_t bytes)
 void *
 p2pi_arena_try(p2pi_arena *self, size_t bytes)
 {
-    const int had_failed = self->failed;
+    const bool had_failed = self->failed;
     void *memory = p2pi_arena_take(self, bytes);
 
     self->failed = had_failed;
@@ -153,7 +153,9 @@ p2pi_arena_scratch(p2pi_arena *self, void *pointer, size_t count, size_t size)
     memcpy(pointer, &data, sizeof data);
     if (a == NULL || self->next_slot == P2PI_CALLER_SLOT)
         return;
-    *a = (scratch_array){ self->scratch, pointer, data, count * size, self->next_slot++ };
+    *a = (scratch_array){
+        .next = self->scratch, .pointer = pointer, .data = data, .bytes = count * size, .slot = self->next_slot++
+    };
     self->scratch = a;
     self->free_slot = self->next_slot > self->free_slot ? self->next_slot : self->free_slot;
 }

@@ -43,7 +43,10 @@ void p2pi_arena_scratch(p2pi_arena *self, void *pointer, size_t count, size_t si
 size_t p2pi_arena_free_slot(const p2pi_arena *self);
 /** Set the next slot. Parts of an object that run one after the other can begin at the same slot. */
 void p2pi_arena_seek_slot(p2pi_arena *self, size_t slot);
-/** Use the longest array of each slot. Returns true if one of these is new in `scratch`; it lives as long as this arena. */
+/**
+ * Use the longest array of each slot. Returns true if one of these is new in `scratch`; it lives as long as this
+ * arena.
+ */
 bool p2pi_arena_share(p2pi_arena *self, p2pi_slots *scratch);
 /** Let P2PI_CALLER_SLOT have at least this number of bytes. A new array lives as long as this arena. P2P_ENOMEM. */
 p2p_status p2pi_arena_reserve(p2pi_arena *self, p2pi_slots *scratch, size_t bytes);

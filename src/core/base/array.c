@@ -42,7 +42,9 @@ read_stream(p2p_array *out, FILE *stream, const char *path)
     P2P_TRY(p2pi_npy_read(&npy, &layout, stream, path));
     if (layout.field_count > 1 || p2pi_npy_is_text(layout.fields))
         return p2p_fail(P2P_EPARSE, "%s: an array of text or records: expected numbers", path);
-    *out = (p2p_array){ malloc(layout.bytes), npy.rows, npy.cols, npy.axes, npy.type };
+    *out = (p2p_array){
+        .data = malloc(layout.bytes), .rows = npy.rows, .cols = npy.cols, .axes = npy.axes, .type = npy.type
+    };
     if (out->data == NULL)
         return p2pi_fail_memory(path, layout.bytes);
     if (p2pi_file_get(stream, out->data, layout.bytes) != layout.bytes)
@@ -70,7 +72,7 @@ p2p_array_read(p2p_array *out, const char *path)
 p2p_status
 p2p_array_write(const p2p_array *array, const char *path)
 {
-    p2pi_npy npy = { array->rows, array->cols, array->axes, array->type };
+    p2pi_npy npy = { .rows = array->rows, .cols = array->cols, .axes = array->axes, .type = array->type };
     p2pi_new_file file;
 
     P2P_TRY(p2pi_file_begin(&file, path, P2PI_FILE_UMASK));

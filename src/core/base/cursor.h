@@ -5,18 +5,19 @@
 #ifndef P2PI_CURSOR_H
 #define P2PI_CURSOR_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
 typedef struct {
     const uint8_t *at, *end;
-    int failed;
+    bool failed;
 } p2pi_reader;
 
 typedef struct {
     uint8_t *at, *end;
-    int failed;
+    bool failed;
 } p2pi_writer;
 
 static inline p2pi_reader
@@ -46,7 +47,7 @@ p2pi_read_bytes(p2pi_reader *r, size_t len)
     const uint8_t *at = r->at;
 
     if (r->failed || len > p2pi_reader_left(r)) {
-        r->failed = 1;
+        r->failed = true;
         return NULL;
     }
     r->at += len;
@@ -79,7 +80,7 @@ static inline void
 p2pi_write_bytes(p2pi_writer *w, const void *bytes, size_t len)
 {
     if (w->failed || len > (size_t)(w->end - w->at)) {
-        w->failed = 1;
+        w->failed = true;
         return;
     }
     memcpy(w->at, bytes, len);

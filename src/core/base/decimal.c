@@ -7,6 +7,7 @@
 #include "core/base/decimal.h"
 
 #include <locale.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -59,7 +60,7 @@ p2pi_decimal(const char *text, const char **end)
 {
     static const double ten[] = { 1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8,  1e9,  1e10, 1e11,
                                   1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22 };
-    const int negative = *text == '-';
+    const bool negative = *text == '-';
     const char *first = text + (negative | (*text == '+'));
     uint64_t mantissa = 0;
     const char *point = scan_digits(first, &mantissa),

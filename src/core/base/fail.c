@@ -5,12 +5,13 @@
 #include "core/base/text.h"
 
 #include <stdarg.h>
+#include <stdbool.h>
 #include <string.h>
 
 enum { MESSAGE_MAX = 1024 };
 
 static _Thread_local char message[MESSAGE_MAX];
-static _Thread_local int stale; /* the message is older than the last callback */
+static _Thread_local bool stale; /* the message is older than the last callback */
 
 const char *
 p2p_status_text(p2p_status status)
@@ -37,7 +38,7 @@ keep(const char line[MESSAGE_MAX])
 {
     memcpy(message, line, strlen(line) + 1);
     p2pi_text_make_printable(message);
-    stale = 0;
+    stale = false;
 }
 
 p2p_status
@@ -76,7 +77,7 @@ p2pi_fail_memory(const char *what, size_t bytes)
 void
 p2pi_callback_begin(void)
 {
-    stale = 1;
+    stale = true;
 }
 
 p2p_status

@@ -43,7 +43,9 @@ p2p_status p2pi_file_read(const char *path, size_t limit, uint8_t **out, size_t 
 /** Length of a path without the suffix. 0 if the path does not end with the suffix. */
 size_t p2pi_file_stem(const char *path, const char *suffix);
 
-/** Append the sorted stems of a folder's files with these suffixes (NULL ends them). False: the folder is unreadable. */
+/**
+ * Append the sorted stems of a folder's files with these suffixes (NULL ends them). False: the folder is unreadable.
+ */
 bool p2pi_file_list(const char *folder, const char *const *suffixes, char *text, size_t cap);
 
 #endif

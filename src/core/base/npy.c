@@ -136,7 +136,7 @@ read_shape(text *t, p2pi_npy *out)
 }
 
 static p2p_status
-complete_layout(const text *t, p2pi_npy *npy, p2pi_npy_layout *layout, int fortran)
+complete_layout(const text *t, p2pi_npy *npy, p2pi_npy_layout *layout, bool fortran)
 {
     if (__builtin_mul_overflow(npy->rows * npy->cols, layout->entry, &layout->bytes))
         return malformed(t, "a shape that fits into memory");
@@ -149,21 +149,21 @@ complete_layout(const text *t, p2pi_npy *npy, p2pi_npy_layout *layout, int fortr
 static p2p_status
 read_dictionary(text *t, p2pi_npy *out, p2pi_npy_layout *layout)
 {
-    int have_type = 0, have_order = 0, have_shape = 0, fortran = 0;
+    bool have_type = false, have_order = false, have_shape = false, fortran = false;
 
     if (!take(t, "{"))
         return malformed(t, "a dictionary");
     while (!take(t, "}")) {
         if (!have_type && take(t, "'descr'") && take(t, ":")) {
-            have_type = 1;
+            have_type = true;
             P2P_TRY(read_type(t, layout));
         } else if (!have_order && take(t, "'fortran_order'") && take(t, ":")) {
-            have_order = 1;
+            have_order = true;
             fortran = take(t, "True");
             if (!fortran && !take(t, "False"))
                 return malformed(t, "True or False");
         } else if (!have_shape && take(t, "'shape'") && take(t, ":")) {
-            have_shape = 1;
+            have_shape = true;
             P2P_TRY(read_shape(t, out));
         } else {
             return malformed(t, "'descr', 'fortran_order' and 'shape', once each");

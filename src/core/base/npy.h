@@ -20,7 +20,7 @@ enum { P2PI_NPY_FIELDS = 256 };
 typedef struct {
     char name[64];
     char kind; /* f, i, u, b: float, signed, unsigned, bool. S, U: text in bytes or in UTF-32 */
-    int big_endian;
+    bool big_endian;
     size_t size, offset; /* bytes */
 } p2pi_npy_field;
 
@@ -33,7 +33,8 @@ typedef struct {
 } p2pi_npy_layout;
 
 /**
- * Read and check the header, and leave the stream at the first entry. The length of a stream that can seek is checked.
+ * Read and check the header, and leave the stream at the first entry. The length of a stream that can seek is
+ * checked.
  *
  * @return P2P_OK; P2P_EPARSE; P2P_EIO.
  */

@@ -3,10 +3,11 @@
 #include "core/base/utf8.h"
 
 #include <math.h>
+#include <stdbool.h>
 #include <string.h>
 
 static uint64_t
-load(const uint8_t *at, size_t size, int big_endian)
+load(const uint8_t *at, size_t size, bool big_endian)
 {
     uint64_t bits = 0;
 

@@ -54,7 +54,7 @@ quantity_of(const p2p_option *o)
 
 /* A finite number: decimal, exponent, a quotient "1/8", or with allow_percent "1%". Nothing may follow it. */
 static bool
-read_number(const char *text, int allow_percent, double *value, int *percent)
+read_number(const char *text, bool allow_percent, double *value, bool *percent)
 {
     const char *start = text + strspn(text, " \t"), *end;
     double v = p2pi_decimal(start, &end);
@@ -82,9 +82,9 @@ read_number(const char *text, int allow_percent, double *value, int *percent)
 static bool
 read_scalar(const p2p_option *o, const char *text, double *value)
 {
-    int percent;
+    bool percent;
 
-    return has_unit(o) ? p2pi_quantity_read(quantity_of(o), text, value) : read_number(text, 0, value, &percent);
+    return has_unit(o) ? p2pi_quantity_read(quantity_of(o), text, value) : read_number(text, false, value, &percent);
 }
 
 /* A bound of an option without the parenthesis that opens its end. NaN if the table has no number there. */
@@ -94,10 +94,10 @@ bound_of(const p2p_option *o, const char *bound)
     char text[64];
     const char *number = text + (bound[0] == '(');
     double value;
-    int percent;
+    bool percent;
 
     snprintf(text, sizeof text, "%.*s", (int)strcspn(bound, ")"), bound);
-    return read_scalar(o, number, &value) || read_number(number, 1, &value, &percent) ? value : NAN;
+    return read_scalar(o, number, &value) || read_number(number, true, &value, &percent) ? value : NAN;
 }
 
 static bool
@@ -173,11 +173,11 @@ read_step(const p2p_option *o, const char *text, double *value)
     uint32_t low;
     float factor;
     double v;
-    int percent;
+    bool percent;
 
     if (strncmp(text, "auto*", 5) != 0 || strcmp(o->value, "auto") != 0)
         return read_real(o, text, value);
-    if (!read_number(text + 5, 0, &v, &percent) || !(v >= FLT_MIN && v <= FLT_MAX))
+    if (!read_number(text + 5, false, &v, &percent) || !(v >= FLT_MIN && v <= FLT_MAX))
         return false;
     *value = NAN;
     factor = (float)v;
@@ -193,9 +193,9 @@ static bool
 read_count(const p2p_option *o, const char *text, p2p_count *value)
 {
     double v;
-    int percent, none = o->min != NULL && strcmp(o->min, "0") == 0;
+    bool percent, none = o->min != NULL && strcmp(o->min, "0") == 0;
 
-    if (!read_number(text, 1, &v, &percent) || v < 0 || (v == 0 && !none))
+    if (!read_number(text, true, &v, &percent) || v < 0 || (v == 0 && !none))
         return false;
     if (v == 0) {
         *value = (p2p_count){ 0, 0 };
@@ -276,7 +276,7 @@ allowed(const p2p_option *o, char *text, size_t cap)
     };
     const char *low = o->min ? o->min : "", *high = o->max ? o->max : "";
     size_t high_len = strlen(high);
-    int low_open = low[0] == '(', high_open = high_len > 0 && high[high_len - 1] == ')';
+    bool low_open = low[0] == '(', high_open = high_len > 0 && high[high_len - 1] == ')';
 
     text[0] = '\0';
     p2pi_text_append(text, cap, "%s", kind[o->type]);

@@ -6,7 +6,10 @@
 
 #include "core/base/span.h"
 
-/** The start of an error about an option: `FAMILY "MEMBER":`. A NULL family means a swarm setting, and gives `setting`. */
+/**
+ * The start of an error about an option: `FAMILY "MEMBER":`. A NULL family means a swarm setting, and gives
+ * `setting`.
+ */
 p2p_text p2pi_option_place(const char *family, const char *member);
 /** Set one option from text. P2P_EINVAL: the message names the value, and the allowed values. */
 p2p_status p2pi_option_set(const char *family, const char *member, const p2p_option *option, p2pi_span value,

@@ -12,7 +12,10 @@
 void p2pi_text_append(char *text, size_t cap, const char *format, ...) P2P_PRINTF(3, 4);
 void p2pi_text_vappend(char *text, size_t cap, const char *format, va_list args);
 
-/** Returns true for a control character: a terminal obeys it, or it changes the direction of a text or breaks its line. */
+/**
+ * Returns true for a control character: a terminal obeys it, or it changes the direction of a text or breaks its
+ * line.
+ */
 bool p2pi_code_is_control(uint32_t code);
 /** Returns true if the text has no control character. */
 bool p2pi_text_is_printable(const char *text);

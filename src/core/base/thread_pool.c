@@ -6,13 +6,14 @@
 #include "core/base/numeric/flush.h"
 
 #include <pthread.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 struct p2pi_thread_pool {
     pthread_mutex_t lock;
     pthread_cond_t work, idle;
-    int ending;
+    bool ending;
     p2pi_job_fn *job;
     const void *context;
     size_t count, taken, done;
@@ -84,7 +85,7 @@ p2pi_thread_pool_destroy(p2pi_thread_pool **pool)
     if (self == NULL)
         return;
     pthread_mutex_lock(&self->lock);
-    self->ending = 1;
+    self->ending = true;
     pthread_cond_broadcast(&self->work);
     pthread_mutex_unlock(&self->lock);
     for (size_t i = 0; i < self->threads; i++)

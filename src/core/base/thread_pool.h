@@ -12,8 +12,8 @@ typedef p2p_status p2pi_job_fn(const void *context, size_t index);
 p2p_status p2pi_thread_pool_new(p2pi_thread_pool **out, size_t count);
 void p2pi_thread_pool_destroy(p2pi_thread_pool **self);
 /**
- * Run the job for each index below `count` and wait, serially if self is NULL. Returns the error of the lowest failing
- * index. If count > 1, the jobs must not use the pool themselves.
+ * Run the job for each index below `count` and wait, serially if self is NULL. Returns the error of the lowest
+ * failing index. If count > 1, the jobs must not use the pool themselves.
  */
 p2p_status p2pi_thread_pool_run(p2pi_thread_pool *self, p2pi_job_fn *job, const void *context, size_t count);
 

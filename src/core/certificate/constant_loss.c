@@ -1,10 +1,4 @@
-/*
- * Label statistics and the loss of the best constant (constant_loss.h).
- *
- * A multiclass problem has its labels in `classes`. Otherwise that is NULL and they are in `numbers`, where two
- * classes appear as 1 and -1, or as the fraction of the first class. An offset is a fixed term in a row's score; for
- * counts, it is the logarithm of the exposure.
- */
+/* Label statistics and the loss of the best constant (constant_loss.h). */
 #include "core/certificate/constant_loss.h"
 
 #include <float.h>

@@ -1,7 +1,7 @@
 /*
  * The loss test (loss_test.h). Each site reports its label means, which are class frequencies in classification, and
  * their total weight, the "mass". Pooling averages the means by mass, with a cap on each mass, and the result defines
- * the constant prediction. all->f is the maximum number of Byzantine sites, and all->limit the tolerance.
+ * the constant prediction.
  */
 #include "core/certificate/loss_test.h"
 
@@ -85,8 +85,10 @@ compare_with_constant(const loss_comparison *self)
             continue;
         const double of_constant = p2pi_constant_loss(self->all->shape, stats, self->common);
 
-        *next++ =
-            (compared_site){ site, stats[P2PI_STATS_LOSS] + (fabs(of_constant) - of_constant), fabs(of_constant), 0 };
+        *next++ = (compared_site){ .site = site,
+                                   .loss = stats[P2PI_STATS_LOSS] + (fabs(of_constant) - of_constant),
+                                   .of_constant = fabs(of_constant),
+                                   .excess = 0 };
     }
 }
 

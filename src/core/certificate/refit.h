@@ -5,8 +5,8 @@
  * (subsets.h) is small. That optimum replaces the model if it is certified for more sites, with ties going to the
  * smaller bound. A model from gossip on a sparse graph is always biased, so it is always refitted and loses a tie.
  *
- * This module only makes the decisions, and its caller exchanges the statistics. They depend on nothing but the agreed
- * statistics, so all honest nodes take the same steps.
+ * This module only makes the decisions, and its caller exchanges the statistics. They depend on nothing but the
+ * agreed statistics, so all honest nodes take the same steps.
  */
 #ifndef P2PI_REFIT_H
 #define P2PI_REFIT_H

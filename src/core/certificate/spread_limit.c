@@ -6,7 +6,9 @@
 
 static const double SIGNIFICANCE = 0.01;
 
-/* Returns the incomplete beta function B_z(a, b), divided by z^a (1 - z)^b. It may be infinite. Source: DLMF 8.17.8. */
+/*
+ * Returns the incomplete beta function B_z(a, b), divided by z^a (1 - z)^b. It may be infinite. Source: DLMF 8.17.8.
+ */
 static double
 beta_series(double a, double b, double z)
 {

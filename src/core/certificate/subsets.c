@@ -109,8 +109,9 @@ is_candidate(const p2pi_subsets *self, const p2pi_site_subset *set, p2pi_site_ma
  * A small set can agree by chance. Each spread is therefore at least the smallest one of n - f sites, which no
  * attacker can raise above that of the honest sites.
  *
- * Sites without statistics count towards these f. They could be honest, though, and an attacker among the others could
- * then inflate this minimum. It is therefore capped by a multiple of the spreads that remain without f more sites.
+ * Sites without statistics count towards these f. They could be honest, though, and an attacker among the others
+ * could then inflate this minimum. It is therefore capped by a multiple of the spreads that remain without f more
+ * sites.
  */
 static void
 raise_spreads(const p2pi_subsets *self)

@@ -32,7 +32,7 @@ double p2pi_subsets_count(size_t sites, size_t most);
 
 /**
  * Evaluate all sets that omit at most `most` of the sites with statistics. The caller must clear `self`, even after a
- * failure (P2P_ENOMEM).
+ * failure (P2P_ENOMEM). There are at most 64 sites, of which at most f lack statistics.
  *
  * @param is_given if not NULL, restricts the sets to the flagged sites.
  * @param fits also find the optimum and the spread of each set, which requires all->problem.

@@ -8,7 +8,7 @@
 struct p2pi_basis {
     p2pi_transfer *transfer;
     size_t dim, entries;
-    int diagonal, sent;
+    bool diagonal, sent;
     double *roots;   /* R of each member; 0 while it is unknown */
     double *weights; /* the diagonal of R^2 of each member */
     double *inverse; /* R^-1 of this node */
@@ -128,7 +128,7 @@ p2pi_basis_send(p2pi_comm *comm, p2pi_direction direction)
 
     if (self->sent || comm->group.round > 0)
         return P2P_OK;
-    self->sent = 1;
+    self->sent = true;
     P2P_TRY(p2pi_hop_use(&comm->hop, self->transfer, direction));
     P2P_TRY(p2pi_transfer_encode(self->transfer, p2p_view_of(self->packed), p2p_nothing));
     self->transfer->nominal = 0; /* papers do not count it */

@@ -2,6 +2,8 @@
 #ifndef P2PI_COMMUNICATOR_H
 #define P2PI_COMMUNICATOR_H
 
+#include <stdbool.h>
+
 #include "core/collective/hop.h"
 #include "core/collective/pool.h"
 #include "core/collective/radio.h"
@@ -17,7 +19,7 @@ typedef struct {
     const p2p_problem *problem; /* for its layers */
     const p2p_filter *filter;   /* NULL: none */
     uint32_t part;              /* number of the part of the vectors */
-    int skips_stragglers;       /* a hop may finish without waiting for stragglers */
+    bool skips_stragglers;      /* a hop may finish without waiting for stragglers */
 
     p2pi_group group;
     p2pi_states states;
@@ -25,7 +27,7 @@ typedef struct {
     p2p_view shape; /* of the iterate; no data */
     p2pi_screening screening;
     p2pi_hop hop;
-    p2pi_radio *radio;        /* NULL: sums arrive without noise */
+    p2pi_radio *radio;        /* the simulated noisy channel; NULL: none */
     struct p2pi_basis *basis; /* NULL: no collective has one */
     void **source, **target;  /* scratch for kernels: one operand, result and weight for each member */
     double *weight;

@@ -10,6 +10,7 @@
 
 #include <math.h>
 #include <p2popt/unstable/compressor_frames.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -100,7 +101,7 @@ static p2p_status
 open_transfer(p2p_collective *c, const char *spec, const p2p_collective_config *config, p2pi_transfer model,
               p2pi_transfer **out)
 {
-    int plain;
+    bool plain;
 
     P2P_TRY(find_compressor(c, spec, config->dim, &model.compressor));
     P2P_TRY(narrow(c, config, &model.compressor));
@@ -158,7 +159,7 @@ refuse_second_memory(const p2p_collective *c)
 {
     const p2p_compressor *compressor = c->transfers->compressor;
 
-    if (compressor == NULL || (traits_of(compressor) & (P2P_STATEFUL | P2P_ADAPTIVE)) != P2P_STATEFUL)
+    if (compressor == NULL || !p2p_has_error_feedback(traits_of(compressor)))
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP,
                     "compressor \"%s\" and method \"%s\" would both correct the compression error, which diverges; "
@@ -176,7 +177,7 @@ open_references(p2p_collective *c, const p2p_collective_config *config)
     P2P_TRY(p2pi_state_array(&comm->states, config->name, P2PI_STATE_REFERENCES, shape, members, &c->references));
     for (size_t j = 0; j < members && config->start.data != NULL; j++)
         p2p_vec_copy(p2pi_state_at(c->references, j), config->start);
-    comm->group.tracked = 1;
+    comm->group.tracked = true;
     return P2P_OK;
 }
 
@@ -268,7 +269,7 @@ iterates_per_message(const p2p_collective *c)
 }
 
 p2p_status
-p2pi_encoding_send(p2p_collective *c, p2pi_direction direction, p2p_view x, int change)
+p2pi_encoding_send(p2p_collective *c, p2pi_direction direction, p2p_view x, bool change)
 {
     const bool relative = c->memory == P2P_REFERENCE && !change && !(c->flags & P2P_REPLACES);
 

@@ -2,6 +2,8 @@
 #ifndef P2PI_ENCODING_H
 #define P2PI_ENCODING_H
 
+#include <stdbool.h>
+
 #include "core/collective/route.h"
 
 /** Open a transfer for each compressor. model has the flags, the stream and the drawer of the route. */
@@ -9,7 +11,7 @@ p2p_status p2pi_encoding_open(p2p_collective *c, const p2p_collective_config *co
 /** Allocate the compression error, or the references of all members. */
 p2p_status p2pi_encoding_open_memory(p2p_collective *c, const p2p_collective_config *config);
 /** Add the message for x to the hop. x may be p2p_nothing. change: as in p2pi_route. */
-p2p_status p2pi_encoding_send(p2p_collective *c, p2pi_direction direction, p2p_view x, int change);
+p2p_status p2pi_encoding_send(p2p_collective *c, p2pi_direction direction, p2p_view x, bool change);
 /** Add the messages of this stage to the references, until they have moved by `to` times the messages. */
 p2p_status p2pi_encoding_move(p2p_collective *c, double to);
 /** Move the references by their rate. */

@@ -84,7 +84,7 @@ p2pi_filter_own(p2p_collective *c, p2p_view x)
 {
     const p2p_filter *f = filter_of(c);
 
-    c->filtered.waiting = 0;
+    c->filtered.waiting = false;
     if (!(f->flags & P2P_FILTER_SELF) || f->change == NULL || x.data == NULL || (c->used->flags & P2PI_LOCAL))
         return x;
     return change(c, P2P_NODE_SHARED, x, c->filtered.x) ? p2p_view_of(c->filtered.x) : x;
@@ -142,7 +142,7 @@ p2pi_filter_apply(p2p_collective *c)
         if (changed || has_other_reference(c->filtered.references, j))
             st = tell(c, j, changed ? out : c->filtered.x);
     }
-    c->filtered.waiting = 0;
+    c->filtered.waiting = false;
     return st;
 }
 

@@ -25,8 +25,8 @@ typedef struct {
 void p2pi_gossip_use(p2p_view s, p2pi_gossip_result out);
 
 /**
- * s = sum_j weight_j (own - source_j) over j < count, with own = source[count]. Sources are loose. If dual is not NULL,
- * also dual_j += c weight_j (own - source_j), and dual[count] = sum_j dual_j.
+ * s = sum_j weight_j (own - source_j) over j < count, with own = source[count]. Sources are loose. If dual is not
+ * NULL, also dual_j += c weight_j (own - source_j), and dual[count] = sum_j dual_j.
  *
  * The difference at the other end of the edge is the exact negative, so the two duals stay negatives of each other.
  */

@@ -6,6 +6,8 @@
 #ifndef P2PI_GROUP_H
 #define P2PI_GROUP_H
 
+#include <stdbool.h>
+
 #include "core/base/arena.h"
 
 #include <p2popt/topology.h>
@@ -56,11 +58,11 @@ typedef struct {
     p2pi_edge_cycles *cycles; /* of each member; NULL: the method never restarts */
     double *weight;           /* w_ij of each member in this round */
     uint8_t *sends;           /* neighbours that this round sends to; NULL: the topology is the same in all rounds */
-    int tracked;  /* both ends of an edge have state that every message changes, so each round uses all edges */
-    int changed;  /* some edge of the swarm has failed */
-    int down;     /* some edge of the swarm is down now */
-    int cut;      /* a ring lacked an edge at the start of this round */
-    int abstains; /* this node is the root of a star, and has no more data */
+    bool tracked;  /* both ends of an edge have state that every message changes, so each round uses all edges */
+    bool changed;  /* some edge of the swarm has failed */
+    bool down;     /* some edge of the swarm is down now */
+    bool cut;      /* a ring lacked an edge at the start of this round */
+    bool abstains; /* this node is the root of a star, and has no more data */
     p2pi_direction direction;
     const uint8_t *chosen; /* for each node: 1 if it sends in this hop; NULL: all do */
 } p2pi_group;

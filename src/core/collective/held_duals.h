@@ -34,10 +34,14 @@ void p2pi_hold_begin(p2pi_comm *comm, size_t neighbour);
 void p2pi_hold_release(p2pi_comm *comm, size_t neighbour);
 /** Returns true if the edge is down, and holds nothing. */
 bool p2pi_hold_is_released(const p2pi_comm *comm, size_t neighbour);
-/** Before a round: release the edges whose time is over. An edge that has failed since the last call gets `rounds`. */
+/**
+ * Before a round: release the edges whose time is over. An edge that has failed since the last call gets `rounds`.
+ */
 void p2pi_hold_review(p2pi_comm *comm, uint32_t round, uint32_t rounds);
 
-/** The node joins a running swarm, and knows none of its dual vectors. It postpones an edge at most `delays` times. */
+/**
+ * The node joins a running swarm, and knows none of its dual vectors. It postpones an edge at most `delays` times.
+ */
 void p2pi_hold_nothing(p2pi_comm *comm, uint8_t delays);
 /** See p2p_duals_guess. */
 void p2pi_hold_guess(p2pi_comm *comm, const p2pi_state *duals, double a, p2p_view g);

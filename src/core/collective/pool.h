@@ -1,6 +1,7 @@
 /*
- * Compressors and scratch memory that the engines of one thread share. A process that simulates thousands of nodes has
- * one pool. The pool owns all compressors that it returns. Its scratch memory is one set of slots (core/base/arena.h).
+ * Compressors and scratch memory that the engines of one thread share. A process that simulates thousands of nodes
+ * has one pool. The pool owns all compressors that it returns. Its scratch memory is one set of slots
+ * (core/base/arena.h).
  */
 #ifndef P2PI_POOL_H
 #define P2PI_POOL_H

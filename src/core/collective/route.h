@@ -5,6 +5,8 @@
 #ifndef P2PI_ROUTE_H
 #define P2PI_ROUTE_H
 
+#include <stdbool.h>
+
 #include "core/collective/gossip_kernels.h"
 #include "core/collective/shared_range.h"
 
@@ -15,7 +17,7 @@ typedef struct {
     p2p_status (*fits)(p2pi_comm *comm, const p2p_collective_config *config);
     p2p_status (*open)(p2p_collective *c, const p2p_collective_config *config);
     /** Send x in the first hop. change: x is a difference to the reference already. */
-    p2p_status (*send)(p2p_collective *c, p2p_view x, int change);
+    p2p_status (*send)(p2p_collective *c, p2p_view x, bool change);
     /** Send the messages of a later hop. Only for routes with several hops. */
     p2p_status (*next_hop)(p2p_collective *c, size_t hop);
     /** Use the messages of a hop. May be NULL. */
@@ -33,7 +35,7 @@ typedef struct {
 /** A vector that waits for the filter of the node (filtering.h). */
 typedef struct {
     p2p_vec x;
-    int waiting;
+    bool waiting;
     const p2pi_state *references; /* the difference to them is sent; NULL: x itself is sent */
 } p2pi_filtered;
 
@@ -43,8 +45,8 @@ struct p2p_collective {
     p2pi_comm *comm;
     p2p_view shape; /* of its vectors; no data */
     unsigned flags;
-    unsigned stream; /* 1 + its stream of random numbers; 0: it does not compress */
-    size_t hops;
+    unsigned stream;          /* 1 + its stream of random numbers; 0: it does not compress */
+    size_t hops;              /* exchanges with the neighbours in one stage */
     p2pi_transfer *transfers; /* for the compressor; those for `others` follow in the list */
     size_t others;
 
@@ -60,9 +62,9 @@ struct p2p_collective {
     p2p_vec sent, result; /* P2P_ALL_REDUCE: vectors that outlast their hop. Straggler gossip: its Laplacian */
 
     /* This stage. */
-    p2pi_transfer *used;
+    p2pi_transfer *used;         /* the transfer of the selected compressor */
     p2p_collective *next_active; /* in the order of sending */
-    int active, arrived;         /* p2p_send was called; the messages have arrived */
+    bool active, arrived;        /* p2p_send was called; the messages have arrived */
     double moved;                /* multiple of the messages that was added to the references */
 };
 

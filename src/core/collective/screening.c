@@ -50,7 +50,7 @@ p2pi_screening_init(p2pi_screening *self, p2pi_group *group, const char *spec, p
     P2P_TRY(open_rule(self, spec, root ? group->degree : group->nodes - 1, shape));
     if ((self->spec = p2pi_arena_text(states->arena, parsed.s)) == NULL)
         return P2P_ENOMEM;
-    self->robust = 1;
+    self->robust = true;
     if (root)
         return take_memory(self, states);
     p2p_aggregator_destroy(&self->rule);

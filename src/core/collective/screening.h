@@ -5,6 +5,8 @@
 #ifndef P2PI_SCREENING_H
 #define P2PI_SCREENING_H
 
+#include <stdbool.h>
+
 #include "core/collective/group.h"
 #include "core/collective/named_state.h"
 #include "core/collective/share_tally.h"
@@ -14,8 +16,8 @@
 typedef struct {
     p2pi_group *group;
     const char *spec;                          /* canonical */
-    int robust;                                /* the aggregator is not the mean */
-    int gossip;                                /* it is robust, and replaces the weighted mean of neighbours */
+    bool robust;                               /* the aggregator is not the mean */
+    bool gossip;                               /* it is robust, and replaces the weighted mean of neighbours */
     p2p_aggregator *rule;                      /* NULL: the mean, or only the root needs it */
     const double *sites;                       /* weight of each node at a root; borrowed. NULL: they are equal */
     const struct p2pi_column_precond *precond; /* of the gradients at a root; borrowed. NULL: none */
@@ -26,7 +28,9 @@ typedef struct {
     p2pi_share_tally *tally; /* NULL without an aggregator */
 } p2pi_screening;
 
-/** Open the aggregator for a root. An aggregator with a memory adds it to the states. Errors of p2p_aggregator_new. */
+/**
+ * Open the aggregator for a root. An aggregator with a memory adds it to the states. Errors of p2p_aggregator_new.
+ */
 p2p_status p2pi_screening_init(p2pi_screening *self, p2pi_group *group, const char *spec, p2p_view shape,
                                p2pi_states *states);
 /** Open it for gossip at every node. */

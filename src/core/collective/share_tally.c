@@ -54,8 +54,10 @@ p2pi_share_tally_means(p2pi_share_tally *self, const p2p_site_share **means)
         const double vectors = self->of[j].vectors > 0 ? self->of[j].vectors : 1;
 
         self->means[i].rank = g->member[j].node;
-        self->means[i].use =
-            (p2p_share){ sum->weight / total, sum->share / total, sum->clipped / vectors, sum->rejected / vectors };
+        self->means[i].use = (p2p_share){ .weight = sum->weight / total,
+                                          .share = sum->share / total,
+                                          .clipped = sum->clipped / vectors,
+                                          .rejected = sum->rejected / vectors };
     }
     *means = self->means;
     return total > 0 ? g->degree + 1 : 0;

@@ -16,14 +16,16 @@
 #ifndef P2PI_SHARED_RANGE_H
 #define P2PI_SHARED_RANGE_H
 
+#include <stdbool.h>
+
 #include "core/collective/communicator.h"
 
 typedef struct {
     const double *first; /* NULL: the compressor needs no range */
     double decay;
-    int adapts;       /* the node adapts its range from the start */
-    int widens;       /* it begins to adapt, instead of a warning, if the range is too small */
-    int local;        /* *first is not equal at all nodes */
+    bool adapts;      /* the node adapts its range from the start */
+    bool widens;      /* it begins to adapt, instead of a warning, if the range is too small */
+    bool local;       /* *first is not equal at all nodes */
     double s, round;  /* s_k and k */
     double seen;      /* entries outside the range so far */
     double doublings; /* of this node's range */
@@ -35,8 +37,8 @@ p2p_status p2pi_shared_range_start(p2pi_shared_range *self, p2pi_comm *comm);
 /** Set the range of this round in the transfer. s_k is bitwise identical at a node that joined later. */
 void p2pi_shared_range_apply(p2pi_shared_range *self, p2pi_transfer *transfer);
 /**
- * Call this after the messages of each round. If the range is too small and does not adapt,
- * and if warning is empty, a warning of at most cap bytes is written.
+ * Call this after the messages of each round. If entries fell outside the range, it is doubled. If it cannot grow and
+ * `warning` is empty, a warning of at most `cap` bytes is written instead.
  */
 void p2pi_shared_range_watch(p2pi_shared_range *self, const p2pi_comm *comm, char *warning, size_t cap);
 

@@ -257,7 +257,10 @@ fastest_form(const p2pi_transfer *self, size_t member, p2p_env *env)
     *env = p2pi_transfer_unwrap(self, self->group->member[member].node, &message);
     if (self->echo == NULL || self->echo[member].len == 0)
         return message;
-    return (p2pi_message){ self->echo[member].bytes, self->echo[member].len, message.doublings, message.round };
+    return (p2pi_message){ .bytes = self->echo[member].bytes,
+                           .len = self->echo[member].len,
+                           .doublings = message.doublings,
+                           .round = message.round };
 }
 
 /* ---- sending */
@@ -267,7 +270,8 @@ p2pi_transfer_put(p2pi_transfer *self, size_t len, double nominal, double vector
 {
     P2PI_ASSERT(self->out != NULL); /* p2pi_hop_use has added the transfer to the hop */
     P2PI_ASSERT(len <= self->bound);
-    self->message[self->group->degree] = (p2pi_message){ self->out, len, self->doublings, self->group->round };
+    self->message[self->group->degree] =
+        (p2pi_message){ .bytes = self->out, .len = len, .doublings = self->doublings, .round = self->group->round };
     forget_echo(self, self->group->degree);
     self->nominal = nominal;
     self->vectors = vectors;
@@ -319,8 +323,9 @@ p2pi_transfer_encode_for(p2pi_transfer *self, size_t neighbour, const p2p_env *e
     const p2p_status st = p2p_compressor_encode(self->personal.compressor, x, &fitted, out, self->bound, &len);
 
     if (st == P2P_OK)
-        self->personal.message[neighbour] =
-            (p2pi_message){ out, wrap(self, &fitted, out, len), self->doublings, env->round };
+        self->personal.message[neighbour] = (p2pi_message){
+            .bytes = out, .len = wrap(self, &fitted, out, len), .doublings = self->doublings, .round = env->round
+        };
     return p2pi_diverged_if_refused(st);
 }
 

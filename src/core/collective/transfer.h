@@ -66,7 +66,7 @@ struct p2pi_transfer {
     p2pi_group *group;
     uint32_t id;     /* number in the order of opening */
     unsigned listed; /* bit i: state i of the compressor is among the named states */
-    int plain;       /* a message ends with the reals themselves */
+    bool plain;      /* uncompressed: a message ends with the reals themselves */
     uint8_t *buffer;
     uint8_t *placed;    /* memory of the driver that replaces `buffer`, or NULL */
     p2pi_state decoded; /* one vector for each member; count 0: none */
@@ -76,7 +76,7 @@ struct p2pi_transfer {
     unsigned doublings;
     float tags[P2P_TAGS_MAX]; /* for the messages of this node */
     double gain;              /* as well, with P2PI_DATED */
-    int fits;                 /* with P2PI_DATED: the range is fitted to each vector, as with P2PI_RANGED */
+    bool fits;                /* with P2PI_DATED: the range is fitted to each vector, as with P2PI_RANGED */
 
     /* This hop. */
     uint8_t *out;            /* memory for the message of this node; NULL: the transfer is not used */
@@ -85,6 +85,10 @@ struct p2pi_transfer {
 };
 
 p2p_status p2pi_transfer_init(p2pi_transfer *self, p2pi_group *group, p2pi_arena *arena);
+/**
+ * Allocate one outgoing message per neighbour, for a transfer that sends each of them something different.
+ * `compressor` is borrowed, and may be NULL if the caller encodes these messages itself. Fails with P2P_ENOMEM.
+ */
 p2p_status p2pi_transfer_init_personal(p2pi_transfer *self, p2p_compressor *compressor, p2pi_arena *arena);
 /** Forget the messages of the last hop. */
 void p2pi_transfer_clear(p2pi_transfer *self);
@@ -107,7 +111,9 @@ bool p2pi_transfer_is_fitted(const p2pi_transfer *self, p2pi_message message);
 
 /** The first len bytes at self->out are the message of this node. */
 void p2pi_transfer_put(p2pi_transfer *self, size_t len, double nominal, double vectors);
-/** The message of this node is C(x - h). h may have data only if self->plain. P2P_EDIVERGED: an entry is not finite. */
+/**
+ * The message of this node is C(x - h). h may have data only if self->plain. P2P_EDIVERGED: an entry is not finite.
+ */
 p2p_status p2pi_transfer_encode(p2pi_transfer *self, p2p_view x, p2p_view h);
 /** The message for one neighbour is C(x). Errors as above. */
 p2p_status p2pi_transfer_encode_for(p2pi_transfer *self, size_t neighbour, const p2p_env *env, p2p_view x);

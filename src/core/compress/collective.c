@@ -47,7 +47,7 @@ p2pi_collective_emit(p2p_compressor *self, size_t stage, p2p_view x, const p2p_e
         return p2p_fail(P2P_ENOTSUP,
                         "compressor %s: its messages cannot be reduced: expected a linear or additive one",
                         p2p_compressor_spec(self));
-    c->absorbed = 0;
+    c->absorbed = false;
     flush = p2pi_flush_enter();
     st = c->scheme->emit(c, stage, x, env, buf);
     p2pi_flush_leave(flush);
@@ -74,7 +74,7 @@ p2pi_collective_finish(p2p_compressor *self, const p2p_env *env, p2p_vec y, p2p_
     if (!c->absorbed)
         return p2p_fail(P2P_EINVAL, "collective execution: finish before %s was absorbed",
                         c->scheme == &p2pi_pipeline ? "anything" : "every stage");
-    c->absorbed = 0;
+    c->absorbed = false;
     flush = p2pi_flush_enter();
     st = c->scheme->finish(c, env, y, residual);
     p2pi_flush_leave(flush);

@@ -212,7 +212,7 @@ decode(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len,
 p2p_status
 p2p_compressor_decode(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len, p2p_vec y)
 {
-    p2pi_target t = { y, 0, 1, 1, 0 };
+    p2pi_target t = { .y = y, .add = false, .a = 1, .factor = 1, .trusted = false };
 
     P2P_TRY(check_vector(self, y.dim, y.type));
     return decode(self, env, buf, len, &t);
@@ -222,7 +222,7 @@ p2p_status
 p2p_compressor_axpy(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len, int trusted, double a,
                     p2p_vec y)
 {
-    p2pi_target t = { y, 1, a, 1, trusted };
+    p2pi_target t = { .y = y, .add = true, .a = a, .factor = 1, .trusted = trusted };
 
     P2P_TRY(check_vector(self, y.dim, y.type));
     return decode(self, env, buf, len, &t);
@@ -231,7 +231,7 @@ p2p_compressor_axpy(p2p_compressor *self, const p2p_env *env, const uint8_t *buf
 p2p_status
 p2p_compressor_check(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len)
 {
-    p2pi_target t = { { NULL, 0, P2P_F32 }, 0, 1, 1, 0 };
+    p2pi_target t = { .y = { NULL, 0, P2P_F32 }, .add = false, .a = 1, .factor = 1, .trusted = false };
 
     return decode(self, env, buf, len, &t);
 }

@@ -276,7 +276,7 @@ p2p_status
 p2pi_codec_open_layered(p2pi_codec **out, const char *spec, const p2p_shape *shape, p2pi_layers layers,
                         p2pi_arena *arena)
 {
-    codec_place at = { shape, layers, arena, 0, 0 };
+    codec_place at = { .shape = shape, .layers = layers, .arena = arena, .comp = 0, .depth = 0 };
 
     *out = NULL;
     if (strlen(spec) >= P2PI_SPEC_MAX)

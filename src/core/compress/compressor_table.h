@@ -12,6 +12,8 @@
 #ifndef P2PI_COMPRESSOR_TABLE_H
 #define P2PI_COMPRESSOR_TABLE_H
 
+#include <stdbool.h>
+
 #include "core/base/arena.h"
 #include "core/compress/compressor_traits.h"
 #include "core/compress/echo.h"
@@ -68,7 +70,15 @@ typedef struct {
 
 /** No traits, and NaN for every constant. Codecs and parts of pipelines start with these. */
 #define P2PI_NO_CONSTANTS                                                                                            \
-    ((p2p_compressor_constants){ sizeof(p2p_compressor_constants), 0, NAN, NAN, NAN, NAN, NAN, NAN, NAN })
+    ((p2p_compressor_constants){ .size = sizeof(p2p_compressor_constants),                                           \
+                                 .traits = 0,                                                                        \
+                                 .omega = NAN,                                                                       \
+                                 .delta = NAN,                                                                       \
+                                 .error2 = NAN,                                                                      \
+                                 .range = NAN,                                                                       \
+                                 .bits_nominal = NAN,                                                                \
+                                 .bias = NAN,                                                                        \
+                                 .variance = NAN })
 
 /** Add the traits and the constant of an unbiased random compressor. */
 static inline void
@@ -106,10 +116,10 @@ p2pi_sampling(p2p_compressor_constants *k, double p)
 /** Where decoded values go. */
 typedef struct {
     p2p_vec y; /* data NULL: the bytes are only checked */
-    int add;   /* 0: y = v; 1: y += a v */
+    bool add;  /* y += a v instead of y = v */
     double a;
     double factor; /* v = factor times the decoded value */
-    int trusted;   /* the bytes have been accepted before */
+    bool trusted;  /* the bytes have been accepted before */
 } p2pi_target;
 
 /* ---- what a scheme does; arrays have the codec's dimension and type */
@@ -156,7 +166,7 @@ typedef struct {
     const struct p2pi_quantiser_vt *quantiser;   /* may be the last */
     const p2pi_scheme *scheme;                   /* neither */
     size_t operands;                             /* compressors in parentheses behind the name of a scheme */
-    int follows;                                 /* C+NAME:options is another way to write NAME(C,options) */
+    bool follows;                                /* C+NAME:options is another way to write NAME(C,options) */
     unsigned traits;                             /* see compressor_traits.h */
     size_t work; /* bytes of the member's own struct, which it finds zeroed in `work` */
     /**
@@ -185,7 +195,7 @@ struct p2pi_codec {
     p2pi_codec *operand[P2PI_OPERANDS_MAX];
     unsigned comp;  /* random streams of parts are numbered from here */
     p2pi_real real; /* wire format of a scheme's reals: option vt */
-    int absorbed;   /* the last collective stage has been accepted */
+    bool absorbed;  /* the last collective stage has been accepted */
     p2pi_codec_info info;
     void *work;            /* the scheme's own, from the arena */
     const double *weights; /* of the entries, for the next message; NULL: equal weights */
@@ -200,8 +210,8 @@ p2p_status p2pi_codec_open_layered(p2pi_codec **out, const char *spec, const p2p
                                    p2pi_arena *arena);
 
 /**
- * What is known at both ends of how much the entries matter, for messages from now on: dim numbers, borrowed, or NULL.
- * Nested compressors do not get it.
+ * What is known at both ends of how much the entries matter, for messages from now on: dim numbers, borrowed, or
+ * NULL. Nested compressors do not get it.
  */
 void p2pi_compressor_weigh(p2p_compressor *self, const double *weights);
 

@@ -28,8 +28,11 @@ table_of(const p2pi_codec *c)
 static p2p_compressor_call
 call_of(const p2pi_codec *c, const p2p_env *env)
 {
-    return (p2p_compressor_call){ sizeof(p2p_compressor_call), c->part[0].param, p2pi_draw(env, c->comp),
-                                  p2pi_draw_shared(env, c->comp), ((const own_work *)c->work)->work };
+    return (p2p_compressor_call){ .size = sizeof(p2p_compressor_call),
+                                  .param = c->part[0].param,
+                                  .random = p2pi_draw(env, c->comp),
+                                  .shared = p2pi_draw_shared(env, c->comp),
+                                  .work = ((const own_work *)c->work)->work };
 }
 
 static p2p_status

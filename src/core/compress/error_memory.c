@@ -13,7 +13,7 @@ p2p_status
 p2pi_error_memory_encode(const p2pi_error_memory *self, double rate, p2pi_codec *c, p2p_view x, const p2p_env *env,
                          uint8_t *buf, size_t *len)
 {
-    const p2pi_target subtract = { self->e, 1, -rate, 1, 1 };
+    const p2pi_target subtract = { .y = self->e, .add = true, .a = -rate, .factor = 1, .trusted = true };
 
     p2p_vec_combine(self->sum, 1, p2p_view_of(self->e), 1, x);
     P2P_TRY(p2pi_codec_encode(c->operand[0], p2p_view_of(self->sum), env, buf, len));

@@ -23,7 +23,9 @@ p2p_status p2pi_compressor_layered(p2p_compressor **out, const char *spec, const
 /** Returns the layers of a compressor, which owns them. It has none if its spec does not use them. */
 p2pi_layers p2pi_layers_of(const p2p_compressor *self);
 
-/** As p2pi_arena_share, for a compressor that only encodes and decodes. Its layers then share their scratch arrays. */
+/**
+ * As p2pi_arena_share, for a compressor that only encodes and decodes. Its layers then share their scratch arrays.
+ */
 bool p2pi_compressor_share(p2p_compressor *self, p2pi_slots *scratch);
 
 #endif

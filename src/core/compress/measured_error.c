@@ -52,7 +52,8 @@ add_draw(error_probe *t, uint32_t draw)
 
     draw_vector(t, draw);
     P2P_TRY(p2pi_codec_encode(t->codec, v, &env, t->message, &len));
-    P2P_TRY(p2pi_codec_decode(t->codec, &env, t->message, len, &(p2pi_target){ t->q, 0, 1, 1, 1 }));
+    P2P_TRY(p2pi_codec_decode(t->codec, &env, t->message, len,
+                              &(p2pi_target){ .y = t->q, .add = false, .a = 1, .factor = 1, .trusted = true }));
     distance = p2p_vec_distance(p2p_view_of(t->q), v);
     length = p2p_vec_norm2(v);
     t->error += distance * distance;

@@ -5,8 +5,8 @@
 #include "core/compress/compressor_table.h"
 
 /**
- * Measure E||C(v) - v||^2 / E||v||^2 for normally distributed v. The result is equal at all nodes, and does not depend
- * on the seed. The state of c does not change. If the draws are not representative, the result is omega.
+ * Measure E||C(v) - v||^2 / E||v||^2 for normally distributed v. The result is equal at all nodes, and does not
+ * depend on the seed. The state of c does not change. If the draws are not representative, the result is omega.
  *
  * @return P2P_OK; P2P_ENOMEM; P2P_EINVAL: the compressor refuses such a vector.
  */

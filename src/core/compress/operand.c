@@ -41,7 +41,7 @@ p2pi_inherit_info(p2pi_codec *c)
     c->info.constants.traits &= ~(unsigned)P2P_MAX_NORM; /* the operand may get other entries than x */
     c->info.constants.bias = c->info.constants.variance = NAN;
     c->info.stages = 1;
-    c->info.stage[0] = (p2pi_stage){ P2PI_REDUCE_NONE, 0, 0, 0 };
+    c->info.stage[0] = (p2pi_stage){ .reduction = P2PI_REDUCE_NONE, .count = 0, .largest = 0, .bytes = 0 };
 }
 
 p2p_vec
@@ -161,7 +161,12 @@ p2pi_codec_frame_extra(const p2pi_codec *c)
 p2pi_frame_head
 p2pi_codec_head(const p2pi_codec *c, uint8_t flags)
 {
-    return (p2pi_frame_head){ c->part[0].member->family, 0, flags, c->shape.type, c->real, c->shape.dim };
+    return (p2pi_frame_head){ .family = c->part[0].member->family,
+                              .inner = 0,
+                              .flags = flags,
+                              .type = c->shape.type,
+                              .real = c->real,
+                              .dim = c->shape.dim };
 }
 
 p2p_status

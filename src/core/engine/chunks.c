@@ -1,8 +1,7 @@
 /*
  * Chooses the chunk size, and tests whether the compressors can work chunk by chunk (chunks.h).
  *
- * `whole` is the method's instance on the undivided vector. Each kind of message that it sends has a transfer, which
- * is `plain` if the message is uncompressed.
+ * `whole` is the method's instance on the undivided vector.
  */
 #include "core/engine/chunks.h"
 

@@ -1,11 +1,6 @@
 /*
  * The send and receive functions of p2popt/method.h. They validate the call and forward it to the collective's route.
  * Those that return no status record misuse in p2pi_part.mistake.
- *
- * A collective is a reusable group operation, and its route is its communication pattern, such as gossip or gather.
- * It has one transfer (a set of messages) per compressor, of which c->used is the current one. Within a stage,
- * c->active means that it has sent, and c->arrived that the neighbours' messages are in. Group members 0 .. degree -
- * 1 are the neighbours, and member `degree` is this node.
  */
 #include "core/engine/part.h"
 
@@ -112,7 +107,7 @@ activate(p2pi_part *self, p2p_collective *c)
     while (*last != NULL && *last != c)
         last = &(*last)->next_active;
     *last = c;
-    c->active = 1;
+    c->active = true;
     self->hops = c->hops > self->hops ? c->hops : self->hops;
 }
 
@@ -122,7 +117,7 @@ activate(p2pi_part *self, p2p_collective *c)
  * with error feedback (P2P_ERROR), which the first message has already updated.
  */
 static p2p_status
-send(p2p_context *m, p2p_collective *c, p2p_view x, int change)
+send(p2p_context *m, p2p_collective *c, p2p_view x, bool change)
 {
     p2pi_part *self = p2pi_part_of(m);
 
@@ -143,13 +138,13 @@ send(p2p_context *m, p2p_collective *c, p2p_view x, int change)
 p2p_status
 p2p_send(p2p_context *m, p2p_collective *c, p2p_view x)
 {
-    return send(m, c, x, 0);
+    return send(m, c, x, false);
 }
 
 p2p_status
 p2p_send_change(p2p_context *m, p2p_collective *c, p2p_view d)
 {
-    return send(m, c, d, 1);
+    return send(m, c, d, true);
 }
 
 /*
@@ -178,7 +173,7 @@ p2p_remembered(const p2p_context *m, const p2p_collective *c)
     return c != NULL ? p2p_view_of(c->stored) : p2p_nothing;
 }
 
-/* Scale the error feedback residual, if c has one. `rescaled` records that the round can no longer be repeated. */
+/* Scale the error feedback residual, if c has one. The round can then no longer be repeated. */
 void
 p2p_rescale(p2p_context *m, p2p_collective *c, double factor)
 {
@@ -187,14 +182,14 @@ p2p_rescale(p2p_context *m, p2p_collective *c, double factor)
     if (factor == 1 || c == NULL || c->memory != P2P_ERROR)
         return;
     p2p_vec_scale(c->stored, factor);
-    part->rescaled = 1;
+    part->rescaled = true;
 }
 
 /* ---- receiving */
 
 /* Check that c has a result to read, and with `gossip` that it uses that route. References are always readable. */
 static p2p_status
-check_result(const p2p_context *m, const char *function, const p2p_collective *c, int gossip)
+check_result(const p2p_context *m, const char *function, const p2p_collective *c, bool gossip)
 {
     if (c == NULL || c->route->receive == NULL || (gossip && c->route != &p2pi_route_gossip))
         return wrong_call(m, function, "the collective is not open, or its route has no such result");
@@ -206,7 +201,7 @@ check_result(const p2p_context *m, const char *function, const p2p_collective *c
 p2p_status
 p2p_receive(p2p_context *m, p2p_collective *c, p2p_vec z)
 {
-    P2P_TRY(check_result(m, __func__, c, 0));
+    P2P_TRY(check_result(m, __func__, c, false));
     if (c->route == &p2pi_route_gather && !m->root)
         return P2P_OK;
     P2P_TRY(check_shape(m, __func__, p2p_view_of(z), c->memory == P2P_STORED ? c->comm->shape : c->shape));
@@ -216,7 +211,7 @@ p2p_receive(p2p_context *m, p2p_collective *c, p2p_vec z)
 p2p_status
 p2p_receive_into(p2p_context *m, p2p_collective *c, double a, p2p_view y, double b, p2p_vec z)
 {
-    P2P_TRY(check_result(m, __func__, c, 1));
+    P2P_TRY(check_result(m, __func__, c, true));
     P2P_TRY(check_shape(m, __func__, p2p_view_of(z), c->shape));
     if (a != 0)
         P2P_TRY(check_shape(m, __func__, y, c->shape));
@@ -232,9 +227,9 @@ laplacian(p2p_context *m, const char *function, p2p_collective *c, double gain, 
           p2pi_gossip_result out)
 {
     if (c == NULL || c->route->laplacian == NULL)
-        return check_result(m, function, c, 1);
+        return check_result(m, function, c, true);
     if (!c->arrived)
-        P2P_TRY(check_result(m, function, c, 1));
+        P2P_TRY(check_result(m, function, c, true));
     if (out.z.data != NULL)
         P2P_TRY(check_shape(m, function, p2p_view_of(out.z), c->shape));
     if (duals != NULL)

@@ -1,12 +1,7 @@
 /*
  * Implements p2p_open, which validates the configuration of a collective, chooses its route and allocates it.
  *
- * A collective is a group operation that a method opens once and uses in every round. Its route is the communication
- * pattern, and its memory is the state that compensates for compression: none (P2P_FORGET), error feedback
- * (P2P_ERROR), reference vectors (P2P_REFERENCE) or one vector per node at the root (P2P_STORED). P2P_BY_RULE
- * combines its vectors with the configured aggregator, and screening.robust means that this is not the mean.
- * p2popt/method.h defines the other flags. `traits` are those of the compressor that the method names, or 0 if it
- * uses the configured one.
+ * `traits` are those of the compressor that the method names, or 0 if it uses the configured one.
  */
 #include "core/base/rotation_flags.h"
 #include "core/base/sized.h"
@@ -206,7 +201,7 @@ note_uses(p2pi_part *self, const p2p_collective *c, const p2p_collective_config 
 
 /* Each compressing collective is given its own random stream, numbered from 1, unless the method chooses one. */
 static p2p_collective *
-new_collective(p2pi_part *self, const p2pi_route *route, const p2p_collective_config *config, int compresses)
+new_collective(p2pi_part *self, const p2pi_route *route, const p2p_collective_config *config, bool compresses)
 {
     p2p_collective *c = p2pi_arena_take(self->comm.arena, sizeof *c);
     unsigned stream = 1;
@@ -249,7 +244,7 @@ allow_restarts(p2pi_part *self, p2p_collective_config *config)
  * gossip with reference vectors uses a route that tracks them per edge.
  */
 static p2p_status
-open_collective(p2pi_part *self, const p2p_collective_config *config, int compresses, p2p_collective **out)
+open_collective(p2pi_part *self, const p2p_collective_config *config, bool compresses, p2p_collective **out)
 {
     const p2pi_route *route = route_of(config);
     p2p_collective *c;

@@ -1,10 +1,6 @@
 /*
  * Rejects combinations of settings that cannot work (compatibility.h). The declared_* functions test the method's
  * traits, and the used_* functions test what its `start` did (p2pi_part.uses).
- *
- * A part is one instance of the method. In its `comm`, screening.robust means that the aggregator is not the mean,
- * screening.gossip that such an aggregator replaces the weighted mean of gossip, and `radio` is the simulated noisy
- * channel, if any. setting.topology is 0 for a static, undirected graph.
  */
 #include "core/engine/compatibility.h"
 

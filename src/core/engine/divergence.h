@@ -13,12 +13,13 @@
 #define P2PI_DIVERGENCE_H
 
 #include <p2popt/vector.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 typedef struct {
     p2p_vec before;  /* the sample of x_k in the round that is measured */
     double norm;     /* ||x_k||, if the sample is not all of x_k */
-    int measuring;   /* this round is measured */
+    bool measuring;  /* this round is measured */
     double smallest; /* smallest positive m_k so far */
     double scale;    /* agreed by the nodes; 0 (unknown, or cleared by engine_round.c): only test for finiteness */
     size_t learning; /* remaining measurements that may raise the scale; set by engine_start.c */

@@ -2,6 +2,8 @@
 #ifndef P2PI_ENGINE_CONFIG_H
 #define P2PI_ENGINE_CONFIG_H
 
+#include <stdbool.h>
+
 #include "core/collective/named_state.h"
 #include "core/collective/pool.h"
 #include "core/preconditioner/precond.h"
@@ -41,9 +43,9 @@ typedef struct {
     p2p_view start;           /* x_0; without data, the problem's initial point is used */
     p2p_view origin;          /* the run's x_0 if `start` is a later model, as for a node that joins; copied */
     p2p_vec gradient;         /* the driver computes gradients into it; no data: the engine uses the problem */
-    int timed;                /* 1: measure the seconds in gradients */
-    int paced;                /* 1: the driver ends the local steps of a round (p2pi_engine_end_step) */
-    int skips_stragglers;     /* 1: the driver may close a hop without waiting for stragglers */
+    bool timed;               /* measure the seconds in gradients */
+    bool paced;               /* the driver ends the local steps of a round (p2pi_engine_end_step) */
+    bool skips_stragglers;    /* the driver may close a hop without waiting for stragglers */
     p2pi_pool *pool;          /* shared by engines on one thread; NULL: the engine has its own */
     const p2p_filter *filter; /* NULL: none */
     size_t part;              /* minimum bytes of a part of whole layers (part.h); 0: no such parts */

@@ -1,8 +1,7 @@
 /*
  * Assembles the evaluation point, draws the minibatch, and computes or awaits the gradient (gradients.h).
  *
- * A part is an instance of the method on one range of the vectors. Parts are ordered from the end of the vector to
- * its beginning, as backpropagation produces the layers.
+ * Parts are ordered from the end of the vector to its beginning, as backpropagation produces the layers.
  */
 #include "core/engine/gradients.h"
 
@@ -30,17 +29,15 @@ has_updates(const p2pi_gradients *self)
     return (p2p_problem_flags(self->problem) & P2P_PROBLEM_UPDATES) != 0;
 }
 
-/*
- * Allocate the buffers that the configuration needs. The vectors may be split into parts, each with its own instance
- * of the method, either by layers (config->part) or into chunks (config->chunk); only then is `joined` needed. A
- * driver that computes the gradients lends its buffer in config->gradient.
- */
+/* Allocate the buffers that the configuration needs. */
 p2p_status
 p2pi_gradients_init(p2pi_gradients *self, const p2pi_engine_config *config, p2pi_arena *arena)
 {
     const p2p_vec shape = { NULL, p2p_problem_dim(config->problem), p2p_problem_type(config->problem) };
 
-    *self = (p2pi_gradients){ config->problem, config->batch, .g = shape, .joined = shape, .timed = config->timed };
+    *self = (p2pi_gradients){
+        .problem = config->problem, .batch = config->batch, .g = shape, .joined = shape, .timed = config->timed
+    };
     if ((self->samples = p2pi_arena_array(arena, self->batch.samples, sizeof *self->samples)) == NULL ||
         ((config->part > 0 || p2pi_chunk_entries(p2p_view_of(shape), config->chunk) > 0) &&
          (self->joined.data = p2pi_arena_take(arena, p2pi_bytes_of(shape))) == NULL))

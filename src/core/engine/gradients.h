@@ -5,6 +5,8 @@
 #ifndef P2PI_GRADIENTS_H
 #define P2PI_GRADIENTS_H
 
+#include <stdbool.h>
+
 #include "core/engine/parts.h"
 #include "core/engine/stages.h"
 
@@ -19,8 +21,8 @@ typedef struct {
     /* 1 for each layer that the driver has reported; NULL: the engine evaluates the problem */
     uint8_t *final;
     size_t pending; /* all layers from this index on are final; 0: the gradient is complete */
-    int timed;
-    int unchecked;            /* testing g for finiteness is left to the parts */
+    bool timed;
+    bool unchecked;           /* testing g for finiteness is left to the parts */
     double seconds, asked_at; /* total time in gradients; time at which the pending one was requested */
 } p2pi_gradients;
 

@@ -55,10 +55,7 @@ p2p_alloc_state(p2p_context *m, const char *name, size_t bytes)
 
 /* ---- dual vectors; a p2p_duals is a p2pi_state */
 
-/*
- * Allocate one dual vector per edge, followed by their sum. `tracked` tells the engine that a missed message leaves
- * the two ends of an edge inconsistent.
- */
+/* Allocate one dual vector per edge, followed by their sum. */
 static p2p_status
 add_duals(p2p_context *m, p2p_view shape, const char *name, p2p_duals **out)
 {
@@ -68,7 +65,7 @@ add_duals(p2p_context *m, p2p_view shape, const char *name, p2p_duals **out)
         p2pi_state_array(&comm->states, name, P2PI_STATE_DUALS, shape, comm->group.degree + 1, &duals);
 
     p2pi_part_of(m)->uses |= P2PI_USES_DUALS;
-    comm->group.tracked = 1;
+    comm->group.tracked = true;
     *out = (p2p_duals *)duals;
     return st;
 }

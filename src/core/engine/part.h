@@ -6,6 +6,8 @@
 #ifndef P2PI_PART_H
 #define P2PI_PART_H
 
+#include <stdbool.h>
+
 #include "core/collective/route.h"
 #include "core/preconditioner/coordinates.h"
 #include "core/problem/prox.h"
@@ -46,14 +48,14 @@ typedef struct {
     double prox_weight;     /* factor of the common regulariser */
     double gradient_factor; /* multiplies each gradient */
     double gradient_length; /* of the last gradient, in a robust run */
-    int paced;              /* as in p2pi_engine_config */
-    int begins_window;      /* first part of a later window; set by p2pi_windows_choose */
+    bool paced;             /* as in p2pi_engine_config */
+    bool begins_window;     /* first part of a later window; set by p2pi_windows_choose */
 
     /* Set by `start`. */
     p2p_collective *collectives;
-    p2pi_coordinates *coordinates; /* NULL without P2P_RESTARTS or a fixed preconditioner */
+    p2pi_coordinates *coordinates; /* change of variables; NULL without P2P_RESTARTS or a fixed preconditioner */
     p2p_vec origin;                /* the x_0 of slope_guard.c; no data: the guard is disabled */
-    unsigned uses;
+    unsigned uses;                 /* P2PI_USES_* */
     /* how often a round runs through the stages (p2p_repeat, p2pi_engine_end_step) */
     size_t passes;
     /* numbers to replace by their swarm-wide maximum (p2p_agree_max) */
@@ -68,9 +70,9 @@ typedef struct {
     p2pi_method_call caller;
     p2p_collective *active; /* collectives that have sent, in sending order */
     size_t hop, hops;
-    int rescaled;                   /* p2p_rescale has changed the state in this stage */
-    int has_gradient;               /* set by p2pi_stage_point: g is new and has yet to be preprocessed */
-    int unchecked;                  /* set by gradients.c: this part must test a new g for finiteness */
+    bool rescaled;                  /* p2p_rescale has changed the state in this stage */
+    bool has_gradient;              /* set by p2pi_stage_point: g is new and has yet to be preprocessed */
+    bool unchecked;                 /* set by gradients.c: this part must test a new g for finiteness */
     const char *mistake;            /* describes misuse of a function that returns no status; NULL: none */
     char warning[P2PI_WARNING_MAX]; /* the oldest unread one, or "" */
 } p2pi_part;

@@ -80,7 +80,7 @@ loudest_share(const p2p_topology *topology)
     return sum / (double)sample;
 }
 
-/* Fill in what the method may know about the run. `radio` is the simulated noisy channel, if any. */
+/* Fill in what the method may know about the run. */
 static void
 describe_setting(p2pi_part *part, const p2pi_engine_config *config)
 {
@@ -380,7 +380,10 @@ start_undivided(p2pi_parts *self, const p2pi_engine_config *config, const vector
 p2p_status
 p2pi_parts_init(p2pi_parts *self, const p2pi_engine_config *config, p2p_vec x, p2p_vec g, p2pi_arena *arena)
 {
-    const vectors v = { x, g, config->part == 0 ? p2pi_chunk_entries(p2p_view_of(x), config->chunk) : 0, NULL };
+    const vectors v = { .x = x,
+                        .g = g,
+                        .chunk = config->part == 0 ? p2pi_chunk_entries(p2p_view_of(x), config->chunk) : 0,
+                        .options = NULL };
     const char *why;
 
     *self = (p2pi_parts){ .whole = config->problem, .shared_pool = config->pool, .threads = config->threads };
@@ -398,7 +401,8 @@ p2pi_parts_init(p2pi_parts *self, const p2pi_engine_config *config, p2p_vec x, p
     /* Compressors that treat each layer independently rule out chunks, but still allow division by layers. */
     if (config->gradient.data != NULL && config->filter == NULL && obstacle(self->at[0], 0) == NULL &&
         p2pi_hop_is_layered(&self->at[0]->comm.hop))
-        return divide(self, *config, (vectors){ x, g, 0, NULL }, arena); /* the driver reports layer by layer */
+        return divide(self, *config, (vectors){ .x = x, .g = g, .chunk = 0, .options = NULL },
+                      arena); /* the driver reports layer by layer */
     if (config->part > 0)
         p2p_warn(&self->at[0]->context, "method \"%s\": chunk-size=%zu has no effect, because %s needs whole vectors",
                  config->table->entry.name, config->part, why);

@@ -1,15 +1,16 @@
 /*
  * Keeps a robust minimisation without a preconditioner from ending above the loss of its initial point x_0.
  *
- * Clipping leaves a bias b in the aggregated gradient R, which moves the fixed point by H^-1 b. Along flat directions,
- * that harm is unbounded. The guard therefore assumes the worst case along one direction, u = (y - x_0) / |y - x_0|: it
- * raises the slope of R by the margin by which the slope of any n - f clipped gradients can exceed it. This amounts to
- * a ridge penalty around x_0 that vanishes if the sites agree. It is applied implicitly, which is stable at any size:
+ * Clipping leaves a bias b in the aggregated gradient R, which moves the fixed point by H^-1 b. Along flat
+ * directions, that harm is unbounded. The guard therefore assumes the worst case along one direction,
+ * u = (y - x_0) / |y - x_0|: it raises the slope of R by the margin by which the slope of any n - f clipped gradients
+ * can exceed it. This amounts to a ridge penalty around x_0 that vanishes if the sites agree. It is applied
+ * implicitly, which is stable at any size:
  *
  *     k = 1 / (1 + step margin / |y - x_0|);  x' = prox_{k step}(x_0 + k (y - step R - x_0))
  *
- * At an unconstrained fixed point, the honest loss, weighted by the clipping factors, thus has no positive slope along
- * u. If it is convex, x is no worse than x_0. Nothing is guaranteed before a fixed point is reached.
+ * At an unconstrained fixed point, the honest loss, weighted by the clipping factors, thus has no positive slope
+ * along u. If it is convex, x is no worse than x_0. Nothing is guaranteed before a fixed point is reached.
  */
 #include <p2popt/unstable/method_details.h>
 

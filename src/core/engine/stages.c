@@ -1,10 +1,4 @@
-/*
- * Invokes the method's callbacks and drives its collectives through the hops of a stage (stages.h).
- *
- * A part is an instance of the method on one range of the vectors. A collective is one of its group operations, such
- * as gossip or an all-reduce, and takes c->hops exchanges with the neighbours. self->active lists those that have
- * sent in this stage.
- */
+/* Invokes the method's callbacks and drives its collectives through the hops of a stage (stages.h). */
 #include "core/engine/stages.h"
 
 #include "core/base/assertion.h"
@@ -28,11 +22,11 @@ p2pi_stage_begin(p2pi_part *self, size_t number)
     self->active = NULL;
     self->hop = 0;
     self->hops = 1;
-    self->rescaled = self->has_gradient = 0;
+    self->rescaled = self->has_gradient = false;
     for (p2p_collective *c = self->collectives; c != NULL; c = c->next) {
         c->used = c->transfers;
         c->next_active = NULL;
-        c->active = c->arrived = 0;
+        c->active = c->arrived = false;
         c->moved = 0;
     }
     begin_hop(&self->comm);
@@ -63,8 +57,8 @@ p2pi_stage_point(p2pi_part *self, p2pi_point_fn *point)
 
 /*
  * Run a callback, after validating, preconditioning, weighting and clipping the gradient if it is new. Validation
- * happens here only if gradients.c has left it to the parts (`unchecked`), and not for a method that handles
- * non-finite gradients itself (`explores`).
+ * happens here only if gradients.c has left it to the parts, and not for a method that handles non-finite gradients
+ * itself.
  */
 static p2p_status
 run(p2pi_part *self, p2p_status (*function)(void *, p2p_context *))
@@ -81,14 +75,13 @@ run(p2pi_part *self, p2p_status (*function)(void *, p2p_context *))
         p2pi_options_clip(self);
     if (self->has_gradient && self->setting.robust)
         self->gradient_length = p2p_vec_norm2(g);
-    self->has_gradient = 0;
+    self->has_gradient = false;
     return p2pi_part_status(self, function != NULL ? P2PI_CALLBACK(function(self->options, &self->context)) : P2P_OK);
 }
 
 /*
  * Messages are gone after their hop, so all collectives that read them in `receive` must end in the last hop. A
- * P2P_SUMMED all-reduce has added up its messages by then. context.bits is the method's adjustment to the nominal bit
- * count.
+ * P2P_SUMMED all-reduce has added up its messages by then.
  */
 p2p_status
 p2pi_stage_send(p2pi_part *self)
@@ -156,7 +149,7 @@ p2pi_stage_close(p2pi_part *self)
 
     P2PI_ASSERT(self->hop < self->hops);
     for (p2p_collective *c = self->active; c != NULL && st == P2P_OK; c = c->next_active) {
-        c->arrived = 1;
+        c->arrived = true;
         if (self->hop < c->hops && c->route->end_hop != NULL)
             st = c->route->end_hop(c, self->hop);
     }

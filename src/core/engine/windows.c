@@ -37,8 +37,8 @@ bytes_of_part(const p2pi_part *part)
 }
 
 /*
- * On a time-varying graph, only a few neighbours send in each round. `sends` is NULL on a static graph, and edges
- * with references or duals (`tracked`) are used in every round regardless.
+ * On a time-varying graph, only a few neighbours send in each round. Edges with references or duals are the
+ * exception, because every round uses them.
  */
 static bool
 hears_all_neighbours(const p2pi_group *group)

@@ -15,7 +15,9 @@
 void p2pi_windows_choose(const p2pi_parts *parts, const p2pi_engine_config *config);
 /** Returns the number of the part after the window that begins with part `first`. */
 size_t p2pi_window_end(const p2pi_parts *parts, size_t first);
-/** The parts first .. end - 1 have completed a stage. If there are other windows, free the pages of their messages. */
+/**
+ * The parts first .. end - 1 have completed a stage. If there are other windows, free the pages of their messages.
+ */
 void p2pi_window_close(const p2pi_parts *parts, size_t first, size_t end);
 
 #endif

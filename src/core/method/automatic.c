@@ -2,6 +2,7 @@
 
 #include <math.h>
 #include <p2popt/topology.h>
+#include <p2popt/unstable/spec_traits.h>
 
 /* These constants were chosen empirically, unless noted otherwise. */
 
@@ -105,7 +106,7 @@ refuse_compressor(p2p_context *m)
     const p2p_compressor_constants *c;
 
     P2P_TRY(p2p_constants(m, NULL, 0, &c, NULL));
-    const bool has_memory = (c->traits & (P2P_STATEFUL | P2P_ADAPTIVE)) == P2P_STATEFUL;
+    const bool has_memory = p2p_has_error_feedback(c->traits);
     const bool needs_other_graph =
         (at->topology & (P2P_TOPOLOGY_VARIES | P2P_TOPOLOGY_DIRECTED)) && !at->robust && !has_memory;
     return p2p_fail(P2P_ENOTSUP,
@@ -237,9 +238,9 @@ p2pi_check_gossip(const p2p_context *m, double gossip)
 }
 
 /*
- * Returns the largest noise of a channel for which gossip is stable in the mean square. The noise is proportional to x.
- * Only the gradient steps damp its share in the mean of the nodes, and the mixing also damps the rest. The second term is
- * the sum over the eigenvalues of a ring. A growth by less than HARMLESS_GROWTH per mix is tolerated.
+ * Returns the largest noise of a channel for which gossip is stable in the mean square. The noise is proportional to
+ * x. Only the gradient steps damp its share in the mean of the nodes, and the mixing also damps the rest. The second
+ * term is the sum over the eigenvalues of a ring. A growth by less than HARMLESS_GROWTH per mix is tolerated.
  */
 static double
 tolerable_noise(const p2p_context *m, double steps)

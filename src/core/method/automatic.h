@@ -41,8 +41,9 @@ typedef struct {
 /** Describe the compressor as it is. */
 p2p_status p2pi_compressor_class_of(p2p_context *m, p2pi_compression *out);
 /**
- * The same, but a P2PI_HIGH_VARIANCE compressor is described in its scaled form C / (1 + omega), which is contractive. The
- * method must then pass out->flags to p2p_open. P2P_ENOTSUP: delta is unknown. Test: high_variance_compressors_are_scaled.
+ * The same, but a P2PI_HIGH_VARIANCE compressor is described in its scaled form C / (1 + omega), which is
+ * contractive. The method must then pass out->flags to p2p_open. P2P_ENOTSUP: delta is unknown. Test:
+ * high_variance_compressors_are_scaled.
  */
 p2p_status p2pi_scaled_class_of(p2p_context *m, p2pi_compression *out);
 /**
@@ -67,8 +68,8 @@ p2p_status p2pi_need_all_samples(const p2p_context *m);
 /** P2P_EINVAL: gossip is above 1/beta. */
 p2p_status p2pi_check_gossip(const p2p_context *m, double gossip);
 /**
- * p2p_auto_step for a method that mixes plain iterates, with `steps` gradient steps per mix. P2P_ENOTSUP: the step size
- * is automatic, and the noise of the channel can cause divergence.
+ * p2p_auto_step for a method that mixes plain iterates, with `steps` gradient steps per mix. P2P_ENOTSUP: the step
+ * size is automatic, and the noise of the channel can cause divergence.
  */
 p2p_status p2pi_mixing_step(p2p_context *m, double factor, double limit, double steps);
 
@@ -95,8 +96,8 @@ bool p2pi_may_oscillate(const p2p_setting *at);
 double p2pi_omega(const p2p_compressor_constants *c);
 double p2pi_delta(const p2p_compressor_constants *c);
 /**
- * Returns true for a sparsifier with omega >= 1, whose measured variance may be misleading. In a feedback loop, an adaptive
- * sparsifier makes the entries of its input equal in size. It then has the variance omega.
+ * Returns true for a sparsifier with omega >= 1, whose measured variance may be misleading. In a feedback loop, an
+ * adaptive sparsifier makes the entries of its input equal in size. It then has the variance omega.
  * Test: an_adaptive_sparsifier_is_scaled.
  */
 bool p2pi_reaches_worst_case(const p2p_compressor_constants *c);
@@ -110,10 +111,16 @@ double p2pi_independent_senders(const p2p_compressor_constants *c, double sender
 double p2pi_averaging_probability(const p2p_setting *at);
 /** Size of a message as a fraction of the uncompressed vector. */
 double p2pi_payload_share(const p2p_setting *at, const p2p_compressor_constants *c);
-/** Get the constants of the swarm's compressor. P2P_ENOTSUP: it is lossy and has none of the traits, `wanted` in words. */
+/**
+ * Get the constants of the swarm's compressor. P2P_ENOTSUP: it is lossy and has none of the traits, `wanted` in
+ * words.
+ */
 p2p_status p2pi_need_traits(p2p_context *m, unsigned needs, const char *wanted, const p2p_compressor_constants **c);
 
-/** Before the step size is chosen: with noisy gradients, let an automatic one fall linearly to 0 at the end of the run. */
+/**
+ * Before the step size is chosen: with noisy gradients, let an automatic one fall linearly to 0 at the end of the
+ * run.
+ */
 void p2pi_auto_schedule(const p2p_context *m, p2p_method_options *options);
 
 #endif

@@ -19,7 +19,7 @@ enum { P2PI_POINT_ROUNDINGS = 256, P2PI_GRADIENT_ROUNDINGS = 4 };
 typedef struct {
     double step;      /* the next trial, and then the result; 0: the gradient is constant, or x_0 is optimal */
     double curvature; /* |g(t) - g_0| / |x(t) - x_0| of the last trial */
-    int random;       /* two gradients at x_0 have differed, so there is no result */
+    bool random;      /* two gradients at x_0 have differed, so there is no result */
     int trials;
     double low, high; /* t is between them; 0: not yet known */
     double speed;     /* the largest |x(t) - x_0| / t, which is |g_0| without a prox */

@@ -13,7 +13,9 @@ enum { P2PI_METHOD_SCALES = 1 << 30 };
     const p2p_method p2pi_method_##id = {                                                                            \
         sizeof(p2p_method), { name, help, paper, options, bytes }, .instance_size = sizeof(type), __VA_ARGS__        \
     }
-/** state: the first member after the options. Then name, help, paper, options, and designated members of p2p_method. */
+/**
+ * state: the first member after the options. Then name, help, paper, options, and designated members of p2p_method.
+ */
 #define P2PI_METHOD(id, type, state, ...) P2PI_TABLE(id, type, offsetof(type, state), __VA_ARGS__)
 #define P2PI_STAGES(list) .stages = list, .stage_count = sizeof(list) / sizeof(list)[0]
 

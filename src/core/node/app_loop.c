@@ -36,7 +36,7 @@ check_vectors(p2p_vec x, p2p_vec g)
 static p2p_status
 make_problem(p2pi_app_loop *self, const p2p_own_loop *own)
 {
-    const p2p_layer whole = { "x", own->x.dim, 1, 0, 0 };
+    const p2p_layer whole = { .name = "x", .rows = own->x.dim, .cols = 1, .offset = 0, .flags = 0 };
     /* Without a gradient buffer, the application updates x in place (P2P_PROBLEM_UPDATES). */
     const unsigned flags = (own->game ? P2P_PROBLEM_GAME : 0) | (own->g.data == NULL ? P2P_PROBLEM_UPDATES : 0);
     const p2p_problem_vt table = { .size = sizeof table,

@@ -16,7 +16,7 @@ typedef struct {
     p2p_problem *problem; /* describes the layers and constants; NULL without an application-driven loop */
     p2p_vec x, g;
     p2p_vec point;          /* x_0, then the point of the last gradient that the engine has asked for */
-    int common_kept;        /* the kept data belong to x_0 (p2p_own_loop) */
+    bool common_kept;       /* the kept data belong to x_0 (p2p_own_loop) */
     unsigned char *awaited; /* per layer: set when the point is handed out, cleared when the layer is reported */
     const p2p_layer *layers;
     size_t layer_count;

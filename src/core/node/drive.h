@@ -27,7 +27,7 @@ typedef struct {
     uint32_t round;             /* complete rounds that were reported */
     p2p_vec point;              /* application-driven loop: receives the point of P2P_EVENT_GRADIENT; borrowed */
     uint32_t draw;              /* minibatch of this gradient */
-    int running;                /* the machine has started */
+    bool running;               /* the machine has started */
     double started;
     struct {
         p2pi_sim *network; /* instead of `link`; borrowed, or NULL */

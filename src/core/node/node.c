@@ -138,11 +138,11 @@ open_link(p2p_node *self, const p2p_node_config *config)
  * other owners (`is_site`), and a hello may overtake the previous session's messages (`overtakes`).
  */
 static p2p_status
-make_machine(p2p_node *self, p2p_node_config config, int has_sockets, p2pi_excuse *excuse)
+make_machine(p2p_node *self, p2p_node_config config, bool has_sockets, p2pi_excuse *excuse)
 {
     p2pi_machine_setup setup = { .session = 1 + randombytes_uniform(UINT32_MAX),
                                  .finished_runs = self->finished_runs,
-                                 .separate = 1,
+                                 .separate = true,
                                  .is_site = has_sockets,
                                  .excuse = has_sockets ? excuse : NULL,
                                  .overtakes = has_sockets };

@@ -23,7 +23,7 @@ p2pi_snapshot_reclaim(p2pi_snapshot *self)
     if (self->copy != NULL)
         p2p_vec_copy((p2p_vec){ self->copy, self->x.dim, self->x.type }, self->x);
     self->x.data = self->copy;
-    self->lent = 0;
+    self->lent = false;
     pthread_mutex_unlock(&self->lock);
 }
 

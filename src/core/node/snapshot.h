@@ -9,6 +9,7 @@
 #include <p2popt/status.h>
 #include <p2popt/vector.h>
 #include <pthread.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 /** The owner initialises `lock` and the shape of x. */
@@ -16,7 +17,7 @@ typedef struct {
     pthread_mutex_t lock;
     p2p_view x; /* the iterate itself, its copy, or no data */
     uint32_t round;
-    int lent;   /* x is the iterate itself */
+    bool lent;  /* x is the iterate itself */
     void *copy; /* allocated by the first read */
 } p2pi_snapshot;
 

@@ -21,10 +21,10 @@ struct p2p_node {
 
     p2pi_node_lock *node_lock; /* protects the members below */
     p2pi_driver driver;
-    p2pi_app_loop own;
-    unsigned pending; /* bit k: an event of kind k has yet to be delivered to the application */
-    int working;      /* set during a step. It stays set if a callback does not return */
-    int ended;        /* the machine has ended, although P2P_EVENT_END may still be pending */
+    p2pi_app_loop own; /* its problem is NULL unless the application drives the loop */
+    unsigned pending;  /* bit k: an event of kind k has yet to be delivered to the application */
+    bool working;      /* set during a step. It stays set if a callback does not return */
+    bool ended;        /* the machine has ended, although P2P_EVENT_END may still be pending */
 };
 
 /** Validate the endpoints and keys for a node's link. The swarm's layout must already be computed. */

@@ -1,9 +1,4 @@
-/*
- * Fills in the fields of a fixed preconditioner that a convergence check would normally provide.
- *
- * The matrix R'R approximates the Hessian, and `factor` holds the upper triangle R. The method works in variables z
- * in which that matrix is the identity (coordinates.h).
- */
+/* Fills in the fields of a fixed preconditioner that a convergence check would normally provide. */
 #include "core/preconditioner/fixed_precond.h"
 
 #include "core/base/numeric/double_vectors.h"

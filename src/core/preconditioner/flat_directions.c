@@ -2,9 +2,7 @@
  * Builds the basis, each node's projected Hessian and the Ritz vectors of flat_directions.h.
  *
  * A displacement of x is diag(d) S (I + U U')^(1/2) z, where S shrinks the steep directions (sketch_map.h). `basis`
- * uses the sketch type only for its linear algebra: p2pi_sketch_decompose turns `matrix` into descending `values` and
- * row `vectors`, _combine replaces the columns by the combinations in `vectors`, and _reduce keeps their leading
- * singular directions, with the squared lengths in `values`. A "bend" is an entry of the projected Hessian.
+ * uses the sketch type only for its linear algebra.
  */
 #include "core/preconditioner/flat_directions.h"
 

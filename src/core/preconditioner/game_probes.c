@@ -1,8 +1,7 @@
 /*
  * The probes of game_probes.h, and the sums of their changes.
  *
- * The backward error is the optimality measure of a variational inequality. It compares each F_k with S_k, the change
- * in F_k when every entry moves by its own magnitude. p2pi_residual_goal is its automatic tolerance.
+ * S_k is defined in core/problem/backward_error.h.
  */
 #include "core/preconditioner/game_probes.h"
 

@@ -107,7 +107,7 @@ p2pi_game_ray_follow(p2pi_game_ray *self, const p2p_problem *problem, const p2pi
     if (!p2pi_precond_exists(precond) || !p2pi_set_is_preconditionable(problem))
         return;
 
-    const cycle_ends ends = { problem, precond, x, f };
+    const cycle_ends ends = { .problem = problem, .precond = precond, .x = x, .f = f };
     const cycle_move move = measure_move(&ends);
 
     if (!passes(&ends, &move, 1)) {

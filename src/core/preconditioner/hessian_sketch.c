@@ -34,7 +34,7 @@ p2pi_sketch_scratch(size_t capacity)
 p2pi_hessian_sketch
 p2pi_sketch_in(p2pi_sketch_head *head, p2p_vec columns, size_t rank, size_t capacity, double *scratch)
 {
-    p2pi_hessian_sketch self = { head, columns, .rank = rank, .capacity = capacity };
+    p2pi_hessian_sketch self = { .head = head, .columns = columns, .rank = rank, .capacity = capacity };
 
     self.matrix = scratch;
     self.vectors = self.matrix + capacity * capacity;
@@ -98,7 +98,7 @@ p2pi_sketch_reduce(p2pi_hessian_sketch *self, size_t rank)
 
 /* A sketch is only a preconditioner, so a coarse grid is enough, and short columns are left out. */
 uint8_t *
-p2pi_sketch_put(p2pi_hessian_sketch *self, uint8_t *out, size_t rank, int is_last)
+p2pi_sketch_put(p2pi_hessian_sketch *self, uint8_t *out, size_t rank, bool is_last)
 {
     const double level = self->head->level + p2pi_sketch_reduce(self, rank) / P2PI_DROPPED_DIVISOR;
     size_t count = 0;

@@ -42,8 +42,8 @@ void p2pi_sketch_decompose(p2pi_hessian_sketch *self, size_t n);
 /** Replace V by `count` linear combinations of the n columns from `first` on, one per row of `vectors`. */
 void p2pi_sketch_combine(p2pi_hessian_sketch *self, size_t first, size_t n, size_t count);
 /**
- * Keep at most `rank` leading columns, and make them orthogonal. `values` gets their squared norms. Returns the largest
- * eigenvalue that is dropped, or 0.
+ * Keep at most `rank` leading columns, and make them orthogonal. `values` gets their squared norms. Returns the
+ * largest eigenvalue that is dropped, or 0.
  */
 double p2pi_sketch_reduce(p2pi_hessian_sketch *self, size_t rank);
 
@@ -51,7 +51,7 @@ double p2pi_sketch_reduce(p2pi_hessian_sketch *self, size_t rank);
  * Encode up to `rank` leading columns, quantised, and return the end of the output. `is_last` means that the receiver
  * is the root, in which case the level is raised to account for the dropped columns.
  */
-uint8_t *p2pi_sketch_put(p2pi_hessian_sketch *self, uint8_t *out, size_t rank, int is_last);
+uint8_t *p2pi_sketch_put(p2pi_hessian_sketch *self, uint8_t *out, size_t rank, bool is_last);
 /** Add a sketch whose columns take at most half of the capacity. */
 void p2pi_sketch_add(p2pi_hessian_sketch *self, const p2pi_hessian_sketch *other);
 /** Decode a sketch and add it. Invalid input sets in->has_failed. */

@@ -20,7 +20,7 @@ enum { P2PI_NUMBERS_MAX = 16 }; /* maximum total size of a message's scalar fiel
 typedef struct {
     const uint8_t *at;
     size_t left;
-    int has_failed;
+    bool has_failed;
 } p2pi_field_reader;
 
 /* ---- These functions return the end of their field */

@@ -1,9 +1,6 @@
 /*
  * Builds the Nystrom sketch one gradient at a time. The first probes optionally search for the step length h, the
  * next multiply H by random sign vectors (one power iteration), and the last multiply it by the basis Q.
- *
- * The result approximates H by V V' + c I, where c is called the level. A vector is "moderate" if it is finite and
- * small enough that sums of its squares cannot overflow.
  */
 #include "core/preconditioner/nystrom.h"
 
@@ -76,7 +73,7 @@ choose_directions(p2pi_nystrom *self)
 void
 p2pi_nystrom_begin(p2pi_nystrom *self, p2pi_hessian_sketch *sketch, p2p_random random, size_t width)
 {
-    *self = (p2pi_nystrom){ sketch, random, P2P_F64, .h = 1, .width = width };
+    *self = (p2pi_nystrom){ .sketch = sketch, .random = random, .type = P2P_F64, .h = 1, .width = width };
     self->needs_power_step = width < sketch->columns.dim;
     choose_directions(self);
 }
@@ -86,8 +83,13 @@ void
 p2pi_nystrom_search(p2pi_nystrom *self, p2pi_hessian_sketch *sketch, p2p_random random, size_t width, p2p_view x,
                     p2p_vec g)
 {
-    *self =
-        (p2pi_nystrom){ sketch, random, x.type, p2p_vec_norm2(x), p2pi_length(g), .width = width, .trials = TRIALS };
+    *self = (p2pi_nystrom){ .sketch = sketch,
+                            .random = random,
+                            .type = x.type,
+                            .point = p2p_vec_norm2(x),
+                            .slope = p2pi_length(g),
+                            .width = width,
+                            .trials = TRIALS };
     self->h = share_of(self) * (self->point > 0 ? self->point : 1);
     self->needs_power_step = width < x.dim;
     p2p_random_normal(&self->random, x.dim, direction(self, 0).data);
@@ -135,7 +137,10 @@ fit_length(p2pi_nystrom *self, p2p_vec change)
         choose_directions(self);
 }
 
-/* Returns false if column i lies in the span of the earlier ones. The second pass removes the errors of the first one. */
+/*
+ * Returns false if column i lies in the span of the earlier ones. The second pass removes the errors of the first
+ * one.
+ */
 static bool
 orthonormalise(const p2pi_nystrom *self, size_t i)
 {
@@ -164,7 +169,7 @@ take_power_step(p2pi_nystrom *self)
         while (!orthonormalise(self, i))
             draw_direction(self, direction(self, i));
     }
-    self->needs_power_step = 0;
+    self->needs_power_step = false;
 }
 
 /*

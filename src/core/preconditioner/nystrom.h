@@ -19,12 +19,12 @@
 typedef struct {
     p2pi_hessian_sketch *sketch;
     p2p_random random;
-    p2p_dtype type;       /* of the gradients */
-    double point, slope;  /* |x| and |g(x)| */
-    double h;             /* length of a probe */
-    size_t width, done;   /* columns of Q, and of H Q so far */
-    size_t trials;        /* remaining probes in the search for h */
-    int needs_power_step; /* Q still has random signs, and H Q will replace it */
+    p2p_dtype type;        /* of the gradients */
+    double point, slope;   /* |x| and |g(x)| */
+    double h;              /* length of a probe */
+    size_t width, done;    /* columns of Q, and of H Q so far */
+    size_t trials;         /* remaining probes in the search for h */
+    bool needs_power_step; /* Q still has random signs, and H Q will replace it */
 } p2pi_nystrom;
 
 /** Start with h = 1, for a caller that scales each probe itself. The sketch needs a capacity of 2 `width`. */

@@ -1,9 +1,4 @@
-/*
- * The scaled residual of scaling.h.
- *
- * The centred variables are those of a built-in problem whose feature means have been absorbed into the intercept
- * (core/problem/scales.h). The scales refer to them unless `centres` is NULL, in which case centring does nothing.
- */
+/* The scaled residual of scaling.h. */
 #include "core/preconditioner/scaling.h"
 
 #include "core/base/numeric/double_vectors.h"

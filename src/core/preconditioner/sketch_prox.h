@@ -18,7 +18,10 @@
 
 typedef struct p2pi_sketch_prox p2pi_sketch_prox;
 
-/** Returns true if the feasible set contains no simplex. The problem must satisfy p2pi_is_preconditionable_minimisation. */
+/**
+ * Returns true if the feasible set contains no simplex. The problem must satisfy
+ * p2pi_is_preconditionable_minimisation.
+ */
 bool p2pi_sketch_suits_set(const p2p_problem *problem);
 
 /** Borrows the map. Returns NULL if out of memory. */

@@ -1,10 +1,7 @@
 /*
  * The sketch of one node, its sum with those of the children, and the mean at the root (sketch_sums.h).
  *
- * A sketch is V V' + level I: the columns of V are the steepest directions, and the level is one curvature that
- * stands for all others. Problems with at most P2PI_SMALL_DIM_MAX entries need none, because they get a full matrix. The
- * centred variables are those of a built-in problem whose feature means have been absorbed into the intercept
- * (core/problem/scales.h).
+ * Problems with at most P2PI_SMALL_DIM_MAX entries need no sketch, because they get a full matrix.
  */
 #include "core/preconditioner/sketch_sums.h"
 
@@ -154,7 +151,7 @@ p2pi_sketch_sums_take(p2pi_sketch_sums *self, double *change)
 void
 p2pi_sketch_sums_add(p2pi_sketch_sums *self, const uint8_t *bytes, size_t len)
 {
-    p2pi_field_reader in = { bytes, len, 0 };
+    p2pi_field_reader in = { bytes, len, false };
 
     p2pi_sketch_take(&self->sum, &in);
     if (in.has_failed || in.left > 0)

@@ -107,7 +107,7 @@ test_gap(assessed_point *p, p2pi_simplex simplex)
 p2pi_backward_error
 p2pi_backward_error_at(const p2p_problem *problem, p2p_view x, p2p_view f, const double *sizes)
 {
-    assessed_point p = { problem, x, f, .sizes = sizes };
+    assessed_point p = { .problem = problem, .x = x, .f = f, .sizes = sizes };
     p2pi_simplex simplex;
     size_t done = 0;
 

@@ -8,7 +8,9 @@
 /* The prime near 2^32 / golden ratio of multiplicative hashing: Knuth, TAOCP 3, 6.4. */
 static const unsigned SCATTER_PRIME = 2654435761u;
 
-/* A selection without a sort. The prime scatters the pivots, so that sorted entries need no more passes than others. */
+/*
+ * A selection without a sort. The prime scatters the pivots, so that sorted entries need no more passes than others.
+ */
 size_t
 p2pi_bounded_simplex_marginal(const p2pi_bounded_simplex *self, double sign, p2p_view g)
 {
@@ -56,14 +58,15 @@ typedef struct {
 static simplex_entry
 entry_of(const p2pi_bounded_simplex *self, const double *steps, p2p_vec y, size_t k)
 {
-    return (simplex_entry){ p2p_vec_get(p2p_view_of(y), k), steps != NULL ? steps[k] : 1,
-                            self->lower != NULL ? self->lower[k] : 0,
-                            self->lower != NULL ? self->upper[k] : self->total };
+    return (simplex_entry){ .y = p2p_vec_get(p2p_view_of(y), k),
+                            .step = steps != NULL ? steps[k] : 1,
+                            .lower = self->lower != NULL ? self->lower[k] : 0,
+                            .upper = self->lower != NULL ? self->upper[k] : self->total };
 }
 
 /*
- * The shift theta lies between low and high, which decides about some entries. The other ones count as free, and each pass
- * decides about more of them.
+ * The shift theta lies between low and high, which decides about some entries. The other ones count as free, and each
+ * pass decides about more of them.
  * Source: Kiwiel, "Variable fixing algorithms for the continuous quadratic knapsack problem", JOTA 136, 2008.
  */
 void

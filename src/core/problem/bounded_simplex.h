@@ -29,8 +29,8 @@ size_t p2pi_bounded_simplex_marginal(const p2pi_bounded_simplex *self, double si
 /** The least g'w over the points w of the set. */
 double p2pi_bounded_simplex_lowest(const p2pi_bounded_simplex *self, p2p_view g);
 /**
- * Subtract theta steps[k] from y_k, so that y has the total once it is clipped. steps NULL: they are 1. Only here may the
- * bounds be NULL, and are then 0 and total.
+ * Subtract theta steps[k] from y_k, so that y has the total once it is clipped. steps NULL: they are 1. Only here may
+ * the bounds be NULL, and are then 0 and total.
  */
 void p2pi_bounded_simplex_shift(const p2pi_bounded_simplex *self, const double *steps, p2p_vec y);
 /** Move x to the nearest point of the set. */

@@ -42,7 +42,7 @@ p2pi_domain_parse(p2pi_domain *out, p2pi_arena *arena, const char *text, size_t 
 {
     p2pi_span rest = product_of(text), piece;
 
-    *out = (p2pi_domain){ .count = count_pieces(rest), .bounded = 1 };
+    *out = (p2pi_domain){ .count = count_pieces(rest), .bounded = true };
     if (out->count != 1 && out->count != count)
         return p2p_fail(P2P_EINVAL,
                         "set \"%.200s\": %zu parts: expected one for all entries, or one for each of the %zu layers",
@@ -126,14 +126,14 @@ p2pi_domain_set_bounds(p2pi_domain *self, p2pi_arena *arena, const double *lower
 
     if (low == NULL || high == NULL)
         return P2P_ENOMEM;
-    self->bounded = 1;
+    self->bounded = true;
     for (const p2pi_domain_part *part = self->parts; part <= last; part++)
         for (size_t k = part->offset; k < part->offset + part->dim; k++) {
             low[k] = lower != NULL ? lower[k] : -INFINITY;
             high[k] = upper != NULL ? upper[k] : INFINITY;
             P2P_TRY(check_bounds(part, k, low[k], high[k]));
             if (isfinite(low[k]) || isfinite(high[k])) {
-                self->active = 1;
+                self->active = true;
                 self->lower = low;
                 self->upper = high;
             }

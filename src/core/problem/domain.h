@@ -22,8 +22,8 @@ typedef struct {
 /** All members are 0 without a set. The arrays belong to an arena. */
 typedef struct {
     size_t count;
-    int active;  /* some part has a set or a regulariser, or some entry has a bound */
-    int bounded; /* the whole set is bounded, and there is no regulariser */
+    bool active;  /* some part has a set or a regulariser, or some entry has a bound */
+    bool bounded; /* the whole set is bounded, and there is no regulariser */
     p2pi_domain_part *parts;
     double *lower, *upper; /* for each entry of the vector; NULL: no entry has a bound */
 } p2pi_domain;

@@ -65,7 +65,7 @@ p2p_problem_constants(p2p_problem *self, double *smoothness, double *convexity)
         P2P_TRY(self->vt->constants(self, &self->smoothness, &self->convexity));
         self->smoothness *= self->weight;
         self->convexity *= self->weight;
-        self->have_constants = 1;
+        self->have_constants = true;
     }
     *smoothness = self->smoothness;
     *convexity = self->convexity;
@@ -188,7 +188,9 @@ p2pi_loss_has_risen(double start_value, double value, double constant_value)
 {
     /* Minibatch noise leaves a run that starts at the optimum up to a few per cent above it. Chosen empirically. */
     static const double NOISE_MARGIN = 0.1;
-    /* A warm start may fit its data almost exactly, so a rise by this fraction of the constant's loss is noise too. */
+    /*
+     * A warm start may fit its data almost exactly, so a rise by this fraction of the constant's loss is noise too.
+     */
     static const double NEGLIGIBLE = 1e-3;
     const double margin = NOISE_MARGIN * fabs(start_value) + NEGLIGIBLE * fmax(constant_value, 0);
 

@@ -32,7 +32,7 @@ typedef struct {
     const uint32_t *classes; /* NULL: the labels are numbers */
     const double *numbers;   /* with two classes: 1 and -1, or the fraction of the first one */
     const double *weights;   /* NULL: 1 */
-    const double *offsets;   /* of the scores. NULL: 0 */
+    const double *offsets;   /* added to the scores; for counts, the logarithm of the exposure. NULL: 0 */
     /* The loss of `numbers`, and its derivative. Squares need only the first. */
     p2pi_loss_pass *value, *slope;
     /* A linear model has the penalty l2 |x|^2 / 2 + l1 |x|_1, which leaves out its intercept. */

@@ -75,7 +75,9 @@ double p2pi_limits_rounding(const p2p_problem *problem);
 void p2pi_limits_restore_totals(const p2p_problem *problem, p2p_vec x);
 /** Returns the limit of entry k if x_k misses it only by rounding errors, and otherwise x_k. */
 double p2pi_limits_fix_entry(const p2p_problem *problem, size_t k, double x_k);
-/** Remove the rounding errors by which x misses its set. Unlike a projection, this keeps the digits of small entries. */
+/**
+ * Remove the rounding errors by which x misses its set. Unlike a projection, this keeps the digits of small entries.
+ */
 void p2pi_limits_fix_rounding(const p2p_problem *problem, p2p_vec x);
 
 /** y = argmin r(z) + sum_k (z_k - y_k)^2 / (2 steps[k]). */
@@ -85,7 +87,9 @@ void p2pi_limits_prox(const p2p_problem *problem, const double *steps, double *y
  * user-defined prox for all entries. `work` has the problem's element type.
  */
 p2p_status p2pi_prox_with_steps(p2p_problem *problem, const double *steps, double *y, p2p_vec work);
-/** Clear held[k] unless x_k lies on a bound or kink, and the gradient g keeps it there. Returns true after a change. */
+/**
+ * Clear held[k] unless x_k lies on a bound or kink, and the gradient g keeps it there. Returns true after a change.
+ */
 bool p2pi_limits_release(const p2p_problem *problem, const double *x, const double *g, uint8_t *held);
 
 #endif

@@ -26,7 +26,7 @@ largest_price(const p2p_local_vt *f, const double *mean)
     return largest;
 }
 
-/* Returns the largest entry of two arrays, or 1 if all are 0. The probe takes its units from such sizes. */
+/* Returns the largest magnitude in two arrays, or 1 if all are 0. The probe takes its units from such sizes. */
 static double
 size_of(const double *a, const double *b, size_t count)
 {

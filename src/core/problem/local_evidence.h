@@ -14,7 +14,10 @@
 /** Doubles of `work` for each entry of this node's x. */
 enum { P2PI_LOCAL_WORK = 3 };
 
-/** Compute the evidence of one node from its x and its residual. `excess` has the length of `mean`, and gets y - share. */
+/**
+ * Compute the evidence of one node from its x and its residual. `excess` has the length of `mean`, and gets y -
+ * share.
+ */
 p2pi_evidence p2pi_local_evidence(p2p_problem *problem, const double *mean, const double *x, double residual,
                                   double *work, p2p_vec excess);
 p2pi_bound p2pi_local_bound(const p2pi_evidence *evidence);

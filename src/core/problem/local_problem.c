@@ -152,8 +152,13 @@ refuse_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec
 p2p_status
 p2p_problem_local(p2p_problem **out, const p2p_local_vt *given, void *user)
 {
-    p2p_layer layer = { "message", 0, 1, 0, 0 };
-    const p2p_problem_vt message = { sizeof message, &layer, 1, 0, P2P_PROBLEM_ZERO, .grad = refuse_gradient };
+    p2p_layer layer = { .name = "message", .rows = 0, .cols = 1, .offset = 0, .flags = 0 };
+    const p2p_problem_vt message = { .size = sizeof message,
+                                     .layers = &layer,
+                                     .layer_count = 1,
+                                     .samples = 0,
+                                     .flags = P2P_PROBLEM_ZERO,
+                                     .grad = refuse_gradient };
     p2p_local_vt f;
     p2p_status st;
 

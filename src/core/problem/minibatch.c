@@ -31,7 +31,7 @@ permutation_of(p2p_problem *self, uint64_t seed, uint32_t node, uint32_t epoch)
         self->epoch_seed = seed;
         self->epoch_node = node;
         self->epoch = epoch;
-        self->have_epoch = 1;
+        self->have_epoch = true;
     }
     return self->permutation;
 }

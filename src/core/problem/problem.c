@@ -151,7 +151,12 @@ p2p_status
 p2pi_problem_of_range(p2p_problem **out, const p2p_problem *whole, size_t from, size_t dim)
 {
     p2p_layer *layers = malloc(whole->layer_count * sizeof *layers);
-    p2p_problem_vt table = { sizeof table, layers, 0, whole->samples, whole->flags, .grad = no_gradient };
+    p2p_problem_vt table = { .size = sizeof table,
+                             .layers = layers,
+                             .layer_count = 0,
+                             .samples = whole->samples,
+                             .flags = whole->flags,
+                             .grad = no_gradient };
     p2p_status st;
 
     if (layers == NULL)
@@ -161,7 +166,9 @@ p2pi_problem_of_range(p2p_problem **out, const p2p_problem *whole, size_t from, 
         const size_t cols = end - first == l->rows * l->cols ? l->cols : 1;
 
         if (first < end)
-            layers[table.layer_count++] = (p2p_layer){ l->name, (end - first) / cols, cols, first - from, l->flags };
+            layers[table.layer_count++] = (p2p_layer){
+                .name = l->name, .rows = (end - first) / cols, .cols = cols, .offset = first - from, .flags = l->flags
+            };
     }
     st = p2p_problem_callback(out, &table, NULL, whole->type);
     free(layers);

@@ -29,7 +29,8 @@ p2pi_problem_layer(p2p_problem *self, const char *name, size_t rows, size_t cols
     P2P_TRY(reserve_layer(self));
     if (__builtin_mul_overflow(rows, cols, &entries) || __builtin_add_overflow(self->dim, entries, &self->dim))
         return p2p_fail(P2P_EINVAL, "layer %s: %zu x %zu entries do not fit into memory", name, rows, cols);
-    self->layers[self->layer_count++] = (p2p_layer){ name, rows, cols, self->dim - entries, flags };
+    self->layers[self->layer_count++] =
+        (p2p_layer){ .name = name, .rows = rows, .cols = cols, .offset = self->dim - entries, .flags = flags };
     return P2P_OK;
 }
 

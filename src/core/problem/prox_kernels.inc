@@ -28,27 +28,27 @@ FN(clip_each)(const double *lower, const double *upper, p2p_vec x)
 }
 
 /*
- * Projections on the simplex and on the ball of the 1-norm, for points outside of it: the threshold tau such that what
- * is left of the entries (of their sizes) above it sums to total. Entries that end at 0 are left out one pass after
- * the other; tau only grows, so it settles after at most n passes, in practice a few.
+ * Projections on the simplex and on the ball of the 1-norm, for points outside of it: the threshold tau such that
+ * what is left of the entries (for the ball, of their magnitudes) above it sums to total. Entries that end at 0 are
+ * left out one pass after the other; tau only grows, so it settles after at most n passes, in practice a few.
  * The result is tau - *largest, which stays accurate if the entries are much larger than total.
  * Source: Michelot, "A finite algorithm for finding the projection of a point onto the canonical simplex", JOTA 1986.
  */
 static double
-FN(threshold)(size_t n, double total, const REAL *x, int sizes, double *largest)
+FN(threshold)(size_t n, double total, const REAL *x, bool is_l1_ball, double *largest)
 {
     double tau = -total;
     size_t kept = n + 1;
 
     *largest = -INFINITY;
     for (size_t i = 0; i < n; i++)
-        *largest = fmax(*largest, sizes ? fabs((double)x[i]) : (double)x[i]);
+        *largest = fmax(*largest, is_l1_ball ? fabs((double)x[i]) : (double)x[i]);
     for (;;) {
         double sum = 0;
         size_t count = 0;
 
         for (size_t i = 0; i < n; i++) {
-            double at = (sizes ? fabs((double)x[i]) : (double)x[i]) - *largest;
+            double at = (is_l1_ball ? fabs((double)x[i]) : (double)x[i]) - *largest;
 
             if (at > tau) {
                 sum += at;
@@ -63,18 +63,18 @@ FN(threshold)(size_t n, double total, const REAL *x, int sizes, double *largest)
 }
 
 static void
-FN(simplex)(size_t n, double total, REAL *x, int sizes)
+FN(simplex)(size_t n, double total, REAL *x, bool is_l1_ball)
 {
     double largest;
-    const double tau = FN(threshold)(n, total, x, sizes, &largest);
+    const double tau = FN(threshold)(n, total, x, is_l1_ball, &largest);
 
     for (size_t i = 0; i < n; i++) {
-        const double rest = (sizes ? fabs((double)x[i]) : (double)x[i]) - largest - tau;
+        const double rest = (is_l1_ball ? fabs((double)x[i]) : (double)x[i]) - largest - tau;
 
         if (rest <= 0)
             x[i] = 0;
         else
-            x[i] = (REAL)(sizes && x[i] < 0 ? -rest : rest);
+            x[i] = (REAL)(is_l1_ball && x[i] < 0 ? -rest : rest);
     }
 }
 
@@ -92,7 +92,7 @@ FN(apply)(const p2pi_prox *self, double step, p2p_vec x)
     else if (self->kind == BALL && (norm = p2p_vec_norm2(p2p_view_of(x))) > self->a)
         p2p_vec_scale(x, self->a / norm);
     else if (self->kind == L1_BALL && !(p2p_vec_norm1(p2p_view_of(x)) <= self->a))
-        FN(simplex)(x.dim, self->a, x.data, 1);
+        FN(simplex)(x.dim, self->a, x.data, true);
     else if (self->kind == SIMPLEX)
-        FN(simplex)(x.dim, self->a, x.data, 0);
+        FN(simplex)(x.dim, self->a, x.data, false);
 }

@@ -75,7 +75,7 @@ bool p2pi_residual_try_zero(const p2p_problem *problem, p2p_vec x, double *large
 /** Set each entry to 0 that is below `share` times the size of its block. Returns true if x has changed. */
 bool p2pi_residual_drop_small(const p2p_problem *problem, p2p_vec x, double share);
 /** Set y to the point of the probe for the blocks, or for the entries. Errors of the prox. */
-p2p_status p2pi_residual_probe(p2p_problem *problem, p2p_view x, int for_entries, p2p_vec y);
+p2p_status p2pi_residual_probe(p2p_problem *problem, p2p_view x, bool for_entries, p2p_vec y);
 /** Add the gradients of one node, at x and at the probe. A block that is not finite at the probe adds no change. */
 void p2pi_residual_add(const p2p_problem *problem, p2p_view at_x, p2p_view at_probe, p2pi_block_sums *sums);
 /** Raise the scales to those of one node, from its gradients at x and at the probe for the entries. */

@@ -27,15 +27,17 @@ typedef struct {
     double mean;
 } p2pi_centre;
 
-/** It is equal at all nodes. With centres, x begins with the weights of each output, and then has their intercepts. */
+/**
+ * It is equal at all nodes. With centres, x begins with the weights of each output, and then has their intercepts.
+ */
 typedef struct {
     const double *factors; /* S. NULL: it is the identity, and `first` is the dimension */
     size_t first;          /* the factors before this entry are 1, as for all words of a text */
     const p2pi_centre *centres;
     size_t centre_count; /* 0: C is the identity */
     size_t outputs, features;
-    bool
-        is_relative; /* only the differences of the outputs count, as in softmax. C then keeps the sum of the intercepts */
+    /* Only the differences of the outputs count, as in softmax. C then keeps the sum of the intercepts. */
+    bool is_relative;
     const double *origin; /* of the last entries of x */
     size_t origin_count;  /* 0: there is no origin */
 } p2pi_scales;

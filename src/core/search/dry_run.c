@@ -191,8 +191,8 @@ measure_strictly(dry_swarm *self, uint32_t rounds)
 }
 
 p2p_status
-p2pi_dry_run(const p2pi_engine_config *config, p2pi_surrogate *surrogate, uint32_t rounds, int strict, double *budget,
-             double *speed)
+p2pi_dry_run(const p2pi_engine_config *config, p2pi_surrogate *surrogate, uint32_t rounds, bool strict,
+             double *budget, double *speed)
 {
     dry_swarm swarm = { .surrogate = surrogate, .budget = *budget };
     const p2p_status st = start(&swarm, config);

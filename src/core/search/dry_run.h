@@ -15,7 +15,7 @@
  * @param speed  -INFINITY if a round has failed, or the budget has run out.
  * @return P2P_OK; P2P_ENOMEM.
  */
-p2p_status p2pi_dry_run(const p2pi_engine_config *config, p2pi_surrogate *surrogate, uint32_t rounds, int strict,
+p2p_status p2pi_dry_run(const p2pi_engine_config *config, p2pi_surrogate *surrogate, uint32_t rounds, bool strict,
                         double *budget, double *speed);
 
 #endif

@@ -21,7 +21,10 @@ typedef struct p2pi_estimator p2pi_estimator;
 p2p_status p2pi_estimator_new(p2pi_estimator **out, p2p_problem *problem, p2p_view x_0);
 void p2pi_estimator_destroy(p2pi_estimator **self);
 
-/** Returns the point of the next gradient, and sets its minibatch. The last point is x_0. No data: the search has ended. */
+/**
+ * Returns the point of the next gradient, and sets its minibatch. The last point is x_0. No data: the search has
+ * ended.
+ */
 p2p_view p2pi_estimator_point(const p2pi_estimator *self, uint32_t *draw);
 /** Use the gradient at that point. Errors of the prox. */
 p2p_status p2pi_estimator_use(p2pi_estimator *self, p2p_view g);

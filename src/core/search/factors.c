@@ -127,7 +127,7 @@ p2pi_factors_values(const p2pi_engine_config *config, const p2p_method_options *
 }
 
 static p2p_status
-write_spec(const p2pi_engine_config *config, const double *factors, int multiply, char spec[P2PI_SPEC_MAX])
+write_spec(const p2pi_engine_config *config, const double *factors, bool multiply, char spec[P2PI_SPEC_MAX])
 {
     const p2p_entry *entry = &config->table->entry;
     unknowns u;
@@ -149,11 +149,11 @@ write_spec(const p2pi_engine_config *config, const double *factors, int multiply
 p2p_status
 p2pi_factors_replace(const p2pi_engine_config *config, const double *factors, char spec[P2PI_SPEC_MAX])
 {
-    return write_spec(config, factors, 0, spec);
+    return write_spec(config, factors, false, spec);
 }
 
 p2p_status
 p2pi_factors_multiply(const p2pi_engine_config *config, const double *factors, char spec[P2PI_SPEC_MAX])
 {
-    return write_spec(config, factors, 1, spec);
+    return write_spec(config, factors, true, spec);
 }

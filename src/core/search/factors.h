@@ -18,9 +18,9 @@ typedef struct {
 #define P2PI_FORMULAS ((p2pi_factors){ { 1, 1, 1, 1 } })
 
 typedef struct {
-    size_t count;  /* of the factors; 0: the surrogate says nothing about this swarm */
-    int for_speed; /* 1: it predicts the speed. 0: it only shows that a step size is unstable */
-    int gossips;   /* a factor other than the first belongs to the consensus step size */
+    size_t count;   /* of the factors; 0: the surrogate says nothing about this swarm */
+    bool for_speed; /* the surrogate predicts the speed, rather than only detecting an unstable step size */
+    bool gossips;   /* a factor other than the first belongs to the consensus step size */
 } p2pi_scope;
 
 /** The scope is equal at all nodes. */

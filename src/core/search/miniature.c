@@ -103,7 +103,7 @@ choose_shape(p2pi_miniature *self, double diagonal, size_t dim)
     const bool consensus = (c->table->traits & P2P_METHOD_CONSENSUS) != 0;
     const double L = consensus ? 1 : c->smoothness;
 
-    self->layer = (p2p_layer){ "x", dim, 1, 0, P2P_LAYER_DECAY };
+    self->layer = (p2p_layer){ .name = "x", .rows = dim, .cols = 1, .offset = 0, .flags = P2P_LAYER_DECAY };
     self->shape =
         (p2pi_surrogate_config){ .nodes = p2p_topology_size(c->topology),
                                  .dim = dim,

@@ -16,14 +16,14 @@ typedef struct {
     double mixing;         /* rounds of a consensus: 1 / spectral gap, or 1 with a root */
     double delay;          /* rounds in which the compressors transmit the norm of a vector; INFINITY: unknown */
     double lag;            /* rounds in which they transmit every entry. Absolute thresholds do not count */
-    int compresses;
+    bool compresses;
 } p2pi_miniature;
 
 /** The parameters that a method has computed from its factors. */
 typedef struct {
     double value[P2PI_FACTORS_MAX];
     uint64_t hash; /* of all options */
-    int warns;
+    bool warns;
 } p2pi_parameters;
 
 /** diagonal: as in p2pi_search. P2P_ENOMEM. Other errors: the method does not run on a surrogate of dim entries. */

@@ -14,8 +14,8 @@ typedef struct {
     p2pi_scope scope;
     p2pi_factors safe; /* those of the formulas, with stable gossip */
     p2pi_factors best;
-    double speed; /* with `best` */
-    int hopeless; /* every step size has diverged */
+    double speed;  /* with `best` */
+    bool hopeless; /* every step size has diverged */
 } search;
 
 static bool
@@ -31,11 +31,11 @@ allows(search *self, const p2pi_factors *next, size_t i, double speed)
                                                (!self->scope.gossips || p2pi_trials_endure(&self->trials, next)));
 }
 
-/* Multiply the step size by `step` and factor i by `other`, as long as this helps. Returns 1 if it has helped. */
-static int
+/* Multiply the step size by `step` and factor i by `other`, as long as this helps. Returns true if it helped. */
+static bool
 walk(search *self, double step, size_t i, double other)
 {
-    for (int moved = 0;; moved = 1) {
+    for (bool moved = false;; moved = true) {
         p2pi_factors next = self->best;
         double speed;
 
@@ -49,7 +49,7 @@ walk(search *self, double step, size_t i, double other)
     }
 }
 
-static int
+static bool
 scale_step(search *self, double factor)
 {
     return walk(self, factor, 0, 1);

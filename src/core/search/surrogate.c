@@ -320,16 +320,24 @@ static p2p_status
 allocate(p2pi_surrogate *self)
 {
     const unsigned game = self->is.game ? P2P_PROBLEM_GAME : 0, flags = self->is.consensus ? P2P_PROBLEM_ZERO : game;
-    const p2p_problem_vt table = {
-        sizeof table,   self->is.layers,  self->is.layer_count,
-        .flags = flags, .grad = gradient, .start = self->is.consensus ? start_apart : NULL
-    };
+    const p2p_problem_vt table = { .size = sizeof table,
+                                   .layers = self->is.layers,
+                                   .layer_count = self->is.layer_count,
+                                   .flags = flags,
+                                   .grad = gradient,
+                                   .start = self->is.consensus ? start_apart : NULL };
 
     self->optimum = new_entries(self);
     self->share = new_entries(self);
     self->work = new_entries(self);
     for (size_t i = 0; i < self->is.nodes; i++) {
-        self->of[i] = (term){ self, NULL, new_entries(self), new_entries(self), new_entries(self), NULL, NULL };
+        self->of[i] = (term){ .all = self,
+                              .problem = NULL,
+                              .normal = new_entries(self),
+                              .eigenvalue = new_entries(self),
+                              .shift = new_entries(self),
+                              .real = NULL,
+                              .imaginary = NULL };
         if (self->is.game) {
             self->of[i].real = new_entries(self);
             self->of[i].imaginary = new_entries(self);

@@ -19,6 +19,7 @@
 #define P2PI_SURROGATE_H
 
 #include <p2popt/problem.h>
+#include <stdbool.h>
 
 typedef struct p2pi_surrogate p2pi_surrogate;
 
@@ -26,8 +27,8 @@ typedef struct {
     size_t nodes, dim, layer_count;
     const p2p_layer *layers;
     p2p_dtype type;
-    int consensus, game;
-    int one_block;                          /* all entries are coupled, and all nodes are almost equal */
+    bool consensus, game;
+    bool one_block;                         /* all entries are coupled, and all nodes are almost equal */
     double smoothness, convexity, diagonal; /* L, mu and the largest diagonal entry of a Hessian, all above 0 */
     double spread; /* distance between the optima of the nodes, relative to that between x_0 and x* */
     uint64_t seed;
@@ -45,8 +46,8 @@ size_t p2pi_surrogate_gradients(p2pi_surrogate *self);
 /** Returns the squared distance from x to x*, in the norm of the Hessian of a node. Its mean is 1 at x = 0. */
 double p2pi_surrogate_error(p2pi_surrogate *self, size_t node, p2p_view x);
 /**
- * Returns the time, in units of 1/L, in which the gradient flow reaches an error > 0. Unlike the logarithm of the error,
- * it grows in proportion to the rounds of gradient descent. It is negative for an error above 1.
+ * Returns the time, in units of 1/L, in which the gradient flow reaches an error > 0. Unlike the logarithm of the
+ * error, it grows in proportion to the rounds of gradient descent. It is negative for an error above 1.
  */
 double p2pi_surrogate_time(const p2pi_surrogate *self, double error);
 

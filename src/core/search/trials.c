@@ -14,7 +14,9 @@ enum {
     LONG_ROUNDS = 2000
 };
 
-/* Returns true if st is P2P_OK. A method may refuse a surrogate or its parameters, which is no failure of the search. */
+/*
+ * Returns true if st is P2P_OK. A method may refuse a surrogate or its parameters, which is no failure of the search.
+ */
 static bool
 succeeds(p2pi_trials *self, p2p_status st)
 {
@@ -27,8 +29,8 @@ succeeds(p2pi_trials *self, p2p_status st)
 
 /*
  * The budget counts operations and not seconds, so that the result does not depend on the machine. A vector costs its
- * entries and 64 more. Many samples, many shards, slow mixing and strong compression make a run long, so that it repays
- * a longer search.
+ * entries and 64 more. Many samples, many shards, slow mixing and strong compression make a run long, so that it
+ * repays a longer search.
  */
 static double
 budget_of(const p2pi_miniature *m)
@@ -138,7 +140,7 @@ write_spec(p2pi_trials *self, p2pi_factors factors, char spec[P2PI_SPEC_MAX])
 
 static double
 speed_on(p2pi_trials *self, const p2pi_surrogate_config *shape, const p2pi_factors *factors, double rounds,
-         int strict, double *budget)
+         bool strict, double *budget)
 {
     p2pi_engine_config config = self->small.config;
     p2pi_surrogate *surrogate = NULL;
@@ -181,7 +183,8 @@ p2pi_trials_speed(p2pi_trials *self, const p2pi_factors *factors)
         return -INFINITY;
     if (!parameters_of(self, factors, &p) || p.warns || !note_new(self, p.hash))
         return -INFINITY;
-    return speed_on(self, &self->small.shape, factors, rounds_for(&self->small, self->small.delay), 1, &self->budget);
+    return speed_on(self, &self->small.shape, factors, rounds_for(&self->small, self->small.delay), true,
+                    &self->budget);
 }
 
 /* curvature: factor of L */
@@ -196,7 +199,7 @@ bent(p2pi_surrogate_config shape, double curvature)
 
 /* Nodes that are almost equal make the same compression errors, which then add up. */
 static double
-hard_speed(p2pi_trials *self, const p2pi_factors *factors, double curvature, int one_block)
+hard_speed(p2pi_trials *self, const p2pi_factors *factors, double curvature, bool one_block)
 {
     p2pi_surrogate_config shape = bent(self->small.shape, curvature);
     double budget = budget_of(&self->small);
@@ -204,7 +207,7 @@ hard_speed(p2pi_trials *self, const p2pi_factors *factors, double curvature, int
     shape.one_block = one_block;
     shape.spread = one_block ? 1e-3 : shape.spread;
     shape.seed = one_block ? 2 : 1;
-    return speed_on(self, &shape, factors, HARD_LENGTH * rounds_for(&self->small, self->small.delay), 1, &budget);
+    return speed_on(self, &shape, factors, HARD_LENGTH * rounds_for(&self->small, self->small.delay), true, &budget);
 }
 
 /* Curvature damps the oscillations of compressed gossip, and a classifier loses its curvature near the optimum. */
@@ -218,21 +221,21 @@ p2pi_trials_allow(p2pi_trials *self, const p2pi_factors *factors, size_t i, doub
     if (self->small.delay < 1.1)
         return true;
     larger.of[i] *= 1.15;
-    return hard_speed(self, parameters_of(self, &larger, &p) ? &larger : factors, curvature, 0) >
+    return hard_speed(self, parameters_of(self, &larger, &p) ? &larger : factors, curvature, false) >
            curvature * speed / 3;
 }
 
 /*
- * Small blocks are hard for the noise of a compressor. One block is hard for its delay. With a large compression error,
- * the limit of stability depends on details that the surrogate does not have.
+ * Small blocks are hard for the noise of a compressor. One block is hard for its delay. With a large compression
+ * error, the limit of stability depends on details that the surrogate does not have.
  */
 bool
 p2pi_trials_confirm(p2pi_trials *self, const p2pi_factors *factors, double speed)
 {
     const double delay = self->small.delay, margin = 1.03 + 0.25 * fmin(1, delay - 1);
 
-    return hard_speed(self, factors, margin, 0) > speed / 2 &&
-           (delay == 1 || hard_speed(self, factors, margin, 1) > speed / 3);
+    return hard_speed(self, factors, margin, false) > speed / 2 &&
+           (delay == 1 || hard_speed(self, factors, margin, true) > speed / 3);
 }
 
 /* ---- stability */
@@ -240,7 +243,7 @@ p2pi_trials_confirm(p2pi_trials *self, const p2pi_factors *factors, double speed
 /* The time -1 corresponds to an error of up to e^2 times the initial one. A trial that is too long shows nothing. */
 static p2pi_outcome
 outcome_on(p2pi_trials *self, const p2pi_surrogate_config *shape, const p2pi_factors *factors, double rounds,
-           int strict)
+           bool strict)
 {
     double budget = 4 * budget_of(&self->small); /* a round may have several gradients and vectors */
     const double time = rounds * speed_on(self, shape, factors, rounds, strict, &budget);
@@ -251,8 +254,9 @@ outcome_on(p2pi_trials *self, const p2pi_surrogate_config *shape, const p2pi_fac
 }
 
 /*
- * Along a flat direction, only the gossip damps the errors of the compressor. An instability can grow for thousands of
- * rounds, so the trial is long, and its factors have a margin. An error that stays near its initial value is no failure.
+ * Along a flat direction, only the gossip damps the errors of the compressor. An instability can grow for thousands
+ * of rounds, so the trial is long, and its factors have a margin. An error that stays near its initial value is no
+ * failure.
  */
 bool
 p2pi_trials_endure(p2pi_trials *self, const p2pi_factors *factors)
@@ -267,7 +271,8 @@ p2pi_trials_endure(p2pi_trials *self, const p2pi_factors *factors)
         return true;
     for (size_t i = 1; i < P2PI_FACTORS_MAX; i++)
         larger.of[i] *= 1.25;
-    return outcome_on(self, &flat, parameters_of(self, &larger, &p) ? &larger : factors, rounds, 1) != P2PI_DIVERGES;
+    return outcome_on(self, &flat, parameters_of(self, &larger, &p) ? &larger : factors, rounds, true) !=
+           P2PI_DIVERGES;
 }
 
 /* A step size that does not follow from L, as that of Adam, depends on the scale of x, which is unknown. */
@@ -304,5 +309,5 @@ p2pi_trials_outcome(p2pi_trials *self, const p2pi_factors *factors)
     const double rounds = fmin(rounds_for(&self->small, self->small.lag), affordable_rounds(&self->small));
 
     shape.spread = p2p_problem_samples(self->small.config.problem) > 1 ? 1 : fmin(3, sqrt((double)shape.nodes));
-    return outcome_on(self, &shape, factors, rounds, 0);
+    return outcome_on(self, &shape, factors, rounds, false);
 }

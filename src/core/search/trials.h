@@ -26,15 +26,17 @@ p2p_status p2pi_trials_close(p2pi_trials *self);
 /** Returns true if the compressors are predictable, and the budget is enough to compare speeds. */
 bool p2pi_trials_can_compare(const p2pi_trials *self);
 /**
- * Returns the speed (p2pi_dry_run). It is -INFINITY if the method refuses the parameters or warns of them, if they were
- * tried before, or if the budget has run out.
+ * Returns the speed (p2pi_dry_run). It is -INFINITY if the method refuses the parameters or warns of them, if they
+ * were tried before, or if the budget has run out.
  */
 double p2pi_trials_speed(p2pi_trials *self, const p2pi_factors *factors);
-/** Returns true if the method also works with a larger factor i, on a problem that is much flatter than it assumes. */
+/**
+ * Returns true if the method also works with a larger factor i, on a problem that is much flatter than it assumes.
+ */
 bool p2pi_trials_allow(p2pi_trials *self, const p2pi_factors *factors, size_t i, double speed);
 /**
- * Returns true if the method keeps a good part of `speed` in hard trials. They are longer, have their own budget, and use
- * other surrogates, whose L is larger than the method assumes.
+ * Returns true if the method keeps a good part of `speed` in hard trials. They are longer, have their own budget, and
+ * use other surrogates, whose L is larger than the method assumes.
  */
 bool p2pi_trials_confirm(p2pi_trials *self, const p2pi_factors *factors, double speed);
 

@@ -13,7 +13,9 @@ typedef struct p2pi_churn p2pi_churn;
 /** Begin the faults now. network and links are borrowed. *out is from malloc. P2P_ENOMEM. */
 p2p_status p2pi_churn_new(p2pi_churn **out, p2pi_sim *network, const p2p_sim_links *links, uint64_t seed,
                           size_t nodes);
-/** Apply the faults that are due to the network, up to the next one for which the caller must kill or start a node. */
+/**
+ * Apply the faults that are due to the network, up to the next one for which the caller must kill or start a node.
+ */
 p2pi_fault p2pi_churn_next(p2pi_churn *self, size_t *node);
 
 #endif

@@ -22,7 +22,7 @@ typedef struct {
     double slower;       /* additional seconds of a stage */
     double ahead;        /* seconds by which the clock of the node is ahead */
     p2pi_totals earlier; /* of its killed processes */
-    int ended;
+    bool ended;
 } actor;
 
 struct p2pi_sim_run {
@@ -34,7 +34,7 @@ struct p2pi_sim_run {
     p2pi_board *board; /* NULL: no attack needs one */
     p2pi_churn *churn; /* NULL: none, or not before every node is in its rounds */
     const volatile int *stop;
-    int stopped;
+    bool stopped;
     uint32_t last;         /* node of the last event */
     size_t count, running; /* all nodes; nodes that are present and have not ended */
     actor *actors;
@@ -130,9 +130,9 @@ compute(p2pi_sim_run *self, size_t rank, double now)
     }
     if (now >= a->step_at) {
         a->step_at = INFINITY;
-        p2pi_processor_work(processor, 1, now);
+        p2pi_processor_work(processor, true, now);
         p2pi_machine_step(a->machine, clock_of(self, rank));
-        p2pi_processor_work(processor, 0, now);
+        p2pi_processor_work(processor, false, now);
     }
     if (a->step_at == INFINITY && p2pi_machine_ready(a->machine)) {
         a->step_at = p2pi_processor_time(processor, now) + self->links.compute + a->slower;
@@ -160,7 +160,7 @@ settle(p2pi_sim_run *self, size_t rank)
         }
         return;
     }
-    a->ended = 1;
+    a->ended = true;
     self->running--;
     note(self, p2pi_honest_status(a->machine));
 }
@@ -168,7 +168,7 @@ settle(p2pi_sim_run *self, size_t rank)
 static void
 stop_all(p2pi_sim_run *self)
 {
-    self->stopped = 1;
+    self->stopped = true;
     for (size_t i = 0; i < self->count; i++)
         if (self->actors[i].machine != NULL) {
             p2pi_machine_stop(self->actors[i].machine, clock_of(self, i));
@@ -333,7 +333,7 @@ p2pi_sim_run_kill(p2pi_sim_run *self, size_t rank)
     p2pi_machine_destroy(&a->machine);
     p2pi_sim_leave(self->network, (uint32_t)rank);
     self->running -= !a->ended;
-    a->ended = 0;
+    a->ended = false;
 }
 
 p2p_status
@@ -353,7 +353,10 @@ has_result(const actor *a)
     return a->machine != NULL && p2pi_machine_look(a->machine).end != P2P_END_NONE;
 }
 
-/* Faults begin when every node is in its rounds. The last node is not killed, because the run would end without a result. */
+/*
+ * Faults begin when every node is in its rounds. The last node is not killed, because the run would end without a
+ * result.
+ */
 static void
 disturb(p2pi_sim_run *self)
 {

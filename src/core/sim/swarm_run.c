@@ -23,7 +23,10 @@
 
 /* ---- simulated */
 
-/* As with a real node, pthread_cancel must not take effect in a callback, where it would abandon a half-finished step. */
+/*
+ * As with a real node, pthread_cancel must not take effect in a callback, where it would abandon a half-finished
+ * step.
+ */
 static bool
 step_uncancelled(p2pi_sim_run *run)
 {
@@ -49,7 +52,7 @@ typedef struct {
     p2p_problem *problem;
     p2pi_driver driver;
     pthread_t thread;
-    int running;
+    bool running;
 } hand;
 
 typedef struct {
@@ -135,7 +138,7 @@ join_hands(crew *c)
     for (size_t i = 0; i < c->count && c->hands != NULL; i++) {
         if (c->hands[i].running)
             pthread_join(c->hands[i].thread, NULL);
-        c->hands[i].running = 0;
+        c->hands[i].running = false;
     }
 }
 
@@ -253,7 +256,7 @@ refuse_members_of_one_node(const p2p_node_config *config)
 {
     const struct {
         const char *name;
-        int is_set;
+        bool is_set;
     } members[] = {
         { "own", config->own != NULL },
         { "background", config->background != 0 },

@@ -12,7 +12,9 @@
 /* Each trial allocates the vectors of a method. With long vectors, only the usual methods are tried. */
 enum { NAMES_MAX = 3, LONG_VECTOR = 1 << 16 };
 
-/* These are usual too. They accept settings that the recommended methods refuse, such as a channel or changing edges. */
+/*
+ * These are usual too. They accept settings that the recommended methods refuse, such as a channel or changing edges.
+ */
 static const char *const baselines[] = { "dyna-cold", "dyna-cold-vi", "choco", "robust-gossip", "diloco", "local-sgd",
                                          "allreduce", "dgd",          "gd",    "extragradient" };
 
@@ -127,7 +129,9 @@ void
 p2pi_advise(const p2p_swarm *swarm, const p2p_method *refused, const p2p_problem *problem, p2pi_accepts_fn *accepts,
             void *user)
 {
-    advice_search self = { swarm, refused, problem, accepts, user, .count = 0 };
+    advice_search self = {
+        .swarm = swarm, .refused = refused, .problem = problem, .accepts = accepts, .user = user, .count = 0
+    };
     char message[1024] = "";
     bool has_remedy;
 

@@ -20,9 +20,9 @@ typedef struct {
 #define P2PI_KEY(name, member, type, ...) P2PI_KEY_##type member;
 #include "core/swarm/keys.def"
 #undef P2PI_KEY
-    double straggler_seconds; /* INFINITY: never; NaN: auto */
-    bool is_service;          /* continuous mode (rounds: never) */
-    int compresses_by_itself; /* the options of the method already select this compressor */
+    double straggler_seconds;  /* INFINITY: never; NaN: auto */
+    bool is_service;           /* continuous mode (rounds: never) */
+    bool compresses_by_itself; /* the options of the method already select this compressor */
 } p2pi_description;
 
 /** The values of the `security` setting. */
@@ -57,7 +57,7 @@ struct p2p_swarm {
     size_t count, capacity;
     struct p2pi_seat *cards; /* by seat (seats.h); NULL: the founders are the only members */
     char *cards_file;        /* where signed peer records are saved; NULL: none */
-    int is_launched;         /* a launcher has started the nodes, so they connect without a proxy */
+    bool is_launched;        /* a launcher has started the nodes, so they connect without a proxy */
     p2pi_layout *layout;     /* once built, the configuration is fixed */
 };
 
@@ -86,7 +86,7 @@ p2p_status p2pi_swarm_blame(const p2p_swarm *self, const char *key, p2p_status s
  * Returns P2P_EINVAL unless a key pair is given exactly when security is curve, so that a configuration cannot
  * silently disable encryption.
  */
-p2p_status p2pi_swarm_check_key_pair(const p2p_swarm *self, int given);
+p2p_status p2pi_swarm_check_key_pair(const p2p_swarm *self, bool given);
 
 /**
  * Copy the text of the `columns` setting, which only the data set reader interprets. P2P_EPARSE, P2P_EINVAL,

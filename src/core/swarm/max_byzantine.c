@@ -122,7 +122,9 @@ check_rows(const p2pi_description *v, size_t nodes, double *rows)
                : p2p_fail(P2P_EINVAL, "rows has %zu numbers: expected one for each of the %zu nodes", count, nodes);
 }
 
-/* Agreement needs more than 3 f nodes, and 2 f + 1 disjoint paths between any two: Dolev, J. Algorithms 3(1), 1982. */
+/*
+ * Agreement needs more than 3 f nodes, and 2 f + 1 disjoint paths between any two: Dolev, J. Algorithms 3(1), 1982.
+ */
 static p2p_status
 check_graph(const char *spec, const p2p_topology *graph, size_t f)
 {

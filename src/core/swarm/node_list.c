@@ -51,12 +51,18 @@ member_at(const p2p_swarm *self, size_t rank)
     if (self != NULL && p2pi_seats_serial(self, rank) > 0) {
         const p2p_card *card = &self->cards[rank].card;
 
-        return (member_texts){ card->name, card->endpoint, card->public_key, card->signing_key };
+        return (member_texts){ .name = card->name,
+                               .endpoint = card->endpoint,
+                               .public_key = card->public_key,
+                               .signing_key = card->signing_key };
     }
     if (self == NULL || rank >= self->count)
         return (member_texts){ 0 };
     founder = &self->members[rank];
-    return (member_texts){ founder->name, founder->endpoint, founder->public_key, founder->signing_key };
+    return (member_texts){ .name = founder->name,
+                           .endpoint = founder->endpoint,
+                           .public_key = founder->public_key,
+                           .signing_key = founder->signing_key };
 }
 
 static const char *

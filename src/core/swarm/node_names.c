@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <p2popt/unstable/swarm_details.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,7 +41,7 @@ insert(char *rest, size_t cap, const char *name)
 void
 p2pi_swarm_add_names(const p2p_swarm *swarm, char *text, size_t cap)
 {
-    int quoted = 0;
+    bool quoted = false;
 
     for (size_t at = 0, end; text[at] != '\0';) {
         const char *name = quoted ? NULL : mentioned(swarm, text, at, &end);

@@ -47,7 +47,9 @@ refuse_study(char **out, const char *origin, const char *text)
 const p2pi_provider_keys *
 p2pi_families_keys(void)
 {
-    static const p2pi_provider_keys none = { no_entry, keep_text, keep_text, refuse_study };
+    static const p2pi_provider_keys none = {
+        .problem_at = no_entry, .problem = keep_text, .shard = keep_text, .study = refuse_study
+    };
     static const p2pi_provider_keys *const keys[] = {
 #define P2P_PROVIDER(name) &p2pi_keys_##name,
 #include "core/method/method_tables.h"

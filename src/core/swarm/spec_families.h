@@ -28,8 +28,8 @@ p2pi_method_row(const p2p_spec *spec)
 p2p_status p2pi_families_method(const char *spec, const p2p_method **table);
 
 /**
- * The compressor that suits a method: the value of the method's option `up`, "auto" if the method compresses in another
- * way of its own, "identity" if it sends its vectors as they are. Empty: the default of all swarms.
+ * The compressor that suits a method: the value of the method's option `up`, "auto" if the method compresses in
+ * another way of its own, "identity" if it sends its vectors as they are. Empty: the default of all swarms.
  */
 p2p_status p2pi_usual_compressor(const p2p_spec *method, p2p_text *out);
 

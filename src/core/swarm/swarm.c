@@ -62,7 +62,9 @@ static const struct {
     { "round-duration", "every" }, { "straggler-timeout", "patience" },
 };
 
-static const p2p_entry description_entry = { "swarm", NULL, NULL, keys, sizeof(p2pi_description) };
+static const p2p_entry description_entry = {
+    .name = "swarm", .help = NULL, .source = NULL, .options = keys, .param_size = sizeof(p2pi_description)
+};
 
 /* Returns the member that holds a setting's parsed spec, or NULL if the setting is not a spec. */
 static const p2p_spec *
@@ -276,7 +278,7 @@ compare_compressors(p2pi_description *v, const char *usual)
     p2p_spec parsed;
     p2p_status st;
 
-    v->compresses_by_itself = 0;
+    v->compresses_by_itself = false;
     if (own == NULL || strcmp(own, P2P_COMPRESSOR_AUTO) != 0)
         return P2P_OK;
     st = p2p_spec_parse("compressor", usual, &parsed);
@@ -604,7 +606,7 @@ p2p_swarm_tolerated(const p2p_swarm *self)
 }
 
 p2p_status
-p2pi_swarm_check_key_pair(const p2p_swarm *self, int given)
+p2pi_swarm_check_key_pair(const p2p_swarm *self, bool given)
 {
     if (given == (self->values.security == P2PI_SECURITY_CURVE))
         return P2P_OK;

@@ -1,6 +1,8 @@
 /* Two complete graphs joined by a path: the slowest mixing graph of its size, and so a hard case. */
 #include "core/topology/generator.h"
 
+#include <stdbool.h>
+
 typedef struct {
     int64_t clique, bridge;
 } barbell_param;
@@ -18,7 +20,7 @@ static const p2p_option barbell_options[] = {
 static p2p_status
 shape(const barbell_param *p, size_t nodes, size_t *clique, size_t *bridge)
 {
-    int all = p->clique != P2P_AUTO_INT && p->bridge != P2P_AUTO_INT;
+    bool all = p->clique != P2P_AUTO_INT && p->bridge != P2P_AUTO_INT;
 
     if (nodes == 0 && !all)
         return p2p_fail(P2P_EINVAL, "topology \"barbell\": the number of nodes is missing; expected nodes, or clique "

@@ -119,8 +119,11 @@ static p2p_status
 in_the_long_run(const p2p_topology *self, double *factor)
 {
     const size_t n = self->nodes;
-    mixing_trial t = { self, calloc(n, sizeof *t.x), calloc(n, sizeof *t.y), calloc(n, sizeof *t.weights),
-                       calloc(n, 1) };
+    mixing_trial t = { .topology = self,
+                       .x = calloc(n, sizeof *t.x),
+                       .y = calloc(n, sizeof *t.y),
+                       .weights = calloc(n, sizeof *t.weights),
+                       .sends = calloc(n, 1) };
     p2p_random draw = p2p_random_open(0, 0, 0, P2P_STREAM_TOPOLOGY);
     p2p_status st = P2P_OK;
 

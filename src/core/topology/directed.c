@@ -9,11 +9,12 @@
 
 #include "core/base/fail.h"
 
+#include <stdbool.h>
 #include <stdlib.h>
 
 /* Node 0 must reach all nodes along the edges, or against them. */
 static p2p_status
-check_reach(const p2p_topology *self, int against)
+check_reach(const p2p_topology *self, bool against)
 {
     const double *table = self->schedule->table;
     uint32_t *queue = calloc(2 * self->nodes, sizeof *queue), *seen;
@@ -76,6 +77,6 @@ p2pi_topology_direct(p2p_topology *self, const p2pi_edges *edges)
         most = out[i] > most ? out[i] : most;
     self->schedule->beta = 2 * (double)most / (1 + (double)most);
     free(out);
-    P2P_TRY(check_reach(self, 0));
-    return check_reach(self, 1);
+    P2P_TRY(check_reach(self, false));
+    return check_reach(self, true);
 }

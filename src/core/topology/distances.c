@@ -7,6 +7,7 @@
 
 #include "core/base/fail.h"
 
+#include <stdbool.h>
 #include <stdlib.h>
 
 static const uint32_t UNSEEN = UINT32_MAX;
@@ -64,7 +65,7 @@ tighten(graph_search *s, uint32_t v, uint32_t *lower)
 
 /* The largest upper bound; the next node to search from, by turns of largest upper or of smallest lower bound. */
 static uint32_t
-next_node(const graph_search *s, uint32_t lower, int turn, uint32_t *upper)
+next_node(const graph_search *s, uint32_t lower, bool turn, uint32_t *upper)
 {
     uint32_t best = UINT32_MAX;
 
@@ -84,7 +85,7 @@ bound(p2p_topology *self, graph_search *s)
 {
     double cost = (double)self->nodes + 2.0 * (double)self->edges, spent = 0;
     uint32_t v = 0, lower = 0, upper = UINT32_MAX;
-    int turn = 1;
+    bool turn = true;
 
     for (size_t i = 0; i < self->nodes; i++)
         s->high[i] = UINT32_MAX;
@@ -106,7 +107,9 @@ p2pi_topology_find_diameter(p2p_topology *self)
 
     if (memory == NULL)
         return p2pi_fail_memory("diameter", 4 * n * sizeof *memory);
-    bound(self, &(graph_search){ self, memory, memory + n, memory + 2 * n, memory + 3 * n });
+    bound(self,
+          &(graph_search){
+              .t = self, .distance = memory, .queue = memory + n, .low = memory + 2 * n, .high = memory + 3 * n });
     free(memory);
     return P2P_OK;
 }

@@ -207,7 +207,7 @@ components_of(const p2pi_edges *self, components *c)
 }
 
 p2p_status
-p2pi_edges_connected(const p2pi_edges *self, int *out)
+p2pi_edges_connected(const p2pi_edges *self, bool *out)
 {
     components c;
     const p2p_status st = components_of(self, &c);

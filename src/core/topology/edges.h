@@ -3,6 +3,7 @@
 #define P2PI_EDGES_H
 
 #include <p2popt/topology.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -22,11 +23,11 @@ typedef struct {
     uint32_t *lines;                                 /* of a file, for messages: count, or NULL */
     char **names;                                    /* nodes, each NULL or from malloc; or NULL: no names */
     char source[1024];                               /* a file's path for messages; "": not from a file */
-    int drop_loops;                                  /* loops carry no weight and are left out */
-    int directed;                                    /* some edge had a direction, which was not kept */
-    int arcs;                                        /* edges are (from, to), and stay so */
+    bool drop_loops;                                 /* loops carry no weight and are left out */
+    bool directed;                                   /* some edge had a direction, which was not kept */
+    bool arcs;                                       /* edges are (from, to), and stay so */
     size_t left_out;                                 /* nodes of smaller components that were dropped */
-    int partial; /* the file has only some nodes of the swarm, so its numbers are the ranks */
+    bool partial; /* the file has only some nodes of the swarm, so its numbers are the ranks */
     p2pi_wanted_weights wanted;
     const char *const *sites; /* the names of the swarm, as in site_names.h; or NULL */
     char notice[256];         /* guesses of the reader */
@@ -61,6 +62,6 @@ p2p_status p2pi_edges_keep_largest(p2pi_edges *self);
 p2p_status p2pi_edges_check_connected(const p2pi_edges *self);
 
 /** Whether there is one component. *out; P2P_ENOMEM. */
-p2p_status p2pi_edges_connected(const p2pi_edges *self, int *out);
+p2p_status p2pi_edges_connected(const p2pi_edges *self, bool *out);
 
 #endif

@@ -101,8 +101,8 @@ drawn_weights(const p2p_topology *self, size_t node, uint32_t round, double *wei
 }
 
 /*
- * All nodes are equivalent, so the mean of W^2 has one eigenvalue off the constant vector: (mean of the trace - 1) / (n -
- * 1). The trace, the sum of the squares of all weights, is measured on one node in each of many rounds.
+ * All nodes are equivalent, so the mean of W^2 has one eigenvalue off the constant vector: (mean of the trace - 1) /
+ * (n - 1). The trace, the sum of the squares of all weights, is measured on one node in each of many rounds.
  */
 static p2p_status
 mean_square_redrawn(const p2p_topology *self, double *value)

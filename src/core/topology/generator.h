@@ -11,6 +11,8 @@
 #include <p2popt/option.h>
 #include <p2popt/unstable/spec_traits.h>
 
+#include <stdbool.h>
+
 enum {
     P2PI_TRANSITIVE = 1, /* every node sees the same graph: one search finds the diameter */
     P2PI_RANDOM = 2,     /* draws: repeated with the next round of the stream until it is connected */
@@ -42,10 +44,10 @@ typedef struct {
  * Options of a spec into the parameter struct. With `bare`, text without a known key is the value of the first
  * option: "file:a/b.edges" means "file:path=a/b.edges".
  */
-p2p_status p2pi_topology_parse(const char *family, const p2p_entry *entry, int bare, p2pi_span options, void *param);
+p2p_status p2pi_topology_parse(const char *family, const p2p_entry *entry, bool bare, p2pi_span options, void *param);
 
 /** Write the canonical text of parsed options. With `bare`, the first option has no key. */
-void p2pi_topology_format(const p2p_entry *entry, int bare, const void *param, char *text, size_t cap);
+void p2pi_topology_format(const p2p_entry *entry, bool bare, const void *param, char *text, size_t cap);
 
 /** As p2p_spec_parse. */
 p2p_status p2pi_topology_spec(const char *text, p2p_spec *out);

@@ -147,7 +147,9 @@ distance(const position *a, const position *b)
     return sqrt(squares);
 }
 
-/* Returns the longest edge of a minimum spanning tree, by Prim's algorithm. A node in the tree has a negative reach. */
+/*
+ * Returns the longest edge of a minimum spanning tree, by Prim's algorithm. A node in the tree has a negative reach.
+ */
 static double
 least_range(positions *self)
 {

@@ -9,6 +9,8 @@
 
 #include <p2popt/topology.h>
 
+#include <stdbool.h>
+
 struct p2pi_schedule;
 
 struct p2p_topology {
@@ -17,14 +19,14 @@ struct p2p_topology {
     uint32_t *peers;      /* 2 * edges, ascending in each row */
     double *weights;      /* 2 * edges, w_ij = w_ji exactly */
     double *self;         /* nodes, w_ii */
-    int weighted;         /* the source came with weights */
-    int transitive;       /* every node sees the same graph (vertex-transitive) */
+    bool weighted;        /* the source came with weights */
+    bool transitive;      /* every node sees the same graph (vertex-transitive) */
     unsigned spec_traits; /* of its generator */
     double low, high; /* of the Laplacian, as in p2pi_topology_spectrum with unit weights; 0: not known beforehand */
     char **names;     /* nodes, each NULL or a text; or NULL */
     const char *const *sites; /* as in p2pi_edges, only while W is made */
     size_t diameter;
-    int diameter_exact;
+    bool diameter_exact;
     struct p2pi_schedule *schedule; /* NULL: W in every round */
     char spec[512], mixing[512], notice[512];
 };
@@ -65,7 +67,7 @@ p2p_status p2pi_topology_mix(p2p_topology *self, const char *spec);
  * @param unit take every weight as 1: the graph's own Laplacian. Else I - W.
  * @param low, high smallest and largest; at least two nodes.
  */
-p2p_status p2pi_topology_spectrum(const p2p_topology *self, int unit, double *low, double *high);
+p2p_status p2pi_topology_spectrum(const p2p_topology *self, bool unit, double *low, double *high);
 
 /** Find the diameter, or a bound, and store it. P2P_ENOMEM. */
 p2p_status p2pi_topology_find_diameter(p2p_topology *self);

@@ -69,7 +69,7 @@ map_spec(mapping *self, p2pi_span spec)
 p2p_status
 p2pi_graph_paths_map(const char *family, p2p_text *spec, p2p_path_fn *map, void *user)
 {
-    mapping self = { family, map, user, .rest = spec->s };
+    mapping self = { .family = family, .map = map, .user = user, .rest = spec->s };
 
     P2P_TRY(map_spec(&self, p2pi_span_of(spec->s)));
     p2pi_text_append(self.spec, sizeof self.spec, "%s", self.rest);

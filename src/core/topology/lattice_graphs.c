@@ -2,6 +2,7 @@
 #include "core/topology/generator.h"
 
 #include <inttypes.h>
+#include <stdbool.h>
 
 typedef struct {
     int64_t rows, cols;
@@ -51,7 +52,7 @@ shape(const char *name, const lattice_param *p, size_t nodes, size_t *rows, size
 
 /* Edges to the right and down; those over the rim where wrap is set and the rim is not the node itself. */
 static p2p_status
-build_lattice(const char *name, const lattice_param *p, size_t nodes, int wrap, p2pi_edges *out)
+build_lattice(const char *name, const lattice_param *p, size_t nodes, bool wrap, p2pi_edges *out)
 {
     size_t rows, cols;
 
@@ -70,13 +71,13 @@ build_lattice(const char *name, const lattice_param *p, size_t nodes, int wrap, 
 static p2p_status
 build_grid(const p2pi_graph_request *r, p2pi_edges *out)
 {
-    return build_lattice("grid", r->param, r->nodes, 0, out);
+    return build_lattice("grid", r->param, r->nodes, false, out);
 }
 
 static p2p_status
 build_torus(const p2pi_graph_request *r, p2pi_edges *out)
 {
-    return build_lattice("torus", r->param, r->nodes, 1, out);
+    return build_lattice("torus", r->param, r->nodes, true, out);
 }
 
 typedef struct {

@@ -107,7 +107,7 @@ mean_square_matching(const p2p_topology *self, double *value)
 
             mean.weights[k] = 0.5 / (double)(degrees - 1);
         }
-    st = p2pi_topology_spectrum(&mean, 0, &low, &high);
+    st = p2pi_topology_spectrum(&mean, false, &low, &high);
     if (st == P2P_OK)
         *value = 1 - low;
     free(mean.weights);

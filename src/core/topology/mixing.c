@@ -63,7 +63,7 @@ metropolis_gap(const p2p_topology *self, double *gap)
         return p2pi_fail_memory("weights", (2 * self->edges + self->nodes) * sizeof *other.weights);
     other.self = other.weights + 2 * self->edges;
     metropolis(NULL, &other);
-    st = p2pi_topology_spectrum(&other, 0, gap, &high);
+    st = p2pi_topology_spectrum(&other, false, gap, &high);
     free(other.weights);
     return st;
 }
@@ -89,7 +89,7 @@ p2pi_topology_note_weights(p2p_topology *self)
     p2pi_text_append(self->notice, sizeof self->notice, "%sweights of the file", self->notice[0] ? ", " : "");
     if (!has_small_weight(self))
         return P2P_OK;
-    st = p2pi_topology_spectrum(self, 0, &gap, &high);
+    st = p2pi_topology_spectrum(self, false, &gap, &high);
     if (st == P2P_OK)
         st = metropolis_gap(self, &usual);
     if (st == P2P_OK && 10 * gap < usual)
@@ -155,7 +155,7 @@ best_constant(const mixing_param *param, p2p_topology *self)
     (void)param;
     if (self->nodes == 1)
         return metropolis(NULL, self);
-    P2P_TRY(p2pi_topology_spectrum(self, 1, &low, &high));
+    P2P_TRY(p2pi_topology_spectrum(self, true, &low, &high));
     set_all(self, 2 / (low + high));
     return P2P_OK;
 }

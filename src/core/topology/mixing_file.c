@@ -46,7 +46,7 @@ p2pi_topology_weights_from_file(p2p_topology *self, const char *path)
 
     if (path[0] == '\0')
         return p2p_fail(P2P_EINVAL, "mixing \"file\": the path is missing; expected file:PATH");
-    st = p2pi_graph_read(&edges, path, 0);
+    st = p2pi_graph_read(&edges, path, false);
     if (st == P2P_OK && edges.nodes == self->nodes)
         st = p2pi_edges_match_sites(&edges);
     if (st == P2P_OK)

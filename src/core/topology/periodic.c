@@ -28,12 +28,12 @@ each_file(const periodic_param *p, p2p_status (*visit)(void *user, size_t k, con
 
     for (size_t k = 0; st == P2P_OK && p2pi_span_next(&rest, '+', &piece); k++) {
         char path[P2P_TEXT_MAX];
-        p2pi_edges graph = { .partial = 1 };
+        p2pi_edges graph = { .partial = true };
 
         if (piece.len == 0)
             return p2p_fail(P2P_EINVAL, "topology \"periodic\": a path is missing; expected periodic:PATH+PATH...");
         snprintf(path, sizeof path, "%.*s", (int)piece.len, piece.at);
-        st = p2pi_graph_read(&graph, path, 0);
+        st = p2pi_graph_read(&graph, path, false);
         if (st == P2P_OK)
             st = visit(user, k, &graph);
         p2pi_edges_clear(&graph);

@@ -9,6 +9,7 @@
 
 #include "core/base/fail.h"
 
+#include <stdbool.h>
 #include <stdlib.h>
 
 typedef struct {
@@ -38,7 +39,7 @@ shuffle(uint32_t *items, size_t count, p2pi_draws *draws)
 
 /* Pair all stubs into the set. *done is 0 if the pairing ran into a dead end. */
 static p2p_status
-pair_stubs(size_t nodes, size_t degree, p2pi_draws *draws, uint32_t *stubs, p2pi_pair_set *set, int *done)
+pair_stubs(size_t nodes, size_t degree, p2pi_draws *draws, uint32_t *stubs, p2pi_pair_set *set, bool *done)
 {
     size_t count = nodes * degree, fruitless = 0;
 
@@ -66,7 +67,7 @@ pair_stubs(size_t nodes, size_t degree, p2pi_draws *draws, uint32_t *stubs, p2pi
 
 /* Pairs of the set as edges, or with `others` the pairs that are not in it. */
 static p2p_status
-take_pairs(const p2pi_pair_set *set, size_t nodes, int others, p2pi_edges *out)
+take_pairs(const p2pi_pair_set *set, size_t nodes, bool others, p2pi_edges *out)
 {
     for (size_t k = 0; !others && k <= set->mask; k++)
         if (set->slots[k] != 0)
@@ -83,7 +84,7 @@ draw_pairs(size_t nodes, size_t degree, p2pi_draws *draws, p2pi_pair_set *set)
 {
     uint32_t *stubs = malloc((nodes * degree + 1) * sizeof *stubs);
     p2p_status st = P2P_OK;
-    int done = 0;
+    bool done = false;
 
     if (stubs == NULL)
         return p2pi_fail_memory("random-regular", nodes * degree * sizeof *stubs);
@@ -105,7 +106,7 @@ build_random_regular(const p2pi_graph_request *r, p2pi_edges *out)
     const size_t usual = r->nodes < 5 ? r->nodes - 1 : 4;
     size_t degree = p->degree != P2P_AUTO_INT ? (size_t)p->degree : usual;
     p2pi_pair_set set = { NULL, 0 };
-    int others = degree > (r->nodes - 1) / 2;
+    bool others = degree > (r->nodes - 1) / 2;
     p2p_status st;
 
     if (degree >= r->nodes || r->nodes * degree % 2 != 0)

@@ -8,7 +8,9 @@
 
 #include "core/topology/edges.h"
 
-/** Give the nodes of a file the ranks of edges->sites. P2P_EINVAL: a name fits no site, or is used twice; P2P_ENOMEM. */
+/**
+ * Give the nodes of a file the ranks of edges->sites. P2P_EINVAL: a name fits no site, or is used twice; P2P_ENOMEM.
+ */
 p2p_status p2pi_edges_match_sites(p2pi_edges *edges);
 
 /** As p2p_topology_new. `sites` is NULL, or has a name or NULL for each node. */

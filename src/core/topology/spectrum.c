@@ -15,19 +15,20 @@
 #include "core/base/numeric/sum.h"
 
 #include <math.h>
+#include <stdbool.h>
 #include <stdlib.h>
 
 enum { DENSE = 2000 };
 
 static double
-weight_at(const p2p_topology *t, int unit, size_t k)
+weight_at(const p2p_topology *t, bool unit, size_t k)
 {
     return unit ? 1.0 : t->weights[k];
 }
 
 /* The spectrum for unit weights decides a mixing matrix. Nodes compare its bits, so LAPACK must not compute it. */
 static p2p_status
-dense(const p2p_topology *t, int unit, double *low, double *high)
+dense(const p2p_topology *t, bool unit, double *low, double *high)
 {
     size_t n = t->nodes;
     double *a = calloc(n * n, sizeof *a), *values = malloc(n * sizeof *values);
@@ -54,7 +55,7 @@ dense(const p2p_topology *t, int unit, double *low, double *high)
 }
 
 static double
-mean_eigenvalue(const p2p_topology *t, int unit)
+mean_eigenvalue(const p2p_topology *t, bool unit)
 {
     double trace;
 
@@ -64,7 +65,7 @@ mean_eigenvalue(const p2p_topology *t, int unit)
 
 typedef struct {
     const p2p_topology *t;
-    int unit;
+    bool unit;
     double shift; /* s */
 } shifted;
 
@@ -88,7 +89,7 @@ multiply(void *user, const double *x, double *y)
 }
 
 static p2p_status
-sparse(const p2p_topology *t, int unit, double *low, double *high)
+sparse(const p2p_topology *t, bool unit, double *low, double *high)
 {
     const double relative = 1e-7;
     shifted o = { t, unit, mean_eigenvalue(t, unit) };
@@ -105,7 +106,7 @@ sparse(const p2p_topology *t, int unit, double *low, double *high)
 
 /* The one weight that all edges have, or 0. */
 static double
-common_weight(const p2p_topology *t, int unit)
+common_weight(const p2p_topology *t, bool unit)
 {
     for (size_t k = 1; k < 2 * t->edges; k++)
         if (weight_at(t, unit, k) != weight_at(t, unit, 0))
@@ -114,7 +115,7 @@ common_weight(const p2p_topology *t, int unit)
 }
 
 p2p_status
-p2pi_topology_spectrum(const p2p_topology *self, int unit, double *low, double *high)
+p2pi_topology_spectrum(const p2p_topology *self, bool unit, double *low, double *high)
 {
     double w = self->low > 0 ? common_weight(self, unit) : 0;
 

@@ -42,8 +42,10 @@ p2p_neighbourhood
 p2p_topology_at(const p2p_topology *self, size_t node)
 {
     size_t first = self->start[node];
-    p2p_neighbourhood here = { self->start[node + 1] - first, self->peers + first, self->weights + first,
-                               self->self[node] };
+    p2p_neighbourhood here = { .degree = self->start[node + 1] - first,
+                               .peers = self->peers + first,
+                               .weights = self->weights + first,
+                               .self_weight = self->self[node] };
 
     return here;
 }

@@ -28,7 +28,7 @@ p2p_topology_measure_sized(const p2p_topology *self, p2p_topology_figures *out)
         if (self->schedule)
             P2P_TRY(measure_schedule(self, &f.gap, &f.beta));
         else
-            P2P_TRY(p2pi_topology_spectrum(self, 0, &f.gap, &f.beta));
+            P2P_TRY(p2pi_topology_spectrum(self, false, &f.gap, &f.beta));
     }
     f.lambda_2 = 1 - f.gap;
     f.lambda_n = 1 - f.beta;

@@ -55,7 +55,7 @@ each_odd_row(const p2p_topology *self, p2p_topology_format format, FILE *stream)
 }
 
 static void
-print_list(const p2p_topology *self, int weighted, FILE *stream)
+print_list(const p2p_topology *self, bool weighted, FILE *stream)
 {
     fprintf(stream, "# %s: %zu nodes, %zu edges", self->spec, self->nodes, self->edges);
     fprintf(stream, weighted ? "; u v w_uv, mixing %s\n" : "; u v\n", self->mixing);

@@ -10,6 +10,7 @@
 #include "core/base/text.h"
 
 #include <p2popt/unstable/topology_details.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -46,7 +47,7 @@ draw_edges(const p2pi_generator *g, const void *param, size_t nodes, uint64_t se
         p2p_random draw = p2p_random_open(seed, P2P_NODE_SHARED, attempt, P2P_STREAM_TOPOLOGY);
         p2pi_draws draws = p2pi_draws_of(&draw);
         const p2pi_graph_request request = { param, nodes, &draws };
-        int connected = 0;
+        bool connected = false;
 
         p2pi_edges_clear(edges);
         edges->wanted = wanted;
@@ -207,7 +208,7 @@ add_given(p2pi_edges *edges, size_t e, uint32_t u, uint32_t v, const double *wei
 }
 
 static p2p_status
-from_list(p2p_topology **out, size_t nodes, size_t count, const uint32_t *ends, const double *weights, int arcs)
+from_list(p2p_topology **out, size_t nodes, size_t count, const uint32_t *ends, const double *weights, bool arcs)
 {
     p2pi_edges edges = { .arcs = arcs };
     p2p_status st;
@@ -225,11 +226,11 @@ from_list(p2p_topology **out, size_t nodes, size_t count, const uint32_t *ends, 
 p2p_status
 p2p_topology_from_edges(p2p_topology **out, size_t nodes, size_t count, const uint32_t *ends, const double *weights)
 {
-    return from_list(out, nodes, count, ends, weights, 0);
+    return from_list(out, nodes, count, ends, weights, false);
 }
 
 p2p_status
 p2p_topology_from_arcs(p2p_topology **out, size_t nodes, size_t count, const uint32_t *arcs)
 {
-    return from_list(out, nodes, count, arcs, NULL, 1);
+    return from_list(out, nodes, count, arcs, NULL, true);
 }

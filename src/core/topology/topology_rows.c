@@ -42,7 +42,7 @@ merge(const p2pi_edges *edges, uint32_t *order, size_t *kept, size_t *loops, siz
     *kept = *loops = *merged = 0;
     for (size_t k = 0; k < edges->count; k++) {
         uint32_t e = order[k], last = *kept > 0 ? order[*kept - 1] : 0;
-        int loop = ends[2 * e] == ends[2 * e + 1];
+        bool loop = ends[2 * e] == ends[2 * e + 1];
 
         if (loop && edges->drop_loops) {
             ++*loops;
@@ -119,7 +119,7 @@ take_weights(p2p_topology *self, const p2pi_edges *edges, const uint32_t *order,
         if (edges->ends[2 * e] == edges->ends[2 * e + 1])
             self->self[edges->ends[2 * e]] = edges->weights[e];
     }
-    self->weighted = 1;
+    self->weighted = true;
     return p2pi_topology_check_weights(self, p2pi_edges_source(edges));
 }
 
@@ -250,7 +250,7 @@ p2p_status
 p2pi_topology_check_weights(const p2p_topology *self, const char *what)
 {
     double low, high, sum;
-    int negative = 0;
+    bool negative = false;
 
     for (size_t i = 0; i < self->nodes; i++) {
         for (size_t k = self->start[i]; k < self->start[i + 1]; k++)
@@ -265,7 +265,7 @@ p2pi_topology_check_weights(const p2p_topology *self, const char *what)
     /* By Gershgorin's circles an eigenvalue below -1 needs a negative w_ii. */
     if (!negative)
         return P2P_OK;
-    P2P_TRY(p2pi_topology_spectrum(self, 0, &low, &high));
+    P2P_TRY(p2pi_topology_spectrum(self, false, &low, &high));
     for (size_t i = 0; high > 2 + 1e-12 && i < self->nodes; i++)
         if (self->self[i] < 0)
             return p2p_fail(P2P_EINVAL,

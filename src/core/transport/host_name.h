@@ -1,6 +1,6 @@
 /*
- * Host names in endpoints. ZeroMQ binds only addresses. It can connect to a name, but resolves it on its I/O thread at
- * every attempt, so a slow name server would stall all other connections (zeromq/libzmq#3243).
+ * Host names in endpoints. ZeroMQ binds only addresses. It can connect to a name, but resolves it on its I/O thread
+ * at every attempt, so a slow name server would stall all other connections (zeromq/libzmq#3243).
  */
 #ifndef P2PI_HOST_NAME_H
 #define P2PI_HOST_NAME_H
@@ -9,7 +9,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/** Tracks the address of an endpoint's host in the background, with one look-up at a time. Initialise it with zeros. */
+/**
+ * Tracks the address of an endpoint's host in the background, with one look-up at a time. Initialise it with zeros.
+ */
 typedef struct {
     struct p2pi_lookup *lookup; /* NULL: none is pending */
     double began, next_at;
@@ -40,7 +42,10 @@ p2p_status p2pi_host_to_bind(const char *endpoint, char *out, size_t cap);
 /** Returns true if the endpoint has a host name instead of an address. */
 bool p2pi_host_is_named(const char *endpoint);
 
-/** Returns true if the endpoint has an IPv6 address, or a name with only such addresses. It may wait for a name server. */
+/**
+ * Returns true if the endpoint has an IPv6 address, or a name with only such addresses. It may wait for a name
+ * server.
+ */
 bool p2pi_host_needs_ipv6(const char *endpoint);
 
 #endif

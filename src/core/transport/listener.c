@@ -40,7 +40,7 @@ is_loopback(const ip_address *a)
 
 /* Keep the first address, but prefer IPv4. A link-local address of IPv6 has no meaning at another machine. */
 static void
-consider(ip_address *best, const struct sockaddr *given, int allows_loopback)
+consider(ip_address *best, const struct sockaddr *given, bool allows_loopback)
 {
     ip_address a = { 0 };
 
@@ -68,7 +68,7 @@ find_by_route(ip_address *best, const char *host)
             continue;
         if (connect(fd, to->ai_addr, to->ai_addrlen) == 0 &&
             getsockname(fd, &source.any, &(socklen_t){ sizeof source }) == 0)
-            consider(best, &source.any, 0);
+            consider(best, &source.any, false);
         close(fd);
     }
     freeaddrinfo(all);

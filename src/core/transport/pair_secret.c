@@ -21,7 +21,7 @@ p2pi_pair_secret(uint8_t *secret, size_t size, const p2p_identity *own, const ch
 }
 
 bool
-p2pi_edge_token(uint8_t token[32], const p2p_identity *own, const char *other, const char *swarm_name, int is_client)
+p2pi_edge_token(uint8_t token[32], const p2p_identity *own, const char *other, const char *swarm_name, bool is_client)
 {
     uint8_t subject[16 + sizeof own->public_key];
 

@@ -19,6 +19,6 @@ bool p2pi_pair_secret(uint8_t *secret, size_t size, const p2p_identity *own, con
 
 /** The token with which two nodes of a swarm meet at a relay. One of them is the client. Returns false as above. */
 bool p2pi_edge_token(uint8_t token[32], const p2p_identity *own, const char *other, const char *swarm_name,
-                     int is_client);
+                     bool is_client);
 
 #endif

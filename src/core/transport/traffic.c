@@ -12,7 +12,7 @@ enum {
 
 /* A frame begins with its flags, and its length in 1 or 8 bytes. */
 size_t
-p2pi_frame_bytes(size_t len, int is_encrypted)
+p2pi_frame_bytes(size_t len, bool is_encrypted)
 {
     const size_t body = len + (is_encrypted ? CURVE_BOX : 0);
 
@@ -20,7 +20,7 @@ p2pi_frame_bytes(size_t len, int is_encrypted)
 }
 
 size_t
-p2pi_stream_bytes(size_t len, int is_encrypted)
+p2pi_stream_bytes(size_t len, bool is_encrypted)
 {
     const size_t rest = len % P2PI_PIECE_BYTES;
 
@@ -32,7 +32,7 @@ p2pi_stream_bytes(size_t len, int is_encrypted)
 }
 
 size_t
-p2pi_line_bytes(size_t len, int is_encrypted)
+p2pi_line_bytes(size_t len, bool is_encrypted)
 {
     const size_t stream = p2pi_stream_bytes(len, is_encrypted);
 
@@ -40,7 +40,7 @@ p2pi_line_bytes(size_t len, int is_encrypted)
 }
 
 size_t
-p2pi_connection_bytes(int is_encrypted)
+p2pi_connection_bytes(bool is_encrypted)
 {
     return 2 * GREETING + (is_encrypted ? CURVE_HANDSHAKE : PLAIN_HANDSHAKE);
 }

@@ -5,6 +5,7 @@
 #ifndef P2PI_TRAFFIC_H
 #define P2PI_TRAFFIC_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /*
@@ -20,7 +21,9 @@ p2pi_pieces(size_t len)
     return len < P2PI_PIECE_BYTES ? 0 : (len - 1) / P2PI_PIECE_BYTES + 1;
 }
 
-/** Returns the bytes of the next frame, if `left` > 0 bytes are missing. Only the first frame has fewer than `most`. */
+/**
+ * Returns the bytes of the next frame, if `left` > 0 bytes are missing. Only the first frame has fewer than `most`.
+ */
 static inline size_t
 p2pi_next_frame_bytes(size_t left, size_t most)
 {
@@ -30,12 +33,12 @@ p2pi_next_frame_bytes(size_t left, size_t most)
 enum { P2PI_SEGMENT_BYTES = 1448 }; /* of the stream in a packet, with an MTU of 1500 */
 
 /** Returns the bytes of one frame in the TCP stream. */
-size_t p2pi_frame_bytes(size_t len, int is_encrypted);
+size_t p2pi_frame_bytes(size_t len, bool is_encrypted);
 /** Returns the bytes of a message in the TCP stream, with its framing and encryption. */
-size_t p2pi_stream_bytes(size_t len, int is_encrypted);
+size_t p2pi_stream_bytes(size_t len, bool is_encrypted);
 /** Returns these bytes with the headers and acknowledgements of TCP/IP. They determine the time of a message. */
-size_t p2pi_line_bytes(size_t len, int is_encrypted);
+size_t p2pi_line_bytes(size_t len, bool is_encrypted);
 /** Returns the bytes that a node sends to open its connection to a neighbour, and to accept the opposite one. */
-size_t p2pi_connection_bytes(int is_encrypted);
+size_t p2pi_connection_bytes(bool is_encrypted);
 
 #endif

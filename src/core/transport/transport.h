@@ -10,6 +10,7 @@
 
 #include <p2popt/option.h>
 #include <p2popt/unstable/spec_traits.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -43,8 +44,11 @@ typedef struct {
     void (*noticed)(void *user, const char *line);
     /** The proxy or the relay on the way to a neighbour has begun to fail. The link tries again. */
     void (*hindered)(void *user, size_t neighbour, const char *why);
-    int is_encrypted; /* the simulator charges the bytes of CURVE */
-    /** A long message of a neighbour begins, or a piece of it has arrived. sender: its rank. This function may be NULL. */
+    bool is_encrypted; /* the simulator charges the bytes of CURVE */
+    /**
+     * A long message of a neighbour begins, or a piece of it has arrived. sender: its rank. This function may be
+     * NULL.
+     */
     void (*arriving)(void *user, uint32_t sender, size_t received, size_t len);
 } p2pi_link_client;
 
@@ -63,7 +67,9 @@ typedef struct {
     int (*origin)(p2pi_link *self);
     /** Within arrived: end that connection, if there is one. */
     void (*disconnect)(p2pi_link *self);
-    /** End the connections that this node has opened for a neighbour, and open new ones. Messages in transit are lost. */
+    /**
+     * End the connections that this node has opened for a neighbour, and open new ones. Messages in transit are lost.
+     */
     void (*reconnect)(p2pi_link *self, size_t neighbour);
     /** As p2pi_link_unsent. This function may be NULL. */
     size_t (*unsent)(p2pi_link *self, size_t neighbour);
@@ -73,7 +79,9 @@ struct p2pi_link {
     const p2pi_link_vt *vt;
 };
 
-/** Returns about the bytes that have not reached a neighbour yet, if a long message is among them. Else it returns 0. */
+/**
+ * Returns about the bytes that have not reached a neighbour yet, if a long message is among them. Else it returns 0.
+ */
 static inline size_t
 p2pi_link_unsent(p2pi_link *self, size_t neighbour)
 {

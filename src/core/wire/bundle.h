@@ -12,7 +12,9 @@
 
 #include "core/base/cursor.h"
 
-/** Bytes of a bundle of several messages. A longer one would save less than 3 %, and would delay its first message. */
+/**
+ * Bytes of a bundle of several messages. A longer one would save less than 3 %, and would delay its first message.
+ */
 enum { P2PI_BUNDLE_MAX = 4096 };
 
 typedef struct {
@@ -20,7 +22,9 @@ typedef struct {
     size_t len;
 } p2pi_bundled;
 
-/** Returns the bytes of a bundle, which may be empty, with one more message. last: length of its last message so far. */
+/**
+ * Returns the bytes of a bundle, which may be empty, with one more message. last: length of its last message so far.
+ */
 size_t p2pi_bundle_bytes(p2pi_bundled bundle, size_t last, p2pi_bundled message);
 /** Write these bytes. */
 void p2pi_bundle_join(uint8_t *out, p2pi_bundled bundle, size_t last, p2pi_bundled message);

@@ -54,7 +54,7 @@ p2p_status p2pi_run_read(const uint8_t *bytes, size_t len, p2pi_run *out);
 /** WELCOME: the session of the accepted hello, the results of the complete phases, and the number of the run. */
 typedef struct {
     uint32_t session;
-    unsigned phases;
+    unsigned phases; /* number of completed phases */
     p2pi_numbers agreed[P2PI_AGREE_PHASES];
     uint32_t run;
     uint32_t absent_from; /* if all phases are complete: round in which the receiver has first been absent */
@@ -182,8 +182,8 @@ const char *p2pi_cause_text(p2pi_cause cause);
 typedef enum { P2PI_TOPIC_STOP, P2PI_TOPIC_MISSING, P2PI_TOPIC_WITHDRAWAL, P2PI_TOPIC_LATE, P2PI_TOPICS } p2pi_topic;
 
 /**
- * NOTICE: rank (4 bytes), topic (1), cause (1). A cause that names a column adds the length of the name (1), and the name.
- * An acknowledgement repeats these bytes, and adds the session (4).
+ * NOTICE: rank (4 bytes), topic (1), cause (1). A cause that names a column adds the length of the name (1), and the
+ * name. An acknowledgement repeats these bytes, and adds the session (4).
  */
 typedef struct {
     p2pi_topic topic;

@@ -26,7 +26,7 @@ p2p_identity_clear(p2p_identity *self)
 p2p_status
 p2p_identity_new(p2p_identity *out)
 {
-    int made;
+    bool made;
 
     if (out == NULL)
         return p2pi_fail_null(__func__);

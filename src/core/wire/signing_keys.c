@@ -4,6 +4,7 @@
 
 #include <p2popt/unstable/swarm_details.h>
 #include <sodium.h>
+#include <stdbool.h>
 #include <zmq.h>
 
 p2p_status
@@ -11,9 +12,9 @@ p2pi_signing_keys(const p2p_identity *identity, uint8_t secret[P2PI_SIGNING_SECR
                   uint8_t public_key[P2PI_SIGNING_PUBLIC])
 {
     uint8_t curve[crypto_kdf_KEYBYTES], seed[crypto_sign_SEEDBYTES];
-    int failed = zmq_z85_decode(curve, identity->secret_key) == NULL ||
-                 crypto_kdf_derive_from_key(seed, sizeof seed, 1, "p2pseal_", curve) != 0 ||
-                 crypto_sign_seed_keypair(public_key, secret, seed) != 0;
+    bool failed = zmq_z85_decode(curve, identity->secret_key) == NULL ||
+                  crypto_kdf_derive_from_key(seed, sizeof seed, 1, "p2pseal_", curve) != 0 ||
+                  crypto_sign_seed_keypair(public_key, secret, seed) != 0;
 
     sodium_memzero(curve, sizeof curve);
     sodium_memzero(seed, sizeof seed);

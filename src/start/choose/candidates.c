@@ -66,7 +66,7 @@ static const tuning_candidate table[] = {
     { IF(NETWORK), TRAINING, EXPONENTIAL, "choco-opt", BITS },
 
     /* Rounds of a fixed time. */
-    { IF(PACED) | IF(PROGRAM), IF(NETWORK) | TRAINING, HUB, "local-sgd", PLAIN },
+    { IF(PACED) | IF(USER_PROBLEM), IF(NETWORK) | TRAINING, HUB, "local-sgd", PLAIN },
     { IF(PACED) | IF(CONVEX), TRAINING, HUB, "fedcomgate", PLAIN },
     { IF(PACED) | IF(NETWORK), TRAINING, HUB, "diloco", PLAIN },
 
@@ -126,7 +126,7 @@ suitable_graphs(const p2pi_situation *self)
         return COMPLETE;
     if (self->flags & P2PI_IF_ROBUST)
         return unsuitable & COMPLETE ? EXPONENTIAL : COMPLETE;
-    if (self->flags & P2PI_IF_PROGRAM)
+    if (self->flags & P2PI_IF_USER_PROBLEM)
         return RING;
     return (self->choice.nodes <= 3 ? HUB : ~0u) & ~unsuitable;
 }

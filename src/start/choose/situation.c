@@ -86,8 +86,8 @@ add_problem(p2pi_situation *self, const p2p_swarm *swarm, p2p_problem *problem, 
 }
 
 /*
- * Two made-up rows, or one for a matrix, show only the kind of the problem. If they do not fit its options, such as the
- * positive class, the name alone counts. No Hessians are sent, because their size is unknown.
+ * Two made-up rows, or one for a matrix, show only the kind of the problem. If they do not fit its options, such as
+ * the positive class, the name alone counts. No Hessians are sent, because their size is unknown.
  */
 static p2p_status
 assume_problem(p2pi_situation *self, const p2p_swarm *swarm, const char *path)
@@ -120,7 +120,7 @@ add_problem_of_keys(p2pi_situation *self, const p2p_swarm *swarm)
     p2p_data *data = NULL;
 
     if (*path == '\0')
-        self->flags |= P2PI_IF_PROGRAM | P2PI_IF_NOISE;
+        self->flags |= P2PI_IF_USER_PROBLEM | P2PI_IF_NOISE;
     const bool is_readable = *path == '\0' || p2p_data_read(&data, path, NULL) == P2P_OK;
     const bool is_open = is_readable && p2p_problem_new(&problem, spec->s, data, P2P_F64, 0, data != NULL ? 1 : nodes,
                                                         (uint64_t)swarm->values.seed) == P2P_OK;

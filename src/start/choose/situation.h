@@ -31,18 +31,18 @@ enum {
 
     /* Properties. A candidate may need them. */
     P2PI_IF_CONVEX = 1 << 14,
-    P2PI_IF_STRONG = 1 << 15,   /* the nodes know mu */
-    P2PI_IF_HESSIAN = 1 << 16,  /* the problem has small Hessians, and the compressor suits them */
-    P2PI_IF_SMOOTH = 1 << 17,   /* they do not jump, so full Newton updates do not overshoot */
-    P2PI_IF_TRAINS = 1 << 18,   /* the run has minibatches, and p2pi_plan_trains */
-    P2PI_IF_ROOT = 1 << 19,     /* the graph is complete or a star, or it is not given */
-    P2PI_IF_RELIABLE = 1 << 20, /* no failures are announced */
-    P2PI_IF_WHOLE = 1 << 21,    /* no setting divides the vectors */
-    P2PI_IF_UNBIASED = 1 << 22, /* the compressor is given, and is unbiased */
-    P2PI_IF_PROGRAM = 1 << 23,  /* the configuration names no data set */
-    P2PI_IF_TREE = 1 << 26,     /* a method on a spanning tree can run, so it is worth a trial */
-    P2PI_IF_DOUBLE = 1 << 27,   /* `dtype` is f64 */
-    P2PI_IF_FINITE = 1 << 28    /* not in continuous mode, so a method may end the run */
+    P2PI_IF_STRONG = 1 << 15,       /* the nodes know mu */
+    P2PI_IF_HESSIAN = 1 << 16,      /* the problem has small Hessians, and the compressor suits them */
+    P2PI_IF_SMOOTH = 1 << 17,       /* they do not jump, so full Newton updates do not overshoot */
+    P2PI_IF_TRAINS = 1 << 18,       /* the run has minibatches, and p2pi_plan_trains */
+    P2PI_IF_ROOT = 1 << 19,         /* the graph is complete or a star, or it is not given */
+    P2PI_IF_RELIABLE = 1 << 20,     /* no failures are announced */
+    P2PI_IF_WHOLE = 1 << 21,        /* no setting divides the vectors */
+    P2PI_IF_UNBIASED = 1 << 22,     /* the compressor is given, and is unbiased */
+    P2PI_IF_USER_PROBLEM = 1 << 23, /* the configuration names no data set */
+    P2PI_IF_TREE = 1 << 26,         /* a method on a spanning tree can run, so it is worth a trial */
+    P2PI_IF_DOUBLE = 1 << 27,       /* `dtype` is f64 */
+    P2PI_IF_FINITE = 1 << 28        /* not in continuous mode, so a method may end the run */
 };
 
 enum { P2PI_NETWORK_BATCH = 16 /* rows, unless the batch is given */ };
@@ -54,13 +54,15 @@ typedef struct {
     double dim, samples; /* samples: of one gradient */
     double row_entries;  /* of x that the gradient of one sample uses */
     double entry;        /* bytes of an uncompressed entry */
-    int is_encrypted;
+    bool is_encrypted;
     bool has_unrelated_operators;
     p2p_sim_links links; /* bandwidth and line are INFINITY if they have no limit */
     bool assumes_links;  /* the user has not described them */
 } p2pi_situation;
 
-/** Check the inputs of a caller, and describe the situation. It borrows from the swarm. Errors of p2p_swarm_choose. */
+/**
+ * Check the inputs of a caller, and describe the situation. It borrows from the swarm. Errors of p2p_swarm_choose.
+ */
 p2p_status p2pi_situation_find(p2pi_situation *out, const p2p_swarm *swarm, const p2p_choice *choice);
 
 /** Returns true if this setting must keep its value. */

@@ -147,7 +147,7 @@ run(start *self, p2p_launch *results)
 p2p_status
 p2p_swarm_gather(p2p_swarm *swarm, size_t rank, size_t nodes, p2p_gather_fn *gather, p2p_launch *launch)
 {
-    start self = { .group = { rank, nodes, gather, NULL } };
+    start self = { .group = { .rank = rank, .nodes = nodes, .gather = gather, .user = NULL } };
 
     if (swarm == NULL || gather == NULL || launch == NULL)
         return p2pi_fail_null(__func__);
@@ -162,7 +162,8 @@ run_with_pmix(start *self, p2p_launch *results)
     p2pi_pmix pmix;
 
     P2P_TRY(p2pi_pmix_open(&pmix, self->swarm->values.connect_timeout));
-    self->group = (p2pi_launch_group){ pmix.own.rank, pmix.nodes, p2pi_pmix_gather, &pmix };
+    self->group =
+        (p2pi_launch_group){ .rank = pmix.own.rank, .nodes = pmix.nodes, .gather = p2pi_pmix_gather, .user = &pmix };
     P2P_TRY(run(self, results));
     p2pi_pmix_close();
     return P2P_OK;

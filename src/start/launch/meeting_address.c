@@ -8,6 +8,7 @@
 #include <p2popt/unstable/units.h>
 
 #include <netdb.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,7 +51,7 @@ p2pi_meeting_address_find(p2pi_meeting_address *self, const p2p_launcher *launch
                           double seconds)
 {
     const char *given = p2pi_variable("P2POPT_MEET"), *port = strrchr(given, ':');
-    const int brackets = given[0] == '[';
+    const bool brackets = given[0] == '[';
 
     *self = (p2pi_meeting_address){
         .rank = launcher->rank, .nodes = launcher->nodes, .seconds = seconds, .launch = launch

@@ -52,7 +52,7 @@ make_draft(p2pi_agenda *self, const p2pi_guest_list *list, const char *topology)
 }
 
 static p2p_status
-propose(p2pi_agenda *self, const p2pi_guest_list *list, int has_cards)
+propose(p2pi_agenda *self, const p2pi_guest_list *list, bool has_cards)
 {
     char *text = p2pi_proposal_format(self->draft, has_cards ? list->cards : NULL, list->nodes);
     p2p_status st = text != NULL ? p2pi_proposal_take(&self->proposal, text, 0, list->nodes)
@@ -69,7 +69,7 @@ review_draft(p2pi_agenda *self, const p2pi_guest_list *list)
 {
     self->step = 0;
     p2pi_edge_test_end(&self->edges);
-    return propose(self, list, 0);
+    return propose(self, list, false);
 }
 
 static p2p_status
@@ -120,7 +120,7 @@ avoid_edge(p2pi_agenda *self, p2pi_guest_list *list, const size_t ends[2])
         p2pi_guest_list_report_edge(list, ends[0], ends[1]);
         return P2P_OK;
     }
-    self->has_tried_star = 1;
+    self->has_tried_star = true;
     if (allows_star && !p2pi_swarm_is_given(self->settings, "topology") && make_draft(self, list, "star") == P2P_OK) {
         p2pi_meeting_log(self->meeting, P2P_LOG_NOTICE, "%s and %s cannot reach each other, so the topology is star",
                          p2pi_guest_list_label(list, ends[0]).s, p2pi_guest_list_label(list, ends[1]).s);
@@ -160,7 +160,7 @@ await_settings(p2pi_agenda *self, p2pi_guest_list *list)
 {
     if (!self->is_complete || !p2pi_guest_list_all_agree(list))
         return P2P_OK;
-    P2P_TRY(propose(self, list, 1));
+    P2P_TRY(propose(self, list, true));
     P2P_TRY(p2pi_edge_test_begin(&self->edges, &self->proposal, self->door));
     return begin(self, list, P2PI_STEP_EDGES);
 }
@@ -175,7 +175,7 @@ await_members(p2pi_agenda *self, p2pi_guest_list *list)
 }
 
 static p2p_status
-take_step(p2pi_agenda *self, p2pi_guest_list *list, int *is_done)
+take_step(p2pi_agenda *self, p2pi_guest_list *list, bool *is_done)
 {
     switch (self->step) {
     case P2PI_STEP_SETTINGS:
@@ -204,7 +204,7 @@ follow_roster(p2pi_agenda *self, const p2pi_guest_list *list)
 
     self->roster = list->roster;
     if (has_changed)
-        self->is_complete = self->has_tried_star = 0;
+        self->is_complete = self->has_tried_star = false;
     if (self->draft != NULL && (self->is_complete || !is_complete))
         return has_changed ? review_draft(self, list) : P2P_OK;
     self->is_complete = is_complete;
@@ -213,7 +213,7 @@ follow_roster(p2pi_agenda *self, const p2pi_guest_list *list)
 }
 
 p2p_status
-p2pi_agenda_lead(void *agenda, p2pi_guest_list *list, int *is_done)
+p2pi_agenda_lead(void *agenda, p2pi_guest_list *list, bool *is_done)
 {
     p2pi_agenda *self = agenda;
     p2p_status st;

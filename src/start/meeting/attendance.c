@@ -67,7 +67,7 @@ begin_step(p2pi_attendance *self, const char *offer, size_t rank, size_t nodes)
 }
 
 static p2p_status
-consider(void *user, const char *offer, size_t rank, size_t nodes, int again)
+consider(void *user, const char *offer, size_t rank, size_t nodes, bool again)
 {
     p2pi_attendance *self = user;
 
@@ -139,12 +139,12 @@ conclude_visit(p2pi_attendance *self, p2p_status st, p2p_swarm **out)
                          "the inviter at %s does not answer: waiting until it is back. If it has started a new "
                          "invitation, this site needs a new ticket",
                          self->ticket.address);
-    self->misses_inviter = 1;
+    self->misses_inviter = true;
     return P2P_OK;
 }
 
 p2p_status
-p2pi_attendance_visit(p2pi_attendance *self, int waits_for_inviter, p2p_swarm **out)
+p2pi_attendance_visit(p2pi_attendance *self, bool waits_for_inviter, p2p_swarm **out)
 {
     const double timeout = p2pi_endpoint_is_relay(self->ticket.address) ? AT_RELAY : AT_PORT;
     const p2pi_visit visit = { .meeting = &self->meeting,

@@ -8,6 +8,8 @@
 #include "start/meeting/journal.h"
 #include "start/meeting/visit.h"
 
+#include <stdbool.h>
+
 /** Zero it, and set the first member. */
 typedef struct {
     p2p_meeting meeting;
@@ -19,7 +21,7 @@ typedef struct {
     p2pi_edge_test edges;
     p2pi_visit_log last; /* of the last visit */
     p2pi_step step;
-    int misses_inviter;
+    bool misses_inviter;
 } p2pi_attendance;
 
 /**
@@ -37,6 +39,6 @@ void p2pi_attendance_close(p2pi_attendance *self);
  * @param waits_for_inviter tolerate an inviter that is offline, by returning P2P_OK with *out set to NULL.
  * @param out        receives the configuration if the swarm starts.
  */
-p2p_status p2pi_attendance_visit(p2pi_attendance *self, int waits_for_inviter, p2p_swarm **out);
+p2p_status p2pi_attendance_visit(p2pi_attendance *self, bool waits_for_inviter, p2p_swarm **out);
 
 #endif

@@ -8,7 +8,9 @@
 /** Write (8 len + 4) / 5 characters and a NUL. */
 void p2pi_base32_encode(char *text, const uint8_t *bytes, size_t len);
 
-/** Ignores white space and the case of letters. Returns the number of bytes, or 0 if the text is invalid or too long. */
+/**
+ * Ignores white space and the case of letters. Returns the number of bytes, or 0 if the text is invalid or too long.
+ */
 size_t p2pi_base32_decode(uint8_t *bytes, size_t cap, const char *text);
 
 #endif

@@ -37,7 +37,7 @@ listen_at(p2pi_door *self, const p2p_identity *identity, int listen_fd, size_t g
     int copy;
 
     snprintf(endpoint, sizeof endpoint, "tcp://0.0.0.0:%u", p2pi_listener_port(listen_fd));
-    P2P_TRY(p2pi_zmq_server_secure(&self->server, identity, 1, endpoint, guests));
+    P2P_TRY(p2pi_zmq_server_secure(&self->server, identity, true, endpoint, guests));
     if ((copy = fcntl(listen_fd, F_DUPFD_CLOEXEC, 3)) < 0)
         return fail_for(self);
     if (p2pi_zmq_set(self->server.router, ZMQ_USE_FD, copy) &&
@@ -64,7 +64,7 @@ p2pi_door_open(p2pi_door **out, const p2p_identity *identity, const char *addres
         return fail_for(self);
     if (!at_relay)
         return listen_at(self, identity, listen_fd, guests);
-    P2P_TRY(p2pi_zmq_server_secure(&self->server, identity, 1, NULL, guests));
+    P2P_TRY(p2pi_zmq_server_secure(&self->server, identity, true, NULL, guests));
     return p2pi_dial_probe(address);
 }
 

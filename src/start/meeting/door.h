@@ -46,7 +46,10 @@ int p2pi_door_receive(p2pi_door *self, p2pi_delivery *out, int milliseconds);
 /** Never waits. A reply that cannot be sent is lost. */
 void p2pi_door_send(p2pi_door *self, const p2pi_caller *to, const p2pi_reply *reply);
 
-/** Close the connections at the port for which `keeps` returns 0. Returns the number of new ones since the last call. */
+/**
+ * Close the connections at the port for which `keeps` returns false. Returns the number of new ones since the last
+ * call.
+ */
 size_t p2pi_door_sweep(p2pi_door *self, bool (*keeps)(const void *user, int fd), const void *user);
 
 #endif

@@ -42,7 +42,7 @@ add_probe(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, size_t ra
     probe->wanted = wanted;
     strcpy(probe->key, p2p_swarm_public_key(proposal->swarm, rank));
     if (relay != NULL)
-        p2pi_edge_token(way.token, own, probe->key, p2p_swarm_get(proposal->swarm, "name"), 1);
+        p2pi_edge_token(way.token, own, probe->key, p2p_swarm_get(proposal->swarm, "name"), true);
     self->count++;
     return p2pi_dial_plan(&probe->dial, &way);
 }
@@ -80,7 +80,7 @@ p2pi_edge_test_watch(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal
     p2p_neighbourhood near;
 
     P2P_TRY(prepare(self, proposal, &near));
-    self->is_watch = 1;
+    self->is_watch = true;
     self->visits = p2pi_beacon_visits(self->beacon);
     for (size_t k = 0; k < near.degree; k++)
         if (p2pi_endpoint_is_relay(door) || strcmp(p2p_swarm_endpoint(proposal->swarm, near.peers[k]), door) != 0)

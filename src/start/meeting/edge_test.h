@@ -21,7 +21,7 @@ typedef struct {
     p2pi_edge_probe *probes;
     size_t count;
     p2pi_place_set known; /* the neighbours that need no probe */
-    int is_watch;
+    bool is_watch;
     int visits; /* of the beacon before the watch */
 } p2pi_edge_test;
 

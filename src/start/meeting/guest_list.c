@@ -102,7 +102,7 @@ p2pi_guest_list_issue(p2pi_guest_list *self, double epoch, double now, const p2p
             randombytes_buf(place->open->secret, P2PI_SECRET_BYTES);
             self->changes++;
         }
-        place->open->was_shown = 1;
+        place->open->was_shown = true;
         *out = place->open;
         break;
     }
@@ -179,9 +179,9 @@ miss(p2pi_guest_list *self, size_t rank, p2pi_trouble trouble)
 {
     const bool has_ticket = self->secret == NULL;
 
-    self->places[rank].is_absent = 1;
+    self->places[rank].is_absent = true;
     if (self->places[rank].open != NULL)
-        self->places[rank].open->was_shown = 0;
+        self->places[rank].open->was_shown = false;
     self->news = (p2pi_news){ .trouble = trouble };
     snprintf(self->news.sites, sizeof self->news.sites, "%s", p2pi_guest_list_label(self, rank).s);
     p2pi_meeting_log(self->meeting, P2P_LOG_WARNING, "%s %s%s", self->news.sites, p2pi_trouble_text(trouble),
@@ -225,7 +225,10 @@ conflict(const p2p_card *a, const p2p_card *b)
            (strcmp(a->endpoint, b->endpoint) == 0 && !p2pi_endpoint_is_outbound(a->endpoint));
 }
 
-/* Returns false if another site has the key or the endpoint. An absent guest loses them: its process has freed the port. */
+/*
+ * Returns false if another site has the key or the endpoint. An absent guest loses them: its process has freed the
+ * port.
+ */
 static bool
 claim(p2pi_guest_list *self, size_t rank, const p2p_card *card)
 {
@@ -371,7 +374,7 @@ p2pi_guest_list_admit(p2pi_guest_list *self, const p2pi_knock *knock, double now
                              place->heard != 0 ? "is back" : "has arrived");
         if (place->is_absent || place->heard == 0)
             self->news = (p2pi_news){ .trouble = P2PI_TROUBLE_NONE };
-        place->is_absent = 0;
+        place->is_absent = false;
     }
     place->knock = *knock;
     if (now < place->contested_until && knock->stance == P2PI_GUEST_AGREES)

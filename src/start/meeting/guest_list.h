@@ -22,7 +22,7 @@ typedef struct {
     double expiry;
     double calendar_expiry; /* converted only once, so that a ticket has the same text whenever it is shown */
     p2pi_admission fate;    /* P2PI_ADMITTED: it is unused and valid */
-    int was_shown;          /* since its place has become available */
+    bool was_shown;         /* since its place has become available */
 } p2pi_issued_ticket;
 
 typedef struct {
@@ -31,7 +31,7 @@ typedef struct {
     p2pi_caller caller;
     double heard;
     double contested_until; /* another process claims the rank, so the guest does not count as ready */
-    int is_approved, is_absent;
+    bool is_approved, is_absent;
     p2pi_issued_ticket *used, *open; /* each may be NULL */
 } p2pi_place;
 
@@ -48,11 +48,11 @@ typedef struct {
     p2pi_issued_ticket *tickets;
     size_t issued;
     uint64_t arrivals;
-    uint64_t roster;  /* incremented whenever the peer records change */
-    uint64_t changes; /* counts the changes that p2pi_guest_list_encode must follow */
-    int is_approving; /* the application has yet to approve or reject a guest */
-    p2pi_news news;   /* for all guests */
-    char *offer;      /* NULL: none yet */
+    uint64_t roster;   /* incremented whenever the peer records change */
+    uint64_t changes;  /* counts the changes that p2pi_guest_list_encode must follow */
+    bool is_approving; /* the application has yet to approve or reject a guest */
+    p2pi_news news;    /* for all guests */
+    char *offer;       /* NULL: none yet */
     uint8_t digest[P2PI_OFFER_DIGEST];
     uint64_t offered; /* the roster of the offer */
 } p2pi_guest_list;

@@ -57,7 +57,7 @@ sign_card(late_invitation *self, p2p_card card)
 }
 
 static p2p_status
-lead(void *user, p2pi_guest_list *list, int *is_done)
+lead(void *user, p2pi_guest_list *list, bool *is_done)
 {
     late_invitation *self = user;
 

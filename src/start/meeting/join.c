@@ -54,7 +54,9 @@ max_wait(const p2pi_attendance *self)
     return self->proposal.preview != NULL ? self->proposal.preview->values.connect_timeout : P2PI_INVITATION_SECONDS;
 }
 
-/* A new guest needs an answer at once, because its address may be wrong. Later it outlasts a restart of the inviter. */
+/*
+ * A new guest needs an answer at once, because its address may be wrong. Later it outlasts a restart of the inviter.
+ */
 static p2p_status
 attend(p2pi_attendance *self, p2p_swarm **out)
 {
@@ -94,7 +96,7 @@ p2p_status
 p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_meeting *meeting)
 {
     P2PI_NO_CANCEL;
-    p2pi_attendance self = { .misses_inviter = 0 };
+    p2pi_attendance self = { .misses_inviter = false };
     p2p_status st;
 
     if (out != NULL)

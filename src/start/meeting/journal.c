@@ -29,7 +29,7 @@ parse(p2pi_journal *self, p2pi_reader r)
         return p2p_fail(P2P_EIO, "%s: expected a saved meeting: delete the file to start over", self->path);
     if ((self->is_other = strcmp(subject, self->subject) != 0))
         return P2P_OK;
-    self->is_continued = 1;
+    self->is_continued = true;
     snprintf(self->endpoint, sizeof self->endpoint, "%s", endpoint);
     if (promise[0] != '\0' && (self->promise = strdup(promise)) == NULL)
         return p2pi_fail_memory("meeting", strlen(promise));

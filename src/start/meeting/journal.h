@@ -10,6 +10,7 @@
 #define P2PI_JOURNAL_H
 
 #include <p2popt/status.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -20,7 +21,7 @@ typedef struct {
     char *promise;      /* from malloc: the proposal with which the swarm may have started. NULL: none */
     uint8_t *guests;    /* from malloc: the guest list of an inviter. NULL: none */
     size_t guests_len;
-    int is_continued, is_other; /* the file belonged to this meeting, or to another one */
+    bool is_continued, is_other; /* the file belonged to this meeting, or to another one */
 } p2pi_journal;
 
 /** Read the file if it exists and has this subject. P2P_EIO, P2P_ENOMEM. Close the journal also after an error. */

@@ -6,6 +6,8 @@
 
 #include <p2popt/unstable/swarm_details.h>
 
+#include <stdbool.h>
+
 enum { LONG_WAIT = 120 /* seconds */ };
 
 void
@@ -35,7 +37,7 @@ p2pi_meeting_log_swarm(const p2p_meeting *meeting, const p2p_swarm *swarm)
 }
 
 void
-p2pi_meeting_remind(const p2p_meeting *meeting, double began, int *has_reminded)
+p2pi_meeting_remind(const p2p_meeting *meeting, double began, bool *has_reminded)
 {
     if (!*has_reminded && (*has_reminded = p2pi_clock() - began > LONG_WAIT))
         p2pi_meeting_log(meeting, P2P_LOG_WARNING,

@@ -82,7 +82,10 @@ typedef struct {
     p2p_card card;
 } p2pi_knock;
 
-/** Get the proof for a one-time key. `own` and `other` are the guest and the door, in any order. False: a key is invalid. */
+/**
+ * Get the proof for a one-time key. `own` and `other` are the guest and the door, in any order. False: a key is
+ * invalid.
+ */
 bool p2pi_knock_proof(uint8_t proof[P2PI_SECRET_BYTES], const p2p_identity *own, const char *other,
                       const char *one_time_key);
 

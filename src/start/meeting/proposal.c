@@ -110,7 +110,7 @@ p2pi_proposal_take(p2pi_meeting_proposal *self, const char *text, size_t rank, s
     unsigned long columns = 0;
     char *copy;
 
-    self->was_asked = 0;
+    self->was_asked = false;
     if (separator == NULL)
         return p2p_fail(P2P_EPROTO, "the inviter's proposal has no settings");
     self->is_late = *mark == SEAT_MARK;
@@ -127,7 +127,7 @@ p2pi_proposal_take(p2pi_meeting_proposal *self, const char *text, size_t rank, s
         nodes != self->nodes) {
         if (self->text != NULL && rank > 0)
             p2pi_meeting_log(self->meeting, P2P_LOG_NOTICE, "the inviter has changed the settings");
-        self->has_agreed = 0;
+        self->has_agreed = false;
         self->confirmed[0] = '\0';
         p2p_swarm_destroy(&self->preview);
         P2P_TRY(p2pi_offer_open(&self->preview, separator + 1, self->data, NULL, nodes));
@@ -186,7 +186,7 @@ p2pi_proposal_agree(p2pi_meeting_proposal *self)
 {
     if (!self->has_agreed)
         P2P_TRY(ask(self, self->meeting->agree, self->preview));
-    self->has_agreed = 1;
+    self->has_agreed = true;
     return P2P_OK;
 }
 

@@ -17,6 +17,8 @@
 #include <p2popt/meeting.h>
 #include <p2popt/unstable/swarm_details.h>
 
+#include <stdbool.h>
+
 typedef enum {
     P2PI_STEP_SETTINGS = 's', /* the operator agrees to the settings */
     P2PI_STEP_EDGES = 'e',    /* the site tests its edges */
@@ -31,11 +33,11 @@ typedef struct {
 
     char *text; /* NULL: none yet */
     size_t rank, nodes;
-    int is_late;        /* the swarm has begun, and `nodes` counts its founders */
+    bool is_late;       /* the swarm has begun, and `nodes` counts its founders */
     p2p_swarm *preview; /* its nodes have no endpoints and no keys */
     p2p_swarm *swarm;   /* NULL if the text contains no peer records */
-    int was_asked;      /* the present question is open. Set it to 0 if another one may have come between */
-    int has_agreed;
+    bool was_asked;     /* the present question is open. Set it to false if another one may have come between */
+    bool has_agreed;
     char confirmed[sizeof(p2p_code)]; /* the swarm code */
 } p2pi_meeting_proposal;
 

@@ -34,9 +34,9 @@ typedef struct {
     char *cards;     /* their text, after all have agreed */
     double swept;
     unsigned refusals;
-    int is_flooded, has_trouble;
+    bool is_flooded, has_trouble;
     p2pi_news farewell; /* of the inviter, after its failure */
-    int is_over;
+    bool is_over;
 } reception;
 
 /* ---- replies */
@@ -305,7 +305,7 @@ approve_guests(reception *self)
 {
     const p2p_meeting *m = self->meeting;
 
-    self->list.is_approving = 0;
+    self->list.is_approving = false;
     for (size_t rank; (rank = next_to_approve(self)) != 0;) {
         p2pi_place *place = &self->list.places[rank];
         const p2p_status st = m->approve == NULL ? P2P_OK
@@ -339,7 +339,7 @@ static p2p_status
 advance(reception *self)
 {
     const p2pi_guest_list before = self->list;
-    int is_done = 0;
+    bool is_done = false;
 
     if (self->list.offer != NULL) {
         p2pi_guest_list_review(&self->list, p2pi_clock());
@@ -375,7 +375,7 @@ static p2p_status
 gather(reception *self)
 {
     const double began = p2pi_clock();
-    int has_reminded = !self->config->shares_secret;
+    bool has_reminded = !self->config->shares_secret;
 
     for (;;) {
         P2P_TRY(p2pi_meeting_wait(self->meeting));

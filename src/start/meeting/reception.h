@@ -13,7 +13,7 @@
 typedef struct {
     const p2p_meeting *meeting; /* its identity is the key of the door, and listen_fd is the port */
     p2pi_ticket ticket;         /* the parts that all tickets have in common */
-    int shares_secret;          /* all guests have the secret of `ticket`, and state their ranks */
+    bool shares_secret;         /* all guests have the secret of `ticket`, and state their ranks */
     p2p_card *cards;            /* of all nodes. Those of the guests are zeroed, and are the result */
     size_t nodes;
     const p2p_swarm *members; /* as in p2pi_guest_list */
@@ -21,7 +21,7 @@ typedef struct {
     double seconds;        /* maximum duration */
     p2pi_journal *journal; /* NULL: none */
     /** Called repeatedly. It publishes the offers, and sets *is_done. The tickets follow the first offer. */
-    p2p_status (*lead)(void *user, p2pi_guest_list *list, int *is_done);
+    p2p_status (*lead)(void *user, p2pi_guest_list *list, bool *is_done);
     void *user;
 } p2pi_reception;
 

@@ -9,6 +9,7 @@
 #include "start/meeting/visit.h"
 
 #include <sodium.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,7 +33,7 @@ derive(const char *secret, p2p_identity *door, p2pi_ticket *ticket)
 
 /* A rank may have failed since its first answer, so all ranks answer again when the last one has arrived. */
 static p2p_status
-give_note(void *user, p2pi_guest_list *list, int *is_done)
+give_note(void *user, p2pi_guest_list *list, bool *is_done)
 {
     const p2pi_secret_meeting *c = user;
     const char *note = c->note != NULL ? c->note : "";
@@ -45,7 +46,7 @@ give_note(void *user, p2pi_guest_list *list, int *is_done)
 }
 
 static p2p_status
-take_note(void *user, const char *offer, size_t rank, size_t nodes, int again)
+take_note(void *user, const char *offer, size_t rank, size_t nodes, bool again)
 {
     const p2pi_secret_meeting *c = user;
 
@@ -61,7 +62,7 @@ receive_ranks(p2pi_secret_meeting *c, p2p_meeting *meeting, const p2pi_ticket *t
 {
     p2pi_reception reception = { .meeting = meeting,
                                  .ticket = *ticket,
-                                 .shares_secret = 1,
+                                 .shares_secret = true,
                                  .cards = all,
                                  .nodes = c->nodes,
                                  .seconds = c->seconds,

@@ -32,9 +32,9 @@ typedef struct {
     p2pi_news news;
     double began, knocked, heard; /* heard: 0 before the first reply */
     double failing_since;         /* of the handshakes. 0: the last one has not failed */
-    int is_connected, is_over, has_warned, has_reminded;
+    bool is_connected, is_over, has_warned, has_reminded;
     char *offer; /* NULL: none yet */
-    int was_asked;
+    bool was_asked;
     size_t rank, nodes, ready;
     p2p_card *cards;
 } visit;
@@ -116,7 +116,7 @@ knock(visit *self)
     if (p2pi_zmq_has(self->dealer, ZMQ_POLLOUT) &&
         p2pi_zmq_send_bytes(self->dealer, bytes, p2pi_knock_encode(&self->knock, bytes), 0)) {
         self->knocked = p2pi_clock();
-        self->log.has_knocked = 1;
+        self->log.has_knocked = true;
     }
     sodium_memzero(bytes, sizeof bytes);
 }
@@ -157,7 +157,7 @@ take_offer(visit *self, const p2pi_reply *reply)
     memcpy(self->knock.offer, digest, sizeof digest);
     self->rank = reply->rank;
     self->nodes = reply->nodes;
-    self->was_asked = 0;
+    self->was_asked = false;
     self->knock.stance = P2PI_GUEST_WAITS;
     return P2P_OK;
 }
@@ -219,7 +219,7 @@ take_reply(visit *self, zmq_msg_t *message)
     P2P_TRY(p2pi_reply_decode(&reply, zmq_msg_data(message), zmq_msg_size(message)));
     if (self->config->misses_inviter && !self->log.was_heard)
         p2pi_meeting_log(self->meeting, P2P_LOG_NOTICE, "the inviter is answering again");
-    self->log.was_heard = 1;
+    self->log.was_heard = true;
     self->heard = p2pi_clock();
     switch (reply.kind) {
     case P2PI_REPLY_OFFER:
@@ -261,7 +261,7 @@ consider(visit *self)
     if (self->offer == NULL || self->knock.stance != P2PI_GUEST_WAITS)
         return P2P_OK;
     st = c->consider(c->user, self->offer, self->rank, self->nodes, self->was_asked);
-    self->was_asked = 1;
+    self->was_asked = true;
     self->heard += p2pi_clock() - began;
     if (st == P2P_ETIMEDOUT)
         return P2P_OK;
@@ -293,7 +293,7 @@ check_rank_0(visit *self, double now)
         return p2p_fail(P2P_EREFUSED, "%s does not accept the secret: expected rank 0 there, with the same secret",
                         self->address);
     if (self->heard == 0 && now - self->began > FIRST_REPLY && self->failing_since == 0 && !self->has_warned) {
-        self->has_warned = 1;
+        self->has_warned = true;
         p2pi_meeting_log(self->meeting, P2P_LOG_WARNING, "waiting for rank 0 at %s, for up to %s", self->address,
                          p2p_quantity_format(P2P_TIME, self->config->seconds).s);
     }
@@ -343,7 +343,7 @@ check_inviter(visit *self)
     if (self->config->nodes > 0)
         return check_rank_0(self, now);
     if (self->log.found_node || (self->config->edges != NULL && p2pi_edge_test_found_node(self->config->edges)))
-        self->is_over = 1;
+        self->is_over = true;
     else if (self->heard > 0)
         self->is_over = now - self->heard > P2PI_MEETING_SILENCE;
     else if (self->config->seconds > 0)

@@ -6,10 +6,12 @@
 
 #include <p2popt/meeting.h>
 
+#include <stdbool.h>
+
 /** The events of a visit. */
 typedef struct {
-    int has_knocked, was_heard, has_cards;
-    int found_node; /* a node has the address of the meeting */
+    bool has_knocked, was_heard, has_cards;
+    bool found_node; /* a node has the address of the meeting */
     p2pi_admission refusal;
 } p2pi_visit_log;
 
@@ -19,11 +21,11 @@ typedef struct {
     p2p_card card;
     size_t rank, nodes; /* with a secret that all guests share. 0: the inviter decides */
     double seconds; /* with such a secret: maximum duration. Else the wait for an inviter that may be away, or 0 */
-    /** Does the guest agree? After P2P_ETIMEDOUT, it is called with again = 1. */
-    p2p_status (*consider)(void *user, const char *offer, size_t rank, size_t nodes, int again);
+    /** Does the guest agree? After P2P_ETIMEDOUT, it is called with again = true. */
+    p2p_status (*consider)(void *user, const char *offer, size_t rank, size_t nodes, bool again);
     void *user;
     const p2pi_edge_test *edges; /* its results go to the inviter. NULL: none */
-    int misses_inviter;          /* the log has a warning about its silence */
+    bool misses_inviter;         /* the log has a warning about its silence */
     p2pi_visit_log *log;         /* may be NULL */
 } p2pi_visit;
 

@@ -38,7 +38,10 @@ p2pi_classes_of(const double *labels, size_t count)
     p2pi_class_list list = { 0 };
 
     p2pi_class_list_add(&list, labels, count);
-    return list.count > 0 ? (p2pi_classes){ list.count, list.values[0], list.values[list.count - 1], 0 }
+    return list.count > 0 ? (p2pi_classes){ .count = list.count,
+                                            .low = list.values[0],
+                                            .high = list.values[list.count - 1],
+                                            .partial = 0 }
                           : (p2pi_classes){ 0 };
 }
 

@@ -18,7 +18,10 @@ typedef struct {
 /** Count a finite number of a column that may still have codes. */
 void p2pi_codes_add(p2pi_codes *self, double value);
 
-/** If all values are integers, give the column a tally for each code with at least P2PI_LEVEL_ROWS_MIN rows. P2P_ENOMEM. */
+/**
+ * If all values are integers, give the column a tally for each code with at least P2PI_LEVEL_ROWS_MIN rows.
+ * P2P_ENOMEM.
+ */
 p2p_status p2pi_codes_tally(const p2pi_codes *self, p2pi_column_profile *column, p2pi_arena *arena);
 
 #endif

@@ -39,7 +39,9 @@ p2pi_column_sizes_add_mean(p2pi_column_sizes *self, p2pi_column_mean mean, doubl
         self->means[self->mean_count++] = mean;
 }
 
-/* By Cauchy and Schwarz, a feature is not 0 in at least rows m^2 / (m^2 + variance) rows. A mean that fails is small. */
+/*
+ * By Cauchy and Schwarz, a feature is not 0 in at least rows m^2 / (m^2 + variance) rows. A mean that fails is small.
+ */
 void
 p2pi_column_sizes_forget_rare_means(p2pi_column_sizes *self, double rows, double least)
 {
@@ -92,7 +94,10 @@ has_mean(const p2pi_column_sizes *self, size_t next, size_t k)
     return next < self->mean_count && self->means[next].feature == k;
 }
 
-/* *next is the first mean that is not yet taken. A rare feature counts with the mean 0, and its size as the deviation. */
+/*
+ * *next is the first mean that is not yet taken. A rare feature counts with the mean 0, and its size as the
+ * deviation.
+ */
 static p2pi_column_mean
 take_mean(const p2pi_column_sizes *self, size_t *next, size_t k)
 {

@@ -24,7 +24,10 @@ typedef struct {
     int8_t of_rows;   /* all rows */
 } p2pi_column_size;
 
-/** A feature is frequent if it is not 0 in at least one of this many rows. The mean of another is below 1/4 of its size. */
+/**
+ * A feature is frequent if it is not 0 in at least one of this many rows. The mean of another is below 1/4 of its
+ * size.
+ */
 enum { P2PI_FREQUENT_ROWS = 16 };
 
 typedef struct {
@@ -41,7 +44,9 @@ typedef struct {
 
 /** The size of a feature with this sum of squares, whose `values` of all `rows` are not 0. */
 p2pi_column_size p2pi_column_size_of(double squares, double values, double rows);
-/** Append the mean of a feature that is not 0 in this share of the rows, if it is frequent. The array must have space. */
+/**
+ * Append the mean of a feature that is not 0 in this share of the rows, if it is frequent. The array must have space.
+ */
 void p2pi_column_sizes_add_mean(p2pi_column_sizes *self, p2pi_column_mean mean, double share);
 /** Keep only the means that stem from at least `least` values of these rows. That of one value would reveal it. */
 void p2pi_column_sizes_forget_rare_means(p2pi_column_sizes *self, double rows, double least);

@@ -208,9 +208,12 @@ p2pi_profiles_confirm(p2pi_profile *out, const p2pi_site_profiles *sites, const 
 p2p_status
 p2pi_profiles_confirm_scaling(p2pi_profile *whole, const p2pi_site_profiles *sites, p2pi_arena *arena)
 {
-    const profile_list e = {
-        sites->of, sites->nodes, sites->f, whole, p2pi_arena_array(arena, sites->nodes, sizeof *e.values), arena
-    };
+    const profile_list e = { .site = sites->of,
+                             .count = sites->nodes,
+                             .f = sites->f,
+                             .usual = whole,
+                             .values = p2pi_arena_array(arena, sites->nodes, sizeof *e.values),
+                             .arena = arena };
 
     if (e.values == NULL)
         return P2P_ENOMEM;
@@ -299,7 +302,7 @@ p2pi_profiles_compare(p2pi_differences *out, const p2pi_site_profiles *sites, co
             p2pi_profile_sum(&sum, "", sites->of[rank], "", arena) != P2P_OK)
             return;
     for (uint32_t rank = 0; rank < sites->nodes; rank++)
-        if (sites->of[rank] != NULL && p2pi_site_compare(out, sites->of[rank], rank, &sum, 1) != P2P_OK)
+        if (sites->of[rank] != NULL && p2pi_site_compare(out, sites->of[rank], rank, &sum, true) != P2P_OK)
             return;
 }
 

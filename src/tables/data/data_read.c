@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const p2p_shard all_rows = { sizeof(p2p_shard), 1, 0, NULL };
+static const p2p_shard all_rows = { .size = sizeof(p2p_shard), .nodes = 1, .rank = 0, .rule = NULL };
 
 /* ---- the second pass */
 
@@ -116,7 +116,7 @@ make_space(filling *f, size_t cols, const p2pi_partition *partition, size_t rank
 static p2pi_sites
 sites_of(const p2pi_scan *s, const char *column)
 {
-    return (p2pi_sites){ column, s->site_count, s->site_names, s->sites };
+    return (p2pi_sites){ .column = column, .count = s->site_count, .names = s->site_names, .of_row = s->sites };
 }
 
 static p2p_status
@@ -141,7 +141,9 @@ static p2p_status
 read_rows(p2p_data **out, p2pi_scan *s, const p2p_schema *schema, const p2p_shard *shard, const char *column)
 {
     const p2pi_classes classes = p2pi_classes_of(schema->classes, schema->class_count);
-    const p2pi_deck deck = { s->rows, s->labels, &classes, sites_of(s, column) };
+    const p2pi_deck deck = {
+        .rows = s->rows, .labels = s->labels, .classes = &classes, .sites = sites_of(s, column)
+    };
     filling f = { .scan = s };
     p2pi_partition partition;
     p2p_status st;
@@ -331,7 +333,7 @@ take_shard(p2p_shard *swarm, p2p_shard *out, p2pi_shard_rule *rule, const p2p_sh
     *out = *swarm;
     if (out->rank == P2P_ALL_RANKS) {
         *out = all_rows;
-        rule->own = 0;
+        rule->own = false;
     }
     if (out->rank >= out->nodes)
         return p2p_fail(P2P_EINVAL, "shard %zu of %zu: expected a number below the number of nodes", out->rank,

@@ -18,8 +18,9 @@ p2p_status p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_ru
 p2p_status p2pi_site_read(p2p_data **out, p2pi_scan *scan, const p2pi_profile *pooled, const p2pi_shard_rule *rule);
 
 /**
- * Call this after p2pi_site_read with a confirmed profile (confirmed_profile.h). It records the categories of the site
- * that the profile lacks. Such a profile has no true row counts, so the number of missing values is reset. P2P_ENOMEM.
+ * Call this after p2pi_site_read with a confirmed profile (confirmed_profile.h). It records the categories of the
+ * site that the profile lacks. Such a profile has no true row counts, so the number of missing values is reset.
+ * P2P_ENOMEM.
  */
 p2p_status p2pi_site_note_confirmed(p2p_data *data, const p2pi_profile *own, const p2pi_profile *confirmed);
 

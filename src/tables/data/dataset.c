@@ -12,7 +12,7 @@
 #include <string.h>
 
 p2p_status
-p2pi_data_make(p2p_data **out, p2pi_data_arrays *storage, size_t rows, size_t cols, int dense, size_t entries)
+p2pi_data_make(p2p_data **out, p2pi_data_arrays *storage, size_t rows, size_t cols, bool dense, size_t entries)
 {
     p2p_data *self;
 
@@ -29,7 +29,12 @@ p2pi_data_make(p2p_data **out, p2pi_data_arrays *storage, size_t rows, size_t co
     if (!dense && ((storage->columns = p2pi_arena_array(self->arena, entries, sizeof *storage->columns)) == NULL ||
                    (storage->starts = p2pi_arena_array(self->arena, rows + 1, sizeof *storage->starts)) == NULL))
         goto fail;
-    self->rows = (p2pi_rows){ rows, cols, storage->values, storage->columns, storage->starts, 0 };
+    self->rows = (p2pi_rows){ .rows = rows,
+                              .cols = cols,
+                              .values = storage->values,
+                              .columns = storage->columns,
+                              .starts = storage->starts,
+                              .ones = 0 };
     self->labels = storage->labels;
     self->total = rows;
     self->is_in_order = 1;
@@ -102,8 +107,10 @@ p2pi_data_keep_sites(p2p_data *self, const p2pi_sites *sites, size_t rows)
         names[i] = p2pi_arena_text(arena, sites->names[i]);
     self->whole->site_names = names;
     if (rows == self->rows.rows && (of_row = p2pi_arena_array(arena, rows, sizeof *of_row)) != NULL)
-        self->sites = (p2pi_sites){ p2pi_arena_text(arena, sites->column), sites->count, names,
-                                    memcpy(of_row, sites->of_row, rows * sizeof *of_row) };
+        self->sites = (p2pi_sites){ .column = p2pi_arena_text(arena, sites->column),
+                                    .count = sites->count,
+                                    .names = names,
+                                    .of_row = memcpy(of_row, sites->of_row, rows * sizeof *of_row) };
     return p2pi_arena_status(arena);
 }
 
@@ -237,7 +244,11 @@ p2p_status
 p2p_data_from_sparse(p2p_data **out, size_t rows, size_t features, const size_t *starts, const uint32_t *columns,
                      const double *values, const double *labels)
 {
-    return copy_rows(out, &(p2pi_rows){ rows, features, values, columns, starts, 0 }, labels);
+    return copy_rows(
+        out,
+        &(p2pi_rows){
+            .rows = rows, .cols = features, .values = values, .columns = columns, .starts = starts, .ones = 0 },
+        labels);
 }
 
 /* ---- any data set */

@@ -12,6 +12,8 @@
 
 #include <p2popt/data.h>
 
+#include <stdbool.h>
+
 /** The column that assigns rows to sites with shard=column. */
 typedef struct {
     const char *column; /* as named in the shard spec */
@@ -76,7 +78,7 @@ typedef struct {
  *
  * @param entries of a sparse set. A dense set has rows * cols.
  */
-p2p_status p2pi_data_make(p2p_data **out, p2pi_data_arrays *storage, size_t rows, size_t cols, int dense,
+p2p_status p2pi_data_make(p2p_data **out, p2pi_data_arrays *storage, size_t rows, size_t cols, bool dense,
                           size_t entries);
 /** Give a new set these numbers, which the caller fills. */
 p2p_status p2pi_data_add_auxiliary(p2p_data *self, size_t kind);

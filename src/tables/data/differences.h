@@ -17,7 +17,8 @@ typedef enum {
     P2PI_DIFFERS_CLASSES,  /* a class of the label is much more or less frequent than at the other sites */
     P2PI_DIFFERS_UNITS,    /* the numbers of the site have another size than those of all other sites */
     P2PI_DIFFERS_GROUPS,   /* the numbers have different sizes, and no single site stands out. The rank is 0 */
-    P2PI_DIFFERS_ALONE, /* in a robust swarm: at most f sites have other values, or a level, and this is one of them */
+    /* in a robust swarm: at most f sites have other values, or a level, and this is one of them */
+    P2PI_DIFFERS_ALONE,
     P2PI_DIFFERS_NOT
 } p2pi_difference_kind;
 

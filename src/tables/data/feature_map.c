@@ -40,7 +40,9 @@ prepare(conversion *self, p2pi_scan *scan, const p2p_column *column, size_t sour
 {
     const p2pi_levels *levels = p2pi_scan_levels(scan, source);
 
-    *self = (conversion){ *column, source, .keeps_zero = p2pi_scan_keeps_zero(scan, source), .known = levels->count };
+    *self = (conversion){
+        .column = *column, .source = source, .keeps_zero = p2pi_scan_keeps_zero(scan, source), .known = levels->count
+    };
     if ((self->places = p2pi_arena_array(scan->arena, levels->count, sizeof *self->places)) == NULL)
         return P2P_ENOMEM;
     for (size_t i = 0; i < levels->count; i++)
@@ -129,7 +131,10 @@ p2pi_features_of(const p2pi_features *self, const p2pi_record *row)
             self->indices[n] += (uint32_t)place_of(c, value);
         n += (value != 0) | c->keeps_zero;
     }
-    return (p2pi_record){
-        p2pi_features_label(self, row->label), n, self->indices, self->values, row->site, row->auxiliary
-    };
+    return (p2pi_record){ .label = p2pi_features_label(self, row->label),
+                          .count = n,
+                          .columns = self->indices,
+                          .values = self->values,
+                          .site = row->site,
+                          .auxiliary = row->auxiliary };
 }

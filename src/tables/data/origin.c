@@ -55,7 +55,7 @@ find_sample(p2pi_origin *o, const char *name)
 {
     char relative[256];
 
-    o->is_sample = 1;
+    o->is_sample = true;
     P2P_TRY(p2pi_byte_stream_require_gzip("the sample data"));
     if (name[0] == '\0' || strchr(name, '/') != NULL || strlen(name) > sizeof relative - 16)
         return unknown_sample(name);

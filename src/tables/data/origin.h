@@ -8,7 +8,7 @@ typedef struct {
     const p2pi_format *format;
     p2pi_span options; /* in the text */
     p2pi_input input;
-    int is_sample;
+    bool is_sample;
     int copy; /* descriptor of the copy of a pipe; -1: none */
 } p2pi_origin;
 

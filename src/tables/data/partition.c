@@ -293,7 +293,7 @@ by_column(const partition_param *param, const p2pi_deck *m, p2pi_partition *out)
     }
     for (size_t j = 0; j < m->rows; j++)
         out->order[out->cut[sites->of_row[j] + 1]++] = j;
-    out->by_site = 1;
+    out->by_site = true;
     return P2P_OK;
 }
 
@@ -423,8 +423,11 @@ p2pi_partition_check(const char *rule, p2pi_shard_rule *out)
     size_t index;
 
     P2P_TRY(parse(rule, &index, &param));
-    *out = (p2pi_shard_rule){ rules[index].partition == own, (size_t)param.rows, (size_t)param.features, param.name,
-                              param.validation };
+    *out = (p2pi_shard_rule){ .own = rules[index].partition == own,
+                              .rows = (size_t)param.rows,
+                              .features = (size_t)param.features,
+                              .column = param.name,
+                              .validation = param.validation };
     return P2P_OK;
 }
 
@@ -457,7 +460,12 @@ partition_kept(const rule_vt *rule, const partition_param *param, const p2pi_dec
     size_t *row = calloc(m->rows, sizeof *row);
     double *labels = malloc(kept * sizeof *labels);
     uint32_t *sites = malloc(kept * sizeof *sites);
-    const p2pi_deck rest = { kept, labels, m->classes, { m->sites.column, m->sites.count, m->sites.names, sites } };
+    const p2pi_deck rest = {
+        .rows = kept,
+        .labels = labels,
+        .classes = m->classes,
+        .sites = { .column = m->sites.column, .count = m->sites.count, .names = m->sites.names, .of_row = sites }
+    };
     p2p_status st;
 
     if (row == NULL || labels == NULL || sites == NULL)

@@ -6,6 +6,8 @@
 
 #include <p2popt/unstable/spec_traits.h>
 
+#include <stdbool.h>
+
 /**
  * Node i holds rows order[cut[i]] .. order[cut[i + 1] - 1], in this order; those behind cut[nodes] are held out for
  * validation.
@@ -14,12 +16,12 @@ typedef struct {
     size_t nodes;
     size_t *order; /* every row once, or once per node with shard=all */
     size_t *cut;   /* nodes + 2; the last one is the length of order */
-    int by_site;   /* node i has the rows of site i */
+    bool by_site;  /* node i has the rows of site i */
 } p2pi_partition;
 
 /** The parts of a shard spec that affect how a file is read. */
 typedef struct {
-    int own;         /* each node has its own file */
+    bool own;        /* each node has its own file */
     size_t rows;     /* own: of all nodes; 0: not given */
     size_t features; /* own: 0: not given */
     p2p_text column; /* the partitioning column with shard=column, otherwise "" */

@@ -79,7 +79,9 @@ describe_column(const p2pi_profile *self, size_t i, p2p_column *out)
 {
     const p2pi_column_profile *c = &self->columns[i];
 
-    *out = (p2p_column){ c->name, c->level_count, c->levels, c->mean, 0, 1 };
+    *out = (p2p_column){
+        .name = c->name, .level_count = c->level_count, .levels = c->levels, .mean = c->mean, .offset = 0, .spread = 1
+    };
     if (c->count == 0 && c->level_count == 0)
         return p2p_fail(P2P_EINVAL, "%s has only missing values: expected a value; skip=COLUMN leaves it out",
                         p2pi_profile_mention(self, i).s);
@@ -115,8 +117,12 @@ p2pi_profile_schema(const p2pi_profile *self, p2pi_arena *arena, p2p_schema *out
 
     if (columns == NULL)
         return P2P_ENOMEM;
-    *out = (p2p_schema){ sizeof *out, p2pi_profile_features(self), self->count - 1,
-                         columns,     .scale = self->scale,        .missing = self->missing };
+    *out = (p2p_schema){ .size = sizeof *out,
+                         .features = p2pi_profile_features(self),
+                         .column_count = self->count - 1,
+                         .columns = columns,
+                         .scale = self->scale,
+                         .missing = self->missing };
     P2P_TRY(describe_column(self, 0, &out->label));
     for (size_t i = 0; i < out->column_count; i++)
         P2P_TRY(describe_column(self, i + 1, &columns[i]));

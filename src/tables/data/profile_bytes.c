@@ -98,7 +98,7 @@ read_word(p2pi_reader *r)
 {
     const char *text = (const char *)p2pi_read_bytes(r, strnlen((const char *)r->at, p2pi_reader_left(r)) + 1);
     char word[P2PI_WORD];
-    int latin;
+    bool latin;
 
     r->failed |= text == NULL || !p2pi_cell_word(word, text, &latin) || strcmp(word, text) != 0;
     return r->failed ? "" : text;
@@ -107,7 +107,7 @@ read_word(p2pi_reader *r)
 static void
 read_tallies(p2pi_reader *r, p2pi_column_profile *c, uint64_t rows, p2pi_arena *arena)
 {
-    const int is_text = (int)read_count(r, 1, 1);
+    const bool is_text = read_count(r, 1, 1) != 0;
 
     c->tally_count = (size_t)read_count(r, 2, P2PI_LEVELS_MAX);
     r->failed |= (c->tallies = p2pi_arena_array(arena, c->tally_count, sizeof *c->tallies)) == NULL;
@@ -183,14 +183,14 @@ p2p_status
 p2pi_profile_read(p2pi_profile *out, const uint8_t *bytes, size_t len, p2pi_arena *arena)
 {
     p2pi_reader r = p2pi_reader_of(bytes, len);
-    int named;
+    bool named;
 
     *out = (p2pi_profile){ .rows = read_count(&r, 8, SIZE_MAX) };
     out->incomplete = p2pi_read_uint(&r, 4);
     out->width = (size_t)read_count(&r, 4, INT32_MAX);
     out->scale = (p2p_scale)read_count(&r, 1, P2P_SCALE_RANGE);
     out->missing = (p2p_missing)read_count(&r, 1, P2P_MISSING_DROP);
-    named = (int)read_count(&r, 1, 1);
+    named = read_count(&r, 1, 1) != 0;
     read_classes(&r, &out->classes);
     out->count = (size_t)read_count(&r, 4, len / COLUMN_BYTES);
     r.failed |= out->rows == 0 || out->count == 0 || (out->count > 1 ? out->width > 0 : named);

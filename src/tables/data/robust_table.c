@@ -24,7 +24,11 @@ make_partition(p2pi_partition *out, p2pi_scan *s, const p2p_shard *shard, const 
         labels[j] = p2pi_features_label(features, s->labels[j]);
     return p2pi_partition_make(
         out, shard->rule, shard->nodes,
-        &(p2pi_deck){ s->rows, labels, &classes, { column, s->site_count, s->site_names, s->sites } });
+        &(p2pi_deck){
+            .rows = s->rows,
+            .labels = labels,
+            .classes = &classes,
+            .sites = { .column = column, .count = s->site_count, .names = s->site_names, .of_row = s->sites } });
 }
 
 /* The rows for validation are the site after the last node. */

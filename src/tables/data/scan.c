@@ -123,7 +123,9 @@ note_row(void *user, const p2pi_record *row)
 p2p_text
 p2pi_scan_rows_of_level(p2pi_scan *self, size_t i, const char *level)
 {
-    level_search search = { self, i, .level = (double)p2pi_levels_find(p2pi_scan_levels(self, i), level) };
+    level_search search = { .scan = self,
+                            .column = i,
+                            .level = (double)p2pi_levels_find(p2pi_scan_levels(self, i), level) };
 
     p2pi_scan_read(self, note_row, &search);
     return search.rows;

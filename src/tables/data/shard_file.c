@@ -50,7 +50,9 @@ pass_bytes(shard_file *self, void *bytes, size_t len)
         self->status = p2p_fail(P2P_EIO, "descriptor %d: expected a whole data set", self->fd);
 }
 
-/* `pointer` is the address of a pointer to the array. Returns the array, or NULL if it is absent or after an error. */
+/*
+ * `pointer` is the address of a pointer to the array. Returns the array, or NULL if it is absent or after an error.
+ */
 static void *
 pass_array(shard_file *self, const void *pointer, size_t count, size_t size)
 {

@@ -62,9 +62,11 @@ find_moments(comparison *c)
     spread = sqrt(c->own->squares / n);
     mean = c->all->mean + n / m * (c->all->mean - c->own->mean);
     between = n * m / (n + m) * pow(mean - c->own->mean, 2);
-    c->here = (moments){ n, c->own->mean, spread, spread };
-    c->others = (moments){ m, mean, sqrt(fmax(c->all->within - c->own->squares, 0) / m),
-                           sqrt(fmax(c->all->squares - c->own->squares - between, 0) / m) };
+    c->here = (moments){ .count = n, .mean = c->own->mean, .within = spread, .total = spread };
+    c->others = (moments){ .count = m,
+                           .mean = mean,
+                           .within = sqrt(fmax(c->all->within - c->own->squares, 0) / m),
+                           .total = sqrt(fmax(c->all->squares - c->own->squares - between, 0) / m) };
 }
 
 /* ---- levels and codes */
@@ -130,8 +132,8 @@ are_similar(const char *a, const char *b)
 }
 
 /*
- * Returns true if the sites with one level lack the other one, and chance explains neither absence. The sites with fewer
- * rows report it. A column with one level at each site only names the sites.
+ * Returns true if the sites with one level lack the other one, and chance explains neither absence. The sites with
+ * fewer rows report it. A column with one level at each site only names the sites.
  */
 static bool
 replaces(const comparison *c, const p2pi_tally *own, const p2pi_tally *other)
@@ -216,8 +218,8 @@ is_constant(const comparison *c)
 
 /*
  * A share is more than twice that of the other sites, by a margin of two standard errors of their difference. An
- * ordinary site has no such share while at most half of the other rows have swapped codes, but it can have a large odds
- * ratio. The bound on chance is that of Hoeffding, JASA 58, 1963. See large_sites_show_swapped_codes.
+ * ordinary site has no such share while at most half of the other rows have swapped codes, but it can have a large
+ * odds ratio. The bound on chance is that of Hoeffding, JASA 58, 1963. See large_sites_show_swapped_codes.
  */
 static bool
 is_far_above(const comparison *c, double here, double elsewhere)
@@ -241,8 +243,8 @@ count_hidden_rows(const comparison *c)
 }
 
 /*
- * Swapped codes leave the set of classes as it is, so only classes that other sites have too count. Each hidden row may
- * have the class. Sites with one class each are sorted, and not swapped. See differences_of_sites and
+ * Swapped codes leave the set of classes as it is, so only classes that other sites have too count. Each hidden row
+ * may have the class. Sites with one class each are sorted, and not swapped. See differences_of_sites and
  * small_sites_show_no_swapped_codes.
  */
 static bool
@@ -371,7 +373,9 @@ compare_columns(p2pi_differences *out, const p2pi_profile *site, uint32_t rank, 
 {
     for (size_t i = 0; i < site->count; i++) {
         const size_t k = i > 0 ? p2pi_profile_find(sum, site->columns[i].name, i) : 0;
-        comparison c = { &site->columns[i], &sum->columns[k], (double)site->rows,
+        comparison c = { .own = &site->columns[i],
+                         .all = &sum->columns[k],
+                         .own_rows = (double)site->rows,
                          .other_rows = (double)sum->rows - (double)site->rows };
         const p2pi_difference_kind kind = compare_column(&c, i == 0);
 
@@ -382,7 +386,7 @@ compare_columns(p2pi_differences *out, const p2pi_profile *site, uint32_t rank, 
 
 p2p_status
 p2pi_site_compare(p2pi_differences *out, const p2pi_profile *site, uint32_t rank, const p2pi_profile *sum,
-                  int contained)
+                  bool contained)
 {
     p2pi_profile all = *sum;
     p2pi_arena *arena;

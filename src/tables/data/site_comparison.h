@@ -1,9 +1,14 @@
-/* Compares the columns of one site with those of all other sites together. See "Sites that disagree" in p2popt-data(7). */
+/*
+ * Compares the columns of one site with those of all other sites together. See "Sites that disagree" in
+ * p2popt-data(7).
+ */
 #ifndef P2PI_SITE_COMPARISON_H
 #define P2PI_SITE_COMPARISON_H
 
 #include "tables/data/differences.h"
 #include "tables/data/profile.h"
+
+#include <stdbool.h>
 
 /**
  * Add at most one difference for each column.
@@ -13,6 +18,6 @@
  * @return P2P_OK; P2P_EREFUSED: the numbers overflow; P2P_ENOMEM.
  */
 p2p_status p2pi_site_compare(p2pi_differences *out, const p2pi_profile *site, uint32_t rank, const p2pi_profile *sum,
-                             int contained);
+                             bool contained);
 
 #endif

@@ -122,7 +122,7 @@ compare(p2pi_scan *s, p2pi_differences *out)
     for (size_t k = 1; k < s->site_count; k++)
         P2P_TRY(p2pi_profile_sum(&sum, "the other sites", &sites[k], s->site_names[k], s->arena));
     for (size_t k = 0; k < s->site_count; k++)
-        P2P_TRY(p2pi_site_compare(out, &sites[k], (uint32_t)k, &sum, 1));
+        P2P_TRY(p2pi_site_compare(out, &sites[k], (uint32_t)k, &sum, true));
     return P2P_OK;
 }
 

@@ -55,8 +55,10 @@ pick(p2p_data **out, const p2p_data *whole, const p2pi_partition *partition, siz
 static p2p_status
 partition_rows(p2pi_partition *out, const p2p_data *whole, const char *rule, size_t nodes)
 {
-    return p2pi_partition_make(out, rule, nodes,
-                               &(p2pi_deck){ whole->rows.rows, whole->labels, &whole->classes, whole->sites });
+    return p2pi_partition_make(
+        out, rule, nodes,
+        &(p2pi_deck){
+            .rows = whole->rows.rows, .labels = whole->labels, .classes = &whole->classes, .sites = whole->sites });
 }
 
 p2p_status

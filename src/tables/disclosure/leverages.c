@@ -24,7 +24,9 @@ norm_of_remainder(const p2pi_leverages *self)
     return sqrt(p2p_vec_dot(view(self->rows, self->remainder), view(self->rows, self->remainder)));
 }
 
-/* Returns the largest entry. The squares of the copy neither overflow nor vanish, whatever the unit of the column is. */
+/*
+ * Returns the largest entry. The squares of the copy neither overflow nor vanish, whatever the unit of the column is.
+ */
 static double
 copy_scaled(const p2pi_leverages *self, const double *column)
 {

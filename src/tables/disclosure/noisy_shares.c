@@ -145,8 +145,8 @@ least_loss(const tested_point *self, const double *scores)
 
 /*
  * A steep point fits badly. A score without an effect at this site costs about half its variance for each unit of
- * weight. The allowance is for a standard deviation of about 3, which a strong effect at the other sites can give. Only
- * the exposure of counts may fit worse than no score.
+ * weight. The allowance is for a standard deviation of about 3, which a strong effect at the other sites can give.
+ * Only the exposure of counts may fit worse than no score.
  */
 static bool
 fits_badly(const tested_point *self, const double *x)
@@ -381,5 +381,7 @@ filter_moments(void *table, p2pi_moments *moments, size_t count)
 p2pi_disclosure_filter
 p2pi_disclosure_noise_filter(p2pi_protected_table *table)
 {
-    return (p2pi_disclosure_filter){ filter_share, filter_variances, filter_moments, table };
+    return (p2pi_disclosure_filter){
+        .share = filter_share, .variances = filter_variances, .moments = filter_moments, .user = table
+    };
 }

@@ -381,7 +381,7 @@ p2p_status
 p2pi_disclosure_examine(p2pi_disclosure_risks *out, const p2pi_study_site *site, const p2pi_table_record *record,
                         p2pi_minimum rows, p2pi_minimum level_rows)
 {
-    row_test self = { out, site, level_rows, .leverages.rows = site->file_rows };
+    row_test self = { .out = out, .site = site, .level_rows = level_rows, .leverages.rows = site->file_rows };
     p2p_status st;
 
     *out = (p2pi_disclosure_risks){ .covers = calloc(site->file_rows, sizeof *out->covers) };

@@ -65,7 +65,7 @@ fail_at(const char *path)
 /* ---- the file */
 
 static p2p_status
-open_file(record_file *out, const char *folder, int writes)
+open_file(record_file *out, const char *folder, bool writes)
 {
     struct flock lock = { .l_type = writes ? F_WRLCK : F_RDLCK };
     size_t cap = 0;
@@ -163,8 +163,10 @@ read_study(p2pi_table_record *self, const char *path, const char *table)
     text = (const char *)bytes + strspn((const char *)bytes, "# ");
     len = strcspn(text, "\n");
     p2pi_text_append(data.s, sizeof data.s, "%.*s%s", (int)len, text, table);
-    *study = (p2pi_earlier_study){ p2pi_arena_text(self->arena, path), p2pi_arena_text(self->arena, text + len),
-                                   p2pi_arena_text(self->arena, data.s), self->studies };
+    *study = (p2pi_earlier_study){ .path = p2pi_arena_text(self->arena, path),
+                                   .text = p2pi_arena_text(self->arena, text + len),
+                                   .data = p2pi_arena_text(self->arena, data.s),
+                                   .next = self->studies };
     self->studies = study;
     self->study_count++;
     free(bytes);
@@ -176,7 +178,7 @@ read_studies(p2pi_table_record *self, const char *table)
 {
     uint8_t digest[P2PI_RECORD_DIGEST];
     record_file file;
-    p2p_status st = open_file(&file, self->folder, 0);
+    p2p_status st = open_file(&file, self->folder, false);
 
     self->sums = count_lines(&file, "\nsum ");
     for (const char *at = file.text; st == P2P_OK && (at = next_line(at, "\nstudy ", digest, sizeof digest)) != NULL;)
@@ -190,7 +192,7 @@ compare_with(p2pi_table_record *self, const char *folder)
 {
     p2pi_table_digests marks;
     record_file file;
-    const p2p_status st = open_file(&file, folder, 0);
+    const p2p_status st = open_file(&file, folder, false);
 
     for (const char *at = file.text; (at = next_line(at, "\nmarks ", &marks, sizeof marks)) != NULL;)
         if (p2pi_table_digests_resemble(&self->marks, &marks) && strcmp(folder, self->folder) != 0)
@@ -326,7 +328,7 @@ p2pi_table_record_add(p2pi_table_record *self, const char *text)
     p2p_status st;
 
     P2P_TRY(make_folder(path_in(self->folder, "")));
-    st = open_file(&file, self->folder, 1);
+    st = open_file(&file, self->folder, true);
     if (st == P2P_OK)
         st = add_study(self, &file, text);
     close_file(&file);
@@ -337,7 +339,7 @@ p2p_status
 p2pi_table_record_count(p2pi_table_record *self, const p2pi_question *question)
 {
     record_file file;
-    p2p_status st = open_file(&file, self->folder, 1);
+    p2p_status st = open_file(&file, self->folder, true);
     const size_t given = count_lines(&file, "\nsum ");
 
     if (st == P2P_OK && given >= self->limit && !has_line(&file, "\nsum ", question, sizeof *question))

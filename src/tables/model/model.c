@@ -117,7 +117,9 @@ add_dropped(p2p_model *self, const p2p_data *data)
            p2pi_model_add_dropped(self->document, data->whole->dropped, data->whole->dropped_count);
 }
 
-/* A difference between the sites can spoil the estimates, so each warning is a caveat. Returns false without memory. */
+/*
+ * A difference between the sites can spoil the estimates, so each warning is a caveat. Returns false without memory.
+ */
 static bool
 add_statistics(p2p_model *self, const p2p_problem *problem, const p2p_training *training, const bool *is_dependent)
 {

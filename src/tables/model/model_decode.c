@@ -76,7 +76,7 @@ static p2p_status
 take_classes(p2p_model *self)
 {
     const json_t *list = json_object_get(self->document, "classes");
-    const int text = json_is_string(json_array_get(list, 0));
+    const bool text = json_is_string(json_array_get(list, 0));
     double *labels = p2pi_arena_array(self->arena, json_array_size(list), sizeof *labels);
     p2p_column *label = &self->schema.label;
 

@@ -16,7 +16,10 @@
 json_t *p2pi_model_encode(const p2pi_predictor *predictor, const p2p_schema *schema,
                           const p2pi_differences *differences, const p2p_training *training);
 
-/** Record the categories of this site that have no feature, with a warning for each column. Returns false without memory. */
+/**
+ * Record the categories of this site that have no feature, with a warning for each column. Returns false without
+ * memory.
+ */
 bool p2pi_model_add_dropped(json_t *document, const p2p_column *columns, size_t count);
 
 /** One entry of the member "columns". */

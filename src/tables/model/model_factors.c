@@ -106,8 +106,10 @@ static p2p_status
 compute_features(p2p_data *data, const p2p_schema *schema, const json_t *lists)
 {
     const size_t rows = data->rows.rows, width = json_array_size(lists);
-    const factor_reader self = { schema, data, p2pi_arena_array(data->arena, data->rows.cols, sizeof(double)),
-                                 p2pi_arena_array(data->arena, rows, sizeof(double)) };
+    const factor_reader self = { .schema = schema,
+                                 .data = data,
+                                 .selector = p2pi_arena_array(data->arena, data->rows.cols, sizeof(double)),
+                                 .values = p2pi_arena_array(data->arena, rows, sizeof(double)) };
     double *features = p2pi_arena_array(data->arena, rows, width * sizeof *features);
 
     P2P_TRY(p2pi_arena_status(data->arena));
@@ -119,7 +121,7 @@ compute_features(p2p_data *data, const p2p_schema *schema, const json_t *lists)
             for (size_t j = 0; j < rows; j++)
                 features[j * width + k] *= self.values[j];
         }
-    data->rows = (p2pi_rows){ rows, width, .values = features };
+    data->rows = (p2pi_rows){ .rows = rows, .cols = width, .values = features };
     data->schema.column_count = 0;
     data->schema.features = width;
     return P2P_OK;

@@ -31,7 +31,8 @@ write_header(zipFile zip, const p2p_array *array)
 
     if (stream == NULL)
         return false;
-    p2pi_npy_write(&(p2pi_npy){ array->rows, array->cols, array->axes, P2P_F64 }, stream);
+    p2pi_npy_write(&(p2pi_npy){ .rows = array->rows, .cols = array->cols, .axes = array->axes, .type = P2P_F64 },
+                   stream);
     len = ftell(stream);
     return fclose(stream) == 0 && zipWriteInFileInZip(zip, header, (unsigned)len) == ZIP_OK;
 }
@@ -42,8 +43,8 @@ write_member(zipFile zip, const char *name, const p2p_array *array)
 {
     const zip_fileinfo date = { .tmz_date = { .tm_mday = 1, .tm_year = 1980 } };
     const size_t len = array->rows * array->cols * sizeof(double);
-    int ok = zipOpenNewFileInZip64(zip, name, &date, NULL, 0, NULL, 0, NULL, 0, 0, len > INT32_MAX) == ZIP_OK &&
-             write_header(zip, array);
+    bool ok = zipOpenNewFileInZip64(zip, name, &date, NULL, 0, NULL, 0, NULL, 0, 0, len > INT32_MAX) == ZIP_OK &&
+              write_header(zip, array);
 
     for (size_t at = 0; ok && at < len; at += CHUNK)
         ok = zipWriteInFileInZip(zip, (const char *)array->data + at, len - at < CHUNK ? len - at : CHUNK) == ZIP_OK;
@@ -57,7 +58,7 @@ p2pi_predictor_write(const p2pi_predictor *self, const char *path)
     p2pi_new_file file;
     p2p_status st;
     zipFile zip;
-    int ok;
+    bool ok;
 
     P2P_TRY(p2pi_file_begin(&file, path, P2PI_FILE_UMASK));
     ok = (zip = zipOpen64(file.temporary[0] != '\0' ? file.temporary : file.path, APPEND_STATUS_CREATE)) != NULL;

@@ -200,7 +200,7 @@ class_entry(const p2p_array *a, size_t c, size_t j)
 
 /* is_last: the rows of the array belong to the scores. */
 static void
-scatter(const transfer *self, const p2p_array *from, const p2p_array *places, int is_last, p2p_vec x)
+scatter(const transfer *self, const p2p_array *from, const p2p_array *places, bool is_last, p2p_vec x)
 {
     const bool by_class = is_last && self->places.classes > 0;
 
@@ -248,7 +248,7 @@ take_rvfl(transfer *self, p2p_vec x)
 
     if (a->rows != b->rows || a->cols != b->cols || memcmp(a->data, b->data, a->rows * a->cols * sizeof(double)) != 0)
         return p2p_fail(P2P_EINVAL, "it has different random features: expected the same columns, options and seed");
-    scatter(self, &old[P2PI_RVFL_W], &now[P2PI_RVFL_W], 1, x);
+    scatter(self, &old[P2PI_RVFL_W], &now[P2PI_RVFL_W], true, x);
     self->matched = self->schema->features;
     return P2P_OK;
 }

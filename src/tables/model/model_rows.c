@@ -10,7 +10,9 @@
 
 enum { TABLE_PREFIX = sizeof "csv:" - 1 };
 
-/* Returns the length of "csv:label=last:" in the data of the training, if the new file needs these options. Else 0. */
+/*
+ * Returns the length of "csv:label=last:" in the data of the training, if the new file needs these options. Else 0.
+ */
 static int
 inherited_options(const p2p_model *self, const char *path)
 {
@@ -80,7 +82,9 @@ read_as(const p2p_model *self, const char *spec, p2p_data **out)
     return p2p_data_read_as(out, spec, &schema);
 }
 
-/* A code such as -999 that meant a missing value in the training must not count as a number. A score has its offset. */
+/*
+ * A code such as -999 that meant a missing value in the training must not count as a number. A score has its offset.
+ */
 static p2p_status
 read_with_options(const p2p_model *self, const char *path, p2p_data **out)
 {

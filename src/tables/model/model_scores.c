@@ -112,7 +112,9 @@ static p2p_status
 score_by_rvfl(const p2p_array *a, const p2pi_rows *rows, const p2p_array *scores)
 {
     const double *keys = a[P2PI_RVFL_KEYS].data, *kappa = a[P2PI_RVFL_KAPPA].data;
-    p2pi_random_network net = { rows->cols, a[P2PI_RVFL_KEYS].cols, (int)*kappa, NULL };
+    p2pi_random_network net = {
+        .features = rows->cols, .hidden = a[P2PI_RVFL_KEYS].cols, .kappa = (int)*kappa, .keys = NULL
+    };
     double *x = malloc((net.features + net.hidden) * sizeof *x + net.features * net.hidden);
 
     if (x == NULL)
@@ -147,7 +149,9 @@ p2pi_predictor_scores(const p2pi_predictor *self, const p2p_data *data, p2p_arra
     const p2pi_rows *rows = &data->rows;
     const bool rvfl = self->kind == P2P_MODEL_RVFL;
 
-    *scores = (p2p_array){ NULL, rows->rows, self->arrays[self->count - 1].rows, 2, P2P_F64 };
+    *scores = (p2p_array){
+        .data = NULL, .rows = rows->rows, .cols = self->arrays[self->count - 1].rows, .axes = 2, .type = P2P_F64
+    };
     if ((scores->data = calloc(scores->rows, scores->cols * sizeof(double))) == NULL)
         return p2pi_fail_memory("scores", scores->rows * scores->cols * sizeof(double));
     P2P_TRY(rvfl ? score_by_rvfl(self->arrays, rows, scores) : score_by_layers(self, rows, scores));

@@ -6,6 +6,7 @@
 
 #include <math.h>
 #include <p2popt/unstable/data_details.h>
+#include <stdbool.h>
 #include <stdlib.h>
 
 typedef struct {
@@ -164,7 +165,7 @@ measure_ranking(const scored_rows *self, p2p_prediction *q)
 /* ---- the prediction */
 
 static p2p_status
-classify(const scored_rows *self, int logits, p2p_prediction *out)
+classify(const scored_rows *self, bool logits, p2p_prediction *out)
 {
     size_t *classes = calloc(self->scores.rows, sizeof *classes);
     double *probabilities = logits ? calloc(self->scores.rows, self->classes * sizeof *probabilities) : NULL;

@@ -65,13 +65,15 @@ list_columns(model_parts *p)
         const p2pi_level_names levels = site->levels[term->of[0].column];
 
         if (p2pi_term_has_reference(site, term)) {
-            *columns++ = (p2p_column){ site->study->columns[term->of[0].column].name, levels.count, levels.names,
+            *columns++ = (p2p_column){ .name = site->study->columns[term->of[0].column].name,
+                                       .level_count = levels.count,
+                                       .levels = levels.names,
                                        .spread = 1 };
             next += levels.count;
             place += levels.count - 1;
         } else
             for (size_t k = 0; k < p2pi_term_width(site, term); k++)
-                *columns++ = (p2p_column){ next++->name, .mean = mean_of(p, place++), .spread = 1 };
+                *columns++ = (p2p_column){ .name = next++->name, .mean = mean_of(p, place++), .spread = 1 };
     }
     p->schema.column_count = (size_t)(columns - p->schema.columns);
     for (size_t k = 0, term = 1; k < features; k++)
@@ -88,7 +90,7 @@ describe_classes(model_parts *p, p2pi_level_names codes, const char *event)
     p->classes[0] = codes.names[strcmp(codes.names[0], event) == 0];
     p->classes[1] = event;
     p->predictor.classes = 2;
-    p->predictor.logits = 1;
+    p->predictor.logits = true;
     p->predictor.label_step = 1;
     const bool are_numbers = p2pi_cell_number(p->classes[0], &no) == P2PI_PLAIN_NUMBER &&
                              p2pi_cell_number(event, &yes) == P2PI_PLAIN_NUMBER;
@@ -96,7 +98,7 @@ describe_classes(model_parts *p, p2pi_level_names codes, const char *event)
         p->predictor.first_label = no;
         p->predictor.label_step = yes - no;
     } else
-        p->schema.label = (p2p_column){ p->label, 2, p->classes, .spread = 1 };
+        p->schema.label = (p2p_column){ .name = p->label, .level_count = 2, .levels = p->classes, .spread = 1 };
 }
 
 static void
@@ -220,8 +222,11 @@ add_raw_column(const model_parts *p, size_t column, json_t *list)
         if (name != NULL && strcmp(name, source_of(c)) == 0)
             return;
     }
-    json_array_append_new(list, p2pi_column_encode(&(p2p_column){ source_of(c), has_levels ? kept.count : 0,
-                                                                  kept.names, .mean = NAN, .spread = 1 }));
+    json_array_append_new(list, p2pi_column_encode(&(p2p_column){ .name = source_of(c),
+                                                                  .level_count = has_levels ? kept.count : 0,
+                                                                  .levels = kept.names,
+                                                                  .mean = NAN,
+                                                                  .spread = 1 }));
 }
 
 /* Returns false without memory. */
@@ -272,10 +277,10 @@ encode(const model_parts *p)
 p2p_status
 p2pi_study_model_json(const p2p_study *study, size_t model, json_t **out)
 {
-    model_parts p = { study,
-                      &study->plan->models[model],
-                      &study->tables[model],
-                      p2pi_site_of_model(study->site, model),
+    model_parts p = { .study = study,
+                      .model = &study->plan->models[model],
+                      .table = &study->tables[model],
+                      .site = p2pi_site_of_model(study->site, model),
                       .predictor = { .kind = P2P_MODEL_LINEAR },
                       .schema = { .size = sizeof p.schema,
                                   .missing = has_means(study) ? P2P_MISSING_DROP : P2P_MISSING_ERROR,

@@ -29,8 +29,8 @@ typedef struct {
     p2pi_origin origin;
     p2pi_survey survey;
     p2pi_gap_role *gap_roles; /* of each column of the survey */
-    int by_number;            /* the names of the columns do not fit into a spec */
-    int needs_header;
+    bool by_number;           /* the names of the columns do not fit into a spec */
+    bool needs_header;
     char label[LIST_BYTES], skip[LIST_BYTES], text[LIST_BYTES], na[LIST_BYTES];
 } chooser;
 
@@ -223,7 +223,9 @@ choose_by_option(chooser *self)
     return false;
 }
 
-/* Softmax regression has no table of coefficients. Its penalty makes the optimum unique, also for separable classes. */
+/*
+ * Softmax regression has no table of coefficients. Its penalty makes the optimum unique, also for separable classes.
+ */
 static void
 choose_problem(chooser *self)
 {

@@ -15,7 +15,7 @@
 
 /* The messages of one kind to one receiver. */
 typedef struct {
-    int is_announced;
+    bool is_announced;
     uint64_t count, bytes;
     time_t first, last;
 } message_tally;

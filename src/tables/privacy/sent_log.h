@@ -18,11 +18,11 @@ p2p_status p2pi_sent_log_open(p2pi_sent_log **out, const char *path, const p2p_s
 #define P2PI_REQUESTER SIZE_MAX
 
 /**
- * Call this before a message is sent, with `sent` 0, and afterwards with its bytes on the network. The first message of
- * each kind to each receiver gets a line at once, so a node that is killed leaves a complete list.
+ * Call this before a message is sent, with `sent` 0, and afterwards with its bytes on the network. The first message
+ * of each kind to each receiver gets a line at once, so a node that is killed leaves a complete list.
  *
- * @return false, with errno, if that line cannot be written. The message must then not be sent. A bye and a withdrawal
- *         are always sent, so that a site with a full disk can report it.
+ * @return false, with errno, if that line cannot be written. The message must then not be sent. A bye and a
+ *         withdrawal are always sent, so that a site with a full disk can report it.
  */
 bool p2pi_sent_log_note(void *log, size_t receiver, const uint8_t *message, size_t len, size_t sent);
 

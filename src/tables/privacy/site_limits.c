@@ -25,17 +25,21 @@ static const p2p_option options[] = {
       offsetof(limits_param, allow_identifiers) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
-static const p2p_entry entry = { "limits", "the limits of a site", "", options, sizeof(limits_param) };
+static const p2p_entry entry = { .name = "limits",
+                                 .help = "the limits of a site",
+                                 .source = "",
+                                 .options = options,
+                                 .param_size = sizeof(limits_param) };
 
 /* A single node sends nothing. Two sites always need the consent, so the default allows any number. */
 p2p_status
-p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int is_site)
+p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, bool is_site)
 {
     const p2p_table_config table = p2pi_table_of(config);
     const char *usual = is_site ? "" : "none", *text = table.limits != NULL ? table.limits : usual;
     limits_param given;
 
-    *out = (p2pi_site_limits){ 1, 1, 1, .sums = SIZE_MAX };
+    *out = (p2pi_site_limits){ .rows = 1, .sites = 1, .level_rows = 1, .sums = SIZE_MAX };
     out->allows_identifiers = !is_site || p2p_swarm_size(config->swarm) == 1;
     if (strcmp(text, "none") == 0)
         return P2P_OK;
@@ -158,7 +162,9 @@ check_names(const p2pi_site_limits *self, p2pi_scan *scan, p2pi_breach *breach)
     return P2P_OK;
 }
 
-/* The options text and use, and the list of columns, silence the scan, but they come from the shared configuration. */
+/*
+ * The options text and use, and the list of columns, silence the scan, but they come from the shared configuration.
+ */
 static bool
 is_identifier(const p2pi_scan *scan, size_t i)
 {

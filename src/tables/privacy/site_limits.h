@@ -35,7 +35,7 @@ typedef struct {
  *
  * @param is_site 0: one user owns the rows of all nodes, so the default is "none".
  */
-p2p_status p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, int is_site);
+p2p_status p2pi_site_limits_read(p2pi_site_limits *out, const p2p_node_config *config, bool is_site);
 
 /**
  * For a node without local data: fail with P2P_EINVAL if the config requests protection, which would have no effect.

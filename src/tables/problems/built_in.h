@@ -38,7 +38,9 @@ enum { P2PI_WEIGHTS_AUTO, P2PI_WEIGHTS_NODES, P2PI_WEIGHTS_SAMPLES };
             "add an unregularised constant term; auto: yes for tabular data", offsetof(type, field)                  \
     }
 
-/** Returns the mean number of entries of x that the gradient of one sample uses. It is below dim only for sparse rows. */
+/**
+ * Returns the mean number of entries of x that the gradient of one sample uses. It is below dim only for sparse rows.
+ */
 double p2pi_problem_row_entries(const p2p_problem *self);
 
 /** n numbers in the arena, uniform in [low, high), from a round of the node's data stream. P2P_ENOMEM. */
@@ -56,11 +58,14 @@ p2p_status p2pi_problem_classes(p2p_problem *self, int64_t wish, size_t *count, 
  * The samples' classes as sign = label * scale + shift, with the sign -1 or +1.
  *
  * @param positive the class with the sign +1; "": the evident one (tables/data/classes.h), or else the second one.
- * @param is_event the model reports the odds or the hazard of this class, so a text that is not evident must be named.
+ * @param is_event the model reports the odds or the hazard of this class, so a text that is not evident must be
+ *                 named.
  * @return P2P_OK; P2P_EINVAL; P2P_ENOMEM.
  */
-p2p_status p2pi_problem_signs(p2p_problem *self, const char *positive, int is_event, double *scale, double *shift);
-/** For `constants` of a model whose Hessians are bounded by a multiple of A'A / rows, with this largest eigenvalue. */
+p2p_status p2pi_problem_signs(p2p_problem *self, const char *positive, bool is_event, double *scale, double *shift);
+/**
+ * For `constants` of a model whose Hessians are bounded by a multiple of A'A / rows, with this largest eigenvalue.
+ */
 p2p_status p2pi_problem_measure_diagonal(p2p_problem *self, const p2pi_rows *a, double largest);
 /** Returns the largest norm of a row, after its columns are centred. centres may be NULL. */
 double p2pi_longest_row(const p2pi_rows *a, const p2pi_scales *centres);

@@ -80,12 +80,12 @@ names_class(const char *word, const p2p_column *label, const p2p_text *name)
 }
 
 p2p_status
-p2pi_problem_signs(p2p_problem *self, const char *positive, int is_event, double *scale, double *shift)
+p2pi_problem_signs(p2p_problem *self, const char *positive, bool is_event, double *scale, double *shift)
 {
     const p2p_column *label = &self->data->schema.label;
     char notice[P2PI_NOTICE_MAX], event[2 * P2P_TEXT_MAX];
     p2p_text names[2];
-    int swaps;
+    bool swaps;
 
     P2P_TRY(p2pi_classes_signs(&self->data->classes, scale, shift));
     if (self->data->is_substitute)

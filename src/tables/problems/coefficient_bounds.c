@@ -54,7 +54,7 @@ static void
 remove_bounds(p2p_problem *self)
 {
     self->domain.lower = self->domain.upper = NULL;
-    self->domain.bounded = 0;
+    self->domain.bounded = false;
     self->lasso = self->labels.l2 == 0 ? self->labels.l1 : 0;
     if (self->labels.l1 > 0)
         return;

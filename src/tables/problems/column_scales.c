@@ -15,11 +15,13 @@ enum { SIMILAR_EXPONENTS = 4 };
 enum { SHORT_EXPONENT = -2 };
 
 /*
- * The columns are centred if the squares of mean / deviation add up to more than this. The angle between the columns and
- * the ones then costs a factor of about 3 in the condition number.
+ * The columns are centred if the squares of mean / deviation add up to more than this. The angle between the columns
+ * and the ones then costs a factor of about 3 in the condition number.
  */
 static const double OFFSETS_MIN = 0.25;
-/* A mean is rounded to this many bits below the deviation. Other orders of the sums then rarely change the variables. */
+/*
+ * A mean is rounded to this many bits below the deviation. Other orders of the sums then rarely change the variables.
+ */
 enum { MEAN_BITS = 10 };
 
 /* The columns for which scales are chosen. */
@@ -120,7 +122,7 @@ new_scales(p2p_problem *problem, const column_set *columns)
 
     if (self == NULL || factors == NULL)
         return NULL;
-    *self = (p2pi_scales){ factors, .outputs = shape->classes, .features = features };
+    *self = (p2pi_scales){ .factors = factors, .outputs = shape->classes, .features = features };
     p2p_vec_fill(vec(problem->dim, factors), 1);
     if (has_mixed_units(columns))
         find_scales(columns, factors);

@@ -16,8 +16,8 @@
 #include "tables/problems/built_in.h"
 
 /**
- * The Hessian of each class is at most curvature A'A / rows + penalty I. The penalty leaves out the intercept. x has the
- * features of each class, and then the intercepts.
+ * The Hessian of each class is at most curvature A'A / rows + penalty I. The penalty leaves out the intercept. x has
+ * the features of each class, and then the intercepts.
  */
 typedef struct {
     p2pi_rows a;
@@ -37,7 +37,9 @@ p2p_status p2pi_column_scales_choose(p2p_problem *self, const p2pi_linear_shape 
  * without scale factors. P2P_ENOMEM.
  */
 p2p_status p2pi_column_scales_centre_inputs(p2p_problem *self, size_t outputs);
-/** Returns true if the facts about all rows are equal at all nodes. A set that was made for other nodes may differ. */
+/**
+ * Returns true if the facts about all rows are equal at all nodes. A set that was made for other nodes may differ.
+ */
 bool p2pi_knows_all_rows(const p2p_problem *self);
 /** For `scaled_constants`. P2P_ENOMEM. */
 p2p_status p2pi_column_scales_constants(const p2pi_scales *scales, const p2pi_linear_shape *shape, double *smoothness,

@@ -82,8 +82,11 @@ static const p2p_option consensus_options[] = {
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 const p2pi_problem_vt p2pi_problem_consensus = {
-    .entry = { "consensus", "f = 0: agree on the mean of random initial points, or of the rows of a file",
-               "DeGroot, JASA 1974", consensus_options, sizeof(consensus_param) },
+    .entry = { .name = "consensus",
+               .help = "f = 0: agree on the mean of random initial points, or of the rows of a file",
+               .source = "DeGroot, JASA 1974",
+               .options = consensus_options,
+               .param_size = sizeof(consensus_param) },
     .traits = P2PI_PROBLEM_VALUES,
     .flags = P2P_PROBLEM_ZERO,
     .state_size = sizeof(consensus_param),

@@ -4,6 +4,8 @@
 
 #include "tables/data/rows.h"
 
+#include <stdbool.h>
+
 /**
  * Layer l = 0 .. count - 1 maps widths[l] numbers to widths[l + 1]: z = W a + b, then the activation, but behind the
  * last. A vector of parameters is W (widths[l + 1] x widths[l], row-major) and b of each layer in turn.
@@ -13,7 +15,7 @@
 typedef struct {
     size_t count;
     const size_t *widths;
-    int tanh;                /* else the positive part, whose slope at 0 is 0 */
+    bool tanh;               /* else the positive part, whose slope at 0 is 0 */
     const uint32_t *classes; /* of the rows: cross-entropy of the last layer's scores; NULL: squares */
     const double *numbers;   /* without classes: half the square of the one output's distance from it */
     double lambda;           /* lambda/2 |W|^2 of all layers */

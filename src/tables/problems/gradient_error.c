@@ -73,8 +73,8 @@ p2pi_error_of_means(const p2pi_error_sums *self, const double *g, double lambda,
 }
 
 /*
- * The means count twice: the sum is taken over the uncentred rows, and centring it then adds the error of the intercept
- * times the means.
+ * The means count twice: the sum is taken over the uncentred rows, and centring it then adds the error of the
+ * intercept times the means.
  */
 p2pi_gradient_error
 p2pi_error_sums_total(const p2pi_error_sums *self, double penalty)

@@ -29,8 +29,8 @@ double p2pi_score_error(const p2pi_rows *a, size_t row, const double *w, double 
 /** Add a row with this slope, or norm of its slopes, and a bound on its error. */
 void p2pi_error_sums_add(p2pi_error_sums *self, size_t row, double slope, double error);
 /**
- * A worst-case sum over a column of Unix times would make the bound useless. With `centred`, that part is therefore left
- * out of the total, and this function measures it in the computed gradient g, whose penalty is lambda w.
+ * A worst-case sum over a column of Unix times would make the bound useless. With `centred`, that part is therefore
+ * left out of the total, and this function measures it in the computed gradient g, whose penalty is lambda w.
  */
 double p2pi_error_of_means(const p2pi_error_sums *self, const double *g, double lambda, const double *w);
 /** Returns the bound after all rows were added. `penalty` is the norm of the gradient of the regulariser. */

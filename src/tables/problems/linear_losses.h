@@ -7,11 +7,13 @@
 
 #include "core/problem/labels.h"
 
+#include <stdbool.h>
+
 typedef struct {
     p2pi_loss_pass *value, *slope, *curve;
     double (*curvature)(double width); /* c: phi'' lies in [0, c]. NULL: it has no bound */
-    int two_classes;                   /* labels are taken as -1 and +1 */
-    int quadratic;                     /* phi'' is constant: the Hessian gives the strong convexity */
+    bool two_classes;                  /* labels are taken as -1 and +1 */
+    bool quadratic;                    /* phi'' is constant: the Hessian gives the strong convexity */
     /** Returns the best common u for labels with this mean. Huber's loss takes that of the squares. */
     double (*constant)(double width, double mean);
     p2pi_label_loss kind;

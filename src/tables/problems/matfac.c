@@ -157,8 +157,11 @@ static const p2p_option options[] = {
 };
 
 const p2pi_problem_vt p2pi_problem_matfac = {
-    .entry = { "matfac", "matrix factorisation: fit U V' to the known entries + lambda/2 (|U|^2 + |V|^2)",
-               "Koren, Bell, Volinsky, IEEE Computer 2009", options, sizeof(matfac_param) },
+    .entry = { .name = "matfac",
+               .help = "matrix factorisation: fit U V' to the known entries + lambda/2 (|U|^2 + |V|^2)",
+               .source = "Koren, Bell, Volinsky, IEEE Computer 2009",
+               .options = options,
+               .param_size = sizeof(matfac_param) },
     .traits = P2PI_PROBLEM_DATA,
     .flags = P2P_PROBLEM_NONCONVEX,
     .state_size = sizeof(matfac),

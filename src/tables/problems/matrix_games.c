@@ -13,6 +13,7 @@
 
 #include <inttypes.h>
 #include <math.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -160,7 +161,7 @@ copy_rows(p2p_problem *self, size_t cols, double factor)
 
 /* is_whole: the node has all rows of its own matrix. */
 static p2p_status
-read_matrix(p2p_problem *self, size_t cols, int is_whole)
+read_matrix(p2p_problem *self, size_t cols, bool is_whole)
 {
     matrix_game *s = self->state;
     const p2p_data *data = self->data;
@@ -215,8 +216,8 @@ draw_payoffs(p2p_problem *self)
 }
 
 /*
- * Returns the number nearest to 0 in the range of the file. A common offset of the payoffs does not change the equilibrium,
- * but it would make the operators of the nodes steep and unequal.
+ * Returns the number nearest to 0 in the range of the file. A common offset of the payoffs does not change the
+ * equilibrium, but it would make the operators of the nodes steep and unequal.
  */
 static double
 offset_of(const p2pi_ranges *ranges)
@@ -339,8 +340,11 @@ static const p2p_option affine_game_options[] = {
 };
 
 const p2pi_problem_vt p2pi_problem_matrix_game = {
-    .entry = { "matrix-game", "zero-sum game with mixed strategies; payoffs from a file, or random for each node",
-               "von Neumann, Math. Annalen 100, 1928", matrix_game_options, sizeof(matrix_param) },
+    .entry = { .name = "matrix-game",
+               .help = "zero-sum game with mixed strategies; payoffs from a file, or random for each node",
+               .source = "von Neumann, Math. Annalen 100, 1928",
+               .options = matrix_game_options,
+               .param_size = sizeof(matrix_param) },
     .traits = P2PI_PROBLEM_VALUES,
     .state_size = sizeof(matrix_game),
     .open = matrix_game_open,
@@ -350,9 +354,11 @@ const p2pi_problem_vt p2pi_problem_matrix_game = {
     .constants = matrix_constants,
 };
 const p2pi_problem_vt p2pi_problem_affine_game = {
-    .entry = { "affine-game", "variational inequality with F(x) = M x + q from a file: LCP, LP, Nash game",
-               "Facchinei, Pang, Finite-dimensional variational inequalities, 2003", affine_game_options,
-               sizeof(matrix_param) },
+    .entry = { .name = "affine-game",
+               .help = "variational inequality with F(x) = M x + q from a file: LCP, LP, Nash game",
+               .source = "Facchinei, Pang, Finite-dimensional variational inequalities, 2003",
+               .options = affine_game_options,
+               .param_size = sizeof(matrix_param) },
     .traits = P2PI_PROBLEM_VALUES | P2PI_PROBLEM_OFFSET,
     .state_size = sizeof(matrix_game),
     .open = affine_game_open,

@@ -171,13 +171,15 @@ mlp_open(p2p_problem *self)
     if (s->param.squares) /* they have the scale of the labels, so no method may guess a step size */
         self->flags &= ~(unsigned)P2P_PROBLEM_NETWORK;
     s->net.rows = &self->data->rows;
-    s->net.tanh = (int)s->param.tanh;
+    s->net.tanh = s->param.tanh != 0;
     s->net.numbers = self->data->labels;
     s->net.lambda = s->param.lambda;
     P2P_TRY(take_widths(self));
-    self->labels = (p2pi_labels){ s->param.squares ? P2PI_SQUARES : P2PI_CROSS_ENTROPY,
-                                  .class_count = s->net.widths[s->net.count], .classes = s->net.classes,
-                                  .numbers = s->net.numbers, .value = p2pi_loss_squares.value };
+    self->labels = (p2pi_labels){ .loss = s->param.squares ? P2PI_SQUARES : P2PI_CROSS_ENTROPY,
+                                  .class_count = s->net.widths[s->net.count],
+                                  .classes = s->net.classes,
+                                  .numbers = s->net.numbers,
+                                  .value = p2pi_loss_squares.value };
     for (size_t l = 0; l < s->net.count; l++) {
         const size_t in = s->net.widths[l], out = s->net.widths[l + 1];
 
@@ -206,8 +208,11 @@ static const p2p_option mlp_options[] = {
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 const p2pi_problem_vt p2pi_problem_mlp = {
-    .entry = { "mlp", "fully connected neural network of any depth + lambda/2 |W|^2", "Glorot, Bengio, AISTATS 2010",
-               mlp_options, sizeof(mlp_param) },
+    .entry = { .name = "mlp",
+               .help = "fully connected neural network of any depth + lambda/2 |W|^2",
+               .source = "Glorot, Bengio, AISTATS 2010",
+               .options = mlp_options,
+               .param_size = sizeof(mlp_param) },
     .traits = P2PI_PROBLEM_DATA,
     .flags = P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_NETWORK,
     .state_size = sizeof(mlp),

@@ -11,7 +11,9 @@ p2p_status
 p2pi_predictor_add(p2pi_predictor *self, size_t rows, size_t cols, const double *entries)
 {
     p2p_array *list = realloc(self->arrays, (self->count + 1) * sizeof *list);
-    p2p_array array = { NULL, rows, cols > 0 ? cols : 1, cols > 0 ? 2 : 1, P2P_F64 };
+    p2p_array array = {
+        .data = NULL, .rows = rows, .cols = cols > 0 ? cols : 1, .axes = cols > 0 ? 2 : 1, .type = P2P_F64
+    };
 
     if (list != NULL)
         self->arrays = list;

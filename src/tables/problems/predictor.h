@@ -4,6 +4,8 @@
 
 #include <p2popt/model.h>
 
+#include <stdbool.h>
+
 /** What a regression predicts: its score, its exponential as a count or a relative risk, or its logistic function. */
 typedef enum {
     P2PI_RESPONSE_SCORE,
@@ -17,7 +19,7 @@ typedef struct p2pi_predictor {
     p2p_model_kind kind;
     size_t classes;                 /* 0: a regression */
     double first_label, label_step; /* the label of class c is first_label + c label_step */
-    int logits;                     /* the logistic function or softmax turns the scores into probabilities */
+    bool logits;                    /* the logistic function or softmax turns the scores into probabilities */
     p2pi_response response;
     size_t count;
     p2p_array *arrays; /* of doubles; see p2p_model_kind */

@@ -105,9 +105,11 @@ static const p2p_option quadratic_options[] = {
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 const p2pi_problem_vt p2pi_problem_quadratic = {
-    .entry = { "quadratic", "1/2 (x - c)'D(x - c), with random D and c for each node",
-               "Nesterov, Introductory lectures on convex optimization, 2004", quadratic_options,
-               offsetof(quadratic, diagonal) },
+    .entry = { .name = "quadratic",
+               .help = "1/2 (x - c)'D(x - c), with random D and c for each node",
+               .source = "Nesterov, Introductory lectures on convex optimization, 2004",
+               .options = quadratic_options,
+               .param_size = offsetof(quadratic, diagonal) },
     .traits = P2PI_PROBLEM_SMOOTH,
     .state_size = sizeof(quadratic),
     .open = quadratic_open,

@@ -12,7 +12,9 @@ p2pi_random_network_open(p2pi_random_network *out, size_t features, size_t hidde
 
     if (__builtin_mul_overflow(features, hidden, &count))
         count = SIZE_MAX;
-    *out = (p2pi_random_network){ features, hidden, kappa, p2pi_arena_array(arena, count, 1) };
+    *out = (p2pi_random_network){
+        .features = features, .hidden = hidden, .kappa = kappa, .keys = p2pi_arena_array(arena, count, 1)
+    };
     if (out->keys == NULL)
         return P2P_ENOMEM;
     for (size_t i = 0; i < count; i++) {

@@ -35,8 +35,8 @@ typedef struct p2pi_regression {
     }
 
 /**
- * Declare a problem as a regression, at the end of its `open`. Without a penalty, the coefficient of one level of each
- * text column then has no effect on the losses, and the minimiser has 0 there. P2P_ENOMEM.
+ * Declare a problem as a regression, at the end of its `open`. Without a penalty, the coefficient of one level of
+ * each text column then has no effect on the losses, and the minimiser has 0 there. P2P_ENOMEM.
  */
 p2p_status p2pi_problem_regression(p2p_problem *self, const p2pi_regression *facts);
 

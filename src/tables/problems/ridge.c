@@ -65,7 +65,13 @@ decompose(const p2pi_ridge *r, size_t fold, factors *f)
             f->a[at * r->cols + k] = r->h[j * r->cols + k] / sqrt(r->decay[k]);
         at += j % FOLDS != fold;
     }
-    if (!p2pi_dense_svd(rows, r->cols, f->a, (p2pi_dense_svd_space){ f->v, f->s, f->u, f->work, f->lwork, f->iwork }))
+    if (!p2pi_dense_svd(rows, r->cols, f->a,
+                        (p2pi_dense_svd_space){ .left = f->v,
+                                                .values = f->s,
+                                                .right = f->u,
+                                                .work = f->work,
+                                                .count = f->lwork,
+                                                .indices = f->iwork }))
         return p2p_fail(P2P_ENOTSUP, "ridge: the singular values of a %zu x %zu matrix could not be computed", rows,
                         r->cols);
     at = 0;

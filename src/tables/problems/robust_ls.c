@@ -11,6 +11,7 @@
 #include "core/base/numeric/lanczos.h"
 
 #include <math.h>
+#include <stdbool.h>
 #include <string.h>
 
 typedef struct {
@@ -97,7 +98,7 @@ robust_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, dou
 /* ---- the derivative: on x and the node's own block J = [A'A, -A'; A, (rho - 1) I] / m */
 
 static void
-multiply(const p2p_problem *self, int transposed, const double *v, double *h)
+multiply(const p2p_problem *self, bool transposed, const double *v, double *h)
 {
     const robust_ls *s = self->state;
     const size_t p = features_of(self), m = self->samples;
@@ -136,7 +137,7 @@ robust_hessian(p2p_problem *self, const double *x, double *h)
     memset(unit, 0, n * sizeof *unit);
     for (size_t k = 0; k < n; k++) {
         unit[k] = 1;
-        multiply(self, 0, unit, column);
+        multiply(self, false, unit, column);
         unit[k] = 0;
         for (size_t i = 0; i < n; i++)
             h[place_of(self, i) * self->dim + place_of(self, k)] = column[i];
@@ -154,7 +155,7 @@ robust_hvp(p2p_problem *self, const double *x, const double *v, double *h)
     (void)x;
     for (size_t i = 0; i < n; i++)
         own[i] = v[place_of(self, i)];
-    multiply(self, 0, own, product);
+    multiply(self, false, own, product);
     memset(h, 0, self->dim * sizeof *h);
     for (size_t i = 0; i < n; i++)
         h[place_of(self, i)] = product[i];
@@ -166,8 +167,8 @@ square(void *user, const double *x, double *y)
     const p2p_problem *self = user;
     const robust_ls *s = self->state;
 
-    multiply(self, 0, x, s->product);
-    multiply(self, 1, s->product, y);
+    multiply(self, false, x, s->product);
+    multiply(self, true, s->product, y);
 }
 
 /* Other nodes' blocks are free: the node's own operator is not strongly monotone. */
@@ -198,8 +199,11 @@ static const p2p_option robust_options[] = {
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 const p2pi_problem_vt p2pi_problem_robust_ls = {
-    .entry = { "robust-ls", "least squares as a game against an adversary who perturbs the labels",
-               "El Ghaoui, Lebret, SIAM J. Matrix Anal. Appl. 18, 1997", robust_options, sizeof(robust_param) },
+    .entry = { .name = "robust-ls",
+               .help = "least squares as a game against an adversary who perturbs the labels",
+               .source = "El Ghaoui, Lebret, SIAM J. Matrix Anal. Appl. 18, 1997",
+               .options = robust_options,
+               .param_size = sizeof(robust_param) },
     .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_WHOLE,
     .state_size = sizeof(robust_ls),
     .open = robust_open,

@@ -10,8 +10,8 @@ enum {
     SLICES_MAX = 16,        /* bounds the memory of the partial sums */
     PRODUCTS_MIN = 1 << 18, /* multiplications in the scores of a slice; they take far longer than waking a thread */
     /*
-     * Stored entries of a slice per column. Clearing and adding a partial sum costs at most about as much as one entry
-     * per column, so this limits the overhead to a few per cent, and leaves very wide sparse data in one slice.
+     * Stored entries of a slice per column. Clearing and adding a partial sum costs at most about as much as one
+     * entry per column, so this limits the overhead to a few per cent, and leaves very wide sparse data in one slice.
      */
     ENTRIES_PER_COLUMN_MIN = 16,
     CACHE_LINE = 16 /* doubles in the longest common cache line, which two threads should not share */

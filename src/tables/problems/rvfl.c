@@ -16,6 +16,7 @@
 #include "core/base/numeric/sum.h"
 
 #include <math.h>
+#include <stdbool.h>
 #include <string.h>
 
 enum { RIDGE_PLAIN, RIDGE_VAR };
@@ -83,7 +84,12 @@ static p2p_status
 train_alone(p2p_problem *self)
 {
     rvfl *s = self->state;
-    const p2pi_ridge own = { s->h.rows, s->h.cols, s->k, s->h.values, s->labels, s->decay };
+    const p2pi_ridge own = { .rows = s->h.rows,
+                             .cols = s->h.cols,
+                             .classes = s->k,
+                             .h = s->h.values,
+                             .labels = s->labels,
+                             .decay = s->decay };
     double lambda = s->param.lambda;
 
     if (p2p_is_auto(lambda))
@@ -101,7 +107,7 @@ rvfl_open(p2p_problem *self)
     rvfl *s = self->state;
 
     P2P_TRY(p2pi_problem_classes(self, s->param.classes, &s->k, &s->labels));
-    self->labels = (p2pi_labels){ P2PI_SQUARES, .class_count = s->k, .classes = s->labels };
+    self->labels = (p2pi_labels){ .loss = P2PI_SQUARES, .class_count = s->k, .classes = s->labels };
     P2P_TRY(p2pi_problem_layer(self, "W", s->k, (size_t)s->param.hidden, P2P_LAYER_DECAY));
     P2P_TRY(take_hidden(self));
     s->decay = p2pi_arena_array(self->arena, s->h.cols, sizeof *s->decay);
@@ -160,7 +166,7 @@ rvfl_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
 
 /* With labels the gradient, without the product with the Hessian. */
 static void
-residuals(p2p_problem *self, const double *x, const size_t *idx, size_t m, int labels, double *g)
+residuals(p2p_problem *self, const double *x, const size_t *idx, size_t m, bool labels, double *g)
 {
     const rvfl *s = self->state;
     p2pi_pick b = { idx, 0, 0 };
@@ -180,14 +186,14 @@ residuals(p2p_problem *self, const double *x, const size_t *idx, size_t m, int l
 static void
 rvfl_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g)
 {
-    residuals(self, x, idx, m, 1, g);
+    residuals(self, x, idx, m, true, g);
 }
 
 static void
 rvfl_hvp(p2p_problem *self, const double *x, const double *v, double *h)
 {
     (void)x;
-    residuals(self, v, NULL, self->samples, 0, h);
+    residuals(self, v, NULL, self->samples, false, h);
 }
 
 /* Every class has the same block, H'H / m + decay. */
@@ -272,8 +278,11 @@ static const p2p_option rvfl_options[] = {
 };
 
 const p2pi_problem_vt p2pi_problem_rvfl = {
-    .entry = { "rvfl", "linear readout of a fixed random neural network", "arXiv:2106.09831", rvfl_options,
-               sizeof(rvfl_param) },
+    .entry = { .name = "rvfl",
+               .help = "linear readout of a fixed random neural network",
+               .source = "arXiv:2106.09831",
+               .options = rvfl_options,
+               .param_size = sizeof(rvfl_param) },
     .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_WHOLE | P2PI_PROBLEM_APART | P2PI_PROBLEM_SMOOTH,
     .state_size = sizeof(rvfl),
     .open = rvfl_open,

@@ -15,6 +15,7 @@
 #include <inttypes.h>
 #include <math.h>
 #include <p2popt/random.h>
+#include <stdbool.h>
 #include <string.h>
 
 typedef struct {
@@ -36,7 +37,7 @@ typedef struct {
 
 /* y = M x, M the derivative of F; with transposed = 1 its transpose, which has B and -B' exchanged. */
 static void
-multiply(const saddle *s, int transposed, const double *x, double *y)
+multiply(const saddle *s, bool transposed, const double *x, double *y)
 {
     const p2pi_rows B = { .rows = s->m, .cols = s->k, .values = s->B };
     const p2pi_pick all = { NULL, 0, s->m };
@@ -58,7 +59,7 @@ saddle_grad(p2p_problem *self, const double *x, const size_t *idx, size_t count,
     const saddle *s = self->state;
 
     (void)idx, (void)count;
-    multiply(s, 0, x, g);
+    multiply(s, false, x, g);
     for (size_t i = 0; i < s->m && s->p != NULL; i++)
         g[i] -= s->p[i];
     for (size_t i = 0; i < s->k && s->q != NULL; i++)
@@ -69,7 +70,7 @@ static void
 saddle_hvp(p2p_problem *self, const double *x, const double *v, double *h)
 {
     (void)x;
-    multiply(self->state, 0, v, h);
+    multiply(self->state, false, v, h);
 }
 
 static double
@@ -125,8 +126,8 @@ square(void *user, const double *x, double *y)
 {
     const saddle *s = user;
 
-    multiply(s, 0, x, s->jacobian_x);
-    multiply(s, 1, s->jacobian_x, y);
+    multiply(s, false, x, s->jacobian_x);
+    multiply(s, true, s->jacobian_x, y);
 }
 
 static double

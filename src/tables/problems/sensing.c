@@ -226,8 +226,11 @@ static const p2p_option options[] = {
 };
 
 const p2pi_problem_vt p2pi_problem_sensing = {
-    .entry = { "sensing", "low-rank matrix X from inner products, as U V' or in full",
-               "Burer, Monteiro, Math. Programming 2003", options, sizeof(sensing_param) },
+    .entry = { .name = "sensing",
+               .help = "low-rank matrix X from inner products, as U V' or in full",
+               .source = "Burer, Monteiro, Math. Programming 2003",
+               .options = options,
+               .param_size = sizeof(sensing_param) },
     .traits = P2PI_PROBLEM_DATA,
     .flags = P2P_PROBLEM_NONCONVEX,
     .state_size = sizeof(sensing),

@@ -190,8 +190,11 @@ static const p2p_option options[] = {
 };
 
 const p2pi_problem_vt p2pi_problem_tiny_gan = {
-    .entry = { "tiny-gan", "a generator that shifts noise against a linear discriminator, random for each node",
-               "Mescheder, Geiger, Nowozin, ICML 2018, arXiv:1801.04406", options, sizeof(gan_param) },
+    .entry = { .name = "tiny-gan",
+               .help = "a generator that shifts noise against a linear discriminator, random for each node",
+               .source = "Mescheder, Geiger, Nowozin, ICML 2018, arXiv:1801.04406",
+               .options = options,
+               .param_size = sizeof(gan_param) },
     .state_size = sizeof(gan),
     .open = gan_open,
     .value = gan_value,

@@ -163,8 +163,8 @@ make_problem(p2pi_tables *self)
 }
 
 /*
- * The errors of the scan quote cells, so they stay at the site. An empty column explains them better. A simulated node
- * cannot withdraw, and sends that reason when it ends.
+ * The errors of the scan quote cells, so they stay at the site. An empty column explains them better. A simulated
+ * node cannot withdraw, and sends that reason when it ends.
  */
 static p2p_status
 refuse_table(p2pi_tables *self, p2p_status scanned, p2pi_table_owner *owner)
@@ -225,7 +225,9 @@ read_data(p2pi_tables *self, const p2p_node_config *config)
 {
     const p2pi_node_state *node = self->node;
     const p2pi_description *v = node->values;
-    const p2p_shard shard = { sizeof shard, p2p_swarm_size(node->swarm), node->rank, v->shard.s };
+    const p2p_shard shard = {
+        .size = sizeof shard, .nodes = p2p_swarm_size(node->swarm), .rank = node->rank, .rule = v->shard.s
+    };
     const p2pi_problem_vt *problem = p2pi_problem_row(&v->problem);
     const p2p_node_details details = p2pi_details_of(config);
     const p2p_data *given = details.shards != NULL ? details.shards[node->rank] : NULL;
@@ -302,7 +304,9 @@ has_offset(const p2pi_rows *dense, size_t column)
     return high > low && fmax(low, -high) > RANGES * (high - low);
 }
 
-/* With minibatches, only the default SGD centres the columns. Otherwise a column of years looks like the intercept. */
+/*
+ * With minibatches, only the default SGD centres the columns. Otherwise a column of years looks like the intercept.
+ */
 static void
 report_offset(const p2pi_node_state *node, const p2pi_rows *rows)
 {
@@ -554,7 +558,7 @@ refuse_problem(const p2pi_tables *self)
 }
 
 static p2p_status
-end_if_due(const p2pi_tables *self, int is_greeted)
+end_if_due(const p2pi_tables *self, bool is_greeted)
 {
     const p2pi_node_state *node = self->node;
     const double longest = node->values->connect_timeout / 2;

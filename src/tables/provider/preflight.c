@@ -123,7 +123,7 @@ has_gaps(const p2pi_classes *c)
 static p2p_status
 read_alone(p2p_data **out, const p2p_swarm *swarm)
 {
-    const p2pi_shard_rule rule = { .own = 1 };
+    const p2pi_shard_rule rule = { .own = true };
     p2pi_scan *scan;
     p2p_status st;
 

@@ -138,7 +138,7 @@ combine(p2pi_robust_columns *self, p2pi_robust_result *out)
 p2p_status
 p2pi_robust_columns_advance(p2pi_robust_columns *self, const p2pi_profile *own, p2pi_robust_result *out)
 {
-    int done = 0;
+    bool done = false;
 
     out->profile = NULL;
     if (!p2pi_byzantine_agreement_has_begun(self->inputs))

@@ -58,7 +58,9 @@ p2p_status
 p2pi_site_policy_begin(p2pi_provider *provider, const p2p_node_config *config)
 {
     p2pi_tables *self = provider->state;
-    p2pi_site site = { config->swarm, config->rank, &self->site.limits, .scan = self->scan };
+    p2pi_site site = {
+        .swarm = config->swarm, .rank = config->rank, .limits = &self->site.limits, .scan = self->scan
+    };
     p2pi_consent consent;
     p2p_status st;
 

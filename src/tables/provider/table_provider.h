@@ -32,7 +32,7 @@ typedef struct {
     } refusal;
     double started, refused_at;
     p2pi_rows_digest digest;
-    int has_digest;
+    bool has_digest;
     struct {                     /* site_policy.c */
         p2pi_site_limits limits; /* zeroed if the node has no local data file */
         p2pi_sent_log *sent;     /* NULL: none */

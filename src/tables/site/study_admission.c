@@ -154,8 +154,12 @@ p2pi_study_admission_open(p2pi_study_admission *self, const p2p_node_config *con
     p2pi_site_report_reading(config, &self->guesses);
     P2P_TRY(p2pi_table_record_open(&self->record, self->setup.data, limits.sums));
     return admit(self, config,
-                 &(p2pi_site){ config->swarm, config->rank, &limits, .study = self->unused->site,
-                               .record = self->record, .findings = &self->findings });
+                 &(p2pi_site){ .swarm = config->swarm,
+                               .rank = config->rank,
+                               .limits = &limits,
+                               .study = self->unused->site,
+                               .record = self->record,
+                               .findings = &self->findings });
 }
 
 void

@@ -62,9 +62,14 @@ open_sites(dry_run *self, const char *origin, const char *const *tables)
     P2P_TRY(name_sites(self, tables, names));
     for (size_t rank = 0; rank < self->count; rank++) {
         operators[rank] = (site_operator){ self, names[rank] };
-        P2P_TRY(p2pi_study_new(&self->sites[rank],
-                               &(p2pi_study_setup){ origin, self->text, tables[rank], self->count, rank, names,
-                                                    .warn = warn_operator, .user = &operators[rank] }));
+        P2P_TRY(p2pi_study_new(&self->sites[rank], &(p2pi_study_setup){ .origin = origin,
+                                                                        .text = self->text,
+                                                                        .data = tables[rank],
+                                                                        .sites = self->count,
+                                                                        .rank = rank,
+                                                                        .names = names,
+                                                                        .warn = warn_operator,
+                                                                        .user = &operators[rank] }));
     }
     return P2P_OK;
 }

@@ -37,7 +37,7 @@ row_at(const p2pi_iterates *self, size_t i)
 
 /* This is the update of Welford, Technometrics 4(3), 1962. */
 void
-p2pi_iterates_add(p2pi_iterates *self, size_t rank, p2p_view x, int again)
+p2pi_iterates_add(p2pi_iterates *self, size_t rank, p2p_view x, bool again)
 {
     const p2p_vec row = row_at(self, rank % self->rows);
     const double count = self->count[rank % self->rows] += !again;

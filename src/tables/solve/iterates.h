@@ -7,6 +7,8 @@
 
 #include <p2popt/vector.h>
 
+#include <stdbool.h>
+
 typedef struct p2pi_iterates p2pi_iterates;
 
 /** Returns an empty set, or NULL if there is no memory. free() destroys it. */
@@ -14,7 +16,7 @@ p2pi_iterates *p2pi_iterates_new(size_t rows, size_t dim);
 void p2pi_iterates_clear(p2pi_iterates *self);
 
 /** Add the iterate of a node. If `again`, the node has one already, which is replaced unless its row is shared. */
-void p2pi_iterates_add(p2pi_iterates *self, size_t rank, p2p_view x, int again);
+void p2pi_iterates_add(p2pi_iterates *self, size_t rank, p2p_view x, bool again);
 
 /**
  * Set mean, which has dim entries. Returns the Frobenius norm of the iterates minus their mean.

@@ -163,7 +163,7 @@ p2pi_last_reports_take(p2pi_last_reports *self, const p2p_report *report)
     node->report.missing = node->missing;
     node->report.absences = node->absences;
     node->reach = reach_of(report, self->nodes);
-    p2pi_iterates_add(self->iterates, report->rank, report->x, 0);
+    p2pi_iterates_add(self->iterates, report->rank, report->x, false);
     if (self->speaker == NULL || is_worse(self, self->speaker, node)) {
         self->speaker = node;
         for (size_t rank = 0; rank < self->nodes; rank++)

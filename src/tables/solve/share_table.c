@@ -122,8 +122,10 @@ p2pi_share_table_join(p2pi_share_table *self, const p2p_site_share **shares)
         if (t->count == 0)
             continue;
         self->joined[count++] = (p2p_site_share){ (uint32_t)i,
-                                                  { site->weight, share, t->sum.clipped / (double)t->count,
-                                                    t->sum.rejected / (double)t->count } };
+                                                  { .weight = site->weight,
+                                                    .share = share,
+                                                    .clipped = t->sum.clipped / (double)t->count,
+                                                    .rejected = t->sum.rejected / (double)t->count } };
         weights += site->weight;
         sum += share;
     }

@@ -12,7 +12,9 @@
 
 typedef struct p2pi_share_table p2pi_share_table;
 
-/** ignored: a flag for each node of which only the weights count; borrowed, may be NULL. Returns NULL without memory. */
+/**
+ * ignored: a flag for each node of which only the weights count; borrowed, may be NULL. Returns NULL without memory.
+ */
 p2pi_share_table *p2pi_share_table_new(size_t nodes, const unsigned char *ignored);
 void p2pi_share_table_destroy(p2pi_share_table **self);
 

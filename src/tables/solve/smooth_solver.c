@@ -14,6 +14,7 @@
 #include <float.h>
 #include <math.h>
 #include <p2popt/unstable/problem_details.h>
+#include <stdbool.h>
 #include <stdlib.h>
 
 enum { STEPS_MAX = 300, CHOLESKY_MAX = 4096 };
@@ -117,9 +118,9 @@ conjugate_step(const smooth_search *s)
 
 /* ---- the search */
 
-/* Move along the step; *moved = 0 when no length makes value or gradient smaller. */
+/* Move along the step; *moved = false when no length makes value or gradient smaller. */
 static p2p_status
-line_search(smooth_search *s, int *moved)
+line_search(smooth_search *s, bool *moved)
 {
     const size_t d = s->dim;
     const double slope = p2p_vec_dot(view(d, s->g), view(d, s->step));
@@ -128,7 +129,7 @@ line_search(smooth_search *s, int *moved)
     double length, value = s->value;
     p2p_status st;
 
-    *moved = 0;
+    *moved = false;
     for (length = 1; length > shortest; length /= 2) {
         p2p_vec_combine(vec(d, s->next), 1, view(d, s->x), length, view(d, s->step));
         st = p2pi_mean_evaluate(s->mean, s->next, &value, s->next_g, s->work);
@@ -147,7 +148,7 @@ line_search(smooth_search *s, int *moved)
     p2p_vec_copy(vec(d, s->x), view(d, s->next));
     p2p_vec_copy(vec(d, s->g), view(d, s->next_g));
     s->value = value;
-    *moved = 1;
+    *moved = true;
     return P2P_OK;
 }
 
@@ -159,7 +160,7 @@ run(smooth_search *s)
     P2P_TRY(p2pi_mean_evaluate(s->mean, s->x, &s->value, s->g, s->work));
     start = norm = p2p_vec_norm2(view(s->dim, s->g));
     for (; p2pi_solver_continues(s->progress, norm, STEPS_MAX) && !isnan(norm); s->progress->done++) {
-        int moved;
+        bool moved;
 
         P2P_TRY(p2pi_solver_report(s->progress, norm));
         P2P_TRY(s->hessian ? cholesky_step(s) : conjugate_step(s));

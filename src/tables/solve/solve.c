@@ -53,8 +53,8 @@ describe(p2p_objective *self, const p2pi_solver_progress *progress, const double
 }
 
 /*
- * A Newton step has three passes over the rows, a Hessian of each node, and a factorisation. Products of dense matrices
- * are faster than other operations. The proximal solver needs only gradients, but many of them.
+ * A Newton step has three passes over the rows, a Hessian of each node, and a factorisation. Products of dense
+ * matrices are faster than other operations. The proximal solver needs only gradients, but many of them.
  */
 p2p_objective_cost
 p2p_objective_cost_of(const p2p_objective *self)

@@ -3,6 +3,7 @@
 #define P2PI_TERM_NUMBERS_H
 
 #include <p2popt/unstable/statistics.h>
+#include <stdbool.h>
 #include <stdio.h>
 
 /** A number of a struct, with its name. A list ends with a NULL name. */
@@ -28,7 +29,7 @@ p2pi_named_number_get(const p2pi_named_number *number, const void *object)
     "these terms have no estimate, as they have no rows, are nearly constant, or follow from earlier terms"
 
 /** Complete a term. error is NaN if it has none. degrees: of Student's t, or NaN. */
-p2p_term p2pi_term_make(const char *name, double estimate, double error, double degrees, int has_ratio);
+p2p_term p2pi_term_make(const char *name, double estimate, double error, double degrees, bool has_ratio);
 
 /** Write a field of CSV, in quotes if it needs them. */
 void p2pi_csv_put_text(FILE *stream, const char *text);

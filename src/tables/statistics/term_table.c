@@ -14,7 +14,9 @@ static const p2pi_named_number fit_numbers[] = {
     { P2PI_NUMBER(p2p_fit, degrees) },  { NULL, 0 },
 };
 
-static const p2p_fit unknown_fit = { NAN, NAN, NAN, NAN, NAN, NAN, NAN };
+static const p2p_fit unknown_fit = {
+    .rows = NAN, .events = NAN, .deviance = NAN, .log_likelihood = NAN, .aic = NAN, .dispersion = NAN, .degrees = NAN
+};
 
 /* ---- encoding */
 
@@ -217,12 +219,12 @@ p2pi_term_table_decode(const p2p_statistics **out, const json_t *table, p2pi_are
     if ((self = p2pi_arena_take(arena, sizeof *self)) == NULL ||
         (terms = p2pi_arena_array(arena, count, sizeof *terms)) == NULL)
         return P2P_ENOMEM;
-    *self = (p2p_statistics){ sizeof *self,
-                              text_of(table, "model"),
-                              text_of(table, "ratio"),
-                              text_of(table, "note"),
-                              terms,
-                              count,
+    *self = (p2p_statistics){ .size = sizeof *self,
+                              .model = text_of(table, "model"),
+                              .ratio = text_of(table, "ratio"),
+                              .note = text_of(table, "note"),
+                              .terms = terms,
+                              .term_count = count,
                               .has_intercept = json_is_true(json_object_get(table, "has_intercept")),
                               .event = text_of(table, "event"),
                               .left_out = (size_t)json_integer_value(json_object_get(table, "left_out")) };

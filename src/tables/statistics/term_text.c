@@ -21,7 +21,7 @@ const p2pi_named_number p2pi_term_numbers[] = {
 };
 
 p2p_term
-p2pi_term_make(const char *name, double estimate, double error, double degrees, int has_ratio)
+p2pi_term_make(const char *name, double estimate, double error, double degrees, bool has_ratio)
 {
     const double significance = 0.05, margin = p2pi_critical_value(significance, degrees) * error;
     const double unit = has_ratio ? 1 : NAN;
@@ -116,7 +116,7 @@ add_name(const page *self, const char *name)
 
 /* A ratio near 1 needs more digits, because its distance from 1 is of interest. The files have no infinity either. */
 static p2p_text
-number_text(double value, int is_ratio)
+number_text(double value, bool is_ratio)
 {
     const double zeros = is_ratio && value != 1 ? floor(-log10(fabs(value - 1))) : 0;
     p2p_text out = { "-" };
@@ -187,11 +187,11 @@ add_term(const page *self, const p2p_term *term)
         ADD(self, " %*s\n", NUMBER_WIDTH, "no estimate");
         return;
     }
-    ADD(self, " %*s", NUMBER_WIDTH, term->is_reference ? "reference" : number_text(term->estimate, 0).s);
+    ADD(self, " %*s", NUMBER_WIDTH, term->is_reference ? "reference" : number_text(term->estimate, false).s);
     if (has_errors)
-        ADD(self, " %*s", NUMBER_WIDTH, number_text(term->standard_error, 0).s);
+        ADD(self, " %*s", NUMBER_WIDTH, number_text(term->standard_error, false).s);
     if (self->table->ratio != NULL && !term->is_reference)
-        ADD(self, " %*s", NUMBER_WIDTH + 2, number_text(term->ratio, 1).s);
+        ADD(self, " %*s", NUMBER_WIDTH + 2, number_text(term->ratio, true).s);
     if (has_errors)
         add_test(self, term);
     ADD(self, "\n");
@@ -200,7 +200,7 @@ add_term(const page *self, const p2p_term *term)
 void
 p2p_statistics_format(const p2p_statistics *table, size_t most, char *text, size_t cap)
 {
-    page self = { table, text, cap, (int)strlen("term") };
+    page self = { .table = table, .text = text, .cap = cap, .name_width = (int)strlen("term") };
     const size_t terms = table != NULL ? table->term_count : 0, count = most < terms ? most : terms;
 
     if (text != NULL && cap > 0)

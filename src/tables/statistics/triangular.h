@@ -18,7 +18,9 @@ p2pi_triangle_diagonal(const double *t, size_t k)
 }
 
 void p2pi_triangle_identity(size_t n, double *t);
-/** Calls for k = 0, 1, ... replace a symmetric A by R, with R'R = A. The square of pivot k is at least `least` > 0. */
+/**
+ * Calls for k = 0, 1, ... replace a symmetric A by R, with R'R = A. The square of pivot k is at least `least` > 0.
+ */
 void p2pi_triangle_factor_column(size_t k, double *a, double least);
 /** T = T R^-1. */
 void p2pi_triangle_divide(size_t n, double *t, const double *r);

@@ -64,7 +64,7 @@ before_first_time(const p2pi_design *self, const double *scores)
 static bool
 next_time(const p2pi_design *self, const double *scores, tied_rows *t)
 {
-    *t = (tied_rows){ t->end, t->end, .top = t->top, .at_risk = t->at_risk };
+    *t = (tied_rows){ .first = t->end, .end = t->end, .top = t->top, .at_risk = t->at_risk };
     for (; t->end < self->rows && self->times[t->end] == self->times[t->first]; t->end++) {
         const double risk = exp(scores[t->end] - t->top);
 

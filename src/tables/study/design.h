@@ -29,11 +29,12 @@ p2pi_share_count(size_t terms)
 void p2pi_design_scores(const p2pi_design *self, const double *x, double *scores);
 
 /**
- * Returns the loss at these scores: half the deviance, or minus the partial log-likelihood with Efron's rule for ties.
- * It reads only family, rows, y and times.
+ * Returns the loss at these scores: half the deviance, or minus the partial log-likelihood with Efron's rule for
+ * ties. It reads only family, rows, y and times.
  *
  * @param residuals gets the derivative of the loss by each score.
- * @param weights   gets the weight of each row in the Hessian Z'W Z. A Cox model subtracts the means of its risk sets.
+ * @param weights   gets the weight of each row in the Hessian Z'W Z. A Cox model subtracts the means of its risk
+ *                  sets.
  */
 double p2pi_design_loss(const p2pi_design *self, const double *scores, double *residuals, double *weights);
 
@@ -47,7 +48,10 @@ p2pi_design_work(const p2pi_design *self)
 /** Write the exact share at x. `work` then begins with the scores, the residuals and the weights. */
 void p2pi_design_share(const p2pi_design *self, const double *x, double *work, double *share);
 
-/** Write the exact diagonal of A M A. A is `inverse`, with terms x terms entries. M is the middle of the sandwich at x. */
+/**
+ * Write the exact diagonal of A M A. A is `inverse`, with terms x terms entries. M is the middle of the sandwich at
+ * x.
+ */
 void p2pi_design_variances(const p2pi_design *self, const double *x, const double *inverse, double *work,
                            double *variances);
 

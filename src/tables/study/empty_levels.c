@@ -78,7 +78,7 @@ keep_levels(p2pi_level_names *levels, const double *sums, p2pi_arena *arena)
             numbers[count++] = k;
         }
     }
-    *levels = (p2pi_level_names){ count, names, numbers, is_infinite };
+    *levels = (p2pi_level_names){ .count = count, .names = names, .numbers = numbers, .is_infinite = is_infinite };
     return P2P_OK;
 }
 

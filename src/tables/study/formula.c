@@ -30,7 +30,7 @@ p2pi_study_find(p2pi_study *study, p2pi_span name, size_t *column)
     }
     if (!p2pi_span_is(name, "site"))
         return p2p_fail(P2P_EPARSE, "\"%.*s\": expected a name under columns%s", (int)name.len, name.at, best.text);
-    study->columns[study->column_count++] = (p2pi_study_column){ "site", .kind = P2PI_DECLARED_SITE };
+    study->columns[study->column_count++] = (p2pi_study_column){ .name = "site", .kind = P2PI_DECLARED_SITE };
     return P2P_OK;
 }
 
@@ -127,7 +127,7 @@ is_same(p2pi_variable a, p2pi_variable b)
 
 /* A spline contains the straight line. */
 static bool
-term_is_within(const p2pi_formula_term *small, const p2pi_formula_term *large, int exactly)
+term_is_within(const p2pi_formula_term *small, const p2pi_formula_term *large, bool exactly)
 {
     size_t found = 0;
 
@@ -142,7 +142,7 @@ term_is_within(const p2pi_formula_term *small, const p2pi_formula_term *large, i
 }
 
 static bool
-has_term(const p2pi_study_model *model, const p2pi_formula_term *term, int exactly)
+has_term(const p2pi_study_model *model, const p2pi_formula_term *term, bool exactly)
 {
     for (size_t t = 0; t < model->term_count; t++)
         if (term_is_within(term, &model->terms[t], exactly))
@@ -156,7 +156,7 @@ add_term(formula_reader *r, const p2pi_formula_term *term)
 {
     size_t at = r->model->term_count;
 
-    if (has_term(r->model, term, 1))
+    if (has_term(r->model, term, true))
         return P2P_OK;
     if (at == P2PI_TERMS_MAX)
         return p2p_fail(P2P_EPARSE, "the formula is too long: expected at most %d terms", P2PI_TERMS_MAX);
@@ -235,7 +235,7 @@ check_parts(const formula_reader *r, const p2pi_formula_term *term)
         p2pi_formula_term part = *term;
 
         part.of[i] = part.of[--part.count];
-        if (!has_term(r->model, &part, 0))
+        if (!has_term(r->model, &part, false))
             return p2p_fail(P2P_EPARSE, "an interaction with %s lacks one of its parts: expected * instead of :",
                             r->study->columns[part.of[0].column].name);
     }
@@ -317,7 +317,7 @@ p2pi_formula_is_within(const p2pi_study_model *small, const p2pi_study_model *la
     if (!is_same(small->offset, large->offset) || strcmp(small->subgroup, large->subgroup) != 0)
         return false;
     for (size_t t = 0; t < small->term_count; t++)
-        if (!has_term(large, &small->terms[t], 0))
+        if (!has_term(large, &small->terms[t], false))
             return false;
     return true;
 }

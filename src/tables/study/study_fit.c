@@ -166,8 +166,8 @@ drifts(const p2pi_study_fit *self, size_t k)
 }
 
 /*
- * Column k of `root` is a direction. If it is flat, each term that has a part of its variance from it is infinite. The
- * steps end in a flat direction, so its rows can keep a trace of curvature in other directions, which count too.
+ * Column k of `root` is a direction. If it is flat, each term that has a part of its variance from it is infinite.
+ * The steps end in a flat direction, so its rows can keep a trace of curvature in other directions, which count too.
  */
 static void
 mark_flat_directions(p2pi_study_fit *self)
@@ -304,8 +304,8 @@ is_at_best_precision(const p2pi_study_fit *self, double earlier_decrement)
 /*
  * The noise alone gives a decrement of about 0.0002 for each term. Short steps do not prove that a minimum exists: if
  * an estimate tends to infinity, the steps become short too, but its variance changes by the factor e in each one.
- * Exact sums follow it until its direction is flat. Noise hides the gradient long before that, so a term is infinite if
- * it drifts in one of three further steps.
+ * Exact sums follow it until its direction is flat. Noise hides the gradient long before that, so a term is infinite
+ * if it drifts in one of three further steps.
  */
 static void
 test_convergence(p2pi_study_fit *self, double earlier_decrement, const double *hessian)
@@ -398,7 +398,7 @@ p2pi_study_fit_use(p2pi_study_fit *self, const double *sums)
 }
 
 void
-p2pi_study_fit_refuse(p2pi_study_fit *self, int is_at_limit)
+p2pi_study_fit_refuse(p2pi_study_fit *self, bool is_at_limit)
 {
     if (is_at_limit)
         give_up(self, "a site has reached its limit of sums, which its operator can raise");

@@ -20,7 +20,7 @@ typedef enum { P2PI_TERM_ESTIMATED, P2PI_TERM_DEPENDENT, P2PI_TERM_INFINITE } p2
 /** Set the first five members, zero the others, and call p2pi_study_fit_begin. */
 typedef struct {
     const p2pi_design *design;
-    int is_robust, is_exact;
+    bool is_robust, is_exact;
     double rows, events; /* of all sites. Only logistic and Cox models have events */
 
     p2pi_fit_stage stage;
@@ -56,7 +56,7 @@ size_t p2pi_study_fit_count(const p2pi_study_fit *self);
 p2p_status p2pi_study_fit_fill(const p2pi_study_fit *self, const p2pi_disclosure_filter *filter, double *share);
 void p2pi_study_fit_use(p2pi_study_fit *self, const double *sums);
 /** There is no sum, because a site has refused the point, or has reached its limit. */
-void p2pi_study_fit_refuse(p2pi_study_fit *self, int is_at_limit);
+void p2pi_study_fit_refuse(p2pi_study_fit *self, bool is_at_limit);
 
 /** The variance of the residuals of a linear model. 1 for the other families. */
 double p2pi_study_fit_dispersion(const p2pi_study_fit *self);

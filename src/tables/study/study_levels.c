@@ -84,7 +84,7 @@ by_name(const void *a, const void *b)
 
 /* Take the next column of each site. The bytes end with a NUL at `end`. */
 static p2p_status
-unite(p2p_study *self, const char **next, const char *end, p2pi_level_names *out, int *differs)
+unite(p2p_study *self, const char **next, const char *end, p2pi_level_names *out, bool *differs)
 {
     const char **names = p2pi_arena_array(self->arena, P2PI_LEVELS_MAX, sizeof *names);
     size_t count = 0, total = 0;
@@ -100,7 +100,7 @@ unite(p2p_study *self, const char **next, const char *end, p2pi_level_names *out
             names[count++] = *at;
         }
     qsort(names, count, sizeof *names, by_name);
-    *out = (p2pi_level_names){ count, .names = names };
+    *out = (p2pi_level_names){ .count = count, .names = names };
     *differs = total < count * self->setup.sites;
     return P2P_OK;
 }
@@ -123,6 +123,6 @@ p2pi_levels_use_names(p2p_study *self, const double *sums)
         if (is_pooled(self, i))
             P2P_TRY(unite(self, next, (const char *)bytes + len, &levels[i], &self->differs[i]));
         else if (self->plan->columns[i].kind == P2PI_DECLARED_SITE)
-            levels[i] = (p2pi_level_names){ self->setup.sites, .names = self->setup.names };
+            levels[i] = (p2pi_level_names){ .count = self->setup.sites, .names = self->setup.names };
     return p2pi_study_site_pool(self->site, levels);
 }

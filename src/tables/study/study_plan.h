@@ -85,7 +85,7 @@ typedef struct {
     p2pi_formula_term *terms; /* without the intercept */
     p2pi_condition *where;
     const char *subgroup; /* `where` as text; "": all rows */
-    int is_robust;
+    bool is_robust;
     bool takes_larger_error; /* of the robust one and that of the model */
 } p2pi_study_model;
 
@@ -106,9 +106,9 @@ typedef struct {
     p2pi_study_column *columns;
     p2pi_study_model *models;
     p2pi_condition *cohort;
-    int has_table1;
+    bool has_table1;
     size_t groups; /* the column by which Table 1 is divided, or P2PI_NO_INDEX */
-    int is_exact;  /* sums: exact */
+    bool is_exact; /* sums: exact */
 } p2pi_study;
 
 /** Returns true if `site` is a term of the model. It is the last column of a study that uses it. */
@@ -123,7 +123,10 @@ p2pi_model_has_site(const p2pi_study *study, const p2pi_study_model *m)
 /** Parse a text, which is untrusted. Errors begin with "ORIGIN:LINE". P2P_EPARSE, P2P_ENOTSUP, P2P_ENOMEM. */
 p2p_status p2pi_study_parse(p2pi_study **out, const char *origin, const char *text);
 
-/** Check a text, or the file `origin` if it is NULL. *out is from malloc, and has one newline at its end. Also P2P_EIO. */
+/**
+ * Check a text, or the file `origin` if it is NULL. *out is from malloc, and has one newline at its end. Also
+ * P2P_EIO.
+ */
 p2p_status p2pi_study_source(char **out, const char *origin, const char *text);
 
 static inline void

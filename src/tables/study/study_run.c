@@ -77,8 +77,8 @@ fail_for_lost_refusal(void)
 }
 
 /*
- * ---- counts: those below, the rows of each site, the rows and events of each model, the codings and the gaps of each
- * column, and the levels with rows
+ * ---- counts: those below, the rows of each site, the rows and events of each model, the codings and the gaps of
+ * each column, and the levels with rows
  */
 
 enum { OUTSIDE, INCOMPLETE, TABLE1_REFUSALS, SITE_ROWS };
@@ -170,7 +170,10 @@ use_counts(p2p_study *self, const double *sums)
         if ((entries += p2pi_share_count(d->terms)) > ENTRIES_MAX)
             return p2p_fail(P2P_EINVAL, "the models are too large: expected at most %d entries in their Hessians",
                             ENTRIES_MAX);
-        self->fits[i] = (p2pi_study_fit){ d, self->plan->models[i].is_robust, self->is_exact, .rows = next[0],
+        self->fits[i] = (p2pi_study_fit){ .design = d,
+                                          .is_robust = self->plan->models[i].is_robust,
+                                          .is_exact = self->is_exact,
+                                          .rows = next[0],
                                           .events = next[1] };
         self->shares[i] = p2pi_arena_array(self->arena, p2pi_share_count(d->terms), sizeof **self->shares);
         P2P_TRY(p2pi_study_fit_begin(&self->fits[i], self->arena));

@@ -33,15 +33,15 @@ struct p2p_study {
     p2pi_arena *arena;
     p2pi_study *plan;
     p2pi_study_site *site;
-    int is_exact;
+    bool is_exact;
 
     /* of all sites */
     size_t *site_rows;
     size_t rows, outside, incomplete;
-    size_t *gaps; /* of each column: the incomplete rows that lack it */
-    int *differs; /* of each column: the sites have other levels or codes */
+    size_t *gaps;  /* of each column: the incomplete rows that lack it */
+    bool *differs; /* of each column: the sites have other levels or codes */
     p2pi_table1 table1;
-    int lacks_table1;       /* a site has refused it */
+    bool lacks_table1;      /* a site has refused it */
     p2pi_study_fit *fits;   /* of each model */
     p2p_statistics *tables; /* of each model whose fit is done, at the end */
 
@@ -50,7 +50,7 @@ struct p2p_study {
     bool *has_other_size; /* of each column: the operator has got this warning */
     size_t *level_bytes;  /* of each site */
     double **shares;      /* of each model */
-    int *is_refused;      /* the next sum of each model */
+    bool *is_refused;     /* the next sum of each model */
 };
 
 /** Parse the study and read the data. An error message may quote a cell. */

@@ -41,14 +41,15 @@ open_table(site_reader *r, const char *data)
 {
     const p2pi_study *study = r->site->study;
     p2p_column *columns = p2pi_arena_array(r->site->arena, study->column_count, sizeof *columns);
-    p2p_schema schema = { sizeof schema, .features = 1, .columns = columns, .missing = P2P_MISSING_DROP };
+    p2p_schema schema = { .size = sizeof schema, .features = 1, .columns = columns, .missing = P2P_MISSING_DROP };
     p2p_status st;
 
     if (columns == NULL)
         return P2P_ENOMEM;
     for (const p2pi_study_column *c = study->columns; c < study->columns + study->column_count; c++)
         if (c->kind != P2PI_DECLARED_SITE)
-            columns[schema.column_count++] = (p2p_column){ c->source, (size_t)p2pi_has_codes(c), .spread = 1 };
+            columns[schema.column_count++] =
+                (p2p_column){ .name = c->source, .level_count = (size_t)p2pi_has_codes(c), .spread = 1 };
     P2P_TRY(p2pi_origin_find(&r->origin, data));
     P2P_TRY(check_options(&r->origin));
     P2P_TRY(p2pi_origin_open(&r->origin));
@@ -194,7 +195,7 @@ list_own_words(p2pi_study_site *self, size_t column, const p2pi_levels *words)
             names[count++] = p2pi_arena_text(self->arena, level->word);
         }
     renumber(self, column, numbers);
-    self->levels[column] = (p2pi_level_names){ count, .names = names };
+    self->levels[column] = (p2pi_level_names){ .count = count, .names = names };
     return p2pi_arena_status(self->arena);
 }
 
@@ -211,9 +212,9 @@ list_levels(const site_reader *r, const char *name)
         if (c->kind == P2PI_DECLARED_POOLED)
             P2P_TRY(list_own_words(self, i, words_of(r, i)));
         else if (c->kind == P2PI_DECLARED_SITE)
-            self->levels[i] = (p2pi_level_names){ 1, .names = &self->name };
+            self->levels[i] = (p2pi_level_names){ .count = 1, .names = &self->name };
         else
-            self->levels[i] = (p2pi_level_names){ c->level_count, .names = c->levels };
+            self->levels[i] = (p2pi_level_names){ .count = c->level_count, .names = c->levels };
     }
     return P2P_OK;
 }

@@ -18,14 +18,18 @@ p2p_status p2pi_study_site_new(p2pi_study_site **out, const p2pi_study *study, c
                                p2pi_guesses *guesses);
 void p2pi_study_site_destroy(p2pi_study_site **self);
 
-/** Take the levels of all sites, which are borrowed, and make the designs again. `levels` has an entry for each column. */
+/**
+ * Take the levels of all sites, which are borrowed, and make the designs again. `levels` has an entry for each
+ * column.
+ */
 p2p_status p2pi_study_site_pool(p2pi_study_site *self, const p2pi_level_names *levels);
 
 /* ---- the vectors whose products the sums of a study reveal */
 
 typedef enum {
     P2PI_VECTOR_TERM, /* a column of a design, an offset, or a group of Table 1 */
-    P2PI_VECTOR_OUTCOME, /* also within each level that has an interaction or robust errors, and the numbers of Table 1 */
+    /* also within each level that has an interaction or robust errors, and the numbers of Table 1 */
+    P2PI_VECTOR_OUTCOME,
     P2PI_VECTOR_LEVEL /* 1 in the rows of a level, also of a reference level */
 } p2pi_vector_role;
 

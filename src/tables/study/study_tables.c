@@ -32,7 +32,13 @@ fit_statistics(const p2p_study *study, size_t model)
     const p2pi_study_fit *fit = &study->fits[model];
     const p2pi_regression_family family = fit->design->family;
     const double coefficients = (double)count_coefficients(study, model) - (family == P2PI_COX), two_pi = 8 * atan(1);
-    p2p_fit f = { fit->rows, NAN, 2 * fit->loss, NAN, NAN, NAN, NAN };
+    p2p_fit f = { .rows = fit->rows,
+                  .events = NAN,
+                  .deviance = 2 * fit->loss,
+                  .log_likelihood = NAN,
+                  .aic = NAN,
+                  .dispersion = NAN,
+                  .degrees = NAN };
 
     if (family == P2PI_LINEAR) {
         f.log_likelihood = fit->is_perfect ? NAN : -f.rows / 2 * (log(two_pi * f.deviance / f.rows) + 1);
@@ -61,7 +67,9 @@ level_name(const p2p_study *study, size_t column, const char *level)
     return p2pi_arena_text(study->arena, name);
 }
 
-/* The factor by which counts vary more than the model says. It comes from all rows, so it also serves a small level. */
+/*
+ * The factor by which counts vary more than the model says. It comes from all rows, so it also serves a small level.
+ */
 static double
 overdispersion(const p2pi_study_fit *fit)
 {
@@ -81,7 +89,7 @@ static p2p_term
 coefficient_of(const p2pi_study_model *m, const p2pi_study_fit *fit, const p2p_statistics *table, size_t k)
 {
     if (fit->states[k] != P2PI_TERM_ESTIMATED)
-        return p2pi_term_make(fit->design->names[k], NAN, NAN, NAN, 0);
+        return p2pi_term_make(fit->design->names[k], NAN, NAN, NAN, false);
     return p2pi_term_make(fit->design->names[k], fit->x[k], sqrt(variance_of(m, fit, k)), table->fit.degrees,
                           table->ratio != NULL);
 }
@@ -298,7 +306,12 @@ test_of(const p2pi_study_fit *small, const p2pi_study_fit *large, size_t degrees
 {
     const double gain = fmax(2 * (small->loss - large->loss), 0);
     const bool is_linear = large->design->family == P2PI_LINEAR;
-    p2pi_nested_test t = { small->design->name, large->design->name, NULL, degrees, NAN, NAN };
+    p2pi_nested_test t = { .small = small->design->name,
+                           .large = large->design->name,
+                           .kind = NULL,
+                           .degrees = degrees,
+                           .statistic = NAN,
+                           .p_value = NAN };
 
     if (small->is_robust || large->is_robust)
         return t;

@@ -7,7 +7,9 @@
 /** Set study->tables when all fits have ended. P2P_ENOMEM. */
 p2p_status p2pi_study_tables_make(p2p_study *study);
 
-/** Returns true if the table has a line for the reference level of this term, which is then one column with levels. */
+/**
+ * Returns true if the table has a line for the reference level of this term, which is then one column with levels.
+ */
 bool p2pi_term_has_reference(const p2pi_study_site *site, const p2pi_formula_term *term);
 
 typedef struct {

@@ -1,4 +1,6 @@
-/* Source of the splines: Hastie, Tibshirani, Friedman, The Elements of Statistical Learning, 2009, (5.4) and (5.5). */
+/*
+ * Source of the splines: Hastie, Tibshirani, Friedman, The Elements of Statistical Learning, 2009, (5.4) and (5.5).
+ */
 #include "tables/study/study_terms.h"
 
 #include "core/base/fail.h"
@@ -236,7 +238,7 @@ make_design(const p2pi_study_site *site, const p2pi_study_model *m, chosen_row *
     const char **names;
     bool *is_indicator;
 
-    *d = (p2pi_design){ m->name, m->family, choose_rows(site, m, rows), .terms = 1 };
+    *d = (p2pi_design){ .name = m->name, .family = m->family, .rows = choose_rows(site, m, rows), .terms = 1 };
     for (const p2pi_formula_term *term = m->terms; term < end && d->terms <= P2PI_TERMS_MAX; term++)
         d->terms += p2pi_term_width(site, term);
     if (d->terms > P2PI_TERMS_MAX)

@@ -6,6 +6,7 @@
 #include "tables/study/study_tables.h"
 
 #include <math.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -188,7 +189,7 @@ p2p_study_format(const p2p_study *self, char **text)
     size_t len = 0;
     FILE *out;
     p2p_status st;
-    int failed;
+    bool failed;
 
     if (text != NULL)
         *text = NULL;
@@ -197,7 +198,7 @@ p2p_study_format(const p2p_study *self, char **text)
     if ((out = open_memstream(text, &len)) == NULL)
         return p2pi_fail_memory("study", BUFSIZ);
     st = put_study(out, self);
-    failed = ferror(out);
+    failed = ferror(out) != 0;
     if ((fclose(out) != 0 || failed || *text == NULL) && st == P2P_OK)
         st = p2pi_fail_memory("study", len);
     if (st != P2P_OK) {

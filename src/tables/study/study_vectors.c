@@ -22,7 +22,8 @@ static void
 emit(vector_lister *self, p2pi_vector_role role, const char *name, const double *values)
 {
     if (self->status == P2P_OK)
-        self->status = self->visit(self->user, &(p2pi_study_vector){ role, self->model, name, values });
+        self->status = self->visit(
+            self->user, &(p2pi_study_vector){ .role = role, .model = self->model, .name = name, .values = values });
 }
 
 static void
@@ -130,7 +131,15 @@ p2pi_study_site_vectors(const p2pi_study_site *site, p2pi_visit_vector *visit, v
 
     if (work == NULL)
         return p2pi_fail_memory("study", 4 * n * sizeof *work);
-    self = (vector_lister){ site, visit, user, P2P_OK, "", work, work + n, work + 2 * n, work + 3 * n };
+    self = (vector_lister){ .site = site,
+                            .visit = visit,
+                            .user = user,
+                            .status = P2P_OK,
+                            .model = "",
+                            .inside = work,
+                            .level = work + n,
+                            .outcome = work + 2 * n,
+                            .product = work + 3 * n };
     for (size_t i = 0; i < site->study->model_count; i++)
         list_model(&self, &site->study->models[i], &site->designs[i]);
     list_table1(&self);

@@ -94,7 +94,7 @@ read_keys(study_reader *r, const yaml_node_t *mapping, const char *keys, const y
         const yaml_node_t *value;
         const char *key = "";
         size_t k = 0;
-        int is_known = 0;
+        bool is_known = false;
 
         P2P_TRY(read_pair(r, mapping, i, &key, &value));
         while (p2pi_span_next(&rest, '|', &allowed) && !(is_known = p2pi_span_is(allowed, key)))
@@ -108,7 +108,7 @@ read_keys(study_reader *r, const yaml_node_t *mapping, const char *keys, const y
 }
 
 static p2p_status
-read_choice(study_reader *r, const yaml_node_t *node, const char *no, const char *yes, int *out)
+read_choice(study_reader *r, const yaml_node_t *node, const char *no, const char *yes, bool *out)
 {
     if (node == NULL || (*out = strcmp(text_of(r, node), yes) == 0) || strcmp(text_of(r, node), no) == 0)
         return P2P_OK;
@@ -212,7 +212,7 @@ read_column(study_reader *r, const yaml_node_t *node, p2pi_study_column *c)
     const yaml_node_t *v[KEYS_MAX] = { NULL };
 
     P2P_TRY(read_keys(r, node, "range|knots|cuts|of|codes|event", v));
-    *c = (p2pi_study_column){ c->name, c->name, .low = -INFINITY, .high = INFINITY };
+    *c = (p2pi_study_column){ .name = c->name, .source = c->name, .low = -INFINITY, .high = INFINITY };
     const bool mixes_kinds = v[CODES] && (v[RANGE] || v[KNOTS] || v[CUTS]);
     const bool lacks_key = (v[OF] && !v[CUTS]) || (v[EVENT] && !v[CODES]);
     if (mixes_kinds || (v[KNOTS] && v[CUTS]) || lacks_key)

@@ -122,5 +122,9 @@ p2pi_table1_at(const p2pi_table1 *self, size_t line, size_t column)
     const double mean = is_number && m.rows > 0 ? m.mean : NAN;
     const double deviation = is_number && m.rows > 1 ? sqrt(m.squares / (m.rows - 1)) : NAN;
 
-    return (p2pi_table1_cell){ column > 0 ? self->groups[column - 1] : NULL, m.rows, percent, mean, deviation };
+    return (p2pi_table1_cell){ .group = column > 0 ? self->groups[column - 1] : NULL,
+                               .rows = m.rows,
+                               .percent = percent,
+                               .mean = mean,
+                               .deviation = deviation };
 }

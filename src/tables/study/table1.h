@@ -18,7 +18,9 @@ typedef struct {
     p2pi_moments *own, *all;   /* of this site and of all sites: line_count x group_count */
 } p2pi_table1;
 
-/** Find the lines, and the exact moments of a site whose levels are pooled. P2P_EINVAL: too many cells. P2P_ENOMEM. */
+/**
+ * Find the lines, and the exact moments of a site whose levels are pooled. P2P_EINVAL: too many cells. P2P_ENOMEM.
+ */
 p2p_status p2pi_table1_begin(p2pi_table1 *self, const p2pi_study_site *site, p2pi_arena *arena);
 
 static inline size_t

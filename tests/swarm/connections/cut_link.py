@@ -1,6 +1,6 @@
 """The link between nodes 0 and 1 of a complete graph breaks for good, early in the run.
 
-Arguments: "one" or "both" directions, and then keys of the description as KEY=VALUE.
+Arguments: "one" or "both" directions, followed by swarm settings as KEY=VALUE.
 """
 
 import json

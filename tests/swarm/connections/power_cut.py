@@ -102,12 +102,10 @@ if sys.argv[1] == "relay":
     listen = ["", ""]
     subprocess.run((init + 2 * f" --host relay://127.0.0.1:{serve(relay)}").split(), check=True)
 else:
-    ports, description = free_ports(2), Path("swarm/swarm.yaml")
+    ports, swarm_file = free_ports(2), Path("swarm/swarm.yaml")
     listen, outer = [f"--listen tcp://127.0.0.1:{p}" for p in ports], (serve(forward, p) for p in ports)
     subprocess.run(init.split(), check=True)
-    description.write_text(
-        re.sub(r'tcp://[^"]*', lambda _: f"tcp://127.0.0.1:{next(outer)}", description.read_text())
-    )
+    swarm_file.write_text(re.sub(r'tcp://[^"]*', lambda _: f"tcp://127.0.0.1:{next(outer)}", swarm_file.read_text()))
 try:
     start(0, "zero.log")
     start(1, "one.log")

@@ -253,19 +253,19 @@ def last_member():
 
 
 def removal_during_hangup():
-    """The node reads its description before it opens the pipe. The service has no seats."""
+    """The node reads its configuration before it opens the pipe. The continuous run has a fixed membership."""
     first = found(3, *SERVICE)[0]
     until(first.model)
-    table, description = first.folder / "t.csv", first.folder / "m/swarm.yaml"
+    table, swarm_file = first.folder / "t.csv", first.folder / "m/swarm.yaml"
     rows = table.read_text()
     table.unlink()
     os.mkfifo(table)
     first.signal(signal.SIGHUP)
     with open(table, "w") as pipe:
-        text = description.read_text()
+        text = swarm_file.read_text()
         for line in re.findall(r"^ +(?:signing-)?key: .*\n", text, re.M)[-2:]:
             text = text.replace(line, "")
-        description.write_text(text)
+        swarm_file.write_text(text)
         pipe.write(rows)
     first.says("key was removed")
 
@@ -358,13 +358,13 @@ def stolen_key():
     first, thief, third = sites = found(3, "--seats", "4", *SERVICE)
     reach_optimum(sites)
     assert thief.run("keygen", "new.cert")[0] == 0
-    description = first.folder / "m/swarm.yaml"
-    original = description.read_text()
+    swarm_file = first.folder / "m/swarm.yaml"
+    original = swarm_file.read_text()
     for old, new in zip(keys("m/site.cert"), keys("new.cert")):
-        description.write_text(original.replace(old, new))
+        swarm_file.write_text(original.replace(old, new))
         code, log = first.run("admit", "m/control")
         assert code == 1 and "node 1" in log and "--remove" in log, log
-    description.write_text(original)
+    swarm_file.write_text(original)
     assert first.run("admit", "m", "--remove", "s1")[0] == 0
     assert thief.ends() == 1
     first.admit(owner := Site("owner"))
@@ -417,9 +417,9 @@ def power_cut():
     for site in sites:  # a new name and a new column, at one site after the other
         site.kill()
         site.save([[a, b, c, round(a * b, 3), y] for a, b, c, y in site.rows], "abcdy")
-        description = site.folder / "m/swarm.yaml"
-        text = description.read_text().replace("  number c\n", "  number c\n  number d\n")
-        description.write_text("name: second\n" + text)
+        swarm_file = site.folder / "m/swarm.yaml"
+        text = swarm_file.read_text().replace("  number c\n", "  number c\n  number d\n")
+        swarm_file.write_text("name: second\n" + text)
         site.restart()
         site.says("refuses this node" if site is first else "a different name")
     until(lambda: all("d" in site.model().get("coefficients", {}) for site in sites))
@@ -457,9 +457,9 @@ def bad_site():
     (guest := Site("guest")).join(first.ticket(role="into"), "_lab:5600", ["--listen", f"tcp://{HOST}:5900"])
     assert guest.ends() != 0 and "_lab" in guest.log() and not (first.folder / "m/swarm.yaml.cards").read_text()
 
-    description = second.folder / "m/swarm.yaml"
-    endpoint = re.findall(r"tcp://[0-9.:]+", description.read_text())[-1]
-    description.write_text(description.read_text().replace(endpoint, "tcp://_lab:5600"))
+    swarm_file = second.folder / "m/swarm.yaml"
+    endpoint = re.findall(r"tcp://[0-9.:]+", swarm_file.read_text())[-1]
+    swarm_file.write_text(swarm_file.read_text().replace(endpoint, "tcp://_lab:5600"))
     for site in sites:
         site.restart(*UNIT)
     assert third.ends() != 0

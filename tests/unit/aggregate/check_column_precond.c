@@ -1,4 +1,4 @@
-/* The metric of the columns, and the second length of cgc. */
+/* The column preconditioner, and the second length of cgc. */
 #include "runner.h"
 
 #include "core/aggregate/aggregator_family.h"
@@ -17,7 +17,7 @@ static const double axes[WIDTH][WIDTH] = { { 1, 1, 0 }, { 1, -1, 0 }, { 0, 0, 1 
 static const double squared_lengths[WIDTH] = { 2 / 2.0, 2 / 0.02, 1 / 1.01 };
 
 static double whitener[WIDTH * WIDTH];
-static p2pi_column_precond precond = { 2, 1, true, .whitener = whitener };
+static p2pi_column_precond precond = { .features = 2, .classes = 1, .has_intercept = true, .whitener = whitener };
 
 /* The sites from `first` on have the lie, f of them. */
 static void
@@ -200,7 +200,7 @@ Suite *
 column_precond_suite(void)
 {
     Suite *suite = suite_create("column_precond");
-    TCase *tc = tcase_create("column_metric");
+    TCase *tc = tcase_create("column_precond");
 
     tcase_add_loop_test(tc, honest_sites_get_their_own_preconditioner, 0, 2);
     tcase_add_loop_test(tc, a_false_matrix_makes_no_direction_cheaper, 0, sizeof lies / sizeof *lies);

@@ -137,7 +137,7 @@ START_TEST(far_attackers_break_the_mean_alone)
 }
 END_TEST
 
-/* The rule on the rows without number gone, whose weight own takes, for one attacker less. */
+/* Aggregate without row `gone`, whose weight goes to the local vector, assuming one attacker fewer. */
 static void
 apply_without(const cloud *c, size_t rule, size_t gone, double *z)
 {
@@ -309,7 +309,7 @@ answer_size(const void *param, const p2p_aggregator_input *in, p2p_vec z)
     p2p_vec_fill(z, (double)in->size);
 }
 
-START_TEST(a_table_of_a_newer_program_is_accepted)
+START_TEST(a_vtable_from_a_newer_application_is_accepted)
 {
     static struct {
         p2p_aggregator_vt table;
@@ -341,11 +341,13 @@ refuse_negative(const void *param, const p2p_aggregator_input *in, p2p_vec z)
     p2p_vec_fill(z, first < 0 ? NAN : first + p2p_vec_get(p2p_view_of(z), 0));
 }
 
-START_TEST(a_rule_of_a_program_fails_by_a_result_that_is_not_finite)
+START_TEST(a_custom_aggregator_fails_by_returning_a_non_finite_result)
 {
-    static const p2p_aggregator_vt table = {
-        sizeof table, { .name = "choosy", .help = "" }, .least = 1, .breakdown = "0", .apply = refuse_negative
-    };
+    static const p2p_aggregator_vt table = { .size = sizeof table,
+                                             .entry = { .name = "choosy", .help = "" },
+                                             .least = 1,
+                                             .breakdown = "0",
+                                             .apply = refuse_negative };
     double entry = -1, result = 7;
     const p2p_view x = { &entry, 1, P2P_F64 };
     const p2p_vec z = { &result, 1, P2P_F64 };
@@ -379,8 +381,8 @@ rules_suite(void)
     tcase_add_test(tc, floats_and_doubles_agree);
     tcase_add_test(tc, the_result_may_lie_over_an_input);
     tcase_add_test(tc, too_few_vectors_are_refused_with_the_breakdown_point);
-    tcase_add_test(tc, a_table_of_a_newer_program_is_accepted);
-    tcase_add_test(tc, a_rule_of_a_program_fails_by_a_result_that_is_not_finite);
+    tcase_add_test(tc, a_vtable_from_a_newer_application_is_accepted);
+    tcase_add_test(tc, a_custom_aggregator_fails_by_returning_a_non_finite_result);
     suite_add_tcase(suite, tc);
     return suite;
 }

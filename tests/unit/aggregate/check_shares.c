@@ -150,7 +150,7 @@ silent_last(const void *param, const p2p_aggregator_input *in, p2p_vec z)
     p2p_vec_copy(z, in->vectors[in->count - 1]);
 }
 
-START_TEST(the_rule_of_a_program_has_unknown_shares)
+START_TEST(a_custom_aggregator_has_unknown_shares)
 {
     static const p2p_aggregator_vt tables[] = {
         { sizeof *tables, { .name = "silent-last", .help = "" }, .breakdown = "0", .apply = silent_last },
@@ -231,7 +231,7 @@ shares_suite(void)
     tcase_add_test(tc, cgc_clips_the_longest_vector_and_limits_the_weights);
     tcase_add_test(tc, cgc_cuts_weight_times_length);
     tcase_add_test(tc, the_rounds_examine_all_coordinates);
-    tcase_add_test(tc, the_rule_of_a_program_has_unknown_shares);
+    tcase_add_test(tc, a_custom_aggregator_has_unknown_shares);
     tcase_add_test(tc, a_rule_declares_whether_it_uses_the_weights);
     suite_add_tcase(suite, tc);
     return suite;

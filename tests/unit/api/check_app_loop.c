@@ -1,5 +1,5 @@
-/* Programs that compute their gradients in their own loop. */
-#include "programs.h"
+/* Application-driven loops, in which the caller computes the gradients. */
+#include "applications.h"
 
 #include <p2popt/unstable/listing.h>
 #include <poll.h>
@@ -26,8 +26,8 @@ static void
 check_solutions(const char *method)
 {
     for (size_t i = 0; i < NODES; i++) {
-        ck_assert_msg(programs[i].event.end == P2P_END_ROUNDS, "%s: %s", method, programs[i].event.error.text);
-        ck_assert_msg(memcmp(programs[i].x, expected[i], sizeof *expected) == 0, "%s: node %zu differs", method, i);
+        ck_assert_msg(apps[i].event.end == P2P_END_ROUNDS, "%s: %s", method, apps[i].event.error.text);
+        ck_assert_msg(memcmp(apps[i].x, expected[i], sizeof *expected) == 0, "%s: node %zu differs", method, i);
     }
 }
 
@@ -52,14 +52,14 @@ START_TEST(every_method_has_the_result_of_a_callback_problem)
     const char *method = p2p_family_entry(P2P_FAMILY_METHOD, (size_t)_i)->name, *need = further_need(method);
 
     DESCRIBE("method", method, "topology", "star", "rounds", "12");
-    if (open_own(programs) != P2P_OK && strstr(p2p_last_error(), "topology") != NULL) {
-        close_programs();
+    if (open_own(apps) != P2P_OK && strstr(p2p_last_error(), "topology") != NULL) {
+        close_apps();
         DESCRIBE("method", method, "topology", strcmp(method, "one-peer") == 0 ? "one-peer" : "complete", "rounds",
                  "12");
     }
-    p2p_node_destroy(&programs->node);
+    p2p_node_destroy(&apps->node);
     if (need != NULL)
-        ck_assert_msg(open_own(programs) != P2P_OK && strstr(p2p_last_error(), need) != NULL, "%s: %s", method,
+        ck_assert_msg(open_own(apps) != P2P_OK && strstr(p2p_last_error(), need) != NULL, "%s: %s", method,
                       p2p_last_error());
     else {
         const p2p_status st = simulate_callbacks();
@@ -75,7 +75,7 @@ START_TEST(every_method_has_the_result_of_a_callback_problem)
 END_TEST
 
 static p2p_status
-open_background(program *self)
+open_background(application *self)
 {
     self->config.background = 1;
     return open_own(self);
@@ -88,7 +88,7 @@ START_TEST(layers_are_reported_to_parts)
 
     DESCRIBE("method", method, "topology", "complete", "rounds", "40", "chunk-size", "64");
     ck_ok(simulate_callbacks());
-    programs->config.threads = 2;
+    apps->config.threads = 2;
     open_all(_i % 2 ? open_background : open_own);
     run_until(UINT32_MAX);
     check_solutions(method);
@@ -100,12 +100,14 @@ problem_of_many_layers(void *user, size_t rank, p2p_problem **out)
 {
     enum { MANY = 256 };
     p2p_layer layers[MANY];
-    const p2p_problem_vt table = { sizeof table, layers, MANY, .grad = gradient, .smoothness = 2 + MANY / DIM };
+    const p2p_problem_vt table = {
+        .size = sizeof table, .layers = layers, .layer_count = MANY, .grad = gradient, .smoothness = 2 + MANY / DIM
+    };
 
     (void)user;
     for (size_t i = 0; i < MANY; i++)
-        layers[i] = (p2p_layer){ "w", 1, 1, i, 0 };
-    return p2p_problem_callback(out, &table, &programs[rank], P2P_F64);
+        layers[i] = (p2p_layer){ .name = "w", .rows = 1, .cols = 1, .offset = i, .flags = 0 };
+    return p2p_problem_callback(out, &table, &apps[rank], P2P_F64);
 }
 
 static void
@@ -118,19 +120,19 @@ expect_no_warning(void *user, int level, size_t rank, const char *line)
 START_TEST(the_messages_of_many_parts_fit_into_the_queues)
 {
     DESCRIBE("method", "gt", "rounds", "3", "chunk-size", "1");
-    programs->config.on_log = expect_no_warning;
-    ck_ok(p2p_swarm_run(&programs->config, "inproc", NULL, problem_of_many_layers, NULL));
+    apps->config.on_log = expect_no_warning;
+    ck_ok(p2p_swarm_run(&apps->config, "inproc", NULL, problem_of_many_layers, NULL));
 }
 END_TEST
 
-/* ---- a thread for each program */
+/* ---- one thread per application */
 
-static void (*after_gradient)(program *self);
+static void (*after_gradient)(application *self);
 
 static void *
 train(void *argument)
 {
-    program *self = argument;
+    application *self = argument;
 
     while (p2p_node_next(self->node, INFINITY, &self->event) == P2P_OK && self->event.kind == P2P_EVENT_GRADIENT) {
         compute(self);
@@ -141,19 +143,19 @@ train(void *argument)
 }
 
 static void
-train_all(void (*after)(program *))
+train_all(void (*after)(application *))
 {
     pthread_t threads[NODES];
 
     after_gradient = after;
     for (size_t i = 0; i < NODES; i++)
-        ck_assert_int_eq(pthread_create(&threads[i], NULL, train, &programs[i]), 0);
+        ck_assert_int_eq(pthread_create(&threads[i], NULL, train, &apps[i]), 0);
     for (size_t i = 0; i < NODES; i++)
         pthread_join(threads[i], NULL);
 }
 
 static p2p_health
-health_of(program *self)
+health_of(application *self)
 {
     p2p_health health = { .size = sizeof health };
 
@@ -163,11 +165,11 @@ health_of(program *self)
 
 /* The clock in the health record advances only if the background thread steps the node. */
 static void
-pause_once(program *self)
+pause_once(application *self)
 {
     double before[DIM];
 
-    if (self != programs || self->event.round != 5)
+    if (self != apps || self->event.round != 5)
         return;
     memcpy(before, self->x, sizeof before);
     for (const double end = health_of(self).seconds + 3; health_of(self).seconds < end;)
@@ -188,12 +190,12 @@ START_TEST(a_pause_beyond_the_timeout_loses_no_neighbour)
              "max-round-timeout", "1");
     ck_ok(simulate_callbacks());
     for (size_t i = 0; i < NODES; i++)
-        programs[i].config.on_report = refuse_absence;
+        apps[i].config.on_report = refuse_absence;
     open_all(open_background);
     train_all(pause_once);
     for (size_t i = 0; i < NODES; i++) {
-        ck_assert_int_eq(programs[i].event.end, P2P_END_ROUNDS);
-        ck_assert_uint_eq(health_of(&programs[i]).resyncs, 0);
+        ck_assert_int_eq(apps[i].event.end, P2P_END_ROUNDS);
+        ck_assert_uint_eq(health_of(&apps[i]).resyncs, 0);
     }
     if (!_i)
         check_solutions("cold");
@@ -201,29 +203,29 @@ START_TEST(a_pause_beyond_the_timeout_loses_no_neighbour)
 END_TEST
 
 static void
-descend(program *self)
+descend(application *self)
 {
     for (size_t i = 0; i < DIM; i++)
         self->x[i] -= 0.25 * self->g[i];
 }
 
-START_TEST(an_optimiser_of_the_program_updates_x_in_place)
+START_TEST(a_custom_optimiser_updates_x_in_place)
 {
     DESCRIBE("method", "cold:step=1", "rounds", "300");
     for (size_t i = 0; i < NODES; i++)
-        programs[i].own.size = offsetof(p2p_own_loop, g);
+        apps[i].own.size = offsetof(p2p_own_loop, g);
     open_all(open_own);
     train_all(descend);
     for (size_t i = 0; i < NODES; i++)
-        ck_assert_double_lt(error_of(programs[i].x), 1e-9);
+        ck_assert_double_lt(error_of(apps[i].x), 1e-9);
 }
 END_TEST
 
 static double at_once[NODES][DIM];
 
-/* The node sends each layer at once, because it has no background thread. The program may then overwrite the layer. */
+/* Without a background thread, the node sends each layer at once, so the application may then overwrite it. */
 static void
-descend_by_layers(program *self)
+descend_by_layers(application *self)
 {
     descend(self);
     for (size_t i = LAYERS - 1; i > 0; i--) {
@@ -235,7 +237,7 @@ descend_by_layers(program *self)
 }
 
 static p2p_status
-open_in_place(program *self)
+open_in_place(application *self)
 {
     self->own.g.data = NULL;
     self->config.threads = 2;
@@ -263,16 +265,16 @@ START_TEST(single_layers_give_the_same_result)
         { "lead:step=1", "path", "qinf:bits=4" },
     };
 
-    for (int by_layers = 0; by_layers < 2; by_layers++, close_programs()) {
+    for (int by_layers = 0; by_layers < 2; by_layers++, close_apps()) {
         DESCRIBE("method", rows[_i].method, "topology", rows[_i].topology, "compressor", rows[_i].compressor,
                  "rounds", "6", "chunk-size", "64");
         open_all(open_in_place);
         train_all(by_layers ? descend_by_layers : descend);
         for (size_t i = 0; i < NODES; i++) {
-            ck_assert_msg(programs[i].event.end == P2P_END_ROUNDS, "%s", programs[i].event.error.text);
+            ck_assert_msg(apps[i].event.end == P2P_END_ROUNDS, "%s", apps[i].event.error.text);
             if (!by_layers)
-                memcpy(at_once[i], programs[i].x, sizeof *at_once);
-            ck_assert_mem_eq(programs[i].x, at_once[i], sizeof *at_once);
+                memcpy(at_once[i], apps[i].x, sizeof *at_once);
+            ck_assert_mem_eq(apps[i].x, at_once[i], sizeof *at_once);
         }
     }
 }
@@ -291,18 +293,18 @@ note_refusal(void *user, int level, size_t rank, const char *line)
 START_TEST(updates_in_place_and_gradients_do_not_mix)
 {
     DESCRIBE("method", "dgd:step=1", "topology", "complete");
-    programs[0].config.on_log = programs[1].config.on_log = note_refusal;
-    ck_ok(open_in_place(&programs[0]));
-    ck_ok(open_own(&programs[1]));
+    apps[0].config.on_log = apps[1].config.on_log = note_refusal;
+    ck_ok(open_in_place(&apps[0]));
+    ck_ok(open_own(&apps[1]));
     for (size_t i = 0; !refused; i++)
-        ck_assert_int_eq(p2p_node_next(programs[i % 2].node, 0.001, NULL), P2P_ETIMEDOUT);
+        ck_assert_int_eq(p2p_node_next(apps[i % 2].node, 0.001, NULL), P2P_ETIMEDOUT);
 }
 END_TEST
 
 static double mean_rank[NODES];
 
 static void
-use_the_swarm(program *self)
+use_the_swarm(application *self)
 {
     double rank = (double)self->config.rank;
 
@@ -315,11 +317,11 @@ use_the_swarm(program *self)
 START_TEST(own_loops_share_the_first_model_and_a_mean)
 {
     DESCRIBE("method", "ef21:step=0.25", "compressor", "identity", "topology", "complete", "rounds", "200");
-    programs->x[0] = 5;
+    apps->x[0] = 5;
     open_all(open_background);
     train_all(use_the_swarm);
     for (size_t i = 0; i < NODES; i++) {
-        ck_assert_double_lt(error_of(programs[i].x), 1e-9);
+        ck_assert_double_lt(error_of(apps[i].x), 1e-9);
         ck_assert_double_eq(mean_rank[i], 1);
     }
 }
@@ -328,7 +330,7 @@ END_TEST
 /* ---- one thread */
 
 static void
-try_next(program *self)
+try_next(application *self)
 {
     const p2p_status st = p2p_node_next(self->node, 0.001, &self->event);
 
@@ -348,7 +350,7 @@ try_next(program *self)
 
 /* In round k, only the nodes from rank k on ask for a mean. */
 static void
-wait_for_mean(program *self)
+wait_for_mean(application *self)
 {
     double rank = (double)self->config.rank;
 
@@ -365,8 +367,8 @@ START_TEST(a_blocking_mean_includes_the_nodes_that_ask)
     DESCRIBE("method", _i ? "dgd" : "choco", "topology", "path", "rounds", "6");
     open_all(open_background);
     train_all(wait_for_mean);
-    ck_assert_int_eq(programs->event.end, P2P_END_ROUNDS);
-    ck_assert_int_eq(p2p_node_wait_mean(programs->node, &(double){ 0 }, 1, 0), P2P_EINVAL);
+    ck_assert_int_eq(apps->event.end, P2P_END_ROUNDS);
+    ck_assert_int_eq(p2p_node_wait_mean(apps->node, &(double){ 0 }, 1, 0), P2P_EINVAL);
 }
 END_TEST
 
@@ -375,12 +377,12 @@ START_TEST(timeouts_and_refused_gradients_do_not_change_the_result)
     DESCRIBE("rounds", "20");
     ck_ok(simulate_callbacks());
     open_all(open_own);
-    ck_fails(p2p_node_next(programs->node, 0, NULL), P2P_ETIMEDOUT, "again");
-    while (!programs[0].event.end || !programs[1].event.end || !programs[2].event.end)
+    ck_fails(p2p_node_next(apps->node, 0, NULL), P2P_ETIMEDOUT, "again");
+    while (!apps[0].event.end || !apps[1].event.end || !apps[2].event.end)
         for (size_t i = 0; i < NODES; i++)
-            try_next(&programs[i]);
+            try_next(&apps[i]);
     check_solutions("cold");
-    ck_fails(p2p_node_next(programs->node, 0, NULL), P2P_EINVAL, "has ended");
+    ck_fails(p2p_node_next(apps->node, 0, NULL), P2P_EINVAL, "has ended");
 }
 END_TEST
 
@@ -393,23 +395,23 @@ START_TEST(a_changed_problem_is_solved_from_the_last_state)
     open_all(open_own);
     run_until(200);
     for (size_t i = 0; i < NODES; i++)
-        programs[i].shift = 1e-3;
+        apps[i].shift = 1e-3;
     run_until(201);
-    ck_ok(p2p_node_read(programs->node, (p2p_vec){ x, DIM, P2P_F64 }, NULL));
+    ck_ok(p2p_node_read(apps->node, (p2p_vec){ x, DIM, P2P_F64 }, NULL));
     ck_assert_double_lt(error_of(x), 1e-3);
     run_until(UINT32_MAX);
-    ck_assert_double_lt(error_of(programs->x), 1e-9);
+    ck_assert_double_lt(error_of(apps->x), 1e-9);
 }
 END_TEST
 
-START_TEST(the_time_of_the_program_counts_as_computing)
+START_TEST(time_in_the_application_counts_as_computing)
 {
     p2p_health health = { .size = sizeof health };
 
     DESCRIBE("rounds", "5");
     open_all(open_own);
     run_until(UINT32_MAX);
-    ck_ok(p2p_node_health(programs->node, &health, NULL, 0));
+    ck_ok(p2p_node_health(apps->node, &health, NULL, 0));
     ck_assert(health.compute > 0 && health.compute < health.seconds);
 }
 END_TEST
@@ -423,20 +425,20 @@ app_loop_suite(void)
 
     while (p2p_family_entry(P2P_FAMILY_METHOD, (size_t)methods) != NULL)
         methods++;
-    tcase_add_checked_fixture(all, NULL, close_programs);
+    tcase_add_checked_fixture(all, NULL, close_apps);
     tcase_add_loop_test(all, every_method_has_the_result_of_a_callback_problem, 0, methods);
     suite_add_tcase(suite, all);
-    tcase_add_checked_fixture(tc, NULL, close_programs);
+    tcase_add_checked_fixture(tc, NULL, close_apps);
     tcase_add_loop_test(tc, layers_are_reported_to_parts, 0, 6);
     tcase_add_test(tc, the_messages_of_many_parts_fit_into_the_queues);
     tcase_add_loop_test(tc, a_pause_beyond_the_timeout_loses_no_neighbour, 0, 2);
-    tcase_add_test(tc, an_optimiser_of_the_program_updates_x_in_place);
+    tcase_add_test(tc, a_custom_optimiser_updates_x_in_place);
     tcase_add_loop_test(tc, single_layers_give_the_same_result, 0, 13);
     tcase_add_test(tc, updates_in_place_and_gradients_do_not_mix);
     tcase_add_test(tc, own_loops_share_the_first_model_and_a_mean);
     tcase_add_loop_test(tc, a_blocking_mean_includes_the_nodes_that_ask, 0, 2);
     tcase_add_test(tc, timeouts_and_refused_gradients_do_not_change_the_result);
-    tcase_add_test(tc, the_time_of_the_program_counts_as_computing);
+    tcase_add_test(tc, time_in_the_application_counts_as_computing);
     tcase_add_test(tc, a_changed_problem_is_solved_from_the_last_state);
     suite_add_tcase(suite, tc);
     return suite;

@@ -1,4 +1,4 @@
-/* Programs with an averager on the simulator. A fault begins at each message of some steps in turn. */
+/* Applications that use an averager on the simulator. A fault is injected at each message of a few steps in turn. */
 #include "core/node/stepping.h"
 #include "core/transport/sim/sim_network.h"
 #include "runner.h"

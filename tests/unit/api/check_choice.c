@@ -1,4 +1,4 @@
-/* The automatic choice and the candidates, as a program calls them. */
+/* The API for the automatic choice and its candidates. */
 #include "runner.h"
 
 #include <p2popt/unstable/all.h>
@@ -60,7 +60,7 @@ START_TEST(a_service_gets_no_method_that_ends_by_itself)
 }
 END_TEST
 
-/* A program that never calls p2p_swarm_choose gets the same defaults. */
+/* An application that never calls p2p_swarm_choose gets the same defaults. */
 START_TEST(a_description_has_the_defaults_of_the_choice)
 {
     static const struct {

@@ -1,5 +1,5 @@
 /* A node does not harm the process that contains it. */
-#include "programs.h"
+#include "applications.h"
 
 #include <dirent.h>
 #include <p2popt/unstable/listing.h>
@@ -58,7 +58,7 @@ count_report(void *user, const p2p_report *report)
 }
 
 static p2p_status
-open_counting(program *self)
+open_counting(application *self)
 {
     self->table.samples = 4;
     self->table.start = count_start;
@@ -77,11 +77,11 @@ START_TEST(new_and_destroy_call_no_callback)
     calls = 0;
     for (size_t i = 0; (method = p2p_family_entry(P2P_FAMILY_METHOD, i)) != NULL; i++) {
         DESCRIBE("method", method->name, "topology", "complete");
-        programs->table.prox = _i ? count_prox : NULL;
-        programs->config.background = 1;
-        open_counting(programs);
-        close_programs();
-        ck_assert_msg(calls == 0 && programs->gradients == 0, "%s", method->name);
+        apps->table.prox = _i ? count_prox : NULL;
+        apps->config.background = 1;
+        open_counting(apps);
+        close_apps();
+        ck_assert_msg(calls == 0 && apps->gradients == 0, "%s", method->name);
     }
 }
 END_TEST
@@ -89,7 +89,7 @@ END_TEST
 static void
 check_no_gradient_yet(void *user, uint32_t round)
 {
-    ck_assert_int_eq(((program *)user)->gradients > 0, round > 0);
+    ck_assert_int_eq(((application *)user)->gradients > 0, round > 0);
 }
 
 START_TEST(gradients_are_computed_only_in_rounds)
@@ -97,10 +97,10 @@ START_TEST(gradients_are_computed_only_in_rounds)
     static const char *const methods[] = { "cold", "gt", "dyna-cold:decay=0.99" };
 
     DESCRIBE("method", methods[_i], "rounds", "10");
-    programs->config.on_round = check_no_gradient_yet;
+    apps->config.on_round = check_no_gradient_yet;
     open_all(open_callback);
     run_until(UINT32_MAX);
-    ck_assert_uint_eq(programs->gradients, _i == 0 ? 10 : 11);
+    ck_assert_uint_eq(apps->gradients, _i == 0 ? 10 : 11);
 }
 END_TEST
 
@@ -108,11 +108,11 @@ START_TEST(a_node_without_neighbours_fails_without_a_report)
 {
     calls = 0;
     DESCRIBE("connect-timeout", "0.05");
-    programs->config.on_report = count_report;
-    programs->x[0] = 7;
-    ck_ok(open_own(programs));
-    ck_fails(p2p_node_next(programs->node, INFINITY, &programs->event), P2P_ETIMEDOUT, "node");
-    ck_assert(programs->event.end == P2P_END_FAILED && calls == 0 && programs->x[0] == 7);
+    apps->config.on_report = count_report;
+    apps->x[0] = 7;
+    ck_ok(open_own(apps));
+    ck_fails(p2p_node_next(apps->node, INFINITY, &apps->event), P2P_ETIMEDOUT, "node");
+    ck_assert(apps->event.end == P2P_END_FAILED && calls == 0 && apps->x[0] == 7);
 }
 END_TEST
 
@@ -123,13 +123,13 @@ START_TEST(a_node_leaves_although_its_neighbours_hang)
     DESCRIBE("rounds", "100");
     open_all(open_callback);
     run_until(5);
-    while (programs->event.kind != P2P_EVENT_WAIT)
-        ck_ok(p2p_node_step(programs->node, &programs->event));
-    p2p_node_leave(programs->node, P2P_LEAVE_FOR_GOOD);
-    ck_ok(p2p_node_run(programs->node));
-    ck_assert_int_eq(p2p_node_end(programs->node), P2P_END_LEFT);
+    while (apps->event.kind != P2P_EVENT_WAIT)
+        ck_ok(p2p_node_step(apps->node, &apps->event));
+    p2p_node_leave(apps->node, P2P_LEAVE_FOR_GOOD);
+    ck_ok(p2p_node_run(apps->node));
+    ck_assert_int_eq(p2p_node_end(apps->node), P2P_END_LEFT);
     run_until(UINT32_MAX);
-    ck_assert_int_eq(programs[1].event.end, P2P_END_ROUNDS);
+    ck_assert_int_eq(apps[1].event.end, P2P_END_ROUNDS);
 }
 END_TEST
 
@@ -142,30 +142,30 @@ START_TEST(a_destroyed_node_informs_its_neighbours)
     open_all(open_counting);
     run_until(5);
     calls = 0;
-    p2p_node_destroy(&programs->node);
+    p2p_node_destroy(&apps->node);
     ck_assert_int_eq(calls, 0);
     run_until(UINT32_MAX);
-    ck_ok(p2p_node_health(programs[1].node, &health, &first, 1));
+    ck_ok(p2p_node_health(apps[1].node, &health, &first, 1));
     ck_assert_int_eq(health.end, P2P_END_ROUNDS);
     ck_assert_str_eq(first.why, "it has left");
 }
 END_TEST
 
-/* The last program always has work, because it needs no messages. */
+/* The last application always has work to do, because it does not wait for messages. */
 START_TEST(a_busy_node_admits_a_neighbour)
 {
     DESCRIBE("rounds", "4000000000");
     open_all(open_own);
     run_until(5);
-    p2p_node_leave(programs[1].node, P2P_LEAVE_TO_REJOIN);
-    p2p_node_destroy(&programs[1].node);
-    p2p_node_destroy(&programs[2].node);
+    p2p_node_leave(apps[1].node, P2P_LEAVE_TO_REJOIN);
+    p2p_node_destroy(&apps[1].node);
+    p2p_node_destroy(&apps[2].node);
     run_until(20);
-    programs[1].event = (p2p_event){ .size = sizeof(p2p_event) };
-    memset(programs[1].x, 0, sizeof programs[1].x);
-    ck_ok(open_own(&programs[1]));
-    while (programs[1].event.kind != P2P_EVENT_ROUND)
-        for (program *p = programs; p < programs + 2; p++) {
+    apps[1].event = (p2p_event){ .size = sizeof(p2p_event) };
+    memset(apps[1].x, 0, sizeof apps[1].x);
+    ck_ok(open_own(&apps[1]));
+    while (apps[1].event.kind != P2P_EVENT_ROUND)
+        for (application *p = apps; p < apps + 2; p++) {
             ck_ok(p2p_node_step(p->node, &p->event));
             ck_assert_int_ne(p->event.kind, P2P_EVENT_END);
             if (p->event.kind == P2P_EVENT_GRADIENT) {
@@ -173,7 +173,7 @@ START_TEST(a_busy_node_admits_a_neighbour)
                 ck_ok(p2p_node_layer(p->node, P2P_ALL_LAYERS));
             }
         }
-    ck_assert_uint_gt(programs[1].event.round, 20);
+    ck_assert_uint_gt(apps[1].event.round, 20);
 }
 END_TEST
 
@@ -193,9 +193,9 @@ run(void *transport)
 {
     pthread_cleanup_push(note_flushing, NULL);
     if (transport != NULL)
-        p2p_swarm_run(&programs->config, transport, NULL, problem_of, NULL);
+        p2p_swarm_run(&apps->config, transport, NULL, problem_of, NULL);
     else
-        p2p_node_run(programs->node);
+        p2p_node_run(apps->node);
     pthread_cleanup_pop(0);
     return NULL;
 }
@@ -233,17 +233,17 @@ START_TEST(a_node_continues_after_its_thread_is_cancelled)
     const int before = open_descriptors();
 
     DESCRIBE("rounds", "4000000000");
-    programs->config.on_report = count_report;
-    programs[1].config.background = programs[2].config.background = 1;
+    apps->config.on_report = count_report;
+    apps[1].config.background = apps[2].config.background = 1;
     open_all(open_callback);
     run_until(1);
     run_and_cancel(NULL);
-    p2p_node_stop(programs->node);
+    p2p_node_stop(apps->node);
     for (size_t i = 0; i < NODES; i++) {
-        ck_ok(p2p_node_run(programs[i].node));
-        ck_assert_int_eq(p2p_node_end(programs[i].node), P2P_END_STOPPED);
+        ck_ok(p2p_node_run(apps[i].node));
+        ck_assert_int_eq(p2p_node_end(apps[i].node), P2P_END_STOPPED);
     }
-    close_programs();
+    close_apps();
     ck_assert_int_eq(open_descriptors(), before);
 }
 END_TEST
@@ -253,7 +253,7 @@ START_TEST(a_cancelled_swarm_frees_its_nodes)
     const int before = open_descriptors();
 
     DESCRIBE("rounds", "4000000000");
-    programs->config.on_report = count_report;
+    apps->config.on_report = count_report;
     run_and_cancel(_i ? "sim" : "inproc");
     ck_assert_int_eq(open_descriptors(), before);
 }
@@ -274,7 +274,7 @@ START_TEST(a_simulation_is_not_cancelled_within_a_callback)
     void *result;
 
     DESCRIBE("rounds", "4000000000");
-    programs->config.on_report = cancel_in_report;
+    apps->config.on_report = cancel_in_report;
     calls = 0;
     ck_assert_int_eq(pthread_create(&thread, NULL, run, "sim"), 0);
     pthread_join(thread, &result);
@@ -288,7 +288,7 @@ host_suite(void)
     Suite *suite = suite_create("host");
     TCase *tc = tcase_create("host");
 
-    tcase_add_checked_fixture(tc, NULL, close_programs);
+    tcase_add_checked_fixture(tc, NULL, close_apps);
     tcase_add_loop_test(tc, new_and_destroy_call_no_callback, 0, 2);
     tcase_add_loop_test(tc, gradients_are_computed_only_in_rounds, 0, 3);
     tcase_add_test(tc, a_node_without_neighbours_fails_without_a_report);

@@ -76,7 +76,7 @@ keep(void *user, const p2p_report *r)
     outcome *to = &runs.to[r->rank];
 
     (void)user;
-    *to = (outcome){ p2p_vec_get(r->prices, 0), .count = r->warm_start.dim, .rounds = r->round };
+    *to = (outcome){ .price = p2p_vec_get(r->prices, 0), .count = r->warm_start.dim, .rounds = r->round };
     ck_assert_uint_le(to->count, sizeof to->state / sizeof *to->state);
     memcpy(to->state, r->warm_start.data, to->count * sizeof *to->state);
 }

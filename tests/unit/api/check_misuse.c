@@ -1,5 +1,5 @@
-/* Each mistake of a program returns a status with a message. */
-#include "programs.h"
+/* Every misuse of the API returns an error status with a message. */
+#include "applications.h"
 
 #include <p2popt/unstable/comparison.h>
 #include <p2popt/unstable/node_details.h>
@@ -7,7 +7,7 @@
 
 #define ck_null(call) ck_fails(call, P2P_EINVAL, "NULL")
 
-static program *const p = programs;
+static application *const p = apps;
 
 static void
 describe_short_run(void)
@@ -154,7 +154,7 @@ START_TEST(a_missing_checkpoint_folder_is_refused)
 }
 END_TEST
 
-START_TEST(programs_with_other_layers_refuse_each_other)
+START_TEST(applications_with_different_layers_refuse_each_other)
 {
     const p2p_layer other[LAYERS] = { { "a", 2, 2, 0, 0 }, { "b", 3, 4, 4, 0 }, p->own.layers[2] };
 
@@ -221,7 +221,7 @@ START_TEST(a_config_may_be_shorter_or_longer)
 }
 END_TEST
 
-START_TEST(results_are_cut_to_the_size_of_the_program)
+START_TEST(results_are_truncated_to_the_callers_struct_size)
 {
     p2p_event event = { .size = offsetof(p2p_event, round), .round = 7 };
     p2p_health health = { .size = offsetof(p2p_health, round), .round = 7 };
@@ -288,7 +288,7 @@ START_TEST(a_whole_swarm_refuses_the_members_of_one_node)
         p2p_node_config config;
     } cases[] = {
         { "config.table->sent_log ",
-          { .table = &(p2p_table_config){ sizeof(p2p_table_config), .sent_log = "sent.jsonl" } } },
+          { .table = &(p2p_table_config){ .size = sizeof(p2p_table_config), .sent_log = "sent.jsonl" } } },
         { "config.rank ", { .rank = 1 } },
         { "config.identity ", { .identity = &identity } },
         { "config.problem ", { .problem = problem } },
@@ -315,7 +315,7 @@ START_TEST(a_simulator_refuses_a_record)
     p2p_simulator *simulator;
 
     ck_ok(p2p_simulator_new(&simulator, NODES, 0, 0));
-    p->config.table = &(p2p_table_config){ sizeof(p2p_table_config), .sent_log = "sent.jsonl" };
+    p->config.table = &(p2p_table_config){ .size = sizeof(p2p_table_config), .sent_log = "sent.jsonl" };
     ck_fails(p2p_simulator_node(simulator, &p->node, &p->config), P2P_ENOTSUP, "config.table->sent_log ");
     p2p_simulator_destroy(&simulator);
 }
@@ -323,7 +323,9 @@ END_TEST
 
 START_TEST(a_size_that_overflows_is_refused)
 {
-    const p2p_layer huge = { "x", _i ? SIZE_MAX : SIZE_MAX / 4 + 5, 1, 0, 0 };
+    const p2p_layer huge = {
+        .name = "x", .rows = _i ? SIZE_MAX : SIZE_MAX / 4 + 5, .cols = 1, .offset = 0, .flags = 0
+    };
 
     p->table.layers = &huge;
     p->table.layer_count = 1;
@@ -337,18 +339,18 @@ misuse_suite(void)
     Suite *suite = suite_create("misuse");
     TCase *tc = tcase_create("misuse"), *models = tcase_create("models");
 
-    tcase_add_checked_fixture(tc, describe_short_run, close_programs);
+    tcase_add_checked_fixture(tc, describe_short_run, close_apps);
     tcase_add_test(tc, nodes_refuse_null);
     tcase_add_test(tc, swarms_and_keys_refuse_null);
     tcase_add_test(tc, objectives_and_monitors_refuse_null);
     tcase_add_test(tc, comparisons_and_plug_ins_refuse_null);
     tcase_add_test(tc, invalid_own_loops_are_refused);
     tcase_add_test(tc, a_missing_checkpoint_folder_is_refused);
-    tcase_add_test(tc, programs_with_other_layers_refuse_each_other);
+    tcase_add_test(tc, applications_with_different_layers_refuse_each_other);
     tcase_add_test(tc, calls_must_suit_the_node);
     tcase_add_test(tc, a_callback_cannot_step_or_destroy_its_node);
     tcase_add_test(tc, a_config_may_be_shorter_or_longer);
-    tcase_add_test(tc, results_are_cut_to_the_size_of_the_program);
+    tcase_add_test(tc, results_are_truncated_to_the_callers_struct_size);
     tcase_add_test(tc, simulated_links_are_checked_up_to_their_size);
     tcase_add_loop_test(tc, a_missing_problem_gets_a_message, 0, 2);
     tcase_add_loop_test(tc, a_whole_swarm_refuses_the_members_of_one_node, 0, 2);

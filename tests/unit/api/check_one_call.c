@@ -1,5 +1,5 @@
-/* p2p_solve_in_process with wrong input, and the method that a program gets. test_one_call.py compares with scipy. */
-#include "programs.h"
+/* p2p_solve_in_process: invalid input and the choice of method. test_one_call.py compares the results with scipy. */
+#include "applications.h"
 
 #include <pthread.h>
 #include <signal.h>
@@ -52,7 +52,9 @@ narrow_bowl(void *user, size_t rank, const double *x, double *g)
 
 START_TEST(a_robust_call_settles_in_any_units)
 {
-    const p2p_solve_config problem = { sizeof problem, 2, narrow_bowl, .settings = "max-byzantine=1 rounds=5000" };
+    const p2p_solve_config problem = {
+        .size = sizeof problem, .dim = 2, .gradient = narrow_bowl, .settings = "max-byzantine=1 rounds=5000"
+    };
     double x[2] = { 0, 0 };
     p2p_verdict verdict = { .size = sizeof verdict };
 
@@ -204,9 +206,12 @@ END_TEST
 START_TEST(the_last_check_has_the_loss_and_the_slope)
 {
     unsigned short seed[3] = { 1, 2, 3 };
-    p2p_solve_config problem = {
-        sizeof problem, 1, noisy_bowl, seed, .settings = "rounds=200", .value = loss_of_bowl
-    };
+    p2p_solve_config problem = { .size = sizeof problem,
+                                 .dim = 1,
+                                 .gradient = noisy_bowl,
+                                 .user = seed,
+                                 .settings = "rounds=200",
+                                 .value = loss_of_bowl };
     p2p_verdict verdict = { .size = sizeof verdict };
 
     failing_call = 0;
@@ -292,8 +297,12 @@ static const p2p_layer players[] = { { "u", 2, 1, 0, 0 }, { "v", 2, 1, 2, P2P_LA
 
 START_TEST(each_layer_has_its_own_set)
 {
-    p2p_solve_config problem = { sizeof problem,           4,         matrix_game,
-                                 .set = "simplex|simplex", .game = 1, .layers = players,
+    p2p_solve_config problem = { .size = sizeof problem,
+                                 .dim = 4,
+                                 .gradient = matrix_game,
+                                 .set = "simplex|simplex",
+                                 .game = 1,
+                                 .layers = players,
                                  .layer_count = 2 };
     double x[4] = { 1, 0, 1, 0 };
     p2p_verdict verdict = { .size = sizeof verdict };
@@ -355,9 +364,12 @@ observe(void *user, const double *x, const p2p_verdict *progress)
 static p2p_solve_config
 observed_problem(observed_run *run, const char *settings)
 {
-    return (p2p_solve_config){ sizeof(p2p_solve_config), 1,
-                               distance_gradient,        run,
-                               .settings = settings,     .value = squared_distance,
+    return (p2p_solve_config){ .size = sizeof(p2p_solve_config),
+                               .dim = 1,
+                               .gradient = distance_gradient,
+                               .user = run,
+                               .settings = settings,
+                               .value = squared_distance,
                                .on_progress = observe };
 }
 
@@ -442,7 +454,10 @@ cancel_the_wait(void *user, int level, size_t rank, const char *line)
         raise(SIGUSR1);
 }
 
-static const p2p_solve_config endless = { sizeof endless, 2, cancelling_bowl, .cancel = cancel,
+static const p2p_solve_config endless = { .size = sizeof endless,
+                                          .dim = 2,
+                                          .gradient = cancelling_bowl,
+                                          .cancel = cancel,
                                           .settings = "tolerance=0 rounds=4000000000 connect-timeout=14d" };
 
 static void
@@ -516,7 +531,7 @@ cancel_real_nodes(double *x, p2p_verdict *verdict)
     problem.on_log = cancel_the_wait;
     st = p2p_solve(&problem, "swarm.yaml", "key-0", x, verdict);
     if (st == P2P_ENOTSUP && strstr(p2p_last_error(), "--with-yaml") != NULL)
-        return; /* the small library reads no description */
+        return; /* the small library cannot read configuration files */
     ck_fails(st, P2P_EUSER, "application cancelled");
     cancel[0] = 0;
     ck_assert_int_eq(pthread_create(&thread, NULL, solve_as_node_1, &other), 0);
@@ -617,9 +632,14 @@ identity(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static p2p_status
 problem_of_row(void *user, size_t rank, p2p_problem **out)
 {
-    static const p2p_layer layer = { "x", 2, 1, 0, 0 };
-    const p2p_problem_vt table = { sizeof table, &layer,         1, 10, defaults[*(int *)user].flags,
-                                   identity,     .smoothness = 1 };
+    static const p2p_layer layer = { .name = "x", .rows = 2, .cols = 1, .offset = 0, .flags = 0 };
+    const p2p_problem_vt table = { .size = sizeof table,
+                                   .layers = &layer,
+                                   .layer_count = 1,
+                                   .samples = 10,
+                                   .flags = defaults[*(int *)user].flags,
+                                   .grad = identity,
+                                   .smoothness = 1 };
 
     (void)rank;
     return p2p_problem_callback(out, &table, NULL, P2P_F64);

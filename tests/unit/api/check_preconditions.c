@@ -1,4 +1,4 @@
-/* Preconditions of a swarm of programs: equal sets, Hessian products, encryption, and neighbours that answer. */
+/* Preconditions for user-defined problems: identical sets, Hessian products, encryption and responsive neighbours. */
 #include "runner.h"
 
 #include <math.h>
@@ -64,8 +64,10 @@ set_up(void)
 {
     type = P2P_F64;
     for (size_t i = 0; i < NODES; i++) {
-        layers[i] = (p2p_layer){ "x", DIM, 1, 0, 0 };
-        tables[i] = (p2p_problem_vt){ sizeof *tables, &layers[i], 1, .grad = gradient, .smoothness = 32 };
+        layers[i] = (p2p_layer){ .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
+        tables[i] = (p2p_problem_vt){
+            .size = sizeof *tables, .layers = &layers[i], .layer_count = 1, .grad = gradient, .smoothness = 32
+        };
     }
 }
 
@@ -157,12 +159,14 @@ END_TEST
 static const char *const newton_methods[] = { "newton-tracking", "newton-3pc",  "newton-3pc-bc", "newton-3pc-pp",
                                               "newton-bag",      "newton-clag", "newton-cbag",   "fednl" };
 
-START_TEST(newton_methods_take_the_products_of_a_program)
+START_TEST(newton_methods_use_custom_hessian_products)
 {
     type = _i % 2 ? P2P_F32 : P2P_F64;
     ck_fails(run(newton_methods[_i / 2]), P2P_ENOTSUP, "implements hvp");
     for (size_t i = 0; i < NODES; i++)
-        tables[i] = (p2p_problem_vt){ sizeof *tables, &layers[i], 1, .grad = gradient, .hvp = product };
+        tables[i] = (p2p_problem_vt){
+            .size = sizeof *tables, .layers = &layers[i], .layer_count = 1, .grad = gradient, .hvp = product
+        };
     ck_ok(run(newton_methods[_i / 2]));
     ck_assert_double_eq_tol(result[0], 0.3, type == P2P_F32 ? 1e-5 : 1e-10);
     ck_assert_double_eq_tol(result[1], 0.6, type == P2P_F32 ? 1e-5 : 1e-10);
@@ -278,7 +282,7 @@ preconditions_suite(void)
     tcase_add_loop_test(tc, nodes_compare_the_results_of_prox, 0, 6);
     tcase_add_test(tc, nodes_compare_their_flags);
     tcase_add_loop_test(tc, a_silent_round_computes_no_hessian, 0, 2);
-    tcase_add_loop_test(tc, newton_methods_take_the_products_of_a_program, 0,
+    tcase_add_loop_test(tc, newton_methods_use_custom_hessian_products, 0,
                         2 * sizeof newton_methods / sizeof *newton_methods);
     tcase_add_test(tc, a_closed_connection_accuses_nobody);
     suite_add_tcase(suite, tc);

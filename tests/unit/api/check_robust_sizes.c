@@ -4,7 +4,7 @@
  * The honest nodes have f_i(x) = (x - p_i)' H (x - p_i) / 2, where H = 11' / d + FLAT I describes strongly correlated
  * features. Their optimum is therefore the mean of the p_i. The last nodes attack by sending a constant gradient.
  */
-#include "programs.h"
+#include "applications.h"
 
 #include <math.h>
 #include <p2popt/random.h>

@@ -1,5 +1,5 @@
-/* A program saves its node while it waits for a gradient, and resumes from this file. */
-#include "programs.h"
+/* An application saves its node while the node is waiting for a gradient, and resumes from that checkpoint. */
+#include "applications.h"
 
 #include <p2popt/unstable/listing.h>
 #include <poll.h>
@@ -28,13 +28,13 @@ make_folder(void)
 static void
 remove_folder(void)
 {
-    close_programs();
+    close_apps();
     for (size_t i = 0; i < 2 * NODES; i++)
         unlink(file_of(i / 2, i % 2 ? ".previous" : ""));
     rmdir(folder);
 }
 
-/* Returns the number of checkpoints. The programs try to save at each gradient of one round. */
+/* Returns the number of checkpoints. The applications try to save at every gradient request of one round. */
 static size_t
 run_and_save(void)
 {
@@ -42,7 +42,7 @@ run_and_save(void)
 
     for (size_t ended = 0, waiting = 0; ended < NODES; poll(NULL, 0, waiting + ended == NODES)) {
         ended = waiting = 0;
-        for (program *p = programs; p < programs + NODES; p++) {
+        for (application *p = apps; p < apps + NODES; p++) {
             ck_ok(p2p_node_step(p->node, &p->event));
             ended += p->event.kind == P2P_EVENT_END;
             waiting += p->event.kind == P2P_EVENT_WAIT;
@@ -63,17 +63,17 @@ check_resumption(const char *method)
     double expected[NODES][DIM];
 
     for (size_t i = 0; i < NODES; i++) {
-        memcpy(expected[i], programs[i].x, sizeof *expected);
-        memset(programs[i].x, 0, sizeof *expected);
-        p2p_node_destroy(&programs[i].node);
-        programs[i].config.checkpoint = folder;
-        programs[i].config.resume = P2P_RESUME;
-        programs[i].event = (p2p_event){ .size = sizeof(p2p_event) };
+        memcpy(expected[i], apps[i].x, sizeof *expected);
+        memset(apps[i].x, 0, sizeof *expected);
+        p2p_node_destroy(&apps[i].node);
+        apps[i].config.checkpoint = folder;
+        apps[i].config.resume = P2P_RESUME;
+        apps[i].event = (p2p_event){ .size = sizeof(p2p_event) };
     }
     open_all(open_own);
     run_until(UINT32_MAX);
     for (size_t i = 0; i < NODES; i++)
-        ck_assert_msg(memcmp(expected[i], programs[i].x, sizeof *expected) == 0, "%s: node %zu differs", method, i);
+        ck_assert_msg(memcmp(expected[i], apps[i].x, sizeof *expected) == 0, "%s: node %zu differs", method, i);
 }
 
 /* check_app_loop.c tests which methods may reject an application-driven loop. */
@@ -82,9 +82,9 @@ START_TEST(every_method_resumes_exactly_or_refuses_to_save)
     const char *method = p2p_family_entry(P2P_FAMILY_METHOD, (size_t)_i)->name;
 
     DESCRIBE("method", method, "topology", "complete", "rounds", "9", "search", "no");
-    if (open_own(programs) != P2P_OK)
+    if (open_own(apps) != P2P_OK)
         return;
-    p2p_node_destroy(&programs->node);
+    p2p_node_destroy(&apps->node);
     open_all(open_own);
     if (run_and_save() >= NODES)
         check_resumption(method);
@@ -97,7 +97,7 @@ START_TEST(methods_for_training_can_be_saved)
 
     DESCRIBE("method", methods[_i], "compressor", "sign", "topology", "complete", "rounds", "9", "search", "no");
     open_all(open_own);
-    ck_assert_int_eq(p2p_node_save(programs->node, file_of(0, "")), P2P_ENOTSUP);
+    ck_assert_int_eq(p2p_node_save(apps->node, file_of(0, "")), P2P_ENOTSUP);
     ck_assert_uint_eq(run_and_save(), NODES);
     check_resumption(methods[_i]);
 }
@@ -145,14 +145,14 @@ START_TEST(the_last_app_loop_continues_alone)
     DESCRIBE("method", "sgd", "topology", "complete", "rounds", "9", "search", "no");
     open_all(open_own);
     run_until(3);
-    for (program *p = programs + 1; p < programs + NODES; p++) {
+    for (application *p = apps + 1; p < apps + NODES; p++) {
         ck_assert_int_eq(p2p_node_disconnect(p->node, -1), P2P_EINVAL);
         ck_ok(p2p_node_disconnect(p->node, 60));
         ck_ok(p2p_node_save(p->node, file_of(p->config.rank, "")));
     }
     run_until(UINT32_MAX);
-    ck_assert_int_eq(programs[0].event.end, P2P_END_ROUNDS);
-    ck_assert_int_eq(programs[1].event.end, P2P_END_LEFT);
+    ck_assert_int_eq(apps[0].event.end, P2P_END_ROUNDS);
+    ck_assert_int_eq(apps[1].event.end, P2P_END_LEFT);
 }
 END_TEST
 

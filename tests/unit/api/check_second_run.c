@@ -1,5 +1,5 @@
-/* A program opens a second node while its neighbours are still in the first run. */
-#include "programs.h"
+/* An application opens a second node while its neighbours are still in the first run. */
+#include "applications.h"
 
 #include <poll.h>
 
@@ -9,7 +9,7 @@ enum { ROUNDS = 20 };
 enum { DESTROY, DISCONNECT, LEAVE, WAYS };
 
 static void
-reopen(program *self)
+reopen(application *self)
 {
     p2p_node_destroy(&self->node);
     self->event = (p2p_event){ .size = sizeof self->event };
@@ -18,7 +18,7 @@ reopen(program *self)
 }
 
 static void
-step(program *self)
+step(application *self)
 {
     ck_ok(p2p_node_step(self->node, &self->event));
     if (self->event.kind == P2P_EVENT_GRADIENT) {
@@ -30,7 +30,7 @@ step(program *self)
 
 /* The other nodes do not read meanwhile, so the hellos wait beside the last messages of the first node. */
 static void
-send_hellos(program *self)
+send_hellos(application *self)
 {
     p2p_neighbour neighbours[] = { { .size = sizeof *neighbours }, { .size = sizeof *neighbours } };
     p2p_health health = { .size = sizeof health };
@@ -47,29 +47,29 @@ begin_first_run(const char *rounds)
     DESCRIBE("method", "sgd", "topology", "complete", "rounds", rounds, "search", "no");
     open_all(open_own);
     run_until(5);
-    while (programs->event.kind != P2P_EVENT_WAIT)
-        step(programs);
+    while (apps->event.kind != P2P_EVENT_WAIT)
+        step(apps);
 }
 
 START_TEST(a_node_that_has_left_begins_a_new_run)
 {
     begin_first_run("20");
     if (_i == DISCONNECT)
-        ck_ok(p2p_node_disconnect(programs->node, 60));
+        ck_ok(p2p_node_disconnect(apps->node, 60));
     if (_i == LEAVE)
-        p2p_node_leave(programs->node, P2P_LEAVE_FOR_GOOD);
-    while (_i == LEAVE && programs->event.kind != P2P_EVENT_END)
-        step(programs);
-    reopen(programs);
-    send_hellos(programs);
-    while (programs[1].event.kind != P2P_EVENT_END || programs[2].event.kind != P2P_EVENT_END)
-        for (program *p = programs; p < programs + NODES; p++)
+        p2p_node_leave(apps->node, P2P_LEAVE_FOR_GOOD);
+    while (_i == LEAVE && apps->event.kind != P2P_EVENT_END)
+        step(apps);
+    reopen(apps);
+    send_hellos(apps);
+    while (apps[1].event.kind != P2P_EVENT_END || apps[2].event.kind != P2P_EVENT_END)
+        for (application *p = apps; p < apps + NODES; p++)
             step(p);
-    reopen(&programs[1]);
-    reopen(&programs[2]);
-    ck_assert_uint_eq(programs->gradients, 0);
+    reopen(&apps[1]);
+    reopen(&apps[2]);
+    ck_assert_uint_eq(apps->gradients, 0);
     run_until(UINT32_MAX);
-    for (program *p = programs; p < programs + NODES; p++) {
+    for (application *p = apps; p < apps + NODES; p++) {
         ck_assert_int_eq(p->event.end, P2P_END_ROUNDS);
         ck_assert_uint_eq(p->gradients, ROUNDS);
     }
@@ -79,13 +79,13 @@ END_TEST
 START_TEST(a_suspended_node_rejoins_its_run)
 {
     begin_first_run("4000000000");
-    p2p_node_leave(programs->node, P2P_LEAVE_TO_REJOIN);
-    reopen(programs);
-    send_hellos(programs);
-    while (programs->gradients == 0)
-        for (program *p = programs; p < programs + NODES; p++)
+    p2p_node_leave(apps->node, P2P_LEAVE_TO_REJOIN);
+    reopen(apps);
+    send_hellos(apps);
+    while (apps->gradients == 0)
+        for (application *p = apps; p < apps + NODES; p++)
             step(p);
-    ck_assert_uint_ge(programs->event.round, 5);
+    ck_assert_uint_ge(apps->event.round, 5);
 }
 END_TEST
 
@@ -95,7 +95,7 @@ second_run_suite(void)
     Suite *suite = suite_create("second_run");
     TCase *tc = tcase_create("second run");
 
-    tcase_add_checked_fixture(tc, NULL, close_programs);
+    tcase_add_checked_fixture(tc, NULL, close_apps);
     tcase_add_loop_test(tc, a_node_that_has_left_begins_a_new_run, 0, WAYS);
     tcase_add_test(tc, a_suspended_node_rejoins_its_run);
     suite_add_tcase(suite, tc);

@@ -1,6 +1,6 @@
-/* Sets of programs: bounds, products over many layers, and the set of an own loop. */
+/* User-defined constraint sets: bounds, products over many layers, and sets in an application-driven loop. */
+#include "applications.h"
 #include "core/problem/backward_error.h"
-#include "programs.h"
 
 #include <pthread.h>
 
@@ -18,7 +18,7 @@ make_many(size_t count)
     size_t length = 0;
 
     for (size_t i = 0; i < count; i++) {
-        many_layers[i] = (p2p_layer){ "plant", 1, 1, i, 0 };
+        many_layers[i] = (p2p_layer){ .name = "plant", .rows = 1, .cols = 1, .offset = i, .flags = 0 };
         length += (size_t)sprintf(many_sets + length, "%sbox:lo=0,hi=%zu", i > 0 ? "|" : "", i + 1);
     }
 }
@@ -26,7 +26,9 @@ make_many(size_t count)
 START_TEST(each_of_many_layers_has_its_set)
 {
     const size_t count = _i == 0 ? 5 : MANY;
-    const p2p_problem_vt table = { sizeof table, many_layers, count, .grad = gradient, .set = many_sets };
+    const p2p_problem_vt table = {
+        .size = sizeof table, .layers = many_layers, .layer_count = count, .grad = gradient, .set = many_sets
+    };
     double x[MANY];
     p2p_problem *problem;
 
@@ -45,9 +47,13 @@ static const p2p_layer pairs[] = { { "u", 2, 1, 0, 0 }, { "v", 2, 1, 2, 0 } };
 static p2p_status
 open_pairs(p2p_problem **out, const char *set, const double *low, const double *high, p2p_dtype type)
 {
-    const p2p_problem_vt table = {
-        sizeof table, pairs, 2, .grad = gradient, .set = set, .lower = low, .upper = high
-    };
+    const p2p_problem_vt table = { .size = sizeof table,
+                                   .layers = pairs,
+                                   .layer_count = 2,
+                                   .grad = gradient,
+                                   .set = set,
+                                   .lower = low,
+                                   .upper = high };
 
     return p2p_problem_callback(out, &table, NULL, type);
 }
@@ -116,11 +122,16 @@ assert_nearest(const double *v, const double *x, const double *least, const doub
 /* Some points have ties, a huge offset or one huge entry. Some sets are a single point. */
 START_TEST(a_simplex_with_bounds_has_an_exact_projection_and_gap)
 {
-    static const p2p_layer layer = { "w", ASSETS, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "w", .rows = ASSETS, .cols = 1, .offset = 0, .flags = 0 };
     p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_BATCH);
     double least[ASSETS], most[ASSETS], v[ASSETS], x[ASSETS], f[ASSETS], gap;
-    const p2p_problem_vt table = { sizeof table,   &layer,       1, .grad = gradient, .set = "simplex",
-                                   .lower = least, .upper = most };
+    const p2p_problem_vt table = { .size = sizeof table,
+                                   .layers = &layer,
+                                   .layer_count = 1,
+                                   .grad = gradient,
+                                   .set = "simplex",
+                                   .lower = least,
+                                   .upper = most };
     p2p_problem *problem;
 
     for (size_t trial = 0; trial < 400; trial++) {
@@ -164,11 +175,11 @@ START_TEST(wrong_sets_are_refused)
 }
 END_TEST
 
-/* F is the gradient of programs.c plus a rotation of each pair of entries, so it is no gradient. */
+/* F is the gradient from applications.c plus a rotation of each pair of entries, so it is not a gradient field. */
 static void
 operate(size_t rank, const double *x, double *f)
 {
-    gradient(&programs[rank], (p2p_view){ x, DIM, P2P_F64 }, NULL, 0, (p2p_vec){ f, DIM, P2P_F64 });
+    gradient(&apps[rank], (p2p_view){ x, DIM, P2P_F64 }, NULL, 0, (p2p_vec){ f, DIM, P2P_F64 });
     for (size_t k = 0; k < DIM; k++)
         f[k] += k % 2 ? -x[k - 1] : x[k + 1];
 }
@@ -176,7 +187,7 @@ operate(size_t rank, const double *x, double *f)
 static void *
 play(void *user)
 {
-    program *self = user;
+    application *self = user;
 
     while (p2p_node_next(self->node, INFINITY, &self->event) == P2P_OK && self->event.kind == P2P_EVENT_GRADIENT) {
         for (size_t k = 0; k < DIM; k++)
@@ -198,7 +209,7 @@ START_TEST(an_app_loop_solves_a_game_on_a_set)
         lower[k] = _i == 0 ? 0 : -0.125 * (double)k;
         upper[k] = _i == 0 ? INFINITY : 0.25 * (double)k;
     }
-    for (program *p = programs; p < programs + NODES; p++) {
+    for (application *p = apps; p < apps + NODES; p++) {
         p->own.game = 1;
         p->own.smoothness = 3;
         p->own.set = _i == 0 ? "orthant" : NULL;
@@ -206,16 +217,16 @@ START_TEST(an_app_loop_solves_a_game_on_a_set)
         p->own.upper = _i == 0 ? NULL : upper;
         p2p_vec_fill(p->own.x, -7);
         ck_ok(open_own(p));
-        ck_assert_int_eq(pthread_create(&threads[p - programs], NULL, play, p), 0);
+        ck_assert_int_eq(pthread_create(&threads[p - apps], NULL, play, p), 0);
     }
     for (size_t i = 0; i < NODES; i++) {
         pthread_join(threads[i], NULL);
-        ck_assert_msg(programs[i].event.end == P2P_END_ROUNDS, "%s", programs[i].event.error.text);
+        ck_assert_msg(apps[i].event.end == P2P_END_ROUNDS, "%s", apps[i].event.error.text);
         ck_assert_uint_eq(outside[i], 0);
     }
-    operate(1, programs->x, f);
+    operate(1, apps->x, f);
     for (size_t k = 0; k < DIM; k++) {
-        ck_assert_double_eq_tol(programs->x[k], fmin(fmax(programs->x[k] - f[k], lower[k]), upper[k]), 1e-9);
+        ck_assert_double_eq_tol(apps->x[k], fmin(fmax(apps->x[k] - f[k], lower[k]), upper[k]), 1e-9);
         at_bound += fabs(f[k]) > 0.01;
     }
     ck_assert(at_bound > 0 && at_bound < DIM);
@@ -245,7 +256,11 @@ keep_positive(void *user, double step, p2p_vec z)
 static p2p_status
 game_with_prox(void *user, size_t rank, p2p_problem **out)
 {
-    const p2p_problem_vt table = { sizeof table,         pairs, 2, .flags = P2P_PROBLEM_GAME, .grad = rotate,
+    const p2p_problem_vt table = { .size = sizeof table,
+                                   .layers = pairs,
+                                   .layer_count = 2,
+                                   .flags = P2P_PROBLEM_GAME,
+                                   .grad = rotate,
                                    .prox = keep_positive };
 
     (void)user, (void)rank;
@@ -261,13 +276,13 @@ count_solution(void *user, const p2p_report *r)
     *(int *)user += r->end == P2P_END_TOLERANCE && is_near;
 }
 
-START_TEST(the_restart_cycles_of_a_game_keep_to_the_prox_of_a_program)
+START_TEST(the_restart_cycles_of_a_vi_respect_a_custom_prox)
 {
     int solutions = 0;
 
     DESCRIBE("method", "cold-vi", "rounds", "2000", "tolerance", "auto");
     const p2p_node_config config = {
-        .size = sizeof config, .swarm = programs->config.swarm, .on_report = count_solution, .user = &solutions
+        .size = sizeof config, .swarm = apps->config.swarm, .on_report = count_solution, .user = &solutions
     };
 
     ck_ok(p2p_swarm_run(&config, "sim", NULL, game_with_prox, NULL));
@@ -302,18 +317,18 @@ START_TEST(neighbours_compare_the_whole_set)
 {
     DESCRIBE("method", "nids", "rounds", "5");
     make_many(DIM);
-    for (program *p = programs; p < programs + NODES; p++) {
+    for (application *p = apps; p < apps + NODES; p++) {
         p->own.layers = many_layers;
         p->own.layer_count = DIM;
         p->own.set = _i == 0 ? many_sets : NULL;
         p->own.upper = _i == 0 ? NULL : upper;
-        many_sets[strlen(many_sets) - 1] = p == programs ? '1' : '2';
-        upper[DIM - 1] = p == programs ? 1 : 2;
+        many_sets[strlen(many_sets) - 1] = p == apps ? '1' : '2';
+        upper[DIM - 1] = p == apps ? 1 : 2;
         p->config.background = 1;
         ck_ok(open_own(p));
         ck_ok(p2p_node_step(p->node, &p->event));
     }
-    ck_fails(p2p_node_next(programs->node, INFINITY, NULL), P2P_EREFUSED, "set or regulariser differs");
+    ck_fails(p2p_node_next(apps->node, INFINITY, NULL), P2P_EREFUSED, "set or regulariser differs");
 }
 END_TEST
 
@@ -329,10 +344,10 @@ sets_suite(void)
     tcase_add_test(problems, wrong_sets_are_refused);
     tcase_add_loop_test(problems, the_backward_error_counts_forces_that_the_set_does_not_hold, 0, 5);
     suite_add_tcase(suite, problems);
-    tcase_add_checked_fixture(nodes, NULL, close_programs);
+    tcase_add_checked_fixture(nodes, NULL, close_apps);
     tcase_add_loop_test(nodes, an_app_loop_solves_a_game_on_a_set, 0, 2);
     tcase_add_loop_test(nodes, neighbours_compare_the_whole_set, 0, 2);
-    tcase_add_test(nodes, the_restart_cycles_of_a_game_keep_to_the_prox_of_a_program);
+    tcase_add_test(nodes, the_restart_cycles_of_a_vi_respect_a_custom_prox);
     suite_add_tcase(suite, nodes);
     return suite;
 }

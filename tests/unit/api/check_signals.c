@@ -1,5 +1,5 @@
 /* A fast timer interrupts the calls of the library. No call fails, and no thread or descriptor remains. */
-#include "programs.h"
+#include "applications.h"
 
 #include "core/base/clock.h"
 #include "core/base/host.h"
@@ -67,7 +67,7 @@ set_up(void)
 static void
 tear_down(void)
 {
-    close_programs();
+    close_apps();
     ck_assert_int_eq(count_descriptors(), descriptors);
     leave_folder();
 }
@@ -96,10 +96,10 @@ describe_with_curve(const char *rounds)
     ck_ok(p2p_swarm_copy_settings(&swarm, plain));
     p2p_swarm_destroy(&plain);
     for (size_t i = 0; i < NODES; i++) {
-        programs[i].config.swarm = swarm;
-        programs[i].config.identity = &identities[i];
-        programs[i].config.listen_fd = listen_on_loopback(endpoint);
-        programs[i].config.background = i > 0;
+        apps[i].config.swarm = swarm;
+        apps[i].config.identity = &identities[i];
+        apps[i].config.listen_fd = listen_on_loopback(endpoint);
+        apps[i].config.background = i > 0;
         ck_ok(p2p_swarm_add_identity(swarm, endpoint, &identities[i]));
     }
 }
@@ -110,9 +110,9 @@ come_and_go(void)
     p2p_status st = P2P_OK;
 
     for (int i = 0; i < 50 && st == P2P_OK; i++) {
-        if ((st = open_own(programs)) == P2P_OK)
-            st = p2p_node_step(programs->node, &programs->event);
-        p2p_node_destroy(&programs->node);
+        if ((st = open_own(apps)) == P2P_OK)
+            st = p2p_node_step(apps->node, &apps->event);
+        p2p_node_destroy(&apps->node);
     }
     return st;
 }
@@ -130,8 +130,8 @@ start_nodes(void)
     p2p_status st = P2P_OK;
 
     for (size_t i = 0; i < NODES && st == P2P_OK; i++)
-        if ((st = open_callback(&programs[i])) == P2P_OK)
-            st = p2p_node_step(programs[i].node, &programs[i].event);
+        if ((st = open_callback(&apps[i])) == P2P_OK)
+            st = p2p_node_step(apps[i].node, &apps[i].event);
     return st;
 }
 
@@ -140,9 +140,9 @@ START_TEST(a_swarm_runs_with_curve)
     describe_with_curve("300");
     ck_ok_with_timer(start_nodes());
     for (size_t i = 0; i < NODES; i++) {
-        ck_ok_with_timer(p2p_node_run(programs[i].node));
-        ck_assert_int_eq(p2p_node_end(programs[i].node), P2P_END_ROUNDS);
-        ck_assert_double_lt(error_of(p2p_node_solution(programs[i].node).data), 1e-6);
+        ck_ok_with_timer(p2p_node_run(apps[i].node));
+        ck_assert_int_eq(p2p_node_end(apps[i].node), P2P_END_ROUNDS);
+        ck_assert_double_lt(error_of(p2p_node_solution(apps[i].node).data), 1e-6);
     }
 }
 END_TEST
@@ -151,7 +151,7 @@ START_TEST(a_swarm_runs_in_threads)
 {
     DESCRIBE("rounds", "20", "search", "no");
     for (int i = 0; i < 10; i++)
-        ck_ok_with_timer(p2p_swarm_run(&programs->config, "inproc", NULL, problem_of, NULL));
+        ck_ok_with_timer(p2p_swarm_run(&apps->config, "inproc", NULL, problem_of, NULL));
 }
 END_TEST
 
@@ -167,7 +167,7 @@ START_TEST(a_node_is_asked)
     char *health;
 
     describe_with_curve("300");
-    programs[1].config.on_ask = programs[2].config.on_ask = answer;
+    apps[1].config.on_ask = apps[2].config.on_ask = answer;
     ck_ok(start_nodes());
     for (size_t i = 1; i < NODES; i++) {
         ck_ok_with_timer(p2p_swarm_ask(swarm, &identities[0], p2p_swarm_endpoint(swarm, i), 60, &health));
@@ -308,7 +308,7 @@ copy_slowly(void *argument)
 START_TEST(an_array_passes_through_a_pipe)
 {
     static double values[20000];
-    p2p_array array = { values, 20000, 1, 1, P2P_F64 };
+    p2p_array array = { .data = values, .rows = 20000, .cols = 1, .axes = 1, .type = P2P_F64 };
 
     for (size_t i = 0; i < array.rows; i++)
         values[i] = (double)i;

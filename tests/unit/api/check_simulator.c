@@ -1,12 +1,12 @@
-/* Own loops on the virtual clock. */
-#include "programs.h"
+/* Application-driven loops on the virtual clock. */
+#include "applications.h"
 
 Suite *simulator_suite(void);
 
 static p2p_simulator *simulator;
 
 static p2p_status
-open_simulated(program *self)
+open_simulated(application *self)
 {
     self->config.own = &self->own;
     return p2p_simulator_node(simulator, &self->node, &self->config);
@@ -15,13 +15,13 @@ open_simulated(program *self)
 static void
 close_all(void)
 {
-    close_programs();
+    close_apps();
     p2p_simulator_destroy(&simulator);
 }
 
 /* Returns 1 if the node has ended. It is then destroyed, while its last messages still travel. */
 static int
-work(program *self)
+work(application *self)
 {
     p2p_status st;
 
@@ -42,7 +42,7 @@ START_TEST(a_round_of_a_star_takes_two_latencies)
     DESCRIBE("method", "gd", "topology", "star", "rounds", "200");
     ck_ok(p2p_simulator_new(&simulator, NODES, 2, 0));
     open_all(open_simulated);
-    for (int ended = 0; ended < NODES; ended += programs[rank].node != NULL && work(&programs[rank]))
+    for (int ended = 0; ended < NODES; ended += apps[rank].node != NULL && work(&apps[rank]))
         ck_ok(p2p_simulator_step(simulator, &rank));
     ck_assert_double_eq_tol(p2p_simulator_now(simulator), 820, 20);
     while (p2p_simulator_step(simulator, &rank) == P2P_OK)
@@ -57,13 +57,13 @@ START_TEST(wrong_calls_are_refused)
     DESCRIBE("rounds", "1");
     ck_fails(p2p_simulator_new(&simulator, NODES, NAN, 0), P2P_EINVAL, "latency");
     ck_ok(p2p_simulator_new(&simulator, NODES, 0, 0));
-    ck_ok(open_simulated(programs));
-    ck_assert_int_eq(p2p_node_fd(programs->node), -1);
-    ck_fails(p2p_simulator_node(simulator, &second, &programs->config), P2P_EINVAL, "unused");
+    ck_ok(open_simulated(apps));
+    ck_assert_int_eq(p2p_node_fd(apps->node), -1);
+    ck_fails(p2p_simulator_node(simulator, &second, &apps->config), P2P_EINVAL, "unused");
     ck_fails(p2p_simulator_wake(simulator, NODES, 1), P2P_EINVAL, "rank 3");
-    close_programs();
+    close_apps();
     DESCRIBE("topology", "star");
-    ck_fails(open_simulated(programs), P2P_EINVAL, "one topology");
+    ck_fails(open_simulated(apps), P2P_EINVAL, "one topology");
 }
 END_TEST
 

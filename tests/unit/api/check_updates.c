@@ -1,5 +1,5 @@
-/* Programs that update their model themselves, and report its layers early. They run on the virtual clock. */
-#include "programs.h"
+/* Applications that update the model themselves and report its layers early. They run on the virtual clock. */
+#include "applications.h"
 
 Suite *updates_suite(void);
 
@@ -7,12 +7,12 @@ typedef enum { GRADIENT, WHOLE, LAYERS_FIRST } style;
 
 static p2p_simulator *simulator;
 static style reports;
-static uint32_t pause_round; /* in this round, the programs do not report layer 0 */
+static uint32_t pause_round; /* the round in which layer 0 is not reported */
 static int paused[NODES];
-static void (*on_point)(const program *self);
+static void (*on_point)(const application *self);
 
 static p2p_status
-open_simulated(program *self)
+open_simulated(application *self)
 {
     self->own.g.data = reports == GRADIENT ? self->g : NULL;
     self->config.own = &self->own;
@@ -36,12 +36,12 @@ begin(style how)
 static void
 close_all(void)
 {
-    close_programs();
+    close_apps();
     p2p_simulator_destroy(&simulator);
 }
 
 static void
-update(program *self)
+update(application *self)
 {
     const int early = reports == LAYERS_FIRST || self->event.round == pause_round;
 
@@ -60,7 +60,7 @@ update(program *self)
 }
 
 static void
-work(program *self)
+work(application *self)
 {
     while (self->node != NULL && self->event.end == P2P_END_NONE && !paused[self->config.rank]) {
         const p2p_status st = p2p_node_next(self->node, INFINITY, &self->event);
@@ -79,13 +79,13 @@ advance(void)
     size_t rank;
 
     ck_ok(p2p_simulator_step(simulator, &rank));
-    work(&programs[rank]);
+    work(&apps[rank]);
 }
 
 static void
 reach(size_t rank, uint32_t round)
 {
-    while (programs[rank].event.round < round)
+    while (apps[rank].event.round < round)
         advance();
 }
 
@@ -110,7 +110,7 @@ static double after_pause[NODES][DIM]; /* the first point of each node */
 static int has_point[NODES];
 
 static void
-keep_first_point(const program *self)
+keep_first_point(const application *self)
 {
     if (!has_point[self->config.rank]++)
         memcpy(after_pause[self->config.rank], self->x, sizeof self->x);
@@ -123,11 +123,11 @@ START_TEST(a_node_that_joins_gets_the_model_of_one_round)
     begin(_i / 2 % 2 ? LAYERS_FIRST : GRADIENT);
     pause_round = PAUSE;
     reach(2, 5);
-    p2p_node_leave(programs[2].node, P2P_LEAVE_TO_REJOIN);
-    p2p_node_destroy(&programs[2].node);
+    p2p_node_leave(apps[2].node, P2P_LEAVE_TO_REJOIN);
+    p2p_node_destroy(&apps[2].node);
     reach(0, PAUSE);
     reach(1, PAUSE);
-    ck_ok(open_simulated(&programs[2]));
+    ck_ok(open_simulated(&apps[2]));
     wait_seconds(_i / 4 ? 100 : 1);
     memset(has_point, 0, sizeof has_point);
     on_point = keep_first_point;
@@ -152,11 +152,11 @@ fail_and_rejoin(void)
     while (!paused[0] || !paused[1] || !paused[2])
         advance();
     wait_seconds(1);
-    p2p_node_leave(programs[2].node, P2P_LEAVE_TO_REJOIN);
-    p2p_node_destroy(&programs[2].node);
+    p2p_node_leave(apps[2].node, P2P_LEAVE_TO_REJOIN);
+    p2p_node_destroy(&apps[2].node);
     resume();
     reach(0, 20);
-    ck_ok(open_simulated(&programs[2]));
+    ck_ok(open_simulated(&apps[2]));
 }
 
 static void
@@ -178,10 +178,10 @@ run_history(style how, int row, int history, const char *rounds, double out[NODE
     if (history == FAILURE)
         fail_and_rejoin();
     for (size_t i = 0; i < NODES; i++) {
-        while (programs[i].event.end == P2P_END_NONE)
+        while (apps[i].event.end == P2P_END_NONE)
             advance();
-        ck_assert_int_eq(programs[i].event.end, P2P_END_ROUNDS);
-        memcpy(out[i], programs[i].x, sizeof *out);
+        ck_assert_int_eq(apps[i].event.end, P2P_END_ROUNDS);
+        memcpy(out[i], apps[i].x, sizeof *out);
     }
     close_all();
 }
@@ -202,7 +202,7 @@ START_TEST(updates_give_the_result_of_gradients)
 END_TEST
 
 static void
-pause_in_round_5(const program *self)
+pause_in_round_5(const application *self)
 {
     paused[self->config.rank] = self->event.round == 5;
 }
@@ -216,14 +216,14 @@ START_TEST(an_end_between_two_layers_leaves_x_alone)
     begin(WHOLE);
     on_point = pause_in_round_5;
     reach(0, 5);
-    memcpy(x, programs->x, sizeof x);
-    ck_ok(p2p_node_layer(programs->node, 2));
+    memcpy(x, apps->x, sizeof x);
+    ck_ok(p2p_node_layer(apps->node, 2));
     wait_seconds(1);
-    ck_ok(p2p_node_disconnect(programs->node, 0));
-    ck_ok(p2p_node_layer(programs->node, 1));
-    ck_ok(p2p_node_step(programs->node, &programs->event));
-    ck_assert_int_eq(programs->event.end, P2P_END_LEFT);
-    ck_assert_mem_eq(programs->x, x, sizeof x);
+    ck_ok(p2p_node_disconnect(apps->node, 0));
+    ck_ok(p2p_node_layer(apps->node, 1));
+    ck_ok(p2p_node_step(apps->node, &apps->event));
+    ck_assert_int_eq(apps->event.end, P2P_END_LEFT);
+    ck_assert_mem_eq(apps->x, x, sizeof x);
 }
 END_TEST
 

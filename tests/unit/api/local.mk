@@ -17,8 +17,8 @@ check_api_SOURCES = \
 	%D%/check_signals.c \
 	%D%/check_simulator.c \
 	%D%/check_updates.c \
-	%D%/programs.c \
-	%D%/programs.h
+	%D%/applications.c \
+	%D%/applications.h
 check_api_CPPFLAGS = $(unit_cppflags)
 check_api_CFLAGS = $(unit_cflags)
 check_api_LDADD = $(unit_ldadd)

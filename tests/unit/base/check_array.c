@@ -10,7 +10,8 @@ START_TEST(arrays_read_back)
 {
     double a[6] = { 1, -2.5, 3e300, 0, -0.0, 6 };
     float b[3] = { 1, 2, 3 };
-    p2p_array matrix = { a, 2, 3, 2, P2P_F64 }, vector = { b, 3, 1, 1, P2P_F32 }, got;
+    p2p_array matrix = { .data = a, .rows = 2, .cols = 3, .axes = 2, .type = P2P_F64 },
+              vector = { .data = b, .rows = 3, .cols = 1, .axes = 1, .type = P2P_F32 }, got;
 
     ck_ok(p2p_array_write(&matrix, "a.npy"));
     ck_ok(p2p_array_read(&got, "a.npy"));
@@ -32,7 +33,7 @@ START_TEST(header_is_numpys)
     static const char expected[] = "\x93NUMPY\x01\x00v\x00{'descr': '<f8', 'fortran_order': False, 'shape': (3,), }"
                                    "                                                            \n";
     double a[3] = { 0, 1, 2 };
-    p2p_array vector = { a, 3, 1, 1, P2P_F64 };
+    p2p_array vector = { .data = a, .rows = 3, .cols = 1, .axes = 1, .type = P2P_F64 };
     char bytes[256];
     FILE *f;
 
@@ -136,7 +137,7 @@ END_TEST
 START_TEST(every_cut_is_refused)
 {
     double a[3] = { 0, 1, 2 };
-    p2p_array vector = { a, 3, 1, 1, P2P_F64 }, got;
+    p2p_array vector = { .data = a, .rows = 3, .cols = 1, .axes = 1, .type = P2P_F64 }, got;
     char bytes[256];
     size_t len;
     FILE *f;
@@ -155,7 +156,7 @@ END_TEST
 START_TEST(files_that_are_not_arrays)
 {
     double a[1] = { 1 };
-    p2p_array vector = { a, 1, 1, 1, P2P_F64 }, got;
+    p2p_array vector = { .data = a, .rows = 1, .cols = 1, .axes = 1, .type = P2P_F64 }, got;
 
     write_text("text", "label,feature\n1,2\n");
     ck_fails(p2p_array_read(&got, "text"), P2P_EPARSE, "text: not a .npy file");

@@ -23,7 +23,9 @@ static const p2p_option sample_options[] = {
     { "inner", P2P_OPT_TEXT, "", NULL, NULL, "a text", offsetof(sample, inner) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 }
 };
-static const p2p_entry sample_entry = { "sample", "a sample", "none", sample_options, sizeof(sample) };
+static const p2p_entry sample_entry = {
+    .name = "sample", .help = "a sample", .source = "none", .options = sample_options, .param_size = sizeof(sample)
+};
 
 static p2p_status
 parse(const char *options, sample *value)

@@ -191,8 +191,12 @@ END_TEST
 
 START_TEST(bounds_have_units)
 {
-    const p2p_option timeout = { "timeout", P2P_OPT_TIME, "10s", "10ms", "1d)", "", 0 };
-    const p2p_option size = { "size", P2P_OPT_SIZE, "auto", NULL, NULL, "", 0 };
+    const p2p_option timeout = {
+        .key = "timeout", .type = P2P_OPT_TIME, .value = "10s", .min = "10ms", .max = "1d)", .help = "", .offset = 0
+    };
+    const p2p_option size = {
+        .key = "size", .type = P2P_OPT_SIZE, .value = "auto", .min = NULL, .max = NULL, .help = "", .offset = 0
+    };
 
     ck_assert(strcmp(canonical(timeout, "0.01").s, "0.01") == 0);
     ck_assert(canonical(timeout, "9ms").s[0] == '\0');

@@ -279,7 +279,10 @@ START_TEST(formulas_have_their_values_and_need_their_operands)
     p2p_vec_fill(x, 3);
     p2p_vec_fill(w, 4);
     p2p_vec_fill(z, -2);
-    p2p_map(formula, z, (p2p_operands){ 0.5, 0.25, 8, 1, p2p_view_of(x), p2p_view_of(w), w, bits });
+    p2p_map(
+        formula, z,
+        (p2p_operands){
+            .a = 0.5, .b = 0.25, .c = 8, .d = 1, .x = p2p_view_of(x), .y = p2p_view_of(w), .w = w, .bits = bits });
     ck_assert_double_eq_tol(p2p_vec_get(p2p_view_of(z), 32), expected[formula], 1e-7);
     ck_assert_double_eq(p2p_vec_get(p2p_view_of(w), 0), formula == P2P_MAP_MOMENTS ? 7.75 : 4);
     p2p_map(formula, z, (p2p_operands){ .x = { xs, 32, type } });

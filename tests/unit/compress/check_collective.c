@@ -17,7 +17,7 @@ static uint8_t buffers[NODES][16 * D], lean[16 * D + 100];
 static p2p_env
 env_of(size_t node)
 {
-    p2p_env env = { 3, (uint32_t)node, 4, 0, 2.5 };
+    p2p_env env = { .seed = 3, .node = (uint32_t)node, .round = 4, .slot = 0, .scale = 2.5 };
 
     return env;
 }
@@ -199,7 +199,7 @@ START_TEST(stages_end_in_the_mean_of_what_was_sent)
         rest[j] = (p2p_vec){ left[j], D, type };
     }
     for (uint32_t round = 0; round < 5; round++) {
-        p2p_env env = { 3, 0, round, 0, 1 };
+        p2p_env env = { .seed = 3, .node = 0, .round = round, .slot = 0, .scale = 1 };
         int owes = strncmp(staged[_i / 2], "clt", 3) == 0 && round > 0;
 
         ck_ok(collective_round(c, NODES, in, env, out, rest, NULL, NULL));
@@ -238,7 +238,8 @@ START_TEST(own_memory_is_what_was_left)
         rest[j] = (p2p_vec){ left[j], D, P2P_F64 };
     }
     for (uint32_t round = 0; round < 4; round++) {
-        ck_ok(collective_round(c, NODES, in, (p2p_env){ 3, 0, round, 0, 1 }, out, rest, NULL, NULL));
+        ck_ok(collective_round(c, NODES, in, (p2p_env){ .seed = 3, .node = 0, .round = round, .slot = 0, .scale = 1 },
+                               out, rest, NULL, NULL));
         for (size_t j = 0; j < NODES; j++)
             ck_assert_double_le(
                 p2p_vec_distance(p2p_view_of(p2pi_compressor_codec(c[j])->info.state[0].value), p2p_view_of(rest[j])),
@@ -264,7 +265,8 @@ START_TEST(a_second_exchange_is_exact)
         in[j] = (p2p_view){ x[j], D, P2P_F64 };
         out[j] = (p2p_vec){ y[j], D, P2P_F64 };
     }
-    ck_ok(collective_round(c, NODES, in, (p2p_env){ 3, 0, 0, 0, 1 }, out, NULL, NULL, NULL));
+    ck_ok(collective_round(c, NODES, in, (p2p_env){ .seed = 3, .node = 0, .round = 0, .slot = 0, .scale = 1 }, out,
+                           NULL, NULL, NULL));
     for (size_t i = 0; i < D; i++) {
         double sum = 0;
 
@@ -297,7 +299,8 @@ START_TEST(lhc_loses_nothing)
             p2p_vec_set((p2p_vec){ x[j], D, P2P_F32 }, (37 * i + 11 * j * i) % D,
                         ldexp(3 + 2 * (double)i, (int)i - 20));
     }
-    ck_ok(collective_round(c, NODES, in, (p2p_env){ 3, 0, 0, 0, 1 }, out, NULL, NULL, NULL));
+    ck_ok(collective_round(c, NODES, in, (p2p_env){ .seed = 3, .node = 0, .round = 0, .slot = 0, .scale = 1 }, out,
+                           NULL, NULL, NULL));
     for (size_t i = 0; i < D; i++) {
         double sum = 0;
 
@@ -327,7 +330,8 @@ START_TEST(lhc_adds_small_layers)
             x[j][i] = NODES * (double)(i + 1);
     }
     for (uint64_t seed = 0; seed < 50; seed++) {
-        ck_ok(collective_round(c, NODES, in, (p2p_env){ seed, 0, 0, 0, 1 }, out, NULL, NULL, NULL));
+        ck_ok(collective_round(c, NODES, in, (p2p_env){ .seed = seed, .node = 0, .round = 0, .slot = 0, .scale = 1 },
+                               out, NULL, NULL, NULL));
         for (size_t i = 0; i < shape.dim; i++)
             if (fabs(y[0][i] - (i % 50 < NODES ? (double)(i + 1) : 0)) > 1e-9)
                 ck_abort_msg("seed %d: entry %zu is %g", (int)seed, i, y[0][i]);
@@ -420,7 +424,8 @@ START_TEST(maxima_and_minima)
     double a[3] = { 1, -2, 5 }, b[3] = { 0, 7, 5 };
     uint8_t integers[2] = { 0x12, 0x34 };
     const uint8_t others[2] = { 0x31, 0x25 };
-    p2pi_stage reals = { ops[_i], 3, 0, 24 }, fields = { ops[_i], 4, 15, 2 };
+    p2pi_stage reals = { .reduction = ops[_i], .count = 3, .largest = 0, .bytes = 24 },
+               fields = { .reduction = ops[_i], .count = 4, .largest = 15, .bytes = 2 };
 
     p2pi_stage_reduce(&reals, P2P_F64, 0, 3, (uint8_t *)a, (const uint8_t *)b);
     ck_assert(a[0] == (_i ? 0 : 1) && a[1] == (_i ? -2 : 7) && a[2] == 5);

@@ -13,7 +13,7 @@
 
 enum { D = 300, CAP = 1 << 16 };
 
-static const p2p_env env = { 1, 0, 0, 0, 1 };
+static const p2p_env env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
 static uint8_t lean[CAP], frame[CAP];
 static double x[D], y[D];
 

@@ -9,7 +9,7 @@
 
 enum { D = 20, CAP = 4096 };
 
-static const p2p_env env = { 11, 3, 5, 0, 0.5 };
+static const p2p_env env = { .seed = 11, .node = 3, .round = 5, .slot = 0, .scale = 0.5 };
 static uint8_t buf[CAP], frame[CAP];
 static double x[D], y[D], z[D];
 
@@ -345,7 +345,7 @@ END_TEST
 START_TEST(layers_are_matrices)
 {
     static const char *const specs[] = { "layers(lowrank:rank=1,sizes=10x4/60)", "lowrank:rank=1,rows=10" };
-    p2p_env env = { 1, 0, 0, 0, 1 };
+    p2p_env env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
     double x[100], y[2][100];
     uint8_t bytes[4096];
     p2p_random r = p2p_random_open(1, 0, 0, 0);

@@ -67,8 +67,8 @@ START_TEST(layers_without_sizes_get_them)
     size_t len;
 
     for (size_t i = 0; i < LAYERS; i += 2) {
-        layer[i] = (p2p_layer){ "block.weight", 4, 5, 12 * i, 0 };
-        layer[i + 1] = (p2p_layer){ "block.bias", 4, 1, 12 * i + 20, 0 };
+        layer[i] = (p2p_layer){ .name = "block.weight", .rows = 4, .cols = 5, .offset = 12 * i, .flags = 0 };
+        layer[i + 1] = (p2p_layer){ .name = "block.bias", .rows = 4, .cols = 1, .offset = 12 * i + 20, .flags = 0 };
     }
     ck_ok(
         p2pi_compressor_layered(&c, cases[_i].spec, &(p2p_shape){ DIM, P2P_F32, 1 }, (p2pi_layers){ layer, LAYERS }));

@@ -1,4 +1,4 @@
-/* A compressor of a program: its constants, its random numbers, and the checks around its functions. */
+/* A custom compressor: its constants, its random numbers, and the validation of its callbacks. */
 #include "runner.h"
 
 #include <math.h>
@@ -66,7 +66,11 @@ decode_one(p2p_compressor_call *call, const uint8_t *buf, size_t len, p2p_vec y)
 
 static const p2p_option options[2] = { { "fault", P2P_OPT_INT, "0", "0", NULL, "a defect", 0 } };
 static const p2p_compressor_vt one = { .size = sizeof one,
-                                       .entry = { "one", "one entry", NULL, options, sizeof(int64_t) },
+                                       .entry = { .name = "one",
+                                                  .help = "one entry",
+                                                  .source = NULL,
+                                                  .options = options,
+                                                  .param_size = sizeof(int64_t) },
                                        .work_size = sizeof(size_t),
                                        .open = open_one,
                                        .encode = encode_one,
@@ -83,7 +87,7 @@ register_one(void)
 static p2p_status
 compress(const char *spec, uint32_t node, uint32_t round, double q[D])
 {
-    const p2p_env env = { 1, node, round, 0, 1 };
+    const p2p_env env = { .seed = 1, .node = node, .round = round, .slot = 0, .scale = 1 };
     p2p_compressor *c;
     uint8_t bytes[64];
     size_t len;
@@ -118,7 +122,7 @@ START_TEST(both_ends_draw_the_same_numbers_and_wrappers_use_the_constants)
 }
 END_TEST
 
-START_TEST(a_defect_of_the_program_is_an_error)
+START_TEST(a_defect_in_a_custom_compressor_is_an_error)
 {
     p2p_compressor_vt table = one;
     p2p_compressor *c;
@@ -140,7 +144,7 @@ END_TEST
 
 START_TEST(an_invalid_message_changes_nothing)
 {
-    const p2p_env env = { 1, 0, 0, 0, 1 };
+    const p2p_env env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
     const double bad[2] = { NAN, 0 };
     double y[D];
     p2p_compressor *c;
@@ -165,7 +169,7 @@ custom_compressor_suite(void)
 
     tcase_add_checked_fixture(tc, register_one, NULL);
     tcase_add_test(tc, both_ends_draw_the_same_numbers_and_wrappers_use_the_constants);
-    tcase_add_test(tc, a_defect_of_the_program_is_an_error);
+    tcase_add_test(tc, a_defect_in_a_custom_compressor_is_an_error);
     tcase_add_test(tc, an_invalid_message_changes_nothing);
     suite_add_tcase(suite, tc);
     return suite;

@@ -127,7 +127,7 @@ START_TEST(a_count_in_a_spec_is_of_the_whole_vector)
     static const char *const specs[] = { "layers(topk:k=7,sizes=50/50)", "layers(scaled(topk:k=7+qinf),sizes=50/50)",
                                          "layers(topk:k=50%,sizes=2/98,others=(1=topk:k=6))" };
     const p2p_shape shape = { 100, P2P_F64, 1 };
-    const p2p_env env = { 1, 0, 0, 0, 1 };
+    const p2p_env env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
     double x[100], y[100];
     uint8_t bytes[4096];
     size_t len, kept = 0;

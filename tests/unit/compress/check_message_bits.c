@@ -12,7 +12,7 @@
 
 enum { D = 1000, INDEX_BITS = 10, NODES = 8, CAP = 1 << 16, OF_VECTOR = -1 };
 
-static const p2p_env env = { 11, 3, 5, 0, 5 };
+static const p2p_env env = { .seed = 11, .node = 3, .round = 5, .slot = 0, .scale = 5 };
 
 /* A message is a byte of flags, then what the row says; entries and symbols have heads of their own. */
 typedef struct {

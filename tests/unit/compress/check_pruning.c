@@ -38,7 +38,7 @@ static void
 prune(const char *spec, int known)
 {
     const p2p_shape shape = { OUT * IN, P2P_F64, 1 };
-    const p2p_env env = { 1, 0, 0, 0, 1 };
+    const p2p_env env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
     const char *name;
     p2p_vec a, c;
     p2p_compressor *compressor;

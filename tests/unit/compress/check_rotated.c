@@ -24,7 +24,7 @@ open_spec(const char *spec, size_t dim)
 static void
 compress(p2p_compressor *c, uint32_t round, p2p_view x, p2p_vec q)
 {
-    const p2p_env env = { 1, 0, round, 0, 1 };
+    const p2p_env env = { .seed = 1, .node = 0, .round = round, .slot = 0, .scale = 1 };
 
     ck_ok(p2p_compressor_encode(c, x, &env, bytes, CAP, &len));
     ck_ok(p2p_compressor_decode(c, &env, bytes, len, q));
@@ -76,7 +76,7 @@ END_TEST
 START_TEST(the_factor_is_the_upper_half_of_a_little_endian_double)
 {
     static const uint8_t three[] = { 0x00, 0x00, 0x08, 0x40 }, high_bytes[] = { 0xc0, 0x7f };
-    const p2p_env env = { 1, 0, 0, 0, 1 };
+    const p2p_env env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
     const double x = -3;
     double q;
     p2p_compressor *c = open_spec("rotated(sign)", 1);

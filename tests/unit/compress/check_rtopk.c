@@ -13,7 +13,7 @@ static const double x[D] = { 3, -12, 1, 8, -5, 7, -10, 2, 9, -4, 6, 11 };
 static void
 compress(uint32_t round, const double *v, double *q)
 {
-    const p2p_env env = { 1, 0, round, 0, 1 };
+    const p2p_env env = { .seed = 1, .node = 0, .round = round, .slot = 0, .scale = 1 };
     p2p_compressor *c;
     uint8_t bytes[256];
     size_t len;

@@ -108,7 +108,7 @@ END_TEST
 
 START_TEST(the_first_pattern_without_a_value_is_found)
 {
-    const p2pi_small_float f = { 5, 10, 15, 0x7BFF };
+    const p2pi_small_float f = { .exponent_bits = 5, .mantissa_bits = 10, .bias = 15, .top = 0x7BFF };
     uint32_t symbol[N] = { 0x7BFF, 0xFBFF };
 
     ck_assert_uint_eq(p2pi_small_floats_first_bad(&f, symbol, N), N);

@@ -16,7 +16,7 @@ enum { D = 20000 };
 
 static double x[D], y[D];
 static uint8_t bytes[1 << 20];
-static const p2p_env env = { 5, 0, 0, 0, 1 };
+static const p2p_env env = { .seed = 5, .node = 0, .round = 0, .slot = 0, .scale = 1 };
 
 static void
 draw(size_t n, double scale)
@@ -171,7 +171,7 @@ crosstalk(unsigned ratio, uint32_t nodes)
     snprintf(spec, sizeof spec, "hdc:rows=12,ratio=%u", ratio);
     memset(sum, 0, sizeof sum);
     for (uint32_t node = 0; node < nodes; node++) {
-        p2p_env e = { 5, node, node, 0, 1 };
+        p2p_env e = { .seed = 5, .node = node, .round = node, .slot = 0, .scale = 1 };
         size_t len;
 
         pass(spec, 12 * 1500, &e, &len);
@@ -264,7 +264,7 @@ START_TEST(an_lhc_message_is_what_was_kept)
 
     draw(D, 1);
     for (uint32_t seed = 0; seed < 20; seed++) {
-        const p2p_env e = { seed, 0, 0, 0, 1 };
+        const p2p_env e = { .seed = seed, .node = 0, .round = 0, .slot = 0, .scale = 1 };
 
         snprintf(spec, sizeof spec, "topk:k=%zu", counts[_i]);
         pass(spec, D, &e, &len);
@@ -297,10 +297,14 @@ START_TEST(a_fitted_law_is_nearly_as_short_as_a_table)
     size_t table, fitted, laplace, normal;
 
     draw_spikes();
-    pass("round:step=2.75,limit=31,code=huffman", D, &(p2p_env){ 5, 0, 0, 0, 1 }, &table);
-    pass("round:step=2.75,limit=31,code=gennorm", D, &(p2p_env){ 5, 0, 0, 0, 1 }, &fitted);
-    pass("round:step=2.75,limit=31,code=laplace", D, &(p2p_env){ 5, 0, 0, 0, 1 }, &laplace);
-    pass("round:step=2.75,limit=31,code=normal", D, &(p2p_env){ 5, 0, 0, 0, 1 }, &normal);
+    pass("round:step=2.75,limit=31,code=huffman", D,
+         &(p2p_env){ .seed = 5, .node = 0, .round = 0, .slot = 0, .scale = 1 }, &table);
+    pass("round:step=2.75,limit=31,code=gennorm", D,
+         &(p2p_env){ .seed = 5, .node = 0, .round = 0, .slot = 0, .scale = 1 }, &fitted);
+    pass("round:step=2.75,limit=31,code=laplace", D,
+         &(p2p_env){ .seed = 5, .node = 0, .round = 0, .slot = 0, .scale = 1 }, &laplace);
+    pass("round:step=2.75,limit=31,code=normal", D,
+         &(p2p_env){ .seed = 5, .node = 0, .round = 0, .slot = 0, .scale = 1 }, &normal);
     ck_assert_double_le(8.0 * (double)fitted / D, 8.0 * (double)table / D + 0.03);
     ck_assert_uint_lt(fitted, laplace);
     ck_assert_uint_lt(laplace, normal);

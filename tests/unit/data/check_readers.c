@@ -249,9 +249,10 @@ START_TEST(tables_are_scaled)
         { "npy:scale=minmax,skip=3:x.npy", { 0, 1, 0 } },
     };
     double numbers[] = { 1, 10, 7, -1, 30, 7, 1, 10, 7, -1, 30, 7 };
-    const p2p_array array = { numbers, 4, 3, 2, P2P_F64 };
-    const p2p_shard first = { sizeof(p2p_shard), 4, 0, NULL }, second = { sizeof(p2p_shard), 4, 1, NULL },
-                    own = { sizeof(p2p_shard), 4, 1, "own" };
+    const p2p_array array = { .data = numbers, .rows = 4, .cols = 3, .axes = 2, .type = P2P_F64 };
+    const p2p_shard first = { .size = sizeof(p2p_shard), .nodes = 4, .rank = 0, .rule = NULL },
+                    second = { .size = sizeof(p2p_shard), .nodes = 4, .rank = 1, .rule = NULL },
+                    own = { .size = sizeof(p2p_shard), .nodes = 4, .rank = 1, .rule = "own" };
     const size_t features = _i == 2 ? 1 : 2;
     p2p_data *data;
 
@@ -270,7 +271,7 @@ END_TEST
 
 START_TEST(features_of_other_sizes_are_named)
 {
-    const p2p_shard second = { sizeof(p2p_shard), 2, 1, NULL };
+    const p2p_shard second = { .size = sizeof(p2p_shard), .nodes = 2, .rank = 1, .rule = NULL };
     p2p_data *data;
 
     write_text("x.csv", "1,5e4,0,-3,10\n-1,2e4,0,1,-20\n");
@@ -337,8 +338,10 @@ START_TEST(npy_rows)
     double a[] = { 1, 0.5, 3, -1, 2, 4 };
     float last[] = { 0.5f, 3, 1, 2, 4, -1 };
     const double labels[] = { 1, -1 }, features[] = { 0.5, 3, 2, 4 };
-    p2p_array first_array = { a, 2, 3, 2, P2P_F64 }, last_array = { last, 2, 3, 2, P2P_F32 };
-    p2p_array vector = { a, 6, 1, 1, P2P_F64 }, column = { a, 6, 1, 2, P2P_F64 };
+    p2p_array first_array = { .data = a, .rows = 2, .cols = 3, .axes = 2, .type = P2P_F64 },
+              last_array = { .data = last, .rows = 2, .cols = 3, .axes = 2, .type = P2P_F32 };
+    p2p_array vector = { .data = a, .rows = 6, .cols = 1, .axes = 1, .type = P2P_F64 },
+              column = { .data = a, .rows = 6, .cols = 1, .axes = 2, .type = P2P_F64 };
     p2p_data *data;
 
     ck_ok(p2p_array_write(&first_array, "x.npy"));

@@ -11,7 +11,9 @@ enum { ROWS = 50, COLS = 60, VECTORS = 47, DIM = (COLS + 1) * VECTORS };
 static size_t starts[ROWS + 1];
 static uint32_t columns[ROWS * COLS];
 static double values[ROWS * COLS], labels[ROWS], x[DIM];
-static const p2pi_rows sparse = { ROWS, COLS, values, columns, starts, 0 };
+static const p2pi_rows sparse = {
+    .rows = ROWS, .cols = COLS, .values = values, .columns = columns, .starts = starts, .ones = 0
+};
 static const p2pi_pick all = { NULL, 0, ROWS };
 
 /* Row j has j entries, so each length of a last group occurs. */

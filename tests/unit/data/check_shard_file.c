@@ -16,7 +16,8 @@ export_shard(const char *path, const char *rule)
     const int fd = open("shard", O_RDWR | O_CREAT | O_TRUNC, 0600);
     p2p_data *whole, *parts[2];
 
-    ck_ok(p2p_data_read(&whole, path, &(p2p_shard){ sizeof(p2p_shard), 1, P2P_ALL_RANKS, rule }));
+    ck_ok(p2p_data_read(&whole, path,
+                        &(p2p_shard){ .size = sizeof(p2p_shard), .nodes = 1, .rank = P2P_ALL_RANKS, .rule = rule }));
     ck_ok(p2p_data_split(whole, rule, 2, parts));
     ck_ok(p2p_data_export(parts[1], fd));
     p2p_data_destroy(&whole);

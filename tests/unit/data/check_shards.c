@@ -43,7 +43,7 @@ START_TEST(every_row_goes_to_one_node)
     ck_assert_int_eq(whole->rows.columns != NULL, _i % 2);
     ck_ok(p2p_data_split(whole, rule, NODES, parts));
     for (size_t i = 0; i < NODES; i++) {
-        const p2p_shard shard = { sizeof(p2p_shard), NODES, i, rule };
+        const p2p_shard shard = { .size = sizeof(p2p_shard), .nodes = NODES, .rank = i, .rule = rule };
         const p2pi_rows *a = &parts[i]->rows, *b;
         size_t entries;
 
@@ -86,7 +86,8 @@ partition(const char *rule, size_t nodes, size_t rows)
     for (size_t j = 0; j < rows; j++)
         labels[j] = (double)(j % 3);
     classes = p2pi_classes_of(labels, rows);
-    ck_ok(p2pi_partition_make(&out, rule, nodes, &(p2pi_deck){ rows, labels, .classes = &classes }));
+    ck_ok(
+        p2pi_partition_make(&out, rule, nodes, &(p2pi_deck){ .rows = rows, .labels = labels, .classes = &classes }));
     return out;
 }
 
@@ -177,7 +178,8 @@ START_TEST(dirichlet_shares_have_their_spread)
         p2pi_partition d;
 
         snprintf(rule, sizeof rule, "dirichlet:alpha=%g,seed=%d", alpha, seed);
-        ck_ok(p2pi_partition_make(&d, rule, NODES, &(p2pi_deck){ (size_t)rows, labels, .classes = &classes }));
+        ck_ok(p2pi_partition_make(&d, rule, NODES,
+                                  &(p2pi_deck){ .rows = (size_t)rows, .labels = labels, .classes = &classes }));
         for (size_t i = 0; i < NODES; i++)
             mean += pow((double)(d.cut[i + 1] - d.cut[i]) / rows, 2) / 200;
         p2pi_partition_clear(&d);
@@ -189,8 +191,9 @@ END_TEST
 
 START_TEST(more_nodes_than_rows_are_refused)
 {
-    const p2p_shard shard = { sizeof(p2p_shard), 104, 0, NULL }, beyond = { sizeof(p2p_shard), 4, 4, NULL },
-                    none = { sizeof(p2p_shard), 0, 0, NULL };
+    const p2p_shard shard = { .size = sizeof(p2p_shard), .nodes = 104, .rank = 0, .rule = NULL },
+                    beyond = { .size = sizeof(p2p_shard), .nodes = 4, .rank = 4, .rule = NULL },
+                    none = { .size = sizeof(p2p_shard), .nodes = 0, .rank = 0, .rule = NULL };
     p2p_data *data;
 
     write_rows(0);
@@ -224,7 +227,7 @@ START_TEST(bad_rules_are_named)
         { "dirichlet:alpha=0", "alpha=0: expected a number from 0 to 1e6 (0 excluded)", P2P_EINVAL },
         { "contiguous:x=1", "unknown option \"x\"; allowed: seed, validation", P2P_EPARSE },
     };
-    const p2p_shard shard = { sizeof(p2p_shard), 2, 0, bad[_i].rule };
+    const p2p_shard shard = { .size = sizeof(p2p_shard), .nodes = 2, .rank = 0, .rule = bad[_i].rule };
     p2p_data *data, *parts[2];
 
     ck_fails(p2p_data_read(&data, "none.svm", &shard), bad[_i].status, bad[_i].message);
@@ -239,10 +242,10 @@ END_TEST
 /* All rows, whatever the rank; nothing is known of the other nodes but what the rule says. */
 START_TEST(own_files_are_not_dealt)
 {
-    const p2p_shard plain = { sizeof(p2p_shard), 3, 2, "own" },
-                    told = { sizeof(p2p_shard), 3, 2, "own:rows=20,features=5" };
-    const p2p_shard few = { sizeof(p2p_shard), 3, 0, "own:rows=2" },
-                    narrow = { sizeof(p2p_shard), 3, 0, "own:features=1" };
+    const p2p_shard plain = { .size = sizeof(p2p_shard), .nodes = 3, .rank = 2, .rule = "own" },
+                    told = { .size = sizeof(p2p_shard), .nodes = 3, .rank = 2, .rule = "own:rows=20,features=5" };
+    const p2p_shard few = { .size = sizeof(p2p_shard), .nodes = 3, .rank = 0, .rule = "own:rows=2" },
+                    narrow = { .size = sizeof(p2p_shard), .nodes = 3, .rank = 0, .rule = "own:features=1" };
     p2p_data *data, *parts[3];
 
     write_text("x.svm", "1 1:1\n2 2:4\n1 1:5\n");
@@ -279,7 +282,7 @@ START_TEST(own_labels_count_from_zero)
         { "ridge:weights=samples", "expected weights=nodes, or shard=own:rows=N" },
         { "rvfl", "depends on the rows of all nodes" },
     };
-    const p2p_shard own = { sizeof(p2p_shard), 3, 2, "own" };
+    const p2p_shard own = { .size = sizeof(p2p_shard), .nodes = 3, .rank = 2, .rule = "own" };
     p2p_problem *problem;
     p2p_data *data;
 
@@ -294,9 +297,9 @@ START_TEST(own_labels_count_from_zero)
 }
 END_TEST
 
-START_TEST(the_problem_of_a_program_needs_the_consent)
+START_TEST(a_user_defined_problem_requires_consent)
 {
-    const p2p_shard shard = { sizeof shard, 2, 0, "own" };
+    const p2p_shard shard = { .size = sizeof shard, .nodes = 2, .rank = 0, .rule = "own" };
     p2p_node_config config = { .size = sizeof config };
     p2p_data *data;
     p2p_node *node;
@@ -310,7 +313,7 @@ START_TEST(the_problem_of_a_program_needs_the_consent)
     ck_ok(p2p_swarm_add(config.swarm, "ipc://a", NULL));
     ck_ok(p2p_swarm_add(config.swarm, "ipc://b", NULL));
     ck_fails(p2p_node_new(&node, &config), P2P_EINVAL, "secure aggregation is off");
-    config.table = &(p2p_table_config){ sizeof(p2p_table_config), .allow_unmasked = 1 };
+    config.table = &(p2p_table_config){ .size = sizeof(p2p_table_config), .allow_unmasked = 1 };
     ck_ok(p2p_node_new(&node, &config));
     p2p_node_destroy(&node);
     p2p_swarm_destroy(&config.swarm);
@@ -321,7 +324,7 @@ END_TEST
 
 START_TEST(dirichlet_needs_classes)
 {
-    const p2p_shard shard = { sizeof(p2p_shard), 2, 0, "dirichlet" };
+    const p2p_shard shard = { .size = sizeof(p2p_shard), .nodes = 2, .rank = 0, .rule = "dirichlet" };
     p2p_data *data;
 
     write_text("x.svm", "0.5 1:1\n1.5 1:2\n");
@@ -368,7 +371,7 @@ END_TEST
 
 START_TEST(a_shard_is_read_up_to_its_size)
 {
-    p2p_shard shard = { 0, 2, 0, "no-such-rule" };
+    p2p_shard shard = { .size = 0, .nodes = 2, .rank = 0, .rule = "no-such-rule" };
     p2p_data *half;
 
     ck_fails(p2p_data_read(&half, "sample:heart", &shard), P2P_EINVAL, "shard: size 0");
@@ -398,7 +401,7 @@ shards_suite(void)
     tcase_add_test(tc, own_files_are_not_dealt);
     tcase_add_loop_test(tc, own_labels_count_from_zero, 0, 8);
     tcase_add_test(tc, the_rule_all_gives_each_node_the_training_rows);
-    tcase_add_test(tc, the_problem_of_a_program_needs_the_consent);
+    tcase_add_test(tc, a_user_defined_problem_requires_consent);
     tcase_add_test(tc, dirichlet_needs_classes);
     tcase_add_test(tc, the_most_nodes_share_the_most_rows);
     tcase_add_test(tc, a_shard_is_read_up_to_its_size);

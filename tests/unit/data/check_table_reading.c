@@ -173,7 +173,7 @@ END_TEST
 START_TEST(a_column_distributes_the_rows)
 {
     static const char *const rows[] = { "0:2 1:5", "1:1 0:4 0:6", "1:3" }, *const names[] = { "2", "10", "Ulm" };
-    p2p_shard shard = { sizeof shard, 3, P2P_ALL_RANKS, "column:site" };
+    p2p_shard shard = { .size = sizeof shard, .nodes = 3, .rank = P2P_ALL_RANKS, .rule = "column:site" };
     p2p_data *whole, *parts[3], *read;
 
     ck_ok(
@@ -228,7 +228,7 @@ END_TEST
 
 START_TEST(a_schema_without_columns_gives_the_width)
 {
-    p2p_schema schema = { sizeof schema, .features = 3 };
+    p2p_schema schema = { .size = sizeof schema, .features = 3 };
     p2p_data *data;
 
     write_text("x.svm", "1 2:5\n");
@@ -242,7 +242,7 @@ END_TEST
 
 START_TEST(a_schema_without_features_reads_one_column)
 {
-    p2p_schema schema = { sizeof schema, .label.name = "n" };
+    p2p_schema schema = { .size = sizeof schema, .label.name = "n" };
     p2p_data *data;
 
     ck_ok(p2p_data_read_as(&data, write_table("", "name,n,note\n\"a, b\",7,\n3,8,x\n"), &schema));

@@ -12,7 +12,8 @@ static void
 open_list(void)
 {
     memset(cards, 0, sizeof cards);
-    cards[0] = (p2p_card){ "site", "tcp://inviter:1", "inviter", "" };
+    cards[0] =
+        (p2p_card){ .name = "site", .endpoint = "tcp://inviter:1", .public_key = "inviter", .signing_key = "" };
     list = (p2pi_guest_list){ .meeting = &meeting, .cards = cards, .nodes = 3 };
     ck_ok(p2pi_guest_list_open(&list));
 }

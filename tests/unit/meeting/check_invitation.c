@@ -270,8 +270,17 @@ START_TEST(ranks_with_a_secret_gather_their_cards)
 
         ck_ok(p2p_identity_new(&r->identity));
         ck_ok(p2pi_card_make(&r->own, NULL, "nat", &r->identity));
-        r->meeting = (p2pi_secret_meeting){ address, "a random secret", i,        GUESTS_MAX, &r->identity, &r->own,
-                                            600,     "note\n",          &r->note, NULL,       NULL };
+        r->meeting = (p2pi_secret_meeting){ .address = address,
+                                            .secret = "a random secret",
+                                            .rank = i,
+                                            .nodes = GUESTS_MAX,
+                                            .identity = &r->identity,
+                                            .card = &r->own,
+                                            .seconds = 600,
+                                            .note = "note\n",
+                                            .note_out = &r->note,
+                                            .on_log = NULL,
+                                            .user = NULL };
         ck_assert_int_eq(pthread_create(&r->thread, NULL, meet, r), 0);
     }
     for (size_t i = 0; i < GUESTS_MAX; i++) {

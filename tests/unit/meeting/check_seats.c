@@ -11,7 +11,7 @@
 Suite *seats_suite(void);
 
 static p2p_identity holder, founder, guest;
-static p2p_swarm *signer, *member; /* the descriptions of the holder of the admitting key, and of another site */
+static p2p_swarm *signer, *member; /* the configurations of the admitting site and of another site */
 static p2p_card card;
 
 static p2p_swarm *
@@ -140,7 +140,7 @@ START_TEST(cards_outlast_a_restart)
 }
 END_TEST
 
-/* The description refuses a graph in which a seat has no edge to a lower one. */
+/* A configuration is rejected if its graph has a seat with no edge to a lower seat. */
 START_TEST(the_usual_graph_is_connected_at_each_size)
 {
     static const char *const seats[] = { "2", "16", "17", "64", "256" };

@@ -9,7 +9,11 @@
 #define KEY "rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7"
 #define OTHER_KEY "Yne@$w-vo<fVvi]a<NY6T1ed:M$fCG*[IaLV{hID"
 
-static const p2pi_ticket example = { "relay://vps.example:443", KEY, "0123456789abcdef", 1800000000, 1 };
+static const p2pi_ticket example = { .address = "relay://vps.example:443",
+                                     .key = KEY,
+                                     .secret = "0123456789abcdef",
+                                     .expiry = 1800000000,
+                                     .needs_table = 1 };
 
 START_TEST(base32_is_that_of_the_rfc)
 {
@@ -142,7 +146,7 @@ START_TEST(the_swarm_code_covers_members_and_settings_but_not_the_own_file)
 }
 END_TEST
 
-/* The key previous of a description has this code, so all releases must compute it. */
+/* The setting `previous` stores this code, so all releases must compute the same value. */
 START_TEST(the_swarm_code_is_fixed)
 {
     ck_assert_str_eq(code_of(KEY " " KEY " nat St. Anna", "seed", "2").s, "vkmb-7iiy-ityj-vb4u-h5j3-odwx");

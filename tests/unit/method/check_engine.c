@@ -103,7 +103,7 @@ START_TEST(bad_reals_of_a_mean_are_refused)
 }
 END_TEST
 
-/* The weight of a neighbour that is not heard goes to the own term. */
+/* The weight of a silent neighbour is added to the node's self-weight. */
 START_TEST(absent_neighbours_weigh_nothing)
 {
     const p2pi_message *messages;
@@ -452,8 +452,11 @@ plain_receive(void *self, p2p_context *m)
 
 static const p2p_stage plain_stage = { .send = plain_send, .receive = plain_receive };
 static p2p_method plain = { .size = sizeof(p2p_method),
-                            .entry = { "plain-mean", "the mean of neighbours", "a test", NULL,
-                                       sizeof(p2p_method_options) },
+                            .entry = { .name = "plain-mean",
+                                       .help = "the mean of neighbours",
+                                       .source = "a test",
+                                       .options = NULL,
+                                       .param_size = sizeof(p2p_method_options) },
                             .traits = P2P_METHOD_CONSENSUS | P2P_METHOD_EXACT,
                             .instance_size = sizeof(plain_mean),
                             .start = plain_start,
@@ -506,7 +509,9 @@ at_g(void *self, p2p_context *m)
 
 START_TEST(a_point_in_g_is_refused)
 {
-    static const p2p_stage stage = { at_g, plain_send, NULL, plain_receive };
+    static const p2p_stage stage = {
+        .send_point = at_g, .send = plain_send, .receive_point = NULL, .receive = plain_receive
+    };
     p2p_method method = plain;
 
     method.entry.name = "point-in-g";

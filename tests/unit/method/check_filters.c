@@ -41,7 +41,7 @@ replace(void *user, const p2p_passing *what, p2p_vec out)
 
 START_TEST(each_neighbour_has_its_own_reference_of_a_filtered_node)
 {
-    const p2p_filter filter = { sizeof filter, .flags = P2P_FILTER_EACH, .change = replace };
+    const p2p_filter filter = { .size = sizeof filter, .flags = P2P_FILTER_EACH, .change = replace };
 
     ck_ok(start("ring", (p2pi_engine_config){ .method = "choco", .compressor = "topk:k=2", .filter = &filter }));
     ck_ok(lockstep_rounds(&t.swarm, 0, 2));
@@ -66,7 +66,7 @@ START_TEST(a_filtered_gradient_enters_the_mean)
                  { "complete", "gd:step=0.01", 0, 0 },
                  { "complete", "gd:step=0.01", P2P_FILTER_SELF, 1 },
                  { "ring", "sgd:step=0.01", P2P_FILTER_SELF, 1 } };
-    const p2p_filter filter = { sizeof filter, .flags = rows[_i].flags, .change = replace };
+    const p2p_filter filter = { .size = sizeof filter, .flags = rows[_i].flags, .change = replace };
 
     ck_ok(start(rows[_i].graph, (p2pi_engine_config){ .method = rows[_i].method, .filter = &filter }));
     ck_ok(lockstep_round(&t.swarm, 0));
@@ -87,7 +87,7 @@ replace_once(void *user, const p2p_passing *what, p2p_vec out)
 
 START_TEST(a_neighbour_gets_the_true_vector_after_a_changed_one)
 {
-    const p2p_filter filter = { sizeof filter, .change = replace_once };
+    const p2p_filter filter = { .size = sizeof filter, .change = replace_once };
 
     ck_ok(start("ring", (p2pi_engine_config){ .method = "choco", .compressor = "identity", .filter = &filter }));
     ck_ok(lockstep_rounds(&t.swarm, 0, 2));
@@ -118,7 +118,7 @@ result_of(const char *graph, p2pi_engine_config config)
 
 START_TEST(a_filter_that_copies_changes_no_result)
 {
-    const p2p_filter filter = { sizeof filter, .flags = _i / 2 ? P2P_FILTER_SELF : 0, .change = copy };
+    const p2p_filter filter = { .size = sizeof filter, .flags = _i / 2 ? P2P_FILTER_SELF : 0, .change = copy };
     const char *graph = _i % 2 ? "star" : "complete";
     p2pi_engine_config config = { .compressor = "randk:k=3" };
     char changed[1024] = "";
@@ -150,7 +150,9 @@ count(void *user, const p2p_passing *what)
 START_TEST(a_recorder_sees_each_vector_at_its_sender_and_at_its_receivers)
 {
     size_t seen[NODES] = { 0 };
-    const p2p_filter filter = { sizeof filter, .flags = _i ? P2P_FILTER_HEARS : 0, .user = seen, .observe = count };
+    const p2p_filter filter = {
+        .size = sizeof filter, .flags = _i ? P2P_FILTER_HEARS : 0, .user = seen, .observe = count
+    };
 
     ck_ok(start("ring", (p2pi_engine_config){ .method = "dgd", .filter = &filter }));
     ck_ok(lockstep_rounds(&t.swarm, 0, 5));
@@ -161,7 +163,7 @@ END_TEST
 
 START_TEST(vectors_that_would_bypass_the_filter_are_refused)
 {
-    const p2p_filter filter = { sizeof filter, "noise", 0, .change = replace };
+    const p2p_filter filter = { .size = sizeof filter, .name = "noise", .flags = 0, .change = replace };
 
     ck_fails(start("ring", (p2pi_engine_config){ .method = "sgd", .filter = &filter }), P2P_ENOTSUP, "noise: method");
 }
@@ -231,8 +233,12 @@ clumsy_receive(void *instance, p2p_context *m)
 START_TEST(a_mistake_of_a_method_is_an_error)
 {
     static const p2p_stage stage = { .send = clumsy_send, .receive = clumsy_receive };
-    static const p2p_method table = { sizeof table,
-                                      { "clumsy", "", "", NULL, sizeof(p2p_method_options) },
+    static const p2p_method table = { .size = sizeof table,
+                                      .entry = { .name = "clumsy",
+                                                 .help = "",
+                                                 .source = "",
+                                                 .options = NULL,
+                                                 .param_size = sizeof(p2p_method_options) },
                                       .instance_size = sizeof(clumsy),
                                       .start = clumsy_start,
                                       .stages = &stage,

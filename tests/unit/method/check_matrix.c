@@ -190,7 +190,7 @@ run_pair(matrix_row *row, const char *compressor)
     static run r;
     p2p_status st;
 
-    r = (run){ row, .first = first_error(row), .goal = first_error(row) / 2, .defect = "stalls" };
+    r = (run){ .row = row, .first = first_error(row), .goal = first_error(row) / 2, .defect = "stalls" };
     st = simulate(&r, compressor);
     if (r.round == 0 && (st == P2P_EINVAL || st == P2P_ENOTSUP))
         return 0;

@@ -137,7 +137,7 @@ draw_model(uint64_t seed, int loss, int prox)
 static void
 open_swarm(const char *topology, size_t nodes, p2p_dtype type)
 {
-    static const p2p_layer layer = { "x", DIM, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
     static const char *const sets[] = { [ORTHANT] = "orthant", [BOX] = "(box:lo=-1,hi=1)" };
     const p2p_problem_vt table = { .size = sizeof table,
                                    .layers = &layer,
@@ -172,7 +172,7 @@ close_trial(void)
     trial_close(&t);
 }
 
-/* ---- the problems of a program */
+/* ---- user-defined problems */
 
 START_TEST(random_problems_are_solved)
 {
@@ -345,7 +345,7 @@ START_TEST(noisy_nodes_move_even_if_all_have_joined)
 }
 END_TEST
 
-/* Node 0 has a constant operator, and those of the others are 0 at the start. So no search finds a step size. */
+/* Node 0 has a constant operator, and the others vanish at the initial point, so no search finds a step size. */
 START_TEST(a_game_without_any_first_step_is_solved)
 {
     double g[DIM] = { 0 };

@@ -182,7 +182,7 @@ failing_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_ve
 
 START_TEST(gradients_that_fail_end_the_round)
 {
-    const p2p_layer layer = { "x", 4, 1, 0, 0 };
+    const p2p_layer layer = { .name = "x", .rows = 4, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = {
         .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = _i ? failing_gradient : sick_gradient
     };

@@ -52,10 +52,12 @@ static void
 open_problems(void)
 {
     p2p_layer layers[LAYERS];
-    const p2p_problem_vt table = { sizeof table, layers, LAYERS, .grad = gradient };
+    const p2p_problem_vt table = { .size = sizeof table, .layers = layers, .layer_count = LAYERS, .grad = gradient };
 
     for (size_t l = 0; l < LAYERS; l++)
-        layers[l] = (p2p_layer){ "w", WIDTH, 1, l * WIDTH, l % 2 ? P2P_LAYER_DECAY : 0 };
+        layers[l] = (p2p_layer){
+            .name = "w", .rows = WIDTH, .cols = 1, .offset = l * WIDTH, .flags = l % 2 ? P2P_LAYER_DECAY : 0
+        };
     for (size_t i = 0; i < NODES; i++)
         ck_ok(p2p_problem_callback(&problems[i], &table, &problems[i], P2P_F64));
     gradients = 0;
@@ -173,8 +175,10 @@ START_TEST(updates_change_no_result_of_local_steps)
                                            "streaming-diloco:tau=1,step=0.3,overlap=0,fragments=3",
                                            "local-sgd:step=0.3" };
     p2pi_engine_config config = on("complete", methods[_i], "identity");
-    const p2p_layer whole = { "w", DIM, 1, 0, 0 };
-    const p2p_problem_vt table = { sizeof table, &whole, 1, .flags = P2P_PROBLEM_UPDATES, .grad = gradient };
+    const p2p_layer whole = { .name = "w", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
+    const p2p_problem_vt table = {
+        .size = sizeof table, .layers = &whole, .layer_count = 1, .flags = P2P_PROBLEM_UPDATES, .grad = gradient
+    };
     p2p_problem *updates[NODES];
 
     for (size_t i = 0; i < NODES; i++)
@@ -224,8 +228,12 @@ start_scaled(void *self, p2p_context *m)
 
 START_TEST(parts_scale_a_compressor_once)
 {
-    static const p2p_method table = { sizeof table,
-                                      { "scaling", "", "", NULL, sizeof(p2p_method_options) },
+    static const p2p_method table = { .size = sizeof table,
+                                      .entry = { .name = "scaling",
+                                                 .help = "",
+                                                 .source = "",
+                                                 .options = NULL,
+                                                 .param_size = sizeof(p2p_method_options) },
                                       .instance_size = sizeof(p2p_method_options),
                                       .start = start_scaled };
     p2pi_engine_config config = on("ring", "scaling", "randk:k=2");
@@ -418,8 +426,8 @@ END_TEST
 START_TEST(entries_beyond_2_to_the_32_are_sent)
 {
     const size_t dim = ((size_t)1 << 32) + 5, bytes = dim * sizeof(float);
-    const p2p_layer layer = { "x", dim, 1, 0, 0 };
-    const p2p_problem_vt table = { sizeof table, &layer, 1, .grad = gradient };
+    const p2p_layer layer = { .name = "x", .rows = dim, .cols = 1, .offset = 0, .flags = 0 };
+    const p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient };
     float *data = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     const p2p_vec x = { data, dim, P2P_F32 };
     p2pi_engine_config config = on("ring", "dgd", "identity");
@@ -456,8 +464,12 @@ START_TEST(a_long_vector_has_the_parameters_of_two_chunks)
     char parameters[2][P2PI_SPEC_MAX];
 
     for (size_t k = 0; k < 2; k++) {
-        const p2p_layer layer = { "x", k ? P2PI_LONG_VECTOR : 2 * P2PI_CHUNK_BYTES / sizeof(float), 1, 0, 0 };
-        const p2p_problem_vt table = { sizeof table, &layer, 1, .grad = gradient };
+        const p2p_layer layer = { .name = "x",
+                                  .rows = k ? P2PI_LONG_VECTOR : 2 * P2PI_CHUNK_BYTES / sizeof(float),
+                                  .cols = 1,
+                                  .offset = 0,
+                                  .flags = 0 };
+        const p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient };
         p2pi_engine_config config = on("ring", "choco", compressor);
         p2pi_engine *engine;
 

@@ -197,7 +197,7 @@ START_TEST(proximal_newton_keeps_to_sets_and_bounds)
         { "l1:lambda=5e-4", upper, { 1e-3 - 5e-10, 0.25, 500 } },
         { "simplex:total=2", NULL, { 1e-3 - 1e-9, 0.999001, 0.999999 } },
     };
-    const p2p_layer layer = { "x", 3, 1, 0, 0 };
+    const p2p_layer layer = { .name = "x", .rows = 3, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = { .size = sizeof table,
                                    .layers = &layer,
                                    .layer_count = 1,

@@ -63,8 +63,10 @@ close_trial(void)
 static void
 open_swarm(const char *topology, size_t nodes)
 {
-    static const p2p_layer layer = { "x", DIM, 1, 0, 0 };
-    const p2p_problem_vt table = { sizeof table, &layer, 1, .grad = gradient, .set = task.set };
+    static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
+    const p2p_problem_vt table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .set = task.set
+    };
     double sum = 0, weights = 0;
 
     trial_close(&t);
@@ -353,7 +355,7 @@ START_TEST(a_node_without_gradients_takes_the_sizes_of_its_neighbours)
 }
 END_TEST
 
-/* These weights give the centre of a star a negative own weight. */
+/* These weights give the centre of a star a negative self-weight. */
 START_TEST(a_negative_own_weight_keeps_the_sizes_positive)
 {
     task.weight[0] = 1000;

@@ -5,13 +5,13 @@
 
 /*
  * ring(8), Quadratic(8, 20, seed 1), x0 = 0: rounds and bits over all links to a relative error of 1e-6, rounds to 1e-10;
- * another implementation of the same recursions, which looked at every fourth round, has these figures.
+ * the values come from another implementation of the same recursions, which sampled every fourth round.
  */
 static const struct {
     const char *method, *compressor;
     double rounds, bits;
     uint32_t exact;
-} figures[] = {
+} reference_runs[] = {
     { "dyna-cold:step=1/L,gossip=0.3,dual=0.3,scale=1,decay=0.93", "binary", 189, 60480, 325 },
     { "dyna-cold:step=1/L,gossip=0.4,dual=0.4,scale=1,decay=0.9", "levels:bits=2", 129, 82560, 217 },
     { "cold:step=1/L,gossip=0.6", "qinf:bits=2", 85, 168640, 149 },
@@ -38,14 +38,14 @@ START_TEST(rounds_and_bits_are_those_of_the_spec)
     double rounds;
 
     trial_open(&t, "ring", 8, "quadratic:dim=20", P2P_F64, 1);
-    ck_ok(trial_start(&t, figures[_i].method, figures[_i].compressor));
+    ck_ok(trial_start(&t, reference_runs[_i].method, reference_runs[_i].compressor));
     rounds = trial_reach(&t, 1e-6, 1000);
-    ck_assert_msg(fabs(rounds - figures[_i].rounds) <= 4, "%g rounds to 1e-6, expected %g", rounds,
-                  figures[_i].rounds);
-    ck_assert_msg(fabs(t.swarm.bits_sent / figures[_i].bits - 1) <= 0.05, "%g bits to 1e-6, expected %g",
-                  t.swarm.bits_sent, figures[_i].bits);
-    ck_ok(trial_start(&t, figures[_i].method, figures[_i].compressor));
-    trial_reach(&t, 1e-10, figures[_i].exact + 4);
+    ck_assert_msg(fabs(rounds - reference_runs[_i].rounds) <= 4, "%g rounds to 1e-6, expected %g", rounds,
+                  reference_runs[_i].rounds);
+    ck_assert_msg(fabs(t.swarm.bits_sent / reference_runs[_i].bits - 1) <= 0.05, "%g bits to 1e-6, expected %g",
+                  t.swarm.bits_sent, reference_runs[_i].bits);
+    ck_ok(trial_start(&t, reference_runs[_i].method, reference_runs[_i].compressor));
+    trial_reach(&t, 1e-10, reference_runs[_i].exact + 4);
     trial_close(&t);
 }
 END_TEST
@@ -317,7 +317,7 @@ rates_suite(void)
 
     tcase_set_tags(tc, "once");
     tcase_set_timeout(tc, 300);
-    tcase_add_loop_test(tc, rounds_and_bits_are_those_of_the_spec, 0, sizeof figures / sizeof *figures);
+    tcase_add_loop_test(tc, rounds_and_bits_are_those_of_the_spec, 0, sizeof reference_runs / sizeof *reference_runs);
     tcase_add_loop_test(tc, steps_that_shrink_keep_the_optimum, 0, 7);
     tcase_add_loop_test(tc, steps_that_shrink_quiet_minibatches, 0, 6);
     tcase_add_loop_test(tc, logistic_regression_in_the_rounds_of_the_spec, 0, 4);

@@ -79,9 +79,11 @@ tear_down(void)
 static void
 start(const char *method, const char *aggregator)
 {
-    static const p2p_layer layer = { "x", DIM, 1, 0, 0 };
-    static const p2p_filter filter = { sizeof filter, .flags = P2P_FILTER_EACH, .change = forge };
-    const p2p_problem_vt table = { sizeof table, &layer, 1, .grad = gradient, .set = task.set };
+    static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
+    static const p2p_filter filter = { .size = sizeof filter, .flags = P2P_FILTER_EACH, .change = forge };
+    const p2p_problem_vt table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .set = task.set
+    };
 
     t = (trial){ .n = NODES, .d = DIM, .seed = 7 };
     ck_ok(p2p_topology_new(&t.topology, "complete", NULL, NODES, 1));

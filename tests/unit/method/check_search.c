@@ -127,16 +127,16 @@ static p2p_status
 forbidden(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 {
     (void)user, (void)x, (void)idx, (void)count, (void)g;
-    ck_abort_msg("the search has called the program");
+    ck_abort_msg("the search has called the application");
     return P2P_EINVAL;
 }
 
-/* Returns the factor of the step size for a problem of a program, with too many entries for any memory. */
+/* Returns the step size factor for a user-defined problem that is too large to fit in memory. */
 static double
 factor_for(const p2p_method *table, const char *compressor)
 {
-    static const p2p_layer layer = { "x", SIZE_MAX / 64, 1, 0, 0 };
-    const p2p_problem_vt problem = { sizeof problem, &layer, 1, .grad = forbidden };
+    static const p2p_layer layer = { .name = "x", .rows = SIZE_MAX / 64, .cols = 1, .offset = 0, .flags = 0 };
+    const p2p_problem_vt problem = { .size = sizeof problem, .layers = &layer, .layer_count = 1, .grad = forbidden };
     p2pi_engine_config config = { .topology = t.topology,
                                   .figures = &t.figures,
                                   .table = table,
@@ -152,19 +152,19 @@ factor_for(const p2p_method *table, const char *compressor)
     return factors.of[0];
 }
 
-START_TEST(the_search_leaves_the_program_alone)
+START_TEST(the_search_does_not_call_the_application)
 {
     const p2p_method *built_in;
-    p2p_method of_program;
+    p2p_method custom;
 
     trial_open(&t, "ring", 3, "quadratic", P2P_F64, 1);
     ck_ok(p2pi_families_method("lead", &built_in));
     ck_assert_double_gt(factor_for(built_in, "identity"), 1.4);
     ck_assert_double_eq(factor_for(built_in, "qinf"), 1);
-    of_program = *built_in;
-    ck_assert_double_eq(factor_for(&of_program, "identity"), 1);
-    of_program.traits |= P2P_METHOD_SEARCH;
-    ck_assert_double_gt(factor_for(&of_program, "identity"), 1.4);
+    custom = *built_in;
+    ck_assert_double_eq(factor_for(&custom, "identity"), 1);
+    custom.traits |= P2P_METHOD_SEARCH;
+    ck_assert_double_gt(factor_for(&custom, "identity"), 1.4);
 }
 END_TEST
 
@@ -262,7 +262,7 @@ search_suite(void)
     tcase_add_test(rules, the_scale_of_x_is_not_guessed);
     tcase_add_test(rules, a_stable_step_size_of_an_inexact_method_stays);
     tcase_add_test(rules, the_user_has_the_last_word);
-    tcase_add_test(rules, the_search_leaves_the_program_alone);
+    tcase_add_test(rules, the_search_does_not_call_the_application);
     tcase_add_test(rules, rules_follow_the_condition_number);
     tcase_add_loop_test(rules, uncompressed_gossip_averages_at_once, 0, 2);
     tcase_add_test(rules, the_gradient_of_a_consensus_stays_zero);

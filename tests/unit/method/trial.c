@@ -143,7 +143,8 @@ trial_open_logistic(trial *t, const char *topology, size_t nodes, const char *pr
 {
     open_graph(t, topology, nodes);
     for (size_t i = 0; i < t->n; i++) {
-        ck_ok(p2p_data_read(&t->shards[i], data, &(p2p_shard){ sizeof(p2p_shard), t->n, i, NULL }));
+        ck_ok(p2p_data_read(&t->shards[i], data,
+                            &(p2p_shard){ .size = sizeof(p2p_shard), .nodes = t->n, .rank = i, .rule = NULL }));
         ck_ok(p2p_problem_new(&t->problems[i], problem, t->shards[i], P2P_F64, i, t->n, 0));
         take_constants(t, i);
     }

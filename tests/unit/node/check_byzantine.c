@@ -53,7 +53,7 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **problem)
 {
-    static const p2p_layer layer = { "x", SWARM_DIM, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = {
         .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .smoothness = 4, .convexity = 1
     };
@@ -206,7 +206,11 @@ START_TEST(every_method_that_mixes_takes_a_rule)
         { "cold:step=0.05,gossip=0.5", "qinf:bits=6" },
         { "lead:step=0.05,gossip=0.5", "qinf:bits=6" },
     };
-    const setting s = { "complete", rows[_i].method, rows[_i].compressor, 10, "8-9" };
+    const setting s = { .topology = "complete",
+                        .method = rows[_i].method,
+                        .compressor = rows[_i].compressor,
+                        .nodes = 10,
+                        .attackers = "8-9" };
     const double mean = error_with(&s, "mean", "shift:offset=20", "sim");
     const double error = error_with(&s, "nna:f=2", "shift:offset=20", "sim");
 
@@ -219,7 +223,11 @@ END_TEST
 START_TEST(rosdhb_tolerates_what_breaks_the_mean)
 {
     static const char *const attacks[] = { "ipm:eps=10", "shift:offset=20", "sign-flip:scale=30" };
-    const setting s = { _i < 3 ? "complete" : "star", "rosdhb:k=50%", "auto", 10, "8-9" };
+    const setting s = { .topology = _i < 3 ? "complete" : "star",
+                        .method = "rosdhb:k=50%",
+                        .compressor = "auto",
+                        .nodes = 10,
+                        .attackers = "8-9" };
     const double mean = error_with(&s, "mean", attacks[_i % 3], "sim");
     const double error = error_with(&s, "nnm:f=2|trimmed-mean:f=2", attacks[_i % 3], "sim");
 
@@ -281,7 +289,9 @@ END_TEST
 /* Duals are held at both ends of an edge, which an attacker does not keep to: the others must not fail. */
 START_TEST(attackers_in_methods_without_rules_do_not_end_them)
 {
-    static const setting duals = { "complete", "cold", "qinf:bits=4", 10, "3" };
+    static const setting duals = {
+        .topology = "complete", .method = "cold", .compressor = "qinf:bits=4", .nodes = 10, .attackers = "3"
+    };
 
     error_with(&duals, "mean", "zero", "sim");
     for (size_t i = 0; i < 10; i++)
@@ -301,7 +311,7 @@ static double attacker_smoothness;
 static p2p_status
 problem_with_constants(void *user, size_t rank, p2p_problem **problem)
 {
-    static const p2p_layer layer = { "x", SWARM_DIM, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = { .size = sizeof table,
                                    .layers = &layer,
                                    .layer_count = 1,

@@ -1,4 +1,6 @@
-/* The proof of a robust run: the parser and the figure without a network, and the posts of simulated swarms. */
+/*
+ * Certificates of robust runs: the parser and the error bound alone, then the final statistics of simulated swarms.
+ */
 #include "core/base/cursor.h"
 #include "core/certificate/error_bound.h"
 #include "core/certificate/spread_limit.h"
@@ -17,7 +19,7 @@ Suite *certificate_suite(void);
 
 enum { SITES = 7, NUMBERS = 8, MEAN = P2PI_STATS_MEANS, GRADIENT, FACTOR };
 
-static const p2pi_site_stats_shape squares = { P2PI_BY_SQUARES, 1, 1, .loss = P2PI_SQUARES };
+static const p2pi_site_stats_shape squares = { .kind = P2PI_BY_SQUARES, .dim = 1, .means = 1, .loss = P2PI_SQUARES };
 static double numbers[SITES][NUMBERS];
 static const double *all_stats[SITES];
 static bool is_covered[SITES];
@@ -80,13 +82,14 @@ is_valid(const p2pi_site_stats_shape *shape, size_t len)
 
 START_TEST(invalid_stats_are_refused)
 {
-    const p2pi_site_stats_shape counts = { P2PI_BY_NEWTON, 1, 1, .loss = P2PI_COUNTS };
+    const p2pi_site_stats_shape counts = { .kind = P2PI_BY_NEWTON, .dim = 1, .means = 1, .loss = P2PI_COUNTS };
 
     set_stats(0, 1);
     ck_assert(is_valid(&counts, sizeof numbers[0]));
     ck_assert(!is_valid(&counts, sizeof numbers[0] - 1) && !is_valid(&counts, sizeof numbers[0] + 1));
-    ck_assert(
-        !is_valid(&(p2pi_site_stats_shape){ P2PI_BY_LOSSES, 1, 3, .loss = P2PI_CROSS_ENTROPY }, sizeof numbers[0]));
+    ck_assert(!is_valid(
+        &(p2pi_site_stats_shape){ .kind = P2PI_BY_LOSSES, .dim = 1, .means = 3, .loss = P2PI_CROSS_ENTROPY },
+        sizeof numbers[0]));
     numbers[0][invalid[_i].entry] = invalid[_i].value;
     ck_assert(!is_valid(&counts, sizeof numbers[0]));
 }
@@ -122,7 +125,7 @@ END_TEST
 
 START_TEST(false_label_sums_do_not_spoil_the_constant)
 {
-    const p2pi_site_stats_shape losses = { P2PI_BY_LOSSES, 1, 1, .loss = P2PI_SQUARES };
+    const p2pi_site_stats_shape losses = { .kind = P2PI_BY_LOSSES, .dim = 1, .means = 1, .loss = P2PI_SQUARES };
 
     set_all_stats(2);
     ck_assert_double_eq_tol(bound_of(&losses, 1, 1), 1.5, 1e-8);
@@ -136,7 +139,7 @@ END_TEST
 /* 2 % of the rows are positive, so guessing has the loss 0.098. The model has twice as much. */
 START_TEST(false_shares_of_classes_do_not_spoil_the_constant)
 {
-    const p2pi_site_stats_shape losses = { P2PI_BY_LOSSES, 1, 2, .loss = P2PI_CROSS_ENTROPY };
+    const p2pi_site_stats_shape losses = { .kind = P2PI_BY_LOSSES, .dim = 1, .means = 2, .loss = P2PI_CROSS_ENTROPY };
     const double honest[NUMBERS] = { 10, 1.96, 0, 10, 0, 0.02, 0.98 }, forged[NUMBERS] = { 10, 0, 0, 10, 0, 1, 0 };
 
     for (size_t site = 0; site < SITES; site++)
@@ -147,7 +150,7 @@ END_TEST
 
 START_TEST(huge_stats_do_not_hide_the_honest_losses)
 {
-    const p2pi_site_stats_shape losses = { P2PI_BY_LOSSES, 1, 1, .loss = P2PI_SQUARES };
+    const p2pi_site_stats_shape losses = { .kind = P2PI_BY_LOSSES, .dim = 1, .means = 1, .loss = P2PI_SQUARES };
 
     set_all_stats(2);
     numbers[3][P2PI_STATS_LOSS] = 1e90;
@@ -190,7 +193,7 @@ static p2p_swarm *swarm;
 static p2pi_sim_run *run;
 static p2p_node_details details;
 
-/* The sites are similar, so that a good model has a small figure. */
+/* The sites are similar, so that a good model has a small error bound. */
 static p2p_status
 gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 {
@@ -203,8 +206,8 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **problem)
 {
-    static const p2p_layer layer = { "x", SWARM_DIM, 1, 0, 0 };
-    const p2p_problem_vt table = { sizeof table, &layer, 1, .grad = gradient };
+    static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1, .offset = 0, .flags = 0 };
+    const p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient };
 
     (void)user;
     return p2p_problem_callback(problem, &table, (void *)rank, P2P_F64);

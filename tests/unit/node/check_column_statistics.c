@@ -306,7 +306,7 @@ END_TEST
 
 static const char *const without_header[] = { "oak,7,Kiel\noak,1,Ulm\nash,3,Ulm\n", "oak,Kiel\noak,Ulm\nash,Ulm\n" };
 
-/* The description calls the first row a header. In the second table, the reader would guess so, too. */
+/* The configuration declares the first row a header. In the second file, the reader would also guess that it is. */
 START_TEST(a_row_does_not_leave_its_site_as_names)
 {
     describe_sites("topology=path", "range");

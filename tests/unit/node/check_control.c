@@ -52,7 +52,7 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **problem)
 {
-    static const p2p_layer layer = { "x", SWARM_DIM, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = { .size = sizeof table,
                                    .layers = &layer,
                                    .layer_count = 1,
@@ -220,7 +220,7 @@ END_TEST
 /* The list of aggregators has the mean first, and the pre-aggregators last. */
 START_TEST(each_control_attack_fails_with_each_aggregator)
 {
-    setting s = { 8, 5, "topology=complete", NULL };
+    setting s = { .nodes = 8, .attacker = 5, .topology = "topology=complete", .method = NULL };
     const p2p_entry *e;
     char spec[80];
     int pre = 0;
@@ -240,7 +240,9 @@ END_TEST
 static void
 attack_the_mean(const char *attack)
 {
-    static const setting s = { 5, 4, "topology=complete", "method=robust-choco:gossip=1" };
+    static const setting s = {
+        .nodes = 5, .attacker = 4, .topology = "topology=complete", .method = "method=robust-choco:gossip=1"
+    };
 
     start(&s, "mean", attack);
     finish(&s);
@@ -377,7 +379,7 @@ START_TEST(heartbeats_do_not_hold_up_the_swarm)
     start_tampering(s, only_heartbeats);
     while (step_until(1, 5))
         continue;
-    /* Each of the three steps of the start may take the connect-timeout. */
+    /* Each of the three start-up phases may last up to connect-timeout. */
     ck_with_log(&out, now() < (stalled == P2PI_DATA ? 20 : 80), "%s: five rounds took %g s", title, now());
     finish(s);
     expect_unharmed(s, ROUNDS - 10, 1e-6);
@@ -483,9 +485,10 @@ END_TEST
 static int
 false_welcome(size_t neighbour, p2pi_header *h, uint8_t *payload)
 {
-    const p2pi_welcome welcome = {
-        1, P2PI_AGREE_PHASES, { { P2PI_AGREED_DIGEST + 2, { 1e-9 } }, { 1, { 7 } } }, .run = 1
-    };
+    const p2pi_welcome welcome = { .session = 1,
+                                   .phases = P2PI_AGREE_PHASES,
+                                   .agreed = { { P2PI_AGREED_DIGEST + 2, { 1e-9 } }, { 1, { 7 } } },
+                                   .run = 1 };
     const p2pi_refusal refusal = { .session = 1, .running = 1 };
 
     if (h->kind != P2PI_WELCOME)
@@ -558,7 +561,7 @@ START_TEST(honest_nodes_do_not_forward_a_flood)
     while (step_until(4, 10))
         continue;
     for (uint32_t k = 0; k < 3600; k++) {
-        const p2pi_edge edge = { k % 4, 4, 1 + k, 1, 0 };
+        const p2pi_edge edge = { .low = k % 4, .high = 4, .version = 1 + k, .up = 1, .left = 0 };
 
         p2pi_outbox_control(machine(4)->outbox, k % 4, P2PI_LINK_STATE, 10, bytes, p2pi_edge_write(bytes, &edge));
     }
@@ -568,7 +571,9 @@ START_TEST(honest_nodes_do_not_forward_a_flood)
 }
 END_TEST
 
-static const setting sparse = { 14, 5, "topology=random-regular:degree=3", "method=robust-gossip" };
+static const setting sparse = {
+    .nodes = 14, .attacker = 5, .topology = "topology=random-regular:degree=3", .method = "method=robust-gossip"
+};
 
 static void
 start_sparse(void)
@@ -746,7 +751,9 @@ forge_claim(size_t neighbour, p2pi_header *h, uint8_t *payload)
 /* The second witness is each honest node, the attacker itself, and a node that does not exist. */
 START_TEST(a_false_witness_confirms_nothing)
 {
-    static const setting s = { 16, 0, "topology=torus:rows=4,cols=4", "method=robust-gossip" };
+    static const setting s = {
+        .nodes = 16, .attacker = 0, .topology = "topology=torus:rows=4,cols=4", .method = "method=robust-gossip"
+    };
 
     false_witness = (uint32_t)_i;
     start_tampering(&s, forge_claim);
@@ -811,7 +818,7 @@ change_any_field(size_t neighbour, p2pi_header *h, uint8_t *payload)
 }
 
 /*
- * The attacker can hold up the start until some honest nodes must join later. That takes a few timeouts, so the rounds
+ * The attacker can delay start-up until some honest nodes must join later. That takes a few timeouts, so the rounds
  * must last longer. CONTROL_SEEDS in the environment sets the number of runs.
  */
 START_TEST(random_changes_of_all_messages_do_no_harm)
@@ -836,7 +843,9 @@ START_TEST(honest_nodes_agree_on_the_largest_confirmed_number)
 {
     static const char *const graphs[] = { "topology=complete", "topology=star", "topology=ring",
                                           "topology=torus:rows=3,cols=4" };
-    const setting s = { 12, 0, graphs[_i], _i < 2 ? "method=gd" : "method=robust-gossip" };
+    const setting s = {
+        .nodes = 12, .attacker = 0, .topology = graphs[_i], .method = _i < 2 ? "method=gd" : "method=robust-gossip"
+    };
 
     start(&s, "trimmed-mean:f=1", NULL);
     for (size_t i = 0; i < 12; i++)
@@ -848,7 +857,7 @@ END_TEST
 START_TEST(an_equivocator_does_not_split_the_roots)
 {
     static const char *const methods[] = { "method=gd", "method=dqsgd", "method=ef-sgd" };
-    const setting s = { 7, 6, "topology=complete", methods[_i] };
+    const setting s = { .nodes = 7, .attacker = 6, .topology = "topology=complete", .method = methods[_i] };
 
     start(&s, "trimmed-mean:f=1", "equivocate");
     finish(&s);
@@ -858,7 +867,9 @@ END_TEST
 
 START_TEST(a_root_that_rejoins_gets_the_common_model)
 {
-    static const setting s = { 5, 5, "topology=complete", "method=gd:step=0.05" };
+    static const setting s = {
+        .nodes = 5, .attacker = 5, .topology = "topology=complete", .method = "method=gd:step=0.05"
+    };
 
     start(&s, "trimmed-mean:f=1", NULL);
     while (step_until(4, 10))

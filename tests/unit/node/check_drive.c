@@ -18,7 +18,7 @@ look(void *user, uint32_t round)
 }
 
 /* A swarm of one node. */
-START_TEST(a_run_leaves_the_threads_of_blas_to_the_program)
+START_TEST(a_run_leaves_the_blas_threads_to_the_application)
 {
     const char *const keys[] = { "topology=complete", "security=none", "rounds=3", NULL };
     const int before = openblas_get_num_threads();
@@ -51,7 +51,7 @@ count_report(void *user, const p2p_report *report)
     ++*(int *)user;
 }
 
-/* Its neighbour never comes: it has no iterate that a program could use. */
+/* The neighbour never arrives, so the node has no iterate that an application could use. */
 START_TEST(a_node_without_neighbours_reports_nothing)
 {
     const char *const keys[] = { "topology=path", "security=none", "connect-timeout=0.1", NULL };
@@ -97,7 +97,7 @@ drive_suite(void)
     TCase *tc = tcase_create("nodes");
 
     tcase_set_timeout(tc, 60);
-    tcase_add_test(tc, a_run_leaves_the_threads_of_blas_to_the_program);
+    tcase_add_test(tc, a_run_leaves_the_blas_threads_to_the_application);
     tcase_add_test(tc, a_node_without_neighbours_reports_nothing);
     tcase_add_test(tc, a_swarm_that_is_stopped_at_once_reports_nothing);
     suite_add_tcase(suite, tc);

@@ -1,4 +1,4 @@
-/* Nodes that a program steps from an event loop: several nodes in one thread, over real sockets. */
+/* Nodes driven by an application's event loop: several nodes in one thread, over real sockets. */
 #include "runner.h"
 
 #include <p2popt/node.h>

@@ -64,7 +64,7 @@ gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec g)
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **problem)
 {
-    static const p2p_layer layer = { "x", DIM, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = { .size = sizeof table,
                                    .layers = &layer,
                                    .layer_count = 1,
@@ -136,7 +136,7 @@ begin(size_t n, p2p_sim_links links, const char *key)
     begin_with(n, links, KEYS("topology=exponential", "tolerance=1e-10", key), problem_of);
 }
 
-/* A table has epochs, and a game has two points in each check. */
+/* A problem with a data set uses restart cycles, and a VI evaluates two points in each check. */
 static void
 begin_kind(int kind, p2p_sim_links links)
 {
@@ -292,13 +292,13 @@ END_TEST
 
 typedef struct {
     p2p_node *node;
-    p2p_problem *problem; /* NULL: it has an own loop */
+    p2p_problem *problem; /* NULL for an application-driven loop */
     double x[DIM], g[DIM];
     p2p_event event;
-} program;
+} application;
 
 static void
-open_program(program *self, p2p_simulator *simulator, size_t rank, bool has_app_loop)
+open_app(application *self, p2p_simulator *simulator, size_t rank, bool has_app_loop)
 {
     const p2p_own_loop own = { .size = sizeof own,
                                .x = { self->x, DIM, P2P_F64 },
@@ -307,7 +307,7 @@ open_program(program *self, p2p_simulator *simulator, size_t rank, bool has_app_
                                .convexity = 0.03 };
     p2p_node_config config = { .size = sizeof config, .swarm = swarm, .rank = rank };
 
-    *self = (program){ .event.size = sizeof self->event };
+    *self = (application){ .event.size = sizeof self->event };
     steepness[rank] = 1;
     if (!has_app_loop)
         ck_ok(problem_of(NULL, rank, &self->problem));
@@ -318,7 +318,7 @@ open_program(program *self, p2p_simulator *simulator, size_t rank, bool has_app_
 }
 
 static void
-run_program(program *self, size_t rank)
+run_app(application *self, size_t rank)
 {
     while (self->problem == NULL && p2p_node_next(self->node, 0, &self->event) == P2P_OK &&
            self->event.kind == P2P_EVENT_GRADIENT)
@@ -328,30 +328,30 @@ run_program(program *self, size_t rank)
 /* A check must go around the link during its grace. In the last two runs, each second node has a callback. */
 START_TEST(own_loops_get_a_verdict_despite_a_cut_link)
 {
-    program programs[6];
+    application apps[6];
     p2p_simulator *simulator;
     size_t rank;
 
-    nodes = sizeof programs / sizeof *programs;
+    nodes = sizeof apps / sizeof *apps;
     swarm = swarm_of(nodes, KEYS("topology=ring", "tolerance=1e-10"));
     ck_ok(p2p_simulator_new(&simulator, nodes, wan.latency, 0));
     for (rank = 0; rank < nodes; rank++)
-        open_program(&programs[rank], simulator, rank, _i < 2 || rank % 2 == 0);
+        open_app(&apps[rank], simulator, rank, _i < 2 || rank % 2 == 0);
     while (p2p_simulator_step(simulator, &rank) == P2P_OK && p2p_simulator_now(simulator) < 60) {
         if (p2p_simulator_now(simulator) > 2)
-            p2pi_sim_set_fate(programs[0].node->driver.simulated.network, cut_at_root, _i % 2 ? &out : NULL);
-        run_program(&programs[rank], rank);
+            p2pi_sim_set_fate(apps[0].node->driver.simulated.network, cut_at_root, _i % 2 ? &out : NULL);
+        run_app(&apps[rank], rank);
     }
     for (rank = 0; rank < nodes; rank++) {
-        p2p_event *event = &programs[rank].event;
+        p2p_event *event = &apps[rank].event;
 
-        ck_ok(p2p_node_step(programs[rank].node, event));
+        ck_ok(p2p_node_step(apps[rank].node, event));
         while (event->kind == P2P_EVENT_ROUND)
-            ck_ok(p2p_node_step(programs[rank].node, event));
+            ck_ok(p2p_node_step(apps[rank].node, event));
         ck_assert_int_eq(event->end, P2P_END_TOLERANCE);
         ck_assert_double_le(gap_of(&(p2p_report){ .x = event->x }), 1.001 * tolerance);
-        p2p_node_destroy(&programs[rank].node);
-        p2p_problem_destroy(&programs[rank].problem);
+        p2p_node_destroy(&apps[rank].node);
+        p2p_problem_destroy(&apps[rank].problem);
     }
     p2p_simulator_destroy(&simulator);
     p2p_swarm_destroy(&swarm);

@@ -59,7 +59,9 @@ write_payload(uint8_t *bytes, p2pi_kind kind, const p2pi_machine *receiver, cons
     case P2PI_RESTORE:
         return p2pi_edge_message_write(bytes, &(p2pi_edge_message){ .session = session, .attempt = attempt });
     case P2PI_STATE:
-        p2pi_state_prefix_write(bytes, &(p2pi_state_prefix){ session, attempt, (int)below(2), below(2) });
+        p2pi_state_prefix_write(
+            bytes, &(p2pi_state_prefix){
+                       .session = session, .attempt = attempt, .leads = (int)below(2), .digest = below(2) });
         memset(bytes + P2PI_STATE_PREFIX_BYTES, 1, p2pi_engine_traits_of(receiver->engine)->shared);
         return P2PI_STATE_PREFIX_BYTES + p2pi_engine_traits_of(receiver->engine)->shared;
     case P2PI_COMMON_REQUEST:
@@ -70,7 +72,9 @@ write_payload(uint8_t *bytes, p2pi_kind kind, const p2pi_machine *receiver, cons
     case P2PI_SKIP:
         return p2pi_skip_write(bytes, &(p2pi_skip){ near(round + 2), near(round + 8) });
     case P2PI_LINK_STATE:
-        return p2pi_edge_write(bytes, &(p2pi_edge){ low, low + 1, below(100), (int)below(2), 0 });
+        return p2pi_edge_write(
+            bytes,
+            &(p2pi_edge){ .low = low, .high = low + 1, .version = below(100), .up = (int)below(2), .left = 0 });
     case P2PI_SITES:
         return write_sites(bytes, round);
     case P2PI_BYE:

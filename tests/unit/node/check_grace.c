@@ -42,7 +42,7 @@ gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec g)
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **problem)
 {
-    static const p2p_layer layer = { "x", SWARM_DIM, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = { .size = sizeof table,
                                    .layers = &layer,
                                    .layer_count = 1,
@@ -421,7 +421,7 @@ START_TEST(another_root_repeats_the_check_of_a_root_that_restarts)
 }
 END_TEST
 
-/* If node 2 has failed, its grace is a part of return-timeout. If it was late for the start, it had none. */
+/* If node 2 failed, its grace period counts towards return-timeout. If it missed start-up, it had no grace period. */
 START_TEST(a_result_without_a_node_waits_for_its_return)
 {
     begin_with_loss(6, 0,
@@ -602,7 +602,7 @@ START_TEST(a_stop_names_the_nodes_that_it_has_not_reached)
 }
 END_TEST
 
-/* With steps of 1e-300, all checks find the same figure. */
+/* With a step size of 1e-300, the optimality measure is the same at every check. */
 START_TEST(each_check_resets_the_age_of_the_last_check)
 {
     p2p_health health = { .size = sizeof health };

@@ -1,4 +1,4 @@
-/* What the compressor is given at once: the spec that a description's granularity makes of its compressor. */
+/* How much is compressed at once: the compressor spec that results from the granularity setting. */
 #include "runner.h"
 
 #include "core/node/protocol/machine.h"
@@ -72,8 +72,8 @@ END_TEST
 /* A machine has no vectors before its engine starts. */
 START_TEST(a_vector_may_be_longer_than_any_compressor)
 {
-    const p2p_layer layer = { "x", ((size_t)1 << 32) + 5, 1, 0, 0 };
-    const p2p_problem_vt table = { sizeof table, &layer, 1, .grad = no_gradient };
+    const p2p_layer layer = { .name = "x", .rows = ((size_t)1 << 32) + 5, .cols = 1, .offset = 0, .flags = 0 };
+    const p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = no_gradient };
     p2p_node_config config = { .size = sizeof config };
     p2pi_machine *machine;
 

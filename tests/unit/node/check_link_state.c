@@ -68,7 +68,7 @@ take_edge(p2pi_edge edge)
 static p2pi_change
 take(uint32_t low, uint32_t high, uint32_t version, int up)
 {
-    return take_edge((p2pi_edge){ low, high, version, up, 0 });
+    return take_edge((p2pi_edge){ .low = low, .high = high, .version = version, .up = up, .left = 0 });
 }
 
 static void

@@ -1,4 +1,4 @@
-/* A program with a user interface takes the locale of its user: no spec, file or result depends on it. */
+/* An interactive application adopts its user's locale, which must not affect any spec, file or result. */
 #include "swarms.h"
 
 #include <p2popt/unstable/swarm_details.h>

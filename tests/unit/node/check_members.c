@@ -52,7 +52,7 @@ run_until(double seconds)
         continue;
 }
 
-/* ---- nodes in reach */
+/* ---- reachable nodes */
 
 START_TEST(a_restarted_node_revives_no_other_node)
 {
@@ -235,7 +235,7 @@ START_TEST(a_roster_has_enough_present_nodes)
 }
 END_TEST
 
-/* The last node arrives at any moment of the start. */
+/* The last node arrives at an arbitrary moment during start-up. */
 START_TEST(a_node_may_arrive_during_the_start)
 {
     start(4, quadratic_of, KEYS(_i % 2 ? "topology=ring" : "topology=complete", "min-nodes=3", "rounds=2000"));

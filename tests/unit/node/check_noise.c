@@ -48,8 +48,10 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **problem)
 {
-    static const p2p_layer layer = { "x", SWARM_DIM, 1, 0, 0 };
-    const p2p_problem_vt table = { sizeof table, &layer, 1, .grad = gradient, .set = task.set };
+    static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1, .offset = 0, .flags = 0 };
+    const p2p_problem_vt table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .set = task.set
+    };
 
     (void)user;
     return p2p_problem_callback(problem, &table, &task.calls[rank], P2P_F64);

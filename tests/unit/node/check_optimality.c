@@ -151,7 +151,10 @@ START_TEST(the_speed_shows_the_first_and_the_last_check)
 }
 END_TEST
 
-/* The figure stays just above its goal, as with an error floor. Without a growing margin, each speed would cause a check. */
+/*
+ * The optimality measure stays just above its goal, as with an error floor. Without a growing margin, every speed
+ * estimate would trigger a check.
+ */
 START_TEST(a_misleading_speed_causes_few_checks)
 {
     p2pi_check_history history = { 0 };

@@ -24,7 +24,7 @@ typedef struct {
     double slope;    /* of the gain in each round */
     double gain;     /* is added to the gain */
     double period;   /* of the oscillation, in rounds; 0: it is slow */
-    double gradient; /* length of the own gradient; 0: it is 1 */
+    double gradient; /* norm of the local gradient; 0 means 1 */
     bool starts_at_solution;
     double acceleration; /* relative growth of the drift in each round */
     double steepening;   /* is added to the length of the gradient in each round */
@@ -69,7 +69,7 @@ static const scenario sparse_scenarios[] = {
     { 1e-4, 0, 10, 3, 0, LIMIT, false, .period = 25, .gradient = 0.1 }, /* a wide orbit */
 };
 
-/* The model jumps from its start to 10. A step along the own gradient has the length 1, unless a scenario differs. */
+/* The model jumps from its initial point to 10. By default, a step along the local gradient has length 1. */
 static uint32_t
 play(const scenario *s, double offset, p2pi_node_state *node, p2pi_plateau *plateau)
 {

@@ -41,7 +41,7 @@ new_precond(void)
 static p2p_problem *
 new_problem(const char *set)
 {
-    static const p2p_layer whole = { "x", DIM, 1, 0, 0 };
+    static const p2p_layer whole = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = {
         .size = sizeof table, .layers = &whole, .layer_count = 1, .grad = no_gradient, .set = set
     };
@@ -191,7 +191,7 @@ estimate(const p2pi_curvature_sums *sums, double gradient, double plain_residual
 {
     double x[DIM] = { 1, 1 };
     double g[DIM] = { gradient, gradient };
-    const p2pi_measurement m = { problem, sums, 1, x, g };
+    const p2pi_measurement m = { .problem = problem, .sums = sums, .weight = 1, .x = x, .g = g };
     const p2pi_demand demand = { .tolerance = NAN, .residual = plain_residual };
     p2pi_newton_result result;
 
@@ -259,7 +259,7 @@ START_TEST(a_stall_widens_the_margin_of_the_noise)
     };
     double x[DIM] = { 1, 1 };
     double g[DIM] = { 1e-5, 0 };
-    const p2pi_measurement m = { problem, &sums, 1, x, g };
+    const p2pi_measurement m = { .problem = problem, .sums = &sums, .weight = 1, .x = x, .g = g };
     p2pi_newton_result result;
 
     ck_ok(p2pi_newton_estimate(&m, &last, (p2pi_demand){ .tolerance = NAN }, &next, &result));
@@ -314,7 +314,7 @@ START_TEST(the_bound_holds_only_within_the_smallest_radius)
 }
 END_TEST
 
-/* ---- an epoch */
+/* ---- a restart cycle */
 
 START_TEST(a_restart_cycle_continues_without_a_gradient_at_its_origin)
 {
@@ -345,7 +345,7 @@ START_TEST(a_restart_cycle_stays_within_its_radius)
 }
 END_TEST
 
-/* ---- the epoch of a game */
+/* ---- the restart cycle of a VI */
 
 static p2pi_game_cycle *
 cycle_from(p2p_problem *game, double origin_0, double origin_1)
@@ -432,7 +432,7 @@ START_TEST(a_steep_cost_does_not_hide_a_better_reply)
 }
 END_TEST
 
-/* A constant force moves entry 0 in two epochs. Entry 1 rests at `size`. */
+/* A constant force moves entry 0 during two restart cycles, while entry 1 stays at `size`. */
 static bool
 shows_ray(double size)
 {
@@ -460,7 +460,7 @@ Suite *
 precond_guards_suite(void)
 {
     Suite *suite = suite_create("precond_guards");
-    TCase *tc = tcase_create("metric_guards");
+    TCase *tc = tcase_create("precond_guards");
 
     tcase_add_checked_fixture(tc, set_up, tear_down);
     tcase_add_test(tc, probes_at_0_grow_until_they_find_the_curvature);

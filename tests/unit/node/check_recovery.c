@@ -600,7 +600,7 @@ wait_for_node_0(const char *const *keys)
     ck_assert(p2pi_inbox_waits(machine(1)->inbox, 0));
 }
 
-/* The node behaves like one that a program drives. It gets no gradient meanwhile. */
+/* Make the node behave as in an application-driven loop. It receives no gradient in the meantime. */
 static void
 set_app_loop(size_t rank, bool has_app_loop)
 {
@@ -624,7 +624,9 @@ static void
 receive_from(size_t i, p2pi_kind kind, uint32_t round, const uint8_t *bytes, size_t len)
 {
     p2pi_machine *sender = machine(machine(1)->node.near.peers[i]);
-    p2pi_node_message message = { i, p2pi_outbox_header(sender->outbox, kind, round, len), bytes, NULL };
+    p2pi_node_message message = {
+        .from = i, .header = p2pi_outbox_header(sender->outbox, kind, round, len), .payload = bytes, .packet = NULL
+    };
 
     ck_assert_int_lt(p2pi_message_kinds[kind].take(machine(1), &message), P2PI_INVALID);
 }
@@ -763,7 +765,7 @@ START_TEST(a_service_greets_a_neighbour_that_has_left)
 }
 END_TEST
 
-START_TEST(a_program_waits_for_all_handshakes_before_it_joins)
+START_TEST(an_application_waits_for_all_handshakes_before_it_joins)
 {
     start(KEYS("topology=complete"));
     run_rounds(10);
@@ -934,7 +936,7 @@ recovery_suite(void)
     tcase_add_test(tc, one_neighbour_keeps_no_node_from_three_that_wait);
     tcase_add_test(tc, a_start_for_which_others_wait_gives_up_its_last_neighbour);
     tcase_add_loop_test(tc, a_service_greets_a_neighbour_that_has_left, 0, 2);
-    tcase_add_test(tc, a_program_waits_for_all_handshakes_before_it_joins);
+    tcase_add_test(tc, an_application_waits_for_all_handshakes_before_it_joins);
     tcase_add_loop_test(tc, a_node_that_has_missed_only_the_roster_joins, 0, 4);
     tcase_add_test(tc, an_overdue_mean_ends_the_grace);
     tcase_add_test(tc, an_overdue_mean_corrects_the_link_state);

@@ -14,7 +14,7 @@ typedef enum { NO_FAULT, STATE_IS_LOST, REQUEST_IS_LOST, STATE_IS_SLOW, GIVER_DI
 static outcome out;
 static p2p_swarm *swarm;
 static p2pi_sim_run *run;
-static unsigned without_model; /* the ranks that will join as a program with its own loop does */
+static unsigned without_model; /* the ranks that will join as an application-driven loop does */
 static struct {
     fault fault;            /* of the next transfer */
     size_t dying;           /* rank, or NODES */

@@ -1,4 +1,4 @@
-/* Sites with their own tables agree on their columns and on their metric, although node 0 changes its messages. */
+/* Sites with local data sets agree on the columns and the preconditioner, although node 0 falsifies its messages. */
 #include "core/aggregate/column_precond.h"
 #include "core/base/cursor.h"
 #include "core/engine/engine_state.h"
@@ -330,7 +330,7 @@ START_TEST(a_column_of_one_site_is_named)
 }
 END_TEST
 
-/* ---- the metric: dose, two towns and the intercept */
+/* ---- the preconditioner: dose, two towns and the intercept */
 
 static void
 check_precond(void)
@@ -445,7 +445,9 @@ END_TEST
 static p2pi_bulletin *
 bulletin_at(uint32_t rank, uint8_t tag)
 {
-    const p2pi_bulletin_config config = { 1, 1000, tag, 1, .identity = &keys[rank] };
+    const p2pi_bulletin_config config = {
+        .indices = 1, .longest = 1000, .tag = tag, .forwards = 1, .identity = &keys[rank]
+    };
     p2pi_bulletin *bulletin;
 
     ck_ok(p2pi_bulletin_new(&bulletin, &office.machine[rank]->node, office.machine[rank]->outbox, &config));

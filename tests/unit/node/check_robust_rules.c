@@ -290,7 +290,7 @@ deliver_honest_exchanges(void)
 static bool
 is_done_at(double seconds)
 {
-    int done;
+    bool done;
 
     node.now = seconds;
     ck_ok(p2pi_byzantine_agreement_advance(inputs, &done));

@@ -79,7 +79,7 @@ forge_request(uint8_t *end)
 
     precond.head->asks_hessian = true;
     precond.head->asks_long_probes = precond.head->continues = false;
-    p2pi_precond_seal(&precond, precond.head->made + 1, precond.head->round);
+    p2pi_precond_seal(&precond, precond.head->timestamp + 1, precond.head->round);
     ck_assert(p2pi_precond_is_valid((const uint8_t *)memory, SMALL, false));
     memcpy(end - bytes, memory, bytes);
     seen.forgeries++;

@@ -52,7 +52,7 @@ typedef struct {
     const char *method;
     p2p_dtype type;
     double spread;
-    double smoothness; /* 0: the nodes measure it, and have epochs */
+    double smoothness; /* if 0, the nodes estimate it and use restart cycles */
     int spoils;        /* the wave whose second difference names a wrong point */
 } setting;
 
@@ -100,7 +100,7 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static p2p_status
 chain(void *user, size_t rank, p2p_problem **out)
 {
-    static const p2p_layer layer = { "x", DIM, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = {
         .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .smoothness = now->smoothness
     };

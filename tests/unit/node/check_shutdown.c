@@ -152,8 +152,9 @@ START_TEST(a_node_that_is_asked_ends_in_every_order)
     for (action own = LEAVE; own <= STOP; own++)
         for (action others = KILL; others < ACTIONS; others++)
             for (size_t k = 0; k < 4 * COUNT(starts) * COUNT(gaps); k++)
-                try_order((size_t)_i, (order){ own, others, k % 2, k / 2 % 2 }, starts[k / 4 % COUNT(starts)],
-                          gaps[k / 4 / COUNT(starts)]);
+                try_order((size_t)_i,
+                          (order){ .own = own, .others = others, .others_first = k % 2, .rank = k / 2 % 2 },
+                          starts[k / 4 % COUNT(starts)], gaps[k / 4 / COUNT(starts)]);
 }
 END_TEST
 

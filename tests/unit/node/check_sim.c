@@ -277,7 +277,7 @@ compare_value(void *user, const p2p_report *report)
     p2p_problem_destroy(&own);
 }
 
-/* A node evaluates its local function only if the program requests the value. */
+/* A node evaluates its local function only if the application requests the value. */
 START_TEST(reports_have_a_value_on_request)
 {
     p2p_swarm *s = swarm_of(4, KEYS("problem=quadratic:dim=6", "seed=1", "rounds=12", "report-every=5"));
@@ -821,7 +821,7 @@ static p2p_status
 failing_of(void *user, size_t rank, p2p_problem **out_problem)
 {
     static size_t calls;
-    static const p2p_layer layer = { "x", SWARM_DIM, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1, .offset = 0, .flags = 0 };
     p2p_problem_vt table = { .size = sizeof table,
                              .layers = &layer,
                              .layer_count = 1,

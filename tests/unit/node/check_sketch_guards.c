@@ -27,7 +27,7 @@ no_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static void
 prepare(size_t dim, const char *set)
 {
-    const p2p_layer whole = { "x", dim, 1, 0, 0 };
+    const p2p_layer whole = { .name = "x", .rows = dim, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = {
         .size = sizeof table, .layers = &whole, .layer_count = 1, .grad = no_gradient, .set = set
     };
@@ -275,7 +275,7 @@ END_TEST
 
 /* ---- the units */
 
-START_TEST(a_program_begins_with_a_sketch_in_its_scales)
+START_TEST(a_user_defined_problem_begins_with_a_sketch_in_its_scales)
 {
     prepare(DIM, NULL);
     ck_assert(!p2pi_sketch_units_are_plain(&(p2pi_sketch_units){ .flattest = { 0, 1 }, .typical = 1 }, problem));
@@ -289,7 +289,9 @@ START_TEST(a_guessed_scale_does_not_count_for_the_units)
     p2pi_sketch_units units = { 0 };
 
     prepare(FEW, NULL);
-    p2pi_sketch_units_learn(&units, &(p2pi_measurement){ problem, &sums, 1, NULL, NULL }, &precond);
+    p2pi_sketch_units_learn(
+        &units, &(p2pi_measurement){ .problem = problem, .sums = &sums, .weight = 1, .x = NULL, .g = NULL },
+        &precond);
     ck_assert_double_eq(units.flattest[1], 1);
     ck_assert_double_eq(units.typical, 1);
 }
@@ -311,7 +313,7 @@ START_TEST(the_prox_of_a_steep_sketch_finds_its_minimum)
 
     prepare(FEW, "box:lo=-1,hi=1");
     double ones[FEW] = { 1, 1, 1, 1, 1 };
-    p2pi_sketch_map map = { problem, sketch, .rank = 2, .d = ones };
+    p2pi_sketch_map map = { .problem = problem, .w = sketch, .rank = 2, .d = ones };
     p2pi_sketch_prox *prox = p2pi_sketch_prox_new(&map, arena);
 
     p2pi_sketch_prox_build(prox, precond.origin);
@@ -386,7 +388,7 @@ START_TEST(a_held_entry_does_not_disturb_the_prox_of_a_face)
 }
 END_TEST
 
-/* If the steep entry 0 balanced the others, their directions would be almost parallel in the metric. */
+/* If the steep entry 0 balanced the others, their directions would be almost parallel after preconditioning. */
 START_TEST(a_steep_entry_of_a_simplex_leaves_the_others_their_digits)
 {
     p2p_random random = stream();
@@ -422,7 +424,7 @@ sketch_guards_suite(void)
     tcase_add_test(tc, a_linear_function_gives_the_preconditioner_no_sketch);
     tcase_add_test(tc, the_root_raises_a_level_that_the_nodes_would_refuse);
     tcase_add_test(tc, a_sketch_with_extreme_numbers_is_refused);
-    tcase_add_test(tc, a_program_begins_with_a_sketch_in_its_scales);
+    tcase_add_test(tc, a_user_defined_problem_begins_with_a_sketch_in_its_scales);
     tcase_add_test(tc, a_guessed_scale_does_not_count_for_the_units);
     tcase_add_test(tc, a_simplex_gets_no_sketch);
     tcase_add_test(tc, the_prox_of_a_steep_sketch_finds_its_minimum);

@@ -93,7 +93,7 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static p2p_status
 correlated(void *user, size_t rank, p2p_problem **out)
 {
-    static const p2p_layer layer = { "x", DIM, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
     static const char *const sets[] = { NULL, "box:lo=0,hi=1e9", "l1:lambda=0.5" };
     const p2p_problem_vt table = {
         .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .set = sets[now->set]

@@ -37,7 +37,7 @@ start(void *user, p2p_vec x)
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **problem)
 {
-    static const p2p_layer layer = { "x", DIM, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
     const p2p_problem_vt table = { .size = sizeof table,
                                    .layers = &layer,
                                    .layer_count = 1,
@@ -124,7 +124,7 @@ START_TEST(slow_neighbours_are_not_dead)
           KEYS(swarms[_i / 2].method, swarms[_i / 2].topology, swarms[_i / 2].aggregator, "compressor=identity",
                "rounds=3"));
     run_to(2);
-    ck_assert_double_lt(models_sent(0), 1.1 * neighbours * 4); /* the start and three rounds */
+    ck_assert_double_lt(models_sent(0), 1.1 * neighbours * 4); /* the initial point and three rounds */
     finish();
     ck_with_log(&out, out.failed[0] == 0 && strstr(out.log, "held up") == NULL, "%s", "a node has failed");
 }

@@ -133,7 +133,7 @@ static const struct {
     { "tolerate", "1", "max-byzantine", "1" },
 };
 
-/* Programs that were compiled for 0.6.0 pass these names as strings, which no check of the ABI can see. */
+/* Applications compiled for 0.6.0 pass these names as strings, which no ABI check can detect. */
 START_TEST(the_former_name_of_a_setting_still_works)
 {
     p2p_swarm *s;

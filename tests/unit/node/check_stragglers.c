@@ -152,7 +152,7 @@ gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec g)
 static p2p_status
 drawn_problem(void *user, size_t rank, p2p_problem **problem)
 {
-    static const p2p_layer layer = { "x", SWARM_DIM, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1, .offset = 0, .flags = 0 };
     p2p_problem_vt table = {
         .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .convexity = INFINITY
     };

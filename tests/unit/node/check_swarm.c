@@ -1,4 +1,4 @@
-/* The swarm description: in memory, as a file, and everything a file can get wrong. */
+/* The swarm configuration: in memory, as a file, and the errors that a file can contain. */
 #include "runner.h"
 
 #include "core/swarm/description.h"

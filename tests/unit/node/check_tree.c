@@ -56,7 +56,9 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **problem)
 {
-    const p2p_layer layer = { "x", scene.is_long ? LONG_DIM : SWARM_DIM, 1, 0, 0 };
+    const p2p_layer layer = {
+        .name = "x", .rows = scene.is_long ? LONG_DIM : SWARM_DIM, .cols = 1, .offset = 0, .flags = 0
+    };
     const p2p_problem_vt table = { .size = sizeof table,
                                    .layers = &layer,
                                    .layer_count = 1,

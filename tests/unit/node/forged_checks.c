@@ -61,7 +61,7 @@ any_wave(const p2pi_checker *checks)
 static void
 choose_result(const p2pi_checker *checks, p2pi_check_result *result)
 {
-    result->made = checks->s->evaluated.made;
+    result->timestamp = checks->s->evaluated.timestamp;
     result->point_digest = checks->s->evaluated.point_digest;
     result->nodes = below(nodes_of(checks) + 1);
     result->flags = below(2 * P2PI_HAS_RAY);
@@ -92,7 +92,7 @@ choose_repair(const p2pi_checker *checks, p2pi_check_message *m)
     m->repair.lease_until = checks->node->round + below(30);
     m->repair.number += below(3);
     m->repair.distance = below(3);
-    m->repair.precond = checks->precond.head->made + one_in(3);
+    m->repair.precond = checks->precond.head->timestamp + one_in(3);
     m->repair_flags = below(2 * P2PI_WANTS_POINT);
 }
 
@@ -118,7 +118,7 @@ choose_fields(const p2pi_checker *checks)
     m.sent = one_in(4) ? p2pi_check_time(checks, 0) : 0;
     m.check = one_in(3) ? checks->repair.check : checks->s->check;
     m.check.tree = checks->node->tree.digest;
-    m.check.made += one_in(4) ? below(3) : 0;
+    m.check.timestamp += one_in(4) ? below(3) : 0;
     m.check.point_digest = one_in(6) ? below(3) : m.check.point_digest;
     m.countdown = below(4);
     m.nodes = below(nodes_of(checks) + 1);
@@ -134,8 +134,8 @@ choose_fields(const p2pi_checker *checks)
         choose_repair(checks, &m);
     if (m.wave == P2PI_WAVE_DATA_DIGESTS) {
         m.flags = 0;
-        m.of_sender = m.of_receiver = (p2pi_check_data_digest){ checks->s->check.made, below(2) };
-        m.outdated = one_in(4) ? checks->s->check.made : 0;
+        m.of_sender = m.of_receiver = (p2pi_check_data_digest){ checks->s->check.timestamp, below(2) };
+        m.outdated = one_in(4) ? checks->s->check.timestamp : 0;
     }
     if (checks->node->dim > P2PI_MATRIX_DIM_MAX && one_in(2))
         choose_sketch(checks, &m);
@@ -153,7 +153,7 @@ fill_precond(const p2pi_checker *checks, const p2pi_check_message *m, uint8_t *a
 
     memcpy(arrays, checks->precond.head,
            p2pi_precond_bytes(dim, false) + (m->sketch_bytes > 0 ? checks->precond.head->sketch_bytes : 0));
-    head->made++;
+    head->timestamp++;
     head->round = near(checks->node->round);
     if (head->cycle == 0 || one_in(2))
         head->cycle = 1 + below(3);

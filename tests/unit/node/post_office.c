@@ -69,8 +69,14 @@ no_reconnection(p2pi_link *link, size_t neighbour)
     (void)link, (void)neighbour;
 }
 
-static const p2pi_link_vt link_vt = { make_packet, release_packet, send_packet,     answer_packet,
-                                      no_origin,   no_cut,         no_reconnection, NULL };
+static const p2pi_link_vt link_vt = { .packet = make_packet,
+                                      .release = release_packet,
+                                      .send = send_packet,
+                                      .reply = answer_packet,
+                                      .origin = no_origin,
+                                      .disconnect = no_cut,
+                                      .reconnect = no_reconnection,
+                                      .unsent = NULL };
 
 /* ---- messages */
 
@@ -174,7 +180,7 @@ notify_neighbours(post_office *self, uint32_t rank, p2pi_link_event event)
 p2p_status
 office_start(post_office *self, uint32_t rank)
 {
-    self->tables[rank] = (p2p_table_config){ sizeof *self->tables, .limits = self->limits };
+    self->tables[rank] = (p2p_table_config){ .size = sizeof *self->tables, .limits = self->limits };
     p2p_node_config config = { .size = sizeof config,
                                .swarm = self->swarm,
                                .rank = rank,

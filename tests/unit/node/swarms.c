@@ -64,7 +64,7 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 p2p_status
 quadratic_of(void *user, size_t rank, p2p_problem **out)
 {
-    static const p2p_layer layer = { "x", SWARM_DIM, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1, .offset = 0, .flags = 0 };
     p2p_problem_vt table = {
         .size = sizeof table,
         .layers = &layer,

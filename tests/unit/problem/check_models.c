@@ -43,7 +43,7 @@ sample_cells(void)
     return cells_data;
 }
 
-/* The own rows of a site, with weights from 0 and with offsets. */
+/* A site's local rows, with offsets and with weights that start at 0. */
 static p2p_data *
 sample_study(void)
 {

@@ -22,7 +22,7 @@ static double result[64];
 static p2p_status
 read_libsvm(void)
 {
-    static const p2p_shard shard = { sizeof(p2p_shard), 2, 1, "dirichlet" };
+    static const p2p_shard shard = { .size = sizeof(p2p_shard), .nodes = 2, .rank = 1, .rule = "dirichlet" };
 
     return p2p_data_read(&data, "x.svm", &shard);
 }
@@ -30,7 +30,7 @@ read_libsvm(void)
 static p2p_status
 read_csv(void)
 {
-    static const p2p_shard shard = { sizeof(p2p_shard), 2, 0, "by-label" };
+    static const p2p_shard shard = { .size = sizeof(p2p_shard), .nodes = 2, .rank = 0, .rule = "by-label" };
 
     return p2p_data_read(&data, "x.csv", &shard);
 }
@@ -38,7 +38,7 @@ read_csv(void)
 static p2p_status
 read_own(void)
 {
-    static const p2p_shard shard = { sizeof(p2p_shard), 2, 0, "own" };
+    static const p2p_shard shard = { .size = sizeof(p2p_shard), .nodes = 2, .rank = 0, .rule = "own" };
 
     return p2p_data_read(&data, "x.csv", &shard);
 }
@@ -110,7 +110,7 @@ grad(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static p2p_status
 open_callback(void)
 {
-    static const p2p_layer layer = { "x", 9, 1, 0, 0 };
+    static const p2p_layer layer = { .name = "x", .rows = 9, .cols = 1, .offset = 0, .flags = 0 };
     static const p2p_problem_vt table = {
         .size = sizeof table, .layers = &layer, .layer_count = 1, .samples = 3000, .grad = grad
     };
@@ -157,7 +157,7 @@ static void
 open_all(void)
 {
     double a[ROWS * 2], labels[ROWS], table[6] = { 1, 2, 3, 0, 4, 5 };
-    p2p_array npy = { table, 2, 3, 2, P2P_F64 };
+    p2p_array npy = { .data = table, .rows = 2, .cols = 3, .axes = 2, .type = P2P_F64 };
 
     enter_folder();
     write_text("x.svm", "0 1:1 2:2\n1 2:1\n0 1:3\n1 9:1\n");

@@ -122,7 +122,7 @@ END_TEST
 START_TEST(shards_of_a_file_have_the_range_of_all)
 {
     const double labels[] = { 0, 1, 0, 1 }, a[] = { 2, 0, 4, 3, 6, 1, 8, 0 };
-    const p2p_shard last = { sizeof(p2p_shard), 2, 1, NULL };
+    const p2p_shard last = { .size = sizeof(p2p_shard), .nodes = 2, .rank = 1, .rule = NULL };
     p2p_data *whole, *parts[2], *set[3];
     p2p_problem *problem;
     double w[3][40];

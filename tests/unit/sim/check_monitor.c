@@ -179,11 +179,12 @@ end_without(size_t rank, uint32_t round, double a, p2p_end end, unsigned lacking
         .size = sizeof r, .rank = rank, .round = round, .x = { x, DIM, P2P_F64 }, .end = end, .absences = absences
     };
 
-    r.verdict = &(p2p_verdict){ sizeof(p2p_verdict),
+    r.verdict = &(p2p_verdict){ .size = sizeof(p2p_verdict),
                                 .outcome = end == P2P_END_TOLERANCE ? P2P_CONVERGED : P2P_NOT_CONVERGED };
     for (uint32_t other = 0; other < NODES; other++)
         if (lacking >> other & 1)
-            absences[r.absence_count++] = (p2p_absence){ other, round, P2P_STILL_ABSENT, 1 };
+            absences[r.absence_count++] =
+                (p2p_absence){ .rank = other, .from = round, .until = P2P_STILL_ABSENT, .reachable = 1 };
     ck_ok(p2p_monitor_report(m, &r));
 }
 

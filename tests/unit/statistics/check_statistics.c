@@ -54,7 +54,9 @@ draw_rows(void)
         p2p_random_normal(&random, 4, z);
         for (size_t k = 0; k < 4; k++)
             z[k] = round(1024 * z[k]) / 1024;
-        *r = (struct row){ z[0], 50 + 8 * z[1], z[2], z[0] + 1.5 * z[3] > 0, "uvw"[(r - rows) * 3 / ROWS] };
+        *r = (struct row){
+            .a = z[0], .b = 50 + 8 * z[1], .c = z[2], .y = z[0] + 1.5 * z[3] > 0, .g = "uvw"[(r - rows) * 3 / ROWS]
+        };
     }
 }
 

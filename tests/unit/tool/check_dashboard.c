@@ -23,7 +23,7 @@ setup(void)
     ck_assert_int_eq(p2p_swarm_topology(swarm, &topology), P2P_OK);
     subject.swarm = swarm;
     ck_assert_int_eq(dashboard_new(&board, &subject), P2P_OK);
-    view = swarm_view_new(topology, 0);
+    view = swarm_view_new(topology, false);
 }
 
 /* The value lives until the next call. */

@@ -11,12 +11,22 @@ enum { LAYERS_MAX = 40 };
 
 static const double gigabit = 1e9 / 8;
 static const step_compressor plain = { .name = "none", .pattern = STEP_ALL_REDUCE, .bytes = { 0, 4 } };
-static const step_compressor sign = { "sign", STEP_ALL_GATHER, { 4, 0.125 }, { 3e-4, 8e-10 }, { 1e-4, 4e-10 } };
+static const step_compressor sign = { .name = "sign",
+                                      .pattern = STEP_ALL_GATHER,
+                                      .bytes = { 4, 0.125 },
+                                      .encode = { 3e-4, 8e-10 },
+                                      .decode = { 1e-4, 4e-10 } };
 
 static step_network
 network(size_t nodes, double bandwidth, double latency)
 {
-    return (step_network){ nodes, 2, bandwidth, latency, 2e9, 4, 0 };
+    return (step_network){ .nodes = nodes,
+                           .degree = 2,
+                           .bandwidth = bandwidth,
+                           .latency = latency,
+                           .additions = 2e9,
+                           .entry = 4,
+                           .header = 0 };
 }
 
 START_TEST(a_ring_moves_a_vector_in_twice_its_share)
@@ -31,7 +41,7 @@ END_TEST
 START_TEST(what_does_not_overlap_adds_up)
 {
     const step_layer layers[] = { { 1e6, 0.01 }, { 2e6, 0.02 } };
-    const step_job job = { 0.05, 0.001, layers, 2, 0 };
+    const step_job job = { .forward = 0.05, .update = 0.001, .layers = layers, .count = 2, .together = 0 };
     const step_network net = network(4, gigabit, 1e-4);
     step_group one = { .count = 2, .compressor = &sign };
     const double d = 3e6, expected = 0.05 + 0.03 + 0.001 + 3e-4 + 8e-10 * d + step_transfer(&sign, d, &net) +
@@ -63,7 +73,11 @@ START_TEST(what_travels_together_waits_for_the_network_once)
     const step_layer layers[] = { { 1e6, 0.01 }, { 2e3, 0 } };
     const step_job job = { .update = 0.001, .layers = layers, .count = 2, .together = 1 };
     const step_compressor dense = { .name = "none", .pattern = STEP_GOSSIP, .bytes = { 0, 4 } },
-                          bits = { "sign", STEP_GOSSIP, { 4, 0.125 }, { 3e-4, 8e-10 }, { 1e-4, 4e-10 } };
+                          bits = { .name = "sign",
+                                   .pattern = STEP_GOSSIP,
+                                   .bytes = { 4, 0.125 },
+                                   .encode = { 3e-4, 8e-10 },
+                                   .decode = { 1e-4, 4e-10 } };
     step_network net = network(4, gigabit, 0.005);
     step_group groups[2] = { { .first = 0, .count = 1, .compressor = &bits },
                              { .first = 1, .count = 1, .compressor = &dense } };
@@ -97,7 +111,7 @@ END_TEST
 START_TEST(compression_loses_on_a_fast_link)
 {
     const step_layer layers[] = { { 4.1e6, 7e-4 }, { 16.8e6, 9e-4 }, { 102.8e6, 3e-3 }, { 2.4e6, 3e-3 } };
-    const step_job job = { 0.06, 0, layers, 4, 0 };
+    const step_job job = { .forward = 0.06, .update = 0, .layers = layers, .count = 4, .together = 0 };
     const double speeds[] = { 1, 400 };
     step_group groups[4];
     double gain[2];
@@ -137,10 +151,14 @@ best_grouping(const step_job *job, const step_compressor *c, const step_network 
 
 START_TEST(grouping_is_near_the_best_of_all)
 {
-    const step_compressor topk = { "topk", STEP_ALL_GATHER, { 8, 0.08 }, { 8e-4, 1e-9 }, { 1e-4, 1e-10 } };
+    const step_compressor topk = { .name = "topk",
+                                   .pattern = STEP_ALL_GATHER,
+                                   .bytes = { 8, 0.08 },
+                                   .encode = { 8e-4, 1e-9 },
+                                   .decode = { 1e-4, 1e-10 } };
     const step_network net = network(4, gigabit, 1e-4);
     step_layer layers[LAYERS_MAX];
-    const step_job job = { 0.01, 0, layers, LAYERS_MAX, 0 };
+    const step_job job = { .forward = 0.01, .update = 0, .layers = layers, .count = LAYERS_MAX, .together = 0 };
     step_group groups[LAYERS_MAX];
     step_plan single = { .groups = groups }, grouped = { .groups = groups };
 
@@ -160,7 +178,7 @@ START_TEST(choice_is_near_the_best_of_all)
     const step_compressor both[] = { plain, sign };
     const step_network net = network(4, 2 * gigabit, 1e-4);
     step_layer layers[7];
-    const step_job job = { 0.01, 0, layers, 7, 0 };
+    const step_job job = { .forward = 0.01, .update = 0, .layers = layers, .count = 7, .together = 0 };
     step_group groups[7];
     step_plan plan = { .groups = groups };
     double best = INFINITY;
@@ -212,11 +230,11 @@ START_TEST(another_implementation_agrees)
                                   json_number_value(json_array_get(json_object_get(golden, "gaps"), i)) };
     net = network((size_t)number(golden, "n"), number(golden, "bw"), number(golden, "lat"));
     c = json_object_get(golden, "comp");
-    both[1] = (step_compressor){ "sign",
-                                 STEP_ALL_GATHER,
-                                 { number(c, "fixed"), number(c, "bits") / 8 },
-                                 { number(c, "enc0"), number(c, "enc1") },
-                                 { number(c, "dec0"), number(c, "dec1") } };
+    both[1] = (step_compressor){ .name = "sign",
+                                 .pattern = STEP_ALL_GATHER,
+                                 .bytes = { number(c, "fixed"), number(c, "bits") / 8 },
+                                 .encode = { number(c, "enc0"), number(c, "enc1") },
+                                 .decode = { number(c, "dec0"), number(c, "dec1") } };
 
     plan_by_layer(&plan, &job, &both[0], &net);
     ck_assert_double_eq_tol(plan.seconds, number(golden, "none"), 1e-12);

@@ -38,7 +38,9 @@ on_failure(void *user, p2p_status status, const char *message)
     snprintf(heard + used, sizeof heard - used, "failure %d %s;", (int)status, message);
 }
 
-static const report_handlers handlers = { NULL, on_report, on_log, on_failure, NULL };
+static const report_handlers handlers = {
+    .user = NULL, .report = on_report, .log = on_log, .failure = on_failure, .health = NULL
+};
 
 static void
 open_pipe(void)

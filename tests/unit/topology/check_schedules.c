@@ -170,7 +170,7 @@ START_TEST(the_factor_of_a_directed_ring_is_its_eigenvalue)
 }
 END_TEST
 
-/* What is left of the square of a vector's disagreement by a round, over many of them, against the figure. */
+/* Compare the reported factor with the mean fraction of the squared disagreement that remains after a round. */
 START_TEST(the_factor_of_drawn_rounds_is_their_mean_square)
 {
     static const char *const specs[] = { "matchings", "matchings:path", "erdos-renyi:p=0.3,redraw=yes" };

@@ -1,4 +1,4 @@
-/* Eigenvalues of W against closed forms and independent figures, by LAPACK and by Lanczos. */
+/* Eigenvalues of W from LAPACK and Lanczos, compared with closed forms and independently computed values. */
 #include "topology_helper.h"
 
 #include <math.h>
@@ -120,7 +120,7 @@ START_TEST(lambdas_are_one_less)
 }
 END_TEST
 
-/* Figures of another implementation (networkx and numpy); gap is 1 - max(|lambda_2|, |lambda_n|). */
+/* Reference values from networkx and numpy; gap is 1 - max(|lambda_2|, |lambda_n|). */
 static const struct {
     const char *name;
     size_t nodes, edges, least, most, diameter;
@@ -133,7 +133,7 @@ static const struct {
     { "nsfnet", 13, 15, 1, 4, 5, 0.09047480541 },     { "uninett2011", 69, 96, 1, 8, 9, 0.01609857972 },
 };
 
-START_TEST(samples_have_their_figures)
+START_TEST(sample_graphs_match_the_reference_values)
 {
     p2p_topology_figures f;
     p2p_topology *t;
@@ -154,7 +154,7 @@ START_TEST(samples_have_their_figures)
 }
 END_TEST
 
-START_TEST(figures_are_written_up_to_their_size)
+START_TEST(graph_properties_are_truncated_to_the_struct_size)
 {
     p2p_topology_figures f = { .gap = -1 };
     p2p_topology *t;
@@ -179,8 +179,8 @@ spectrum_suite(void)
     tcase_add_test(tc, lanczos_finds_a_long_ring);
     tcase_add_test(tc, regular_graphs_have_their_closed_forms);
     tcase_add_test(tc, lambdas_are_one_less);
-    tcase_add_loop_test(tc, samples_have_their_figures, 0, sizeof samples / sizeof *samples);
-    tcase_add_test(tc, figures_are_written_up_to_their_size);
+    tcase_add_loop_test(tc, sample_graphs_match_the_reference_values, 0, sizeof samples / sizeof *samples);
+    tcase_add_test(tc, graph_properties_are_truncated_to_the_struct_size);
     tcase_set_timeout(tc, 300);
     suite_add_tcase(s, tc);
     return s;

@@ -53,7 +53,13 @@ changed(void *user, size_t neighbour, p2pi_link_event event)
 static void
 join(uint32_t node)
 {
-    p2pi_link_client client = { &listeners[node], arrived, changed, NULL, NULL, 1, NULL };
+    p2pi_link_client client = { .user = &listeners[node],
+                                .arrived = arrived,
+                                .changed = changed,
+                                .noticed = NULL,
+                                .hindered = NULL,
+                                .is_encrypted = 1,
+                                .arriving = NULL };
 
     listeners[node].node = node;
     link_of[node] = p2pi_sim_join(sim, node, 2, peers[node], &client);

@@ -147,7 +147,13 @@ open_party(party *p, const party *other, uint32_t rank, int secure, const char *
         .linger = linger,
         .timeout = tcp_timeout,
         .rank = rank == 7 ? 9 : 7,
-        .client = { p, arrived, changed, noticed, NULL, secure, arriving },
+        .client = { .user = p,
+                    .arrived = arrived,
+                    .changed = changed,
+                    .noticed = noticed,
+                    .hindered = NULL,
+                    .is_encrypted = secure,
+                    .arriving = arriving },
     };
 
     snprintf(peer.endpoint, sizeof peer.endpoint, "%s", other->endpoint);
@@ -892,7 +898,7 @@ START_TEST(a_stranger_cannot_hold_more_than_a_handshake)
 }
 END_TEST
 
-/* a is a member, but no neighbour of b, as a program that asks for the status. _i: it has a message in transit. */
+/* Like a status client, a is a member but not a neighbour of b. If _i is set, it has a message in transit. */
 START_TEST(the_connection_of_a_removed_member_is_closed)
 {
     const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
@@ -1342,7 +1348,7 @@ START_TEST(a_forked_child_keeps_the_sockets_of_the_application)
 }
 END_TEST
 
-/* ---- a call of a program that is not a node */
+/* ---- a call from a client that is not a node */
 
 static int gate[2]; /* the test has the first end, and the caller the second */
 

@@ -165,7 +165,13 @@ END_TEST
 
 START_TEST(welcome_reads_back_and_every_cut_is_refused)
 {
-    p2pi_welcome w = { 77, 2, { { 1, { 3 } }, { 2, { 4, 5 } } }, 9, 40, .rounds = 30 }, read;
+    p2pi_welcome w = { .session = 77,
+                       .phases = 2,
+                       .agreed = { { 1, { 3 } }, { 2, { 4, 5 } } },
+                       .run = 9,
+                       .absent_from = 40,
+                       .rounds = 30 },
+                 read;
     uint8_t bytes[P2PI_CONTROL_MAX];
     size_t len = p2pi_welcome_write(bytes, &w);
 
@@ -216,7 +222,9 @@ START_TEST(notices_read_back_or_are_refused)
         { { .topic = P2PI_TOPIC_WITHDRAWAL, .cause = P2PI_CAUSE_COLUMN, .column = "a\nb" }, "printable" },
         { { .topic = P2PI_TOPIC_MISSING, .cause = P2PI_CAUSE_FILE }, "cause 6" },
     };
-    const p2pi_notice sent = { P2PI_TOPIC_WITHDRAWAL, 4, P2PI_CAUSE_FILE, true, .session = 77 };
+    const p2pi_notice sent = {
+        .topic = P2PI_TOPIC_WITHDRAWAL, .rank = 4, .cause = P2PI_CAUSE_FILE, .is_acknowledgement = true, .session = 77
+    };
     uint8_t bytes[P2PI_CONTROL_MAX] = { 0 };
     p2pi_notice read;
 
@@ -228,7 +236,9 @@ START_TEST(notices_read_back_or_are_refused)
     ck_assert(read.is_acknowledgement && read.session == 77);
     ck_ok(p2pi_notice_read(bytes, 6, 5, &read));
     ck_assert(!read.is_acknowledgement);
-    const p2pi_notice named = { P2PI_TOPIC_WITHDRAWAL, 4, P2PI_CAUSE_COLUMN, .column = "bmi" };
+    const p2pi_notice named = {
+        .topic = P2PI_TOPIC_WITHDRAWAL, .rank = 4, .cause = P2PI_CAUSE_COLUMN, .column = "bmi"
+    };
 
     ck_ok(p2pi_notice_read(bytes, p2pi_notice_write(bytes, &named), 5, &read));
     ck_assert_str_eq(read.column, "bmi");
@@ -244,13 +254,15 @@ START_TEST(refusals_and_byes_read_back)
     p2pi_refusal refusal;
     p2pi_bye bye;
     uint8_t bytes[P2PI_CONTROL_MAX];
-    size_t len = p2pi_refusal_write(bytes, &(p2pi_refusal){ 5, 1, "no", 1, 7 });
+    size_t len = p2pi_refusal_write(
+        bytes, &(p2pi_refusal){ .session = 5, .running = 1, .reason = "no", .later = 1, .left = 7 });
 
     ck_ok(p2pi_refusal_read(bytes, len, &refusal));
     ck_assert(refusal.session == 5 && refusal.running && refusal.later && strcmp(refusal.reason, "no") == 0);
     ck_assert_uint_eq(refusal.left, 7);
     ck_fails(p2pi_refusal_read(bytes, 4, &refusal), P2P_EPROTO, "too short");
-    len = p2pi_bye_write(bytes, &(p2pi_bye){ 3, P2P_EDIVERGED, "bye", 1, 0 });
+    len = p2pi_bye_write(bytes,
+                         &(p2pi_bye){ .end = 3, .status = P2P_EDIVERGED, .reason = "bye", .final = 1, .resets = 0 });
     ck_ok(p2pi_bye_read(bytes, len, &bye));
     ck_assert(bye.end == 3 && bye.final && bye.status == P2P_EDIVERGED && strcmp(bye.reason, "bye") == 0);
     ck_assert(!bye.resets);
@@ -268,7 +280,8 @@ START_TEST(a_state_prefix_reads_back_and_every_cut_is_refused)
     p2pi_state_prefix read;
     uint8_t bytes[P2PI_STATE_PREFIX_BYTES + 1] = { 0 };
 
-    p2pi_state_prefix_write(bytes, &(p2pi_state_prefix){ 77, 300, 1, UINT64_MAX - 1 });
+    p2pi_state_prefix_write(
+        bytes, &(p2pi_state_prefix){ .session = 77, .attempt = 300, .leads = 1, .digest = UINT64_MAX - 1 });
     ck_ok(p2pi_state_prefix_read(bytes, sizeof bytes, &read));
     ck_assert(read.session == 77 && read.attempt == 300 && read.leads == 1);
     ck_assert_uint_eq(read.digest, UINT64_MAX - 1);
@@ -281,7 +294,7 @@ START_TEST(a_heartbeat_is_whole_or_empty)
 {
     p2pi_heartbeat read;
     uint8_t bytes[P2PI_CONTROL_MAX] = { 0 };
-    const size_t len = p2pi_heartbeat_write(bytes, &(p2pi_heartbeat){ 3, 1, .work_ms = 70000 });
+    const size_t len = p2pi_heartbeat_write(bytes, &(p2pi_heartbeat){ .queue = 3, .waits = 1, .work_ms = 70000 });
 
     ck_ok(p2pi_heartbeat_read(bytes, len, &read));
     ck_assert(read.queue == 3 && read.waits == 1 && read.work_ms == 70000);
@@ -295,7 +308,7 @@ END_TEST
 
 START_TEST(edges_are_checked)
 {
-    p2pi_edge e = { 2, 3, 9, 1, 0 }, read;
+    p2pi_edge e = { .low = 2, .high = 3, .version = 9, .up = 1, .left = 0 }, read;
     uint8_t bytes[P2PI_CONTROL_MAX];
     size_t len = p2pi_edge_write(bytes, &e);
 
@@ -303,7 +316,9 @@ START_TEST(edges_are_checked)
     ck_assert(read.low == 2 && read.high == 3 && read.version == 9 && read.up == 1);
     ck_fails(p2pi_edge_read(bytes, len, 3, &read), P2P_EPROTO, "not an edge between 3 nodes");
     ck_fails(p2pi_edge_read(bytes, len - 1, 4, &read), P2P_EPROTO, "does not fit");
-    ck_ok(p2pi_edge_read(bytes, p2pi_edge_write(bytes, &(p2pi_edge){ 2, 3, 9, 0, 2 }), 4, &read));
+    ck_ok(p2pi_edge_read(
+        bytes, p2pi_edge_write(bytes, &(p2pi_edge){ .low = 2, .high = 3, .version = 9, .up = 0, .left = 2 }), 4,
+        &read));
     ck_assert(read.up == 0 && read.left == 2);
     bytes[12] = 4;
     ck_fails(p2pi_edge_read(bytes, len, 4, &read), P2P_EPROTO, "edge 2-3");

@@ -16,7 +16,7 @@ setup(void)
     ck_ok(p2pi_signing_keys(&identity, secret, public_key));
 }
 
-/* The key is part of swarm descriptions: another derivation would end them. */
+/* Swarm configurations contain this key, so changing its derivation would invalidate them. */
 START_TEST(the_signing_key_follows_from_the_secret)
 {
     uint8_t curve[32], seed[32], expected_secret[64], expected[32];

@@ -29,7 +29,7 @@ typedef struct {
 typedef struct {
     p2pi_projection base;
     size_t cols, ratio;
-    int shared;
+    bool shared;
 } superposition;
 
 static p2p_random
@@ -52,7 +52,7 @@ cell_of(const superposition *w, size_t i)
 
 /* y_i = x_i or y_i += x_i. The highest bit of key i changes the sign of x_i. */
 P2PI_CLONES static void
-hdc_bind(size_t n, const uint32_t *key, const double *restrict x, int add, double *restrict y)
+hdc_bind(size_t n, const uint32_t *key, const double *restrict x, bool add, double *restrict y)
 {
     for (size_t i = 0; i < n; i++) {
         const double v = (1 - 2 * (int)(key[i] >> 31)) * x[i];
@@ -89,7 +89,7 @@ hdc_project_entries(p2pi_projection *self, const p2p_env *env, p2p_view x, doubl
             n = run_length(w, at + i, at + length);
             for (; cleared < cell + n; cleared++)
                 out[cleared] = 0;
-            hdc_bind(n, key + i, entry + i, 1, out + cell);
+            hdc_bind(n, key + i, entry + i, true, out + cell);
         }
     }
     memset(out + cleared, 0, (self->frame.count - cleared) * sizeof *out);
@@ -114,7 +114,7 @@ hdc_restore(p2pi_projection *self, const p2p_env *env, const double *in, double 
         p2p_random_words(&r, end - at, key);
         for (size_t i = at, n; i < end; i += n) {
             n = run_length(w, i, end);
-            hdc_bind(n, key + (i - at), in + cell_of(w, i), 0, y + i);
+            hdc_bind(n, key + (i - at), in + cell_of(w, i), false, y + i);
         }
     }
 }
@@ -161,8 +161,11 @@ static const p2p_option hdc_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_hdc = {
-    .entry = { "hdc", "sums groups of rows after multiplying them by random signs", "arXiv:2106.09831", hdc_options,
-               sizeof(hdc_param) },
+    .entry = { .name = "hdc",
+               .help = "sums groups of rows after multiplying them by random signs",
+               .source = "arXiv:2106.09831",
+               .options = hdc_options,
+               .param_size = sizeof(hdc_param) },
     .family = 73,
     .scheme = &p2pi_projection_scheme,
     .open = hdc_open,

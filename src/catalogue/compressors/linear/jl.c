@@ -154,8 +154,11 @@ static const p2p_option jl_options[] = { { "m", P2P_OPT_INT, "16", "1", "4294967
                                          P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_jl = {
-    .entry = { "jl", "random projection to m dimensions", "Johnson, Lindenstrauss 1984", jl_options,
-               sizeof(jl_param) },
+    .entry = { .name = "jl",
+               .help = "random projection to m dimensions",
+               .source = "Johnson, Lindenstrauss 1984",
+               .options = jl_options,
+               .param_size = sizeof(jl_param) },
     .family = 51,
     .scheme = &p2pi_projection_scheme,
     .open = jl_open,

@@ -8,6 +8,8 @@
 #ifndef P2PI_LOW_RANK_H
 #define P2PI_LOW_RANK_H
 
+#include <stdbool.h>
+
 #include "core/compress/frames/reals_frame.h"
 
 typedef struct p2pi_low_rank p2pi_low_rank;
@@ -51,8 +53,8 @@ struct p2pi_low_rank {
     size_t rows, cols, rank;
     size_t tau;   /* rounds between refreshes; 0: none */
     size_t start; /* round of the first refresh; earlier rounds send the whole of V */
-    int drops;    /* a refresh discards e */
-    int whole;    /* always */
+    bool drops;   /* a refresh discards e */
+    bool whole;   /* always */
     p2pi_low_rank_memory memory;
     p2pi_reals_frame factors, dense;
     p2p_vec v;             /* e between rounds, V within a round; zeros follow up to rows x cols entries */
@@ -93,7 +95,7 @@ p2p_status p2pi_low_rank_take(p2pi_low_rank *self, p2p_view x, const p2p_env *en
 /* low_rank_products.c */
 
 /** out = V factor, or V' factor if transposed. The factor has at most min(rows, cols) columns. */
-void p2pi_low_rank_times(const p2pi_low_rank *self, int transposed, const double *factor, size_t columns,
+void p2pi_low_rank_times(const p2pi_low_rank *self, bool transposed, const double *factor, size_t columns,
                          double *out);
 /** Give the first dim entries of P Q' to the target, or subtract them from y. */
 void p2pi_low_rank_give(const p2pi_low_rank *self, const double *p, const double *q, const p2pi_target *t);
@@ -113,7 +115,7 @@ void p2pi_orthonormalise(double *m, size_t n, size_t columns);
  * first of equals.
  */
 p2p_status p2pi_svd_open(p2pi_svd *self, const p2pi_low_rank *m, p2pi_arena *arena);
-void p2pi_svd_of(p2pi_svd *self, const p2pi_low_rank *m, int by_left);
+void p2pi_svd_of(p2pi_svd *self, const p2pi_low_rank *m, bool by_left);
 
 /** Standard normals of the init stream. */
 void p2pi_low_rank_normals(const p2p_env *env, uint32_t node, uint32_t round, size_t rows, size_t columns, double *m);

@@ -25,7 +25,9 @@ low_rank_stages(p2pi_codec *c, const p2p_env *env)
     if (real != p2pi_real_of(c->shape.type))
         return;
     for (size_t i = 0; (count = count_of(self, env, i)) > 0; i++) {
-        c->info.stage[i] = (p2pi_stage){ P2PI_REDUCE_SUM, count, 0, count * p2pi_real_bytes(real) };
+        c->info.stage[i] = (p2pi_stage){
+            .reduction = P2PI_REDUCE_SUM, .count = count, .largest = 0, .bytes = count * p2pi_real_bytes(real)
+        };
         c->info.stages = i + 1;
     }
 }

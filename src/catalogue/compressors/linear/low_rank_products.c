@@ -17,7 +17,7 @@ converted(const p2pi_low_rank *self, const double *factor, size_t n, void *memor
 
 /* Q has the magnitude of V, so V Q could leave the range of floats. The factor is scaled by a power of two. */
 void
-p2pi_low_rank_times(const p2pi_low_rank *self, int transposed, const double *factor, size_t columns, double *out)
+p2pi_low_rank_times(const p2pi_low_rank *self, bool transposed, const double *factor, size_t columns, double *out)
 {
     const size_t m = transposed ? self->cols : self->rows, k = transposed ? self->rows : self->cols;
     const p2pi_dense_factor v = { self->v.data, self->cols, !transposed };
@@ -42,9 +42,11 @@ p2pi_low_rank_times(const p2pi_low_rank *self, int transposed, const double *fac
 void
 p2pi_low_rank_give(const p2pi_low_rank *self, const double *p, const double *q, const p2pi_target *t)
 {
-    const p2pi_factor_pair f = { self->rows, self->cols, self->rank,
-                                 converted(self, p, self->rows * self->rank, self->typed[0]).data,
-                                 converted(self, q, self->cols * self->rank, self->typed[1]).data };
+    const p2pi_factor_pair f = { .rows = self->rows,
+                                 .cols = self->cols,
+                                 .rank = self->rank,
+                                 .p = converted(self, p, self->rows * self->rank, self->typed[0]).data,
+                                 .q = converted(self, q, self->cols * self->rank, self->typed[1]).data };
 
     p2pi_outer_product(&f, t);
 }
@@ -52,7 +54,7 @@ p2pi_low_rank_give(const p2pi_low_rank *self, const double *p, const double *q, 
 void
 p2pi_low_rank_subtract(const p2pi_low_rank *self, const double *p, const double *q, p2p_vec y)
 {
-    p2pi_low_rank_give(self, p, q, &(p2pi_target){ .y = y, .add = 1, .a = -1, .factor = 1 });
+    p2pi_low_rank_give(self, p, q, &(p2pi_target){ .y = y, .add = true, .a = -1, .factor = 1 });
 }
 
 /* The product is computed only if a bound on its entries is close to the limit. */

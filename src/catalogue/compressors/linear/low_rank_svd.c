@@ -50,15 +50,19 @@ settle_signs(double *decides, size_t n, double *other, size_t m, size_t count)
 }
 
 void
-p2pi_svd_of(p2pi_svd *self, const p2pi_low_rank *m, int by_left)
+p2pi_svd_of(p2pi_svd *self, const p2pi_low_rank *m, bool by_left)
 {
     const size_t k = least_side(m), entries = m->rows * m->cols;
 
     p2p_vec_convert((p2p_vec){ self->matrix, entries, P2P_F64 }, (p2p_view){ m->v.data, entries, m->v.type });
     /* A failure to converge leaves vectors that are not singular but span something. */
-    p2pi_dense_svd(
-        m->rows, m->cols, self->matrix,
-        (p2pi_dense_svd_space){ self->left, self->value, self->right_t, self->work, self->lwork, self->iwork });
+    p2pi_dense_svd(m->rows, m->cols, self->matrix,
+                   (p2pi_dense_svd_space){ .left = self->left,
+                                           .values = self->value,
+                                           .right = self->right_t,
+                                           .work = self->work,
+                                           .count = self->lwork,
+                                           .indices = self->iwork });
     for (size_t i = 0; i < m->rows; i++)
         for (size_t j = 0; j < k; j++)
             self->left_t[j * m->rows + i] = self->left[i * k + j];

@@ -29,7 +29,7 @@ best_factors(p2pi_low_rank *self, const p2p_env *env)
     p2pi_svd *svd = &self->svd;
 
     (void)env;
-    p2pi_svd_of(svd, self, 0);
+    p2pi_svd_of(svd, self, false);
     memcpy(self->q, svd->right_t, self->rank * self->cols * sizeof *self->q);
     for (size_t j = 0; j < self->rank; j++)
         for (size_t i = 0; i < self->rows; i++)
@@ -46,7 +46,7 @@ lowrank_open(p2pi_codec *c, p2pi_arena *arena)
 
     /* No memory: an approximation of each vector by itself. */
     self->memory = P2PI_MEMORY_NONE;
-    self->whole = 0;
+    self->whole = false;
     c->info.states = 0;
     c->info.constants.traits = P2P_CONTRACTIVE; /* and not stateful */
     c->info.constants.delta = (double)self->rank / (double)least;
@@ -165,7 +165,7 @@ greedylore_open(p2pi_codec *c, p2pi_arena *arena)
     P2P_TRY(take_greedy(g, self, arena));
     self->tau = (size_t)o->tau;
     self->start = (size_t)o->start;
-    self->drops = (int)o->drops;
+    self->drops = o->drops != 0;
     p2pi_keep_common(c, "basis", (p2p_vec){ g->basis, g->side * g->side, P2P_F64 });
     return p2pi_svd_open(&self->svd, self, arena);
 }
@@ -194,8 +194,11 @@ static const p2p_option greedylore_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_lowrank = {
-    .entry = { "lowrank", "best low-rank approximation", "Eckart, Young 1936", lowrank_options,
-               sizeof(lowrank_param) },
+    .entry = { .name = "lowrank",
+               .help = "best low-rank approximation",
+               .source = "Eckart, Young 1936",
+               .options = lowrank_options,
+               .param_size = sizeof(lowrank_param) },
     .family = 43,
     .scheme = &lowrank_scheme,
     .open = lowrank_open,
@@ -203,8 +206,11 @@ const p2pi_compressor_vt p2pi_compressor_lowrank = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_greedylore = {
-    .entry = { "greedylore", "low-rank factorisation in which one factor consists of stored singular vectors",
-               "arXiv:2507.08784", greedylore_options, sizeof(lowrank_param) },
+    .entry = { .name = "greedylore",
+               .help = "low-rank factorisation in which one factor consists of stored singular vectors",
+               .source = "arXiv:2507.08784",
+               .options = greedylore_options,
+               .param_size = sizeof(lowrank_param) },
     .family = 42,
     .scheme = &p2pi_low_rank_scheme,
     .open = greedylore_open,

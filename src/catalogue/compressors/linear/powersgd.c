@@ -46,12 +46,12 @@ emit_step(p2pi_low_rank *self, const p2p_env *env, size_t stage, double *out)
     const powersgd_param *o = self->param;
 
     if (stage == 1) {
-        p2pi_low_rank_times(self, 1, self->p, self->rank, out);
+        p2pi_low_rank_times(self, true, self->p, self->rank, out);
         return;
     }
     if (!o->warm)
         p2pi_low_rank_normals(env, 1, env->round + 1, self->cols, self->rank, self->q);
-    p2pi_low_rank_times(self, 0, self->q, self->rank, out);
+    p2pi_low_rank_times(self, false, self->q, self->rank, out);
 }
 
 static void
@@ -86,10 +86,10 @@ emit_factor(p2pi_low_rank *self, const p2p_env *env, size_t stage, double *out)
     (void)stage;
     if (renews_p(self, env)) {
         p2pi_orthonormalise(self->q, self->cols, self->rank);
-        p2pi_low_rank_times(self, 0, self->q, self->rank, out);
+        p2pi_low_rank_times(self, false, self->q, self->rank, out);
     } else {
         p2pi_orthonormalise(self->p, self->rows, self->rank);
-        p2pi_low_rank_times(self, 1, self->p, self->rank, out);
+        p2pi_low_rank_times(self, true, self->p, self->rank, out);
     }
 }
 
@@ -104,7 +104,7 @@ absorb_factor(p2pi_low_rank *self, const p2p_env *env, size_t stage, const doubl
 static void
 right_basis(p2pi_low_rank *self)
 {
-    p2pi_svd_of(&self->svd, self, 0);
+    p2pi_svd_of(&self->svd, self, false);
     memcpy(self->q, self->svd.right_t, self->rank * self->cols * sizeof *self->q);
 }
 
@@ -171,8 +171,11 @@ static const p2p_option acpsgd_options[] = { P2PI_OPTIONS_LOW_RANK,
                                              P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_powersgd = {
-    .entry = { "powersgd", "low-rank factorisation by one step of power iteration", "arXiv:1905.13727",
-               powersgd_options, sizeof(powersgd_param) },
+    .entry = { .name = "powersgd",
+               .help = "low-rank factorisation by one step of power iteration",
+               .source = "arXiv:1905.13727",
+               .options = powersgd_options,
+               .param_size = sizeof(powersgd_param) },
     .family = 40,
     .scheme = &p2pi_low_rank_scheme,
     .open = powersgd_open,
@@ -181,8 +184,11 @@ const p2pi_compressor_vt p2pi_compressor_powersgd = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_powersgd_plus = {
-    .entry = { "powersgd+", "powersgd that sends the uncompressed matrix every tau rounds", "arXiv:2509.11254",
-               powersgd_plus_options, sizeof(powersgd_param) },
+    .entry = { .name = "powersgd+",
+               .help = "powersgd that sends the uncompressed matrix every tau rounds",
+               .source = "arXiv:2509.11254",
+               .options = powersgd_plus_options,
+               .param_size = sizeof(powersgd_param) },
     .family = 40,
     .scheme = &p2pi_low_rank_scheme,
     .open = powersgd_open,
@@ -191,8 +197,11 @@ const p2pi_compressor_vt p2pi_compressor_powersgd_plus = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_acpsgd = {
-    .entry = { "acpsgd", "low-rank factorisation whose two factors are updated alternately", "arXiv:2306.08881",
-               acpsgd_options, sizeof(powersgd_param) },
+    .entry = { .name = "acpsgd",
+               .help = "low-rank factorisation whose two factors are updated alternately",
+               .source = "arXiv:2306.08881",
+               .options = acpsgd_options,
+               .param_size = sizeof(powersgd_param) },
     .family = 41,
     .scheme = &p2pi_low_rank_scheme,
     .open = acpsgd_open,

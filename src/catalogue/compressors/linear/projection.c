@@ -20,7 +20,10 @@ sum_of(const p2pi_projection *self, size_t stage)
 {
     const size_t count = part_of(self, stage).dim;
 
-    return (p2pi_stage){ P2PI_REDUCE_SUM, count, 0, count * p2pi_real_bytes(self->frame.head.real) };
+    return (p2pi_stage){ .reduction = P2PI_REDUCE_SUM,
+                         .count = count,
+                         .largest = 0,
+                         .bytes = count * p2pi_real_bytes(self->frame.head.real) };
 }
 
 /* What rounding reals to a narrow format adds to the error: they have 1 + omega times the energy of x. */

@@ -26,7 +26,9 @@ typedef struct {
     void (*project_entries)(p2pi_projection *self, const p2p_env *env, p2p_view x, double *out);
 } p2pi_projection_vt;
 
-/** The first member of a codec's work. Its `open` fills vt, late and the frame, and then calls p2pi_projection_open. */
+/**
+ * The first member of a codec's work. Its `open` fills vt, late and the frame, and then calls p2pi_projection_open.
+ */
 struct p2pi_projection {
     const p2pi_projection_vt *vt;
     p2p_shape shape;

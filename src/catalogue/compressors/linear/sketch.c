@@ -37,8 +37,8 @@ typedef struct {
     double *taken;           /* cells of what was restored */
     uint32_t *hash;          /* rows x dim: 2 column + [sign is +] */
     p2p_random drawn;        /* from where */
-    int redrawn;             /* in each round */
-    int built;
+    bool redrawn;            /* in each round */
+    bool built;
     double *estimate;
     uint32_t *index;
     p2pi_top top;
@@ -70,7 +70,7 @@ build(p2pi_projection *self, const p2p_env *env)
         }
     }
     w->drawn = from;
-    w->built = 1;
+    w->built = true;
 }
 
 static void
@@ -277,8 +277,11 @@ static const p2p_option sketch_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_sketch = {
-    .entry = { "sketch", "count sketch: hashed sums of entries with random signs", "arXiv:1903.04488", sketch_options,
-               sizeof(sketch_param) },
+    .entry = { .name = "sketch",
+               .help = "count sketch: hashed sums of entries with random signs",
+               .source = "arXiv:1903.04488",
+               .options = sketch_options,
+               .param_size = sizeof(sketch_param) },
     .family = 50,
     .scheme = &p2pi_projection_scheme,
     .open = sketch_open,

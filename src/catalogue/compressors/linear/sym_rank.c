@@ -133,8 +133,11 @@ static const p2p_option sym_rank_options[] = { { "rank", P2P_OPT_INT, "1", "1", 
                                                P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_sym_rank = {
-    .entry = { "sym-rank", "the leading eigenvectors of a symmetric matrix", "arXiv:2106.02969", sym_rank_options,
-               sizeof(sym_rank_param) },
+    .entry = { .name = "sym-rank",
+               .help = "the leading eigenvectors of a symmetric matrix",
+               .source = "arXiv:2106.02969",
+               .options = sym_rank_options,
+               .param_size = sizeof(sym_rank_param) },
     .family = 44,
     .scheme = &sym_rank_scheme,
     .open = sym_rank_open,

@@ -156,7 +156,11 @@ static const p2p_option cnat_options[] = { P2PI_OPTION_ROUND(cnat_param, "random
                                            P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_cnat = {
-    .entry = { "cnat", "natural compression: powers of two", "arXiv:1905.10988", cnat_options, sizeof(cnat_param) },
+    .entry = { .name = "cnat",
+               .help = "natural compression: powers of two",
+               .source = "arXiv:1905.10988",
+               .options = cnat_options,
+               .param_size = sizeof(cnat_param) },
     .family = 25,
     .quantiser = &cnat_quantiser,
     .work = sizeof(fields),

@@ -36,14 +36,14 @@ dithering_open(p2pi_quantiser *self)
         ladder->level[j - 1] = ladder->level[j] / base;
     self->params = 1;
     self->param_value[0] = (uint32_t)o->levels;
-    self->signed_codes = 1;
+    self->signed_codes = true;
     self->norm = o->norm == NORM_2 ? P2PI_NORM_2 : P2PI_NORM_INF;
     self->largest = 2 * (uint32_t)o->levels;
     if (o->round == ROUND_RANDOM)
         p2pi_unbiased(&self->constants, (base + 1 / base + 2) / 4 - 1 + a * fmin(1, a));
     self->scales = 1;
     self->symbol_bits = 1 + log2((double)o->levels + 1);
-    self->zero_is_free = 1;
+    self->zero_is_free = true;
     return P2P_OK;
 }
 
@@ -98,16 +98,22 @@ static const p2p_option edither_options[] = { OPTION_LEVELS,
                                               P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_ndither = {
-    .entry = { "ndither", "natural dithering: rounds to powers of two, relative to a norm", "arXiv:1905.10988",
-               ndither_options, sizeof(dithering_param) },
+    .entry = { .name = "ndither",
+               .help = "natural dithering: rounds to powers of two, relative to a norm",
+               .source = "arXiv:1905.10988",
+               .options = ndither_options,
+               .param_size = sizeof(dithering_param) },
     .family = 26,
     .quantiser = &dithering_quantiser,
     .work = sizeof(p2pi_ladder),
 };
 
 const p2pi_compressor_vt p2pi_compressor_edither = {
-    .entry = { "edither", "exponential dithering: rounds to powers of a base, relative to a norm", "arXiv:2002.12410",
-               edither_options, sizeof(dithering_param) },
+    .entry = { .name = "edither",
+               .help = "exponential dithering: rounds to powers of a base, relative to a norm",
+               .source = "arXiv:2002.12410",
+               .options = edither_options,
+               .param_size = sizeof(dithering_param) },
     .family = 27,
     .quantiser = &dithering_quantiser,
     .work = sizeof(p2pi_ladder),

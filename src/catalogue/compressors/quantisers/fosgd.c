@@ -139,8 +139,11 @@ static const p2p_option fosgd_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_fosgd = {
-    .entry = { "fosgd", "one dithered bit per entry after flattening", "arXiv:2405.11095", fosgd_options,
-               sizeof(fosgd_param) },
+    .entry = { .name = "fosgd",
+               .help = "one dithered bit per entry after flattening",
+               .source = "arXiv:2405.11095",
+               .options = fosgd_options,
+               .param_size = sizeof(fosgd_param) },
     .family = 32,
     .quantiser = &fosgd_quantiser,
     .work = sizeof(flattening),

@@ -151,7 +151,11 @@ static const p2p_option fp_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_fp = {
-    .entry = { "fp", "16-bit or 8-bit floating-point numbers", "arXiv:2209.05433", fp_options, sizeof(fp_param) },
+    .entry = { .name = "fp",
+               .help = "16-bit or 8-bit floating-point numbers",
+               .source = "arXiv:2209.05433",
+               .options = fp_options,
+               .param_size = sizeof(fp_param) },
     .family = 37,
     .quantiser = &fp_quantiser,
 };

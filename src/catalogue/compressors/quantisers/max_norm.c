@@ -73,7 +73,7 @@ codes_open(p2pi_quantiser *self)
     self->name = w->count == 1 ? "maxnorm" : "multiscale";
     self->scales = 1;
     self->symbol_bits = p2pi_bit_length(2 * w->level[0]) + p2pi_bit_length(w->count - 1);
-    self->zero_is_free = 1;
+    self->zero_is_free = true;
     return P2P_OK;
 }
 
@@ -215,8 +215,11 @@ static const p2p_option multiscale_options[] = { { "levels", P2P_OPT_TEXT, "7/31
                                                  OPTIONS_COMMON };
 
 const p2pi_compressor_vt p2pi_compressor_maxnorm = {
-    .entry = { "maxnorm", "quantisation relative to the largest norm of all nodes, for all-reduces",
-               "Vineeth S, 2021", max_norm_options, sizeof(p2pi_max_norm_param) },
+    .entry = { .name = "maxnorm",
+               .help = "quantisation relative to the largest norm of all nodes, for all-reduces",
+               .source = "Vineeth S, 2021",
+               .options = max_norm_options,
+               .param_size = sizeof(p2pi_max_norm_param) },
     .family = 30,
     .scheme = &max_norm_scheme,
     .open = max_norm_open,
@@ -224,8 +227,11 @@ const p2pi_compressor_vt p2pi_compressor_maxnorm = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_multiscale = {
-    .entry = { "multiscale", "maxnorm with finer levels for small entries", "Vineeth S, 2021", multiscale_options,
-               sizeof(p2pi_max_norm_param) },
+    .entry = { .name = "multiscale",
+               .help = "maxnorm with finer levels for small entries",
+               .source = "Vineeth S, 2021",
+               .options = multiscale_options,
+               .param_size = sizeof(p2pi_max_norm_param) },
     .family = 31,
     .scheme = &max_norm_scheme,
     .open = max_norm_open,

@@ -21,8 +21,8 @@ p2pi_max_norm_scales(const p2pi_max_norm *w, double norm, p2p_view y, uint32_t *
 }
 
 /*
- * The conditions in these loops are constant, so the compiler makes a vector loop for each case. The dithers are as in
- * p2pi_spread_dithers.
+ * The conditions in these loops are constant, so the compiler makes a vector loop for each case. The dithers are as
+ * in p2pi_spread_dithers.
  */
 P2PI_CLONES static void
 max_norm_fields(const p2pi_max_norm *w, double norm, p2p_view y, const uint32_t *dither, const uint32_t *scale,
@@ -41,8 +41,8 @@ max_norm_fields(const p2pi_max_norm *w, double norm, p2p_view y, const uint32_t 
 }
 
 /*
- * The same fields of one scale without a division, and in floats. Returns false if a code is so close to an integer that
- * the rounding errors could change it. Four roundings are off by less than 2^-22 (levels + 1).
+ * The same fields of one scale without a division, and in floats. Returns false if a code is so close to an integer
+ * that the rounding errors could change it. Four roundings are off by less than 2^-22 (levels + 1).
  */
 P2PI_CLONES static bool
 max_norm_quick_fields(int32_t levels, float factor, size_t n, const float *y, const uint32_t *dither,

@@ -19,7 +19,9 @@ p2pi_max_norm_stages(p2pi_codec *c, const p2pi_max_norm *w)
 
     if (largest > UINT32_MAX)
         return;
-    stage[0] = (p2pi_stage){ P2PI_REDUCE_MAX, 1, 0, p2p_dtype_size(c->shape.type) };
+    stage[0] = (p2pi_stage){
+        .reduction = P2PI_REDUCE_MAX, .count = 1, .largest = 0, .bytes = p2p_dtype_size(c->shape.type)
+    };
     if (w->count > 1)
         stage[c->info.stages++] = p2pi_fields_stage(P2PI_REDUCE_MIN, w->y.dim, (uint32_t)w->count - 1);
     stage[c->info.stages++] = p2pi_fields_stage(P2PI_REDUCE_SUM, w->y.dim, (uint32_t)largest);

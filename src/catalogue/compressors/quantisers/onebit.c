@@ -30,7 +30,7 @@ onebit_open(p2pi_quantiser *self)
     self->largest = 1;
     self->params = columns_of(self) > 1;
     self->param_value[0] = (uint32_t)columns_of(self);
-    self->signed_scales = 1;
+    self->signed_scales = true;
     p2pi_contractive(&self->constants, 1 / (double)self->shape.dim);
     return P2P_OK;
 }
@@ -96,8 +96,11 @@ static const p2p_option onebit_options[] = { { "columns", P2P_OPT_INT, "0", "0",
                                              P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_onebit = {
-    .entry = { "onebit", "one bit per entry, plus the means of the positive and the negative entries",
-               "Interspeech 2014", onebit_options, sizeof(onebit_param) },
+    .entry = { .name = "onebit",
+               .help = "one bit per entry, plus the means of the positive and the negative entries",
+               .source = "Interspeech 2014",
+               .options = onebit_options,
+               .param_size = sizeof(onebit_param) },
     .family = 21,
     .quantiser = &onebit_quantiser,
 };

@@ -24,8 +24,8 @@ round_open(p2pi_quantiser *self)
     double d = (double)self->shape.dim;
 
     self->largest = 2 * (uint32_t)o->limit;
-    self->signed_codes = 1;
-    self->needs_scale = self->plain_symbols = 1;
+    self->signed_codes = true;
+    self->needs_scale = self->plain_symbols = true;
     self->constants.traits = P2P_ABSOLUTE | P2P_ADDITIVE;
     self->constants.error2 = d * o->step * o->step / 4;
     self->constants.range = o->step * ((double)o->limit + (o->round == ROUND_NEAR ? 0.5 : 0));
@@ -82,7 +82,11 @@ static const p2p_option round_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_round = {
-    .entry = { "round", "rounds to a fixed grid", "arXiv:2105.06697", round_options, sizeof(round_param) },
+    .entry = { .name = "round",
+               .help = "rounds to a fixed grid",
+               .source = "arXiv:2105.06697",
+               .options = round_options,
+               .param_size = sizeof(round_param) },
     .family = 35,
     .quantiser = &round_quantiser,
 };

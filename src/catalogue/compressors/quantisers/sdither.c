@@ -35,7 +35,7 @@ sdither_open(p2pi_quantiser *self)
     if (largest > most_steps)
         return p2p_fail(P2P_EINVAL, "compressor \"sdither\": nu=%g: expected at least %g for dimension %zu", o->nu,
                         d / (3.9 * most_steps * most_steps), self->shape.dim);
-    self->signed_codes = 1;
+    self->signed_codes = true;
     self->norm = P2PI_NORM_2;
     self->largest = 2 * (uint32_t)largest;
     if (o->round == ROUND_RANDOM)
@@ -44,7 +44,7 @@ sdither_open(p2pi_quantiser *self)
         p2pi_contractive(&self->constants, 1 - o->nu);
     self->scales = 1;
     self->levels = 1;
-    self->zero_is_free = 1;
+    self->zero_is_free = true;
     return P2P_OK;
 }
 
@@ -116,8 +116,11 @@ static const p2p_option sdither_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_sdither = {
-    .entry = { "sdither", "sparse dithering: steps relative to ||x|| / sqrt d", "arXiv:2010.03246", sdither_options,
-               sizeof(sdither_param) },
+    .entry = { .name = "sdither",
+               .help = "sparse dithering: steps relative to ||x|| / sqrt d",
+               .source = "arXiv:2010.03246",
+               .options = sdither_options,
+               .param_size = sizeof(sdither_param) },
     .family = 28,
     .quantiser = &sdither_quantiser,
     .work = sizeof(double),

@@ -34,7 +34,7 @@ typedef struct {
 
 typedef struct {
     size_t block, tries;
-    int log, one; /* norms */
+    bool log, one; /* norms */
     double g;
     double gain[BLOCK_MAX + 1]; /* what a decoded direction of so many entries is multiplied by */
     double *direction, *length; /* normals, an even number a candidate, and the norm of its first `block` */
@@ -127,7 +127,7 @@ spherical_open(p2pi_quantiser *self)
         self->symbol_bits = log2((double)w->tries);
     else
         self->symbol_bits = log2(1 / cap_share(w->block, w->g)) + 1.5 + (w->log ? RADIUS_BITS : 0);
-    self->zero_is_free = 1;
+    self->zero_is_free = true;
     return P2P_OK;
 }
 
@@ -391,8 +391,11 @@ static const p2p_option spherical_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_spherical = {
-    .entry = { "spherical", "replaces each block with the nearest of a shared set of random directions",
-               "arXiv:2010.03246", spherical_options, sizeof(spherical_param) },
+    .entry = { .name = "spherical",
+               .help = "replaces each block with the nearest of a shared set of random directions",
+               .source = "arXiv:2010.03246",
+               .options = spherical_options,
+               .param_size = sizeof(spherical_param) },
     .family = 29,
     .quantiser = &spherical_quantiser,
     .work = sizeof(sphere),

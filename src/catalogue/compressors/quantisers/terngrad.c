@@ -24,14 +24,14 @@ terngrad_open(p2pi_quantiser *self)
     const terngrad_param *o = self->param;
 
     self->largest = 2;
-    self->signed_codes = 1;
+    self->signed_codes = true;
     self->norm = P2PI_NORM_INF;
     self->constants.traits = P2P_RANDOM | P2P_MAX_NORM;
     if (o->clip == 0)
         p2pi_unbiased(&self->constants, (sqrt((double)self->shape.dim) - 1) / 2);
     self->scales = 1;
     self->symbol_bits = log2(3);
-    self->zero_is_free = 1;
+    self->zero_is_free = true;
     return P2P_OK;
 }
 
@@ -114,8 +114,11 @@ static const p2p_option terngrad_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_terngrad = {
-    .entry = { "terngrad", "rounds randomly to -1, 0 or 1 times the largest magnitude", "arXiv:1705.07878",
-               terngrad_options, sizeof(terngrad_param) },
+    .entry = { .name = "terngrad",
+               .help = "rounds randomly to -1, 0 or 1 times the largest magnitude",
+               .source = "arXiv:1705.07878",
+               .options = terngrad_options,
+               .param_size = sizeof(terngrad_param) },
     .family = 22,
     .quantiser = &terngrad_quantiser,
     .work = sizeof(double),

@@ -22,13 +22,13 @@ threelc_open(p2pi_quantiser *self)
     const threelc_param *o = self->param;
 
     self->largest = 2;
-    self->signed_codes = 1;
+    self->signed_codes = true;
     self->norm = P2PI_NORM_INF;
     if (o->s == 1)
         p2pi_contractive(&self->constants, 4 / ((double)self->shape.dim + 3));
     self->scales = 1;
     self->symbol_bits = 8.0 / 5.0;
-    self->zero_is_free = 1;
+    self->zero_is_free = true;
     if (self->code == P2PI_CODE_AUTO)
         self->code = P2PI_CODE_TRITZ;
     return P2P_OK;
@@ -65,8 +65,11 @@ static const p2p_option threelc_options[] = { { "s", P2P_OPT_REAL, "1", "1", "2)
                                               P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_threelc = {
-    .entry = { "threelc", "rounds to -1, 0 or 1 times the largest magnitude", "arXiv:1802.07389", threelc_options,
-               sizeof(threelc_param) },
+    .entry = { .name = "threelc",
+               .help = "rounds to -1, 0 or 1 times the largest magnitude",
+               .source = "arXiv:1802.07389",
+               .options = threelc_options,
+               .param_size = sizeof(threelc_param) },
     .family = 36,
     .quantiser = &threelc_quantiser,
 };

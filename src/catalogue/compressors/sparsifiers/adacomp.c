@@ -112,8 +112,11 @@ static const p2p_option adacomp_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_adacomp = {
-    .entry = { "adacomp", "keeps the most active entries of each bin and accumulates the rest", "arXiv:1712.02679",
-               adacomp_options, sizeof(adacomp_param) },
+    .entry = { .name = "adacomp",
+               .help = "keeps the most active entries of each bin and accumulates the rest",
+               .source = "arXiv:1712.02679",
+               .options = adacomp_options,
+               .param_size = sizeof(adacomp_param) },
     .family = 13,
     .scheme = &adacomp_scheme,
     .open = adacomp_open,

@@ -21,7 +21,7 @@ arand_open(p2pi_sparsifier *self)
     double d = (double)self->shape.dim;
 
     self->most = 1;
-    self->sent = 1;
+    self->sent = true;
     self->constants.traits = P2P_RANDOM;
     if (o->scale)
         p2pi_unbiased(&self->constants, d - 1);
@@ -69,8 +69,11 @@ static const p2p_option arand_options[] = { { "scale", P2P_OPT_BOOL, "0", NULL, 
                                             P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_arand = {
-    .entry = { "arand", "keeps one entry, sampled in proportion to its magnitude", "arXiv:2002.12410", arand_options,
-               sizeof(arand_param) },
+    .entry = { .name = "arand",
+               .help = "keeps one entry, sampled in proportion to its magnitude",
+               .source = "arXiv:2002.12410",
+               .options = arand_options,
+               .param_size = sizeof(arand_param) },
     .family = 9,
     .sparsifier = &arand_sparsifier,
 };

@@ -83,8 +83,11 @@ static const p2p_option bernoulli_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_bernoulli = {
-    .entry = { "bernoulli", "keep each entry with probability p", "arXiv:1710.09854", bernoulli_options,
-               sizeof(bernoulli_param) },
+    .entry = { .name = "bernoulli",
+               .help = "keep each entry with probability p",
+               .source = "arXiv:1710.09854",
+               .options = bernoulli_options,
+               .param_size = sizeof(bernoulli_param) },
     .family = 8,
     .sparsifier = &bernoulli_sparsifier,
     .traits = P2PI_UNCORRELATED,

@@ -62,7 +62,7 @@ btopk_open(p2pi_sparsifier *self)
 {
     blocks *w = open_blocks(self);
 
-    self->sent = 1;
+    self->sent = true;
     p2pi_contractive(&self->constants, (double)w->kept / (double)w->blocks);
     p2pi_arena_scratch(self->arena, &w->energy, w->blocks, sizeof *w->energy);
     return p2pi_top_open(&w->top, w->blocks, self->arena);
@@ -139,14 +139,22 @@ static const p2p_option brandk_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_btopk = {
-    .entry = { "btopk", "keep the k blocks of largest norm", "arXiv:1905.13727", btopk_options, sizeof(block_param) },
+    .entry = { .name = "btopk",
+               .help = "keep the k blocks of largest norm",
+               .source = "arXiv:1905.13727",
+               .options = btopk_options,
+               .param_size = sizeof(block_param) },
     .family = 5,
     .sparsifier = &btopk_sparsifier,
     .work = sizeof(blocks),
 };
 
 const p2pi_compressor_vt p2pi_compressor_brandk = {
-    .entry = { "brandk", "keep k random blocks", "arXiv:1905.13727", brandk_options, sizeof(block_param) },
+    .entry = { .name = "brandk",
+               .help = "keep k random blocks",
+               .source = "arXiv:1905.13727",
+               .options = brandk_options,
+               .param_size = sizeof(block_param) },
     .family = 6,
     .sparsifier = &brandk_sparsifier,
     .work = sizeof(blocks),

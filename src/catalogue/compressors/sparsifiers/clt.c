@@ -84,8 +84,10 @@ set_stages(p2pi_codec *c, const leading *w)
     if (c->real != p2pi_real_of(c->shape.type))
         return;
     c->info.stages = 2;
-    c->info.stage[0] = (p2pi_stage){ P2PI_REDUCE_BCAST, 1, 0, support };
-    c->info.stage[1] = (p2pi_stage){ P2PI_REDUCE_SUM, w->k, 0, w->k * p2pi_real_bytes(c->real) };
+    c->info.stage[0] = (p2pi_stage){ .reduction = P2PI_REDUCE_BCAST, .count = 1, .largest = 0, .bytes = support };
+    c->info.stage[1] = (p2pi_stage){
+        .reduction = P2PI_REDUCE_SUM, .count = w->k, .largest = 0, .bytes = w->k * p2pi_real_bytes(c->real)
+    };
 }
 
 static p2p_status
@@ -217,8 +219,11 @@ static const p2p_option clt_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_clt = {
-    .entry = { "clt", "all nodes send the positions of the leader's k largest entries", "arXiv:2104.11125",
-               clt_options, sizeof(clt_param) },
+    .entry = { .name = "clt",
+               .help = "all nodes send the positions of the leader's k largest entries",
+               .source = "arXiv:2104.11125",
+               .options = clt_options,
+               .param_size = sizeof(clt_param) },
     .family = FAMILY,
     .scheme = &clt_scheme,
     .open = clt_open,

@@ -57,7 +57,7 @@ dgc_open(p2pi_sparsifier *self)
     p2pi_arena_scratch(self->arena, &w->chosen, d, sizeof *w->chosen);
     w->value = (p2p_vec){ p2pi_arena_array(self->arena, d, p2p_dtype_size(self->shape.type)), 0, self->shape.type };
     self->most = w->k;
-    self->sent = self->picks_raw = 1;
+    self->sent = self->picks_raw = true;
     self->constants.traits = w->stride > 1 ? P2P_RANDOM : 0;
     return p2pi_top_open(&w->top, d, self->arena);
 }
@@ -141,8 +141,11 @@ static const p2p_option dgc_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_dgc = {
-    .entry = { "dgc", "keep about the k largest entries, using a threshold estimated from a sample",
-               "arXiv:1712.01887", dgc_options, sizeof(dgc_param) },
+    .entry = { .name = "dgc",
+               .help = "keep about the k largest entries, using a threshold estimated from a sample",
+               .source = "arXiv:1712.01887",
+               .options = dgc_options,
+               .param_size = sizeof(dgc_param) },
     .family = 12,
     .sparsifier = &dgc_sparsifier,
     .work = sizeof(sampling),

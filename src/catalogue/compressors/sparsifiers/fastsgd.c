@@ -164,7 +164,7 @@ large_entries(logarithms *w, p2p_view x, int64_t tau)
 static content
 choose(logarithms *w, p2p_view large, int64_t tau)
 {
-    content m = { 0, 0, 0, { 0 } };
+    content m = { .count = 0, .least = 0, .width = 0, .classes = { 0 } };
     int64_t least = INT32_MAX, most = INT32_MIN;
 
     for (size_t j = 0; j < large.dim; j++) {
@@ -428,8 +428,11 @@ static const p2p_option fastsgd_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_fastsgd = {
-    .entry = { "fastsgd", "sends the logarithms of the large entries, and their index gaps with adaptive bit widths",
-               "arXiv:2112.04291", fastsgd_options, sizeof(fastsgd_param) },
+    .entry = { .name = "fastsgd",
+               .help = "sends the logarithms of the large entries, and their index gaps with adaptive bit widths",
+               .source = "arXiv:2112.04291",
+               .options = fastsgd_options,
+               .param_size = sizeof(fastsgd_param) },
     .family = 72,
     .scheme = &fastsgd_scheme,
     .open = fastsgd_open,

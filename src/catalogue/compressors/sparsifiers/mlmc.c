@@ -58,8 +58,8 @@ blocks_open(p2pi_sparsifier *self)
     w->weight = p2pi_arena_array(self->arena, w->count, sizeof *w->weight);
     self->most = w->size;
     self->least = d - (w->count - 1) * w->size;
-    self->counted_as_most = 1;
-    self->sent = 1;
+    self->counted_as_most = true;
+    self->sent = true;
     k = (double)w->count;
     p2pi_unbiased(&self->constants, k - 1);
     /* Blocks come with falling norms: at worst all are equal, and 1/p_l has its plain mean. */
@@ -105,7 +105,7 @@ entries_of(const ranked_blocks *w, size_t d, size_t block)
 
 /* Weights of the blocks, and their sum; norms in units of the largest entry. */
 static double
-weigh(ranked_blocks *w, size_t d, int adaptive)
+weigh(ranked_blocks *w, size_t d, bool adaptive)
 {
     const double largest = w->rank[0].magnitude;
     double sum = 0;
@@ -154,7 +154,7 @@ blocks_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
         w->rank[i] = (ranked){ fabs(p2p_vec_get(x, i)), (uint32_t)i };
     for (unsigned shift = x.type == P2P_F32 ? DBL_MANT_DIG - FLT_MANT_DIG : 0; shift < 63; shift += DIGIT_BITS)
         sort_by_digit(w, x.dim, shift);
-    sum = weigh(w, x.dim, (int)o->adaptive);
+    sum = weigh(w, x.dim, o->adaptive != 0);
     block = sum > 0 ? draw_block(w, sum, u) : 0;
     n = entries_of(w, x.dim, block);
     for (size_t j = 0; j < n; j++)
@@ -177,8 +177,11 @@ static const p2p_option blocks_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_mlmc_topk = {
-    .entry = { "mlmc-topk", "sorts the entries by magnitude and sends one random block; unbiased", "arXiv:2507.05508",
-               blocks_options, sizeof(blocks_param) },
+    .entry = { .name = "mlmc-topk",
+               .help = "sorts the entries by magnitude and sends one random block; unbiased",
+               .source = "arXiv:2507.05508",
+               .options = blocks_options,
+               .param_size = sizeof(blocks_param) },
     .family = 70,
     .sparsifier = &blocks_vt,
     .work = sizeof(ranked_blocks),
@@ -200,13 +203,13 @@ planes_open(p2pi_quantiser *self)
     self->params = 2;
     self->sent_params = 1;
     self->param_value[BITS_AT] = (uint32_t)o->bits;
-    self->signed_codes = 1;
+    self->signed_codes = true;
     self->largest = 2;
     p2pi_unbiased(&self->constants, (sqrt((double)self->shape.dim) - 1) / 2);
     self->scales = 1;
     self->reach = 1 - exp2(-(double)o->bits); /* 2^-l / p_l is the same for every level */
     self->param_bits = 8;
-    self->zero_is_free = 1;
+    self->zero_is_free = true;
     return P2P_OK;
 }
 
@@ -276,8 +279,11 @@ static const p2p_option planes_options[] = { { "bits", P2P_OPT_INT, "30", "8", "
                                              P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_mlmc_bits = {
-    .entry = { "mlmc-bits", "sends one randomly chosen bit of every entry; unbiased", "arXiv:2507.05508",
-               planes_options, sizeof(planes_param) },
+    .entry = { .name = "mlmc-bits",
+               .help = "sends one randomly chosen bit of every entry; unbiased",
+               .source = "arXiv:2507.05508",
+               .options = planes_options,
+               .param_size = sizeof(planes_param) },
     .family = 71,
     .quantiser = &planes_vt,
 };

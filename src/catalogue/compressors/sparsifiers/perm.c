@@ -57,7 +57,11 @@ static const p2p_option perm_options[] = { { "s", P2P_OPT_INT, "2", "1", "1e9",
                                            P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_perm = {
-    .entry = { "perm", "each entry is sent by s of the nodes", "arXiv:2210.13277", perm_options, sizeof(perm_param) },
+    .entry = { .name = "perm",
+               .help = "each entry is sent by s of the nodes",
+               .source = "arXiv:2210.13277",
+               .options = perm_options,
+               .param_size = sizeof(perm_param) },
     .family = 18,
     .sparsifier = &perm_sparsifier,
 };

@@ -77,8 +77,11 @@ static const p2p_option permk_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_permk = {
-    .entry = { "permk", "the nodes send disjoint random entries", "arXiv:2110.03300", permk_options,
-               sizeof(permk_param) },
+    .entry = { .name = "permk",
+               .help = "the nodes send disjoint random entries",
+               .source = "arXiv:2110.03300",
+               .options = permk_options,
+               .param_size = sizeof(permk_param) },
     .family = 4,
     .sparsifier = &permk_sparsifier,
     .work = sizeof(parts),

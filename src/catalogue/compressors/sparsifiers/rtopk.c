@@ -48,7 +48,7 @@ rtopk_open(p2pi_sparsifier *self)
     rtopk_work *w = self->work;
 
     self->least = self->most = k;
-    self->sent = 1;
+    self->sent = true;
     set_constants(self, o->scale, (double)k, (double)r);
     p2pi_arena_scratch(self->arena, &w->largest, r, sizeof *w->largest);
     P2P_TRY(p2pi_top_open(&w->top, d, self->arena));
@@ -80,8 +80,11 @@ static const p2p_option rtopk_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_rtopk = {
-    .entry = { "rtopk", "keep k random entries among the r largest", "arXiv:2005.10761", rtopk_options,
-               sizeof(rtopk_param) },
+    .entry = { .name = "rtopk",
+               .help = "keep k random entries among the r largest",
+               .source = "arXiv:2005.10761",
+               .options = rtopk_options,
+               .param_size = sizeof(rtopk_param) },
     .family = 80,
     .sparsifier = &rtopk_sparsifier,
     .work = sizeof(rtopk_work),

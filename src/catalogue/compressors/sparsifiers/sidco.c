@@ -81,7 +81,7 @@ sidco_open(p2pi_sparsifier *self)
     w->tail = (p2p_vec){ p2pi_arena_array(self->arena, d, p2p_dtype_size(self->shape.type)), 0, self->shape.type };
     w->picked = p2pi_arena_array(self->arena, d, sizeof *w->picked);
     self->most = d;
-    self->sent = self->picks_raw = 1;
+    self->sent = self->picks_raw = true;
     self->states = 2;
     self->state[0] = (p2pi_codec_state){ "M", { &w->m, 1, P2P_F64 } };
     self->state[1] = (p2pi_codec_state){ "control", { w->control, CONTROLS, P2P_F64 } };
@@ -107,7 +107,7 @@ gamma_quantile(p2p_view x, double mean, double l)
 
 /* The exponential distribution is used if the variance is only a rounding error. */
 static double
-fitted_quantile(p2pi_excess e, int pareto, double l)
+fitted_quantile(p2pi_excess e, bool pareto, double l)
 {
     const double mean = e.sum / (double)e.count;
     const double variance = e.count > 1 ? (e.squares - mean * e.sum) / (double)(e.count - 1) : 0;
@@ -298,8 +298,11 @@ static const p2p_option sidco_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_sidco = {
-    .entry = { "sidco", "keep about k entries, using a threshold from a fitted distribution", "arXiv:2101.10761",
-               sidco_options, sizeof(sidco_param) },
+    .entry = { .name = "sidco",
+               .help = "keep about k entries, using a threshold from a fitted distribution",
+               .source = "arXiv:2101.10761",
+               .options = sidco_options,
+               .param_size = sizeof(sidco_param) },
     .family = 11,
     .sparsifier = &sidco_sparsifier,
     .work = sizeof(fitting),

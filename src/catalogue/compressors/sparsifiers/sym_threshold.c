@@ -25,8 +25,8 @@ sym_threshold_open(p2pi_sparsifier *self)
     const double n = (double)p2pi_symmetric_side(self->shape.dim);
 
     self->most = self->shape.dim;
-    self->sent = 1;
-    self->number_counts = 1;
+    self->sent = true;
+    self->number_counts = true;
     p2pi_contractive(&self->constants, 1 / (1 + (n * n - 1) * o->lambda * o->lambda));
     return P2P_OK;
 }
@@ -75,8 +75,11 @@ static const p2p_option sym_threshold_options[] = { { "lambda", P2P_OPT_REAL, "0
                                                     P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_sym_threshold = {
-    .entry = { "sym-threshold", "the largest entries of a symmetric matrix", "arXiv:2206.03588",
-               sym_threshold_options, sizeof(sym_threshold_param) },
+    .entry = { .name = "sym-threshold",
+               .help = "the largest entries of a symmetric matrix",
+               .source = "arXiv:2206.03588",
+               .options = sym_threshold_options,
+               .param_size = sizeof(sym_threshold_param) },
     .family = 17,
     .sparsifier = &sym_threshold_sparsifier,
 };

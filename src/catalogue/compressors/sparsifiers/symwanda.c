@@ -65,7 +65,7 @@ symwanda_open(p2pi_sparsifier *self)
     w->cols = shape.cols;
     w->kept = shape.cols - (size_t)floor(o->sparsity * (double)shape.cols);
     self->least = self->most = d / w->cols * w->kept + kept_of_row(w, d % w->cols);
-    self->sent = 1;
+    self->sent = true;
     w->inputs = add_norms(self, "inputs", shape.cols);
     w->outputs = add_norms(self, "outputs", shape.rows);
     w->score = p2pi_arena_array(self->arena, shape.cols, sizeof *w->score);
@@ -141,8 +141,11 @@ static const p2p_option symwanda_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_symwanda = {
-    .entry = { "symwanda", "prune a weight matrix by the norms of its inputs and outputs", "arXiv:2501.18980",
-               symwanda_options, sizeof(symwanda_param) },
+    .entry = { .name = "symwanda",
+               .help = "prune a weight matrix by the norms of its inputs and outputs",
+               .source = "arXiv:2501.18980",
+               .options = symwanda_options,
+               .param_size = sizeof(symwanda_param) },
     .family = 19,
     .sparsifier = &symwanda_sparsifier,
     .work = sizeof(pruning),

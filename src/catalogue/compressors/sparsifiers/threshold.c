@@ -25,7 +25,7 @@ threshold_open(p2pi_sparsifier *self)
     double d = (double)self->shape.dim;
 
     self->most = self->shape.dim;
-    self->sent = 1;
+    self->sent = true;
     self->needs_scale = o->rel == 0;
     if (self->needs_scale) {
         self->constants.traits = P2P_ABSOLUTE;
@@ -58,8 +58,11 @@ static const p2p_option threshold_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_threshold = {
-    .entry = { "threshold", "keep the entries that reach a threshold", "arXiv:2108.00951", threshold_options,
-               sizeof(threshold_param) },
+    .entry = { .name = "threshold",
+               .help = "keep the entries that reach a threshold",
+               .source = "arXiv:2108.00951",
+               .options = threshold_options,
+               .param_size = sizeof(threshold_param) },
     .family = 7,
     .sparsifier = &threshold_sparsifier,
 };

@@ -169,7 +169,7 @@ static p2p_status
 vgc_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
 {
     vgc_work *w = c->work;
-    p2pi_target sent = { w->sent, 0, 1, 1, 1 };
+    p2pi_target sent = { .y = w->sent, .add = false, .a = 1, .factor = 1, .trusted = true };
 
     p2p_vec_combine(w->next_r, 1, p2p_view_of(w->r), 1, x);
     for (size_t i = 0; i < x.dim; i++) {
@@ -195,8 +195,11 @@ static const p2p_option vgc_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_vgc = {
-    .entry = { "vgc", "accumulates gradients until their sign is certain, then sends them as powers of two",
-               "arXiv:1802.06058", vgc_options, sizeof(vgc_param) },
+    .entry = { .name = "vgc",
+               .help = "accumulates gradients until their sign is certain, then sends them as powers of two",
+               .source = "arXiv:1802.06058",
+               .options = vgc_options,
+               .param_size = sizeof(vgc_param) },
     .family = 14,
     .scheme = &vgc_scheme,
     .open = vgc_open,

@@ -68,7 +68,11 @@ static const p2pi_scheme induced_scheme = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_induced = {
-    .entry = { "induced", "unbiased from contractive: C1(x) + C2(x - C1(x))", "arXiv:2006.11077", NULL, 0 },
+    .entry = { .name = "induced",
+               .help = "unbiased from contractive: C1(x) + C2(x - C1(x))",
+               .source = "arXiv:2006.11077",
+               .options = NULL,
+               .param_size = 0 },
     .family = FAMILY,
     .scheme = &induced_scheme,
     .open = induced_open,

@@ -28,6 +28,7 @@
 #include "core/compress/pipeline/pipeline.h"
 
 #include <math.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <string.h>
 
 enum { ZERO = 0, PLAIN = 1, SKETCH = 2, SALTS = 256, SALTS_A_SIZE = 2 };
@@ -97,7 +98,7 @@ lhc_open(p2pi_codec *c, p2pi_arena *arena)
     const size_t d = c->shape.dim;
 
     w->o = c->part[0].param;
-    if ((inner->constants.traits & P2P_STATEFUL) && !(inner->constants.traits & P2P_ADAPTIVE))
+    if (p2p_has_error_feedback(inner->constants.traits))
         return p2p_fail(
             P2P_EINVAL,
             "compressor \"lhc\": cannot wrap a compressor with memory; put the memory outside, as in ef14(lhc(C))");
@@ -317,12 +318,15 @@ static const p2p_option lhc_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_lhc = {
-    .entry = { "lhc", "lossless, all-reducible sketches of sparse vectors", "arXiv:2402.07529", lhc_options,
-               sizeof(p2pi_lhc_param) },
+    .entry = { .name = "lhc",
+               .help = "lossless, all-reducible sketches of sparse vectors",
+               .source = "arXiv:2402.07529",
+               .options = lhc_options,
+               .param_size = sizeof(p2pi_lhc_param) },
     .family = 74,
     .scheme = &lhc_scheme,
     .open = lhc_open,
     .operands = 1,
-    .follows = 1,
+    .follows = true,
     .work = sizeof(p2pi_lhc),
 };

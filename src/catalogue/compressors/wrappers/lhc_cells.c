@@ -14,7 +14,7 @@ p2p_status
 p2pi_lhc_take(p2pi_codec *c, p2p_view x, const p2p_env *env)
 {
     p2pi_lhc *w = c->work;
-    p2pi_target kept = { w->kept, 0, 1, 1, 1 };
+    p2pi_target kept = { .y = w->kept, .add = false, .a = 1, .factor = 1, .trusted = true };
     size_t len;
 
     P2P_TRY(p2pi_codec_encode(c->operand[0], x, env, w->message, &len));

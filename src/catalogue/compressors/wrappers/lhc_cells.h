@@ -2,6 +2,8 @@
 #ifndef P2PI_LHC_CELLS_H
 #define P2PI_LHC_CELLS_H
 
+#include <stdbool.h>
+
 #include "catalogue/compressors/wrappers/peeling.h"
 #include "core/compress/compressor_table.h"
 
@@ -18,7 +20,7 @@ typedef struct {
     const p2pi_lhc_param *o;
     size_t lanes;
     size_t rows; /* of the sketch of a sum; 0: it would be as long as the vector */
-    int integers;
+    bool integers;
     p2p_vec x, kept; /* what was given, and C of it */
     size_t count;
     uint32_t *index;  /* entries of kept that are not 0 */

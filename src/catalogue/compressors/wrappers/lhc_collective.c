@@ -30,7 +30,10 @@ p2pi_lhc_set_stages(p2pi_codec *c, const p2pi_lhc *w)
 
     c->info.modular = 1;
     if (w->rows == 0) {
-        *stage = (p2pi_stage){ P2PI_REDUCE_SUM, c->shape.dim, 0, c->shape.dim * p2p_dtype_size(c->shape.type) };
+        *stage = (p2pi_stage){ .reduction = P2PI_REDUCE_SUM,
+                               .count = c->shape.dim,
+                               .largest = 0,
+                               .bytes = c->shape.dim * p2p_dtype_size(c->shape.type) };
         c->info.stages = 1;
         return;
     }
@@ -40,9 +43,11 @@ p2pi_lhc_set_stages(p2pi_codec *c, const p2pi_lhc *w)
     if (w->integers)
         stage[c->info.stages++] = p2pi_fields_stage(P2PI_REDUCE_MAX, 1, EXPONENT_MAX);
     stage[c->info.stages++] = p2pi_fields_stage(P2PI_REDUCE_MAX, c->shape.dim, 1);
-    stage[c->info.stages++] = w->integers
-                                  ? p2pi_fields_stage(P2PI_REDUCE_SUM, LIMBS * cells, (uint32_t)largest)
-                                  : (p2pi_stage){ P2PI_REDUCE_SUM, cells, 0, cells * p2p_dtype_size(c->shape.type) };
+    stage[c->info.stages++] = w->integers ? p2pi_fields_stage(P2PI_REDUCE_SUM, LIMBS * cells, (uint32_t)largest)
+                                          : (p2pi_stage){ .reduction = P2PI_REDUCE_SUM,
+                                                          .count = cells,
+                                                          .largest = 0,
+                                                          .bytes = cells * p2p_dtype_size(c->shape.type) };
 }
 
 /* ---- this node's part */
@@ -82,7 +87,9 @@ put_limbs(const p2pi_lhc *w, const p2pi_stage *stage, uint8_t *buf)
     }
 }
 
-/* Small tables often cannot be read back. All nodes know the support of the sum, so they find the same better hash. */
+/*
+ * Small tables often cannot be read back. All nodes know the support of the sum, so they find the same better hash.
+ */
 static void
 choose_tables(p2pi_lhc *w, uint64_t seed)
 {

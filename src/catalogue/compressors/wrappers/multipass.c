@@ -75,8 +75,11 @@ static const p2p_option multipass_options[] = { { "passes", P2P_OPT_INT, "4", "1
                                                 { NULL, P2P_OPT_REAL, NULL, NULL, NULL, NULL, 0 } };
 
 const p2pi_compressor_vt p2pi_compressor_multipass = {
-    .entry = { "multipass", "applies C repeatedly to the remaining compression error", "arXiv:2206.03665",
-               multipass_options, sizeof(multipass_param) },
+    .entry = { .name = "multipass",
+               .help = "applies C repeatedly to the remaining compression error",
+               .source = "arXiv:2206.03665",
+               .options = multipass_options,
+               .param_size = sizeof(multipass_param) },
     .family = FAMILY,
     .scheme = &multipass_scheme,
     .open = multipass_open,

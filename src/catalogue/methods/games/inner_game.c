@@ -38,7 +38,11 @@ half_step(void *instance, p2p_context *m)
 static const p2p_stage *
 stage(const p2pi_inner_game *self, const p2p_context *m)
 {
-    static const p2p_stage inner = { half_point, half_step, NULL, NULL }, idle = { NULL, NULL, NULL, NULL };
+    static const p2p_stage inner = { .send_point = half_point,
+                                     .send = half_step,
+                                     .receive_point = NULL,
+                                     .receive = NULL },
+                           idle = { .send_point = NULL, .send = NULL, .receive_point = NULL, .receive = NULL };
     const size_t halves = 2 * (size_t)self->local;
 
     if (m->pass < self->before)
@@ -86,7 +90,7 @@ p2pi_inner_receive(p2pi_inner_game *self, p2p_context *m, p2p_collective *c, p2p
     if (!p2p_hear_one(m, c, 0, &h) || (h.node != 0 && !m->root))
         return p2p_fail(P2P_ETIMEDOUT, "the root, node 0, has failed: a star topology cannot continue without it");
     self->lowest = h.node;
-    self->unsolved = 1;
+    self->unsolved = true;
     for (size_t i = 0; self->unsolved && p2p_hear_one(m, c, i, &h); i++)
         self->unsolved = h.v.data == NULL;
     if (!self->unsolved && h.node != m->setting->rank)

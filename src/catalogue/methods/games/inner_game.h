@@ -11,6 +11,8 @@
 #ifndef P2PI_INNER_GAME_H
 #define P2PI_INNER_GAME_H
 
+#include <stdbool.h>
+
 #include "core/method/automatic.h"
 
 /** The instance of the method begins with this struct. */
@@ -21,8 +23,8 @@ typedef struct {
     const p2p_stage *stages;
     size_t before;
     size_t solver, lowest; /* node that solves the inner problem in this round; lowest node in the last message */
-    int unsolved;          /* the solver has failed in this round */
-    int follows;           /* eta is automatic, and follows the step size */
+    bool unsolved;         /* the solver has failed in this round */
+    bool follows;          /* eta is automatic, and follows the step size */
     p2p_vec w, base;       /* the method sets them */
     p2p_vec u, c, h;       /* h: half point */
 } p2pi_inner_game;
@@ -31,8 +33,8 @@ typedef struct {
 extern const p2p_stage p2pi_inner_stages[1];
 
 /**
- * Choose the automatic delta, step, eta and local, and allocate the vectors. A round runs `before` of the stages, then
- * the inner problem, then `after` more stages.
+ * Choose the automatic delta, step, eta and local, and allocate the vectors. A round runs `before` of the stages,
+ * then the inner problem, then `after` more stages.
  */
 p2p_status p2pi_inner_start(p2pi_inner_game *self, p2p_context *m, const p2p_stage *stages, size_t before,
                             size_t after);
@@ -43,7 +45,9 @@ p2pi_inner_solves(const p2pi_inner_game *self, const p2p_context *m)
     return m->setting->rank == self->solver;
 }
 
-/** Only the solver sends, by P2P_OPTIONAL gossip. A broadcast cannot do this on a complete graph, where all are roots. */
+/**
+ * Only the solver sends, by P2P_OPTIONAL gossip. A broadcast cannot do this on a complete graph, where all are roots.
+ */
 p2p_status p2pi_inner_send(const p2pi_inner_game *self, p2p_context *m, p2p_collective *c, p2p_vec x);
 /** z = the vector of the lowest node that has sent one, if any. P2P_ETIMEDOUT: the root of a star has failed. */
 p2p_status p2pi_inner_receive(p2pi_inner_game *self, p2p_context *m, p2p_collective *c, p2p_vec z);

@@ -22,7 +22,7 @@ typedef struct {
     p2p_method_options common;
     double p;
     p2p_collective *message, *snapshot;
-    int feedback;        /* 1: masha2 */
+    bool feedback;       /* error feedback, as in masha2 */
     p2p_vec w, own, all; /* w, F_i(w), F(w) */
     p2p_vec c, h;
 } masha;
@@ -159,7 +159,7 @@ masha1_start(void *instance, p2p_context *m)
 static p2p_status
 masha2_start(void *instance, p2p_context *m)
 {
-    ((masha *)instance)->feedback = 1;
+    ((masha *)instance)->feedback = true;
     return masha1_start(instance, m);
 }
 

@@ -6,8 +6,8 @@
  *     v   = u after T hops (chebyshev.h)
  *     y  <- y + theta (u - v);  x' = u with the new y;  x_f <- x_g + 2 tau / (2 - tau) (x' - x);  x <- x'
  *
- * The paper's theorem gives all parameters, with 1 / step for L. y is stored per edge, so its sum over the swarm stays
- * zero if edges fail.
+ * The paper's theorem gives all parameters, with 1 / step for L. y is stored per edge, so its sum over the swarm
+ * stays zero if edges fail.
  *
  * Source: Kovalev, Salim, Richtarik, NeurIPS 2020, arXiv:2006.11773.
  */

@@ -94,7 +94,7 @@ ball_send(void *instance, p2p_context *m)
 {
     ball *self = instance;
     const double hops = outwards(self, m);
-    int sends;
+    bool sends;
 
     if (m->pass == 0)
         begin_round(self, m);

@@ -27,7 +27,7 @@ typedef struct {
     size_t blocks;
     double *own;     /* mu+ and mu- of each block */
     p2p_vec message; /* these numbers; with gossip a final 1, which adds up the weights */
-    int gossips, warned;
+    bool gossips, warned;
 } a2sgd;
 
 /* ---- a round */
@@ -92,7 +92,7 @@ watch_spread(a2sgd *self, p2p_context *m, p2p_view mean)
 
     if (m->setting->rank != 0 || self->warned || !(spread > 0.1 * size))
         return;
-    self->warned = 1;
+    self->warned = true;
     p2p_warn(m,
              "method \"a2sgd\": the models differ by %.0f %% of their mean after %lld rounds, because the method "
              "assumes similar data at all nodes; a smaller sync keeps the models closer together",

@@ -21,8 +21,8 @@ typedef struct {
     size_t from, dim;  /* entries of x */
     size_t rows, cols; /* shape of the matrix that they begin with */
     p2p_collective *up, *down;
-    int own;     /* this node trains the layer */
-    int changed; /* some node has sent it in this round */
+    bool own;     /* this node trains the layer */
+    bool changed; /* some node has sent it in this round */
 } trained_layer;
 
 typedef struct {
@@ -263,7 +263,7 @@ assign_layers(fedp3 *self, p2p_context *m)
     const size_t others = self->layers - 1;
     size_t order[LAYERS_MAX], trainers[LAYERS_MAX] = { 0 }, idle = others;
 
-    self->layer[others].own = 1;
+    self->layer[others].own = true;
     for (uint32_t node = 0; node < m->setting->nodes; node++) {
         p2p_random r = p2p_random_open(m->setting->seed, node, 0, P2P_STREAM_TOPOLOGY);
 

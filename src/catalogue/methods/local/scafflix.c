@@ -180,7 +180,9 @@ static bool
 read_fraction(const char *text, size_t len, double *out)
 {
     static const p2p_option options[] = { { "a", P2P_OPT_REAL, "1", "(0", "1", "", 0 }, P2PI_END };
-    static const p2p_entry entry = { "alpha", "", "", options, sizeof(double) };
+    static const p2p_entry entry = {
+        .name = "alpha", .help = "", .source = "", .options = options, .param_size = sizeof(double)
+    };
     char pair[P2P_TEXT_MAX + 2];
 
     snprintf(pair, sizeof pair, "a=%.*s", (int)len, text);

@@ -106,7 +106,7 @@ p2pi_hessians_follow(p2pi_newton *self, p2p_context *m)
 }
 
 p2p_status
-p2pi_hessians_solve(p2pi_newton *self, const p2p_context *m, int clips, double shift)
+p2pi_hessians_solve(p2pi_newton *self, const p2p_context *m, bool clips, double shift)
 {
     const size_t d = m->setting->dim;
     double *matrix = self->work, *vectors = matrix + d * d, *b = vectors + d * d;
@@ -124,7 +124,7 @@ p2pi_hessians_solve(p2pi_newton *self, const p2p_context *m, int clips, double s
 }
 
 p2p_status
-p2pi_hessians_direction(p2pi_newton *self, p2p_context *m, int clips)
+p2pi_hessians_direction(p2pi_newton *self, p2p_context *m, bool clips)
 {
     p2p_status st;
 
@@ -180,8 +180,8 @@ allocate(p2pi_newton *self, p2p_context *m, size_t packed, size_t numbers)
 }
 
 /*
- * An indefinite Hessian needs L for a gradient step. The hinge loss has no curvature at x_0, so full steps jump between
- * its linear pieces. Only option 1 can use such Hessians.
+ * An indefinite Hessian needs L for a gradient step. The hinge loss has no curvature at x_0, so full steps jump
+ * between its linear pieces. Only option 1 can use such Hessians.
  */
 static p2p_status
 check_curvature(const p2pi_newton *self, const p2p_context *m)

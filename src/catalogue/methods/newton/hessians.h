@@ -5,6 +5,8 @@
 #ifndef P2PI_HESSIANS_H
 #define P2PI_HESSIANS_H
 
+#include <stdbool.h>
+
 #include "core/method/parallel/compose.h"
 
 /** The update rule for H_i, stored as the variant of the method's p2pi_row. See newton.c for the equations. */
@@ -39,9 +41,9 @@ p2p_status p2pi_hessians_track(const p2pi_newton *self, p2p_context *m, p2p_coll
 /** At the root: update H from the messages. */
 p2p_status p2pi_hessians_follow(p2pi_newton *self, p2p_context *m);
 /** At the root: base.out = (H + shift I)^-1 base.out, or [H]^-1 base.out if clips. */
-p2p_status p2pi_hessians_solve(p2pi_newton *self, const p2p_context *m, int clips, double shift);
+p2p_status p2pi_hessians_solve(p2pi_newton *self, const p2p_context *m, bool clips, double shift);
 /** As p2pi_hessians_solve, with the mean of the received l_i as shift. */
-p2p_status p2pi_hessians_direction(p2pi_newton *self, p2p_context *m, int clips);
+p2p_status p2pi_hessians_direction(p2pi_newton *self, p2p_context *m, bool clips);
 
 /** Returns true if the Hessians of this round are sent uncompressed. */
 static inline bool

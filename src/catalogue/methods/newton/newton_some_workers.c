@@ -72,7 +72,7 @@ up_receive(void *instance, p2p_context *m)
     P2P_TRY(p2pi_hessians_follow(&self->n, m));
     P2P_TRY(p2pi_hessians_track(&self->n, m, self->n.numbers, self->mean, self->n.l));
     p2p_vec_copy(out, (p2p_view){ self->mean.data, out.dim, out.type });
-    P2P_TRY(p2pi_hessians_solve(&self->n, m, 0, p2p_vec_get(p2p_view_of(self->mean), out.dim)));
+    P2P_TRY(p2pi_hessians_solve(&self->n, m, false, p2p_vec_get(p2p_view_of(self->mean), out.dim)));
     p2p_vec_sub(out, p2p_view_of(m->x), p2p_view_of(out));
     return P2P_OK;
 }

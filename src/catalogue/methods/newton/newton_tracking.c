@@ -31,7 +31,7 @@ typedef struct {
     tracker t, H;
     p2pi_chebyshev x;
     size_t t_from, t_end, x_from; /* passes that mix t and H, and the first pass that mixes x */
-    int lossy;
+    bool lossy;
     p2p_vec X; /* the last Hessian of this node; 0: there is none yet */
     p2pi_common_scale scale;
     p2pi_trust_region region;
@@ -136,9 +136,9 @@ receive_hop(void *instance, p2p_context *m)
 /* ---- automatic parameters */
 
 /*
- * Chebyshev mixing amplifies compression errors, so compressed Hessians are mixed by plain gossip. If a single hop gives the
- * exact means, all nodes compute the same update, or almost the same with a fine compressor. x then needs no hop of its
- * own, and travels with t.
+ * Chebyshev mixing amplifies compression errors, so compressed Hessians are mixed by plain gossip. If a single hop
+ * gives the exact means, all nodes compute the same update, or almost the same with a fine compressor. x then needs
+ * no hop of its own, and travels with t.
  */
 static void
 choose_mixing(newton_tracking *self, p2p_context *m, double error)
@@ -173,8 +173,8 @@ tracker_start(tracker *self, p2p_context *m, const p2p_collective_config *config
 }
 
 /*
- * *error is the relative squared error of a message. An unbiased compressor with a large error is scaled down. Its noise
- * makes H indefinite unless the gossip is slow, so its contraction is squared.
+ * *error is the relative squared error of a message. An unbiased compressor with a large error is scaled down. Its
+ * noise makes H indefinite unless the gossip is slow, so its contraction is squared.
  */
 static p2p_status
 start_hessians(newton_tracking *self, p2p_context *m, double *error)

@@ -159,7 +159,9 @@ extrapolate(proximal_newton *self, double *age)
     return length;
 }
 
-/* FISTA would need too many steps for correlated columns. Returns false if rounding has made the matrix indefinite. */
+/*
+ * FISTA would need too many steps for correlated columns. Returns false if rounding has made the matrix indefinite.
+ */
 static bool
 solve_exactly(proximal_newton *self, const p2p_context *m)
 {

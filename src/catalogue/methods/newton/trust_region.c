@@ -21,9 +21,9 @@ p2pi_trust_region_start(p2pi_trust_region *self, p2p_context *m)
 }
 
 /*
- * The radius halves after an overshoot, and doubles if more than half of the slope is left. L is at most the dimension,
- * so `safe` is a short gradient step, which is stable even if the nodes mix slowly. If the Hessian jumps, halving and
- * doubling can form a cycle, so a late overshoot shrinks the radius more.
+ * The radius halves after an overshoot, and doubles if more than half of the slope is left. L is at most the
+ * dimension, so `safe` is a short gradient step, which is stable even if the nodes mix slowly. If the Hessian jumps,
+ * halving and doubling can form a cycle, so a late overshoot shrinks the radius more.
  */
 static double
 radius_of(const p2pi_trust_region *self, uint32_t round, p2p_view g)
@@ -58,7 +58,7 @@ p2pi_trust_region_solve(p2pi_trust_region *self, uint32_t round, p2p_view H, p2p
 {
     const double radius = radius_of(self, round, p2p_view_of(g));
     double length;
-    int definite = 1;
+    bool definite = true;
 
     p2p_symmetric_unpack(g.dim, H, self->matrix);
     self->shift = fmax(self->shift / 16, 1e-12);

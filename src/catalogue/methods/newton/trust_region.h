@@ -21,8 +21,8 @@ typedef struct {
 
 p2p_status p2pi_trust_region_start(p2pi_trust_region *self, p2p_context *m);
 /**
- * Replace the gradient g by the direction. H is packed by p2p_symmetric_pack, in units in which its diagonal is at most
- * about 1. P2P_EDIVERGED: H or g is not finite.
+ * Replace the gradient g by the direction. H is packed by p2p_symmetric_pack, in units in which its diagonal is at
+ * most about 1. P2P_EDIVERGED: H or g is not finite.
  */
 p2p_status p2pi_trust_region_solve(p2pi_trust_region *self, uint32_t round, p2p_view H, p2p_vec g);
 

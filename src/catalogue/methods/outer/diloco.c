@@ -50,7 +50,7 @@ outer_step(void *instance, p2p_context *m)
 
 /* With the `round-duration` setting, any round may have several passes. */
 static p2p_status
-start_paced(diloco *self, p2p_context *m, int64_t given_tau, int needs_limit)
+start_paced(diloco *self, p2p_context *m, int64_t given_tau, bool needs_limit)
 {
     if (self->levels.y.data == NULL)
         P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->levels.y));
@@ -77,8 +77,8 @@ static const p2pi_source source = { .start = start_levels,
                                     .point = inner_point,
                                     .compute = inner_step,
                                     .step = outer_step,
-                                    .separable = 1,
-                                    .chooses_step = 1 };
+                                    .separable = true,
+                                    .chooses_step = true };
 
 static const p2p_option diloco_options[] = { P2PI_LEVELS_OPTIONS(diloco, "nesterov", "0.7"),
                                              P2PI_CLIP,
@@ -97,6 +97,6 @@ static const p2p_option sparse_options[] = { P2PI_LEVELS_OPTIONS(diloco, "sgd", 
 
 P2PI_ROW(diloco, diloco, "diloco", "DiLoCo: many local steps of any optimiser, then one global step with momentum",
          "arXiv:2311.08105", diloco_options, 0, "auto", .source = &source, P2PI_AVERAGE(P2P_ERROR_IF_BIASED),
-         .paces = 1);
+         .paces = true);
 P2PI_ROW(sparseloco, diloco, "sparseloco", "SparseLoCo: diloco with sparse messages and a decaying compression error",
-         "arXiv:2508.15706", sparse_options, 0, "auto", .source = &source, P2PI_AVERAGE(P2P_ERROR), .paces = 1);
+         "arXiv:2508.15706", sparse_options, 0, "auto", .source = &source, P2PI_AVERAGE(P2P_ERROR), .paces = true);

@@ -131,7 +131,7 @@ static void
 outer_step(streaming *self, p2p_context *m)
 {
     const p2p_vec x = fragment_of(self, m, m->x), y = fragment_of(self, m, self->levels.y);
-    const p2p_layer whole = { "fragment", x.dim, 1, 0, 0 };
+    const p2p_layer whole = { .name = "fragment", .rows = x.dim, .cols = 1, .offset = 0, .flags = 0 };
     const uint32_t earlier_updates = m->round / (uint32_t)self->fragments;
     p2pi_optimiser outer = p2pi_optimiser_slice(&self->levels.outer, offset_of(self, first_piece(self, m)), &whole);
 
@@ -201,11 +201,11 @@ open_pieces(streaming *self, p2p_context *m)
 {
     p2p_collective_config config = { .route = P2P_ALL_REDUCE, .stream = 1 };
     const p2p_compressor_constants *c;
-    int biased;
+    bool biased;
 
     P2P_TRY(p2pi_is_biased(m, NULL, &biased));
     if (biased) {
-        P2P_TRY(p2pi_check_feedback(m, m->setting->compressor, 0));
+        P2P_TRY(p2pi_check_feedback(m, m->setting->compressor, false));
         P2P_TRY(p2p_vector(m, "e", P2P_OWN, 0, &self->error));
     }
     P2P_TRY(p2p_constants(m, NULL, 0, &c, NULL));

@@ -127,7 +127,9 @@ update_start(void *instance, p2p_context *m)
     return p2p_vector(m, "e-down", P2P_COMMON, 0, &self->e);
 }
 
-static const p2pi_compose_link update = { update_start, update_send, update_receive, .separable = 1 };
+static const p2pi_compose_link update = {
+    .start = update_start, .send = update_send, .receive = update_receive, .separable = 1
+};
 
 /* ---- rows */
 

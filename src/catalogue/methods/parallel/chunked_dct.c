@@ -96,7 +96,7 @@ each_chunk(const p2pi_dct *self, transform *function, p2p_vec x, p2p_vec coeffic
 {
     for (const p2p_layer *layer = self->layer; layer < self->layer + self->layers; layer++) {
         const size_t h = divisor_of(layer->rows, self->side), w = divisor_of(layer->cols, self->side);
-        place at = { &self->cosines[h], &self->cosines[w], 0, layer->cols };
+        place at = { .down = &self->cosines[h], .across = &self->cosines[w], .first = 0, .stride = layer->cols };
         size_t next = layer->offset;
 
         for (size_t row = 0; row < layer->rows; row += h)

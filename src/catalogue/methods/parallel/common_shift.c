@@ -152,7 +152,9 @@ shift_start(void *instance, p2p_context *m)
     return open_shifts(base, m);
 }
 
-const p2pi_compose_link p2pi_up_shift = { shift_start, shift_send, receive, .finish = shift_finish };
+const p2pi_compose_link p2pi_up_shift = {
+    .start = shift_start, .send = shift_send, .receive = receive, .finish = shift_finish
+};
 
 /* ---- tracking; the memory of the collective holds the shifts, so the compression error is stored here */
 
@@ -192,4 +194,6 @@ tracking_start(void *instance, p2p_context *m)
     return base->ef == P2PI_EF_YES ? p2p_vector(m, "e", P2P_OWN, 0, &self->e) : P2P_OK;
 }
 
-const p2pi_compose_link p2pi_up_tracking = { tracking_start, tracking_send, receive, .finish = tracking_finish };
+const p2pi_compose_link p2pi_up_tracking = {
+    .start = tracking_start, .send = tracking_send, .receive = receive, .finish = tracking_finish
+};

@@ -106,7 +106,7 @@ start(void *instance, p2p_context *m)
 
 /* ---- the tables */
 
-static const p2pi_compose_link uplink = { start, send, receive, .separable = 1 };
+static const p2pi_compose_link uplink = { .start = start, .send = send, .receive = receive, .separable = true };
 
 static const p2p_option options[] = {
     P2PI_LR("auto"),

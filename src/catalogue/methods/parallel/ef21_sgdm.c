@@ -5,7 +5,8 @@
  *
  * Round 0 sets h_i = v_i = g_i(x), without compression.
  *
- * Source: Fatkhullin, Tyurin, Richtarik, "Momentum provably improves error feedback!", NeurIPS 2023, arXiv:2305.15155.
+ * Source: Fatkhullin, Tyurin, Richtarik, "Momentum provably improves error feedback!", NeurIPS 2023,
+ * arXiv:2305.15155.
  */
 #include "core/method/parallel/compose.h"
 
@@ -44,7 +45,7 @@ average_start(void *instance, p2p_context *m)
     return p2p_vector(m, "momentum", P2P_OWN, 0, &self->v);
 }
 
-static const p2pi_source average = { .start = average_start, .compute = average_compute, .separable = 1 };
+static const p2pi_source average = { .start = average_start, .compute = average_compute, .separable = true };
 
 static const p2p_option options[] = {
     P2PI_STEP,

@@ -41,8 +41,12 @@ open_uncompressed(void *instance, p2p_context *m)
     return p2pi_open_plain(m, &((p2pi_compose *)instance)->up, P2P_GATHER, P2P_BY_RULE);
 }
 
-static const p2pi_compose_link any_compressor = { warn_if_biased, p2pi_send_up, p2pi_receive_up, .separable = 1 };
-static const p2pi_compose_link uncompressed = { open_uncompressed, p2pi_send_up, p2pi_receive_up, .separable = 1 };
+static const p2pi_compose_link any_compressor = {
+    .start = warn_if_biased, .send = p2pi_send_up, .receive = p2pi_receive_up, .separable = 1
+};
+static const p2pi_compose_link uncompressed = {
+    .start = open_uncompressed, .send = p2pi_send_up, .receive = p2pi_receive_up, .separable = 1
+};
 static const p2p_option plain_options[] = { P2PI_STEP, P2PI_DOWN_MODE, P2PI_END };
 
 #define LINKS(uplink) .up = &(uplink), .down = &p2pi_down_model
@@ -151,7 +155,7 @@ need_bounded_bias(void *instance, p2p_context *m)
     return p2pi_need_traits(m, P2P_UNBIASED | P2P_CONTRACTIVE, "unbiased or contractive, and has no known bias", &c);
 }
 
-static const p2pi_source checked_gradient = { .start = need_bounded_bias, .separable = 1 };
+static const p2pi_source checked_gradient = { .start = need_bounded_bias, .separable = true };
 
 #define SHIFT_OPTIONS                                                                                                \
     P2PI_STEP, P2PI_LAM("lam", "(0"),                                                                                \

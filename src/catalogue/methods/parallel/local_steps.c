@@ -167,7 +167,7 @@ static const p2p_option qsparse_options[] = { OPTIONS("topk:k=1%") };
 
 #define ROW(id, name, help, paper, options)                                                                          \
     P2PI_ROW(id, p2pi_local, name, help, paper, options, 0, "auto", .source = &p2pi_source_delta,                    \
-             P2PI_AVERAGE(P2P_ERROR_IF_BIASED), .choose = choose_few_steps, .paces = 1)
+             P2PI_AVERAGE(P2P_ERROR_IF_BIASED), .choose = choose_few_steps, .paces = true)
 
 ROW(local_sgd, "local-sgd", "local SGD (FedAvg): tau local steps, then an average", "arXiv:1602.05629",
     local_sgd_options);
@@ -177,8 +177,8 @@ ROW(qsparse_local, "qsparse-local", "local-sgd with sparse messages and error fe
 P2PI_ROW(fedcomgate, p2pi_local, "fedcomgate",
          "FedCOMGATE: fedcom with gradient tracking, for heterogeneous (non-IID) data", "arXiv:2007.01154",
          fedcom_options, P2P_METHOD_SEARCH, "auto", .source = &p2pi_source_delta, .up = &p2pi_up_tracking,
-         .down = &p2pi_down_direction, .memory = P2P_ERROR_IF_BIASED, .choose = choose_tau, .paces = 1);
+         .down = &p2pi_down_direction, .memory = P2P_ERROR_IF_BIASED, .choose = choose_tau, .paces = true);
 P2PI_ROW(scaffold, scaffold, "scaffold",
          "SCAFFOLD: local-sgd with control variates, for heterogeneous (non-IID) data", "arXiv:1910.06378",
          local_sgd_options, P2P_METHOD_SEARCH, "auto", .source = &p2pi_source_delta, .up = &pair_up,
-         .down = &pair_down, .memory = P2P_ERROR_IF_BIASED, .choose = choose_few_steps, .paces = 1);
+         .down = &pair_down, .memory = P2P_ERROR_IF_BIASED, .choose = choose_few_steps, .paces = true);

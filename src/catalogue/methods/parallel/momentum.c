@@ -29,7 +29,7 @@ momentum_start(void *instance, p2p_context *m)
     return p2p_vector(m, "momentum", P2P_OWN, 0, &self->m);
 }
 
-const p2pi_source p2pi_source_momentum = { .start = momentum_start, .compute = momentum_compute, .separable = 1 };
+const p2pi_source p2pi_source_momentum = { .start = momentum_start, .compute = momentum_compute, .separable = true };
 
 /* ---- global and local momentum */
 
@@ -109,10 +109,18 @@ local_start(void *instance, p2p_context *m)
     return detached_start(instance, m);
 }
 
-const p2pi_source p2pi_source_global_momentum = { global_start,   NULL,     detached_point,
-                                                  global_compute, subtract, .separable = 1 };
-const p2pi_source p2pi_source_local_momentum = { local_start,   NULL,     detached_point,
-                                                 local_compute, subtract, .separable = 1 };
+const p2pi_source p2pi_source_global_momentum = { .start = global_start,
+                                                  .agreed = NULL,
+                                                  .point = detached_point,
+                                                  .compute = global_compute,
+                                                  .step = subtract,
+                                                  .separable = true };
+const p2pi_source p2pi_source_local_momentum = { .start = local_start,
+                                                 .agreed = NULL,
+                                                 .point = detached_point,
+                                                 .compute = local_compute,
+                                                 .step = subtract,
+                                                 .separable = true };
 
 /* ---- def-a: w is the common model, and x = w - e. The mean of all x has no compression error. */
 
@@ -133,8 +141,12 @@ corrected_start(void *instance, p2p_context *m)
     return p2pi_copy_of_x(m, "before", P2P_COMMON, &((p2pi_compose *)instance)->w);
 }
 
-static const p2pi_source corrected = { corrected_start, NULL,           detached_point,
-                                       local_compute,   corrected_step, .separable = 1 };
+static const p2pi_source corrected = { .start = corrected_start,
+                                       .agreed = NULL,
+                                       .point = detached_point,
+                                       .compute = local_compute,
+                                       .step = corrected_step,
+                                       .separable = true };
 
 /* ---- rows */
 

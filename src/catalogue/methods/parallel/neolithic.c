@@ -19,7 +19,7 @@ enum { PASSES_MAX = 6 };
 
 /* The uplink or the downlink. */
 typedef struct {
-    int biased;
+    bool biased;
     double pass_factor, sum_factor; /* both are 1 for a biased compressor */
     p2p_collective *pass[PASSES_MAX];
     p2p_vec e;

@@ -5,8 +5,8 @@
  *     u_i = b m + (1 - b) g_i + e_i,  q_i = C(u_i) up;   w = mean q_i + e,  m = C(w) down;
  *     x -= lr m / (sqrt(v) + eps)
  *
- * In the first rounds C is the identity, and the nodes recover the mean gradient for v from the change of m. The frozen
- * v is at least vmin times its mean. Otherwise entries whose gradient was always 0 would get huge updates.
+ * In the first rounds C is the identity, and the nodes recover the mean gradient for v from the change of m. The
+ * frozen v is at least vmin times its mean. Otherwise entries whose gradient was always 0 would get huge updates.
  *
  * Tang et al., ICML 2021, arXiv:2102.02888.
  */

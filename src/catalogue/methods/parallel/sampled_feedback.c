@@ -18,7 +18,7 @@ typedef struct {
     double *sums;          /* L_0 + .. + L_j */
     size_t samples, drawn; /* m; j of this pass */
     double curvature;      /* maximum over the nodes of the mean L_j */
-    int automatic;         /* the step size is chosen from L */
+    bool automatic;        /* the step size is chosen from L */
     p2p_random random;
     p2p_vec v;
 } sampled;

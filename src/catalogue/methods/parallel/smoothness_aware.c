@@ -121,14 +121,18 @@ static const p2p_option dcgd_options[] = { P2PI_STEP, P2PI_SMOOTHNESS, P2PI_DOWN
 static const p2p_option diana_options[] = { P2PI_STEP, P2PI_LAM("lam|alpha", "(0"), P2PI_SMOOTHNESS, P2PI_DOWN_MODE,
                                             P2PI_END };
 
-#define ROW(id, name, help, options, traits, uplink)                                                                 \
+#define ROW(id, name, help, options_, traits, uplink)                                                                \
     static p2p_status id##_start(void *instance, p2p_context *m)                                                     \
     {                                                                                                                \
-        static const p2pi_row row = { options,         &source, uplink, &p2pi_down_model, P2PI_NEEDS_UNBIASED,       \
+        static const p2pi_row row = { .options = options_,                                                           \
+                                      .source = &source,                                                             \
+                                      .up = uplink,                                                                  \
+                                      .down = &p2pi_down_model,                                                      \
+                                      P2PI_NEEDS_UNBIASED,                                                           \
                                       .choose = choose };                                                            \
         return p2pi_aware_start(instance, m, &row);                                                                  \
     }                                                                                                                \
-    P2PI_COMPOSED(id, p2pi_aware, name, help, "arXiv:2106.03524", options, (traits) | P2P_METHOD_SKETCHES, NULL)
+    P2PI_COMPOSED(id, p2pi_aware, name, help, "arXiv:2106.03524", options_, (traits) | P2P_METHOD_SKETCHES, NULL)
 
 ROW(dcgd_plus, "dcgd+", "dqsgd with smoothness-aware compression; inexact", dcgd_options, 0, &p2pi_up_mean);
 ROW(diana_plus, "diana+", "diana with smoothness-aware compression; exact", diana_options, P2P_METHOD_EXACT,

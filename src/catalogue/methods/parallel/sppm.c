@@ -28,8 +28,8 @@ typedef struct {
 
 /* ---- a round */
 
-/* Returns 1 if this node is in the cohort that begins in the round. */
-static int
+/* Returns true if this node is in the cohort that begins in the round. */
+static bool
 draw_cohort(sppm *self, p2p_context *m, uint32_t round)
 {
     const size_t count = (size_t)self->part, choices = m->setting->nodes / count;

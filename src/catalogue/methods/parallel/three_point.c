@@ -80,7 +80,7 @@ send_in_two(three_point *self, p2p_context *m, p2p_view from, p2p_view h)
 static p2p_status
 send_level(three_point *self, p2p_context *m, p2p_view h)
 {
-    int done = is_close(self, m, p2p_view_of(m->g), h);
+    bool done = is_close(self, m, p2p_view_of(m->g), h);
 
     m->bits += ceil(log2((double)self->levels + 1));
     for (size_t j = 0; j < self->levels; j++) {

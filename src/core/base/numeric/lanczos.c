@@ -188,7 +188,7 @@ p2pi_lanczos(size_t n, p2pi_apply *apply, void *user, size_t most, double relati
     memset(before, 0, n * sizeof *before);
     start_vector(n, v);
     while (t.k < most) {
-        int last, done;
+        bool last, done;
 
         step(n, apply, user, &t, &before, &v, &w);
         t.scale = fmax(t.scale, fabs(t.a[t.k - 1]));
@@ -214,9 +214,9 @@ p2pi_lanczos_largest(size_t n, p2pi_apply *apply, void *user, double *value)
     p2pi_ritz high;
 
     /*
-     * Where the residual is small because the top of the spectrum is a narrow cluster, the Ritz value is a mean over it,
-     * and the residual its deviation: the top lies a few deviations above, 16 if a 1/256 of the Ritz vector points there.
-     * Rounding in the products moves Ritz values by a few units in the last place each.
+     * Where the residual is small because the top of the spectrum is a narrow cluster, the Ritz value is a mean over
+     * it, and the residual its deviation: the top lies a few deviations above, 16 if a 1/256 of the Ritz vector
+     * points there. Rounding in the products moves Ritz values by a few units in the last place each.
      */
     P2P_TRY(p2pi_lanczos(n, apply, user, most, 0.5e-10, NULL, &high));
     *value = high.value + 16 * high.residual + 64 * DBL_EPSILON * fabs(high.value);

@@ -9,8 +9,8 @@
 #include <stdint.h>
 
 /**
- * A loop uses these bytes now: request as many bytes further ahead. Addresses beyond the array are harmless. The bytes
- * go to the second cache, which can have more requests in flight than the first.
+ * A loop uses these bytes now: request as many bytes further ahead. Addresses beyond the array are harmless. The
+ * bytes go to the second cache, which can have more requests in flight than the first.
  */
 static inline __attribute__((always_inline)) void
 p2pi_prefetch(const void *now, size_t bytes)

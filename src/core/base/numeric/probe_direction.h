@@ -1,4 +1,7 @@
-/* Pseudo-random directions for finite-difference probes. They depend only on their number, so all nodes agree on them. */
+/*
+ * Pseudo-random directions for finite-difference probes. They depend only on their number, so all nodes agree on
+ * them.
+ */
 #ifndef P2PI_PROBE_DIRECTION_H
 #define P2PI_PROBE_DIRECTION_H
 
@@ -9,8 +12,8 @@
 #define P2PI_DIRECTION_MAX 1.5
 
 /**
- * Returns entry k of a direction, with a random sign and a magnitude between 0.5 and 1.5, since equal magnitudes could
- * cancel. The hash follows the SplitMix64 finaliser.
+ * Returns entry k of a direction, with a random sign and a magnitude between 0.5 and 1.5, since equal magnitudes
+ * could cancel. The hash follows the SplitMix64 finaliser.
  */
 static inline double
 p2pi_direction_entry(size_t k, size_t number)

@@ -10,7 +10,7 @@
 p2p_random
 p2p_random_open(uint64_t seed, uint32_t node, uint32_t round, uint32_t stream)
 {
-    p2p_random r = { seed, node, round, stream, 0 };
+    p2p_random r = { .seed = seed, .node = node, .round = round, .stream = stream, .next = 0 };
     return r;
 }
 

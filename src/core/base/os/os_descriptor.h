@@ -1,11 +1,17 @@
-/* Pipes, terminals and sockets. Each new descriptor is closed on exec. A function that fails returns -1 and sets errno. */
+/*
+ * Pipes, terminals and sockets. Each new descriptor is closed on exec. A function that fails returns -1 and sets
+ * errno.
+ */
 #ifndef P2PI_OS_DESCRIPTOR_H
 #define P2PI_OS_DESCRIPTOR_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/** Returns a number above all open descriptors of this process. It is safe in a forked child of a program with threads. */
+/**
+ * Returns a number above all open descriptors of this process. It is safe in a forked child of a program with
+ * threads.
+ */
 int p2pi_os_descriptor_bound(void);
 /** As pipe. */
 int p2pi_os_pipe(int ends[2]);
@@ -24,13 +30,16 @@ bool p2pi_os_is_listening(int fd);
  */
 void p2pi_os_watch_connection(int fd, double seconds);
 /**
- * Let a TCP connection acknowledge only every second short segment. Linux otherwise acknowledges each one, if no data flow
- * back. It returns to that after a pause of the sender, so call this function regularly. Other systems need no request.
+ * Let a TCP connection acknowledge only every second short segment. Linux otherwise acknowledges each one, if no data
+ * flow back. It returns to that after a pause of the sender, so call this function regularly. Other systems need no
+ * request.
  */
 void p2pi_os_delay_acknowledgements(int fd);
 /** Get the user at the other end of a local socket. Returns 0 or -1. */
 int p2pi_os_peer_user(int fd, unsigned long *user);
-/** Returns a number that distinguishes a connection from later ones with the same descriptor. 0: it is no connection. */
+/**
+ * Returns a number that distinguishes a connection from later ones with the same descriptor. 0: it is no connection.
+ */
 uint64_t p2pi_os_connection_id(int fd);
 
 /** Get the bytes that a TCP connection has received, and the sent bytes that were acknowledged. Returns 0 or -1. */

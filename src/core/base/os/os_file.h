@@ -1,4 +1,6 @@
-/* Temporary files and locks. Each new descriptor is closed on exec. A function that fails returns -1 and sets errno. */
+/*
+ * Temporary files and locks. Each new descriptor is closed on exec. A function that fails returns -1 and sets errno.
+ */
 #ifndef P2PI_OS_FILE_H
 #define P2PI_OS_FILE_H
 
@@ -23,19 +25,22 @@ int p2pi_os_memory_file(const char *name);
 /**
  * Make an empty file, and write a path by which the processes of this user open it.
  *
- * On Linux, the file is in memory, and ends with its descriptor. Elsewhere it is in TMPDIR, and p2pi_os_shared_file_close
- * or the exit of the process removes it. A killed process leaves it there.
+ * On Linux, the file is in memory, and ends with its descriptor. Elsewhere it is in TMPDIR, and
+ * p2pi_os_shared_file_close or the exit of the process removes it. A killed process leaves it there.
  */
 int p2pi_os_shared_file(char *path, size_t cap);
 void p2pi_os_shared_file_close(int fd, const char *path);
 
 /**
- * Take a shared lock on a range of the first 2^31 bytes of a folder. The descriptor must stay open until the process ends.
+ * Take a shared lock on a range of the first 2^31 bytes of a folder. The descriptor must stay open until the process
+ * ends.
  *
  * @return as p2pi_os_range_is_locked.
  */
 bool p2pi_os_lock_range(int fd, long first, long count);
-/** Returns true if another process has a lock within the range. False if none has, or if the file system has no locks. */
+/**
+ * Returns true if another process has a lock within the range. False if none has, or if the file system has no locks.
+ */
 bool p2pi_os_range_is_locked(int fd, long first, long count);
 
 #endif

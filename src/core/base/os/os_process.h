@@ -13,7 +13,9 @@
 
 /** Find the running program from its argv[0]. Call this at its start. */
 void p2pi_os_find_own_program(const char *name);
-/** Returns the path of the running program, or "" if it is unknown. On Linux, it stays valid if the file is replaced. */
+/**
+ * Returns the path of the running program, or "" if it is unknown. On Linux, it stays valid if the file is replaced.
+ */
 const char *p2pi_os_own_program(void);
 
 /** Returns the path by which this library was loaded, or NULL. */
@@ -23,8 +25,9 @@ const char *p2pi_os_own_library(void);
 size_t p2pi_os_processors(void);
 
 /**
- * Kill this process when its parent ends. On Linux, the parent is the thread that has started it. Elsewhere a new thread
- * watches the parent, so the effect ends at exec. Afterwards, the caller must check that its parent has not ended already.
+ * Kill this process when its parent ends. On Linux, the parent is the thread that has started it. Elsewhere a new
+ * thread watches the parent, so the effect ends at exec. Afterwards, the caller must check that its parent has not
+ * ended already.
  */
 void p2pi_os_end_with_parent(void);
 

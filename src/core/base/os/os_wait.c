@@ -81,7 +81,7 @@ p2pi_os_watch *
 p2pi_os_watch_new(const int *fds, size_t count)
 {
     p2pi_os_watch *self = malloc(sizeof *self);
-    int ok = self != NULL && (self->fd = epoll_create1(EPOLL_CLOEXEC)) >= 0;
+    bool ok = self != NULL && (self->fd = epoll_create1(EPOLL_CLOEXEC)) >= 0;
 
     for (size_t i = 0; ok && i < count; i++)
         ok = epoll_ctl(self->fd, EPOLL_CTL_ADD, fds[i], &(struct epoll_event){ .events = EPOLLIN }) == 0;
@@ -117,7 +117,7 @@ struct p2pi_os_watch {
     p2pi_os_event ready;   /* for the owner */
     p2pi_os_event renewed; /* for the thread */
     pthread_t thread;
-    int has_thread;
+    bool has_thread;
     atomic_int ending;
     size_t count;
     struct pollfd polled[]; /* `renewed`, and then the descriptors */

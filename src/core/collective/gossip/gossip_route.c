@@ -22,7 +22,7 @@ gossip_open(p2p_collective *c, const p2p_collective_config *config)
 
 /* A silent node with reference vectors has saved a vector. */
 static p2p_status
-gossip_send(p2p_collective *c, p2p_view x, int change)
+gossip_send(p2p_collective *c, p2p_view x, bool change)
 {
     P2P_TRY(p2pi_encoding_send(c, P2PI_TO_ALL, x, change));
     if ((c->flags & P2P_SILENT) && c->references != NULL)

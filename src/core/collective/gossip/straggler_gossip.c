@@ -78,7 +78,7 @@ encode(p2p_collective *c, p2p_view x, p2p_vec reference)
     p2p_status st;
 
     c->stored = reference;
-    st = p2pi_encoding_send(c, P2PI_TO_ALL, x, 0);
+    st = p2pi_encoding_send(c, P2PI_TO_ALL, x, false);
     c->stored = c->references->first;
     return st;
 }
@@ -96,7 +96,7 @@ keep(const p2p_collective *c, size_t j, p2pi_message message)
 
 /* The last encoded message stays in the transfer, so that the edges that get it share one packet. */
 static p2p_status
-straggler_send(p2p_collective *c, p2p_view x, int change)
+straggler_send(p2p_collective *c, p2p_view x, bool change)
 {
     const size_t degree = c->comm->group.degree;
     const p2pi_message *open = c->own, *last = &c->used->message[degree];
@@ -149,8 +149,8 @@ pull(const p2p_collective *c, size_t j)
 }
 
 /*
- * Both ends use the gain of the later message. They halve it if the edge has left out a round, because the dual vector
- * of a slow link would oscillate.
+ * Both ends use the gain of the later message. They halve it if the edge has left out a round, because the dual
+ * vector of a slow link would oscillate.
  *
  * A range that shrinks with the rounds would then leave the references behind. So the node fits the range to each
  * message from then on, and so does every node that receives such a message.

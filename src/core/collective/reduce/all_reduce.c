@@ -21,7 +21,7 @@ typedef struct {
     size_t count;
     size_t phase, hop; /* the current phase, and the hop in it */
     p2pi_loudness loudness;
-    int lost;       /* a message is missing, so this all-reduce has no result */
+    bool lost;      /* a message is missing, so this all-reduce has no result */
     p2pi_path path; /* on a cut ring */
 } reduction;
 
@@ -286,7 +286,9 @@ measure_senders(reduction *self)
     p2pi_radio_hear(self->comm->radio, &self->loudness);
 }
 
-/* All roots add the same noise. The sums of a hop share the power, so all are measured before the first one changes. */
+/*
+ * All roots add the same noise. The sums of a hop share the power, so all are measured before the first one changes.
+ */
 static void
 add_noise(reduction *self)
 {
@@ -303,7 +305,7 @@ add_noise(reduction *self)
 
 /* Reduce the summand of a member into a buffer, or copy it there. */
 static void
-take(const reduction *self, size_t member, int reduce, uint8_t *into)
+take(const reduction *self, size_t member, bool reduce, uint8_t *into)
 {
     const p2pi_stage *phase = &self->phases[self->phase];
     const bool own = member == self->comm->group.degree;
@@ -343,7 +345,7 @@ reduce_all(reduction *self)
 
 /* The root of a star replaces a missing leader. */
 static void
-take_segments(reduction *self, int reduce)
+take_segments(reduction *self, bool reduce)
 {
     const p2pi_group *g = &self->comm->group;
 
@@ -351,7 +353,7 @@ take_segments(reduction *self, int reduce)
         if (has_summand(self, j) && (!g->cut || p2pi_path_receive(&self->path, g, self->hop)))
             take(self, j, reduce, self->buffers[self->phase]);
         else if (g->direction != P2PI_TO_ROOT && !g->cut && p2pi_group_hears(g, j) && sent_by(self, j).bytes > 0)
-            self->lost = 1;
+            self->lost = true;
 }
 
 /* After a failure, nodes may have added different summands in an earlier phase. This sum may then be invalid. */
@@ -376,7 +378,7 @@ p2pi_all_reduce_receive(p2pi_transfer *transfer)
 {
     reduction *self = transfer->owner;
     const p2pi_group *g = transfer->group;
-    int reduce;
+    bool reduce;
 
     if (self->phase >= self->count || self->lost)
         return P2P_OK;

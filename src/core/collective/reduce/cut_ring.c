@@ -10,9 +10,9 @@ p2pi_path_action
 p2pi_path_send(p2pi_path *self, const p2pi_group *g, size_t hop)
 {
     const size_t next = g->member[1].node == (g->rank + 1) % g->nodes;
-    int passes = self->unsent;
+    bool passes = self->unsent;
 
-    self->unsent = 0;
+    self->unsent = false;
     if (hop == 0) {
         passes = !g->member[1 - next].alive;
         *self = (p2pi_path){ .summands = (size_t)passes };
@@ -33,6 +33,6 @@ p2pi_path_receive(p2pi_path *self, const p2pi_group *g, size_t hop)
     if (forward)
         self->summands = hop + 2;
     self->complete = !forward;
-    self->unsent = 1;
+    self->unsent = true;
     return true;
 }

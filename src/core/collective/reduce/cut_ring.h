@@ -6,12 +6,14 @@
 #ifndef P2PI_CUT_RING_H
 #define P2PI_CUT_RING_H
 
+#include <stdbool.h>
+
 #include "core/collective/group.h"
 
 typedef struct {
     size_t summands; /* from the first node to this one; 0: their sum has not arrived */
-    int complete;    /* the node has the result */
-    int unsent;
+    bool complete;   /* the node has the result */
+    bool unsent;
 } p2pi_path;
 
 typedef enum {

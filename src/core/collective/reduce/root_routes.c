@@ -49,7 +49,7 @@ gather_open(p2p_collective *c, const p2p_collective_config *config)
 
 /* A silent worker has saved a vector. */
 static p2p_status
-gather_send(p2p_collective *c, p2p_view x, int change)
+gather_send(p2p_collective *c, p2p_view x, bool change)
 {
     P2P_TRY(p2pi_encoding_send(c, is_star(c) ? P2PI_TO_ROOT : P2PI_TO_ALL, x, change));
     if (c->flags & P2P_SILENT)
@@ -204,7 +204,7 @@ send_to_worker(p2p_collective *c, size_t neighbour, p2p_view x)
 }
 
 static p2p_status
-broadcast_send(p2p_collective *c, p2p_view x, int change)
+broadcast_send(p2p_collective *c, p2p_view x, bool change)
 {
     P2P_TRY(p2pi_encoding_send(c, is_star(c) ? P2PI_FROM_ROOT : P2PI_TO_ALL, x, change));
     if (x.data == NULL)
@@ -274,7 +274,7 @@ reduce_open(p2p_collective *c, const p2p_collective_config *config)
 }
 
 static p2p_status
-reduce_send(p2p_collective *c, p2p_view x, int change)
+reduce_send(p2p_collective *c, p2p_view x, bool change)
 {
     P2P_TRY(gather_send(c, x, change));
     if (!is_star(c) || (c->flags & P2P_SUM_ONLY))

@@ -16,7 +16,9 @@ p2pi_segment_hops(const p2pi_group *g)
 p2pi_segment
 p2pi_segment_whole(const p2pi_stage *phase)
 {
-    return (p2pi_segment){ 0, phase->count, 0, phase->bytes, p2pi_fields_width(phase) };
+    return (p2pi_segment){
+        .from = 0, .count = phase->count, .at = 0, .bytes = phase->bytes, .width = p2pi_fields_width(phase)
+    };
 }
 
 /* Segment k of n. It begins at a multiple of 8 elements, and therefore at a whole byte. */
@@ -28,7 +30,9 @@ ring_segment(const p2pi_stage *phase, p2p_dtype type, size_t k, size_t n)
     const unsigned width = p2pi_fields_width(phase);
     const size_t bits = width > 0 ? width : 8 * p2p_dtype_size(type);
 
-    return (p2pi_segment){ from, to - from, from / 8 * bits, ((to - from) * bits + 7) / 8, width };
+    return (p2pi_segment){
+        .from = from, .count = to - from, .at = from / 8 * bits, .bytes = ((to - from) * bits + 7) / 8, .width = width
+    };
 }
 
 static bool
@@ -44,7 +48,10 @@ sends_whole(const p2pi_group *g, const p2pi_stage *phase, size_t t, uint32_t nod
     return leads;
 }
 
-/* Integers in a buffer have space for the sum of all nodes. In a message, they have space for the nodes summed so far. */
+/*
+ * Integers in a buffer have space for the sum of all nodes. In a message, they have space for the nodes summed so
+ * far.
+ */
 p2pi_segment
 p2pi_segment_sent(const p2pi_group *g, p2p_dtype type, const p2pi_stage *phase, size_t t, uint32_t node)
 {

@@ -48,7 +48,8 @@ open_layer(p2p_collective *c, const char *spec, unsigned traits, size_t stream, 
 static p2p_status
 summed_open(p2p_collective *c, const p2p_collective_config *config)
 {
-    const p2p_layer whole = { "x", c->shape.dim, 1, 0, 0 }, *layer = &whole;
+    const p2p_layer whole = { .name = "x", .rows = c->shape.dim, .cols = 1, .offset = 0, .flags = 0 },
+                    *layer = &whole;
     p2pi_comm *comm = c->comm;
     size_t layers = 1;
     unsigned traits;
@@ -91,7 +92,7 @@ needs_own_message(const p2p_collective *c)
 
 /* Until the last hop, c->sent is the vector before compression. */
 static p2p_status
-summed_send(p2p_collective *c, p2p_view x, int change)
+summed_send(p2p_collective *c, p2p_view x, bool change)
 {
     const p2pi_group *g = &c->comm->group;
 

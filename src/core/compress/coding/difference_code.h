@@ -26,7 +26,9 @@ typedef struct {
     double factor;
 } p2pi_difference_reference;
 
-/** Returns the number near x_k whose difference from entry k of the reference has 1 <= bits <= 53 significant bits. */
+/**
+ * Returns the number near x_k whose difference from entry k of the reference has 1 <= bits <= 53 significant bits.
+ */
 double p2pi_difference_round(double x_k, p2pi_difference_reference from, size_t k, unsigned bits);
 /** Returns the most significant bits of an entry, and at least 1. */
 unsigned p2pi_significant_bits(p2p_view x);

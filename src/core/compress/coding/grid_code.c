@@ -11,6 +11,7 @@
 
 #include <float.h>
 #include <math.h>
+#include <stdbool.h>
 #include <string.h>
 
 enum {
@@ -168,7 +169,7 @@ typedef struct {
     const uint8_t *bytes;
     size_t at, len; /* the decoder reads two bytes ahead of the encoder */
     uint32_t offset, range;
-    int is_invalid;
+    bool is_invalid;
 } grid_decoder;
 
 static void
@@ -226,7 +227,7 @@ take_integer(grid_decoder *d, length_model *model)
 size_t
 p2p_grid_decode(const uint8_t *bytes, size_t len, size_t n, double *x)
 {
-    grid_decoder d = { bytes, 2, len, 0, UINT32_MAX, 0 };
+    grid_decoder d = { .bytes = bytes, .at = 2, .len = len, .offset = 0, .range = UINT32_MAX, .is_invalid = false };
     length_model model;
     double spacing;
 

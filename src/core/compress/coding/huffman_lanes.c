@@ -33,8 +33,8 @@ typedef struct {
 #define INLINE __attribute__((always_inline)) static inline
 
 /*
- * The group of some bits is their first code, and the group of the remaining bits. The groups of w < BITS bits begin at
- * shorter[2^w]. If the remaining group is full, that of fewer bits replaces it.
+ * The group of some bits is their first code, and the group of the remaining bits. The groups of w < BITS bits begin
+ * at shorter[2^w]. If the remaining group is full, that of fewer bits replaces it.
  */
 INLINE void
 fill_with_code(uint64_t *group, unsigned w, unsigned entry, const uint64_t *shorter)
@@ -95,8 +95,8 @@ read_long(const lane_source *s, lane l)
 }
 
 /*
- * Each lane reads one word. The lanes take turns, so that their looks overlap. A code of more than BITS bits stops the
- * looks of its lane, and is read by itself.
+ * Each lane reads one word. The lanes take turns, so that their looks overlap. A code of more than BITS bits stops
+ * the looks of its lane, and is read by itself.
  */
 INLINE void
 read_words(const lane_source *s, lane *l, int count)
@@ -141,7 +141,9 @@ huffman_read_sections(const lane_source *s, uint64_t section, lane lanes[LANES])
             read_words(s, &lanes[k], 1);
 }
 
-/* Continue the true lane until it meets a guessed one, which went from `guess` to `end`, and append the rest of that. */
+/*
+ * Continue the true lane until it meets a guessed one, which went from `guess` to `end`, and append the rest of that.
+ */
 static lane
 append(const lane_source *s, lane truth, lane guess, lane end)
 {
@@ -171,7 +173,9 @@ read_block(const lane_source *s, lane first, uint64_t section)
     return end[0];
 }
 
-/* Read all symbols that are not close to the end. Returns their number. The code is complete, so all bits are valid. */
+/*
+ * Read all symbols that are not close to the end. Returns their number. The code is complete, so all bits are valid.
+ */
 static size_t
 read_blocks(const p2pi_huffman_decoder *d, p2pi_bit_reader *r, size_t n, uint8_t *symbol)
 {

@@ -82,8 +82,9 @@ p2pi_index_bytes(const p2pi_index_code *code)
 }
 
 /*
- * A bitmap, and a Rice code with parameter 0, need one bit for each entry up to the last index. A gamma code needs 1 bit
- * for an empty gap, and at least 3 for another. If some gap is above 1, all other codes need 2 bits for each index.
+ * A bitmap, and a Rice code with parameter 0, need one bit for each entry up to the last index. A gamma code needs 1
+ * bit for an empty gap, and at least 3 for another. If some gap is above 1, all other codes need 2 bits for each
+ * index.
  */
 size_t
 p2pi_index_least_bytes(const uint8_t *symbol, size_t d, size_t k)

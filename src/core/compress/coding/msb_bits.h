@@ -2,6 +2,8 @@
 #ifndef P2PI_MSB_BITS_H
 #define P2PI_MSB_BITS_H
 
+#include <stdbool.h>
+
 #include "core/compress/coding/bits.h"
 
 typedef struct {
@@ -44,13 +46,13 @@ typedef struct {
     const uint8_t *at, *end;
     uint64_t word; /* bits that were loaded and not taken, the last one lowest */
     unsigned fill;
-    int failed; /* more was asked for than there is */
+    bool failed; /* more was asked for than there is */
 } p2pi_msb_reader;
 
 static inline p2pi_msb_reader
 p2pi_msb_reader_of(const uint8_t *at, const uint8_t *end)
 {
-    p2pi_msb_reader r = { at, end, 0, 0, 0 };
+    p2pi_msb_reader r = { .at = at, .end = end, .word = 0, .fill = 0, .failed = false };
     return r;
 }
 

@@ -148,7 +148,7 @@ read_range(const uint8_t **at, const uint8_t *end, size_t n, uint32_t *symbol)
 }
 
 static p2p_status
-read_trits(const uint8_t **at, const uint8_t *end, size_t n, int shortened, uint32_t *symbol)
+read_trits(const uint8_t **at, const uint8_t *end, size_t n, bool shortened, uint32_t *symbol)
 {
     size_t bytes = p2pi_trit_bytes(n);
     const uint8_t *head;
@@ -236,7 +236,7 @@ check_fields(const p2pi_fields *fields, size_t n, uint32_t largest)
 }
 
 p2p_status
-p2pi_value_fields(const uint8_t **at, const uint8_t *end, size_t n, uint32_t largest, int trusted, uint32_t *symbol,
+p2pi_value_fields(const uint8_t **at, const uint8_t *end, size_t n, uint32_t largest, bool trusted, uint32_t *symbol,
                   p2pi_fields *fields)
 {
     enum { WIDEST = 16 };

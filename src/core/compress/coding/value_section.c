@@ -73,7 +73,7 @@ leave_table(p2pi_symbol_counts *c)
             c->with_bit.lane[b][0] += (v >> b & 1) * c->count[v];
             c->reaching.lane[b][0] += c->count[v];
         }
-    c->counted = 0;
+    c->counted = false;
 }
 
 /* The sizes of gamma, delta and Rice codes follow from these counts. At most P2PI_CHUNK symbols. */

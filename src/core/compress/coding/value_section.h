@@ -11,6 +11,7 @@
 #include "core/compress/kernels/bit_counts.h"
 
 #include <p2popt/status.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -39,8 +40,8 @@ typedef enum {
 typedef struct {
     size_t n;
     uint32_t largest;
-    int sized;   /* whether more is wanted than these */
-    int counted; /* whether count holds all; if not, the next members give the sizes of integer codes */
+    bool sized;   /* whether more is wanted than these */
+    bool counted; /* whether count holds all; if not, the next members give the sizes of integer codes */
     uint32_t count[P2PI_ALPHABET];
     p2pi_bit_tally with_bit; /* of the symbols */
     p2pi_bit_tally reaching; /* 2^b: of the symbols plus one, smeared */
@@ -101,7 +102,7 @@ typedef struct {
  * As p2pi_value_read, but symbols that are in fields, or of few bits, do not become a list of words: where
  * fields->stream is not NULL they are found by it, and symbol may be its memory. They are not compared if trusted.
  */
-p2p_status p2pi_value_fields(const uint8_t **at, const uint8_t *end, size_t n, uint32_t largest, int trusted,
+p2p_status p2pi_value_fields(const uint8_t **at, const uint8_t *end, size_t n, uint32_t largest, bool trusted,
                              uint32_t *symbol, p2pi_fields *fields);
 
 /** Symbols from .. from + n - 1; from is a multiple of 8. */

@@ -31,7 +31,7 @@ env_of(const p2pi_container *self, const p2p_env *env, size_t i)
 
 /* Bytes that were written behind the longest length move to behind their own. */
 static uint8_t *
-settle(uint8_t *at, size_t len, int measured)
+settle(uint8_t *at, size_t len, bool measured)
 {
     const uint8_t *written = at + P2PI_VARINT_MAX;
 
@@ -96,9 +96,10 @@ p2pi_container_decode_to(const p2pi_container *self, size_t i, const p2p_env *en
 
 p2p_status
 p2pi_container_decode(const p2pi_container *self, size_t i, const p2p_env *env, const uint8_t **at,
-                      const uint8_t *end, int trusted, p2p_vec out)
+                      const uint8_t *end, bool trusted, p2p_vec out)
 {
-    return p2pi_container_decode_to(self, i, env, at, end, &(p2pi_target){ out, 0, 1, 1, trusted });
+    return p2pi_container_decode_to(
+        self, i, env, at, end, &(p2pi_target){ .y = out, .add = false, .a = 1, .factor = 1, .trusted = trusted });
 }
 
 p2p_status
@@ -110,7 +111,7 @@ p2pi_container_encode_errors(p2pi_codec *c, p2p_view x, const p2p_env *env, uint
 
     P2P_TRY(p2pi_container_encode(self, 0, x, env, buf, &end));
     for (size_t i = 1; i < self->count; i++) {
-        P2P_TRY(p2pi_container_decode(self, i - 1, env, &sent, end, 1, self->part));
+        P2P_TRY(p2pi_container_decode(self, i - 1, env, &sent, end, true, self->part));
         p2p_vec_sub(self->rest, x, p2p_view_of(self->part));
         x = p2p_view_of(self->rest);
         P2P_TRY(p2pi_container_encode(self, i, x, env, end, &end));
@@ -145,7 +146,7 @@ p2pi_container_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, siz
 
         P2P_TRY(next(self, i, &lean, end, &message, &bytes));
         P2P_TRY(p2pi_codec_frame(self->codec[i], &own, message, bytes, at + P2PI_VARINT_MAX, &bytes));
-        at = settle(at, bytes, 1);
+        at = settle(at, bytes, true);
     }
     *frame_len = (size_t)(at - buf);
     p2pi_frame_head_write(&head, *frame_len - P2PI_FRAME_HEAD, buf);

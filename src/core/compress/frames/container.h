@@ -8,6 +8,8 @@
 #ifndef P2PI_CONTAINER_H
 #define P2PI_CONTAINER_H
 
+#include <stdbool.h>
+
 #include "core/compress/operand.h"
 
 /** The beginning of the work of a scheme whose messages these are. */
@@ -27,12 +29,14 @@ p2p_status p2pi_container_encode(const p2pi_container *self, size_t i, p2p_view 
 
 /** out = what codec i makes of its message, *at behind it; trusted as in p2pi_target. P2P_EPROTO. */
 p2p_status p2pi_container_decode(const p2pi_container *self, size_t i, const p2p_env *env, const uint8_t **at,
-                                 const uint8_t *end, int trusted, p2p_vec out);
+                                 const uint8_t *end, bool trusted, p2p_vec out);
 /** As p2pi_container_decode, for any target. */
 p2p_status p2pi_container_decode_to(const p2pi_container *self, size_t i, const p2p_env *env, const uint8_t **at,
                                     const uint8_t *end, const p2pi_target *t);
 
-/** Give a target the sum of what messages were decoded to, once all have been accepted; P2P_EPROTO: it is not finite. */
+/**
+ * Give a target the sum of what messages were decoded to, once all have been accepted; P2P_EPROTO: it is not finite.
+ */
 p2p_status p2pi_container_give(const p2pi_target *t, p2p_vec sum);
 
 /** For use in vtables: the first codec encodes x, and each later one encodes the compression error so far. */

@@ -133,5 +133,7 @@ p2pi_fields_repack(size_t n, unsigned width, const uint8_t *from, unsigned to_wi
 p2pi_stage
 p2pi_fields_stage(p2pi_reduction reduction, size_t count, uint32_t largest)
 {
-    return (p2pi_stage){ reduction, count, largest, bytes_of(count, p2pi_bit_length(largest)) };
+    return (p2pi_stage){
+        .reduction = reduction, .count = count, .largest = largest, .bytes = bytes_of(count, p2pi_bit_length(largest))
+    };
 }

@@ -24,7 +24,9 @@ void p2pi_bytes_add(uint8_t *sum, const uint8_t *symbol, size_t n);
 uint8_t *p2pi_bytes_pack(uint8_t *at, const uint8_t *symbol, size_t n, unsigned width);
 void p2pi_bytes_unpack(const uint8_t *bytes, size_t len, size_t n, unsigned width, uint8_t *symbol);
 
-/** number_j = s_0 + base s_1 + base^2 s_2 .. of the j-th 1, 2 or 4 neighbours, below 2^16; n is a multiple of these. */
+/**
+ * number_j = s_0 + base s_1 + base^2 s_2 .. of the j-th 1, 2 or 4 neighbours, below 2^16; n is a multiple of these.
+ */
 void p2pi_bytes_join(const uint8_t *symbol, size_t n, size_t base, size_t neighbours, uint16_t *number);
 
 /** The same symbols in 32 bits, and back. */

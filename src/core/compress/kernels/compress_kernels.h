@@ -47,7 +47,9 @@ void p2pi_divide(p2p_vec y, double divisor);
 /** y_j = factor x_(index_j), j < y.dim, in the element type. */
 void p2pi_gather(p2p_view x, const uint32_t *index, double factor, p2p_vec y);
 
-/** The number of entries with e = |x_i| - threshold > 0, and the canonical sums of their e and e^2. threshold >= 0. */
+/**
+ * The number of entries with e = |x_i| - threshold > 0, and the canonical sums of their e and e^2. threshold >= 0.
+ */
 typedef struct {
     size_t count;
     double sum, squares;

@@ -23,7 +23,7 @@ to_bfloat16(__m256i bits, __m256i magnitude)
 }
 
 AVX2 static bool
-store(int f16, size_t n, const float *x, uint8_t *bytes)
+store(bool f16, size_t n, const float *x, uint8_t *bytes)
 {
     const __m256i mask = _mm256_set1_epi32(INT32_MAX), most = _mm256_set1_epi32(f16 ? 0x477FEFFF : 0x7F7F7FFF);
     __m256i largest = most;
@@ -51,7 +51,7 @@ store(int f16, size_t n, const float *x, uint8_t *bytes)
 
 /* The multiplication flushes denormals, if the caller has chosen this mode. */
 AVX2 static bool
-load(int f16, size_t n, const uint8_t *bytes, float *y)
+load(bool f16, size_t n, const uint8_t *bytes, float *y)
 {
     static volatile const float opaque_one = 1;
     const __m256 one = _mm256_set1_ps(opaque_one);

@@ -47,7 +47,7 @@ FN(largest)(size_t n, const REAL *x, double *largest)
 
 /* Each addition waits for an earlier one, so there is time to fetch the next entries. */
 static inline __attribute__((always_inline)) int
-FN(powers)(size_t n, const REAL *x, int squared, double *sum)
+FN(powers)(size_t n, const REAL *x, bool squared, double *sum)
 {
     enum { STRIP = 64 };
     BITS largest;
@@ -71,11 +71,11 @@ FN(powers)(size_t n, const REAL *x, int squared, double *sum)
 P2PI_CLONES static int
 FN(magnitudes)(size_t n, const REAL *x, double *sum)
 {
-    return FN(powers)(n, x, 0, sum);
+    return FN(powers)(n, x, false, sum);
 }
 
 P2PI_CLONES static int
 FN(squares)(size_t n, const REAL *x, double *sum)
 {
-    return FN(powers)(n, x, 1, sum);
+    return FN(powers)(n, x, true, sum);
 }

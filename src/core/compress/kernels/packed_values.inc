@@ -3,7 +3,7 @@
 P2PI_CLONES static void
 FN(packed_bits)(size_t n, const uint8_t *bits, REAL magnitude, const p2pi_target *t, REAL *restrict y)
 {
-    const int add = t->add;
+    const bool add = t->add;
     const REAL v = (add ? (REAL)t->a : 1) * ((REAL)t->factor * magnitude);
     size_t i;
 
@@ -28,7 +28,7 @@ FN(packed_bits)(size_t n, const uint8_t *bits, REAL magnitude, const p2pi_target
 static inline __attribute__((always_inline)) void
 FN(some_codes)(size_t n, const uint8_t *symbol, REAL step, const p2pi_target *t, REAL *restrict y)
 {
-    const int add = t->add;
+    const bool add = t->add;
     const REAL a = (REAL)t->a, factor = (REAL)t->factor;
 
     for (size_t i = 0; i < n; i++) {

@@ -59,8 +59,10 @@ narrow(interval v, const uint64_t *key, size_t m, unsigned unit)
     for (; count[digit] < v.rank; digit--)
         v.rank -= count[digit];
     rest = v.span - (digit << shift);
-    return (interval){ v.low + (digit << shift), rest >> shift ? (UINT64_C(1) << shift) - 1 : rest, v.rank,
-                       count[digit] };
+    return (interval){ .low = v.low + (digit << shift),
+                       .span = rest >> shift ? (UINT64_C(1) << shift) - 1 : rest,
+                       .rank = v.rank,
+                       .count = count[digit] };
 }
 
 /* The k largest of m keys are those above `low`, and the first `rank` that are equal to it. */
@@ -75,7 +77,7 @@ kth_largest(const uint64_t *key, size_t m, size_t k, p2p_dtype type)
         low = key[j] < low ? key[j] : low;
         high = key[j] > high ? key[j] : high;
     }
-    v = (interval){ low, high - low, k, m };
+    v = (interval){ .low = low, .span = high - low, .rank = k, .count = m };
     while (v.count > v.rank && v.span >> unit > 0)
         v = narrow(v, key, m, unit);
     return v;

@@ -30,7 +30,7 @@ static void
 take_scratch(p2pi_pipeline_work *p, const p2pi_codec *c, p2pi_arena *arena)
 {
     size_t entry = p2p_dtype_size(c->shape.type), dim = c->shape.dim;
-    int picks = p->s != NULL && !p->s->everything;
+    bool picks = p->s != NULL && !p->s->everything;
 
     p2pi_arena_scratch(arena, &p->clean, dim, entry);
     if (picks)
@@ -111,7 +111,7 @@ fill_constants(p2pi_pipeline_work *p, p2pi_codec *c)
 /* ---- bits as papers count them */
 
 static double
-quantised_bits(const p2pi_quantiser *q, size_t k, int zero)
+quantised_bits(const p2pi_quantiser *q, size_t k, bool zero)
 {
     const size_t scales = q->vt->scales != NULL ? q->vt->scales(q, k) : q->scales;
     const size_t symbols = q->vt->symbols != NULL ? q->vt->symbols(q, k) : k;
@@ -122,7 +122,7 @@ quantised_bits(const p2pi_quantiser *q, size_t k, int zero)
 }
 
 static double
-nominal_bits(const p2pi_pipeline_work *p, const p2pi_codec *c, size_t n, int zero)
+nominal_bits(const p2pi_pipeline_work *p, const p2pi_codec *c, size_t n, bool zero)
 {
     double values = p->q != NULL ? quantised_bits(p->q, n, zero) : (double)n * 8 * (double)p2pi_real_bytes(p->real);
 
@@ -203,7 +203,8 @@ open_parts(p2pi_codec *c, const p2pi_choice *last, p2pi_arena *arena)
     fill_constants(p, c);
     for (size_t i = 0; p->s != NULL && i < p->s->states; i++)
         c->info.state[c->info.states++] = p->s->state[i];
-    c->info.constants.bits_nominal = p->s != NULL && p->s->least != p->s->most ? NAN : nominal_bits(p, c, p->most, 0);
+    c->info.constants.bits_nominal =
+        p->s != NULL && p->s->least != p->s->most ? NAN : nominal_bits(p, c, p->most, false);
     c->info.bound = message_bound(p, c);
     p2pi_pipeline_set_stages(c);
     return P2P_OK;
@@ -237,7 +238,7 @@ p2p_status
 p2pi_private_open(p2pi_sparsifier *self)
 {
     self->most = self->shape.dim;
-    self->sent = 1;
+    self->sent = true;
     self->constants.traits = P2P_STATEFUL;
     return P2P_OK;
 }

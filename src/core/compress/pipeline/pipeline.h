@@ -2,6 +2,8 @@
 #ifndef P2PI_PIPELINE_H
 #define P2PI_PIPELINE_H
 
+#include <stdbool.h>
+
 #include "core/compress/pipeline/pipeline_parts.h"
 
 extern const p2pi_scheme p2pi_pipeline;
@@ -26,9 +28,9 @@ typedef struct {
     p2pi_sparsifier *s; /* NULL: every entry goes to the quantiser */
     p2pi_quantiser *q;  /* NULL: values travel as reals */
     uint8_t family, inner;
-    unsigned flags;   /* of a message that is not zero, the sparse form of a dense quantiser aside */
-    int sparse_form;  /* a dense quantiser may send the support and symbols of its non-zero codes */
-    int fixed_layout; /* bytes do not depend on x, so that payloads add: no zero message */
+    unsigned flags;    /* of a message that is not zero, the sparse form of a dense quantiser aside */
+    bool sparse_form;  /* a dense quantiser may send the support and symbols of its non-zero codes */
+    bool fixed_layout; /* bytes do not depend on x, so that payloads add: no zero message */
     p2pi_real real;
     size_t most; /* values of a message */
     void *clean; /* dim entries: a copy of x, if it has denormals or -0 */
@@ -87,8 +89,9 @@ uint8_t *p2pi_pipeline_write_head(const p2pi_pipeline_work *p, const p2pi_pipeli
 uint8_t *p2pi_pipeline_complete_echo(p2pi_echo *echo, const uint8_t *head, size_t len, size_t n);
 
 /**
- * The message of what was measured, dim entries: any code; or, if it returns 1, fields of one width. With an inspection
- * that has only begun, values are looked at on the way, and 1 says that there was nothing to clean. echo may be NULL.
+ * The message of what was measured, dim entries: any code; or, if it returns 1, fields of one width. With an
+ * inspection that has only begun, values are looked at on the way, and 1 says that there was nothing to clean. echo
+ * may be NULL.
  */
 void p2pi_pipeline_write_symbols(const p2pi_pipeline_work *p, p2pi_pipeline_content *m, size_t dim, uint8_t *buf,
                                  size_t *len, p2pi_echo *echo);

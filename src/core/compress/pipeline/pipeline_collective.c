@@ -26,7 +26,10 @@ p2pi_pipeline_set_stages(p2pi_codec *c)
     if (p->flags & P2PI_FLAG_SPARSE || largest > UINT32_MAX || is_narrow)
         return;
     *s = p->q != NULL ? p2pi_fields_stage(P2PI_REDUCE_SUM, p->most, (uint32_t)largest)
-                      : (p2pi_stage){ P2PI_REDUCE_SUM, p->most, 0, p->most * p2p_dtype_size(c->shape.type) };
+                      : (p2pi_stage){ .reduction = P2PI_REDUCE_SUM,
+                                      .count = p->most,
+                                      .largest = 0,
+                                      .bytes = p->most * p2p_dtype_size(c->shape.type) };
 }
 
 static bool

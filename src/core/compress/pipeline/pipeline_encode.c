@@ -60,7 +60,9 @@ write_reals(const p2pi_pipeline_work *p, const p2pi_pipeline_content *m, size_t 
 static bool
 encode_at_once(p2pi_pipeline_work *p, p2p_view x, uint8_t *buf, size_t *len)
 {
-    p2pi_pipeline_content m = { p->flags, x.dim, x.dim, p2pi_quantiser_scales(p->q, x.dim), x };
+    p2pi_pipeline_content m = {
+        .flags = p->flags, .n = x.dim, .symbols = x.dim, .scales = p2pi_quantiser_scales(p->q, x.dim), .values = x
+    };
     p2pi_inspection inspection = { p->q->norm, 0, { 0 } };
 
     if (p2pi_scan(p2pi_subview(x, 0, p2pi_chunk_length(x.dim, 0))) != 0 ||

@@ -16,7 +16,7 @@ enum { WIDEST = 16 /* bits of fields that are packed quickly */ };
 
 /* Statistics gathered while encoding: a histogram of the symbols, or their sums if most are too large for it. */
 typedef struct {
-    int wide;
+    bool wide;
     p2pi_symbol_counts counts;
     p2pi_wide_sums sums;
 } tally;

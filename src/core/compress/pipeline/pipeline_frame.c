@@ -18,7 +18,12 @@ refuse(const char *what)
 static p2pi_frame_head
 head_of(const p2pi_pipeline_work *p, const p2pi_codec *c, unsigned flags)
 {
-    return (p2pi_frame_head){ p->family, p->inner, (uint8_t)flags, c->shape.type, p->real, c->shape.dim };
+    return (p2pi_frame_head){ .family = p->family,
+                              .inner = p->inner,
+                              .flags = (uint8_t)flags,
+                              .type = c->shape.type,
+                              .real = p->real,
+                              .dim = c->shape.dim };
 }
 
 /* Numbers that the configuration implies for a message, n of which stand before its values. */

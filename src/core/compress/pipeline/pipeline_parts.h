@@ -11,6 +11,8 @@
 #ifndef P2PI_PIPELINE_PARTS_H
 #define P2PI_PIPELINE_PARTS_H
 
+#include <stdbool.h>
+
 #include "core/compress/coding/index_section.h"
 #include "core/compress/coding/value_section.h"
 #include "core/compress/kernels/inspection.h"
@@ -25,15 +27,15 @@ typedef struct {
     p2p_shape shape;
     unsigned comp;
     p2pi_arena *arena;
-    const p2p_env *env;  /* of the current message */
-    size_t least, most;  /* entries it keeps */
-    int counted_as_most; /* papers count the bits of `most` entries, whatever is sent */
-    int number_counts;   /* papers count 32 bits for how many are sent */
-    int everything;      /* all entries, in order: pick is not asked */
-    int needs_scale;     /* uses env->scale */
-    int sent;            /* the support travels; otherwise it follows from env and x is not looked at */
-    int picks_raw;       /* pick accepts any x. If x has entries that are not finite, it picks one of them */
-    double factor;       /* of the kept entries; 1 unless open or pick sets it */
+    const p2p_env *env;   /* of the current message */
+    size_t least, most;   /* entries it keeps */
+    bool counted_as_most; /* papers count the bits of `most` entries, whatever is sent */
+    bool number_counts;   /* papers count 32 bits for how many are sent */
+    bool everything;      /* all entries, in order: pick is not asked */
+    bool needs_scale;     /* uses env->scale */
+    bool sent;            /* the support travels; otherwise it follows from env and x is not looked at */
+    bool picks_raw;       /* pick accepts any x. If x has entries that are not finite, it picks one of them */
+    double factor;        /* of the kept entries; 1 unless open or pick sets it */
     p2pi_index_mode index;
     p2pi_real real; /* of values that no quantiser follows */
     size_t states;
@@ -73,20 +75,20 @@ typedef struct {
     /* Papers count the bits of the scales, and: */
     double param_bits;
     double symbol_bits; /* for each symbol; 0: the bit length of the largest */
-    int zero_is_free;   /* they count only the scales of a zero vector */
+    bool zero_is_free;  /* they count only the scales of a zero vector */
     unsigned dither;    /* random bits of a dither */
     size_t params;      /* numbers that describe it in a frame */
     size_t sent_params; /* of these, the last ones, which follow the data and travel in every message */
     uint32_t param_value[P2PI_PARAMS_MAX];
-    int signed_codes; /* symbols are zigzag, so symbol 0 decodes to 0 */
-    uint32_t largest; /* symbol */
-    uint32_t highest; /* symbol of what was measured, or above it: the largest, where measure does not set it */
-    int needs_scale;  /* uses env->scale */
-    int signed_scales;
-    int plain_symbols; /* symbols depend on neither scales nor parameters that follow the data */
-    p2pi_real real;    /* of its scales */
-    p2pi_norm norm;    /* of all values, that measure starts from */
-    double norm_found; /* and what it is */
+    bool signed_codes; /* symbols are zigzag, so symbol 0 decodes to 0 */
+    uint32_t largest;  /* symbol */
+    uint32_t highest;  /* symbol of what was measured, or above it: the largest, where measure does not set it */
+    bool needs_scale;  /* uses env->scale */
+    bool signed_scales;
+    bool plain_symbols; /* symbols depend on neither scales nor parameters that follow the data */
+    p2pi_real real;     /* of its scales */
+    p2pi_norm norm;     /* of all values, that measure starts from */
+    double norm_found;  /* and what it is */
     p2pi_code code;
     p2p_compressor_constants constants;
     void *work;

@@ -27,7 +27,7 @@ bounded_open(p2pi_quantiser *self)
     self->params = o->bits > 0;
     self->param_value[0] = bits;
     self->largest = (UINT32_C(1) << bits) - 1;
-    self->needs_scale = self->plain_symbols = 1;
+    self->needs_scale = self->plain_symbols = true;
     self->constants.traits = P2P_ABSOLUTE | P2P_ADDITIVE;
     self->constants.error2 = (double)self->shape.dim * ldexp(1, -2 * (int)bits);
     self->constants.range = 1;
@@ -103,15 +103,21 @@ static const p2p_option levels_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_binary = {
-    .entry = { "binary", "one bit per entry, relative to the current round's scale", "arXiv:2105.06697",
-               binary_options, sizeof(bounded_param) },
+    .entry = { .name = "binary",
+               .help = "one bit per entry, relative to the current round's scale",
+               .source = "arXiv:2105.06697",
+               .options = binary_options,
+               .param_size = sizeof(bounded_param) },
     .family = 33,
     .quantiser = &binary_quantiser,
 };
 
 const p2pi_compressor_vt p2pi_compressor_levels = {
-    .entry = { "levels", "uniform quantisation, relative to the current round's scale", "arXiv:2105.06697",
-               levels_options, sizeof(bounded_param) },
+    .entry = { .name = "levels",
+               .help = "uniform quantisation, relative to the current round's scale",
+               .source = "arXiv:2105.06697",
+               .options = levels_options,
+               .param_size = sizeof(bounded_param) },
     .family = 34,
     .quantiser = &levels_quantiser,
 };

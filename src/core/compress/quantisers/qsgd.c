@@ -60,11 +60,11 @@ qsgd_open(p2pi_quantiser *self)
     self->params = 2;
     self->param_value[0] = self->levels;
     self->param_value[1] = (uint32_t)o->bucket;
-    self->signed_codes = 1;
+    self->signed_codes = true;
     if (w->bucket >= self->shape.dim)
         self->norm = w->norm == NORM_2 ? P2PI_NORM_2 : P2PI_NORM_INF;
     self->largest = 2 * self->levels;
-    self->zero_is_free = 1;
+    self->zero_is_free = true;
     qsgd_constants(self, w);
     return P2P_OK;
 }
@@ -208,8 +208,11 @@ static const p2p_option qinf_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_qsgd = {
-    .entry = { "qsgd", "stochastic quantisation relative to a norm", "arXiv:1610.02132", qsgd_options,
-               sizeof(qsgd_param) },
+    .entry = { .name = "qsgd",
+               .help = "stochastic quantisation relative to a norm",
+               .source = "arXiv:1610.02132",
+               .options = qsgd_options,
+               .param_size = sizeof(qsgd_param) },
     .family = 23,
     .quantiser = &qsgd_quantiser,
     .work = sizeof(quantisation),
@@ -217,8 +220,11 @@ const p2pi_compressor_vt p2pi_compressor_qsgd = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_qinf = {
-    .entry = { "qinf", "stochastic quantisation relative to the largest magnitude", "arXiv:2007.00232", qinf_options,
-               sizeof(qsgd_param) },
+    .entry = { .name = "qinf",
+               .help = "stochastic quantisation relative to the largest magnitude",
+               .source = "arXiv:2007.00232",
+               .options = qinf_options,
+               .param_size = sizeof(qsgd_param) },
     .family = 24,
     .quantiser = &qsgd_quantiser,
     .work = sizeof(quantisation),

@@ -26,7 +26,7 @@ sign_open(p2pi_quantiser *self)
     const sign_param *o = self->param;
 
     self->largest = 1;
-    self->plain_symbols = 1;
+    self->plain_symbols = true;
     self->norm = norms[o->norm];
     self->needs_scale = o->norm == NORM_NONE;
     if (o->norm == NORM_NONE && o->vt != 0)
@@ -75,8 +75,11 @@ static const p2p_option sign_options[] = { { "norm", P2P_OPT_CHOICE, "l1", "l1|l
                                            P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_sign = {
-    .entry = { "sign", "one bit per entry, times one magnitude", "arXiv:1901.09847", sign_options,
-               sizeof(sign_param) },
+    .entry = { .name = "sign",
+               .help = "one bit per entry, times one magnitude",
+               .source = "arXiv:1901.09847",
+               .options = sign_options,
+               .param_size = sizeof(sign_param) },
     .family = 20,
     .quantiser = &sign_quantiser,
 };

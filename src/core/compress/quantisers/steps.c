@@ -252,8 +252,11 @@ static const p2p_option steps_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_steps = {
-    .entry = { "steps", "random rounding with a spacing for each entry", "arXiv:2106.03524", steps_options,
-               sizeof(p2pi_steps_param) },
+    .entry = { .name = "steps",
+               .help = "random rounding with a spacing for each entry",
+               .source = "arXiv:2106.03524",
+               .options = steps_options,
+               .param_size = sizeof(p2pi_steps_param) },
     .family = FAMILY,
     .scheme = &steps_scheme,
     .open = steps_open,

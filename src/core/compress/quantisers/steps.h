@@ -21,7 +21,9 @@ p2pi_steps_block(const p2pi_steps_param *o, size_t d, size_t b)
     return b * d / (size_t)o->blocks;
 }
 
-/** h = the best steps for d weights above 0 (NULL: all 1), relative to the norm of an entry's block. h may be NULL. */
+/**
+ * h = the best steps for d weights above 0 (NULL: all 1), relative to the norm of an entry's block. h may be NULL.
+ */
 p2pi_steps_error p2pi_steps_of(const p2pi_steps_param *o, size_t d, const double *weights, double *h);
 
 #endif

@@ -12,7 +12,7 @@ static p2p_status
 identity_open(p2pi_sparsifier *self)
 {
     self->least = self->most = self->shape.dim;
-    self->everything = 1;
+    self->everything = true;
     self->constants.traits = P2P_UNBIASED | P2P_LINEAR | P2P_LOSSLESS;
     self->constants.omega = 0;
     p2pi_contractive(&self->constants, 1);
@@ -24,7 +24,11 @@ static const p2pi_sparsifier_vt identity_sparsifier = { .open = identity_open };
 static const p2p_option identity_options[] = { P2PI_OPTION_VT(identity_param, vt), P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_identity = {
-    .entry = { "identity", "send every entry", "-", identity_options, sizeof(identity_param) },
+    .entry = { .name = "identity",
+               .help = "send every entry",
+               .source = "-",
+               .options = identity_options,
+               .param_size = sizeof(identity_param) },
     .family = 1,
     .sparsifier = &identity_sparsifier,
     .traits = P2PI_IDENTITY,

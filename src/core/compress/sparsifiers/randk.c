@@ -41,7 +41,7 @@ randk_open(p2pi_sparsifier *self)
     size_t k = p2p_count_of(o->k, self->shape.dim);
 
     self->least = self->most = k;
-    self->sent = (int)o->send;
+    self->sent = o->send != 0;
     if (!o->send && self->index != P2PI_INDEX_AUTO)
         return p2p_fail(P2P_EINVAL, "compressor \"randk\": index applies only if the indices are sent: add send=1");
     randk_constants(self, o, (double)k / (double)self->shape.dim);
@@ -84,7 +84,11 @@ static const p2p_option randk_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_randk = {
-    .entry = { "randk", "keep k random entries", "arXiv:1710.09854", randk_options, sizeof(randk_param) },
+    .entry = { .name = "randk",
+               .help = "keep k random entries",
+               .source = "arXiv:1710.09854",
+               .options = randk_options,
+               .param_size = sizeof(randk_param) },
     .family = 3,
     .sparsifier = &randk_sparsifier,
     .work = sizeof(randk_work),

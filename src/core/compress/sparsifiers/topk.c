@@ -21,7 +21,7 @@ topk_open(p2pi_sparsifier *self)
     size_t k = p2p_count_of(o->k, self->shape.dim);
 
     self->least = self->most = k;
-    self->sent = self->picks_raw = 1;
+    self->sent = self->picks_raw = true;
     p2pi_contractive(&self->constants, (double)k / (double)self->shape.dim);
     return p2pi_top_open(self->work, self->shape.dim, self->arena);
 }
@@ -43,8 +43,11 @@ static const p2p_option topk_options[] = { { "k", P2P_OPT_COUNT, "1%", "1", "100
                                            P2PI_OPTIONS_END };
 
 const p2pi_compressor_vt p2pi_compressor_topk = {
-    .entry = { "topk", "keep the k entries of largest magnitude", "arXiv:1809.07599", topk_options,
-               sizeof(topk_param) },
+    .entry = { .name = "topk",
+               .help = "keep the k entries of largest magnitude",
+               .source = "arXiv:1809.07599",
+               .options = topk_options,
+               .param_size = sizeof(topk_param) },
     .family = 2,
     .sparsifier = &topk_sparsifier,
     .work = sizeof(p2pi_top),

@@ -14,6 +14,7 @@
 #include "core/compress/frames/reals_frame.h"
 
 #include <math.h>
+#include <p2popt/unstable/spec_traits.h>
 
 /* The work memory of ef21. That of ef14 is a p2pi_error_memory. */
 typedef struct {
@@ -27,7 +28,7 @@ open_feedback(p2pi_codec *c)
 {
     const unsigned inner = c->operand[0]->info.constants.traits;
 
-    if ((inner & P2P_STATEFUL) && !(inner & P2P_ADAPTIVE))
+    if (p2p_has_error_feedback(inner))
         return p2p_fail(P2P_EINVAL, "compressor \"%s\": a compressor with memory cannot wrap another one with memory",
                         c->part[0].member->entry.name);
     p2pi_inherit_info(c);
@@ -78,7 +79,7 @@ static p2p_status
 ef21_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
 {
     references *f = c->work;
-    const p2pi_target add = { f->sent, 1, 1, 1, 1 };
+    const p2pi_target add = { .y = f->sent, .add = true, .a = 1, .factor = 1, .trusted = true };
 
     p2p_vec_sub(f->scratch, x, p2p_view_of(f->sent));
     P2P_TRY(p2pi_codec_encode(c->operand[0], p2p_view_of(f->scratch), env, buf, len));
@@ -90,7 +91,7 @@ static p2p_status
 ef21_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
     references *f = c->work;
-    p2pi_target next = { f->scratch, 1, 1, 1, t->trusted };
+    p2pi_target next = { .y = f->scratch, .add = true, .a = 1, .factor = 1, .trusted = t->trusted };
     size_t bad;
 
     if (t->y.data == NULL)
@@ -112,7 +113,11 @@ static const p2pi_scheme ef21_scheme = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_ef14 = {
-    .entry = { "ef14", "error feedback: adds the compression error to the next vector", "arXiv:1901.09847", NULL, 0 },
+    .entry = { .name = "ef14",
+               .help = "error feedback: adds the compression error to the next vector",
+               .source = "arXiv:1901.09847",
+               .options = NULL,
+               .param_size = 0 },
     .scheme = &ef14_scheme,
     .open = ef14_open,
     .operands = 1,
@@ -120,8 +125,11 @@ const p2pi_compressor_vt p2pi_compressor_ef14 = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_ef21 = {
-    .entry = { "ef21", "innovation compression: compresses the difference from a reference vector",
-               "arXiv:2106.05203", NULL, 0 },
+    .entry = { .name = "ef21",
+               .help = "innovation compression: compresses the difference from a reference vector",
+               .source = "arXiv:2106.05203",
+               .options = NULL,
+               .param_size = 0 },
     .scheme = &ef21_scheme,
     .open = ef21_open,
     .operands = 1,

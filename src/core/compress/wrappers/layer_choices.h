@@ -5,8 +5,8 @@
 #include "core/compress/layered_spec.h"
 
 /**
- * Get the spec of the first choice that names layer i, by its number or by a pattern of its name. The text is empty if
- * there is none. If layers.at is NULL, the layers have no names.
+ * Get the spec of the first choice that names layer i, by its number or by a pattern of its name. The text is empty
+ * if there is none. If layers.at is NULL, the layers have no names.
  *
  * @return P2P_OK; P2P_EINVAL: a choice is malformed, or names no layer.
  */

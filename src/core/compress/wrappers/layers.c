@@ -234,7 +234,7 @@ layers_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len,
 
     if (!t->trusted)
         P2P_TRY(decode_each(c->work, env, buf, len, (p2pi_target){ .factor = 1 }));
-    checked.trusted = 1;
+    checked.trusted = true;
     if (t->y.data == NULL)
         return P2P_OK;
     return decode_each(c->work, env, buf, len, checked);
@@ -262,8 +262,11 @@ static const p2p_option layers_options[] = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_layers = {
-    .entry = { "layers", "applies another compressor to each layer separately", "arXiv:1911.08250", layers_options,
-               sizeof(layers_param) },
+    .entry = { .name = "layers",
+               .help = "applies another compressor to each layer separately",
+               .source = "arXiv:1911.08250",
+               .options = layers_options,
+               .param_size = sizeof(layers_param) },
     .family = FAMILY,
     .scheme = &layers_scheme,
     .open = layers_open,

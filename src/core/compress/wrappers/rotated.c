@@ -6,9 +6,10 @@
  * The entries of z are close to standard normal whatever x is. C therefore needs no range from the method, and its
  * error on any vector is about the error that p2pi_measured_error finds.
  *
- * If C is unbiased, s = rms(x), and the result is unbiased with the omega of C. Otherwise s = rms(x) |z|^2 / <C(z), z>,
- * which makes the error orthogonal to x. With a uniformly distributed R, that result would be unbiased too. Our R is a
- * product of randomised Hadamard transforms, which leaves a small bias in short vectors, so no class is declared.
+ * If C is unbiased, s = rms(x), and the result is unbiased with the omega of C. Otherwise s = rms(x) |z|^2 / <C(z),
+ * z>, which makes the error orthogonal to x. With a uniformly distributed R, that result would be unbiased too. Our R
+ * is a product of randomised Hadamard transforms, which leaves a small bias in short vectors, so no class is
+ * declared.
  *
  * Vargaftik et al., DRIVE, arXiv:2105.08339, and EDEN, arXiv:2108.08842.
  */
@@ -19,6 +20,7 @@
 
 #include <float.h>
 #include <math.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <string.h>
 
 enum {
@@ -54,7 +56,10 @@ fold(double *z, size_t dim)
     }
 }
 
-/* Random signs and a Hadamard transform, or their inverse. The second pass takes the last block, the others the first. */
+/*
+ * Random signs and a Hadamard transform, or their inverse. The second pass takes the last block, the others the
+ * first.
+ */
 static void
 transform_block(const p2pi_codec *c, const p2p_env *env, size_t pass, bool is_inverse, double *z)
 {
@@ -144,13 +149,15 @@ bias_correction(const p2pi_codec *c)
 /* ---- messages */
 
 static p2p_status
-decode_operand(const p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, int trusted)
+decode_operand(const p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, bool trusted)
 {
     const rotated_work *w = c->work;
     p2p_env inner = *env;
 
     inner.scale = w->scale;
-    return p2pi_codec_decode(c->operand[0], &inner, buf, len, &(p2pi_target){ w->decoded, 0, 1, 1, trusted });
+    return p2pi_codec_decode(
+        c->operand[0], &inner, buf, len,
+        &(p2pi_target){ .y = w->decoded, .add = false, .a = 1, .factor = 1, .trusted = trusted });
 }
 
 static p2p_status
@@ -169,7 +176,7 @@ rotated_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size
     rotate(c, env, false, rms > 0 ? 1 / rms : 0, w->z);
     inner.scale = w->scale;
     P2P_TRY(p2pi_codec_encode(c->operand[0], p2p_view_of(w->z), &inner, buf + FACTOR_BYTES, len));
-    P2P_TRY(decode_operand(c, env, buf + FACTOR_BYTES, *len, 1));
+    P2P_TRY(decode_operand(c, env, buf + FACTOR_BYTES, *len, true));
     factor = rms * bias_correction(c);
     if (!is_representable(factor, p2p_view_of(w->decoded)))
         return p2pi_real_overflow(p2pi_real_of(x.type), "the scale", factor);
@@ -224,7 +231,7 @@ rotated_open(p2pi_codec *c, p2pi_arena *arena)
     const p2p_compressor_constants *inner = &c->operand[0]->info.constants;
     rotated_work *w = c->work;
 
-    if ((inner->traits & (P2P_STATEFUL | P2P_ADAPTIVE)) == P2P_STATEFUL)
+    if (p2p_has_error_feedback(inner->traits))
         return p2p_fail(P2P_EINVAL, "compressor \"rotated\": cannot wrap a compressor with memory, because the "
                                     "rotation changes in every round");
     p2pi_inherit_info(c);
@@ -249,8 +256,11 @@ static const p2pi_scheme rotated_scheme = {
 };
 
 const p2pi_compressor_vt p2pi_compressor_rotated = {
-    .entry = { "rotated", "applies another compressor after a random rotation, and removes its bias",
-               "arXiv:2105.08339", NULL, 0 },
+    .entry = { .name = "rotated",
+               .help = "applies another compressor after a random rotation, and removes its bias",
+               .source = "arXiv:2105.08339",
+               .options = NULL,
+               .param_size = 0 },
     .family = FAMILY,
     .scheme = &rotated_scheme,
     .open = rotated_open,

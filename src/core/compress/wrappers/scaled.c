@@ -9,6 +9,7 @@
 #include "core/compress/operand.h"
 
 #include <math.h>
+#include <p2popt/unstable/spec_traits.h>
 
 typedef struct {
     double a;
@@ -26,7 +27,7 @@ scaled_open(p2pi_codec *c, p2pi_arena *arena)
     double delta;
 
     (void)arena;
-    if ((inner->constants.traits & P2P_STATEFUL) && !(inner->constants.traits & P2P_ADAPTIVE))
+    if (p2p_has_error_feedback(inner->constants.traits))
         return p2p_fail(P2P_EINVAL, "compressor \"scaled\": cannot wrap a compressor with memory; put the memory "
                                     "outside, as in ef14(scaled(C))");
     if (p2p_is_auto(o->a) && isnan(inner->moment))
@@ -63,8 +64,11 @@ static const p2p_option scaled_options[] = { { "a", P2P_OPT_REAL, "auto", "(0", 
                                              { NULL, P2P_OPT_REAL, NULL, NULL, NULL, NULL, 0 } };
 
 const p2pi_compressor_vt p2pi_compressor_scaled = {
-    .entry = { "scaled", "multiplies another compressor by a factor", "arXiv:2002.12410", scaled_options,
-               sizeof(scaled_param) },
+    .entry = { .name = "scaled",
+               .help = "multiplies another compressor by a factor",
+               .source = "arXiv:2002.12410",
+               .options = scaled_options,
+               .param_size = sizeof(scaled_param) },
     .scheme = &scaled_scheme,
     .open = scaled_open,
     .operands = 1,

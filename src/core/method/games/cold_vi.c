@@ -128,8 +128,7 @@ step_factor(const p2p_setting *at, p2pi_compressor_class loss)
  * compressor (p2pi_compressor_class). A VI may have no curvature to damp the compression noise, so the gains are
  * smaller than those of cold. Test: tests/cli/cases/run-gains-suit-the-compressor.
  *
- * delta is the compressor's contraction constant, and beta the largest eigenvalue of I - W. The classes above
- * P2PI_LOW_VARIANCE are the high-variance and biased ones. p2pi_if_auto leaves a value that is already set.
+ * delta is the compressor's contraction constant, and beta the largest eigenvalue of I - W.
  */
 static void
 choose_gains(cold_vi *self, p2p_context *m, const p2pi_compression *c, double low_variance_gossip)

@@ -22,7 +22,7 @@ typedef struct {
     double step2, momentum;
     p2pi_restart restart;
     p2p_collective *all;
-    int has_step2; /* step2 was given explicitly; otherwise it follows the step size */
+    bool has_step2; /* step2 was given explicitly; otherwise it follows the step size */
     p2p_vec h, g, v;
 } basic;
 

@@ -1,10 +1,4 @@
-/*
- * The round of measured_vi.h, with a backtracking step size that needs no extra operator evaluations.
- *
- * In self->step, `least` and `largest` are the extreme step sizes in the neighbourhood (0: unknown), `slope` is L_i,
- * and `rounds` counts this node's rounds since it started or restarted. m->restarted is positive once a convergence
- * check has rescaled the variables. p2pi_resolved_distance returns 0 for a distance within rounding error.
- */
+/* The round of measured_vi.h, with a backtracking step size that needs no extra operator evaluations. */
 #include "core/method/games/measured_vi.h"
 
 #include "core/method/method_steps.h"

@@ -47,7 +47,7 @@ typedef struct {
     p2p_vec state;  /* the block scales, the local x, the prices, then all couplings */
     double *price;  /* of each budget, in the state */
     double *search; /* scratch for the search for the initial penalty */
-    int has_begun;
+    bool has_begun;
     p2pi_entry_size *sizes; /* for each entry of v: the magnitudes that normalise its residual */
     entry_block prices, shared;
     p2pi_admm_edge *edges;
@@ -57,7 +57,7 @@ typedef struct {
     /* carries the offers that resynchronise edges (admm_edge.h) */
     p2p_collective *joining;
     p2p_vec offers;
-    int sends_offers;      /* set by send_offers: this node sent offers in this round */
+    bool sends_offers;     /* set by send_offers: this node sent offers in this round */
     p2p_vec weights, sums; /* W and W T for each entry of v */
     p2p_vec w, t;          /* weight and target for each entry of the local x */
     p2p_vec heard;         /* the new references of the neighbours, then of this node */
@@ -72,10 +72,8 @@ entries(p2p_vec v)
 }
 
 /*
- * The status of an edge (admm_edge.h) is `joined` while both ends hold the same state, and `known` once they have
- * done so, after which this node knows the neighbour's copies. `due` is 1 + the last round in which the neighbour was
- * heard. The iterate v consists of f->budgets prices and f->shared shared entries, padded with zeros to f->width
- * shared entries so that it has the same length at all nodes.
+ * The iterate v consists of f->budgets prices and f->shared shared entries, padded with zeros to f->width shared
+ * entries so that it has the same length at all nodes.
  */
 
 /* ---- send */
@@ -111,7 +109,7 @@ begin(admm *s)
         p2pi_couplings_begin(e->prices, s->prices.scale->rho);
         p2pi_couplings_begin(e->copies, s->shared.scale->rho);
     }
-    s->has_begun = 1;
+    s->has_begun = true;
 }
 
 /*
@@ -158,7 +156,7 @@ with_floors(p2pi_entry_size size, double rho, double least)
  * floor for the other, and the first rounds provide a lower floor in case both do.
  */
 static void
-widen(const entry_block *b, p2pi_entry_size *sizes, int is_early)
+widen(const entry_block *b, p2pi_entry_size *sizes, bool is_early)
 {
     const double rho = b->scale->rho;
     p2pi_entry_size all = { 0, 0 };
@@ -248,7 +246,7 @@ send_block(p2p_context *m, const entry_block *b)
 static p2p_status
 send_offers(admm *s, p2p_context *m)
 {
-    s->sends_offers = 0;
+    s->sends_offers = false;
     for (const p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++)
         s->sends_offers |= !e->status->joined && e->status->due == m->round;
     if (!s->sends_offers)

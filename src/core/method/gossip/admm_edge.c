@@ -204,7 +204,7 @@ join_prices(p2pi_admm_edge *self, const offer *theirs, double weight, const doub
 
 /* An end that restarted without its state adopts that of the other end. Otherwise the two states are averaged. */
 p2p_status
-p2pi_admm_edge_join(p2pi_admm_edge *self, p2p_view offers, int has_sent, const double *own, const double *other)
+p2pi_admm_edge_join(p2pi_admm_edge *self, p2p_view offers, bool has_sent, const double *own, const double *other)
 {
     const offer *theirs = find_offer(self, offers);
     double weight;

@@ -8,6 +8,8 @@
 #ifndef P2PI_ADMM_EDGE_H
 #define P2PI_ADMM_EDGE_H
 
+#include <stdbool.h>
+
 #include "core/method/gossip/couplings.h"
 
 #include <p2popt/local.h>
@@ -49,7 +51,7 @@ void p2pi_admm_edge_offer(const p2pi_admm_edge *self, double *offer);
  * @param own, other the prices at both ends.
  * @return P2P_OK, or P2P_EINVAL if the source of a copy is not a shared entry of the neighbour.
  */
-p2p_status p2pi_admm_edge_join(p2pi_admm_edge *self, p2p_view offers, int has_sent, const double *own,
+p2p_status p2pi_admm_edge_join(p2pi_admm_edge *self, p2p_view offers, bool has_sent, const double *own,
                                const double *other);
 
 #endif

@@ -115,7 +115,14 @@ p2pi_admm_weight
 p2pi_admm_find_weight(p2p_problem *problem, size_t first, size_t count, double *work)
 {
     const p2p_local_vt *f = p2p_local_table(problem);
-    weight_search s = { problem, f, first, count, work, work + f->dim, work + 2 * f->dim, work + 3 * f->dim };
+    weight_search s = { .problem = problem,
+                        .f = f,
+                        .first = first,
+                        .count = count,
+                        .w = work,
+                        .t = work + f->dim,
+                        .x = work + 2 * f->dim,
+                        .last = work + 3 * f->dim };
     p2pi_admm_weight found = { 0, 0 };
 
     if (count == 0)

@@ -8,8 +8,8 @@
  * threshold step_k^2; else q_i = 0. There are no dual variables. With a constant step size, x ends in a neighbourhood
  * of the optimum of order step. With a decreasing step size, the error is O(1/(n k)).
  *
- * With delay=1, q_i is computed from the x_i of the previous round, and travels during the first gradient. This is the
- * order of the paper of 2020. Both steps then act on the same x, so stability needs step L + gossip beta < 2.
+ * With delay=1, q_i is computed from the x_i of the previous round, and travels during the first gradient. This is
+ * the order of the paper of 2020. Both steps then act on the same x, so stability needs step L + gossip beta < 2.
  *
  * Sources: Koloskova, Stich, Jaggi, ICML 2019, arXiv:1902.00340; Koloskova et al., ICLR 2020, arXiv:1907.09356;
  * Singh, Data, George, Diggavi, IEEE JSAIT 2021, arXiv:2005.07041.

@@ -49,13 +49,17 @@ update_d_and_x(void *instance, p2p_context *m)
     const p2pi_cold *self = instance;
     const p2p_view y = p2p_view_of(m->g);
 
-    /* d_i <- d_i + (dual / step) s_i and x_i <- y_i - gossip s_i, in the pass that sums s_i = sum_j w_ij (e_i - e_j) */
+    /*
+     * d_i <- d_i + (dual / step) s_i and x_i <- y_i - gossip s_i, in the pass that sums s_i = sum_j w_ij (e_i - e_j)
+     */
     P2P_TRY(p2p_laplacian_into(m, self->e, m->dual_gain, self->d, y, -self->gossip, m->x));
     /* x_i <- prox_{step r}(x_i) */
     return p2p_prox(m, m->step, m->x);
 }
 
-static const p2p_stage paper_round = { p2pi_at_x, send_y, NULL, update_d_and_x };
+static const p2p_stage paper_round = {
+    .send_point = p2pi_at_x, .send = send_y, .receive_point = NULL, .receive = update_d_and_x
+};
 
 /* ---- start */
 

@@ -3,8 +3,7 @@
  * delta is the compressor's contraction constant, and gap the spectral gap of the mixing matrix.
  *
  * Compressors are classed as lossless, unbiased, biased (P2PI_CONTRACTIVE) or biased with one bit per entry. An
- * oblivious one, such as randk, does not prefer large entries. p2pi_if_auto sets only a value that is still auto, so
- * the first call that applies wins.
+ * oblivious one, such as randk, does not prefer large entries. The first rule that applies to a parameter wins.
  */
 #include "core/method/gossip/cold_state.h"
 

@@ -9,7 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The constants of the formulas in error_gains.h. bench/loop_gain.py computes the margin of stability that they leave. */
+/*
+ * The constants of the formulas in error_gains.h. bench/loop_gain.py computes the margin of stability that they
+ * leave.
+ */
 static const double FINE_ERROR = 0.1;
 static const double FINE_GOSSIP = 1.1, FINE_GOSSIP_POWER = 4;
 static const double DUAL_PER_EXCESS = 3, RATE_PER_EXCESS = 5;
@@ -35,9 +38,7 @@ is_rotated(const char *spec)
 bool
 p2pi_rotation_pays(const char *spec, unsigned traits, double error)
 {
-    const bool has_memory = (traits & (P2P_STATEFUL | P2P_ADAPTIVE)) == P2P_STATEFUL;
-
-    if ((traits & (P2P_LOSSLESS | P2P_UNBIASED)) || has_memory || is_rotated(spec))
+    if ((traits & (P2P_LOSSLESS | P2P_UNBIASED)) || p2p_has_error_feedback(traits) || is_rotated(spec))
         return false;
     return (traits & P2P_ABSOLUTE) || error > NEGLIGIBLE_ERROR;
 }

@@ -2,8 +2,9 @@
  * The gains of acold and cold-vi as functions of one number, the relative squared error w of the compressor.
  *
  * With innovation compression, the error of a message perturbs the iterates, the duals and the references, and so
- * returns in later messages. The iteration is stable in the mean square only if less than all of its variance returns.
- * The rule assumes an unbiased error, so a biased compressor is applied after a random rotation, as rotated(C).
+ * returns in later messages. The iteration is stable in the mean square only if less than all of its variance
+ * returns. The rule assumes an unbiased error, so a biased compressor is applied after a random rotation, as
+ * rotated(C).
  *
  * Up to w = 0.1, which includes the default compressor, the gains are almost those of uncompressed gossip. The excess
  * u = max(0, w - 0.1) slows all three updates down:

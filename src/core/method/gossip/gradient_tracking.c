@@ -85,8 +85,8 @@ receive_t(void *instance, p2p_context *m)
 /* ---- automatic parameters */
 
 /*
- * A negative eigenvalue l of W limits step L to ((1 + l) / l)^2 / 2, and with the optimistic operator of a rotation to
- * a third of that. These limits are those of the linear recursion for order=atc.
+ * A negative eigenvalue l of W limits step L to ((1 + l) / l)^2 / 2, and with the optimistic operator of a rotation
+ * to a third of that. These limits are those of the linear recursion for order=atc.
  */
 static double
 step_factor(const p2p_setting *at, double share)

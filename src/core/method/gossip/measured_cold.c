@@ -59,4 +59,6 @@ update_with_weights(void *instance, p2p_context *m)
     return p2p_prox(m, m->step, m->x);
 }
 
-const p2p_stage p2pi_measured_cold_round = { at_x_or_probe, send_prox_of_y, NULL, update_with_weights };
+const p2p_stage p2pi_measured_cold_round = {
+    .send_point = at_x_or_probe, .send = send_prox_of_y, .receive_point = NULL, .receive = update_with_weights
+};

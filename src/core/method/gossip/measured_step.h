@@ -11,8 +11,8 @@
  * L_i is the curvature along the last step, in which flat directions hide a steep one until it has become unstable.
  * The node therefore also estimates the largest curvature C_i by power iteration. Each iteration is a
  * finite-difference probe that adds a pass to the round, for the gradient at a nearby point. If the probe finds a
- * slope far above C_i, a further pass repeats the gradient at x_i. A different result means that the data have changed,
- * and the probe is discarded. Probes become rarer as the growth of the step size slows.
+ * slope far above C_i, a further pass repeats the gradient at x_i. A different result means that the data have
+ * changed, and the probe is discarded. Probes become rarer as the growth of the step size slows.
  *
  * A change of data between rounds looks like a huge L_i, so an L_i far above C_i is measured again by a probe at
  * x_i'. If a gradient is not finite, the node rolls back ("steps back") to its previous point and divides its step

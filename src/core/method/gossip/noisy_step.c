@@ -9,7 +9,9 @@
 static const double FIRST_LENGTH_DIVISOR = 100;
 /* Minimum initial r, in the units of x, if x_0 gives no hint of those units. */
 static const double FALLBACK_LENGTH = 1e-4;
-/* Factor by which r grows per round from a tiny x_0, and the rounds that suffice to get from `shortest` to the above. */
+/*
+ * Factor by which r grows per round from a tiny x_0, and the rounds that suffice to get from `shortest` to the above.
+ */
 static const double SEARCH_RISE = 32;
 enum { SEARCH_ROUNDS = 16 };
 /* Two points count as equal up to this relative distance. */
@@ -108,9 +110,9 @@ length_for(double distance, double local, uint32_t round)
 }
 
 /*
- * A tiny x_0 may show the units of the problem, or may be just a residue, from which the usual rule would need hundreds
- * of rounds to recover. In the first rounds, r therefore grows quickly for as long as descent leads outwards, up to
- * the length with which a run from 0 begins. Returns the resulting lower limit of r.
+ * A tiny x_0 may show the units of the problem, or may be just a residue, from which the usual rule would need
+ * hundreds of rounds to recover. In the first rounds, r therefore grows quickly for as long as descent leads
+ * outwards, up to the length with which a run from 0 begins. Returns the resulting lower limit of r.
  * Test: test_a_tiny_initial_point_is_as_good_as_zero.
  */
 static double

@@ -19,7 +19,7 @@ static const double IDLE_DECAY = 0.9;
 
 typedef struct {
     double gossip, dual;
-    const p2p_optimiser *program; /* the application's optimiser, restricted to this part */
+    const p2p_optimiser *optimiser; /* the application's optimiser, restricted to this part */
     const p2p_layer *layers;
     size_t layer_count;
     p2p_collective *e; /* the references e_j */
@@ -34,7 +34,7 @@ typedef struct {
 static bool
 has_sizes(const p2pi_optimiser_acold *self)
 {
-    return self->program->squares.data != NULL;
+    return self->optimiser->squares.data != NULL;
 }
 
 /*
@@ -69,12 +69,12 @@ static p2p_view
 at_x(void *instance, p2p_context *m)
 {
     const p2pi_optimiser_acold *self = instance;
-    const p2p_optimiser *program = self->program;
+    const p2p_optimiser *optimiser = self->optimiser;
 
-    p2p_vec_copy(program->dual, p2p_duals_sum(m, self->d));
-    memset(program->rates, 0, self->layer_count * sizeof *program->rates);
-    if (has_sizes(self) && program->uses_squares != NULL)
-        *program->uses_squares = lacks_sizes(self, m) || p2pi_gradient_sizes_are_due(&self->sizes, m);
+    p2p_vec_copy(optimiser->dual, p2p_duals_sum(m, self->d));
+    memset(optimiser->rates, 0, self->layer_count * sizeof *optimiser->rates);
+    if (has_sizes(self) && optimiser->uses_squares != NULL)
+        *optimiser->uses_squares = lacks_sizes(self, m) || p2pi_gradient_sizes_are_due(&self->sizes, m);
     return p2p_view_of(m->x);
 }
 
@@ -89,7 +89,7 @@ take_rates(p2pi_optimiser_acold *self, p2p_context *m)
     const double kept = 1 - self->gossip * m->setting->gap / 2;
 
     for (size_t i = 0; i < self->layer_count; i++) {
-        const double given = self->program->rates[i];
+        const double given = self->optimiser->rates[i];
         const double rate = fmax(given, kept * p2pi_entry(p2p_view_of(self->recent), i));
         const bool has_trained = given > 0 && !lacks_sizes(self, m) && !lacks_levels(self, m);
 
@@ -167,7 +167,9 @@ update_d_and_x(void *instance, p2p_context *m)
     return p2pi_consensus_step(m, self->e, self->gossip);
 }
 
-static const p2p_stage optimiser_round = { at_x, send_y, NULL, update_d_and_x };
+static const p2p_stage optimiser_round = {
+    .send_point = at_x, .send = send_y, .receive_point = NULL, .receive = update_d_and_x
+};
 
 /* ---- start */
 
@@ -225,7 +227,8 @@ p2pi_optimiser_acold_new(p2pi_chosen_round *out, p2p_context *m, double *gossip,
     if (self == NULL)
         return P2P_ENOMEM;
     P2P_TRY(choose_gains(m, gossip, dual, &e.flags));
-    *self = (p2pi_optimiser_acold){ .gossip = *gossip, .dual = *dual, .program = p2p_problem_optimiser(m->problem) };
+    *self =
+        (p2pi_optimiser_acold){ .gossip = *gossip, .dual = *dual, .optimiser = p2p_problem_optimiser(m->problem) };
     p2p_problem_layers(m->problem, &self->layer_count, &self->layers);
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
     /* Fix the step size at 1, since the optimiser's updates already include its learning rate. */
@@ -234,5 +237,5 @@ p2pi_optimiser_acold_new(p2pi_chosen_round *out, p2p_context *m, double *gossip,
     P2P_TRY(p2p_duals_new(m, "d", &self->d));
     P2P_TRY(p2p_number(m, "computed-rounds", P2P_OWN, &self->rounds));
     P2P_TRY(open_rates(self, m));
-    return has_sizes(self) ? p2pi_gradient_sizes_borrow(&self->sizes, m, self->program->squares, m->g) : P2P_OK;
+    return has_sizes(self) ? p2pi_gradient_sizes_borrow(&self->sizes, m, self->optimiser->squares, m->g) : P2P_OK;
 }

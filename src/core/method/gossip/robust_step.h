@@ -1,6 +1,6 @@
 /*
- * The automatic step size of robust SGD, on any graph. As in the default SGD (noisy_step.h, gradient_sizes.h), entry k
- * has the step size
+ * The automatic step size of robust SGD, on any graph. As in the default SGD (noisy_step.h, gradient_sizes.h), entry
+ * k has the step size
  *
  *     t_k = n^(1/4) r / size_k, times the schedule
  *
@@ -8,9 +8,9 @@
  * when the aggregator clips them, and the roots of a complete graph need no common state. The rule differs from the
  * default where an attacker could exploit it:
  *
- * - The nodes vote on r and its brake b, and take trimmed means. The f smallest and the f largest sizes of an entry are
- *   replaced by the nearest remaining ones. With at least 2 f + 1 values, all three results lie within the range of the
- *   honest values. A node with fewer values uses its own.
+ * - The nodes vote on r and its brake b, and take trimmed means. The f smallest and the f largest sizes of an entry
+ *   are replaced by the nearest remaining ones. With at least 2 f + 1 values, all three results lie within the range
+ *   of the honest values. A node with fewer values uses its own.
  * - An attacker can drag the model away from x_0, so r follows only the distance that was gained while b > 0.
  *
  * Tests: check_robust_step.c.

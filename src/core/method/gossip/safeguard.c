@@ -63,12 +63,12 @@ is_reversal(p2p_view move, p2p_view push, double distance)
 }
 
 /*
- * A step size that is too large reverses the move in each round. If the gradient is bounded, as that of a classifier, such
- * an oscillation neither grows nor decays. Rounding errors also reverse the move, so tiny forces do not count.
+ * A step size that is too large reverses the move in each round. If the gradient is bounded, as that of a classifier,
+ * such an oscillation neither grows nor decays. Rounding errors also reverse the move, so tiny forces do not count.
  * Tests: an_unstable_run_converges_with_the_safeguard, small_forces_keep_the_momentum.
  */
 static bool
-oscillates(p2pi_safeguard *self, int reversed, double force)
+oscillates(p2pi_safeguard *self, bool reversed, double force)
 {
     const double before = self->before;
     const bool counts = reversed && force > FORCE_MIN * self->limit;

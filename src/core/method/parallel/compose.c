@@ -114,7 +114,7 @@ is_separable(const p2pi_compose *self)
 p2p_status
 p2pi_compose_start(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
 {
-    static const p2pi_source gradient = { .separable = 1 };
+    static const p2pi_source gradient = { .separable = true };
     const p2pi_source *source = row->source != NULL ? row->source : &gradient;
 
     self->row = *row;

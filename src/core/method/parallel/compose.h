@@ -15,6 +15,8 @@
 #ifndef P2PI_COMPOSE_H
 #define P2PI_COMPOSE_H
 
+#include <stdbool.h>
+
 #include "core/method/automatic.h"
 #include "core/method/parallel/optimiser.h"
 #include "core/method/parallel/paced_steps.h"
@@ -28,8 +30,8 @@ typedef struct {
     p2p_view (*point)(void *instance, p2p_context *m); /* point of the gradient; NULL: p2pi_model */
     p2pi_part_fn *compute;                             /* in the last pass it leaves the vector of the node in m->g */
     p2pi_part_fn *step;                                /* updates x from `out`, instead of the optimiser */
-    int separable;                                     /* the source works entry by entry */
-    int chooses_step;                                  /* start sets the automatic step size, instead of the row */
+    bool separable;                                    /* the source works entry by entry */
+    bool chooses_step;                                 /* start sets the automatic step size, instead of the row */
 } p2pi_source;
 
 /** An uplink sends m->g and sets `out` at the root. A downlink reads `out` at the root and updates x at all nodes. */
@@ -37,7 +39,7 @@ typedef struct {
     p2pi_part_fn *start, *send, *receive;
     p2pi_part_fn *updated; /* uplink: runs after the references have changed, before the downlink sends */
     p2pi_part_fn *finish;  /* uplink: runs first in p2pi_descend, and may change `out` */
-    int separable;         /* the link works entry by entry */
+    bool separable;        /* the link works entry by entry */
 } p2pi_compose_link;
 
 typedef struct {
@@ -51,7 +53,7 @@ typedef struct {
     /** Replace automatic options, before the parts start. Returns the automatic step size times L. NULL: 1. */
     double (*choose)(void *instance, const p2p_setting *at, const p2p_compressor_constants *c);
     double delta_over; /* instead of `choose`: the step size times L is delta divided by this number */
-    int paces;         /* the source takes local steps, and follows `paced` of p2pi_compose */
+    bool paces;        /* the source takes local steps, and follows `paced` of p2pi_compose */
     int variant;       /* for parts that serve several rows */
 } p2pi_row;
 
@@ -79,7 +81,7 @@ typedef struct {
     double omega_down; /* variance of the compressor of the downlink */
     double down_share; /* factor of the automatic step size for option down-mode */
     double momentum;   /* set by `choose`: that of the source, which multiplies a step by 1 / (1 - momentum) */
-    int absent;        /* this node was not sampled in this round */
+    bool absent;       /* this node was not sampled in this round */
     p2p_collective *up, *up_dense, *down;
     p2p_vec out;    /* direction; scratch, which the downlink overwrites. It may be m->g */
     p2p_vec late;   /* with delay: the gradient of the previous round */
@@ -102,7 +104,7 @@ extern const p2pi_compose_link p2pi_down_model, p2pi_down_direction, p2pi_down_e
 /** Returns true if the uplink must be an all-reduce. */
 bool p2pi_is_summed(const p2pi_compose *self, const p2p_context *m);
 /** P2P_ENOTSUP: error feedback around this compressor diverges. */
-p2p_status p2pi_check_feedback(p2p_context *m, const char *spec, int by_layers);
+p2p_status p2pi_check_feedback(p2p_context *m, const char *spec, bool by_layers);
 /** Complete `opening`, and open `up` with it. */
 p2p_status p2pi_open_up(p2pi_compose *self, p2p_context *m, const char *name, p2p_memory memory);
 /** Open `down` as a broadcast with the compressor of option down. */
@@ -138,7 +140,7 @@ const char *p2pi_down_spec(const p2pi_compose *self, const p2p_context *m);
 /** Returns true if option down is none or nonzeros. */
 bool p2pi_down_is_exact(const p2pi_compose *self);
 /** *biased = 1 if the compressor is biased and has no error feedback of its own. */
-p2p_status p2pi_is_biased(p2p_context *m, const char *spec, int *biased);
+p2p_status p2pi_is_biased(p2p_context *m, const char *spec, bool *biased);
 /** Factor of a stored compression error in this round, by option ef-rescale. */
 double p2pi_error_weight(const p2pi_compose *self, const p2p_context *m);
 /** P2P_EINVAL: option part is above the number of nodes. */

@@ -32,11 +32,11 @@ p2pi_down_spec(const p2pi_compose *self, const p2p_context *m)
 }
 
 p2p_status
-p2pi_is_biased(p2p_context *m, const char *spec, int *biased)
+p2pi_is_biased(p2p_context *m, const char *spec, bool *biased)
 {
     const p2p_compressor_constants *c;
 
-    *biased = 0;
+    *biased = false;
     P2P_TRY(p2p_constants(m, spec, 0, &c, NULL));
     *biased = !(c->traits & (P2P_UNBIASED | P2P_LOSSLESS | P2P_STATEFUL));
     return P2P_OK;
@@ -61,7 +61,7 @@ p2pi_need_unbiased(p2p_context *m, const char *key, p2p_text *spec, double *omeg
  * vector that is sent by layers is also measured by layers, which needs less memory.
  */
 static double
-variance_of(p2p_context *m, const char *spec, int by_layers, const p2p_compressor_constants **c)
+variance_of(p2p_context *m, const char *spec, bool by_layers, const p2p_compressor_constants **c)
 {
     enum { LONG_VECTOR = 1 << 22 };
     const p2p_compressor_constants *measured;
@@ -85,7 +85,7 @@ may_amplify(const p2p_compressor_constants *c)
 
 /* The stored error grows from a variance of 1 on. The limit has a margin. */
 p2p_status
-p2pi_check_feedback(p2p_context *m, const char *spec, int by_layers)
+p2pi_check_feedback(p2p_context *m, const char *spec, bool by_layers)
 {
     const p2p_compressor_constants *c;
     const double error = variance_of(m, spec, by_layers, &c);
@@ -101,7 +101,7 @@ p2pi_check_feedback(p2p_context *m, const char *spec, int by_layers)
 
 /* Factor of the automatic step size, for the noise or the delay of a random compressor with a large error. */
 static double
-noise_factor(p2p_context *m, const char *spec, int by_layers, size_t senders)
+noise_factor(p2p_context *m, const char *spec, bool by_layers, size_t senders)
 {
     const p2p_compressor_constants *c;
     const double error = variance_of(m, spec, by_layers, &c);

@@ -70,7 +70,9 @@ model_start(void *instance, p2p_context *m)
     return m->setting->roots > 1 ? P2P_OK : p2pi_open_down(instance, m, (p2p_collective_config){ 0 });
 }
 
-const p2pi_compose_link p2pi_down_model = { model_start, p2pi_send_model, p2pi_receive_model, .separable = 1 };
+const p2pi_compose_link p2pi_down_model = {
+    .start = model_start, .send = p2pi_send_model, .receive = p2pi_receive_model, .separable = 1
+};
 
 /* ---- direction; after an all-reduce, or on a complete graph, every node has it already */
 
@@ -105,7 +107,7 @@ direction_start(void *instance, p2p_context *m)
 {
     p2pi_compose *self = instance;
     p2p_collective_config config = { .others = self->dense > 0 ? uncompressed : NULL, .flags = P2P_REPLY };
-    int biased;
+    bool biased;
 
     if (self->opening.route == P2P_ALL_REDUCE || (m->setting->roots > 1 && strcmp(self->down_spec.s, "none") == 0))
         return P2P_OK;
@@ -121,7 +123,9 @@ direction_start(void *instance, p2p_context *m)
     return biased ? p2p_vector(m, "e-down", P2P_COMMON, 0, &self->stored) : P2P_OK;
 }
 
-const p2pi_compose_link p2pi_down_direction = { direction_start, direction_send, direction_receive, .separable = 1 };
+const p2pi_compose_link p2pi_down_direction = {
+    .start = direction_start, .send = direction_send, .receive = direction_receive, .separable = 1
+};
 
 /* ---- estimate and ef21 */
 
@@ -149,8 +153,12 @@ ef21_start(void *instance, p2p_context *m)
                           (p2p_collective_config){ .name = "H", P2PI_REFERENCES(1), .others = uncompressed });
 }
 
-const p2pi_compose_link p2pi_down_estimate = { estimate_start, p2pi_send_down, p2pi_receive_down, .separable = 1 };
-const p2pi_compose_link p2pi_down_ef21 = { ef21_start, ef21_send, p2pi_receive_down, .separable = 1 };
+const p2pi_compose_link p2pi_down_estimate = {
+    .start = estimate_start, .send = p2pi_send_down, .receive = p2pi_receive_down, .separable = 1
+};
+const p2pi_compose_link p2pi_down_ef21 = {
+    .start = ef21_start, .send = ef21_send, .receive = p2pi_receive_down, .separable = 1
+};
 
 /* ---- mcm; the iterate of a worker is w */
 
@@ -179,8 +187,12 @@ mcm_start(void *instance, p2p_context *m)
     return p2pi_copy_of_x(m, "w", each ? P2P_OWN : P2P_COMMON, &self->w);
 }
 
-const p2pi_compose_link p2pi_down_mcm = { mcm_start, p2pi_send_model, mcm_receive, .separable = 1 };
-const p2pi_compose_link p2pi_down_mcm_each = { mcm_start, p2pi_send_model, mcm_receive, .separable = 1 };
+const p2pi_compose_link p2pi_down_mcm = {
+    .start = mcm_start, .send = p2pi_send_model, .receive = mcm_receive, .separable = 1
+};
+const p2pi_compose_link p2pi_down_mcm_each = {
+    .start = mcm_start, .send = p2pi_send_model, .receive = mcm_receive, .separable = 1
+};
 
 /* ---- replica; y - x is the compression error */
 
@@ -216,4 +228,6 @@ replica_start(void *instance, p2p_context *m)
     return p2pi_copy_of_x(m, "y", P2P_COMMON, &self->stored);
 }
 
-const p2pi_compose_link p2pi_down_replica = { replica_start, replica_send, replica_receive, .separable = 1 };
+const p2pi_compose_link p2pi_down_replica = {
+    .start = replica_start, .send = replica_send, .receive = replica_receive, .separable = 1
+};

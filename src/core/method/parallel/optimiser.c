@@ -129,7 +129,11 @@ p2pi_optimiser_parse(const char *key, p2p_text spec, p2pi_optimiser_param *p, p2
     static const p2p_option plain[] = { P2PI_OPTIMISER_OPTIONS("sgd", parsed_spec, p), P2PI_END };
     static const p2p_option all[] = { P2PI_OPTIMISER_OPTIONS("sgd", parsed_spec, p), P2PI_OPTIONS_SCHEDULE,
                                       P2PI_END };
-    const p2p_entry entry = { key, "", "", schedule != NULL ? all : plain, sizeof(parsed_spec) };
+    const p2p_entry entry = { .name = key,
+                              .help = "",
+                              .source = "",
+                              .options = schedule != NULL ? all : plain,
+                              .param_size = sizeof(parsed_spec) };
     char text[P2P_TEXT_MAX + 16], *colon;
     parsed_spec parsed;
 
@@ -236,7 +240,7 @@ p2pi_optimiser_heeds_curvature(const p2pi_optimiser_param *p)
 }
 
 double
-p2pi_optimiser_auto_beta(p2pi_optimiser_param *p, const p2p_setting *at, int exact)
+p2pi_optimiser_auto_beta(p2pi_optimiser_param *p, const p2p_setting *at, bool exact)
 {
     const bool has_auto_nesterov = p->kind == NESTEROV && p2p_is_auto(p->beta) && p->damp == 0;
     const bool accelerates = exact && has_auto_nesterov && at->smoothness > 0;

@@ -23,6 +23,8 @@
 #ifndef P2PI_OPTIMISER_H
 #define P2PI_OPTIMISER_H
 
+#include <stdbool.h>
+
 #include "core/method/automatic.h"
 
 typedef struct {
@@ -53,10 +55,10 @@ void p2pi_optimiser_step(p2pi_optimiser *self, p2p_vec x, p2p_vec g, double lr);
 /** p2p_auto_step with `share` of the usual step size of the optimiser, also for updates. Second moments need no L. */
 p2p_status p2pi_optimiser_auto_step(const p2pi_optimiser_param *p, p2p_context *m, double share);
 /**
- * Replace beta=auto. Returns the `share` that suits it. exact: the optimiser gets the exact gradient of f, so Nesterov's
- * method can take the step size 1/L.
+ * Replace beta=auto. Returns the `share` that suits it. exact: the optimiser gets the exact gradient of f, so
+ * Nesterov's method can take the step size 1/L.
  */
-double p2pi_optimiser_auto_beta(p2pi_optimiser_param *p, const p2p_setting *at, int exact);
+double p2pi_optimiser_auto_beta(p2pi_optimiser_param *p, const p2p_setting *at, bool exact);
 /** Returns true if the optimiser has no second moments. Its step size is then in units of 1/L. */
 bool p2pi_optimiser_heeds_curvature(const p2pi_optimiser_param *p);
 

@@ -38,7 +38,7 @@ stride_of(wide_shape s)
 
 /* b has the shape s. out = a b with a square matrix a, or out = a b' with a of the shape s. */
 static void
-multiply(p2p_vec out, p2p_vec a, p2p_vec b, wide_shape s, int transposed)
+multiply(p2p_vec out, p2p_vec a, p2p_vec b, wide_shape s, bool transposed)
 {
     const size_t rows = (size_t)s.rows, cols = (size_t)s.cols, stride = (size_t)stride_of(s);
     const size_t n = transposed ? rows : cols, k = transposed ? cols : rows;
@@ -51,7 +51,10 @@ multiply(p2p_vec out, p2p_vec a, p2p_vec b, wide_shape s, int transposed)
         p2pi_dense_multiply(out.type, rows, n, k, left, right, product);
 }
 
-/* Each singular value v becomes 3.4445 v - 4.775 v^3 + 2.0315 v^5. Five iterations map (0.002, 1] to about (0.7, 1.2). */
+/*
+ * Each singular value v becomes 3.4445 v - 4.775 v^3 + 2.0315 v^5. Five iterations map (0.002, 1] to about (0.7,
+ * 1.2).
+ */
 static void
 iterate(p2p_vec u, wide_shape s, p2p_vec work)
 {
@@ -59,10 +62,10 @@ iterate(p2p_vec u, wide_shape s, p2p_vec work)
     const p2p_vec gram = p2pi_slice(work, 0, square), factor = p2pi_slice(work, square, square);
     const p2p_vec product = p2pi_slice(work, 2 * square, u.dim);
 
-    multiply(gram, u, u, s, 1);
-    multiply(factor, gram, gram, (wide_shape){ s.rows, s.rows, s.by_columns }, 0);
+    multiply(gram, u, u, s, true);
+    multiply(factor, gram, gram, (wide_shape){ s.rows, s.rows, s.by_columns }, false);
     p2p_vec_axpby(factor, -4.775, p2p_view_of(gram), 2.0315);
-    multiply(product, factor, u, s, 0);
+    multiply(product, factor, u, s, false);
     p2p_vec_axpby(u, 1, p2p_view_of(product), 3.4445);
 }
 

@@ -22,7 +22,7 @@
 #include <stdbool.h>
 
 typedef struct {
-    int on;            /* round-duration is set */
+    bool on;           /* round-duration is set */
     double limit;      /* a node shortens its steps, so that its work is at most this */
     double shortening; /* factor of the step size in this pass; 1 unless `on` */
     double size;       /* of this step; 1 unless `on` */

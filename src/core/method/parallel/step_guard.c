@@ -56,7 +56,7 @@ oscillates(p2pi_step_guard *self, p2p_view step, double least)
  * Test: a_root_halves_only_with_the_other_roots.
  */
 bool
-p2pi_step_guard_watch(p2pi_step_guard *self, p2p_context *m, p2p_view step, int corrected)
+p2pi_step_guard_watch(p2pi_step_guard *self, p2p_context *m, p2p_view step, bool corrected)
 {
     const bool is_late = self->rounds++ < m->round;
 

@@ -31,6 +31,6 @@ double p2pi_step_guard_size(const p2pi_step_guard *self, const p2p_context *m);
  * @param step      change of the model without momentum.
  * @param corrected the other roots have changed the model of this root in this round.
  */
-bool p2pi_step_guard_watch(p2pi_step_guard *self, p2p_context *m, p2p_view step, int corrected);
+bool p2pi_step_guard_watch(p2pi_step_guard *self, p2p_context *m, p2p_view step, bool corrected);
 
 #endif

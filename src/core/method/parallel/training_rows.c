@@ -116,7 +116,7 @@ add_code(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-static const p2pi_source with_best_code = { .start = add_code, .separable = 1 };
+static const p2pi_source with_best_code = { .start = add_code, .separable = true };
 
 P2PI_ROW(threelc, p2pi_compose, "3lc", "3LC: ternary values with error feedback in both directions",
          "arXiv:1802.07389", threelc_options, 0, "auto", .up = &p2pi_up_mean, .down = &p2pi_down_replica,
@@ -155,7 +155,7 @@ add_schedule(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-static const p2pi_source scheduled = { .start = add_schedule, .separable = 1 };
+static const p2pi_source scheduled = { .start = add_schedule, .separable = true };
 
 #define GREEDY_ROW(id, name, help, step, optimiser)                                                                  \
     static const p2p_option id##_options[] = { COMMON(step, optimiser, "greedylore:tau=200,memory=own"), P2PI_END }; \

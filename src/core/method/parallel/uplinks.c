@@ -41,7 +41,7 @@ p2pi_open_up(p2pi_compose *self, p2p_context *m, const char *name, p2p_memory me
 static p2p_status
 choose_feedback(const p2pi_compose *self, p2p_context *m, p2p_memory *memory)
 {
-    int biased;
+    bool biased;
 
     if ((*memory = self->row.memory) != P2P_ERROR_IF_BIASED)
         return P2P_OK;
@@ -110,5 +110,9 @@ p2pi_receive_up(void *instance, p2p_context *m)
     return p2p_receive(m, collective_now(self, m), self->out);
 }
 
-const p2pi_compose_link p2pi_up_mean = { mean_start, p2pi_send_up, p2pi_receive_up, .separable = 1 };
-const p2pi_compose_link p2pi_up_reference = { reference_start, p2pi_send_up, p2pi_receive_up, .separable = 1 };
+const p2pi_compose_link p2pi_up_mean = {
+    .start = mean_start, .send = p2pi_send_up, .receive = p2pi_receive_up, .separable = 1
+};
+const p2pi_compose_link p2pi_up_reference = {
+    .start = reference_start, .send = p2pi_send_up, .receive = p2pi_receive_up, .separable = 1
+};

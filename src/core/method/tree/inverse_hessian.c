@@ -21,7 +21,7 @@ p2pi_inverse_reset(p2pi_inverse_hessian *self, p2pi_hessian_sketch *sketch)
     p2pi_inverse_head *h = self->head;
 
     p2pi_sketch_reduce(sketch, self->columns.dim);
-    *h = (p2pi_inverse_head){ sketch->head->count, .level = sketch->head->level, .scale = 1 };
+    *h = (p2pi_inverse_head){ .count = sketch->head->count, .level = sketch->head->level, .scale = 1 };
     if (h->count > 0)
         h->level = fmax(h->level, 1e-12 * sketch->values[0]);
     h->trace = (double)self->columns.dim * h->level;

@@ -87,9 +87,9 @@ typedef struct {
     p2pi_nystrom nystrom;
     p2pi_tree_root root;
     double convexity, bound;
-    double digest[2];  /* of x_0, and its complement. Their maxima show whether all nodes have the same x_0 */
-    int has_evaluated; /* since its start, so a bound does not rest on a checkpoint */
-    int has_warned;
+    double digest[2];   /* of x_0, and its complement. Their maxima show whether all nodes have the same x_0 */
+    bool has_evaluated; /* since its start, so a bound does not rest on a checkpoint */
+    bool has_warned;
 } tree_lbfgs;
 
 static size_t
@@ -181,7 +181,7 @@ take_first(tree_lbfgs *self)
     p2pi_assign(self->at_x, self->m->g);
     self->s->sums.size = p2pi_length(self->at_x);
     self->s->sums.rise = p2pi_is_moderate(self->at_x) ? 0 : (double)INFINITY;
-    self->has_evaluated = 1;
+    self->has_evaluated = true;
     find_step(self);
 }
 
@@ -249,7 +249,7 @@ advise(tree_lbfgs *self, p2p_context *m)
             "tree-lbfgs has made no progress since round %llu: it needs a smooth convex problem, exact gradients "
             "and stable links; use method acold",
             (unsigned long long)self->s->advanced);
-    self->has_warned = 1;
+    self->has_warned = true;
 }
 
 static p2p_status
@@ -364,7 +364,7 @@ merge(void *instance, size_t neighbour, const uint8_t *bytes, size_t len)
 {
     tree_lbfgs *self = instance;
     tree_numbers *s = self->s;
-    p2pi_field_reader in = { bytes, len, 0 };
+    p2pi_field_reader in = { bytes, len, false };
     double number;
 
     if (s->chooses_point)
@@ -533,7 +533,7 @@ take_down(void *instance, const uint8_t *bytes, size_t len)
 {
     tree_lbfgs *self = instance;
     tree_numbers *s = self->s;
-    p2pi_field_reader in = { bytes, len, 0 };
+    p2pi_field_reader in = { bytes, len, false };
     unsigned flags;
     double bound;
 
@@ -589,7 +589,9 @@ make_sketch(tree_lbfgs *self, p2p_context *m, size_t rank)
     return P2P_OK;
 }
 
-/* The pairs get at most half of the budget. A column of the rank needs four columns of memory, and two in messages. */
+/*
+ * The pairs get at most half of the budget. A column of the rank needs four columns of memory, and two in messages.
+ */
 static p2p_status
 make_model(tree_lbfgs *self, p2p_context *m)
 {
@@ -624,10 +626,17 @@ static p2p_status
 open_tree(tree_lbfgs *self, p2p_context *m)
 {
     const size_t vector = p2p_grid_bound(m->x.dim), longest = P2PI_NUMBERS_MAX + vector;
-    const p2p_tree_functions tree = {
-        self, longest + self->sketch.rank * vector, longest, begin_tree, merge, write_up, write_down, take_down
+    const p2p_tree_functions tree = { .self = self,
+                                      .longest_up = longest + self->sketch.rank * vector,
+                                      .longest_down = longest,
+                                      .begin = begin_tree,
+                                      .merge = merge,
+                                      .up = write_up,
+                                      .turn = write_down,
+                                      .down = take_down };
+    const p2p_collective_config config = {
+        .size = sizeof config, .name = "tree", .route = P2P_TREE, .compressor = "identity", .tree = &tree
     };
-    const p2p_collective_config config = { sizeof config, "tree", P2P_TREE, "identity", .tree = &tree };
 
     P2P_TRY(p2p_open(m, &self->trips, &config));
     return p2pi_doubles_new(m, "heard", self->s->tree.neighbours, &self->heard);

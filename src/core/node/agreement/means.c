@@ -1,7 +1,3 @@
-/*
- * The all-gather of means.h. node->tolerated is f, and a run is "robust" if it is positive. A diameter above 1 means
- * that the graph is not complete.
- */
 #include "core/node/agreement/means.h"
 
 #include "core/base/cursor.h"
@@ -23,9 +19,9 @@ typedef struct {
     uint32_t number;   /* sequence number of the mean; 0: empty slot */
     uint32_t count;    /* number of values */
     uint64_t position; /* see means.h; 0: non-blocking */
-    int unsent;        /* queued for sending */
+    bool unsent;       /* queued for sending */
     double *values;
-    int done; /* some sender of this contribution had already finished the mean */
+    bool done; /* some sender of this contribution had already finished the mean */
 } contribution;
 
 struct p2pi_means {
@@ -35,8 +31,8 @@ struct p2pi_means {
     uint32_t number;       /* of the last mean that this node has begun */
     uint64_t position;     /* of this mean */
     uint64_t called_at;    /* position of the application's last call */
-    int open, stale;       /* the mean has begun but not been returned; a tick has occurred since it began */
-    int overdue;           /* two ticks have occurred since; see p2pi_means_tick */
+    bool open, stale;      /* the mean has begun but not been returned; a tick has occurred since it began */
+    bool overdue;          /* two ticks have occurred since; see p2pi_means_tick */
     uint64_t shortfalls;   /* means with too few contributions */
     double begun_at;       /* time at which this node began the mean */
     double sent_at;        /* time from which the pause before the next message counts */
@@ -114,7 +110,7 @@ mark_unsent(p2pi_means *self, contribution *c)
     const bool own = (size_t)(c - self->of) / 2 == self->node->rank;
 
     if (c->number > 0 && !c->unsent && (own || !p2pi_is_robust(self->node))) {
-        c->unsent = 1;
+        c->unsent = true;
         self->unsent++;
     }
 }
@@ -136,8 +132,12 @@ store(p2pi_means *self, uint32_t rank, uint32_t number, uint64_t position, const
         return P2P_OK;
     if (count > c->count && (copy = realloc(copy, count * sizeof *copy)) == NULL)
         return p2pi_fail_memory("mean", count * sizeof *copy);
-    *c =
-        (contribution){ number, (uint32_t)count, position, c->unsent, memcpy(copy, values, count * sizeof *copy), 0 };
+    *c = (contribution){ .number = number,
+                         .count = (uint32_t)count,
+                         .position = position,
+                         .unsent = c->unsent,
+                         .values = memcpy(copy, values, count * sizeof *copy),
+                         .done = false };
     if (rank == self->node->rank || self->node->layout->figures.diameter > 1)
         mark_unsent(self, c);
     return P2P_OK;
@@ -212,8 +212,8 @@ begin(p2pi_means *self, uint32_t number, uint64_t position, const double *values
     P2P_TRY(store(self, self->node->rank, number, position, values, count));
     self->number = number;
     self->position = position;
-    self->open = 1;
-    self->stale = self->overdue = 0;
+    self->open = true;
+    self->stale = self->overdue = false;
     self->begun_at = self->node->now;
     return P2P_OK;
 }
@@ -256,9 +256,9 @@ finish(p2pi_means *self, double *values, size_t count)
 {
     const contribution *c;
     size_t wrong = 0;
-    int enough;
+    bool enough;
 
-    self->open = 0;
+    self->open = false;
     for (size_t rank = 0; rank < self->nodes; rank++)
         if ((c = included(self, rank)) != NULL && c->count != count && ++wrong > self->node->tolerated)
             return p2p_fail(P2P_EINVAL, "mean of %zu values: node %zu contributed %u", count, rank, c->count);
@@ -288,7 +288,7 @@ is_taken(const p2pi_means *self, uint32_t number, uint64_t position)
     size_t count = 0;
 
     for (const contribution *pair = self->of; pair < self->of + 2 * self->nodes; pair += 2) {
-        int earlier = 0;
+        bool earlier = false;
 
         for (const contribution *c = pair; c < pair + 2; c++)
             earlier |= c->number >= number && c->position > 0 && c->position < position;
@@ -394,7 +394,7 @@ p2pi_means_send(p2pi_means *self, double pause)
         p2pi_write_uint(&w, c->number + (uint32_t)self->open <= self->number, 2);
         for (size_t k = 0; k < c->count; k++)
             p2pi_write_double(&w, c->values[k]);
-        c->unsent = 0;
+        c->unsent = false;
         self->unsent--;
     }
     self->sent_at = fmax(self->sent_at, self->node->now - burst) + pause;
@@ -420,11 +420,11 @@ void
 p2pi_means_tick(p2pi_means *self)
 {
     if (count_arriving(self->node) > p2pi_max_faulty(self->node))
-        self->stale = 0;
+        self->stale = false;
     if (self->open && self->stale && !is_complete(self))
         flood(self, NULL, 0);
     self->overdue = self->stale;
-    self->stale = 1;
+    self->stale = true;
     if (self->position == ABSTAINED && p2pi_means_is_overdue(self))
         p2pi_means_repeat(self); /* the initiator may have failed before reaching all nodes */
 }

@@ -44,7 +44,7 @@ bool p2pi_means_blocks(const p2pi_means *self, uint64_t position);
  * interval.
  */
 bool p2pi_means_is_overdue(const p2pi_means *self);
-/** Returns true if a neighbour takes part, and has not contributed to the current mean. */
+/** Returns true if a neighbour should contribute to the current mean, but has not yet done so. */
 bool p2pi_means_lacks(const p2pi_means *self, size_t i);
 /** Abstain from a mean in which other nodes are blocked at an earlier position, so that they can continue. */
 void p2pi_means_abstain(p2pi_means *self, uint64_t position);

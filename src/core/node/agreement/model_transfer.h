@@ -24,7 +24,7 @@
 typedef struct p2pi_model_transfer p2pi_model_transfer;
 
 /** common_kept: treat the kept data as part of x_0, so that they are also made equal at start-up. */
-p2pi_model_transfer *p2pi_model_transfer_new(const p2pi_node_state *node, p2pi_outbox *outbox, int common_kept);
+p2pi_model_transfer *p2pi_model_transfer_new(const p2pi_node_state *node, p2pi_outbox *outbox, bool common_kept);
 void p2pi_model_transfer_free(p2pi_model_transfer *self);
 
 /** Returns a buffer for the caller to fill with the local x_0. Its data pointer is NULL if allocation fails. */
@@ -40,7 +40,7 @@ double p2pi_model_transfer_digest(const p2pi_model_transfer *self);
  * @param first the running neighbour to ask first when joining, or P2PI_NOBODY at start-up.
  * @param keeps_own 0 allows a received model to overwrite the local x_0, which saves the memory of one vector.
  */
-p2p_status p2pi_model_transfer_fetch(p2pi_model_transfer *self, size_t first, int keeps_own);
+p2p_status p2pi_model_transfer_fetch(p2pi_model_transfer *self, size_t first, bool keeps_own);
 /** Ask all neighbours at once instead of one by one, when it is not known which of them hold the model. */
 void p2pi_model_transfer_ask_all(p2pi_model_transfer *self);
 /** Returns true if the reply omitted the vector, and contained only the kept data and the round. */
@@ -60,7 +60,7 @@ bool p2pi_model_transfer_choose(p2pi_model_transfer *self);
  * Returns the chosen model, or the local x_0 if none was chosen or `own` is set. A NULL data pointer stands for the
  * problem's own initial point.
  */
-p2p_view p2pi_model_transfer_start(const p2pi_model_transfer *self, int own);
+p2p_view p2pi_model_transfer_start(const p2pi_model_transfer *self, bool own);
 /** The round of the chosen model. 0: none was chosen. */
 uint32_t p2pi_model_transfer_round(const p2pi_model_transfer *self);
 /** Returns true if a neighbour waits for a reply. */

@@ -38,7 +38,7 @@ stop_round_after(uint32_t completed, uint32_t reach)
  * neighbours.
  */
 static uint32_t
-next_end_count(const p2pi_termination *self, int exchanged)
+next_end_count(const p2pi_termination *self, bool exchanged)
 {
     const uint32_t minimum = self->minimum < self->end_count ? self->minimum : self->end_count;
 
@@ -48,7 +48,7 @@ next_end_count(const p2pi_termination *self, int exchanged)
 }
 
 void
-p2pi_termination_close(p2pi_termination *self, uint32_t completed, int exchanged, int votes, int decides,
+p2pi_termination_close(p2pi_termination *self, uint32_t completed, bool exchanged, bool votes, bool decides,
                        uint32_t reach)
 {
     self->end_count = votes ? next_end_count(self, exchanged) : 0;

@@ -18,6 +18,7 @@
 #ifndef P2PI_TERMINATION_H
 #define P2PI_TERMINATION_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 enum { P2PI_SILENCE_MAX = 1000 };
@@ -46,7 +47,7 @@ void p2pi_termination_merge_votes(p2pi_termination *self, uint32_t end_count, ui
  * @param decides whether this node stops the run regardless of the other votes.
  * @param reach the diameter of the graph, or an upper bound on it.
  */
-void p2pi_termination_close(p2pi_termination *self, uint32_t completed, int exchanged, int votes, int decides,
+void p2pi_termination_close(p2pi_termination *self, uint32_t completed, bool exchanged, bool votes, bool decides,
                             uint32_t reach);
 
 #endif

@@ -12,7 +12,7 @@ enum { DIGEST = crypto_generichash_BYTES_MIN, MODEL_AT = P2PI_HEADER_BYTES + DIG
 typedef struct {
     p2pi_packet *packet[2]; /* at round % 2, because the neighbour may be one round ahead */
     uint32_t round[2];
-    int differs; /* its model may differ from this node's, so send it the full model every round */
+    bool differs; /* its model may differ from this node's, so send it the full model every round */
 } root;
 
 struct p2pi_model_sync {
@@ -78,7 +78,7 @@ p2pi_model_sync_send(p2pi_model_sync *self)
 {
     for (size_t i = 0; self != NULL && i < self->node->near.degree; i++)
         if (!p2pi_edge_is_active(self->node, i))
-            self->of[i].differs = 1;
+            self->of[i].differs = true;
         else if (self->of[i].differs || self->node->round % EVERY == 1)
             send_to(self, i);
 }

@@ -1,8 +1,3 @@
-/*
- * The exchanges of phase_king.h. In the ballot, `own` is this node's proposal, updated in place, and received[i] that
- * of neighbour i, or NULL if it is silent. A proposal holds its sender's inputs (also called `own`), current `result`
- * and `claims`, one per start value k. f is node->tolerated.
- */
 #include "core/node/byzantine/phase_king.h"
 
 #include "core/base/assertion.h"

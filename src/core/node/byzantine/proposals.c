@@ -2,9 +2,6 @@
  * The exchanges of proposals.h. Start-up has two phases. Phase 0 agrees on the constants of the problem, of which the
  * smoothness L is value 0, and phase 1 on the values of the method and the checkpoints. A node that joins during the
  * rounds receives both results in its neighbours' welcomes.
- *
- * p2pi_max_faulty is f, or 0 at a node with a single neighbour. p2pi_quorum_includes selects the neighbours that take
- * part in start-up, leaving out latecomers, for example.
  */
 #include "core/node/byzantine/proposals.h"
 
@@ -21,7 +18,7 @@ static const double retry = 0.5; /* retransmission interval, in seconds */
 
 typedef struct {
     p2pi_proposal last[P2PI_AGREE_PHASES]; /* latest proposal in each phase; exchange 0: none */
-    int running;                           /* the neighbour is in its rounds, and `last` holds its results */
+    bool running;                          /* the neighbour is in its rounds, and `last` holds its results */
 } proposer;
 
 struct p2pi_proposals {
@@ -30,7 +27,7 @@ struct p2pi_proposals {
     p2pi_proposal sent[P2PI_AGREE_PHASES]; /* exchange P2PI_NEVER: the phase is complete */
     double sent_at, advanced_at;           /* times of the last transmission and the last call of must_wait */
     double lag;                            /* seconds for which this phase has waited for the last f neighbours */
-    int lags;                              /* only those were missing at advanced_at */
+    bool lags;                             /* only those were missing at advanced_at */
     p2pi_ballot ballot;
     p2pi_phase_king phase_king;
     proposer of[];
@@ -198,7 +195,7 @@ fill_ballot(p2pi_proposals *self, p2pi_proposal *sent)
 
 /* Apply the protocol that fits the graph. Returns true if the result is final. */
 static bool
-close_exchange(p2pi_proposals *self, int has_timed_out)
+close_exchange(p2pi_proposals *self, bool has_timed_out)
 {
     const p2pi_node_state *node = self->node;
     const size_t diameter = node->layout->figures.diameter;
@@ -262,7 +259,8 @@ p2pi_proposals_advance(p2pi_proposals *self, unsigned phase, p2pi_numbers *numbe
     P2PI_ASSERT(phase == 0 || self->sent[phase - 1].exchange == P2PI_NEVER); /* the earlier phase is complete */
     if (sent->exchange == 0) {
         *sent = (p2pi_proposal){ .phase = phase, .exchange = 1, .own = *numbers, .result = *numbers };
-        self->lag = self->lags = 0;
+        self->lag = 0;
+        self->lags = false;
     }
     while (sent->exchange != P2PI_NEVER && !must_wait(self, sent))
         next_exchange(self, sent);
@@ -306,7 +304,7 @@ p2pi_proposals_welcome(p2pi_proposals *self, size_t i, const p2pi_welcome *welco
 {
     size_t running = 0;
 
-    self->of[i].running = 1;
+    self->of[i].running = true;
     for (unsigned phase = 0; phase < P2PI_AGREE_PHASES; phase++)
         self->of[i].last[phase] = (p2pi_proposal){
             .phase = phase, .exchange = P2PI_NEVER, .own = welcome->agreed[phase], .result = welcome->agreed[phase]

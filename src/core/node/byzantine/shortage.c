@@ -72,7 +72,7 @@ begin(p2pi_shortage *self, const p2pi_node_state *node, size_t vectors)
  * cannot expire halfway through. Test: each_restored_edge_renews_the_wait_for_vectors.
  */
 p2p_status
-p2pi_shortage_round(p2pi_shortage *self, const p2pi_node_state *node, int may_leave)
+p2pi_shortage_round(p2pi_shortage *self, const p2pi_node_state *node, bool may_leave)
 {
     const size_t vectors = self->needed > 0 ? count_vectors(node) : 0;
 

@@ -25,7 +25,7 @@ p2p_status p2pi_shortage_init(p2pi_shortage *self, const p2pi_node_state *node);
  * @param may_leave 1 if neighbours leave when they run out of data, and this node may finish without them.
  * @return P2P_OK, or P2P_ETIMEDOUT if the shortage has lasted too long or persists in the last round.
  */
-p2p_status p2pi_shortage_round(p2pi_shortage *self, const p2pi_node_state *node, int may_leave);
+p2p_status p2pi_shortage_round(p2pi_shortage *self, const p2pi_node_state *node, bool may_leave);
 
 /**
  * Returns true during the first return-timeout of a shortage, when the node should slow down so as not to use up its

@@ -1,8 +1,3 @@
-/*
- * The delay accounting of stalls.h. A hop is one exchange of vectors within a round, a tick is a periodic timer
- * event, and f is node->tolerated. An edge is P2PI_AWAITED if it is being restored in this round and the neighbour's
- * state has not arrived yet. A long message is one that arrives in pieces (p2pi_is_arriving).
- */
 #include "core/node/byzantine/stalls.h"
 
 #include "core/node/common/quorum.h"
@@ -29,8 +24,8 @@ typedef struct {
     double work;                    /* seconds, as the neighbour has reported */
     double penalty;                 /* in timeouts */
     double transfer, last_transfer; /* seconds spent receiving its long messages in this hop and the previous one */
-    int excused;                    /* in this hop, it has reported that it waits for another node */
-    int catches_up;                 /* in this hop, it has reported progress in the rounds that it has missed */
+    bool excused;                   /* in this hop, it has reported that it waits for another node */
+    bool catches_up;                /* in this hop, it has reported progress in the rounds that it has missed */
     uint32_t reached;               /* highest round that it has reported while catching up */
 } account;
 
@@ -66,7 +61,7 @@ p2pi_stalls_start(p2pi_stalls *self)
  * by the rounds in between, becomes the node's work.
  */
 static void
-measure_work(p2pi_stalls *self, int new_hop)
+measure_work(p2pi_stalls *self, bool new_hop)
 {
     const p2pi_node_state *node = self->node;
 
@@ -117,7 +112,7 @@ slow_uplink_seconds(const p2pi_stalls *self)
  * Test: a_frozen_node_does_not_charge_its_neighbours.
  */
 void
-p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout)
+p2pi_stalls_tick(p2pi_stalls *self, size_t hop, bool waits, double timeout)
 {
     const p2pi_node_state *node = self->node;
     const bool new_hop = self->round != node->round || self->hop != hop;
@@ -135,7 +130,12 @@ p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout)
             a->penalty = fmax(a->penalty - penalty_decay * self->passed, 0);
         /* A new hop clears the lag and the neighbour's excuses. */
         if (new_hop)
-            *a = (account){ 0, NAN, a->work, a->penalty, .last_transfer = a->transfer, .reached = a->reached };
+            *a = (account){ .lag = 0,
+                            .lagged_at = NAN,
+                            .work = a->work,
+                            .penalty = a->penalty,
+                            .last_transfer = a->transfer,
+                            .reached = a->reached };
         if (p2pi_is_arriving(node, i) && p2pi_edge_is_active(node, i))
             a->transfer += self->passed * self->timeout;
     }
@@ -163,12 +163,12 @@ p2pi_stalls_take(p2pi_stalls *self, const p2pi_node_message *message, const p2pi
     if (self->node->edges[message->from].state == P2PI_AWAITED && h->round < self->node->round &&
         h->round > a->reached) {
         a->reached = h->round;
-        a->catches_up = 1;
+        a->catches_up = true;
     }
     if (!heartbeat->waits)
         return;
     a->work = 1e-3 * heartbeat->work_ms;
-    a->excused = 1;
+    a->excused = true;
 }
 
 /*

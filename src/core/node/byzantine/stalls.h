@@ -43,7 +43,7 @@ void p2pi_stalls_start(p2pi_stalls *self);
  * @param waits whether any neighbour is missing.
  * @param timeout the base timeout, in seconds.
  */
-void p2pi_stalls_tick(p2pi_stalls *self, size_t hop, int waits, double timeout);
+void p2pi_stalls_tick(p2pi_stalls *self, size_t hop, bool waits, double timeout);
 /**
  * Charge this tick to neighbour i, which is among the last f missing. Returns P2PI_LOST to drop it, P2PI_POSTPONED to
  * restore its edge later, or P2PI_NO_CHANGE.

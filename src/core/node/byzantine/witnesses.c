@@ -1,9 +1,3 @@
-/*
- * The exchanges of witnesses.h. In the ballot, `own` is this node's proposal, updated in place, and received[i] that
- * of neighbour i, or NULL if it is silent. A proposal holds its sender's inputs (also called `own`), current `result`
- * and `claims`, one per start value k. f is node->tolerated. A confirmed value is the (f + 1)-th largest input among
- * this node and its neighbours.
- */
 #include "core/node/byzantine/witnesses.h"
 
 #include "core/base/assertion.h"
@@ -94,7 +88,7 @@ static bool
 is_credible(const p2pi_ballot *b, const p2pi_claim *claim, size_t k)
 {
     const double confirmed = b->confirmed.values[k];
-    int credible = claim->value <= MAX(confirmed * P2PI_PLAUSIBLE, confirmed / P2PI_PLAUSIBLE);
+    bool credible = claim->value <= MAX(confirmed * P2PI_PLAUSIBLE, confirmed / P2PI_PLAUSIBLE);
 
     for (size_t w = 0; w < claim->count; w++) {
         credible &= may_reach(b, claim->witnesses[w], k, claim->value);
@@ -118,7 +112,7 @@ take_largest(const p2pi_ballot *b, size_t k)
  * claim without witnesses.
  */
 static void
-conclude(const p2pi_ballot *b, size_t k, int objects)
+conclude(const p2pi_ballot *b, size_t k, bool objects)
 {
     if (objects)
         b->own->claims[k].count = 0;
@@ -159,5 +153,5 @@ void
 p2pi_witnesses_object(const p2pi_ballot *b)
 {
     for (size_t k = 0; k < b->confirmed.count; k++)
-        conclude(b, k, 1);
+        conclude(b, k, true);
 }

@@ -3,10 +3,6 @@
  * fail (checker.h). Entering a wave marks messages as pending, and p2pi_checker_send sends them in the next
  * hop. Received messages are buffered, and applied by p2pi_checker_hop. The content of the waves and the result
  * are left to the kind of check (check_kind.h). PROTOCOL.md: "Convergence checks".
- *
- * check_state.h documents the state. `now`, `sent` and `timestamp` are logical times (round and hop), and `timestamp`
- * identifies a check. A repair is *open* while the root collects missing gradients site by site, bypassing the sums
- * along the tree. A *grace period* keeps a failed node in the common tree for a while, so that it can return.
  */
 #include "core/node/checks/checker.h"
 
@@ -244,7 +240,7 @@ completes(p2pi_checker *self)
     return false;
 }
 
-/* Root only. Make self->sum the evaluation point. Each further point within a check needs a later time `timestamp`. */
+/* Root only. Make self->sum the evaluation point. Each further point within a check needs a later timestamp. */
 static p2p_status
 evaluate_sum(p2pi_checker *self, uint64_t timestamp, p2p_view x)
 {

@@ -60,7 +60,7 @@ typedef struct {
 /** Call before the first hop of the final check. */
 void p2pi_checker_share(p2pi_checker *self, p2pi_last_share share);
 /** Make the final check evaluate a user-defined loss, and optionally gradients (last_evaluations.c). P2P_ENOMEM. */
-p2p_status p2pi_checker_question_program(p2pi_checker *self, bool has_app_loop, bool tests_slope);
+p2p_status p2pi_checker_evaluate_user_problem(p2pi_checker *self, bool has_app_loop, bool tests_slope);
 /** Give x_0 to the final check. self may be NULL. */
 void p2pi_checker_note_start(p2pi_checker *self, p2p_view x);
 /**
@@ -107,8 +107,8 @@ void p2pi_checker_begin_round(p2pi_checker *self);
 void p2pi_checker_send(p2pi_checker *self, size_t hop);
 /** Validate a CHECK message and buffer it until its hop closes. Tree repair messages take effect immediately. */
 p2pi_change p2pi_checker_take(p2pi_checker *self, p2pi_node_message *message);
-/** While `defers` is 1, the root does not begin a first check. */
-void p2pi_checker_defer(p2pi_checker *self, int defers);
+/** While `defers` is true, the root does not begin a first check. */
+void p2pi_checker_defer(p2pi_checker *self, bool defers);
 /**
  * Advance the check after a hop has closed. x is the iterate, and `bits` the number of bits that the method has sent
  * so far. Returns problem errors.
@@ -134,7 +134,9 @@ bool p2pi_checker_doubts_tree(p2pi_checker *self, size_t i);
 void p2pi_checker_repeat_end(p2pi_checker *self, size_t i);
 /** Returns true if a check ends this node, but neighbour i continues with other nodes. self may be NULL. */
 bool p2pi_checker_ends_apart(const p2pi_checker *self, size_t i);
-/** Returns true if neighbour i has announced a result whose point it has yet to send to this node. self may be NULL. */
+/**
+ * Returns true if neighbour i has announced a result whose point it has yet to send to this node. self may be NULL.
+ */
 bool p2pi_checker_awaits_point(const p2pi_checker *self, size_t i);
 /**
  * Call between rounds when no further hop will close. Applies all buffered messages, and skips END's countdown.
@@ -143,9 +145,9 @@ p2p_status p2pi_checker_last_round(p2pi_checker *self, p2p_view x);
 /** Call after each round. `own` and `residual` are the per-node variables of a coupled problem and their residual. */
 void p2pi_checker_round(p2pi_checker *self, p2p_view x, p2p_view own, double residual);
 /**
- * With P2PI_CHECKS_APP_LOOP, call between rounds. Returns which gradient the check needs now, and sets *point. All nodes
- * ask after the same round so that their applications stay in step, except after a fault or in the restart cycles of
- * a variational inequality. *status receives errors from the prox.
+ * With P2PI_CHECKS_APP_LOOP, call between rounds. Returns which gradient the check needs now, and sets *point. All
+ * nodes ask after the same round so that their applications stay in step, except after a fault or in the restart
+ * cycles of a variational inequality. *status receives errors from the prox.
  */
 p2pi_check_need p2pi_checker_need(p2pi_checker *self, p2p_view *point, p2p_status *status);
 /** Returns where the application should store its loss, or NULL unless the request is P2PI_NEEDS_POINT. */

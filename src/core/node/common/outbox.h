@@ -64,7 +64,9 @@ void p2pi_outbox_edge_message(p2pi_outbox *self, size_t i, p2pi_kind kind, uint3
 
 /** Offset of the state in a STATE packet. */
 enum { P2PI_STATE_AT = P2PI_HEADER_BYTES + P2PI_STATE_PREFIX_BYTES };
-/** Make a STATE packet with the digest of the common state and space for len bytes of shared state, or return NULL. */
+/**
+ * Make a STATE packet with the digest of the common state and space for len bytes of shared state, or return NULL.
+ */
 p2pi_packet *p2pi_outbox_state(p2pi_outbox *self, size_t i, uint64_t digest, size_t len);
 
 /** Allocate slots for this many zero-copy buffers. P2P_ENOMEM. */

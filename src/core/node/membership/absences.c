@@ -31,8 +31,8 @@ void
 p2pi_absences_join(p2pi_absences *self, const p2pi_node_state *node, uint32_t from)
 {
     self->count = 0;
-    self->joining = 1;
-    add(self, (p2p_absence){ node->rank, from, P2P_STILL_ABSENT, 1 });
+    self->joining = true;
+    add(self, (p2p_absence){ .rank = node->rank, .from = from, .until = P2P_STILL_ABSENT, .reachable = 1 });
 }
 
 static void
@@ -84,7 +84,10 @@ p2pi_absences_update(p2pi_absences *self, const p2pi_node_state *node, const uin
         end_if_reached(self, node, &self->list[i], reached);
     for (uint32_t rank = 0; rank < nodes; rank++)
         if (!reached[rank] && !p2pi_is_vacant_seat(node, rank))
-            add(self, (p2p_absence){ rank, node->round, P2P_STILL_ABSENT, (uint32_t)node->graph.reached });
+            add(self, (p2p_absence){ .rank = rank,
+                                     .from = node->round,
+                                     .until = P2P_STILL_ABSENT,
+                                     .reachable = (uint32_t)node->graph.reached });
 }
 
 void
@@ -92,7 +95,9 @@ p2pi_absences_seat(p2pi_absences *self, const p2pi_node_state *node, uint32_t se
 {
     forget(self, seat);
     if (!self->joining && !p2pi_is_vacant_seat(node, seat))
-        add(self, (p2p_absence){ seat, 0, P2P_STILL_ABSENT, (uint32_t)node->graph.reached });
+        add(self,
+            (p2p_absence){
+                .rank = seat, .from = 0, .until = P2P_STILL_ABSENT, .reachable = (uint32_t)node->graph.reached });
 }
 
 static const p2p_absence *
@@ -149,7 +154,7 @@ p2pi_absences_copy(p2pi_absences *self, const p2pi_absences *from)
 void
 p2pi_absences_add_own(p2pi_absences *self, const p2pi_node_state *node, uint32_t from)
 {
-    add(self, (p2p_absence){ node->rank, from, node->round, 1 });
+    add(self, (p2p_absence){ .rank = node->rank, .from = from, .until = node->round, .reachable = 1 });
 }
 
 /*
@@ -189,5 +194,6 @@ p2pi_absences_settle(p2pi_absences *self, const p2pi_node_state *node, const p2p
         included -= p2pi_rank_set_has(missing, rank);
     for (uint32_t rank = 0; missing != NULL && rank < nodes; rank++)
         if (p2pi_rank_set_has(missing, rank) && !p2pi_is_vacant_seat(node, rank))
-            add(self, (p2p_absence){ rank, node->round, P2P_STILL_ABSENT, included });
+            add(self,
+                (p2p_absence){ .rank = rank, .from = node->round, .until = P2P_STILL_ABSENT, .reachable = included });
 }

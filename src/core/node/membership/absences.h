@@ -2,9 +2,6 @@
  * Records which nodes were unreachable during the run, so that reports can name the sites whose data the result may
  * be missing. Each such node has one entry, which spans from the start of its first absence to the end of its last
  * one. link_state.c keeps the list up to date.
- *
- * An entry is {rank, first round, round of the return or P2P_STILL_ABSENT, number of nodes that remained reachable}.
- * With dynamic membership each rank is a seat, and p2pi_is_vacant_seat means that it has no member.
  */
 #ifndef P2PI_ABSENCES_H
 #define P2PI_ABSENCES_H
@@ -15,7 +12,7 @@
 typedef struct {
     p2p_absence *list; /* in ascending order of rank */
     size_t count, capacity;
-    int joining; /* set from p2pi_absences_join until this node has a live edge; suspends p2pi_absences_update */
+    bool joining; /* set from p2pi_absences_join until this node has a live edge; suspends p2pi_absences_update */
 } p2pi_absences;
 
 /**

@@ -12,7 +12,8 @@ p2pi_broken_edges_note(p2pi_broken_edges *self, const p2pi_edge *edge, uint32_t 
         }
     if (!edge->up && !edge->left &&
         p2pi_grow("node", &self->list, &self->capacity, self->count + 1, sizeof *self->list) == P2P_OK)
-        self->list[self->count++] = (p2pi_broken_edge){ edge->low, edge->high, round, 1 };
+        self->list[self->count++] =
+            (p2pi_broken_edge){ .low = edge->low, .high = edge->high, .round = round, .is_down = true };
 }
 
 void

@@ -11,7 +11,7 @@
 typedef struct {
     uint32_t low, high; /* ranks of the endpoints */
     uint32_t round;     /* of its first failure */
-    int is_down;        /* 0: it was restored */
+    bool is_down;       /* false once it has been restored */
 } p2pi_broken_edge;
 
 /** The owner zero-initialises this struct and frees `list`. */

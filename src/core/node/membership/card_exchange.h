@@ -11,7 +11,7 @@
  * process.
  *
  * A seat is a rank that a member can occupy. Each new record for a seat has a higher serial number; 0 means that none
- * has been issued. A session is one start of a node.
+ * has been issued.
  */
 #ifndef P2PI_CARD_EXCHANGE_H
 #define P2PI_CARD_EXCHANGE_H

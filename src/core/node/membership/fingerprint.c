@@ -81,7 +81,7 @@ add_type(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *prob
 
 /* Add the kind and the feasible set of a user-defined problem. For a built-in problem, the spec implies both. */
 static p2p_status
-add_program(p2pi_hello *hello, const p2p_problem *problem)
+add_user_problem(p2pi_hello *hello, const p2p_problem *problem)
 {
     const unsigned flags = p2p_problem_flags(problem);
     p2p_text set;
@@ -101,7 +101,7 @@ add_problem(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *p
     else if (p2pi_problem_is_built_in(problem))
         P2P_TRY(p2pi_hello_add(hello, "problem", "%s", p2p_problem_spec(problem)));
     else
-        P2P_TRY(add_program(hello, problem));
+        P2P_TRY(add_user_problem(hello, problem));
     P2P_TRY(add_type(hello, node, problem));
     return problem != NULL ? p2pi_hello_add(hello, "dimension", "%zu", node->dim)
                            : p2pi_hello_add(hello, "dimension", "from the columns of all sites");
@@ -215,8 +215,7 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
         P2P_TRY(p2pi_hello_add(hello, "max-byzantine", "%lld, rows %s", (long long)v->max_byzantine,
                                v->rows.s[0] != '\0' ? v->rows.s : "not given"));
     /*
-     * Whether round-duration (`every`) and straggler-timeout are set is fixed, but their values may change on
-     * resuming.
+     * Whether round-duration and straggler-timeout are set is fixed, but their values may change on resuming.
      */
     if (v->round_duration > 0)
         P2P_TRY(p2pi_hello_add(hello, "local steps", "for a fixed time"));
@@ -296,7 +295,7 @@ add_changeable(p2pi_hello *hello, const p2pi_node_state *node, const p2pi_data_m
  * hash of 0.
  */
 static p2p_status
-add_prox(p2pi_hello *hello, p2p_problem *problem, int has_started)
+add_prox(p2pi_hello *hello, p2p_problem *problem, bool has_started)
 {
     unsigned long long hash = 0;
     if (problem == NULL || problem->user.prox == NULL)
@@ -310,7 +309,7 @@ add_prox(p2pi_hello *hello, p2p_problem *problem, int has_started)
 /* Each hash covers the fields added before it. The column names come last, and are part of neither. */
 p2p_status
 p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_problem *problem,
-                      const p2pi_data_marks *data, int has_started)
+                      const p2pi_data_marks *data, bool has_started)
 {
     memset(out, 0, sizeof *out);
     P2P_TRY(add_fixed(&out->hello, node, problem));

@@ -30,6 +30,6 @@ typedef struct {
  *     is then only a draft.
  */
 p2p_status p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_problem *problem,
-                                 const p2pi_data_marks *data, int has_started);
+                                 const p2pi_data_marks *data, bool has_started);
 
 #endif

@@ -6,11 +6,6 @@
  * updates that are new to it. An edge without any update is assumed to be up. With up to f faulty neighbours
  * (quorum.h), an update is accepted only from an endpoint of the edge or from f + 1 neighbours. A failure is reported
  * only after its grace period (grace.h).
- *
- * A neighbour "takes part" (is active) if its edge is LIVE, or AWAITED: being restored in this round, with its STATE
- * still to come. `greeted` means that its hello has been accepted. With dynamic membership (values->seats > 0) each
- * rank is a seat, which is "empty" while it has no member. absences.joining is set while this node is joining a
- * running swarm and has no live edge yet.
  */
 #ifndef P2PI_LINK_STATE_H
 #define P2PI_LINK_STATE_H
@@ -62,7 +57,7 @@ void p2pi_link_state_seat(p2pi_link_state *self, uint32_t seat);
 bool p2pi_link_state_is_new(const p2pi_link_state *self, uint32_t seat);
 
 /** Report that the edge to neighbour i is up or down, unless a grace period hides the change. */
-void p2pi_link_state_spread(p2pi_link_state *self, size_t i, int up);
+void p2pi_link_state_spread(p2pi_link_state *self, size_t i, bool up);
 /** Process a LINK_STATE message. P2PI_ACCEPTED: the update is new. */
 p2pi_change p2pi_link_state_take(p2pi_link_state *self, const p2pi_node_message *message);
 /**

@@ -8,11 +8,6 @@
  * and then becomes LIVE. PROTOCOL.md: "The states of an edge" and "Failure and rejoin".
  *
  * f is the maximum number of faulty neighbours (quorum.h).
- *
- * A neighbour "takes part" while its edge is LIVE or AWAITED. An edge that is down is ABSENT if it may be restored,
- * and otherwise DEPARTED or QUARANTINED. A bye is the message with which a neighbour ends. It sets the edge's
- * `leaving` to P2PI_ENDS if the run is over, or to P2PI_LEAVES if only that neighbour is leaving. A final bye also
- * sets `finished`: the neighbour will not return to this run even if it restarts.
  */
 #ifndef P2PI_MEMBERS_H
 #define P2PI_MEMBERS_H
@@ -24,7 +19,7 @@ typedef struct p2pi_members p2pi_members;
 /** *edges is set to the states of the edges, which the component owns. */
 p2pi_members *p2pi_members_new(const p2pi_node_state *node, p2pi_outbox *outbox, const p2pi_node_edge **edges);
 
-/** Number of neighbours that take part in the current round. */
+/** Number of neighbours that are active in the current round. */
 size_t p2pi_members_live(const p2pi_members *self);
 /** Earliest round in which an edge will be restored, or P2PI_NEVER. */
 uint32_t p2pi_members_next_restore(const p2pi_members *self);
@@ -71,7 +66,7 @@ p2pi_change p2pi_members_overdue(p2pi_members *self, const p2pi_node_message *he
 bool p2pi_members_bye(p2pi_members *self, size_t i, const p2pi_bye *bye, uint32_t round);
 
 /**
- * Pause until a neighbour rejoins. Call when no neighbour takes part, and again at every tick of the pause.
+ * Pause until a neighbour rejoins. Call when no neighbour is active, and again at every tick of the pause.
  *
  * @param seconds maximum duration, used only by the call that starts the pause.
  * @param ignored by rank, 1 for nodes that are not worth waiting for; may be NULL.
@@ -98,7 +93,9 @@ uint32_t p2pi_members_last_bye(const p2pi_members *self);
  * end such nodes a few rounds apart, so the neighbour does not count as missing.
  */
 bool p2pi_members_has_finished(const p2pi_members *self, size_t i);
-/** Returns true if more than f neighbours have finished in that way, by this node's round and before round `limit`. */
+/**
+ * Returns true if more than f neighbours have finished in that way, by this node's round and before round `limit`.
+ */
 bool p2pi_members_have_finished_early(const p2pi_members *self, uint32_t limit);
 
 #endif

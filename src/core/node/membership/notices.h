@@ -17,9 +17,6 @@
  *
  * A withdrawal requires no handshake, because the node may have failed before it could set up its problem. Nodes that
  * are still starting forward it and wait for the node to be restarted.
- *
- * A session is one start of a node; sessions[i].number is 0 until neighbour i has sent a hello. A broken edge is one
- * that failed while both endpoints remained reachable (broken_edges.h). node->tolerated is f.
  */
 #ifndef P2PI_NOTICES_H
 #define P2PI_NOTICES_H

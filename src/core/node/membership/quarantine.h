@@ -5,7 +5,7 @@
  *
  *   - Each invalid message is a strike, as is exceeding the leaky-bucket rate limit on unneeded messages.
  *     P2PI_STRIKES strikes lead to a permanent quarantine. Valid vectors gradually cancel strikes, so that rare
- *     accidents do not add up over a long run. In continuous mode with saved state (node->has_saved_startup), the quarantine
+ *     accidents do not add up over a long run. In continuous mode with saved state, the quarantine
  *     expires because the site may have been repaired, but the next strike renews it.
  *   - Each edge failure adds 1 to a penalty that decays exponentially, as in route flap damping (RFC 2439). The
  *     resulting quarantine is temporary, because a bad link can be repaired.

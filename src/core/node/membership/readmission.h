@@ -11,8 +11,7 @@
  *   - A new process has no history. A neighbour that received the final bye of its rank sends it the number in a
  *     refusal.
  *
- * A session is one start of a node. A final bye announces that no later session of its sender will take part in this
- * run.
+ * A final bye announces that no later session of its sender will take part in this run.
  */
 #ifndef P2PI_READMISSION_H
 #define P2PI_READMISSION_H
@@ -27,7 +26,8 @@ typedef struct p2pi_readmission p2pi_readmission;
  * @param finished  number of the last run that this process has finished; borrowed, or NULL.
  * @param overtakes the link may deliver a hello before the last messages of the previous session.
  */
-p2pi_readmission *p2pi_readmission_new(p2pi_node_state *node, p2pi_outbox *outbox, uint32_t *finished, int overtakes);
+p2pi_readmission *p2pi_readmission_new(p2pi_node_state *node, p2pi_outbox *outbox, uint32_t *finished,
+                                       bool overtakes);
 
 /** Begin the run with the agreed number. */
 void p2pi_readmission_begin(p2pi_readmission *self, double number);

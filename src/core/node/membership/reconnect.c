@@ -13,10 +13,10 @@ enum { CONNECTIONS_UNTIL_WARNING = 2 };
 struct p2pi_reconnect {
     const p2pi_node_state *node;
     struct {
-        int has_answered; /* since the last tick */
-        int attempts;     /* since the last answer */
-        int connections;  /* successful attempts since the edge was last live */
-        double since;     /* time of the last answer or attempt */
+        bool has_answered; /* since the last tick */
+        int attempts;      /* since the last answer */
+        int connections;   /* successful attempts since the edge was last live */
+        double since;      /* time of the last answer or attempt */
     } of[];
 };
 
@@ -29,7 +29,7 @@ p2pi_reconnect_new(const p2pi_node_state *node)
 void
 p2pi_reconnect_answered(p2pi_reconnect *self, size_t i)
 {
-    self->of[i].has_answered = 1;
+    self->of[i].has_answered = true;
 }
 
 void
@@ -75,7 +75,8 @@ p2pi_reconnect_tick(p2pi_reconnect *self)
         if (node->edges[i].state == P2PI_LIVE)
             self->of[i].connections = 0;
         if (self->of[i].has_answered || node->sessions[i].number == 0) {
-            self->of[i].has_answered = self->of[i].attempts = 0;
+            self->of[i].has_answered = false;
+            self->of[i].attempts = 0;
             self->of[i].since = node->now;
         } else if (is_wanted(node, i) && node->now - self->of[i].since > pause_of(node, self->of[i].attempts)) {
             self->of[i].attempts++;

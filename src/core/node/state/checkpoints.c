@@ -27,11 +27,11 @@ struct p2pi_checkpoints {
     double written_at;    /* NaN: never */
     char *path[FILES];
     uint32_t found[FILES]; /* round of each file at the start; 0: not usable */
-    int has_digest;        /* p2pi_checkpoints_bind was called, so each file has the digest of the rows */
+    bool has_digest;       /* p2pi_checkpoints_bind was called, so each file has the digest of the rows */
     p2pi_rows_digest digest;
     p2pi_checkpoint file;
     p2pi_checkpoint_part *parts; /* of the file; the names are owned */
-    int incomplete;              /* there was no memory for a part */
+    bool incomplete;             /* there was no memory for a part */
     unsigned char of[];          /* by neighbour: the edge was down */
 };
 
@@ -118,7 +118,7 @@ p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2pi_rows_digest *digest)
     const char *other = NULL;
 
     self->digest = *digest;
-    self->has_digest = 1;
+    self->has_digest = true;
     for (size_t i = FILES; i-- > 0;)
         if (self->found[i] > 0 && !has_same_rows(self, self->path[i])) {
             self->found[i] = 0;
@@ -145,7 +145,7 @@ p2pi_checkpoints_add(void *user, const char *name, void *data, size_t bytes)
     if (parts != NULL && (name = strdup(name)) != NULL)
         parts[self->file.count++] = (p2pi_checkpoint_part){ name, data, bytes };
     else
-        self->incomplete = 1;
+        self->incomplete = true;
     return self->incomplete ? p2pi_fail_memory("checkpoint", sizeof *parts) : P2P_OK;
 }
 
@@ -165,7 +165,7 @@ clear_list(p2pi_checkpoints *self)
         free((char *)self->parts[--self->file.count].name);
     free(self->parts);
     self->parts = NULL;
-    self->incomplete = 0;
+    self->incomplete = false;
 }
 
 /* ---- writing */
@@ -223,7 +223,7 @@ p2pi_checkpoints_due(const p2pi_checkpoints *self, p2p_end end, uint32_t lag)
  * partial files obsolete, so these are deleted.
  */
 static void
-note_saved(p2pi_checkpoints *self, int whole)
+note_saved(p2pi_checkpoints *self, bool whole)
 {
     const uint32_t round = self->node->round;
 
@@ -267,7 +267,7 @@ p2pi_checkpoints_age(const p2pi_checkpoints *self)
 }
 
 void
-p2pi_checkpoints_save(p2pi_checkpoints *self, int whole)
+p2pi_checkpoints_save(p2pi_checkpoints *self, bool whole)
 {
     if (p2pi_checkpoints_write(self, self->path[whole ? WHOLE : PARTIAL]) == P2P_OK)
         note_saved(self, whole);

@@ -54,7 +54,7 @@ p2p_status p2pi_checkpoints_write(p2pi_checkpoints *self, const char *path);
 /** Returns the seconds since the last file was written, or NaN. self may be NULL. */
 double p2pi_checkpoints_age(const p2pi_checkpoints *self);
 /** Write the arrays to the folder. A failure is only logged. */
-void p2pi_checkpoints_save(p2pi_checkpoints *self, int whole);
+void p2pi_checkpoints_save(p2pi_checkpoints *self, bool whole);
 
 /** Round of the newest checkpoint from which the node can resume; 0: it does not resume. */
 uint32_t p2pi_checkpoints_newest(const p2pi_checkpoints *self);

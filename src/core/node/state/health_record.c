@@ -24,7 +24,7 @@ struct p2pi_health_record {
     p2p_problem *const *validation;
     uint32_t report_every;
     p2p_problem *const *problem;  /* set before the first round */
-    int values;                   /* reports include the objective value at x */
+    bool values;                  /* reports include the objective value at x */
     p2pi_gauges *gauges;          /* the node writes them without a lock; NULL: it keeps no record */
     p2pi_gauges *record;          /* their published copy, which other threads read */
     uint8_t *missed;              /* published copy of gauges->missed */
@@ -115,7 +115,7 @@ p2pi_health_record_publish(p2pi_health_record *self)
     const size_t sites = p2p_swarm_size(self->node->swarm);
     p2p_health *h = &self->gauges->node;
 
-    self->gauges->ticked = 1;
+    self->gauges->ticked = true;
     h->round = self->node->round;
     h->running = self->node->phase == P2PI_RUNNING;
     h->wait = fmax(h->seconds - h->compute - h->encode - h->decode, 0);
@@ -276,7 +276,7 @@ bool
 p2pi_health_record_round(const p2pi_health_record *self)
 {
     if (self->gauges != NULL && self->node->round > 0)
-        self->gauges->ticked = 0;
+        self->gauges->ticked = false;
     if (self->on_round != NULL)
         self->on_round(self->node->user, self->node->round);
     return self->on_report != NULL && self->report_every > 0 && self->node->round % self->report_every == 0;

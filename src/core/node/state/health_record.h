@@ -23,7 +23,7 @@ p2pi_health_record *p2pi_health_record_new(const p2pi_node_state *node, p2pi_out
 /** The contents of the health record, mostly filled in by recording.c. */
 typedef struct {
     p2p_health node;
-    int ticked;                   /* the record was published in this round, so the consensus distance is due */
+    bool ticked;                  /* the record was published in this round, so the consensus distance is due */
     double rests_until;           /* the distance is not measured again before this time, which limits its cost */
     double checked_at;            /* time of the last check; NaN: none */
     uint64_t check;               /* identifier of that convergence check */

@@ -18,12 +18,12 @@ struct p2pi_straggler {
     double answered; /* time of the first answer in this hop; NaN: there is none */
     double usual;    /* moving average of the exchange time, in seconds */
     unsigned count;  /* samples in that average, at most MEMORY */
-    int listens;     /* a straggler timeout is set and the hop is still waiting */
+    bool listens;    /* a straggler timeout is set and the hop is still waiting */
     uint32_t next;   /* the node leaves out the rounds before this one */
     struct {
         double opened_at; /* start of the last exchange with the neighbour */
         uint64_t exchanges;
-        int has_answered; /* not yet timed by p2pi_straggler_review; node->now is stale while packets arrive */
+        bool has_answered; /* not yet timed by p2pi_straggler_review; node->now is stale while packets arrive */
     } of[];
 };
 
@@ -54,7 +54,7 @@ p2pi_straggler_opened_at(const p2pi_straggler *self, size_t i)
 void
 p2pi_straggler_answered(p2pi_straggler *self, size_t i, uint32_t round)
 {
-    self->of[i].has_answered = 1;
+    self->of[i].has_answered = true;
     self->of[i].exchanges++;
     p2pi_straggler_catch_up(self, round + 1);
 }
@@ -110,14 +110,14 @@ p2pi_straggler_review(p2pi_straggler *self, p2pi_inbox *inbox)
         return;
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (self->of[i].has_answered) {
-            self->of[i].has_answered = 0;
+            self->of[i].has_answered = false;
             self->answered = fmin(self->answered, now);
             measure(self, now - self->of[i].opened_at);
         }
     if (p2pi_inbox_waits(inbox, P2PI_NOBODY) && now < p2pi_straggler_deadline(self))
         return;
     self->began = now;
-    self->listens = 0;
+    self->listens = false;
     for (size_t i = 0; i < self->node->near.degree; i++)
         p2pi_inbox_give_up(inbox, i);
 }

@@ -12,7 +12,7 @@ seconds_until(const p2pi_work_clock *self, double now)
 }
 
 void
-p2pi_work_clock_run(p2pi_work_clock *self, int running, double now)
+p2pi_work_clock_run(p2pi_work_clock *self, bool running, double now)
 {
     self->seconds = seconds_until(self, now);
     self->running = running;
@@ -34,37 +34,39 @@ p2pi_work_clock_begin_round(p2pi_work_clock *self, double now)
 
 /*
  * Count a local step. Returns true if the round must end, because another step of the mean duration would not fit
- * into `every` seconds. The round also ends if a virtual clock stands still, or it would never end.
+ * into the round duration. The round also ends if a virtual clock stands still, or it would never end.
  */
 static bool
-count_step(p2pi_work_clock *self, double every, double now)
+count_step(p2pi_work_clock *self, double round_duration, double now)
 {
     const double passed = now - self->round.began;
 
     self->steps++;
     self->round.steps++;
     self->round.step_began = now;
-    return passed <= 0 || passed + passed / (double)self->round.steps > every * (1 + TIME_ROUNDING);
+    return passed <= 0 || passed + passed / (double)self->round.steps > round_duration * (1 + TIME_ROUNDING);
 }
 
 bool
-p2pi_work_clock_report(p2pi_work_clock *self, double size, double every, double now)
+p2pi_work_clock_report(p2pi_work_clock *self, double size, double round_duration, double now)
 {
     self->round.reported++;
     self->round.size += size;
-    return count_step(self, every, now);
+    return count_step(self, round_duration, now);
 }
 
 /*
- * The duration is a fraction of `every`. If the clock has stood still, a step of the library counts as the whole
- * round. Its size is always 1, since only the application reports step sizes.
+ * The duration is a fraction of the round duration. If the clock has stood still, a step of the library counts as the
+ * whole round. Its size is always 1, since only the application reports step sizes.
  */
 p2p_local_step
-p2pi_work_clock_end_step(p2pi_work_clock *self, double every, double now)
+p2pi_work_clock_end_step(p2pi_work_clock *self, double round_duration, double now)
 {
-    const double duration = now > self->round.began ? (now - self->round.step_began) / every : 1;
+    const double duration = now > self->round.began ? (now - self->round.step_began) / round_duration : 1;
 
     if (self->round.reported > 0)
-        return (p2p_local_step){ .last = 1, .size = self->round.size, .duration = (now - self->round.began) / every };
-    return (p2p_local_step){ .last = count_step(self, every, now), .size = 1, .duration = duration };
+        return (p2p_local_step){ .last = 1,
+                                 .size = self->round.size,
+                                 .duration = (now - self->round.began) / round_duration };
+    return (p2p_local_step){ .last = count_step(self, round_duration, now), .size = 1, .duration = duration };
 }

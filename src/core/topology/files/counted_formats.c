@@ -78,7 +78,7 @@ take_coordinates(p2pi_graph_reader *graph, p2pi_graph_line *line)
 
 /* Entries are stored by columns. A symmetric matrix has only its lower triangle. */
 static void
-take_array(p2pi_graph_reader *graph, p2pi_graph_line *line, int symmetric)
+take_array(p2pi_graph_reader *graph, p2pi_graph_line *line, bool symmetric)
 {
     for (uint32_t column = 0; column < graph->out->nodes && graph->status == P2P_OK; column++)
         for (uint32_t row = symmetric ? column : 0; row < graph->out->nodes && graph->status == P2P_OK; row++) {

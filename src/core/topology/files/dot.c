@@ -28,7 +28,7 @@ typedef struct {
 static void take_block(dot_parser *p, attributes defaults, int depth);
 
 static bool
-take_head(p2pi_tokens *in, int *directed)
+take_head(p2pi_tokens *in, bool *directed)
 {
     p2pi_tokens_keyword(in, "strict");
     *directed = p2pi_tokens_keyword(in, "digraph");
@@ -42,8 +42,8 @@ take_head(p2pi_tokens *in, int *directed)
 bool
 p2pi_is_dot(p2pi_span text)
 {
-    p2pi_tokens in = p2pi_tokens_of(text, 1);
-    int directed;
+    p2pi_tokens in = p2pi_tokens_of(text, true);
+    bool directed;
 
     return take_head(&in, &directed);
 }
@@ -181,7 +181,7 @@ take_block(dot_parser *p, attributes defaults, int depth)
 void
 p2pi_dot_parse(p2pi_graph_reader *graph, p2pi_span text)
 {
-    dot_parser p = { .graph = graph, .in = p2pi_tokens_of(text, 1) };
+    dot_parser p = { .graph = graph, .in = p2pi_tokens_of(text, true) };
 
     take_head(&p.in, &graph->out->directed);
     take_block(&p, (attributes){ p2pi_span_of(""), p2pi_span_of("") }, 0);

@@ -15,7 +15,7 @@
 
 typedef struct {
     size_t source, target, weight; /* columns; SIZE_MAX: there is none */
-    int numbered;                  /* every node must be a number */
+    bool numbered;                 /* every node must be a number */
 } edge_columns;
 
 static bool
@@ -57,8 +57,10 @@ read_header(p2pi_graph_line line, edge_columns *out)
     static const char *const names[][2] = { { "source", "target" }, { "from", "to" }, { "src", "dst" } };
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        edge_columns found = { column_of(line, names[i][0]), column_of(line, names[i][1]), column_of(line, "weight"),
-                               0 };
+        edge_columns found = { .source = column_of(line, names[i][0]),
+                               .target = column_of(line, names[i][1]),
+                               .weight = column_of(line, "weight"),
+                               .numbered = false };
 
         if (found.source == SIZE_MAX || found.target == SIZE_MAX)
             continue;
@@ -69,7 +71,10 @@ read_header(p2pi_graph_line line, edge_columns *out)
     }
     if (!has_row_numbers(line))
         return false;
-    *out = (edge_columns){ 1, 2, p2pi_graph_width(line) == 4 ? 3 : column_of(line, "weight"), 0 };
+    *out = (edge_columns){ .source = 1,
+                           .target = 2,
+                           .weight = p2pi_graph_width(line) == 4 ? 3 : column_of(line, "weight"),
+                           .numbered = false };
     return true;
 }
 
@@ -110,7 +115,9 @@ states_mixing(p2pi_span text)
     return p2pi_graph_next_line(&line) && memmem(line.comment.at, line.comment.len, mark, strlen(mark)) != NULL;
 }
 
-/* Returns the number of nodes if the next row has only this number, and then moves to that row. Otherwise returns 0. */
+/*
+ * Returns the number of nodes if the next row has only this number, and then moves to that row. Otherwise returns 0.
+ */
 static size_t
 take_count(p2pi_graph_line *line)
 {
@@ -151,7 +158,7 @@ p2pi_is_edge_list(p2pi_span text)
 static size_t
 find_layout(p2pi_graph_reader *graph, p2pi_graph_line line, edge_columns *out)
 {
-    *out = (edge_columns){ 0, 1, 2, 0 };
+    *out = (edge_columns){ .source = 0, .target = 1, .weight = 2, .numbered = false };
     if (!p2pi_graph_next_row(&line))
         return 0;
     if (read_header(line, out) || is_other_header(line)) {

@@ -3,6 +3,7 @@
 #include "core/topology/files/graph_tokens.h"
 
 #include "core/base/token.h"
+#include "core/base/utf8.h"
 
 #include <string.h>
 
@@ -23,7 +24,7 @@ enter_graph(p2pi_tokens *in)
 bool
 p2pi_is_gml(p2pi_span text)
 {
-    p2pi_tokens in = p2pi_tokens_of(text, 0);
+    p2pi_tokens in = p2pi_tokens_of(text, false);
 
     return enter_graph(&in);
 }
@@ -66,18 +67,6 @@ entity_code(p2pi_span entity)
     return p2pi_span_is(entity, "&quot") ? '"' : 0;
 }
 
-static size_t
-put_utf8(char *out, size_t code)
-{
-    static const unsigned char lead[] = { 0, 0xC0, 0xE0, 0xF0 };
-    const size_t more = (size_t)(code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-
-    for (size_t i = more; i > 0; i--, code >>= 6)
-        out[i] = (char)(0x80 | (code & 0x3F));
-    out[0] = (char)(lead[more] | code);
-    return more + 1;
-}
-
 static void
 take_label(p2pi_graph_reader *graph, uint32_t node, p2pi_span text)
 {
@@ -89,7 +78,7 @@ take_label(p2pi_graph_reader *graph, uint32_t node, p2pi_span text)
         const size_t code = end != NULL ? entity_code((p2pi_span){ text.at + i, (size_t)(end - text.at) - i }) : 0;
 
         if (code != 0) {
-            len += put_utf8(name + len, code);
+            len += p2pi_utf8_write(name + len, (uint32_t)code);
             i = (size_t)(end - text.at);
         } else
             name[len++] = text.at[i];
@@ -123,7 +112,7 @@ take_edge(p2pi_graph_reader *graph, p2pi_tokens *in)
 void
 p2pi_gml_parse(p2pi_graph_reader *graph, p2pi_span text)
 {
-    p2pi_tokens in = p2pi_tokens_of(text, 0);
+    p2pi_tokens in = p2pi_tokens_of(text, false);
 
     enter_graph(&in);
     while (graph->status == P2P_OK && !p2pi_tokens_accept(&in, ']')) {
@@ -134,7 +123,7 @@ p2pi_gml_parse(p2pi_graph_reader *graph, p2pi_span text)
         else if (p2pi_graph_word_is(key, "edge"))
             take_edge(graph, &in);
         else if (p2pi_graph_number(take_value(graph, &in)) == 1 && p2pi_graph_word_is(key, "directed"))
-            graph->out->directed = 1;
+            graph->out->directed = true;
     }
     if (p2pi_graph_word_is(in.text, "graph"))
         p2pi_tokens_refuse(&in, graph, "only one graph");

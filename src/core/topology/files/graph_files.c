@@ -30,7 +30,7 @@ entry(const p2p_array *a, size_t i, size_t j)
 static bool
 is_adjacency(const p2p_array *a)
 {
-    int stochastic = 1;
+    bool stochastic = true;
 
     for (size_t i = 0; i < a->rows; i++) {
         double sum = 0;
@@ -132,7 +132,7 @@ p2pi_graph_parse(p2pi_edges *out, const char *path, const uint8_t *bytes, size_t
 }
 
 p2p_status
-p2pi_graph_read(p2pi_edges *out, const char *path, int largest)
+p2pi_graph_read(p2pi_edges *out, const char *path, bool largest)
 {
     uint8_t *bytes;
     size_t len;
@@ -197,13 +197,13 @@ typedef struct {
 static p2p_status
 build_from(const char *path, const file_param *p, size_t nodes, p2pi_edges *out)
 {
-    P2P_TRY(p2pi_graph_read(out, path, (int)p->largest));
+    P2P_TRY(p2pi_graph_read(out, path, p->largest != 0));
     if (nodes != 0 && out->nodes != nodes)
         return p2p_fail(P2P_EINVAL, "%s: %zu nodes, but %zu were requested", path, out->nodes, nodes);
     if (p->directed && out->weights != NULL)
         return p2p_fail(P2P_EINVAL,
                         "%s: weights of directed edges follow from the out-degrees; expected lines \"u v\"", path);
-    out->arcs = (int)p->directed;
+    out->arcs = p->directed != 0;
     out->directed = out->directed && !p->directed;
     return p2pi_edges_match_sites(out);
 }

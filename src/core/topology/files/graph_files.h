@@ -4,6 +4,8 @@
 
 #include "core/topology/edges.h"
 
+#include <stdbool.h>
+
 /**
  * Parse a text of at most 1 GiB. The ending of the path selects among formats without a signature.
  *
@@ -16,6 +18,6 @@ p2p_status p2pi_graph_parse(p2pi_edges *out, const char *path, const uint8_t *by
  *
  * @param largest keep the largest component only.
  */
-p2p_status p2pi_graph_read(p2pi_edges *out, const char *path, int largest);
+p2p_status p2pi_graph_read(p2pi_edges *out, const char *path, bool largest);
 
 #endif

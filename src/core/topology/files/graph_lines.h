@@ -1,6 +1,7 @@
 /*
- * Lines and fields of graph files. Tabs, semicolons, commas or blanks separate the fields, which may have double quotes.
- * '#' outside a name starts a comment, as does '%' at the start of a line. '{' starts the edge attributes of networkx.
+ * Lines and fields of graph files. Tabs, semicolons, commas or blanks separate the fields, which may have double
+ * quotes. '#' outside a name starts a comment, as does '%' at the start of a line. '{' starts the edge attributes of
+ * networkx.
  */
 #ifndef P2PI_GRAPH_LINES_H
 #define P2PI_GRAPH_LINES_H

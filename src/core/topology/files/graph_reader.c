@@ -108,8 +108,11 @@ p2pi_graph_node(p2pi_graph_reader *self, p2pi_span id)
     if (self->status != P2P_OK)
         return 0;
     if (*(slot = slot_of(self, id)) == 0) {
-        self->nodes[self->count] =
-            (file_node){ copy_of(self, id), NULL, self->line, SIZE_MAX, (uint32_t)self->count };
+        self->nodes[self->count] = (file_node){ .id = copy_of(self, id),
+                                                .label = NULL,
+                                                .line = self->line,
+                                                .key = SIZE_MAX,
+                                                .index = (uint32_t)self->count };
         *slot = (uint32_t)++self->count;
     }
     return *slot - 1;

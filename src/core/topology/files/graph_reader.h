@@ -21,8 +21,8 @@ typedef struct {
     p2pi_edges *out;
     p2p_status status;
     size_t line;
-    int weighted; /* the weights of the file become the mixing matrix */
-    int ignored;  /* the file has weights that are not used */
+    bool weighted; /* the weights of the file become the mixing matrix */
+    bool ignored;  /* the file has weights that are not used */
     struct p2pi_file_node *nodes;
     size_t count, capacity, declared;
     uint32_t *slots; /* hash table of 2 * capacity entries: index of a node + 1, or 0 */

@@ -97,7 +97,7 @@ p2pi_tokens_next(p2pi_tokens *self)
 }
 
 p2pi_tokens
-p2pi_tokens_of(p2pi_span text, int escapes)
+p2pi_tokens_of(p2pi_span text, bool escapes)
 {
     p2pi_tokens self = { .at = text.at, .end = text.at + text.len, .escapes = escapes, .line = 1 };
 

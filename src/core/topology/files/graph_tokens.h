@@ -9,14 +9,14 @@ enum { P2PI_TOKEN_END = 0, P2PI_TOKEN_WORD = 256, P2PI_TOKEN_STRING, P2PI_TOKEN_
 
 typedef struct {
     const char *at, *end;
-    int escapes; /* a backslash protects the next character of a string */
-    int kind;    /* of the current token */
+    bool escapes; /* a backslash protects the next character of a string */
+    int kind;     /* of the current token */
     p2pi_span text;
     size_t line;
 } p2pi_tokens;
 
 /** Begin at the first token. */
-p2pi_tokens p2pi_tokens_of(p2pi_span text, int escapes);
+p2pi_tokens p2pi_tokens_of(p2pi_span text, bool escapes);
 /** Move to the next token, and return the text of the previous one. */
 p2pi_span p2pi_tokens_next(p2pi_tokens *self);
 /** Move on and return true if the current token has this kind, or is this word in any case. */

@@ -17,8 +17,8 @@ typedef enum { DATA_LABEL, DATA_NAME, DATA_WEIGHT, DATA_KINDS, DATA_OTHER = DATA
 typedef struct {
     XML_Parser parser;
     p2pi_graph_reader *graph;
-    int gexf;   /* 1: nodes and edges are one level deeper, in <nodes> and <edges> */
-    int mixing; /* the key of the weights is called mixing-weight */
+    bool gexf;   /* nodes and edges are one level deeper, in <nodes> and <edges> */
+    bool mixing; /* the key of the weights is called mixing-weight */
     int depth, graphs, graph_depth, node_depth, edge_depth, data_depth;
     char keys[DATA_KINDS][KEY_MAX]; /* "": no such key */
     data_kind data;
@@ -75,7 +75,7 @@ start_key(graphml_reader *r, const XML_Char **attributes)
         kind = DATA_NAME;
     else if (is_any(domain, "edge", "all") && strcmp(name, "mixing-weight") == 0) {
         kind = DATA_WEIGHT;
-        r->mixing = 1;
+        r->mixing = true;
     } else if (is_any(domain, "edge", "all") && is_any(name, "weight", "Weight") && !r->mixing)
         kind = DATA_WEIGHT;
     if (kind == DATA_OTHER)
@@ -141,8 +141,8 @@ static void
 start_data(graphml_reader *r, const XML_Char **attributes)
 {
     const char *key = attribute(attributes, "key");
-    int in_node = r->node_depth != 0 && r->depth == r->node_depth + 1;
-    int in_edge = r->edge_depth != 0 && r->depth == r->edge_depth + 1;
+    bool in_node = r->node_depth != 0 && r->depth == r->node_depth + 1;
+    bool in_edge = r->edge_depth != 0 && r->depth == r->edge_depth + 1;
 
     r->data = DATA_OTHER;
     for (int kind = 0; key != NULL && kind < DATA_KINDS; kind++)

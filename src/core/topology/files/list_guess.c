@@ -12,9 +12,9 @@
 
 typedef struct {
     size_t rows, narrowest, widest;
-    int attributes, multiline; /* some line has attributes; after a single node */
-    int words, fractions;      /* some field is no number; is a number, but no integer */
-    int above_one, diagonal;   /* some field is above 1; field i of some row i is not 0 */
+    bool attributes, multiline; /* some line has attributes; after a single node */
+    bool words, fractions;      /* some field is no number; is a number, but no integer */
+    bool above_one, diagonal;   /* some field is above 1; field i of some row i is not 0 */
 } shape;
 
 static shape
@@ -133,7 +133,10 @@ parse_by_shape(p2pi_graph_reader *graph, p2pi_span text)
     }
 }
 
-/* Returns true if the line has a word but no quotes. The marks of adjacency lists, such as "->" and "3:", are no words. */
+/*
+ * Returns true if the line has a word but no quotes. The marks of adjacency lists, such as "->" and "3:", are no
+ * words.
+ */
 static bool
 has_bare_word(p2pi_graph_line line)
 {
@@ -152,7 +155,7 @@ has_bare_word(p2pi_graph_line line)
 static bool
 may_split_names(p2pi_span text)
 {
-    int long_line = 0, all_weighted = 1;
+    bool long_line = false, all_weighted = true;
 
     for (p2pi_graph_line line = { .rest = text }; p2pi_graph_next_row(&line);) {
         const size_t width = p2pi_graph_width(line);

@@ -20,7 +20,7 @@ p2pi_address_port(const char *text)
 bool
 p2pi_address_read(p2pi_address *self, const char *text, size_t len, unsigned port)
 {
-    const int brackets = len > 0 && text[0] == '[';
+    const bool brackets = len > 0 && text[0] == '[';
     char copy[sizeof self->host];
     const char *rest;
     size_t length;

@@ -15,7 +15,10 @@ typedef struct {
 /** Returns the number of a port, or 0 if the text is no port. */
 unsigned p2pi_address_port(const char *text);
 
-/** Read HOST[:PORT] from len characters. Without a port it takes `port`, unless that is 0. Returns false after an error. */
+/**
+ * Read HOST[:PORT] from len characters. Without a port it takes `port`, unless that is 0. Returns false after an
+ * error.
+ */
 bool p2pi_address_read(p2pi_address *self, const char *text, size_t len, unsigned port);
 
 /** Get the bytes of a numeric host. Returns their number: 4, 16, or 0 for a name. */

@@ -14,8 +14,8 @@ typedef struct {
     uint8_t token[32];    /* at a relay, both partners have the same token, */
     int side;             /* and the sides 0 and 1 */
     double timeout;       /* seconds without an acknowledgement by TCP until a connection is made again; 0: 2 */
-    int direct;           /* ignore the proxy of the environment */
-    int receives;         /* the partner sends its last messages over this connection, and then closes it */
+    bool direct;          /* ignore the proxy of the environment */
+    bool receives;        /* the partner sends its last messages over this connection, and then closes it */
 } p2pi_way;
 
 typedef struct {

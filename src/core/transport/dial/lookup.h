@@ -1,6 +1,6 @@
 /*
- * One name look-up. getaddrinfo can take many seconds and cannot be interrupted, so it runs on a detached thread, which
- * cleans up after itself if the caller has lost interest.
+ * One name look-up. getaddrinfo can take many seconds and cannot be interrupted, so it runs on a detached thread,
+ * which cleans up after itself if the caller has lost interest.
  */
 #ifndef P2PI_LOOKUP_H
 #define P2PI_LOOKUP_H

@@ -12,7 +12,7 @@ enum { BUFFER = 65536, LAST_BYTES = 5000 /* milliseconds of silence after the en
 
 typedef struct {
     int from, to;
-    int has_ended;
+    bool has_ended;
     size_t start, end; /* of the bytes that wait */
     uint64_t backlog;  /* bytes that were passed on, and are not known to be delivered */
     char bytes[BUFFER];

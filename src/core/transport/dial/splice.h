@@ -15,9 +15,9 @@ typedef struct {
 } p2pi_inflow;
 
 /**
- * Copy until both directions have ended, a socket fails, `cancel` is readable, or the inflow exceeds its limit. The end
- * of one direction is passed on, and the other one then gets a few seconds. The sockets must not block. The caller closes
- * them.
+ * Copy until both directions have ended, a socket fails, `cancel` is readable, or the inflow exceeds its limit. The
+ * end of one direction is passed on, and the other one then gets a few seconds. The sockets must not block. The
+ * caller closes them.
  */
 void p2pi_splice(int a, int b, int cancel, p2pi_inflow *inflow);
 

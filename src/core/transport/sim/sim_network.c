@@ -58,7 +58,8 @@ typedef struct {
     p2pi_processor processor;
     double frozen_until;
     p2pi_link_client client;
-    int present, side;
+    bool present;
+    int side;
 } sim_link;
 
 struct p2pi_sim {
@@ -75,7 +76,7 @@ struct p2pi_sim {
     p2p_random random; /* of losses */
     p2pi_sim_fate *fate;
     void *fate_user;
-    int failed;
+    bool failed;
     sim_link link[];
 };
 
@@ -146,7 +147,7 @@ push(p2pi_sim *self, event e)
     e.order = self->order++;
     if (e.time <= self->now ? line_push(self, e) : heap_push(self, e))
         return;
-    self->failed = 1;
+    self->failed = true;
     release_packet(NULL, e.packet);
 }
 
@@ -231,7 +232,9 @@ p2pi_sim_sick_node(const p2pi_sim *self)
     return self->links.sick_root ? 0 : (uint32_t)self->nodes - 1;
 }
 
-/* The numbers of TCP in Linux: bytes of a segment, segments in flight, and the least and longest timeout in seconds. */
+/*
+ * The numbers of TCP in Linux: bytes of a segment, segments in flight, and the least and longest timeout in seconds.
+ */
 enum { SEGMENT_BYTES = 1448, WINDOW = 10 };
 static const double TIMEOUT_MIN = 0.2, TIMEOUT_MAX = 120;
 
@@ -323,7 +326,7 @@ plan_pieces(p2pi_sim *self, event e, arrival at, size_t len)
     if (p2pi_pieces(len) == 0 || at.first == at.last)
         return;
     if ((e.packet = make_packet(NULL, sizeof p)) == NULL) {
-        self->failed = 1;
+        self->failed = true;
         return;
     }
     memcpy(e.packet->bytes, &p, sizeof p);
@@ -367,7 +370,7 @@ carry(p2pi_sim *self, uint32_t from, uint32_t to, arrival at, p2pi_packet *packe
         ((sim_packet *)packet)->holders++;
     else {
         if ((e.packet = make_packet(NULL, packet->len)) == NULL) {
-            self->failed = 1;
+            self->failed = true;
             return false;
         }
         memcpy(e.packet->bytes, packet->bytes, packet->len);
@@ -436,8 +439,14 @@ reconnect_nothing(p2pi_link *link, size_t neighbour)
     (void)link, (void)neighbour;
 }
 
-static const p2pi_link_vt link_vt = { make_packet, release_packet,     send_packet,       send_reply,
-                                      no_origin,   disconnect_nothing, reconnect_nothing, count_unsent };
+static const p2pi_link_vt link_vt = { .packet = make_packet,
+                                      .release = release_packet,
+                                      .send = send_packet,
+                                      .reply = send_reply,
+                                      .origin = no_origin,
+                                      .disconnect = disconnect_nothing,
+                                      .reconnect = reconnect_nothing,
+                                      .unsent = count_unsent };
 
 /* ---- the network */
 
@@ -501,7 +510,7 @@ p2pi_sim_join(p2pi_sim *self, uint32_t node, size_t count, const uint32_t *peers
     link->count = count;
     link->peers = peers;
     link->client = *client;
-    link->present = 1;
+    link->present = true;
     if (node + 1 == self->nodes && count > 0)
         self->bad_peer = peers[0];
     notify_neighbours(self, link, P2PI_LINK_UP);
@@ -517,7 +526,7 @@ p2pi_sim_processor(p2pi_sim *self, uint32_t node)
 void
 p2pi_sim_leave(p2pi_sim *self, uint32_t node)
 {
-    self->link[node].present = 0;
+    self->link[node].present = false;
     notify_neighbours(self, &self->link[node], P2PI_LINK_DOWN);
 }
 

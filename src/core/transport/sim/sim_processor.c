@@ -12,13 +12,13 @@ cpu_seconds(void)
     return (double)t.tv_sec + 1e-9 * (double)t.tv_nsec;
 }
 
-int
-p2pi_processor_work(p2pi_processor *self, int working, double now)
+bool
+p2pi_processor_work(p2pi_processor *self, bool working, double now)
 {
-    int before;
+    bool before;
 
     if (self == NULL || self->factor == 0)
-        return 0;
+        return false;
     before = self->working;
     self->free_at = p2pi_processor_time(self, now);
     if ((self->working = working))

@@ -1,9 +1,9 @@
 /*
  * Keeps the endpoint of a node out of forked children, by a pthread_atfork handler.
  *
- * Close-on-exec does not help against a child that never calls exec, such as the worker of a process pool. Its copy of the
- * listening socket would keep the address in use after the node has closed or was killed. Its copies of the accepted
- * connections would stay open too, so the neighbours would never connect to the restarted node.
+ * Close-on-exec does not help against a child that never calls exec, such as the worker of a process pool. Its copy
+ * of the listening socket would keep the address in use after the node has closed or was killed. Its copies of the
+ * accepted connections would stay open too, so the neighbours would never connect to the restarted node.
  */
 #ifndef P2PI_FORK_GUARD_H
 #define P2PI_FORK_GUARD_H

@@ -12,8 +12,8 @@
 enum { OVERFLOWS = 16 }; /* that wait for the node. Fewer suffice for a quarantine */
 
 /*
- * One descriptor. ZeroMQ can reuse it at any time, and deliver the frames of a connection before that is watched. So a
- * delivery first becomes a credit, and the next check gives it to the connection that has the descriptor by then.
+ * One descriptor. ZeroMQ can reuse it at any time, and deliver the frames of a connection before that is watched. So
+ * a delivery first becomes a credit, and the next check gives it to the connection that has the descriptor by then.
  * An error thus never raises a backlog.
  */
 typedef struct {
@@ -96,7 +96,7 @@ p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection, uint32
         p2pi_accepted_close(connection);
     else if (d->connection.socket != connection->socket &&
              p2pi_os_connection_id(connection->fd) == connection->socket)
-        *d = (watched_descriptor){ *connection, peer, .credit = d->credit };
+        *d = (watched_descriptor){ .connection = *connection, .peer = peer, .credit = d->credit };
     pthread_mutex_unlock(&self->lock);
 }
 

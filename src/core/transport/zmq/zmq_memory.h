@@ -18,9 +18,14 @@ typedef struct {
     uint64_t longest_uses;
 } p2pi_zmq_memory;
 
-/** As zmq_msg_init_size. Any thread may close the frame, also after p2pi_zmq_memory_clear. Returns false without memory. */
+/**
+ * As zmq_msg_init_size. Any thread may close the frame, also after p2pi_zmq_memory_clear. Returns false without
+ * memory.
+ */
 bool p2pi_zmq_memory_frame(p2pi_zmq_memory *self, zmq_msg_t *frame, size_t len);
-/** A message was joined. If it is a rare one, such as the first model, return the pages of its pieces to the kernel. */
+/**
+ * A message was joined. If it is a rare one, such as the first model, return the pages of its pieces to the kernel.
+ */
 void p2pi_zmq_memory_trim(const p2pi_zmq_memory *self, size_t len);
 void p2pi_zmq_memory_clear(p2pi_zmq_memory *self);
 

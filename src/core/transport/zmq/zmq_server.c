@@ -3,7 +3,7 @@
 #include "core/transport/zmq/zmq_socket.h"
 
 p2p_status
-p2pi_zmq_server_secure(p2pi_zmq_server *self, const p2p_identity *identity, int is_open, const char *listen,
+p2pi_zmq_server_secure(p2pi_zmq_server *self, const p2p_identity *identity, bool is_open, const char *listen,
                        size_t clients)
 {
     P2P_TRY(p2pi_zmq_check_identity(identity));

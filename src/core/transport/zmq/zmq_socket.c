@@ -153,8 +153,9 @@ in_pieces(size_t messages, size_t longest)
 
 /*
  * Keepalive does not run while bytes are unacknowledged, and TCP repeats them for 15 minutes. Only a new connection
- * resolves the name again, and finds a neighbour that has another address. Heartbeats would wait behind long messages.
- * TCP doubles the pause between its attempts to connect, so a long attempt would miss the end of a partition.
+ * resolves the name again, and finds a neighbour that has another address. Heartbeats would wait behind long
+ * messages. TCP doubles the pause between its attempts to connect, so a long attempt would miss the end of a
+ * partition.
  */
 bool
 p2pi_zmq_limit(void *socket, size_t burst, size_t longest, double timeout)
@@ -270,7 +271,7 @@ p2pi_zmq_send_bytes(void *socket, const void *bytes, size_t len, int flags)
     return p2pi_zmq_send(socket, &frame, flags);
 }
 
-int
+bool
 p2pi_zmq_take(void *socket, zmq_msg_t *message)
 {
     int received;
@@ -281,7 +282,7 @@ p2pi_zmq_take(void *socket, zmq_msg_t *message)
     return received >= 0;
 }
 
-int
+bool
 p2pi_zmq_await(void *socket, zmq_msg_t *message)
 {
     return zmq_msg_recv(message, socket, 0) >= 0 || (errno == EINTR && p2pi_zmq_take(socket, message));
@@ -290,7 +291,7 @@ p2pi_zmq_await(void *socket, zmq_msg_t *message)
 void
 p2pi_zmq_skip(void *socket)
 {
-    int more = 1;
+    bool more = true;
 
     while (more) {
         zmq_msg_t part;

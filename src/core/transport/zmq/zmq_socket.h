@@ -29,7 +29,9 @@ bool p2pi_zmq_set(void *socket, int option, int value);
 
 /** P2P_EINVAL unless both keys are Z85. identity may be NULL. */
 p2p_status p2pi_zmq_check_identity(const p2p_identity *identity);
-/** Set the checked key pair of a socket. ZeroMQ copies it, and never erases its copies. Returns false after an error. */
+/**
+ * Set the checked key pair of a socket. ZeroMQ copies it, and never erases its copies. Returns false after an error.
+ */
 bool p2pi_zmq_set_identity(void *socket, const p2p_identity *identity);
 
 /**
@@ -60,7 +62,10 @@ bool p2pi_zmq_limit(void *socket, size_t burst, size_t longest, double timeout);
 /** Returns true if two frames have the same bytes. */
 bool p2pi_zmq_equal(zmq_msg_t *a, zmq_msg_t *b);
 
-/** Open a socket that receives these events of another one. Returns false after an error. Close *out unless it is NULL. */
+/**
+ * Open a socket that receives these events of another one. Returns false after an error. Close *out unless it is
+ * NULL.
+ */
 bool p2pi_zmq_monitor(void **out, void *context, void *socket, int events);
 /** Returns the next event of a monitor and sets its value, or returns 0. */
 int p2pi_zmq_event(void *monitor, int *value);
@@ -75,10 +80,10 @@ bool p2pi_zmq_send(void *socket, zmq_msg_t *message, int flags);
 bool p2pi_zmq_share(void *socket, zmq_msg_t *message, int flags);
 /** As p2pi_zmq_send, with a copy of these bytes. */
 bool p2pi_zmq_send_bytes(void *socket, const void *bytes, size_t len, int flags);
-/** Receive a frame without waiting. Returns 0 if there is none. */
-int p2pi_zmq_take(void *socket, zmq_msg_t *message);
+/** Receive a frame without waiting. Returns false if there is none. */
+bool p2pi_zmq_take(void *socket, zmq_msg_t *message);
 /** As p2pi_zmq_take, but wait for ZMQ_RCVTIMEO. A signal also ends the wait. */
-int p2pi_zmq_await(void *socket, zmq_msg_t *message);
+bool p2pi_zmq_await(void *socket, zmq_msg_t *message);
 /** Discard the remaining frames of a message. */
 void p2pi_zmq_skip(void *socket);
 

@@ -10,8 +10,8 @@ fail_for(const char *endpoint)
 }
 
 /*
- * The role in CURVE does not depend on the side that binds. A socket that connects with ZMQ_IMMEDIATE drops its unread
- * messages when the connection ends. A bound one keeps them, so a way that receives has a tunnel too.
+ * The role in CURVE does not depend on the side that binds. A socket that connects with ZMQ_IMMEDIATE drops its
+ * unread messages when the connection ends. A bound one keeps them, so a way that receives has a tunnel too.
  */
 static bool
 needs_tunnel(const p2pi_dial *dial, const p2pi_way *way)

@@ -5,7 +5,8 @@
 #include "core/transport/dial/tunnel.h"
 
 /**
- * As zmq_connect. Set all options of the socket before. A CURVE server may connect to a relay too, also several times.
+ * As zmq_connect. Set all options of the socket before. A CURVE server may connect to a relay too, also several
+ * times.
  *
  * @param out NULL after a direct connection. Otherwise the socket has no peer until the partner is there. Close the
  *            tunnel after the socket, also after an error.
@@ -13,7 +14,9 @@
  */
 p2p_status p2pi_zmq_connect(p2pi_tunnel **out, void *socket, const p2pi_way *way);
 
-/** Returns true if ZeroMQ itself would resolve a host name for this way. A node passes it an address (host_name.h). */
+/**
+ * Returns true if ZeroMQ itself would resolve a host name for this way. A node passes it an address (host_name.h).
+ */
 bool p2pi_zmq_would_resolve(const p2pi_way *way);
 /** Connect without a tunnel, over IPv6 if the endpoint needs it. P2P_EIO. */
 p2p_status p2pi_zmq_connect_directly(void *socket, const char *endpoint);

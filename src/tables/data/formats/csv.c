@@ -123,7 +123,8 @@ take_record(void *user, const p2pi_cells *row)
 static p2p_status
 csv_read(const p2pi_grid *grid, p2pi_visit_cells *visit, void *user)
 {
-    return p2pi_csv_fields(grid->input, grid->delimiter, take_record, &(csv_reader){ grid, visit, user, 0 });
+    return p2pi_csv_fields(grid->input, grid->delimiter, take_record,
+                           &(csv_reader){ .grid = grid, .visit = visit, .user = user, .records = 0 });
 }
 
 static const p2p_option options[] = {
@@ -137,7 +138,11 @@ static const p2p_option options[] = {
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 const p2pi_format p2pi_format_csv = {
-    .entry = { "csv", "delimited text with one row per line", "RFC 4180", options, sizeof(p2pi_table_param) },
+    .entry = { .name = "csv",
+               .help = "delimited text with one row per line",
+               .source = "RFC 4180",
+               .options = options,
+               .param_size = sizeof(p2pi_table_param) },
     .suffixes = p2pi_csv_suffixes,
     .open = csv_open,
     .read_cells = csv_read,

@@ -55,11 +55,11 @@ find_closing_quote(char *at)
 
 /* A quote is special only at the start of a field. */
 static bool
-ends_inside_quotes(char *at, char delimiter, int inside)
+ends_inside_quotes(char *at, char delimiter, bool inside)
 {
-    for (;; at++, inside = 0) {
+    for (;; at++, inside = false) {
         if (!inside && *(at = skip_padding(at, delimiter)) == '"')
-            inside = 1, at++;
+            inside = true, at++;
         if (inside && (at = find_closing_quote(at)) == NULL)
             return true;
         if (*(at = find_delimiter(at, delimiter)) == '\0')

@@ -12,7 +12,7 @@ enum { NUMBER_BELOW = 1, REPEATED_BELOW = 2 };
 typedef struct {
     size_t count;
     double first, last;
-    int ascending, consecutive;
+    bool ascending, consecutive;
 } sequence;
 
 /* The first records of the file. */
@@ -29,7 +29,7 @@ typedef struct {
 static sequence
 sequence_of(const p2pi_cells *row)
 {
-    sequence s = { .ascending = 1, .consecutive = 1 };
+    sequence s = { .ascending = true, .consecutive = true };
     double value;
 
     for (size_t k = 0; k < row->count; k++)

@@ -7,6 +7,8 @@
 #include "tables/data/guesses.h"
 #include "tables/data/records.h"
 
+#include <stdbool.h>
+
 enum { P2PI_PATH_MAX = 4096 };
 enum { P2PI_GUESSED, P2PI_YES, P2PI_NO };            /* options header and index */
 enum { P2PI_DECIMAL_POINT = 1, P2PI_DECIMAL_COMMA }; /* option decimal; 0: auto */
@@ -72,12 +74,12 @@ typedef struct {
     p2pi_guesses *guesses;
 
     /* set by the format */
-    size_t width;        /* cells of each row */
-    const char **names;  /* of the columns; NULL: there is no header */
-    int names_are_cells; /* the names look like a data row, so they must not leave the site */
-    size_t label;        /* column that the structure of the file suggests as label, from 1; 0: none */
-    char delimiter;      /* 0: the file is binary */
-    const char *dialect; /* for the summary, such as "comma" */
+    size_t width;         /* cells of each row */
+    const char **names;   /* of the columns; NULL: there is no header */
+    bool names_are_cells; /* the names look like a data row, so they must not leave the site */
+    size_t label;         /* column that the structure of the file suggests as label, from 1; 0: none */
+    char delimiter;       /* 0: the file is binary */
+    const char *dialect;  /* for the summary, such as "comma" */
     void *state;
 } p2pi_grid;
 

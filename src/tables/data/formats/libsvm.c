@@ -142,8 +142,11 @@ libsvm_read(const p2pi_input *input, p2pi_visit_row *visit, void *user)
 }
 
 const p2pi_format p2pi_format_libsvm = {
-    .entry = { "libsvm", "lines of the form label index:value ..., with indices from 1", "Chang, Lin, ACM TIST 2011",
-               NULL, 1 },
+    .entry = { .name = "libsvm",
+               .help = "lines of the form label index:value ..., with indices from 1",
+               .source = "Chang, Lin, ACM TIST 2011",
+               .options = NULL,
+               .param_size = 1 },
     .suffixes = suffixes,
     .read_rows = libsvm_read,
 };

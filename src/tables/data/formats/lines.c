@@ -160,12 +160,18 @@ p2pi_lines_read(const p2pi_input *input, const char *const *suffixes, p2pi_visit
         for (unsigned k = 1; k <= parts; k++) {
             if (snprintf(name, sizeof name, "%.*s.%uof%u%s", (int)stem, path, k, parts, *suffixes) >= P2PI_PATH_MAX)
                 return p2p_fail(P2P_EIO, "%.60s...: the path is longer than %d bytes", path, P2PI_PATH_MAX - 1);
-            P2P_TRY(read_file(name, (line_reader){ name, visit, user, .part = k - 1, .parts = parts,
+            P2P_TRY(read_file(name, (line_reader){ .path = name,
+                                                   .visit = visit,
+                                                   .user = user,
+                                                   .part = k - 1,
+                                                   .parts = parts,
                                                    .encoding = input->param.encoding.s }));
         }
         if (parts > 0)
             return P2P_OK;
     }
-    return read_file(path,
-                     (line_reader){ input->path, visit, user, .parts = 1, .encoding = input->param.encoding.s });
+    return read_file(
+        path,
+        (line_reader){
+            .path = input->path, .visit = visit, .user = user, .parts = 1, .encoding = input->param.encoding.s });
 }

@@ -22,7 +22,7 @@ map(p2pi_stored_array *self, FILE *stream, const char *path)
     self->len = self->layout.start + self->layout.bytes;
     if ((bytes = mmap(NULL, self->len, PROT_READ, MAP_PRIVATE, fileno(stream), 0)) == MAP_FAILED)
         return unreadable(path);
-    self->mapped = 1;
+    self->mapped = true;
     self->bytes = bytes;
     self->entries = self->bytes + self->layout.start;
     return P2P_OK;

@@ -5,6 +5,8 @@
 #include "core/base/npy.h"
 #include "tables/data/formats/data_format.h"
 
+#include <stdbool.h>
+
 typedef struct p2pi_stored_array {
     struct p2pi_stored_array *next;
     char name[256]; /* "" in a .npy file */
@@ -13,7 +15,7 @@ typedef struct p2pi_stored_array {
     const uint8_t *entries;
     uint8_t *bytes; /* the header and the entries */
     size_t len;
-    int mapped; /* else the bytes are from malloc */
+    bool mapped; /* else the bytes are from malloc */
 } p2pi_stored_array;
 
 /** *list must be NULL. Free it afterwards, also after an error. */

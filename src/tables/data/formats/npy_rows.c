@@ -57,8 +57,10 @@ add_column(p2pi_grid *grid, size_t k, const p2pi_stored_array *a, size_t i)
     char name[sizeof a->name + 24];
 
     self->columns[k] =
-        (array_column){ field, a->entries + i / layout->field_count * layout->col_stride + field->offset,
-                        layout->row_stride, NULL };
+        (array_column){ .field = field,
+                        .first = a->entries + i / layout->field_count * layout->col_stride + field->offset,
+                        .stride = layout->row_stride,
+                        .text = NULL };
     if (p2pi_npy_is_text(field))
         self->texts[k] = self->columns[k].text = p2pi_arena_take(grid->arena, field->size + 1);
     snprintf(name, sizeof name, "%s_%zu", a->name, i + 1);
@@ -164,7 +166,11 @@ static const p2p_option npy_options[] = { P2PI_TABLE_OPTIONS,
                                           NA_OPTION,
                                           { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 } };
 const p2pi_format p2pi_format_npy = {
-    .entry = { "npy", "an array written by numpy.save", "numpy.lib.format", npy_options, sizeof(p2pi_table_param) },
+    .entry = { .name = "npy",
+               .help = "an array written by numpy.save",
+               .source = "numpy.lib.format",
+               .options = npy_options,
+               .param_size = sizeof(p2pi_table_param) },
     .suffixes = (const char *const[]){ ".npy", NULL },
     .open = npy_open,
     .read_cells = read_arrays,
@@ -178,7 +184,11 @@ static const p2p_option npz_options[] = {
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 const p2pi_format p2pi_format_npz = {
-    .entry = { "npz", "arrays written by numpy.savez", "numpy.lib.format", npz_options, sizeof(p2pi_table_param) },
+    .entry = { .name = "npz",
+               .help = "arrays written by numpy.savez",
+               .source = "numpy.lib.format",
+               .options = npz_options,
+               .param_size = sizeof(p2pi_table_param) },
     .suffixes = (const char *const[]){ ".npz", NULL },
     .open = npz_open,
     .read_cells = read_arrays,

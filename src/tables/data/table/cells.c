@@ -80,7 +80,7 @@ p2pi_cell_is_missing(const char *text, const char *words)
 }
 
 bool
-p2pi_cell_word(char word[P2PI_WORD], const char *text, int *latin)
+p2pi_cell_word(char word[P2PI_WORD], const char *text, bool *latin)
 {
     size_t len = 0;
 
@@ -90,7 +90,7 @@ p2pi_cell_word(char word[P2PI_WORD], const char *text, int *latin)
         if ((step = p2pi_utf8_read(text, &code)) == 0) {
             code = (uint8_t)*text;
             step = 1;
-            *latin = 1;
+            *latin = true;
         }
         if (code != ' ' && !p2pi_code_is_control(code))
             len += p2pi_utf8_write(word + len, code);

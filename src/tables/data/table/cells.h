@@ -25,9 +25,9 @@ bool p2pi_number_is_missing(double value, const char *words);
 /**
  * Copy a text as UTF-8 without control characters, and without blanks at its ends. Returns false if it is too long.
  *
- * @param latin set to 1 if a byte is not valid UTF-8. The byte is then read as Latin-1.
+ * @param latin set to true if a byte is not valid UTF-8. The byte is then read as Latin-1.
  */
-bool p2pi_cell_word(char word[P2PI_WORD], const char *text, int *latin);
+bool p2pi_cell_word(char word[P2PI_WORD], const char *text, bool *latin);
 
 /** Take the next word of an option with '/' between its words. Parentheses around a word are removed. */
 bool p2pi_next_word(p2pi_span *list, p2pi_span *word);

@@ -192,7 +192,7 @@ find(const p2pi_grid *grid, const char *option, p2pi_span word, size_t *column)
 
 /* A prediction needs only the offsets. */
 static p2p_status
-find_auxiliary(role_finder *self, int predicts)
+find_auxiliary(role_finder *self, bool predicts)
 {
     p2pi_span list, word;
     char option[16];
@@ -213,7 +213,7 @@ find_auxiliary(role_finder *self, int predicts)
         if (!predicts || p2pi_auxiliary_kind(i) == P2PI_OFFSETS) {
             self->roles->auxiliary[i] = k;
             self->roles->types[k] = P2PI_NUMBERS;
-            self->roles->has_auxiliary = 1;
+            self->roles->has_auxiliary = true;
         }
     }
     return P2P_OK;
@@ -411,7 +411,7 @@ choose_label(role_finder *self)
 static p2p_status
 begin(role_finder *self, p2pi_roles *out, const p2pi_grid *grid, size_t columns)
 {
-    *self = (role_finder){ out, grid, &grid->input->param, .label = P2PI_NO_COLUMN };
+    *self = (role_finder){ .roles = out, .grid = grid, .param = &grid->input->param, .label = P2PI_NO_COLUMN };
     *out = (p2pi_roles){ .site = P2PI_NO_COLUMN };
     for (size_t i = 0; i < P2PI_AUXILIARY_OPTIONS; i++)
         out->auxiliary[i] = P2PI_NO_COLUMN;
@@ -456,7 +456,7 @@ p2pi_roles_choose(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *g
                         "tabs or spaces, and no title or comment above the header",
                         grid->input->path);
     P2P_TRY(begin(&self, out, grid, grid->width));
-    P2P_TRY(find_auxiliary(&self, 0));
+    P2P_TRY(find_auxiliary(&self, false));
     P2P_TRY(choose(&self, format, site, 0));
     if (count_in_use(&self) < 2)
         return p2p_fail(P2P_EINVAL, "%s: %zu of %zu columns are left out: expected a label and at least one feature",
@@ -552,7 +552,7 @@ p2pi_roles_match(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *gr
     role_finder self;
 
     P2P_TRY(begin(&self, out, grid, named ? count : grid->width));
-    P2P_TRY(find_auxiliary(&self, 1));
+    P2P_TRY(find_auxiliary(&self, true));
     if (schema->features == 0)
         P2P_TRY(match_label(&self, schema));
     else

@@ -6,6 +6,8 @@
 
 #include <p2popt/schema.h>
 
+#include <stdbool.h>
+
 #define P2PI_NO_COLUMN SIZE_MAX
 
 /** The first value of a column decides its type, unless an option or a schema does. */
@@ -18,7 +20,7 @@ typedef struct {
     size_t site;  /* or P2PI_NO_COLUMN */
     /* or P2PI_NO_COLUMN; only offsets are used when reading with a schema */
     size_t auxiliary[P2PI_AUXILIARY_OPTIONS];
-    int has_auxiliary;
+    bool has_auxiliary;
     p2pi_column_type *types; /* of all columns of the grid */
 } p2pi_roles;
 
@@ -30,7 +32,9 @@ typedef struct {
  */
 p2p_status p2pi_roles_choose(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *grid, const char *site);
 
-/** Find the columns of a schema by their names. Without names, the order counts. P2P_EINVAL names a missing column. */
+/**
+ * Find the columns of a schema by their names. Without names, the order counts. P2P_EINVAL names a missing column.
+ */
 p2p_status p2pi_roles_match(p2pi_roles *out, const p2pi_format *format, const p2pi_grid *grid,
                             const p2p_schema *schema);
 

@@ -27,7 +27,7 @@ add_word(p2pi_column_facts *c, const char *text)
 {
     char word[P2PI_WORD];
     size_t number;
-    int latin;
+    bool latin;
 
     c->words++;
     c->has_long_text |= !p2pi_cell_word(word, text, &latin);

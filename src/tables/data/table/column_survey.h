@@ -5,6 +5,8 @@
 #include "tables/data/origin.h"
 #include "tables/data/table/table_rows.h"
 
+#include <stdbool.h>
+
 /** Distinct numbers and distinct words are each counted up to one more than this. */
 enum { P2PI_SURVEY_DISTINCT = 100 };
 
@@ -13,9 +15,9 @@ typedef struct {
     size_t distinct_numbers;
     double values[P2PI_SURVEY_DISTINCT + 1]; /* the distinct numbers, in the order of the file */
     p2pi_levels levels;                      /* the distinct words */
-    int has_fraction;                        /* a number is not an integer */
-    int repeats;                             /* one of `values` came again before the array was full */
-    int has_long_text;                       /* a word is too long for a level */
+    bool has_fraction;                       /* a number is not an integer */
+    bool repeats;                            /* one of `values` came again before the array was full */
+    bool has_long_text;                      /* a word is too long for a level */
     size_t counted;                          /* numbers that equal values[0] + the index of their row */
 } p2pi_column_facts;
 

@@ -65,7 +65,9 @@ is_usual_code(const p2pi_extremes *self, size_t side, size_t k)
     return k + 2 < tail->count && has_digits_of_code(side == 0 ? tail->of[k].value : -tail->of[k].value);
 }
 
-/* Returns true if the first `codes` values of a tail lie far from the rest, which may have a code at its other end. */
+/*
+ * Returns true if the first `codes` values of a tail lie far from the rest, which may have a code at its other end.
+ */
 static bool
 is_far(const p2pi_extremes *self, size_t side, size_t codes)
 {

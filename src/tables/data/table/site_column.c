@@ -62,7 +62,7 @@ p2pi_site_column_add(const p2pi_format **format, p2pi_grid *grid, const char *na
 
     P2P_TRY(p2pi_arena_status(grid->arena));
     P2P_TRY(check_names(grid, name));
-    *self = (site_column){ **format, *format, *grid, .texts = texts };
+    *self = (site_column){ .wider = **format, .format = *format, .grid = *grid, .texts = texts };
     self->wider.read_cells = read_cells;
     self->wider.close = close_file;
     memcpy(names, grid->names, grid->width * sizeof *names);

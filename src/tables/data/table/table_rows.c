@@ -207,7 +207,9 @@ read_usual(const p2pi_table *self, const p2pi_cells *row, size_t k, double *valu
     return isfinite(*value);
 }
 
-/* Where semicolons are usual, 1.200 often means 1200. One number such as 1.25 or 0.125 excludes that for its column. */
+/*
+ * Where semicolons are usual, 1.200 often means 1200. One number such as 1.25 or 0.125 excludes that for its column.
+ */
 static void
 classify_points(p2pi_table *self, const p2pi_cells *row)
 {
@@ -284,8 +286,12 @@ read_row(void *user, const p2pi_cells *row)
         P2P_TRY(read_auxiliary(self, row, auxiliary));
     if (self->grid.delimiter == ';' && self->counts.point > 0 && self->grid.input->param.decimal == P2PI_GUESSED)
         classify_points(self, row);
-    return pass->visit(pass->user, &(p2pi_record){ values[0], roles->count - 1, NULL, values + 1, (uint32_t)site,
-                                                   roles->has_auxiliary ? auxiliary : NULL });
+    return pass->visit(pass->user, &(p2pi_record){ .label = values[0],
+                                                   .count = roles->count - 1,
+                                                   .columns = NULL,
+                                                   .values = values + 1,
+                                                   .site = (uint32_t)site,
+                                                   .auxiliary = roles->has_auxiliary ? auxiliary : NULL });
 }
 
 /* One warning has all columns with the code of this side of column `first`. It clears their tails. */
@@ -410,7 +416,9 @@ p2pi_table_open(p2pi_table *self, const p2pi_format *format, const p2pi_input *i
 {
     p2pi_grid *grid = &self->grid;
 
-    *self = (p2pi_table){ format, { input, .guesses = guesses }, .for_schema = schema != NULL };
+    *self = (p2pi_table){ .format = format,
+                          .grid = { .input = input, .guesses = guesses },
+                          .for_schema = schema != NULL };
     self->missing =
         schema != NULL && schema->missing != P2P_MISSING_ERROR ? schema->missing : (p2p_missing)input->param.missing;
     for (size_t i = 0; schema != NULL && i < schema->column_count; i++)

@@ -15,7 +15,7 @@ typedef struct {
     size_t weightless;    /* further rows that are left out, because their weight or their trials are 0 */
     size_t gaps;          /* missing features of the other rows */
     size_t point, comma;  /* first row with this decimal mark; 0: none */
-    int sure_comma;       /* a comma cannot be a separator of thousands */
+    bool sure_comma;      /* a comma cannot be a separator of thousands */
 } p2pi_table_counts;
 
 typedef struct {
@@ -25,9 +25,9 @@ typedef struct {
     p2pi_levels *levels; /* of all columns of the grid. A level has the same number in each pass */
     p2pi_points *points; /* of all columns of the grid; found only with semicolons and decimal=auto */
     p2p_missing missing;
-    int for_schema;  /* no row is dropped, and labels may be missing */
-    int lacks_means; /* of the schema, so no option can fill a gap */
-    int latin;       /* some text is not valid UTF-8 */
+    bool for_schema;  /* no row is dropped, and labels may be missing */
+    bool lacks_means; /* of the schema, so no option can fill a gap */
+    bool latin;       /* some text is not valid UTF-8 */
     p2pi_table_counts counts;
     double *values;
     p2pi_extremes *extremes; /* in the order of roles.used; NULL after the first pass */

@@ -1,8 +1,6 @@
 /*
  * No site holds all the data, so the mean model is scored by summing weighted terms from every site. Comparing its
  * loss with trivial baselines reveals a run that has learnt nothing. PROTOCOL.md: "Convergence checks".
- *
- * A problem knows its best constant prediction if `for_sgd` is not NULL: it is the origin of those SGD variables.
  */
 #include "core/node/checks/kinds/check_scores.h"
 

@@ -48,15 +48,15 @@ evaluate(p2pi_checker *self, p2p_view x, bool has_copy)
     (void)has_copy;
     memset(self->missing, 0, p2pi_rank_set_bytes(self->node));
     self->scores.sums = (p2pi_scores){ 0 };
-    if (self->program.slopes != NULL)
-        p2pi_slope_test_begin(self->program.slopes);
+    if (self->evaluations.slopes != NULL)
+        p2pi_slope_test_begin(self->evaluations.slopes);
     if (!self->scores.share.has_data) {
         self->s->terms = 0;
         p2pi_rank_set_add(self->missing, self->node->rank);
         return P2P_OK;
     }
     if (!p2pi_problem_is_built_in(self->problem))
-        return p2pi_check_question_program(self);
+        return p2pi_check_evaluate_user_problem(self);
     self->scores.sums = p2pi_scores_at(self->problem, self->scores.validation, p2p_view_of(self->point), self->work);
     /* A node that has resumed or rejoined does not know its initial loss, which makes the sum unknown too. */
     self->scores.sums.of[P2PI_SCORE_START_VALUE] =
@@ -70,7 +70,7 @@ evaluate(p2pi_checker *self, p2p_view x, bool has_copy)
 static p2p_status
 conclude(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
 {
-    const p2pi_slope_test *slopes = self->program.slopes;
+    const p2pi_slope_test *slopes = self->evaluations.slopes;
 
     (void)bits;
     if (slopes != NULL)

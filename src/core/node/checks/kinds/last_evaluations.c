@@ -3,8 +3,6 @@
  * gradients for slope_test.h. The evaluations are numbered by `question`; number 0 is at x_0 and the rest are at the
  * mean. Callbacks are evaluated all at once. An application-driven loop, if it has opted in, receives one request at
  * a time between hops.
- *
- * self->sums.need is P2PI_NEEDS_POINT while evaluations remain.
  */
 #include "core/node/checks/check_state.h"
 #include "core/problem/bound.h"
@@ -17,18 +15,18 @@ enum { AT_START, AT_MEAN, QUESTIONS = AT_MEAN + P2PI_SLOPE_DRAWS };
 
 /* Enable these evaluations and allocate their buffers. `start` takes only its shape from self->work. */
 p2p_status
-p2pi_checker_question_program(p2pi_checker *self, bool has_app_loop, bool tests_slope)
+p2pi_checker_evaluate_user_problem(p2pi_checker *self, bool has_app_loop, bool tests_slope)
 {
     const p2pi_node_state *node = self->node;
     const size_t batch = (size_t)node->values->batch;
 
     self->flags |= has_app_loop ? P2PI_CHECKS_APP_LOOP : 0;
-    self->program.start = self->work;
-    self->program.start.data = p2pi_arena_take(node->arena, p2pi_check_vector_bytes(self));
+    self->evaluations.start = self->work;
+    self->evaluations.start.data = p2pi_arena_take(node->arena, p2pi_check_vector_bytes(self));
     if (self->problem->samples > 0 && batch > 0)
-        self->program.rows = p2pi_arena_array(node->arena, batch, sizeof *self->program.rows);
+        self->evaluations.rows = p2pi_arena_array(node->arena, batch, sizeof *self->evaluations.rows);
     if (tests_slope)
-        self->program.slopes = p2pi_slope_test_new(node->arena, node->dim, batch);
+        self->evaluations.slopes = p2pi_slope_test_new(node->arena, node->dim, batch);
     return p2pi_arena_status(node->arena);
 }
 
@@ -39,52 +37,52 @@ p2pi_checker_note_start(p2pi_checker *self, p2p_view x)
         return;
     if (p2pi_problem_is_built_in(self->problem) && !(self->problem->flags & P2P_PROBLEM_GAME))
         self->scores.start = (p2pi_score){ p2pi_own_value(self->problem, x), self->problem->weight };
-    if (self->program.start.data == NULL)
+    if (self->evaluations.start.data == NULL)
         return;
-    p2p_vec_copy(self->program.start, x);
-    self->program.has_start = true;
+    p2p_vec_copy(self->evaluations.start, x);
+    self->evaluations.has_start = true;
 }
 
 static p2p_view
 point_of(const p2pi_checker *self)
 {
-    return p2p_view_of(self->program.question == AT_START ? self->program.start : self->point);
+    return p2p_view_of(self->evaluations.question == AT_START ? self->evaluations.start : self->point);
 }
 
 static bool
 wants_value(const p2pi_checker *self)
 {
-    return self->program.question <= AT_MEAN;
+    return self->evaluations.question <= AT_MEAN;
 }
 
 static bool
 wants_gradient(const p2pi_checker *self)
 {
-    return self->program.question >= AT_MEAN && self->program.slopes != NULL;
+    return self->evaluations.question >= AT_MEAN && self->evaluations.slopes != NULL;
 }
 
 /* Returns the minibatch number, taken from the top of the range, which the rounds of a normal run never reach. */
 static uint32_t
 draw_of(const p2pi_checker *self)
 {
-    return P2P_ALL_SAMPLES - QUESTIONS + self->program.question;
+    return P2P_ALL_SAMPLES - QUESTIONS + self->evaluations.question;
 }
 
 /* Accumulate one evaluation and advance to the next. `value` includes the regulariser. */
 static void
 take_answer(p2pi_checker *self, double value, p2p_view g)
 {
-    const int score = self->program.question == AT_START ? P2PI_SCORE_START_VALUE : P2PI_SCORE_VALUE;
+    const int score = self->evaluations.question == AT_START ? P2PI_SCORE_START_VALUE : P2PI_SCORE_VALUE;
 
     if (wants_value(self)) {
         self->scores.sums.of[score].sum += value;
         self->scores.sums.of[score].weight += self->problem->weight;
     }
     if (wants_gradient(self))
-        p2pi_slope_test_take(self->program.slopes, self->program.question - AT_MEAN, g);
-    self->program.question++;
+        p2pi_slope_test_take(self->evaluations.slopes, self->evaluations.question - AT_MEAN, g);
+    self->evaluations.question++;
     self->sums.given_value = NAN;
-    if (!wants_value(self) && (!wants_gradient(self) || self->program.question == QUESTIONS))
+    if (!wants_value(self) && (!wants_gradient(self) || self->evaluations.question == QUESTIONS))
         self->sums.need = P2PI_NEEDS_NOTHING;
 }
 
@@ -97,7 +95,7 @@ compute_gradient(p2pi_checker *self)
 {
     const p2pi_description *v = self->node->values;
     const p2p_batch batch = { (size_t)v->batch, false };
-    size_t *rows = self->program.rows, count = 0;
+    size_t *rows = self->evaluations.rows, count = 0;
 
     if (rows != NULL)
         P2P_TRY(p2p_problem_batch(self->problem, &batch, (uint64_t)v->seed, self->node->rank, draw_of(self), rows,
@@ -120,18 +118,18 @@ compute_value(const p2pi_checker *self)
  * A resumed or rejoined node does not know x_0. An unavailable loss is NaN, which makes the pooled loss unknown too.
  */
 p2p_status
-p2pi_check_question_program(p2pi_checker *self)
+p2pi_check_evaluate_user_problem(p2pi_checker *self)
 {
     const p2pi_score unknown = { NAN, 1 };
 
-    if (!self->program.has_start)
+    if (!self->evaluations.has_start)
         self->scores.sums.of[P2PI_SCORE_START_VALUE] = unknown;
-    /* The evaluations were never enabled with p2pi_checker_question_program. */
-    if (self->program.start.data == NULL) {
+    /* The evaluations were never enabled with p2pi_checker_evaluate_user_problem. */
+    if (self->evaluations.start.data == NULL) {
         self->scores.sums.of[P2PI_SCORE_VALUE] = unknown;
         return P2P_OK;
     }
-    self->program.question = self->program.has_start ? AT_START : AT_MEAN;
+    self->evaluations.question = self->evaluations.has_start ? AT_START : AT_MEAN;
     self->sums.given_value = NAN;
     self->sums.need = P2PI_NEEDS_POINT;
     while (!(self->flags & P2PI_CHECKS_APP_LOOP) && self->sums.need != P2PI_NEEDS_NOTHING) {

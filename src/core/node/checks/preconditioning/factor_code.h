@@ -1,8 +1,8 @@
 /*
  * Quantisation and entropy coding of the preconditioner's Cholesky factor R (core/preconditioner/precond.h).
  *
- * The root of a check rounds R once, before it publishes the preconditioner. Encoding is lossless from then on, so all
- * nodes hold the same bits, by whichever route the preconditioner reaches them.
+ * The root of a check rounds R once, before it publishes the preconditioner. Encoding is lossless from then on, so
+ * all nodes hold the same bits, by whichever route the preconditioner reaches them.
  *
  * In all functions, `factor` is the upper triangle of R, row by row, and dim is between 1 and P2PI_MATRIX_DIM_MAX.
  */

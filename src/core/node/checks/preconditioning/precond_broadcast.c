@@ -6,9 +6,6 @@
  * any newer version and replies to an older one with its own. Nothing waits for delivery: if a node measured with a
  * different version, the curvature sum is discarded and its parent resends the preconditioner. PROTOCOL.md:
  * "Preconditioner updates".
- *
- * In a preconditioner's head, `timestamp` is its version, and `cycle` is a digest of its contents, or 0 if there is no
- * preconditioner yet. The *offer* is a received preconditioner that waits for its hop to close.
  */
 #include "core/node/checks/check_state.h"
 
@@ -45,8 +42,8 @@ postpone_matrix(p2pi_checker *self)
 }
 
 /*
- * Any node may publish the next version with only the scales, which spreads like one from the root. It depends only on
- * the current version, so nodes that do this at the same time agree. Test: a_run_continues_without_its_matrix.
+ * Any node may publish the next version with only the scales, which spreads like one from the root. It depends only
+ * on the current version, so nodes that do this at the same time agree. Test: a_run_continues_without_its_matrix.
  */
 void
 p2pi_checker_drop_matrix(p2pi_checker *self)

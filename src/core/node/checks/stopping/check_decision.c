@@ -4,9 +4,7 @@
  * reach its goal is also ended by a check, so that the point it returns has a known accuracy. PROTOCOL.md:
  * "Convergence checks".
  *
- * Delays are in hops, and `bits` is the number of bits that the method has sent. p2pi_check_measures is true if the
- * checks measure the curvature. At a *trial point*, the root has speculatively zeroed small entries. An open repair
- * means that the check had to collect sites missing from its sum (tree_repair.c).
+ * All delays are in hops.
  */
 #include "core/node/checks/stopping/criteria.h"
 #include "core/swarm/round_limit.h"
@@ -194,7 +192,7 @@ write_result(const p2pi_checker *self, const p2pi_assessment *a, p2pi_judgement 
 }
 
 /*
- * No result is written if too few nodes took part, if a trial point failed, or if the error estimate is still
+ * No result is written if too few nodes contributed, if a trial point failed, or if the error estimate is still
  * pending.
  *
  * In continuous mode, losing the tolerance means that the data have changed. The history is then cleared, because the

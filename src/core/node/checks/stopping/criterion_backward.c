@@ -32,7 +32,10 @@ p2pi_assess_backward(p2pi_checker *self, p2pi_assessment *a)
     const p2pi_backward_error error = p2pi_backward_error_at(self->problem, x, f, sizes);
 
     a->measure_value = error.largest;
-    a->found = (p2pi_findings){ error.largest, p2pi_residual_goal(self->problem), NAN, P2P_MEASURE_RESIDUAL,
+    a->found = (p2pi_findings){ .measure_value = error.largest,
+                                .goal = p2pi_residual_goal(self->problem),
+                                .duality_gap = NAN,
+                                .measure = P2P_MEASURE_RESIDUAL,
                                 .block = block_with(self->problem, error.entry) };
     a->goal = p2pi_check_tolerance_or(self, a->found.goal);
     p2pi_check_note_progress(self, error.mean, a->goal);

@@ -12,7 +12,9 @@ enum { STEP_ROUNDINGS = 16 };
 
 /* A mean cross-entropy below this means that every row is predicted almost perfectly. */
 static const double SEPARATED_LOSS = 1e-8;
-/* Relative sizes of a Newton step that still moves an entry of x, but no longer lowers the loss. Chosen empirically. */
+/*
+ * Relative sizes of a Newton step that still moves an entry of x, but no longer lowers the loss. Chosen empirically.
+ */
 static const double MOVING_ENTRY = 1e-2, IDLE_DECREMENT = 1e-7;
 
 /*

@@ -33,8 +33,10 @@ p2pi_assess_local(p2pi_checker *self, p2pi_assessment *a)
 
     a->measure_value = b.error;
     a->goal = p2pi_check_tolerance_or(self, b.goal);
-    a->found =
-        (p2pi_findings){ b.error, b.goal, NAN, .measure = isnan(b.error) ? P2P_MEASURE_NONE : P2P_MEASURE_RESIDUAL };
+    a->found = (p2pi_findings){ .measure_value = b.error,
+                                .goal = b.goal,
+                                .duality_gap = NAN,
+                                .measure = isnan(b.error) ? P2P_MEASURE_NONE : P2P_MEASURE_RESIDUAL };
     p2pi_check_note_progress(self, a->measure_value, a->goal);
     return check_budgets(self);
 }

@@ -3,9 +3,8 @@
  * variational inequalities, and minimisation without known strong convexity. If the checks can measure the curvature,
  * a small residual only triggers that measurement.
  *
- * The residual is computed per block (normally a layer of x) and per entry. a->found is only reported, whereas
- * a->measure_value can end the run and stays NaN if it must not. Setting s->is_close makes later checks measure the
- * curvature; the history is then cleared because their measure is a different one.
+ * The residual is computed per block (normally a layer of x) and per entry. The history is cleared when the checks
+ * begin to measure the curvature, because their optimality measure then changes.
  */
 #include "core/node/checks/stopping/criteria.h"
 
@@ -29,7 +28,7 @@ find_unsolved(const p2pi_largest_residual *r, double goal, p2pi_findings *found)
 /*
  * Returns true if the run has stalled with at least half the required digits. Rounding can keep the residual above
  * its goal although the error is small, so the Newton step should decide.
- * Test: test_floats_within_a_program_with_constants_converge.
+ * Test: test_single_precision_with_given_constants_converges.
  */
 static bool
 has_stalled_close(const p2pi_checker *self, const p2pi_assessment *a)
@@ -58,7 +57,8 @@ doubt_residual(p2pi_checker *self, p2pi_assessment *a)
 
 /*
  * The residual may end the run only if no entry is unsolved and it is at most `loosest`, the limit that no tolerance
- * can relax. doubt_residual applies only to a minimisation without a ball or a user-defined prox (p2pi_is_preconditionable_minimisation).
+ * can relax. doubt_residual applies only to a minimisation without a ball or a user-defined prox
+ * (p2pi_is_preconditionable_minimisation).
  */
 p2p_status
 p2pi_assess_residual(p2pi_checker *self, p2pi_assessment *a)

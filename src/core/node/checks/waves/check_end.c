@@ -15,9 +15,6 @@
  *
  * PROTOCOL.md: "Shutdown" and "Convergence checks".
  * Tests: the_end_carries_the_model, a_check_starts_again_if_a_node_returns_with_other_data.
- *
- * `timestamp` identifies a check. The *grace period* (node->grace) is the time for which a failed node stays in the tree
- * so that it can return.
  */
 #include "core/node/checks/check_state.h"
 #include "core/problem/evaluation.h"
@@ -216,7 +213,7 @@ accept_point(p2pi_checker *self)
 
 /*
  * Defer the comparison, because an application-driven loop supplies gradients only between rounds.
- * Test: test_a_program_that_returns_after_the_verdict.
+ * Test: test_an_application_that_returns_after_the_verdict.
  */
 static void
 ask_to_confirm(p2pi_checker *self)
@@ -335,7 +332,7 @@ p2pi_checker_ends_apart(const p2pi_checker *self, size_t i)
 }
 
 /*
- * A neighbour is certain to hold the point only if it took part in the check, its edge has never failed, and no
+ * A neighbour is certain to hold the point only if it contributed to the check, its edge has never failed, and no
  * repair or later check can have replaced the point. Any other neighbour could end without a model.
  * Tests: the_end_carries_the_model, the_model_of_a_majority_reaches_all_sites_that_it_lacks.
  */

@@ -36,7 +36,7 @@ p2pi_check_compute_gradients(p2pi_checker *self, p2p_view x)
  * To keep the applications in step, the request waits two diameters, by which time every node has the point. A repair
  * does not wait, because its rounds may be slow and the node may soon fail again. The repeated gradient is requested
  * a round later, since the application may choose its minibatch by round.
- * Tests: test_programs_stay_in_step_during_the_checks, test_minibatches_at_one_node_end_the_checks.
+ * Tests: test_applications_stay_in_step_during_the_checks, test_minibatches_at_one_node_end_the_checks.
  */
 p2pi_check_need
 p2pi_checker_need(p2pi_checker *self, p2p_view *point, p2p_status *status)

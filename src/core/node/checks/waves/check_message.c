@@ -2,8 +2,7 @@
  * Serialisation of the CHECK header (check_message.h). The input comes from a peer, so the reader checks every length
  * and rejects unknown waves and flags. PROTOCOL.md: "Convergence checks".
  *
- * The second argument of p2pi_read_varint is the largest valid value. A failed read sets r->failed, which is tested
- * once at the end.
+ * A read error is sticky, so it is tested only once, at the end.
  */
 #include "core/node/checks/waves/check_message.h"
 

@@ -20,8 +20,8 @@
  * (core/preconditioner/game_probes.h). In the final check, GRADIENTS carries scores, sites, optional slope sums and
  * missing sites, and END carries the scores before its missing sites.
  *
- * In a Newton attempt, a POINT with P2PI_IS_TRIAL and P2PI_MEASURES requests the Jacobian. GRADIENTS announces it like
- * a sketch, and carries it before the probe sums (core/preconditioner/jacobian_sums.h).
+ * In a Newton attempt, a POINT with P2PI_IS_TRIAL and P2PI_MEASURES requests the Jacobian. GRADIENTS announces it
+ * like a sketch, and carries it before the probe sums (core/preconditioner/jacobian_sums.h).
  */
 #ifndef P2PI_CHECK_MESSAGE_H
 #define P2PI_CHECK_MESSAGE_H

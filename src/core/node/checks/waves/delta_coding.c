@@ -8,8 +8,7 @@
  *
  * The triangular factor at the end of a PRECOND is also compressed losslessly here (factor_code.h).
  *
- * m->reference is the digest of the point against which a vector is coded, or 0 if it is not coded. The receiving
- * functions return P2PI_NO_CHANGE to continue with the packet, and P2PI_UNNEEDED to drop it.
+ * The receiving functions return P2PI_NO_CHANGE to continue with the packet, and P2PI_UNNEEDED to drop it.
  */
 #include "core/compress/coding/difference_code.h"
 #include "core/node/checks/check_state.h"
@@ -57,7 +56,9 @@ factor_bytes(const p2pi_checker *self, const p2pi_check_message *m)
 
 /* ---- sending */
 
-/* The code is used only if it is strictly shorter, so that the receiver can tell the two forms apart by their length. */
+/*
+ * The code is used only if it is strictly shorter, so that the receiver can tell the two forms apart by their length.
+ */
 static void
 shorten_factor(p2pi_checker *self, const p2pi_check_message *m, p2pi_packet **packet)
 {

@@ -16,11 +16,6 @@
  *
  * Repairs and answers belong to no hop, and are also sent over edges that are down. Nothing is acknowledged; the root
  * repeats the flood instead. PROTOCOL.md: "Tree repair". Tests: check_fault_costs.c.
- *
- * The *common tree* is the spanning tree that all nodes compute from the link states. A failed node stays in it for
- * the *grace period* (node->grace). A neighbour *takes part* if it is active in the current round, and may be
- * *reachable* even if it is not. Logical times such as `timestamp`, `number` and `sent` have the round in their upper 32
- * bits. P2PI_SENDS_NEWS covers the pending data digests (check_end.c) and the preconditioner.
  */
 #include "core/node/checks/check_state.h"
 
@@ -255,8 +250,9 @@ hand_over(p2pi_checker *self, p2pi_repair_terms former)
 {
     const uint32_t round = latest_round(self);
 
-    self->repair.terms =
-        (p2pi_repair_terms){ former.root, former.since, round + crossing(self), .number = former.number + 1 };
+    self->repair.terms = (p2pi_repair_terms){
+        .root = former.root, .since = former.since, .lease_until = round + crossing(self), .number = former.number + 1
+    };
     self->repair.parent = P2PI_NOBODY;
     self->repair.is_open = false;
     self->present.waits_until = round + 3 * crossing(self);

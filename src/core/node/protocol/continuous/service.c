@@ -1,7 +1,3 @@
-/*
- * node.saves_startup means that the node is configured to keep a state file. node.has_saved_startup means that the state
- * exists, if only in memory. P2PI_RUN_USER_DEFINED marks a user-defined problem.
- */
 #include "core/node/protocol/continuous/service.h"
 
 #include "core/base/assertion.h"
@@ -59,7 +55,7 @@ members_of(const p2pi_machine *self)
     return p2pi_short_hash_end(&hash, 8);
 }
 
-/* Load the state file and mark the node as founded. P2P_EREFUSED if the file belongs to another swarm. */
+/* Load the state file and set has_saved_startup. P2P_EREFUSED if the file belongs to another swarm. */
 static p2p_status
 read_state(p2pi_machine *self)
 {
@@ -316,7 +312,7 @@ p2pi_service_model_age(const p2pi_machine *self)
 
 /*
  * Returns true if this continuous run takes its models from convergence checks, in which case the command must not
- * overwrite one with an unchecked model. A founded node knows this before it has a run plan.
+ * overwrite one with an unchecked model. A node with saved state knows this before it has a run plan.
  */
 bool
 p2pi_machine_publishes(const p2pi_machine *self)

@@ -97,7 +97,7 @@ p2pi_app_requests_repeat(p2pi_machine *self)
 }
 
 void
-p2pi_app_requests_tick(p2pi_machine *self, int due)
+p2pi_app_requests_tick(p2pi_machine *self, bool due)
 {
     if (self->means == NULL)
         return;

@@ -13,7 +13,7 @@ void p2pi_app_requests_send(p2pi_machine *self);
 /** Send the last means again, because a neighbour may not know them. */
 void p2pi_app_requests_repeat(p2pi_machine *self);
 /** Advance the pending means. `due` is set for a regular tick, rather than a mere update of the time. */
-void p2pi_app_requests_tick(p2pi_machine *self, int due);
+void p2pi_app_requests_tick(p2pi_machine *self, bool due);
 /** Process a MEAN. */
 p2pi_change p2pi_app_requests_take(p2pi_machine *self, p2pi_node_message *message);
 /** Returns true if the application is blocked in p2p_node_wait_mean. */

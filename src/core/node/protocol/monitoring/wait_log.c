@@ -1,8 +1,4 @@
-/*
- * Each kind of wait has a condition and a log function in the table `waits`, and a timer whose log_after is 0 while
- * the condition is false. The wait chain is the sequence of nodes that wait for each other, as reported by their
- * heartbeats.
- */
+/* Each kind of wait has a timer, and a condition and a log function in the table `waits`. */
 #include "core/node/protocol/monitoring/wait_log.h"
 
 #include "core/base/fail.h"
@@ -367,8 +363,8 @@ p2pi_machine_time_waits(p2pi_machine *self, double now)
 }
 
 /*
- * Whether a straggler timeout pays depends on how much the data of the slow site differ from the others, which no node
- * knows, and not on their amount. The advice therefore states the risk.
+ * Whether a straggler timeout pays depends on how much the data of the slow site differ from the others, which no
+ * node knows, and not on their amount. The advice therefore states the risk.
  */
 static const char *
 advice_on(const p2pi_machine *self, p2pi_pace pace)
@@ -424,8 +420,8 @@ name_slowest(p2pi_machine *self)
 static const struct {
     bool (*holds)(const p2pi_machine *self);
     void (*log)(const p2pi_machine *self);
-    int per_round; /* the timer restarts in each round */
-    double least;  /* seconds before the first line */
+    bool per_round; /* the timer restarts in each round */
+    double least;   /* seconds before the first line */
 } waits[P2PI_WAITS] = {
     { agrees, log_agreement, 0, LOG_AFTER },     { joins, log_joining, 0, LOG_AFTER },
     { is_delayed, log_round, 1, LOG_AFTER },     { is_alone, log_pause, 0, LOG_AFTER },

@@ -1,7 +1,3 @@
-/*
- * Only methods with the engine trait `holds` retain dual vectors. The grace period (node.grace seconds; 0: none) is
- * the time for which a failed edge is not yet announced to the swarm. An automatic return-timeout is stored as NaN.
- */
 #include "core/node/protocol/recovery/dual_retention.h"
 
 #include "core/node/membership/grace.h"

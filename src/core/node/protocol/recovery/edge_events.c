@@ -1,7 +1,3 @@
-/*
- * During a grace period (node.grace seconds; 0: none), an edge is down locally but its failure has not been announced
- * to the swarm. p2pi_link_state_spread makes these announcements, with 1 for up and 0 for down.
- */
 #include "core/node/protocol/recovery/edge_events.h"
 
 #include "core/node/protocol/continuous/service.h"
@@ -27,7 +23,7 @@ p2pi_edge_events_graph(p2pi_machine *self)
     if (self->node.phase == P2PI_RUNNING)
         p2pi_engine_changed(self->engine,
                             self->node.graph.down > 0 || self->node.graph.reached < p2p_swarm_size(self->node.swarm));
-    self->edges_changed = 1;
+    self->edges_changed = true;
     p2pi_edge_events_weights(self);
     p2pi_notices_review(self->notices);
 }
@@ -80,13 +76,13 @@ p2pi_edge_events_edge_up(p2pi_machine *self, size_t i)
     record_own_absence(self);
     p2pi_checker_edge_up(self->node.in_final_average ? self->final_check : self->periodic_checks, i);
     p2pi_members_restore(self->members, i);
-    p2pi_link_state_spread(self->link_state, i, 1);
+    p2pi_link_state_spread(self->link_state, i, true);
     p2pi_edge_events_graph(self);
 }
 
 /* Take the edge down in all components. If `notify` is set, send DROPPED to the neighbour. */
 static void
-drop(p2pi_machine *self, size_t i, int notify, const char *why)
+drop(p2pi_machine *self, size_t i, bool notify, const char *why)
 {
     const bool was_live = self->node.edges[i].state == P2PI_LIVE;
 
@@ -99,14 +95,14 @@ drop(p2pi_machine *self, size_t i, int notify, const char *why)
         return;
     if (was_live)
         p2pi_presence_miss(p2pi_presence_of(self), i, p2pi_failure_detector_received_at(self->failure_detector, i));
-    p2pi_link_state_spread(self->link_state, i, 0);
+    p2pi_link_state_spread(self->link_state, i, false);
     p2pi_edge_events_graph(self);
 }
 
 void
 p2pi_edge_events_try_again(p2pi_machine *self, size_t i, const char *why)
 {
-    drop(self, i, 0, why);
+    drop(self, i, false, why);
     p2pi_members_invite(self->members, i);
 }
 
@@ -122,7 +118,7 @@ suspend(p2pi_machine *self, size_t i, const char *why)
  * lead to a quarantine.
  */
 static void
-fail_edge(p2pi_machine *self, size_t i, int notify, const char *why)
+fail_edge(p2pi_machine *self, size_t i, bool notify, const char *why)
 {
     const bool counts = p2pi_edge_is_active(&self->node, i) && !self->node.edges[i].leaving;
 
@@ -134,7 +130,7 @@ fail_edge(p2pi_machine *self, size_t i, int notify, const char *why)
 void
 p2pi_edge_events_stalled(p2pi_machine *self, size_t i)
 {
-    fail_edge(self, i, 1, p2p_last_error());
+    fail_edge(self, i, true, p2p_last_error());
     if (self->node.edges[i].state == P2PI_ABSENT && p2pi_stalls_dropped(self->stalls, i) &&
         p2pi_quarantine_stalled(self->quarantine, i))
         suspend(self, i, "it is quarantined: it repeatedly holds up the rounds");
@@ -158,7 +154,7 @@ expel(p2pi_machine *self, size_t i)
 
     snprintf(why, sizeof why, "it is quarantined: %s", p2p_last_error());
     p2pi_quarantine_expel(self->quarantine, i);
-    drop(self, i, 1, why);
+    drop(self, i, true, why);
     p2pi_dual_retention_end(self, i);
     suspend(self, i, why);
 }
@@ -184,7 +180,7 @@ p2pi_edge_events_apply(p2pi_machine *self, size_t i, p2pi_change change)
     else if (effect == P2PI_LOST || effect == P2PI_CLOSED)
         fail_edge(self, i, effect == P2PI_LOST, p2p_last_error());
     else if (effect == P2PI_POSTPONED)
-        drop(self, i, 1, p2p_last_error());
+        drop(self, i, true, p2p_last_error());
     return change;
 }
 

@@ -7,9 +7,9 @@
  * of a parameter-server method. STATE carries only its digest, and a node whose digest differs fetches the state from
  * one neighbour (common_state.h). A worker fetches it from its root.
  *
- * If every node acts as a root (the engine trait `replicates_state`), the source is the leader: the node that has sent the
- * most vectors, with ties going to the lowest rank. A node that restores its edge to the leader copies the state
- * before the round. One that joined without a model (model_transfer.h) falls back on any neighbour.
+ * If every node acts as a root (the engine trait `replicates_state`), the source is the leader: the node that has
+ * sent the most vectors, with ties going to the lowest rank. A node that restores its edge to the leader copies the
+ * state before the round. One that joined without a model (model_transfer.h) falls back on any neighbour.
  *
  * The models of the other roots can diverge too, because they do not all notice a failure or rejoin in the same
  * round. The leader then sends its digest ahead of its first vector in a round. No node can close that hop without

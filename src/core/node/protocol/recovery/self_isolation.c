@@ -39,7 +39,9 @@ lacks(const p2pi_machine *self, size_t i)
     return !p2pi_edge_is_active(&self->node, i) && is_missing(self, self->node.rank, self->node.near.peers[i]);
 }
 
-/* Returns true if this node has more missing edges than the other end of each of them, or as many and a higher rank. */
+/*
+ * Returns true if this node has more missing edges than the other end of each of them, or as many and a higher rank.
+ */
 static bool
 is_worst(const p2pi_machine *self)
 {
@@ -167,7 +169,7 @@ is_present(const p2pi_machine *self, size_t i)
 static bool
 has_missed_the_end(const p2pi_machine *self)
 {
-    int has_ended = 0;
+    bool has_ended = false;
 
     for (size_t i = 0; i < self->node.near.degree; i++) {
         if (is_connected(self, i))

@@ -5,9 +5,9 @@
  * and report it as failed. PROTOCOL.md: "Failure and rejoin".
  *
  * The end with more missing edges isolates itself, with ties going to the higher rank, but a node that has just
- * returned yields to one that was taking part. The isolated node tests its missing links in both directions by
- * repeating their handshakes, and rejoins when it can reach all active nodes. Meanwhile its neighbours keep sending
- * it link-state updates.
+ * returned yields to one that was active. The isolated node tests its missing links in both directions by repeating
+ * their handshakes, and rejoins when it can reach all active nodes. Meanwhile its neighbours keep sending it
+ * link-state updates.
  *
  * Self-isolation is not used with a robust aggregator, because it would let an attacker evict an honest node.
  */

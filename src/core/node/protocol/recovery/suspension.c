@@ -3,8 +3,8 @@
 #include "core/node/protocol/shutdown/site_coverage.h"
 
 /*
- * A site that fails after its last contribution is included in the result, but has not received it. A node that has itself
- * only returned for the result waits for nobody, because its other neighbours may have exited.
+ * A site that fails after its last contribution is included in the result, but has not received it. A node that has
+ * itself only returned for the result waits for nobody, because its other neighbours may have exited.
  */
 bool
 p2pi_suspension_has_pending_result(const p2pi_machine *self)

@@ -1,7 +1,7 @@
 /*
  * SGD has a fixed budget of rounds and forgets the data of an absent site. The other nodes therefore train only while
- * enough rounds remain for that site to catch up, and then suspend the run until it returns or return-timeout expires.
- * This applies to the runs of p2pi_waits_for_sites. PROTOCOL.md: "Why a node waits".
+ * enough rounds remain for that site to catch up, and then suspend the run until it returns or return-timeout
+ * expires. This applies to the runs of p2pi_waits_for_sites. PROTOCOL.md: "Why a node waits".
  */
 #ifndef P2PI_SUSPENSION_H
 #define P2PI_SUSPENSION_H

@@ -1,8 +1,3 @@
-/*
- * f is the number of Byzantine neighbours tolerated (p2pi_max_faulty), and self->stalls exists only in a run that
- * tolerates some. An active neighbour has an edge that is live, or P2PI_AWAITED: being restored in this round, with
- * its STATE still to come.
- */
 #include "core/node/protocol/rounds/round_ticks.h"
 
 #include "core/node/protocol/events/app_requests.h"
@@ -110,7 +105,7 @@ p2pi_round_take_cause(p2pi_machine *self, size_t i, const p2pi_heartbeat *heartb
  * attackers cannot inflate it. Test: a_lag_may_grow_with_the_timeouts_of_all_neighbours.
  */
 static double
-lag_timeout(const p2pi_machine *self, int lags)
+lag_timeout(const p2pi_machine *self, bool lags)
 {
     const p2pi_node_state *node = &self->node;
 
@@ -218,7 +213,7 @@ p2pi_round_tick(p2pi_machine *self)
     const bool shows_life = heartbeat_due && (self->stalls != NULL || p2pi_must_show_life(self));
     const double quiet = node->values->round_timeout / QUIET_DIVISOR;
     const bool idle = heartbeat_due && node->now - self->run.waits_since > quiet;
-    const int reports_round = p2pi_max_faulty(node) > 0 ? heartbeat_due : idle; /* for stalls.h */
+    const bool reports_round = p2pi_max_faulty(node) > 0 ? heartbeat_due : idle; /* for stalls.h */
 
     if (self->stalls != NULL)
         limit_wait(self, count_missing(self));

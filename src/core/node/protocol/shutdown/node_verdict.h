@@ -1,15 +1,13 @@
 /*
  * Determines the termination status of a run (p2popt-verdict(7)), since the last iterate alone does not tell the user
- * whether the problem was solved. This module creates the tests that the run plan calls for, and combines their
- * evidence: convergence checks, a method's own error bound, the final check, and the plateau and drift tests.
+ * whether the problem was solved. This module combines the evidence of the convergence checks, a method's own error
+ * bound, the final check, and the plateau and drift tests.
  */
 #ifndef P2PI_VERDICT_H
 #define P2PI_VERDICT_H
 
 #include "core/node/protocol/components.h"
 
-/** Once the engine exists, complete the run plan and create its termination tests. P2P_ENOMEM. */
-p2p_status p2pi_verdict_prepare(p2pi_machine *self);
 /** Call when the rounds begin. A robust run records its initial point and loss for later comparison. */
 void p2pi_verdict_start(p2pi_machine *self);
 /** Update the drift and plateau tests after a round. A plateau lowers the round limit. */

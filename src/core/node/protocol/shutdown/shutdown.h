@@ -29,8 +29,8 @@ typedef enum {
  */
 void p2pi_shutdown_finish(p2pi_machine *self, p2p_end reason);
 /**
- * End the session and schedule a new one. Returns false, without restarting, unless the node is running in a founded
- * continuous-mode swarm and has not been asked to end.
+ * End the session and schedule a new one. Returns false, without restarting, unless the node is running in a
+ * continuous swarm with saved state and has not been asked to end.
  */
 bool p2pi_shutdown_restart(p2pi_machine *self, p2pi_restart_cause cause, const char *why);
 /** Returns true for P2P_OK. Any other status ends the run or the session, with the message in p2p_last_error(). */

@@ -1,7 +1,6 @@
 /*
- * The local x_0 can come from an application-driven loop (setup.start), a trained model (node.start) or the problem.
- * The model transfer component stores both it and any model fetched from the neighbours. p2pi_model_transfer_start
- * returns the local point if its last argument is set, and otherwise prefers the fetched one.
+ * The local x_0 can come from an application-driven loop, a trained model or the problem. The model transfer
+ * component stores both it and any model fetched from the neighbours.
  */
 #include "core/node/protocol/startup/initial_model.h"
 
@@ -80,7 +79,7 @@ p2pi_initial_model_add_digest(p2pi_machine *self, p2pi_numbers *own)
 p2p_view
 p2pi_initial_model_get(const p2pi_machine *self)
 {
-    const p2p_view stored = p2pi_model_transfer_start(self->model_transfer, 1);
+    const p2p_view stored = p2pi_model_transfer_start(self->model_transfer, true);
 
     return stored.data != NULL ? p2pi_model_transfer_start(self->model_transfer, p2pi_initial_model_is_own(self))
                                : p2p_view_of(self->setup.start);
@@ -148,7 +147,7 @@ static p2p_status
 fetch_common(p2pi_machine *self)
 {
     /* p2pi_initial_model_add_digest stored nothing if this node has the default x_0 of a built-in problem. */
-    if (p2pi_model_transfer_start(self->model_transfer, 1).data == NULL) {
+    if (p2pi_model_transfer_start(self->model_transfer, true).data == NULL) {
         P2P_TRY(p2pi_initial_model_store(self));
         if (p2pi_tree_is_root(&self->node))
             p2pi_node_log(&self->node, P2P_LOG_WARNING,

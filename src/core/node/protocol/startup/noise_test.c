@@ -59,7 +59,7 @@ begin(p2pi_machine *self)
     self->noise.vectors = calloc(VECTORS, bytes);
     if (self->noise.vectors == NULL)
         return p2pi_fail_memory("node", VECTORS * bytes);
-    p2p_vec_copy(vector_of(self, START), p2pi_model_transfer_start(self->model_transfer, 1));
+    p2p_vec_copy(vector_of(self, START), p2pi_model_transfer_start(self->model_transfer, true));
     /* The application supplies the two gradients later, through p2pi_noise_test_use. */
     if (p2pi_has_app_loop(self))
         return P2P_OK;

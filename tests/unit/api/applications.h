@@ -1,6 +1,6 @@
-/* Three programs with one node each, connected by sockets. They use only the public interface. */
-#ifndef PROGRAMS_H
-#define PROGRAMS_H
+/* Three applications with one node each, connected by sockets. They use only the public interface. */
+#ifndef APPLICATIONS_H
+#define APPLICATIONS_H
 
 #include "runner.h"
 
@@ -18,26 +18,26 @@ typedef struct {
     double x[DIM], g[DIM];
     double shift; /* added to the minimiser */
     unsigned gradients;
-} program;
+} application;
 
-extern program programs[NODES];
+extern application apps[NODES];
 extern p2p_swarm *swarm;
 
 /** Make the swarm from keys and values in turn, and fill the configs. */
 #define DESCRIBE(...) describe((const char *const[]){ __VA_ARGS__, NULL })
 void describe(const char *const *settings);
-void close_programs(void);
+void close_apps(void);
 
-p2p_status open_own(program *self);
-p2p_status open_callback(program *self);
-void open_all(p2p_status (*open)(program *));
+p2p_status open_own(application *self);
+p2p_status open_callback(application *self);
+void open_all(p2p_status (*open)(application *));
 /** For p2p_swarm_run. */
 p2p_status problem_of(void *user, size_t rank, p2p_problem **out);
 
 /** Gradient of a quadratic, for p2p_problem_vt. */
 p2p_status gradient(void *self, p2p_view x, const size_t *idx, size_t count, p2p_vec g);
 /** Set g to this gradient at x. */
-void compute(program *self);
+void compute(application *self);
 /** Maximum distance of an entry of x from the optimum of the swarm. */
 double error_of(const double *x);
 

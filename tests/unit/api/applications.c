@@ -1,9 +1,9 @@
-#include "programs.h"
+#include "applications.h"
 
 #include <poll.h>
 #include <unistd.h>
 
-program programs[NODES];
+application apps[NODES];
 p2p_swarm *swarm;
 
 static const p2p_layer layers[LAYERS] = { { "a", 4, 2, 0, 0 },
@@ -13,7 +13,7 @@ static const p2p_layer layers[LAYERS] = { { "a", 4, 2, 0, 0 },
 p2p_status
 gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 {
-    program *self = user;
+    application *self = user;
 
     (void)idx, (void)count;
     self->gradients++;
@@ -24,7 +24,7 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 }
 
 void
-compute(program *self)
+compute(application *self)
 {
     gradient(self, p2p_view_of(self->own.x), NULL, 0, (p2p_vec){ self->g, DIM, P2P_F64 });
 }
@@ -35,7 +35,7 @@ error_of(const double *x)
     double worst = 0;
 
     for (size_t i = 0; i < DIM; i++) {
-        const double error = fabs(x[i] - (double)(1 + i % 5) - programs[0].shift);
+        const double error = fabs(x[i] - (double)(1 + i % 5) - apps[0].shift);
 
         worst = isnan(error) ? INFINITY : fmax(worst, error);
     }
@@ -43,13 +43,23 @@ error_of(const double *x)
 }
 
 static void
-fill(program *p, size_t rank)
+fill(application *p, size_t rank)
 {
-    *p = (program){ .config = { .size = sizeof p->config, .swarm = swarm, .rank = rank, .user = p },
-                    .event.size = sizeof p->event };
-    p->own = (p2p_own_loop){ sizeof p->own, { p->x, DIM, P2P_F64 }, { p->g, DIM, P2P_F64 }, layers,
-                             LAYERS,        .smoothness = 2,        .convexity = 1 };
-    p->table = (p2p_problem_vt){ sizeof p->table, layers, LAYERS, .grad = gradient, .smoothness = 2, .convexity = 1 };
+    *p = (application){ .config = { .size = sizeof p->config, .swarm = swarm, .rank = rank, .user = p },
+                        .event.size = sizeof p->event };
+    p->own = (p2p_own_loop){ .size = sizeof p->own,
+                             .x = { p->x, DIM, P2P_F64 },
+                             .g = { p->g, DIM, P2P_F64 },
+                             .layers = layers,
+                             .layer_count = LAYERS,
+                             .smoothness = 2,
+                             .convexity = 1 };
+    p->table = (p2p_problem_vt){ .size = sizeof p->table,
+                                 .layers = layers,
+                                 .layer_count = LAYERS,
+                                 .grad = gradient,
+                                 .smoothness = 2,
+                                 .convexity = 1 };
 }
 
 void
@@ -66,16 +76,16 @@ describe(const char *const *settings)
         /* A failed test leaves its socket files behind, and another user could not replace them. */
         snprintf(endpoint, sizeof endpoint, "ipc:///tmp/p2popt-api-%d-%d-%zu", (int)getuid(), (int)getpid(), i);
         ck_ok(p2p_swarm_add(swarm, endpoint, NULL));
-        fill(&programs[i], i);
+        fill(&apps[i], i);
     }
 }
 
 void
-close_programs(void)
+close_apps(void)
 {
     for (size_t i = 0; i < NODES; i++) {
-        p2p_node_destroy(&programs[i].node);
-        p2p_problem_destroy(&programs[i].config.problem);
+        p2p_node_destroy(&apps[i].node);
+        p2p_problem_destroy(&apps[i].config.problem);
     }
     p2p_swarm_destroy(&swarm);
 }
@@ -84,18 +94,18 @@ p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
     (void)user;
-    return p2p_problem_callback(out, &programs[rank].table, &programs[rank], P2P_F64);
+    return p2p_problem_callback(out, &apps[rank].table, &apps[rank], P2P_F64);
 }
 
 p2p_status
-open_own(program *self)
+open_own(application *self)
 {
     self->config.own = &self->own;
     return p2p_node_new(&self->node, &self->config);
 }
 
 p2p_status
-open_callback(program *self)
+open_callback(application *self)
 {
     const p2p_status st = problem_of(NULL, self->config.rank, &self->config.problem);
 
@@ -103,15 +113,15 @@ open_callback(program *self)
 }
 
 void
-open_all(p2p_status (*open)(program *))
+open_all(p2p_status (*open)(application *))
 {
     for (size_t i = 0; i < NODES; i++)
-        ck_ok(open(&programs[i]));
+        ck_ok(open(&apps[i]));
 }
 
 /* As in backpropagation, a layer is written just before its report. The node must not read g earlier, nor use x. */
 static void
-report_layers(program *self)
+report_layers(application *self)
 {
     double g[DIM];
 
@@ -134,7 +144,7 @@ run_until(uint32_t rounds)
     do {
         count = 0;
         wait = 10;
-        for (program *p = programs; p < programs + NODES; p++) {
+        for (application *p = apps; p < apps + NODES; p++) {
             if (p->node == NULL || p->event.kind == P2P_EVENT_END || p->event.round >= rounds)
                 continue;
             ck_ok(p2p_node_step(p->node, &p->event));

@@ -1,4 +1,4 @@
-"""A program with its own loop and exact gradients gets a grace, so it has a verdict under steady restarts."""
+"""The grace period lets an application-driven loop with exact gradients reach a verdict despite constant churn."""
 
 import numpy as np
 import pytest
@@ -36,7 +36,7 @@ def assert_solved(results):
 
 @pytest.mark.parametrize("topology", ["exponential", "ring"])
 @pytest.mark.parametrize("victims", [[0], [3], [0, 3]])
-def test_programs_that_restart_all_the_time_get_a_verdict(victims, topology):
+def test_applications_that_keep_restarting_get_a_verdict(victims, topology):
     """Node 0 is the root. Two victims take turns, so the sites are never all present."""
     simulation = simulate(topology=topology)
 
@@ -53,7 +53,7 @@ def test_programs_that_restart_all_the_time_get_a_verdict(victims, topology):
 
 
 @pytest.mark.parametrize("shift", [0, 1])
-def test_a_program_that_returns_after_the_verdict(shift):
+def test_an_application_that_returns_after_the_verdict(shift):
     """It gets the model and the verdict only if its data are the same."""
     simulation = simulate()
     simulation.run(lambda swarm, rank: life(simulation, swarm))

@@ -1,4 +1,7 @@
-"""Above 128 entries, the metric of a program follows its curvature, and stretches its flat directions."""
+"""User-defined problems with more than 128 parameters.
+
+The preconditioner tracks the changing curvature and lengthens the steps along directions of low curvature.
+"""
 
 import numpy as np
 import pytest

@@ -1,9 +1,9 @@
 /*
- * Programs of different speed train several models in turn on one swarm, with their own loops. Each training is a run
+ * Application-driven loops of different speeds train several models in turn on one swarm. Each training is a run
  * of its own: it begins in round 0, and finds the mean of its own targets.
  *
- * In one training, a program may leave early and begin its next training, while a neighbour crashes and restarts.
- * This neighbour has no bye of the program, and must not admit it to the old run.
+ * An application may leave one training early and begin the next, while a neighbour crashes and restarts.
+ * That neighbour has no record of the application's bye message, but must not admit it to the old run.
  */
 #include "cluster.h"
 #include "core/base/fail.h"
@@ -20,7 +20,7 @@ typedef struct {
     int has_crashed; /* in this training */
     double x, g;
     double gradient_seconds, busy_until;
-} program;
+} application;
 
 typedef struct {
     size_t training; /* TRAININGS_MAX: none */
@@ -35,13 +35,13 @@ typedef struct {
     p2p_swarm *swarm;
     size_t trainings;
     trouble trouble;
-    program programs[CLUSTER_MAX];
+    application apps[CLUSTER_MAX];
 } study;
 
 static p2p_status
 start(study *self, size_t rank)
 {
-    program *p = &self->programs[rank];
+    application *p = &self->apps[rank];
     const p2p_own_loop own = {
         .size = sizeof own, .x = { &p->x, 1, P2P_F64 }, .g = { &p->g, 1, P2P_F64 }, .smoothness = 1, .convexity = 1
     };
@@ -62,16 +62,16 @@ static double
 expected_mean(const study *self, size_t training)
 {
     const int has_leaver = training == self->trouble.training;
-    double sum = has_leaver ? -self->programs[self->trouble.leaver].targets[training] : 0;
+    double sum = has_leaver ? -self->apps[self->trouble.leaver].targets[training] : 0;
 
     for (size_t i = 0; i < self->cluster.count; i++)
-        sum += self->programs[i].targets[training];
+        sum += self->apps[i].targets[training];
     return sum / (double)(self->cluster.count - (size_t)has_leaver);
 }
 
 /* After a crash, the nodes may skip rounds. */
 static p2p_status
-check_step(const study *self, const program *p, const p2p_event *event)
+check_step(const study *self, const application *p, const p2p_event *event)
 {
     const int may_skip = p->training == self->trouble.training && (p->steps > 0 || p->has_crashed);
     const double mean = expected_mean(self, p->training);
@@ -86,7 +86,7 @@ check_step(const study *self, const program *p, const p2p_event *event)
 static void
 end_training(study *self, size_t rank, int exits)
 {
-    program *p = &self->programs[rank];
+    application *p = &self->apps[rank];
 
     cluster_log(&self->cluster, rank, "training %zu ends%s", p->training++, exits ? " with its process" : "");
     p->has_crashed = 0;
@@ -97,12 +97,12 @@ end_training(study *self, size_t rank, int exits)
     p2p_node_destroy(&self->cluster.node[rank]);
 }
 
-/* After its last step, a program leaves, and evaluates its model for a while. */
+/* After its last step, an application leaves and spends some time evaluating its model. */
 static void
 work(study *self, size_t rank, uint32_t round)
 {
     const trouble *t = &self->trouble;
-    program *p = &self->programs[rank];
+    application *p = &self->apps[rank];
     const int is_troubled = p->training == t->training;
     double seconds = p->gradient_seconds;
 
@@ -127,7 +127,7 @@ static p2p_status
 attend(void *user, size_t rank)
 {
     study *self = user;
-    program *p = &self->programs[rank];
+    application *p = &self->apps[rank];
     p2p_event event = { .size = sizeof event };
     p2p_status st = P2P_OK;
 
@@ -149,7 +149,7 @@ attend(void *user, size_t rank)
     return P2P_OK;
 }
 
-/* The crashed program needs a neighbour that stays. The root of a star is the only node that gets the bye of a worker. */
+/* The crashed node needs a neighbour that stays. In a star, only the root receives a worker's bye message. */
 static void
 draw_trouble(study *self, const char *topology)
 {
@@ -182,18 +182,18 @@ open_study(study *self, int verbose)
 
     self->trainings = 2 + (size_t)below(&self->random, TRAININGS_MAX - 1);
     draw_trouble(self, method[1]);
-    cluster_log(c, 0, "%zu programs with %s, %s", c->count, method[0], method[1]);
+    cluster_log(c, 0, "%zu apps with %s, %s", c->count, method[0], method[1]);
     for (size_t i = 0; st == P2P_OK && i < c->count; i++) {
         for (size_t k = 0; k < self->trainings; k++)
-            self->programs[i].targets[k] = below(&self->random, 20) - 10;
-        self->programs[i].gradient_seconds = between(&self->random, 0.001, 1);
-        self->programs[i].busy_until = cluster_wake(c, i, between(&self->random, 0.01, 30));
+            self->apps[i].targets[k] = below(&self->random, 20) - 10;
+        self->apps[i].gradient_seconds = between(&self->random, 0.001, 1);
+        self->apps[i].busy_until = cluster_wake(c, i, between(&self->random, 0.01, 30));
     }
     return st == P2P_OK ? cluster_describe(&self->swarm, c->count, keys) : st;
 }
 
 p2p_status
-program_study(uint64_t seed, int verbose)
+app_study(uint64_t seed, int verbose)
 {
     study self = { .random = p2p_random_open(seed, 4, 0, P2P_STREAM_CHANNEL) };
     p2p_status st = open_study(&self, verbose);
