@@ -15,7 +15,8 @@ enum {
 };
 
 /*
- * Returns true if st is P2P_OK. A method may refuse a surrogate or its parameters, which is no failure of the search.
+ * Returns true if st is P2P_OK. The search does not fail merely because a method refuses a surrogate or its
+ * parameters.
  */
 static bool
 succeeds(p2pi_trials *self, p2p_status st)

@@ -38,7 +38,8 @@ void p2pi_os_delay_acknowledgements(int fd);
 /** Get the user at the other end of a local socket. Returns 0 or -1. */
 int p2pi_os_peer_user(int fd, unsigned long *user);
 /**
- * Returns a number that distinguishes a connection from later ones with the same descriptor. 0: it is no connection.
+ * Returns a number that distinguishes a connection from later ones with the same descriptor, or 0 if the descriptor
+ * is not a connection.
  */
 uint64_t p2pi_os_connection_id(int fd);
 
