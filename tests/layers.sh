@@ -1,7 +1,9 @@
 #!/bin/sh
 # The code follows the rules of tools/check-layers, and the tool detects small trees that break them.
+# The same goes for tools/part-sizes and the table of parts in doc/ARCHITECTURE.md.
 . "$SRCDIR/tests/swarm_lib.sh"
 check "the code keeps to src/layers" "$SRCDIR/tools/check-layers"
+check "the table of parts matches the code" "$SRCDIR/tools/part-sizes"
 
 begin() { rm -rf src && mkdir -p src/core/method && : >exceptions; }
 # define NAME STATEMENT [TIMES]: a file with the function p2pi_NAME.
@@ -168,4 +170,18 @@ for line in 'zmq_ctx_new();' 'zmq_ctx_term(c);' 'zmq_bind(s, e);' 'zmq_connect(s
 done
 tree && add src/core/transport/zmq/zmq_socket.c 'int ended = zmq_ctx_term(0);'
 check "its own file may have such a call" tree_passes
+
+# ---- the table of parts
+
+# table_refuses FILE LINE MESSAGE: a correct table no longer passes once the line is added.
+table_refuses() {
+    rm -rf tree && add src/core/a.c '' && add apps/b.c '' && add python/p2popt/c.py ''
+    add doc/ARCHITECTURE.md '| part | files | lines |\n| **All** | `src/core/`, `apps/`, `c.py` | 3 |'
+    table_passes && add "$1" "$2" && ! table_passes && said found "$3"
+}
+table_passes() { env SRCDIR="$work/tree" "$SRCDIR/tools/part-sizes" >found; }
+check "an outdated size is found" table_refuses apps/b.c '' "is 3, expected about 4"
+check "so is a file without a part" table_refuses src/new/d.c '' "src/new/d.c belongs to no part"
+check "so is a file with two parts" table_refuses doc/ARCHITECTURE.md '| **Other** | `apps/` | 0 |' "listed twice"
+check "so is a path without a file" table_refuses doc/ARCHITECTURE.md '| **Other** | `gone/` | 0 |' "matches no source"
 plan
