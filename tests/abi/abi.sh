@@ -18,16 +18,17 @@ exports_all() {
 }
 check "the library exports each recorded function" exports_all
 
-# old_program_runs HEADERS
+# old_program_runs INCLUDE-OPTION...
 old_program_runs() {
-    $cc -I"$1" -shared -fPIC "$SRCDIR/tests/abi/old_plugin.c" -o plugin.so "$library" &&
-        $cc -I"$1" "$SRCDIR/tests/abi/old_program.c" -o program "$library" &&
+    $cc "$@" -shared -fPIC "$SRCDIR/tests/abi/old_plugin.c" -o plugin.so "$library" &&
+        $cc "$@" "$SRCDIR/tests/abi/old_program.c" -o program "$library" &&
         LD_LIBRARY_PATH=$BUILDDIR/.libs ./program ./plugin.so >out &&
         said out "tolerance=1e-9: 1.0000, 3 sites, converged" "tolerance=0: 1.0000, 3 sites" \
             "report: 5 entries, 0 missing, converged" "node: 0 neighbours, converged"
 }
-check "a program and a plug-in with the recorded headers run" old_program_runs "$recorded"
-check "and with those of 0.6.0, whose structs are the smallest" old_program_runs "$recorded-0.6.0"
+check "a program and a plug-in with the recorded headers run" old_program_runs -I"$recorded"
+check "and with those of 0.6.0, whose structs are the smallest" old_program_runs -I"$recorded-0.6.0"
+check "and with those of 0.7.0" old_program_runs -I"$recorded-0.7.0" -I"$recorded-0.6.0"
 
 # One line for each struct of the stable headers: its name, and whether it grows or never changes.
 kinds_of_structs() {

@@ -67,7 +67,10 @@ resumes() {
 
 still_runs() { begin "$1" $rounds "$1.new" >out && is "$(lines report out | tail -n 1)" $rounds "last round"; }
 
-refuses_checkpoint() { ! resume "$1" 2>err && grep 'checkpoint format [0-9]*, but this release reads format [0-9]' err; }
+refuses_checkpoint() {
+    ! resume "$1" 2>err && grep 'checkpoint format [0-9]*, but this release reads format [0-9]' err &&
+        diff -r "$folder/$1" "$1"
+}
 
 reads_keys() {
     "$P2POPT" node --swarm sites.yaml --key node-0.cert_secret --dry-run &&
@@ -85,7 +88,7 @@ for folder in "$releases"/*; do
         name=${swarm_file%.yaml}
         if [ "${release%.*}" != "${version%.*}" ]; then
             check "$release: $swarm_file still runs" still_runs "$name"
-            [ ! -d "$name" ] || check "$release: the checkpoints of $name are refused" refuses_checkpoint "$name"
+            [ ! -d "$name" ] || check "$release: the checkpoints of $name are refused, and stay intact" refuses_checkpoint "$name"
             continue
         fi
         check "$release: $name has the recorded swarm code and handshake" same_handshake "$name"

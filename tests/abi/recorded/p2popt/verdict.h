@@ -22,7 +22,8 @@ typedef enum {
     P2P_MEASURE_GRADIENT,
     P2P_MEASURE_ERROR_BOUND,
     P2P_MEASURE_ERROR_ESTIMATE,
-    P2P_MEASURE_LOSS_RATIO
+    P2P_MEASURE_LOSS_RATIO,
+    P2P_MEASURE_SUBOPTIMALITY
 } p2p_measure;
 typedef enum {
     P2P_PROOF_NONE,
@@ -31,14 +32,19 @@ typedef enum {
     P2P_PROOF_ABOVE_LIMIT,
     P2P_PROOF_TOO_FEW_POSTS,
     P2P_PROOF_NO_COMMON_MODEL,
-    P2P_PROOF_NO_POSTS
+    P2P_PROOF_NO_POSTS,
+    P2P_PROOF_NONCONVEX,
+    P2P_PROOF_TOO_MANY_PARAMETERS,
+    P2P_PROOF_TOO_MANY_SITES,
+    P2P_PROOF_NO_HESSIANS
 } p2p_proof;
 enum { P2P_COVERED_MAX = 1024 };
 enum { P2P_SEATS_MAX = 256 };
 typedef enum {
     P2P_LIKE_NONE,
     P2P_LIKE_START,
-    P2P_LIKE_CONSTANT
+    P2P_LIKE_CONSTANT,
+    P2P_LIKE_ONE_SITE
 } p2p_likeness;
 typedef enum {
     P2P_NOT_STALLED,
@@ -81,6 +87,7 @@ typedef struct {
     uint64_t gradients;
     uint64_t bytes_sent;
     double seconds;
+    uint64_t has_newton_restart;
 } p2p_verdict;
 P2P_API const char *p2p_outcome_name(p2p_outcome outcome);
 P2P_API p2p_text p2p_verdict_text(const p2p_verdict *self);
