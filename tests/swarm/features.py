@@ -8,6 +8,7 @@ import contextlib
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -16,6 +17,7 @@ from pathlib import Path
 
 P2POPT = os.environ["P2POPT"]
 NODES, TIMEOUT_SECONDS, USAGE_ERROR = 5, 120, 2
+TORUS_NODES, ROUNDING = 9, 1e-12
 VI = "variational inequalities"
 PROBLEMS = {
     "minimisation": "--data sample:heart",
@@ -58,6 +60,10 @@ def entry_of(problem, result):
     return entry
 
 
+def has_newton_restart(result):
+    return result["verdict"].get("has_newton_restart", False)
+
+
 def compression(problem):
     result = simulate(f"{PROBLEMS[problem]} --topology complete")
     assert result["compressor"] == "qinf:bits=4"
@@ -70,6 +76,7 @@ def on_graph(problem, topology, options=""):
     if result["status"] == USAGE_ERROR and "no method can solve this problem" in result["error"]:
         return "U"
     assert result["topology"] == topology
+    assert has_newton_restart(result) == (problem == VI and topology == "ring")
     return entry_of(problem, result)
 
 
@@ -101,20 +108,38 @@ def stragglers(problem):
     return entry_of(problem, skipping)
 
 
+def write_operators(nodes):
+    """Give each node of an affine game a similar (M, q)."""
+    Path("operators.csv").write_text("".join(f"2.0{rank},1,-1\n-1,2,1.0{rank}\n" for rank in range(nodes)))
+
+
+def defended(problem, options, nodes):
+    """A linear model must be common to all nodes and have an error bound, with or without an L1 penalty."""
+    if problem == VI:
+        write_operators(nodes)
+        result = simulate(options)
+        return "U" if result["status"] == USAGE_ERROR and "complete" in result["error"] else entry_of(problem, result)
+    results = [simulate(f"{options} --problem {model}") for model in ("logistic", "lasso")]
+    for result in results:
+        assert result["verdict"]["measure"] == "error-bound" and result["consensus_distance"] < ROUNDING
+    (entry,) = {entry_of(problem, result) for result in results}
+    return entry
+
+
 def byzantine_peers(problem):
     """The same attack must ruin a run without the defence."""
     options, attack = PROBLEMS[problem], f"--byzantine sign-flip@{NODES - 1}"
     if problem == VI:
         assert "unrelated operators" in simulate(f"{options} --max-byzantine 1")["error"]
-        operators = (f"2.0{rank},1,-1\n-1,2,1.0{rank}\n" for rank in range(NODES))  # a similar (M, q) for each node
-        Path("operators.csv").write_text("".join(operators))
+        write_operators(NODES)
         options = "--problem affine-game --data operators.csv"
     assert simulate(f"{options} {attack}")["gap"] > MAX_ERROR["A"]
-    entry = entry_of(problem, simulate(f"{options} {attack} --max-byzantine 1"))
-    if problem != VI:
-        sparse = simulate(f"{options} {attack} --max-byzantine 1 --nodes 9 --topology torus --rounds 300")
-        assert entry_of(problem, sparse) == entry and sparse["verdict"]["measure"] == "error-bound"
-    return entry
+    complete = f"{options} {attack} --max-byzantine 1"
+    sparse = f"{complete} --nodes {TORUS_NODES} --topology torus --rounds 300"
+    if problem == "minimisation":
+        assert simulate(f"{sparse} --second-order no")["verdict"]["proof"] == "no-hessians"
+        assert "needs 3 disjoint paths" in simulate(f"{complete} --topology ring")["error"]
+    return f"{defended(problem, complete, NODES)}/{defended(problem, sparse, TORUS_NODES)}"
 
 
 def until(condition):
@@ -175,6 +200,26 @@ def dynamic_membership(problem):
     return entry_of_verdict(problem, model["verdict"])
 
 
+def constraints(problem):
+    """Without the box, the coefficient of glucose is 0.29, and that of smoker=no is negative."""
+    if problem == VI:
+        result = simulate("--problem matrix-game")
+        assert has_newton_restart(result)
+        return entry_of(problem, result)
+    shutil.copy(Path(os.environ["SRCDIR"], "examples/hospitals/ulm/patients.csv"), ".")
+    table = PROBLEMS[problem].replace("--data sample:heart", "patients.csv --label outcome")
+    assert "scale=none" in simulate(f"{table} --method acold:prox=simplex")["error"]
+    upper, minimum = 0.1, 0.59316925  # the minimum is from SciPy's L-BFGS-B
+    result = simulate(f"{table} --method acold:prox=(box:lo=0,hi={upper}) --output box")
+    entry = entry_of(problem, dict(result, gap=abs(result["value"] - minimum)))
+    model = json.loads(Path("box/model.json").read_text())
+    coefficients = model["coefficients"]
+    assert model["intercept"] < 0 and coefficients["glucose"] > 0.9 * upper
+    assert all(0 <= value <= upper + ROUNDING for value in coefficients.values())
+    assert entry_of(problem, simulate(f"{PROBLEMS[problem]} --problem lasso")) == entry
+    return entry
+
+
 FEATURES = {
     "compression": compression,
     "sparse graphs": sparse_graphs,
@@ -183,6 +228,7 @@ FEATURES = {
     "stragglers": stragglers,
     "Byzantine peers": byzantine_peers,
     "dynamic membership": dynamic_membership,
+    "constraints": constraints,
 }
 
 
