@@ -8,8 +8,8 @@ Each class minimises the same objective as its namesake in sklearn.linear_model,
     shard: how the rows are partitioned among the nodes, such as "by-label"; see p2popt-data(7).
     max_iter: maximum number of rounds.
     tol: stop when f - f* is certified below this value, where f is the objective per sample. Regressors multiply it
-        by the variance of y. If no bound is available, it applies to a relative residual; see p2popt-verdict(7).
-        Missing it issues a ConvergenceWarning.
+        by the variance of y. If no bound is available, it applies to an estimate of f - f* or a relative residual;
+        see p2popt-verdict(7). Missing it issues a ConvergenceWarning.
     random_state: seed for randomised compressors and graphs.
 
 X may be dense or sparse, and is not modified. `fit` sets coef_, intercept_, n_iter_ (rounds), bits_ (payload bits per

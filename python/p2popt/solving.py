@@ -287,8 +287,8 @@ def solve(
         nodes: number of nodes. Default: the size of `topology` if that is a `Topology`, otherwise 1.
         rounds: iteration limit, or the budget of a minibatch run. By default, an exact method runs until it has
             converged, and other methods usually run 1000 rounds; see p2popt-verdict(7).
-        tolerance: stop when the certified bound on f - f*, or failing that the relative residual, is at most this
-            value. 0 runs all rounds without convergence checks. Default: "auto".
+        tolerance: stop when a bound on f - f*, or failing that an estimate of it or the relative residual, is at most
+            this value. 0 runs all rounds without convergence checks. Default: "auto".
         transport: "sim", "sim:latency=50ms,bandwidth=10Mbps", or "inproc" for threads.
         byzantine: a simulated attack and its attackers, such as "sign-flip@3,5"; see p2popt-aggregators(7).
         start: the initial point, as an array like `fit.x` or as a `Model`. A model's features must be the columns of
@@ -305,7 +305,7 @@ def solve(
         ToleranceWarning: the run has not converged.
         RuntimeWarning: an unpenalised fit may not exist (see p2popt-regression(7)), the automatic method would work
             better on an undirected static graph (see p2popt-topologies(7)), or a robust run gave an honest node
-            little influence or did not beat a trivial model.
+            little influence, excluded it, or did not beat a trivial model.
 
     Raises:
         InvalidArgument: a shape, a spec or a setting is invalid, a value is not finite, or an unpenalised regression
