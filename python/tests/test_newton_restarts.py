@@ -159,6 +159,21 @@ def test_an_easy_problem_needs_no_jacobian():
     assert not result.verdict.has_newton_restart
 
 
+def test_steady_convergence_needs_a_jacobian_only_if_the_rounds_would_run_out():
+    rng = np.random.default_rng(0)
+    coupling, exact = rng.normal(size=(300, 300)), rng.normal(size=300)
+    matrix = 8 * np.eye(300) + coupling - coupling.T
+
+    def solve(**settings):
+        result = p2popt.solve_vi([lambda x: matrix @ (x - exact)] * 2, np.zeros(300), **settings)
+        assert_solved(result, exact)
+        return result
+
+    unlimited = solve()
+    assert not unlimited.verdict.has_newton_restart
+    assert solve(rounds=unlimited.nit * 3 // 4).verdict.has_newton_restart
+
+
 def test_newton_steps_avoid_a_saddle_point():
     rng = np.random.default_rng(0)
     basis = np.linalg.qr(rng.normal(size=(8, 8)))[0]

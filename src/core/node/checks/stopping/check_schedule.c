@@ -63,6 +63,16 @@ p2pi_check_is_hopeless(const p2pi_check_history *self)
     return self->since >= IDLE_CHECKS && self->at[0] >= HOPELESS_AFTER * self->least_at;
 }
 
+double
+p2pi_check_hops_to_gain(const p2pi_check_history *self, double factor)
+{
+    if (!(self->excess[1] > self->excess[0]))
+        return INFINITY;
+    const double rate = log(self->excess[1] / self->excess[0]) / (self->at[0] - self->at[1]);
+
+    return log(factor) / rate;
+}
+
 /*
  * Schedule the check for when linear convergence would reach the goal. A noisy measure can suggest a wrong rate, so
  * the delay is capped at half the elapsed time, or less if the checks still cost at most 1 %. The minimum delay
@@ -76,11 +86,8 @@ p2pi_check_delay(const p2pi_check_history *self, double now, double cost)
     double delay =
         excess <= 1 ? 0 : fmin(now / LONGEST_DELAY_DIVISOR, fmax(now / DELAY_DIVISOR, HOPS_PER_COST * cost));
 
-    if (excess > 1 && self->excess[1] > excess) {
-        const double rate = log(self->excess[1] / excess) / (self->at[0] - self->at[1]);
-
-        delay = fmin(delay, self->at[0] + log(GOAL_MARGIN * excess) / rate - now);
-    }
+    if (excess > 1)
+        delay = fmin(delay, self->at[0] + p2pi_check_hops_to_gain(self, GOAL_MARGIN * excess) - now);
     return fmax(delay, fmax(cost, sqrt(2 * cost * now)));
 }
 

@@ -47,6 +47,8 @@ void p2pi_check_record(p2pi_check_history *self, double at, double bound, double
 bool p2pi_check_has_stalled(const p2pi_check_history *self);
 /** The same for the last two thirds of the run. */
 bool p2pi_check_is_hopeless(const p2pi_check_history *self);
+/** Returns the hops in which the measure would fall by `factor` at its latest rate, or infinity if it did not fall. */
+double p2pi_check_hops_to_gain(const p2pi_check_history *self, double factor);
 /** Returns the hops to wait, if a check costs as much as `cost` hops. */
 double p2pi_check_delay(const p2pi_check_history *self, double now, double cost);
 
