@@ -27,6 +27,12 @@ as_promised() {
 as_printed() { as_promised best && awk -v gap="$(json gap <real.json)" 'BEGIN { exit !(gap <= 1e-6) }'; }
 check "the printed command reaches the gap on processes, with the bits that were promised" as_printed
 check "the rounds for a gap do not limit a run with a tolerance" "$P2POPT" run --tuned best.json --tolerance 1e-12 --transport sim
+older_file() {
+    sed 's/,"tolerance":"0"//' best.json >older.json && ! cmp -s best.json older.json &&
+        "$P2POPT" run --tuned older.json --tolerance 1e-12 --transport sim &&
+        "$P2POPT" init --tuned older.json --tolerance 1e-12 --output older && ! grep '^rounds: "*[0-9]' older/swarm.yaml
+}
+check "nor do those in a file of 0.6.0, which has no tolerance" older_file
 
 below() { awk -v a="$1" -v b="$2" 'BEGIN { if (a != "" && a + 0 < b + 0) exit 0; print a " is not below " b; exit 1 }'; }
 tolerance() {
@@ -47,12 +53,16 @@ by_default() {
     done
 }
 check "without a goal, a trial has the rounds and the traffic of a plain run" by_default
+# unchecked OPTION...: the tuned run is as accurate as the plain one, within the margin of 2 %.
 unchecked() {
-    for setting in "--batch 16" "--method dgd" "--topology complete --max-byzantine 1"; do
-        tune $problem $setting --trials 1 --rounds 2 | grep -F "f - f* <= 1e-06" || return 1
-    done
+    tune $problem "$@" --trials 12 --json >floor.json && said tune.err "the goal is --gap" &&
+        "$P2POPT" run $problem "$@" --transport sim:latency=0.03,line=1e5 --json >plain.json 2>plain.err &&
+        "$P2POPT" run --tuned floor.json --transport sim --json >tuned.json 2>tuned.err &&
+        below "$(json gap <tuned.json)" "$(json gap <plain.json | awk '{ print 1.021 * $1 }')"
 }
-check "without convergence checks, the default goal is a gap" unchecked
+for setting in "--batch 16" "--method dgd" "--topology complete --max-byzantine 1"; do
+    check "with $setting, the default goal is the gap of a plain run" unchecked $setting
+done
 
 # best NETWORK OPTION...
 best() { network=$1 && shift && tune --quiet --transport "sim:$network" "$@"; }

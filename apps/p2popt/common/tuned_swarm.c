@@ -15,13 +15,20 @@ note_difference(const char *path, const char *key, const char *tested, const cha
         fprintf(stderr, "p2popt: notice: %s was tested with --%s %s, not %s\n", path, key, tested, given);
 }
 
+/* Every goal but a tolerance gives a fixed number of rounds. The files of 0.6.0 show this only by their measure. */
+static bool
+has_fixed_rounds(const json_t *result)
+{
+    const char *measure = json_string_value(json_object_get(result, "measure"));
+
+    return measure != NULL && strcmp(measure, "bound") != 0;
+}
+
 /* The rounds of the best trial are for its own goal, so they must not cut a run with a tolerance short. */
 static p2p_status
-take_key(const char *path, p2p_swarm *swarm, const json_t *keys, const char *key)
+take_key(const char *path, p2p_swarm *swarm, const json_t *result, const char *key)
 {
-    const char *value = json_string_value(json_object_get(keys, key));
-    const char *tolerance = json_string_value(json_object_get(keys, "tolerance"));
-    const bool has_fixed_rounds = tolerance != NULL && strcmp(tolerance, "0") == 0;
+    const char *value = json_string_value(json_object_get(json_object_get(result, "swarm"), key));
     const bool adds_tolerance =
         swarm_arguments_given("tolerance") && strcmp(p2p_swarm_get(swarm, "tolerance"), "0") != 0;
 
@@ -31,7 +38,7 @@ take_key(const char *path, p2p_swarm *swarm, const json_t *keys, const char *key
         note_difference(path, key, value, p2p_swarm_get(swarm, key));
         return P2P_OK;
     }
-    if (strcmp(key, "rounds") == 0 && has_fixed_rounds && adds_tolerance)
+    if (strcmp(key, "rounds") == 0 && has_fixed_rounds(result) && adds_tolerance)
         return P2P_OK;
     if (p2p_swarm_set(swarm, key, value) == P2P_OK)
         return P2P_OK;
@@ -53,7 +60,7 @@ take_result(const char *path, const json_t *result, p2p_swarm *swarm, size_t *no
     if (*nodes != (size_t)tested)
         fprintf(stderr, "p2popt: notice: %s was tested with --nodes %zu, not %zu\n", path, (size_t)tested, *nodes);
     for (void *at = json_object_iter(keys); at != NULL; at = json_object_iter_next(keys, at))
-        P2P_TRY(take_key(path, swarm, keys, json_object_iter_key(at)));
+        P2P_TRY(take_key(path, swarm, result, json_object_iter_key(at)));
     return P2P_OK;
 }
 

@@ -80,6 +80,8 @@ ask_rules(tune_listing *self)
                                          .compressor = text_from(p2p_swarm_get(swarm, "compressor")),
                                          .topology = text_from(p2p_swarm_get(swarm, "topology")),
                                          .batch = text_from(p2p_swarm_get(swarm, "batch")) };
+    if (st == P2P_OK && self->goal->is_default_gap) /* the rules give minibatch runs a budget */
+        self->automatic.rounds = text_from(p2p_swarm_get(swarm, "rounds"));
     p2p_swarm_destroy(&swarm);
     return st;
 }

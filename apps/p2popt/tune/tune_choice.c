@@ -25,11 +25,9 @@ same_name(const p2p_text *a, const p2p_text *b)
 p2p_status
 tune_choice_swarm(const tune_choice *self, const p2p_swarm *base, p2p_swarm **out)
 {
-    const char *const own[][2] = { { "method", self->method.s },
-                                   { "compressor", self->compressor.s },
-                                   { "topology", self->topology.s },
-                                   { "batch", self->batch.s },
-                                   { "round-timeout", self->timeout.s } };
+    const char *const own[][2] = { { "method", self->method.s },     { "compressor", self->compressor.s },
+                                   { "topology", self->topology.s }, { "batch", self->batch.s },
+                                   { "rounds", self->rounds.s },     { "round-timeout", self->timeout.s } };
 
     P2P_TRY(p2p_swarm_new(out));
     /* set first, because it changes the defaults of other settings */

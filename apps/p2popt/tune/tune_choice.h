@@ -8,7 +8,7 @@
 
 /** An empty text keeps the value of the request. */
 typedef struct {
-    p2p_text method, compressor, topology, batch, timeout;
+    p2p_text method, compressor, topology, batch, timeout, rounds;
 } tune_choice;
 
 /** Returns a copy that is cut at the size of a text, and has zeros after its end. */

@@ -48,8 +48,8 @@ static const command_option options[] = {
       "goal: reach this accuracy (0 to 1), on the validation data if there is any" },
     SWARM_KEY("tolerance", NULL,
               "goal: the nodes stop by themselves at this tolerance [as in run; without convergence checks, the goal "
-              "is --gap 1e-6]"),
-    SWARM_KEY("rounds", "N", "maximum number of rounds of a trial [50000]"),
+              "is the gap that run reaches]"),
+    SWARM_KEY("rounds", "N", "maximum number of rounds of a trial [50000; for the default gap, as in run]"),
     OPTION_GROUP(GROUP_METHOD),
     { "minimise", OPTION_MINIMISE, "seconds|bits", "the cost to minimise [seconds]" },
     { "seconds", OPTION_SECONDS, "TIME", "CPU time for all trials on one network [45s]" },

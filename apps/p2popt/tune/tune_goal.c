@@ -96,6 +96,7 @@ prepare_gap(tune_goal *self, const tune_request *request)
     if (known && self->kind == GOAL_NONE) {
         self->kind = GOAL_GAP;
         self->target = 1e-6;
+        self->is_default_gap = true;
     }
     return P2P_OK;
 }
@@ -120,7 +121,7 @@ measure_start(tune_goal *self)
 p2p_status
 tune_goal_open(tune_goal *self, tune_request *request)
 {
-    *self = (tune_goal){ .kind = request->goal, .target = request->target };
+    *self = (tune_goal){ .kind = request->goal, .target = request->target, .max_gap_of_mean = INFINITY };
     P2P_TRY(data_file_prepare(request->swarm, &request->nodes));
     P2P_TRY(swarm_part_count(request->swarm, &request->nodes));
     P2P_TRY(open_objective(self, request));

@@ -9,13 +9,15 @@
 typedef struct {
     goal_kind kind;           /* GOAL_NONE: f* is unknown, and the request has no goal */
     double target;            /* NaN: the automatic tolerance */
+    double max_gap_of_mean;   /* a further limit, on the gap of the average model, which run reports */
     p2p_objective *objective; /* of the honest nodes */
     p2p_problem *first;       /* function of one honest node */
     unsigned char *byzantine; /* flag of each node */
     size_t honest;
-    double initial;    /* f(x_0), for GOAL_NONE */
-    double smoothness; /* largest L of a node; 0: unknown */
-    bool average;      /* the nodes only average their vectors */
+    double initial;      /* f(x_0), for GOAL_NONE */
+    double smoothness;   /* largest L of a node; 0: unknown */
+    bool average;        /* the nodes only average their vectors */
+    bool is_default_gap; /* the request has no goal, and no candidate has convergence checks */
 } tune_goal;
 
 /** Read the data, and set request->nodes. Call tune_goal_close afterwards, also after an error. */

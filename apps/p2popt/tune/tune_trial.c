@@ -36,6 +36,8 @@ has_reached(const watch *self, const p2p_round_figures *round)
 
     if (self->goal->kind == GOAL_TOLERANCE)
         return p2p_monitor_result(self->monitor, NULL, &end) == self->goal->honest && end == P2P_END_TOLERANCE;
+    if (round->gap > self->goal->max_gap_of_mean)
+        return false;
     return round->nodes == self->goal->honest && tune_goal_is_met(self->goal, self->trial->measure);
 }
 
@@ -48,6 +50,9 @@ on_round(void *user, const p2p_round_figures *round)
     if (self->decided)
         return;
     trial->measure = tune_goal_measure(self->goal, round);
+    trial->gap_of_mean = round->gap;
+    if (round->round <= 1)
+        trial->first_measure = trial->measure;
     trial->seconds = round->seconds;
     trial->bits = round->bits;
     trial->bytes = round->bytes;

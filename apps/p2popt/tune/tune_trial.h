@@ -21,6 +21,8 @@ typedef struct {
     tune_choice choice;
     trial_end end;
     double measure, seconds; /* after the last measured round */
+    double first_measure;    /* after round 1 */
+    double gap_of_mean;      /* unlike the measure, it ignores how far the models are apart */
     double bits, bytes;      /* mean payload and mean total traffic of a node */
     uint32_t rounds;
     p2p_text parameters; /* the method with its automatic values, or "" */

@@ -95,6 +95,7 @@ prefer_convergence(void *user, const tune_choice *choice)
         p2p_swarm_expects_checks(swarm, self->goal.first, self->request->byzantine != NULL)) {
         self->goal.kind = GOAL_TOLERANCE;
         self->goal.target = NAN;
+        self->goal.is_default_gap = false;
         self->status = p2p_swarm_set(self->request->swarm, "tolerance", "auto");
     }
     p2p_swarm_destroy(&swarm);
@@ -116,6 +117,28 @@ find_goal(void *user, const tune_choice *choice)
     progress_clear();
     fprintf(stderr, "p2popt tune: notice: the goal is --loss %g, 95 %% of the decrease in %u rounds of %s\n",
             goal->target, trial->rounds, choice->method.s);
+}
+
+/*
+ * Minibatches, robust aggregators and inexact methods have an error floor, which is not known in advance. The default
+ * gap is therefore relaxed to the result of the first trial that makes progress, which becomes the one to beat.
+ */
+static void
+relax_default_gap(tuner *self, tune_trial *trial)
+{
+    const bool has_run_out = trial->end == TRIAL_ROUNDS || trial->end == TRIAL_TIME;
+
+    if (has_run_out && trial->measure < trial->first_measure) {
+        self->goal.max_gap_of_mean = fmax((1 + min_gain) * trial->gap_of_mean, self->goal.target);
+        self->goal.target = (1 + min_gain) * trial->measure;
+        progress_clear();
+        fprintf(stderr, "p2popt tune: notice: the goal is --gap %g, which %s reaches in %u rounds%s\n",
+                self->goal.target, trial->choice.method.s, trial->rounds,
+                trial->end == TRIAL_TIME ? ". More --seconds would let that trial finish" : "");
+        trial->end = TRIAL_REACHED;
+        self->best = trial;
+    }
+    self->has_reference = self->best != NULL;
 }
 
 /*
@@ -144,6 +167,8 @@ try_candidate(void *user, const tune_choice *choice)
     do {
         before = trial;
         trial = try_choice(self, &next, slack * tuner_cost(self, self->best), share);
+        if (trial != NULL && self->goal.is_default_gap && !self->has_reference)
+            relax_default_gap(self, &self->trials[self->count - 1]);
     } while (trial != NULL && (before == NULL || trial->measure < before->measure / 2) &&
              find_remedy(self, trial, &next));
 }
@@ -248,6 +273,9 @@ tuner_search(tuner *self)
 
     if (self->request->goal == GOAL_NONE)
         P2P_TRY(tune_candidates(self->request, &self->goal, prefer_convergence, self));
+    /* The learning rate decays towards the last round, so the trials need the round limit of p2popt run. */
+    if (self->goal.is_default_gap && !swarm_arguments_given("rounds"))
+        P2P_TRY(p2p_swarm_set(self->request->swarm, "rounds", "auto"));
     self->count = 0;
     self->best = NULL;
     self->complete = true;

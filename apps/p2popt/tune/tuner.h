@@ -18,6 +18,7 @@ typedef struct {
     const tune_trial *best; /* NULL: no trial has reached the goal */
     bool complete;          /* the search was not cut short by a signal or by the time or trial limit */
     double deadline;        /* of command_cpu_clock */
+    bool has_reference;     /* a trial has reached or set the default gap, which then holds for all networks */
     p2p_status status;
 } tuner;
 
