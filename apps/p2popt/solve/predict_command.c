@@ -131,20 +131,6 @@ print_json(const job *self)
                JSON_INDENT(2));
 }
 
-/* failed_sites also lists the sites that have rejoined, so only `contributed` shows whether the model is complete. */
-static bool
-includes_all_sites(const char *path)
-{
-    json_t *model = json_load_file(path, 0, NULL);
-    const json_t *sites = json_object_get(model, "sites");
-    bool all = sites != NULL;
-
-    for (size_t k = 0; k < json_array_size(sites); k++)
-        all &= json_is_true(json_object_get(json_array_get(sites, k), "contributed"));
-    json_decref(model);
-    return all;
-}
-
 static void
 print_notices(const job *self)
 {
@@ -154,7 +140,7 @@ print_notices(const job *self)
                 self->info->end == P2P_END_FAILED ? "ended in failure" : "was stopped early");
     if (self->info->reached == P2P_TOLERANCE_MISSED)
         fprintf(stderr, "p2popt: notice: %s: training did not reach its tolerance\n", self->model_path);
-    if (self->info->failed_sites > 0 && !includes_all_sites(self->model_path))
+    if (self->info->failed_sites > 0)
         fprintf(stderr, "p2popt: notice: %s: sites failed during training; see failed_sites\n", self->model_path);
     if (self->info->unconfirmed_sites > 0)
         fprintf(stderr, "p2popt: notice: %s: sites may have failed during training; see unconfirmed_sites\n",

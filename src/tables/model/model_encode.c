@@ -220,29 +220,45 @@ check_json(const p2p_training *t)
     return all;
 }
 
+/*
+ * Nodes observe an outage in different rounds, or not at all. Omitting the sites that have contributed nevertheless
+ * keeps the files of a complete result identical. sites: indexed by rank.
+ */
+static json_t *
+failed_json(const p2p_training *t, const json_t *sites)
+{
+    json_t *failed = json_array();
+
+    for (size_t i = 0; i < t->absence_count; i++) {
+        const p2p_absence *a = &t->absences[i];
+        const bool rejoined = a->until != P2P_STILL_ABSENT;
+
+        if (json_is_true(json_object_get(json_array_get(sites, a->rank), "contributed")))
+            continue;
+        json_array_append_new(failed, json_pack("{s:I, s:I, s:o}", "rank", (json_int_t)a->rank, "from_round",
+                                                (json_int_t)a->from, "until_round",
+                                                rejoined ? json_integer(a->until) : json_null()));
+    }
+    return failed;
+}
+
 static json_t *
 sites_json(const p2p_training *t, const p2p_schema *schema)
 {
-    json_t *sites = json_array(), *failed = json_array(), *unconfirmed = json_array();
+    json_t *sites = json_array(), *unconfirmed = json_array();
 
     for (size_t rank = 0; rank < t->nodes; rank++)
         json_array_append_new(sites, site_json(t, schema, rank));
     for (size_t i = 0; i < t->share_count; i++)
         add_share(json_array_get(sites, t->shares[i].rank), t, &t->shares[i]);
-    for (size_t i = 0; i < t->absence_count; i++) {
-        const p2p_absence *a = &t->absences[i];
-        const bool rejoined = a->until != P2P_STILL_ABSENT;
-
-        json_array_append_new(failed, json_pack("{s:I, s:I, s:o}", "rank", (json_int_t)a->rank, "from_round",
-                                                (json_int_t)a->from, "until_round",
-                                                rejoined ? json_integer(a->until) : json_null()));
-    }
     for (size_t i = 0; i < t->unconfirmed_count; i++) {
         json_object_set_new(json_array_get(sites, t->unconfirmed[i]), "contributed", json_null());
         json_array_append_new(unconfirmed, json_integer(t->unconfirmed[i]));
     }
     for (size_t i = 0; i < t->missing_count; i++)
         json_object_set_new(json_array_get(sites, t->missing[i]), "contributed", json_false());
+    json_t *failed = failed_json(t, sites);
+
     for (size_t rank = t->nodes; rank-- > 0;)
         if (is_empty_seat(t, rank))
             json_array_remove(sites, rank);

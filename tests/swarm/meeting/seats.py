@@ -210,7 +210,10 @@ def failed_sites():
     sites.remove(second)
     reach_optimum(sites)
     restart(late)
-    assert 0 not in failed(first) and 2 in failed(late)
+    assert [failed(site) for site in sites] == [[], []]
+    assert first.run("stop", "m/control")[0] == 0 and [site.ends() for site in sites] == [0, 0]
+    assert re.search(r"^failed sites: node 2", late.log(), re.M)
+    assert not re.search(r"^failed sites:.*(node 0|rounds 0 )", first.log(), re.M)
 
 
 def hangup_while_reading():

@@ -73,6 +73,8 @@ START_TEST(the_file_records_the_run)
                                     .nodes = 3,
                                     .absences = &absence,
                                     .absence_count = 1,
+                                    .missing = &absence.rank,
+                                    .missing_count = 1,
                                     .tolerance = 1e-9,
                                     .reached = P2P_TOLERANCE_MISSED };
     p2p_model *made, *read;
