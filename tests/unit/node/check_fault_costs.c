@@ -667,6 +667,32 @@ START_TEST(a_distant_node_names_the_site_that_sets_the_pace)
 }
 END_TEST
 
+/* The timeout for node 4 takes up most of the run so far. In case 0, the node never returns. */
+START_TEST(an_outage_makes_no_site_the_bottleneck)
+{
+    begin_with(5, wan,
+               KEYS("topology=path", "rounds=100000", "round-timeout=40", "max-round-timeout=40",
+                    _i == 2 ? "return-timeout=100" : NULL),
+               problem_of);
+    ck_ok(p2pi_machine_health_record(machine(0)));
+    run_for(2);
+    p2pi_sim_freeze(p2pi_sim_run_network(run), 4, now() + (_i ? 45 : 1000));
+    run_for(55);
+    const size_t pace = p2pi_health_record_pace(p2pi_machine_health(machine(0)));
+
+    run_for(60);
+    ck_assert_pstr_eq(strstr(out.log, "is the bottleneck"), NULL);
+    ck_assert_uint_eq(pace, SIZE_MAX);
+    if (_i == 0)
+        return;
+    for (int k = 0; k < 40; k++) { /* the outage does not suppress the notice for ever */
+        p2pi_sim_freeze(p2pi_sim_run_network(run), 4, now() + 6);
+        run_for(6.5);
+    }
+    ck_log(&out, "is the bottleneck");
+}
+END_TEST
+
 /* Node 8 is no neighbour of node 5, and node 1 is present behind its dead link. */
 START_TEST(each_node_names_the_site_for_which_the_check_waits)
 {
@@ -1000,7 +1026,6 @@ faults_suite(void)
     tcase_add_loop_test(tc, one_clock_decides_that_a_site_is_lost, 0, 2);
     tcase_add_test(tc, a_part_that_diverges_does_not_end_the_others);
     tcase_add_test(tc, restarts_keep_the_totals);
-    tcase_add_test(tc, a_distant_node_names_the_site_that_sets_the_pace);
     tcase_add_test(tc, each_node_names_the_site_for_which_the_check_waits);
     tcase_add_test(tc, each_named_method_gets_a_graph_that_it_accepts);
     tcase_add_loop_test(tc, lost_packets_delay_a_run_and_break_no_edge, 0, 2);
@@ -1015,6 +1040,13 @@ faults_suite(void)
     tcase_add_test(tc, the_stop_round_does_not_overtake_the_result);
     tcase_add_test(tc, nobody_lingers_for_a_node_that_has_returned_for_the_result);
     tcase_add_test(tc, a_node_behind_a_relay_waits_for_the_bye);
+    suite_add_tcase(suite, tc);
+
+    tc = tcase_create("bottleneck");
+    tcase_add_checked_fixture(tc, NULL, end);
+    tcase_set_timeout(tc, 120);
+    tcase_add_test(tc, a_distant_node_names_the_site_that_sets_the_pace);
+    tcase_add_loop_test(tc, an_outage_makes_no_site_the_bottleneck, 0, 3);
     suite_add_tcase(suite, tc);
 
     tc = tcase_create("traffic");

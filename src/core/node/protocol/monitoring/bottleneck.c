@@ -28,7 +28,19 @@ p2pi_bottleneck_of_wait(const p2pi_machine *self)
     return p2pi_wait_chain_report(self->wait_chain);
 }
 
-/* Nobody is blamed in the first rounds or during a failure, nor by a node that has only one neighbour to wait for. */
+/* The graph hides an outage during its grace period, and the presence table has none if the swarm never waits. */
+double
+p2pi_bottleneck_outage_at(const p2pi_machine *self)
+{
+    const double graph_at = self->node.graph.changed_at;
+
+    return fmax(p2pi_presence_changed_at(p2pi_presence_of(self)), graph_at > self->run.began ? graph_at : NAN);
+}
+
+/*
+ * Nobody is blamed in the first rounds or during a failure, nor by a node that has only one neighbour to wait for.
+ * An outage makes every node wait for one neighbour until the timeout, so all time up to the last one is deducted.
+ */
 uint32_t
 p2pi_bottleneck_slowest(const p2pi_machine *self)
 {
@@ -36,8 +48,10 @@ p2pi_bottleneck_slowest(const p2pi_machine *self)
     const double seconds = p2pi_processor_time(self->setup.processor, node->now) - self->run.began;
     const p2p_waiting waiting = p2pi_wait_clock_read(self->wait_clock, seconds);
     const bool is_early = self->run.rounds < SLOWEST_ROUNDS_MIN || node->now - self->run.began < SLOWEST_SECONDS_MIN;
+    const double outage_at = p2pi_bottleneck_outage_at(self);
+    const double deducted = outage_at > self->run.began ? fmin((outage_at - self->run.began) / seconds, 1) : 0;
 
-    if (is_early || node->near.degree < 2 || waiting.for_slowest <= SLOWEST_SHARE_MIN)
+    if (is_early || node->near.degree < 2 || waiting.for_slowest - deducted <= SLOWEST_SHARE_MIN * (1 - deducted))
         return node->rank;
     const bool has_failed = node->edges[p2pi_neighbour_of(node, (uint32_t)waiting.slowest)].state != P2PI_LIVE;
 
@@ -78,10 +92,11 @@ static uint32_t
 next_in_chain(const p2pi_machine *self, uint32_t rank)
 {
     const p2p_site site = p2pi_presence_at(p2pi_presence_of(self), rank);
+    const bool predates_outage = self->node.now - site.age <= p2pi_bottleneck_outage_at(self);
 
     if (rank == self->node.rank)
         return p2pi_bottleneck_slowest(self);
-    return site.state == P2P_SITE_RUNNING ? site.awaited : rank;
+    return site.state == P2P_SITE_RUNNING && !predates_outage ? site.awaited : rank;
 }
 
 /*

@@ -14,6 +14,8 @@
 bool p2pi_bottleneck_delays(const p2pi_machine *self, size_t i);
 /** Returns a heartbeat that names the cause of the present wait, if there is one. */
 p2pi_heartbeat p2pi_bottleneck_of_wait(const p2pi_machine *self);
+/** Returns the time at which this node last learnt of an absence or a change of the graph, or NaN. */
+double p2pi_bottleneck_outage_at(const p2pi_machine *self);
 /** Returns the rank of the neighbour that this node spends most of its time waiting for, or its own rank if none. */
 uint32_t p2pi_bottleneck_slowest(const p2pi_machine *self);
 /** Flood this node's status. If `asks` is set, all other sites are asked to do the same. */

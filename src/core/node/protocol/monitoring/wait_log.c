@@ -386,15 +386,18 @@ static void
 name_slowest(p2pi_machine *self)
 {
     const p2pi_node_state *node = &self->node;
-    const bool has_faults =
-        node->now - p2pi_presence_changed_at(p2pi_presence_of(self)) < node->swarm->values.max_round_timeout;
+    const bool has_faults = node->now - p2pi_bottleneck_outage_at(self) < node->swarm->values.max_round_timeout;
 
-    if (node->phase != P2PI_RUNNING || node->values->is_service || has_faults || isinf(self->waits.pace_at))
+    if (has_faults) /* the other nodes now disregard the earlier report */
+        self->waits.has_reported = false;
+    if (node->phase != P2PI_RUNNING || node->values->is_service || has_faults)
         return;
     if (!self->waits.has_reported && p2pi_bottleneck_slowest(self) != node->rank) {
         self->waits.has_reported = true;
         p2pi_presence_report(p2pi_presence_of(self), P2P_SITE_RUNNING, p2pi_bottleneck_slowest(self), false);
     }
+    if (isinf(self->waits.pace_at))
+        return;
     const p2pi_pace pace = p2pi_bottleneck_of_pace(self);
 
     if (self->waits.pace_at == 0 || pace.rank != self->waits.blamed) {
