@@ -1,7 +1,7 @@
 #include "tables/data/classes.h"
 
-#include "core/base/decimal.h"
 #include "core/base/numeric/ascending.h"
+#include "tables/data/table/cells.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -86,24 +86,17 @@ p2pi_classes_signs(const p2pi_classes *self, double *scale, double *shift)
     return refuse(self, "two classes: -1 and +1, 0 and 1, or 1 and 2; softmax takes more classes");
 }
 
-static double
-number_or_nan(const char *text)
-{
-    const char *end;
-    const double value = p2pi_decimal(text, &end);
-
-    return end != text && *end == '\0' ? value : NAN;
-}
-
 bool
 p2pi_event_is_evident(const char *no, const char *yes)
 {
     static const char *const pairs[][2] = { { "no", "yes" }, { "n", "y" }, { "false", "true" } };
+    double low, high;
 
     for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
         if (strcasecmp(no, pairs[i][0]) == 0 && strcasecmp(yes, pairs[i][1]) == 0)
             return true;
-    return number_or_nan(no) < number_or_nan(yes);
+    return p2pi_cell_number(no, &low) != P2PI_NO_NUMBER && p2pi_cell_number(yes, &high) != P2PI_NO_NUMBER &&
+           low < high;
 }
 
 p2p_status

@@ -129,6 +129,20 @@ refuse_event(const drafter *self, const p2p_text codes[2])
                     option, codes[0].s, codes[1].s);
 }
 
+/* Codes are compared as text, so they need the decimal separator of the file. */
+static p2p_text
+code_of(const p2pi_column_facts *column, double value)
+{
+    p2p_text code = { "" };
+
+    p2pi_text_real(code.s, sizeof code.s, value);
+    char *point = strchr(code.s, '.');
+
+    if (point != NULL && column->has_comma)
+        *point = ',';
+    return code;
+}
+
 static p2p_status
 add_event(drafter *self)
 {
@@ -141,7 +155,7 @@ add_event(drafter *self)
         if (c->words > 0)
             p2pi_text_append(codes[k].s, sizeof codes[k].s, "%s", c->levels.sorted[k].word);
         else
-            p2pi_text_real(codes[k].s, sizeof codes[k].s, (k == 0 ? fmin : fmax)(c->values[0], c->values[1]));
+            codes[k] = code_of(c, (k == 0 ? fmin : fmax)(c->values[0], c->values[1]));
     if (!is_event(self, codes, 0) && !is_event(self, codes, 1))
         return refuse_event(self, codes);
     add_word(self, "{codes: [", codes[0].s, ", ");
