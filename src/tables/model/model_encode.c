@@ -222,7 +222,8 @@ check_json(const p2p_training *t)
 
 /*
  * Nodes observe an outage in different rounds, or not at all. Omitting the sites that have contributed nevertheless
- * keeps the files of a complete result identical. sites: indexed by rank.
+ * keeps the files of a complete result identical. A failed run lists every outage, as a possible cause.
+ * sites: indexed by rank.
  */
 static json_t *
 failed_json(const p2p_training *t, const json_t *sites)
@@ -233,7 +234,7 @@ failed_json(const p2p_training *t, const json_t *sites)
         const p2p_absence *a = &t->absences[i];
         const bool rejoined = a->until != P2P_STILL_ABSENT;
 
-        if (json_is_true(json_object_get(json_array_get(sites, a->rank), "contributed")))
+        if (t->end != P2P_END_FAILED && json_is_true(json_object_get(json_array_get(sites, a->rank), "contributed")))
             continue;
         json_array_append_new(failed, json_pack("{s:I, s:I, s:o}", "rank", (json_int_t)a->rank, "from_round",
                                                 (json_int_t)a->from, "until_round",
