@@ -35,10 +35,21 @@ print_uncovered_names(const site_shares *self, const p2p_verdict *verdict)
 }
 
 static bool
+is_missing(const p2p_verdict *verdict, uint32_t rank)
+{
+    for (size_t k = 0; k < verdict->missing_count && k < sizeof verdict->missing / sizeof *verdict->missing; k++)
+        if (verdict->missing[k] == rank)
+            return true;
+    return false;
+}
+
+/* The exclusion of a failed node or a simulated attacker says nothing about its data. */
+static bool
 excludes_unexpected_site(const site_shares *self, const p2p_verdict *verdict)
 {
     for (uint32_t rank = 0; rank < verdict->sites; rank++)
-        if (p2p_verdict_excludes(verdict, rank) && (self->attackers == NULL || !self->attackers[rank]))
+        if (p2p_verdict_excludes(verdict, rank) && !is_missing(verdict, rank) &&
+            (self->attackers == NULL || !self->attackers[rank]))
             return true;
     return false;
 }
@@ -47,7 +58,10 @@ excludes_unexpected_site(const site_shares *self, const p2p_verdict *verdict)
 static void
 print_advice(const site_shares *self, const p2p_verdict *verdict)
 {
-    if (verdict->proof != P2P_PROOF_ABOVE_LIMIT && excludes_unexpected_site(self, verdict))
+    if (self->observer == NULL && verdict->proof == P2P_PROOF_UNCOVERED && verdict->measure == P2P_MEASURE_LOSS_RATIO)
+        summary_field("Advice", "the run fails because a loss ratio is too weak a test to justify excluding a site; "
+                                "correct or remove the data of the excluded sites, or validate the model yourself");
+    else if (verdict->proof != P2P_PROOF_ABOVE_LIMIT && excludes_unexpected_site(self, verdict))
         summary_field("Advice",
                       "the model meets the tolerance on the covered sites; check the data of the excluded sites");
     else if (verdict->proof == P2P_PROOF_ABOVE_LIMIT && verdict->measure == P2P_MEASURE_LOSS_RATIO)

@@ -1,7 +1,9 @@
 #include "core/swarm/advice.h"
 
+#include "core/base/option_value.h"
 #include "core/base/text.h"
 #include "core/method/method_family.h"
+#include "core/problem/evaluation.h"
 #include "core/swarm/run_plan.h"
 #include "core/swarm/spec_families.h"
 
@@ -125,6 +127,22 @@ find_methods(advice_search *self)
         try_nearest(self);
 }
 
+/* Unlike the other options of the refused method, prox changes the problem, so its loss must be mentioned. */
+static bool
+drops_prox(const advice_search *self)
+{
+    p2pi_prox prox;
+
+    for (size_t i = 0; i < self->count; i++) {
+        const p2p_option *options = self->found[i]->entry.options;
+
+        if (options != NULL && p2pi_option_find(options, p2pi_span_of("prox")) != NULL)
+            return false;
+    }
+    return self->count > 0 && p2pi_prox_of_method(&self->swarm->values.method, &prox) == P2P_OK &&
+           !p2pi_prox_is_free(&prox);
+}
+
 void
 p2pi_advise(const p2p_swarm *swarm, const p2p_method *refused, const p2p_problem *problem, p2pi_accepts_fn *accepts,
             void *user)
@@ -147,5 +165,6 @@ p2pi_advise(const p2p_swarm *swarm, const p2p_method *refused, const p2p_problem
     for (size_t i = 1; i < self.count; i++)
         p2pi_text_append(message, sizeof message, "%s %s", i + 1 < self.count ? "," : " or",
                          self.found[i]->entry.name);
-    p2p_fail(P2P_ENOTSUP, "%s%s", message, self.count > 0 ? self.concession->words : "");
+    p2p_fail(P2P_ENOTSUP, "%s%s%s", message, self.count > 0 ? self.concession->words : "",
+             drops_prox(&self) ? " (which cannot apply the option prox)" : "");
 }

@@ -59,8 +59,8 @@ refuse(const p2pi_classes *c, const char *expected)
 {
     if (c->count == 0)
         return p2p_fail(P2P_EINVAL,
-                        "labels: not integers, or more than %d distinct ones: expected %s; labels are read from the "
-                        "first column, and csv:label=last:FILE reads the last",
+                        "labels: not integers, or more than %d distinct ones: expected %s; by default, "
+                        "labels are read from the first column, and csv:label=last:FILE reads the last",
                         P2PI_CLASSES_MAX, expected);
     return p2p_fail(P2P_EINVAL, "labels: %zu distinct from %g to %g: expected %s%s", c->count, c->low, c->high,
                     expected,

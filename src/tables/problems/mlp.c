@@ -128,6 +128,11 @@ take_widths(p2p_problem *self)
                             WIDTH_MAX);
     s->net.count = (size_t)(widths - s->net.widths);
     *widths = 1;
+    if (!s->param.squares && self->data->classes.count == 0)
+        return p2p_fail(P2P_EINVAL,
+                        "labels: not integers, or more than %d distinct ones: expected classes; use mlp:loss=squares "
+                        "to predict a number, or choose another label column",
+                        P2PI_CLASSES_MAX);
     return s->param.squares ? P2P_OK : p2pi_problem_classes(self, s->param.classes, widths, &s->net.classes);
 }
 

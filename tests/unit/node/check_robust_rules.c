@@ -12,6 +12,8 @@
 
 #include <math.h>
 #include <sodium.h>
+#include <stdio.h>
+#include <string.h>
 
 Suite *robust_rules_suite(void);
 
@@ -367,6 +369,31 @@ START_TEST(the_votes_of_others_end_the_wait_for_an_input)
 }
 END_TEST
 
+static void
+keep_line(void *user, int level, size_t rank, const char *line)
+{
+    p2p_text *kept = user;
+
+    (void)level;
+    (void)rank;
+    snprintf(kept->s, sizeof kept->s, "%s", line);
+}
+
+START_TEST(the_wait_for_an_input_names_its_remedies)
+{
+    static p2p_text line;
+
+    node.on_log = keep_line;
+    node.user = &line;
+    begin_inputs();
+    deliver_inputs(2);
+    ck_assert(!is_done_at(0));
+    ck_assert(!is_done_at(50));
+    ck_assert_ptr_nonnull(strstr(line.s, "from node 3; restart"));
+    ck_assert_ptr_nonnull(strstr(line.s, "connect-timeout"));
+}
+END_TEST
+
 Suite *
 robust_rules_suite(void)
 {
@@ -388,6 +415,7 @@ robust_rules_suite(void)
     tcase_add_test(tc, a_node_posts_an_input_that_another_one_lacks);
     tcase_add_test(tc, a_silent_node_delays_only_one_exchange);
     tcase_add_test(tc, the_votes_of_others_end_the_wait_for_an_input);
+    tcase_add_test(tc, the_wait_for_an_input_names_its_remedies);
     suite_add_tcase(suite, tc);
     return suite;
 }

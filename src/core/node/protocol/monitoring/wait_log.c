@@ -93,7 +93,9 @@ log_agreement(const p2pi_machine *self)
         if (is_silent(self, i))
             since = fmin(since, p2pi_failure_detector_received_at(self->failure_detector, i));
     if (since < node->now)
-        p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for the initial values from %s, for up to %s",
+        p2pi_node_log(node, P2P_LOG_NOTICE,
+                      "waiting for the initial values from %s, for up to %s (`connect-timeout`); restart any node "
+                      "that has failed",
                       list_neighbours(self, is_silent, who), rest_of(node, node->values->connect_timeout, since).s);
     else if (p2pi_wait_chain_describe(self->wait_chain, who))
         p2pi_node_log(node, P2P_LOG_NOTICE, "waiting for %s", who);
