@@ -9,8 +9,8 @@ rows=bench/rows.tsv
 result=bench/results.json
 # As nodes run: a pool of waiting threads would take turns from what is measured.
 export OPENBLAS_NUM_THREADS=1
-# Sample data of the source tree.
-export P2POPT_DATADIR="${P2POPT_DATADIR-$(dirname "$0")/../share}"
+# Sample data of the source tree. The path is absolute, because some benchmarks change directory.
+export P2POPT_DATADIR="${P2POPT_DATADIR-$(cd "$(dirname "$0")/../share" && pwd)}"
 
 python_bench() {
     tree=$(dirname "$0")/.. script=$1
