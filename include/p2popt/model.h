@@ -78,7 +78,7 @@ typedef struct {
     const p2p_array *arrays; /* the weights as doubles, in the order given under p2p_model_kind */
     size_t array_count;
     p2p_tolerance_state reached;
-    size_t failed_sites, unconfirmed_sites; /* numbers of nodes that were absent, or possibly absent, in training */
+    size_t failed_sites, unconfirmed_sites; /* the lengths of these two lists in the file; see p2popt-model(5) */
     const char *const *warnings;            /* about heterogeneous columns and excluded sites */
     size_t warning_count;
     p2p_end end; /* why the training ended; P2P_END_NONE if unknown */
