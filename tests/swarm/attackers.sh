@@ -62,22 +62,18 @@ has_reports() { [ "$(grep -c " $2 of 4 neighbours" "sgd/$1.log")" -ge "$3" ]; }
 trains_with() { wait_for 120 has_reports "$@" || { tail -n 8 sgd/*.log; return 1; }; }
 
 # Node 1 has no checkpoint, so it must learn the model and the step length from neighbours that include the attacker.
+# The run is stopped before its learning rate decays, so the noise in the model needs a loose tolerance.
 restarts_under_attack() {
     mkdir sgd && "$P2POPT" init --nodes 5 --output sgd --max-byzantine 1 --data sample:breast-cancer --shard shuffled \
         --problem logistic:lambda=0.01 --batch 16 --rounds 4000000000 --report-every 20 --round-timeout 10 \
-        --port-base 28960 >sgd/hints || return 1
+        --tolerance 1 --port-base 28960 >sgd/hints || return 1
     for rank in 0 1 2 3; do sgd_node $rank; done
     sgd_node 4 --byzantine step-rule
     attacker=$!
     trains_with 1 4 5 && kill -9 "$pid1" && trains_with 0 3 1 || return 1
     sgd_node 1
     trains_with 1 4 25 || return 1
-    stoppers=
-    for rank in 0 1 2 3 4; do
-        "$P2POPT" stop "sgd/control-$rank" >/dev/null 2>&1 &
-        stoppers="$stoppers $!"
-    done
-    wait $stoppers
+    "$P2POPT" stop sgd/control-? || return 1
     for rank in 0 1 2 3; do
         eval "ends \$pid$rank 120"
         is "$status" 0 "status of node $rank" || { tail "sgd/$rank.out" "sgd/$rank.log"; return 1; }

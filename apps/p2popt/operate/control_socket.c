@@ -240,15 +240,14 @@ control_socket_destroy(control_socket **self)
 /* ---- the other side */
 
 p2p_status
-control_socket_ask(const char *endpoint, const char *what, json_t **answer)
+control_socket_send(const char *endpoint, const char *what, control_request *out)
 {
-    const char *path = strncmp(endpoint, "ipc://", 6) == 0 ? endpoint + 6 : endpoint, *error;
+    const char *path = strncmp(endpoint, "ipc://", 6) == 0 ? endpoint + 6 : endpoint;
     struct sockaddr_un at;
     struct stat file;
     int fd;
     p2p_status st = address_of(path, &at);
 
-    *answer = NULL;
     if (strstr(path, "://") != NULL)
         return p2p_fail(
             P2P_EINVAL,
@@ -267,15 +266,35 @@ control_socket_ask(const char *endpoint, const char *what, json_t **answer)
         return st;
     }
     set_timeouts(fd);
-    if (dprintf(fd, "{\"ask\":\"%s\"}\n", what) > 0)
-        *answer = json_loadfd(fd, 0, NULL);
-    close(fd);
+    dprintf(fd, "{\"ask\":\"%s\"}\n", what); /* a failure shows as a missing answer */
+    *out = (control_request){ path, fd };
+    return P2P_OK;
+}
+
+p2p_status
+control_socket_receive(control_request request, json_t **answer)
+{
+    const char *error;
+    p2p_status st;
+
+    *answer = json_loadfd(request.fd, 0, NULL);
+    close(request.fd);
     if (*answer == NULL)
-        return p2p_fail(P2P_EIO, "%s: the node does not answer: check that it runs as this user", path);
+        return p2p_fail(P2P_EIO, "%s: the node does not answer: check that it runs as this user", request.path);
     if ((error = json_string_value(json_object_get(*answer, "error"))) == NULL)
         return P2P_OK;
-    st = p2p_fail(P2P_EREFUSED, "%s: %s", path, error);
+    st = p2p_fail(P2P_EREFUSED, "%s: %s", request.path, error);
     json_decref(*answer);
     *answer = NULL;
     return st;
+}
+
+p2p_status
+control_socket_ask(const char *endpoint, const char *what, json_t **answer)
+{
+    control_request request = { .fd = -1 };
+
+    *answer = NULL;
+    P2P_TRY(control_socket_send(endpoint, what, &request));
+    return control_socket_receive(request, answer);
 }

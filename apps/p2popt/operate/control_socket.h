@@ -37,4 +37,15 @@ bool control_socket_is_possible(const char *path);
  */
 p2p_status control_socket_ask(const char *endpoint, const char *what, json_t **answer);
 
+/** A request that has been sent. `path` points into the caller's endpoint. */
+typedef struct {
+    const char *path;
+    int fd;
+} control_request;
+
+/** The first half of control_socket_ask, for asking several nodes at once. A failure leaves `out` unchanged. */
+p2p_status control_socket_send(const char *endpoint, const char *what, control_request *out);
+/** The second half, which closes the connection. */
+p2p_status control_socket_receive(control_request request, json_t **answer);
+
 #endif

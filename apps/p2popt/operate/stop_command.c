@@ -37,16 +37,39 @@ print_stop(const char *endpoint, long long rank, bool robust, const json_t *heal
 }
 
 static p2p_status
-stop_at(const char *endpoint)
+await_answer(const char *endpoint, control_request request)
 {
     json_t *answer;
-    const p2p_status st = control_socket_ask(endpoint, "stop", &answer);
+    const p2p_status st = control_socket_receive(request, &answer);
 
     if (st == P2P_OK)
         print_stop(endpoint, json_integer_value(json_object_get(answer, "rank")),
                    json_is_true(json_object_get(answer, "robust")), answer);
     json_decref(answer);
     return st;
+}
+
+/*
+ * Returns an exit status. All requests are sent before any answer is read, because robust nodes must receive them
+ * within a second, even if one node is slow to answer.
+ */
+static int
+stop_locally(char **endpoints, size_t count)
+{
+    control_request *requests = calloc(count, sizeof *requests);
+    int status = EXIT_OK;
+    p2p_status st;
+
+    if (requests == NULL)
+        return command_failure(&stop_command, p2p_fail(P2P_ENOMEM, "out of memory"));
+    for (size_t i = 0; i < count; i++)
+        if ((st = control_socket_send(endpoints[i], "stop", &requests[i])) != P2P_OK)
+            status = command_failure(&stop_command, st);
+    for (size_t i = 0; i < count; i++)
+        if (requests[i].path != NULL && (st = await_answer(endpoints[i], requests[i])) != P2P_OK)
+            status = command_failure(&stop_command, st);
+    free(requests);
+    return status;
 }
 
 /* A node obeys only its own key. Without keys, one node is enough unless the aggregator is robust. */
@@ -113,14 +136,12 @@ stop_over_network(const char *description, const char *certificate)
     return status;
 }
 
-/* A node that does not answer must not keep the request from the other nodes. */
 static int
 run(int argc, char **argv)
 {
     const command *self = &stop_command;
     const char *swarm = NULL, *certificate = NULL;
-    int opt, status = EXIT_OK;
-    p2p_status st;
+    int opt, status;
 
     while ((opt = command_next_option(self, argc, argv)) != -1)
         *(opt == OPTION_SWARM ? &swarm : &certificate) = optarg;
@@ -130,11 +151,8 @@ run(int argc, char **argv)
         return command_usage_error(self, "expected either --swarm FILE or the ENDPOINT of a node");
     if (swarm != NULL)
         status = stop_over_network(swarm, certificate != NULL ? certificate : certificate_find(swarm));
-    for (int i = optind; i < argc; i++) {
-        st = stop_at(argv[i]);
-        if (st != P2P_OK)
-            status = command_failure(self, st);
-    }
+    else
+        status = stop_locally(argv + optind, (size_t)(argc - optind));
     return status != EXIT_OK ? status : command_flush(self);
 }
 
