@@ -134,7 +134,7 @@ relax_default_gap(tuner *self, tune_trial *trial)
         progress_clear();
         fprintf(stderr, "p2popt tune: notice: the goal is --gap %g, which %s reaches in %u rounds%s\n",
                 self->goal.target, trial->choice.method.s, trial->rounds,
-                trial->end == TRIAL_TIME ? ". More --seconds would let that trial finish" : "");
+                trial->end == TRIAL_TIME ? ". Increase --seconds to let that trial finish" : "");
         trial->end = TRIAL_REACHED;
         self->best = trial;
     }
