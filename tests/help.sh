@@ -122,7 +122,7 @@ has_true_defaults() {
     done
     p2popt init --nodes 2 --problem mlp:hidden=2 --data sample:heart --output chosen 2>&1 | grep -e '--batch 16'
     has_default tune batch 0
-    has_default tune rounds 50000
+    has_default tune rounds '50000; for the default gap, as in run'
     has_default sweep method cold
     has_default run compressor auto
     has_default run search yes

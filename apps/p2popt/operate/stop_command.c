@@ -61,7 +61,7 @@ stop_locally(char **endpoints, size_t count)
     p2p_status st;
 
     if (requests == NULL)
-        return command_failure(&stop_command, p2p_fail(P2P_ENOMEM, "out of memory"));
+        return command_failure(&stop_command, p2p_fail(P2P_ENOMEM, "no memory for %zu requests", count));
     for (size_t i = 0; i < count; i++)
         if ((st = control_socket_send(endpoints[i], "stop", &requests[i])) != P2P_OK)
             status = command_failure(&stop_command, st);
