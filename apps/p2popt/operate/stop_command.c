@@ -62,12 +62,16 @@ stop_locally(char **endpoints, size_t count)
 
     if (requests == NULL)
         return command_failure(&stop_command, p2p_fail(P2P_ENOMEM, "no memory for %zu requests", count));
-    for (size_t i = 0; i < count; i++)
-        if ((st = control_socket_send(endpoints[i], "stop", &requests[i])) != P2P_OK)
+    for (size_t i = 0; i < count; i++) {
+        st = control_socket_send(endpoints[i], "stop", &requests[i]);
+        if (st != P2P_OK)
             status = command_failure(&stop_command, st);
-    for (size_t i = 0; i < count; i++)
-        if (requests[i].path != NULL && (st = await_answer(endpoints[i], requests[i])) != P2P_OK)
+    }
+    for (size_t i = 0; i < count; i++) {
+        st = requests[i].path != NULL ? await_answer(endpoints[i], requests[i]) : P2P_OK;
+        if (st != P2P_OK)
             status = command_failure(&stop_command, st);
+    }
     free(requests);
     return status;
 }
