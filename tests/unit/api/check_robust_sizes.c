@@ -104,6 +104,7 @@ robust_sizes_suite(void)
     Suite *suite = suite_create("robust_sizes");
     TCase *tc = tcase_create("all");
 
+    tcase_set_timeout(tc, 600); /* the eigendecompositions are slow under the sanitizers */
     tcase_add_loop_test(tc, attackers_cannot_push_the_model_along_flat_directions, 0,
                         sizeof scenarios / sizeof *scenarios);
     suite_add_tcase(suite, tc);
