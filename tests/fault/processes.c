@@ -231,18 +231,28 @@ be_node(crowd *c, size_t rank, const oddity *odd)
 
 /* ---- around them */
 
-/* A socket that listens on a free port of this machine. */
+/* Returns a socket that is bound to this loopback port. If *port is 0, it receives a free one. */
 static int
-listen_anywhere(uint16_t *port)
+bind_port(uint16_t *port)
 {
-    struct sockaddr_in at = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+    struct sockaddr_in at = { .sin_family = AF_INET,
+                              .sin_port = htons(*port),
+                              .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
     socklen_t len = sizeof at;
-    int one = 1, fd = socket(AF_INET, SOCK_STREAM, 0);
+    const int fd = socket(AF_INET, SOCK_STREAM, 0);
 
-    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
-    ck_assert(bind(fd, (struct sockaddr *)&at, len) == 0 && listen(fd, 64) == 0);
-    getsockname(fd, (struct sockaddr *)&at, &len);
+    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int)), 0);
+    ck_assert(bind(fd, (struct sockaddr *)&at, len) == 0 && getsockname(fd, (struct sockaddr *)&at, &len) == 0);
     *port = ntohs(at.sin_port);
+    return fd;
+}
+
+static int
+listen_on(uint16_t *port)
+{
+    const int fd = bind_port(port);
+
+    ck_assert_int_eq(listen(fd, 64), 0);
     return fd;
 }
 
@@ -261,7 +271,8 @@ crowd_prepare(crowd *c, size_t n, const char *scheme, int secure, const char *co
     for (size_t i = 0; i < n; i++) {
         ck_ok(p2p_identity_new(&c->identity[i]));
         if (strcmp(scheme, "tcp") == 0) {
-            c->listener[i] = listen_anywhere(&c->port[i]);
+            c->reservation[i] = bind_port(&c->port[i]);
+            c->listener[i] = listen_on(&c->port[i]);
             snprintf(c->endpoint[i], sizeof c->endpoint[i], "tcp://127.0.0.1:%u", c->port[i]);
         } else
             snprintf(c->endpoint[i], sizeof c->endpoint[i], "ipc://%s/%zu", c->folder, i);
@@ -301,12 +312,12 @@ crowd_relay(crowd *c)
     for (size_t i = 0; i < c->n; i++)
         for (size_t j = 0; j < c->n; j++) {
             relay_route *w = &routes[count];
-            uint16_t port;
+            uint16_t port = 0;
 
             if (i == j)
                 continue;
             *w = (relay_route){
-                .from = (uint32_t)i, .to = (uint32_t)j, .listener = listen_anywhere(&port), .port = c->port[j]
+                .from = (uint32_t)i, .to = (uint32_t)j, .listener = listen_on(&port), .port = c->port[j]
             };
             snprintf(c->route[i][j], sizeof c->route[i][j], "tcp://127.0.0.1:%u", port);
             count++;
@@ -539,6 +550,8 @@ crowd_finish(crowd *c)
             waitpid(c->pid[i], NULL, 0);
         if (c->listener[i] > 0)
             close(c->listener[i]);
+        if (c->reservation[i] > 0)
+            close(c->reservation[i]);
         snprintf(path, sizeof path, "%s/%zu", c->folder, i);
         unlink(path);
     }

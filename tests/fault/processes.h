@@ -37,7 +37,8 @@ typedef struct {
     int secure;
     p2p_identity identity[SWARM_NODES_MAX];
     char endpoint[SWARM_NODES_MAX][96];
-    int listener[SWARM_NODES_MAX]; /* 0: the node binds its endpoint itself */
+    int listener[SWARM_NODES_MAX];    /* 0: the node binds its endpoint itself */
+    int reservation[SWARM_NODES_MAX]; /* keeps other processes from getting the port while the node is down */
     uint16_t port[SWARM_NODES_MAX];
     char folder[64]; /* of ipc sockets */
     int pipe[2];
