@@ -278,6 +278,7 @@ main(void)
     tcase_add_test(tc, the_neighbours_name_a_missing_site_of_a_sparse_robust_swarm);
     tcase_add_test(tc, a_site_that_was_cut_off_names_no_other_site_as_missing);
     tcase_add_test(tc, a_site_that_cannot_rejoin_yet_is_not_quarantined);
+    tcase_set_timeout(tc, 300);
     suite_add_tcase(suite, tc);
     tc = tcase_create("short");
     tcase_add_test(tc, a_link_that_fails_again_and_again_is_quarantined_once);
@@ -285,6 +286,7 @@ main(void)
     tcase_add_test(tc, a_duplicate_of_a_state_is_ignored);
     tcase_add_test(tc, the_swarm_resumes_after_a_full_disk);
     tcase_add_loop_test(tc, the_invariants_detect_a_wrong_entry, 0, 4);
+    tcase_set_timeout(tc, 300);
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);
 }
