@@ -1,7 +1,8 @@
 # Unit programs print TAP through Check; scripts print TAP themselves. Every test may use these variables.
+# Check's time limits only serve to end a test that hangs. The multiplier allows for sanitizers and for parallel suites.
 AM_TESTS_ENVIRONMENT = CK_TAP=1; export CK_TAP; \
 	unset https_proxy HTTPS_PROXY all_proxy ALL_PROXY no_proxy NO_PROXY; \
-	CK_DEFAULT_TIMEOUT=60; export CK_DEFAULT_TIMEOUT; \
+	CK_DEFAULT_TIMEOUT=60 CK_TIMEOUT_MULTIPLIER=5; export CK_DEFAULT_TIMEOUT CK_TIMEOUT_MULTIPLIER; \
 	P2POPT=$(abs_top_builddir)/p2popt; export P2POPT; \
 	P2POPT_LAB=$(abs_top_builddir)/p2popt-lab; export P2POPT_LAB; \
 	P2POPT_DATADIR=$(abs_top_srcdir)/share:$(abs_top_srcdir); export P2POPT_DATADIR; \
