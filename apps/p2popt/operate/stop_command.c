@@ -2,15 +2,32 @@
 #include "commands.h"
 #include "common/certificate.h"
 #include "common/plugin_arguments.h"
+#include "common/side_thread.h"
 #include "operate/control_socket.h"
 #include "operate/node_health.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { OPTION_SWARM = 256, OPTION_CERTIFICATE };
 enum { TIMEOUT_SECONDS = 5 };
+/* Each request over the network opens up to 18 files, and some systems allow a process only 256. */
+enum { PARALLEL_REQUESTS = 12 };
+
+typedef struct {
+    p2p_status status;
+    char *health;     /* the reply, if the request succeeded */
+    char error[1024]; /* otherwise the message, because p2p_last_error is local to the sender's thread */
+} stop_result;
+
+typedef struct {
+    const p2p_swarm *swarm;
+    const p2p_identity *identity;
+    atomic_size_t next_rank;
+    stop_result *results; /* by rank */
+} stop_requests;
 
 static void
 print_unreached(const char *endpoint, const json_t *ranks)
@@ -87,38 +104,77 @@ is_asked(const p2p_swarm *swarm, const p2p_identity *identity, size_t rank)
     return key != NULL && strcmp(key, identity->public_key) == 0;
 }
 
-static p2p_status
-stop_member(const p2p_swarm *swarm, const p2p_identity *identity, size_t rank)
+static void *
+send_requests(void *user)
 {
-    const char *endpoint = p2p_swarm_endpoint(swarm, rank);
-    char *text;
-    json_t *health;
+    stop_requests *self = user;
+    const size_t nodes = p2p_swarm_size(self->swarm);
 
-    P2P_TRY(p2p_swarm_stop(swarm, identity, endpoint, TIMEOUT_SECONDS, &text));
-    health = node_health_loads(text);
-    print_stop(endpoint, (long long)rank, identity != NULL && p2p_swarm_tolerated(swarm) > 0, health);
+    for (size_t rank = self->next_rank++; rank < nodes; rank = self->next_rank++) {
+        stop_result *result = &self->results[rank];
+
+        if (!is_asked(self->swarm, self->identity, rank))
+            continue;
+        result->status = p2p_swarm_stop(self->swarm, self->identity, p2p_swarm_endpoint(self->swarm, rank),
+                                        TIMEOUT_SECONDS, &result->health);
+        if (result->status != P2P_OK)
+            snprintf(result->error, sizeof result->error, "%s", p2p_last_error());
+    }
+    return NULL;
+}
+
+/* As in stop_locally, a silent node must not delay the others. If no thread can start, this one sends everything. */
+static void
+send_in_parallel(stop_requests *self, size_t count)
+{
+    side_thread threads[PARALLEL_REQUESTS - 1];
+    const size_t extra = (count < PARALLEL_REQUESTS ? count : PARALLEL_REQUESTS) - 1;
+
+    for (size_t k = 0; k < extra; k++)
+        side_thread_start(&threads[k], send_requests, self);
+    send_requests(self);
+    for (size_t k = 0; k < extra; k++)
+        side_thread_join(&threads[k]);
+}
+
+static void
+print_reply(const stop_requests *self, size_t rank)
+{
+    json_t *health = node_health_loads(self->results[rank].health);
+
+    print_stop(p2p_swarm_endpoint(self->swarm, rank), (long long)rank,
+               self->identity != NULL && p2p_swarm_tolerated(self->swarm) > 0, health);
     json_decref(health);
-    free(text);
-    return P2P_OK;
 }
 
 /* Returns an exit status. */
 static int
 stop_members(const p2p_swarm *swarm, const p2p_identity *identity)
 {
+    const size_t nodes = p2p_swarm_size(swarm);
+    stop_requests requests = { .swarm = swarm, .identity = identity };
     int status = EXIT_OK;
-    bool asked = false;
-    p2p_status st;
+    size_t count = 0;
 
-    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++) {
-        if (!is_asked(swarm, identity, rank))
-            continue;
-        asked = true;
-        st = stop_member(swarm, identity, rank);
-        if (st != P2P_OK)
-            status = command_failure(&stop_command, st);
+    for (size_t rank = 0; rank < nodes; rank++)
+        count += is_asked(swarm, identity, rank);
+    if (count == 0)
+        return command_usage_error(&stop_command, "--key: expected the key pair of a node of the swarm");
+    requests.results = calloc(nodes, sizeof *requests.results);
+    if (requests.results == NULL)
+        return command_failure(&stop_command, p2p_fail(P2P_ENOMEM, "no memory for %zu requests", count));
+    send_in_parallel(&requests, count);
+    for (size_t rank = 0; rank < nodes; rank++) {
+        const stop_result *result = &requests.results[rank];
+
+        if (result->status != P2P_OK)
+            status = command_failure(&stop_command, p2p_fail(result->status, "%s", result->error));
+        else if (result->health != NULL)
+            print_reply(&requests, rank);
+        free(result->health);
     }
-    return asked ? status : command_usage_error(&stop_command, "--key: expected the key pair of a node of the swarm");
+    free(requests.results);
+    return status;
 }
 
 static int
