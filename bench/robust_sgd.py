@@ -7,9 +7,9 @@ sites differ moderately. Every run uses minibatches of 16 rows, and the default 
 plain run has 8 sites and no attacker. The robust runs have --max-byzantine 1, on a complete graph of 8 sites and on a
 torus of 9. Site 3 attacks.
 
-A score is the accuracy in percent, or 100 R^2, as the mean of three seeds. The seed also decides the split. A star
-marks a cell in which a run has exited with status 1. The table goes to standard error, and the rows for run-bench.sh
-to standard output.
+A score is the accuracy in percent, or 100 R^2, as the median and range of five seeds. The seed also decides the split.
+A star marks a cell in which a run has exited with status 1. The table of bench/README.md goes to standard error, and
+the rows for run-bench.sh to standard output.
 """
 
 import json
@@ -87,6 +87,15 @@ def columns():
             yield f"{graph}, {attack}", sites, ["--max-byzantine=1", f"--topology={graph}", *attacker]
 
 
+def format_cell(runs):
+    scores, statuses = zip(*runs)
+    return f"{np.median(scores):.1f} ({min(scores):.1f} to {max(scores):.1f})" + (r"\*" if any(statuses) else "")
+
+
+def print_table_row(*cells):
+    print("|", " | ".join(cells), "|", file=sys.stderr, flush=True)
+
+
 def measure(p2popt, folder, name, seeds, more):
     load, *problems = DATA[name]
     rows, labels = load()
@@ -98,29 +107,19 @@ def measure(p2popt, folder, name, seeds, more):
                 result = score(p2popt, folder, sites, [f"--problem={problem}", f"--seed={seed}", *options, *more])
                 results.setdefault(kind, {}).setdefault(column, []).append(result)
     for kind, cells in results.items():
-        means = {column: np.mean(runs, 0) for column, runs in cells.items()}
-        line = "".join(f"{value:10.1f}{'*' if failed else ' '}" for value, failed in means.values())
-        print(f"{name + ', ' + kind:18}{line}", file=sys.stderr, flush=True)
-        for column, (value, _) in means.items():
-            print(
-                "row",
-                "robust sgd",
-                f"{name}, {kind}",
-                column,
-                f"{value:.4g}",
-                "%",
-                f"{means['plain'][0]:.4g}",
-                sep="\t",
-            )
+        label = f"{name}, {kind}"
+        print_table_row(label, *map(format_cell, cells.values()))
+        medians = {column: f"{np.median(runs, 0)[0]:.4g}" for column, runs in cells.items()}
+        for column, median in medians.items():
+            print("row", "robust sgd", label, column, median, "%", medians["plain"], sep="\t")
 
 
 def main(p2popt, *chosen):
     quick = chosen == ("--quick",)
-    print(" " * 29 + "".join(f"{'-- ' + graph + ' --':^44}" for graph in GRAPHS), file=sys.stderr)
-    print(" " * 18 + "".join(f"{name:>10} " for name in ["plain", *ATTACKS * len(GRAPHS)]), file=sys.stderr)
+    print_table_row("data, model", *(column for column, _, _ in columns()))
     with tempfile.TemporaryDirectory() as folder:
         for name in ["diabetes"] if quick else chosen or DATA:
-            measure(p2popt, Path(folder), name, [1] if quick else [1, 2, 3], ["--rounds=5"] if quick else [])
+            measure(p2popt, Path(folder), name, [1] if quick else range(1, 6), ["--rounds=5"] if quick else [])
 
 
 if __name__ == "__main__":
