@@ -19,7 +19,12 @@ files_exist() {
     find "$SRCDIR/src" -type f | sed 's|.*/||' >files
     ! grep -oE '[a-z_]+\.(c|h|def)`' "$page" | tr -d '`' | grep -vxFf files
 }
+diagram_has_all_phases() {
+    sed -n '/^### The life cycle/,/^## /p' "$SRCDIR/doc/ARCHITECTURE.md" | grep '^    ' | grep -oE '[A-Z]{2,}' | sort -u >drawn
+    constants_of p2pi_phase | sort | diff - drawn
+}
 
+check "the diagram in ARCHITECTURE.md has each phase" diagram_has_all_phases
 check "each phase has a row" lists "The phases" constants_of p2pi_phase
 check "each state of an edge has a row" lists "The states" constants_of p2pi_edge_state
 check "each kind of message has a row" lists "The kinds" kinds

@@ -275,7 +275,7 @@ START_TEST(a_stop_between_two_sessions_reaches_all_nodes)
 
     if (_i == 1)
         p2pi_machine_stop(machine_of(0), cluster_now(&sites.cluster));
-    p2pi_shutdown_ok(machine_of(0), P2P_EDIVERGED);
+    p2pi_proceed_or_fail(machine_of(0), P2P_EDIVERGED);
     p2p_node_stop(sites.cluster.node[0]);
     while (cluster_now(&sites.cluster) < until && p2p_simulator_step(sites.cluster.simulator, &rank) == P2P_OK)
         continue;

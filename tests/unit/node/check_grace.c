@@ -237,7 +237,7 @@ START_TEST(a_node_that_leaves_for_good_costs_no_grace)
 {
     begin_ring();
     run_to(2, 20);
-    p2pi_machine_for_good(p2pi_sim_run_machine(run, 2), P2PI_FINAL);
+    p2pi_machine_set_finality(p2pi_sim_run_machine(run, 2), P2PI_FINAL);
     p2pi_machine_leave(p2pi_sim_run_machine(run, 2), now());
     run_for(5);
     ck_assert_uint_eq(p2pi_sim_run_machine(run, 5)->node.graph.reached, nodes - 1);

@@ -49,7 +49,7 @@ void p2pi_quarantine_stranger(p2pi_quarantine *self, uint32_t sender);
  * merely be dropped, and otherwise P2PI_NO_CHANGE.
  */
 p2pi_change p2pi_quarantine_strike(p2pi_quarantine *self, size_t i);
-/** Count a valid vector, which helps to cancel a strike and renews the allowance of p2pi_quarantine_accompanies. */
+/** Count a valid vector, which helps to cancel a strike and renews the allowance of p2pi_quarantine_use_exemption. */
 void p2pi_quarantine_good(p2pi_quarantine *self, size_t i);
 
 /* ---- the rate limit */
@@ -74,7 +74,7 @@ p2pi_change p2pi_quarantine_admit(p2pi_quarantine *self, size_t i, p2pi_rate_lim
 /** Count an unneeded message. P2PI_INVALID: the rate limit is exceeded. */
 p2pi_change p2pi_quarantine_unneeded(p2pi_quarantine *self, size_t i);
 /** Use up one of the four rate-limit exemptions that each valid vector grants. Returns false if none is left. */
-bool p2pi_quarantine_accompanies(p2pi_quarantine *self, size_t i);
+bool p2pi_quarantine_use_exemption(p2pi_quarantine *self, size_t i);
 /** Allow for a burst of queued messages from every neighbour after this node was suspended for `seconds`. */
 void p2pi_quarantine_slept(p2pi_quarantine *self, double seconds);
 /** Allow for the messages that have queued behind a long message from neighbour i for a further `seconds`. */
@@ -96,7 +96,7 @@ void p2pi_quarantine_kept_pace(p2pi_quarantine *self, size_t i);
  * Returns true, once, when a temporary quarantine expires. Unless it was imposed for strikes, it ends early if no
  * other neighbour is left.
  */
-bool p2pi_quarantine_is_over(p2pi_quarantine *self, size_t i);
+bool p2pi_quarantine_lift_if_due(p2pi_quarantine *self, size_t i);
 /** Cancel the strikes and the failures, because another node has taken the place of the neighbour. */
 void p2pi_quarantine_pardon(p2pi_quarantine *self, size_t i);
 

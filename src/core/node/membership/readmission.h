@@ -44,7 +44,8 @@ void p2pi_readmission_finish(p2pi_readmission *self);
  *
  * @param received total bytes received from this neighbour, excluding hellos.
  */
-bool p2pi_readmission_defers(p2pi_readmission *self, const p2pi_node_message *hello, p2pi_run run, uint64_t received);
+bool p2pi_readmission_defer_hello(p2pi_readmission *self, const p2pi_node_message *hello, p2pi_run run,
+                                  uint64_t received);
 /**
  * Returns -1 if the run in the neighbour's last hello precedes this node's, 1 if it follows it, and 0 if they may be
  * the same.

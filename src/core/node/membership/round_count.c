@@ -36,7 +36,7 @@ earlier(const p2pi_round_count *self, const p2pi_node_state *node, uint32_t row)
 
 /* Allocate the arrays on first use. Returns false if out of memory. */
 static bool
-need_earlier(p2pi_round_count *self, const p2pi_node_state *node)
+allocate_earlier(p2pi_round_count *self, const p2pi_node_state *node)
 {
     if (self->has_welcomed == NULL)
         self->has_welcomed = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *self->has_welcomed);
@@ -92,14 +92,14 @@ insert_all(p2pi_round_count *self, const p2pi_node_state *node, uint32_t rounds,
 void
 p2pi_round_count_resume(p2pi_round_count *self, const p2pi_node_state *node, const uint32_t *missed)
 {
-    for (size_t k = 0; k <= p2pi_max_faulty(node) && need_earlier(self, node); k++)
+    for (size_t k = 0; k <= p2pi_max_faulty(node) && allocate_earlier(self, node); k++)
         insert_all(self, node, node->round, missed);
 }
 
 void
 p2pi_round_count_welcome(p2pi_round_count *self, const p2pi_node_state *node, size_t i, const p2pi_welcome *welcome)
 {
-    if (!need_earlier(self, node) || self->has_welcomed[i])
+    if (!allocate_earlier(self, node) || self->has_welcomed[i])
         return;
     self->has_welcomed[i] = true;
     insert_all(self, node, welcome->rounds, welcome->missed_bytes > 0 ? welcome->missed : NULL);

@@ -54,7 +54,7 @@ void p2pi_health_record_survey(p2pi_health_record *self);
 bool p2pi_health_record_sites(p2pi_health_record *self, p2p_site *sites);
 size_t p2pi_health_record_pace(p2pi_health_record *self);
 /** Returns true once after each request for a survey. */
-bool p2pi_health_record_wants_survey(p2pi_health_record *self);
+bool p2pi_health_record_take_survey_request(p2pi_health_record *self);
 /** As p2p_node_shares. Any thread may call this. */
 size_t p2pi_health_record_shares(p2pi_health_record *self, p2p_site_share *shares);
 

@@ -173,7 +173,7 @@ p2pi_service_forget(p2pi_machine *self)
 /*
  * The digest 0 matches no membership, so p2pi_service_model ignores the saved model from now on. For a user-defined
  * problem, a restart that was not caused by a stall also resets the hop counters, which re-arms
- * p2pi_service_is_stuck.
+ * p2pi_service_detect_stall.
  */
 void
 p2pi_service_doubt_model(p2pi_machine *self)
@@ -288,7 +288,7 @@ p2pi_service_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
  * divergence triggers a restart. Test: a_tolerance_out_of_reach_causes_few_restarts.
  */
 bool
-p2pi_service_is_stuck(p2pi_machine *self)
+p2pi_service_detect_stall(p2pi_machine *self)
 {
     const bool follows_divergence = self->service.state.members == 0 && self->service.stuck_after == 0;
     const bool may_drift = (self->plan.facts & P2PI_RUN_USER_DEFINED) && !follows_divergence;

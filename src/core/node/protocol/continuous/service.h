@@ -46,7 +46,7 @@ bool p2pi_service_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *ver
 /**
  * Call after every hop. Returns true, at the root of the tree only, if progress has stalled and needs a new session.
  */
-bool p2pi_service_is_stuck(p2pi_machine *self);
+bool p2pi_service_detect_stall(p2pi_machine *self);
 /** Returns the age of the latest converged model in seconds, or NaN. */
 double p2pi_service_model_age(const p2pi_machine *self);
 

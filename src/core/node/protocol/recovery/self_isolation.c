@@ -185,10 +185,10 @@ p2pi_self_isolation_tick(p2pi_machine *self)
     const p2pi_node_state *node = &self->node;
 
     if (has_missed_the_end(self)) {
-        p2pi_shutdown_ok(self, p2p_fail(P2P_ETIMEDOUT,
-                                        "node %u: the swarm ended without this node, which sat out from round %u "
-                                        "because its link to node %u is broken",
-                                        node->rank, node->round, node->near.peers[self->self_isolation.missing]));
+        p2pi_proceed_or_fail(self, p2p_fail(P2P_ETIMEDOUT,
+                                            "node %u: the swarm ended without this node, which sat out from round %u "
+                                            "because its link to node %u is broken",
+                                            node->rank, node->round, node->near.peers[self->self_isolation.missing]));
         return;
     }
     for (size_t i = 0; i < node->near.degree; i++)

@@ -21,7 +21,10 @@ bool p2pi_certification_begin(p2pi_machine *self);
 bool p2pi_certification_is_ready(const p2pi_machine *self);
 /** Compute the local statistics, or request the next gradient at self->run.point from an application-driven loop. */
 void p2pi_certification_step(p2pi_machine *self);
-/** Returns where the application should store its loss for the current request, or NULL if none is needed. */
+/**
+ * Returns where the application should store its loss for the current request, or NULL if none is needed. If it
+ * stores nothing, a certificate that relies on losses is abandoned.
+ */
 double *p2pi_certification_wanted_value(p2pi_machine *self);
 
 /** Returns true if the exchange has finished and its error bound covers this site. */

@@ -7,8 +7,8 @@
 #include "core/node/protocol/shutdown/site_coverage.h"
 
 /*
- * The final check gives up after this many times diameter + 1 hops. It needs five without failures, and each failure
- * restarts it. Chosen empirically.
+ * The final check gives up after CROSSINGS_MAX * (diameter + 1) hops. Its messages cross the graph five times if
+ * nothing fails, and each failure restarts it. Chosen empirically.
  */
 enum { CROSSINGS_MAX = 100 };
 
@@ -110,8 +110,8 @@ p2pi_final_average_receive(p2pi_machine *self)
 
     self->run.activity = P2PI_BETWEEN;
     if (p2pi_link_state_review(self->link_state))
-        p2pi_edge_events_graph(self);
-    P2P_TRY(p2pi_edge_events_tree(self, self->final_check));
+        p2pi_edge_events_graph_changed(self);
+    P2P_TRY(p2pi_edge_events_update_tree(self, self->final_check));
     P2P_TRY(p2pi_checker_hop(self->final_check, self->final_average.hops++, x, 0));
     p2pi_checker_round(self->final_check, x, p2p_nothing, 0);
     self->final_average.is_over = must_end(self);

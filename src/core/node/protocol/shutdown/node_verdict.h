@@ -15,20 +15,11 @@ void p2pi_verdict_round(p2pi_machine *self);
 /** Compare the result with its baselines and log any warnings. Call after self->end.reason is set. */
 void p2pi_verdict_finish(p2pi_machine *self);
 
-/**
- * Call between rounds. Passes on the gradient last requested for a check, and returns true if the application must
- * compute another at self->run.point. Disables the checks if the gradients prove random. *status receives problem
- * errors.
- */
-bool p2pi_verdict_asks(p2pi_machine *self, p2p_status *status);
-/** Report that one layer of that gradient is ready, or all layers if `layer` is SIZE_MAX. */
-void p2pi_verdict_gradient(p2pi_machine *self, size_t layer);
-
 /** Returns the current findings of the checks or of the method's own bound. Call between rounds. */
 p2pi_verdict p2pi_verdict_of(const p2pi_machine *self);
 /**
- * Convert the result of p2pi_checker_interim. `missing` receives the excluded ranks, and needs space for all
- * nodes.
+ * Convert the result of p2pi_checker_interim, while the run continues. `missing` receives the excluded ranks, and
+ * needs space for all nodes.
  */
 p2p_verdict p2pi_verdict_of_check(const p2pi_machine *self, const p2pi_verdict *checked, uint32_t *missing);
 

@@ -12,7 +12,7 @@
 void p2pi_site_coverage_round(p2pi_machine *self, bool computed);
 /** Returns what this node contributes to the final check. */
 p2pi_last_share p2pi_site_coverage_share(const p2pi_machine *self);
-/** Returns true if an absent site that returned after one more round might no longer count towards the result. */
+/** Call while a site is absent. Returns true if, after one more round, it might return too late to count. */
 bool p2pi_site_coverage_is_at_risk(const p2pi_machine *self);
 /** Add the round counts to the welcome message for a joining node. */
 void p2pi_site_coverage_describe(p2pi_machine *self, p2pi_welcome *welcome);

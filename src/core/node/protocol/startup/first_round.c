@@ -81,7 +81,7 @@ open_edges(p2pi_machine *self, bool joining)
         open_edge(self, i, joining);
     /* Link-state updates that arrived during start-up have not reached the engine yet. */
     if (!isnan(self->node.graph.changed_at))
-        p2pi_edge_events_graph(self);
+        p2pi_edge_events_graph_changed(self);
     for (size_t i = 0; i < self->node.near.degree && !joining; i++)
         if (p2pi_joins_later(&self->node, i))
             begin_without(self, i, "the swarm started without it, as min-nodes allows");
@@ -130,7 +130,7 @@ p2pi_first_round_begin(p2pi_machine *self, bool joining)
         p2pi_stalls_start(self->stalls);
     p2pi_verdict_start(self);
     open_edges(self, joining);
-    p2pi_edge_events_weights(self);
+    p2pi_edge_events_update_weights(self);
     p2pi_rounds_provide_buffers(self);
     for (size_t i = 0; joining && i < node->near.degree; i++)
         if (p2pi_handshake_is_done(self->handshake, i))

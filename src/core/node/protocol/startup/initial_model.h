@@ -17,7 +17,7 @@ p2p_status p2pi_initial_model_store(p2pi_machine *self);
 p2p_status p2pi_initial_model_add_digest(p2pi_machine *self, p2pi_numbers *own);
 
 /** Returns true if the initial model is available, and otherwise requests it from the neighbours. */
-bool p2pi_initial_model_is_known(p2pi_machine *self);
+bool p2pi_initial_model_obtain(p2pi_machine *self);
 /** Returns the initial point for the engine. A view without data means the problem's x_0. */
 p2p_view p2pi_initial_model_get(const p2pi_machine *self);
 
