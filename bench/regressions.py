@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
-"""Compares the rounds, traffic, peak memory and CPU time of two builds on short runs; see bench/README.md.
+"""Compares two builds by the rounds, traffic, peak memory and CPU time of a few large runs or, with --battery, by the
+outcome, error, rounds, gradients and traffic on many small problems; see bench/README.md.
 
-Exits with status 1 if a run fails, or if the new build needs over 10 % more of anything or exceeds a limit.
+Exits with status 1 if a run fails or a regression is marked.
 """
 import argparse
+import fnmatch
 import json
 import os
 import re
@@ -14,11 +16,13 @@ import tempfile
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+import battery
 from large_problems import PROBLEMS, Problem
 from process_cost import measure
 
 BENCH = Path(__file__).resolve().parent
 ALLOWED_RATIO = 1.1
+REPEATS = 3
 MIN_ROWS = 1000  # of a shrunken problem, so that every class occurs and the honest nodes have similar data
 ROW = "{:<12} {:<21} {:>10} {:>10} {:>6} {:>7}  {}"
 
@@ -47,7 +51,15 @@ class Build:
             "P2POPT_LIBRARY": str(self.library),
             "PYTHONPATH": os.pathsep.join(map(str, packages)),
             "OPENBLAS_NUM_THREADS": "1",  # idle BLAS threads spin, which would count as CPU time
+            "P2POPT_DATADIR": os.pathsep.join([str(BENCH.parent / "share"), str(BENCH.parent)]),
         }
+
+    def compile(self, folder: Path, *sources: str) -> Path:
+        """Compile C files of bench/ against this build, and return the program."""
+        compiler, program = shlex.split(os.getenv("CC", "cc")), folder / "solve"
+        paths = [BENCH / source for source in sources]
+        measure(*compiler, "-O2", "-I", self.include, *paths, self.library, "-lm", "-o", program)
+        return program
 
 
 # Each of the next four functions describes a kind of run. It returns a function that prepares the run for a build in
@@ -74,10 +86,7 @@ def game(dim: int, options: str):
 
 def user_defined(dim: int, bounds: str):
     def prepare(build, folder, shrink):
-        compiler, program = shlex.split(os.getenv("CC", "cc")), folder / "solve"
-        source = BENCH / "regressions_solve.c"
-        measure(*compiler, "-O2", "-I", build.include, source, build.library, "-lm", "-o", program)
-        return [program, dim // shrink, bounds]
+        return [build.compile(folder, "regressions_solve.c"), dim // shrink, bounds]
 
     return prepare
 
@@ -157,33 +166,76 @@ def report(name: str, quantity: str, old: list, new: list) -> bool:
     return is_marked
 
 
-def parse_arguments():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("old", type=Build, help="build directory or installation prefix of the baseline")
-    parser.add_argument("new", type=Build, help="the same for the build under test")
-    parser.add_argument("runs", nargs="*", default=list(RUNS), help=f"any of {', '.join(RUNS)} (default: all)")
-    parser.add_argument("--repeats", type=int, default=3, metavar="N", help="repeats of each run (default: 3)")
-    parser.add_argument(
-        "--shrink", type=int, default=1, metavar="N", help="divide the sizes by N, to test the script"
-    )
-    arguments = parser.parse_intermixed_args()
-    for name in arguments.runs:
-        if name not in RUNS:
-            parser.error(f"unknown run {name}: expected one of {', '.join(RUNS)}")
-    for option in "repeats", "shrink":
-        if not 1 <= (value := getattr(arguments, option)) <= 100:
-            parser.error(f"--{option} {value}: expected a number from 1 to 100")
-    return arguments
-
-
-def main() -> int:
-    arguments, marked = parse_arguments(), []
+def compare_costs(names: list[str], builds: list[Build], repeats: int, shrink: int) -> list[str]:
+    """Print the comparison of the large runs, and return the regressions."""
+    marked = []
     print(ROW.format("run", "quantity", "old", "new", "ratio", "spread", "").rstrip())
-    for name in arguments.runs:
-        old, new = sample(name, [arguments.old, arguments.new], arguments.repeats, arguments.shrink)
+    for name in names:
+        old, new = sample(name, builds, repeats, shrink)
         for quantity in old[0]:
             if report(name, quantity, [row[quantity] for row in old], [row[quantity] for row in new]):
                 marked.append(f"{name} ({quantity})")
+    return marked
+
+
+def count(text: str) -> int:
+    if not (text.isdecimal() and 1 <= int(text) <= 100):
+        raise argparse.ArgumentTypeError(f"{text}: expected a number from 1 to 100")
+    return int(text)
+
+
+def setting(text: str) -> list[str]:
+    if "=" not in text:
+        raise argparse.ArgumentTypeError(f"{text}: expected KEY=VALUE")
+    return text.split("=", 1)
+
+
+def make_parser():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("old", type=Build, help="build directory or installation prefix of the baseline")
+    parser.add_argument("new", type=Build, help="the same for the build under test")
+    parser.add_argument("runs", nargs="*", default=["*"], help="names or shell patterns of runs (default: all)")
+    parser.add_argument("--skip", action="append", default=[], metavar="PATTERN", help="omit the matching runs")
+    group = parser.add_argument_group("large runs", ", ".join(RUNS))
+    group.add_argument("--repeats", type=count, metavar="N", help=f"repeats of each run (default: {REPEATS})")
+    group.add_argument("--shrink", type=count, metavar="N", help="divide the sizes by N, to test the script")
+    group = parser.add_argument_group("battery")
+    group.add_argument("--battery", action="store_true", help="solve the problems of battery.txt instead")
+    for option, target in ("--set", "both builds"), ("--set-old", "the old build"), ("--set-new", "the new build"):
+        group.add_argument(
+            option, type=setting, action="append", default=[], metavar="KEY=VALUE", help=f"a setting for {target}"
+        )
+    return parser
+
+
+def select(parser, arguments, names) -> list[str]:
+    def matching(patterns):
+        for pattern in patterns:
+            if not fnmatch.filter(names, pattern):
+                parser.error(f"no run matches {pattern}: expected one of {', '.join(names)}")
+        return {name for pattern in patterns for name in fnmatch.filter(names, pattern)}
+
+    selected = matching(arguments.runs) - matching(arguments.skip)
+    if not selected:
+        parser.error("--skip omits all selected runs")
+    return [name for name in names if name in selected]
+
+
+def main() -> int:
+    parser = make_parser()
+    arguments = parser.parse_intermixed_args()
+    builds = [arguments.old, arguments.new]
+    settings = [dict(arguments.set + own) for own in (arguments.set_old, arguments.set_new)]
+    if arguments.battery:
+        if arguments.repeats or arguments.shrink:
+            parser.error("--repeats and --shrink do not apply to --battery")
+        problems = {problem.name: problem for problem in battery.read_problems()}
+        marked = battery.compare([problems[name] for name in select(parser, arguments, problems)], builds, settings)
+    else:
+        if any(settings):
+            parser.error("--set, --set-old and --set-new require --battery")
+        names = select(parser, arguments, RUNS)
+        marked = compare_costs(names, builds, arguments.repeats or REPEATS, arguments.shrink or 1)
     print("\nMarked: " + ", ".join(marked) if marked else "\nNo regressions.")
     return 1 if marked else 0
 

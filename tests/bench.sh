@@ -23,9 +23,15 @@ like_nist() {
     awk 'BEGIN { for (x = 50; x <= 600; x += 50) printf "%.15g %d\n", 200 * (1 - exp(-0.005 * x)), x }'
 }
 
+battery() { "$PYTHON" "$bench/regressions.py" --battery "$BUILDDIR" "$BUILDDIR" 'easy/12x*' 'table/easy1*' "$@"; }
+
 script() {
     case $1 in
     auto_situations) prints "^median $number" env BUDGET=0.2 "$PYTHON" "$bench/auto_situations.py" 1 13 ;;
+    battery)
+        prints '^solved: 3 of 3' battery 'vi-rows/30x*' --skip '*second-order=no' &&
+            prints '^Marked: easy.*\(lost\), table.*\(lost\)$' without_goal battery --set-new rounds=5
+        ;;
     footprint) prints "^/.*$number\$" env WAIT=0.5 "$bench/footprint.sh" ;;
     loop_gain) prints "^1000 +0\.[0-9]+\$" "$PYTHON" "$bench/loop_gain.py" ;;
     nist)
@@ -52,7 +58,7 @@ script() {
 }
 
 parts=$(sed -n "s/^\(usual\|others\)='\(.*\)'\$/\2/p" "$bench/run-bench.sh")
-scripts='auto_situations footprint loop_gain nist plan-on-a-link public_vis read_speed regressions search_grid train-digits tune-situations'
+scripts='auto_situations battery footprint loop_gain nist plan-on-a-link public_vis read_speed regressions search_grid train-digits tune-situations'
 [ $# -gt 0 ] || set -- $parts $scripts
 for name; do
     case $name in
