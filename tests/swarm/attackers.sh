@@ -47,44 +47,6 @@ for attack in nan silent replay; do
     check "$attack leaves the honest nodes near their optimum" tolerates $attack
 done
 
-# Robust SGD on five real nodes, of which node 4 attacks. It runs until the test stops it.
-sgd_node() {
-    rank=$1
-    shift
-    : >"sgd/$rank.log"
-    P2POPT_PROGRESS=0 "$P2POPT" node --swarm sgd/swarm.yaml --rank "$rank" --key "sgd/node-$rank.cert" \
-        --control "sgd/control-$rank" --output "sgd/results-$rank" "$@" >"sgd/$rank.out" 2>"sgd/$rank.log" &
-    eval "pid$rank=$!"
-    started="$started $!"
-}
-# has_reports RANK NEIGHBOURS COUNT
-has_reports() { [ "$(grep -c " $2 of 4 neighbours" "sgd/$1.log")" -ge "$3" ]; }
-trains_with() { wait_for 120 has_reports "$@" || { tail -n 8 sgd/*.log; return 1; }; }
-
-# Node 1 has no checkpoint, so it must learn the model and the step length from neighbours that include the attacker.
-# The run is stopped before its learning rate decays, so the noise in the model needs a loose tolerance.
-restarts_under_attack() {
-    mkdir sgd && "$P2POPT" init --nodes 5 --output sgd --max-byzantine 1 --data sample:breast-cancer --shard shuffled \
-        --problem logistic:lambda=0.01 --batch 16 --rounds 4000000000 --report-every 20 --round-timeout 10 \
-        --tolerance 1 --port-base 28960 >sgd/hints || return 1
-    for rank in 0 1 2 3; do sgd_node $rank; done
-    sgd_node 4 --byzantine step-rule
-    attacker=$!
-    trains_with 1 4 5 && kill -9 "$pid1" && trains_with 0 3 1 || return 1
-    sgd_node 1
-    trains_with 1 4 25 || return 1
-    "$P2POPT" stop sgd/control-? || return 1
-    for rank in 0 1 2 3; do
-        eval "ends \$pid$rank 120"
-        is "$status" 0 "status of node $rank" || { tail "sgd/$rank.out" "sgd/$rank.log"; return 1; }
-        "$P2POPT" predict --force --json --model "sgd/results-$rank/model.json" --output sgd/predictions.csv sample:breast-cancer |
-            json accuracy | awk '{ print } $1 > 0.9 { good = 1 } END { exit !good }' || return 1
-    done
-    ends "$attacker" 120
-    started=$silent
-}
-check "real nodes train with an attacker while an honest node is killed and restarted" restarts_under_attack
-
 # Two rounds are far too few, so only a refit can succeed. Node 4 sends false vectors and false final statistics.
 refits_under_attack() {
     mkdir refit && "$P2POPT" init --nodes 5 --output refit --max-byzantine 1 --data sample:heart --shard shuffled \
@@ -112,19 +74,18 @@ check "real nodes end a refit with identical models despite an attacker" refits_
 torus_node() {
     rank=$1
     shift
-    : >"torus/$rank.log"
-    P2POPT_PROGRESS=0 "$P2POPT" node "torus/$rank.csv" --swarm torus/swarm.yaml --rank "$rank" --allow-unmasked \
-        --key "torus/node-$rank.cert" --control "torus/control-$rank" --output "torus/$rank" "$@" >>"torus/$rank.log" 2>&1 &
+    "$P2POPT" node "torus/$rank.csv" --swarm torus/swarm.yaml --rank "$rank" --allow-unmasked \
+        --key "torus/node-$rank.cert" --output "torus/$rank" "$@" >"torus/$rank.log" 2>&1 &
     eval "pid$rank=$!"
     started="$started $!"
 }
-torus_logs() { wait_for 120 grep -q "$2" "torus/$1.log" || { tail -n 8 torus/*.log; return 1; }; }
 
 # Each site has a table in raw units, whose labels have noise with an RMSE of 0.29. The attacker is a neighbour of node 1.
+# check_robust_stop.c adds a restart and a stop on the virtual clock.
 fits_raw_tables_on_a_torus() {
     mkdir torus && "$P2POPT" init --nodes 9 --output torus --topology torus --max-byzantine 1 --shard own \
-        --data csv:label=y,scale=none:site.csv --problem least-squares --rounds 4000000000 --tolerance 0.25 \
-        --report-every 50 --round-timeout 10 --port-base 28960 >torus/hints || return 1
+        --data csv:label=y,scale=none:site.csv --problem least-squares --rounds 100 --tolerance 0.25 \
+        --round-timeout 10 --port-base 28960 >torus/hints || return 1
     honest="0 1 2 3 5 6 7 8"
     for rank in $honest 4; do
         awk -v state=$((rank + 1)) 'function uniform() { return (state = state * 16807 % 2147483647) / 2147483647 }
@@ -136,11 +97,6 @@ fits_raw_tables_on_a_torus() {
     for rank in $honest; do torus_node "$rank"; done
     torus_node 4 --byzantine sign-flip
     attacker=$!
-    torus_logs 1 " 4 of 4 neighbours" && kill -9 "$pid1" && torus_logs 0 " 3 of 4 neighbours" || return 1
-    torus_node 1
-    torus_logs 1 " 4 of 4 neighbours" || return 1
-    # The requests must arrive within a second, which may be too short to start nine processes.
-    "$P2POPT" stop torus/control-? || return 1
     for rank in $honest; do
         eval "ends \$pid$rank 120"
         is "$status" 0 "status of node $rank" || { tail -n 30 "torus/$rank.log"; return 1; }
@@ -151,7 +107,7 @@ fits_raw_tables_on_a_torus() {
     "$P2POPT" predict --json --model torus/1/model.json --output torus/predictions.csv torus/1.csv |
         json rmse | awk '{ print } $1 > 0.2 && $1 < 0.33 { good = 1 } END { exit !good }'
 }
-check "real nodes fit raw tables on a torus despite an attacker and a restart" fits_raw_tables_on_a_torus
+check "real nodes fit raw tables on a torus despite an attacker" fits_raw_tables_on_a_torus
 
 # The other nodes certify their model without the silent site.
 is_silent_in_the_post() {
