@@ -60,7 +60,7 @@ a.o b.o:
 	@echo "  CC      " \$@ && touch \$@
 libinternal.la: a.o b.o
 	echo "build ${PWD##*/}" >>$work/done && touch libinternal.la
-check check-except check-abi check-arm64 check-bench check-claims check-launch check-long check-portable check-quick check-valgrind: all
+check check-untrusted check-except-untrusted check-abi check-arm64 check-bench check-claims check-launch check-long check-portable check-quick check-valgrind: all
 	echo "\$@ ${PWD##*/}\$\$AS" >>$work/done && [ ${PWD##*/} != "\$\$DIES" ] && echo "$result"
 check-frameworks: all
 	echo "\$@ \$\$FRAMEWORKS" >>$work/done && echo "ok 2 - b # SKIP no GPU" >tests/frameworks.log && echo "$result, 1 skipped"
@@ -94,7 +94,7 @@ printf '#!/bin/sh\nmkdir "$1"\n' >"$work/tree/tools/arm64-sysroot"
 printf '#!/bin/sh\necho "ok 1 - a"\n' >"$work/tree/tools/check-systems"
 chmod +x "$work/tree/configure" "$work"/bin/* "$work"/tree/tools/*
 export work
-unset SANITIZE_EXCEPT FRAMEWORKS CONFIGURE_FLAGS AS PRIVATE
+unset FRAMEWORKS CONFIGURE_FLAGS AS PRIVATE
 # The machine has all programs of this one, except micromamba.
 mkdir "$work/system"
 for folder in /usr/bin /bin; do ln -s "$folder"/* "$work/system" 2>/dev/null; done
@@ -108,24 +108,23 @@ try() {
     done=$(LC_ALL=C sort "$work/done" | paste -s -d ,)
 }
 
-others="check sanitize,check small,check-abi gcc,check-arm64 arm64,check-bench gcc,check-claims gcc,check-launch gcc,\
-check-long gcc,check-portable clang,check-quick gcc,check-valgrind gcc,lint"
+others="check small,check-abi gcc,check-arm64 arm64,check-bench gcc,check-claims gcc,check-except-untrusted sanitize,\
+check-launch gcc,check-long gcc,check-portable clang,check-quick gcc,check-untrusted sanitize,check-valgrind gcc,lint"
 try .ci/run
 check "the demo runs without the packages of the tests" "$(cd "$work" && echo demo*)" "demo-came-first"
-check "the tests find a package that was installed after the demo" "$status $last" "0 8 passed, 0 failed"
+check "the tests find a package that was installed after the demo" "$status $last" "0 5 passed, 0 failed"
 check "CI prints the seconds of the demo, of the builds and of each check" \
     "$(echo "$said" | sed -n 's/^== \([^:]*\):.* [0-9]\{1,3\} s$/\1/p' | paste -s -d ,)" \
-    "make all,tools/setup demo,make all,quick,tools/setup check,make test-programs,quick,claims,bench,lint,abi,sanitize,clang,long"
-work_of_ci="build clang,build gcc,build sanitize,check-abi gcc,check-bench gcc,check-claims gcc,check-except sanitize,\
-check-long gcc,check-portable clang,check-quick gcc as 65534,lint"
+    "make all,tools/setup demo,make all,quick,tools/setup check,make test-programs,quick,long,untrusted,lint,abi"
+work_of_ci="build gcc,build sanitize,check-abi gcc,check-long gcc,check-quick gcc as 65534,check-untrusted sanitize,lint"
 check "CI repeats no work, and runs only the quick suites without privileges" "$done" "$work_of_ci"
 check "the build shows its progress" "$(echo "$said" | grep ' files)$' | paste -s -d , | tr -s ' ')" \
     " 50 % (1 of 2 files), 100 % (2 of 2 files)"
 strict_builds() { (cd "$work/tree/build" && grep -l -e --enable-werror ./*/options | cut -d / -f 2 | paste -s -d ' '); }
-check "CI treats warnings as errors" "$(strict_builds)" "clang gcc"
+check "CI treats warnings as errors" "$(strict_builds)" gcc
 try env PRIVATE=yes .ci/run
-check "CI checks a copy of a tree that the user cannot read" "$status $last: $done" "0 8 passed, 0 failed: $work_of_ci"
-copy=$(echo "$said" | sed -n 's|^== configuring \(.*\)/build/clang$|\1|p')
+check "CI checks a copy of a tree that the user cannot read" "$status $last: $done" "0 5 passed, 0 failed: $work_of_ci"
+copy=$(echo "$said" | sed -n 's|^== configuring \(.*\)/build/sanitize$|\1|p')
 check "and removes it" "$(ls -d "${copy:-/}" 2>/dev/null)" ""
 try env DIES=gcc .ci/run
 check "CI ends with the result if a quick suite fails" "$status $last" "1 0 passed, 1 failed"
@@ -134,9 +133,9 @@ check "check runs the quick suites" "$done: $last" "check-quick gcc: 1 passed, 0
 check "check shows the line of each suite" "$(echo "$said" | grep -c '^quick: ok   a 1 s 1 tests$')" 1
 touch -t 200001010000 "$work/tree/build/quick.began"
 try env DIES=sanitize tools/setup check-all
-check "check-all runs the quick suites again after a change" "$done" "build arm64,build small,$others"
+check "check-all runs the quick suites again after a change" "$done" "build arm64,build clang,build small,$others"
 check "outside CI, warnings are not errors" "$(strict_builds)" ""
-check "a check that leaves no result is a failure" "$status $last" "1 11 passed, 1 failed"
+check "a check that leaves no result is a failure" "$status $last" "1 11 passed, 2 failed"
 check "without micromamba, check-all reports what it skips" \
     "$(echo "$said" | grep -cE '^== (frameworks|systems|wheels): skipped')" 3
 try env DIES=lint tools/setup check-all lint
@@ -165,7 +164,7 @@ echo 'echo "ok 1 - a"' >"$work/tree/tests/wheel/wheel.sh"
 chmod +x "$work/tree/tests/wheel/wheel.sh"
 try tools/setup check-all
 check "check-all installs torch and zig from conda-forge, once" "$status $last: ${done#*,lint,}" \
-    "0 15 passed, 0 failed: micromamba --override-channels -c conda-forge pytorch-cpu,\
+    "0 16 passed, 0 failed: micromamba --override-channels -c conda-forge pytorch-cpu,\
 micromamba --override-channels -c conda-forge zig=0.15"
 check "and names each skipped test" "$(echo "$said" | grep 'frameworks: skipped')" "frameworks: skipped b: no GPU"
 check "and counts it" "$(echo "$said" | grep -c '^== frameworks: 1 passed, 0 failed, 1 skipped, ')" 1
@@ -174,7 +173,7 @@ try env FRAMEWORKS=/opt/torch tools/setup check-all frameworks
 check "FRAMEWORKS replaces the installation" "$done" "check-frameworks /opt/torch"
 printf '#!/bin/sh\necho aarch64\n' >"$work/bin/uname"
 try tools/setup check-all
-check "an arm64 machine needs no emulator" "$status $last $(echo "$said" | grep -c '^== arm64: skipped')" "0 14 passed, 0 failed 1"
+check "an arm64 machine needs no emulator" "$status $last $(echo "$said" | grep -c '^== arm64: skipped')" "0 15 passed, 0 failed 1"
 
 # large_packages ARGUMENT...: those that tools/setup asks for on an empty machine.
 printf '#!/bin/sh\n' >"$work/bin/dpkg-query"

@@ -1,7 +1,7 @@
 # The checks of tools/setup, as jobs of one make in build/. They share -j, so no processor waits for the end of a check.
 # tools/setup has configured their folders, and has built the programs in the folder gcc.
 # NAME.out is the output of a check, and NAME.result has its numbers of passed and failed tests, and its seconds.
-.PHONY: quick long valgrind abi bench claims frameworks launchers lint clang sanitize small arm64 systems wheels
+.PHONY: quick long valgrind abi bench claims frameworks launchers lint clang untrusted sanitize small arm64 systems wheels
 
 begin = @echo "== $@: testing" && date +%s >$@.clock
 seconds = $$(($$(date +%s) - $$(cat $@.clock)))
@@ -58,10 +58,12 @@ lint:
 # ---- other builds
 
 # These builds omit the tests with the tag "once", whose result no compiler or sanitizer changes.
-clang sanitize: export CK_EXCLUDE_TAGS = once
-# SANITIZE_EXCEPT may name further suites to omit.
-sanitize:
-	$(call suites,$@,$(if $(SANITIZE_EXCEPT),check-except T="$(SANITIZE_EXCEPT)",check) once=)
+clang untrusted sanitize: export CK_EXCLUDE_TAGS = once
+# Together, untrusted and sanitize are `make check` under the sanitizers. They share a folder, so they take turns.
+untrusted:
+	$(call suites,sanitize,check-untrusted)
+sanitize: $(filter untrusted,$(MAKECMDGOALS))
+	$(call suites,sanitize,check-except-untrusted once=)
 clang:
 	$(call suites,$@,check-portable)
 

@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        check: [abi, arm64, bench, claims, clang, frameworks, launchers, lint, long, quick, sanitize, small, systems, valgrind, wheels]
+        check: [abi, arm64, bench, claims, clang, frameworks, launchers, lint, long, quick, sanitize, small, systems, untrusted, valgrind, wheels]
     name: ${{ matrix.check }}
     runs-on: ubuntu-24.04
     timeout-minutes: 40
