@@ -107,7 +107,6 @@ def test_the_bound_includes_the_rounding_of_the_gradient(l2, l1, rows, method):
     [
         (2048, "a dense Hessian", {}),
         (1024, "Newton restarts", {}),
-        (511, "the robust preconditioner", {"max_byzantine": 1, "tol": 1e-30, "method": "byz-ef21:step=0.1"}),
         (128, "an error estimate", {"method": "gt"}),
         (128, "a certified error", {"max_byzantine": 1, "tol": 1e-30}),
     ],
@@ -121,6 +120,16 @@ def test_a_run_that_fails_above_a_limit_names_it(limit, feature, settings, exces
         result = p2popt.minimize(losses, start, jac=gradients, rounds=5, **settings)
     assert result.verdict.outcome == "not converged"
     assert caplog.text.count(f"limit of {limit} parameters for {feature}") == excess
+
+
+@pytest.mark.parametrize("settings", [{}, {"method": "byz-ef21:step=0.1"}, {"second_order": "no"}])
+def test_a_limit_is_not_blamed_if_a_setting_rules_out_the_feature(settings, caplog):
+    gradients, best = convolution(512, 1e4, 4)
+    losses = [lambda x, g=g: (x - best) @ g(x) / 2 for g in gradients]
+    result = p2popt.minimize(losses, np.zeros(512), jac=gradients, rounds=5, max_byzantine=1, tol=1e-30, **settings)
+    assert result.verdict.outcome == "not converged"
+    assert caplog.text.count("limit of 511 parameters for the robust preconditioner") == (not settings)
+    assert caplog.text.count("exceeds the preconditioner's limit of 511 parameters") == (not settings)
 
 
 def test_the_table_of_limits_matches_the_source():

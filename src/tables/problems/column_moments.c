@@ -1,15 +1,11 @@
 #include "tables/problems/column_moments.h"
 
-const char *
+p2pi_grant
 p2pi_column_moments_shape(p2pi_column_precond *out, const p2p_problem *problem, size_t f)
 {
     if (problem->vt == NULL || problem->vt->precond_shape == NULL || !problem->vt->precond_shape(problem, out))
-        return "the problem is not a least-squares, logistic or softmax regression";
-    if (p2pi_column_precond_width(out) > P2PI_COLUMN_PRECOND_WIDTH)
-        return "the model has more than 511 columns";
-    if (!p2pi_column_precond_is_affordable(problem->nodes, f, p2pi_column_precond_width(out)))
-        return "there are too many sets of nodes that could attack";
-    return NULL;
+        return p2pi_rule_out("the problem is not a least-squares, logistic or softmax regression");
+    return p2pi_column_precond_grant(problem->nodes, f, p2pi_column_precond_width(out), "columns");
 }
 
 void

@@ -8,10 +8,8 @@
 /** The inverse of the usual curvature of a logistic or softmax loss near its minimum. That of least squares is 1. */
 enum { P2PI_FLAT_LOSS = 64 };
 
-/**
- * Fill in *out except for its whitener. Returns NULL, or the reason why this problem cannot use the preconditioner.
- */
-const char *p2pi_column_moments_shape(p2pi_column_precond *out, const p2p_problem *problem, size_t f);
+/** Decide whether this problem can use the preconditioner. If so, fill in *out except for its whitener. */
+p2pi_grant p2pi_column_moments_shape(p2pi_column_precond *out, const p2p_problem *problem, size_t f);
 
 /** Compute the p2pi_column_precond_moments numbers of these rows. Equal rows give equal bits on all machines. */
 void p2pi_column_moments(const p2pi_column_precond *shape, const p2p_data *data, double *out);

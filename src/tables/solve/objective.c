@@ -141,7 +141,7 @@ find_precond(p2p_objective *self, const p2p_swarm *swarm, const double *weights)
     p2p_status st;
 
     if (self->shards[0] == NULL || f == 0 || !p2pi_aggregator_is_for_gradients(p2p_swarm_get(swarm, "aggregator")) ||
-        p2pi_column_moments_shape(&shape, self->problems[0], f) != NULL)
+        !p2pi_is_granted(p2pi_column_moments_shape(&shape, self->problems[0], f)))
         return P2P_OK;
     count = p2pi_column_precond_moments(&shape);
     precond = p2pi_arena_take(self->shards[0]->arena, sizeof *precond);

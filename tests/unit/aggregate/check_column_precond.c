@@ -135,11 +135,13 @@ START_TEST(the_number_of_sets_has_a_limit)
     } largest[] = { { 200, 1, 256 }, { 25, 1, 511 }, { 9, 2, 511 }, { 115, 2, 100 }, { 35, 3, 2 } };
 
     for (size_t i = 0; i < sizeof largest / sizeof *largest; i++) {
-        ck_assert(p2pi_column_precond_is_affordable(largest[i].nodes, largest[i].f, largest[i].width));
-        ck_assert(!p2pi_column_precond_is_affordable(largest[i].nodes + 1, largest[i].f, largest[i].width));
+        ck_assert(
+            p2pi_is_granted(p2pi_column_precond_grant(largest[i].nodes, largest[i].f, largest[i].width, "columns")));
+        ck_assert(!p2pi_is_granted(
+            p2pi_column_precond_grant(largest[i].nodes + 1, largest[i].f, largest[i].width, "columns")));
     }
-    ck_assert(!p2pi_column_precond_is_affordable(4, 1, 512));
-    ck_assert(!p2pi_column_precond_is_affordable(3001, 1000, 2));
+    ck_assert(!p2pi_is_granted(p2pi_column_precond_grant(4, 1, 512, "columns")));
+    ck_assert(!p2pi_is_granted(p2pi_column_precond_grant(3001, 1000, 2, "columns")));
 }
 END_TEST
 

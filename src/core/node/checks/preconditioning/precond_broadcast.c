@@ -167,7 +167,7 @@ p2pi_check_take_precond(p2pi_checker *self, p2pi_node_message *message, const p2
     if (head.sketch_bytes != m->sketch_bytes)
         return false;
     /* The node would answer such a request with its Hessian. Test: a_request_for_the_hessian_is_refused. */
-    if (head.asks_hessian && self->node->values->is_first_order)
+    if (head.asks_hessian && !p2pi_run_has(self->node, P2PI_SECOND_ORDER))
         return false;
     /* A variational inequality (self->game) has no Hessian. */
     if (!p2pi_precond_is_valid(bytes, self->node->dim, has_matrix) || (head.asks_hessian && self->game != NULL))

@@ -246,7 +246,7 @@ expand_factor(p2pi_checker *self, p2pi_node_message *message, const p2pi_check_m
     const size_t len = message->packet->len - P2PI_HEADER_BYTES;
     const size_t whole_len = start + p2pi_precond_bytes(self->node->dim, true);
     const size_t at = whole_len - factor_bytes(self, m);
-    const bool may_use_matrix = self->sums.probes != NULL && !self->node->values->is_first_order;
+    const bool may_use_matrix = self->sums.probes != NULL && p2pi_run_has(self->node, P2PI_SECOND_ORDER);
 
     if (len <= at || len >= whole_len || !may_use_matrix)
         return P2PI_NO_CHANGE;

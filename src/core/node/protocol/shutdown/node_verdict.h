@@ -14,6 +14,8 @@ void p2pi_verdict_start(p2pi_machine *self);
 void p2pi_verdict_round(p2pi_machine *self);
 /** Compare the result with its baselines and log any warnings. Call after self->end.reason is set. */
 void p2pi_verdict_finish(p2pi_machine *self);
+/** If the run has not converged, warn of the size limits that may be to blame. */
+void p2pi_verdict_log_limits(const p2pi_machine *self);
 
 /** Returns the current findings of the checks or of the method's own bound. Call between rounds. */
 p2pi_verdict p2pi_verdict_of(const p2pi_machine *self);
