@@ -29,23 +29,51 @@ p2pi_problem_entry(size_t i)
 }
 
 p2p_status
+p2pi_problem_option(const p2p_spec *spec, const char *key, int64_t *value)
+{
+    const p2p_option *option = p2pi_option_find(spec->row->options, p2pi_span_of(key));
+    p2pi_span name, options;
+    char *param;
+    p2p_status st;
+
+    if (option == NULL)
+        return P2P_OK;
+    if ((param = malloc(spec->row->param_size)) == NULL)
+        return p2pi_fail_memory("spec", spec->row->param_size);
+    p2pi_spec_split(p2pi_span_of(spec->s), &name, &options);
+    st = p2pi_spec_parse("problem", spec->row, options, param);
+    if (st == P2P_OK)
+        memcpy(value, param + option->offset, sizeof *value);
+    free(param);
+    return st;
+}
+
+/* An internal trait of a spec: the labels are classes. */
+enum { SPEC_CLASSES = 1 << 30 };
+/* The first choice of the option `loss`, whose other choices turn a classifier into a regression. */
+enum { CLASS_LOSS = 0 };
+
+p2p_status
 p2pi_problem_spec(const char *text, p2p_spec *out)
 {
+    int64_t intercept = P2P_AUTO_INT, loss = CLASS_LOSS;
     size_t i;
 
     P2P_TRY(p2pi_spec_read("problem", p2pi_problem_entry, text, out, &i));
-    out->traits = (members[i]->traits & P2PI_PROBLEM_VALUES ? P2P_SPEC_VALUES : 0) |
-                  (strstr(out->s, "intercept=0") != NULL ? P2P_SPEC_NO_INTERCEPT : 0);
+    P2P_TRY(p2pi_problem_option(out, "intercept", &intercept));
+    P2P_TRY(p2pi_problem_option(out, "loss", &loss));
+    out->traits = members[i]->traits & P2PI_PROBLEM_VALUES ? P2P_SPEC_VALUES : 0;
+    out->traits |= intercept == 0 ? P2P_SPEC_NO_INTERCEPT : 0;
+    out->traits |= members[i]->accuracy != NULL && loss == CLASS_LOSS ? SPEC_CLASSES : 0;
     return P2P_OK;
 }
 
 bool
 p2pi_problem_has_classes(const char *spec)
 {
-    p2p_spec canonical;
+    p2p_spec parsed;
 
-    return p2pi_problem_spec(spec, &canonical) == P2P_OK && p2pi_problem_row(&canonical)->accuracy != NULL &&
-           strstr(canonical.s, "loss=squares") == NULL;
+    return p2pi_problem_spec(spec, &parsed) == P2P_OK && (parsed.traits & SPEC_CLASSES);
 }
 
 /* ---- making */

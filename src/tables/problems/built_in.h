@@ -22,6 +22,9 @@ p2pi_problem_row(const p2p_spec *spec)
 /** Index function of the family. */
 const p2p_entry *p2pi_problem_entry(size_t i);
 
+/** Get an integer, Boolean or choice option of a parsed spec. *value is unchanged if it has none. P2P_ENOMEM. */
+p2p_status p2pi_problem_option(const p2p_spec *spec, const char *key, int64_t *value);
+
 /** Returns true if the loss of this spec takes its labels as classes, and false for numbers or an invalid spec. */
 bool p2pi_problem_has_classes(const char *spec);
 

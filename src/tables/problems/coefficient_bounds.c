@@ -62,11 +62,10 @@ remove_bounds(p2p_problem *self)
     self->flags &= ~(unsigned)P2P_PROBLEM_PROX;
 }
 
-/* rvfl maps each column to [0, 1] itself, so its weights are the same with any scaling. */
 static bool
 reports_other_units(const p2p_problem *self)
 {
-    return self->data->schema.scale != P2P_SCALE_NONE && strcmp(self->vt->entry.name, "rvfl") != 0;
+    return self->data->schema.scale != P2P_SCALE_NONE && !(self->vt->traits & P2PI_PROBLEM_RESCALES);
 }
 
 p2p_status

@@ -283,7 +283,8 @@ const p2pi_problem_vt p2pi_problem_rvfl = {
                .source = "arXiv:2106.09831",
                .options = rvfl_options,
                .param_size = sizeof(rvfl_param) },
-    .traits = P2PI_PROBLEM_DATA | P2PI_PROBLEM_WHOLE | P2PI_PROBLEM_APART | P2PI_PROBLEM_SMOOTH,
+    .traits =
+        P2PI_PROBLEM_DATA | P2PI_PROBLEM_WHOLE | P2PI_PROBLEM_APART | P2PI_PROBLEM_SMOOTH | P2PI_PROBLEM_RESCALES,
     .state_size = sizeof(rvfl),
     .open = rvfl_open,
     .describe = rvfl_describe,
