@@ -55,6 +55,8 @@ typedef p2p_status p2p_value_fn(void *user, size_t rank, const double *x, double
  */
 typedef int p2p_progress_fn(void *user, const double *x, const p2p_verdict *progress);
 
+struct p2p_solve_details;
+
 /**
  * The problem and options for p2p_solve. Zero the struct, then set `size`, `dim`, `gradient` and any other members
  * that you need. Pointers are borrowed for the duration of the call. All nodes must use the same dimension, layers,
@@ -80,7 +82,8 @@ typedef struct {
     int game;
     /**
      * Space-separated settings from p2popt-swarm(5), such as "topology=complete tolerance=1e-6", or NULL. They
-     * override those in the configuration file.
+     * override those in the configuration file. `batch` declares that `gradient` draws its own minibatches of that
+     * size. With "dtype=f32", the nodes compute in single precision, but x and the callbacks still use doubles.
      */
     const char *settings;
     p2p_log_fn *on_log; /* receives log messages, such as warnings about failed neighbours; may be NULL */
@@ -102,6 +105,8 @@ typedef struct {
     const p2p_layer *layers;
     size_t layer_count;           /* 0: x is a single layer */
     p2p_progress_fn *on_progress; /* can stop the run, for example at a time limit. NULL: none */
+    /** Unstable; see unstable/simulator.h. May be NULL. */
+    struct p2p_solve_details *details;
 } p2p_solve_config;
 
 /**

@@ -47,10 +47,12 @@ def _defer(_class: type, error: BaseException, _traceback: Any) -> None:
     _interruptions[threading.get_ident()] = error
 
 
-@ffi.callback("void(void *, int, size_t, const char *)", onerror=_defer)
 @node_callback
-def log_callback(_user: Any, level: int, rank: int, line: Any) -> None:
+def log_line(_user: Any, level: int, rank: int, line: Any) -> None:
     _logger.log(_LEVELS[level], "node %d: %s", rank, text(line))
+
+
+log_callback = ffi.callback("p2p_log_fn", log_line, onerror=_defer)
 
 
 def call_node(function: Callable[..., int], *arguments: Any) -> int:
@@ -381,12 +383,9 @@ class Node:
         if self._verdict is not None:
             return self._verdict
         missing = (rank for rank in range(len(self.swarm)) if lib.p2p_node_lacks(self._node, rank))
-        return verdict_of(self._raw_verdict(), missing)
-
-    def _raw_verdict(self) -> Any:
         verdict = sized("p2p_verdict")
         check(lib.p2p_node_verdict(self._node, verdict))
-        return verdict
+        return verdict_of(verdict, missing)
 
     @property
     def report(self) -> Report:

@@ -117,8 +117,8 @@ class Simulation:
     """A swarm on a simulated network. Create it with `simulate`, which documents the arguments."""
 
     def __init__(self, swarm: Swarm, bandwidth: float, latency: float, compute: float) -> None:
-        self.swarm, self._network = swarm, (len(swarm), bandwidth, latency, compute)
-        self._scheduler = _Scheduler(*self._network)
+        self.swarm, self._links = swarm, dict(bandwidth=bandwidth, latency=latency, compute=compute)
+        self._scheduler = _Scheduler(len(self.swarm), **self._links)
         self._rows: list[dict[str, Any]] = []
 
     def run(self, function: Callable[[Swarm, int], T]) -> list[T]:
@@ -129,7 +129,7 @@ class Simulation:
         queues. They share global state, such as PyTorch's random number generator. An exception in one function
         cancels the others and is raised here. Each call resets the clock and the recorded rows.
         """
-        self._scheduler, self._rows = _Scheduler(*self._network), []
+        self._scheduler, self._rows = _Scheduler(len(self.swarm), **self._links), []
         return self._scheduler.run(function, self.swarm)
 
     @property

@@ -40,7 +40,7 @@ class Verdict:
     rounds: int  #: completed rounds of the reporting node
     gradients: int  #: its evaluations of the gradient or operator, including those for convergence checks
     bytes_sent: int  #: by that node to all its neighbours, including framing and encryption
-    seconds: float  #: seconds since its first round, in virtual time in a simulation
+    seconds: float  #: since its first round (virtual in a simulation), or real time if `minimize` runs all nodes
     has_newton_restart: bool  #: a variational inequality restarted from a point that one node computed
     _text: str = dataclasses.field(repr=False)
 

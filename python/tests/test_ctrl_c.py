@@ -65,7 +65,14 @@ def solve_vi():
     p2popt.solve_vi(lambda x: x, [1.0], swarm=without_a_neighbour())
 
 
-@pytest.mark.parametrize("call", [start, invite, solve, solve_local, simulate, minimize, solve_vi])
+def minimize_in_process():
+    threading.Thread(target=interrupt_once).start()
+    p2popt.minimize(None, [1.0], jac=[lambda x: x] * 2, rounds=ENDLESS, tol=0)
+
+
+@pytest.mark.parametrize(
+    "call", [start, invite, solve, solve_local, simulate, minimize, solve_vi, minimize_in_process]
+)
 def test_a_signal_of_another_thread_ends_the_call(call):
     def in_child():
         signal.signal(signal.SIGINT, signal.default_int_handler)

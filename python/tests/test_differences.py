@@ -48,6 +48,14 @@ def test_one_node_may_round_its_values(noisy):
     assert_allclose(result.x, 2, rtol=1e-4)
 
 
+def test_a_check_and_its_probes_see_the_same_noise():
+    centres = np.random.default_rng(2).normal(size=(2, 2))
+    sites = [lambda x, c=c: round(float(np.log(np.cosh(x - c)).sum() + 0.3 * x.sum() ** 2), 5) for c in centres]
+    result = p2popt.minimize(sites, [2, 2], rounds=300)
+    assert result.success
+    assert_allclose(np.tanh(result.x - centres).mean(0) + 0.6 * result.x.sum(), 0, atol=1e-3)
+
+
 def test_an_active_bound_and_an_unused_entry_are_not_hidden_slopes():
     result = p2popt.minimize([lambda x: round(bowl(x), 4)], [0, 0], bounds=[(0, 1)], rounds=400)
     assert result.success and result.x[0] == 1

@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import logging
 import signal
 import sqlite3
 import threading
@@ -131,6 +132,44 @@ def test_ctrl_c_interrupts_finite_differences_at_once():
     assert next(calls) == 6 and set(threading.enumerate()) <= threads
 
 
+def test_ctrl_c_in_a_log_handler_ends_the_call(monkeypatch):
+    def interrupt(*_):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(logging.getLogger("p2popt"), "log", interrupt)
+    with pytest.raises(KeyboardInterrupt):
+        p2popt.minimize(None, [0, 0], jac=GRADIENTS, tol=0, rounds=4 * 10**9)
+
+
+def test_functions_keep_their_denormal_numbers():
+    halves, tiny = [], np.finfo(float).tiny
+
+    def note(x):
+        halves.append(tiny / 2)
+        return x
+
+    p2popt.minimize([lambda x: note(x) @ x / 2] * 2, [1], jac=[note] * 2, callback=note)
+    assert min(halves) > 0
+
+
+def test_a_setting_may_contain_blanks():
+    assert p2popt.minimize(None, [0, 0], jac=GRADIENTS, name="three sites rounds=1").success
+
+
+@pytest.mark.parametrize("network", [dict(latency="1min"), dict(bandwidth=1)])
+def test_the_keywords_of_simulate_describe_the_network(network):
+    assert p2popt.minimize(None, [0, 0], jac=GRADIENTS, connect_timeout=5, latency="1ms", compute="1ms").success
+    with pytest.raises(p2popt.Timeout):
+        p2popt.minimize(None, [0, 0], jac=GRADIENTS, connect_timeout=5, **network)
+
+
+def test_the_verdict_lists_more_missing_ranks_than_the_c_struct():
+    jac = [lambda x: x - 1] * 35 + [lambda x: x * np.nan] * 17
+    with pytest.warns(RuntimeWarning):
+        result = p2popt.minimize(None, [0], jac=jac, max_byzantine=17, method="byz-ef21:step=0.5", rounds=3)
+    assert result.verdict.missing == tuple(range(35, 52))
+
+
 def test_all_functions_may_use_a_connection_of_the_calling_thread():
     with contextlib.closing(sqlite3.connect(":memory:")) as database:
 
@@ -150,7 +189,7 @@ def test_the_errstate_of_the_caller_applies(solve):
 def test_a_stationary_point_is_a_success_that_names_what_is_unknown(monkeypatch):
     stationary = ffi.new("p2p_verdict *", lib.p2p_verdict_none())
     stationary.outcome = lib.P2P_STATIONARY
-    monkeypatch.setattr(p2popt.node, "verdict_of", lambda _, missing: verdict_of(stationary, missing))
+    monkeypatch.setattr(p2popt._one_call, "verdict_of", lambda _, missing: verdict_of(stationary, missing))
     result = p2popt.minimize(None, [0, 0], jac=GRADIENTS)
     assert result.success
     assert result.message == "stationary: the gradient has vanished, but the error of the solution is unknown"

@@ -1,6 +1,7 @@
 """Compressors and aggregators in Python."""
 
 import dataclasses
+import itertools
 import traceback
 
 import numpy as np
@@ -224,3 +225,16 @@ def test_the_init_of_a_decorator_is_refused(define, method, settings):
     dataclasses.dataclass(define())
     with pytest.raises(TypeError, match="Short has __init__"):
         solve(method, **settings)
+
+
+def test_a_robust_minimisation_does_not_take_ctrl_c_for_a_faulty_node():
+    calls = itertools.count()
+
+    class Interrupted(TopK, name="py-interrupted-once"):
+        def encode(self, x, random):
+            if next(calls) == 100:
+                raise KeyboardInterrupt
+            return super().encode(x, random)
+
+    with pytest.raises(KeyboardInterrupt):
+        p2popt.minimize(None, np.ones(4), jac=[lambda x: x] * 5, max_byzantine=1, compressor=Interrupted)

@@ -100,12 +100,6 @@ P2P_API size_t p2p_monitor_result(const p2p_monitor *self, double *x, p2p_end *e
  */
 P2P_API size_t p2p_monitor_shares(p2p_monitor *self, const p2p_site_share **shares);
 
-/**
- * Return 1 if a loss is clearly worse than the initial loss, as defined in p2popt-verdict(7). The monitor applies this
- * test to its objective. It is also available to callers that evaluate the global loss themselves.
- */
-P2P_API int p2p_monitor_loss_has_risen(double start_value, double value);
-
 #ifdef __cplusplus
 }
 #endif

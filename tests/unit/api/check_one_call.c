@@ -41,6 +41,39 @@ START_TEST(a_limit_of_the_rounds_keeps_the_verdict)
 }
 END_TEST
 
+/* The nearest float to the bound 0.1 lies above it. */
+START_TEST(single_precision_respects_the_bounds)
+{
+    const double upper[] = { 0.1, INFINITY };
+    p2p_solve_config problem = usual;
+    double x[2] = { 9, 9 };
+    p2p_verdict verdict = { .size = sizeof verdict };
+
+    problem.settings = "dtype=f32";
+    problem.upper = upper;
+    ck_ok(p2p_solve_in_process(&problem, 4, x, &verdict));
+    ck_assert_int_eq(verdict.outcome, P2P_CONVERGED);
+    ck_assert(x[0] <= 0.1 && x[1] == (double)(float)x[1]);
+    ck_assert_double_eq_tol(x[0], 0.1, 1e-6);
+    ck_assert_double_eq_tol(x[1], 3, 1e-3);
+}
+END_TEST
+
+/* These gradients have no noise, so that only the declaration can rule out the convergence checks. */
+START_TEST(batch_declares_stochastic_gradients)
+{
+    p2p_solve_config problem = usual;
+    double x[2] = { 9, 9 };
+    p2p_verdict verdict = { .size = sizeof verdict };
+
+    problem.settings = "batch=8 method=nids:step=0.02 rounds=2000 tolerance=1e-3";
+    ck_ok(p2p_solve_in_process(&problem, 2, x, &verdict));
+    ck_assert_int_ne(verdict.outcome, P2P_CONVERGED);
+    ck_assert_uint_ge(verdict.rounds, 2000);
+    ck_assert_double_eq_tol(x[1], 2, 1e-3);
+}
+END_TEST
+
 static p2p_status
 narrow_bowl(void *user, size_t rank, const double *x, double *g)
 {
@@ -264,7 +297,6 @@ START_TEST(wrong_problems_are_refused)
         { { sizeof usual, 2, bowl, .lower = ones, .set = "simplex" }, P2P_EINVAL, "its bounds allow 2 to 2" },
         { { sizeof usual, 2, bowl, .settings = "rounds 5" }, P2P_EPARSE, "\"rounds\": expected KEY=VALUE" },
         { { sizeof usual, 2, bowl, .settings = "round=5" }, P2P_EPARSE, "setting \"round\": unknown" },
-        { { sizeof usual, 2, bowl, .settings = "dtype=f32" }, P2P_EINVAL, "f32" },
     };
     double x[2] = { 0, 0 };
     p2p_verdict verdict = { .size = sizeof verdict };
@@ -685,6 +717,8 @@ one_call_suite(void)
     tcase_add_test(all, four_honest_sensors_succeed);
     tcase_add_loop_test(all, a_broken_node_is_one_of_the_tolerated_faults, 0, 2);
     tcase_add_test(all, a_signal_or_a_thread_cancels_the_call);
+    tcase_add_test(all, single_precision_respects_the_bounds);
+    tcase_add_test(all, batch_declares_stochastic_gradients);
     tcase_add_test(all, wrong_problems_are_refused);
     tcase_add_loop_test(all, the_reports_name_the_default_method, 0, sizeof defaults / sizeof *defaults);
     tcase_add_test(all, each_layer_has_its_own_set);
