@@ -1,7 +1,7 @@
 /* Dense Hessians despite scarce memory and slow arithmetic. The linker redirects three functions to this file. */
 #include "core/base/arena.h"
 #include "core/base/clock.h"
-#include "core/node/checks/check_state.h"
+#include "core/node/checks/common/check_state.h"
 #include "core/swarm/round_limit.h"
 #include "swarms.h"
 

@@ -1,5 +1,5 @@
 /* With second-order=no, no message contains a matrix or a sketch, and the run still stops at the solution. */
-#include "core/node/checks/waves/check_message.h"
+#include "core/node/checks/common/check_message.h"
 #include "core/preconditioner/precond.h"
 #include "core/wire/bundle.h"
 #include "core/wire/short_header.h"

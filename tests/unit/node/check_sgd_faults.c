@@ -1,6 +1,6 @@
 /* The default SGD trains a network while a node fails or is slow, or the swarm is stopped. See p2popt-sgd(7). */
 #include "core/base/text.h"
-#include "core/node/checks/check_state.h"
+#include "core/node/checks/common/check_state.h"
 #include "core/node/protocol/components.h"
 #include "swarms.h"
 

@@ -1,6 +1,6 @@
 /* The checks of a large problem send differences (check_rounding.c, delta_coding.c). */
 #include "core/compress/coding/difference_code.h"
-#include "core/node/checks/waves/check_message.h"
+#include "core/node/checks/common/check_message.h"
 #include "core/wire/bundle.h"
 #include "core/wire/short_header.h"
 #include "swarms.h"

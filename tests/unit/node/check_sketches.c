@@ -1,5 +1,5 @@
 /* Above 128 parameters, the preconditioner uses a sketch of the Hessian (precond_sketch.c, sketch_*.c). */
-#include "core/node/checks/waves/check_message.h"
+#include "core/node/checks/common/check_message.h"
 #include "core/wire/bundle.h"
 #include "core/wire/short_header.h"
 #include "swarms.h"

@@ -4,7 +4,7 @@
  * verdict.
  *
  * link_state.c therefore reports a failed edge to the swarm only after node->grace seconds. In the meantime, checks
- * route around the edge (core/node/checks/waves/tree_repair.c) and its dual vectors are retained. PROTOCOL.md:
+ * route around the edge (core/node/checks/repair/tree_repair.c) and its dual vectors are retained. PROTOCOL.md:
  * "Convergence checks". Test: a_short_absence_concerns_only_the_neighbours.
  */
 #ifndef P2PI_GRACE_H

@@ -2,6 +2,7 @@
  * Convergence checks for coupled problems, which sum residuals instead of gradients (core/problem/local_evidence.h).
  * Each node's solution is the copy of its per-node variables, so all copies must come from the same round.
  */
+#include "core/node/checks/kinds/check_kinds.h"
 #include "core/node/checks/stopping/criteria.h"
 #include "core/problem/local_evidence.h"
 

@@ -7,13 +7,48 @@
  * different version, the curvature sum is discarded and its parent resends the preconditioner. PROTOCOL.md:
  * "Preconditioner updates".
  */
-#include "core/node/checks/check_state.h"
+#include "core/base/numeric/double_vectors.h"
+#include "core/node/checks/preconditioning/check_precond.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 /* After a lack of memory, the next request for a Hessian waits until the run is this many times as long. */
 enum { RETRY_FACTOR = 4 };
+
+struct p2pi_precond_broadcast {
+    struct { /* a received preconditioner that takes effect when its hop closes */
+        p2pi_packet *packet;
+        const uint8_t *bytes; /* the preconditioner within the packet */
+        uint64_t sent;
+        size_t from;
+    } offer;
+    struct { /* root: the preconditioner that was in use when a check found a stationary point */
+        bool has_matrix;
+        double *factor;
+        uint64_t timestamp; /* the check that replaced it */
+    } replaced;
+    uint64_t last_tree;     /* digest of the tree over which the preconditioner was last forwarded */
+    uint64_t matrix_due_at; /* after a node lacked the memory: hop before which no Hessian is requested */
+};
+
+p2pi_precond_broadcast *
+p2pi_precond_broadcast_new(p2pi_arena *arena)
+{
+    return p2pi_arena_take(arena, sizeof(p2pi_precond_broadcast));
+}
+
+void
+p2pi_check_release_offer(p2pi_checker *self)
+{
+    p2pi_packet_release(self->node, &self->broadcast->offer.packet);
+}
+
+bool
+p2pi_check_matrix_is_postponed(const p2pi_checker *self)
+{
+    return self->s->hops < self->broadcast->matrix_due_at;
+}
 
 static p2pi_precond_head
 head_in(const void *bytes)
@@ -29,7 +64,7 @@ static void
 pass_on(p2pi_checker *self, size_t from)
 {
     for (size_t i = 0; i < self->node->near.degree; i++)
-        if (i != from && (self->of[i].is_child || self->repair.parent == i))
+        if (i != from && (self->route->is_child[i] || self->route->parent == i))
             self->pending[i] |= P2PI_SENDS_PRECOND;
 }
 
@@ -37,7 +72,7 @@ pass_on(p2pi_checker *self, size_t from)
 static void
 postpone_matrix(p2pi_checker *self)
 {
-    self->matrix_due_at = RETRY_FACTOR * self->s->hops;
+    self->broadcast->matrix_due_at = RETRY_FACTOR * self->s->hops;
     self->s->history = (p2pi_check_history){ 0 };
 }
 
@@ -74,7 +109,7 @@ p2pi_check_adopt_precond(p2pi_checker *self, const void *bytes, size_t from)
         postpone_matrix(self); /* another node has dropped it */
     P2PI_ASSERT(p2pi_precond_length(self->node->dim, head) <= self->precond_capacity);
     memmove(self->precond.head, bytes, p2pi_precond_length(self->node->dim, head));
-    if (head.timestamp != self->repair.terms.precond) /* a version named by a repair is sent only on request */
+    if (head.timestamp != self->route->terms.precond) /* a version named by a repair is sent only on request */
         pass_on(self, from);
 }
 
@@ -117,19 +152,19 @@ p2pi_check_publish_precond(p2pi_checker *self, const p2pi_precond *next)
 void
 p2pi_check_review_tree(p2pi_checker *self)
 {
-    if (self->last_tree != self->node->tree.digest)
+    if (self->broadcast->last_tree != self->node->tree.digest)
         pass_on(self, P2PI_NOBODY);
-    self->last_tree = self->node->tree.digest;
+    self->broadcast->last_tree = self->node->tree.digest;
 }
 
 void
 p2pi_check_review_offer(p2pi_checker *self, uint64_t now)
 {
-    if (self->offer.packet == NULL || self->offer.sent > now)
+    if (self->broadcast->offer.packet == NULL || self->broadcast->offer.sent > now)
         return;
-    if (p2pi_precond_is_newer(head_in(self->offer.bytes), *self->precond.head))
-        p2pi_check_adopt_precond(self, self->offer.bytes, self->offer.from);
-    p2pi_packet_release(self->node, &self->offer.packet);
+    if (p2pi_precond_is_newer(head_in(self->broadcast->offer.bytes), *self->precond.head))
+        p2pi_check_adopt_precond(self, self->broadcast->offer.bytes, self->broadcast->offer.from);
+    p2pi_check_release_offer(self);
 }
 
 /*
@@ -141,12 +176,13 @@ replaces_offer(const p2pi_checker *self, p2pi_precond_head head, uint64_t sent, 
 {
     p2pi_precond_head offered;
 
-    if (self->offer.packet == NULL)
+    if (self->broadcast->offer.packet == NULL)
         return true;
-    offered = head_in(self->offer.bytes);
+    offered = head_in(self->broadcast->offer.bytes);
     if (head.cycle != offered.cycle)
         return p2pi_precond_is_newer(head, offered);
-    return sent < self->offer.sent || (sent == self->offer.sent && from < self->offer.from);
+    return sent < self->broadcast->offer.sent ||
+           (sent == self->broadcast->offer.sent && from < self->broadcast->offer.from);
 }
 
 /*
@@ -176,14 +212,14 @@ p2pi_check_take_precond(p2pi_checker *self, p2pi_node_message *message, const p2
         self->pending[message->from] |= P2PI_SENDS_PRECOND;
     if (!p2pi_precond_is_newer(head, *self->precond.head))
         return true;
-    if (!p2pi_edge_is_active(self->node, message->from) || head.timestamp == self->repair.terms.precond)
+    if (!p2pi_edge_is_active(self->node, message->from) || head.timestamp == self->route->terms.precond)
         p2pi_check_adopt_precond(self, bytes, message->from);
     else if (replaces_offer(self, head, m->sent, message->from)) {
-        p2pi_packet_release(self->node, &self->offer.packet);
-        self->offer.packet = message->packet;
-        self->offer.bytes = bytes;
-        self->offer.sent = m->sent;
-        self->offer.from = message->from;
+        p2pi_check_release_offer(self);
+        self->broadcast->offer.packet = message->packet;
+        self->broadcast->offer.bytes = bytes;
+        self->broadcast->offer.sent = m->sent;
+        self->broadcast->offer.from = message->from;
         message->packet = NULL;
     }
     return true;
@@ -194,4 +230,46 @@ p2pi_checker_precond(const p2pi_checker *self)
 {
     return self != NULL && (self->flags & P2PI_CHECKS_CYCLES) && p2pi_precond_exists(&self->precond) ? &self->precond
                                                                                                      : NULL;
+}
+
+void
+p2pi_check_save_matrix(p2pi_checker *self)
+{
+    const size_t entries = p2pi_triangle(self->node->dim);
+
+    if (self->precond.head->has_matrix && self->broadcast->replaced.factor == NULL)
+        self->broadcast->replaced.factor = p2pi_arena_try(self->node->arena, entries * sizeof(double));
+    self->broadcast->replaced.timestamp = self->s->check.timestamp;
+    self->broadcast->replaced.has_matrix = self->precond.head->has_matrix && self->broadcast->replaced.factor != NULL;
+    if (self->broadcast->replaced.has_matrix)
+        memcpy(self->broadcast->replaced.factor, self->precond.factor, entries * sizeof(double));
+}
+
+/*
+ * All nodes must return the same matrix. If the check that ended the run replaced the root's preconditioner, the
+ * others never received it, so the root uses the previous one.
+ */
+double *
+p2pi_checker_hessian(const p2pi_checker *self)
+{
+    if (self == NULL || self->precond.head == NULL)
+        return NULL;
+    const bool is_private = p2pi_check_has_private_precond(self);
+    const bool has_matrix = is_private ? self->broadcast->replaced.has_matrix : self->precond.head->has_matrix != 0;
+    const double *r = is_private ? self->broadcast->replaced.factor : self->precond.factor;
+    const size_t n = self->precond.dim;
+    double *hessian = has_matrix ? calloc(n * n, sizeof *hessian) : NULL;
+
+    for (size_t i = 0; hessian != NULL && i < n; i++)
+        for (size_t j = i; j < n; j++)
+            p2p_vec_axpy(vec(n - i, hessian + j * n + i), r[p2pi_triangle_at(n, i, j)],
+                         view(n - i, r + p2pi_triangle_at(n, i, i)));
+    return hessian;
+}
+
+bool
+p2pi_check_has_private_precond(const p2pi_checker *self)
+{
+    return self->s->wave == P2PI_WAVE_END && self->broadcast->replaced.timestamp != 0 &&
+           self->broadcast->replaced.timestamp == self->s->result.timestamp;
 }

@@ -7,7 +7,7 @@
 #ifndef P2PI_CRITERIA_H
 #define P2PI_CRITERIA_H
 
-#include "core/node/checks/check_state.h"
+#include "core/node/checks/waves/check_waves.h"
 
 #include <math.h>
 
@@ -39,6 +39,17 @@ p2p_status p2pi_assess_gradient(p2pi_checker *self, p2pi_assessment *a);
 
 /* ---- check_decision.c */
 
+/** Returns the hops until the next check. `bits` is the number of bits that the method has sent so far. */
+double p2pi_check_next_delay(const p2pi_checker *self, uint64_t bits);
+/** Returns true if this node is the root and should start its scheduled check immediately. */
+bool p2pi_check_is_due_early(p2pi_checker *self);
+/** Clear the history when it no longer predicts progress, because the members, the data or the root have changed. */
+void p2pi_check_start_over(p2pi_checker *self);
+/** Default implementations of `delay` and `is_hopeless` in p2pi_check_kind. */
+double p2pi_check_delay_after(const p2pi_checker *self, uint64_t bits);
+bool p2pi_check_makes_no_progress(const p2pi_checker *self);
+/** Root only. Schedule the next check after one whose sums are unusable. */
+void p2pi_check_discard(const p2pi_checker *self, uint64_t bits, p2pi_judgement *j);
 /** Root only. Write the check's result and the delay before the next check to `j`. */
 void p2pi_check_decide(p2pi_checker *self, const p2pi_assessment *a, uint64_t bits, p2pi_judgement *j);
 

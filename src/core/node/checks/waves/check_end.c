@@ -1,22 +1,14 @@
 /*
- * The END wave, which stops all nodes after the same round, and the data digests, which ensure that a node accepts
- * only a verdict that holds for its current data.
+ * The END wave, which stops all nodes after the same round. A node accepts the result only if it holds for its
+ * current data (data_digests.c).
  *
  * END is flooded over all edges with the result and the set of excluded sites. It includes the evaluation point for
  * any neighbour that may lack it, for example after a restart.
  *
- * A restarted node may have different data from those that were checked. Each node therefore deposits a *data
- * digest*, the checksum of its gradient at the point, with its neighbours. After a restart it gets the digest back,
- * and accepts the point only if it computes the same gradient there.
- *
- * A node that rejoins during a check receives the point from its parent and computes a new digest. If that differs
- * from the old one, or the old one is lost, it floods a notice that the check is outdated, and the root starts
- * another. If the root has already ended the run, the nodes that have received the notice end without a verdict.
- *
  * PROTOCOL.md: "Shutdown" and "Convergence checks".
- * Tests: the_end_carries_the_model, a_check_starts_again_if_a_node_returns_with_other_data.
+ * Test: the_end_carries_the_model.
  */
-#include "core/node/checks/check_state.h"
+#include "core/node/checks/waves/check_waves.h"
 #include "core/problem/evaluation.h"
 
 #include <math.h>
@@ -67,67 +59,6 @@ bool
 p2pi_check_ends_run(const p2pi_checker *self, const p2pi_check_result *result)
 {
     return !self->node->values->is_service && (meets_tolerance(self, result) || (result->flags & P2PI_ENDS_RUN));
-}
-
-/* ---- data digests */
-
-/*
- * For a node without a digest for the current check: returns true if it may nevertheless have contributed before it
- * restarted. Either the root lists this site, or the node joined in mid-check and no neighbour returned a digest,
- * possibly because they restarted too.
- * Test: a_check_starts_again_if_a_node_returns_without_its_data_digest.
- */
-static bool
-may_have_counted(const p2pi_checker *self)
-{
-    if (p2pi_check_is_repairing(self, self->s->check) && p2pi_rank_set_has(self->repair.sites, self->node->rank))
-        return true;
-    return self->present.lacks_start && self->data_digest.timestamp == 0;
-}
-
-/*
- * Record a digest of the local gradient and queue it for the neighbours, so that changed data can be detected after a
- * restart. Only runs with a grace period do this. The check is outdated if this site's earlier digest for it differs,
- * or if the site may have contributed but that digest is lost.
- */
-void
-p2pi_check_make_data_digest(p2pi_checker *self)
-{
-    const uint64_t timestamp = self->s->check.timestamp;
-
-    if (!p2pi_has_grace_period(self->node))
-        return;
-    const p2pi_check_data_digest *earlier = p2pi_check_find_data_digest(self, timestamp);
-    const uint32_t gradient = p2pi_check_digest(p2p_view_of(self->sums.own));
-
-    if (earlier != NULL ? earlier->gradient_digest != gradient : may_have_counted(self))
-        self->outdated = timestamp;
-    self->data_digest = (p2pi_check_data_digest){ timestamp, gradient };
-    p2pi_check_keep_data_digest(self, self->data_digest);
-    for (size_t i = 0; i < self->node->near.degree; i++)
-        self->pending[i] |= P2PI_SENDS_DATA_DIGESTS;
-}
-
-/* Send neighbour i this site's digest, the digest held on its behalf, and the newest outdated check. */
-void
-p2pi_check_send_data_digests(p2pi_checker *self, size_t i, size_t hop)
-{
-    p2pi_check_message m = p2pi_check_message_of(self, P2PI_WAVE_DATA_DIGESTS, hop);
-
-    m.of_sender = self->data_digest;
-    m.of_receiver = self->of[i].data_digest;
-    m.outdated = self->outdated;
-    if (m.of_sender.timestamp > 0 || m.of_receiver.timestamp > 0 || m.outdated > 0)
-        p2pi_check_send(self, i, &m);
-}
-
-/* Returns true if g, the gradient at the result's point, matches the stored digest, so the data are unchanged. */
-static bool
-matches_data_digest(p2pi_checker *self, p2p_view g)
-{
-    const p2pi_check_data_digest *data_digest = p2pi_check_find_data_digest(self, self->s->result.timestamp);
-
-    return data_digest != NULL && p2pi_check_digest(g) == data_digest->gradient_digest;
 }
 
 /* ---- results */
@@ -232,7 +163,7 @@ void
 p2pi_check_confirm(p2pi_checker *self, p2p_view g)
 {
     self->request = P2PI_NO_REQUEST;
-    if (matches_data_digest(self, g))
+    if (p2pi_check_matches_data_digest(self, g))
         accept_point(self);
 }
 
@@ -300,7 +231,7 @@ p2pi_check_take_end(p2pi_checker *self, const p2pi_check_message *m, const p2pi_
         /* The set of excluded sites ends the packet, and is omitted if it is empty. */
         if (m->result.nodes < p2p_swarm_size(self->node->swarm))
             memcpy(self->missing, packet->bytes + packet->len - bytes, bytes);
-        self->scores.sums = self->scores.unpacked;
+        self->scores = self->unpacked_scores;
         adopt_end(self, &m->result, m->countdown);
         if (has_data_digests && owes_gradient && self->s->has_point && needs_data_digest(self))
             ask_to_confirm(self);
@@ -341,7 +272,7 @@ may_lack_point(const p2pi_checker *self, size_t i)
 {
     const p2pi_node_edge *edge = &self->node->edges[i];
     const bool has_moved_on =
-        self->repair.terms.number > 0 || self->s->evaluated.timestamp != self->s->result.timestamp;
+        self->route->terms.number > 0 || self->s->evaluated.timestamp != self->s->result.timestamp;
 
     return result_lacks(self, i) || has_moved_on || edge->restored > 0 || edge->state != P2PI_LIVE;
 }
@@ -427,7 +358,7 @@ p2pi_checker_describe_game(const p2pi_checker *self, p2p_verdict *out)
 const p2pi_scores *
 p2pi_checker_scores(const p2pi_checker *self)
 {
-    return p2pi_checker_verdict(self).end == P2P_END_ROUNDS ? &self->scores.sums : NULL;
+    return p2pi_checker_verdict(self).end == P2P_END_ROUNDS ? &self->scores : NULL;
 }
 
 /* START passes only between nodes with the same tree, so the current tree is the one that its result refers to. */

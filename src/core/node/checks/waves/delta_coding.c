@@ -11,8 +11,8 @@
  * The receiving functions return P2PI_NO_CHANGE to continue with the packet, and P2PI_UNNEEDED to drop it.
  */
 #include "core/compress/coding/difference_code.h"
-#include "core/node/checks/check_state.h"
-#include "core/node/checks/preconditioning/factor_code.h"
+#include "core/node/checks/numerics/factor_code.h"
+#include "core/node/checks/waves/check_waves.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "core/node/checks/stopping/slope_test.h"
+#include "core/node/checks/numerics/slope_test.h"
 
 #include <float.h>
 #include <math.h>

@@ -1,5 +1,5 @@
 /* A factor is encoded column by column with p2p_grid_encode, each column from the first row to the diagonal. */
-#include "core/node/checks/preconditioning/factor_code.h"
+#include "core/node/checks/numerics/factor_code.h"
 
 #include "core/base/keep_alive.h"
 #include "core/base/numeric/double_vectors.h"

@@ -1,12 +1,12 @@
 /*
  * The vtable that defines what the waves of checker.c carry and what the root concludes from their sums. Each
- * kind_NAME.c implements it, and check_kinds.c selects one when the checks are created.
+ * kind_NAME.c implements it, and checker_setup.c selects one when the checks are created.
  */
 #ifndef P2PI_CHECK_KIND_H
 #define P2PI_CHECK_KIND_H
 
-#include "core/node/checks/checker.h"
-#include "core/node/checks/waves/check_message.h"
+#include "core/node/checks/common/check_message.h"
+#include "core/node/checks/common/checker.h"
 
 typedef struct {
     p2p_view x;      /* the iterate */
@@ -39,13 +39,12 @@ typedef struct {
     double (*delay)(const p2pi_checker *self, uint64_t bits);
     /** Returns true if more rounds are useless. */
     bool (*is_hopeless)(const p2pi_checker *self);
+    /** Optional: forget what earlier checks have established (p2pi_check_start_over). */
+    void (*start_over)(p2pi_checker *self);
 
     bool needs_all_copies; /* the sums mean nothing unless each node has copied its iterate for this check */
     bool asks_in_step;     /* all application-driven loops compute the check's gradients after the same round */
     bool can_hurry;        /* the root may begin a check early if its iterate has settled (p2pi_check_hurry) */
 } p2pi_check_kind;
-
-extern const p2pi_check_kind p2pi_check_of_minimisation, p2pi_check_of_game, p2pi_check_of_local_variables,
-    p2pi_last_check;
 
 #endif

@@ -2,7 +2,7 @@
  * No site holds all the data, so the mean model is scored by summing weighted terms from every site. Comparing its
  * loss with trivial baselines reveals a run that has learnt nothing. PROTOCOL.md: "Convergence checks".
  */
-#include "core/node/checks/kinds/check_scores.h"
+#include "core/node/checks/numerics/check_scores.h"
 
 #include "core/problem/bound.h"
 #include "core/problem/evaluation.h"

@@ -1,7 +1,7 @@
 /*
  * The two stationarity tests of drift.h. In this file, an entry is a weighted sum of `stride` entries of the iterate.
  */
-#include "core/node/checks/stopping/drift.h"
+#include "core/node/checks/numerics/drift.h"
 
 #include "core/base/numeric/fused.h"
 #include "core/base/numeric/subvector.h"

@@ -1,0 +1,280 @@
+/*
+ * The final check, which follows the rounds of a run with noisy gradients
+ * (core/node/protocol/shutdown/final_average.h). It delivers the mean model to every node, sums scores instead of
+ * gradients (check_scores.h), and always ends the run.
+ *
+ * A node may withhold its model or its scores (p2pi_last_share). The GRADIENTS wave collects the sites without
+ * scores, so that all nodes agree on which sites the result covers.
+ *
+ * A user-defined problem needs several evaluations: the loss at x_0 and at the mean model, and minibatch
+ * gradients for slope_test.h. The evaluations are numbered by `question`; number 0 is at x_0 and the rest are at the
+ * mean. Callbacks are evaluated all at once. An application-driven loop, if it has opted in, receives one request at
+ * a time between hops.
+ */
+#include "core/node/checks/kinds/check_kinds.h"
+#include "core/node/checks/waves/check_waves.h"
+#include "core/problem/bound.h"
+#include "core/problem/evaluation.h"
+
+#include <math.h>
+#include <p2popt/unstable/problem_details.h>
+#include <string.h>
+
+enum { AT_START, AT_MEAN, QUESTIONS = AT_MEAN + P2PI_SLOPE_DRAWS };
+
+struct p2pi_final_evaluations {
+    p2p_problem *validation;
+    p2pi_last_share share;
+    p2pi_score start_loss; /* a built-in problem's local loss at x_0; weight 0: unknown */
+    p2p_vec start;         /* buffer for x_0; no data if the user-defined problem is not evaluated */
+    bool has_start;        /* `start` has been filled */
+    unsigned question;     /* index of the next evaluation */
+    size_t *rows;          /* minibatch rows; NULL if the application draws them */
+};
+
+p2pi_final_evaluations *
+p2pi_final_evaluations_new(p2pi_arena *arena, p2p_problem *validation)
+{
+    p2pi_final_evaluations *self = p2pi_arena_take(arena, sizeof *self);
+
+    if (self != NULL)
+        self->validation = validation;
+    return self;
+}
+
+/* Enable these evaluations and allocate their buffers. `start` takes only its shape from self->work. */
+p2p_status
+p2pi_checker_evaluate_user_problem(p2pi_checker *self, bool has_app_loop, bool tests_slope)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t batch = (size_t)node->values->batch;
+
+    self->flags |= has_app_loop ? P2PI_CHECKS_APP_LOOP : 0;
+    self->final->start = self->work;
+    self->final->start.data = p2pi_arena_take(node->arena, p2pi_check_vector_bytes(self));
+    if (self->problem->samples > 0 && batch > 0)
+        self->final->rows = p2pi_arena_array(node->arena, batch, sizeof *self->final->rows);
+    if (tests_slope)
+        self->slopes = p2pi_slope_test_new(node->arena, node->dim, batch);
+    return p2pi_arena_status(node->arena);
+}
+
+void
+p2pi_checker_note_start(p2pi_checker *self, p2p_view x)
+{
+    if (self == NULL)
+        return;
+    if (p2pi_problem_is_built_in(self->problem) && !(self->problem->flags & P2P_PROBLEM_GAME))
+        self->final->start_loss = (p2pi_score){ p2pi_own_value(self->problem, x), self->problem->weight };
+    if (self->final->start.data == NULL)
+        return;
+    p2p_vec_copy(self->final->start, x);
+    self->final->has_start = true;
+}
+
+static p2p_view
+point_of(const p2pi_checker *self)
+{
+    return p2p_view_of(self->final->question == AT_START ? self->final->start : self->point);
+}
+
+static bool
+wants_value(const p2pi_checker *self)
+{
+    return self->final->question <= AT_MEAN;
+}
+
+static bool
+wants_gradient(const p2pi_checker *self)
+{
+    return self->final->question >= AT_MEAN && self->slopes != NULL;
+}
+
+/* Returns the minibatch number, taken from the top of the range, which the rounds of a normal run never reach. */
+static uint32_t
+draw_of(const p2pi_checker *self)
+{
+    return P2P_ALL_SAMPLES - QUESTIONS + self->final->question;
+}
+
+/* Accumulate one evaluation and advance to the next. `value` includes the regulariser. */
+static void
+take_answer(p2pi_checker *self, double value, p2p_view g)
+{
+    const int score = self->final->question == AT_START ? P2PI_SCORE_START_VALUE : P2PI_SCORE_VALUE;
+
+    if (wants_value(self)) {
+        self->scores.of[score].sum += value;
+        self->scores.of[score].weight += self->problem->weight;
+    }
+    if (wants_gradient(self))
+        p2pi_slope_test_take(self->slopes, self->final->question - AT_MEAN, g);
+    self->final->question++;
+    self->sums.given_value = NAN;
+    if (!wants_value(self) && (!wants_gradient(self) || self->final->question == QUESTIONS))
+        self->sums.need = P2PI_NEEDS_NOTHING;
+}
+
+/*
+ * Compute the current question's gradient into self->work, on a minibatch drawn with replacement or, without one, on
+ * all samples. A non-finite gradient is not an error here.
+ */
+static p2p_status
+compute_gradient(p2pi_checker *self)
+{
+    const p2pi_description *v = self->node->values;
+    const p2p_batch batch = { (size_t)v->batch, false };
+    size_t *rows = self->final->rows, count = 0;
+
+    if (rows != NULL)
+        P2P_TRY(p2p_problem_batch(self->problem, &batch, (uint64_t)v->seed, self->node->rank, draw_of(self), rows,
+                                  &count));
+    return p2pi_problem_unchecked_grad(self->problem, point_of(self), count > 0 ? rows : NULL, count, self->work);
+}
+
+/* As in p2p_node_give_value, NaN means that no loss is available, so a non-finite loss is mapped to infinity. */
+static double
+compute_value(const p2pi_checker *self)
+{
+    if (!wants_value(self) || self->problem->user.value == NULL)
+        return NAN;
+    const double value = p2pi_own_value(self->problem, point_of(self));
+
+    return isfinite(value) ? value : INFINITY;
+}
+
+/*
+ * A resumed or rejoined node does not know x_0. An unavailable loss is NaN, which makes the pooled loss unknown too.
+ */
+static p2p_status
+evaluate_user_problem(p2pi_checker *self)
+{
+    const p2pi_score unknown = { NAN, 1 };
+
+    if (!self->final->has_start)
+        self->scores.of[P2PI_SCORE_START_VALUE] = unknown;
+    /* The evaluations were never enabled with p2pi_checker_evaluate_user_problem. */
+    if (self->final->start.data == NULL) {
+        self->scores.of[P2PI_SCORE_VALUE] = unknown;
+        return P2P_OK;
+    }
+    self->final->question = self->final->has_start ? AT_START : AT_MEAN;
+    self->sums.given_value = NAN;
+    self->sums.need = P2PI_NEEDS_POINT;
+    while (!(self->flags & P2PI_CHECKS_APP_LOOP) && self->sums.need != P2PI_NEEDS_NOTHING) {
+        if (wants_gradient(self))
+            P2P_TRY(compute_gradient(self));
+        take_answer(self, compute_value(self), p2p_view_of(self->work));
+    }
+    return P2P_OK;
+}
+
+/* ---- application-driven loops */
+
+p2p_view
+p2pi_checker_question(const p2pi_checker *self, uint32_t *draw)
+{
+    if (self->sums.need == P2PI_NEEDS_NOTHING)
+        return p2p_nothing;
+    *draw = draw_of(self);
+    return point_of(self);
+}
+
+double *
+p2pi_checker_place_of_answer(p2pi_checker *self)
+{
+    return self->sums.need != P2PI_NEEDS_NOTHING && wants_value(self) ? &self->sums.given_value : NULL;
+}
+
+/* The application's loss excludes the regulariser psi, so it is added here. */
+p2p_status
+p2pi_checker_answer(p2pi_checker *self, p2p_view g)
+{
+    double psi;
+
+    if (self->sums.need == P2PI_NEEDS_NOTHING)
+        return P2P_OK;
+    P2P_TRY(p2p_problem_regulariser(self->problem, point_of(self), &psi));
+    take_answer(self, self->sums.given_value + psi, g);
+    return P2P_OK;
+}
+
+/* ---- the waves */
+
+void
+p2pi_checker_share(p2pi_checker *self, p2pi_last_share share)
+{
+    P2PI_ASSERT(p2pi_check_is_final(self));
+    self->final->share = share;
+}
+
+/* A withheld model contributes zero, but is saved in self->point as the fallback for choose_point. */
+static void
+copy_iterate(p2pi_checker *self, const p2pi_round_outcome *round)
+{
+    p2p_vec_copy(self->sum, round->x);
+    if (self->final->share.has_model)
+        return;
+    p2p_vec_copy(self->point, round->x);
+    p2p_vec_zero(self->sum);
+    self->s->terms = 0;
+}
+
+/* If no node contributed a model, all nodes take the root's. */
+static p2p_status
+choose_point(p2pi_checker *self)
+{
+    if (self->s->terms > 0)
+        return p2pi_check_project_mean(self);
+    p2p_vec_copy(self->sum, p2p_view_of(self->point));
+    return P2P_OK;
+}
+
+/* Score the mean model on the local data, or list this site as missing if it withholds its scores. */
+static p2p_status
+evaluate(p2pi_checker *self, p2p_view x, bool has_copy)
+{
+    (void)x;
+    (void)has_copy;
+    memset(self->missing, 0, p2pi_rank_set_bytes(self->node));
+    self->scores = (p2pi_scores){ 0 };
+    if (self->slopes != NULL)
+        p2pi_slope_test_begin(self->slopes);
+    if (!self->final->share.has_data) {
+        self->s->terms = 0;
+        p2pi_rank_set_add(self->missing, self->node->rank);
+        return P2P_OK;
+    }
+    if (!p2pi_problem_is_built_in(self->problem))
+        return evaluate_user_problem(self);
+    self->scores = p2pi_scores_at(self->problem, self->final->validation, p2p_view_of(self->point), self->work);
+    /* A node that has resumed or rejoined does not know its initial loss, which makes the sum unknown too. */
+    self->scores.of[P2PI_SCORE_START_VALUE] =
+        self->final->start_loss.weight > 0 ? self->final->start_loss : (p2pi_score){ NAN, 1 };
+    return P2P_OK;
+}
+
+/*
+ * End the run (P2PI_ENDS_RUN). The steepness is already pooled over the sites, so it travels as a score of weight 1.
+ */
+static p2p_status
+conclude(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
+{
+    const p2pi_slope_test *slopes = self->slopes;
+
+    (void)bits;
+    if (slopes != NULL)
+        self->scores.of[P2PI_SCORE_STEEPNESS] =
+            (p2pi_score){ p2pi_slope_test_steepness(slopes, (size_t)self->s->terms), 1 };
+    j->result.nodes = (uint32_t)self->s->terms;
+    j->result.flags = P2PI_ENDS_RUN;
+    return P2P_OK;
+}
+
+const p2pi_check_kind p2pi_last_check = {
+    .note_round = p2pi_check_watch_iterate,
+    .copy_iterate = copy_iterate,
+    .choose_point = choose_point,
+    .evaluate = evaluate,
+    .conclude = conclude,
+};
