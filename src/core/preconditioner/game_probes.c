@@ -163,7 +163,7 @@ p2pi_game_changes_add(p2pi_game_changes *self, const uint8_t *bytes, size_t dim)
     p2pi_game_changes other;
 
     memcpy(&other, bytes, sizeof other);
-    self->is_mixed |= other.is_mixed || other.cycle != self->cycle;
+    self->is_void |= other.is_void || other.cycle != self->cycle;
     for (size_t k = 0; k < dim; k++)
         self->of[k] = hypot(self->of[k], change_in(bytes, k));
     return other.cycle == self->cycle;

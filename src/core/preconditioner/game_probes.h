@@ -20,9 +20,9 @@
 
 /** The sums of a subtree, in wire format. */
 typedef struct {
-    uint32_t cycle;    /* the preconditioner from which X was derived; 0: none */
-    uint32_t is_mixed; /* the sums are void: the nodes used different preconditioners, or a Jacobian is missing */
-    double of[];       /* G */
+    uint32_t cycle;   /* the preconditioner from which X was derived; 0: none */
+    uint32_t is_void; /* the nodes used different preconditioners, or a Jacobian is missing */
+    double of[];      /* G */
 } p2pi_game_changes;
 
 /** The owner provides the memory. Each array has one double for each entry. */

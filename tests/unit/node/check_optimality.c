@@ -131,7 +131,7 @@ watch_until_hurry(p2pi_check_history *history, double now, double end)
         const double x[] = { exp(-now / 10), 1 };
 
         p2pi_check_watch(history, (p2p_view){ x, 2, P2P_F64 }, now, 4);
-        if (p2pi_check_hurry(history, true))
+        if (p2pi_check_try_hurry(history, true))
             break;
     }
     return now;
@@ -144,7 +144,7 @@ START_TEST(the_speed_shows_the_first_and_the_last_check)
     double now = watch_until_hurry(&history, 1, 1000);
 
     ck_assert(now > 30 && now < 50);
-    ck_assert(!p2pi_check_hurry(&history, true));
+    ck_assert(!p2pi_check_try_hurry(&history, true));
     p2pi_check_record(&history, now, exp(30 - now / 5), 1);
     now = watch_until_hurry(&history, now + 1, 1000);
     ck_assert(now >= 150 && now < 165);

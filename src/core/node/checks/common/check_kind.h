@@ -44,7 +44,7 @@ typedef struct {
 
     bool needs_all_copies; /* the sums mean nothing unless each node has copied its iterate for this check */
     bool asks_in_step;     /* all application-driven loops compute the check's gradients after the same round */
-    bool can_hurry;        /* the root may begin a check early if its iterate has settled (p2pi_check_hurry) */
+    bool can_hurry;        /* the root may begin a check early if its iterate has settled (p2pi_check_try_hurry) */
 } p2pi_check_kind;
 
 #endif

@@ -3,7 +3,7 @@
  * (core/node/protocol/shutdown/final_average.h). It delivers the mean model to every node, sums scores instead of
  * gradients (check_scores.h), and always ends the run.
  *
- * A node may withhold its model or its scores (p2pi_last_share). The GRADIENTS wave collects the sites without
+ * A node may withhold its model or its scores (p2pi_final_share). The GRADIENTS wave collects the sites without
  * scores, so that all nodes agree on which sites the result covers.
  *
  * A user-defined problem needs several evaluations: the loss at x_0 and at the mean model, and minibatch
@@ -24,7 +24,7 @@ enum { AT_START, AT_MEAN, QUESTIONS = AT_MEAN + P2PI_SLOPE_DRAWS };
 
 struct p2pi_final_evaluations {
     p2p_problem *validation;
-    p2pi_last_share share;
+    p2pi_final_share share;
     p2pi_score start_loss; /* a built-in problem's local loss at x_0; weight 0: unknown */
     p2p_vec start;         /* buffer for x_0; no data if the user-defined problem is not evaluated */
     bool has_start;        /* `start` has been filled */
@@ -44,7 +44,7 @@ p2pi_final_evaluations_new(p2pi_arena *arena, p2p_problem *validation)
 
 /* Enable these evaluations and allocate their buffers. `start` takes only its shape from self->work. */
 p2p_status
-p2pi_checker_evaluate_user_problem(p2pi_checker *self, bool has_app_loop, bool tests_slope)
+p2pi_checker_enable_evaluations(p2pi_checker *self, bool has_app_loop, bool tests_slope)
 {
     const p2pi_node_state *node = self->node;
     const size_t batch = (size_t)node->values->batch;
@@ -153,7 +153,7 @@ evaluate_user_problem(p2pi_checker *self)
 
     if (!self->final->has_start)
         self->scores.of[P2PI_SCORE_START_VALUE] = unknown;
-    /* The evaluations were never enabled with p2pi_checker_evaluate_user_problem. */
+    /* The evaluations were never enabled with p2pi_checker_enable_evaluations. */
     if (self->final->start.data == NULL) {
         self->scores.of[P2PI_SCORE_VALUE] = unknown;
         return P2P_OK;
@@ -202,7 +202,7 @@ p2pi_checker_answer(p2pi_checker *self, p2p_view g)
 /* ---- the waves */
 
 void
-p2pi_checker_share(p2pi_checker *self, p2pi_last_share share)
+p2pi_checker_share(p2pi_checker *self, p2pi_final_share share)
 {
     P2PI_ASSERT(p2pi_check_is_final(self));
     self->final->share = share;
@@ -217,14 +217,14 @@ copy_iterate(p2pi_checker *self, const p2pi_round_outcome *round)
         return;
     p2p_vec_copy(self->point, round->x);
     p2p_vec_zero(self->sum);
-    self->s->terms = 0;
+    self->s->contributors = 0;
 }
 
 /* If no node contributed a model, all nodes take the root's. */
 static p2p_status
 choose_point(p2pi_checker *self)
 {
-    if (self->s->terms > 0)
+    if (self->s->contributors > 0)
         return p2pi_check_project_mean(self);
     p2p_vec_copy(self->sum, p2p_view_of(self->point));
     return P2P_OK;
@@ -241,7 +241,7 @@ evaluate(p2pi_checker *self, p2p_view x, bool has_copy)
     if (self->slopes != NULL)
         p2pi_slope_test_begin(self->slopes);
     if (!self->final->share.has_data) {
-        self->s->terms = 0;
+        self->s->contributors = 0;
         p2pi_rank_set_add(self->missing, self->node->rank);
         return P2P_OK;
     }
@@ -265,13 +265,13 @@ conclude(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
     (void)bits;
     if (slopes != NULL)
         self->scores.of[P2PI_SCORE_STEEPNESS] =
-            (p2pi_score){ p2pi_slope_test_steepness(slopes, (size_t)self->s->terms), 1 };
-    j->result.nodes = (uint32_t)self->s->terms;
+            (p2pi_score){ p2pi_slope_test_steepness(slopes, (size_t)self->s->contributors), 1 };
+    j->result.nodes = (uint32_t)self->s->contributors;
     j->result.flags = P2PI_ENDS_RUN;
     return P2P_OK;
 }
 
-const p2pi_check_kind p2pi_last_check = {
+const p2pi_check_kind p2pi_final_check = {
     .note_round = p2pi_check_watch_iterate,
     .copy_iterate = copy_iterate,
     .choose_point = choose_point,

@@ -42,7 +42,7 @@ evaluate(p2pi_checker *self, p2p_view x, bool has_copy)
                                                 self->local.residual, self->local.work, self->sum);
         return P2P_OK;
     }
-    self->s->terms = 0;
+    self->s->contributors = 0;
     self->s->evidence = (p2pi_evidence){ 0 };
     p2p_vec_zero(self->sum);
     return P2P_OK;
@@ -53,7 +53,7 @@ conclude(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
 {
     p2pi_assessment a = P2PI_NO_ASSESSMENT;
 
-    if (self->s->terms != self->node->tree.size) {
+    if (self->s->contributors != self->node->tree.size) {
         p2pi_check_discard(self, bits, j);
         return P2P_OK;
     }

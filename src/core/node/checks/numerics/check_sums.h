@@ -60,12 +60,12 @@ enum { P2PI_STALLS = P2P_STALLED_BY_ROUNDING + 1 };
 /** The result of a check, as the root sends it. */
 typedef struct {
     double measure_value;
-    double goal;          /* the threshold that the tolerance auto stands for */
-    double duality_gap;   /* NaN: there is none */
-    uint32_t measure;     /* a p2p_measure */
-    uint32_t block;       /* with the largest residual */
-    uint32_t has_stalled; /* a p2p_stall */
-    uint64_t unsolved;    /* 1 + index of the unconverged entry that determines the measure; 0: none */
+    double goal;        /* the threshold that the tolerance auto stands for */
+    double duality_gap; /* NaN: there is none */
+    uint32_t measure;   /* a p2p_measure */
+    uint32_t block;     /* with the largest residual */
+    uint32_t stall;     /* a p2p_stall */
+    uint64_t unsolved;  /* 1 + index of the unconverged entry that determines the measure; 0: none */
 } p2pi_findings;
 
 /** Returns true if a small residual cannot end the run, because the curvature yields a better error estimate. */

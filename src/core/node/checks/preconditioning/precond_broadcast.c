@@ -109,7 +109,7 @@ p2pi_check_adopt_precond(p2pi_checker *self, const void *bytes, size_t from)
         postpone_matrix(self); /* another node has dropped it */
     P2PI_ASSERT(p2pi_precond_length(self->node->dim, head) <= self->precond_capacity);
     memmove(self->precond.head, bytes, p2pi_precond_length(self->node->dim, head));
-    if (head.timestamp != self->route->terms.precond) /* a version named by a repair is sent only on request */
+    if (head.timestamp != self->route->term.precond) /* a version named by a repair is sent only on request */
         pass_on(self, from);
 }
 
@@ -150,7 +150,7 @@ p2pi_check_publish_precond(p2pi_checker *self, const p2pi_precond *next)
  * Test: a_new_tree_gets_the_preconditioner_before_the_next_check.
  */
 void
-p2pi_check_review_tree(p2pi_checker *self)
+p2pi_check_resend_on_new_tree(p2pi_checker *self)
 {
     if (self->broadcast->last_tree != self->node->tree.digest)
         pass_on(self, P2PI_NOBODY);
@@ -158,7 +158,7 @@ p2pi_check_review_tree(p2pi_checker *self)
 }
 
 void
-p2pi_check_review_offer(p2pi_checker *self, uint64_t now)
+p2pi_check_adopt_due_offer(p2pi_checker *self, uint64_t now)
 {
     if (self->broadcast->offer.packet == NULL || self->broadcast->offer.sent > now)
         return;
@@ -212,7 +212,7 @@ p2pi_check_take_precond(p2pi_checker *self, p2pi_node_message *message, const p2
         self->pending[message->from] |= P2PI_SENDS_PRECOND;
     if (!p2pi_precond_is_newer(head, *self->precond.head))
         return true;
-    if (!p2pi_edge_is_active(self->node, message->from) || head.timestamp == self->route->terms.precond)
+    if (!p2pi_edge_is_active(self->node, message->from) || head.timestamp == self->route->term.precond)
         p2pi_check_adopt_precond(self, bytes, message->from);
     else if (replaces_offer(self, head, m->sent, message->from)) {
         p2pi_check_release_offer(self);

@@ -32,7 +32,10 @@ p2p_status p2pi_assess_local(p2pi_checker *self, p2pi_assessment *a);
 p2p_status p2pi_assess_backward(p2pi_checker *self, p2pi_assessment *a);
 p2p_status p2pi_assess_bound(p2pi_checker *self, p2pi_assessment *a);
 p2p_status p2pi_assess_residual(p2pi_checker *self, p2pi_assessment *a);
-/** On entry, `a` holds the findings of p2pi_assess_bound or p2pi_assess_residual. */
+/**
+ * On entry, `a` holds the findings of p2pi_assess_bound or p2pi_assess_residual. The factorisation that estimates the
+ * error is also the next preconditioner, so this may publish one. The measure reported then depends on the new one.
+ */
 p2p_status p2pi_assess_newton(p2pi_checker *self, p2pi_assessment *a);
 /** Applies whichever of the previous three criteria suit the problem. */
 p2p_status p2pi_assess_gradient(p2pi_checker *self, p2pi_assessment *a);
@@ -41,8 +44,8 @@ p2p_status p2pi_assess_gradient(p2pi_checker *self, p2pi_assessment *a);
 
 /** Returns the hops until the next check. `bits` is the number of bits that the method has sent so far. */
 double p2pi_check_next_delay(const p2pi_checker *self, uint64_t bits);
-/** Returns true if this node is the root and should start its scheduled check immediately. */
-bool p2pi_check_is_due_early(p2pi_checker *self);
+/** Use up the one early start per check if it is due. Returns true if the root must then start the check now. */
+bool p2pi_check_try_early_start(p2pi_checker *self);
 /** Clear the history when it no longer predicts progress, because the members, the data or the root have changed. */
 void p2pi_check_start_over(p2pi_checker *self);
 /** Default implementations of `delay` and `is_hopeless` in p2pi_check_kind. */

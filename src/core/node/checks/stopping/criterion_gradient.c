@@ -91,10 +91,6 @@ accept_separation(const p2pi_checker *self, p2pi_assessment *a)
     accept_if_below(self, self->s->evidence.value / self->s->evidence.weight, SEPARATED_LOSS, a);
 }
 
-/*
- * Use the error bound if the problem provides one, and otherwise the residual. If that misses the goal and the
- * curvature was measured, try the Newton estimate. A success without a bound is then corrected for any offset in x.
- */
 p2p_status
 p2pi_assess_gradient(p2pi_checker *self, p2pi_assessment *a)
 {

@@ -17,10 +17,10 @@ check_budgets(p2pi_checker *self)
 {
     const p2p_status st = p2pi_local_feasibility(self->problem, self->point.data, &self->s->evidence, self->sum.data);
 
-    if (st == P2P_OK || self->s->terms == p2p_swarm_size(self->node->swarm))
+    if (st == P2P_OK || self->s->contributors == p2p_swarm_size(self->node->swarm))
         return st;
     if (!self->local.has_warned)
-        p2pi_node_log(self->node, P2P_LOG_WARNING, "with only %zu nodes reachable, %s", (size_t)self->s->terms,
+        p2pi_node_log(self->node, P2P_LOG_WARNING, "with only %zu nodes reachable, %s", (size_t)self->s->contributors,
                       p2p_last_error());
     self->local.has_warned = true;
     return P2P_OK;

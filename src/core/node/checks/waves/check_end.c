@@ -272,7 +272,7 @@ may_lack_point(const p2pi_checker *self, size_t i)
 {
     const p2pi_node_edge *edge = &self->node->edges[i];
     const bool has_moved_on =
-        self->route->terms.number > 0 || self->s->evaluated.timestamp != self->s->result.timestamp;
+        self->route->term.number > 0 || self->s->evaluated.timestamp != self->s->result.timestamp;
 
     return result_lacks(self, i) || has_moved_on || edge->restored > 0 || edge->state != P2PI_LIVE;
 }
@@ -304,8 +304,7 @@ p2pi_checker_repeat_end(p2pi_checker *self, size_t i)
 
 /*
  * If a node rejoined with different data just before the end, the result does not describe the current data and
- * yields no verdict. P2P_END_STOPPED stands for an end without a verdict, and P2P_END_ROUNDS for a result that misses
- * the tolerance or comes from the final check.
+ * yields no verdict.
  * Test: an_end_gives_no_verdict_after_a_return_with_other_data.
  */
 p2pi_verdict

@@ -1,7 +1,8 @@
 /*
  * A restarted node may have different data from those that were checked. Each node therefore deposits a *data
  * digest*, the checksum of its gradient at the point, with its neighbours. After a restart it gets the digest back,
- * and accepts the point only if it computes the same gradient there.
+ * and accepts the point only if it computes the same gradient there, bit for bit. A gradient whose order of
+ * summation varies therefore looks like changed data, which can cost a check or a verdict after a fault.
  *
  * A node that rejoins during a check receives the point from its parent and computes a new digest. If that differs
  * from the old one, or the old one is lost, it floods a notice that the check is outdated, and the root starts
@@ -58,9 +59,8 @@ may_have_counted(const p2pi_checker *self)
 }
 
 /*
- * Record a digest of the local gradient and queue it for the neighbours, so that changed data can be detected after a
- * restart. Only runs with a grace period do this. The check is outdated if this site's earlier digest for it differs,
- * or if the site may have contributed but that digest is lost.
+ * Only runs with a grace period use digests. The check is outdated if this site's earlier digest for it differs, or
+ * if the site may have contributed but that digest is lost.
  */
 void
 p2pi_check_make_data_digest(p2pi_checker *self)

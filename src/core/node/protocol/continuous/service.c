@@ -298,7 +298,7 @@ p2pi_service_detect_stall(p2pi_machine *self)
     if (may_drift || !self->plan.is_exact || self->node.tree.parent != P2PI_NOBODY)
         return false;
     if (self->service.unsolved_hops < STALL_HOPS + 2 * self->service.stuck_after ||
-        !p2pi_checker_verdict(self->periodic_checks).found.has_stalled)
+        !p2pi_checker_verdict(self->periodic_checks).found.stall)
         return false;
     self->service.stuck_after = self->service.unsolved_hops;
     return true;

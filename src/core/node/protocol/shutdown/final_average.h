@@ -1,7 +1,7 @@
 /*
  * Final averaging. With noisy gradients the nodes finish with different models, but the run must have a single
  * result. After the last round, or a stop, extra hops therefore carry the final check, which gives every node the
- * mean model (core/node/checks/common/checker.h). The method's own model is untouched, so a resumed run is unaffected.
+ * mean model (checker.h). The method's own model is untouched, so a resumed run is unaffected.
  *
  * In each hop, a node sends an empty keep-alive vector (a "beat") and waits for those of its neighbours. Failures are
  * thus detected as in a round, and the check restarts on the new tree. If the run waits for absent sites, the check

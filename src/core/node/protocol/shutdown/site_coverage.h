@@ -11,7 +11,7 @@
 /** Call after each round. `computed` is false if this node skipped it. */
 void p2pi_site_coverage_round(p2pi_machine *self, bool computed);
 /** Returns what this node contributes to the final check. */
-p2pi_last_share p2pi_site_coverage_share(const p2pi_machine *self);
+p2pi_final_share p2pi_site_coverage_share(const p2pi_machine *self);
 /** Call while a site is absent. Returns true if, after one more round, it might return too late to count. */
 bool p2pi_site_coverage_is_at_risk(const p2pi_machine *self);
 /** Add the round counts to the welcome message for a joining node. */
