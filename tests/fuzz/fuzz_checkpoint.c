@@ -1,4 +1,4 @@
-/* Checkpoints and state files of a node: as they stand, then with the length and the sum that belong to them. */
+/* Decodes the input as a checkpoint and a state file, and again with a valid format number, length and checksum. */
 #include "core/node/state/checkpoint_file.h"
 
 #include "core/base/crc32.h"
@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { AT_LENGTH = 32, SUM = 32 };
+enum { AT_VERSION = 8, AT_LENGTH = 32, SUM = 32 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
@@ -58,6 +58,7 @@ LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     if ((whole = malloc(len)) == NULL)
         abort();
     memcpy(whole, bytes, len);
+    whole[AT_VERSION] = P2PI_CHECKPOINT_VERSION; /* so that the seeds remain useful in later releases */
     w = p2pi_writer_of(whole + AT_LENGTH, 8);
     p2pi_write_uint(&w, len, 8);
     crypto_generichash(whole + len - SUM, SUM, whole, len - SUM, NULL, 0);
