@@ -51,7 +51,7 @@ class Topology:
         """Copy a NetworkX graph, dropping self-loops and parallel edges. Ranks follow the order of `graph.nodes`.
 
         Args:
-            graph: the graph. A directed one works only with push-sum methods, such as sgp.
+            graph: the graph. The default methods use a directed edge in both directions; see p2popt-topologies(7).
             mixing: the mixing weights, as for `Topology`.
             weight: for an undirected graph, the edge attribute that holds w_ij, as an alternative to `mixing`.
 

@@ -572,6 +572,11 @@ def test_four_processes_train_on_a_ring_and_one_is_killed_and_restarted():
     assert accuracy > 0.9 and outcome == "approximate"
 
 
+def test_acold_names_the_schedule_that_it_refuses():
+    with pytest.raises(p2popt.Error, match="does not support a time-varying topology"):
+        solve(lambda model, _rank: Adam(model, 0.1), method="acold", topology="matchings")
+
+
 def test_adam_and_sgd_refuse_each_other():
     def node(swarm, rank):
         model = point()

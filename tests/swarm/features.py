@@ -71,12 +71,10 @@ def compression(problem):
     return entry_of(problem, result)
 
 
-def on_graph(problem, topology, options=""):
-    result = simulate(f"{PROBLEMS[problem]} --topology {topology} {options}")
-    if result["status"] == USAGE_ERROR and "no method can solve this problem" in result["error"]:
-        return "U"
+def on_graph(problem, topology):
+    result = simulate(f"{PROBLEMS[problem]} --topology {topology}")
     assert result["topology"] == topology
-    assert has_newton_restart(result) == (problem == VI and topology == "ring")
+    assert has_newton_restart(result) == (problem == VI)
     return entry_of(problem, result)
 
 
@@ -85,8 +83,7 @@ def sparse_graphs(problem):
 
 
 def directed_and_time_varying_graphs(problem):
-    directed = on_graph(problem, "directed-ring", "--method sgp" if problem == "minimisation" else "")
-    return f"{directed}/{on_graph(problem, 'matchings:ring')}"
+    return f"{on_graph(problem, 'directed-ring')}/{on_graph(problem, 'matchings:ring')}"
 
 
 def crash_recovery(problem):

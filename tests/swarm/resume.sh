@@ -69,6 +69,14 @@ safeguard_resumes() {
 }
 check "the safeguard of acold resumes" safeguard_resumes
 
+# graph_resumes TOPOLOGY METHOD
+graph_resumes() {
+    set -- "$1-$2" --transport sim --topology "$1" --method "$2" --problem quadratic:dim=60
+    whole "$@" && halves "$@" && equal_results "$1"
+}
+check "acold resumes on a schedule" graph_resumes matchings acold
+check "push-pull resumes" graph_resumes directed-ring cgt
+
 # Every compressor: what it remembers comes back too.
 one_compressor() {
     for spec in "$compressor" "$compressor(topk:k=10%)" "$compressor(randk:k=10%)" \

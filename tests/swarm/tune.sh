@@ -94,7 +94,7 @@ faults() {
 }
 check "a trial ends at its goal after nodes have rejoined" faults
 check "an inexact method gets a smaller step size" tune --nodes 4 --problem quadratic --topology directed-ring \
-    --gap 1e-2 --rounds 1000
+    --method sgp --gap 1e-2 --rounds 1000
 patient() {
     for graph in complete star; do
         best latency=0.1,line=1000 --nodes 3 --problem quadratic:dim=2000 --topology $graph --method gd --trials 2 \

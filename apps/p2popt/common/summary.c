@@ -4,6 +4,7 @@
 #include "common/swarm_arguments.h"
 #include "common/terminal.h"
 
+#include <p2popt/unstable/swarm_details.h>
 #include <p2popt/unstable/units.h>
 #include <stdlib.h>
 #include <string.h>
@@ -87,6 +88,7 @@ summary_print_run(const summary_run *run)
     const p2p_swarm *swarm = run->swarm;
     const bool has_parameters = run->parameters != NULL && run->parameters[0] != '\0';
     const size_t size = p2p_swarm_size(swarm);
+    const char *directions = p2p_swarm_two_way_topology(swarm) != NULL ? " (used in both directions)" : "";
     char method[1024];
 
     print_status(run);
@@ -94,8 +96,8 @@ summary_print_run(const summary_run *run)
         summary_field("Problem", "%s, %zu parameter%s", p2p_swarm_get(swarm, "problem"), run->dim, plural(run->dim));
     else
         summary_field("Problem", "%s", p2p_swarm_get(swarm, "problem"));
-    summary_field("Network", "%zu %s%s, %s%s%s", size, swarm_has_seats(swarm) ? "seat" : "node", plural(size),
-                  p2p_swarm_get(swarm, "topology"), run->transport != NULL ? ", " : "",
+    summary_field("Network", "%zu %s%s, %s%s%s%s", size, swarm_has_seats(swarm) ? "seat" : "node", plural(size),
+                  p2p_swarm_get(swarm, "topology"), directions, run->transport != NULL ? ", " : "",
                   run->transport != NULL ? run->transport : "");
     summary_shorten_numbers(has_parameters ? run->parameters : p2p_swarm_get(swarm, "method"), method, sizeof method);
     summary_field("Method", "%s, compressor %s", method, p2p_swarm_get(swarm, "compressor"));

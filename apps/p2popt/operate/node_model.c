@@ -78,6 +78,7 @@ model_of(const node_outcome *o, const solved *s)
 {
     const bool estimated = isnan(o->last->objective) && has_estimate(o);
     p2p_training training = { .problem = p2p_swarm_get(o->swarm, "problem"),
+                              .two_way_topology = p2p_swarm_two_way_topology(o->swarm),
                               .data = p2p_swarm_get(o->swarm, "data"),
                               .nodes = p2p_swarm_size(o->swarm),
                               .swarm = o->swarm,

@@ -151,13 +151,11 @@ static bool
 has_exact_method(const slow_run *run)
 {
     const unsigned unsuited = P2P_PROBLEM_GAME | P2P_PROBLEM_ZERO | P2P_PROBLEM_NETWORK | P2P_PROBLEM_NONCONVEX;
-    const p2p_topology *topology;
 
     if ((p2p_problem_flags(run->parts[0]) & unsuited) || has_minibatches(run) ||
         (p2p_swarm_spec(run->swarm, "channel")->traits & P2P_SPEC_NOISY))
         return false;
-    return p2p_swarm_tolerated(run->swarm) == 0 && p2p_swarm_topology(run->swarm, &topology) == P2P_OK &&
-           p2p_topology_traits(topology) == 0;
+    return p2p_swarm_tolerated(run->swarm) == 0;
 }
 
 /* The verdict of a run uses the same traits of the method. */

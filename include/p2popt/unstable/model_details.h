@@ -55,6 +55,8 @@ typedef struct {
     const double *hessian;
     const p2p_objective *objective; /* supplies that Hessian if all sites' rows are on this machine; may be NULL */
     int is_stationary;              /* 1 if the outcome of the run is P2P_STATIONARY */
+    /** The name of a directed topology whose edges the method used in both directions, or NULL. */
+    const char *two_way_topology;
 } p2p_training;
 
 /**

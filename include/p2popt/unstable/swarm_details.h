@@ -76,6 +76,12 @@ P2P_API const char *p2p_swarm_former_name(const char *key);
 P2P_API size_t p2p_swarm_tolerated(const p2p_swarm *self);
 
 /**
+ * If the topology is directed, but the method uses each edge in both directions (P2P_METHOD_PATIENT), return its
+ * name, which is a static string without options. Return NULL otherwise, and until the topology is built.
+ */
+P2P_API const char *p2p_swarm_two_way_topology(const p2p_swarm *self);
+
+/**
  * Compute the site weights of a swarm with `max-byzantine`. They are proportional to the `rows` setting or, failing
  * that, to the shard sizes of a shared file, and are otherwise equal. The largest weights are capped so that any
  * `max-byzantine` sites together hold less than half of the total.

@@ -83,6 +83,8 @@ typedef struct {
     double lambda_2, lambda_n; /* second largest and smallest eigenvalue of W */
     double gap;                /* spectral gap 1 - lambda_2, computed without cancellation */
     double beta;               /* 1 - lambda_n = largest eigenvalue of I - W */
+    /** gap and beta of the static undirected graph of all edges that may ever be used. */
+    double static_gap, static_beta;
 } p2p_topology_figures;
 
 /**

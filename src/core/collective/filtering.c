@@ -12,6 +12,24 @@ filter_of(const p2p_collective *c)
     return c->comm->filter != NULL && !(c->flags & P2P_NUMBER) ? c->comm->filter : &none;
 }
 
+/* The memory of c->filtered.x holds x, F(x) and, for exchanges (P2PI_DATED), x - F(x) for each neighbour. */
+enum { CHANGED = 1, DIFFERENCES };
+
+static p2p_vec
+kept_vector(const p2p_collective *c, size_t index)
+{
+    return p2pi_subvector(c->filtered.x, index * c->shape.dim, c->shape.dim);
+}
+
+static bool
+keeps_differences(const p2p_collective *c)
+{
+    const p2p_filter *f = filter_of(c);
+
+    return f->change != NULL && !(f->flags & P2P_FILTER_SELF) && c->transfers != NULL &&
+           (c->transfers->flags & P2PI_DATED);
+}
+
 /* A second compressor encodes the changed vectors, because the first one may keep state. */
 static p2p_status
 open_personal(p2p_collective *c, p2pi_transfer *t)
@@ -28,6 +46,7 @@ p2pi_filter_open(p2p_collective *c)
     const p2p_filter *f = filter_of(c);
     const char *name = f->name != NULL ? f->name : "filter";
     const bool self = (f->flags & P2P_FILTER_SELF) != 0;
+    const size_t vectors = DIFFERENCES + (keeps_differences(c) ? c->comm->group.degree : 0);
 
     if (c->comm->filter != NULL && (c->flags & P2P_SUMMED) && !self)
         return p2p_fail(P2P_ENOTSUP,
@@ -35,13 +54,13 @@ p2pi_filter_open(p2p_collective *c)
                         c->comm->method);
     if (f->change == NULL)
         return P2P_OK;
-    P2P_TRY(p2pi_comm_vector(c->comm, (self ? 1 : 2) * c->shape.dim, &c->filtered.x));
+    P2P_TRY(p2pi_comm_vector(c->comm, (self ? 1 : vectors) * c->shape.dim, &c->filtered.x));
     if (self)
         return P2P_OK;
     if ((c->flags & P2P_EACH) && p2pi_group_is_root(&c->comm->group))
         return p2p_fail(P2P_ENOTSUP, "%s: the server of method \"%s\" sends a separate vector to each node", name,
                         c->comm->method);
-    c->filtered.x.dim = c->shape.dim; /* F(x) follows x */
+    c->filtered.x.dim = c->shape.dim;
     for (p2pi_transfer *t = c->transfers; t != NULL; t = t->next)
         P2P_TRY(open_personal(c, t));
     if (c->references == NULL || c->references->at_neighbours != NULL || c->memory == P2P_STORED)
@@ -135,15 +154,27 @@ p2pi_filter_apply(p2p_collective *c)
     int changed = 0;
 
     for (size_t j = 0; c->filtered.waiting && j < g->degree && st == P2P_OK; j++) {
-        const p2p_vec out = p2pi_subvector(c->filtered.x, c->shape.dim, c->shape.dim);
+        const p2p_vec out = kept_vector(c, CHANGED);
 
         if (j == 0 || each)
             changed = change(c, each ? g->member[j].node : P2P_NODE_SHARED, p2p_view_of(c->filtered.x), out);
         if (changed || has_other_reference(c->filtered.references, j))
             st = tell(c, j, changed ? out : c->filtered.x);
+        if (keeps_differences(c))
+            p2p_vec_sub(kept_vector(c, DIFFERENCES + j), p2p_view_of(c->filtered.x),
+                        p2p_view_of(changed ? out : c->filtered.x));
     }
     c->filtered.waiting = false;
     return st;
+}
+
+p2p_vec
+p2pi_filter_undo(const p2p_collective *c, size_t neighbour, p2p_vec reference)
+{
+    if (!keeps_differences(c))
+        return reference;
+    p2p_vec_axpy(kept_vector(c, DIFFERENCES + neighbour), 1, p2p_view_of(reference));
+    return kept_vector(c, DIFFERENCES + neighbour);
 }
 
 p2p_status

@@ -16,6 +16,11 @@ p2p_view p2pi_filter_own(p2p_collective *c, p2p_view x);
 void p2pi_filter_note(p2p_collective *c, p2p_view x, const p2pi_state *references);
 /** The filter is ready: encode the messages for the neighbours. P2P_EDIVERGED: F(x) is not finite. */
 p2p_status p2pi_filter_apply(p2p_collective *c);
+/**
+ * In an exchange (straggler_gossip.h), this node's only reference vector for an edge follows F(x). Return it plus
+ * x - F(x), so that the method continues with x. Call this at most once per round and neighbour.
+ */
+p2p_vec p2pi_filter_undo(const p2p_collective *c, size_t neighbour, p2p_vec reference);
 /** Show the vectors of the neighbours to the filter, after the stage. */
 p2p_status p2pi_filter_overhear(p2p_collective *c);
 

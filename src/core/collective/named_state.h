@@ -26,7 +26,7 @@ typedef struct p2pi_state {
     p2pi_state_kind kind;
     p2p_vec first;
     size_t stride, count; /* bytes from one vector to the next; number of vectors */
-    /* with a filter or when skipping stragglers: each neighbour's copy of this node's reference vector */
+    /* with a filter or if edges skip rounds: each neighbour's copy of this node's reference vector */
     struct p2pi_state *at_neighbours;
 } p2pi_state;
 

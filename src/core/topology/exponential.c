@@ -50,7 +50,7 @@ const p2pi_generator p2pi_topology_exponential = {
 
 const p2pi_generator p2pi_topology_one_peer = {
     .entry = { .name = "one-peer",
-               .help = "in round k, node i sends only to i + 2^(k mod log2 n) modulo n",
+               .help = "in round k, a directed edge from each node i to i + 2^(k mod log2 n) modulo n",
                .source = "Ying, Yuan, Chen, Hu, Pan, Yin 2021, arXiv:2110.13363" },
     .traits = P2PI_TRANSITIVE,
     .build = build_exponential,
@@ -59,7 +59,7 @@ const p2pi_generator p2pi_topology_one_peer = {
 
 const p2pi_generator p2pi_topology_directed_exponential = {
     .entry = { .name = "directed-exponential",
-               .help = "node i sends to i + 1, i + 2, i + 4, ... modulo n; for push-sum methods",
+               .help = "directed edges from each node i to i + 1, i + 2, i + 4, ... modulo n",
                .source = "Assran, Loizou, Ballas, Rabbat 2019, arXiv:1811.10792" },
     .traits = P2PI_TRANSITIVE | P2PI_ARCS,
     .build = build_exponential,

@@ -85,7 +85,7 @@ const p2pi_generator p2pi_topology_complete = {
 
 const p2pi_generator p2pi_topology_directed_ring = {
     .entry = { .name = "directed-ring",
-               .help = "node i sends only to i + 1 modulo n; for push-sum methods",
+               .help = "a directed edge from each node i to i + 1 modulo n",
                .source = "folklore" },
     .traits = P2PI_TRANSITIVE | P2PI_ARCS,
     .build = build_ring,

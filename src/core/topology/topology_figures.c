@@ -24,12 +24,12 @@ p2p_topology_measure_sized(const p2p_topology *self, p2p_topology_figures *out)
 {
     p2p_topology_figures f = { .nodes = self->nodes, .edges = self->edges, .gap = 1, .beta = 1 };
 
-    if (self->nodes > 1) {
-        if (self->schedule)
-            P2P_TRY(measure_schedule(self, &f.gap, &f.beta));
-        else
-            P2P_TRY(p2pi_topology_spectrum(self, false, &f.gap, &f.beta));
-    }
+    if (self->nodes > 1)
+        P2P_TRY(p2pi_topology_spectrum(self, false, &f.gap, &f.beta));
+    f.static_gap = f.gap;
+    f.static_beta = f.beta;
+    if (self->nodes > 1 && self->schedule != NULL)
+        P2P_TRY(measure_schedule(self, &f.gap, &f.beta));
     f.lambda_2 = 1 - f.gap;
     f.lambda_n = 1 - f.beta;
     f.degree_min = self->nodes;

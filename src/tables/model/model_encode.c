@@ -410,6 +410,8 @@ p2pi_model_encode(const p2pi_predictor *model, const p2p_schema *schema, const p
         failed |= json_object_update_new(all, schema_json(schema));
     }
     failed |= json_object_update_new(all, aggregator_json(training));
+    if (training->two_way_topology != NULL)
+        failed |= json_object_set_new(all, "edges_used_in_both_directions", json_text(training->two_way_topology));
     failed |= json_object_update_new(all, sites_json(training, schema));
     failed |= json_object_set_new(all, "warnings", warnings_json(differences, schema, training));
     failed |= json_object_update_new(all, end_json(training));

@@ -73,7 +73,7 @@ START_TEST(a_description_has_the_defaults_of_the_choice)
         { 48, "method", "tree-lbfgs", "tree-lbfgs", "exponential" },
         { 4, "compressor", "topk:k=2", "acold", "ring" },
         { 4, "compressor", "binary", "dyna-cold", "ring" },
-        { 4, "topology", "one-peer", "cgt", "one-peer" },
+        { 4, "topology", "one-peer", "acold", "one-peer" },
         { 4, "channel", "awgn", "allreduce", "complete" },
         { 5, "aggregator", "median", "robust-choco", "complete" },
     };
@@ -94,32 +94,6 @@ START_TEST(a_description_has_the_defaults_of_the_choice)
     ck_assert_str_eq(p2p_swarm_get(swarm, "topology"), rows[_i].topology);
     ck_assert_str_eq(p2p_swarm_get(chosen, "topology"), rows[_i].topology);
     p2p_swarm_destroy(&chosen);
-}
-END_TEST
-
-START_TEST(a_directed_or_time_varying_graph_gets_advice_but_no_error)
-{
-    static const struct {
-        const char *topology, *batch, *advice;
-        int loses_exactness;
-    } rows[] = {
-        { "directed-ring", "0", "`topology` ring (", 1 },
-        { "directed-ring", "8", "`topology` ring (", 0 },
-        { "one-peer", "0", "`topology` exponential (", 0 },
-    };
-    const char *given[] = { "topology", "batch", NULL, NULL };
-
-    ck_ok(p2p_swarm_set(swarm, "topology", rows[_i].topology));
-    ck_ok(p2p_swarm_set(swarm, "batch", rows[_i].batch));
-    choice.given = given;
-    ck_ok(p2p_swarm_choose(swarm, &choice));
-    ck_assert_ptr_nonnull(strstr(choice.graph_advice, rows[_i].advice));
-    ck_assert_int_eq(choice.loses_exactness, rows[_i].loses_exactness);
-
-    given[2] = "method";
-    ck_ok(p2p_swarm_choose(swarm, &choice));
-    ck_assert_str_eq(choice.graph_advice, "");
-    ck_assert_int_eq(choice.loses_exactness, 0);
 }
 END_TEST
 
@@ -174,7 +148,6 @@ choice_suite(void)
     tcase_add_loop_test(tc, a_profile_has_no_momentum, 0, 2);
     tcase_add_loop_test(tc, a_service_gets_no_method_that_ends_by_itself, 0, 2);
     tcase_add_loop_test(tc, a_description_has_the_defaults_of_the_choice, 0, 9);
-    tcase_add_loop_test(tc, a_directed_or_time_varying_graph_gets_advice_but_no_error, 0, 3);
     tcase_add_test(tc, candidates_suit_the_problem);
     tcase_add_test(tc, a_named_method_gets_each_suitable_topology);
     tcase_add_test(tc, max_byzantine_follows_the_graph_and_keeps_a_given_method);

@@ -170,8 +170,6 @@ START_TEST(unfit_settings_are_refused_with_a_remedy)
     } rows[] = {
         { "ring", "qinf:bits=4", NULL, "batch 4: expected 0", .batch = 4 },
         { "complete", "qinf:bits=4", "trimmed-mean:f=1", "supports only the mean", .batch = 0 },
-        { "matchings", "qinf:bits=4", NULL, "changes from round to round", .batch = 0 },
-        { "directed-ring", "qinf:bits=4", NULL, "rows and columns sum to 1", .batch = 0 },
         { "ring", "ef14(sign)", NULL, "compressor \"ef14(sign)\" and method", .batch = 0 },
         { "ring", "ef21(sign)", NULL, "use its inner compressor", .batch = 0 },
     };
@@ -311,7 +309,7 @@ acold_suite(void)
     tcase_add_test(tc, given_gains_leave_the_compressor_as_it_is);
     tcase_add_test(tc, a_rotated_compressor_works_with_floats);
     tcase_add_test(tc, chunks_reach_the_optimum);
-    tcase_add_loop_test(tc, unfit_settings_are_refused_with_a_remedy, 0, 6);
+    tcase_add_loop_test(tc, unfit_settings_are_refused_with_a_remedy, 0, 4);
     tcase_add_loop_test(tc, an_unstable_run_diverges_without_the_safeguard, 0, 2);
     tcase_add_loop_test(tc, an_unstable_run_converges_with_the_safeguard, 0, 2);
     tcase_add_test(tc, nodes_with_different_frictions_find_the_optimum);

@@ -161,6 +161,22 @@ START_TEST(a_recorder_sees_each_vector_at_its_sender_and_at_its_receivers)
 }
 END_TEST
 
+/* On a schedule, cold encodes a separate message for each active edge. */
+START_TEST(an_exchange_passes_the_filter_once)
+{
+    size_t seen[NODES] = { 0 };
+    const p2p_filter filter = { .size = sizeof filter, .user = seen, .observe = count, .change = replace };
+
+    ck_ok(
+        start("erdos-renyi:p=0.7,redraw=yes", (p2pi_engine_config){ .method = "cold:step=0.01", .filter = &filter }));
+    ck_ok(lockstep_rounds(&t.swarm, 0, 10));
+    ck_assert_uint_eq(seen[1], 10);
+    ck_assert_double_eq_tol(trial_state(&t, 0, "e", 1)[0], 100, 1e-9); /* node 0's copy of the vector of node 1 */
+    /* Node 1 follows its neighbours, and would move away from them if it took 100 for its own vector. */
+    ck_assert_double_gt(p2p_vec_get(p2pi_engine_iterate(t.swarm.engines[1]), 0), 10);
+}
+END_TEST
+
 START_TEST(vectors_that_would_bypass_the_filter_are_refused)
 {
     const p2p_filter filter = { .size = sizeof filter, .name = "noise", .flags = 0, .change = replace };
@@ -278,6 +294,7 @@ filters_suite(void)
     tcase_add_test(tc, vectors_that_would_bypass_the_filter_are_refused);
     tcase_add_loop_test(tc, a_mistake_of_a_method_is_an_error, 0, MISTAKES);
     tcase_add_test(tc, a_neighbour_gets_the_true_vector_after_a_changed_one);
+    tcase_add_test(tc, an_exchange_passes_the_filter_once);
     tcase_add_loop_test(tc, a_filter_that_copies_changes_no_result, 0, 4);
     tcase_add_test(tc, a_basis_is_part_of_the_shared_state);
     suite_add_tcase(suite, tc);

@@ -16,9 +16,13 @@ static const struct {
     { "matchings", "motef:step=0.1/L,gossip=0.4", "qinf:bits=2" },
     { "one-peer", "beer:step=0.1/L,gossip=0.4", "topk:k=4" },
     { "erdos-renyi:p=0.3,redraw=yes", "cgt:step=0.1/L,gossip=0.4", "qinf:bits=2" },
+    { "directed-exponential", "cgt:step=0.1/L,gossip=0.4", "qinf:bits=2" },
+    { "one-peer", "cold", "qinf:bits=2" },
+    { "matchings", "dyna-cold:step=0.5/L,decay=0.99,scale=10", "binary" },
+    { "directed-ring", "acold", "qinf:bits=4" },
 };
 
-START_TEST(trackers_reach_the_optimum_on_any_rounds)
+START_TEST(exact_methods_reach_the_optimum_on_any_rounds)
 {
     trial_open(&t, exact[_i].topology, 8, "quadratic:dim=20", P2P_F64, 1);
     ck_ok(trial_start(&t, exact[_i].method, exact[_i].compressor));
@@ -30,13 +34,11 @@ END_TEST
 static const struct {
     const char *topology, *method, *compressor, *what;
 } unfit[] = {
-    { "one-peer", "cold", "qinf:bits=2", "method \"cold\" ties its duals to one symmetric W" },
-    { "matchings", "dyna-cold:decay=0.99", "binary", "changes from round to round" },
     { "matchings", "lead", "qinf:bits=2", "changes from round to round" },
     { "erdos-renyi:p=0.5,redraw=yes", "nids", "identity", "method \"nids\" ties its duals" },
     { "one-peer", "extra", "identity", "method \"extra\" ties its duals" },
     { "directed-ring", "dgd", "identity", "weights whose rows and columns sum to 1" },
-    { "directed-ring", "cold", "identity", "rows and columns sum to 1" },
+    { "directed-ring", "nids", "identity", "rows and columns sum to 1" },
     { "ring", "one-peer", "identity", "use topology one-peer or matchings" },
 };
 
@@ -80,8 +82,9 @@ START_TEST(shares_of_the_push_sum_stay_n)
 }
 END_TEST
 
-/* With a decaying step the push ends at the optimum, on a graph whose rows do not sum to 1. */
-START_TEST(push_finds_the_optimum_of_an_uneven_graph)
+/* Open a directed graph of four nodes whose rows do not sum to 1. */
+static void
+open_uneven_graph(void)
 {
     static const uint32_t arcs[] = { 0, 1, 1, 2, 2, 3, 3, 0, 0, 2, 0, 3 };
 
@@ -89,6 +92,54 @@ START_TEST(push_finds_the_optimum_of_an_uneven_graph)
     p2p_topology_destroy(&t.topology);
     ck_ok(p2p_topology_from_arcs(&t.topology, 4, 6, arcs));
     ck_ok(p2p_topology_measure(t.topology, &t.figures));
+}
+
+/* Push-pull in adapt-then-combine form, for the first entry: x' = R (x - step y) and y' = C (y + g' - g). */
+START_TEST(gradient_tracking_is_push_pull)
+{
+    static const double C[4][4] = { { .25, 0, 0, .5 }, { .25, .5, 0, 0 }, { .25, .5, .5, 0 }, { .25, 0, .5, .5 } };
+    double x[4] = { 0 }, y[4];
+
+    open_uneven_graph();
+    ck_ok(trial_start(&t, "gt:step=0.01", "identity"));
+    for (size_t i = 0; i < 4; i++)
+        y[i] = -t.linear[i][0];
+    for (uint32_t round = 0; round < 20; round++) {
+        double next_x[4] = { 0 }, next_y[4] = { 0 };
+
+        for (size_t i = 0; i < 4; i++)
+            for (size_t j = 0; j < 4; j++)
+                next_x[i] += C[i][j] / (C[i][0] + C[i][1] + C[i][2] + C[i][3]) * (x[j] - 0.01 * y[j]);
+        for (size_t i = 0; i < 4; i++)
+            for (size_t j = 0; j < 4; j++)
+                next_y[i] += C[i][j] * (y[j] + t.diagonal[j][0] * (next_x[j] - x[j]));
+        ck_ok(lockstep_round(&t.swarm, round));
+        for (size_t i = 0; i < 4; i++) {
+            x[i] = next_x[i];
+            y[i] = next_y[i];
+            ck_assert_double_eq_tol(p2p_vec_get(p2pi_engine_iterate(t.swarm.engines[i]), 0), x[i], 1e-12);
+        }
+    }
+    trial_close(&t);
+}
+END_TEST
+
+START_TEST(push_pull_accepts_no_vector_against_an_edge)
+{
+    const uint8_t vector[1 + 20 * sizeof(double)] = { 0 };
+
+    trial_open(&t, "directed-ring", 4, "quadratic:dim=20", P2P_F64, 1);
+    ck_ok(trial_start(&t, _i ? "cgt" : "gt", "identity"));
+    ck_ok(lockstep_begin(&t.swarm, 0, 0));
+    ck_fails(lockstep_hand(t.swarm.engines[0], 0, 0, vector, sizeof vector), P2P_EPROTO, "round 0 does not use");
+    trial_close(&t);
+}
+END_TEST
+
+/* With a decaying step the push ends at the optimum. */
+START_TEST(push_finds_the_optimum_of_an_uneven_graph)
+{
+    open_uneven_graph();
     ck_ok(trial_start(&t, "sgp:step=0.2/L,schedule=inv,slope=0.02", "identity"));
     trial_reach(&t, 1e-2, 20000);
     trial_close(&t);
@@ -155,10 +206,12 @@ rounds_suite(void)
     TCase *tc = tcase_create("rounds");
 
     tcase_set_timeout(tc, 60);
-    tcase_add_loop_test(tc, trackers_reach_the_optimum_on_any_rounds, 0, sizeof exact / sizeof *exact);
+    tcase_add_loop_test(tc, exact_methods_reach_the_optimum_on_any_rounds, 0, sizeof exact / sizeof *exact);
     tcase_add_loop_test(tc, what_cannot_work_is_refused, 0, sizeof unfit / sizeof *unfit);
     tcase_add_test(tc, a_rule_that_compares_needs_more_than_one);
     tcase_add_test(tc, shares_of_the_push_sum_stay_n);
+    tcase_add_test(tc, gradient_tracking_is_push_pull);
+    tcase_add_loop_test(tc, push_pull_accepts_no_vector_against_an_edge, 0, 2);
     tcase_add_test(tc, push_finds_the_optimum_of_an_uneven_graph);
     tcase_add_test(tc, one_peer_averages_eight_nodes_in_three_rounds);
     tcase_add_test(tc, an_edge_that_is_not_in_use_carries_nothing);

@@ -246,7 +246,7 @@ static const p2p_option file_options[] = {
     { "path", P2P_OPT_TEXT, "", NULL, NULL, "a graph file, or the name of an installed one",
       offsetof(file_param, path) },
     { "component", P2P_OPT_CHOICE, "all", "all|largest", NULL, component_help, offsetof(file_param, largest) },
-    { "directed", P2P_OPT_BOOL, "no", NULL, NULL, "an edge u v means only that u sends to v; for push-sum methods",
+    { "directed", P2P_OPT_BOOL, "no", NULL, NULL, "each edge u v is directed from u to v",
       offsetof(file_param, directed) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
