@@ -109,6 +109,31 @@ fits_raw_tables_on_a_torus() {
 }
 check "real nodes fit raw tables on a torus despite an attacker" fits_raw_tables_on_a_torus
 
+# Site 0 has a misspelt column, so its node refuses its file. check_sparse_certificate.c has the other faults.
+starts_without_a_misconfigured_site() {
+    mkdir start || return 1
+    for rank in 0 1 2 3; do
+        awk -v rank=$rank 'BEGIN { print (rank ? "a,y" : "aa,y")
+            for (i = 100 * rank; i < 100 * rank + 100; i++) print sin(i * i) "," 2 * sin(i * i) + cos(i) / 10 }' >start/$rank.csv
+    done
+    "$P2POPT" init start/1.csv --label y --nodes 4 --output start --max-byzantine 1 --return-timeout 10 \
+        --port-base 28960 >start/hints || return 1
+    for rank in 0 1 2 3; do
+        "$P2POPT" node start/$rank.csv --swarm start/swarm.yaml --key start/node-$rank.cert_secret --allow-unmasked \
+            --output start/$rank >start/$rank.log 2>&1 &
+        eval "pid$rank=$!"
+        started="$started $!"
+    done
+    for rank in 0 1 2 3; do
+        eval "ends \$pid$rank 120"
+        [ $rank = 0 ] || is "$status" 0 "status of node $rank" || { cat start/$rank.log; return 1; }
+    done
+    started=$silent
+    said start/1.log "lacks node 0" "could still tolerate: 0 of 1" || return 1
+    json coefficients <start/1/model.json | tr -c '0-9.e-' ' ' | awk '{ print; exit !($1 > 1.95 && $1 < 2.05) }'
+}
+check "real nodes start without a site that has a wrong file" starts_without_a_misconfigured_site
+
 # The other nodes certify their model without the silent site.
 is_silent_in_the_post() {
     ends $silent 300 && started='' && is "$status" 0 status || { cat silent.out silent.err; return 1; }

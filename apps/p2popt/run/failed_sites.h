@@ -67,8 +67,11 @@ bool failed_sites_lacks_part_of(const failed_sites *self, const json_t *model);
 /** Returns the verdict with the sites that the result lacks. */
 p2p_verdict failed_sites_verdict(const failed_sites *self, p2p_verdict verdict);
 
-/** Print a line each for the lacked, the unconfirmed and the failed sites, if any. swarm: for endpoints, or NULL. */
-void failed_sites_print(const failed_sites *self, const p2p_swarm *swarm, FILE *out);
+/**
+ * Print a line each for the lacked, the unconfirmed and the failed sites, if any. swarm: for endpoints, or NULL.
+ * tolerated: the f of a robust run, or 0.
+ */
+void failed_sites_print(const failed_sites *self, const p2p_swarm *swarm, size_t tolerated, FILE *out);
 /** An array of objects with rank, from_round and until_round. self may be NULL. */
 json_t *failed_sites_json(const failed_sites *self);
 /** An array of the ranks that only unconfirmed notices name. self may be NULL. */

@@ -261,16 +261,32 @@ START_TEST(all_nodes_begin_at_once)
 }
 END_TEST
 
+static const struct {
+    const char *setting;
+    double seconds;
+} robust_waits[] = { { "min-nodes=0", 10 },
+                     { "min-nodes=3", 10 },
+                     { "return-timeout=0", 10 },
+                     { "return-timeout=4", 4 },
+                     { "return-timeout=30", 30 } };
+
 START_TEST(a_robust_swarm_waits_as_described)
 {
     start(4, quadratic_of,
           KEYS("topology=complete", "method=robust-gossip", "aggregator=trimmed-mean", "rounds=50",
-               "connect-timeout=100", _i ? "min-nodes=3" : "min-nodes=0"));
+               "connect-timeout=100", robust_waits[_i].setting));
     p2pi_sim_run_kill(run, 3);
+    run_until(robust_waits[_i].seconds - 1);
+    ck_assert_uint_eq(machine(0)->node.round, 0);
+    ck_log(&out, "waiting for node 3");
+    ck_log(&out, "to wait for everybody, set `min-nodes` to 4");
+    run_until(robust_waits[_i].seconds + 1);
+    ck_assert_uint_gt(machine(0)->node.round, 0);
     run_until(90);
-    ck_assert_int_eq(out.end[0], _i ? P2P_END_ROUNDS : P2P_END_NONE);
-    run_until(110);
     ck_assert_int_eq(out.end[0], P2P_END_ROUNDS);
+    ck_ok(p2pi_sim_run_revive(run, 3));
+    run_until(now() + 3);
+    ck_log(&out, "node 3: if this node has started late or was restarted, the others may have finished");
 }
 END_TEST
 
@@ -305,7 +321,7 @@ members_suite(void)
     tcase_add_test(tc, a_roster_has_enough_present_nodes);
     tcase_add_loop_test(tc, a_node_may_arrive_during_the_start, 0, 60);
     tcase_add_test(tc, all_nodes_begin_at_once);
-    tcase_add_loop_test(tc, a_robust_swarm_waits_as_described, 0, 2);
+    tcase_add_loop_test(tc, a_robust_swarm_waits_as_described, 0, COUNT(robust_waits));
     tcase_add_loop_test(tc, an_unsafe_minimum_is_refused, 0, 4);
     suite_add_tcase(suite, tc);
     return suite;

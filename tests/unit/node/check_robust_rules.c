@@ -376,7 +376,7 @@ keep_line(void *user, int level, size_t rank, const char *line)
 
     (void)level;
     (void)rank;
-    snprintf(kept->s, sizeof kept->s, "%s", line);
+    snprintf(kept->s + strlen(kept->s), sizeof kept->s - strlen(kept->s), "%s\n", line);
 }
 
 START_TEST(the_wait_for_an_input_names_its_remedies)
@@ -388,9 +388,10 @@ START_TEST(the_wait_for_an_input_names_its_remedies)
     begin_inputs();
     deliver_inputs(2);
     ck_assert(!is_done_at(0));
-    ck_assert(!is_done_at(50));
-    ck_assert_ptr_nonnull(strstr(line.s, "from node 3; restart"));
-    ck_assert_ptr_nonnull(strstr(line.s, "connect-timeout"));
+    ck_assert(!is_done_at(20));
+    ck_assert_ptr_nonnull(strstr(line.s, "from node 3"));
+    ck_assert_ptr_nonnull(strstr(line.s, "in 30 s, so start or restart"));
+    ck_assert_ptr_nonnull(strstr(line.s, "`min-nodes` to 4"));
 }
 END_TEST
 

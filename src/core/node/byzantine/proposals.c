@@ -168,6 +168,24 @@ send_to(p2pi_proposals *self, size_t i, const p2pi_proposal *proposal)
     p2pi_outbox_control(self->outbox, i, P2PI_PROPOSE, 0, bytes, p2pi_proposal_write(bytes, proposal));
 }
 
+static bool
+is_behind(const p2pi_proposals *self, const p2pi_proposal *sent, size_t i)
+{
+    return p2pi_quorum_includes(self->node, i) && self->of[i].last[sent->phase].exchange < sent->exchange;
+}
+
+/* The open phase is the first one that is not complete. */
+static bool
+delays_open_phase(const void *stage, size_t i)
+{
+    const p2pi_proposals *self = stage;
+    const p2pi_proposal *sent = self->sent;
+
+    while (sent->exchange == P2PI_NEVER)
+        sent++;
+    return is_behind(self, sent, i);
+}
+
 /* Count the neighbours that have not yet reached the exchange of `sent`. */
 static size_t
 count_missing(const p2pi_proposals *self, const p2pi_proposal *sent)
@@ -175,7 +193,7 @@ count_missing(const p2pi_proposals *self, const p2pi_proposal *sent)
     size_t missing = 0;
 
     for (size_t i = 0; i < self->node->near.degree; i++)
-        missing += p2pi_quorum_includes(self->node, i) && self->of[i].last[sent->phase].exchange < sent->exchange;
+        missing += is_behind(self, sent, i);
     return missing;
 }
 
@@ -246,7 +264,7 @@ must_wait(p2pi_proposals *self, const p2pi_proposal *sent)
     self->lags = missing > 0 && missing <= p2pi_max_faulty(node);
     self->advanced_at = node->now;
     /* The wait is passed as if it had begun `lag` seconds ago. It is unlimited while more than f are missing. */
-    return p2pi_quorum_waits(node, missing, &(double){ node->now - self->lag });
+    return p2pi_quorum_stage_waits(node, missing, &(double){ node->now - self->lag }, delays_open_phase, self);
 }
 
 bool
