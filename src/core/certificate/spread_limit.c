@@ -1,7 +1,5 @@
 #include "core/certificate/spread_limit.h"
 
-#include "core/certificate/subsets.h"
-
 #include <float.h>
 
 static const double SIGNIFICANCE = 0.01;
@@ -37,9 +35,11 @@ upper_tail(size_t above, size_t below, double ratio)
 double
 p2pi_spread_limit(size_t sites, size_t f, size_t dim)
 {
-    const double sets = p2pi_subsets_count(sites, f) - p2pi_subsets_count(sites, f - 1);
+    double sets = 1;
     size_t limit = 1;
 
+    for (size_t k = 0; k < f; k++)
+        sets = sets * (double)(sites - k) / (double)(k + 1);
     while (sets * upper_tail(dim, dim * (sites - f - 1), (double)(limit * sites) / (double)f) > SIGNIFICANCE)
         limit++;
     return (double)limit;

@@ -7,7 +7,6 @@
  *     (f / n) chi^2(d) / chi^2(d (n - f - 1)),
  *
  * a multiple of Fisher's F. With few sites and entries, it often exceeds 1, because the set agrees by chance.
- * The actual spread also discounts outlying sites, so tiny swarms have more false alarms than this model predicts.
  */
 #ifndef P2PI_SPREAD_LIMIT_H
 #define P2PI_SPREAD_LIMIT_H

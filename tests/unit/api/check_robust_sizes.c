@@ -27,7 +27,11 @@ static const scenario scenarios[] = {
     /* This tolerance excludes no site, which saves thousands of subsets and keeps a refit from repairing the model. */
     { .dim = 4, .honest = 19, .attackers = 2, .settings = "max-byzantine=2 tolerance=1e30", .limit = 0.05 },
     /* Only the slope guard protects these runs. */
-    { .dim = 1000, .honest = 6, .attackers = 1, .settings = "max-byzantine=1 rounds=1000", .limit = 0.05 },
+    { .dim = 1000,
+      .honest = 6,
+      .attackers = 1,
+      .settings = "max-byzantine=1 second-order=no rounds=1000",
+      .limit = 0.05 },
     { .dim = 10,
       .honest = 5,
       .attackers = 2,
@@ -98,6 +102,39 @@ START_TEST(attackers_cannot_push_the_model_along_flat_directions)
 }
 END_TEST
 
+static p2p_status
+gradient_of_mean(void *user, size_t rank, const double *x, double *g)
+{
+    g[0] = x[0] - ((const double *)user)[rank];
+    return P2P_OK;
+}
+
+/* Few sites with one parameter often agree by chance. The intended rate of alarms is 1 %. */
+START_TEST(honest_means_rarely_raise_an_alarm)
+{
+    enum { RUNS = 100 };
+    const size_t sites = _i ? 7 : 4;
+    double means[NODES_MAX];
+    const p2p_solve_config problem = { .size = sizeof problem,
+                                       .dim = 1,
+                                       .gradient = gradient_of_mean,
+                                       .user = means,
+                                       .settings = _i ? "max-byzantine=2 rounds=50" : "max-byzantine=1 rounds=50" };
+    p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_DATA);
+    size_t alarms = 0;
+
+    for (int run = 0; run < RUNS; run++) {
+        p2p_verdict verdict = { .size = sizeof verdict };
+        double x = 10;
+
+        p2p_random_normal(&random, sites, means);
+        ck_ok(p2p_solve_in_process(&problem, sites, &x, &verdict));
+        alarms += verdict.proof != P2P_PROOF_GIVEN || verdict.covered[0] != (1 << sites) - 1;
+    }
+    ck_assert_uint_le(alarms, 2);
+}
+END_TEST
+
 Suite *
 robust_sizes_suite(void)
 {
@@ -107,6 +144,7 @@ robust_sizes_suite(void)
     tcase_set_timeout(tc, 600); /* the eigendecompositions are slow under the sanitizers */
     tcase_add_loop_test(tc, attackers_cannot_push_the_model_along_flat_directions, 0,
                         sizeof scenarios / sizeof *scenarios);
+    tcase_add_loop_test(tc, honest_means_rarely_raise_an_alarm, 0, 2);
     suite_add_tcase(suite, tc);
     return suite;
 }
