@@ -15,7 +15,7 @@ import pytest
 NEEDS_EXTRA = r"""importorskip\((?!"(networkx|pandas)")"""
 # Each of these files solves many problems or waits for real timeouts. Together they take minutes.
 SLOW = """averager_failures certificate compare games graphs guards max_byzantine max_byzantine_units measured
-    preconditioner restart_cycles seats verdict""".split()
+    preconditioner restart_cycles robust_large seats verdict""".split()
 
 
 def file_is_extra(path):

@@ -81,7 +81,7 @@ def test_a_table_agrees_with_an_ordinary_run(problem, batch):
     "nodes, features, problem, settings, proof, reason",
     [
         (9, 2, "mlp:hidden=2", {}, "nonconvex", "a neural network"),
-        (9, 129, "logistic", {}, "too-many-parameters", "too many parameters"),
+        (9, 129, "lasso:lambda=0.1", {}, "too-many-parameters", "too many parameters"),
         (72, 2, "logistic", {}, "too-many-sites", "too many sites"),
         (9, 2, "logistic", {"second_order": "no"}, "no-hessians", "needs Hessians"),
     ],

@@ -108,7 +108,7 @@ def test_the_bound_includes_the_rounding_of_the_gradient(l2, l1, rows, method):
         (2048, "a dense Hessian", {}),
         (1024, "Newton restarts", {}),
         (128, "an error estimate", {"method": "gt"}),
-        (128, "a certified error", {"max_byzantine": 1, "tol": 1e-30}),
+        (128, "a certified error", {"max_byzantine": 1, "tol": 1e-30, "set": "box:lo=-100,hi=100"}),
     ],
 )
 def test_a_run_that_fails_above_a_limit_names_it(limit, feature, settings, excess, caplog):

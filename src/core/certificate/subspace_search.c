@@ -1,0 +1,187 @@
+#include "core/certificate/subspace_search.h"
+
+#include "core/base/numeric/double_vectors.h"
+#include "core/base/numeric/hessian_free.h"
+#include "core/certificate/hessian_factor.h"
+#include "core/certificate/subsets.h"
+#include "core/certificate/subspace.h"
+
+#include <math.h>
+#include <string.h>
+
+/* ---- constants, chosen empirically */
+
+/* The subspace is large enough once a level changes the decisive excess loss by less than this share. */
+static const double SETTLED = 0.05;
+/* A site's own Newton step is complete at this relative residual, or after this many steps. */
+static const double NEWTON_RESIDUAL = 1e-4;
+enum { NEWTON_STEPS_MAX = 100 };
+/* A warm start hardly moves, so the scale of x is at least this share of its norm. */
+static const double SCALE_MIN = 1e-3;
+
+struct p2pi_subspace_search {
+    const p2pi_all_stats *all;
+    p2p_view x;
+    p2pi_direction_precond precond;
+    size_t levels;  /* reviewed for the current certificate */
+    double excess;  /* of the decisive set at the last of them */
+    p2p_vec vector; /* a point or a direction, in the type of x */
+    double *work;   /* for `newton`, or for preconditioning */
+    double probe_length;
+    p2pi_hessian_free newton;
+    bool is_solving; /* the next gradient belongs to `newton` */
+};
+
+p2pi_subspace_search *
+p2pi_subspace_search_new(const p2pi_all_stats *all, p2p_view x, p2pi_direction_precond precond, p2pi_arena *arena)
+{
+    p2pi_subspace_search *self = p2pi_arena_take(arena, sizeof *self);
+
+    if (self == NULL)
+        return NULL;
+    *self = (p2pi_subspace_search){ .all = all, .x = x, .precond = precond };
+    self->vector = (p2p_vec){ p2pi_arena_array(arena, x.dim, p2p_dtype_size(x.type)), x.dim, x.type };
+    self->work = p2pi_arena_array(arena, P2PI_HESSIAN_FREE_VECTORS * x.dim, sizeof(double));
+    return p2pi_arena_status(arena) == P2P_OK ? self : NULL;
+}
+
+/* ---- the levels */
+
+static size_t
+count_columns(const p2pi_subspace_search *self)
+{
+    return self->all->subspace->reduced.dim;
+}
+
+void
+p2pi_subspace_search_reset(p2pi_subspace_search *self)
+{
+    self->all->subspace->reduced.dim = 0;
+    self->levels = 0;
+    self->excess = 0;
+}
+
+void
+p2pi_subspace_search_begin(p2pi_subspace_search *self, p2p_view start)
+{
+    const double scale = fmax(p2p_vec_distance(self->x, start), SCALE_MIN * p2p_vec_norm2(self->x));
+
+    self->probe_length = cbrt(p2p_dtype_epsilon(self->x.type)) * scale;
+    self->is_solving = false;
+    p2p_vec_copy(self->vector, self->x);
+}
+
+p2p_status
+p2pi_subspace_search_deepen(p2pi_subspace_search *self, const bool *is_covered, bool *has_begun)
+{
+    __attribute__((cleanup(p2pi_subsets_clear))) p2pi_subsets subsets = { 0 };
+
+    *has_begun = false;
+    if (++self->levels == P2PI_SUBSPACE_LEVELS_MAX || count_columns(self) == P2PI_SMALL_DIM_MAX)
+        return P2P_OK;
+    P2P_TRY(p2pi_subsets_evaluate(&subsets, self->all, is_covered, self->all->f, true));
+    const p2pi_site_subset *worst = subsets.sets;
+
+    for (const p2pi_site_subset *set = subsets.sets; set < subsets.sets + subsets.count; set++)
+        if (set->error > worst->error)
+            worst = set;
+    *has_begun = fabs(worst->fit.excess - self->excess) > SETTLED * worst->fit.excess;
+    self->excess = worst->fit.excess;
+    p2p_vec_copy(self->vector, self->x);
+    p2pi_subspace_move(self->all->subspace, worst->step, self->vector);
+    return P2P_OK;
+}
+
+/* The first column is x or, if that is 0, the first axis. */
+static p2p_status
+begin_basis(p2pi_subspace_search *self)
+{
+    P2P_TRY(p2pi_subspace_add(self->all->subspace, self->x));
+    if (count_columns(self) > 0)
+        return P2P_OK;
+    p2p_vec_zero(self->vector);
+    p2p_vec_set(self->vector, 0, 1);
+    return p2pi_subspace_add(self->all->subspace, p2p_view_of(self->vector));
+}
+
+p2p_status
+p2pi_subspace_search_accept(p2pi_subspace_search *self, const void *direction)
+{
+    if (count_columns(self) == 0)
+        P2P_TRY(begin_basis(self));
+    if (direction == NULL)
+        return P2P_OK;
+    memcpy(self->vector.data, direction, self->x.dim * p2p_dtype_size(self->x.type));
+    return p2pi_subspace_add(self->all->subspace, p2p_view_of(self->vector));
+}
+
+/* ---- this site's proposal */
+
+p2p_view
+p2pi_subspace_search_point(const p2pi_subspace_search *self)
+{
+    return p2p_view_of(self->vector);
+}
+
+/* g = W'W g for each class. `work` holds two vectors of the preconditioner's width. */
+static void
+apply_columns(const p2pi_column_precond *columns, double *g, double *work)
+{
+    const size_t n = p2pi_column_precond_width(columns);
+    double *piece = work, *sum = work + n;
+
+    for (size_t c = 0; c < columns->classes; c++) {
+        for (size_t k = 0; k < n; k++)
+            piece[k] = g[p2pi_column_precond_entry(columns, c, k)];
+        p2p_vec_zero(vec(n, sum));
+        for (const double *row = columns->whitener; row < columns->whitener + n * n; row += n)
+            p2p_vec_axpy(vec(n, sum), dot(n, row, piece), view(n, row));
+        for (size_t k = 0; k < n; k++)
+            g[p2pi_column_precond_entry(columns, c, k)] = sum[k];
+    }
+}
+
+static p2p_view
+propose_gradient(p2pi_subspace_search *self, p2p_view g)
+{
+    p2p_vec_convert(vec(g.dim, self->work), g);
+    if (self->precond.factor != NULL) {
+        p2pi_factor_solve_transposed(g.dim, self->precond.factor, self->work);
+        p2pi_factor_solve(g.dim, self->precond.factor, self->work);
+    } else if (self->precond.columns != NULL)
+        apply_columns(self->precond.columns, self->work, self->work + g.dim);
+    p2pi_assign(self->vector, vec(g.dim, self->work));
+    return p2p_view_of(self->vector);
+}
+
+static p2p_view
+propose_newton_step(p2pi_subspace_search *self, p2p_view g)
+{
+    p2pi_hessian_free *newton = &self->newton;
+    bool is_curved = true;
+
+    if (self->is_solving)
+        is_curved = p2pi_hessian_free_step(newton, g);
+    else
+        *newton = p2pi_hessian_free_begin(self->x, g, g, self->probe_length, self->work);
+    self->is_solving =
+        is_curved && newton->steps < NEWTON_STEPS_MAX && p2pi_hessian_free_residual(newton) > NEWTON_RESIDUAL;
+    if (self->is_solving) {
+        p2pi_hessian_free_point(newton, self->vector);
+        return (p2p_view){ 0 };
+    }
+    p2pi_assign(self->vector, newton->steps > 0 ? newton->solution : newton->g);
+    return p2p_view_of(self->vector);
+}
+
+/*
+ * Plain gradients miss the flat directions, which hold most of the spread. Without a preconditioner, a site's first
+ * proposal is therefore its own Newton step.
+ */
+p2p_view
+p2pi_subspace_search_propose(p2pi_subspace_search *self, p2p_view g)
+{
+    const bool has_precond = self->precond.factor != NULL || self->precond.columns != NULL;
+
+    return has_precond || count_columns(self) > 0 ? propose_gradient(self, g) : propose_newton_step(self, g);
+}
