@@ -5,7 +5,8 @@ the median and range of five seeds. "one length" is the same run without a preco
 
 --random draws scaled and raw data sets, user-defined problems with and without bounds, shared games, and neural
 networks. Attackers forge both their vectors and their final statistics. The error is measured on the pooled honest
-rows, and the outcome is the verdict of the honest nodes. It needs scipy.
+rows, and the outcome is the verdict of the honest nodes. It needs scipy. With --large, it draws
+unconstrained convex problems with 130 to 2000 parameters instead; see large_attack.py.
 
 The tables go to standard error, and the rows for run-bench.sh to standard output. bench/README.md explains them.
 """
@@ -27,6 +28,7 @@ import numpy as np
 
 KINDS = ["scaled data", "raw data", "user-defined", "with bounds", "shared game", "neural net"]
 PRECISE_SITE = "precise site"  # the table's row for user-defined problems with this attacker
+LARGE_ATTACKS = ["decoy", "hiding site", "decoy", "false-post"]
 FALSE_POSTS = ["hide", "noise", "split"]
 NETWORK_ATTACKS = ["drift:strength=100", "drift", "shift", "sign-flip:scale=5", "alie", "label-flip", "ipm:eps=10"]
 SAMPLES = [
@@ -339,6 +341,27 @@ def run_game(seed, args, folder):
     return game, outcome, rounds, error
 
 
+def run_large(seed, args, folder):
+    """Return the name of the attack, followed by the usual results. Node 0 attacks in at least a third of the runs."""
+    import large_attack
+
+    logging.disable(logging.WARNING)
+    warnings.simplefilter("ignore")
+    f, sites, attackers = draw_sites(np.random.default_rng(seed), seed, args)
+    if attackers and seed % 3 == 0:
+        attackers[0] = 0
+    table = large_attack.LargeTable(seed, f, sites, attackers)
+    attack, settings = LARGE_ATTACKS[seed % len(LARGE_ATTACKS)], settings_of(table, args)
+    if attack == "false-post":
+        outcome, rounds = run_built_in(
+            table, seed, folder, "ipm:eps=10", settings | table.write(folder) | {"optimum": "none"}
+        )
+        x = None if outcome == "ended" else np.load(folder / "out/solution.npy").ravel()
+    else:
+        outcome, rounds, x = large_attack.minimize(table, attack == "decoy", seed, settings)
+    return attack, table, outcome, rounds, np.inf if x is None else table.error(x)
+
+
 def read_results(path):
     return [json.loads(line) for line in path.read_text().splitlines()]
 
@@ -360,8 +383,12 @@ def random_problems(args, folder, count, first=0):
         if seed in done or kind not in (args.kind or KINDS):
             continue
         began = sum(os.times()[:4])
-        problem, outcome, rounds, error = solvers[seed % len(KINDS)](seed)
-        row = dict(seed=seed, kind=PRECISE_SITE if problem.attackers and has_precise_site(seed) else kind)
+        if args.large:
+            kind, problem, outcome, rounds, error = run_large(seed, args, folder)
+        else:
+            problem, outcome, rounds, error = solvers[seed % len(KINDS)](seed)
+            kind = PRECISE_SITE if problem.attackers and has_precise_site(seed) else kind
+        row = dict(seed=seed, kind=kind)
         row |= dict(outcome=outcome, error=float(f"{error:.3g}"), rounds=rounds, f=problem.f)
         row |= dict(attackers=problem.attackers, cpu=round(sum(os.times()[:4]) - began, 1), problem=str(problem))
         print(json.dumps(row), file=sys.stderr)
@@ -390,7 +417,7 @@ def print_table(paths):
 
     line("", "", ["", "honest", "honest", "attacked", "attacked", "error", "of these", "", "of these", ""])
     line("", "", ["runs", "median", "largest", "median", "largest", "> 1", "success", "failure", "< 0.1", "ended"])
-    for kind, path in itertools.product([*KINDS, PRECISE_SITE, "all"], paths):
+    for kind, path in itertools.product([*KINDS, PRECISE_SITE, *dict.fromkeys(LARGE_ATTACKS), "all"], paths):
         if rows := [row for row in read_results(path) if kind in (row["kind"], "all")]:
             line(kind, path.stem, table_cells(rows))
 
@@ -450,6 +477,7 @@ def parse_arguments():
     option = parser.add_argument_group("options of --random").add_argument
     option("--results", type=Path, metavar="FILE", help="append a line per problem, and skip the seeds already there")
     option("--rounds", type=int, help="the round limit, except for neural networks, which always run 300 rounds")
+    option("--large", action="store_true", help="draw problems whose certificates need a subspace")
     option("--sparse", action="store_true", help="use a random graph of degree 2 f + 2 instead of the complete one")
     option("--sites", nargs=2, type=int, metavar=("MIN", "MAX"), help="default: 4 to 9, or 10 to 14 with --sparse")
     option("--kind", action="append", choices=KINDS, help="skip the seeds of other kinds")
