@@ -67,9 +67,9 @@ class LargeTable:
 class Attacker:
     """Pushes the model uphill, which also forges its first direction, until it is asked for its final loss.
 
-    A hiding site then reports its true statistics. A decoy claims a steep bowl around the model, with a slope that gives
-    its sets an error near the tolerance. Their optimum is the model itself, so if one of them has the largest error, the
-    trial point stays there and the subspace stops growing. Its later directions come from the same bowl.
+    A hiding site then reports its true statistics. A decoy claims a steep bowl around the model, with a slope that
+    gives its sets an error near the tolerance. Their optimum is the model itself, so if one of them has the largest
+    error, the trial point stays there and the subspace stops growing. Its later directions come from the same bowl.
     """
 
     STEEPNESS = 1e4
