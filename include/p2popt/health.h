@@ -18,7 +18,8 @@ typedef enum {
     P2P_NEIGHBOUR_ABSENT,     /* it has failed and may rejoin */
     P2P_NEIGHBOUR_REFUSED,    /* one side has rejected the other's key, configuration or messages */
     P2P_NEIGHBOUR_GONE,       /* it has ended its run */
-    P2P_NEIGHBOUR_EMPTY       /* with dynamic membership: no node currently has this rank */
+    P2P_NEIGHBOUR_EMPTY,      /* with dynamic membership: no node currently has this rank */
+    P2P_NEIGHBOUR_STANDBY     /* it is taking part, but the link to it is slow, and unused while there is a detour */
 } p2p_neighbour_state;
 
 /** The size in bytes of the `why` member of p2p_neighbour. */

@@ -192,7 +192,7 @@ typedef struct {
     uint64_t vectors_sent;        /* number of full-length vectors that `bits_sent` encodes */
     uint64_t bits_sent;           /* payload bits, counting a message once however many nodes receive it */
     uint64_t bytes_out, bytes_in; /* totals over all neighbours, including framing and encryption */
-    size_t neighbours, absent;    /* number of neighbours, and how many of them are not live */
+    size_t neighbours, absent;    /* number of neighbours, and how many of them are neither live nor on standby */
     double residual;              /* optimality measure of the latest convergence check, or NaN */
     double seconds;               /* time since round 0, which is virtual in a simulation */
     p2p_end end;                  /* P2P_END_NONE except in the final report */

@@ -167,7 +167,7 @@ def report_of(node: Any, nodes: int) -> Report:
     health = sized("p2p_health")
     neighbours = ffi.new("p2p_neighbour[]", [{"size": ffi.sizeof("p2p_neighbour")}] * nodes)
     check(lib.p2p_node_health(node, health, neighbours, len(neighbours)))
-    present = lib.P2P_NEIGHBOUR_LIVE, lib.P2P_NEIGHBOUR_EMPTY
+    present = lib.P2P_NEIGHBOUR_LIVE, lib.P2P_NEIGHBOUR_STANDBY, lib.P2P_NEIGHBOUR_EMPTY
     absent = tuple(n.rank for n in neighbours[0 : health.neighbours] if n.state not in present)
     figures = {field.name: getattr(health, field.name) for field in dataclasses.fields(Report)[:-3]}
     slowest = health.waiting.slowest if health.waiting.for_slowest > 0 else None

@@ -42,6 +42,7 @@ class Verdict:
     bytes_sent: int  #: by that node to all its neighbours, including framing and encryption
     seconds: float  #: since its first round (virtual in a simulation), or real time if `minimize` runs all nodes
     has_newton_restart: bool  #: a variational inequality restarted from a point that one node computed
+    had_standby: bool  #: a slow link was put on standby, so the result depends on timing
     _text: str = dataclasses.field(repr=False)
 
     def __str__(self) -> str:
@@ -78,6 +79,7 @@ def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
         v.bytes_sent,
         v.seconds,
         bool(v.has_newton_restart),
+        bool(v.had_standby),
         text(line.s),
     )
 

@@ -39,7 +39,7 @@ START_TEST(processes_do_what_the_simulator_does)
         const char *scheme;
         int secure;
     } cases[] = { { "tcp", 1 }, { "tcp", 0 }, { "ipc", 1 }, { "ipc", 0 } };
-    const char *const *keys = KEYS("rounds=400", "tolerance=1e-12", "compressor=qinf:bits=2", "seed=5");
+    const char *const *keys = KEYS("rounds=400", "tolerance=1e-12", "compressor=qinf:bits=2", "seed=5", "standby=no");
     p2p_swarm *s = swarm_of(8, keys);
     static const p2p_sim_links ideal;
     static outcome simulated;

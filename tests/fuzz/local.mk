@@ -17,6 +17,7 @@ fuzz_programs = \
 	fuzz_offer \
 	fuzz_site_stats \
 	fuzz_proxy \
+	fuzz_survey \
 	fuzz_swarm \
 	fuzz_ticket \
 	fuzz_wire
@@ -104,6 +105,11 @@ fuzz_jacobian_SOURCES = %D%/fuzz_jacobian.c $(fuzz_driver)
 fuzz_jacobian_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"jacobian\"
 fuzz_jacobian_LDFLAGS = $(fuzz_ldflags)
 fuzz_jacobian_LDADD = $(internal_ldadd)
+
+fuzz_survey_SOURCES = %D%/fuzz_survey.c $(fuzz_driver)
+fuzz_survey_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"survey\"
+fuzz_survey_LDFLAGS = $(fuzz_ldflags)
+fuzz_survey_LDADD = $(internal_ldadd)
 
 fuzz_precond_SOURCES = %D%/fuzz_precond.c $(fuzz_driver)
 fuzz_precond_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"precond\"

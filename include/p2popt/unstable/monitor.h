@@ -23,6 +23,7 @@ typedef struct {
     uint32_t round, resumed;   /* as in p2p_report */
     size_t nodes;              /* number of nodes that reported this round */
     size_t absent;             /* number of absent neighbours, summed over these nodes */
+    size_t standby;            /* number of links on standby */
     const double *x;           /* mean of their iterates, dim entries; valid until the next report */
     double value, gap;         /* f(x), and the error of x as defined by p2p_gap_kind */
     double personal_value;     /* mean of the f_i at the personalised models */

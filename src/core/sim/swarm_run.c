@@ -112,8 +112,9 @@ make_hand(crew *c, size_t rank, p2pi_problem_of *problem_of)
     if (problem_of != NULL)
         P2P_TRY(p2pi_problem_from(problem_of, c->config->user, rank, &h->problem));
     config.problem = h->problem;
-    P2P_TRY(p2pi_machine_new(&h->driver.machine, &config,
-                             (p2pi_machine_setup){ .session = 1, .board = c->board, .has_no_restarts = 1 }));
+    P2P_TRY(p2pi_machine_new(
+        &h->driver.machine, &config,
+        (p2pi_machine_setup){ .session = 1, .board = c->board, .is_in_process = true, .has_no_restarts = 1 }));
     if (config.on_health != NULL)
         P2P_TRY(p2pi_machine_health_record(h->driver.machine));
     if (rank == 0)

@@ -13,6 +13,7 @@
 
 typedef enum {
     P2PI_SECOND_ORDER, /* nodes may share curvature beyond the diagonal */
+    P2PI_LINK_STANDBY, /* redundant slow links may go on standby; decided by p2pi_plan_standby */
 
     /* For robust runs. */
     P2PI_COMPLETE_GRAPH,

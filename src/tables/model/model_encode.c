@@ -1,6 +1,7 @@
 #include "tables/model/model_encode.h"
 
 #include "core/base/json/json_values.h"
+#include "core/base/sized.h"
 #include "core/base/text.h"
 #include "core/swarm/node_names.h"
 #include "core/swarm/seats.h"
@@ -315,6 +316,8 @@ verdict_json(const p2p_training *t)
         return json_null();
     object = json_pack("{s:s, s:s?, s:o}", "outcome", p2p_outcome_name(v->outcome), "measure",
                        p2p_measure_name(v->measure), "figure", json_number(v->figure));
+    if (v->size >= P2PI_SIZE_WITH(p2p_verdict, had_standby) && v->had_standby)
+        json_object_set_new(object, "had_standby", json_true());
     if (v->proof == P2P_PROOF_NONE)
         return object;
     covered = json_array();

@@ -240,7 +240,8 @@ static const char *const methods[] = { "method=cold", "method=dyna-cold", "metho
 static double
 seconds_with_a_slow_part(const char *straggler_timeout, size_t method, int link, int hides)
 {
-    describe(16, KEYS(straggler_timeout, methods[method], "topology=ring", "tolerance=1e-8", "rounds=10000"));
+    describe(16, KEYS(straggler_timeout, methods[method], "topology=ring", "tolerance=1e-8", "rounds=10000",
+                      "standby=no"));
     draw_problem(30, hides);
     start(drawn_problem);
     if (link)

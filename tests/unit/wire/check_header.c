@@ -320,11 +320,32 @@ START_TEST(edges_are_checked)
         bytes, p2pi_edge_write(bytes, &(p2pi_edge){ .low = 2, .high = 3, .version = 9, .up = 0, .left = 2 }), 4,
         &read));
     ck_assert(read.up == 0 && read.left == 2);
-    bytes[12] = 4;
+    e.standby_trip = 70000;
+    ck_ok(p2pi_edge_read(bytes, p2pi_edge_write(bytes, &e), 4, &read));
+    ck_assert(read.up == 1 && read.left == 0 && read.standby_trip == 70000);
+    ck_fails(p2pi_edge_read(bytes, len, 4, &read), P2P_EPROTO, "edge 2-3");
+    bytes[12] = 5;
     ck_fails(p2pi_edge_read(bytes, len, 4, &read), P2P_EPROTO, "edge 2-3");
     e.low = 3;
     len = p2pi_edge_write(bytes, &e);
     ck_fails(p2pi_edge_read(bytes, len, 4, &read), P2P_EPROTO, "edge 3-3");
+}
+END_TEST
+
+START_TEST(surveys_are_checked)
+{
+    const uint8_t distances[] = { 7, P2PI_SURVEY_DISTANCES, 1, 2, 3 };
+    p2pi_survey_message read;
+
+    ck_ok(p2pi_survey_read(distances, sizeof distances, 3, &read));
+    ck_assert(read.number == 7 && read.distances[2] == 3);
+    ck_fails(p2pi_survey_read(distances, sizeof distances, 2, &read), P2P_EPROTO, "expected 4");
+    for (size_t cut = 0; cut < sizeof distances; cut++)
+        ck_fails(p2pi_survey_read(distances, cut, 3, &read), P2P_EPROTO, "survey of");
+    ck_fails(p2pi_survey_read((uint8_t[]){ 7, P2PI_SURVEY_DISTANCES + 1, 0 }, 3, 3, &read), P2P_EPROTO, "a ping");
+    ck_fails(p2pi_survey_read((uint8_t[]){ 7, P2PI_SURVEY_PING, P2PI_PINGS_MAX }, 3, 3, &read), P2P_EPROTO,
+             "0 to 15");
+    ck_ok(p2pi_survey_read((uint8_t[]){ 7, P2PI_SURVEY_ECHO, P2PI_PINGS_MAX }, 3, 3, &read));
 }
 END_TEST
 
@@ -428,6 +449,7 @@ header_suite(void)
     tcase_add_test(tc, a_state_prefix_reads_back_and_every_cut_is_refused);
     tcase_add_test(tc, a_heartbeat_is_whole_or_empty);
     tcase_add_test(tc, edges_are_checked);
+    tcase_add_test(tc, surveys_are_checked);
     tcase_add_test(tc, a_short_header_is_read_correctly_or_refused);
     tcase_add_test(tc, a_short_control_header_needs_only_the_session);
     tcase_add_test(tc, a_short_header_has_6_to_41_bytes);

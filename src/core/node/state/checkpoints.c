@@ -17,6 +17,9 @@ enum { USUAL_COUNT = 10, USUAL_PERIOD_MAX = 1000 };
 
 static const char digest_name[] = "digest of the rows";
 
+/* The state of an edge in a checkpoint. */
+enum { WAS_LIVE, WAS_DOWN, WAS_ON_STANDBY };
+
 struct p2pi_checkpoints {
     const p2pi_node_state *node;
     uint32_t every;       /* rounds between checkpoints; 0: the default; UINT32_MAX: only at the end */
@@ -32,7 +35,7 @@ struct p2pi_checkpoints {
     p2pi_checkpoint file;
     p2pi_checkpoint_part *parts; /* of the file; the names are owned */
     bool incomplete;             /* there was no memory for a part */
-    unsigned char of[];          /* by neighbour: the edge was down */
+    unsigned char of[];          /* by neighbour: the state of the edge */
 };
 
 /* ---- files */
@@ -243,6 +246,14 @@ note_saved(p2pi_checkpoints *self, bool whole)
     self->failures = 0;
 }
 
+static unsigned char
+state_to_save(p2pi_edge_state state)
+{
+    if (state == P2PI_STANDBY)
+        return WAS_ON_STANDBY;
+    return state == P2PI_LIVE ? WAS_LIVE : WAS_DOWN;
+}
+
 p2p_status
 p2pi_checkpoints_write(p2pi_checkpoints *self, const char *path)
 {
@@ -250,7 +261,7 @@ p2pi_checkpoints_write(p2pi_checkpoints *self, const char *path)
     p2p_status st;
 
     for (size_t i = 0; i < node->near.degree; i++)
-        self->of[i] = node->edges[i].state != P2PI_LIVE;
+        self->of[i] = state_to_save(node->edges[i].state);
     st = complete_list(self);
     if (st == P2P_OK)
         st = p2pi_checkpoint_save(&self->file, path, node->round);
@@ -412,5 +423,11 @@ p2pi_checkpoints_load(p2pi_checkpoints *self, uint32_t round)
 bool
 p2pi_checkpoints_lacks(const p2pi_checkpoints *self, size_t i)
 {
-    return self != NULL && self->of[i];
+    return self != NULL && self->of[i] == WAS_DOWN;
+}
+
+bool
+p2pi_checkpoints_had_standby(const p2pi_checkpoints *self, size_t i)
+{
+    return self != NULL && self->of[i] == WAS_ON_STANDBY;
 }

@@ -77,5 +77,7 @@ size_t p2pi_checkpoints_extract(const p2pi_checkpoints *self, const char *name, 
 p2p_status p2pi_checkpoints_load(p2pi_checkpoints *self, uint32_t round);
 /** Returns true if the loaded checkpoint was written while the edge to this neighbour was down. */
 bool p2pi_checkpoints_lacks(const p2pi_checkpoints *self, size_t i);
+/** Returns true if it was written while that edge was on standby. */
+bool p2pi_checkpoints_had_standby(const p2pi_checkpoints *self, size_t i);
 
 #endif

@@ -132,6 +132,8 @@ p2pi_check_begin_end(p2pi_checker *self, const p2pi_check_result *result)
         memset(self->missing, 0, p2pi_rank_set_bytes(self->node));
     p2pi_rank_set_join(self->node, self->missing, self->node->tree.missing);
     adopt_end(self, result, self->node->graph.diameter);
+    if (self->node->graph.had_standby)
+        self->s->result.flags |= P2PI_HAD_STANDBY;
 }
 
 static void
@@ -336,6 +338,12 @@ p2pi_checker_verdict(const p2pi_checker *self)
         v.value = self->s->result.value;
     }
     return v;
+}
+
+bool
+p2pi_checker_had_standby(const p2pi_checker *self)
+{
+    return self != NULL && (self->s->result.flags & P2PI_HAD_STANDBY);
 }
 
 /* A node that has just restarted may lack the preconditioner, and then cannot list the growing entries. */

@@ -6,6 +6,7 @@
 #include "core/node/protocol/monitoring/recording.h"
 #include "core/node/protocol/recovery/edge_events.h"
 #include "core/node/protocol/recovery/rejoin.h"
+#include "core/node/protocol/recovery/standby.h"
 #include "core/node/protocol/rounds/rounds.h"
 #include "core/node/protocol/shutdown/node_verdict.h"
 #include "core/swarm/granularity.h"
@@ -89,6 +90,8 @@ open_edges(p2pi_machine *self, bool joining)
             begin_without(self, i, "it had failed when the checkpoint was written");
         else if (!p2pi_edge_is_active(&self->node, i))
             begin_without(self, i, self->node.edges[i].why);
+        else if (p2pi_checkpoints_had_standby(self->checkpoints, i))
+            p2pi_standby_resume(self, i);
         else if (self->node.skips_stragglers && self->resumed.round > 0)
             p2pi_rejoin_resume(self, i);
 }
