@@ -12,6 +12,7 @@ const layers = Object.fromEntries(['edges', 'plates', 'rates', 'nodes', 'ranks',
 let run, place, layout, selected = 0;
 
 const isDown = edge => edge.state === 'absent' || edge.state === 'refused';
+const isOnStandby = edge => edge.state === 'standby';
 const touches = edge => edge.i === selected || edge.j === selected;
 const siteName = label => label.match(/\((.*)\)$/)?.[1];
 const attacks = rank => run.about.attackers.includes(rank);
@@ -55,7 +56,7 @@ function drawRates() {
 function drawEdges() {
   const [least, most] = d3.extent(run.edges, load), widest = Math.max(1.5, Math.min(3, layout.spacing / 8));
   const tooMany = run.edges.length > DRAWN_MAX;
-  const drawn = tooMany ? run.edges.filter(e => touches(e) || isDown(e)) : run.edges;
+  const drawn = tooMany ? run.edges.filter(e => touches(e) || isDown(e) || isOnStandby(e)) : run.edges;
   const marks = run.nodes.length > 8 && drawn.filter(touches).length <= 32; // more dark edges would hide the nodes
   const ink = d3.sum(drawn, e => Math.min(geometry(e).length, layout.reach ?? Infinity)) * widest;
   const range = rate(least) === rate(most) ? rate(most) : `${rate(least)} to ${rate(most)}`;
@@ -105,6 +106,7 @@ function showSelection() {
 
 function showCounts() {
   const down = run.edges.filter(isDown).length;
+  const standby = run.edges.filter(isOnStandby).length;
 
   for (const button of byId('states').children) {
     const n = run.nodes.filter(node => node.state === button.value).length;
@@ -112,7 +114,7 @@ function showCounts() {
     setText(button, `${count(n)} ${STATES[button.value]}`);
   }
   setText(byId('size'), `${plural(run.nodes.length, 'node')} · ${plural(run.edges.length, 'edge')}` +
-    (down > 0 ? ` · ${count(down)} down` : ''));
+    (down > 0 ? ` · ${count(down)} down` : '') + (standby > 0 ? ` · ${count(standby)} on standby` : ''));
 }
 
 function draw() {

@@ -246,6 +246,14 @@ def test_a_live_run_marks_a_failure_and_a_return(start, page):
     page.check_layout("marks")
 
 
+def test_a_link_on_standby_is_not_down(start, page):
+    links = "--nodes 4 --topology ring --transport sim:latency=20ms,slow-link=50"
+    finish(start, page, f"{links} --method acold --batch 4 --rounds 200 {HEART}")
+    page.expect("#size", "4 edges · 1 on standby")
+    assert page.element("#graph .edge.standby").value_of_css_property("stroke-dasharray") == "8px, 4px"
+    page.check_layout("standby")
+
+
 def test_finished_runs_are_overlaid(start, page):
     runs = {
         "whole": "--nodes 6 --method nids --transport sim:latency=0.02 --rounds 300 --tolerance 0 --report-every 7",

@@ -19,4 +19,6 @@ check "one end of a broken link sits out, and the others have one model" cuts bo
 check "so it does if the link is broken in one direction" cuts one method=diloco
 check "with max-byzantine, the results list both ends as unconfirmed" cuts both max-byzantine=1
 check "both halves of a divided swarm are partial, and end with status 1" python3 -B "$helpers/halves.py"
+check "a slow link goes on standby, and all nodes write one model" python3 -B "$helpers/slow_link.py" keep
+check "it returns when its detour is cut" python3 -B "$helpers/slow_link.py" cut
 plan

@@ -381,7 +381,7 @@ start(sweep *s, size_t combination, const char *key)
 {
     static char words[SETTINGS_MAX][WORD_SIZE];
     sweep_folder folder = table_folder(s->output, key);
-    char *argv[SETTINGS_MAX + 10] = { "p2popt",
+    char *argv[SETTINGS_MAX + 11] = { "p2popt",
                                       "run",
                                       "--json",
                                       "--quiet",
@@ -389,6 +389,7 @@ start(sweep *s, size_t combination, const char *key)
                                       "--output",
                                       folder.s,
                                       "--force",
+                                      "--standby=no", /* rows must use the graph that they name */
                                       default_tolerance(s, combination) };
 
     for (size_t i = 0; i < s->count; i++) {
@@ -397,7 +398,7 @@ start(sweep *s, size_t combination, const char *key)
         if ((size_t)snprintf(words[i], WORD_SIZE, "--%s=%s", at->name, at->value[value_of(s, i, combination)]) >=
             WORD_SIZE)
             return p2p_fail(P2P_EINVAL, "--%s: expected fewer than %d characters", at->name, WORD_SIZE);
-        argv[9 + i] = words[i];
+        argv[10 + i] = words[i];
     }
     P2P_TRY(output_folder(folder.s));
     return job_pool_start(&s->jobs, argv, combination);

@@ -60,7 +60,7 @@ take_outcome(void *user, const job_outcome *job)
 static p2p_status
 start_job(trial_pool *self, trial_record *record)
 {
-    char *argv[WORDS_MAX + 4] = { 0 }, *words = strdup(record->words);
+    char *argv[WORDS_MAX + 5] = { 0 }, *words = strdup(record->words);
     size_t count = 0;
     p2p_status st =
         words != NULL ? split_words(argv, &count, words) : p2p_fail(P2P_ENOMEM, "no memory for a command");
@@ -71,7 +71,8 @@ start_job(trial_pool *self, trial_record *record)
         st = temporary_folder_make(&record->folder, "lab");
     if (st == P2P_OK) {
         if (is_command(record->words, "run"))
-            memcpy(argv + count, (char *[]){ "--quiet", "--output", record->folder.path }, 3 * sizeof *argv);
+            memcpy(argv + count, (char *[]){ "--standby=no", "--quiet", "--output", record->folder.path },
+                   4 * sizeof *argv);
         st = job_pool_start(&self->jobs, argv, record->number);
     }
     free(words);

@@ -206,7 +206,7 @@ parse_neighbour(json_t *object, p2p_neighbour *n)
         return false;
     *n = (p2p_neighbour){ .size = sizeof *n, .bytes_out = (uint64_t)out, .bytes_in = (uint64_t)in };
     snprintf(n->why, sizeof n->why, "%s", why);
-    for (n->state = P2P_NEIGHBOUR_CONNECTING; n->state <= P2P_NEIGHBOUR_EMPTY; n->state++)
+    for (n->state = P2P_NEIGHBOUR_CONNECTING; n->state <= P2P_NEIGHBOUR_STANDBY; n->state++)
         if (strcmp(state, p2p_neighbour_state_name(n->state)) == 0)
             return true;
     return false;
@@ -311,7 +311,7 @@ print_neighbours(FILE *out, const p2p_neighbour *n, size_t count)
 {
     family(out, "neighbour_state", "gauge", "1 for the current state of each neighbour, otherwise 0.");
     for (size_t i = 0; i < count; i++)
-        for (p2p_neighbour_state s = P2P_NEIGHBOUR_CONNECTING; s <= P2P_NEIGHBOUR_EMPTY; s++)
+        for (p2p_neighbour_state s = P2P_NEIGHBOUR_CONNECTING; s <= P2P_NEIGHBOUR_STANDBY; s++)
             fprintf(out, "p2popt_neighbour_state{neighbour=\"%u\",state=\"%s\"} %d\n", (unsigned)n[i].rank,
                     p2p_neighbour_state_name(s), n[i].state == s);
     family(out, "bytes_total", "counter", "Bytes on the wire, headers included.");

@@ -5,6 +5,7 @@
 #include "run/failed_sites.h"
 #include "run/last_model.h"
 #include "run/site_shares.h"
+#include "run/slow_links.h"
 
 /** An estimate of f. */
 typedef struct {
@@ -20,8 +21,9 @@ typedef struct {
     int reached; /* 1 or 0; -1: there is no tolerance */
     node_estimate estimate;
     site_shares shares;
-    p2p_view x;     /* the model; no data: there is none */
-    uint32_t round; /* of x */
+    slow_links slow; /* borrowed */
+    p2p_view x;      /* the model; no data: there is none */
+    uint32_t round;  /* of x */
     /* continuous mode: wall-clock time of the convergence check that gave x; 0: the run has ended */
     double checked_at;
     bool is_incomplete; /* the totals of `last` may lack those of earlier processes */

@@ -64,6 +64,7 @@ node_print_json(const node_outcome *o, uint32_t rank)
     site_shares_add_json(&o->shares, object);
     site_work_add_json(site_work_of(r), object);
     site_waits_add_json(r->waiting, object);
+    slow_links_add_json(&o->slow, object);
     json_print(object, JSON_INDENT(2));
 }
 
@@ -128,5 +129,6 @@ node_print_summary(const node_outcome *o, bool has_failed)
         print_period(r);
     site_work_print(site_work_of(r), o->swarm, r->rank);
     site_waits_print(r->waiting, "this node", p2p_swarm_label(o->swarm, r->waiting.slowest).s);
+    slow_links_print(&o->slow, o->swarm);
     site_shares_print(&o->shares, &verdict);
 }

@@ -11,6 +11,7 @@
 #include "run/run_profile.h"
 #include "run/run_request.h"
 #include "run/site_work.h"
+#include "run/slow_links.h"
 
 #include <stdbool.h>
 
@@ -21,6 +22,7 @@ typedef struct {
     unsigned char *is_byzantine; /* a flag for each node */
     site_work *work;             /* of each node */
     p2p_waiting *waits;          /* of each node */
+    slow_links slow;
     run_profile times;
     p2p_objective *objective;
     const p2p_data **shards; /* of the objective, by rank */

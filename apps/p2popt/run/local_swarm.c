@@ -112,6 +112,8 @@ local_swarm_new(local_swarm **out, p2p_swarm *swarm, size_t nodes, const char *t
         st = p2p_fail(P2P_ENOMEM, "no memory for %zu nodes", nodes);
     else
         st = temporary_folder_make(&self->folder, "run");
+    if (st == P2P_OK) /* only the scheduler delays these processes, and the result must not depend on it */
+        st = p2p_swarm_set(swarm, "standby", "no");
     for (size_t rank = 0; st == P2P_OK && rank < nodes; rank++, self->nodes++) {
         self->children[rank] = (child){ .swarm = self, .rank = rank, .listen_fd = -1, .report_fd = -1 };
         st = add_node(self, rank, transport);

@@ -3,6 +3,7 @@
 #include "common/monotonic.h"
 #include "common/progress.h"
 #include "common/summary.h"
+#include "run/slow_links.h"
 
 #include <math.h>
 #include <stdbool.h>
@@ -70,6 +71,7 @@ describe(FILE *out, const progress_line *self, const p2p_round_figures *f)
     print_number(out, isnan(f->gap) ? "objective" : self->gap_name, isnan(f->gap) ? f->value : f->gap);
     if (f->absent > 0)
         fprintf(out, "  %zu links down", f->absent);
+    slow_links_print_count(f->standby, out);
     if (!isnan(left))
         fprintf(out, "  ETA %s", p2p_quantity_format(P2P_TIME, ceil(left)).s);
     progress_print_quality(out, f->accuracy, f->validation_value, f->validation_accuracy);

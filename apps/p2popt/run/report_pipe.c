@@ -161,6 +161,8 @@ handle_report(const unsigned char *bytes, size_t length, const report_handlers *
     bytes += report.missing_count * sizeof *report.missing;
     if (memchr(bytes, '\0', length) == NULL)
         return false;
+    head.details.slow_links = NULL; /* local_swarm.c turns standby off */
+    head.details.slow_link_count = 0;
     report.personal.data = NULL;
     report.parameters = (const char *)bytes;
     handlers->report(handlers->user, &report);

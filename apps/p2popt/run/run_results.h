@@ -9,6 +9,7 @@
 #include "run/run_profile.h"
 #include "run/site_shares.h"
 #include "run/site_work.h"
+#include "run/slow_links.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -39,6 +40,7 @@ typedef struct {
     const site_weights *weights;
     const failed_sites *failed;
     site_shares shares;
+    slow_links slow; /* borrowed */
     p2p_round_figures last;
     p2p_end end;
     const char *choice;     /* result and reason of --method auto; "": the user has named the method */

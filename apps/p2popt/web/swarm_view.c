@@ -209,7 +209,7 @@ node_state(const swarm_view *self, uint32_t rank)
         return n->last.running || seen_in_rounds(self, rank) ? "running" : "connecting";
     if (seen & 1u << P2P_NEIGHBOUR_GONE)
         return "ended";
-    if (live)
+    if (live || seen & 1u << P2P_NEIGHBOUR_STANDBY)
         return "running";
     return n->silent ? "silent" : "unknown";
 }
@@ -242,8 +242,9 @@ static int
 severity(const edge_end *end)
 {
     static const int order[] = {
-        [P2P_NEIGHBOUR_LIVE] = 1,   [P2P_NEIGHBOUR_CONNECTING] = 2, [P2P_NEIGHBOUR_GONE] = 3,
-        [P2P_NEIGHBOUR_ABSENT] = 4, [P2P_NEIGHBOUR_REFUSED] = 5,    [P2P_NEIGHBOUR_EMPTY] = 0
+        [P2P_NEIGHBOUR_LIVE] = 1, [P2P_NEIGHBOUR_STANDBY] = 2, [P2P_NEIGHBOUR_CONNECTING] = 3,
+        [P2P_NEIGHBOUR_GONE] = 4, [P2P_NEIGHBOUR_ABSENT] = 5,  [P2P_NEIGHBOUR_REFUSED] = 6,
+        [P2P_NEIGHBOUR_EMPTY] = 0
     };
 
     return end != NULL ? order[end->last.state] : 0;

@@ -1,6 +1,7 @@
 """Nodes on this machine, whose connections pass through forwarders."""
 
 import contextlib
+import queue
 import socket
 import threading
 import time
@@ -83,3 +84,27 @@ class Forwarder:
             target.shutdown(socket.SHUT_WR)
         except OSError:
             pass
+
+
+class DelayingForwarder(Forwarder):
+    """Delays all bytes by `delay()` seconds. That function may also block, which holds them back."""
+
+    def __init__(self, target, delay):
+        self._delay = delay
+        super().__init__(target)
+
+    def _copy(self, source, target):
+        line = queue.SimpleQueue()
+        in_thread(self._deliver, line, target)
+        with contextlib.suppress(OSError):
+            while data := source.recv(1 << 16):
+                line.put((time.monotonic() + self._delay(), data))
+        line.put(None)
+
+    @staticmethod
+    def _deliver(line, target):
+        with contextlib.suppress(OSError):
+            for due, data in iter(line.get, None):
+                time.sleep(max(0, due - time.monotonic()))
+                target.sendall(data)
+            target.shutdown(socket.SHUT_WR)
