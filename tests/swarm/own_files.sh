@@ -198,6 +198,23 @@ nearly() {
         cmp north/result-north/model.json east/result-east/model.json && cmp north/result-north/model.json west/result-west/model.json
 }
 check "the sites of a nearly collinear table write the same model" nearly
+# The cost depends on the duration of a job, which is a millionth of the range of its start and end.
+short_jobs() {
+    for i in 1 2 3; do
+        table $i | awk -F, 'NR == 1 { print "start,end,bmi,cost"; next }
+            { start = 1.7e9 + NR * 7654321.1 % 3e7; printf "%.1f,%.1f,%s,%s\n", start, start + $1, $2, $4 }' >j$i.csv
+    done
+    "$P2POPT" run j1.csv --label cost --transport sim -o jobs && estimate end 250 jobs
+}
+check "a nearly collinear term stays if the fit needs it" short_jobs
+jobs_at_sites() {
+    for i in 1 2 3; do
+        awk -F, '{ print $0 "," (NR == 1 ? "twice" : 2 * $3) }' j$i.csv >k$i.csv
+    done
+    found k1.csv && node north k1.csv && node west k2.csv && node east k3.csv && all_succeed &&
+        estimate end 250 && no_estimate east/result-east twice
+}
+check "also at sites, which know only the Hessian" jobs_at_sites
 solved() { "$P2POPT" solve 1.csv --label cost --output solved.json && said solved.json "these terms have no estimate"; }
 check "solve finds collinear columns" solved
 wide() {

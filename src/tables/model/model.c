@@ -146,9 +146,8 @@ take_solution(p2p_model *self, const p2p_problem *problem, const double *x, cons
 
         is_dependent = p2pi_arena_array(self->arena, problem->dim, sizeof *is_dependent);
         P2P_TRY(p2pi_arena_status(self->arena));
-        x = memcpy(copy, x, problem->dim * sizeof *copy);
-        if (p2pi_problem_is_plain(problem))
-            P2P_TRY(p2pi_dependent_terms_remove(problem, training, copy, is_dependent));
+        P2P_TRY(p2pi_dependent_terms_remove(problem, training, x, copy, is_dependent));
+        x = copy;
     }
     if (predicts)
         P2P_TRY(problem->vt->describe(problem, x, &self->predictor));

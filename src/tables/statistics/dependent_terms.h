@@ -10,12 +10,14 @@
 #include <p2popt/unstable/model_details.h>
 
 /**
- * Find such terms, and add their effects to the earlier ones. The predictions of all training rows stay. P2P_ENOMEM.
+ * Find such terms, and add their effects to the earlier ones, as long as the objective stays within the tolerance of
+ * its value at x. P2P_ENOMEM.
  *
  * @param training     has the Hessian of all sites, or their objective. Without both, nothing changes.
+ * @param reduced      receives x without these terms.
  * @param is_dependent a flag for each entry of x, which the caller has zeroed.
  */
-p2p_status p2pi_dependent_terms_remove(const p2p_problem *problem, const p2p_training *training, double *x,
-                                       bool *is_dependent);
+p2p_status p2pi_dependent_terms_remove(const p2p_problem *problem, const p2p_training *training, const double *x,
+                                       double *reduced, bool *is_dependent);
 
 #endif
