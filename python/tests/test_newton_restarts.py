@@ -4,6 +4,7 @@ import os
 import pathlib
 import runpy
 import signal
+import subprocess
 
 import numpy as np
 import processes
@@ -131,6 +132,47 @@ def test_the_result_of_a_failed_run_is_not_trusted_on_resuming():
     x, verdict, _ = solve_in_loop([lambda x: hessian @ (x - 2 * end) / end[0]] * 2, np.zeros(2), state=state)
     assert verdict.outcome == "converged"
     assert_allclose(x, 2 * end, rtol=1e-3)
+
+
+@pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+def test_a_failed_attempt_allows_no_success(caplog):
+    """With a column of Unix times, the residual meets the tolerance at the slope 1e-8 instead of 0.006."""
+    times = 10 * np.arange(200.0)
+    X, y = np.vander(1.7e9 + times, 2), 20 + 0.006 * times + np.sin(1.7e9 + times)
+    jac = [lambda w, a=X[i::2], b=y[i::2]: a.T @ (a @ w - b) for i in range(2)]
+    rising = optimize.LinearConstraint([1, 0], 0, np.inf)
+    assert not p2popt.minimize(None, [0, 0], jac=jac, constraints=rising, rounds=1000).success
+    assert caplog.text.count("Newton test for a hidden error failed") == 1
+
+
+def run_program(folder, c, A, b):
+    """Returns the exit status of min c x with A x >= b and x >= 0, where row 0 is also given with the other sign."""
+    A, b = np.r_[A, -np.array(A[:1])], np.r_[b, -b[0]]
+    matrix = np.block([[np.zeros((len(c), len(c))), -A.T], [A, np.zeros((len(b), len(b)))]])
+    np.savetxt(folder / "lp.csv", np.c_[matrix, np.r_[c, -b]], "%.10g", ",")
+    words = (
+        "run --transport sim -n 2 --data lp.csv --problem affine-game:set=orthant --dtype f32 --rounds 4000 -o out"
+    )
+    return subprocess.run([os.environ["BUILDDIR"] + "/p2popt", *words.split()], cwd=folder).returncode
+
+
+INFEASIBLE = (
+    [2, 4, 2, -2],
+    [[1, 3, 0, -1], [0] * 4, [0, 1, -3, 0], [3, -3, -1, -3], [0, 0, -3, 0]],
+    [-1, 0, -4, 1, -1],
+)
+UNBOUNDED = [3, 3, 0, -3], [[3, 0, 1, -3], [0, -1, 1, 0]], [-3, -2]
+
+
+@pytest.mark.parametrize("program", [INFEASIBLE, UNBOUNDED])
+def test_single_precision_solves_only_programs_with_a_solution(program, tmp_path):
+    assert run_program(tmp_path, *program) == 1
+
+
+def test_huge_multipliers_excuse_no_residual(tmp_path):
+    c, A = [1, -0.1, -10, 0], [[0.02, 0, 3, 0], [-0.2, -10, 0, 0], [-2, 100, -200, 0], [0, 2000, 0, 0]]
+    assert run_program(tmp_path, c, A, [1000, -40000, 1000, 0]) == 0
+    assert_allclose(np.load(tmp_path / "out/solution.npy").ravel()[:4] @ c, -11200 / 3, rtol=1e-4)
 
 
 def test_a_loose_tolerance_saves_rounds():

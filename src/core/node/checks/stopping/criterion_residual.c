@@ -69,7 +69,8 @@ p2pi_assess_residual(p2pi_checker *self, p2pi_assessment *a)
     P2P_TRY(p2pi_check_sums_residual(&self->sums, &r, &a->found));
     a->goal = p2pi_check_sums_goal(&self->sums, self->node->values->tolerance);
     find_unsolved(&r.of_entries, a->goal, &a->found);
-    a->found.measure_value = fmax(a->found.measure_value, r.of_free_entries);
+    if (r.of_free_entries > a->found.measure_value) /* unlike fmax, this keeps an unknown residual unknown */
+        a->found.measure_value = r.of_free_entries;
     if (self->s->measures) /* the Newton step decides */
         return P2P_OK;
     p2pi_check_note_progress(self, r.of_blocks.value, a->goal);
