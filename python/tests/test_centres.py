@@ -97,3 +97,40 @@ def test_a_slowly_converging_data_set_gets_restart_cycles():
     y = 1e4 * X[:, 0] + random.normal(size=300)
     fit = p2popt.solve(X, y, "ridge:lambda=1,intercept=no", 4, rounds=600, tolerance="auto")
     assert fit.verdict.outcome == "converged"
+
+
+def readings(width, features=2):
+    """Returns columns, of which the first is spread over this width, and labels that depend on it."""
+    random = np.random.default_rng(0)
+    X = random.normal(size=(200 + 4 * features, features))
+    X[:, 0] = width * random.random(len(X))
+    return X, 3 * X[:, 0] / width - 1.5 + X[:, 1] / 2 + random.logistic(size=len(X))
+
+
+@pytest.mark.parametrize("features", [2, 140])
+@pytest.mark.parametrize("problem", ["least-squares", "logistic"])
+@pytest.mark.parametrize("offset, width", [(1.7e9, 200), (20240301, 30), (5334000, 3)])
+def test_a_large_offset_keeps_the_slopes(offset, width, problem, features):
+    X, y = readings(width, features)
+    y = np.sign(y) if problem == "logistic" else y + 20
+    expected = p2popt.solve(X, y, problem, 3)
+    X[:, 0] += offset
+    fit = p2popt.solve(X, y, problem, 3, rounds=500)
+    assert fit.verdict.outcome in ("converged", "stationary")
+    assert_allclose(fit.x[:2], expected.x[:2], rtol=1e-3)
+
+
+@pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+@pytest.mark.parametrize("offset, width", [(1.7e9, 200), (20240301, 30)])
+def test_single_precision_cannot_hold_a_huge_intercept(offset, width):
+    X, y = readings(width)
+    fit = p2popt.solve(X + [offset, 0], y + 20, "least-squares", 3, rounds=500, dtype="f32")
+    assert fit.verdict.outcome == "not converged"
+
+
+@pytest.mark.parametrize("offset, outcome, warnings", [(0, "converged", 0), (1.7e9, "stationary", 1)])
+def test_flat_directions_cause_a_warning(offset, outcome, warnings, caplog):
+    X, y = np.vander(offset + np.arange(100.0), 2), 20 + np.sin(np.arange(100))
+    jac = [lambda w, a=X[i::2], b=y[i::2]: a.T @ (a @ w - b) for i in range(2)]
+    assert p2popt.minimize(None, [0, 0], jac=jac, rounds=2000).verdict.outcome == outcome
+    assert caplog.text.count("centre any data") == warnings

@@ -1,7 +1,9 @@
-/* The scaled residual of scaling.h. */
+/* The scaled residual and the regulariser of scaling.h. */
 #include "core/preconditioner/scaling.h"
 
 #include "core/base/numeric/double_vectors.h"
+
+#include <math.h>
 
 /*
  * Without a prox the slope is computed directly as t g, because (x - t^2 g) - x would lose a small gradient to
@@ -36,4 +38,62 @@ p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_precond *precond, do
         x[k] /= t;
     }
     return (p2pi_scaled_residual){ p2p_vec_norm2(view(dim, x)), p2p_vec_norm2(view(dim, y)) };
+}
+
+/* Returns about 1 / deviation of the column that belongs to entry k. The last entry is an intercept. */
+static double
+unit_of(const p2pi_scales *centres, size_t dim, size_t k)
+{
+    return centres->factors[k] / centres->factors[dim - 1];
+}
+
+p2pi_regulariser
+p2pi_regulariser_of(const p2p_problem *problem, const p2pi_precond *precond)
+{
+    const p2pi_scales *centres = precond->head->has_matrix ? problem->centred : NULL;
+
+    for (size_t i = 0; centres != NULL && centres->factors != NULL && i < centres->centre_count; i++) {
+        const double offset = centres->centres[i].mean * unit_of(centres, problem->dim, centres->centres[i].feature);
+
+        if (offset * offset * sqrt(p2p_dtype_epsilon(problem->type)) > 1)
+            return (p2pi_regulariser){ precond, centres };
+    }
+    return (p2pi_regulariser){ precond, NULL };
+}
+
+double
+p2pi_regulariser_scale(p2pi_regulariser self, size_t k)
+{
+    const p2pi_scales *c = self.centres;
+    const double t = p2pi_scale_value(self.precond->scales[k]);
+
+    if (c == NULL || k >= c->outputs * c->features)
+        return t;
+    const size_t intercept = c->outputs * c->features + k / c->features;
+
+    return fmax(t, p2pi_scale_value(self.precond->scales[intercept]) * unit_of(c, self.precond->dim, k));
+}
+
+/* The centring C^-1 differs from C only in the sign of its off-diagonal entries, and row k of C is C'e_k. */
+void
+p2pi_regulariser_row(p2pi_regulariser self, size_t k, double curvature, double *row)
+{
+    const double diagonal = sqrt(curvature) / p2pi_regulariser_scale(self, k);
+
+    p2p_vec_zero(vec(self.precond->dim, row));
+    row[k] = -diagonal;
+    p2pi_scales_centre_gradient(self.centres, vec(self.precond->dim, row));
+    row[k] = diagonal;
+}
+
+double
+p2pi_regulariser_norm(p2pi_regulariser self, const double *x, double *work)
+{
+    const size_t dim = self.precond->dim;
+
+    p2p_vec_copy(vec(dim, work), view(dim, x));
+    p2pi_scales_centre(self.centres, vec(dim, work));
+    for (size_t k = 0; k < dim; k++)
+        work[k] /= p2pi_regulariser_scale(self, k);
+    return p2p_vec_norm2(view(dim, work));
 }

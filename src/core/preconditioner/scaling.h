@@ -25,4 +25,22 @@ typedef struct {
 /** Reads only the head and the scales of the preconditioner. `work` must hold 3 dim doubles. */
 p2pi_scaled_residual p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_precond *precond, double *work);
 
+/*
+ * A column of Unix times is so nearly parallel to the column of ones that any multiple of diag(t)^-2 would swamp the
+ * curvature along its slope, and the huge intercept would dominate |x / t|. A matrix is therefore regularised by D'D,
+ * where D centres the variables of a linear model with such offsets before it scales them. Otherwise D = diag(1 / t).
+ */
+typedef struct {
+    const p2pi_precond *precond;
+    const p2pi_scales *centres; /* NULL unless an offset costs the Hessian half of its digits */
+} p2pi_regulariser;
+
+p2pi_regulariser p2pi_regulariser_of(const p2p_problem *problem, const p2pi_precond *precond);
+/** Returns the scale of the centred variable k, which is at least t_k. */
+double p2pi_regulariser_scale(p2pi_regulariser self, size_t k);
+/** Set `row` to row k of sqrt(curvature) D. */
+void p2pi_regulariser_row(p2pi_regulariser self, size_t k, double curvature, double *row);
+/** Returns |D x|. `work` must hold dim doubles. */
+double p2pi_regulariser_norm(p2pi_regulariser self, const double *x, double *work);
+
 #endif
