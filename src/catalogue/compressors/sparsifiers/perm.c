@@ -1,7 +1,8 @@
 /*
  * perm: assigns every entry to s of the n nodes, and each node sends only the entries assigned to it. Column c of a
  * fixed pattern contains the entries floor(p/s) for p = c, c + n, c + 2n, .. below s d. In each round, a shared
- * random permutation gives each node a different column, so no indices need to be sent.
+ * random permutation gives each node a different column, so no indices need to be sent. compressed_scaffnew.c
+ * repeats this assignment to count the senders of an entry.
  *
  * Contractive with delta = s/n in expectation: all sets of s nodes are equally likely.
  *
