@@ -17,7 +17,8 @@
  *
  * Sources: Richtarik, Sokolov, Gasanov, Fatkhullin, Li, Gorbunov, "3PC", ICML 2022, arXiv:2202.00998; Makarenko,
  * Gasanov, Islamov, Sadiev, Richtarik, "Adaptive compression for communication-efficient distributed training", TMLR
- * 2023, arXiv:2211.00188.
+ * 2023, arXiv:2211.00188; Fatkhullin, Sokolov, Gorbunov, Li, Richtarik, "EF21 with bells & whistles",
+ * arXiv:2110.03294.
  */
 #include "core/method/parallel/compose.h"
 
@@ -320,7 +321,7 @@ static const p2p_option both_ways_options[] = { P2PI_STEP, P2PI_DOWN_SAME, P2PI_
 
 P2PI_ROW(lag, three_point, "lag", "LAG: a worker sends only if its gradient has changed enough; exact",
          "arXiv:2202.00998", lazy_options, P2P_METHOD_EXACT, "identity", MAP(LAG, p2pi_down_model));
-P2PI_ROW(ef21_bc, three_point, "ef21-bc", "ef21 in both directions; exact", "arXiv:2202.00998", both_ways_options,
+P2PI_ROW(ef21_bc, three_point, "ef21-bc", "ef21 in both directions; exact", "arXiv:2110.03294", both_ways_options,
          P2P_METHOD_EXACT, "topk", MAP(EF21, p2pi_down_ef21), P2PI_NEEDS(P2P_CONTRACTIVE, "contractive"));
 ROW(clag, "clag", "CLAG: lag with compressed differences; exact", "arXiv:2202.00998", lazy_options, CLAG);
 ROW(threepc_v1, "3pcv1", "compresses the difference from the previous gradient, which is also sent; exact",
