@@ -381,6 +381,33 @@ run_swarm(const json_t *file, const char *path)
     json_decref(inputs);
 }
 
+/* Results of external code, which has its own message formats: one input, and its decoded vector for each spec. */
+static void
+run_decoded(const json_t *file, const char *path)
+{
+    const json_t *c, *x = json_object_get(file, "input");
+    const p2p_env env = env_of(file);
+    size_t index;
+
+    json_array_foreach(json_object_get(file, "cases"), index, c)
+    {
+        const char *spec = text_of(c, "spec"), *why;
+        double error = NAN;
+        char name[256];
+        bench b;
+
+        golden_name(name, sizeof name, path, (long)index);
+        if (!bench_open(&b, name, spec, json_array_size(x), P2P_F64, 1))
+            continue;
+        why = set_input(&b, x) ? try_single(&b, c, &env, &error) : "the input is not a vector";
+        if (why != NULL)
+            golden_report(GOLDEN_FAIL, name, error, "%s: %s", spec, why);
+        else
+            golden_report(GOLDEN_PASS, name, error, NULL);
+        bench_clear(&b);
+    }
+}
+
 /* ---- what must be refused */
 
 /* Whether the bytes are refused as the sender's fault, and nothing is written. */
@@ -489,6 +516,8 @@ runner_of(const char *path, const json_t *file)
         return run_malformed;
     if (json_object_get(first, "at") != NULL && json_object_get(first, "spec") != NULL)
         return run_refused;
+    if (json_object_get(file, "input") != NULL && json_is_array(json_object_get(file, "cases")))
+        return run_decoded;
     if (strncmp(text_of(file, "x"), "seq-inputs.json", 15) == 0)
         return json_object_get(file, "cases") != NULL ? run_swarm : run_sequence;
     return NULL;
