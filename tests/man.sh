@@ -85,6 +85,11 @@ form() { # FAMILY START...
 form methods ".It Messages" ".It Compressor" ".It Topology" ".It Convergence" Source:
 ! p2popt list methods | grep -v '\[checked .*\]$' >out && ! grep '^Checked ' methods >out
 result $? "the list says how each method was checked, and the pages do not repeat it"
+ran=$(p2popt list methods | grep -c 'which we have run') rebuilt=$(p2popt list methods | grep -c 'as a reconstruction')
+grep -L "[^0-9]$ran methods" "$SRCDIR/README.md" "$man/p2popt-methods.7" >out
+grep -L "[^0-9]$rebuilt methods" "$SRCDIR/README.md" "$man/p2popt-methods.7" >>out
+! grep -q . out
+result $? "the README and p2popt-methods(7) count the evidence labels correctly"
 form compressors ".It Class" ".It Bits"
 form aggregators ".It Needs" ".It Guarantee" ".It Cost" Source:
 form problems Constants: Source:
