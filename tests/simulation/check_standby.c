@@ -162,6 +162,31 @@ START_TEST(links_return_if_the_detours_are_too_long)
 }
 END_TEST
 
+/* While these links are cut, the only detour from 0 to 3 is the path through 1 and 2. */
+static void
+delay_shortcuts(double seconds)
+{
+    slow_network_delay(&net, 0, 2, seconds);
+    slow_network_delay(&net, 1, 3, seconds);
+}
+
+START_TEST(a_past_outage_does_not_prevent_a_standby)
+{
+    prepare(SLOW_SGD, 0);
+    net.count = 4;
+    net.links.latency = 0.04;
+    slow_network_delay(&net, 0, 3, 0.5);
+    run_into_standby(KEYS("topology", "complete", "rounds", "10000", "round-timeout", "5"));
+    delay_shortcuts(INFINITY);
+    slow_network_run_for(&net, 50);
+    ck_assert_uint_eq(net.left, 2);
+    delay_shortcuts(0);
+    slow_network_run_for(&net, 200);
+    ck_assert_uint_ge(net.entered, 4);
+    slow_network_close(&net);
+}
+END_TEST
+
 START_TEST(a_checkpoint_from_a_standby_is_complete)
 {
     char folder[FOLDER_MAX];
@@ -224,6 +249,7 @@ main(void)
     tcase_add_loop_test(tc, a_lost_site_cuts_off_no_other, 0, SLOW_PROBLEMS);
     tcase_add_test(tc, a_standby_expires_and_then_lasts_twice_as_long);
     tcase_add_test(tc, links_return_if_the_detours_are_too_long);
+    tcase_add_test(tc, a_past_outage_does_not_prevent_a_standby);
     tcase_add_loop_test(tc, a_checkpoint_from_a_standby_is_complete, 0, SLOW_PROBLEMS);
     tcase_add_loop_test(tc, a_malformed_survey_is_rejected, 0, 2);
     tcase_add_test(tc, the_timeout_of_a_slow_link_can_grow_after_a_fault);
