@@ -112,3 +112,33 @@ def test_the_model_of_a_poisoned_node_is_not_the_result(second_order, proof):
     for run in problem.minimize, problem.solve:
         result = run(max_byzantine=1, topology="torus", rounds=60, second_order=second_order, tolerance="auto")
         assert result.verdict.proof == proof and problem.error(result.x, [0]) < 0.1
+
+
+@pytest.mark.parametrize("prox", ["l1:lambda=0.5", "ball:r=3"])
+def test_the_prox_of_a_method_leaves_only_the_loss_ratio(prox):
+    result = Regression(5, rows_per_parameter=20).solve(max_byzantine=1, rounds=50, method=f"byz-ef21:prox={prox}")
+    assert result.verdict.measure == "loss-ratio"
+
+
+def test_reconciled_models_stay_in_the_set_of_the_method():
+    settings = dict(method="byz-ef21:prox=simplex", byzantine="equivocate@0", rounds=5, step=0.01)
+    assert Regression(5, sites=7).solve(max_byzantine=2, **settings).x.sum() == pytest.approx(1, abs=1e-12)
+
+
+def test_an_estimate_that_is_still_growing_is_extrapolated():
+    """Each level reaches only a little further along a chain of springs. The last entry provides the spread."""
+
+    def estimate(dim):
+        springs = np.eye(dim)
+        springs[:100, :100] -= np.eye(100, k=1)
+
+        def gradient(site):
+            a = np.vstack([springs[site % 2 : 100 : 2], springs[100:]])
+            return lambda x: a.T @ (a @ x) - np.r_[1, np.zeros(dim - 2), 10 * (site // 2 - 0.5)]
+
+        jac = [gradient(site) for site in range(4)]
+        return p2popt.minimize(
+            None, np.zeros(dim), jac=jac, max_byzantine=1, rounds=1, tolerance=0, step=1e-3
+        ).verdict.figure
+
+    assert 0.15 < estimate(130) / estimate(101) < 1  # the subspace itself holds a tenth of the error

@@ -8,6 +8,7 @@
 
 #include <math.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* ---- constants, chosen empirically */
 
@@ -18,6 +19,11 @@ static const double NEWTON_RESIDUAL = 1e-4;
 enum { NEWTON_STEPS_MAX = 100 };
 /* A warm start hardly moves, so the scale of x is at least this share of its norm. */
 static const double SCALE_MIN = 1e-3;
+
+typedef struct {
+    p2pi_site_mask omitted; /* including the sites without statistics */
+    double error;
+} set_error;
 
 struct p2pi_subspace_search {
     const p2pi_all_stats *all;
@@ -30,6 +36,9 @@ struct p2pi_subspace_search {
     double probe_length;
     p2pi_hessian_free newton;
     bool is_solving; /* the next gradient belongs to `newton` */
+
+    set_error *earlier; /* the sets that omit up to f sites, at the level before the last possible one */
+    size_t earlier_count, earlier_columns;
 };
 
 p2pi_subspace_search *
@@ -42,6 +51,7 @@ p2pi_subspace_search_new(const p2pi_all_stats *all, p2p_view x, p2pi_direction_p
     *self = (p2pi_subspace_search){ .all = all, .x = x, .precond = precond };
     self->vector = (p2p_vec){ p2pi_arena_array(arena, x.dim, p2p_dtype_size(x.type)), x.dim, x.type };
     self->work = p2pi_arena_array(arena, P2PI_HESSIAN_FREE_VECTORS * x.dim, sizeof(double));
+    self->earlier = p2pi_arena_array(arena, (size_t)p2pi_subsets_count(all->sites, all->f), sizeof *self->earlier);
     return p2pi_arena_status(arena) == P2P_OK ? self : NULL;
 }
 
@@ -57,7 +67,8 @@ void
 p2pi_subspace_search_reset(p2pi_subspace_search *self)
 {
     self->all->subspace->reduced.dim = 0;
-    self->levels = 0;
+    self->all->subspace->margin = 0;
+    self->levels = self->earlier_count = 0;
     self->excess = 0;
 }
 
@@ -71,21 +82,74 @@ p2pi_subspace_search_begin(p2pi_subspace_search *self, p2p_view start)
     p2p_vec_copy(self->vector, self->x);
 }
 
+static set_error
+error_of(const p2pi_all_stats *all, const p2pi_site_subset *set)
+{
+    set_error result = { set->omitted, set->error };
+
+    for (size_t site = 0; site < all->sites; site++)
+        result.omitted |= (p2pi_site_mask)(all->all_stats[site] == NULL) << site;
+    return result;
+}
+
+static p2p_status
+remember_level(p2pi_subspace_search *self)
+{
+    __attribute__((cleanup(p2pi_subsets_clear))) p2pi_subsets subsets = { 0 };
+
+    P2P_TRY(p2pi_subsets_evaluate(&subsets, self->all, NULL, self->all->f, true));
+    for (size_t k = 0; k < subsets.count; k++)
+        self->earlier[k] = error_of(self->all, &subsets.sets[k]);
+    self->earlier_count = subsets.count;
+    self->earlier_columns = count_columns(self);
+    return P2P_OK;
+}
+
+/*
+ * Set the margin of an estimate that has not settled, by extrapolating the last level's growth linearly to twice the
+ * columns. The set with the least growth counts, or forged statistics could deny a good model its certificate.
+ */
+static p2p_status
+extrapolate(p2pi_subspace_search *self)
+{
+    __attribute__((cleanup(p2pi_subsets_clear))) p2pi_subsets subsets = { 0 };
+    const size_t columns = count_columns(self), further = MIN(columns, self->x.dim - columns);
+    double growth = NAN;
+
+    P2P_TRY(p2pi_subsets_evaluate(&subsets, self->all, NULL, self->all->f, true));
+    for (size_t k = 0; k < subsets.count; k++) {
+        const set_error now = error_of(self->all, &subsets.sets[k]);
+
+        for (const set_error *then = self->earlier; then < self->earlier + self->earlier_count; then++)
+            if (then->omitted == now.omitted)
+                growth = fmin(growth, 1 - then->error / now.error);
+    }
+    if (growth > 0 && columns > self->earlier_columns)
+        self->all->subspace->margin = growth * (double)further / (double)(columns - self->earlier_columns);
+    return P2P_OK;
+}
+
 p2p_status
 p2pi_subspace_search_deepen(p2pi_subspace_search *self, const bool *is_covered, bool *has_begun)
 {
     __attribute__((cleanup(p2pi_subsets_clear))) p2pi_subsets subsets = { 0 };
 
     *has_begun = false;
-    if (++self->levels == P2PI_SUBSPACE_LEVELS_MAX || count_columns(self) == P2PI_SMALL_DIM_MAX)
-        return P2P_OK;
+    if (count_columns(self) == P2PI_SMALL_DIM_MAX) /* an incomplete level cannot show that the estimate has settled */
+        return extrapolate(self);
     P2P_TRY(p2pi_subsets_evaluate(&subsets, self->all, is_covered, self->all->f, true));
     const p2pi_site_subset *worst = subsets.sets;
 
     for (const p2pi_site_subset *set = subsets.sets; set < subsets.sets + subsets.count; set++)
         if (set->error > worst->error)
             worst = set;
-    *has_begun = fabs(worst->fit.excess - self->excess) > SETTLED * worst->fit.excess;
+    if (!(fabs(worst->fit.excess - self->excess) > SETTLED * worst->fit.excess))
+        return P2P_OK;
+    if (++self->levels == P2PI_SUBSPACE_LEVELS_MAX)
+        return extrapolate(self);
+    if (self->levels + 1 == P2PI_SUBSPACE_LEVELS_MAX || count_columns(self) + self->all->sites >= P2PI_SMALL_DIM_MAX)
+        P2P_TRY(remember_level(self));
+    *has_begun = true;
     self->excess = worst->fit.excess;
     p2p_vec_copy(self->vector, self->x);
     p2pi_subspace_move(self->all->subspace, worst->step, self->vector);
@@ -161,7 +225,7 @@ propose_newton_step(p2pi_subspace_search *self, p2p_view g)
     bool is_curved = true;
 
     if (self->is_solving)
-        is_curved = p2pi_hessian_free_step(newton, g);
+        is_curved = g.data != NULL && p2pi_hessian_free_step(newton, g);
     else
         *newton = p2pi_hessian_free_begin(self->x, g, g, self->probe_length, self->work);
     self->is_solving =
@@ -174,14 +238,33 @@ propose_newton_step(p2pi_subspace_search *self, p2p_view g)
     return p2p_view_of(self->vector);
 }
 
+/* The identity of an easy problem does not count, because it reflects only the curvature at the initial point. */
+static bool
+has_precond(const p2pi_subspace_search *self)
+{
+    const double *factor = self->precond.factor;
+    const size_t dim = self->x.dim;
+
+    if (factor == NULL)
+        return self->precond.columns != NULL;
+    for (size_t i = 0; i < dim; i++)
+        for (size_t k = i; k < dim; k++)
+            if (factor[p2pi_triangle_at(dim, i, k)] != (k == i ? factor[0] : 0))
+                return true;
+    return false;
+}
+
 /*
  * Plain gradients miss the flat directions, which hold most of the spread. Without a preconditioner, a site's first
- * proposal is therefore its own Newton step.
+ * proposal is therefore its own Newton step. If the evaluation has failed (g.data is NULL), that step ends early, and
+ * any other proposal is empty.
  */
 p2p_view
 p2pi_subspace_search_propose(p2pi_subspace_search *self, p2p_view g)
 {
-    const bool has_precond = self->precond.factor != NULL || self->precond.columns != NULL;
-
-    return has_precond || count_columns(self) > 0 ? propose_gradient(self, g) : propose_newton_step(self, g);
+    if (self->is_solving)
+        return propose_newton_step(self, g);
+    if (g.data == NULL)
+        return (p2p_view){ self->vector.data, 0, self->x.type };
+    return count_columns(self) > 0 || has_precond(self) ? propose_gradient(self, g) : propose_newton_step(self, g);
 }
