@@ -11,6 +11,8 @@ enum { FORCE_MIN = 64, CURVATURE_MAX = 4 };
 static const double STOPPED_MAX = 0.1; /* fraction of a move that may head for a bound; above qinf's noise */
 static const double LAST_MARGIN = 10;  /* safety factor for the final cycle; typical noise allows it */
 static const double WEIGHT_MIN = 1e-3; /* slowest listed entry relative to the fastest; arbitrary */
+/* The final cycle must move an entry this far. The moves on a ray keep growing, so small units only delay the result. */
+static const double OUTWARD_MIN = 1e3;
 
 /* The two ends of a cycle: c and F(c) are in the preconditioner, and f = F(x). */
 typedef struct {
@@ -25,6 +27,7 @@ typedef struct {
     double size;      /* the largest |x_k| / t_k */
     double gain;      /* -F(x)'d, with the 1-norm of the problem */
     double curvature; /* d'D */
+    double outward;   /* the largest |d_k| of an entry that no bound stops and that moves away from 0 */
 } cycle_move;
 
 /* Returns true if no bound stops an entry that moves in this direction. Only such entries can be part of a ray. */
@@ -50,6 +53,7 @@ measure_move(const cycle_ends *e)
         move.curvature += d_k * (f_k - e->precond->gradient[k]);
         if (is_open(limits, d_k)) {
             move.length = fmax(move.length, fabs(d_k) / t);
+            move.outward = fmax(move.outward, (x_k > 0) == (d_k > 0) ? fabs(d_k) : 0);
             move.gain -= f_k * d_k + limits.l1 * fabs(d_k);
         } else
             move.stopped = fmax(move.stopped, fabs(d_k) / t);
@@ -120,7 +124,12 @@ p2pi_game_ray_follow(p2pi_game_ray *self, const p2p_problem *problem, const p2pi
     /* p2pi_residual_goal is the automatic tolerance. */
     const bool is_long = p2pi_residual_goal(problem) * move.gain >= self->first_gain;
 
-    self->is_shown = is_long && is_flat(&ends, &move) && passes(&ends, &move, LAST_MARGIN);
+    /*
+     * F also looks constant while the scales recover from being far too small, and while x returns from far away on the
+     * flat side of exp(x) - b. Test: test_a_long_way_back_is_no_ray.
+     */
+    self->is_shown =
+        is_long && move.outward > OUTWARD_MIN && is_flat(&ends, &move) && passes(&ends, &move, LAST_MARGIN);
 }
 
 /* ---- diverging entries: x_k / t_k moves at speed t_k F_k, which any node can read from its preconditioner */

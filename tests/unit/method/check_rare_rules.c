@@ -274,6 +274,10 @@ START_TEST(a_bound_does_not_hide_the_slope_of_an_operator)
     ck_ok(lockstep_rounds(&t.swarm, 0, 10));
     task.weight[0] = 1000;
     ck_ok(lockstep_round(&t.swarm, 10));
+    /* The change looks like a wall, until one step back has shown that it is a jump. */
+    ck_assert_double_eq(state_of(0, "steps-back"), 1);
+    ck_ok(lockstep_round(&t.swarm, 11));
+    ck_assert_double_eq(state_of(0, "steps-back"), 0);
     ck_assert_double_lt(state_of(0, "least-step") * task.weight[0], 0.5);
 }
 END_TEST

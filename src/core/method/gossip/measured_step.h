@@ -107,6 +107,8 @@ p2pi_measured_step_probes(const p2pi_measured_step *self)
  * m->g. Fails with P2P_EINVAL if the gradients are stochastic.
  */
 p2p_status p2pi_measured_step_update(p2pi_measured_step *self, p2p_context *m, p2p_view x);
+/** Reset m->x and m->g to the last point and its gradient, and return a smaller step size for the next attempt. */
+double p2pi_measured_step_back(p2pi_measured_step *self, p2p_context *m);
 /** Returns the tag gain / m->step, or 0 if the step size is unknown. */
 float p2pi_step_tag(const p2p_context *m, double gain);
 /** Call in `receive` to update `least` and `largest`. Tag number `tag` must hold p2pi_step_tag(m, 1). */
