@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* After a lack of memory, the next request for a Hessian waits until the run is this many times as long. */
+/* After a Hessian has been dropped, the next request waits until the run is this many times as long. */
 enum { RETRY_FACTOR = 4 };
 
 struct p2pi_precond_broadcast {
@@ -69,8 +69,8 @@ pass_on(p2pi_checker *self, size_t from)
 }
 
 /* The history is cleared because residuals replace the Newton steps. */
-static void
-postpone_matrix(p2pi_checker *self)
+void
+p2pi_check_postpone_matrix(p2pi_checker *self)
 {
     self->broadcast->matrix_due_at = RETRY_FACTOR * self->s->hops;
     self->s->history = (p2pi_check_history){ 0 };
@@ -91,7 +91,7 @@ p2pi_checker_drop_matrix(p2pi_checker *self)
     head->asks_hessian = head->has_matrix = false;
     head->damping = 0;
     p2pi_precond_seal(&self->precond, head->timestamp + 1, head->round);
-    postpone_matrix(self);
+    p2pi_check_postpone_matrix(self);
     pass_on(self, P2PI_NOBODY);
 }
 
@@ -106,7 +106,7 @@ p2pi_check_adopt_precond(p2pi_checker *self, const void *bytes, size_t from)
         return;
     }
     if (self->precond.head->asks_hessian && !head.asks_hessian && head.timestamp == self->precond.head->timestamp + 1)
-        postpone_matrix(self); /* another node has dropped it */
+        p2pi_check_postpone_matrix(self); /* another node has dropped it */
     P2PI_ASSERT(p2pi_precond_length(self->node->dim, head) <= self->precond_capacity);
     memmove(self->precond.head, bytes, p2pi_precond_length(self->node->dim, head));
     if (head.timestamp != self->route->term.precond) /* a version named by a repair is sent only on request */
