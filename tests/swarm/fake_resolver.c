@@ -1,5 +1,5 @@
 /*
- * For LD_PRELOAD. The address of a host NAME.test is in the file of that name. If the file is empty, the look-up creates
+ * For LD_PRELOAD. The addresses of a host NAME.test are in the file of that name. If the file is empty, the look-up creates
  * the file "pending" and never returns. Without the file, the host is unknown.
  */
 #define _GNU_SOURCE
@@ -22,11 +22,14 @@ getaddrinfo(const char *host, const char *port, const struct addrinfo *hints, st
 
     if (file == NULL)
         return EAI_NONAME;
-    const int count = fscanf(file, "%63s", address);
-
+    *out = NULL;
+    for (struct addrinfo **end = out; fscanf(file, "%63s", address) == 1;)
+        if (real(address, port, hints, end) == 0)
+            while (*end != NULL)
+                end = &(*end)->ai_next;
     fclose(file);
-    if (count == 1)
-        return real(address, port, hints, out);
+    if (*out != NULL)
+        return 0;
     close(creat("pending", 0600));
     for (;;)
         pause();

@@ -83,6 +83,40 @@ named_inviter() {
 }
 check "a guest ends while its inviter is being looked up, and joins once the name resolves" named_inviter
 
+# ---- hosts with several addresses
+
+accepts() { python3 -c 'import socket, sys; socket.create_connection(sys.argv[1:])' "$@" 2>/dev/null; }
+
+# 192.0.2.1 belongs to no machine, and nobody connects to it.
+all_own_addresses() {
+    port=$(free_port) && endless --nodes 2 && set_endpoint 1 "tcp://far.test:$port" || return 1
+    echo 192.0.2.1 127.0.2.1 127.0.3.1 127.0.2.1 >far.test
+    node 1 && wait_for 60 accepts 127.0.3.1 "$port" && accepts 127.0.2.1 "$port" && ! accepts 127.0.0.1 "$port"
+}
+check "a node listens on all local addresses of its name, and on no other" all_own_addresses
+
+second_address() {
+    port=$(free_port) && endless --nodes 2 && set_endpoint 1 "tcp://far.test:$port" && echo 127.0.2.1 127.0.3.1 >far.test || return 1
+    node 0 && logs 0.log "tried 127.0.2.1:$port, 127.0.3.1:$port" || return 1
+    sed -i "s|ipc://$PWD/0|ipc://$PWD/nowhere|" s/swarm.yaml
+    node 1 --listen "tcp://127.0.3.1:$port" && advances 1 && ! accepts 127.0.2.1 "$port"
+}
+check "the addresses of a neighbour are tried in turn, and logged" second_address
+
+inviter_with_two_addresses() {
+    port=$(free_port) && endless --nodes 2 && echo 127.0.2.1 127.0.3.1 >far.test || return 1
+    meet 0 invite --nodes 2 --label y --host "far.test:$port" && wait_for 60 ticket || return 1
+    mkdir guest && cp rows.csv 0.out guest && cd guest && echo 127.0.4.1 127.0.3.1 >far.test || return 1
+    meet 1 join "$(ticket)" --host nat && exits "$pid1" 0 && exits "$pid0" 0
+}
+check "a guest reaches the inviter and its node at their second address" inviter_with_two_addresses
+
+relay_with_two_addresses() {
+    endless --nodes 2 && set_endpoint 0 relay://far.test:1 && set_endpoint 1 relay://far.test:1 || return 1
+    echo 127.0.2.1 127.0.3.1 >far.test && node 0 && logs 0.log "tried 127.0.2.1, 127.0.3.1"
+}
+check "the addresses of an unreachable relay are logged" relay_with_two_addresses
+
 # ---- blocked output
 
 # block FILE: make it a full pipe, which descriptor 3 keeps open.

@@ -1,15 +1,22 @@
 #include "core/transport/host_name.h"
 
 #include "core/base/clock.h"
+#include "core/base/text.h"
 #include "core/transport/dial/lookup.h"
 
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 enum { NAME_SIZE = 256, ADDRESS_SIZE = 64 };
 enum { PAUSE = 1, OVERDUE = 3 }; /* seconds between two look-ups, and until a pending one counts as a failure */
+/*
+ * Seconds for which one of several addresses is tried. A turn lasts 1 s in the first pass and 1 s more in each further
+ * one, so that slow links connect too. An address that has accepted the connection gets time for the handshake.
+ */
+enum { TURN_MAX = 4, HANDSHAKE_TURN = 30 };
 
 static const char scheme[] = "tcp://", no_answer[] = "the name server has not answered";
 
@@ -35,22 +42,91 @@ name_of(const char *endpoint, char name[NAME_SIZE])
     return name[strspn(name, "0123456789.")] != '\0' && strpbrk(name, "[*:") == NULL;
 }
 
-static void
-choose_address(p2pi_resolver *self, const char *endpoint, const struct addrinfo *all)
+bool
+p2pi_host_endpoints_have(const p2pi_host_endpoints *self, const char *endpoint)
 {
-    char address[ADDRESS_SIZE], candidate[sizeof self->endpoint], best[sizeof self->endpoint] = "";
+    for (size_t i = 0; i < self->count; i++)
+        if (strcmp(self->at[i], endpoint) == 0)
+            return true;
+    return false;
+}
+
+static void
+add_endpoint(p2pi_host_endpoints *self, const char *endpoint)
+{
+    if (self->count < P2PI_HOST_ADDRESSES_MAX && !p2pi_host_endpoints_have(self, endpoint))
+        snprintf(self->at[self->count++], sizeof *self->at, "%s", endpoint);
+}
+
+static void
+add_family(p2pi_host_endpoints *self, const char *endpoint, const struct addrinfo *all, int family)
+{
+    char address[ADDRESS_SIZE], resolved[P2PI_RESOLVED_SIZE];
 
     for (const struct addrinfo *a = all; a != NULL; a = a->ai_next) {
-        if (getnameinfo(a->ai_addr, a->ai_addrlen, address, sizeof address, NULL, 0, NI_NUMERICHOST) != 0)
+        if (a->ai_family != family ||
+            getnameinfo(a->ai_addr, a->ai_addrlen, address, sizeof address, NULL, 0, NI_NUMERICHOST) != 0)
             continue;
-        snprintf(candidate, sizeof candidate, a->ai_family == AF_INET ? "%.*s%s%s" : "%.*s[%s]%s",
+        snprintf(resolved, sizeof resolved, family == AF_INET ? "%.*s%s%s" : "%.*s[%s]%s",
                  (int)(host_of(endpoint) - endpoint), endpoint, address, strrchr(endpoint, ':'));
-        if (self->is_in_use && strcmp(candidate, self->endpoint) == 0)
-            return;
-        if (best[0] == '\0' || (a->ai_family == AF_INET && strchr(best, '[') != NULL))
-            memcpy(best, candidate, sizeof best);
+        add_endpoint(self, resolved);
     }
-    memcpy(self->endpoint, best, sizeof best);
+}
+
+static void
+take_addresses(p2pi_resolver *self, const char *endpoint, const struct addrinfo *all)
+{
+    self->all = (p2pi_host_endpoints){ 0 };
+    add_family(&self->all, endpoint, all, AF_INET);
+    add_family(&self->all, endpoint, all, AF_INET6);
+    if (p2pi_host_endpoints_have(&self->all, self->endpoint))
+        return;
+    memcpy(self->endpoint, self->all.at[0], sizeof self->endpoint);
+    p2pi_resolver_keep(self);
+}
+
+void
+p2pi_resolver_keep(p2pi_resolver *self)
+{
+    self->turn_began = p2pi_clock();
+    self->failed_turns = 0;
+}
+
+/* The turns follow the alphabet, because a name server may change its order with every answer. */
+static const char *
+next_endpoint(const p2pi_resolver *self)
+{
+    const char *first = self->all.at[0], *next = NULL;
+
+    for (size_t i = 0; i < self->all.count; i++) {
+        const char *candidate = self->all.at[i];
+
+        if (strcmp(candidate, first) < 0)
+            first = candidate;
+        if (strcmp(candidate, self->endpoint) > 0 && (next == NULL || strcmp(candidate, next) < 0))
+            next = candidate;
+    }
+    return next != NULL ? next : first;
+}
+
+void
+p2pi_resolver_rotate(p2pi_resolver *self)
+{
+    if (self->all.count < 2)
+        return;
+    const size_t usual = MIN(1 + self->failed_turns / self->all.count, TURN_MAX);
+
+    if (p2pi_clock() - self->turn_began < (self->is_in_use ? HANDSHAKE_TURN : (double)usual))
+        return;
+    memcpy(self->endpoint, next_endpoint(self), sizeof self->endpoint);
+    self->turn_began = p2pi_clock();
+    self->failed_turns++;
+}
+
+bool
+p2pi_resolver_has_tried_all(const p2pi_resolver *self)
+{
+    return self->all.count > 1 && self->failed_turns >= self->all.count;
 }
 
 bool
@@ -74,7 +150,7 @@ p2pi_resolver_poll(p2pi_resolver *self, const char *endpoint, double seconds)
     const int error = self->lookup != NULL ? p2pi_lookup_result(self->lookup, &all) : EAI_MEMORY;
 
     if (error == 0 || error == EAI_NONAME)
-        choose_address(self, endpoint, all);
+        take_addresses(self, endpoint, all);
     self->failure = error != 0 ? gai_strerror(error) : NULL;
     self->next_at = p2pi_clock() + PAUSE;
     p2pi_lookup_release(&self->lookup);
@@ -93,7 +169,13 @@ p2pi_resolver_explain(const p2pi_resolver *self, const char *endpoint, char *lin
     char name[NAME_SIZE];
 
     name_of(endpoint, name);
-    snprintf(line, cap, P2PI_LOOKUP_FAILURE, name, reason_of(self));
+    if (!p2pi_resolver_has_tried_all(self)) {
+        snprintf(line, cap, P2PI_LOOKUP_FAILURE, name, reason_of(self));
+        return;
+    }
+    snprintf(line, cap, "no address of %s answers: tried", name);
+    for (size_t i = 0; i < self->all.count; i++)
+        p2pi_text_append(line, cap, "%s %s", i > 0 ? "," : "", host_of(self->all.at[i]));
 }
 
 void
@@ -117,34 +199,38 @@ hides_machine(const char *name, const char *address)
 }
 
 p2p_status
-p2pi_resolver_to_bind(p2pi_resolver *self, const char *endpoint, double seconds, char *out, size_t cap)
+p2pi_resolver_to_bind(p2pi_resolver *self, const char *endpoint, double seconds, p2pi_host_endpoints *out)
 {
     const char *port = strrchr(endpoint, ':');
     char name[NAME_SIZE];
 
+    out->count = 0;
     if (!name_of(endpoint, name) || if_nametoindex(name) != 0) {
-        snprintf(out, cap, "%s", endpoint);
+        add_endpoint(out, endpoint);
         return P2P_OK;
     }
     p2pi_resolver_poll(self, endpoint, seconds);
     if (self->endpoint[0] == '\0')
         return p2p_fail(P2P_EIO, "%s cannot be bound: %s; use `listen` tcp://0.0.0.0%s", endpoint, reason_of(self),
                         port);
-    if (hides_machine(name, host_of(self->endpoint)))
-        snprintf(out, cap, "tcp://0.0.0.0%s", port);
-    else
-        snprintf(out, cap, "%s", self->endpoint);
+    const bool needs_wildcard = hides_machine(name, host_of(self->all.at[0]));
+
+    if (needs_wildcard)
+        snprintf(out->at[out->count++], sizeof *out->at, "tcp://0.0.0.0%s", port);
+    for (size_t i = 0; i < self->all.count; i++)
+        if (!needs_wildcard || strchr(self->all.at[i], '[') != NULL)
+            add_endpoint(out, self->all.at[i]);
     return P2P_OK;
 }
 
 p2p_status
-p2pi_host_to_bind(const char *endpoint, char *out, size_t cap)
+p2pi_host_to_bind(const char *endpoint, p2pi_host_endpoints *out)
 {
     p2pi_resolver resolver = { 0 };
     p2p_status st;
 
     do
-        st = p2pi_resolver_to_bind(&resolver, endpoint, OVERDUE, out, cap);
+        st = p2pi_resolver_to_bind(&resolver, endpoint, OVERDUE, out);
     while (resolver.lookup != NULL);
     return st;
 }

@@ -9,15 +9,29 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+enum { P2PI_HOST_ADDRESSES_MAX = 16, P2PI_RESOLVED_SIZE = 352 };
+
+/** One endpoint for each address of a host, those with IPv4 first. */
+typedef struct {
+    size_t count;
+    char at[P2PI_HOST_ADDRESSES_MAX][P2PI_RESOLVED_SIZE];
+} p2pi_host_endpoints;
+
+bool p2pi_host_endpoints_have(const p2pi_host_endpoints *self, const char *endpoint);
+
 /**
- * Tracks the address of an endpoint's host in the background, with one look-up at a time. Initialise it with zeros.
+ * Tracks the addresses of an endpoint's host in the background, with one look-up at a time, and chooses the one to
+ * connect to. Initialise it with zeros.
  */
 typedef struct {
     struct p2pi_lookup *lookup; /* NULL: none is pending */
     double began, next_at;
-    char endpoint[352];  /* with the latest address, IPv4 if possible, in place of the name; "": none is known */
+    p2pi_host_endpoints all;
+    char endpoint[P2PI_RESOLVED_SIZE]; /* the member of `all` whose turn it is; "": none is known */
+    double turn_began;
+    size_t failed_turns; /* since the last working connection */
     const char *failure; /* why the latest look-up has failed or is overdue; NULL: neither */
-    bool is_in_use;      /* set by the caller to keep the current address if the host has several */
+    bool is_in_use;      /* set by the caller while a handshake is in progress, which extends the turn */
 } p2pi_resolver;
 
 /**
@@ -25,19 +39,26 @@ typedef struct {
  * Returns true if a look-up has ended. A known address survives a failure unless the name has ceased to exist.
  */
 bool p2pi_resolver_poll(p2pi_resolver *self, const char *endpoint, double seconds);
-/** Write why there is no current address, naming the host. */
+/** Call this while there is no working connection. It moves on to the next address when a turn is over. */
+void p2pi_resolver_rotate(p2pi_resolver *self);
+/** Call this while the connection works, so that its address is tried first after a failure. */
+void p2pi_resolver_keep(p2pi_resolver *self);
+/** Returns true if the host has several addresses, and each has had its turn in vain. */
+bool p2pi_resolver_has_tried_all(const p2pi_resolver *self);
+/** Write which addresses were tried in vain, or else why the look-up has failed, naming the host. */
 void p2pi_resolver_explain(const p2pi_resolver *self, const char *endpoint, char *line, size_t cap);
 /** Forget the address, and abandon any look-up without waiting. */
 void p2pi_resolver_clear(p2pi_resolver *self);
 
 /**
- * Copy an endpoint for zmq_bind, with an address in place of a host name. `seconds` is as in p2pi_resolver_poll.
+ * List the endpoints to bind, with addresses in place of a host name. Some may belong to other machines.
+ * `seconds` is as in p2pi_resolver_poll.
  *
  * @return P2P_OK; P2P_EIO: the name has no address yet.
  */
-p2p_status p2pi_resolver_to_bind(p2pi_resolver *self, const char *endpoint, double seconds, char *out, size_t cap);
+p2p_status p2pi_resolver_to_bind(p2pi_resolver *self, const char *endpoint, double seconds, p2pi_host_endpoints *out);
 /** The same with a single look-up, which waits for the name server. */
-p2p_status p2pi_host_to_bind(const char *endpoint, char *out, size_t cap);
+p2p_status p2pi_host_to_bind(const char *endpoint, p2pi_host_endpoints *out);
 
 /** Returns true if the endpoint has a host name instead of an address. */
 bool p2pi_host_is_named(const char *endpoint);

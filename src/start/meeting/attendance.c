@@ -39,7 +39,8 @@ light_beacon(p2pi_attendance *self)
 
     if (self->edges.beacon != NULL || m->listen_fd <= 0)
         return P2P_OK;
-    return p2pi_beacon_start(&self->edges.beacon, m->listen_fd, m->identity->public_key);
+    return p2pi_beacon_start(&self->edges.beacon, m->listen_fd, m->listen != NULL ? m->listen : self->card.endpoint,
+                             m->identity->public_key);
 }
 
 /* An inviter that has decided never reopens its socket, so seeing an earlier step releases this site's commitment. */

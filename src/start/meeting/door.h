@@ -8,6 +8,8 @@
 
 #include "start/meeting/meeting_message.h"
 
+#include <p2popt/meeting.h>
+
 typedef struct p2pi_door p2pi_door;
 
 /** A connection. */
@@ -27,12 +29,12 @@ typedef struct {
 
 /**
  * @param address   tcp://HOST:PORT or relay://HOST:PORT.
- * @param listen_fd listens on this port. The caller keeps it. It is not used with a relay.
+ * @param meeting   supplies the identity and, unless there is a relay, listen_fd, which the caller keeps.
  * @param tickets   maximum number of calls of p2pi_door_expect.
  * @return P2P_OK; P2P_EIO: the port or the relay fails; P2P_EINVAL; P2P_ENOMEM. Close the door also after an error.
  */
-p2p_status p2pi_door_open(p2pi_door **out, const p2p_identity *identity, const char *address, int listen_fd,
-                          size_t guests, size_t tickets);
+p2p_status p2pi_door_open(p2pi_door **out, const p2p_meeting *meeting, const char *address, size_t guests,
+                          size_t tickets);
 /** Waits up to a second for the last replies to leave. */
 void p2pi_door_close(p2pi_door **self);
 

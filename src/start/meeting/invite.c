@@ -111,7 +111,8 @@ take_place(invitation *self, size_t guests)
     strcpy(self->journal.endpoint, r->cards[0].endpoint);
     if (!p2pi_endpoint_is_relay(address) || m->listen_fd <= 0)
         return P2P_OK;
-    return p2pi_beacon_start(&self->agenda.edges.beacon, m->listen_fd, m->identity->public_key);
+    return p2pi_beacon_start(&self->agenda.edges.beacon, m->listen_fd,
+                             m->listen != NULL ? m->listen : r->cards[0].endpoint, m->identity->public_key);
 }
 
 /* After its decision, the inviter opens no door again. A guest that has missed it finds the nodes (edge_test.h). */

@@ -1,5 +1,6 @@
 #include "start/meeting/own_card.h"
 
+#include "core/base/clock.h"
 #include "core/base/sized.h"
 #include "core/swarm/card_text.h"
 #include "core/swarm/swarm_yaml.h"
@@ -104,6 +105,29 @@ resolve(p2pi_resolver *resolver, const p2p_meeting *m, const char *address)
     return st;
 }
 
+static bool
+try_connection(const char *endpoint)
+{
+    static const double answer_seconds = 2;
+    const char *text = endpoint + strlen("tcp://");
+    p2pi_stream stream = { .fd = -1, .cancel = -1, .deadline = p2pi_clock() + answer_seconds };
+    p2pi_address to;
+    const bool accepts = p2pi_address_read(&to, text, strlen(text), 0) && p2pi_stream_connect(&stream, &to) == P2P_OK;
+
+    p2pi_stream_close(&stream);
+    return accepts;
+}
+
+/* Of several addresses, one that answers shows which network this site shares with the inviter. */
+static const char *
+find_inviter(const p2pi_host_endpoints *all)
+{
+    for (size_t i = 0; all->count > 1 && i < all->count; i++)
+        if (try_connection(all->at[i]))
+            return all->at[i];
+    return all->count > 0 ? all->at[0] : NULL;
+}
+
 /* Only a ticket that names this machine leads to a loopback address. */
 static p2p_status
 guess_host(char host[P2PI_ADDRESS_TEXT], const p2p_meeting *m, const char *address)
@@ -117,7 +141,7 @@ guess_host(char host[P2PI_ADDRESS_TEXT], const p2p_meeting *m, const char *addre
     }
     if (address != NULL && p2pi_host_is_named(address)) {
         P2P_TRY(resolve(&resolver, m, address));
-        address = resolver.endpoint[0] != '\0' ? resolver.endpoint : NULL;
+        address = find_inviter(&resolver.all);
     }
     if (address != NULL)
         p2pi_address_read(&inviter, address + strlen("tcp://"), strlen(address) - strlen("tcp://"), 0);

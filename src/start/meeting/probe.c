@@ -5,12 +5,14 @@
 #include "core/base/host.h"
 #include "core/base/os/os_descriptor.h"
 #include "core/base/os/os_wait.h"
+#include "core/transport/listener.h"
 
 #include <errno.h>
 #include <poll.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { GREETING = 0xff /* the first byte of ZMTP */, LENGTH = 9, THREADS = 32 };
 /* Seconds: for an answer, for the bytes of a probe, and at most between two attempts. */
@@ -138,7 +140,8 @@ p2pi_prober_stop(p2pi_prober **self)
 
 struct p2pi_beacon {
     probe_threads threads;
-    int listen_fd;
+    int sockets[1 + P2PI_HOST_ADDRESSES_MAX]; /* the first one is borrowed */
+    size_t count;
     uint8_t answer[LENGTH];
     atomic_int visits;
 };
@@ -157,34 +160,44 @@ serve(p2pi_beacon *self, p2pi_stream *stream)
         self->visits++;
 }
 
+static void
+accept_probe(p2pi_beacon *self, int socket)
+{
+    p2pi_stream stream = { .fd = p2pi_os_accept(socket),
+                           .cancel = self->threads.cancel.fd,
+                           .deadline = p2pi_clock() + QUESTION };
+
+    if (stream.fd >= 0)
+        serve(self, &stream);
+    else if (errno != EAGAIN)
+        is_cancelled(&self->threads, QUESTION); /* the process may lack descriptors for a while */
+    p2pi_stream_close(&stream);
+}
+
 static void *
 run_beacon(void *user)
 {
     p2pi_beacon *self = user;
-    struct pollfd fds[] = { { self->listen_fd, POLLIN, 0 }, { self->threads.cancel.fd, POLLIN, 0 } };
+    struct pollfd fds[2 + P2PI_HOST_ADDRESSES_MAX] = { { self->threads.cancel.fd, POLLIN, 0 } };
 
-    while (poll(fds, 2, -1) <= 0 || fds[1].revents == 0) {
-        p2pi_stream stream = { .fd = p2pi_os_accept(self->listen_fd),
-                               .cancel = fds[1].fd,
-                               .deadline = p2pi_clock() + QUESTION };
-
-        if (stream.fd >= 0)
-            serve(self, &stream);
-        else if (errno != EAGAIN)
-            is_cancelled(&self->threads, QUESTION); /* the process may lack descriptors for a while */
-        p2pi_stream_close(&stream);
-    }
+    for (size_t i = 0; i < self->count; i++)
+        fds[1 + i] = (struct pollfd){ self->sockets[i], POLLIN, 0 };
+    while (poll(fds, 1 + self->count, -1) <= 0 || fds[0].revents == 0)
+        for (size_t i = 0; i < self->count; i++)
+            if (fds[1 + i].revents != 0)
+                accept_probe(self, self->sockets[i]);
     return NULL;
 }
 
 p2p_status
-p2pi_beacon_start(p2pi_beacon **out, int listen_fd, const char *public_key)
+p2pi_beacon_start(p2pi_beacon **out, int listen_fd, const char *endpoint, const char *public_key)
 {
     p2pi_beacon *self = *out = calloc(1, sizeof *self);
 
     if (self == NULL)
         return p2pi_fail_memory("meeting", sizeof *self);
-    self->listen_fd = listen_fd;
+    self->sockets[0] = listen_fd;
+    self->count = 1 + p2pi_listener_bind_others(self->sockets + 1, listen_fd, endpoint);
     answer_of(public_key, self->answer);
     return start_threads(&self->threads, 1, run_beacon, self);
 }
@@ -192,8 +205,11 @@ p2pi_beacon_start(p2pi_beacon **out, int listen_fd, const char *public_key)
 void
 p2pi_beacon_stop(p2pi_beacon **self)
 {
-    if (*self != NULL)
-        stop_threads(&(*self)->threads);
+    if (*self == NULL)
+        return;
+    stop_threads(&(*self)->threads);
+    for (size_t i = 1; i < (*self)->count; i++)
+        close((*self)->sockets[i]);
     free(*self);
     *self = NULL;
 }

@@ -30,8 +30,11 @@ p2p_status p2pi_prober_start(p2pi_prober **out, p2pi_edge_probe *probes, size_t 
 /** Call this also after an error. */
 void p2pi_prober_stop(p2pi_prober **self);
 
-/** Answer the probes at a listening socket, on another thread. The socket is borrowed. P2P_EIO, P2P_ENOMEM. */
-p2p_status p2pi_beacon_start(p2pi_beacon **out, int listen_fd, const char *public_key);
+/**
+ * Answer the probes at a listening socket and at the other addresses of the endpoint to which it was bound, on another
+ * thread. The socket is borrowed. P2P_EIO, P2P_ENOMEM.
+ */
+p2p_status p2pi_beacon_start(p2pi_beacon **out, int listen_fd, const char *endpoint, const char *public_key);
 /** Call this also after an error. */
 void p2pi_beacon_stop(p2pi_beacon **self);
 /** Returns the number of connections from nodes so far. self may be NULL. */

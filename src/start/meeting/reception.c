@@ -475,8 +475,7 @@ p2pi_reception_run(const p2pi_reception *c)
     p2p_status st = p2pi_guest_list_open(&self.list);
 
     if (st == P2P_OK)
-        st = p2pi_door_open(&self.door, c->meeting->identity, c->ticket.address, c->meeting->listen_fd, callers,
-                            callers + P2PI_SPARE_TICKETS);
+        st = p2pi_door_open(&self.door, c->meeting, c->ticket.address, callers, callers + P2PI_SPARE_TICKETS);
     if (st == P2P_OK)
         st = restore(&self);
     if (st == P2P_OK) {

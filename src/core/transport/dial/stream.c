@@ -2,6 +2,7 @@
 
 #include "core/base/clock.h"
 #include "core/base/os/os_descriptor.h"
+#include "core/base/text.h"
 #include "core/transport/dial/lookup.h"
 
 #include <errno.h>
@@ -56,6 +57,19 @@ await_addresses(p2pi_stream *self, p2pi_lookup *lookup, const struct addrinfo **
     return p2pi_lookup_result(lookup, addresses);
 }
 
+/* Append the addresses to the message of the last failure. */
+static p2p_status
+fail_at_all(p2p_status st, const char *host, const struct addrinfo *all)
+{
+    char line[400] = "", address[64];
+
+    p2pi_text_append(line, sizeof line, "%s; no address of %s answers: tried", p2p_last_error(), host);
+    for (const struct addrinfo *a = all; a != NULL; a = a->ai_next)
+        if (getnameinfo(a->ai_addr, a->ai_addrlen, address, sizeof address, NULL, 0, NI_NUMERICHOST) == 0)
+            p2pi_text_append(line, sizeof line, "%s %s", a != all ? "," : "", address);
+    return p2p_fail(st, "%s", line);
+}
+
 /* An address that does not answer gets half of the remaining time, if there is another one. */
 p2p_status
 p2pi_stream_connect(p2pi_stream *self, const p2pi_address *to)
@@ -72,6 +86,10 @@ p2pi_stream_connect(p2pi_stream *self, const p2pi_address *to)
         st = connect_to(self, a, a->ai_next != NULL ? (p2pi_clock() + self->deadline) / 2 : self->deadline);
         if (st)
             p2pi_stream_close(self);
+    }
+    if (st != P2P_OK && all != NULL && all->ai_next != NULL) {
+        self->is_unresolved = true;
+        st = fail_at_all(st, to->host, all);
     }
     p2pi_lookup_release(&lookup);
     return st;

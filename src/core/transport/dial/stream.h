@@ -13,7 +13,7 @@ typedef struct {
     int fd;             /* does not block; -1: not connected */
     int cancel;         /* all waits end when this descriptor is readable; -1: none */
     double deadline;    /* by p2pi_clock */
-    bool is_unresolved; /* p2pi_stream_connect found no address for the host */
+    bool is_unresolved; /* p2pi_stream_connect found no address for the host, or none of several that works */
 } p2pi_stream;
 
 /* The functions return P2P_OK, P2P_ETIMEDOUT or P2P_EIO. The message is only the reason, such as "no answer". */
