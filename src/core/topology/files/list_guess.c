@@ -168,9 +168,88 @@ may_split_names(p2pi_span text)
     return long_line && !all_weighted;
 }
 
+/* ---- the separator. Each line has its own guess (graph_lines.h), which the rest of the file must confirm. */
+
+static bool
+contains(p2pi_span text, char c)
+{
+    return memchr(text.at, c, text.len) != NULL;
+}
+
+static bool
+has_blank_in_names(p2pi_graph_line line)
+{
+    return contains(p2pi_graph_field_at(line, 0), ' ') || contains(p2pi_graph_field_at(line, 1), ' ');
+}
+
+static bool
+is_punctuated(p2pi_graph_line line)
+{
+    return line.separator == ',' || line.separator == ';';
+}
+
+/* Tabs and blanks may be mixed, because a line with blanks is also split at its tabs. */
+static const char *
+separator_name(p2pi_graph_line line)
+{
+    if (!is_punctuated(line))
+        return "blanks or tabs";
+    return line.separator == ',' ? "commas" : "semicolons";
+}
+
+/* Returns true if a line such as "Ulm,DE Bonn,DE" is also a plausible edge when it is split at its blanks. */
+static bool
+is_ambiguous(p2pi_graph_line line)
+{
+    const char mark = line.separator;
+    p2pi_graph_line words = { .fields = line.fields, .separator = ' ' };
+    const p2pi_span u = p2pi_graph_field(&words), v = p2pi_graph_field(&words), weight = p2pi_graph_field(&words);
+
+    if (!is_punctuated(line) || u.len == 0 || v.len == 0)
+        return false;
+    if (u.at[u.len - 1] == mark || v.at[0] == mark || v.at[v.len - 1] == mark) /* as in "a, b" */
+        return false;
+    if (contains(u, mark) && contains(v, mark))
+        return isnan(p2pi_graph_number(p2pi_graph_field_at(line, 0))) || has_blank_in_names(line);
+    return has_blank_in_names(line) && (weight.len == 0 || !isnan(p2pi_graph_number(weight)));
+}
+
+static void
+check_separator(p2pi_graph_reader *graph, p2pi_span text)
+{
+    p2pi_graph_line first = { 0 };
+    bool is_settled = false;
+
+    for (p2pi_graph_line line = { .rest = text }; p2pi_graph_next_row(&line);) {
+        if (p2pi_graph_width(line) < 2)
+            continue;
+        if (first.number == 0)
+            first = line;
+        if (strcmp(separator_name(line), separator_name(first)) != 0) {
+            graph->line = line.number;
+            p2pi_graph_fail(graph,
+                            "\"%.*s\" is separated by %s, but line %zu by %s; use one separator throughout, and put "
+                            "double quotes around names that contain another",
+                            P2PI_SHOWN(line.fields), separator_name(line), first.number, separator_name(first));
+            return;
+        }
+        is_settled |= !is_ambiguous(line);
+    }
+    if (first.number > 0 && !is_settled) {
+        graph->line = first.number;
+        p2pi_graph_fail(graph,
+                        "\"%.*s\": the separator could be %s or blanks; put double quotes around the names, or "
+                        "separate them by tabs",
+                        P2PI_SHOWN(first.fields), separator_name(first));
+    }
+}
+
 void
 p2pi_graph_list_parse(p2pi_graph_reader *graph, p2pi_span text)
 {
+    check_separator(graph, text);
+    if (graph->status != P2P_OK)
+        return;
     if (has_ending(graph, ".edges") || has_ending(graph, ".edgelist") || has_ending(graph, ".ncol") ||
         p2pi_is_edge_list(text))
         p2pi_edge_list_parse(graph, text);
