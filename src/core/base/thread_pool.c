@@ -60,7 +60,7 @@ work(void *pool)
 }
 
 p2p_status
-p2pi_thread_pool_new(p2pi_thread_pool **out, size_t count)
+p2pi_thread_pool_new(p2pi_thread_pool **out, size_t count, size_t least)
 {
     p2pi_thread_pool *self = *out = calloc(1, sizeof *self + count * sizeof *self->thread);
 
@@ -71,10 +71,21 @@ p2pi_thread_pool_new(p2pi_thread_pool **out, size_t count)
     pthread_cond_init(&self->idle, NULL);
     while (self->threads < count && p2pi_start_thread(&self->thread[self->threads], work, self) == 0)
         self->threads++;
-    if (self->threads == count)
+    if (self->threads >= least)
         return P2P_OK;
     p2pi_thread_pool_destroy(out);
-    return p2p_fail(P2P_ENOMEM, "threads: the system cannot start %zu more threads", count);
+    return p2p_fail(P2P_ENOMEM, "threads: the system cannot start %zu more threads; lower `threads`, or use auto",
+                    least);
+}
+
+size_t
+p2pi_try_threads(size_t wanted)
+{
+    p2pi_thread_pool *pool;
+    const size_t count = p2pi_thread_pool_new(&pool, wanted, 0) == P2P_OK ? pool->threads : 0;
+
+    p2pi_thread_pool_destroy(&pool);
+    return count;
 }
 
 void

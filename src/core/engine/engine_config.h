@@ -46,6 +46,7 @@ typedef struct {
     bool timed;               /* measure the seconds in gradients */
     bool paced;               /* the driver ends the local steps of a round (p2pi_engine_end_step) */
     bool skips_stragglers;    /* the driver may close a hop without waiting for stragglers */
+    bool needs_threads;       /* it is an error if the system cannot start all of `threads` */
     p2pi_pool *pool;          /* shared by engines on one thread; NULL: the engine has its own */
     const p2p_filter *filter; /* NULL: none */
     size_t part;              /* minimum bytes of a part of whole layers (part.h); 0: no such parts */

@@ -4,7 +4,6 @@
 #include "core/node/stepping.h"
 #include "core/swarm/description.h"
 #include "core/swarm/node_config.h"
-#include "core/swarm/thread_count.h"
 
 #include <math.h>
 #include <p2popt/unstable/simulator.h>
@@ -82,7 +81,6 @@ p2p_simulator_node(p2p_simulator *self, p2p_node **out, const p2p_node_config *g
         return p2p_fail(P2P_ENOTSUP,
                         "simulator: config.table->sent_log is for a real site: leave it 0, or use p2p_node_new");
     P2P_TRY(check_place(self, config.swarm, config.rank));
-    config.threads = p2pi_swarm_threads_in_process(config.swarm, config.threads);
     P2P_TRY(p2pi_node_new(out, &config, self->network, &self->of[config.rank].finished_runs));
     self->topology = config.swarm->layout->hash;
     self->of[config.rank].node = *out;

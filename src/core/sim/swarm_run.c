@@ -12,7 +12,6 @@
 #include "core/sim/sim_run.h"
 #include "core/swarm/description.h"
 #include "core/swarm/node_config.h"
-#include "core/swarm/thread_count.h"
 #include "core/transport/zmq/zmq_link.h"
 #include "core/transport/zmq/zmq_socket.h"
 
@@ -297,7 +296,6 @@ p2p_swarm_run(const p2p_node_config *given, const char *transport, const p2p_sim
     P2P_TRY(parse_transport(transport, &spec, &parsed));
     if (links != NULL)
         P2P_TRY(take_links(&parsed, links));
-    config.threads = p2pi_swarm_threads_in_process(config.swarm, config.threads);
     if (spec.traits & P2P_SPEC_SIMULATED)
         return run_sim(&config, &parsed, problem_of, stop);
     return run_threads(&config, problem_of, stop);

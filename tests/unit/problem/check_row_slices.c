@@ -75,7 +75,7 @@ START_TEST(slices_add_up_to_the_gradient)
     ck_ok(p2p_problem_grad(problem, at, NULL, 0, (p2p_vec){ serial, at.dim, P2P_F64 }));
     for (size_t i = 0; i < at.dim; i++)
         ck_assert_double_eq_tol(serial[i], undivided[i], 1e-11);
-    ck_ok(p2pi_thread_pool_new(&problem->thread_pool, 2));
+    ck_ok(p2pi_thread_pool_new(&problem->thread_pool, 2, 2));
     ck_ok(p2p_problem_grad(problem, at, NULL, 0, (p2p_vec){ parallel, at.dim, P2P_F64 }));
     ck_assert_mem_eq(parallel, serial, at.dim * sizeof *serial);
     p2pi_thread_pool_destroy(&problem->thread_pool);
