@@ -62,6 +62,9 @@ P2P_API p2p_status p2p_problem_duality_gap(p2p_problem *self, p2p_view z, p2p_vi
  */
 P2P_API p2p_status p2p_problem_check(p2p_problem *self, p2p_view x, double h, double *worst);
 
+/** Return the distance from g above which another gradient at the same point counts as stochastic. */
+P2P_API double p2p_problem_noise_limit(const p2p_problem *self, p2p_view g);
+
 #ifdef __cplusplus
 }
 #endif

@@ -252,3 +252,9 @@ p2p_problem_layers(const p2p_problem *self, size_t *count, const p2p_layer **lay
     *count = self->layer_count;
     *layers = self->layers;
 }
+
+double
+p2p_problem_noise_limit(const p2p_problem *self, p2p_view g)
+{
+    return p2pi_noise_limit(&self->noise, g);
+}

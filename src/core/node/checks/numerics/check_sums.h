@@ -3,9 +3,9 @@
  * which criteria.h computes the optimality measure.
  *
  * The terms require up to four gradients: one at the point, two at finite-difference probes that scale the residual,
- * and a repeat at the point. The repeat detects random gradients, such as minibatches, and is needed only in the
- * first check of a user-defined problem. Curvature probes follow if requested (core/preconditioner/probes.h). A
- * variational inequality may replace the residual's probes with its own.
+ * and a repeat at the point. The repeat measures the noise of a user-defined problem (core/problem/noise.h), and is
+ * needed after the first check only if there is some. Curvature probes follow if requested
+ * (core/preconditioner/probes.h). A variational inequality may replace the residual's probes with its own.
  */
 #ifndef P2PI_CHECK_SUMS_H
 #define P2PI_CHECK_SUMS_H

@@ -56,4 +56,13 @@ void p2pi_check_discard(const p2pi_checker *self, uint64_t bits, p2pi_judgement 
 /** Root only. Write the check's result and the delay before the next check to `j`. */
 void p2pi_check_decide(p2pi_checker *self, const p2pi_assessment *a, uint64_t bits, p2pi_judgement *j);
 
+/** Returns true if the run has stalled at a residual that this much noise, in the same units, explains. */
+static inline bool
+p2pi_check_has_stalled_in_noise(const p2pi_checker *self, double residual, double noise)
+{
+    enum { AMPLIFICATION_MAX = 16 }; /* of the noise by a method; chosen empirically */
+
+    return residual <= AMPLIFICATION_MAX * noise && p2pi_check_has_stalled(&self->s->history);
+}
+
 #endif
