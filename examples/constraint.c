@@ -31,5 +31,5 @@ main(void)
         return 1;
     }
     printf("outputs %.3f %.3f %.3f, price %.3f; %s\n", x[0], x[1], x[2], x[PRICE], p2p_verdict_text(&verdict).s);
-    return verdict.outcome == P2P_CONVERGED ? 0 : 1;
+    return p2p_verdict_is_success(&verdict, 0) ? 0 : 1;
 }

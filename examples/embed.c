@@ -34,5 +34,5 @@ main(int argc, char **argv)
         return 1;
     }
     printf("%.6f %.6f %.6f\n%s\n", x[0], x[1], x[2], p2p_verdict_text(&verdict).s);
-    return verdict.outcome == P2P_CONVERGED || verdict.outcome == P2P_STATIONARY ? 0 : 1;
+    return p2p_verdict_is_success(&verdict, 0) ? 0 : 1;
 }

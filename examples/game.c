@@ -46,5 +46,5 @@ main(void)
         return 1;
     }
     printf("rock %.4f, paper %.4f, scissors %.4f\n%s\n", x[0], x[1], x[2], p2p_verdict_text(&verdict).s);
-    return verdict.outcome == P2P_CONVERGED ? 0 : 1;
+    return p2p_verdict_is_success(&verdict, 0) ? 0 : 1;
 }

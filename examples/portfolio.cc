@@ -40,5 +40,5 @@ main()
     for (const double weight : weights)
         std::printf("%.4f ", weight);
     std::printf("%s\n", p2p_verdict_text(&verdict).s);
-    return verdict.outcome == P2P_CONVERGED || verdict.outcome == P2P_STATIONARY ? 0 : 1;
+    return p2p_verdict_is_success(&verdict, 0) ? 0 : 1;
 }

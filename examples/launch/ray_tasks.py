@@ -28,7 +28,8 @@ def train(rank, all_gather):
     def gather(card):
         return ray.get(all_gather.exchange.remote(rank, card))
 
-    swarm = p2popt.Swarm.gathered(gather, rank, NODES, method="sgd:step=0.2", topology="complete", rounds=300)
+    settings = dict(method="sgd:step=0.2", topology="complete", rounds=300, tolerance=0)
+    swarm = p2popt.Swarm.gathered(gather, rank, NODES, **settings)
     t = np.linspace(rank - 1.5, rank - 0.5, 50)
     A, b = np.column_stack([np.ones(50), t]), np.exp(t)
     x, g = np.zeros(2), np.zeros(2)

@@ -117,8 +117,8 @@ typedef struct {
  * @param key_file this node's secret key. The position of its public key in the configuration determines the rank.
  * @param x problem->dim doubles: a finite initial point on entry, and the result on success. All nodes start from
  *     node 0's point, projected onto the feasible set; libp2popt(3) has the exceptions. On failure, x is unchanged.
- * @param verdict receives the termination status. The caller must set verdict->size. Always test verdict->outcome,
- *     because P2P_OK does not imply convergence.
+ * @param verdict receives the termination status. The caller must set verdict->size. Always call
+ *     p2p_verdict_is_success, because P2P_OK does not imply convergence.
  * @return P2P_OK if the run ended normally; P2P_EINVAL or P2P_EPARSE if the problem, the initial point or a `size`
  *     member is invalid; P2P_EREFUSED if no node has this key, a neighbour has a different problem, or the swarm was
  *     stopped before its first round; P2P_EUSER if the call was cancelled; otherwise the error of a callback,

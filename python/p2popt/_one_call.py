@@ -93,7 +93,8 @@ class InProcessCall:
         check(lib.P2P_EDIVERGED if status == lib.P2P_EUSER else status)
         self._observer.show(verdict.rounds, x.copy())
         reason, missing = self.ends[details.rank]
-        return Ending(x, verdict_of(verdict, missing), reason), details.rank
+        tolerated = lib.p2p_swarm_tolerated(simulation.swarm.handle)
+        return Ending(x, verdict_of(verdict, missing, tolerated), reason), details.rank
 
     def _wrap(self, signature: str, function: Callable[..., Any], failure: int | None = None) -> Any:
         return ffi.callback(signature, function, error=failure, onerror=self._fail)

@@ -385,7 +385,8 @@ class Node:
         missing = (rank for rank in range(len(self.swarm)) if lib.p2p_node_lacks(self._node, rank))
         verdict = sized("p2p_verdict")
         check(lib.p2p_node_verdict(self._node, verdict))
-        return verdict_of(verdict, missing)
+        summary = verdict_of(verdict, missing, lib.p2p_swarm_tolerated(self.swarm.handle))
+        return summary if self._event.end else dataclasses.replace(summary, success=False)
 
     @property
     def report(self) -> Report:

@@ -13,7 +13,7 @@ A subclass with a name registers itself in the library, like a C plug-in, and ca
             await self.W.send(self.x)
             self.x = self.W.mix() - self.step * g
 
-    p2popt.solve(X, y, nodes=8, method="my-dgd:step=0.1", rounds=100)
+    p2popt.solve(X, y, nodes=8, method="my-dgd:step=0.1", rounds=100, tolerance=0)
 """
 
 from ._collectives import AllReduce, Broadcast, Duals, Gather, Gossip

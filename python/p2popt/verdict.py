@@ -9,7 +9,7 @@ from ._library import ffi, lib, text
 
 
 class ToleranceWarning(RuntimeWarning):
-    """The run ended before it met its tolerance."""
+    """The run ended before it met its tolerance, or without the check that it required."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -43,14 +43,18 @@ class Verdict:
     seconds: float  #: since its first round (virtual in a simulation), or real time if `minimize` runs all nodes
     has_newton_restart: bool  #: a variational inequality restarted from a point that one node computed
     had_standby: bool  #: a slow link was put on standby, so the result depends on timing
+    success: bool  #: the result passed a check, or a training run or one with `tolerance=0` showed no failure
     _text: str = dataclasses.field(repr=False)
 
     def __str__(self) -> str:
         return self._text
 
 
-def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
-    """Copy a p2p_verdict. The caller supplies `missing`, because the struct may not list all missing ranks."""
+def verdict_of(v: Any, missing: Iterable[int], tolerated: int = 0) -> Verdict:
+    """Copy a p2p_verdict. The caller supplies `missing`, because the struct may not list all missing ranks.
+
+    tolerated: the number of sites that a successful result may lack.
+    """
     line = lib.p2p_verdict_text(v)
     words = text(lib.p2p_outcome_name(v.outcome)), text(lib.p2p_measure_name(v.measure)) if v.measure else None
     layer = ffi.string(v.layer).decode(errors="ignore") or None
@@ -80,6 +84,7 @@ def verdict_of(v: Any, missing: Iterable[int]) -> Verdict:
         v.seconds,
         bool(v.has_newton_restart),
         bool(v.had_standby),
+        bool(lib.p2p_verdict_is_success(v, tolerated)),
         text(line.s),
     )
 

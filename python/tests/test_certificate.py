@@ -223,7 +223,7 @@ def test_a_user_problem_without_hessians_needs_values():
     settings = dict(jac=jac, bounds=[(0, 2)] * 2, max_byzantine=1, second_order="no")
     assert p2popt.minimize(fun, [0, 0], **settings).verdict.measure == "loss-ratio"
     result = p2popt.minimize(None, [0, 0], **settings)
-    assert result.success and result.verdict.proof == "no-posts"
+    assert not result.success and "not checked" in result.message and result.verdict.proof == "no-posts"
 
 
 def play(noises):

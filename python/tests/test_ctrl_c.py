@@ -67,7 +67,7 @@ def solve_vi():
 
 def minimize_in_process():
     threading.Thread(target=interrupt_once).start()
-    p2popt.minimize(None, [1.0], jac=[lambda x: x] * 2, rounds=ENDLESS, tol=0)
+    p2popt.minimize(None, [1.0], jac=[lambda x: x] * 2, rounds=ENDLESS, tolerance=0)
 
 
 @pytest.mark.parametrize(

@@ -65,7 +65,7 @@ def test_a_random_program_is_solved_in_raw_units(seed, family):
 
 
 def test_a_run_without_checks_keeps_one_step_size():
-    node, x = games.solve(games.cournot(), size=1e6, method="cold-vi:restart=0", rounds=400)
+    node, x = games.solve(games.cournot(), size=1e6, method="cold-vi:restart=0", rounds=400, tolerance=0)
     assert node.verdict.outcome == "unchecked" and games.cournot().error(x) < 1e-4
 
 
@@ -124,4 +124,4 @@ def test_noise_needs_a_step_size():
     game = games.Game(2, lambda x, rank: x - 1 + draw(size=3) / 10, np.zeros(3), (3,), games.distance_to([1, 1, 1]))
     with pytest.raises(p2popt.InvalidArgument, match="two evaluations at the same point differ.*set a step size"):
         games.solve(game)
-    assert game.error(games.solve(game, method="cold-vi:step=0.05", rounds=200)[1]) < 0.1
+    assert game.error(games.solve(game, method="cold-vi:step=0.05", rounds=200, tolerance=0)[1]) < 0.1

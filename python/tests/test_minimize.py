@@ -138,7 +138,7 @@ def test_ctrl_c_in_a_log_handler_ends_the_call(monkeypatch):
 
     monkeypatch.setattr(logging.getLogger("p2popt"), "log", interrupt)
     with pytest.raises(KeyboardInterrupt):
-        p2popt.minimize(None, [0, 0], jac=GRADIENTS, tol=0, rounds=4 * 10**9)
+        p2popt.minimize(None, [0, 0], jac=GRADIENTS, tolerance=0, rounds=4 * 10**9)
 
 
 def test_functions_keep_their_denormal_numbers():
@@ -188,8 +188,8 @@ def test_the_errstate_of_the_caller_applies(solve):
 
 def test_a_stationary_point_is_a_success_that_names_what_is_unknown(monkeypatch):
     stationary = ffi.new("p2p_verdict *", lib.p2p_verdict_none())
-    stationary.outcome = lib.P2P_STATIONARY
-    monkeypatch.setattr(p2popt._one_call, "verdict_of", lambda _, missing: verdict_of(stationary, missing))
+    stationary.outcome, stationary.sites = lib.P2P_STATIONARY, len(GRADIENTS)
+    monkeypatch.setattr(p2popt._one_call, "verdict_of", lambda _, *others: verdict_of(stationary, *others))
     result = p2popt.minimize(None, [0, 0], jac=GRADIENTS)
     assert result.success
     assert result.message == "stationary: the gradient has vanished, but the error of the solution is unknown"

@@ -24,7 +24,7 @@ def pooled_fit(sites):
 
 
 def test_the_rounds_alone_fit_raw_units():
-    result = p2popt.minimize(None, np.zeros(4), jac=gradients(sites := raw_sites()), rounds=100, tol=0, **TORUS)
+    result = p2popt.minimize(None, np.zeros(4), jac=gradients(sites := raw_sites()), rounds=100, tolerance=0, **TORUS)
     assert result.verdict.proof == "given" and np.mean([(a @ result.x - y) ** 2 for a, y in sites]) < 1.2
 
 

@@ -47,7 +47,9 @@ def test_a_convex_loss_may_rise_a_little_from_a_warm_start(has_values):
     centres = np.array([0, 0.1, 0.3, 0.6, 1.2])
     fun = [lambda x, c=c: np.exp(x[0] - c) - (x[0] - c) for c in centres] if has_values else None
     jac = [lambda x, c=c: np.exp(x - c) - 1 for c in centres]
-    result = p2popt.minimize(fun, [-np.log(np.exp(-centres).mean())], jac=jac, max_byzantine=1, rounds=50, tol=0)
+    result = p2popt.minimize(
+        fun, [-np.log(np.exp(-centres).mean())], jac=jac, max_byzantine=1, rounds=50, tolerance=0
+    )
     assert result.success and not result.verdict.excluded
 
 
@@ -55,7 +57,9 @@ def test_a_huge_initial_loss_does_not_flatter_the_result():
     fun, jac = lambda x: np.cosh(x[0]), np.sinh
     with pytest.warns(p2popt.ToleranceWarning):
         method = f"byz-ef21:momentum=0,step={500 / np.sinh(60)}"
-        result = p2popt.minimize([fun] * 4, [60], jac=[jac] * 4, max_byzantine=1, method=method, rounds=1, tol=0)
+        result = p2popt.minimize(
+            [fun] * 4, [60], jac=[jac] * 4, max_byzantine=1, method=method, rounds=1, tolerance=0
+        )
     assert result.x == pytest.approx([10], abs=1) and not result.success
 
 
@@ -110,7 +114,7 @@ def test_a_worse_basin_of_a_non_convex_loss_is_no_success(has_values):
     assert result.x == pytest.approx([100], abs=5) and not result.success
 
 
-@pytest.mark.parametrize("settings", [{}, {"method": "robust-choco:step=0.5"}])
+@pytest.mark.parametrize("settings", [{}, {"method": "robust-choco:step=0.5", "tolerance": 0}])
 def test_a_node_with_a_nan_gradient_is_one_of_the_faults(settings):
     def solve(centres):
         fun, jac = [lambda x, c=c: (x[0] - c) ** 2 / 2 for c in centres], [lambda x, c=c: x - c for c in centres]

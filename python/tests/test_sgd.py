@@ -213,7 +213,7 @@ def test_a_run_that_ends_above_its_start_fails(method, options):
     with pytest.warns(p2popt.ToleranceWarning, match="no better than the initial point"):
         result = minimize_iid(0, method=method, rounds=10, **options)[0]
     assert not result.success and result.verdict.value > 2 * result.verdict.start_value
-    assert minimize_iid(0, method=method, rounds=10, tol=0, **options)[0].verdict.outcome != "not converged"
+    assert minimize_iid(0, method=method, rounds=10, tolerance=0, **options)[0].verdict.outcome != "not converged"
 
 
 @pytest.mark.parametrize("method", ["acold", "dgd:step=0.05", "sgd:step=0.05"])
@@ -230,24 +230,26 @@ def test_the_loss_may_rise_from_an_infeasible_start():
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
 @pytest.mark.parametrize("batch", [0, 16])
 def test_a_built_in_model_is_compared_with_its_own_start(batch):
-    def outcome(step, **settings):
+    def verdict(step, **settings):
         settings.update(method=f"dgd:step={step}", batch=batch, rounds=10, shard="by-label", topology="path")
-        return p2popt.solve(A, np.exp(SCORES / 6), "ridge", 8, **settings).verdict.outcome
+        return p2popt.solve(A, np.exp(SCORES / 6), "ridge", 8, **settings).verdict
 
-    assert outcome(0.6) == "not converged" and outcome(0.6, tolerance=0) == "approximate"
-    assert outcome(1e-4) == outcome(1e-4, start=np.full(11, 100)) == "approximate"
+    risen = verdict(0.6)
+    assert risen.no_better and not risen.success and verdict(0.6, tolerance=0).success
+    assert "not checked" in str(verdict(1e-4))
+    assert verdict(1e-4).success == verdict(1e-4, start=np.full(11, 100)).success == (batch > 0)
 
 
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
 @pytest.mark.parametrize(
-    "start, method, outcome",
+    "start, method, has_risen",
     [
-        (0, "nids:step=2.5,prox=(l1:lambda=0.001)", "not converged"),
-        (0, "nids:prox=(box:lo=-99,hi=99),step=2.5", "not converged"),
-        (1, "nids:prox=l1:lambda=0.5,step=0.5", "unchecked"),
-        (1, "nids:step=0.5,prox=(box:lo=3,hi=4)", "unchecked"),
+        (0, "nids:step=2.5,prox=(l1:lambda=0.001)", True),
+        (0, "nids:prox=(box:lo=-99,hi=99),step=2.5", True),
+        (1, "nids:prox=l1:lambda=0.5,step=0.5", False),
+        (1, "nids:step=0.5,prox=(box:lo=3,hi=4)", False),
     ],
 )
-def test_the_prox_of_the_method_is_part_of_the_loss(start, method, outcome):
+def test_the_prox_of_the_method_is_part_of_the_loss(start, method, has_risen):
     losses, gradients = [lambda x: (x[0] - 1) ** 2 / 2] * 2, [lambda x: x - 1] * 2
-    assert p2popt.minimize(losses, [start], jac=gradients, method=method, rounds=6).verdict.outcome == outcome
+    assert p2popt.minimize(losses, [start], jac=gradients, method=method, rounds=6).verdict.no_better == has_risen

@@ -81,7 +81,7 @@ unconfirmed() {
     node 0 --swarm flat.yaml
     ends $second 60
     ends $pid 60
-    is "$status" 1 status && said 0.out "not converged: no convergence check produced an optimality measure" && said 0.log "cannot check the tolerance"
+    is "$status" 1 status && said 0.out "not converged: the accuracy was not checked" && said 0.log "cannot check the tolerance"
 }
 check "without convexity, a node does not claim the tolerance" unconfirmed
 sed -i 's/^tolerance:.*/tolerance: 0/' short.yaml

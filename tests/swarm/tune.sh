@@ -56,7 +56,7 @@ check "without a goal, a trial has the rounds and the traffic of a plain run" by
 # unchecked OPTION...: the tuned run is as accurate as the plain one, within the margin of 2 %.
 unchecked() {
     tune $problem "$@" --trials 12 --json >floor.json && said tune.err "the goal is --gap" &&
-        "$P2POPT" run $problem "$@" --transport sim:latency=0.03,line=1e5 --json >plain.json 2>plain.err &&
+        "$P2POPT" run $problem "$@" --tolerance 0 --transport sim:latency=0.03,line=1e5 --json >plain.json 2>plain.err &&
         "$P2POPT" run --tuned floor.json --transport sim --json >tuned.json 2>tuned.err &&
         below "$(json gap <tuned.json)" "$(json gap <plain.json | awk '{ print 1.021 * $1 }')"
 }

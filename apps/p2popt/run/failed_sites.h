@@ -79,9 +79,7 @@ json_t *failed_sites_unconfirmed_json(const failed_sites *self);
 /** An array of the ranks that the result lacks. self may be NULL. */
 json_t *failed_sites_lacked_json(const failed_sites *self);
 
-/**
- * Exit status of a run that has a result. spare: sites that it may lack. missed: a tolerance was set and not reached.
- */
-int failed_sites_status(const failed_sites *self, size_t spare, bool allow_missing, bool missed);
+/** Exit status of a run that has ended with this outcome. spare: sites that its result may lack. */
+int failed_sites_status(const failed_sites *self, p2p_outcome outcome, size_t spare, bool allow_missing);
 
 #endif

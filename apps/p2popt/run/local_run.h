@@ -39,7 +39,7 @@ typedef struct {
     char first_loss[400]; /* for the error of a run without a result */
     /* number of sites that may be missing with exit status 0; none if the verdict uses final statistics */
     size_t spare;
-    bool missed;          /* a tolerance was asked for and not reached */
+    p2p_outcome outcome;  /* of the result or, until there is one, of a run that is stopped now */
     int failure;          /* exit status */
     char parameters[512]; /* of the method, as node 0 has reported them */
     char advice[400];     /* the first notice that recommends a straggler timeout */

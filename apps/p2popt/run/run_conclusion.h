@@ -6,7 +6,7 @@
 
 #define RUN_NO_RESULTS "p2popt run: stopped before the first round: there are no results\n"
 
-/** Call this after the nodes have ended with the status st. It sets `end`, `missed` and `failure` of the run. */
+/** Call this after the nodes have ended with the status st. It sets `end`, `outcome` and `failure` of the run. */
 void run_conclude(local_run *run, p2p_status st, double seconds);
 
 /** Returns true if the run has finished, and its result includes the data of this node. */

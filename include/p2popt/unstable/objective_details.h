@@ -3,6 +3,7 @@
 #define P2POPT_OBJECTIVE_DETAILS_H
 
 #include <p2popt/unstable/objective.h>
+#include <p2popt/verdict.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -16,6 +17,14 @@ extern "C" {
  * @return P2P_OK; P2P_ENOMEM; P2P_EINVAL or P2P_EPARSE for an unsuitable `prox`; an error of p2p_swarm_weights.
  */
 P2P_API p2p_status p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm);
+
+/**
+ * Check a result against the solution of the pooled problem, and update its verdict. This has no effect unless the run
+ * has failed only for lack of a check, and `gap` is known. See "Pooled optimum" in p2popt-verdict(7).
+ *
+ * @param gap the measure of p2p_objective_gap_kind at the result, or NaN.
+ */
+P2P_API void p2p_objective_check(p2p_objective *self, double gap, p2p_verdict *verdict);
 
 /**
  * Remove the f_i of a failed or Byzantine node from the mean, and discard the reference solution. The call has no

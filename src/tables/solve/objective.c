@@ -9,8 +9,10 @@
 #include "tables/problems/coefficient_bounds.h"
 #include "tables/problems/column_moments.h"
 
+#include <float.h>
 #include <math.h>
 #include <p2popt/unstable/data_details.h>
+#include <p2popt/unstable/node_details.h>
 #include <p2popt/unstable/objective_details.h>
 #include <p2popt/unstable/problem_details.h>
 #include <p2popt/unstable/swarm_details.h>
@@ -425,4 +427,51 @@ p2pi_objective_no_better(p2p_objective *self, double value, double gap)
     }
     free(x);
     return no_better;
+}
+
+/* ---- the check against the pooled optimum */
+
+/* An inexact method must find three digits. A robust run has the default limit of its certificate instead. */
+static const double POOLED_TOLERANCE = 1e-3, ROBUST_POOLED_TOLERANCE = 0.25;
+/* A gap of this many rounding errors of f* counts as 0. */
+enum { GAP_ROUNDINGS = 64 };
+
+/*
+ * Returns the gap that counts as a relative error of 1. The possible gain over a trivial model would flatter a poor
+ * fit to data with little noise, so f* limits it, down to a floor for an exact fit. A robust run cannot be that
+ * accurate.
+ */
+static double
+reference_gap(p2p_objective *self)
+{
+    double *x = calloc(self->mean.dim, sizeof *x), value, gap = NAN;
+
+    if (x != NULL && p2p_problem_start(self->mean.parts[0], vec(self->mean.dim, x)) == P2P_OK) {
+        if (p2p_problem_flags(self->mean.parts[0]) & P2P_PROBLEM_GAME)
+            gap = p2pi_objective_gap(self, x, NAN);
+        else if (p2p_objective_value(self, x, &value) == P2P_OK)
+            gap = best_constant(self, x, value) - self->optimum;
+    }
+    free(x);
+    return self->is_robust ? gap : fmin(gap, fabs(self->optimum) + POOLED_TOLERANCE * gap);
+}
+
+void
+p2p_objective_check(p2p_objective *self, double gap, p2p_verdict *verdict)
+{
+    const double tolerance = self->is_robust ? ROBUST_POOLED_TOLERANCE : POOLED_TOLERANCE;
+
+    /* With a prox of its own, the method solves another problem. */
+    if (!p2p_verdict_lacks_check(verdict) || isnan(gap) || !p2pi_prox_is_free(&self->prox))
+        return;
+    const bool is_rounding = fabs(gap) <= GAP_ROUNDINGS * DBL_EPSILON * fabs(self->optimum);
+    const double error = is_rounding ? 0 : fabs(gap) / fmax(reference_gap(self), 0);
+
+    if (error <= tolerance)
+        verdict->outcome = verdict->missing_count > 0 ? P2P_PARTIAL : P2P_APPROXIMATE;
+    if (verdict->measure == P2P_MEASURE_LOSS_RATIO) /* `proof` and `covered` refer to it */
+        return;
+    verdict->measure = P2P_MEASURE_POOLED;
+    verdict->figure = error;
+    verdict->tolerance = tolerance;
 }

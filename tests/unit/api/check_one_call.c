@@ -217,12 +217,12 @@ START_TEST(a_rise_allows_for_the_prox_and_for_rounding)
 {
     static const struct {
         const char *settings;
-        p2p_outcome outcome;
-    } cases[] = { { "method=dgd:step=0.5 rounds=6", P2P_APPROXIMATE },
-                  { "method=nids:step=3,prox=l1:lambda=0.01 rounds=6", P2P_NOT_CONVERGED },
-                  { "method=nids:step=3,prox=l1:lambda=0.01 rounds=6 tolerance=0", P2P_UNCHECKED },
-                  { "method=nids:step=0.5,prox=l1:lambda=0.5 rounds=6", P2P_UNCHECKED },
-                  { "method=nids:step=0.5,prox=(box:lo=3,hi=4) rounds=6", P2P_UNCHECKED } };
+        p2p_likeness no_better;
+    } cases[] = { { "method=dgd:step=0.5 rounds=6", P2P_LIKE_NONE },
+                  { "method=nids:step=3,prox=l1:lambda=0.01 rounds=6", P2P_LIKE_START },
+                  { "method=nids:step=3,prox=l1:lambda=0.01 rounds=6 tolerance=0", P2P_LIKE_NONE },
+                  { "method=nids:step=0.5,prox=l1:lambda=0.5 rounds=6", P2P_LIKE_NONE },
+                  { "method=nids:step=0.5,prox=(box:lo=3,hi=4) rounds=6", P2P_LIKE_NONE } };
     const p2p_solve_config problem = { .size = sizeof problem,
                                        .dim = 1,
                                        .gradient = shared_bowl,
@@ -232,7 +232,54 @@ START_TEST(a_rise_allows_for_the_prox_and_for_rounding)
 
     failing_call = 0;
     ck_ok(p2p_solve_in_process(&problem, 3, (double[]){ 1 }, &verdict));
-    ck_assert_int_eq(verdict.outcome, cases[_i].outcome);
+    ck_assert_int_eq(verdict.no_better, cases[_i].no_better);
+}
+END_TEST
+
+enum { CHAIN_DIM = 20, CHAIN_NODES = 32 };
+
+/* A strictly convex function whose minimiser is `user`, because the linear terms of the nodes add up to 0. */
+static p2p_status
+chain(void *user, size_t rank, const double *x, double *g)
+{
+    const double *best = user, tilt = ((double)rank - (CHAIN_NODES - 1) / 2.0) / CHAIN_NODES;
+
+    for (size_t k = 0; k < CHAIN_DIM; k++) {
+        const double e = x[k] - best[k], link = k > 0 ? e - (x[k - 1] - best[k - 1]) : 0;
+
+        g[k] += (k == rank ? 1 : 0.05) * (0.1 * e + e / sqrt(1 + e * e)) + tilt * best[CHAIN_DIM - 1 - k] + link;
+        g[k - (k > 0)] -= link;
+    }
+    return P2P_OK;
+}
+
+/* A tiny entry need not be solved within the limit, but must not be mistaken for 0. */
+START_TEST(a_zero_entry_does_not_defeat_the_tolerance)
+{
+    double best[CHAIN_DIM] = { _i == 0 ? 0 : 1e-10 }, x[CHAIN_DIM] = { 0 };
+    const p2p_solve_config problem = { .size = sizeof problem,
+                                       .dim = CHAIN_DIM,
+                                       .gradient = chain,
+                                       .user = best,
+                                       .settings = "topology=ring tolerance=1e-3 rounds=1200" };
+    p2p_verdict verdict = { .size = sizeof verdict };
+
+    for (int k = 1; k < CHAIN_DIM; k++)
+        best[k] = sin(k / 7.0);
+    ck_ok(p2p_solve_in_process(&problem, CHAIN_NODES, x, &verdict));
+    ck_assert(verdict.outcome == P2P_CONVERGED || best[0] != 0);
+    for (int k = 0; k < CHAIN_DIM && p2p_verdict_is_success(&verdict, 0); k++)
+        ck_assert_double_eq_tol(x[k], best[k], 2e-3 * (best[k] != 0 ? fabs(best[k]) : 1));
+}
+END_TEST
+
+START_TEST(success_needs_a_verdict_and_enough_sites)
+{
+    const p2p_verdict empty = { .size = sizeof empty };
+    const p2p_verdict partial = { .size = sizeof partial, .outcome = P2P_PARTIAL, .sites = 7, .missing_count = 2 };
+
+    ck_assert(!p2p_verdict_is_success(NULL, 0) && !p2p_verdict_is_success(&empty, 0));
+    ck_assert(!p2p_verdict_is_success(&partial, 1) && p2p_verdict_is_success(&partial, 2));
 }
 END_TEST
 
@@ -719,6 +766,8 @@ one_call_suite(void)
     tcase_add_test(all, a_signal_or_a_thread_cancels_the_call);
     tcase_add_test(all, single_precision_respects_the_bounds);
     tcase_add_test(all, batch_declares_stochastic_gradients);
+    tcase_add_test(all, success_needs_a_verdict_and_enough_sites);
+    tcase_add_loop_test(all, a_zero_entry_does_not_defeat_the_tolerance, 0, 2);
     tcase_add_test(all, wrong_problems_are_refused);
     tcase_add_loop_test(all, the_reports_name_the_default_method, 0, sizeof defaults / sizeof *defaults);
     tcase_add_test(all, each_layer_has_its_own_set);

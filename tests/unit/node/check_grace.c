@@ -441,7 +441,7 @@ END_TEST
 /* Node 2 fails at 20 % or at 80 % of a run without checks. Or it restarts at both times. */
 START_TEST(a_site_counts_with_half_of_the_rounds)
 {
-    begin_with_loss(6, 0, KEYS("method=cold", "topology=ring", "rounds=500"));
+    begin_with_loss(6, 0, KEYS("method=cold", "topology=ring", "rounds=500", "tolerance=0"));
     run_to(2, 100);
     if (_i == 2)
         restart(2, 30);

@@ -1,0 +1,91 @@
+"""Full gradients with noise; see "Noisy gradients" in p2popt-verdict(7)."""
+
+import re
+
+import numpy as np
+import pytest
+
+import p2popt
+
+pytestmark = pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+
+SYMMETRIC = np.array([[2, 1, 0], [1, 3, 1], [0, 1, 4]])
+MONOTONE = np.array([[1, 1, 0], [-1, 1, 2], [0, -2, 1]])
+SOLUTION = np.array([1, -2, 3])
+
+
+def operators(matrix, noise, noisy=range(4)):
+    random = np.random.default_rng(0)
+    return [
+        lambda x, rank=rank: matrix @ (x - SOLUTION) + rank - 1.5 + (rank in noisy) * noise * random.normal(size=3)
+        for rank in range(4)
+    ]
+
+
+def suggested_tolerance(verdict):
+    assert not verdict.success and verdict.rounds < 2000, verdict
+    return float(re.search(r"a tolerance of (\S+) would have been met", str(verdict))[1])
+
+
+@pytest.mark.parametrize("settings", [{}, {"batch": 0}])
+def test_a_varying_order_of_a_float_sum_keeps_the_answer(settings):
+    random = np.random.default_rng(0)
+    area = random.normal(90 + 15 * np.arange(4)[:, None], 25, (4, 500))
+    rooms, year = (area / 30 + random.normal(size=area.shape) / 2).round(), random.integers(1950, 2020, area.shape)
+    rows = np.stack([np.ones_like(area), area, rooms, year, random.random(area.shape) < 0.3], -1)
+    labels = rows @ [-2900, 3, 8, 1.5, 25] + 10 * random.normal(size=area.shape)
+
+    def gradient(x, rank):
+        order = random.permutation(500)
+        a, y = rows[rank, order].astype("f4"), labels[rank, order].astype("f4")
+        return a.T @ (a @ x.astype("f4") - y) / 500
+
+    result = p2popt.minimize(None, np.zeros(5), jac=[lambda x, i=i: gradient(x, i) for i in range(4)], **settings)
+    best = np.linalg.lstsq(rows.reshape(-1, 5), labels.ravel(), rcond=None)[1][0]
+    assert result.success and np.sum((rows @ result.x - labels) ** 2) < 1.0001 * best
+
+
+@pytest.mark.parametrize("noise, noisy, settings", [(5e-4, range(4), {}), (1e-2, [3], {"batch": 0})])
+def test_a_minimisation_stops_at_its_noise_floor(noise, noisy, settings):
+    def solve(**more):
+        return p2popt.minimize(None, np.zeros(3), jac=operators(SYMMETRIC, noise, noisy), **settings, **more)
+
+    tolerance = suggested_tolerance(solve(tol=1e-7).verdict)
+    result = solve(tol=tolerance)
+    assert result.success and result.x == pytest.approx(SOLUTION, rel=tolerance)
+
+
+@pytest.mark.parametrize("rank", range(4))
+def test_a_vi_stops_at_the_noise_of_any_node(rank):
+    assert p2popt.solve_vi(operators(MONOTONE, 1e-7, [rank]), np.zeros(3)).success
+    result = p2popt.solve_vi(operators(MONOTONE, 3e-4, [rank]), np.zeros(3))
+    tolerance = suggested_tolerance(result.verdict)
+    assert tolerance <= 1e-3 and result.x == pytest.approx(SOLUTION, abs=1e-3)
+    assert p2popt.solve_vi(operators(MONOTONE, 3e-4, [rank]), np.zeros(3), tol=tolerance).success
+
+
+@pytest.mark.parametrize("noisy", range(3))
+def test_a_bound_includes_the_noise_of_every_node(noisy):
+    """With one variable, the mean gradient is often far below its noise by chance."""
+
+    def work(swarm, rank):
+        x, g, random = np.zeros(1), np.zeros(1), np.random.default_rng(rank)
+        with p2popt.Node(swarm, x, g, smoothness=1, convexity=1) as node:
+            while node.next():
+                g[:] = x - 1 - rank + (rank == noisy) * 1e-5 * random.normal()
+        return (x[0] - 2) ** 2 / 2, node.verdict
+
+    gap, verdict = p2popt.simulate(3, tolerance=1e-13).run(work)[0]
+    assert verdict.measure == "bound" and gap <= verdict.figure < suggested_tolerance(verdict) <= 1e-8
+
+
+@pytest.mark.parametrize("settings, warnings", [({}, 1), ({"method": "dgd:step=0.1"}, 1), ({"batch": 1}, 0)])
+def test_a_run_says_when_it_decides_that_gradients_are_stochastic(settings, warnings, caplog):
+    result = p2popt.minimize(None, np.zeros(3), jac=operators(SYMMETRIC, 0.1, [2]), rounds=100, **settings)
+    assert result.success and "not checked" in result.message
+    assert caplog.text.count("treated as stochastic") == warnings
+
+
+def test_a_stall_names_its_likely_causes():
+    result = p2popt.minimize(None, [1, 2], jac=[lambda x: np.sign(x) + x] * 2, rounds=1000)
+    assert not result.success and "may be nonsmooth" in result.message and "estimated" not in result.message

@@ -1,0 +1,141 @@
+"""The rule for success of p2popt-verdict(7), in C, in Python and in the command."""
+
+import json
+import os
+import re
+import subprocess
+from pathlib import Path
+
+import numpy as np
+import pytest
+from test_same_as_c import in_c, in_python
+
+import p2popt
+from p2popt._library import lib, text
+
+pytestmark = pytest.mark.filterwarnings("ignore::RuntimeWarning")
+
+RANDOM = np.random.default_rng(0)
+ROWS = RANDOM.normal(size=(4, 50, 3))
+LABELS = ROWS @ [1, -2, 0.5] + RANDOM.normal(size=(4, 50))
+PAGE = (Path(__file__).parents[2] / "man/p2popt-verdict.7").read_text()
+TABLE = re.findall(r"^\.It (.*) Ta (.*) Ta (yes|no) Ta (yes|no)$", PAGE, re.M)
+ENDINGS = {
+    "tolerance met": {},
+    "gradient vanished, error unknown": dict(second_order="no"),
+    "robust run with a certificate": dict(max_byzantine=1),
+    "training run": dict(batch=16, rounds=100),
+    "tolerance 0, exact method": dict(tolerance=0, rounds=20),
+    "tolerance 0, inexact method": dict(tolerance=0, rounds=20, method="dgd:step=0.3"),
+    "tolerance missed": dict(tolerance=1e-30, rounds=40),
+    "training run whose loss rose": dict(batch=16, rounds=6, method="dgd:step=3"),
+    "round limit before any check": dict(rounds=2),
+    "inexact method, no tolerance set": dict(rounds=100, method="dgd:step=0.3"),
+    "robust run with only a loss ratio": dict(max_byzantine=1, second_order="no"),
+    "robust run without a certificate": dict(aggregator="median"),
+}
+
+
+def regression(rows=ROWS, labels=LABELS, batch=0):
+    random = np.random.default_rng(1)
+
+    def term(a, y):
+        def gradient(x):
+            drawn = random.integers(len(y), size=batch) if batch else np.arange(len(y))
+            return a[drawn].T @ (a[drawn] @ x - y[drawn]) / len(drawn)
+
+        return lambda x: np.mean((a @ x - y) ** 2) / 2, gradient
+
+    return [term(a, y) for a, y in zip(rows, labels)]
+
+
+def in_command(folder, rows=ROWS, labels=LABELS, **settings):
+    """Return the exit status, the verdict in model.json and the summary."""
+    table = np.c_[rows.reshape(-1, 3), labels.ravel()]
+    np.savetxt(folder / "rows.csv", table, delimiter=",", header="a,b,c,y", comments="")
+    words = "run --transport=sim --nodes=4 --data=rows.csv --label=y --problem=least-squares --output=out".split()
+    words += [f"--{key.replace('_', '-')}={value}" for key, value in settings.items()]
+    done = subprocess.run([os.environ["P2POPT"], *words], cwd=folder, capture_output=True, text=True, timeout=300)
+    verdict = json.loads((folder / "out/model.json").read_text())["verdict"]
+    return done.returncode, verdict, " ".join(done.stdout.split())
+
+
+def test_each_ending_is_in_the_manual():
+    assert [row[0] for row in TABLE] == list(ENDINGS)
+
+
+@pytest.mark.parametrize("ending, outcome, success, checked", TABLE)
+def test_all_interfaces_follow_the_table_of_endings(ending, outcome, success, checked, tmp_path):
+    settings, rows = ENDINGS[ending], ROWS.copy()
+    if outcome == "stationary":
+        rows[..., 2] = rows[..., 0] + rows[..., 1]
+    _, _, raw = in_c(regression(rows, batch=settings.get("batch")), **settings)
+    line = lib.p2p_verdict_text(raw)
+    result = in_python(regression(rows, batch=settings.get("batch")), **settings)
+    status, written, summary = in_command(tmp_path, rows, optimum="none", **settings)
+    assert [text(lib.p2p_outcome_name(raw.outcome)), result.verdict.outcome, written["outcome"]] == [outcome] * 3
+    assert [lib.p2p_verdict_is_success(raw, 0), result.success, 1 - status] == [success == "yes"] * 3
+    for message in text(line.s), result.message, summary:
+        assert ("not checked" in message) == (checked == "no"), message
+        assert ("set the tolerance to 0" in message) == (checked == success == "no"), message
+
+
+@pytest.mark.parametrize(
+    "settings, status",
+    [
+        (dict(method="dgd:step=0.05"), 0),
+        (dict(method="dgd:step=0.05", rounds=20), 1),
+        (dict(method="dgd:step=0.05", rounds=230, labels=LABELS + 1e6), 1),
+        (dict(aggregator="median"), 0),
+    ],
+)
+def test_the_pooled_optimum_counts_as_a_check(settings, status, tmp_path):
+    found, verdict, summary = in_command(tmp_path, **settings)
+    assert (found, verdict["measure"]) == (status, "pooled") and "not checked" not in summary
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        dict(topology="directed-ring"),
+        dict(topology="one-peer", bounds=[(-1e4, None)] * 3),
+        dict(method="dgd"),
+        dict(max_byzantine=1, second_order="no"),
+        dict(tol=0, rounds=3),
+    ],
+)
+def test_a_poor_fit_to_raw_columns_is_no_success(settings):
+    rows = ROWS * [0, 25, 20] + [1, 100, 1985]
+    labels = rows @ [-2900, 3, 1.5] + 10 * LABELS
+    best = np.linalg.lstsq(rows.reshape(-1, 3), labels.ravel(), rcond=None)[1][0] / labels.size / 2
+    result = in_python(regression(rows, labels), **{"rounds": 300, **settings})
+    assert result.success == (result.fun < 1.5 * best)
+
+
+def test_tol_0_asks_for_the_default_accuracy():
+    assert in_python(regression(), tol=0).verdict.outcome == "converged"
+
+
+@pytest.mark.parametrize(
+    "settings, success", [({}, False), ({"tolerance": "auto"}, False), ({"tolerance": 0}, True), ({"batch": 1}, True)]
+)
+def test_a_loop_with_a_named_method_gets_one_request_per_round(settings, success):
+    def work(swarm, rank):
+        x, g, requests = np.zeros(1), np.zeros(1), 0
+        with p2popt.Node(swarm, x, g) as node:
+            while node.next():
+                assert not node.verdict.success
+                g[:], requests = x - rank, requests + 1
+        return requests, node.verdict.success
+
+    assert p2popt.simulate(2, method="dgd:step=0.5", rounds=20, **settings).run(work) == [(20, success)] * 2
+
+
+@pytest.mark.parametrize(
+    "settings", [dict(max_byzantine=1), dict(max_byzantine=1, batch=1), dict(aggregator="median")]
+)
+def test_a_noisy_robust_vi_is_no_training_run(settings):
+    random = np.random.default_rng(0)
+    operators = [lambda x, c=c: [1, 1e-3] * (x - c - [0, 50]) + 0.3 * random.normal(size=2) for c in range(5)]
+    result = p2popt.solve_vi(operators, np.ones(2), rounds=200, step=0.1, **settings)
+    assert result.x[1] < 10 and not result.success
