@@ -20,7 +20,7 @@ from scipy import optimize, special
 
 import p2popt
 
-NODES, ROUNDS = 3, 1500
+NODES, ROUNDS = 3, 1000
 PADDED_DIM = 130  # just above the size up to which every problem gets a dense matrix
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
@@ -56,17 +56,15 @@ class Case:
         order = self.random.permutation(len(vector)) if "order" in self else slice(None)
         return matrix[:, order] @ vector[order]
 
-    def solve(self, operator, start, **keywords):
-        """Returns x and the outcome of an application-driven loop."""
-
-        def work(swarm, rank):
-            x, g = start.astype(self.dtype), np.zeros(len(start), self.dtype)
-            with p2popt.Node(swarm, x, g, **keywords) as node:
-                while node.next():
-                    g[:] = operator(self.ranks[rank], x)
-            return x.astype(float), node.verdict.outcome
-
-        return p2popt.simulate(NODES, rounds=ROUNDS, tolerance="auto").run(work)[0]
+    def solve(self, operator, start, lower=None):
+        """Returns x and the outcome of a minimisation, or of a VI if there are lower bounds."""
+        parts = [lambda x, rank=rank: operator(rank, x.astype(self.dtype)) for rank in self.ranks]
+        settings = {"rounds": ROUNDS, "dtype": self.precision}
+        if lower is None:
+            result = p2popt.minimize(None, start, jac=parts, **settings)
+        else:
+            result = p2popt.solve_vi(parts, start, bounds=optimize.Bounds(lower, np.inf), **settings)
+        return result.x.astype(float), result.verdict.outcome
 
 
 class Regression:
@@ -128,7 +126,7 @@ def user_defined_fit(case):
         return np.append(gradient(rank, z[:dim]) + z[dim] * first, limit - z[0])
 
     if "inactive" in case:
-        x, outcome = case.solve(operator, np.zeros(dim + 1), game=True, lower=np.r_[np.full(dim, -np.inf), 0])
+        x, outcome = case.solve(operator, np.zeros(dim + 1), lower=np.r_[np.full(dim, -np.inf), 0])
     else:
         x, outcome = case.solve(gradient, np.zeros(dim))
     return outcome, fit.error(x[: dim - 1], x[dim - 1])
@@ -160,7 +158,7 @@ def linear_program(case):
     def operator(rank, z):
         return (owners == rank) * (case.product(matrix, z - start) + constant)
 
-    z, outcome = case.solve(operator, start, game=True, lower=lower)
+    z, outcome = case.solve(operator, start, lower=lower)
     if not best.success:
         return outcome, None
     x = (scales * (z - start))[:dim]
