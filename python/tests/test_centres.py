@@ -120,6 +120,13 @@ def test_a_large_offset_keeps_the_slopes(offset, width, problem, features):
     assert_allclose(fit.x[:2], expected.x[:2], rtol=1e-3)
 
 
+def test_a_large_offset_needs_no_hessian():
+    X, y = readings(200)
+    fit = p2popt.solve(X + [1.7e9, 0], y + 20, "least-squares", 3, rounds=500, second_order="no")
+    assert fit.verdict.outcome in ("converged", "stationary")
+    assert_allclose(fit.x[:2], ridge_optimum(X, y, 0)[0][:2], rtol=1e-3)
+
+
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
 @pytest.mark.parametrize("offset, width", [(1.7e9, 200), (20240301, 30)])
 def test_single_precision_cannot_hold_a_huge_intercept(offset, width):

@@ -40,25 +40,10 @@ p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_precond *precond, do
     return (p2pi_scaled_residual){ p2p_vec_norm2(view(dim, x)), p2p_vec_norm2(view(dim, y)) };
 }
 
-/* Returns about 1 / deviation of the column that belongs to entry k. The last entry is an intercept. */
-static double
-unit_of(const p2pi_scales *centres, size_t dim, size_t k)
-{
-    return centres->factors[k] / centres->factors[dim - 1];
-}
-
 p2pi_regulariser
 p2pi_regulariser_of(const p2p_problem *problem, const p2pi_precond *precond)
 {
-    const p2pi_scales *centres = precond->head->has_matrix ? problem->centred : NULL;
-
-    for (size_t i = 0; centres != NULL && centres->factors != NULL && i < centres->centre_count; i++) {
-        const double offset = centres->centres[i].mean * unit_of(centres, problem->dim, centres->centres[i].feature);
-
-        if (offset * offset * sqrt(p2p_dtype_epsilon(problem->type)) > 1)
-            return (p2pi_regulariser){ precond, centres };
-    }
-    return (p2pi_regulariser){ precond, NULL };
+    return (p2pi_regulariser){ precond, precond->head->has_matrix ? p2pi_large_offsets(problem) : NULL };
 }
 
 double
@@ -71,7 +56,7 @@ p2pi_regulariser_scale(p2pi_regulariser self, size_t k)
         return t;
     const size_t intercept = c->outputs * c->features + k / c->features;
 
-    return fmax(t, p2pi_scale_value(self.precond->scales[intercept]) * unit_of(c, self.precond->dim, k));
+    return fmax(t, p2pi_scale_value(self.precond->scales[intercept]) * c->factors[k] / c->factors[intercept]);
 }
 
 /* The centring C^-1 differs from C only in the sign of its off-diagonal entries, and row k of C is C'e_k. */
