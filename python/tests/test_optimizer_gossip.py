@@ -387,7 +387,7 @@ def test_a_site_that_finishes_in_the_second_half_is_missing(caplog):
         return optimizer.verdict.outcome, optimizer.verdict.missing
 
     assert ring().run(node) == [("partial", (3,))] * 4
-    assert "node 0: partial; the result includes 3 of 4 sites" in caplog.text
+    assert "node 0: partial: the accuracy was not checked; the result includes 3 of 4 sites" in caplog.text
 
 
 @pytest.mark.parametrize("loss", [None, np.nan, np.inf, -np.inf])
