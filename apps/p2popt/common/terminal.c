@@ -64,9 +64,12 @@ terminal_wrap(FILE *out, int column, int indent, const char *text)
     const int width = terminal_width(out);
 
     do {
-        const int padding = column < indent ? indent - column : 0;
+        int padding = column < indent ? indent - column : 0;
         const int length = fitting_words(text, width - column - padding);
 
+        /* A long word, such as a URL, is indented less rather than broken. */
+        if (column == 0 && padding + length > width && length <= width)
+            padding = width - length;
         fprintf(out, "%*s%.*s\n", padding, "", length, text);
         text += length + (int)strspn(text + length, " ");
         column = 0;
