@@ -64,6 +64,9 @@ library_libs = $(ZMQ_LIBS) $(SODIUM_LIBS)
 if WITH_BLAS
 library_libs += $(BLAS_LIBS) $(LAPACKE_LIBS)
 endif
+if WITH_KLU
+library_libs += $(KLU_LIBS)
+endif
 if WITH_YAML
 library_libs += $(YAML_LIBS)
 endif

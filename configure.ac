@@ -90,4 +90,5 @@ AC_SUBST([P2P_LDFLAGS])
 
 AC_CONFIG_FILES([Makefile])
 AC_OUTPUT
-AC_MSG_NOTICE([BLAS: $with_blas, YAML: $with_yaml, formats: $enable_formats, tool: $enable_tool, web page: $enable_web])
+p2p_libraries="BLAS: $with_blas, KLU: $with_klu, YAML: $with_yaml"
+AC_MSG_NOTICE([$p2p_libraries, formats: $enable_formats, tool: $enable_tool, web page: $enable_web])

@@ -1,20 +1,21 @@
 # The parts of p2popt that a build may leave out, and their packages. See p2popt-build(7).
 
 # P2P_PARTS
-# Sets each of with_blas, with_yaml, enable_formats, enable_tool and enable_web to yes or no.
+# Sets each of with_blas, with_klu, with_yaml, enable_formats, enable_tool and enable_web to yes or no.
 AC_DEFUN([P2P_PARTS], [
 AC_ARG_ENABLE([small], [AS_HELP_STRING([--enable-small],
-  [optimise for size, and turn the tool, the web page, the formats, BLAS and YAML off unless they are asked for])],
+  [optimise for size, and turn the tool, the web page, the formats, BLAS, KLU and YAML off unless they are asked for])],
   [], [enable_small=no])
 AC_ARG_ENABLE([tool], [AS_HELP_STRING([--disable-tool], [leave out p2popt and p2popt-lab, which need czmq])])
 AC_ARG_ENABLE([web], [AS_HELP_STRING([--disable-web], [leave out the web page and the metrics server of the tool])])
 AC_ARG_ENABLE([formats], [AS_HELP_STRING([--disable-formats],
   [leave out JSON, gzip, .npz and GraphML, and therefore the tool])])
 AC_ARG_WITH([blas], [AS_HELP_STRING([--without-blas], [use plain C instead of OpenBLAS and LAPACK])])
+AC_ARG_WITH([klu], [AS_HELP_STRING([--without-klu], [leave out the sparse solver for large Newton attempts])])
 AC_ARG_WITH([yaml], [AS_HELP_STRING([--without-yaml], [leave out the parser of swarm.yaml, and therefore the tool])])
 
 for p2p_given in "enable-small=$enable_small" "enable-tool=$enable_tool" "enable-web=$enable_web" \
-    "enable-formats=$enable_formats" "with-blas=$with_blas" "with-yaml=$with_yaml"; do
+    "enable-formats=$enable_formats" "with-blas=$with_blas" "with-klu=$with_klu" "with-yaml=$with_yaml"; do
   AS_CASE([$p2p_given], [*= | *=yes | *=no], [], [AC_MSG_ERROR([--$p2p_given: expected yes or no])])
 done
 
@@ -22,7 +23,7 @@ dnl A part that is asked for turns on the parts that it needs. A part whose need
 AS_IF([test "$enable_small" = yes], [p2p_default=no], [p2p_default=yes])
 AS_IF([test "$enable_web" = yes], [: ${enable_tool:=yes}])
 AS_IF([test "$enable_tool" = yes], [: ${enable_formats:=yes} ${with_yaml:=yes}])
-: ${with_blas:=$p2p_default} ${with_yaml:=$p2p_default} ${enable_formats:=$p2p_default}
+: ${with_blas:=$p2p_default} ${with_klu:=$p2p_default} ${with_yaml:=$p2p_default} ${enable_formats:=$p2p_default}
 AS_IF([test "$enable_formats $with_yaml" != "yes yes"], [: ${enable_tool:=no}])
 : ${enable_tool:=$p2p_default}
 AS_IF([test "$enable_tool" = no], [: ${enable_web:=no}])
@@ -35,12 +36,13 @@ AS_IF([test "$enable_web $enable_tool" = "yes no"],
   [AC_MSG_ERROR([the tool needs YAML: remove --without-yaml])])
 
 AM_CONDITIONAL([WITH_BLAS], [test "$with_blas" = yes])
+AM_CONDITIONAL([WITH_KLU], [test "$with_klu" = yes])
 AM_CONDITIONAL([WITH_YAML], [test "$with_yaml" = yes])
 AM_CONDITIONAL([WITH_FORMATS], [test "$enable_formats" = yes])
 AM_CONDITIONAL([WITH_TOOL], [test "$enable_tool" = yes])
 AM_CONDITIONAL([WITH_WEB], [test "$enable_web" = yes])
-AM_CONDITIONAL([WITH_ALL], [test "$with_blas $enable_web" = "yes yes"])
-AM_CONDITIONAL([WITH_NO_PART], [test "$with_blas $with_yaml $enable_formats" = "no no no"])
+AM_CONDITIONAL([WITH_ALL], [test "$with_blas $with_klu $enable_web" = "yes yes yes"])
+AM_CONDITIONAL([WITH_NO_PART], [test "$with_blas $with_klu $with_yaml $enable_formats" = "no no no no"])
 
 dnl The copies of the kernels for AVX2 and AVX-512 are a quarter of the library.
 AS_IF([test "$enable_small" = yes], [: ${CFLAGS="-g -Os"} ${p2p_cv_target_clones=no}])
@@ -67,6 +69,21 @@ AC_MSG_RESULT([$p2p_inside])
 AS_IF([test "$p2p_inside" = no], [P2P_PACKAGE([LAPACKE], [lapacke], [liblapacke-dev], [--without-blas])])
 ])
 
+# P2P_KLU
+# SuiteSparse 5, as in Debian 12, has no pkg-config file. A link test works with every version, also in a cross build.
+AC_DEFUN([P2P_KLU], [
+AC_ARG_VAR([KLU_LIBS], [linker flags for KLU, by default -lklu])
+: ${KLU_LIBS:=-lklu}
+AC_MSG_CHECKING([for KLU])
+p2p_saved_LIBS=$LIBS
+LIBS="$KLU_LIBS $LIBS"
+AC_LINK_IFELSE([AC_LANG_PROGRAM([[#include <suitesparse/klu.h>]], [[return !klu_analyze(0, 0, 0, 0);]])],
+  [p2p_klu=yes], [p2p_klu=no])
+LIBS=$p2p_saved_LIBS
+AC_MSG_RESULT([$p2p_klu])
+AS_IF([test "$p2p_klu" = no], [P2P_MISSING([KLU], [libsuitesparse-dev], [--without-klu])])
+])
+
 # P2P_PACKAGES
 # Finds the packages of the chosen parts. One error names all that are missing.
 AC_DEFUN([P2P_PACKAGES], [
@@ -77,6 +94,7 @@ AC_CHECK_HEADER([Random123/philox.h], [], [P2P_MISSING([Random123/philox.h], [li
 AS_IF([test "$with_blas" = yes], [
   P2P_PACKAGE([BLAS], [openblas], [libopenblas-dev], [--without-blas])
   P2P_LAPACKE])
+AS_IF([test "$with_klu" = yes], [P2P_KLU])
 AS_IF([test "$with_yaml" = yes], [P2P_PACKAGE([YAML], [yaml-0.1], [libyaml-dev], [--without-yaml])])
 dnl The golden tests read JSON in every build.
 PKG_CHECK_MODULES([JANSSON], [jansson >= 2.13], [p2p_jansson=yes], [p2p_jansson=no])

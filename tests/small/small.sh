@@ -27,7 +27,7 @@ names_all_missing() {
         said out "$package, or configure with --disable-formats" || return 1
     done
 }
-needs_only_two() { configures --enable-small && said out "BLAS: no, YAML: no, formats: no, tool: no, web page: no"; }
+needs_only_two() { configures --enable-small && said out "BLAS: no, KLU: no, YAML: no, formats: no, tool: no, web page: no"; }
 adds_needed_parts() { ! configures --enable-small --enable-web && said out libczmq-dev libyaml-dev libjansson-dev && ! grep openblas out; }
 refuses() { message=$1 && shift && ! configures "$@" && said out "$message"; }
 [ ! -e "$SRCDIR/config.status" ] && in_tree= || in_tree="the source folder is configured"
@@ -41,7 +41,7 @@ unless "$in_tree" "a value other than yes and no is refused" refuses "--with-bla
 includes_no_other_package() {
     ar t "$BUILDDIR/.libs/libinternal.a" | sed 's|\(.*\)\.o$|/\1.Plo|' >linked &&
         find "$BUILDDIR/src" -name '*.Plo' | grep -Ff linked | xargs cat >headers && said headers /zmq.h &&
-        ! grep -E '/(cblas|lapacke|jansson|yaml|expat|zlib|unzip|zip|czmq|microhttpd)\.h' headers
+        ! grep -E '/(cblas|lapacke|klu|jansson|yaml|expat|zlib|unzip|zip|czmq|microhttpd)\.h' headers
 }
 check "the sources include no header of another package" includes_no_other_package
 
