@@ -28,7 +28,7 @@ requirements:
     - libtool
     - make
     - pkg-config
-  host: [cffi, expat, jansson, libmicrohttpd, libsodium, minizip, openblas, python >=3.11, yaml, zeromq, zlib]
+  host: [cffi, expat, jansson, libklu, libmicrohttpd, libsodium, minizip, openblas, python >=3.11, yaml, zeromq, zlib]
   run: [cffi, libopenblas, numpy, python]
 
 tests:
@@ -44,5 +44,6 @@ tests:
 
 about:
   summary: Decentralised optimisation over slow links
+  description: The library is linked dynamically against KLU from SuiteSparse (LGPL-2.1-or-later).
   license: MIT AND MPL-2.0 AND BSD-3-Clause
   license_file: [p2popt/LICENSE, czmq/LICENSE, random123/LICENSE]

@@ -16,13 +16,15 @@ for name in libzmq libsodium; do
     printf 'Name: %s\nDescription: -\nVersion: %s\nLibs: %s\n' $name "$(pkg-config --modversion $name)" \
         "$(pkg-config --libs $name)" >packages/$name.pc
 done
+# configure finds KLU without pkg-config, so a wrong library name hides it.
 configures() {
-    mkdir -p tree && (cd tree && PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=$work/packages "$SRCDIR/configure" -C -n "$@") >out 2>&1
+    mkdir -p tree && (cd tree && PKG_CONFIG_PATH='' PKG_CONFIG_LIBDIR=$work/packages "$SRCDIR/configure" -C -n \
+        KLU_LIBS=-lmissing "$@") >out 2>&1
 }
 names_all_missing() {
     ! configures && said out "libopenblas-dev, or configure with --without-blas" "liblapacke-dev, or configure with --without-blas" \
         "libyaml-dev, or configure with --without-yaml" "libczmq-dev, or configure with --disable-tool" \
-        "libmicrohttpd-dev, or configure with --disable-web" || return 1
+        "libmicrohttpd-dev, or configure with --disable-web" "libsuitesparse-dev, or configure with --without-klu" || return 1
     for package in libjansson-dev libexpat1-dev zlib1g-dev libminizip-dev; do
         said out "$package, or configure with --disable-formats" || return 1
     done

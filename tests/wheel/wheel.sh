@@ -13,6 +13,16 @@ assert not {'torch', 'sklearn', 'networkx'} & set(sys.modules)" &&
 }
 check "the package of pip install has the library, the command and the data" plain
 
+# CHOLMOD, UMFPACK and several other parts of SuiteSparse are under the GPL.
+bundles_klu() {
+    /usr/bin/python3 -m zipfile --list "$wheels"/*.whl >files || return 1
+    for library in klu amd btf colamd suitesparseconfig; do
+        said files "p2popt.libs/lib$library-" "licences/lib$library" || return 1
+    done
+    said files common-licenses/LGPL-2.1 && ! grep -E 'cholmod|umfpack|spqr|rbio|mongoose' files
+}
+check "the wheel has KLU with its licence, and no GPL part of SuiteSparse" bundles_klu
+
 root=$work/root
 # The new system has a shell and the C and C++ libraries, and nothing else of Debian.
 make_system() {
