@@ -13,8 +13,8 @@ from ._objective import Objective
 from .errors import InvalidArgument
 
 
-def _table(constraint: Any, dim: int) -> np.ndarray:
-    """Return the columns lb, ub and A."""
+def _unpack(constraint: Any, dim: int) -> tuple[Any, np.ndarray, np.ndarray]:
+    """Return A, and lb and ub with one entry per row. A sparse A stays sparse."""
     if not all(hasattr(constraint, name) for name in ("A", "lb", "ub")):
         raise InvalidArgument(
             f"constraints contains a {type(constraint).__name__}: expected a scipy.optimize.LinearConstraint. "
@@ -24,12 +24,32 @@ def _table(constraint: Any, dim: int) -> np.ndarray:
         raise InvalidArgument(
             "keep_feasible is a SciPy option that p2popt does not support: only bounds are enforced at every iterate"
         )
-    matrix = np.array(constraint.A.toarray() if hasattr(constraint.A, "toarray") else constraint.A, float, ndmin=2)
+    matrix = constraint.A if hasattr(constraint.A, "tocsr") else np.array(constraint.A, float, ndmin=2)
     if matrix.shape[1:] != (dim,):
         raise InvalidArgument(
             f"A of a constraint has the shape {matrix.shape}: expected {dim} columns, one per entry of x0"
         )
-    return np.c_[np.broadcast_to(constraint.lb, len(matrix)), np.broadcast_to(constraint.ub, len(matrix)), matrix]
+    return matrix, np.broadcast_to(constraint.lb, matrix.shape[0]), np.broadcast_to(constraint.ub, matrix.shape[0])
+
+
+def _stack(matrices: tuple[Any, ...]) -> tuple[Any, np.ndarray]:
+    """Return the stacked matrix, which is sparse if any part is, and its non-zeros in row-major order."""
+    if all(isinstance(matrix, np.ndarray) for matrix in matrices):
+        stacked = np.vstack(matrices)
+        return stacked, stacked[stacked != 0]
+    from scipy import sparse  # optional, but present if a matrix is sparse
+
+    stacked = sparse.vstack([sparse.coo_matrix(matrix, dtype=float) for matrix in matrices], "csr")
+    stacked.sum_duplicates()  # also sorts each row
+    stacked.eliminate_zeros()
+    return stacked, stacked.data
+
+
+def _digest(*vectors: np.ndarray) -> int:
+    digest = 0
+    for vector in vectors:
+        digest = zlib.crc32(np.asarray(vector + 0.0, "<f8"), digest)  # the sum turns -0 into 0
+    return digest
 
 
 class Constraints:
@@ -37,15 +57,19 @@ class Constraints:
 
     def __init__(self, constraints: Any, dim: int):
         listed = constraints if isinstance(constraints, (list, tuple)) else [constraints]
-        table = np.vstack([_table(constraint, dim) for constraint in listed])
-        lb, ub, self.matrix = table[:, 0], table[:, 1], table[:, 2:]
-        is_valid = (lb <= ub) & (lb < np.inf) & (ub > -np.inf) & np.isfinite(self.matrix).all(1)
+        matrices, lbs, ubs = zip(*(_unpack(constraint, dim) for constraint in listed))
+        lb, ub = np.concatenate(lbs, dtype=float), np.concatenate(ubs, dtype=float)
+        self.matrix, values = _stack(matrices)
+        self.transposed = self.matrix.T  # SciPy would otherwise construct it for each product
+        rows, columns = self.matrix.nonzero()
+        is_valid = (lb <= ub) & (lb < np.inf) & (ub > -np.inf)
+        is_valid[rows[~np.isfinite(values)]] = False
         if bad := np.flatnonzero(~is_valid).tolist():
             raise InvalidArgument(
                 f"row {bad[0]} of the constraints has the limits {lb[bad[0]]} and {ub[bad[0]]}: "
                 "expected limits with a number between them, and finite coefficients"
             )
-        self.digest = zlib.crc32((table + 0.0).astype("<f8").tobytes())  # the sum turns -0 into 0
+        self.digest = _digest(lb, ub, rows, columns, values)  # independent of the storage format
         upper, lower = np.flatnonzero(ub < np.inf), np.flatnonzero((lb > -np.inf) & (lb < ub))
         self.dim, self.rows, self.limits = dim, np.r_[upper, lower], np.r_[ub[upper], lb[lower]]
         self._least = np.r_[np.where(lb == ub, -np.inf, 0)[upper], np.full(lower.size, -np.inf)]
@@ -57,7 +81,7 @@ class Constraints:
         return {"lower": np.r_[lower + zeros, self._least], "upper": np.r_[upper + zeros, self._most]}
 
     def multipliers(self, z: np.ndarray) -> np.ndarray:
-        return np.bincount(self.rows, z[self.dim :], len(self.matrix))
+        return np.bincount(self.rows, z[self.dim :], self.matrix.shape[0])
 
     def explain_ray(self, growing: tuple[int, ...]) -> str:
         """Explain diverging entries: growing multipliers indicate infeasibility, and a growing x unboundedness."""
@@ -84,4 +108,5 @@ class Lagrangian(Objective):
     def gradient(self, z: np.ndarray) -> np.ndarray:
         c = self._constraints
         x = z[: c.dim]
-        return np.concatenate([super().gradient(x) + c.multipliers(z) @ c.matrix, c.limits - (c.matrix @ x)[c.rows]])
+        primal = super().gradient(x) + c.transposed @ c.multipliers(z)
+        return np.concatenate([primal, c.limits - (c.matrix @ x)[c.rows]])

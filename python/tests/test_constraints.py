@@ -1,5 +1,6 @@
 """minimize and solve_vi with linear constraints."""
 
+import tracemalloc
 import warnings
 
 import numpy as np
@@ -99,9 +100,42 @@ def test_a_smaller_tolerance_shows_a_small_conflict_of_large_entries():
     assert not result.success
 
 
-def test_nodes_with_different_constraints_are_refused():
+def test_sparse_constraints_stay_sparse():
+    """A dense copy would allocate 32 kB per variable. One dense row must not cause such a copy either."""
+    dim = 4000
+    rows = [Linear(sparse.diags([-1.0, 1.0], [0, 1], (dim - 1, dim)), 1, 2), Linear(np.ones(dim), 0, 0)]
+    tracemalloc.start()
+    try:
+        with pytest.warns(p2popt.ToleranceWarning):
+            result = p2popt.minimize(
+                SQUARES, np.zeros(dim), jac=True, bounds=[(-dim, dim)], constraints=rows, rounds=3
+            )
+        allocated = tracemalloc.get_traced_memory()[1]
+    finally:
+        tracemalloc.stop()
+    assert result.multipliers.shape == (dim,) and allocated < 2000 * dim
+
+
+def test_nodes_may_store_the_same_constraints_in_different_formats():
+    dense = np.array([[1, -0.0, 2], [0, 3, 0]])
+    untidy = sparse.csr_matrix(([1.5, 0, 1, 0.5, 3], [2, 1, 0, 2, 1], [0, 4, 5]))  # unsorted, a zero and a duplicate
+    formats = [dense, untidy, sparse.csc_array(dense.astype(int))]
+
     def work(swarm, rank):
-        return p2popt.minimize(SQUARES[0], [0, 0], jac=True, constraints=Linear([1, 1], 1 + rank, 5), swarm=swarm)
+        rows = Linear(formats[rank], [5, 9], np.inf)
+        return p2popt.minimize(SQUARES[0], np.zeros(3), jac=True, constraints=rows, swarm=swarm)
+
+    for result in p2popt.simulate(3).run(work):
+        assert result.success
+        assert_allclose(result.x, [1, 3, 2], rtol=1e-5)
+    assert untidy.indices.tolist() == [2, 1, 0, 2, 1]
+
+
+@pytest.mark.parametrize("other", [Linear([1, 0], 2, 5), Linear([2, 0], 1, 5), Linear([0, 1], 1, 5)])
+def test_nodes_with_different_constraints_are_refused(other):
+    def work(swarm, rank):
+        rows = other if rank else Linear([1, 0], 1, 5)
+        return p2popt.minimize(SQUARES[0], [0, 0], jac=True, constraints=rows, swarm=swarm)
 
     with pytest.raises(p2popt.Refused, match="with constraints.*solve_local"):
         p2popt.simulate(2).run(work)
@@ -114,6 +148,8 @@ def test_nodes_with_different_constraints_are_refused():
         ({"constraints": optimize.NonlinearConstraint(sum, 0, 1)}, "contains a NonlinearConstraint.*solve_local"),
         ({"constraints": Linear([1, 1, 1], 0, 1)}, r"shape \(1, 3\): expected 2 columns"),
         ({"constraints": Linear(np.eye(2), [0, 2], 1)}, "row 1 of the constraints has the limits 2.0 and 1.0"),
+        ({"constraints": Linear([[1, 1], [0, np.inf]], 0, 1)}, "row 1 .* finite coefficients"),
+        ({"constraints": Linear(sparse.csc_array([[1, 1], [np.nan, 0]]), 0, 1)}, "row 1 .* finite coefficients"),
         ({"constraints": Linear([1, 1], 0, 1, keep_feasible=True)}, "keep_feasible"),
         ({"constraints": Linear([1, 1], 0, 1), "set": "simplex"}, "do not work with set or layers"),
     ],
