@@ -25,12 +25,14 @@ typedef enum {
     P2PI_IMMEDIATE_MATRIX,    /* a Hessian or Jacobian, even if the problem has not proved hard */
     P2PI_HESSIAN_FOR_VERDICT, /* a Hessian on demand that only improves the verdict */
     P2PI_HESSIAN_FOR_SPEED,   /* a Hessian on demand that preconditions a slow run */
-    P2PI_NEWTON_RESTARTS,     /* of a variational inequality */
+    P2PI_NEWTON_RESTARTS,     /* from the summed Jacobian or Hessian, which only the root receives */
     P2PI_FEATURES
 } p2pi_feature;
 
 /** Decide whether the nodes may share a matrix of this dimension, whatever the problem and the method. */
 p2pi_grant p2pi_plan_matrix(const p2pi_description *values, size_t dim, size_t dim_max);
+/** Decide P2PI_NEWTON_RESTARTS. */
+p2pi_grant p2pi_plan_newton(const p2pi_description *values, const p2p_problem *problem, bool restarts);
 /** Decide P2PI_SECOND_ORDER and the features of the checks. `restarts`: the method accepts preconditioners. */
 void p2pi_plan_checks(p2pi_grant grants[P2PI_FEATURES], const p2pi_description *values, const p2p_problem *problem,
                       bool restarts);

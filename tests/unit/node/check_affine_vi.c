@@ -6,11 +6,30 @@
 
 enum { DIM = 30 };
 
+/* Returns a problem with this dense matrix. */
+static p2pi_affine_vi *
+with_matrix(int n, const double *a)
+{
+    p2pi_affine_vi *vi = p2pi_affine_vi_new((size_t)n, (size_t)n * (size_t)n);
+
+    for (int k = 0; k < n; k++) {
+        vi->start[k + 1] = (k + 1) * n;
+        for (int e = k * n; e < (k + 1) * n; e++) {
+            vi->rows[e] = (k + e) % n;
+            vi->a[e] = a[vi->rows[e] * n + k];
+        }
+    }
+    return vi;
+}
+
 static void
 solve(p2pi_affine_vi *vi)
 {
+    p2pi_work_account work = { .limit = INFINITY };
+
+    ck_assert(p2pi_affine_vi_analyse(vi, &work));
     p2pi_affine_vi_start(vi, 1, 1e-13);
-    p2pi_affine_vi_solve(vi);
+    p2pi_affine_vi_solve(vi, &work);
 }
 
 /* Maximise 3 u + 5 v subject to u <= 4, 2 v <= 12 and 3 u + 2 v <= 18. The multipliers follow u and v. */
@@ -18,9 +37,8 @@ START_TEST(a_linear_program_is_solved_with_its_multipliers)
 {
     static const double a[5][5] = { { 0, 0, 1, 0, 3 }, { 0, 0, 0, 2, 2 }, { -1, 0 }, { 0, -2 }, { -3, -2 } };
     static const double f[] = { -3, -5, 4, 12, 18 }, expected[] = { 2, 6, 0, 1.5, 1 };
-    p2pi_affine_vi *vi = p2pi_affine_vi_new(5);
+    p2pi_affine_vi *vi = with_matrix(5, (const double *)a);
 
-    memcpy(vi->a, a, sizeof a);
     memcpy(vi->f, f, sizeof f);
     for (size_t k = 0; k < vi->n; k++)
         vi->upper[k] = INFINITY;
@@ -42,16 +60,19 @@ enum { KINDS = sizeof kinds / sizeof *kinds };
 static p2pi_affine_vi *
 planted(double diagonal)
 {
-    p2pi_affine_vi *vi = p2pi_affine_vi_new(DIM);
+    double a[DIM * DIM];
+
+    for (int i = 0; i < DIM; i++)
+        for (int k = 0; k < DIM; k++)
+            a[i * DIM + k] = i == k ? diagonal : sin((i - k) * (1.0 + i * k));
+    p2pi_affine_vi *vi = with_matrix(DIM, a);
 
     for (int i = 0; i < DIM; i++) {
         vi->lower[i] = kinds[i % KINDS].lower;
         vi->upper[i] = kinds[i % KINDS].upper;
         vi->f[i] = kinds[i % KINDS].force;
-        for (int k = 0; k < DIM; k++) {
-            vi->a[i * DIM + k] = i == k ? diagonal : sin((i - k) * (1.0 + i * k));
-            vi->f[i] -= vi->a[i * DIM + k] * kinds[k % KINDS].solution;
-        }
+        for (int k = 0; k < DIM; k++)
+            vi->f[i] -= a[i * DIM + k] * kinds[k % KINDS].solution;
     }
     return vi;
 }
@@ -70,7 +91,7 @@ END_TEST
 
 START_TEST(a_problem_without_a_solution_ends_at_a_feasible_point)
 {
-    p2pi_affine_vi *vi = p2pi_affine_vi_new(1);
+    p2pi_affine_vi *vi = with_matrix(1, &(double){ 0 });
 
     vi->f[0] = -1;
     vi->lower[0] = _i ? -INFINITY : 0;

@@ -40,11 +40,11 @@ typedef struct {
     p2pi_evidence *evidence;
     p2pi_block_sums *blocks;
     p2pi_entry_scale *scales;
-    p2p_vec own, work;                   /* the gradient of this node; scratch within one call */
-    p2pi_probes *probes;                 /* NULL: no check measures the curvature */
-    p2pi_game_probes *game;              /* of this point, or NULL. The owner sets it after p2pi_check_sums_begin */
-    double given_value;                  /* loss at the point, from an application-driven loop; NaN: none */
-    struct p2pi_jacobian_sums *jacobian; /* to be measured at this point, or NULL. Set like `game` */
+    p2p_vec own, work;                     /* the gradient of this node; scratch within one call */
+    p2pi_probes *probes;                   /* NULL: no check measures the curvature */
+    p2pi_game_probes *game;                /* of this point, or NULL. The owner sets it after p2pi_check_sums_begin */
+    double given_value;                    /* loss at the point, from an application-driven loop; NaN: none */
+    struct p2pi_jacobian_probes *jacobian; /* to be measured at this point, or NULL. Set like `game` */
     p2pi_check_need need;
     bool is_newton;    /* the point belongs to a Newton attempt, and has no probes except for `jacobian` */
     bool waits;        /* P2PI_CHECKS_DELAY_CYCLES: early checks skip the curvature, so a residual may end the run */

@@ -87,8 +87,8 @@ p2pi_check_note_result(p2pi_checker *self, const p2pi_check_result *result)
 {
     p2pi_check_progress *s = self->s;
 
-    if ((result->flags & P2PI_HAS_NEWTON_RESTART) && self->game != NULL)
-        self->game->s->has_newton_restart = true;
+    if (result->flags & P2PI_HAS_NEWTON_RESTART)
+        s->attempts.has_restart = true;
     s->result = *result;
     s->has_point = holds_point_of(s, result);
     if (s->has_point)
@@ -354,7 +354,7 @@ p2pi_checker_describe_game(const p2pi_checker *self, p2p_verdict *out)
 
     if (self == NULL)
         return;
-    out->has_newton_restart = self->game != NULL && self->game->s->has_newton_restart;
+    out->has_newton_restart = self->s->attempts.has_restart;
     if (!p2pi_checker_verdict(self).has_ray || out->measure == P2P_MEASURE_NONE)
         return;
     out->has_ray = 1;
