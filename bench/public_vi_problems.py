@@ -26,6 +26,8 @@ INF = np.inf
 class VI:
     """One operator per node. `sets` lists the size and the set of each layer, and replaces the bounds."""
 
+    game = True
+
     def __init__(self, operators, lower, upper, error, start=0.0, sets=()):
         self.operators, self.error, self.start = operators, error, start + np.zeros(len(lower))
         self.feasible_set = {"lower": lower, "upper": upper}
@@ -46,7 +48,7 @@ def masks(m, n):
 
 
 def by_rows(M, q, n):
-    return [affine(w[:, None] * M, w * q) for w in masks(len(q), n)]
+    return [affine(sp.diags(w) @ M, w * q) for w in masks(len(q), n)]
 
 
 def distance(solution):
@@ -229,33 +231,45 @@ def maros(name, n):
     )
 
 
-def opf(name, n):
-    """DC optimal power flow in MW and radians. A node owns the balances and lines of one range of buses."""
+def read_network(name):
+    """Returns the MATPOWER tables of buses, active generators, costs and branches, with buses numbered from 0."""
     text = re.sub("%.*", "", open("pglib_opf_case" + name + ".m").read())
     bus, gen, cost, br = (
         np.array([r.split() for r in re.search(rf"mpc\.{k} = \[(.*?)\]", text, re.S)[1].split(";")[:-1]], float)
         for k in ("bus", "gen", "gencost", "branch")
     )
     at = {b: i for i, b in enumerate(bus[:, 0])}
-    ix = lambda v: [at[b] for b in v]
-    I = np.eye(len(bus))
+    for column in gen[:, 0], br[:, 0], br[:, 1]:
+        column[:] = [at[b] for b in column]
     on = (gen[:, 7] > 0) & (gen[:, 8] > 0)
-    gen, cost = gen[on], cost[on]
-    C = I[ix(br[:, 0])] - I[ix(br[:, 1])]
-    flow = 100 * C / br[:, 3:4]
+    return bus, gen[on], cost[on], br
+
+
+def dc_model(bus, gen, br):
+    """Returns the matrices that map generation to injections, angles to injections, and angles to line flows."""
+    I = sp.eye(len(bus), format="csr")
+    C = I[br[:, 0].astype(int)] - I[br[:, 1].astype(int)]
+    flow = sp.diags(100 / br[:, 3]) @ C
+    return I[gen[:, 0].astype(int)].T, (C.T @ flow).tocsr(), flow
+
+
+def opf(name, n):
+    """DC optimal power flow in MW and radians. A node owns the balances and lines of one range of buses."""
+    bus, gen, cost, br = read_network(name)
+    supply, injection, flow = dc_model(bus, gen, br)
     z = np.zeros(len(bus))
     free = np.where(bus[:, 1] == 3, 0, INF)
     area = np.arange(len(bus)) * n // len(bus)
     return program(
         sp.diags(np.r_[2 * cost[:, 4], z]) if cost[:, 4].any() else None,
         np.r_[cost[:, 5], z],
-        np.block([[I[ix(gen[:, 0])].T, -C.T @ flow], [np.zeros((len(br), len(gen))), flow]]),
+        sp.bmat([[supply, -injection], [None, flow]]),
         np.r_[bus[:, 2], -br[:, 5]],
         np.r_[bus[:, 2], br[:, 5]],
         np.r_[gen[:, 9], -free],
         np.r_[gen[:, 8], free],
         n,
-        owner=np.r_[area, area[ix(br[:, 0])]],
+        owner=np.r_[area, area[br[:, 0].astype(int)]],
     )
 
 

@@ -49,6 +49,10 @@ script() {
             "$PYTHON" "$bench/regressions.py" --shrink 100 --repeats 1 "$BUILDDIR" "$BUILDDIR"
         ;;
     search_grid) prints "^cold .*$number" "$BUILDDIR/bench/search_grid" logistic:lambda=0.1 sample:heart cold ;;
+    sparse)
+        prints "^2 of 2 solved" env P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
+            "$PYTHON" "$bench/sparse.py" obstacle:8 transport:4
+        ;;
     train-digits) prints "^choco-adam +$number %" without_goal env ROUNDS=24 "$bench/train-digits.sh" ;;
     tune-situations)
         prints "^(ok|MISS) +average/fast( +$number){2}" without_goal env BUDGET=3 "$bench/tune-situations.sh" average/fast
@@ -58,7 +62,7 @@ script() {
 }
 
 parts=$(sed -n "s/^\(usual\|others\)='\(.*\)'\$/\2/p" "$bench/run-bench.sh")
-scripts='auto_situations battery footprint loop_gain nist plan-on-a-link public_vis read_speed regressions search_grid train-digits tune-situations'
+scripts='auto_situations battery footprint loop_gain nist plan-on-a-link public_vis read_speed regressions search_grid sparse train-digits tune-situations'
 [ $# -gt 0 ] || set -- $parts $scripts
 for name; do
     case $name in
