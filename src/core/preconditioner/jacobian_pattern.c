@@ -7,6 +7,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* ---- constants, chosen empirically */
 
@@ -132,7 +133,7 @@ p2pi_pattern_changes(const p2pi_jacobian_pattern *self, p2pi_nonzero *out)
 }
 
 /*
- * Turn the parts into blocks. Returns the probes that remain if every level needs as many colours as the next one.
+ * Turn the parts into blocks. Returns the price if every level needs as many colours as the next one.
  * A level with too many changes could not be listed, so a pattern is refused as soon as that becomes possible.
  */
 static size_t
@@ -153,7 +154,7 @@ make_blocks(p2pi_jacobian_pattern *self, const p2pi_nonzero *found, size_t count
     for (bool has_colour = p2pi_pattern_begin_level(self); has_colour; has_colour = next_colour(self))
         for (size_t width = self->width; width > 1; width /= P2PI_PARTS)
             price += P2PI_PARTS;
-    return price;
+    return MAX(price, kept * P2PI_PARTS * P2PI_COLUMN_PRICE / self->dim);
 }
 
 /*

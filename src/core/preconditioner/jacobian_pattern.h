@@ -15,6 +15,8 @@
 #include <p2popt/vector.h>
 
 enum { P2PI_PARTS = 4 };
+/** Sending `dim` non-zeros costs as much as this many probes or compressed hops. Chosen empirically. */
+enum { P2PI_COLUMN_PRICE = 3 };
 
 /** Initialise `dim` and `t`, and set the other members to 0. */
 typedef struct {
@@ -49,7 +51,8 @@ bool p2pi_pattern_take(p2pi_jacobian_pattern *self, p2p_view at_x, p2p_view at_p
 size_t p2pi_pattern_changes(const p2pi_jacobian_pattern *self, p2pi_nonzero *out);
 /**
  * Build the next level from that list, ignoring the smallest changes if that brings it within the budget. Sets
- * `price` to the predicted probes of all remaining levels. Returns false if out of memory.
+ * `price` to the predicted probes of all remaining levels, or to the cost of sending the result if that is higher.
+ * Returns false if out of memory.
  */
 bool p2pi_pattern_refine(p2pi_jacobian_pattern *self, const p2pi_nonzero *found, size_t count, size_t budget,
                          size_t *price);

@@ -5,6 +5,7 @@
 #include <float.h>
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 /* ---- constants, chosen empirically */
@@ -90,12 +91,19 @@ choose_lengths(p2pi_jacobian_probes *self)
 {
     const p2p_view x = self->x;
     const double share = cbrt(fmax(self->resolution, p2pi_gradient_precision(self->problem)));
+    double *demand = self->whole; /* on each pivot, because all entries of its simplex may move at once */
 
+    memset(demand, 0, x.dim * sizeof *demand);
     for (size_t k = 0; k < x.dim; k++) {
-        const double wanted = share * (fabs(p2p_vec_get(x, k)) + self->size * self->t[k]);
-        /* All entries of a simplex may draw on their pivot at once. */
-        const double up = fmin(slack(self, x, k, 1), slack(self, x, self->pivot[k], -1) / (double)x.dim);
-        const double down = fmin(slack(self, x, k, -1), slack(self, x, self->pivot[k], 1) / (double)x.dim);
+        self->length[k] = share * (fabs(p2p_vec_get(x, k)) + self->size * self->t[k]);
+        if (self->pivot[k] < x.dim)
+            demand[self->pivot[k]] += self->length[k];
+    }
+    for (size_t k = 0; k < x.dim; k++) {
+        const double wanted = self->length[k],
+                     of_pivot = self->pivot[k] < x.dim ? wanted / demand[self->pivot[k]] : 1;
+        const double up = fmin(slack(self, x, k, 1), of_pivot * slack(self, x, self->pivot[k], -1));
+        const double down = fmin(slack(self, x, k, -1), of_pivot * slack(self, x, self->pivot[k], 1));
         const double length = exp2(logb(fmin(wanted, fmax(up, down) / 2))); /* a power of 2 is added exactly */
 
         if (self->pivot[k] == k)

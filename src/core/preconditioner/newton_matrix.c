@@ -8,7 +8,7 @@
 
 /* An operation of the sparse factorisation takes as long as this many cubes. Chosen empirically. */
 enum { SPARSE_SLOWDOWN = 8 };
-/* Entries of the factors, which then take at most 400 MB. */
+/* Predicted entries of the factors, which take up to 12 bytes each. */
 enum { FACTOR_ENTRIES_MAX = 1 << 25 };
 
 static double

@@ -114,11 +114,18 @@ error_of(const p2pi_return_test *self)
     return fmax(error, noise / self->size);
 }
 
+/* A direction that only the entries left out of the Hessian make flat has about 1 / sqrt(dim) of the displacement. */
+static double
+remainder_max(const p2pi_return_test *self)
+{
+    return REMAINDER_MAX / (self->attempt->jacobian->sums.is_truncated ? sqrt((double)dim_of(self)) : 1);
+}
+
 void
 p2pi_return_test_advance(p2pi_return_test *self)
 {
     const bool has_stepped = p2pi_game_newton_full_step(self->attempt);
-    const bool is_back = has_stepped && distance(self) <= REMAINDER_MAX * self->displacement;
+    const bool is_back = has_stepped && distance(self) <= remainder_max(self) * self->displacement;
 
     if (is_back && p2pi_affine_vi_is_definite(self->attempt->subproblem))
         self->error = error_of(self);
