@@ -41,7 +41,7 @@ class Verdict:
     gradients: int  #: its evaluations of the gradient or operator, including those for convergence checks
     bytes_sent: int  #: by that node to all its neighbours, including framing and encryption
     seconds: float  #: since its first round (virtual in a simulation), or real time if `minimize` runs all nodes
-    has_newton_restart: bool  #: a variational inequality restarted from a point that one node computed
+    has_newton_restart: bool  #: one node computed a restart point from the summed Jacobian or Hessian
     had_standby: bool  #: a slow link was put on standby, so the result depends on timing
     success: bool  #: the result passed a check, or a training run or one with `tolerance=0` showed no failure
     _text: str = dataclasses.field(repr=False)

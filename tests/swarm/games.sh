@@ -27,8 +27,11 @@ matrix() {
         said 1.out "converged" "duality gap" "1            0.42857" "right        0.71428" "row player: 0.14285"
 }
 check "own payoffs are averaged" matrix
-discloses() { said 1.err "it learns the matrix of the game" && said 0.err "Newton restart" && said 1.out "Newton point"; }
-check "the consent, the log and the summary mention the Newton steps" discloses
+discloses() {
+    said 1.err "it learns the matrix of the game at any size" && said 1/out/sent.jsonl "its Jacobian" &&
+        said 0.err "Newton restart" && said 1.out "Newton point"
+}
+check "the consent, both logs and the summary mention the Newton steps" discloses
 
 shapes() {
     echo 7,7 >>1/game.csv

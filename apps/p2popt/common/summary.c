@@ -116,7 +116,7 @@ void
 summary_print_restart(const p2p_verdict *verdict)
 {
     if (verdict->has_newton_restart)
-        summary_field("Restart", "from a Newton point, which one node computed from the summed Jacobian");
+        summary_field("Restart", "from a Newton point, which one node computed from the summed Jacobian or Hessian");
 }
 
 const char *

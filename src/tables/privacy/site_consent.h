@@ -15,5 +15,7 @@ void p2pi_consent_find(p2pi_consent *out, const p2pi_site *site);
 
 /** P2P_EINVAL if the run needs a consent that the config does not give. */
 p2p_status p2pi_consent_check(const p2pi_consent *self, const p2p_node_config *config);
+/** Returns true if the convergence checks may send the Jacobian of this site. */
+bool p2pi_site_may_send_jacobian(const p2pi_site *site);
 
 #endif
