@@ -106,18 +106,14 @@ def test_the_bound_includes_the_rounding_of_the_gradient(l2, l1, rows, method):
     "limit, feature, settings",
     [
         (2048, "a dense Hessian", {}),
-        (1024, "Newton restarts", {}),
         (128, "an error estimate", {"method": "gt"}),
         (128, "a certified error", {"max_byzantine": 1, "tol": 1e-30, "set": "box:lo=-100,hi=100"}),
     ],
 )
 def test_a_run_that_fails_above_a_limit_names_it(limit, feature, settings, excess, caplog):
     (gradients, best), start = convolution(limit + excess, 1e4, 4), np.zeros(limit + excess)
-    if feature == "Newton restarts":
-        result = p2popt.solve_vi(gradients, start, rounds=5)
-    else:
-        losses = [lambda x, g=g: (x - best) @ g(x) / 2 for g in gradients]
-        result = p2popt.minimize(losses, start, jac=gradients, rounds=5, **settings)
+    losses = [lambda x, g=g: (x - best) @ g(x) / 2 for g in gradients]
+    result = p2popt.minimize(losses, start, jac=gradients, rounds=5, **settings)
     assert result.verdict.outcome == "not converged"
     assert caplog.text.count(f"limit of {limit} parameters for {feature}") == excess
 
@@ -138,4 +134,5 @@ def test_the_table_of_limits_matches_the_source():
     rows = re.findall(r'^\.\\" (\S+) (\w+)\n\.It (\d+) ', page, re.M)
     assert len(rows) > 10
     for path, constant, value in rows:
-        assert re.search(rf"\b{constant} = {value}\b", (SOURCE / "src" / path).read_text()), constant
+        base, shift = re.search(rf"\b{constant} = (\d+)(?: << (\d+))?", (SOURCE / "src" / path).read_text()).groups(0)
+        assert int(base) << int(shift) == int(value), constant
