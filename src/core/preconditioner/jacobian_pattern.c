@@ -15,6 +15,8 @@
 static const double THRESHOLD_STEP = 4, HIDDEN_MAX = 0.01;
 /* Steps beyond the first affordable threshold, which clear the tail of the noise. */
 enum { SPARE_STEPS = 2 };
+/* If this many blocks affect exactly the same rows, these are taken to be dense. */
+enum { DENSE_BLOCKS = 16 };
 
 static bool
 reserve_rows(p2pi_jacobian_pattern *self, size_t count)
@@ -133,14 +135,35 @@ p2pi_pattern_changes(const p2pi_jacobian_pattern *self, p2pi_nonzero *out)
 }
 
 /*
- * Turn the parts into blocks. Returns the price if every level needs as many colours as the next one.
- * A level with too many changes could not be listed, so a pattern is refused as soon as that becomes possible.
+ * Predicts the cost of the remaining levels, assuming that each needs as many colours as the next one. A matrix with
+ * a dense row shares no probes, however often it is measured, so it has the price of a dense one.
  */
+static size_t
+price_of_blocks(p2pi_jacobian_pattern *self)
+{
+    const size_t limit = p2pi_jacobian_count_max(self->dim), count = self->start[self->blocks];
+    size_t colours = 0, rows = 0, probes = 0;
+
+    if (limit / self->dim < self->dim && P2PI_PARTS * count > limit)
+        return P2PI_UNAFFORDABLE;
+    for (bool has_colour = p2pi_pattern_begin_level(self); has_colour; has_colour = next_colour(self))
+        colours++;
+    for (size_t i = 0; i < self->dim; i++)
+        rows += self->marks[i] != 0;
+    if (colours >= DENSE_BLOCKS && count / self->blocks == rows)
+        return rows > limit / self->dim ? P2PI_UNAFFORDABLE : P2PI_COLUMN_PRICE * self->dim;
+    if (colours == self->blocks && self->width == P2PI_PARTS)
+        return P2PI_COLUMN_PRICE * self->dim;
+    for (size_t width = self->width; width > 1; width /= P2PI_PARTS)
+        probes += P2PI_PARTS * colours;
+    return MAX(probes, count * P2PI_PARTS * P2PI_COLUMN_PRICE / self->dim);
+}
+
+/* Turn the parts into blocks, and return their price. */
 static size_t
 make_blocks(p2pi_jacobian_pattern *self, const p2pi_nonzero *found, size_t count)
 {
-    const size_t limit = p2pi_jacobian_count_max(self->dim);
-    size_t kept = 0, price = 0;
+    size_t kept = 0;
 
     self->blocks = (self->dim + self->width - 1) / self->width;
     for (size_t b = 0, e = 0; b < self->blocks; b++) {
@@ -149,12 +172,7 @@ make_blocks(p2pi_jacobian_pattern *self, const p2pi_nonzero *found, size_t count
                 self->rows[kept++] = found[e].row;
         self->start[b + 1] = (uint32_t)kept;
     }
-    if (limit / self->dim < self->dim && P2PI_PARTS * kept > limit)
-        return P2PI_UNAFFORDABLE;
-    for (bool has_colour = p2pi_pattern_begin_level(self); has_colour; has_colour = next_colour(self))
-        for (size_t width = self->width; width > 1; width /= P2PI_PARTS)
-            price += P2PI_PARTS;
-    return MAX(price, kept * P2PI_PARTS * P2PI_COLUMN_PRICE / self->dim);
+    return price_of_blocks(self);
 }
 
 /*
