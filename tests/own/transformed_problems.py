@@ -3,6 +3,8 @@
 Each seed draws a well-conditioned problem, which SciPy or HiGHS solves, and up to three transformations that keep its
 optimal value. p2popt gets the transformed problem, and the model that it returns or writes is judged in the original
 one. A test fails if a wrong model is "converged". A wrong "stationary" and an unsolved problem are only counted.
+
+Seeds from 1000000 draw large sparse problems, most of which are so ill-conditioned that they need a Newton attempt.
 """
 
 import collections
@@ -16,12 +18,17 @@ import tempfile
 import warnings
 
 import numpy as np
-from scipy import optimize, special
+from scipy import optimize, sparse, special
 
 import p2popt
 
 NODES, ROUNDS = 3, 1000
+F32_ACCURACY, F64_ACCURACY = 1e-2, 1e-4
 PADDED_DIM = 130  # just above the size up to which every problem gets a dense matrix
+FIRST_LARGE_SEED = 1_000_000
+LARGE_DIMS = 1100, 3000
+# The large seeds are cheap ones that cover every family, both precisions, and an infeasible and an unbounded problem.
+SAMPLE = [*range(30), *(FIRST_LARGE_SEED + k for k in (3, 10, 13, 14, 25, 38, 126, 144))]
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
     ("least-squares", lambda s, y: (s - y) ** 2 / 2, lambda s, y: s - y),
@@ -37,12 +44,19 @@ class Case:
         self.names = sorted(self.random.choice(names, self.random.integers(1, 4), replace=False))
         if "pad" in self and self.random.random() < 0.7:  # these cost ten times as much
             self.names.remove("pad")
-        self.dtype, self.accuracy = (np.float32, 1e-2) if "f32" in self else (np.float64, 1e-4)
+        self.dtype, self.accuracy = (np.float32, F32_ACCURACY) if "f32" in self else (np.float64, F64_ACCURACY)
         self.precision = "f32" if "f32" in self else "f64"
         self.ranks = self.random.permutation(NODES) if "ranks" in self else np.arange(NODES)
+        self.has_newton_restart = False
 
     def __contains__(self, name):
         return name in self.names
+
+    def draw_variant(self, name, probability):
+        """Decides whether the original problem has a feature, and if so adds it to the description."""
+        if self.random.random() < probability:
+            self.names.append(name)
+        return name in self
 
     def scales(self, count):
         return 10 ** self.random.uniform(-3, 3, count) if "scale" in self else np.ones(count)
@@ -56,14 +70,17 @@ class Case:
         order = self.random.permutation(len(vector)) if "order" in self else slice(None)
         return matrix[:, order] @ vector[order]
 
-    def solve(self, operator, start, lower=None):
-        """Returns x and the outcome of a minimisation, or of a VI if there are lower bounds."""
+    def solve(self, operator, start, lower=None, game=False):
+        """Returns x and the outcome of a minimisation, or of a VI if `game` is set."""
         parts = [lambda x, rank=rank: operator(rank, x.astype(self.dtype)) for rank in self.ranks]
         settings = {"rounds": ROUNDS, "dtype": self.precision}
-        if lower is None:
-            result = p2popt.minimize(None, start, jac=parts, **settings)
+        if lower is not None and np.isfinite(lower).any():
+            settings["bounds"] = optimize.Bounds(lower, np.inf)
+        if game:
+            result = p2popt.solve_vi(parts, start, **settings)
         else:
-            result = p2popt.solve_vi(parts, start, bounds=optimize.Bounds(lower, np.inf), **settings)
+            result = p2popt.minimize(None, start, jac=parts, **settings)
+        self.has_newton_restart = result.verdict.has_newton_restart
         return result.x.astype(float), result.verdict.outcome
 
 
@@ -126,7 +143,7 @@ def user_defined_fit(case):
         return np.append(gradient(rank, z[:dim]) + z[dim] * first, limit - z[0])
 
     if "inactive" in case:
-        x, outcome = case.solve(operator, np.zeros(dim + 1), lower=np.r_[np.full(dim, -np.inf), 0])
+        x, outcome = case.solve(operator, np.zeros(dim + 1), lower=np.r_[np.full(dim, -np.inf), 0], game=True)
     else:
         x, outcome = case.solve(gradient, np.zeros(dim))
     return outcome, fit.error(x[: dim - 1], x[dim - 1])
@@ -158,11 +175,105 @@ def linear_program(case):
     def operator(rank, z):
         return (owners == rank) * (case.product(matrix, z - start) + constant)
 
-    z, outcome = case.solve(operator, start, lower=lower)
+    z, outcome = case.solve(operator, start, lower=lower, game=True)
     if not best.success:
         return outcome, None
     x = (scales * (z - start))[:dim]
     return outcome, max(abs(c @ x - best.fun) / (1 + abs(best.fun)), *(b - A @ x), A[0] @ x - b[0])
+
+
+def sparse_product(case, matrix):
+    """Returns x -> matrix x in the precision of x. The entries must be exact in f32, or the solution would move."""
+    terms = [sparse.tril(matrix, -1), sparse.diags(matrix.diagonal()), sparse.triu(matrix, 1)]
+    terms = [term.tocsr().astype(np.float32) for term in (terms if "order" in case else [matrix])]
+    return lambda x: sum(terms[k] @ x for k in case.random.permutation(len(terms)))
+
+
+def solve_transformed(case, operator, lower, game):
+    """Solves a problem whose lower bounds are 0 or -inf in transformed variables, and returns the original ones.
+
+    A redundant variable is split into the sum of two. For a multiplier, this duplicates its constraint.
+    """
+    dim = len(lower)
+    source = np.r_[np.arange(dim), case.random.choice(dim, 20 * ("redundant" in case))]
+    scales, dtype = case.scales(len(source)), case.dtype
+    start = (case.offsets(len(source)) / scales).astype(dtype).astype(float)
+    if "f32 operator" in case:  # the nodes are not told about the lower precision
+        dtype, case.accuracy = np.float32, F32_ACCURACY
+    # A block of rows is not a gradient, so the nodes of a minimisation have unequal shares of the whole function.
+    shares = [scales * (source * NODES // dim == rank if game else rank + 1) for rank in range(NODES)]
+
+    def original(z):
+        return np.bincount(source, scales * (z - start))
+
+    def transformed(rank, z):
+        return shares[rank] * operator(original(z).astype(dtype))[source]
+
+    z, outcome = case.solve(transformed, start, start + lower[source], game)
+    return original(z), outcome
+
+
+def springs(case, game=False):
+    """A chain or grid of springs, loaded so that `best` is the equilibrium.
+
+    Only a weak ridge resists a common displacement, so a small residual can hide a large error. Without the ridge, a
+    net force leaves the problem with no solution.
+    """
+    random = case.random
+    dim = random.integers(*LARGE_DIMS)
+    identity = sparse.eye(dim, format="csr")
+    strides = [1, int(dim**0.5)] if case.draw_variant("grid", 0.4) else [1]
+    edges = sparse.vstack([identity[k:] - identity[:-k] for k in strides])
+    matrix = edges.T @ sparse.diags(random.integers(32, 129, edges.shape[0]) / 64) @ edges
+    if game and case.draw_variant("skew", 0.5):
+        rotation = identity[np.roll(np.arange(dim), 1)]
+        matrix += (rotation - rotation.T) / 8
+    product = sparse_product(case, matrix)
+    ridge = 0 if case.draw_variant("unbounded", 0.15) else 10 ** random.uniform(-8, -3)
+    # A sparse Jacobian omits this faint rank-one term, although it outweighs the ridge.
+    faint = random.uniform(0.5, 1.5, dim) * np.sqrt(10 * ridge / dim) * case.draw_variant("rank one", 0.25)
+    # One-sided springs change the sparsity pattern as they engage.
+    left, right = random.integers(dim, size=(2, 50 * case.draw_variant("contacts", 0.25)))
+    best = 2 + np.sin(np.linspace(0, 7, dim)) + 0.1 * random.normal(size=dim)
+    lower = np.full(dim, -np.inf)
+    if case.draw_variant("bounds", 0.3):
+        best, lower = np.maximum(best - 1.2, 0), np.zeros(dim)
+
+    def force(x):
+        tension = np.maximum(x[left] - x[right] - 0.25, 0)
+        contacts = np.bincount(left, tension, dim) - np.bincount(right, tension, dim)
+        return product(x) + contacts + ridge * x + faint * (faint @ x)
+
+    reactions = random.random(dim) * (best == lower)
+    load = force(best) + (10 ** random.uniform(-3, 0) if "unbounded" in case else -reactions)
+    x, outcome = solve_transformed(case, lambda x: force(x) - load, lower, game)
+    return outcome, None if "unbounded" in case else abs(x - best).max() / best.max()
+
+
+def springs_as_vi(case):
+    return springs(case, game=True)
+
+
+def banded_program(case):
+    """min c x with A x >= b and x >= 0. A single row or column may make it infeasible or unbounded."""
+    random = case.random
+    dim = random.integers(*LARGE_DIMS) // 2
+    A = sparse.diags([random.integers(-3, 4, dim) for _ in range(4)], [0, 1, 3, 8], (dim, dim), "csr", float)
+    primal, dual, surplus, reduced_cost = random.integers(0, 3, (4, dim))
+    b, c = A @ primal - surplus, A.T @ dual + reduced_cost
+    chosen, gap = 1.0 * (abs(np.arange(dim) - random.integers(dim)) < 3), 10 ** random.uniform(-1, 1)
+    if case.draw_variant("infeasible", 0.2):
+        A, b = sparse.vstack([A, -(chosen @ A)[None]]), np.r_[b, gap - chosen @ b]
+    elif case.draw_variant("unbounded", 0.2):
+        A, c = sparse.hstack([A, -(A @ chosen)[:, None]]), np.r_[c, -gap - chosen @ c]
+    best = optimize.linprog(c, -A, -b)
+    assert best.success != ("infeasible" in case or "unbounded" in case), best.message
+    product, constant = sparse_product(case, sparse.bmat([[None, -A.T], [A, None]])), np.r_[c, -b]
+    z, outcome = solve_transformed(case, lambda z: product(z) + constant, np.zeros(len(constant)), game=True)
+    if not best.success:
+        return outcome, None
+    x = z[:dim]
+    return outcome, max(abs(c @ x - best.fun) / (1 + abs(best.fun)), *(b - A @ x) / (1 + abs(b)))
 
 
 COMMON = ["ranks", "shift", "scale", "redundant", "f32", "pad"]
@@ -171,11 +282,16 @@ FAMILIES = [
     (user_defined_fit, [*COMMON, "order", "inactive"]),
     (linear_program, [*COMMON, "order", "inactive", "inequalities"]),
 ]
+LARGE_FAMILIES = [
+    (family, ["ranks", "shift", "scale", "redundant", "f32", "f32 operator", "order"])
+    for family in (springs, springs_as_vi, banded_program)
+]
 
 
 def judge(seed):
     """Returns the class of the result, and a description."""
-    family, names = FAMILIES[seed % len(FAMILIES)]
+    families = FAMILIES if seed < FIRST_LARGE_SEED else LARGE_FAMILIES
+    family, names = families[seed % len(families)]
     case = Case(seed, names)
     try:
         outcome, error = family(case)
@@ -185,7 +301,8 @@ def judge(seed):
         result = "no solution" if error is None else "unsolved"
     else:
         result = "solved" if error is not None and error <= case.accuracy else f"wrongly {outcome}"
-    return result, f"seed {seed}, {family.__name__} ({', '.join(case.names)}): {result}, error {error}"
+    restart = " after a Newton restart" * case.has_newton_restart
+    return result, f"seed {seed}, {family.__name__} ({', '.join(case.names)}): {result}{restart}, error {error}"
 
 
 def main(seeds):
@@ -202,5 +319,7 @@ def main(seeds):
 
 
 if __name__ == "__main__":
-    first, count = map(int, sys.argv[1:] or (0, 30))
+    if len(sys.argv) == 1:
+        sys.exit(main(SAMPLE))
+    first, count = map(int, sys.argv[1:])
     sys.exit(main(range(first, first + count)))
