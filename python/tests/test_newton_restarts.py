@@ -1,5 +1,6 @@
 """Newton restart points for variational inequalities and constrained problems, and the verdicts that use them."""
 
+import logging
 import os
 import pathlib
 import runpy
@@ -14,6 +15,7 @@ from numpy.testing import assert_allclose
 import p2popt
 
 optimize = pytest.importorskip("scipy.optimize")
+sparse = pytest.importorskip("scipy.sparse")
 
 MASSES = np.array([1, 1, 1, 1000.0])
 FORCES = 9.81 * np.cumsum(MASSES[::-1])[::-1]
@@ -261,7 +263,57 @@ def test_real_nodes_converge_if_the_root_is_killed_during_an_attempt():
                 assert_solved(node.result(), FORCES)
 
 
-def test_the_power_flow_example_agrees_with_scipy_over_tcp(tmp_path, monkeypatch):
+@pytest.fixture
+def node_files(tmp_path, monkeypatch):
+    """The configuration file and the secret key of each of three nodes."""
+    monkeypatch.setenv("PATH", os.environ["BUILDDIR"], prepend=":")
+    folder = tmp_path / "grid"
+    p2popt.init(folder, nodes=3, host="127.0.0.1", port_base=5600)
+    text = (folder / "swarm.yaml").read_text()
+    for rank, port in enumerate(processes.free_ports(3)):
+        text = text.replace(f':{5600 + rank}"', f':{port}"')
+    (folder / "swarm.yaml").write_text(text)
+    return [(folder / "swarm.yaml", folder / f"node-{rank}.cert_secret") for rank in range(3)]
+
+
+def spring_regions(dim):
+    """Returns the stiffness matrix and the load of each third of a chain, which is too long for first-order methods."""
+    rng = np.random.default_rng(0)
+    edges = sparse.diags(rng.uniform(0.7, 1.4, dim - 1)) @ sparse.diags([-1, 1], [0, 1], (dim - 1, dim), "csr")
+    matrices = [edges[own].T @ edges[own] + 1e-6 * sparse.eye(dim) for own in np.array_split(range(dim - 1), 3)]
+    return [(matrix, matrix @ rng.uniform(1, 3, dim)) for matrix in matrices]
+
+
+@pytest.mark.parametrize("game", [False, True])
+def test_a_large_problem_is_solved_if_the_root_is_killed_during_an_attempt(game, node_files, caplog):
+    regions = spring_regions(10_000)
+    expected = sparse.linalg.spsolve(*map(sum, zip(*regions)))
+    caplog.set_level(logging.DEBUG, "p2popt")
+
+    def solve(rank, probes_left=np.inf):
+        matrix, load = regions[rank]
+
+        def operator(x):
+            nonlocal probes_left
+            probes_left -= "beginning a Newton attempt" in caplog.text
+            if probes_left == 0:
+                os.kill(os.getpid(), signal.SIGKILL)
+            return matrix @ x - load
+
+        keywords = {"x0": np.zeros_like(load), "swarm": p2popt.Swarm.read(*node_files[rank])}
+        return p2popt.solve_vi(operator, **keywords) if game else p2popt.minimize(None, jac=operator, **keywords)
+
+    with processes.Process(solve, 1) as second, processes.Process(solve, 2) as third:
+        with processes.Process(solve, 0, 10) as root:
+            root.join(processes.PATIENCE)
+            assert root.exitcode == -signal.SIGKILL
+        with processes.Process(solve, 0) as restarted:
+            for result in restarted.result(), second.result(), third.result():
+                assert result.success and result.verdict.has_newton_restart, result.message
+                assert_allclose(result.x, expected, atol=1e-5)
+
+
+def test_the_power_flow_example_agrees_with_scipy_over_tcp(node_files):
     grid = runpy.run_path(str(pathlib.Path(__file__).parents[2] / "examples" / "power_flow.py"))
     costs = [grid["cost_of"](region) for region in range(3)]
     expected = optimize.minimize(
@@ -274,14 +326,7 @@ def test_the_power_flow_example_agrees_with_scipy_over_tcp(tmp_path, monkeypatch
     )
     assert np.isclose(abs(grid["FLOWS"] @ expected.x), grid["LIMITS"]).any()
 
-    monkeypatch.setenv("PATH", os.environ["BUILDDIR"], prepend=":")
-    folder = tmp_path / "grid"
-    p2popt.init(folder, nodes=3, host="127.0.0.1", port_base=5600)
-    text = (folder / "swarm.yaml").read_text()
-    for rank, port in enumerate(processes.free_ports(3)):
-        text = text.replace(f':{5600 + rank}"', f':{port}"')
-    (folder / "swarm.yaml").write_text(text)
-    region = lambda rank: processes.Process(grid["main"], folder / "swarm.yaml", folder / f"node-{rank}.cert_secret")
+    region = lambda rank: processes.Process(grid["main"], *node_files[rank])
     with region(0) as first, region(1) as second, region(2) as third:
         for result in first.result(), second.result(), third.result():
             assert result.success and result.nit < 1000
