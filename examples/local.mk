@@ -5,9 +5,9 @@ nobase_dist_example_SCRIPTS = %D%/by-hand.sh %D%/cournot.py %D%/embed.py %D%/fas
 	%D%/power_flow.py
 nobase_dist_example_DATA = %D%/CMakeLists.txt %D%/train.py %D%/classify.c %D%/embed.c %D%/factorise.c \
 	%D%/factorise-alone.c %D%/federated.c %D%/game.c %D%/network.c %D%/rule.c %D%/sensors.c %D%/thermometer.c \
-	%D%/adam.c %D%/charge.c %D%/constraint.c %D%/localise.c %D%/plugin.c %D%/line.c %D%/listen.c
+	%D%/adam.c %D%/charge.c %D%/constraint.c %D%/localise.c %D%/plugin.c %D%/line.c %D%/listen.c %D%/posegraph.c
 example_programs = adam charge classify constraint embed factorise factorise-alone federated game localise network rule sensors line \
-	listen thermometer
+	listen posegraph thermometer
 check_PROGRAMS += $(example_programs)
 tests/examples.log: $(example_programs) $(check_SCRIPTS)
 embed_SOURCES = %D%/embed.c
@@ -54,6 +54,10 @@ network_SOURCES = %D%/network.c
 network_CPPFLAGS = $(embed_CPPFLAGS)
 network_CFLAGS = $(P2P_CFLAGS)
 network_LDADD = libp2popt.la -lm
+posegraph_SOURCES = %D%/posegraph.c
+posegraph_CPPFLAGS = $(embed_CPPFLAGS)
+posegraph_CFLAGS = $(P2P_CFLAGS)
+posegraph_LDADD = libp2popt.la -lm
 rule_SOURCES = %D%/rule.c
 rule_CPPFLAGS = $(embed_CPPFLAGS)
 rule_CFLAGS = $(P2P_CFLAGS)
