@@ -124,22 +124,41 @@ resumes_from_the_other() {
 }
 unless "$no_full" "each library resumes the checkpoints of the other" resumes_from_the_other
 
-# mixed NODES SETTINGS-OF-ALL SETTING-OF-THE-FULL: nodes of odd rank are small. Each ends by itself.
-mixed() {
-    small "$1" keys >keys && rm -f node.* || return 1
-    for rank in $(seq 0 $(($1 - 1))); do
-        if [ $((rank % 2)) = 1 ]; then small "$1" "$rank" $2; else full "$1" "$rank" $2 $3; fi >"node.$rank" 2>&1 &
+# swarm_of SETTINGS BUILD...: runs one node with each build, in the order of the ranks. Each ends by itself.
+swarm_of() {
+    options=$1 rank=0 && shift && small $# keys >keys && rm -f node.* || return 1
+    for build; do
+        "$build" $# $rank $options round-timeout=100 standby=no >"node.$rank" 2>&1 &
+        rank=$((rank + 1))
     done
     wait
     cat node.* >mixed.out
 }
+mixed() { swarm_of "$1" full small full small full; }
 forms_one_swarm() {
-    mixed 5 "$cold mixing=best-constant round-timeout=100" && full 5 sim $cold mixing=best-constant >full.out && agree mixed.out full.out 5
+    mixed "$cold mixing=best-constant" && full 5 sim $cold mixing=best-constant >full.out && agree mixed.out full.out 5
 }
 unless "$no_full" "small and full nodes form one encrypted swarm" forms_one_swarm
 has_one_optimum() {
     accelerated="$common method=acold compressor=qinf:bits=4 mixing=lazy rounds=200"
-    mixed 5 "$accelerated round-timeout=100" && full 5 sim $accelerated >full.out && agree mixed.out full.out 5
+    mixed "$accelerated" && full 5 sim $accelerated >full.out && agree mixed.out full.out 5
 }
 unless "$no_full" "they reach the optimum although their automatic parameters differ by rounding" has_one_optimum
+
+# ---- ill-conditioned problems without KLU
+
+# solves PROBLEM=DIM BUILD...: all nodes converge to the known solution. Gossip alone would need far more rounds.
+solves() {
+    problem=$1 && shift && swarm_of "$problem rounds=3000 tolerance=auto" "$@" && awk -v dim="${problem#*=}" -v nodes=$# '
+        /nan|inf/ || NF != 3 + dim { print; wrong = 1; next }
+        { for (k = 0; k < dim; k++) if (($(4 + k) - 1 - k / dim) ^ 2 > 1e-12) { print k, $(4 + k); wrong = 1; next } }
+        END { exit wrong || NR != nodes }' mixed.out
+}
+# Node 0 is the root, which factorises the matrix.
+for hard in chain=520 chain-vi=520; do
+    check "small nodes solve $hard" solves $hard small small small
+    unless "$no_full" "a small root with full nodes solves $hard" solves $hard small full full
+    unless "$no_full" "a full root with small nodes solves $hard" solves $hard full small small
+done
+unless "$no_full" "only the root needs KLU for a large problem" solves chain-vi=6000 full small small
 plan
