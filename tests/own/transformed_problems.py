@@ -28,7 +28,7 @@ PADDED_DIM = 130  # just above the size up to which every problem gets a dense m
 FIRST_LARGE_SEED = 1_000_000
 LARGE_DIMS = 1100, 3000
 # The large seeds are cheap ones that cover every family, both precisions, and an infeasible and an unbounded problem.
-SAMPLE = [*range(30), *(FIRST_LARGE_SEED + k for k in (3, 10, 13, 14, 25, 38, 126, 144))]
+SAMPLE = [*range(30), *(FIRST_LARGE_SEED + k for k in (3, 9, 10, 13, 14, 25, 38, 57, 126, 144))]
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
     ("least-squares", lambda s, y: (s - y) ** 2 / 2, lambda s, y: s - y),
