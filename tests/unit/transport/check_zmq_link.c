@@ -46,7 +46,7 @@ typedef struct {
 } party;
 
 static party a, b;
-static size_t bound = BOUND, transit;
+static size_t bound = BOUND, reserve, transit;
 static double linger = 1, tcp_timeout;
 
 static uint32_t
@@ -143,6 +143,7 @@ open_party(party *p, const party *other, uint32_t rank, int secure, const char *
         .member_count = 2,
         .members = members,
         .message_bound = bound,
+        .reserve = reserve,
         .transit = transit,
         .linger = linger,
         .timeout = tcp_timeout,
@@ -180,7 +181,7 @@ close_both(void)
     p2pi_zmq_close(&b.link);
     ck_assert_ptr_null(a.link);
     bound = BOUND;
-    transit = 0;
+    reserve = transit = 0;
     linger = 1;
     tcp_timeout = 0;
 }
@@ -445,6 +446,27 @@ START_TEST(long_messages_arrive_in_pieces_up_to_the_bound)
     send_text(&a, "too long", 550 * P2PI_PIECE_BYTES); /* its connection may end before the last piece */
     wait_for(a.down);
     ck_assert_uint_eq(b.got, 4);
+    close_both();
+}
+END_TEST
+
+/* A late answer is no offence, so the client must not see any of its pieces, of which the first is short. */
+START_TEST(only_a_requested_message_may_use_the_reserve)
+{
+    reserve = 5 * P2PI_PIECE_BYTES;
+    open_both(_i);
+    wait_for(a.up && b.up);
+    for (unsigned k = 0; k < 3; k++) {
+        const bool is_requested = k == 1;
+
+        b.len = b.pieces = b.got = 0;
+        p2pi_zmq_expect(b.link, 0, is_requested);
+        ck_assert(send_text(&a, "matrix", bound + reserve) && send_text(&a, "end", 3));
+        wait_for(b.len == 3);
+        ck_assert_uint_eq(b.got, 1 + is_requested);
+        ck_assert_int_eq(b.pieces > 0, is_requested);
+    }
+    ck_assert_uint_eq(a.down, 0);
     close_both();
 }
 END_TEST
@@ -1427,6 +1449,7 @@ zmq_link_suite(void)
     tcase_add_loop_test(tc, long_messages_do_not_pass, 0, 2);
     tcase_add_loop_test(tc, bytes_that_are_no_zeromq_do_no_harm, 0, 2);
     tcase_add_loop_test(tc, long_messages_arrive_in_pieces_up_to_the_bound, 0, 2);
+    tcase_add_loop_test(tc, only_a_requested_message_may_use_the_reserve, 0, 2);
     tcase_add_test(tc, a_buffer_is_reused_after_its_last_frame);
     tcase_add_test(tc, a_huge_buffer_is_kept_from_its_third_use);
     tcase_add_test(tc, incomplete_messages_are_discarded);

@@ -43,6 +43,7 @@ typedef struct {
     size_t received;
     uint64_t counted; /* bytes of the connection at the last progress; 0: not known yet */
     size_t advances;  /* that the count has shown */
+    bool is_declined; /* the next frame is the first piece of a message that is being dropped */
 } p2pi_zmq_assembly;
 
 /** Begin a message of len bytes. Returns false if it is too short for pieces, or without memory. */
