@@ -58,3 +58,10 @@ def test_a_changing_curvature_is_followed_within_bounds():
     result = minimize(lambda x, own: own * (1 - (roots / x) ** 2), np.ones(600), 1000, bounds=[(1e-3, 5)] * 600)
     assert result.success
     assert_allclose(result.x, np.minimum(roots, 5), rtol=1e-5)
+
+
+def test_a_linear_term_does_not_end_a_run_at_0():
+    solution = np.linspace(2, 3, 130)
+    result = p2popt.minimize(None, np.zeros(130), jac=[np.copy, lambda x: -solution], rounds=1000)
+    assert result.success
+    assert_allclose(result.x, solution, rtol=1e-5)
