@@ -89,6 +89,48 @@ START_TEST(a_planted_solution_is_found_with_exact_bounds)
 }
 END_TEST
 
+/* Returns a problem without bounds that couples the neighbours on a twisted torus by a skew-symmetric matrix. */
+static p2pi_affine_vi *
+on_torus(double diagonal)
+{
+    enum { SIDE = 20, POINTS = SIDE * SIDE, STENCIL = 5 };
+    const int offsets[STENCIL] = { 0, 1, -1, SIDE, -SIDE };
+    p2pi_affine_vi *vi = p2pi_affine_vi_new(POINTS, (size_t)POINTS * STENCIL);
+
+    for (int e = 0; e < POINTS * STENCIL; e++) {
+        const int k = e / STENCIL, i = (k + offsets[e % STENCIL] + POINTS) % POINTS;
+
+        vi->start[k + 1] = e + 1;
+        vi->rows[e] = i;
+        vi->a[e] = i == k ? diagonal : sin((i - k) * (1.0 + i * k));
+        vi->f[k] = 1;
+        vi->lower[k] = -INFINITY;
+        vi->upper[k] = INFINITY;
+    }
+    return vi;
+}
+
+/* The prediction assumes diagonal pivots. Only if it holds does the limit allow a second factorisation. */
+START_TEST(the_account_is_charged_for_the_work_of_pivoting)
+{
+    const bool pivots = _i;
+    p2pi_affine_vi *vi = on_torus(pivots ? 0 : 1);
+    p2pi_work_account work = { 0 };
+
+    ck_assert(p2pi_affine_vi_analyse(vi, &work));
+    const double predicted = work.next;
+
+    work.limit = 3 * predicted;
+    for (int pass = 0; pass < 2; pass++) {
+        p2pi_affine_vi_start(vi, 1, 1e-6);
+        p2pi_affine_vi_solve(vi, &work);
+        ck_assert_int_eq(vi->residual < 1e-6, pass == 0 || !pivots);
+        ck_assert_int_eq(work.done > 2.5 * predicted, pivots);
+    }
+    p2pi_affine_vi_destroy(&vi);
+}
+END_TEST
+
 START_TEST(a_problem_without_a_solution_ends_at_a_feasible_point)
 {
     p2pi_affine_vi *vi = with_matrix(1, &(double){ 0 });
@@ -111,6 +153,7 @@ affine_vi_suite(void)
     tcase_add_test(tc, a_linear_program_is_solved_with_its_multipliers);
     tcase_add_loop_test(tc, a_planted_solution_is_found_with_exact_bounds, 0, 4);
     tcase_add_loop_test(tc, a_problem_without_a_solution_ends_at_a_feasible_point, 0, 2);
+    tcase_add_loop_test(tc, the_account_is_charged_for_the_work_of_pivoting, 0, 2);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -1,6 +1,7 @@
-/* Dense Hessians despite scarce memory and slow arithmetic. The linker redirects three functions to this file. */
+/* Hessians despite scarce memory and slow arithmetic. The linker redirects several functions to this file. */
 #include "core/base/arena.h"
 #include "core/base/clock.h"
+#include "core/base/sparse/sparse_lu.h"
 #include "core/node/checks/common/check_state.h"
 #include "core/swarm/round_limit.h"
 #include "swarms.h"
@@ -22,6 +23,8 @@ typedef struct {
 } packet_limit;
 
 static packet_limit refused_packets;
+/* Off in most tests, because a sparse Newton attempt solves the problem before it gets a dense Hessian. */
+static bool allows_attempts;
 
 p2pi_packet *__real_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload);
 p2pi_packet *__wrap_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload);
@@ -29,6 +32,25 @@ void *__real_p2pi_arena_try(p2pi_arena *self, size_t bytes);
 void *__wrap_p2pi_arena_try(p2pi_arena *self, size_t bytes);
 bool __real_p2pi_dense_spectrum(size_t n, const double *a, double *values, double *vectors, bool wants_vectors);
 bool __wrap_p2pi_dense_spectrum(size_t n, const double *a, double *values, double *vectors, bool wants_vectors);
+void __real_p2pi_attempt_begin_if_due(p2pi_checker *self);
+void __wrap_p2pi_attempt_begin_if_due(p2pi_checker *self);
+bool __real_p2pi_sparse_lu_factorise(p2pi_sparse_lu *self);
+bool __wrap_p2pi_sparse_lu_factorise(p2pi_sparse_lu *self);
+
+void
+__wrap_p2pi_attempt_begin_if_due(p2pi_checker *self)
+{
+    if (allows_attempts)
+        __real_p2pi_attempt_begin_if_due(self);
+}
+
+bool
+__wrap_p2pi_sparse_lu_factorise(p2pi_sparse_lu *self)
+{
+    if (pauses-- > 0)
+        p2pi_await(-1, PAUSE_SECONDS);
+    return __real_p2pi_sparse_lu_factorise(self);
+}
 
 p2pi_packet *
 __wrap_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload)
@@ -51,7 +73,7 @@ __wrap_p2pi_arena_try(p2pi_arena *self, size_t bytes)
 bool
 __wrap_p2pi_dense_spectrum(size_t n, const double *a, double *values, double *vectors, bool wants_vectors)
 {
-    if (pauses-- > 0)
+    if (!allows_attempts && pauses-- > 0)
         p2pi_await(-1, PAUSE_SECONDS);
     return __real_p2pi_dense_spectrum(n, a, values, vectors, wants_vectors);
 }
@@ -162,10 +184,13 @@ START_TEST(a_stalled_run_tries_a_matrix_before_it_gives_up)
 }
 END_TEST
 
+/* The slow factorisation is a dense one in the first case, and a sparse one in the second. */
 START_TEST(a_node_that_factorises_is_not_taken_for_dead)
 {
     pauses = 1;
+    allows_attempts = _i;
     solve("inproc", INT32_MAX);
+    allows_attempts = false;
     ck_assert_int_le(pauses, 0);
 }
 END_TEST
@@ -181,7 +206,7 @@ main(void)
     tcase_add_loop_test(tc, a_run_continues_if_its_matrix_fits_no_message, 0,
                         sizeof packet_limits / sizeof *packet_limits);
     tcase_add_test(tc, a_stalled_run_tries_a_matrix_before_it_gives_up);
-    tcase_add_test(tc, a_node_that_factorises_is_not_taken_for_dead);
+    tcase_add_loop_test(tc, a_node_that_factorises_is_not_taken_for_dead, 0, 2);
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);
 }

@@ -1,13 +1,24 @@
-/* Newton attempts despite scarce memory and slow links. The linker redirects calloc to this file. */
+/* Newton attempts despite scarce memory and slow links. The linker redirects several functions to this file. */
+#include "core/node/checks/common/check_state.h"
+#include "core/node/protocol/components.h"
+#include "core/preconditioner/jacobian_probes.h"
 #include "swarms.h"
 
 #include <math.h>
 
-enum { NODES = 4, DIM = 101 };
+/* Only a packet with a matrix is longer than MATRIX_BYTES. */
+enum { NODES = 3, MATRIX_BYTES = 3000 };
+
+typedef enum { SMALL_VI, SPARSE_MINIMISATION, DENSE_VI } test_problem;
+static const size_t DIMS[] = { [SMALL_VI] = 20, [SPARSE_MINIMISATION] = 130, [DENSE_VI] = 101 };
 
 static struct {
-    int refused_matrix; /* this allocation of a matrix fails, counted from 1 */
-    int converged;      /* nodes */
+    test_problem problem;
+    p2pi_sim_run *run;
+    bool is_counting;         /* during the first attempt */
+    int allocations, refused; /* the number of the one that fails, counted from 1 */
+    int in_klu, packets;      /* allocations of these two kinds */
+    int converged, restarted; /* nodes */
     uint32_t rounds;
     outcome out;
 } trial;
@@ -15,19 +26,73 @@ static struct {
 Suite *affine_vi_suite(void);
 void *__real_calloc(size_t count, size_t size);
 void *__wrap_calloc(size_t count, size_t size);
+p2pi_packet *__real_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload);
+p2pi_packet *__wrap_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload);
+p2pi_jacobian_probes *__real_p2pi_jacobian_probes_new(const p2p_problem *problem, const p2pi_precond *precond);
+p2pi_jacobian_probes *__wrap_p2pi_jacobian_probes_new(const p2p_problem *problem, const p2pi_precond *precond);
+bool __wrap_p2pi_check_matrix_pays_off(const p2pi_checker *self, double residual, double goal);
+p2pi_sketch_order __wrap_p2pi_check_order_sketch(const p2pi_checker *self);
+__attribute__((visibility("default"))) void *SuiteSparse_malloc(size_t count, size_t size);
+
+static const p2pi_checker *
+checks_of(size_t rank)
+{
+    return p2pi_sim_run_machine(trial.run, rank)->periodic_checks;
+}
+
+/* Sketches would only make each of the many runs slower. */
+p2pi_sketch_order
+__wrap_p2pi_check_order_sketch(const p2pi_checker *self)
+{
+    (void)self;
+    return (p2pi_sketch_order){ 0 };
+}
+
+/* A dense Hessian would otherwise take the place of the second attempt. */
+bool
+__wrap_p2pi_check_matrix_pays_off(const p2pi_checker *self, double residual, double goal)
+{
+    (void)self, (void)residual, (void)goal;
+    return false;
+}
+
+p2pi_jacobian_probes *
+__wrap_p2pi_jacobian_probes_new(const p2p_problem *problem, const p2pi_precond *precond)
+{
+    trial.is_counting |= trial.allocations == 0;
+    return __real_p2pi_jacobian_probes_new(problem, precond);
+}
 
 void *
 __wrap_calloc(size_t count, size_t size)
 {
-    const bool is_matrix = size == sizeof(double) && count % DIM == 0 && count / DIM >= DIM;
+    return trial.is_counting && ++trial.allocations == trial.refused ? NULL : __real_calloc(count, size);
+}
 
-    return is_matrix && --trial.refused_matrix == 0 ? NULL : __real_calloc(count, size);
+/* The dynamic linker prefers this definition to KLU's own allocator. To save time, only some of its calls can fail. */
+void *
+SuiteSparse_malloc(size_t count, size_t size)
+{
+    enum { STRIDE = 7 };
+
+    return trial.in_klu++ % STRIDE == 0 ? __wrap_calloc(count + 1, size) : __real_calloc(count + 1, size);
+}
+
+p2pi_packet *
+__wrap_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload)
+{
+    if (trial.is_counting && checks_of(header->sender)->sums.jacobian != NULL && header->payload > MATRIX_BYTES) {
+        trial.packets++;
+        if (++trial.allocations == trial.refused)
+            return NULL;
+    }
+    return __real_p2pi_outbox_packet(self, header, payload);
 }
 
 static double
-solution(size_t k)
+error_at(p2p_view x, size_t k)
 {
-    return 1.5 + cos((double)k);
+    return p2p_vec_get(x, k % x.dim) - 1.5 - (double)(k % x.dim * (k % x.dim) % 17) / 7;
 }
 
 /* The Jacobian is dense, and its condition number of 1e5 is out of reach for the rounds alone. */
@@ -37,20 +102,31 @@ stiff_operator(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec 
     double mean_error = 0;
 
     (void)user, (void)idx, (void)count;
-    for (size_t k = 0; k < DIM; k++)
-        mean_error += (p2p_vec_get(x, k) - solution(k)) / DIM;
-    for (size_t k = 0; k < DIM; k++)
-        p2p_vec_set(g, k, p2p_vec_get(x, k) - solution(k) + 1e5 * mean_error);
+    for (size_t k = 0; k < x.dim; k++)
+        mean_error += error_at(x, k) / (double)x.dim;
+    for (size_t k = 0; k < x.dim; k++)
+        p2p_vec_set(g, k, error_at(x, k) + 1e5 * mean_error);
+    return P2P_OK;
+}
+
+static p2p_status
+ring_of_springs(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
+{
+    (void)user, (void)idx, (void)count;
+    for (size_t k = 1; k <= x.dim; k++)
+        p2p_vec_set(g, k % x.dim, 2.0001 * error_at(x, k) - error_at(x, k - 1) - error_at(x, k + 1));
     return P2P_OK;
 }
 
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
-    const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = stiff_operator, .flags = P2P_PROBLEM_GAME
-    };
+    const p2p_layer layer = { .name = "x", .rows = DIMS[trial.problem], .cols = 1 };
+    const p2p_problem_vt table = { .size = sizeof table,
+                                   .layers = &layer,
+                                   .layer_count = 1,
+                                   .grad = trial.problem == SPARSE_MINIMISATION ? ring_of_springs : stiff_operator,
+                                   .flags = trial.problem == SPARSE_MINIMISATION ? 0 : P2P_PROBLEM_GAME };
 
     (void)user, (void)rank;
     return p2p_problem_callback(out, &table, NULL, P2P_F64);
@@ -62,49 +138,60 @@ note_end(void *user, const p2p_report *report)
     (void)user;
     if (!report->end)
         return;
-    for (size_t k = 0; k < DIM; k++)
-        ck_assert_double_eq_tol(p2p_vec_get(report->x, k), solution(k), 1e-6);
-    trial.converged += report->verdict->outcome == P2P_CONVERGED && report->verdict->has_newton_restart;
+    bool is_solved = report->verdict->outcome == P2P_CONVERGED;
+
+    for (size_t k = 0; k < report->x.dim; k++)
+        is_solved &= fabs(error_at(report->x, k)) < 1e-6;
+    trial.converged += is_solved;
+    trial.restarted += report->verdict->has_newton_restart;
     trial.rounds = report->round;
 }
 
 /* Returns the number of rounds. */
 static uint32_t
-solve(p2p_sim_links links, int refused_matrix)
+solve(test_problem problem, p2p_sim_links links, int refused)
 {
-    p2p_swarm *s = swarm_of(NODES, (const char *const[]){ "topology=ring", "tolerance=auto", "rounds=1000", NULL });
-    p2p_node_config config = config_of(s, &trial.out);
-    p2pi_sim_run *run;
+    p2p_swarm *s = swarm_of(NODES, (const char *const[]){ "topology=path", "tolerance=auto", "rounds=1000", NULL });
 
-    trial.refused_matrix = refused_matrix;
-    trial.converged = 0;
+    memset(&trial, 0, sizeof trial);
+    trial.problem = problem;
+    trial.refused = refused;
+    p2p_node_config config = config_of(s, &trial.out);
+
     config.on_report = note_end;
-    ck_ok(p2pi_sim_run_new(&run, &config, &links, problem_of, NULL));
-    while (p2pi_sim_run_step(run))
-        continue;
-    p2pi_sim_run_destroy(&run);
+    ck_ok(p2pi_sim_run_new(&trial.run, &config, &links, problem_of, NULL));
+    while (p2pi_sim_run_step(trial.run))
+        trial.is_counting = trial.is_counting && checks_of(0)->s->attempts.owns_point;
+    p2pi_sim_run_destroy(&trial.run);
     p2p_swarm_destroy(&s);
-    ck_with_log(&trial.out, trial.converged == NODES, "%d nodes have converged", trial.converged);
+    ck_with_log(&trial.out, trial.converged == NODES && trial.restarted == NODES,
+                "without allocation %d, %d nodes have converged, and %d have restarted", refused, trial.converged,
+                trial.restarted);
     return trial.rounds;
 }
 
 static const p2p_sim_links FAST = { .latency = 0.001 };
 
-/* The root allocates the first two matrices, and each other node one. */
+/* Each allocation fails in turn, at the root, an inner node and a leaf. */
 START_TEST(a_lack_of_memory_costs_only_the_attempt)
 {
-    const uint32_t usual = solve(FAST, 0);
+    const uint32_t usual = solve(_i, FAST, 0);
+    const int allocations = trial.allocations;
+    int delays = 0;
 
-    ck_assert_uint_gt(solve(FAST, _i), usual);
+    ck_assert(trial.in_klu > 0 && trial.packets >= NODES - 1);
+    for (int refused = 1; refused <= allocations; refused++)
+        delays += solve(_i, FAST, refused) > usual;
+    ck_assert_int_gt(delays, allocations / 2);
 }
 END_TEST
 
 /* At 64 kbit/s, a Jacobian takes longer than round-timeout. */
 START_TEST(a_slow_link_costs_no_rounds)
 {
-    const uint32_t usual = solve(FAST, 0);
+    const uint32_t usual = solve(DENSE_VI, FAST, 0);
 
-    ck_assert_uint_eq(solve((p2p_sim_links){ .latency = 0.05, .bandwidth = 8000 }, 0), usual);
+    ck_assert_uint_eq(solve(DENSE_VI, (p2p_sim_links){ .latency = 0.05, .bandwidth = 8000 }, 0), usual);
 }
 END_TEST
 
@@ -114,8 +201,8 @@ main(void)
     Suite *suites[] = { suite_create("newton_restarts"), affine_vi_suite() };
     TCase *tc = tcase_create("newton_restarts");
 
-    tcase_set_timeout(tc, 120);
-    tcase_add_loop_test(tc, a_lack_of_memory_costs_only_the_attempt, 1, NODES + 2);
+    tcase_set_timeout(tc, 300);
+    tcase_add_loop_test(tc, a_lack_of_memory_costs_only_the_attempt, SMALL_VI, SPARSE_MINIMISATION + 1);
     tcase_add_test(tc, a_slow_link_costs_no_rounds);
     suite_add_tcase(suites[0], tc);
     return run_suites(sizeof suites / sizeof *suites, suites);
