@@ -276,6 +276,17 @@ def node_files(tmp_path, monkeypatch):
     return [(folder / "swarm.yaml", folder / f"node-{rank}.cert_secret") for rank in range(3)]
 
 
+def test_a_requested_jacobian_may_be_twice_as_long_as_any_other_message(node_files):
+    exact = 2 + np.cos(np.arange(128))
+    operator = lambda x: x - exact + 1e5 * np.mean(x - exact)
+    solve = lambda rank: p2popt.solve_vi(operator, np.zeros(128), swarm=p2popt.Swarm.read(*node_files[rank]))
+    node = lambda rank: processes.Process(solve, rank)
+    with node(0) as first, node(1) as second, node(2) as third:
+        for result in first.result(), second.result(), third.result():
+            assert_solved(result, exact)
+            assert result.verdict.has_newton_restart
+
+
 def spring_regions(dim):
     """Returns the stiffness matrix and the load of each third of a chain, which is too long for first-order methods."""
     rng = np.random.default_rng(0)
