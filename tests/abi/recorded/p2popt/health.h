@@ -13,7 +13,8 @@ typedef enum {
     P2P_NEIGHBOUR_ABSENT,
     P2P_NEIGHBOUR_REFUSED,
     P2P_NEIGHBOUR_GONE,
-    P2P_NEIGHBOUR_EMPTY
+    P2P_NEIGHBOUR_EMPTY,
+    P2P_NEIGHBOUR_STANDBY
 } p2p_neighbour_state;
 enum { P2P_WHY_MAX = 200 };
 typedef struct p2p_neighbour {

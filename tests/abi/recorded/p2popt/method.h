@@ -53,6 +53,7 @@ typedef struct {
     int robust;
     size_t noisy_rounds;
     int patient;
+    double edge_interval;
 } p2p_setting;
 typedef enum {
     P2P_INSEPARABLE,

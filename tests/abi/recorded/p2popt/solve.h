@@ -7,6 +7,7 @@ extern "C" {
 typedef p2p_status p2p_gradient_fn(void *user, size_t rank, const double *x, double *g);
 typedef p2p_status p2p_value_fn(void *user, size_t rank, const double *x, double *value);
 typedef int p2p_progress_fn(void *user, const double *x, const p2p_verdict *progress);
+struct p2p_solve_details;
 typedef struct {
     size_t size;
     size_t dim;
@@ -22,6 +23,7 @@ typedef struct {
     const p2p_layer *layers;
     size_t layer_count;
     p2p_progress_fn *on_progress;
+    struct p2p_solve_details *details;
 } p2p_solve_config;
 P2P_API p2p_status p2p_solve(const p2p_solve_config *problem, const char *swarm_file, const char *key_file, double *x,
                              p2p_verdict *verdict);

@@ -23,7 +23,8 @@ typedef enum {
     P2P_MEASURE_ERROR_BOUND,
     P2P_MEASURE_ERROR_ESTIMATE,
     P2P_MEASURE_LOSS_RATIO,
-    P2P_MEASURE_SUBOPTIMALITY
+    P2P_MEASURE_SUBOPTIMALITY,
+    P2P_MEASURE_POOLED
 } p2p_measure;
 typedef enum {
     P2P_PROOF_NONE,
@@ -88,8 +89,10 @@ typedef struct {
     uint64_t bytes_sent;
     double seconds;
     uint64_t has_newton_restart;
+    uint64_t had_standby;
 } p2p_verdict;
 P2P_API const char *p2p_outcome_name(p2p_outcome outcome);
+P2P_API int p2p_verdict_is_success(const p2p_verdict *self, size_t allowed_missing);
 P2P_API p2p_text p2p_verdict_text(const p2p_verdict *self);
 #ifdef __cplusplus
 }
