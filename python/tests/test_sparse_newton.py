@@ -166,3 +166,11 @@ def test_an_application_resumes_from_the_middle_of_an_attempt(game, caplog):
     saved = p2popt.simulate(2, rounds=1000, tolerance="auto").run(work)
     for at in sorted(saved[0].keys() & saved[1].keys())[:4:3]:
         p2popt.simulate(2, rounds=1000, tolerance="auto").run(lambda swarm, rank: work(swarm, rank, saved[rank][at]))
+
+
+def test_an_offset_does_not_prevent_the_attempt_of_a_minimisation():
+    matrix, best = springs(2100, 1e-7)
+    start, load = np.full(2100, 5e7), matrix @ best
+    result = p2popt.minimize(None, start, jac=[lambda x: matrix @ (x - start) - load] * 2, rounds=400)
+    assert result.success and result.verdict.has_newton_restart
+    assert_allclose(result.x - start, best, rtol=0, atol=1e-4)
