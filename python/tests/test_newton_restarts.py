@@ -43,6 +43,21 @@ def test_a_stiff_contact_problem_is_solved():
     assert result.verdict.has_newton_restart
 
 
+def test_zeros_in_a_newton_point_cost_no_rounds():
+    """Two equations contain only the first two variables, so their zeros must be exact."""
+    rng = np.random.default_rng(0)
+    coupling = np.triu(rng.uniform(1, 2, (6, 6)))
+    matrix = np.block([[0 * coupling, coupling], [-coupling.T, 0 * coupling]])
+
+    def rounds_to(solution):
+        result = p2popt.solve_vi([lambda x: matrix @ x - matrix @ solution] * 2, np.zeros(12))
+        assert_solved(result, solution)
+        return result.nit
+
+    positive = rng.uniform(1, 2, 12)
+    assert rounds_to(np.r_[0, 0, positive[2:]]) < 1.2 * rounds_to(positive)
+
+
 def test_an_operator_that_is_flat_at_the_start_is_solved():
     """At first, all residuals of this Huber regression exceed the threshold. At the solution, none does."""
     rng = np.random.default_rng(0)
