@@ -22,10 +22,15 @@ def convolution(dim, condition, nodes=2):
     return [lambda x, h=h: np.fft.irfft(h * np.fft.rfft(x - best), dim) for h in spectra], best
 
 
-def test_a_hard_problem_gets_a_matrix_above_512_parameters():
-    gradients, best = convolution(540, 1e7)
+@pytest.mark.parametrize("condition, is_broadcast, calls_max", [(1e7, False, 3500), (1e13, True, 6500)])
+def test_a_hard_problem_gets_a_matrix_above_512_parameters(condition, is_broadcast, calls_max, caplog):
+    """A Newton attempt cannot solve the harder problem, and must soon give way to the broadcast Hessian."""
+    caplog.set_level("INFO")
+    gradients, best = convolution(540, condition)
     result = p2popt.minimize(None, np.zeros(540), jac=gradients, rounds=3000)
     assert result.verdict.outcome == "converged"
+    assert ("dense Hessian" in caplog.text) == is_broadcast
+    assert result.njev < calls_max
     assert np.linalg.norm(result.x - best) < 1e-6 * np.linalg.norm(best)
 
 
