@@ -131,7 +131,8 @@ p2pi_first_round_begin(p2pi_machine *self, bool joining)
         p2pi_checker_join(self->periodic_checks);
     if (self->stalls != NULL)
         p2pi_stalls_start(self->stalls);
-    p2pi_verdict_start(self);
+    if (!joining) /* otherwise the iterate is a neighbour's current model, not x_0 */
+        p2pi_verdict_start(self);
     open_edges(self, joining);
     p2pi_edge_events_update_weights(self);
     p2pi_rounds_provide_buffers(self);
