@@ -178,16 +178,21 @@ make_blocks(p2pi_jacobian_pattern *self, const p2pi_nonzero *found, size_t count
 /*
  * Noise or a faint dense term makes every row look full. Raise the threshold until the rest is affordable, and return
  * its price, or P2PI_UNAFFORDABLE if that would hide too much.
+ *
+ * A full pattern may seem affordable as soon as it has a gap, but the remaining noise would multiply at the next
+ * level, where it is too much to hide. Such a pattern must therefore lose half of its entries.
+ * Test: noise_does_not_make_a_jacobian_dense.
  */
 static size_t
 raise_threshold(p2pi_jacobian_pattern *self, const p2pi_nonzero *found, size_t count, size_t budget)
 {
+    const size_t kept_max = count / self->blocks == self->dim ? count / 2 : count;
     size_t price = 0;
     double total = 0;
 
     for (size_t e = 0; e < count; e++)
         total += fabs(found[e].value) * self->t[found[e].row];
-    for (int affordable = 0; affordable <= SPARE_STEPS; affordable += price <= budget) {
+    for (int affordable = 0; affordable <= SPARE_STEPS;) {
         double hidden = 0;
 
         self->threshold = fmax(THRESHOLD_STEP * self->threshold, DBL_EPSILON * total / (double)count);
@@ -196,6 +201,7 @@ raise_threshold(p2pi_jacobian_pattern *self, const p2pi_nonzero *found, size_t c
         if (!(self->threshold > 0 && self->threshold < total) || hidden > HIDDEN_MAX * total)
             return P2PI_UNAFFORDABLE;
         price = make_blocks(self, found, count);
+        affordable += price <= budget && self->start[self->blocks] <= kept_max;
     }
     return price;
 }
