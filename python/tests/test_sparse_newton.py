@@ -136,6 +136,7 @@ def test_only_a_hard_problem_with_consent_requests_a_matrix(solve, ridge, second
     result = solve(A.dot, A @ best, second_order=second_order)
     assert result.success == (second_order == "auto")
     assert ("beginning a Newton attempt" in caplog.text) == result.verdict.has_newton_restart == asks
+    assert "too dense" not in caplog.text
 
 
 @pytest.mark.parametrize("solve", [solve_vi, minimize])
@@ -145,6 +146,7 @@ def test_the_nodes_refuse_a_dense_matrix(solve, caplog):
     spectrum = rng.permutation(np.geomspace(1e-4, 1, 1025))
     solve(lambda x: np.fft.irfft(spectrum * np.fft.rfft(x)), rng.normal(size=2048), 200)
     assert caplog.text.count("beginning a Newton attempt") == caplog.text.count("could not afford its Jacobian") > 0
+    assert caplog.text.count("too dense for a Newton restart") == 1
 
 
 @pytest.mark.parametrize("game", [False, True])
