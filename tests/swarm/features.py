@@ -133,6 +133,7 @@ def byzantine_peers(problem):
     assert simulate(f"{options} {attack}")["gap"] > MAX_ERROR["A"]
     complete = f"{options} {attack} --max-byzantine 1"
     sparse = f"{complete} --nodes {TORUS_NODES} --topology torus --rounds 300"
+    assert "static undirected graph" in simulate(f"{complete} --topology matchings:ring")["error"]
     if problem == "minimisation":
         assert simulate(f"{sparse} --second-order no")["verdict"]["proof"] == "no-hessians"
         assert "needs 3 disjoint paths" in simulate(f"{complete} --topology ring")["error"]
