@@ -89,3 +89,22 @@ def test_a_run_says_when_it_decides_that_gradients_are_stochastic(settings, warn
 def test_a_stall_names_its_likely_causes():
     result = p2popt.minimize(None, [1, 2], jac=[lambda x: np.array([1, x[1]])] * 2, rounds=1000)  # unbounded below
     assert not result.success and "may be nonsmooth" in result.message and "estimated" not in result.message
+
+
+def test_a_resumed_run_remembers_that_its_noise_is_small():
+    """The noise is negligible at x0, but not next to the gradients near the solution."""
+    curvatures, best = np.geomspace(1, 30, 6), np.arange(1.0, 7)
+
+    def work(swarm, rank, state=None):
+        x, g, saved, rng = np.zeros(6), np.zeros(6), None, np.random.default_rng(rank)
+        with p2popt.Node(swarm, x, g, state=state) as node:
+            while node.next():
+                if saved is None and node.round == 30:
+                    saved = node.state()
+                g[:] = curvatures * (x - best) + 1e-6 * rng.normal(size=6)
+        assert node.verdict.outcome == "converged" and abs(x - best).max() < 1e-4
+        return saved
+
+    states = p2popt.simulate(2).run(work)
+    assert None not in states
+    p2popt.simulate(2).run(lambda swarm, rank: work(swarm, rank, states[rank]))

@@ -35,7 +35,7 @@ typedef struct {
 } site;
 
 static struct {
-    unsigned features;
+    unsigned features, seed;
     bool is_vi;
     size_t dim;
     double ridge, skew; /* multiples of the identity and of a skew-symmetric matrix in each operator */
@@ -221,7 +221,7 @@ inject_faults(void)
         if (!trial.sites[rank].has_started)
             return P2P_OK;
     if (trial.churn == NULL)
-        P2P_TRY(p2pi_churn_new(&trial.churn, trial.network, &faults, SEED, NODES));
+        P2P_TRY(p2pi_churn_new(&trial.churn, trial.network, &faults, trial.seed, NODES));
     while ((fault = p2pi_churn_next(trial.churn, &rank)) != P2PI_FAULT_NONE)
         if (fault == P2PI_FAULT_KILL && !trial.sites[rank].has_ended) {
             cluster_kill(&trial.cluster, rank);
@@ -273,6 +273,7 @@ run(void)
         { CONTINUOUS, "rounds", "never" },
     };
 
+    trial.random = p2p_random_open(trial.seed, 0, 0, P2P_STREAM_CHANNEL);
     make_problems();
     ck_ok(cluster_open(&trial.cluster, NODES, getenv("VERBOSE") != NULL));
     ck_ok(cluster_describe(&trial.swarm, NODES, (const char *const[]){ NULL }));
@@ -297,7 +298,7 @@ prepare(unsigned features, bool is_vi)
     trial.ridge = features & SPARSE ? 1e-4 : 0.5;
     trial.noise = features & NOISE ? 1e-7 : 0;
     trial.skew = is_vi ? trial.ridge : 0;
-    trial.random = p2p_random_open(SEED, 0, 0, P2P_STREAM_CHANNEL);
+    trial.seed = SEED;
 }
 
 static void
@@ -375,8 +376,9 @@ END_TEST
 /* The noise is about 1e-4 of a local gradient at x_0, and 1e-3 at the solution. */
 START_TEST(a_restart_does_not_make_noisy_gradients_stochastic)
 {
-    prepare(SCHEDULE | NOISE, false);
+    prepare((_i == 0 ? SCHEDULE : CONTINUOUS) | NOISE, false);
     trial.noise = 3e-4;
+    trial.seed = _i == 0 ? SEED : 5; /* these restart a node near the solution */
     expect(P2P_CONVERGED, 1e-3);
 }
 END_TEST
@@ -401,7 +403,7 @@ main(void)
     tcase_add_loop_test(tc, a_pair_has_its_documented_outcome, 0, COUNT(pairs));
     tcase_add_test(tc, a_robust_run_refuses_a_schedule);
     tcase_add_test(tc, noise_does_not_make_a_jacobian_dense);
-    tcase_add_test(tc, a_restart_does_not_make_noisy_gradients_stochastic);
+    tcase_add_loop_test(tc, a_restart_does_not_make_noisy_gradients_stochastic, 0, 2);
     tcase_add_test(tc, an_idle_swarm_keeps_the_estimate_of_its_newton_restart);
     tcase_set_timeout(tc, 240);
     suite_add_tcase(suite, tc);
