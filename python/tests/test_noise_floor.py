@@ -108,3 +108,22 @@ def test_a_resumed_run_remembers_that_its_noise_is_small():
     states = p2popt.simulate(2).run(work)
     assert None not in states
     p2popt.simulate(2).run(lambda swarm, rank: work(swarm, rank, states[rank]))
+
+
+@pytest.mark.parametrize("restarted", [0, 2])
+def test_a_loop_that_rejoins_near_the_solution_keeps_its_checks(restarted):
+    """Without a checkpoint, the node has to measure its noise at x0 again."""
+    curvatures, best = np.geomspace(1, 30, 6), np.arange(1.0, 7)
+
+    def work(swarm, rank, has_restarted=False):
+        x, g, rng = np.zeros(6), np.zeros(6), np.random.default_rng(rank)
+        with p2popt.Node(swarm, x, g) as node:
+            while node.next():
+                if rank == restarted and not has_restarted and abs(x - best).max() < 1e-3:
+                    node.suspend()
+                    return work(swarm, rank, has_restarted=True)
+                g[:] = curvatures * (x - best) + 1e-6 * rng.normal(size=6)
+        assert has_restarted == (rank == restarted)
+        assert node.verdict.outcome == "converged" and abs(x - best).max() < 1e-4
+
+    p2popt.simulate(3, latency=0.02, compute=0.02).run(work)

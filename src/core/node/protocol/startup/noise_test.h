@@ -2,7 +2,8 @@
  * Detects stochastic gradients. An application need not declare that it samples minibatches, but the step size rules
  * for exact gradients would not suit it. Between the handshakes and the agreement, each node therefore evaluates the
  * gradient twice at x_0. If they are stochastic (core/problem/noise.h) at any node, the whole swarm uses the rules of
- * p2popt-sgd(7). A node that joins or resumes skips the test. PROTOCOL.md: "Start-up".
+ * p2popt-sgd(7). A node that resumes skips the test, and one that joins only measures its own noise.
+ * PROTOCOL.md: "Start-up".
  */
 #ifndef P2PI_NOISE_TEST_H
 #define P2PI_NOISE_TEST_H
