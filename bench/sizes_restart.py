@@ -22,7 +22,7 @@ FUNCTIONS, BEST = problem(DIM, CONDITIONS["hard"], NODES)
 
 
 def run_node(swarm, is_restarted=False):
-    log, gradients_in_round, hessians = logging.handlers.BufferingHandler(sys.maxsize), 0, 0
+    log, gradients_in_round = logging.handlers.BufferingHandler(sys.maxsize), 0
     logging.getLogger().addHandler(log)
 
     def end_round(_):
@@ -30,11 +30,10 @@ def run_node(swarm, is_restarted=False):
         gradients_in_round = 0
 
     def evaluate(x):
-        """Only a Hessian needs this many gradients in one round. By the second one, the nodes are using a matrix."""
-        nonlocal gradients_in_round, hessians
+        """Only a Hessian needs this many gradients in one round."""
+        nonlocal gradients_in_round
         gradients_in_round += 1
-        hessians += gradients_in_round == DIM * 3 // 4
-        if hessians == 2 and swarm.rank == VICTIM and not is_restarted:
+        if gradients_in_round == DIM * 3 // 4 and swarm.rank == VICTIM and not is_restarted:
             os.kill(os.getpid(), signal.SIGKILL)
         return FUNCTIONS[swarm.rank](x)
 
@@ -50,7 +49,7 @@ def main():
     swarm = local_swarm(NODES, round_timeout="2s", max_round_timeout="2s")
     with started(run_node, swarm) as nodes:
         nodes[VICTIM].join(PATIENCE)
-        assert nodes[VICTIM].exitcode == -signal.SIGKILL, "the victim has not measured two Hessians"
+        assert nodes[VICTIM].exitcode == -signal.SIGKILL, "the victim has not measured a Hessian"
         with Process(run_node, swarm.replace(rank=VICTIM), True) as nodes[VICTIM]:
             for rank, node in enumerate(nodes):
                 for unit, value in node.result(PATIENCE).items():
