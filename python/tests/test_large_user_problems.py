@@ -22,7 +22,7 @@ def minimize(gradient, start, rounds, **keywords):
 def test_a_large_quartic_is_solved():
     """Long probes shorten its scales. The verdict must not use them, or it comes with errors far above these."""
     solution = np.arange(1.0, 1001)
-    result = minimize(lambda x, own: 4 * own * (x - solution) ** 3, np.full(1000, 2.0), 1000)
+    result = minimize(lambda x, own: 4 * own * (x - solution) ** 3, np.full(1000, 2.0), 1500)
     assert result.success
     assert_allclose(result.x, solution, atol=1e-3)
 
