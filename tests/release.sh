@@ -16,6 +16,12 @@ has CITATION.cff "version: $version"
 has NEWS "p2popt $version ($date)"
 check "make record-release has recorded $version" test -d "$SRCDIR/tests/compatibility/releases/$version"
 
+# lintian rejects the packages otherwise, but only at the end of tools/setup release.
+changelog_dates_rise() {
+    sed -n 's/^ -- .*>  //p' "$SRCDIR/debian/changelog" | head -n 2 | date -f - +%s >dates && sort -c -n -r -u dates
+}
+! command -v dpkg >/dev/null || check "the top entry of debian/changelog is newer than the previous one" changelog_dates_rise
+
 protocol=$(sed -n 's/.*P2PI_PROTOCOL = \([0-9]*\).*/\1/p' "$SRCDIR/src/core/wire/header.h")
 has doc/PROTOCOL.md "The protocol number is $protocol."
 
