@@ -2,7 +2,7 @@
  * Matrix factorisation by SGD. Each shop holds the ratings of its users, which cover half of the items.
  *
  *     factorise-alone SHOP              trains alone, and cannot predict the ratings of the other items
- *     factorise SHOP SWARM-FILE KEY     shares the item factors with the other shops; the user factors stay private
+ *     factorise SHOP SWARM-FILE KEY     shares the item factors with the other shops; the user factors stay local
  *
  * The two versions differ in five lines. They apply their own SGD updates, so the swarm uses a step size of 1:
  *

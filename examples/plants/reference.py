@@ -1,30 +1,29 @@
 """Fits the pooled data with statsmodels. `python3 reference.py >reference.txt` records the result for the tests.
 
-The patient records are synthetic.
+The data are synthetic. Each row describes one machine, and `outcome` says whether it broke down.
 """
 import pandas as pd
 from sklearn.metrics import roc_auc_score
 from statsmodels.api import Logit
 
-NUMBERS = ["age", "pressure", "glucose"]
+NUMBERS = ["age", "pressure", "vibration"]
 
 table = pd.concat(
     [
-        pd.read_csv("ulm/patients.csv"),
-        pd.read_csv("bonn/patients.csv", sep=";", decimal=","),
-        pd.read_csv("hof/patients.csv", na_values="?"),
+        pd.read_csv("ulm/machines.csv"),
+        pd.read_csv("bonn/machines.csv", sep=";", decimal=","),
+        pd.read_csv("hof/machines.csv", na_values="?"),
     ],
     ignore_index=True,
 )
 table = table.dropna()
-ill = table.pop("outcome") == "yes"
+failed = table.pop("outcome") == "yes"
 means = table[NUMBERS].mean()
 features = pd.get_dummies(table, prefix_sep="=", drop_first=True, dtype=float).assign(intercept=1)
-fit = Logit(ill, features).fit(disp=False, tol=1e-13)
+fit = Logit(failed, features).fit(disp=False, tol=1e-13)
 
 for name in features.columns.drop("intercept"):
     print("coefficient", name, fit.params[name])
-    print("error", name, fit.bse[name])
 print("model intercept", fit.params["intercept"])
 
 new = pd.read_csv("new.csv")
