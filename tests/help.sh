@@ -47,8 +47,8 @@ start_node() { # CONTROL
 }
 prepare() {
     case $1 in
-    run) cp "$SRCDIR/examples/hospitals/ulm/patients.csv" . ;;
-    init) cp "$SRCDIR/examples/hospitals/ulm/patients.csv" mine.csv ;;
+    run) cp "$SRCDIR/examples/plants/ulm/machines.csv" . ;;
+    init) cp "$SRCDIR/examples/plants/ulm/machines.csv" mine.csv ;;
     admit | status | stop) for name in node node-0 node-1; do start_node $name.control; done ;;
     node) p2popt init --nodes 1 --port-base 28738 --data sample:heart --rounds 20 --tolerance 0 --output . ;;
     probe)

@@ -5,13 +5,13 @@ mkdir bin && ln -s "$P2POPT" bin && export PATH="$work/bin:$PATH" || exit 99
 
 # enter FOLDER: a new folder with the tables site-0.csv to site-2.csv, which differ in size and content.
 enter() {
-    mkdir "$work/$1" && cd "$work/$1" && set -- "$SRCDIR/examples/hospitals" || return 1
-    cp "$1/ulm/patients.csv" site-0.csv && cp "$1/bonn/patients.csv" site-1.csv && cp "$1/hof/patients.csv" site-2.csv
+    mkdir "$work/$1" && cd "$work/$1" && set -- "$SRCDIR/examples/plants" || return 1
+    cp "$1/ulm/machines.csv" site-0.csv && cp "$1/bonn/machines.csv" site-1.csv && cp "$1/hof/machines.csv" site-2.csv
 }
 
 # is_optimal MODEL: it has the coefficients that an independent solver has found for the pooled rows.
 is_optimal() {
-    sed -n 's/^coefficient //p' "$SRCDIR/examples/hospitals/reference.txt" | while read -r name expected; do
+    sed -n 's/^coefficient //p' "$SRCDIR/examples/plants/reference.txt" | while read -r name expected; do
         echo "$name $expected $(json coefficients <"$1" | json "$name")"
     done | awk 'NF != 3 || ($2 - $3) ^ 2 > 1e-12 { print; wrong = 1 } END { exit wrong || NR == 0 }'
 }

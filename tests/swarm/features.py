@@ -199,20 +199,20 @@ def dynamic_membership(problem):
 
 
 def constraints(problem):
-    """Without the box, the coefficient of glucose is 0.29, and that of smoker=no is negative."""
+    """Without the box, the coefficient of vibration is 0.29, and that of cooling=oil is negative."""
     if problem == VI:
         result = simulate("--problem matrix-game")
         assert has_newton_restart(result)
         return entry_of(problem, result)
-    shutil.copy(Path(os.environ["SRCDIR"], "examples/hospitals/ulm/patients.csv"), ".")
-    table = PROBLEMS[problem].replace("--data sample:heart", "patients.csv --label outcome")
+    shutil.copy(Path(os.environ["SRCDIR"], "examples/plants/ulm/machines.csv"), ".")
+    table = PROBLEMS[problem].replace("--data sample:heart", "machines.csv --label outcome")
     assert "scale=none" in simulate(f"{table} --method acold:prox=simplex")["error"]
     upper, minimum = 0.1, 0.59316925  # the minimum is from SciPy's L-BFGS-B
     result = simulate(f"{table} --method acold:prox=(box:lo=0,hi={upper}) --output box")
     entry = entry_of(problem, dict(result, gap=abs(result["value"] - minimum)))
     model = json.loads(Path("box/model.json").read_text())
     coefficients = model["coefficients"]
-    assert model["intercept"] < 0 and coefficients["glucose"] > 0.9 * upper
+    assert model["intercept"] < 0 and coefficients["vibration"] > 0.9 * upper
     assert all(0 <= value <= upper + ROUNDING for value in coefficients.values())
     assert entry_of(problem, simulate(f"{PROBLEMS[problem]} --problem lasso")) == entry
     return entry

@@ -2,7 +2,7 @@
 # --start: a run begins at the model of an earlier run, and checks its tolerance on its own data.
 . "$SRCDIR/tests/swarm_lib.sh"
 
-cp "$SRCDIR/examples/hospitals/ulm/patients.csv" new.csv
+cp "$SRCDIR/examples/plants/ulm/machines.csv" new.csv
 head -n 150 new.csv >old.csv
 # fit FOLDER DATA OPTION...
 fit() {

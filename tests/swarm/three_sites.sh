@@ -1,8 +1,8 @@
 #!/bin/sh
-# Tuning with the three tables of examples/hospitals.
+# Tuning with the three tables of examples/plants.
 . "$SRCDIR/tests/swarm_lib.sh"
 
-cp -R "$SRCDIR/examples/hospitals" . && chmod -R u+w hospitals && cd hospitals || exit 99
+cp -R "$SRCDIR/examples/plants" . && chmod -R u+w plants && cd plants || exit 99
 
 # Runs the tool on local sockets, so that no port can be in use.
 p2popt() {
@@ -20,7 +20,7 @@ train() { # SWARM FOLDER...
     done
     wait
 }
-task="--data csv:label=outcome,missing=mean,scale=standard:patients.csv --tolerance 1e-18
+task="--data csv:label=outcome,missing=mean,scale=standard:machines.csv --tolerance 1e-18
     --problem logistic:lambda=0.01"
 tuned() {
     (cd ulm && p2popt tune --nodes 3 $task --shard own --trials 1 --json) >tuned.json &&
