@@ -42,7 +42,7 @@ def run_sites(tool: str, work: Path) -> tuple[float, float]:
     description.write_text(description.read_text().replace("tcp://127.0.0.1:", f"ipc://{work}/port"))
     node = (
         "node --swarm ../swarm/swarm.yaml --rank {0} --key ../swarm/node-{0}.cert_secret --output . --log log"
-        " --allow-unmasked"
+        " --allow-disclosure"
     )
     measure = ["time", "--format=%U %S %M", "--output=usage", tool]
     nodes = [

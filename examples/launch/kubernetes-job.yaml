@@ -31,7 +31,7 @@ spec:
         - name: node
           image: registry.example.org/p2popt # built from the Containerfile
           workingDir: /data
-          command: [p2popt, node, "site-{rank}.csv", --label, outcome, --output, model, --allow-unmasked]
+          command: [p2popt, node, "site-{rank}.csv", --label, outcome, --output, model, --allow-disclosure]
           args: [--checkpoint, checkpoints, --resume-if-any, --connect-timeout, 10min]
           env:
             - name: P2POPT_MEET

@@ -128,14 +128,14 @@ P2P_API p2p_status p2p_swarm_set_table(struct p2p_swarm *swarm, const char *file
 
 /**
  * Privacy options and the initial model for a node that trains on a data set. Pass it in the `table` member of
- * p2p_node_config for a built-in problem or a study (federated regression). The privacy options apply when the node
- * has its own data file (shard=own); see p2popt-privacy(7). Zero the struct, then set the members that you need.
+ * p2p_node_config for a built-in problem. The privacy options apply when the node has its own data file (shard=own);
+ * see p2popt-privacy(7). Zero the struct, then set the members that you need.
  */
 typedef struct p2p_table_config {
     size_t size;          /* sizeof(p2p_table_config) */
-    const char *limits;   /* disclosure-control limits such as "rows=50,sites=4", or "none"; NULL: defaults */
-    int allow_unmasked;   /* 1: allow a run without secure aggregation, which may reveal local records */
-    int accept_findings;  /* 1: take part in a study despite the disclosure risks found in the local data */
+    const char *limits;   /* the site's limits, such as "rows=50,sites=4", or "none"; NULL: defaults */
+    int allow_unmasked;   /* 1: consent to a run that may reveal local records, as --allow-disclosure does */
+    int accept_findings;  /* ignored */
     const char *sent_log; /* optional audit log, to which the node appends what it sent, to whom and when */
     /**
      * A borrowed model from which to warm-start a built-in problem, or NULL. Features and classes are matched by

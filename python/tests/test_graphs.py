@@ -162,7 +162,7 @@ def test_the_use_of_both_directions_is_reported(topology, method, is_reported, c
 def test_the_consent_text_names_the_neighbours_in_both_directions():
     write_rows()
     command("init -o . -n 4 -t directed-ring --shard own -p ridge:lambda=1 -d csv:label=y:rows.csv")
-    text = command("node --swarm swarm.yaml --rank 0 --key node-0.cert --allow-unmasked --dry-run").stdout
+    text = command("node --swarm swarm.yaml --rank 0 --key node-0.cert --allow-disclosure --dry-run").stdout
     receivers = text.partition("The node sends to:")[2].partition("They can read")[0]
     assert [rank for rank in range(4) if f"node {rank}" in receivers] == [1, 3]
 

@@ -120,7 +120,7 @@ def test_identifiers_stay_at_their_site(name):
 @pytest.mark.parametrize("option", ["text=patient_no", "use=a/patient_no", "index=no"])
 def test_only_the_operator_can_allow_identifiers(option):
     form = f"csv:{option}:t.csv --label y"
-    assert "seems to identify people" in dry_run("patient_no", form, "--allow-unmasked --limits none").stderr
+    assert "seems to identify people" in dry_run("patient_no", form, "--allow-disclosure --limits none").stderr
     assert dry_run("patient_no", form, "--limits allow-identifiers=yes").returncode == 0
 
 

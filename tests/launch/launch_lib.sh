@@ -17,7 +17,7 @@ is_optimal() {
 }
 
 # These options make a run that never converges, so that its result shows each lost or repeated round.
-crawl="--method dgd:step=1e-6 --topology complete --report-every 20 --allow-unmasked"
+crawl="--method dgd:step=1e-6 --topology complete --report-every 20 --allow-disclosure"
 endless="--rounds 4000000000 --tolerance 0"
 # rounds_in LOG PATTERN: the round in the last line that has this text before it.
 rounds_in() { grep -o -e "$2 [0-9]*" "$1" | sed -n '$s/.* //p'; }

@@ -49,9 +49,9 @@ check "the command and the variables of the Kubernetes Job find the optimum, and
 
 other_paths() {
     enter paths && mv site-1.csv bonn.txt || return 1
-    rank 1 3 csv:bonn.txt --label outcome --shard own --allow-unmasked --output 'at-{rank}' --log-level notice --seed 5
-    rank 2 3 --data site-2.csv --label outcome --shard own --allow-unmasked
-    rank 0 3 site-0.csv --label outcome --shard own --allow-unmasked --seed 50
+    rank 1 3 csv:bonn.txt --label outcome --shard own --allow-disclosure --output 'at-{rank}' --log-level notice --seed 5
+    rank 2 3 --data site-2.csv --label outcome --shard own --allow-disclosure
+    rank 0 3 site-0.csv --label outcome --shard own --allow-disclosure --seed 50
     end_with 0 $pid0 $pid1 $pid2 && is_optimal at-1/model.json &&
         said 1.log "rank 1 was given --seed 5, but uses 50 from rank 0" "Result files    at-1"
 }
@@ -60,7 +60,7 @@ check "each rank keeps its own path, and takes the other settings from rank 0" o
 described() {
     enter described && printf 'data: csv:label=outcome,missing=drop,scale=standard:site-{rank}.csv\n' >settings.yaml &&
         printf 'problem: logistic\nmethod: proximal-newton\ntopology: complete\ntolerance: auto\n' >>settings.yaml &&
-        three --swarm settings.yaml --allow-unmasked --output model && end_with 0 $pid0 $pid1 $pid2 &&
+        three --swarm settings.yaml --allow-disclosure --output model && end_with 0 $pid0 $pid1 $pid2 &&
         is_optimal model/model.json
 }
 check "a configuration without nodes supplies the settings" described

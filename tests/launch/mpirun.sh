@@ -11,7 +11,7 @@ ranks() {
 }
 
 own_tables() {
-    enter own && ranks 3 p2popt node 'site-{rank}.csv' --label outcome --allow-unmasked &&
+    enter own && ranks 3 p2popt node 'site-{rank}.csv' --label outcome --allow-disclosure &&
         is_optimal model/model.json &&
         is "$(grep -c '^Status ' log)" 1 "summaries" && is "$(find . -name '*.cert*' -o -name '*.yaml')" "" "files"
 }

@@ -61,7 +61,7 @@ plain() {
     enter plain && ! timeout 120 srun -N 3 p2popt node --data sample:heart 2>log &&
         is "$(grep -c 'srun started this rank without PMIx' log)" 3 "errors" &&
         P2POPT_MEET=n1:5600 P2POPT_SECRET=0123456789abcdef timeout 180 srun -N 3 p2popt node 'site-{rank}.csv' \
-            --label outcome --allow-unmasked && is_optimal model/model.json
+            --label outcome --allow-disclosure && is_optimal model/model.json
 }
 check "plain srun needs a meeting address, and works with one" plain
 

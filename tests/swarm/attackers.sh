@@ -74,7 +74,7 @@ check "real nodes end a refit with identical models despite an attacker" refits_
 torus_node() {
     rank=$1
     shift
-    "$P2POPT" node "torus/$rank.csv" --swarm torus/swarm.yaml --rank "$rank" --allow-unmasked \
+    "$P2POPT" node "torus/$rank.csv" --swarm torus/swarm.yaml --rank "$rank" --allow-disclosure \
         --key "torus/node-$rank.cert" --output "torus/$rank" "$@" >"torus/$rank.log" 2>&1 &
     eval "pid$rank=$!"
     started="$started $!"
@@ -119,7 +119,7 @@ starts_without_a_misconfigured_site() {
     "$P2POPT" init start/1.csv --label y --nodes 4 --output start --max-byzantine 1 --return-timeout 10 \
         --port-base 28960 >start/hints || return 1
     for rank in 0 1 2 3; do
-        "$P2POPT" node start/$rank.csv --swarm start/swarm.yaml --key start/node-$rank.cert_secret --allow-unmasked \
+        "$P2POPT" node start/$rank.csv --swarm start/swarm.yaml --key start/node-$rank.cert_secret --allow-disclosure \
             --output start/$rank >start/$rank.log 2>&1 &
         eval "pid$rank=$!"
         started="$started $!"

@@ -164,7 +164,7 @@ def dynamic_membership(problem):
     def start_node(folder, key, name):
         files = f"--swarm {folder}/swarm.yaml --key {folder}/{key} --control {name}/control --output {name}"
         Path(name).mkdir(exist_ok=True)
-        return start(f"node {files} --allow-unmasked")
+        return start(f"node {files} --allow-disclosure")
 
     def round_of(name):
         status = subprocess.run([P2POPT, "status", "--json", f"{name}/control"], capture_output=True)
@@ -186,7 +186,7 @@ def dynamic_membership(problem):
             complete(join)
             nodes.append(start_node("third", "site.cert_secret", "third"))
         else:
-            nodes.append(start(f"{join} sample:heart --allow-unmasked"))
+            nodes.append(start(f"{join} sample:heart --allow-disclosure"))
         if problem == "SGD":  # it has no convergence checks, so it writes a model only when it is stopped
             joined = until(lambda: round_of("third"))
             until(lambda: round_of("third") > joined + 100)

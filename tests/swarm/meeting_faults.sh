@@ -10,6 +10,7 @@ check "a guest that reboots continues with the same command" meeting reboot retu
 check "another site replaces a guest that never returns" meeting reboot replaced
 check "a restarted inviter shows an unused ticket unchanged" meeting same_ticket
 check "after the meeting, the same command restarts the node" meeting restart
+check "a restart keeps the consent, except for one that 0.9.0 has saved" meeting saved_consent
 check "the guests find the node of an inviter that has failed after its decision" meeting lost_decision
 check "if a guest fails for good after its promise, the advice leads to a swarm" meeting lost_for_good
 check "the model of an earlier swarm is kept, and does not end the next run" meeting second_swarm
@@ -18,7 +19,7 @@ check "a full disk at the end of the meeting withdraws the site" meeting full_fo
 check "ranks that wait for long say how to end it" meeting missing_rank
 check "no number leaves before the operator has confirmed the members" meeting consent
 check "a script names the keys that it expects" meeting expected_keys
-check "an edge that does not work is named, and costs neither masks nor tickets" meeting blocked_edge
+check "an edge that does not work is named, and costs no ticket" meeting blocked_edge
 check "a wrong option of the node shows before the meeting" meeting early_options
 check "a level of another site has no control characters" meeting plain_levels
 if [ "${FAULTS-}" = long ]; then

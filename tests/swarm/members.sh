@@ -22,7 +22,7 @@ describe() {
 # node RANK [OPTION]...: start a site. $pidRANK is its process.
 node() {
     (cd site$1 && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --key ../swarm/node-$1.cert_secret --output . --force \
-        --allow-unmasked \
+        --allow-disclosure \
         --allow-missing --rank "$@" >log 2>&1) &
     eval "pid$1=$!"
     started="$started $!"

@@ -56,7 +56,7 @@ describe() {
 site() {
     rank=$1
     shift
-    cd "$rank" && exec "$P2POPT" node --swarm ../swarm.yaml --rank "$rank" --limits none --allow-unmasked "$@"
+    cd "$rank" && exec "$P2POPT" node --swarm ../swarm.yaml --rank "$rank" --limits none --allow-disclosure "$@"
 }
 run_sites() {
     pids=''

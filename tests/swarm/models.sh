@@ -33,7 +33,7 @@ at_sites() {
         sed -i "s|tcp://127.0.0.1:|ipc://$PWD/|" swarm.yaml && for site in bonn hof ulm; do cp swarm.yaml $site; done &&
         sed -i "s|$3|${4:-$3}|" hof/swarm.yaml || return 1
     for site in bonn ulm hof; do
-        (cd $site && exec "$P2POPT" node --swarm swarm.yaml --key key.cert --output . --allow-unmasked >out 2>log) &
+        (cd $site && exec "$P2POPT" node --swarm swarm.yaml --key key.cert --output . --allow-disclosure >out 2>log) &
         started="$started $!" last=$!
     done
     ends $last 120

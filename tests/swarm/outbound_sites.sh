@@ -9,8 +9,7 @@ if ! make_internet 2>/dev/null; then
     echo "1..0 # SKIP needs network namespaces, and the packages of tools/setup check-all long"
     exit
 fi
-export XDG_STATE_HOME="$work/records"
-pooled_fit 4 write && fix_noise [0-3]/mine.csv && start_proxies && start_relay || exit 99
+pooled_fit 4 write && start_proxies && start_relay || exit 99
 serve public tcpdump -i wan -Z root --immediate-mode -U -n -w "$work/capture"
 wait_for 60 grep -qa 'listening on' servers.log || exit 99
 
@@ -19,7 +18,7 @@ at() {
     rank=$1
     shift
     [ "$rank" = 2 ] && gate=$http_gate || gate=
-    start "$rank" "$rank" env "https_proxy=$gate" ip netns exec "$space-$rank" p2popt "$@" --yes
+    start "$rank" "$rank" env "https_proxy=$gate" ip netns exec "$space-$rank" p2popt "$@" --yes --allow-disclosure
 }
 # all_have_the_fit SITES
 all_have_the_fit() {
@@ -38,7 +37,7 @@ check "three commands give the pooled fit, although the relay restarts" three_co
 # The later site meets the inviter at the relay, and its edges also pass the relay.
 has_members() { grep -q '"reached": true' "$1/open/model.json" && is "$(grep -c '"contributed": true' "$1/open/model.json")" "$2" members; }
 later_site() {
-    set -- --allow-unmasked --output open
+    set -- --output open
     at 0 invite --seats 3 --rounds never mine.csv --label outcome --relay $relay --name ulm "$@" && ticket 1 0.log &&
         at 1 join "$(ticket 1 0.log)" mine.csv --name bonn "$@" && wait_for 120 has_members 1 2 &&
         start into 0 ip netns exec "$space-0" p2popt invite --into open --yes && ticket 1 into.log &&

@@ -14,7 +14,7 @@ swarm() {
         --data "${data:-mine.csv}" --shard "$@" >hints || return 1
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
     pids='' ends='' site=''
-    [ "$1" = contiguous ] || site="--limits none --allow-unmasked"
+    [ "$1" = contiguous ] || site="--limits none --allow-disclosure"
     for i in 0 1 2; do
         (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --output out $site) >$i.out 2>$i.err &
         pids="$pids $!"
@@ -115,7 +115,7 @@ false_row() {
                 }
             }' >$i/t.csv
         (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --key ../five/node-$i.cert_secret \
-            --output five --allow-unmasked) >$i.out 2>$i.err &
+            --output five --allow-disclosure) >$i.out 2>$i.err &
         pids="$pids $!"
         started="$started $!"
     done

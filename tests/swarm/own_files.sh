@@ -32,7 +32,7 @@ found() {
 node() {
     site=$1
     shift
-    "$P2POPT" node --swarm $site/swarm.yaml --allow-unmasked "$@" >$site.out 2>$site.err &
+    "$P2POPT" node --swarm $site/swarm.yaml --allow-disclosure "$@" >$site.out 2>$site.err &
     eval "pid_$site=$!"
     started="$started $!"
 }

@@ -124,10 +124,10 @@ meets() { # NAME OPTION-OF-THE-GUEST...
     shift
     p2popt invite "$tables/bonn/patients.csv" --label outcome --nodes 2 \
         --plugin plugin.so --method my-ef21 --compressor my-block-max --topology star --rounds 5 --tolerance 0 --host 127.0.0.1 \
-        --name inviter --yes --allow-unmasked --output $name-0 >$name.ticket 2>0.log </dev/null &
+        --name inviter --yes --allow-disclosure --output $name-0 >$name.ticket 2>0.log </dev/null &
     started=$!
     wait_for 60 grep '^p2popt1' $name.ticket &&
-        p2popt join - "$tables/ulm/patients.csv" --name guest --host 127.0.0.1 --yes --allow-unmasked --output $name-1 "$@" \
+        p2popt join - "$tables/ulm/patients.csv" --name guest --host 127.0.0.1 --yes --allow-disclosure --output $name-1 "$@" \
             <$name.ticket >1.log 2>&1
     guest=$?
     kill -9 $started

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The limits, the consent, the dry run and the sent log of a site, in runs that are no study. See p2popt-privacy(7).
+# The limits, the consent, the dry run and the sent log of a site. See p2popt-privacy(7).
 . "$SRCDIR/tests/swarm_lib.sh"
 
 # table SITE ROWS [AWK]: the statements may change the cells of row j.
@@ -65,7 +65,7 @@ sent_no_sums() { ! grep -s '"from_rows":true' 1/out/sent.jsonl; }
 # ---- limits
 
 describe 3 || exit 99
-all=--allow-unmasked
+all=--allow-disclosure
 mixed='ill = j < 5 ? "yes" : "no"'
 few_rows() {
     tables "$mixed" 10 && refuses "its limits" "has 10 rows" && sent_no_sums &&
@@ -90,8 +90,8 @@ values() {
     tables &&
         describe 3 --problem consensus --method choco-gossip --connect-timeout 4 --data csv:label=treated,use=glucose,missing=drop:mine.csv || return 1
     alone
-    is $? 2 status && said 1.err "--allow-unmasked" || return 1
-    tables 'if (j != 7) glucose = ""' && alone --allow-unmasked
+    is $? 2 status && said 1.err "--allow-disclosure" || return 1
+    tables 'if (j != 7) glucose = ""' && alone --allow-disclosure
     is $? 2 status && said 1.err "has 1 row"
 }
 check "the problem consensus, which sends a row, has the consent and the limits" values
@@ -112,36 +112,52 @@ check "one user who runs all nodes has no limits" one_owner
 
 needs_consent() { # TEXT
     alone
-    is $? 2 status && said 1.err "$1" "--allow-unmasked" && alone --dry-run && said 1.out "$1" "requires --allow-unmasked"
+    is $? 2 status && said 1.err "$1" "--allow-disclosure" && alone --dry-run && said 1.out "$1" "requires --allow-disclosure"
 }
-unmasked() { # NODES [OPTION]...
+is_refused_without_consent() { # NODES [OPTION]...
     tables && describe "$@" && needs_consent "neighbours receive this site's" && [ ! -e 1/out/sent.jsonl ]
 }
-check "a run that is no study needs the consent" unmasked 3
-check "a robust aggregator needs it" unmasked 3 --method dgd --aggregator trimmed-mean:f=1 --topology complete
-check "a sparse graph needs it" unmasked 4 --topology ring
-check "compression needs it" unmasked 3 --compressor qinf:bits=4
-sketched() { unmasked 3 --method tree-lbfgs && needs_consent "Hessians or sketches of them"; }
+check "a run of several sites needs the consent" is_refused_without_consent 3
+check "a robust aggregator needs it" is_refused_without_consent 3 --method dgd --aggregator trimmed-mean:f=1 --topology complete
+check "a sparse graph needs it" is_refused_without_consent 4 --topology ring
+check "compression needs it" is_refused_without_consent 3 --compressor qinf:bits=4
+sketched() { is_refused_without_consent 3 --method tree-lbfgs && needs_consent "Hessians or sketches of them"; }
 check "the consent names the sketches of tree-lbfgs" sketched
-check "two sites need it" unmasked 2
-agreed() { trains && said 1.err "accepted by the operator" && said 1/out/sent.jsonl '"masked":false'; }
+check "two sites need it" is_refused_without_consent 2
+agreed() { trains && said 1.err "accepted by the operator"; }
 check "one option is enough for two sites" agreed
+former_name() { (all=--allow-unmasked && agreed); }
+check "so is its former name" former_name
 given_sites() { tables && refuses "its limits" "2 sites: expected at least 3" --limits sites=3; }
 check "the consent does not lower a limit that the operator has given" given_sites
+
+# Releases up to 0.9.0 protected the sites of a study by secure aggregation, so no study may turn into an ordinary run.
+refuses_study() { # COMMAND...
+    "$P2POPT" "$@" 2>err
+    is $? 2 status && is "$(wc -l <err)" 1 lines && said err "0.9.0 was the last release with federated regression"
+}
+configured_study() {
+    describe 3 && printf 'study: |\n  models:\n    main: logistic(ill) ~ glucose\n' >>swarm.yaml &&
+        refuses_study node --swarm swarm.yaml --rank 1 $all && said err "swarm.yaml:$(grep -n ^study: swarm.yaml | cut -d: -f1):"
+}
+check "a configuration with a study is refused, with the last release that runs it" configured_study
+check "so is invite --study" refuses_study invite --nodes 3 1/mine.csv --study study.yaml
+check "so is run --study" refuses_study run --study=study.yaml 1/mine.csv
+check "so is solve --study" refuses_study solve --study study.yaml 1/mine.csv
 
 # ---- the dry run and the sent log
 
 dry_run() {
     tables && describe 3 && alone --dry-run && [ ! -e 1/out ] &&
-        said 1.out "node 0" "node 2" "rows: 40" 'levels "female", "male"' 'levels "no", "yes"' "warnings" "Secure aggregation is off" \
-            "rows=11,sites=1,level-rows=3,sums=200"
+        said 1.out "node 0" "node 2" "rows: 40" 'levels "female", "male"' 'levels "no", "yes"' "warnings" "models, gradients or Hessians" \
+            "rows=11,sites=1,level-rows=3"
 }
 check "the dry run lists the receivers, the readable facts and the limits" dry_run
-dry_run_unmasked() {
+dry_run_sums() {
     tables 'glucose = j' && describe 2 --data csv:label=ill,scale=range:mine.csv && alone --dry-run &&
         said 1.out "40 values, mean 19.5" "minimum 0, maximum 39" '20 x "female"' "may be able to reconstruct individual records"
 }
-check "it prints the sums themselves" dry_run_unmasked
+check "it prints the sums themselves" dry_run_sums
 record() {
     tables && describe 3 && alone --dry-run && grep -v "^The node requires\|^This was a dry" 1.out >expected && trains --json &&
         head -n 1 1/out/sent.jsonl >start && said start "$(sed 's/"/\\"/g; s/$/\\n/' expected | tr -d '\n')" &&

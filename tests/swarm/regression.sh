@@ -32,7 +32,7 @@ start() {
     for i in $(seq 0 $((nodes - 1))); do
         [ $i != "${doomed-}" ] || set -- "$@" --kill-after 2
         (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --key ../s/node-$i.cert_secret \
-            --output out --allow-unmasked "$@") >$i.out 2>$i.err &
+            --output out --allow-disclosure "$@") >$i.out 2>$i.err &
         pids="$pids $!"
         started="$started $!"
     done
@@ -154,7 +154,7 @@ rm -rf 3
 counts_rows() {
     tables 'if (site == 1 && j < 3) age = ""; if (site == 2 && j > 135) sex = "NA"' &&
         describe "$@" --data csv:label=ill,missing=drop,scale=standard:t.csv --problem logistic &&
-        start --allow-unmasked && said 0.out "7 more rows are left out" &&
+        start --allow-disclosure && said 0.out "7 more rows are left out" &&
         is "$(json statistics <0/out/model.json | json left_out)" 7 left_out
 }
 check "each site learns how many rows are left out" counts_rows 3
@@ -174,7 +174,7 @@ check "the short form imputes nothing" complete_rows
 
 # other_codes STATEMENTS: they change the marker of site 2.
 other_codes() {
-    tables "$1" && describe 3 --problem logistic && start --allow-unmasked &&
+    tables "$1" && describe 3 --problem logistic && start --allow-disclosure &&
         said 0.out 'caveat: column "marker": node 2 has different levels or codes' &&
         json warnings <0/out/model.json | grep marker
 }

@@ -15,7 +15,7 @@ is_decided() { grep -q '^round [1-9]' "$1.log" || has_ended "$2"; }
 
 reaches_round_1() {
     consent=
-    ! grep -q allow-unmasked init.log || consent=--allow-unmasked
+    ! grep -q allow-disclosure init.log || consent=--allow-disclosure
     for rank in 0 1 2 3; do
         : >$rank.log
         "$P2POPT" node --swarm s/swarm.yaml --key s/node-$rank.cert_secret $consent >>$rank.log 2>&1 &

@@ -21,5 +21,5 @@ check "a power cut keeps the model, and a new name founds the service again" sea
 check "a member behind NAT finds neighbours that have left and returned" seats reboot_before_nat
 check "a bad table or address ends no other site" seats bad_site
 check "each model is an optimum during random faults" seats chaos 1 6
-check "studies, max-byzantine and other settings refuse seats" seats refusals
+check "max-byzantine and other settings refuse seats" seats refusals
 plan

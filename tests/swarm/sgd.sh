@@ -146,7 +146,7 @@ validates_own_tables() {
     customers 1
     awk 'NR == 1 { for (i = 0; i < 4; i++) print >(i "/t.csv"); next }
         { print >((NR > 150) + (NR > 300) + (NR > 500) "/t.csv") }' customers.csv
-    consent=--allow-unmasked
+    consent=--allow-disclosure
     nodes_agree --data t.csv --problem logistic --shard own:validation=25% --batch 16 --rounds 100 &&
         holds "$(json validation_accuracy <0/node.json) > 0.7 && $(json validation_value <0/node.json) != $(json value <0/node.json)"
 }

@@ -15,7 +15,7 @@ train() { # SWARM FOLDER...
     shift
     for site; do
         (cd "$site" && p2popt node --swarm "$swarm/swarm.yaml" --rank $rank \
-            --key "$swarm/node-$rank.cert_secret" --output out --allow-unmasked) &
+            --key "$swarm/node-$rank.cert_secret" --output out --allow-disclosure) &
         rank=$((rank + 1))
     done
     wait

@@ -7,19 +7,20 @@ pidflood='' pidweb='' # `start` sets them
 
 pooled_fit 3 write || exit 99
 via=
+agrees="--yes --allow-disclosure"
 
-invite() { start 0 0 sh -c 'exec "$@" >../tickets' sh $via p2popt invite mine.csv --label outcome --yes --name ulm "$@"; }
+invite() { start 0 0 sh -c 'exec "$@" >../tickets' sh $via p2popt invite mine.csv --label outcome $agrees --name ulm "$@"; }
 # join RANK NUMBER-OF-THE-TICKET [OPTION]...
 join() {
     rank=$1 line=$(ticket "$2") || show_logs || return 1
     shift 2
-    start "$rank" "$rank" $via p2popt join "$line" mine.csv --yes "$@"
+    start "$rank" "$rank" $via p2popt join "$line" mine.csv $agrees "$@"
 }
 # refused STATUS TEXT TICKET [ARGUMENT]...: the last line has the text, and the folder has no swarm.
 refused() {
     expected=$1 text=$2
     shift 2
-    timeout 60 p2popt join "$@" --yes --output stranger 2>refusal
+    timeout 60 p2popt join "$@" $agrees --output stranger 2>refusal
     is $? "$expected" "status" && tail -n 1 refusal >last && said last "$text" && [ ! -e stranger/swarm.yaml ] &&
         rm -rf stranger
 }
@@ -43,7 +44,7 @@ dialogue() {
     scene dialogue && talk 0 0 'n\ny\ny\ny\ny\ny\ny\ny\ny\ny\ny\ny\ny\n' "$(example invite 1) $here >../tickets" &&
         refused 1 "the inviter has not approved this guest" "$(ticket 1)" 1/mine.csv || return 1
     ticket 2 >2/ticket.txt && talk no 2 'n\n' "p2popt join - mine.csv <ticket.txt" && exits no 1 &&
-        said no.log "main: 'logistic(outcome) ~ age + dose + ward'" "no data have left it" && [ ! -e 2/mine-model/swarm.yaml ] || return 1
+        said no.log "problem: logistic" "may be able to reconstruct" "no data have left it" && [ ! -e 2/mine-model/swarm.yaml ] || return 1
     talk 1 1 'what\nyes\ny\ny\ny\ny\n' "TICKET=$(ticket 3); $(example join 1)"
     ticket 4 >2/ticket.txt && start 2 2 sh -c "$(example join 2)" && has_pooled_fit &&
         said 0.log "Approve bonn? Its operator must see the pair code $(code_in 2 pair)." "is refused" \
@@ -70,9 +71,9 @@ check "a failed meeting keeps the folder of an earlier swarm, also with --force"
 mistakes() {
     scene mistakes && ! p2popt invite --nodes 3 0/mine.csv --label outcome 2>err </dev/null &&
         is "$(wc -l <err)" 1 lines && said err "cannot ask for confirmation without a terminal" || return 1
-    ! p2popt invite --nodes 3 0/mine.csv --label outcome --yes --relay 127.0.0.1:1 >tickets 2>err &&
+    ! p2popt invite --nodes 3 0/mine.csv --label outcome $agrees --relay 127.0.0.1:1 >tickets 2>err &&
         said err "the relay 127.0.0.1:1 cannot be reached" && [ ! -s tickets ] && [ ! -e mine-model ] || return 1
-    p2popt invite --nodes 3 0/mine.csv --label outcome --dry-run >tickets 2>err && said err "ward: {codes: any}" &&
+    p2popt invite --nodes 3 0/mine.csv --label outcome --dry-run >tickets 2>err && said err 'levels "east", "west"' &&
         [ ! -s tickets ] && [ ! -e mine-model ] || return 1
     invite --nodes 3 $here && line=$(ticket 1) &&
         refused 2 "this is not a ticket" 1/mine.csv && refused 2 "incomplete or altered" "${line%?}" 1/mine.csv &&
@@ -134,25 +135,29 @@ check "a guest learns that the inviter has stopped" farewell
 restart() {
     scene restart && printf 'hof ulm\nulm bonn\n' >0/net.edges &&
         invite --nodes 3 $here --topology net.edges --method cold --problem logistic:lambda=0.1 --rounds 4000000000 --tolerance 0 \
-            --report-every 50 --round-timeout 60 --allow-unmasked --allow-missing --control control &&
-        join 1 1 --name bonn --allow-unmasked --allow-missing && join 2 2 --name hof --allow-unmasked --allow-missing $here &&
+            --report-every 50 --round-timeout 60 --allow-missing --control control &&
+        join 1 1 --name bonn --allow-missing && join 2 2 --name hof --allow-missing $here &&
         together && said 1/mine-model/swarm.yaml edges:0-1/0-2 && refused 1 "is already running" "$(ticket 1)" 1/mine.csv || return 1
     kill -9 $pid2 && ends $pid2 60 && start 2 2 sh -c "exec $(sed -n 's/.*to restart this site: //p' 2.log)" && together &&
         p2popt stop 0/control && exits 0 0 && exits 1 0 && exits 2 0
 }
 check "a graph travels inline, and a crashed site restarts with the printed command" restart
 
-# Masks hide nothing from the second of two sites.
+# --yes approves the settings and the members, but a script that has always passed it must not start to disclose data.
 consent() {
-    scene consent && ! p2popt invite --nodes 2 0/mine.csv --label outcome $here --yes >tickets 2>err && [ ! -s tickets ] &&
-        said err "--allow-unmasked agrees to this, but --yes does not" || return 1
+    scene consent || return 1
+    p2popt invite --nodes 3 0/mine.csv --label outcome $here --yes >tickets 2>err
+    is $? 2 status && said err "--allow-disclosure agrees to this, but --yes does not" && [ ! -s tickets ] || return 1
     talk 0 0 'y\ny\ny\ny\ny\ny\ny\ny\n' "p2popt invite --nodes 2 mine.csv --label outcome $here >../tickets"
-    refused 2 "--allow-unmasked agrees" "$(ticket 1)" 1/mine.csv && said refusal "the sums of this site alone" ||
-        return 1
-    talk 1 1 'y\ny\ny\n' "p2popt join $(ticket 2) mine.csv" && exits 0 0 && exits 1 0 &&
-        said 1.log "although other sites may be able to reconstruct this site's records" "--output mine-model --allow-unmasked"
+    timeout 60 p2popt join "$(ticket 1)" 1/mine.csv --yes --output stranger 2>err
+    is $? 2 status && said err "--allow-disclosure agrees to this, but --yes does not" || return 1
+    talk 1 1 'y\ny\ny\n' "p2popt join $(ticket 2) mine.csv" && exits 0 0 && exits 1 0 || return 1
+    for log in 0.log 1.log; do
+        said $log "although other sites may be able to reconstruct this site's records" "--output mine-model --allow-disclosure" ||
+            return 1
+    done
 }
-check "a yes on the terminal is the consent to a study of two sites, and --yes is not" consent
+check "the inviter and the guests consent on the terminal, and --yes is no consent" consent
 
 typed_ahead() {
     scene ahead && start 0 0 python3 -c '
@@ -162,13 +167,13 @@ os.write(keyboard, b"y\n")
 os.set_inheritable(keyboard, True)
 os.dup2(terminal, 0)
 os.dup2(os.open("../tickets", os.O_WRONLY), 1)
-os.execvp("p2popt", sys.argv[1:])' p2popt invite --nodes 3 mine.csv --label outcome $here || return 1
+os.execvp("p2popt", sys.argv[1:])' p2popt invite --nodes 3 mine.csv --label outcome --allow-disclosure $here || return 1
     join 1 1 && logs 0 "Approve" && kill -INT $pid0 && exits 0 1 && exits 1 1 && ! grep "Settings (most" 1.log
 }
 check "a y that was typed before a question approves nobody" typed_ahead
 
 hangup() {
-    set -- --allow-unmasked --allow-missing
+    set -- --allow-missing
     scene hangup && via='nohup' && invite --nodes 3 $here --method cold --problem logistic:lambda=0.1 --rounds 4000000000 --tolerance 0 \
         --report-every 50 "$@" && join 1 1 "$@" && join 2 2 "$@" && together &&
         kill -HUP $pid1 $pid2 && together 3 && p2popt stop 0/mine-model/control && exits 0 0 && exits 1 0 && exits 2 0 &&
@@ -186,13 +191,20 @@ late_start() {
 check "after a dry run, the printed command starts the site" late_start
 
 hidden_guests() {
-    scene hidden && invite --nodes 3 $here && join 1 1 --host nat && join 2 2 --host nat &&
-        first=$(ticket 1) && second=$(ticket 2) && logs 0 "cannot reach each other" && logs 2 "cannot reach each other" &&
-        kill $pid0 && exits 0 1 && kill $pid1 $pid2 && exits 1 1 && exits 2 1 && invite --nodes 3 $here --topology star --allow-unmasked &&
-        start 1 1 p2popt join "$first" mine.csv --yes --host nat --allow-unmasked &&
-        start 2 2 p2popt join "$second" mine.csv --yes --host nat --allow-unmasked && has_pooled_fit
+    scene hidden && invite --nodes 3 $here && join 1 1 --host nat && join 2 2 --host nat && has_pooled_fit &&
+        said 2/mine-model/swarm.yaml "topology: star"
 }
-check "only the operators give up the masks, and the tickets stay valid" hidden_guests
+check "guests that cannot reach each other form a star around the inviter" hidden_guests
+
+# A topology that the inviter has named is not replaced.
+named_topology() {
+    scene named && invite --nodes 3 $here --topology complete && join 1 1 --host nat && join 2 2 --host nat &&
+        first=$(ticket 1) && second=$(ticket 2) && logs 0 "cannot reach each other" && logs 2 "cannot reach each other" &&
+        kill $pid0 && exits 0 1 && kill $pid1 $pid2 && exits 1 1 && exits 2 1 && invite --nodes 3 $here --topology star &&
+        start 1 1 p2popt join "$first" mine.csv $agrees --host nat &&
+        start 2 2 p2popt join "$second" mine.csv $agrees --host nat && has_pooled_fit
+}
+check "the tickets stay valid if the inviter starts again with another topology" named_topology
 
 no_relay() {
     scene other && port=$(free_port) && start web . python3 -c '

@@ -6,14 +6,14 @@
 
 pooled_fit 3 write || exit 99
 has_model() { wait_for 60 test -s "$1/mine-model/model.json" || show_logs; }
-guest() { start "$1" "$1" p2popt join "$(ticket "$1")" mine.csv --yes --name "$2" $here; }
+guest() { start "$1" "$1" p2popt join "$(ticket "$1")" mine.csv --yes --allow-disclosure --name "$2" $here; }
 
 # The inviter would serve for 20 minutes.
 lost_receipts() {
     scene receipts && port=$(free_port) &&
         start line . python3 "$SRCDIR/tests/swarm/sites/lossy_line.py" "$port" 0.log 1/mine-model/model.json \
             2/mine-model/model.json && logs line '^[0-9]' || return 1
-    start 0 0 sh -c 'exec "$@" >../tickets' sh p2popt invite --nodes 3 mine.csv --label outcome --yes --name ulm \
+    start 0 0 sh -c 'exec "$@" >../tickets' sh p2popt invite --nodes 3 mine.csv --label outcome --yes --allow-disclosure --name ulm \
         --host "127.0.0.1:$(cat line.log)" --listen "tcp://127.0.0.1:$port" --round-timeout 600
     guest 1 bonn && guest 2 hof && has_model 1 && has_model 2 && has_model 0 &&
         cmp 0/mine-model/model.json 1/mine-model/model.json && wait_for 60 pooled_fit 3 check 0/mine-model/coefficients.csv
@@ -29,7 +29,7 @@ node() {
     rank=$1
     shift
     start "$rank" "$rank" p2popt node --swarm ../swarm.yaml --key "../swarm/node-$rank.cert_secret" --output out \
-        --allow-unmasked "$@"
+        --allow-disclosure "$@"
 }
 others_log() { logs 0 "node 2 has withdrawn until it is restarted: $1" && logs 1 "node 2 has withdrawn.*: $1"; }
 
@@ -67,7 +67,7 @@ check "a site that is interrupted before the rounds says so" interrupted
 full_disk() {
     mkfifo pipe && start pipe . cat pipe && kill $pid0 && exits 0 143 || return 1
     start 2 2 sh -c 'trap "" XFSZ; exec "$@" 2>../pipe' sh p2popt node --swarm ../swarm.yaml \
-        --key ../swarm/node-2.cert_secret --output out --allow-unmasked
+        --key ../swarm/node-2.cert_secret --output out --allow-disclosure
     logs pipe "waiting for node" && prlimit --pid $pid2 --fsize=0 && node 0 && node 1 && exits 2 1 &&
         logs pipe "cannot write the log of sent data" && others_log "it cannot use a file"
 }

@@ -5,9 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The section "Options" of p2popt(1) has this table. The other names are those of PyTorch, Flower and the papers. */
+/*
+ * The section "Options" of p2popt(1) has this table. The other names are those of PyTorch, Flower and the papers, or
+ * former names.
+ */
 static const option_names table[] = {
     { "aggregator", 0, { "aggregation" } },
+    { "allow-disclosure", 0, { "allow-unmasked" } },
     { "bandwidth", 'b', { NULL } },
     { "batch", 0, { "batch-size" } },
     { "byzantine", 0, { "attack" } },
@@ -52,9 +56,8 @@ option_names_of(const char *name)
  * entry, because their options have the same names.
  */
 static const char *const settings[][2] = {
-    { "`accept_findings`", "--accept-findings" },
     { "`allow_missing`", "--allow-missing" },
-    { "`allow_unmasked`", "--allow-unmasked" },
+    { "`allow_unmasked`", "--allow-disclosure" },
     { "`host`", "--host" },
     { "`limits`", "--limits" },
     { "`listen`", "--listen" },
@@ -64,13 +67,15 @@ static const char *const settings[][2] = {
     { "a join with the member `data`", "p2popt join TICKET FILE" },
 };
 
-/* An option is never longer than its setting. */
+/* A setting stays as it is if the text has no room for the option. */
 static void
-replace_all(char *text, const char *setting, const char *option)
+replace_all(option_text *text, const char *setting, const char *option)
 {
     const size_t before = strlen(setting), after = strlen(option);
 
-    for (char *at = text; (at = strstr(at, setting)) != NULL; at += after) {
+    for (char *at = text->s; (at = strstr(at, setting)) != NULL; at += after) {
+        if (strlen(text->s) - before + after >= sizeof text->s)
+            return;
         memmove(at + after, at + before, strlen(at + before) + 1);
         for (size_t i = 0; i < after; i++)
             at[i] = option[i];
@@ -100,7 +105,7 @@ name_data_options(option_text *text)
         { ":positive=TEXT", "problem" }, { " classes=K", "problem" },    { " weights=nodes", "problem" },
     };
 
-    replace_all(text->s, " na=auto/", " na=");
+    replace_all(text, " na=auto/", " na=");
     for (size_t i = 0; i < sizeof own / sizeof *own; i++)
         for (char *at = text->s; (at = strstr(at, own[i])) != NULL && strlen(text->s) + 2 < sizeof text->s;) {
             memmove(at + 3, at + 1, strlen(at));
@@ -122,11 +127,11 @@ with_options(const char *message)
 
     snprintf(text.s, sizeof text.s, "%s", message);
     for (size_t i = 0; i < sizeof settings / sizeof *settings; i++)
-        replace_all(text.s, settings[i][0], settings[i][1]);
+        replace_all(&text, settings[i][0], settings[i][1]);
     for (const p2p_option *key = p2p_swarm_options(); key->key != NULL; key++) {
         snprintf(setting, sizeof setting, "`%s`", key->key);
         snprintf(option, sizeof option, "--%s", key->key);
-        replace_all(text.s, setting, option);
+        replace_all(&text, setting, option);
     }
     if (is_node)
         name_data_options(&text);

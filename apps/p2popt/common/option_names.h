@@ -9,7 +9,7 @@ enum { OTHER_NAMES_MAX = 4 };
 typedef struct {
     const char *name;                       /* the long option */
     char letter;                            /* its short form; 0: none */
-    const char *other[OTHER_NAMES_MAX + 1]; /* its names in other tools or in 0.6.0. NULL ends the list */
+    const char *other[OTHER_NAMES_MAX + 1]; /* its names in other tools or earlier releases. NULL ends the list */
 } option_names;
 
 /** Returns the names of a long option. For most options, they are empty. */
@@ -19,7 +19,7 @@ typedef struct {
     char s[8192];
 } option_text;
 
-/** Copy a message of the library, and replace each setting, such as `allow_unmasked`, by its option. */
+/** Copy a message of the library, and replace each setting, such as `allow_missing`, by its option. */
 option_text with_options(const char *message);
 
 /** From now on, with_options also names data options as p2popt node takes them, as in --na=WORD. */

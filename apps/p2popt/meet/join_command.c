@@ -14,8 +14,8 @@ enum { TICKET_SIZE = 1024 };
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     PLUGIN_OPTION,
-    MEETING_OPTIONS("accept the settings and the members without asking; this does not accept disclosure risks or "
-                    "runs without secure aggregation",
+    MEETING_OPTIONS("accept the settings and the members without asking; this does not replace "
+                    "--allow-disclosure",
                     "print one JSON object at the end, and nothing else, on standard output"),
     { NULL, 0, NULL, NULL },
 };
@@ -100,6 +100,6 @@ const command join_command = {
     .run = run,
     .examples = { { "Join with your local data, after reviewing the settings", "p2popt join \"$TICKET\" mine.csv" },
                   { "Read the ticket from a file and join without prompting",
-                    "p2popt join - mine.csv --name bonn --yes <ticket.txt" } },
+                    "p2popt join - mine.csv --name bonn --yes --allow-disclosure <ticket.txt" } },
     .operands = "TICKET FILE",
 };

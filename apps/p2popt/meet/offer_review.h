@@ -8,15 +8,13 @@
 
 typedef struct {
     const command *cmd;
-    site_arguments *site; /* a yes sets its allow_unmasked and accept_findings, if the run needs them */
+    site_arguments *site; /* a yes sets its allow_disclosure, if the run needs it */
     const char *folder;   /* of the site, for the sent log; or NULL */
     bool asks;            /* always ask, even if p2popt-privacy(7) requires no consent */
     bool has_terminal;
 
     /* private */
     bool was_allowed;  /* by the dialogue */
-    bool was_accepted; /* by the dialogue */
-    size_t findings;   /* disclosure risks that the operator has not accepted */
     char reason[1024]; /* why the run needs that consent */
 } offer_review;
 

@@ -22,9 +22,8 @@ p2p_status site_folder_claim(const site_folder *self);
 
 /** The run that a command has started. */
 typedef struct {
-    char command[33];   /* a hash of its words */
-    int allow_unmasked; /* the consent of the operator */
-    int accept_findings;
+    char command[33];     /* a hash of its words */
+    int allow_disclosure; /* the consent of the operator */
 } site_run;
 
 /** Record the run. P2P_EIO. */

@@ -152,8 +152,7 @@ resume(site_meeting *self)
 {
     if (!(self->resumes = site_folder_is_interrupted(&self->folder, &self->run)))
         return;
-    self->node.site.allow_unmasked |= self->run.allow_unmasked;
-    self->node.site.accept_findings |= self->run.accept_findings;
+    self->node.site.allow_disclosure |= self->run.allow_disclosure;
     terminal_line(stderr, "p2popt %s: the meeting in %s is already complete, so this command resumes its run",
                   self->cmd->name, self->folder.path);
     if (command_is_forced())
@@ -248,8 +247,7 @@ write_folder(site_meeting *self, const p2p_swarm *swarm)
 
     P2P_TRY(p2p_swarm_rank_of(swarm, self->identity.public_key, &rank));
     P2P_TRY(earlier_result_keep(self->folder.path, rank, earlier_result_stamp(self->folder.path).s));
-    self->run.allow_unmasked = self->node.site.allow_unmasked;
-    self->run.accept_findings = self->node.site.accept_findings;
+    self->run.allow_disclosure = self->node.site.allow_disclosure;
     P2P_TRY(site_folder_record(&self->folder, swarm, &self->run));
     P2P_TRY(certificate_write(self->folder.certificate, name_of(self), &self->identity, true));
     return p2p_swarm_write(swarm, self->folder.description);

@@ -11,8 +11,7 @@ site_prepare(site_arguments *self, const char *output, p2p_node_config *config)
     config->table = &self->table;
     self->table.size = sizeof self->table;
     self->table.limits = self->limits;
-    self->table.allow_unmasked = self->allow_unmasked;
-    self->table.accept_findings = self->accept_findings;
+    self->table.allow_unmasked = self->allow_disclosure;
     if (output != NULL && has_local_data(config->swarm)) {
         snprintf(self->sent_log, sizeof self->sent_log, "%s/sent.jsonl", output);
         self->table.sent_log = self->sent_log;
@@ -27,10 +26,8 @@ site_dry_run(const p2p_node_config *config)
     P2P_TRY(p2p_node_disclose(config, &found));
     fputs(found.text, stdout);
     free(found.text);
-    if (found.findings > 0 && found.refusal.status == P2P_OK)
-        puts("The node requires --accept-findings.");
     if (found.consent[0] != '\0')
-        printf("The node requires --allow-unmasked: %s.\n", found.consent);
+        printf("The node requires --allow-disclosure: %s.\n", found.consent);
     puts("This was a dry run. Nothing has left the site.");
     fflush(stdout);
     return found.refusal.status == P2P_OK ? P2P_OK : p2p_fail(found.refusal.status, "%s", found.refusal.text);

@@ -6,22 +6,21 @@
 
 #include <stdbool.h>
 
-enum { OPTION_LIMITS = 650, OPTION_ALLOW_UNMASKED, OPTION_DRY_RUN, OPTION_ACCEPT_FINDINGS };
+enum { OPTION_LIMITS = 650, OPTION_ALLOW_DISCLOSURE, OPTION_DRY_RUN };
 
 /* clang-format off */
 #define SITE_OPTIONS                                                                                                 \
     OPTION_GROUP("Privacy of local data"),                                                                        \
-    { "limits", OPTION_LIMITS, "LIMITS", "this site's disclosure control limits [rows=11,sites=1,level-rows=3,sums=200]; allow-identifiers=yes sends categories that seem to identify people" },            \
-    { "accept-findings", OPTION_ACCEPT_FINDINGS, NULL, "accept the disclosure risks that a study reports for this site's records" },   \
+    { "limits", OPTION_LIMITS, "LIMITS", "the least that this site requires before it takes part [rows=11,sites=1,level-rows=3]; allow-identifiers=yes sends categories that seem to identify people" },            \
     OPTION_GROUP(GROUP_COMMON),                                                                                      \
     { "dry-run", OPTION_DRY_RUN, NULL, "print everything that would leave this site, and send nothing" },            \
-    { "allow-unmasked", OPTION_ALLOW_UNMASKED, NULL, "agree to run without secure aggregation, so that other sites may be able to reconstruct this site's records" }
+    { "allow-disclosure", OPTION_ALLOW_DISCLOSURE, NULL, "agree that the other sites may be able to reconstruct this site's records" }
 /* clang-format on */
 
 /** Zero it first. */
 typedef struct {
     const char *limits;
-    bool allow_unmasked, accept_findings, dry_run;
+    bool allow_disclosure, dry_run;
     char sent_log[4200];
     p2p_table_config table; /* from site_prepare */
 } site_arguments;

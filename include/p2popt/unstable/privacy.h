@@ -1,24 +1,20 @@
 /*
  * Protection of a site's private data set (shard=own). See p2popt-privacy(7).
  *
- * The limits, allow_unmasked, accept_findings and sent_log members of p2p_table_config are controlled by the site's
- * operator, and the swarm configuration cannot override them. `limits` is either "none" or a list of the following
- * options, shown with their defaults:
+ * The limits, allow_unmasked and sent_log members of p2p_table_config are controlled by the site's operator, and the
+ * swarm configuration cannot override them. `limits` is either "none" or a list of the following options, shown with
+ * their defaults:
  *
- *     rows=11         minimum number of rows at this site
- *     sites=1         minimum number of sites; a study with two sites requires consent
- *     level-rows=3    minimum number of rows for each level that occurs at this site
- *     sums=200        maximum number of sums released from this data set, over all studies
+ *     rows=11                 minimum number of rows at this site
+ *     sites=1                 minimum number of sites
+ *     level-rows=3            minimum number of rows for each level that occurs at this site
+ *     allow-identifiers=no    send categories that seem to identify people; "none" does not imply yes
  *
- * Outside a study, the further option allow-identifiers=yes lets the node send categories that seem to identify
- * people. "none" does not imply it.
- *
- * In a study, `rows` and `level-rows` are hard limits only if given explicitly. Falling below their defaults is
- * reported as a disclosure risk instead. No limits apply in a swarm with a single node.
+ * No limits apply in a swarm with a single node.
  *
  * A node that violates a limit fails before its first round and tells the other sites why. If a required consent is
  * missing, p2p_node_new fails with P2P_EINVAL. Nodes under p2p_swarm_run or in a simulator all have the same owner,
- * so they require no consent, keep no disclosure record, and default to the limits "none".
+ * so they require no consent and default to the limits "none".
  */
 #ifndef P2POPT_PRIVACY_H
 #define P2POPT_PRIVACY_H
@@ -35,7 +31,6 @@ typedef struct {
     char *text;         /* human-readable list of everything that would leave the site; release with free() */
     char consent[1024]; /* why allow_unmasked is required (even if already set), or "" if it is not */
     p2p_error refusal;  /* the first limit that the data violate; its status is P2P_OK if there is none */
-    size_t findings;    /* number of a study's disclosure risks listed in `text`; any requires accept_findings */
 } p2p_disclosure;
 
 /**
@@ -43,8 +38,8 @@ typedef struct {
  * a file. A violated limit is reported in out->refusal.
  *
  * @param config supplies the swarm, rank and table members. The swarm need not contain endpoints or public keys.
- * @return P2P_OK; P2P_EINVAL or P2P_EPARSE if a limit is invalid or `shard` is not `own`; P2P_EIO if the disclosure
- *     record cannot be read; an error of p2p_data_read.
+ * @return P2P_OK; P2P_EINVAL or P2P_EPARSE if a limit is invalid or `shard` is not `own`; an error of
+ *     p2p_data_read.
  */
 P2P_API p2p_status p2p_node_disclose(const p2p_node_config *config, p2p_disclosure *out);
 

@@ -1,5 +1,6 @@
 /*
- * Identifies runs in which other sites might reconstruct a site's rows, and which thus need its operator's consent.
+ * Other members can learn a site's rows from what it sends, so every run with more than one node needs the consent of
+ * the site's operator. This module words the reasons that the operator agrees to.
  */
 #ifndef P2PI_SITE_CONSENT_H
 #define P2PI_SITE_CONSENT_H

@@ -19,6 +19,7 @@ import time
 import traceback
 
 PATIENCE = 120
+AGREES = ("--yes", "--allow-disclosure")  # answers every question of a meeting
 HOSTS = itertools.count(2)
 
 
@@ -28,6 +29,15 @@ def until(test):
         assert time.monotonic() < end, "the wait has no end"
         time.sleep(0.1)
     return result
+
+
+def read_until(keyboard, text):
+    """Returns what a terminal shows, up to this text."""
+    screen = b""
+    while text not in screen:
+        assert select.select([keyboard], [], [], PATIENCE)[0]
+        screen += os.read(keyboard, 4096)
+    return screen
 
 
 class Site:
@@ -59,7 +69,6 @@ class Site:
         self.kill()
         self.words, self.log = words or self.words, ""
         env = dict(os.environ, LD_PRELOAD=os.path.abspath("fault_at_step.so"), **self.env)
-        env["XDG_STATE_HOME"] = str(self.folder / "state")
         streams = streams or dict(stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.reader = threading.Thread(target=self.read_log)
         self.process = subprocess.Popen([os.environ["P2POPT"], *self.words], cwd=self.folder, env=env, **streams)
@@ -80,7 +89,7 @@ class Site:
         return self.status()
 
     def invite(self, *words, **options):
-        words = ("invite", "--nodes", "3", "t.csv", "--label", "y", "--yes", *words)
+        words = ("invite", "--nodes", "3", "t.csv", "--label", "y", *AGREES, *words)
         self.start(*words, "--name", self.name, "--host", self.host, **options)
 
     def join(self, ticket, *words, **options):
@@ -141,8 +150,8 @@ def have_model(*sites):
 
 def meet(a, b, c):
     a.invite()
-    b.join(a.ticket(0), "--yes")
-    c.join(a.ticket(1), "--yes")
+    b.join(a.ticket(0), *AGREES)
+    c.join(a.ticket(1), *AGREES)
     until(lambda: b.follow_advice() & c.follow_advice())
     have_model(a, b, c)
 
@@ -167,7 +176,7 @@ class Trial:
     def pass_tickets(self):
         for guest, ticket in zip(self.guests, self.sites[0].tickets()):
             if guest.process is None:
-                guest.join(ticket, "--yes", "--allow-unmasked")
+                guest.join(ticket, *AGREES)
             else:
                 guest.follow_advice()
 
@@ -264,15 +273,15 @@ def reboot(remedy):
     """The last guest comes just after the first one has crashed. The first returns, or another site replaces it."""
     with Sites("abcd") as (a, b, c, d):
         a.invite()
-        b.join(a.ticket(0), "--yes")
+        b.join(a.ticket(0), *AGREES)
         a.says("has agreed")
         b.kill()
-        c.join(a.ticket(1), "--yes")
+        c.join(a.ticket(1), *AGREES)
         c.says("node 1 (b) does not answer")
         if remedy == "returns":
             b.start()
         else:
-            d.join(a.ticket(2), "--yes")
+            d.join(a.ticket(2), *AGREES)
         have_model(a, c, b if remedy == "returns" else d)
 
 
@@ -282,7 +291,7 @@ def same_ticket():
         a.invite()
         unused = a.ticket(1)
         a.skip(2)
-        b.join(a.ticket(0), "--yes")
+        b.join(a.ticket(0), *AGREES)
         a.says("has agreed")
         a.start()
         assert until(lambda: re.search(r"ticket for node 2.*?^(p2popt1\S+)\n", a.log, re.S | re.M))[1] == unused
@@ -292,17 +301,40 @@ def restart():
     """Two nodes crash while they wait for the third one."""
     with Sites() as (a, b, c):
         a.invite()
-        b.join(a.ticket(0), "--yes")
-        c.join(a.ticket(1), "--yes", "--dry-run")
+        b.join(a.ticket(0), *AGREES)
+        c.join(a.ticket(1), *AGREES, "--dry-run")
         assert c.ends() == 0
         for site in (a, b):
             site.says("to restart this site")
             site.start()
             site.says("resumes its run")
-        c.start(*"node --swarm t-model/swarm.yaml --key t-model/site.cert --output t-model".split())
+        c.start(
+            *"node --swarm t-model/swarm.yaml --key t-model/site.cert --output t-model --allow-disclosure".split()
+        )
         have_model(a, b, c)
         b.start()
         assert b.ends() == 1 and "swarm.yaml already exists" in b.log
+
+
+def saved_consent():
+    """A restart relies on the consent that the operator gave on the terminal, unless release 0.9.0 has saved it."""
+    with Sites() as (a, b, c):
+        a.invite()
+        c.join(a.ticket(1), *AGREES, "--dry-run")  # its node never starts, so the others wait
+        keyboard, terminal = pty.openpty()
+        streams = dict(stdin=terminal, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        b.join(a.ticket(0), stdin=terminal, stdout=terminal, stderr=terminal)
+        for question in (b"this site's records? [y/n]", b"Start with these members?"):
+            read_until(keyboard, question)
+            os.write(keyboard, b"y\n")
+        read_until(keyboard, b"to restart this site")
+        b.start(**streams)
+        b.says("accepted by the operator")
+        b.kill()
+        record = b.folder / "t-model/site.json"
+        record.write_text(record.read_text().replace('"allow_disclosure"', '"allow_unmasked"'))
+        b.start(**streams)
+        assert b.ends() == 2 and "accept this with --allow-disclosure" in b.log
 
 
 def lost_for_good():
@@ -310,8 +342,8 @@ def lost_for_good():
     with Sites("abcd") as (a, b, lost, d):
         lost.env = dict(FAULT="kill", FAULT_STEP="swarm.yaml:1")
         a.invite()
-        b.join(a.ticket(0), "--yes")
-        lost.join(a.ticket(1), "--yes", "--allow-unmasked")
+        b.join(a.ticket(0), *AGREES)
+        lost.join(a.ticket(1), *AGREES)
         for site in (a, b):
             site.says("waiting for node")
             until(lambda: site.skip(10) or "never returns" in site.log)
@@ -319,21 +351,21 @@ def lost_for_good():
             (site.folder / re.search(r"delete (\S+), and .*--force", site.log)[1]).unlink()
         used = len(a.tickets())
         a.start(*a.words, "--force")
-        b.join(a.ticket(used + 1), "--yes", "--force")
-        d.join(a.ticket(used), "--yes", "--allow-unmasked")
+        b.join(a.ticket(used + 1), *AGREES, "--force")
+        d.join(a.ticket(used), *AGREES)
         have_model(a, b, d)
 
 
 def second_swarm():
     """A site with the model of an earlier swarm is killed before its new model. It continues, and keeps both."""
     with Sites("ab") as (a, b):
-        a.invite("--nodes", "2", "--allow-unmasked")
-        b.join(a.ticket(0), "--yes", "--allow-unmasked")
+        a.invite("--nodes", "2")
+        b.join(a.ticket(0), *AGREES)
         have_model(a, b)
         first = b.read("t-model/model.json")
         a.start(*a.words, "--force")
         b.env = dict(FAULT="kill", FAULT_STEP="model.json:2")  # the first step moves the old model
-        b.join(a.ticket(1), "--yes", "--allow-unmasked", "--force")
+        b.join(a.ticket(1), *AGREES, "--force")
         assert b.ends() < 0
         b.start()
         b.says("resumes its run")
@@ -347,8 +379,8 @@ def failed_restart():
     with Sites() as (a, b, c):
         (a.folder / "logs").mkdir()
         a.invite("--log", "logs/a")
-        b.join(a.ticket(0), "--yes")
-        c.join(a.ticket(1), "--yes", "--dry-run")
+        b.join(a.ticket(0), *AGREES)
+        c.join(a.ticket(1), *AGREES, "--dry-run")
         a.says("to restart this site")
         b.says("to restart this site")
         for name in ("t.csv", "logs"):
@@ -366,9 +398,9 @@ def lost_decision():
     with Sites() as (a, b, c):
         a.env = dict(FAULT="kill", FAULT_STEP="saved:7")  # two key files, two tickets, two guests, and the decision
         a.invite()
-        b.join(a.ticket(0), "--yes")
+        b.join(a.ticket(0), *AGREES)
         a.says("has agreed")
-        c.join(a.ticket(1), "--yes")
+        c.join(a.ticket(1), *AGREES)
         a.ends()
         a.start()
         have_model(a, b, c)
@@ -378,8 +410,8 @@ def full_folder():
     with Sites() as (a, b, c):
         c.env = dict(FAULT="full", FAULT_STEP="swarm.yaml:1")
         a.invite()
-        b.join(a.ticket(0), "--yes")
-        c.join(a.ticket(1), "--yes")
+        b.join(a.ticket(0), *AGREES)
+        c.join(a.ticket(1), *AGREES)
         b.says("node 2 (c) has withdrawn until it is restarted: it cannot use a file")
         assert c.ends() == 1 and "No space left" in c.log
         c.start()
@@ -401,15 +433,13 @@ def consent():
     """The operator says no to the members, and later yes."""
     with Sites() as (a, b, c):
         a.invite()
-        c.join(a.ticket(1), "--yes")
+        c.join(a.ticket(1), *AGREES)
         for answer in (b"n\n", b"y\n"):
             keyboard, terminal = pty.openpty()
             b.join(a.ticket(0), stdin=terminal, stdout=terminal, stderr=terminal)
             screen = b""
-            for question, reply in ((b"Take part? [y/n]", b"y\n"), (b"Start with these members?", answer)):
-                while question not in screen:
-                    assert select.select([keyboard], [], [], PATIENCE)[0]
-                    screen += os.read(keyboard, 4096)
+            for question, reply in ((b"this site's records? [y/n]", b"y\n"), (b"Start with these members?", answer)):
+                screen += read_until(keyboard, question)
                 if b"members" in question:
                     assert b"swarm code" in screen and b"node 2 (c)" in screen
                     c.says("swarm code")
@@ -427,26 +457,26 @@ def expected_keys():
             subprocess.run([os.environ["P2POPT"], "keygen", "own.cert"], cwd=site.folder, check=True)
         key = ("--key", "own.cert")
         a.invite(*key, "--expect", "../b/own.cert", "--expect", "../c/own.cert")
-        c.join(a.ticket(1), "--yes")
+        c.join(a.ticket(1), *AGREES)
         c.says("has not approved")
-        c.join(a.ticket(2), "--yes", *key)
-        b.join(a.ticket(0), "--yes", *key, "--expect", "../a/own.cert")
+        c.join(a.ticket(2), *AGREES, *key)
+        b.join(a.ticket(0), *AGREES, *key, "--expect", "../a/own.cert")
         assert b.ends() == 1 and "which is not listed in --expect" in b.log
         b.start(*b.words, "--expect", "../c/own.cert")
         have_model(a, b, c)
 
 
 def blocked_edge():
-    """Both guests name a port at which nobody answers. The masks stay, and so do the tickets."""
+    """Both guests name a port at which nobody answers. The inviter insists on its graph, and the tickets stay valid."""
     with Sites() as (a, b, c):
-        a.invite()
+        a.invite("--topology", "complete")
         for index, site in enumerate((b, c)):
-            site.join(a.ticket(index), "--yes", "--host", f"{site.host}:9", "--listen", f"tcp://{site.host}:5600")
+            site.join(a.ticket(index), *AGREES, "--host", f"{site.host}:9", "--listen", f"tcp://{site.host}:5600")
         for site in (a, b, c):
             site.says("node 1 (b) and node 2 (c) cannot reach each other")
-        c.join(a.ticket(1), "--yes")
+        c.join(a.ticket(1), *AGREES)
         have_model(a, b, c)
-        assert "using secure aggregation" in c.log and "topology: star" not in c.log
+        assert "topology: complete" in c.read("t-model/swarm.yaml")
 
 
 def early_options():
@@ -454,7 +484,7 @@ def early_options():
         a.invite()
         ports = [f"--{name}={port}" for name in ("metrics-listen", "web") for port in (taken.getsockname()[1], "?")]
         for option in (*ports, "--log=absent/log", "--control=absent/control", "--checkpoint=t.csv/saved"):
-            b.join(a.ticket(0), "--yes", option)
+            b.join(a.ticket(0), *AGREES, option)
             assert b.ends() > 0 and "pair code" not in b.log and option.split("=")[1] in b.log, option
 
 

@@ -22,7 +22,7 @@ HOST = f"127.253.{os.getpid() // 256 % 256}.{os.getpid() % 256}"
 PROBLEM = ["--problem", f"ridge:lambda={PENALTY},intercept=no", "--data", "csv:label=y,scale=none:t.csv"]
 # An early timeout is harmless: the site returns, and the tests wait for the optimum.
 SERVICE = ["--rounds", "never", "--round-timeout", "1s"]
-CONSENT = ["--yes", "--allow-unmasked"]
+CONSENT = ["--yes", "--allow-disclosure"]
 UNIT = ["--checkpoint", "saved", "--resume-if-any"]  # as in p2popt@.service
 ROOT, SITES = pathlib.Path(tempfile.mkdtemp(dir=".")).resolve(), []
 
@@ -97,7 +97,7 @@ class Site:
 
     def restart(self, *options):
         self.kill()
-        words = "node --swarm m/swarm.yaml --key m/site.cert --output m --control m/control --allow-unmasked"
+        words = "node --swarm m/swarm.yaml --key m/site.cert --output m --control m/control --allow-disclosure"
         self.start(*words.split(), *options)
 
     def model(self):
@@ -530,9 +530,7 @@ def chaos(seed, steps="12"):
 
 def refusals():
     site = Site("s0")
-    (site.folder / "study.yaml").write_text("")
     for words, reason in [
-        (["invite", "t.csv", "--study", "study.yaml"], "the difference between two totals"),
         (["init", "--nodes", "4", "--output", "i", "--max-byzantine", "1"], "invent more members"),
         (["init", "--nodes", "9", "--output", "i"], "a seat for each"),
         (["init", "--nodes", "2", "--output", "i", "--data", "t.csv"], "its own rows"),
@@ -542,7 +540,7 @@ def refusals():
         assert status == 2 and reason in log, log
     assert site.run("run", "--problem", "quadratic", "--rounds", "never")[0] == 2
     status, log = site.run("invite", "t.csv", "--label", "y", "--seats", "8", "--dry-run")
-    assert status == 0 and "Secure aggregation is off" in log and "p-values" in log, log
+    assert status == 0 and "Membership is dynamic" in log, log
 
 
 try:

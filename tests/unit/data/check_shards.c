@@ -312,7 +312,7 @@ START_TEST(a_user_defined_problem_requires_consent)
     ck_ok(p2p_swarm_set(config.swarm, "method", "dgd"));
     ck_ok(p2p_swarm_add(config.swarm, "ipc://a", NULL));
     ck_ok(p2p_swarm_add(config.swarm, "ipc://b", NULL));
-    ck_fails(p2p_node_new(&node, &config), P2P_EINVAL, "secure aggregation is off");
+    ck_fails(p2p_node_new(&node, &config), P2P_EINVAL, "may be able to reconstruct individual records");
     config.table = &(p2p_table_config){ .size = sizeof(p2p_table_config), .allow_unmasked = 1 };
     ck_ok(p2p_node_new(&node, &config));
     p2p_node_destroy(&node);
