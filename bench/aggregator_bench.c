@@ -7,7 +7,7 @@
  */
 #include "bench.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

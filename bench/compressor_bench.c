@@ -9,7 +9,7 @@
 #include "bench.h"
 #include "techniques.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

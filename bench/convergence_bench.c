@@ -11,7 +11,7 @@
 #include "bench.h"
 
 #include <math.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>

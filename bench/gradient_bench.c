@@ -8,7 +8,7 @@
 #include "bench.h"
 
 #include <cblas.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdio.h>
 #include <stdlib.h>
 

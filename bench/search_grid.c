@@ -11,7 +11,7 @@
 #include "core/swarm/spec_families.h"
 #include "tables/problems/built_in.h"
 
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>

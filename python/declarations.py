@@ -14,7 +14,7 @@ from pathlib import Path
 import cffi
 
 INCLUDE = Path(__file__).resolve().parent.parent / "include"
-ALL_HEADERS = INCLUDE / "p2popt/unstable/all.h"
+ALL_HEADERS = INCLUDE / "p2popt/internal/all.h"
 INLINE_FUNCTION = re.compile(r"^static inline.*?^}", re.M | re.S)
 NUMBER_MACRO = re.compile(r"^#define P2P_\w+ \d+$", re.M)
 

@@ -9,7 +9,7 @@
 #include "core/base/sized.h"
 
 #include <math.h>
-#include <p2popt/unstable/comparison.h>
+#include <p2popt/internal/comparison.h>
 
 #define LEVEL 0.05 /* of the paired test */
 

@@ -2,7 +2,7 @@
 #ifndef P2PI_COMPARISON_TABLE_H
 #define P2PI_COMPARISON_TABLE_H
 
-#include <p2popt/unstable/comparison.h>
+#include <p2popt/internal/comparison.h>
 
 /** The tuned values of a contestant with their names. */
 typedef struct {

@@ -2,7 +2,7 @@
 #include "tables/statistics/distributions.h"
 
 #include <math.h>
-#include <p2popt/unstable/comparison.h>
+#include <p2popt/internal/comparison.h>
 
 /* The probability that the interval misses the median, on each side. */
 #define ERROR_RATE 0.025

@@ -3,8 +3,8 @@
 #include "core/base/host.h"
 #include "core/base/spec.h"
 
-#include <p2popt/unstable/comparison.h>
-#include <p2popt/unstable/listing.h>
+#include <p2popt/internal/comparison.h>
+#include <p2popt/internal/listing.h>
 
 static const p2p_entry *
 method_at(size_t index)

@@ -8,7 +8,7 @@
  */
 #include "core/wire/hello.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -8,9 +8,9 @@
 
 #include <math.h>
 #include <p2popt/compressor.h>
+#include <p2popt/internal/compressor_frames.h>
+#include <p2popt/internal/listing.h>
 #include <p2popt/random.h>
-#include <p2popt/unstable/compressor_frames.h>
-#include <p2popt/unstable/listing.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>

@@ -12,7 +12,7 @@
 #include <errno.h>
 #include <malloc.h>
 #include <math.h>
-#include <p2popt/unstable/node_details.h>
+#include <p2popt/internal/node_details.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdatomic.h>

@@ -7,8 +7,8 @@
 #include "core/compress/collective.h"
 
 #include <ctype.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <p2popt/random.h>
-#include <p2popt/unstable/compressor_frames.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -13,7 +13,7 @@
 #include "core/compress/collective.h"
 #include "core/compress/echo.h"
 
-#include <p2popt/unstable/compressor_frames.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,7 @@
 #include "tables/data/dataset.h"
 
 #include <math.h>
-#include <p2popt/unstable/data_details.h>
+#include <p2popt/internal/data_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>

@@ -3,7 +3,7 @@
 
 #include "core/topology/files/graph_files.h"
 
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 

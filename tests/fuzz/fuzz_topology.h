@@ -2,8 +2,8 @@
 #ifndef FUZZ_TOPOLOGY_H
 #define FUZZ_TOPOLOGY_H
 
+#include <p2popt/internal/topology_details.h>
 #include <p2popt/topology.h>
-#include <p2popt/unstable/topology_details.h>
 #include <stdint.h>
 
 #include "core/topology/edges.h"

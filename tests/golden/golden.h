@@ -7,7 +7,7 @@
 #define GOLDEN_H
 
 #include <jansson.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stddef.h>
 
 typedef enum { GOLDEN_PASS, GOLDEN_FAIL, GOLDEN_SKIP } golden_verdict;

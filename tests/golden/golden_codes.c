@@ -8,7 +8,7 @@
 #include "tables/problems/random_network.h"
 
 #include <math.h>
-#include <p2popt/unstable/compressor_frames.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "golden_hex.h"
 
 #include <math.h>
-#include <p2popt/unstable/compressor_frames.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <stdlib.h>
 #include <string.h>
 

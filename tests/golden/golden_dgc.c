@@ -6,7 +6,7 @@
 #include "core/base/text.h"
 
 #include <math.h>
-#include <p2popt/unstable/compressor_frames.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -10,7 +10,7 @@
 #include "core/base/text.h"
 
 #include <math.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

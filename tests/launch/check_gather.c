@@ -1,7 +1,7 @@
 /* p2p_swarm_gather with two ranks in one thread. Each rank gets the bytes that the other one has sent before. */
 #include "runner.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdlib.h>
 #include <unistd.h>
 

@@ -8,8 +8,8 @@
 #include "core/base/host.h"
 
 #include <math.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <p2popt/random.h>
-#include <p2popt/unstable/compressor_frames.h>
 #include <stdio.h>
 #include <stdlib.h>
 

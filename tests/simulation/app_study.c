@@ -9,7 +9,7 @@
 #include "core/base/fail.h"
 #include "random_choice.h"
 
-#include <p2popt/unstable/node_details.h>
+#include <p2popt/internal/node_details.h>
 #include <string.h>
 
 enum { TRAININGS_MAX = 4, STEPS = 200, CHECKED_STEP = STEPS - 5 /* no site has left yet */ };

@@ -6,7 +6,7 @@
 #include "runner.h"
 
 #include <math.h>
-#include <p2popt/unstable/node_details.h>
+#include <p2popt/internal/node_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -9,7 +9,7 @@
 #include "runner.h"
 #include "service_sites.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>

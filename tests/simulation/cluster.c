@@ -3,7 +3,7 @@
 #include "core/node/stepping.h"
 
 #include <math.h>
-#include <p2popt/unstable/choice.h>
+#include <p2popt/internal/choice.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #include "core/node/stepping.h"
 #include "core/swarm/seats.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>

@@ -10,7 +10,7 @@
 #include "scratch_folder.h"
 #include "site_tables.h"
 
-#include <p2popt/unstable/node_details.h>
+#include <p2popt/internal/node_details.h>
 #include <stdbool.h>
 
 enum { SEATS = CLUSTER_MAX, TABLES_KEPT = 4, SERVICE_PATH = FOLDER_MAX + 32 };

@@ -14,7 +14,7 @@
 #include "core/sim/sim_run.h"
 #include "scratch_folder.h"
 
-#include <p2popt/unstable/node_details.h>
+#include <p2popt/internal/node_details.h>
 
 enum { SITES = 8, DIM = 6, MINUTE = 60, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
 enum { LAST_ROUNDS = 2 * SITES }; /* in which a common model may not have reached all sites */

@@ -1,7 +1,7 @@
 /* Each feature that the small build leaves out fails with one line, which names the option of configure. */
 #include "runner.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 #define ck_left_out(call, option)                                                                                    \
     do {                                                                                                             \

@@ -5,7 +5,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <math.h>
-#include <p2popt/unstable/suggestion.h>
+#include <p2popt/internal/suggestion.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -12,7 +12,7 @@
 #ifndef GOF_DOMAIN_H
 #define GOF_DOMAIN_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 enum { GOF_SYMBOLS_MAX = 1 << 24, GOF_SHARED_MAX = 24 };
 

@@ -11,7 +11,7 @@
 #ifndef GOF_STATISTIC_H
 #define GOF_STATISTIC_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 enum { GOF_BITS_MAX = 16 };
 /** Where a user's answer is not known. */

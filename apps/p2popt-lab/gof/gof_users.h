@@ -2,7 +2,7 @@
 #ifndef GOF_USERS_H
 #define GOF_USERS_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 typedef struct {
     double *p;      /* probabilities of the symbols 0 to symbols - 1 */

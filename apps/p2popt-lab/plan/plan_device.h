@@ -4,7 +4,7 @@
 
 #include "plan/step_model.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 enum { DEVICE_COMPRESSORS_MAX = 32 };
 

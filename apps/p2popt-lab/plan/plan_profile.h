@@ -4,7 +4,7 @@
 
 #include "plan/step_model.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 enum { PROFILE_NAME_MAX = 32 };
 

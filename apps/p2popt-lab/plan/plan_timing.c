@@ -2,7 +2,7 @@
 
 #include "common/command.h"
 
-#include <p2popt/unstable/comparison.h>
+#include <p2popt/internal/comparison.h>
 
 bool
 timing_again(plan_timing *self)

@@ -2,7 +2,7 @@
 #ifndef SWEEP_RATIO_H
 #define SWEEP_RATIO_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 #include <stdbool.h>
 

@@ -3,7 +3,7 @@
 #include "common/digits.h"
 #include "common/terminal.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #include "trial/trial_measure.h"
 #include "trial/trial_pool.h"
 
-#include <p2popt/unstable/comparison.h>
+#include <p2popt/internal/comparison.h>
 
 enum { CONTESTANTS_MAX = 16, CONTEST_POINTS_MAX = 300 };
 

@@ -4,7 +4,7 @@
 
 #include "common/job_pool.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 #include <stdbool.h>
 

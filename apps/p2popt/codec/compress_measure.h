@@ -2,7 +2,7 @@
 #ifndef COMPRESS_MEASURE_H
 #define COMPRESS_MEASURE_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 typedef struct {
     size_t draws;   /* messages of a random compressor, or one with memory; others need one */

@@ -2,7 +2,7 @@
 #ifndef COMPRESS_VECTOR_H
 #define COMPRESS_VECTOR_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 /** Where the vector comes from; type P2P_F32 or P2P_F64, or -1 for that of the file (f64 if it is generated). */
 typedef struct {

@@ -2,7 +2,7 @@
 #ifndef COMPRESSOR_CLASS_H
 #define COMPRESSOR_CLASS_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdbool.h>
 #include <stddef.h>
 

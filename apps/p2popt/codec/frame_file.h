@@ -2,7 +2,7 @@
 #ifndef FRAME_FILE_H
 #define FRAME_FILE_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 /** Read a whole file; *bytes is from malloc. P2P_EIO, P2P_EPARSE (too short or too long for a frame), P2P_ENOMEM. */
 p2p_status frame_file_read(const char *path, uint8_t **bytes, size_t *len);

@@ -5,7 +5,7 @@
 #include "common/command_table.h"
 
 #include <getopt.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 /**
  * Exit statuses of the tool. If a command returns EXIT_SIGNAL plus a signal number, the process ends by that signal.

@@ -1,8 +1,8 @@
 #include "common/completion.h"
 
 #include <ctype.h>
+#include <p2popt/internal/listing.h>
 #include <p2popt/option.h>
-#include <p2popt/unstable/listing.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>

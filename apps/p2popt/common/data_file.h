@@ -2,7 +2,7 @@
 #ifndef P2POPT_DATA_FILE_H
 #define P2POPT_DATA_FILE_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 /**
  * Read all rows, to be partitioned by p2p_data_split with `rule`. The first call reports how the file was

@@ -2,7 +2,7 @@
 #ifndef KNOWN_OPTIMUM_H
 #define KNOWN_OPTIMUM_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 /**
  * Set the solution of an objective, if it can be found.

@@ -2,7 +2,7 @@
 #ifndef LOCAL_OBJECTIVE_H
 #define LOCAL_OBJECTIVE_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 #include <stdbool.h>
 

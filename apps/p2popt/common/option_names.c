@@ -1,6 +1,6 @@
 #include "common/option_names.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>

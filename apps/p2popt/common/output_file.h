@@ -2,7 +2,7 @@
 #ifndef OUTPUT_FILE_H
 #define OUTPUT_FILE_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdio.h>
 
 typedef struct {

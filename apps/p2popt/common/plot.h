@@ -2,7 +2,7 @@
 #ifndef PLOT_H
 #define PLOT_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 #include <stdbool.h>
 

@@ -5,7 +5,7 @@
 #include "common/terminal.h"
 
 #include <math.h>
-#include <p2popt/unstable/units.h>
+#include <p2popt/internal/units.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #define SITE_WEIGHTS_H
 
 #include <jansson.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdio.h>
 
 typedef struct {

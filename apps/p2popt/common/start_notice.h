@@ -4,7 +4,7 @@
 
 #include "common/command.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 /** Print the notice on stderr, unless the swarm waits for all nodes. Its aggregator must have been chosen. */
 void start_notice_print(const command *cmd, const p2p_swarm *swarm);

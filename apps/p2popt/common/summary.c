@@ -4,8 +4,8 @@
 #include "common/swarm_arguments.h"
 #include "common/terminal.h"
 
-#include <p2popt/unstable/swarm_details.h>
-#include <p2popt/unstable/units.h>
+#include <p2popt/internal/swarm_details.h>
+#include <p2popt/internal/units.h>
 #include <stdlib.h>
 #include <string.h>
 

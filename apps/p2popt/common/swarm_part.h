@@ -2,7 +2,7 @@
 #ifndef SWARM_PART_H
 #define SWARM_PART_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 typedef struct {
     const char *usual;       /* the transport unless one is given */

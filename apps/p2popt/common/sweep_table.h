@@ -7,7 +7,7 @@
 #ifndef SWEEP_TABLE_H
 #define SWEEP_TABLE_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 #include <stdbool.h>
 

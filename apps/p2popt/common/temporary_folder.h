@@ -2,7 +2,7 @@
 #ifndef TEMPORARY_FOLDER_H
 #define TEMPORARY_FOLDER_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 typedef struct {
     char path[512]; /* "": there is no folder */

@@ -1,6 +1,6 @@
 #include "common/topology_word.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #ifndef DEMO_RUN_H
 #define DEMO_RUN_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 #include <stdbool.h>
 

@@ -2,7 +2,7 @@
 #ifndef TOPOLOGY_ATTACKERS_H
 #define TOPOLOGY_ATTACKERS_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 #include <stdbool.h>
 

@@ -2,7 +2,7 @@
 #ifndef TOPOLOGY_DRAW_H
 #define TOPOLOGY_DRAW_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 /**
  * Write a picture; the file appears whole or not at all.

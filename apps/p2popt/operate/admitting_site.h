@@ -5,7 +5,7 @@
 #ifndef ADMITTING_SITE_H
 #define ADMITTING_SITE_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 typedef struct {
     p2p_swarm *swarm;

@@ -6,7 +6,7 @@
 #define CONTROL_SOCKET_H
 
 #include <jansson.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdbool.h>
 
 typedef struct control_socket control_socket;

@@ -2,7 +2,7 @@
 #ifndef HOST_LIST_H
 #define HOST_LIST_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 #include <stdbool.h>
 

@@ -2,7 +2,7 @@
 #ifndef LOG_FILE_H
 #define LOG_FILE_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 enum { LOG_TIME = 24 };
 

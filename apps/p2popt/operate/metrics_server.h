@@ -2,7 +2,7 @@
 #ifndef METRICS_SERVER_H
 #define METRICS_SERVER_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 typedef struct MHD_Daemon metrics_server;
 

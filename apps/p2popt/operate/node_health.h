@@ -3,7 +3,7 @@
 #define NODE_HEALTH_H
 
 #include <jansson.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 /**
  * The object that `p2popt status --json` prints; NULL without memory. `description` is the path of the configuration

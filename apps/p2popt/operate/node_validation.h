@@ -2,7 +2,7 @@
 #ifndef NODE_VALIDATION_H
 #define NODE_VALIDATION_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 typedef struct {
     p2p_data *rows;

@@ -2,7 +2,7 @@
 #ifndef SITE_LIST_H
 #define SITE_LIST_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 typedef struct {
     char name[P2P_TEXT_MAX]; /* "": none */

@@ -2,7 +2,7 @@
 #ifndef COEFFICIENT_TABLE_H
 #define COEFFICIENT_TABLE_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdio.h>
 
 #define COEFFICIENT_FILE "coefficients.csv"

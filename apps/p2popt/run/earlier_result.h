@@ -7,7 +7,7 @@
 
 #include "run/failed_sites.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdbool.h>
 
 /** Identifies model.json; empty if there is none. A new model is a new file with another stamp. A move keeps it. */

@@ -6,7 +6,7 @@
 #define FAILED_SITES_H
 
 #include <jansson.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdbool.h>
 
 #define ALLOW_MISSING_OPTION(opt)                                                                                    \

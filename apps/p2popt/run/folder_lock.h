@@ -5,7 +5,7 @@
 #ifndef FOLDER_LOCK_H
 #define FOLDER_LOCK_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 #include <stdbool.h>
 

@@ -1,8 +1,8 @@
 #include "run/game_output.h"
 
 #include <math.h>
+#include <p2popt/internal/node_details.h>
 #include <p2popt/oracle.h>
-#include <p2popt/unstable/node_details.h>
 #include <stdbool.h>
 
 enum { PRINTED_MAX = 20 }; /* entries of a player. A longer list leaves out its zeros */

@@ -2,7 +2,7 @@
 #ifndef LAST_MODEL_H
 #define LAST_MODEL_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 /** All bytes 0: there is no iterate yet. */
 typedef struct {

@@ -4,7 +4,7 @@
 
 #include "common/saving_arguments.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <signal.h>
 
 typedef struct local_swarm local_swarm;

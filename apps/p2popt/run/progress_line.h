@@ -2,7 +2,7 @@
 #ifndef PROGRESS_LINE_H
 #define PROGRESS_LINE_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 #include <stdbool.h>
 

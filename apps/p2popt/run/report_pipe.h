@@ -2,7 +2,7 @@
 #ifndef REPORT_PIPE_H
 #define REPORT_PIPE_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdbool.h>
 #include <sys/types.h>
 

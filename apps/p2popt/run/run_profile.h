@@ -2,7 +2,7 @@
 #ifndef RUN_PROFILE_H
 #define RUN_PROFILE_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 /** Seconds of a round at the busiest node: the others wait for it, and what it waits for is the network. */
 typedef struct {

@@ -3,7 +3,7 @@
 #define SITE_SHARES_H
 
 #include <jansson.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 /** All pointers are borrowed. */
 typedef struct {

@@ -3,7 +3,7 @@
 #define SITE_WAITS_H
 
 #include <jansson.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 /** Add the members waited, slowest and waited_for_slowest, as far as they are known. */
 void site_waits_add_json(p2p_waiting self, json_t *object);

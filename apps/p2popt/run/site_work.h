@@ -3,7 +3,7 @@
 #define SITE_WORK_H
 
 #include <jansson.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 typedef struct {
     uint64_t local_steps; /* 0: the node has reported none */

@@ -3,7 +3,7 @@
 #define SLOW_LINKS_H
 
 #include <jansson.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdio.h>
 
 /** All zeros is an empty list. */

@@ -5,7 +5,7 @@
 #include "dense.h"
 
 #include <math.h>
-#include <p2popt/unstable/node_details.h>
+#include <p2popt/internal/node_details.h>
 #include <p2popt/unstable/spec_traits.h>
 #include <stdbool.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #ifndef SLOW_RUN_H
 #define SLOW_RUN_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 #include <stdbool.h>
 

@@ -2,7 +2,7 @@
 #ifndef TOLERATED_NODES_H
 #define TOLERATED_NODES_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 /**
  * If the aggregator names no f, set it to the maximum number of Byzantine neighbours of an honest node.

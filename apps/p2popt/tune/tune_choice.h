@@ -2,7 +2,7 @@
 #ifndef TUNE_CHOICE_H
 #define TUNE_CHOICE_H
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 #include <stdbool.h>
 

@@ -3,7 +3,7 @@
 #define SHARE_VIEW_H
 
 #include <jansson.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 typedef struct share_view share_view;
 

@@ -3,7 +3,7 @@
 #define SWARM_VIEW_H
 
 #include <jansson.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 #include <stdbool.h>
 

@@ -1,7 +1,7 @@
 #include "web/web_files.h"
 
 #include <fcntl.h>
-#include <p2popt/unstable/data_details.h>
+#include <p2popt/internal/data_details.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>

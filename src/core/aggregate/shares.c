@@ -4,7 +4,7 @@
 #include "core/base/numeric/ordering.h"
 
 #include <math.h>
-#include <p2popt/unstable/node_details.h>
+#include <p2popt/internal/node_details.h>
 #include <stdio.h>
 
 /* ---- aggregators that give each row one coefficient */

@@ -3,8 +3,8 @@
 #include "core/base/fail.h"
 #include "core/base/host.h"
 
-#include <p2popt/unstable/node_details.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/node_details.h>
+#include <p2popt/internal/topology_details.h>
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -5,8 +5,8 @@
 #include "core/attack/attack.h"
 #include "core/attack/board.h"
 
+#include <p2popt/internal/filter.h>
 #include <p2popt/topology.h>
-#include <p2popt/unstable/filter.h>
 
 typedef struct {
     char name[P2P_TEXT_MAX + 16]; /* byzantine "ATTACK", for error messages */

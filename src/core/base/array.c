@@ -1,5 +1,5 @@
 /* Input and output of whole arrays as .npy files. */
-#include <p2popt/unstable/array.h>
+#include <p2popt/internal/array.h>
 
 #include "core/base/fail.h"
 #include "core/base/file.h"

@@ -4,7 +4,7 @@
  */
 #include "config.h"
 
-#include <p2popt/unstable/data_details.h>
+#include <p2popt/internal/data_details.h>
 
 #include "core/base/os/os_process.h"
 #include "core/base/spec.h"

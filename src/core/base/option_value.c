@@ -8,8 +8,8 @@
 #include <errno.h>
 #include <float.h>
 #include <inttypes.h>
-#include <p2popt/unstable/suggestion.h>
-#include <p2popt/unstable/units.h>
+#include <p2popt/internal/suggestion.h>
+#include <p2popt/internal/units.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "core/base/spec_reader.h"
 #include "core/base/text.h"
 
-#include <p2popt/unstable/suggestion.h>
+#include <p2popt/internal/suggestion.h>
 #include <stdlib.h>
 #include <string.h>
 

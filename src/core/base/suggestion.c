@@ -1,5 +1,5 @@
 /* Finds the name that is nearest to a misspelt word, by the optimal string alignment distance. */
-#include <p2popt/unstable/suggestion.h>
+#include <p2popt/internal/suggestion.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>

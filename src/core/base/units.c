@@ -8,7 +8,7 @@
 #include "core/base/host.h"
 
 #include <math.h>
-#include <p2popt/unstable/units.h>
+#include <p2popt/internal/units.h>
 #include <string.h>
 #include <strings.h>
 

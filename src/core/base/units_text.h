@@ -1,8 +1,8 @@
-/* The parser of p2popt/unstable/units.h for callers that write their own message. */
+/* The parser of p2popt/internal/units.h for callers that write their own message. */
 #ifndef P2PI_UNITS_TEXT_H
 #define P2PI_UNITS_TEXT_H
 
-#include <p2popt/unstable/units.h>
+#include <p2popt/internal/units.h>
 
 #include <stdbool.h>
 

@@ -9,7 +9,7 @@
 #include "core/collective/radio.h"
 #include "core/collective/screening.h"
 
-#include <p2popt/unstable/filter.h>
+#include <p2popt/internal/filter.h>
 
 typedef struct {
     /* Set before p2pi_comm_init. */

@@ -1,5 +1,5 @@
 /*
- * Applies a node's filter F (p2popt/unstable/filter.h) to outgoing vectors. Unless P2P_FILTER_SELF is set, the method
+ * Applies a node's filter F (p2popt/internal/filter.h) to outgoing vectors. Unless P2P_FILTER_SELF is set, the method
  * continues with the unfiltered x while neighbour j receives C(F(x)). With innovation compression, j receives
  * C(F(x) - h_j), where h_j is its copy of this node's reference vector.
  */

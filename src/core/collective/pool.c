@@ -5,7 +5,7 @@
 #include "core/compress/measured_error.h"
 
 #include <math.h>
-#include <p2popt/unstable/compressor_frames.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -9,7 +9,7 @@
 #include "core/collective/group.h"
 #include "core/collective/named_state.h"
 
-#include <p2popt/unstable/aggregator_details.h>
+#include <p2popt/internal/aggregator_details.h>
 
 typedef struct p2pi_share_tally p2pi_share_tally;
 

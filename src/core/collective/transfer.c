@@ -6,7 +6,7 @@
 
 #include <float.h>
 #include <math.h>
-#include <p2popt/unstable/compressor_frames.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <string.h>
 
 static size_t

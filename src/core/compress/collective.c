@@ -6,7 +6,7 @@
 #include "core/compress/kernels/compress_kernels.h"
 #include "core/compress/pipeline/pipeline.h"
 
-#include <p2popt/unstable/compressor_frames.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <string.h>
 
 size_t

@@ -2,7 +2,7 @@
  * The public compressor interface. It wraps an arena-allocated codec with the validation that every compressor needs.
  */
 #include <p2popt/compressor.h>
-#include <p2popt/unstable/compressor_frames.h>
+#include <p2popt/internal/compressor_frames.h>
 
 #include "core/base/fail.h"
 #include "core/base/numeric/flush.h"

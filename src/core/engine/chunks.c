@@ -8,7 +8,7 @@
 #include "core/compress/compressor_traits.h"
 #include "core/problem/problems.h"
 
-#include <p2popt/unstable/compressor_frames.h>
+#include <p2popt/internal/compressor_frames.h>
 
 size_t
 p2pi_chunk_entries(p2p_view x, size_t bytes)

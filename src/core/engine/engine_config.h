@@ -9,10 +9,10 @@
 #include "core/preconditioner/precond.h"
 #include "core/problem/scales.h"
 
+#include <p2popt/internal/filter.h>
+#include <p2popt/internal/topology_details.h>
 #include <p2popt/method.h>
 #include <p2popt/topology.h>
-#include <p2popt/unstable/filter.h>
-#include <p2popt/unstable/topology_details.h>
 
 /** Small enough for a chunk to stay in the cache between passes, and large enough to make its header negligible. */
 enum { P2PI_CHUNK_BYTES = 1 << 20 };

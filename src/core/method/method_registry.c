@@ -1,7 +1,7 @@
 #include "core/base/sized.h"
 #include "core/method/method_family.h"
 
-#include <p2popt/unstable/listing.h>
+#include <p2popt/internal/listing.h>
 #include <string.h>
 
 #define P2P_METHOD(name, graph, evidence) extern const p2p_method p2pi_method_##name;

@@ -13,8 +13,8 @@
 #include "core/swarm/seats.h"
 
 #include <math.h>
-#include <p2popt/unstable/node_details.h>
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/node_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <string.h>
 
 void

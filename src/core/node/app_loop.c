@@ -4,7 +4,7 @@
 #include "core/base/numeric/subvector.h"
 #include "core/base/sized.h"
 
-#include <p2popt/unstable/problem_details.h>
+#include <p2popt/internal/problem_details.h>
 #include <stdlib.h>
 #include <string.h>
 

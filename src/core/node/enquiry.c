@@ -3,8 +3,8 @@
  * reads the HEALTH reply. With encryption, any member's key may query a node, but only the node's own key may stop
  * it. PROTOCOL.md: "The kinds of messages".
  */
-#include <p2popt/unstable/node_details.h>
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/node_details.h>
+#include <p2popt/internal/swarm_details.h>
 
 #include "core/base/host.h"
 #include "core/base/text.h"

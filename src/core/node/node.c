@@ -17,8 +17,8 @@
 #include "core/transport/zmq/zmq_link.h"
 
 #include <math.h>
-#include <p2popt/unstable/node_details.h>
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/node_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <pthread.h>
 #include <sodium.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "core/node/run_count.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>

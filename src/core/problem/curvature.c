@@ -3,7 +3,7 @@
 
 #include "core/base/fail.h"
 
-#include <p2popt/unstable/problem_details.h>
+#include <p2popt/internal/problem_details.h>
 #include <stdlib.h>
 #include <string.h>
 

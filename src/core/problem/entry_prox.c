@@ -2,7 +2,7 @@
 
 #include "core/problem/limits.h"
 
-#include <p2popt/unstable/problem_details.h>
+#include <p2popt/internal/problem_details.h>
 
 bool
 p2pi_entry_prox_is_separable(const p2p_problem *problem)

@@ -5,8 +5,8 @@
 #include "core/problem/call_checks.h"
 
 #include <math.h>
+#include <p2popt/internal/problem_details.h>
 #include <p2popt/method.h>
-#include <p2popt/unstable/problem_details.h>
 
 p2p_status
 p2pi_problem_unchecked_grad(p2p_problem *self, p2p_view x, const size_t *idx, size_t count, p2p_vec g)

@@ -3,8 +3,8 @@
 
 #include "core/base/fail.h"
 
+#include <p2popt/internal/problem_details.h>
 #include <p2popt/random.h>
-#include <p2popt/unstable/problem_details.h>
 
 #include <math.h>
 #include <stdlib.h>

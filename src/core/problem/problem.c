@@ -1,6 +1,6 @@
 /*
  * The problem object, and the construction of user-defined problems. The p2p_ functions are documented in
- * p2popt/problem.h and p2popt/unstable/node_details.h.
+ * p2popt/problem.h and p2popt/internal/node_details.h.
  */
 #include "core/problem/problems.h"
 
@@ -8,8 +8,8 @@
 #include "core/base/numeric/subvector.h"
 #include "core/base/sized.h"
 
-#include <p2popt/unstable/node_details.h>
-#include <p2popt/unstable/problem_details.h>
+#include <p2popt/internal/node_details.h>
+#include <p2popt/internal/problem_details.h>
 #include <stdlib.h>
 #include <sys/param.h>
 

@@ -4,8 +4,8 @@
 #include "core/compress/compressor_traits.h"
 #include "core/engine/engine.h"
 
-#include <p2popt/unstable/problem_details.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/problem_details.h>
+#include <p2popt/internal/topology_details.h>
 
 enum {
     CONDITION_MAX = 10000, /* of the surrogate: a trial is too short to distinguish larger ones */

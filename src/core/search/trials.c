@@ -2,7 +2,7 @@
 
 #include "core/search/dry_run.h"
 
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 
 enum {
     PLAIN_DIM = 32,       /* of the surrogate, if nothing is compressed */

@@ -1,6 +1,6 @@
 /* A whole swarm in one process: simulated, or with one thread for each node. */
+#include <p2popt/internal/topology_details.h>
 #include <p2popt/node.h>
-#include <p2popt/unstable/topology_details.h>
 
 #include "core/attack/byzantine.h"
 #include "core/base/fail.h"

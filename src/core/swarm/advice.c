@@ -7,7 +7,7 @@
 #include "core/swarm/run_plan.h"
 #include "core/swarm/spec_families.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -4,7 +4,7 @@
 #include "core/base/span.h"
 #include "core/swarm/description.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <stdio.h>
 #include <string.h>
 #include <zmq.h>

@@ -5,8 +5,8 @@
 #include "core/compress/compressor_traits.h"
 
 #include <fnmatch.h>
+#include <p2popt/internal/suggestion.h>
 #include <p2popt/method.h>
-#include <p2popt/unstable/suggestion.h>
 #include <p2popt/vector.h>
 #include <stdio.h>
 #include <string.h>

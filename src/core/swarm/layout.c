@@ -6,7 +6,7 @@
 #include "core/transport/endpoint.h"
 #include "core/wire/hello.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <stdlib.h>
 #include <string.h>
 

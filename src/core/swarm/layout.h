@@ -2,9 +2,9 @@
 #ifndef P2PI_LAYOUT_H
 #define P2PI_LAYOUT_H
 
+#include <p2popt/internal/topology_details.h>
 #include <p2popt/swarm.h>
 #include <p2popt/topology.h>
-#include <p2popt/unstable/topology_details.h>
 
 #define P2PI_CUT_OFF UINT32_MAX
 

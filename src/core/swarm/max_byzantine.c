@@ -8,9 +8,9 @@
 #include "core/problem/problems.h"
 #include "core/swarm/spec_families.h"
 
+#include <p2popt/internal/swarm_details.h>
+#include <p2popt/internal/topology_details.h>
 #include <p2popt/unstable/method_details.h>
-#include <p2popt/unstable/swarm_details.h>
-#include <p2popt/unstable/topology_details.h>
 #include <stdlib.h>
 #include <string.h>
 

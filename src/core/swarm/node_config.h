@@ -4,7 +4,7 @@
 
 #include "core/base/sized.h"
 
-#include <p2popt/unstable/node_details.h>
+#include <p2popt/internal/node_details.h>
 
 /** Copy the caller's config, whose size may differ, and initialise libsodium. P2P_EINVAL, P2P_ENOTSUP, P2P_EIO. */
 p2p_status p2pi_config_take(p2p_node_config *out, const p2p_node_config *config);

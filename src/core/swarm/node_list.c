@@ -2,7 +2,7 @@
 #include "core/base/host.h"
 #include "core/swarm/seats.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <string.h>
 
 size_t

@@ -1,7 +1,7 @@
 #include "core/swarm/node_names.h"
 
 #include <ctype.h>
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -7,8 +7,8 @@
 
 #include <ctype.h>
 #include <dlfcn.h>
+#include <p2popt/internal/listing.h>
 #include <p2popt/plugin.h>
-#include <p2popt/unstable/listing.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #include "core/swarm/max_byzantine.h"
 
 #include <p2popt/compressor.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 
 enum { USUAL_DIM = 1000 }; /* entries. The handshake compares the method before the dimension may be known */
 

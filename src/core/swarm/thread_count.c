@@ -4,7 +4,7 @@
 #include "core/swarm/description.h"
 #include "core/transport/endpoint.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <string.h>
 #include <sys/param.h>
 

@@ -6,8 +6,8 @@
 
 #include "core/base/fail.h"
 
+#include <p2popt/internal/topology_details.h>
 #include <p2popt/random.h>
-#include <p2popt/unstable/topology_details.h>
 
 #include <math.h>
 #include <stdlib.h>

@@ -11,7 +11,7 @@
 #include "core/base/fail.h"
 
 #include <math.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 #include <stdlib.h>
 
 typedef struct {

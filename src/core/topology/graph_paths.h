@@ -2,7 +2,7 @@
 #ifndef P2PI_GRAPH_PATHS_H
 #define P2PI_GRAPH_PATHS_H
 
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 
 /**
  * Let `map` change each path, also in a nested spec. An invalid spec stays as it is.

@@ -3,7 +3,7 @@
 #include "core/topology/graph.h"
 #include "core/topology/schedule.h"
 
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -4,7 +4,7 @@
 
 #include "core/base/sized.h"
 
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 
 /* If W changes, the long-run rate and a bound on I - W replace its eigenvalues. */
 static p2p_status

@@ -4,7 +4,7 @@
 #include "core/base/file.h"
 #include "core/base/text.h"
 
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 
 /* Edges have directions, the same in every round. */
 static bool

@@ -9,7 +9,7 @@
 #include "core/base/fail.h"
 #include "core/base/text.h"
 
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -11,7 +11,7 @@
 
 #include "core/base/fail.h"
 
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>

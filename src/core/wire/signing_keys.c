@@ -2,7 +2,7 @@
 
 #include "core/base/host.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <sodium.h>
 #include <stdbool.h>
 #include <zmq.h>

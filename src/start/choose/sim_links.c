@@ -1,8 +1,8 @@
 #include "core/base/host.h"
 #include "core/base/sized.h"
 
+#include <p2popt/internal/choice.h>
 #include <p2popt/method.h>
-#include <p2popt/unstable/choice.h>
 #include <p2popt/unstable/spec_traits.h>
 #include <string.h>
 

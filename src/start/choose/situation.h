@@ -5,8 +5,8 @@
 #ifndef P2PI_SITUATION_H
 #define P2PI_SITUATION_H
 
-#include <p2popt/unstable/choice.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/choice.h>
+#include <p2popt/internal/topology_details.h>
 #include <stdbool.h>
 
 enum {

@@ -2,8 +2,8 @@
  * Starts a swarm under a job launcher. Each rank obtains a key pair and a port, receives the settings of rank 0,
  * exchanges peer records with the others, and adds the nodes to its configuration.
  */
+#include <p2popt/internal/swarm_details.h>
 #include <p2popt/launch.h>
-#include <p2popt/unstable/swarm_details.h>
 
 #include "core/base/fail.h"
 #include "core/base/host.h"

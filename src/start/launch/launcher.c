@@ -4,7 +4,7 @@
 #include "core/base/sized.h"
 #include "core/base/token.h"
 
-#include <p2popt/unstable/node_details.h>
+#include <p2popt/internal/node_details.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #include "start/meeting/secret_meeting.h"
 #include "start/meeting/ticket.h"
 
-#include <p2popt/unstable/units.h>
+#include <p2popt/internal/units.h>
 
 #include <netdb.h>
 #include <stdbool.h>

@@ -4,7 +4,7 @@
 
 #include "start/launch/gather.h"
 
-#include <p2popt/unstable/node_details.h>
+#include <p2popt/internal/node_details.h>
 
 typedef struct {
     char endpoint[P2P_TEXT_MAX], host[P2P_TEXT_MAX];

@@ -3,7 +3,7 @@
 
 #include "core/base/os/os_process.h"
 
-#include <p2popt/unstable/units.h>
+#include <p2popt/internal/units.h>
 
 #include <dlfcn.h>
 #include <pthread.h>

@@ -4,7 +4,7 @@
 #include "start/meeting/meeting_log.h"
 #include "start/meeting/own_card.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>

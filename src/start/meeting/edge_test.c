@@ -5,7 +5,7 @@
 #include "core/transport/endpoint.h"
 #include "core/transport/pair_secret.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <stdlib.h>
 #include <string.h>
 

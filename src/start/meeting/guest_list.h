@@ -10,8 +10,8 @@
 
 #include "start/meeting/door.h"
 
+#include <p2popt/internal/swarm_details.h>
 #include <p2popt/meeting.h>
-#include <p2popt/unstable/swarm_details.h>
 
 /** An invitation ends after it has replaced this number of tickets. */
 enum { P2PI_SPARE_TICKETS = 100 };

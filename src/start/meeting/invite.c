@@ -8,7 +8,7 @@
 #include "start/meeting/own_card.h"
 #include "start/meeting/reception.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 #include "start/meeting/offer.h"
 #include "start/meeting/own_card.h"
 
-#include <p2popt/unstable/units.h>
+#include <p2popt/internal/units.h>
 #include <string.h>
 #include <time.h>
 

@@ -4,7 +4,7 @@
 #include "core/base/fail.h"
 #include "core/base/text.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 
 #include <stdbool.h>
 

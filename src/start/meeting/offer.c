@@ -13,9 +13,9 @@
 #include "tables/data/site_options.h"
 
 #include <errno.h>
+#include <p2popt/internal/swarm_details.h>
+#include <p2popt/internal/topology_details.h>
 #include <p2popt/unstable/spec_traits.h>
-#include <p2popt/unstable/swarm_details.h>
-#include <p2popt/unstable/topology_details.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

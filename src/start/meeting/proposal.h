@@ -14,8 +14,8 @@
 #ifndef P2PI_PROPOSAL_H
 #define P2PI_PROPOSAL_H
 
+#include <p2popt/internal/swarm_details.h>
 #include <p2popt/meeting.h>
-#include <p2popt/unstable/swarm_details.h>
 
 #include <stdbool.h>
 

@@ -8,7 +8,7 @@
 #include "start/meeting/proposal.h"
 
 #include <math.h>
-#include <p2popt/unstable/units.h>
+#include <p2popt/internal/units.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -13,7 +13,7 @@
 #include "tables/data/schemas.h"
 #include "tables/data/sites_in_file.h"
 
-#include <p2popt/unstable/data_details.h>
+#include <p2popt/internal/data_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

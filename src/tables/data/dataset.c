@@ -7,7 +7,7 @@
 #include "tables/data/schemas.h"
 
 #include <math.h>
-#include <p2popt/unstable/data_details.h>
+#include <p2popt/internal/data_details.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -8,8 +8,8 @@
 #include "tables/data/formats/lines.h"
 
 #include <errno.h>
-#include <p2popt/unstable/data_details.h>
-#include <p2popt/unstable/suggestion.h>
+#include <p2popt/internal/data_details.h>
+#include <p2popt/internal/suggestion.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>

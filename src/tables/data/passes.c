@@ -1,6 +1,6 @@
 #include "tables/data/passes.h"
 
-#include <p2popt/unstable/reading.h>
+#include <p2popt/internal/reading.h>
 #include <stddef.h>
 
 static _Thread_local struct {

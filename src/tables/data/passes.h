@@ -1,4 +1,4 @@
-/* Reports the passes over a data file to the observer of this thread (p2popt/unstable/reading.h). */
+/* Reports the passes over a data file to the observer of this thread (p2popt/internal/reading.h). */
 #ifndef P2PI_PASSES_H
 #define P2PI_PASSES_H
 

@@ -9,7 +9,7 @@
 #include "tables/data/differences.h"
 
 #include <errno.h>
-#include <p2popt/unstable/data_details.h>
+#include <p2popt/internal/data_details.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>

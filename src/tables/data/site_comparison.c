@@ -7,7 +7,7 @@
 #include "tables/data/profile_sum.h"
 
 #include <math.h>
-#include <p2popt/unstable/suggestion.h>
+#include <p2popt/internal/suggestion.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -2,7 +2,7 @@
 
 #include "tables/data/partition.h"
 
-#include <p2popt/unstable/data_details.h>
+#include <p2popt/internal/data_details.h>
 #include <stdio.h>
 #include <string.h>
 

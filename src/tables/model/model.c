@@ -12,9 +12,9 @@
 #include "tables/statistics/term_table.h"
 
 #include <math.h>
+#include <p2popt/internal/data_details.h>
+#include <p2popt/internal/statistics.h>
 #include <p2popt/oracle.h>
-#include <p2popt/unstable/data_details.h>
-#include <p2popt/unstable/statistics.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

@@ -7,9 +7,9 @@
 #include "core/swarm/seats.h"
 
 #include <math.h>
-#include <p2popt/unstable/node_details.h>
+#include <p2popt/internal/node_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <p2popt/unstable/spec_traits.h>
-#include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

@@ -5,7 +5,7 @@
 #include "tables/data/differences.h"
 #include "tables/model/model_state.h"
 
-#include <p2popt/unstable/model_details.h>
+#include <p2popt/internal/model_details.h>
 
 /**
  * The member "layers" is null if the arrays need a .npz file. Returns NULL without memory.

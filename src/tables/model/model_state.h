@@ -6,7 +6,7 @@
 #include "tables/problems/predictor.h"
 
 #include <jansson.h>
-#include <p2popt/unstable/statistics.h>
+#include <p2popt/internal/statistics.h>
 
 #define P2PI_MODEL_FORMAT "p2popt model 1"
 /* The words for p2p_model_kind, p2p_scale, p2p_missing and p2pi_response, and for p2p_end from P2P_END_ROUNDS on. */

@@ -5,7 +5,7 @@
 #include "tables/model/model_state.h"
 
 #include <math.h>
-#include <p2popt/unstable/data_details.h>
+#include <p2popt/internal/data_details.h>
 #include <stdbool.h>
 #include <stdlib.h>
 

@@ -11,8 +11,8 @@
 #include "tables/data/table/markers.h"
 #include "tables/problems/built_in.h"
 
+#include <p2popt/internal/table.h>
 #include <p2popt/unstable/spec_traits.h>
-#include <p2popt/unstable/table.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

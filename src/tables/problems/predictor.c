@@ -3,7 +3,7 @@
 #include "core/base/fail.h"
 #include "tables/data/dataset.h"
 
-#include <p2popt/unstable/array.h>
+#include <p2popt/internal/array.h>
 #include <stdlib.h>
 #include <string.h>
 

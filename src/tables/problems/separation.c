@@ -8,7 +8,7 @@
 #include "tables/problems/built_in.h"
 
 #include <math.h>
-#include <p2popt/unstable/statistics.h>
+#include <p2popt/internal/statistics.h>
 #include <stdbool.h>
 #include <stdlib.h>
 

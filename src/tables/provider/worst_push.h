@@ -11,7 +11,7 @@
 
 #include "core/aggregate/column_precond.h"
 
-#include <p2popt/unstable/objective.h>
+#include <p2popt/internal/objective.h>
 
 /** The search needs dense Hessians. */
 enum { P2PI_WORST_DIM = 1000 };

@@ -9,7 +9,7 @@
 #include "core/base/numeric/double_vectors.h"
 
 #include <math.h>
-#include <p2popt/unstable/problem_details.h>
+#include <p2popt/internal/problem_details.h>
 #include <stdlib.h>
 
 enum { NEWTON_MAX = 4096, NEWTON_STEPS = 100, STEPS_MAX = 400000, CHECK_EVERY = 100 };

@@ -2,7 +2,7 @@
 
 #include "core/base/numeric/double_vectors.h"
 
-#include <p2popt/unstable/problem_details.h>
+#include <p2popt/internal/problem_details.h>
 
 p2p_status
 p2pi_mean_evaluate(const p2pi_mean_problem *self, const double *x, double *value, double *g, double *work)

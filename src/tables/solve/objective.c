@@ -11,11 +11,11 @@
 
 #include <float.h>
 #include <math.h>
-#include <p2popt/unstable/data_details.h>
-#include <p2popt/unstable/node_details.h>
-#include <p2popt/unstable/objective_details.h>
-#include <p2popt/unstable/problem_details.h>
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/data_details.h>
+#include <p2popt/internal/node_details.h>
+#include <p2popt/internal/objective_details.h>
+#include <p2popt/internal/problem_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #include "core/problem/prox.h"
 #include "tables/solve/mean_problem.h"
 
-#include <p2popt/unstable/objective.h>
+#include <p2popt/internal/objective.h>
 #include <p2popt/verdict.h>
 #include <stdbool.h>
 

@@ -18,7 +18,7 @@
 #include "core/problem/scales.h"
 
 #include <math.h>
-#include <p2popt/unstable/problem_details.h>
+#include <p2popt/internal/problem_details.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -8,7 +8,7 @@
 #ifndef P2PI_SHARE_TABLE_H
 #define P2PI_SHARE_TABLE_H
 
-#include <p2popt/unstable/node_details.h>
+#include <p2popt/internal/node_details.h>
 
 typedef struct p2pi_share_table p2pi_share_table;
 

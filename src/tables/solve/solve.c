@@ -9,9 +9,9 @@
 #include "tables/solve/smooth_solver.h"
 
 #include <math.h>
+#include <p2popt/internal/objective_details.h>
+#include <p2popt/internal/statistics.h>
 #include <p2popt/oracle.h>
-#include <p2popt/unstable/objective_details.h>
-#include <p2popt/unstable/statistics.h>
 
 static p2p_status
 run_solver(p2p_objective *self, p2pi_solver_progress *progress, double *x)

@@ -4,7 +4,7 @@
 
 #include "core/base/fail.h"
 
-#include <p2popt/unstable/objective.h>
+#include <p2popt/internal/objective.h>
 
 #include <stdbool.h>
 

@@ -7,7 +7,7 @@
 
 #include "tables/problems/built_in.h"
 
-#include <p2popt/unstable/model_details.h>
+#include <p2popt/internal/model_details.h>
 
 /**
  * Find such terms, and add their effects to the earlier ones, as long as the objective stays within the tolerance of

@@ -2,7 +2,7 @@
 #ifndef P2PI_TERM_NUMBERS_H
 #define P2PI_TERM_NUMBERS_H
 
-#include <p2popt/unstable/statistics.h>
+#include <p2popt/internal/statistics.h>
 #include <stdbool.h>
 #include <stdio.h>
 

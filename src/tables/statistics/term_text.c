@@ -7,7 +7,7 @@
 #include "tables/statistics/term_numbers.h"
 
 #include <math.h>
-#include <p2popt/unstable/statistics.h>
+#include <p2popt/internal/statistics.h>
 #include <string.h>
 
 enum { NAME_WIDTH_MAX = 40, NUMBER_WIDTH = 11, INTERVAL_WIDTH = 23 };

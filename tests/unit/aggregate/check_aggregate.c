@@ -5,8 +5,8 @@
 #include "core/aggregate/aggregator_family.h"
 
 #include <math.h>
+#include <p2popt/internal/aggregator_details.h>
 #include <p2popt/random.h>
-#include <p2popt/unstable/aggregator_details.h>
 
 Suite *rules_suite(void);
 Suite *columns_suite(void);

@@ -7,9 +7,9 @@
 #include "core/attack/attack.h"
 
 #include <math.h>
+#include <p2popt/internal/aggregator_details.h>
 #include <p2popt/random.h>
 #include <p2popt/topology.h>
-#include <p2popt/unstable/aggregator_details.h>
 #include <stdlib.h>
 #include <string.h>
 

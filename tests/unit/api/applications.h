@@ -5,7 +5,7 @@
 #include "runner.h"
 
 #include <math.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 enum { NODES = 3, LAYERS = 3, WIDTH = 8, DIM = LAYERS * WIDTH };
 

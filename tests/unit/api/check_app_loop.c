@@ -1,7 +1,7 @@
 /* Application-driven loops, in which the caller computes the gradients. */
 #include "applications.h"
 
-#include <p2popt/unstable/listing.h>
+#include <p2popt/internal/listing.h>
 #include <poll.h>
 #include <pthread.h>
 

@@ -1,7 +1,7 @@
 /* The API for the automatic choice and its candidates. */
 #include "runner.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -2,7 +2,7 @@
 #include "applications.h"
 
 #include <dirent.h>
-#include <p2popt/unstable/listing.h>
+#include <p2popt/internal/listing.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>

@@ -2,7 +2,7 @@
 #include "runner.h"
 
 #include <math.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <string.h>
 
 enum { DIM = 3 };

@@ -1,9 +1,9 @@
 /* Every misuse of the API returns an error status with a message. */
 #include "applications.h"
 
-#include <p2popt/unstable/comparison.h>
-#include <p2popt/unstable/node_details.h>
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/comparison.h>
+#include <p2popt/internal/node_details.h>
+#include <p2popt/internal/swarm_details.h>
 
 #define ck_null(call) ck_fails(call, P2P_EINVAL, "NULL")
 

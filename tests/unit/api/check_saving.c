@@ -1,7 +1,7 @@
 /* An application saves its node while the node is waiting for a gradient, and resumes from that checkpoint. */
 #include "applications.h"
 
-#include <p2popt/unstable/listing.h>
+#include <p2popt/internal/listing.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 /* .npy files: round trips, files of NumPy, and the messages about invalid files. */
 #include "runner.h"
 
-#include <p2popt/unstable/array.h>
+#include <p2popt/internal/array.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "core/base/spec.h"
 #include "runner.h"
 
-#include <p2popt/unstable/suggestion.h>
+#include <p2popt/internal/suggestion.h>
 #include <string.h>
 
 typedef struct {

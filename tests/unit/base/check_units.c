@@ -3,10 +3,10 @@
 #include "runner.h"
 
 #include <math.h>
+#include <p2popt/internal/listing.h>
+#include <p2popt/internal/swarm_details.h>
+#include <p2popt/internal/units.h>
 #include <p2popt/swarm.h>
-#include <p2popt/unstable/listing.h>
-#include <p2popt/unstable/swarm_details.h>
-#include <p2popt/unstable/units.h>
 #include <string.h>
 
 typedef struct {

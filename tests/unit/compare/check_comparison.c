@@ -3,7 +3,7 @@
 #include "runner.h"
 
 #include <math.h>
-#include <p2popt/unstable/comparison.h>
+#include <p2popt/internal/comparison.h>
 #include <stdio.h>
 #include <stdlib.h>
 

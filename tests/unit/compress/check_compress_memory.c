@@ -8,8 +8,8 @@
 #include "runner.h"
 
 #include <p2popt/compressor.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <p2popt/random.h>
-#include <p2popt/unstable/compressor_frames.h>
 
 enum { D = 300, CAP = 1 << 16 };
 

@@ -3,8 +3,8 @@
 
 #include <math.h>
 #include <p2popt/compressor.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <p2popt/random.h>
-#include <p2popt/unstable/compressor_frames.h>
 #include <stdlib.h>
 
 enum { D = 20, CAP = 4096 };

@@ -5,7 +5,7 @@
 #include "core/compress/compressor_registry.h"
 #include "core/compress/layered_spec.h"
 
-#include <p2popt/unstable/compressor_frames.h>
+#include <p2popt/internal/compressor_frames.h>
 
 static const p2p_shape shape = { 100, P2P_F64, 4 };
 

@@ -2,8 +2,8 @@
 #include "runner.h"
 
 #include <math.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <p2popt/plugin.h>
-#include <p2popt/unstable/compressor_frames.h>
 #include <string.h>
 
 Suite *custom_compressor_suite(void);

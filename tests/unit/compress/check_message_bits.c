@@ -6,8 +6,8 @@
 
 #include <math.h>
 #include <p2popt/compressor.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <p2popt/random.h>
-#include <p2popt/unstable/compressor_frames.h>
 #include <stdlib.h>
 
 enum { D = 1000, INDEX_BITS = 10, NODES = 8, CAP = 1 << 16, OF_VECTOR = -1 };

@@ -3,7 +3,7 @@
 
 #include <math.h>
 #include <p2popt/compressor.h>
-#include <p2popt/unstable/compressor_frames.h>
+#include <p2popt/internal/compressor_frames.h>
 
 Suite *rotated_suite(void);
 

@@ -7,8 +7,8 @@
 
 #include <math.h>
 #include <p2popt/compressor.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <p2popt/random.h>
-#include <p2popt/unstable/compressor_frames.h>
 #include <stdio.h>
 #include <stdlib.h>
 

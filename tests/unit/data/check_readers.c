@@ -1,7 +1,7 @@
 /* Data files of every format: what is read, and what a malformed one is told. */
 #include "data_entries.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>

@@ -1,7 +1,7 @@
 /* Tables as other programs write them: dialects, guesses, categories, missing values, sites and new rows. */
 #include "data_entries.h"
 
-#include <p2popt/unstable/data_details.h>
+#include <p2popt/internal/data_details.h>
 #include <stdio.h>
 #include <unistd.h>
 

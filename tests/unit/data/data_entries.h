@@ -6,7 +6,7 @@
 #include "runner.h"
 #include "tables/data/dataset.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 static inline p2p_data *
 read_data(const char *path)

@@ -4,7 +4,7 @@
 #include "start/meeting/secret_meeting.h"
 #include "start/meeting/visit.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #include "runner.h"
 #include "start/meeting/offer.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <stdlib.h>
 
 /* The offer of three nodes with these settings. */

@@ -2,7 +2,7 @@
 #include "core/swarm/seats.h"
 #include "runner.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include "core/method/method_family.h"
 #include "trial.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 
 #include <malloc.h>
 #include <math.h>

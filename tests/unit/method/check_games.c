@@ -2,7 +2,7 @@
 #include "trial.h"
 
 #include <math.h>
-#include <p2popt/unstable/problem_details.h>
+#include <p2popt/internal/problem_details.h>
 
 /* Saddle(8, 20, seed 3), z0 = 0: rounds to a relative error, by the parameters of the spec. */
 START_TEST(reaches_the_solution_in_the_rounds_of_the_spec)

@@ -9,9 +9,9 @@
 #include "runner.h"
 
 #include <p2popt/data.h>
+#include <p2popt/internal/topology_details.h>
 #include <p2popt/local.h>
 #include <p2popt/random.h>
-#include <p2popt/unstable/topology_details.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -3,8 +3,8 @@
 #include "trial.h"
 
 #include <math.h>
+#include <p2popt/internal/filter.h>
 #include <p2popt/random.h>
-#include <p2popt/unstable/filter.h>
 
 Suite *robust_step_suite(void);
 

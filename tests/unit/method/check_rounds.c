@@ -2,7 +2,7 @@
 #include "trial.h"
 
 #include <math.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 
 static trial t;
 

@@ -6,7 +6,7 @@
 
 #include <lapacke.h>
 #include <math.h>
-#include <p2popt/unstable/problem_details.h>
+#include <p2popt/internal/problem_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 

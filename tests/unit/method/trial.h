@@ -6,7 +6,7 @@
 #include "runner.h"
 
 #include <p2popt/data.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 
 enum { TRIAL_NODES = 64, TRIAL_DIM = 64 };
 

@@ -2,9 +2,9 @@
 #include "runner.h"
 
 #include <math.h>
+#include <p2popt/internal/model_details.h>
+#include <p2popt/internal/problem_details.h>
 #include <p2popt/random.h>
-#include <p2popt/unstable/model_details.h>
-#include <p2popt/unstable/problem_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>

@@ -7,8 +7,8 @@
 #include "swarms.h"
 
 #include <math.h>
+#include <p2popt/internal/node_details.h>
 #include <p2popt/random.h>
-#include <p2popt/unstable/node_details.h>
 #include <stdlib.h>
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })

@@ -7,8 +7,8 @@
 #include "tables/data/differences.h"
 
 #include <math.h>
+#include <p2popt/internal/data_details.h>
 #include <p2popt/oracle.h>
-#include <p2popt/unstable/data_details.h>
 #include <stdio.h>
 #include <sys/param.h>
 

@@ -1,8 +1,8 @@
 /* An interactive application adopts its user's locale, which must not affect any spec, file or result. */
 #include "swarms.h"
 
-#include <p2popt/unstable/swarm_details.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/swarm_details.h>
+#include <p2popt/internal/topology_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 

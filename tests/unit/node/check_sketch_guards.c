@@ -5,7 +5,7 @@
 #include "runner.h"
 
 #include <math.h>
-#include <p2popt/unstable/problem_details.h>
+#include <p2popt/internal/problem_details.h>
 
 enum { DIM = 200, RANK = 4, FEW = 5 };
 

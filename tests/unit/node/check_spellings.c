@@ -4,7 +4,7 @@
 #include "core/node/membership/fingerprint.h"
 #include "core/node/protocol/components.h"
 
-#include <p2popt/unstable/listing.h>
+#include <p2popt/internal/listing.h>
 #include <p2popt/unstable/spec_traits.h>
 #include <stdio.h>
 

@@ -3,9 +3,9 @@
 
 #include "core/swarm/description.h"
 
+#include <p2popt/internal/listing.h>
+#include <p2popt/internal/swarm_details.h>
 #include <p2popt/swarm.h>
-#include <p2popt/unstable/listing.h>
-#include <p2popt/unstable/swarm_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>

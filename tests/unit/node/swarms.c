@@ -4,7 +4,7 @@
 #include "core/wire/short_header.h"
 
 #include <math.h>
-#include <p2popt/unstable/choice.h>
+#include <p2popt/internal/choice.h>
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
 #include "tables/problems/built_in.h"
 
 #include <math.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdlib.h>
 
 enum { ROWS = 23, FEATURES = 7, MOST = 64 };

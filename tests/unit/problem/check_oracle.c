@@ -5,8 +5,8 @@
 #include "core/problem/residual.h"
 
 #include <math.h>
-#include <p2popt/unstable/all.h>
-#include <p2popt/unstable/node_details.h>
+#include <p2popt/internal/all.h>
+#include <p2popt/internal/node_details.h>
 #include <stdlib.h>
 
 enum { ROWS = 12, FEATURES = 3 };

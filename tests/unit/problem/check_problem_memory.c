@@ -5,7 +5,7 @@
 #include "failing_memory.h"
 #include "runner.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdlib.h>
 
 enum { NODES = 3, ROWS = 12 };

@@ -5,7 +5,7 @@
 #include "core/base/thread_pool.h"
 #include "core/problem/problems.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdlib.h>
 #include <string.h>
 

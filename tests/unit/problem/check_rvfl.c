@@ -1,7 +1,7 @@
 /* Readouts of a random network: each node's own, and what averaging them gains, compressed or not. */
 #include "runner.h"
 
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdlib.h>
 
 enum { ROWS = 1600, FEATURES = 12, CLASSES = 6, NODES = 8, HIDDEN = 200, DIM = CLASSES * HIDDEN };

@@ -2,9 +2,9 @@
 #include "runner.h"
 
 #include <math.h>
-#include <p2popt/unstable/monitor.h>
-#include <p2popt/unstable/node_details.h>
-#include <p2popt/unstable/objective_details.h>
+#include <p2popt/internal/monitor.h>
+#include <p2popt/internal/node_details.h>
+#include <p2popt/internal/objective_details.h>
 
 enum { NODES = 3, DIM = 2 };
 

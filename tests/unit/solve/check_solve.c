@@ -3,9 +3,9 @@
 #include "tables/solve/objective_state.h"
 
 #include <math.h>
-#include <p2popt/unstable/array.h>
-#include <p2popt/unstable/data_details.h>
-#include <p2popt/unstable/objective_details.h>
+#include <p2popt/internal/array.h>
+#include <p2popt/internal/data_details.h>
+#include <p2popt/internal/objective_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -4,7 +4,7 @@
 #include "tables/statistics/distributions.h"
 
 #include <math.h>
-#include <p2popt/unstable/all.h>
+#include <p2popt/internal/all.h>
 #include <stdio.h>
 
 /* ---- distributions. The expected values are from pt, qt and qnorm of R 4.2 */

@@ -2,7 +2,7 @@
 #include "runner.h"
 #include "topology_helper.h"
 
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 #include <stdio.h>
 
 enum { NODES = 8, MOST = 5 };

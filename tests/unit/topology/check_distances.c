@@ -1,7 +1,7 @@
 /* The diameter: exact against all pairs' distances, and a bound that holds. */
 #include "topology_helper.h"
 
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 #include <stdlib.h>
 
 /* Floyd and Warshall. */

@@ -4,7 +4,7 @@
 #include "core/topology/draws.h"
 
 #include <math.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 
 static p2p_topology *
 draw(const char *spec, size_t nodes, uint64_t seed)

@@ -4,8 +4,8 @@
 #include "core/base/file.h"
 #include "core/topology/files/graph_files.h"
 
-#include <p2popt/unstable/array.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/array.h>
+#include <p2popt/internal/topology_details.h>
 #include <stdlib.h>
 #include <unistd.h>
 

@@ -3,7 +3,7 @@
 
 #include <jansson.h>
 #include <math.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 #include <stdlib.h>
 
 START_TEST(rules_follow_their_formulas)

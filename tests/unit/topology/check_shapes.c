@@ -3,7 +3,7 @@
 
 #include "core/topology/generator.h"
 
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 
 static const struct {
     const char *spec;

@@ -2,7 +2,7 @@
 #include "topology_helper.h"
 
 #include <math.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 #include <stdlib.h>
 
 static p2p_topology_figures

@@ -5,8 +5,8 @@
 #include "failing_memory.h"
 #include "runner.h"
 
+#include <p2popt/internal/topology_details.h>
 #include <p2popt/topology.h>
-#include <p2popt/unstable/topology_details.h>
 #include <stdlib.h>
 #include <unistd.h>
 

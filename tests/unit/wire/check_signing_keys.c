@@ -3,7 +3,7 @@
 
 #include "core/wire/signing_keys.h"
 
-#include <p2popt/unstable/swarm_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <sodium.h>
 
 static p2p_identity identity;

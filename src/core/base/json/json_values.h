@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 #include <math.h>
-#include <p2popt/unstable/aggregator_details.h>
+#include <p2popt/internal/aggregator_details.h>
 #include <stdlib.h>
 #include <string.h>
 

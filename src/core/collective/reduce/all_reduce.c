@@ -7,7 +7,7 @@
 #include "core/compress/frames/frame_head.h"
 #include "core/compress/frames/stage_fields.h"
 
-#include <p2popt/unstable/compressor_frames.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <string.h>
 
 enum { SPARE = 64 }; /* compressors may touch some bytes after those that they write */

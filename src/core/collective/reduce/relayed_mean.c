@@ -2,7 +2,7 @@
 
 #include "core/base/varint.h"
 
-#include <p2popt/unstable/compressor_frames.h>
+#include <p2popt/internal/compressor_frames.h>
 #include <string.h>
 
 struct p2pi_relay {

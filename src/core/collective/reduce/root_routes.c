@@ -5,8 +5,8 @@
 #include "core/collective/filtering.h"
 #include "core/collective/reduce/relayed_mean.h"
 
+#include <p2popt/internal/compressor_frames.h>
 #include <p2popt/random.h>
-#include <p2popt/unstable/compressor_frames.h>
 
 enum { REPLY_STREAM = 64 };
 

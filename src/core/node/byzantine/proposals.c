@@ -11,7 +11,7 @@
 #include "core/node/common/quorum.h"
 
 #include <math.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 #include <string.h>
 
 static const double retry = 0.5; /* retransmission interval, in seconds */

@@ -3,7 +3,7 @@
 #include "core/aggregate/aggregator_family.h"
 
 #include <math.h>
-#include <p2popt/unstable/units.h>
+#include <p2popt/internal/units.h>
 
 p2p_status
 p2pi_shortage_init(p2pi_shortage *self, const p2pi_node_state *node)

@@ -3,7 +3,7 @@
 #include "core/node/common/quorum.h"
 
 #include <math.h>
-#include <p2popt/unstable/units.h>
+#include <p2popt/internal/units.h>
 
 /* All constants were chosen empirically. */
 enum { SLOWDOWN = 10 }; /* factor by which a site or link may be slower than the others and still take part */

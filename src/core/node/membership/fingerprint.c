@@ -17,9 +17,9 @@
 #include "core/topology/graph_paths.h"
 
 #include <math.h>
-#include <p2popt/unstable/compressor_frames.h>
-#include <p2popt/unstable/problem_details.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/compressor_frames.h>
+#include <p2popt/internal/problem_details.h>
+#include <p2popt/internal/topology_details.h>
 #include <string.h>
 
 /*

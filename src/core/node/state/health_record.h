@@ -12,7 +12,7 @@
 #include "core/node/common/outbox.h"
 
 #include <p2popt/health.h>
-#include <p2popt/unstable/node_details.h>
+#include <p2popt/internal/node_details.h>
 
 typedef struct p2pi_health_record p2pi_health_record;
 

@@ -8,9 +8,9 @@
 #include "core/base/text.h"
 
 #include <math.h>
-#include <p2popt/unstable/array.h>
-#include <p2popt/unstable/data_details.h>
-#include <p2popt/unstable/suggestion.h>
+#include <p2popt/internal/array.h>
+#include <p2popt/internal/data_details.h>
+#include <p2popt/internal/suggestion.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>

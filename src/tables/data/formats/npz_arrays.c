@@ -5,7 +5,7 @@
 
 #include <errno.h>
 #include <minizip/unzip.h>
-#include <p2popt/unstable/suggestion.h>
+#include <p2popt/internal/suggestion.h>
 #include <unistd.h>
 
 enum { CHUNK = 1 << 16 };

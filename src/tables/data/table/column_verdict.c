@@ -1,6 +1,6 @@
 #include "tables/data/table/column_verdict.h"
 
-#include <p2popt/unstable/table.h>
+#include <p2popt/internal/table.h>
 #include <string.h>
 
 enum { FEW = 10, MANY = 30, FIRST_YEAR = 1500, LAST_YEAR = 2200 };

@@ -8,7 +8,7 @@
 #include "core/problem/evaluation.h"
 
 #include <math.h>
-#include <p2popt/unstable/problem_details.h>
+#include <p2popt/internal/problem_details.h>
 
 /* Relative difference up to which two losses count as similar. It exceeds the residual noise of a typical run. */
 static const double SIMILAR = 1e-3;

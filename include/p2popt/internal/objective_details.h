@@ -2,7 +2,7 @@
 #ifndef P2POPT_OBJECTIVE_DETAILS_H
 #define P2POPT_OBJECTIVE_DETAILS_H
 
-#include <p2popt/unstable/objective.h>
+#include <p2popt/internal/objective.h>
 #include <p2popt/verdict.h>
 
 #ifdef __cplusplus

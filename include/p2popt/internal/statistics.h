@@ -5,8 +5,8 @@
 #ifndef P2POPT_STATISTICS_H
 #define P2POPT_STATISTICS_H
 
+#include <p2popt/internal/objective.h>
 #include <p2popt/model.h>
-#include <p2popt/unstable/objective.h>
 
 #ifdef __cplusplus
 extern "C" {

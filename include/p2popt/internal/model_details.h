@@ -2,9 +2,9 @@
 #ifndef P2POPT_MODEL_DETAILS_H
 #define P2POPT_MODEL_DETAILS_H
 
+#include <p2popt/internal/aggregator_details.h>
+#include <p2popt/internal/objective.h>
 #include <p2popt/model.h>
-#include <p2popt/unstable/aggregator_details.h>
-#include <p2popt/unstable/objective.h>
 
 #ifdef __cplusplus
 extern "C" {

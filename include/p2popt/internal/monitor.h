@@ -6,9 +6,9 @@
 #ifndef P2POPT_MONITOR_H
 #define P2POPT_MONITOR_H
 
+#include <p2popt/internal/aggregator_details.h>
+#include <p2popt/internal/objective.h>
 #include <p2popt/node.h>
-#include <p2popt/unstable/aggregator_details.h>
-#include <p2popt/unstable/objective.h>
 
 #ifdef __cplusplus
 extern "C" {

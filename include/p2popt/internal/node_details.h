@@ -4,9 +4,9 @@
 
 #include <p2popt/averager.h>
 #include <p2popt/health.h>
-#include <p2popt/unstable/aggregator_details.h>
-#include <p2popt/unstable/filter.h>
-#include <p2popt/unstable/monitor.h>
+#include <p2popt/internal/aggregator_details.h>
+#include <p2popt/internal/filter.h>
+#include <p2popt/internal/monitor.h>
 
 #ifdef __cplusplus
 extern "C" {

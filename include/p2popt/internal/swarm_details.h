@@ -6,7 +6,7 @@
 #define P2POPT_SWARM_DETAILS_H
 
 #include <p2popt/card.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
 
 #ifdef __cplusplus
 extern "C" {
