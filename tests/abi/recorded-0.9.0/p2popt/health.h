@@ -1,0 +1,67 @@
+#ifndef P2POPT_HEALTH_H
+#define P2POPT_HEALTH_H
+#include <p2popt/node.h>
+#include <p2popt/status.h>
+#include <stddef.h>
+#include <stdint.h>
+#ifdef __cplusplus
+extern "C" {
+#endif
+typedef enum {
+    P2P_NEIGHBOUR_CONNECTING,
+    P2P_NEIGHBOUR_LIVE,
+    P2P_NEIGHBOUR_ABSENT,
+    P2P_NEIGHBOUR_REFUSED,
+    P2P_NEIGHBOUR_GONE,
+    P2P_NEIGHBOUR_EMPTY,
+    P2P_NEIGHBOUR_STANDBY
+} p2p_neighbour_state;
+enum { P2P_WHY_MAX = 200 };
+typedef struct p2p_neighbour {
+    size_t size;
+    uint32_t rank;
+    p2p_neighbour_state state;
+    uint32_t since_round;
+    double seconds;
+    char why[P2P_WHY_MAX];
+    uint64_t bytes_out, bytes_in;
+    double rate_out, rate_in;
+    uint64_t resyncs;
+    uint64_t bad;
+    double deadline;
+    uint64_t exchanges;
+} p2p_neighbour;
+typedef struct p2p_health {
+    size_t size;
+    size_t rank, neighbours;
+    uint32_t round;
+    int running;
+    p2p_end end;
+    double seconds;
+    double compute;
+    double encode;
+    double decode;
+    double wait;
+    double consensus;
+    double residual;
+    double value;
+    uint32_t value_round;
+    uint64_t bits_sent;
+    uint64_t bytes_out, bytes_in;
+    uint64_t refusals;
+    uint64_t bad;
+    uint64_t resyncs;
+    double accuracy, validation_value, validation_accuracy;
+    double busy;
+    uint64_t local_steps;
+    p2p_waiting waiting;
+    size_t reached;
+    double check_age;
+    double checkpoint_age;
+    double model_age;
+} p2p_health;
+P2P_API p2p_status p2p_node_health(p2p_node *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity);
+#ifdef __cplusplus
+}
+#endif
+#endif
