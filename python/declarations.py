@@ -1,4 +1,4 @@
-"""Generates the module _p2popt_cffi, which has the declarations of the public headers.
+"""Generates the module _p2popt_cffi, which has the declarations of all headers in include/, installed or not.
 
 Usage: declarations.py OUTPUT LIBDIR. The variable CPP names the C preprocessor.
 """

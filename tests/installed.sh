@@ -1,5 +1,5 @@
 #!/bin/sh
-# A private installation has what a C programmer expects: manual pages, a package for CMake, and the examples.
+# A private installation has what a C programmer expects: headers, manual pages, a package for CMake, and the examples.
 . "$SRCDIR/tests/swarm_lib.sh"
 root=$work/root
 make_in_build() { MAKEFLAGS='' make -s -C "$BUILDDIR" "$1" DESTDIR="$root"; }
@@ -11,6 +11,27 @@ man3=$(folder_of libp2popt.3) examples=$(folder_of sensors.c) package=$(folder_o
 needs() {
     if command -v "$1" >/dev/null; then shift && check "$@"; else check "$2 # SKIP no $1" true; fi
 }
+
+include=$(folder_of p2popt.h)
+headers() { (cd "$include" && find . -type f | sed 's|^\./||' | sort); }
+# Before you add an unstable header to this list, read "Change the public interface" in CONTRIBUTING.md.
+has_intended_headers() {
+    { (cd "$SRCDIR/include" && ls p2popt.h p2popt/*.h) &&
+        printf 'p2popt/unstable/%s.h\n' kernels loop_values method_details simulator spec_traits; } | sort >intended &&
+        headers | diff intended -
+}
+check "exactly the stable headers and the intended unstable ones are installed" has_intended_headers
+# compiles COMPILER STANDARD FILE...: each file is a translation unit of its own.
+compiles() { compiler=$1 standard=$2 && shift 2 && "$compiler" -std="$standard" -Wall -Wextra -Werror -fsyntax-only -I"$include" "$@"; }
+# each_header_compiles COMPILER STANDARD SUFFIX
+each_header_compiles() {
+    for header in $(headers); do echo "#include <$header>" >"only-${header##*/}.$3"; done
+    compiles "$1" "$2" -pedantic only-*."$3"
+}
+check "each installed header compiles on its own in C" each_header_compiles cc c11 c
+needs c++ "and in C++" each_header_compiles c++ c++17 cc
+check "the installed examples in C compile against them" compiles cc gnu11 "$examples"/*.c
+needs c++ "and so do those in C++" compiles c++ c++17 "$examples"/*.cc
 
 # The compiler and the linker name the functions, so this test does not depend on the generator.
 functions() {

@@ -23,6 +23,8 @@ begin && echo '#include "core/method/b.h"' >src/core/method/a.h && echo '#includ
 check "a cycle of includes is found" finds "cycle of 2 files"
 begin && echo '#include "core/base/fail.h"' >src/core/method/a.c
 check "a private header in a method is found" finds "includes core/base/fail.h"
+begin && echo '#include <p2popt/internal/table.h>' >src/core/method/a.c
+check "so is a header that is not installed" finds "includes p2popt/internal/table.h"
 begin && define a 'step();' 78
 check "long functions are found" finds "p2pi_a has 81 lines" "0 of 1 functions"
 define a 'step();' 77
@@ -37,6 +39,8 @@ tree() {
     printf '%s\n' 'core/base:' 'core/transport: core/base' 'tables/model: core/base' 'core/node: core/base' \
         'core/node/common: core/base' 'core/node/membership: core/node/common' 'core/node/state: core/node/common' >tree/src/layers
     add include/p2popt/api.h '#include <stddef.h>'
+    add include/p2popt/internal/details.h '#include <p2popt/api.h>'
+    add include/p2popt/internal/all.h '#include <p2popt/internal/details.h>'
     add src/core/base/fail.h '#include <p2popt/api.h>'
     add src/core/base/os/os_memory.h '#include <malloc.h>'
     add src/core/base/os/os_memory.c 'int advice = madvise(0, 0, 0);'
@@ -88,6 +92,9 @@ check "a line needs its folder" refuses src/layers 'core/sim: core/base' "no fol
 check "the lines cannot form a cycle" refuses src/layers 'core/sim: later' "expected a folder of an earlier line"
 check "a program cannot include a private header" refuses apps/lab/lab.c '#include "tables/model/model.h"' "which is private"
 check "nor can a public header" refuses include/p2popt/api.h '#include "core/base/fail.h"' "which is private"
+for file in include/p2popt.h include/p2popt/api.h include/p2popt/unstable/new.h; do
+    check "$file cannot include an internal header" refuses $file '#include <p2popt/internal/details.h>' "which is not installed"
+done
 for file in src/core/base/text.c src/core/transport/zmq/accepted.c apps/lab/lab.c include/p2popt/api.h; do
     check "a header of Linux is found in $file" refuses $file '#include <sys/inotify.h>' "not in tools/portable-headers"
 done

@@ -61,9 +61,10 @@ FNR == 1 { file[++files] = here = FILENAME }
 /^#include ["<]/ {
     header = substr($2, 2, length($2) - 2)
     depend(here, (here ~ /^src/ ? "src" : "apps/" module_of(here)) "/" header, "#include")
-    if (module_of(here) ~ METHODS && $2 ~ /^"|\// && $2 !~ /^(<p2popt\/|<sys\/|"methods\.def)/ && header !~ METHODS &&
+    is_installed = $2 ~ /^<p2popt\// && header !~ /^p2popt\/internal\//
+    if (module_of(here) ~ METHODS && $2 ~ /^"|\// && !is_installed && $2 !~ /^(<sys\/|"methods\.def)/ && header !~ METHODS &&
         !((FILENAME, header ":") in private))
-        complain(FILENAME ": includes " header ": methods may include only public headers and those of methods")
+        complain(FILENAME ": includes " header ": methods may include only installed headers and those of methods")
 }
 
 { $0 = code_of($0) }

@@ -67,6 +67,8 @@ match($0, /^[ \t]*#[ \t]*include[ \t]*["<]/) {
     quoted = substr($0, RLENGTH, 1) == "\""
     header = substr($0, RLENGTH + 1)
     sub(/[">].*/, "", header)
+    if (header ~ /^p2popt\/internal\// && FILENAME ~ /^include\// && FILENAME !~ /^include\/p2popt\/internal\//)
+        refuse("which is not installed, expected a stable or unstable header")
     if (("include/" header) in files || header == "config.h")
         next
     if (!quoted && !(header in portable) && FILENAME !~ platform)

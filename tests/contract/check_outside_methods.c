@@ -2,7 +2,8 @@
 #include "runner.h"
 
 #include <math.h>
-#include <p2popt/internal/all.h>
+#include <p2popt/extension.h>
+#include <p2popt/tables.h>
 
 /* Gossip with references. The build extracts this method from p2popt-custom-method(7). */
 extern const p2p_method my_method;

@@ -7,7 +7,9 @@
  * M, q, A and b of each node. SPLIT is the length of the first of two layers, or 0. Each node prints one line.
  */
 #include <math.h>
-#include <p2popt/internal/all.h>
+#include <p2popt/extension.h>
+#include <p2popt/tables.h>
+#include <p2popt/unstable/simulator.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

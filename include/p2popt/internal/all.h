@@ -1,12 +1,12 @@
 /*
- * Umbrella header for the stable API and for the unstable API that the command-line tools and the Python package use.
+ * Umbrella header for everything that the library exports, for the commands and the Python package.
  *
- * The headers in this directory may change in any release, so an application that uses them must run with the release
- * of the library that it was built against. Pointer arguments must not be NULL unless stated otherwise. When a
- * function returns an error status, p2p_last_error() gives the details.
+ * The headers in this directory are not installed. Like those in p2popt/unstable/, they may change in any release, so
+ * a program that uses them must run with the release of the library that it was built against. Pointer arguments must
+ * not be NULL unless stated otherwise. When a function returns an error status, p2p_last_error() gives the details.
  */
-#ifndef P2POPT_UNSTABLE_ALL_H
-#define P2POPT_UNSTABLE_ALL_H
+#ifndef P2POPT_INTERNAL_ALL_H
+#define P2POPT_INTERNAL_ALL_H
 
 #include <p2popt/extension.h>
 #include <p2popt/internal/aggregator_details.h>
@@ -33,6 +33,7 @@
 #include <p2popt/internal/units.h>
 #include <p2popt/tables.h>
 #include <p2popt/unstable/kernels.h>
+#include <p2popt/unstable/loop_values.h>
 #include <p2popt/unstable/method_details.h>
 #include <p2popt/unstable/simulator.h>
 #include <p2popt/unstable/spec_traits.h>

@@ -28,6 +28,14 @@ typedef struct p2p_node_details {
     int has_finished;
 } p2p_node_details;
 
+/** What a language binding needs from p2p_solve_in_process, passed as p2p_solve_config.details. p2p_solve ignores it. */
+typedef struct p2p_solve_details {
+    const p2p_swarm *defaults;  /* has the settings that p2p_solve_config.settings overrides; may be NULL */
+    const p2p_sim_links *links; /* NULL: messages and gradients take no virtual time */
+    p2p_report_fn *on_end;      /* receives the final report of each node that has started; may be NULL */
+    size_t rank;                /* on success, receives the node whose x and verdict are returned */
+} p2p_solve_details;
+
 /** A link that was put on standby because it is slow. */
 typedef struct {
     uint32_t low, high; /* the ranks of its ends */
@@ -106,22 +114,6 @@ P2P_API p2p_status p2p_node_check_successor(p2p_node *self, const p2p_node_confi
 
 /** Appended to the notice about a slow site or link if a straggler timeout would help. */
 #define P2P_PATIENCE_ADVICE "with straggler-timeout=auto, the rounds continue without late neighbours"
-
-/**
- * In an application-driven loop, return 1 if the pending gradient request comes from a convergence check. The
- * application may then also supply the objective value, with p2p_node_give_value.
- */
-P2P_API int p2p_node_wants_value(const p2p_node *self);
-/**
- * Allow the final check of a stochastic run to request values and gradients from an application-driven loop. Call
- * this before the first p2p_node_next.
- */
-P2P_API void p2p_node_offer_answers(p2p_node *self);
-/**
- * Supply the objective value at the requested point, before submitting the gradient. A non-finite value is treated as
- * +infinity. The call has no effect unless p2p_node_wants_value returns 1.
- */
-P2P_API void p2p_node_give_value(p2p_node *self, double value);
 
 /**
  * Return 1 if the aggregator has almost excluded a site: its share is below a tenth of its weight, and more than half

@@ -17,11 +17,9 @@ P2P_API p2p_dtype p2p_problem_type(const p2p_problem *self);
 
 /**
  * Attach the optimiser of an application-driven loop. The struct must have the full size of this release. It is
- * copied shallowly, so the arrays that it points to remain borrowed.
+ * copied shallowly, so the arrays that it points to remain borrowed. Methods read it with p2p_problem_optimiser.
  */
 P2P_API void p2p_problem_set_optimiser(p2p_problem *self, const p2p_optimiser *optimiser);
-/** Return the attached optimiser, which covers this problem's entries and layers and is owned by self, or NULL. */
-P2P_API const p2p_optimiser *p2p_problem_optimiser(const p2p_problem *self);
 
 /**
  * Compute the Hessian-vector product h = H(x) v. Fails with P2P_ENOTSUP if the problem does not provide it, and also
@@ -61,9 +59,6 @@ P2P_API p2p_status p2p_problem_duality_gap(p2p_problem *self, p2p_view z, p2p_vi
  * @return P2P_OK; P2P_EINVAL; P2P_ENOTSUP if the problem has no function value; P2P_ENOMEM; an error of an oracle.
  */
 P2P_API p2p_status p2p_problem_check(p2p_problem *self, p2p_view x, double h, double *worst);
-
-/** Return the distance from g above which another gradient at the same point counts as stochastic. */
-P2P_API double p2p_problem_noise_limit(const p2p_problem *self, p2p_view g);
 
 #ifdef __cplusplus
 }

@@ -7,10 +7,24 @@
 
 #include <p2popt/card.h>
 #include <p2popt/internal/topology_details.h>
+#include <p2popt/unstable/spec_traits.h>
 
 #ifdef __cplusplus
 extern "C" {
 #endif
+
+/**
+ * Return the parsed value of a setting, owned by self, or NULL if the setting is unknown or not a spec. Use
+ * p2p_swarm_get for the original text.
+ */
+P2P_API const p2p_spec *p2p_swarm_spec(const p2p_swarm *self, const char *key);
+
+/** Return whether a method with these p2p_spec.traits is exact, given whether its messages are compressed. */
+static inline int
+p2p_is_exact_method(unsigned traits, int is_compressed)
+{
+    return (traits & P2P_SPEC_EXACT) || ((traits & P2P_SPEC_EXACT_IF_LOSSLESS) && !is_compressed);
+}
 
 /**
  * Write the configuration to a YAML file atomically, with an explanatory comment on each setting.

@@ -165,9 +165,6 @@ P2P_API p2p_status p2p_topology_from_edges(p2p_topology **out, size_t nodes, siz
  */
 P2P_API p2p_status p2p_topology_from_arcs(p2p_topology **out, size_t nodes, size_t count, const uint32_t *arcs);
 
-/** Return the canonical spec of the graph, such as "torus:rows=2". */
-P2P_API const char *p2p_topology_spec(const p2p_topology *self);
-
 #ifdef __cplusplus
 }
 #endif

@@ -59,14 +59,6 @@ P2P_API p2p_status p2p_simulator_wake(p2p_simulator *self, size_t rank, double t
 /** Return the virtual time in seconds, which starts at 0, or NaN if self is NULL. */
 P2P_API double p2p_simulator_now(const p2p_simulator *self);
 
-/** What a language binding needs from p2p_solve_in_process, passed as p2p_solve_config.details. p2p_solve ignores it. */
-typedef struct p2p_solve_details {
-    const p2p_swarm *defaults;  /* has the settings that p2p_solve_config.settings overrides; may be NULL */
-    const p2p_sim_links *links; /* NULL: messages and gradients take no virtual time */
-    p2p_report_fn *on_end;      /* receives the final report of each node that has started; may be NULL */
-    size_t rank;                /* on success, receives the node whose x and verdict are returned */
-} p2p_solve_details;
-
 #ifdef __cplusplus
 }
 #endif

@@ -7,6 +7,7 @@
 #include <p2popt/compressor.h>
 #include <p2popt/option.h>
 #include <p2popt/swarm.h>
+#include <p2popt/topology.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -58,18 +59,8 @@ P2P_API p2p_status p2p_spec_parse(const char *family, const char *text, p2p_spec
 /** Return the traits of a spec, or 0 if it is NULL or invalid. p2p_last_error() is preserved. */
 P2P_API unsigned p2p_spec_traits(const char *family, const char *text);
 
-/**
- * Return the parsed value of a setting, owned by self, or NULL if the setting is unknown or not a spec. Use
- * p2p_swarm_get for the original text.
- */
-P2P_API const p2p_spec *p2p_swarm_spec(const p2p_swarm *self, const char *key);
-
-/** Return whether a method with these p2p_spec.traits is exact, given whether its messages are compressed. */
-static inline int
-p2p_is_exact_method(unsigned traits, int is_compressed)
-{
-    return (traits & P2P_SPEC_EXACT) || ((traits & P2P_SPEC_EXACT_IF_LOSSLESS) && !is_compressed);
-}
+/** Return the canonical spec of a graph, such as "torus:rows=2", which is owned by self. */
+P2P_API const char *p2p_topology_spec(const p2p_topology *self);
 
 /**
  * Return whether a compressor carries its compression error over to later messages.

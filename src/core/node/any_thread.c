@@ -15,6 +15,7 @@
 #include <math.h>
 #include <p2popt/internal/node_details.h>
 #include <p2popt/internal/swarm_details.h>
+#include <p2popt/unstable/loop_values.h>
 #include <string.h>
 
 void

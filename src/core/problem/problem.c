@@ -10,6 +10,7 @@
 
 #include <p2popt/internal/node_details.h>
 #include <p2popt/internal/problem_details.h>
+#include <p2popt/unstable/method_details.h>
 #include <stdlib.h>
 #include <sys/param.h>
 

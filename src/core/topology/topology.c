@@ -4,6 +4,7 @@
 #include "core/topology/schedule.h"
 
 #include <p2popt/internal/topology_details.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -5,6 +5,7 @@
 #include "core/node/protocol/components.h"
 
 #include <p2popt/internal/listing.h>
+#include <p2popt/internal/swarm_details.h>
 #include <p2popt/unstable/spec_traits.h>
 #include <stdio.h>
 

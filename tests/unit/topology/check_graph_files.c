@@ -6,6 +6,7 @@
 
 #include <p2popt/internal/array.h>
 #include <p2popt/internal/topology_details.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <stdlib.h>
 #include <unistd.h>
 

@@ -4,6 +4,7 @@
 #include "core/topology/generator.h"
 
 #include <p2popt/internal/topology_details.h>
+#include <p2popt/unstable/spec_traits.h>
 
 static const struct {
     const char *spec;

@@ -7,6 +7,7 @@
 
 #include <p2popt/internal/topology_details.h>
 #include <p2popt/topology.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <stdlib.h>
 #include <unistd.h>
 

@@ -21,8 +21,8 @@
 #include "core/method/method_tables.h"
 
 #include <math.h>
-#include <p2popt/internal/topology_details.h>
 #include <p2popt/unstable/method_details.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <string.h>
 
 /* The persistent state of a block, which is also saved for a warm start. */

@@ -8,7 +8,7 @@
 
 #include <float.h>
 #include <math.h>
-#include <p2popt/internal/problem_details.h>
+#include <p2popt/unstable/method_details.h>
 
 /* Cap on gossip * beta. Gossip alone diverges at 2, and the difference is a margin for d and the compressor. */
 static const double GOSSIP_MAX = 1.4;
