@@ -3,7 +3,8 @@
 #include "core/topology/graph.h"
 #include "core/topology/schedule.h"
 
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/internal/topology_details.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <stdlib.h>
 #include <string.h>
 

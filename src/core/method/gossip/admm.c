@@ -22,7 +22,7 @@
 
 #include <math.h>
 #include <p2popt/unstable/method_details.h>
-#include <p2popt/unstable/topology_details.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <string.h>
 
 /* The persistent state of a block, which is also saved for a warm start. */
