@@ -250,7 +250,7 @@ typedef struct {
     /** In the final report: the sorted ranks of the nodes whose data the result excludes; see p2popt-verdict(7). */
     const uint32_t *missing;
     size_t missing_count;
-    const struct p2p_report_details *details; /* unstable; see unstable/node_details.h */
+    const struct p2p_report_details *details; /* reserved for the commands and Python */
 } p2p_report;
 
 /**
@@ -357,7 +357,7 @@ typedef struct {
      * in p2popt/tables.h, and is borrowed until the node is destroyed.
      */
     const struct p2p_table_config *table;
-    const struct p2p_node_details *details; /* unstable, and borrowed like `table`; see unstable/node_details.h */
+    const struct p2p_node_details *details; /* reserved for the commands and Python; leave it NULL */
 } p2p_node_config;
 
 /**

@@ -105,7 +105,7 @@ typedef struct {
     const p2p_layer *layers;
     size_t layer_count;           /* 0: x is a single layer */
     p2p_progress_fn *on_progress; /* can stop the run, for example at a time limit. NULL: none */
-    /** Unstable; see unstable/simulator.h. May be NULL. */
+    /** Reserved for the Python package; leave it NULL. */
     struct p2p_solve_details *details;
 } p2p_solve_config;
 

@@ -14,6 +14,7 @@ check "a restart keeps the consent, except for one that 0.9.0 has saved" meeting
 check "the guests find the node of an inviter that has failed after its decision" meeting lost_decision
 check "if a guest fails for good after its promise, the advice leads to a swarm" meeting lost_for_good
 check "the model of an earlier swarm is kept, and does not end the next run" meeting second_swarm
+check "a site writes its model before it waits for a site that lacks it" meeting result_comes_first
 check "a restart without the table or the log withdraws the site" meeting failed_restart
 check "a full disk at the end of the meeting withdraws the site" meeting full_folder
 check "ranks that wait for long say how to end it" meeting missing_rank

@@ -39,9 +39,10 @@ talk() {
 }
 example() { p2popt "$1" --help | sed -n '/^Usage:/q; s/^    \$ //p' | sed -n "$2p"; }
 
+# The inviter consents, and refuses the first guest.
 # A notice about one guest repeats the open question about another, so the inviter has spare answers.
 dialogue() {
-    scene dialogue && talk 0 0 'n\ny\ny\ny\ny\ny\ny\ny\ny\ny\ny\ny\ny\n' "$(example invite 1) $here >../tickets" &&
+    scene dialogue && talk 0 0 'y\nn\ny\ny\ny\ny\ny\ny\ny\ny\ny\ny\ny\ny\n' "$(example invite 1) $here >../tickets" &&
         refused 1 "the inviter has not approved this guest" "$(ticket 1)" 1/mine.csv || return 1
     ticket 2 >2/ticket.txt && talk no 2 'n\n' "p2popt join - mine.csv <ticket.txt" && exits no 1 &&
         said no.log "problem: logistic" "may be able to reconstruct" "no data have left it" && [ ! -e 2/mine-model/swarm.yaml ] || return 1

@@ -1,28 +1,14 @@
 #!/bin/sh
-# Sites from tickets wait for two weeks. None waits with its result, and none waits without knowing why.
+# Sites from tickets wait for two weeks. None waits without knowing why.
 . "$SRCDIR/tests/swarm_lib.sh"
 . "$SRCDIR/tests/sites_lib.sh"
 . "$SRCDIR/tests/meeting_lib.sh"
 
 pooled_fit 3 write || exit 99
-has_model() { wait_for 60 test -s "$1/mine-model/model.json" || show_logs; }
-guest() { start "$1" "$1" p2popt join "$(ticket "$1")" mine.csv --yes --allow-disclosure --name "$2" $here; }
 
-# The inviter would serve for 20 minutes.
-lost_receipts() {
-    scene receipts && port=$(free_port) &&
-        start line . python3 "$SRCDIR/tests/swarm/sites/lossy_line.py" "$port" 0.log 1/mine-model/model.json \
-            2/mine-model/model.json && logs line '^[0-9]' || return 1
-    start 0 0 sh -c 'exec "$@" >../tickets' sh p2popt invite --nodes 3 mine.csv --label outcome --yes --allow-disclosure --name ulm \
-        --host "127.0.0.1:$(cat line.log)" --listen "tcp://127.0.0.1:$port" --round-timeout 600
-    guest 1 bonn && guest 2 hof && has_model 1 && has_model 2 && has_model 0 &&
-        cmp 0/mine-model/model.json 1/mine-model/model.json && wait_for 60 pooled_fit 3 check 0/mine-model/coefficients.csv
-}
-check "the inviter writes its model although the last receipts are lost" lost_receipts
+# Site 0 has no port, so it gets all messages over its own connections.
 
-# ---- a second run of these sites. Site 0 has no port, so it gets all messages over its own connections.
-
-scene second && "$P2POPT" init --nodes 3 --output swarm --shard own --problem logistic --connect-timeout 14d \
+scene sites && "$P2POPT" init --nodes 3 --output swarm --shard own --problem logistic --connect-timeout 14d \
     --data csv:label=outcome,missing=mean,scale=standard:mine.csv >hints 2>&1 || exit 99
 awk -v work="$work" '/tcp:/ { sub(/tcp:[^" ]*/, seen++ ? "ipc://" work "/socket-" seen : "nat") } 1' swarm/swarm.yaml >swarm.yaml
 node() {

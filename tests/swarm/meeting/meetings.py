@@ -374,6 +374,19 @@ def second_swarm():
         assert b.read("t-model/earlier-1/model.json") == first
 
 
+def result_comes_first():
+    """A guest is killed before it has written its model. The inviter stays to serve it, but writes its own model first."""
+    with Sites("ab") as (a, b):
+        a.invite("--nodes", "2")
+        b.env = dict(FAULT="kill", FAULT_STEP="model.json:1")
+        b.join(a.ticket(0), *AGREES)
+        assert b.ends() < 0
+        until(lambda: a.read("t-model/model.json"))
+        assert a.status() is None
+        b.start()
+        have_model(a, b)
+
+
 def failed_restart():
     """A site that cannot repeat its command tells the others, which wait in their nodes."""
     with Sites() as (a, b, c):
@@ -476,7 +489,7 @@ def blocked_edge():
             site.says("node 1 (b) and node 2 (c) cannot reach each other")
         c.join(a.ticket(1), *AGREES)
         have_model(a, b, c)
-        assert "topology: complete" in c.read("t-model/swarm.yaml")
+        assert "topology is star" not in a.log
 
 
 def early_options():
