@@ -3,7 +3,6 @@
 #include "core/all_to_all/all_to_all_method.h"
 #include "core/base/clock.h"
 #include "core/base/fail.h"
-#include "core/base/text.h"
 #include "core/node/protocol/components.h"
 #include "core/node/stepping.h"
 
@@ -246,57 +245,4 @@ p2pi_all_to_all_others(const p2pi_all_to_all *self)
     if (!p2pi_members_all_left(members))
         return P2PI_OTHERS_REMAIN;
     return p2pi_members_last_bye(members) > self->last_heard ? P2PI_OTHERS_WENT_ON : P2PI_OTHERS_LEFT;
-}
-
-bool
-p2pi_all_to_all_find_finished(const p2pi_all_to_all *self, size_t *rank)
-{
-    P2PI_HOLD_NODE_LOCK(self->node->node_lock);
-    const p2pi_node_state *node = &self->node->driver.machine->node;
-
-    for (size_t i = 0; i < node->near.degree; i++)
-        if (p2pi_has_left(node, i) && node->edges[i].finished) {
-            *rank = node->near.peers[i];
-            return true;
-        }
-    return false;
-}
-
-void
-p2pi_all_to_all_list_missing(const p2pi_all_to_all *self, char *text, size_t cap)
-{
-    P2PI_HOLD_NODE_LOCK(self->node->node_lock);
-    const p2pi_node_state *node = &self->node->driver.machine->node;
-
-    if (p2pi_members_live(self->node->driver.machine->members) == node->near.degree)
-        return;
-    text[0] = '\0';
-    for (size_t i = 0; i < node->near.degree; i++)
-        if (!p2pi_edge_is_active(node, i))
-            p2pi_text_append(text, cap, "%snode %u is missing: %s", text[0] != '\0' ? "; " : "", node->near.peers[i],
-                             node->edges[i].why);
-}
-
-/* ---- services of the node */
-
-double
-p2pi_all_to_all_now(const p2pi_all_to_all *self)
-{
-    return p2pi_drive_now(&self->node->driver);
-}
-
-void
-p2pi_all_to_all_log(const p2pi_all_to_all *self, int level, const char *line)
-{
-    P2PI_HOLD_NODE_LOCK(self->node->node_lock);
-
-    p2pi_node_log(&self->node->driver.machine->node, level, "%s", line);
-}
-
-void
-p2pi_all_to_all_record(p2pi_all_to_all *self, p2pi_record_fn *note, void *record)
-{
-    P2PI_HOLD_NODE_LOCK(self->node->node_lock);
-
-    p2pi_outbox_record(self->node->driver.machine->outbox, note, record);
 }

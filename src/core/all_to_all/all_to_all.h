@@ -9,7 +9,6 @@
 #define P2PI_ALL_TO_ALL_H
 
 #include "core/base/cursor.h"
-#include "core/node/common/outbox.h"
 
 #include <p2popt/node.h>
 #include <p2popt/unstable/simulator.h>
@@ -19,7 +18,7 @@ enum { P2PI_PAGES_MAX = 16 };
 
 typedef struct p2pi_all_to_all p2pi_all_to_all;
 
-/** config->swarm was described by all_to_all_swarm.h, with the same `longest`. */
+/** config.swarm runs the method of all_to_all_method.h on a complete graph, with the same `longest`. */
 p2p_status p2pi_all_to_all_new(p2pi_all_to_all **out, p2p_node_config config, p2p_simulator *simulator, size_t pages,
                                size_t longest);
 void p2pi_all_to_all_destroy(p2pi_all_to_all **self);
@@ -65,17 +64,5 @@ typedef enum {
 } p2pi_others;
 
 p2pi_others p2pi_all_to_all_others(const p2pi_all_to_all *self);
-/** Returns true if another node has left for good, and sets its rank. */
-bool p2pi_all_to_all_find_finished(const p2pi_all_to_all *self, size_t *rank);
-/** List the inactive nodes, with the reasons. The text stays as it is if all are active. */
-void p2pi_all_to_all_list_missing(const p2pi_all_to_all *self, char *text, size_t cap);
-
-/* ---- services of the node */
-
-/** Seconds, which are virtual in a simulator. */
-double p2pi_all_to_all_now(const p2pi_all_to_all *self);
-void p2pi_all_to_all_log(const p2pi_all_to_all *self, int level, const char *line);
-/** As p2pi_outbox_record, before the first wait. */
-void p2pi_all_to_all_record(p2pi_all_to_all *self, p2pi_record_fn *note, void *record);
 
 #endif

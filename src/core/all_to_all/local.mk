@@ -1,4 +1,3 @@
 libinternal_la_SOURCES += \
 	%D%/all_to_all.c %D%/all_to_all.h \
-	%D%/all_to_all_method.c %D%/all_to_all_method.h \
-	%D%/all_to_all_swarm.c %D%/all_to_all_swarm.h
+	%D%/all_to_all_method.c %D%/all_to_all_method.h
