@@ -49,8 +49,6 @@ p2pi_trouble_of(p2p_status status)
     case P2P_EREFUSED:
     case P2P_EPROTO:
         return P2PI_TROUBLE_DECLINED;
-    case P2P_EPARSE:
-        return P2PI_TROUBLE_ROWS;
     case P2P_EIO:
         return P2PI_TROUBLE_FILE;
     case P2P_ETIMEDOUT:
@@ -69,7 +67,6 @@ p2pi_trouble_text(p2pi_trouble trouble)
         [P2PI_TROUBLE_STOPPED] = "has left",
         [P2PI_TROUBLE_DECLINED] = "has not accepted the settings or the members",
         [P2PI_TROUBLE_UNFIT] = "has not accepted the settings, which do not fit its data set or its options",
-        [P2PI_TROUBLE_ROWS] = "has not accepted the settings, which do not fit the rows of its data set",
         [P2PI_TROUBLE_FILE] = "cannot use a file or a port, for example because its disk is full",
         [P2PI_TROUBLE_LATE] = "has timed out",
         [P2PI_TROUBLE_EDGE] = ("cannot reach each other: one of them must open its port, or repeat its command with "

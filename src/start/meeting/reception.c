@@ -437,8 +437,7 @@ dismiss_guests(reception *self, p2p_status status)
     until = p2pi_clock() + (self->is_over ? P2PI_MEETING_SILENCE : 0.5);
     self->farewell = (p2pi_news){ .trouble = trouble == P2PI_TROUBLE_DECLINED ? P2PI_TROUBLE_STOPPED : trouble };
     snprintf(self->farewell.sites, sizeof self->farewell.sites, "%s", p2pi_guest_list_label(&self->list, 0).s);
-    if (trouble == P2PI_TROUBLE_DECLINED &&
-        (self->list.news.trouble == P2PI_TROUBLE_DECLINED || self->list.news.trouble == P2PI_TROUBLE_ROWS))
+    if (trouble == P2PI_TROUBLE_DECLINED && self->list.news.trouble == P2PI_TROUBLE_DECLINED)
         self->farewell = self->list.news;
     answer_all(self);
     for (size_t rank = 1; rank < self->list.nodes; rank++)
