@@ -17,7 +17,10 @@ typedef struct {
     double x[DIM];
     double resumes_at; /* end of its gradient, or time of its next start; 0: none */
     int countdown;     /* messages that leave before its fault begins; -1: no fault */
-    int has_fault, has_left;
+    int has_fault, has_left, has_ended;
+    int has_extra_layer;
+    double slow_gradient; /* additional seconds for the gradient after the calm steps */
+    int stops;            /* it asks all nodes to stop after the calm steps */
     unsigned taken;
     p2p_status status;
     char error[512];
@@ -29,6 +32,7 @@ typedef struct {
     double outage;             /* seconds until a node restarts, or until the link works again */
     size_t cut_from;           /* a fault cuts the link to this node; NOBODY: it kills its node */
     int is_stormy;             /* faults come at random instead, in the first half of the steps */
+    int says_bye;              /* a fault interrupts its node instead of killing it */
 } scene;
 
 static trainer trainers[NODES];
@@ -85,7 +89,7 @@ fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
     if (setting.is_stormy && is_early() && draw(300) == 0)
         strike(from, to);
     if (setting.cut_from == NOBODY)
-        return !sender->has_fault && p2p_simulator_now(simulator) >= cut_until[from][to];
+        return (!sender->has_fault || setting.says_bye) && p2p_simulator_now(simulator) >= cut_until[from][to];
     return p2p_simulator_now(simulator) >= heals_at ||
            !((sender->has_fault && to == setting.cut_from) || (trainers[to].has_fault && from == setting.cut_from));
 }
@@ -113,7 +117,7 @@ open_averager(trainer *self)
                                          .node = &node,
                                          .simulator = simulator,
                                          .layers = layers,
-                                         .layer_count = setting.is_stormy ? 2 : 1,
+                                         .layer_count = setting.is_stormy || self->has_extra_layer ? 2 : 1,
                                          .latency = setting.latency,
                                          .bandwidth = setting.bandwidth,
                                          .type = P2P_F64 };
@@ -169,9 +173,22 @@ take_state(trainer *self)
 }
 
 static void
+compute_gradient(trainer *self)
+{
+    const int is_due = p2p_averager_look(self->averager)->steps == CALM_STEPS;
+
+    if (is_due && self->stops)
+        p2p_node_stop(p2p_averager_node(self->averager));
+    pause_for(self, is_due ? 1 + self->slow_gradient : 1);
+}
+
+static void
 follow(trainer *self, p2p_averager_event event)
 {
-    if (event == P2P_AVERAGER_GIVE)
+    if (event == P2P_AVERAGER_ENDED) {
+        self->has_ended = 1;
+        p2p_averager_destroy(&self->averager);
+    } else if (event == P2P_AVERAGER_GIVE)
         ck_ok(p2p_averager_give(self->averager, self->x, sizeof self->x));
     else if (event == P2P_AVERAGER_TAKE)
         take_state(self);
@@ -185,7 +202,7 @@ follow(trainer *self, p2p_averager_event event)
         self->has_left = 1;
         p2p_averager_destroy(&self->averager);
     } else if (p2p_averager_look(self->averager)->steps < STEPS)
-        pause_for(self, 1);
+        compute_gradient(self);
     else
         begin(self, P2P_TASK_LEAVE);
 }
@@ -327,6 +344,7 @@ static const scene restarts[] = {
     { .outage = 15, .cut_from = NOBODY },
     { .outage = 15, .cut_from = NOBODY, .compressor = "topk:k=50%" },
     { .outage = 15, .cut_from = NOBODY, .latency = 0.01, .bandwidth = 1e6 }, /* one hop */
+    { .outage = 15, .cut_from = NOBODY, .says_bye = 1 },
 };
 
 START_TEST(a_latecomer_gets_the_state)
@@ -385,6 +403,39 @@ START_TEST(a_storm_ends_with_equal_replicas_or_an_error)
 }
 END_TEST
 
+/* The others would wait at most 60 s for a failed node. */
+START_TEST(a_slow_gradient_is_awaited)
+{
+    open_swarm((scene){ .cut_from = NOBODY });
+    trainers[_i].slow_gradient = 300;
+    run();
+    expect_replicas(0xf);
+    ck_assert_uint_eq(states_taken(), 0);
+}
+END_TEST
+
+START_TEST(a_stop_ends_all_nodes_with_equal_replicas)
+{
+    open_swarm((scene){ .cut_from = NOBODY });
+    trainers[1].stops = 1;
+    run();
+    for (size_t r = 0; r < NODES; r++) {
+        ck_assert_msg(trainers[r].has_ended, "node %zu: %s", r, trainers[r].error);
+        ck_assert_mem_eq(trainers[r].x, trainers[0].x, sizeof trainers[0].x);
+    }
+}
+END_TEST
+
+START_TEST(a_node_with_other_layers_is_refused)
+{
+    open_swarm((scene){ .cut_from = NOBODY });
+    trainers[2].has_extra_layer = 1;
+    run();
+    ck_assert_int_eq(trainers[2].status, P2P_EREFUSED);
+    ck_assert_msg(strstr(trainers[2].error, "entries=") != NULL, "%s", trainers[2].error);
+}
+END_TEST
+
 START_TEST(wrong_calls_are_refused)
 {
     trainer *self = &trainers[0];
@@ -424,6 +475,9 @@ averager_suite(void)
     tcase_add_test(crashes, a_node_that_comes_after_the_end_fails);
     tcase_add_loop_test(cuts, one_end_of_a_cut_link_fails_with_its_name, 0, STEP_MESSAGES);
     tcase_add_loop_test(cuts, all_nodes_continue_when_the_link_works_again, 0, 2 * STEP_MESSAGES);
+    tcase_add_loop_test(crashes, a_slow_gradient_is_awaited, 0, 2);
+    tcase_add_test(crashes, a_stop_ends_all_nodes_with_equal_replicas);
+    tcase_add_test(crashes, a_node_with_other_layers_is_refused);
     tcase_add_test(crashes, wrong_calls_are_refused);
     tcase_set_timeout(storms, 120);
     tcase_add_loop_test(storms, a_storm_ends_with_equal_replicas_or_an_error, 0, 14);
