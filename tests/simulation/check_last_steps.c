@@ -1,6 +1,6 @@
 /*
  * One site of a star fails at each of its last messages of a run, or before its rounds. The timeouts are those of a swarm from
- * tickets, so a site that waits in vain waits for two weeks. check_study_cuts.c has the same faults in a study.
+ * tickets, so a site that waits in vain waits for two weeks.
  */
 #include "cluster.h"
 #include "core/node/stepping.h"

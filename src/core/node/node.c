@@ -97,8 +97,8 @@ is_local_failure(const p2p_swarm *swarm, p2p_status status)
  * Tell the neighbours that this node cannot start, provided that they cannot detect the error themselves and the
  * configuration is valid enough to reach them. The original status and error message are preserved.
  */
-p2p_status
-p2pi_node_withdraw(const p2p_node_config *config, p2p_status status, p2pi_excuse excuse)
+static p2p_status
+withdraw(const p2p_node_config *config, p2p_status status, p2pi_excuse excuse)
 {
     char error[1024];
 
@@ -124,7 +124,7 @@ open_link(p2p_node *self, const p2p_node_config *config)
     P2P_TRY(p2pi_node_check_link(config));
     st = p2pi_machine_apply_policy(self->driver.machine, config, &cause);
     if (st != P2P_OK)
-        return p2pi_node_withdraw(config, st, (p2pi_excuse){ .cause = cause });
+        return withdraw(config, st, (p2pi_excuse){ .cause = cause });
     st = p2pi_drive_open(&self->driver, config, NULL);
     if (st == P2P_OK)
         return P2P_OK;
@@ -184,7 +184,7 @@ set_up(p2p_node *self, const p2p_node_config *config, p2pi_sim *network, uint32_
     if (st == P2P_OK)
         st = p2pi_machine_health_record(self->driver.machine);
     if (st != P2P_OK)
-        return network == NULL ? p2pi_node_withdraw(config, st, excuse) : st;
+        return network == NULL ? withdraw(config, st, excuse) : st;
     if (network != NULL)
         return p2pi_drive_join(&self->driver, config, network);
     P2P_TRY(open_link(self, config));
@@ -226,7 +226,7 @@ p2p_node_withdraw(const p2p_node_config *given, p2p_status status)
     p2p_node_config config;
 
     if (p2pi_config_take(&config, given) == P2P_OK)
-        p2pi_node_withdraw(&config, status, (p2pi_excuse){ .cause = P2PI_NO_CAUSE });
+        withdraw(&config, status, (p2pi_excuse){ .cause = P2PI_NO_CAUSE });
 }
 
 p2p_status

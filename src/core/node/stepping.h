@@ -31,8 +31,6 @@ struct p2p_node {
 p2p_status p2pi_node_check_link(const p2p_node_config *config);
 /** As p2p_node_new, with a config from p2pi_config_take. network: NULL for ZeroMQ. */
 p2p_status p2pi_node_new(p2p_node **out, const p2p_node_config *config, p2pi_sim *network, uint32_t *finished_runs);
-/** As p2p_node_withdraw, with a cause or P2PI_NO_CAUSE. Returns the status, and keeps the last error. */
-p2p_status p2pi_node_withdraw(const p2p_node_config *config, p2p_status status, p2pi_excuse excuse);
 /** Work until the node has to wait. Events stay pending until the application's next call. */
 void p2pi_stepping_settle(p2p_node *self);
 /** Make the background thread. P2P_EIO. */

@@ -218,9 +218,9 @@ START_TEST(notices_read_back_or_are_refused)
         { { .topic = P2PI_TOPIC_STOP, .rank = 5 }, "notice of node 5: expected 0 to 4" },
         { { .topic = P2PI_TOPICS }, "topic 4" },
         { { .topic = P2PI_TOPIC_WITHDRAWAL }, "cause 0" },
-        { { .topic = P2PI_TOPIC_WITHDRAWAL, .cause = P2PI_CAUSES }, "cause 12" },
+        { { .topic = P2PI_TOPIC_WITHDRAWAL, .cause = P2PI_CAUSES }, "cause 11" },
         { { .topic = P2PI_TOPIC_WITHDRAWAL, .cause = P2PI_CAUSE_COLUMN, .column = "a\nb" }, "printable" },
-        { { .topic = P2PI_TOPIC_MISSING, .cause = P2PI_CAUSE_FILE }, "cause 6" },
+        { { .topic = P2PI_TOPIC_MISSING, .cause = P2PI_CAUSE_FILE }, "cause 5" },
     };
     const p2pi_notice sent = {
         .topic = P2PI_TOPIC_WITHDRAWAL, .rank = 4, .cause = P2PI_CAUSE_FILE, .is_acknowledgement = true, .session = 77

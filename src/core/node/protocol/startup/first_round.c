@@ -108,8 +108,8 @@ p2pi_first_round_begin(p2pi_machine *self, bool joining)
     self->run.waits_since = node->now;
     if (!self->is_from_state)
         p2pi_node_log(node, P2P_LOG_NOTICE, joining ? "joining a swarm that is already running" : "the rounds begin");
-    /* Averagers and studies use the rounds only for transport, so their parameters are not logged. */
-    if (!p2pi_is_averager_or_study(node))
+    /* An averager uses the rounds only for transport, so its parameters are not logged. */
+    if (!p2pi_is_averager(node))
         p2pi_node_log(node, P2P_LOG_NOTICE, "parameters: %s", p2pi_engine_parameters(self->engine));
     p2pi_recording_warning(self, level);
     log_granularity(self, level);
