@@ -60,7 +60,7 @@ set_check(uint8_t *bytes)
 START_TEST(header_has_its_layout)
 {
     static const uint8_t expected[P2PI_HEADER_BYTES - 4] = {
-        'P',  '2', 'P',  'O',  9,    6,    1,    1,    0xef, 0xcd, 0xab, 0x89, 0x67, 0x45, 0x23,
+        'P',  '2', 'P',  'O',  10,   6,    1,    1,    0xef, 0xcd, 0xab, 0x89, 0x67, 0x45, 0x23,
         0x01, 7,   0,    0,    0,    0xef, 0xbe, 0xad, 0xde, 0x40, 0x42, 0x0f, 0,    1,    5,
         2,    0,   0x88, 0x77, 0x66, 0x55, 0x44, 0x33, 0x22, 0x11, 50,   0,    0,    0,    0,
         0,    0,   0,    3,    0,    0,    0,    9,    0,    0,    0,    0xff, 0xff, 0xff, 0xff,
@@ -218,9 +218,9 @@ START_TEST(notices_read_back_or_are_refused)
         { { .topic = P2PI_TOPIC_STOP, .rank = 5 }, "notice of node 5: expected 0 to 4" },
         { { .topic = P2PI_TOPICS }, "topic 4" },
         { { .topic = P2PI_TOPIC_WITHDRAWAL }, "cause 0" },
-        { { .topic = P2PI_TOPIC_WITHDRAWAL, .cause = P2PI_CAUSES }, "cause 12" },
+        { { .topic = P2PI_TOPIC_WITHDRAWAL, .cause = P2PI_CAUSES }, "cause 11" },
         { { .topic = P2PI_TOPIC_WITHDRAWAL, .cause = P2PI_CAUSE_COLUMN, .column = "a\nb" }, "printable" },
-        { { .topic = P2PI_TOPIC_MISSING, .cause = P2PI_CAUSE_FILE }, "cause 6" },
+        { { .topic = P2PI_TOPIC_MISSING, .cause = P2PI_CAUSE_FILE }, "cause 5" },
     };
     const p2pi_notice sent = {
         .topic = P2PI_TOPIC_WITHDRAWAL, .rank = 4, .cause = P2PI_CAUSE_FILE, .is_acknowledgement = true, .session = 77
