@@ -91,26 +91,6 @@ of_compressors() {
 }
 check "compressors form a curve for each family" of_compressors
 
-of_a_model() {
-    awk 'BEGIN { print "dose in %,kind,y"; for (j = 0; j < 90; j++) print j % 7 "," (j % 4 ? "a_b" : "it\047s") "," (j % 5 < 2) }' >t.csv &&
-        "$P2POPT" solve t.csv --label y >out 2>err && plot --forest t-model &&
-        said plot.svg '>dose in %<' ">kind=it's<" '>kind=a_b<' '>reference<' '>odds ratio with 95 % interval<' &&
-        said script "$(awk -F, '/^dose/ { printf "%.9g 0 %.9g %.9g", $8, $9, $10 }' t-model/coefficients.csv)" "1 1 1 1" &&
-        "$P2POPT" solve t.csv --label 1 --problem ridge --force >out 2>err && plot --forest t-model -o forest.png &&
-        said script "'estimate'"
-}
-check "a forest plot has the ratios and the intervals of the table" of_a_model
-# readable EFFECT ROWS: the ratio of x is about (1 + EFFECT / 50) / (1 - EFFECT / 50).
-readable() {
-    awk -v e=$1 -v n=$2 'BEGIN { print "x,y"; for (j = 0; j < n; j++) print j % 2 "," (int(j / 2) % 100 < 50 + e * (j % 2)) }' >t.csv &&
-        "$P2POPT" solve t.csv --label y --force >out 2>err && plot --forest t-model && said plot.svg ">$3<" &&
-        ticks=$(grep -c '>[0-9.]*[0-9]<' plot.svg) && [ "$ticks" -ge 3 ] && [ "$ticks" -le 7 ]
-}
-check "it has an axis and the numbers for a small effect" readable 1 20000 "1.04 (0.98 to 1.10)"
-check "for a usual one" readable -8 3000 "0.72 (0.63 to 0.84)"
-check "and for a large one" readable 49 400 "99.00 (23.92 to 409.66)"
-check "and needs a table" refuses "has no table of coefficients" --forest run
-
 sed '3s/}//' run/run.jsonl >cut.jsonl
 check "a damaged line" refuses "cut.jsonl:3: expected a line of run.jsonl" cut.jsonl
 check "a missing quantity" refuses '--y bound: "run" has no such values: expected gap, loss' run --y bound

@@ -193,14 +193,6 @@ put_x_ticks(FILE *script, const plot_chart *chart, double centimetres)
         fprintf(script, "set xtics %g\nset autoscale xfixmax\n", round_step((high - low) * 1.4 / centimetres));
 }
 
-static void
-put_size(FILE *script, const picture_format *format, double width, double height)
-{
-    fprintf(script, "set encoding utf8\nset terminal %s background 'white' size ", format->terminal);
-    fprintf(script, format->size, width * format->units, height * format->units);
-    fprintf(script, "\nset pointsize %g\n", format->marker);
-}
-
 /* The legend is below the axes, where it hides no curve. The picture grows with it. Lengths are in centimetres. */
 static void
 put_terminal(FILE *script, const plot_chart *chart, const picture_format *format)
@@ -217,7 +209,9 @@ put_terminal(FILE *script, const plot_chart *chart, const picture_format *format
         width = fmax(width, entry + margins);
     columns = fmax(floor((width - margins) / entry), 1);
     height = 2 + 0.5 * width + row * (ceil((double)entries / columns) + 2 * (*chart->title != '\0'));
-    put_size(script, format, width, height);
+    fprintf(script, "set encoding utf8\nset terminal %s background 'white' size ", format->terminal);
+    fprintf(script, format->size, width * format->units, height * format->units);
+    fprintf(script, "\nset pointsize %g\n", format->marker);
     fprintf(script, "set key below Left reverse noenhanced samplen 2.5 spacing 1.1 height 1.2 maxcols %.0f\n",
             columns);
     put_x_ticks(script, chart, width - margins);
@@ -268,139 +262,19 @@ put_chart(FILE *script, const plot_chart *chart)
     fputs(points > 0 ? "    keyentry notitle\n" : "    NaN notitle\n", script);
 }
 
-/* ---- forest plots */
-
-static double
-place_of(const plot_axis *axis, double value)
-{
-    if (!fits(axis, value))
-        return 0;
-    return axis->logarithmic ? log10(value) : value;
-}
-
-/*
- * Round numbers in the range, which includes 1. They are a seventh of the axis apart, so that their labels do not
- * collide.
- */
-static void
-put_ratio_ticks(FILE *script, double low, double high)
-{
-    const double distance = (high - low) / 7;
-
-    fputs("set xtics (1", script);
-    for (int side = -1; side <= 1; side += 2)
-        for (double tick = 1;;) {
-            const double least = tick * pow(10, side * distance),
-                         step = round_step(fmin(fabs(least - tick), least) / 3);
-
-            tick = step * (side < 0 ? floor(least / step) : ceil(least / step));
-            if (!(log10(tick) >= low && log10(tick) <= high))
-                break;
-            fprintf(script, ", %.9g", tick);
-        }
-    fputs(")\n", script);
-}
-
-/* The range includes the value without an effect. */
-static void
-put_forest_range(FILE *script, const plot_chart *chart)
-{
-    double low = 0, high = 0, margin;
-
-    for (const plot_series *s = chart->series; s < chart->series + chart->count; s++) {
-        low = fmin(low, fmin(place_of(&chart->x, s->points->x), place_of(&chart->x, s->points->low)));
-        high = fmax(high, fmax(place_of(&chart->x, s->points->x), place_of(&chart->x, s->points->high)));
-    }
-    margin = high - low > 1e-6 * chart->x.logarithmic ? (high - low) / 10 : 1;
-    low -= margin;
-    high += margin;
-    if (chart->x.logarithmic) {
-        fprintf(script, "set xrange [%.9g:%.9g]\n", pow(10, low), pow(10, high));
-        put_ratio_ticks(script, low, high);
-    } else
-        fprintf(script, "set xrange [%.9g:%.9g]\nset xtics %g\n", low, high, round_step((high - low) / 7.5));
-}
-
-/* The label of a tick is a format, so '%' is doubled. */
-static void
-put_tick_label(FILE *script, const char *text)
-{
-    char label[1024], *end = label;
-
-    for (; *text != '\0' && end < label + sizeof label - 2; text++)
-        end = stpcpy(end, *text == '%' ? "%%" : (char[]){ *text, '\0' });
-    *end = '\0';
-    put_text(script, label);
-}
-
-static void
-put_forest_rows(FILE *script, const plot_chart *chart)
-{
-    for (int is_right = 0; is_right <= 1; is_right++) {
-        fprintf(script, "set y%stics scale 0 noenhanced (", is_right ? "2" : "");
-        for (size_t i = 0; i < chart->count; i++) {
-            put_tick_label(script, is_right ? chart->figures[i].s : chart->series[i].label);
-            fprintf(script, " %zu%s", i, i + 1 < chart->count ? ", " : ")\n");
-        }
-    }
-    fputs("$rows << END\n", script);
-    for (size_t i = 0; i < chart->count; i++) {
-        const plot_point *p = chart->series[i].points;
-
-        if (fits(&chart->x, p->x))
-            fprintf(script, "%.9g %zu %.9g %.9g\n", p->x, i, fits(&chart->x, p->low) ? p->low : p->x,
-                    fits(&chart->x, p->high) ? p->high : p->x);
-    }
-    fputs("END\n", script);
-}
-
-static void
-put_forest_terminal(FILE *script, const plot_chart *chart, const picture_format *format)
-{
-    const double character = 0.22, axis = 7.5, row = 0.55, margins = 2;
-    double left = 0, right = 0;
-
-    for (const plot_series *s = chart->series; s < chart->series + chart->count; s++) {
-        left = fmax(left, character * (double)strlen(s->label));
-        right = fmax(right, character * (double)strlen(chart->figures[s - chart->series].s));
-    }
-    put_size(script, format, chart->width > 0 ? chart->width : fmax(14, left + axis + right + 1),
-             margins + row * (double)(chart->count + 2 * (*chart->title != '\0')));
-}
-
-static void
-put_forest(FILE *script, const plot_chart *chart)
-{
-    fputs("set border 1 linewidth 0.8\nset tics out nomirror scale 0.6, 0.3\nset errorbars small\nunset key\n"
-          "set grid noxtics ytics linetype 1 linecolor rgb '#e2e2e2' linewidth 0.6\nset title ",
-          script);
-    put_text(script, chart->title);
-    fputs(" noenhanced\n", script);
-    put_axis(script, 'x', &chart->x);
-    put_forest_range(script, chart);
-    put_forest_rows(script, chart);
-    fprintf(script, "set format x '%%g'\nset yrange [%zu - 0.5:-0.5]\nset link y2\n", chart->count);
-    fprintf(script, "set arrow from %d, graph 0 to %d, graph 1 nohead dashtype 2 linecolor rgb '#333333'\n",
-            chart->x.logarithmic, chart->x.logarithmic);
-    fprintf(script, "plot $rows using 1:2:3:4 with xerrorbars linecolor rgb '#%s' linewidth 1.6 pointtype 5\n",
-            colours[0]);
-}
-
 /* ---- scripts */
 
 /* picture: its path; NULL: standard output. */
 static void
 put_script(FILE *script, const plot_chart *chart, const picture_format *format, const char *picture)
 {
-    const bool is_forest = chart->style == PLOT_FOREST;
-
-    (is_forest ? put_forest_terminal : put_terminal)(script, chart, format);
+    put_terminal(script, chart, format);
     if (picture != NULL) {
         fputs(*picture == '|' ? "set output './'." : "set output ", script); /* '|' would start a command */
         put_text(script, picture);
         fputc('\n', script);
     }
-    (is_forest ? put_forest : put_chart)(script, chart);
+    put_chart(script, chart);
 }
 
 p2p_status

@@ -39,8 +39,7 @@ typedef struct {
 typedef enum {
     PLOT_LINES,  /* a line with a few markers for each series, and its range as a band */
     PLOT_POINTS, /* a line with a marker at each point */
-    PLOT_BARS,   /* a bar for each point, with its range as an error bar. The x axis has no scale */
-    PLOT_FOREST  /* a row for each series, with its label. Its one point has x, and low and high belong to x */
+    PLOT_BARS    /* a bar for each point, with its range as an error bar. The x axis has no scale */
 } plot_style;
 
 typedef struct {
@@ -49,7 +48,6 @@ typedef struct {
     plot_axis x, y;
     const plot_series *series;
     size_t count;
-    const p2p_text *figures; /* of a forest plot: the text on the right of each row */
     const plot_mark *marks;
     size_t mark_count;
     double width; /* centimetres; 0: 14. The height follows from the width and the legend */
