@@ -42,8 +42,8 @@ P2P_API p2p_status p2p_model_write(const p2p_model *self, const char *path);
  * and consistent with the schema.
  *
  * @param out receives the model, which the caller frees with p2p_model_destroy.
- * @return P2P_OK; P2P_EIO; P2P_EPARSE if a file is malformed; P2P_ENOTSUP if the model's kind is P2P_MODEL_NONE;
- *     P2P_ENOMEM.
+ * @return P2P_OK; P2P_EIO; P2P_EPARSE if a file is malformed; P2P_ENOTSUP if the model's kind is P2P_MODEL_NONE,
+ *     or if only release 0.9.0 can apply it; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_model_read(p2p_model **out, const char *path);
 /** Free a model and set the pointer to NULL. *self may be NULL. */

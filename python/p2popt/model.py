@@ -118,7 +118,7 @@ class Model:
 
     @property
     def statistics(self) -> Statistics | None:
-        """The coefficient table of a linear, logistic, Poisson or Cox regression, or None for other models."""
+        """The coefficient table of a linear, logistic or Poisson regression, or None for other models."""
         table = lib.p2p_model_statistics(self._handle)
         return Statistics(table) if table else None
 
@@ -219,7 +219,8 @@ def load_model(path: str | os.PathLike) -> Model:
     Raises:
         OSError: a file cannot be read.
         InvalidArgument: a file is invalid.
-        NotSupported: the model belongs to a problem that makes no predictions.
+        NotSupported: the model belongs to a problem that makes no predictions, or needs the federated regression
+            of release 0.9.0.
     """
     file = os.path.join(path, "model.json") if os.path.isdir(path) else path
     return Model(new("p2p_model", lib.p2p_model_read, os.fsencode(file)))

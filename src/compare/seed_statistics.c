@@ -1,5 +1,5 @@
 /* Medians and paired tests over seeds. Scores are often skewed or infinite, so they are never averaged directly. */
-#include "tables/statistics/distributions.h"
+#include "compare/student_t.h"
 
 #include <math.h>
 #include <p2popt/unstable/comparison.h>

@@ -10,7 +10,7 @@ enum { PRINTED_MAX = 60, OTHER_LINES_MAX = 8 };
 static bool
 is_table(const char *path)
 {
-    static const char header[] = "term,estimate,standard_error,low,high,";
+    static const char header[] = "term,estimate,";
     char line[sizeof header] = "";
     FILE *file = fopen(path, "re");
     const bool has_header = file != NULL && fgets(line, sizeof line, file) != NULL && strcmp(line, header) == 0;

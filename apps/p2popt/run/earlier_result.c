@@ -12,7 +12,6 @@
 
 enum { FOLDER_SIZE = 4200, NAME_SIZE = 48, PATH_SIZE = FOLDER_SIZE + NAME_SIZE };
 
-/* The only folder among the results has the models of a study. */
 static bool
 has_file(const char *folder, const char *name)
 {
@@ -20,7 +19,7 @@ has_file(const char *folder, const char *name)
     struct stat about;
 
     snprintf(path, sizeof path, "%s/%s", folder, name);
-    return stat(path, &about) == 0 && (strcmp(name, "models") == 0 ? S_ISDIR(about.st_mode) : S_ISREG(about.st_mode));
+    return stat(path, &about) == 0 && S_ISREG(about.st_mode);
 }
 
 /* Nodes that share a folder also share model.json. The first of them moves it. */
@@ -60,24 +59,22 @@ p2p_status
 earlier_result_keep(const char *folder, size_t rank, const char *model)
 {
     char vector[NAME_SIZE], curve[NAME_SIZE], owner[NAME_SIZE], aside[FOLDER_SIZE];
-    const char *const of_run[] = { "model.json", "model.npz", COEFFICIENT_FILE, curve, owner, vector, NULL };
-    const char *const of_study[] = { "model.json", COEFFICIENT_FILE, "models",     "table1.csv",
-                                     "tests.csv",  "study.yaml",     "study.json", NULL };
-    const bool is_study = has_file(folder, "study.json"), moves_model = has_model(folder, model);
+    const char *const names[] = { "model.json", "model.npz", COEFFICIENT_FILE, curve, owner, vector, NULL };
+    const bool moves_model = has_model(folder, model);
     bool is_taken;
     unsigned number = 0;
 
     snprintf(vector, sizeof vector, "node-%zu.npy", rank);
     snprintf(curve, sizeof curve, "node-%zu.jsonl", rank);
     snprintf(owner, sizeof owner, "node-%zu.owner", rank);
-    if (!is_study && !moves_model && !has_file(folder, vector))
+    if (!moves_model && !has_file(folder, vector))
         return P2P_OK;
     do {
         snprintf(aside, sizeof aside, "%s/earlier-%u", folder, ++number);
         is_taken = moves_model && has_file(aside, "model.json") && !has_model(aside, model);
-    } while (is_taken || has_file(aside, vector) || has_file(aside, "study.json"));
+    } while (is_taken || has_file(aside, vector));
     P2P_TRY(output_folder(aside));
-    for (const char *const *name = is_study ? of_study : of_run; *name != NULL; name++)
+    for (const char *const *name = names; *name != NULL; name++)
         P2P_TRY(move(folder, aside, *name));
     fprintf(stderr, "p2popt node: moved the previous result to %s\n", aside);
     return P2P_OK;

@@ -1,7 +1,4 @@
-/*
- * Coefficient tables for regression models. Standard errors, confidence intervals and p-values are available only for
- * models fitted in a study. See p2popt-regression(7) for the formulas.
- */
+/* Coefficient tables for regression models. See p2popt-regression(7). */
 #ifndef P2POPT_STATISTICS_H
 #define P2POPT_STATISTICS_H
 
@@ -36,40 +33,27 @@ P2P_API const char *p2p_problem_fit_warning(const p2p_problem *problem, p2p_view
 typedef struct {
     const char *name; /* "(intercept)", "age" or "smoker=yes" */
     int is_reference; /* 1 for the reference level of a categorical column, whose estimate is 0 */
-    double estimate, standard_error;
-    double low, high;                    /* 95 % Wald confidence interval */
-    double statistic, p_value;           /* z, or t for a linear model. The test is two-sided */
-    double ratio, ratio_low, ratio_high; /* exp of estimate, low and high */
+    double estimate;
+    double ratio; /* exp(estimate); NaN for a linear model */
 } p2p_term;
-
-/** Summary statistics of a fit. Unavailable values are NaN. */
-typedef struct {
-    double rows;   /* number of rows over all sites included in the fit */
-    double events; /* number of positive labels or uncensored times */
-    double deviance, log_likelihood, aic;
-    double dispersion, degrees; /* linear models: residual variance and its degrees of freedom */
-} p2p_fit;
 
 /** The coefficient table of a regression. */
 typedef struct {
     size_t size;       /* sizeof(p2p_statistics) of the library */
     const char *model; /* such as "logistic regression" */
-    const char *ratio; /* "odds ratio", "rate ratio" or "hazard ratio"; NULL for a linear model */
-    const char *note;  /* why there are no standard errors, or NULL if they are available */
+    const char *ratio; /* "odds ratio" or "rate ratio"; NULL for a linear model */
     const p2p_term *terms;
     size_t term_count;
-    int has_intercept; /* 1 if terms[0] is the intercept */
-    p2p_fit fit;       /* all numbers are NaN outside a study */
     /** Caveats that must be reported with the table, such as imputed values or a missing site. */
     const char *const *caveats;
     size_t caveat_count;
-    const char *event; /* the modelled class, such as "status=dead"; NULL if the label is not categorical */
+    const char *event; /* the modelled class, such as "churned=yes"; NULL if the label is not categorical */
     size_t left_out;   /* number of rows dropped for missing values, over all sites */
 } p2p_statistics;
 
 /**
- * Return the coefficient table, which is owned by the model. Return NULL if the model is not a linear, logistic,
- * Poisson or Cox regression, has more than 1024 parameters, or was trained on a bundled sample or a LIBSVM file.
+ * Return the coefficient table, which is owned by the model. Return NULL if the model is not a linear, logistic or
+ * Poisson regression, has more than 1024 parameters, or was trained on a bundled sample or a LIBSVM file.
  */
 P2P_API const p2p_statistics *p2p_model_statistics(const p2p_model *self);
 

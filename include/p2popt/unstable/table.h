@@ -21,9 +21,9 @@ typedef struct {
 
     /* results */
     p2p_text data_spec;
-    p2p_text problem_spec; /* "" for a Cox model, which only a study can fit */
-    size_t rows;           /* number of labelled rows; 0 if the file is not on this machine */
-    char reasons[2048];    /* one newline-terminated line explaining each decision */
+    p2p_text problem_spec;
+    size_t rows;        /* number of labelled rows; 0 if the file is not on this machine */
+    char reasons[2048]; /* one newline-terminated line explaining each decision */
 } p2p_table_choice;
 
 /**
@@ -45,8 +45,8 @@ typedef struct {
 
 /**
  * With shard=own, fill the `columns` setting from the local file, if it exists and has column names. The list
- * supersedes the data options `skip` and `use`, which are removed. The swarm is left unchanged if it runs a study or
- * its data are not a user-supplied tabular file. Errors in the file itself are left for the node to report.
+ * supersedes the data options `skip` and `use`, which are removed. The swarm is left unchanged if its data are not a
+ * user-supplied tabular file. Errors in the file itself are left for the node to report.
  */
 P2P_API p2p_status p2p_swarm_share_columns(p2p_swarm *swarm, p2p_shared_table *out);
 

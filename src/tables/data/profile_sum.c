@@ -41,7 +41,7 @@ compare_forms(const p2pi_profile *a, const char *us, const p2pi_profile *b, cons
                         them, us, a->scale != b->scale ? "scale" : "missing");
     if (a->options != b->options)
         return p2p_fail(P2P_EREFUSED,
-                        "%s and %s differ in the data option weight, offset, exposure, trials, time or reference: "
+                        "%s and %s differ in the data option weight, offset, exposure, trials or reference: "
                         "expected the same value at all sites",
                         them, us);
     if (label != NULL && strcmp(label, b->columns[0].name) != 0)

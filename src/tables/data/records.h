@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 /** Numbers that a row may have in addition to its label (table/auxiliary_columns.h). */
-enum { P2PI_WEIGHTS, P2PI_OFFSETS, P2PI_TRIALS, P2PI_TIMES, P2PI_AUXILIARIES };
+enum { P2PI_WEIGHTS, P2PI_OFFSETS, P2PI_TRIALS, P2PI_AUXILIARIES };
 
 /**
  * The arrays are owned by the reader and valid for one visit. Until feature_map.h converts it, a tabular row has one

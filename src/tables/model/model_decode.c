@@ -171,6 +171,13 @@ take_layers(p2p_model *self, const char *path)
 
 /* ---- the document */
 
+/* Such a file looks like a linear model, but applying its coefficients to the columns would give wrong predictions. */
+static p2p_status
+refuse_study(const char *model)
+{
+    return p2p_fail(P2P_ENOTSUP, "cannot apply %s: 0.9.0 was the last release with federated regression", model);
+}
+
 static p2p_status
 take_settings(p2p_model *self)
 {
@@ -181,6 +188,10 @@ take_settings(p2p_model *self)
 
     if (choice_of(self->document, "format", (const char *const[]){ P2PI_MODEL_FORMAT, NULL }) != 0)
         return refuse("format", "\"" P2PI_MODEL_FORMAT "\"");
+    if (choice_of(self->document, "predicts", (const char *const[]){ "relative risk", NULL }) == 0)
+        return refuse_study("a Cox model");
+    if (json_object_get(self->document, "factors") != NULL)
+        return refuse_study("a model with cuts, logarithms, splines or interactions");
     if (kind == P2P_MODEL_NONE)
         return p2p_fail(P2P_ENOTSUP, "its problem makes no predictions: expected a regression or a classifier");
     if (kind < 0)
@@ -188,7 +199,7 @@ take_settings(p2p_model *self)
     if (missing < 0)
         return refuse("missing", "error, mean or drop");
     if (response < 0 && json_object_get(self->document, "predicts") != NULL)
-        return refuse("predicts", "score, count, relative risk or probability");
+        return refuse("predicts", "score, count or probability");
     self->predictor.response = response < 0 ? P2PI_RESPONSE_SCORE : (p2pi_response)response;
     self->info.kind = self->predictor.kind = (p2p_model_kind)kind;
     self->predictor.logits = json_is_true(json_object_get(self->document, "logits"));

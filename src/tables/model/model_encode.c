@@ -22,8 +22,8 @@ static const char *const kinds[] = { P2PI_MODEL_KINDS }, *const scales[] = { P2P
 
 /* ---- columns and classes */
 
-json_t *
-p2pi_column_encode(const p2p_column *column)
+static json_t *
+column_json(const p2p_column *column)
 {
     json_t *levels;
 
@@ -42,7 +42,7 @@ schema_json(const p2p_schema *schema)
     json_t *columns = json_array();
 
     for (size_t c = 0; c < schema->column_count; c++)
-        json_array_append_new(columns, p2pi_column_encode(&schema->columns[c]));
+        json_array_append_new(columns, column_json(&schema->columns[c]));
     return json_pack("{s:s, s:s, s:I, s:o}", "scale", scales[schema->scale], "missing", missing[schema->missing],
                      "feature_count", (json_int_t)schema->features, "columns", columns);
 }
@@ -362,7 +362,7 @@ p2pi_model_add_dropped(json_t *document, const p2p_column *columns, size_t count
     int failed = 0;
 
     for (size_t c = 0; c < count; c++) {
-        failed |= json_array_append_new(list, p2pi_column_encode(&columns[c]));
+        failed |= json_array_append_new(list, column_json(&columns[c]));
         failed |= json_array_insert_new(json_object_get(document, "warnings"), c, dropped_warning(&columns[c]));
     }
     return json_object_set_new(document, "dropped_categories", list) == 0 && !failed;

@@ -22,7 +22,4 @@ json_t *p2pi_model_encode(const p2pi_predictor *predictor, const p2p_schema *sch
  */
 bool p2pi_model_add_dropped(json_t *document, const p2p_column *columns, size_t count);
 
-/** One entry of the member "columns". */
-json_t *p2pi_column_encode(const p2p_column *column);
-
 #endif

@@ -13,7 +13,7 @@
 #define P2PI_MODEL_KINDS "none", "linear", "relu", "tanh", "rvfl"
 #define P2PI_MODEL_SCALES "none", "standard", "range"
 #define P2PI_MODEL_MISSING "error", "mean", "drop"
-#define P2PI_MODEL_RESPONSES "score", "count", "relative risk", "probability"
+#define P2PI_MODEL_RESPONSES "score", "count", "probability"
 #define P2PI_MODEL_ENDS "rounds", "tolerance", "stopped", "failed", "left"
 
 /*

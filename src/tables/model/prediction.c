@@ -202,7 +202,7 @@ predict(const p2p_model *model, const p2p_data *rows, p2p_prediction *out)
     P2P_TRY(st);
     if (scored.classes > 0)
         return classify(&scored, model->predictor.logits, out);
-    if (model->predictor.response == P2PI_RESPONSE_SCORE || model->predictor.response == P2PI_RESPONSE_COUNT)
+    if (model->predictor.response != P2PI_RESPONSE_PROBABILITY)
         measure_regression(&scored, out);
     return P2P_OK;
 }

@@ -210,9 +210,7 @@ choose_by_option(chooser *self)
 {
     static const struct {
         const char *option, *problem, *model;
-    } rows[] = { { "time", "", "Cox regression, stratified by site" },
-                 { "trials", "logistic", "logistic regression" },
-                 { "exposure", "poisson", "Poisson regression" } };
+    } rows[] = { { "trials", "logistic", "logistic regression" }, { "exposure", "poisson", "Poisson regression" } };
 
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
         if (is_given(self, rows[i].option)) {

@@ -218,8 +218,7 @@ check_data_options(const p2p_problem *self)
 {
     static const char *const takers[] = { [P2PI_WEIGHTS] = "a linear model, such as logistic",
                                           [P2PI_OFFSETS] = "a linear model, such as poisson",
-                                          [P2PI_TRIALS] = "logistic",
-                                          [P2PI_TIMES] = "a Cox model, see p2popt-regression(7)" };
+                                          [P2PI_TRIALS] = "logistic" };
 
     for (size_t kind = 0; self->data != NULL && kind < P2PI_AUXILIARIES; kind++)
         if (self->data->auxiliary[kind] != NULL && !(self->vt->auxiliaries >> kind & 1))

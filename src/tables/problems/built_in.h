@@ -61,8 +61,7 @@ p2p_status p2pi_problem_classes(p2p_problem *self, int64_t wish, size_t *count, 
  * The samples' classes as sign = label * scale + shift, with the sign -1 or +1.
  *
  * @param positive the class with the sign +1; "": the evident one (tables/data/classes.h), or else the second one.
- * @param is_event the model reports the odds or the hazard of this class, so a text that is not evident must be
- *                 named.
+ * @param is_event the model reports the odds of this class, so a text that is not evident must be named.
  * @return P2P_OK; P2P_EINVAL; P2P_ENOMEM.
  */
 p2p_status p2pi_problem_signs(p2p_problem *self, const char *positive, bool is_event, double *scale, double *shift);

@@ -6,13 +6,8 @@
 
 #include <stdbool.h>
 
-/** What a regression predicts: its score, its exponential as a count or a relative risk, or its logistic function. */
-typedef enum {
-    P2PI_RESPONSE_SCORE,
-    P2PI_RESPONSE_COUNT,
-    P2PI_RESPONSE_RISK,
-    P2PI_RESPONSE_PROBABILITY
-} p2pi_response;
+/** What a regression predicts: its score, its exponential as a count, or its logistic function. */
+typedef enum { P2PI_RESPONSE_SCORE, P2PI_RESPONSE_COUNT, P2PI_RESPONSE_PROBABILITY } p2pi_response;
 
 /** All zeros are a predictor of the kind P2P_MODEL_NONE. */
 typedef struct p2pi_predictor {

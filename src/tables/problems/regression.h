@@ -12,14 +12,7 @@
 
 #include <stdbool.h>
 
-typedef enum {
-    P2PI_NO_REGRESSION,
-    P2PI_LINEAR,
-    P2PI_LOGISTIC,
-    P2PI_POISSON,
-    P2PI_COX, /* only in a study */
-    P2PI_SOFTMAX
-} p2pi_regression_family;
+typedef enum { P2PI_NO_REGRESSION, P2PI_LINEAR, P2PI_LOGISTIC, P2PI_POISSON, P2PI_SOFTMAX } p2pi_regression_family;
 
 typedef struct p2pi_regression {
     p2pi_regression_family family;

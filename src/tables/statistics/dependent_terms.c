@@ -2,7 +2,7 @@
 
 #include "core/base/fail.h"
 #include "core/base/numeric/double_vectors.h"
-#include "tables/statistics/triangular.h"
+#include "core/base/numeric/triangle.h"
 
 #include <float.h>
 #include <math.h>
@@ -10,6 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* A term counts as dependent if the earlier ones leave only this fraction of its squares. */
+static const double dependence = 1e-11;
 /* Rows that a term separates have no curvature either, but the term must stay. Its coefficient is far above this. */
 static const double separating = 10;
 /* The default tolerance of a built-in model, relative to its objective. */
@@ -32,6 +34,27 @@ entry_of(const p2p_problem *problem, size_t term)
     return problem->layer_count > 1 ? (term + problem->dim - 1) % problem->dim : term;
 }
 
+/* In column-packed storage, column k of a triangular matrix begins at the index p2pi_triangle(k). */
+static double
+diagonal(const double *r, size_t k)
+{
+    return r[p2pi_triangle(k) + k];
+}
+
+/*
+ * Calls for k = 0, 1, ... replace a symmetric A by its Cholesky factor R. The square of pivot k is at least `least`.
+ * This avoids BLAS, because all nodes must compute bitwise identical results from the same Hessian.
+ */
+static void
+factor_column(size_t k, double *a, double least)
+{
+    double *column = a + p2pi_triangle(k);
+
+    for (size_t j = 0; j < k; j++)
+        column[j] = (column[j] - dot(j, a + p2pi_triangle(j), column)) / diagonal(a, j);
+    column[k] = sqrt(fmax(column[k] - dot(k, column, column), least));
+}
+
 /* Column k of R gives the combination of the earlier terms that equals term k. This overwrites it. */
 static void
 move_effect(const p2p_problem *problem, double *r, size_t k, double *x)
@@ -39,7 +62,7 @@ move_effect(const p2p_problem *problem, double *r, size_t k, double *x)
     double *column = r + p2pi_triangle(k);
 
     for (size_t j = k; j-- > 0;) {
-        const double share = column[j] / p2pi_triangle_diagonal(r, j);
+        const double share = column[j] / diagonal(r, j);
 
         for (size_t i = 0; i < j; i++)
             column[i] -= share * r[p2pi_triangle(j) + i];
@@ -103,7 +126,7 @@ explained_variance(const checked_fit *fit)
 static double
 tolerance_of(const checked_fit *fit, const p2p_training *training)
 {
-    const double usual = fmax(objective_share * fabs(fit->value), P2PI_DEPENDENCE * explained_variance(fit));
+    const double usual = fmax(objective_share * fabs(fit->value), dependence * explained_variance(fit));
 
     return training->tolerance > 0 ? fmin(usual, training->tolerance) : usual;
 }
@@ -133,9 +156,9 @@ remove_terms(const checked_fit *fit, double *x, bool *is_dependent)
 
         for (size_t j = 0; j <= k; j++)
             column[j] = hessian[entry * n + entry_of(problem, j)];
-        const double least = P2PI_DEPENDENCE * fmax(column[k], first);
+        const double least = dependence * fmax(column[k], first);
 
-        p2pi_triangle_factor_column(k, r, least);
+        factor_column(k, r, least);
         if (!p2pi_problem_is_reference(problem, entry)) {
             if (column[k] > sqrt(least))
                 continue;
@@ -157,11 +180,11 @@ remove_terms(const checked_fit *fit, double *x, bool *is_dependent)
 static double *
 mean_hessian(const p2p_objective *objective)
 {
-    enum { TERMS_MAX = 256 }; /* A Hessian costs as much as this number of gradients. */
     size_t count;
     p2p_problem *const *parts = p2p_objective_problems(objective, &count);
     const size_t n = p2p_objective_dim(objective);
-    double *sum = parts[0]->type == P2P_F64 && n <= TERMS_MAX ? calloc(2 * n * n + n, sizeof *sum) : NULL;
+    double *sum =
+        parts[0]->type == P2P_F64 && n <= P2PI_CHECKED_TERMS_MAX ? calloc(2 * n * n + n, sizeof *sum) : NULL;
 
     for (size_t i = 0; sum != NULL && i < count; i++) {
         double *part = sum + n * n;

@@ -1,6 +1,6 @@
 /*
- * With collinear terms, an unpenalised fit outside a study may end at any of its optima. This module moves it to the
- * one that R and studies report, in which every term that is linearly dependent on earlier terms is 0.
+ * With collinear terms, an unpenalised fit may end at any of its optima. This module moves it to the one that R
+ * reports, in which every term that is linearly dependent on earlier terms is 0.
  */
 #ifndef P2PI_DEPENDENT_TERMS_H
 #define P2PI_DEPENDENT_TERMS_H
@@ -8,6 +8,9 @@
 #include "tables/problems/built_in.h"
 
 #include <p2popt/unstable/model_details.h>
+
+/** The most terms for which a Hessian is computed from an objective, which costs a gradient for each term. */
+enum { P2PI_CHECKED_TERMS_MAX = 256 };
 
 /**
  * Find such terms, and add their effects to the earlier ones, as long as the objective stays within the tolerance of

@@ -3,45 +3,19 @@
 #include "core/base/file.h"
 #include "core/base/host.h"
 #include "core/base/text.h"
-#include "tables/statistics/distributions.h"
-#include "tables/statistics/term_numbers.h"
 
 #include <math.h>
 #include <p2popt/unstable/statistics.h>
+#include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 
-enum { NAME_WIDTH_MAX = 40, NUMBER_WIDTH = 11, INTERVAL_WIDTH = 23 };
-
-const p2pi_named_number p2pi_term_numbers[] = {
-    { P2PI_NUMBER(p2p_term, estimate) },   { P2PI_NUMBER(p2p_term, standard_error) },
-    { P2PI_NUMBER(p2p_term, low) },        { P2PI_NUMBER(p2p_term, high) },
-    { P2PI_NUMBER(p2p_term, statistic) },  { P2PI_NUMBER(p2p_term, p_value) },
-    { P2PI_NUMBER(p2p_term, ratio) },      { P2PI_NUMBER(p2p_term, ratio_low) },
-    { P2PI_NUMBER(p2p_term, ratio_high) }, { NULL, 0 },
-};
-
-p2p_term
-p2pi_term_make(const char *name, double estimate, double error, double degrees, bool has_ratio)
-{
-    const double significance = 0.05, margin = p2pi_critical_value(significance, degrees) * error;
-    const double unit = has_ratio ? 1 : NAN;
-
-    return (p2p_term){ .name = name,
-                       .estimate = estimate,
-                       .standard_error = error,
-                       .low = estimate - margin,
-                       .high = estimate + margin,
-                       .statistic = estimate / error,
-                       .p_value = p2pi_two_sided_p(estimate / error, degrees),
-                       .ratio = unit * exp(estimate),
-                       .ratio_low = unit * exp(estimate - margin),
-                       .ratio_high = unit * exp(estimate + margin) };
-}
+enum { NAME_WIDTH_MAX = 40, NUMBER_WIDTH = 11 };
 
 /* ---- CSV */
 
-void
-p2pi_csv_put_text(FILE *stream, const char *text)
+static void
+put_text(FILE *stream, const char *text)
 {
     const char *quote = strpbrk(text, ",\"\r\n") != NULL ? "\"" : "";
 
@@ -52,16 +26,21 @@ p2pi_csv_put_text(FILE *stream, const char *text)
 }
 
 static void
+put_number(FILE *stream, double value)
+{
+    char number[32] = "";
+
+    if (isfinite(value))
+        p2pi_text_real(number, sizeof number, value);
+    fprintf(stream, ",%s", number);
+}
+
+static void
 put_term(FILE *stream, const p2p_term *term)
 {
-    p2pi_csv_put_text(stream, term->name);
-    for (const p2pi_named_number *n = p2pi_term_numbers; n->name != NULL; n++) {
-        char number[32] = "";
-
-        if (isfinite(p2pi_named_number_get(n, term)))
-            p2pi_text_real(number, sizeof number, p2pi_named_number_get(n, term));
-        fprintf(stream, ",%s", number);
-    }
+    put_text(stream, term->name);
+    put_number(stream, term->estimate);
+    put_number(stream, term->ratio);
     fprintf(stream, ",%d\n", term->is_reference);
 }
 
@@ -73,10 +52,7 @@ p2p_statistics_write(const p2p_statistics *self, const char *path)
     if (self == NULL || path == NULL)
         return p2pi_fail_null(__func__);
     P2P_TRY(p2pi_file_begin(&file, path, P2PI_FILE_UMASK));
-    fputs("term", file.stream);
-    for (const p2pi_named_number *n = p2pi_term_numbers; n->name != NULL; n++)
-        fprintf(file.stream, ",%s", n->name);
-    fputs(",reference\n", file.stream);
+    fputs("term,estimate,ratio,reference\n", file.stream);
     for (size_t k = 0; k < self->term_count; k++)
         put_term(file.stream, &self->terms[k]);
     return p2pi_file_commit(&file);
@@ -127,73 +103,34 @@ number_text(double value, bool is_ratio)
 }
 
 static void
-add_statistic(const page *self, const char *before, double value, const char *after)
-{
-    if (!isnan(value))
-        ADD(self, ", %s%.*g%s", before, value == round(value) ? 15 : 6, value, after);
-}
-
-static void
 add_heading(const page *self)
 {
     const p2p_statistics *t = self->table;
 
-    ADD(self, "%.40s", t->model);
-    add_statistic(self, "", t->fit.rows, " rows");
-    add_statistic(self, "", t->fit.events, " events");
-    add_statistic(self, "deviance ", t->fit.deviance, "");
-    add_statistic(self, "AIC ", t->fit.aic, "");
-    add_statistic(self, "residual standard error ", sqrt(t->fit.dispersion), "");
-    ADD(self, "\n");
+    ADD(self, "%.40s\n", t->model);
     if (t->event != NULL)
         ADD(self, "the event is %.200s\n", t->event);
     if (t->left_out > 0)
-        ADD(self, "%zu more %s left out because of missing values\n", t->left_out,
+        ADD(self, "%zu %s left out because of missing values\n", t->left_out,
             t->left_out == 1 ? "row is" : "rows are");
     add_name(self, "term");
     ADD(self, " %*s", NUMBER_WIDTH, "estimate");
-    if (t->note == NULL)
-        ADD(self, " %*s", NUMBER_WIDTH, "std. error");
     if (t->ratio != NULL)
         ADD(self, " %*.20s", NUMBER_WIDTH + 2, t->ratio);
-    if (t->note == NULL)
-        ADD(self, " %*s %8s", INTERVAL_WIDTH, "95 % interval", "p-value");
     ADD(self, "\n");
-}
-
-static void
-add_test(const page *self, const p2p_term *term)
-{
-    const bool is_ratio = self->table->ratio != NULL;
-    char interval[64];
-
-    p2pi_print(interval, sizeof interval, "%.20s to %.20s",
-               number_text(is_ratio ? term->ratio_low : term->low, is_ratio).s,
-               number_text(is_ratio ? term->ratio_high : term->high, is_ratio).s);
-    ADD(self, " %*s", INTERVAL_WIDTH, interval);
-    if (term->p_value < 1e-99)
-        ADD(self, " %8s", "<1e-99");
-    else
-        ADD(self, term->p_value >= 1e-3 ? " %8.4f" : " %8.1e", term->p_value);
 }
 
 static void
 add_term(const page *self, const p2p_term *term)
 {
-    const bool has_errors = self->table->note == NULL && !term->is_reference;
-
     add_name(self, term->name);
     if (isnan(term->estimate)) {
         ADD(self, " %*s\n", NUMBER_WIDTH, "no estimate");
         return;
     }
     ADD(self, " %*s", NUMBER_WIDTH, term->is_reference ? "reference" : number_text(term->estimate, false).s);
-    if (has_errors)
-        ADD(self, " %*s", NUMBER_WIDTH, number_text(term->standard_error, false).s);
     if (self->table->ratio != NULL && !term->is_reference)
         ADD(self, " %*s", NUMBER_WIDTH + 2, number_text(term->ratio, true).s);
-    if (has_errors)
-        add_test(self, term);
     ADD(self, "\n");
 }
 
@@ -218,8 +155,6 @@ p2p_statistics_format(const p2p_statistics *table, size_t most, char *text, size
         add_term(&self, &table->terms[k]);
     if (count < table->term_count)
         ADD(&self, "and %zu more terms\n", table->term_count - count);
-    if (table->note != NULL)
-        ADD(&self, "no standard errors: %.200s\n", table->note);
     for (size_t i = 0; i < table->caveat_count; i++)
         ADD(&self, "caveat: %.200s\n", table->caveats[i]);
 }

@@ -1,4 +1,5 @@
 /* Tuning and verdicts, on synthetic scores. */
+#include "compare/student_t.h"
 #include "failing_memory.h"
 #include "runner.h"
 
@@ -8,6 +9,29 @@
 #include <stdlib.h>
 
 enum { SEEDS = 10, TRIES = 4000 };
+
+/* The expected values are from pt of R 4.2. */
+START_TEST(p_values_are_those_of_r)
+{
+    static const double cases[][3] = {
+        { 0.5, 1, 0.70483276469913358 },
+        { -3, 2, 0.095465966266709126 },
+        { 1.7, 9, 0.12334766214382395 },
+        { 1.75, 199, 0.081659612958792066 },
+        { 40, 30, 1.3726045194406362e-27 },
+        { 2, 200, 0.046853186187070968 },
+        { 1.73, 1e6, 0.083630583769430084 },
+        { 1.74, 1e8, 0.081859021033999599 },
+        { 30, 1e6, 1.2020094233663332e-197 },
+        { 0.001, 5, 0.99924078677219763 },
+        { 0, 7, 1 },
+    };
+
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        ck_assert_double_eq_tol(p2pi_two_sided_p(cases[i][0], cases[i][1]) / cases[i][2], 1, 1e-8);
+    ck_assert_double_eq(p2pi_two_sided_p(-INFINITY, 9), 0);
+}
+END_TEST
 
 /* ---- random numbers: SplitMix64, and the transform of Box and Muller */
 
@@ -488,6 +512,7 @@ main(void)
     tcase_add_test(tc, each_grid_of_numbers_raises_the_budget_of_all);
     tcase_add_test(tc, the_search_finds_a_narrow_window);
     tcase_add_test(tc, measuring_has_its_own_seeds);
+    tcase_add_test(tc, p_values_are_those_of_r);
     tcase_add_test(tc, tables_escape_their_cells);
     tcase_add_test(tc, a_table_names_the_tuned_values);
     tcase_add_test(tc, a_method_gets_a_grid_for_its_step);

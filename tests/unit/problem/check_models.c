@@ -45,18 +45,18 @@ sample_cells(void)
 
 /* A site's local rows, with offsets and with weights that start at 0. */
 static p2p_data *
-sample_study(void)
+sample_weighted_data(void)
 {
-    p2p_data *study = sample_data();
+    p2p_data *weighted = sample_data();
 
-    study->own = 1;
-    ck_ok(p2pi_data_add_auxiliary(study, P2PI_WEIGHTS));
-    ck_ok(p2pi_data_add_auxiliary(study, P2PI_OFFSETS));
+    weighted->own = 1;
+    ck_ok(p2pi_data_add_auxiliary(weighted, P2PI_WEIGHTS));
+    ck_ok(p2pi_data_add_auxiliary(weighted, P2PI_OFFSETS));
     for (size_t j = 0; j < ROWS; j++) {
-        study->auxiliary[P2PI_WEIGHTS][j] = (double)(j % 4) / 2;
-        study->auxiliary[P2PI_OFFSETS][j] = (double)(j % 3) / 5;
+        weighted->auxiliary[P2PI_WEIGHTS][j] = (double)(j % 4) / 2;
+        weighted->auxiliary[P2PI_OFFSETS][j] = (double)(j % 3) / 5;
     }
-    return study;
+    return weighted;
 }
 
 static p2p_data *data, *cells, *counts;
@@ -66,7 +66,7 @@ open_data(void)
 {
     data = sample_data();
     cells = sample_cells();
-    counts = sample_study();
+    counts = sample_weighted_data();
 }
 
 static void

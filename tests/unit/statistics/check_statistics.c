@@ -1,33 +1,10 @@
-/* Plain fits of hard tables. tests/study compares ordinary ones with R. */
+/* Plain fits of hard tables. tests/swarm/models.sh compares ordinary ones with R. */
 #include "failing_memory.h"
 #include "runner.h"
-#include "tables/statistics/distributions.h"
 
 #include <math.h>
 #include <p2popt/unstable/all.h>
 #include <stdio.h>
-
-/* ---- distributions. The expected values are from pt, qt and qnorm of R 4.2 */
-
-START_TEST(p_values_are_those_of_r)
-{
-    static const double cases[][3] = {
-        { 0.5, 1, 0.70483276469913358 },      { -3, 2, 0.095465966266709126 },
-        { 1.7, 9, 0.12334766214382395 },      { 1.75, 199, 0.081659612958792066 },
-        { 40, 30, 1.3726045194406362e-27 },   { 2, 200, 0.046853186187070968 },
-        { 1.73, 1e6, 0.083630583769430084 },  { 1.74, 1e8, 0.081859021033999599 },
-        { 30, 1e6, 1.2020094233663332e-197 }, { 0.001, 5, 0.99924078677219763 },
-        { 30, NAN, 9.8134278542963744e-198 }, { 0, 7, 1 },
-    };
-
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
-        ck_assert_double_eq_tol(p2pi_two_sided_p(cases[i][0], cases[i][1]) / cases[i][2], 1, 1e-8);
-    ck_assert_double_eq_tol(p2pi_critical_value(0.05, 1), 12.706204736174694, 1e-11);
-    ck_assert_double_eq_tol(p2pi_critical_value(0.05, 9), 2.2621571627982049, 1e-12);
-    ck_assert_double_eq_tol(p2pi_critical_value(0.05, 1e6), 1.9599663568141066, 1e-10);
-    ck_assert_double_eq_tol(p2pi_critical_value(0.05, NAN), 1.9599639845400536, 1e-14);
-}
-END_TEST
 
 /* ---- tables with the columns a, b, c, the text g, and the label y */
 
@@ -232,7 +209,6 @@ main(void)
     TCase *tc = tcase_create("all");
 
     tcase_add_checked_fixture(tc, draw_rows, clear);
-    tcase_add_test(tc, p_values_are_those_of_r);
     tcase_add_loop_test(tc, hard_columns_keep_eight_digits, 0, 20);
     tcase_add_loop_test(tc, the_solver_warns_of_a_separation, 0, 2 * DEFECTS);
     tcase_add_loop_test(tc, only_a_separation_without_a_penalty_gives_a_warning, 0, 3);

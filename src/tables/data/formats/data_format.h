@@ -19,7 +19,7 @@ enum { P2PI_DECIMAL_POINT = 1, P2PI_DECIMAL_COMMA }; /* option decimal; 0: auto 
 /** Options common to all tabular formats. List items are separated by '/'. */
 typedef struct {
     p2p_text label, use, skip, text, na, arrays, encoding;
-    p2p_text weight, offset, exposure, trials, time, event, reference, site;
+    p2p_text weight, offset, exposure, trials, reference, site;
     int64_t scale, missing, index, delimiter, decimal, header;
 } p2pi_table_param;
 
@@ -41,8 +41,6 @@ typedef struct {
         P2PI_TABLE_OPTION(exposure, P2P_OPT_TEXT, "", NULL, "column whose logarithm is added to the score"),         \
         P2PI_TABLE_OPTION(trials, P2P_OPT_TEXT, "", NULL,                                                            \
                           "column with the number of trials; the label counts the successes"),                       \
-        P2PI_TABLE_OPTION(time, P2P_OPT_TEXT, "", NULL, "column with the time to the event or to censoring"),        \
-        P2PI_TABLE_OPTION(event, P2P_OPT_TEXT, "", NULL, "with time: the label value that marks an event"),          \
         P2PI_TABLE_OPTION(reference, P2P_OPT_TEXT, "", NULL, "reference levels, as COLUMN=LEVEL; empty: the first"), \
         P2PI_TABLE_OPTION(site, P2P_OPT_TEXT, "", NULL,                                                              \
                           "value of an added column named site; auto: one effect per site")

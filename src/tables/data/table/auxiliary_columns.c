@@ -12,7 +12,6 @@ static const struct {
     [P2PI_WEIGHTS] = { "weight", offsetof(p2pi_table_param, weight) },
     [P2PI_OFFSETS] = { "offset", offsetof(p2pi_table_param, offset) },
     [P2PI_TRIALS] = { "trials", offsetof(p2pi_table_param, trials) },
-    [P2PI_TIMES] = { "time", offsetof(p2pi_table_param, time) },
     [P2PI_EXPOSURES] = { "exposure", offsetof(p2pi_table_param, exposure) },
 };
 

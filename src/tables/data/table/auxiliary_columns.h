@@ -1,6 +1,4 @@
-/*
- * Numeric columns that accompany the label instead of being features: weights, offsets, exposures, trials and times.
- */
+/* Numeric columns that accompany the label instead of being features: weights, offsets, exposures and trials. */
 #ifndef P2PI_AUXILIARY_COLUMNS_H
 #define P2PI_AUXILIARY_COLUMNS_H
 

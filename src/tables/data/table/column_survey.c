@@ -52,11 +52,7 @@ add_row(void *user, const p2pi_cells *row)
 
         if (p2pi_table_is_missing(&self->table, row, k))
             continue;
-        const p2pi_number_form form =
-            row->texts[k] != NULL ? p2pi_cell_number(row->texts[k], &value) : P2PI_PLAIN_NUMBER;
-
-        self->columns[i].has_comma |= form == P2PI_COMMA_NUMBER;
-        if (form != P2PI_NO_NUMBER)
+        if (row->texts[k] == NULL || p2pi_cell_number(row->texts[k], &value) != P2PI_NO_NUMBER)
             p2pi_facts_add(&self->columns[i], value, self->rows + self->unlabelled);
         else if (add_word(&self->columns[i], row->texts[k]) != P2P_OK)
             return P2P_ENOMEM;

@@ -16,7 +16,6 @@ typedef struct {
     double values[P2PI_SURVEY_DISTINCT + 1]; /* the distinct numbers, in the order of the file */
     p2pi_levels levels;                      /* the distinct words */
     bool has_fraction;                       /* a number is not an integer */
-    bool has_comma;                          /* a number has a decimal comma */
     bool repeats;                            /* one of `values` came again before the array was full */
     bool has_long_text;                      /* a word is too long for a level */
     size_t counted;                          /* numbers that equal values[0] + the index of their row */

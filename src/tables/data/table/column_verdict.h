@@ -24,9 +24,8 @@ p2pi_column_quality p2pi_column_verdict(const p2pi_survey *survey, size_t i);
 p2p_status p2pi_table_find_identifier(const p2pi_table *table, p2pi_title *out);
 
 /**
- * Returns true if the categories of a column seem to identify people, whatever the options say. Studies and other
- * runs share this rule. `name` is NULL if the file has no header. `numbers` holds the categories, or is NULL for
- * text.
+ * Returns true if the categories of a column seem to identify people, whatever the options say. `name` is NULL if
+ * the file has no header. `numbers` holds the categories, or is NULL for text.
  */
 bool p2pi_categories_are_identifiers(const char *name, size_t count, size_t rows, const double *numbers);
 

@@ -1,16 +1,14 @@
 /*
- * The normal distribution comes from libm. For Student's t, P(|T| > t) = I_x(n/2, 1/2) with x = n / (n + t^2). The
- * incomplete beta function I is evaluated here by its continued fraction, because the C libraries that provide it,
- * GSL and Rmath, are under the GPL.
+ * P(|T| > t) = I_x(n/2, 1/2) with x = n / (n + t^2). The incomplete beta function I is evaluated here by its
+ * continued fraction, because the C libraries that provide it, GSL and Rmath, are under the GPL.
  *
  * Source: NIST Digital Library of Mathematical Functions, 8.17.4 and 8.17.22.
  */
-#include "tables/statistics/distributions.h"
+#include "compare/student_t.h"
 
 #include <math.h>
-#include <stdbool.h>
 
-enum { FRACTION_DEPTH = 400, BISECTIONS = 64 };
+enum { FRACTION_DEPTH = 400 };
 
 /* Gamma(a + 1/2) / Gamma(a). The series is DLMF 5.11.8. lgamma would lose digits, and is not thread-safe. */
 static double
@@ -40,25 +38,10 @@ p2pi_two_sided_p(double t, double degrees)
     const double a = degrees / 2, odds = t * t / degrees, x = 1 / (1 + odds), y = odds * x;
     double density;
 
-    if (isnan(degrees) || !isfinite(t * t))
-        return erfc(fabs(t) / sqrt(2));
+    if (!isfinite(t * t))
+        return isnan(t) ? NAN : 0;
     density = exp(-a * log1p(odds)) * sqrt(y) * gamma_ratio(a) / tgamma(0.5);
     if (x < (a + 1) / (a + 2.5))
         return density / (a * fraction(a, 0.5, x));
     return 1 - density / (0.5 * fraction(0.5, a, y));
-}
-
-double
-p2pi_critical_value(double p, double degrees)
-{
-    double low = 0, high = 1;
-
-    while (p2pi_two_sided_p(high, degrees) > p)
-        high *= 2;
-    for (int i = 0; i < BISECTIONS; i++) {
-        const double middle = (low + high) / 2;
-
-        *(p2pi_two_sided_p(middle, degrees) > p ? &low : &high) = middle;
-    }
-    return high;
 }
