@@ -1,4 +1,4 @@
-"""The table of coefficients, against the fits of R in tests/study."""
+"""The table of coefficients, against the fits of glm and lm in R 4.2."""
 
 import math
 import os
@@ -12,36 +12,51 @@ from numpy.testing import assert_allclose
 import p2popt
 
 pandas = pytest.importorskip("pandas")
-TABLES = Path(__file__).parents[2] / "tests/study/tables"
+# The data sets Pima.te of the R package MASS and airquality of R, with the label Y.
+TABLES = Path(__file__).parent / "tables"
+FITS = {
+    "Pima.te": [
+        -9.49800560557307,
+        0.0375044209571731,
+        0.144472095708055,
+        -0.00892852317404135,
+        0.0900592125346664,
+        1.114373369161,
+        0.0183331236347369,
+    ],
+    "airquality": [-64.3420789285916, 1.65209291099271, -3.33359130551274, 0.0598205899684985],
+}
 
 
 def read(name="Pima.te"):
-    """Return X, y and the coefficients of R for the model with all columns."""
-    table = pandas.read_csv(TABLES / name / "table.csv").dropna()
-    expected = pandas.read_csv(TABLES / name / "expected.csv").query("kind == 'coefficient' and name == 'adjusted'")
-    return table.drop(columns=["Y", "node"]), table.Y, expected
+    """Return X, y and the coefficients of R, of which the first is the intercept."""
+    table = pandas.read_csv(TABLES / f"{name}.csv").dropna()
+    return table.drop(columns="Y"), table.Y, FITS[name]
 
 
-def study_of(name, folder):
-    table = f"csv:skip=node:{TABLES / name / 'table.csv'}"
-    subprocess.run([os.environ["P2POPT"], "solve", table, "--label=Y", "--output", folder], check=True)
-    return p2popt.load_model(folder).statistics
+@pytest.mark.parametrize("command", ["solve", "run --transport sim"])
+@pytest.mark.parametrize("name, left_out", [("Pima.te", 0), ("airquality", 42)])
+def test_the_short_form_has_the_table_of_r(name, left_out, command, tmp_path):
+    arguments = [*command.split(), TABLES / f"{name}.csv", "--label=Y", "--output", tmp_path]
+    subprocess.run([os.environ["P2POPT"], *arguments], check=True)
+    table = p2popt.load_model(tmp_path).statistics
+    assert_allclose(table.frame().estimate, FITS[name], rtol=1e-6)
+    assert (table.left_out, table.caveats) == (left_out, [])
+    assert_allclose(pandas.read_csv(tmp_path / "coefficients.csv", index_col="term"), table.frame().astype(float))
 
 
-@pytest.mark.parametrize("name", ["Pima.te", "airquality"])
-def test_the_short_form_has_the_table_of_r(name, tmp_path):
-    (_, y, expected), table = read(name), study_of(name, tmp_path)
-    assert_allclose(table.frame()[["estimate", "standard_error"]], expected[["value", "error"]], rtol=1e-7)
-    assert (table.rows, table.note, table.caveats) == (len(y), None, []) and "95 % interval" in str(table)
+@pytest.mark.parametrize("name", ["cox", "interaction", "logarithm"])
+def test_a_model_that_needs_federated_regression_is_refused(name):
+    with pytest.raises(p2popt.NotSupported, match="0.9.0 was the last release with federated regression"):
+        p2popt.load_model(Path(__file__).parents[2] / "tests/compatibility/studies" / f"{name}.json")
 
 
 def test_solve_makes_a_plain_fit_and_the_file_keeps_its_table(tmp_path):
     X, y, expected = read()
     p2popt.solve(X, y, "logistic", nodes=3).model.save(tmp_path / "model.json")
     table = p2popt.load_model(tmp_path).statistics
-    assert_allclose(table.frame().estimate, expected.value, rtol=1e-7)
+    assert_allclose(table.frame().estimate, expected, rtol=1e-7)
     assert table.ratio == "odds ratio" and table["age"].ratio == pytest.approx(math.exp(table["age"].estimate))
-    assert "does not compute them" in table.note and table.frame().p_value.isna().all()
 
 
 def test_the_estimators_make_plain_fits():
@@ -52,7 +67,7 @@ def test_the_estimators_make_plain_fits():
     ):
         X, y, expected = read(name)
         estimator.fit(X, y)
-        assert_allclose(np.append(estimator.intercept_, estimator.coef_), expected.value, rtol=1e-7)
+        assert_allclose(np.append(estimator.intercept_, estimator.coef_), expected, rtol=1e-7)
 
 
 @pytest.mark.filterwarnings("error")
@@ -84,27 +99,11 @@ def test_a_perfect_fit_of_large_counts_converges():
     assert abs(fit.gap) < 1e-6
 
 
-def test_a_penalty_allows_no_p_values():
-    table = p2popt.solve(*read()[:2], "logistic:lam=0.1").model.statistics
-    assert "penalty" in table.note and table.frame().p_value.isna().all()
-
-
 @pytest.mark.parametrize("method", ["auto", "tree-lbfgs"])
 def test_a_fit_that_may_not_exist_warns(method):
     X, y, _ = read()
     with pytest.warns(RuntimeWarning, match="may not exist.*lambda=0.001"):
         p2popt.solve(X.assign(old=X.age > 50), y * (X.age <= 50), "logistic", nodes=2, method=method)
-
-
-def test_the_forest_plot_has_a_row_for_each_feature(tmp_path):
-    pytest.importorskip("matplotlib").use("agg")
-    X, table = read()[0], study_of("Pima.te", tmp_path)
-    ax = table.plot()
-    assert [label.get_text() for label in ax.get_yticklabels()] == list(X) and ax.get_xscale() == "log"
-    assert list(ax.collections[2].get_segments()[0][:, 0]) == [table["bp"].ratio_low, table["bp"].ratio_high]
-    low, high = ax.get_xlim()
-    assert sum(low <= tick <= high for tick in ax.get_xticks()) >= 3
-    assert ax.child_axes[0].get_yticklabels()[4].get_text().startswith(f"{table['ped'].ratio:#.3g} (")
 
 
 def test_an_identifier_is_no_term():

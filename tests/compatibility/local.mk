@@ -1,7 +1,7 @@
 # Files and handshakes of the releases.
-dist_check_SCRIPTS += %D%/compatibility.sh
-TESTS += %D%/compatibility.sh
-EXTRA_DIST += %D%/releases
+dist_check_SCRIPTS += %D%/compatibility.sh %D%/study_results.sh
+TESTS += %D%/compatibility.sh %D%/study_results.sh
+EXTRA_DIST += %D%/releases %D%/studies
 
 check_PROGRAMS += recorded_swarm
 recorded_swarm_SOURCES = %D%/recorded_swarm.c

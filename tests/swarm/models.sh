@@ -68,15 +68,13 @@ refuses() {
     ! "$P2POPT" run "csv:$options:trial.csv" --label "$label" --transport sim --output refused --force "$@" 2>err &&
         said err "$text"
 }
-check "a Cox model in a swarm" refuses $features,time=months status "can only be fitted as a study, but studies do not support"
-check "an event without a time" refuses $features,event=1 ill "event=1: expected the time option"
 check "a negative weight" refuses $features,weight=shift ill "expected at least 0"
 check "more successes than trials" refuses $features,trials=w hits "expected integers, from 0 to the trials"
 check "a negative count" refuses $features level "expected counts" --problem poisson
 check "an unknown level" refuses $features,reference=ward=D ill "expected one of A, B, C"
 check "a reference level with a penalty" refuses $features,reference=ward=B ill "reference has no effect" \
     --problem logistic:lambda=1
-check "a time without Cox" refuses $features,time=months ill "takes no data option time" --problem logistic
+check "trials that the problem would ignore" refuses $features,trials=tries hits "takes no data option trials" --problem poisson
 check "a label among the features" refuses use=year/ill ill "use=ill: another option already uses this column"
 check "site effects without sites" refuses $features,site=auto ill "expected the shard rule own or column:NAME"
 

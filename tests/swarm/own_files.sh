@@ -134,19 +134,6 @@ probes() {
 found a.csv
 check "probe finds the only key" probes
 
-export XDG_STATE_HOME="$work/records"
-"$P2POPT" init --topology net.edges --data a.csv --shard own --force -o s >init.out 2>&1
-for site in north west east; do
-    cp s/node-$site.cert_secret $site
-    sed -n "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|; /^\(data\|shard\):/p; /^nodes:/,\$p" s/swarm.yaml >$site/swarm.yaml
-    printf 'topology: complete\nstudy: |\n  columns: {age: {}, sex: {codes: any}, cost: {}}\n  models: {main: linear(cost) ~ age + sex}\n' >>$site/swarm.yaml
-done
-node north && node east c.csv
-check "a study names the column of a bad cell" refused word.csv "$unfit: age" "row 9"
-check "and of a rare level, whose rows stay at the site" refused rare.csv "its data set has a level with too few rows: sex" "rows 7, 90"
-# shellcheck disable=SC2154 # The function node sets them.
-kill -9 "$pid_north" "$pid_east"
-
 # ---- codes for missing values
 
 # warned AWK CODE, or silent AWK

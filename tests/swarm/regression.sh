@@ -41,22 +41,18 @@ start() {
         ends=$ends$status
     done
 }
-# has FOLDER TERM ESTIMATE [ERROR]: the expected numbers are from Logit of statsmodels on the pooled rows.
+# has FOLDER TERM ESTIMATE: the expected numbers are from Logit of statsmodels on the pooled rows.
 # Machine precision in f proves about seven digits of an estimate.
 has() {
-    awk -F, -v term=$2 -v b=$3 -v s="${4-}" '$1 == term {
-            print; found = ($2 / b - 1) ^ 2 < 1e-13 && (s == "" ? $3 == "" : ($3 / s - 1) ^ 2 < 1e-16)
-        }
-        END { exit !found }' $1/coefficients.csv
+    awk -F, -v term=$2 -v b=$3 '$1 == term { print; found = ($2 / b - 1) ^ 2 < 1e-13 } END { exit !found }' $1/coefficients.csv
 }
 is_pooled_fit() { has $1 sex=male 0.714961741658; }
-is_study() { has $1 sex=male 0.714961741658 0.259349482016; }
 ends_early() { [ "$(json rounds <$1/model.json)" -le 150 ] && is "$(json reached <$1/model.json)" true reached; }
 
 category() {
     tables && describe 3 --problem logistic:lambda=0 --rounds 200 --tolerance 1e-12 && start --checkpoint saved &&
         is $ends 000 statuses && ends_early 0/out && is_pooled_fit 0/out && cmp 0/out/coefficients.csv 2/out/coefficients.csv &&
-        said 1.out "logistic regression" "odds ratio" "no standard errors: this kind of run" && ! grep "may not exist" ?.err &&
+        said 1.out "logistic regression" "odds ratio" && ! grep caveat 1.out && ! grep "may not exist" ?.err &&
         grep "^sex=female  *reference$" 1.out
 }
 check "a column of text has a reference level, and the fit ends" category
@@ -72,46 +68,36 @@ two_sites() {
 check "two sites get the table" two_sites
 unfinished() {
     describe 3 --problem logistic --method proximal-newton --topology complete --rounds 2 --tolerance auto && start &&
-        said 0.out "no standard errors: the run did not converge"
+        said 0.out "caveat: the run did not converge"
 }
 check "a node says that it had too few rounds" unfinished
 penalty() {
     describe 3 --problem logistic:lambda=0.01 --method proximal-newton --topology complete --tolerance auto && start &&
-        is $ends 000 statuses && ends_early 0/out && said 0.out "has a penalty" &&
-        ! grep "p-value\|reference" 0.out && grep "^sex=female,-0[.][0-9]*,,,,,,0[.]" 0/out/coefficients.csv
+        is $ends 000 statuses && ends_early 0/out &&
+        ! grep reference 0.out && grep "^sex=female,-0[.][0-9]*,0[.][0-9]*,0$" 0/out/coefficients.csv
 }
-check "a penalised fit keeps all levels, and has no p-values" penalty
+check "a penalised fit keeps all levels" penalty
 
 here() { "$P2POPT" "$@" all.csv --label ill --output here --force >out 2>err; }
-study() {
-    here "$@" && is_study here && said here/study.json '"sums": "exact"' && ! grep "not a study\|warning" err &&
-        said out "logistic regression, 300 rows, 160 events, deviance 354.461, AIC 362.461" "p-value"
-}
-check "solve fits a study, which has standard errors" study solve
-same_as_invite() {
-    "$P2POPT" invite --nodes 3 all.csv --label ill --dry-run 2>err && grep -c . here/study.yaml &&
-        while read -r line; do said err "$line" || return 1; done <here/study.yaml
-}
-check "it is the study of invite" same_as_invite
-as_json() { here solve --json && is "$(json rows <out)" 300 rows; }
+fits() { here "$@" && is_pooled_fit here; }
+solves() { fits solve && ! grep warning err && said out "logistic regression" && grep '^sex=male  *0.715  *2.044$' out; }
+check "solve prints the estimates and the odds ratios" solves
+as_json() { here solve --json && is "$(json converged <out)" true converged; }
 check "--json prints its results" as_json
-no_study() { here "$@" && is_pooled_fit here && ! ls here/study.json; }
-says_why() { no_study solve --nodes 3 && said err "no p-values, because studies do not support --nodes"; }
-check "a solver option gives the same estimates, and says why there are no p-values" says_why
-gossips() { no_study "$@" && said out "For p-values: p2popt solve all.csv --label ill"; }
-check "run gives the same estimates, and says how to get p-values" gossips run
-check "also on a star" gossips run --transport sim --topology star --nodes 7
-check "and after failures" gossips run --transport sim:latency=0.05,churn=3,churn-every=0.2,churn-for=1 \
+check "a solver option gives the same estimates" fits solve --nodes 3
+check "and so does run" fits run
+check "also on a star" fits run --transport sim --topology star --nodes 7
+check "and after failures" fits run --transport sim:latency=0.05,churn=3,churn-every=0.2,churn-for=1 \
     --return-timeout 100 --allow-missing
-check "and after a restart of a process" gossips run --nodes 3 --kill 2:2 --return-timeout 100 --allow-missing
+check "and after a restart of a process" fits run --nodes 3 --kill 2:2 --return-timeout 100 --allow-missing
 replaces() {
     ! "$P2POPT" solve all.csv --label ill --output here 2>err && said err --force && is_pooled_fit here &&
-        study solve && ! test -e here/solution.npy && ! test -e here/run.jsonl
+        fits solve && ! test -e here/run.jsonl
 }
-check "a study replaces the results of a swarm, but only with --force" replaces
-one_output() { "$P2POPT" solve all.csv --label ill --output one.json 2>err && said err "requires a directory" && test -f one.json; }
+check "solve replaces the results of a swarm, but only with --force" replaces
+one_output() { "$P2POPT" solve all.csv --label ill --output one.json 2>err && test -f one.json; }
 check "a single file as the output gets the model" one_output
-robust() { here run --transport sim --max-byzantine 1 --rounds 50 --tolerance 0 && said out "errors: a robust aggregator" && ! grep p-value out; }
+robust() { here run --transport sim --max-byzantine 1 --rounds 50 --tolerance 0 && said out "caveat: a robust aggregator"; }
 check "a robust fit says that it is no maximum-likelihood fit" robust
 lacks_a_site() {
     describe 3 --problem logistic --method proximal-newton --topology star --tolerance auto && doomed=2 &&
@@ -154,19 +140,19 @@ rm -rf 3
 counts_rows() {
     tables 'if (site == 1 && j < 3) age = ""; if (site == 2 && j > 135) sex = "NA"' &&
         describe "$@" --data csv:label=ill,missing=drop,scale=standard:t.csv --problem logistic &&
-        start --allow-unmasked && said 0.out "7 more rows are left out" &&
+        start --allow-unmasked && said 0.out "7 rows are left out" &&
         is "$(json statistics <0/out/model.json | json left_out)" 7 left_out
 }
 check "each site learns how many rows are left out" counts_rows 3
 check "also on a star" counts_rows 3 --topology star
-same_predictions() {
-    printf '%s\n' sex,age,marker male,,1 NA,50, >gaps.csv && here solve --nodes 1 && "$P2POPT" predict --model here gaps.csv >first &&
-        here solve && said out p-value && "$P2POPT" predict --model here gaps.csv | paste -d, first - |
-        awk -F, 'NR > 1 { print; far += ($(NF / 2) - $NF) ^ 2 > 1e-12 } END { exit far || NR != 3 }'
+fills_gaps() {
+    age=$(awk -F, 'NR > 1 && $1 != "NA" && $2 != "" { sum += $2; rows++ } END { printf "%.12g", sum / rows }' all.csv)
+    printf '%s\n' sex,age,marker male,,1 "male,$age,1" >gaps.csv && here solve && "$P2POPT" predict --model here gaps.csv |
+        awk -F, '{ print; p[NR] = $NF } END { exit NR != 3 || (p[2] - p[3]) ^ 2 > 1e-12 }'
 }
-check "the model of the own table fills gaps with its means, also in a study" same_predictions
+check "a prediction fills a gap with the mean of the complete rows" fills_gaps
 complete_rows() {
-    here solve && said out "7 more rows are left out" && said err 'column "sex" has the most, 4 of 300' &&
+    here solve && said out "7 rows are left out" && said err 'column "sex" has the most, 4 of 300' &&
         mv here/coefficients.csv first.csv && grep -v '^NA\|,,' all.csv >complete.csv && mv complete.csv all.csv &&
         here solve && cmp here/coefficients.csv first.csv
 }
@@ -224,43 +210,18 @@ check "and with counts" separation --problem poisson
 warns() { here "$@" && said err "the fit may not exist" && test -s here/model.json; }
 check "run warns with any method" warns run --transport sim --method tree-lbfgs
 check "and with a large tolerance" warns run --transport sim --method acold --tolerance 1e-3
-names_term() { here "$1" && said out p-value 'separate the outcomes of some rows: "marker=c"' && test -s here/model.json; }
-check "the short form names the term, and still gives a model" names_term solve
-check "and so does solve" names_term solve
-collinear() { tables 'marker = 2 * age' && here solve && said out p-value 'follow from earlier terms: "marker"'; }
+check "and so does solve, which still gives a model" warns solve
+collinear() { tables 'marker = 2 * age' && here solve && said out 'follow from earlier terms: marker'; }
 check "collinear columns get a model too" collinear
-tiny() { tables && head -n 25 1/t.csv | cut -d, -f2,4 >all.csv && here solve && said out "24 rows" p-value && ! grep refuse err; }
+tiny() { tables && head -n 25 1/t.csv | cut -d, -f2,4 >all.csv && here solve && grep '^age ' out && ! grep refuse err; }
 check "the rule for sites does not apply to the own table" tiny
 
-# cox MARKER: the age is the time. The awk expression gives the marker.
-cox() {
-    tables "marker = $1" &&
-        "$P2POPT" solve csv:time=age,use=sex/marker:all.csv --label ill --output here --force 2>err
-}
-far_from_zero() {
-    cox "j % 7" && set -- $(awk -F, '$1 == "marker" { print $2, $3 }' here/coefficients.csv) &&
-        cox "1000000 + j % 7" && has here marker $1 $2
-}
-check "the Cox model keeps its digits with a column that is far from 0" far_from_zero
-monotone() { cox "$1" >out && said out 'separate the outcomes of some rows: "marker"'; }
-check "a monotone likelihood is a separation" monotone ill
-overflows() { ! cox "-age * age * age" && said err "has no result: its sums overflow"; }
-check "risks that overflow give no result either" overflows
-survival() {
-    tables 'ill = ill ? "TRUE" : "FALSE"' && "$P2POPT" run csv:time=age:all.csv --label ill --output here --force >out &&
-        said out "Cox regression, 300 rows, 160 events" && "$P2POPT" predict --model here all.csv >risks &&
-        is "$(wc -l <risks)" 301 lines
-}
-check "the short form runs a Cox model, which predicts for a table with text as its label" survival
 names_event() {
-    tables 'ill = ill ? "DECEASED" : "LIVING"' && ! "$P2POPT" solve csv:time=age:all.csv --label ill 2>err &&
-        said err '"DECEASED" and "LIVING"' "data option event=" &&
-        "$P2POPT" solve csv:time=age,event=DECEASED:all.csv --label ill --output here --force >out &&
-        said out "160 events" "the event is ill=DECEASED" && said here/model.json '"event": "ill=DECEASED"'
+    tables 'ill = ill ? "DECEASED" : "LIVING"' && ! here solve && said err '"DECEASED" and "LIVING"' &&
+        fits solve --problem logistic:positive=DECEASED && said out "the event is ill=DECEASED" &&
+        said here/model.json '"event": "ill=DECEASED"'
 }
 check "an event in text must be declared, and the results name it" names_event
-evident() { tables 'ill = ill ? "Yes" : "no"' && study solve && said out "the event is ill=Yes"; }
+evident() { tables 'ill = ill ? "Yes" : "no"' && fits solve && said out "the event is ill=Yes"; }
 check "but yes is the event in any spelling" evident
-competing() { ! cox 'j % 7; ill *= 1 + j % 2' && said err "two codes of an event"; }
-check "a Cox model refuses competing risks" competing
 plan

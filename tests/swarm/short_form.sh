@@ -17,9 +17,8 @@ table() {
 solve() { rm -rf t-model && "$P2POPT" solve "$@" >out 2>err; }
 
 # chooses NAMES CELLS OPTIONS PROBLEM [OPTION VALUE]: the first column is the label. The printed specs give the same model.
-# With --nodes the run is no study.
 chooses() {
-    table 60 "$1" "$2" >t.csv && solve t.csv --label 1 --nodes 1 ${5-} ${6-} &&
+    table 60 "$1" "$2" >t.csv && solve t.csv --label 1 ${5-} ${6-} &&
         said err "csv:$3,missing=drop,scale=standard:t.csv" && grep -e "--problem $4\$" err &&
         eval "\"\$P2POPT\" solve $(sed -n 's/.*equivalent options: //p' err) --output again.json" &&
         cmp again.json t-model/model.json && rm again.json && "$P2POPT" predict --model t-model/model.json t.csv
@@ -49,8 +48,8 @@ long=$(printf '%0130d' 0 | tr 0 a)
 check "long names become numbers" chooses y,$long,b$long,x 'ill, 1, 1, x' label=y,skip=2/3 logistic
 
 other_files() {
-    table 60 'y,9,3' 'ill, x, j % 4' | tr ,. ';,' >t.txt && solve t.txt --label y && said out p-value &&
-        solve t.txt --label y --nodes 1 && said err csv:label=y,header=yes, "semicolon, decimal comma" &&
+    table 60 'y,9,3' 'ill, x, j % 4' | tr ,. ';,' >t.txt && solve t.txt --label y && said out "odds ratio" &&
+        said err csv:label=y,header=yes, "semicolon, decimal comma" &&
         table 60 y,x 'ill, x' | solve - --label y && said out "--model model/model.json" && test -s model/model.json
 }
 check "other suffixes, separators and headers, and a pipe" other_files
@@ -95,19 +94,11 @@ runs() {
         said out "p2popt predict --model all-model/model.json" && is_optimal all-model/model.json
 }
 gossips() {
-    runs && said err "--nodes 4" && said out "Status          converged" "Network         4 nodes" "Error bound" &&
-        ! test -e all-model/study.json && ! grep -i study out err
+    runs && said err "--nodes 4" && said out "Status          converged" "Network         4 nodes" "Error bound"
 }
-check "run gossips to the model of statsmodels, and mentions no study" gossips
-hints() {
-    hint=$(sed -n 's/^For p-values: p2popt //p' out) && eval "\"\$P2POPT\" $hint" >hinted && said hinted p-value &&
-        is_optimal DIR/model.json
-}
-check "its hint is a command that gives p-values" hints
-no_hint() {
-    "$P2POPT" run all.csv --label ill --problem svm --transport sim --output svm >out 2>err && ! grep -i 'for p-values\|study' out err
-}
-check "a model without p-values gets no hint" no_hint
+check "run gossips to the model of statsmodels" gossips
+solves() { "$P2POPT" solve all.csv --label ill --output solved >out 2>err && is_optimal solved/model.json; }
+check "solve finds it too" solves
 keeps() {
     for command in run solve; do
         ! "$P2POPT" $command all.csv --label sex -p logistic:positive=male 2>err && said err --force && is_optimal all-model/model.json || return 1

@@ -2,7 +2,6 @@
 """Unequal tables, and their pooled logistic regression by Newton's method.
 
 Usage: pooled_fit.py write, which makes 0/mine.csv and so on; or pooled_fit.py check COEFFICIENTS.CSV.
-The estimates of a study have noise, and must be within 0.1 standard errors.
 The variable SITES is their number, up to 5. Default: 3.
 """
 import csv
@@ -60,10 +59,5 @@ if sys.argv[1] == "write":
         write(site)
 else:
     found = {row["term"]: row for row in csv.DictReader(open(sys.argv[2]))}
-    is_study = os.path.exists(os.path.join(os.path.dirname(sys.argv[2]), "study.yaml"))
     for term, expected in zip(TERMS, fit([sample for site in range(SITES) for sample in patients(site)])):
-        noise = 0.1 * float(found[term]["standard_error"]) if is_study else 0
-        assert math.isclose(float(found[term]["estimate"]), expected, rel_tol=1e-7, abs_tol=noise), (
-            found[term],
-            expected,
-        )
+        assert math.isclose(float(found[term]["estimate"]), expected, rel_tol=1e-7), (found[term], expected)

@@ -1,0 +1,52 @@
+#!/bin/sh
+# The results of federated regression, which 0.9.0 was the last release to have. It wrote the files in studies/, with
+# `solve --study study.yaml` on the three centres of tests/swarm/fits/trial.csv, and `predict` on its first three rows.
+. "$SRCDIR/tests/swarm_lib.sh"
+studies=$SRCDIR/tests/compatibility/studies
+last="0.9.0 was the last release with federated regression"
+cp "$SRCDIR/tests/swarm/fits/trial.csv" . && head -n 4 trial.csv >new.csv || exit 99
+
+predicts() {
+    "$P2POPT" predict --model "$studies/$1.json" new.csv >found && paste -d , found "$studies/$1.csv" |
+        awk -F, '{ print } NR > 1 { far += ($(NF / 2) / $NF - 1) ^ 2 > 1e-16 } END { exit far || NR != 4 }'
+}
+check "a Poisson model with an exposure gives the recorded predictions" predicts rate
+check "and so does a linear model of a logarithm" predicts log-label
+no_means() {
+    printf '%s\n' dose,ward 1,A NA,B >gaps.csv &&
+        ! "$P2POPT" predict --model "$studies/log-label.json" csv:missing=mean:gaps.csv 2>err && said err "expected complete rows"
+}
+check "a model without the means of its columns invents no value for a gap" no_means
+
+# refuses ARGUMENT...
+refuses() {
+    "$P2POPT" "$@" >out 2>err
+    is $? 2 status && is "$(wc -l <err)" 1 lines && said err "$last" && ! test -s out
+}
+for model in cox interaction logarithm; do
+    check "predict refuses $model.json" refuses predict --model "$studies/$model.json" new.csv
+done
+check "a run does not start from such a model" refuses run --transport sim --nodes 2 --start "$studies/logarithm.json" \
+    --data sample:heart --problem least-squares
+
+results() {
+    rm -rf old && mkdir old && cat "$studies/rate.json" >old/model.json && echo {} >old/study.json &&
+        echo term,estimate,standard_error,low,high,statistic,p_value >old/coefficients.csv
+}
+replaces() {
+    results && ! "$P2POPT" "$@" --output old 2>err && said err --force && cmp old/model.json "$studies/rate.json" &&
+        "$P2POPT" "$@" --output old --force >out 2>err && said err old/study.json "$last" && ! grep -r p_value old
+}
+check "solve replaces a study's model only with --force, and points out its other files" replaces \
+    solve csv:use=dose:trial.csv --label ill
+check "and so does a run whose model has no coefficient table" replaces \
+    run csv:use=dose:trial.csv --label ill --problem svm --transport sim
+moves() {
+    results && "$P2POPT" init --nodes 1 --data sample:heart --rounds 3 --tolerance 0 --output site >out 2>err &&
+        sed -i 's|tcp://127.0.0.1:|ipc://|' site/swarm.yaml &&
+        "$P2POPT" node --swarm site/swarm.yaml --rank 0 --key site/node-0.cert_secret --output old >out 2>err &&
+        cmp old/earlier-1/model.json "$studies/rate.json" && said old/earlier-1/coefficients.csv p_value &&
+        ! test -e old/coefficients.csv && said err old/study.json "$last"
+}
+check "a node moves it aside, together with its coefficients" moves
+plan
