@@ -86,8 +86,8 @@ typedef struct {
  * only P2P_EREFUSED and P2P_ETIMEDOUT end it, and after any other error the guests wait for you to call again.
  *
  * The sites test every link of the topology. If one does not work, they fall back to a star, unless the topology was
- * set explicitly or the run is a study (federated regression). In those cases, the log suggests a remedy and the
- * meeting waits until the link works.
+ * set explicitly or the swarm has dynamic membership. In those cases, the log names the link and the meeting waits
+ * until it works.
  *
  * With the `seats` setting, more members can join later, and this site holds the key that admits them.
  *

@@ -41,7 +41,7 @@ P2P_API p2p_status p2p_swarm_write(const p2p_swarm *self, const char *path);
 P2P_API p2p_status p2p_swarm_to_text(const p2p_swarm *self, char **text);
 
 /**
- * Create a modifiable configuration with the settings, columns and study of `from`, but no nodes. The caller owns
+ * Create a modifiable configuration with the settings and columns of `from`, but no nodes. The caller owns
  * *out. Fails with P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_swarm_copy_settings(p2p_swarm **out, const p2p_swarm *from);
@@ -181,7 +181,7 @@ typedef struct {
 
 /**
  * Return the swarm code, a fingerprint that operators compare to confirm that their sites have the same members and
- * settings. It is a 120-bit hash of the nodes, the study and all settings except `data`, written as six groups of
+ * settings. It is a 120-bit hash of the nodes and all settings except `data`, written as six groups of
  * four characters. With dynamic membership, only the founders are included. The code is "" if swarm is NULL.
  */
 P2P_API p2p_code p2p_swarm_code(const p2p_swarm *swarm);
