@@ -89,7 +89,7 @@ dist_claims_DATA = \
 dist_claiminputs_DATA = \
 	%D%/claims/inputs/bert.model \
 	%D%/claims/inputs/gpu.costs \
-	%D%/claims/inputs/guide.svm.gz \
+	%D%/claims/inputs/guides.csv.gz \
 	%D%/claims/inputs/near-1e-2.json \
 	%D%/claims/inputs/near-1e-3.json \
 	%D%/claims/inputs/near-1e-4.json \

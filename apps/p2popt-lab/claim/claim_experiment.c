@@ -18,7 +18,7 @@ is_command(const claim_case *of_case, const char *name)
 static bool
 begins_value(const char *words, const char *at)
 {
-    return at == words || at[-1] == ' ' || at[-1] == '=';
+    return at == words || at[-1] == ' ' || at[-1] == '=' || at[-1] == ':';
 }
 
 /* A word or a value that begins with "./" is a path relative to the file of the claim. */

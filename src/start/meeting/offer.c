@@ -128,7 +128,6 @@ inline_graph(p2p_swarm *offer, const p2p_swarm *swarm)
 
 /* ---- the whole offer */
 
-/* With any other `shard` setting, a node would not apply its site's limits. */
 static p2p_status
 check(const p2p_swarm *offer, p2p_status status)
 {
@@ -138,9 +137,6 @@ check(const p2p_swarm *offer, p2p_status status)
         return p2p_fail(status, "security %s: tickets need curve", p2p_swarm_get(offer, "security"));
     if (*p2p_swarm_get(offer, "data") != '\0' && !(p2p_swarm_spec(offer, "shard")->traits & P2P_SPEC_OWN_TABLES))
         return p2p_fail(status, "shard %s: with tickets each site has its own data set: expected own", shard);
-    if (strstr(p2p_swarm_spec(offer, "method")->s, "guide=") != NULL) /* the canonical text has no default */
-        return p2p_fail(status, "method %s names a file, which cannot be sent with a ticket: expected guide=hub",
-                        p2p_swarm_get(offer, "method"));
     if (p2p_swarm_spec(offer, "mixing")->traits & P2P_SPEC_FILE)
         return p2p_fail(
             status, "mixing %s names a file, which cannot be sent with a ticket: expected built-in mixing weights",

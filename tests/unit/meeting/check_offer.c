@@ -115,7 +115,7 @@ static const struct {
     { "topology: file:/etc/passwd", NULL, "name a file" },
     { "topology: matchings:(file:/etc/passwd)", NULL, "name a file" },
     { "topology: periodic:/etc/passwd", NULL, "name a file" },
-    { "method: cafe-s:guide=/etc/passwd", NULL, "names a file" },
+    { "topology: geometric:file=/etc/passwd", NULL, "name a file" },
     { "mixing: file:/etc/passwd", NULL, "names a file" },
     { "security: none", NULL, "tickets need curve" },
     { "data: /etc/passwd\nshard: own", NULL, "need a data set" },

@@ -322,20 +322,6 @@ START_TEST(cafe_is_ef21_on_equal_data)
 }
 END_TEST
 
-/* The hub's own data are an eighth of all; data that are like all are a better guide. */
-START_TEST(a_good_guide_lowers_the_floor)
-{
-    const char *problem = "logistic:lambda=0.01", *topk = "topk:k=5";
-    trial t;
-
-    ck_assert_double_lt(gap_after(problem, "cafe-s:guide=sample:breast-cancer", topk, 400),
-                        gap_after(problem, "cafe-s", topk, 400) / 2);
-    trial_open_logistic(&t, "star", 8, problem, "sample:breast-cancer");
-    ck_fails(trial_start(&t, "cafe-s:guide=sample:heart", topk), P2P_EINVAL, "dimension 13: expected 30");
-    trial_close(&t);
-}
-END_TEST
-
 /* The floor falls with every pass. */
 START_TEST(passes_lower_the_floor)
 {
@@ -475,7 +461,6 @@ main(void)
     tcase_add_test(tc, newton_methods_notice_that_they_are_far);
     tcase_add_loop_test(tc, real_data_in_the_rounds_of_the_theory, 0, sizeof linear / sizeof *linear);
     tcase_add_test(tc, passes_lower_the_floor);
-    tcase_add_test(tc, a_good_guide_lowers_the_floor);
     suite_add_tcase(suite, tc);
     suites[0] = suite;
     suites[1] = attackers_suite();

@@ -4,22 +4,17 @@
  *     send m_i = C(g_i(x) - c);   G = c + mean m_i;   x <- x - step G
  *
  *     cafe      c is G of the previous round, 0 at first. The root sends G, and all nodes update x.
- *     cafe-s    c is the gradient of the root, which it sends first. Its own m_i is then 0. With guide=FILE, c is the
- *               gradient over other data, which are not part of f. The root updates x and sends it.
+ *     cafe-s    c is the gradient of the root, which it sends first. Its own m_i is then 0. The root updates x and
+ *               sends it.
  *
  * Sources: Ortega, Huang, Li, Jafarkhani, arXiv:2412.04538 (cafe), arXiv:2512.22623 (cafe-s).
  */
 #include "core/method/parallel/compose.h"
 
-#include <p2popt/data.h>
-
 typedef struct {
     p2pi_compose base;
-    p2p_text path;
     p2p_vec c;
     p2p_collective *prediction;
-    p2p_data *rows; /* guide=FILE, at the root: the data, and the problem over them */
-    p2p_problem *guide;
 } cafe;
 
 static p2p_status
@@ -84,23 +79,11 @@ P2PI_ROW(cafe, cafe, "cafe", "CAFe: all workers compress their difference from t
 
 /* ---- cafe-s has an additional stage, in which the root sends c */
 
-static const p2p_option guided_options[] = {
-    P2PI_STEP,
-    P2PI_TEXT("guide", "hub", "data for the reference gradient: hub for the server's shard, or a file", cafe, path),
-    P2PI_END
-};
-
-/* The gradient of this node is c. */
-static bool
-predicts(const cafe *self, const p2p_context *m)
-{
-    return m->root && self->guide == NULL;
-}
-
 static p2p_view
 guide_point(void *instance, p2p_context *m)
 {
-    return predicts(instance, m) ? p2p_view_of(m->x) : p2p_nothing;
+    (void)instance;
+    return m->root ? p2p_view_of(m->x) : p2p_nothing;
 }
 
 static p2p_status
@@ -108,8 +91,6 @@ guide_send(void *instance, p2p_context *m)
 {
     const cafe *self = instance;
 
-    if (self->guide != NULL)
-        P2P_TRY(p2p_problem_grad(self->guide, p2p_view_of(m->x), NULL, 0, m->g));
     return p2p_send(m, self->prediction, p2p_view_of(m->g));
 }
 
@@ -126,21 +107,8 @@ worker_point(void *instance, p2p_context *m)
 {
     cafe *self = instance;
 
-    self->base.absent = predicts(self, m);
+    self->base.absent = m->root;
     return self->base.absent ? p2p_nothing : p2p_view_of(m->x);
-}
-
-static p2p_status
-read_guide(cafe *self, p2p_context *m)
-{
-    const p2p_setting *at = m->setting;
-
-    P2P_TRY(p2p_data_read(&self->rows, self->path.s, NULL));
-    P2P_TRY(p2p_problem_new(&self->guide, p2p_problem_spec(m->problem), self->rows, at->type, 0, 1, at->seed));
-    if (p2p_problem_dim(self->guide) != at->dim)
-        return p2p_fail(P2P_EINVAL, "method \"%s\": guide=%s: dimension %zu: expected %zu", at->method, self->path.s,
-                        p2p_problem_dim(self->guide), at->dim);
-    return P2P_OK;
 }
 
 static p2p_status
@@ -148,7 +116,7 @@ guided_start(void *instance, p2p_context *m)
 {
     static const p2pi_compose_link up = { PREDICTED };
     static const p2pi_row row = {
-        .options = guided_options, .up = &up, .down = &p2pi_down_model, P2PI_NEEDS_CONTRACTIVE
+        .options = cafe_options, .up = &up, .down = &p2pi_down_model, P2PI_NEEDS_CONTRACTIVE
     };
     cafe *self = instance;
 
@@ -157,16 +125,7 @@ guided_start(void *instance, p2p_context *m)
     if (m->setting->roots != 1)
         return p2p_fail(P2P_ENOTSUP, "method \"%s\" requires a single server to act as the guide: use topology star",
                         m->setting->method);
-    return m->root && strcmp(self->path.s, "hub") != 0 ? read_guide(self, m) : P2P_OK;
-}
-
-static void
-guided_end(void *instance)
-{
-    cafe *self = instance;
-
-    p2p_problem_destroy(&self->guide);
-    p2p_data_destroy(&self->rows);
+    return P2P_OK;
 }
 
 static const p2p_stage guided_stages[] = { { guide_point, guide_send, NULL, guide_receive },
@@ -174,5 +133,5 @@ static const p2p_stage guided_stages[] = { { guide_point, guide_send, NULL, guid
                                            { NULL, p2pi_send_model, NULL, p2pi_receive_model } };
 
 P2PI_METHOD(cafe_s, cafe, c, "cafe-s", "cafe with the server's gradient as the reference vector; inexact",
-            "arXiv:2512.22623", guided_options, .start = guided_start, P2PI_STAGES(guided_stages),
-            .compressor = "topk", .end = guided_end);
+            "arXiv:2512.22623", cafe_options, .start = guided_start, P2PI_STAGES(guided_stages),
+            .compressor = "topk");
