@@ -9,6 +9,7 @@ from typing import Any
 import numpy as np
 import torch
 
+from ..errors import ProtocolError
 from ._vector import bytes_of
 
 _LENGTH = struct.Struct("<Q")
@@ -62,8 +63,12 @@ class _Reader:
         self._data = data
 
     def _tensor(self, name: str, shape: list[int]) -> torch.Tensor:
-        dtype = vars(torch)[name]
-        size = size_of(dtype, shape)
+        """A tensor without its bytes would be uninitialised memory, of any size, which the node might send on."""
+        dtype = vars(torch).get(name)
+        if not isinstance(dtype, torch.dtype) or not all(isinstance(n, int) and n >= 0 for n in shape):
+            raise ProtocolError("a received tensor has an invalid type or shape")
+        if (size := size_of(dtype, shape)) > len(self._data):
+            raise ProtocolError(f"a received tensor has {len(self._data)} bytes: expected {size}")
         piece, self._data = self._data[:size], self._data[size:]
         return tensor_of(piece, dtype, shape)
 
