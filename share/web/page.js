@@ -83,9 +83,14 @@ function take(event) {
   run.stopping &&= run.about.command !== 'status' || run.nodes[run.about.rank].round !== undefined;
 }
 
+// A member can report any number. Near the limits of floating point, the ticks of a chart could not be computed.
+const MAGNITUDE_MAX = 1e300;
+const plottable = (key, x) => typeof x !== 'number' ? x
+  : Math.abs(x) < 1 / MAGNITUDE_MAX ? 0 : Math.max(-MAGNITUDE_MAX, Math.min(x, MAGNITUDE_MAX));
+
 events.onerror = showState;
 events.onmessage = message => {
-  const event = JSON.parse(message.data);
+  const event = JSON.parse(message.data, plottable);
 
   if (event.end || event.about?.runs)
     events.close();

@@ -287,6 +287,20 @@ def test_finished_runs_are_overlaid(start, page):
     page.expect("#chart-gap .dygraph-axis-label-x", "kB")
 
 
+@pytest.mark.parametrize("losses", [(1.7e308, -1.7e308), (1e-321, 1e-321)])
+def test_extreme_numbers_do_not_stop_the_page(start, page, losses):
+    """The files of finished runs reach the charts by the same path as the numbers that a member reports."""
+    assert (
+        start(f"run --nodes 2 --rounds 2 --report-every 1 --tolerance 0 --transport sim {HEART}").wait(TIMEOUT) == 0
+    )
+    points = lines_of("out/run.jsonl")
+    forged = [{**point, "value": losses[i % 2], "validation_value": losses[i % 2]} for i, point in enumerate(points)]
+    Path("out/run.jsonl").write_text("".join(json.dumps(point) + "\n" for point in forged))
+    page.open(start("plot --web out"), "1 run")
+    for chart in "value", "bytes_per_node":
+        assert page.texts(f"#chart-{chart} .dygraph-axis-label-y")
+
+
 def test_a_distance_of_zero_is_drawn(start, page):
     finish(start, page, f"--nodes 1 --rounds 20 --tolerance 0 --transport sim {HEART}")
     assert "0" in page.texts("#chart-consensus .dygraph-axis-label-y")
