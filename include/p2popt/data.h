@@ -128,8 +128,8 @@ P2P_API p2p_status p2p_swarm_set_table(struct p2p_swarm *swarm, const char *file
 
 /**
  * Privacy options and the initial model for a node that trains on a data set. Pass it in the `table` member of
- * p2p_node_config for a built-in problem. The privacy options apply when the node has its own data file (shard=own);
- * see p2popt-privacy(7). Zero the struct, then set the members that you need.
+ * p2p_node_config for a built-in problem. Consent and limits apply to its own data file (shard=own), and to any file
+ * that a configuration file names; see p2popt-privacy(7). Zero the struct, then set the members that you need.
  */
 typedef struct p2p_table_config {
     size_t size;          /* sizeof(p2p_table_config) */

@@ -65,6 +65,17 @@ described() {
 }
 check "a configuration without nodes supplies the settings" described
 
+shared_file() {
+    enter shared && printf '0,-2,1\n2,0,-3\n-1,3,0\n' >payoff.csv && printf 'data: payoff.csv\nproblem: matrix-game\n' >settings.yaml &&
+        three --swarm settings.yaml && end_with 0 $pid0 $pid1 $pid2
+}
+check "ranks need neither consent nor limits for a file that they share" shared_file
+author_as_member() {
+    enter author && p2popt init --nodes 2 --data sample:heart >hints 2>&1 && rm swarm/*.cert* &&
+        rank 0 2 --swarm swarm/swarm.yaml && end_with 2 $pid0 && said 0.log "--key is missing"
+}
+check "a configuration that lists nodes is not launched" author_as_member
+
 saved="site-{rank}.csv --label outcome $crawl --checkpoint saved --resume-if-any --output model"
 # resumes ROUND: from this round, and with the result of a run without interruptions.
 resumes() {

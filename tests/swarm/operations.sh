@@ -27,7 +27,8 @@ launch() {
 node() {
     rank=$1
     shift
-    launch "$rank" node --swarm s/swarm.yaml --key "s/node-$rank.cert_secret" --checkpoint "saved-$rank" --resume-if-any "$@"
+    launch "$rank" node --swarm s/swarm.yaml --key "s/node-$rank.cert_secret" --checkpoint "saved-$rank" --resume-if-any \
+        --allow-disclosure "$@"
 }
 exits() { ends "$1" 60 && is "$status" "$2" "exit status"; }
 logs() { wait_for 60 grep -qF "$2" "$1" || said "$@"; }
@@ -167,7 +168,8 @@ exec 3<&-
 # ---- restarts after the end
 
 both_exit() { node 0 && node 1 && exits "$pid0" "$1" && exits "$pid1" "$1"; }
-listing() { ls -Ai s/result-0 saved-0 && cksum s/result-0/* saved-0/*; }
+# Each start appends to the audit log.
+listing() { ls -Ai s/result-0 saved-0 && cksum s/result-0/* saved-0/* | grep -v sent.jsonl; }
 
 converged() {
     scene --nodes 2 --data sample:heart --tolerance 1e-2 && both_exit 0 && listing >before || return 1

@@ -13,8 +13,7 @@ swarm() {
     "$P2POPT" init --nodes 3 --output s --topology complete --security none --method nids --compressor identity \
         --data "${data:-mine.csv}" --shard "$@" >hints || return 1
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
-    pids='' ends='' site=''
-    [ "$1" = contiguous ] || site="--limits none --allow-disclosure"
+    pids='' ends='' site="--limits none --allow-disclosure"
     for i in 0 1 2; do
         (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --output out $site) >$i.out 2>$i.err &
         pids="$pids $!"

@@ -100,11 +100,16 @@ no_key() {
     is $? 2 status && said 1.err '"limits"'
 }
 check "the limits cannot be set in the configuration" no_key
-common_file() {
-    tables && describe 3 --shard contiguous --connect-timeout 5 && alone --limits rows=11
-    is $? 2 status && said 1.err "has no effect with shard=contiguous"
+held_out() {
+    tables 'sex = j < 3 ? "other" : sex' && describe 3 --shard own:validation=50% && waits=yes && swarm
+    waits=
+    wait_for 60 said 1.err "leaves a level with fewer than 3 training rows"
+    result=$?
+    kill -9 $pids
+    wait
+    [ $result = 0 ] && ! grep '"message":"data"' 1/out/sent.jsonl
 }
-check "a site with limits rejects a configuration that declares its data a shared file" common_file
+check "a configuration cannot hold out rows until a level is rare" held_out
 one_owner() { table 0 5 && "$P2POPT" run 0/mine.csv --label glucose --problem ridge --nodes 2 --output mine; }
 check "one user who runs all nodes has no limits" one_owner
 

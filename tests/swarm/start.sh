@@ -41,10 +41,10 @@ check "the tolerance of the old model does not count" not_reached
 sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
 # pair OPTION...: node 0 starts from the old model, and node 1 has these options.
 pair() {
-    "$P2POPT" node --swarm swarm.yaml --key s/node-0.cert --start old/model.json >0.log 2>&1 &
+    "$P2POPT" node --swarm swarm.yaml --key s/node-0.cert --start old/model.json --allow-disclosure >0.log 2>&1 &
     pid=$!
     started="$started $pid"
-    timeout 60 "$P2POPT" node --swarm swarm.yaml --key s/node-1.cert --output second --force "$@" >1.log 2>&1
+    timeout 60 "$P2POPT" node --swarm swarm.yaml --key s/node-1.cert --output second --force --allow-disclosure "$@" >1.log 2>&1
     ends $pid 60
 }
 first_counts() { pair --start cold/model.json && close "$(value second intercept)" "$(value old intercept)" 1e-6; }

@@ -1,16 +1,26 @@
-/* Detects swarms in which each site has its own data file. */
+/* Tells whether each site of a swarm has its own data file, or all share one. */
 #ifndef LOCAL_DATA_H
 #define LOCAL_DATA_H
 
 #include <p2popt/unstable/spec_traits.h>
 
 #include <stdbool.h>
+#include <string.h>
 
 /** Returns true if the `shard` setting is "own", with or without options. */
 static inline bool
 has_local_data(const p2p_swarm *swarm)
 {
     return (p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_OWN_TABLES) != 0;
+}
+
+/** Returns true if several nodes share a file other than a bundled sample, which needs the consent of each. */
+static inline bool
+shares_user_file(const p2p_swarm *swarm)
+{
+    const char *data = p2p_swarm_get(swarm, "data");
+
+    return p2p_swarm_size(swarm) > 1 && !has_local_data(swarm) && *data != '\0' && strncmp(data, "sample:", 7) != 0;
 }
 
 #endif

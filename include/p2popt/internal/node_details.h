@@ -26,6 +26,8 @@ typedef struct p2p_node_details {
     const p2p_data *const *shards;
     /** 1: the caller has the result of this run and soon stops waiting for neighbours, as the node's log then says. */
     int has_finished;
+    /** 1: the operator chose the settings, so a file that all nodes share needs no consent and has no limits. */
+    int trusts_settings;
 } p2p_node_details;
 
 /** What a language binding needs from p2p_solve_in_process, passed as p2p_solve_config.details. p2p_solve ignores it. */

@@ -1,5 +1,6 @@
 /*
- * Protection of a site's private data set (shard=own). See p2popt-privacy(7).
+ * Protection of a site's private data set: its own file (shard=own), or any file but a bundled sample that a
+ * configuration file declares to be shared. See p2popt-privacy(7).
  *
  * The limits, allow_unmasked and sent_log members of p2p_table_config are controlled by the site's operator, and the
  * swarm configuration cannot override them. `limits` is either "none" or a list of the following options, shown with
@@ -38,7 +39,7 @@ typedef struct {
  * a file. A violated limit is reported in out->refusal.
  *
  * @param config supplies the swarm, rank and table members. The swarm need not contain endpoints or public keys.
- * @return P2P_OK; P2P_EINVAL or P2P_EPARSE if a limit is invalid or `shard` is not `own`; an error of
+ * @return P2P_OK; P2P_EINVAL or P2P_EPARSE if a limit is invalid or there is no `data` setting; an error of
  *     p2p_data_read.
  */
 P2P_API p2p_status p2p_node_disclose(const p2p_node_config *config, p2p_disclosure *out);

@@ -348,26 +348,35 @@ p2p_data_read(p2p_data **out, const char *path, const p2p_shard *given)
 }
 
 p2p_status
-p2p_data_read_robustly(p2p_data **out, const char *path, const p2p_shard *given, size_t tolerated)
+p2pi_data_read_with_scan(p2p_data **out, p2pi_scan **scan, const char *path, const p2p_shard *given, size_t tolerated)
 {
     p2pi_shard_rule rule;
-    p2pi_scan *s;
     p2p_shard swarm, shard;
     p2p_status st;
 
     *out = NULL;
+    *scan = NULL;
     P2P_TRY(take_shard(&swarm, &shard, &rule, given != NULL ? given : &all_rows));
     if (rule.own)
-        P2P_TRY(p2pi_site_scan(&s, path, &rule, &(p2pi_table_owner){ .name = "own" }));
+        P2P_TRY(p2pi_site_scan(scan, path, &rule, &(p2pi_table_owner){ .name = "own" }));
     else
-        P2P_TRY(p2pi_scan_new(&s, path, rule.column.s, NULL));
+        P2P_TRY(p2pi_scan_new(scan, path, rule.column.s, NULL));
     if (rule.own)
-        st = read_alone(out, s, &shard, &rule);
+        st = read_alone(out, *scan, &shard, &rule);
     else
-        st = read_common(out, s, &swarm, &shard, rule.column.s, tolerated);
-    p2pi_scan_destroy(&s);
+        st = read_common(out, *scan, &swarm, &shard, rule.column.s, tolerated);
     if (st != P2P_OK)
         p2p_data_destroy(out);
+    return st;
+}
+
+p2p_status
+p2p_data_read_robustly(p2p_data **out, const char *path, const p2p_shard *given, size_t tolerated)
+{
+    p2pi_scan *scan;
+    const p2p_status st = p2pi_data_read_with_scan(out, &scan, path, given, tolerated);
+
+    p2pi_scan_destroy(&scan);
     return st;
 }
 

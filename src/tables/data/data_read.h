@@ -7,6 +7,10 @@
 #include "tables/data/partition.h"
 #include "tables/data/scan.h"
 
+/** As p2p_data_read_robustly, but the caller also gets the scan, and destroys it even after an error. */
+p2p_status p2pi_data_read_with_scan(p2p_data **out, p2pi_scan **scan, const char *path, const p2p_shard *shard,
+                                    size_t tolerated);
+
 /** Scan one site's file and check it against the options of the shard spec. */
 p2p_status p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_rule *rule, p2pi_table_owner *owner);
 

@@ -16,12 +16,27 @@ p2pi_site_policy_excuse(const p2pi_tables *self, p2pi_cause cause, const char *c
     snprintf(excuse->column, sizeof excuse->column, "%s", column);
 }
 
+/*
+ * The author of a configuration file could declare a private file to be shared, and the handshake would not notice,
+ * because a peer can repeat the digest that it receives. Only the operator's own settings are believed: those that
+ * the application has set, those of a launcher, and those of p2popt run.
+ */
+p2p_status
+p2pi_site_policy_open(p2pi_tables *self, const p2p_node_config *config)
+{
+    const p2p_swarm *swarm = config->swarm;
+    const bool is_site = self->provider->setup.is_site, is_own = swarm->values.shard.traits & P2P_SPEC_OWN_TABLES;
+    const bool is_trusted = swarm->path == NULL || swarm->is_launched || p2pi_details_of(config).trusts_settings;
+
+    self->site.guards_shared_file = is_site && !is_trusted && p2pi_shares_user_file(swarm);
+    return p2pi_site_limits_read(&self->site.limits, config, (is_site && is_own) || self->site.guards_shared_file);
+}
+
 p2p_status
 p2pi_site_policy_table(p2pi_tables *self, const p2p_node_config *config, p2p_status *breach)
 {
     p2pi_breach found;
 
-    P2P_TRY(p2pi_site_limits_read(&self->site.limits, config, self->provider->setup.is_site));
     p2pi_site_limits_apply(&self->site.limits, config->swarm, self->scan, &found);
     if (found.error.status != P2P_OK && self->provider->setup.excuse != NULL) {
         p2pi_site_policy_excuse(self, found.has_rare_level ? P2PI_CAUSE_RARE_LEVEL : P2PI_CAUSE_LIMITS,
@@ -61,12 +76,11 @@ p2pi_site_policy_begin(p2pi_provider *provider, const p2p_node_config *config)
     p2pi_site site = {
         .swarm = config->swarm, .rank = config->rank, .limits = &self->site.limits, .scan = self->scan
     };
-    p2pi_consent consent;
+    p2pi_consent consent = { "" };
     p2p_status st;
 
-    if (!has_own_table(self))
-        return P2P_OK;
-    p2pi_consent_find(&consent, &site);
+    if (has_own_table(self) || self->site.guards_shared_file)
+        p2pi_consent_find(&consent, &site);
     st = p2pi_consent_check(&consent, config);
     if (st != P2P_OK) {
         self->provider->cause = P2PI_CAUSE_CONSENT;

@@ -34,7 +34,8 @@ typedef struct {
     p2pi_rows_digest digest;
     bool has_digest;
     struct {                     /* site_policy.c */
-        p2pi_site_limits limits; /* zeroed if the node has no local data file */
+        p2pi_site_limits limits; /* zeroed if the application has supplied the problem */
+        bool guards_shared_file; /* the file counts as private, although the settings say that all nodes have it */
         p2pi_sent_log *sent;     /* NULL: none */
         const char *agreed;      /* the reason of the consent; NULL: the run needs none */
     } site;
@@ -53,6 +54,8 @@ p2p_status p2pi_loading_dry_run(p2pi_provider *provider);
 
 /* ---- site_policy.c */
 
+/** Decide whether the node's data need protection, and read the limits. P2P_EPARSE, P2P_EINVAL. */
+p2p_status p2pi_site_policy_open(p2pi_tables *self, const p2p_node_config *config);
 /**
  * Check the scan against the limits. A breach is an error of a node that can withdraw. Other nodes log it.
  *

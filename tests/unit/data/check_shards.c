@@ -322,6 +322,38 @@ START_TEST(a_user_defined_problem_requires_consent)
 }
 END_TEST
 
+/* The same settings, once from a configuration file and once from the application. */
+START_TEST(a_shared_file_requires_consent_if_a_configuration_names_it)
+{
+    p2p_table_config table = { .size = sizeof table };
+    p2p_node_config config = { .size = sizeof config, .table = &table };
+    p2p_node *node;
+    char *text;
+
+    write_text("f", "1,2\n3,5\n");
+    ck_ok(p2p_swarm_new(&config.swarm));
+    ck_ok(p2p_swarm_set(config.swarm, "security", "none"));
+    ck_ok(p2p_swarm_set(config.swarm, "problem", "ridge:lambda=1"));
+    ck_ok(p2p_swarm_set(config.swarm, "data", "csv:f"));
+    ck_ok(p2p_swarm_add(config.swarm, "ipc://a", NULL));
+    ck_ok(p2p_swarm_add(config.swarm, "ipc://b", NULL));
+    ck_ok(p2p_node_new(&node, &config));
+    p2p_node_destroy(&node);
+    ck_ok(p2p_swarm_to_text(config.swarm, &text));
+    write_text("swarm.yaml", text);
+    free(text);
+    p2p_swarm_destroy(&config.swarm);
+    ck_ok(p2p_swarm_read(&config.swarm, "swarm.yaml"));
+    ck_fails(p2p_node_new(&node, &config), P2P_EINVAL, "has 2 rows");
+    table.limits = "none";
+    ck_fails(p2p_node_new(&node, &config), P2P_EINVAL, "treats the file as private");
+    table.allow_unmasked = 1;
+    ck_ok(p2p_node_new(&node, &config));
+    p2p_node_destroy(&node);
+    p2p_swarm_destroy(&config.swarm);
+}
+END_TEST
+
 START_TEST(dirichlet_needs_classes)
 {
     const p2p_shard shard = { .size = sizeof(p2p_shard), .nodes = 2, .rank = 0, .rule = "dirichlet" };
@@ -402,6 +434,7 @@ shards_suite(void)
     tcase_add_loop_test(tc, own_labels_count_from_zero, 0, 8);
     tcase_add_test(tc, the_rule_all_gives_each_node_the_training_rows);
     tcase_add_test(tc, a_user_defined_problem_requires_consent);
+    tcase_add_test(tc, a_shared_file_requires_consent_if_a_configuration_names_it);
     tcase_add_test(tc, dirichlet_needs_classes);
     tcase_add_test(tc, the_most_nodes_share_the_most_rows);
     tcase_add_test(tc, a_shard_is_read_up_to_its_size);

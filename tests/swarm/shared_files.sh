@@ -1,0 +1,139 @@
+#!/bin/sh
+# The author of a configuration cannot get past a site's consent and limits by declaring its file to be shared, or by
+# naming a file in an option. See "The author of the configuration" in doc/SECURITY.md.
+. "$SRCDIR/tests/swarm_lib.sh"
+
+# patients [AWK]: the statements may change the cells of row j.
+patients() {
+    awk 'BEGIN {
+        print "age,ward,outcome"
+        for (j = 0; j < 40; j++) { age = 20 + 7 * j % 61; ward = j % 4 < 2 ? "east" : "west"; '"$1"'; print age "," ward "," j % 2 }
+    }' >patients.csv
+}
+"$P2POPT" init --nodes 2 --data sample:heart --problem ridge:lambda=1 --method gd --compressor identity --topology star \
+    --rounds 1 --tolerance 0 --connect-timeout 20 --output s >hints 2>&1 || exit 99
+table=csv:label=outcome:patients.csv
+# author DATA [SHARD]
+author() {
+    rm -rf site && sed -e "s|tcp://127.0.0.1:|ipc://$work/|" -e '/^data:/d' -e '/^shard:/d' s/swarm.yaml >swarm.yaml &&
+        printf 'data: "%s"\nshard: "%s"\n' "$1" "${2:-contiguous}" >>swarm.yaml
+}
+site() { timeout 60 "$P2POPT" node --swarm swarm.yaml --key s/node-1.cert_secret --output site "$@" >site.out 2>site.err; }
+# The author's node uses the same file here. A real attacker would repeat the digest that it receives.
+trains() {
+    "$P2POPT" node --swarm swarm.yaml --key s/node-0.cert_secret --output author --force --allow-disclosure \
+        --limits rows=1,level-rows=1,allow-identifiers=yes >author.log 2>&1 &
+    started="$started $!"
+    site "$@" && wait $! || { cat site.err author.log; return 1; }
+}
+# refuses TEXT [OPTION]...
+refuses() {
+    text=$1
+    shift
+    site "$@"
+    is $? 2 status && said site.err "$text" && [ ! -e site/sent.jsonl ]
+}
+consent="accept this with --allow-disclosure"
+
+# With 38 of 40 rows held out, the first gradient of the site is a multiple of its only row.
+one_row() {
+    patients 'ward = j' && author $table contiguous:validation=38 && refuses "at least 11 rows for training" &&
+        refuses "at least 11 rows for training" --allow-disclosure && refuses "$consent" --limits none &&
+        trains --allow-disclosure --limits none && said site/sent.jsonl '"to":0,"message":"data","from_rows":true'
+}
+check "a row leaves the site only if its operator both consents and lowers the limits" one_row
+any_rule() {
+    patients 'ward = j % 2 ? "east" : "west"' || return 1
+    for rule in contiguous shuffled by-label all dirichlet:alpha=100 column:ward; do
+        author $table $rule && refuses "$consent" --limits none || return 1
+    done
+}
+check "every shard rule needs the consent" any_rule
+named_by_operator() { patients && author sample:heart && refuses "$consent" csv:label=outcome:patients.csv; }
+check "so does the operator's file in place of a sample" named_by_operator
+other_formats() {
+    awk 'BEGIN { for (j = 0; j < 40; j++) print j % 2, "1:" j }' | tee rows.svm | gzip >heart.svm.gz && cp rows.svm sample:heart.svm &&
+        for data in rows.svm heart.svm.gz ./sample:heart.svm libsvm:sample:heart.svm; do
+            author $data && refuses "$consent" || return 1
+        done
+}
+check "and a file of another format, or with the name of a sample" other_formats
+false_samples() {
+    for name in "../../../../../../../../..$work/heart" "$work/heart" ..; do
+        author "sample:$name" && refuses "unknown; installed" || return 1
+    done
+}
+check "the name of a sample cannot lead to another folder" false_samples
+sample() { author sample:heart && trains && [ ! -e site/sent.jsonl ] && refuses "at least 200 rows" --limits rows=200; }
+check "a sample needs no consent, but limits that the operator gives still apply" sample
+no_command() {
+    for data in '|touch ran' 'touch ran|' '$(touch ran).csv' '`touch ran`.csv.gz'; do
+        author "$data" && ! site --dry-run && said site.err "touch ran" && [ ! -e ran ] || return 1
+    done
+}
+check "the name of a file is no command" no_command
+
+# limited TEXT SHARD LIMITS: the dry run and the node refuse, unless the operator gives these limits.
+limited() {
+    author "${data:-$table}" "$2" && refuses "$1" --dry-run && refuses "$1" --allow-disclosure &&
+        trains --allow-disclosure --limits "$3"
+}
+data=
+patients
+check "validation rows have the limit too" limited "as many for any validation" shuffled:validation=1 rows=1
+patients 'if (j == 30) ward = "north"'
+check "so has a level that is rare in the file" limited 'level "north"' contiguous level-rows=1
+patients 'if (j < 5 || j == 30) ward = "north"'
+check "or only in the site's shard" limited "leaves a level with fewer than 3" contiguous level-rows=1
+patients 'ward = "p" int(j / 4)' && sed -i 1s/ward/patient_id/ patients.csv
+data=csv:label=outcome,text=patient_id:patients.csv
+check "and a column of identifiers" limited "seems to identify people" contiguous allow-identifiers=yes
+dry_run() {
+    patients && author $table && site --dry-run && said site.out "a hash of the data" "cannot verify that the other nodes"
+}
+check "the dry run explains the consent" dry_run
+reload() {
+    patients && "$P2POPT" init --nodes 2 --data $table --problem ridge:lambda=1 --rounds never --output service >hints 2>&1 &&
+        sed -i "s|tcp://127.0.0.1:|ipc://$work/|" service/swarm.yaml || return 1
+    pids=
+    for rank in 0 1; do
+        "$P2POPT" node --swarm service/swarm.yaml --key service/node-$rank.cert_secret --allow-disclosure >$rank.log 2>&1 &
+        pids="$pids $!" started="$started $!"
+    done
+    wait_for 60 test -s service/result-1/model.json && kill -HUP $! && wait_for 60 said 1.log "reloading the data" &&
+        wait_for 60 has_starts 2 && sed -i '14,$d' patients.csv && kill -HUP $! &&
+        wait_for 60 said 1.log "reload failed" "at least 11 rows for training"
+    result=$?
+    kill -9 $pids
+    wait
+    [ $result = 0 ] || { cat 1.log; return 1; }
+}
+has_starts() { [ "$(grep -c 'accepted by the operator' 1.log)" = "$1" ]; }
+check "a reload by SIGHUP keeps the consent, and cannot get past the limits" reload
+
+# printed OPTIONS OPTION...: the commands of init end with these options, and work.
+printed() {
+    expected=$1
+    shift
+    "$P2POPT" init --nodes 2 --output own --force "$@" >lines 2>hints && sed -i "s|tcp://127.0.0.1:|ipc://$work/|" own/swarm.yaml &&
+        said hints "cannot verify that the others have the same data file" && said lines "_secret $expected    #" || return 1
+    sed 's/^p2popt/exec "$P2POPT"/' lines | split -l 1 - line-
+    sh line-aa &
+    started="$started $!"
+    sh line-ab && wait $!
+}
+printf '0,-2,1\n2,0,-3\n-1,3,0\n' >payoff.csv
+check "init prints the options for a payoff matrix" printed "--allow-disclosure --limits none" --problem matrix-game --data payoff.csv
+check "it keeps the limits if the rows meet them" printed --allow-disclosure --problem ridge:lambda=1 --data $table
+patients 'ward = "p" int(j / 4)' && sed -i 1s/ward/patient_id/ patients.csv
+check "and allows identifiers if it must" printed "--allow-disclosure --limits rows=1,level-rows=1,allow-identifiers=yes" \
+    --problem ridge:lambda=1 --data $data
+check "the nodes of p2popt run need no options" "$P2POPT" run --nodes 2 --transport ipc --problem matrix-game --data payoff.csv
+
+second_file() {
+    patients && author $table own && sed -i 's/^method:.*/method: "cafe-s:guide=payoff.csv"/' swarm.yaml &&
+        refuses guide --allow-disclosure --limits rows=20
+}
+check "the method cannot name a second file" second_file
+check "no option of a method, a compressor, an aggregator or a problem opens a file" python3 "$SRCDIR/tests/swarm/file_options.py"
+plan
