@@ -8,7 +8,7 @@
 
 /* An operation of the sparse factorisation takes as long as this many cubes. Chosen empirically. */
 enum { SPARSE_SLOWDOWN = 8 };
-/* Predicted entries of the factors, which take up to 12 bytes each. */
+/* Entries of the factors, whether predicted or caused by pivoting. Each takes up to 12 bytes. */
 enum { FACTOR_ENTRIES_MAX = 1 << 25 };
 
 static double
@@ -36,7 +36,7 @@ p2pi_newton_matrix_least_work(size_t n)
 bool
 p2pi_newton_matrix_analyse(p2pi_newton_matrix *self)
 {
-    self->sparse = p2pi_sparse_lu_new(self->a);
+    self->sparse = p2pi_sparse_lu_new(self->a, FACTOR_ENTRIES_MAX);
     self->pivots = calloc(self->a.n, sizeof *self->pivots);
     return self->pivots != NULL && (self->sparse != NULL || !p2pi_sparse_lu_is_available());
 }

@@ -22,7 +22,7 @@ bool p2pi_newton_matrix_analyse(p2pi_newton_matrix *self);
 void p2pi_newton_matrix_release(p2pi_newton_matrix *self);
 /** Returns the predicted work of the next factorisation, or infinity if its factors would be too large. */
 double p2pi_newton_matrix_work(const p2pi_newton_matrix *self);
-/** Adds the actual work to `work`. Returns false if the matrix is singular or memory runs out. */
+/** Adds the actual work to `work`. Returns false if the matrix is singular or its factors do not fit. */
 bool p2pi_newton_matrix_factorise(p2pi_newton_matrix *self, double *work);
 /** b = A^-1 b. */
 void p2pi_newton_matrix_substitute(const p2pi_newton_matrix *self, double *b);

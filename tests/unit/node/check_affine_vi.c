@@ -1,4 +1,5 @@
 /* The interior-point solver of the Newton attempts, on problems with known solutions. */
+#include "core/base/sparse/sparse_lu.h"
 #include "core/preconditioner/affine_vi.h"
 #include "runner.h"
 
@@ -131,6 +132,34 @@ START_TEST(the_account_is_charged_for_the_work_of_pivoting)
 }
 END_TEST
 
+/* Returns the entries of the factors of vi's matrix, or infinity if they outgrow the limit. */
+static double
+factor_entries(const p2pi_affine_vi *vi, double limit)
+{
+    p2pi_sparse_lu *lu = p2pi_sparse_lu_new((p2pi_sparse_matrix){ vi->n, vi->start, vi->rows, vi->a }, limit);
+    const bool is_done = p2pi_sparse_lu_factorise(lu);
+    const double entries = p2pi_sparse_lu_cost_of(lu).entries;
+
+    ck_assert_int_eq(is_done, isfinite(entries) != 0);
+    p2pi_sparse_lu_destroy(&lu);
+    return entries;
+}
+
+/* A member can put a tiny diagonal into a Jacobian. Factors that just fit the limit are still computed. */
+START_TEST(pivoting_cannot_exceed_the_limit_of_the_factors)
+{
+    p2pi_affine_vi *benign = on_torus(1), *hostile = on_torus(1e-12);
+    const double needed = factor_entries(hostile, INFINITY), limit = 0.75 * needed;
+
+    ck_assert(isfinite(needed));
+    ck_assert_double_lt(factor_entries(benign, limit), needed / 2);
+    ck_assert(isinf(factor_entries(hostile, limit)));
+    ck_assert_double_eq(factor_entries(hostile, needed), needed);
+    p2pi_affine_vi_destroy(&benign);
+    p2pi_affine_vi_destroy(&hostile);
+}
+END_TEST
+
 START_TEST(a_problem_without_a_solution_ends_at_a_feasible_point)
 {
     p2pi_affine_vi *vi = with_matrix(1, &(double){ 0 });
@@ -154,6 +183,7 @@ affine_vi_suite(void)
     tcase_add_loop_test(tc, a_planted_solution_is_found_with_exact_bounds, 0, 4);
     tcase_add_loop_test(tc, a_problem_without_a_solution_ends_at_a_feasible_point, 0, 2);
     tcase_add_loop_test(tc, the_account_is_charged_for_the_work_of_pivoting, 0, 2);
+    tcase_add_test(tc, pivoting_cannot_exceed_the_limit_of_the_factors);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -23,12 +23,20 @@ typedef struct {
 } p2pi_sparse_lu_cost;
 
 bool p2pi_sparse_lu_is_available(void);
-/** Order the pattern of `a`, whose arrays are borrowed. Returns NULL if out of memory or without KLU. */
-p2pi_sparse_lu *p2pi_sparse_lu_new(p2pi_sparse_matrix a);
+/**
+ * Order the pattern of `a`, whose arrays are borrowed. Returns NULL if out of memory or without KLU.
+ *
+ * @param entries_max the factors may have this many entries. Pivoting cannot make them take more memory than these,
+ *                    or the prediction if it is larger, and a few entries per column.
+ */
+p2pi_sparse_lu *p2pi_sparse_lu_new(p2pi_sparse_matrix a, double entries_max);
 void p2pi_sparse_lu_destroy(p2pi_sparse_lu **self);
 /** Returns the cost of the latest factorisation or, before the first one, a prediction that assumes no pivoting. */
 p2pi_sparse_lu_cost p2pi_sparse_lu_cost_of(const p2pi_sparse_lu *self);
-/** Factorise the current values. Returns false if the matrix is singular or memory runs out. */
+/**
+ * Factorise the current values. Returns false if the matrix is singular, if memory runs out, or if the factors
+ * outgrow their limit, which makes the entries of the cost infinite.
+ */
 bool p2pi_sparse_lu_factorise(p2pi_sparse_lu *self);
 
 /* ---- after a successful factorisation */

@@ -10,9 +10,9 @@ p2pi_sparse_lu_is_available(void)
 }
 
 p2pi_sparse_lu *
-p2pi_sparse_lu_new(p2pi_sparse_matrix a)
+p2pi_sparse_lu_new(p2pi_sparse_matrix a, double entries_max)
 {
-    (void)a;
+    (void)a, (void)entries_max;
     return NULL;
 }
 
