@@ -25,14 +25,12 @@ count(const json_t *answer, const char *key)
     return (long long)json_integer_value(json_object_get(answer, key));
 }
 
-/* A name is never only digits. */
+/* A name is never only digits, but a guest may choose one that strtoul would take for a rank, such as "+1". */
 static p2p_status
 find_member(const p2p_swarm *swarm, const char *word, size_t *rank)
 {
-    char *end;
-
-    *rank = strtoul(word, &end, 10);
-    if (end != word && *end == '\0')
+    *rank = strtoul(word, NULL, 10);
+    if (word[0] != '\0' && word[strspn(word, "0123456789")] == '\0')
         return P2P_OK;
     for (*rank = 0; *rank < p2p_swarm_size(swarm); ++*rank)
         if (p2p_swarm_node_name(swarm, *rank) != NULL && strcmp(p2p_swarm_node_name(swarm, *rank), word) == 0)

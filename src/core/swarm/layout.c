@@ -43,7 +43,10 @@ blame_member(const p2p_swarm *swarm, size_t rank, p2p_status status)
     return p2pi_fail_context(status, "%s:%u", swarm->path, swarm->members[rank].line);
 }
 
-/* Endpoints and keys are each used once. */
+/*
+ * Endpoints and keys are each used once. With signed peer records, the admitting site has checked that, and a member
+ * may have withheld the removal that freed one. Test: a_withheld_card_does_not_prevent_a_restart.
+ */
 static p2p_status
 check_unique(const p2p_swarm *swarm, const char *what, const char *(*text_of)(const p2p_swarm *, size_t))
 {
@@ -51,6 +54,8 @@ check_unique(const p2p_swarm *swarm, const char *what, const char *(*text_of)(co
     size_t n = 0;
     p2p_status st = P2P_OK;
 
+    if (swarm->cards != NULL)
+        return P2P_OK;
     if ((all = calloc(swarm->count + 1, sizeof *all)) == NULL)
         return p2pi_fail_memory("swarm", swarm->count * sizeof *all);
     for (size_t i = 0; i < swarm->count; i++)

@@ -370,8 +370,10 @@ def stolen_key():
     swarm_file.write_text(original)
     assert first.run("admit", "m", "--remove", "s1")[0] == 0
     assert thief.ends() == 1
-    first.admit(owner := Site("owner"))
+    first.admit(owner := Site("+2"))
     reach_optimum([first, owner, third])
+    code, log = first.run("admit", "m", "--remove", owner.name)
+    assert code == 0 and "seat 1 is empty" in log, f"a name was taken for the rank of another member: {log}"
 
 
 def cut_off():

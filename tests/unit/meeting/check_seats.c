@@ -114,6 +114,24 @@ START_TEST(an_old_or_repeated_card_has_no_effect)
 END_TEST
 
 /* The file of the cards ends with a line that a crash has cut. */
+/* The founder in seat 2 moves to seat 1. A member passes on its new record, but not its removal. */
+START_TEST(a_withheld_card_does_not_prevent_a_restart)
+{
+    size_t seat;
+
+    ck_assert_int_eq(p2p_swarm_add_identity(signer, "tcp://10.0.0.3:1", &guest), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_add_identity(member, "tcp://10.0.0.3:1", &guest), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_empty_seat(signer, &holder, 1), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_empty_seat(signer, &holder, 2), P2P_OK);
+    ck_assert_int_eq(p2pi_card_make(&card, "bonn", "tcp://10.0.0.3:1", &guest), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_fill_seat(signer, &holder, &card, &seat), P2P_OK);
+    ck_assert_int_eq(take(signer->cards[seat].line), P2P_OK);
+    ck_assert_str_eq(p2p_swarm_endpoint(member, 1), p2p_swarm_endpoint(member, 2));
+    ck_assert_int_eq(p2p_swarm_set(member, "shard", "own"), P2P_OK);
+    ck_assert_msg(p2pi_swarm_layout(member) == P2P_OK, "%s", p2p_last_error());
+}
+END_TEST
+
 START_TEST(cards_outlast_a_restart)
 {
     char folder[] = "/tmp/p2popt-seats-XXXXXX", path[64], cards[80];
@@ -164,6 +182,7 @@ seats_suite(void)
     tcase_add_test(tc, only_the_admitting_key_signs);
     tcase_add_test(tc, a_forged_card_has_no_effect);
     tcase_add_test(tc, an_old_or_repeated_card_has_no_effect);
+    tcase_add_test(tc, a_withheld_card_does_not_prevent_a_restart);
     tcase_add_test(tc, cards_outlast_a_restart);
     tcase_add_loop_test(tc, the_usual_graph_is_connected_at_each_size, 0, 5);
     suite_add_tcase(suite, tc);
