@@ -436,6 +436,16 @@ START_TEST(a_node_with_other_layers_is_refused)
 }
 END_TEST
 
+/* An averager reads no peer records, so it would take a removed founder for a member. */
+START_TEST(dynamic_membership_is_refused)
+{
+    open_swarm((scene){ 0 });
+    ck_ok(p2p_swarm_set(swarm, "seats", "4"));
+    ck_fails(open_averager(trainers), P2P_ENOTSUP, "seats 4: the members of an averager are fixed");
+    close_swarm();
+}
+END_TEST
+
 START_TEST(wrong_calls_are_refused)
 {
     trainer *self = &trainers[0];
@@ -478,6 +488,7 @@ averager_suite(void)
     tcase_add_loop_test(crashes, a_slow_gradient_is_awaited, 0, 2);
     tcase_add_test(crashes, a_stop_ends_all_nodes_with_equal_replicas);
     tcase_add_test(crashes, a_node_with_other_layers_is_refused);
+    tcase_add_test(crashes, dynamic_membership_is_refused);
     tcase_add_test(crashes, wrong_calls_are_refused);
     tcase_set_timeout(storms, 120);
     tcase_add_loop_test(storms, a_storm_ends_with_equal_replicas_or_an_error, 0, 14);
