@@ -141,7 +141,7 @@ admit_to_seats(p2p_node *self, const p2p_swarm *next)
     return P2P_OK;
 }
 
-/* With dynamic membership (seats > 0), import the peer records. Otherwise only the link needs the new keys. */
+/* With dynamic membership (seats > 0), import the peer records. Otherwise replace the keys. */
 p2p_status
 p2p_node_admit(p2p_node *self, p2p_swarm *swarm)
 {
@@ -153,6 +153,7 @@ p2p_node_admit(p2p_node *self, p2p_swarm *swarm)
         return p2p_fail(P2P_EINVAL, "the run has ended");
     if (self->swarm->values.seats > 0)
         return admit_to_seats(self, swarm);
+    P2P_TRY(p2pi_machine_admit(self->driver.machine, swarm));
     return self->driver.link != NULL ? p2pi_drive_admit(self->driver.link, swarm, self->rank) : P2P_OK;
 }
 
