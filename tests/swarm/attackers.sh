@@ -109,6 +109,21 @@ fits_raw_tables_on_a_torus() {
 }
 check "real nodes fit raw tables on a torus despite an attacker" fits_raw_tables_on_a_torus
 
+# repeats COUNT: node 1 of that swarm starts again, and warns COUNT times.
+repeats() {
+    rm torus/1.log
+    torus_node 1
+    again=$!
+    wait_for 60 grep -qs "waiting for" torus/1.log && kill "$again" && ends "$again" 60 &&
+        is "$(grep -c "replaying its broadcasts" torus/1.log)" "$1" warnings
+}
+warns_of_replays() {
+    ! grep "replaying its broadcasts" torus/1.log && repeats 1 &&
+        sed '/^name:/d' torus/swarm.yaml >renamed && echo "name: second" >>renamed && mv renamed torus/swarm.yaml &&
+        repeats 0 && started=$silent
+}
+check "a site warns if that run is repeated under its name" warns_of_replays
+
 # Site 0 has a misspelt column, so its node refuses its file. check_sparse_certificate.c has the other faults.
 starts_without_a_misconfigured_site() {
     mkdir start || return 1
