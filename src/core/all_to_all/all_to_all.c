@@ -244,5 +244,5 @@ p2pi_all_to_all_others(const p2pi_all_to_all *self)
 
     if (!p2pi_members_all_left(members))
         return P2PI_OTHERS_REMAIN;
-    return p2pi_members_last_bye(members) > self->last_heard ? P2PI_OTHERS_WENT_ON : P2PI_OTHERS_LEFT;
+    return p2pi_members_ended_after(members, self->last_heard) ? P2PI_OTHERS_WENT_ON : P2PI_OTHERS_LEFT;
 }

@@ -40,6 +40,7 @@ Suite *shutdown_suite(void);
 Suite *locale_suite(void);
 Suite *events_suite(void);
 Suite *notices_suite(void);
+Suite *rate_limit_suite(void);
 Suite *requests_suite(void);
 Suite *recovery_suite(void);
 Suite *members_suite(void);
@@ -81,6 +82,7 @@ main(void)
         requests_suite(),
         notices_suite(),
         control_suite(),
+        rate_limit_suite(),
         shutdown_suite(),
         members_suite(),
         robust_columns_suite(),

@@ -277,6 +277,7 @@ START_TEST(all_logs_name_the_node_that_was_asked_to_stop)
         ck_assert_int_eq(out.end[rank], P2P_END_STOPPED);
         ck_assert_uint_eq(count_lines(rank, "node 0 has asked the swarm to stop"), 1);
     }
+    ck_log(&out, "node 2: node 0 has asked the swarm to stop, as node 1 reports\n");
 }
 END_TEST
 
@@ -342,7 +343,7 @@ is_for_all(const void *user, const p2pi_notice *notice, size_t i)
 /* A large swarm can have hundreds of open notices. The rate limit allows 256 messages in a second. */
 START_TEST(many_notices_are_repeated_within_the_rate_limit)
 {
-    enum { NOTICES = 500 };
+    enum { NOTICES = 700 };
     p2pi_notice_queue *queue;
 
     set_fault(LOSE_NOTICES, UINT_MAX);
@@ -355,7 +356,7 @@ START_TEST(many_notices_are_repeated_within_the_rate_limit)
     run_until(now() + 1);
     p2pi_notice_queue_send(queue);
     ck_assert_uint_gt(network.notices[0][1], NOTICES);
-    ck_assert_uint_lt(network.notices[0][1], NOTICES + 100);
+    ck_assert_double_lt(network.notices[0][1], p2pi_outbox_burst(&machine(0)->node) + P2PI_TOKENS_PER_SECOND);
 }
 END_TEST
 

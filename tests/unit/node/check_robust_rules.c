@@ -311,7 +311,7 @@ END_TEST
 /* Each post fills a message. */
 START_TEST(posts_are_sent_in_bursts_and_again_after_a_loss)
 {
-    enum { POSTS = 150 };
+    enum { POSTS = 900 };
     const p2pi_bulletin_config config = { .indices = POSTS, .longest = 1 + POST_HEAD + 1, .tag = TAG };
     const size_t before = office.count;
     p2pi_bulletin *many;
@@ -321,7 +321,7 @@ START_TEST(posts_are_sent_in_bursts_and_again_after_a_loss)
         ck_ok(p2pi_bulletin_post(many, index, "x", 1));
     p2pi_bulletin_send(many, 0, 0);
     ck_assert_uint_lt(office.count - before, POSTS);
-    node.now = 1;
+    office.machine[0]->node.now = 1; /* the clock of the outbox */
     p2pi_bulletin_send(many, 0, 0);
     ck_assert_uint_eq(office.count - before, POSTS);
     p2pi_bulletin_send(many, 0, 1);

@@ -196,7 +196,7 @@ START_TEST(all_nodes_follow_a_stop_and_name_its_sender)
             ck_with_log(&out, state_of(i).end == P2P_END_STOPPED, "%s: node %zu goes on", action_names[then], i);
         }
         for (size_t i = 0; i < p2p_swarm_size(swarm); i++) {
-            line = strstr(line + 1, "node 1 has asked the swarm to stop\n");
+            line = strstr(line + 1, "node 1 has asked the swarm to stop");
             ck_with_log(&out, line != NULL, "only %zu nodes name the sender", i);
         }
         finish();

@@ -27,6 +27,7 @@ check_node_SOURCES = \
 	%D%/check_stragglers.c \
 	%D%/check_column_statistics.c \
 	%D%/check_rare_states.c \
+	%D%/check_rate_limit.c \
 	%D%/check_recovery.c \
 	%D%/check_requests.c \
 	%D%/check_resync.c \

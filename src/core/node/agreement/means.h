@@ -50,8 +50,8 @@ bool p2pi_means_lacks(const p2pi_means *self, size_t i);
 void p2pi_means_abstain(p2pi_means *self, uint64_t position);
 /** Process a MEAN message. Fails with P2P_EPROTO or P2P_ENOMEM. */
 p2p_status p2pi_means_take(p2pi_means *self, const p2pi_node_message *message);
-/** Send queued contributions, limited to an average of one message per `pause` seconds. */
-void p2pi_means_send(p2pi_means *self, double pause);
+/** Send queued contributions. Unless `is_urgent` is set, they stay queued for a neighbour without tokens (outbox.h). */
+void p2pi_means_send(p2pi_means *self, bool is_urgent);
 /** Queue all contributions again, for example so that a rejoining neighbour learns the current sequence number. */
 void p2pi_means_repeat(p2pi_means *self);
 /** Request retransmission if the current mean has been incomplete since the previous tick. */

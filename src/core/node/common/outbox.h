@@ -4,6 +4,10 @@
  * coalesces short messages into bundles. Sending functions that return a bool return false if the message could not
  * be sent. PROTOCOL.md: "The wire".
  *
+ * A token bucket per neighbour keeps the node within the rate limit that the neighbour enforces (quarantine.h). The
+ * outbox queues nothing: a component that floods asks p2pi_outbox_has_room, and remembers what is still to be sent.
+ * PROTOCOL.md: "The rate limit".
+ *
  * A short header omits the fields that the receiver can infer from the handshake and the previous vector. A bundle is
  * a single packet that holds several messages. The link is the transport, which also allocates the packets.
  */
@@ -32,10 +36,31 @@ typedef bool p2pi_record_fn(void *record, size_t receiver, const uint8_t *messag
 void p2pi_outbox_record(p2pi_outbox *self, p2pi_record_fn *note, void *record);
 /** Returns the errno of the first failure to log a message to a neighbour, or 0. */
 int p2pi_outbox_record_error(const p2pi_outbox *self);
-/** Disable short headers and bundles, so that a simulated attacker's link can modify each message. */
+/**
+ * Disable short headers and bundles, so that a simulated attacker's link can modify each message. Nor does the outbox
+ * of an attacker refuse messages beyond the rate limit.
+ */
 void p2pi_outbox_use_full_headers(p2pi_outbox *self);
 /** Set the votes on the end of the run (termination.h) for all further headers. */
 void p2pi_outbox_vote(p2pi_outbox *self, uint32_t end_count, uint32_t stop);
+
+/** Tokens that the bucket of each neighbour gains in a second. */
+enum { P2PI_TOKENS_PER_SECOND = 256 };
+
+/** Each priority must leave tokens in the bucket for the higher ones, so that it cannot starve them. */
+typedef enum {
+    P2PI_BULK,    /* forwarded messages of which other members can provoke any number */
+    P2PI_FLOODED, /* the other messages that can wait for a token */
+    P2PI_DIRECT,  /* messages about one edge, which are refused without a token and are then retransmitted */
+    P2PI_VITAL    /* STATE and BYE, which are sent only once */
+} p2pi_priority;
+
+/** Returns the capacity of a bucket, which is the same at all nodes. */
+double p2pi_outbox_burst(const p2pi_node_state *node);
+/** Returns true if the bucket of neighbour i has a token for a message of this priority. */
+bool p2pi_outbox_has_room(const p2pi_outbox *self, size_t i, p2pi_priority priority);
+/** Give up the tokens for P2PI_BULK, because an earlier process of this node may just have spent them. */
+void p2pi_outbox_forfeit_bulk(p2pi_outbox *self);
 
 /** Start collecting short messages into one bundle per neighbour (core/wire/bundle.h). They are reported as sent. */
 void p2pi_outbox_hold(p2pi_outbox *self);

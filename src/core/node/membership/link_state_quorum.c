@@ -28,7 +28,7 @@ p2pi_link_state_quorum_add(p2pi_link_state_quorum *self, const p2pi_node_state *
         if (same_edge(&c->edge, update) && c->from == from)
             place = k;
         else if (same_edge(&c->edge, update))
-            others += c->edge.version == update->version && c->edge.up == update->up;
+            others += c->edge.version == update->version && c->edge.up == update->up && c->edge.left == update->left;
     }
     if (others >= p2pi_max_faulty(node) || sender == update->low || sender == update->high)
         return true;

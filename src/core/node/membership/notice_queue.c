@@ -3,12 +3,6 @@
 /* Retransmission interval, chosen empirically. */
 static const double pause_seconds = 0.5;
 
-/*
- * Maximum notices retransmitted to a neighbour at a time, which keeps the traffic below its rate limit
- * (quarantine.h). Test: many_notices_are_repeated_within_the_rate_limit.
- */
-enum { REPEATED_MAX = 16 };
-
 typedef struct queued_notice {
     struct queued_notice *next;
     p2pi_notice notice;
@@ -80,7 +74,7 @@ follow_session(p2pi_notice_queue *self, size_t i)
 }
 
 /*
- * Send neighbour i its new notices and, if a retransmission is due, up to REPEATED_MAX unacknowledged ones. A notice
+ * Send neighbour i its new notices and, if a retransmission is due, the unacknowledged ones. A notice
  * that the filter rejects reverts to unsent, so that it goes out as soon as it is relevant again.
  */
 static void
@@ -89,9 +83,8 @@ send_to(p2pi_notice_queue *self, size_t i)
     notice_receiver *r = &self->of[i];
     const double now = self->node->now;
     const bool repeats = now >= r->repeat_at && now < r->repeats_until;
-    unsigned repeated = 0;
 
-    for (queued_notice *q = r->open; q != NULL; q = q->next) {
+    for (queued_notice *q = r->open; q != NULL && p2pi_outbox_has_room(self->outbox, i, P2PI_FLOODED); q = q->next) {
         if (q->delivery[i] == P2PI_NOTICE_SETTLED)
             continue;
         if (!self->filter(self->user, &q->notice, i))
@@ -100,10 +93,9 @@ send_to(p2pi_notice_queue *self, size_t i)
             q->delivery[i] = P2PI_NOTICE_SENT;
             r->repeat_at = now + pause_seconds;
             r->repeats_until = now + P2PI_NOTICE_SECONDS;
-        } else if (q->delivery[i] == P2PI_NOTICE_SENT && repeats && repeated < REPEATED_MAX) {
+        } else if (q->delivery[i] == P2PI_NOTICE_SENT && repeats) {
             transmit(self, i, &q->notice);
             r->repeat_at = now + pause_seconds;
-            repeated++;
         }
     }
 }

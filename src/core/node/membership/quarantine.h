@@ -3,7 +3,7 @@
  * that sends invalid messages or has a flapping link could disrupt the rounds repeatedly. A quarantine keeps its edge
  * down. PROTOCOL.md: "Byzantine nodes". There are three grounds:
  *
- *   - Each invalid message is a strike, as is exceeding the leaky-bucket rate limit on unneeded messages.
+ *   - Each invalid message is a strike, as is exceeding the rate limit on unneeded messages (outbox.h).
  *     P2PI_STRIKES strikes lead to a permanent quarantine. Valid vectors gradually cancel strikes, so that rare
  *     accidents do not add up over a long run. In continuous mode with saved state, the quarantine
  *     expires because the site may have been repaired, but the next strike renews it.
@@ -59,8 +59,7 @@ void p2pi_quarantine_good(p2pi_quarantine *self, size_t i);
  * rounds.
  */
 typedef enum {
-    P2PI_LIMITED,           /* counts as unneeded, and is discarded if part of a long backlog */
-    P2PI_LIMITED_FINAL,     /* counts as unneeded, but is never discarded because it is sent only once */
+    P2PI_LIMITED,           /* counts as unneeded */
     P2PI_PER_VECTOR,        /* as P2PI_LIMITED, unless it accompanies a vector */
     P2PI_LIMITED_IF_ROBUST, /* as P2PI_LIMITED if f > 0. Otherwise it is unlimited */
     P2PI_UNLIMITED          /* counts only if its handler returns P2PI_UNNEEDED */
@@ -75,10 +74,6 @@ p2pi_change p2pi_quarantine_admit(p2pi_quarantine *self, size_t i, p2pi_rate_lim
 p2pi_change p2pi_quarantine_unneeded(p2pi_quarantine *self, size_t i);
 /** Use up one of the four rate-limit exemptions that each valid vector grants. Returns false if none is left. */
 bool p2pi_quarantine_use_exemption(p2pi_quarantine *self, size_t i);
-/** Allow for a burst of queued messages from every neighbour after this node was suspended for `seconds`. */
-void p2pi_quarantine_slept(p2pi_quarantine *self, double seconds);
-/** Allow for the messages that have queued behind a long message from neighbour i for a further `seconds`. */
-void p2pi_quarantine_held_back(p2pi_quarantine *self, size_t i, double seconds);
 
 /* ---- starting and ending a quarantine; the start is logged */
 

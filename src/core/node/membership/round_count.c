@@ -18,8 +18,8 @@ excess(uint32_t a, uint32_t b)
 
 /*
  * Each row of `earlier` holds the f + 1 largest values reported for one quantity, in descending order. Row r holds
- * the rounds missed by rank r, except that this node's own row holds the rounds that it computed. A final row holds
- * the number of rounds that the reports cover.
+ * the rounds missed by rank r, except that this node's own row holds the rounds that it computed. Two final rows hold
+ * the number of rounds that the reports cover, and the round from which this node was absent.
  */
 static uint32_t *
 row_of(const p2pi_round_count *self, const p2pi_node_state *node, uint32_t row)
@@ -42,7 +42,7 @@ allocate_earlier(p2pi_round_count *self, const p2pi_node_state *node)
         self->has_welcomed = p2pi_arena_array(node->arena, node->near.degree + 1, sizeof *self->has_welcomed);
     if (self->earlier == NULL && self->has_welcomed != NULL)
         self->earlier =
-            p2pi_arena_array(node->arena, (sites_of(node) + 1) * (p2pi_max_faulty(node) + 1), sizeof *self->earlier);
+            p2pi_arena_array(node->arena, (sites_of(node) + 2) * (p2pi_max_faulty(node) + 1), sizeof *self->earlier);
     return self->earlier != NULL;
 }
 
@@ -103,6 +103,13 @@ p2pi_round_count_welcome(p2pi_round_count *self, const p2pi_node_state *node, si
         return;
     self->has_welcomed[i] = true;
     insert_all(self, node, welcome->rounds, welcome->missed_bytes > 0 ? welcome->missed : NULL);
+    insert(self, node, sites_of(node) + 1, welcome->absent_from);
+}
+
+uint32_t
+p2pi_round_count_absent_from(const p2pi_round_count *self, const p2pi_node_state *node)
+{
+    return earlier(self, node, sites_of(node) + 1);
 }
 
 /* ---- the counts of this process */

@@ -34,6 +34,8 @@ void p2pi_round_count_round(p2pi_round_count *self, const p2pi_node_state *node,
 uint32_t p2pi_round_count_rounds(const p2pi_round_count *self, const p2pi_node_state *node);
 /** Returns the rounds that the site has missed, as far as this node knows. */
 uint32_t p2pi_round_count_missed(const p2pi_round_count *self, const p2pi_node_state *node, uint32_t rank);
+/** Returns the round from which this node was absent, as far as f + 1 welcomes support it. */
+uint32_t p2pi_round_count_absent_from(const p2pi_round_count *self, const p2pi_node_state *node);
 
 /** Returns the missed rounds by rank, valid until the next call, or NULL if all are 0 or allocation fails. */
 uint32_t *p2pi_round_count_totals(p2pi_round_count *self, const p2pi_node_state *node);

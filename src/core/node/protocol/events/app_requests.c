@@ -2,9 +2,6 @@
 
 #include <string.h>
 
-/* Minimum seconds between MEAN messages sent without a vector, to stay below the rate limit (quarantine.h). */
-static const double mean_pause = 0.005;
-
 static p2p_status
 need_means(p2pi_machine *self)
 {
@@ -47,7 +44,7 @@ p2pi_machine_blocking_mean(p2pi_machine *self, double *values, size_t count)
         return p2p_fail(P2P_ENOTSUP,
                         "a mean that waits for all nodes requires synchronous rounds: remove `straggler-timeout`");
     st = p2pi_means_get(self->means, position(self), values, count);
-    p2pi_means_send(self->means, mean_pause);
+    p2pi_means_send(self->means, false);
     return st;
 }
 
@@ -86,7 +83,7 @@ void
 p2pi_app_requests_send(p2pi_machine *self)
 {
     if (self->means != NULL)
-        p2pi_means_send(self->means, 0);
+        p2pi_means_send(self->means, true);
 }
 
 void
@@ -106,7 +103,7 @@ p2pi_app_requests_tick(p2pi_machine *self, bool due)
     /* Release nodes that are blocked in a mean at a position that this node has already passed. */
     if (!p2pi_app_requests_blocked(self))
         p2pi_means_abstain(self->means, position(self));
-    p2pi_means_send(self->means, mean_pause);
+    p2pi_means_send(self->means, false);
 }
 
 /* A message that cannot be used yet, or for which there is no memory, counts as lost. It will be repeated. */

@@ -122,8 +122,12 @@ p2pi_first_round_begin(p2pi_machine *self, bool joining)
                       "a node that equivocates can drive %zu servers apart: use %zu nodes, or topology star",
                       node->near.degree + 1, 3 * node->tolerated + 1);
     /*
-     * Record this node's own absence. Without a checkpoint, its start is the round given by the neighbour's WELCOME.
+     * Record this node's own absence. Without a checkpoint, its start is the round given by the neighbours' WELCOMEs.
      */
+    if (joining && p2pi_is_robust(node)) {
+        self->absent_from = p2pi_round_count_absent_from(&self->round_count, node);
+        p2pi_outbox_forfeit_bulk(self->outbox);
+    }
     if (joining && !p2pi_service_has_one_member(self))
         p2pi_absences_join(p2pi_link_state_absences(self->link_state), node,
                            self->resumed.round > 0 ? node->round : self->absent_from);

@@ -1,0 +1,339 @@
+/*
+ * Attackers that keep the rate limit themselves, but try to make the honest nodes exceed it, or delay them as long as
+ * the protocol allows. RATE_NODES in the environment sets the size of the provoked swarms.
+ */
+#include "core/node/protocol/components.h"
+#include "core/wire/bundle.h"
+#include "core/wire/short_header.h"
+#include "swarms.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
+
+Suite *rate_limit_suite(void);
+
+static p2p_swarm *swarm;
+static p2pi_sim_run *run;
+static size_t nodes, honest; /* the attackers have the highest ranks */
+
+static p2pi_machine *
+machine(size_t rank)
+{
+    return p2pi_sim_run_machine(run, rank);
+}
+
+static double
+now(void)
+{
+    return p2pi_sim_now(p2pi_sim_run_network(run));
+}
+
+static void
+start(size_t size, size_t f, double compute, const char *const *keys)
+{
+    char number[24];
+
+    nodes = size;
+    honest = size - f;
+    swarm = swarm_of(size, keys);
+    snprintf(number, sizeof number, "%zu", f);
+    ck_ok(p2p_swarm_set(swarm, "max-byzantine", number));
+    ck_ok(p2pi_sim_run_new(&run, &(p2p_node_config){ .size = sizeof(p2p_node_config), .swarm = swarm },
+                           &(p2p_sim_links){ .latency = 0.005, .compute = compute }, NULL, NULL));
+}
+
+static void
+teardown(void)
+{
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&swarm);
+}
+
+/* ---- the two ends of an edge; the tests set the clocks, and no message is delivered */
+
+static void
+start_four(void)
+{
+    start(4, 1, 0.1, KEYS("topology=complete", "problem=quadratic:dim=2", "rounds=100"));
+    while (machine(0)->node.round < 2)
+        ck_assert(p2pi_sim_run_step(run));
+}
+
+static bool
+send_empty(size_t i, p2pi_kind kind)
+{
+    return p2pi_outbox_control(machine(0)->outbox, i, kind, 0, NULL, 0);
+}
+
+START_TEST(each_priority_leaves_tokens_for_the_higher_ones)
+{
+    start_four();
+    p2pi_outbox *outbox = machine(0)->outbox;
+
+    for (p2pi_priority priority = P2PI_BULK; priority <= P2PI_DIRECT; priority++) {
+        ck_assert(p2pi_outbox_has_room(outbox, 0, priority));
+        while (p2pi_outbox_has_room(outbox, 0, priority))
+            ck_assert(send_empty(0, P2PI_HEARTBEAT));
+    }
+    ck_assert(!send_empty(0, P2PI_HEARTBEAT));
+    ck_assert(send_empty(0, P2PI_STATE) && send_empty(0, P2PI_BYE));
+    while (p2pi_outbox_has_room(outbox, 0, P2PI_VITAL))
+        ck_assert(send_empty(0, P2PI_BYE));
+    ck_assert(!send_empty(0, P2PI_BYE));
+    ck_assert(send_empty(0, P2PI_DATA));
+    ck_assert(p2pi_outbox_has_room(outbox, 1, P2PI_BULK));
+}
+END_TEST
+
+/* Node 0 sends as much as it can for five minutes, and node 1 gets all of it at the end. */
+START_TEST(a_backlog_is_no_offence_but_a_flood_is)
+{
+    enum { SECONDS = 300 };
+    size_t backlog = 0, flood = 0;
+
+    start_four();
+    for (int second = 0; second < SECONDS; second++, machine(0)->node.now++)
+        while (send_empty(0, P2PI_BYE))
+            backlog++;
+    ck_assert_uint_gt(backlog, (size_t)SECONDS * P2PI_TOKENS_PER_SECOND);
+    machine(1)->node.now += SECONDS;
+    while (p2pi_quarantine_admit(machine(1)->quarantine, 0, P2PI_LIMITED) == P2PI_ACCEPTED && flood < 2 * backlog)
+        flood++;
+    ck_assert_uint_gt(flood, backlog);
+    ck_assert_uint_lt(flood, backlog * 4 / 3);
+}
+END_TEST
+
+/* ---- provoked swarms */
+
+enum {
+    ROUNDS = 50,
+    TICKS_PER_SECOND = 100,
+    UPDATES_PER_SECOND = 1500 /* that each honest node is given to forward */
+};
+/* f is the largest that max-byzantine allows, except in POSTS: a sparse graph has final passes only with a small f. */
+enum { COMPLETE, SPARSE, RESTART, POSTS, SCENARIOS };
+
+static const double ROUND_SECONDS = 0.1;
+static size_t forwarded[P2PI_KIND_END]; /* from node 0 to one honest neighbour */
+
+/* The attackers do not read updates, which saves time. */
+static int
+count_forwarded(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    p2pi_header h;
+
+    (void)user, (void)delay;
+    if (p2pi_any_header_read(&h, packet->bytes, packet->len) != P2P_OK)
+        return 1;
+    forwarded[h.kind] += from == 0 && to == machine(0)->node.near.peers[0];
+    return to < honest || h.kind != P2PI_LINK_STATE;
+}
+
+/* A false copy of a site's input in one of the first passes, which all nodes of a sparse graph forward. */
+static size_t
+write_post(uint8_t *bytes, uint32_t author, uint32_t number)
+{
+    p2pi_writer w = p2pi_writer_of(bytes, P2PI_CONTROL_MAX);
+
+    p2pi_write_uint(&w, number % 2, 1); /* pass */
+    p2pi_write_uint(&w, author, 4);
+    p2pi_write_uint(&w, number / 2 % honest, 4); /* index */
+    p2pi_write_uint(&w, 0, 4);                   /* length */
+    return (size_t)(w.at - bytes);
+}
+
+/* Each attacker renews the versions of its edges, asks for means again, and invents missing nodes and posts. */
+static void
+provoke(uint32_t tick, uint32_t rank)
+{
+    const size_t ticks_per_version = 1 + honest * (nodes - honest) * TICKS_PER_SECOND / UPDATES_PER_SECOND;
+    const p2pi_node_state *node = &machine(rank)->node;
+    p2pi_outbox *outbox = machine(rank)->outbox;
+    uint8_t bytes[P2PI_CONTROL_MAX];
+
+    for (size_t i = 0; !p2pi_is_closed(node) && i < node->near.degree && node->near.peers[i] < honest; i++) {
+        const p2pi_edge edge = { .low = node->near.peers[i], .high = rank, .version = 1 + tick, .up = true };
+        const p2pi_notice notice = { .topic = P2PI_TOPIC_MISSING, .rank = (uint32_t)(tick / 4 % nodes) };
+
+        if (tick % ticks_per_version == 0)
+            p2pi_outbox_control(outbox, i, P2PI_LINK_STATE, 0, bytes, p2pi_edge_write(bytes, &edge));
+        if (tick % 4 == 0)
+            p2pi_outbox_control(outbox, i, P2PI_NOTICE, 0, bytes, p2pi_notice_write(bytes, &notice));
+        if (node->layout->figures.diameter == 1)
+            p2pi_outbox_control(outbox, i, P2PI_MEAN, 0, NULL, 0);
+        else if (tick % 4 == 2)
+            p2pi_outbox_control(outbox, i, P2PI_POST, 0, bytes, write_post(bytes, rank, tick / 4));
+    }
+}
+
+/* All applications poll a mean. Returns true if node 0 has completed one. */
+static bool
+poll_means(void)
+{
+    for (size_t rank = 1; rank < nodes; rank++)
+        p2pi_machine_mean(machine(rank), &(double){ 1 }, 1);
+    return p2pi_machine_mean(machine(0), &(double){ 1 }, 1) == P2P_OK;
+}
+
+/* The earlier process may have spent the tokens for forwarding. */
+static void
+restart(size_t rank)
+{
+    p2pi_sim_run_kill(run, rank);
+    ck_ok(p2pi_sim_run_revive(run, rank));
+    while (!p2pi_is_in_run(&machine(rank)->node))
+        ck_assert(p2pi_sim_run_step(run));
+    ck_assert(!p2pi_outbox_has_room(machine(rank)->outbox, 0, P2PI_BULK));
+}
+
+static void
+expect_no_offence(void)
+{
+    for (size_t rank = 0; rank < honest; rank++) {
+        const p2pi_node_state *node = &machine(rank)->node;
+
+        ck_ok(p2pi_honest_status(machine(rank)));
+        ck_assert_int_eq(machine(rank)->end.reason, P2P_END_ROUNDS);
+        ck_assert_uint_eq(node->round, ROUNDS);
+        ck_assert_uint_eq(p2pi_quarantine_intake(machine(rank)->quarantine, P2PI_NOBODY).invalid, 0);
+        for (size_t i = 0; i < node->near.degree; i++)
+            ck_assert_int_ne(node->edges[i].state, P2PI_QUARANTINED);
+    }
+}
+
+START_TEST(attackers_cannot_provoke_an_offence)
+{
+    const char *wanted = getenv("RATE_NODES");
+    const size_t size = wanted != NULL ? strtoul(wanted, NULL, 10) : 16, f = _i == POSTS ? 3 : (size - 1) / 3;
+    const bool is_sparse = _i == SPARSE || _i == POSTS;
+    char topology[64] = "topology=complete";
+    size_t means = 0;
+
+    if (is_sparse)
+        snprintf(topology, sizeof topology, "topology=random-regular:degree=%zu", 2 * f + 2);
+    start(size, f, ROUND_SECONDS, KEYS(topology, "problem=quadratic:dim=2", "rounds=50"));
+    while (machine(0)->node.round == 0)
+        ck_assert(p2pi_sim_run_step(run));
+    const double began = now();
+    double ended = began;
+
+    memset(forwarded, 0, sizeof forwarded);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), count_forwarded, NULL);
+    for (uint32_t tick = 0; p2pi_sim_run_step(run);) {
+        ended = machine(0)->node.round < ROUNDS ? now() : ended;
+        if (now() < began + (double)tick / TICKS_PER_SECOND)
+            continue;
+        for (uint32_t rank = (uint32_t)honest; rank < nodes; rank++)
+            provoke(tick, rank);
+        if (!is_sparse && tick % 25 == 0)
+            means += poll_means();
+        if (++tick == 3 * TICKS_PER_SECOND && _i == RESTART)
+            restart(2);
+    }
+    if (wanted != NULL)
+        printf("%s, f = %zu: %.1f s, %zu means; one edge carried %zu updates, %zu notices, %zu means, %zu posts\n",
+               topology, f, ended - began, means, forwarded[P2PI_LINK_STATE], forwarded[P2PI_NOTICE],
+               forwarded[P2PI_MEAN], forwarded[P2PI_POST]);
+    expect_no_offence();
+    /* The attack has arrived, and has starved nothing. */
+    if (_i == POSTS)
+        ck_assert_uint_gt(forwarded[P2PI_POST], 3 * f + 6);
+    else
+        ck_assert_uint_gt(forwarded[P2PI_LINK_STATE], (size_t)P2PI_TOKENS_PER_SECOND * 5);
+    ck_assert_uint_ge(forwarded[P2PI_NOTICE], nodes);
+    if (_i == COMPLETE)
+        ck_assert_uint_ge(means, 9);
+    if (_i != RESTART)
+        ck_assert_double_lt(ended - began, 1.1 * ROUNDS * ROUND_SECONDS);
+}
+END_TEST
+
+/* ---- slow final statistics */
+
+enum { TIMEOUT = 10 /* the default round-timeout */, PASSES_MAX = 32 + 70 };
+
+static double pass_began[PASSES_MAX + 1]; /* at node 0 */
+static size_t passes;
+static struct {
+    size_t passes; /* for which the input has been sent */
+    double until;  /* arrival of the last post */
+} held[SWARM_NODES_MAX][SWARM_NODES_MAX];
+
+/* The attacker withholds its input until the others almost give up, and likewise each of its votes. */
+static int
+delay_posts(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    p2pi_reader bundle = p2pi_reader_of(packet->bytes, packet->len);
+    const p2pi_bundled message = p2pi_bundle_next(&bundle);
+    p2pi_header h;
+
+    (void)user;
+    if (p2pi_any_header_read(&h, message.bytes, message.len) != P2P_OK || h.kind != P2PI_POST || h.payload == 1)
+        return 1;
+    p2pi_reader r = p2pi_reader_of(message.bytes + message.len - h.payload, h.payload);
+    const size_t pass = (size_t)p2pi_read_uint(&r, 1), author = (size_t)p2pi_read_uint(&r, 4);
+    const size_t index = (size_t)p2pi_read_uint(&r, 4);
+
+    if (from == 0 && pass == passes && passes < PASSES_MAX)
+        pass_began[passes++] = now();
+    if (from < honest || to >= honest)
+        return 1;
+    const bool is_input = index < nodes;
+
+    if (is_input && (index != author || pass < held[from][to].passes)) /* a retransmission would reveal the votes */
+        return 0;
+    held[from][to].passes += is_input;
+    held[from][to].until =
+        fmax(held[from][to].until, now()) + (double)(TIMEOUT * (is_input ? 2 : index - nodes + 2) - 1);
+    *delay = held[from][to].until - now();
+    return 1;
+}
+
+/* The bound of SECURITY.md for one pass, in round timeouts. Computing takes almost no time here. */
+START_TEST(a_slow_member_delays_each_final_pass_only_up_to_the_bound)
+{
+    const double f = _i, bound = (3 * f + 6) * (3 * f + 9) / 2 + 4 * f + 11;
+    double longest = 0;
+
+    start(3 * (size_t)_i + 1, (size_t)_i, 0.002, KEYS("topology=complete", "data=sample:heart"));
+    passes = 0;
+    memset(held, 0, sizeof held);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), delay_posts, NULL);
+    while (!p2pi_is_closed(&machine(0)->node))
+        ck_assert(p2pi_sim_run_step(run));
+    pass_began[passes] = now();
+    for (size_t pass = 0; pass < passes; pass++)
+        longest = fmax(longest, pass_began[pass + 1] - pass_began[pass]);
+    ck_assert_ptr_nonnull(p2pi_final_stats_result(machine(0)->final_stats));
+    ck_assert_double_le(longest, bound * TIMEOUT);
+    ck_assert_double_gt(longest, 0.75 * bound * TIMEOUT); /* the attack works, and the bound is not far too high */
+}
+END_TEST
+
+Suite *
+rate_limit_suite(void)
+{
+    static const char *const names[SCENARIOS] = { "complete", "sparse", "restart", "posts" };
+    Suite *suite = suite_create("rate_limit");
+    TCase *tc = tcase_create("buckets and delays");
+
+    tcase_set_timeout(tc, 120);
+    tcase_add_checked_fixture(tc, NULL, teardown);
+    tcase_add_test(tc, each_priority_leaves_tokens_for_the_higher_ones);
+    tcase_add_test(tc, a_backlog_is_no_offence_but_a_flood_is);
+    tcase_add_loop_test(tc, a_slow_member_delays_each_final_pass_only_up_to_the_bound, 1, 3);
+    suite_add_tcase(suite, tc);
+    for (int k = 0; k < SCENARIOS; k++) {
+        tc = tcase_create(names[k]);
+        tcase_set_tags(tc, "once");
+        tcase_set_timeout(tc, getenv("RATE_NODES") != NULL ? 0 : 120);
+        tcase_add_checked_fixture(tc, NULL, teardown);
+        tcase_add_loop_test(tc, attackers_cannot_provoke_an_offence, k, k + 1);
+        suite_add_tcase(suite, tc);
+    }
+    return suite;
+}
