@@ -17,6 +17,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Bytes of the longest reply. Parsed JSON takes many times the memory of its text. */
+enum { REPLY_BASE = 256 << 10, REPLY_PER_NODE = 2 << 10 };
+
 /* Find the rank of the node at this endpoint, which is needed to look up its public key. */
 static p2p_status
 find_endpoint(const p2p_swarm *swarm, const char *endpoint, size_t *rank)
@@ -94,7 +97,7 @@ enquire(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoi
     P2P_TRY(name_sender(&h, swarm, identity, rank));
     p2pi_header_write(&h, request);
     st = p2pi_zmq_call(&way, secure ? p2p_swarm_public_key(swarm, rank) : NULL, identity, request, sizeof request,
-                       seconds, &reply, &len);
+                       REPLY_BASE + REPLY_PER_NODE * p2p_swarm_size(swarm), seconds, &reply, &len);
     if (st == P2P_OK)
         st = read_health(endpoint, reply, len);
     if (st == P2P_OK)

@@ -7,6 +7,7 @@ libinternal_la_SOURCES += \
 	%D%/transport.c %D%/transport.h \
 	%D%/dial/address.c %D%/dial/address.h \
 	%D%/dial/dial.c %D%/dial/dial.h \
+	%D%/dial/frame_order.c %D%/dial/frame_order.h \
 	%D%/dial/lookup.c %D%/dial/lookup.h \
 	%D%/dial/proxy_choice.c %D%/dial/proxy_choice.h \
 	%D%/dial/proxy_dialogue.c %D%/dial/proxy_dialogue.h \
@@ -19,6 +20,7 @@ libinternal_la_SOURCES += \
 	%D%/zmq/fork_guard.c %D%/zmq/fork_guard.h \
 	%D%/zmq/socket_file.c %D%/zmq/socket_file.h \
 	%D%/zmq/zmq_backlog.c %D%/zmq/zmq_backlog.h \
+	%D%/zmq/zmq_barrier.c %D%/zmq/zmq_barrier.h \
 	%D%/zmq/zmq_call.c %D%/zmq/zmq_call.h \
 	%D%/zmq/zmq_guard.c %D%/zmq/zmq_guard.h \
 	%D%/zmq/zmq_link.c %D%/zmq/zmq_link.h \

@@ -5,8 +5,10 @@
 #include "core/transport/zmq/zmq_call.h"
 #include "core/transport/zmq/zmq_link.h"
 #include "core/transport/zmq/zmq_pieces.h"
+#include "core/transport/zmq/zmq_server.h"
 #include "core/transport/zmq/zmq_socket.h"
 #include "runner.h"
+#include "start/meeting/door.h"
 
 #include <arpa/inet.h>
 #include <linux/filter.h>
@@ -15,6 +17,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <sys/wait.h>
@@ -48,6 +51,7 @@ typedef struct {
 static party a, b;
 static size_t bound = BOUND, reserve, transit;
 static double linger = 1, tcp_timeout;
+static int unread_limit; /* messages that a socket of the test queues; 0: any number */
 
 static uint32_t
 digest_of(const p2pi_packet *packet)
@@ -184,6 +188,7 @@ close_both(void)
     reserve = transit = 0;
     linger = 1;
     tcp_timeout = 0;
+    unread_limit = 0;
 }
 
 static void
@@ -988,12 +993,20 @@ END_TEST
 enum { BY_TUNNEL, BY_ACCEPTED, BY_OUTGOING };
 enum { FLOOD_FRAMES = 2000 }; /* of BOUND - 100 bytes. They are twice the limit of a link without long messages */
 
+/* Open only a, which looks for b at the endpoint of this party. */
+static void
+open_a_for(const party *at)
+{
+    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
+                                        { .rank = 9, .public_key = b.identity.public_key } };
+
+    ck_ok(open_party(&a, at, 9, 1, b.identity.public_key, members));
+}
+
 /* Open only a. The test plays b with a socket of this type, which has the keys of b. */
 static void *
 open_with_raw_b(void *context, int type, bool is_behind_nat)
 {
-    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
-                                        { .rank = 9, .public_key = b.identity.public_key } };
     void *socket = zmq_socket(context, type);
 
     listen_on(&a);
@@ -1004,21 +1017,28 @@ open_with_raw_b(void *context, int type, bool is_behind_nat)
         strcpy(a.endpoint, "nat");
     }
     ck_assert(p2pi_zmq_set(socket, ZMQ_LINGER, 0) && p2pi_zmq_set_identity(socket, &b.identity));
+    ck_assert(p2pi_zmq_set(socket, ZMQ_RCVHWM, unread_limit));
     if (type == ZMQ_ROUTER) {
         ck_assert(p2pi_zmq_set(socket, ZMQ_CURVE_SERVER, 1) && p2pi_zmq_set(socket, ZMQ_USE_FD, b.fd));
         ck_assert_int_eq(zmq_bind(socket, b.endpoint), 0);
     }
-    ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
+    open_a_for(&b);
     return socket;
 }
 
 static void
-connect_as_b(void *dealer)
+dial_as_b(void *dealer)
 {
     ck_assert(p2pi_zmq_set(dealer, ZMQ_LINGER, 0) && p2pi_zmq_set(dealer, ZMQ_IMMEDIATE, 1));
     ck_assert(p2pi_zmq_set_identity(dealer, &b.identity));
     ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_CURVE_SERVERKEY, a.identity.public_key, 41), 0);
     ck_assert_int_eq(zmq_connect(dealer, a.endpoint), 0);
+}
+
+static void
+connect_as_b(void *dealer)
+{
+    dial_as_b(dealer);
     wait_for(p2pi_zmq_has(dealer, ZMQ_POLLOUT));
 }
 
@@ -1391,8 +1411,8 @@ call_a(void *unused)
     size_t len;
 
     (void)unused;
-    p2pi_zmq_call(&(p2pi_way){ .endpoint = a.endpoint, .direct = 1 }, NULL, NULL, (const uint8_t *)"stop", 4, 10,
-                  &reply, &len);
+    p2pi_zmq_call(&(p2pi_way){ .endpoint = a.endpoint, .direct = 1 }, NULL, NULL, (const uint8_t *)"stop", 4, BOUND,
+                  10, &reply, &len);
     return reply;
 }
 
@@ -1427,6 +1447,469 @@ START_TEST(a_busy_caller_gets_the_reply_of_a_node_that_ends)
     free(reply);
     close(gate[0]);
     close(gate[1]);
+    close(a.fd);
+}
+END_TEST
+
+/* ---- attacks on ZeroMQ itself */
+
+/* Returns a connected DEALER, and sets the routing id that the server has for it. */
+static void *
+knock_at(p2pi_zmq_server *server, void *context, const p2p_identity *identity, zmq_msg_t *claimed, zmq_msg_t *id)
+{
+    void *dealer = zmq_socket(context, ZMQ_DEALER);
+
+    ck_assert(p2pi_zmq_set_identity(dealer, identity) && p2pi_zmq_set(dealer, ZMQ_LINGER, 0));
+    if (claimed != NULL)
+        ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_ROUTING_ID, zmq_msg_data(claimed), zmq_msg_size(claimed)), 0);
+    ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_CURVE_SERVERKEY, a.identity.public_key, 41), 0);
+    ck_assert_int_eq(zmq_connect(dealer, a.endpoint), 0);
+    send_frame(dealer, "knock", 5, 0);
+    ck_assert(p2pi_zmq_await(server->router, id));
+    p2pi_zmq_skip(server->router);
+    return dealer;
+}
+
+/*
+ * The attacker claims the id that ZeroMQ would generate next, and then connects without one. It does so repeatedly,
+ * because the threads race. 0: a member at a node. 1: a stranger at an inviter, which has several I/O threads here.
+ */
+START_TEST(a_peer_cannot_choose_its_routing_id)
+{
+    p2pi_zmq_server server = { .context = zmq_ctx_new() };
+    void *context = zmq_ctx_new();
+    zmq_msg_t next, id;
+
+    listen_on(&a);
+    ck_ok(p2p_identity_new(&b.identity));
+    zmq_ctx_set(server.context, ZMQ_IO_THREADS, 1 + 2 * _i);
+    server.router = p2pi_zmq_socket(server.context, ZMQ_ROUTER, a.endpoint, BOUND, 0);
+    ck_ok(p2pi_zmq_server_secure(&server, &a.identity, _i == 1, a.endpoint, 1));
+    ck_ok(p2pi_zap_admit(server.zap, _i == 0, &(p2pi_zmq_member){ .rank = 9, .public_key = b.identity.public_key }));
+    ck_assert(p2pi_zmq_set(server.router, ZMQ_USE_FD, a.fd) && zmq_bind(server.router, a.endpoint) == 0);
+    ck_assert(zmq_msg_init(&next) == 0 && zmq_msg_init(&id) == 0);
+    zmq_close(knock_at(&server, context, &b.identity, NULL, &next));
+    for (int i = 0; i < 50; i++) {
+        ((uint8_t *)zmq_msg_data(&next))[zmq_msg_size(&next) - 1] += 2;
+        void *claimant = knock_at(&server, context, &b.identity, &next, &id);
+
+        ck_assert_msg(!p2pi_zmq_equal(&id, &next), "the claim of attempt %d has succeeded", i);
+        zmq_close(knock_at(&server, context, &b.identity, NULL, &next));
+        zmq_close(claimant);
+    }
+    zmq_msg_close(&next);
+    zmq_msg_close(&id);
+    zmq_ctx_term(context);
+    p2pi_zmq_server_close(&server);
+}
+END_TEST
+
+/* The node computes while PING commands arrive between many messages, and while their connection is reset. */
+START_TEST(pings_behind_unread_messages_abort_no_node)
+{
+    enum { MESSAGES = 3 * P2PI_HIGH_WATER };
+    void *context = zmq_ctx_new();
+    void *dealer = open_with_raw_b(context, ZMQ_DEALER, false), *monitor;
+    int fd;
+
+    ck_assert(p2pi_zmq_set(dealer, ZMQ_HEARTBEAT_IVL, 1) && p2pi_zmq_set(dealer, ZMQ_HEARTBEAT_TIMEOUT, 60000));
+    ck_assert(p2pi_zmq_monitor(&monitor, context, dealer, ZMQ_EVENT_CONNECTED));
+    connect_as_b(dealer);
+    ck_assert_int_eq(p2pi_zmq_event(monitor, &fd), ZMQ_EVENT_CONNECTED);
+    for (int i = 0; i < MESSAGES; i++) {
+        send_frame(dealer, "x", 1, 0);
+        poll(NULL, 0, 2);
+    }
+    while (a.got < P2PI_HIGH_WATER / 2 + 8)
+        p2pi_zmq_receive(a.link, 5);
+    poll(NULL, 0, 100);
+    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){ 1, 0 }, sizeof(struct linger)), 0);
+    p2pi_zmq_socket_close(dealer, monitor);
+    zmq_ctx_term(context);
+    poll(NULL, 0, 100);
+    wait_for(a.got > 2 * P2PI_HIGH_WATER);
+    close_both();
+}
+END_TEST
+
+static void
+open_real_b(void)
+{
+    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
+                                        { .rank = 9, .public_key = b.identity.public_key } };
+
+    ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
+}
+
+/* ZeroMQ notices the end of a connection at every hundredth frame that is read. */
+START_TEST(a_connection_that_ends_between_frames_aborts_no_node)
+{
+    void *context = zmq_ctx_new();
+    void *router = open_with_raw_b(context, ZMQ_ROUTER, false);
+    char id[16];
+
+    wait_for(a.up == 1);
+    ck_assert(send_text(&a, "hello", 5));
+    const int len = zmq_recv(router, id, sizeof id, 0);
+
+    send_frame(router, id, (size_t)len, ZMQ_SNDMORE);
+    for (int i = 200; i-- > 0;)
+        send_frame(router, "x", 1, i > 0 ? ZMQ_SNDMORE : 0);
+    while (!p2pi_zmq_pending(a.link))
+        poll(NULL, 0, 5);
+    b.fd = dup(b.fd);
+    zmq_close(router);
+    zmq_ctx_term(context);
+    poll(NULL, 0, 100);
+    wait_for(a.overflows == 1);
+    open_real_b();
+    wait_for(a.up == 2);
+    ck_assert(send_text(&a, "hello", 5));
+    wait_for(b.got == 1);
+    close_both();
+}
+END_TEST
+
+/* The tunnel finds descriptors for both its ends, but none would be left for ZeroMQ to accept it. */
+START_TEST(a_node_without_descriptors_waits)
+{
+    enum { FILES = 128 };
+    struct sockaddr_in at = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+    struct rlimit limit;
+    int taken[FILES];
+    size_t count = 0;
+
+    ck_ok(p2p_identity_new(&a.identity));
+    ck_ok(p2p_identity_new(&b.identity));
+    strcpy(a.endpoint, "nat");
+    b.fd = socket(AF_INET, SOCK_STREAM, 0);
+    ck_assert(bind(b.fd, (struct sockaddr *)&at, sizeof at) == 0);
+    getsockname(b.fd, (struct sockaddr *)&at, &(socklen_t){ sizeof at });
+    snprintf(b.endpoint, sizeof b.endpoint, "tcp://127.0.0.1:%u", ntohs(at.sin_port));
+    open_a_for(&b);
+    ck_assert(getrlimit(RLIMIT_NOFILE, &limit) == 0);
+    ck_assert(setrlimit(RLIMIT_NOFILE, &(struct rlimit){ FILES, limit.rlim_max }) == 0);
+    for (int pass = 0; pass < 2; pass++, poll(NULL, 0, 10)) /* an attempt of the tunnel may hold one */
+        while ((taken[count] = dup(b.fd)) >= 0)
+            count++;
+    close(taken[--count]);
+    close(taken[--count]);
+    const bool has_dialled = listen(b.fd, 16) == 0 && poll(&(struct pollfd){ b.fd, POLLIN, 0 }, 1, 10000) == 1;
+
+    poll(NULL, 0, 100);
+    while (count > 0)
+        close(taken[--count]);
+    ck_assert(has_dialled && setrlimit(RLIMIT_NOFILE, &limit) == 0);
+    open_real_b();
+    wait_for(a.up == 1);
+    close_both();
+}
+END_TEST
+
+/* ---- budgets of a key */
+
+/* Connects once from the address 127.0.2.source, because an address has one handshake at a time. */
+static void *
+dial_from(void *context, size_t source)
+{
+    void *dealer = zmq_socket(context, ZMQ_DEALER);
+    const party saved = a;
+
+    ck_assert(p2pi_zmq_set(dealer, ZMQ_RECONNECT_IVL, -1));
+    snprintf(a.endpoint, sizeof a.endpoint, "tcp://127.0.2.%zu:0;%.32s", source, saved.endpoint + strlen("tcp://"));
+    dial_as_b(dealer);
+    a = saved;
+    return dealer;
+}
+
+static size_t
+count_connected(void **dealers, size_t count)
+{
+    size_t connected = 0;
+
+    for (size_t i = 0; i < count; i++)
+        connected += p2pi_zmq_has(dealers[i], ZMQ_POLLOUT);
+    return connected;
+}
+
+/* Sends the request with which ZeroMQ ends a handshake (RFC 27), and returns true if it is granted. */
+static bool
+is_authenticated(void *zap, const party *p)
+{
+    static const char *const parts[] = { "1.0", "1", "p2popt", "127.0.0.1", "", "CURVE" };
+    uint8_t key[32];
+    char code[4] = "";
+
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+        zmq_send(zap, parts[i], strlen(parts[i]), ZMQ_SNDMORE);
+    zmq_send(zap, zmq_z85_decode(key, p->identity.public_key), sizeof key, 0);
+    for (int i = 0; i < 3; i++)
+        zmq_recv(zap, code, 3, 0);
+    p2pi_zmq_skip(zap);
+    return strcmp(code, "200") == 0;
+}
+
+/* The test omits the cryptography, with which a busy machine could not exceed the rate. */
+START_TEST(a_key_has_a_budget_of_handshakes)
+{
+    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
+                                        { .rank = 9, .public_key = b.identity.public_key } };
+    p2pi_zmq_server server = { .context = zmq_ctx_new() };
+    void *zap = zmq_socket(server.context, ZMQ_REQ);
+    int handshakes = 0;
+
+    ck_ok(p2p_identity_new(&a.identity));
+    ck_ok(p2p_identity_new(&b.identity));
+    ck_ok(p2pi_zap_start(&server.zap, server.context, false));
+    ck_ok(p2pi_zap_admit(server.zap, 2, members));
+    ck_assert_int_eq(zmq_connect(zap, "inproc://zeromq.zap.01"), 0);
+    while (handshakes < 20 * P2PI_HANDSHAKE_BURST && is_authenticated(zap, &b))
+        handshakes++;
+    ck_assert_int_ge(handshakes, P2PI_HANDSHAKE_BURST);
+    ck_assert(p2pi_zap_next_refusal(server.zap, a.notice, sizeof a.notice));
+    ck_assert_str_eq(a.notice, "node 9 at 127.0.0.1 was refused: it connects too often");
+    ck_assert(is_authenticated(zap, &a));
+    poll(NULL, 0, 2000 / P2PI_HANDSHAKE_RATE);
+    ck_assert(is_authenticated(zap, &b));
+    zmq_close(zap);
+    p2pi_zmq_server_close(&server);
+}
+END_TEST
+
+/* The connection of the last message stays, although it is the oldest one. Each has its own address. */
+START_TEST(idle_connections_of_a_member_are_limited)
+{
+    enum { SPARES = 64 + 1, DEALERS = 1 + SPARES + 10 };
+    void *context = zmq_ctx_new();
+    void *dealers[DEALERS];
+
+    zmq_close(open_with_raw_b(context, ZMQ_DEALER, false));
+    for (size_t i = 0; i < DEALERS; i++) {
+        dealers[i] = dial_from(context, i + 1);
+        wait_for(p2pi_zmq_has(dealers[i], ZMQ_POLLOUT));
+        send_frame(dealers[0], "hello", 5, 0);
+        wait_for(a.got == i + 1);
+    }
+    wait_for(count_connected(dealers, DEALERS) == 1 + SPARES);
+    ck_assert(count_connected(dealers, 1) == 1 && count_connected(dealers + DEALERS - SPARES, SPARES) == SPARES);
+    for (size_t i = 0; i < DEALERS; i++)
+        zmq_close(dealers[i]);
+    zmq_ctx_term(context);
+    close_both();
+}
+END_TEST
+
+/* The inviter does not read, as if it were waiting for its operator. */
+START_TEST(a_stranger_ties_up_limited_bytes_at_an_inviter)
+{
+    static const char frame[2000];
+    void *context = zmq_ctx_new(), *monitor;
+    void *stranger = zmq_socket(context, ZMQ_DEALER), *guest = zmq_socket(context, ZMQ_DEALER);
+    p2pi_delivery delivery;
+    p2pi_door *door;
+
+    listen_on(&a);
+    ck_ok(p2p_identity_new(&b.identity));
+    ck_ok(p2pi_door_open(&door, &(p2p_meeting){ .identity = &a.identity, .listen_fd = a.fd }, a.endpoint, 1, 0));
+    ck_assert(p2pi_zmq_monitor(&monitor, context, stranger, ZMQ_EVENT_DISCONNECTED));
+    dial_as_b(stranger);
+    for (int i = 2000; i-- > 0;)
+        send_frame(stranger, frame, sizeof frame, i > 0 ? ZMQ_SNDMORE : 0);
+    ck_assert_int_eq(zmq_poll(&(zmq_pollitem_t){ monitor, 0, ZMQ_POLLIN, 0 }, 1, 10000), 1);
+    p2pi_zmq_socket_close(stranger, monitor);
+    dial_as_b(guest);
+    send_frame(guest, "knock", 5, 0);
+    do
+        ck_assert(p2pi_door_receive(door, &delivery, 10000));
+    while (delivery.len != 5);
+    zmq_close(guest);
+    zmq_ctx_term(context);
+    p2pi_door_close(&door);
+    close(a.fd);
+}
+END_TEST
+
+/* ---- queues of a sender */
+
+/* Twice the limit of a link and the largest buffer of the kernel. A queue of ZeroMQ alone would take more. */
+enum { MOST_QUEUED = 16 << 20 };
+
+/* 0: long messages. 1: short ones. The neighbour then reads, and gets every byte that the link has accepted. */
+START_TEST(a_neighbour_that_does_not_read_ties_up_limited_bytes)
+{
+    const size_t len = _i == 0 ? 1 << 20 : P2PI_PIECE_BYTES - 1;
+    void *context = zmq_ctx_new();
+    size_t queued = 0, received = 0;
+
+    bound = 1 << 20;
+    tcp_timeout = 600;
+    unread_limit = 1;
+    void *router = open_with_raw_b(context, ZMQ_ROUTER, false);
+
+    wait_for(a.up == 1);
+    while (queued <= MOST_QUEUED && send_text(&a, "model", len))
+        queued += len;
+    ck_assert_uint_ge(queued, 3 << 20);
+    ck_assert_uint_le(queued, MOST_QUEUED);
+    while (received < queued) {
+        const int bytes = zmq_recv(router, &(char){ 0 }, 1, 0);
+
+        received += bytes > P2PI_ANNOUNCEMENT_BYTES ? (size_t)bytes : 0;
+    }
+    ck_assert_uint_eq(received, queued);
+    ck_assert(send_text(&a, "model", len));
+    zmq_close(router);
+    zmq_ctx_term(context);
+    close_both();
+}
+END_TEST
+
+START_TEST(unread_replies_are_not_queued)
+{
+    static const char request[P2PI_PIECE_BYTES - 1];
+    void *context = zmq_ctx_new();
+
+    bound = 1 << 20;
+    tcp_timeout = 600;
+    unread_limit = 1;
+    void *dealer = open_with_raw_b(context, ZMQ_DEALER, false);
+
+    connect_as_b(dealer);
+    do {
+        const unsigned got = a.got;
+
+        a.replies = 1;
+        send_frame(dealer, request, sizeof request, 0);
+        while (a.got == got)
+            p2pi_zmq_receive(a.link, 5);
+        ck_assert_uint_le(a.got * sizeof request, MOST_QUEUED);
+    } while (a.replies == 2);
+    ck_assert_uint_gt(a.got, 1);
+    zmq_close(dealer);
+    zmq_ctx_term(context);
+    close_both();
+}
+END_TEST
+
+/* ---- attackers on the path */
+
+static int
+accept_and_greet(const party *at, const char *mechanism)
+{
+    char greeting[64] = "\xff\0\0\0\0\0\0\0\0\x7f\3\1";
+    const int fd = accept(at->fd, NULL, NULL);
+
+    snprintf(greeting + 12, 20, "%s", mechanism);
+    send(fd, greeting, sizeof greeting, MSG_NOSIGNAL);
+    return fd;
+}
+
+/* ZeroMQ never connects again after an ERROR command, and does not even report one without a status code. */
+START_TEST(a_forged_error_does_not_keep_an_edge_down)
+{
+    static const char *const reasons[] = { "400", "500", "bad" }; /* an unknown key, too many handshakes, no code */
+    char bytes[64 + 202];                                         /* the greeting and HELLO */
+
+    listen_on(&a);
+    listen_on(&b);
+    open_a_for(&b);
+    const int fd = accept_and_greet(&b, "CURVE");
+
+    ck_assert_int_eq(recv(fd, bytes, sizeof bytes, MSG_WAITALL), sizeof bytes);
+    ck_assert(write(fd, "\4\12\5ERROR\3", 9) == 9 && write(fd, reasons[_i], 3) == 3);
+    wait_for(a.down == 1);
+    ck_assert_uint_eq(a.refused, _i == 0);
+    close(fd);
+    open_real_b();
+    wait_for(a.up == 1);
+    close_both();
+}
+END_TEST
+
+static bool
+forward(const int ends[2])
+{
+    char bytes[1024];
+
+    for (int i = 0; i < 2; i++) {
+        const ssize_t len = recv(ends[i], bytes, sizeof bytes, MSG_DONTWAIT);
+
+        if (len == 0)
+            return false;
+        if (len > 0)
+            send(ends[1 - i], bytes, (size_t)len, MSG_NOSIGNAL);
+    }
+    return true;
+}
+
+/* The relay forwards the first of two frames (0), deletes it (1), or flags it as a part (2) or as a command (3). */
+START_TEST(a_relay_cannot_delete_or_merge_frames)
+{
+    static const uint8_t flags[] = { 0, 0, 1, 4 };
+    uint8_t frame[2 + 33 + 5];
+    party relay;
+
+    listen_on(&relay);
+    listen_on(&b);
+    ck_ok(p2p_identity_new(&a.identity));
+    strcpy(a.endpoint, "nat");
+    open_real_b();
+    open_a_for(&relay);
+    struct sockaddr_in at;
+    const int ends[] = { accept(relay.fd, NULL, NULL), socket(AF_INET, SOCK_STREAM, 0) };
+
+    getsockname(b.fd, (struct sockaddr *)&at, &(socklen_t){ sizeof at });
+    ck_assert_int_eq(connect(ends[1], (struct sockaddr *)&at, sizeof at), 0);
+    wait_for(forward(ends) && a.up == 1);
+    ck_assert(send_text(&a, "hello", 5));
+    wait_for(forward(ends) && b.got == 1);
+    ck_assert(send_text(&b, "first", 5));
+    ck_assert_int_eq(recv(ends[1], frame, sizeof frame, MSG_WAITALL), sizeof frame);
+    frame[0] |= flags[_i];
+    ck_assert(_i == 1 || write(ends[0], frame, sizeof frame) == sizeof frame);
+    ck_assert(send_text(&b, "other", 5));
+    wait_for(!forward(ends) || a.got == 2);
+    ck_assert_uint_eq(a.got, _i == 0 ? 2 : 0);
+    close(ends[0]);
+    close(ends[1]);
+    close(relay.fd);
+    close_both();
+}
+END_TEST
+
+/* Plays node a, and repeats a frame with this header until the connection ends. Returns NULL if it never does. */
+static void *
+reply_for_ever(void *header)
+{
+    static const char ready[] = "\4\34\5READY\13Socket-Type\0\0\0\6ROUTER";
+    const int fd = accept_and_greet(&a, "NULL");
+    char frame[9 + 4096] = { 0 };
+    size_t sent = 0;
+
+    memcpy(frame, header, 9);
+    recv(fd, frame + 9, 64 + 43, MSG_WAITALL); /* the greeting and READY */
+    send(fd, ready, sizeof ready - 1, MSG_NOSIGNAL);
+    while (sent < 1 << 30 && send(fd, frame, sizeof frame, MSG_NOSIGNAL) > 0)
+        sent += sizeof frame;
+    close(fd);
+    return sent > 0 && sent < 1 << 30 ? header : NULL;
+}
+
+/* 0: one frame of 16 MiB. 1: endless frames of 4 KiB through a tunnel. 2: the same on a direct connection. */
+START_TEST(a_status_reply_has_limited_bytes)
+{
+    static char headers[2][9] = { { 2, [5] = 1 }, { 3, [7] = 16 } };
+    pthread_t attacker;
+    uint8_t *reply;
+    void *result;
+    size_t len;
+
+    listen_on(&a);
+    ck_assert_int_eq(pthread_create(&attacker, NULL, reply_for_ever, headers[_i > 0]), 0);
+    ck_fails(p2pi_zmq_call(&(p2pi_way){ .endpoint = a.endpoint, .direct = true, .receives = _i == 1 }, NULL, NULL,
+                           (const uint8_t *)"?", 1, 1 << 16, _i == 0 ? 1 : 30, &reply, &len),
+             _i == 0 ? P2P_ETIMEDOUT : P2P_EPROTO, _i == 0 ? "no answer" : "the reply is too long");
+    ck_assert(pthread_join(attacker, &result) == 0 && result != NULL);
     close(a.fd);
 }
 END_TEST
@@ -1487,6 +1970,25 @@ zmq_link_suite(void)
     tcase_set_timeout(tc, 60);
     tcase_add_test(tc, connections_without_acknowledgements_are_made_again);
     tcase_add_loop_test(tc, a_long_message_is_unsent_until_it_is_acknowledged, 0, 3);
+    suite_add_tcase(suite, tc);
+
+    /* Valgrind is too slow to use up a budget, and has its own limit on descriptors. */
+    tc = tcase_create("attacks");
+    tcase_set_tags(tc, "native");
+    tcase_set_timeout(tc, 60);
+    tcase_add_loop_test(tc, a_peer_cannot_choose_its_routing_id, 0, 2);
+    tcase_add_test(tc, pings_behind_unread_messages_abort_no_node);
+    tcase_add_test(tc, a_connection_that_ends_between_frames_aborts_no_node);
+    tcase_add_test(tc, a_node_without_descriptors_waits);
+    tcase_add_test(tc, a_key_has_a_budget_of_handshakes);
+    tcase_add_test(tc, idle_connections_of_a_member_are_limited);
+    tcase_add_loop_test(tc, a_neighbour_that_does_not_read_ties_up_limited_bytes, 0, 2);
+    if (HAS_BYTE_COUNTS)
+        tcase_add_test(tc, a_stranger_ties_up_limited_bytes_at_an_inviter);
+    tcase_add_test(tc, unread_replies_are_not_queued);
+    tcase_add_loop_test(tc, a_forged_error_does_not_keep_an_edge_down, 0, 3);
+    tcase_add_loop_test(tc, a_relay_cannot_delete_or_merge_frames, 0, 4);
+    tcase_add_loop_test(tc, a_status_reply_has_limited_bytes, 0, HAS_BYTE_COUNTS ? 3 : 2);
     suite_add_tcase(suite, tc);
 
     tc = tcase_create("fork");

@@ -2,6 +2,7 @@
 
 #include "core/base/clock.h"
 #include "core/base/os/os_descriptor.h"
+#include "core/transport/dial/frame_order.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -15,7 +16,8 @@ typedef struct {
     bool has_ended;
     size_t start, end; /* of the bytes that wait */
     uint64_t backlog;  /* bytes that were passed on, and are not known to be delivered */
-    char bytes[BUFFER];
+    p2pi_frame_order order;
+    uint8_t bytes[BUFFER];
 } direction;
 
 static struct pollfd
@@ -34,8 +36,9 @@ advance(direction *self)
     ssize_t count;
 
     if (self->start == self->end) {
-        if ((count = recv(self->from, self->bytes, BUFFER, 0)) <= 0) {
-            self->has_ended = count == 0 || errno != EAGAIN;
+        count = recv(self->from, self->bytes, BUFFER, 0);
+        if (count <= 0 || !p2pi_frame_order_follow(&self->order, self->bytes, (size_t)count)) {
+            self->has_ended = count >= 0 || errno != EAGAIN;
             if (self->has_ended)
                 shutdown(self->to, SHUT_WR);
             return;

@@ -1,4 +1,4 @@
-/* Copies bytes between two sockets, in both directions. */
+/* Copies bytes between two sockets, in both directions. A direction ends if it fails the check of frame_order.h. */
 #ifndef P2PI_SPLICE_H
 #define P2PI_SPLICE_H
 

@@ -11,6 +11,8 @@
 
 #include "core/transport/dial/dial.h"
 
+enum { P2PI_TUNNEL_SPARE_FILES = 8 }; /* a tunnel connects only while this many descriptors are free */
+
 typedef struct p2pi_tunnel p2pi_tunnel;
 
 /** Make the folder. P2P_EIO, P2P_ENOMEM. Close the tunnel also after an error. */

@@ -125,6 +125,18 @@ p2pi_backlogs_delivered(p2pi_backlogs *self, int fd, uint32_t sender, size_t byt
     pthread_mutex_unlock(&self->lock);
 }
 
+bool
+p2pi_backlogs_is_latest(p2pi_backlogs *self, int fd)
+{
+    if (self == NULL)
+        return false;
+    pthread_mutex_lock(&self->lock);
+    const bool is_latest = (size_t)fd < self->count && self->of[fd].is_latest;
+
+    pthread_mutex_unlock(&self->lock);
+    return is_latest;
+}
+
 /* The counts belong to the connection only if it still has the descriptor afterwards. It cannot save up a credit. */
 static void
 measure(watched_descriptor *d)

@@ -1,6 +1,6 @@
 /*
- * Protects against memory exhaustion by a swarm member. ZeroMQ limits the frame size and the queue length but not the
- * number of frames per message, and it buffers all of them before delivering the first.
+ * Protects against memory exhaustion by a swarm member. ZeroMQ limits the frame size but not the number of frames
+ * per message, and it buffers all of them before delivering the first.
  *
  * A connection's backlog is the number of bytes that ZeroMQ has read, as counted by the kernel, minus the bytes in
  * delivered frames, as reported by the link. An honest neighbour has only a few messages in flight, so a connection
@@ -37,6 +37,8 @@ void p2pi_backlogs_set_limit(p2pi_backlogs *self, uint64_t limit);
 void p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection, uint32_t peer);
 /** ZeroMQ has delivered these bytes of the stream of a descriptor. sender: the rank of their key. */
 void p2pi_backlogs_delivered(p2pi_backlogs *self, int fd, uint32_t sender, size_t bytes);
+/** Returns true if a descriptor has delivered the last message of some member. */
+bool p2pi_backlogs_is_latest(p2pi_backlogs *self, int fd);
 /** Close the connections that exceed their limit. Returns the number of watched connections. */
 size_t p2pi_backlogs_check(p2pi_backlogs *self);
 /** Get a connection that was closed since the last call. Returns false if there is none. */

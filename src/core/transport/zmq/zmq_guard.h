@@ -6,6 +6,9 @@
  * that no outsider can occupy every slot. The guard sees a connection only after ZeroMQ has accepted it, so a flood
  * can exceed the limits briefly.
  *
+ * ZeroMQ does not show the key of a silent connection. So each key has a right to the connection of its last message,
+ * and all other authenticated connections, the spare ones, share a limit.
+ *
  * Without Linux's byte counters, a connection counts as half-open until any connection from its address has
  * authenticated.
  */
@@ -23,7 +26,7 @@ typedef struct p2pi_guard p2pi_guard;
  */
 p2p_status p2pi_guard_start(p2pi_guard **out, void *context, p2pi_zap *zap, p2pi_backlogs *backlogs, void *router,
                             const char *listen, size_t neighbours);
-/** Close all accepted connections for which `keeps` returns 0. */
+/** Close all accepted connections for which `keeps` returns 0. The others no longer count as spare. */
 void p2pi_guard_close(p2pi_guard *self, bool (*keeps)(const void *user, int fd), const void *user);
 /** Returns the number of connections that ZeroMQ has accepted so far. */
 size_t p2pi_guard_accepted(p2pi_guard *self);

@@ -10,18 +10,22 @@
 
 /* ---- sending */
 
+enum { MESSAGE_OVERHEAD = 256 }; /* bytes of memory that a queued message needs in addition to its own */
+
 /* Keeps the bytes of a packet alive for its pieces, which an I/O thread of ZeroMQ releases. */
 typedef struct {
     zmq_msg_t message;
     atomic_size_t owners;
-    atomic_size_t *unsent;
+    atomic_size_t *unsent; /* NULL: the message travels whole */
+    atomic_size_t *queued;
 } whole;
 
 static void
 own(whole *self)
 {
     atomic_fetch_add(&self->owners, 1);
-    atomic_fetch_add(self->unsent, 1);
+    if (self->unsent != NULL)
+        atomic_fetch_add(self->unsent, 1);
 }
 
 static void
@@ -30,9 +34,11 @@ disown(void *bytes, void *hint)
     whole *self = hint;
 
     (void)bytes;
-    atomic_fetch_sub(self->unsent, 1);
+    if (self->unsent != NULL)
+        atomic_fetch_sub(self->unsent, 1);
     if (atomic_fetch_sub(&self->owners, 1) > 1)
         return;
+    atomic_fetch_sub(self->queued, MESSAGE_OVERHEAD + zmq_msg_size(&self->message));
     zmq_msg_close(&self->message);
     free(self);
 }
@@ -46,17 +52,16 @@ send_id(const p2pi_zmq_way_out *way)
 static bool
 send_announcement(const p2pi_zmq_way_out *way, size_t len)
 {
-    zmq_msg_t frame;
-    p2pi_writer w;
+    uint8_t bytes[P2PI_ANNOUNCEMENT_BYTES];
+    p2pi_writer w = p2pi_writer_of(bytes, sizeof bytes);
 
-    zmq_msg_init_size(&frame, P2PI_ANNOUNCEMENT_BYTES); /* so short a frame needs no memory */
-    w = p2pi_writer_of(zmq_msg_data(&frame), P2PI_ANNOUNCEMENT_BYTES);
     p2pi_write_uint(&w, len, 8);
     p2pi_write_uint(&w, way->rank, 4);
-    if (!p2pi_zmq_send(way->socket, &frame, ZMQ_SNDMORE))
-        return false;
-    zmq_msg_init(&frame);
-    return p2pi_zmq_send(way->socket, &frame, 0);
+    if (way->id == NULL)
+        return p2pi_zmq_send_bytes(way->socket, bytes, sizeof bytes, ZMQ_SNDMORE) &&
+               p2pi_zmq_send_bytes(way->socket, "", 0, 0);
+    return send_id(way) && p2pi_zmq_send_bytes(way->socket, "", 0, 0) && send_id(way) &&
+           p2pi_zmq_send_bytes(way->socket, bytes, sizeof bytes, 0);
 }
 
 static bool
@@ -83,16 +88,16 @@ p2pi_zmq_pieces_send(const p2pi_zmq_way_out *way, p2pi_zmq_packet *packet)
     whole *shared;
     bool is_sent;
 
-    if (p2pi_pieces(len) == 0)
-        return send_id(way) && p2pi_zmq_share(way->socket, &packet->message, 0);
     if ((shared = malloc(sizeof *shared)) == NULL)
         return false;
     zmq_msg_init(&shared->message);
     zmq_msg_copy(&shared->message, &packet->message);
     atomic_init(&shared->owners, 0);
-    shared->unsent = way->unsent;
+    shared->unsent = p2pi_pieces(len) > 0 ? way->unsent : NULL;
+    shared->queued = way->queued;
+    atomic_fetch_add(shared->queued, MESSAGE_OVERHEAD + len);
     own(shared);
-    is_sent = send_id(way) && send_announcement(way, len);
+    is_sent = p2pi_pieces(len) > 0 ? send_announcement(way, len) : len > 0;
     for (size_t at = 0; is_sent && at < len;) {
         const size_t next = p2pi_next_frame_bytes(len - at, most);
 
@@ -106,11 +111,11 @@ p2pi_zmq_pieces_send(const p2pi_zmq_way_out *way, p2pi_zmq_packet *packet)
 /* ---- receiving */
 
 bool
-p2pi_zmq_pieces_announced(const p2pi_zmq_packet *first_frame, p2pi_announcement *out)
+p2pi_zmq_pieces_announced(const p2pi_zmq_packet *frame, p2pi_announcement *out)
 {
-    p2pi_reader r = p2pi_reader_of(first_frame->base.bytes, first_frame->base.len);
+    p2pi_reader r = p2pi_reader_of(frame->base.bytes, frame->base.len);
 
-    if (!zmq_msg_more(&first_frame->message) || first_frame->base.len != P2PI_ANNOUNCEMENT_BYTES)
+    if (frame->base.len != P2PI_ANNOUNCEMENT_BYTES)
         return false;
     out->len = p2pi_read_uint(&r, 8);
     out->rank = (uint32_t)p2pi_read_uint(&r, 4);

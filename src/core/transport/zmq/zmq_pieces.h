@@ -6,6 +6,9 @@
  * empty. The first piece has 1 to P2PI_PIECE_BYTES bytes and all others exactly P2PI_PIECE_BYTES. No unfragmented
  * message has that length, so the receiver also recognises pieces whose announcement was lost with a connection.
  *
+ * A DEALER cannot safely read a message of several frames (zmq_peer.h), so a ROUTER sends the same two frames as
+ * separate messages, the empty one first.
+ *
  * ZeroMQ makes two system calls per frame, so a sender with a direct TCP connection coalesces the pieces of a message
  * longer than P2PI_JOINED_BYTES. On a slow connection, the receiver tracks such a frame through the kernel's byte
  * counter.
@@ -22,7 +25,8 @@ typedef struct {
     void *socket;
     zmq_msg_t *id;         /* routing id for a ROUTER, else NULL */
     uint32_t rank;         /* of this node */
-    atomic_size_t *unsent; /* counts the frames that ZeroMQ holds. It must outlive the context */
+    atomic_size_t *unsent; /* counts the pieces that ZeroMQ holds. It must outlive the context */
+    atomic_size_t *queued; /* counts the bytes that its messages keep in memory, likewise */
     bool joins;            /* a frame has up to P2PI_JOINED_BYTES */
 } p2pi_zmq_way_out;
 
@@ -34,8 +38,8 @@ typedef struct {
     uint32_t rank; /* authenticated only with CURVE */
 } p2pi_announcement;
 
-/** Returns true if the first frame of a message announces pieces. */
-bool p2pi_zmq_pieces_announced(const p2pi_zmq_packet *first_frame, p2pi_announcement *out);
+/** Returns true if a frame that an empty one accompanies announces pieces. */
+bool p2pi_zmq_pieces_announced(const p2pi_zmq_packet *frame, p2pi_announcement *out);
 
 /** The message whose pieces arrive on a connection. It is zeroed at first. */
 typedef struct {

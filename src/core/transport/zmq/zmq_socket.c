@@ -175,6 +175,12 @@ p2pi_zmq_limit(void *socket, size_t burst, size_t longest, double timeout)
 }
 
 bool
+p2pi_zmq_read_always(void *socket)
+{
+    return p2pi_zmq_set(socket, ZMQ_RCVHWM, 0);
+}
+
+bool
 p2pi_zmq_equal(zmq_msg_t *a, zmq_msg_t *b)
 {
     return zmq_msg_size(a) == zmq_msg_size(b) && memcmp(zmq_msg_data(a), zmq_msg_data(b), zmq_msg_size(a)) == 0;

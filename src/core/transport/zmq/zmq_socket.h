@@ -59,6 +59,12 @@ bool p2pi_zmq_apply(int (*call)(void *, const char *), void *socket, const char 
  */
 bool p2pi_zmq_limit(void *socket, size_t burst, size_t longest, double timeout);
 
+/**
+ * Lift the limit of the incoming queue, so the caller must limit its bytes (zmq_backlog.h). ZeroMQ aborts if a
+ * connection fails while that queue is full, and the peer has put a PING command behind its last message.
+ */
+bool p2pi_zmq_read_always(void *socket);
+
 /** Returns true if two frames have the same bytes. */
 bool p2pi_zmq_equal(zmq_msg_t *a, zmq_msg_t *b);
 

@@ -1,0 +1,58 @@
+#include "core/transport/dial/frame_order.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+enum { GREETING = 64, MECHANISM_AT = 12, HANDSHAKE_FRAMES = 2, LONG_FLAG = 2, NAME = 8, NONCE = 8 };
+
+static uint64_t
+big_endian(const uint8_t *bytes, size_t len)
+{
+    uint64_t value = 0;
+
+    for (size_t i = 0; i < len; i++)
+        value = value << 8 | bytes[i];
+    return value;
+}
+
+/* Call this after each byte of the head of a frame: its flags, its length, the name of its command and its nonce. */
+static bool
+check_head(p2pi_frame_order *self)
+{
+    const size_t header = self->head[0] & LONG_FLAG ? 9 : 2;
+    const uint8_t *body = self->head + header;
+
+    if (self->filled < header + NAME + NONCE)
+        return true;
+    const uint64_t len = big_endian(self->head + 1, header - 1), index = self->frames++ - 1;
+
+    self->filled = 0;
+    self->skipped = len - NAME - NONCE;
+    if (index == 0)
+        self->is_client = memcmp(body, "\5HELLO", 6) == 0;
+    if (len < NAME + NONCE)
+        return false;
+    return index < HANDSHAKE_FRAMES ||
+           ((self->head[0] & ~LONG_FLAG) == 0 && big_endian(body + NAME, NONCE) == index + self->is_client);
+}
+
+bool
+p2pi_frame_order_follow(p2pi_frame_order *self, const uint8_t *bytes, size_t len)
+{
+    for (size_t at = 0; at < len;) {
+        const size_t skipped = (size_t)MIN(self->skipped, len - at);
+
+        self->skipped -= skipped;
+        if ((at += skipped) == len)
+            break;
+        self->head[self->filled++] = bytes[at++];
+        if (self->frames > 0 && !check_head(self))
+            return false;
+        if (self->filled == GREETING) {
+            self->skipped = memcmp(self->head + MECHANISM_AT, "CURVE", 6) == 0 ? 0 : UINT64_MAX;
+            self->filled = 0;
+            self->frames = 1;
+        }
+    }
+    return true;
+}

@@ -1,0 +1,26 @@
+/*
+ * Checks what CURVE leaves unchecked in an incoming stream (ZeroMQ RFCs 23 and 26). ZeroMQ accepts any nonce above
+ * the last one, and obeys the flags in the plain-text header of a frame. A relay could thus delete or merge frames,
+ * and so join the pieces of different messages. CURVE authenticates the nonce, so consecutive nonces prove that no
+ * frame is missing.
+ */
+#ifndef P2PI_FRAME_ORDER_H
+#define P2PI_FRAME_ORDER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/** The position in a stream. It is zeroed at first. */
+typedef struct {
+    uint8_t head[64]; /* the greeting, or the beginning of a frame */
+    size_t filled;
+    uint64_t skipped; /* bytes until the next frame */
+    uint64_t frames;  /* that have begun, counting the greeting */
+    bool is_client;   /* the sender has used two nonces in its handshake, where a server uses one */
+} p2pi_frame_order;
+
+/** Follow the next bytes. Returns false if frames were deleted or altered. A stream without CURVE always passes. */
+bool p2pi_frame_order_follow(p2pi_frame_order *self, const uint8_t *bytes, size_t len);
+
+#endif
