@@ -252,7 +252,10 @@ START_TEST(a_request_before_the_first_round_stops_all)
 }
 END_TEST
 
-/* The stranger takes node 2's place with a key of its own, and gets nowhere; then node 2 comes. */
+/*
+ * The stranger takes node 2's place with a key of its own, and gets nowhere; then node 2 comes. Anyone could forge
+ * the refusals, so the stranger only logs them, and waits until it is stopped.
+ */
 START_TEST(a_key_that_is_not_in_the_swarm_is_refused)
 {
     p2p_identity own;
@@ -264,12 +267,12 @@ START_TEST(a_key_that_is_not_in_the_swarm_is_refused)
         if (i != 2)
             crowd_start(&c, i, NULL);
     crowd_start(&c, 2, &stranger);
+    crowd_until_log(&c, "node 1 refuses this node: its swarm configuration does not contain this node's key");
+    crowd_until_log(&c, "node 3 refuses this node: its swarm configuration does not contain this node's key");
+    crowd_signal(&c, 2, SIGTERM);
     while (!c.over[2])
         crowd_listen(&c);
-    ck_assert_int_eq(c.status[2], P2P_EREFUSED);
-    ck_with_log(&c.seen, strstr(c.message[2], "its swarm configuration does not contain this node's key") != NULL,
-                "%s", c.message[2]);
-    ck_with_log(&c.seen, strstr(c.message[2], "node 2: refused by node ") != NULL, "%s", c.message[2]);
+    ck_with_log(&c.seen, c.status[2] != P2P_EREFUSED, "%s", c.message[2]);
     crowd_start(&c, 2, NULL);
     crowd_until_over(&c);
     expect(NULL, P2P_END_ROUNDS, 1e-3);

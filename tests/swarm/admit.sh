@@ -82,8 +82,7 @@ returns() {
     kill -KILL $third
     keys s/node-0.cert s/node-1.cert s/node-2.cert s/node-3.cert
     node 2 s/node-2.cert_secret
-    ends $pid 60
-    is "$status" 1 status && said 2.err "does not contain this node's key" && table 1 "^2 absent"
+    wait_for 60 grep -qF "does not contain this node's key" 2.err && table 1 "^2 absent" && kill -KILL $pid && ends $pid 60
 }
 check "the removed node is refused when it comes again" returns
 

@@ -130,7 +130,8 @@ conclude_visit(p2pi_attendance *self, p2p_status st, p2p_swarm **out)
     }
     if (self->last.found_node && self->journal.promise != NULL) /* the next visit begins the watch */
         return P2P_OK;
-    if (self->last.found_node) {
+    /* The refusal of a node is plain text. Once the inviter has answered, a forged one must not end the attendance. */
+    if (self->last.found_node && !self->last.was_heard && !self->misses_inviter) {
         p2pi_journal_remove(&self->journal);
         return p2p_fail(P2P_EREFUSED, "the ticket has been used or is void: the swarm at %s is already running",
                         self->ticket.address);
