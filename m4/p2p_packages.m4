@@ -88,7 +88,7 @@ AS_IF([test "$p2p_klu" = no], [P2P_MISSING([KLU], [libsuitesparse-dev], [--witho
 # Finds the packages of the chosen parts. One error names all that are missing.
 AC_DEFUN([P2P_PACKAGES], [
 p2p_missing=
-P2P_PACKAGE([ZMQ], [libzmq >= 4.3], [libzmq3-dev])
+P2P_PACKAGE([ZMQ], [libzmq >= 4.3.4], [libzmq3-dev])
 P2P_PACKAGE([SODIUM], [libsodium >= 1.0.18], [libsodium-dev])
 AC_CHECK_HEADER([Random123/philox.h], [], [P2P_MISSING([Random123/philox.h], [librandom123-dev])])
 AS_IF([test "$with_blas" = yes], [
