@@ -20,7 +20,7 @@ join() {
 refused() {
     expected=$1 text=$2
     shift 2
-    timeout 60 p2popt join "$@" $agrees --output stranger 2>refusal
+    timeout 60 p2popt join "$@" --yes --output stranger 2>refusal
     is $? "$expected" "status" && tail -n 1 refusal >last && said last "$text" && [ ! -e stranger/swarm.yaml ] &&
         rm -rf stranger
 }
@@ -193,7 +193,7 @@ check "after a dry run, the printed command starts the site" late_start
 
 hidden_guests() {
     scene hidden && invite --nodes 3 $here && join 1 1 --host nat && join 2 2 --host nat && has_pooled_fit &&
-        said 2/mine-model/swarm.yaml "topology: star"
+        said 2/mine-model/swarm.yaml 'topology: "star"'
 }
 check "guests that cannot reach each other form a star around the inviter" hidden_guests
 
