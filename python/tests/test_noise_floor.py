@@ -87,7 +87,7 @@ def test_a_run_says_when_it_decides_that_gradients_are_stochastic(settings, warn
 
 
 def test_a_stall_names_its_likely_causes():
-    result = p2popt.minimize(None, [1, 2], jac=[lambda x: np.array([1, x[1]])] * 2, rounds=1000)  # unbounded below
+    result = p2popt.minimize(None, [1, 2], jac=[lambda x: np.array([1, x[1]])] * 2, rounds=90)  # a ray, not yet shown
     assert not result.success and "may be nonsmooth" in result.message and "estimated" not in result.message
 
 

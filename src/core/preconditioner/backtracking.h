@@ -22,5 +22,15 @@
  */
 bool p2pi_descends(const p2p_problem *problem, const p2pi_precond *precond, const p2pi_curvature_head *measured,
                    p2p_view x, p2p_view sum, double weight);
+/** Returns f(c) - f(x) for the origin c, as predicted by the gradient there. */
+double p2pi_linear_gain(const p2p_problem *problem, const p2pi_precond *precond, p2p_view x);
+/**
+ * The part of this test that one node can do alone. Returns false if its own term shows that f(x) exceeds f(c).
+ *
+ * @param slope that of the node's corrected function (coordinates.h) at x, along x - c.
+ * @param weight the total weight of the nodes.
+ */
+bool p2pi_may_descend(const p2p_problem *problem, const p2pi_precond *precond, p2p_view x, double slope,
+                      double weight);
 
 #endif

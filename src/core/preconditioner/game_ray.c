@@ -139,12 +139,13 @@ p2pi_game_ray_follow(p2pi_game_ray *self, const p2p_problem *problem, const p2pi
  * entry.
  */
 static double
-weight_of(const p2p_problem *problem, const p2pi_precond *precond, size_t k)
+weight_of(const void *ends, size_t k)
 {
-    const p2pi_limits limits = p2pi_limits_of(problem, k);
-    const double f_k = precond->gradient[k];
+    const cycle_ends *e = ends;
+    const p2pi_limits limits = p2pi_limits_of(e->problem, k);
+    const double f_k = e->precond->gradient[k];
 
-    return is_open(limits, -f_k) ? p2pi_scale_value(precond->scales[k]) * (fabs(f_k) - limits.l1) : 0;
+    return is_open(limits, -f_k) ? p2pi_scale_value(e->precond->scales[k]) * (fabs(f_k) - limits.l1) : 0;
 }
 
 static bool
@@ -157,14 +158,14 @@ is_listed(const uint32_t *list, uint32_t count, size_t k)
 }
 
 uint32_t
-p2pi_game_ray_entries(const p2p_problem *problem, const p2pi_precond *precond, uint32_t *out, uint32_t most)
+p2pi_fastest_entries(p2pi_speed_fn *speed_of, const void *context, size_t dim, uint32_t *out, uint32_t most)
 {
     for (uint32_t count = 0; count < most; count++) {
-        const double least = count > 0 ? WEIGHT_MIN * weight_of(problem, precond, out[0]) : 0;
+        const double least = count > 0 ? WEIGHT_MIN * speed_of(context, out[0]) : 0;
         double best = least;
 
-        for (size_t k = 0; k < precond->dim; k++) {
-            const double weight = weight_of(problem, precond, k);
+        for (size_t k = 0; k < dim; k++) {
+            const double weight = speed_of(context, k);
 
             if (weight > best && !is_listed(out, count, k)) {
                 best = weight;
@@ -175,4 +176,12 @@ p2pi_game_ray_entries(const p2p_problem *problem, const p2pi_precond *precond, u
             return count;
     }
     return most;
+}
+
+uint32_t
+p2pi_game_ray_entries(const p2p_problem *problem, const p2pi_precond *precond, uint32_t *out, uint32_t most)
+{
+    const cycle_ends ends = { .problem = problem, .precond = precond };
+
+    return p2pi_fastest_entries(weight_of, &ends, precond->dim, out, most);
 }

@@ -33,4 +33,9 @@ void p2pi_game_ray_follow(p2pi_game_ray *self, const p2p_problem *problem, const
 /** List up to `most` entries that diverge along the ray, fastest first. Returns their number. */
 uint32_t p2pi_game_ray_entries(const p2p_problem *problem, const p2pi_precond *precond, uint32_t *out, uint32_t most);
 
+typedef double p2pi_speed_fn(const void *context, size_t k);
+
+/** The same for any ray, given the speed at which each entry grows. Slow entries are left out. */
+uint32_t p2pi_fastest_entries(p2pi_speed_fn *speed_of, const void *context, size_t dim, uint32_t *out, uint32_t most);
+
 #endif

@@ -71,8 +71,11 @@ show_result(p2pi_check_progress *s)
         s->bound = s->result.bound;
         s->nodes = s->result.nodes;
     }
-    if (s->result.findings.measure != P2P_MEASURE_NONE)
-        s->found = s->result.findings;
+    if (s->result.findings.measure == P2P_MEASURE_NONE)
+        return;
+    s->found = s->result.findings;
+    s->found_at = s->result.timestamp;
+    s->has_ray = (s->result.flags & P2PI_HAS_RAY) != 0;
 }
 
 static bool
@@ -320,6 +323,7 @@ p2pi_checker_verdict(const p2pi_checker *self)
     v.nodes = (size_t)self->s->nodes;
     v.point = p2p_view_of(p2pi_check_is_local(self) ? self->local.x : self->point);
     v.found = self->s->found;
+    v.has_ray = self->s->has_ray;
     if (self->s->result.findings.measure != P2P_MEASURE_NONE)
         v.check = self->s->result.timestamp;
     if (self->s->wave != P2PI_WAVE_END || self->s->countdown > 0 || p2pi_checker_must_confirm(self))
@@ -332,7 +336,6 @@ p2pi_checker_verdict(const p2pi_checker *self)
         v.nodes = self->s->result.nodes;
     v.missing = self->missing;
     v.end = P2P_END_ROUNDS;
-    v.has_ray = (self->s->result.flags & P2PI_HAS_RAY) != 0;
     if (meets_tolerance(self, &self->s->result)) {
         v.end = P2P_END_TOLERANCE;
         v.value = self->s->result.value;
@@ -348,18 +351,21 @@ p2pi_checker_had_standby(const p2pi_checker *self)
 
 /* A node that has just restarted may lack the preconditioner, and then cannot list the growing entries. */
 void
-p2pi_checker_describe_game(const p2pi_checker *self, p2p_verdict *out)
+p2pi_checker_describe(const p2pi_checker *self, p2p_verdict *out)
 {
     const uint32_t most = sizeof out->growing / sizeof *out->growing;
 
     if (self == NULL)
         return;
     out->has_newton_restart = self->s->attempts.has_restart;
-    if (!p2pi_checker_verdict(self).has_ray || out->measure == P2P_MEASURE_NONE)
+    if (!self->s->has_ray || out->outcome != P2P_NOT_CONVERGED)
         return;
     out->has_ray = 1;
     if (self->game != NULL && p2pi_precond_exists(&self->precond))
         out->growing_count = p2pi_game_ray_entries(self->problem, &self->precond, out->growing, most);
+    else if (self->game == NULL && self->start.dim > 0)
+        out->growing_count = p2pi_descent_ray_entries(self->problem, p2p_view_of(self->point),
+                                                      p2p_view_of(self->start), out->growing, most);
 }
 
 const p2pi_scores *

@@ -1,0 +1,228 @@
+"""Minimisations whose gradient misleads: it is small far from the minimum, never vanishes, or jumps at kinks."""
+
+import os
+import runpy
+from functools import partial
+from pathlib import Path
+
+import numpy as np
+import pytest
+from numpy.testing import assert_allclose
+
+import p2popt
+
+pytestmark = pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+
+NODES = 4
+
+# ---- the Newton step at a stationary point
+
+POINTS = np.random.default_rng(0).uniform(-1, 1, 200)
+LEGENDRE, POWERS = np.polynomial.legendre.legvander(POINTS, 6), np.vander(2.5 + POINTS / 2, 7)
+VALUES = LEGENDRE @ np.ones(7) + np.random.default_rng(0).normal(size=400)[200:] / 4
+
+
+def polynomial_gradient(rank, w, values=VALUES):
+    """Least squares on the raw powers of a variable between 2 and 3."""
+    return POWERS[rank::NODES].T @ (POWERS[rank::NODES] @ w - values[rank::NODES])
+
+
+def excess_loss(w, values=VALUES):
+    """The Legendre basis spans the same polynomials, and is well conditioned."""
+    return np.sum((POWERS @ w - values) ** 2) / np.linalg.lstsq(LEGENDRE, values, rcond=None)[1][0] - 1
+
+
+@pytest.mark.parametrize("settings", [{}, {"tolerance": 1e-8}])
+def test_a_small_gradient_far_from_the_minimum_is_no_success(settings):
+    gradients = [partial(polynomial_gradient, rank) for rank in range(NODES)]
+    result = p2popt.minimize(None, np.zeros(7), jac=gradients, rounds=2000, **settings)
+    assert result.success and excess_loss(result.x) < 1e-4
+
+
+def run_loop(swarm, gradient, dim, acts_in=None, action=None, state=None):
+    """Return the verdict, the result and the points requested in each round, or None if the action returns True."""
+    x, g, requests = np.zeros(dim), np.zeros(dim), {}
+    with p2popt.Node(swarm, x, g, state=state) as node:
+        while node.next():
+            if node.round == acts_in and acts_in not in requests and action(node):
+                return node.suspend()
+            requests.setdefault(node.round, []).append(x.tobytes())
+            g[:] = gradient(x)
+    return node.verdict, x, requests
+
+
+def rounds_with_probes(results):
+    """A probe is a new point that all nodes evaluate. The other points of a check come with many more requests."""
+    seen, rounds = set(), []
+    for number, points in results[0][2].items():
+        common = set.intersection(*(set(requests.get(number, ())) for *_, requests in results))
+        if len(points) == 2 and len(common - seen) == 1:
+            rounds.append(number)
+        seen.update(points)
+    return rounds
+
+
+def simulate():
+    return p2popt.simulate(NODES, latency=0.02, compute=0.02, tolerance="auto", rounds=3000)
+
+
+def fit_polynomial(swarm, rank, *arguments, **keywords):
+    return run_loop(swarm, partial(polynomial_gradient, rank), 7, *arguments, **keywords)
+
+
+@pytest.fixture(scope="module")
+def probes():
+    """The first probes refute the point at which the gradient has first vanished."""
+    return rounds_with_probes(simulate().run(fit_polynomial))
+
+
+@pytest.mark.parametrize("victim", [0, 2])
+def test_a_node_may_fail_during_the_probes(victim, probes):
+    """Node 0 is the root, so another node takes over."""
+    simulation = simulate()
+
+    def work(swarm, rank):
+        if rank == victim:
+            assert fit_polynomial(swarm, rank, probes[0], lambda node: True) is None
+            simulation.sleep(20)
+        return fit_polynomial(swarm, rank)
+
+    for verdict, w, _ in simulation.run(work):
+        assert verdict.success and excess_loss(w) < 1e-4
+
+
+def test_a_run_resumes_from_a_checkpoint_during_the_probes(probes):
+    states = {}
+
+    def save(swarm, rank):
+        def save_and_stop(node):
+            states[rank] = node.state()
+            node.stop()
+
+        fit_polynomial(swarm, rank, probes[0] + 1, save_and_stop)
+
+    simulate().run(save)
+    for verdict, w, _ in simulate().run(lambda swarm, rank: fit_polynomial(swarm, rank, state=states[rank])):
+        assert verdict.success and excess_loss(w) < 1e-4
+
+
+def test_new_data_during_the_probes_give_no_verdict(probes):
+    """The last probe belongs to a test that passes."""
+
+    def work(swarm, rank):
+        values = VALUES.copy()
+        gradient = partial(polynomial_gradient, rank, values=values)
+        return run_loop(swarm, gradient, 7, probes[-1] + 1, lambda node: np.copyto(values, VALUES + POINTS))
+
+    for verdict, w, _ in simulate().run(work):
+        assert verdict.success and excess_loss(w, VALUES + POINTS) < 1e-4
+
+
+def test_an_easy_problem_needs_no_probe():
+    results = simulate().run(lambda swarm, rank: run_loop(swarm, lambda x: x - np.cos(np.arange(200) + rank), 200))
+    assert results[0][0].outcome == "stationary" and not rounds_with_probes(results)
+
+
+# ---- unbounded problems
+
+
+def springs(force, dtype=np.float64, anchor=0.0):
+    """A ring of springs under a net force, which only its anchors resist."""
+    load = np.sin(np.arange(12.0))
+    load = (load - load.mean() + force).astype(dtype)
+
+    def gradient(x, share):
+        x = x.astype(dtype)
+        return share * (2 * x - np.roll(x, 1) - np.roll(x, -1) + anchor * x - load)
+
+    return [lambda x, share=share: gradient(x, share) for share in (1, 2, 3)]
+
+
+def linear_in(entry):
+    return [lambda x: np.where(np.arange(x.size) == entry, 1, x - 2)] * 2
+
+
+@pytest.mark.parametrize(
+    "gradients, dim, settings, growing",
+    [
+        (springs(1e-3, np.float32), 12, {"dtype": "f32"}, range(12)),
+        (springs(1), 12, {"second_order": "no"}, range(12)),
+        (linear_in(1), 3, {"dtype": "f32"}, [1]),
+        (linear_in(7), 200, {}, [7]),
+        ([lambda x: np.array([-1.0, 1, -2])] * 2, 3, {"bounds": [(0, None), (0, None), (0, 5)]}, [0]),
+    ],
+)
+def test_an_unbounded_problem_is_diagnosed(gradients, dim, settings, growing):
+    result = p2popt.minimize(None, np.zeros(dim), jac=gradients, rounds=3000, **settings)
+    assert not result.success and result.nit < 2500 and "the problem appears to be unbounded" in result.message
+    assert set(result.verdict.growing) <= set(growing) and len(result.verdict.growing) == min(len(growing), 8)
+
+
+def test_a_run_that_ends_on_a_ray_names_it():
+    result = p2popt.minimize(None, np.zeros(3), jac=linear_in(1), rounds=200)
+    assert result.nit == 200 and "appears to be unbounded; x grows without bound in entry 1 " in result.message
+
+
+@pytest.mark.parametrize(
+    "gradients, dim, settings, best",
+    [
+        (springs(1, anchor=1e-11), 12, {}, 1e11),
+        ([lambda x: np.r_[1e-20 * x[0] - 1, x[1] - 2]] * 2, 2, {}, 1e20),
+        (linear_in(0), 2, {"bounds": [(-1e35, None), (None, None)]}, -1e35),
+    ],
+)
+def test_a_distant_minimum_is_not_given_up(gradients, dim, settings, best):
+    result = p2popt.minimize(None, np.zeros(dim), jac=gradients, rounds=3000, **settings)
+    assert result.success and not result.verdict.growing and result.x[0] == pytest.approx(best, rel=1e-3)
+
+
+# ---- nonsmooth losses
+
+RANDOM = np.random.default_rng(1)
+ROWS = np.c_[RANDOM.normal(size=(200, 9)) + 0.5 * RANDOM.normal(size=(200, 1)), np.ones(200)]
+LABELS = ROWS @ RANDOM.normal(size=10) / 10**0.5 + RANDOM.standard_t(3, 200) / 2
+
+
+def fit(slope, rounds):
+    sites = [(ROWS[rank::NODES], LABELS[rank::NODES]) for rank in range(NODES)]
+    gradients = [lambda w, a=a, b=b: a.T @ slope(a @ w - b) / len(b) for a, b in sites]
+    return p2popt.minimize(None, np.zeros(10), jac=gradients, rounds=rounds)
+
+
+@pytest.mark.parametrize("rounds", [22, 28, 52, 1000])
+def test_an_unconverged_run_returns_no_point_that_has_overshot(rounds):
+    result = fit(lambda r: np.where(r > 0, 1, -1), rounds)
+    assert not result.success and abs(ROWS @ result.x - LABELS).sum() <= abs(LABELS).sum()
+
+
+def test_a_short_smooth_run_returns_its_iterate():
+    """The last check before round 30 has seen only the first few rounds."""
+    result = fit(lambda r: r, 30)
+    assert not result.success
+    assert_allclose(result.x, np.linalg.lstsq(ROWS, LABELS, rcond=None)[0], atol=0.05)
+
+
+def test_a_kink_at_the_initial_point_is_no_randomness_and_its_stall_names_the_recipe():
+    """Total-variation denoising from x = 0, which lies on every kink."""
+    differences, signal = np.diff(np.eye(41), axis=0), np.repeat([0.0, 1, -1, 2], 11)[:41]
+    gradients = [
+        lambda x, a=differences[rank::NODES]: a.T @ np.where(a @ x > 0, 1, -1) / 10 + (x - signal) / 20
+        for rank in range(NODES)
+    ]
+    result = p2popt.minimize(None, np.zeros(41), jac=gradients, rounds=300)
+    assert not result.success and result.message.endswith("see NONSMOOTH LOSSES in p2popt-verdict(7)")
+
+
+def test_the_three_recipes_agree():
+    """The saddle point proves its own optimality, because any feasible u with A'u = 0 bounds the loss from below."""
+    names = runpy.run_path(str(Path(os.environ["SRCDIR"]) / "examples/nonsmooth.py"))
+    a, b = names["A"].reshape(-1, 3), names["B"].ravel()
+    u = names["saddle"].x[3:]
+    assert abs(a.T @ u).max() < 1e-6 and abs(u).max() <= 1
+    for name, outcome, excess in [
+        ("stochastic", "approximate", 1e-3),
+        ("smoothed", "converged", 1e-4),
+        ("saddle", "converged", 1e-7),
+    ]:
+        assert names[name].verdict.outcome == outcome
+        assert abs(a @ names[name].x[:3] - b).sum() == pytest.approx(-u @ b, rel=excess)
