@@ -77,13 +77,14 @@ p2pi_descent_ray_follow(p2pi_descent_ray *self, const p2pi_measurement *m, const
 
     if (growth < POSSIBLE_GROWTH || now.reach < REACH_MIN)
         return;
-    const bool is_likely = now.reach >= LIKELY_GROWTH * self->first.reach;
-    const bool is_fading = self->first.slope <= (growth >= LIKELY_GROWTH ? ROUNDING_MARGIN : 1) * rounding;
+    const bool is_far = now.reach >= LIKELY_GROWTH * self->first.reach;
+    const bool nears_rounding = self->first.slope <= ROUNDING_MARGIN * rounding;
+    const bool is_hidden = self->first.slope <= rounding || (nears_rounding && growth >= LIKELY_GROWTH);
 
-    if (is_fading || (is_likely && now.reach >= REACH_MAX))
+    if (is_hidden || (is_far && now.reach >= REACH_MAX))
         self->evidence = P2PI_RAY_IS_SHOWN;
     else
-        self->evidence = is_likely ? P2PI_RAY_IS_LIKELY : P2PI_RAY_IS_POSSIBLE;
+        self->evidence = is_far || nears_rounding ? P2PI_RAY_IS_LIKELY : P2PI_RAY_IS_POSSIBLE;
 }
 
 static double
