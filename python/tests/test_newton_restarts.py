@@ -192,6 +192,49 @@ def test_huge_multipliers_excuse_no_residual(tmp_path):
     assert_allclose(np.load(tmp_path / "out/solution.npy").ravel()[:4] @ c, -11200 / 3, rtol=1e-4)
 
 
+@pytest.mark.parametrize("dtype, accuracy", [("f64", 1e-12), ("f32", 1e-5)])
+@pytest.mark.parametrize("diagonal, settings", [(3, {}), (3, {"second_order": "no"}), (12, {})])
+def test_a_solution_may_decay_to_zero(diagonal, settings, dtype, accuracy):
+    matrix, source = diagonal * np.eye(60) - np.eye(60, k=1) - np.eye(60, k=-1), np.eye(60)[0]
+    operators = [lambda x: matrix @ x - source] * 3
+    result = p2popt.solve_vi(operators, np.zeros(60), rounds=800, dtype=dtype, **settings)
+    assert result.verdict.outcome == "converged"
+    assert_allclose(result.x, np.linalg.solve(matrix, source), rtol=1e-5, atol=accuracy)
+
+
+def test_a_built_in_game_may_decay_to_zero(tmp_path):
+    matrix, source = 3 * np.eye(60) - np.eye(60, k=1) - np.eye(60, k=-1), np.eye(60)[0]
+    np.savetxt(tmp_path / "game.csv", np.c_[matrix, -source], "%g", ",")
+    words = "run --transport sim -n 3 --data game.csv --problem affine-game --rounds 600 -o out"
+    subprocess.run([os.environ["BUILDDIR"] + "/p2popt", *words.split()], cwd=tmp_path, check=True)
+    assert_allclose(np.load(tmp_path / "out/solution.npy").ravel(), np.linalg.solve(matrix, source), atol=1e-7)
+
+
+@pytest.mark.parametrize("dtype, accuracy", [("f64", 1e-6), ("f32", 1e-3)])
+def test_predictive_control_may_have_a_long_horizon(dtype, accuracy):
+    """Steers a double integrator to 0 with bounded inputs. x holds all states, followed by all inputs."""
+    steps, A, B = 160, np.array([[1, 0.1], [0, 1]]), np.array([[0.005], [0.1]])
+    of_states, of_inputs = np.eye(2 * steps) - np.kron(np.eye(steps, k=-1), A), np.kron(np.eye(steps), B)
+    right = np.r_[A @ [3, 0], np.zeros(2 * steps - 2)]
+    weights = np.r_[np.tile([1, 0.1], steps), np.full(steps, 0.01)]
+    owner = np.r_[np.repeat(np.arange(steps), 2), np.arange(steps)] * 3 // steps
+    result = p2popt.minimize(
+        None,
+        np.zeros(3 * steps),
+        jac=[lambda x, w=weights * (owner == rank): w * x for rank in range(3)],
+        bounds=[(None, None)] * (2 * steps) + [(-1, 1)] * steps,
+        constraints=optimize.LinearConstraint(sparse.csr_matrix(np.c_[of_states, -of_inputs]), right, right),
+        rounds=1000,
+        dtype=dtype,
+    )
+    # The reference eliminates the states, and solves a bounded least-squares problem in the inputs.
+    free = np.r_[np.linalg.solve(of_states, right), np.zeros(steps)]
+    gain, root = np.r_[np.linalg.solve(of_states, of_inputs), np.eye(steps)], np.sqrt(weights)
+    inputs = optimize.lsq_linear(root[:, None] * gain, -root * free, (-1, 1), "bvls", 1e-14, max_iter=10000).x
+    assert result.success
+    assert_allclose(result.x, free + gain @ inputs, atol=accuracy)
+
+
 def test_a_loose_tolerance_saves_rounds():
     operators, _ = least_squares(140, 1)
     loose, default = (p2popt.solve_vi(operators, np.zeros(140), tol=tol) for tol in (1e-2, None))
