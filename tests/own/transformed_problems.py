@@ -2,16 +2,23 @@
 
 Each seed draws a well-conditioned problem, which SciPy or HiGHS solves, and up to three transformations that keep its
 optimal value. p2popt gets the transformed problem, and the model that it returns or writes is judged in the original
-one. A test fails if a wrong model is "converged". A wrong "stationary" and an unsolved problem are only counted.
+one. A test fails if a wrong model is "converged". Other wrong successes are only counted, by their outcome, and so are
+the failures on problems with a solution: "lost" if the returned model is accurate, and otherwise "unsolved".
 
 Seeds from 1000000 draw large sparse problems, most of which are so ill-conditioned that they need a Newton attempt.
+From 500000 and from 1500000, half of the seeds draw borderline cases instead: a start at one site's optimum, a solution
+that decays to zero, or a size next to a limit of p2popt-features(7).
+
+transformed_problems.py --compare OLD NEW summarises the output of two builds for the same seeds.
 """
 
 import collections
+import functools
 import json
 import logging
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -19,16 +26,18 @@ import warnings
 
 import numpy as np
 from scipy import optimize, sparse, special
+from scipy.sparse import linalg as sparse_linalg
 
 import p2popt
 
 NODES, ROUNDS = 3, 1000
 F32_ACCURACY, F64_ACCURACY = 1e-2, 1e-4
 PADDED_DIM = 130  # just above the size up to which every problem gets a dense matrix
-FIRST_LARGE_SEED = 1_000_000
+FIRST_LARGE_SEED, FIRST_BORDERLINE_SEED = 1_000_000, 500_000
 LARGE_DIMS = 1100, 3000
 # The large seeds are cheap ones that cover every family, both precisions, and an infeasible and an unbounded problem.
 SAMPLE = [*range(30), *(FIRST_LARGE_SEED + k for k in (3, 9, 10, 13, 14, 25, 38, 57, 126, 144))]
+SAMPLE += [FIRST_BORDERLINE_SEED + k for k in range(1, 13, 2)]
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
     ("least-squares", lambda s, y: (s - y) ** 2 / 2, lambda s, y: s - y),
@@ -48,6 +57,7 @@ class Case:
         self.precision = "f32" if "f32" in self else "f64"
         self.ranks = self.random.permutation(NODES) if "ranks" in self else np.arange(NODES)
         self.has_newton_restart = False
+        self.dim = None  # the family chooses the size
 
     def __contains__(self, name):
         return name in self.names
@@ -57,6 +67,11 @@ class Case:
         if self.random.random() < probability:
             self.names.append(name)
         return name in self
+
+    def draw_size(self, limits):
+        """Chooses the largest size within one of these limits, or the smallest beyond it."""
+        self.dim = int(self.random.choice(limits) + self.random.integers(2))
+        self.names.append(f"{self.dim} entries")
 
     def scales(self, count):
         return 10 ** self.random.uniform(-3, 3, count) if "scale" in self else np.ones(count)
@@ -101,8 +116,8 @@ class Regression:
         X = (X + case.offsets(X.shape[1])) * case.scales(X.shape[1])
         if "redundant" in case:
             X = np.c_[X, 2 * X[:, 0]]
-        if "pad" in case:
-            X = np.c_[X, np.zeros((len(X), PADDED_DIM - X.shape[1]))]
+        if case.dim or "pad" in case:  # the intercept is one of case.dim entries
+            X = np.c_[X, np.zeros((len(X), (case.dim - 1 if case.dim else PADDED_DIM) - X.shape[1]))]
         order = np.arange(len(X)).reshape(NODES, -1)[case.ranks].ravel()
         self.X, self.y = X[order], self.y[order]
 
@@ -220,7 +235,7 @@ def springs(case, game=False):
     net force leaves the problem with no solution.
     """
     random = case.random
-    dim = random.integers(*LARGE_DIMS)
+    dim = case.dim or random.integers(*LARGE_DIMS)
     identity = sparse.eye(dim, format="csr")
     strides = [1, int(dim**0.5)] if case.draw_variant("grid", 0.4) else [1]
     edges = sparse.vstack([identity[k:] - identity[:-k] for k in strides])
@@ -276,6 +291,63 @@ def banded_program(case):
     return outcome, max(abs(c @ x - best.fun) / (1 + abs(best.fun)), *(b - A @ x) / (1 + abs(b)))
 
 
+def fit_from_own_optimum(case):
+    """Starts from the model of site 0, whose gradient there is a rounding error that varies from call to call."""
+    fit = Regression(case)
+    if case.draw_variant("equal sites", 0.25):  # every node starts at its optimum
+        fit.X, fit.y = np.tile(fit.X, (NODES, 1)), np.tile(fit.y, NODES)
+    parts, labels = np.split(np.c_[fit.X, np.ones(len(fit.X))], NODES), np.split(fit.y, NODES)
+    basis, triangle = np.linalg.qr(parts[0])
+    own = optimize.root(lambda v: basis.T @ fit.slope(basis @ v, labels[0]), np.zeros(len(triangle)), tol=1e-14).x
+
+    def gradient(rank, w):
+        order = case.random.permutation(len(labels[rank]))
+        rows, y = parts[rank][order].astype(case.dtype), labels[rank][order].astype(case.dtype)
+        return rows.T @ fit.slope(rows @ w, y) / len(y)
+
+    x, outcome = case.solve(gradient, np.linalg.solve(triangle, own), game=case.draw_variant("VI", 0.3))
+    return outcome, fit.error(x[:-1], x[-1])
+
+
+def absorption(case):
+    """Diffusion from one source, whose solution falls by a constant factor from each entry to the next."""
+    random = case.random
+    dim, drift = case.dim or random.integers(20, 200), case.draw_variant("skew", 0.5) / 4
+    diagonal = 2 + 2.0 ** random.integers(-4, 6)
+    matrix = sparse.diags([-1 - drift, diagonal, drift - 1], [-1, 0, 1], (dim, dim), "csc")
+    source = 1.0 * (np.arange(dim) == random.integers(dim))
+    lower, product = np.full(dim, 0 if case.draw_variant("bounds", 0.3) else -np.inf), sparse_product(case, matrix)
+    best = sparse_linalg.spsolve(matrix, source)
+    x, outcome = solve_transformed(case, lambda x: product(x) - source, lower, game=True)
+    return outcome, abs(x - best).max() / best.max()
+
+
+def regulator(case):
+    """The optimality conditions for steering a double integrator to 0, with a multiplier for each state."""
+    random = case.random
+    steps, period = (case.dim or random.integers(100, 500)) // 5, 2.0 ** random.integers(-2, 1)
+    A, B = np.array([[1, period], [0, 1]]), np.array([[period**2 / 2], [period]])
+    of_states = sparse.eye(2 * steps) - sparse.kron(sparse.eye(steps, k=-1), A)
+    dynamics = sparse.hstack([of_states, -sparse.kron(sparse.eye(steps), B)])
+    weights = sparse.diags(np.r_[np.ones(2 * steps), np.full(steps, 2.0 ** random.integers(-6, 1))])
+    matrix = sparse.bmat([[weights, dynamics.T], [-dynamics, None]], "csc")
+    constant = np.r_[np.zeros(3 * steps), A @ random.normal(size=2), np.zeros(2 * steps - 2)]
+    best, product = sparse_linalg.spsolve(matrix, -constant)[: 3 * steps], sparse_product(case, matrix)
+    z, outcome = solve_transformed(case, lambda z: product(z) + constant, np.full(5 * steps, -np.inf), game=True)
+    return outcome, abs(z[: 3 * steps] - best).max() / abs(best).max()
+
+
+def near_limits(family, *limits):
+    """Returns a family whose sizes lie on both sides of these limits."""
+
+    @functools.wraps(family)
+    def resized(case):
+        case.draw_size(limits)
+        return family(case)
+
+    return resized
+
+
 COMMON = ["ranks", "shift", "scale", "redundant", "f32", "pad"]
 FAMILIES = [
     (written_model, [*COMMON, "difference"]),
@@ -286,23 +358,66 @@ LARGE_FAMILIES = [
     (family, ["ranks", "shift", "scale", "redundant", "f32", "f32 operator", "order"])
     for family in (springs, springs_as_vi, banded_program)
 ]
+# A redundant variable would change the size.
+SIZED = ["ranks", "shift", "scale", "f32", "order"]
+BORDERLINE_FAMILIES = [
+    (fit_from_own_optimum, ["ranks", "shift", "scale", "f32"]),
+    (absorption, [*SIZED, "redundant"]),
+    (near_limits(springs, 128, 512), SIZED),
+    (fit_from_own_optimum, ["ranks", "shift", "scale", "f32"]),
+    (regulator, [*SIZED, "redundant"]),
+    (near_limits(springs_as_vi, 128), SIZED),
+    (near_limits(written_model, 128, 256, 512), ["ranks", "shift", "scale", "f32", "difference"]),
+]
+LARGE_BORDERLINE_FAMILIES = [
+    (near_limits(springs, 2048), SIZED),
+    (near_limits(springs_as_vi, 1024, 2048), SIZED),
+    (near_limits(absorption, 1024, 2048), SIZED),
+    (near_limits(regulator, 1024, 2049), SIZED),  # its size is rounded down to a multiple of 5
+    (near_limits(written_model, 1024, 2048), ["ranks", "shift", "scale", "f32", "difference"]),
+]
+SUCCESSES = "converged", "stationary", "approximate"
+
+
+def family_of(seed):
+    is_large = seed >= FIRST_LARGE_SEED
+    if seed % FIRST_LARGE_SEED >= FIRST_BORDERLINE_SEED and seed % 2:
+        families, seed = LARGE_BORDERLINE_FAMILIES if is_large else BORDERLINE_FAMILIES, seed // 2
+    else:
+        families = LARGE_FAMILIES if is_large else FAMILIES
+    return families[seed % len(families)]
 
 
 def judge(seed):
     """Returns the class of the result, and a description."""
-    families = FAMILIES if seed < FIRST_LARGE_SEED else LARGE_FAMILIES
-    family, names = families[seed % len(families)]
+    family, names = family_of(seed)
     case = Case(seed, names)
     try:
         outcome, error = family(case)
     except p2popt.Diverged:
         outcome, error = "diverged", np.nan
-    if outcome not in ("converged", "stationary"):
-        result = "no solution" if error is None else "unsolved"
+    is_accurate = error is not None and error <= case.accuracy
+    if outcome in SUCCESSES:
+        result = "solved" if is_accurate else f"wrongly {outcome}"
+    elif error is None:
+        result = "no solution"
     else:
-        result = "solved" if error is not None and error <= case.accuracy else f"wrongly {outcome}"
+        result = "lost" if is_accurate else "unsolved"
     restart = " after a Newton restart" * case.has_newton_restart
     return result, f"seed {seed}, {family.__name__} ({', '.join(case.names)}): {result}{restart}, error {error}"
+
+
+def compare(*paths):
+    """Prints the number of results in each class, and the seeds whose result has changed to anything but "solved"."""
+    pattern = r"- seed (\d+), .*\): (.*?)(?: after a Newton restart)?, error"
+    old, new = (dict(re.findall(pattern, pathlib.Path(path).read_text())) for path in paths)
+    seeds = [seed for seed in old if seed in new]
+    print(f"{len(seeds)} seeds\n{'':20} {'old':>5} {'new':>5}")
+    for result in sorted({*old.values(), *new.values()}):
+        print(f"{result:20}", *(f"{sum(run[seed] == result for seed in seeds):5}" for run in (old, new)))
+    for seed in seeds:
+        if new[seed] not in (old[seed], "solved"):
+            print(f"seed {seed}: {old[seed]}, now {new[seed]}")
 
 
 def main(seeds):
@@ -321,5 +436,7 @@ def main(seeds):
 if __name__ == "__main__":
     if len(sys.argv) == 1:
         sys.exit(main(SAMPLE))
+    if sys.argv[1] == "--compare":
+        sys.exit(compare(*sys.argv[2:]))
     first, count = map(int, sys.argv[1:])
     sys.exit(main(range(first, first + count)))
