@@ -107,6 +107,12 @@ typedef struct {
     p2p_progress_fn *on_progress; /* can stop the run, for example at a time limit. NULL: none */
     /** Reserved for the Python package; leave it NULL. */
     struct p2p_solve_details *details;
+    /**
+     * The modulus of strong convexity mu of each f_i, such as lambda for a convex loss plus lambda |x|^2 / 2, or 0 if
+     * it is unknown. With it, the verdict of a minimisation is a certified bound on f(x) - f*, to which a tolerance
+     * then refers. A run that observes less curvature logs a warning and certifies nothing; see p2popt-verdict(7).
+     */
+    double convexity;
 } p2p_solve_config;
 
 /**

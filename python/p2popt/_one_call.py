@@ -68,7 +68,13 @@ class InProcessCall:
         ] = {}  # the reason and the missing ranks of each node with a result
 
     def run(
-        self, simulation: Simulation, game: bool, set: str | None = None, layers: Any = None, **bounds: Any
+        self,
+        simulation: Simulation,
+        game: bool,
+        set: str | None = None,
+        layers: Any = None,
+        convexity: float = 0,
+        **bounds: Any,
     ) -> tuple[Ending, int]:
         """Return the ending that stands for the whole swarm, and the rank of its node."""
         x, rows, verdict = self._x, _layer_table(layers or {}, {}), sized("p2p_verdict")
@@ -85,7 +91,7 @@ class InProcessCall:
         if self._observer.is_active:
             borrowed["on_progress"] = self._wrap("p2p_progress_fn", self._on_progress, True)
         config = sized("p2p_solve_config", dim=x.size, game=game, layer_count=len(rows), **borrowed)
-        config.cancel, config.details = self._cancel, details
+        config.cancel, config.details, config.convexity = self._cancel, details, convexity
         status = lib.p2p_solve_in_process(config, len(self._objectives), pointer("double", x), verdict)
         if self._error is not None:
             raise self._error

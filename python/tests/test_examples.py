@@ -31,6 +31,8 @@ def test_the_manual_page_runs(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     names = run_page("p2popt-numpy.7")
     assert names["best"].success and abs(names["best"].x - [1.5, 2]).max() < 1e-6
+    assert names["proved"].verdict.measure == "bound"
+    assert np.sum((names["proved"].x - [1.5, 5]) ** 2) <= names["proved"].verdict.figure <= 1e-10
     assert names["fit"].gap <= names["fit"].verdict.figure < 1e-8
     assert 30 < names["sim"].seconds < 45 and (tmp_path / "cold.svg").exists()
 

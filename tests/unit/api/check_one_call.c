@@ -59,6 +59,36 @@ START_TEST(single_precision_respects_the_bounds)
 }
 END_TEST
 
+static p2p_status
+round_bowl(void *user, size_t rank, const double *x, double *g)
+{
+    (void)user;
+    g[0] = 2 * (x[0] - (double)rank);
+    g[1] = 3 * (x[1] - 1);
+    return P2P_OK;
+}
+
+START_TEST(a_declared_convexity_gives_a_bound)
+{
+    p2p_solve_config problem = {
+        .size = sizeof problem, .dim = 2, .gradient = round_bowl, .settings = "tolerance=1e-6", .convexity = 2
+    };
+    double x[2] = { 9, 9 };
+    p2p_verdict verdict = { .size = sizeof verdict };
+
+    ck_ok(p2p_solve_in_process(&problem, 3, x, &verdict));
+    ck_assert(verdict.outcome == P2P_CONVERGED && verdict.measure == P2P_MEASURE_BOUND);
+    ck_assert_double_le(pow(x[0] - 1, 2) + 1.5 * pow(x[1] - 1, 2), verdict.figure);
+    problem.convexity = -1;
+    ck_assert_int_eq(p2p_solve_in_process(&problem, 3, x, &verdict), P2P_EINVAL);
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "convexity is -1"));
+    /* An application from before this member has other bytes in its place. */
+    problem.size = offsetof(p2p_solve_config, convexity);
+    ck_ok(p2p_solve_in_process(&problem, 3, x, &verdict));
+    ck_assert_int_ne(verdict.measure, P2P_MEASURE_BOUND);
+}
+END_TEST
+
 /* These gradients have no noise, so that only the declaration can rule out the convergence checks. */
 START_TEST(batch_declares_stochastic_gradients)
 {
@@ -765,6 +795,7 @@ one_call_suite(void)
     tcase_add_loop_test(all, a_broken_node_is_one_of_the_tolerated_faults, 0, 2);
     tcase_add_test(all, a_signal_or_a_thread_cancels_the_call);
     tcase_add_test(all, single_precision_respects_the_bounds);
+    tcase_add_test(all, a_declared_convexity_gives_a_bound);
     tcase_add_test(all, batch_declares_stochastic_gradients);
     tcase_add_test(all, success_needs_a_verdict_and_enough_sites);
     tcase_add_loop_test(all, a_zero_entry_does_not_defeat_the_tolerance, 0, 2);
