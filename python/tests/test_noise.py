@@ -94,7 +94,7 @@ def test_a_mean_works_at_each_gradient():
                 means.append(node.mean([rank + len(means)])[0])
         return means
 
-    assert p2popt.simulate(5, rounds=2).run(application) == [list(range(2, 12))] * 5
+    assert p2popt.simulate(5, rounds=2).run(application) == [list(range(2, 14))] * 5
 
 
 def test_an_averager_refuses_a_step_size():

@@ -1,5 +1,6 @@
 """Full gradients with noise; see "Noisy gradients" in p2popt-verdict(7)."""
 
+import functools
 import re
 
 import numpy as np
@@ -127,3 +128,116 @@ def test_a_loop_that_rejoins_near_the_solution_keeps_its_checks(restarted):
         assert node.verdict.outcome == "converged" and abs(x - best).max() < 1e-4
 
     p2popt.simulate(3, latency=0.02, compute=0.02).run(work)
+
+
+def regression(seed, label_noise, nodes=3, dtype=float, batch=None):
+    """Returns gradients that sum their rows in a varying order, the optimum of site 0, and the pooled one."""
+    rng = np.random.default_rng(seed)
+    mix, true = np.eye(12) + 3, rng.normal(size=12)
+    tables = [rng.normal(size=(rows, 12)) @ mix * np.logspace(0, 2, 12) for rows in (200, 400, 400)[:nodes]]
+    sites = [(A, A @ true + label_noise * rng.normal(size=len(A))) for A in tables]
+
+    def gradient(A, b, x):
+        order = rng.permutation(len(A))[:batch]
+        A, b = A[order].astype(dtype), b[order].astype(dtype)
+        return A.T @ (A @ x.astype(dtype) - b)
+
+    own, pooled = (np.linalg.lstsq(*map(np.concatenate, zip(*s)), rcond=None)[0] for s in (sites[:1], sites))
+    return [functools.partial(gradient, *site) for site in sites], own, pooled
+
+
+def assert_converged(verdict, x, best, accuracy=1e-6):
+    assert verdict.outcome == "converged" and np.linalg.norm(x - best) < accuracy * np.linalg.norm(best), verdict
+
+
+@pytest.mark.parametrize("seed, label_noise", [(0, 100), (4, 1)])
+def test_a_start_at_the_optimum_of_one_site_keeps_its_precision(seed, label_noise):
+    """The difference of two gradients at site 0 exceeds 3.5e-4 of their norm with seed 0, and nearly does with 4."""
+    jac, own, pooled = regression(seed, label_noise)
+    result = p2popt.minimize(None, own, jac=jac)
+    assert_converged(result.verdict, result.x, pooled)
+    assert result.nit < 100
+
+
+@pytest.mark.parametrize("copies", [1, 3])
+@pytest.mark.parametrize("settings", [{}, {"batch": 0}])
+def test_all_nodes_may_start_at_their_optimum(copies, settings):
+    jac, own, _ = regression(0, 100, nodes=1)
+    result = p2popt.minimize(None, own, jac=jac * copies, **settings)
+    assert_converged(result.verdict, result.x, own)
+
+
+def test_the_optimum_of_one_site_may_be_the_origin():
+    jac, own, pooled = regression(0, 100)
+    result = p2popt.minimize(None, 0 * own, jac=[lambda x, f=f: f(own + x) for f in jac])
+    assert_converged(result.verdict, own + result.x, pooled)
+
+
+def test_a_sum_of_floats_may_start_at_the_optimum_of_one_site():
+    jac, own, pooled = regression(0, 100, dtype=np.float32)
+    result = p2popt.minimize(None, own, jac=jac, dtype="f32")
+    assert result.verdict.outcome != "approximate" and np.linalg.norm(result.x - pooled) < 0.01 * np.linalg.norm(
+        pooled
+    )
+
+
+@pytest.mark.parametrize("label_noise", [0, 1e-3, 100])
+def test_minibatches_are_recognised_at_an_optimum(label_noise, caplog):
+    """Without noise in the labels, all minibatches fit the initial point, and differ only at the probe."""
+    jac, own, _ = regression(0, label_noise, batch=150)
+    p2popt.minimize(None, own, jac=jac, rounds=5)
+    assert caplog.text.count("treated as stochastic") == 1
+
+
+@pytest.mark.parametrize(
+    "settings, options",
+    [
+        ({}, {"game": True}),  # the search for the first step size sees the noise first
+        ({"method": "nids", "tolerance": "auto"}, {}),  # the estimate of L does
+        ({"method": "nids", "tolerance": "auto"}, {"smoothness": 4}),  # the first check does
+    ],
+)
+def test_a_run_without_a_test_at_start_up_may_begin_at_an_optimum(settings, options):
+    curvatures, best = np.linspace(1, 4, 6), np.arange(1.0, 7)
+
+    def work(swarm, rank):
+        x, g, rng = best.copy(), np.zeros(6), np.random.default_rng(rank)
+        with p2popt.Node(swarm, x, g, **options) as node:
+            while node.next():
+                g[:] = curvatures * (x - best) + 1e-15 * rng.normal(size=6)
+        assert_converged(node.verdict, x, best)
+
+    p2popt.simulate(2, **settings).run(work)
+
+
+@pytest.mark.parametrize("noise, probes", [(0, 0), (1e-15, 2)])
+def test_only_a_loop_with_noise_gets_a_probe_and_keeps_its_initial_point(noise, probes):
+    def work(swarm, rank):
+        x, g, rng, moves = np.ones(3), np.zeros(3), np.random.default_rng(rank), []
+        with p2popt.Node(swarm, x, g) as node:
+            while node.next():
+                moves.append(abs(x - 1).max())
+                g[:] = x - 1 + noise * rng.normal(size=3)
+        assert [move > 0 for move in moves[: 3 + probes]] == [False] * 2 + [True] * probes + [False]
+        assert node.verdict.outcome == "converged"
+
+    p2popt.simulate(2).run(work)
+
+
+@pytest.mark.parametrize("noise", [1e-15, 1e-3])
+def test_a_loop_may_rejoin_from_its_last_point(noise, caplog):
+    curvatures, best = np.geomspace(1, 30, 6), np.arange(1.0, 7)
+
+    def work(swarm, rank, start=None):
+        x, g, rng = np.zeros(6) if start is None else start, np.zeros(6), np.random.default_rng(rank)
+        with p2popt.Node(swarm, x, g) as node:
+            while node.next():
+                if rank == 2 and start is None and abs(x - best).max() < 0.01:
+                    node.suspend()
+                    return work(swarm, rank, best.copy())
+                g[:] = curvatures * (x - best) + 2 * noise * rng.normal(size=6)
+        assert (start is not None) == (rank == 2)
+        assert_converged(node.verdict, x, best, 1e-2)
+
+    p2popt.simulate(3, latency=0.02, compute=0.02, tolerance=max(10 * noise, 1e-9)).run(work)
+    assert "stochastic" not in caplog.text

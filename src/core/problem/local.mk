@@ -14,7 +14,7 @@ libinternal_la_SOURCES += \
 	%D%/local_evidence.c %D%/local_evidence.h \
 	%D%/local_problem.c \
 	%D%/minibatch.c \
-	%D%/noise.c %D%/noise.h \
+	%D%/noise.c %D%/noise.h %D%/noise_probe.c \
 	%D%/problem.c %D%/problem_parts.c %D%/problems.h \
 	%D%/prox.c %D%/prox.h %D%/prox_kernels.inc \
 	%D%/residual.c %D%/residual.h \

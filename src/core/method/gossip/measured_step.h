@@ -29,6 +29,7 @@
 #define P2PI_MEASURED_STEP_H
 
 #include "core/method/first_step.h"
+#include "core/problem/noise.h"
 
 #include <p2popt/method.h>
 #include <stdbool.h>
@@ -43,7 +44,8 @@ typedef struct {
     double factor;                     /* multiplier of 1 / L_i, as in step=auto*0.5 */
     double cap;                        /* the largest product of the step size and C_i */
     p2pi_first_step first;
-    bool is_projected; /* x_0 has been projected onto the feasible set */
+    p2pi_noise_trial noise; /* begins if that search meets two different gradients at x_0 */
+    bool is_projected;      /* x_0 has been projected onto the feasible set */
 
     /* Checkpointed state. A step size of 0 means unknown, and the node takes no step until a neighbour has one. */
     double least, largest; /* extreme step sizes in the neighbourhood; set by p2pi_measured_step_hear */

@@ -29,7 +29,7 @@ typedef enum {
     P2PI_NEEDS_SCALES,   /* at the probe for its entries */
     P2PI_NEEDS_GAME,     /* at a probe of a variational inequality */
     P2PI_NEEDS_JACOBIAN, /* at a probe for its Jacobian */
-    P2PI_NEEDS_REPEAT,   /* at the point again */
+    P2PI_NEEDS_REPEAT,   /* at the point again, and then at the probe of a noise trial if that needs one */
     P2PI_NEEDS_CURVATURE /* at a probe for the curvature */
 } p2pi_check_need;
 
@@ -45,13 +45,15 @@ typedef struct {
     p2pi_game_probes *game;                /* of this point, or NULL. The owner sets it after p2pi_check_sums_begin */
     double given_value;                    /* loss at the point, from an application-driven loop; NaN: none */
     struct p2pi_jacobian_probes *jacobian; /* to be measured at this point, or NULL. Set like `game` */
+    p2pi_noise_trial trial;                /* begins with the first repeat. The owner provides `at_probe` */
     p2pi_check_need need;
+    bool ignores_mu;   /* the declared strong convexity is no evidence. Set like `game` */
     bool is_newton;    /* the point belongs to a Newton attempt, and has no probes except for `jacobian` */
     bool waits;        /* P2PI_CHECKS_DELAY_CYCLES: early checks skip the curvature, so a residual may end the run */
     bool measures;     /* the curvature is probed at this point */
     bool needs_scales; /* P2PI_NEEDS_SCALES applies at this point */
     bool must_repeat;  /* the problem has not yet been tested for random gradients */
-    bool is_random;    /* that test found two different gradients */
+    bool is_random;    /* that test found them stochastic */
 } p2pi_check_sums;
 
 /** The number of values of p2p_stall. */

@@ -40,6 +40,12 @@ p2p_status p2pi_assess_newton(p2pi_checker *self, p2pi_assessment *a);
 /** Applies whichever of the previous three criteria suit the problem. */
 p2p_status p2pi_assess_gradient(p2pi_checker *self, p2pi_assessment *a);
 
+/**
+ * Root only. Test a declared strong convexity against the mean gradient. Returns true if the evidence relies on one
+ * that has proved false, in this check or earlier. The sums are then unusable.
+ */
+bool p2pi_check_refute_mu(p2pi_checker *self);
+
 /* ---- check_decision.c */
 
 /** Returns the hops until the next check. `bits` is the number of bits that the method has sent so far. */

@@ -91,6 +91,25 @@ accept_separation(const p2pi_checker *self, p2pi_assessment *a)
     accept_if_below(self, self->s->evidence.value / self->s->evidence.weight, SEPARATED_LOSS, a);
 }
 
+/*
+ * Rounding can keep a bound above the tolerance auto, and the Newton step then ends the run. An application that has
+ * declared mu still gets its certificate, provided that this has half of the digits of the goal.
+ * Test: test_minimize_certifies_a_declared_convexity.
+ */
+static void
+prefer_bound(const p2pi_checker *self, const p2pi_findings *bound, p2pi_assessment *a)
+{
+    const double limit = bound->goal / sqrt(p2p_dtype_epsilon(self->point.type));
+
+    if (p2pi_problem_is_built_in(self->problem) || !p2pi_has_auto_tolerance(self->node) || !p2pi_meets_goal(a))
+        return;
+    if (bound->measure != P2P_MEASURE_BOUND || a->found.measure != P2P_MEASURE_NEWTON ||
+        !(bound->measure_value <= limit))
+        return;
+    a->found = *bound;
+    a->measure_value = a->goal = bound->measure_value;
+}
+
 p2p_status
 p2pi_assess_gradient(p2pi_checker *self, p2pi_assessment *a)
 {
@@ -98,10 +117,13 @@ p2pi_assess_gradient(p2pi_checker *self, p2pi_assessment *a)
         P2P_TRY(p2pi_assess_bound(self, a));
     else
         P2P_TRY(p2pi_assess_residual(self, a));
+    const p2pi_findings first = a->found;
+
     if (self->s->measures && !p2pi_meets_goal(a))
         P2P_TRY(p2pi_assess_newton(self, a));
     if (p2pi_meets_goal(a) && a->found.measure != P2P_MEASURE_BOUND && a->found.measure != P2P_MEASURE_SUBOPTIMALITY)
         discount_offset(self, a);
+    prefer_bound(self, &first, a);
     if (self->problem->labels.loss == P2PI_CROSS_ENTROPY && !self->problem->has_penalty)
         accept_separation(self, a);
     return P2P_OK;

@@ -89,6 +89,12 @@ p2pi_check_note_result(p2pi_checker *self, const p2pi_check_result *result)
 
     if (result->flags & P2PI_HAS_NEWTON_RESTART)
         s->attempts.has_restart = true;
+    if (result->flags & P2PI_REFUTES_MU)
+        s->is_mu_refuted = true;
+    if (s->is_mu_refuted && s->found.measure == P2P_MEASURE_BOUND) { /* withdraw the bound of an earlier check */
+        s->found = (p2pi_findings){ 0 };
+        s->bound = NAN;
+    }
     s->result = *result;
     s->has_point = holds_point_of(s, result);
     if (s->has_point)
@@ -320,6 +326,7 @@ p2pi_checker_verdict(const p2pi_checker *self)
     v.nodes = (size_t)self->s->nodes;
     v.point = p2p_view_of(p2pi_check_is_local(self) ? self->local.x : self->point);
     v.found = self->s->found;
+    v.is_mu_refuted = self->s->is_mu_refuted != 0;
     if (self->s->result.findings.measure != P2P_MEASURE_NONE)
         v.check = self->s->result.timestamp;
     if (self->s->wave != P2PI_WAVE_END || self->s->countdown > 0 || p2pi_checker_must_confirm(self))

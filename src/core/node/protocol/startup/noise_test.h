@@ -1,8 +1,9 @@
 /*
  * Detects stochastic gradients. An application need not declare that it samples minibatches, but the step size rules
  * for exact gradients would not suit it. Between the handshakes and the agreement, each node therefore evaluates the
- * gradient twice at x_0. If they are stochastic (core/problem/noise.h) at any node, the whole swarm uses the rules of
- * p2popt-sgd(7). A node that resumes skips the test, and one that joins only measures its own noise.
+ * gradient twice at x_0, and begins a noise trial with them (core/problem/noise.h). If they are stochastic at any
+ * node, the whole swarm uses the rules of p2popt-sgd(7). A node that resumes skips the test, and one that joins only
+ * measures its own noise.
  * PROTOCOL.md: "Start-up".
  */
 #ifndef P2PI_NOISE_TEST_H
@@ -14,8 +15,10 @@
 bool p2pi_noise_test_advance(p2pi_machine *self);
 /** Returns true while the test is waiting for gradients from an application-driven loop. */
 bool p2pi_noise_test_runs(const p2pi_machine *self);
+/** Returns true while it is waiting for one at the probe, which need not be finite. */
+bool p2pi_noise_test_probes(const p2pi_machine *self);
 /** Get the next point, and supply its gradient, while the test runs. estimation.h makes the requests. */
 p2p_view p2pi_noise_test_point(const p2pi_machine *self, uint32_t *draw);
-void p2pi_noise_test_use(p2pi_machine *self, p2p_view g);
+p2p_status p2pi_noise_test_use(p2pi_machine *self, p2p_view g);
 
 #endif
