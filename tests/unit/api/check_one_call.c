@@ -211,7 +211,7 @@ START_TEST(a_loss_that_has_risen_is_not_converged)
 {
     static const char *const settings[] = { "method=dgd:step=2.2 rounds=6",
                                             "method=dgd:step=2.2 rounds=6 tolerance=0",
-                                            "method=dgd:step=0.5 rounds=6" };
+                                            "method=dgd:step=0.5 rounds=20" };
     unsigned short seed[3] = { 1, 2, 3 };
     const p2p_solve_config problem = { .size = sizeof problem,
                                        .dim = 1,
