@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import itertools
+import json
 import os
 import pathlib
 import pty
@@ -142,10 +143,16 @@ class Sites:
             shutil.rmtree(self.root)
 
 
+def have_same_coefficients(sites):
+    """The other members of model.json may differ, because each site records the outages that it has seen."""
+    first, *others = (json.loads(site.read("t-model/model.json"))["statistics"]["terms"] for site in sites)
+    return all(terms == first for terms in others)
+
+
 def have_model(*sites):
     assert [site.ends() for site in sites] == [0] * len(sites)
-    (model,) = {site.read("t-model/model.json") for site in sites}
-    assert all(f'"{site.name}"' in model for site in sites)
+    assert have_same_coefficients(sites)
+    assert all(f'"{other.name}"' in site.read("t-model/model.json") for site in sites for other in sites)
 
 
 def meet(a, b, c):
@@ -215,7 +222,7 @@ class Trial:
 
         until(have_all_ended)
         lucky = [site for site in self.sites if self.has_model(site)]
-        assert len({site.read("t-model/model.json") for site in lucky}) == 1
+        assert have_same_coefficients(lucky)
         assert all(site.status() == 0 for site in lucky if site is not self.victim)
         return len(self.sites) - len(lucky) if (self.victim.folder / "fault").exists() else None
 
