@@ -1,6 +1,6 @@
 """Robust SGD against the default SGD, on held-out rows of four real data sets.
 
-Usage: robust_sgd.py P2POPT [--quick | DATA...]
+Usage: robust_sgd.py P2POPT [--quick | [--rounds=N] DATA...]
 
 A quarter of the rows is held out. Of the others, 30 % are sorted by label before they are dealt to the sites, so the
 sites differ moderately. Every run uses minibatches of 16 rows, and the default step size and number of rounds. The
@@ -8,8 +8,9 @@ plain run has 8 sites and no attacker. The robust runs have --max-byzantine 1, o
 torus of 9. Site 3 attacks.
 
 A score is the accuracy in percent, or 100 R^2, as the median and range of five seeds. The seed also decides the split.
-A star marks a cell in which a run has exited with status 1. The table of bench/README.md goes to standard error, and
-the rows for run-bench.sh to standard output.
+A star marks a cell in which a run has exited with status 1. The harm of an attack is the median factor by which it
+multiplies the held-out loss, and the last columns name the most harmful attack on each graph. The table of
+bench/README.md goes to standard error, and the rows for run-bench.sh to standard output.
 """
 
 import json
@@ -23,8 +24,9 @@ import numpy as np
 import sklearn.datasets
 
 SORTED_SHARE, MAX_ROWS = 0.3, 3000
+LEAST_PROBABILITY = 1e-15  # a prediction that was rounded to 0 must not make the loss infinite
 GRAPHS = {"complete": 8, "torus": 9}
-ATTACKS = ["none", "sign-flip", "alie", "step-rule"]
+ATTACKS = {"sign-flip": "sign-flip", "alie": "alie", "step-rule": "step-rule", "evade": "step-rule:kind=evade"}
 
 
 def sample(name):
@@ -64,8 +66,18 @@ def write_split(folder, rows, labels, seed):
         )
 
 
+def held_out_loss(folder):
+    """Return the mean squared error of a regression, or the cross-entropy of a classifier."""
+    labels = np.loadtxt(folder / "test.csv", delimiter=",", skiprows=1)[:, -1]
+    predicted = np.loadtxt(folder / "predictions.csv", delimiter=",", skiprows=1)
+    if predicted.ndim == 1:
+        return np.mean((predicted - labels) ** 2)
+    classes = np.unique(labels, return_inverse=True)[1]
+    return -np.log(np.maximum(predicted[np.arange(len(labels)), 1 + classes], LEAST_PROBABILITY)).mean()
+
+
 def score(p2popt, folder, sites, options):
-    """Return the score on the held-out rows, and the exit status of the run."""
+    """Return the score and the loss on the held-out rows, and the exit status of the run."""
     model = folder / "out" / "model.json"
     model.unlink(missing_ok=True)
     command = [p2popt, "run", "--transport=sim", "--quiet", "--force", "--optimum=none", "--report-every=0"]
@@ -75,21 +87,29 @@ def score(p2popt, folder, sites, options):
         sys.exit(f"robust_sgd.py: {' '.join(run.args)}: {run.stderr}")
     command = [p2popt, "predict", "--force", "--json", f"--model={model}", f"--output={folder}/predictions.csv"]
     summary = json.loads(subprocess.run([*command, folder / "test.csv"], capture_output=True, check=True).stdout)
-    return 100 * (summary["r2"] if summary["accuracy"] is None else summary["accuracy"]), run.returncode
+    quality = summary["r2"] if summary["accuracy"] is None else summary["accuracy"]
+    return 100 * quality, held_out_loss(folder), run.returncode
 
 
 def columns():
     """Yield the name, the number of sites and the options of each run."""
     yield "plain", GRAPHS["complete"], []
     for graph, sites in GRAPHS.items():
-        for attack in ATTACKS:
-            attacker = [f"--byzantine={attack}@3"] if attack != "none" else []
-            yield f"{graph}, {attack}", sites, ["--max-byzantine=1", f"--topology={graph}", *attacker]
+        robust = ["--max-byzantine=1", f"--topology={graph}"]
+        yield f"{graph}, none", sites, robust
+        for name, attack in ATTACKS.items():
+            yield f"{graph}, {name}", sites, [*robust, f"--byzantine={attack}@3"]
 
 
 def format_cell(runs):
-    scores, statuses = zip(*runs)
+    scores, _, statuses = zip(*runs)
     return f"{np.median(scores):.1f} ({min(scores):.1f} to {max(scores):.1f})" + (r"\*" if any(statuses) else "")
+
+
+def format_harm(cells, graph):
+    losses = {name: np.array([loss for _, loss, _ in cells[f"{graph}, {name}"]]) for name in ["none", *ATTACKS]}
+    harm, name = max((np.median(losses[name] / losses["none"]), name) for name in ATTACKS)
+    return f"{harm:.2f} ({name})"
 
 
 def print_table_row(*cells):
@@ -108,18 +128,20 @@ def measure(p2popt, folder, name, seeds, more):
                 results.setdefault(kind, {}).setdefault(column, []).append(result)
     for kind, cells in results.items():
         label = f"{name}, {kind}"
-        print_table_row(label, *map(format_cell, cells.values()))
+        print_table_row(label, *map(format_cell, cells.values()), *(format_harm(cells, graph) for graph in GRAPHS))
         medians = {column: f"{np.median(runs, 0)[0]:.4g}" for column, runs in cells.items()}
         for column, median in medians.items():
             print("row", "robust sgd", label, column, median, "%", medians["plain"], sep="\t")
 
 
-def main(p2popt, *chosen):
-    quick = chosen == ("--quick",)
-    print_table_row("data, model", *(column for column, _, _ in columns()))
+def main(p2popt, *words):
+    quick = words == ("--quick",)
+    limit = ["--rounds=5"] if quick else [word for word in words if word.startswith("--rounds=")]
+    chosen = [word for word in words if word not in limit]
+    print_table_row("data, model", *(column for column, _, _ in columns()), *(f"{graph}, harm" for graph in GRAPHS))
     with tempfile.TemporaryDirectory() as folder:
         for name in ["diabetes"] if quick else chosen or DATA:
-            measure(p2popt, Path(folder), name, [1] if quick else range(1, 6), ["--rounds=5"] if quick else [])
+            measure(p2popt, Path(folder), name, [1] if quick else range(1, 6), limit)
 
 
 if __name__ == "__main__":

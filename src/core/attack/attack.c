@@ -176,16 +176,18 @@ honest_radius(const p2pi_attack_scene *scene, p2p_view centre)
     return radius;
 }
 
+typedef double direction_fn(const p2pi_attack_scene *scene, size_t i);
+
 /* A model moves against the gradients. All receivers get the same gradient, so the roots keep equal models. */
 static p2p_status
-drift(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
+drag(const attack_param *p, const p2pi_attack_scene *scene, direction_fn *direction, p2p_vec out)
 {
     double squares = 0, factor;
 
     if (!scene->gradients && (scene->weights == NULL || scene->target.data == NULL))
         return p2p_fail(P2P_EINVAL, "attack \"drift\": needs a receiver and its weights");
     for (size_t i = 0; i < out.dim; i++) {
-        const double entry = away(scene, i);
+        const double entry = direction(scene, i);
 
         p2p_vec_set(out, i, scene->gradients ? honest_mean(scene, i, NULL) : p2p_vec_get(scene->target, i));
         squares += entry * entry;
@@ -194,26 +196,51 @@ drift(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
         return P2P_OK;
     factor = (scene->gradients ? -p->amount : p->amount) * honest_radius(scene, p2p_view_of(out)) / sqrt(squares);
     for (size_t i = 0; i < out.dim; i++)
-        p2p_vec_set(out, i, p2p_vec_get(p2p_view_of(out), i) + factor * away(scene, i));
+        p2p_vec_set(out, i, p2p_vec_get(p2p_view_of(out), i) + factor * direction(scene, i));
     return P2P_OK;
 }
 
-enum { STEPS_INFLATE, STEPS_DEFLATE, STEPS_EQUIVOCATE }; /* step-rule:kind */
+static p2p_status
+drift(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
+{
+    return drag(p, scene, away, out);
+}
+
+static double
+back(const p2pi_attack_scene *scene, size_t i)
+{
+    return -away(scene, i);
+}
+
+static double
+away_and_back(const p2pi_attack_scene *scene, size_t i)
+{
+    return i % 2 == 0 ? away(scene, i) : back(scene, i);
+}
+
+enum { STEPS_INFLATE, STEPS_DEFLATE, STEPS_EQUIVOCATE, STEPS_EVADE, STEPS_SHRINK }; /* step-rule:kind */
 enum { MAIN_VECTOR, STEP_VOTES }; /* the order of the vectors in robust_step.c; the sizes follow */
 static const double EXTREME_VOTE = 1e9, EXTREME_LEVEL = 200;
 
 /*
  * The attack on the step rule of robust SGD. Large votes and small gradient sizes both lengthen the steps. The main
  * vector drags the model away from its initial point, because the rule derives the step length from that distance.
+ *
+ * Two kinds aim at the rule's pull towards that point, which acts only while the honest gradients lead back to it.
+ * `evade` drags every other entry inwards, so that the honest reactions to the two halves cancel in that test.
+ * `shrink` votes for the pull, and adds its own to it.
  */
 static p2p_status
 step_rule(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
 {
-    const bool inflates = p->number == STEPS_EQUIVOCATE ? scene->receiver % 2 == 0 : p->number == STEPS_INFLATE;
+    const bool deflates_all = p->number == STEPS_DEFLATE || p->number == STEPS_SHRINK;
+    const bool inflates = p->number == STEPS_EQUIVOCATE ? scene->receiver % 2 == 0 : !deflates_all;
     const double inflating = scene->kind == STEP_VOTES ? EXTREME_VOTE : -EXTREME_LEVEL;
 
+    if (scene->kind == MAIN_VECTOR && p->number == STEPS_EVADE)
+        return drag(p, scene, away_and_back, out);
     if (scene->kind == MAIN_VECTOR)
-        return drift(p, scene, out);
+        return drag(p, scene, p->number == STEPS_SHRINK ? back : away, out);
     for (size_t i = 0; i < out.dim; i++)
         p2p_vec_set(out, i, inflates ? inflating : -inflating);
     return P2P_OK;
@@ -299,11 +326,12 @@ static const p2p_option eps_1_options[] = { { "eps", P2P_OPT_REAL, "1", NULL, NU
 static const p2p_option strength_options[] = { { "strength", P2P_OPT_REAL, "1", "0", "1e100",
                                                  "length of the error, in radii of the honest vectors", AMOUNT },
                                                { .key = NULL } };
-static const p2p_option step_rule_options[] = { { "kind", P2P_OPT_CHOICE, "inflate", "inflate|deflate|equivocate",
-                                                  NULL, "intended change of the step sizes", NUMBER },
-                                                { "strength", P2P_OPT_REAL, "100", "0", "1e100",
-                                                  "length of the error, in radii of the honest vectors", AMOUNT },
-                                                { .key = NULL } };
+static const p2p_option step_rule_options[] = {
+    { "kind", P2P_OPT_CHOICE, "inflate", "inflate|deflate|equivocate|evade|shrink", NULL,
+      "intended change of the step sizes", NUMBER },
+    { "strength", P2P_OPT_REAL, "100", "0", "1e100", "length of the error, in radii of the honest vectors", AMOUNT },
+    { .key = NULL }
+};
 static const p2p_option length_options[] = {
     { "length", P2P_OPT_REAL, "1e9", "0", "1e100", "length of the vector", AMOUNT }, { .key = NULL }
 };

@@ -184,6 +184,52 @@ START_TEST(only_the_honest_brakes_decide_whether_the_length_grows)
 }
 END_TEST
 
+/* The honest brakes are huge, so that neither the gradients nor the attackers' opposite votes change their sign. */
+START_TEST(only_the_honest_brakes_decide_on_the_pull)
+{
+    const bool leads_back = _i == 0;
+
+    start_attacked("byz-ef21", leads_back ? "step-rule:kind=evade" : "step-rule:kind=shrink");
+    ck_ok(lockstep_rounds(&t.swarm, 0, 20));
+    for (size_t i = 0; i < HONEST; i++)
+        *state(i, "brake") = leads_back ? -1e6 : 1e6;
+    ck_ok(lockstep_round(&t.swarm, 20));
+    for (size_t i = 0; i < HONEST; i++)
+        ck_assert_double_eq(*state(i, "pulls"), leads_back);
+}
+END_TEST
+
+/* Once the gradients have vanished and the momentum has faded, only the pull can move the model. */
+START_TEST(the_pull_leads_towards_the_initial_point)
+{
+    task.type = _i / 2 == 0 ? P2P_F64 : P2P_F32;
+    start(methods[_i % 2], "trimmed-mean:f=2");
+    ck_ok(lockstep_rounds(&t.swarm, 0, 100));
+    const double before = entry_of(0);
+
+    for (size_t i = 0; i < NODES; i++) {
+        task.weight[i] = 0;
+        *state(i, "brake") = -1e6;
+    }
+    ck_ok(lockstep_rounds(&t.swarm, 100, ROUNDS));
+    ck_assert_double_lt(fabs(entry_of(0)), before / 2);
+}
+END_TEST
+
+/* Its `origin` is the model with which it joined. */
+START_TEST(a_node_that_joins_does_not_pull)
+{
+    start(methods[_i], "trimmed-mean:f=2");
+    ck_ok(lockstep_rounds(&t.swarm, 0, 20));
+    *state(0, "length") = *state(0, "noisy-rounds") = 0;
+    for (size_t i = 0; i < NODES; i++)
+        *state(i, "brake") = -1e6;
+    ck_ok(lockstep_rounds(&t.swarm, 20, 22));
+    ck_assert_double_eq(*state(0, "pulls"), 0);
+    ck_assert_double_eq(*state(1, "pulls"), 1);
+}
+END_TEST
+
 /* Node 0 keeps two honest neighbours and one attacker, so it has 2 f values. */
 START_TEST(a_node_with_too_few_values_uses_its_own)
 {
@@ -265,6 +311,9 @@ robust_step_suite(void)
     tcase_add_loop_test(tc, attackers_cannot_push_the_length_outside_the_honest_range, 0, 6);
     tcase_add_loop_test(tc, attackers_cannot_push_the_sizes_outside_the_honest_range, 0, 6);
     tcase_add_loop_test(tc, only_the_honest_brakes_decide_whether_the_length_grows, 0, 2);
+    tcase_add_loop_test(tc, only_the_honest_brakes_decide_on_the_pull, 0, 2);
+    tcase_add_loop_test(tc, the_pull_leads_towards_the_initial_point, 0, 4);
+    tcase_add_loop_test(tc, a_node_that_joins_does_not_pull, 0, 2);
     tcase_add_loop_test(tc, a_node_with_too_few_values_uses_its_own, 0, 4);
     tcase_add_loop_test(tc, a_node_that_joins_takes_the_length_of_its_neighbours, 0, 2);
     tcase_add_loop_test(tc, the_steps_do_not_depend_on_the_unit_of_the_loss, 0, 4);
