@@ -26,7 +26,9 @@ static const p2pi_site_stats_shape shapes[] = {
     { P2PI_BY_LOSSES, DIM, 2, .loss = P2PI_HINGE, .width = 0.5 },
     { P2PI_BY_LOSSES, DIM, 1, .loss = P2PI_SQUARES },
     { P2PI_BY_LOSSES, DIM, 0, .loss = P2PI_NO_LABELS },
+    { P2PI_BY_JACOBIAN, DIM, DIM, .loss = P2PI_NO_LABELS }, /* with bounds */
 };
+enum { SHAPES = sizeof shapes / sizeof *shapes, BOUNDED_GAME = SHAPES - 1 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
@@ -115,9 +117,12 @@ LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 
     if (len == 0)
         return 0;
-    const p2pi_site_stats_shape *shape = &shapes[bytes[0] % (sizeof shapes / sizeof *shapes)];
+    p2pi_site_stats_shape shape = shapes[bytes[0] % SHAPES];
+    __attribute__((cleanup(p2p_problem_destroy))) p2p_problem *game =
+        bytes[0] % SHAPES == BOUNDED_GAME ? new_problem() : NULL;
 
-    if (p2pi_site_stats_read(shape, bytes + 1, len - 1, forged))
-        compare_with_honest(shape, forged);
+    shape.constrained_game = game;
+    if (p2pi_site_stats_read(&shape, bytes + 1, len - 1, forged))
+        compare_with_honest(&shape, forged);
     return 0;
 }
