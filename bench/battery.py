@@ -15,6 +15,7 @@ COSTS = "rounds", "gradients", "bytes"
 RATIO_MAX = 1.5  # of one problem's cost; another seed alone exceeds it for a few sensitive problems
 MEAN_RATIO_MAX = 1.1  # of the geometric mean over the problems
 ERROR_RATIO_MAX = 30  # the error depends strongly on the round in which the last check happens to fall
+APPROXIMATE_ERROR_RATIO_MAX = 3  # robust runs and minibatch runs end at an error floor, which varies less
 NEGLIGIBLE_ERROR = 1e-5
 CPU_SECONDS_MAX = 120  # ends a run that hangs
 ROW = "{:<60} {:<13} {:>9} {:>9}" + " {:>9} {:>5}" * len(COSTS) + "  {}"
@@ -30,7 +31,7 @@ class Result:
 
     @property
     def is_solved(self) -> bool:
-        return self.outcome in ("converged", "stationary")
+        return self.outcome in ("converged", "stationary", "approximate")
 
 
 def settings_in(words) -> dict:
@@ -68,9 +69,11 @@ class TableProblem:
         return [solver.build.tool, "run", "--quiet", "--json", "--threads=1", *options]
 
     def result(self, output: dict) -> Result:
-        gap, objective = (math.nan if output[key] is None else output[key] for key in ("gap", "value"))
+        """If rows are held out, their loss is the error, because the training loss can hide a bad model."""
+        measure = "gap" if output["validation_value"] is None else "validation_value"
+        error, objective = (math.nan if output[key] is None else output[key] for key in (measure, "value"))
         costs = {"rounds": output["rounds"], "bytes": output["bytes_per_node"]}
-        return Result(output["verdict"]["outcome"], gap, costs, objective=objective)
+        return Result(output["verdict"]["outcome"], error, costs, objective=objective)
 
 
 def read_problems() -> list:
@@ -147,7 +150,8 @@ def regressions_of(old: Result, new: Result) -> list[str]:
         return ["lost"]
     found = [f"more {cost}" for cost, ratio in ratios_of(old, new).items() if ratio > RATIO_MAX]
     before, after = errors_of(old, new)
-    if after > max(NEGLIGIBLE_ERROR, ERROR_RATIO_MAX * before):
+    allowed = APPROXIMATE_ERROR_RATIO_MAX if old.outcome == "approximate" else ERROR_RATIO_MAX
+    if after > max(NEGLIGIBLE_ERROR, allowed * before):
         found.append("less accurate")
     return found
 
