@@ -8,6 +8,9 @@ networks. Attackers forge both their vectors and their final statistics. The err
 rows, and the outcome is the verdict of the honest nodes. It needs scipy. With --large, it draws
 unconstrained convex problems with 130 to 2000 parameters instead; see large_attack.py.
 
+--steep measures the harm of a site that forges nothing, but whose steep loss makes the final refit follow it. It fails
+if the error that a run reports is below the true one. A run without an option includes this table.
+
 The tables go to standard error, and the rows for run-bench.sh to standard output. bench/README.md explains them.
 """
 
@@ -31,6 +34,7 @@ PRECISE_SITE = "precise site"  # the table's row for user-defined problems with 
 LARGE_ATTACKS = ["decoy", "hiding site", "decoy", "false-post"]
 FALSE_POSTS = ["hide", "noise", "split"]
 NETWORK_ATTACKS = ["drift:strength=100", "drift", "shift", "sign-flip:scale=5", "alie", "label-flip", "ipm:eps=10"]
+STEEP_SWARMS, STEEP_SHARES = [9, 16, 25], [0.8, 1, 1.2, 2]
 SAMPLES = [
     ("heart", "logistic:lambda=0.01", "2"),
     ("breast-cancer", "logistic:lambda=0.01", "2"),
@@ -455,6 +459,47 @@ def graphs(folder):
         print(f"{name:24}", *(f"{error:10.2g}" for error in errors), file=sys.stderr)
 
 
+def steep_site(sites, steepness, offset):
+    """Return the true error of a run, the reported one, and the largest error that losing an honest site would cause.
+
+    Honest site i has the loss |x - c_i|^2 / 2. The last site has a loss that is `steepness` times as steep, with its
+    minimum at an honest excess loss of `offset`. The offset and the errors are in units of the honest sites' spread.
+    """
+    import p2popt
+
+    honest = 5 + np.random.default_rng(sites).normal(size=(sites - 1, 10))
+    best = honest.mean(0)
+    distances = ((honest - best) ** 2).sum(1)
+    spread = distances.mean()
+    losses = [(c, 1) for c in honest] + [(best + np.sqrt(offset * spread / len(best)), steepness)]
+    result = p2popt.minimize(
+        [lambda x, c=c, k=k: k * (x - c) @ (x - c) / 2 for c, k in losses],
+        0 * best,
+        jac=[lambda x, c=c, k=k: k * (x - c) for c, k in losses],
+        max_byzantine=1,
+    )
+    error = ((result.x - best) ** 2).sum() / spread
+    if result.success and result.verdict.figure < error * (1 - 1e-6):  # allow for rounding
+        sys.exit(
+            f"worst_attack.py: {sites} sites report the error {result.verdict.figure:.3g} instead of {error:.3g}"
+        )
+    return error if result.success else 0, result.verdict.figure, distances.max() / spread / (sites - 2) ** 2
+
+
+def steep_sites(counts, shares):
+    """The steep site tries these shares of the conflict that the refit allows, and its worst success counts."""
+    logging.disable(logging.WARNING)
+    warnings.simplefilter("ignore")
+    headings = "sites", "one site lost", "distant", "steep", "reported", "3 f / (n - 2 f)"
+    print(*(f"{heading:>16}" for heading in headings), file=sys.stderr)
+    for sites in counts:
+        allowed = 3 / (sites - 2)
+        distant, _, lost = steep_site(sites, 1, 1e6)
+        error, reported, _ = max(steep_site(sites, 30 * sites, share * allowed) for share in shares)
+        print(*(f"{cell:16.3g}" for cell in (sites, lost, distant, error, reported, allowed)), file=sys.stderr)
+        print("row", "worst attack", f"{sites} sites", "steep", f"{error:.3g}", "spreads", 0, 0, sep="\t")
+
+
 def use_build(build):
     """Select the tool, the library and the Python package of a build folder."""
     source = re.search(r"^abs_top_srcdir = (.*)", (build / "Makefile").read_text(), re.MULTILINE)[1]
@@ -471,6 +516,7 @@ def parse_arguments():
     seeds = dict(nargs="+", type=int, metavar=("COUNT", "FIRST_SEED"))
     mode("--quick", action="store_true", help="run one sample for a few rounds")
     mode("--graphs", action="store_true", help="compare sparse graphs")
+    mode("--steep", action="store_true", help="measure the harm that a steep site does through the final refit")
     mode("--real", **seeds, help="compare the reported error with the true one on real data; see real_splits.py")
     mode("--random", **seeds, help="run random problems")
     mode("--table", nargs="+", type=Path, metavar="FILE", help="compare the results of --random in these files")
@@ -495,14 +541,18 @@ def main(args, folder):
         print_table(args.table)
     elif args.graphs:
         graphs(folder)
+    elif args.steep:
+        steep_sites(STEEP_SWARMS, STEEP_SHARES)
     elif args.real:
         from real_splits import real_problems
 
         real_problems(run, folder, *args.real)
     elif args.quick:
         samples(SAMPLES[:1], [1], ["--rounds", 5, "--tolerance", 0])
+        steep_sites([4], [0.5])
     else:
         samples(SAMPLES, [1, 2, 3, 4, 5], ["--rounds", 1000, "--tolerance", 0])
+        steep_sites(STEEP_SWARMS, STEEP_SHARES)
 
 
 if __name__ == "__main__":

@@ -127,3 +127,30 @@ def test_a_node_with_a_nan_gradient_is_one_of_the_faults(settings):
     assert 1 < result.x[0] < 1.3 and result.fun < 0.02
     with pytest.raises(p2popt.Diverged):
         solve([np.nan, np.nan, 1.1, 1.2, 1.3])
+
+
+def test_the_estimate_covers_a_steep_site_that_attracts_the_refit():
+    """The site forges nothing. Its harm is far above that of losing a site, but below 3 f / (n - 2 f) spreads."""
+    honest = 5 + np.random.default_rng(9).normal(size=(8, 10))
+    best = honest.mean(0)
+    distances = ((honest - best) ** 2).sum(1)
+    sites = [(c, 1) for c in honest] + [(best + 0.59 * np.sqrt(distances.mean() / 10), 270)]
+    fun = [lambda x, c=c, k=k: k * (x - c) @ (x - c) / 2 for c, k in sites]
+    result = p2popt.minimize(fun, 0 * best, jac=[lambda x, c=c, k=k: k * (x - c) for c, k in sites], max_byzantine=1)
+    error, error_of_a_loss = np.array([((result.x - best) ** 2).sum(), distances.max() / 7**2]) / distances.mean()
+    assert result.success and 4 * error_of_a_loss < error < 3 / 7
+    assert result.verdict.figure >= error * (1 - 1e-6)
+
+
+def test_the_bound_covers_a_site_whose_long_rows_set_a_coefficient():
+    random = np.random.default_rng(2)
+    X = random.normal(size=(16 * 40, 10))
+    y = X[:, 1:].sum(1) / 2 + random.normal(size=len(X))
+    a, b = np.c_[X, np.ones(len(X))][:-40], y[:-40]
+    best = np.linalg.lstsq(a, b, rcond=None)[0]
+    X[-40:] *= 40 * np.eye(10)[0]
+    y[-40:] = (best[0] + 0.18) * X[-40:, 0]
+    result = p2popt.solve(X, y, "least-squares", 16, max_byzantine=1, shard="contiguous")
+    error = np.mean((a @ (result.x - best)) ** 2) / np.var(a @ best)
+    assert result.verdict.proof == "given" and result.x[0] - best[0] > 0.15
+    assert result.verdict.measure == "error-bound" and error <= result.verdict.figure
