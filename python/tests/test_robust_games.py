@@ -71,6 +71,11 @@ def test_a_matrix_game_on_simplices(settings):
     assert result.success == (not settings) and result.verdict.figure == pytest.approx(expected, rel=1e-3, abs=1e-7)
 
 
+def test_a_run_may_start_at_the_vertex_that_solves_it():
+    result = play([1.0, 0], np.eye(2), [[5, 10]] * SITES, set="simplex", **BARELY_MOVES)
+    assert result.success and result.verdict.figure == 0
+
+
 def test_a_constant_operator_needs_a_bound():
     arguments = np.zeros(2), np.diag([1.0, 0]), [[-1, -1]] * SITES
     assert play(*arguments, bounds=[(0, 2), (0, 2)], rounds=100).success

@@ -104,7 +104,8 @@ take_entry(const path *self, const p2pi_linear_game *game, size_t k)
 
 /*
  * Unknown i is the multiplier of the simplex, in the units of x. It is measured from the mean force on the free
- * entries, because the damping would otherwise turn a constant payoff into a step.
+ * entries, because the damping would otherwise turn a constant payoff into a step. An upper bound at the total is
+ * redundant, and is dropped so that a vertex has a free entry too.
  */
 static void
 take_simplex(const path *self, const p2pi_linear_game *game, p2pi_simplex simplex, size_t i)
@@ -112,9 +113,14 @@ take_simplex(const path *self, const p2pi_linear_game *game, p2pi_simplex simple
     const size_t count = simplex.end - simplex.from;
     const double slope = largest_of(count * game->dim, game->jacobian + simplex.from * game->dim);
     const double unit = slope > 0 ? slope : largest_of(count, game->g + simplex.from) / simplex.total;
+    const double rounding = p2pi_limits_rounding(game->constrained) * simplex.total;
     double deficit = simplex.total, forces = 0, free_entries = 0;
 
     for (size_t k = simplex.from; k < simplex.end; k++) {
+        if (game->x[k] + self->upper[k] >= simplex.total - rounding) {
+            self->upper[k] = INFINITY;
+            self->side[k] = self->side[k] == AT_LOWER ? AT_LOWER : FREE;
+        }
         deficit -= game->x[k];
         forces += self->side[k] == FREE ? game->g[k] : 0;
         free_entries += self->side[k] == FREE;
@@ -124,7 +130,7 @@ take_simplex(const path *self, const p2pi_linear_game *game, p2pi_simplex simple
         self->m[k * self->n + i] = unit;
         self->m[i * self->n + k] = -1;
     }
-    self->q[i] = fabs(deficit) > p2pi_limits_rounding(game->constrained) * simplex.total ? deficit : 0;
+    self->q[i] = fabs(deficit) > rounding ? deficit : 0;
     self->lower[i] = -INFINITY;
     self->upper[i] = INFINITY;
 }
