@@ -376,6 +376,7 @@ LARGE_BORDERLINE_FAMILIES = [
     (near_limits(regulator, 1024, 2049), SIZED),  # its size is rounded down to a multiple of 5
     (near_limits(written_model, 1024, 2048), ["ranks", "shift", "scale", "f32", "difference"]),
 ]
+DEFECTS = ("wrongly converged", "refused")  # the classes of results that fail the test
 SUCCESSES = "converged", "stationary", "approximate"
 
 
@@ -396,9 +397,13 @@ def judge(seed):
         outcome, error = family(case)
     except p2popt.Diverged:
         outcome, error = "diverged", np.nan
+    except p2popt.InvalidArgument:
+        outcome, error = "refused", np.nan
     is_accurate = error is not None and error <= case.accuracy
     if outcome in SUCCESSES:
         result = "solved" if is_accurate else f"wrongly {outcome}"
+    elif outcome == "refused":
+        result = outcome
     elif error is None:
         result = "no solution"
     else:
@@ -428,9 +433,9 @@ def main(seeds):
     for number, seed in enumerate(seeds, 1):
         result, description = judge(seed)
         counts[result] += 1
-        print("not ok" if result == "wrongly converged" else "ok", number, "-", description, flush=True)
+        print("not ok" if result in DEFECTS else "ok", number, "-", description, flush=True)
     print("#", ", ".join(f"{count} {result}" for result, count in counts.most_common()))
-    return int(counts["wrongly converged"] > 0 or counts["solved"] == 0)
+    return int(any(counts[result] for result in DEFECTS) or counts["solved"] == 0)
 
 
 if __name__ == "__main__":

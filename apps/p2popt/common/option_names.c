@@ -67,7 +67,7 @@ static const char *const settings[][2] = {
     { "a join with the member `data`", "p2popt join TICKET FILE" },
 };
 
-/* A setting stays as it is if the text has no room for the option. */
+/* A setting is left unchanged if the option would overflow the text. */
 static void
 replace_all(option_text *text, const char *setting, const char *option)
 {
