@@ -73,6 +73,26 @@ no_command() {
 }
 check "the name of a file is no command" no_command
 
+# withdraws CAUSE [OPTION]...: the author's node, which has a sample in place of the file, logs this cause.
+withdraws() {
+    cause=$1
+    shift
+    sed 's/^data:.*/data: "sample:heart"/' swarm.yaml >author.yaml
+    "$P2POPT" node --swarm author.yaml --key s/node-0.cert_secret --output author --force --allow-disclosure >author.log 2>&1 &
+    started="$started $!"
+    refuses hunter2 "$@" && wait_for 60 said author.log "node 1 has withdrawn" && said author.log "restarted: $cause"
+    result=$?
+    kill -9 $! && wait $!
+    return $result
+}
+# A weight that is no number makes the scan blame its column, whose name is any word in the first line of the file.
+first_line() {
+    printf 'hunter2,alice\nswordfish,bob\n' >passwords && author csv:header=yes,label=2,weight=1,site=x:passwords own &&
+        withdraws "the run needs the consent" && ! grep hunter2 author.log &&
+        withdraws "its data set lacks a column" --allow-disclosure
+}
+check "without consent, a withdrawal says nothing about the file" first_line
+
 # limited TEXT SHARD LIMITS: the dry run and the node refuse, unless the operator gives these limits.
 limited() {
     author "${data:-$table}" "$2" && refuses "$1" --dry-run && refuses "$1" --allow-disclosure &&
@@ -124,6 +144,7 @@ printed() {
 }
 printf '0,-2,1\n2,0,-3\n-1,3,0\n' >payoff.csv
 check "init prints the options for a payoff matrix" printed "--allow-disclosure --limits none" --problem matrix-game --data payoff.csv
+patients
 check "it keeps the limits if the rows meet them" printed --allow-disclosure --problem ridge:lambda=1 --data $table
 patients 'ward = "p" int(j / 4)' && sed -i 1s/ward/patient_id/ patients.csv
 check "and allows identifiers if it must" printed "--allow-disclosure --limits rows=1,level-rows=1,allow-identifiers=yes" \

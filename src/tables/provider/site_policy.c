@@ -32,6 +32,20 @@ p2pi_site_policy_open(p2pi_tables *self, const p2p_node_config *config)
     return p2pi_site_limits_read(&self->site.limits, config, (is_site && is_own) || self->site.guards_shared_file);
 }
 
+/*
+ * A file is read before the consent is checked, because the reasons for the consent depend on it. The cause of an error
+ * describes that file, and a column name can be any word in its first line. Test: shared_files.sh.
+ */
+void
+p2pi_site_policy_withhold_cause(const p2pi_tables *self, const p2p_node_config *config)
+{
+    const bool is_own = config->swarm->values.shard.traits & P2P_SPEC_OWN_TABLES;
+    const bool needs_consent = is_own || self->site.guards_shared_file;
+
+    if (self->provider->setup.excuse != NULL && needs_consent && !p2pi_table_of(config).allow_unmasked)
+        p2pi_site_policy_excuse(self, P2PI_CAUSE_CONSENT, "");
+}
+
 p2p_status
 p2pi_site_policy_table(p2pi_tables *self, const p2p_node_config *config, p2p_status *breach)
 {

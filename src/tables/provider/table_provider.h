@@ -56,6 +56,8 @@ p2p_status p2pi_loading_dry_run(p2pi_provider *provider);
 
 /** Decide whether the node's data need protection, and read the limits. P2P_EPARSE, P2P_EINVAL. */
 p2p_status p2pi_site_policy_open(p2pi_tables *self, const p2p_node_config *config);
+/** After an error in the data: unless the operator has consented, the withdrawal names only the lack of consent. */
+void p2pi_site_policy_withhold_cause(const p2pi_tables *self, const p2p_node_config *config);
 /**
  * Check the scan against the limits. A breach is an error of a node that can withdraw. Other nodes log it.
  *
