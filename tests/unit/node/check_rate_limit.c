@@ -252,6 +252,39 @@ START_TEST(attackers_cannot_provoke_an_offence)
 }
 END_TEST
 
+/* The models of the honest nodes are slow to reach a node that joins. */
+static int
+lose_honest_models(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    p2pi_header h;
+
+    (void)user, (void)to, (void)delay;
+    return from >= honest || p2pi_any_header_read(&h, packet->bytes, packet->len) != P2P_OK || h.kind != P2PI_MODEL;
+}
+
+/* Each message that advances the start-up of node 2 makes it ask again for the models that it lacks. */
+START_TEST(provoked_model_requests_leave_tokens_for_other_messages)
+{
+    static const double model[2];
+
+    start_four();
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), lose_honest_models, NULL);
+    p2pi_sim_run_kill(run, 2);
+    ck_ok(p2pi_sim_run_revive(run, 2));
+    while (machine(2)->node.phase != P2PI_JOINING)
+        ck_assert(p2pi_sim_run_step(run));
+    while (p2pi_outbox_control(machine(3)->outbox, 2, P2PI_MODEL, 0, model, sizeof model))
+        continue;
+    for (const double until = now() + 0.02; now() < until;) {
+        ck_assert(p2pi_sim_run_step(run));
+        ck_assert(p2pi_outbox_has_room(machine(2)->outbox, 0, P2PI_FLOODED));
+    }
+    /* The attack has arrived. */
+    ck_assert_uint_gt(p2pi_outbox_bytes_to(machine(2)->outbox, 0),
+                      (size_t)P2PI_TOKENS_PER_SECOND * P2PI_HEADER_BYTES);
+}
+END_TEST
+
 /* ---- slow final statistics */
 
 enum { TIMEOUT = 10 /* the default round-timeout */, PASSES_MAX = 32 + 70 };
@@ -325,6 +358,7 @@ rate_limit_suite(void)
     tcase_add_checked_fixture(tc, NULL, teardown);
     tcase_add_test(tc, each_priority_leaves_tokens_for_the_higher_ones);
     tcase_add_test(tc, a_backlog_is_no_offence_but_a_flood_is);
+    tcase_add_test(tc, provoked_model_requests_leave_tokens_for_other_messages);
     tcase_add_loop_test(tc, a_slow_member_delays_each_final_pass_only_up_to_the_bound, 1, 3);
     suite_add_tcase(suite, tc);
     for (int k = 0; k < SCENARIOS; k++) {
