@@ -115,7 +115,8 @@ keep_model(void *user, const p2p_report *report)
 {
     sliced_run *run = user;
 
-    if (report->rank != 0 || report->x.data == NULL)
+    /* The final report of so short a run may hold the initial point, because no check has vouched for the iterate. */
+    if (report->rank != 0 || report->x.data == NULL || report->end != P2P_END_NONE)
         return;
     memcpy(run->model, report->x.data, report->x.dim * sizeof *run->model);
     run->had_threads |= run->problems[0]->thread_pool != NULL;
@@ -134,7 +135,8 @@ train(const sliced_case *c, const char *threads)
 
     ck_ok(p2p_swarm_new(&swarm));
     ck_ok(p2p_swarm_set(swarm, "threads", threads));
-    ck_ok(p2p_swarm_set(swarm, "rounds", "6"));
+    ck_ok(p2p_swarm_set(swarm, "rounds", "7"));
+    ck_ok(p2p_swarm_set(swarm, "report-every", "6"));
     ck_ok(p2p_swarm_set(swarm, "tolerance", "1e-9"));
     for (size_t rank = 0; rank < NODES; rank++) {
         ck_ok(p2p_swarm_add(swarm, endpoints[rank], NULL));
