@@ -183,10 +183,10 @@ ROWS = np.c_[RANDOM.normal(size=(200, 9)) + 0.5 * RANDOM.normal(size=(200, 1)), 
 LABELS = ROWS @ RANDOM.normal(size=10) / 10**0.5 + RANDOM.standard_t(3, 200) / 2
 
 
-def fit(slope, rounds):
+def fit(slope, rounds, callback=None):
     sites = [(ROWS[rank::NODES], LABELS[rank::NODES]) for rank in range(NODES)]
     gradients = [lambda w, a=a, b=b: a.T @ slope(a @ w - b) / len(b) for a, b in sites]
-    return p2popt.minimize(None, np.zeros(10), jac=gradients, rounds=rounds)
+    return p2popt.minimize(None, np.zeros(10), jac=gradients, rounds=rounds, callback=callback)
 
 
 @pytest.mark.parametrize("rounds", [22, 28, 52, 1000])
@@ -198,6 +198,19 @@ def test_an_unconverged_run_returns_no_point_that_has_overshot(rounds):
 def test_a_short_smooth_run_returns_its_iterate():
     """The last check before round 30 has seen only the first few rounds."""
     result = fit(lambda r: r, 30)
+    assert not result.success
+    assert_allclose(result.x, np.linalg.lstsq(ROWS, LABELS, rcond=None)[0], atol=0.05)
+
+
+def test_a_stopped_smooth_run_returns_its_iterate():
+    iterates = []
+
+    def stop_in_round_30(x):
+        iterates.append(x)
+        if len(iterates) == 30:
+            raise StopIteration
+
+    result = fit(lambda r: r, 1000, stop_in_round_30)
     assert not result.success
     assert_allclose(result.x, np.linalg.lstsq(ROWS, LABELS, rcond=None)[0], atol=0.05)
 
