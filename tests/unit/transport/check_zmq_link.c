@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include "core/base/os/os_descriptor.h"
+#include "core/transport/dial/frame_order.h"
 #include "core/transport/zmq/zmq_call.h"
 #include "core/transport/zmq/zmq_link.h"
 #include "core/transport/zmq/zmq_pieces.h"
@@ -1877,6 +1878,18 @@ START_TEST(a_relay_cannot_delete_or_merge_frames)
 }
 END_TEST
 
+/* Whether ZeroMQ accepts an early READY depends on the contents of the heap, so the test examines the filter. */
+START_TEST(a_tunnel_lets_no_handshake_skip_its_welcome)
+{
+    static const char *const commands[] = { "\5READY", "\7WELCOME", "\5HELLO" };
+    uint8_t stream[64 + 2 + 168] = { 0xff, [9] = 0x7f, 3, 1, 'C', 'U', 'R', 'V', 'E', [64] = 4, 168 };
+    p2pi_frame_order order = { 0 };
+
+    memcpy(stream + 64 + 2, commands[_i], 1 + (size_t)commands[_i][0]);
+    ck_assert_int_eq(p2pi_frame_order_follow(&order, stream, sizeof stream), _i > 0);
+}
+END_TEST
+
 /* Plays node a, and repeats a frame with this header until the connection ends. Returns NULL if it never does. */
 static void *
 reply_for_ever(void *header)
@@ -1988,6 +2001,7 @@ zmq_link_suite(void)
     tcase_add_test(tc, unread_replies_are_not_queued);
     tcase_add_loop_test(tc, a_forged_error_does_not_keep_an_edge_down, 0, 3);
     tcase_add_loop_test(tc, a_relay_cannot_delete_or_merge_frames, 0, 4);
+    tcase_add_loop_test(tc, a_tunnel_lets_no_handshake_skip_its_welcome, 0, 3);
     tcase_add_loop_test(tc, a_status_reply_has_limited_bytes, 0, HAS_BYTE_COUNTS ? 3 : 2);
     suite_add_tcase(suite, tc);
 

@@ -30,7 +30,7 @@ check_head(p2pi_frame_order *self)
     self->skipped = len - NAME - NONCE;
     if (index == 0)
         self->is_client = memcmp(body, "\5HELLO", 6) == 0;
-    if (len < NAME + NONCE)
+    if (len < NAME + NONCE || (index == 0 && !self->is_client && memcmp(body, "\7WELCOME", NAME) != 0))
         return false;
     return index < HANDSHAKE_FRAMES ||
            ((self->head[0] & ~LONG_FLAG) == 0 && big_endian(body + NAME, NONCE) == index + self->is_client);

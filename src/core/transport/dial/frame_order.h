@@ -3,6 +3,9 @@
  * the last one, and obeys the flags in the plain-text header of a frame. A relay could thus delete or merge frames,
  * and so join the pieces of different messages. CURVE authenticates the nonce, so consecutive nonces prove that no
  * frame is missing.
+ *
+ * A client of ZeroMQ also accepts READY before WELCOME. It then uses uninitialised memory as the session key, which
+ * an impostor can fill with bytes of its choice. A server must therefore begin with WELCOME.
  */
 #ifndef P2PI_FRAME_ORDER_H
 #define P2PI_FRAME_ORDER_H
@@ -20,7 +23,7 @@ typedef struct {
     bool is_client;   /* the sender has used two nonces in its handshake, where a server uses one */
 } p2pi_frame_order;
 
-/** Follow the next bytes. Returns false if frames were deleted or altered. A stream without CURVE always passes. */
+/** Follow the next bytes. Returns false if a frame is missing or altered. A stream without CURVE always passes. */
 bool p2pi_frame_order_follow(p2pi_frame_order *self, const uint8_t *bytes, size_t len);
 
 #endif
