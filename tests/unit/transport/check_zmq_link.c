@@ -1607,6 +1607,30 @@ START_TEST(a_node_without_descriptors_waits)
 }
 END_TEST
 
+/* The node computes while connections come and go. Each causes at least two events, and ZeroMQ queues 2000. */
+START_TEST(unread_events_do_not_stall_a_node)
+{
+    void *context = zmq_ctx_new(), *monitor;
+    struct sockaddr_in at;
+
+    listen_on(&a);
+    getsockname(a.fd, (struct sockaddr *)&at, &(socklen_t){ sizeof at });
+    void *dealer = p2pi_zmq_socket(context, ZMQ_DEALER, a.endpoint, BOUND, 0);
+
+    ck_assert(p2pi_zmq_monitor(&monitor, context, dealer, ZMQ_EVENT_ALL));
+    ck_assert(p2pi_zmq_set(dealer, ZMQ_USE_FD, a.fd) && zmq_bind(dealer, a.endpoint) == 0);
+    for (int i = 0; i < 1100; i++) {
+        struct pollfd client = { .fd = socket(AF_INET, SOCK_STREAM, 0), .events = POLLIN };
+
+        ck_assert_int_eq(connect(client.fd, (struct sockaddr *)&at, sizeof at), 0);
+        ck_assert_msg(poll(&client, 1, 10000) == 1, "connection %d gets no greeting", i);
+        close(client.fd);
+    }
+    p2pi_zmq_socket_close(dealer, monitor);
+    zmq_ctx_term(context);
+}
+END_TEST
+
 /* ---- budgets of a key */
 
 /* Connects once from the address 127.0.2.source, because an address has one handshake at a time. */
@@ -1993,6 +2017,7 @@ zmq_link_suite(void)
     tcase_add_test(tc, pings_behind_unread_messages_abort_no_node);
     tcase_add_test(tc, a_connection_that_ends_between_frames_aborts_no_node);
     tcase_add_test(tc, a_node_without_descriptors_waits);
+    tcase_add_test(tc, unread_events_do_not_stall_a_node);
     tcase_add_test(tc, a_key_has_a_budget_of_handshakes);
     tcase_add_test(tc, idle_connections_of_a_member_are_limited);
     tcase_add_loop_test(tc, a_neighbour_that_does_not_read_ties_up_limited_bytes, 0, 2);

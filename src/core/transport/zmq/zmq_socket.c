@@ -186,15 +186,24 @@ p2pi_zmq_equal(zmq_msg_t *a, zmq_msg_t *b)
     return zmq_msg_size(a) == zmq_msg_size(b) && memcmp(zmq_msg_data(a), zmq_msg_data(b), zmq_msg_size(a)) == 0;
 }
 
+/*
+ * A full queue of events blocks the I/O thread, and closing the socket then waits for ever. The owner may be busy for
+ * long, so the queue has no limit, and the pauses between connections keep it small. Anyone can connect to a ROUTER
+ * at any rate, but its guard reads all the time.
+ */
 bool
 p2pi_zmq_monitor(void **out, void *context, void *socket, int events)
 {
     P2PI_NO_SIGNALS;
     char where[64];
+    int type = 0;
 
+    zmq_getsockopt(socket, ZMQ_TYPE, &type, &(size_t){ sizeof type });
     snprintf(where, sizeof where, "inproc://watch-%p", socket);
-    return (*out = zmq_socket(context, ZMQ_PAIR)) != NULL && zmq_socket_monitor(socket, where, events) == 0 &&
-           p2pi_zmq_set(*out, ZMQ_LINGER, 0) && zmq_connect(*out, where) == 0;
+    if ((*out = zmq_socket(context, ZMQ_PAIR)) == NULL || (type != ZMQ_ROUTER && !p2pi_zmq_read_always(*out)))
+        return false;
+    return zmq_socket_monitor(socket, where, events) == 0 && p2pi_zmq_set(*out, ZMQ_LINGER, 0) &&
+           zmq_connect(*out, where) == 0;
 }
 
 int
