@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include "core/base/os/os_descriptor.h"
+#include "core/transport/dial/frame_order.h"
 #include "core/transport/zmq/zmq_call.h"
 #include "core/transport/zmq/zmq_link.h"
 #include "core/transport/zmq/zmq_pieces.h"
@@ -1606,6 +1607,30 @@ START_TEST(a_node_without_descriptors_waits)
 }
 END_TEST
 
+/* The node computes while connections come and go. Each causes at least two events, and ZeroMQ queues 2000. */
+START_TEST(unread_events_do_not_stall_a_node)
+{
+    void *context = zmq_ctx_new(), *monitor;
+    struct sockaddr_in at;
+
+    listen_on(&a);
+    getsockname(a.fd, (struct sockaddr *)&at, &(socklen_t){ sizeof at });
+    void *dealer = p2pi_zmq_socket(context, ZMQ_DEALER, a.endpoint, BOUND, 0);
+
+    ck_assert(p2pi_zmq_monitor(&monitor, context, dealer, ZMQ_EVENT_ALL));
+    ck_assert(p2pi_zmq_set(dealer, ZMQ_USE_FD, a.fd) && zmq_bind(dealer, a.endpoint) == 0);
+    for (int i = 0; i < 1100; i++) {
+        struct pollfd client = { .fd = socket(AF_INET, SOCK_STREAM, 0), .events = POLLIN };
+
+        ck_assert_int_eq(connect(client.fd, (struct sockaddr *)&at, sizeof at), 0);
+        ck_assert_msg(poll(&client, 1, 10000) == 1, "connection %d gets no greeting", i);
+        close(client.fd);
+    }
+    p2pi_zmq_socket_close(dealer, monitor);
+    zmq_ctx_term(context);
+}
+END_TEST
+
 /* ---- budgets of a key */
 
 /* Connects once from the address 127.0.2.source, because an address has one handshake at a time. */
@@ -1877,6 +1902,18 @@ START_TEST(a_relay_cannot_delete_or_merge_frames)
 }
 END_TEST
 
+/* Whether ZeroMQ accepts an early READY depends on the contents of the heap, so the test examines the filter. */
+START_TEST(a_tunnel_lets_no_handshake_skip_its_welcome)
+{
+    static const char *const commands[] = { "\5READY", "\7WELCOME", "\5HELLO" };
+    uint8_t stream[64 + 2 + 168] = { 0xff, [9] = 0x7f, 3, 1, 'C', 'U', 'R', 'V', 'E', [64] = 4, 168 };
+    p2pi_frame_order order = { 0 };
+
+    memcpy(stream + 64 + 2, commands[_i], 1 + (size_t)commands[_i][0]);
+    ck_assert_int_eq(p2pi_frame_order_follow(&order, stream, sizeof stream), _i > 0);
+}
+END_TEST
+
 /* Plays node a, and repeats a frame with this header until the connection ends. Returns NULL if it never does. */
 static void *
 reply_for_ever(void *header)
@@ -1980,6 +2017,7 @@ zmq_link_suite(void)
     tcase_add_test(tc, pings_behind_unread_messages_abort_no_node);
     tcase_add_test(tc, a_connection_that_ends_between_frames_aborts_no_node);
     tcase_add_test(tc, a_node_without_descriptors_waits);
+    tcase_add_test(tc, unread_events_do_not_stall_a_node);
     tcase_add_test(tc, a_key_has_a_budget_of_handshakes);
     tcase_add_test(tc, idle_connections_of_a_member_are_limited);
     tcase_add_loop_test(tc, a_neighbour_that_does_not_read_ties_up_limited_bytes, 0, 2);
@@ -1988,6 +2026,7 @@ zmq_link_suite(void)
     tcase_add_test(tc, unread_replies_are_not_queued);
     tcase_add_loop_test(tc, a_forged_error_does_not_keep_an_edge_down, 0, 3);
     tcase_add_loop_test(tc, a_relay_cannot_delete_or_merge_frames, 0, 4);
+    tcase_add_loop_test(tc, a_tunnel_lets_no_handshake_skip_its_welcome, 0, 3);
     tcase_add_loop_test(tc, a_status_reply_has_limited_bytes, 0, HAS_BYTE_COUNTS ? 3 : 2);
     suite_add_tcase(suite, tc);
 
