@@ -27,10 +27,13 @@ done
 "$P2POPT" keygen stranger.cert >stranger.key
 awk -v key="$(cat stranger.key)" '/^    key:/ && ++count == 8 { print "    key: \"" key "\""; next } { print }' \
     swarm.yaml >stranger.yaml
+# Anyone on the path could forge the refusal, so the node reports it and keeps waiting.
 stranger() {
     node stranger stranger.yaml 7 stranger.cert_secret --listen "ipc://$work/stranger"
-    ends $pid 60
-    is "$status" 1 status && said stranger.err "refused"
+    wait_for 60 said stranger.err "refuses this node" "does not contain this node's key" &&
+        wait_for 60 said node-0.err "is not in the swarm"
+    result=$?
+    kill -9 $pid && ends $pid 60 && return $result
 }
 check "a node with a key that is not in the swarm is refused" stranger
 

@@ -10,6 +10,7 @@
 
 #include <math.h>
 #include <p2popt/random.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -120,7 +121,10 @@ START_TEST(another_protocol_is_refused_by_name)
     p2pi_health_record_read(p2pi_machine_health(m), &h, neighbours, 2);
     ck_assert_int_eq(neighbours[0].state, P2P_NEIGHBOUR_CONNECTING);
     ck_assert_int_eq(neighbours[1].state, P2P_NEIGHBOUR_REFUSED);
-    ck_assert_msg(strstr(neighbours[1].why, "message of protocol 10: expected 9") != NULL, "%s", neighbours[1].why);
+    char expected[64];
+
+    snprintf(expected, sizeof expected, "message of protocol %d: expected %d", P2PI_PROTOCOL + 1, P2PI_PROTOCOL);
+    ck_assert_msg(strstr(neighbours[1].why, expected) != NULL, "%s", neighbours[1].why);
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);
 }
