@@ -2,6 +2,7 @@
 # target's folder in corpus/ is FUZZ_CORPUS.
 fuzz_programs = \
 	fuzz_averager \
+	fuzz_bulletin \
 	fuzz_card \
 	fuzz_checkpoint \
 	fuzz_compress \
@@ -142,6 +143,11 @@ fuzz_wire_SOURCES = %D%/fuzz_wire.c $(wire_sources) $(fuzz_driver)
 fuzz_wire_CPPFLAGS = $(wire_cppflags) -DFUZZ_CORPUS=\"wire\"
 fuzz_wire_LDFLAGS = $(fuzz_ldflags)
 fuzz_wire_LDADD = $(internal_ldadd)
+
+fuzz_bulletin_SOURCES = %D%/fuzz_bulletin.c $(wire_sources) $(fuzz_driver)
+fuzz_bulletin_CPPFLAGS = $(wire_cppflags) -DFUZZ_CORPUS=\"bulletin\"
+fuzz_bulletin_LDFLAGS = $(fuzz_ldflags)
+fuzz_bulletin_LDADD = $(internal_ldadd)
 
 # Writes corpus/wire.
 EXTRA_PROGRAMS += wire_seeds

@@ -5,6 +5,7 @@
 #include "core/node/protocol/components.h"
 #include "core/wire/bundle.h"
 #include "core/wire/short_header.h"
+#include "core/wire/stats_input.h"
 #include "swarms.h"
 
 #include <math.h>
@@ -114,11 +115,34 @@ enum {
     TICKS_PER_SECOND = 100,
     UPDATES_PER_SECOND = 1500 /* that each honest node is given to forward */
 };
-/* f is the largest that max-byzantine allows, except in POSTS: a sparse graph has final passes only with a small f. */
+/*
+ * f is the largest that max-byzantine allows, except in POSTS: a sparse graph has final passes only with a small f.
+ * SPARSE has posts too, because its sites agree on their columns, so its attack begins during the start-up.
+ */
 enum { COMPLETE, SPARSE, RESTART, POSTS, SCENARIOS };
+enum { COLUMNS_TAG = 3 /* of the posts in column_statistics.c */ };
 
 static const double ROUND_SECONDS = 0.1;
-static size_t forwarded[P2PI_KIND_END]; /* from node 0 to one honest neighbour */
+/* What node 0 has sent to one honest neighbour. */
+static struct {
+    size_t messages, posts, receipts;
+    size_t invented; /* receipts or posts for the false copies of the attackers */
+} forwarded[P2PI_KIND_END];
+
+static void
+count_entries(p2pi_kind kind, const uint8_t *payload, size_t len)
+{
+    for (p2pi_reader r = p2pi_reader_of(payload + 1, len - 1); p2pi_reader_left(&r) > 0;) {
+        const size_t author = (size_t)p2pi_read_uint(&r, 4), index = (size_t)p2pi_read_uint(&r, 4);
+        const size_t size = (size_t)p2pi_read_uint(&r, 4);
+
+        p2pi_read_bytes(&r, size != P2PI_RECEIPT ? size : 0);
+        ck_assert(!r.failed);
+        forwarded[kind].posts += size != P2PI_RECEIPT;
+        forwarded[kind].receipts += size == P2PI_RECEIPT;
+        forwarded[kind].invented += author >= honest && index < honest;
+    }
+}
 
 /* The attackers do not read updates, which saves time. */
 static int
@@ -129,20 +153,29 @@ count_forwarded(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, dou
     (void)user, (void)delay;
     if (p2pi_any_header_read(&h, packet->bytes, packet->len) != P2P_OK)
         return 1;
-    forwarded[h.kind] += from == 0 && to == machine(0)->node.near.peers[0];
+    if (from == 0 && to == machine(0)->node.near.peers[0]) {
+        const uint8_t *payload = packet->bytes + packet->len - h.payload;
+
+        forwarded[h.kind].messages++;
+        if (h.kind == P2PI_POST || (h.kind == P2PI_COLUMNS && payload[0] == COLUMNS_TAG))
+            count_entries(h.kind, payload, h.payload);
+    }
     return to < honest || h.kind != P2PI_LINK_STATE;
 }
 
-/* A false copy of a site's input in one of the first passes, which all nodes of a sparse graph forward. */
+/* A false copy of a site's input, which all nodes of a sparse graph forward, and a false receipt for another copy. */
 static size_t
-write_post(uint8_t *bytes, uint32_t author, uint32_t number)
+write_post(uint8_t *bytes, uint8_t tag, uint32_t author, size_t number)
 {
     p2pi_writer w = p2pi_writer_of(bytes, P2PI_CONTROL_MAX);
 
-    p2pi_write_uint(&w, number % 2, 1); /* pass */
+    p2pi_write_uint(&w, tag, 1);
     p2pi_write_uint(&w, author, 4);
-    p2pi_write_uint(&w, number / 2 % honest, 4); /* index */
-    p2pi_write_uint(&w, 0, 4);                   /* length */
+    p2pi_write_uint(&w, number % honest, 4); /* index */
+    p2pi_write_uint(&w, 0, 4);               /* length */
+    p2pi_write_uint(&w, nodes - 1, 4);
+    p2pi_write_uint(&w, (number + 1) % honest, 4);
+    p2pi_write_uint(&w, P2PI_RECEIPT, 4);
     return (size_t)(w.at - bytes);
 }
 
@@ -165,9 +198,24 @@ provoke(uint32_t tick, uint32_t rank)
             p2pi_outbox_control(outbox, i, P2PI_NOTICE, 0, bytes, p2pi_notice_write(bytes, &notice));
         if (node->layout->figures.diameter == 1)
             p2pi_outbox_control(outbox, i, P2PI_MEAN, 0, NULL, 0);
-        else if (tick % 4 == 2)
-            p2pi_outbox_control(outbox, i, P2PI_POST, 0, bytes, write_post(bytes, rank, tick / 4));
+        else if (node->phase < P2PI_JOINING)
+            p2pi_outbox_control(outbox, i, P2PI_COLUMNS, 0, bytes, write_post(bytes, COLUMNS_TAG, rank, tick));
+        else if (tick % 4 == 2) /* for one of the first two final passes */
+            p2pi_outbox_control(outbox, i, P2PI_POST, 0, bytes, write_post(bytes, tick / 4 % 2, rank, tick / 8));
     }
+}
+
+/* An attack begins with the rounds or, with `at_start`, once all handshakes are complete. */
+static bool
+is_ready_for_attack(bool at_start)
+{
+    if (!at_start)
+        return machine(0)->node.round > 0;
+    for (size_t rank = 0; rank < nodes; rank++)
+        for (size_t i = 0; i < machine(rank)->node.near.degree; i++)
+            if (!machine(rank)->node.sessions[i].welcomed)
+                return false;
+    return true;
 }
 
 /* All applications poll a mean. Returns true if node 0 has completed one. */
@@ -205,27 +253,46 @@ expect_no_offence(void)
     }
 }
 
+static void
+print_counts(const char *topology, double seconds, size_t means)
+{
+    printf("%s, f = %zu: rounds of %.1f s in all, %zu means; one edge carried\n", topology, nodes - honest, seconds,
+           means);
+    for (int kind = 1; kind < P2PI_KIND_END; kind++) {
+        if (forwarded[kind].messages > 0)
+            printf("%8zu %s\n", forwarded[kind].messages, p2pi_kind_name((p2pi_kind)kind));
+        if (forwarded[kind].posts > 0)
+            printf("         with %zu posts and %zu receipts, of which %zu were provoked\n", forwarded[kind].posts,
+                   forwarded[kind].receipts, forwarded[kind].invented);
+    }
+    fflush(stdout);
+}
+
 START_TEST(attackers_cannot_provoke_an_offence)
 {
     const char *wanted = getenv("RATE_NODES");
-    const size_t size = wanted != NULL ? strtoul(wanted, NULL, 10) : 16, f = _i == POSTS ? 3 : (size - 1) / 3;
+    const size_t size = wanted != NULL ? strtoul(wanted, NULL, 10) : 16;
+    const size_t f_of_passes = size <= 16 ? 3 : 1, f = _i == POSTS ? f_of_passes : (size - 1) / 3;
     const bool is_sparse = _i == SPARSE || _i == POSTS;
     char topology[64] = "topology=complete";
     size_t means = 0;
 
     if (is_sparse)
         snprintf(topology, sizeof topology, "topology=random-regular:degree=%zu", 2 * f + 2);
-    start(size, f, ROUND_SECONDS, KEYS(topology, "problem=quadratic:dim=2", "rounds=50"));
-    while (machine(0)->node.round == 0)
+    start(size, f, ROUND_SECONDS,
+          _i == SPARSE ? KEYS(topology, "data=sample:heart", "shard=own", "problem=ridge", "rounds=50")
+                       : KEYS(topology, "problem=quadratic:dim=2", "rounds=50"));
+    while (!is_ready_for_attack(_i == SPARSE))
         ck_assert(p2pi_sim_run_step(run));
-    const double began = now();
-    double ended = began;
+    const double attacked = now();
+    double began = attacked, ended = attacked; /* the rounds */
 
     memset(forwarded, 0, sizeof forwarded);
     p2pi_sim_set_fate(p2pi_sim_run_network(run), count_forwarded, NULL);
     for (uint32_t tick = 0; p2pi_sim_run_step(run);) {
+        began = machine(0)->node.round == 0 ? now() : began;
         ended = machine(0)->node.round < ROUNDS ? now() : ended;
-        if (now() < began + (double)tick / TICKS_PER_SECOND)
+        if (now() < attacked + (double)tick / TICKS_PER_SECOND)
             continue;
         for (uint32_t rank = (uint32_t)honest; rank < nodes; rank++)
             provoke(tick, rank);
@@ -235,16 +302,16 @@ START_TEST(attackers_cannot_provoke_an_offence)
             restart(2);
     }
     if (wanted != NULL)
-        printf("%s, f = %zu: %.1f s, %zu means; one edge carried %zu updates, %zu notices, %zu means, %zu posts\n",
-               topology, f, ended - began, means, forwarded[P2PI_LINK_STATE], forwarded[P2PI_NOTICE],
-               forwarded[P2PI_MEAN], forwarded[P2PI_POST]);
+        print_counts(topology, ended - began, means);
     expect_no_offence();
     /* The attack has arrived, and has starved nothing. */
+    if (_i == SPARSE)
+        ck_assert_uint_ge(forwarded[P2PI_COLUMNS].invented, f);
     if (_i == POSTS)
-        ck_assert_uint_gt(forwarded[P2PI_POST], 3 * f + 6);
+        ck_assert_uint_ge(forwarded[P2PI_POST].invented, f * honest);
     else
-        ck_assert_uint_gt(forwarded[P2PI_LINK_STATE], (size_t)P2PI_TOKENS_PER_SECOND * 5);
-    ck_assert_uint_ge(forwarded[P2PI_NOTICE], nodes);
+        ck_assert_uint_gt(forwarded[P2PI_LINK_STATE].messages, (size_t)P2PI_TOKENS_PER_SECOND * 5);
+    ck_assert_uint_ge(forwarded[P2PI_NOTICE].messages, nodes);
     if (_i == COMPLETE)
         ck_assert_uint_ge(means, 9);
     if (_i != RESTART)

@@ -138,15 +138,79 @@ START_TEST(a_root_that_returns_gets_the_model_at_once)
     const size_t sent = office.count;
 
     edges[0].state = P2PI_QUARANTINED;
-    node.round = 2;
+    node.round = 3;
     p2pi_model_sync_send(sync);
     edges[0].state = P2PI_LIVE;
-    node.round = 3;
+    node.round = 4; /* in which node 0 is the first of the holders */
     p2pi_model_sync_send(sync);
     ck_assert_uint_eq(office.count, sent + 1);
     const p2pi_packet *packet = office.messages[sent].packet;
 
     ck_assert_mem_eq(packet->bytes + packet->len - sizeof x, &x, sizeof x);
+}
+END_TEST
+
+enum { SYNC_DIGEST = crypto_generichash_BYTES_MIN };
+
+/* Neighbour i sends the digest of `claimed`, followed by *model unless that is NULL. */
+static void
+deliver_model(p2pi_model_sync *sync, size_t i, double claimed, const double *model)
+{
+    uint8_t payload[SYNC_DIGEST + sizeof claimed];
+    const size_t bytes = model != NULL ? sizeof payload : SYNC_DIGEST;
+    p2pi_node_message m = { .from = i, .header = p2pi_outbox_header(outbox, P2PI_MODEL_SYNC, node.round, bytes) };
+
+    crypto_generichash(payload, SYNC_DIGEST, (const uint8_t *)&claimed, sizeof claimed, NULL, 0);
+    if (model != NULL)
+        memcpy(payload + SYNC_DIGEST, model, sizeof *model);
+    m.packet = p2pi_outbox_packet(outbox, &m.header, payload);
+    m.payload = m.packet->bytes + P2PI_HEADER_BYTES;
+    ck_assert_int_eq(p2pi_model_sync_take(sync, &m), P2PI_NO_CHANGE);
+}
+
+/*
+ * Node 1 differs, and so do _i further nodes. Node 0 must send its model unless the two other holders both precede
+ * it, which they do in the half of the rounds that begin with node 1 or node 2.
+ */
+START_TEST(few_roots_send_the_model_to_one_that_differs)
+{
+    double x = 1;
+    p2pi_model_sync *sync = p2pi_model_sync_new(&node, outbox, (p2p_vec){ &x, 1, P2P_F64 });
+    size_t models = 0;
+
+    node.round = 1;
+    for (size_t i = 0; i < DEGREE; i++)
+        deliver_model(sync, i, i <= (size_t)_i ? 2 : x, NULL);
+    p2pi_model_sync_apply(sync);
+    for (node.round = 2; node.round < 2 + NODES; node.round++) {
+        const size_t sent = office.count;
+
+        p2pi_model_sync_send(sync);
+        const p2pi_packet *packet = office.messages[sent].packet;
+
+        ck_assert_uint_eq(office.count, sent + 1 + (size_t)_i);
+        models += memcmp(packet->bytes + packet->len - sizeof x, (const uint8_t *)&x, sizeof x) == 0;
+    }
+    p2pi_model_sync_clear(sync);
+    ck_assert_uint_eq(models, _i == 0 ? NODES / 2 : NODES);
+}
+END_TEST
+
+/*
+ * All neighbours name the model 5. Node 1 attaches a false one, and node 2 the true one if _i is 1. The trimmed mean is
+ * then 5, and otherwise the node has only one other model and must not move.
+ */
+START_TEST(one_genuine_copy_serves_for_all_holders_of_a_model)
+{
+    double x = 1;
+    p2pi_model_sync *sync = p2pi_model_sync_new(&node, outbox, (p2p_vec){ &x, 1, P2P_F64 });
+
+    deliver_model(sync, 0, 5, &(double){ 100 });
+    deliver_model(sync, 1, 5, _i ? &(double){ 5 } : NULL);
+    deliver_model(sync, 2, 5, NULL);
+    p2pi_model_sync_apply(sync);
+    p2pi_model_sync_clear(sync);
+    ck_assert_double_eq(x, _i ? 5 : 1);
 }
 END_TEST
 
@@ -330,6 +394,64 @@ START_TEST(posts_are_sent_in_bursts_and_again_after_a_loss)
 }
 END_TEST
 
+static p2pi_change
+deliver_receipt(p2pi_bulletin *board, size_t author, size_t index, size_t len)
+{
+    uint8_t payload[1 + POST_HEAD];
+    p2pi_writer w = p2pi_writer_of(payload, sizeof payload);
+
+    p2pi_write_uint(&w, TAG, 1);
+    p2pi_write_uint(&w, author, 4);
+    p2pi_write_uint(&w, index, 4);
+    p2pi_write_uint(&w, P2PI_RECEIPT, 4);
+    return p2pi_bulletin_take(board, &(p2pi_node_message){ .header.payload = len, .payload = payload });
+}
+
+/* A receipt must be whole, name an existing slot and belong to a bulletin that forwards. It never counts as a post. */
+START_TEST(receipts_are_validated)
+{
+    const p2pi_bulletin_config config = { .indices = 2, .longest = 1000, .tag = TAG, .forwards = _i };
+    p2pi_bulletin *board;
+
+    ck_ok(p2pi_bulletin_new(&board, &node, outbox, &config));
+    ck_assert_int_eq(deliver_receipt(board, 1, 1, 1 + POST_HEAD), _i ? P2PI_NO_CHANGE : P2PI_INVALID);
+    ck_assert_ptr_null(p2pi_bulletin_get(board, 1, 1));
+    ck_assert_int_eq(deliver_receipt(board, NODES, 1, 1 + POST_HEAD), P2PI_INVALID);
+    ck_assert_int_eq(deliver_receipt(board, 1, 2, 1 + POST_HEAD), P2PI_INVALID);
+    ck_assert_int_eq(deliver_receipt(board, 1, 1, POST_HEAD), P2PI_INVALID);
+    p2pi_bulletin_destroy(&board);
+}
+END_TEST
+
+enum { LONG_POST = 500 };
+
+static bool
+sends_long_post(p2pi_bulletin *board, size_t i, bool again)
+{
+    const uint64_t before = p2pi_outbox_bytes_to(outbox, i);
+
+    p2pi_bulletin_send(board, i, again);
+    return p2pi_outbox_bytes_to(outbox, i) > before + LONG_POST;
+}
+
+/* Only the first neighbour sends a receipt, and it then restarts. */
+START_TEST(a_retransmission_skips_confirmed_posts_until_a_restart)
+{
+    const p2pi_bulletin_config config = { .indices = 1, .longest = 1000, .tag = TAG, .forwards = true };
+    p2pi_bulletin *board;
+
+    ck_ok(p2pi_bulletin_new(&board, &node, outbox, &config));
+    ck_ok(p2pi_bulletin_post(board, 0, (uint8_t[LONG_POST]){ 0 }, LONG_POST));
+    ck_assert(sends_long_post(board, 0, false) && sends_long_post(board, 1, false));
+    ck_assert_int_eq(deliver_receipt(board, 0, 0, 1 + POST_HEAD), P2PI_NO_CHANGE);
+    ck_assert(!sends_long_post(board, 0, true) && sends_long_post(board, 1, true));
+    sessions[0].number++;
+    ck_assert(!sends_long_post(board, 0, false));
+    ck_assert(sends_long_post(board, 0, true));
+    p2pi_bulletin_destroy(&board);
+}
+END_TEST
+
 /* Node 3 votes for no input at all. */
 START_TEST(a_node_posts_an_input_that_another_one_lacks)
 {
@@ -341,6 +463,24 @@ START_TEST(a_node_posts_an_input_that_another_one_lacks)
     deliver(3, 3, NODES, none, sizeof none);
     is_done_at(0);
     ck_assert_ptr_nonnull(p2pi_bulletin_get(bulletin(), 0, 1));
+}
+END_TEST
+
+/* Node 1 votes for no input. Nodes 2 and 3 are the first two holders of its input, but node 0 is needed for the rest. */
+START_TEST(a_false_vote_provokes_few_copies)
+{
+    uint8_t votes[NODES][P2PI_DIGEST] = { { 0 } };
+
+    begin_inputs();
+    deliver_inputs(3);
+    deliver(1, 1, NODES, votes, sizeof votes);
+    for (uint8_t rank = 0; rank < (uint8_t)NODES; rank++)
+        crypto_generichash(votes[rank], P2PI_DIGEST, &rank, 1, NULL, 0);
+    for (uint32_t author = 2; author < NODES; author++)
+        deliver(author, author, NODES, votes, sizeof votes);
+    is_done_at(0);
+    for (size_t s = 1; s < NODES; s++)
+        ck_assert((p2pi_bulletin_get(bulletin(), 0, s) != NULL) == (s != 1));
 }
 END_TEST
 
@@ -407,13 +547,18 @@ robust_rules_suite(void)
     tcase_add_test(tc, each_restored_edge_renews_the_wait_for_vectors);
     tcase_add_test(tc, a_node_may_finish_after_its_neighbours_have_left);
     tcase_add_test(tc, a_root_that_returns_gets_the_model_at_once);
+    tcase_add_loop_test(tc, few_roots_send_the_model_to_one_that_differs, 0, 2);
+    tcase_add_loop_test(tc, one_genuine_copy_serves_for_all_holders_of_a_model, 0, 2);
     tcase_add_loop_test(tc, f_other_models_change_no_bit, 0, 2);
     tcase_add_loop_test(tc, the_result_suits_the_own_numbers, 0, 3);
     tcase_add_test(tc, a_repeated_exchange_gets_the_result_again);
     tcase_add_loop_test(tc, a_node_forwards_only_a_credible_claim, 0, 3);
     tcase_add_test(tc, a_post_without_a_signature_must_come_from_its_author);
     tcase_add_test(tc, posts_are_sent_in_bursts_and_again_after_a_loss);
+    tcase_add_loop_test(tc, receipts_are_validated, 0, 2);
+    tcase_add_test(tc, a_retransmission_skips_confirmed_posts_until_a_restart);
     tcase_add_test(tc, a_node_posts_an_input_that_another_one_lacks);
+    tcase_add_test(tc, a_false_vote_provokes_few_copies);
     tcase_add_test(tc, a_silent_node_delays_only_one_exchange);
     tcase_add_test(tc, the_votes_of_others_end_the_wait_for_an_input);
     tcase_add_test(tc, the_wait_for_an_input_names_its_remedies);

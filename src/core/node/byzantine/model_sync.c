@@ -12,7 +12,8 @@ enum { DIGEST = crypto_generichash_BYTES_MIN, MODEL_AT = P2PI_HEADER_BYTES + DIG
 typedef struct {
     p2pi_packet *packet[2]; /* at round % 2, because the neighbour may be one round ahead */
     uint32_t round[2];
-    bool differs; /* its model may differ from this node's, so send it the full model every round */
+    bool differs; /* its model may differ from this node's, so it needs the full model every round */
+    bool is_hashed[2], is_genuine[2]; /* the model in the packet has been hashed, and matches the digest */
 } root;
 
 struct p2pi_model_sync {
@@ -56,9 +57,9 @@ own_digest(p2pi_model_sync *self)
 }
 
 static void
-send_to(p2pi_model_sync *self, size_t i)
+send_to(p2pi_model_sync *self, size_t i, bool with_model)
 {
-    const size_t bytes = self->of[i].differs ? p2pi_bytes_of(self->x) : 0;
+    const size_t bytes = with_model ? p2pi_bytes_of(self->x) : 0;
     const p2pi_header h = p2pi_outbox_header(self->outbox, P2PI_MODEL_SYNC, self->node->round, DIGEST + bytes);
     p2pi_packet *packet = p2pi_outbox_packet(self->outbox, &h, NULL);
 
@@ -70,17 +71,40 @@ send_to(p2pi_model_sync *self, size_t i)
 }
 
 /*
+ * A neighbour needs only one copy of each distinct model, and an attacker can pretend to need it in every round. This
+ * node therefore sends just the digest if f + 1 nodes with the same model precede it, in a cyclic order that starts
+ * at a different node in each round. The first honest holder of a model thus always sends it. Test:
+ * few_roots_send_the_model_to_one_that_differs.
+ */
+static bool
+has_turn(const p2pi_model_sync *self)
+{
+    const p2pi_node_state *node = self->node;
+    const size_t nodes = p2p_swarm_size(node->swarm), place = ((size_t)node->rank + node->round) % nodes;
+    size_t earlier_holders = 0;
+
+    for (size_t i = 0; i < node->near.degree; i++)
+        earlier_holders += !self->of[i].differs && p2pi_edge_is_active(node, i) &&
+                           ((size_t)node->near.peers[i] + node->round) % nodes < place;
+    return earlier_holders <= node->tolerated;
+}
+
+/*
  * An absent root misses updates, and after rejoining would work with a stale model until the next comparison. It is
  * therefore marked to receive the model in its first round back. Test: a_root_that_returns_gets_the_model_at_once.
  */
 void
 p2pi_model_sync_send(p2pi_model_sync *self)
 {
-    for (size_t i = 0; self != NULL && i < self->node->near.degree; i++)
+    if (self == NULL)
+        return;
+    const bool sends_model = has_turn(self);
+
+    for (size_t i = 0; i < self->node->near.degree; i++)
         if (!p2pi_edge_is_active(self->node, i))
             self->of[i].differs = true;
         else if (self->of[i].differs || self->node->round % EVERY == 1)
-            send_to(self, i);
+            send_to(self, i, self->of[i].differs && sends_model);
 }
 
 /* Takes ownership of the packet, which is kept for p2pi_model_sync_apply in the round that it names. */
@@ -101,25 +125,65 @@ p2pi_model_sync_take(p2pi_model_sync *self, p2pi_node_message *message)
     p2pi_packet_release(self->node, &r->packet[h->round % 2]);
     r->packet[h->round % 2] = message->packet;
     r->round[h->round % 2] = h->round;
+    r->is_hashed[h->round % 2] = false;
     message->packet = NULL;
     return P2PI_NO_CHANGE;
 }
 
+/* Returns the neighbour's message of this round, or NULL. */
+static const p2pi_packet *
+packet_of(const p2pi_model_sync *self, const root *r)
+{
+    const uint32_t round = self->node->round;
+
+    return r->round[round % 2] == round ? r->packet[round % 2] : NULL;
+}
+
+/*
+ * Returns the model with this digest from any neighbour that has sent it, or else the local model. It is hashed, or
+ * an attacker could supply a false model in the name of all honest nodes. Test:
+ * one_genuine_copy_serves_for_all_holders_of_a_model.
+ */
+static const void *
+find_model(p2pi_model_sync *self, const uint8_t *digest)
+{
+    const size_t at = self->node->round % 2;
+
+    for (root *r = self->of; r < self->of + self->node->near.degree; r++) {
+        const p2pi_packet *packet = packet_of(self, r);
+
+        if (packet == NULL || packet->len == MODEL_AT ||
+            memcmp(packet->bytes + P2PI_HEADER_BYTES, digest, DIGEST) != 0)
+            continue;
+        if (!r->is_hashed[at]) {
+            uint8_t actual[DIGEST];
+
+            crypto_generichash(actual, DIGEST, packet->bytes + MODEL_AT, p2pi_bytes_of(self->x), NULL, 0);
+            r->is_genuine[at] = memcmp(actual, digest, DIGEST) == 0;
+            r->is_hashed[at] = true;
+        }
+        if (r->is_genuine[at])
+            return packet->bytes + MODEL_AT;
+    }
+    return self->x.data;
+}
+
 /*
  * Update r->differs from this round's message, and return the neighbour's model. Returns the local model instead if
- * the two are equal or the neighbour sent none.
+ * the two are equal, or if nobody has sent that model.
  */
 static const void *
 model_of(p2pi_model_sync *self, root *r)
 {
-    const uint32_t round = self->node->round;
-    const p2pi_packet *packet = r->packet[round % 2];
+    const p2pi_packet *packet = packet_of(self, r);
 
-    if (packet == NULL || r->round[round % 2] != round)
+    if (packet == NULL)
         return self->x.data;
     P2PI_ASSERT(packet->len == MODEL_AT || packet->len == MODEL_AT + p2pi_bytes_of(self->x));
     r->differs = memcmp(packet->bytes + P2PI_HEADER_BYTES, own_digest(self), DIGEST) != 0;
-    return r->differs && packet->len > MODEL_AT ? packet->bytes + MODEL_AT : self->x.data;
+    if (!r->differs)
+        return self->x.data;
+    return packet->len > MODEL_AT ? packet->bytes + MODEL_AT : find_model(self, packet->bytes + P2PI_HEADER_BYTES);
 }
 
 /*

@@ -8,6 +8,9 @@
  * its model with the coordinate-wise trimmed mean, dropping the f lowest and f highest values. With more than 3 f
  * nodes, this contracts the range of the honest models (Dolev, Lynch, Pinter, Stark, Weihl, JACM 33(3), 1986).
  *
+ * Of the nodes that have the same model, only f + 1 send it in a round. The others send its digest, by which the
+ * receiver finds it.
+ *
  * A MODEL_SYNC message contains the digest, optionally followed by the model, and precedes the first vector of its
  * round. PROTOCOL.md: "Byzantine nodes". Test: an_equivocator_does_not_split_the_roots.
  *
