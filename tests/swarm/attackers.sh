@@ -104,8 +104,14 @@ fits_raw_tables_on_a_torus() {
     done
     ends "$attacker" 120
     started=$silent
-    "$P2POPT" predict --json --model torus/1/model.json --output torus/predictions.csv torus/1.csv |
-        json rmse | awk '{ print } $1 > 0.2 && $1 < 0.33 { good = 1 } END { exit !good }'
+    { head -n 1 torus/0.csv && for rank in $honest; do tail -n +2 "torus/$rank.csv"; done; } >torus/pooled.csv
+    rmse=$("$P2POPT" predict --json --model torus/1/model.json --output torus/predictions.csv torus/pooled.csv | json rmse)
+    # The normal equations of the centred columns give the least RMSE on the rows of the honest sites.
+    awk -F, -v rmse="$rmse" 'function c(i, k) { return product[i, k] / n - sum[i] * sum[k] / n / n }
+        NR > 1 { n++; for (i = 1; i <= 3; i++) { sum[i] += $i; for (k = 1; k <= 3; k++) product[i, k] += $i * $k } }
+        END { explained = c(2, 2) * c(1, 3) ^ 2 - 2 * c(1, 2) * c(1, 3) * c(2, 3) + c(1, 1) * c(2, 3) ^ 2
+            least = sqrt(c(3, 3) - explained / (c(1, 1) * c(2, 2) - c(1, 2) ^ 2))
+            print rmse, least; exit !(rmse > 0.999 * least && rmse < 1.01 * least) }' torus/pooled.csv
 }
 check "real nodes fit raw tables on a torus despite an attacker" fits_raw_tables_on_a_torus
 
