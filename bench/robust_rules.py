@@ -1,12 +1,16 @@
 """All aggregators against all attacks, on equal and unequal sites with similar and different data.
 
 Usage: robust_rules.py [--quick | RULE...], in the build folder. --quick takes a few rounds with two rules.
+       robust_rules.py --cost [--quick | NODES,PARAMETERS...] measures instead what --max-byzantine 1 costs in traffic
+       and accuracy, with default settings.
 
 Each figure is f - f* of a logistic regression on the pooled rows of the honest sites. This script computes it.
 The table goes to standard error, the rows for run-bench.sh to standard output, and each run to bench/robust.tsv.
 """
 
 import itertools
+import json
+import subprocess
 import sys
 import tempfile
 from pathlib import Path
@@ -39,30 +43,45 @@ DRIFTS = [f"drift:strength={strength}" for strength in (0.5, 0.8, 1, 3, 100)]
 CONTROL = ["stop+skip+huge-smoothness+false-link-state+flapping-link", "bad-resync+bye:at=200"]
 OF_THE_LARGEST = ["label-flip", "drift:strength=0.8", "drift:strength=100"]
 
+# For --cost. The sites hold different data, and each run has its options and its attack.
+COST_SIZES, COST_ROWS = ["9,20", "9,100", "25,20"], 200
+COST_RUNS = {
+    "unprotected": ("", None),
+    "protected": (TOLERATE, None),
+    "protected, sign-flip": (TOLERATE, "sign-flip"),
+    "protected, noise": (TOLERATE, "noise"),
+    "protected, dissensus": (TOLERATE, "dissensus"),
+    "protected, false-post": (TOLERATE, "false-post:kind=split"),
+    "SGD, unprotected": ("--batch 16", None),
+    "SGD, protected": (f"{TOLERATE} --batch 16", None),
+}
+
 
 class Table:
     """The rows of all sites. Different sites have their own means, coefficients and intercepts."""
 
-    def __init__(self, sizes, different, seed, path):
-        random = np.random.default_rng(seed)
-        common, parts = random.normal(size=COLUMNS) * 0.8, []
+    def __init__(self, sizes, different, seed, path, columns=COLUMNS):
+        random, scale = np.random.default_rng(seed), (COLUMNS / columns) ** 0.5
+        common, parts = random.normal(size=columns) * 0.8, []
         for site, size in enumerate(sizes):
-            x = np.round(random.normal(size=(size, COLUMNS)) + different * 0.7 * random.normal(size=COLUMNS), 4)
-            score = x @ (common + different * 0.2 * random.normal(size=COLUMNS)) + different * 0.5 * random.normal()
+            x = np.round(random.normal(size=(size, columns)) + different * 0.7 * random.normal(size=columns), 4)
+            coefficients = scale * (common + different * 0.2 * random.normal(size=columns))
+            score = x @ coefficients + different * 0.5 * random.normal()
             y = np.where(random.random(size) < 1 / (1 + np.exp(-score)), 1, -1)
             parts.append(np.c_[x, np.full(size, site), y])
         rows = np.vstack(parts)
-        names = [f"x{k}" for k in range(COLUMNS)] + ["site", "y"]
+        names = [f"x{k}" for k in range(columns)] + ["site", "y"]
         np.savetxt(path, rows, "%.10g", ",", header=",".join(names), comments="")
-        self.path, self.site = path, rows[:, COLUMNS]
-        self.signed = np.c_[rows[:, :COLUMNS], np.ones(len(rows))] * rows[:, -1:]
+        self.path, self.site = path, rows[:, columns]
+        self.signed = np.c_[rows[:, :columns], np.ones(len(rows))] * rows[:, -1:]
         self.minimum = {}
 
     def value(self, w, chosen):
         return np.logaddexp(0, -self.signed[chosen] @ w).mean() + LAMBDA / 2 * w[:-1] @ w[:-1]
 
     def optimum(self, chosen):
-        a, w, ridge = self.signed[chosen], np.zeros(COLUMNS + 1), np.diag([LAMBDA] * COLUMNS + [0])
+        a = self.signed[chosen]
+        w, ridge = np.zeros(a.shape[1]), np.diag([LAMBDA] * (a.shape[1] - 1) + [0])
         for _ in range(20):
             p = 1 / (1 + np.exp(a @ w))
             w -= np.linalg.solve((a.T * p * (1 - p)) @ a / len(a) + ridge, ridge @ w - a.T @ p / len(a))
@@ -158,6 +177,35 @@ class Bench:
         print(f"{'site 0 alone':18}", *(f"|{gap:8.2g}{'':16}" for gap in alone), file=sys.stderr)
 
 
+def run_default(table, graph, options, attack=None):
+    """Return the bytes per node, the rounds, the excess loss relative to that of x = 0, and the exit status."""
+    output, attacker = table.path.with_suffix(".out"), ATTACKER if attack else -1
+    command = f"./p2popt run --transport sim --nodes {int(table.site[-1]) + 1} --topology {graph} --shard column:site"
+    command += f" --data csv:label=y,scale=none:{table.path} --problem logistic:lambda={LAMBDA} {options}"
+    command += f" --optimum none --json --quiet --force --output {output}"
+    command += f" --byzantine {attack}@{attacker}" if attack else ""
+    done = subprocess.run(command.split(), capture_output=True, text=True)
+    result, w = json.loads(done.stdout), np.load(output / "solution.npy").ravel()
+    error = max(table.gap(w, attacker), 0) / table.gap(0 * w, attacker)
+    return result["bytes_per_node"], result["rounds"], error, done.returncode
+
+
+def measure_cost(*sizes):
+    """Print the kB per node, the rounds and the error of each run. A star marks a run that has reported a failure."""
+    with tempfile.TemporaryDirectory() as folder:
+        for size in sizes or COST_SIZES:
+            nodes, parameters = map(int, size.split(","))
+            table = Table([COST_ROWS] * nodes, True, 0, Path(folder) / "table.csv", parameters - 1)
+            print(f"{f'{nodes} nodes, {parameters} parameters':32}{'complete':>23}{'torus':>23}", file=sys.stderr)
+            for name, (options, attack) in COST_RUNS.items():
+                line = f"  {name:30}"
+                for graph in SIZES:
+                    sent, rounds, error, status = run_default(table, graph, options, attack)
+                    line += f"{sent / 1e3:7.0f}{rounds:6}{error:9.1e}{'*' if status else ' '}"
+                    print("row", f"robust-cost, {size}", graph, name, f"{sent / 1e3:.0f}", "kB", 0, 0, sep="\t")
+                print(line, file=sys.stderr, flush=True)
+
+
 def main(*chosen):
     with tempfile.TemporaryDirectory() as folder, open("bench/robust.tsv", "w") as log:
         bench = Bench(Path(folder), log)
@@ -170,7 +218,12 @@ def main(*chosen):
 
 
 if __name__ == "__main__":
-    if sys.argv[1:] == ["--quick"]:
+    if sys.argv[1:] == ["--cost", "--quick"]:
+        COST_RUNS = {"protected": (f"{TOLERATE} --rounds 5", "sign-flip")}
+        measure_cost("9,3")
+    elif sys.argv[1:2] == ["--cost"]:
+        measure_cost(*sys.argv[2:])
+    elif sys.argv[1:] == ["--quick"]:
         ROUNDS, TABLES = 5, 1
         main(TOLERATE, "median")
     else:
