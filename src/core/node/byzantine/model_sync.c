@@ -73,11 +73,13 @@ send_to(p2pi_model_sync *self, size_t i, bool with_model)
 /*
  * A neighbour needs only one copy of each distinct model, and an attacker can pretend to need it in every round. This
  * node therefore sends just the digest if f + 1 nodes with the same model precede it, in a cyclic order that starts
- * at a different node in each round. The first honest holder of a model thus always sends it. Test:
- * few_roots_send_the_model_to_one_that_differs.
+ * at a different node in each round. The first honest one among them sends the model, unless it has drifted away
+ * since their last comparison, or has no edge to that neighbour. The neighbour then uses its own model instead, which
+ * is safe but does not bring the two closer, until the next comparison or until the order puts this node among the
+ * first. Test: few_roots_send_the_model_to_one_that_differs.
  */
 static bool
-has_turn(const p2pi_model_sync *self)
+must_send_model(const p2pi_model_sync *self)
 {
     const p2pi_node_state *node = self->node;
     const size_t nodes = p2p_swarm_size(node->swarm), place = ((size_t)node->rank + node->round) % nodes;
@@ -91,14 +93,15 @@ has_turn(const p2pi_model_sync *self)
 
 /*
  * An absent root misses updates, and after rejoining would work with a stale model until the next comparison. It is
- * therefore marked to receive the model in its first round back. Test: a_root_that_returns_gets_the_model_at_once.
+ * therefore marked as differing, so that f + 1 nodes send it the model in its first round back. Test:
+ * a_root_that_returns_gets_the_model_at_once.
  */
 void
 p2pi_model_sync_send(p2pi_model_sync *self)
 {
     if (self == NULL)
         return;
-    const bool sends_model = has_turn(self);
+    const bool sends_model = must_send_model(self);
 
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (!p2pi_edge_is_active(self->node, i))
@@ -140,8 +143,8 @@ packet_of(const p2pi_model_sync *self, const root *r)
 }
 
 /*
- * Returns the model with this digest from any neighbour that has sent it, or else the local model. It is hashed, or
- * an attacker could supply a false model in the name of all honest nodes. Test:
+ * Returns the model with this digest from any neighbour that has sent it, or else the local model. The copy must match
+ * the digest, because an attacker could otherwise supply a false model in the name of all honest nodes. Test:
  * one_genuine_copy_serves_for_all_holders_of_a_model.
  */
 static const void *
