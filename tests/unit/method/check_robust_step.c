@@ -292,6 +292,33 @@ START_TEST(the_length_falls_at_an_active_bound)
 }
 END_TEST
 
+/*
+ * At the bound, the gradients lead outwards, so there is no pull. A zero gradient then shrinks the average by its
+ * weight, which is 1 / sqrt(256) in the 256th round, and 0.1 near either end of the run or if the user says so.
+ */
+START_TEST(the_automatic_weight_of_a_gradient_is_small_in_the_middle_of_a_run)
+{
+    static const struct {
+        const char *method, *average;
+        uint32_t round;
+        double weight;
+    } cases[] = {
+        { "byz-ef21", "u", 255, 1.0 / 16 },    { "robust-choco", "v", 255, 1.0 / 16 },
+        { "byz-ef21", "u", 50, 0.1 },          { "robust-choco", "v", ROUNDS - 50, 0.1 },
+        { "byz-ef21:eta=0.1", "u", 255, 0.1 }, { "robust-choco:momentum=0.9", "v", 255, 0.1 },
+    };
+
+    task.set = "(box:lo=-1,hi=1)";
+    start(cases[_i].method, "trimmed-mean:f=2");
+    ck_ok(lockstep_rounds(&t.swarm, 0, cases[_i].round));
+    const double before = *state(0, cases[_i].average);
+
+    task.weight[0] = 0;
+    ck_ok(lockstep_round(&t.swarm, cases[_i].round));
+    ck_assert_double_eq_tol(*state(0, cases[_i].average) / before, 1 - cases[_i].weight, 1e-12);
+}
+END_TEST
+
 /* The references of the sizes do not pass the aggregator, so they do not disturb its memory. */
 START_TEST(an_aggregator_with_memory_is_accepted)
 {
@@ -319,6 +346,7 @@ robust_step_suite(void)
     tcase_add_loop_test(tc, the_steps_do_not_depend_on_the_unit_of_the_loss, 0, 4);
     tcase_add_loop_test(tc, noise_on_the_statistics_does_not_prevent_convergence, 0, 2);
     tcase_add_test(tc, the_length_falls_at_an_active_bound);
+    tcase_add_loop_test(tc, the_automatic_weight_of_a_gradient_is_small_in_the_middle_of_a_run, 0, 6);
     tcase_add_test(tc, an_aggregator_with_memory_is_accepted);
     suite_add_tcase(suite, tc);
     return suite;
