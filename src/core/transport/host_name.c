@@ -4,6 +4,7 @@
 #include "core/base/text.h"
 #include "core/transport/dial/lookup.h"
 
+#include <math.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,19 +15,16 @@ enum { NAME_SIZE = 256, ADDRESS_SIZE = 64 };
 enum { PAUSE = 1, OVERDUE = 3 }; /* seconds between two look-ups, and until a pending one counts as a failure */
 /*
  * Seconds for which one of several addresses is tried. A turn lasts 1 s in the first pass and 1 s more in each further
- * one, so that slow links connect too. An address that has accepted the connection gets time for the handshake.
+ * one, so that slow links connect too.
  */
-enum { TURN_MAX = 4, HANDSHAKE_TURN = 30 };
+enum { TURN_MAX = 4 };
 
 static const char scheme[] = "tcp://", no_answer[] = "the name server has not answered";
 
-/* A source address and a semicolon may precede the host. */
 static const char *
 host_of(const char *tcp_endpoint)
 {
-    const char *semicolon = strrchr(tcp_endpoint, ';');
-
-    return semicolon != NULL ? semicolon + 1 : tcp_endpoint + strlen(scheme);
+    return tcp_endpoint + strlen(scheme);
 }
 
 /* Returns false if the endpoint has no host name. */
@@ -88,7 +86,7 @@ take_addresses(p2pi_resolver *self, const char *endpoint, const struct addrinfo 
 void
 p2pi_resolver_keep(p2pi_resolver *self)
 {
-    self->turn_began = p2pi_clock();
+    self->failure = NULL;
     self->failed_turns = 0;
 }
 
@@ -109,17 +107,28 @@ next_endpoint(const p2pi_resolver *self)
     return next != NULL ? next : first;
 }
 
+bool
+p2pi_resolver_is_undecided(const p2pi_resolver *self)
+{
+    return self->lookup != NULL && self->all.count == 0 && self->failure == NULL;
+}
+
+double
+p2pi_resolver_turn(const p2pi_resolver *self)
+{
+    if (self->all.count < 2)
+        return INFINITY;
+    const size_t passes = self->failed_turns / self->all.count;
+
+    return (double)MIN(1 + passes, TURN_MAX);
+}
+
 void
 p2pi_resolver_rotate(p2pi_resolver *self)
 {
     if (self->all.count < 2)
         return;
-    const size_t usual = MIN(1 + self->failed_turns / self->all.count, TURN_MAX);
-
-    if (p2pi_clock() - self->turn_began < (self->is_in_use ? HANDSHAKE_TURN : (double)usual))
-        return;
     memcpy(self->endpoint, next_endpoint(self), sizeof self->endpoint);
-    self->turn_began = p2pi_clock();
     self->failed_turns++;
 }
 

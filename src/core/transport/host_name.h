@@ -1,6 +1,5 @@
 /*
- * Host names in endpoints. ZeroMQ binds only addresses. It can connect to a name, but resolves it on its I/O thread
- * at every attempt, so a slow name server would stall all other connections (zeromq/libzmq#3243).
+ * Host names in endpoints. ZeroMQ binds only addresses, and a slow name server must not delay a node that reconnects.
  */
 #ifndef P2PI_HOST_NAME_H
 #define P2PI_HOST_NAME_H
@@ -28,10 +27,8 @@ typedef struct {
     double began, next_at;
     p2pi_host_endpoints all;
     char endpoint[P2PI_RESOLVED_SIZE]; /* the member of `all` whose turn it is; "": none is known */
-    double turn_began;
-    size_t failed_turns; /* since the last working connection */
-    const char *failure; /* why the latest look-up has failed or is overdue; NULL: neither */
-    bool is_in_use;      /* set by the caller while a handshake is in progress, which extends the turn */
+    size_t failed_turns;               /* since the last connection */
+    const char *failure;               /* why the latest look-up has failed or is overdue; NULL: neither */
 } p2pi_resolver;
 
 /**
@@ -39,9 +36,13 @@ typedef struct {
  * Returns true if a look-up has ended. A known address survives a failure unless the name has ceased to exist.
  */
 bool p2pi_resolver_poll(p2pi_resolver *self, const char *endpoint, double seconds);
-/** Call this while there is no working connection. It moves on to the next address when a turn is over. */
+/** Returns true while the first look-up is pending, and not yet overdue. */
+bool p2pi_resolver_is_undecided(const p2pi_resolver *self);
+/** Returns the seconds that the current address may take to accept a connection. Infinity: it is the only one. */
+double p2pi_resolver_turn(const p2pi_resolver *self);
+/** Move on to the next address, because the current one has failed. */
 void p2pi_resolver_rotate(p2pi_resolver *self);
-/** Call this while the connection works, so that its address is tried first after a failure. */
+/** Forget the failures, because an address has accepted a connection. */
 void p2pi_resolver_keep(p2pi_resolver *self);
 /** Returns true if the host has several addresses, and each has had its turn in vain. */
 bool p2pi_resolver_has_tried_all(const p2pi_resolver *self);

@@ -164,7 +164,7 @@ find_endpoint(p2p_meeting *m, const char *address, const char *earlier, char end
         return listen_as(m, m->host, earlier, endpoint);
     if (address != NULL)
         P2P_TRY(p2pi_dial_plan(&dial, &(p2pi_way){ .endpoint = address }));
-    if (m->host != NULL || (address != NULL && p2pi_dial_is_needed(&dial))) {
+    if (m->host != NULL || (address != NULL && p2pi_dial_is_indirect(&dial))) {
         strcpy(endpoint, p2pi_endpoint_is_relay(address) ? address : "nat");
         return m->listen == NULL
                    ? P2P_OK

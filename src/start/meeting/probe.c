@@ -92,7 +92,7 @@ attempt(p2pi_edge_probe *probe, int cancel)
 {
     p2pi_stream stream = { .fd = -1, .cancel = cancel };
 
-    if (p2pi_dial_connect(&probe->dial, &stream) == P2P_OK && p2pi_dial_meet(&probe->dial, &stream) == P2P_OK)
+    if (p2pi_dial_connect(&probe->dial, NULL, &stream) == P2P_OK && p2pi_dial_meet(&probe->dial, &stream) == P2P_OK)
         probe->has_found = (listen_for_answer(&stream, probe->key) & probe->wanted) != 0;
     p2pi_stream_close(&stream);
     probe->attempts++;

@@ -10,17 +10,22 @@
 #include "core/transport/zmq/zmq_socket.h"
 #include "runner.h"
 #include "start/meeting/door.h"
+#include "start/meeting/visit.h"
 
 #include <arpa/inet.h>
 #include <linux/filter.h>
+#include <malloc.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/time.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <zmq.h>
@@ -119,6 +124,12 @@ noticed(void *user, const char *line)
     snprintf(p->notice, sizeof p->notice, "%s", line);
 }
 
+static void
+hindered(void *user, size_t neighbour, const char *line)
+{
+    (void)user, (void)neighbour, (void)line;
+}
+
 /* A listening socket on a free port. */
 static void
 listen_on(party *p)
@@ -157,7 +168,7 @@ open_party(party *p, const party *other, uint32_t rank, int secure, const char *
                     .arrived = arrived,
                     .changed = changed,
                     .noticed = noticed,
-                    .hindered = NULL,
+                    .hindered = hindered,
                     .is_encrypted = secure,
                     .arriving = arriving },
     };
@@ -991,7 +1002,7 @@ END_TEST
 
 /* ---- backlogs. The ways from b to a: */
 
-enum { BY_TUNNEL, BY_ACCEPTED, BY_OUTGOING };
+enum { BEHIND_NAT, BY_ACCEPTED, BY_OUTGOING };
 enum { FLOOD_FRAMES = 2000 }; /* of BOUND - 100 bytes. They are twice the limit of a link without long messages */
 
 /* Open only a, which looks for b at the endpoint of this party. */
@@ -1055,7 +1066,7 @@ send_frames(void *socket, int count)
 START_TEST(a_message_of_many_frames_ends_its_connection)
 {
     void *context = zmq_ctx_new();
-    void *socket = open_with_raw_b(context, _i == BY_ACCEPTED ? ZMQ_DEALER : ZMQ_ROUTER, _i == BY_TUNNEL);
+    void *socket = open_with_raw_b(context, _i == BY_ACCEPTED ? ZMQ_DEALER : ZMQ_ROUTER, _i == BEHIND_NAT);
     char id[16];
 
     if (_i == BY_ACCEPTED) {
@@ -1100,13 +1111,13 @@ END_TEST
 /* The reader stops with all bytes that may be in transit. Together, the messages have more than twice the limit. */
 START_TEST(an_honest_neighbour_keeps_its_connection)
 {
-    party *sender = _i == BY_TUNNEL ? &b : &a;
-    party *receiver = _i == BY_TUNNEL ? &a : &b;
+    party *sender = _i == BEHIND_NAT ? &b : &a;
+    party *receiver = _i == BEHIND_NAT ? &a : &b;
 
     bound = 3 << 20;
     transit = 2 * bound;
     tcp_timeout = 600;
-    if (_i == BY_TUNNEL)
+    if (_i == BEHIND_NAT)
         open_with_a_behind_nat();
     else
         open_both(1);
@@ -1542,7 +1553,7 @@ open_real_b(void)
     ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
 }
 
-/* ZeroMQ notices the end of a connection at every hundredth frame that is read. */
+/* ZeroMQ notices the end of a connection at every hundredth frame that is read. Only the first frame is passed on. */
 START_TEST(a_connection_that_ends_between_frames_aborts_no_node)
 {
     void *context = zmq_ctx_new();
@@ -1562,7 +1573,7 @@ START_TEST(a_connection_that_ends_between_frames_aborts_no_node)
     zmq_close(router);
     zmq_ctx_term(context);
     poll(NULL, 0, 100);
-    wait_for(a.overflows == 1);
+    wait_for(a.got == 1);
     open_real_b();
     wait_for(a.up == 2);
     ck_assert(send_text(&a, "hello", 5));
@@ -1902,7 +1913,7 @@ START_TEST(a_relay_cannot_delete_or_merge_frames)
 }
 END_TEST
 
-/* Whether ZeroMQ accepts an early READY depends on the contents of the heap, so the test examines the filter. */
+/* The filter alone, which does not depend on the version of ZeroMQ or on the contents of the heap. */
 START_TEST(a_tunnel_lets_no_handshake_skip_its_welcome)
 {
     static const char *const commands[] = { "\5READY", "\7WELCOME", "\5HELLO" };
@@ -1911,6 +1922,215 @@ START_TEST(a_tunnel_lets_no_handshake_skip_its_welcome)
 
     memcpy(stream + 64 + 2, commands[_i], 1 + (size_t)commands[_i][0]);
     ck_assert_int_eq(p2pi_frame_order_follow(&order, stream, sizeof stream), _i > 0);
+}
+END_TEST
+
+/* Appends a command or a message of a CURVE server whose session key consists of zeros. */
+static size_t
+forge_frame(uint8_t *out, const char *name, const char *purpose, uint8_t number, const char *text, size_t len)
+{
+    static const uint8_t key[crypto_box_BEFORENMBYTES];
+    const size_t name_len = 1 + (size_t)name[0];
+    uint8_t nonce[crypto_box_NONCEBYTES] = { [23] = number };
+
+    memcpy(nonce, purpose, 16);
+    out[0] = number == 1 ? 4 : 0;
+    out[1] = (uint8_t)(name_len + 8 + crypto_box_MACBYTES + len);
+    memcpy(out + 2, name, name_len);
+    memcpy(out + 2 + name_len, nonce + 16, 8);
+    ck_assert_int_eq(crypto_box_easy_afternm(out + 10 + name_len, (const uint8_t *)text, len, nonce, key), 0);
+    return 2 + (size_t)out[1];
+}
+
+static atomic_bool impostor_has_ended;
+
+/*
+ * Answers one connection at the address of b, without any key: it skips WELCOME, and sends READY and a message. The
+ * result is the number of bytes that the victim sends afterwards, all of which the impostor could decrypt.
+ */
+static void *
+impersonate_b(void *result)
+{
+    static const char metadata[] = "\13Socket-Type\0\0\0\6ROUTER", forged[] = "\0forged";
+    const int fd = accept_and_greet(&b, "CURVE");
+    uint8_t bytes[64 + 202]; /* the greeting and HELLO */
+    size_t len;
+
+    ck_assert_int_eq(recv(fd, bytes, sizeof bytes, MSG_WAITALL), sizeof bytes);
+    len = forge_frame(bytes, "\5READY", "CurveZMQREADY---", 1, metadata, sizeof metadata - 1);
+    len += forge_frame(bytes + len, "\7MESSAGE", "CurveZMQMESSAGES", 2, forged, sizeof forged - 1);
+    ck_assert_int_eq(send(fd, bytes, len, MSG_NOSIGNAL), (ssize_t)len);
+    *(ssize_t *)result = recv(fd, bytes, sizeof bytes, 0);
+    close(fd);
+    impostor_has_ended = true;
+    return NULL;
+}
+
+static void
+attack_node(void)
+{
+    open_a_for(&b);
+    wait_for(a.up > 0 || impostor_has_ended);
+    ck_assert(!send_text(&a, "gradient", 8));
+    ck_assert_uint_eq(a.up + a.got, 0);
+    open_real_b();
+    wait_for(a.up == 1);
+    close_both();
+}
+
+static void
+attack_guest(void)
+{
+    const p2p_meeting meeting = { .size = sizeof meeting, .identity = &a.identity };
+    p2pi_ticket ticket = { .secret = "of the ticket" };
+    p2pi_visit_log log;
+    p2pi_visit visit = { .meeting = &meeting, .ticket = &ticket, .seconds = 0.5, .log = &log };
+    p2p_card *cards;
+
+    strcpy(ticket.address, b.endpoint);
+    strcpy(ticket.key, b.identity.public_key);
+    ck_ok(p2pi_card_make(&visit.card, "guest", "nat", &a.identity));
+    do {
+        ck_ok(p2pi_visit_run(&visit, &cards));
+        ck_assert(cards == NULL && !log.has_knocked && !log.was_heard);
+    } while (!impostor_has_ended);
+}
+
+static void
+attack_status(void)
+{
+    uint8_t *reply;
+    size_t len;
+
+    do
+        ck_fails(p2pi_zmq_call(&(p2pi_way){ .endpoint = b.endpoint }, b.identity.public_key, &a.identity,
+                               (const uint8_t *)"?", 1, BOUND, 0, &reply, &len),
+                 P2P_ETIMEDOUT, "no answer");
+    while (!impostor_has_ended);
+}
+
+static void
+listen_locally(party *p, const char *path)
+{
+    struct sockaddr_un at = { .sun_family = AF_UNIX };
+
+    close(p->fd);
+    p->fd = socket(AF_UNIX, SOCK_STREAM, 0);
+    snprintf(at.sun_path, sizeof at.sun_path, "%s", path);
+    ck_assert(bind(p->fd, (struct sockaddr *)&at, sizeof at) == 0 && listen(p->fd, 16) == 0);
+    snprintf(p->endpoint, sizeof p->endpoint, "ipc://%.50s", path);
+}
+
+/*
+ * The victim is a node (0), a guest (1), a status query (2), or a node that connects to a local socket (3). ZeroMQ
+ * would take the session key from uninitialised memory. M_PERTURB fills new blocks with zeros, as a real attacker does
+ * by sending long frames beforehand.
+ */
+START_TEST(an_impostor_without_a_key_gets_nothing)
+{
+    static void (*const attacks[])(void) = { attack_node, attack_guest, attack_status, attack_node };
+    pthread_t impostor;
+    ssize_t stolen;
+    char path[50];
+
+    listen_on(&a);
+    listen_on(&b);
+    snprintf(path, sizeof path, "/tmp/p2popt-impostor-%ld", (long)getpid());
+    if (_i == 3)
+        listen_locally(&b, path);
+    impostor_has_ended = false;
+#ifdef M_PERTURB
+    mallopt(M_PERTURB, 0xff);
+#endif
+    ck_assert_int_eq(pthread_create(&impostor, NULL, impersonate_b, &stolen), 0);
+    attacks[_i]();
+    pthread_join(impostor, NULL);
+    unlink(path);
+    ck_assert_int_le(stolen, 0);
+}
+END_TEST
+
+/* Get the name of the only local socket at which this process listens. Other users find it in /proc/net/unix. */
+static void
+find_local_listener(struct sockaddr_un *out)
+{
+    struct sockaddr_un at;
+    int count = 0;
+
+    for (int fd = 0; fd < p2pi_os_descriptor_bound(); fd++) {
+        memset(&at, 0, sizeof at);
+        if (getsockname(fd, (struct sockaddr *)&at, &(socklen_t){ sizeof at }) == 0 && at.sun_family == AF_UNIX &&
+            p2pi_os_is_listening(fd)) {
+            *out = at;
+            count++;
+        }
+    }
+    ck_assert_int_eq(count, 1);
+}
+
+/* Tries the name of the socket, and each descriptor of the parent. Returns true if any of them leads to it. */
+static bool
+can_enter(struct sockaddr_un at, int descriptors)
+{
+    for (int fd = 0; fd <= descriptors; fd++) {
+        const int own = socket(AF_UNIX, SOCK_STREAM, 0);
+
+        if (connect(own, (struct sockaddr *)&at, sizeof at) == 0)
+            return true;
+        close(own);
+        snprintf(at.sun_path, sizeof at.sun_path, "/proc/%ld/fd/%d", (long)getppid(), fd);
+    }
+    return false;
+}
+
+/* A connection to the local socket would bypass the filter. Only root can become another user to try it. */
+START_TEST(another_user_cannot_enter_a_tunnel)
+{
+    enum { NOBODY = 65534 };
+    struct sockaddr_un at;
+    struct stat folder;
+    int status;
+
+    umask(0);
+    listen_on(&a);
+    listen_on(&b);
+    open_a_for(&b);
+    find_local_listener(&at);
+    if (geteuid() == 0) {
+        const int descriptors = p2pi_os_descriptor_bound();
+        const pid_t child = fork();
+
+        if (child == 0)
+            _exit(setuid(NOBODY) == 0 && can_enter(at, descriptors));
+        ck_assert(waitpid(child, &status, 0) == child && status == 0);
+    }
+    ck_assert_int_eq(at.sun_path[0], '/');
+    *strrchr(at.sun_path, '/') = '\0';
+    ck_assert(stat(at.sun_path, &folder) != 0 || (folder.st_mode & 077) == 0);
+    close_both();
+}
+END_TEST
+
+/* ZeroMQ ends the handshake by closing its end of the tunnel, of which the child must not keep a copy. */
+START_TEST(a_forked_child_does_not_keep_an_edge_down)
+{
+    char bytes[64 + 202]; /* the greeting and HELLO */
+
+    listen_on(&a);
+    listen_on(&b);
+    open_a_for(&b);
+    const int fd = accept_and_greet(&b, "CURVE");
+
+    ck_assert_int_eq(recv(fd, bytes, sizeof bytes, MSG_WAITALL), sizeof bytes);
+    const int child = fork_idle_child();
+
+    ck_assert_int_eq(write(fd, "\4\12\5ERROR\003500", 12), 12);
+    open_real_b();
+    wait_for(a.up == 1);
+    close(child);
+    wait(NULL);
+    close(fd);
+    close_both();
 }
 END_TEST
 
@@ -1932,7 +2152,7 @@ reply_for_ever(void *header)
     return sent > 0 && sent < 1 << 30 ? header : NULL;
 }
 
-/* 0: one frame of 16 MiB. 1: endless frames of 4 KiB through a tunnel. 2: the same on a direct connection. */
+/* 0: one frame of 16 MiB. 1: endless frames of 4 KiB. */
 START_TEST(a_status_reply_has_limited_bytes)
 {
     static char headers[2][9] = { { 2, [5] = 1 }, { 3, [7] = 16 } };
@@ -1943,8 +2163,8 @@ START_TEST(a_status_reply_has_limited_bytes)
 
     listen_on(&a);
     ck_assert_int_eq(pthread_create(&attacker, NULL, reply_for_ever, headers[_i > 0]), 0);
-    ck_fails(p2pi_zmq_call(&(p2pi_way){ .endpoint = a.endpoint, .direct = true, .receives = _i == 1 }, NULL, NULL,
-                           (const uint8_t *)"?", 1, 1 << 16, _i == 0 ? 1 : 30, &reply, &len),
+    ck_fails(p2pi_zmq_call(&(p2pi_way){ .endpoint = a.endpoint, .direct = true }, NULL, NULL, (const uint8_t *)"?", 1,
+                           1 << 16, _i == 0 ? 1 : 30, &reply, &len),
              _i == 0 ? P2P_ETIMEDOUT : P2P_EPROTO, _i == 0 ? "no answer" : "the reply is too long");
     ck_assert(pthread_join(attacker, &result) == 0 && result != NULL);
     close(a.fd);
@@ -2027,13 +2247,16 @@ zmq_link_suite(void)
     tcase_add_loop_test(tc, a_forged_error_does_not_keep_an_edge_down, 0, 3);
     tcase_add_loop_test(tc, a_relay_cannot_delete_or_merge_frames, 0, 4);
     tcase_add_loop_test(tc, a_tunnel_lets_no_handshake_skip_its_welcome, 0, 3);
-    tcase_add_loop_test(tc, a_status_reply_has_limited_bytes, 0, HAS_BYTE_COUNTS ? 3 : 2);
+    tcase_add_loop_test(tc, an_impostor_without_a_key_gets_nothing, 0, 4);
+    tcase_add_test(tc, another_user_cannot_enter_a_tunnel);
+    tcase_add_loop_test(tc, a_status_reply_has_limited_bytes, 0, 2);
     suite_add_tcase(suite, tc);
 
     tc = tcase_create("fork");
     tcase_set_tags(tc, "native");
     tcase_set_timeout(tc, 60);
     tcase_add_loop_test(tc, a_forked_child_does_not_keep_the_endpoint, 0, 3);
+    tcase_add_test(tc, a_forked_child_does_not_keep_an_edge_down);
     tcase_add_test(tc, a_forked_child_keeps_the_sockets_of_the_application);
     suite_add_tcase(suite, tc);
 

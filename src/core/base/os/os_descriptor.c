@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <math.h>
 #include <netinet/in.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/resource.h>
@@ -118,6 +119,29 @@ p2pi_os_accept(int listener)
 }
 
 /* macOS defines the option, but does not answer it. */
+int
+p2pi_os_pin_socket(char *path, size_t cap)
+{
+#if defined HAVE_PROC_SELF && defined O_PATH
+    const int fd = open(path, O_PATH | O_CLOEXEC);
+    char pinned[32];
+
+    if (fd < 0)
+        return -1;
+    snprintf(pinned, sizeof pinned, "/proc/self/fd/%d", fd);
+    if (access(pinned, F_OK) == 0) {
+        snprintf(path, cap, "%s", pinned);
+        return fd;
+    }
+    close(fd);
+#else
+    (void)path;
+    (void)cap;
+#endif
+    errno = ENOTSUP;
+    return -1;
+}
+
 bool
 p2pi_os_is_listening(int fd)
 {

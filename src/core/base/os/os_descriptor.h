@@ -6,6 +6,7 @@
 #define P2PI_OS_DESCRIPTOR_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /**
@@ -22,6 +23,11 @@ int p2pi_os_terminal_width(int fd);
 int p2pi_os_socket(int domain, int type);
 /** As accept, without the address. The new socket is blocking. */
 int p2pi_os_accept(int listener);
+/**
+ * Replace the path of a local socket by one that only this process can use, and that outlasts the socket's file.
+ * Returns a descriptor that must stay open for this. It fails, and leaves the path as it is, except on Linux.
+ */
+int p2pi_os_pin_socket(char *path, size_t cap);
 /** Returns true for a socket that listens, and for any socket if the system cannot tell. */
 bool p2pi_os_is_listening(int fd);
 /**

@@ -10,6 +10,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/un.h>
 
 enum {
     ANSWER_MAX = 8,   /* seconds for a connection, and again for the reply of a proxy */
@@ -18,6 +19,14 @@ enum {
     TIMEOUT_MAX = 600
 };
 
+static bool
+is_local_socket(const char *endpoint)
+{
+    const struct sockaddr_un at = { 0 };
+
+    return strncmp(endpoint, "ipc://", 6) == 0 && endpoint[6] != '\0' && strlen(endpoint + 6) < sizeof at.sun_path;
+}
+
 p2p_status
 p2pi_dial_plan(p2pi_dial *self, const p2pi_way *way)
 {
@@ -25,31 +34,81 @@ p2pi_dial_plan(p2pi_dial *self, const p2pi_way *way)
     const char *address = relay || strncmp(way->endpoint, "tcp://", 6) == 0 ? strchr(way->endpoint, '/') + 2 : "";
     char token[2 * sizeof way->token + 1];
 
-    *self = (p2pi_dial){ .timeout = fmin(fmax(way->timeout, TIMEOUT_MIN), TIMEOUT_MAX) };
-    if (!p2pi_address_read(&self->to, address, strlen(address), 0))
+    *self = (p2pi_dial){ .timeout = fmin(fmax(way->timeout, TIMEOUT_MIN), TIMEOUT_MAX), .source = way->source };
+    const bool has_host = p2pi_address_read(&self->to, address, strlen(address), 0);
+
+    if (has_host || is_local_socket(way->endpoint))
+        snprintf(self->endpoint, sizeof self->endpoint, "%s", way->endpoint);
+    if (!has_host)
         return relay ? p2p_fail(P2P_EINVAL, "%.80s: expected relay://HOST:PORT", way->endpoint) : P2P_OK;
     if (relay)
         snprintf(self->request, sizeof self->request, "please relay %s for side %016x\n",
                  sodium_bin2hex(token, sizeof token, way->token, sizeof way->token), (unsigned)way->side);
-    return way->direct ? P2P_OK : p2pi_proxy_choose(&self->proxy, self->to.host);
+    if (!way->direct)
+        P2P_TRY(p2pi_proxy_choose(&self->proxy, self->to.host));
+    self->awaits_end = way->receives || p2pi_dial_is_indirect(self);
+    return P2P_OK;
 }
 
 bool
-p2pi_dial_is_needed(const p2pi_dial *self)
+p2pi_dial_is_indirect(const p2pi_dial *self)
 {
     return self->request[0] != '\0' || self->proxy.kind != P2PI_PROXY_NONE;
 }
 
+/* A silent name server delays only the first connection, because the resolver remembers the addresses. */
+static p2p_status
+connect_by_name(const p2pi_dial *self, p2pi_resolver *resolver, p2pi_stream *stream, double seconds)
+{
+    static const double tick_seconds = 0.05;
+    p2p_status st = P2P_EIO;
+    p2pi_address to;
+    char why[400];
+
+    while (!p2pi_resolver_poll(resolver, self->endpoint, tick_seconds) && p2pi_resolver_is_undecided(resolver))
+        if (p2pi_await(stream->cancel, 0))
+            break;
+    if (resolver->all.count > 0) {
+        const char *address = resolver->endpoint + strlen("tcp://");
+
+        stream->deadline = p2pi_clock() + fmin(seconds, p2pi_resolver_turn(resolver));
+        if (p2pi_address_read(&to, address, strlen(address), 0))
+            st = p2pi_stream_connect(stream, &to);
+    }
+    if (st == P2P_OK)
+        return P2P_OK;
+    p2pi_resolver_rotate(resolver);
+    stream->is_unresolved = resolver->failure != NULL || p2pi_resolver_has_tried_all(resolver);
+    p2pi_resolver_explain(resolver, self->endpoint, why, sizeof why);
+    return p2p_fail(st, "%s", why);
+}
+
+/* TCP doubles the pause between its attempts to connect, so a long attempt would miss the end of a partition. */
+static p2p_status
+connect_directly(const p2pi_dial *self, p2pi_resolver *resolver, p2pi_stream *stream)
+{
+    const double seconds = resolver != NULL ? fmin(self->timeout, ANSWER_MAX) : ANSWER_MAX;
+    const bool rotates = resolver != NULL && p2pi_host_is_named(self->endpoint);
+
+    if (self->to.port == 0)
+        return p2pi_stream_connect_locally(stream, self->endpoint + strlen("ipc://"));
+    stream->source = self->source;
+    stream->deadline = p2pi_clock() + seconds;
+    P2P_TRY(rotates ? connect_by_name(self, resolver, stream, seconds) : p2pi_stream_connect(stream, &self->to));
+    p2pi_os_watch_connection(stream->fd, self->timeout);
+    return P2P_OK;
+}
+
 p2p_status
-p2pi_dial_connect(const p2pi_dial *self, p2pi_stream *stream)
+p2pi_dial_connect(const p2pi_dial *self, p2pi_resolver *resolver, p2pi_stream *stream)
 {
     const p2pi_proxy *proxy = self->proxy.kind != P2PI_PROXY_NONE ? &self->proxy : NULL;
     p2p_status st;
 
+    if (!p2pi_dial_is_indirect(self))
+        return connect_directly(self, resolver, stream);
     stream->deadline = p2pi_clock() + ANSWER_MAX;
     st = p2pi_stream_connect(stream, proxy != NULL ? &proxy->address : &self->to);
-    if (st != P2P_OK && !p2pi_dial_is_needed(self))
-        return st;
     if (st != P2P_OK)
         return proxy == NULL ? p2pi_fail_context(st, "the relay %s cannot be reached", self->to.text)
                              : p2pi_fail_context(st, "the proxy %s (%s) cannot be reached", proxy->address.text,
@@ -111,7 +170,7 @@ p2pi_dial_probe(const char *relay)
     for (way.side = 0; way.side < 2 && st == P2P_OK; way.side++) {
         st = p2pi_dial_plan(&dial, &way);
         if (st == P2P_OK)
-            st = p2pi_dial_connect(&dial, &sides[way.side]);
+            st = p2pi_dial_connect(&dial, NULL, &sides[way.side]);
         if (st == P2P_OK)
             st = send_request(&dial, &sides[way.side]);
     }

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { GREETING = 64, MECHANISM_AT = 12, HANDSHAKE_FRAMES = 2, LONG_FLAG = 2, NAME = 8, NONCE = 8 };
+enum { GREETING = 64, MECHANISM_AT = 12, LONG_FLAG = 2, NAME = 8, NONCE = 8 };
 
 static uint64_t
 big_endian(const uint8_t *bytes, size_t len)
@@ -32,7 +32,7 @@ check_head(p2pi_frame_order *self)
         self->is_client = memcmp(body, "\5HELLO", 6) == 0;
     if (len < NAME + NONCE || (index == 0 && !self->is_client && memcmp(body, "\7WELCOME", NAME) != 0))
         return false;
-    return index < HANDSHAKE_FRAMES ||
+    return index < P2PI_HANDSHAKE_FRAMES ||
            ((self->head[0] & ~LONG_FLAG) == 0 && big_endian(body + NAME, NONCE) == index + self->is_client);
 }
 

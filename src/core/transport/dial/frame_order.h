@@ -14,6 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+enum { P2PI_HANDSHAKE_FRAMES = 2 }; /* that each side sends after its greeting */
+
 /** The position in a stream. It is zeroed at first. */
 typedef struct {
     uint8_t head[64]; /* the greeting, or the beginning of a frame */

@@ -2,7 +2,6 @@
 
 #include "core/base/host.h"
 #include "core/base/os/os_wait.h"
-#include "core/transport/dial/address.h"
 
 #include <stdatomic.h>
 #include <stdio.h>
@@ -17,21 +16,14 @@ struct p2pi_lookup {
     char host[256], port[16];
 };
 
-static void
-resolve(p2pi_lookup *self)
-{
-    const struct addrinfo wanted = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV };
-
-    atomic_store(&self->error, getaddrinfo(self->host, self->port, &wanted, &self->addresses));
-    p2pi_os_event_set(&self->ended);
-}
-
 static void *
 work(void *lookup)
 {
+    const struct addrinfo wanted = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV };
     p2pi_lookup *self = lookup;
 
-    resolve(self);
+    atomic_store(&self->error, getaddrinfo(self->host, self->port, &wanted, &self->addresses));
+    p2pi_os_event_set(&self->ended);
     p2pi_lookup_release(&self);
     return NULL;
 }
@@ -39,8 +31,6 @@ work(void *lookup)
 p2pi_lookup *
 p2pi_lookup_start(const char *host, unsigned port)
 {
-    uint8_t bytes[16];
-    const bool is_numeric = p2pi_address_bytes(host, bytes) > 0;
     p2pi_lookup *self = calloc(1, sizeof *self);
     pthread_t thread;
 
@@ -48,13 +38,11 @@ p2pi_lookup_start(const char *host, unsigned port)
         free(self);
         return NULL;
     }
-    atomic_init(&self->owners, is_numeric ? 1 : 2);
+    atomic_init(&self->owners, 2);
     atomic_init(&self->error, EAI_AGAIN);
     snprintf(self->host, sizeof self->host, "%s", host);
     snprintf(self->port, sizeof self->port, "%u", port);
-    if (is_numeric)
-        resolve(self);
-    else if (p2pi_start_thread(&thread, work, self) == 0)
+    if (p2pi_start_thread(&thread, work, self) == 0)
         pthread_detach(thread);
     else {
         p2pi_os_event_close(&self->ended);

@@ -12,7 +12,7 @@
 
 typedef struct p2pi_lookup p2pi_lookup;
 
-/** Look up the TCP addresses of a host, which may be numeric. Returns NULL if resources have run out. */
+/** Look up the TCP addresses of a host. Returns NULL if resources have run out. */
 p2pi_lookup *p2pi_lookup_start(const char *host, unsigned port);
 /** Returns a descriptor that is readable once the look-up has ended. */
 int p2pi_lookup_fd(const p2pi_lookup *self);

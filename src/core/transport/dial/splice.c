@@ -1,15 +1,14 @@
 #include "core/transport/dial/splice.h"
 
-#include "core/base/clock.h"
 #include "core/base/os/os_descriptor.h"
 #include "core/transport/dial/frame_order.h"
 
 #include <errno.h>
-#include <poll.h>
+#include <math.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 
-enum { BUFFER = 65536, LAST_BYTES = 5000 /* milliseconds of silence after the end of one direction */ };
+enum { BUFFER = 65536, LAST_BYTES = 5 /* seconds of silence after the end of one direction */ };
 
 typedef struct {
     int from, to;
@@ -19,6 +18,13 @@ typedef struct {
     p2pi_frame_order order;
     uint8_t bytes[BUFFER];
 } direction;
+
+struct p2pi_splice {
+    direction out, in;
+    bool awaits_far;
+    double active_at;
+    p2pi_inflow *inflow;
+};
 
 static struct pollfd
 awaited(const direction *self)
@@ -67,29 +73,61 @@ overflows(direction *self, p2pi_inflow *inflow)
     return self->backlog > limit + p2pi_os_unsent_bytes(self->to);
 }
 
-void
-p2pi_splice(int a, int b, int cancel, p2pi_inflow *inflow)
+p2pi_splice *
+p2pi_splice_new(int near, int far, bool awaits_far, p2pi_inflow *inflow)
 {
-    direction *both = calloc(2, sizeof *both);
+    p2pi_splice *self = calloc(1, sizeof *self);
 
-    if (both == NULL)
-        return;
-    both[0].from = both[1].to = a;
-    both[0].to = both[1].from = b;
-    while (!both[0].has_ended || !both[1].has_ended) {
-        struct pollfd fds[] = { awaited(&both[0]), awaited(&both[1]), { cancel, POLLIN, 0 } };
+    if (self == NULL)
+        return NULL;
+    self->out.from = self->in.to = near;
+    self->out.to = self->in.from = far;
+    self->awaits_far = awaits_far;
+    self->inflow = inflow;
+    return self;
+}
 
-        if (poll(fds, 3, both[0].has_ended || both[1].has_ended ? LAST_BYTES : -1) <= 0 || fds[2].revents != 0)
-            break;
-        if (fds[1].revents & POLLIN)
-            atomic_store(&inflow->received_at, (unsigned)p2pi_clock());
-        for (int i = 0; i < 2; i++)
-            if (fds[i].revents != 0)
-                advance(&both[i]);
-        if (overflows(&both[1], inflow)) {
-            atomic_store(&inflow->has_overflowed, true);
-            break;
-        }
+static double
+deadline_of(const p2pi_splice *self)
+{
+    return self->out.has_ended || self->in.has_ended ? self->active_at + LAST_BYTES : INFINITY;
+}
+
+double
+p2pi_splice_watch(const p2pi_splice *self, struct pollfd fds[2])
+{
+    fds[0] = awaited(&self->out);
+    fds[1] = awaited(&self->in);
+    return deadline_of(self);
+}
+
+bool
+p2pi_splice_advance(p2pi_splice *self, const struct pollfd fds[2], double now)
+{
+    if (fds[0].revents == 0 && fds[1].revents == 0)
+        return now < deadline_of(self);
+    self->active_at = now;
+    if (fds[1].revents & POLLIN)
+        atomic_store(&self->inflow->received_at, (unsigned)now);
+    if (fds[0].revents != 0)
+        advance(&self->out);
+    if (fds[1].revents != 0)
+        advance(&self->in);
+    if (overflows(&self->in, self->inflow)) {
+        atomic_store(&self->inflow->has_overflowed, true);
+        return false;
     }
-    free(both);
+    return !self->out.has_ended || (self->awaits_far && !self->in.has_ended);
+}
+
+size_t
+p2pi_splice_unsent(const p2pi_splice *self)
+{
+    return self->out.end - self->out.start;
+}
+
+bool
+p2pi_splice_has_handshake(const p2pi_splice *self)
+{
+    return self->in.order.frames > P2PI_HANDSHAKE_FRAMES;
 }

@@ -1,24 +1,41 @@
-/* Copies bytes between two sockets, in both directions. A direction ends if it fails the check of frame_order.h. */
+/*
+ * Copies bytes in both directions between a local socket (near) and a connection (far), without ever waiting. A
+ * direction ends if it fails the check of frame_order.h.
+ */
 #ifndef P2PI_SPLICE_H
 #define P2PI_SPLICE_H
 
+#include <poll.h>
 #include <stdatomic.h>
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
-/** The bytes from b to a. Other threads may use all members. */
+/** The bytes from far to near. Other threads may use all members. */
 typedef struct {
-    atomic_uint received_at;    /* whole seconds of p2pi_clock at which b was last readable */
-    _Atomic uint64_t limit;     /* of the bytes that the reader of a has got, but has not delivered; 0: none */
+    atomic_uint received_at;    /* whole seconds of p2pi_clock at which far was last readable */
+    _Atomic uint64_t limit;     /* of the bytes that the reader of near has got, but has not delivered; 0: none */
     _Atomic uint64_t delivered; /* the reader adds its bytes here, and the copy takes them away */
     atomic_bool has_overflowed; /* the limit has ended a copy */
 } p2pi_inflow;
 
+typedef struct p2pi_splice p2pi_splice;
+
 /**
- * Copy until both directions have ended, a socket fails, `cancel` is readable, or the inflow exceeds its limit. The
- * end of one direction is passed on, and the other one then gets a few seconds. The sockets must not block. The
- * caller closes them.
+ * The sockets must not block, and the caller closes them. The end of one direction is passed on, and the other one
+ * then gets a few seconds. Unless `awaits_far`, the end of near completes the copy at once.
+ *
+ * @return an object for free, or NULL without memory.
  */
-void p2pi_splice(int a, int b, int cancel, p2pi_inflow *inflow);
+p2pi_splice *p2pi_splice_new(int near, int far, bool awaits_far, p2pi_inflow *inflow);
+/** Get the events to wait for. Returns the time of p2pi_clock at which the wait must end, or infinity. */
+double p2pi_splice_watch(const p2pi_splice *self, struct pollfd fds[2]);
+/** Act on the result of that wait. Returns false if the copy is complete, or if the inflow exceeds its limit. */
+bool p2pi_splice_advance(p2pi_splice *self, const struct pollfd fds[2], double now);
+
+/** Returns the bytes that were read from near, and are not yet written to far. */
+size_t p2pi_splice_unsent(const p2pi_splice *self);
+/** Returns true if far has sent its whole part of a CURVE handshake. This does not authenticate it. */
+bool p2pi_splice_has_handshake(const p2pi_splice *self);
 
 #endif

@@ -8,9 +8,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <math.h>
+#include <netinet/in.h>
 #include <poll.h>
+#include <stddef.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 static p2p_status
@@ -30,14 +33,24 @@ await(const p2pi_stream *self, short event, double deadline)
     return ready > 0 && fds[1].revents == 0 ? P2P_OK : p2p_fail(P2P_ETIMEDOUT, "no answer");
 }
 
+static bool
+open_socket(p2pi_stream *self, int family)
+{
+    return (self->fd = p2pi_os_socket(family, SOCK_STREAM)) >= 0 && fcntl(self->fd, F_SETFL, O_NONBLOCK) == 0;
+}
+
 static p2p_status
 connect_to(p2pi_stream *self, const struct addrinfo *address, double deadline)
 {
+    const struct sockaddr_in source = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(self->source) };
     int error = 0;
 
-    if ((self->fd = p2pi_os_socket(address->ai_family, SOCK_STREAM)) < 0 ||
-        fcntl(self->fd, F_SETFL, O_NONBLOCK) != 0 ||
-        (connect(self->fd, address->ai_addr, address->ai_addrlen) != 0 && errno != EINPROGRESS))
+    if (!open_socket(self, address->ai_family))
+        return fail_with(errno);
+    if (self->source != 0 && bind(self->fd, (const struct sockaddr *)&source, sizeof source) != 0 &&
+        errno != EADDRNOTAVAIL)
+        return fail_with(errno);
+    if (connect(self->fd, address->ai_addr, address->ai_addrlen) != 0 && errno != EINPROGRESS)
         return fail_with(errno);
     P2P_TRY(await(self, POLLOUT, deadline));
     getsockopt(self->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){ sizeof error });
@@ -70,9 +83,26 @@ fail_at_all(p2p_status st, const char *host, const struct addrinfo *all)
     return p2p_fail(st, "%s", line);
 }
 
+static p2p_status
+connect_to_number(p2pi_stream *self, const p2pi_address *to)
+{
+    const struct addrinfo wanted = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV };
+    struct addrinfo *address;
+    const int error = getaddrinfo(to->host, strrchr(to->text, ':') + 1, &wanted, &address);
+
+    if (error != 0)
+        return p2p_fail(P2P_EIO, "%s", gai_strerror(error));
+    const p2p_status st = connect_to(self, address, self->deadline);
+
+    freeaddrinfo(address);
+    if (st != P2P_OK)
+        p2pi_stream_close(self);
+    return st;
+}
+
 /* An address that does not answer gets half of the remaining time, if there is another one. */
-p2p_status
-p2pi_stream_connect(p2pi_stream *self, const p2pi_address *to)
+static p2p_status
+connect_to_name(p2pi_stream *self, const p2pi_address *to)
 {
     p2pi_lookup *lookup = p2pi_lookup_start(to->host, to->port);
     const struct addrinfo *all = NULL;
@@ -93,6 +123,32 @@ p2pi_stream_connect(p2pi_stream *self, const p2pi_address *to)
     }
     p2pi_lookup_release(&lookup);
     return st;
+}
+
+p2p_status
+p2pi_stream_connect(p2pi_stream *self, const p2pi_address *to)
+{
+    uint8_t bytes[16];
+
+    return p2pi_address_bytes(to->host, bytes) > 0 ? connect_to_number(self, to) : connect_to_name(self, to);
+}
+
+p2p_status
+p2pi_stream_connect_locally(p2pi_stream *self, const char *path)
+{
+    struct sockaddr_un at = { .sun_family = AF_UNIX };
+    const size_t len = strnlen(path, sizeof at.sun_path - 1);
+
+    memcpy(at.sun_path, path, len);
+    if (path[0] == '@')
+        at.sun_path[0] = '\0';
+    if (open_socket(self, AF_UNIX) && connect(self->fd, (const struct sockaddr *)&at,
+                                              (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len)) == 0)
+        return P2P_OK;
+    const int error = errno;
+
+    p2pi_stream_close(self);
+    return fail_with(error);
 }
 
 void

@@ -13,6 +13,7 @@ typedef struct {
     int fd;             /* does not block; -1: not connected */
     int cancel;         /* all waits end when this descriptor is readable; -1: none */
     double deadline;    /* by p2pi_clock */
+    uint32_t source;    /* the IPv4 address to connect from, if this machine has it; 0: any */
     bool is_unresolved; /* p2pi_stream_connect found no address for the host, or none of several that works */
 } p2pi_stream;
 
@@ -20,6 +21,8 @@ typedef struct {
 
 /** Connect to the first address of the host that accepts. */
 p2p_status p2pi_stream_connect(p2pi_stream *self, const p2pi_address *to);
+/** Connect to a local socket, without waiting. A leading @ stands for the abstract namespace of Linux. */
+p2p_status p2pi_stream_connect_locally(p2pi_stream *self, const char *path);
 void p2pi_stream_close(p2pi_stream *self);
 
 p2p_status p2pi_stream_write(p2pi_stream *self, const void *bytes, size_t len);

@@ -1,31 +1,51 @@
 /*
- * A tunnel is a thread that dials a remote peer, connects to a local socket and forwards bytes between the two,
- * redialling whenever either connection closes. It sees only what the network sees, so CURVE encryption remains
- * end-to-end.
+ * A tunnel dials a peer, connects to a local socket and forwards bytes between the two, redialling whenever either
+ * connection closes. All outgoing connections use one, because ZeroMQ's handshake is safe only behind the checks of
+ * frame_order.h. A tunnel sees only what the network sees, so CURVE encryption remains end-to-end.
  *
- * The local socket is in a private folder. The tunnel connects to it only after reaching the peer, so that no
- * handshake starts before it can be answered.
+ * Anyone who could connect to the local socket would bypass these checks, so it is made in a private folder. On Linux,
+ * the folder is removed at once, and only a descriptor of this process still leads to the socket. The tunnel connects
+ * to it only after reaching the peer, so that no handshake starts before it can be answered.
+ *
+ * A pump is the thread that forwards the bytes of several tunnels. Dialling blocks, so each attempt has a thread of
+ * its own.
  */
 #ifndef P2PI_TUNNEL_H
 #define P2PI_TUNNEL_H
 
 #include "core/transport/dial/dial.h"
 
+enum { P2PI_TUNNEL_FILES = 6 };       /* descriptors of a tunnel, with its connection, ZeroMQ's end and a look-up */
 enum { P2PI_TUNNEL_SPARE_FILES = 8 }; /* a tunnel connects only while this many descriptors are free */
 
+typedef struct p2pi_pump p2pi_pump;
 typedef struct p2pi_tunnel p2pi_tunnel;
 
+/** Make a pump for at most this many tunnels at a time. Its thread starts with the first one. P2P_ENOMEM. */
+p2p_status p2pi_pump_new(p2pi_pump **out, size_t capacity);
+/** Begin no further attempts to dial, because the local sockets are about to close. self may be NULL. */
+void p2pi_pump_drain(p2pi_pump *self);
+/** Call this after its tunnels are closed. *self may be NULL. */
+void p2pi_pump_destroy(p2pi_pump **self);
+
 /** Make the folder. P2P_EIO, P2P_ENOMEM. Close the tunnel also after an error. */
-p2p_status p2pi_tunnel_new(p2pi_tunnel **out, const p2pi_dial *dial);
+p2p_status p2pi_tunnel_new(p2pi_tunnel **out, p2pi_pump *pump, const p2pi_dial *dial);
 /** Returns ipc://PATH. Bind a socket to it before starting the tunnel. */
 const char *p2pi_tunnel_endpoint(const p2pi_tunnel *self);
-/** Start the thread. P2P_EIO. */
+/** Begin to dial. P2P_EIO, P2P_ENOMEM. */
 p2p_status p2pi_tunnel_start(p2pi_tunnel *self);
 /** Call this after the local socket is closed. It waits at most `linger` seconds until the last bytes have left. */
 void p2pi_tunnel_close(p2pi_tunnel **self, double linger);
 
-/** End the connection, so that the thread dials again. One that is receiving bytes stays. self may be NULL. */
-void p2pi_tunnel_redial(p2pi_tunnel *self);
+/** Returns true if it leads through a proxy or a relay. self may be NULL. */
+bool p2pi_tunnel_is_indirect(const p2pi_tunnel *self);
+/** Returns true if it has a direct connection whose bytes the system counts. self may be NULL. */
+bool p2pi_tunnel_has_byte_counts(p2pi_tunnel *self);
+/**
+ * End the connection, so that the tunnel dials again. Returns false if there is none, or if it stays because it is
+ * receiving bytes. self may be NULL.
+ */
+bool p2pi_tunnel_redial(p2pi_tunnel *self);
 /** End each connection of which the local socket holds more undelivered bytes. 0: no limit. self may be NULL. */
 void p2pi_tunnel_limit(p2pi_tunnel *self, uint64_t bytes);
 /** The local socket has delivered these bytes of the stream. */
@@ -34,7 +54,10 @@ void p2pi_tunnel_delivered(p2pi_tunnel *self, size_t bytes);
 bool p2pi_tunnel_has_overflowed(p2pi_tunnel *self);
 /** Returns the bytes that the other end of its connection has not acknowledged. self may be NULL. */
 size_t p2pi_tunnel_unsent(p2pi_tunnel *self);
-/** Returns true and the reason, if the proxy or the relay has failed in the last attempt. self may be NULL. */
+/**
+ * Returns true and the reason, if the last attempt has failed for another reason than an absent peer: because of the
+ * proxy, the relay, the host name or a lack of resources. self may be NULL.
+ */
 bool p2pi_tunnel_trouble(p2pi_tunnel *self, char *line, size_t cap);
 
 #endif

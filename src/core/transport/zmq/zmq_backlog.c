@@ -18,9 +18,8 @@ enum { OVERFLOWS = 16 }; /* that wait for the node. Fewer suffice for a quaranti
  */
 typedef struct {
     p2pi_accepted connection; /* its socket is 0 if none is watched */
-    uint32_t peer;
-    bool is_closed; /* by a limit. ZeroMQ may not have noticed it yet */
-    bool is_latest; /* it has delivered the last message of `sender` */
+    bool is_closed;           /* by a limit. ZeroMQ may not have noticed it yet */
+    bool is_latest;           /* it has delivered the last message of `sender` */
     uint32_t sender;
     uint64_t credit, delivered, backlog; /* bytes */
 } watched_descriptor;
@@ -85,7 +84,7 @@ find(p2pi_backlogs *self, int fd)
 }
 
 void
-p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection, uint32_t peer)
+p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection)
 {
     if (self == NULL)
         return;
@@ -96,7 +95,7 @@ p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection, uint32
         p2pi_accepted_close(connection);
     else if (d->connection.socket != connection->socket &&
              p2pi_os_connection_id(connection->fd) == connection->socket)
-        *d = (watched_descriptor){ .connection = *connection, .peer = peer, .credit = d->credit };
+        *d = (watched_descriptor){ .connection = *connection, .credit = d->credit };
     pthread_mutex_unlock(&self->lock);
 }
 
@@ -160,19 +159,12 @@ measure(watched_descriptor *d)
 
 /* ---- limits */
 
-static bool
-shares_limit(const watched_descriptor *d)
-{
-    return d->peer == P2PI_SENDER_UNKNOWN && !d->is_latest;
-}
-
 static void
 end_connection(p2pi_backlogs *self, watched_descriptor *d)
 {
     p2pi_accepted_close(&d->connection);
     if (self->overflow_count < OVERFLOWS)
-        self->overflows[self->overflow_count++] =
-            (p2pi_overflow){ d->peer, d->connection.source, d->backlog > self->limit };
+        self->overflows[self->overflow_count++] = (p2pi_overflow){ d->connection.source, d->backlog > self->limit };
     d->is_closed = true;
     d->backlog = 0;
 }
@@ -185,7 +177,7 @@ find_excess(p2pi_backlogs *self)
     uint64_t sum = 0;
 
     for (watched_descriptor *d = self->of; d < self->of + self->count; d++) {
-        if (!shares_limit(d))
+        if (d->is_latest)
             continue;
         sum += d->backlog;
         if (fullest == NULL || d->backlog > fullest->backlog)

@@ -8,9 +8,9 @@
  * computing.
  *
  * A member can open many connections, but only the one that most recently delivered a message from it has an
- * individual limit, as does each outgoing connection. All others share a single limit.
+ * individual limit. All others share a single limit.
  *
- * This requires Linux's TCP byte counters. A tunnel enforces its own limit (dial/splice.h).
+ * This requires Linux's TCP byte counters. Outgoing connections are limited by their tunnels (dial/splice.h).
  */
 #ifndef P2PI_ZMQ_BACKLOG_H
 #define P2PI_ZMQ_BACKLOG_H
@@ -23,8 +23,7 @@ typedef struct p2pi_backlogs p2pi_backlogs;
 
 /** A connection that was closed. */
 typedef struct {
-    uint32_t peer;   /* the rank at the other end of an outgoing connection; else P2PI_SENDER_UNKNOWN */
-    uint64_t source; /* of an accepted connection, as in p2pi_accepted */
+    uint64_t source; /* as in p2pi_accepted */
     bool is_proven;  /* it has exceeded the limit alone, and was not only the fullest of those that share one */
 } p2pi_overflow;
 
@@ -33,8 +32,8 @@ p2pi_backlogs *p2pi_backlogs_new(uint64_t limit);
 void p2pi_backlogs_destroy(p2pi_backlogs **self);
 void p2pi_backlogs_set_limit(p2pi_backlogs *self, uint64_t limit);
 
-/** Watch a connection, unless it is known. peer: as in p2pi_overflow. Without memory, the connection is closed. */
-void p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection, uint32_t peer);
+/** Watch a connection, unless it is known. Without memory, the connection is closed. */
+void p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection);
 /** ZeroMQ has delivered these bytes of the stream of a descriptor. sender: the rank of their key. */
 void p2pi_backlogs_delivered(p2pi_backlogs *self, int fd, uint32_t sender, size_t bytes);
 /** Returns true if a descriptor has delivered the last message of some member. */

@@ -10,7 +10,7 @@
  * Send a message until a reply arrives.
  *
  * @param key      public key of the node. Without encryption, key and identity are NULL.
- * @param longest  bytes of the longest reply. zmq_backlog.h applies this limit to a reply of several frames.
+ * @param longest  bytes of the longest reply. This also limits a reply of several frames.
  * @param seconds  how long to try.
  * @param reply    len bytes from malloc, followed by a NUL.
  * @return P2P_OK; P2P_ETIMEDOUT; P2P_EIO (no such address); P2P_EPROTO (too many bytes); P2P_ENOMEM.

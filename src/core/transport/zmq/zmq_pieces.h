@@ -6,8 +6,7 @@
  * empty. The first piece has 1 to P2PI_PIECE_BYTES bytes and all others exactly P2PI_PIECE_BYTES. No unfragmented
  * message has that length, so the receiver also recognises pieces whose announcement was lost with a connection.
  *
- * A DEALER cannot safely read a message of several frames (zmq_peer.h), so a ROUTER sends the same two frames as
- * separate messages, the empty one first.
+ * A ROUTER sends the same two frames as separate messages, the empty one first.
  *
  * ZeroMQ makes two system calls per frame, so a sender with a direct TCP connection coalesces the pieces of a message
  * longer than P2PI_JOINED_BYTES. On a slow connection, the receiver tracks such a frame through the kernel's byte

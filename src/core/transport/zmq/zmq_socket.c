@@ -15,7 +15,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
-enum { HANDSHAKE_MAX = 15000, TIMEOUT_MIN = 2000, TIMEOUT_MAX = 600000, CONNECT_MAX = 8000 }; /* milliseconds */
+enum { HANDSHAKE_MAX = 15000, TIMEOUT_MIN = 2000, TIMEOUT_MAX = 600000 }; /* milliseconds */
 enum { HOP_MAX = 512 }; /* messages; this limits the memory that a flood takes */
 enum { Z85_KEY = 40 };  /* characters */
 
@@ -154,8 +154,7 @@ in_pieces(size_t messages, size_t longest)
 /*
  * Keepalive does not run while bytes are unacknowledged, and TCP repeats them for 15 minutes. Only a new connection
  * resolves the name again, and finds a neighbour that has another address. Heartbeats would wait behind long
- * messages. TCP doubles the pause between its attempts to connect, so a long attempt would miss the end of a
- * partition.
+ * messages.
  */
 bool
 p2pi_zmq_limit(void *socket, size_t burst, size_t longest, double timeout)
@@ -168,10 +167,9 @@ p2pi_zmq_limit(void *socket, size_t burst, size_t longest, double timeout)
     /* Frames with joined pieces must not multiply the memory of the reserve. */
     const size_t reserve = P2PI_HIGH_WATER / (longest_frame(longest) / P2PI_PIECE_BYTES);
     const int inbound = in_pieces(reserve + of_hops, longest);
-    const int to_connect = milliseconds < CONNECT_MAX ? milliseconds : CONNECT_MAX;
 
     return p2pi_zmq_set(socket, ZMQ_SNDHWM, queue) && p2pi_zmq_set(socket, ZMQ_RCVHWM, inbound) &&
-           p2pi_zmq_set(socket, ZMQ_TCP_MAXRT, milliseconds) && p2pi_zmq_set(socket, ZMQ_CONNECT_TIMEOUT, to_connect);
+           p2pi_zmq_set(socket, ZMQ_TCP_MAXRT, milliseconds);
 }
 
 bool
