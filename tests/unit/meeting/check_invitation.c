@@ -1,14 +1,19 @@
 /* Meetings over loopback. The inviter starts a thread for each of its tickets. */
 #include "core/transport/listener.h"
 #include "runner.h"
+#include "start/meeting/door.h"
+#include "start/meeting/proposal.h"
 #include "start/meeting/secret_meeting.h"
 #include "start/meeting/visit.h"
 
+#include <p2popt/internal/all.h>
 #include <p2popt/internal/swarm_details.h>
 #include <pthread.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+#include <zmq.h>
 
 enum { GUESTS_MAX = 4 };
 
@@ -294,6 +299,176 @@ START_TEST(ranks_with_a_secret_gather_their_cards)
 }
 END_TEST
 
+/* ---- attackers that look for a secret key */
+
+static uint8_t loot[1 << 16]; /* all bytes that the attacker has received */
+static size_t loot_len;
+
+static void
+record(const void *bytes, size_t len)
+{
+    ck_assert_uint_le(loot_len + len, sizeof loot);
+    memcpy(loot + loot_len, bytes, len);
+    loot_len += len;
+}
+
+static bool
+loot_contains(const void *bytes, size_t len)
+{
+    for (size_t at = 0; at + len <= loot_len; at++)
+        if (memcmp(loot + at, bytes, len) == 0)
+            return true;
+    return false;
+}
+
+/* Looks for either half of a key, in binary, in Z85 and in hexadecimal. */
+static bool
+loot_has_key(const char *z85)
+{
+    uint8_t key[32];
+    char hex[2 * sizeof key + 1];
+    bool is_found = false;
+
+    ck_assert_ptr_nonnull(zmq_z85_decode(key, z85));
+    sodium_bin2hex(hex, sizeof hex, key, sizeof key);
+    for (size_t half = 0; half < 2; half++)
+        is_found |= loot_contains(key + 16 * half, 16) || loot_contains(z85 + 20 * half, 20) ||
+                    loot_contains(hex + 32 * half, 32);
+    return is_found;
+}
+
+/* Answers each knock with the offer, and consent with invalid peer records. Returns true if the guest has consented. */
+static bool
+interrogate(p2pi_door *door, const char *offer)
+{
+    p2pi_knock knock = { .stance = P2PI_GUEST_WAITS };
+    bool has_agreed = false;
+    p2pi_delivery got;
+
+    while (knock.stance != P2PI_GUEST_LEAVES) {
+        p2pi_reply reply = { .kind = P2PI_REPLY_OFFER, .rank = 1, .nodes = 2, .text = { offer, strlen(offer) } };
+
+        if (!p2pi_door_receive(door, &got, 1000))
+            continue;
+        record(got.bytes, got.len);
+        ck_ok(p2pi_knock_decode(&knock, got.bytes, got.len));
+        has_agreed |= knock.stance == P2PI_GUEST_AGREES;
+        if (knock.stance == P2PI_GUEST_AGREES)
+            reply.kind = P2PI_REPLY_CARDS;
+        if (knock.stance == P2PI_GUEST_LEAVES)
+            reply = (p2pi_reply){ .kind = P2PI_REPLY_REFUSAL, .number = P2PI_REFUSED_ENDED, .text = { "", 0 } };
+        p2pi_door_send(door, &got.from, &reply);
+    }
+    return has_agreed;
+}
+
+/*
+ * The inviter decrypts all that the guest sends. It obtains consent (0), or names the guest's key file in a setting,
+ * in the hope that an error message quotes the file. Finding the public key shows that the search works.
+ */
+START_TEST(an_inviter_cannot_extract_a_secret_key)
+{
+    static const char *const settings[] = { "name", "data", "topology", "mixing" };
+    char path[] = "/tmp/p2popt-key-XXXXXX", offer[100];
+    const int file = mkstemp(path);
+    p2pi_ticket ticket = { .secret = "of the ticket", .expiry = UINT32_MAX };
+    char text[P2PI_TICKET_TEXT];
+    p2pi_door *door;
+
+    ck_assert_int_gt(dprintf(file, "%s\n", guests[0].identity.secret_key), 0);
+    close(file);
+    snprintf(offer, sizeof offer, "%c\f%s: %s\n", P2PI_STEP_SETTINGS, settings[_i], _i == 0 ? "harmless" : path);
+    ck_ok(p2pi_listener_open(&inviter.meeting.listen_fd, ticket.address, "lo", NULL));
+    strcpy(ticket.key, inviter.identity.public_key);
+    p2pi_ticket_format(&ticket, text);
+    ck_ok(p2pi_door_open(&door, &inviter.meeting, ticket.address, 1, 0));
+    loot_len = 0;
+    start_guest(NULL, 1, text);
+    const bool has_agreed = interrogate(door, offer);
+
+    pthread_join(guests[0].thread, NULL);
+    p2pi_door_close(&door);
+    unlink(path);
+    ck_assert_msg(has_agreed == (_i == 0), "%s", guests[0].error);
+    ck_assert(loot_has_key(guests[0].identity.public_key));
+    ck_assert(!loot_has_key(guests[0].identity.secret_key));
+}
+END_TEST
+
+enum { GATHERED_MAX = 1024 };
+
+typedef struct {
+    size_t calls;
+    char forged[2][GATHERED_MAX]; /* the attacker's contributions to the two calls */
+} hostile_launcher;
+
+/* The attacker prepares its contributions as a rank 0 of its own, whose partner is the one that it has recorded. */
+static p2p_status
+gather_as_attacker(void *user, const void *own, size_t length, void *all)
+{
+    hostile_launcher *self = user;
+
+    ck_assert(self->calls < 2 && length <= GATHERED_MAX);
+    memcpy(self->forged[self->calls], own, length);
+    memcpy(all, own, length);
+    memset((char *)all + length, 0, length);
+    if (self->calls++ == 0)
+        memcpy((char *)all + length, loot, length);
+    return P2P_OK;
+}
+
+static p2p_status
+gather_as_victim(void *user, const void *own, size_t length, void *all)
+{
+    hostile_launcher *self = user;
+
+    ck_assert(self->calls < 2 && length <= GATHERED_MAX);
+    record(own, length);
+    memcpy(all, self->forged[self->calls++], length);
+    memcpy((char *)all + length, own, length);
+    return P2P_OK;
+}
+
+static p2p_status
+gather_with(hostile_launcher *launcher, size_t rank, p2p_identity *identity)
+{
+    p2p_launch launch = { .size = sizeof launch, .interface = "lo", .user = launcher };
+    p2p_swarm *swarm;
+
+    launcher->calls = 0;
+    ck_ok(p2p_swarm_new(&swarm));
+    const p2p_status st =
+        p2p_swarm_gather(swarm, rank, 2, rank == 0 ? gather_as_attacker : gather_as_victim, &launch);
+
+    *identity = launch.identity;
+    if (launch.listen_fd > 0)
+        close(launch.listen_fd);
+    p2p_swarm_destroy(&swarm);
+    return st;
+}
+
+/*
+ * The attacker controls the all-gather. It makes the first start of rank 1 fail, and then poses as rank 0. It also
+ * looks into the rank's working, home and temporary folder, which must stay empty.
+ */
+START_TEST(a_launcher_cannot_extract_a_secret_key)
+{
+    char folder[] = "/tmp/p2popt-rank-XXXXXX";
+    hostile_launcher launcher = { 0 };
+    p2p_identity attacker, victim;
+
+    ck_assert(mkdtemp(folder) != NULL && chdir(folder) == 0);
+    ck_assert(setenv("HOME", folder, 1) == 0 && setenv("TMPDIR", folder, 1) == 0 && unsetenv("P2POPT_SECRET") == 0);
+    loot_len = 0;
+    ck_fails(gather_with(&launcher, 1, &victim), P2P_EPROTO, "the peer record of rank 0");
+    ck_ok(gather_with(&launcher, 0, &attacker));
+    ck_ok(gather_with(&launcher, 1, &victim));
+    ck_assert(loot_has_key(victim.public_key));
+    ck_assert(!loot_has_key(victim.secret_key));
+    ck_assert(chdir("/") == 0 && rmdir(folder) == 0);
+}
+END_TEST
+
 Suite *
 invitation_suite(void)
 {
@@ -308,6 +483,8 @@ invitation_suite(void)
     tcase_add_test(tc, guests_that_cannot_reach_each_other_get_a_star);
     tcase_add_test(tc, guests_learn_of_a_failed_invitation);
     tcase_add_test(tc, ranks_with_a_secret_gather_their_cards);
+    tcase_add_loop_test(tc, an_inviter_cannot_extract_a_secret_key, 0, 4);
+    tcase_add_test(tc, a_launcher_cannot_extract_a_secret_key);
     suite_add_tcase(s, tc);
     return s;
 }

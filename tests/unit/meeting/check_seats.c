@@ -113,7 +113,6 @@ START_TEST(an_old_or_repeated_card_has_no_effect)
 }
 END_TEST
 
-/* The file of the cards ends with a line that a crash has cut. */
 /* The founder in seat 2 moves to seat 1. A member passes on its new record, but not its removal. */
 START_TEST(a_withheld_card_does_not_prevent_a_restart)
 {
@@ -132,6 +131,7 @@ START_TEST(a_withheld_card_does_not_prevent_a_restart)
 }
 END_TEST
 
+/* The file of the cards ends with a line that a crash has cut. */
 START_TEST(cards_outlast_a_restart)
 {
     char folder[] = "/tmp/p2popt-seats-XXXXXX", path[64], cards[80];
