@@ -119,7 +119,7 @@ look_at_files(void)
              (unsigned long long)limit.rlim_max);
     if (limit.rlim_cur < NODE_FILES) {
         f.verdict = WARNING;
-        f.advice = "too few: a node needs about five file descriptors per neighbour; raise ulimit -n";
+        f.advice = "too few: a node needs about ten file descriptors per neighbour; raise ulimit -n";
     }
     return f;
 }
