@@ -2152,7 +2152,10 @@ reply_for_ever(void *header)
     return sent > 0 && sent < 1 << 30 ? header : NULL;
 }
 
-/* 0: one frame of 16 MiB. 1: endless frames of 4 KiB. */
+/*
+ * 0: one frame of 16 MiB, which either ZeroMQ or the tunnel refuses first. Only the tunnel reports the reason.
+ * 1: endless frames of 4 KiB.
+ */
 START_TEST(a_status_reply_has_limited_bytes)
 {
     static char headers[2][9] = { { 2, [5] = 1 }, { 3, [7] = 16 } };
@@ -2163,9 +2166,13 @@ START_TEST(a_status_reply_has_limited_bytes)
 
     listen_on(&a);
     ck_assert_int_eq(pthread_create(&attacker, NULL, reply_for_ever, headers[_i > 0]), 0);
-    ck_fails(p2pi_zmq_call(&(p2pi_way){ .endpoint = a.endpoint, .direct = true }, NULL, NULL, (const uint8_t *)"?", 1,
-                           1 << 16, _i == 0 ? 1 : 30, &reply, &len),
-             _i == 0 ? P2P_ETIMEDOUT : P2P_EPROTO, _i == 0 ? "no answer" : "the reply is too long");
+    const p2p_status st = p2pi_zmq_call(&(p2pi_way){ .endpoint = a.endpoint, .direct = true }, NULL, NULL,
+                                        (const uint8_t *)"?", 1, 1 << 16, _i == 0 ? 1 : 30, &reply, &len);
+
+    if (_i == 0 && st == P2P_ETIMEDOUT)
+        ck_assert_ptr_null(reply);
+    else
+        ck_fails(st, P2P_EPROTO, "the reply is too long");
     ck_assert(pthread_join(attacker, &result) == 0 && result != NULL);
     close(a.fd);
 }

@@ -22,9 +22,9 @@ enum {
 static bool
 is_local_socket(const char *endpoint)
 {
-    const struct sockaddr_un at = { 0 };
+    const size_t path_size = sizeof(((struct sockaddr_un *)NULL)->sun_path);
 
-    return strncmp(endpoint, "ipc://", 6) == 0 && endpoint[6] != '\0' && strlen(endpoint + 6) < sizeof at.sun_path;
+    return strncmp(endpoint, "ipc://", 6) == 0 && endpoint[6] != '\0' && strlen(endpoint + 6) < path_size;
 }
 
 p2p_status
