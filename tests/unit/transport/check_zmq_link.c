@@ -1,8 +1,10 @@
 /* The real link between two nodes of one process: keys, refusals, limits. Every wait is for an event. */
 #include "config.h"
 
+#include "core/base/clock.h"
 #include "core/base/os/os_descriptor.h"
 #include "core/transport/dial/frame_order.h"
+#include "core/transport/dial/tunnel.h"
 #include "core/transport/zmq/zmq_call.h"
 #include "core/transport/zmq/zmq_link.h"
 #include "core/transport/zmq/zmq_pieces.h"
@@ -13,6 +15,7 @@
 #include "start/meeting/visit.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <linux/filter.h>
 #include <malloc.h>
 #include <poll.h>
@@ -2050,6 +2053,96 @@ START_TEST(an_impostor_without_a_key_gets_nothing)
 }
 END_TEST
 
+/* Discards what has arrived. Returns true if the other side has closed the connection, or its half of it. */
+static bool
+has_ended(int fd)
+{
+    char bytes[512];
+    ssize_t count;
+
+    while ((count = recv(fd, bytes, sizeof bytes, MSG_DONTWAIT)) > 0)
+        continue;
+    return count == 0 || errno != EAGAIN;
+}
+
+/*
+ * The tunnel checks only streams that announce CURVE, so ZeroMQ must refuse all others: ZMTP 1.0 without a version (0)
+ * and with one (1), ZMTP 2.0 (2), and the mechanism NULL (3). Each stream has a complete handshake and a message.
+ */
+START_TEST(an_impostor_cannot_choose_a_protocol_without_keys)
+{
+    static const char null_ready[] = "\4\34\5READY\13Socket-Type\0\0\0\6ROUTER\0\1x";
+    static const struct {
+        char bytes[64];
+        size_t len;
+    } streams[] = { { "\1\0\2\0x", 5 },
+                    { "\xff\0\0\0\0\0\0\0\1\x7f\0\6\1\0\2\0x", 17 },
+                    { "\xff\0\0\0\0\0\0\0\1\x7f\1\6\0\0\0\1x", 17 },
+                    { "\xff\0\0\0\0\0\0\0\1\x7f\3\1NULL", 64 } };
+
+    listen_on(&a);
+    listen_on(&b);
+    open_a_for(&b);
+    const int fd = accept(b.fd, NULL, NULL);
+
+    ck_assert_int_eq(send(fd, streams[_i].bytes, streams[_i].len, MSG_NOSIGNAL), (ssize_t)streams[_i].len);
+    if (_i == 3)
+        send(fd, null_ready, sizeof null_ready - 1, MSG_NOSIGNAL);
+    wait_for(a.up > 0 || has_ended(fd));
+    turn();
+    ck_assert(!send_text(&a, "gradient", 8));
+    ck_assert_uint_eq(a.up + a.got, 0);
+    close(fd);
+    close_both();
+}
+END_TEST
+
+/*
+ * A node behind NAT normally lets its neighbour close the connection first. The impostor never does: it goes on
+ * sending after ZeroMQ has refused its mechanism. The node must still dial again, and find the real neighbour.
+ */
+START_TEST(a_refused_impostor_cannot_hold_a_tunnel)
+{
+    listen_on(&a);
+    listen_on(&b);
+    close(a.fd);
+    a.fd = 0;
+    strcpy(a.endpoint, "nat");
+    open_a_for(&b);
+    const int fd = accept_and_greet(&b, "NULL");
+
+    wait_for(send(fd, "x", 1, MSG_NOSIGNAL) < 0);
+    open_real_b();
+    wait_for(a.up == 1);
+    close(fd);
+    close_both();
+}
+END_TEST
+
+/*
+ * The impostor sends two frames that only look like a handshake. Each attempt thus fails, and the pauses between six
+ * of them are at least half of 40, 80, 160, 320 and 640 ms. A slow machine can only lengthen that time.
+ */
+START_TEST(a_forged_handshake_does_not_shorten_the_pauses)
+{
+    static const char frames[2][18] = { "\4\20\7WELCOME", "\4\20\5READY" };
+    const double began = p2pi_clock();
+
+    listen_on(&a);
+    listen_on(&b);
+    open_a_for(&b);
+    for (int i = 0; i < 6; i++) {
+        const int fd = accept_and_greet(&b, "CURVE");
+
+        ck_assert_int_eq(send(fd, frames, sizeof frames, MSG_NOSIGNAL), sizeof frames);
+        wait_for(has_ended(fd));
+        close(fd);
+    }
+    ck_assert_double_ge(p2pi_clock() - began, 0.62);
+    close_both();
+}
+END_TEST
+
 /* Get the name of the only local socket at which this process listens. Other users find it in /proc/net/unix. */
 static void
 find_local_listener(struct sockaddr_un *out)
@@ -2131,6 +2224,34 @@ START_TEST(a_forked_child_does_not_keep_an_edge_down)
     wait(NULL);
     close(fd);
     close_both();
+}
+END_TEST
+
+/* The tunnel is closed while its local end is still open, as after the removal of a key. The peer must notice it. */
+START_TEST(a_forked_child_does_not_keep_a_closed_tunnel_connected)
+{
+    p2pi_pump *pump;
+    p2pi_tunnel *tunnel;
+    p2pi_dial dial;
+
+    listen_on(&a);
+    listen_on(&b);
+    ck_ok(p2pi_dial_plan(&dial, &(p2pi_way){ .endpoint = b.endpoint, .direct = true }));
+    ck_ok(p2pi_pump_new(&pump, 1));
+    ck_ok(p2pi_tunnel_new(&tunnel, pump, &dial));
+    listen_locally(&a, p2pi_tunnel_endpoint(tunnel) + strlen("ipc://"));
+    ck_ok(p2pi_tunnel_start(tunnel));
+    const int far = accept(b.fd, NULL, NULL), near = accept(a.fd, NULL, NULL), child = fork_idle_child();
+
+    p2pi_tunnel_close(&tunnel, 0);
+    p2pi_pump_destroy(&pump);
+    ck_assert(poll(&(struct pollfd){ far, POLLIN, 0 }, 1, 10000) == 1 && has_ended(far));
+    close(child);
+    wait(NULL);
+    close(far);
+    close(near);
+    close(a.fd);
+    close(b.fd);
 }
 END_TEST
 
@@ -2255,6 +2376,9 @@ zmq_link_suite(void)
     tcase_add_loop_test(tc, a_relay_cannot_delete_or_merge_frames, 0, 4);
     tcase_add_loop_test(tc, a_tunnel_lets_no_handshake_skip_its_welcome, 0, 3);
     tcase_add_loop_test(tc, an_impostor_without_a_key_gets_nothing, 0, 4);
+    tcase_add_loop_test(tc, an_impostor_cannot_choose_a_protocol_without_keys, 0, 4);
+    tcase_add_test(tc, a_refused_impostor_cannot_hold_a_tunnel);
+    tcase_add_test(tc, a_forged_handshake_does_not_shorten_the_pauses);
     tcase_add_test(tc, another_user_cannot_enter_a_tunnel);
     tcase_add_loop_test(tc, a_status_reply_has_limited_bytes, 0, 2);
     suite_add_tcase(suite, tc);
@@ -2264,6 +2388,7 @@ zmq_link_suite(void)
     tcase_set_timeout(tc, 60);
     tcase_add_loop_test(tc, a_forked_child_does_not_keep_the_endpoint, 0, 3);
     tcase_add_test(tc, a_forked_child_does_not_keep_an_edge_down);
+    tcase_add_test(tc, a_forked_child_does_not_keep_a_closed_tunnel_connected);
     tcase_add_test(tc, a_forked_child_keeps_the_sockets_of_the_application);
     suite_add_tcase(suite, tc);
 

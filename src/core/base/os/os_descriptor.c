@@ -118,7 +118,6 @@ p2pi_os_accept(int listener)
 #endif
 }
 
-/* macOS defines the option, but does not answer it. */
 int
 p2pi_os_pin_socket(char *path, size_t cap)
 {
@@ -142,6 +141,7 @@ p2pi_os_pin_socket(char *path, size_t cap)
     return -1;
 }
 
+/* macOS defines the option, but does not answer it. */
 bool
 p2pi_os_is_listening(int fd)
 {

@@ -21,7 +21,6 @@ typedef struct {
 
 struct p2pi_splice {
     direction out, in;
-    bool awaits_far;
     double active_at;
     p2pi_inflow *inflow;
 };
@@ -74,7 +73,7 @@ overflows(direction *self, p2pi_inflow *inflow)
 }
 
 p2pi_splice *
-p2pi_splice_new(int near, int far, bool awaits_far, p2pi_inflow *inflow)
+p2pi_splice_new(int near, int far, p2pi_inflow *inflow)
 {
     p2pi_splice *self = calloc(1, sizeof *self);
 
@@ -82,7 +81,6 @@ p2pi_splice_new(int near, int far, bool awaits_far, p2pi_inflow *inflow)
         return NULL;
     self->out.from = self->in.to = near;
     self->out.to = self->in.from = far;
-    self->awaits_far = awaits_far;
     self->inflow = inflow;
     return self;
 }
@@ -102,7 +100,7 @@ p2pi_splice_watch(const p2pi_splice *self, struct pollfd fds[2])
 }
 
 bool
-p2pi_splice_advance(p2pi_splice *self, const struct pollfd fds[2], double now)
+p2pi_splice_advance(p2pi_splice *self, const struct pollfd fds[2], bool awaits_far, double now)
 {
     if (fds[0].revents == 0 && fds[1].revents == 0)
         return now < deadline_of(self);
@@ -117,7 +115,7 @@ p2pi_splice_advance(p2pi_splice *self, const struct pollfd fds[2], double now)
         atomic_store(&self->inflow->has_overflowed, true);
         return false;
     }
-    return !self->out.has_ended || (self->awaits_far && !self->in.has_ended);
+    return !self->out.has_ended || (awaits_far && !self->in.has_ended);
 }
 
 size_t
@@ -126,8 +124,9 @@ p2pi_splice_unsent(const p2pi_splice *self)
     return self->out.end - self->out.start;
 }
 
+/* Anyone can send frames that look right, but ZeroMQ sends its second one only after it has verified a key. */
 bool
 p2pi_splice_has_handshake(const p2pi_splice *self)
 {
-    return self->in.order.frames > P2PI_HANDSHAKE_FRAMES;
+    return self->in.order.frames > P2PI_HANDSHAKE_FRAMES && self->out.order.frames > P2PI_HANDSHAKE_FRAMES;
 }

@@ -23,19 +23,22 @@ typedef struct p2pi_splice p2pi_splice;
 
 /**
  * The sockets must not block, and the caller closes them. The end of one direction is passed on, and the other one
- * then gets a few seconds. Unless `awaits_far`, the end of near completes the copy at once.
+ * then gets a few seconds.
  *
  * @return an object for free, or NULL without memory.
  */
-p2pi_splice *p2pi_splice_new(int near, int far, bool awaits_far, p2pi_inflow *inflow);
+p2pi_splice *p2pi_splice_new(int near, int far, p2pi_inflow *inflow);
 /** Get the events to wait for. Returns the time of p2pi_clock at which the wait must end, or infinity. */
 double p2pi_splice_watch(const p2pi_splice *self, struct pollfd fds[2]);
-/** Act on the result of that wait. Returns false if the copy is complete, or if the inflow exceeds its limit. */
-bool p2pi_splice_advance(p2pi_splice *self, const struct pollfd fds[2], double now);
+/**
+ * Act on the result of that wait. Returns false if the copy is complete, or if the inflow exceeds its limit. Unless
+ * `awaits_far`, the end of near completes the copy at once. Otherwise far can prolong it for as long as it sends.
+ */
+bool p2pi_splice_advance(p2pi_splice *self, const struct pollfd fds[2], bool awaits_far, double now);
 
 /** Returns the bytes that were read from near, and are not yet written to far. */
 size_t p2pi_splice_unsent(const p2pi_splice *self);
-/** Returns true if far has sent its whole part of a CURVE handshake. This does not authenticate it. */
+/** Returns true if both sides have sent their whole part of a CURVE handshake. */
 bool p2pi_splice_has_handshake(const p2pi_splice *self);
 
 #endif

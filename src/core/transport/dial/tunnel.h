@@ -23,7 +23,10 @@ typedef struct p2pi_tunnel p2pi_tunnel;
 
 /** Make a pump for at most this many tunnels at a time. Its thread starts with the first one. P2P_ENOMEM. */
 p2p_status p2pi_pump_new(p2pi_pump **out, size_t capacity);
-/** Begin no further attempts to dial, because the local sockets are about to close. self may be NULL. */
+/**
+ * Call this before the local sockets close. The tunnels then stop dialling, and keep their connections until the last
+ * bytes are safe. self may be NULL.
+ */
 void p2pi_pump_drain(p2pi_pump *self);
 /** Call this after its tunnels are closed. *self may be NULL. */
 void p2pi_pump_destroy(p2pi_pump **self);
