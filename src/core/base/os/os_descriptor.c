@@ -162,7 +162,8 @@ set_option(int fd, int level, int name, int value)
 void
 p2pi_os_watch_connection(int fd, double seconds)
 {
-    const int idle = (int)fmax(1, fmin(seconds, 30));
+    enum { PERIODS = 4, PERIOD_MAX = 30 }; /* several probes fit into the timeout, so one may be lost */
+    const int idle = (int)fmax(1, fmin(seconds / PERIODS, PERIOD_MAX));
 
     set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
     set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
