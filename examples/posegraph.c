@@ -1,7 +1,8 @@
 /*
  * Pose graph optimisation with 2,880 variables. A robot covers a field in parallel lanes. It measures each pose
- * relative to the previous one (odometry), and some relative to the previous lane (loop closures). Each of four nodes
- * uses only the measurements from its own region, and together they find the least-squares trajectory.
+ * relative to the previous one (odometry), and some relative to the previous lane (loop closures). Its wheels slip, so
+ * the measurements are less precise forwards than sideways, and its gyroscope has a bias, so the odometry drifts. Each
+ * of four nodes uses only the measurements from its own region, and together they find the least-squares trajectory.
  *
  * The problem is too ill-conditioned for gossip alone, but its Hessian is sparse. The library detects this from the
  * gradients and takes sparse Newton steps, which require a build with KLU; see p2popt-build(7).
@@ -13,8 +14,9 @@
 #include <stdlib.h>
 
 enum { REGIONS = 4, LANES = 24, LANE_LENGTH = 40, CLOSURE_SPACING = 8 };
-enum { POSES = LANES * LANE_LENGTH, DIM = 3 * POSES };            /* x holds east, north and heading of each pose */
-static const double POSITION_SIGMA = 0.02, HEADING_SIGMA = 0.005; /* of a measurement, in metres and radians */
+enum { POSES = LANES * LANE_LENGTH, DIM = 3 * POSES }; /* x holds east, north and heading of each pose */
+/* The errors of a measurement, in metres and radians. The optimisation does not know the bias. */
+static const double FORWARD_SIGMA = 0.05, SIDEWAYS_SIGMA = 0.01, HEADING_SIGMA = 0.002, HEADING_BIAS = 0.0005;
 
 typedef struct {
     double complex position;
@@ -45,25 +47,31 @@ add_at(double *x, size_t k, double complex position, double heading)
     x[3 * k + 2] += heading;
 }
 
+/* Divides each component of a position error, in the robot's frame, by its variance. */
+static double complex
+weigh(double complex error)
+{
+    return creal(error) / pow(FORWARD_SIGMA, 2) + I * cimag(error) / pow(SIDEWAYS_SIGMA, 2);
+}
+
 /* The gradient of half the sum of a region's squared residuals, each divided by its variance. */
 static p2p_status
 gradient(void *user, size_t rank, const double *x, double *g)
 {
     const region *own = (const region *)user + rank;
-    const double position_weight = pow(POSITION_SIGMA, -2), heading_weight = pow(HEADING_SIGMA, -2);
 
     for (const edge *e = own->edges; e < own->edges + own->count; e++) {
         const pose from = pose_at(x, e->from), to = pose_at(x, e->to);
-        const double complex step = cexp(I * from.heading) * e->measured.position;
-        const double complex force = position_weight * (to.position - from.position - step);
-        const double torque = heading_weight * (to.heading - from.heading - e->measured.heading);
+        const double complex frame = cexp(I * from.heading), move = conj(frame) * (to.position - from.position);
+        const double complex force = weigh(move - e->measured.position);
+        const double torque = (to.heading - from.heading - e->measured.heading) / pow(HEADING_SIGMA, 2);
 
-        add_at(g, e->to, force, torque);
-        add_at(g, e->from, -force, -torque - cimag(conj(step) * force));
+        add_at(g, e->to, frame * force, torque);
+        add_at(g, e->from, -frame * force, cimag(conj(force) * move) - torque);
     }
     /* Relative measurements allow the whole map to move, so a prior holds the first pose at the origin. */
     if (rank == 0)
-        add_at(g, 0, position_weight * pose_at(x, 0).position, heading_weight * pose_at(x, 0).heading);
+        add_at(g, 0, weigh(pose_at(x, 0).position), pose_at(x, 0).heading / pow(HEADING_SIGMA, 2));
     return P2P_OK;
 }
 
@@ -90,9 +98,9 @@ measure(region *own, size_t from, size_t to)
     const pose a = true_pose(from), b = true_pose(to);
     pose measured = { cexp(-I * a.heading) * (b.position - a.position), b.heading - a.heading };
 
-    measured.position += noise(POSITION_SIGMA);
-    measured.position += I * noise(POSITION_SIGMA);
-    measured.heading += noise(HEADING_SIGMA);
+    measured.position += noise(FORWARD_SIGMA);
+    measured.position += I * noise(SIDEWAYS_SIGMA);
+    measured.heading += HEADING_BIAS + noise(HEADING_SIGMA);
     own->edges[own->count++] = (edge){ from, to, measured };
     return measured;
 }
