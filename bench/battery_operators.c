@@ -4,6 +4,7 @@
  */
 #include "battery_operators.h"
 
+#include <complex.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -203,6 +204,105 @@ valley_start(size_t k)
     return 3 + drand48();
 }
 
+/* x + 1 / x, whose curvature grows by ten orders of magnitude on the way. It needs the variant `bounded`. */
+static void
+pole(const instance *self, size_t rank, const double *x, double *g)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        g[k] = weight_at(self, k + rank) - weight_at(self, k) / pow(x[k] + 1e-12, 2);
+}
+
+static double
+pole_start(size_t k)
+{
+    (void)k;
+    return 1500 * (1 + drand48());
+}
+
+/* Returns a point on a circle with unit spacing, displaced by entries k and k + 1 of the error. */
+static double complex
+on_circle(const instance *self, const double *x, size_t k, double angle, double radius)
+{
+    const double complex error = k < self->dim ? error_at(self, x, k) + I * error_at(self, x, k + 1) : 0;
+
+    return -I * radius * cexp(I * angle) + error;
+}
+
+static void
+add_force(const instance *self, double *g, size_t k, double complex force)
+{
+    if (k < self->dim) {
+        g[k] += creal(force);
+        g[k + 1] += cimag(force);
+    }
+}
+
+/* A planar chain of stiff springs with fixed ends, which the planted load stretches into an arc. */
+static void
+cable(const instance *self, size_t rank, const double *x, double *g)
+{
+    const size_t links = self->dim / 2 + 1;
+    const double radius = (double)links / 2;
+
+    for (size_t i = rank; i < links; i += self->nodes) {
+        const size_t from = i > 0 ? 2 * i - 2 : self->dim, to = 2 * i;
+        const double complex link = on_circle(self, x, to, (double)(i + 1) / radius, radius) -
+                                    on_circle(self, x, from, (double)i / radius, radius);
+        const double complex force = 100 * weight_at(self, i) * (link - 0.99 * link / cabs(link));
+
+        add_force(self, g, to, force);
+        add_force(self, g, from, -force);
+    }
+}
+
+static double
+cable_start(size_t k)
+{
+    return 1 + 5 * (double)(k % 2) * sin((double)k / 200);
+}
+
+enum { LAP = 100, CLOSURE_SPACING = 5 };
+
+/* A measurement between two poses on a circular track, with unequal weights. Pose 0 is fixed and has no entries. */
+static void
+add_pose_edge(const instance *self, size_t i, size_t j, const double *x, double *g)
+{
+    const double radius = LAP / (2 * M_PI), angle_i = (double)i / radius, angle_j = (double)j / radius;
+    const size_t from = i > 0 ? 3 * i - 3 : self->dim, to = 3 * j - 3;
+    const double turn = i > 0 ? error_at(self, x, from + 2) : 0;
+    const double complex frame = cexp(I * (angle_i + turn));
+    const double complex move =
+        (on_circle(self, x, to, angle_j, radius) - on_circle(self, x, from, angle_i, radius)) / frame;
+    const double complex error = move + I * radius * (cexp(I * (angle_j - angle_i)) - 1);
+    const double complex force = creal(error) + 25 * I * cimag(error);
+    const double torque = 2500 * (error_at(self, x, to + 2) - turn);
+
+    add_force(self, g, to, frame * force);
+    add_force(self, g, from, -frame * force);
+    g[to + 2] += torque;
+    if (i > 0)
+        g[from + 2] += cimag(conj(force) * move) - torque;
+}
+
+/* A pose graph with loop closures between consecutive laps. Each node has one stretch of the track. */
+static void
+poses(const instance *self, size_t rank, const double *x, double *g)
+{
+    const size_t count = self->dim / 3;
+
+    for (size_t j = rank * count / self->nodes + 1; j <= (rank + 1) * count / self->nodes; j++) {
+        add_pose_edge(self, j - 1, j, x, g);
+        if (j >= LAP && j % CLOSURE_SPACING == 0)
+            add_pose_edge(self, j - LAP, j, x, g);
+    }
+}
+
+static double
+drifted_start(size_t k)
+{
+    return 1 + (k % 3 == 2 ? 5e-5 : 1e-3) * (double)k;
+}
+
 /* ---- variational inequalities */
 
 static double
@@ -280,6 +380,9 @@ static const family families[] = {
     { .name = "exp", .evaluate = exponential },
     { .name = "rosenbrock", .evaluate = rosenbrock, .start = rosenbrock_start },
     { .name = "valley", .evaluate = valley, .start = valley_start },
+    { .name = "pole", .evaluate = pole, .start = pole_start },
+    { .name = "cable", .evaluate = cable, .start = cable_start },
+    { .name = "poses", .evaluate = poses, .start = drifted_start },
     { .name = "vi-bilinear", .evaluate = bilinear, .is_vi = true },
     { .name = "vi-saddle", .evaluate = damped_bilinear, .response = identity, .is_vi = true },
     { .name = "vi-clipped", .evaluate = damped_bilinear, .response = clipped, .is_vi = true },

@@ -1,5 +1,5 @@
 /*
- * Usage: battery_solve FAMILY DIM NODES SEED TRANSPORT [bounded] [raw] [zero] [SETTING=VALUE]...
+ * Usage: battery_solve FAMILY DIM NODES SEED TRANSPORT [bounded] [raw] [zero] [far] [SETTING=VALUE]...
  *
  * Generates a user-defined problem of the battery, solves it and prints the result as JSON; see bench/README.md.
  * battery.py compiles this file against each of the builds that it compares, so it uses only the stable interface.
@@ -15,7 +15,7 @@
 enum { ARG_FAMILY = 1, ARG_DIM, ARG_NODES, ARG_SEED, ARG_TRANSPORT, ARG_OPTIONS };
 
 static instance problem;
-static bool is_bounded, has_raw_units, has_zero_solution;
+static bool is_bounded, has_raw_units, has_zero_solution, starts_far;
 static p2p_dtype dtype;
 static double *unit;          /* the solver's variable k is the operator's, divided by unit[k] */
 static double *shift;         /* subtracted from the operator of every node */
@@ -78,6 +78,8 @@ draw_variable(size_t k)
         v->start = problem.family->start(k);
         v->solution = 1;
     }
+    if (starts_far)
+        v->start = v->solution + 10 * (v->start - v->solution);
 }
 
 static void
@@ -216,8 +218,10 @@ apply_option(p2p_swarm *swarm, char *option)
         has_raw_units = true;
     else if (strcmp(option, "zero") == 0)
         has_zero_solution = true;
+    else if (strcmp(option, "far") == 0)
+        starts_far = true;
     else
-        return p2p_fail(P2P_EINVAL, "option %s: expected bounded, raw, zero or SETTING=VALUE", option);
+        return p2p_fail(P2P_EINVAL, "option %s: expected bounded, raw, zero, far or SETTING=VALUE", option);
     return P2P_OK;
 }
 

@@ -34,15 +34,16 @@ def measure(name, problem, settings):
     x, verdict, sent = solve(problem, {"rounds": ROUNDS, **settings})
     seconds, error = time.process_time() - start, problem.error(x)
     calls = max(operator.calls for operator in problem.operators)
+    remark = getattr(problem, "remark", "")
     costs = f"{verdict.rounds:6} {calls:6} {sent / 1e6:6.1f} {seconds:6.1f}"
-    print(f"{name:20} {x.size:7}  {verdict.outcome:13} {costs} {error:7.0e}", flush=True)
+    print(f"{name:20} {x.size:7}  {verdict.outcome:13} {costs} {error:7.0e}  {remark}".rstrip(), flush=True)
     return verdict, error <= ACCURACY
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--data", metavar="FOLDER", help="the public files that sparse_problems.py lists")
-    parser.add_argument("words", nargs="*", help="hard, easy, FAMILY[:ARGUMENT]... or SETTING=VALUE")
+    parser.add_argument("words", nargs="*", help="hard, poses, easy, FAMILY[:ARGUMENT]... or SETTING=VALUE")
     options = parser.parse_args()
     pairs = (word.split("=", 1) for word in options.words if "=" in word)
     settings = {key.replace("-", "_"): value for key, value in pairs}
@@ -61,6 +62,8 @@ def main():
             results.append(measure(name, make(name), settings))
         except FileNotFoundError as missing:
             print(f"{name:20} skipped: no {missing.filename}")
+        except RuntimeError as failure:
+            print(f"{name:20} skipped: {failure}")
     rounds = [v.rounds for v, accurate in results if accurate and v.outcome in ("converged", "stationary")]
     false = sum(v.outcome == "converged" and not accurate for v, accurate in results)
     print(f"{len(rounds)} of {len(results)} solved, in a median of {np.median(rounds):.0f} rounds; {false} false")

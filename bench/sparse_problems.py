@@ -5,11 +5,12 @@ public files are read from the current folder, and come from these repositories 
 
     *.mps    coin-or-tools/Data-Netlib, unpacked
     *.m      power-grid-lib/pglib-opf
-    *.g2o    david-m-rosen/SE-Sync
+    *.g2o    david-m-rosen/SE-Sync (kitti_06 to kitti_09 are in its history)
     sms.tsv  justmarkham/pycon-2016-tutorial (the UCI SMS Spam Collection)
 """
 
 import re
+from functools import partial
 
 import numpy as np
 import scipy.sparse as sp
@@ -20,6 +21,7 @@ from scipy.fft import dct, idct
 from scipy.optimize import Bounds, minimize
 from scipy.sparse.linalg import splu
 from scipy.spatial import KDTree
+from scipy.spatial.transform import Rotation
 from scipy.special import expit
 
 
@@ -181,53 +183,118 @@ def grid(name, n):
     return least_squares([(A, A @ angles + rng.normal(size=A.shape[0]))], n)
 
 
-class PoseGraph:
-    """The weighted squared errors of some g2o edges. x contains the position and heading of each pose but the first."""
+def levenberg_marquardt(linearise, x):
+    """Returns the minimum and the number of steps. linearise(x) returns the residuals and their sparse Jacobian."""
+    damping, (residuals, J) = 1e-12, linearise(x)
+    for steps in range(1, 200):
+        H = J.T @ J
+        step = solve_linear(H + damping * sp.diags(H.diagonal()), J.T @ residuals)
+        if norm(step) < 1e-9 * norm(x) and damping < 1e-9:
+            return x - step, steps
+        trial = linearise(x - step)
+        if norm(trial[0]) <= (1 + 1e-12) * norm(residuals):
+            x, (residuals, J), damping = x - step, trial, damping / 10
+        else:
+            damping = max(10 * damping, 1e-12)
+    raise RuntimeError("the Levenberg-Marquardt method has not converged")
 
-    def __init__(self, edges, headings, weight=1):
-        i, j = edges[:, :2].T.astype(int)
-        poses = sp.eye(len(headings), format="csr")[:, 1:]
-        self.source, self.change = poses[i], poses[j] - poses[i]
-        dx, dy, turn, xx, xy, _, yy, _, angular = edges[:, 2:].T
-        self.move = dx + 1j * dy
-        self.turn = turn + 2 * np.pi * np.round((headings[j] - headings[i] - turn) / (2 * np.pi))
-        isotropic = 2 * (xx * yy - xy**2) / (xx + yy)
-        self.weights = weight * np.c_[isotropic, isotropic, angular]
 
-    def rotated_moves(self, x):
-        return np.exp(1j * (self.source @ x[2::3])) * self.move
+class Planar:
+    """A pose has a position and a heading. An edge measures these in the frame of its first pose."""
 
-    def gradient(self, x):
-        move = self.rotated_moves(x)
-        forces = self.weights * (self.change @ x.reshape(-1, 3) - np.c_[move.real, move.imag, self.turn])
-        gradient = self.change.T @ forces
-        gradient[:, 2] += self.source.T @ (forces[:, 0] * move.imag - forces[:, 1] * move.real)
-        return gradient.ravel()
+    size, columns = 3, 3
 
-    def gauss_newton(self, x):
-        heading = sp.kron(self.source, [[0, 0, 1]] * 3, "csr")
-        for _ in range(300):
-            move = self.rotated_moves(x)
-            levers = sp.diags(np.c_[move.imag, -move.real, np.zeros(len(move))].ravel())
-            J = sp.kron(self.change, sp.eye(3), "csr") + levers @ heading
-            step = solve_linear(J.T @ sp.diags(self.weights.ravel()) @ J, self.gradient(x))
-            x = x - step
-            if norm(step) < 1e-10 * norm(x):
-                return x
-        raise RuntimeError("the Gauss-Newton method has not converged")
+    def __init__(self, moves):
+        headings = np.r_[0, np.cumsum(moves[:, 2])]
+        positions = np.r_[0, np.cumsum(np.exp(1j * headings[:-1]) * (moves[:, 0] + 1j * moves[:, 1]))]
+        self.odometry = np.c_[positions.real, positions.imag, headings]
+
+    def errors(self, poses, i, j, measured):
+        """Returns the errors of the edges from i to j, and their derivatives with respect to both poses."""
+        c, s, (dx, dy, turn) = np.cos(poses[i, 2]), np.sin(poses[i, 2]), (poses[j] - poses[i]).T
+        forward, sideways, zero = c * dx + s * dy, c * dy - s * dx, 0 * c
+        errors = np.c_[forward, sideways, turn] - measured
+        errors[:, 2] -= 2 * np.pi * np.round(errors[:, 2] / (2 * np.pi))
+        rows = (
+            [-c, -s, sideways, c, s, zero],
+            [s, -c, -forward, -s, c, zero],
+            [zero, zero, zero - 1, zero, zero, zero + 1],
+        )
+        return errors, np.array(rows).transpose(2, 0, 1)
+
+
+def cross_matrices(v):
+    return np.cross(np.eye(3), v[:, None])
+
+
+class Spatial:
+    """A pose has a position and the Gibbs vector of its rotation relative to the odometry, as has an edge's error."""
+
+    size, columns = 6, 7
+
+    def __init__(self, moves):
+        rotations, positions = [np.eye(3)], [np.zeros(3)]
+        for move, turn in zip(moves[:, :3], Rotation.from_quat(moves[:, 3:]).as_matrix()):
+            positions.append(positions[-1] + rotations[-1] @ move)
+            rotations.append(rotations[-1] @ turn)
+        self.rotations, self.odometry = (
+            Rotation.from_matrix(rotations),
+            np.c_[positions, np.zeros((len(positions), 3))],
+        )
+
+    def errors(self, poses, i, j, measured):
+        gibbs = poses[:, 3:]
+        rotations = self.rotations * Rotation.from_quat(np.c_[gibbs, np.ones(len(poses))])
+        rates = 2 * (np.eye(3) - cross_matrices(gibbs)) / (1 + (gibbs**2).sum(1))[:, None, None]
+        back, turn = rotations[i].inv().as_matrix(), rotations[i].inv() * rotations[j]
+        move = np.einsum("eab,eb->ea", back, poses[j, :3] - poses[i, :3])
+        error = (Rotation.from_quat(measured[:, 3:]).inv() * turn).as_quat()
+        error *= np.sign(error[:, 3:])
+        slope = (error[:, 3, None, None] * np.eye(3) + cross_matrices(error[:, :3])) / 2
+        of_move = [-back, cross_matrices(move) @ rates[i], back, 0 * back]
+        of_turn = [0 * back, -slope @ turn.inv().as_matrix() @ rates[i], 0 * back, slope @ rates[j]]
+        return np.c_[move - measured[:, :3], error[:, :3]], np.block([of_move, of_turn])
+
+
+def pose_graph(edges, kind, n):
+    """Least squares on g2o edges with their information matrices. x has all poses but the first, from the odometry."""
+    edges = edges[np.argsort(edges[:, :2].max(1), kind="stable")]
+    (i, j), measured, size = edges[:, :2].T.astype(int), edges[:, 2 : 2 + kind.columns], kind.size
+    _, consecutive = np.unique(np.where(j == i + 1, i, -1), return_index=True)
+    model, information = kind(measured[consecutive[-j.max() :]]), np.zeros((len(edges), size, size))
+    information[(..., *np.triu_indices(size)[::-1])] = edges[:, 2 + kind.columns :]
+    roots = np.linalg.cholesky(information).transpose(0, 2, 1)
+    entries = (size * np.c_[i, j][:, :, None] + np.arange(size)).reshape(len(edges), -1)
+
+    def errors(x, own):
+        return model.errors(np.r_[np.zeros(size), x].reshape(-1, size), i[own], j[own], measured[own])
+
+    def gradient(x, own, weights):
+        error, slopes = errors(x, own)
+        terms = np.einsum("ea,eab->eb", np.einsum("eab,eb->ea", weights, error), slopes)
+        return np.bincount(entries[own].ravel(), terms.ravel(), size + len(x))[size:]
+
+    def linearise(x):
+        error, slopes = errors(x, slice(None))
+        where = np.repeat(np.arange(error.size), 2 * size), np.repeat(entries, size, axis=0).ravel()
+        return (
+            np.einsum("eab,eb->ea", roots, error).ravel(),
+            sp.csc_matrix(((roots @ slopes).ravel(), where))[:, size:],
+        )
+
+    start, weights = model.odometry[1:].ravel(), n * roots.transpose(0, 2, 1) @ roots
+    regions = np.array_split(np.arange(len(edges)), n)
+    solution, steps = levenberg_marquardt(linearise, start)
+    problem = Minimisation([partial(gradient, own=own, weights=weights[own]) for own in regions], solution, start)
+    problem.remark = f"pooled Levenberg-Marquardt: {steps} steps"
+    return problem
 
 
 def pose(name, n):
-    """A planar pose graph, started at the odometry."""
-    edges = np.array([line.split()[1:] for line in open(name + ".g2o") if line.startswith("EDGE")], float)
-    edges = edges[np.argsort(edges[:, :2].max(1), kind="stable")]
-    odometry = np.zeros((int(edges[:, :2].max()) + 1, 3))
-    for i, j, dx, dy, turn in edges[edges[:, 1] == edges[:, 0] + 1, :5]:
-        move = np.exp(1j * odometry[int(i), 2]) * (dx + 1j * dy)
-        odometry[int(j)] = odometry[int(i)] + [move.real, move.imag, turn]
-    start, headings = odometry[1:].ravel(), odometry[:, 2]
-    gradients = [PoseGraph(part, headings, n).gradient for part in np.array_split(edges, n)]
-    return Minimisation(gradients, PoseGraph(edges, headings).gauss_newton(start), start)
+    edges = [line.split() for line in open(name + ".g2o") if line.startswith("EDGE")]
+    return pose_graph(
+        np.array([edge[1:] for edge in edges], float), Planar if edges[0][0] == "EDGE_SE2" else Spatial, n
+    )
 
 
 def text(l1=0, ridge=0.01, *, n):
@@ -335,14 +402,17 @@ def smooth(m=50, weight=1, *, n):
 GENERATED = [deblur, tomo, denoise, obstacle, plate, heat, dense, transport, tv, game, cournot, option, smooth]
 PUBLIC = [grid, pose, text, opf, netlib]
 FAMILIES = {family.__name__: family for family in GENERATED + PUBLIC}
-ON_FOUR_NODES = """plate heat:14 pose:intel grid:2383wp_k opf:1354_pegase netlib:ship04l netlib:sctap2 netlib:stocfor2
+ON_FOUR_NODES = """plate heat:14 grid:2383wp_k opf:1354_pegase netlib:ship04l netlib:sctap2 netlib:stocfor2
     netlib:ganges transport:45:1""".split()
+POSE_GRAPHS = """kitti_00 kitti_02 kitti_05 kitti_06 kitti_07 kitti_09 intel manhattan CSAIL MIT
+    smallGrid3D""".split()
 GROUPS = {
     "hard": [
-        *"deblur tomo obstacle grid:2869_pegase pose:CSAIL text text:1 transport opf:588_sdet netlib:25fv47".split(),
+        *"deblur tomo obstacle grid:2869_pegase text text:1 transport opf:588_sdet netlib:25fv47".split(),
         *"tv game cournot option".split(),
         *ON_FOUR_NODES,
     ],
+    "poses": ["pose:" + name for name in POSE_GRAPHS],
     "easy": """denoise:50:1 denoise:50:4 smooth:50:0.2 smooth:50:2 smooth:24:0.2 dense:2100:100 dense:2100:2000
         dense:2100:30:1 dense:600:30:1""".split(),
 }
