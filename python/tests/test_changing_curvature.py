@@ -52,5 +52,5 @@ def test_a_hessian_that_stays_stale_is_given_up():
     assert_quartic_is_solved(seed=4)  # this run buys a dense Hessian
 
 
-def test_a_singular_minimum_postpones_the_hessian():
+def test_newton_steps_reach_a_singular_minimum():
     assert_quartic_is_solved(seed=1)  # this one makes a Newton attempt first

@@ -19,6 +19,12 @@ enum { SHORT, MEDIUM, LONG, TEST_PROBES };
 static const double TEST_LENGTHS[TEST_PROBES] = { 0x1p-19, 0.625, 1 };
 /* Two slopes differ if their relative difference is above this. */
 static const double SLOPES_DIFFER = 0.3;
+/* The probes shrink by this factor at a time, down to this many rounding errors. */
+enum { SHORTENING = 8, SHORTEST = 64 };
+/* An affine operator has a bend of up to this many times precision^(2/3). */
+enum { AFFINE_BEND = 32 };
+/* The truncation error of a forward difference is twice the second difference. This adds a margin. */
+enum { TRUNCATION_MAX = 4 };
 
 p2pi_jacobian_probes *
 p2pi_jacobian_probes_new(const p2p_problem *problem, const p2pi_precond *precond)
@@ -26,7 +32,7 @@ p2pi_jacobian_probes_new(const p2p_problem *problem, const p2pi_precond *precond
     const size_t dim = problem->dim;
     p2pi_jacobian_probes *self = calloc(1, sizeof *self + dim * sizeof *self->pivot);
 
-    if (self == NULL || (self->t = calloc(3 * dim, sizeof *self->t)) == NULL) {
+    if (self == NULL || (self->t = calloc(5 * dim, sizeof *self->t)) == NULL) {
         free(self);
         return NULL;
     }
@@ -34,7 +40,9 @@ p2pi_jacobian_probes_new(const p2p_problem *problem, const p2pi_precond *precond
     self->sums.dim = dim;
     self->pattern = (p2pi_jacobian_pattern){ .dim = dim, .t = self->t };
     self->length = self->t + dim;
-    self->whole = self->length + dim;
+    self->back = self->length + dim;
+    self->whole = self->back + dim;
+    self->partner = self->whole + dim;
     for (size_t k = 0; k < dim; k++)
         self->t[k] = p2pi_scale_value(precond->scales[k]);
     return self;
@@ -85,14 +93,19 @@ choose_pivots(p2pi_jacobian_probes *self, p2p_view x)
     }
 }
 
-/* The probes are longer than the usual sqrt(epsilon), because rounding errors would hide the flat directions. */
+static double
+precision_of(const p2pi_jacobian_probes *self)
+{
+    return fmax(self->resolution, p2pi_gradient_precision(self->problem));
+}
+
 static void
-choose_lengths(p2pi_jacobian_probes *self)
+choose_lengths(p2pi_jacobian_probes *self, double share)
 {
     const p2p_view x = self->x;
-    const double share = cbrt(fmax(self->resolution, p2pi_gradient_precision(self->problem)));
-    double *demand = self->whole; /* on each pivot, because all entries of its simplex may move at once */
+    double *demand = self->partner; /* on each pivot, because all entries of its simplex may move at once */
 
+    self->share = share;
     memset(demand, 0, x.dim * sizeof *demand);
     for (size_t k = 0; k < x.dim; k++) {
         self->length[k] = share * (fabs(p2p_vec_get(x, k)) + self->size * self->t[k]);
@@ -110,7 +123,20 @@ choose_lengths(p2pi_jacobian_probes *self)
             self->length[k] = 0;
         else
             self->length[k] = up >= down ? length : -length;
+        self->back[k] = length <= fmin(up, down) / 2 ? -self->length[k] : 0;
     }
+}
+
+/* The pattern records the probes for the precision, and otherwise the length is tested first. */
+static void
+begin_tests(p2pi_jacobian_probes *self, bool tests_precision)
+{
+    self->stage = tests_precision ? P2PI_TESTS_PRECISION : P2PI_TESTS_LENGTH;
+    self->is_second = false;
+    choose_lengths(self, cbrt(precision_of(self)));
+    self->best.share = self->share;
+    self->best.bend = INFINITY;
+    p2pi_pattern_begin_level(&self->pattern);
 }
 
 bool
@@ -122,42 +148,55 @@ p2pi_jacobian_probes_begin(p2pi_jacobian_probes *self, p2p_view x, double size, 
     self->x = x;
     self->size = size;
     choose_pivots(self, x);
-    if (self->stage != P2PI_TESTS_PATTERN) {
-        self->stage = P2PI_TESTS_PRECISION;
+    if (!self->has_pattern) {
         self->resolution = 0;
         if (!p2pi_pattern_reset(&self->pattern))
             return false;
     }
-    choose_lengths(self);
-    p2pi_pattern_begin_level(&self->pattern);
+    begin_tests(self, !self->has_pattern);
     return true;
 }
 
-/* With equal moves, the columns of a stencil would cancel. */
+/* With equal moves, the columns of a stencil would cancel. Half of the move can be added to x without rounding. */
 static double
-irregular_move(const p2pi_jacobian_probes *self, size_t k)
+irregular_move(const p2pi_jacobian_probes *self, size_t k, bool is_two_sided)
 {
-    return self->length[k] * fabs(p2pi_direction_entry(k, 0)) / P2PI_DIRECTION_MAX;
+    const double x_k = p2p_vec_get(self->x, k), entry = p2pi_direction_entry(k, 0);
+    const double length = is_two_sided && entry < 0 && self->back[k] != 0 ? self->back[k] : self->length[k];
+    const double middle = x_k + length * fabs(entry) / P2PI_DIRECTION_MAX / 2;
+
+    return 2 * ((self->x.type == P2P_F32 ? (double)(float)middle : middle) - x_k);
+}
+
+/* Returns true if the probes of this level come in opposite pairs. */
+static bool
+is_central(const p2pi_jacobian_probes *self)
+{
+    return self->pattern.width == 1 && self->best.bend > AFFINE_BEND * pow(cbrt(precision_of(self)), 2);
 }
 
 static double
-move_of(const p2pi_jacobian_probes *self, size_t k)
+move_of(const p2pi_jacobian_probes *self, size_t k, bool goes_back)
 {
     if (self->stage == P2PI_TESTS_PRECISION)
-        return TEST_LENGTHS[self->done] * irregular_move(self, k);
-    if (self->stage == P2PI_TESTS_PATTERN)
-        return irregular_move(self, k);
+        return TEST_LENGTHS[self->done] * irregular_move(self, k, false);
+    if (self->stage == P2PI_TESTS_LENGTH)
+        return irregular_move(self, k, true) / (self->is_second ? 1 : 2);
     if (!p2pi_pattern_moves(&self->pattern, k))
         return 0;
-    return self->pattern.width > 1 ? irregular_move(self, k) : self->length[k];
+    if (self->pattern.width > 1)
+        return irregular_move(self, k, false);
+    return goes_back ? self->back[k] : self->length[k];
 }
 
 void
 p2pi_jacobian_probes_point(const p2pi_jacobian_probes *self, p2p_vec out)
 {
+    const bool goes_back = is_central(self) && !self->is_second;
+
     p2p_vec_copy(out, self->x);
     for (size_t k = 0; k < out.dim; k++) {
-        const double move = move_of(self, k);
+        const double move = move_of(self, k, goes_back);
 
         if (move == 0)
             continue;
@@ -180,7 +219,7 @@ refuse(p2pi_jacobian_probes *self, size_t price)
  * An operator may compute in floats although its interface has doubles. In most rows, only the two long probes then
  * agree, and their difference shows its precision. The pattern has recorded the probes as the parts of its one block.
  */
-static bool
+static void
 end_precision_test(p2pi_jacobian_probes *self)
 {
     const double assumed = p2pi_gradient_precision(self->problem);
@@ -198,14 +237,57 @@ end_precision_test(p2pi_jacobian_probes *self)
     }
     if (2 * coarse > moved)
         self->resolution = fmin(cbrt(assumed) * errors / moved, FLT_EPSILON);
-    choose_lengths(self);
-    self->stage = P2PI_FINDS_PATTERN;
-    return p2pi_pattern_begin_level(&self->pattern);
+    begin_tests(self, false);
+}
+
+/*
+ * A bend that grows does not end the test, because kinks look like noise until the probes are too short to reach them.
+ * One move can also miss a kink, so the probes of a piecewise affine operator become as short as its noise allows.
+ * If no length is nearly affine, as where one term is a pure power, the shortest one is best for the other terms.
+ * What looked like noise was none if longer probes are far from affine.
+ * Tests: test_a_large_quartic_is_solved, seeds 700505 and 700683 of tests/own/transformed_problems.py.
+ */
+static void
+judge_length(p2pi_jacobian_probes *self, p2p_view at_x, p2p_view at_probe)
+{
+    double first = 0, second = 0, worst = 0;
+
+    for (size_t i = 0; i < at_x.dim; i++) {
+        const double start = p2p_vec_get(at_x, i), change = p2p_vec_get(at_probe, i) - start;
+        const double error = fabs(change - 2 * (self->partner[i] - start)) * self->t[i];
+
+        first += pow(change * self->t[i], 2);
+        second += error * error;
+        worst = fmax(worst, error);
+    }
+    const bool is_constant = first + second == 0;
+    const double bend = is_constant ? 0 : sqrt(second / first), shorter = self->share / SHORTENING;
+    const double goal = cbrt(precision_of(self));
+    const bool has_spare_digits = self->share < goal && !is_constant && SHORTENING * bend < goal * goal;
+
+    if (self->resolution > 0 && !self->has_pattern && self->share == goal && !(bend < SLOPES_DIFFER)) {
+        self->resolution = 0;
+        begin_tests(self, false);
+        return;
+    }
+    const bool is_better = bend < self->best.bend || (isfinite(bend) && self->best.bend > SLOPES_DIFFER);
+
+    if (is_constant ? isinf(self->best.bend) : is_better || has_spare_digits) {
+        self->best.share = self->share;
+        self->best.bend = bend;
+        self->best.worst = worst;
+        for (size_t i = 0; i < at_x.dim; i++)
+            self->whole[i] = p2p_vec_get(at_probe, i) - p2p_vec_get(at_x, i);
+    }
+    if ((bend <= goal && !has_spare_digits) || shorter < SHORTEST * precision_of(self))
+        self->stage = P2PI_MEASURES_COLUMNS;
+    choose_lengths(self, self->stage == P2PI_TESTS_LENGTH ? shorter : self->best.share);
 }
 
 /*
  * With an outdated pattern, a new non-zero is lost, or credited to another column of its colour. The noise of all
- * blocks may remain unexplained, because a new search would drop it again. A full pattern cannot be outdated.
+ * blocks may remain unexplained, because a new search would drop it again, and so may the truncation error. A full
+ * pattern cannot be outdated. Test: test_a_nonlinear_operator_keeps_its_pattern.
  */
 static bool
 pattern_holds(const p2pi_jacobian_probes *self, const p2pi_nonzero *slopes, size_t count)
@@ -216,29 +298,32 @@ pattern_holds(const p2pi_jacobian_probes *self, const p2pi_nonzero *slopes, size
     if (pattern->start[pattern->blocks] / pattern->blocks == self->x.dim)
         return true;
     for (const p2pi_nonzero *e = slopes; e < slopes + count; e++) {
-        const double change = e->value * irregular_move(self, e->column);
+        const double change = e->value * irregular_move(self, e->column, true);
 
         self->whole[e->row] -= change;
         mean += fabs(change) * self->t[e->row] / (double)count;
     }
     for (size_t i = 0; i < self->x.dim; i++)
         worst = fmax(worst, fabs(self->whole[i]) * self->t[i]);
+    worst -= TRUNCATION_MAX * self->best.worst;
     return worst <= UNEXPLAINED_MAX * mean + fmin(pattern->threshold * (double)pattern->blocks, SLOPES_DIFFER * mean);
 }
 
 static bool
 end_last_level(p2pi_jacobian_probes *self, p2pi_nonzero *found, size_t count)
 {
+    const double sides = is_central(self);
+
     for (p2pi_nonzero *e = found; e < found + count; e++) {
-        const double slope = e->value / self->length[e->column];
+        const double slope = e->value / (self->length[e->column] - sides * self->back[e->column]);
 
         e->value = isfinite(slope) ? slope : 0; /* the probe may have left the operator's domain */
     }
-    if (self->stage == P2PI_REUSES_PATTERN && !pattern_holds(self, found, count)) {
-        self->stage = P2PI_FINDS_PATTERN;
+    if (self->has_pattern && !pattern_holds(self, found, count)) {
+        self->has_pattern = false;
         return p2pi_pattern_reset(&self->pattern) ? p2pi_pattern_begin_level(&self->pattern) : refuse(self, 0);
     }
-    self->stage = P2PI_TESTS_PATTERN;
+    self->has_pattern = true;
     self->sums.price = MAX(self->sums.price, MIN(self->done, P2PI_BUDGET_MAX));
     self->sums.resolution = fmax(self->sums.resolution, self->resolution);
     self->sums.is_truncated |= self->pattern.threshold > 0;
@@ -272,13 +357,18 @@ p2pi_jacobian_probes_take(p2pi_jacobian_probes *self, p2p_view at_x, p2p_view at
 {
     if (++self->done > OVERRUN * self->budget)
         return refuse(self, 2 * self->budget);
-    if (self->stage == P2PI_TESTS_PATTERN) {
-        for (size_t i = 0; i < at_x.dim; i++)
-            self->whole[i] = p2p_vec_get(at_probe, i) - p2p_vec_get(at_x, i);
-        self->stage = P2PI_REUSES_PATTERN;
-        return true;
-    }
-    if (!p2pi_pattern_take(&self->pattern, at_x, at_probe))
+    const p2p_vec partner = { self->partner, at_x.dim, P2P_F64 };
+    const bool is_pair =
+        self->stage == P2PI_TESTS_LENGTH || (self->stage != P2PI_TESTS_PRECISION && is_central(self));
+
+    self->is_second = is_pair && !self->is_second;
+    if (self->is_second)
+        p2p_vec_convert(partner, at_probe);
+    else if (self->stage == P2PI_TESTS_LENGTH)
+        judge_length(self, at_x, at_probe);
+    else if (!p2pi_pattern_take(&self->pattern, is_pair ? p2p_view_of(partner) : at_x, at_probe))
         return end_level(self);
-    return self->stage != P2PI_TESTS_PRECISION || self->done < TEST_PROBES || end_precision_test(self);
+    else if (self->stage == P2PI_TESTS_PRECISION && self->done == TEST_PROBES)
+        end_precision_test(self);
+    return true;
 }

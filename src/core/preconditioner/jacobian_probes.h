@@ -1,7 +1,17 @@
 /*
- * Measures a node's sparse Jacobian by forward differences, within a budget of operator calls. The user declares
+ * Measures a node's sparse Jacobian by finite differences, within a budget of operator calls. The user declares
  * nothing. The first Jacobian tests the precision of the operator and searches for the pattern (jacobian_pattern.h).
- * Later ones repeat only the last level of that search, unless one more probe shows that the pattern has changed.
+ * Later ones repeat only the last level of that search, unless the pattern no longer explains the operator.
+ *
+ * A flat direction needs both a small rounding error and a small truncation error. Central differences balance the two
+ * at cbrt(precision) times the distance over which the Jacobian changes (Nocedal, Wright, Numerical Optimization, 2006,
+ * 8.1). That distance can be far below |x|, as with an offset, so each Jacobian begins by shortening a move h of all
+ * entries from cbrt(precision) |x| until
+ *
+ *     bend = |F(x + h) - 2 F(x + h / 2) + F(x)| / |F(x + h) - F(x)| <= cbrt(precision)
+ *
+ * If noise prevents this, the length with the least bend is used. Forward differences, which take half as many calls,
+ * suffice if the bend is only a rounding error.
  *
  * All probes are feasible. On a simplex, the *pivot* entry moves the other way, so column k is J (e_k - e_pivot).
  * This gives the right product with every step that preserves the total.
@@ -17,14 +27,23 @@ typedef struct p2pi_jacobian_probes {
     const p2p_problem *problem;
     p2pi_jacobian_sums sums; /* receives this node's term, or its refusal, after the last probe */
     p2pi_jacobian_pattern pattern;
-    enum { P2PI_TESTS_PRECISION, P2PI_FINDS_PATTERN, P2PI_TESTS_PATTERN, P2PI_REUSES_PATTERN } stage;
+    enum { P2PI_TESTS_PRECISION, P2PI_TESTS_LENGTH, P2PI_MEASURES_COLUMNS } stage;
+    bool has_pattern; /* from an earlier Jacobian */
+    bool is_second;   /* the next probe completes a pair, whose first operator value is in `partner` */
     p2p_view x;
     size_t done, budget; /* operator calls for this Jacobian */
     double resolution;   /* relative error of this node's operator if it lacks digits, and otherwise 0 */
     double *t, size;     /* the scales, and the root mean square of x / t */
-    double *length;      /* signed length of each entry's probe; 0: the entry cannot move */
-    double *whole;       /* the change that the test of the pattern caused by moving all entries */
-    size_t pivot[];      /* of each entry; dim outside a simplex */
+    double share;        /* the relative length of the probes */
+    struct {
+        double share, bend;
+        double worst; /* the largest scaled second difference */
+    } best;           /* the result of the test of the length */
+    double *length;   /* signed length of each entry's probe; 0: the entry cannot move */
+    double *back;     /* likewise for the opposite probe of a central difference */
+    double *whole;    /* F(x + h) - F(x) for the best length */
+    double *partner;
+    size_t pivot[]; /* of each entry; dim outside a simplex */
 } p2pi_jacobian_probes;
 
 /** Takes its scales from `precond`. Returns NULL if out of memory. */

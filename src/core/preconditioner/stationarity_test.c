@@ -209,7 +209,9 @@ p2pi_stationarity_test_new(const p2pi_measurement *m, const p2pi_precond *last, 
     set_gradient(self, view(self->dim, m->g));
     self->first = descend(self);
     self->share = fmin(OVERSHOOT, share_of_size(self));
-    const double predicted = distance(self, self->direction, NULL) / least_curvature(self, m, last, demand.hops);
+    const double known = demand.curvature > 0 ? demand.curvature : INFINITY;
+    const double curvature = fmin(least_curvature(self, m, last, demand.hops), known);
+    const double predicted = distance(self, self->direction, NULL) / curvature;
     const double negligible = self->first * REST_SHARE * self->longest_step / predicted;
 
     self->enough = fmin(fmax(negligible, p2pi_stationarity_noise(m, next)), demand.residual_max);

@@ -30,6 +30,7 @@ typedef struct {
     p2p_view start;      /* x_0; empty: 0 */
     double allowed;      /* the largest error that passes, below 1 */
     double hops;         /* that the run has needed */
+    double curvature;    /* a scaled curvature that the run has met; 0: none */
     double residual_max; /* a complete step must reduce the residual to this, whatever the noise; may be infinite */
     bool follows_ray;    /* the step may be far longer than x */
 } p2pi_stationarity_demand;

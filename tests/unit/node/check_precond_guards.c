@@ -391,7 +391,7 @@ START_TEST(a_long_move_does_not_set_large_entries_to_0)
     double x[DIM];
 
     cycle->move = 1;
-    ck_ok(p2pi_game_cycle_snap(cycle, vector(x)));
+    ck_ok(p2pi_game_cycle_snap(cycle, (p2p_view){ 0 }, vector(x)));
     ck_assert_double_eq(x[0], 1);
     ck_assert_double_eq(x[1], 0);
 }

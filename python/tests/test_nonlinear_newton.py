@@ -1,0 +1,132 @@
+"""Nonlinear minimisations whose Newton attempts need an accurate Hessian, many steps, or an early end."""
+
+import numpy as np
+import pytest
+from numpy.testing import assert_allclose
+
+import p2popt
+
+sparse = pytest.importorskip("scipy.sparse")
+linalg = pytest.importorskip("scipy.sparse.linalg")
+optimize = pytest.importorskip("scipy.optimize")
+
+pytestmark = pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning", "ignore:overflow")
+
+
+class Route:
+    """A vehicle drives around a rectangle. Its odometry is more precise sideways than forwards."""
+
+    POSES, LEGS, SIGMA = 900, [300, 100, 300, 100], np.array([0.1, 0.02, 0.002])
+
+    def __init__(self):
+        turns = np.clip((np.arange(self.POSES)[:, None] - np.cumsum(self.LEGS) + 10) / 10, 0, 1).sum(1) * np.pi / 2
+        true = np.c_[np.cumsum(np.cos(turns)), np.cumsum(np.sin(turns)), turns]
+        closures = [(i, sum(self.LEGS) + i) for i in range(0, self.POSES - sum(self.LEGS), 5)]
+        self.edges = np.array([(i, i + 1) for i in range(self.POSES - 1)] + closures)
+        noise = self.SIGMA * np.random.default_rng(1).normal(size=(len(self.edges), 3))
+        self.measured = self.relative(*true[self.edges.T]) + noise
+        forward, sideways, turn = self.measured[: self.POSES - 1].T
+        headings = np.r_[0, np.cumsum(turn)]
+        positions = np.r_[0, np.cumsum(np.exp(1j * headings[:-1]) * (forward + 1j * sideways))]
+        self.odometry = np.c_[positions.real, positions.imag, headings].ravel()
+
+    @staticmethod
+    def relative(a, b):
+        c, s, d = np.cos(a[:, 2]), np.sin(a[:, 2]), b - a
+        return np.c_[c * d[:, 0] + s * d[:, 1], c * d[:, 1] - s * d[:, 0], d[:, 2]]
+
+    def linearise(self, x, rows=slice(None)):
+        """Return the weighted residuals, their derivatives, and the entries of x to which those belong."""
+        a, b = x.reshape(-1, 3)[self.edges[rows].T]
+        move, c, s, zero = self.relative(a, b), np.cos(a[:, 2]), np.sin(a[:, 2]), 0 * a[:, 2]
+        of_turn = [zero, zero, zero - 1, zero, zero, zero + 1]
+        slopes = np.array([[-c, -s, move[:, 1], c, s, zero], [s, -c, -move[:, 0], -s, c, zero], of_turn])
+        entries = (3 * self.edges[rows, :, None] + np.arange(3)).reshape(-1, 6)
+        return (move - self.measured[rows]) / self.SIGMA, slopes.transpose(2, 0, 1) / self.SIGMA[:, None], entries
+
+    def gradient(self, x, rows):
+        residuals, slopes, entries = self.linearise(x, rows)
+        return np.bincount(entries.ravel(), np.einsum("ei,eij->ej", residuals, slopes).ravel(), len(x))
+
+    def gauss_newton(self):
+        x = self.odometry.copy()
+        for _ in range(10):
+            residuals, slopes, entries = self.linearise(x)
+            where = np.repeat(np.arange(residuals.size), 6), np.repeat(entries, 3, axis=0).ravel()
+            jacobian = sparse.csc_matrix((slopes.ravel(), where))[:, 3:]
+            x[3:] -= linalg.spsolve((jacobian.T @ jacobian).tocsc(), jacobian.T @ residuals.ravel())
+        return x
+
+
+def test_a_pose_graph_with_unequal_weights_agrees_with_gauss_newton():
+    """Forward differences of the length cbrt(epsilon) |x| would hide the flat directions of this graph."""
+    route = Route()
+    owners = route.edges[:, 1] * 3 // route.POSES
+    regions = [lambda x, rows=np.flatnonzero(owners == rank): route.gradient(x, rows) for rank in range(3)]
+    bounds = [(0, 0)] * 3 + [(None, None)] * (3 * route.POSES - 3)
+    result = p2popt.minimize(None, route.odometry, jac=regions, bounds=bounds, rounds=500)
+    assert result.verdict.outcome == "converged"
+    assert_allclose(result.x, route.gauss_newton(), rtol=0, atol=1e-6)
+
+
+def hang_chain(**settings):
+    """Hangs unit weights on stiff springs, starting from a parabola. Returns the result and the solution."""
+    masses, stiffness = 1100, 1e5
+    span, share = 0.8 * (masses + 1), np.arange(1, masses + 1) / (masses + 1)
+
+    def gradient(x, first, end):
+        points = np.r_[0, x[::2] + 1j * x[1::2], span]
+        links, g = np.diff(points[first : end + 1]), np.zeros_like(points)
+        forces = stiffness * (links - links / abs(links))
+        g[first + 1 : end + 1] += forces + 1j
+        g[first:end] -= forces
+        return g[1:-1].view(float)
+
+    def links_at(horizontal):
+        """In equilibrium, all links have the same horizontal tension, and each mass adds 1 to the vertical one."""
+        tension = horizontal + 1j * (np.arange(masses + 1) - masses / 2)
+        return tension / abs(tension) + tension / stiffness
+
+    horizontal = optimize.brentq(lambda h: links_at(h).real.sum() - span, 1e-3, 1e7, xtol=1e-13)
+    ends = np.linspace(0, masses + 1, 4).astype(int)
+    regions = [lambda x, pair=pair: gradient(x, *pair) for pair in zip(ends, ends[1:])]
+    parabola = np.c_[span * share, -1.3 * (masses + 1) * share * (1 - share)].ravel()
+    result = p2popt.minimize(None, parabola, jac=regions, **settings)
+    return result, np.cumsum(links_at(horizontal))[:-1].view(float)
+
+
+def test_an_attempt_continues_while_it_descends():
+    """The attempt needs over 100 steps, and begins among compressed springs, whose curvature is negative."""
+    result, solution = hang_chain(rounds=1000)
+    assert result.success
+    assert_allclose(result.x, solution, rtol=0, atol=1e-6)
+
+
+def test_an_unfinished_attempt_keeps_its_progress():
+    """The round limit interrupts the attempt. The springs hardly stretch, so the mean height measures the energy."""
+    (result, solution), (alone, _) = (hang_chain(rounds=300, second_order=allowed) for allowed in ("auto", "no"))
+    assert not result.success and result.verdict.has_newton_restart
+    assert (result.x - solution)[1::2].mean() < (alone.x - solution)[1::2].mean() / 2
+
+
+def test_an_attempt_does_not_hold_up_a_far_start():
+    """The curvature of x + 1 / x grows by ten orders of magnitude, so every long Newton step hits the pole."""
+    gradients = [lambda x, slope=slope: slope - 1 / x**2 for slope in (0.5, 1.5, 0.7, 1.3)]
+    result = p2popt.minimize(None, np.linspace(1500, 3000, 200), jac=gradients, bounds=[(1e-12, None)], rounds=3000)
+    assert result.success
+    assert_allclose(result.x, 1, rtol=1e-6)
+
+
+def test_a_nonlinear_operator_keeps_its_pattern():
+    """Only a search for the pattern moves exactly the first quarter of x. The attempt needs dozens of Hessians."""
+    best, searches, recent = np.random.default_rng(0).normal(size=256), [], []
+
+    def watched(x):
+        searches.append(any(np.array_equal(x != last, np.arange(256) < 64) for last in recent))
+        recent[:] = *recent[-30:], x.copy()
+        return (x - best) ** 3
+
+    result = p2popt.minimize(None, np.zeros(256), jac=[watched, lambda x: (x - best) ** 3], rounds=1000)
+    assert result.success and result.verdict.has_newton_restart
+    assert_allclose(result.x, best, rtol=0, atol=1e-6)
+    assert sum(searches) == 1
