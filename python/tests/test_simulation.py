@@ -312,3 +312,29 @@ def test_a_skipped_straggler_ends_with_the_same_checked_point():
         assert outcome == "converged" and list(x) == list(results[0][0])
         assert_allclose(x, 1.5, atol=1e-4)
     assert gradients[3] < gradients[1] / 4
+
+
+@pytest.mark.parametrize("topology", ["ring", "hypercube"])
+@pytest.mark.parametrize("game", [False, True])
+def test_applications_compute_the_probes_of_a_check_at_the_same_time(game, topology):
+    """The links take no time, so the run should last as long as one node's calls, although most of them are probes.
+
+    If the levels of the tree took turns with the 24 columns of each Hessian or Jacobian, it would take twice as long.
+    """
+    matrices, calls = np.random.default_rng(0).random((8, 24, 24)) - 0.4, [0] * 8
+
+    def solve(swarm, rank):
+        m = matrices[rank]
+        matrix = m - m.T + np.eye(24) / 10 if game else m.T @ m
+
+        def operator(x):
+            calls[rank] += 1
+            return matrix @ x - rank
+
+        if game:
+            return p2popt.solve_vi(operator, np.zeros(24), swarm=swarm).success
+        return p2popt.minimize(None, np.zeros(24), jac=operator, swarm=swarm).success
+
+    with p2popt.simulate(8, topology=topology, compute="1ms") as simulation:
+        assert all(simulation.run(solve))
+    assert max(calls) <= 1000 * simulation.seconds + 0.5 < 1.3 * max(calls)

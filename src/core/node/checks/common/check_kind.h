@@ -29,10 +29,12 @@ typedef struct {
     /** At the root: turn self->sum from the sum of the iterates into the POINT. */
     p2p_status (*choose_point)(p2pi_checker *self);
     /**
-     * At each node: start computing its GRADIENTS terms. has_copy: it copied its iterate in the same round as the
-     * root.
+     * At each node: begin its GRADIENTS terms, and set sums.need if they require gradients. has_copy: it copied its
+     * iterate in the same round as the root.
      */
-    p2p_status (*evaluate)(p2pi_checker *self, p2p_view x, bool has_copy);
+    p2p_status (*evaluate)(p2pi_checker *self, bool has_copy);
+    /** Compute those gradients, except in an application-driven loop. x is the iterate. NULL: none are ever needed. */
+    p2p_status (*compute)(p2pi_checker *self, p2p_view x);
     /** At the root: judge the complete sums. `j` already identifies the check. bits: sent by the method so far. */
     p2p_status (*conclude)(p2pi_checker *self, uint64_t bits, p2pi_judgement *j);
     /** Returns the hops until the next check. The final check needs neither this operation nor the next. */
@@ -43,7 +45,6 @@ typedef struct {
     void (*start_over)(p2pi_checker *self);
 
     bool needs_all_copies; /* the sums mean nothing unless each node has copied its iterate for this check */
-    bool asks_in_step;     /* all application-driven loops compute the check's gradients after the same round */
     bool can_hurry;        /* the root may begin a check early if its iterate has settled (p2pi_check_try_hurry) */
 } p2pi_check_kind;
 

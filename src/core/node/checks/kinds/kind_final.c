@@ -146,8 +146,8 @@ compute_value(const p2pi_checker *self)
 /*
  * A resumed or rejoined node does not know x_0. An unavailable loss is NaN, which makes the pooled loss unknown too.
  */
-static p2p_status
-evaluate_user_problem(p2pi_checker *self)
+static void
+begin_questions(p2pi_checker *self)
 {
     const p2pi_score unknown = { NAN, 1 };
 
@@ -156,12 +156,18 @@ evaluate_user_problem(p2pi_checker *self)
     /* The evaluations were never enabled with p2pi_checker_enable_evaluations. */
     if (self->final->start.data == NULL) {
         self->scores.of[P2PI_SCORE_VALUE] = unknown;
-        return P2P_OK;
+        return;
     }
     self->final->question = self->final->has_start ? AT_START : AT_MEAN;
     self->sums.given_value = NAN;
     self->sums.need = P2PI_NEEDS_POINT;
-    while (!(self->flags & P2PI_CHECKS_APP_LOOP) && self->sums.need != P2PI_NEEDS_NOTHING) {
+}
+
+static p2p_status
+compute_answers(p2pi_checker *self, p2p_view x)
+{
+    (void)x;
+    while (self->sums.need != P2PI_NEEDS_NOTHING) {
         if (wants_gradient(self))
             P2P_TRY(compute_gradient(self));
         take_answer(self, compute_value(self), p2p_view_of(self->work));
@@ -174,7 +180,7 @@ evaluate_user_problem(p2pi_checker *self)
 p2p_view
 p2pi_checker_question(const p2pi_checker *self, uint32_t *draw)
 {
-    if (self->sums.need == P2PI_NEEDS_NOTHING)
+    if (self->sums.need == P2PI_NEEDS_NOTHING || !p2pi_check_asks_application(self))
         return p2p_nothing;
     *draw = draw_of(self);
     return point_of(self);
@@ -232,9 +238,8 @@ choose_point(p2pi_checker *self)
 
 /* Score the mean model on the local data, or list this site as missing if it withholds its scores. */
 static p2p_status
-evaluate(p2pi_checker *self, p2p_view x, bool has_copy)
+evaluate(p2pi_checker *self, bool has_copy)
 {
-    (void)x;
     (void)has_copy;
     memset(self->missing, 0, p2pi_rank_set_bytes(self->node));
     self->scores = (p2pi_scores){ 0 };
@@ -245,8 +250,10 @@ evaluate(p2pi_checker *self, p2p_view x, bool has_copy)
         p2pi_rank_set_add(self->missing, self->node->rank);
         return P2P_OK;
     }
-    if (!p2pi_problem_is_built_in(self->problem))
-        return evaluate_user_problem(self);
+    if (!p2pi_problem_is_built_in(self->problem)) {
+        begin_questions(self);
+        return P2P_OK;
+    }
     self->scores = p2pi_scores_at(self->problem, self->final->validation, p2p_view_of(self->point), self->work);
     /* A node that has resumed or rejoined does not know its initial loss, which makes the sum unknown too. */
     self->scores.of[P2PI_SCORE_START_VALUE] =
@@ -276,5 +283,6 @@ const p2pi_check_kind p2pi_final_check = {
     .copy_iterate = copy_iterate,
     .choose_point = choose_point,
     .evaluate = evaluate,
+    .compute = compute_answers,
     .conclude = conclude,
 };

@@ -34,9 +34,8 @@ copy_iterate(p2pi_checker *self, const p2pi_round_outcome *round)
 
 /* A node without a timely copy does not count itself, so the root finds the sum incomplete and discards it. */
 static p2p_status
-evaluate(p2pi_checker *self, p2p_view x, bool has_copy)
+evaluate(p2pi_checker *self, bool has_copy)
 {
-    (void)x;
     if (has_copy) {
         self->s->evidence = p2pi_local_evidence(self->problem, self->point.data, self->local.x.data,
                                                 self->local.residual, self->local.work, self->sum);
@@ -71,6 +70,5 @@ const p2pi_check_kind p2pi_check_of_local_variables = {
     .delay = p2pi_check_delay_after,
     .is_hopeless = p2pi_check_makes_no_progress,
     .needs_all_copies = true,
-    .asks_in_step = true,
     .can_hurry = true,
 };

@@ -141,7 +141,7 @@ p2pi_check_begin_end(p2pi_checker *self, const p2pi_check_result *result)
         memset(self->missing, 0, p2pi_rank_set_bytes(self->node));
     p2pi_rank_set_join(self->node, self->missing, self->node->tree.missing);
     adopt_end(self, result, self->node->graph.diameter);
-    if (self->node->graph.had_standby)
+    if (p2pi_check_knows_standby(self))
         self->s->result.flags |= P2PI_HAD_STANDBY;
 }
 
@@ -154,14 +154,20 @@ accept_point(p2pi_checker *self)
 }
 
 /*
- * Defer the comparison, because an application-driven loop supplies gradients only between rounds.
- * Test: test_an_application_that_returns_after_the_verdict.
+ * Compare the local gradient at the point with the data digest. An application-driven loop supplies gradients only
+ * between rounds, so its comparison is deferred. Test: test_an_application_that_returns_after_the_verdict.
  */
-static void
-ask_to_confirm(p2pi_checker *self)
+static p2p_status
+verify_point(p2pi_checker *self)
 {
     self->s->has_point = false;
-    self->request = P2PI_CONFIRM_DUE;
+    if (self->flags & P2PI_CHECKS_APP_LOOP) {
+        self->request = P2PI_CONFIRM_DUE;
+        return P2P_OK;
+    }
+    P2P_TRY(p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->point), NULL, 0, self->gradient));
+    p2pi_check_confirm(self, p2p_view_of(self->gradient));
+    return P2P_OK;
 }
 
 bool
@@ -196,14 +202,9 @@ take_point(p2pi_checker *self)
     if (p2pi_check_digest(p2p_view_of(self->work)) != self->s->result.point_digest)
         return P2P_OK;
     p2p_vec_copy(self->point, p2p_view_of(self->work));
-    if (!needs_data_digest(self))
-        accept_point(self);
-    else if (self->flags & P2PI_CHECKS_APP_LOOP)
-        ask_to_confirm(self);
-    else {
-        P2P_TRY(p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->point), NULL, 0, self->gradient));
-        p2pi_check_confirm(self, p2p_view_of(self->gradient));
-    }
+    if (needs_data_digest(self))
+        return verify_point(self);
+    accept_point(self);
     return P2P_OK;
 }
 
@@ -234,7 +235,7 @@ p2pi_check_take_end(p2pi_checker *self, const p2pi_check_message *m, const p2pi_
 {
     const size_t bytes = p2pi_rank_set_bytes(self->node);
     const bool has_data_digests = p2pi_has_grace_period(self->node) && !p2pi_check_is_final(self);
-    /* an application-driven loop that just rejoined */
+    /* a node that has just rejoined, and received the point only a few hops ago */
     const bool owes_gradient = self->sums.need == P2PI_NEEDS_POINT;
 
     if (self->s->wave != P2PI_WAVE_END) {
@@ -245,7 +246,7 @@ p2pi_check_take_end(p2pi_checker *self, const p2pi_check_message *m, const p2pi_
         self->scores = self->unpacked_scores;
         adopt_end(self, &m->result, m->countdown);
         if (has_data_digests && owes_gradient && self->s->has_point && needs_data_digest(self))
-            ask_to_confirm(self);
+            P2P_TRY(verify_point(self));
     }
     if (self->s->has_point || p2pi_checker_must_confirm(self) || !(m->flags & P2PI_HAS_POINT))
         return P2P_OK;
