@@ -69,6 +69,26 @@ START_TEST(a_slow_link_goes_on_standby_without_failing)
 }
 END_TEST
 
+/*
+ * A round trip takes 2 ms on the other links, so 256 rounds should take little more than a second. The slow link needs
+ * much longer for its pings, which a new survey must not erase. It turns slow either before or during the run.
+ */
+START_TEST(a_slow_link_among_fast_ones_goes_on_standby)
+{
+    static const double delays[] = { 0.15, 0.3, 2 };
+
+    prepare(SLOW_SGD, _i % 2 ? delays[_i / 2] : 0);
+    net.links.latency = 0.001;
+    ck_ok(slow_network_open(&net, KEYS("rounds", "200")));
+    while (node_at(2)->round < 10)
+        ck_assert(p2pi_sim_run_step(net.run));
+    slow_network_delay(&net, 2, 3, delays[_i / 2]);
+    ck_assert(slow_network_run_to_standby(&net));
+    ck_assert_uint_lt(node_at(2)->round, 10 + 2 * P2PI_PINGS_MAX);
+    slow_network_close(&net);
+}
+END_TEST
+
 enum { EQUAL_LINKS, JITTER, SLOW_NODE, DISTANT_NODE, EVEN_NETWORKS };
 
 START_TEST(other_delays_change_no_bit)
@@ -202,6 +222,27 @@ START_TEST(a_checkpoint_from_a_standby_is_complete)
     solve(KEYS("standby", "no"));
     scratch_folder_remove(folder);
     ck_assert(net.sites[2].resumed > round && net.left == 2 && net.lost == 0);
+    for (size_t i = 0; i < net.count; i++)
+        ck_assert(net.sites[i].had_standby);
+}
+END_TEST
+
+/*
+ * The root of the checks crashes, which removes the detour and so ends the standby. When it has restarted, no link
+ * state shows the standby any more, so it must hear of it from the others.
+ */
+START_TEST(a_restarted_root_still_reports_the_standby)
+{
+    prepare(_i, 0.5);
+    run_into_standby(DEFAULTS);
+    slow_network_delay(&net, 2, 3, 0);
+    p2pi_sim_run_kill(net.run, 0);
+    while (net.left < 2)
+        ck_assert(p2pi_sim_run_step(net.run));
+    ck_ok(p2pi_sim_run_revive(net.run, 0));
+    expect_success();
+    for (size_t i = 0; i < net.count; i++)
+        ck_assert(net.sites[i].had_standby);
 }
 END_TEST
 
@@ -243,6 +284,7 @@ main(void)
     TCase *tc = tcase_create("standby");
 
     tcase_add_loop_test(tc, a_slow_link_goes_on_standby_without_failing, 0, SLOW_PROBLEMS);
+    tcase_add_loop_test(tc, a_slow_link_among_fast_ones_goes_on_standby, 0, 6);
     tcase_add_loop_test(tc, other_delays_change_no_bit, 0, EVEN_NETWORKS * SLOW_PROBLEMS);
     tcase_add_loop_test(tc, some_runs_keep_all_links, 0, sizeof fixed_graphs / sizeof *fixed_graphs);
     tcase_add_loop_test(tc, the_link_returns_if_its_detour_is_cut, 0, SLOW_PROBLEMS);
@@ -251,6 +293,7 @@ main(void)
     tcase_add_test(tc, links_return_if_the_detours_are_too_long);
     tcase_add_test(tc, a_past_outage_does_not_prevent_a_standby);
     tcase_add_loop_test(tc, a_checkpoint_from_a_standby_is_complete, 0, SLOW_PROBLEMS);
+    tcase_add_loop_test(tc, a_restarted_root_still_reports_the_standby, 0, SLOW_PROBLEMS);
     tcase_add_loop_test(tc, a_malformed_survey_is_rejected, 0, 2);
     tcase_add_test(tc, the_timeout_of_a_slow_link_can_grow_after_a_fault);
     tcase_set_timeout(tc, 60);

@@ -205,14 +205,28 @@ inform(p2pi_link_survey *self, size_t i)
     l->informed_at = node->now;
 }
 
-/* The pause also ends after the time that its rounds should take, so that a link that turns slow is found soon. */
+/*
+ * The pause also ends after the time that its rounds should take, so that a link that turns slow is found soon. A new
+ * survey erases the pings at all nodes, however, so the pause always covers the rounds in which a slow link gets its
+ * pings. Its ends may be a diameter behind this node. Test: a_slow_link_among_fast_ones_goes_on_standby.
+ */
+static bool
+is_pause_over(const p2pi_link_survey *self)
+{
+    const p2pi_node_state *node = self->node;
+    const uint32_t rounds = node->round - self->began_in;
+
+    if (rounds <= P2PI_PINGS_MAX + node->graph.diameter)
+        return false;
+    return rounds > PAUSE_ROUNDS || node->now - self->began_at > PAUSE_ROUNDS * self->bottleneck / 2;
+}
+
 void
 p2pi_link_survey_review(p2pi_link_survey *self, size_t awaited, size_t active)
 {
     const p2pi_node_state *node = self->node;
     const double seconds = node->now - self->reviewed_at;
-    const bool may_begin = self->distances == NULL || node->round - self->began_in > PAUSE_ROUNDS ||
-                           node->now - self->began_at > PAUSE_ROUNDS * self->bottleneck / 2;
+    const bool may_begin = self->distances == NULL || is_pause_over(self);
 
     self->uneven += self->is_uneven ? seconds : -seconds;
     if (!may_begin || self->uneven < 0)
