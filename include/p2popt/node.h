@@ -619,7 +619,7 @@ typedef struct {
     size_t size;      /* sizeof(p2p_sim_links) */
     double latency;   /* one-way delay in seconds */
     double bandwidth; /* bytes per second for each link and direction; 0: unlimited */
-    double compute;   /* seconds of computation per stage */
+    double compute;   /* seconds per gradient or operator evaluation */
     double loss;      /* fraction of messages that never arrive */
     int64_t churn;    /* number of seeded random faults, which kill and restart, pause or isolate a node */
     double churn_every, churn_for; /* mean interval between faults and mean duration of a fault, in seconds */

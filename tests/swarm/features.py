@@ -96,12 +96,14 @@ def crash_recovery(problem):
 
 
 def stragglers(problem):
-    """The last node needs 15 ms per round, so shorter rounds show that the others did not wait for it."""
+    """The last node loses packets, so shorter rounds show that the others did not wait for it."""
     waiting, skipping = (
-        simulate(f"{PROBLEMS[problem]} --straggler-timeout {timeout}", "sim:compute=10ms,slow=1.5")
+        simulate(
+            f"{PROBLEMS[problem]} --standby no --straggler-timeout {timeout}", "sim:latency=100ms,node-loss=0.01"
+        )
         for timeout in ("none", "1ms")
     )
-    assert skipping["virtual_seconds"] / skipping["rounds"] < 0.014 < waiting["virtual_seconds"] / waiting["rounds"]
+    assert skipping["virtual_seconds"] / skipping["rounds"] < 0.95 * waiting["virtual_seconds"] / waiting["rounds"]
     return entry_of(problem, skipping)
 
 

@@ -66,7 +66,7 @@ unchecked sim matrix-game --rounds 2000 --tolerance 0
 converged sim matrix-game --dtype f32
 converged sim matrix-game --compressor topk:k=25%
 converged sim matrix-game --method dyna-cold-vi
-converged sim:compute=1ms,slow=3 matrix-game --method cold-vi --straggler-timeout auto
+converged sim:compute=1ms,slow=10 matrix-game --method cold-vi --straggler-timeout auto
 converged sim:latency=20ms,churn=6,churn-every=2,churn-for=2 matrix-game
 unchecked sim:latency=20ms,churn=6,churn-every=2,churn-for=2 matrix-game --rounds 4000 --tolerance 0
 converged sim bilinear-game:set=(simplex|ball:r=0.2)

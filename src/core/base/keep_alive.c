@@ -31,6 +31,10 @@ p2pi_keep_alive(void)
 {
     if (current == NULL)
         return;
+    if (current->is_virtual) {
+        current->send(current->user, 0);
+        return;
+    }
     const double now = p2pi_clock();
 
     if (now < current->due)
@@ -81,6 +85,7 @@ run_on_thread(worker *w)
 void
 p2pi_keep_alive_during(void (*job)(void *context), void *context, size_t dim)
 {
-    if (current == NULL || dim <= BRIEF_DIM || !run_on_thread(&(worker){ .job = job, .context = context }))
+    if (current == NULL || current->is_virtual || dim <= BRIEF_DIM ||
+        !run_on_thread(&(worker){ .job = job, .context = context }))
         job(context);
 }

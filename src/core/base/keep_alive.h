@@ -1,6 +1,6 @@
 /*
- * Keeps a node visible during dense linear algebra. A factorisation can take minutes, and the neighbours would take
- * that silence for a failure. The driver therefore installs a function that sends heartbeats. Long loops call it
+ * Keeps a node visible during long computations. A factorisation or a series of gradients can take minutes, and the
+ * neighbours would take that silence for a failure. The driver therefore installs a function that sends heartbeats. Long loops call it
  * between their steps, and work that cannot be divided, such as a LAPACK call, moves to a worker thread.
  *
  * The function belongs to the thread, so that numerical code needs no reference to the node. The rounds wait for the
@@ -9,12 +9,14 @@
 #ifndef P2PI_KEEP_ALIVE_H
 #define P2PI_KEEP_ALIVE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 typedef struct {
     void (*send)(void *user, double now);
     void *user;
     double period, due; /* seconds between two calls of `send`, and the p2pi_clock of the next one */
+    bool is_virtual;    /* `send` has a clock of its own, and is called at every opportunity with the time 0 */
 } p2pi_keep_alive_timer;
 
 /** Use this timer on this thread until the enclosing block is left. */

@@ -1,6 +1,7 @@
 /* First-order evaluation of built-in and user-defined problems: values, gradients, feasible sets and regularisers. */
 #include "core/problem/evaluation.h"
 
+#include "core/base/keep_alive.h"
 #include "core/base/option_value.h"
 #include "core/problem/call_checks.h"
 
@@ -27,6 +28,7 @@ p2pi_problem_unchecked_grad(p2p_problem *self, p2p_view x, const size_t *idx, si
         self->vt->grad(self, p2pi_call_entries(x, self->x), idx, idx ? count : self->samples, computed);
         p2pi_call_deliver(self, g, computed);
     }
+    p2pi_keep_alive();
     return P2P_OK;
 }
 

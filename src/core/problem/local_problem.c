@@ -5,6 +5,7 @@
 #include <p2popt/unstable/method_details.h>
 
 #include "core/base/host.h"
+#include "core/base/keep_alive.h"
 #include "core/base/sized.h"
 #include "core/problem/call_checks.h"
 
@@ -225,6 +226,7 @@ descend(local_problem *self, const double *w, const double *t, double *x, double
     *residual = 0;
     ++*self->gradients;
     P2P_TRY(check_result("grad", P2PI_CALLBACK(f->grad(self->user, x, self->g)), self->g, f->dim));
+    p2pi_keep_alive();
     for (size_t k = 0; k < f->dim; k++) {
         const double next = project(f, k, x[k] - (self->g[k] + w[k] * (x[k] - t[k])) / (f->smoothness + w[k]));
 

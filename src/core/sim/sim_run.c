@@ -17,11 +17,15 @@ typedef struct {
     p2pi_machine *machine;
     p2p_problem *problem;
     uint32_t session;
-    double tick_at;      /* time of the queued tick; infinite: none */
-    double step_at;      /* time at which the current stage is computed; infinite: there is none */
-    double slower;       /* additional seconds of a stage */
-    double ahead;        /* seconds by which the clock of the node is ahead */
-    p2pi_totals earlier; /* of its killed processes */
+    double tick_at;                   /* time of the queued tick; infinite: none */
+    double step_at;                   /* time of the next step; infinite: there is none */
+    double resume_at;                 /* time of the queued event that follows a busy period */
+    double slower;                    /* additional seconds of a gradient */
+    double ahead;                     /* seconds by which the clock of the node is ahead */
+    p2pi_totals earlier;              /* of its killed processes */
+    uint64_t gradients;               /* those that have been charged */
+    bool is_prepaid;                  /* the time of the next gradient has already passed */
+    p2pi_keep_alive_timer heartbeats; /* of the current busy period, on the clock of the node */
     bool ended;
 } actor;
 
@@ -35,8 +39,10 @@ struct p2pi_sim_run {
     p2pi_churn *churn; /* NULL: none, or not before every node is in its rounds */
     const volatile int *stop;
     bool stopped;
-    uint32_t last;         /* node of the last event */
-    size_t count, running; /* all nodes; nodes that are present and have not ended */
+    uint32_t last;               /* node of the last event */
+    uint32_t active;             /* node whose code is running */
+    p2pi_keep_alive_timer meter; /* calls charge_gradients after each gradient */
+    size_t count, running;       /* all nodes; nodes that are present and have not ended */
     actor *actors;
     p2p_status status;
     char message[1024];
@@ -78,6 +84,8 @@ make_machine(p2pi_sim_run *self, size_t rank, int resume)
     config.problem = a->problem;
     config.resume = resume;
     a->tick_at = a->step_at = INFINITY;
+    a->gradients = 0;
+    a->is_prepaid = false;
     const p2pi_machine_setup setup = { .session = a->session + 1,
                                        .pool = self->pool,
                                        .board = self->board,
@@ -105,12 +113,78 @@ join(p2pi_sim_run *self, size_t rank)
     return P2P_OK;
 }
 
-/* ---- the work of a node */
+/*
+ * ---- the work of a node
+ *
+ * Every gradient takes `compute`. A step runs at one instant of the virtual clock, and usually evaluates one gradient,
+ * so that time passes before the step, while the node still answers messages. A step without a gradient leaves it to
+ * the next one. All further gradients, such as probes and local steps, keep the processor busy: the packets that
+ * follow them leave later, and the node takes no step or tick meanwhile.
+ */
+
+static p2pi_processor *
+processor_of(const p2pi_sim_run *self, size_t rank)
+{
+    return p2pi_sim_processor(self->network, (uint32_t)rank);
+}
 
 static double
 clock_of(const p2pi_sim_run *self, size_t rank)
 {
-    return p2pi_sim_now(self->network) + self->actors[rank].ahead;
+    return p2pi_processor_time(processor_of(self, rank), p2pi_sim_now(self->network)) + self->actors[rank].ahead;
+}
+
+/* Keep the active node busy for this long. Like a real node, it sends heartbeats, so that it does not time out. */
+static void
+occupy(p2pi_sim_run *self, double seconds)
+{
+    actor *a = &self->actors[self->active];
+    p2pi_processor *processor = processor_of(self, self->active);
+    const double now = p2pi_sim_now(self->network), begun = p2pi_processor_time(processor, now);
+
+    if (begun == now || a->heartbeats.user != a->machine || a->heartbeats.due < begun + a->ahead)
+        a->heartbeats = p2pi_machine_keep_alive(a->machine, begun + a->ahead);
+    while (a->heartbeats.due < begun + seconds + a->ahead) {
+        processor->free_at = a->heartbeats.due - a->ahead;
+        a->heartbeats.send(a->heartbeats.user, a->heartbeats.due);
+        a->heartbeats.due += a->heartbeats.period;
+    }
+    processor->free_at = begun + seconds;
+}
+
+/* Charge the active node for the gradients that it has evaluated since the last call. */
+static void
+charge_gradients(void *user, double unused)
+{
+    p2pi_sim_run *self = user;
+    actor *a = &self->actors[self->active];
+
+    (void)unused;
+    if (self->links.compute == 0 || a->machine == NULL)
+        return;
+    const uint64_t count = p2pi_machine_gradient_count(a->machine);
+
+    for (; a->gradients < count; a->gradients++) {
+        if (!a->is_prepaid)
+            occupy(self, self->links.compute + a->slower);
+        a->is_prepaid = false;
+    }
+    a->gradients = count; /* it restarts from 0 with a new problem */
+}
+
+/* Returns true if the processor is busy, in which case the node is settled again afterwards. */
+static bool
+defer_if_busy(p2pi_sim_run *self, size_t rank)
+{
+    actor *a = &self->actors[rank];
+    const double free_at = processor_of(self, rank)->free_at;
+
+    if (free_at <= p2pi_sim_now(self->network))
+        return false;
+    if (a->resume_at != free_at)
+        note(self, p2pi_sim_wake(self->network, (uint32_t)rank, WAKE_STEP, free_at));
+    a->resume_at = free_at;
+    return true;
 }
 
 /* Without a time of computing, all stages that are complete are finished at once. */
@@ -118,7 +192,7 @@ static void
 compute(p2pi_sim_run *self, size_t rank, double now)
 {
     actor *a = &self->actors[rank];
-    p2pi_processor *processor = p2pi_sim_processor(self->network, (uint32_t)rank);
+    p2pi_processor *processor = processor_of(self, rank);
 
     if (self->links.compute + self->links.cpu == 0) {
         while (p2pi_machine_ready(a->machine)) {
@@ -130,12 +204,17 @@ compute(p2pi_sim_run *self, size_t rank, double now)
     }
     if (now >= a->step_at) {
         a->step_at = INFINITY;
+        a->is_prepaid = true;
         p2pi_processor_work(processor, true, now);
         p2pi_machine_step(a->machine, clock_of(self, rank));
         p2pi_processor_work(processor, false, now);
+        /* Pure averaging has no gradients, so each of its steps takes that time instead. */
+        a->is_prepaid &= a->gradients > 0;
     }
     if (a->step_at == INFINITY && p2pi_machine_ready(a->machine)) {
-        a->step_at = p2pi_processor_time(processor, now) + self->links.compute + a->slower;
+        const double free_at = p2pi_processor_time(processor, now);
+
+        a->step_at = a->is_prepaid ? free_at : free_at + self->links.compute + a->slower;
         note(self, p2pi_sim_wake(self->network, (uint32_t)rank, WAKE_STEP, a->step_at));
     }
 }
@@ -146,7 +225,8 @@ settle(p2pi_sim_run *self, size_t rank)
     double now = p2pi_sim_now(self->network), due;
     actor *a = &self->actors[rank];
 
-    if (a->machine == NULL || a->ended)
+    self->active = (uint32_t)rank;
+    if (a->machine == NULL || a->ended || defer_if_busy(self, rank))
         return;
     p2pi_machine_time_waits(a->machine, clock_of(self, rank));
     p2pi_machine_tick(a->machine, clock_of(self, rank));
@@ -163,6 +243,16 @@ settle(p2pi_sim_run *self, size_t rank)
     a->ended = true;
     self->running--;
     note(self, p2pi_honest_status(a->machine));
+}
+
+static void
+start(p2pi_sim_run *self, size_t rank)
+{
+    P2PI_KEEP_ALIVE(&self->meter);
+
+    self->active = (uint32_t)rank;
+    p2pi_machine_start(self->actors[rank].machine, clock_of(self, rank));
+    settle(self, rank);
 }
 
 static void
@@ -203,8 +293,7 @@ start_all(p2pi_sim_run *self)
         P2P_TRY(join(self, i));
     for (size_t i = 0; i < self->count; i++) {
         p2pi_sim_run_pace(self, i, i == p2pi_sim_sick_node(self->network) ? fmax(1, self->links.slow) : 1, 0);
-        p2pi_machine_start(self->actors[i].machine, 0);
-        settle(self, i);
+        start(self, i);
     }
     return P2P_OK;
 }
@@ -237,6 +326,7 @@ p2pi_sim_run_new(p2pi_sim_run **out, const p2p_node_config *config, const p2p_si
     self->config = *config;
     self->problem_of = problem_of;
     self->links = *links;
+    self->meter = (p2pi_keep_alive_timer){ .send = charge_gradients, .user = self, .is_virtual = true };
     self->stop = stop ? stop : &never;
     self->count = p2p_topology_size(config->swarm->layout->topology);
     if (links->churn > 0 && links->latency + links->compute == 0) {
@@ -319,7 +409,7 @@ void
 p2pi_sim_run_pace(p2pi_sim_run *self, size_t rank, double slowdown, double ahead)
 {
     self->actors[rank].slower = (slowdown - 1) * self->links.compute;
-    p2pi_sim_processor(self->network, (uint32_t)rank)->factor = slowdown * self->links.cpu;
+    processor_of(self, rank)->factor = slowdown * self->links.cpu;
     self->actors[rank].ahead = ahead;
 }
 
@@ -332,6 +422,7 @@ p2pi_sim_run_kill(p2pi_sim_run *self, size_t rank)
         a->earlier = p2pi_machine_totals(a->machine);
     p2pi_machine_destroy(&a->machine);
     p2pi_sim_leave(self->network, (uint32_t)rank);
+    processor_of(self, rank)->free_at = 0;
     self->running -= !a->ended;
     a->ended = false;
 }
@@ -341,8 +432,7 @@ p2pi_sim_run_revive(p2pi_sim_run *self, size_t rank)
 {
     P2P_TRY(make_machine(self, rank, self->config.checkpoint != NULL ? P2P_RESUME_IF_ANY : 0));
     P2P_TRY(join(self, rank));
-    p2pi_machine_start(self->actors[rank].machine, clock_of(self, rank));
-    settle(self, rank);
+    start(self, rank);
     return P2P_OK;
 }
 
@@ -381,7 +471,7 @@ disturb(p2pi_sim_run *self)
 bool
 p2pi_sim_run_step(p2pi_sim_run *self)
 {
-    uint32_t rank;
+    P2PI_KEEP_ALIVE(&self->meter);
     int what;
 
     if (*self->stop && !self->stopped)
@@ -389,8 +479,10 @@ p2pi_sim_run_step(p2pi_sim_run *self)
     settle_byzantine(self);
     if (self->links.churn > 0)
         disturb(self);
-    if (self->running == 0 || (what = p2pi_sim_next(self->network, &rank)) == P2PI_SIM_OVER)
+    if (self->running == 0 || (what = p2pi_sim_next(self->network, &self->active)) == P2PI_SIM_OVER)
         return false;
+    const uint32_t rank = self->active;
+
     self->last = rank;
     if (what == WAKE_TICK && self->actors[rank].tick_at <= p2pi_sim_now(self->network))
         self->actors[rank].tick_at = INFINITY;

@@ -8,7 +8,7 @@ static const p2p_option sim_options[] = {
     { "latency", P2P_OPT_TIME, "0", "0", "1d", "one-way delay between two nodes", offsetof(p2p_sim_links, latency) },
     { "bandwidth", P2P_OPT_RATE, "0", "0", NULL, "bandwidth of each link and direction; 0: unbounded",
       offsetof(p2p_sim_links, bandwidth) },
-    { "compute", P2P_OPT_TIME, "0", "0", "1d", "compute time per stage at each node",
+    { "compute", P2P_OPT_TIME, "0", "0", "1d", "time of one gradient or operator evaluation",
       offsetof(p2p_sim_links, compute) },
     { "line", P2P_OPT_RATE, "0", "0", NULL, "uplink bandwidth that all links of a node share; 0: unbounded",
       offsetof(p2p_sim_links, line) },

@@ -47,6 +47,7 @@ Suite *members_suite(void);
 Suite *faults_suite(void);
 Suite *pace_suite(void);
 Suite *stragglers_suite(void);
+Suite *parallel_probes_suite(void);
 
 int
 main(void)
@@ -92,6 +93,7 @@ main(void)
         plateau_suite(),
         pace_suite(),
         stragglers_suite(),
+        parallel_probes_suite(),
         grace_suite(),
         rare_states_suite(),
         sketch_guards_suite(),

@@ -627,7 +627,7 @@ START_TEST(a_node_that_is_started_again_joins)
 }
 END_TEST
 
-/* The neighbours are ahead of the new process, so that an attempt to restore an edge fails. */
+/* The neighbours are ahead of the new, slower process, so that an attempt to restore an edge fails. */
 START_TEST(a_restarted_node_reports_no_healthy_neighbour)
 {
     p2p_swarm *s = swarm_of(8, KEYS("rounds=200", "topology=ring"));
@@ -635,6 +635,7 @@ START_TEST(a_restarted_node_reports_no_healthy_neighbour)
 
     run_until(run, 2, 25);
     p2pi_sim_run_kill(run, 2);
+    p2pi_sim_run_pace(run, 2, 4, 0);
     ck_ok(p2pi_sim_run_revive(run, 2));
     run_out(run);
     ck_ok(p2pi_sim_run_status(run));

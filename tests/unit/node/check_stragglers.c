@@ -71,11 +71,13 @@ is_lost(uint32_t from, uint32_t to)
 static int
 fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 {
+    const double sent = p2pi_processor_time(p2pi_sim_processor(p2pi_sim_run_network(run), from), now());
+
     (void)user;
     net.sent[from][to]++;
     net.last[from][to] =
-        fmax(net.last[from][to] + 1e-9, now() + net.delay[from][to] - net.jitter * log(1 - uniform()));
-    *delay = net.last[from][to] - now();
+        fmax(net.last[from][to] + 1e-9, sent + net.delay[from][to] - net.jitter * log(1 - uniform()));
+    *delay = net.last[from][to] - sent;
     if (!is_lost(from, to))
         return 1;
     if (carries(packet, P2PI_CHECK))
@@ -255,12 +257,14 @@ seconds_with_a_slow_part(const char *straggler_timeout, size_t method, int link,
     return now();
 }
 
+/* If L is unknown, a slow node must still compute its own estimate and probes, which no timeout can skip. */
 START_TEST(a_slow_node_or_link_does_not_set_the_pace)
 {
     const size_t method = (size_t)_i / 4;
     const double waiting = seconds_with_a_slow_part("straggler-timeout=none", method, _i & 1, _i & 2);
+    const double share = (_i & 3) == 2 ? 0.75 : 0.5;
 
-    ck_assert_double_lt(seconds_with_a_slow_part("straggler-timeout=auto", method, _i & 1, _i & 2), waiting / 2);
+    ck_assert_double_lt(seconds_with_a_slow_part("straggler-timeout=auto", method, _i & 1, _i & 2), share * waiting);
 }
 END_TEST
 

@@ -23,6 +23,7 @@ check_node_SOURCES = \
 	%D%/check_optimality.c \
 	%D%/check_overhead.c \
 	%D%/check_pace.c \
+	%D%/check_parallel_probes.c \
 	%D%/check_notices.c \
 	%D%/check_stragglers.c \
 	%D%/check_column_statistics.c \

@@ -6,6 +6,13 @@ enum { MEMORY = 16 };                   /* exchanges in the moving average; chos
 static const double MIN_TIMEOUT = 1e-6; /* seconds; see p2pi_straggler_deadline */
 /* The automatic timeout and the cap on one sample, both as multiples of the typical exchange time. */
 static const double AUTO_TIMEOUT = 0.5, LONGEST_EXCHANGE = 2;
+/*
+ * Equal nodes are late in turn: a probe of the step size can triple the gradients of a round, and the probes of a check
+ * differ between nodes. Skipping them would only put the swarm out of step, so the timeout is at least this multiple
+ * of the node's own recent computing time. That time halves in each hop, because the delay of a long computation
+ * arrives over several edges. Chosen empirically. Test: a_straggler_timeout_does_not_slow_down_equal_nodes.
+ */
+static const double WORK_FACTOR = 3, WORK_DECAY = 0.5;
 
 /*
  * A round begins when the previous hop stops waiting, and an exchange lasts from then until its answer, even if that
@@ -14,12 +21,14 @@ static const double AUTO_TIMEOUT = 0.5, LONGEST_EXCHANGE = 2;
  */
 struct p2pi_straggler {
     const p2pi_node_state *node;
-    double began;    /* time at which this round began; NaN: it is the first one */
-    double answered; /* time of the first answer in this hop; NaN: there is none */
-    double usual;    /* moving average of the exchange time, in seconds */
-    unsigned count;  /* samples in that average, at most MEMORY */
-    bool listens;    /* a straggler timeout is set and the hop is still waiting */
-    uint32_t next;   /* the node leaves out the rounds before this one */
+    double began;          /* time at which this round began; NaN: it is the first one */
+    double answered;       /* time of the first answer in this hop; NaN: there is none */
+    double usual;          /* moving average of the exchange time, in seconds */
+    double work;           /* longest recent computing time of a hop in seconds, discounted by WORK_DECAY */
+    double computes_since; /* start of a computation that p2pi_straggler_sent has yet to time; NaN: none */
+    unsigned count;        /* samples in that average, at most MEMORY */
+    bool listens;          /* a straggler timeout is set and the hop is still waiting */
+    uint32_t next;         /* the node leaves out the rounds before this one */
     struct {
         double opened_at; /* start of the last exchange with the neighbour */
         uint64_t exchanges;
@@ -30,7 +39,7 @@ struct p2pi_straggler {
 p2pi_straggler *
 p2pi_straggler_new(const p2pi_node_state *node)
 {
-    return P2PI_COMPONENT(p2pi_straggler, node, .began = NAN);
+    return P2PI_COMPONENT(p2pi_straggler, node, .began = NAN, .computes_since = NAN);
 }
 
 /* ---- hops */
@@ -39,10 +48,19 @@ void
 p2pi_straggler_listen(p2pi_straggler *self, const p2pi_inbox *inbox)
 {
     self->answered = NAN;
+    self->computes_since = self->began;
     self->listens = self->node->skips_stragglers;
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (!p2pi_inbox_is_late(inbox, i))
             self->of[i].opened_at = fmin(self->began, self->node->now);
+}
+
+void
+p2pi_straggler_sent(p2pi_straggler *self, double now)
+{
+    if (!isnan(self->computes_since))
+        self->work = fmax(now - self->computes_since, WORK_DECAY * self->work);
+    self->computes_since = NAN;
 }
 
 double
@@ -84,8 +102,10 @@ p2pi_straggler_deadline(const p2pi_straggler *self)
     /* `given` is NaN for straggler-timeout=auto. */
     if (!self->listens || isnan(self->answered) || (isnan(given) && !knows_usual(self)))
         return INFINITY;
+    const double timeout = isnan(given) ? self->usual * AUTO_TIMEOUT : given;
+
     return fmax(self->answered, self->began + self->usual) +
-           fmax(isnan(given) ? self->usual * AUTO_TIMEOUT : given, MIN_TIMEOUT);
+           fmax(fmax(timeout, WORK_FACTOR * self->work), MIN_TIMEOUT);
 }
 
 /*

@@ -3,7 +3,7 @@
  * the pace of the whole swarm. Test: a_slow_node_or_link_does_not_set_the_pace.
  *
  * A hop instead waits until at least one neighbour has answered and the typical exchange time has passed, and then
- * allows the others the straggler timeout. It does not wait for a neighbour that was already late in the previous hop
+ * allows the others the straggler timeout, or longer if they may still be computing as this node did. It does not wait for a neighbour that was already late in the previous hop
  * (common/inbox.h).
  *
  * A straggler catches up by continuing after the latest round from which it has used a message. It counts the rounds
@@ -21,6 +21,8 @@ p2pi_straggler *p2pi_straggler_new(const p2pi_node_state *node);
 
 /** Call when a hop starts listening. Starts timing an exchange with each neighbour that is not already late. */
 void p2pi_straggler_listen(p2pi_straggler *self, const p2pi_inbox *inbox);
+/** Call after each step with the current time, because node->now does not include the step's own duration. */
+void p2pi_straggler_sent(p2pi_straggler *self, double now);
 /** Returns the start time of the round in which the last exchange with this neighbour began. */
 double p2pi_straggler_opened_at(const p2pi_straggler *self, size_t i);
 /** Record that the hop has read all of a neighbour's messages, which it sent in `round`. */

@@ -61,7 +61,8 @@ p2p_status p2pi_sim_wake(p2pi_sim *self, uint32_t node, int reason, double time)
 /**
  * Advance the clock to the next event. If it is a packet, the client of its receiver gets it.
  *
- * @return the kind of the event, or P2PI_SIM_OVER if none is left. *node is set to its node.
+ * @return the kind of the event, or P2PI_SIM_OVER if none is left. *node is set to its node before
+ *     the client is called.
  */
 int p2pi_sim_next(p2pi_sim *self, uint32_t *node);
 

@@ -29,7 +29,7 @@ p2pi_processor_work(p2pi_processor *self, bool working, double now)
 double
 p2pi_processor_time(p2pi_processor *self, double now)
 {
-    if (self == NULL || self->factor == 0)
+    if (self == NULL)
         return now;
     if (self->working) {
         const double before = self->since;

@@ -1,4 +1,7 @@
-/* Models a simulated node's processor by converting this thread's CPU time into virtual time. */
+/*
+ * Models a simulated node's processor by converting this thread's CPU time into virtual time. The simulator charges
+ * for gradients by advancing `free_at` itself.
+ */
 #ifndef P2PI_SIM_PROCESSOR_H
 #define P2PI_SIM_PROCESSOR_H
 
@@ -6,7 +9,7 @@
 
 /** It starts zeroed. NULL is a processor whose work takes no time. */
 typedef struct {
-    double factor;  /* virtual seconds for each second of CPU time; 0: work takes no time */
+    double factor;  /* virtual seconds for each second of CPU time; 0: CPU time is free */
     double free_at; /* virtual time at which the counted work is complete */
     double since;   /* CPU time of the last count */
     bool working;
