@@ -6,7 +6,7 @@
  * faults. With --mixed, it measures only acold with six mixed faults, which is feasible for large swarms. Runs with
  * restarts also list their bytes by kind of message, without framing and encryption.
  *
- * The links have 50 ms and 10 Mbit/s, and a round computes for 10 ms. A run
+ * The links have 50 ms and 10 Mbit/s, and a gradient takes 10 ms. A run
  * without a verdict from all sites counts as infinite. It is given up after TIME_FACTOR times the simulated seconds of the
  * run without a fault.
  */
@@ -21,7 +21,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { SECONDS_MAX = 600, TIME_FACTOR = 20, ABSENCE_MAX = 10 };
+enum { SECONDS_MAX = 600, TIME_FACTOR = 50, ABSENCE_MAX = 10 };
 /* A further limit with restarts. Without a grace, each one floods its links, so a simulated second costs about two real ones. */
 enum { SECONDS_MAX_WITH_RESTARTS = 90 };
 
