@@ -381,7 +381,7 @@ START_TEST(a_node_without_the_model_has_missed_the_tolerance_auto)
     begin_with_loss(6, 0, keys);
     run_to(3, last - (has_other_data ? 5 : 4));
     p2pi_sim_run_kill(run, 3);
-    run_for(has_other_data ? 100 : 2);
+    run_for(has_other_data ? 100 : 3);
     centres[3] += has_other_data;
     ck_ok(p2pi_sim_run_revive(run, 3));
     run_for(INFINITY);

@@ -635,7 +635,7 @@ START_TEST(a_restarted_node_reports_no_healthy_neighbour)
 
     run_until(run, 2, 25);
     p2pi_sim_run_kill(run, 2);
-    p2pi_sim_run_pace(run, 2, 4, 0);
+    p2pi_sim_run_pace(run, 2, 3, 0);
     ck_ok(p2pi_sim_run_revive(run, 2));
     run_out(run);
     ck_ok(p2pi_sim_run_status(run));
