@@ -379,9 +379,9 @@ START_TEST(a_node_without_the_model_has_missed_the_tolerance_auto)
     last = out.round[0];
     end();
     begin_with_loss(6, 0, keys);
-    run_to(3, last - (has_other_data ? 5 : 4));
+    run_to(3, last - 5);
     p2pi_sim_run_kill(run, 3);
-    run_for(has_other_data ? 100 : 3);
+    run_for(has_other_data ? 100 : 1);
     centres[3] += has_other_data;
     ck_ok(p2pi_sim_run_revive(run, 3));
     run_for(INFINITY);
