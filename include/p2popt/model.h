@@ -61,7 +61,8 @@ typedef enum {
      * A random vector functional link network; see p2popt-problems(7). Arrays: keys (features x hidden), low, high,
      * kappa, W.
      */
-    P2P_MODEL_RVFL
+    P2P_MODEL_RVFL,
+    P2P_MODEL_FACTORS /* the entry of U V' in row a[0] and column a[1]. Arrays: U (rows x rank), V (columns x rank) */
 } p2p_model_kind;
 
 /** The contents of a model, as returned by p2p_model_describe. */

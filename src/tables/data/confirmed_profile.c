@@ -288,12 +288,26 @@ p2pi_profiles_find_unprotected(p2pi_differences *out, const p2pi_site_profiles *
 
 /* ---- the result and the sites */
 
+static void
+find_copies(p2pi_differences *out, const p2pi_site_profiles *sites, p2pi_arena *arena)
+{
+    uint32_t *digests = p2pi_arena_array(arena, sites->nodes, sizeof *digests);
+
+    for (uint32_t rank = 0; digests != NULL && rank < sites->nodes; rank++) {
+        digests[rank] = sites->of[rank] != NULL ? p2pi_site_digest(sites->of[rank]) : 0;
+        for (size_t other = 0; other < rank && digests[rank] != 0; other++)
+            if (digests[other] == digests[rank])
+                p2pi_differences_add(out, (p2pi_difference){ 0, P2PI_DIFFERS_COPY, rank });
+    }
+}
+
 void
 p2pi_profiles_compare(p2pi_differences *out, const p2pi_site_profiles *sites, const p2pi_profile *usual,
                       p2pi_arena *arena)
 {
     p2pi_profile sum = *usual;
 
+    find_copies(out, sites, arena);
     if ((sum.columns = p2pi_arena_array(arena, sum.count, sizeof *sum.columns)) == NULL)
         return;
     memcpy(sum.columns, usual->columns, sum.count * sizeof *sum.columns);

@@ -111,6 +111,13 @@ p2pi_differences_explain(const p2pi_differences *self, size_t i, const p2p_schem
         return false;
     if (d->kind == P2PI_DIFFERS_CONSTANT && is_unprotected(self, d->column))
         return false;
+    if (d->kind == P2PI_DIFFERS_COPY) {
+        p2pi_text_append(
+            text, P2PI_NOTICE_MAX,
+            "node %u and another site have identical column statistics: check that each reads its own file",
+            (unsigned)d->rank);
+        return true;
+    }
     if (column->name != NULL)
         p2pi_text_append(text, P2PI_NOTICE_MAX, "column \"%.64s\": ", column->name);
     else if (d->column > 0)

@@ -4,6 +4,7 @@
  */
 #include "tables/data/site_comparison.h"
 
+#include "core/base/crc32.h"
 #include "tables/data/profile_sum.h"
 
 #include <math.h>
@@ -403,4 +404,22 @@ p2pi_site_compare(p2pi_differences *out, const p2pi_profile *site, uint32_t rank
         compare_columns(out, site, rank, &all);
     p2pi_arena_destroy(&arena);
     return st;
+}
+
+/* The columns may come in any order, so their checksums are added. Labels alone are often equal by design. */
+uint32_t
+p2pi_site_digest(const p2pi_profile *site)
+{
+    uint32_t sum = 0;
+
+    for (size_t i = 0; i < site->count; i++) {
+        const p2pi_column_profile *c = &site->columns[i];
+        const double numbers[] = { (double)site->rows, (double)c->count, c->mean, c->squares };
+        uint32_t crc = p2pi_crc32(0, numbers, sizeof numbers);
+
+        for (const p2pi_tally *t = c->tallies; c->level_count > 0 && t < c->tallies + c->tally_count; t++)
+            crc = p2pi_crc32(p2pi_crc32(crc, t->word, strlen(t->word)), &t->rows, sizeof t->rows);
+        sum += crc;
+    }
+    return site->count > 1 ? sum : 0;
 }

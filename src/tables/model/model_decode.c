@@ -195,7 +195,7 @@ take_settings(p2p_model *self)
     if (kind == P2P_MODEL_NONE)
         return p2p_fail(P2P_ENOTSUP, "its problem makes no predictions: expected a regression or a classifier");
     if (kind < 0)
-        return refuse("kind", "linear, relu, tanh or rvfl");
+        return refuse("kind", "linear, relu, tanh, rvfl or factors");
     if (missing < 0)
         return refuse("missing", "error, mean or drop");
     if (response < 0 && json_object_get(self->document, "predicts") != NULL)

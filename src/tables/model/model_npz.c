@@ -17,6 +17,8 @@ name_of(const p2pi_predictor *self, size_t i, char name[NAME_SIZE])
 
     if (self->kind == P2P_MODEL_RVFL && i < P2PI_RVFL_ARRAYS)
         snprintf(name, NAME_SIZE, "%s", of_rvfl[i]);
+    else if (self->kind == P2P_MODEL_FACTORS && i < 2)
+        snprintf(name, NAME_SIZE, "%c", "UV"[i]);
     else
         snprintf(name, NAME_SIZE, "%c%zu", i % 2 == 0 ? 'W' : 'b', i / 2 + 1);
     return name;

@@ -40,6 +40,20 @@ rvfl_fits(const p2pi_predictor *self, size_t features)
 }
 
 static bool
+arrays_fit(const p2pi_predictor *self, size_t features)
+{
+    if (self->kind == P2P_MODEL_FACTORS)
+        return self->count == 2 && features == 2 && self->arrays[0].cols == self->arrays[1].cols;
+    return self->kind == P2P_MODEL_RVFL ? rvfl_fits(self, features) : layers_fit(self, features);
+}
+
+static size_t
+count_scores(const p2pi_predictor *self)
+{
+    return self->kind == P2P_MODEL_FACTORS ? 1 : self->arrays[self->count - 1].rows;
+}
+
+static bool
 is_finite(const p2p_array *a)
 {
     return p2p_vec_first_nonfinite((p2p_view){ a->data, a->rows * a->cols, P2P_F64 }) == a->rows * a->cols;
@@ -50,10 +64,10 @@ p2pi_predictor_check(const p2pi_predictor *self, size_t features)
 {
     size_t scores;
 
-    if (!(self->kind == P2P_MODEL_RVFL ? rvfl_fits(self, features) : layers_fit(self, features)))
+    if (!arrays_fit(self, features))
         return p2p_fail(P2P_EPARSE, "the model's layers are inconsistent with each other or with %zu features",
                         features);
-    scores = self->arrays[self->count - 1].rows;
+    scores = count_scores(self);
     if (scores == 1 ? self->classes != 0 && self->classes != 2 : scores == 0 || scores != self->classes)
         return p2p_fail(P2P_EPARSE, "the model has %zu scores for %zu classes", scores, self->classes);
     for (size_t i = 0; i < self->count; i++)
@@ -132,6 +146,25 @@ score_by_rvfl(const p2p_array *a, const p2pi_rows *rows, const p2p_array *scores
     return P2P_OK;
 }
 
+static p2p_status
+score_by_factors(const p2p_array *a, const p2pi_rows *rows, double *scores)
+{
+    for (size_t j = 0; j < rows->rows; j++) {
+        double cell[2];
+        p2p_view factor[2];
+
+        p2pi_rows_get(rows, j, cell);
+        for (size_t i = 0; i < 2; i++) {
+            if (!(cell[i] >= 0 && cell[i] < (double)a[i].rows) || cell[i] != floor(cell[i]))
+                return p2p_fail(P2P_EINVAL, "cell %zu: %s %g: expected 0 to %zu", j, i == 0 ? "row" : "column",
+                                cell[i], a[i].rows - 1);
+            factor[i] = (p2p_view){ (const double *)a[i].data + (size_t)cell[i] * a[i].cols, a[i].cols, P2P_F64 };
+        }
+        scores[j] = p2p_vec_dot(factor[0], factor[1]);
+    }
+    return P2P_OK;
+}
+
 /* offsets may be NULL. */
 static void
 respond(p2pi_response response, const double *offsets, size_t rows, double *scores)
@@ -149,11 +182,11 @@ p2pi_predictor_scores(const p2pi_predictor *self, const p2p_data *data, p2p_arra
     const p2pi_rows *rows = &data->rows;
     const bool rvfl = self->kind == P2P_MODEL_RVFL;
 
-    *scores = (p2p_array){
-        .data = NULL, .rows = rows->rows, .cols = self->arrays[self->count - 1].rows, .axes = 2, .type = P2P_F64
-    };
+    *scores = (p2p_array){ .data = NULL, .rows = rows->rows, .cols = count_scores(self), .axes = 2, .type = P2P_F64 };
     if ((scores->data = calloc(scores->rows, scores->cols * sizeof(double))) == NULL)
         return p2pi_fail_memory("scores", scores->rows * scores->cols * sizeof(double));
+    if (self->kind == P2P_MODEL_FACTORS)
+        return score_by_factors(self->arrays, rows, scores->data);
     P2P_TRY(rvfl ? score_by_rvfl(self->arrays, rows, scores) : score_by_layers(self, rows, scores));
     if (scores->cols == 1)
         respond(self->response, data->auxiliary[P2PI_OFFSETS], scores->rows, scores->data);

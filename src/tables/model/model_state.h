@@ -10,7 +10,7 @@
 
 #define P2PI_MODEL_FORMAT "p2popt model 1"
 /* The words for p2p_model_kind, p2p_scale, p2p_missing and p2pi_response, and for p2p_end from P2P_END_ROUNDS on. */
-#define P2PI_MODEL_KINDS "none", "linear", "relu", "tanh", "rvfl"
+#define P2PI_MODEL_KINDS "none", "linear", "relu", "tanh", "rvfl", "factors"
 #define P2PI_MODEL_SCALES "none", "standard", "range"
 #define P2PI_MODEL_MISSING "error", "mean", "drop"
 #define P2PI_MODEL_RESPONSES "score", "count", "probability"

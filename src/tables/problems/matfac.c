@@ -97,6 +97,16 @@ matfac_hvp(p2p_problem *self, const double *x, const double *v, double *h)
     }
 }
 
+static p2p_status
+matfac_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
+{
+    const matfac *s = self->state;
+
+    out->kind = P2P_MODEL_FACTORS;
+    P2P_TRY(p2pi_predictor_add(out, (size_t)s->param.rows, s->k, x));
+    return p2pi_predictor_add(out, (size_t)s->param.cols, s->k, x + (size_t)s->param.rows * s->k);
+}
+
 /* ---- opening */
 
 static p2p_status
@@ -147,11 +157,12 @@ matfac_open(p2p_problem *self)
     return take_cells(self);
 }
 
+/* The penalty shrinks the singular values of U V' by about lambda rows cols, so the usual 1e-3 would be too much. */
 static const p2p_option options[] = {
     { "rows", P2P_OPT_INT, "0", "0", "1e9", "rows of the matrix", offsetof(matfac_param, rows) },
     { "cols", P2P_OPT_INT, "0", "0", "1e9", "columns of the matrix", offsetof(matfac_param, cols) },
     { "rank", P2P_OPT_INT, "2", "1", "1e6", "columns of U and V", offsetof(matfac_param, rank) },
-    { "lambda|lam", P2P_OPT_REAL, "1e-3", "0", NULL, "regularisation weight", offsetof(matfac_param, lambda) },
+    { "lambda|lam", P2P_OPT_REAL, "1e-5", "0", NULL, "regularisation weight", offsetof(matfac_param, lambda) },
     P2PI_WEIGHTS_OPTION(matfac_param, weights),
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 }
 };
@@ -169,5 +180,6 @@ const p2pi_problem_vt p2pi_problem_matfac = {
     .value = matfac_value,
     .grad = matfac_grad,
     .hvp = matfac_hvp,
+    .describe = matfac_describe,
     .start = p2pi_problem_small_start,
 };

@@ -86,6 +86,8 @@ unscale_range(p2p_array *arrays, size_t feature, const p2p_column *column)
 void
 p2pi_predictor_unscale(p2pi_predictor *self, const p2p_schema *schema)
 {
+    if (self->kind == P2P_MODEL_FACTORS) /* its features are indices */
+        return;
     for (size_t c = 0, feature = 0; c < schema->column_count; c++)
         if (schema->columns[c].level_count > 0)
             feature += schema->columns[c].level_count;
