@@ -44,8 +44,9 @@ typedef p2p_status p2p_value_fn(void *user, size_t rank, const double *x, double
  * the last one. p2p_solve_in_process calls it only for node 0 or, with `max-byzantine`, for the fastest node.
  *
  * After a request to stop, the function is not called again, and all nodes end together a few rounds later. The call
- * then returns P2P_OK with the outcome P2P_NOT_CONVERGED and the point that p2popt-verdict(7) describes, unless the
- * run has met its tolerance in the meantime. With `max-byzantine`, a request stops only the node that makes it, or all
+ * then returns P2P_OK. A training run returns the averaged model, and succeeds unless it shows a sign of failure; see
+ * "Early stopping" in p2popt-sgd(7). A run that requires a check has the outcome P2P_NOT_CONVERGED and the point that
+ * p2popt-verdict(7) describes, unless it has met its tolerance in the meantime. With `max-byzantine`, a request stops only the node that makes it, or all
  * nodes of p2p_solve_in_process, and the final error bound decides the outcome as usual.
  *
  * @param x        the node's current iterate, with `dim` entries. It is valid only during the call.

@@ -7,6 +7,7 @@
 #include "core/collective/named_state.h"
 #include "core/collective/pool.h"
 #include "core/preconditioner/precond.h"
+#include "core/problem/gradient_guard.h"
 #include "core/problem/scales.h"
 
 #include <p2popt/internal/filter.h>
@@ -43,6 +44,7 @@ typedef struct {
     p2p_view start;           /* x_0; without data, the problem's initial point is used */
     p2p_view origin;          /* the run's x_0 if `start` is a later model, as for a node that joins; copied */
     p2p_vec gradient;         /* the driver computes gradients into it; no data: the engine uses the problem */
+    bool guards_gradients;    /* skip or clip bad minibatch gradients (gradient_guard.h) */
     bool timed;               /* measure the seconds in gradients */
     bool paced;               /* the driver ends the local steps of a round (p2pi_engine_end_step) */
     bool skips_stragglers;    /* the driver may close a hop without waiting for stragglers */

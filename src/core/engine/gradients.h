@@ -21,6 +21,9 @@ typedef struct {
     /* 1 for each layer that the driver has reported; NULL: the engine evaluates the problem */
     uint8_t *final;
     size_t pending; /* all layers from this index on are final; 0: the gradient is complete */
+    p2pi_gradient_guard guard;
+    size_t guarded_rounds; /* length of the run; 0: the guard is off */
+    bool is_guarded;       /* the guard applies to the current gradient, which is that of a minibatch */
     bool timed;
     bool unchecked;           /* testing g for finiteness is left to the parts */
     double seconds, asked_at; /* total time in gradients; time at which the pending one was requested */
@@ -33,7 +36,9 @@ p2p_status p2pi_gradients_init(p2pi_gradients *self, const p2pi_engine_config *c
  */
 p2p_status p2pi_gradients_ask(p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *point, p2p_view *x);
 /** See p2pi_engine_gradient. */
-void p2pi_gradients_report(p2pi_gradients *self, size_t layer);
+void p2pi_gradients_report(p2pi_gradients *self, const p2pi_parts *parts, size_t layer);
+/** See p2pi_engine_may_skip. */
+bool p2pi_gradients_may_skip(const p2pi_gradients *self);
 /** Returns true if the part can send: the gradient is final in it and in all later layers. */
 bool p2pi_gradients_cover(const p2pi_gradients *self, const p2pi_part *part);
 

@@ -30,6 +30,8 @@ struct p2pi_final_evaluations {
     bool has_start;        /* `start` has been filled */
     unsigned question;     /* index of the next evaluation */
     size_t *rows;          /* minibatch rows; NULL if the application draws them */
+    p2pi_gradient_guard guard;
+    bool has_guard;
 };
 
 p2pi_final_evaluations *
@@ -55,7 +57,7 @@ p2pi_checker_enable_evaluations(p2pi_checker *self, bool has_app_loop, bool test
     if (self->problem->samples > 0 && batch > 0)
         self->final->rows = p2pi_arena_array(node->arena, batch, sizeof *self->final->rows);
     if (tests_slope)
-        self->slopes = p2pi_slope_test_new(node->arena, node->dim, batch);
+        self->slopes = p2pi_slope_test_new(node->arena, node->dim, batch, p2p_swarm_size(node->swarm));
     return p2pi_arena_status(node->arena);
 }
 
@@ -70,6 +72,20 @@ p2pi_checker_note_start(p2pi_checker *self, p2p_view x)
         return;
     p2p_vec_copy(self->final->start, x);
     self->final->has_start = true;
+}
+
+void
+p2pi_checker_copy_guard(p2pi_checker *self, const p2pi_gradient_guard *guard)
+{
+    self->final->has_guard = guard != NULL;
+    if (guard != NULL)
+        self->final->guard = *guard;
+}
+
+const p2pi_gradient_guard *
+p2pi_checker_guard(const p2pi_checker *self)
+{
+    return self != NULL && self->final->has_guard ? &self->final->guard : NULL;
 }
 
 static p2p_view
@@ -97,9 +113,9 @@ draw_of(const p2pi_checker *self)
     return P2P_ALL_SAMPLES - QUESTIONS + self->final->question;
 }
 
-/* Accumulate one evaluation and advance to the next. `value` includes the regulariser. */
+/* Accumulate one evaluation and advance to the next. `value` includes the regulariser, and self->work is the gradient. */
 static void
-take_answer(p2pi_checker *self, double value, p2p_view g)
+take_answer(p2pi_checker *self, double value)
 {
     const int score = self->final->question == AT_START ? P2PI_SCORE_START_VALUE : P2PI_SCORE_VALUE;
 
@@ -107,8 +123,10 @@ take_answer(p2pi_checker *self, double value, p2p_view g)
         self->scores.of[score].sum += value;
         self->scores.of[score].weight += self->problem->weight;
     }
+    if (wants_gradient(self) && self->final->has_guard)
+        p2pi_gradient_guard_apply(&self->final->guard, self->work);
     if (wants_gradient(self))
-        p2pi_slope_test_take(self->slopes, self->final->question - AT_MEAN, g);
+        p2pi_slope_test_take(self->slopes, self->final->question - AT_MEAN, p2p_view_of(self->work));
     self->final->question++;
     self->sums.given_value = NAN;
     if (!wants_value(self) && (!wants_gradient(self) || self->final->question == QUESTIONS))
@@ -164,7 +182,7 @@ evaluate_user_problem(p2pi_checker *self)
     while (!(self->flags & P2PI_CHECKS_APP_LOOP) && self->sums.need != P2PI_NEEDS_NOTHING) {
         if (wants_gradient(self))
             P2P_TRY(compute_gradient(self));
-        take_answer(self, compute_value(self), p2p_view_of(self->work));
+        take_answer(self, compute_value(self));
     }
     return P2P_OK;
 }
@@ -195,7 +213,8 @@ p2pi_checker_answer(p2pi_checker *self, p2p_view g)
     if (self->sums.need == P2PI_NEEDS_NOTHING)
         return P2P_OK;
     P2P_TRY(p2p_problem_regulariser(self->problem, point_of(self), &psi));
-    take_answer(self, self->sums.given_value + psi, g);
+    p2p_vec_copy(self->work, g);
+    take_answer(self, self->sums.given_value + psi);
     return P2P_OK;
 }
 

@@ -1,6 +1,5 @@
 #include "core/node/checks/numerics/slope_test.h"
 
-#include <float.h>
 #include <math.h>
 #include <string.h>
 
@@ -11,6 +10,8 @@ enum {
 
 /* At this steepness, a better model would remove about a tenth of the loss. */
 static const double STEEP = 0.1;
+/* A slope counts only if it exceeds this many standard deviations of what sampling noise alone would give. */
+static const double SIGNIFICANT = 3;
 
 /* Indices into `sums`. From ENTRIES on, each entry has two numbers: its mean, and its mean square for single rows. */
 enum { SITES, CORRELATIONS, ENTRIES };
@@ -22,11 +23,14 @@ typedef struct {
 struct p2pi_slope_test {
     size_t dim;
     double batch;
+    double rows;     /* in the draws of all sites */
     double *sums;    /* over the sites */
     draw_sums along; /* of the slopes of this site along its direction */
     struct {
         draw_sums g;
         double direction;
+        double last, repeated; /* the previous draw, and the last value that two draws in a row had */
+        unsigned repeats;
     } own[];
 };
 
@@ -50,7 +54,7 @@ p2pi_slope_test_bytes(size_t dim)
 }
 
 p2pi_slope_test *
-p2pi_slope_test_new(p2pi_arena *arena, size_t dim, size_t batch)
+p2pi_slope_test_new(p2pi_arena *arena, size_t dim, size_t batch, size_t sites)
 {
     p2pi_slope_test *self = p2pi_arena_take(arena, sizeof *self + dim * sizeof *self->own);
 
@@ -58,6 +62,7 @@ p2pi_slope_test_new(p2pi_arena *arena, size_t dim, size_t batch)
         return NULL;
     self->dim = dim;
     self->batch = batch > 0 ? (double)batch : USUAL_BATCH;
+    self->rows = (double)sites * P2PI_SLOPE_DRAWS * self->batch;
     return self;
 }
 
@@ -69,19 +74,13 @@ p2pi_slope_test_begin(p2pi_slope_test *self)
     self->along = (draw_sums){ 0 };
 }
 
-/* Returns true if the draws of an entry vary by more than the rounding error of variance_of. */
-static bool
-has_noise(draw_sums g)
-{
-    return variance_of(g, P2PI_SLOPE_DRAWS) > 2 * DBL_EPSILON * g.squares;
-}
-
 /*
  * A single row has the variance of a minibatch times its rows.
  *
- * The test measures each slope against the sampling noise. An entry without noise, such as the weight of an all-zero
- * column under a penalty, would have the ratio 1 however small its gradient is. It therefore adds nothing to the mean
- * square, so that the steepness skips an entry that has no noise at any site.
+ * If most draws of an entry have the same value c, then c is the gradient of a penalty, and the feature is rare or
+ * absent. At the optimum its few rows cancel c, but the sample has too few of them to measure their noise. The mean
+ * square therefore gets the term of one more row, which would cancel c by itself. An entry without any noise then has
+ * exactly the ratio that the steepness subtracts. Test: test_rare_features_under_a_penalty_are_not_steep.
  */
 static void
 add_own_terms(p2pi_slope_test *self)
@@ -93,8 +92,9 @@ add_own_terms(p2pi_slope_test *self)
         const double variance = variance_of(g, P2PI_SLOPE_DRAWS);
 
         self->sums[ENTRIES + 2 * k] += g.sum / P2PI_SLOPE_DRAWS;
-        if (has_noise(g))
-            self->sums[ENTRIES + 2 * k + 1] += g.squares / P2PI_SLOPE_DRAWS + (self->batch - 1) * variance;
+        self->sums[ENTRIES + 2 * k + 1] += g.squares / P2PI_SLOPE_DRAWS + (self->batch - 1) * variance;
+        if (self->own[k].repeats >= HALF)
+            self->sums[ENTRIES + 2 * k + 1] += (self->rows - 1) * self->own[k].repeated * self->own[k].repeated;
         uncorrelated += self->own[k].direction * self->own[k].direction * variance;
     }
     self->sums[SITES]++;
@@ -110,6 +110,11 @@ p2pi_slope_test_take(p2pi_slope_test *self, unsigned draw, p2p_view g)
     for (size_t k = 0; k < self->dim; k++) {
         draw_sums *own = &self->own[k].g;
 
+        if (draw > 0 && p2p_vec_get(g, k) == self->own[k].last) {
+            self->own[k].repeated = self->own[k].last;
+            self->own[k].repeats++;
+        }
+        self->own[k].last = p2p_vec_get(g, k);
         add_to(own, p2p_vec_get(g, k));
         slope += self->own[k].direction * p2p_vec_get(g, k);
         /* Weight each entry as the steepness does: its mean over its mean square. */
@@ -139,12 +144,15 @@ p2pi_slope_test_add(p2pi_slope_test *self, const uint8_t *sums)
     }
 }
 
-/* Sampling noise alone contributes 1 / rows per entry, counting the rows of all draws, so this is subtracted. */
+/*
+ * Sampling noise alone contributes a chi-squared variable divided by the rows of all draws, with one degree of freedom
+ * per entry. Its mean is subtracted, but with thousands of entries its spread would still exceed STEEP.
+ */
 double
 p2pi_slope_test_steepness(const p2pi_slope_test *self, size_t sites)
 {
     const double n = self->sums[SITES], rows = n * P2PI_SLOPE_DRAWS * self->batch;
-    double total = 0;
+    double total = 0, entries = 0;
 
     if (sites == 0 || n != (double)sites)
         return NAN;
@@ -153,7 +161,10 @@ p2pi_slope_test_steepness(const p2pi_slope_test *self, size_t sites)
 
         if (square != 0)
             total += mean * mean / square - 1 / rows;
+        entries += square != 0;
     }
+    if (total < SIGNIFICANT * sqrt(2 * entries) / rows)
+        return 0;
     return total / fmax(1, self->sums[CORRELATIONS] / n);
 }
 

@@ -28,7 +28,7 @@ enum { P2PI_SLOPE_DRAWS = 16 }; /* gradients per site, as many as in four typica
 typedef struct p2pi_slope_test p2pi_slope_test;
 
 /** Allocates from the arena, or returns NULL. `batch` is the minibatch size, or 0 if unknown. */
-p2pi_slope_test *p2pi_slope_test_new(p2pi_arena *arena, size_t dim, size_t batch);
+p2pi_slope_test *p2pi_slope_test_new(p2pi_arena *arena, size_t dim, size_t batch, size_t sites);
 /** Forget all sums. */
 void p2pi_slope_test_begin(p2pi_slope_test *self);
 /** Record gradient number `draw`, counting from 0. The last one adds this site's terms to the sums. */

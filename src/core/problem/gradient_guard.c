@@ -1,0 +1,56 @@
+#include "core/problem/gradient_guard.h"
+
+#include <math.h>
+
+/* These constants were chosen empirically. */
+
+/* The quantile rises by at most RISE per gradient and otherwise falls by FALL, so about 3 % of the norms exceed it. */
+static const double RISE = 2, FALL = 0.98;
+/*
+ * The threshold is at least this multiple of the quantile, and otherwise falls by THRESHOLD_FALL per gradient. It is
+ * generous because a class that occurs in one minibatch of n balances the others with a gradient n times as long.
+ * Test: test_a_rare_class_is_not_clipped.
+ */
+static const double OUTLIER = 300, THRESHOLD_FALL = 0.999;
+/* A dynamic loss scale that starts at 2^16 and halves after each overflow needs up to 16 skipped steps. */
+enum { BACKLOG_MAX = 20 };
+
+/* The lower limit for a short run makes a site without any finite gradient fail before the end. */
+bool
+p2pi_gradient_guard_may_skip(const p2pi_gradient_guard *self, size_t rounds)
+{
+    return self->backlog < BACKLOG_MAX && self->backlog < rounds / 2;
+}
+
+/* A zero gradient, as in a minibatch without any active feature, says nothing about the size of the others. */
+void
+p2pi_gradient_guard_apply(p2pi_gradient_guard *self, p2p_vec g)
+{
+    const double norm = p2p_vec_norm2(p2p_view_of(g));
+
+    if (!isfinite(norm)) {
+        self->skipped++;
+        self->backlog++;
+        p2p_vec_zero(g);
+        return;
+    }
+    self->backlog -= self->backlog > 0;
+    self->seen++;
+    if (norm == 0)
+        return;
+    /* Only the second gradient can show that the first was an outlier. gradient_sizes.c then forgets it too. */
+    if (self->seen == 2 && self->usual > OUTLIER * norm) {
+        self->clipped++;
+        self->usual = self->threshold = 0;
+    }
+    if (self->usual == 0) {
+        self->usual = norm;
+    } else if (norm > self->threshold) {
+        self->clipped++;
+        p2p_vec_scale(g, self->usual / norm);
+    } else {
+        self->threshold = fmax(THRESHOLD_FALL * self->threshold, RISE * norm);
+    }
+    self->usual = fmin(fmax(norm, FALL * self->usual), RISE * self->usual);
+    self->threshold = fmax(self->threshold, OUTLIER * self->usual);
+}
