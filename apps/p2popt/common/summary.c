@@ -151,6 +151,37 @@ summary_print_scores(double accuracy, double validation_loss, double validation_
         summary_field("Validation", "loss %.3g", validation_loss);
 }
 
+void
+summary_note_validation(summary_validation *self, uint32_t round, double loss)
+{
+    if (isnan(loss) || round == 0)
+        return;
+    self->last = loss;
+    if (self->round == 0 || loss < self->least)
+        *self = (summary_validation){ loss, loss, round };
+}
+
+void
+summary_print_overfitting(const summary_validation *self)
+{
+    /* The noise of the iterates makes their least loss a few per cent too low. Chosen empirically. */
+    static const double WELL_ABOVE = 1.2;
+
+    if (self->least > 0 && self->last > WELL_ABOVE * self->least)
+        summary_field("Overfitting",
+                      "the validation loss rose to %.3g from its minimum of %.3g in round %u; try --rounds %u, or a "
+                      "larger penalty lambda",
+                      self->last, self->least, (unsigned)self->round, (unsigned)self->round);
+}
+
+void
+summary_print_minibatches(uint64_t skipped, uint64_t clipped)
+{
+    if (skipped + clipped > 0)
+        summary_field("Minibatches", "%llu gradient%s skipped as not finite, %llu clipped as too large",
+                      (unsigned long long)skipped, plural(skipped), (unsigned long long)clipped);
+}
+
 double
 summary_vector_bits(const p2p_swarm *swarm, size_t dim)
 {

@@ -28,6 +28,17 @@ typedef struct {
     const char *whose;    /* such as "per node" */
 } summary_traffic;
 
+/** The validation losses of the progress reports. Zero it first. */
+typedef struct {
+    double least, last;
+    uint32_t round; /* of the least; 0: there is none */
+} summary_validation;
+
+void summary_note_validation(summary_validation *self, uint32_t round, double loss);
+/** Print the field Overfitting if the last validation loss is well above the least. */
+void summary_print_overfitting(const summary_validation *self);
+/** Print the field Minibatches, unless both counts are 0. */
+void summary_print_minibatches(uint64_t skipped, uint64_t clipped);
 /** Print the fields that begin every summary: Status, Problem, Network and Method. */
 void summary_print_run(const summary_run *run);
 /** Print the field Verdict, unless it would only repeat the outcome. */

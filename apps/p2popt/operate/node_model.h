@@ -2,6 +2,7 @@
 #ifndef NODE_MODEL_H
 #define NODE_MODEL_H
 
+#include "common/summary.h"
 #include "run/failed_sites.h"
 #include "run/last_model.h"
 #include "run/site_shares.h"
@@ -20,6 +21,7 @@ typedef struct {
     const failed_sites *failed;
     int reached; /* 1 or 0; -1: there is no tolerance */
     node_estimate estimate;
+    summary_validation validation; /* of this node's iterates */
     site_shares shares;
     slow_links slow; /* borrowed */
     p2p_view x;      /* the model; no data: there is none */

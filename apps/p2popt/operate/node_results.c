@@ -99,6 +99,8 @@ print_quality(const node_outcome *o, const p2p_verdict *verdict)
     summary_print_restart(verdict);
     if (p2p_report_has_scores(r))
         summary_print_scores(r->accuracy, r->validation_value, r->validation_accuracy);
+    summary_print_overfitting(&o->validation);
+    summary_print_minibatches(verdict->skipped_gradients, verdict->clipped_gradients);
 }
 
 void

@@ -4,6 +4,7 @@
 
 #include "common/output_file.h"
 #include "common/site_weights.h"
+#include "common/summary.h"
 #include "run/failed_sites.h"
 #include "run/failure_reasons.h"
 #include "run/last_model.h"
@@ -29,6 +30,8 @@ typedef struct {
     site_weights weights;
     p2p_monitor *monitor;
     progress_line progress;
+    summary_validation validation;
+    uint64_t skipped, clipped; /* minibatch gradients, from the final reports */
     web_page page;
     p2p_end end; /* for the page */
     output_file rounds;

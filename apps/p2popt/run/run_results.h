@@ -5,6 +5,7 @@
 #define RUN_RESULTS_H
 
 #include "common/site_weights.h"
+#include "common/summary.h"
 #include "run/failed_sites.h"
 #include "run/run_profile.h"
 #include "run/site_shares.h"
@@ -31,6 +32,8 @@ typedef struct {
     double at_origin;        /* f(0), which shows the size of f; NaN: unknown */
     double accuracy;         /* of the solution, over all samples; NaN: no classes */
     double validation_value, validation_accuracy; /* over samples held out; NaN: none */
+    summary_validation validation;
+    uint64_t skipped, clipped; /* minibatch gradients of all nodes */
     run_fit fit;
     p2p_gap_kind measure;     /* what last.gap is */
     const site_work *work;    /* of each node, or NULL */
