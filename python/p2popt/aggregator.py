@@ -5,6 +5,7 @@ import warnings
 import numpy as np
 from numpy.typing import ArrayLike, DTypeLike
 
+from ._arguments import check_arguments
 from ._library import ffi, lib, reals, type_of, vector
 from .errors import InvalidArgument, check, new
 
@@ -28,6 +29,7 @@ class Aggregator:
     """
 
     def __init__(self, spec: str, count: int, dim: int, dtype: DTypeLike = np.float64, *, seed: int = 1) -> None:
+        check_arguments(Aggregator.__init__, locals())
         self.handle = new("p2p_aggregator", lib.p2p_aggregator_new, spec.encode(), count, dim, type_of(dtype))
         self.dtype, self._seed, self._round = np.dtype(dtype), seed, 0
         self.refused: tuple[int, ...] = ()
@@ -49,6 +51,8 @@ class Aggregator:
         stack = _stack(arrays, self.dtype)
         result = np.empty(stack.shape[1:], self.dtype)
         views = [vector(row) for row in stack.reshape(len(stack), -1)]
+        if own is not None and np.size(own) != result.size:
+            raise InvalidArgument(f"own of shape {np.shape(own)}: expected {result.shape}")
         mine = (ffi.NULL, 0, type_of(self.dtype)) if own is None else vector(reals(own, self.dtype))
         shares = ffi.NULL if weights is None else _weights(weights, len(stack), own is not None)
         lib.p2p_aggregator_round(self.handle, self._seed, self._round)
@@ -80,6 +84,7 @@ def aggregate(
     The result is float32 for float32 input and float64 otherwise. Arrays that are huge or not finite are excluded
     with a RuntimeWarning. See `Aggregator` for the arguments and errors.
     """
+    check_arguments(aggregate, locals())
     stack = _stack(arrays)
     rule = Aggregator(spec, len(stack), stack[0].size, stack.dtype, seed=seed)
     result = rule(stack, own=own, weights=weights)

@@ -12,6 +12,7 @@ import numpy as np
 from numpy.typing import ArrayLike, DTypeLike
 
 from . import _units
+from ._arguments import Layers, check_arguments, shapes_of
 from ._library import ffi, lib, sized, type_of, vector
 from .errors import InvalidArgument, RunEnded, check
 from .node import Report, call_node, disconnect_node, node_config, report_of
@@ -76,7 +77,7 @@ class Averager:
     def __init__(
         self,
         swarm: Swarm,
-        layers: Mapping[str, Sequence[int]],
+        layers: Layers,
         dtype: DTypeLike = np.float32,
         *,
         exact: Collection[str] = (),
@@ -85,8 +86,10 @@ class Averager:
         latency: float | str = 0,
         bandwidth: float | str = 0,
     ) -> None:
+        check_arguments(Averager.__init__, locals())
         if unknown := [name for name in exact if name not in layers]:
             raise InvalidArgument(f"exact has {unknown[0]!r}: expected names of layers")
+        layers = shapes_of(layers)
         names = {name: ffi.new("char[]", name.encode()) for name in layers}
         table = ffi.new("p2p_averager_layer[]", [(names[n], math.prod(layers[n]), n in exact) for n in layers])
         config = sized("p2p_averager_config", layers=table, layer_count=len(table), type=type_of(dtype), steps=steps)

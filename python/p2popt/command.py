@@ -7,6 +7,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from ._arguments import check_arguments
 from ._library import NATIVE
 from .errors import InvalidArgument
 
@@ -43,6 +44,7 @@ def keygen(file: str | os.PathLike, **options: Any) -> Path:
         InvalidArgument: an option is invalid.
         OSError: the file already exists or cannot be written.
     """
+    check_arguments(keygen, locals())
     _run("keygen", *_words(options), "--", os.fspath(file))
     return Path(f"{os.fspath(file)}_secret")
 
@@ -58,6 +60,7 @@ def init(folder: str | os.PathLike, **options: Any) -> Path:
     Returns:
         The path of swarm.yaml, for `Swarm.read`.
     """
+    check_arguments(init, locals())
     _run("init", *_words({**options, "output": os.fspath(folder)}))
     return Path(folder, "swarm.yaml")
 

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Iterable, Mapping
 import numpy as np
 from numpy.typing import ArrayLike
 
+from ._arguments import check_arguments
 from ._library import ffi, lib, text
 from ._measure import FIELDS, Measure, Trial
 from ._study import CONTROL, PROBLEM_KEYS, Contestant, Study, settings_of_seed, step_grid
@@ -284,6 +285,7 @@ def compare(
             receives the worst score instead of raising Diverged.
         Exception: exceptions from custom methods, compressors and aggregators are propagated.
     """
+    check_arguments(compare, locals(), besides=("nodes",))
     budget = {"tuning_seeds": tuning_seeds, "seeds": seeds}
     if candidates is not None:
         budget["candidates"] = candidates

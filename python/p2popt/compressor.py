@@ -5,6 +5,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import ArrayLike, DTypeLike
 
+from ._arguments import check_arguments
 from ._library import array_of, ffi, lib, reals, text, type_of, vector
 from .errors import InvalidArgument, check, new
 
@@ -42,6 +43,7 @@ class Compressor:
     def __init__(
         self, spec: str, dim: int, dtype: DTypeLike = np.float32, *, nodes: int = 1, seed: int = 1, scale: float = 1
     ) -> None:
+        check_arguments(Compressor.__init__, locals())
         shape = ffi.new("p2p_shape *", {"dim": dim, "type": type_of(dtype), "nodes": nodes})
         self.handle = new("p2p_compressor", lib.p2p_compressor_new, spec.encode(), shape)
         constants = lib.p2p_compressor_constants_of(self.handle)
@@ -119,5 +121,6 @@ def compress(x: ArrayLike, spec: str, *, seed: int = 1) -> np.ndarray:
 
     The result is float32 for float32 input and float64 otherwise. See `Compressor` for the arguments and errors.
     """
+    check_arguments(compress, locals())
     array = reals(x)
     return Compressor(spec, array.size, array.dtype, seed=seed)(array)

@@ -9,6 +9,7 @@ from typing import Any, Callable, Iterable, Sequence
 import numpy as np
 from numpy.typing import ArrayLike
 
+from ._arguments import check_arguments
 from ._library import array_of, ffi, lib, pointer, reals, sized
 from ._waiting import stoppable
 from .errors import InvalidArgument, RunEnded, check, new
@@ -77,6 +78,7 @@ class LocalProblem:
         copies: Iterable[Sequence[int]] = (),
         width: int = 0,
     ) -> None:
+        check_arguments(LocalProblem.__init__, locals())
         self._solve, self._grad = solve, grad
         self._dim, self._width = _count("dim", dim), _count("width", width) or _count("shared", shared)
         rows = [[_count("an index of a copy", index) for index in (entry, node, at)] for entry, node, at in copies]
@@ -212,6 +214,7 @@ def solve_local(
         Diverged: a budget cannot be met.
         Exception: exceptions from `solve` or `grad` are propagated unchanged.
     """
+    check_arguments(solve_local, locals())
     swarm, run = Swarm(len(problems), **settings), _Run()
     width = max((problem._width for problem in problems), default=0)
     if start is not None and len(start) != len(problems):

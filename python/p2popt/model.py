@@ -10,12 +10,13 @@ from typing import Any
 
 import numpy as np
 
+from ._arguments import check_arguments
 from ._data import column_names, data_set
 from ._library import ffi, lib, text
 from .coefficients import Statistics
 from .errors import InvalidArgument, NotSupported, check, new
 
-_KINDS = {getattr(lib, f"P2P_MODEL_{kind.upper()}"): kind for kind in ("none", "linear", "relu", "tanh", "rvfl")}
+_KINDS = {getattr(lib, f"P2P_MODEL_{kind.upper()}"): kind for kind in "none linear relu tanh rvfl factors".split()}
 _logger = logging.getLogger("p2popt")
 
 
@@ -50,7 +51,7 @@ class Model:
     about a file or frame, such as an unknown level, go to the logger "p2popt". A model can be pickled and copied.
 
     Attributes:
-        kind: "linear", "relu", "tanh", "rvfl", or "none" if the problem makes no predictions.
+        kind: "linear", "relu", "tanh", "rvfl", "factors", or "none" if the problem makes no predictions.
         columns: names of the input columns, or None if the training data had no names.
         label: name of the label column, or None.
         classes: a classifier's labels as an array of numbers or strings, or None for a regression.
@@ -222,5 +223,6 @@ def load_model(path: str | os.PathLike) -> Model:
         NotSupported: the model belongs to a problem that makes no predictions, or needs the federated regression
             of release 0.9.0.
     """
+    check_arguments(load_model, locals())
     file = os.path.join(path, "model.json") if os.path.isdir(path) else path
     return Model(new("p2p_model", lib.p2p_model_read, os.fsencode(file)))

@@ -17,6 +17,7 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from . import _meeting, _units
+from ._arguments import Layers, check_arguments, shapes_of
 from ._library import array_of, ffi, lib, sized, text, vector
 from ._member import delayed_interrupt, is_in_callback, node_callback
 from ._waiting import interruptible
@@ -120,12 +121,12 @@ def _destroy(handle: Any, process: int, cleanup: contextlib.ExitStack, *borrowed
         disconnect_node(handle[0], free)
 
 
-def _layer_table(shapes: Mapping[str, Sequence[int]], formats: Mapping[str, str]) -> list[dict[str, Any]]:
+def _layer_table(shapes: Layers, formats: Mapping[str, str]) -> list[dict[str, Any]]:
     for name, word in formats.items():
         if name not in shapes or word not in _FORMATS:
             raise InvalidArgument(f"formats[{name!r}]={word!r}: expected the name of a layer, and 'f16' or 'bf16'")
     table, offset = [], 0
-    for name, shape in shapes.items():
+    for name, shape in shapes_of(shapes).items():
         rows, cols = math.prod(shape[:1]), math.prod(shape[1:])
         table.append({"name": ffi.new("char[]", name.encode()), "rows": rows, "cols": cols, "offset": offset})
         table[-1]["flags"] = _FORMATS.get(formats.get(name, ""), 0)
@@ -216,7 +217,8 @@ class Node:
         g: an array like x for the gradient, which `next` also overwrites. If it is None, you update x in place, and
             the decrease of x serves as the gradient. With step=auto, the method then keeps the length of your
             updates.
-        layers: name and shape of each consecutive block of x. Default: a single layer.
+        layers: name and shape of each consecutive block of x, where an integer stands for a vector.
+            Default: a single layer.
         formats: maps the layers that you store in 16 bits to "f16" or "bf16", so that they are sent in that format.
         smoothness: Lipschitz constant L of the gradient, or 0 to let the nodes measure it.
         convexity: strong convexity constant mu, or 0 if it is unknown.
@@ -245,7 +247,7 @@ class Node:
         x: np.ndarray,
         g: np.ndarray | None = None,
         *,
-        layers: Mapping[str, Sequence[int]] | None = None,
+        layers: Layers | None = None,
         formats: Mapping[str, str] | None = None,
         smoothness: float = 0,
         convexity: float = 0,
@@ -258,6 +260,7 @@ class Node:
         state_folder: str | os.PathLike[str] | None = None,
         _optimiser: OptimiserArrays | None = None,
     ) -> None:
+        check_arguments(Node.__init__, locals())
         rows = _layer_table(layers or {}, formats or {})
         table = ffi.new("p2p_layer[]", rows)
         own = sized("p2p_own_loop", x=vector(x, True), layers=table, layer_count=len(rows), common_kept=1)

@@ -4,6 +4,7 @@ import json
 import os
 from typing import TYPE_CHECKING, Any, Sequence
 
+from ._arguments import check_arguments
 from .errors import InvalidArgument
 
 if TYPE_CHECKING:
@@ -31,6 +32,7 @@ def read_run(path: str | os.PathLike) -> "pandas.DataFrame":
         OSError: the file cannot be read.
         InvalidArgument: a line is invalid. An incomplete last line, as written by a running swarm, is ignored.
     """
+    check_arguments(read_run, locals())
     rows = []
     with open(os.path.join(path, "run.jsonl") if os.path.isdir(path) else path, "rb") as file:
         for number, line in enumerate(file, 1):
@@ -75,6 +77,7 @@ def plot(
     Raises:
         InvalidArgument: there is no run, a column is missing, or the numbers of runs and labels differ.
     """
+    check_arguments(plot, locals())
     from matplotlib import pyplot
 
     frames = [_as_frame(run) for run in runs]

@@ -10,6 +10,7 @@ import threading
 from typing import TYPE_CHECKING, Any, Callable, TypeVar
 
 from . import _units, results
+from ._arguments import check_arguments
 from ._library import ffi, lib
 from ._waiting import wait_for
 from .errors import InvalidArgument, check, new
@@ -175,5 +176,6 @@ def simulate(
     Raises:
         InvalidArgument: a quantity or a setting is invalid.
     """
+    check_arguments(simulate, locals())
     times = _units.parse(_units.TIME, "latency", latency), _units.parse(_units.TIME, "compute", compute)
     return Simulation(Swarm(nodes, **settings), _units.parse(_units.RATE, "bandwidth", bandwidth), *times)

@@ -5,6 +5,7 @@ import os
 from typing import Any, Callable, ContextManager, Iterator, Sequence
 
 from . import _launch, _meeting, _units
+from ._arguments import check_arguments
 from ._library import ffi, lib, text
 from ._member import names_own_compressor
 from .errors import InvalidArgument, Refused, check, new
@@ -70,6 +71,7 @@ class Swarm:
     ) -> None:
         if isinstance(nodes, str):
             raise InvalidArgument(f"nodes={nodes!r}: expected a list of endpoints. Swarm.read reads a file")
+        check_arguments(Swarm.__init__, locals(), besides=("host", "seat"))
         self._arguments: dict[str, Any] = dict(nodes=nodes, rank=rank, key=key, listen=listen, file=file, **settings)
         self._arguments.update(host=host, seat=seat)
         self.key = None if seat else key or os.environ.get("P2POPT_KEY")

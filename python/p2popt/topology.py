@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Hashable, Iterator
 
 import numpy as np
 
+from ._arguments import check_arguments
 from ._library import ffi, lib, sized, text
 from .errors import InvalidArgument, check, new
 
@@ -40,6 +41,7 @@ class Topology:
     """
 
     def __init__(self, spec: str, nodes: int = 0, *, mixing: str = "auto", seed: int = 1) -> None:
+        check_arguments(Topology.__init__, locals())
         self.handle = new("p2p_topology", lib.p2p_topology_new, spec.encode(), mixing.encode(), nodes, seed)
         self._make = functools.partial(type(self), spec, nodes, mixing=mixing, seed=seed)
         self.names: list[Hashable] = [text(lib.p2p_topology_node_name(self.handle, i)) or i for i in range(len(self))]

@@ -43,6 +43,8 @@ class Verdict:
     seconds: float  #: since its first round (virtual in a simulation), or real time if `minimize` runs all nodes
     has_newton_restart: bool  #: one node computed a restart point from the summed Jacobian or Hessian
     had_standby: bool  #: a slow link was put on standby, so the result depends on timing
+    skipped_gradients: int  #: minibatch gradients of this process's nodes that were not finite; see p2popt-sgd(7)
+    clipped_gradients: int  #: those that were clipped because they were far larger than the recent ones
     success: bool  #: the result passed a check, or a training run or one with `tolerance=0` showed no failure
     _text: str = dataclasses.field(repr=False)
 
@@ -84,6 +86,8 @@ def verdict_of(v: Any, missing: Iterable[int], tolerated: int = 0) -> Verdict:
         v.seconds,
         bool(v.has_newton_restart),
         bool(v.had_standby),
+        v.skipped_gradients,
+        v.clipped_gradients,
         bool(lib.p2p_verdict_is_success(v, tolerated)),
         text(line.s),
     )

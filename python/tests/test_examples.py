@@ -63,6 +63,7 @@ def test_the_guide_to_games_finds_the_known_solutions():
     names = run_page("p2popt-custom-vi.7")
     assert names["market"].verdict.outcome == "converged" and names["cost"] == pytest.approx(153.675, rel=1e-5)
     np.testing.assert_allclose(names["market"].x, [36.93, 41.82, 43.71, 42.66, 39.18], atol=0.005)
+    np.testing.assert_allclose(names["mixed"].x, [0.4, 0.6, 0.4, 0.6], atol=1e-4)
     assert names["grid"].success
     np.testing.assert_allclose([names["outputs"], names["prices"]], [[325, 200, 75], [42.5, 45, 47.5]], rtol=1e-4)
 
