@@ -60,6 +60,15 @@ embed_nodes() {
     is "$(grep -cx '3.000000 3.000000 5.000000' rows.out)" 4 means
 }
 check "embed.c also runs as the nodes of a real swarm" embed_nodes
+early_stop() {
+    local_swarm patient --nodes 4 || return
+    for i in 0 1 2 3; do
+        { "$BUILDDIR/early-stop" patient/swarm.yaml patient/node-$i.cert_secret && echo success; } >>early.out &
+    done
+    wait
+    is "$(grep -cx success early.out)" 4 successes && is "$(grep -E '^[0-9]{1,3} rounds' early.out | sort -u | wc -l)" 1 models
+}
+check "early-stop.c ends four nodes long before their 2000 rounds, with one model" early_stop
 adam() {
     local_swarm parabolas --nodes 4 || return
     for i in 0 1 2 3; do

@@ -8,6 +8,7 @@ from pathlib import Path
 import numpy as np
 import p2popt
 import pytest
+from test_bad_minibatches import stop
 
 FASHION = Path(__file__).parents[2] / "share/data/fashion10k.csv.gz"
 rng = np.random.default_rng(0)
@@ -253,3 +254,20 @@ def test_a_built_in_model_is_compared_with_its_own_start(batch):
 def test_the_prox_of_the_method_is_part_of_the_loss(start, method, has_risen):
     losses, gradients = [lambda x: (x[0] - 1) ** 2 / 2] * 2, [lambda x: x - 1] * 2
     assert p2popt.minimize(losses, [start], jac=gradients, method=method, rounds=6).verdict.no_better == has_risen
+
+
+@pytest.mark.parametrize("nodes", [1, 4])
+@pytest.mark.parametrize("start, callback, is_steep", [(1, None, False), (8, stop, True)])
+def test_rare_features_under_a_penalty_are_not_steep(nodes, start, callback, is_steep):
+    """A ridge regression on 1000 indicators starts at its optimum, or at a multiple where it is stopped."""
+    rng, penalty = np.random.default_rng(1), 0.01
+    rows = 1.0 * (rng.random((8000, 1000)) < 0.003)
+    labels = rows @ rng.normal(size=1000) / np.sqrt(3) + rng.normal(size=8000)
+    best = np.linalg.solve(rows.T @ rows / 8000 + penalty * np.eye(1000), rows.T @ labels / 8000)
+
+    def gradient(x):
+        k = rng.integers(8000, size=16)
+        return rows[k].T @ (rows[k] @ x - labels[k]) / 16 + penalty * x
+
+    result = p2popt.minimize(None, start * best, jac=[gradient] * nodes, batch=16, rounds=200, callback=callback)
+    assert result.verdict.is_steep == is_steep
