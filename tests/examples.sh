@@ -16,7 +16,7 @@ constraint() {
     "$BUILDDIR/constraint" >constraint.out && said constraint.out "outputs 4.000 4.000 2.000, price 8.000; converged"
 }
 check "constraint.c meets the demand at the least cost" constraint
-# Gauss-Newton in SciPy, on the pooled measurements, gives an error of 0.17535.
+# Gauss-Newton in SciPy, on the pooled measurements, gives an error of 0.26678.
 posegraph() { "$BUILDDIR/posegraph" >posegraph.out && said posegraph.out "3.162 m from odometry, 0.267 m after"; }
 check "posegraph.c finds the least-squares trajectory" posegraph
 network() {
