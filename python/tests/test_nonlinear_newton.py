@@ -117,6 +117,19 @@ def test_an_attempt_does_not_hold_up_a_far_start():
     assert_allclose(result.x, 1, rtol=1e-6)
 
 
+def test_a_singular_minimum_needs_no_dense_hessian():
+    """Only a quartic term resists a common displacement. Each cycle with a dense Hessian would take 200 rounds."""
+    best = 1 + np.sin(np.arange(180) / 15)
+
+    def gradient(x, share):
+        stretch = np.diff(x - best)
+        return share * (np.r_[0, stretch] - np.r_[stretch, 0] + (x - best) ** 3 / 100)
+
+    result = p2popt.minimize(None, 0 * best, jac=[lambda x, s=s: gradient(x, s) for s in (0.5, 1, 1.5)], rounds=300)
+    assert result.success
+    assert_allclose(result.x, best, rtol=0, atol=1e-4)
+
+
 def test_a_nonlinear_operator_keeps_its_pattern():
     """Only a search for the pattern moves exactly the first quarter of x. The attempt needs dozens of Hessians."""
     best, searches, recent = np.random.default_rng(0).normal(size=256), [], []

@@ -123,7 +123,42 @@ def test_an_easy_problem_needs_no_probe():
     assert results[0][0].outcome == "stationary" and not rounds_with_probes(results)
 
 
+@pytest.fixture(scope="module")
+def campaign():
+    pytest.importorskip("scipy")
+    return runpy.run_path(str(Path(os.environ["SRCDIR"]) / "tests/own/transformed_problems.py"))
+
+
+def test_a_short_step_continues_down_to_the_noise(campaign):
+    """A grid of springs in f32. The force along its flat direction emerges only below a negligible residual."""
+    assert campaign["judge"](700467)[0] in ("solved", "lost", "unsolved")
+
+
+@pytest.mark.parametrize("second_order", ["auto", "no"])
+def test_a_failed_attempt_is_followed_by_probes(second_order, caplog):
+    """The Hessian is dense, so the attempt is refused. Only after a probe is the result evaluated again."""
+    dim, random, points = 300, np.random.default_rng(0), []
+    basis = np.linalg.qr(random.normal(size=(dim, dim)))[0]
+    hessian, best = basis * np.geomspace(0.003, 1, dim) @ basis.T, random.normal(size=dim)
+
+    def watched(x):
+        points.append(x.copy())
+        return hessian @ (x - best + 1)
+
+    caplog.set_level("DEBUG", "p2popt")
+    gradients = [watched, lambda x: hessian @ (x - best - 1)]
+    result = p2popt.minimize(None, np.zeros(dim), jac=gradients, second_order=second_order, rounds=1000)
+    assert result.verdict.outcome == "stationary"
+    assert ("giving up a Newton attempt" in caplog.text) == (second_order == "auto")
+    assert sum(np.array_equal(x, result.x) for x in points) == (2 if second_order == "auto" else 1)
+
+
 # ---- unbounded problems
+
+
+def test_a_failed_attempt_on_a_ray_gives_no_success(campaign):
+    """Springs without an anchor in f32. With a dense Hessian, x grows until its noise hides the net force."""
+    assert campaign["judge"](700985)[0] == "no solution"
 
 
 def springs(force, dtype=np.float64, anchor=0.0):

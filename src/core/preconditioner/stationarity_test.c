@@ -22,6 +22,8 @@ enum { OVERSHOOT = 64 };
 enum { ROUNDINGS_MIN = 4 };
 /* A step that is already too long ends when it has reduced the residual to this share. */
 static const double LONG_STEP_SHARE = 0.1;
+/* The noise is within reach if the first residual is at most this multiple of it. */
+enum { NOISE_REACH = 1000 };
 /* Noise and the order of summation may enlarge the residual by this factor if the gradient is computed again. */
 enum { REPETITION_MARGIN = 4 };
 
@@ -37,6 +39,9 @@ struct p2pi_stationarity_test {
     double farthest;      /* a step ends once it is longer than this */
     double first;         /* the residual at x */
     double enough;        /* the residual that completes the step */
+    double wanted;        /* the residual to which a short step continues; at most `enough` */
+    bool is_complete;     /* the residual has been down to `enough` */
+    bool is_doubted;      /* a Newton attempt has failed */
     double share;         /* the multiple of `direction` that is probed */
     double *y, *g;        /* x plus the step so far, and the interpolated gradient there */
     double *direction;
@@ -189,7 +194,10 @@ share_of_size(const p2pi_stationarity_test *self)
     return self->size / distance(self, self->direction, NULL);
 }
 
-/* The rest of the step is predicted as the direction of steepest descent, divided by the least curvature. */
+/*
+ * The rest of the step is predicted as the direction of steepest descent, divided by the least curvature.
+ * Tests: test_a_failed_attempt_is_followed_by_probes, test_a_short_step_continues_down_to_the_noise.
+ */
 p2p_status
 p2pi_stationarity_test_new(const p2pi_measurement *m, const p2pi_precond *last, const p2pi_precond *next,
                            p2pi_stationarity_demand demand, p2pi_stationarity_test **out)
@@ -209,13 +217,16 @@ p2pi_stationarity_test_new(const p2pi_measurement *m, const p2pi_precond *last, 
     set_gradient(self, view(self->dim, m->g));
     self->first = descend(self);
     self->share = fmin(OVERSHOOT, share_of_size(self));
-    const double known = demand.curvature > 0 ? demand.curvature : INFINITY;
+    self->is_doubted = demand.curvature > 0;
+    const double known = self->is_doubted ? demand.curvature : INFINITY;
     const double curvature = fmin(least_curvature(self, m, last, demand.hops), known);
     const double predicted = distance(self, self->direction, NULL) / curvature;
     const double negligible = self->first * REST_SHARE * self->longest_step / predicted;
+    const double noise = p2pi_stationarity_noise(m, next);
 
-    self->enough = fmin(fmax(negligible, p2pi_stationarity_noise(m, next)), demand.residual_max);
-    if (self->first > self->enough && self->size > 0)
+    self->enough = fmin(fmax(negligible, noise), demand.residual_max);
+    self->wanted = self->first <= NOISE_REACH * noise ? fmin(noise, self->enough) : self->enough;
+    if (self->first > (self->is_doubted ? 0 : self->enough) && self->size > 0)
         *out = self;
     else
         free(self);
@@ -264,6 +275,9 @@ lengthen_probe(p2pi_stationarity_test *self, bool descends)
  * Go to the minimum on the line. The next direction is conjugate to the move by the formula of Hestenes and Stiefel,
  * which also holds for a move that has been clipped or rounded. A long step ends early, because the interpolated
  * gradient is then inaccurate.
+ *
+ * If neither an attempt nor this step has found a minimum within the size of x, the slope must not be forgotten when x
+ * has grown until its noise hides it. Test: test_a_failed_attempt_on_a_ray_gives_no_success.
  */
 static p2pi_step_state
 interpolate(p2pi_stationarity_test *self, double fall, double bend)
@@ -273,9 +287,12 @@ interpolate(p2pi_stationarity_test *self, double fall, double bend)
     p2p_vec_axpy(vec(dim, self->y), fall / bend, view(dim, self->move));
     p2p_vec_axpy(vec(dim, self->g), fall / bend, view(dim, self->change));
     const p2pi_step_state state = final_state(self);
-    const double enough = fmax(self->enough, state == P2PI_STEP_IS_LONG ? LONG_STEP_SHARE * self->first : 0);
+    const double residual = descend(self);
 
-    if (step_length(self) > self->farthest || descend(self) <= enough)
+    self->is_complete |= residual <= self->enough;
+    if (step_length(self) > self->farthest)
+        return self->is_doubted && state == P2PI_STEP_IS_LONG ? P2PI_STEP_IS_ENDLESS : state;
+    if (residual <= (state == P2PI_STEP_IS_LONG ? fmax(self->enough, LONG_STEP_SHARE * self->first) : self->wanted))
         return state;
     p2p_vec_axpy(vec(dim, self->direction), -dot(dim, self->direction, self->change) / bend, view(dim, self->move));
     self->share = fmin(OVERSHOOT * fmax(self->share * fall / bend, 1), share_of_size(self));
@@ -283,8 +300,8 @@ interpolate(p2pi_stationarity_test *self, double fall, double bend)
 }
 
 /* The slope along the move rises from -fall by `bend`. A probe outside the domain of f is shortened. */
-p2pi_step_state
-p2pi_stationarity_test_take(p2pi_stationarity_test *self, p2p_view g)
+static p2pi_step_state
+advance(p2pi_stationarity_test *self, p2p_view g)
 {
     for (size_t k = 0; k < self->dim; k++)
         self->change[k] = with_penalty(self, k, p2p_vec_get(g, k)) - self->g[k];
@@ -295,6 +312,14 @@ p2pi_stationarity_test_take(p2pi_stationarity_test *self, p2p_view g)
         return P2PI_STEP_NEEDS_PROBE;
     }
     return fall > 0 && bend >= fall ? interpolate(self, fall, bend) : lengthen_probe(self, fall > 0);
+}
+
+p2pi_step_state
+p2pi_stationarity_test_take(p2pi_stationarity_test *self, p2p_view g, bool is_last)
+{
+    const p2pi_step_state state = advance(self, g);
+
+    return state == P2PI_STEP_NEEDS_PROBE && is_last && self->is_complete ? final_state(self) : state;
 }
 
 double

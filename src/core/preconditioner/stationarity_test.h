@@ -15,7 +15,8 @@
  * The step is *complete* when the residual is down to its noise or, divided by the least curvature that the run has
  * met, predicts a negligible remainder. For an easy problem, this holds before the first probe. A long step is
  * conclusive, and yields a better point. A short one is not, because a flat direction stays hidden if its share of the
- * gradient is below the final residual.
+ * gradient is below the final residual. If the noise is within reach, as it is in single precision, a short step
+ * therefore continues down to it while there is time.
  *
  * Source: Nocedal, Wright, Numerical Optimization, 2006, 5.2 and 7.1.
  */
@@ -30,7 +31,7 @@ typedef struct {
     p2p_view start;      /* x_0; empty: 0 */
     double allowed;      /* the largest error that passes, below 1 */
     double hops;         /* that the run has needed */
-    double curvature;    /* a scaled curvature that the run has met; 0: none */
+    double curvature;    /* as in p2pi_attempt_progress. Unless it is 0, the point cannot pass without a probe */
     double residual_max; /* a complete step must reduce the residual to this, whatever the noise; may be infinite */
     bool follows_ray;    /* the step may be far longer than x */
 } p2pi_stationarity_demand;
@@ -39,7 +40,7 @@ typedef enum {
     P2PI_STEP_NEEDS_PROBE,
     P2PI_STEP_IS_SHORT,  /* it is complete, and the point passes */
     P2PI_STEP_IS_LONG,   /* it exceeds the allowed error */
-    P2PI_STEP_IS_ENDLESS /* f was still falling at the longest probe, far beyond the size of x */
+    P2PI_STEP_IS_ENDLESS /* f was still falling beyond the size of x */
 } p2pi_step_state;
 
 /** Returns the preconditioned residual below which noise would determine the step. */
@@ -53,8 +54,8 @@ p2p_status p2pi_stationarity_test_new(const p2pi_measurement *m, const p2pi_prec
                                       p2pi_stationarity_demand demand, p2pi_stationarity_test **out);
 /** Get the point at which the test needs the next gradient. */
 void p2pi_stationarity_test_probe(p2pi_stationarity_test *self, p2p_vec out);
-/** Take the mean gradient at that point, which need not be finite. */
-p2pi_step_state p2pi_stationarity_test_take(p2pi_stationarity_test *self, p2p_view g);
+/** Take the mean gradient at that point, which need not be finite. `is_last`: no further probe is available. */
+p2pi_step_state p2pi_stationarity_test_take(p2pi_stationarity_test *self, p2p_view g, bool is_last);
 /** Returns the preconditioned residual at the tested point. */
 double p2pi_stationarity_test_residual(const p2pi_stationarity_test *self);
 /** Returns the tested point. */

@@ -133,9 +133,11 @@ p2pi_stationarity_conclude(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
         deliver_verdict(self, bits, j);
         return;
     }
-    const p2pi_step_state state = p2pi_stationarity_test_take(self->stationarity.test, p2p_view_of(self->sum));
+    const bool is_last = !may_probe(self);
+    const p2pi_step_state state =
+        p2pi_stationarity_test_take(self->stationarity.test, p2p_view_of(self->sum), is_last);
 
-    if (state == P2PI_STEP_NEEDS_PROBE && may_probe(self))
+    if (state == P2PI_STEP_NEEDS_PROBE && !is_last)
         request_probe(self, j);
     else if (state == P2PI_STEP_IS_SHORT && p2pi_meets_goal(&self->stationary->waiting))
         return_to_tested_point(self, j);
