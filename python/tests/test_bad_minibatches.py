@@ -61,7 +61,7 @@ def test_a_bad_minibatch_does_not_blind_the_final_check(factor, expected):
         visits[x.tobytes()] += 1
         return clean(x) * (factor if visits[x.tobytes()] == 5 else 1)
 
-    result = train([gradient, site(1)], callback=stop)
+    result = train([gradient, site(1)], callback=stop, tolerance=0)
     assert result.verdict.is_steep and counts(result) == expected
 
 
@@ -97,6 +97,13 @@ def test_a_gradient_that_grows_for_good_soon_passes():
     """The limit doubles with each clipped gradient, and 2^20 exceeds the factor."""
     result = train([site(rank, lambda call: 1e6 if call > 200 else 1) for rank in range(4)], rounds=300)
     assert result.success and excess(result.x) < 0.05 and 0 < result.verdict.clipped_gradients <= 4 * 20
+
+
+def test_frequent_spikes_do_not_raise_the_threshold():
+    """One minibatch in 100 is multiplied by 10^4. Any that passed would shorten the steps for hundreds of rounds."""
+    random = np.random.default_rng(1)
+    result = train([site(rank, lambda _: 1e4 if random.random() < 0.01 else 1) for rank in range(4)], rounds=400)
+    assert result.success and excess(result.x) < 0.05
 
 
 @pytest.mark.parametrize("unit, coefficient", [(1, 3), (1000, 0.003)])

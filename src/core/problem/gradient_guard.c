@@ -7,11 +7,17 @@
 /* The quantile rises by at most RISE per gradient and otherwise falls by FALL, so about 3 % of the norms exceed it. */
 static const double RISE = 2, FALL = 0.98;
 /*
- * The threshold is at least this multiple of the quantile, and otherwise falls by THRESHOLD_FALL per gradient. It is
- * generous because a class that occurs in one minibatch of n balances the others with a gradient n times as long.
- * Test: test_a_rare_class_is_not_clipped.
+ * An outlier exceeds this multiple of the quantile. It is generous because a class that occurs in one minibatch of n
+ * balances the others with a gradient n times as long. Test: test_a_rare_class_is_not_clipped.
  */
-static const double OUTLIER = 300, THRESHOLD_FALL = 0.999;
+static const double OUTLIER = 300;
+/*
+ * An outlier also exceeds `threshold`, which is ABOVE_PEAK times the highest quantile and falls by PEAK_FALL per
+ * gradient. The hard examples of a fitted network stand out by more than OUTLIER, but are hardly longer than its early
+ * gradients. Single norms must not set the threshold, or each spike that passes would admit a larger one.
+ * Test: test_frequent_spikes_do_not_raise_the_threshold.
+ */
+static const double ABOVE_PEAK = 30, PEAK_FALL = 0.999;
 /* A dynamic loss scale that starts at 2^16 and halves after each overflow needs up to 16 skipped steps. */
 enum { BACKLOG_MAX = 20 };
 
@@ -45,12 +51,10 @@ p2pi_gradient_guard_apply(p2pi_gradient_guard *self, p2p_vec g)
     }
     if (self->usual == 0) {
         self->usual = norm;
-    } else if (norm > self->threshold) {
+    } else if (norm > OUTLIER * self->usual && norm > self->threshold) {
         self->clipped++;
         p2p_vec_scale(g, self->usual / norm);
-    } else {
-        self->threshold = fmax(THRESHOLD_FALL * self->threshold, RISE * norm);
     }
     self->usual = fmin(fmax(norm, FALL * self->usual), RISE * self->usual);
-    self->threshold = fmax(self->threshold, OUTLIER * self->usual);
+    self->threshold = fmax(PEAK_FALL * self->threshold, ABOVE_PEAK * self->usual);
 }
