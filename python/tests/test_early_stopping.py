@@ -8,7 +8,7 @@ from pathlib import Path
 
 import numpy as np
 import pytest
-from test_bad_minibatches import excess, site, train
+from test_bad_minibatches import excess, site, stop, train
 
 import p2popt
 
@@ -38,10 +38,27 @@ def test_a_stopped_training_run_fails_if_its_loss_has_risen():
     assert not result.success and result.verdict.no_better
 
 
+@pytest.mark.parametrize("settings", [dict(callback=stop), dict(callback=stop, max_byzantine=1)])
+def test_a_run_that_is_stopped_at_once_fails(settings):
+    result = train([site(rank) for rank in range(4)], **settings)
+    assert not result.success and "still moving" in result.message
+
+
+def test_a_run_that_is_stopped_while_it_diverges_fails():
+    """Without a loss function, only the iterates can show the divergence."""
+    result = train([site(0), site(1)], method="dgd:step=3", callback=stop_if(lambda x: excess(x) > 1e12))
+    assert not result.success and "still moving" in result.message
+
+
+def test_a_stop_does_not_hide_a_site_without_finite_gradients():
+    result = train([site(0), site(1), site(2, lambda _: np.nan)], tolerance=0, callback=stop)
+    assert not result.success and list(result.verdict.missing) == [2]
+
+
 def test_a_stopped_stochastic_game_fails():
     random = np.random.default_rng(0)
     operators = [lambda x: x - 100 + random.normal(size=1)] * 2
-    assert not p2popt.solve_vi(operators, [0], step=0.01, batch=1, callback=stop_if(lambda x: True)).success
+    assert not p2popt.solve_vi(operators, [0], step=0.01, batch=1, callback=stop).success
 
 
 def test_four_nodes_with_keys_follow_the_recipe(tmp_path):

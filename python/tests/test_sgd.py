@@ -269,5 +269,6 @@ def test_rare_features_under_a_penalty_are_not_steep(nodes, start, callback, is_
         k = rng.integers(8000, size=16)
         return rows[k].T @ (rows[k] @ x - labels[k]) / 16 + penalty * x
 
-    result = p2popt.minimize(None, start * best, jac=[gradient] * nodes, batch=16, rounds=200, callback=callback)
+    settings = dict(batch=16, rounds=200, tolerance=0, callback=callback)
+    result = p2popt.minimize(None, start * best, jac=[gradient] * nodes, **settings)
     assert result.verdict.is_steep == is_steep

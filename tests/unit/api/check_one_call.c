@@ -519,7 +519,8 @@ END_TEST
 
 static const char *const stopped_settings[] = { "tolerance=1e-12", "tolerance=0 rounds=1000" };
 
-START_TEST(a_stop_returns_the_latest_iterate_as_not_converged)
+/* The run has missed its tolerance, unless that is 0, which waives the check. */
+START_TEST(a_stop_returns_the_latest_iterate)
 {
     observed_run run = { .stop_after = 2 };
     const p2p_solve_config problem = observed_problem(&run, stopped_settings[_i]);
@@ -527,7 +528,7 @@ START_TEST(a_stop_returns_the_latest_iterate_as_not_converged)
     double x = 50;
 
     ck_ok(p2p_solve_in_process(&problem, 4, &x, &verdict));
-    ck_assert_int_eq(verdict.outcome, P2P_NOT_CONVERGED);
+    ck_assert_int_eq(verdict.outcome, _i == 0 ? P2P_NOT_CONVERGED : P2P_UNCHECKED);
     ck_assert_uint_eq(run.progress.rounds, 2);
     ck_assert(verdict.rounds >= 2 && verdict.rounds < 10 && fabs(x) < 50);
     ck_assert_double_eq_tol(verdict.value, x * x - 3 * x + 3.5, 1e-9);
@@ -705,7 +706,7 @@ START_TEST(real_nodes_report_their_run)
         const p2p_verdict *verdict = &nodes[rank].verdict;
 
         ck_assert_int_eq(nodes[rank].status, P2P_OK);
-        ck_assert_int_eq(verdict->outcome, _i == 0 ? P2P_CONVERGED : P2P_NOT_CONVERGED);
+        ck_assert_int_eq(verdict->outcome, _i == 0 ? P2P_CONVERGED : P2P_UNCHECKED);
         ck_assert(_i == 0 ? fabs(verdict->value - 0.25) < 1e-9 : isnan(verdict->value));
         ck_assert(fabs(nodes[rank].x) < 50 && verdict->bytes_sent > 0);
         ck_assert(verdict->rounds >= 2 && verdict->rounds == nodes[0].verdict.rounds);
@@ -806,7 +807,7 @@ one_call_suite(void)
     tcase_add_loop_test(all, a_loss_that_has_risen_is_not_converged, 0, 3);
     tcase_add_loop_test(all, a_rise_allows_for_the_prox_and_for_rounding, 0, 5);
     tcase_add_loop_test(all, the_objective_includes_the_regulariser_with_and_without_convergence, 0, 2);
-    tcase_add_loop_test(all, a_stop_returns_the_latest_iterate_as_not_converged, 0, 2);
+    tcase_add_loop_test(all, a_stop_returns_the_latest_iterate, 0, 2);
     suite_add_tcase(suite, all);
     tcase_set_tags(files, "all-parts"); /* the small library cannot read swarm.yaml */
     tcase_add_loop_test(files, real_nodes_report_their_run, 0, 2);

@@ -15,6 +15,13 @@
  * The travel test requires the distance from the start to grow by this factor in the second half. Chosen empirically.
  */
 enum { TRAVEL = 2 };
+/*
+ * A run that is stopped does not know its second half in advance, and a good one may have covered most of its distance
+ * in that half. Its distance is therefore marked whenever the rounds have grown by 1 / MARK_SPACING, and compared with
+ * the last mark but one. Only exponential growth doubles it so quickly: divergence, or the initial search for a
+ * learning rate. Test: test_a_run_that_is_stopped_while_it_diverges_fails.
+ */
+enum { MARK_SPACING = 8 };
 
 enum {
     GROUPS = 1024,  /* maximum number of groups for a minimisation, which bounds the memory */
@@ -39,7 +46,10 @@ struct p2pi_drift {
     uint32_t late, blocks; /* complete rounds and blocks of the second half */
     uint32_t is_whole;     /* the node has seen the first and the last round of the run */
     uint32_t has_turned;   /* the distance failed to grow in some round of the second half */
+    uint32_t round;        /* the latest one */
+    uint32_t next_mark;    /* the round in which `marks` advance */
     double half, distance; /* from the start: at the beginning of the second half, and now */
+    double marks[2];       /* the distance at the last mark but one, and at the last */
     watched_entry of[];
 };
 
@@ -90,6 +100,11 @@ entry_of(const p2pi_drift *self, p2p_view x, size_t k)
 static void
 note_distance(p2pi_drift *self, double distance)
 {
+    if (self->round >= self->next_mark) {
+        self->marks[0] = self->marks[1];
+        self->marks[1] = distance;
+        self->next_mark = self->round + self->round / MARK_SPACING + 2;
+    }
     if (self->late == 0)
         self->half = distance;
     else if (distance <= self->distance)
@@ -118,13 +133,12 @@ p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit)
         for (size_t k = 0; k < self->count; k++)
             self->of[k].start = entry_of(self, x, k);
     }
+    self->round = round;
     self->is_whole = self->first == 1 && round >= limit;
 
     const uint32_t half = limit > self->first ? (limit - self->first) / 2 : 0;
-
-    if (round < self->first + half)
-        return;
-    const bool ends_block = self->late % MAX(1, half / BLOCKS) == 0;
+    const bool is_late = round >= self->first + half;
+    const bool ends_block = is_late && self->late % MAX(1, half / BLOCKS) == 0;
     double distance = 0;
 
     for (size_t k = 0; k < self->count; k++) {
@@ -136,12 +150,16 @@ p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit)
     }
     note_distance(self, distance);
     self->blocks += ends_block && self->late > 0;
-    self->late++;
+    self->late += is_late;
 }
 
 bool
 p2pi_drift_travels(const p2pi_drift *self)
 {
+    const bool is_cut_short = self->first == 1 && self->round < self->limit;
+
+    if (is_cut_short && (self->round == 1 || self->distance > TRAVEL * self->marks[0]))
+        return true;
     if (self->late < 2)
         return self->is_whole;
     return !self->has_turned && self->distance > TRAVEL * self->half;
