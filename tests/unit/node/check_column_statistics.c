@@ -1,4 +1,5 @@
 /* Three sites with raw tables reach the model of the pooled table, or name the difference of their columns. */
+#include "core/node/protocol/components.h"
 #include "core/swarm/description.h"
 #include "core/wire/header.h"
 #include "post_office.h"
@@ -391,6 +392,29 @@ START_TEST(sites_with_different_results_do_not_start)
 }
 END_TEST
 
+enum { DIGESTS = 4 }; /* the first byte of their message */
+
+static int
+pose_as_digests(message *l)
+{
+    if (l->from == 2 && l->packet->len > P2PI_HEADER_BYTES && l->packet->bytes[P2PI_HEADER_BYTES] == 1)
+        l->packet->bytes[P2PI_HEADER_BYTES] = DIGESTS;
+    return 1;
+}
+
+/* Node 2 passes the result (first byte 1) off as the checksums of the three sites, for which it is far too long. */
+START_TEST(digests_of_the_wrong_length_are_refused)
+{
+    describe_sites("topology=path", "standard");
+    meddle = pose_as_digests;
+    start(0, 2);
+    run_to(1);
+    ck_assert_uint_gt(p2pi_quarantine_intake(office.machine[1]->quarantine, P2PI_NOBODY).invalid, 0);
+    ck_assert_uint_eq(p2pi_quarantine_intake(office.machine[0]->quarantine, P2PI_NOBODY).invalid, 0);
+    ck_assert_ptr_null(strstr(said.log, "identical"));
+}
+END_TEST
+
 enum { STRIDE = 16 }; /* each case damages every 16th byte, so that it stays far below its time limit */
 static size_t damaged_byte, damaged_len;
 static uint32_t damager;
@@ -451,6 +475,7 @@ column_statistics_suite(void)
     tcase_add_test(tc, a_site_with_a_rare_level_does_not_wait_long);
     tcase_add_loop_test(tc, all_sites_learn_of_other_units, 0, 2);
     tcase_add_test(tc, sites_with_different_results_do_not_start);
+    tcase_add_test(tc, digests_of_the_wrong_length_are_refused);
     tcase_add_loop_test(tc, any_wrong_byte_is_survived, 0, 2 * STRIDE);
     suite_add_tcase(suite, tc);
     return suite;
