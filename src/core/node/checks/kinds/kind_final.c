@@ -123,10 +123,11 @@ take_answer(p2pi_checker *self, double value)
         self->scores.of[score].sum += value;
         self->scores.of[score].weight += self->problem->weight;
     }
-    if (wants_gradient(self) && self->final->has_guard)
-        p2pi_gradient_guard_apply(&self->final->guard, self->work);
-    if (wants_gradient(self))
+    if (wants_gradient(self)) {
+        if (self->final->has_guard)
+            p2pi_gradient_guard_apply(&self->final->guard, self->work);
         p2pi_slope_test_take(self->slopes, self->final->question - AT_MEAN, p2p_view_of(self->work));
+    }
     self->final->question++;
     self->sums.given_value = NAN;
     if (!wants_value(self) && (!wants_gradient(self) || self->final->question == QUESTIONS))
