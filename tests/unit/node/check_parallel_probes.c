@@ -6,6 +6,7 @@
 
 #include <math.h>
 #include <p2popt/random.h>
+#include <string.h>
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 #define COUNT(array) (sizeof(array) / sizeof *(array))
@@ -76,11 +77,10 @@ typedef struct {
     double calls;    /* of the busiest node */
 } run_cost;
 
-/* A gradient takes `compute` seconds, and a link a hundredth of that. All nodes must finish, and none may time out. */
+/* All nodes must finish, and none may time out. */
 static run_cost
-measure(int kind, double compute, const char *const *keys)
+measure_with(int kind, p2p_sim_links links, const char *const *keys)
 {
-    const p2p_sim_links links = { .size = sizeof links, .latency = compute / 100, .compute = compute };
     p2p_swarm *swarm = swarm_of(NODES, keys);
     const p2p_node_config config = config_of(swarm, &out);
     run_cost cost = { 0 };
@@ -91,15 +91,25 @@ measure(int kind, double compute, const char *const *keys)
     while (p2pi_sim_run_step(run))
         continue;
     ck_ok(p2pi_sim_run_status(run));
-    cost.duration = p2pi_sim_now(p2pi_sim_run_network(run)) / compute;
+    cost.duration = p2pi_sim_now(p2pi_sim_run_network(run)) / links.compute;
     for (size_t i = 0; i < NODES; i++) {
         ck_with_log(&out, out.end[i] == (current == SGD ? P2P_END_ROUNDS : P2P_END_TOLERANCE) && out.failed[i] == 0,
                     "node %zu has ended by %d, and missed %#x", i, (int)out.end[i], out.failed[i]);
         cost.calls = fmax(cost.calls, (double)sites[i].calls);
     }
+    ck_with_log(&out, strstr(out.log, "is absent") == NULL, "%s", "an edge has failed");
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&swarm);
     return cost;
+}
+
+/* A gradient takes `compute` seconds, and a link a hundredth of that. */
+static run_cost
+measure(int kind, double compute, const char *const *keys)
+{
+    const p2p_sim_links links = { .size = sizeof links, .latency = compute / 100, .compute = compute };
+
+    return measure_with(kind, links, keys);
 }
 
 /* The trees have five, four and two levels. Some leaves of the hypercube's tree have deeper neighbours. */
@@ -148,6 +158,19 @@ START_TEST(a_series_of_gradients_is_no_failure)
 }
 END_TEST
 
+/*
+ * The probes of the slow node outlast the timeout, while the others continue without it. The packets that it sends
+ * afterwards must not hold up those that its neighbours receive from each other meanwhile.
+ */
+START_TEST(a_busy_node_does_not_block_the_downlinks_of_its_neighbours)
+{
+    const p2p_sim_links links = { .size = sizeof links, .latency = 0.05, .line = 1e6, .compute = 0.01, .slow = 50 };
+
+    measure_with(MINIMISATION, links,
+                 KEYS("topology=hypercube", "rounds=3000", "tolerance=auto", "straggler-timeout=auto"));
+}
+END_TEST
+
 Suite *
 parallel_probes_suite(void)
 {
@@ -158,6 +181,7 @@ parallel_probes_suite(void)
     tcase_add_loop_test(tc, a_run_takes_as_long_as_the_gradients_of_one_node, 0, CLASSES * COUNT(topologies));
     tcase_add_loop_test(tc, a_straggler_timeout_does_not_slow_down_equal_nodes, 0, 2 * CLASSES * 2);
     tcase_add_loop_test(tc, a_series_of_gradients_is_no_failure, MINIMISATION, SGD);
+    tcase_add_test(tc, a_busy_node_does_not_block_the_downlinks_of_its_neighbours);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -14,6 +14,7 @@ typedef struct {
     uint64_t order;
     p2pi_packet *packet; /* NULL: wake */
     uint32_t node, sender;
+    uint32_t neighbour; /* DEPARTURE: index of `node` among the sender's neighbours */
     int reason;
 } event;
 
@@ -29,7 +30,8 @@ typedef struct {
     size_t received, len;
 } flight;
 
-enum { PIECE = -1 }; /* the reason of such an event */
+enum { PIECE = -1 };     /* the reason of such an event */
+enum { DEPARTURE = -2 }; /* the reason of an event at which a busy sender's packet enters the network */
 
 /*
  * A node's uplink or downlink. Its connections share the bandwidth, so a short packet does not wait for a long one.
@@ -56,6 +58,7 @@ typedef struct {
     connection *connections; /* by neighbour */
     line_queue out, in;
     p2pi_processor processor;
+    size_t departing; /* its queued DEPARTURE events */
     double frozen_until;
     p2pi_link_client client;
     bool present;
@@ -282,21 +285,19 @@ typedef struct {
  * them determines its arrival.
  */
 static arrival
-arrival_of(sim_link *from, size_t neighbour, size_t len)
+arrival_of(sim_link *from, size_t neighbour, uint32_t to, double start, size_t len)
 {
     p2pi_sim *self = from->network;
     connection *c = &from->connections[neighbour];
-    const double start = p2pi_processor_time(&from->processor, self->now);
     const size_t bytes = p2pi_line_bytes(len, from->client.is_encrypted);
-    const double slow = slowdown(self, from->node, from->peers[neighbour]);
+    const double slow = slowdown(self, from->node, to);
     const double carried = transmit(&c->free_at, start, bytes, self->links.bandwidth / slow);
     const double sent = pass_line(&from->out, start, len, bytes, self->links.line);
-    const double received = pass_line(&self->link[from->peers[neighbour]].in, start, len, bytes, self->links.line);
+    const double received = pass_line(&self->link[to].in, start, len, bytes, self->links.line);
     const double begun = fmax(start, c->done_at);
 
     if (start >= c->repeated_at || bytes > SEGMENT_BYTES) /* else it joins the segment that waits */
-        c->repeated_at =
-            fmax(start, c->repeated_at) + delay_by_losses(self, from->node, from->peers[neighbour], bytes);
+        c->repeated_at = fmax(start, c->repeated_at) + delay_by_losses(self, from->node, to, bytes);
     c->done_at = fmax(fmax(fmax(begun, c->repeated_at), carried), fmax(sent, received));
     if (p2pi_pieces(len) > 0) {
         c->long_done_at = c->done_at;
@@ -387,15 +388,42 @@ carry(p2pi_sim *self, uint32_t from, uint32_t to, arrival at, p2pi_packet *packe
     return true;
 }
 
+/*
+ * A busy node's packet leaves when its work is done. A downlink is shared with other senders and serves packets in the
+ * order in which they are booked, so booking it now would block it until then. Later packets must not overtake this one.
+ * Test: a_busy_node_does_not_block_the_downlinks_of_its_neighbours.
+ */
 static int
 send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
 {
     sim_link *from = (sim_link *)link;
-    uint32_t to = from->peers[neighbour];
+    p2pi_sim *self = from->network;
+    const uint32_t to = from->peers[neighbour];
+    const double start = p2pi_processor_time(&from->processor, self->now);
 
-    if (!from->network->link[to].present)
+    if (!self->link[to].present)
         return 0;
-    return carry(from->network, from->node, to, arrival_of(from, neighbour, packet->len), packet);
+    if (self->links.line == 0 || (start <= self->now && from->departing == 0))
+        return carry(self, from->node, to, arrival_of(from, neighbour, to, start, packet->len), packet);
+    ((sim_packet *)packet)->holders++;
+    from->departing++;
+    push(self, (event){ .time = start,
+                        .packet = packet,
+                        .node = to,
+                        .sender = from->node,
+                        .neighbour = (uint32_t)neighbour,
+                        .reason = DEPARTURE });
+    return 1;
+}
+
+static void
+depart(p2pi_sim *self, event e)
+{
+    sim_link *from = &self->link[e.sender];
+
+    from->departing--;
+    carry(self, e.sender, e.node, arrival_of(from, e.neighbour, e.node, self->now, e.packet->len), e.packet);
+    release_packet(NULL, e.packet);
 }
 
 static int
@@ -589,6 +617,10 @@ p2pi_sim_next(p2pi_sim *self, uint32_t *node)
         link = &self->link[e.node];
         if (e.reason == PIECE) {
             deliver_piece(self, e);
+            continue;
+        }
+        if (e.reason == DEPARTURE) {
+            depart(self, e);
             continue;
         }
         if (e.time >= link->frozen_until)
