@@ -32,7 +32,8 @@ SLOW = {105: 200, 1481: 300}  # limits of the rounds. These runs need thousands 
 FAULTS = [
     ("sim:compute=1s,latency=30ms,churn=4,churn-every=60s,churn-for=20s", []),
     ("sim:compute=1s,latency=30ms,churn=12,churn-every=20s,churn-for=10s", []),
-    ("sim:compute=1s,latency=30ms,slow=3,churn=3,churn-every=60s,churn-for=20s", ["straggler-timeout=1s"]),
+    # The timeout is at least three times a node's own computing time, so only a much slower node is skipped.
+    ("sim:compute=1s,latency=30ms,slow=10,churn=3,churn-every=60s,churn-for=20s", ["straggler-timeout=1s"]),
 ]
 
 

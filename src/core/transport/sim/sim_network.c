@@ -554,8 +554,16 @@ p2pi_sim_processor(p2pi_sim *self, uint32_t node)
 void
 p2pi_sim_leave(p2pi_sim *self, uint32_t node)
 {
-    self->link[node].present = false;
-    notify_neighbours(self, &self->link[node], P2PI_LINK_DOWN);
+    sim_link *link = &self->link[node];
+
+    /*
+     * A busy node has booked its connections until the end of its work, which must not hold up its next process.
+     * Test: seed 30 of scaled_problems.py.
+     */
+    if (link->connections != NULL && link->processor.free_at > self->now)
+        memset(link->connections, 0, link->count * sizeof *link->connections);
+    link->present = false;
+    notify_neighbours(self, link, P2PI_LINK_DOWN);
 }
 
 void
