@@ -1,7 +1,7 @@
 /*
  * What lost messages and churn cost acold on a simulated expander, until the bound on f - f* is 1e-8.
  *
- * Usage: fault_bench NODES SEEDS [LARGE]... A round takes a second, and a fault lasts 30 s on average.
+ * Usage: fault_bench NODES SEEDS [LARGE]... A gradient takes a second, and a fault lasts 30 s on average.
  *
  * The first rows use the faults of the transport sim, a quarter of which split the whole swarm. Their yardstick is the
  * undisturbed run. The last rows compare LARGE nodes with NODES on a tiny problem, with known and with measured L and

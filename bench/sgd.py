@@ -10,7 +10,7 @@ The node alone has a random shard, and the gradients of one node. --swarm-only s
 is tuned Adam with 4000 batches of 256 rows.
 
 `faults` runs fashion-net on a ring of 4 nodes for 300 rounds, with one fault in each run. It reports the median and the
-range of five seeds, and its yardstick is the median without a fault. It needs bench/faulty_run beside P2POPT.
+range of three seeds, and its yardstick is the median without a fault. It needs bench/faulty_run beside P2POPT.
 """
 
 import json
@@ -228,8 +228,7 @@ def measure_faults(problem, faults):
             accuracy = {}
             for name in faults:
                 runs = [
-                    run_with_fault(problem, f"csv:label=1:{folder}/rows.csv", shard, s, FAULTS[name])
-                    for s in FAULT_SEEDS
+                    run_with_fault(problem, f"csv:label=1:{folder}/rows.csv", shard, s, FAULTS[name]) for s in SEEDS
                 ]
                 scores = [problem.test([model])[1] for _, model in runs]
                 accuracy[name] = np.median(scores)
@@ -243,7 +242,6 @@ if __name__ == "__main__":
     P2POPT = os.path.abspath(sys.argv[1]) if len(sys.argv) > 1 else sys.exit(__doc__)
     quick = "--quick" in sys.argv
     SEEDS, LIMIT = ([1], ["--rounds=30"]) if quick else ([1, 2, 3], [])
-    FAULT_SEEDS = [1] if quick else [1, 2, 3, 4, 5]
     names = [word for word in sys.argv[2:] if word[0] != "-"]
     names = names or [*(["cancer-raw"] if quick else PROBLEMS), "sites", "faults"]
     if "sites" in names:
