@@ -15,8 +15,8 @@
  *     sketch     2 probes per direction of nystrom.h
  *
  * A convergence check measures either the Hessian, or the scales with optional flat and sketch stages. The first
- * check has no origin and skips the line. All probes respect the bounds, but may violate the sum of a simplex by
- * their own length.
+ * check has no origin and skips the line, and an interim check probes nothing else. All probes respect the bounds, but
+ * may violate the sum of a simplex by their own length.
  */
 #ifndef P2PI_PROBES_H
 #define P2PI_PROBES_H
@@ -41,6 +41,8 @@ p2pi_curvature_sums *p2pi_probes_sums(p2pi_probes *self);
 
 /** Reset the sums. Borrows `precond`, x and the local gradient g at x, which must be set by the first probe. */
 void p2pi_probes_begin(p2pi_probes *self, const p2pi_precond *precond, p2p_view x, p2p_view g);
+/** Probe only the line, and report the scales of `precond`, which must have an origin and not ask for a Hessian. */
+void p2pi_probes_keep_scales(p2pi_probes *self, const p2pi_precond *precond);
 /** Also fill a sketch that the caller has begun. It is borrowed until the next p2pi_probes_begin. */
 void p2pi_probes_add_sketch(p2pi_probes *self, p2pi_sketch_sums *sketch);
 /** Get the point of the next probe. */
