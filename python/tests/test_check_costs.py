@@ -3,6 +3,7 @@
 import collections
 
 import numpy as np
+import pytest
 
 import p2popt
 
@@ -58,3 +59,90 @@ def test_a_restart_does_not_probe_the_step_size_in_every_round():
     """Checks and probes take about 300 gradients, or 330 with a probe in each of the first 16 rounds after a restart."""
     result = solve_correlated_quadratic(100)
     assert result.njev - result.nit < 317
+
+
+NODES = 4
+
+
+def easy_problem(dim):
+    """Returns the gradients of a smooth, well-conditioned problem with unlike sites, and its planted solution."""
+    random = np.random.default_rng(0)
+    optimum = random.normal(size=dim)
+    weights, centres = random.uniform(0.5, 2, (NODES, dim)), optimum + random.normal(size=(NODES, dim))
+
+    def gradient(rank, x):
+        r = x - centres[rank]
+        return weights[rank] * r + r / np.hypot(1, r) - np.diff(x, 2, prepend=x[0], append=x[-1])
+
+    return planted(gradient, optimum)
+
+
+def sparse_logistic_problem(dim):
+    """The same for a logistic regression with ten entries per row, which converges about half as fast."""
+    random = np.random.default_rng(0)
+    optimum, shape = random.normal(size=dim), (NODES, 5 * dim // NODES, 10)
+    columns, entries = random.integers(dim, size=shape), random.normal(size=shape) / np.sqrt(10)
+    labels = random.logistic(size=shape[:2]) < (entries * optimum[columns]).sum(2)
+
+    def gradient(rank, x):
+        slopes = 1 / (1 + np.exp(-(entries[rank] * x[columns[rank]]).sum(1))) - labels[rank]
+        return np.bincount(columns[rank].ravel(), (slopes[:, None] * entries[rank]).ravel(), dim) + x / (2 * NODES)
+
+    return planted(gradient, optimum)
+
+
+def planted(gradient, optimum):
+    shift = np.mean([gradient(rank, optimum) for rank in range(NODES)], 0)
+    return [lambda x, rank=rank: gradient(rank, x) - shift for rank in range(NODES)], optimum
+
+
+def points_of_run(problem, start, **settings):
+    """Solves the problem, and returns the result and the points at which the first node has computed its gradient."""
+    (first, *others), optimum = problem
+    points = []
+
+    def recorded(x):
+        points.append(x.copy())
+        return first(x)
+
+    result = p2popt.minimize(None, start, jac=[recorded, *others], **settings)
+    assert result.success and np.linalg.norm(result.x - optimum) < 1e-7 * np.linalg.norm(optimum)
+    return result, np.array(points)
+
+
+@pytest.mark.parametrize("make, dim", [(easy_problem, 3000), (sparse_logistic_problem, 1500)])
+def test_a_fast_run_pays_for_no_sketch(make, dim):
+    """A run without second-order information orders no sketch, and solves these problems as quickly."""
+    _, usual = points_of_run(make(dim), np.zeros(dim))
+    _, plain = points_of_run(make(dim), np.zeros(dim), second_order="no")
+    assert len(usual) <= 1.15 * len(plain)
+
+
+def test_a_fast_run_omits_probes_except_in_its_last_check():
+    """A full check takes a gradient at its point, then the residual's probe, and then one 1e-11 away for the precision.
+
+    Every check but the first also returns to the origin of its cycle for the descent test, and this run has one cycle.
+    """
+    result, points = points_of_run(easy_problem(300), np.ones(300))
+    distances = np.linalg.norm(points[2:] - points[:-2], axis=1) / np.linalg.norm(points[:-2], axis=1)
+    is_origin = (points == 1).all(1)
+    later_checks = np.flatnonzero(is_origin[1:-1] & ~is_origin[2:])
+    later_checks = later_checks[np.linalg.norm(points[later_checks] - result.x, axis=1) < 0.1] + 1
+    is_at_result = (points[:-2] == result.x).all(1)
+    assert (is_at_result & (distances > 1e-12) & (distances < 1e-10)).any()
+    # In an interim check, the descent test directly follows the point and the residual's probe.
+    quarters = 1 + (points[later_checks - 2] - 1) / 4
+    assert abs(points[later_checks + 1] - quarters).max(1).min() < 1e-15
+
+
+@pytest.mark.parametrize("dim", [20, 300])
+def test_a_start_at_the_solution_is_only_confirmed(dim):
+    """That takes two checks with a Hessian, or one and a stationarity test. Each lasts about ten rounds."""
+    problem = easy_problem(dim)
+    assert points_of_run(problem, problem[1])[0].nit < 30
+
+
+def test_the_search_for_the_first_step_skips_moves_below_rounding():
+    """The start-up and the search each evaluate the start twice, to test for noise. Every other call must move it."""
+    _, points = points_of_run(easy_problem(20), np.ones(20))
+    assert (points[4] != 1).any()
