@@ -57,6 +57,8 @@ void p2pi_check_start_over(p2pi_checker *self);
 /** Default implementations of `delay` and `is_hopeless` in p2pi_check_kind. */
 double p2pi_check_delay_after(const p2pi_checker *self, uint64_t bits);
 bool p2pi_check_makes_no_progress(const p2pi_checker *self);
+/** Returns true if the run is so long that the check in progress could end it without success. */
+bool p2pi_check_may_give_up(const p2pi_checker *self);
 /** Root only. Schedule the next check after one whose sums are unusable. */
 void p2pi_check_discard(const p2pi_checker *self, uint64_t bits, p2pi_judgement *j);
 /** Root only. Write the check's result and the delay before the next check to `j`. */
