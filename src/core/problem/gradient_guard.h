@@ -19,7 +19,7 @@
 /** Zero it first. A checkpoint saves it. */
 typedef struct {
     double usual;     /* the quantile of the norms; 0: no gradient has been nonzero */
-    double threshold; /* a longer gradient is clipped */
+    double threshold; /* a gradient up to this norm is never clipped */
     uint64_t seen;    /* finite gradients */
     uint64_t skipped, clipped;
     uint64_t backlog; /* skipped gradients that no finite one has made up for */

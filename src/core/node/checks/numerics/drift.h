@@ -1,6 +1,6 @@
 /*
  * Detects an inexact run that ends before it has settled. Such a run has no convergence checks, so each node applies
- * one of two stationarity tests to its own iterate during the second half of the run.
+ * one of two stationarity tests to its own iterate during the second half of the run, or its last rounds if it is stopped.
  *
  * The *travel test* fires if the distance from the initial point grew in every round and more than doubled; noise
  * would sometimes reduce it. It is deliberately lenient, because a good model may drift indefinitely.
@@ -30,7 +30,7 @@ void p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limi
 
 /**
  * Return true if the iterate is still moving. A run too short to test counts as moving, unless its round limit
- * changed or it ended early.
+ * changed or, in the noise test, it ended early.
  */
 bool p2pi_drift_travels(const p2pi_drift *self);
 bool p2pi_drift_exceeds_noise(const p2pi_drift *self);
