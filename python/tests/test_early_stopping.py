@@ -61,8 +61,9 @@ def test_a_stopped_stochastic_game_fails():
     assert not p2popt.solve_vi(operators, [0], step=0.01, batch=1, callback=stop).success
 
 
-def test_four_nodes_with_keys_follow_the_recipe(tmp_path):
+def test_four_nodes_with_keys_follow_the_recipe(tmp_path, monkeypatch):
     """With 120 rows for 100 coefficients, the held-out loss of least squares is about 6, and that of x = 0 is 5."""
+    monkeypatch.setenv("PATH", os.environ["BUILDDIR"], prepend=":")
     file = p2popt.init(tmp_path / "s", nodes=4)
     file.write_text(file.read_text().replace("tcp://127.0.0.1:", f"ipc://{tmp_path}/"))
     commands = [[sys.executable, EXAMPLE, file, tmp_path / f"s/node-{rank}.cert_secret"] for rank in range(4)]
