@@ -29,11 +29,13 @@ SAMPLE = [
 ]
 FIRST_WIDE_SEED = 10000
 SLOW = {105: 200, 1481: 300}  # limits of the rounds. These runs need thousands to come down an exponential
+# A node answers no handshake while it computes a Hessian, which takes minutes here, so a restarted neighbour must wait.
+PATIENT = ["connect-timeout=1h"]
 FAULTS = [
-    ("sim:compute=1s,latency=30ms,churn=4,churn-every=60s,churn-for=20s", []),
-    ("sim:compute=1s,latency=30ms,churn=12,churn-every=20s,churn-for=10s", []),
+    ("sim:compute=1s,latency=30ms,churn=4,churn-every=60s,churn-for=20s", PATIENT),
+    ("sim:compute=1s,latency=30ms,churn=12,churn-every=20s,churn-for=10s", PATIENT),
     # The timeout is at least three times a node's own computing time, so only a much slower node is skipped.
-    ("sim:compute=1s,latency=30ms,slow=10,churn=3,churn-every=60s,churn-for=20s", ["straggler-timeout=1s"]),
+    ("sim:compute=1s,latency=30ms,slow=10,churn=3,churn-every=60s,churn-for=20s", [*PATIENT, "straggler-timeout=1s"]),
 ]
 
 
