@@ -18,6 +18,9 @@
 
 #include "core/problem/problems.h"
 
+/** An offset that leaves a span above this share of |x_k| costs at most two digits. Chosen empirically. */
+#define P2PI_NARROW_SPAN 0.01
+
 /** Each array has one double for each entry. */
 typedef struct {
     const p2p_problem *problem;
@@ -33,7 +36,10 @@ double p2pi_least_span(double goal);
 
 /** Get the span of each entry. */
 void p2pi_spans_of_entries(const p2pi_spans *self, double *out);
-/** Returns the least ratio of the spans of a layer to its sizes, as Euclidean norms. Returns 1 unless it is small. */
+/**
+ * Returns the least ratio of the spans of a layer to its sizes, as Euclidean norms. Returns 1 unless it is narrow. For a
+ * minimisation, a ratio that is narrow only because of the start is divided by P2PI_NARROW_SPAN.
+ */
 double p2pi_spans_share(const p2pi_spans *self);
 
 #endif
