@@ -136,6 +136,17 @@ def test_a_fast_run_omits_probes_except_in_its_last_check():
 
 
 @pytest.mark.parametrize("dim", [20, 300])
+def test_a_near_start_costs_no_more(dim):
+    """The margin is for the step size, whose probes vary by a few from run to run. Another check would cost about 20."""
+    problem = easy_problem(dim)
+    direction = np.random.default_rng(1).normal(size=dim)
+    cold, cold_points = points_of_run(problem, np.zeros(dim))
+    for error in 1e-3, 1e-6, 1e-10:
+        near, points = points_of_run(problem, problem[1] + error * direction)
+        assert near.nit <= cold.nit and len(points) <= len(cold_points) + 5, error
+
+
+@pytest.mark.parametrize("dim", [20, 300])
 def test_a_start_at_the_solution_is_only_confirmed(dim):
     """That takes two checks with a Hessian, or one and a stationarity test. Each lasts about ten rounds."""
     problem = easy_problem(dim)
