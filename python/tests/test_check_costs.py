@@ -135,6 +135,21 @@ def test_a_fast_run_omits_probes_except_in_its_last_check():
     assert abs(points[later_checks + 1] - quarters).max(1).min() < 1e-15
 
 
+def test_a_repeated_check_finds_a_flat_direction():
+    """The run is fast until only one flat direction is left, so an interim check must be repeated with all probes.
+
+    These should find that direction in the move since the previous check. A later check would cost 40 more rounds.
+    """
+    random = np.random.default_rng(0)
+    flat, optimum = np.linalg.qr(random.normal(size=(600, 1)))[0], random.normal(size=600)
+
+    def root(v):
+        return v - 0.99 * flat @ (flat.T @ v)
+
+    gradients = [lambda x, own=own: root(own * root(x - optimum)) for own in random.uniform(0.5, 2, (NODES, 600))]
+    assert points_of_run((gradients, optimum), np.zeros(600))[0].nit < 145
+
+
 @pytest.mark.parametrize("dim", [20, 300])
 def test_a_near_start_costs_no_more(dim):
     """The margin is for the step size, whose probes vary by a few from run to run. Another check would cost about 20."""
