@@ -69,6 +69,20 @@ def test_a_start_at_the_solution_ends_at_once(offset):
     assert result.success and result.nit < 40
 
 
+@pytest.mark.parametrize("tol", [0.01, 0.1])
+def test_a_loose_tolerance_refers_to_the_distance_from_a_near_start(tol):
+    """Two timestamps are years apart, so only the start shows their offset. A robust loss makes the first steps slow."""
+    optimum, distance = np.array([1.3e9, 1.7e9]), 1000
+
+    def gradient(x, weight):
+        e = x - optimum
+        return weight * np.array([1, 0.1]) * e + distance * (np.tanh(3 * e / distance) + weight - 2)
+
+    jac = [partial(gradient, weight=weight) for weight in (1, 2, 3)]
+    result = p2popt.minimize(None, optimum + distance, jac=jac, tol=tol)
+    assert result.success and abs(result.x - optimum).max() <= tol * distance
+
+
 def test_finite_differences_reach_a_solution_with_equal_entries():
     functions = [lambda x: np.exp(x).sum() + 7, lambda x: ((x - 1.3) ** 2).sum()]
     result = p2popt.minimize(functions, [0, 0.2], constraints=rows([[1, 1]], 1, 1), rounds=2000)

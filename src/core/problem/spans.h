@@ -25,8 +25,9 @@
 typedef struct {
     const p2p_problem *problem;
     const double *x, *start;
-    double *sorted; /* scratch */
-    double least;   /* share of |x_k| */
+    double *sorted;   /* scratch */
+    double least;     /* share of |x_k| */
+    bool may_be_warm; /* a near start may be a warm start rather than a sign of an offset */
 } p2pi_spans;
 
 /** Returns false if the problem has a natural origin, or if its type has no digits to spare for an offset. */
@@ -37,8 +38,8 @@ double p2pi_least_span(double goal);
 /** Get the span of each entry. */
 void p2pi_spans_of_entries(const p2pi_spans *self, double *out);
 /**
- * Returns the least ratio of the spans of a layer to its sizes, as Euclidean norms. Returns 1 unless it is narrow. For a
- * minimisation, a ratio that is narrow only because of the start is divided by P2PI_NARROW_SPAN.
+ * Returns the least ratio of the spans of a layer to its sizes, as Euclidean norms. Returns 1 unless it is narrow. With
+ * `may_be_warm`, a ratio that is narrow only because of the start is divided by P2PI_NARROW_SPAN.
  */
 double p2pi_spans_share(const p2pi_spans *self);
 
