@@ -161,6 +161,31 @@ def test_a_near_start_costs_no_more(dim):
         assert near.nit <= cold.nit and len(points) <= len(cold_points) + 5, error
 
 
+def test_a_near_start_does_not_sit_out_the_cycle_of_its_matrix():
+    """That cycle would last 136 rounds, unless the speed of the iterate shows that the goal is reached."""
+    problem = easy_problem(120)
+    cold, near = (points_of_run(problem, start)[0] for start in (np.zeros(120), problem[1] + 1e-6))
+    assert near.nit <= 1.2 * cold.nit
+
+
+def test_a_large_matrix_is_confirmed_without_idle_cycles():
+    """A Newton restart solves this chain with offsets, but only dense Hessians can confirm it despite its weak ridge.
+
+    The point is then at the noise level, so the run must not wait for even one cycle with a matrix, of 216 rounds.
+    """
+    random = np.random.default_rng(0)
+    offsets = 1e6 * random.uniform(0.3, 1, 200) * (random.random(200) < 0.5)
+    optimum = 2 + np.sin(np.linspace(0, 7, 200))
+
+    def gradient(x, rank):
+        e = x - offsets - optimum
+        return (1 + rank) * (1e-8 * e - np.diff(e, 2, prepend=e[0], append=e[-1])) + (rank - 1)
+
+    result = p2popt.minimize(None, offsets, jac=[lambda x, rank=rank: gradient(x, rank) for rank in range(3)])
+    assert result.success and abs(result.x - offsets - optimum).max() < 1e-4
+    assert result.nit < 216
+
+
 @pytest.mark.parametrize("dim", [20, 300])
 def test_a_start_at_the_solution_is_only_confirmed(dim):
     """That takes two checks with a Hessian, or one and a stationarity test. Each lasts about ten rounds."""
