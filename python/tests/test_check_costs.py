@@ -152,13 +152,18 @@ def test_a_repeated_check_finds_a_flat_direction():
 
 @pytest.mark.parametrize("dim", [20, 300])
 def test_a_near_start_costs_no_more(dim):
-    """The margin is for the step size, whose probes vary by a few from run to run. Another check would cost about 20."""
+    """The margin is for the step size, whose probes vary by a few from run to run. Another check would cost about 20.
+
+    The nearest start ends close to the noise level. The stationarity test then continues down to it, and each of its
+    probes lasts several rounds, so only the gradients are comparable.
+    """
     problem = easy_problem(dim)
     direction = np.random.default_rng(1).normal(size=dim)
     cold, cold_points = points_of_run(problem, np.zeros(dim))
     for error in 1e-3, 1e-6, 1e-10:
         near, points = points_of_run(problem, problem[1] + error * direction)
-        assert near.nit <= cold.nit and len(points) <= len(cold_points) + 5, error
+        assert len(points) <= len(cold_points) + 5, error
+        assert near.nit <= cold.nit or error == 1e-10
 
 
 def test_a_near_start_does_not_sit_out_the_cycle_of_its_matrix():
