@@ -131,15 +131,22 @@ def test_a_singular_minimum_needs_no_dense_hessian():
 
 
 def test_a_nonlinear_operator_keeps_its_pattern():
-    """Only a search for the pattern moves exactly the first quarter of x. The attempt needs dozens of Hessians."""
+    """Only a search for the pattern moves exactly the first quarter of x.
+
+    A chain of quartic springs is too slow for the rounds alone, and its attempt needs dozens of Hessians.
+    """
     best, searches, recent = np.random.default_rng(0).normal(size=256), [], []
+
+    def gradient(x):
+        tension = np.diff(x - best) ** 3
+        return np.r_[0, tension] - np.r_[tension, 0] + 0.01 * (x - best) ** 3
 
     def watched(x):
         searches.append(any(np.array_equal(x != last, np.arange(256) < 64) for last in recent))
         recent[:] = *recent[-30:], x.copy()
-        return (x - best) ** 3
+        return gradient(x)
 
-    result = p2popt.minimize(None, np.zeros(256), jac=[watched, lambda x: (x - best) ** 3], rounds=1000)
+    result = p2popt.minimize(None, np.zeros(256), jac=[watched, gradient], rounds=1000)
     assert result.success and result.verdict.has_newton_restart
     assert_allclose(result.x, best, rtol=0, atol=1e-6)
     assert sum(searches) == 1
