@@ -135,6 +135,62 @@ def test_a_fast_run_omits_probes_except_in_its_last_check():
     assert abs(points[later_checks + 1] - quarters).max(1).min() < 1e-15
 
 
+def test_a_repeated_check_finds_a_flat_direction():
+    """The run is fast until only one flat direction is left, so an interim check must be repeated with all probes.
+
+    These should find that direction in the move since the previous check. A later check would cost 40 more rounds.
+    """
+    random = np.random.default_rng(0)
+    flat, optimum = np.linalg.qr(random.normal(size=(600, 1)))[0], random.normal(size=600)
+
+    def root(v):
+        return v - 0.99 * flat @ (flat.T @ v)
+
+    gradients = [lambda x, own=own: root(own * root(x - optimum)) for own in random.uniform(0.5, 2, (NODES, 600))]
+    assert points_of_run((gradients, optimum), np.zeros(600))[0].nit < 145
+
+
+@pytest.mark.parametrize("dim", [20, 300])
+def test_a_near_start_costs_no_more(dim):
+    """The margin is for the step size, whose probes vary by a few from run to run. Another check would cost about 20.
+
+    The nearest start ends close to the noise level. The stationarity test then continues down to it, and each of its
+    probes lasts several rounds, so only the gradients are comparable.
+    """
+    problem = easy_problem(dim)
+    direction = np.random.default_rng(1).normal(size=dim)
+    cold, cold_points = points_of_run(problem, np.zeros(dim))
+    for error in 1e-3, 1e-6, 1e-10:
+        near, points = points_of_run(problem, problem[1] + error * direction)
+        assert len(points) <= len(cold_points) + 5, error
+        assert near.nit <= cold.nit or error == 1e-10
+
+
+def test_a_near_start_does_not_sit_out_the_cycle_of_its_matrix():
+    """That cycle would last 136 rounds, unless the speed of the iterate shows that the goal is reached."""
+    problem = easy_problem(120)
+    cold, near = (points_of_run(problem, start)[0] for start in (np.zeros(120), problem[1] + 1e-6))
+    assert near.nit <= 1.2 * cold.nit
+
+
+def test_a_large_matrix_is_confirmed_without_idle_cycles():
+    """A Newton restart solves this chain with offsets, but only dense Hessians can confirm it despite its weak ridge.
+
+    The point is then at the noise level, so the run must not wait for even one cycle with a matrix, of 216 rounds.
+    """
+    random = np.random.default_rng(0)
+    offsets = 1e6 * random.uniform(0.3, 1, 200) * (random.random(200) < 0.5)
+    optimum = 2 + np.sin(np.linspace(0, 7, 200))
+
+    def gradient(x, rank):
+        e = x - offsets - optimum
+        return (1 + rank) * (1e-8 * e - np.diff(e, 2, prepend=e[0], append=e[-1])) + (rank - 1)
+
+    result = p2popt.minimize(None, offsets, jac=[lambda x, rank=rank: gradient(x, rank) for rank in range(3)])
+    assert result.success and abs(result.x - offsets - optimum).max() < 1e-4
+    assert result.nit < 216
+
+
 @pytest.mark.parametrize("dim", [20, 300])
 def test_a_start_at_the_solution_is_only_confirmed(dim):
     """That takes two checks with a Hessian, or one and a stationarity test. Each lasts about ten rounds."""
