@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "[i0](:&LG<a>j*pf^V)RUzmk=/XeM#ze<=%!}(:="
-    signing-key: "j=17MRW<!Bo6V(08wTrdCa{NlsE!NQh$/5P1}Pi%"
+    key: "nnY/K}E^[ISvyn0{8=J?z63ncgk205OrI{qY<voi"
+    signing-key: "]oZozUTikxjR/I^jOP.g-mdH?pGBMt>LQRwT%7g["
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "nu7q8%5h.JK%KhSWc)QIY%5q9:J:Si&fvQi.AS#P"
-    signing-key: "dd#M}sFaW=aihDql9g]TR1A&35xQ{}z@W23K*/DR"
+    key: "p:cb6f[a1+Uiipu!vO.O^n<qKi6V:mq$T7l.GhRi"
+    signing-key: "q<ZsE{Xz+r>qRFh{^4+CW6{Oz?sZRwEQbmM/vqDK"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "?:$H}Mk#w$=>+)BR]@vG{#Ia8H((&KU9h0J%03>W"
-    signing-key: "o0d9KL?g/NTvK.Nb%P*xVQc$2{52m[w}0x@{TW#F"
+    key: "5?)t?)?Kge1nQ:iV=-Or/O0<iJ/cW<Jb/tw]97ta"
+    signing-key: "ByIa0if[=%B$SNJFSM[T6&tT1TcC4pPN-$LV:1^}"

@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "9HW*UMT<ZbJsrqh9#i)3-iw:xew+#XeWB/[[[7VF"
-    signing-key: "A}3I{^n:lP=M.^#m)#DFL(mAx}WSUx+1z4@uX0#v"
+    key: "OVSRsUSc^bCZ#FTw%0Xs[gi}^]w}KF8^p}%KQs*c"
+    signing-key: "62&mI-XFV(NQ&b2D]W^-dAm^$uMZl!g(<e5H#oT3"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "CeZYzb:^PKYjHMfDePS7t?IB8Y7T&m.QaQqlfI8<"
-    signing-key: "1Nzt[!0S[Bx/$GmhQSKbx=<imNOoVl2q?+CYMjT2"
+    key: "f&#T2vO7AEr888j4<MArXhDV]<)R*B=54L@a@?$n"
+    signing-key: "(QY*2<1-wR/DVrQ&(&GyTG(bxE*-*bCnTv{KnW<I"

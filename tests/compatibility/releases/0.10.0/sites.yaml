@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "qL:]e3}tE?6*dYvz1#fA1GY117>yPaI8voK%0<A&"
-    signing-key: "gIM:-A3@N.6FrHJ3QAP5(vRkRG@x]vF<QofGt1Wv"
+    key: "*EqQW3]vh.=!:kLDjwfpHjv^UMQK7!RMzmaWYB*J"
+    signing-key: "^#6)%nxLpq4X+=V30#T&N*^rN*6/iLu^j2KavjSF"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "u6xcgiSKrGeFC/iHr]-INA=.)Xasw7Hq+^bYYJ%q"
-    signing-key: "g$IO3^{8?194AaZgI19HCGQ4ED@BeV!Z%eD}Q47?"
+    key: "R/^M)2}vWt?94]J<IUgJAtf$Vv:0xufLphSNJsf*"
+    signing-key: "Hibnxw!WG8ze+6piXL4ljc!?]Q?w]Mpr!LoR8B2m"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "NyK1ojkYSfd0{{+D9#Nq98QKNbN==3<J/*C:uLE>"
-    signing-key: "6*wNe<7#Y}5:sR}--eMalf*bQUALrqPZV]e8rH.("
+    key: "wE!fpUxY/g8f[(36r+tTd.r2c>1eb/jOWXK}b[?-"
+    signing-key: ".Li9YKaJj<R70TU)%ba+9AX.cD!#3<M?lpFS(:KC"
