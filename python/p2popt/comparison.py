@@ -222,7 +222,7 @@ def _contestant(label: str | None, entry: Entry, common: dict[str, Any]) -> Cont
 
 
 def _contestants(methods: Mapping[str, Entry] | Iterable[Entry], common: dict[str, Any]) -> list[Contestant]:
-    if isinstance(methods, str):
+    if isinstance(methods, str) or not isinstance(methods, Iterable):
         raise InvalidArgument(f"methods={methods!r}: expected a list or a dict")
     pairs = methods.items() if isinstance(methods, Mapping) else ((None, entry) for entry in methods)
     contestants = [_contestant(label, entry, common) for label, entry in pairs]
@@ -285,7 +285,7 @@ def compare(
             receives the worst score instead of raising Diverged.
         Exception: exceptions from custom methods, compressors and aggregators are propagated.
     """
-    check_arguments(compare, locals(), besides=("nodes",))
+    check_arguments(compare, locals(), besides=("methods", "nodes", "rounds"))
     budget = {"tuning_seeds": tuning_seeds, "seeds": seeds}
     if candidates is not None:
         budget["candidates"] = candidates
