@@ -340,9 +340,11 @@ try_next(application *self)
         return;
     ck_assert_mem_eq(self->event.x.data, self->x, sizeof self->x);
     ck_assert(self->event.draw == self->event.round || self->event.round == 0); /* the test for noise has two */
-    compute(self);
-    self->g[WIDTH + 2] = INFINITY;
-    ck_fails(p2p_node_next(self->node, 1, NULL), P2P_EDIVERGED, "layer b, entry 2");
+    if (self->event.round > 0) { /* until the test for noise has ended, this could be a minibatch to skip */
+        compute(self);
+        self->g[WIDTH + 2] = INFINITY;
+        ck_fails(p2p_node_next(self->node, 1, NULL), P2P_EDIVERGED, "layer b, entry 2");
+    }
     compute(self);
     ck_ok(p2p_node_layer(self->node, 1));
     ck_fails(p2p_node_layer(self->node, 1), P2P_EINVAL, "report it once");

@@ -15,6 +15,8 @@
 bool p2pi_noise_test_advance(p2pi_machine *self);
 /** Returns true while the test is waiting for gradients from an application-driven loop. */
 bool p2pi_noise_test_runs(const p2pi_machine *self);
+/** Returns true while it is waiting for one at the probe, which need not be finite. */
+bool p2pi_noise_test_probes(const p2pi_machine *self);
 /** Get the next point, and supply its gradient, while the test runs. estimation.h makes the requests. */
 p2p_view p2pi_noise_test_point(const p2pi_machine *self, uint32_t *draw);
 p2p_status p2pi_noise_test_use(p2pi_machine *self, p2p_view g);
