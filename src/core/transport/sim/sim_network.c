@@ -400,10 +400,11 @@ send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
     p2pi_sim *self = from->network;
     const uint32_t to = from->peers[neighbour];
     const double start = p2pi_processor_time(&from->processor, self->now);
+    const bool needs_true_time = self->links.line > 0 || self->fate != NULL; /* a fate depends on the time too */
 
     if (!self->link[to].present)
         return 0;
-    if (self->links.line == 0 || (start <= self->now && from->departing == 0))
+    if (!needs_true_time || (start <= self->now && from->departing == 0))
         return carry(self, from->node, to, arrival_of(from, neighbour, to, start, packet->len), packet);
     ((sim_packet *)packet)->holders++;
     from->departing++;
