@@ -175,7 +175,9 @@ draw_faults(churn_run *self)
 static p2p_status
 crash_and_restart(churn_run *self, double seconds)
 {
-    const bool may_crash = self->ends == 0 && (self->kind == MEASURED || now(self) < SECONDS_OF_FAULTS);
+    /* A slow site can need longer for the probes of a check than it would stay up. */
+    const bool crashes_for_ever = self->kind == MEASURED && self->links.slow == 0;
+    const bool may_crash = self->ends == 0 && (crashes_for_ever || now(self) < SECONDS_OF_FAULTS);
     size_t running = 0;
 
     for (size_t rank = 0; rank < self->nodes; rank++) {
