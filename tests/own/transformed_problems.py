@@ -39,7 +39,7 @@ LARGE_DIMS = 1100, 3000
 SAMPLE = [*range(30), *(FIRST_LARGE_SEED + k for k in (3, 9, 10, 13, 14, 25, 38, 57, 126, 144))]
 SAMPLE += [FIRST_BORDERLINE_SEED + k for k in range(1, 13, 2)]
 # Newton steps creep along a direction that is too flat for the precision.
-SAMPLE += [600191, 600289, 600345, 600478, 600653, 700659, 700917]
+SAMPLE += [600191, 600289, 600345, 600478, 600653, 700659, 700917, 800433]
 # An offset dwarfs the scale of the nonlinearity, or that of the small entries.
 SAMPLE += [700029, 700241, 700499, 700505, 700683]
 # An unfinished attempt follows the ray of an unbounded problem.
