@@ -423,7 +423,8 @@ depart(p2pi_sim *self, event e)
     sim_link *from = &self->link[e.sender];
 
     from->departing--;
-    carry(self, e.sender, e.node, arrival_of(from, e.neighbour, e.node, self->now, e.packet->len), e.packet);
+    if (from->present) /* a killed node never finished the work before this packet */
+        carry(self, e.sender, e.node, arrival_of(from, e.neighbour, e.node, self->now, e.packet->len), e.packet);
     release_packet(NULL, e.packet);
 }
 
