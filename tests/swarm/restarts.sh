@@ -38,6 +38,7 @@ check "all nodes restart" rolling_restart
 for rank in 0 1 2 3; do
     check "node $rank has the model of all sites, and ends with status 0" converges $rank
 done
-same_models() { for rank in 1 2 3; do diff site0/model.json site$rank/model.json || return 1; done; }
+# If a link of node 3 is still down at the end, the result reaches it by a longer path, and so one round later.
+same_models() { for rank in 1 2 3; do diff -I '^ *"rounds":' site0/model.json site$rank/model.json || return 1; done; }
 check "the model files are identical, although each node has seen different outages" same_models
 plan
