@@ -169,7 +169,7 @@ def lbfgsb_calls(problem, error):
 
 
 def measure(name, seed):
-    """Return the figures of a problem. A pooled gradient takes as long as those of all nodes together."""
+    """Return the measurements for one problem. One gradient on the pooled data costs as much as one on every node."""
     problem = Problem(name, seed)
     verdict, error, calls = run_swarm(problem, seed)
     if not verdict.success:

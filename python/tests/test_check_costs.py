@@ -65,7 +65,7 @@ NODES = 4
 
 
 def easy_problem(dim):
-    """Returns the gradients of a smooth, well-conditioned problem with unlike sites, and its planted solution."""
+    """Returns the gradients of a smooth, well-conditioned problem with non-IID sites, and its known solution."""
     random = np.random.default_rng(0)
     optimum = random.normal(size=dim)
     weights, centres = random.uniform(0.5, 2, (NODES, dim)), optimum + random.normal(size=(NODES, dim))

@@ -1,7 +1,7 @@
 /*
  * Keeps a node visible during long computations. A factorisation or a series of gradients can take minutes, and the
- * neighbours would take that silence for a failure. The driver therefore installs a function that sends heartbeats. Long loops call it
- * between their steps, and work that cannot be divided, such as a LAPACK call, moves to a worker thread.
+ * neighbours would take that silence for a failure. The driver therefore installs a function that sends heartbeats.
+ * Long loops call it between their steps, and indivisible work, such as a LAPACK call, moves to a worker thread.
  *
  * The function belongs to the thread, so that numerical code needs no reference to the node. The rounds wait for the
  * computation, which keeps the result independent of its duration.

@@ -22,8 +22,8 @@ enum { OVERSHOOT = 64 };
 enum { ROUNDINGS_MIN = 4 };
 /* A step that is already too long ends when it has reduced the residual to this share. */
 static const double LONG_STEP_SHARE = 0.1;
-/* The noise is within reach if the first residual is at most this multiple of it. */
-enum { NOISE_REACH = 1000 };
+/* A short step continues to the noise level if its first residual is at most this multiple of that level. */
+enum { NOISE_RATIO_MAX = 1000 };
 /* Noise and the order of summation may enlarge the residual by this factor if the gradient is computed again. */
 enum { REPETITION_MARGIN = 4 };
 
@@ -225,7 +225,7 @@ p2pi_stationarity_test_new(const p2pi_measurement *m, const p2pi_precond *last, 
     const double noise = p2pi_stationarity_noise(m, next);
 
     self->enough = fmin(fmax(negligible, noise), demand.residual_max);
-    self->wanted = self->first <= NOISE_REACH * noise ? fmin(noise, self->enough) : self->enough;
+    self->wanted = self->first <= NOISE_RATIO_MAX * noise ? fmin(noise, self->enough) : self->enough;
     if (self->first > (self->is_doubted ? 0 : self->enough) && self->size > 0)
         *out = self;
     else

@@ -15,8 +15,8 @@
  * The step is *complete* when the residual is down to its noise or, divided by the least curvature that the run has
  * met, predicts a negligible remainder. For an easy problem, this holds before the first probe. A long step is
  * conclusive, and yields a better point. A short one is not, because a flat direction stays hidden if its share of the
- * gradient is below the final residual. If the noise is within reach, as it is in single precision, a short step
- * therefore continues down to it while there is time.
+ * gradient is below the final residual. If the residual is already close to the noise level, as in single precision,
+ * a short step therefore continues to that level while rounds remain.
  *
  * Source: Nocedal, Wright, Numerical Optimization, 2006, 5.2 and 7.1.
  */

@@ -3,8 +3,8 @@
  * the pace of the whole swarm. Test: a_slow_node_or_link_does_not_set_the_pace.
  *
  * A hop instead waits until at least one neighbour has answered and the typical exchange time has passed, and then
- * allows the others the straggler timeout, or longer if they may still be computing as this node did. It does not wait for a neighbour that was already late in the previous hop
- * (common/inbox.h).
+ * allows the others the straggler timeout, or longer if they may still be computing as this node did. It does not
+ * wait for a neighbour that was already late in the previous hop (common/inbox.h).
  *
  * A straggler catches up by continuing after the latest round from which it has used a message. It counts the rounds
  * in between without computing them, so all nodes keep the same round numbers for reports, checkpoints, restored
