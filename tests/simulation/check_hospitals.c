@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-static char logs[SITES][1 << 14];
+static char logs[SITES][1 << 18];
 
 static void
 keep(void *user, int level, size_t site, const char *line)
@@ -16,6 +16,9 @@ keep(void *user, int level, size_t site, const char *line)
     const size_t used = strlen(logs[site]);
 
     (void)user, (void)level;
+    /* A truncated log would hide the lines that a test requires or forbids. */
+    if (used + strlen(line) + 1 >= sizeof logs[site])
+        ck_abort_msg("the log of site %zu is longer than %zu bytes", site, sizeof logs[site]);
     snprintf(logs[site] + used, sizeof logs[site] - used, "%s\n", line);
 }
 
@@ -47,7 +50,8 @@ static const struct {
 } scenarios[] = {
     { { FAULT_SLOW_SITE, 1, HOUR, .seconds = 5 * HOUR }, 0, 1, "the rounds begin" },
     { { FAULT_PARTITION, 1, HOUR, .seconds = 6 * MINUTE }, 1, 1, "node 0 is back" },
-    { { FAULT_CRASH, 1, 2 * HOUR, .seconds = 7 * DAY }, 1, 0, "continuing from the saved state after round" },
+    /* The first checkpoint follows round 50, which local-sgd reaches after 200 gradients of a minute each. */
+    { { FAULT_CRASH, 1, 4 * HOUR, .seconds = 7 * DAY }, 1, 0, "continuing from the saved state after round" },
     { { FAULT_CRASH, 1, 0, .seconds = HOUR }, 0, 1, "waiting for node 0" },
     { { FAULT_NEW_KEY, 1, HOUR, .seconds = HOUR }, 1, 1, "its key was removed" },
     { { FAULT_FULL_DISK, 1, HOUR, .seconds = 5 * HOUR }, 0, 0, "No space left on device" },
