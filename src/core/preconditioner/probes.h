@@ -17,6 +17,10 @@
  * A convergence check measures either the Hessian, or the scales with optional flat and sketch stages. The first
  * check has no origin and skips the line, and an interim check probes nothing else. All probes respect the bounds, but
  * may violate the sum of a simplex by their own length.
+ *
+ * Every check with a Hessian repeats the precision and noise stages, because they set the length of its probes, and
+ * even the first Hessian can end a run. Earlier results would not do: the noise depends on x and on R, and the
+ * precision probes are relative to x, so that they can miss floats near 0.
  */
 #ifndef P2PI_PROBES_H
 #define P2PI_PROBES_H
