@@ -150,20 +150,23 @@ def test_a_repeated_check_finds_a_flat_direction():
     assert points_of_run((gradients, optimum), np.zeros(600))[0].nit < 145
 
 
-@pytest.mark.parametrize("dim", [20, 300])
-def test_a_near_start_costs_no_more(dim):
+@pytest.mark.parametrize(
+    "make, dim",
+    [(easy_problem, 20), (easy_problem, 100), (easy_problem, 300), (sparse_logistic_problem, 60)],
+)
+def test_a_near_start_costs_no_more(make, dim):
     """The margin is for the step size, whose probes vary by a few from run to run. Another check would cost about 20.
 
-    The nearest start ends close to the noise level. The stationarity test then continues down to it, and each of its
+    The nearest starts end close to the noise level. The stationarity test then continues down to it, and each of its
     probes lasts several rounds, so only the gradients are comparable.
     """
-    problem = easy_problem(dim)
+    problem = make(dim)
     direction = np.random.default_rng(1).normal(size=dim)
     cold, cold_points = points_of_run(problem, np.zeros(dim))
-    for error in 1e-3, 1e-6, 1e-10:
-        near, points = points_of_run(problem, problem[1] + error * direction)
-        assert len(points) <= len(cold_points) + 5, error
-        assert near.nit <= cold.nit or error == 1e-10
+    for digits in range(1, 17):
+        near, points = points_of_run(problem, problem[1] + 10.0**-digits * direction)
+        assert len(points) <= len(cold_points) + 5, digits
+        assert near.nit <= cold.nit or digits >= 10, digits
 
 
 def test_a_near_start_does_not_sit_out_the_cycle_of_its_matrix():

@@ -233,6 +233,13 @@ p2pi_stationarity_test_new(const p2pi_measurement *m, const p2pi_precond *last, 
     return P2P_OK;
 }
 
+/* The preconditioned curvature is typically about 1, so the step of steepest descent predicts the Newton step. */
+bool
+p2pi_stationarity_test_is_premature(const p2pi_stationarity_test *self)
+{
+    return distance(self, self->direction, NULL) > self->longest_step;
+}
+
 /* The move is taken from the probe as it is sent, after clipping and rounding. */
 void
 p2pi_stationarity_test_probe(p2pi_stationarity_test *self, p2p_vec out)

@@ -52,6 +52,8 @@ double p2pi_stationarity_noise(const p2pi_measurement *m, const p2pi_precond *ne
  */
 p2p_status p2pi_stationarity_test_new(const p2pi_measurement *m, const p2pi_precond *last, const p2pi_precond *next,
                                       p2pi_stationarity_demand demand, p2pi_stationarity_test **out);
+/** Before the first probe: returns true if the residual alone predicts that the step will be too long. */
+bool p2pi_stationarity_test_is_premature(const p2pi_stationarity_test *self);
 /** Get the point at which the test needs the next gradient. */
 void p2pi_stationarity_test_probe(p2pi_stationarity_test *self, p2p_vec out);
 /** Take the mean gradient at that point, which need not be finite. `is_last`: no further probe is available. */

@@ -9,7 +9,11 @@
 
 #include "core/node/checks/waves/check_waves.h"
 
+#include <float.h>
 #include <math.h>
+
+/** A Newton step below this share of x, in the preconditioned norm, is rounding noise. Chosen empirically. */
+#define P2PI_ROUNDING_STEP (16 * DBL_EPSILON)
 
 typedef struct {
     double measure_value;        /* the value compared with `goal`; NaN: none */

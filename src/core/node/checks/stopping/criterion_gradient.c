@@ -4,11 +4,7 @@
  */
 #include "core/node/checks/stopping/criteria.h"
 
-#include <float.h>
 #include <math.h>
-
-/* A Newton step below this many rounding errors of x, in the preconditioned norm, is noise. Chosen empirically. */
-enum { STEP_ROUNDINGS = 16 };
 
 /* A mean cross-entropy below this means that every row is predicted almost perfectly. */
 static const double SEPARATED_LOSS = 1e-8;
@@ -32,7 +28,7 @@ static bool
 is_at_noise(const p2pi_checker *self, const p2pi_assessment *a)
 {
     if (a->estimate.is_at_noise)
-        return self->s->history.since > 0 || a->estimate.progress <= STEP_ROUNDINGS * DBL_EPSILON;
+        return self->s->history.since > 0 || a->estimate.progress <= P2PI_ROUNDING_STEP;
     if (!p2pi_check_has_stalled(&self->s->history))
         return false;
     return self->game != NULL ? self->game->s->has_stopped : !(self->problem->flags & P2P_PROBLEM_GAME);
