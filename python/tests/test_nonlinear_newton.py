@@ -69,28 +69,36 @@ def test_a_pose_graph_with_unequal_weights_agrees_with_gauss_newton():
     assert_allclose(result.x, route.gauss_newton(), rtol=0, atol=1e-6)
 
 
+MASSES, STIFFNESS = 1100, 1e5
+SPAN = 0.8 * (MASSES + 1)
+
+
+def chain_energy(x):
+    lengths = abs(np.diff(np.r_[0, x[::2] + 1j * x[1::2], SPAN]))
+    return STIFFNESS / 2 * ((lengths - 1) ** 2).sum() + x[1::2].sum()
+
+
 def hang_chain(**settings):
     """Hangs unit weights on stiff springs, starting from a parabola. Returns the result and the solution."""
-    masses, stiffness = 1100, 1e5
-    span, share = 0.8 * (masses + 1), np.arange(1, masses + 1) / (masses + 1)
+    share = np.arange(1, MASSES + 1) / (MASSES + 1)
 
     def gradient(x, first, end):
-        points = np.r_[0, x[::2] + 1j * x[1::2], span]
+        points = np.r_[0, x[::2] + 1j * x[1::2], SPAN]
         links, g = np.diff(points[first : end + 1]), np.zeros_like(points)
-        forces = stiffness * (links - links / abs(links))
+        forces = STIFFNESS * (links - links / abs(links))
         g[first + 1 : end + 1] += forces + 1j
         g[first:end] -= forces
         return g[1:-1].view(float)
 
     def links_at(horizontal):
         """In equilibrium, all links have the same horizontal tension, and each mass adds 1 to the vertical one."""
-        tension = horizontal + 1j * (np.arange(masses + 1) - masses / 2)
-        return tension / abs(tension) + tension / stiffness
+        tension = horizontal + 1j * (np.arange(MASSES + 1) - MASSES / 2)
+        return tension / abs(tension) + tension / STIFFNESS
 
-    horizontal = optimize.brentq(lambda h: links_at(h).real.sum() - span, 1e-3, 1e7, xtol=1e-13)
-    ends = np.linspace(0, masses + 1, 4).astype(int)
+    horizontal = optimize.brentq(lambda h: links_at(h).real.sum() - SPAN, 1e-3, 1e7, xtol=1e-13)
+    ends = np.linspace(0, MASSES + 1, 4).astype(int)
     regions = [lambda x, pair=pair: gradient(x, *pair) for pair in zip(ends, ends[1:])]
-    parabola = np.c_[span * share, -1.3 * (masses + 1) * share * (1 - share)].ravel()
+    parabola = np.c_[SPAN * share, -1.3 * (MASSES + 1) * share * (1 - share)].ravel()
     result = p2popt.minimize(None, parabola, jac=regions, **settings)
     return result, np.cumsum(links_at(horizontal))[:-1].view(float)
 
@@ -103,10 +111,10 @@ def test_an_attempt_continues_while_it_descends():
 
 
 def test_an_unfinished_attempt_keeps_its_progress():
-    """The round limit interrupts the attempt. The springs hardly stretch, so the mean height measures the energy."""
+    """The round limit interrupts the attempt."""
     (result, solution), (alone, _) = (hang_chain(rounds=300, second_order=allowed) for allowed in ("auto", "no"))
     assert not result.success and result.verdict.has_newton_restart
-    assert (result.x - solution)[1::2].mean() < (alone.x - solution)[1::2].mean() / 2
+    assert chain_energy(result.x) - chain_energy(solution) < (chain_energy(alone.x) - chain_energy(solution)) / 2
 
 
 def test_an_attempt_does_not_hold_up_a_far_start():
