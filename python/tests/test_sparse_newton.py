@@ -126,6 +126,14 @@ def test_a_chain_that_can_move_as_a_whole_is_only_stationary():
     assert np.ptp(result.x - best) < 1e-6
 
 
+def test_a_solved_problem_gets_no_expensive_hessian(caplog):
+    caplog.set_level("DEBUG")
+    A, best = springs(1030, 0)
+    result = minimize(A.dot, A @ best)
+    assert result.success and np.ptp(result.x - best) < 1e-6
+    assert "dense Hessian" not in caplog.text
+
+
 @pytest.mark.parametrize("solve", [solve_vi, minimize])
 @pytest.mark.parametrize(
     "ridge, second_order, asks", [(1e-5, "auto", True), (1e-5, "no", False), (30, "auto", False)]
