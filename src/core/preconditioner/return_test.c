@@ -56,7 +56,7 @@ displace(p2pi_return_test *self)
 
     for (size_t k = 0; k < dim_of(self); k++)
         attempt->g[k] = attempt->f[k] + force * p2pi_direction_entry(k, 1) / attempt->t[k];
-    if (!p2pi_game_newton_full_step(attempt))
+    if (!p2pi_game_newton_full_step(attempt, 0))
         return false;
     const double response = distance(self);
 
@@ -124,7 +124,7 @@ remainder_max(const p2pi_return_test *self)
 void
 p2pi_return_test_advance(p2pi_return_test *self)
 {
-    const bool has_stepped = p2pi_game_newton_full_step(self->attempt);
+    const bool has_stepped = p2pi_game_newton_full_step(self->attempt, 0);
     const bool is_back = has_stepped && distance(self) <= remainder_max(self) * self->displacement;
 
     if (is_back && p2pi_affine_vi_is_definite(self->attempt->subproblem))
