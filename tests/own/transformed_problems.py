@@ -41,7 +41,7 @@ SAMPLE += [FIRST_BORDERLINE_SEED + k for k in range(1, 13, 2)]
 # Newton steps creep along a direction that is too flat for the precision.
 SAMPLE += [600191, 600289, 600345, 600478, 600653, 700659, 700917, 800433]
 # Only the valley test finds the force along such a direction.
-SAMPLE += [600079, 612791, 613659, 800027, 800251, 800531]
+SAMPLE += [600079, 612791, 613659, 646643, 800027, 800251, 800531]
 # An offset dwarfs the scale of the nonlinearity, or that of the small entries.
 SAMPLE += [700029, 700241, 700499, 700505, 700683, 800783, 800943]
 # An unfinished attempt follows the ray of an unbounded problem.

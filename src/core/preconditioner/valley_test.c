@@ -84,6 +84,13 @@ negligible_force(const p2pi_valley_test *self)
     return NEGLIGIBLE * self->span * p2pi_game_newton_least_damping(self->attempt);
 }
 
+/* Returns the share of the span that an error may have at the noise level. */
+static double
+allowed_error(const p2pi_valley_test *self)
+{
+    return fmax(sqrt(p2pi_newton_goal(problem_of(self))), cbrt(self->attempt->precision));
+}
+
 /* ---- the direction */
 
 /* With less, the rounding errors of J would drive the corrector steps along the valley. */
@@ -192,11 +199,10 @@ static void
 judge_samples(const p2pi_valley_test *self)
 {
     const line fit = fit_line(self->forces, self->samples);
-    const double allowed = fmax(sqrt(p2pi_newton_goal(problem_of(self))), cbrt(self->attempt->precision));
     const double curvature = fabs(fit.slope) / length_of_direction(self);
     const double force = is_blocked(self) ? -fit.intercept : fabs(fit.intercept);
     const double negligible = fmax(negligible_force(self), NOISE_MARGIN * fit.noise);
-    const double harmless = fmax(negligible, curvature * allowed * self->span);
+    const double harmless = fmax(negligible, curvature * allowed_error(self) * self->span);
     const double margin = self->samples < SAMPLES_MAX ? SIGNIFICANCE * fit.standard_error : 0;
 
     if (force > harmless + margin)
@@ -225,7 +231,9 @@ take_sample(p2pi_valley_test *self, const double *f)
 
 /*
  * The corrector steps end when only rounding or the least damping keeps the residual from falling. If the errors of J
- * do, the damping rises to the error of the linear model per unit step.
+ * do, the damping rises to the error of the linear model per unit step. If the steps lead back to x, they resolve
+ * the direction, so samples are needed only if the attempt itself has estimated a large error.
+ * Test: seed 646643 of tests/own/transformed_problems.py.
  */
 static void
 correct(p2pi_valley_test *self)
@@ -244,10 +252,11 @@ correct(p2pi_valley_test *self)
     else if (has_stalled && !is_on_floor)
         attempt->damping = fmin(residual / step, 1);
     const double length = p2pi_game_newton_full_step(attempt, attempt->damping) ? set_direction(self, self->x) : 0;
+    const bool is_back = length <= self->span / LENGTH_RANGE;
 
-    if (length <= self->span / LENGTH_RANGE || length > LENGTH_RANGE * self->span)
+    if (length == 0 || (is_back && attempt->error <= allowed_error(self)) || length > LENGTH_RANGE * self->span)
         finish(self, P2PI_HAS_CONVERGED);
-    else if (is_on_floor || self->corrections == CORRECTIONS_MAX)
+    else if (is_back || is_on_floor || self->corrections == CORRECTIONS_MAX)
         take_sample(self, self->f);
 }
 
