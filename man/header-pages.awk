@@ -2,7 +2,7 @@
 #
 # Writes a manual page for each public function and type, and one for each header with its constants and its index.
 # libp2popt.3 gives the date. CONTRIBUTING.md describes the form of the comments. A function without a comment gets
-# no page, so that tests/installed.sh fails.
+# no page, so that tests/packaging/installed.sh fails.
 
 # ---- reading. Each function reads further lines until its construct ends
 

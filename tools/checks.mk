@@ -46,7 +46,7 @@ abi:
 
 frameworks:
 	$(call suites,gcc,check-frameworks)
-	$(call skips,gcc/tests/frameworks.log)
+	$(call skips,gcc/tests/python/frameworks.log)
 
 launchers:
 	$(call suites,gcc,check-launch)

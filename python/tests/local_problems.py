@@ -1,4 +1,4 @@
-"""Quadratic programs with local variables, their solution by scipy, and their runs by tests/local/quadratic_swarm.c."""
+"""Quadratic programs with local variables, their solution by scipy, and their runs by tests/coupled/quadratic_swarm.c."""
 
 import dataclasses
 import os

@@ -1,4 +1,4 @@
-"""An offset of x, as with Unix seconds, must not loosen the verdict. tests/own/shifted_problems.py has random problems."""
+"""An offset of x, as with Unix seconds, must not loosen the verdict. tests/campaigns/shifted_problems.py has random problems."""
 
 import types
 from functools import partial

@@ -126,7 +126,7 @@ def test_an_easy_problem_needs_no_probe():
 @pytest.fixture(scope="module")
 def campaign():
     pytest.importorskip("scipy")
-    return runpy.run_path(str(Path(os.environ["SRCDIR"]) / "tests/own/transformed_problems.py"))
+    return runpy.run_path(str(Path(os.environ["SRCDIR"]) / "tests/campaigns/transformed_problems.py"))
 
 
 def test_a_short_step_continues_down_to_the_noise(campaign):

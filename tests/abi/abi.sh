@@ -1,6 +1,6 @@
 #!/bin/sh
 # The stable interface only adds to its record, and programs that were compiled with the record still run.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 recorded=$SRCDIR/tests/abi/recorded
 library=$BUILDDIR/.libs/libp2popt.so
 cc=${CC:-gcc}

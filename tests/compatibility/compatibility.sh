@@ -4,7 +4,7 @@
 # `compatibility.sh --record VERSION` writes a folder of releases/. The files of a published release never change.
 # The keys in these folders protect nothing.
 releases=$SRCDIR/tests/compatibility/releases
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 saved=2 rounds=4
 
 # begin NAME ROUNDS FOLDER

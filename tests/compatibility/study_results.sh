@@ -1,7 +1,7 @@
 #!/bin/sh
 # The results of federated regression, which 0.9.0 was the last release to have. It wrote the files in studies/, with
 # `solve --study study.yaml` on the three centres of tests/swarm/fits/trial.csv, and `predict` on its first three rows.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 studies=$SRCDIR/tests/compatibility/studies
 last="0.9.0 was the last release with federated regression"
 cp "$SRCDIR/tests/swarm/fits/trial.csv" . && head -n 4 trial.csv >new.csv || exit 99

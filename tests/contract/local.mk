@@ -19,4 +19,4 @@ check_outside_methods_CFLAGS = $(P2P_CFLAGS) $(CHECK_CFLAGS)
 check_outside_methods_LDADD = libunit.la libp2popt.la $(CHECK_LIBS) $(BLAS_LIBS) -lm
 CLEANFILES += my_method.c
 my_method.c: man/p2popt-custom-method.7
-	$(AM_V_GEN)$(top_srcdir)/tests/page-checks/extract-code $(top_srcdir)/man/p2popt-custom-method.7 $@ >$@
+	$(AM_V_GEN)$(top_srcdir)/tests/docs/page-checks/extract-code $(top_srcdir)/man/p2popt-custom-method.7 $@ >$@

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Faults that need real connections, which the simulator does not have. Each case runs in its own network namespace.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 if [ "${FAULTS-}" != long ]; then
     echo "1..0 # SKIP part of make check-faults"

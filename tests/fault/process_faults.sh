@@ -1,6 +1,6 @@
 #!/bin/sh
 # Node processes that are killed, paused or cut off. EPISODES sets the number of random episodes, and SEED the first one.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 faults() { python3 -B "$SRCDIR/tests/fault/process_faults.py" "$@"; }
 check "SGD waits for a site that is restarted in its last third" faults sgd-restart

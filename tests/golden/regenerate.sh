@@ -6,7 +6,7 @@ if [ "$PYTHON" = : ] || ! "$PYTHON" -c 'import numpy' 2>/dev/null; then
     echo "1..0 # SKIP no Python with numpy"
     exit 0
 fi
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 export OPENBLAS_NUM_THREADS=1 PYTHONDONTWRITEBYTECODE=1
 golden=$SRCDIR/tests/golden
 

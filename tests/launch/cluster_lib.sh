@@ -12,7 +12,7 @@ if [ -z "${P2POPT_TEST_CLUSTER-}" ]; then
     fi
     P2POPT_TEST_CLUSTER=yes PATH=$PATH:/usr/sbin exec $isolate sh "$0"
 fi
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 . "$SRCDIR/tests/launch/launch_lib.sh"
 # Clusters often have a proxy for the internet, which ranks must ignore.
 export https_proxy=http://198.51.100.1:9 no_proxy='' NO_PROXY=''

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Starts with P2POPT_MEET, which need no launcher: the Kubernetes Job, signals, failures, and wrong variables.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 . "$SRCDIR/tests/launch/launch_lib.sh"
 
 # The port is below those that the system hands out.

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Real Open MPI: the tool, the C example and Python.
 mpirun --version 2>/dev/null | grep -q 'Open MPI' || { echo "1..0 # SKIP no Open MPI" && exit 0; }
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 . "$SRCDIR/tests/launch/launch_lib.sh"
 
 # ranks NUMBER COMMAND...: the output is in the file log.

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Real torchrun, with the torch of the system and that of FRAMEWORKS.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 . "$SRCDIR/tests/launch/launch_lib.sh"
 
 # torch 1.13 fails with Python 3.11 unless it redirects the output.

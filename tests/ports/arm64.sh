@@ -3,7 +3,7 @@
 arm64=$BUILDDIR
 BUILDDIR=$NATIVE
 P2POPT=$NATIVE/p2popt
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # The wrapper of libtool cannot start an emulator.
 printf '#!/bin/sh\nLD_LIBRARY_PATH=%s exec %s %s "$@"\n' "$arm64/.libs" "$EMULATOR" "$arm64/.libs/p2popt" >arm64-tool

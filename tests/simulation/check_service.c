@@ -1,4 +1,4 @@
-/* Chosen faults of a service on the virtual clock. seat_study.c has random ones. VERBOSE=1 prints the logs. */
+/* Chosen faults of a service on the virtual clock. seat_scenario.c has random ones. VERBOSE=1 prints the logs. */
 #include "core/node/checks/preconditioning/check_precond.h"
 #include "core/node/protocol/components.h"
 #include "core/node/protocol/continuous/service.h"

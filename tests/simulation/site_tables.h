@@ -7,7 +7,7 @@
 
 enum { FEATURES = 3, ROWS_MAX = 400 };
 
-/** The problem of all studies. f is the mean of (a'x - y)^2 / 2 over the rows, plus TABLE_LAMBDA |x|^2 / 2. */
+/** The problem of all scenarios. f is the mean of (a'x - y)^2 / 2 over the rows, plus TABLE_LAMBDA |x|^2 / 2. */
 #define TABLE_LAMBDA 0.5
 #define TABLE_PROBLEM "ridge:lambda=0.5,intercept=no,weights=samples"
 

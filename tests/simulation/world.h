@@ -6,7 +6,7 @@
  *     faults.c      failures of networks, computers and disks
  *     invariants.c  conditions that hold after every event
  *     episode.c     a run with faults, and the check of its result
- *     link_study.c  a run of any method over bad links, which ends by itself
+ *     link_scenario.c  a run of any method over bad links, which ends by itself
  */
 #ifndef WORLD_H
 #define WORLD_H

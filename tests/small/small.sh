@@ -1,6 +1,6 @@
 #!/bin/sh
 # The small build: its configure, its installation, a new project with CMake, and swarms beside the full library.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 root=$work/root
 export OPENBLAS_NUM_THREADS=1
 
@@ -63,8 +63,8 @@ has_no_tool() { ! find "$root" -name bin -o -name '*.service' -o -name '*.claim'
 check "no file of the tool is installed" has_no_tool
 
 localises() {
-    mkdir robots && "$SRCDIR/tests/page-checks/extract-code" "$man7/p2popt-build.7" CMakeLists.txt >robots/CMakeLists.txt &&
-        "$SRCDIR/tests/page-checks/extract-code" "$man7/p2popt-local.7" examples/localise.c >robots/localise.c &&
+    mkdir robots && "$SRCDIR/tests/docs/page-checks/extract-code" "$man7/p2popt-build.7" CMakeLists.txt >robots/CMakeLists.txt &&
+        "$SRCDIR/tests/docs/page-checks/extract-code" "$man7/p2popt-local.7" examples/localise.c >robots/localise.c &&
         cmake -S robots -B robots/build -DCMAKE_PREFIX_PATH="${lib%/lib*}" && MAKEFLAGS='' cmake --build robots/build &&
         env -u LD_LIBRARY_PATH ldd robots/build/localise | grep -F "$root" &&
         env -u LD_LIBRARY_PATH robots/build/localise >positions && awk -f "$SRCDIR/tests/small/robot_positions.awk" positions

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Changing addresses, partitions and NAT.
-. "$SRCDIR/tests/swarm_lib.sh"
-. "$SRCDIR/tests/sites_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
+. "$SRCDIR/tests/lib/sites_lib.sh"
 
 by_name() { site "$1" ip netns exec "$space-$1" sh -c 'mount --bind names /etc/hosts && exec "$@"' sh; }
 names() { printf '10.9.0.2 a\n10.9.1.2 b\n10.9.2.%s c\n' "$1" >names; }

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Members that change while the swarm runs: a node that is removed, and new keys.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 set -- --topology ring --method cold --compressor qinf:bits=4 --problem logistic:lambda=1e-2,weights=samples \
     --data sample:heart

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Attackers in a swarm: honest nodes end near their optimum by a rule, and by the mean they do not.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # A short timeout would also exclude an honest process that stands still for a moment.
 network="--transport tcp --round-timeout 10"

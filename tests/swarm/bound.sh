@@ -1,7 +1,7 @@
 #!/bin/sh
 # Random problems: the bound that ends a run is never below f - f*. The run does not know f*; p2popt solve computes it.
 # BOUND_COUNT sets the number of problems, and BOUND_SEED the first seed.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # Write t.svm, and print: nodes, problem, tolerance, other options.
 draw() {

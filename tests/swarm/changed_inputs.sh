@@ -1,6 +1,6 @@
 #!/bin/sh
 # A checkpoint is bound to the inputs of its run, and a finished run needs a new check.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # table SEED ROWS
 table() {

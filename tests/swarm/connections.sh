@@ -1,6 +1,6 @@
 #!/bin/sh
 # Real connections through forwarders: their bytes, and their failures.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 mkdir bin && ln -s "$P2POPT" bin && PATH=$work/bin:$PATH
 helpers=$SRCDIR/tests/swarm/connections
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Control messages of one Byzantine member among five processes, by `node` and by `run`.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 swarm="--nodes 5 --topology complete --method robust-gossip --aggregator trimmed-mean:f=1
     --problem logistic:lambda=1e-2 --data sample:heart --rounds 120 --tolerance 0 --connect-timeout 60"

@@ -1,6 +1,6 @@
 #!/bin/sh
 # A node as those who operate it see it: its log and how that is rotated, signals, exit status.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 "$P2POPT" init --nodes 2 --method cold --output s --topology path --data sample:heart --rounds 4000000 --tolerance 0 --round-timeout 60 >hints ||
     exit 99

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Compressed training reads as many digits as uncompressed training, for as few bits as promised.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 accurate() {
     ROUNDS=600 "$SRCDIR/bench/train-digits.sh" clan dgc >digits.out || { cat digits.out; return 1; }

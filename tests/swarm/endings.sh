@@ -1,7 +1,7 @@
 #!/bin/sh
 # Ways in which the run of a site ends, and the results that it leaves.
-. "$SRCDIR/tests/swarm_lib.sh"
-. "$SRCDIR/tests/sites_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
+. "$SRCDIR/tests/lib/sites_lib.sh"
 
 # No test needs a timeout. A short one would drop a site that stands still for a moment.
 local_swarm() { folder=$1 && shift && describe "$folder" --round-timeout 60 "$@" && use_local_sockets; }

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Every node names a failed site, also a node that is not its neighbour.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 "$P2POPT" init --nodes 4 --method cold --output swarm --topology path --problem logistic:lambda=0.1 --data sample:heart \
     --rounds 100000000 --tolerance 0 --round-timeout 60 --connect-timeout 60 >hints || exit 99

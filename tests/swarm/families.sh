@@ -1,7 +1,7 @@
 #!/bin/sh
 # On a complete graph every node repeats the hub's part: processes have the iterates of a star of processes, in every round,
 # to the last bit. One method of each family of estimators.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 over() {
     "$P2POPT" run --transport ipc --security none --nodes 3 --topology "$1" --method "$2" --compressor "$3" --rounds 12 --tolerance 0 \

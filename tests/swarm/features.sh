@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs every cell of the table in p2popt-features(7).
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 features() { python3 "$SRCDIR/tests/swarm/features.py" "$@" </dev/null; }
 

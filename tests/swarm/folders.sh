@@ -1,6 +1,6 @@
 #!/bin/sh
 # Locks of folders, signals while data are read, and core dumps. A named pipe is a data file whose reading never ends.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 mkfifo endless.csv
 "$P2POPT" init --nodes 2 --topology path --method cold --output s --data sample:heart >hints || exit 99

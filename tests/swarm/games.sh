@@ -1,6 +1,6 @@
 #!/bin/sh
 # Real nodes solve games from their own files, and resume cold-vi from a checkpoint.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # play PROBLEM: runs both nodes on their files game.csv. $ends has the statuses.
 play() {

@@ -1,6 +1,6 @@
 #!/bin/sh
 # The folder of p2popt init needs no graph file outside it, and its nodes may start in different working folders.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # node FOLDER RANK CONFIGURATION: start a node in this working folder.
 node() {

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Strangers, misfits and deaths: refused or survived, with a clear message, and without a hang.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # A swarm of eight on local sockets, so that no port can be taken by someone else.
 "$P2POPT" init --nodes 8 --output swarm --topology ring --method cold --compressor qinf:bits=2 \

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Meetings and runs with faults. With FAULTS=long, each fault happens at each step, and 300 runs have no fault.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 ${CC:-cc} -shared -fPIC -o fault_at_step.so "$SRCDIR/tests/swarm/meeting/fault_at_step.c" -ldl || exit 99
 export ASAN_OPTIONS="${ASAN_OPTIONS-}:verify_asan_link_order=0"

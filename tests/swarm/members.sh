@@ -1,6 +1,6 @@
 #!/bin/sh
 # Sites with tables of unequal size: the result refers to the rows of the sites that took part.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # table RANK ROWS [SCALE [LEVEL]]: write the table of a site. Each site has another relation of x and y.
 table() {

@@ -5,7 +5,7 @@ if [ "$PYTHON" = : ]; then
     echo "1..0 # SKIP the rows need Python"
     exit 0
 fi
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 run() { "$P2POPT" run --transport sim --quiet --json --force "$@" >run.json; }
 # near VALUE EXPECTED TOLERANCE: the tolerance is relative.

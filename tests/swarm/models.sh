@@ -1,6 +1,6 @@
 #!/bin/sh
 # Offsets, weights, trials, reference levels and site effects, against the fits of R in fits/.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 fits=$SRCDIR/tests/swarm/fits
 cp "$fits/trial.csv" . && head -n 4 trial.csv >new.csv
 features=use=year/dose/ward

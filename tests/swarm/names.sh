@@ -1,6 +1,6 @@
 #!/bin/sh
 # Sites make their own keys. They have names, and their nodes find their ranks from the keys.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 for site in ulm bonn hof; do
     mkdir $site && "$P2POPT" keygen $site/$site.cert >$site.key || exit 99

@@ -1,8 +1,8 @@
 #!/bin/sh
 # Nodes that accept no connections, with real proxies and a real relay.
-. "$SRCDIR/tests/swarm_lib.sh"
-. "$SRCDIR/tests/sites_lib.sh"
-. "$SRCDIR/tests/outbound_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
+. "$SRCDIR/tests/lib/sites_lib.sh"
+. "$SRCDIR/tests/lib/outbound_lib.sh"
 
 relay_needs_curve() {
     ! describe plain --host relay://$relay --security none 2>"$work/err" && said "$work/err" "expected security curve"

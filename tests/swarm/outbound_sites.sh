@@ -1,9 +1,9 @@
 #!/bin/sh
 # Tickets over a relay: two sites are behind NAT, and one is behind a proxy that allows only port 443.
-. "$SRCDIR/tests/swarm_lib.sh"
-. "$SRCDIR/tests/sites_lib.sh"
-. "$SRCDIR/tests/meeting_lib.sh"
-. "$SRCDIR/tests/outbound_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
+. "$SRCDIR/tests/lib/sites_lib.sh"
+. "$SRCDIR/tests/lib/meeting_lib.sh"
+. "$SRCDIR/tests/lib/outbound_lib.sh"
 
 if ! make_internet 2>/dev/null; then
     echo "1..0 # SKIP needs network namespaces, and the packages of tools/setup check-all long"

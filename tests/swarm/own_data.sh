@@ -1,6 +1,6 @@
 #!/bin/sh
 # Nodes that each have a file of their own, and what becomes of them where copies of one are expected.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # Node i has the labels 0, i + 1, .. 8 (i + 1), whose mean is 4 (i + 1); x is to become the mean of them all, 8.
 for i in 0 1 2; do

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Each site reads its own file, a bad table stops only its site, and a fit names what is wrong with a table.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # table SEED [AWK]: 200 rows with cost = 250 age + 330 bmi + noise. The statements may change the cells of row j.
 table() {

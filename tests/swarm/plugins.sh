@@ -1,6 +1,6 @@
 #!/bin/sh
 # Plug-ins: the example in all commands, the errors, and the inputs that must never load code.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 if [ ! -e "$BUILDDIR/.libs/libp2popt.so" ]; then
     echo "1..0 # SKIP no shared library in this build"
     exit 0
@@ -82,7 +82,7 @@ compares() {
 check "compare tunes its method, and prints a command that runs" compares
 from_the_manual() {
     for part in custom-method:my_method plugins:my_plugin; do
-        "$SRCDIR/tests/page-checks/extract-code" "$SRCDIR/man/p2popt-${part%:*}.7" "${part#*:}.c"
+        "$SRCDIR/tests/docs/page-checks/extract-code" "$SRCDIR/man/p2popt-${part%:*}.7" "${part#*:}.c"
     done >mine.c && build mine mine.c &&
         p2popt run --plugin mine.so --plugin plugin.so --plugin ./mine.so $heart --method my-cold --compressor my-block-max:size=2 \
             --rounds 20 --tolerance 0 --transport sim --output two

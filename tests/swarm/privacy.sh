@@ -1,6 +1,6 @@
 #!/bin/sh
 # The limits, the consent, the dry run and the sent log of a site. See p2popt-privacy(7).
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # table SITE ROWS [AWK]: the statements may change the cells of row j.
 table() {

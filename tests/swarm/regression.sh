@@ -1,6 +1,6 @@
 #!/bin/sh
 # Plain fits with real nodes, and the table of coefficients in all commands.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # tables [AWK]: 100, 60 and 140 rows in the folders 0, 1 and 2, and all.csv. The statements may change a row.
 tables() {

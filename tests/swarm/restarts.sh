@@ -1,6 +1,6 @@
 #!/bin/sh
 # All nodes restart one after the other. The result includes all sites, so each node ends with status 0.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 "$P2POPT" init --nodes 4 --output . --topology ring --method cold --data sample:heart --shard by-label \
     --problem logistic:lambda=1e-3 --tolerance 1e-10 --rounds 1000000 >hints || exit 99

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Checkpoints: a resumed run is the uninterrupted one, byte for byte; damaged, foreign and missing ones; full disks.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 run() { "$P2POPT" run --nodes 4 --seed 3 --quiet --json "$@"; }
 # whole DIR SPECS...: 40 rounds at once, and 17 and the rest.

@@ -1,7 +1,7 @@
 #!/bin/sh
 # A star goes on without a worker that dies. One whose hub dies and does not return ends with a clear message, and goes on from its checkpoints
 # with a hub elsewhere.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 describe() {
     "$P2POPT" init --nodes 4 --output "$1" --topology star --method heavy-ball:up=topk:k=20% --rounds 4000000 --tolerance 0 \

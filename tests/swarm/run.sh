@@ -1,6 +1,6 @@
 #!/bin/sh
 # p2popt run with methods and problems of every kind: what processes do is what the simulator does, and is right.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 same="--nodes 4 --topology ring --method cold --compressor qinf:bits=2 --problem logistic:lambda=1e-2,weights=samples
     --data sample:heart --rounds 60 --tolerance 0 --seed 5"

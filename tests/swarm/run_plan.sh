@@ -1,6 +1,6 @@
 #!/bin/sh
 # init and the nodes follow one plan: a swarm that init accepts reaches its first round.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 table="--data sample:heart --shard own"
 game="--problem quadratic-game"

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Each site starts the tool several times with the same configuration. Each invocation is a separate run.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # site RANK
 site() {

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Nodes join a running swarm, and the swarm is a service.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 seats() { python3 "$SRCDIR/tests/swarm/meeting/seats.py" "$@"; }
 

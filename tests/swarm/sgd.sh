@@ -1,6 +1,6 @@
 #!/bin/sh
 # Minibatches with default settings give a good model, and the same one at all nodes. See p2popt-sgd(7).
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 run() { "$P2POPT" run -q --json --transport sim --report-every 0 --nodes 4 "$@" >run.json 2>run.log; }
 result() { json "$1" <run.json; }

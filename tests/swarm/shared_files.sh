@@ -1,7 +1,7 @@
 #!/bin/sh
 # The author of a configuration cannot get past a site's consent and limits by declaring its file to be shared, or by
 # naming a file in an option. See "The author of the configuration" in doc/SECURITY.md.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # patients [AWK]: the statements may change the cells of row j.
 patients() {

@@ -1,6 +1,6 @@
 #!/bin/sh
 # The short form `COMMAND FILE --label COLUMN`.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # table ROWS NAMES CELLS [SITE]: awk expressions give the cells of row j. x is a number, and ill has two classes.
 table() {

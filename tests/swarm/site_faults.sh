@@ -1,7 +1,7 @@
 #!/bin/sh
 # Failures that networks of hospitals report, at site 2. tests/simulation/check_hospitals.c has them on the virtual clock.
-. "$SRCDIR/tests/swarm_lib.sh"
-. "$SRCDIR/tests/sites_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
+. "$SRCDIR/tests/lib/sites_lib.sh"
 
 two_sites() { describe "$@" && use_local_sockets && site 0 && site 1; }
 missed() { logs 0 "; failed: 2" && logs 1 "; failed: 2"; }

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Sites whose tables disagree, have unequal sizes, or identify people.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # table SITE ROWS [AWK]: the statements may change the cells of row j.
 table() {

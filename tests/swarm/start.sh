@@ -1,6 +1,6 @@
 #!/bin/sh
 # --start: a run begins at the model of an earlier run, and checks its tolerance on its own data.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 cp "$SRCDIR/examples/plants/ulm/machines.csv" new.csv
 head -n 150 new.csv >old.csv

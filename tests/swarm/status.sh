@@ -1,6 +1,6 @@
 #!/bin/sh
 # What a node says of itself and its neighbours: p2popt status, its JSON, and Prometheus text.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 "$P2POPT" init --nodes 3 --output s --topology path --method cold --compressor qinf:bits=2 --data sample:heart \
     --rounds 4000000 --tolerance 0 --round-timeout 60 >hints || exit 99

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Tuning with the three tables of examples/plants.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 cp -R "$SRCDIR/examples/plants" . && chmod -R u+w plants && cd plants || exit 99
 

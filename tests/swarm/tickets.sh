@@ -1,8 +1,8 @@
 #!/bin/sh
 # p2popt invite and p2popt join as processes. Site RANK works in the folder RANK, and has the log RANK.log.
-. "$SRCDIR/tests/swarm_lib.sh"
-. "$SRCDIR/tests/sites_lib.sh"
-. "$SRCDIR/tests/meeting_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
+. "$SRCDIR/tests/lib/sites_lib.sh"
+. "$SRCDIR/tests/lib/meeting_lib.sh"
 pidflood='' pidweb='' # `start` sets them
 
 pooled_fit 3 write || exit 99
@@ -35,7 +35,7 @@ has_pooled_fit() {
 
 # talk NAME FOLDER ANSWERS COMMAND: run a shell command in a terminal. Its log appears at its end.
 talk() {
-    start "$1" "$2" sh -c 'printf "$1" | PROMPT="[y/n]" python3 "$SRCDIR/tests/in_terminal.py" 300 sh -c "$2"' sh "$3" "$4"
+    start "$1" "$2" sh -c 'printf "$1" | PROMPT="[y/n]" python3 "$SRCDIR/tests/lib/in_terminal.py" 300 sh -c "$2"' sh "$3" "$4"
 }
 example() { p2popt "$1" --help | sed -n '/^Usage:/q; s/^    \$ //p' | sed -n "$2p"; }
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 # p2popt run from outside: results, the same bytes on every transport, interruption.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 same="--nodes 4 --topology ring --method cold --compressor qinf:bits=2 --problem logistic:lambda=1e-2,weights=samples
     --data sample:heart --rounds 60 --tolerance 0 --seed 5"

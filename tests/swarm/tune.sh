@@ -1,6 +1,6 @@
 #!/bin/sh
 # p2popt tune: what it finds, that it is what a run does, and how it ends.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 problem="--nodes 4 --topology ring --problem ridge:lambda=1e-1 --data sample:heart --seed 3"
 

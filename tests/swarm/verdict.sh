@@ -1,6 +1,6 @@
 #!/bin/sh
 # Real nodes with a named method end by the same rule as with --method auto, and say how they have ended.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # Two columns are nearly equal, so cold needs more than 1000 rounds. The labels are 2 height - 1.5 span without noise.
 for i in 0 1; do

@@ -1,8 +1,8 @@
 #!/bin/sh
 # Sites from tickets wait for two weeks. None waits without knowing why.
-. "$SRCDIR/tests/swarm_lib.sh"
-. "$SRCDIR/tests/sites_lib.sh"
-. "$SRCDIR/tests/meeting_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
+. "$SRCDIR/tests/lib/sites_lib.sh"
+. "$SRCDIR/tests/lib/meeting_lib.sh"
 
 pooled_fit 3 write || exit 99
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 # The wheels in build/wheel. FRAMEWORKS is an environment of conda with numpy, pyzmq and torch.
-. "$SRCDIR/tests/swarm_lib.sh"
+. "$SRCDIR/tests/lib/swarm_lib.sh"
 wheels=$SRCDIR/build/wheel
 unset P2POPT_DATADIR P2POPT_LIBRARY PYTHONPATH
 

@@ -34,7 +34,7 @@ typedef struct {
 #define GROUP_OUTPUT "Output"
 #define GROUP_HELP "Help"
 
-/** tests/help.sh runs the line. */
+/** tests/cli/help.sh runs the line. */
 typedef struct {
     const char *purpose, *line;
 } command_example;

@@ -245,7 +245,7 @@ end_precision_test(p2pi_jacobian_probes *self)
  * One move can also miss a kink, so the probes of a piecewise affine operator become as short as its noise allows.
  * If no length is nearly affine, as where one term is a pure power, the shortest one is best for the other terms.
  * What looked like noise was none if longer probes are far from affine.
- * Tests: test_a_large_quartic_is_solved, seeds 700505 and 700683 of tests/own/transformed_problems.py.
+ * Tests: test_a_large_quartic_is_solved, seeds 700505 and 700683 of tests/campaigns/transformed_problems.py.
  */
 static void
 judge_length(p2pi_jacobian_probes *self, p2p_view at_x, p2p_view at_probe)

@@ -233,7 +233,7 @@ take_sample(p2pi_valley_test *self, const double *f)
  * The corrector steps end when only rounding or the least damping keeps the residual from falling. If the errors of J
  * do, the damping rises to the error of the linear model per unit step. If the steps lead back to x, they resolve
  * the direction, so samples are needed only if the attempt itself has estimated a large error.
- * Test: seed 646643 of tests/own/transformed_problems.py.
+ * Test: seed 646643 of tests/campaigns/transformed_problems.py.
  */
 static void
 correct(p2pi_valley_test *self)

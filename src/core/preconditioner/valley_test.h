@@ -10,7 +10,7 @@
  * 3. A straight line is fitted to samples of u'F(x + s u), whose scatter shows the noise.
  *
  * The attempt fails if the force at x is significant, and the root of the line is far from x.
- * Tests: seeds 600079, 612791 and 613659 of tests/own/transformed_problems.py.
+ * Tests: seeds 600079, 612791 and 613659 of tests/campaigns/transformed_problems.py.
  *
  * Source: Allgower, Georg, "Introduction to Numerical Continuation Methods", 2003, chapter 2.
  */

@@ -11,7 +11,7 @@
  * certain fraction of |x_k|, so that a run that starts at its solution can terminate.
  *
  * The offset of a lone entry that starts far from its solution cannot be detected. Test:
- * tests/own/shifted_problems.py.
+ * tests/campaigns/shifted_problems.py.
  */
 #ifndef P2PI_SPANS_H
 #define P2PI_SPANS_H

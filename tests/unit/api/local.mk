@@ -23,7 +23,7 @@ check_api_CPPFLAGS = $(unit_cppflags)
 check_api_CFLAGS = $(unit_cflags)
 check_api_LDADD = $(unit_ldadd)
 
-# tests/examples.sh runs this program.
+# tests/docs/examples.sh runs this program.
 EXTRA_DIST += %D%/throwing.cc
 if HAVE_CXX
 check_SCRIPTS += throwing

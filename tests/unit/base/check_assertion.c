@@ -1,4 +1,4 @@
-/* A false assertion ends a test program. tests/symbols.sh shows that the installed library cannot abort. */
+/* A false assertion ends a test program. tests/packaging/symbols.sh shows that the installed library cannot abort. */
 #include "runner.h"
 
 #include "core/base/assertion.h"

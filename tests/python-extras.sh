@@ -1,3 +1,0 @@
-#!/bin/sh
-# The tests of the Python package that are slow, or need torch, scipy or another large package.
-exec "$SRCDIR/tests/python.sh" --extras=only "$@"
