@@ -9,7 +9,7 @@ mkdir bench && ln -s "$BUILDDIR"/bench/*_bench "$BUILDDIR/bench/peers_ring" "$BU
     ln -s "$P2POPT" "$BUILDDIR/.libs" "$BUILDDIR/python" "$BUILDDIR/Makefile" . || exit 99
 number='[0-9][0-9.e+-]*'
 
-part() { "$bench/run-bench.sh" --quick "$1" >table && "$PYTHON" -c 'import json, sys
+part() { "$bench/harness/run-bench.sh" --quick "$1" >table && "$PYTHON" -c 'import json, sys
 assert json.load(open("bench/results.json"))["results"]'; }
 
 # prints PATTERN COMMAND...: the command succeeds, and a line matches.
@@ -23,45 +23,45 @@ like_nist() {
     awk 'BEGIN { for (x = 50; x <= 600; x += 50) printf "%.15g %d\n", 200 * (1 - exp(-0.005 * x)), x }'
 }
 
-battery() { "$PYTHON" "$bench/regressions.py" --battery "$BUILDDIR" "$BUILDDIR" 'easy/12x*' 'table/easy1*' "$@"; }
+battery() { "$PYTHON" "$bench/releases/regressions.py" --battery "$BUILDDIR" "$BUILDDIR" 'easy/12x*' 'table/easy1*' "$@"; }
 
 script() {
     case $1 in
-    auto_situations) prints "^median $number" env BUDGET=0.2 "$PYTHON" "$bench/auto_situations.py" 1 13 ;;
+    auto_situations) prints "^median $number" env BUDGET=0.2 "$PYTHON" "$bench/methods/auto_situations.py" 1 13 ;;
     battery)
         prints '^solved: 3 of 3' battery 'vi-rows/30x*' --skip '*second-order=no' &&
             prints '^Marked: easy.*\(lost\), table.*\(lost\)$' without_goal battery --set-new rounds=5
         ;;
-    footprint) prints "^/.*$number\$" env WAIT=0.5 "$bench/footprint.sh" ;;
-    loop_gain) prints "^1000 +0\.[0-9]+\$" "$PYTHON" "$bench/loop_gain.py" ;;
+    footprint) prints "^/.*$number\$" env WAIT=0.5 "$bench/memory/footprint.sh" ;;
+    loop_gain) prints "^1000 +0\.[0-9]+\$" "$PYTHON" "$bench/methods/loop_gain.py" ;;
     nist)
         like_nist >Misra1a.dat && prints "^acold: 1 of 1 solved" env P2POPT_LIBRARY=.libs/libp2popt.so \
-            PYTHONPATH="$SRCDIR/python:python" "$PYTHON" "$bench/nist.py" . acold
+            PYTHONPATH="$SRCDIR/python:python" "$PYTHON" "$bench/problems/nist.py" . acold
         ;;
-    plan-on-a-link) prints "^sign( +$number){3}\$" without_goal "$bench/plan-on-a-link.sh" sign ;;
+    plan-on-a-link) prints "^sign( +$number){3}\$" without_goal "$bench/network/plan-on-a-link.sh" sign ;;
     public_vis)
         prints "^2 of 2 solved" env P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
-            "$PYTHON" -B "$bench/public_vis.py" . josephy td-grid
+            "$PYTHON" -B "$bench/problems/public_vis.py" . josephy td-grid
         ;;
-    read_speed) prints "^sparse.svm .* scikit-learn $number" env ROWS=100 "$PYTHON" "$bench/read_speed.py" "$P2POPT" ;;
+    read_speed) prints "^sparse.svm .* scikit-learn $number" env ROWS=100 "$PYTHON" "$bench/kernels/read_speed.py" "$P2POPT" ;;
     regressions)
         prints "^long-vector +CPU seconds( +$number){3}" without_goal \
-            "$PYTHON" "$bench/regressions.py" --shrink 100 --repeats 1 "$BUILDDIR" "$BUILDDIR"
+            "$PYTHON" "$bench/releases/regressions.py" --shrink 100 --repeats 1 "$BUILDDIR" "$BUILDDIR"
         ;;
     search_grid) prints "^cold .*$number" "$BUILDDIR/bench/search_grid" logistic:lambda=0.1 sample:heart cold ;;
     sparse)
         prints "^2 of 2 solved" env P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
-            "$PYTHON" "$bench/sparse.py" obstacle:8 transport:4
+            "$PYTHON" "$bench/problems/sparse.py" obstacle:8 transport:4
         ;;
-    train-digits) prints "^choco-adam +$number %" without_goal env ROUNDS=24 "$bench/train-digits.sh" ;;
+    train-digits) prints "^choco-adam +$number %" without_goal env ROUNDS=24 "$bench/training/train-digits.sh" ;;
     tune-situations)
-        prints "^(ok|MISS) +average/fast( +$number){2}" without_goal env BUDGET=3 "$bench/tune-situations.sh" average/fast
+        prints "^(ok|MISS) +average/fast( +$number){2}" without_goal env BUDGET=3 "$bench/methods/tune-situations.sh" average/fast
         ;;
     *) part "$1" ;;
     esac
 }
 
-parts=$(sed -n "s/^\(usual\|others\)='\(.*\)'\$/\2/p" "$bench/run-bench.sh")
+parts=$(sed -n "s/^\(usual\|others\)='\(.*\)'\$/\2/p" "$bench/harness/run-bench.sh")
 scripts='auto_situations battery footprint loop_gain nist plan-on-a-link public_vis read_speed regressions search_grid sparse train-digits tune-situations'
 [ $# -gt 0 ] || set -- $parts $scripts
 for name; do
@@ -76,9 +76,9 @@ done
 
 # A file is used if this script or another script of bench/ names it.
 all_are_used() {
-    for file in "$bench"/*.py "$bench"/*.sh $(grep -l '^main(' "$bench"/*.c); do
+    for file in "$bench"/*/*.py "$bench"/*/*.sh $(grep -l '^main(' "$bench"/*/*.c); do
         name=$(basename "${file%.*}")
-        grep -lw -e "$name" "$SRCDIR/tests/tools/bench.sh" "$bench"/*.py "$bench"/*.sh | grep -qvxF "$file" || echo "$name never runs"
+        grep -lw -e "$name" "$SRCDIR/tests/tools/bench.sh" "$bench"/*/*.py "$bench"/*/*.sh | grep -qvxF "$file" || echo "$name never runs"
     done >unused
     ! grep . unused
 }

@@ -10,7 +10,7 @@
 #include <string.h>
 
 /*
- * The constants of the formulas in error_gains.h. bench/loop_gain.py computes the margin of stability that they
+ * The constants of the formulas in error_gains.h. bench/methods/loop_gain.py computes the margin of stability that they
  * leave.
  */
 static const double FINE_ERROR = 0.1;

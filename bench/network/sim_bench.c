@@ -4,7 +4,7 @@
  * Usage: sim_bench P2POPT [NODES [DIM [ROUNDS]]]; default 10000 100 100.
  * The goals are the yardsticks: 60 seconds, and 20 kB for each node.
  */
-#include "bench.h"
+#include "../harness/bench.h"
 
 #include <fcntl.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "raw_ring.h"
 
-#include "bench.h"
+#include "../harness/bench.h"
 
 #include <errno.h>
 #include <pthread.h>

@@ -2,7 +2,7 @@
 # Eight encrypted sites solve breast-cancer to 1e-10. Each site has one line of 9600 bit/s in each direction, which also
 # carries the headers of Ethernet, IP and TCP. The goal is 600 s. The script needs root, for network namespaces.
 #
-# Usage: [P2POPT=PATH] [RATE=9.6kbit] bench/slow-links.sh [OPTION OF INIT]...
+# Usage: [P2POPT=PATH] [RATE=9.6kbit] bench/network/slow-links.sh [OPTION OF INIT]...
 set -eu
 p2popt=${P2POPT:-p2popt} rate=${RATE:-9.6kbit} space=p2popt-slow-$$ work=$(mktemp -d)
 ranks="0 1 2 3 4 5 6 7" hosts='' pids='' status=0

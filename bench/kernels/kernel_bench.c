@@ -4,7 +4,7 @@
  * Usage: kernel_bench [DIM [f32|f64]]; default 10000000 f32. GB/s count every stream that is read or written.
  *        kernel_bench -v prints the compiler and the BLAS kernels in use.
  */
-#include "bench.h"
+#include "../harness/bench.h"
 
 #include "core/compress/collective.h"
 #include "core/compress/kernels/hadamard.h"

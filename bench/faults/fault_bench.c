@@ -7,7 +7,7 @@
  * undisturbed run. The last rows compare LARGE nodes with NODES on a tiny problem, with known and with measured L and
  * mu. There, only single nodes crash. A run without a verdict has 10000 rounds.
  */
-#include "bench.h"
+#include "../harness/bench.h"
 #include "core/sim/sim_run.h"
 
 #include <math.h>

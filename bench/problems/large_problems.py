@@ -80,7 +80,9 @@ def uncentred(random, rows, features, factors):
 
 def sample(name: str):
     def some_rows(random, rows, features, length):
-        A, labels = load_svmlight_file(str(Path(__file__).parent / f"../share/data/{name}.svm.gz"), zero_based=False)
+        A, labels = load_svmlight_file(
+            str(Path(__file__).parent / f"../../share/data/{name}.svm.gz"), zero_based=False
+        )
         kept = np.arange(rows) * len(labels) // rows
         return A[kept], labels[kept]
 

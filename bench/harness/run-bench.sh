@@ -3,6 +3,7 @@
 # Usage: run-bench.sh [--quick] [PART...], in the build folder. With --quick, the sizes are tiny and the numbers useless.
 usual='engine sim overlap compressors alternatives memory aggregators gradients kernels'
 others='calls coarse convergence faults floods gossip language large link networks overhead peers regression restart robust robust-cost robust-sgd sgd sizes strangers torch worst'
+tree=$(cd "$(dirname "$0")/../.." && pwd)
 quick=
 [ "${1-}" != --quick ] || { quick=$1 && shift; }
 rows=bench/rows.tsv
@@ -10,10 +11,10 @@ result=bench/results.json
 # As nodes run: a pool of waiting threads would take turns from what is measured.
 export OPENBLAS_NUM_THREADS=1
 # Sample data of the source tree. The path is absolute, because some benchmarks change directory.
-export P2POPT_DATADIR="${P2POPT_DATADIR-$(cd "$(dirname "$0")/../share" && pwd)}"
+export P2POPT_DATADIR="${P2POPT_DATADIR-$tree/share}"
 
 python_bench() {
-    tree=$(dirname "$0")/.. script=$1
+    script=$1
     shift
     P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH=$tree/python:$tree/python/tests:python OMP_NUM_THREADS=1 \
         "${PYTHON:-python3}" -B "$tree/bench/$script" "$@"
@@ -22,9 +23,9 @@ python_bench() {
 measure() {
     case $1 in
     aggregators) bench/aggregator_bench ${quick:+20 1000} ;;
-    alternatives) python_bench alternatives.py ${quick:+64} ;;
-    calls) python_bench calls.py ${quick:+mean/3x4 logistic/20x8} ;;
-    coarse) python_bench gossip_compressors.py ./p2popt $quick ${BASELINE:+--baseline "$BASELINE"} ;;
+    alternatives) python_bench kernels/alternatives.py ${quick:+64} ;;
+    calls) python_bench problems/calls.py ${quick:+mean/3x4 logistic/20x8} ;;
+    coarse) python_bench methods/gossip_compressors.py ./p2popt $quick ${BASELINE:+--baseline "$BASELINE"} ;;
     compressors)
         dims=${quick:+1000}
         for dim in ${dims:-10000000 1000000 10000}; do
@@ -41,29 +42,29 @@ measure() {
             bench/fault_cost_bench --mixed sample:spam 1 1024 && bench/fault_bench 64 5 1024 10000
         fi
         ;;
-    floods) python_bench floods.py ./p2popt ${quick:+1} ;;
-    gossip) python_bench gossip.py ./p2popt $quick ;;
+    floods) python_bench memory/floods.py ./p2popt ${quick:+1} ;;
+    gossip) python_bench methods/gossip.py ./p2popt $quick ;;
     gradients) bench/gradient_bench ${quick:+20 5} && { [ -z "$quick" ] || bench/gradient_bench 2; } ;;
     kernels) bench/kernel_bench ${quick:+10000} ;;
-    language) python_bench language_model.py $quick ;;
-    large) python_bench large.py ./p2popt ${quick:+100 a9a text dense softmax lasso clicks uncentred exponentials} ;;
-    link) "$(dirname "$0")/peers-on-a-link.sh" ${quick:+10000} ;;
-    memory) "$(dirname "$0")/memory.sh" ${quick:+1000} ;;
-    overhead) python_bench overhead.py ./p2popt ${quick:+1} ;;
-    networks) (export SRCDIR="${SRCDIR-$(dirname "$0")/..}" && python_bench torch_gossip.py $quick) ;;
+    language) python_bench training/language_model.py $quick ;;
+    large) python_bench problems/large.py ./p2popt ${quick:+100 a9a text dense softmax lasso clicks uncentred exponentials} ;;
+    link) "$tree/bench/network/peers-on-a-link.sh" ${quick:+10000} ;;
+    memory) "$tree/bench/memory/memory.sh" ${quick:+1000} ;;
+    overhead) python_bench network/overhead.py ./p2popt ${quick:+1} ;;
+    networks) (export SRCDIR="${SRCDIR-$tree}" && python_bench training/torch_gossip.py $quick) ;;
     overlap) bench/overlap_bench ;;
-    peers) python_bench peers.py ${quick:+--entries 1000 --turns 1 --rounds 2} && bench/cipher_bench ;;
-    regression) python_bench large_regression.py ./p2popt ${quick:+4000} ;;
-    restart) python_bench sizes_restart.py ${quick:+300} ;;
-    robust) python_bench robust_rules.py $quick ;;
-    robust-cost) python_bench robust_rules.py --cost $quick ;;
-    robust-sgd) python_bench robust_sgd.py ./p2popt $quick ;;
-    sgd) python_bench sgd.py ./p2popt $quick ;;
+    peers) python_bench network/peers.py ${quick:+--entries 1000 --turns 1 --rounds 2} && bench/cipher_bench ;;
+    regression) python_bench problems/large_regression.py ./p2popt ${quick:+4000} ;;
+    restart) python_bench problems/sizes_restart.py ${quick:+300} ;;
+    robust) python_bench robust/robust_rules.py $quick ;;
+    robust-cost) python_bench robust/robust_rules.py --cost $quick ;;
+    robust-sgd) python_bench robust/robust_sgd.py ./p2popt $quick ;;
+    sgd) python_bench training/sgd.py ./p2popt $quick ;;
     sim) bench/sim_bench ./p2popt ${quick:+20 10 5} ;;
-    sizes) python_bench sizes.py ${quick:+20} ;;
-    strangers) python_bench strangers.py ./p2popt ${quick:+2} ;;
-    torch) python_bench torch_bench.py ${quick:+--quick link size slow-node adam adam-costs ten-million costs compressors} ;;
-    worst) python_bench worst_attack.py $quick ;;
+    sizes) python_bench problems/sizes.py ${quick:+20} ;;
+    strangers) python_bench memory/strangers.py ./p2popt ${quick:+2} ;;
+    torch) python_bench training/torch_bench.py ${quick:+--quick link size slow-node adam adam-costs ten-million costs compressors} ;;
+    worst) python_bench robust/worst_attack.py $quick ;;
     *)
         echo "run-bench.sh: no part $1, expected one of: $usual $others" >&2
         exit 2

@@ -6,7 +6,7 @@
  * number, f32, all at their default options, wrappers around topk or randk, then quantisers without an entropy code.
  * GB/s count the bytes of the vector once, for memcpy too.
  */
-#include "bench.h"
+#include "../harness/bench.h"
 #include "techniques.h"
 
 #include <p2popt/internal/all.h>

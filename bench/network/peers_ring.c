@@ -5,7 +5,7 @@
  * Each gradient sleeps for SLEEP seconds, as it would wait for an accelerator. The keys belong to the swarm description.
  * Each node prints its seconds for a round.
  */
-#include "bench.h"
+#include "../harness/bench.h"
 
 #include <arpa/inet.h>
 #include <p2popt.h>

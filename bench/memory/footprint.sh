@@ -7,7 +7,7 @@
 # The node is one of three processes with encrypted sockets, and has 30 entries. The tool runs it if the build has
 # one, unless WITHOUT_TOOL is set. It runs for WAIT seconds (5) before its memory is read.
 set -eu
-tree=$(cd "$(dirname "$0")/.." && pwd) build=$PWD work=$(mktemp -d) nodes=
+tree=$(cd "$(dirname "$0")/../.." && pwd) build=$PWD work=$(mktemp -d) nodes=
 trap 'kill $nodes 2>/dev/null || :; rm -rf "$work"' EXIT
 trap 'exit 1' INT TERM
 export LD_LIBRARY_PATH="$build/.libs"

@@ -10,7 +10,7 @@
  * without a verdict from all sites counts as infinite. It is given up after TIME_FACTOR times the simulated seconds of the
  * run without a fault.
  */
-#include "bench.h"
+#include "../harness/bench.h"
 #include "core/sim/sim_run.h"
 #include "core/wire/bundle.h"
 #include "core/wire/short_header.h"

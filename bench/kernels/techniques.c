@@ -1,7 +1,7 @@
 /* Each loop twice, from techniques.inc. */
 #include "techniques.h"
 
-#include "bench.h"
+#include "../harness/bench.h"
 #include "core/base/numeric/clones.h"
 
 #include <p2popt/random.h>

@@ -23,7 +23,7 @@ torch.optim.SGD([torch.zeros(1)], lr=1)
 
 
 def read_pictures():
-    with gzip.open(Path(__file__).resolve().parent.parent / "share/data/fashion10k.csv.gz") as file:
+    with gzip.open(Path(__file__).resolve().parents[2] / "share/data/fashion10k.csv.gz") as file:
         table = torch.from_numpy(np.loadtxt(file, np.float32, delimiter=","))
     return table[:, 1:].reshape(-1, 1, 28, 28), table[:, 0].long()
 

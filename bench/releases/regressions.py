@@ -16,11 +16,14 @@ import tempfile
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+HERE = Path(__file__).resolve().parent
+TREE = HERE.parents[1]
+sys.path.append(str(TREE / "bench/problems"))
+
 import battery
 from large_problems import PROBLEMS, Problem
 from process_cost import measure
 
-BENCH = Path(__file__).resolve().parent
 ALLOWED_RATIO = 1.1
 REPEATS = 3
 MIN_ROWS = 1000  # of a shrunken problem, so that every class occurs and the honest nodes have similar data
@@ -51,13 +54,13 @@ class Build:
             "P2POPT_LIBRARY": str(self.library),
             "PYTHONPATH": os.pathsep.join(map(str, packages)),
             "OPENBLAS_NUM_THREADS": "1",  # idle BLAS threads spin, which would count as CPU time
-            "P2POPT_DATADIR": os.pathsep.join([str(BENCH.parent / "share"), str(BENCH.parent)]),
+            "P2POPT_DATADIR": os.pathsep.join([str(TREE / "share"), str(TREE)]),
         }
 
     def compile(self, folder: Path, *sources: str) -> Path:
         """Compile C files of bench/ against this build, and return the program."""
         compiler, program = shlex.split(os.getenv("CC", "cc")), folder / "solve"
-        paths = [BENCH / source for source in sources]
+        paths = [HERE / source for source in sources]
         measure(*compiler, "-O2", "-I", self.include, *paths, self.library, "-lm", "-o", program)
         return program
 
@@ -93,7 +96,7 @@ def user_defined(dim: int, bounds: str):
 
 def training_loop(dim: int, rounds: int, method: str, compressor: str):
     def prepare(build, folder, shrink):
-        return [sys.executable, "-B", BENCH / "regressions_loop.py", dim // shrink, rounds, method, compressor]
+        return [sys.executable, "-B", HERE / "regressions_loop.py", dim // shrink, rounds, method, compressor]
 
     return prepare
 

@@ -5,7 +5,7 @@
  * vectors are normal; the last fifth of them are far away. Seconds are of one apply; the yardstick of a row is the
  * pass.
  */
-#include "bench.h"
+#include "../harness/bench.h"
 
 #include <p2popt/internal/all.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
  *
  * Usage: gradient_bench [ROWS FEATURES]; default some sizes.
  */
-#include "bench.h"
+#include "../harness/bench.h"
 
 #include <cblas.h>
 #include <p2popt/internal/all.h>

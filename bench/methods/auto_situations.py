@@ -16,7 +16,7 @@ import numpy as np
 
 P2POPT = os.path.abspath(os.environ.get("P2POPT", "p2popt"))
 BUDGET = os.environ.get("BUDGET", "10")
-TOPOLOGIES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "topologies")
+TOPOLOGIES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../topologies")
 
 BITS = "--compressor qinf:bits=4"
 CONVEX = [f"acold {BITS}", f"acold:step=auto*3 {BITS}", "tree-lbfgs"]

@@ -8,7 +8,7 @@
  * payload bits is the same count of this run, so that the ratio shows what frames and whole bytes cost, or entropy
  * codes save.
  */
-#include "bench.h"
+#include "../harness/bench.h"
 
 #include <math.h>
 #include <p2popt/internal/all.h>

@@ -9,7 +9,7 @@
  * so the node restarts after ABSENCE_SECONDS_MAX at the latest.
  * The output has the number of sites that the result of node 0 lacks, and then the entries of its model.
  */
-#include "bench.h"
+#include "../harness/bench.h"
 #include "core/sim/sim_run.h"
 
 #include <math.h>

@@ -115,7 +115,7 @@ def compare(data):
 
 def on_a_link(data):
     """The two links of a site share one line, in the namespaces and in the simulator."""
-    script = os.path.join(os.path.dirname(__file__), "slow-links.sh")
+    script = os.path.join(os.path.dirname(__file__), "../network/slow-links.sh")
     environment = dict(os.environ, P2POPT=P2POPT, RATE=f"{LINK_KBIT}kbit")
     for method in "acold", "opapc", "tree-lbfgs":
         command = [script, *task(data), "--method", method]

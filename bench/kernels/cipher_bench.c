@@ -3,7 +3,7 @@
  * All neighbours know the sender key, so each one also needs its own tag. The yardstick is the cipher of CURVE.
  * The last rows are for other ciphers with one key for each edge.
  */
-#include "bench.h"
+#include "../harness/bench.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -50,7 +50,7 @@ def problems(data):
 
 def write_data(folder):
     path = pathlib.Path(folder, "a9a.svm")
-    with gzip.open(pathlib.Path(__file__).parent.parent / "share/data/a9a.svm.gz", "rt") as rows:
+    with gzip.open(pathlib.Path(__file__).resolve().parents[2] / "share/data/a9a.svm.gz", "rt") as rows:
         path.write_text("".join(itertools.islice(rows, ROWS)))
     return str(path)
 

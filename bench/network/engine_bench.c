@@ -6,7 +6,7 @@
  * (default 5), payload bytes (default 100 10240 1048576). The engine runs dgd on the problem without a gradient: a
  * message is the iterate, and all there is to compute is the weighted mean.
  */
-#include "bench.h"
+#include "../harness/bench.h"
 #include "raw_ring.h"
 
 #include <jansson.h>
