@@ -2,7 +2,7 @@
  * The input is the dimension minus 1 in two bytes, and then an encoded Jacobian, which two children send. The sum must
  * stay finite, fit into a message, and not change when the node passes it on.
  */
-#include "core/preconditioner/jacobian_sums.h"
+#include "core/preconditioner/jacobian/jacobian_sums.h"
 
 #include <math.h>
 #include <stdlib.h>

@@ -7,10 +7,10 @@
  *     sums             p2pi_curvature_bytes
  *     sketch           the rest, which may be empty: the sum of the sketches of a child
  */
-#include "core/preconditioner/coordinates.h"
-#include "core/preconditioner/newton_step.h"
-#include "core/preconditioner/probes.h"
-#include "core/preconditioner/sketch_prox.h"
+#include "core/preconditioner/curvature/curvature_probes.h"
+#include "core/preconditioner/curvature/precond_builder.h"
+#include "core/preconditioner/variables/coordinates.h"
+#include "core/preconditioner/variables/sketch_prox.h"
 
 #include <math.h>
 #include <stdlib.h>

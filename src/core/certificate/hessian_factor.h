@@ -7,7 +7,7 @@
 #ifndef P2PI_HESSIAN_FACTOR_H
 #define P2PI_HESSIAN_FACTOR_H
 
-#include "core/preconditioner/face.h"
+#include "core/preconditioner/variables/active_face.h"
 
 /** R'R += S'S, where S is the factor `other`. work: dim entries. */
 void p2pi_factor_add(size_t dim, double *factor, const double *other, double *work);

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 #include "core/collective/route.h"
-#include "core/preconditioner/coordinates.h"
+#include "core/preconditioner/variables/coordinates.h"
 #include "core/problem/prox.h"
 
 #include <p2popt/pace.h>

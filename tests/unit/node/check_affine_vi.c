@@ -1,6 +1,6 @@
 /* The interior-point solver of the Newton attempts, on problems with known solutions. */
 #include "core/base/sparse/sparse_lu.h"
-#include "core/preconditioner/affine_vi.h"
+#include "core/preconditioner/newton/affine_vi.h"
 #include "runner.h"
 
 #include <math.h>

@@ -1,7 +1,7 @@
 /* Newton attempts despite scarce memory and slow links. The linker redirects several functions to this file. */
 #include "core/node/checks/common/check_state.h"
 #include "core/node/protocol/components.h"
-#include "core/preconditioner/jacobian_probes.h"
+#include "core/preconditioner/jacobian/jacobian_probes.h"
 #include "swarms.h"
 
 #include <math.h>

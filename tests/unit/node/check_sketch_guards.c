@@ -1,7 +1,7 @@
 /* The rules of the sketches and of a face (core/preconditioner) for functions and messages that are degenerate. */
 #include "core/base/numeric/double_vectors.h"
-#include "core/preconditioner/face.h"
-#include "core/preconditioner/sketch_prox.h"
+#include "core/preconditioner/variables/active_face.h"
+#include "core/preconditioner/variables/sketch_prox.h"
 #include "runner.h"
 
 #include <math.h>

@@ -8,7 +8,7 @@
 #define P2PI_INVERSE_HESSIAN_H
 
 #include "core/method/tree/doubles.h"
-#include "core/preconditioner/hessian_sketch.h"
+#include "core/preconditioner/sketch/hessian_sketch.h"
 
 enum { P2PI_PAIRS_MAX = 100 };
 

@@ -20,7 +20,7 @@
  */
 #include "core/method/automatic.h"
 #include "core/method/tree/tree_root.h"
-#include "core/preconditioner/nystrom.h"
+#include "core/preconditioner/sketch/nystrom.h"
 #include "core/problem/bound.h"
 
 #include <float.h>

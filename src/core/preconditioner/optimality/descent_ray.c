@@ -1,0 +1,100 @@
+/* Computes the slope of f along the displacement of the run, and the evidence for a ray (descent_ray.h). */
+#include "core/preconditioner/optimality/descent_ray.h"
+
+#include "core/base/numeric/double_vectors.h"
+#include "core/preconditioner/vi/infeasibility_ray.h"
+
+#include <math.h>
+
+/* An entry this large leaves eight orders of magnitude before a float overflows. */
+static const double REACH_MAX = 1e30;
+
+/* ---- constants, chosen empirically */
+
+/* The slope persists while it keeps this share of its first value. */
+static const double SLOPE_SHARE = 0.5;
+/* A ray is possible once |d / t| has grown by this factor, and likely once the largest entry has grown by the next. */
+static const double POSSIBLE_GROWTH = 64, LIKELY_GROWTH = 1e6;
+/* x also grows steadily while it recovers from tiny scales, so an entry must move this far. Small units only delay. */
+static const double REACH_MIN = 1e3;
+/* A slope below this multiple of the effect of rounding errors is unreliable. They too can make x drift. */
+enum { ROUNDING_MARGIN = 16 };
+
+typedef struct {
+    const p2p_problem *problem;
+    p2p_view x, start;
+} displacement;
+
+/* Returns d_k, or 0 if the entry cannot be part of a ray. */
+static double
+outward_move(const displacement *d, size_t k)
+{
+    const p2pi_limits limits = p2pi_limits_of(d->problem, k);
+    const double x_k = p2p_vec_get(d->x, k), d_k = x_k - p2p_vec_get(d->start, k);
+    p2pi_simplex simplex;
+
+    if ((x_k > 0) != (d_k > 0) || isfinite(d_k > 0 ? limits.upper : limits.lower))
+        return 0;
+    for (size_t part = 0; p2pi_next_simplex(d->problem, &part, &simplex);)
+        if (k >= simplex.from && k < simplex.end)
+            return 0;
+    return d_k;
+}
+
+static p2pi_ray_point
+measure(const p2pi_measurement *m, const p2pi_precond *next, p2p_view start)
+{
+    const displacement d = { m->problem, view(next->dim, m->x), start };
+    double fall = 0, squares = 0, reach = 0;
+
+    for (size_t k = 0; k < next->dim; k++) {
+        const double d_k = outward_move(&d, k), scaled = d_k / p2pi_scale_value(next->scales[k]);
+
+        fall -= m->g[k] * d_k + p2pi_limits_of(m->problem, k).l1 * fabs(d_k);
+        squares += scaled * scaled;
+        reach = fmax(reach, fabs(d_k));
+    }
+    return (p2pi_ray_point){ squares > 0 ? fall / sqrt(squares) : 0, sqrt(squares), reach };
+}
+
+/*
+ * The scaled curvatures are about 1, so the rounding errors of x change the slope by about precision |d / t|. Nearly
+ * collinear variables can have a minimum close to that limit, so only a very long move may end before it.
+ * Test: test_flat_directions_cause_a_warning.
+ */
+void
+p2pi_descent_ray_follow(p2pi_descent_ray *self, const p2pi_measurement *m, const p2pi_precond *next, p2p_view start)
+{
+    const p2pi_ray_point now = measure(m, next, start);
+    const double rounding = m->sums->head.precision * now.length;
+
+    self->evidence = P2PI_NO_RAY;
+    if (!(self->first.slope > 0 && now.slope >= SLOPE_SHARE * self->first.slope)) {
+        self->first = now.slope > ROUNDING_MARGIN * rounding ? now : (p2pi_ray_point){ 0 };
+        return;
+    }
+    const double growth = now.length / self->first.length;
+
+    if (growth < POSSIBLE_GROWTH || now.reach < REACH_MIN)
+        return;
+    const bool is_far = now.reach >= LIKELY_GROWTH * self->first.reach;
+    const bool nears_rounding = self->first.slope <= ROUNDING_MARGIN * rounding;
+    const bool is_hidden = self->first.slope <= rounding || (nears_rounding && growth >= LIKELY_GROWTH);
+
+    if (is_hidden || (is_far && now.reach >= REACH_MAX))
+        self->evidence = P2PI_RAY_IS_SHOWN;
+    else
+        self->evidence = is_far || nears_rounding ? P2PI_RAY_IS_LIKELY : P2PI_RAY_IS_POSSIBLE;
+}
+
+static double
+growth_of(const void *d, size_t k)
+{
+    return fabs(outward_move(d, k));
+}
+
+uint32_t
+p2pi_descent_ray_entries(const p2p_problem *problem, p2p_view x, p2p_view start, uint32_t *out, uint32_t most)
+{
+    return p2pi_fastest_entries(growth_of, &(displacement){ problem, x, start }, x.dim, out, most);
+}

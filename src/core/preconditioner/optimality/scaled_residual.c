@@ -1,0 +1,84 @@
+/* The scaled residual and the regulariser of scaled_residual.h. */
+#include "core/preconditioner/optimality/scaled_residual.h"
+
+#include "core/base/numeric/double_vectors.h"
+
+#include <math.h>
+
+/*
+ * Without a prox the slope is computed directly as t g, because (x - t^2 g) - x would lose a small gradient to
+ * cancellation.
+ */
+p2pi_scaled_residual
+p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_precond *precond, double *work)
+{
+    const size_t dim = m->problem->dim;
+    double *x = work, *y = work + dim; /* y is first the gradient, and at last the scaled step */
+    const p2pi_scales *centres = p2pi_precond_centres(precond->head, m->problem);
+    const p2pi_scale *scales = precond->scales;
+
+    p2p_vec_copy(vec(dim, x), view(dim, m->x));
+    p2p_vec_copy(vec(dim, y), view(dim, m->g));
+    p2pi_scales_centre(centres, vec(dim, x));
+    p2pi_scales_centre_gradient(centres, vec(dim, y));
+    /* domain.active: the problem has constraints or a regulariser. */
+    if (m->problem->domain.active) {
+        double *steps = work + 2 * dim;
+
+        for (size_t k = 0; k < dim; k++) {
+            steps[k] = p2pi_scale_value(scales[k]) * p2pi_scale_value(scales[k]);
+            y[k] = x[k] - steps[k] * y[k];
+        }
+        p2pi_limits_prox(m->problem, steps, y);
+    }
+    for (size_t k = 0; k < dim; k++) {
+        const double t = p2pi_scale_value(scales[k]);
+
+        y[k] = m->problem->domain.active ? (y[k] - x[k]) / t : t * y[k];
+        x[k] /= t;
+    }
+    return (p2pi_scaled_residual){ p2p_vec_norm2(view(dim, x)), p2p_vec_norm2(view(dim, y)) };
+}
+
+p2pi_regulariser
+p2pi_regulariser_of(const p2p_problem *problem, const p2pi_precond *precond)
+{
+    return (p2pi_regulariser){ precond, precond->head->has_matrix ? p2pi_large_offsets(problem) : NULL };
+}
+
+double
+p2pi_regulariser_scale(p2pi_regulariser self, size_t k)
+{
+    const p2pi_scales *c = self.centres;
+    const double t = p2pi_scale_value(self.precond->scales[k]);
+
+    if (c == NULL || k >= c->outputs * c->features)
+        return t;
+    const size_t intercept = c->outputs * c->features + k / c->features;
+
+    return fmax(t, p2pi_scale_value(self.precond->scales[intercept]) * c->factors[k] / c->factors[intercept]);
+}
+
+/* The centring C^-1 differs from C only in the sign of its off-diagonal entries, and row k of C is C'e_k. */
+void
+p2pi_regulariser_row(p2pi_regulariser self, size_t k, double curvature, double *row)
+{
+    const double diagonal = sqrt(curvature) / p2pi_regulariser_scale(self, k);
+
+    p2p_vec_zero(vec(self.precond->dim, row));
+    row[k] = -diagonal;
+    p2pi_scales_centre_gradient(self.centres, vec(self.precond->dim, row));
+    row[k] = diagonal;
+}
+
+double
+p2pi_regulariser_norm(p2pi_regulariser self, const double *x, double *work)
+{
+    const size_t dim = self.precond->dim;
+
+    p2p_vec_copy(vec(dim, work), view(dim, x));
+    p2pi_scales_centre(self.centres, vec(dim, work));
+    for (size_t k = 0; k < dim; k++)
+        work[k] /= p2pi_regulariser_scale(self, k);
+    return p2p_vec_norm2(view(dim, work));
+}

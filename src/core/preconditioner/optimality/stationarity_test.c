@@ -1,0 +1,355 @@
+/*
+ * Computes the Newton step by conjugate gradients, and its relative length (stationarity_test.h). The step is confined
+ * to the active face of the feasible set. A residual is the length of a gradient in the preconditioned norm.
+ */
+#include "core/preconditioner/optimality/stationarity_test.h"
+
+#include "core/base/numeric/double_vectors.h"
+#include "core/preconditioner/variables/active_face.h"
+#include "core/problem/residual.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- constants, chosen empirically */
+
+/* The step is complete when the predicted rest of it is at most this share of the allowed error. */
+static const double REST_SHARE = 0.1;
+/* A probe is this many times as long as the expected step, and grows by the same factor. */
+enum { OVERSHOOT = 64 };
+/* A step of this many rounding errors of x is always allowed. */
+enum { ROUNDINGS_MIN = 4 };
+/* A step that is already too long ends when it has reduced the residual to this share. */
+static const double LONG_STEP_SHARE = 0.1;
+/* A short step continues to the noise level if its first residual is at most this multiple of that level. */
+enum { NOISE_RATIO_MAX = 1000 };
+/* Noise and the order of summation may enlarge the residual by this factor if the gradient is computed again. */
+enum { REPETITION_MARGIN = 4 };
+
+enum { VECTORS = 7 };
+
+struct p2pi_stationarity_test {
+    const p2p_problem *problem;
+    size_t dim;
+    p2pi_precond precond; /* its origin is the tested point x, and its gradient the one there */
+    p2pi_face face;       /* used only with a matrix */
+    double size;          /* |x / t| */
+    double longest_step;  /* the largest |step / t| that passes */
+    double farthest;      /* a step ends once it is longer than this */
+    double first;         /* the residual at x */
+    double enough;        /* the residual that completes the step */
+    double wanted;        /* the residual to which a short step continues; at most `enough` */
+    bool is_complete;     /* the residual has been down to `enough` */
+    bool is_doubted;      /* a Newton attempt has failed */
+    double share;         /* the multiple of `direction` that is probed */
+    double *y, *g;        /* x plus the step so far, and the interpolated gradient there */
+    double *direction;
+    double *move, *change; /* from y to the probe, and of the gradient */
+    double *work;          /* two vectors */
+    uint8_t *held;         /* 1 for each entry that the step leaves unchanged */
+    double memory[];
+};
+
+static const p2pi_scales *
+centres_of(const p2pi_stationarity_test *self)
+{
+    return p2pi_precond_centres(self->precond.head, self->problem);
+}
+
+/* Returns |(a - b) / t| in the centred variables. b may be NULL. */
+static double
+distance(const p2pi_stationarity_test *self, const double *a, const double *b)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        self->work[k] = a[k] - (b != NULL ? b[k] : 0);
+    p2pi_scales_centre(centres_of(self), vec(self->dim, self->work));
+    return p2pi_regulariser_norm(p2pi_regulariser_of(self->problem, &self->precond), self->work,
+                                 self->work + self->dim);
+}
+
+/* Returns the length of the step so far. */
+static double
+step_length(const p2pi_stationarity_test *self)
+{
+    return distance(self, self->y, self->precond.origin);
+}
+
+/* The test stays on one side of each kink of the 1-norm, where that term is linear. */
+static double
+side_of(const p2pi_stationarity_test *self, size_t k)
+{
+    return copysign(1, self->precond.origin[k] != 0 ? self->precond.origin[k] : -self->precond.gradient[k]);
+}
+
+/* Returns entry k of the gradient on the face, including that of the 1-norm. */
+static double
+with_penalty(const p2pi_stationarity_test *self, size_t k, double g_k)
+{
+    return self->held[k] ? 0 : g_k + side_of(self, k) * p2pi_limits_of(self->problem, k).l1;
+}
+
+/* Set `direction` to the preconditioned direction of steepest descent, and return the residual. */
+static double
+descend(p2pi_stationarity_test *self)
+{
+    const p2p_vec direction = vec(self->dim, self->direction);
+
+    if (self->precond.head->has_matrix) {
+        p2pi_face_pull(&self->face, self->g, self->work);
+        p2pi_face_push(&self->face, self->work, self->direction);
+    } else {
+        p2p_vec_copy(direction, view(self->dim, self->g));
+        p2pi_scales_centre_gradient(centres_of(self), direction);
+        for (size_t k = 0; k < self->dim; k++)
+            self->direction[k] *= self->held[k] ? 0 : pow(p2pi_scale_value(self->precond.scales[k]), 2);
+        p2pi_scales_uncentre(centres_of(self), direction);
+    }
+    p2p_vec_scale(direction, -1);
+    return sqrt(fmax(-dot(self->dim, self->g, self->direction), 0));
+}
+
+static void
+set_gradient(p2pi_stationarity_test *self, p2p_view g)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        self->g[k] = with_penalty(self, k, p2p_vec_get(g, k));
+}
+
+/* Hold the entries that the gradient keeps on a limit, and those of a simplex, whose total clipping would change. */
+static void
+choose_face(p2pi_stationarity_test *self, const p2pi_measurement *m)
+{
+    p2pi_simplex simplex;
+
+    memset(self->held, 1, self->dim);
+    p2pi_limits_release(self->problem, m->x, m->g, self->held);
+    for (size_t part = 0; p2pi_next_simplex(self->problem, &part, &simplex);)
+        memset(self->held + simplex.from, 1, simplex.end - simplex.from);
+}
+
+/*
+ * Estimates the least scaled curvature without a further gradient, from the move of the last cycle and from the speed
+ * of the run. An accelerated method reduces its residual by the factor e in about sqrt(1 / curvature) hops.
+ */
+static double
+least_curvature(const p2pi_stationarity_test *self, const p2pi_measurement *m, const p2pi_precond *last, double hops)
+{
+    const double rate = log(p2pi_residual_goal(self->problem)) / hops;
+    double bend = 0;
+
+    for (size_t k = 0; p2pi_precond_exists(last) && k < self->dim; k++)
+        bend += (m->g[k] - last->gradient[k]) * (m->x[k] - last->origin[k]);
+    return bend > 0 ? fmin(bend / pow(distance(self, m->x, last->origin), 2), fmin(rate * rate, 1)) : 0;
+}
+
+/* A matrix concentrates the noise in the flat directions. Otherwise each direction has an equal share of it. */
+double
+p2pi_stationarity_noise(const p2pi_measurement *m, const p2pi_precond *next)
+{
+    return m->sums->head.noise / m->weight / (next->head->has_matrix ? 1 : sqrt((double)next->dim));
+}
+
+static p2pi_stationarity_test *
+allocate(const p2p_problem *problem, const p2pi_precond *next)
+{
+    const size_t dim = problem->dim, of_precond = p2pi_precond_bytes(dim, false);
+    const size_t doubles = VECTORS * dim + (next->head->has_matrix ? p2pi_face_doubles(dim) : 0);
+    p2pi_stationarity_test *self = calloc(1, sizeof *self + doubles * sizeof(double) + of_precond + dim);
+
+    if (self == NULL)
+        return NULL;
+    double *v = self->memory;
+
+    *self = (p2pi_stationarity_test){ problem,
+                                      dim,
+                                      .y = v,
+                                      .g = v + dim,
+                                      .direction = v + 2 * dim,
+                                      .move = v + 3 * dim,
+                                      .change = v + 4 * dim,
+                                      .work = v + 5 * dim };
+    self->precond = p2pi_precond_in(memcpy(v + doubles, next->head, of_precond), dim, false);
+    self->held = (uint8_t *)(v + doubles) + of_precond;
+    if (next->head->has_matrix)
+        self->face = p2pi_face_in(v + VECTORS * dim, problem);
+    return self;
+}
+
+/* Uses self->y as scratch. */
+static double
+longest_step(const p2pi_stationarity_test *self, p2pi_stationarity_demand demand)
+{
+    if (demand.start.dim > 0)
+        p2p_vec_convert(vec(self->dim, self->y), demand.start);
+    const double reference = fmin(self->size, distance(self, self->precond.origin, self->y));
+
+    return fmax(demand.allowed * reference, ROUNDINGS_MIN * p2p_dtype_epsilon(self->problem->type) * self->size);
+}
+
+/* Returns the multiple of `direction` that is as long as x. */
+static double
+share_of_size(const p2pi_stationarity_test *self)
+{
+    return self->size / distance(self, self->direction, NULL);
+}
+
+/*
+ * The rest of the step is predicted as the direction of steepest descent, divided by the least curvature.
+ * Tests: test_a_failed_attempt_is_followed_by_probes, test_a_short_step_continues_down_to_the_noise.
+ */
+p2p_status
+p2pi_stationarity_test_new(const p2pi_measurement *m, const p2pi_precond *last, const p2pi_precond *next,
+                           p2pi_stationarity_demand demand, p2pi_stationarity_test **out)
+{
+    p2pi_stationarity_test *self = allocate(m->problem, next);
+
+    *out = NULL;
+    if (self == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory to test a stationary point of %zu parameters", next->dim);
+    choose_face(self, m);
+    if (next->head->has_matrix)
+        p2pi_face_build(&self->face, next, self->held, 0);
+    self->size = distance(self, m->x, NULL);
+    self->longest_step = longest_step(self, demand);
+    self->farthest = demand.follows_ray ? OVERSHOOT * self->size : self->size;
+    memcpy(self->y, m->x, self->dim * sizeof *self->y);
+    set_gradient(self, view(self->dim, m->g));
+    self->first = descend(self);
+    self->share = fmin(OVERSHOOT, share_of_size(self));
+    self->is_doubted = demand.curvature > 0;
+    const double known = self->is_doubted ? demand.curvature : INFINITY;
+    const double curvature = fmin(least_curvature(self, m, last, demand.hops), known);
+    const double predicted = distance(self, self->direction, NULL) / curvature;
+    const double negligible = self->first * REST_SHARE * self->longest_step / predicted;
+    const double noise = p2pi_stationarity_noise(m, next);
+
+    self->enough = fmin(fmax(negligible, noise), demand.residual_max);
+    self->wanted = self->first <= NOISE_RATIO_MAX * noise ? fmin(noise, self->enough) : self->enough;
+    if (self->first > (self->is_doubted ? 0 : self->enough) && self->size > 0)
+        *out = self;
+    else
+        free(self);
+    return P2P_OK;
+}
+
+/* The preconditioned curvature is typically about 1, so the step of steepest descent predicts the Newton step. */
+bool
+p2pi_stationarity_test_is_premature(const p2pi_stationarity_test *self)
+{
+    return distance(self, self->direction, NULL) > self->longest_step;
+}
+
+/* The move is taken from the probe as it is sent, after clipping and rounding. */
+void
+p2pi_stationarity_test_probe(p2pi_stationarity_test *self, p2p_vec out)
+{
+    for (size_t k = 0; k < self->dim; k++) {
+        const p2pi_limits limits = p2pi_limits_of(self->problem, k);
+        const double z = p2pi_clip(self->y[k] + self->share * self->direction[k], limits.lower, limits.upper);
+
+        p2p_vec_set(out, k, limits.l1 > 0 && z * side_of(self, k) < 0 ? 0 : z);
+        self->move[k] = p2p_vec_get(p2p_view_of(out), k) - self->y[k];
+    }
+}
+
+static p2pi_step_state
+final_state(const p2pi_stationarity_test *self)
+{
+    return step_length(self) <= self->longest_step ? P2PI_STEP_IS_SHORT : P2PI_STEP_IS_LONG;
+}
+
+/*
+ * The probe has not passed the minimum on its line. If even the longest one is no descent, bounds or rounding leave
+ * nothing of the direction, and the step is complete.
+ */
+static p2pi_step_state
+lengthen_probe(p2pi_stationarity_test *self, bool descends)
+{
+    const double longest = OVERSHOOT * share_of_size(self);
+
+    if (self->share < longest) {
+        self->share = fmin(OVERSHOOT * self->share, longest);
+        return P2PI_STEP_NEEDS_PROBE;
+    }
+    if (!descends)
+        return final_state(self);
+    p2p_vec_axpy(vec(self->dim, self->y), 1, view(self->dim, self->move));
+    return P2PI_STEP_IS_ENDLESS;
+}
+
+/*
+ * Go to the minimum on the line. The next direction is conjugate to the move by the formula of Hestenes and Stiefel,
+ * which also holds for a move that has been clipped or rounded. A long step ends early, because the interpolated
+ * gradient is then inaccurate.
+ *
+ * If neither an attempt nor this step has found a minimum within the size of x, the slope must not be forgotten when x
+ * has grown until its noise hides it. Test: test_a_failed_attempt_on_a_ray_gives_no_success.
+ */
+static p2pi_step_state
+interpolate(p2pi_stationarity_test *self, double fall, double bend)
+{
+    const size_t dim = self->dim;
+
+    p2p_vec_axpy(vec(dim, self->y), fall / bend, view(dim, self->move));
+    p2p_vec_axpy(vec(dim, self->g), fall / bend, view(dim, self->change));
+    const p2pi_step_state state = final_state(self);
+    const double residual = descend(self);
+
+    self->is_complete |= residual <= self->enough;
+    if (step_length(self) > self->farthest)
+        return self->is_doubted && state == P2PI_STEP_IS_LONG ? P2PI_STEP_IS_ENDLESS : state;
+    if (residual <= (state == P2PI_STEP_IS_LONG ? fmax(self->enough, LONG_STEP_SHARE * self->first) : self->wanted))
+        return state;
+    p2p_vec_axpy(vec(dim, self->direction), -dot(dim, self->direction, self->change) / bend, view(dim, self->move));
+    self->share = fmin(OVERSHOOT * fmax(self->share * fall / bend, 1), share_of_size(self));
+    return P2PI_STEP_NEEDS_PROBE;
+}
+
+/* The slope along the move rises from -fall by `bend`. A probe outside the domain of f is shortened. */
+static p2pi_step_state
+advance(p2pi_stationarity_test *self, p2p_view g)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        self->change[k] = with_penalty(self, k, p2p_vec_get(g, k)) - self->g[k];
+    const double fall = -dot(self->dim, self->g, self->move), bend = dot(self->dim, self->change, self->move);
+
+    if (!isfinite(bend)) {
+        self->share /= sqrt(OVERSHOOT);
+        return P2PI_STEP_NEEDS_PROBE;
+    }
+    return fall > 0 && bend >= fall ? interpolate(self, fall, bend) : lengthen_probe(self, fall > 0);
+}
+
+p2pi_step_state
+p2pi_stationarity_test_take(p2pi_stationarity_test *self, p2p_view g, bool is_last)
+{
+    const p2pi_step_state state = advance(self, g);
+
+    return state == P2PI_STEP_NEEDS_PROBE && is_last && self->is_complete ? final_state(self) : state;
+}
+
+double
+p2pi_stationarity_test_residual(const p2pi_stationarity_test *self)
+{
+    return self->first;
+}
+
+p2p_view
+p2pi_stationarity_test_origin(const p2pi_stationarity_test *self)
+{
+    return view(self->dim, self->precond.origin);
+}
+
+p2p_view
+p2pi_stationarity_test_end(const p2pi_stationarity_test *self)
+{
+    return view(self->dim, self->y);
+}
+
+bool
+p2pi_stationarity_test_confirms(p2pi_stationarity_test *self, p2p_view g)
+{
+    set_gradient(self, g);
+    return p2p_vec_first_nonfinite(g) == g.dim && descend(self) <= REPETITION_MARGIN * self->first;
+}
