@@ -1,7 +1,7 @@
 /*
  * A coupled problem in an event loop: each process controls one charger in a car park. Every car must be charged
  * before it leaves, but the total power in any hour is limited to 4 kW per charger. No charger sends its demand or
- * its schedule; see p2popt-local(7).
+ * its schedule; see p2popt-coupled(7).
  *
  *     p2popt init --nodes 3 --output park
  *     charge park/swarm.yaml park/node-0.cert_secret KWH HOURS

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Five firms find their Nash equilibrium. Each one knows only its own costs; see p2popt-custom-vi(7)."""
+"""Five firms find their Nash equilibrium. Each one knows only its own costs; see p2popt-vi(7)."""
 
 from functools import partial
 

@@ -1,6 +1,6 @@
 /*
  * A matrix game as a variational inequality on a product of two simplices. Players u and v play rock, paper and
- * scissors for stakes, and each of three nodes knows one row of the payoff matrix; see p2popt-custom-vi(7).
+ * scissors for stakes, and each of three nodes knows one row of the payoff matrix; see p2popt-vi(7).
  */
 #include <p2popt.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /*
  * Cooperative localisation. Each robot measures its offsets to the robots in radio range, and robot 0 (the anchor)
- * knows where it is. A robot's variables are its position and copies of its neighbours' positions; see p2popt-local(7).
+ * knows where it is. A robot's variables are its position and copies of its neighbours' positions; see p2popt-coupled(7).
  *
  * The program simulates all robots and prints their least-squares positions.
  */

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Distributed model predictive control of a vehicle platoon; see p2popt-local(7).
+"""Distributed model predictive control of a vehicle platoon; see p2popt-coupled(7).
 
 Positions are deviations from each car's place in the formation. Each car plans its next positions under an
 acceleration limit, using a copy of the plan of the car in front. All cars then apply the first step of their plans

@@ -7,7 +7,7 @@
     for i in 0 1 2; do power_flow.py grid/swarm.yaml grid/node-$i.cert_secret & done; wait
 
 The grid and the loads are public, and each region supplies only the costs of its own generators. This does not keep
-them secret: the node that computes the Newton steps can infer them from the sums; see p2popt-privacy(7).
+them secret: the node that computes the Newton steps can infer them from the sums; see p2popt-security(7).
 x holds the outputs of the generators in MW, followed by the voltage angles of the buses in radians.
 """
 

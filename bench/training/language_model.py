@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Trains a small transformer on four simulated nodes, for the recipe of SLOW LINKS in p2popt-python(7).
+"""Trains a small transformer on four simulated nodes, for the recipe of SLOW LINKS in p2popt-pytorch(7).
 
 The output has the format of run-bench.sh. The yardstick of the loss is DDP.
 """

@@ -1,6 +1,6 @@
 """Fine-tunes a language model with LoRA and the Hugging Face Trainer, sending only the adapters' gradients.
 
-Start one process at each site, with the ranks 0, 1 and so on; see p2popt-launch(7):
+Start one process at each site, with the ranks 0, 1 and so on; see p2popt-deploy(7):
 
     P2POPT_MEET=HOST:PORT P2POPT_SECRET=... P2POPT_NODES=2 P2POPT_RANK=0 python lora_trainer.py FOLDER
 

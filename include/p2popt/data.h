@@ -129,7 +129,7 @@ P2P_API p2p_status p2p_swarm_set_table(struct p2p_swarm *swarm, const char *file
 /**
  * Privacy options and the initial model for a node that trains on a data set. Pass it in the `table` member of
  * p2p_node_config for a built-in problem. Consent and limits apply to its own data file (shard=own), and to any file
- * that a configuration file names; see p2popt-privacy(7). Zero the struct, then set the members that you need.
+ * that a configuration file names; see p2popt-security(7). Zero the struct, then set the members that you need.
  */
 typedef struct p2p_table_config {
     size_t size;          /* sizeof(p2p_table_config) */
@@ -139,7 +139,7 @@ typedef struct p2p_table_config {
     const char *sent_log; /* optional audit log, to which the node appends what it sent, to whom and when */
     /**
      * A borrowed model from which to warm-start a built-in problem, or NULL. Features and classes are matched by
-     * name, and those that the model lacks start at 0. The nodes agree on one initial point; see p2popt-model(5). A
+     * name, and those that the model lacks start at 0. The nodes agree on one initial point; see p2popt-results(5). A
      * checkpoint takes precedence. The run fails with P2P_EINVAL if the model is incompatible with the problem.
      */
     const struct p2p_model *start;

@@ -1,7 +1,7 @@
 /*
  * Starting a swarm under a launcher such as srun or mpirun, without configuration or key files. Each rank generates a
  * key pair in memory and listens on a free port, and an all-gather distributes the endpoints and public keys. See
- * p2popt-launch(7).
+ * p2popt-deploy(7).
  */
 #ifndef P2POPT_LAUNCH_H
 #define P2POPT_LAUNCH_H
@@ -20,7 +20,7 @@ typedef p2p_status p2p_prepare_fn(void *user, p2p_swarm *swarm, size_t nodes);
 /** The inputs and outputs of p2p_swarm_launched and p2p_swarm_gather. Zero it, then set `size` and any inputs. */
 typedef struct {
     size_t size;             /* sizeof(p2p_launch) */
-    const char *interface;   /* network interface to listen on, such as "ib0"; NULL: see p2popt-launch(7) */
+    const char *interface;   /* network interface to listen on, such as "ib0"; NULL: see p2popt-deploy(7) */
     const char *coordinator; /* optional host that all ranks can reach, whose route selects the interface */
     p2p_prepare_fn *prepare; /* NULL: each rank keeps its own settings */
     p2p_log_fn *on_log;      /* receives notices about long waits; may be NULL */

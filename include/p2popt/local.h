@@ -7,7 +7,7 @@
  *
  * A copy is a consensus constraint between neighbours i and j. A budget is a shared resource, whose constraint may
  * also be an equality. The costs and sets must be convex. The method admm (Bastianello et al., arXiv:1901.09252)
- * solves these problems; see p2popt-local(7) for a complete program.
+ * solves these problems; see p2popt-coupled(7) for a complete program.
  */
 #ifndef P2POPT_LOCAL_H
 #define P2POPT_LOCAL_H

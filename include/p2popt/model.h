@@ -1,6 +1,6 @@
 /*
  * Saving, loading and applying trained models. A model is the solution of a built-in problem in a form that can
- * predict the labels of new rows. p2popt-model(5) describes its file, model.json.
+ * predict the labels of new rows. p2popt-results(5) describes its file, model.json.
  */
 #ifndef P2POPT_MODEL_H
 #define P2POPT_MODEL_H
@@ -79,7 +79,7 @@ typedef struct {
     const p2p_array *arrays; /* the weights as doubles, in the order given under p2p_model_kind */
     size_t array_count;
     p2p_tolerance_state reached;
-    size_t failed_sites, unconfirmed_sites; /* the lengths of these two lists in the file; see p2popt-model(5) */
+    size_t failed_sites, unconfirmed_sites; /* the lengths of these two lists in the file; see p2popt-results(5) */
     const char *const *warnings;            /* about heterogeneous columns and excluded sites */
     size_t warning_count;
     p2p_end end; /* why the training ended; P2P_END_NONE if unknown */

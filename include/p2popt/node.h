@@ -242,7 +242,7 @@ typedef struct {
     p2p_waiting waiting;
     const p2p_verdict *verdict; /* provisional until the final report */
     /**
-     * Results of a coupled problem, whose `data` is NULL for other problems; see p2popt-local(7). `prices` contains
+     * Results of a coupled problem, whose `data` is NULL for other problems; see p2popt-coupled(7). `prices` contains
      * one double per budget: the decrease in total cost per additional unit of that budget. Copy `warm_start` to
      * start a later run from this solution.
      */

@@ -78,7 +78,7 @@ typedef struct {
     const char *set;
     /**
      * If 1, `gradient` evaluates a monotone operator F_i, and the swarm solves the variational inequality for the
-     * mean of the F_i; see p2popt-custom-vi(7).
+     * mean of the F_i; see p2popt-vi(7).
      */
     int game;
     /**

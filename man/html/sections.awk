@@ -17,6 +17,7 @@ BEGIN { RS = "<" }
     if (match($0, /id="[^"]*"/))
         anchor = substr($0, RSTART + 4, RLENGTH - 5)
 }
+/^nav class="contents"/, /^\/nav>/ { next }
 /^\/h[1-3]>/ { heading = 0 }
 { sub(/^[^>]*>/, "") }
 heading { title = title $0 }

@@ -135,7 +135,7 @@ class Comparison:
         """Draw each method's median curve with its confidence band, and return the axes. Requires matplotlib.
 
         Args:
-            x, y: report fields; see p2popt-run-files(5). Default: the cost and the quality that the measure names, or
+            x, y: report fields; see p2popt-results(5). Default: the cost and the quality that the measure names, or
                 else "bits_per_node" and "value".
             ax: the axes to draw on. Default: a new figure.
 

@@ -1,4 +1,4 @@
-"""Coupled problems, in which budgets or shared entries link per-node variables; see p2popt-local(7)."""
+"""Coupled problems, in which budgets or shared entries link per-node variables; see p2popt-coupled(7)."""
 
 import contextlib
 import dataclasses

@@ -1,4 +1,4 @@
-"""Trained models, and their file model.json; see p2popt-model(5)."""
+"""Trained models, and their file model.json; see p2popt-results(5)."""
 
 import itertools
 import logging
@@ -95,7 +95,7 @@ class Model:
 
     @property
     def arrays(self) -> list[np.ndarray]:
-        """Copies of W1, b1, W2, ... as in p2popt-model(5). A linear model with k scores has shapes (k, d) and
+        """Copies of W1, b1, W2, ... as in p2popt-results(5). A linear model with k scores has shapes (k, d) and
         (k,)."""
         arrays = (self._info.arrays[i] for i in range(self._info.array_count))
         return [_copy(array.data, *(array.rows, array.cols)[: array.axes]) for array in arrays]

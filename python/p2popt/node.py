@@ -222,7 +222,7 @@ class Node:
         formats: maps the layers that you store in 16 bits to "f16" or "bf16", so that they are sent in that format.
         smoothness: Lipschitz constant L of the gradient, or 0 to let the nodes measure it.
         convexity: strong convexity constant mu, or 0 if it is unknown.
-        game: True if g is a monotone operator instead of a gradient; see p2popt-variational-inequalities(7).
+        game: True if g is a monotone operator instead of a gradient; see p2popt-methods-vi(7).
         set: a feasible set or regulariser from p2popt-problems(7), such as "simplex", or one per layer, as in
             "simplex|none".
         lower, upper: bounds on x, as scalars or arrays of d entries, with infinity for no bound. With `set`, only

@@ -26,7 +26,7 @@ def frame_of(rows: list[dict[str, Any]], label: str) -> "pandas.DataFrame":
 def read_run(path: str | os.PathLike) -> "pandas.DataFrame":
     """Read run.jsonl, or the `p2popt run --output` folder that contains it, into a DataFrame.
 
-    There is one row per progress report, with NaN for unknown values. p2popt-run-files(5) explains the columns.
+    There is one row per progress report, with NaN for unknown values. p2popt-results(5) explains the columns.
 
     Raises:
         OSError: the file cannot be read.

@@ -99,7 +99,7 @@ class Swarm:
 
     @classmethod
     def launched(cls, *, interface: str | None = None, file: Path | None = None, **settings: Setting) -> "Swarm":
-        """Form an encrypted swarm from all ranks of torchrun, srun, mpirun or P2POPT_MEET; see p2popt-launch(7).
+        """Form an encrypted swarm from all ranks of torchrun, srun, mpirun or P2POPT_MEET; see p2popt-deploy(7).
 
         This call blocks until every rank has made it, for at most `connect_timeout`. It requires no process group and
         writes no files.

@@ -1,4 +1,4 @@
-"""minimize without jac, on functions whose values are noisy; see p2popt-numpy(7)."""
+"""minimize without jac, on functions whose values are noisy; see p2popt-python(7)."""
 
 import functools
 import math

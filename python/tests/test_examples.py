@@ -29,7 +29,7 @@ def test_the_manual_page_runs(tmp_path, monkeypatch):
         pytest.importorskip(name)
     pytest.importorskip("matplotlib").use("Agg")
     monkeypatch.chdir(tmp_path)
-    names = run_page("p2popt-numpy.7")
+    names = run_page("p2popt-python.7")
     assert names["best"].success and abs(names["best"].x - [1.5, 2]).max() < 1e-6
     assert names["proved"].verdict.measure == "bound"
     assert np.sum((names["proved"].x - [1.5, 5]) ** 2) <= names["proved"].verdict.figure <= 1e-10
@@ -50,7 +50,7 @@ def test_the_guide_to_networks_learns_on_a_ring_and_survives_its_byzantine_node(
 
 
 def test_the_page_on_own_code_runs_and_its_methods_converge():
-    names = run_page("p2popt-custom-python.7")
+    names = run_page("research/p2popt-custom-python.7")
     assert max(names[run].gap for run in ("cold", "ef21", "diana")) < 1e-6 and names["robust"].gap < 1e-2
     np.testing.assert_allclose(names["models"], [np.linalg.lstsq(names["X"], names["y"], None)[0]] * 4, atol=1e-6)
     spec = "cold:step=2,gossip=0.5,dual=0.5"
@@ -60,7 +60,7 @@ def test_the_page_on_own_code_runs_and_its_methods_converge():
 
 def test_the_guide_to_games_finds_the_known_solutions():
     pytest.importorskip("scipy")
-    names = run_page("p2popt-custom-vi.7")
+    names = run_page("p2popt-vi.7")
     assert names["market"].verdict.outcome == "converged" and names["cost"] == pytest.approx(153.675, rel=1e-5)
     np.testing.assert_allclose(names["market"].x, [36.93, 41.82, 43.71, 42.66, 39.18], atol=0.005)
     np.testing.assert_allclose(names["mixed"].x, [0.4, 0.6, 0.4, 0.6], atol=1e-4)
@@ -71,7 +71,10 @@ def test_the_guide_to_games_finds_the_known_solutions():
 def test_the_tutorial_has_its_table_and_a_figure_with_five_baselines(tmp_path, monkeypatch):
     pytest.importorskip("matplotlib").use("Agg")
     monkeypatch.chdir(tmp_path)
-    result, page = run_page("p2popt-research.7")["result"], (SOURCE / "man/p2popt-research.7").read_text()
+    result, page = (
+        run_page("research/p2popt-research.7")["result"],
+        (SOURCE / "man/research/p2popt-research.7").read_text(),
+    )
     figure = (tmp_path / "paper/cost.svg").read_text()
     for label, standing in result.standings.items():
         stated = re.search(rf"^{re.escape(label)}  +\S+ +8 +(\S+) +\S+ to \S+ *(\w*)$", page, re.M)

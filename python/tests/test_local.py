@@ -1,4 +1,4 @@
-"""Problems with local variables in Python, and the examples of p2popt-local(7)."""
+"""Problems with local variables in Python, and the examples of p2popt-coupled(7)."""
 
 import os
 import re
@@ -126,7 +126,7 @@ def test_a_wrong_table_is_named(members, message):
 def test_the_python_code_of_the_manual_page_runs():
     names = {}
     exec(
-        re.search(r"^\.Sh PYTHON.*?^\.Bd.*?\n(.*?)^\.Ed", (SOURCE / "man/p2popt-local.7").read_text(), re.M | re.S)[
+        re.search(r"^\.Sh PYTHON.*?^\.Bd.*?\n(.*?)^\.Ed", (SOURCE / "man/p2popt-coupled.7").read_text(), re.M | re.S)[
             1
         ],
         names,

@@ -36,7 +36,7 @@ def test_a_start_at_the_solution_has_success():
 
 
 def noisy_market(**settings):
-    """The Cournot market of p2popt-custom-vi(7). Returns the result and its relative error."""
+    """The Cournot market of p2popt-vi(7). Returns the result and its relative error."""
     cost, beta, noise = [10, 8, 6, 4, 2], [1.2, 1.1, 1, 0.9, 0.8], np.random.default_rng(0)
 
     def margin(i, x):

@@ -1,4 +1,4 @@
-"""The recipe of SLOW LINKS in p2popt-python(7), as the page prints it."""
+"""The recipe of SLOW LINKS in p2popt-pytorch(7), as the page prints it."""
 
 import runpy
 

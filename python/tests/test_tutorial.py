@@ -19,7 +19,7 @@ def make(*arguments):
 
 
 def tutorial(name):
-    command = [SOURCE / "tests/docs/page-checks/extract-code", SOURCE / "man/p2popt-python.7", name]
+    command = [SOURCE / "tests/docs/page-checks/extract-code", SOURCE / "man/p2popt-pytorch.7", name]
     return subprocess.check_output(command, text=True)
 
 

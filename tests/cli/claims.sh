@@ -13,7 +13,7 @@ is_complete() {
     has "$1" '^verdict ' || { echo "no verdict"; return 1; }
     has "$1" '^verdict (reproduced|only modelled)' || has "$1" '^reason ' || { echo "no reason"; return 1; }
     ! has "$1" '^verdict reproduced' || ! has "$1" ' --seed' || { echo "depends on the seeds"; return 1; }
-    has "$1" '^verdict reproduced' || grep -qwF -e "$1" "$SRCDIR/man/p2popt-claims.7" || { echo "not in the manual"; return 1; }
+    has "$1" '^verdict reproduced' || grep -qwF -e "$1" "$SRCDIR/man/research/p2popt-claims.7" || { echo "not in the manual"; return 1; }
 }
 
 # silence NAME: the claim with each control in the place of its case. It needs no new runs.
@@ -39,7 +39,7 @@ for name in $names; do
 done
 
 count() { grep -lE "^verdict +$1" "$claims"/*.claim | wc -l; }
-check "the manual has the counts" said "$SRCDIR/man/p2popt-claims.7" "$(count .) claims: $(count reproduced) are reproduced, $(count not) are not"
+check "the manual has the counts" said "$SRCDIR/man/research/p2popt-claims.7" "$(count .) claims: $(count reproduced) are reproduced, $(count not) are not"
 
 check "the experiments run" all_run
 for name in $names; do

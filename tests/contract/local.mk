@@ -18,5 +18,5 @@ check_outside_methods_CPPFLAGS = -I$(top_srcdir)/include -I$(top_srcdir)/tests/u
 check_outside_methods_CFLAGS = $(P2P_CFLAGS) $(CHECK_CFLAGS)
 check_outside_methods_LDADD = libunit.la libp2popt.la $(CHECK_LIBS) $(BLAS_LIBS) -lm
 CLEANFILES += my_method.c
-my_method.c: man/p2popt-custom-method.7
-	$(AM_V_GEN)$(top_srcdir)/tests/docs/page-checks/extract-code $(top_srcdir)/man/p2popt-custom-method.7 $@ >$@
+my_method.c: man/research/p2popt-custom-method.7
+	$(AM_V_GEN)$(top_srcdir)/tests/docs/page-checks/extract-code $(top_srcdir)/man/research/p2popt-custom-method.7 $@ >$@

@@ -1,6 +1,8 @@
 #!/bin/sh
 # Checks the manual pages: their syntax, their options and entries against the program, and their examples.
 man=$SRCDIR/man
+pages=$(ls "$man"/*.[1357] "$man"/research/*.[1357])
+path_of() { echo "$pages" | grep -F "/$1"; }
 helpers=$SRCDIR/tests/docs/page-checks
 work=$(mktemp -d "${TMPDIR:-/tmp}/p2popt-man-XXXXXX") || exit 99
 trap 'rm -rf "$work"' EXIT
@@ -20,7 +22,7 @@ result() { # STATUS TITLE: output of the check is in `out`
 }
 skip() { n=$((n + 1)); echo "ok $n - $1 # SKIP $2"; }
 
-for page in "$man"/*.[1357]; do
+for page in $pages; do
     name=$(basename "$page")
     if command -v mandoc >/dev/null 2>&1; then
         mandoc -Tlint -Wwarning "$page" >out 2>&1
@@ -32,7 +34,7 @@ done
 
 # The man of Debian uses groff, which garbles a table that is too wide for a terminal.
 if command -v groff >/dev/null 2>&1; then
-    for page in "$man"/*.[1357]; do groff -mdoc -Tutf8 -rLL=78n -z "$page" 2>&1; done | grep "break line" >out
+    for page in $pages; do groff -mdoc -Tutf8 -rLL=78n -z "$page" 2>&1; done | grep "break line" >out
     [ ! -s out ]
     result $? "groff fits the pages into 80 columns"
 else
@@ -42,36 +44,43 @@ fi
 # These words have been replaced by the standard terms of the field.
 (cd "$SRCDIR" && ! grep -rIniwE 'liars?|bears?|borne|rooms?|anew|alike|owes?|owed|whoever|dealt' man include src apps doc) >out
 result $? "the pages and the sources use no retired word"
-"$helpers/check-tables" "$man"/*.[1357] >out 2>&1
+"$helpers/check-tables" $pages >out 2>&1
 result $? "no table joins two cells"
 
 # The index of man keeps the quotes around an argument of .Nd.
 mkdir man3 && awk -v folder=man3 -f "$man/header-pages.awk" "$man/libp2popt.3" "$SRCDIR"/include/p2popt/*.h >out 2>&1 &&
-    ! grep '^\.Nd.*"' "$man"/*.[1357] man3/*.3 >out
+    ! grep '^\.Nd.*"' $pages man3/*.3 >out
 result $? "the summaries for man -k have no quotes"
 
 # man -k searches the NAME section, ignoring case.
-for pair in Byzantine:aggregators variational:variational-inequalities stopping:verdict quantisation:compressors \
+for pair in Byzantine:byzantine Byzantine:aggregators variational:vi stopping:verdict quantisation:compressors \
     PyTorch:neural-networks; do
     word=${pair%:*} name=p2popt-${pair#*:}
-    grep '^\.Nd ' "$man/$name.7" >out 2>&1 && grep -qi "$word" out
+    grep '^\.Nd ' "$(path_of "$name.7")" >out 2>&1 && grep -qi "$word" out
     result $? "man -k $word finds $name(7)"
 done
 
-(cd "$man" && printf '%s\n' *.[1357]) | grep -vx p2popt.1 | sort >pages
-sed -n '/^\.Sh CORE PAGES/,/^\.Sh CONVENTIONS/ s/^\.It Xr \(.*\) /\1./p' "$man/p2popt.1" | sort | diff pages - >out
-result $? "the map of p2popt(1) has each page once"
+listed_in() { sed -n "/^\.Sh $2/,/^\.Sh / s/^\.It Xr \(.*\) /\1./p" "$man/$1" | sort; } # PAGE SECTION
+(cd "$man" && printf '%s\n' *.[1357] p2popt-research.7) | grep -vx p2popt.1 | sort >expected
+listed_in p2popt.1 "MANUAL PAGES" | diff expected - >out
+result $? "the map of p2popt(1) has each page of the user manual once, and the index of the research manual"
+(cd "$man/research" && printf '%s\n' *.[1357]) | grep -vx p2popt-research.7 | sort >expected
+listed_in research/p2popt-research.7 "MANUAL PAGES" | diff expected - >out
+result $? "the map of p2popt-research(7) has each page of the research manual once"
+
+"$helpers/check-references" "$SRCDIR" $pages man3/*.3 >out 2>&1
+result $? "every page that the sources, the messages and the documents name exists"
 
 for program in p2popt p2popt-lab; do
     for command in $($program --help | sed -n 's/^  \([a-z]*\) .*/\1/p'); do
-        $program "$command" --help-all | "$helpers/check-options" "$man/$program-$command.1" >out 2>&1
+        $program "$command" --help-all | "$helpers/check-options" "$(path_of "$program-$command.1")" >out 2>&1
         result $? "$program-$command(1) has the options of --help-all"
     done
 done
 
 for family in methods compressors topologies mixings problems aggregators transports attacks channels settings; do
     section=$(echo "$family" | tr a-z A-Z)
-    grep -l "^\.Sh $section\$" "$man"/*.[157] | while read -r page; do cat "$page"; done >"$family"
+    grep -l "^\.Sh $section\$" "$man"/*.[157] "$man"/research/*.[157] | while read -r page; do cat "$page"; done >"$family"
     p2popt list --long "$family" | "$helpers/check-registry" "$family" "$section" >out 2>&1
     result $? "the pages have the $family of the registry"
 done
@@ -105,17 +114,17 @@ for example in examples/embed.c examples/constraint.c examples/game.c examples/l
     "$helpers/extract-code" "$man/libp2popt.3" $example | diff "$SRCDIR/$example" - >out 2>&1
     result $? "libp2popt(3) has $example, which is compiled and run by another test"
 done
-"$helpers/extract-code" "$man/p2popt-local.7" examples/localise.c | diff "$SRCDIR/examples/localise.c" - >out 2>&1
-result $? "p2popt-local(7) has examples/localise.c, which is compiled and run by another test"
-"$helpers/extract-code" "$man/p2popt-custom-vi.7" examples/cournot.py | diff "$SRCDIR/examples/cournot.py" - >out 2>&1
-result $? "p2popt-custom-vi(7) has examples/cournot.py, which is run by another test"
-"$helpers/extract-code" "$man/p2popt-custom-method.7" my_method.c >out && [ "$(wc -l <out)" -le 40 ]
+"$helpers/extract-code" "$man/p2popt-coupled.7" examples/localise.c | diff "$SRCDIR/examples/localise.c" - >out 2>&1
+result $? "p2popt-coupled(7) has examples/localise.c, which is compiled and run by another test"
+"$helpers/extract-code" "$man/p2popt-vi.7" examples/cournot.py | diff "$SRCDIR/examples/cournot.py" - >out 2>&1
+result $? "p2popt-vi(7) has examples/cournot.py, which is run by another test"
+"$helpers/extract-code" "$man/research/p2popt-custom-method.7" my_method.c >out && [ "$(wc -l <out)" -le 40 ]
 result $? "the method of p2popt-custom-method(7), which check_outside_methods runs, has at most 40 lines"
 
 (cd "$SRCDIR" && "$helpers/check-messages" man/p2popt-troubleshooting.7 $(find src apps include -name '*.[ch]')) >out 2>&1
 result $? "the sources have the messages of p2popt-troubleshooting(7)"
 
-for page in "$man"/*.[157]; do
+for page in "$man"/*.[157] "$man"/research/*.[157]; do
     name=$(basename "$page")
     "$helpers/extract-examples" "$page" >script
     [ -s script ] || continue

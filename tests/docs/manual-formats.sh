@@ -23,7 +23,7 @@ check() { # TITLE PROGRAM COMMAND...: the command needs the program
 }
 
 names_all_pages() { # FILE
-    for page in "$SRCDIR"/man/*.[1357]; do
+    for page in "$SRCDIR"/man/*.[1357] "$SRCDIR"/man/research/*.[1357]; do
         name=${page##*/}
         grep -qF "$(echo "${name%.*}(${name##*.})" | tr a-z A-Z)" "$1" || { echo "man/html/index.html lacks $name" && return 1; }
     done
@@ -57,9 +57,11 @@ check "the index names all pages" mandoc index_is_complete
 check "the index begins with the tutorial" mandoc begins_with_tutorial
 check "each experiment of the tutorial has its figure" mandoc each_idea_has_a_figure
 check "each function has its page, and the index leads to it" mandoc has_all_functions
+check "a long page has a table of contents" mandoc grep -F '<dd><a href="#qinf">' manual/p2popt-compressors.7.html
+check "a former name leads to its subject" mandoc grep -F 'url=p2popt-deploy.7.html' manual/p2popt-launch.7.html
 check "all links have a target" mandoc links_have_targets
 check "the PDF has the text of all pages" pdftotext pdf_is_complete
-check "a name finds its entry first" chromium finds_first cold p2popt-gossip.7.html#cold
+check "a name finds its entry first" chromium finds_first cold p2popt-methods-gossip.7.html#cold
 check "a function finds its page first" chromium finds_first p2p_node_new p2p_node_new.3.html#NAME
 check "the search reads the text" chromium finds_first WEISZFELD+outlier p2popt-aggregators.7.html#geomed
 echo "1..$n"

@@ -74,6 +74,6 @@ headings_exist() {
     sed -n 's/^##* /#/p' "$readme" | tr 'A-Z ' 'a-z-' | tr -d , >anchors && ! links | grep '^#' | grep -vxFf anchors
 }
 check "its internal links lead to headings" headings_exist
-pages_exist() { grep -o '`man [a-z0-9-]*`' "$readme" | tr -d '`' | while read -r _ page; do ls "$SRCDIR/man/$page".[1-8] || exit; done; }
+pages_exist() { grep -o '`man [a-z0-9-]*`' "$readme" | tr -d '`' | while read -r _ page; do find "$SRCDIR/man" -name "$page.[1-8]" | grep . || exit; done; }
 check "the manual pages that it names exist" pages_exist
 plan

@@ -101,7 +101,7 @@ def msda(graph, f, x):
 
 
 def acold(graph, f, x, gossip, dual, mu, k=None, l1=0):
-    """As defined in p2popt-gossip(7), in a run without an alarm of the safeguard. k: of the compressor topk."""
+    """As defined in p2popt-methods-gossip(7), in a run without an alarm of the safeguard. k: of the compressor topk."""
     (n, d), step, gap = x.shape, 1 / f.L, graph.values[1]
     lead = gossip * min(gap / 4, min(graph.W[edge] for edge in graph.edges) * np.sin(np.pi / n) ** 2)
     least = max((step * mu) ** 0.5, ((lead**2 + 4 * step * mu / (dual * gap)) ** 0.5 - lead) / 4)

@@ -29,6 +29,6 @@ use_python() {
     export PYTHONDONTWRITEBYTECODE=1 OPENBLAS_NUM_THREADS=1 OMP_NUM_THREADS=1
     [ "$PYTHON" != : ] && "$PYTHON" -c 'import p2popt' 2>/dev/null
 }
-# from_manual NAME: a block of p2popt-launch(7).
-from_manual() { "$SRCDIR/tests/docs/page-checks/extract-code" "$SRCDIR/man/p2popt-launch.7" "$1"; }
+# from_manual NAME: a block of p2popt-deploy(7).
+from_manual() { "$SRCDIR/tests/docs/page-checks/extract-code" "$SRCDIR/man/p2popt-deploy.7" "$1"; }
 skip() { n=$((n + 1)) && echo "ok $n - $1 # SKIP $2"; }

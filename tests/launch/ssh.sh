@@ -1,5 +1,5 @@
 #!/bin/sh
-# The loop and the tunnel of p2popt-launch(7), with a real sshd on each of three machines.
+# The loop and the tunnel of p2popt-deploy(7), with a real sshd on each of three machines.
 needs="sshd ssh"
 . "$SRCDIR/tests/launch/cluster_lib.sh"
 

@@ -57,6 +57,7 @@ check "their references lead to pages" links_exist
 shows() { # PAGE TEXT...
     MANWIDTH=400 man -M "$man3/.." "$1" | col -bx >page && shift && said page "$@"
 }
+needs man "a former name leads to its subject" shows p2popt-launch p2popt-deploy
 needs man "man p2p_node_new has the prototype, the comment and the errors" shows p2p_node_new \
     'p2p_node_new(p2p_node **out, const p2p_node_config *config);' 'calls no callback' 'P2P_EIO (data, address in use)'
 needs man "the page of a struct explains its members" shows p2p_node_config 'uint32_t report_every' 'rounds between reports'
@@ -70,7 +71,7 @@ check "a function without its own comment gets no page" omits_uncommented
 has_all_examples() { (cd "$SRCDIR/examples" && find . -name '*.[ch]' -o -name '*.cc') | (cd "$examples" && xargs ls); }
 check "all examples in C and C++ are installed" has_all_examples
 has_named_files() {
-    sed -n 's/^\.\(It \)\{0,1\}Pa share\/doc\/p2popt\/\([^ ]*\).*/\2/p' "$SRCDIR"/man/*.[1357] >named &&
+    sed -n 's/^\.\(It \)\{0,1\}Pa share\/doc\/p2popt\/\([^ ]*\).*/\2/p' "$SRCDIR"/man/*.[1357] "$SRCDIR"/man/research/*.[1357] >named &&
         said named SECURITY.md && (cd "$examples/.." && xargs ls -d) <named
 }
 check "the documents and examples that the manual names are installed" has_named_files

@@ -216,7 +216,7 @@ end_at(size_t site)
     return p2pi_sim_run_machine(all.world->run, site) == NULL ? p2pi_sim_run_revive(all.world->run, site) : P2P_OK;
 }
 
-/* A swarm in which only some nodes have a checkpoint refuses to start, by design: p2popt-checkpoint(5). */
+/* A swarm in which only some nodes have a checkpoint refuses to start, by design: p2popt-faults(7). */
 static p2p_status
 black_out(void)
 {

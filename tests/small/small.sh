@@ -64,7 +64,7 @@ check "no file of the tool is installed" has_no_tool
 
 localises() {
     mkdir robots && "$SRCDIR/tests/docs/page-checks/extract-code" "$man7/p2popt-build.7" CMakeLists.txt >robots/CMakeLists.txt &&
-        "$SRCDIR/tests/docs/page-checks/extract-code" "$man7/p2popt-local.7" examples/localise.c >robots/localise.c &&
+        "$SRCDIR/tests/docs/page-checks/extract-code" "$man7/p2popt-coupled.7" examples/localise.c >robots/localise.c &&
         cmake -S robots -B robots/build -DCMAKE_PREFIX_PATH="${lib%/lib*}" && MAKEFLAGS='' cmake --build robots/build &&
         env -u LD_LIBRARY_PATH ldd robots/build/localise | grep -F "$root" &&
         env -u LD_LIBRARY_PATH robots/build/localise >positions && awk -f "$SRCDIR/tests/small/robot_positions.awk" positions

@@ -82,7 +82,7 @@ compares() {
 check "compare tunes its method, and prints a command that runs" compares
 from_the_manual() {
     for part in custom-method:my_method plugins:my_plugin; do
-        "$SRCDIR/tests/docs/page-checks/extract-code" "$SRCDIR/man/p2popt-${part%:*}.7" "${part#*:}.c"
+        "$SRCDIR/tests/docs/page-checks/extract-code" "$SRCDIR/man/research/p2popt-${part%:*}.7" "${part#*:}.c"
     done >mine.c && build mine mine.c &&
         p2popt run --plugin mine.so --plugin plugin.so --plugin ./mine.so $heart --method my-cold --compressor my-block-max:size=2 \
             --rounds 20 --tolerance 0 --transport sim --output two

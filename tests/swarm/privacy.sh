@@ -1,5 +1,5 @@
 #!/bin/sh
-# The limits, the consent, the dry run and the sent log of a site. See p2popt-privacy(7).
+# The limits, the consent, the dry run and the sent log of a site. See p2popt-security(7).
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # table SITE ROWS [AWK]: the statements may change the cells of row j.

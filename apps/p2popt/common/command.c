@@ -89,7 +89,7 @@ wrong_option(const command *self, const struct option *longs, const char *word)
         return command_usage_error(self, "-%c: no such option", optopt);
     if (strcmp(name, "study") == 0 || strncmp(name, "study=", strlen("study=")) == 0)
         return command_usage_error(self, "--study: 0.9.0 was the last release with federated regression; other runs "
-                                         "do not hide a site's data, see p2popt-privacy(7)");
+                                         "do not hide a site's data, see p2popt-security(7)");
     if (strstr(name, "epoch") != NULL && command_row_named(self, "--rounds") != NULL)
         return command_usage_error(self, "%s: no such option; --rounds sets the length of a run", word);
     for (; longs->name != NULL; longs++)

@@ -10,7 +10,7 @@ typedef struct {
     const command *cmd;
     site_arguments *site; /* a yes sets its allow_disclosure, if the run needs it */
     const char *folder;   /* of the site, for the sent log; or NULL */
-    bool asks;            /* always ask, even if p2popt-privacy(7) requires no consent */
+    bool asks;            /* always ask, even if p2popt-security(7) requires no consent */
     bool has_terminal;
 
     /* private */

@@ -1,4 +1,4 @@
-/* The options with which a site operator protects the local data. See p2popt-privacy(7). */
+/* The options with which a site operator protects the local data. See p2popt-security(7). */
 #ifndef SITE_ARGUMENTS_H
 #define SITE_ARGUMENTS_H
 

@@ -1,6 +1,6 @@
 /*
  * Protection of a site's private data set: its own file (shard=own), or any file but a bundled sample that a
- * configuration file declares to be shared. See p2popt-privacy(7).
+ * configuration file declares to be shared. See p2popt-security(7).
  *
  * The limits, allow_unmasked and sent_log members of p2p_table_config are controlled by the site's operator, and the
  * swarm configuration cannot override them. `limits` is either "none" or a list of the following options, shown with

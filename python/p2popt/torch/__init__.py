@@ -1,4 +1,4 @@
-"""PyTorch training over slow links; see p2popt-python(7).
+"""PyTorch training over slow links; see p2popt-pytorch(7).
 
 `DataParallel` averages compressed gradients in every step, whereas `Optimizer` uses local steps and gossip.
 `TrainerCallback` (Hugging Face) and `LightningCallback` import their frameworks on first use.

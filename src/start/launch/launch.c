@@ -192,7 +192,7 @@ p2p_swarm_launched(p2p_swarm *swarm, p2p_launch *launch)
     P2P_TRY(p2p_launcher_find(&launcher));
     if (launcher.name == NULL)
         return p2p_fail(P2P_EINVAL, "this process was not started by a launcher: expected srun --mpi=pmix, mpirun, "
-                                    "torchrun, or the variable P2POPT_MEET; see p2popt-launch(7)");
+                                    "torchrun, or the variable P2POPT_MEET; see p2popt-deploy(7)");
     if (strcmp(launcher.name, "PMIx") == 0)
         return run_with_pmix(&self, launch);
     if (strcmp(launcher.name, "P2POPT_MEET") == 0)

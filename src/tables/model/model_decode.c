@@ -10,7 +10,7 @@
 static p2p_status
 refuse(const char *member, const char *expected)
 {
-    return p2p_fail(P2P_EPARSE, "\"%.80s\": expected %s; see p2popt-model(5)", member, expected);
+    return p2p_fail(P2P_EPARSE, "\"%.80s\": expected %s; see p2popt-results(5)", member, expected);
 }
 
 static const char *

@@ -1,6 +1,6 @@
 /*
  * A site's sent log: an append-only audit log in JSON Lines format that records what left the site, when, and for
- * whom. See p2popt-run-files(5) for the entries.
+ * whom. See p2popt-results(5) for the entries.
  */
 #ifndef P2PI_SENT_LOG_H
 #define P2PI_SENT_LOG_H

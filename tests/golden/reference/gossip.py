@@ -2,7 +2,7 @@
 
 The methods are in matrix form, and yield the iterates X after each round. G holds gradients, E reference vectors,
 D dual variables and T gradient trackers. Unlike the library, they store nothing per edge.
-p2popt-gossip(7) cites the papers.
+p2popt-methods-gossip(7) cites the papers.
 """
 import common
 import numpy as np

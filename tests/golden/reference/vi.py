@@ -1,7 +1,7 @@
 """Reference implementations of methods for variational inequalities. Usage: vi.py FOLDER [SEED]
 
 Each method takes the operator F, and yields its iterate after each round.
-p2popt-variational-inequalities(7) cites the papers.
+p2popt-methods-vi(7) cites the papers.
 """
 import itertools
 from functools import partial

@@ -9,7 +9,7 @@
  * edge, so both track the means of the remaining nodes after a failure. Hessians are scaled as described in
  * common_scale.h.
  *
- * Source: Liu, Zhang, So, Ling, IEEE TSIPN 9, 2023, arXiv:2210.00184. p2popt-gossip(7) describes our additions.
+ * Source: Liu, Zhang, So, Ling, IEEE TSIPN 9, 2023, arXiv:2210.00184. p2popt-methods-gossip(7) describes our additions.
  */
 #include "catalogue/methods/gossip/chebyshev.h"
 #include "catalogue/methods/matrices.h"
