@@ -127,18 +127,19 @@ add_sketches(p2pi_sketch_sums *sketches, const input_parts *in, const p2pi_preco
 static p2pi_curvature_sums *
 measure(const p2pi_measurement *m, const p2pi_precond *precond, p2pi_sketch_sums *sketches, p2pi_arena *arena)
 {
-    p2pi_probes *probes = p2pi_probes_new(m->problem, false, arena);
+    p2pi_curvature_probes *probes = p2pi_curvature_probes_new(m->problem, false, arena);
     double data[2][LARGE];
     const p2p_vec x = { data[0], precond->dim, P2P_F64 };
     const p2p_vec g = { data[1], precond->dim, P2P_F64 };
     size_t count = 0;
 
-    require(probes != NULL && p2pi_probes_reserve_hessian(probes, arena) == P2P_OK);
-    p2pi_probes_begin(probes, precond, (p2p_view){ m->x, x.dim, P2P_F64 }, (p2p_view){ m->g, x.dim, P2P_F64 });
+    require(probes != NULL && p2pi_curvature_probes_reserve_hessian(probes, arena) == P2P_OK);
+    p2pi_curvature_probes_begin(probes, precond, (p2p_view){ m->x, x.dim, P2P_F64 },
+                                (p2p_view){ m->g, x.dim, P2P_F64 });
     if (sketches != NULL)
-        p2pi_probes_add_sketch(probes, sketches);
+        p2pi_curvature_probes_add_sketch(probes, sketches);
     do {
-        p2pi_probes_point(probes, x);
+        p2pi_curvature_probes_point(probes, x);
         for (size_t k = 0; k < x.dim; k++) {
             const p2pi_limits limits = p2pi_limits_of(m->problem, k);
 
@@ -146,8 +147,8 @@ measure(const p2pi_measurement *m, const p2pi_precond *precond, p2pi_sketch_sums
         }
         gradient(NULL, p2p_view_of(x), NULL, 0, g);
         require(++count <= PROBES_MAX);
-    } while (p2pi_probes_take(probes, p2p_view_of(g)));
-    return p2pi_probes_sums(probes);
+    } while (p2pi_curvature_probes_take(probes, p2p_view_of(g)));
+    return p2pi_curvature_probes_sums(probes);
 }
 
 static void
@@ -176,7 +177,7 @@ run_check(p2p_problem *problem, const input_parts *in, p2pi_arena *arena)
     if (p2pi_curvature_is_valid(in->sums, dim, dim == SMALL))
         p2pi_curvature_add(sums, in->sums);
     m.sums = sums;
-    require(p2pi_newton_estimate(&m, &precond, (p2pi_demand){ .tolerance = NAN }, &next, &result) == P2P_OK);
+    require(p2pi_precond_build(&m, &precond, (p2pi_demand){ .tolerance = NAN }, &next, &result) == P2P_OK);
     if (sketches != NULL)
         add_sketches(sketches, in, &next, arena);
 }

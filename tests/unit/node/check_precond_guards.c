@@ -86,18 +86,18 @@ evaluate(entry_gradient *gradient, const double *x, double *g)
 static const p2pi_curvature_sums *
 measure(entry_gradient *gradient, double *x)
 {
-    p2pi_probes *probes = p2pi_probes_new(problem, false, arena);
+    p2pi_curvature_probes *probes = p2pi_curvature_probes_new(problem, false, arena);
     double at_x[DIM], probe[DIM], at_probe[DIM];
 
     ck_assert_ptr_nonnull(probes);
-    p2pi_probes_begin(probes, &last, p2p_view_of(vector(x)), evaluate(gradient, x, at_x));
+    p2pi_curvature_probes_begin(probes, &last, p2p_view_of(vector(x)), evaluate(gradient, x, at_x));
     longest_probe = 0;
     do {
-        p2pi_probes_point(probes, vector(probe));
+        p2pi_curvature_probes_point(probes, vector(probe));
         for (size_t k = 0; k < DIM; k++)
             longest_probe = fmax(longest_probe, fabs(probe[k] - x[k]));
-    } while (p2pi_probes_take(probes, evaluate(gradient, probe, at_probe)));
-    return p2pi_probes_sums(probes);
+    } while (p2pi_curvature_probes_take(probes, evaluate(gradient, probe, at_probe)));
+    return p2pi_curvature_probes_sums(probes);
 }
 
 static void
@@ -195,7 +195,7 @@ estimate(const p2pi_curvature_sums *sums, double gradient, double plain_residual
     const p2pi_demand demand = { .tolerance = NAN, .residual = plain_residual };
     p2pi_newton_result result;
 
-    ck_ok(p2pi_newton_estimate(&m, &last, demand, &next, &result));
+    ck_ok(p2pi_precond_build(&m, &last, demand, &next, &result));
     return result;
 }
 
@@ -262,9 +262,9 @@ START_TEST(a_stall_widens_the_margin_of_the_noise)
     const p2pi_measurement m = { .problem = problem, .sums = &sums, .weight = 1, .x = x, .g = g };
     p2pi_newton_result result;
 
-    ck_ok(p2pi_newton_estimate(&m, &last, (p2pi_demand){ .tolerance = NAN }, &next, &result));
+    ck_ok(p2pi_precond_build(&m, &last, (p2pi_demand){ .tolerance = NAN }, &next, &result));
     ck_assert_int_eq(result.kind, P2PI_UNSOLVED);
-    ck_ok(p2pi_newton_estimate(&m, &last, (p2pi_demand){ .tolerance = NAN, .has_stalled = true }, &next, &result));
+    ck_ok(p2pi_precond_build(&m, &last, (p2pi_demand){ .tolerance = NAN, .has_stalled = true }, &next, &result));
     ck_assert_int_eq(result.kind, P2PI_IS_MINIMUM);
 }
 END_TEST
@@ -347,25 +347,25 @@ END_TEST
 
 /* ---- the restart cycle of a VI */
 
-static p2pi_game_cycle *
+static p2pi_vi_restarts *
 cycle_from(p2p_problem *game, double origin_0, double origin_1)
 {
-    p2pi_game_cycle *cycle =
-        p2pi_game_cycle_new(game, &last, p2pi_arena_take(arena, p2pi_game_cycle_bytes(DIM)), arena);
+    p2pi_vi_restarts *cycle =
+        p2pi_vi_restarts_new(game, &last, p2pi_arena_take(arena, p2pi_vi_restarts_bytes(DIM)), arena);
 
     ck_assert_ptr_nonnull(cycle);
     last.head->cycle = 1;
     last.origin[0] = origin_0;
     last.origin[1] = origin_1;
-    p2pi_game_cycle_note(cycle, p2p_view_of(vector(last.origin)));
+    p2pi_vi_restarts_note(cycle, p2p_view_of(vector(last.origin)));
     return cycle;
 }
 
 /* Returns the length by which the probes at x move entry 1. */
 static double
-reach_at(p2pi_game_cycle *cycle, double *x)
+reach_at(p2pi_vi_restarts *cycle, double *x)
 {
-    p2pi_game_cycle_probe(cycle, p2p_view_of(vector(x)), p2p_random_open(1, 0, 0, P2P_STREAM_METHOD));
+    p2pi_vi_restarts_probe(cycle, p2p_view_of(vector(x)), p2p_random_open(1, 0, 0, P2P_STREAM_METHOD));
     return cycle->probes.reach[1];
 }
 
@@ -387,11 +387,11 @@ END_TEST
 
 START_TEST(a_long_move_does_not_set_large_entries_to_0)
 {
-    p2pi_game_cycle *cycle = cycle_from(problem, 1, 1e-6);
+    p2pi_vi_restarts *cycle = cycle_from(problem, 1, 1e-6);
     double x[DIM];
 
     cycle->move = 1;
-    ck_ok(p2pi_game_cycle_snap(cycle, (p2p_view){ 0 }, vector(x)));
+    ck_ok(p2pi_vi_restarts_snap(cycle, (p2p_view){ 0 }, vector(x)));
     ck_assert_double_eq(x[0], 1);
     ck_assert_double_eq(x[1], 0);
 }
@@ -438,14 +438,14 @@ shows_ray(double size)
 {
     double force[DIM] = { -1, 0 };
     double x[DIM] = { 1, size };
-    p2pi_game_ray ray = { 0 };
+    p2pi_infeasibility_ray ray = { 0 };
 
     last.head->cycle = 1;
     last.origin[1] = size;
     last.gradient[0] = force[0];
-    p2pi_game_ray_follow(&ray, problem, &last, p2p_view_of(vector(x)), p2p_view_of(vector(force)));
+    p2pi_infeasibility_ray_follow(&ray, problem, &last, p2p_view_of(vector(x)), p2p_view_of(vector(force)));
     x[0] = 1e10;
-    p2pi_game_ray_follow(&ray, problem, &last, p2p_view_of(vector(x)), p2p_view_of(vector(force)));
+    p2pi_infeasibility_ray_follow(&ray, problem, &last, p2p_view_of(vector(x)), p2p_view_of(vector(force)));
     return ray.is_shown;
 }
 

@@ -339,12 +339,13 @@ START_TEST(the_prox_of_a_steep_sketch_finds_its_minimum)
 }
 END_TEST
 
-static p2pi_face
+static p2pi_active_face
 new_face(void)
 {
-    p2pi_face face = p2pi_face_in(p2pi_arena_array(arena, p2pi_face_doubles(FEW), sizeof(double)), problem);
+    p2pi_active_face face =
+        p2pi_active_face_in(p2pi_arena_array(arena, p2pi_active_face_doubles(FEW), sizeof(double)), problem);
 
-    p2pi_face_build(&face, &precond, precond.held, 0);
+    p2pi_active_face_build(&face, &precond, precond.held, 0);
     return face;
 }
 
@@ -356,19 +357,19 @@ START_TEST(the_prox_of_a_face_projects_onto_a_simplex)
     prepare(FEW, "simplex");
     precond.origin[1] = 1;
     precond.held[0] = true;
-    const p2pi_face face = new_face();
+    const p2pi_active_face face = new_face();
 
     for (int trial = 0; trial < 500; trial++) {
         double z[FEW], expected[FEW], move[FEW];
 
         p2p_random_normal(&random, FEW, z);
         p2p_vec_scale(vec(FEW, z), pow(10, trial % 5 - 2));
-        p2pi_face_push(&face, z, expected);
+        p2pi_active_face_push(&face, z, expected);
         expected[0] = -1e4;
         expected[1] += 1;
         ck_ok(p2p_problem_prox(problem, 1, vec(FEW, expected)));
-        p2pi_face_prox(&face, 1, z);
-        p2pi_face_push(&face, z, move);
+        p2pi_active_face_prox(&face, 1, z);
+        p2pi_active_face_push(&face, z, move);
         for (size_t k = 0; k < FEW; k++)
             ck_assert_double_eq_tol(precond.origin[k] + move[k], expected[k], 1e-9);
     }
@@ -381,9 +382,9 @@ START_TEST(a_held_entry_does_not_disturb_the_prox_of_a_face)
 
     prepare(FEW, "l1:lambda=1");
     precond.held[0] = true;
-    const p2pi_face face = new_face();
+    const p2pi_active_face face = new_face();
 
-    p2pi_face_prox(&face, 1, z);
+    p2pi_active_face_prox(&face, 1, z);
     ck_assert_double_eq_tol(z[0], 2, 1e-12);
 }
 END_TEST
@@ -396,11 +397,11 @@ START_TEST(a_steep_entry_of_a_simplex_leaves_the_others_their_digits)
 
     prepare(FEW, "simplex");
     precond.scales[0] = p2pi_scale_of(1e-12);
-    const p2pi_face face = new_face();
+    const p2pi_active_face face = new_face();
 
     p2p_random_normal(&random, FEW, z);
-    p2pi_face_push(&face, z, x);
-    p2pi_face_locate(&face, &precond, x, found);
+    p2pi_active_face_push(&face, z, x);
+    p2pi_active_face_locate(&face, &precond, x, found);
     for (size_t k = 0; k < face.rank; k++)
         ck_assert_double_eq_tol(found[k], z[k], 1e-9);
 }

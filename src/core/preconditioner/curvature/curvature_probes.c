@@ -1,5 +1,5 @@
 /*
- * The stages of curvature_probes.h as a state machine: p2pi_probes_point produces the next point, and take_for_STAGE consumes
+ * The stages of curvature_probes.h as a state machine: p2pi_curvature_probes_point produces the next point, and take_for_STAGE consumes
  * its gradient. Probe lengths are powers of the precision, which is the relative error of a gradient (DBL_EPSILON or
  * FLT_EPSILON).
  *
@@ -85,7 +85,7 @@ typedef struct {
     double *base, *at_base; /* storage for the base and its gradient, unless these are x and g themselves */
 } probe_workspace;
 
-struct p2pi_probes {
+struct p2pi_curvature_probes {
     const p2p_problem *problem;
     size_t dim;
     bool is_in_step; /* all nodes make the same number of probes */
@@ -111,20 +111,20 @@ struct p2pi_probes {
     const double *at_base; /* its gradient */
     probe_workspace work;
     double *pulled;             /* scratch: a gradient times T' */
-    p2pi_face face;             /* T is R^-1 */
+    p2pi_active_face face;      /* T is R^-1 */
     p2pi_sketch_sums *sketch;   /* NULL: this check has none */
     p2pi_flat_directions *flat; /* NULL: this check has no FLAT stage */
 };
 
-p2pi_probes *
-p2pi_probes_new(const p2p_problem *problem, bool is_in_step, p2pi_arena *arena)
+p2pi_curvature_probes *
+p2pi_curvature_probes_new(const p2p_problem *problem, bool is_in_step, p2pi_arena *arena)
 {
     const size_t dim = problem->dim;
-    p2pi_probes *self = p2pi_arena_take(arena, sizeof *self);
+    p2pi_curvature_probes *self = p2pi_arena_take(arena, sizeof *self);
 
     if (self == NULL)
         return NULL;
-    *self = (p2pi_probes){ .problem = problem, .dim = dim, .is_in_step = is_in_step, .sums.dim = dim };
+    *self = (p2pi_curvature_probes){ .problem = problem, .dim = dim, .is_in_step = is_in_step, .sums.dim = dim };
     self->work = (probe_workspace){
         .change = p2pi_arena_array(arena, dim, sizeof(double)),
         .move = p2pi_arena_array(arena, dim, sizeof(double)),
@@ -139,39 +139,39 @@ p2pi_probes_new(const p2p_problem *problem, bool is_in_step, p2pi_arena *arena)
 }
 
 p2p_status
-p2pi_probes_reserve_hessian(p2pi_probes *self, p2pi_arena *arena)
+p2pi_curvature_probes_reserve_hessian(p2pi_curvature_probes *self, p2pi_arena *arena)
 {
-    const size_t doubles = self->dim + p2pi_face_doubles(self->dim);
+    const size_t doubles = self->dim + p2pi_active_face_doubles(self->dim);
 
     if (self->pulled == NULL)
         self->pulled = p2pi_arena_try(arena, doubles * sizeof(double) + p2pi_triangle(self->dim) * sizeof(float));
     if (self->pulled == NULL)
         return P2P_ENOMEM;
     self->sums.hessian = (void *)(self->pulled + doubles);
-    self->face = p2pi_face_in(self->pulled + self->dim, self->problem);
+    self->face = p2pi_active_face_in(self->pulled + self->dim, self->problem);
     return P2P_OK;
 }
 
 p2pi_curvature_sums *
-p2pi_probes_sums(p2pi_probes *self)
+p2pi_curvature_probes_sums(p2pi_curvature_probes *self)
 {
     return &self->sums;
 }
 
 static double
-x_at(const p2pi_probes *self, size_t k)
+x_at(const p2pi_curvature_probes *self, size_t k)
 {
     return p2pi_vector_entry(self->x, k);
 }
 
 static double
-g_at(const p2pi_probes *self, size_t k)
+g_at(const p2pi_curvature_probes *self, size_t k)
 {
     return p2pi_vector_entry(self->g, k);
 }
 
 static inline double
-half_width(const p2pi_probes *self, size_t k)
+half_width(const p2pi_curvature_probes *self, size_t k)
 {
     const p2pi_limits limits = p2pi_limits_of(self->problem, k);
 
@@ -183,7 +183,7 @@ half_width(const p2pi_probes *self, size_t k)
  * from the bounds of entry k, or in their middle.
  */
 static inline void
-set_base(p2pi_probes *self, size_t k, double reach)
+set_base(p2pi_curvature_probes *self, size_t k, double reach)
 {
     if (!self->problem->domain.active)
         return;
@@ -208,7 +208,7 @@ doubles_of(p2p_view v, double *storage)
  * unless it must stay in step.
  */
 static void
-begin_at_base(p2pi_probes *self, stage next)
+begin_at_base(p2pi_curvature_probes *self, stage next)
 {
     self->stage = next;
     self->probe = self->is_in_step ? 0 : 1;
@@ -220,7 +220,7 @@ begin_at_base(p2pi_probes *self, stage next)
 }
 
 static void
-begin_stage(p2pi_probes *self, stage next)
+begin_stage(p2pi_curvature_probes *self, stage next)
 {
     self->stage = next;
     self->probe = 0;
@@ -228,7 +228,7 @@ begin_stage(p2pi_probes *self, stage next)
 
 /* Returns a relative distance over which the gradient is nearly linear, yet changes far more than by rounding. */
 static double
-short_share(const p2pi_probes *self)
+short_share(const p2pi_curvature_probes *self)
 {
     return pow(self->precision, SHORT_POWER);
 }
@@ -240,7 +240,7 @@ short_share(const p2pi_probes *self)
  * test_forward_differences_from_0_converge, the_move_of_a_flat_entry_does_not_lengthen_the_probes.
  */
 static double
-shortest_probe(const p2pi_probes *self)
+shortest_probe(const p2pi_curvature_probes *self)
 {
     const bool has_common_scales = p2pi_curvature_has_hessian(&self->sums);
     double move = 0;
@@ -272,7 +272,7 @@ flat_scale(double size, double x_k, double g_k)
  * whatever the units of x_k.
  */
 static double
-size_without_scales(const p2pi_probes *self)
+size_without_scales(const p2pi_curvature_probes *self)
 {
     double size = 0;
 
@@ -287,7 +287,7 @@ size_without_scales(const p2pi_probes *self)
  * the_probes_of_a_weak_entry_stay_near_the_point.
  */
 static void
-begin_pass(p2pi_probes *self)
+begin_pass(p2pi_curvature_probes *self)
 {
     const double longest = short_share(self) * p2p_vec_norminf(self->x);
     double size = 0;
@@ -308,7 +308,7 @@ begin_pass(p2pi_probes *self)
 
 /* Guess initial scales with the right units, so that no probe is long relative to x. */
 static void
-guess_scales(p2pi_probes *self)
+guess_scales(p2pi_curvature_probes *self)
 {
     const double size = size_without_scales(self);
 
@@ -323,7 +323,7 @@ guess_scales(p2pi_probes *self)
 
 /* Begin the passes. With the scales of an earlier check, only the last pass is made. */
 static void
-begin_scales(p2pi_probes *self)
+begin_scales(p2pi_curvature_probes *self)
 {
     self->size = 1;
     self->lacks_unit = p2p_vec_norminf(self->x) == 0 && p2p_vec_norminf(self->g) > 0;
@@ -335,7 +335,7 @@ begin_scales(p2pi_probes *self)
 
 /* Returns true if this pass has changed the gradient of the entry only by rounding errors. The entry is then flat. */
 static inline bool
-is_unchanged(const p2pi_probes *self, size_t k)
+is_unchanged(const p2pi_curvature_probes *self, size_t k)
 {
     return sqrt(self->work.change[k] / SCALE_PROBES) <= FLAT_ROUNDINGS * self->precision * fabs(g_at(self, k));
 }
@@ -346,7 +346,7 @@ is_unchanged(const p2pi_probes *self, size_t k)
  * test_the_first_rounds_step_back_from_a_wall.
  */
 static double
-update_scales(p2pi_probes *self)
+update_scales(p2pi_curvature_probes *self)
 {
     double largest = 1;
 
@@ -376,7 +376,7 @@ update_scales(p2pi_probes *self)
  * would otherwise count as flat. Test: probes_at_0_grow_until_they_find_the_curvature.
  */
 static void
-search_unit(p2pi_probes *self)
+search_unit(p2pi_curvature_probes *self)
 {
     for (size_t k = 0; self->lacks_unit && k < self->dim; k++)
         if (!is_unchanged(self, k))
@@ -390,7 +390,7 @@ search_unit(p2pi_probes *self)
  * Only large problems reuse their scales in the next check.
  */
 static void
-end_pass(p2pi_probes *self)
+end_pass(p2pi_curvature_probes *self)
 {
     search_unit(self);
     const bool is_steady = update_scales(self) <= STEADY;
@@ -418,7 +418,7 @@ end_pass(p2pi_probes *self)
  * false if no such pass is started. Test: test_a_large_quartic_is_solved.
  */
 static bool
-begin_long_pass(p2pi_probes *self)
+begin_long_pass(p2pi_curvature_probes *self)
 {
     double squares = 0;
 
@@ -445,7 +445,7 @@ begin_long_pass(p2pi_probes *self)
  * happens on a quadratic.
  */
 static void
-end_long_pass(p2pi_probes *self)
+end_long_pass(p2pi_curvature_probes *self)
 {
     for (size_t k = 0; k < self->dim; k++) {
         /* The value of `change` at which update_scales would divide the scale by BLUR_SHRINK. */
@@ -463,7 +463,7 @@ end_long_pass(p2pi_probes *self)
 
 /* Set `move` to the next random direction, which is drawn in the scaled and centred variables. */
 static void
-aim_for_scales(p2pi_probes *self)
+aim_for_scales(p2pi_curvature_probes *self)
 {
     const double length = self->longer * self->length;
     const size_t number = self->passes * SCALE_PROBES + self->probe;
@@ -474,7 +474,7 @@ aim_for_scales(p2pi_probes *self)
 
 /* Accumulate the squared gradient difference in the centred variables. The last probe ends the pass. */
 static void
-take_for_scales(p2pi_probes *self, p2p_view g)
+take_for_scales(p2pi_curvature_probes *self, p2p_view g)
 {
     const p2p_view at_base = view(self->dim, self->at_base);
     const p2p_vec move = vec(self->dim, self->work.move);
@@ -497,7 +497,7 @@ take_for_scales(p2pi_probes *self, p2p_view g)
 
 /* Publish the precision. A check that measures the Hessian uses the preconditioner's scales, so it skips SCALES. */
 static void
-end_precision(p2pi_probes *self)
+end_precision(p2pi_curvature_probes *self)
 {
     self->precision = fmax(self->precision, p2pi_gradient_precision(self->problem));
     /* The probes for a Hessian follow the noise that this check measures, and resolve as much as with floats. */
@@ -518,7 +518,7 @@ end_precision(p2pi_probes *self)
  * slopes cannot, as at x = 0. Test: the_bits_of_a_gradient_show_floats_at_0.
  */
 static bool
-has_only_floats(const p2pi_probes *self)
+has_only_floats(const p2pi_curvature_probes *self)
 {
     bool is_long = false;
 
@@ -534,7 +534,7 @@ has_only_floats(const p2pi_probes *self)
 }
 
 static double
-precision_slope(const p2pi_probes *self, p2p_view g, size_t k)
+precision_slope(const p2pi_curvature_probes *self, p2p_view g, size_t k)
 {
     return (p2pi_vector_entry(g, k) - g_at(self, k)) / PRECISION_LENGTHS[self->probe];
 }
@@ -545,7 +545,7 @@ precision_slope(const p2pi_probes *self, p2p_view g, size_t k)
  * different slope. If most entries show it, single precision is assumed. Test: the_slopes_of_a_gradient_show_floats.
  */
 static void
-take_for_precision(p2pi_probes *self, p2p_view g)
+take_for_precision(p2pi_curvature_probes *self, p2p_view g)
 {
     double *const slopes[PRECISION_PROBES - 1] = { self->work.change, self->work.move };
     size_t moved = 0;
@@ -578,7 +578,7 @@ take_for_precision(p2pi_probes *self, p2p_view g)
  * level, and is left out of the sketch. Test: test_a_narrow_interval_does_not_spoil_the_sketch.
  */
 static void
-begin_sketch_or_end(p2pi_probes *self)
+begin_sketch_or_end(p2pi_curvature_probes *self)
 {
     if (self->sketch == NULL) {
         self->stage = DONE;
@@ -598,7 +598,7 @@ begin_sketch_or_end(p2pi_probes *self)
 }
 
 static void
-take_for_sketch(p2pi_probes *self, p2p_view g)
+take_for_sketch(p2pi_curvature_probes *self, p2p_view g)
 {
     p2p_vec_convert(vec(self->dim, self->work.move), g);
     p2p_vec_axpy(vec(self->dim, self->work.move), -1, view(self->dim, self->at_base));
@@ -613,7 +613,7 @@ take_for_sketch(p2pi_probes *self, p2p_view g)
  * treated as errors of unknown sign, which cannot cancel.
  */
 static double
-length_of(p2pi_probes *self, double *v, bool absolute)
+length_of(p2pi_curvature_probes *self, double *v, bool absolute)
 {
     if (!p2pi_curvature_has_hessian(&self->sums)) {
         for (size_t k = 0; k < self->dim; k++)
@@ -634,7 +634,7 @@ length_of(p2pi_probes *self, double *v, bool absolute)
  * proportional. With `skips_limits`, the gradient of entries on a bound is ignored.
  */
 static double
-size_of_terms(p2pi_probes *self, bool skips_limits)
+size_of_terms(p2pi_curvature_probes *self, bool skips_limits)
 {
     double size;
 
@@ -655,7 +655,7 @@ size_of_terms(p2pi_probes *self, bool skips_limits)
  * large gradients do not disturb the others. Test: test_a_closed_road_does_no_harm.
  */
 static void
-take_for_noise(p2pi_probes *self, p2p_view g)
+take_for_noise(p2pi_curvature_probes *self, p2p_view g)
 {
     const double terms = size_of_terms(self, true);
     double noise;
@@ -682,7 +682,7 @@ take_for_noise(p2pi_probes *self, p2p_view g)
  * The Hessian could otherwise fail in each check. Test: test_probes_that_have_left_the_domain_become_shorter.
  */
 static double
-longest_move(const p2pi_probes *self)
+longest_move(const p2pi_curvature_probes *self)
 {
     return self->failed_at > 0 ? short_share(self) * fmax(self->failed_at, p2p_vec_norminf(self->x)) : INFINITY;
 }
@@ -694,7 +694,7 @@ longest_move(const p2pi_probes *self)
  * Test: tests/cli/cases/run-bounds-with-redundant-column.
  */
 static double
-room_of_entry(const p2pi_probes *self, size_t k, double shift)
+room_of_entry(const p2pi_curvature_probes *self, size_t k, double shift)
 {
     const double slack = p2pi_limits_slack(p2pi_limits_of(self->problem, k), x_at(self, k));
 
@@ -703,7 +703,7 @@ room_of_entry(const p2pi_probes *self, size_t k, double shift)
 
 /* Returns the probe length along column j of T, shortened to fit the bounds of every entry that is not fixed. */
 static double
-length_of_column(const p2pi_probes *self, size_t j)
+length_of_column(const p2pi_curvature_probes *self, size_t j)
 {
     const double longest = longest_move(self);
     double length;
@@ -728,7 +728,7 @@ length_of_column(const p2pi_probes *self, size_t j)
 
 /* Choose a base point far enough from the bounds for all Hessian probes. */
 static void
-begin_hessian(p2pi_probes *self)
+begin_hessian(p2pi_curvature_probes *self)
 {
     p2p_vec_zero(vec(self->dim, self->work.change));
     for (size_t j = 0; j < self->dim; j++) {
@@ -746,14 +746,14 @@ begin_hessian(p2pi_probes *self)
 
 /* Add one column of T'H T to the sums. Each off-diagonal entry is the mean of two measurements. */
 static void
-take_for_hessian(p2pi_probes *self, p2p_view g)
+take_for_hessian(p2pi_curvature_probes *self, p2p_view g)
 {
     const size_t j = self->probe - 1;
     const double length = length_of_column(self, j);
 
     for (size_t k = 0; k < self->dim; k++)
         self->work.change[k] = half_width(self, k) > 0 ? (p2pi_vector_entry(g, k) - self->at_base[k]) / length : 0;
-    p2pi_face_pull(&self->face, self->work.change, self->pulled);
+    p2pi_active_face_pull(&self->face, self->work.change, self->pulled);
     for (size_t i = 0; i < self->dim; i++) {
         const size_t at = i < j ? p2pi_triangle_at(self->dim, i, j) : p2pi_triangle_at(self->dim, j, i);
 
@@ -772,7 +772,7 @@ take_for_hessian(p2pi_probes *self, p2p_view g)
 
 /* Add the slope of f_i at one point of the line, for the test of descent (backtracking.h). */
 static void
-take_for_line(p2pi_probes *self, p2p_view g)
+take_for_line(p2pi_curvature_probes *self, p2p_view g)
 {
     double slope = self->sums.head.slopes[self->probe];
 
@@ -792,7 +792,7 @@ take_for_line(p2pi_probes *self, p2p_view g)
 /* ---- the flat directions */
 
 static void
-take_for_flat(p2pi_probes *self, p2p_view g)
+take_for_flat(p2pi_curvature_probes *self, p2p_view g)
 {
     for (size_t k = 0; k < self->dim; k++)
         self->work.change[k] = p2pi_vector_entry(g, k) - g_at(self, k);
@@ -804,7 +804,7 @@ take_for_flat(p2pi_probes *self, p2p_view g)
 /* ---- the sequence */
 
 void
-p2pi_probes_begin(p2pi_probes *self, const p2pi_precond *precond, p2p_view x, p2p_view g)
+p2pi_curvature_probes_begin(p2pi_curvature_probes *self, const p2pi_precond *precond, p2p_view x, p2p_view g)
 {
     self->origin = precond->origin;
     self->sketch = NULL;
@@ -827,13 +827,13 @@ p2pi_probes_begin(p2pi_probes *self, const p2pi_precond *precond, p2p_view x, p2
         return;
     memset(self->sums.hessian, 0, p2pi_triangle(self->dim) * sizeof(float));
     /* With no held entries and no damping, the basis is simply R^-1. */
-    p2pi_face_build(&self->face, precond, NULL, 0);
+    p2pi_active_face_build(&self->face, precond, NULL, 0);
     for (size_t k = 0; k < self->dim; k++)
         self->t[k] = p2pi_scale_value(precond->scales[k]);
 }
 
 void
-p2pi_probes_keep_scales(p2pi_probes *self, const p2pi_precond *precond)
+p2pi_curvature_probes_keep_scales(p2pi_curvature_probes *self, const p2pi_precond *precond)
 {
     memcpy(self->sums.scales, precond->scales, self->dim * sizeof *precond->scales);
     self->sums.head.precision = self->precision;
@@ -841,7 +841,7 @@ p2pi_probes_keep_scales(p2pi_probes *self, const p2pi_precond *precond)
 }
 
 void
-p2pi_probes_add_sketch(p2pi_probes *self, p2pi_sketch_sums *sketch)
+p2pi_curvature_probes_add_sketch(p2pi_curvature_probes *self, p2pi_sketch_sums *sketch)
 {
     self->sketch = sketch;
     sketch->reach = self->work.change;
@@ -849,14 +849,14 @@ p2pi_probes_add_sketch(p2pi_probes *self, p2pi_sketch_sums *sketch)
 }
 
 void
-p2pi_probes_add_flat(p2pi_probes *self, p2pi_flat_directions *flat)
+p2pi_curvature_probes_add_flat(p2pi_curvature_probes *self, p2pi_flat_directions *flat)
 {
     self->flat = flat;
 }
 
 /* Returns entry k of the next probe point, before clipping to the bounds. Only HESSIAN uses `length`. */
 static double
-entry_of_probe(const p2pi_probes *self, size_t k, double length)
+entry_of_probe(const p2pi_curvature_probes *self, size_t k, double length)
 {
     const double x_k = x_at(self, k);
 
@@ -894,7 +894,7 @@ clip_to_bounds(const p2pi_domain *domain, p2p_vec x)
 
 /* The vectorised form of most probes of a large problem. Returns false if the entries need individual treatment. */
 static bool
-add_move_to_base(const p2pi_probes *self, p2p_vec out)
+add_move_to_base(const p2pi_curvature_probes *self, p2p_vec out)
 {
     const bool has_move = (self->stage == SCALES || self->stage == SKETCH) && self->probe > 0;
 
@@ -912,7 +912,7 @@ add_move_to_base(const p2pi_probes *self, p2p_vec out)
  * type.
  */
 void
-p2pi_probes_point(p2pi_probes *self, p2p_vec out)
+p2pi_curvature_probes_point(p2pi_curvature_probes *self, p2p_vec out)
 {
     double length;
 
@@ -935,9 +935,9 @@ p2pi_probes_point(p2pi_probes *self, p2p_vec out)
 }
 
 bool
-p2pi_probes_take(p2pi_probes *self, p2p_view g)
+p2pi_curvature_probes_take(p2pi_curvature_probes *self, p2p_view g)
 {
-    static void (*const takers[])(p2pi_probes *, p2p_view) = {
+    static void (*const takers[])(p2pi_curvature_probes *, p2p_view) = {
         [PRECISION] = take_for_precision, [SCALES] = take_for_scales,   [NOISE] = take_for_noise,
         [LINE] = take_for_line,           [HESSIAN] = take_for_hessian, [SKETCH] = take_for_sketch,
         [FLAT] = take_for_flat,

@@ -30,31 +30,31 @@
 #include "core/preconditioner/curvature/flat_directions.h"
 #include "core/problem/limits.h"
 
-typedef struct p2pi_probes p2pi_probes;
+typedef struct p2pi_curvature_probes p2pi_curvature_probes;
 
 /**
  * Borrows the problem, which must satisfy p2pi_is_preconditionable_minimisation. Returns NULL if out of memory.
  *
  * @param is_in_step if true, all nodes make the same number of probes, even those that need fewer.
  */
-p2pi_probes *p2pi_probes_new(const p2p_problem *problem, bool is_in_step, p2pi_arena *arena);
+p2pi_curvature_probes *p2pi_curvature_probes_new(const p2p_problem *problem, bool is_in_step, p2pi_arena *arena);
 /** Allocate the Hessian, which must be done before a preconditioner asks for one. Fails with P2P_ENOMEM. */
-p2p_status p2pi_probes_reserve_hessian(p2pi_probes *self, p2pi_arena *arena);
-/** Returns the result. The sums of other nodes may be added to it at any time after p2pi_probes_begin. */
-p2pi_curvature_sums *p2pi_probes_sums(p2pi_probes *self);
+p2p_status p2pi_curvature_probes_reserve_hessian(p2pi_curvature_probes *self, p2pi_arena *arena);
+/** Returns the result. The sums of other nodes may be added to it at any time after p2pi_curvature_probes_begin. */
+p2pi_curvature_sums *p2pi_curvature_probes_sums(p2pi_curvature_probes *self);
 
 /** Reset the sums. Borrows `precond`, x and the local gradient g at x, which must be set by the first probe. */
-void p2pi_probes_begin(p2pi_probes *self, const p2pi_precond *precond, p2p_view x, p2p_view g);
+void p2pi_curvature_probes_begin(p2pi_curvature_probes *self, const p2pi_precond *precond, p2p_view x, p2p_view g);
 /** Probe only the line, and report the scales of `precond`, which must have an origin and not ask for a Hessian. */
-void p2pi_probes_keep_scales(p2pi_probes *self, const p2pi_precond *precond);
-/** Also fill a sketch that the caller has begun. It is borrowed until the next p2pi_probes_begin. */
-void p2pi_probes_add_sketch(p2pi_probes *self, p2pi_sketch_sums *sketch);
+void p2pi_curvature_probes_keep_scales(p2pi_curvature_probes *self, const p2pi_precond *precond);
+/** Also fill a sketch that the caller has begun. It is borrowed until the next p2pi_curvature_probes_begin. */
+void p2pi_curvature_probes_add_sketch(p2pi_curvature_probes *self, p2pi_sketch_sums *sketch);
 /** Get the point of the next probe. */
-void p2pi_probes_point(p2pi_probes *self, p2p_vec out);
+void p2pi_curvature_probes_point(p2pi_curvature_probes *self, p2p_vec out);
 /** Record the gradient at that point, which need not be finite. Returns true if another probe follows. */
-bool p2pi_probes_take(p2pi_probes *self, p2p_view g);
+bool p2pi_curvature_probes_take(p2pi_curvature_probes *self, p2p_view g);
 
-/** After p2pi_probes_begin: also measure the curvature in this basis, which must have a column. */
-void p2pi_probes_add_flat(p2pi_probes *self, p2pi_flat_directions *flat);
+/** After p2pi_curvature_probes_begin: also measure the curvature in this basis, which must have a column. */
+void p2pi_curvature_probes_add_flat(p2pi_curvature_probes *self, p2pi_flat_directions *flat);
 
 #endif

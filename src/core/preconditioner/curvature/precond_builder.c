@@ -68,7 +68,7 @@ typedef struct {
     double *a, *b, *c;     /* scratch matrices */
     double *values, *work; /* scratch of dim and of 4 dim entries */
     double *z, *step;      /* the Newton step, in the face and in x */
-    p2pi_face face;
+    p2pi_active_face face;
     p2pi_regulariser regulariser; /* of `next` */
 } space;
 
@@ -262,11 +262,11 @@ find_step(space *s)
         /*
          * Without damping, the matrix is the identity in z, so a proximal gradient step of size 1 is the Newton step.
          */
-        p2pi_face_build(&s->face, s->next, s->next->held, 0);
-        p2pi_face_pull(&s->face, s->m->g, s->z);
+        p2pi_active_face_build(&s->face, s->next, s->next->held, 0);
+        p2pi_active_face_pull(&s->face, s->m->g, s->z);
         p2p_vec_scale(vec(dim, s->z), -1);
-        p2pi_face_prox(&s->face, 1, s->z);
-        p2pi_face_push(&s->face, s->z, s->step);
+        p2pi_active_face_prox(&s->face, 1, s->z);
+        p2pi_active_face_push(&s->face, s->z, s->step);
         /* The gradient of the model after the step is g + R'A R step. */
         multiply(s, dim, 1, plain(s->a, dim), plain(s->step, 1), s->work);
         multiply(s, dim, 1, plain(s->hessian, dim), plain(s->work, 1), s->work + dim);
@@ -367,7 +367,7 @@ confirmed_curvature(space *s)
 {
     range change;
 
-    p2pi_face_build(&s->face, s->last, s->next->held, 0);
+    p2pi_active_face_build(&s->face, s->last, s->next->held, 0);
     change = eigenvalues_on_face(s, s->next, NULL, false);
     if (!(change.least >= 1 / AGREEMENT && change.largest <= AGREEMENT))
         return NAN;
@@ -390,7 +390,7 @@ bends_down(const space *s, double length)
 
     for (size_t i = 0; i < rank; i++)
         s->z[i] = length * s->b[(rank - 1) * rank + i];
-    p2pi_face_prox(&s->face, 0, s->z);
+    p2pi_active_face_prox(&s->face, 0, s->z);
     for (size_t i = 0; i < rank; i++)
         bend += s->values[i] * pow(dot(rank, s->b + i * rank, s->z) / length, 2);
     return bend < NEGATIVE;
@@ -405,14 +405,15 @@ find_downhill(space *s, double size, double residual)
 {
     const double length = sqrt(p2pi_newton_goal(s->m->problem)) * (size > 0 ? size : 1);
 
-    p2pi_face_build(&s->face, s->last, s->next->held, sqrt(s->m->sums->head.precision) + VALLEY_DAMPING * residual);
+    p2pi_active_face_build(&s->face, s->last, s->next->held,
+                           sqrt(s->m->sums->head.precision) + VALLEY_DAMPING * residual);
     /* The face has the previous preconditioner's origin, but the move must be feasible from x. */
     memcpy(s->face.origin, s->m->x, s->dim * sizeof *s->m->x);
     if (!(eigenvalues_on_face(s, s->last, s->hessian, true).least < NEGATIVE))
         return false;
     if (!bends_down(s, length) && !bends_down(s, -length))
         return false;
-    p2pi_face_push(&s->face, s->z, s->step);
+    p2pi_active_face_push(&s->face, s->z, s->step);
     return true;
 }
 
@@ -560,7 +561,7 @@ offset_hides_error(const space *s, double size, const p2pi_newton_result *r)
 static void
 find_residual(const space *s, p2pi_scaled_residual *r, p2pi_newton_result *out)
 {
-    *r = p2pi_scaling_residual(s->m, s->next, s->work);
+    *r = p2pi_scaled_residual_of(s->m, s->next, s->work);
     out->residual = ratio(r->slope, r->size);
     out->progress = out->residual;
 }
@@ -663,12 +664,12 @@ is_at_radius(const space *s)
 }
 
 p2p_status
-p2pi_newton_estimate(const p2pi_measurement *m, const p2pi_precond *last, p2pi_demand demand,
-                     const p2pi_precond *next, p2pi_newton_result *out)
+p2pi_precond_build(const p2pi_measurement *m, const p2pi_precond *last, p2pi_demand demand, const p2pi_precond *next,
+                   p2pi_newton_result *out)
 {
     const size_t dim = m->problem->dim;
     const bool has_matrix = p2pi_curvature_has_hessian(m->sums);
-    const size_t count = 4 * dim + (has_matrix ? 3 * dim + 4 * dim * dim + p2pi_face_doubles(dim) : 0);
+    const size_t count = 4 * dim + (has_matrix ? 3 * dim + 4 * dim * dim + p2pi_active_face_doubles(dim) : 0);
     space s = { .m = m, .last = last, .next = next, .dim = dim };
     p2pi_arena *workspace;
 
@@ -692,7 +693,7 @@ p2pi_newton_estimate(const p2pi_measurement *m, const p2pi_precond *last, p2pi_d
         s.b = s.a + dim * dim;
         s.c = s.b + dim * dim;
         s.regulariser = p2pi_regulariser_of(m->problem, next);
-        s.face = p2pi_face_in(s.c + dim * dim, m->problem);
+        s.face = p2pi_active_face_in(s.c + dim * dim, m->problem);
         p2pi_keep_alive_during(estimate_with_matrix, &(matrix_job){ &s, demand, out }, dim);
     } else
         estimate_with_scales(&s, demand, out);

@@ -57,7 +57,7 @@ double p2pi_newton_goal(const p2p_problem *problem);
  * Classify the checked point and fill in `next`, leaving its step limit and seal to the caller. `next` has a matrix
  * if the sums contain a Hessian. `last` is the preconditioner they were measured with. Fails with P2P_ENOMEM.
  */
-p2p_status p2pi_newton_estimate(const p2pi_measurement *m, const p2pi_precond *last, p2pi_demand demand,
-                                const p2pi_precond *next, p2pi_newton_result *out);
+p2p_status p2pi_precond_build(const p2pi_measurement *m, const p2pi_precond *last, p2pi_demand demand,
+                              const p2pi_precond *next, p2pi_newton_result *out);
 
 #endif

@@ -349,7 +349,7 @@ solve_subproblem(p2pi_josephy_newton *self)
         return P2PI_HAS_FAILED;
     for (size_t k = 0; k < problem->dim; k++) {
         self->y[k] = trial_entry(self, k);
-        if (!(fabs(self->y[k]) < p2pi_game_huge_entry(problem->type)))
+        if (!(fabs(self->y[k]) < p2pi_huge_entry(problem->type)))
             return P2PI_HAS_FAILED;
     }
     p2pi_josephy_newton_project(self);

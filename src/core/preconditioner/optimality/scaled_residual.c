@@ -10,7 +10,7 @@
  * cancellation.
  */
 p2pi_scaled_residual
-p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_precond *precond, double *work)
+p2pi_scaled_residual_of(const p2pi_measurement *m, const p2pi_precond *precond, double *work)
 {
     const size_t dim = m->problem->dim;
     double *x = work, *y = work + dim; /* y is first the gradient, and at last the scaled step */

@@ -23,7 +23,7 @@ typedef struct {
 } p2pi_scaled_residual;
 
 /** Reads only the head and the scales of the preconditioner. `work` must hold 3 dim doubles. */
-p2pi_scaled_residual p2pi_scaling_residual(const p2pi_measurement *m, const p2pi_precond *precond, double *work);
+p2pi_scaled_residual p2pi_scaled_residual_of(const p2pi_measurement *m, const p2pi_precond *precond, double *work);
 
 /*
  * A column of Unix times is so nearly parallel to the column of ones that any multiple of diag(t)^-2 would swamp the

@@ -32,18 +32,18 @@ enum { VECTORS = 7 };
 struct p2pi_stationarity_test {
     const p2p_problem *problem;
     size_t dim;
-    p2pi_precond precond; /* its origin is the tested point x, and its gradient the one there */
-    p2pi_face face;       /* used only with a matrix */
-    double size;          /* |x / t| */
-    double longest_step;  /* the largest |step / t| that passes */
-    double farthest;      /* a step ends once it is longer than this */
-    double first;         /* the residual at x */
-    double enough;        /* the residual that completes the step */
-    double wanted;        /* the residual to which a short step continues; at most `enough` */
-    bool is_complete;     /* the residual has been down to `enough` */
-    bool is_doubted;      /* a Newton attempt has failed */
-    double share;         /* the multiple of `direction` that is probed */
-    double *y, *g;        /* x plus the step so far, and the interpolated gradient there */
+    p2pi_precond precond;  /* its origin is the tested point x, and its gradient the one there */
+    p2pi_active_face face; /* used only with a matrix */
+    double size;           /* |x / t| */
+    double longest_step;   /* the largest |step / t| that passes */
+    double farthest;       /* a step ends once it is longer than this */
+    double first;          /* the residual at x */
+    double enough;         /* the residual that completes the step */
+    double wanted;         /* the residual to which a short step continues; at most `enough` */
+    bool is_complete;      /* the residual has been down to `enough` */
+    bool is_doubted;       /* a Newton attempt has failed */
+    double share;          /* the multiple of `direction` that is probed */
+    double *y, *g;         /* x plus the step so far, and the interpolated gradient there */
     double *direction;
     double *move, *change; /* from y to the probe, and of the gradient */
     double *work;          /* two vectors */
@@ -96,8 +96,8 @@ descend(p2pi_stationarity_test *self)
     const p2p_vec direction = vec(self->dim, self->direction);
 
     if (self->precond.head->has_matrix) {
-        p2pi_face_pull(&self->face, self->g, self->work);
-        p2pi_face_push(&self->face, self->work, self->direction);
+        p2pi_active_face_pull(&self->face, self->g, self->work);
+        p2pi_active_face_push(&self->face, self->work, self->direction);
     } else {
         p2p_vec_copy(direction, view(self->dim, self->g));
         p2pi_scales_centre_gradient(centres_of(self), direction);
@@ -154,7 +154,7 @@ static p2pi_stationarity_test *
 allocate(const p2p_problem *problem, const p2pi_precond *next)
 {
     const size_t dim = problem->dim, of_precond = p2pi_precond_bytes(dim, false);
-    const size_t doubles = VECTORS * dim + (next->head->has_matrix ? p2pi_face_doubles(dim) : 0);
+    const size_t doubles = VECTORS * dim + (next->head->has_matrix ? p2pi_active_face_doubles(dim) : 0);
     p2pi_stationarity_test *self = calloc(1, sizeof *self + doubles * sizeof(double) + of_precond + dim);
 
     if (self == NULL)
@@ -172,7 +172,7 @@ allocate(const p2p_problem *problem, const p2pi_precond *next)
     self->precond = p2pi_precond_in(memcpy(v + doubles, next->head, of_precond), dim, false);
     self->held = (uint8_t *)(v + doubles) + of_precond;
     if (next->head->has_matrix)
-        self->face = p2pi_face_in(v + VECTORS * dim, problem);
+        self->face = p2pi_active_face_in(v + VECTORS * dim, problem);
     return self;
 }
 
@@ -209,7 +209,7 @@ p2pi_stationarity_test_new(const p2pi_measurement *m, const p2pi_precond *last, 
         return p2p_fail(P2P_ENOMEM, "no memory to test a stationary point of %zu parameters", next->dim);
     choose_face(self, m);
     if (next->head->has_matrix)
-        p2pi_face_build(&self->face, next, self->held, 0);
+        p2pi_active_face_build(&self->face, next, self->held, 0);
     self->size = distance(self, m->x, NULL);
     self->longest_step = longest_step(self, demand);
     self->farthest = demand.follows_ray ? OVERSHOOT * self->size : self->size;

@@ -43,7 +43,7 @@ typedef struct {
     p2pi_nystrom nystrom;
     p2pi_hessian_sketch own, sum; /* of this node, and of its subtree */
     double *units;                /* D */
-    /* The next two are borrowed from the workspace of the probes (p2pi_probes_add_sketch). */
+    /* The next two are borrowed from the workspace of the probes (p2pi_curvature_probes_add_sketch). */
     double *reach;  /* set by curvature_probes.c: how far a probe may move each entry; 0 excludes the entry */
     double *move;   /* displacement of the next probe */
     double length;  /* its length in the variables x / D */

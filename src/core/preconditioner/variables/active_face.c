@@ -37,7 +37,7 @@ typedef struct {
 
 /* The state of one prox. */
 typedef struct {
-    const p2pi_face *face;
+    const p2pi_active_face *face;
     double *z;
     kink *kinks, **active;
     size_t count, active_count;
@@ -53,28 +53,28 @@ kept_doubles(size_t dim)
 }
 
 size_t
-p2pi_face_doubles(size_t dim)
+p2pi_active_face_doubles(size_t dim)
 {
     const size_t bytes = KINKS_PER_ENTRY * dim * sizeof(kink) + (dim + 1) * sizeof(kink *);
 
     return kept_doubles(dim) + p2pi_triangle(dim + 1) + (dim + 1) + bytes / sizeof(double) + 1;
 }
 
-p2pi_face
-p2pi_face_in(double *memory, const p2p_problem *problem)
+p2pi_active_face
+p2pi_active_face_in(double *memory, const p2p_problem *problem)
 {
     const size_t dim = problem->dim;
 
-    return (p2pi_face){ .problem = problem,
-                        .rank = 0,
-                        .origin = memory,
-                        .basis = memory + 2 * dim,
-                        .reach = memory + dim,
-                        .work = memory + kept_doubles(dim) };
+    return (p2pi_active_face){ .problem = problem,
+                               .rank = 0,
+                               .origin = memory,
+                               .basis = memory + 2 * dim,
+                               .reach = memory + dim,
+                               .work = memory + kept_doubles(dim) };
 }
 
 static p2p_view
-row_of(const p2pi_face *self, size_t k)
+row_of(const p2pi_active_face *self, size_t k)
 {
     return view(self->rank, self->basis + k * self->problem->dim);
 }
@@ -103,7 +103,7 @@ p2pi_triangle_add_row(size_t dim, double *restrict triangle, double *restrict ro
  * in the preconditioned norm. Test: a_steep_entry_of_a_simplex_leaves_the_others_their_digits.
  */
 static size_t
-partner_of(const p2pi_face *self, const p2pi_precond *precond, const uint8_t *held, size_t k)
+partner_of(const p2pi_active_face *self, const p2pi_precond *precond, const uint8_t *held, size_t k)
 {
     size_t best = precond->dim;
     p2pi_simplex simplex;
@@ -117,7 +117,7 @@ partner_of(const p2pi_face *self, const p2pi_precond *precond, const uint8_t *he
 
 /* Set the basis to Z, whose columns span the face: e_k for a free entry, or e_k - e_partner within a simplex. */
 static void
-list_directions(p2pi_face *self, const p2pi_precond *precond, const uint8_t *held)
+list_directions(p2pi_active_face *self, const p2pi_precond *precond, const uint8_t *held)
 {
     const size_t dim = precond->dim;
 
@@ -137,7 +137,7 @@ list_directions(p2pi_face *self, const p2pi_precond *precond, const uint8_t *hel
 
 /* F'F = Z'(R'R + damping D'D) Z, and T = Z F^-1. */
 void
-p2pi_face_build(p2pi_face *self, const p2pi_precond *precond, const uint8_t *held, double damping)
+p2pi_active_face_build(p2pi_active_face *self, const p2pi_precond *precond, const uint8_t *held, double damping)
 {
     const size_t dim = precond->dim;
     const p2pi_regulariser regulariser = p2pi_regulariser_of(self->problem, precond);
@@ -183,7 +183,7 @@ p2pi_face_build(p2pi_face *self, const p2pi_precond *precond, const uint8_t *hel
  * Whole blocks keep the order of a sum (core/base/numeric/sum.h).
  */
 static size_t
-zeros_of(const p2pi_face *self, size_t k)
+zeros_of(const p2pi_active_face *self, size_t k)
 {
     enum { BLOCK = 16 };
 
@@ -191,7 +191,7 @@ zeros_of(const p2pi_face *self, size_t k)
 }
 
 void
-p2pi_face_push(const p2pi_face *self, const double *z, double *move)
+p2pi_active_face_push(const p2pi_active_face *self, const double *z, double *move)
 {
     for (size_t k = 0; k < self->problem->dim; k++) {
         const size_t from = zeros_of(self, k);
@@ -205,7 +205,7 @@ p2pi_face_push(const p2pi_face *self, const double *z, double *move)
  * gives z. A partner has no column of its own, because the sum of its simplex determines it.
  */
 void
-p2pi_face_locate(const p2pi_face *self, const p2pi_precond *precond, const double *x, double *z)
+p2pi_active_face_locate(const p2pi_active_face *self, const p2pi_precond *precond, const double *x, double *z)
 {
     size_t column = self->rank;
 
@@ -220,7 +220,7 @@ p2pi_face_locate(const p2pi_face *self, const p2pi_precond *precond, const doubl
 }
 
 void
-p2pi_face_pull(const p2pi_face *self, const double *g, double *h)
+p2pi_active_face_pull(const p2pi_active_face *self, const double *g, double *h)
 {
     memset(h, 0, self->problem->dim * sizeof *h);
     for (size_t k = 0; k < self->problem->dim; k++) {
@@ -285,7 +285,7 @@ factor_row(const programme *p, size_t i)
 static void
 factor_from(const programme *p, size_t first)
 {
-    const p2pi_face *face = p->face;
+    const p2pi_active_face *face = p->face;
 
     for (size_t i = first; i < p->active_count; i++) {
         const size_t a = p->active[i]->entry;
@@ -378,7 +378,7 @@ activate_worst(programme *p, double slack)
  * bound can push z in only one direction, so its dual range is a half-line.
  */
 void
-p2pi_face_prox(const p2pi_face *self, double step, double *z)
+p2pi_active_face_prox(const p2pi_active_face *self, double step, double *z)
 {
     const size_t dim = self->problem->dim;
     const double slack = SLACK_SHARE * p2p_vec_norm2(view(self->rank, z));

@@ -40,7 +40,7 @@ struct p2pi_coordinates {
     p2pi_precond_head built;      /* the preconditioner from which the members down to has_sketch were built */
     double *t, *origin;           /* the scales, and c */
     const p2pi_scales *offsets;   /* with a matrix: the centring of the trust region (p2pi_regulariser), or NULL */
-    p2pi_face face;               /* T, if the preconditioner has a matrix */
+    p2pi_active_face face;        /* T, if the preconditioner has a matrix */
     p2pi_sketch_map *map;         /* T, if has_sketch. NULL before the first sketch */
     p2pi_sketch_prox *prox;       /* NULL if the problem has neither constraints nor a 1-norm */
     bool has_sketch;              /* the preconditioner has a sketch, and it was decoded successfully */
@@ -95,13 +95,13 @@ static p2p_status
 build_face(p2pi_coordinates *self, const p2pi_precond *precond)
 {
     if (self->face.basis == NULL) {
-        double *memory = p2pi_arena_try(self->arena, p2pi_face_doubles(precond->dim) * sizeof *memory);
+        double *memory = p2pi_arena_try(self->arena, p2pi_active_face_doubles(precond->dim) * sizeof *memory);
 
         if (memory == NULL)
             return P2P_ENOMEM;
-        self->face = p2pi_face_in(memory, self->problem);
+        self->face = p2pi_active_face_in(memory, self->problem);
     }
-    p2pi_face_build(&self->face, precond, precond->held, precond->head->damping);
+    p2pi_active_face_build(&self->face, precond, precond->held, precond->head->damping);
     return P2P_OK;
 }
 
@@ -193,7 +193,7 @@ p2pi_coordinates_join(p2pi_coordinates *self, const p2pi_precond *precond, uint3
     p2pi_coordinates_adopt(self, precond, round, z);
     p2p_vec_convert(in, p2p_view_of(self->point));
     if (self->built.has_matrix)
-        p2pi_face_locate(&self->face, precond, in.data, out.data);
+        p2pi_active_face_locate(&self->face, precond, in.data, out.data);
     else {
         p2p_vec_axpy(in, -1, view(z.dim, self->origin));
         p2pi_scales_centre(centres_of(self), in);
@@ -258,7 +258,7 @@ static p2p_vec
 centred_move_of(p2pi_coordinates *self, p2p_view z, p2p_vec out)
 {
     if (self->built.has_matrix)
-        p2pi_face_push(&self->face, after_sketch(self, z, self->in).data, out.data);
+        p2pi_active_face_push(&self->face, after_sketch(self, z, self->in).data, out.data);
     else
         p2pi_scales_multiply(diagonal_of(self), after_sketch(self, z, out), out);
     return out;
@@ -338,7 +338,7 @@ p2pi_coordinates_pull(p2pi_coordinates *self, p2p_vec g)
     p2p_vec_convert(in, p2p_view_of(g));
     if (self->built.has_matrix) {
         p2p_vec_axpy(in, 1, view(g.dim, self->correction));
-        p2pi_face_pull(&self->face, in.data, out.data);
+        p2pi_active_face_pull(&self->face, in.data, out.data);
         for (size_t k = self->face.rank; k < g.dim; k++)
             p2p_vec_set(out, k, p2p_vec_get(self->z, k));
     } else if (has_centres(self)) {
@@ -418,7 +418,7 @@ p2pi_coordinates_prox(p2pi_coordinates *self, double step, p2p_vec z)
 
         p2p_vec_convert(v, p2p_view_of(z));
         if (self->built.has_matrix)
-            p2pi_face_prox(&self->face, step, v.data);
+            p2pi_active_face_prox(&self->face, step, v.data);
         else if (self->has_sketch)
             p2pi_sketch_prox_apply(self->prox, step, v.data);
         else

@@ -104,8 +104,8 @@ is_flat(const cycle_ends *e, const cycle_move *move)
 }
 
 void
-p2pi_game_ray_follow(p2pi_game_ray *self, const p2p_problem *problem, const p2pi_precond *precond, p2p_view x,
-                     p2p_view f)
+p2pi_infeasibility_ray_follow(p2pi_infeasibility_ray *self, const p2p_problem *problem, const p2pi_precond *precond,
+                              p2p_view x, p2p_view f)
 {
     /* There is no move before the first cycle, and balls and user-defined proxes have no bounds to test against. */
     if (!p2pi_precond_exists(precond) || !p2pi_set_is_preconditionable(problem))
@@ -115,7 +115,7 @@ p2pi_game_ray_follow(p2pi_game_ray *self, const p2p_problem *problem, const p2pi
     const cycle_move move = measure_move(&ends);
 
     if (!passes(&ends, &move, 1)) {
-        *self = (p2pi_game_ray){ 0 };
+        *self = (p2pi_infeasibility_ray){ 0 };
         return;
     }
     if (self->first_gain == 0)
@@ -179,7 +179,7 @@ p2pi_fastest_entries(p2pi_speed_fn *speed_of, const void *context, size_t dim, u
 }
 
 uint32_t
-p2pi_game_ray_entries(const p2p_problem *problem, const p2pi_precond *precond, uint32_t *out, uint32_t most)
+p2pi_infeasibility_ray_entries(const p2p_problem *problem, const p2pi_precond *precond, uint32_t *out, uint32_t most)
 {
     const cycle_ends ends = { .problem = problem, .precond = precond };
 

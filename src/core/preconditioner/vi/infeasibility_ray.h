@@ -21,17 +21,18 @@
 #include "core/preconditioner/precond.h"
 #include "core/problem/limits.h"
 
-/** State at the root, zero-initialised and free of pointers. Only p2pi_game_ray_follow updates it. */
+/** State at the root, zero-initialised and free of pointers. Only p2pi_infeasibility_ray_follow updates it. */
 typedef struct {
     double first_gain; /* gain of the first of the consecutive passing cycles; 0: the last cycle failed */
     uint64_t is_shown; /* 1: the problem appears to have no solution */
-} p2pi_game_ray;
+} p2pi_infeasibility_ray;
 
 /** Test the move to the next origin x, with f = F(x). Call this before renewing the preconditioner. */
-void p2pi_game_ray_follow(p2pi_game_ray *self, const p2p_problem *problem, const p2pi_precond *precond, p2p_view x,
-                          p2p_view f);
+void p2pi_infeasibility_ray_follow(p2pi_infeasibility_ray *self, const p2p_problem *problem,
+                                   const p2pi_precond *precond, p2p_view x, p2p_view f);
 /** List up to `most` entries that diverge along the ray, fastest first. Returns their number. */
-uint32_t p2pi_game_ray_entries(const p2p_problem *problem, const p2pi_precond *precond, uint32_t *out, uint32_t most);
+uint32_t p2pi_infeasibility_ray_entries(const p2p_problem *problem, const p2pi_precond *precond, uint32_t *out,
+                                        uint32_t most);
 
 typedef double p2pi_speed_fn(const void *context, size_t k);
 

@@ -27,9 +27,9 @@ static const double OWN_SHARE = 1e-3;
 static const double DIRECTION_MIN = 0.5;
 
 void
-p2pi_game_probes_begin(p2pi_game_probes *self, uint32_t cycle, p2p_random draw)
+p2pi_row_norm_probes_begin(p2pi_row_norm_probes *self, uint32_t cycle, p2p_random draw)
 {
-    memset(self->sums, 0, p2pi_game_changes_bytes(self->problem->dim));
+    memset(self->sums, 0, p2pi_row_norm_sums_bytes(self->problem->dim));
     self->sums->cycle = cycle;
     self->least = ROUNDINGS * p2p_dtype_epsilon(self->problem->type);
     self->draw = draw;
@@ -41,15 +41,15 @@ p2pi_game_probes_begin(p2pi_game_probes *self, uint32_t cycle, p2p_random draw)
  * rounding errors meets the automatic tolerance.
  */
 void
-p2pi_game_probes_begin_sizes(p2pi_game_probes *self, p2p_random draw)
+p2pi_row_norm_probes_begin_sizes(p2pi_row_norm_probes *self, p2p_random draw)
 {
-    p2pi_game_probes_begin(self, 0, draw);
+    p2pi_row_norm_probes_begin(self, 0, draw);
     self->least *= OWN_SHARE / p2pi_residual_goal(self->problem);
     p2p_vec_scale(vec(self->problem->dim, self->reach), OWN_SHARE);
 }
 
 const double *
-p2pi_game_probes_sizes(const p2pi_game_probes *self, double weight)
+p2pi_row_norm_probes_sizes(const p2pi_row_norm_probes *self, double weight)
 {
     for (size_t k = 0; k < self->problem->dim; k++)
         self->y[k] = self->sums->of[k] / (OWN_SHARE * weight);
@@ -63,7 +63,7 @@ p2pi_game_probes_sizes(const p2pi_game_probes *self, double weight)
  * regulariser to act.
  */
 static void
-set_steps(const p2pi_game_probes *self)
+set_steps(const p2pi_row_norm_probes *self)
 {
     const double longest = fmax(p2p_vec_norminf(view(self->problem->dim, self->reach)), DBL_MIN);
 
@@ -72,7 +72,7 @@ set_steps(const p2pi_game_probes *self)
 }
 
 p2p_status
-p2pi_game_probes_project(const p2pi_game_probes *self, p2p_vec out)
+p2pi_row_norm_probes_project(const p2pi_row_norm_probes *self, p2p_vec out)
 {
     set_steps(self);
     P2P_TRY(p2pi_prox_with_steps(self->problem, self->steps, self->y, out));
@@ -81,7 +81,7 @@ p2pi_game_probes_project(const p2pi_game_probes *self, p2p_vec out)
 }
 
 p2p_status
-p2pi_game_probes_point(const p2pi_game_probes *self, p2p_view x, p2p_vec out)
+p2pi_row_norm_probes_point(const p2pi_row_norm_probes *self, p2p_view x, p2p_vec out)
 {
     const double sign = self->done % 2 ? -1 : 1;
     p2p_random draw = self->draw;
@@ -94,7 +94,7 @@ p2pi_game_probes_point(const p2pi_game_probes *self, p2p_view x, p2p_vec out)
 
         self->y[k] = p2p_vec_get(x, k) + sign * self->reach[k] * (u + copysign(DIRECTION_MIN, u));
     }
-    return p2pi_game_probes_project(self, out);
+    return p2pi_row_norm_probes_project(self, out);
 }
 
 /*
@@ -102,7 +102,7 @@ p2pi_game_probes_point(const p2pi_game_probes *self, p2p_view x, p2p_vec out)
  * so that such a change does not shrink the scales. Test: test_an_offset_of_all_payoffs_costs_no_rounds.
  */
 static void
-remove_constants(const p2pi_game_probes *self, double *change)
+remove_constants(const p2pi_row_norm_probes *self, double *change)
 {
     p2pi_simplex simplex;
 
@@ -117,7 +117,7 @@ remove_constants(const p2pi_game_probes *self, double *change)
 }
 
 bool
-p2pi_game_probes_take(p2pi_game_probes *self, p2p_view at_x, p2p_view at_probe)
+p2pi_row_norm_probes_take(p2pi_row_norm_probes *self, p2p_view at_x, p2p_view at_probe)
 {
     for (size_t k = 0; k < at_x.dim; k++)
         self->y[k] = p2p_vec_get(at_probe, k) - p2p_vec_get(at_x, k);
@@ -134,9 +134,9 @@ p2pi_game_probes_take(p2pi_game_probes *self, p2p_view at_x, p2p_view at_probe)
 /* ---- the sums */
 
 size_t
-p2pi_game_changes_bytes(size_t dim)
+p2pi_row_norm_sums_bytes(size_t dim)
 {
-    return sizeof(p2pi_game_changes) + dim * sizeof(double);
+    return sizeof(p2pi_row_norm_sums) + dim * sizeof(double);
 }
 
 static double
@@ -144,12 +144,12 @@ change_in(const uint8_t *bytes, size_t k)
 {
     double change;
 
-    memcpy(&change, bytes + p2pi_game_changes_bytes(k), sizeof change);
+    memcpy(&change, bytes + p2pi_row_norm_sums_bytes(k), sizeof change);
     return change;
 }
 
 bool
-p2pi_game_changes_are_valid(const uint8_t *bytes, size_t dim)
+p2pi_row_norm_sums_are_valid(const uint8_t *bytes, size_t dim)
 {
     for (size_t k = 0; k < dim; k++)
         if (!(change_in(bytes, k) >= 0))
@@ -158,9 +158,9 @@ p2pi_game_changes_are_valid(const uint8_t *bytes, size_t dim)
 }
 
 bool
-p2pi_game_changes_add(p2pi_game_changes *self, const uint8_t *bytes, size_t dim)
+p2pi_row_norm_sums_add(p2pi_row_norm_sums *self, const uint8_t *bytes, size_t dim)
 {
-    p2pi_game_changes other;
+    p2pi_row_norm_sums other;
 
     memcpy(&other, bytes, sizeof other);
     self->is_void |= other.is_void || other.cycle != self->cycle;

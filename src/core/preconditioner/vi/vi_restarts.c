@@ -53,42 +53,42 @@ enum { TAIL_ROUNDINGS = 8 * MOVE_ROUNDINGS };
 static const double UNUSED_BELOW = 1e-100;
 
 double
-p2pi_game_huge_entry(p2p_dtype type)
+p2pi_huge_entry(p2p_dtype type)
 {
     return sqrt(type == P2P_F32 ? (double)FLT_MAX : DBL_MAX);
 }
 
 size_t
-p2pi_game_cycle_bytes(size_t dim)
+p2pi_vi_restarts_bytes(size_t dim)
 {
-    return sizeof(p2pi_game_progress) + 3 * dim * sizeof(double) + p2pi_game_changes_bytes(dim);
+    return sizeof(p2pi_vi_progress) + 3 * dim * sizeof(double) + p2pi_row_norm_sums_bytes(dim);
 }
 
-p2pi_game_cycle *
-p2pi_game_cycle_new(p2p_problem *problem, const p2pi_precond *precond, void *state, p2pi_arena *arena)
+p2pi_vi_restarts *
+p2pi_vi_restarts_new(p2p_problem *problem, const p2pi_precond *precond, void *state, p2pi_arena *arena)
 {
     const size_t dim = problem->dim;
-    p2pi_game_cycle *self = p2pi_arena_take(arena, sizeof *self);
+    p2pi_vi_restarts *self = p2pi_arena_take(arena, sizeof *self);
     double *scratch = p2pi_arena_array(arena, 3 * dim, sizeof *scratch);
 
     if (self == NULL || scratch == NULL)
         return NULL;
-    *self = (p2pi_game_cycle){ .precond = precond, .s = state };
+    *self = (p2pi_vi_restarts){ .precond = precond, .s = state };
     self->total = (void *)(self->s + 1);
     self->last = self->total + dim;
     self->largest = self->last + dim;
-    self->probes = (p2pi_game_probes){ .problem = problem,
-                                       .sums = (void *)(self->largest + dim),
-                                       .reach = scratch,
-                                       .steps = scratch + dim,
-                                       .y = scratch + 2 * dim };
+    self->probes = (p2pi_row_norm_probes){ .problem = problem,
+                                           .sums = (void *)(self->largest + dim),
+                                           .reach = scratch,
+                                           .steps = scratch + dim,
+                                           .y = scratch + 2 * dim };
     return self;
 }
 
 /* ---- lengths. Each is a root mean square in the variables x / t */
 
 static double
-scale_at(const p2pi_game_cycle *self, size_t k)
+scale_at(const p2pi_vi_restarts *self, size_t k)
 {
     return p2pi_scale_value(self->precond->scales[k]);
 }
@@ -101,7 +101,7 @@ rms(p2p_view v)
 
 /* Returns rms(v / t), leaving v / t in the scratch vector y. v may be y itself. */
 static double
-length_of(const p2pi_game_cycle *self, const double *v)
+length_of(const p2pi_vi_restarts *self, const double *v)
 {
     for (size_t k = 0; k < self->precond->dim; k++)
         self->probes.y[k] = v[k] / scale_at(self, k);
@@ -113,7 +113,7 @@ length_of(const p2pi_game_cycle *self, const double *v)
  * length. Test: an_entry_on_its_bound_does_not_lengthen_the_probes_of_a_game.
  */
 static double
-free_entry(const p2pi_game_cycle *self, p2p_view x, size_t k)
+free_entry(const p2pi_vi_restarts *self, p2p_view x, size_t k)
 {
     const double x_k = p2p_vec_get(x, k);
 
@@ -121,7 +121,7 @@ free_entry(const p2pi_game_cycle *self, p2p_view x, size_t k)
 }
 
 static double
-free_size(const p2pi_game_cycle *self, p2p_view x)
+free_size(const p2pi_vi_restarts *self, p2p_view x)
 {
     for (size_t k = 0; k < x.dim; k++)
         self->probes.y[k] = free_entry(self, x, k);
@@ -129,21 +129,21 @@ free_size(const p2pi_game_cycle *self, p2p_view x)
 }
 
 double
-p2pi_game_cycle_size(const p2pi_game_cycle *self, p2p_view x)
+p2pi_vi_restarts_size(const p2pi_vi_restarts *self, p2p_view x)
 {
     return fmax(free_size(self, x), length_of(self, self->last));
 }
 
 /* Returns the length of a move that rounding alone can cause. */
 static double
-rounding_at(const p2pi_game_cycle *self, p2p_view x, p2p_dtype type)
+rounding_at(const p2pi_vi_restarts *self, p2p_view x, p2p_dtype type)
 {
     return MOVE_ROUNDINGS * p2p_dtype_epsilon(type) * free_size(self, x);
 }
 
 /* Returns rms(m) and leaves m = (x - c) / t in the scratch vector y. Before the first cycle, m is 0. */
 static double
-move_to(const p2pi_game_cycle *self, p2p_view x)
+move_to(const p2pi_vi_restarts *self, p2p_view x)
 {
     for (size_t k = 0; k < x.dim; k++)
         self->probes.y[k] = p2pi_precond_exists(self->precond) ? p2p_vec_get(x, k) - self->precond->origin[k] : 0;
@@ -152,9 +152,9 @@ move_to(const p2pi_game_cycle *self, p2p_view x)
 
 /* *length = rms((P(x - t^2 f) - x) / t). It is 0 at a solution, so review_step_limit compares points by it. */
 static p2p_status
-projected_step(const p2pi_game_cycle *self, p2p_view x, p2p_view f, p2p_vec work, double *length)
+projected_step(const p2pi_vi_restarts *self, p2p_view x, p2p_view f, p2p_vec work, double *length)
 {
-    const p2pi_game_probes *p = &self->probes;
+    const p2pi_row_norm_probes *p = &self->probes;
 
     for (size_t k = 0; k < x.dim; k++) {
         p->steps[k] = pow(scale_at(self, k), 2);
@@ -171,7 +171,7 @@ projected_step(const p2pi_game_cycle *self, p2p_view x, p2p_view f, p2p_vec work
 
 /* The round in which a new preconditioner arrives belongs to the old cycle, so it only resets the average. */
 void
-p2pi_game_cycle_note(const p2pi_game_cycle *self, p2p_view x)
+p2pi_vi_restarts_note(const p2pi_vi_restarts *self, p2p_view x)
 {
     const p2pi_precond *precond = self->precond;
     double *step = self->probes.y;
@@ -203,7 +203,7 @@ p2pi_game_cycle_note(const p2pi_game_cycle *self, p2p_view x)
  * moving.
  */
 static bool
-has_stopped(const p2pi_game_cycle *self, p2p_view x, double mean_step)
+has_stopped(const p2pi_vi_restarts *self, p2p_view x, double mean_step)
 {
     return self->s->last_step <= fmin(mean_step / STOPPED, STOPPED * rounding_at(self, x, x.type));
 }
@@ -215,7 +215,7 @@ has_stopped(const p2pi_game_cycle *self, p2p_view x, double mean_step)
  * test_a_restart_keeps_the_progress_of_the_easiest_game.
  */
 void
-p2pi_game_cycle_choose(const p2pi_game_cycle *self, p2p_vec x)
+p2pi_vi_restarts_choose(const p2pi_vi_restarts *self, p2p_vec x)
 {
     const uint32_t rounds = self->s->rounds;
     const double move = length_of(self, self->last);
@@ -252,7 +252,7 @@ pool(const p2p_problem *problem, double *v)
  * test_a_service_keeps_its_digits_and_follows_a_change.
  */
 static double
-move_with_rounding(const p2pi_game_cycle *self, p2p_view x)
+move_with_rounding(const p2pi_vi_restarts *self, p2p_view x)
 {
     double *m = self->probes.y;
 
@@ -268,7 +268,7 @@ move_with_rounding(const p2pi_game_cycle *self, p2p_view x)
  * grow if rounding would hide them. Test: the_probes_of_a_game_at_rest_stay_above_rounding.
  */
 static void
-set_reach(const p2pi_game_cycle *self, p2p_view x)
+set_reach(const p2pi_vi_restarts *self, p2p_view x)
 {
     const p2p_vec reach = vec(x.dim, self->probes.reach);
     const double shortest = sqrt(p2pi_gradient_precision(self->probes.problem)) * free_size(self, x);
@@ -285,9 +285,9 @@ set_reach(const p2pi_game_cycle *self, p2p_view x)
 }
 
 void
-p2pi_game_cycle_probe(p2pi_game_cycle *self, p2p_view x, p2p_random draw)
+p2pi_vi_restarts_probe(p2pi_vi_restarts *self, p2p_view x, p2p_random draw)
 {
-    p2pi_game_probes_begin(&self->probes, self->precond->head->cycle, draw);
+    p2pi_row_norm_probes_begin(&self->probes, self->precond->head->cycle, draw);
     set_reach(self, x);
 }
 
@@ -297,9 +297,9 @@ p2pi_game_cycle_probe(p2pi_game_cycle *self, p2p_view x, p2p_random draw)
  * test_a_service_without_a_solution_does_not_overflow.
  */
 static void
-rescale(const p2pi_game_cycle *self, p2p_view x, double pull)
+rescale(const p2pi_vi_restarts *self, p2p_view x, double pull)
 {
-    const double huge = p2pi_game_huge_entry(x.type);
+    const double huge = p2pi_huge_entry(x.type);
     double *changes = self->probes.sums->of;
 
     set_reach(self, x);
@@ -318,7 +318,7 @@ rescale(const p2pi_game_cycle *self, p2p_view x, double pull)
  * test_the_steps_shrink_if_single_operators_are_not_monotone.
  */
 static p2p_status
-review_step_limit(const p2pi_game_cycle *self, p2p_view x, p2p_view f, p2p_vec work)
+review_step_limit(const p2pi_vi_restarts *self, p2p_view x, p2p_view f, p2p_vec work)
 {
     const p2pi_precond *precond = self->precond;
     const double noise = rounding_at(self, x, x.type);
@@ -338,7 +338,7 @@ review_step_limit(const p2pi_game_cycle *self, p2p_view x, p2p_view f, p2p_vec w
  * Test: test_an_operator_that_is_flat_at_the_start_is_solved.
  */
 static bool
-looks_constant(const p2pi_game_cycle *self, p2p_view f)
+looks_constant(const p2pi_vi_restarts *self, p2p_view f)
 {
     return p2p_vec_norm2(view(f.dim, self->probes.sums->of)) <
            FLAT_ROUNDINGS * p2p_dtype_epsilon(f.type) * p2p_vec_norm2(f);
@@ -346,7 +346,7 @@ looks_constant(const p2pi_game_cycle *self, p2p_view f)
 
 /* Counts the entries whose first step would exceed their probes by this factor, with no bound to stop it. */
 static size_t
-count_long_steps(const p2pi_game_cycle *self, p2p_view f, double factor)
+count_long_steps(const p2pi_vi_restarts *self, p2p_view f, double factor)
 {
     size_t count = 0;
 
@@ -366,7 +366,7 @@ count_long_steps(const p2pi_game_cycle *self, p2p_view f, double factor)
  * entries are too short to tell. Test: test_an_operator_may_be_partly_or_nearly_flat_at_the_start.
  */
 static bool
-may_overshoot(const p2pi_game_cycle *self, p2p_view f)
+may_overshoot(const p2pi_vi_restarts *self, p2p_view f)
 {
     const bool has_grown = self->precond->head->probe_doublings > 0;
 
@@ -381,7 +381,7 @@ may_overshoot(const p2pi_game_cycle *self, p2p_view f)
  * small that x could not move, so the next pass returns to short probes. Test: test_a_steep_exponential_is_solved.
  */
 static bool
-probes_hit_wall(const p2pi_game_cycle *self, p2p_view f)
+probes_hit_wall(const p2pi_vi_restarts *self, p2p_view f)
 {
     return self->precond->head->probe_doublings > 0 &&
            p2p_vec_norminf(view(f.dim, self->probes.sums->of)) > FAR_STEP * p2p_vec_norminf(f);
@@ -392,7 +392,7 @@ probes_hit_wall(const p2pi_game_cycle *self, p2p_view f)
  * has not moved. The origin is replaced last, because the steps before measure the move from the old one.
  */
 p2p_status
-p2pi_game_cycle_renew(p2pi_game_cycle *self, p2p_view x, p2p_view f, p2p_vec work)
+p2pi_vi_restarts_renew(p2pi_vi_restarts *self, p2p_view x, p2p_view f, p2p_vec work)
 {
     const p2pi_precond *precond = self->precond;
 
@@ -427,7 +427,7 @@ p2pi_game_cycle_renew(p2pi_game_cycle *self, p2p_view x, p2p_view f, p2p_vec wor
  * margin would erase leading digits of the other entries. Test: seed 700499 of tests/campaigns/transformed_problems.py.
  */
 static double
-snapping_noise(const p2pi_game_cycle *self, p2p_view start, p2p_dtype type)
+snapping_noise(const p2pi_vi_restarts *self, p2p_view start, p2p_dtype type)
 {
     const p2p_view c = view(self->precond->dim, self->precond->origin);
     const double usual = rounding_at(self, c, type);
@@ -446,9 +446,9 @@ snapping_noise(const p2pi_game_cycle *self, p2p_view start, p2p_dtype type)
  * test_traces_in_unused_strategies_do_not_delay_a_game, a_long_move_does_not_set_large_entries_to_0.
  */
 p2p_status
-p2pi_game_cycle_snap(const p2pi_game_cycle *self, p2p_view start, p2p_vec out)
+p2pi_vi_restarts_snap(const p2pi_vi_restarts *self, p2p_view start, p2p_vec out)
 {
-    const p2pi_game_probes *p = &self->probes;
+    const p2pi_row_norm_probes *p = &self->probes;
     const double *c = self->precond->origin;
     const double noise = snapping_noise(self, start, out.type);
     const double near = noise + fmin(SNAP * self->move, SNAP_SHARE_MAX * length_of(self, self->largest));
@@ -463,7 +463,7 @@ p2pi_game_cycle_snap(const p2pi_game_cycle *self, p2p_view start, p2p_vec out)
         /* The projection works in the variables x / reach, so a snapped entry, whose reach is 0, stays in place. */
         p->reach[k] = fmin(p2pi_limits_slack(limits, p->y[k]), fabs(p->y[k]));
     }
-    P2P_TRY(p2pi_game_probes_project(p, out));
+    P2P_TRY(p2pi_row_norm_probes_project(p, out));
     for (size_t k = 0; k < out.dim; k++) /* the projection leaves traces in the unused entries of a simplex */
         if (fabs(p->y[k]) < UNUSED_BELOW)
             p2p_vec_set(out, k, p2pi_limits_snap(p2pi_limits_of(p->problem, k), 0, 0));
@@ -471,7 +471,7 @@ p2pi_game_cycle_snap(const p2pi_game_cycle *self, p2p_view start, p2p_vec out)
 }
 
 static double
-free_magnitude(const p2pi_game_cycle *self, p2p_view x, size_t k)
+free_magnitude(const p2pi_vi_restarts *self, p2p_view x, size_t k)
 {
     return fabs(free_entry(self, x, k)) / scale_at(self, k);
 }
@@ -482,7 +482,7 @@ free_magnitude(const p2pi_game_cycle *self, p2p_view x, size_t k)
  * with an offset fills a gap with its distance from x_0.
  */
 static double
-decaying_size(const p2pi_game_cycle *self, p2p_view x, p2p_view start)
+decaying_size(const p2pi_vi_restarts *self, p2p_view x, p2p_view start)
 {
     const double gap = pow(p2p_dtype_epsilon(x.type), -GAP_DIGITS_SHARE);
     double top = rounding_at(self, x, x.type), below;
@@ -516,7 +516,7 @@ decaying_size(const p2pi_game_cycle *self, p2p_view x, p2p_view start)
  * test_a_right_hand_side_may_be_zero_up_to_rounding, seed 700241 of tests/campaigns/transformed_problems.py.
  */
 void
-p2pi_game_cycle_reach_zeros(const p2pi_game_cycle *self, p2p_view x, p2p_view start, double goal)
+p2pi_vi_restarts_reach_zeros(const p2pi_vi_restarts *self, p2p_view x, p2p_view start, double goal)
 {
     if (!p2pi_precond_exists(self->precond))
         return;

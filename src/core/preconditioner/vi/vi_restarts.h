@@ -27,53 +27,53 @@
 #include "core/preconditioner/precond.h"
 #include "core/preconditioner/vi/row_norm_probes.h"
 
-/** Checkpointed state, free of pointers. The arrays of p2pi_game_cycle follow it in memory. */
+/** Checkpointed state, free of pointers. The arrays of p2pi_vi_restarts follow it in memory. */
 typedef struct {
     uint32_t cycle, rounds; /* the cycle that `total` belongs to, and the number of iterates in it */
     uint32_t passes;        /* at the root: initial scaling passes still to be made at x_0 */
-    uint32_t has_stopped;   /* set by p2pi_game_cycle_choose: the steps had died out by the end of the cycle */
+    uint32_t has_stopped;   /* set by p2pi_vi_restarts_choose: the steps had died out by the end of the cycle */
     double last_step;       /* length of this node's most recent step */
-} p2pi_game_progress;
+} p2pi_vi_progress;
 
 typedef struct {
     const p2pi_precond *precond;
-    p2pi_game_probes probes;
-    p2pi_game_progress *s;
+    p2pi_row_norm_probes probes;
+    p2pi_vi_progress *s;
     double *total;   /* sum of x - c over this node's iterates in the cycle */
     double *last;    /* x - c for the latest iterate */
     double *largest; /* maximum of |c_k| over all cycles */
     double move;     /* at the root: rms(m) of the last cycle, in the new scales */
-} p2pi_game_cycle;
+} p2pi_vi_restarts;
 
 /** Returns the magnitude beyond which an entry must not be accelerated, because it could overflow. */
-double p2pi_game_huge_entry(p2p_dtype type);
+double p2pi_huge_entry(p2p_dtype type);
 
 /** Returns the size of the checkpointed state, a multiple of 8. */
-size_t p2pi_game_cycle_bytes(size_t dim);
+size_t p2pi_vi_restarts_bytes(size_t dim);
 /** Borrows all arguments. `state` must be zeroed. Returns NULL if out of memory. */
-p2pi_game_cycle *p2pi_game_cycle_new(p2p_problem *problem, const p2pi_precond *precond, void *state,
-                                     p2pi_arena *arena);
+p2pi_vi_restarts *p2pi_vi_restarts_new(p2p_problem *problem, const p2pi_precond *precond, void *state,
+                                       p2pi_arena *arena);
 
 /** Add the iterate of a round to the running average. */
-void p2pi_game_cycle_note(const p2pi_game_cycle *self, p2p_view x);
+void p2pi_vi_restarts_note(const p2pi_vi_restarts *self, p2p_view x);
 /** Replace the last iterate x by the cycle's average if that has the smaller residual. Also sets `has_stopped`. */
-void p2pi_game_cycle_choose(const p2pi_game_cycle *self, p2p_vec x);
+void p2pi_vi_restarts_choose(const p2pi_vi_restarts *self, p2p_vec x);
 /** Returns the typical size of x / t, or of a step if x is at its bounds or at 0. */
-double p2pi_game_cycle_size(const p2pi_game_cycle *self, p2p_view x);
+double p2pi_vi_restarts_size(const p2pi_vi_restarts *self, p2p_view x);
 /** Give each entry of x at or near 0 the `reach` at which rounding errors cause a backward error of `goal`. */
-void p2pi_game_cycle_reach_zeros(const p2pi_game_cycle *self, p2p_view x, p2p_view start, double goal);
+void p2pi_vi_restarts_reach_zeros(const p2pi_vi_restarts *self, p2p_view x, p2p_view start, double goal);
 /** Begin the probes for the scales at the next origin. */
-void p2pi_game_cycle_probe(p2pi_game_cycle *self, p2p_view x, p2p_random draw);
+void p2pi_vi_restarts_probe(p2pi_vi_restarts *self, p2p_view x, p2p_random draw);
 
 /**
  * At the root, once the probe sums are complete: overwrite the preconditioner with the next one, whose origin is x
  * with f = F(x). The caller seals it. Fails if the prox fails.
  */
-p2p_status p2pi_game_cycle_renew(p2pi_game_cycle *self, p2p_view x, p2p_view f, p2p_vec work);
+p2p_status p2pi_vi_restarts_renew(p2pi_vi_restarts *self, p2p_view x, p2p_view f, p2p_vec work);
 /**
  * After renewing, compute the point on which the verdict is based: the origin, with entries close to 0 or to a bound
  * snapped to that value. `start` is x_0, or empty for 0. Fails if the prox fails.
  */
-p2p_status p2pi_game_cycle_snap(const p2pi_game_cycle *self, p2p_view start, p2p_vec out);
+p2p_status p2pi_vi_restarts_snap(const p2pi_vi_restarts *self, p2p_view start, p2p_vec out);
 
 #endif

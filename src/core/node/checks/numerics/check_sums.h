@@ -41,8 +41,8 @@ typedef struct {
     p2pi_block_sums *blocks;
     p2pi_entry_scale *scales;
     p2p_vec own, work;                     /* the gradient of this node; scratch within one call */
-    p2pi_probes *probes;                   /* NULL: no check measures the curvature */
-    p2pi_game_probes *game;                /* of this point, or NULL. The owner sets it after p2pi_check_sums_begin */
+    p2pi_curvature_probes *probes;         /* NULL: no check measures the curvature */
+    p2pi_row_norm_probes *game;            /* of this point, or NULL. The owner sets it after p2pi_check_sums_begin */
     double given_value;                    /* loss at the point, from an application-driven loop; NaN: none */
     struct p2pi_jacobian_probes *jacobian; /* to be measured at this point, or NULL. Set like `game` */
     p2pi_noise_trial trial;                /* begins with the first repeat. The owner provides `at_probe` */

@@ -370,7 +370,7 @@ p2pi_checker_describe(const p2pi_checker *self, p2p_verdict *out)
         return;
     out->has_ray = 1;
     if (self->game != NULL && p2pi_precond_exists(&self->precond))
-        out->growing_count = p2pi_game_ray_entries(self->problem, &self->precond, out->growing, most);
+        out->growing_count = p2pi_infeasibility_ray_entries(self->problem, &self->precond, out->growing, most);
     else if (self->game == NULL && self->start.dim > 0)
         out->growing_count = p2pi_descent_ray_entries(self->problem, p2p_view_of(self->point),
                                                       p2p_view_of(self->start), out->growing, most);
