@@ -1,4 +1,10 @@
-/* Label statistics and the loss of the best constant (constant_loss.h). */
+/*
+ * Computes the loss of the best constant prediction, the baseline of the certificate (constant_loss.h). A site
+ * summarises its labels by their means, their total weight (`mass`) and a `base` term. Its loss for the constant that
+ * fits the pooled means is
+ *
+ *     base + mass * (the loss of one row whose label is the site's mean)
+ */
 #include "core/certificate/constant_loss.h"
 
 #include <float.h>
@@ -68,7 +74,7 @@ offset_of(const p2pi_labels *labels, size_t row)
  * offsets.
  */
 static double
-sum_at(const p2pi_labels *labels, p2pi_loss_pass *pass, size_t rows, double constant)
+sum_at_constant(const p2pi_labels *labels, p2pi_loss_pass *pass, size_t rows, double constant)
 {
     double sum = 0, of_row;
 
@@ -83,7 +89,7 @@ sum_at(const p2pi_labels *labels, p2pi_loss_pass *pass, size_t rows, double cons
 
 /* Find the best constant score by bisection on the derivative, for losses without a closed form. */
 static double
-search_constant(const p2pi_labels *labels, size_t rows)
+bisect_best_constant(const p2pi_labels *labels, size_t rows)
 {
     double reach = 0, constant = 0;
 
@@ -91,7 +97,7 @@ search_constant(const p2pi_labels *labels, size_t rows)
         reach = fmax(reach, fabs(labels->numbers[j]) + fabs(offset_of(labels, j)) + CERTAIN_SCORE);
     for (int k = 0; k < BISECTIONS; k++) {
         reach /= 2;
-        constant -= copysign(reach, sum_at(labels, labels->slope, rows, constant));
+        constant -= copysign(reach, sum_at_constant(labels, labels->slope, rows, constant));
     }
     return constant;
 }
@@ -122,7 +128,7 @@ add_label(const p2pi_labels *labels, size_t row, double *sums)
  * for everything and the base is 0.
  */
 static double
-base_of(const p2pi_labels *labels, size_t rows, const double *means)
+base_loss(const p2pi_labels *labels, size_t rows, const double *means)
 {
     double base = 0;
 
@@ -133,11 +139,11 @@ base_of(const p2pi_labels *labels, size_t rows, const double *means)
         return base;
     }
     if (labels->loss == P2PI_SQUARES)
-        return sum_at(labels, labels->value, rows, means[0]);
+        return sum_at_constant(labels, labels->value, rows, means[0]);
     if (labels->loss == P2PI_COUNTS)
-        return sum_at(labels, labels->value, rows, log(means[0]));
+        return sum_at_constant(labels, labels->value, rows, log(means[0]));
     if (labels->loss == P2PI_HUBER || labels->offsets != NULL)
-        return sum_at(labels, labels->value, rows, search_constant(labels, rows));
+        return sum_at_constant(labels, labels->value, rows, bisect_best_constant(labels, rows));
     return 0;
 }
 
@@ -152,7 +158,7 @@ p2pi_sum_labels(const p2pi_labels *labels, size_t rows, double row_weight, doubl
     for (size_t k = 0; k < count && mass > 0; k++)
         means[k] /= mass;
     stats[P2PI_STATS_MASS] = row_weight * mass;
-    stats[P2PI_STATS_BASE] = row_weight * base_of(labels, rows, means);
+    stats[P2PI_STATS_BASE] = row_weight * base_loss(labels, rows, means);
 }
 
 /* ---- a set of sites */

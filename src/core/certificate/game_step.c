@@ -1,4 +1,11 @@
 /*
+ * Computes the Newton step s of a variational inequality by parametric principal pivoting (game_step.h). With the
+ * operator g and its Jacobian J at x, and the projection P onto the feasible set,
+ *
+ *     x + s = P(x + s - (g + J s))
+ *
+ * M and q below are J and g, extended by one equation for the total of each simplex.
+ *
  * The unknowns z are the step, followed by one multiplier for each simplex. Each entry of the force M z + q must be 0,
  * unless that unknown is held at a bound against which the force pushes it.
  *
@@ -62,7 +69,7 @@ p2pi_game_step_work(size_t dim, const p2p_problem *constrained)
 }
 
 static double
-largest_of(size_t count, const double *v)
+max_norm(size_t count, const double *v)
 {
     double largest = 0;
 
@@ -85,8 +92,9 @@ path_in(double *work, size_t n)
     return self;
 }
 
+/* Fill in row k of M and q, and the bounds of the step. An entry of x on a bound begins as held. */
 static void
-take_entry(const path *self, const p2pi_linear_game *game, size_t k)
+set_entry_row(const path *self, const p2pi_linear_game *game, size_t k)
 {
     const p2pi_limits limits =
         game->constrained != NULL ? p2pi_limits_of(game->constrained, k) : (p2pi_limits){ -INFINITY, INFINITY, 0 };
@@ -108,11 +116,11 @@ take_entry(const path *self, const p2pi_linear_game *game, size_t k)
  * redundant, and is dropped so that a vertex has a free entry too.
  */
 static void
-take_simplex(const path *self, const p2pi_linear_game *game, p2pi_simplex simplex, size_t i)
+set_simplex_row(const path *self, const p2pi_linear_game *game, p2pi_simplex simplex, size_t i)
 {
     const size_t count = simplex.end - simplex.from;
-    const double slope = largest_of(count * game->dim, game->jacobian + simplex.from * game->dim);
-    const double unit = slope > 0 ? slope : largest_of(count, game->g + simplex.from) / simplex.total;
+    const double slope = max_norm(count * game->dim, game->jacobian + simplex.from * game->dim);
+    const double unit = slope > 0 ? slope : max_norm(count, game->g + simplex.from) / simplex.total;
     const double rounding = p2pi_limits_rounding(game->constrained) * simplex.total;
     double deficit = simplex.total, forces = 0, free_entries = 0;
 
@@ -140,7 +148,7 @@ static void
 scale_row(const path *self, size_t k)
 {
     double *row = self->m + k * self->n;
-    const double largest = largest_of(self->n, row), scale = largest > 0 ? largest : CONSTANT_ROW * fabs(self->q[k]);
+    const double largest = max_norm(self->n, row), scale = largest > 0 ? largest : CONSTANT_ROW * fabs(self->q[k]);
 
     for (size_t c = 0; c < self->n && scale > 0; c++)
         row[c] /= scale;
@@ -148,16 +156,19 @@ scale_row(const path *self, size_t k)
     row[k] += DAMPING;
 }
 
-/* The invented forces have different factors, so that no two of them change their signs at the same point. */
+/*
+ * Set up the problem and the first point of the path. The invented forces have different factors, so that no two of
+ * them change their signs at the same point.
+ */
 static void
 begin_path(const path *self, const p2pi_linear_game *game)
 {
     p2pi_simplex simplex;
 
     for (size_t k = 0; k < game->dim; k++)
-        take_entry(self, game, k);
+        set_entry_row(self, game, k);
     for (size_t i = game->dim, part = 0; i < self->n && p2pi_next_simplex(game->constrained, &part, &simplex); i++)
-        take_simplex(self, game, simplex, i);
+        set_simplex_row(self, game, simplex, i);
     for (size_t k = 0; k < self->n; k++) {
         scale_row(self, k);
         self->force[k] = -self->side[k] * fabs(self->q[k]) * (1 + (double)k / (double)self->n);
@@ -177,7 +188,7 @@ swap(double *a, double *b)
 
 /* v = A^-1 v, by Gaussian elimination with partial pivoting. Overwrites a. */
 static void
-solve(size_t n, double *a, double *v)
+solve_by_elimination(size_t n, double *a, double *v)
 {
     for (size_t k = 0; k < n; k++) {
         size_t pivot = k;
@@ -202,6 +213,7 @@ solve(size_t n, double *a, double *v)
     }
 }
 
+/* Returns entry k of M end_z + q. */
 static double
 force_at_end(const path *self, size_t k)
 {
@@ -214,7 +226,7 @@ force_at_end(const path *self, size_t k)
 
 /* Solve for the free unknowns while the others stay at their bounds. */
 static void
-find_end(const path *self)
+solve_on_active_set(const path *self)
 {
     size_t rows = 0, entries = 0;
 
@@ -228,7 +240,7 @@ find_end(const path *self)
             if (self->side[c] == FREE)
                 self->system[entries++] = self->m[k * self->n + c];
     }
-    solve(rows, self->system, self->right_side);
+    solve_by_elimination(rows, self->system, self->right_side);
     for (size_t k = self->n; k-- > 0;)
         if (self->side[k] == FREE)
             self->end_z[k] = self->right_side[--rows];
@@ -251,6 +263,7 @@ share_before_pivot(const path *self, size_t k, double tolerance)
     return INFINITY;
 }
 
+/* Release unknown k if it is held, and otherwise hold it at the bound that it has reached. */
 static void
 pivot_on(const path *self, size_t k)
 {
@@ -267,7 +280,7 @@ pivot_on(const path *self, size_t k)
 static bool
 follow_line(const path *self)
 {
-    const double tolerance = NEGLIGIBLE * largest_of(self->n, self->end_z);
+    const double tolerance = NEGLIGIBLE * max_norm(self->n, self->end_z);
     double share = INFINITY;
     size_t first = self->n;
 
@@ -295,7 +308,7 @@ p2pi_game_step(const p2pi_linear_game *game, double *work)
 
     begin_path(&self, game);
     for (int pivots = 0; pivots <= P2PI_PIVOTS_MAX; pivots++) {
-        find_end(&self);
+        solve_on_active_set(&self);
         if (!follow_line(&self))
             return self.end_z;
     }

@@ -1,3 +1,7 @@
+/*
+ * Updates and triangular solves with the Cholesky factor R of a Hessian H = R'R (hessian_factor.h). R is an upper
+ * triangle, packed row by row. p2pi_triangle_add_row(R, v) is the rank-one update R'R += v v'.
+ */
 #include "core/certificate/hessian_factor.h"
 
 #include <math.h>
@@ -13,6 +17,7 @@ p2pi_factor_add(size_t dim, double *factor, const double *other, double *work)
     }
 }
 
+/* H += share^2 diag(H). H_kk is the squared norm of column k of R. */
 void
 p2pi_factor_damp(size_t dim, double *factor, double share, double *work)
 {
@@ -28,7 +33,7 @@ p2pi_factor_damp(size_t dim, double *factor, double share, double *work)
 }
 
 static double
-divided(double value, double pivot)
+divide_by_pivot(double value, double pivot)
 {
     return value == 0 ? 0 : value / pivot;
 }
@@ -39,7 +44,7 @@ p2pi_factor_solve_transposed(size_t dim, const double *factor, double *v)
     for (size_t i = 0; i < dim; i++) {
         const double *row = factor + p2pi_triangle_at(dim, i, i);
 
-        v[i] = divided(v[i], row[0]);
+        v[i] = divide_by_pivot(v[i], row[0]);
         for (size_t k = i + 1; k < dim; k++)
             v[k] -= row[k - i] * v[i];
     }
@@ -53,6 +58,6 @@ p2pi_factor_solve(size_t dim, const double *factor, double *v)
 
         for (size_t k = i + 1; k < dim; k++)
             v[i] -= row[k - i] * v[k];
-        v[i] = divided(v[i], row[0]);
+        v[i] = divide_by_pivot(v[i], row[0]);
     }
 }

@@ -1,4 +1,10 @@
 /*
+ * Computes the fallback certificate, which needs no derivatives. With up to f Byzantine sites, it is
+ *
+ *     max over S of (loss of the model x on S) / (loss of a constant prediction on S)
+ *
+ * where S ranges over the sets obtained by removing up to f of the covered sites.
+ *
  * The loss test (loss_test.h). Each site reports its label means, which are class frequencies in classification, and
  * their total weight, the "mass". Pooling averages the means by mass, with a cap on each mass, and the result defines
  * the constant prediction.
@@ -38,7 +44,7 @@ typedef struct {
 
 /* Returns one statistic of all covered sites in ascending order, using self->values. */
 static const double *
-sorted_entry(const loss_comparison *self, size_t entry)
+sorted_statistic(const loss_comparison *self, size_t entry)
 {
     size_t count = 0;
 
@@ -59,7 +65,7 @@ limit_to_honest_range(const loss_comparison *self)
     double sum = 0;
 
     for (size_t k = 0; k < count; k++) {
-        const double *means = sorted_entry(self, P2PI_STATS_MEANS + k);
+        const double *means = sorted_statistic(self, P2PI_STATS_MEANS + k);
 
         self->common[k] = fmin(fmax(self->common[k], means[f]), means[self->count - 1 - f]);
         sum += self->common[k];
@@ -118,7 +124,7 @@ sort_by_excess(const loss_comparison *self, double error_bound)
 
 /* Returns the loss ratio of the first `count` sites together. */
 static double
-ratio_of(const loss_comparison *self, size_t count)
+loss_ratio(const loss_comparison *self, size_t count)
 {
     double loss = 0, of_constant = 0;
 
@@ -147,7 +153,7 @@ largest_ratio(const loss_comparison *self)
         sort_by_excess(self, tested);
         while (kept + self->all->f > self->count && self->sites[kept - 1].excess < 0)
             kept--;
-        next = ratio_of(self, kept);
+        next = loss_ratio(self, kept);
     } while (next > error_bound && isfinite(next));
     return fmax(tested, next);
 }
@@ -175,10 +181,10 @@ test_constant(loss_comparison *self, double *error_bound)
  * clamping removes a class that only one honest site has.
  */
 static double
-bound_of(loss_comparison *self)
+largest_ratio_over_constants(loss_comparison *self)
 {
     const p2pi_all_stats *all = self->all;
-    const double honest_mass = sorted_entry(self, P2PI_STATS_MASS)[self->count - 1 - all->f];
+    const double honest_mass = sorted_statistic(self, P2PI_STATS_MASS)[self->count - 1 - all->f];
     double error_bound = 0;
 
     p2pi_pool_means(all->shape, self->all_stats, all->sites, INFINITY, self->common);
@@ -200,11 +206,11 @@ choose_sites(loss_comparison *self, size_t spare, double *error_bound, bool *is_
         self->all_stats[site] = all->all_stats[site];
         self->count += all->all_stats[site] != NULL;
     }
-    *error_bound = bound_of(self);
+    *error_bound = largest_ratio_over_constants(self);
     for (size_t omitted = 0; omitted < spare && !p2pi_error_bound_meets(all, *error_bound); omitted++) {
         self->all_stats[self->worst] = NULL;
         self->count--;
-        const double next = bound_of(self);
+        const double next = largest_ratio_over_constants(self);
 
         for (size_t site = 0; site < all->sites && next < *error_bound; site++)
             is_covered[site] = self->all_stats[site] != NULL;

@@ -1,3 +1,11 @@
+/*
+ * Computes the default tolerance for an error that is relative to the spread of the sites (spread_limit.h). For n
+ * honest sites with normal gradients of d entries, the error on a set without f of them is distributed as
+ *
+ *     (f / n) chi^2(d) / chi^2(d (n - f - 1))
+ *
+ * The tolerance is the smallest integer that any such set exceeds with a probability of at most SIGNIFICANCE.
+ */
 #include "core/certificate/spread_limit.h"
 
 #include <float.h>

@@ -1,3 +1,12 @@
+/*
+ * Evaluates the model x on every set that omits a few of the n sites (subsets.h). Up to f sites are Byzantine, so a
+ * claim about a set K must hold on its "candidates", the sets obtained by removing up to f sites from K:
+ *
+ *     bound(K)    = max over the candidates of the error of x
+ *     conflict(K) = max over the candidates of (excess loss of the optimum of K) / spread
+ *
+ * A set's spread is about the excess loss of a model that one of its sites fits alone (set_fit.h).
+ */
 #include "core/certificate/subsets.h"
 
 #include "core/base/arena.h"
@@ -25,6 +34,7 @@ typedef struct {
     p2pi_subsets *out;
 } set_walk;
 
+/* Returns the sum of the binomial coefficients C(sites, k) for k = 0, ..., most. */
 double
 p2pi_subsets_count(size_t sites, size_t most)
 {
@@ -59,7 +69,7 @@ add_site(const set_walk *self, double *to, size_t site)
 }
 
 static void
-evaluate(const set_walk *self, p2pi_site_mask omitted)
+evaluate_set(const set_walk *self, p2pi_site_mask omitted)
 {
     const p2pi_all_stats *all = self->all;
     const p2pi_site_set set = {
@@ -84,7 +94,7 @@ visit(set_walk *self, double *head, size_t next, p2pi_site_mask omitted, size_t 
 {
     memcpy(self->matrix, head, self->size * sizeof *head);
     add_matrix(self, self->matrix, self->tails + next * self->size);
-    evaluate(self, omitted);
+    evaluate_set(self, omitted);
     for (size_t site = next; site < self->all->sites && more > 0; site++) {
         const double *stats = self->all_stats[site];
 

@@ -1,3 +1,7 @@
+/*
+ * An orthonormal basis B of the subspace in which a large model is certified, and the products B'v and B step
+ * (subspace.h). A NULL subspace is the whole space, with B = I.
+ */
 #include "core/certificate/subspace.h"
 
 #include "core/base/numeric/double_vectors.h"

@@ -1,3 +1,9 @@
+/*
+ * Grows a subspace in which the excess loss f(x) - min f of a large model x can be estimated, like a block Krylov
+ * method (subspace_search.h). In each "level", every site proposes one direction: its preconditioned gradient at a
+ * common trial point. The next trial point is the optimum, within the subspace, of the "decisive" set of sites, which
+ * is the one with the largest error.
+ */
 #include "core/certificate/subspace_search.h"
 
 #include "core/base/numeric/double_vectors.h"
@@ -83,7 +89,7 @@ p2pi_subspace_search_begin(p2pi_subspace_search *self, p2p_view start)
 }
 
 static set_error
-error_of(const p2pi_all_stats *all, const p2pi_site_subset *set)
+error_record(const p2pi_all_stats *all, const p2pi_site_subset *set)
 {
     set_error result = { set->omitted, set->error };
 
@@ -92,6 +98,7 @@ error_of(const p2pi_all_stats *all, const p2pi_site_subset *set)
     return result;
 }
 
+/* Save the errors of the sets, so that extrapolate can compare the last level with them. */
 static p2p_status
 remember_level(p2pi_subspace_search *self)
 {
@@ -99,7 +106,7 @@ remember_level(p2pi_subspace_search *self)
 
     P2P_TRY(p2pi_subsets_evaluate(&subsets, self->all, NULL, self->all->f, true));
     for (size_t k = 0; k < subsets.count; k++)
-        self->earlier[k] = error_of(self->all, &subsets.sets[k]);
+        self->earlier[k] = error_record(self->all, &subsets.sets[k]);
     self->earlier_count = subsets.count;
     self->earlier_columns = count_columns(self);
     return P2P_OK;
@@ -118,7 +125,7 @@ extrapolate(p2pi_subspace_search *self)
 
     P2P_TRY(p2pi_subsets_evaluate(&subsets, self->all, NULL, self->all->f, true));
     for (size_t k = 0; k < subsets.count; k++) {
-        const set_error now = error_of(self->all, &subsets.sets[k]);
+        const set_error now = error_record(self->all, &subsets.sets[k]);
 
         for (const set_error *then = self->earlier; then < self->earlier + self->earlier_count; then++)
             if (then->omitted == now.omitted)
@@ -218,6 +225,7 @@ propose_gradient(p2pi_subspace_search *self, p2p_view g)
     return p2p_view_of(self->vector);
 }
 
+/* Advance the conjugate gradients for H s = g by one gradient. Returns s, or no data while they continue. */
 static p2p_view
 propose_newton_step(p2pi_subspace_search *self, p2p_view g)
 {
@@ -238,7 +246,10 @@ propose_newton_step(p2pi_subspace_search *self, p2p_view g)
     return p2p_view_of(self->vector);
 }
 
-/* The identity of an easy problem does not count, because it reflects only the curvature at the initial point. */
+/*
+ * Returns true if the run has a preconditioner other than a multiple of the identity. The identity of an easy problem
+ * does not count, because it reflects only the curvature at the initial point.
+ */
 static bool
 has_precond(const p2pi_subspace_search *self)
 {

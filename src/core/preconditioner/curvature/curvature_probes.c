@@ -1,9 +1,16 @@
 /*
- * The stages of curvature_probes.h as a state machine: p2pi_curvature_probes_point produces the next point, and take_for_STAGE consumes
- * its gradient. Probe lengths are powers of the precision, which is the relative error of a gradient (DBL_EPSILON or
- * FLT_EPSILON).
+ * Measures the Hessian H of a node's function f_i at the checked point x by finite differences (curvature_probes.h).
+ * A "probe" evaluates the gradient g at a nearby point x + v, so that g(x + v) - g(x) is about H v. The main result
+ * is one of
  *
- * The notation is that of precond.h.
+ *     the scales t   with which each row of diag(t) H diag(t) has a norm of about 1 (Ruiz equilibration)
+ *     T'H T          where T = R^-1, and R'R is the matrix of the current preconditioner
+ *
+ * The "origin" is the point at which that preconditioner was built. Probe lengths are powers of the precision, which
+ * is the relative error of a gradient (DBL_EPSILON or FLT_EPSILON).
+ *
+ * The stages form a state machine: p2pi_curvature_probes_point produces the next point, and take_for_STAGE consumes
+ * its gradient.
  */
 #include "core/preconditioner/curvature/curvature_probes.h"
 
@@ -463,7 +470,7 @@ end_long_pass(p2pi_curvature_probes *self)
 
 /* Set `move` to the next random direction, which is drawn in the scaled and centred variables. */
 static void
-aim_for_scales(p2pi_curvature_probes *self)
+draw_scaling_direction(p2pi_curvature_probes *self)
 {
     const double length = self->longer * self->length;
     const size_t number = self->passes * SCALE_PROBES + self->probe;
@@ -613,7 +620,7 @@ take_for_sketch(p2pi_curvature_probes *self, p2p_view g)
  * treated as errors of unknown sign, which cannot cancel.
  */
 static double
-length_of(p2pi_curvature_probes *self, double *v, bool absolute)
+preconditioned_norm(p2pi_curvature_probes *self, double *v, bool absolute)
 {
     if (!p2pi_curvature_has_hessian(&self->sums)) {
         for (size_t k = 0; k < self->dim; k++)
@@ -646,7 +653,7 @@ size_of_terms(p2pi_curvature_probes *self, bool skips_limits)
 
         self->work.change[k] = is_skipped ? 0 : g_at(self, k);
     }
-    return size + length_of(self, self->work.change, true);
+    return size + preconditioned_norm(self, self->work.change, true);
 }
 
 /*
@@ -665,7 +672,7 @@ take_for_noise(p2pi_curvature_probes *self, p2p_view g)
         if (!isfinite(self->work.change[k]) || p2pi_is_at_limit(p2pi_limits_of(self->problem, k), x_at(self, k)))
             self->work.change[k] = 0;
     }
-    noise = length_of(self, self->work.change, false) + p2p_dtype_epsilon(self->problem->type) * terms;
+    noise = preconditioned_norm(self, self->work.change, false) + p2p_dtype_epsilon(self->problem->type) * terms;
     self->sums.head.noise += isnan(noise) ? INFINITY : noise;
     noise = fmax(noise, self->precision * (terms > 0 ? terms : size_of_terms(self, false)));
     self->length = pow(self->precision, HESSIAN_POWER) * fmax(noise, NOISE_MIN);
@@ -694,7 +701,7 @@ longest_move(const p2pi_curvature_probes *self)
  * Test: tests/cli/cases/run-bounds-with-redundant-column.
  */
 static double
-room_of_entry(const p2pi_curvature_probes *self, size_t k, double shift)
+longest_feasible_move(const p2pi_curvature_probes *self, size_t k, double shift)
 {
     const double slack = p2pi_limits_slack(p2pi_limits_of(self->problem, k), x_at(self, k));
 
@@ -703,7 +710,7 @@ room_of_entry(const p2pi_curvature_probes *self, size_t k, double shift)
 
 /* Returns the probe length along column j of T, shortened to fit the bounds of every entry that is not fixed. */
 static double
-length_of_column(const p2pi_curvature_probes *self, size_t j)
+probe_length_along_column(const p2pi_curvature_probes *self, size_t j)
 {
     const double longest = longest_move(self);
     double length;
@@ -718,7 +725,7 @@ length_of_column(const p2pi_curvature_probes *self, size_t j)
     const double shift = fmax(BASE_SHIFT_MAX * size, self->length);
 
     for (size_t k = 0; k < self->dim; k++) {
-        const double allowed = p2pi_fmin(longest, room_of_entry(self, k, shift));
+        const double allowed = p2pi_fmin(longest, longest_feasible_move(self, k, shift));
 
         if (allowed > 0)
             length = p2pi_fmin(length, allowed / fabs(self->face.basis[k * self->dim + j]));
@@ -732,7 +739,7 @@ begin_hessian(p2pi_curvature_probes *self)
 {
     p2p_vec_zero(vec(self->dim, self->work.change));
     for (size_t j = 0; j < self->dim; j++) {
-        const double length = length_of_column(self, j);
+        const double length = probe_length_along_column(self, j);
 
         for (size_t k = 0; k < self->dim; k++)
             self->work.change[k] =
@@ -749,7 +756,7 @@ static void
 take_for_hessian(p2pi_curvature_probes *self, p2p_view g)
 {
     const size_t j = self->probe - 1;
-    const double length = length_of_column(self, j);
+    const double length = probe_length_along_column(self, j);
 
     for (size_t k = 0; k < self->dim; k++)
         self->work.change[k] = half_width(self, k) > 0 ? (p2pi_vector_entry(g, k) - self->at_base[k]) / length : 0;
@@ -919,10 +926,10 @@ p2pi_curvature_probes_point(p2pi_curvature_probes *self, p2p_vec out)
     if (self->stage == PRECISION && (self->problem->type == P2P_F32 || p2pi_problem_is_built_in(self->problem)))
         end_precision(self);
     if (self->stage == SCALES)
-        aim_for_scales(self);
+        draw_scaling_direction(self);
     if (self->stage == SKETCH)
         p2pi_sketch_sums_aim(self->sketch);
-    length = self->stage == HESSIAN && self->probe > 0 ? length_of_column(self, self->probe - 1) : self->length;
+    length = self->stage == HESSIAN && self->probe > 0 ? probe_length_along_column(self, self->probe - 1) : self->length;
     if (add_move_to_base(self, out))
         return;
     for (size_t k = 0; k < self->dim; k++) {

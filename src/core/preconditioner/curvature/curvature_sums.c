@@ -1,4 +1,9 @@
-/* Encodes, validates and adds curvature sums. Messages may be unaligned, so numbers are read with memcpy. */
+/*
+ * Encodes, validates and adds curvature sums. Messages may be unaligned, so numbers are read with memcpy.
+ *
+ * The nodes' Hessians, slopes and noise are added, whereas each diagonal scale is their minimum. `bends` is the
+ * Hessian projected onto the small basis of flat_directions.h.
+ */
 #include "core/preconditioner/curvature/curvature_sums.h"
 
 #include <math.h>
@@ -21,7 +26,7 @@ p2pi_curvature_has_hessian(const p2pi_curvature_sums *self)
 
 /* Returns the number of entries of `bends` that a message carries. */
 static size_t
-bends_of(size_t dim, bool has_hessian)
+count_bends(size_t dim, bool has_hessian)
 {
     return dim > P2PI_SMALL_DIM_MAX && !has_hessian ? p2pi_triangle(P2PI_FLAT_BASIS) : 0;
 }
@@ -29,7 +34,7 @@ bends_of(size_t dim, bool has_hessian)
 size_t
 p2pi_curvature_bytes(size_t dim, bool has_hessian)
 {
-    return sizeof(p2pi_curvature_head) + bends_of(dim, has_hessian) * sizeof(float) +
+    return sizeof(p2pi_curvature_head) + count_bends(dim, has_hessian) * sizeof(float) +
            (has_hessian ? p2pi_triangle(dim) * sizeof(float) : dim * sizeof(p2pi_scale));
 }
 
@@ -38,7 +43,7 @@ p2pi_curvature_bytes(size_t dim, bool has_hessian)
  * P2PI_NO_HESSIAN instead. Test: a_huge_sum_of_hessians_does_not_look_forged.
  */
 static bool
-is_moderate(const p2pi_curvature_sums *self)
+is_hessian_in_range(const p2pi_curvature_sums *self)
 {
     for (size_t i = 0; i < p2pi_triangle(self->dim); i++)
         if (!(fabsf(self->hessian[i]) <= P2PI_CURVATURE_MAX))
@@ -50,13 +55,13 @@ void
 p2pi_curvature_write(const p2pi_curvature_sums *self, uint8_t *out)
 {
     const bool has_hessian = p2pi_curvature_has_hessian(self);
-    const size_t of_bends = bends_of(self->dim, has_hessian) * sizeof *self->bends;
+    const size_t of_bends = count_bends(self->dim, has_hessian) * sizeof *self->bends;
     const size_t bytes = p2pi_curvature_bytes(self->dim, has_hessian) - sizeof self->head - of_bends;
     p2pi_curvature_head head = self->head;
 
     memcpy(out + sizeof head, has_hessian ? (const void *)self->hessian : self->scales, bytes);
     memcpy(out + sizeof head + bytes, self->bends, of_bends);
-    if (has_hessian && !is_moderate(self)) {
+    if (has_hessian && !is_hessian_in_range(self)) {
         head.flags |= P2PI_NO_HESSIAN;
         memset(out + sizeof head, 0, bytes);
     }
@@ -105,7 +110,7 @@ p2pi_curvature_is_valid(const uint8_t *bytes, size_t dim, bool has_hessian)
     for (size_t k = 0; !has_hessian && k < dim; k++)
         if (scale_at(bytes, k) < -P2PI_SCALE_MAX)
             return false;
-    for (size_t i = 0; i < bends_of(dim, has_hessian); i++)
+    for (size_t i = 0; i < count_bends(dim, has_hessian); i++)
         if (!(fabsf(bend_at(bytes, dim, i)) <= P2PI_CURVATURE_MAX))
             return false;
     return sums.head.precision >= 0 && sums.head.precision < 1 && sums.head.noise >= 0;
@@ -131,7 +136,7 @@ p2pi_curvature_add(p2pi_curvature_sums *self, const uint8_t *bytes)
     for (size_t k = 0; !p2pi_curvature_has_hessian(self) && k < self->dim; k++)
         if (scale_at(bytes, k) < self->scales[k])
             self->scales[k] = scale_at(bytes, k);
-    for (size_t i = 0; i < bends_of(self->dim, p2pi_curvature_has_hessian(self)); i++)
+    for (size_t i = 0; i < count_bends(self->dim, p2pi_curvature_has_hessian(self)); i++)
         self->bends[i] += bend_at(bytes, self->dim, i);
     return true;
 }

@@ -1,8 +1,11 @@
 /*
- * Builds the basis, each node's projected Hessian and the Ritz vectors of flat_directions.h.
+ * Finds the directions of lowest curvature by the Rayleigh-Ritz method (flat_directions.h). The basis B holds the
+ * current flat directions and two recent displacements of x. Each node measures B'H B for its Hessian H, whose
+ * entries are called "bends". The root takes the flattest directions of the mean as the columns of U, along which the
+ * next preconditioner lengthens the steps.
  *
- * A displacement of x is diag(d) S (I + U U')^(1/2) z, where S shrinks the steep directions (sketch_map.h). `basis`
- * uses the sketch type only for its linear algebra.
+ * In the method's variables z, a displacement of x is diag(d) S (I + U U')^(1/2) z, where S shrinks the steep
+ * directions (sketch_map.h). `basis` uses the sketch type only for its linear algebra.
  */
 #include "core/preconditioner/curvature/flat_directions.h"
 

@@ -1,10 +1,16 @@
 /*
- * Computes the next preconditioner and classifies the checked point (precond_builder.h). With a Hessian, the root refines
- * the matrix, finds the Newton step on the active face and tests for a saddle point. Without one, it relies on the
- * scales and the scaled residual.
+ * Computes the next preconditioner, and classifies the checked point x with the mean gradient g (precond_builder.h).
+ * The last preconditioner has the matrix R'R, and the nodes have measured A = R^-T H R^-1 for the Hessian H:
  *
- * Here `noise` is the measured gradient error (curvature_probes.h) and `decrement` the length of the Newton step, both in the
- * preconditioned norm. The remaining notation is that of precond.h, scaled_residual.h and active_face.h.
+ *     next matrix = R'|A|R + FLOOR precision D'D   |A| has the magnitudes of the eigenvalues of A
+ *     error       = max_k (|p_k| + b_k) / |x_k|    p is the Newton step, and b (`blur`) its uncertainty
+ *
+ * The scales t_k are about H_kk^(-1/2), and D is normally diag(1 / t). The step stays on the active face, where the
+ * "held" entries keep their bounds, and has the coordinates z there. Without a Hessian, the root relies on the scales
+ * and the scaled residual.
+ *
+ * `noise` is the measured gradient error and `decrement` the length of the Newton step, both in the preconditioned
+ * norm. `size` is |D x|.
  */
 #include "core/preconditioner/curvature/precond_builder.h"
 
@@ -86,7 +92,7 @@ has_noise(const p2pi_measurement *m)
 }
 
 static double
-length_of(const double *v, size_t dim)
+euclidean_norm(const double *v, size_t dim)
 {
     return p2p_vec_norm2(view(dim, v));
 }
@@ -130,7 +136,7 @@ unpack_factor(const p2pi_precond *precond, double *out)
  * LAPACK is used only where it saves much time, because its last bits depend on the processor.
  */
 static void
-decompose(const space *s, size_t n, double *a, bool wants_vectors)
+eigendecompose(const space *s, size_t n, double *a, bool wants_vectors)
 {
     if (n <= P2PI_SMALL_DIM_MAX || !p2pi_dense_spectrum(n, a, s->values, s->b, wants_vectors))
         p2pi_eigenvectors(n, a, s->values, s->b, s->work);
@@ -169,7 +175,7 @@ factor_hessian(const space *s)
     double largest;
 
     memcpy(s->a, s->hessian, s->dim * s->dim * sizeof *s->a);
-    decompose(s, s->dim, s->a, true);
+    eigendecompose(s, s->dim, s->a, true);
     largest = fmax(fabs(s->values[0]), fabs(s->values[s->dim - 1]));
     for (size_t i = 0; i < s->dim; i++)
         p2p_vec_scale(vec(s->dim, s->b + i * s->dim), sqrt(fmax(fabs(s->values[i]), FLOAT_RESOLUTION * largest)));
@@ -202,7 +208,7 @@ next_scale(const space *s, size_t k)
         most = p2pi_fmax(FLAT_GROWTH * most, sqrt(fabs(s->m->x[k] / s->m->g[k])));
     for (size_t i = 0; i < s->dim; i++)
         s->work[i] = s->c[i * s->dim + k];
-    const double by_curvature = 1 / length_of(s->work, s->dim);
+    const double by_curvature = 1 / euclidean_norm(s->work, s->dim);
 
     if (by_curvature > most && has_overshot(s))
         most = p2pi_scale_value(s->last->scales[k]) / FLAT_GROWTH;
@@ -214,7 +220,7 @@ next_scale(const space *s, size_t k)
  * variable loses as much precision as its scale gains.
  */
 static double
-floor_of(const space *s, size_t k)
+curvature_floor(const space *s, size_t k)
 {
     const double loss = p2pi_regulariser_scale(s->regulariser, k) / p2pi_scale_value(s->next->scales[k]);
 
@@ -226,7 +232,7 @@ static void
 add_floor(const space *s)
 {
     for (size_t k = 0; k < s->dim; k++) {
-        p2pi_regulariser_row(s->regulariser, k, floor_of(s, k), s->work);
+        p2pi_regulariser_row(s->regulariser, k, curvature_floor(s, k), s->work);
         p2pi_triangle_add_row(s->dim, s->next->factor, s->work);
     }
 }
@@ -252,7 +258,7 @@ refine_matrix(const space *s)
  * release it and repeat. Returns false if the last pass has still released entries.
  */
 static bool
-find_step(space *s)
+find_newton_step(space *s)
 {
     const size_t dim = s->dim;
     double *gradient = s->values;
@@ -288,9 +294,9 @@ find_step(space *s)
  * entry, its error is unknown. Test: a_zero_entry_does_not_defeat_the_tolerance.
  */
 static double
-error_of(const space *s, double noise, double margin)
+largest_relative_error(const space *s, double noise, double margin)
 {
-    const double error_of_step = NOISE_MARGIN * noise + STEP_ERROR * length_of(s->z, s->face.rank);
+    const double error_of_step = NOISE_MARGIN * noise + STEP_ERROR * euclidean_norm(s->z, s->face.rank);
     double error = 0, of_zeros = 0, smallest = INFINITY;
 
     for (size_t k = 0; k < s->dim; k++) {
@@ -318,7 +324,7 @@ error_of(const space *s, double noise, double margin)
  * factor AGREEMENT. A step that ends on a bound or kink can gain more, but at most its first-order decrease.
  */
 static double
-excess_of(const space *s, double decrement, double noise)
+estimate_suboptimality(const space *s, double decrement, double noise)
 {
     double decrease = 0;
 
@@ -338,7 +344,7 @@ typedef struct {
 
 /*
  * Returns the extreme eigenvalues of W'BW, where W = R T combines the factor R of `precond` with the basis T of the
- * face. B is the identity if `b` is NULL. Leaves the results of `decompose` in `s`.
+ * face. B is the identity if `b` is NULL. Leaves the results of eigendecompose in `s`.
  */
 static range
 eigenvalues_on_face(const space *s, const p2pi_precond *precond, const double *b, bool wants_vectors)
@@ -352,9 +358,9 @@ eigenvalues_on_face(const space *s, const p2pi_precond *precond, const double *b
     if (b != NULL)
         multiply(s, s->dim, rank, plain(b, s->dim), plain(s->b, rank), s->a);
     multiply(s, rank, rank, transposed(s->b, rank), plain(b != NULL ? s->a : s->b, rank), s->c);
-    if (!isfinite(length_of(s->c, rank * rank)))
+    if (!isfinite(euclidean_norm(s->c, rank * rank)))
         return (range){ NAN, NAN };
-    decompose(s, rank, s->c, wants_vectors);
+    eigendecompose(s, rank, s->c, wants_vectors);
     return (range){ s->values[rank - 1], s->values[0] };
 }
 
@@ -383,7 +389,7 @@ confirmed_curvature(space *s)
  * test_a_run_stays_in_a_corner_if_f_bends_down_only_outside.
  */
 static bool
-bends_down(const space *s, double length)
+has_negative_curvature(const space *s, double length)
 {
     const size_t rank = s->face.rank;
     double bend = 0;
@@ -401,7 +407,7 @@ bends_down(const space *s, double length)
  * negative only through rounding, or because x lies slightly off a curved valley of solutions.
  */
 static bool
-find_downhill(space *s, double size, double residual)
+find_saddle_escape(space *s, double size, double residual)
 {
     const double length = sqrt(p2pi_newton_goal(s->m->problem)) * (size > 0 ? size : 1);
 
@@ -411,7 +417,7 @@ find_downhill(space *s, double size, double residual)
     memcpy(s->face.origin, s->m->x, s->dim * sizeof *s->m->x);
     if (!(eigenvalues_on_face(s, s->last, s->hessian, true).least < NEGATIVE))
         return false;
-    if (!bends_down(s, length) && !bends_down(s, -length))
+    if (!has_negative_curvature(s, length) && !has_negative_curvature(s, -length))
         return false;
     p2pi_active_face_push(&s->face, s->z, s->step);
     return true;
@@ -441,7 +447,7 @@ perturb_along_step(const space *s)
  * a_stall_widens_the_margin_of_the_noise.
  */
 static double
-margin_of(const p2pi_measurement *m, p2pi_demand demand)
+noise_margin(const p2pi_measurement *m, p2pi_demand demand)
 {
     const double precision = has_noise(m) ? m->sums->head.precision : p2p_dtype_epsilon(m->problem->type);
 
@@ -505,16 +511,16 @@ classify_by_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *
     const bool is_automatic = isnan(demand.tolerance) || demand.excess > 0;
     const double goal = is_automatic ? p2pi_newton_goal(m->problem) : demand.tolerance;
     const double noise = m->sums->head.noise / m->weight;
-    const bool has_face = find_step(s);
-    const double decrement = length_of(s->z, s->face.rank);
+    const bool has_face = find_newton_step(s);
+    const double decrement = euclidean_norm(s->z, s->face.rank);
     const bool is_zero = fmax(size, decrement) <= ZERO_MARGIN * noise && !has_noise(m); /* x = x* = 0 */
     double curvature;
 
     out->progress = fmax(ratio(decrement, size), p2p_dtype_epsilon(m->problem->type));
     demand.has_stalled = still_stalls(demand, out);
-    out->error = error_of(s, noise, margin_of(m, demand));
-    out->excess = excess_of(s, decrement, noise);
-    out->is_at_noise = decrement <= margin_of(m, demand) * noise;
+    out->error = largest_relative_error(s, noise, noise_margin(m, demand));
+    out->excess = estimate_suboptimality(s, decrement, noise);
+    out->is_at_noise = decrement <= noise_margin(m, demand) * noise;
     if (is_zero)
         out->residual = 0;
     curvature = confirmed_curvature(s);
@@ -550,7 +556,7 @@ offset_hides_error(const space *s, double size, const p2pi_newton_result *r)
     if (s->regulariser.centres == NULL)
         return false;
     for (size_t k = 0; k < s->dim; k++)
-        if (floor_of(s, k) > 1)
+        if (curvature_floor(s, k) > 1)
             return true;
     const double noise = s->m->sums->head.noise / s->m->weight;
 
@@ -596,7 +602,7 @@ estimate_with_matrix(void *context)
     if (offset_hides_error(s, size, out))
         out->kind = P2PI_UNSOLVED;
     out->is_flat = out->kind == P2PI_IS_STATIONARY || out->kind == P2PI_IS_IMPRECISE;
-    if (out->is_flat && find_downhill(s, size, out->residual)) {
+    if (out->is_flat && find_saddle_escape(s, size, out->residual)) {
         perturb_along_step(s);
         out->kind = P2PI_IS_SADDLE;
     }

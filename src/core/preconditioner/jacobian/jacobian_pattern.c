@@ -1,3 +1,11 @@
+/*
+ * Finds the sparsity pattern of a Jacobian by refinement (jacobian_pattern.h). A "block" is a range of columns whose
+ * non-zero rows are known. Each "level" splits every block into P2PI_PARTS parts, records which rows of the operator
+ * change when a probe moves one part, and makes the parts the next blocks, down to single columns.
+ *
+ * Blocks without a common row get the same colour and share their probes (Curtis, Powell, Reid). Prices and budgets
+ * are counted in operator calls, and t holds the scales of the rows.
+ */
 #include "core/preconditioner/jacobian/jacobian_pattern.h"
 
 #include "core/base/keep_alive.h"
@@ -57,6 +65,7 @@ p2pi_pattern_release(p2pi_jacobian_pattern *self)
 
 /* ---- the probes of a level */
 
+/* Returns true if the block needs a colour, and shares no row with the blocks of the current one. */
 static bool
 accepts_colour(const p2pi_jacobian_pattern *self, size_t block)
 {

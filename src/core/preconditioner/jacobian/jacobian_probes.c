@@ -1,3 +1,13 @@
+/*
+ * Measures the sparse Jacobian of a node's operator F at x by finite differences (jacobian_probes.h). There are three
+ * stages: a test of the precision of F, a search for the probe length, and the "levels" of jacobian_pattern.h, the
+ * last of which yields the columns. The search shortens a move h of all entries until
+ *
+ *     bend = |F(x + h) - 2 F(x + h / 2) + F(x)| / |F(x + h) - F(x)| <= cbrt(precision)
+ *
+ * where row i is weighted by its scale t_i. On a simplex, one "pivot" entry moves against the others, to preserve the
+ * total. Prices and budgets are counted in calls of F.
+ */
 #include "core/preconditioner/jacobian/jacobian_probes.h"
 
 #include "core/base/numeric/probe_direction.h"
@@ -99,6 +109,10 @@ precision_of(const p2pi_jacobian_probes *self)
     return fmax(self->resolution, p2pi_gradient_precision(self->problem));
 }
 
+/*
+ * Give entry k a probe of about share (|x_k| + size t_k) towards its farther bound, or a shorter one if it or its
+ * pivot would use more than half of its slack.
+ */
 static void
 choose_lengths(p2pi_jacobian_probes *self, double share)
 {
@@ -157,7 +171,10 @@ p2pi_jacobian_probes_begin(p2pi_jacobian_probes *self, p2p_view x, double size, 
     return true;
 }
 
-/* With equal moves, the columns of a stencil would cancel. Half of the move can be added to x without rounding. */
+/*
+ * Returns a pseudo-random fraction of the probe length of entry k. With equal moves, the columns of a stencil would
+ * cancel. Half of the move can be added to x without rounding.
+ */
 static double
 irregular_move(const p2pi_jacobian_probes *self, size_t k, bool is_two_sided)
 {
@@ -175,8 +192,9 @@ is_central(const p2pi_jacobian_probes *self)
     return self->pattern.width == 1 && self->best.bend > AFFINE_BEND * pow(cbrt(precision_of(self)), 2);
 }
 
+/* Returns how far the next probe moves entry k. */
 static double
-move_of(const p2pi_jacobian_probes *self, size_t k, bool goes_back)
+probe_move(const p2pi_jacobian_probes *self, size_t k, bool goes_back)
 {
     if (self->stage == P2PI_TESTS_PRECISION)
         return TEST_LENGTHS[self->done] * irregular_move(self, k, false);
@@ -196,7 +214,7 @@ p2pi_jacobian_probes_point(const p2pi_jacobian_probes *self, p2p_vec out)
 
     p2p_vec_copy(out, self->x);
     for (size_t k = 0; k < out.dim; k++) {
-        const double move = move_of(self, k, goes_back);
+        const double move = probe_move(self, k, goes_back);
 
         if (move == 0)
             continue;
@@ -241,10 +259,11 @@ end_precision_test(p2pi_jacobian_probes *self)
 }
 
 /*
- * A bend that grows does not end the test, because kinks look like noise until the probes are too short to reach them.
- * One move can also miss a kink, so the probes of a piecewise affine operator become as short as its noise allows.
- * If no length is nearly affine, as where one term is a pure power, the shortest one is best for the other terms.
- * What looked like noise was none if longer probes are far from affine.
+ * Compute the bend of the current length, remember the best length, and either shorten the probes or end the search.
+ * A bend that grows does not end the test, because kinks look like noise until the probes are too short to reach
+ * them. One move can also miss a kink, so the probes of a piecewise affine operator become as short as its noise
+ * allows. If no length is nearly affine, as where one term is a pure power, the shortest one is best for the other
+ * terms. What looked like noise was none if longer probes are far from affine.
  * Tests: test_a_large_quartic_is_solved, seeds 700505 and 700683 of tests/campaigns/transformed_problems.py.
  */
 static void
@@ -285,9 +304,10 @@ judge_length(p2pi_jacobian_probes *self, p2p_view at_x, p2p_view at_probe)
 }
 
 /*
- * With an outdated pattern, a new non-zero is lost, or credited to another column of its colour. The noise of all
- * blocks may remain unexplained, because a new search would drop it again, and so may the truncation error. A full
- * pattern cannot be outdated. Test: test_a_nonlinear_operator_keeps_its_pattern.
+ * Returns true if the measured Jacobian J explains the change along the move h: F(x + h) - F(x) is about J h. With an
+ * outdated pattern, a new non-zero is lost, or credited to another column of its colour. The noise of all blocks may
+ * remain unexplained, because a new search would drop it again, and so may the truncation error. A full pattern
+ * cannot be outdated. Test: test_a_nonlinear_operator_keeps_its_pattern.
  */
 static bool
 pattern_holds(const p2pi_jacobian_probes *self, const p2pi_nonzero *slopes, size_t count)
@@ -309,6 +329,7 @@ pattern_holds(const p2pi_jacobian_probes *self, const p2pi_nonzero *slopes, size
     return worst <= UNEXPLAINED_MAX * mean + fmin(pattern->threshold * (double)pattern->blocks, SLOPES_DIFFER * mean);
 }
 
+/* Turn the changes into difference quotients and add them to the sums, or search again if the pattern is outdated. */
 static bool
 end_last_level(p2pi_jacobian_probes *self, p2pi_nonzero *found, size_t count)
 {

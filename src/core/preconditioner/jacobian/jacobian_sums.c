@@ -1,3 +1,8 @@
+/*
+ * Adds and encodes the nodes' sparse Jacobians, as lists of non-zeros in column-major order (jacobian_sums.h). A sum
+ * is "void" if any node's term is missing. Its "price" is the largest number of operator calls that a node has made
+ * or would have needed.
+ */
 #include "core/preconditioner/jacobian/jacobian_sums.h"
 
 #include "core/base/varint.h"
@@ -47,7 +52,7 @@ p2pi_jacobian_sums_refuse(p2pi_jacobian_sums *self, size_t price)
 }
 
 static uint64_t
-position(const p2pi_jacobian_sums *self, p2pi_nonzero e)
+column_major_index(const p2pi_jacobian_sums *self, p2pi_nonzero e)
 {
     return (uint64_t)e.column * self->dim + e.row;
 }
@@ -60,8 +65,8 @@ p2pi_jacobian_sums_merge(p2pi_jacobian_sums *self, const p2pi_nonzero *terms, si
     size_t n = 0;
 
     for (size_t i = 0, k = 0; is_valid && (i < self->count || k < count);) {
-        const uint64_t a = i < self->count ? position(self, self->entries[i]) : UINT64_MAX;
-        const uint64_t b = k < count ? position(self, terms[k]) : UINT64_MAX;
+        const uint64_t a = i < self->count ? column_major_index(self, self->entries[i]) : UINT64_MAX;
+        const uint64_t b = k < count ? column_major_index(self, terms[k]) : UINT64_MAX;
 
         sum[n] = a <= b ? self->entries[i++] : terms[k++];
         if (a == b)
@@ -96,8 +101,8 @@ p2pi_jacobian_sums_write(const p2pi_jacobian_sums *self, uint8_t *out)
     if (out != NULL)
         out[0] = (self->is_void ? IS_VOID : 0) | (self->is_truncated ? IS_TRUNCATED : 0);
     for (size_t e = 0; e < self->count; e++) {
-        len = append(out, len, position(self, self->entries[e]) - next, self->entries[e].value);
-        next = position(self, self->entries[e]) + 1;
+        len = append(out, len, column_major_index(self, self->entries[e]) - next, self->entries[e].value);
+        next = column_major_index(self, self->entries[e]) + 1;
     }
     return len;
 }

@@ -1,3 +1,10 @@
+/*
+ * Solves the affine variational inequality d = clip(d - (A d + f), lower, upper) by Mehrotra's predictor-corrector
+ * interior-point method (affine_vi.h). Each finite bound ("side") has a slack s > 0 and a multiplier z > 0. Newton
+ * steps drive the targets to 0 in
+ *
+ *     (A d + f)_k = sum of sign z over the sides of entry k,   sign (d_k - limit) = s,   s z = target
+ */
 #include "core/preconditioner/newton/affine_vi.h"
 
 #include "core/base/keep_alive.h"
@@ -103,7 +110,8 @@ is_fixed(const p2pi_affine_vi *vi, size_t k)
 }
 
 /*
- * Start with s z = length^2 and the s - z of the point 0, so that a short step keeps the active set as a warm start.
+ * Add a bound, unless it is too distant to matter or its entry is fixed. Start with s z = length^2 and the s - z of
+ * the point 0, so that a short step keeps the active set as a warm start.
  */
 static void
 add_side(interior_point *self, size_t k, double sign, double limit, double length)
@@ -132,7 +140,10 @@ residual(const interior_point *self)
     return p2p_vec_distance(view(vi->n, self->step), view(vi->n, self->d));
 }
 
-/* Eliminating ds and dz leaves the matrix A + diag(z / s). A fixed entry gets a row of the identity. */
+/*
+ * Factorise the Newton system. Returns false if that fails or would exceed the work limit. Eliminating ds and dz
+ * leaves the matrix A + diag(z / s). A fixed entry gets a row of the identity.
+ */
 static bool
 factorise(interior_point *self)
 {
@@ -155,7 +166,7 @@ factorise(interior_point *self)
 
 /* Compute the Newton direction towards the targets. Returns the share of it that keeps all s and z positive. */
 static double
-find_direction(const interior_point *self)
+newton_direction(const interior_point *self)
 {
     double inverse = TO_BOUNDARY;
 
@@ -178,7 +189,7 @@ find_direction(const interior_point *self)
 static void
 predict_and_correct(interior_point *self)
 {
-    double share = find_direction(self), now = 0, then = 0;
+    double share = newton_direction(self), now = 0, then = 0;
 
     for (const box_side *b = self->sides; b < self->end; b++) {
         now += b->s * b->z;
@@ -186,7 +197,7 @@ predict_and_correct(interior_point *self)
     }
     for (box_side *b = self->sides; b < self->end; b++)
         b->target = pow(fmin(then / now, 1), 3) * now / (double)(self->end - self->sides) - share * b->ds * b->dz;
-    share = find_direction(self);
+    share = newton_direction(self);
     self->short_steps = share < SHORT_STEP ? self->short_steps + 1 : 0;
     p2p_vec_axpy(vec(self->vi.n, self->d), share, view(self->vi.n, self->step));
     for (box_side *b = self->sides; b < self->end; b++) {

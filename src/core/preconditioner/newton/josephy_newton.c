@@ -1,3 +1,14 @@
+/*
+ * Damped Josephy-Newton steps for a variational inequality with the operator F, or a minimisation with the gradient F
+ * (josephy_newton.h). A sequence of steps is an "attempt". From the base point x, with the Jacobian J, the scales t
+ * and the damping mu, the trial point y = x + d solves the subproblem
+ *
+ *     0 in F(x) + J d + mu d / t^2 + N(y)   N: the normal cone of the feasible set
+ *
+ * The members f and g hold F(x) and F(y), and `first` is the point at which the attempt began. Lengths are Euclidean
+ * in the variables x / t. Progress is measured by the natural residual |P(x - t^2 F(x)) - x|, where P is the prox,
+ * and mu adapts as in the Levenberg-Marquardt method.
+ */
 #include "core/preconditioner/newton/josephy_newton.h"
 
 #include "core/base/numeric/double_vectors.h"
@@ -123,16 +134,11 @@ free_size(const p2pi_josephy_newton *self)
     return length;
 }
 
-static double
-rounding(const p2pi_josephy_newton *self)
-{
-    return ROUNDINGS * self->precision * free_size(self);
-}
-
+/* Returns the residual that the rounding errors of x can cause. */
 double
 p2pi_josephy_newton_rounding(const p2pi_josephy_newton *self)
 {
-    return rounding(self);
+    return ROUNDINGS * self->precision * free_size(self);
 }
 
 /* Returns the relative rounding error of the Jacobian, whose probes have the relative length cbrt(precision). */
@@ -143,18 +149,12 @@ jacobian_rounding(const p2pi_josephy_newton *self)
 }
 
 /* A damping below the rounding errors of the Jacobian would let these drive x along its singular directions. */
-static double
-least_damping(const p2pi_josephy_newton *self)
+double
+p2pi_josephy_newton_least_damping(const p2pi_josephy_newton *self)
 {
     const double epsilon = p2p_dtype_epsilon(self->jacobian->problem->type);
 
     return fmax(DAMPING_MIN, ROUNDINGS * fmax(epsilon, self->jacobian->sums.resolution));
-}
-
-double
-p2pi_josephy_newton_least_damping(const p2pi_josephy_newton *self)
-{
-    return least_damping(self);
 }
 
 double
@@ -167,7 +167,7 @@ p2pi_josephy_newton_span(const p2pi_josephy_newton *self, p2p_view start)
 
 /* Returns the natural residual |P(y - t^2 g) - y| of the trial point. g may be self->work. */
 static double
-residual_with(const p2pi_josephy_newton *self, const double *g)
+natural_residual(const p2pi_josephy_newton *self, const double *g)
 {
     double *steps = self->prox_steps;
 
@@ -182,9 +182,10 @@ residual_with(const p2pi_josephy_newton *self, const double *g)
 double
 p2pi_josephy_newton_trial_residual(const p2pi_josephy_newton *self)
 {
-    return p2pi_is_moderate(vec(dim_of(self), self->g)) ? residual_with(self, self->g) : INFINITY;
+    return p2pi_is_moderate(vec(dim_of(self), self->g)) ? natural_residual(self, self->g) : INFINITY;
 }
 
+/* Returns an entry of diag(t) J diag(t). */
 static double
 scaled_entry(const p2pi_josephy_newton *self, p2pi_nonzero e)
 {
@@ -211,7 +212,7 @@ equilibrate(const p2pi_josephy_newton *self)
 
 /* With a 1-norm, a step stays in one orthant, where the norm is linear. `l1` then has the sign of that orthant. */
 static p2pi_limits
-limits_of(const p2pi_josephy_newton *self, size_t k)
+orthant_limits(const p2pi_josephy_newton *self, size_t k)
 {
     const p2pi_limits limits = p2pi_limits_of(self->jacobian->problem, k);
 
@@ -228,7 +229,7 @@ force_of(const p2pi_josephy_newton *self, const double *g, size_t k)
 {
     const size_t pivot = self->jacobian->pivot[k];
 
-    return g[k] + limits_of(self, k).l1 - (pivot < dim_of(self) ? g[pivot] : 0);
+    return g[k] + orthant_limits(self, k).l1 - (pivot < dim_of(self) ? g[pivot] : 0);
 }
 
 static void
@@ -245,7 +246,10 @@ begin_column(const p2pi_affine_vi *vi, size_t k, double diagonal)
     vi->start[k + 1] = vi->start[k] + 1;
 }
 
-/* The variables are d / t, followed by one multiplier for each simplex. */
+/*
+ * Set the subproblem's matrix to diag(t) J diag(t) + mu I, bordered by the simplex constraints. The variables are d /
+ * t, followed by one multiplier for each simplex.
+ */
 static void
 fill_matrix(const p2pi_josephy_newton *self)
 {
@@ -292,8 +296,8 @@ start_subproblem(p2pi_josephy_newton *self)
     fill_matrix(self);
     for (size_t i = 0; i < dim_of(self); i++) {
         vi->f[i] = self->t[i] * force_of(self, self->f, i);
-        vi->lower[i] = (limits_of(self, i).lower - self->x[i]) / self->t[i];
-        vi->upper[i] = (limits_of(self, i).upper - self->x[i]) / self->t[i];
+        vi->lower[i] = (orthant_limits(self, i).lower - self->x[i]) / self->t[i];
+        vi->upper[i] = (orthant_limits(self, i).upper - self->x[i]) / self->t[i];
     }
     p2pi_affine_vi_start(vi, 1 / sqrt(fmin(self->damping, 1)), tolerance);
     return !is_new || p2pi_affine_vi_analyse(vi, &self->account);
@@ -312,9 +316,9 @@ trial_entry(const p2pi_josephy_newton *self, size_t k)
     const p2pi_affine_vi *vi = self->subproblem;
 
     if (vi->solution[k] <= vi->lower[k])
-        return limits_of(self, k).lower;
+        return orthant_limits(self, k).lower;
     if (vi->solution[k] >= vi->upper[k])
-        return limits_of(self, k).upper;
+        return orthant_limits(self, k).upper;
     return self->x[k] + self->t[k] * vi->solution[k];
 }
 
@@ -328,8 +332,8 @@ p2pi_josephy_newton_project(const p2pi_josephy_newton *self)
 }
 
 /*
- * An unsolved subproblem may miss the total of a simplex, so the point is projected. If the problem has no solution,
- * the steps grow until the attempt fails.
+ * Compute the trial point y. An unsolved subproblem may miss the total of a simplex, so the point is projected. If
+ * the problem has no solution, the steps grow until the attempt fails.
  * Test: test_a_service_without_a_solution_does_not_overflow.
  */
 static p2pi_attempt_state
@@ -359,11 +363,11 @@ solve_subproblem(p2pi_josephy_newton *self)
 /* ---- the steps */
 
 static void
-move_base(p2pi_josephy_newton *self)
+accept_as_base(p2pi_josephy_newton *self)
 {
     memcpy(self->x, self->y, dim_of(self) * sizeof *self->x);
     memcpy(self->f, self->g, dim_of(self) * sizeof *self->f);
-    self->residual = residual_with(self, self->g);
+    self->residual = natural_residual(self, self->g);
 }
 
 /* A step is at most about residual / damping long, so the first one stays within the size of x. */
@@ -371,16 +375,16 @@ static void
 begin_steps(p2pi_josephy_newton *self)
 {
     equilibrate(self);
-    move_base(self);
+    accept_as_base(self);
     memcpy(self->first, self->x, dim_of(self) * sizeof *self->x);
     self->first_residual = self->mark.residual = self->residual;
-    self->first_rounding = rounding(self);
-    self->damping = p2pi_clip(self->residual / (free_size(self) + DBL_MIN), least_damping(self), 1);
+    self->first_rounding = p2pi_josephy_newton_rounding(self);
+    self->damping = p2pi_clip(self->residual / (free_size(self) + DBL_MIN), p2pi_josephy_newton_least_damping(self), 1);
 }
 
 /* Returns d'g. */
 static double
-slope_of(const p2pi_josephy_newton *self, const double *g)
+slope_along_step(const p2pi_josephy_newton *self, const double *g)
 {
     double slope = 0;
 
@@ -397,9 +401,9 @@ slope_of(const p2pi_josephy_newton *self, const double *g)
 static bool
 is_acceptable(const p2pi_josephy_newton *self, double step, double residual)
 {
-    const double before = slope_of(self, self->f), after = slope_of(self, self->g);
+    const double before = slope_along_step(self, self->f), after = slope_along_step(self, self->g);
 
-    if (after - before < -step * (self->damping * step + rounding(self) / GAIN))
+    if (after - before < -step * (self->damping * step + p2pi_josephy_newton_rounding(self) / GAIN))
         return false;
     return residual <= self->residual / 2 || after <= -before / 2;
 }
@@ -410,7 +414,7 @@ model_error(const p2pi_josephy_newton *self)
 {
     for (size_t k = 0; k < dim_of(self); k++)
         self->work[k] = self->g[k] + self->damping * (self->y[k] - self->x[k]) / self->t[k] / self->t[k];
-    return residual_with(self, self->work);
+    return natural_residual(self, self->work);
 }
 
 /*
@@ -421,27 +425,28 @@ static bool
 is_idle(const p2pi_josephy_newton *self, double residual)
 {
     const double before = self->residual;
-    const bool is_tiny = before <= least_damping(self) * free_size(self) || before <= rounding(self);
+    const bool is_tiny = before <= p2pi_josephy_newton_least_damping(self) * free_size(self) || before <= p2pi_josephy_newton_rounding(self);
 
     if (residual <= (is_tiny ? SLOW_PROGRESS * before : before / 2))
         return false;
-    return self->damping <= least_damping(self) || before < GAIN * GAIN * self->first_residual ||
-           before <= rounding(self);
+    return self->damping <= p2pi_josephy_newton_least_damping(self) || before < GAIN * GAIN * self->first_residual ||
+           before <= p2pi_josephy_newton_rounding(self);
 }
 
 /*
- * Steps stay long although the residual has vanished for two reasons. If the solution is not unique, noise moves x at
- * random. If x is still far from it along a very flat direction, the steps keep their direction, and more than half
- * of the force along a step remains after it, so that the rest of the way is longer than the step. The norm of the
- * residual cannot show this force, because the errors of the Jacobian dominate it. They can also turn a later step
- * aside, so a drift is not forgotten once the steps are idle.
+ * Detect a "drift": a steady move along a very flat direction. Steps stay long although the residual has vanished for
+ * two reasons. If the solution is not unique, noise moves x at random. If x is still far from it along a very flat
+ * direction, the steps keep their direction, and more than half of the force along a step remains after it, so that
+ * the rest of the way is longer than the step. The norm of the residual cannot show this force, because the errors of
+ * the Jacobian dominate it. They can also turn a later step aside, so a drift is not forgotten once the steps are
+ * idle.
  * Tests: seeds 600345 and 1000057 of tests/campaigns/transformed_problems.py.
  */
 static void
 watch_drift(p2pi_josephy_newton *self, double step)
 {
     const double previous = p2p_vec_norm2(view(dim_of(self), self->last_step));
-    const bool force_remains = slope_of(self, self->g) < fmin(slope_of(self, self->f) / 2, 0);
+    const bool force_remains = slope_along_step(self, self->g) < fmin(slope_along_step(self, self->f) / 2, 0);
     double product = 0;
 
     for (size_t k = 0; k < dim_of(self); k++) {
@@ -459,7 +464,7 @@ watch_drift(p2pi_josephy_newton *self, double step)
  * solution is not unique, rounding errors keep the steps long although the residual has vanished.
  */
 static double
-error_of(const p2pi_josephy_newton *self, const double *point, double residual, double remaining)
+relative_error(const p2pi_josephy_newton *self, const double *point, double residual, double remaining)
 {
     return fmin(remaining / distance(self, point, self->first), residual / self->first_residual / (GAIN * GAIN));
 }
@@ -472,8 +477,8 @@ error_of(const p2pi_josephy_newton *self, const double *point, double residual, 
 static void
 reject_trial(p2pi_josephy_newton *self, double step, double damping)
 {
-    if (self->residual > rounding(self))
-        self->error = fmax(self->error, error_of(self, self->x, self->residual, step));
+    if (self->residual > p2pi_josephy_newton_rounding(self))
+        self->error = fmax(self->error, relative_error(self, self->x, self->residual, step));
     self->damping = damping;
     self->radius = step / RADIUS_FACTOR;
 }
@@ -484,21 +489,24 @@ reject_trial(p2pi_josephy_newton *self, double step, double damping)
  * remains counts as that of the flattest direction. Tests: seeds 700029 and 600191 of tests/campaigns/transformed_problems.py.
  */
 static double
-remaining_after(const p2pi_josephy_newton *self, double step, double residual, bool was_idle)
+remaining_distance(const p2pi_josephy_newton *self, double step, double residual, bool was_idle)
 {
     if (!was_idle)
         return step * residual / fmax(self->residual - residual, 0);
-    const double of_drift = self->is_drifting ? -slope_of(self, self->g) / step / least_damping(self) : 0;
+    const double of_drift = self->is_drifting ? -slope_along_step(self, self->g) / step / p2pi_josephy_newton_least_damping(self) : 0;
 
     return fmax(step * fmin(residual / self->residual, 1), of_drift);
 }
 
-/* Once the residual has vanished, only a drift is a descent, because noise moves x too. */
+/*
+ * Restart the count towards PATIENCE if the residual has halved, or x has descended clearly farther. Once the
+ * residual has vanished, only a drift is a descent, because noise moves x too.
+ */
 static void
 mark_progress(p2pi_josephy_newton *self)
 {
     const double travelled = distance(self, self->x, self->first);
-    const bool descends = self->residual > rounding(self) || self->is_drifting;
+    const bool descends = self->residual > p2pi_josephy_newton_rounding(self) || self->is_drifting;
 
     if (self->residual > self->mark.residual / 2 && !(descends && travelled > FARTHER * self->mark.distance))
         return;
@@ -532,16 +540,16 @@ judge_trial(p2pi_josephy_newton *self)
     const double miss = model_error(self);
 
     watch_drift(self, step);
-    self->curvature = step > 0 ? -slope_of(self, self->f) / step / step : 0;
+    self->curvature = step > 0 ? -slope_along_step(self, self->f) / step / step : 0;
     self->radius = fmax(self->radius, RADIUS_FACTOR * step);
     self->is_linear = miss <= jacobian_rounding(self) * step;
     self->damping = fmax(fmin(miss / step, self->damping / SLOWEST_FALL), self->damping / FASTEST_FALL);
-    self->damping = fmax(self->damping, least_damping(self));
-    self->error = error_of(self, self->y, now, remaining_after(self, step, now, was_idle));
-    move_base(self);
+    self->damping = fmax(self->damping, p2pi_josephy_newton_least_damping(self));
+    self->error = relative_error(self, self->y, now, remaining_distance(self, step, now, was_idle));
+    accept_as_base(self);
     if (is_minimisation(self))
         mark_progress(self);
-    return miss > STALE * before + 2 * self->subproblem->residual && now > rounding(self);
+    return miss > STALE * before + 2 * self->subproblem->residual && now > p2pi_josephy_newton_rounding(self);
 }
 
 /*
@@ -554,7 +562,7 @@ has_run_away(const p2pi_josephy_newton *self)
 {
     const double growth = ROUNDINGS * self->precision * distance(self, self->x, self->first);
 
-    return fmin(rounding(self), self->first_rounding + growth) >
+    return fmin(p2pi_josephy_newton_rounding(self), self->first_rounding + growth) >
            ROUGH_GAIN * self->first_residual + 2 * self->first_rounding;
 }
 
@@ -568,7 +576,7 @@ stays_within_noise(const p2pi_josephy_newton *self)
 {
     const double largest = fmax(self->longest_step, fmax(self->first_residual, self->residual));
 
-    return !is_minimisation(self) && self->idle_steps >= IDLE_STEPS_MAX && largest <= rounding(self);
+    return !is_minimisation(self) && self->idle_steps >= IDLE_STEPS_MAX && largest <= p2pi_josephy_newton_rounding(self);
 }
 
 /* Without a solution, the residual may fall, but the steps do not shrink. */
@@ -579,9 +587,9 @@ has_converged(const p2pi_josephy_newton *self)
         return false;
     if (stays_within_noise(self))
         return true;
-    if (self->idle_steps >= IDLE_STEPS_MAX && self->residual <= fmin(rounding(self), self->first_residual))
+    if (self->idle_steps >= IDLE_STEPS_MAX && self->residual <= fmin(p2pi_josephy_newton_rounding(self), self->first_residual))
         return self->error <= (self->is_drifting ? GAIN : ROUGH_GAIN);
-    return self->residual <= GAIN * self->first_residual + rounding(self) && self->error <= GAIN;
+    return self->residual <= GAIN * self->first_residual + p2pi_josephy_newton_rounding(self) && self->error <= GAIN;
 }
 
 void
@@ -609,8 +617,8 @@ p2pi_josephy_newton_full_step(p2pi_josephy_newton *self, double damping)
 {
     if (!has_all_terms(self))
         return false;
-    move_base(self);
-    self->damping = fmax(damping, least_damping(self));
+    accept_as_base(self);
+    self->damping = fmax(damping, p2pi_josephy_newton_least_damping(self));
     self->state = solve_subproblem(self);
     return self->state == P2PI_WANTS_OPERATOR;
 }
@@ -645,14 +653,15 @@ is_rough(const p2pi_josephy_newton *self)
 }
 
 /*
- * Until a step has been rejected, a descent direction suffices, because a negative curvature in which the gradient has
- * no share would hold up all other directions. So it does with a simplex, whose matrix is not symmetric.
+ * Returns true if the step descends within the trust radius, and the damped Hessian is positive definite. Until a
+ * step has been rejected, a descent direction suffices, because a negative curvature in which the gradient has no
+ * share would hold up all other directions. So it does with a simplex, whose matrix is not symmetric.
  * Test: test_only_an_isolated_minimum_is_reported_as_converged.
  */
 static bool
 is_trusted_step(const p2pi_josephy_newton *self)
 {
-    if (distance(self, self->y, self->x) > self->radius || slope_of(self, self->f) > 0)
+    if (distance(self, self->y, self->x) > self->radius || slope_along_step(self, self->f) > 0)
         return false;
     return isinf(self->radius) || self->simplices > 0 || p2pi_affine_vi_is_definite(self->subproblem);
 }
@@ -661,7 +670,7 @@ is_trusted_step(const p2pi_josephy_newton *self)
 static p2pi_attempt_state
 take_step(p2pi_josephy_newton *self)
 {
-    const bool must_descend = is_minimisation(self) && self->residual > rounding(self);
+    const bool must_descend = is_minimisation(self) && self->residual > p2pi_josephy_newton_rounding(self);
     p2pi_attempt_state state = solve_subproblem(self);
 
     while (state == P2PI_WANTS_OPERATOR && must_descend && self->damping < DAMPING_MAX && !is_trusted_step(self)) {
@@ -674,8 +683,9 @@ take_step(p2pi_josephy_newton *self)
 }
 
 /*
- * Near a singular minimum, Newton's method converges linearly while the Hessian tends to 0. In the first scales, the
- * residual would seem to vanish long before the verdict accepts x, and the rounds would stall there.
+ * Equilibrate again if the steps have become short, but are still above the noise. Near a singular minimum, Newton's
+ * method converges linearly while the Hessian tends to 0. In the first scales, the residual would seem to vanish long
+ * before the verdict accepts x, and the rounds would stall there.
  * Test: test_newton_steps_reach_a_singular_minimum.
  */
 static void
@@ -687,7 +697,7 @@ follow_curvature(p2pi_josephy_newton *self)
         return;
     self->late_hessians++;
     equilibrate(self);
-    move_base(self);
+    accept_as_base(self);
     self->mark.residual = self->residual;
 }
 
@@ -710,7 +720,10 @@ next_request(p2pi_josephy_newton *self, bool is_stale, bool was_trial)
     return self->is_trial && is_minimisation(self) && expects_change ? P2PI_WANTS_JACOBIAN : state;
 }
 
-/* A trial point at which an operator is not finite only shortens the step, but the base point needs all its terms. */
+/*
+ * Judge the latest evaluation, and either end the attempt or request the next one. A trial point at which an operator
+ * is not finite only shortens the step, but the base point needs all its terms.
+ */
 static p2pi_attempt_state
 next_state(p2pi_josephy_newton *self)
 {
@@ -718,7 +731,7 @@ next_state(p2pi_josephy_newton *self)
      * At least one more step follows at the level of rounding, because the verdict also needs the digits of small
      * entries, and x may still be moving along a flat direction.
      */
-    const bool had_vanished = self->steps > 0 && self->residual <= rounding(self);
+    const bool had_vanished = self->steps > 0 && self->residual <= p2pi_josephy_newton_rounding(self);
     const bool was_trial = self->is_trial;
     bool is_stale = false;
 

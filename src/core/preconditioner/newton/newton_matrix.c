@@ -1,3 +1,7 @@
+/*
+ * Solves the Newton systems A x = b of affine_vi.c by a sparse or a dense LU factorisation, whichever is cheaper
+ * (newton_matrix.h). Work is counted in "cubes": a dense matrix of order n takes n^3.
+ */
 #include "core/preconditioner/newton/newton_matrix.h"
 
 #include "core/base/dense/dense.h"

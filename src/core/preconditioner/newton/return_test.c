@@ -1,3 +1,11 @@
+/*
+ * Estimates the error of the point x at which a minimisation's Newton attempt has converged (return_test.h). The test
+ * displaces x, and requires Newton steps to bring it back. If they reach y, and the Hessian is positive definite,
+ *
+ *     error = max_k (|y_k - x_k| + blur_k) / |x_k|
+ *
+ * where `blur` is the effect of rounding errors. t holds the attempt's scales.
+ */
 #include "core/preconditioner/newton/return_test.h"
 
 #include "core/base/numeric/probe_direction.h"
@@ -47,7 +55,10 @@ finish(const p2pi_return_test *self)
     self->attempt->state = P2PI_HAS_CONVERGED;
 }
 
-/* The response to a random force is one step of inverse iteration, so the flattest directions dominate it. */
+/*
+ * Move y away from x, both at random and along the flat directions. Returns false if the test is impossible. The
+ * response to a random force is one step of inverse iteration, so the flattest directions dominate it.
+ */
 static bool
 displace(p2pi_return_test *self)
 {
@@ -100,8 +111,9 @@ uncertainty_of(const p2pi_return_test *self, size_t k)
     return fabs(self->attempt->y[k] - self->x[k]) + self->blur[k];
 }
 
+/* An entry that cannot be told from 0 is measured against the size of x instead of its own. */
 static double
-error_of(const p2pi_return_test *self)
+largest_relative_error(const p2pi_return_test *self)
 {
     const double *t = self->attempt->t;
     double noise = 0, error = 0;
@@ -128,7 +140,7 @@ p2pi_return_test_advance(p2pi_return_test *self)
     const bool is_back = has_stepped && distance(self) <= remainder_max(self) * self->displacement;
 
     if (is_back && p2pi_affine_vi_is_definite(self->attempt->subproblem))
-        self->error = error_of(self);
+        self->error = largest_relative_error(self);
     if (is_back || !has_stepped || ++self->steps == STEPS_MAX)
         finish(self);
     else if (self->steps == 1)

@@ -1,3 +1,14 @@
+/*
+ * Looks for an error that is hidden along a flat direction (a "valley") at the point x where Newton's method has
+ * converged for a variational inequality (valley_test.h). F is the operator and J its Jacobian.
+ *
+ * Inverse iteration finds the flattest direction of J. A long predictor step follows it, and Newton corrector steps
+ * return to the floor of the valley, at x + u. A line is then fitted to samples of
+ *
+ *     force(s) = u'F(x + s u) / |u|,   0 <= s < 1
+ *
+ * The attempt fails if force(0) is significant, and the zero of the line is far from x.
+ */
 #include "core/preconditioner/newton/valley_test.h"
 
 #include "core/base/numeric/probe_direction.h"
@@ -63,7 +74,7 @@ set_direction(const p2pi_valley_test *self, const double *origin)
 
 /* Ask for the operator at x + share u. */
 static void
-request(const p2pi_valley_test *self, double share)
+request_operator(const p2pi_valley_test *self, double share)
 {
     for (size_t k = 0; k < problem_of(self)->dim; k++)
         self->attempt->y[k] = self->x[k] + share * self->u[k];
@@ -142,7 +153,7 @@ p2pi_valley_test_new(p2pi_josephy_newton *attempt, p2p_view start)
     memcpy(self->x, attempt->x, dim * sizeof *self->x);
     memcpy(self->f, attempt->f, dim * sizeof *self->f);
     if (attempt->residual > negligible_force(self) && find_flat_direction(self))
-        request(self, self->span / length_of_direction(self));
+        request_operator(self, self->span / length_of_direction(self));
     else
         finish(self, P2PI_HAS_CONVERGED);
     attempt->damping = least_corrector_damping(attempt);
@@ -163,7 +174,7 @@ is_blocked(const p2pi_valley_test *self)
 
 /* Returns the s of sample i. Multiples of the golden ratio fill [0, 1) evenly, wherever the sampling stops. */
 static double
-position_of(unsigned i)
+sample_position(unsigned i)
 {
     return fmod(i * (sqrt(5) - 1) / 2, 1);
 }
@@ -174,23 +185,24 @@ typedef struct {
     double standard_error; /* of the intercept */
 } line;
 
+/* Ordinary least squares for force = intercept + slope s. */
 static line
 fit_line(const double *forces, unsigned count)
 {
     double middle = 0, mean = 0, spread = 0, covariance = 0, variance = 0;
 
     for (unsigned i = 0; i < count; i++) {
-        middle += position_of(i) / count;
+        middle += sample_position(i) / count;
         mean += forces[i] / count;
     }
     for (unsigned i = 0; i < count; i++) {
-        spread += pow(position_of(i) - middle, 2);
-        covariance += (position_of(i) - middle) * forces[i];
+        spread += pow(sample_position(i) - middle, 2);
+        covariance += (sample_position(i) - middle) * forces[i];
     }
     const double slope = covariance / spread, intercept = mean - slope * middle;
 
     for (unsigned i = 0; i < count; i++)
-        variance += pow(forces[i] - intercept - slope * position_of(i), 2) / (count - 2);
+        variance += pow(forces[i] - intercept - slope * sample_position(i), 2) / (count - 2);
     return (line){ intercept, slope, sqrt(variance), sqrt(variance * (1.0 / count + middle * middle / spread)) };
 }
 
@@ -211,6 +223,7 @@ judge_samples(const p2pi_valley_test *self)
         finish(self, P2PI_HAS_CONVERGED);
 }
 
+/* Record the force for the operator value f, and request the next sample. */
 static void
 take_sample(p2pi_valley_test *self, const double *f)
 {
@@ -224,7 +237,7 @@ take_sample(p2pi_valley_test *self, const double *f)
         work += self->u[k] * (f[k] - level + copysign(l1, self->x[k] != 0 ? self->x[k] : self->u[k]));
     }
     self->forces[self->samples++] = work / length_of_direction(self);
-    request(self, position_of(self->samples));
+    request_operator(self, sample_position(self->samples));
     if (self->samples % BATCH == 0)
         judge_samples(self);
 }
@@ -236,7 +249,7 @@ take_sample(p2pi_valley_test *self, const double *f)
  * Test: seed 646643 of tests/campaigns/transformed_problems.py.
  */
 static void
-correct(p2pi_valley_test *self)
+corrector_step(p2pi_valley_test *self)
 {
     p2pi_josephy_newton *attempt = self->attempt;
     const double least = least_corrector_damping(attempt);
@@ -266,5 +279,5 @@ p2pi_valley_test_advance(p2pi_valley_test *self)
     if (self->samples > 0)
         take_sample(self, self->attempt->g);
     else
-        correct(self);
+        corrector_step(self);
 }

@@ -1,4 +1,9 @@
-/* The descent test (backtracking.h): f(x) - f(c) is the integral of the slope of f along the line from c to x. */
+/*
+ * The descent test (backtracking.h): f(x) - f(c) is the integral of the slope of f along the line from c to x.
+ *
+ * c is the origin of the restart cycle and x the checked point, so the slope at s in [0, 1] is
+ * grad f(c + s (x - c))'(x - c).
+ */
 #include "core/preconditioner/optimality/backtracking.h"
 
 #include "core/base/numeric/vector_entry.h"
@@ -13,7 +18,7 @@ enum { ERROR_MARGIN = 2 };
  * The weights are those of Simpson's rule, with one panel and with two.
  */
 static double
-largest_change(const double slopes[P2PI_LINE_PROBES], double at_end)
+simpson_upper_estimate(const double slopes[P2PI_LINE_PROBES], double at_end)
 {
     const double coarse = (slopes[0] + 4 * slopes[2] + at_end) / 6;
     const double fine = (slopes[0] + 4 * slopes[1] + 2 * slopes[2] + 4 * slopes[3] + at_end) / 12;
@@ -43,7 +48,7 @@ p2pi_descends(const p2p_problem *problem, const p2pi_precond *precond, const p2p
         penalty += p2pi_limits_of(problem, k).l1 * (fabs(x_k) - fabs(c_k));
         terms += fabs(precond->gradient[k] * c_k);
     }
-    return largest_change(measured->slopes, slope) / weight + penalty <= measured->precision * terms;
+    return simpson_upper_estimate(measured->slopes, slope) / weight + penalty <= measured->precision * terms;
 }
 
 /* Returns g'(x - c), with the mean gradient g at c. */

@@ -1,4 +1,11 @@
-/* Computes the slope of f along the displacement of the run, and the evidence for a ray (descent_ray.h). */
+/*
+ * Detects a function f that is unbounded below (descent_ray.h). With the displacement d = x - x_0 of the run, and the
+ * preconditioner's scales t,
+ *
+ *     slope = -grad f(x)'d / |d / t|,   length = |d / t|,   reach = max |d_k|
+ *
+ * The slope vanishes on the way to a minimum, whereas on a ray it persists while the length grows.
+ */
 #include "core/preconditioner/optimality/descent_ray.h"
 
 #include "core/base/numeric/double_vectors.h"
@@ -42,7 +49,7 @@ outward_move(const displacement *d, size_t k)
 }
 
 static p2pi_ray_point
-measure(const p2pi_measurement *m, const p2pi_precond *next, p2p_view start)
+measure_displacement(const p2pi_measurement *m, const p2pi_precond *next, p2p_view start)
 {
     const displacement d = { m->problem, view(next->dim, m->x), start };
     double fall = 0, squares = 0, reach = 0;
@@ -65,7 +72,7 @@ measure(const p2pi_measurement *m, const p2pi_precond *next, p2p_view start)
 void
 p2pi_descent_ray_follow(p2pi_descent_ray *self, const p2pi_measurement *m, const p2pi_precond *next, p2p_view start)
 {
-    const p2pi_ray_point now = measure(m, next, start);
+    const p2pi_ray_point now = measure_displacement(m, next, start);
     const double rounding = m->sums->head.precision * now.length;
 
     self->evidence = P2PI_NO_RAY;

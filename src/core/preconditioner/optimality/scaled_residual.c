@@ -1,4 +1,12 @@
-/* The scaled residual and the regulariser of scaled_residual.h. */
+/*
+ * Computes a residual, slope / size, that is independent of the units of x (scaled_residual.h). With the mean
+ * gradient g and the preconditioner's scales t,
+ *
+ *     slope = |(prox(x - t^2 g) - x) / t|,   size = |x / t|
+ *
+ * The "regulariser" D'D damps a preconditioner's matrix. D is diag(1 / t), except that it first centres the variables
+ * of a linear model with large offsets, by the C^-1 of core/problem/scales.h.
+ */
 #include "core/preconditioner/optimality/scaled_residual.h"
 
 #include "core/base/numeric/double_vectors.h"

@@ -1,6 +1,11 @@
 /*
  * Computes the Newton step by conjugate gradients, and its relative length (stationarity_test.h). The step is confined
  * to the active face of the feasible set. A residual is the length of a gradient in the preconditioned norm.
+ *
+ *     error = |step / t| / min(|x / t|, |(x - x_0) / t|)
+ *
+ * x is the tested point, x_0 the initial point, and t the preconditioner's scales. Each product with the Hessian is
+ * the difference between the gradient at the end y of the step so far and that at a "probe" beyond it.
  */
 #include "core/preconditioner/optimality/stationarity_test.h"
 
@@ -77,7 +82,7 @@ step_length(const p2pi_stationarity_test *self)
 
 /* The test stays on one side of each kink of the 1-norm, where that term is linear. */
 static double
-side_of(const p2pi_stationarity_test *self, size_t k)
+orthant_sign(const p2pi_stationarity_test *self, size_t k)
 {
     return copysign(1, self->precond.origin[k] != 0 ? self->precond.origin[k] : -self->precond.gradient[k]);
 }
@@ -86,12 +91,12 @@ side_of(const p2pi_stationarity_test *self, size_t k)
 static double
 with_penalty(const p2pi_stationarity_test *self, size_t k, double g_k)
 {
-    return self->held[k] ? 0 : g_k + side_of(self, k) * p2pi_limits_of(self->problem, k).l1;
+    return self->held[k] ? 0 : g_k + orthant_sign(self, k) * p2pi_limits_of(self->problem, k).l1;
 }
 
 /* Set `direction` to the preconditioned direction of steepest descent, and return the residual. */
 static double
-descend(p2pi_stationarity_test *self)
+steepest_descent(p2pi_stationarity_test *self)
 {
     const p2p_vec direction = vec(self->dim, self->direction);
 
@@ -176,7 +181,7 @@ allocate(const p2p_problem *problem, const p2pi_precond *next)
     return self;
 }
 
-/* Uses self->y as scratch. */
+/* Returns the largest |step / t| that passes. Uses self->y as scratch. */
 static double
 longest_step(const p2pi_stationarity_test *self, p2pi_stationarity_demand demand)
 {
@@ -215,7 +220,7 @@ p2pi_stationarity_test_new(const p2pi_measurement *m, const p2pi_precond *last, 
     self->farthest = demand.follows_ray ? OVERSHOOT * self->size : self->size;
     memcpy(self->y, m->x, self->dim * sizeof *self->y);
     set_gradient(self, view(self->dim, m->g));
-    self->first = descend(self);
+    self->first = steepest_descent(self);
     self->share = fmin(OVERSHOOT, share_of_size(self));
     self->is_doubted = demand.curvature > 0;
     const double known = self->is_doubted ? demand.curvature : INFINITY;
@@ -248,7 +253,7 @@ p2pi_stationarity_test_probe(p2pi_stationarity_test *self, p2p_vec out)
         const p2pi_limits limits = p2pi_limits_of(self->problem, k);
         const double z = p2pi_clip(self->y[k] + self->share * self->direction[k], limits.lower, limits.upper);
 
-        p2p_vec_set(out, k, limits.l1 > 0 && z * side_of(self, k) < 0 ? 0 : z);
+        p2p_vec_set(out, k, limits.l1 > 0 && z * orthant_sign(self, k) < 0 ? 0 : z);
         self->move[k] = p2p_vec_get(p2p_view_of(out), k) - self->y[k];
     }
 }
@@ -287,14 +292,14 @@ lengthen_probe(p2pi_stationarity_test *self, bool descends)
  * has grown until its noise hides it. Test: test_a_failed_attempt_on_a_ray_gives_no_success.
  */
 static p2pi_step_state
-interpolate(p2pi_stationarity_test *self, double fall, double bend)
+conjugate_gradient_step(p2pi_stationarity_test *self, double fall, double bend)
 {
     const size_t dim = self->dim;
 
     p2p_vec_axpy(vec(dim, self->y), fall / bend, view(dim, self->move));
     p2p_vec_axpy(vec(dim, self->g), fall / bend, view(dim, self->change));
     const p2pi_step_state state = final_state(self);
-    const double residual = descend(self);
+    const double residual = steepest_descent(self);
 
     self->is_complete |= residual <= self->enough;
     if (step_length(self) > self->farthest)
@@ -318,7 +323,7 @@ advance(p2pi_stationarity_test *self, p2p_view g)
         self->share /= sqrt(OVERSHOOT);
         return P2PI_STEP_NEEDS_PROBE;
     }
-    return fall > 0 && bend >= fall ? interpolate(self, fall, bend) : lengthen_probe(self, fall > 0);
+    return fall > 0 && bend >= fall ? conjugate_gradient_step(self, fall, bend) : lengthen_probe(self, fall > 0);
 }
 
 p2pi_step_state
@@ -351,5 +356,5 @@ bool
 p2pi_stationarity_test_confirms(p2pi_stationarity_test *self, p2p_view g)
 {
     set_gradient(self, g);
-    return p2p_vec_first_nonfinite(g) == g.dim && descend(self) <= REPETITION_MARGIN * self->first;
+    return p2p_vec_first_nonfinite(g) == g.dim && steepest_descent(self) <= REPETITION_MARGIN * self->first;
 }

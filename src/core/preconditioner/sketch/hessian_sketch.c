@@ -1,4 +1,8 @@
-/* The arithmetic and the encoding of a sketch (hessian_sketch.h). */
+/*
+ * Adds, truncates and encodes sketches V V' + c I of a Hessian (hessian_sketch.h). The columns of V are its steepest
+ * directions, and the "level" c stands for the curvature of all others. A sum concatenates the columns and adds the
+ * levels.
+ */
 #include "core/preconditioner/sketch/hessian_sketch.h"
 
 #include "core/base/numeric/eigenvectors.h"

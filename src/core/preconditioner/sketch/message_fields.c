@@ -1,4 +1,8 @@
-/* Integers are little-endian, and a real is encoded as the leading bits of its double without the sign bit. */
+/*
+ * Encodes and validates the fields of Hessian sketches and tree-lbfgs messages (message_fields.h).
+ *
+ * Integers are little-endian, and a real is encoded as the leading bits of its double without the sign bit.
+ */
 #include "core/preconditioner/sketch/message_fields.h"
 
 #include <math.h>

@@ -1,4 +1,10 @@
 /*
+ * Approximates a Hessian H by V V' + c I, from differences H q = (g(x + h q) - g(x)) / h of the gradient g
+ * (nystrom.h). c is called the level.
+ *
+ *     Q = orthonormal basis of H (random signs),   Q'H Q = U diag(w) U'
+ *     c = LEVEL_SHARE min |w|,                     V = (H - c I) Q U diag|w - c|^(-1/2)
+ *
  * Builds the Nystrom sketch one gradient at a time. The first probes optionally search for the step length h, the
  * next multiply H by random sign vectors (one power iteration), and the last multiply it by the basis Q.
  */
@@ -45,7 +51,7 @@ product(const p2pi_nystrom *self, size_t i)
 
 /* The relative size of a difference. It balances the rounding errors against the change of the Hessian. */
 static double
-share_of(const p2pi_nystrom *self)
+relative_difference(const p2pi_nystrom *self)
 {
     return self->type == P2P_F64 ? SHARE_OF_DOUBLES : SHARE_OF_FLOATS;
 }
@@ -90,7 +96,7 @@ p2pi_nystrom_search(p2pi_nystrom *self, p2pi_hessian_sketch *sketch, p2p_random 
                             .slope = p2pi_length(g),
                             .width = width,
                             .trials = TRIALS };
-    self->h = share_of(self) * (self->point > 0 ? self->point : 1);
+    self->h = relative_difference(self) * (self->point > 0 ? self->point : 1);
     self->needs_power_step = width < x.dim;
     p2p_random_normal(&self->random, x.dim, direction(self, 0).data);
     p2p_vec_scale(direction(self, 0), 1 / p2pi_length(direction(self, 0)));
@@ -108,9 +114,9 @@ p2pi_nystrom_move(const p2pi_nystrom *self, p2p_vec y)
  * the_probes_of_a_sketch_grow_with_the_gradient.
  */
 static double
-correction_of(const p2pi_nystrom *self, double largest_change)
+length_correction(const p2pi_nystrom *self, double largest_change)
 {
-    const double factor = share_of(self) * self->slope / largest_change;
+    const double factor = relative_difference(self) * self->slope / largest_change;
 
     /*
      * Keep h if there is no gradient to compare with, or if it is close enough. This rule shortens h only at x = 0.
@@ -128,7 +134,7 @@ correction_of(const p2pi_nystrom *self, double largest_change)
 static void
 fit_length(p2pi_nystrom *self, p2p_vec change)
 {
-    const double correction = p2pi_is_moderate(change) ? correction_of(self, p2pi_length(change)) : 1.0 / H_FACTOR;
+    const double correction = p2pi_is_moderate(change) ? length_correction(self, p2pi_length(change)) : 1.0 / H_FACTOR;
     const double h = fmin(correction * self->h, fmax(self->point, 1) / NEAR);
 
     self->trials = h == self->h ? 0 : self->trials - 1;
@@ -177,7 +183,7 @@ take_power_step(p2pi_nystrom *self)
  * the finite-difference error.
  */
 static double
-project(const p2pi_nystrom *self)
+project_hessian(const p2pi_nystrom *self)
 {
     const size_t n = self->width;
     double *matrix = self->sketch->matrix, squares = 0;
@@ -199,12 +205,12 @@ project(const p2pi_nystrom *self)
  * a_negative_curvature_counts_by_its_size.
  */
 static void
-finish(const p2pi_nystrom *self)
+build_sketch(const p2pi_nystrom *self)
 {
     p2pi_hessian_sketch *sketch = self->sketch;
     const size_t n = self->width;
     /* The second term is the rounding error of the gradient, amplified by the difference quotient. */
-    const double noise = fmax(project(self), p2p_dtype_epsilon(self->type) / 2 * self->slope / self->h);
+    const double noise = fmax(project_hessian(self), p2p_dtype_epsilon(self->type) / 2 * self->slope / self->h);
     double least = INFINITY, largest = 0;
 
     p2pi_sketch_decompose(sketch, n);
@@ -242,6 +248,6 @@ p2pi_nystrom_take(p2pi_nystrom *self, p2p_vec change)
         take_power_step(self);
         return true;
     }
-    finish(self);
+    build_sketch(self);
     return false;
 }

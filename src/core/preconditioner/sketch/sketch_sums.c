@@ -2,6 +2,9 @@
  * The sketch of one node, its sum with those of the children, and the mean at the root (sketch_sums.h).
  *
  * Problems with at most P2PI_SMALL_DIM_MAX entries need no sketch, because they get a full matrix.
+ *
+ * A sketch V V' + c I, with the "level" c, approximates D H D for the Hessian H and a diagonal scaling D, the
+ * "units".
  */
 #include "core/preconditioner/sketch/sketch_sums.h"
 
@@ -111,6 +114,7 @@ p2pi_sketch_sums_end(p2pi_sketch_sums *self)
 
 /* ---- the sketch of this node */
 
+/* Set move = length D q for the next direction q, with the largest length that keeps each entry within its reach. */
 void
 p2pi_sketch_sums_aim(p2pi_sketch_sums *self)
 {
@@ -195,8 +199,9 @@ put_units(const p2pi_sketch_sums *self, uint8_t *out)
 }
 
 /*
- * The level also stands for the columns that are dropped. It is raised if the nodes would refuse the range of the
- * sketch. A function without curvature gets no sketch. Tests: the_root_raises_a_level_that_the_nodes_would_refuse,
+ * Divide the sum by the weight, and encode it for the preconditioner. The level also stands for the columns that are
+ * dropped. It is raised if the nodes would refuse the range of the sketch. A function without curvature gets no
+ * sketch. Tests: the_root_raises_a_level_that_the_nodes_would_refuse,
  * a_linear_function_gives_the_preconditioner_no_sketch.
  */
 size_t

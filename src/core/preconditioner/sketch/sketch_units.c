@@ -1,4 +1,11 @@
-/* Estimates the least curvature in both kinds of units, and compares them (sketch_units.h). */
+/*
+ * Chooses the diagonal scaling (the "units") of the next Hessian sketch (sketch_units.h): the measured scales, at
+ * index 0, or the problem's own "plain" units, at index 1. Convergence is faster in the units with the larger
+ *
+ *     lowest curvature / level
+ *
+ * where the level is the curvature that the sketch assigns to all but its steepest directions.
+ */
 #include "core/preconditioner/sketch/sketch_units.h"
 
 #include <math.h>
@@ -7,7 +14,7 @@
 static const double PREFERENCE = 32;
 
 static void
-lower(double *least, double curvature)
+keep_minimum(double *least, double curvature)
 {
     if (isnormal(curvature) && (*least == 0 || curvature < *least))
         *least = curvature;
@@ -26,8 +33,8 @@ learn_from_move(p2pi_sketch_units *self, const p2pi_measurement *m, const p2pi_p
         scaled += pow(move / p2pi_scale_value(p2pi_curvature_scale(m->sums, k)), 2);
         plain += pow(move / p2pi_plain_unit(m->problem, k), 2);
     }
-    lower(&self->flattest[0], fabs(bend) / scaled);
-    lower(&self->flattest[1], fabs(bend) / plain);
+    keep_minimum(&self->flattest[0], fabs(bend) / scaled);
+    keep_minimum(&self->flattest[1], fabs(bend) / plain);
 }
 
 /*
@@ -45,7 +52,7 @@ learn_from_entries(p2pi_sketch_units *self, const p2pi_measurement *m)
             continue;
         const double curvature = pow(p2pi_plain_unit(m->problem, k) / p2pi_scale_value(m->sums->scales[k]), 2);
 
-        lower(&self->flattest[1], curvature);
+        keep_minimum(&self->flattest[1], curvature);
         logarithms += log(curvature);
         count++;
     }

@@ -1,7 +1,13 @@
 /*
- * The basis of a face (active_face.h), and its prox. The prox is a quadratic programme, which an active-set method solves.
+ * Computes a basis T of the active face of the feasible set, and the prox in its coordinates z (active_face.h). The
+ * face consists of the points x = c + T z that keep the "held" entries and the total of each simplex:
  *
- * The notation is that of precond.h.
+ *     T'(R'R + damping D'D) T = I
+ *     prox(z) = argmin_y step r(c + T y) + |y - z|^2 / 2
+ *
+ * c and R'R are the preconditioner's origin and matrix, D is its scaling (scaled_residual.h), and r stands for the
+ * bounds and the 1-norm. The "reach" of entry k is the norm of row k of T. The prox is a quadratic programme, which
+ * an active-set method solves.
  */
 #include "core/preconditioner/variables/active_face.h"
 
@@ -81,7 +87,10 @@ row_of(const p2pi_active_face *self, size_t k)
 
 /* ---- the basis */
 
-/* Givens rotations keep the digits that forming F'F would lose. */
+/*
+ * The rank-one update F'F += row row' of the triangle F. Givens rotations keep the digits that forming F'F would
+ * lose.
+ */
 void
 p2pi_triangle_add_row(size_t dim, double *restrict triangle, double *restrict row)
 {
@@ -183,7 +192,7 @@ p2pi_active_face_build(p2pi_active_face *self, const p2pi_precond *precond, cons
  * Whole blocks keep the order of a sum (core/base/numeric/sum.h).
  */
 static size_t
-zeros_of(const p2pi_active_face *self, size_t k)
+leading_zeros(const p2pi_active_face *self, size_t k)
 {
     enum { BLOCK = 16 };
 
@@ -194,7 +203,7 @@ void
 p2pi_active_face_push(const p2pi_active_face *self, const double *z, double *move)
 {
     for (size_t k = 0; k < self->problem->dim; k++) {
-        const size_t from = zeros_of(self, k);
+        const size_t from = leading_zeros(self, k);
 
         move[k] = dot(self->rank - from, self->basis + k * self->problem->dim + from, z + from);
     }
@@ -224,7 +233,7 @@ p2pi_active_face_pull(const p2pi_active_face *self, const double *g, double *h)
 {
     memset(h, 0, self->problem->dim * sizeof *h);
     for (size_t k = 0; k < self->problem->dim; k++) {
-        const size_t from = zeros_of(self, k), count = self->rank - from;
+        const size_t from = leading_zeros(self, k), count = self->rank - from;
 
         p2p_vec_axpy(vec(count, h + from), g[k], view(count, self->basis + k * self->problem->dim + from));
     }
@@ -234,7 +243,7 @@ p2pi_active_face_pull(const p2pi_active_face *self, const double *g, double *h)
 
 /* Returns how far z lies beyond the kink. */
 static double
-excess_of(const programme *p, const kink *k)
+distance_beyond_kink(const programme *p, const kink *k)
 {
     return p2p_vec_dot(row_of(p->face, k->entry), view(p->face->rank, p->z)) / p->face->reach[k->entry] - k->at;
 }
@@ -304,13 +313,13 @@ factor_from(const programme *p, size_t first)
 
 /* Find the move of the active duals that puts z on all their kinks. */
 static void
-find_move(const programme *p)
+find_dual_step(const programme *p)
 {
     for (size_t i = 0; i < p->active_count; i++) {
         const double *row = factor_row(p, i);
         const double known = dot(i, row, p->move);
 
-        p->move[i] = (excess_of(p, p->active[i]) - known) / row[i];
+        p->move[i] = (distance_beyond_kink(p, p->active[i]) - known) / row[i];
     }
     for (size_t i = p->active_count; i-- > 0;) {
         p->move[i] /= factor_row(p, i)[i];
@@ -320,13 +329,13 @@ find_move(const programme *p)
 
 /* Take the dual step, with a ratio test. Returns false if a dual reached its limit and its kink was deactivated. */
 static bool
-make_move(programme *p)
+take_dual_step(programme *p)
 {
     size_t blocking = p->active_count;
     double length = 1;
     kink *k;
 
-    find_move(p);
+    find_dual_step(p);
     for (size_t i = 0; i < p->active_count; i++) {
         const double distance = (p->move[i] > 0 ? p->active[i]->high : p->active[i]->low) - p->active[i]->dual;
 
@@ -358,7 +367,7 @@ activate_worst(programme *p, double slack)
         /*
          * An inactive dual sits at one end of its range: z belongs below the kink at `low`, and above it at `high`.
          */
-        const double violation = k->dual == k->low ? excess_of(p, k) : -excess_of(p, k);
+        const double violation = k->dual == k->low ? distance_beyond_kink(p, k) : -distance_beyond_kink(p, k);
 
         if (!k->is_active && violation > slack) {
             slack = violation;
@@ -394,6 +403,6 @@ p2pi_active_face_prox(const p2pi_active_face *self, double step, double *z)
         add_kink(&p, k, 0, -step * limits.l1, step * limits.l1);
     }
     for (size_t pass = 0; pass < PASSES_BASE + PASSES_PER_KINK * p.count; pass++)
-        if (make_move(&p) && !activate_worst(&p, slack))
+        if (take_dual_step(&p) && !activate_worst(&p, slack))
             return;
 }

@@ -1,4 +1,10 @@
 /*
+ * The change of variables through which a method is preconditioned:
+ *
+ *     x = c + T z,   gradient in z = T'(grad f_i(x) + correction),   correction = w_i g - grad f_i(c)
+ *
+ * c is the origin of the restart cycle, g the mean gradient there, and w_i the weight of this node.
+ *
  * Maps points and gradients between x and z (coordinates.h). T has three forms: the scales alone, a matrix (active_face.h),
  * or a sketch (sketch_map.h).
  *
@@ -238,7 +244,7 @@ has_centres(const p2pi_coordinates *self)
 
 /* Returns z after the low-rank factors of T, as doubles. The result is z itself or `scratch`. */
 static p2p_view
-after_sketch(const p2pi_coordinates *self, p2p_view z, p2p_vec scratch)
+apply_low_rank_factors(const p2pi_coordinates *self, p2p_view z, p2p_vec scratch)
 {
     const bool has_columns = self->has_sketch && self->map->w.head->count + self->map->u.head->count > 0;
 
@@ -255,20 +261,20 @@ after_sketch(const p2pi_coordinates *self, p2p_view z, p2p_vec scratch)
 
 /* Returns T z before the centring is undone, in `out`. */
 static p2p_vec
-centred_move_of(p2pi_coordinates *self, p2p_view z, p2p_vec out)
+centred_displacement_of(p2pi_coordinates *self, p2p_view z, p2p_vec out)
 {
     if (self->built.has_matrix)
-        p2pi_active_face_push(&self->face, after_sketch(self, z, self->in).data, out.data);
+        p2pi_active_face_push(&self->face, apply_low_rank_factors(self, z, self->in).data, out.data);
     else
-        p2pi_scales_multiply(diagonal_of(self), after_sketch(self, z, out), out);
+        p2pi_scales_multiply(diagonal_of(self), apply_low_rank_factors(self, z, out), out);
     return out;
 }
 
 /* Returns T z, in `out`. */
 static p2p_vec
-move_of(p2pi_coordinates *self, p2p_view z, p2p_vec out)
+displacement_of(p2pi_coordinates *self, p2p_view z, p2p_vec out)
 {
-    p2pi_scales_uncentre(centres_of(self), centred_move_of(self, z, out));
+    p2pi_scales_uncentre(centres_of(self), centred_displacement_of(self, z, out));
     return out;
 }
 
@@ -282,7 +288,7 @@ map_into_set(p2pi_coordinates *self, p2p_view z, p2p_vec x)
 {
     const double precision = fmax(SNAP_SHARE, SNAP_ROUNDINGS * p2p_dtype_epsilon(self->problem->type));
     const double length = p2p_vec_norm2(z);
-    const double *move = move_of(self, z, doubles_for(x, self->out)).data;
+    const double *move = displacement_of(self, z, doubles_for(x, self->out)).data;
     /* How far each entry can move with |z| = 1. */
     const double *reach = self->has_sketch ? self->map->d : self->face.reach;
     const bool is_coupled = self->has_sketch || self->built.has_matrix;
@@ -301,7 +307,7 @@ map_into_set(p2pi_coordinates *self, p2p_view z, p2p_vec x)
 
 /* Compute x = c + T z, keeping it feasible. */
 static void
-map(p2pi_coordinates *self, p2p_view z, p2p_vec x)
+map_to_x(p2pi_coordinates *self, p2p_view z, p2p_vec x)
 {
     if (self->problem->domain.active) {
         map_into_set(self, z, x);
@@ -310,9 +316,9 @@ map(p2pi_coordinates *self, p2p_view z, p2p_vec x)
     const p2p_vec sum = doubles_for(x, self->out);
 
     if (self->built.has_matrix || has_centres(self))
-        p2p_vec_axpy(move_of(self, z, sum), 1, view(x.dim, self->origin));
+        p2p_vec_axpy(displacement_of(self, z, sum), 1, view(x.dim, self->origin));
     else
-        p2pi_scale_and_shift(x.dim, diagonal_of(self), after_sketch(self, z, sum).data, self->origin, sum.data);
+        p2pi_scale_and_shift(x.dim, diagonal_of(self), apply_low_rank_factors(self, z, sum).data, self->origin, sum.data);
     p2p_vec_convert(x, p2p_view_of(sum));
     if (self->problem->user.prox != NULL) /* undo rounding that left the set; the round reports any failure */
         (void)p2p_problem_prox(self->problem, 0, x);
@@ -322,7 +328,7 @@ p2p_view
 p2pi_coordinates_point(p2pi_coordinates *self, p2p_view z)
 {
     self->z = z;
-    map(self, z, self->point);
+    map_to_x(self, z, self->point);
     return p2p_view_of(self->point);
 }
 
@@ -376,11 +382,11 @@ prox_with_scales(const p2pi_coordinates *self, double step, double *z)
 
 /* Returns |(x - c) / t|. No gradient is pending during the prox, so `point` can serve as scratch. */
 static double
-distance_of(p2pi_coordinates *self, p2p_view z)
+scaled_distance(p2pi_coordinates *self, p2p_view z)
 {
     if (!self->built.has_matrix && !self->has_sketch)
         return p2p_vec_norm2(z);
-    const p2p_vec move = centred_move_of(self, z, doubles_for(self->point, self->out));
+    const p2p_vec move = centred_displacement_of(self, z, doubles_for(self->point, self->out));
 
     p2pi_scales_centre(self->offsets, move);
     p2pi_scales_divide(self->t, p2p_view_of(move), move);
@@ -399,7 +405,7 @@ share_within_radius(p2pi_coordinates *self, p2p_vec z)
 
     if (self->has_sketch && self->map->stretch * p2pi_length(z) <= radius)
         return 1;
-    const double distance = distance_of(self, p2p_view_of(z));
+    const double distance = scaled_distance(self, p2p_view_of(z));
 
     return radius > 0 && distance > radius ? radius / distance : 1;
 }
@@ -437,7 +443,7 @@ p2pi_coordinates_prox(p2pi_coordinates *self, double step, p2p_vec z)
 void
 p2pi_coordinates_note(p2pi_coordinates *self, p2p_view z)
 {
-    map(self, z, self->iterate);
+    map_to_x(self, z, self->iterate);
 }
 
 p2p_view

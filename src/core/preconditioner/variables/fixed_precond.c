@@ -1,4 +1,7 @@
-/* Fills in the fields of a fixed preconditioner that a convergence check would normally provide. */
+/*
+ * A preconditioner whose matrix R'R stays fixed for a whole robust run (fixed_precond.h). The caller supplies the
+ * triangular R, and this file fills in the fields that a convergence check would normally provide.
+ */
 #include "core/preconditioner/variables/fixed_precond.h"
 
 #include "core/base/numeric/double_vectors.h"

@@ -1,4 +1,11 @@
-/* Decodes and validates a sketch received from the root, and applies the map of sketch_map.h. */
+/*
+ * Decodes and validates a sketch V V' + level I of the Hessian in the diagonal scaling D, and applies the factors of
+ * the resulting change of variables x = c + T z (sketch_map.h):
+ *
+ *     T = diag(d) (I + W W')^(-1/2) (I + U U')^(1/2),   d = D / sqrt(level),   W = V / sqrt(level)
+ *
+ * W shrinks the steep directions, and U stretches the flat ones.
+ */
 #include "core/preconditioner/variables/sketch_map.h"
 
 #include "core/base/numeric/inline_math.h"
@@ -34,7 +41,7 @@ p2pi_sketch_map_new(const p2p_problem *problem, p2pi_arena *arena)
  * P2PI_ONLY_FLAT, the last kind, or no sketch at all: it is the preconditioner's scales, with no V and a level of 1.
  */
 static void
-take_steep(p2pi_sketch_map *self, const p2pi_precond *precond, p2pi_field_reader *in)
+decode_steep_part(p2pi_sketch_map *self, const p2pi_precond *precond, p2pi_field_reader *in)
 {
     const p2pi_sketch_kind kind = p2pi_sketch_kind_of(precond);
 
@@ -81,7 +88,7 @@ p2pi_sketch_map_build(p2pi_sketch_map *self, const p2pi_precond *precond)
 {
     p2pi_field_reader in = { precond->sketch, precond->head->sketch_bytes, false };
 
-    take_steep(self, precond, &in);
+    decode_steep_part(self, precond, &in);
     /* Any remaining bytes encode U. */
     *self->u.head = (p2pi_sketch_head){ 0 };
     if (in.left > 0)

@@ -1,7 +1,13 @@
 /*
- * The Newton method of sketch_prox.h, with its line search.
+ * Computes the prox of bounds and a 1-norm r under a low-rank preconditioner with the columns W (sketch_prox.h):
  *
- * In the notation of sketch_map.h, the method's variables are z = (I + W W')^(1/2) u.
+ *     argmin_u step r(u) + |u - y|^2 / 2 + |W'(u - y)|^2 / 2
+ *
+ * The solution is u(a) = P(y - W a), where P is the separable prox. A semismooth Newton method with a line search
+ * finds a from F(a) = a - W'(u(a) - y) = 0.
+ *
+ * With the origin c and the scales d of sketch_map.h, u = (x - c) / d, and the method's variables are
+ * z = (I + W W')^(1/2) u.
  */
 #include "core/preconditioner/variables/sketch_prox.h"
 
@@ -32,7 +38,7 @@ struct p2pi_sketch_prox {
     entry_limits *limits;
     double step;
     double *y, *u, *moved; /* the argument of the prox, u(a), and u(a) - y */
-    uint8_t *pieces;       /* the piece of P that each entry was on in the last evaluate() */
+    uint8_t *pieces;       /* the piece of P that each entry was on in the last evaluate_residual() */
     double a[P2PI_RANK_MAX], residual[P2PI_RANK_MAX], direction[P2PI_RANK_MAX]; /* a, F(a), and the Newton step */
     double *jacobian; /* its lower triangle, and then its Cholesky factor */
 };
@@ -124,7 +130,7 @@ prox_of_entries(size_t dim, const entry_limits *limits, double step, double *res
 
 /* Find u(a) and F(a). Returns true if no entry has changed its piece. */
 static bool
-evaluate(p2pi_sketch_prox *self)
+evaluate_residual(p2pi_sketch_prox *self)
 {
     const p2pi_sketch_map *map = self->map;
 
@@ -188,7 +194,7 @@ find_jacobian(p2pi_sketch_prox *self)
 
 /* Solve for the Newton step by Cholesky factorisation. The Jacobian is at least I, so a pivot below 1 is rounding. */
 static void
-find_direction(p2pi_sketch_prox *self)
+newton_direction(p2pi_sketch_prox *self)
 {
     const size_t rank = self->map->rank;
     double *factor = self->jacobian, *p = self->direction;
@@ -211,7 +217,7 @@ find_direction(p2pi_sketch_prox *self)
 
 /* Returns the slope along the Newton step of the function whose gradient is F. */
 static double
-slope_of(const p2pi_sketch_prox *self)
+slope_along_step(const p2pi_sketch_prox *self)
 {
     return dot(self->map->rank, self->residual, self->direction);
 }
@@ -221,7 +227,7 @@ static bool
 advance(p2pi_sketch_prox *self, double share)
 {
     p2pi_add(vec(self->map->rank, self->a), share, vec(self->map->rank, self->direction));
-    return evaluate(self);
+    return evaluate_residual(self);
 }
 
 /*
@@ -232,14 +238,14 @@ advance(p2pi_sketch_prox *self, double share)
 static void
 search_line(p2pi_sketch_prox *self, double first_slope)
 {
-    double at = 1, slope = slope_of(self);
+    double at = 1, slope = slope_along_step(self);
     double other = 0, other_slope = first_slope;
 
     for (size_t trial = 0; trial < TRIALS_MAX; trial++) {
         const double next = at - slope * (at - other) / (slope - other_slope);
 
         advance(self, next - at);
-        const double next_slope = slope_of(self);
+        const double next_slope = slope_along_step(self);
 
         if (next_slope <= 0 && next_slope >= FLAT_SLOPE * first_slope)
             return;
@@ -262,12 +268,12 @@ take_newton_step(p2pi_sketch_prox *self)
 {
     const double rounding = STEP_ROUNDING * p2pi_length(vec(self->dim, self->y));
 
-    find_direction(self);
-    const double first_slope = slope_of(self);
+    newton_direction(self);
+    const double first_slope = slope_along_step(self);
 
     if (!(first_slope < 0) || advance(self, 1) || sqrt(-first_slope) <= rounding)
         return false;
-    if (slope_of(self) > 0)
+    if (slope_along_step(self) > 0)
         search_line(self, first_slope);
     return true;
 }
@@ -283,7 +289,7 @@ p2pi_sketch_prox_apply(p2pi_sketch_prox *self, double step, double *z)
     memcpy(self->y, z, self->dim * sizeof *z);
     p2pi_sketch_map_shrink(self->map, vec(self->dim, self->y));
     memset(self->a, 0, sizeof self->a);
-    evaluate(self);
+    evaluate_residual(self);
     if (p2p_vec_norminf(view(self->dim, self->moved)) == 0)
         return;
     for (size_t steps = 0; steps < NEWTON_STEPS_MAX; steps++)

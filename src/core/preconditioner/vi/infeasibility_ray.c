@@ -1,4 +1,13 @@
-/* Applies the ray test of infeasibility_ray.h to one restart cycle, and lists the diverging entries. */
+/*
+ * Detects a variational inequality without a solution, whose iterates diverge along a ray (infeasibility_ray.h). A
+ * restart cycle has moved from c to x by d = x - c, which has changed the operator by D = F(x) - F(c). If the
+ * feasible set contains the ray, F is affine and d'D = 0, then every solution z satisfies
+ *
+ *     (x - z)'D >= -F(x)'d   (Farkas' lemma)
+ *
+ * The left side is called the loss, and the right side the gain. A cycle passes the test if no feasible z near x
+ * satisfies this. Lengths are divided by the preconditioner's scales t.
+ */
 #include "core/preconditioner/vi/infeasibility_ray.h"
 
 #include "core/problem/residual.h"
@@ -32,7 +41,7 @@ typedef struct {
 
 /* Returns true if no bound stops an entry that moves in this direction. Only such entries can be part of a ray. */
 static bool
-is_open(p2pi_limits limits, double direction)
+is_unbounded_towards(p2pi_limits limits, double direction)
 {
     return isinf(direction > 0 ? limits.upper : limits.lower);
 }
@@ -51,7 +60,7 @@ measure_move(const cycle_ends *e)
 
         move.size = fmax(move.size, fabs(x_k) / t);
         move.curvature += d_k * (f_k - e->precond->gradient[k]);
-        if (is_open(limits, d_k)) {
+        if (is_unbounded_towards(limits, d_k)) {
             move.length = fmax(move.length, fabs(d_k) / t);
             move.outward = fmax(move.outward, (x_k > 0) == (d_k > 0) ? fabs(d_k) : 0);
             move.gain -= f_k * d_k + limits.l1 * fabs(d_k);
@@ -84,7 +93,7 @@ largest_loss(const cycle_ends *e, double radius)
  * a_force_within_the_rounding_of_x_shows_no_ray.
  */
 static bool
-passes(const cycle_ends *e, const cycle_move *move, double margin)
+excludes_nearby_solution(const cycle_ends *e, const cycle_move *move, double margin)
 {
     const double rounding = FORCE_MIN * p2p_dtype_epsilon(e->x.type) * move->size * move->length;
 
@@ -114,7 +123,7 @@ p2pi_infeasibility_ray_follow(p2pi_infeasibility_ray *self, const p2p_problem *p
     const cycle_ends ends = { .problem = problem, .precond = precond, .x = x, .f = f };
     const cycle_move move = measure_move(&ends);
 
-    if (!passes(&ends, &move, 1)) {
+    if (!excludes_nearby_solution(&ends, &move, 1)) {
         *self = (p2pi_infeasibility_ray){ 0 };
         return;
     }
@@ -129,7 +138,7 @@ p2pi_infeasibility_ray_follow(p2pi_infeasibility_ray *self, const p2p_problem *p
      * flat side of exp(x) - b. Test: test_a_long_way_back_is_no_ray.
      */
     self->is_shown =
-        is_long && move.outward > OUTWARD_MIN && is_flat(&ends, &move) && passes(&ends, &move, LAST_MARGIN);
+        is_long && move.outward > OUTWARD_MIN && is_flat(&ends, &move) && excludes_nearby_solution(&ends, &move, LAST_MARGIN);
 }
 
 /* ---- diverging entries: x_k / t_k moves at speed t_k F_k, which any node can read from its preconditioner */
@@ -139,13 +148,13 @@ p2pi_infeasibility_ray_follow(p2pi_infeasibility_ray *self, const p2p_problem *p
  * entry.
  */
 static double
-weight_of(const void *ends, size_t k)
+divergence_speed(const void *ends, size_t k)
 {
     const cycle_ends *e = ends;
     const p2pi_limits limits = p2pi_limits_of(e->problem, k);
     const double f_k = e->precond->gradient[k];
 
-    return is_open(limits, -f_k) ? p2pi_scale_value(e->precond->scales[k]) * (fabs(f_k) - limits.l1) : 0;
+    return is_unbounded_towards(limits, -f_k) ? p2pi_scale_value(e->precond->scales[k]) * (fabs(f_k) - limits.l1) : 0;
 }
 
 static bool
@@ -183,5 +192,5 @@ p2pi_infeasibility_ray_entries(const p2p_problem *problem, const p2pi_precond *p
 {
     const cycle_ends ends = { .problem = problem, .precond = precond };
 
-    return p2pi_fastest_entries(weight_of, &ends, precond->dim, out, most);
+    return p2pi_fastest_entries(divergence_speed, &ends, precond->dim, out, most);
 }

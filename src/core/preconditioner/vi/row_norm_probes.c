@@ -1,7 +1,11 @@
 /*
- * The probes of row_norm_probes.h, and the sums of their changes.
+ * Estimates the row norms G of the Jacobian of an operator, with column k scaled by X_k (`reach`), from random finite
+ * differences (row_norm_probes.h):
  *
- * S_k is defined in core/problem/backward_error.h.
+ *     G_k^2 = sum over the nodes i of the mean over the directions s of (F_ik(P(x + X s)) - F_ik(x))^2
+ *
+ * P projects onto the feasible set. With X proportional to |x|, G gives the denominators ("sizes") of
+ * core/problem/backward_error.h.
  */
 #include "core/preconditioner/vi/row_norm_probes.h"
 
@@ -63,7 +67,7 @@ p2pi_row_norm_probes_sizes(const p2pi_row_norm_probes *self, double weight)
  * regulariser to act.
  */
 static void
-set_steps(const p2pi_row_norm_probes *self)
+set_projection_steps(const p2pi_row_norm_probes *self)
 {
     const double longest = fmax(p2p_vec_norminf(view(self->problem->dim, self->reach)), DBL_MIN);
 
@@ -74,7 +78,7 @@ set_steps(const p2pi_row_norm_probes *self)
 p2p_status
 p2pi_row_norm_probes_project(const p2pi_row_norm_probes *self, p2p_vec out)
 {
-    set_steps(self);
+    set_projection_steps(self);
     P2P_TRY(p2pi_prox_with_steps(self->problem, self->steps, self->y, out));
     p2p_vec_convert(out, view(out.dim, self->y));
     return P2P_OK;
@@ -106,7 +110,7 @@ remove_constants(const p2pi_row_norm_probes *self, double *change)
 {
     p2pi_simplex simplex;
 
-    set_steps(self);
+    set_projection_steps(self);
     for (size_t part = 0; p2pi_next_simplex(self->problem, &part, &simplex);) {
         const p2p_view weights = view(simplex.end - simplex.from, self->steps + simplex.from);
         const double level = dot(weights.dim, weights.data, change + simplex.from) / p2p_vec_norm1(weights);

@@ -1,4 +1,12 @@
-/* Chooses the restart point, scales, step limit and candidate solution of a VI (vi_restarts.h). */
+/*
+ * Chooses the restart point, scales, step limit and candidate solution of a variational inequality (VI) with the
+ * operator F and the prox P (vi_restarts.h). A restart cycle moves from the origin c to the next origin x, after
+ * which the scales t are updated:
+ *
+ *     m   = (x - c) / t
+ *     X_k = PROBE_SHARE t_k hypot(m_k, FLOOR rms(m))   the "reach": how far the probes move entry k
+ *     t_k <- t_k^(1 - PULL) sqrt(X_k / G_k)^PULL       G: the resulting change of F (row_norm_probes.h)
+ */
 #include "core/preconditioner/vi/vi_restarts.h"
 
 #include "core/base/numeric/double_vectors.h"
@@ -101,7 +109,7 @@ rms(p2p_view v)
 
 /* Returns rms(v / t), leaving v / t in the scratch vector y. v may be y itself. */
 static double
-length_of(const p2pi_vi_restarts *self, const double *v)
+scaled_rms(const p2pi_vi_restarts *self, const double *v)
 {
     for (size_t k = 0; k < self->precond->dim; k++)
         self->probes.y[k] = v[k] / scale_at(self, k);
@@ -125,13 +133,13 @@ free_size(const p2pi_vi_restarts *self, p2p_view x)
 {
     for (size_t k = 0; k < x.dim; k++)
         self->probes.y[k] = free_entry(self, x, k);
-    return length_of(self, self->probes.y);
+    return scaled_rms(self, self->probes.y);
 }
 
 double
 p2pi_vi_restarts_size(const p2pi_vi_restarts *self, p2p_view x)
 {
-    return fmax(free_size(self, x), length_of(self, self->last));
+    return fmax(free_size(self, x), scaled_rms(self, self->last));
 }
 
 /* Returns the length of a move that rounding alone can cause. */
@@ -143,11 +151,11 @@ rounding_at(const p2pi_vi_restarts *self, p2p_view x, p2p_dtype type)
 
 /* Returns rms(m) and leaves m = (x - c) / t in the scratch vector y. Before the first cycle, m is 0. */
 static double
-move_to(const p2pi_vi_restarts *self, p2p_view x)
+scaled_displacement(const p2pi_vi_restarts *self, p2p_view x)
 {
     for (size_t k = 0; k < x.dim; k++)
         self->probes.y[k] = p2pi_precond_exists(self->precond) ? p2p_vec_get(x, k) - self->precond->origin[k] : 0;
-    return length_of(self, self->probes.y);
+    return scaled_rms(self, self->probes.y);
 }
 
 /* *length = rms((P(x - t^2 f) - x) / t). It is 0 at a solution, so review_step_limit compares points by it. */
@@ -163,13 +171,16 @@ projected_step(const p2pi_vi_restarts *self, p2p_view x, p2p_view f, p2p_vec wor
     P2P_TRY(p2pi_prox_with_steps(p->problem, p->steps, p->y, work));
     for (size_t k = 0; k < x.dim; k++)
         p->y[k] -= p2p_vec_get(x, k);
-    *length = length_of(self, p->y);
+    *length = scaled_rms(self, p->y);
     return P2P_OK;
 }
 
 /* ---- the restart point */
 
-/* The round in which a new preconditioner arrives belongs to the old cycle, so it only resets the average. */
+/*
+ * Add an iterate to the average of the cycle. The round in which a new preconditioner arrives belongs to the old
+ * cycle, so it only resets the average.
+ */
 void
 p2pi_vi_restarts_note(const p2pi_vi_restarts *self, p2p_view x)
 {
@@ -185,7 +196,7 @@ p2pi_vi_restarts_note(const p2pi_vi_restarts *self, p2p_view x)
             self->last[k] = move;
             self->total[k] += move;
         }
-        self->s->last_step = length_of(self, step);
+        self->s->last_step = scaled_rms(self, step);
         return;
     }
     self->s->cycle = precond->head->cycle;
@@ -218,7 +229,7 @@ void
 p2pi_vi_restarts_choose(const p2pi_vi_restarts *self, p2p_vec x)
 {
     const uint32_t rounds = self->s->rounds;
-    const double move = length_of(self, self->last);
+    const double move = scaled_rms(self, self->last);
 
     self->s->has_stopped = rounds > 0 && has_stopped(self, p2p_view_of(x), move / rounds);
     if (rounds == 0 || self->s->last_step <= move / rounds)
@@ -234,7 +245,7 @@ p2pi_vi_restarts_choose(const p2pi_vi_restarts *self, p2p_vec x)
  * entries of v by their root mean square.
  */
 static void
-pool(const p2p_problem *problem, double *v)
+equalise_coupled_entries(const p2p_problem *problem, double *v)
 {
     if (problem->user.prox != NULL)
         p2p_vec_fill(vec(problem->dim, v), rms(view(problem->dim, v)));
@@ -247,7 +258,7 @@ pool(const p2p_problem *problem, double *v)
 }
 
 /*
- * Like move_to, but every entry is treated as having moved by a few rounding errors. Otherwise the scale of an entry
+ * Like scaled_displacement, but every entry is treated as having moved by a few rounding errors. Otherwise the scale of an entry
  * that rounding has frozen would shrink for ever, and x would lose accuracy. Test:
  * test_a_service_keeps_its_digits_and_follows_a_change.
  */
@@ -256,7 +267,7 @@ move_with_rounding(const p2pi_vi_restarts *self, p2p_view x)
 {
     double *m = self->probes.y;
 
-    if (move_to(self, x) == 0)
+    if (scaled_displacement(self, x) == 0)
         return 0;
     for (size_t k = 0; k < x.dim; k++)
         m[k] = hypot(m[k], ENTRY_ROUNDINGS * p2p_dtype_epsilon(x.type) * free_entry(self, x, k) / scale_at(self, k));
@@ -281,7 +292,7 @@ set_reach(const p2pi_vi_restarts *self, p2p_view x)
         p2p_vec_scale(reach, fmax(PROBE_SHARE * move, shortest));
     else
         p2p_vec_scale(reach, first * (rms(x) > 0 ? rms(x) : 1) / p2p_vec_norminf(p2p_view_of(reach)));
-    pool(self->probes.problem, self->probes.reach);
+    equalise_coupled_entries(self->probes.problem, self->probes.reach);
 }
 
 void
@@ -303,7 +314,7 @@ rescale(const p2pi_vi_restarts *self, p2p_view x, double pull)
     double *changes = self->probes.sums->of;
 
     set_reach(self, x);
-    pool(self->probes.problem, changes);
+    equalise_coupled_entries(self->probes.problem, changes);
     for (size_t k = 0; k < x.dim; k++) {
         const double t = scale_at(self, k);
         const double target = changes[k] > 0 ? sqrt(self->probes.reach[k] / changes[k]) : 0;
@@ -381,15 +392,16 @@ may_overshoot(const p2pi_vi_restarts *self, p2p_view f)
  * small that x could not move, so the next pass returns to short probes. Test: test_a_steep_exponential_is_solved.
  */
 static bool
-probes_hit_wall(const p2pi_vi_restarts *self, p2p_view f)
+probes_hit_steep_slope(const p2pi_vi_restarts *self, p2p_view f)
 {
     return self->precond->head->probe_doublings > 0 &&
            p2p_vec_norminf(view(f.dim, self->probes.sums->of)) > FAR_STEP * p2p_vec_norminf(f);
 }
 
 /*
- * The first FIRST_PASSES calls set the scales to their targets outright. Later ones damp the update, and skip it if x
- * has not moved. The origin is replaced last, because the steps before measure the move from the old one.
+ * Replace the preconditioner by the one with the origin x, where f = F(x). The first FIRST_PASSES calls set the
+ * scales to their targets outright. Later ones damp the update, and skip it if x has not moved. The origin is
+ * replaced last, because the steps before measure the move from the old one.
  */
 p2p_status
 p2pi_vi_restarts_renew(p2pi_vi_restarts *self, p2p_view x, p2p_view f, p2p_vec work)
@@ -401,7 +413,7 @@ p2pi_vi_restarts_renew(p2pi_vi_restarts *self, p2p_view x, p2p_view f, p2p_vec w
         precond->head->step_limit = P2P_STEP_LIMIT_MAX;
     } else
         P2P_TRY(review_step_limit(self, x, f, work));
-    if (self->s->passes > 0 && probes_hit_wall(self, f)) {
+    if (self->s->passes > 0 && probes_hit_steep_slope(self, f)) {
         self->s->passes--;
         precond->head->probe_doublings = 0;
     } else if (self->s->passes > 0 && precond->head->probe_doublings < LONGEST_BITS &&
@@ -410,11 +422,11 @@ p2pi_vi_restarts_renew(p2pi_vi_restarts *self, p2p_view x, p2p_view f, p2p_vec w
     else if (self->s->passes > 0) {
         self->s->passes--;
         rescale(self, x, 1);
-    } else if (move_to(self, x) > 0)
+    } else if (scaled_displacement(self, x) > 0)
         rescale(self, x, PULL);
     if (self->s->passes == 0)
         precond->head->probe_doublings = 0;
-    self->move = move_to(self, x);
+    self->move = scaled_displacement(self, x);
     p2p_vec_convert(vec(x.dim, precond->origin), x);
     p2p_vec_convert(vec(x.dim, precond->gradient), f);
     return P2P_OK;
@@ -434,7 +446,7 @@ snapping_noise(const p2pi_vi_restarts *self, p2p_view start, p2p_dtype type)
 
     if (start.dim == 0)
         return usual;
-    return p2pi_clip(SNAP_SHARE_MAX * move_to(self, start), usual * SNAP_ROUNDINGS_MIN / MOVE_ROUNDINGS, usual);
+    return p2pi_clip(SNAP_SHARE_MAX * scaled_displacement(self, start), usual * SNAP_ROUNDINGS_MIN / MOVE_ROUNDINGS, usual);
 }
 
 /*
@@ -451,7 +463,7 @@ p2pi_vi_restarts_snap(const p2pi_vi_restarts *self, p2p_view start, p2p_vec out)
     const p2pi_row_norm_probes *p = &self->probes;
     const double *c = self->precond->origin;
     const double noise = snapping_noise(self, start, out.type);
-    const double near = noise + fmin(SNAP * self->move, SNAP_SHARE_MAX * length_of(self, self->largest));
+    const double near = noise + fmin(SNAP * self->move, SNAP_SHARE_MAX * scaled_rms(self, self->largest));
 
     for (size_t k = 0; k < out.dim; k++) {
         const p2pi_limits limits = p2pi_limits_of(p->problem, k);
@@ -500,7 +512,7 @@ decaying_size(const p2pi_vi_restarts *self, p2p_view x, p2p_view start)
     } while (top > below);
     for (size_t k = 0; k < x.dim; k++)
         self->probes.y[k] = free_magnitude(self, x, k) <= top ? free_entry(self, x, k) : 0;
-    return length_of(self, self->probes.y);
+    return scaled_rms(self, self->probes.y);
 }
 
 /*

@@ -1,6 +1,9 @@
 /*
  * No site holds all the data, so the mean model is scored by summing weighted terms from every site. Comparing its
  * loss with trivial baselines reveals a run that has learnt nothing. PROTOCOL.md: "Convergence checks".
+ *
+ * Each score is a weighted mean, sum / weight. Besides the model x and the initial point x_0, the loss is evaluated
+ * BEHIND, at x_0 - (x - x_0), and AHEAD, at x + (x - x_0).
  */
 #include "core/node/checks/numerics/check_scores.h"
 
@@ -90,7 +93,7 @@ p2pi_scores_mean(const p2pi_scores *self, int score)
 
 /* Returns true if the points BEHIND and AHEAD bracket a minimum on the line through x_0 and the model. */
 static bool
-has_arrived(const p2pi_scores *self)
+brackets_minimum(const p2pi_scores *self)
 {
     const double least =
         fmin(p2pi_scores_mean(self, P2PI_SCORE_START_VALUE), p2pi_scores_mean(self, P2PI_SCORE_VALUE));
@@ -100,9 +103,10 @@ has_arrived(const p2pi_scores *self)
 }
 
 /*
- * A loss close to that of the constant prediction has two possible causes. A short run may have barely moved, with
- * the loss still falling along its path; it must beat the constant by a margin. Or the optimum is nearly constant, as
- * under a large penalty, and noise may leave the model slightly worse, which is accepted.
+ * Returns true if the model fails to beat the constant prediction. A loss close to that of the constant prediction
+ * has two possible causes. A short run may have barely moved, with the loss still falling along its path; it must
+ * beat the constant by a margin. Or the optimum is nearly constant, as under a large penalty, and noise may leave the
+ * model slightly worse, which is accepted.
  * Tests: test_a_short_run_is_no_better_than_a_constant, test_a_large_penalty_may_give_a_constant.
  */
 static bool
@@ -112,7 +116,7 @@ is_like_constant(const p2pi_scores *self, const p2p_problem *problem)
     const double margin = SIMILAR * fabs(constant);
     double limit = constant - margin;
 
-    if (has_arrived(self))
+    if (brackets_minimum(self))
         limit = problem->has_penalty || problem->domain.active ? constant + margin : constant;
     return !isnan(constant) && !(p2pi_scores_mean(self, P2PI_SCORE_VALUE) < limit);
 }

@@ -1,5 +1,10 @@
 /*
- * The two stationarity tests of drift.h. In this file, an entry is a weighted sum of `stride` entries of the iterate.
+ * Two tests of whether the iterate x is still moving in the second half of a run (drift.h):
+ *
+ *     travel test   |x - x_0|_1 has grown in every round, and by more than the factor TRAVEL in all
+ *     noise test    some entry's mean move per block of rounds exceeds SIGNIFICANT standard errors (batch means)
+ *
+ * In this file, an entry is a weighted sum of `stride` entries of the iterate.
  */
 #include "core/node/checks/numerics/drift.h"
 
@@ -87,7 +92,7 @@ start_over(p2pi_drift *self, uint32_t limit)
 
 /* The weights differ, so that opposite moves of two entries do not cancel. */
 static double
-entry_of(const p2pi_drift *self, p2p_view x, size_t k)
+grouped_entry(const p2pi_drift *self, p2p_view x, size_t k)
 {
     const size_t first = k * self->stride, end = MIN(first + self->stride, x.dim);
 
@@ -131,7 +136,7 @@ p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit)
     if (self->first == 0) {
         self->first = round;
         for (size_t k = 0; k < self->count; k++)
-            self->of[k].start = entry_of(self, x, k);
+            self->of[k].start = grouped_entry(self, x, k);
     }
     self->round = round;
     self->is_whole = self->first == 1 && round >= limit;
@@ -142,7 +147,7 @@ p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit)
     double distance = 0;
 
     for (size_t k = 0; k < self->count; k++) {
-        const double entry = entry_of(self, x, k);
+        const double entry = grouped_entry(self, x, k);
 
         distance += fabs(entry - self->of[k].start);
         if (ends_block)

@@ -1,4 +1,9 @@
-/* A factor is encoded column by column with p2p_grid_encode, each column from the first row to the diagonal. */
+/*
+ * Rounds and encodes the preconditioner's upper triangular Cholesky factor R (factor_code.h). Column k is rounded to
+ * multiples of about 2^-P2PI_FACTOR_BITS R_kk, after which its code is lossless.
+ *
+ * A factor is encoded column by column with p2p_grid_encode, each column from the first row to the diagonal.
+ */
 #include "core/node/checks/numerics/factor_code.h"
 
 #include "core/base/keep_alive.h"

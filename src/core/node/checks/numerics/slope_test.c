@@ -1,3 +1,11 @@
+/*
+ * A score test of whether the loss still falls steeply at the final model (slope_test.h). Each site "draws"
+ * P2PI_SLOPE_DRAWS minibatch gradients g there. With means over all draws of all sites, which contain `rows` rows,
+ *
+ *     steepness = sum_k ((mean g_k)^2 / (mean square of g_k for single rows) - 1 / rows) / correlation
+ *
+ * `correlation` is the factor by which dependence between the entries inflates the variance along the slope.
+ */
 #include "core/node/checks/numerics/slope_test.h"
 
 #include <math.h>
@@ -75,7 +83,8 @@ p2pi_slope_test_begin(p2pi_slope_test *self)
 }
 
 /*
- * A single row has the variance of a minibatch times its rows.
+ * Add this site's means, mean squares and correlation to the sums. A single row has the variance of a minibatch times
+ * its rows.
  *
  * If most draws of an entry have the same value c, then c is the gradient of a penalty, and the feature is rare or
  * absent. At the optimum its few rows cancel c, but the sample has too few of them to measure their noise. The mean
