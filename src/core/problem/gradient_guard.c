@@ -1,3 +1,7 @@
+/*
+ * Skips minibatch gradients that are not finite, and clips outliers to `usual`, a running high quantile of the
+ * gradient norms (gradient_guard.h). The `backlog` counts the skipped gradients that no finite one has made up for.
+ */
 #include "core/problem/gradient_guard.h"
 
 #include <math.h>
@@ -7,14 +11,11 @@
 /* The quantile rises by at most RISE per gradient and otherwise falls by FALL, so about 3 % of the norms exceed it. */
 static const double RISE = 2, FALL = 0.98;
 /*
- * An outlier exceeds this multiple of the quantile. It is generous because a class that occurs in one minibatch of n
- * balances the others with a gradient n times as long. Test: test_a_rare_class_is_not_clipped.
- */
-static const double OUTLIER = 300;
-/*
- * An outlier also exceeds `threshold`, which is ABOVE_PEAK times the highest quantile and falls by PEAK_FALL per
- * gradient. The hard examples of a fitted network stand out by more than OUTLIER, but are hardly longer than its early
- * gradients. Single norms must not set the threshold, or each spike that passes would admit a larger one.
+ * An outlier exceeds both P2PI_OUTLIER_FACTOR times the quantile and `threshold`, which is ABOVE_PEAK times the
+ * highest quantile and falls by PEAK_FALL per gradient. The hard examples of a fitted network exceed the first limit,
+ * but are hardly longer than its early gradients.
+ *
+ * Single norms must not set the threshold, or each spike that passes would admit a larger one.
  * Test: test_frequent_spikes_do_not_raise_the_threshold.
  */
 static const double ABOVE_PEAK = 30, PEAK_FALL = 0.999;
@@ -45,13 +46,13 @@ p2pi_gradient_guard_apply(p2pi_gradient_guard *self, p2p_vec g)
     if (norm == 0)
         return;
     /* Only the second gradient can show that the first was an outlier. gradient_sizes.c then forgets it too. */
-    if (self->seen == 2 && self->usual > OUTLIER * norm) {
+    if (self->seen == 2 && self->usual > P2PI_OUTLIER_FACTOR * norm) {
         self->clipped++;
         self->usual = self->threshold = 0;
     }
     if (self->usual == 0) {
         self->usual = norm;
-    } else if (norm > OUTLIER * self->usual && norm > self->threshold) {
+    } else if (norm > P2PI_OUTLIER_FACTOR * self->usual && norm > self->threshold) {
         self->clipped++;
         p2p_vec_scale(g, self->usual / norm);
     }

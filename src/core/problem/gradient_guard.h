@@ -16,6 +16,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/**
+ * An outlier exceeds this multiple of the quantile. The value is empirical, and generous because a class that occurs
+ * in one minibatch of n balances the others with a gradient n times as long. Test: test_a_rare_class_is_not_clipped.
+ */
+enum { P2PI_OUTLIER_FACTOR = 300 };
+
 /** Zero it first. A checkpoint saves it. */
 typedef struct {
     double usual;     /* the quantile of the norms; 0: no gradient has been nonzero */

@@ -1,3 +1,8 @@
+/*
+ * Derives the schema of a data set from its profile, which holds the statistics of each column (profile.h). Column 0
+ * is the label. `squares` is the sum of the squared deviations from the mean, and a "tally" counts the rows with one
+ * level of a categorical column, or with one code: an integer that probably stands for a category.
+ */
 #include "tables/data/profile.h"
 
 #include <math.h>
@@ -8,6 +13,14 @@ int
 p2pi_tally_order(const void *a, const void *b)
 {
     return strcmp(((const p2pi_tally *)a)->word, ((const p2pi_tally *)b)->word);
+}
+
+/* count * standard deviation = count sqrt(squares / count). */
+void
+p2pi_profile_set_within_site_spread(p2pi_column_profile *c)
+{
+    c->within = c->squares;
+    c->spreads = sqrt((double)c->count * c->squares);
 }
 
 p2p_status

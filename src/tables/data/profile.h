@@ -64,6 +64,12 @@ p2pi_profile_add(p2pi_column_profile *c, double value)
     c->squares += from * (value - c->mean);
 }
 
+/**
+ * Call after the last number of a single site. Sets its terms of `within` and `spreads`, whose sums over the sites
+ * let site_comparison.c compare the variation within sites with the differences between them.
+ */
+void p2pi_profile_set_within_site_spread(p2pi_column_profile *c);
+
 /** Make the words of the tallies the levels of a column of text. P2P_ENOMEM. */
 p2p_status p2pi_profile_set_levels(p2pi_column_profile *c, p2pi_arena *arena);
 

@@ -1,3 +1,7 @@
+/*
+ * The first pass over a data file (scan.h). It collects the "profile", which holds the statistics of each column with
+ * the label first, a digest of the rows, and what is needed to partition them.
+ */
 #include "tables/data/scan.h"
 
 #include "core/base/decimal.h"
@@ -149,6 +153,10 @@ tally_levels(p2pi_scan *self, const p2pi_levels *levels, p2pi_column_profile *c)
     return p2pi_profile_set_levels(c, self->arena);
 }
 
+/*
+ * Add what the comparison of sites needs to column i: its name, its spread, and the frequencies of its levels or of
+ * its "codes", which are integers that probably stand for categories.
+ */
 static p2p_status
 complete_column(p2pi_scan *self, size_t i)
 {
@@ -158,8 +166,7 @@ complete_column(p2pi_scan *self, size_t i)
 
     if (table->grid.names != NULL && table->roles.used[i] != P2PI_NO_COLUMN)
         c->name = table->grid.names[table->roles.used[i]];
-    c->within = c->squares;
-    c->spreads = sqrt((double)c->count * c->squares);
+    p2pi_profile_set_within_site_spread(c);
     return levels->count > 0 ? tally_levels(self, levels, c) : p2pi_codes_tally(&self->codes[i], c, self->arena);
 }
 

@@ -1,3 +1,7 @@
+/*
+ * Applies the comparison between sites (site_comparison.h) to a single file that is partitioned with shard=column
+ * (sites_in_file.h).
+ */
 #include "tables/data/sites_in_file.h"
 
 #include "tables/data/profile_sum.h"
@@ -85,8 +89,7 @@ complete_site(census *self, size_t k)
         p2pi_column_profile *c = &self->sites[k].columns[i];
 
         c->name = s->profile.columns[i].name;
-        c->within = c->squares;
-        c->spreads = sqrt((double)c->count * c->squares);
+        p2pi_profile_set_within_site_spread(c);
         if (self->level_rows[at] != NULL)
             P2P_TRY(tally_levels(p2pi_scan_levels(s, i), self->level_rows[at], c, s->arena));
         else

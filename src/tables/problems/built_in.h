@@ -54,9 +54,9 @@ void p2pi_problem_small_start(p2p_problem *self, double *x);
 /**
  * The samples' classes as 0 .. *count - 1, for members with data.
  *
- * @param wish the option classes: P2P_AUTO_INT, or how many. At least two. P2P_EINVAL, P2P_ENOMEM.
+ * @param requested the option classes: P2P_AUTO_INT, or how many. At least two. P2P_EINVAL, P2P_ENOMEM.
  */
-p2p_status p2pi_problem_classes(p2p_problem *self, int64_t wish, size_t *count, const uint32_t **labels);
+p2p_status p2pi_problem_classes(p2p_problem *self, int64_t requested, size_t *count, const uint32_t **labels);
 /**
  * The samples' classes as sign = label * scale + shift, with the sign -1 or +1.
  *

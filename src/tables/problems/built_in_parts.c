@@ -39,13 +39,13 @@ keep_notice(p2p_problem *self, const char *text)
 }
 
 p2p_status
-p2pi_problem_classes(p2p_problem *self, int64_t wish, size_t *count, const uint32_t **labels)
+p2pi_problem_classes(p2p_problem *self, int64_t requested, size_t *count, const uint32_t **labels)
 {
     char notice[P2PI_NOTICE_MAX];
     uint32_t *numbers;
     double scale, shift;
 
-    *count = wish == P2P_AUTO_INT ? 0 : (size_t)wish;
+    *count = requested == P2P_AUTO_INT ? 0 : (size_t)requested;
     P2P_TRY(p2pi_classes_numbers(&self->data->classes, count, &scale, &shift));
     if (*count < 2)
         return p2p_fail(P2P_EINVAL, "one class: expected at least two");
@@ -79,12 +79,60 @@ names_class(const char *word, const p2p_column *label, const p2p_text *name)
     return strcmp(word + (label->level_count == 0 && word[0] == '+'), name->s) == 0;
 }
 
+/*
+ * Decide whether the first of the two classes is the positive one. The option `positive` names it. Otherwise it is
+ * the second, unless the names make the choice evident. A model that reports the odds of an event refuses to guess
+ * between two words in a user's table.
+ */
+static p2p_status
+choose_positive_class(const p2p_problem *self, const p2p_text names[2], const char *positive, bool is_event,
+                      bool *is_first)
+{
+    const p2p_column *label = &self->data->schema.label;
+
+    if (positive[0] == '\0') {
+        const bool must_be_evident = is_event && label->level_count > 0 && self->data->whole->is_user_table;
+
+        *is_first = p2pi_event_is_evident(names[1].s, names[0].s);
+        if (must_be_evident && p2pi_event_require_evident(names[0].s, names[1].s, self->vt->entry.name) != P2P_OK)
+            return P2P_EINVAL;
+        return P2P_OK;
+    }
+    *is_first = names_class(positive, label, &names[0]);
+    if (!*is_first && !names_class(positive, label, &names[1]))
+        return p2p_fail(P2P_EINVAL, "positive=%.64s: expected the class \"%.64s\" or \"%.64s\"", positive, names[0].s,
+                        names[1].s);
+    return P2P_OK;
+}
+
+/* Store the event that the model predicts, as in "smoker=yes". */
+static p2p_status
+name_event(p2p_problem *self, const p2p_text *positive)
+{
+    const char *label = self->data->schema.label.name;
+    char event[2 * P2P_TEXT_MAX];
+
+    snprintf(event, sizeof event, "%s=%s", label != NULL ? label : "label", positive->s);
+    self->event = p2pi_arena_text(self->arena, event);
+    return self->event != NULL ? P2P_OK : P2P_ENOMEM;
+}
+
+static p2p_status
+announce_positive_class(p2p_problem *self, const p2p_text *positive, const p2p_text *negative)
+{
+    char notice[P2PI_NOTICE_MAX];
+
+    snprintf(notice, sizeof notice,
+             "the positive class is \"%.64s\"; the problem option positive=%.64s selects the other one", positive->s,
+             negative->s);
+    return keep_notice(self, notice);
+}
+
+/* Find the map label * scale + shift that takes the positive class to +1, and the other one to -1. */
 p2p_status
 p2pi_problem_signs(p2p_problem *self, const char *positive, bool is_event, double *scale, double *shift)
 {
     const p2p_column *label = &self->data->schema.label;
-    char notice[P2PI_NOTICE_MAX], event[2 * P2P_TEXT_MAX];
-    p2p_text names[2];
     bool swaps;
 
     P2P_TRY(p2pi_classes_signs(&self->data->classes, scale, shift));
@@ -92,30 +140,17 @@ p2pi_problem_signs(p2p_problem *self, const char *positive, bool is_event, doubl
         return P2P_OK;
     if (label->level_count == 1)
         return p2p_fail(P2P_EINVAL, "all labels are \"%.64s\": expected two classes", label->levels[0]);
-    names[0] = class_name(label, (-1 - *shift) / *scale);
-    names[1] = class_name(label, (1 - *shift) / *scale);
-    swaps =
-        positive[0] != '\0' ? names_class(positive, label, &names[0]) : p2pi_event_is_evident(names[1].s, names[0].s);
-    const bool guesses_event = positive[0] == '\0' && is_event && label->level_count > 0;
-    if (guesses_event && self->data->whole->is_user_table &&
-        p2pi_event_require_evident(names[0].s, names[1].s, self->vt->entry.name) != P2P_OK)
-        return P2P_EINVAL;
-    if (positive[0] != '\0' && !swaps && !names_class(positive, label, &names[1]))
-        return p2p_fail(P2P_EINVAL, "positive=%.64s: expected the class \"%.64s\" or \"%.64s\"", positive, names[0].s,
-                        names[1].s);
+    const p2p_text names[2] = { class_name(label, (-1 - *shift) / *scale), class_name(label, (1 - *shift) / *scale) };
+
+    P2P_TRY(choose_positive_class(self, names, positive, is_event, &swaps));
     if (swaps) {
         *scale = -*scale;
         *shift = -*shift;
     }
-    snprintf(event, sizeof event, "%s=%s", label->name != NULL ? label->name : "label", names[!swaps].s);
-    if ((self->event = p2pi_arena_text(self->arena, event)) == NULL)
-        return P2P_ENOMEM;
-    if (*scale == 1 && !self->data->whole->is_user_table)
+    P2P_TRY(name_event(self, &names[!swaps]));
+    if (*scale == 1 && !self->data->whole->is_user_table) /* the labels are the signs already */
         return P2P_OK;
-    snprintf(notice, sizeof notice,
-             "the positive class is \"%.64s\"; the problem option positive=%.64s selects the other one",
-             names[!swaps].s, names[swaps].s);
-    return keep_notice(self, notice);
+    return announce_positive_class(self, &names[!swaps], &names[swaps]);
 }
 
 p2p_status
