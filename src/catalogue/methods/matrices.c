@@ -1,3 +1,4 @@
+/* Solvers for small symmetric matrices, row-major (matrices.h). */
 #include "catalogue/methods/matrices.h"
 
 #include "core/base/numeric/jacobi.h"
@@ -18,7 +19,7 @@ p2pi_check_matrix_size(const p2p_context *m, size_t limit)
 /* ---- Cholesky: A = L L', with L' in the upper triangle, so that the vector kernels work on rows */
 
 static bool
-factor(size_t n, double *a)
+cholesky(size_t n, double *a)
 {
     for (size_t j = 0; j < n; j++) {
         double *row = a + j * n;
@@ -38,7 +39,7 @@ factor(size_t n, double *a)
 bool
 p2pi_solve_positive(size_t n, double *a, double *b)
 {
-    if (!factor(n, a))
+    if (!cholesky(n, a))
         return false;
     for (size_t i = 0; i < n; i++) {
         for (size_t k = 0; k < i; k++)
@@ -82,6 +83,7 @@ diagonalise(size_t n, double *a, double *v)
         p2pi_jacobi_sweep(n, a, v, 0);
 }
 
+/* b = A^-1 b, after raising the eigenvalues of A to `least`. */
 void
 p2pi_solve_clipped(size_t n, double *a, double least, double *b, double *v, double *y)
 {
@@ -114,6 +116,7 @@ assemble(size_t n, const double *v, const double *f, size_t step, double *out)
         }
 }
 
+/* Compute A^(1/2) and its pseudo-inverse. Returns the largest eigenvalue of A. */
 double
 p2pi_symmetric_roots(size_t n, double *a, double *v, double *root, double *inverse)
 {

@@ -1,3 +1,8 @@
+/*
+ * Parses and validates a chain of pre-aggregators followed by one aggregator (the "rule"), as in
+ * "nnm|trimmed-mean:f=1" (chain.h). f is the number of attackers that a member tolerates, and its "rows" are its
+ * input vectors.
+ */
 #include "core/aggregate/chain.h"
 
 #include "core/aggregate/aggregator_family.h"

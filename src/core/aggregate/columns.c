@@ -1,3 +1,7 @@
+/*
+ * Kernels for the aggregators, whose input vectors are called rows (columns.h). They process blocks of P2PI_COLUMNS
+ * entries in double precision, and sum in a fixed order.
+ */
 #include "core/aggregate/columns.h"
 
 #include "core/base/numeric/clones.h"

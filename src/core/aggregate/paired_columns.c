@@ -1,3 +1,4 @@
+/* Kernels that fill a matrix with one value for each pair of rows (paired_columns.h). */
 #include "core/aggregate/paired_columns.h"
 
 #include "core/aggregate/sorted_columns.h"

@@ -1,3 +1,7 @@
+/*
+ * Reports how much each input vector ("row") has contributed to an aggregator's result, and whether it was clipped or
+ * rejected (shares.h). Coordinate-wise aggregators estimate these shares from a sample of the coordinates.
+ */
 #include "core/aggregate/shares.h"
 
 #include "core/aggregate/columns.h"
@@ -25,6 +29,7 @@ p2pi_shares_blend(const p2pi_rule_input *rows, const double *c, p2pi_scratch *sc
     p2pi_columns_blend(rows, c, z);
 }
 
+/* Record the shares in row_0 + sum_j c_j (row_j - row_0). */
 void
 p2pi_shares_of_pull(const p2pi_rule_input *rows, const double *c, p2pi_scratch *scratch)
 {
@@ -60,7 +65,10 @@ sample_size(const p2pi_rule_input *rows)
     return rows->dim < SAMPLE ? rows->dim : SAMPLE;
 }
 
-/* The coordinates are evenly spaced, and move by one in each round. */
+/*
+ * Read sampled coordinate k of the rows from `first` on. The coordinates are evenly spaced, and move by one in each
+ * round.
+ */
 static void
 load_column(const p2pi_rule_input *rows, size_t first, size_t k, double *value)
 {
@@ -131,7 +139,10 @@ p2pi_shares_near_median(const p2pi_rule_input *rows, size_t cut, p2pi_scratch *s
 
 /* ---- chains */
 
-/* An input is rejected only if all of its outputs are. If they lose different coordinates, this is a lower bound. */
+/*
+ * Trace the shares of a pre-aggregator's outputs back to its inputs, given outputs = matrix inputs. An input is
+ * rejected only if all of its outputs are. If they lose different coordinates, this is a lower bound.
+ */
 void
 p2pi_shares_unmix(const double *matrix, size_t outputs, const p2p_share *out, size_t inputs, p2p_share *in)
 {

@@ -1,3 +1,6 @@
+/*
+ * Kernels for coordinate-wise aggregators, which sort many columns at once with a sorting network (sorted_columns.h).
+ */
 #include "core/aggregate/sorted_columns.h"
 
 #include "core/base/numeric/clones.h"

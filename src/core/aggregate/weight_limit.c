@@ -1,3 +1,6 @@
+/*
+ * Caps the nodes' weights at a common limit, so that any f nodes have at most a third of the total (weight_limit.h).
+ */
 #include "core/aggregate/weight_limit.h"
 
 #include "core/base/numeric/ordering.h"
@@ -7,7 +10,10 @@
 
 static const double ceiling = 1.0 / 3; /* of the weight of f nodes */
 
-/* The weights ascend. The loop cuts the k largest ones, until their limit is not below the next weight. */
+/*
+ * Returns the limit c that solves top + min(k, f) c = ceiling (all + k c), or infinity if none is needed. The weights
+ * ascend. The loop cuts the k largest ones, until their limit is not below the next weight.
+ */
 static double
 find_limit(size_t count, size_t f, const double *sorted)
 {

@@ -1,3 +1,4 @@
+/* The monotonic clock, and waiting with a timeout (clock.h). */
 #include "core/base/clock.h"
 
 #include <errno.h>

@@ -1,3 +1,7 @@
+/*
+ * Aliases that map the names used in PyTorch, Flower, scikit-learn and the literature to the spec names used here
+ * (common_names.h).
+ */
 #include "core/base/common_names.h"
 
 #include <string.h>

@@ -1,3 +1,4 @@
+/* The CRC-32 of ISO 3309, which gzip and PNG also use (crc32.h). */
 #include "core/base/crc32.h"
 
 #include <pthread.h>

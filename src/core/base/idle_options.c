@@ -1,3 +1,7 @@
+/*
+ * Rejects options that would have no effect given the value of another option, such as `every` without schedule=step
+ * (idle_options.h).
+ */
 #include "core/base/idle_options.h"
 
 #include "core/base/option_value.h"

@@ -1,3 +1,7 @@
+/*
+ * Sends heartbeats during long computations, whose silence the neighbours would take for a failure (keep_alive.h).
+ * Loops call the thread's heartbeat function between their steps, and indivisible work moves to a worker thread.
+ */
 #include "core/base/keep_alive.h"
 
 #include "core/base/clock.h"

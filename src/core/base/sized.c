@@ -1,3 +1,7 @@
+/*
+ * Handles public structs that begin with their size, so that the application and the library can be compiled against
+ * different versions of them (sized.h).
+ */
 #include "core/base/sized.h"
 
 #include <string.h>

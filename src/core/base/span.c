@@ -1,3 +1,4 @@
+/* String views: substrings that refer to a longer text without copying it (span.h). */
 #include "core/base/span.h"
 
 #include <string.h>

@@ -1,3 +1,4 @@
+/* Spec strings "name:key=value,key=value" parsed into parameter structs by option tables (spec.h). */
 #include "core/base/spec.h"
 
 #include "core/base/common_names.h"

@@ -1,3 +1,4 @@
+/* Builds short strings in fixed-size buffers, truncating on overflow (text.h). */
 #include "core/base/text.h"
 
 #include "core/base/decimal.h"

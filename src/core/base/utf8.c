@@ -1,3 +1,4 @@
+/* UTF-8 (RFC 3629), independent of the locale (utf8.h). */
 #include "core/base/utf8.h"
 
 /* Returns 0 for a code point that is not a valid character. */

@@ -1,3 +1,4 @@
+/* The version of the library at run time. */
 #include <p2popt/version.h>
 
 const char *

@@ -1,3 +1,7 @@
+/*
+ * Runs a compressor collectively, as for a ring all-reduce (collective.h). In each "stage", every node emits a
+ * buffer, the buffers are reduced, and every node absorbs the result.
+ */
 #include "core/compress/collective.h"
 
 #include "core/base/assertion.h"

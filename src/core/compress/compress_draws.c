@@ -1,3 +1,6 @@
+/*
+ * Random numbers for compressors, drawn from stream base + 16 comp + 256 slot of p2popt/random.h (compress_draws.h).
+ */
 #include "core/compress/compress_draws.h"
 
 #include "core/compress/kernels/compress_kernels.h"

@@ -1,3 +1,4 @@
+/* The scheme that adapts an application's custom compressor to the internal interface (custom_compressor.h). */
 #include "core/compress/custom_compressor.h"
 
 #include "core/base/sized.h"

@@ -1,3 +1,4 @@
+/* Error feedback inside a compressor (error_memory.h). */
 #include "core/compress/error_memory.h"
 
 #include "core/compress/operand.h"

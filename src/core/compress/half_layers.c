@@ -1,3 +1,4 @@
+/* Support for layers that the application stores in a 16-bit format (half_layers.h). */
 #include "core/compress/half_layers.h"
 
 #include "core/compress/operand.h"

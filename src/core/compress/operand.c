@@ -1,3 +1,7 @@
+/*
+ * Helpers shared by the schemes: their options, properties and vectors, and calls to a codec or to the one that it
+ * wraps (operand.h).
+ */
 #include "core/compress/operand.h"
 
 #include "core/base/option_value.h"

@@ -1,3 +1,4 @@
+/* The table of methods: the built-in ones, followed by those that the application registers. */
 #include "core/base/sized.h"
 #include "core/method/method_family.h"
 

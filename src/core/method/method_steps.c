@@ -1,3 +1,4 @@
+/* Operations that methods of all kinds share (method_steps.h). */
 #include "core/method/method_steps.h"
 
 p2p_status

@@ -1,3 +1,4 @@
+/* Periodic restarts to the average, for variational inequalities (restart.h). */
 #include "core/method/restart.h"
 
 enum { USUAL = 500 }; /* rounds between restarts; chosen empirically */
@@ -7,7 +8,7 @@ enum { USUAL = 500 }; /* rounds between restarts; chosen empirically */
  * Test: matrix_games_are_solved_on_their_simplices.
  */
 static bool
-helps(const p2p_context *m)
+restarts_help(const p2p_context *m)
 {
     const unsigned both = P2P_PROBLEM_GAME | P2P_PROBLEM_PROX;
 
@@ -20,7 +21,7 @@ p2pi_restart_start(p2pi_restart *self, p2p_context *m, p2p_duals *duals)
     const p2p_keeping keeping = duals != NULL ? P2P_OWN : P2P_COMMON; /* without duals, all nodes have the same x */
 
     if (self->every == P2P_AUTO_INT)
-        self->every = helps(m) ? USUAL : 0;
+        self->every = restarts_help(m) ? USUAL : 0;
     if (self->every == 1 || self->every == 2)
         return p2p_fail(P2P_EINVAL,
                         "method \"%s\": restart=%d makes the iterates diverge: expected 0, or at least 3 rounds",

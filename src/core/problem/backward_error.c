@@ -1,3 +1,11 @@
+/*
+ * Computes the componentwise backward error of x for a variational inequality with the operator F (backward_error.h):
+ *
+ *     r_k = min(1, |the part of F_k that no active bound balances| / S_k)
+ *
+ * S_k (`sizes`) is the change in F_k when each entry moves by its own magnitude. On a simplex, the entry with the
+ * least F_k (the best reply) also gets min(1, duality gap / sum_j x_j S_j)^2.
+ */
 #include "core/problem/backward_error.h"
 
 #include <math.h>
@@ -20,7 +28,7 @@ ratio(double force, double size)
 }
 
 static void
-note(p2pi_backward_error *error, size_t k, double r)
+keep_largest(p2pi_backward_error *error, size_t k, double r)
 {
     if (r <= error->largest)
         return;
@@ -49,7 +57,7 @@ test_entries(assessed_point *p, size_t from, size_t end, double level)
         const double r = ratio(free_force(limits, p2p_vec_get(p->x, k), p2p_vec_get(p->f, k) - level), p->sizes[k]);
 
         p->error.mean += r / (double)p->x.dim;
-        note(&p->error, k, r);
+        keep_largest(&p->error, k, r);
     }
 }
 
@@ -101,7 +109,7 @@ test_gap(assessed_point *p, p2pi_simplex simplex)
         gap += in_use * fmax(0, p2p_vec_get(p->f, k) - least);
         size += in_use * p->sizes[k];
     }
-    note(&p->error, best, pow(ratio(gap, size), 2));
+    keep_largest(&p->error, best, pow(ratio(gap, size), 2));
 }
 
 p2pi_backward_error

@@ -1,3 +1,8 @@
+/*
+ * Projection and linear minimisation over lower <= x <= upper with sum x = total (bounded_simplex.h). The projection
+ * of y is clip(y - theta steps), with the shift theta that gives the total. A linear cost is minimised by filling the
+ * cheapest entries first, and the last one filled is the "marginal" entry.
+ */
 #include "core/problem/bounded_simplex.h"
 
 #include "core/problem/prox.h"
@@ -9,7 +14,8 @@
 static const unsigned SCATTER_PRIME = 2654435761u;
 
 /*
- * A selection without a sort. The prime scatters the pivots, so that sorted entries need no more passes than others.
+ * Returns the marginal entry for the costs sign * g. A selection without a sort. The prime scatters the pivots, so
+ * that sorted entries need no more passes than others.
  */
 size_t
 p2pi_bounded_simplex_marginal(const p2pi_bounded_simplex *self, double sign, p2p_view g)
@@ -36,6 +42,7 @@ p2pi_bounded_simplex_marginal(const p2pi_bounded_simplex *self, double sign, p2p
     return marginal;
 }
 
+/* Returns the minimum of g'x over the set. */
 double
 p2pi_bounded_simplex_lowest(const p2pi_bounded_simplex *self, p2p_view g)
 {

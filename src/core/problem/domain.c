@@ -1,3 +1,4 @@
+/* The feasible set Z of a variational inequality, or the regulariser of a composite problem (domain.h). */
 #include "core/problem/domain.h"
 
 #include "core/base/fail.h"

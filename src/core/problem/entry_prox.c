@@ -1,3 +1,7 @@
+/*
+ * A problem's proximal operator with per-entry step sizes, which lets a solver compensate for the column scales
+ * (entry_prox.h).
+ */
 #include "core/problem/entry_prox.h"
 
 #include "core/problem/limits.h"

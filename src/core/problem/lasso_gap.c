@@ -1,3 +1,11 @@
+/*
+ * The duality gap of f = loss + lambda |w|_1, where the squared loss has the gradient g (lasso_gap.h):
+ *
+ *     f - f* <= (1 - s)^2 loss + lambda |w|_1 + s g'w,   s = min(1, lambda / max |g_k|)
+ *
+ * An intercept with the gradient g_b and the curvature c adds g_b^2 / (2 c). Minimising over it changes each g_k by a
+ * bounded amount, which counts as an error of g_k, like its rounding error.
+ */
 #include "core/problem/lasso_gap.h"
 
 #include <math.h>

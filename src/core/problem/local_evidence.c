@@ -1,3 +1,8 @@
+/*
+ * The convergence check for problems whose nodes are coupled by budget constraints (local_evidence.h). The optimality
+ * measure is the norm of the nodes' residuals. Each node also minimises p'y over its feasible set, for the mean
+ * prices p. If p'sum (y - share) > 0, the budgets cannot be met.
+ */
 #include "core/problem/local_evidence.h"
 
 #include <math.h>

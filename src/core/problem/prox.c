@@ -1,3 +1,7 @@
+/*
+ * Proximal operators of simple functions and projections onto simple sets, selected by specs such as "l1:lambda=0.01"
+ * (prox.h).
+ */
 #include "core/problem/prox.h"
 
 #include <math.h>

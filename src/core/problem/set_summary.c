@@ -1,3 +1,4 @@
+/* A textual summary of a problem's feasible set or regulariser (set_summary.h). */
 #include "core/problem/set_summary.h"
 
 #include "core/base/fnv.h"

@@ -1,3 +1,8 @@
+/*
+ * Measures the speed of a method by running the engines of all nodes on a synthetic quadratic (the surrogate), on one
+ * thread and without a network (dry_run.h). The speed is the time that the gradient flow would need to reach the same
+ * error, per round. Each gradient, and each vector sent or received, costs 1 of the budget.
+ */
 #include "core/search/dry_run.h"
 
 #include "core/base/arena.h"
@@ -43,6 +48,7 @@ add_node(dry_swarm *self, p2pi_engine_config config)
     return p2pi_arena_status(self->arena);
 }
 
+/* One step of the max-consensus by which the nodes agree on their constants. */
 static void
 take_maxima(p2pi_engine *into, p2pi_engine *from)
 {
@@ -146,7 +152,7 @@ mean_error(const dry_swarm *self)
  * rarely communicates gets more rounds.
  */
 static double
-measure(dry_swarm *self, uint32_t rounds)
+measure_speed(dry_swarm *self, uint32_t rounds)
 {
     uint32_t from = rounds - rounds / 4;
     double worst = converged;
@@ -186,7 +192,7 @@ measure_strictly(dry_swarm *self, uint32_t rounds)
     double speed;
 
     has_warned(self); /* skip the start-up warnings */
-    speed = measure(self, rounds);
+    speed = measure_speed(self, rounds);
     return has_warned(self) ? -INFINITY : speed;
 }
 
@@ -199,7 +205,7 @@ p2pi_dry_run(const p2pi_engine_config *config, p2pi_surrogate *surrogate, uint32
 
     *speed = -INFINITY;
     if (st == P2P_OK)
-        *speed = strict ? measure_strictly(&swarm, rounds) : measure(&swarm, rounds);
+        *speed = strict ? measure_strictly(&swarm, rounds) : measure_speed(&swarm, rounds);
     *budget = swarm.budget;
     for (size_t i = 0; i < swarm.count; i++)
         p2pi_engine_destroy(&swarm.nodes[i].engine);

@@ -1,3 +1,8 @@
+/*
+ * The variables of the parameter search: one factor for each automatic step-like option of a method, which multiplies
+ * the value from its formula (factors.h). The search tries them on a synthetic quadratic, the surrogate, so a setting
+ * "fits" only if that can model it.
+ */
 #include "core/search/factors.h"
 
 #include "core/base/decimal.h"

@@ -1,3 +1,11 @@
+/*
+ * A swarm's method, compressor and graph, applied to a synthetic quadratic (the surrogate) of any dimension
+ * (miniature.h). "Factors" multiply the method's automatic parameters. Three time scales, in rounds, describe it:
+ *
+ *     mixing   to reach a consensus: 1 / spectral gap, or 1 with a root
+ *     delay    for the compressors to transmit the norm of a vector
+ *     lag      for them to transmit every entry
+ */
 #include "core/search/miniature.h"
 
 #include "core/base/fnv.h"
@@ -26,6 +34,10 @@ first_engine(const p2pi_miniature *self, const p2pi_factors *factors, p2pi_engin
 
 /* ---- compressors */
 
+/*
+ * With a relative squared error e, the delay is 1 + e for an unbiased compressor, and 1 / (1 - e) for a contractive
+ * one.
+ */
 static p2p_status
 delay_of(const p2pi_miniature *self, const p2p_compressor *compressor, double *delay)
 {
@@ -121,7 +133,7 @@ choose_shape(p2pi_miniature *self, double diagonal, size_t dim)
 }
 
 static p2p_status
-measure(p2pi_miniature *self)
+measure_time_scales(p2pi_miniature *self)
 {
     p2pi_engine_traits traits;
     p2pi_engine *engine;
@@ -152,7 +164,7 @@ p2pi_miniature_open(p2pi_miniature *self, const p2pi_engine_config *swarm, doubl
     single.nodes = 1;
     P2P_TRY(p2pi_pool_new(&self->config.pool));
     P2P_TRY(p2pi_surrogate_new(&self->first, &single));
-    return measure(self);
+    return measure_time_scales(self);
 }
 
 void

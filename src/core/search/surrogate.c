@@ -1,3 +1,13 @@
+/*
+ * A synthetic quadratic with the known optimum x*, on which the parameter search tries a method (surrogate.h). Node i
+ * has the gradient
+ *
+ *     g_i(x) = Q_i D_i Q_i (x - x*) + b_i,   sum_i b_i = 0
+ *
+ * D_i is diagonal, with eigenvalues between mu and L, and Q_i has one Householder reflection for each block of
+ * entries. Even blocks are equal at all nodes, and odd blocks differ. For a variational inequality (VI), D_i has
+ * 2 x 2 blocks with the eigenvalues a +- i w.
+ */
 #include "core/search/surrogate.h"
 
 #include "core/base/arena.h"
@@ -33,6 +43,7 @@ end_of_block(const p2pi_surrogate *self, size_t first)
     return first + 2 * self->block <= self->is.dim ? first + self->block : self->is.dim;
 }
 
+/* v = Q_i v. */
 static void
 reflect(const term *t, double *v)
 {
@@ -65,6 +76,7 @@ coordinates(const term *t, p2p_view x)
     return self->work;
 }
 
+/* v = D_i v for a VI. */
 static void
 rotate(const term *t, double *v)
 {
@@ -121,7 +133,10 @@ p2pi_surrogate_error(p2pi_surrogate *self, size_t node, p2p_view x)
     return sum;
 }
 
-/* The logarithm of the error of the flow is convex in the time, so Newton's method approaches the time from below. */
+/*
+ * Returns the time t at which the gradient flow has this error: sum_j share_j exp(-2 t eigenvalue_j / L) = error. The
+ * logarithm of the error of the flow is convex in the time, so Newton's method approaches the time from below.
+ */
 double
 p2pi_surrogate_time(const p2pi_surrogate *self, double error)
 {
@@ -260,6 +275,7 @@ draw_scaled(p2pi_surrogate *self, double power, double *v)
     reflect(self->of, v);
 }
 
+/* Draw x* so that the mean error at x_0 = 0 is 1, and compute each eigenvector's share of it. */
 static void
 draw_optimum(p2pi_surrogate *self)
 {

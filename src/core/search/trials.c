@@ -1,3 +1,12 @@
+/*
+ * Rates the factors of a method's automatic parameters by "trials": dry runs on a synthetic quadratic, the surrogate
+ * (trials.h). The "time" of a trial is that in which the gradient flow reaches the same error, in units of 1 / L, and
+ * its speed is that time per round. A "hard" trial is longer, and has another curvature than the method assumes.
+ *
+ * `mixing` is the number of rounds for a consensus, `delay` that in which the compressors transmit the norm of a
+ * vector, and `lag` that in which they transmit every entry. `spread` is the relative distance between the nodes'
+ * optima.
+ */
 #include "core/search/trials.h"
 
 #include "core/search/dry_run.h"
@@ -29,9 +38,9 @@ succeeds(p2pi_trials *self, p2p_status st)
 /* ---- the size of a trial */
 
 /*
- * The budget counts operations and not seconds, so that the result does not depend on the machine. A vector costs its
- * entries and 64 more. Many samples, many shards, slow mixing and strong compression make a run long, so that it
- * repays a longer search.
+ * Returns the number of gradients and messages that the search may spend. The budget counts operations and not
+ * seconds, so that the result does not depend on the machine. A vector costs its entries and 64 more. Many samples,
+ * many shards, slow mixing and strong compression make a run long, so that it repays a longer search.
  */
 static double
 budget_of(const p2pi_miniature *m)
@@ -164,7 +173,10 @@ p2pi_trials_can_compare(const p2pi_trials *self)
     return TRIALS_MIN * rounds_for(&self->small, self->small.delay) <= affordable_rounds(&self->small);
 }
 
-/* Different factors can give equal parameters, because methods limit their values. */
+/*
+ * Record the parameters with this hash. Returns false if they were tried before. Different factors can give equal
+ * parameters, because methods limit their values.
+ */
 static bool
 note_new(p2pi_trials *self, uint64_t hash)
 {
@@ -190,7 +202,7 @@ p2pi_trials_speed(p2pi_trials *self, const p2pi_factors *factors)
 
 /* curvature: factor of L */
 static p2pi_surrogate_config
-bent(p2pi_surrogate_config shape, double curvature)
+with_scaled_curvature(p2pi_surrogate_config shape, double curvature)
 {
     shape.smoothness *= curvature;
     shape.diagonal *= curvature;
@@ -198,11 +210,14 @@ bent(p2pi_surrogate_config shape, double curvature)
     return shape;
 }
 
-/* Nodes that are almost equal make the same compression errors, which then add up. */
+/*
+ * Returns the speed of a hard trial with L times `curvature`. `one_block` makes the nodes almost equal. Nodes that
+ * are almost equal make the same compression errors, which then add up.
+ */
 static double
 hard_speed(p2pi_trials *self, const p2pi_factors *factors, double curvature, bool one_block)
 {
-    p2pi_surrogate_config shape = bent(self->small.shape, curvature);
+    p2pi_surrogate_config shape = with_scaled_curvature(self->small.shape, curvature);
     double budget = budget_of(&self->small);
 
     shape.one_block = one_block;
@@ -211,7 +226,10 @@ hard_speed(p2pi_trials *self, const p2pi_factors *factors, double curvature, boo
     return speed_on(self, &shape, factors, HARD_LENGTH * rounds_for(&self->small, self->small.delay), true, &budget);
 }
 
-/* Curvature damps the oscillations of compressed gossip, and a classifier loses its curvature near the optimum. */
+/*
+ * Returns true if the method also works with a larger factor i on a much flatter problem. Curvature damps the
+ * oscillations of compressed gossip, and a classifier loses its curvature near the optimum.
+ */
 bool
 p2pi_trials_allow(p2pi_trials *self, const p2pi_factors *factors, size_t i, double speed)
 {
@@ -227,8 +245,9 @@ p2pi_trials_allow(p2pi_trials *self, const p2pi_factors *factors, size_t i, doub
 }
 
 /*
- * Small blocks are hard for the noise of a compressor. One block is hard for its delay. With a large compression
- * error, the limit of stability depends on details that the surrogate does not have.
+ * Returns true if the method keeps a good part of its speed on steeper problems. Small blocks are hard for the noise
+ * of a compressor. One block is hard for its delay. With a large compression error, the limit of stability depends on
+ * details that the surrogate does not have.
  */
 bool
 p2pi_trials_confirm(p2pi_trials *self, const p2pi_factors *factors, double speed)
@@ -255,15 +274,16 @@ outcome_on(p2pi_trials *self, const p2pi_surrogate_config *shape, const p2pi_fac
 }
 
 /*
- * Along a flat direction, only the gossip damps the errors of the compressor. An instability can grow for thousands
- * of rounds, so the trial is long, and its factors have a margin. An error that stays near its initial value is no
- * failure.
+ * Returns false if the compressed gossip diverges on a flat problem. Along a flat direction, only the gossip damps
+ * the errors of the compressor. An instability can grow for thousands of rounds, so the trial is long, and its
+ * factors have a margin. An error that stays near its initial value is no failure.
  */
 bool
 p2pi_trials_endure(p2pi_trials *self, const p2pi_factors *factors)
 {
     const p2pi_miniature *m = &self->small;
-    const p2pi_surrogate_config flat = bent(m->shape, fmax(1e-3, m->shape.convexity / m->shape.smoothness));
+    const p2pi_surrogate_config flat =
+        with_scaled_curvature(m->shape, fmax(1e-3, m->shape.convexity / m->shape.smoothness));
     const double rounds = fmin(LONG_ROUNDS, affordable_rounds(m) / 2);
     p2pi_factors larger = *factors;
     p2pi_parameters p;
@@ -290,7 +310,10 @@ step_follows_curvature(p2pi_trials *self)
            other.value[0] < 0.6 * usual.value[0];
 }
 
-/* A trial of a few lags already shows a strong instability. */
+/*
+ * Returns true if compression can make the step size unstable, and an affordable trial can show it. A trial of a few
+ * lags already shows a strong instability.
+ */
 bool
 p2pi_trials_can_guard(p2pi_trials *self)
 {
@@ -300,8 +323,9 @@ p2pi_trials_can_guard(p2pi_trials *self)
 }
 
 /*
- * The error floor of an inexact method grows with the spread. Shards of a data set usually have related optima. Other
- * problems may have independent ones. This outcome can refuse a run, so a method may use its safeguard.
+ * Find out whether the method converges, stalls or diverges with these factors. The error floor of an inexact method
+ * grows with the spread. Shards of a data set usually have related optima. Other problems may have independent ones.
+ * This outcome can refuse a run, so a method may use its safeguard.
  */
 p2pi_outcome
 p2pi_trials_outcome(p2pi_trials *self, const p2pi_factors *factors)

@@ -1,3 +1,7 @@
+/*
+ * Random sampling that avoids logarithms and all other libm functions, so that every machine makes the same choices
+ * (draws.h).
+ */
 #include "core/topology/draws.h"
 
 p2pi_draws

@@ -1,3 +1,6 @@
+/*
+ * Matches the nodes of a graph file to the sites of a swarm, which may be listed in different orders (site_names.h).
+ */
 #include "core/topology/site_names.h"
 
 #include "core/base/fail.h"

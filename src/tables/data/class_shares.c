@@ -1,3 +1,7 @@
+/*
+ * Class frequencies over all nodes (p2pi_whole_set.class_shares), which determine the best constant prediction
+ * (class_shares.h).
+ */
 #include "tables/data/class_shares.h"
 
 #include "core/base/numeric/ascending.h"

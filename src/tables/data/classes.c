@@ -1,3 +1,4 @@
+/* Interprets labels as the classes of a classifier (classes.h). */
 #include "tables/data/classes.h"
 
 #include "core/base/numeric/ascending.h"

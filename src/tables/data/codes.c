@@ -1,3 +1,7 @@
+/*
+ * Detects numeric columns that probably encode categories, because they contain only a few distinct integers
+ * (codes.h).
+ */
 #include "tables/data/codes.h"
 
 #include <math.h>

@@ -1,3 +1,8 @@
+/*
+ * Computes and merges the "size" of each feature: the binary exponent of its root mean square, over its non-zero
+ * values (`of_values`) and over all rows (`of_rows`) (column_sizes.h). A feature that is frequently non-zero also
+ * keeps its mean and variance.
+ */
 #include "tables/data/column_sizes.h"
 
 #include "core/base/grow.h"
@@ -40,7 +45,8 @@ p2pi_column_sizes_add_mean(p2pi_column_sizes *self, p2pi_column_mean mean, doubl
 }
 
 /*
- * By Cauchy and Schwarz, a feature is not 0 in at least rows m^2 / (m^2 + variance) rows. A mean that fails is small.
+ * Drop each mean m that may come from fewer than `least` rows, because it could reveal their values. By Cauchy and
+ * Schwarz, a feature is not 0 in at least rows m^2 / (m^2 + variance) rows. A mean that fails is small.
  */
 void
 p2pi_column_sizes_forget_rare_means(p2pi_column_sizes *self, double rows, double least)
@@ -108,7 +114,10 @@ take_mean(const p2pi_column_sizes *self, size_t *next, size_t k)
     return (p2pi_column_mean){ k, 0, size == P2PI_NO_SIZE ? 0 : ldexp(1, 2 * size) };
 }
 
-/* share: of the rows of b. Source: Chan, Golub, LeVeque, The American Statistician 37(3), 1983. */
+/*
+ * Returns the mean and variance of two groups of rows together. share: of the rows of b. Source: Chan, Golub,
+ * LeVeque, The American Statistician 37(3), 1983.
+ */
 static p2pi_column_mean
 pool(p2pi_column_mean a, p2pi_column_mean b, double share)
 {

@@ -1,3 +1,9 @@
+/*
+ * Pools the sites' column statistics ("profiles") so that f Byzantine sites cannot control the result
+ * (confirmed_profile.h). Means and variances are trimmed by f values at each end. An extreme, level or class is
+ * "confirmed" if f + 1 sites reach or have it. The "usual" profile is one whose columns match those of the most
+ * sites.
+ */
 #include "tables/data/confirmed_profile.h"
 
 #include "core/base/numeric/ascending.h"
@@ -268,7 +274,10 @@ add_if_few(p2pi_differences *out, const p2pi_site_profiles *sites, const p2pi_pr
             p2pi_differences_add(out, (p2pi_difference){ (uint32_t)i, P2PI_DIFFERS_ALONE, rank });
 }
 
-/* One of the first f + 1 sites with values has the common one, if there is any. */
+/*
+ * List the columns in which at most f sites have some level, or differ from a common constant. One of the first f + 1
+ * sites with values has the common one, if there is any.
+ */
 void
 p2pi_profiles_find_unprotected(p2pi_differences *out, const p2pi_site_profiles *sites, const p2pi_profile *whole)
 {

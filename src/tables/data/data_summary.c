@@ -1,3 +1,4 @@
+/* Describes how a file was read (data_summary.h). */
 #include "tables/data/data_summary.h"
 
 #include "core/base/text.h"

@@ -1,3 +1,4 @@
+/* The list of columns that differ suspiciously between sites (differences.h). */
 #include "tables/data/differences.h"
 
 #include "core/base/text.h"

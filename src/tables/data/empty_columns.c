@@ -1,3 +1,4 @@
+/* Handles columns that are entirely empty at a site (empty_columns.h). */
 #include "tables/data/empty_columns.h"
 
 #include "tables/data/table/column_verdict.h"

@@ -1,3 +1,4 @@
+/* Converts the records of a file into the features and labels of a schema (feature_map.h). */
 #include "tables/data/feature_map.h"
 
 #include <math.h>

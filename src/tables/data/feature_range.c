@@ -1,3 +1,4 @@
+/* The minimum and the maximum of each feature in a whole data set (feature_range.h). */
 #include "tables/data/feature_range.h"
 
 #include <math.h>

@@ -1,3 +1,4 @@
+/* Notices about guesses that the reader made (guesses.h). */
 #include "tables/data/guesses.h"
 
 #include "core/base/decimal.h"

@@ -1,3 +1,7 @@
+/*
+ * Resolves a data spec ("PATH", "csv:label=last:PATH" or "sample:NAME") to a file, a format and its options
+ * (origin.h).
+ */
 #include "tables/data/origin.h"
 
 #include "core/base/file.h"

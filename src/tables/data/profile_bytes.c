@@ -1,3 +1,4 @@
+/* Encodes and validates a site's column statistics (its "profile") for the wire. profile_bytes.h gives the format. */
 #include "tables/data/profile_bytes.h"
 
 #include "tables/data/table/cells.h"

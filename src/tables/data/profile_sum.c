@@ -1,3 +1,8 @@
+/*
+ * Compares and adds the sites' column statistics, or "profiles" (profile_sum.h). `us` and `them` name their owners in
+ * messages. `squares` is the sum of squared deviations from the pooled mean, `within` that from each site's own mean,
+ * and `spreads` the sum of count * standard deviation over the sites. A "tally" counts the rows with one category.
+ */
 #include "tables/data/profile_sum.h"
 
 #include "tables/data/table/levels.h"
@@ -205,6 +210,7 @@ p2pi_profile_covers(const p2pi_profile *sum, const char *us, const p2pi_profile 
     return P2P_OK;
 }
 
+/* Returns false if the site's counts, ranges or squares show that its rows cannot be among those of the sum. */
 bool
 p2pi_profile_may_contain(const p2pi_profile *sum, const p2pi_profile *site)
 {

@@ -1,3 +1,4 @@
+/* The data option `reference`, as in reference=smoker=no/ward=B (reference_levels.h). */
 #include "tables/data/reference_levels.h"
 
 #include "core/base/text.h"

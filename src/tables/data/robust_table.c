@@ -1,3 +1,4 @@
+/* Robust column statistics for a shared file in a swarm with up to f Byzantine nodes (robust_table.h). */
 #include "tables/data/robust_table.h"
 
 #include "core/base/fail.h"

@@ -1,3 +1,4 @@
+/* Validates and copies schemas (schemas.h). */
 #include "tables/data/schemas.h"
 
 #include "core/base/sized.h"

@@ -1,3 +1,7 @@
+/*
+ * Splits data options into those shared by all sites and those specific to one site's file, and recombines them
+ * (site_options.h).
+ */
 #include "tables/data/site_options.h"
 
 #include "core/base/decimal.h"

@@ -1,3 +1,4 @@
+/* Decodes and validates a model.json document, which is untrusted input (model_decode.h). */
 #include "tables/model/model_decode.h"
 
 #include "tables/model/model_npz.h"

@@ -1,3 +1,4 @@
+/* Encodes a model as a model.json document (model_encode.h). */
 #include "tables/model/model_encode.h"
 
 #include "core/base/json/json_values.h"

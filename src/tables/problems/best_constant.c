@@ -1,3 +1,6 @@
+/*
+ * The best constant prediction (the null model), in which only the output intercepts are nonzero (best_constant.h).
+ */
 #include "tables/problems/best_constant.h"
 
 #include "tables/problems/column_scales.h"

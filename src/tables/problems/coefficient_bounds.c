@@ -1,3 +1,6 @@
+/*
+ * Applies the constraint in a method's prox option to the coefficients that the model reports (coefficient_bounds.h).
+ */
 #include "tables/problems/coefficient_bounds.h"
 
 #include "core/base/fail.h"

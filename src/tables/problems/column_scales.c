@@ -1,3 +1,13 @@
+/*
+ * Diagonal (Jacobi) scaling and centring of a linear model with the data matrix A (column_scales.h). A method works
+ * on z, where x = C S z, C accounts for the column means, and S is diagonal. Each factor of S is the power of 2 that
+ * brings one diagonal entry of the Hessian bound close to 1:
+ *
+ *     bound = curvature A'A / rows + penalty I
+ *
+ * The "size" of a column is the binary exponent of its root mean square, over all rows (`of_rows`) or over its
+ * non-zero values (`of_values`).
+ */
 #include "tables/problems/column_scales.h"
 
 #include "core/base/assertion.h"
@@ -45,7 +55,10 @@ penalty_of(const p2pi_linear_shape *shape, size_t k)
     return k < shape->a.cols ? shape->penalty : 0;
 }
 
-/* The column with the largest norm sets the step size. It slows down a column whose values are much smaller. */
+/*
+ * Returns true if the columns need scaling. The column with the largest norm sets the step size. It slows down a
+ * column whose values are much smaller.
+ */
 static bool
 differ_much(const column_set *self, size_t columns)
 {
@@ -63,7 +76,10 @@ differ_much(const column_set *self, size_t columns)
     return largest.of_values - smallest > SIMILAR_EXPONENTS;
 }
 
-/* An empty column without a penalty has no curvature. It gets the least scale, because a latecomer may fill it. */
+/*
+ * Set each scale to about bound_kk^(-1/2). An empty column without a penalty has no curvature. It gets the least
+ * scale, because a latecomer may fill it.
+ */
 static void
 find_scales(const column_set *self, double *scales)
 {
@@ -111,7 +127,11 @@ has_mixed_units(const column_set *self)
     return differ_much(self, scale_of_intercept(self) < 1 ? a->cols : p2pi_rows_width(a));
 }
 
-/* Returns scales without centres, or NULL without memory. */
+/*
+ * The factors are laid out like x: the weights of each class, and then the intercepts. They are found for one class
+ * and copied to the others. `first` is the first factor that is not 1. Returns scales without centres, or NULL
+ * without memory.
+ */
 static p2pi_scales *
 new_scales(p2p_problem *problem, const column_set *columns)
 {
@@ -152,7 +172,10 @@ has_offsets(const p2pi_column_sizes *sizes)
     return offsets > OFFSETS_MIN;
 }
 
-/* A constant column becomes empty. A column of 0 and 1 keeps its unit, however frequent the 1 is. */
+/*
+ * Returns the size of a column after its mean is subtracted. A constant column becomes empty. A column of 0 and 1
+ * keeps its unit, however frequent the 1 is.
+ */
 static p2pi_column_size
 centred_size(const p2pi_column_mean *m, p2pi_column_size size)
 {
@@ -320,7 +343,10 @@ scales_of_one_class(p2pi_scales all)
     return all;
 }
 
-/* With a large mean, the centred squares lose their digits. No diagonal entry exceeds L. */
+/*
+ * Compute the largest eigenvalue L and the largest diagonal entry of the bound in z. With a large mean, the centred
+ * squares lose their digits. No diagonal entry exceeds L.
+ */
 p2p_status
 p2pi_column_scales_constants(const p2pi_scales *scales, const p2pi_linear_shape *shape, double *smoothness,
                              double *diagonal)

@@ -1,3 +1,6 @@
+/*
+ * Loss and gradient of a fully connected neural network over data rows, in single or double precision (dense_net.h).
+ */
 #include "tables/problems/dense_net.h"
 
 #include "core/base/dense/dense.h"

@@ -1,3 +1,8 @@
+/*
+ * Bounds the rounding error of the gradient A's / rows + lambda w of a linear model, to first order
+ * (gradient_error.h). The "slope" s_j is the derivative of the loss at the score of row j. The error has two parts:
+ * that of the slopes, and that of their sum, which is proportional to the magnitudes of its terms.
+ */
 #include "tables/problems/gradient_error.h"
 
 #include "core/base/numeric/sum.h"
@@ -12,6 +17,7 @@ enum { FINAL_ROUNDINGS = 3 };
 /* p2pi_rows_times has at least LANES accumulators. Folding them, or the remainder of a row, takes a few roundings. */
 enum { LANES = 8, LANE_ROUNDINGS = 8 };
 
+/* Returns a bound on the error of the score a'w + intercept + offset. `constants` is |intercept| + |offset|. */
 double
 p2pi_score_error(const p2pi_rows *a, size_t row, const double *w, double constants)
 {
@@ -27,7 +33,10 @@ p2pi_score_error(const p2pi_rows *a, size_t row, const double *w, double constan
     return UNIT_ROUNDOFF * ((double)roundings * terms + FINAL_ROUNDINGS * (terms + constants));
 }
 
-/* Both the entries of a sparse row and the centres are ascending. */
+/*
+ * Add slope * (entry - mean) for each centred column of the row. Both the entries of a sparse row and the centres are
+ * ascending.
+ */
 static void
 add_centred(const p2pi_error_sums *self, size_t row, double slope)
 {
@@ -57,6 +66,7 @@ p2pi_error_sums_add(p2pi_error_sums *self, size_t row, double slope, double erro
         add_centred(self, row, slope);
 }
 
+/* Returns the distance between g, centred afterwards, and the gradient that was summed over centred columns. */
 double
 p2pi_error_of_means(const p2pi_error_sums *self, const double *g, double lambda, const double *w)
 {

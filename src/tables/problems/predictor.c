@@ -1,3 +1,4 @@
+/* A predictor is the mapping from features to scores defined by a problem's solution (predictor.h). */
 #include "tables/problems/predictor.h"
 
 #include "core/base/fail.h"

@@ -1,3 +1,7 @@
+/*
+ * The fixed random hidden layer of intRVFL (random_network.h). With the thermometer code F_f of feature f and its
+ * random signs K_f, the output is clip(sum_f K_f F_f, -kappa, kappa).
+ */
 #include "tables/problems/random_network.h"
 
 #include <math.h>

@@ -1,3 +1,11 @@
+/*
+ * Ridge regression of one-hot labels Y on the rows h_j, with the penalty lambda d_k on column k (ridge.h). If the
+ * matrix with the columns h_j / sqrt(d) has the singular value decomposition U diag(s) V', the weights are
+ *
+ *     W' = diag(d)^(-1/2) U diag(s / (s^2 + lambda)) V'Y
+ *
+ * One decomposition thus serves all values of lambda, which cross-validation chooses among the powers of 2.
+ */
 #include "tables/problems/ridge.h"
 
 #include "core/base/dense/dense.h"
@@ -83,9 +91,8 @@ decompose(const p2pi_ridge *r, size_t fold, factors *f)
     return P2P_OK;
 }
 
-/* s / (s^2 + lambda): what a singular value is worth. */
 static double
-worth(double s, double lambda)
+damped_inverse(double s, double lambda)
 {
     return s / (s * s + lambda);
 }
@@ -99,7 +106,7 @@ p2pi_ridge_solve(const p2pi_ridge *r, double lambda, double *w)
     memset(w, 0, r->classes * r->cols * sizeof *w);
     for (size_t i = 0; i < f.rank && st == P2P_OK; i++)
         for (size_t c = 0; c < r->classes; c++) {
-            const double by = worth(f.s[i], lambda) * f.t[i * r->classes + c];
+            const double by = damped_inverse(f.s[i], lambda) * f.t[i * r->classes + c];
 
             for (size_t k = 0; k < r->cols; k++)
                 w[c * r->cols + k] += by * f.u[i * r->cols + k] / sqrt(r->decay[k]);
@@ -110,7 +117,7 @@ p2pi_ridge_solve(const p2pi_ridge *r, double lambda, double *w)
 
 /* |W h_j - e_{y_j}|^2 for a row that f does not know; p = U' h_j. */
 static double
-error_of(const p2pi_ridge *r, const factors *f, const double *p, double lambda, uint32_t label)
+validation_error(const p2pi_ridge *r, const factors *f, const double *p, double lambda, uint32_t label)
 {
     double sum = 0;
 
@@ -118,7 +125,7 @@ error_of(const p2pi_ridge *r, const factors *f, const double *p, double lambda, 
         double score = -(double)(c == label);
 
         for (size_t i = 0; i < f->rank; i++)
-            score += p[i] * worth(f->s[i], lambda) * f->t[i * r->classes + c];
+            score += p[i] * damped_inverse(f->s[i], lambda) * f->t[i * r->classes + c];
         sum += score * score;
     }
     return sum;
@@ -136,7 +143,7 @@ add_errors(const p2pi_ridge *r, size_t fold, factors *f, double *errors)
                 p[i] += f->u[i * r->cols + k] * r->h[j * r->cols + k] / sqrt(r->decay[k]);
         }
         for (int l = 0; l < LAMBDAS; l++)
-            errors[l] += error_of(r, f, p, ldexp(1, LEAST + l), r->labels[j]);
+            errors[l] += validation_error(r, f, p, ldexp(1, LEAST + l), r->labels[j]);
     }
 }
 

@@ -1,3 +1,4 @@
+/* Sums a gradient over many rows on several threads (row_slices.h). */
 #include "tables/problems/row_slices.h"
 
 #include "core/base/thread_pool.h"

@@ -73,8 +73,9 @@ saddle_hvp(p2p_problem *self, const double *x, const double *v, double *h)
     multiply(self->state, false, v, h);
 }
 
+/* Returns x' diag(diagonal) x / 2 - linear'x. NULL stands for zeros. */
 static double
-form(size_t n, const double *diagonal, const double *linear, const double *x)
+quadratic_form(size_t n, const double *diagonal, const double *linear, const double *x)
 {
     double square = 0, product = 0;
 
@@ -99,7 +100,7 @@ saddle_value(p2p_problem *self, const double *x, const size_t *idx, size_t count
         P2PI_SUM(inner, s->k, j, s->B[i * s->k + j] * v[j]);
         coupled += x[i] * inner;
     }
-    return form(s->m, s->P, s->p, x) + coupled - form(s->k, s->Q, s->q, v);
+    return quadratic_form(s->m, s->P, s->p, x) + coupled - quadratic_form(s->k, s->Q, s->q, v);
 }
 
 static p2p_status

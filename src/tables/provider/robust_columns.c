@@ -1,3 +1,7 @@
+/*
+ * Pools column statistics in the presence of up to f > 0 Byzantine nodes, any of which could forge a partial sum
+ * (robust_columns.h).
+ */
 #include "tables/provider/robust_columns.h"
 
 #include "core/base/fail.h"

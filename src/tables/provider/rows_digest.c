@@ -1,3 +1,4 @@
+/* The digest that binds a checkpoint to the data of its node (rows_digest.h). */
 #include "tables/provider/rows_digest.h"
 
 #include "tables/data/dataset.h"

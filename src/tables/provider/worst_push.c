@@ -1,3 +1,14 @@
+/*
+ * Searches for the most harmful direction of the `worst` attack on the aggregator cgc (worst_push.h). Attackers with
+ * the total weight `share` send the constant gradient -push, which moves the model to the equilibrium
+ *
+ *     x(push) = argmin G(x) - share push'x
+ *
+ * G is the objective that the honest sites descend, H its Hessian, and F their true loss. The gradient of F(x(push))
+ * with respect to the push is proportional to ascent = H^-1 grad F. The search alternates between finding x(push) and
+ * maximising ascent'push over the pushes that cgc does not clip. It clips both the Euclidean norm and, with a
+ * preconditioner M, the Mahalanobis norm sqrt(g'M^-1 g).
+ */
 #include "tables/provider/worst_push.h"
 
 #include "core/base/dense/dense.h"
@@ -25,11 +36,11 @@ typedef struct {
     const p2pi_column_precond *precond;
     double *inverse;      /* M^-1 */
     double *axes, *costs; /* eigenvectors and eigenvalues of M^-1 */
-    double *x, *trial, *g, *part, *step, *wish, *push, *candidate;
-    double *slope;            /* the gradient of F, whereas g is that of G */
-    double *hessian, *factor; /* of G */
-    double plain, second;     /* the radii: the longest gradient of an attacker that passes at x */
-    double worst;             /* the largest F so far */
+    double *x, *trial, *g, *part, *step, *ascent, *push, *candidate;
+    double *slope;                 /* the gradient of F, whereas g is that of G */
+    double *hessian, *factor;      /* of G */
+    double euclidean, mahalanobis; /* the radii: the largest norms of a push that pass at x */
+    double worst;                  /* the largest F so far */
     p2p_status status;
 } push_search;
 
@@ -41,7 +52,7 @@ note(push_search *s, p2p_status status)
 }
 
 static double
-second_length(const push_search *s, const double *g)
+mahalanobis_norm(const push_search *s, const double *g)
 {
     return s->precond != NULL ? p2pi_column_precond_length(s->precond, view(s->dim, g))
                               : p2p_vec_norm2(view(s->dim, g));
@@ -86,10 +97,10 @@ extend(honest_extent *e, double weight, double length)
 
 /* Set the gradients and the Hessian at x, and the radii. */
 static void
-measure(push_search *s)
+evaluate_honest_sites(push_search *s)
 {
     const p2p_vec hessian = { s->hessian, s->dim * s->dim, P2P_F64 };
-    honest_extent plain = { 0 }, second = { 0 };
+    honest_extent euclidean = { 0 }, mahalanobis = { 0 };
 
     p2p_vec_zero(vec(s->dim, s->g));
     p2p_vec_zero(vec(s->dim, s->slope));
@@ -98,20 +109,20 @@ measure(push_search *s)
         const double weight = s->parts[i]->weight / (double)s->nodes;
 
         site_gradient(s, i);
-        extend(&plain, weight, p2p_vec_norm2(view(s->dim, s->part)));
-        extend(&second, weight, second_length(s, s->part));
+        extend(&euclidean, weight, p2p_vec_norm2(view(s->dim, s->part)));
+        extend(&mahalanobis, weight, mahalanobis_norm(s, s->part));
         p2p_vec_axpy(vec(s->dim, s->g), weight, view(s->dim, s->part));
         p2p_vec_axpy(vec(s->dim, s->slope), weight / s->scales[i], view(s->dim, s->part));
         note(s, p2p_problem_hessian(s->parts[i], view(s->dim, s->x), s->factor));
         p2p_vec_axpy(hessian, s->scales[i] / (double)s->nodes, view(hessian.dim, s->factor));
     }
-    s->plain = fmin(plain.length, plain.product / s->each);
-    s->second = fmin(second.length, second.product / s->each);
+    s->euclidean = fmin(euclidean.length, euclidean.product / s->each);
+    s->mahalanobis = fmin(mahalanobis.length, mahalanobis.product / s->each);
 }
 
 /* v = H^-1 v. Returns false if the Hessian has vanished. */
 static bool
-divide(const push_search *s, double *v)
+solve_with_hessian(const push_search *s, double *v)
 {
     memcpy(s->factor, s->hessian, s->dim * s->dim * sizeof *s->factor);
     for (size_t at = 0; at < s->dim * s->dim; at += s->dim + 1)
@@ -119,8 +130,9 @@ divide(const push_search *s, double *v)
     return p2pi_dense_solve_positive(s->dim, s->factor, v) && isfinite(p2p_vec_norm2(view(s->dim, v)));
 }
 
+/* Returns G(x) - share push'x, which the swarm minimises under the attack. */
 static double
-pushed_value(push_search *s, const double *x)
+attacked_objective(push_search *s, const double *x)
 {
     return value_at(s, x, true) - s->share * p2p_vec_dot(view(s->dim, s->push), view(s->dim, x));
 }
@@ -129,17 +141,17 @@ pushed_value(push_search *s, const double *x)
 static bool
 approach_balance(push_search *s)
 {
-    const double before = pushed_value(s, s->x);
+    const double before = attacked_objective(s, s->x);
     const double margin = 1e-6 * fabs(value_at(s, s->x, true));
 
     p2p_vec_combine(vec(s->dim, s->step), s->share, view(s->dim, s->push), -1, view(s->dim, s->g));
-    if (!divide(s, s->step))
+    if (!solve_with_hessian(s, s->step))
         return false;
     for (int k = 0; k < HALVINGS; k++) {
         p2p_vec_combine(vec(s->dim, s->trial), 1, view(s->dim, s->x), ldexp(1, -k), view(s->dim, s->step));
-        if (pushed_value(s, s->trial) < before - margin) {
+        if (attacked_objective(s, s->trial) < before - margin) {
             p2p_vec_copy(vec(s->dim, s->x), view(s->dim, s->trial));
-            measure(s);
+            evaluate_honest_sites(s);
             return true;
         }
     }
@@ -178,7 +190,10 @@ smoothness_of(push_search *s, size_t i)
     return length / s->parts[i]->weight;
 }
 
-/* The search comes before the agreement, so it assumes the automatic step size 1 / L. x is still 0. */
+/*
+ * Compute the factors by which steep sites scale down their gradients. The search comes before the agreement, so it
+ * assumes the automatic step size 1 / L. x is still 0.
+ */
 static void
 find_scales(push_search *s, size_t tolerated, double *sorted)
 {
@@ -193,12 +208,12 @@ find_scales(push_search *s, size_t tolerated, double *sorted)
 
 /* ---- the push */
 
-/* candidate = (mix / plain^2 I + (1 - mix) / second^2 M^-1)^-1 wish, up to a factor. */
+/* candidate = (mix / euclidean^2 I + (1 - mix) / mahalanobis^2 M^-1)^-1 ascent, up to a factor. */
 static void
-mix_lengths(const push_search *s, double mix)
+maximise_in_mixed_norm(const push_search *s, double mix)
 {
     const size_t n = p2pi_column_precond_width(s->precond);
-    const double ratio = s->plain / s->second;
+    const double ratio = s->euclidean / s->mahalanobis;
 
     p2p_vec_zero(vec(s->dim, s->candidate));
     for (size_t class = 0; class < s->precond->classes; class ++)
@@ -207,39 +222,39 @@ mix_lengths(const push_search *s, double mix)
             double along = 0;
 
             for (size_t k = 0; k < n; k++)
-                along += axis[k] * s->wish[p2pi_column_precond_entry(s->precond, class, k)];
+                along += axis[k] * s->ascent[p2pi_column_precond_entry(s->precond, class, k)];
             along /= mix + (1 - mix) * ratio * ratio * s->costs[e];
             for (size_t k = 0; k < n; k++)
                 s->candidate[p2pi_column_precond_entry(s->precond, class, k)] += along * axis[k];
         }
 }
 
-/* With the Hessian preconditioner M, the aggregator ignores the Euclidean norm, so push is proportional to M wish. */
+/* With the Hessian preconditioner M, the aggregator ignores the Euclidean norm, so push is parallel to M ascent. */
 static void
 choose_precond_push(const push_search *s)
 {
     memcpy(s->factor, s->inverse, s->dim * s->dim * sizeof *s->factor);
-    p2p_vec_copy(vec(s->dim, s->push), view(s->dim, s->wish));
-    if (p2pi_dense_solve_positive(s->dim, s->factor, s->push) && second_length(s, s->push) > 0)
-        p2p_vec_scale(vec(s->dim, s->push), s->second / second_length(s, s->push));
+    p2p_vec_copy(vec(s->dim, s->push), view(s->dim, s->ascent));
+    if (p2pi_dense_solve_positive(s->dim, s->factor, s->push) && mahalanobis_norm(s, s->push) > 0)
+        p2p_vec_scale(vec(s->dim, s->push), s->mahalanobis / mahalanobis_norm(s, s->push));
 }
 
-/* push = the vector that passes both lengths, and has the largest product with the wish. */
+/* push = the vector that passes both norm limits, and has the largest product with `ascent`. */
 static void
 choose_push(const push_search *s)
 {
     double best = 0;
 
     p2p_vec_zero(vec(s->dim, s->push));
-    p2p_vec_copy(vec(s->dim, s->candidate), view(s->dim, s->wish));
+    p2p_vec_copy(vec(s->dim, s->candidate), view(s->dim, s->ascent));
     for (int k = 0; k <= MIXES; k++) {
         double factor, gain;
 
         if (s->precond != NULL)
-            mix_lengths(s, (double)k / MIXES);
-        factor =
-            fmin(s->plain / p2p_vec_norm2(view(s->dim, s->candidate)), s->second / second_length(s, s->candidate));
-        gain = factor * p2p_vec_dot(view(s->dim, s->candidate), view(s->dim, s->wish));
+            maximise_in_mixed_norm(s, (double)k / MIXES);
+        factor = fmin(s->euclidean / p2p_vec_norm2(view(s->dim, s->candidate)),
+                      s->mahalanobis / mahalanobis_norm(s, s->candidate));
+        gain = factor * p2p_vec_dot(view(s->dim, s->candidate), view(s->dim, s->ascent));
         if (gain > best) {
             best = gain;
             p2p_vec_copy(vec(s->dim, s->push), view(s->dim, s->candidate));
@@ -248,7 +263,7 @@ choose_push(const push_search *s)
     }
 }
 
-/* Begin at x with the wish. `out` gets a push that does more harm than all earlier ones. */
+/* Begin at x with `ascent`. `out` gets a push that does more harm than all earlier ones. */
 static void
 climb(push_search *s, double *out)
 {
@@ -267,17 +282,20 @@ climb(push_search *s, double *out)
             p2p_vec_copy(vec(s->dim, out), view(s->dim, s->push));
             p2p_vec_scale(vec(s->dim, out), 1 / length);
         }
-        p2p_vec_copy(vec(s->dim, s->wish), view(s->dim, s->slope));
-        if (!divide(s, s->wish))
+        p2p_vec_copy(vec(s->dim, s->ascent), view(s->dim, s->slope));
+        if (!solve_with_hessian(s, s->ascent))
             return;
     }
 }
 
 /* ---- initial directions */
 
-/* A push against the site with the longest gradient makes that gradient, and thus the radius, grow fastest. */
+/*
+ * Set ascent = H^-1 g for the longest gradient g of a site, or the second longest if `place` is 1. A push against the
+ * site with the longest gradient makes that gradient, and thus the radius, grow fastest.
+ */
 static void
-wish_against_site(push_search *s, size_t place)
+aim_against_site(push_search *s, size_t place)
 {
     double limit = INFINITY;
 
@@ -286,24 +304,24 @@ wish_against_site(push_search *s, size_t place)
 
         for (size_t i = 0; i < s->count; i++) {
             site_gradient(s, i);
-            if (second_length(s, s->part) > longest && second_length(s, s->part) < limit) {
-                longest = second_length(s, s->part);
-                p2p_vec_copy(vec(s->dim, s->wish), view(s->dim, s->part));
+            if (mahalanobis_norm(s, s->part) > longest && mahalanobis_norm(s, s->part) < limit) {
+                longest = mahalanobis_norm(s, s->part);
+                p2p_vec_copy(vec(s->dim, s->ascent), view(s->dim, s->part));
             }
         }
         limit = longest;
     }
-    divide(s, s->wish);
+    solve_with_hessian(s, s->ascent);
 }
 
 /* Inverse iteration finds the flattest direction. */
 static void
-wish_flat(const push_search *s, double sign)
+aim_along_flattest(const push_search *s, double sign)
 {
     for (size_t k = 0; k < s->dim; k++)
-        s->wish[k] = sign * cos((double)(k * k));
-    for (int k = 0; k < INVERSE_STEPS && divide(s, s->wish); k++)
-        p2p_vec_scale(vec(s->dim, s->wish), 1 / p2p_vec_norm2(view(s->dim, s->wish)));
+        s->ascent[k] = sign * cos((double)(k * k));
+    for (int k = 0; k < INVERSE_STEPS && solve_with_hessian(s, s->ascent); k++)
+        p2p_vec_scale(vec(s->dim, s->ascent), 1 / p2p_vec_norm2(view(s->dim, s->ascent)));
 }
 
 static void
@@ -311,16 +329,19 @@ search(push_search *s, const double *optimum, double *out)
 {
     for (size_t start = 0; start < (s->dim > SMALL_DIM ? 1 : 4); start++) {
         p2p_vec_copy(vec(s->dim, s->x), view(s->dim, optimum));
-        measure(s);
+        evaluate_honest_sites(s);
         if (start < 2)
-            wish_against_site(s, start);
+            aim_against_site(s, start);
         else
-            wish_flat(s, start == 2 ? 1 : -1);
+            aim_along_flattest(s, start == 2 ? 1 : -1);
         climb(s, out);
     }
 }
 
-/* The Hessian is still free, and serves as scratch. */
+/*
+ * Compute M^-1 = W'W from the whitening matrix W, and its eigendecomposition. The Hessian is still free, and serves
+ * as scratch.
+ */
 static void
 find_axes(const push_search *s, double *work)
 {
@@ -340,8 +361,8 @@ p2pi_worst_push(const p2p_objective *honest, size_t nodes, size_t tolerated, con
     push_search s = {
         .nodes = nodes, .dim = p2p_objective_dim(honest), .share = 1, .precond = precond, .worst = -INFINITY
     };
-    double **const vectors[] = { &s.costs, &s.x,    &s.trial, &s.g,    &s.slope,
-                                 &s.part,  &s.step, &s.wish,  &s.push, &s.candidate };
+    double **const vectors[] = { &s.costs, &s.x,    &s.trial,  &s.g,    &s.slope,
+                                 &s.part,  &s.step, &s.ascent, &s.push, &s.candidate };
     double *work;
     p2pi_arena *arena;
 

@@ -1,3 +1,4 @@
+/* The mean of the problems of several nodes (mean_problem.h). */
 #include "tables/solve/mean_problem.h"
 
 #include "core/base/numeric/double_vectors.h"

@@ -1,3 +1,7 @@
+/*
+ * The objective of a whole swarm, formed from the problems of all its nodes in one process
+ * (p2popt/internal/objective.h).
+ */
 #include "tables/solve/objective_state.h"
 
 #include "core/aggregate/aggregator_family.h"

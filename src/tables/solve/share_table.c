@@ -1,3 +1,7 @@
+/*
+ * Combines the aggregator shares last reported by each node into the influence of each site on the whole swarm
+ * (share_table.h).
+ */
 #include "tables/solve/share_table.h"
 
 #include "core/base/fail.h"

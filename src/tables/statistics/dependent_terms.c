@@ -1,3 +1,7 @@
+/*
+ * Moves an unpenalised fit with collinear terms to the optimum in which each term that depends linearly on earlier
+ * ones is 0 (dependent_terms.h). Such a term has a tiny pivot in the Cholesky factorisation of the Hessian.
+ */
 #include "tables/statistics/dependent_terms.h"
 
 #include "core/base/fail.h"
@@ -55,7 +59,10 @@ factor_column(size_t k, double *a, double least)
     column[k] = sqrt(fmax(column[k] - dot(k, column, column), least));
 }
 
-/* Column k of R gives the combination of the earlier terms that equals term k. This overwrites it. */
+/*
+ * Transfer the coefficient of term k to the earlier terms. Column k of R gives the combination of the earlier terms
+ * that equals term k. This overwrites it.
+ */
 static void
 move_effect(const p2p_problem *problem, double *r, size_t k, double *x)
 {
@@ -132,9 +139,10 @@ tolerance_of(const checked_fit *fit, const p2p_training *training)
 }
 
 /*
- * A small pivot only makes a term a candidate: the start and end times of short jobs are almost collinear, yet their
- * difference may explain the labels. An infinite pivot removes a candidate from the factor. Scaling turns a constant
- * column into zeros, so the squares of a scaled column are also compared with those of the first term.
+ * Set each dependent term to 0 if that leaves the objective unchanged. A small pivot only makes a term a candidate:
+ * the start and end times of short jobs are almost collinear, yet their difference may explain the labels. An
+ * infinite pivot removes a candidate from the factor. Scaling turns a constant column into zeros, so the squares of a
+ * scaled column are also compared with those of the first term.
  */
 static p2p_status
 remove_terms(const checked_fit *fit, double *x, bool *is_dependent)

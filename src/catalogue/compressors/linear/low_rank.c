@@ -1,3 +1,11 @@
+/*
+ * The messages of low-rank compressors (low_rank.h). The vector x is viewed as a rows x cols matrix, and sent as two
+ * thin factors P and Q with the error feedback e:
+ *
+ *     V = x + e,   P Q' approximates V,   e = V - P Q'
+ *
+ * The member v holds V during a call, and e between calls. A "whole" message carries V itself.
+ */
 #include "catalogue/compressors/linear/low_rank.h"
 
 #include "core/compress/coding/bits.h"
@@ -70,6 +78,7 @@ p2pi_low_rank_open(p2pi_codec *c, p2pi_arena *arena, const p2pi_low_rank_vt *vt)
 
 /* ---- factors */
 
+/* Gram-Schmidt with reorthogonalisation. A dependent column becomes 0. */
 void
 p2pi_orthonormalise(double *m, size_t n, size_t columns)
 {
@@ -95,7 +104,7 @@ p2pi_orthonormalise(double *m, size_t n, size_t columns)
     }
 }
 
-/* Drawn row by row, kept column by column. */
+/* Fill m with standard normal numbers. Drawn row by row, kept column by column. */
 void
 p2pi_low_rank_normals(const p2p_env *env, uint32_t node, uint32_t round, size_t rows, size_t columns, double *m)
 {

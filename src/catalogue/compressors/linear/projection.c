@@ -1,3 +1,6 @@
+/*
+ * Common code for compressors that apply a linear map to a few reals, and a second map to decode them (projection.h).
+ */
 #include "catalogue/compressors/linear/projection.h"
 
 #include "core/compress/coding/bits.h"

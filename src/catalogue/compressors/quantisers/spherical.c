@@ -69,6 +69,10 @@ cap_share(size_t b, double g)
     return b == 1 ? 0.5 : sine_integral(n, acos(g)) / sine_integral(n, acos(-1.0));
 }
 
+/*
+ * Returns the factor of a decoded block of b entries: g if it must be contractive, and otherwise 1 / E cos(y, s_m)
+ * over the directions with a cosine of at least g, which removes the bias.
+ */
 static double
 gain(double g, int64_t scale, size_t b)
 {

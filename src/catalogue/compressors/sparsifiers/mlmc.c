@@ -195,19 +195,25 @@ typedef struct {
 
 enum { BITS_AT, PLANE_AT };
 
+/* Describe the message of mlmc-bits, which holds one bit plane: the same bit l of every entry, with its sign. */
 static p2p_status
 planes_open(p2pi_quantiser *self)
 {
     const planes_param *o = self->param;
 
+    /* The parameters are the number K of bits and the plane. Only the plane travels in every message. */
     self->params = 2;
     self->sent_params = 1;
     self->param_value[BITS_AT] = (uint32_t)o->bits;
+    /* The symbols 0 to 2 are the zigzag codes of 0, -1 and 1. */
     self->signed_codes = true;
     self->largest = 2;
+    /* The relative variance omega is the second moment above, minus 1. */
     p2pi_unbiased(&self->constants, (sqrt((double)self->shape.dim) - 1) / 2);
+    /* The only scale is max|v|. A set bit decodes to 2^-l / p_l times that, which is the same for every level. */
     self->scales = 1;
-    self->reach = 1 - exp2(-(double)o->bits); /* 2^-l / p_l is the same for every level */
+    self->reach = 1 - exp2(-(double)o->bits);
+    /* The nominal size counts one byte for the plane, and only the scale for a zero vector. */
     self->param_bits = 8;
     self->zero_is_free = true;
     return P2P_OK;

@@ -92,6 +92,7 @@ sidco_open(p2pi_sparsifier *self)
 
 /* ---- quantiles */
 
+/* The gamma quantile above, for L = l. alpha approximates the maximum-likelihood estimate of the shape. */
 static double
 gamma_quantile(p2p_view x, double mean, double l)
 {

@@ -1,3 +1,8 @@
+/*
+ * Invertible linear sketches (peeling.h). Each entry is added, with a random sign, to one cell in each of three hash
+ * tables. Given the support, the decoder "peels": it finds an entry that is alone in a cell, reads its value,
+ * subtracts it from its other cells, and repeats.
+ */
 #include "catalogue/compressors/wrappers/peeling.h"
 
 #include <string.h>

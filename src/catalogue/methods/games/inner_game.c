@@ -1,3 +1,12 @@
+/*
+ * The inner problem of methods that exploit similar operators (inner_game.h). One node, normally node 0, solves
+ *
+ *     F_0(u) + base + (u - c) / step = 0,   c = (1 - p) x + p w
+ *
+ * for its own operator F_0 and a snapshot w of x. It takes `local` extragradient steps of size eta with the
+ * projection P. Each takes two passes of the round ("halves"): one to the extrapolated point h, and one to the next
+ * u.
+ */
 #include "catalogue/methods/games/inner_game.h"
 
 #include <math.h>
@@ -35,6 +44,7 @@ half_step(void *instance, p2p_context *m)
     return p2p_prox(m, self->eta, z);
 }
 
+/* Returns the callbacks of this pass. The inner steps follow the method's first `before` stages. */
 static const p2p_stage *
 stage(const p2pi_inner_game *self, const p2p_context *m)
 {

@@ -1,3 +1,9 @@
+/*
+ * Chebyshev acceleration of gossip with the mixing matrix W (chebyshev.h). With weights w that make the result a
+ * Chebyshev polynomial of W times the first v, each hop computes
+ *
+ *     d <- (w - 1) d + w gain (I - W) v,   v <- v - d
+ */
 #include "catalogue/methods/gossip/chebyshev.h"
 
 p2p_status

@@ -1,3 +1,12 @@
+/*
+ * Compressed Hessians for Newton methods (hessians.h). Worker i has the Hessian X_i, and keeps an estimate H_i
+ * (`own`), whose mean H the root tracks. With the compressor C, the usual update ("map") is
+ *
+ *     H_i <- H_i + a C(X_i - H_i),   l_i = |H_i - X_i|
+ *
+ * The lazy and coin variants skip it in "silent" rounds. To make H definite, option 1 raises its eigenvalues to mu
+ * ("clips"), and option 2 adds the mean l_i to its diagonal.
+ */
 #include "catalogue/methods/newton/hessians.h"
 #include "catalogue/methods/matrices.h"
 

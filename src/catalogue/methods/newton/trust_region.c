@@ -1,3 +1,8 @@
+/*
+ * Computes the Newton direction (H + shift I)^-1 g within a trust radius, for the gradient g and a Hessian H that may
+ * be indefinite (trust_region.h). `last` is the previous direction, and `slope` its product with the previous
+ * gradient.
+ */
 #include "catalogue/methods/newton/trust_region.h"
 #include "catalogue/methods/matrices.h"
 
@@ -26,7 +31,7 @@ p2pi_trust_region_start(p2pi_trust_region *self, p2p_context *m)
  * halving and doubling can form a cycle, so a late overshoot shrinks the radius more.
  */
 static double
-radius_of(const p2pi_trust_region *self, uint32_t round, p2p_view g)
+next_radius(const p2pi_trust_region *self, uint32_t round, p2p_view g)
 {
     const p2p_view last = p2p_view_of(self->last);
     const double safe = p2p_vec_norm2(g) / (32 * (double)g.dim), slope = p2p_vec_dot(g, last);
@@ -39,7 +44,7 @@ radius_of(const p2pi_trust_region *self, uint32_t round, p2p_view g)
 
 /* Returns the length of the direction, or infinity. The larger diagonal hides rounding errors if H is singular. */
 static double
-solve(p2pi_trust_region *self, p2p_view g, double shift)
+solve_shifted(p2pi_trust_region *self, p2p_view g, double shift)
 {
     const double diagonal = 1 + (g.type == P2P_F32 ? 1e-5 : 1e-9);
     const p2p_vec direction = { self->direction, g.dim, P2P_F64 };
@@ -52,17 +57,20 @@ solve(p2pi_trust_region *self, p2p_view g, double shift)
     return p2pi_solve_positive(d, self->factor, self->direction) ? p2p_vec_norm2(p2p_view_of(direction)) : INFINITY;
 }
 
-/* The first shift that makes the matrix definite may leave it almost singular, so the next one is taken. */
+/*
+ * Replace g by the direction, doubling the shift until that is at most twice as long as the radius. The first shift
+ * that makes the matrix definite may leave it almost singular, so the next one is taken.
+ */
 p2p_status
 p2pi_trust_region_solve(p2pi_trust_region *self, uint32_t round, p2p_view H, p2p_vec g)
 {
-    const double radius = radius_of(self, round, p2p_view_of(g));
+    const double radius = next_radius(self, round, p2p_view_of(g));
     double length;
     bool definite = true;
 
     p2p_symmetric_unpack(g.dim, H, self->matrix);
     self->shift = fmax(self->shift / 16, 1e-12);
-    while (!((length = solve(self, p2p_view_of(g), self->shift)) <= 2 * radius) || !definite) {
+    while (!((length = solve_shifted(self, p2p_view_of(g), self->shift)) <= 2 * radius) || !definite) {
         definite = isfinite(length);
         if (!isfinite(self->shift *= 2))
             return p2p_fail(P2P_EDIVERGED, "the mean Hessian or the mean gradient is not finite");

@@ -109,6 +109,7 @@ nesterov_step(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
+/* Set the automatic parameters for a compressor of relative variance omega. Returns the step size times L. */
 static double
 choose_adiana(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {

@@ -19,6 +19,10 @@ typedef struct {
     int64_t pp;
 } artemis_pp;
 
+/*
+ * Returns the step size times L. `seen` is the uplink's relative variance omega, including that of sampling the
+ * workers.
+ */
 static double
 choose_artemis(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {
@@ -43,6 +47,7 @@ choose_artemis_pp(void *instance, const p2p_setting *at, const p2p_compressor_co
     return choose_artemis(p, at, c);
 }
 
+/* Returns the step size times L, from the relative variances of the averaged uplink and of the downlink. */
 static double
 choose_mcm(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {

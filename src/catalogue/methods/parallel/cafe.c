@@ -60,6 +60,7 @@ keep_direction(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
+/* Returns the step size times L. `lost` bounds |C(v) - v| / |v|. */
 static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {

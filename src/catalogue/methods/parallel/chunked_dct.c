@@ -1,3 +1,4 @@
+/* The orthonormal discrete cosine transform (DCT-II), applied to each layer in chunks (chunked_dct.h). */
 #include "catalogue/methods/parallel/chunked_dct.h"
 
 #include <math.h>

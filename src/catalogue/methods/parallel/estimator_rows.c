@@ -73,6 +73,7 @@ typedef struct {
     int64_t shared;
 } ef_bv;
 
+/* Returns the step size times L. Averaging divides the compressor's relative variance omega by the senders. */
 static double
 choose_diana(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {
@@ -83,6 +84,10 @@ choose_diana(void *instance, const p2p_setting *at, const p2p_compressor_constan
     return 1 / (1 + 6 * p2pi_omega(c) / p2pi_independent_senders(c, (double)at->nodes));
 }
 
+/*
+ * Returns the step size times L. Each round multiplies |h_i - g_i|^2 by 1 - theta, and adds at most beta times the
+ * squared change of g_i.
+ */
 static double
 choose_ef21(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {

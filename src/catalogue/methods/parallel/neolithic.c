@@ -109,6 +109,7 @@ receive_down(void *instance, p2p_context *m)
 
 /* ---- automatic parameters */
 
+/* Set Nesterov's momentum for a strongly convex f, and return the step size times L. */
 static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {

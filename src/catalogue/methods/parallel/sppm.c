@@ -74,6 +74,7 @@ proximal_step(void *instance, p2p_context *m)
 
 /* ---- automatic parameters */
 
+/* Returns L times the step size 1 / (L + 1 / gamma), reduced for the variance of the compressed mean. */
 static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {

@@ -156,13 +156,17 @@ choose_levels(p2p_context *m, p2p_text *specs)
     return P2P_OK;
 }
 
-/* A map with E||h' - x||^2 <= (1 - A) ||h - y||^2 + B ||x - y||^2 allows this step size. */
+/*
+ * Returns the step size times L for a map with E||h' - x||^2 <= (1 - A) ||h - y||^2 + B ||x - y||^2. It is
+ * min(1 / (1 + sqrt(2 B / A)), A L / (2 mu)), for which the 3PC paper proves linear convergence.
+ */
 static double
 step_of(double A, double B, const p2p_setting *at)
 {
     return p2pi_tracking_step(at, A, 2 * B / A);
 }
 
+/* A and B of 3pcv5 follow from Young's inequality with the parameter s, which is chosen to minimise B / A. */
 static double
 step_of_v5(double p, double lost, const p2p_setting *at)
 {

@@ -1,3 +1,4 @@
+/* Denormals are flushed to zero while a node computes: they cost 10 to 20 times a normal operation (flush.h). */
 #include "core/base/numeric/flush.h"
 
 #if defined(__SSE2__)

@@ -1,3 +1,7 @@
+/*
+ * Solves H s = b by conjugate gradients, for the Hessian H at x (hessian_free.h). Each product is a forward
+ * difference of gradients: H p = (g(x + h p) - g(x)) / h, with h = probe_length / |p|.
+ */
 #include "core/base/numeric/hessian_free.h"
 
 #include "core/base/numeric/double_vectors.h"

@@ -1,3 +1,7 @@
+/*
+ * The Lanczos method for the extreme eigenvalues of a symmetric operator A (lanczos.h). Products with A build a
+ * tridiagonal matrix T, whose extreme eigenvalues theta (the Ritz values) approach those of A.
+ */
 #include "core/base/numeric/lanczos.h"
 
 #include "core/base/fail.h"
@@ -36,7 +40,7 @@ all_below(const lanczos_matrix *t, int end, double x)
 
 /* Largest eigenvalue of end * T by bisection between Gershgorin's bounds, to the last bit or two. */
 static double
-largest_of(const lanczos_matrix *t, int end)
+largest_eigenvalue(const lanczos_matrix *t, int end)
 {
     double low = end * t->a[0], high = end * t->a[0], middle;
 
@@ -61,7 +65,7 @@ largest_of(const lanczos_matrix *t, int end)
  * find. The shift lies above the spectrum of end * T, so that elimination needs no pivoting.
  */
 static double
-residual_of(const lanczos_matrix *t, int end, double theta)
+ritz_residual(const lanczos_matrix *t, int end, double theta)
 {
     const double shift = theta + 4 * DBL_EPSILON * fmax(fabs(theta), t->scale) + DBL_MIN;
     const double least = DBL_EPSILON * DBL_EPSILON * t->scale + DBL_MIN;
@@ -96,9 +100,9 @@ settled(const lanczos_matrix *t, int end, double relative, p2pi_ritz *ritz)
 
     if (ritz == NULL)
         return true;
-    theta = largest_of(t, end);
+    theta = largest_eigenvalue(t, end);
     ritz->value = end * theta;
-    ritz->residual = residual_of(t, end, theta);
+    ritz->residual = ritz_residual(t, end, theta);
     return ritz->residual <= fmax(relative * fabs(theta), p2pi_lanczos_rounding(t->scale));
 }
 

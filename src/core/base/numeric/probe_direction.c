@@ -1,3 +1,4 @@
+/* Pseudo-random directions for finite-difference probes (probe_direction.h). */
 #include "core/base/numeric/probe_direction.h"
 
 #include "core/base/numeric/clones.h"

@@ -1,3 +1,7 @@
+/*
+ * Packs the upper triangle of a symmetric matrix into a vector (symmetric.h). Off-diagonal entries are multiplied by
+ * sqrt(2), so that the vector has the Frobenius norm of the matrix.
+ */
 #include "core/base/numeric/symmetric.h"
 
 #include <math.h>

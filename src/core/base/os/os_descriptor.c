@@ -1,3 +1,4 @@
+/* Pipes, terminals and sockets (os_descriptor.h). */
 #include "config.h"
 
 #include "core/base/os/os_descriptor.h"

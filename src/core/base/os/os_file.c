@@ -1,3 +1,4 @@
+/* Temporary files and locks (os_file.h). */
 #include "config.h"
 
 #include "core/base/os/os_file.h"

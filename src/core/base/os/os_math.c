@@ -1,3 +1,4 @@
+/* Mathematical functions beyond POSIX (os_math.h). */
 #include "config.h"
 
 #include "core/base/os/os_math.h"

@@ -1,3 +1,4 @@
+/* Page-level memory management and control of the C library's heap (os_memory.h). */
 #include "config.h"
 
 #include "core/base/os/os_memory.h"

@@ -1,3 +1,4 @@
+/* The network interfaces of this machine (os_network.h). */
 #include "config.h"
 
 #include "core/base/os/os_network.h"

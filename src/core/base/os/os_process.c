@@ -1,3 +1,4 @@
+/* Process-wide properties (os_process.h). */
 #include "config.h"
 
 #include "core/base/os/os_process.h"

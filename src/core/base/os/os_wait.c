@@ -1,3 +1,4 @@
+/* Waiting for descriptors (os_wait.h). */
 #include "config.h"
 
 #include "core/base/os/os_wait.h"

@@ -1,3 +1,4 @@
+/* LU factorisation of sparse matrices that share one pattern, with KLU from SuiteSparse (sparse_lu.h). */
 #include "core/base/sparse/sparse_lu.h"
 
 #include <limits.h>

@@ -1,3 +1,9 @@
+/*
+ * Models quantised entries by a generalised normal density with the scale alpha and the shape beta, which then
+ * determine their entropy code (generalised_normal.h):
+ *
+ *     f(x) = beta / (2 alpha Gamma(1 / beta)) exp(-(|x| / alpha)^beta)
+ */
 #include "core/compress/coding/generalised_normal.h"
 
 #include "core/base/os/os_math.h"
@@ -17,6 +23,7 @@ moment_ratio(double beta)
     return exp(p2pi_os_log_gamma(1 / beta) + p2pi_os_log_gamma(3 / beta) - 2 * p2pi_os_log_gamma(2 / beta));
 }
 
+/* Solves mean |x| = alpha Gamma(2 / beta) / Gamma(1 / beta) for alpha. */
 static double
 alpha_of(double beta, double mean)
 {
@@ -132,6 +139,7 @@ by_fraction(double a, double x)
     return product;
 }
 
+/* Returns the regularised lower incomplete gamma function P(a, x). */
 static double
 lower_gamma(double a, double x)
 {

@@ -1,3 +1,4 @@
+/* Writes Huffman codes with AVX-512, whose registers hold the whole table of a small alphabet (huffman_x86.h). */
 #include "core/compress/coding/huffman_x86.h"
 
 #ifdef __x86_64__

@@ -1,3 +1,7 @@
+/*
+ * Parametric codes for the value section: Huffman codes built from the counts that a fitted distribution (the "law")
+ * predicts around a centre (parametric_code.h).
+ */
 #include "core/compress/coding/parametric_code.h"
 
 #include "core/base/crc32.h"

@@ -1,3 +1,4 @@
+/* A range coder (rANS) with 12-bit frequencies and 16-bit words (range_coder.h). */
 #include "core/compress/coding/range_coder.h"
 
 #include "core/compress/coding/huffman.h"

@@ -1,3 +1,4 @@
+/* Packs five ternary symbols per byte, with optional run-length coding of zero bytes (trits.h). */
 #include "core/compress/coding/trits.h"
 
 enum { ZERO = 121, LARGEST = 242, RUN_BASE = 241, LONGEST_RUN = 14 };

@@ -1,3 +1,4 @@
+/* Concatenates several messages, such as those of a vector's layers or of successive compressors (container.h). */
 #include "core/compress/frames/container.h"
 
 #include "core/base/varint.h"

@@ -1,3 +1,4 @@
+/* Reads and writes the 16-byte header of a compressed frame. frame_head.h gives the layout. */
 #include "core/compress/frames/frame_head.h"
 
 #include "core/base/cursor.h"

@@ -1,3 +1,4 @@
+/* The message format of schemes that send a few parameters and a fixed number of reals (reals_frame.h). */
 #include "core/compress/frames/reals_frame.h"
 
 #include "core/base/varint.h"

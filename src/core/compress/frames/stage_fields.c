@@ -1,3 +1,4 @@
+/* Chunked access to the packed integers that a stage of collective execution reduces (stage_fields.h). */
 #include "core/compress/frames/stage_fields.h"
 
 #include "core/compress/coding/bits.h"

@@ -1,3 +1,6 @@
+/*
+ * Conversion between float and float16 or bfloat16 with AVX2 and F16C, bit-identical to float_kernels.h (halves.h).
+ */
 #include "core/compress/kernels/halves.h"
 
 #include "core/base/numeric/prefetch.h"

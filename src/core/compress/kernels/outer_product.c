@@ -1,3 +1,4 @@
+/* The product of two low-rank factors (outer_product.h). */
 #include "core/compress/kernels/outer_product.h"
 
 #include "core/base/numeric/clones.h"

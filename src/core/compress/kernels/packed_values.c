@@ -1,3 +1,7 @@
+/*
+ * Fused kernels that decode packed symbols and apply them to a target, with results bit-identical to the separate
+ * steps (packed_values.h).
+ */
 #include "core/compress/kernels/packed_values.h"
 
 #include "core/base/numeric/clones.h"

@@ -1,3 +1,4 @@
+/* Wire formats of reals: IEEE binary32, binary64, binary16, and bfloat16, little-endian (reals.h). */
 #include "core/compress/kernels/reals.h"
 
 #include <math.h>

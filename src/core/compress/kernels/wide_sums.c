@@ -1,3 +1,7 @@
+/*
+ * Sums that determine whether fixed-width coding is shortest for a long list whose alphabet is too large for a
+ * histogram (wide_sums.h).
+ */
 #include "core/compress/kernels/wide_sums.h"
 
 #include "core/base/numeric/clones.h"

@@ -1,3 +1,4 @@
+/* Layers that have their own compressor, as in "(0/2=topk:k=1%;*.bias=identity)" (layer_choices.h). */
 #include "core/compress/wrappers/layer_choices.h"
 
 #include "core/base/spec.h"

@@ -1,3 +1,7 @@
+/*
+ * Partitions a vector into layers: parses their sizes, fuses them into blocks, and divides a count such as k among
+ * them (layer_table.h).
+ */
 #include "core/compress/wrappers/layer_table.h"
 
 #include <stdlib.h>

@@ -1,3 +1,4 @@
+/* Collectives, options and state that several gossip methods share (gossiping.h). */
 #include "core/method/gossip/gossiping.h"
 
 #include <p2popt/unstable/method_details.h>

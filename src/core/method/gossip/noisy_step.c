@@ -1,4 +1,9 @@
-/* Initialises, mixes and updates the step length r and the brake b of noisy_step.h. */
+/*
+ * A parameter-free step length r for stochastic gradients (noisy_step.h). As in DoG (arXiv:2302.12022), r follows a
+ * target that is proportional to the distance rms(x - x_0) from the initial point (`origin`). The "brake" b
+ * accumulates <gradient, x_0 - x>, and lets r grow only while it is positive, which means that descent leads
+ * "outwards", away from x_0. Neighbours average r and b, which travel as tags of their messages.
+ */
 #include "core/method/gossip/noisy_step.h"
 
 #include <math.h>
@@ -16,8 +21,8 @@ static const double SEARCH_RISE = 32;
 enum { SEARCH_ROUNDS = 16 };
 /* Two points count as equal up to this relative distance. */
 static const double SAME_POINT = 1e-6;
-/* wish = WISH_FACTOR distance / sqrt(H (round + WISH_DELAY)), with rounds from 0. */
-static const double WISH_FACTOR = 4, WISH_DELAY = 11;
+/* The factor of target_length, and the rounds that it adds to keep the first steps short. */
+static const double TARGET_FACTOR = 4, TARGET_DELAY = 11;
 /* Limits on the factor by which r changes in one round. */
 static const double LENGTH_FALL = 0.8, LENGTH_RISE = 2;
 /* Factor of b in each round, so that b forgets gradients after about 100 rounds. */
@@ -103,10 +108,14 @@ distance_of(const p2pi_noisy_step *self, const p2p_context *m)
     return p2p_vec_distance(p2p_view_of(m->x), p2p_view_of(self->origin)) / sqrt((double)m->x.dim);
 }
 
+/*
+ * Returns the target for r after `round` rounds of `local` steps each. This is DoG's rule, distance / sqrt(sum of the
+ * squared gradients), for gradients of unit size. The distance so far stands in for that to the solution.
+ */
 static double
-length_for(double distance, double local, uint32_t round)
+target_length(double distance, double local, uint32_t round)
 {
-    return WISH_FACTOR * distance / sqrt(local * (round + WISH_DELAY));
+    return TARGET_FACTOR * distance / sqrt(local * (round + TARGET_DELAY));
 }
 
 /*
@@ -128,26 +137,27 @@ least_length(const p2pi_noisy_step *self, const p2p_context *m, bool leads_outwa
 void
 p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_context *m, double local, const p2p_edge *edges, size_t count)
 {
-    const double wish = fmax(LENGTH_FALL * self->r, length_for(distance_of(self, m), local, m->round));
+    const double target = fmax(LENGTH_FALL * self->r, target_length(distance_of(self, m), local, m->round));
 
     mix(self, edges, count);
     self->b *= BRAKE_MEMORY;
     if (self->follows == 0)
-        self->r = fmax(fmin(wish, self->b > 0 ? LENGTH_RISE * self->r : self->r), least_length(self, m, self->b > 0));
+        self->r =
+            fmax(fmin(target, self->b > 0 ? LENGTH_RISE * self->r : self->r), least_length(self, m, self->b > 0));
 }
 
-/* If no distance is gained, r decays like 1 / sqrt(round), as `wish` does at a constant distance. */
+/* If no distance is gained, r decays like 1 / sqrt(round), as `target` does at a constant distance. */
 void
 p2pi_noisy_step_update_by_gain(p2pi_noisy_step *self, const p2p_context *m, bool leads_outwards, double *distance)
 {
     const double now = distance_of(self, m), gain = leads_outwards ? fmax(0, now - *distance) : 0;
-    const double earned = self->r * (1 - 0.5 / (m->round + WISH_DELAY)) + length_for(gain, 1, m->round);
-    const double wish = fmax(LENGTH_FALL * self->r, length_for(now, 1, m->round));
+    const double earned = self->r * (1 - 0.5 / (m->round + TARGET_DELAY)) + target_length(gain, 1, m->round);
+    const double target = fmax(LENGTH_FALL * self->r, target_length(now, 1, m->round));
 
     *distance = now;
     self->b *= BRAKE_MEMORY;
     if (self->follows == 0)
-        self->r = fmax(fmin(fmin(earned, wish), LENGTH_RISE * self->r), least_length(self, m, leads_outwards));
+        self->r = fmax(fmin(fmin(earned, target), LENGTH_RISE * self->r), least_length(self, m, leads_outwards));
 }
 
 p2p_status

@@ -2,9 +2,9 @@
  * A parameter-free step length r for stochastic gradients, which needs neither L nor function values. In round k,
  * with H local steps:
  *
- *     wish = max(0.8 r, 4 rms(x - x_0) / sqrt(H (k + 10)))
+ *     target = max(0.8 r, 4 rms(x - x_0) / sqrt(H (k + 10)))
  *     r <- mix(r);  b <- 0.99 mix(b)                       mix: the mean with the neighbours
- *     r <- min(wish, b > 0 ? 2 r : r)
+ *     r <- min(target, b > 0 ? 2 r : r)
  *
  * As in DoG, r follows the distance from the initial point. b acts as a brake: the method accumulates terms in it
  * whose sum over the nodes is that of <gradient, x_0 - x>, so that, as in Prodigy, r grows only while descent leads

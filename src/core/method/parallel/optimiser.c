@@ -1,3 +1,8 @@
+/*
+ * The update of x from a gradient estimate g by SGD, momentum methods, Adam and their variants. m and v are the first
+ * and second moments, b and b2 their decay factors, lr the learning rate and wd the weight decay. optimiser.h lists
+ * the formulas.
+ */
 #include "core/method/parallel/optimiser.h"
 
 #include "core/method/parallel/orthogonalise.h"

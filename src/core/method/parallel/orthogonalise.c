@@ -1,3 +1,7 @@
+/*
+ * Muon's Newton-Schulz iteration, which makes the singular values of a layer's update about equal (orthogonalise.h).
+ * The result keeps the Frobenius norm of the update.
+ */
 #include "core/method/parallel/orthogonalise.h"
 
 #include "core/base/dense/dense.h"

@@ -1,3 +1,9 @@
+/*
+ * Normalised averaging (FedNova) for rounds of fixed duration, in which the nodes complete different numbers of local
+ * steps (paced_steps.h). If node i moves from x to y_i, and its "work" a_i is the sum of its step sizes,
+ *
+ *     direction = mean ((x - y_i) / a_i) / mean (1 / a_i)
+ */
 #include "core/method/parallel/paced_steps.h"
 
 #include <math.h>

@@ -1,3 +1,4 @@
+/* Halves the step size when the gradient steps oscillate (step_guard.h). */
 #include "core/method/parallel/step_guard.h"
 
 #include <math.h>

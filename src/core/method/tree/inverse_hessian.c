@@ -1,3 +1,8 @@
+/*
+ * The L-BFGS approximation H of the inverse Hessian (inverse_hessian.h). It starts from a multiple of the inverse of
+ * a sketch V V' + c I, where c is the "level", and is updated with pairs of a step s and the resulting gradient
+ * difference y.
+ */
 #include "core/method/tree/inverse_hessian.h"
 
 #include <math.h>
@@ -14,7 +19,10 @@ p2pi_inverse_init(p2pi_inverse_hessian *self, p2p_context *m, size_t columns, si
     return p2pi_doubles_new(m, "model.changes", pairs, &self->changes);
 }
 
-/* The level stays above the rounding errors of the leading column, so that H is positive definite. */
+/*
+ * Start from a new sketch, storing its orthogonal columns as v / sqrt(|v|^2 + c). The level stays above the rounding
+ * errors of the leading column, so that H is positive definite.
+ */
 void
 p2pi_inverse_reset(p2pi_inverse_hessian *self, p2pi_hessian_sketch *sketch)
 {
@@ -35,6 +43,7 @@ p2pi_inverse_reset(p2pi_inverse_hessian *self, p2pi_hessian_sketch *sketch)
     }
 }
 
+/* v = scale (V V' + c I)^-1 v, by the Woodbury identity. */
 static void
 invert_sketch(const p2pi_inverse_hessian *self, double scale, p2p_vec v)
 {
@@ -43,6 +52,7 @@ invert_sketch(const p2pi_inverse_hessian *self, double scale, p2p_vec v)
     p2p_vec_scale(v, scale / self->head->level);
 }
 
+/* Store a pair with s'y > 0, and scale the inverse sketch H_0 by s'y / y'H_0 y. Overwrites s. */
 void
 p2pi_inverse_learn(p2pi_inverse_hessian *self, p2p_vec s, p2p_vec y)
 {
@@ -63,6 +73,7 @@ p2pi_inverse_learn(p2pi_inverse_hessian *self, p2p_vec s, p2p_vec y)
     h->scale = scale > 0 && isnormal(scale) ? scale : h->scale;
 }
 
+/* v = H v, by the two-loop recursion. */
 void
 p2pi_inverse_apply(const p2pi_inverse_hessian *self, p2p_vec v)
 {

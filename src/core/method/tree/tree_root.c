@@ -1,3 +1,9 @@
+/*
+ * The root's part of tree-lbfgs (tree_root.h). With the gradient g at the best point and the L-BFGS inverse Hessian
+ * H, the step is p = -H g, cut to the trust radius. Its "gain" is the first-order decrease -g'p, and its "rise"
+ * bounds how much of that the curvature takes back. A "trip" is one round trip over the tree, which may also carry a
+ * sketch of the Hessian.
+ */
 #include "core/method/tree/tree_root.h"
 
 #include <math.h>
@@ -44,7 +50,10 @@ p2pi_root_assess_step(p2pi_tree_root *self, const p2pi_trip_sums *sums, p2pi_hes
     return accepts;
 }
 
-/* Source: Hutchinson, Commun. Stat. Simul. Comput. 18(3), 1989. */
+/*
+ * Estimates the trace of H as the mean of z'H z for normal vectors z.
+ * Source: Hutchinson, Commun. Stat. Simul. Comput. 18(3), 1989.
+ */
 static double
 trace_of_inverse(const p2pi_tree_root *self, p2p_random random, p2p_vec z, p2p_vec product)
 {
@@ -59,7 +68,11 @@ trace_of_inverse(const p2pi_tree_root *self, p2p_random random, p2p_vec z, p2p_v
     return sum / PROBES;
 }
 
-/* The gain falls slowly enough for the grids to hold the next innovations in few bits. */
+/*
+ * Compute p and the spacings of the quantisation grids. A spacing s causes a squared error of s^2 / 12 per entry,
+ * which is kept at P2PI_TREE_NOISE^2 times the gain in the norm of H or its inverse. The gain falls slowly enough for
+ * the grids to hold the next innovations in few bits.
+ */
 p2pi_spacings
 p2pi_root_step(p2pi_tree_root *self, size_t nodes, p2p_random random, p2p_vec p, p2p_vec work)
 {
@@ -81,6 +94,10 @@ p2pi_root_step(p2pi_tree_root *self, size_t nodes, p2p_random random, p2p_vec p,
                             P2PI_TREE_NOISE * sqrt(12 * fmin(gains[0] / self->inverse.head->trace, mean_square)) };
 }
 
+/*
+ * Returns true if the plain messages have cost as much as the last sketch, the trips have grown by 40 % since then,
+ * and the gain falls by less than a factor of 4 per trip.
+ */
 bool
 p2pi_root_wants_sketch(p2pi_tree_root *self, size_t bytes)
 {

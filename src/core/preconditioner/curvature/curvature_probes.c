@@ -929,7 +929,8 @@ p2pi_curvature_probes_point(p2pi_curvature_probes *self, p2p_vec out)
         draw_scaling_direction(self);
     if (self->stage == SKETCH)
         p2pi_sketch_sums_aim(self->sketch);
-    length = self->stage == HESSIAN && self->probe > 0 ? probe_length_along_column(self, self->probe - 1) : self->length;
+    length =
+        self->stage == HESSIAN && self->probe > 0 ? probe_length_along_column(self, self->probe - 1) : self->length;
     if (add_move_to_base(self, out))
         return;
     for (size_t k = 0; k < self->dim; k++) {

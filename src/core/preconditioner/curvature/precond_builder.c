@@ -237,7 +237,7 @@ add_floor(const space *s)
     }
 }
 
-/* Compute the scales and the matrix of the next preconditioner by the formula in precond_builder.h. */
+/* Compute the scales and the matrix of the next preconditioner by the formula at the top. */
 static void
 refine_matrix(const space *s)
 {

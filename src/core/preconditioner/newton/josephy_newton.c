@@ -379,7 +379,8 @@ begin_steps(p2pi_josephy_newton *self)
     memcpy(self->first, self->x, dim_of(self) * sizeof *self->x);
     self->first_residual = self->mark.residual = self->residual;
     self->first_rounding = p2pi_josephy_newton_rounding(self);
-    self->damping = p2pi_clip(self->residual / (free_size(self) + DBL_MIN), p2pi_josephy_newton_least_damping(self), 1);
+    self->damping =
+        p2pi_clip(self->residual / (free_size(self) + DBL_MIN), p2pi_josephy_newton_least_damping(self), 1);
 }
 
 /* Returns d'g. */
@@ -425,7 +426,8 @@ static bool
 is_idle(const p2pi_josephy_newton *self, double residual)
 {
     const double before = self->residual;
-    const bool is_tiny = before <= p2pi_josephy_newton_least_damping(self) * free_size(self) || before <= p2pi_josephy_newton_rounding(self);
+    const bool is_tiny = before <= p2pi_josephy_newton_least_damping(self) * free_size(self) ||
+                         before <= p2pi_josephy_newton_rounding(self);
 
     if (residual <= (is_tiny ? SLOW_PROGRESS * before : before / 2))
         return false;
@@ -493,7 +495,8 @@ remaining_distance(const p2pi_josephy_newton *self, double step, double residual
 {
     if (!was_idle)
         return step * residual / fmax(self->residual - residual, 0);
-    const double of_drift = self->is_drifting ? -slope_along_step(self, self->g) / step / p2pi_josephy_newton_least_damping(self) : 0;
+    const double of_drift =
+        self->is_drifting ? -slope_along_step(self, self->g) / step / p2pi_josephy_newton_least_damping(self) : 0;
 
     return fmax(step * fmin(residual / self->residual, 1), of_drift);
 }
@@ -576,7 +579,8 @@ stays_within_noise(const p2pi_josephy_newton *self)
 {
     const double largest = fmax(self->longest_step, fmax(self->first_residual, self->residual));
 
-    return !is_minimisation(self) && self->idle_steps >= IDLE_STEPS_MAX && largest <= p2pi_josephy_newton_rounding(self);
+    return !is_minimisation(self) && self->idle_steps >= IDLE_STEPS_MAX &&
+           largest <= p2pi_josephy_newton_rounding(self);
 }
 
 /* Without a solution, the residual may fall, but the steps do not shrink. */
@@ -587,7 +591,8 @@ has_converged(const p2pi_josephy_newton *self)
         return false;
     if (stays_within_noise(self))
         return true;
-    if (self->idle_steps >= IDLE_STEPS_MAX && self->residual <= fmin(p2pi_josephy_newton_rounding(self), self->first_residual))
+    if (self->idle_steps >= IDLE_STEPS_MAX &&
+        self->residual <= fmin(p2pi_josephy_newton_rounding(self), self->first_residual))
         return self->error <= (self->is_drifting ? GAIN : ROUGH_GAIN);
     return self->residual <= GAIN * self->first_residual + p2pi_josephy_newton_rounding(self) && self->error <= GAIN;
 }

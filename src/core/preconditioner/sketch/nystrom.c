@@ -134,7 +134,8 @@ length_correction(const p2pi_nystrom *self, double largest_change)
 static void
 fit_length(p2pi_nystrom *self, p2p_vec change)
 {
-    const double correction = p2pi_is_moderate(change) ? length_correction(self, p2pi_length(change)) : 1.0 / H_FACTOR;
+    const double correction =
+        p2pi_is_moderate(change) ? length_correction(self, p2pi_length(change)) : 1.0 / H_FACTOR;
     const double h = fmin(correction * self->h, fmax(self->point, 1) / NEAR);
 
     self->trials = h == self->h ? 0 : self->trials - 1;

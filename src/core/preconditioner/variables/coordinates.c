@@ -318,7 +318,8 @@ map_to_x(p2pi_coordinates *self, p2p_view z, p2p_vec x)
     if (self->built.has_matrix || has_centres(self))
         p2p_vec_axpy(displacement_of(self, z, sum), 1, view(x.dim, self->origin));
     else
-        p2pi_scale_and_shift(x.dim, diagonal_of(self), apply_low_rank_factors(self, z, sum).data, self->origin, sum.data);
+        p2pi_scale_and_shift(x.dim, diagonal_of(self), apply_low_rank_factors(self, z, sum).data, self->origin,
+                             sum.data);
     p2p_vec_convert(x, p2p_view_of(sum));
     if (self->problem->user.prox != NULL) /* undo rounding that left the set; the round reports any failure */
         (void)p2p_problem_prox(self->problem, 0, x);

@@ -137,8 +137,8 @@ p2pi_infeasibility_ray_follow(p2pi_infeasibility_ray *self, const p2p_problem *p
      * F also looks constant while the scales recover from being far too small, and while x returns from far away on the
      * flat side of exp(x) - b. Test: test_a_long_way_back_is_no_ray.
      */
-    self->is_shown =
-        is_long && move.outward > OUTWARD_MIN && is_flat(&ends, &move) && excludes_nearby_solution(&ends, &move, LAST_MARGIN);
+    self->is_shown = is_long && move.outward > OUTWARD_MIN && is_flat(&ends, &move) &&
+                     excludes_nearby_solution(&ends, &move, LAST_MARGIN);
 }
 
 /* ---- diverging entries: x_k / t_k moves at speed t_k F_k, which any node can read from its preconditioner */

@@ -258,9 +258,9 @@ equalise_coupled_entries(const p2p_problem *problem, double *v)
 }
 
 /*
- * Like scaled_displacement, but every entry is treated as having moved by a few rounding errors. Otherwise the scale of an entry
- * that rounding has frozen would shrink for ever, and x would lose accuracy. Test:
- * test_a_service_keeps_its_digits_and_follows_a_change.
+ * Like scaled_displacement, but every entry is treated as having moved by a few rounding errors. Otherwise the scale
+ * of an entry that rounding has frozen would shrink for ever, and x would lose accuracy.
+ * Test: test_a_service_keeps_its_digits_and_follows_a_change.
  */
 static double
 move_with_rounding(const p2pi_vi_restarts *self, p2p_view x)
@@ -275,7 +275,7 @@ move_with_rounding(const p2pi_vi_restarts *self, p2p_view x)
 }
 
 /*
- * Set X (vi_restarts.h), the length by which the probes move each entry. Only the ratios of X matter, so the probes
+ * Set X, the length by which the probes move each entry. Only the ratios of X matter, so the probes
  * grow if rounding would hide them. Test: the_probes_of_a_game_at_rest_stay_above_rounding.
  */
 static void
@@ -446,7 +446,8 @@ snapping_noise(const p2pi_vi_restarts *self, p2p_view start, p2p_dtype type)
 
     if (start.dim == 0)
         return usual;
-    return p2pi_clip(SNAP_SHARE_MAX * scaled_displacement(self, start), usual * SNAP_ROUNDINGS_MIN / MOVE_ROUNDINGS, usual);
+    return p2pi_clip(SNAP_SHARE_MAX * scaled_displacement(self, start), usual * SNAP_ROUNDINGS_MIN / MOVE_ROUNDINGS,
+                     usual);
 }
 
 /*

@@ -1,3 +1,4 @@
+/* Lines and fields of graph files (graph_lines.h). */
 #include "config.h"
 
 #include "core/topology/files/graph_lines.h"

@@ -1,3 +1,7 @@
+/*
+ * State shared by all graph file parsers: the position in the file, the nodes indexed by id, and the edges
+ * (graph_reader.h).
+ */
 #include "core/topology/files/graph_reader.h"
 
 #include "core/base/fnv.h"

@@ -1,3 +1,4 @@
+/* Tokens of GML and DOT (graph_tokens.h). */
 #include "core/topology/files/graph_tokens.h"
 
 #include <string.h>

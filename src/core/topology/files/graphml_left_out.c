@@ -1,3 +1,4 @@
+/* Replaces graphml.c in a build without the optional file formats. */
 #include "core/topology/files/graph_formats.h"
 
 #include "core/base/left_out.h"

@@ -1,3 +1,4 @@
+/* Guesses whether the first record of a CSV file is a header (csv_header.h). */
 #include "tables/data/formats/csv_header.h"
 
 #include "tables/data/formats/csv_fields.h"

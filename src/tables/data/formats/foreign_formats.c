@@ -1,3 +1,4 @@
+/* Recognises unsupported file formats, which would produce confusing errors if parsed as CSV (foreign_formats.h). */
 #include "tables/data/formats/foreign_formats.h"
 
 #include "core/base/file.h"

@@ -1,3 +1,4 @@
+/* Reads a plain or gzip-compressed file through zlib (byte_stream.h). */
 #include "tables/data/formats/byte_stream.h"
 
 #include "core/base/fail.h"

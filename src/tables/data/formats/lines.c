@@ -1,3 +1,4 @@
+/* Reads a plain or gzip-compressed text file line by line (lines.h). */
 #include "tables/data/formats/lines.h"
 
 #include "core/base/fail.h"

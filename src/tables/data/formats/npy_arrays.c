@@ -1,3 +1,7 @@
+/*
+ * Loads the arrays of a .npy or .npz file into memory, because Fortran-order arrays cannot be streamed row by row
+ * (npy_arrays.h).
+ */
 #include "tables/data/formats/npy_arrays.h"
 
 #include "core/base/fail.h"

@@ -1,3 +1,4 @@
+/* Unpacks the arrays of a .npz file, which is a ZIP archive of .npy files (npy_arrays.h). */
 #include "tables/data/formats/npy_arrays.h"
 
 #include "core/base/file.h"

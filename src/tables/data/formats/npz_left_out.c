@@ -1,3 +1,4 @@
+/* Replaces npz_arrays.c in a build without the optional file formats. */
 #include "tables/data/formats/npy_arrays.h"
 
 #include "core/base/left_out.h"

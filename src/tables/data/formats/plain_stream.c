@@ -1,3 +1,4 @@
+/* Replaces gzip_stream.c in a build without zlib, and reads only uncompressed files (byte_stream.h). */
 #include "tables/data/formats/byte_stream.h"
 
 #include "core/base/left_out.h"

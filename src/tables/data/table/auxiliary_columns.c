@@ -1,3 +1,7 @@
+/*
+ * Numeric columns that accompany the label instead of being features: weights, offsets, exposures and trials
+ * (auxiliary_columns.h).
+ */
 #include "tables/data/table/auxiliary_columns.h"
 
 #include "core/base/fnv.h"

@@ -1,3 +1,4 @@
+/* Parses the text of a cell as a number, a missing value or a word (cells.h). */
 #include "tables/data/table/cells.h"
 
 #include "core/base/text.h"

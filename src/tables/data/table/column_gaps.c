@@ -1,3 +1,4 @@
+/* Finds the columns whose missing values would cause most rows to be dropped (column_gaps.h). */
 #include "tables/data/table/column_gaps.h"
 
 #include "tables/data/passes.h"

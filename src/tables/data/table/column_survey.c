@@ -1,3 +1,4 @@
+/* Counts the kinds of value in each column of a file (column_survey.h). */
 #include "tables/data/table/column_survey.h"
 
 #include "tables/data/passes.h"

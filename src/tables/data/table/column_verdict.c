@@ -1,3 +1,4 @@
+/* Decides how a column is used, from a "survey" that counts the kinds of value in it (column_verdict.h). */
 #include "tables/data/table/column_verdict.h"
 
 #include <p2popt/internal/table.h>

@@ -1,3 +1,4 @@
+/* Interns the levels of a categorical column, numbering distinct words from 0 in order of insertion (levels.h). */
 #include "tables/data/table/levels.h"
 
 #include "core/base/grow.h"

@@ -1,3 +1,4 @@
+/* Detects missing-value markers: words such as "unknown" in an otherwise numeric column (markers.h). */
 #include "tables/data/table/markers.h"
 
 #include "core/base/text.h"

@@ -1,3 +1,6 @@
+/*
+ * Detects sentinel numbers that probably mean a missing value, such as -99 in a column of weights (missing_codes.h).
+ */
 #include "tables/data/table/missing_codes.h"
 
 #include "core/base/decimal.h"

@@ -1,3 +1,7 @@
+/*
+ * Appends a constant categorical column "site" to an open file, so that a model can include a fixed effect per site
+ * (site_column.h).
+ */
 #include "tables/data/table/site_column.h"
 
 #include <string.h>

@@ -1,3 +1,4 @@
+/* Converts the cells of a tabular file to records of numbers, levels and missing values (table_rows.h). */
 #include "tables/data/table/table_rows.h"
 
 #include "core/base/fail.h"
