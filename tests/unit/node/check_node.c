@@ -1,3 +1,7 @@
+/*
+ * The test program of src/core/node. Each suite has its own file, and CK_RUN_SUITE=NAME runs only that one. The
+ * shared fixtures are described in swarms.h and post_office.h.
+ */
 #include "runner.h"
 
 Suite *spellings_suite(void);

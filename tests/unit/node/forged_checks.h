@@ -12,6 +12,7 @@
 /** The source of all random choices. Each test seeds it. */
 extern p2p_random draws;
 
+/** Returns a random integer from 0 to end - 1. */
 uint32_t below(uint32_t end);
 /** Returns the value itself in most cases, and otherwise one close to it. */
 uint32_t near(uint32_t value);

@@ -43,7 +43,7 @@ send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
 }
 
 static int
-answer_packet(p2pi_link *link, p2pi_packet *packet)
+no_reply(p2pi_link *link, p2pi_packet *packet)
 {
     (void)link;
     (void)packet;
@@ -58,7 +58,7 @@ no_origin(p2pi_link *link)
 }
 
 static void
-no_cut(p2pi_link *link)
+no_disconnection(p2pi_link *link)
 {
     (void)link;
 }
@@ -72,9 +72,9 @@ no_reconnection(p2pi_link *link, size_t neighbour)
 static const p2pi_link_vt link_vt = { .packet = make_packet,
                                       .release = release_packet,
                                       .send = send_packet,
-                                      .reply = answer_packet,
+                                      .reply = no_reply,
                                       .origin = no_origin,
-                                      .disconnect = no_cut,
+                                      .disconnect = no_disconnection,
                                       .reconnect = no_reconnection,
                                       .unsent = NULL };
 
@@ -119,7 +119,7 @@ office_put(post_office *self, message l)
 /* ---- nodes */
 
 static void
-settle(post_office *self, uint32_t rank)
+run_until_blocked(post_office *self, uint32_t rank)
 {
     p2pi_machine *m = self->machine[rank];
 
@@ -138,7 +138,7 @@ office_deliver(post_office *self, message *l)
 
         client.arrived(client.user, l->from, l->packet);
         l->packet = NULL;
-        settle(self, l->to);
+        run_until_blocked(self, l->to);
     }
     office_discard(l);
 }
@@ -159,7 +159,7 @@ office_wait(post_office *self, double until)
 {
     self->now = fmax(self->now, until);
     for (uint32_t i = 0; i < OFFICE_NODES_MAX; i++)
-        settle(self, i);
+        run_until_blocked(self, i);
 }
 
 static void

@@ -1,6 +1,7 @@
 /*
- * A few nodes in one thread, whose messages wait at a post office until the caller delivers or discards each. Time
- * passes as the caller lets it.
+ * A network for tests that need control over every message. A few nodes run in one thread, and all that they send
+ * waits in one queue, the "post office", until the test delivers, alters or discards it. The clock advances only in
+ * office_wait().
  */
 #ifndef POST_OFFICE_H
 #define POST_OFFICE_H
@@ -25,12 +26,12 @@ typedef struct post_office {
     p2p_log_fn *on_log; /* NULL: no log */
     p2p_ask_fn *on_ask; /* NULL: the nodes do not reply to enquiries */
     void *user;
-    const p2p_identity *identities; /* by rank; NULL: the nodes have no keys */
-    const char *limits;
+    const p2p_identity *identities;            /* by rank; NULL: the nodes have no keys */
+    const char *limits;                        /* privacy limits of the nodes that start next, such as "rows=1" */
     p2p_table_config tables[OFFICE_NODES_MAX]; /* with the limits at the start of each node */
     p2pi_pool *pool;
     p2pi_machine *machine[OFFICE_NODES_MAX]; /* NULL: it does not run */
-    uint32_t session[OFFICE_NODES_MAX];
+    uint32_t session[OFFICE_NODES_MAX];      /* how often each node has been started */
     office_link link[OFFICE_NODES_MAX];
     message messages[OFFICE_MESSAGES]; /* in the order of sending */
     size_t count;
@@ -46,18 +47,18 @@ p2p_status office_start(post_office *self, uint32_t rank);
 /** End a node without a bye. Its messages in transit still arrive. */
 void office_kill(post_office *self, uint32_t rank);
 
-/** Take a message out of the order; the caller delivers it, puts it back or discards it. */
+/** Remove message i from the queue, where 0 is the oldest. The caller delivers it, puts it back or discards it. */
 message office_take(post_office *self, size_t i);
 message office_copy(const message *l);
-/** At the end of the order. */
+/** Append a message to the queue, or discard it if the queue is full. */
 void office_put(post_office *self, message l);
 void office_discard(message *l);
-/** Hand it over, and let the receiver do what it then can. */
+/** Deliver a message, and run its receiver until it has to wait again. */
 void office_deliver(post_office *self, message *l);
 
-/** Let a time come, and every node do what is due. */
+/** Advance the clock, fire the timers that are due, and run each node until it has to wait again. */
 void office_wait(post_office *self, double until);
-/** When the next node has something to do without a message. */
+/** Returns the time of the earliest timer of any node. */
 double office_due(const post_office *self);
 
 #endif

@@ -32,7 +32,7 @@ swarm_of(size_t n, const char *const *keys)
     return s;
 }
 
-/* Node rank's curvature and centre: fixed, and different for every node. */
+/* The a_i and c_i of quadratic_of(). The constants are arbitrary. */
 static double
 curvature(size_t rank)
 {
@@ -163,7 +163,7 @@ on_log(void *user, int level, size_t rank, const char *line)
     snprintf(o->log + used, sizeof o->log - used, "%d node %zu: %s\n", level, rank, line);
 }
 
-/* Check's messages have a limit. */
+/* Returns only the last 3000 bytes, because Check limits the length of a failure message. */
 const char *
 end_of_log(const outcome *o)
 {
@@ -190,6 +190,12 @@ simulate(p2p_swarm *swarm, const p2p_sim_links *links, outcome *out)
 
     sized.size = sizeof sized;
     return p2p_swarm_run(&config, "sim", &sized, quadratic_of, NULL);
+}
+
+void
+slow_down_node(p2pi_sim_run *run, size_t rank, double factor)
+{
+    p2pi_sim_run_pace(run, rank, factor, 0);
 }
 
 int
