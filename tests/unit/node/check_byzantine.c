@@ -1,6 +1,11 @@
 /*
- * Whole swarms with attackers in them, on quadratics f_i(x) = 1/2 sum_k D_k (x_k - c_ik)^2 that are similar: what
- * honest nodes reach by rules, and by the mean.
+ * Swarms with Byzantine nodes, comparing robust aggregators ("rules") with the plain mean. Node i has f_i(x) = 1/2
+ * sum_k D_k (x_k - c_ik)^2, where D_k ranges from 1 to 4 and the c_i scatter by 0.2 around a common standard normal
+ * vector.
+ *
+ * Errors are relative distances from the honest nodes' optimum, so x_0 = 0 has the error 1. A robust aggregator keeps
+ * a bias of the order of the scatter. All limits on errors are empirical: they separate that bias from the harm that
+ * an attack does to the mean.
  */
 #include "core/attack/hostile_link.h"
 #include "core/node/protocol/components.h"
@@ -13,29 +18,31 @@
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
-static outcome out;
+static const double ROBUST_ERROR_MAX = 0.25; /* slightly above the scatter of the c_i */
 
-/* ---- the world */
+static outcome out; /* the final reports and the log of the latest run */
+
+/* ---- the problem */
 
 static double
-sharpness(size_t k)
+curvature(size_t k)
 {
     return 1 + 3.0 * (double)k / (SWARM_DIM - 1);
 }
 
 static const double *
-middle(size_t rank)
+centre(size_t rank)
 {
-    static double middles[SWARM_NODES_MAX][SWARM_DIM];
+    static double centres[SWARM_NODES_MAX][SWARM_DIM];
     p2p_random random = p2p_random_open(1, 100, 0, P2P_STREAM_DATA);
     double base[SWARM_DIM];
 
     p2p_random_normal(&random, SWARM_DIM, base);
     random = p2p_random_open(1, (uint32_t)rank, 0, P2P_STREAM_DATA);
-    p2p_random_normal(&random, SWARM_DIM, middles[rank]);
+    p2p_random_normal(&random, SWARM_DIM, centres[rank]);
     for (size_t k = 0; k < SWARM_DIM; k++)
-        middles[rank][k] = base[k] + 0.2 * middles[rank][k];
-    return middles[rank];
+        centres[rank][k] = base[k] + 0.2 * centres[rank][k];
+    return centres[rank];
 }
 
 static p2p_status
@@ -46,7 +53,7 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
     (void)idx;
     (void)count;
     for (size_t k = 0; k < x.dim; k++)
-        p2p_vec_set(g, k, sharpness(k) * (p2p_vec_get(x, k) - c[k]));
+        p2p_vec_set(g, k, curvature(k) * (p2p_vec_get(x, k) - c[k]));
     return P2P_OK;
 }
 
@@ -59,7 +66,7 @@ problem_of(void *user, size_t rank, p2p_problem **problem)
     };
 
     (void)user;
-    return p2p_problem_callback(problem, &table, (void *)middle(rank), P2P_F64);
+    return p2p_problem_callback(problem, &table, (void *)centre(rank), P2P_F64);
 }
 
 /* Relative distance of the worst honest node from their optimum. */
@@ -72,7 +79,7 @@ worst_error(size_t nodes, const unsigned char *is_byzantine)
         honest += !is_byzantine[i];
     for (size_t k = 0; k < SWARM_DIM; k++) {
         for (size_t i = 0; i < nodes; i++)
-            best[k] += is_byzantine[i] ? 0 : middle(i)[k] / honest;
+            best[k] += is_byzantine[i] ? 0 : centre(i)[k] / honest;
         norm += best[k] * best[k];
     }
     for (size_t i = 0; i < nodes; i++) {
@@ -89,10 +96,10 @@ worst_error(size_t nodes, const unsigned char *is_byzantine)
 typedef struct {
     const char *topology, *method, *compressor;
     size_t nodes;
-    const char *attackers;
+    const char *attackers; /* their ranks */
 } setting;
 
-/* Infinite where the swarm diverges. */
+/* Runs 150 rounds with this aggregator and attack, and returns worst_error(), or infinity if the swarm diverges. */
 static double
 error_with(const setting *s, const char *rule, const char *attack, const char *transport)
 {
@@ -135,7 +142,7 @@ static const char *const rules[] = { "clipped-gossip:f=2", "cs-plus:f=2", "gts:f
                                      "bridge-t:f=2",       "bridge-m",    "ios:f=2" };
 enum { RULES = sizeof rules / sizeof *rules };
 
-/* byzantine.md, section 8: what the mean suffers, and by what factor every rule is nearer. */
+/* Attacks that break the mean, and the empirical factor by which every robust aggregator must reduce the error. */
 static const struct {
     const char *attack;
     double factor;
@@ -144,6 +151,7 @@ static const struct {
     { "dissensus", 1.8 },         { "bit-flip", 10 },       { "ipm:eps=30", 10 },
 };
 
+/* Each strong attack in each setting. The run with the mean shows that the attack is effective. */
 START_TEST(rules_tolerate_what_breaks_the_mean)
 {
     const setting *s = &settings[_i % SETTINGS];
@@ -155,17 +163,21 @@ START_TEST(rules_tolerate_what_breaks_the_mean)
     for (size_t r = 0; r < RULES; r++) {
         const double error = error_with(s, rules[r], attack, "sim");
 
-        ck_assert_msg(error <= 0.25, "%s on %s, %s, under %s: %g", rules[r], s->topology, s->method, attack, error);
+        ck_assert_msg(error <= ROBUST_ERROR_MAX, "%s on %s, %s, under %s: %g", rules[r], s->topology, s->method,
+                      attack, error);
         ck_assert_msg(error <= mean / strong[_i / SETTINGS].factor, "%s on %s, %s, under %s: %g, the mean %g",
                       rules[r], s->topology, s->method, attack, error, mean);
     }
 }
 END_TEST
 
-/* Rules made for a hub do at each node of a complete graph what they do there. */
+/*
+ * Aggregators designed for a parameter server also work on a complete graph, where each node sees all vectors. They
+ * face a blatant attack, `shift`, and one that hides in the honest scatter, `alie` ("a little is enough").
+ */
 START_TEST(rules_for_hubs_tolerate_it_at_every_node)
 {
-    static const setting worlds[] = { { "complete", "robust-gossip:step=0.05", "identity", 12, "8-9" },
+    static const setting swarms[] = { { "complete", "robust-gossip:step=0.05", "identity", 12, "8-9" },
                                       { "complete", "robust-choco:step=0.05,gossip=1", "qinf:bits=6", 12, "8-9" } };
     static const char *const hub_rules[] = {
         "trimmed-mean:f=2", "median",       "meamed:f=2",     "krum:f=2",
@@ -173,21 +185,21 @@ START_TEST(rules_for_hubs_tolerate_it_at_every_node)
         "mda:f=2",          "mva:f=2",      "caf:f=2",        "nnm:f=2|median",
         "bridge-k:f=2",     "bridge-b:f=2", "arc:f=2|geomed", "bucketing:size=2|median",
     };
-    const setting *s = &worlds[_i];
+    const setting *s = &swarms[_i];
     const double mean = error_with(s, "mean", "shift:offset=20", "sim");
 
     ck_assert_msg(mean > 2.5, "%s: the mean is %g from the optimum", s->method, mean);
     for (size_t r = 0; r < sizeof hub_rules / sizeof *hub_rules; r++) {
-        const double shifted = error_with(s, hub_rules[r], "shift:offset=20", "sim");
-        const double shaded = error_with(s, hub_rules[r], "alie", "sim");
+        const double under_shift = error_with(s, hub_rules[r], "shift:offset=20", "sim");
+        const double under_alie = error_with(s, hub_rules[r], "alie", "sim");
 
-        ck_assert_msg(shifted <= 0.25 && shaded <= 0.25, "%s, %s: %g under shift, %g under alie", s->method,
-                      hub_rules[r], shifted, shaded);
+        ck_assert_msg(under_shift <= ROBUST_ERROR_MAX && under_alie <= ROBUST_ERROR_MAX,
+                      "%s, %s: %g under shift, %g under alie", s->method, hub_rules[r], under_shift, under_alie);
     }
 }
 END_TEST
 
-/* Whatever mixes its neighbours' vectors or estimates does so by the rule. */
+/* Each gossip method must pass all that it receives through the aggregator, or the offset of 20 would show. */
 START_TEST(every_method_that_mixes_takes_a_rule)
 {
     static const struct {
@@ -219,7 +231,9 @@ START_TEST(every_method_that_mixes_takes_a_rule)
 }
 END_TEST
 
-/* Vectors of fewer entries than x are forged too; on a star the hub is honest. */
+/*
+ * rosdhb sends only half of the entries, so the attacks must forge such short vectors too. The star's hub is honest.
+ */
 START_TEST(rosdhb_tolerates_what_breaks_the_mean)
 {
     static const char *const attacks[] = { "ipm:eps=10", "shift:offset=20", "sign-flip:scale=30" };
@@ -232,11 +246,11 @@ START_TEST(rosdhb_tolerates_what_breaks_the_mean)
     const double error = error_with(&s, "nnm:f=2|trimmed-mean:f=2", attacks[_i % 3], "sim");
 
     ck_assert_msg(mean > 0.5, "the mean on %s under %s is %g from the optimum", s.topology, attacks[_i % 3], mean);
-    ck_assert_msg(error <= 0.25, "%s under %s: %g", s.topology, attacks[_i % 3], error);
+    ck_assert_msg(error <= ROBUST_ERROR_MAX, "%s under %s: %g", s.topology, attacks[_i % 3], error);
 }
 END_TEST
 
-/* Attacks whose harm is small, or that no honest node takes in. */
+/* These attacks are mild or their messages are discarded, so there is no comparison with the mean. */
 START_TEST(rules_tolerate_the_weaker_attacks)
 {
     static const char *const weak[] = { "alie",         "ipm",    "mimic",  "zero",
@@ -247,12 +261,15 @@ START_TEST(rules_tolerate_the_weaker_attacks)
     for (size_t r = 0; r < RULES; r++) {
         const double error = error_with(s, rules[r], attack, "sim");
 
-        ck_assert_msg(error <= 0.25, "%s on %s, %s, under %s: %g", rules[r], s->topology, s->method, attack, error);
+        ck_assert_msg(error <= ROBUST_ERROR_MAX, "%s on %s, %s, under %s: %g", rules[r], s->topology, s->method,
+                      attack, error);
     }
 }
 END_TEST
 
-/* Attackers that know everything wait for the honest, in threads as in the simulator. */
+/*
+ * An omniscient attacker waits for the honest vectors, so even on threads the honest nodes 0 to 7 are reproducible.
+ */
 START_TEST(threads_do_what_the_simulator_does)
 {
     static const char *const attacks[] = { "sign-flip", "alie", "ipm", "mimic", "dissensus", "equivocate" };
@@ -266,7 +283,7 @@ START_TEST(threads_do_what_the_simulator_does)
 }
 END_TEST
 
-/* They are passed over, and that others are missing is held against who sent them. */
+/* The attackers replay old vectors instead of new ones. They are blamed, and nodes 0 to 7 complete all 150 rounds. */
 START_TEST(old_messages_do_not_hold_up_a_round)
 {
     error_with(&settings[0], "nna:f=2", "replay", "sim");
@@ -277,6 +294,7 @@ START_TEST(old_messages_do_not_hold_up_a_round)
 }
 END_TEST
 
+/* Both attackers send no vectors, and are dropped after the round-timeout of 0.5 s. */
 START_TEST(a_silent_node_becomes_absent)
 {
     error_with(&settings[2], "nna:f=2", "silent", "sim");
@@ -286,7 +304,7 @@ START_TEST(a_silent_node_becomes_absent)
 }
 END_TEST
 
-/* Duals are held at both ends of an edge, which an attacker does not keep to: the others must not fail. */
+/* cold assumes that the dual vectors of an edge cancel. An attacker breaks that, but must not make any node fail. */
 START_TEST(attackers_in_methods_without_rules_do_not_end_them)
 {
     static const setting duals = {
@@ -301,8 +319,12 @@ END_TEST
 
 /* ---- control messages, of which one must not end or falsify the run of the others */
 
-enum { CROWD = 5, LAST = 600 };
+enum { NODES = 5, ROUNDS = 600 };
 
+/*
+ * The attacker claims that the swarm has diverged or converged, announces a skip to the last round, asks to restore
+ * its edges near the end, announces a stop round, or declares L = 1e12 so that the steps would vanish.
+ */
 typedef enum { DIVERGED, ENDED, SKIP, RESTORE, STOP, CONSTANTS, TACTICS } control_tactic;
 
 static size_t attacker;
@@ -320,7 +342,7 @@ problem_with_constants(void *user, size_t rank, p2p_problem **problem)
                                    .convexity = 1 };
 
     (void)user;
-    return p2p_problem_callback(problem, &table, (void *)middle(rank), P2P_F64);
+    return p2p_problem_callback(problem, &table, (void *)centre(rank), P2P_F64);
 }
 
 static void
@@ -328,7 +350,7 @@ send_forged(p2pi_machine *m, control_tactic tactic)
 {
     const p2pi_bye diverged = { .end = P2P_END_FAILED, .status = P2P_EDIVERGED, .reason = "node 2: false" };
     const p2pi_bye ended = { .end = P2P_END_TOLERANCE };
-    const p2pi_skip skip = { m->node.round + 4, LAST - 1 };
+    const p2pi_skip skip = { .at = m->node.round + 4, .to = ROUNDS - 1 };
 
     for (size_t i = 0; i < m->node.near.degree; i++) {
         uint8_t bytes[P2PI_CONTROL_MAX];
@@ -344,24 +366,28 @@ send_forged(p2pi_machine *m, control_tactic tactic)
                                                .attempt = m->node.edges[i].attempt + 1 };
             const p2pi_kind kind = m->node.rank < m->node.near.peers[i] ? P2PI_RESTORE : P2PI_DROPPED;
 
-            p2pi_outbox_control(m->outbox, i, kind, LAST - 5, bytes, p2pi_edge_message_write(bytes, &notice));
+            p2pi_outbox_control(m->outbox, i, kind, ROUNDS - 5, bytes, p2pi_edge_message_write(bytes, &notice));
         }
     }
     if (tactic == STOP)
         p2pi_termination_merge_stop(&m->termination, m->node.round + 6);
 }
 
+/*
+ * The last or the first of five nodes tries each tactic, in round 50 unless it concerns start-up. With f = 1, a claim
+ * needs two senders, so the others must compute every round and end near their optimum.
+ */
 START_TEST(one_control_message_ends_no_other_node)
 {
     const control_tactic tactic = (control_tactic)(_i % TACTICS);
-    unsigned char is_byzantine[CROWD] = { 0 };
-    p2p_swarm *s = swarm_of(CROWD, KEYS("topology=complete", "method=robust-gossip", "compressor=identity",
+    unsigned char is_byzantine[NODES] = { 0 };
+    p2p_swarm *s = swarm_of(NODES, KEYS("topology=complete", "method=robust-gossip", "compressor=identity",
                                         "aggregator=trimmed-mean:f=1", "rounds=600", "connect-timeout=5"));
     const p2p_sim_links links = { .latency = 0.001, .compute = 0.0005 };
     p2p_node_config config = config_of(s, &out);
     p2pi_sim_run *run;
 
-    attacker = _i < TACTICS ? CROWD - 1 : 0;
+    attacker = _i < TACTICS ? NODES - 1 : 0;
     attacker_smoothness = tactic == CONSTANTS ? 1e12 : 4;
     is_byzantine[attacker] = 1;
     ck_ok(p2pi_sim_run_new(&run, &config, &links, problem_with_constants, NULL));
@@ -370,18 +396,18 @@ START_TEST(one_control_message_ends_no_other_node)
     send_forged(p2pi_sim_run_machine(run, attacker), tactic);
     while (p2pi_sim_run_step(run))
         continue;
-    for (size_t i = 0; i < CROWD; i++) {
+    for (size_t i = 0; i < NODES; i++) {
         char skips[32];
 
         if (i == attacker)
             continue;
         snprintf(skips, sizeof skips, "node %zu: rounds ", i);
-        ck_with_log(&out, out.end[i] == P2P_END_ROUNDS && out.round[i] == LAST,
+        ck_with_log(&out, out.end[i] == P2P_END_ROUNDS && out.round[i] == ROUNDS,
                     "tactic %d: node %zu ended by %d after %u rounds", tactic, i, (int)out.end[i], out.round[i]);
         ck_with_log(&out, strstr(out.log, skips) == NULL, "tactic %d: node %zu has left out rounds", tactic, i);
     }
-    ck_with_log(&out, worst_error(CROWD, is_byzantine) < 0.1, "tactic %d: %g from the optimum", tactic,
-                worst_error(CROWD, is_byzantine));
+    ck_with_log(&out, worst_error(NODES, is_byzantine) < 0.1, "tactic %d: %g from the optimum", tactic,
+                worst_error(NODES, is_byzantine));
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);
 }
@@ -389,6 +415,7 @@ END_TEST
 
 /* ---- and honest nodes still end together, and find each other again */
 
+/* Runs eight honest nodes, which tolerate one attacker, to round 20. */
 static p2pi_sim_run *
 start_robust(p2p_swarm **s, const char *rounds)
 {
@@ -416,7 +443,7 @@ finish_robust(p2pi_sim_run *run, p2p_swarm *s)
     p2p_swarm_destroy(&s);
 }
 
-/* The last node is asked half a second later, many rounds after the others. */
+/* The last node is asked half a second later, many rounds after the others. All must still stop in the same round. */
 START_TEST(a_request_to_all_ends_all_after_one_round)
 {
     p2p_swarm *s;
@@ -435,6 +462,7 @@ START_TEST(a_request_to_all_ends_all_after_one_round)
 }
 END_TEST
 
+/* A single node could be an attacker, so its request to stop does not bind the others. */
 START_TEST(a_request_to_one_ends_that_one)
 {
     p2p_swarm *s;
@@ -448,7 +476,10 @@ START_TEST(a_request_to_one_ends_that_one)
 }
 END_TEST
 
-/* One half has done twice as many rounds when the partition ends. */
+/*
+ * The swarm is split in two, and one half is frozen for 2 s, so it is far behind when the partition heals. Four
+ * neighbours confirm the later round, which is more than f, and all edges must come up again.
+ */
 START_TEST(halves_find_each_other_again)
 {
     static const unsigned char sides[8] = { 0, 0, 0, 0, 1, 1, 1, 1 };
@@ -483,7 +514,10 @@ keep_reply(p2pi_link *link, p2pi_packet *packet)
     return 1;
 }
 
-/* Replies are refusals and health records, and no attack changes them. */
+/*
+ * Replies are refusals and health records, and no attack changes them. The inner link has no `send`, so the test
+ * would crash if the vector were passed on.
+ */
 START_TEST(a_silent_attacker_still_replies)
 {
     static const p2pi_link_vt only_replies = { .reply = keep_reply };
@@ -507,6 +541,7 @@ END_TEST
 
 /* ---- what is asked for */
 
+/* The syntax is ATTACK@RANKS, and the attackers must be fewer than half of the eight nodes. */
 START_TEST(attackers_are_parsed)
 {
     unsigned char is_byzantine[8];
@@ -529,6 +564,7 @@ START_TEST(attackers_are_parsed)
 }
 END_TEST
 
+/* An attack that cannot work is an error, because the run would otherwise seem to have withstood it. */
 START_TEST(impossible_attacks_are_refused)
 {
     static const struct {

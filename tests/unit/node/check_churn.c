@@ -1,12 +1,18 @@
-/* Every gossip method among nodes that are killed, started again, stopped and cut off: at the end, the optimum of
- * all. */
+/*
+ * Methods under churn, in which the simulator kills and restarts, pauses or isolates random nodes. `churn` is the
+ * number of faults, and `churn_every` and `churn_for` are their mean interval and duration in seconds. A gradient
+ * takes 1 ms, so the faults end well before the run does.
+ *
+ * The swarm must then reach the optimum of all its quadratics (swarms.h). State that a fault has left inconsistent
+ * would shift the fixed point permanently, which limits such as 1e-9 detect.
+ */
 #include "swarms.h"
 
 #include <malloc.h>
 #include <math.h>
 #include <p2popt/random.h>
 
-static outcome undisturbed, out;
+static outcome undisturbed, out; /* the records of a run without faults, and of one with them */
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
@@ -46,8 +52,9 @@ static const struct {
     { "method=robust-choco", "compressor=qinf:bits=4" },
 };
 
+/* The largest distance of any of the eight nodes from the optimum. */
 static double
-worst(const outcome *o)
+worst_distance(const outcome *o)
 {
     double distance = 0;
 
@@ -56,6 +63,7 @@ worst(const outcome *o)
     return distance;
 }
 
+/* All eight nodes have completed their rounds, with all edges up. */
 static void
 expect_all(const outcome *o)
 {
@@ -66,7 +74,7 @@ expect_all(const outcome *o)
     }
 }
 
-/* What the method itself leaves to the optimum may be twice as much after a life with faults, and no more. */
+/* An exact method must come within 1e-9. An inexact one, such as dgd, may have twice its error without faults. */
 START_TEST(the_optimum_is_that_of_all)
 {
     static const p2p_sim_links quiet = { .compute = 0.001 },
@@ -75,45 +83,49 @@ START_TEST(the_optimum_is_that_of_all)
                                     "rounds=3000", "round-timeout=0.1"));
 
     ck_ok(simulate(s, &rough, &out));
-    if (worst(&out) > 1e-9)
+    if (worst_distance(&out) > 1e-9)
         ck_ok(simulate(s, &quiet, &undisturbed));
     expect_all(&out);
     ck_log(&out, "joining a swarm that is already running");
     ck_log(&out, "all 8 nodes are reachable again");
-    ck_with_log(&out, worst(&out) <= fmax(1e-9, 2 * worst(&undisturbed)),
-                "%s: %g from the optimum, without faults %g", methods[_i].method, worst(&out), worst(&undisturbed));
+    ck_with_log(&out, worst_distance(&out) <= fmax(1e-9, 2 * worst_distance(&undisturbed)),
+                "%s: %g from the optimum, without faults %g", methods[_i].method, worst_distance(&out),
+                worst_distance(&undisturbed));
     p2p_swarm_destroy(&s);
 }
 END_TEST
 
-#define ROUGH(faults, every, lasting)                                                                                \
-    {                                                                                                                \
-        .compute = 0.001, .churn = (faults), .churn_every = (every), .churn_for = (lasting)                          \
-    }
-
-/* Schedules in which the swarm once did not find together again: states and greetings lost, all chasing all. */
+/*
+ * Regression seeds with overlapping faults, in which hellos or edge states are lost, or nodes chase each other's
+ * rounds.
+ */
 START_TEST(every_node_rejoins)
 {
     static const struct {
         const char *topology, *seed;
         p2p_sim_links links;
     } cases[] = {
-        { "topology=torus:rows=2,cols=4", "seed=1", ROUGH(20, 0.2, 0.3) },
-        { "topology=torus:rows=2,cols=4", "seed=8", ROUGH(20, 0.2, 0.3) },
-        { "topology=ring", "seed=25", ROUGH(20, 0.2, 0.3) },
-        { "topology=ring", "seed=29", ROUGH(20, 0.2, 0.3) },
-        { "topology=path", "seed=52", ROUGH(30, 0.1, 0.2) },
+        { "topology=torus:rows=2,cols=4",
+          "seed=1",
+          { .compute = 0.001, .churn = 20, .churn_every = 0.2, .churn_for = 0.3 } },
+        { "topology=torus:rows=2,cols=4",
+          "seed=8",
+          { .compute = 0.001, .churn = 20, .churn_every = 0.2, .churn_for = 0.3 } },
+        { "topology=ring", "seed=25", { .compute = 0.001, .churn = 20, .churn_every = 0.2, .churn_for = 0.3 } },
+        { "topology=ring", "seed=29", { .compute = 0.001, .churn = 20, .churn_every = 0.2, .churn_for = 0.3 } },
+        { "topology=path", "seed=52", { .compute = 0.001, .churn = 30, .churn_every = 0.1, .churn_for = 0.2 } },
     };
     p2p_swarm *s = swarm_of(8, KEYS("method=cold", "compressor=qinf:bits=2", cases[_i].topology, cases[_i].seed,
                                     "rounds=8000", "round-timeout=0.1"));
 
     ck_ok(simulate(s, &cases[_i].links, &out));
     expect_all(&out);
-    ck_with_log(&out, worst(&out) < 1e-9, "%g from the optimum", worst(&out));
+    ck_with_log(&out, worst_distance(&out) < 1e-9, "%g from the optimum", worst_distance(&out));
     p2p_swarm_destroy(&s);
 }
 END_TEST
 
+/* Methods in which all nodes hold the same model, as with a parameter server (the "hub"). */
 static const struct {
     const char *method, *compressor;
 } over_a_hub[] = {
@@ -128,8 +140,8 @@ static const struct {
 enum { OVER_A_HUB = sizeof over_a_hub / sizeof *over_a_hub };
 
 /*
- * Nodes around a hub make the same steps of the same model: a worker that was away takes over what it has missed. Without
- * its hub a star ends, so the seeds are those of faults that befall workers.
+ * A worker of a star that was away must fetch the common state that it has missed. A star cannot run without its hub,
+ * so the test tries seeds until two runs have succeeded with a restored edge.
  */
 START_TEST(a_worker_comes_back_to_the_same_model)
 {
@@ -146,8 +158,8 @@ START_TEST(a_worker_comes_back_to_the_same_model)
         if (simulate(s, &rough, &out) == P2P_OK && strstr(out.log, "is back from round") != NULL) {
             back++;
             expect_all(&out);
-            ck_with_log(&out, worst(&out) < 1e-6, "%s, seed %d: %g from the optimum", over_a_hub[_i].method, seed,
-                        worst(&out));
+            ck_with_log(&out, worst_distance(&out) < 1e-6, "%s, seed %d: %g from the optimum", over_a_hub[_i].method,
+                        seed, worst_distance(&out));
         }
         p2p_swarm_destroy(&s);
     }
@@ -155,7 +167,10 @@ START_TEST(a_worker_comes_back_to_the_same_model)
 }
 END_TEST
 
-/* Where each repeats the hub's part, some have a lost node's last vector and others not: they follow one of them. */
+/*
+ * On a complete graph, each node replicates the server. Only some may get the last vector of a failing node, so the
+ * replicas diverge until they copy a leader's. They must end bitwise equal.
+ */
 START_TEST(nodes_that_repeat_the_hub_agree_again)
 {
     static const p2p_sim_links rough = { .compute = 0.001, .churn = 3, .churn_every = 0.05, .churn_for = 0.2 };
@@ -166,7 +181,8 @@ START_TEST(nodes_that_repeat_the_hub_agree_again)
     ck_log(&out, "is back from round");
     expect_all(&out);
     ck_with_log(&out, spread_of(&out, 8) == 0, "%s: %g apart", over_a_hub[_i].method, spread_of(&out, 8));
-    ck_with_log(&out, worst(&out) < 1e-6, "%s: %g from the optimum", over_a_hub[_i].method, worst(&out));
+    ck_with_log(&out, worst_distance(&out) < 1e-6, "%s: %g from the optimum", over_a_hub[_i].method,
+                worst_distance(&out));
     p2p_swarm_destroy(&s);
 }
 END_TEST
@@ -174,6 +190,7 @@ END_TEST
 /*
  * Each node has its own momentum, and the method is not exact. Its error oscillates by a factor of three even without
  * faults, so the test compares means over several last rounds. The faults of this seed spare the root of the star.
+ * The factor 1.5 is an empirical margin.
  */
 START_TEST(demo_has_one_model_after_failures)
 {
@@ -192,15 +209,15 @@ START_TEST(demo_has_one_model_after_failures)
         ck_log(&out, "is back from round");
         expect_all(&out);
         ck_with_log(&out, spread_of(&out, 8) == 0, "%g apart", spread_of(&out, 8));
-        error += worst(&out) / ENDS;
-        usual += worst(&undisturbed) / ENDS;
+        error += worst_distance(&out) / ENDS;
+        usual += worst_distance(&undisturbed) / ENDS;
         p2p_swarm_destroy(&s);
     }
     ck_with_log(&out, error < 1.5 * usual, "%g from the optimum, without faults %g", error, usual);
 }
 END_TEST
 
-static p2p_data *shards[5];
+static p2p_data *shards[5]; /* the data of each node: 8 random rows */
 
 static p2p_status
 logistic_of(void *user, size_t rank, p2p_problem **problem)
@@ -221,11 +238,15 @@ run_logistic(const char *method, const char *rounds, p2p_sim_links links, outcom
     p2p_swarm_destroy(&s);
 }
 
-/* A node that restarts learns its Hessian again. The mean must not contain its former one. */
+/*
+ * A node that restarts learns its Hessian again. The mean must not contain its former one. The reference is an
+ * undisturbed run of another Newton method.
+ */
 START_TEST(newton_methods_are_exact_after_rejoins)
 {
     static const char *const newton[] = { "method=newton-3pc-pp", "method=newton-3pc-bc", "method=fednl" };
-    static const p2p_sim_links quiet = { .compute = 0.001 }, rough = ROUGH(4, 0.02, 0.1);
+    static const p2p_sim_links quiet = { .compute = 0.001 },
+                               rough = { .compute = 0.001, .churn = 4, .churn_every = 0.02, .churn_for = 0.1 };
     static const double labels[8] = { 1, -1, 1, -1, 1, -1, 1, -1 };
     p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_DATA);
     double rows[8 * SWARM_DIM];
@@ -245,6 +266,7 @@ START_TEST(newton_methods_are_exact_after_rejoins)
 }
 END_TEST
 
+/* One message in 5000 is lost. The limit is empirical, and loose because the losses continue to the last round. */
 START_TEST(lost_messages_are_made_up_for)
 {
     static const p2p_sim_links leaky = { .latency = 0.001, .loss = 0.0002 };
@@ -252,11 +274,12 @@ START_TEST(lost_messages_are_made_up_for)
 
     ck_ok(simulate(s, &leaky, &out));
     ck_log(&out, "is back from round");
-    ck_with_log(&out, worst(&out) < 1e-2, "%g from the optimum", worst(&out));
+    ck_with_log(&out, worst_distance(&out) < 1e-2, "%g from the optimum", worst_distance(&out));
     p2p_swarm_destroy(&s);
 }
 END_TEST
 
+/* Without latency or computing time, the virtual clock would never reach the first fault. */
 START_TEST(faults_need_time)
 {
     static const p2p_sim_links links = { .churn = 1, .churn_every = 1, .churn_for = 1 };
@@ -274,20 +297,21 @@ enum { EARLY = 1000, LONG = 100 * EARLY };
 static size_t held[2]; /* bytes of the heap after EARLY rounds, and just before the end */
 
 static void
-weigh(void *user, const p2p_report *r)
+measure_heap(void *user, const p2p_report *r)
 {
     (void)user;
     if (r->rank == 0 && (r->round == EARLY || r->round == LONG - EARLY))
         held[r->round > EARLY] = mallinfo2().uordblks;
 }
 
+/* The heap may grow by 2 % over 98,000 rounds. A leak of one allocation per round would add megabytes. */
 START_TEST(a_long_run_holds_no_more_than_a_short_one)
 {
     static const p2p_sim_links links = { .size = sizeof links, .latency = 0.001 };
     p2p_swarm *s = swarm_of(3, KEYS("method=cold", "compressor=qinf:bits=2", "topology=path", "rounds=100000"));
     p2p_node_config config = config_of(s, &out);
 
-    config.on_report = weigh;
+    config.on_report = measure_heap;
     config.report_every = EARLY;
     ck_ok(p2p_swarm_run(&config, "sim", &links, quadratic_of, NULL));
     ck_assert_msg(held[1] <= held[0] + held[0] / 50, "%zu bytes after %d rounds, %zu after %d", held[0], EARLY,

@@ -1,4 +1,10 @@
-/* Three sites with raw tables reach the model of the pooled table, or name the difference of their columns. */
+/*
+ * Three sites with raw tables reach the model of the pooled table, or name the difference of their columns.
+ *
+ * At start-up, the sites add up the names, levels and sums of their columns over a tree, in COLUMNS messages. Node 0
+ * sends the result back, so that all scale and encode their rows in the same way. Site i reads the file i.csv, which
+ * holds tables[i] unless the test overwrites it.
+ */
 #include "core/node/protocol/components.h"
 #include "core/swarm/description.h"
 #include "core/wire/header.h"
@@ -23,14 +29,18 @@ static const char *const tables[] = {
     "dose;town;time;kind\nNA;Bonn;1000000007,5;fir\nNA;Ulm;1000000003;fir\n",
     ",town,kind,dose,time\n0,,ash,5,1000000000\n1,,oak,7,?\n2,,ash,-1,1000000009\n3,,,1,1\n",
 };
+/* The same rows in one file, without the last one of site 2, which has no label. */
 static const char pooled_table[] =
     "kind,time,town,dose\noak,1000000001,Ulm,2\nash,1000000004,Hof,\noak,1000000002,Ulm,0\n"
     "fir,1000000007.5,Bonn,\nfir,1000000003,Ulm,\n"
     "ash,1000000000,,5\noak,,,7\nash,1000000009,,-1\n";
 
+/* Three classes, times the features: time, dose and three towns. */
+enum { PARAMETERS = 3 * 5 };
+
 static post_office office;
 static p2p_swarm *swarms[OFFICE_NODES];
-static outcome said;
+static outcome said; /* only its log is used */
 /* Sees each COLUMNS message, and returns 0 to lose it. */
 static int (*meddle)(message *l);
 
@@ -63,12 +73,18 @@ close_sites(void)
 }
 
 static void
-start(uint32_t first, uint32_t last)
+start_ranks(uint32_t first, uint32_t last)
 {
     for (uint32_t rank = first; rank <= last; rank++) {
         office.swarm = swarms[rank];
         ck_ok(office_start(&office, rank));
     }
+}
+
+static void
+start_all(void)
+{
+    start_ranks(0, OFFICE_NODES - 1);
 }
 
 static int
@@ -81,6 +97,7 @@ have_reached(uint32_t round)
     return 1;
 }
 
+/* Delivers the oldest message after 10 ms, or lets 0.25 s pass if there is none. */
 static void
 step(void)
 {
@@ -105,6 +122,12 @@ run_to(uint32_t round)
     ck_with_log(&said, have_reached(round), "round %u is not reached", round);
 }
 
+static void
+run_to_end(void)
+{
+    run_to(UINT32_MAX);
+}
+
 /* The gradient of the pooled table vanishes at the result of each node. scale NULL: the scaling of node 0 counts. */
 static void
 check_optimum(const char *scale)
@@ -113,7 +136,7 @@ check_optimum(const char *scale)
     p2p_problem *problem;
     p2p_data *all;
     char path[96];
-    double g[15];
+    double g[PARAMETERS];
 
     write_text("all.csv", pooled_table);
     snprintf(path, sizeof path, "csv:" OPTIONS "%s:all.csv", scale != NULL ? scale : "none");
@@ -124,8 +147,8 @@ check_optimum(const char *scale)
         ck_assert_str_eq(p2pi_machine_look(office.machine[i]).message, "");
         ck_assert_mem_eq(p2p_data_schema(p2pi_machine_data(office.machine[i]))->site_rows, rows, sizeof rows);
         ck_ok(p2p_problem_grad(problem, p2pi_machine_solution(office.machine[i]), NULL, 0,
-                               (p2p_vec){ g, 15, P2P_F64 }));
-        for (int k = 0; k < 15; k++)
+                               (p2p_vec){ g, PARAMETERS, P2P_F64 }));
+        for (int k = 0; k < PARAMETERS; k++)
             ck_with_log(&said, fabs(g[k]) < 1e-7, "node %d: gradient %g", i, g[k]);
     }
     p2p_problem_destroy(&problem);
@@ -140,12 +163,14 @@ check_failure(uint32_t rank, const char *part)
     ck_assert_msg(strstr(message, part) != NULL, "node %u: \"%s\"", rank, message);
 }
 
+/* Nodes 0, 1 and 2 receive no COLUMNS message for the first 3, 7 and 11 s. */
 static int
 lose_at_first(message *l)
 {
     return office.now > 3 + 4 * l->to;
 }
 
+/* The files differ in their separators, column order and missing values. Cases 3 to 5 also need retransmissions. */
 START_TEST(sites_reach_the_pooled_model)
 {
     static const char *const topologies[] = { "topology=path", "topology=star", "topology=complete" };
@@ -153,31 +178,34 @@ START_TEST(sites_reach_the_pooled_model)
 
     describe_sites(topologies[_i % 3], scale);
     meddle = _i >= 3 ? lose_at_first : NULL;
-    start(0, 2);
-    run_to(UINT32_MAX);
+    start_all();
+    run_to_end();
     check_optimum(scale);
     ck_assert_ptr_null(strstr(said.log, "do not include"));
 }
 END_TEST
 
-/* Each site restarts during the handshakes, at each stage of the pooling, and in the rounds. */
+/*
+ * Each site restarts during the handshakes, at each stage of the pooling, and in the rounds. `steps` gives these
+ * moments as numbers of delivered messages.
+ */
 START_TEST(a_site_restarts)
 {
     static const int steps[] = { 8, 14, 18, 21, 24, 27, 200 };
     const uint32_t rank = (uint32_t)_i % 3;
 
     describe_sites("topology=complete", "standard");
-    start(0, 2);
+    start_all();
     for (int i = 0; i < steps[_i / 3]; i++)
         step();
     office_kill(&office, rank);
-    start(rank, rank);
-    run_to(UINT32_MAX);
+    start_ranks(rank, rank);
+    run_to_end();
     check_optimum("standard");
 }
 END_TEST
 
-/* The site at the end of a path returns with fewer rows, and then with more. */
+/* Site 2, at the end of a path, begins with three rows and restarts with one and then with two. */
 START_TEST(all_sites_learn_the_rows_of_a_new_table)
 {
     static const char *const edited[] = { "kind,time,town,dose\noak,1,Ulm,2\n",
@@ -187,12 +215,12 @@ START_TEST(all_sites_learn_the_rows_of_a_new_table)
     write_text("0.csv", "kind,time,town,dose\noak,1,Ulm,2\nash,4,Hof,1\n");
     write_text("1.csv", "kind,time,town,dose\noak,3,Ulm,1\nash,2,Hof,2\n");
     write_text("2.csv", "kind,time,town,dose\noak,2,Ulm,3\nash,1,Hof,1\noak,4,Hof,2\n");
-    start(0, 2);
+    start_all();
     run_to(20);
     for (uint32_t k = 0; k < 2; k++) {
         office_kill(&office, 2);
         write_text("2.csv", edited[k]);
-        start(2, 2);
+        start_ranks(2, 2);
         run_to(100 * (k + 1));
         for (int i = 0; i < OFFICE_NODES; i++)
             ck_assert_uint_eq(p2p_data_schema(p2pi_machine_data(office.machine[i]))->site_rows[2], k + 1);
@@ -200,14 +228,15 @@ START_TEST(all_sites_learn_the_rows_of_a_new_table)
 }
 END_TEST
 
+/* Sites 0 and 1 begin on their own, and site 2 starts in round 20. */
 static void
 start_latecomer(void)
 {
     for (int i = 0; i < OFFICE_NODES; i++)
         swarms[i]->values.min_nodes = 2;
-    start(0, 1);
+    start_ranks(0, 1);
     run_to(20);
-    start(2, 2);
+    start_ranks(2, 2);
 }
 
 static void
@@ -216,9 +245,10 @@ run_with_latecomer(const char *table)
     describe_sites("topology=path", "standard");
     write_text("2.csv", table);
     start_latecomer();
-    run_to(UINT32_MAX);
+    run_to_end();
 }
 
+/* The scaling is fixed once the rounds begin. The result must be the optimum of all rows under that scaling. */
 START_TEST(a_latecomer_takes_the_scaling_of_the_swarm)
 {
     run_with_latecomer(tables[2]);
@@ -227,6 +257,9 @@ START_TEST(a_latecomer_takes_the_scaling_of_the_swarm)
 }
 END_TEST
 
+/*
+ * A new town would add parameters to the model, so the latecomer fails while the others complete their 1000 rounds.
+ */
 START_TEST(a_latecomer_cannot_add_a_level)
 {
     run_with_latecomer("kind,time,town,dose\noak,1,Kiel,2\n");
@@ -249,31 +282,34 @@ static const struct {
     { "2.csv", "oak,5,Ulm,2\n", "node 2 has a file without a header, node 1 has a file with a header" },
 };
 
+/* Site 2 has an incompatible file or data option. Even site 0, which is not its neighbour, must give the reason. */
 START_TEST(all_sites_learn_a_difference)
 {
     describe_sites("topology=path", "range");
     write_text("2.csv", different[_i].table);
     if (different[_i].data != NULL)
         strcpy(swarms[2]->values.data.s, different[_i].data);
-    start(0, 2);
-    run_to(UINT32_MAX);
+    start_all();
+    run_to_end();
     for (uint32_t rank = 0; rank < OFFICE_NODES; rank++)
         check_failure(rank, different[_i].message);
 }
 END_TEST
 
+/* Site 2 never starts, and site 1 crashes after its handshake. Site 0 gives up after the connect-timeout. */
 START_TEST(a_missing_site_ends_the_wait_for_its_columns)
 {
     describe_sites("topology=path", "range");
-    start(0, 1);
+    start_ranks(0, 1);
     for (int i = 0; i < 20; i++)
         step();
     office_kill(&office, 1);
-    run_to(UINT32_MAX);
+    run_to_end();
     check_failure(0, "after 60 s: node 1, which is silent; if the network is slow, raise connect-timeout");
 }
 END_TEST
 
+/* Fails the test if a message reveals the town Kiel. */
 static int
 forbid_level(message *l)
 {
@@ -282,9 +318,14 @@ forbid_level(message *l)
     return 1;
 }
 
+/* Privacy limits. Both allow tiny tables, but the first keeps the default that a level needs three rows. */
 #define ONLY_LEVELS "rows=1"
 #define NO_LIMIT "rows=1,level-rows=1"
 
+/*
+ * Site _i has only two rows from Kiel. All sites must learn why it refuses, but not the name of the town. The limit
+ * of 2 s shows that they were told, and did not wait for a timeout.
+ */
 START_TEST(a_rare_level_stays_at_its_site)
 {
     static const char *const files[] = { "0.csv", "1.csv", "2.csv" };
@@ -294,9 +335,9 @@ START_TEST(a_rare_level_stays_at_its_site)
     meddle = forbid_level;
     for (uint32_t rank = 0; rank < OFFICE_NODES; rank++) {
         office.limits = rank == (uint32_t)_i ? ONLY_LEVELS : NO_LIMIT;
-        start(rank, rank);
+        start_ranks(rank, rank);
     }
-    run_to(UINT32_MAX);
+    run_to_end();
     ck_assert_double_lt(office.now, 2);
     for (uint32_t rank = 0; rank < OFFICE_NODES; rank++) {
         check_failure(rank, "column \"town\" has a level with fewer than 3 rows");
@@ -307,7 +348,10 @@ END_TEST
 
 static const char *const without_header[] = { "oak,7,Kiel\noak,1,Ulm\nash,3,Ulm\n", "oak,Kiel\noak,Ulm\nash,Ulm\n" };
 
-/* The configuration declares the first row a header. In the second file, the reader would also guess that it is. */
+/*
+ * Site 1 has no header, so sending its "column names" would reveal a row. The configuration declares the first row a
+ * header. In the second file, the reader would also guess that it is.
+ */
 START_TEST(a_row_does_not_leave_its_site_as_names)
 {
     describe_sites("topology=path", "range");
@@ -316,14 +360,15 @@ START_TEST(a_row_does_not_leave_its_site_as_names)
     meddle = forbid_level;
     for (uint32_t rank = 0; rank < OFFICE_NODES; rank++) {
         office.limits = rank == 1 ? ONLY_LEVELS : NO_LIMIT;
-        start(rank, rank);
+        start_ranks(rank, rank);
     }
-    run_to(UINT32_MAX);
+    run_to_end();
     for (uint32_t rank = 0; rank < OFFICE_NODES; rank++)
         check_failure(rank, "node 1: the first line of its file looks like a data row");
 }
 END_TEST
 
+/* The names 800 and 400 look like a data row, but are accepted once the limit on levels is lifted. */
 START_TEST(an_operator_can_allow_numbers_as_names)
 {
     describe_sites("topology=path", "range");
@@ -332,24 +377,31 @@ START_TEST(an_operator_can_allow_numbers_as_names)
     for (int i = 0; i < OFFICE_NODES; i++)
         strcpy(swarms[i]->values.data.s, i ? "csv:label=1,header=yes:1.csv" : "csv:label=1,header=yes:0.csv");
     office.limits = NO_LIMIT;
-    start(0, 2);
+    start_all();
     run_to(5);
     ck_assert_uint_ge(p2pi_machine_look(office.machine[0]).round, 5);
 }
 END_TEST
 
+/*
+ * Site 0 refuses while it is alone. It may try to tell its neighbours for at most P2PI_NOTICE_SECONDS = 10 s, and not
+ * for the connect-timeout of 60 s.
+ */
 START_TEST(a_site_with_a_rare_level_does_not_wait_long)
 {
     describe_sites("topology=path", "range");
     office.limits = ONLY_LEVELS;
-    start(0, 0);
-    run_to(UINT32_MAX);
+    start_ranks(0, 0);
+    run_to_end();
     ck_assert_double_lt(office.now, 11);
     check_failure(0, "`limits` level-rows=1");
 }
 END_TEST
 
-/* The site at the end of the path starts with the others, or joins them later. */
+/*
+ * The doses of site 2 are ten times those of the others. The site at the end of the path starts with the others, or
+ * joins them later.
+ */
 START_TEST(all_sites_learn_of_other_units)
 {
     describe_sites("topology=path", "standard");
@@ -357,7 +409,7 @@ START_TEST(all_sites_learn_of_other_units)
     write_text("1.csv", "kind,dose\noak,2.5\nash,1\noak,3\nash,2.2\n");
     write_text("2.csv", "kind,dose\noak,21.5\nash,22\noak,23\nash,22.5\n");
     if (_i == 0)
-        start(0, 2);
+        start_all();
     else
         start_latecomer();
     run_to(_i == 0 ? 1 : 100);
@@ -381,12 +433,13 @@ equivocate(message *l)
     return 1;
 }
 
+/* Site 2 receives the pooled statistics with one wrong bit, so it would solve a different problem. */
 START_TEST(sites_with_different_results_do_not_start)
 {
     describe_sites("topology=complete", "standard");
     meddle = equivocate;
-    start(0, 2);
-    run_to(UINT32_MAX);
+    start_all();
+    run_to_end();
     for (uint32_t rank = 0; rank < OFFICE_NODES; rank++)
         check_failure(rank, "its columns or column statistics differ");
 }
@@ -407,7 +460,7 @@ START_TEST(digests_of_the_wrong_length_are_refused)
 {
     describe_sites("topology=path", "standard");
     meddle = pose_as_digests;
-    start(0, 2);
+    start_all();
     run_to(1);
     ck_assert_uint_gt(p2pi_quarantine_intake(office.machine[1]->quarantine, P2PI_NOBODY).invalid, 0);
     ck_assert_uint_eq(p2pi_quarantine_intake(office.machine[0]->quarantine, P2PI_NOBODY).invalid, 0);
@@ -416,8 +469,8 @@ START_TEST(digests_of_the_wrong_length_are_refused)
 END_TEST
 
 enum { STRIDE = 16 }; /* each case damages every 16th byte, so that it stays far below its time limit */
-static size_t damaged_byte, damaged_len;
-static uint32_t damager;
+static size_t damaged_byte, damaged_len; /* the offset to corrupt, and the longest payload so far */
+static uint32_t damager;                 /* the node whose messages are corrupted */
 
 static int
 damage(message *l)
@@ -429,7 +482,10 @@ damage(message *l)
     return 1;
 }
 
-/* A wrong byte in a sum or in the result is refused, or all nodes that begin use the same valid schema. */
+/*
+ * A wrong byte in a sum or in the result is refused, or all nodes that begin use the same valid schema. Node 0 sends
+ * the result and node 2 a sum. The last assertion shows that the loop has covered a message of full length.
+ */
 START_TEST(any_wrong_byte_is_survived)
 {
     damager = _i < STRIDE ? 0 : 2;
@@ -439,7 +495,7 @@ START_TEST(any_wrong_byte_is_survived)
             close_sites();
         describe_sites("topology=path", "standard");
         meddle = damage;
-        start(0, 2);
+        start_all();
         run_to(1);
         for (int i = 1; i < OFFICE_NODES && p2pi_machine_look(office.machine[i]).round > 0; i++)
             for (size_t k = 0; k < 3; k++) {

@@ -1,4 +1,10 @@
-/* Whole swarms on the simulated network: results, determinism, and every kind of fault. */
+/*
+ * Whole swarms on the simulated network: results, determinism, and every kind of fault.
+ *
+ * Unless a test says otherwise, the nodes form a ring and minimise the quadratics of swarms.h. Losing one node's data
+ * moves their optimum by roughly 0.1, so a distance such as 1e-6 shows that exactly the expected nodes have
+ * contributed. The numbers of rounds are simply ample for that accuracy.
+ */
 #include "core/base/option_value.h"
 #include "core/method/method_family.h"
 #include "core/node/membership/fingerprint.h"
@@ -15,10 +21,13 @@
 #include <unistd.h>
 
 static const p2p_sim_links ideal = { .size = sizeof ideal };
-static outcome out;
+static outcome out; /* the final reports and the log of the latest run */
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 
+/*
+ * All n nodes have ended for this reason in the same round, with all edges up and within `distance` of the optimum.
+ */
 static void
 expect_all(size_t n, p2p_end end, double distance)
 {
@@ -32,6 +41,7 @@ expect_all(size_t n, p2p_end end, double distance)
     }
 }
 
+/* Exact methods converge despite compression, on several graphs and down to a single node. */
 START_TEST(swarms_reach_the_optimum)
 {
     static const struct {
@@ -57,7 +67,10 @@ START_TEST(swarms_reach_the_optimum)
 }
 END_TEST
 
-/* Some methods cannot run without their own compressor. */
+/*
+ * Each method that has its own compressor is asked for `identity`. If it has the option `up`, a worker must then send
+ * at least one vector of 64-bit entries in each of the 4 rounds. Otherwise the setting must be refused.
+ */
 START_TEST(identity_compresses_nothing_or_is_refused)
 {
     const p2p_entry *entry;
@@ -85,6 +98,7 @@ START_TEST(identity_compresses_nothing_or_is_refused)
 }
 END_TEST
 
+/* Catches a kind that is added to kinds.def without an entry in message_handlers.c. */
 START_TEST(every_kind_has_rules)
 {
     for (int kind = 1; kind < P2PI_KIND_END; kind++) {
@@ -95,7 +109,10 @@ START_TEST(every_kind_has_rules)
 }
 END_TEST
 
-/* The messages of another protocol version cannot be read. The health record names the neighbour and the reason. */
+/*
+ * Node 0 receives heartbeats of the next protocol version from its second neighbour, as many as it tolerates invalid
+ * messages. Its health record must give the reason for that neighbour, and leave the other one alone.
+ */
 START_TEST(another_protocol_is_refused_by_name)
 {
     p2p_swarm *s = swarm_of(4, KEYS("topology=ring"));
@@ -114,7 +131,7 @@ START_TEST(another_protocol_is_refused_by_name)
         p2pi_link_client client = p2pi_machine_client(m);
 
         p2pi_header_write(&beat, packet->bytes);
-        packet->bytes[4] = P2PI_PROTOCOL + 1;
+        packet->bytes[4] = P2PI_PROTOCOL + 1; /* the version field of the header */
         client.arrived(client.user, beat.sender, packet);
     }
     p2pi_recording_health(m);
@@ -130,7 +147,10 @@ START_TEST(another_protocol_is_refused_by_name)
 }
 END_TEST
 
-/* Node 3 is ten times slower than node 1. */
+/*
+ * Node 0 has the neighbours 1 and 3. Node 3 computes ten times more slowly and is skipped as a straggler, so by the
+ * first check it has completed fewer than half as many exchanges. The age of that check then follows the clock.
+ */
 START_TEST(the_health_shows_a_slow_neighbour_and_the_last_check)
 {
     static const p2p_sim_links links = { .size = sizeof links, .compute = 0.01 };
@@ -144,7 +164,7 @@ START_TEST(the_health_shows_a_slow_neighbour_and_the_last_check)
     double checked_at;
 
     ck_ok(p2pi_sim_run_new(&run, &config, &links, quadratic_of, NULL));
-    p2pi_sim_run_pace(run, 3, 10, 0);
+    slow_down_node(run, 3, 10);
     m = p2pi_sim_run_machine(run, 0);
     ck_ok(p2pi_machine_health_record(m));
     ck_ok(p2pi_health_record_read(p2pi_machine_health(m), &h, neighbours, 2));
@@ -164,7 +184,10 @@ START_TEST(the_health_shows_a_slow_neighbour_and_the_last_check)
 }
 END_TEST
 
-/* A build with another budget would divide a long vector into other hops. */
+/*
+ * The window budget limits how much of a long vector is sent in one hop, so builds that differ in it cannot work
+ * together. Node 0 accepts a copy of its own hello, but not once that value is changed.
+ */
 START_TEST(another_window_budget_is_refused_by_name)
 {
     static const char key[] = "window";
@@ -191,6 +214,7 @@ START_TEST(another_window_budget_is_refused_by_name)
 }
 END_TEST
 
+/* With mu >= 1, f - f* <= 1e-12 implies a distance of at most sqrt(2e-12), well within the limit. */
 START_TEST(all_end_together_by_tolerance)
 {
     p2p_swarm *s = swarm_of(9, KEYS("topology=ring", "rounds=5000", "tolerance=1e-12"));
@@ -202,7 +226,10 @@ START_TEST(all_end_together_by_tolerance)
 }
 END_TEST
 
-/* scaffnew sends vectors in random rounds only. */
+/*
+ * scaffnew communicates in a random fifth of its rounds, and the nodes must still agree on the last one. The
+ * tolerance applies to the mean of the f_i, so their sum may be off by n times as much.
+ */
 START_TEST(all_end_together_without_vectors_in_some_rounds)
 {
     static const struct {
@@ -224,7 +251,10 @@ START_TEST(all_end_together_without_vectors_in_some_rounds)
 }
 END_TEST
 
-/* Latency, bandwidth and the time of computing move the clock, not the results. */
+/*
+ * Latency, bandwidth and the time of computing move the clock, not the results. Each of the 50 rounds needs a
+ * gradient and a message; the limit leaves a margin of 10 %.
+ */
 START_TEST(links_change_the_time_alone)
 {
     static const p2p_sim_links links[] = {
@@ -248,6 +278,7 @@ START_TEST(links_change_the_time_alone)
 }
 END_TEST
 
+/* Two runs agree in everything, including their logs. Each node reports in rounds 7, 14, ..., 35 and at its end. */
 START_TEST(one_description_one_run)
 {
     static const p2p_sim_links links = { .latency = 0.003, .bandwidth = 1e6, .compute = 0.0007 };
@@ -281,11 +312,14 @@ compare_value(void *user, const p2p_report *report)
     p2p_problem_destroy(&own);
 }
 
-/* A node evaluates its local function only if the application requests the value. */
+/*
+ * A node evaluates its local function only if the application requests the value. Case 0 does and case 1 does not, so
+ * that it gets NaN. Each of the 4 nodes reports in rounds 5, 10 and 12.
+ */
 START_TEST(reports_have_a_value_on_request)
 {
     p2p_swarm *s = swarm_of(4, KEYS("problem=quadratic:dim=6", "seed=1", "rounds=12", "report-every=5"));
-    value_errors errors = { 0, 0 };
+    value_errors errors = { 0 };
     p2p_node_config config = {
         .size = sizeof config, .swarm = s, .on_report = compare_value, .user = &errors, .values = !_i
     };
@@ -297,6 +331,7 @@ START_TEST(reports_have_a_value_on_request)
 }
 END_TEST
 
+/* The default compressor rounds at random, so the iterates depend on the seed. */
 START_TEST(seeds_matter)
 {
     p2p_swarm *s = swarm_of(8, KEYS("rounds=3", "seed=1")), *t = swarm_of(8, KEYS("rounds=3", "seed=2"));
@@ -318,6 +353,7 @@ typedef struct {
     uint32_t at;
 } stopping;
 
+/* Raises the flag that asks all nodes to stop once node 3 reports round `at`, and records how they end. */
 static void
 stop_at(void *user, const p2p_report *report)
 {
@@ -332,6 +368,10 @@ stop_at(void *user, const p2p_report *report)
     }
 }
 
+/*
+ * A stop is requested in round 10. On a ring of diameter 4, another node can be 4 rounds ahead, and the stop round
+ * lies another 4 ahead so that it reaches everybody. The limit adds 2 for the rounds in progress.
+ */
 START_TEST(a_request_ends_all_after_one_round)
 {
     p2p_swarm *s = swarm_of(8, KEYS("rounds=100000"));
@@ -354,6 +394,7 @@ START_TEST(a_request_ends_all_after_one_round)
 }
 END_TEST
 
+/* The stop round travels with the vectors, which these methods send in only a tenth of their rounds. */
 START_TEST(a_request_waits_for_rounds_with_vectors)
 {
     static const char *const methods[] = { "method=scaffnew:p=0.1", "method=scafflix:p=0.1",
@@ -387,7 +428,7 @@ stop_at_begin(void *user, int level, size_t rank, const char *line)
     s->stop |= strcmp(line, "the rounds begin") == 0;
 }
 
-/* The first one is in its rounds, and the last ones still wait for the numbers. */
+/* The stop is requested as the first node begins its rounds, while distant nodes still wait for the start values. */
 START_TEST(a_request_at_the_start_ends_all_after_one_round)
 {
     p2p_swarm *s = swarm_of(8, KEYS("rounds=100000"));
@@ -436,6 +477,9 @@ run_out(p2pi_sim_run *run)
 
 static const p2p_sim_links usual = { .size = sizeof usual, .latency = 0.001, .compute = 0.0005 };
 
+/*
+ * Node 3 crashes for good, which leaves a path. Its neighbours warn (log level 1), and the rest solve their problem.
+ */
 START_TEST(survivors_go_on_to_their_optimum)
 {
     const int present[8] = { 1, 1, 1, 0, 1, 1, 1, 1 };
@@ -462,6 +506,7 @@ START_TEST(survivors_go_on_to_their_optimum)
 }
 END_TEST
 
+/* Crashes of nodes 3 and 6 cut the ring into 7-0-1-2 and 4-5. Each part finds its own optimum and names the rest. */
 START_TEST(a_partition_is_logged)
 {
     const int left[8] = { 1, 1, 1, 0, 0, 0, 0, 1 }, right[8] = { 0, 0, 0, 0, 1, 1, 0, 0 };
@@ -491,7 +536,7 @@ END_TEST
 
 /* ---- checkpoints of swarms that are not whole */
 
-static char saved[32];
+static char saved[32]; /* the folder for checkpoints */
 
 static void
 make_folder(void)
@@ -545,10 +590,14 @@ is_saved(const char *name)
     return access(path, F_OK) == 0;
 }
 
+/*
+ * Checkpoints are written every 20 rounds, and node 3 crashes in round 50, so the last complete set is that of round
+ * 40. A swarm that resumes must prefer it to the later partial ones, and then match an undisturbed run bit for bit.
+ */
 START_TEST(all_resume_from_the_last_round_with_all)
 {
     p2p_swarm *s = swarm_of(8, KEYS("rounds=300"));
-    p2pi_sim_run *run = start_saving(s, 0);
+    p2pi_sim_run *run = start_saving(s, P2P_RESUME_NEVER);
     outcome whole;
 
     run_until(run, 3, 50);
@@ -557,7 +606,7 @@ START_TEST(all_resume_from_the_last_round_with_all)
     ck_log(&out, "exclude the failed nodes; the complete checkpoint of round 40 is kept");
     ck_assert(is_saved("node-0.checkpoint.partial"));
     s = swarm_of(8, KEYS("rounds=200"));
-    finish_saving(start_saving(s, 1), s);
+    finish_saving(start_saving(s, P2P_RESUME), s);
     ck_log(&out, "resuming from round 40");
     ck_assert(!is_saved("node-0.checkpoint.partial"));
     s = swarm_of(8, KEYS("rounds=200"));
@@ -568,24 +617,30 @@ START_TEST(all_resume_from_the_last_round_with_all)
 }
 END_TEST
 
-/* Each half has outdated information about the other half. They must still reconnect. */
+/*
+ * The ring is partitioned from round 50 to its end, so the checkpoints of each half record the other as failed. After
+ * resuming from them, the halves must reconnect and reach the common optimum.
+ */
 START_TEST(halves_resume_as_one_swarm)
 {
     static const unsigned char sides[8] = { 0, 0, 0, 0, 1, 1, 1, 1 };
     p2p_swarm *s = swarm_of(8, KEYS("rounds=300"));
-    p2pi_sim_run *run = start_saving(s, 0);
+    p2pi_sim_run *run = start_saving(s, P2P_RESUME_NEVER);
 
     run_until(run, 0, 50);
     for (uint32_t i = 0; i < 8; i++)
         p2pi_sim_side(p2pi_sim_run_network(run), i, sides[i]);
     finish_saving(run, s);
     s = swarm_of(8, KEYS("rounds=2000"));
-    finish_saving(start_saving(s, 1), s);
+    finish_saving(start_saving(s, P2P_RESUME), s);
     ck_log(&out, "resuming from round 300");
     expect_all(8, P2P_END_ROUNDS, 1e-6);
 }
 END_TEST
 
+/*
+ * Node 0 loses its only neighbour in round 20, and waits 5 s for it. "round 2" matches the first digit of that round.
+ */
 START_TEST(a_node_alone_waits_and_then_fails)
 {
     p2p_swarm *s = swarm_of(2, KEYS("rounds=1000", "topology=path", "connect-timeout=5"));
@@ -603,6 +658,7 @@ START_TEST(a_node_alone_waits_and_then_fails)
 }
 END_TEST
 
+/* A node is down from round 20 to 60 and has no checkpoint. It rejoins, and the result includes its data. */
 START_TEST(a_node_that_is_started_again_joins)
 {
     static const char *const topologies[] = { "topology=ring", "topology=complete", "topology=star" };
@@ -627,7 +683,10 @@ START_TEST(a_node_that_is_started_again_joins)
 }
 END_TEST
 
-/* The neighbours are ahead of the new, slower process, so that an attempt to restore an edge fails. */
+/*
+ * The neighbours are ahead of the new, slower process, so that an attempt to restore an edge fails. The restarted
+ * node 2 must log this as a problem of the link, and not declare its neighbour absent.
+ */
 START_TEST(a_restarted_node_reports_no_healthy_neighbour)
 {
     p2p_swarm *s = swarm_of(8, KEYS("rounds=200", "topology=ring"));
@@ -635,7 +694,7 @@ START_TEST(a_restarted_node_reports_no_healthy_neighbour)
 
     run_until(run, 2, 25);
     p2pi_sim_run_kill(run, 2);
-    p2pi_sim_run_pace(run, 2, 3, 0);
+    slow_down_node(run, 2, 3);
     ck_ok(p2pi_sim_run_revive(run, 2));
     run_out(run);
     ck_ok(p2pi_sim_run_status(run));
@@ -648,7 +707,7 @@ START_TEST(a_restarted_node_reports_no_healthy_neighbour)
 }
 END_TEST
 
-/* The frozen node's neighbours drop it; when it thaws, it skips rounds and takes part again. */
+/* A node is frozen for 5 s, which exceeds the timeout of 2 s. It is dropped, and then skips to the others' round. */
 START_TEST(a_node_that_was_frozen_catches_up)
 {
     static const size_t victims[] = { 0, 3, 7 };
@@ -670,59 +729,64 @@ END_TEST
 typedef struct {
     p2p_random random;
     double late, swapped, lost, doubled, spoilt; /* probabilities */
-    size_t count;
+    size_t count;                                /* packets that were swapped, corrupted or lost */
     const p2pi_sim_run *run;
-    double free_at[SWARM_NODES_MAX][SWARM_NODES_MAX];
-} weather;
+    double free_at[SWARM_NODES_MAX][SWARM_NODES_MAX]; /* arrival of each link's last packet */
+} packet_faults;
 
 static double
-draw(weather *w)
+draw(packet_faults *faults)
 {
     double u;
 
-    p2p_random_uniform(&w->random, 1, &u);
+    p2p_random_uniform(&faults->random, 1, &u);
     return u;
 }
 
+/*
+ * A late packet takes up to 50 ms longer and holds up those behind it, whereas a swapped one can be overtaken. A
+ * spoilt one has a wrong byte in its header, which is either a full one that begins with 'P' or a short one of 6
+ * bytes.
+ */
 static int
 fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 {
-    weather *w = user;
-    double now = p2pi_sim_now(p2pi_sim_run_network(w->run)), *free_at = &w->free_at[from][to];
+    packet_faults *faults = user;
+    double now = p2pi_sim_now(p2pi_sim_run_network(faults->run)), *free_at = &faults->free_at[from][to];
 
-    if (draw(w) < w->late)
-        *delay = 0.05 * draw(w);
+    if (draw(faults) < faults->late)
+        *delay = 0.05 * draw(faults);
     if (now + *delay < *free_at)
         *delay = *free_at - now + 1e-9;
     *free_at = now + *delay;
-    if (draw(w) < w->swapped) {
-        *delay += 0.05 * draw(w);
-        w->count++;
+    if (draw(faults) < faults->swapped) {
+        *delay += 0.05 * draw(faults);
+        faults->count++;
     }
-    if (draw(w) < w->spoilt) {
-        packet->bytes[(size_t)(draw(w) * (packet->bytes[0] == 'P' ? P2PI_HEADER_BYTES : 6))] ^=
-            (uint8_t)(1 + 254 * draw(w));
-        w->count++;
+    if (draw(faults) < faults->spoilt) {
+        packet->bytes[(size_t)(draw(faults) * (packet->bytes[0] == 'P' ? P2PI_HEADER_BYTES : 6))] ^=
+            (uint8_t)(1 + 254 * draw(faults));
+        faults->count++;
     }
-    if (draw(w) < w->lost) {
-        w->count++;
+    if (draw(faults) < faults->lost) {
+        faults->count++;
         return 0;
     }
-    return draw(w) < w->doubled ? 2 : 1;
+    return draw(faults) < faults->doubled ? 2 : 1;
 }
 
-/* Bad weather for a while after the opening; then the swarm must find together again and reach the optimum. */
+/* Applies the faults from round 1 to 400 of 4000. By the end, all edges must be up and all nodes at the optimum. */
 static void
-weather_run(weather *w, const char *timeout, double distance)
+expect_recovery_from(packet_faults *faults, const char *timeout, double distance)
 {
     p2p_swarm *s = swarm_of(8, KEYS("rounds=4000", timeout, "topology=torus:rows=2,cols=4"));
     p2pi_sim_run *run = start(s, &usual);
 
-    w->run = run;
+    faults->run = run;
     run_until(run, 0, 1);
-    p2pi_sim_set_fate(p2pi_sim_run_network(run), fate, w);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), fate, faults);
     run_until(run, 0, 400);
-    w->late = w->swapped = w->lost = w->doubled = w->spoilt = 0;
+    faults->late = faults->swapped = faults->lost = faults->doubled = faults->spoilt = 0;
     run_out(run);
     ck_ok(p2pi_sim_run_status(run));
     expect_all(8, P2P_END_ROUNDS, distance);
@@ -730,54 +794,60 @@ weather_run(weather *w, const char *timeout, double distance)
     p2p_swarm_destroy(&s);
 }
 
+/* The delays are far below the timeout, so no edge may fail. In this and the following tests, _i is the seed. */
 START_TEST(late_messages_do_no_harm)
 {
-    weather w = { .random = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_CHANNEL), .late = 0.3 };
+    packet_faults faults = { .random = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_CHANNEL), .late = 0.3 };
 
-    weather_run(&w, "round-timeout=1", 1e-6);
+    expect_recovery_from(&faults, "round-timeout=1", 1e-6);
     ck_assert_ptr_null(strstr(out.log, "absent"));
 }
 END_TEST
 
+/* A vector that overtakes another looks like a loss, so its edge is dropped and restored. */
 START_TEST(swapped_messages_are_made_up_for)
 {
-    weather w = { .random = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_CHANNEL), .swapped = 0.002 };
+    packet_faults faults = { .random = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_CHANNEL), .swapped = 0.002 };
 
-    weather_run(&w, "round-timeout=0.5", 1e-6);
-    ck_assert_uint_gt(w.count, 0);
+    expect_recovery_from(&faults, "round-timeout=0.5", 1e-6);
+    ck_assert_uint_gt(faults.count, 0);
     ck_log(&out, "is back from round");
 }
 END_TEST
 
+/* Duplicates are recognised by their sequence numbers, so no edge may fail. */
 START_TEST(doubled_messages_do_no_harm)
 {
-    weather w = { .random = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_CHANNEL), .doubled = 0.3 };
+    packet_faults faults = { .random = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_CHANNEL), .doubled = 0.3 };
 
-    weather_run(&w, "round-timeout=1", 1e-6);
+    expect_recovery_from(&faults, "round-timeout=1", 1e-6);
     ck_assert_ptr_null(strstr(out.log, "absent"));
 }
 END_TEST
 
+/* A lost vector leaves the ends of its edge with different reference vectors, so the edge is dropped and restored. */
 START_TEST(lost_messages_are_made_up_for)
 {
-    weather w = { .random = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_CHANNEL), .lost = 0.002 };
+    packet_faults faults = { .random = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_CHANNEL), .lost = 0.002 };
 
-    weather_run(&w, "round-timeout=0.5", 1e-6);
-    ck_assert_uint_gt(w.count, 0);
+    expect_recovery_from(&faults, "round-timeout=0.5", 1e-6);
+    ck_assert_uint_gt(faults.count, 0);
     ck_log(&out, "is back from round");
 }
 END_TEST
 
+/* A corrupt header is logged and its message discarded, after which the swarm recovers as from a loss. */
 START_TEST(spoilt_messages_are_made_up_for)
 {
-    weather w = { .random = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_CHANNEL), .spoilt = 0.001 };
+    packet_faults faults = { .random = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_CHANNEL), .spoilt = 0.001 };
 
-    weather_run(&w, "round-timeout=0.5", 1e-6);
-    ck_assert_uint_gt(w.count, 0);
+    expect_recovery_from(&faults, "round-timeout=0.5", 1e-6);
+    ck_assert_uint_gt(faults.count, 0);
     ck_log(&out, "bad message");
 }
 END_TEST
 
+/* Start-up needs all nodes. Without node 5, the others time out, name it, and report no iterate. */
 START_TEST(a_node_lost_before_the_first_round_ends_it)
 {
     p2p_swarm *s = swarm_of(8, KEYS("rounds=100", "connect-timeout=4"));
@@ -796,6 +866,7 @@ START_TEST(a_node_lost_before_the_first_round_ends_it)
 }
 END_TEST
 
+/* The step size is hundreds of times the stability limit 2 / L, where L = 1.75. */
 START_TEST(divergence_ends_all)
 {
     p2p_swarm *s = swarm_of(8, KEYS("rounds=100000", "method=cold:step=1e3"));
@@ -840,6 +911,7 @@ failing_of(void *user, size_t rank, p2p_problem **out_problem)
     return p2p_problem_callback(out_problem, &table, &calls, P2P_F64);
 }
 
+/* The 31st gradient of node 2 returns an error. The run reports it, while the other five reach their own optimum. */
 START_TEST(a_failing_callback_ends_its_node_alone)
 {
     const int present[6] = { 1, 1, 0, 1, 1, 1 };
@@ -860,6 +932,7 @@ START_TEST(a_failing_callback_ends_its_node_alone)
 }
 END_TEST
 
+/* Invalid transports for a swarm within one process. */
 START_TEST(settings_that_cannot_run_are_refused)
 {
     static const struct {
@@ -880,6 +953,7 @@ START_TEST(settings_that_cannot_run_are_refused)
 }
 END_TEST
 
+/* A run without faults gives the same bytes on real threads as on the virtual clock. */
 START_TEST(threads_do_what_the_simulator_does)
 {
     static const char *const keys[] = { "rounds=120", "tolerance=1e-9" };

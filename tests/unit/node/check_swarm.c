@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static char path[64];
+static char path[64]; /* a temporary configuration file, new for each test */
 
 static void
 setup(void)
@@ -30,7 +30,7 @@ teardown(void)
 }
 
 static void
-put(const char *text)
+write_config(const char *text)
 {
     FILE *f = fopen(path, "w");
 
@@ -39,20 +39,23 @@ put(const char *text)
     fclose(f);
 }
 
+/* Two valid public keys in Z85, with characters that YAML must quote. */
 #define KEY_A "Yne@$w-vo<fVvi]a<NY6T1ed:M$fCG*[IaLV{hID"
 #define KEY_B "rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7"
 
+/* The sites in a file must outlast a long failure of their root or network, so the default is 14 days, in seconds. */
 START_TEST(the_sites_of_a_file_wait_two_weeks_for_their_root)
 {
     p2p_swarm *s;
 
-    put("topology: star\n");
+    write_config("topology: star\n");
     ck_ok(p2p_swarm_read(&s, path));
     ck_assert_double_eq(atof(p2p_swarm_get(s, "connect-timeout")), 14 * 86400);
     p2p_swarm_destroy(&s);
 }
 END_TEST
 
+/* The default is 10 without a round limit, and otherwise 1 % of it but at least 1. An explicit value stays. */
 START_TEST(reports_suit_the_rounds_unless_they_are_given)
 {
     p2p_swarm *s;
@@ -70,6 +73,7 @@ START_TEST(reports_suit_the_rounds_unless_they_are_given)
 }
 END_TEST
 
+/* The default follows the method and its option `up`. An explicit compressor stays until it is reset to auto. */
 START_TEST(the_compressor_suits_the_method_unless_it_is_given)
 {
     static const char *const usual[][2] = { { "nids", "identity" },
@@ -95,6 +99,10 @@ START_TEST(the_compressor_suits_the_method_unless_it_is_given)
 }
 END_TEST
 
+/*
+ * The default tolerance is auto, except with minibatches. An unknown setting has no value, and destroying twice is
+ * safe.
+ */
 START_TEST(defaults_and_values)
 {
     p2p_swarm *s;
@@ -120,6 +128,7 @@ START_TEST(defaults_and_values)
 }
 END_TEST
 
+/* Each setting has a help text, and accepts the text that it reports as its default. */
 START_TEST(every_default_is_a_value)
 {
     const p2p_option *o = p2p_swarm_options();
@@ -134,6 +143,7 @@ START_TEST(every_default_is_a_value)
 }
 END_TEST
 
+/* Each row sets one invalid name or value, and gives a part of the expected message. */
 START_TEST(errors_name_the_allowed_values)
 {
     static const struct {
@@ -163,6 +173,7 @@ START_TEST(errors_name_the_allowed_values)
 }
 END_TEST
 
+/* Endpoints and keys are validated as they are added, but duplicates are found only when the graph is built. */
 START_TEST(nodes_are_checked)
 {
     const p2p_topology *t;
@@ -190,6 +201,7 @@ START_TEST(nodes_are_checked)
 }
 END_TEST
 
+/* Building the graph freezes the configuration. It also cannot be written, because a file needs endpoints. */
 START_TEST(a_description_in_use_is_fixed)
 {
     const p2p_topology *t, *again;
@@ -209,6 +221,7 @@ START_TEST(a_description_in_use_is_fixed)
 }
 END_TEST
 
+/* No nodes are added, so the 3 x 4 torus determines their number. */
 START_TEST(the_spec_may_count_the_nodes)
 {
     const p2p_topology *t;
@@ -222,6 +235,7 @@ START_TEST(the_spec_may_count_the_nodes)
 }
 END_TEST
 
+/* The name, the keys and the IPv6 address all contain characters that are special in YAML. */
 START_TEST(what_is_written_reads_back)
 {
     const p2p_option *o = p2p_swarm_options();
@@ -250,6 +264,10 @@ START_TEST(what_is_written_reads_back)
 }
 END_TEST
 
+/*
+ * A name must be unique and printable UTF-8, and must not look like a rank or a list. The last four invalid ones are
+ * an illegal byte, a truncated sequence, an overlong encoding and a C1 control character.
+ */
 START_TEST(nodes_have_names)
 {
     static const char *const invalid[] = { "", "12", "a,b", "a\nb", "\xff", "\xc3", "\xc0\xaf", "\xc2\x9b" };
@@ -276,6 +294,7 @@ START_TEST(nodes_have_names)
 }
 END_TEST
 
+/* The copy of a frozen configuration outlives it, has no nodes, and is not frozen. */
 START_TEST(a_copy_of_the_settings_takes_other_nodes)
 {
     const p2p_topology *t;
@@ -292,6 +311,7 @@ START_TEST(a_copy_of_the_settings_takes_other_nodes)
 }
 END_TEST
 
+/* Each message begins with FILE:LINE. The last three come from libyaml, so their wording is not compared. */
 START_TEST(bad_files_name_the_line)
 {
     static const struct {
@@ -326,7 +346,7 @@ START_TEST(bad_files_name_the_line)
     };
     p2p_swarm *s;
 
-    put(bad[_i].text);
+    write_config(bad[_i].text);
     ck_fails(p2p_swarm_read(&s, path), bad[_i].status, bad[_i].message);
     ck_assert_ptr_null(s);
     ck_assert_msg(strncmp(p2p_last_error(), path, strlen(path)) == 0, "\"%s\" does not begin with the file",
@@ -334,24 +354,26 @@ START_TEST(bad_files_name_the_line)
 }
 END_TEST
 
+/* An unknown graph is found while reading, but a wrong size or a duplicate endpoint only when the graph is built. */
 START_TEST(later_faults_name_the_line_too)
 {
     const p2p_topology *t;
     p2p_swarm *s;
 
-    put("name: x\ntopology: rink\nnodes:\n  - endpoint: tcp://a:1\n");
+    write_config("name: x\ntopology: rink\nnodes:\n  - endpoint: tcp://a:1\n");
     ck_fails(p2p_swarm_read(&s, path), P2P_EPARSE, ":2: topology \"rink\"");
-    put("name: x\ntopology: torus:rows=3,cols=4\nnodes:\n  - endpoint: tcp://a:1\n");
+    write_config("name: x\ntopology: torus:rows=3,cols=4\nnodes:\n  - endpoint: tcp://a:1\n");
     ck_ok(p2p_swarm_read(&s, path));
     ck_fails(p2p_swarm_topology(s, &t), P2P_EINVAL, ":2: topology \"torus");
     p2p_swarm_destroy(&s);
-    put("nodes:\n  - endpoint: tcp://a:1\n  - endpoint: tcp://a:1\n");
+    write_config("nodes:\n  - endpoint: tcp://a:1\n  - endpoint: tcp://a:1\n");
     ck_ok(p2p_swarm_read(&s, path));
     ck_fails(p2p_swarm_topology(s, &t), P2P_EINVAL, ":3: node 1: endpoint \"tcp://a:1\" already belongs to node 0");
     p2p_swarm_destroy(&s);
 }
 END_TEST
 
+/* The folder does not exist, so both reading and writing fail. */
 START_TEST(missing_files_are_reported)
 {
     p2p_swarm *s;
@@ -364,8 +386,9 @@ START_TEST(missing_files_are_reported)
 }
 END_TEST
 
+/* Returns 1 if an earlier option has the same name. A key may continue with aliases after a '|'. */
 static int
-stands_twice(const p2p_option *options, const p2p_option *option)
+is_duplicate(const p2p_option *options, const p2p_option *option)
 {
     const size_t len = strcspn(option->key, "|");
 
@@ -375,13 +398,14 @@ stands_twice(const p2p_option *options, const p2p_option *option)
     return 0;
 }
 
+/* _i selects a family, such as the methods or the compressors. A duplicate option could never be set. */
 START_TEST(no_member_has_an_option_twice)
 {
     const p2p_entry *entry;
 
     for (size_t i = 0; (entry = p2p_family_entry((p2p_family)_i, i)) != NULL; i++)
         for (const p2p_option *o = entry->options; o != NULL && o->key != NULL; o++)
-            ck_assert_msg(!stands_twice(entry->options, o), "%s: %s", entry->name, o->key);
+            ck_assert_msg(!is_duplicate(entry->options, o), "%s: %s", entry->name, o->key);
 }
 END_TEST
 
