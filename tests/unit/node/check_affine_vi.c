@@ -1,4 +1,9 @@
-/* The interior-point solver of the Newton attempts, on problems with known solutions. */
+/*
+ * The interior-point solver of the Newton attempts, on problems with known solutions.
+ *
+ * It solves the variational inequality of F(x) = A x + f over a box. A problem is "planted" by choosing its solution
+ * and the value of F there, the `force`, and computing f from them.
+ */
 #include "core/base/sparse/sparse_lu.h"
 #include "core/preconditioner/newton/affine_vi.h"
 #include "runner.h"
@@ -7,7 +12,7 @@
 
 enum { DIM = 30 };
 
-/* Returns a problem with this dense matrix. */
+/* Returns a problem with this dense row-major matrix, stored by columns that each begin with their diagonal entry. */
 static p2pi_affine_vi *
 with_matrix(int n, const double *a)
 {
@@ -33,7 +38,10 @@ solve(p2pi_affine_vi *vi)
     p2pi_affine_vi_solve(vi, &work);
 }
 
-/* Maximise 3 u + 5 v subject to u <= 4, 2 v <= 12 and 3 u + 2 v <= 18. The multipliers follow u and v. */
+/*
+ * Maximise 3 u + 5 v subject to u <= 4, 2 v <= 12 and 3 u + 2 v <= 18. The multipliers follow u and v. The last two
+ * constraints meet at (2, 6), and (3, 5) = 1.5 (0, 2) + 1 (3, 2).
+ */
 START_TEST(a_linear_program_is_solved_with_its_multipliers)
 {
     static const double a[5][5] = { { 0, 0, 1, 0, 3 }, { 0, 0, 0, 2, 2 }, { -1, 0 }, { 0, -2 }, { -3, -2 } };
@@ -53,7 +61,11 @@ END_TEST
 static const struct {
     double lower, upper, solution, force;
 } kinds[] = {
-    { -INFINITY, INFINITY, -7, 0 }, { -1, 2, 0.5, 0 }, { -3, INFINITY, -3, 2 }, { 0, 4, 4, -1 }, { 0, 0, 0, 5 }
+    { .lower = -INFINITY, .upper = INFINITY, .solution = -7, .force = 0 },
+    { .lower = -1, .upper = 2, .solution = 0.5, .force = 0 },
+    { .lower = -3, .upper = INFINITY, .solution = -3, .force = 2 },
+    { .lower = 0, .upper = 4, .solution = 4, .force = -1 },
+    { .lower = 0, .upper = 0, .solution = 0, .force = 5 },
 };
 enum { KINDS = sizeof kinds / sizeof *kinds };
 
@@ -78,6 +90,9 @@ planted(double diagonal)
     return vi;
 }
 
+/*
+ * The diagonal shrinks with _i, so that A is barely monotone. An entry that F presses against a bound must equal it.
+ */
 START_TEST(a_planted_solution_is_found_with_exact_bounds)
 {
     p2pi_affine_vi *vi = planted(pow(1e-4, _i));
@@ -111,7 +126,10 @@ on_torus(double diagonal)
     return vi;
 }
 
-/* The prediction assumes diagonal pivots. Only if it holds does the limit allow a second factorisation. */
+/*
+ * The prediction assumes diagonal pivots. Only if it holds does the limit allow a second factorisation. A zero
+ * diagonal forces other pivots. The factor 2.5 separates their cost from that of two factorisations as predicted.
+ */
 START_TEST(the_account_is_charged_for_the_work_of_pivoting)
 {
     const bool pivots = _i;
@@ -160,6 +178,7 @@ START_TEST(pivoting_cannot_exceed_the_limit_of_the_factors)
 }
 END_TEST
 
+/* F is the constant -1, which pushes x upwards without a bound. */
 START_TEST(a_problem_without_a_solution_ends_at_a_feasible_point)
 {
     p2pi_affine_vi *vi = with_matrix(1, &(double){ 0 });

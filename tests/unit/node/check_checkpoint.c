@@ -54,6 +54,9 @@ clear(void)
     ck_assert_msg(rmdir(folder) == 0, "%s is not empty", folder);
 }
 
+/*
+ * Saves a state derived from `value` as that round, and then overwrites the state so that a load has to restore it.
+ */
 static void
 save(double value)
 {
@@ -134,6 +137,7 @@ START_TEST(spoilt_files_are_refused)
 }
 END_TEST
 
+/* The newest file loses its last five bytes. The one before it must still load. */
 START_TEST(the_previous_one_stays)
 {
     uint32_t round = 0;
@@ -154,6 +158,10 @@ START_TEST(the_previous_one_stays)
 }
 END_TEST
 
+/*
+ * The settings, the rank, the number of parts, a name and a size differ in turn. The offsets are those of the header
+ * fields.
+ */
 START_TEST(files_of_other_runs_are_refused)
 {
     p2pi_checkpoint other = ours;
@@ -182,6 +190,7 @@ START_TEST(files_of_other_runs_are_refused)
 }
 END_TEST
 
+/* A file size limit of 100 bytes stands in for the full disk. */
 START_TEST(a_full_disk_keeps_the_old_files)
 {
     struct rlimit was, little;

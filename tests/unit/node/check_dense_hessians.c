@@ -14,6 +14,10 @@ enum { NODES = 3, DIM = 130 };
 /* Three times the round timeout of `solve`. */
 static const double PAUSE_SECONDS = 3;
 
+/*
+ * Matrix-sized allocations are counted from 1, and fail from number `first_refused` on. The next `pauses`
+ * factorisations sleep for PAUSE_SECONDS. The other counters record the outcome of solve().
+ */
 static atomic_int allocations, first_refused, pauses, solved, memory_warnings, other_warnings;
 
 /* The node `rank` cannot allocate a message that holds a triangle of entries of this size. 0 means no limit. */
@@ -147,7 +151,10 @@ solve(const char *transport, int first)
 /* The root fails first, then a leaf, the workspace of the root, a change of variables, and the second workspace. */
 static const int failing[] = { 1, 2 * NODES, 2 * NODES + 1, 3 * NODES + 1, 3 * NODES + 2 };
 
-/* All allocations from one on fail. The root must not ask again in every check. */
+/*
+ * All allocations from one on fail. The root must not ask again in every check. The test allows two warnings per
+ * node.
+ */
 START_TEST(a_run_continues_without_its_matrix)
 {
     solve("sim", failing[_i]);
@@ -157,8 +164,13 @@ START_TEST(a_run_continues_without_its_matrix)
 END_TEST
 
 /* A leaf cannot send its Hessian, the root cannot send the factor, or its child cannot decode it. */
-static const packet_limit packet_limits[] = { { 2, sizeof(float) }, { 0, sizeof(double) }, { 1, sizeof(double) } };
+static const packet_limit packet_limits[] = {
+    { .rank = 2, .entry_bytes = sizeof(float) },
+    { .rank = 0, .entry_bytes = sizeof(double) },
+    { .rank = 1, .entry_bytes = sizeof(double) },
+};
 
+/* No other allocation fails. The test allows two warnings per node, so the root cannot ask in every check. */
 START_TEST(a_run_continues_if_its_matrix_fits_no_message)
 {
     refused_packets = packet_limits[_i];
@@ -169,7 +181,10 @@ START_TEST(a_run_continues_if_its_matrix_fits_no_message)
 }
 END_TEST
 
-/* A real run of this size would take minutes. At its average rate, it would reach the goal within the price. */
+/*
+ * A real run of this size would take minutes, so its history is made up. At its average rate, it would reach the goal
+ * for less than a Hessian costs. Once several checks show the same residual, the Hessian is worth trying.
+ */
 START_TEST(a_stalled_run_tries_a_matrix_before_it_gives_up)
 {
     const p2pi_node_state node = { .dim = P2PI_MATRIX_DIM_MAX, .round = P2PI_HOPELESS_ROUNDS };

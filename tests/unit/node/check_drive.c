@@ -17,7 +17,7 @@ look(void *user, uint32_t round)
     seen = openblas_get_num_threads();
 }
 
-/* A swarm of one node. */
+/* The application's number of BLAS threads must hold in its callbacks and after the run, here of a single node. */
 START_TEST(a_run_leaves_the_blas_threads_to_the_application)
 {
     const char *const keys[] = { "topology=complete", "security=none", "rounds=3", NULL };

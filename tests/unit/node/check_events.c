@@ -154,6 +154,7 @@ read_in_the_middle(int i)
         ck_assert_uint_eq(round, events[i].round);
 }
 
+/* A read in the middle of a round first times out, and later returns the iterate of a completed round. */
 START_TEST(the_iterate_is_read_between_two_rounds)
 {
     double x[DIM];
@@ -165,6 +166,7 @@ START_TEST(the_iterate_is_read_between_two_rounds)
 }
 END_TEST
 
+/* No version of p2p_event has had a size of 3 bytes. */
 START_TEST(an_event_of_another_size_is_refused)
 {
     p2p_event event = { .size = 3 };

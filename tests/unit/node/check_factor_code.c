@@ -41,6 +41,10 @@ expect_round_trip(size_t dim, const double *factor)
     return len;
 }
 
+/*
+ * An entry keeps about 10 bits below its column's diagonal, so the limit allows it 2 bytes instead of 8, plus 5 per
+ * column.
+ */
 START_TEST(a_rounded_factor_has_a_short_exact_code)
 {
     const size_t dim = dims[_i];
@@ -97,6 +101,7 @@ START_TEST(a_code_of_the_wrong_length_is_rejected)
 }
 END_TEST
 
+/* A 2 x 2 factor is encoded by columns, with _i as its last diagonal entry. */
 START_TEST(the_diagonal_must_be_positive)
 {
     size_t len = p2p_grid_encode(1, (double[]){ 1 }, 1, code);
@@ -106,6 +111,7 @@ START_TEST(the_diagonal_must_be_positive)
 }
 END_TEST
 
+/* A code begins with two bytes for the spacing of its grid, which the test overwrites. */
 START_TEST(a_non_finite_factor_is_rejected)
 {
     /* 2^1023, whose multiples overflow, infinity and NaN */

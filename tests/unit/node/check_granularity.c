@@ -20,6 +20,10 @@ no_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
     return P2P_OK;
 }
 
+/*
+ * `fuse` counts entries: 8 kB are 1000 doubles, and 25 MB are 6,250,000 floats. A single layer or `identity` needs no
+ * wrapper. The problem has no layer c, so an override for it is refused.
+ */
 START_TEST(granularity_makes_the_compressor)
 {
     static const p2p_layer layers[] = { { "A", 30, 20, 0, 0 }, { "b", 30, 1, 600, 0 } };
@@ -69,7 +73,9 @@ START_TEST(overrides_name_layers_and_compressors)
 }
 END_TEST
 
-/* A machine has no vectors before its engine starts. */
+/*
+ * The layer has more than 2^32 entries. That costs no memory, because a node has no vectors before its engine starts.
+ */
 START_TEST(a_vector_may_be_longer_than_any_compressor)
 {
     const p2p_layer layer = { .name = "x", .rows = ((size_t)1 << 32) + 5, .cols = 1, .offset = 0, .flags = 0 };

@@ -1,4 +1,8 @@
-/* Link-state updates: the higher version wins, and the log names the unreachable nodes. */
+/*
+ * Link-state updates: the higher version wins, and the log names the unreachable nodes.
+ *
+ * The eight nodes form a ring.
+ */
 #include "core/node/membership/link_state.h"
 #include "swarms.h"
 
@@ -65,12 +69,7 @@ take_edge(p2pi_edge edge)
     return p2pi_link_state_take(states[0], &message);
 }
 
-static p2pi_change
-take(uint32_t low, uint32_t high, uint32_t version, int up)
-{
-    return take_edge((p2pi_edge){ .low = low, .high = high, .version = version, .up = up, .left = 0 });
-}
-
+/* Node `from` reaches `count` nodes, and its last log line lists those in `lost` as failed. */
 static void
 expect_reach(uint32_t from, size_t count, const char *lost)
 {
@@ -83,25 +82,28 @@ static void
 expect_version(uint32_t version)
 {
     p2pi_link_state_spread(states[0], 0, 0);
-    ck_assert_int_eq(take(0, 1, version, 0), P2PI_NO_CHANGE);
-    ck_assert_int_eq(take(0, 1, version + 1, 0), P2PI_ACCEPTED);
+    ck_assert_int_eq(take_edge((p2pi_edge){ .low = 0, .high = 1, .version = version, .up = 0 }), P2PI_NO_CHANGE);
+    ck_assert_int_eq(take_edge((p2pi_edge){ .low = 0, .high = 1, .version = version + 1, .up = 0 }), P2PI_ACCEPTED);
 }
 
+/*
+ * One cut leaves the ring connected, the second isolates node 3, and the third nodes 4 to 6. Two edges then return.
+ */
 START_TEST(reach_follows_the_updates)
 {
     expect_reach(0, 8, "");
-    ck_assert_int_eq(take(2, 3, 1, 0), P2PI_ACCEPTED);
+    ck_assert_int_eq(take_edge((p2pi_edge){ .low = 2, .high = 3, .version = 1, .up = 0 }), P2PI_ACCEPTED);
     expect_reach(0, 8, "");
-    ck_assert_int_eq(take(3, 4, 1, 0), P2PI_ACCEPTED);
+    ck_assert_int_eq(take_edge((p2pi_edge){ .low = 3, .high = 4, .version = 1, .up = 0 }), P2PI_ACCEPTED);
     expect_reach(0, 7, "3");
     expect_reach(3, 1, "0-2, 4-7");
-    ck_assert_int_eq(take(6, 7, 1, 0), P2PI_ACCEPTED);
+    ck_assert_int_eq(take_edge((p2pi_edge){ .low = 6, .high = 7, .version = 1, .up = 0 }), P2PI_ACCEPTED);
     ck_assert_uint_eq(nodes[0].graph.down, 3);
     expect_reach(0, 4, "3-6");
-    ck_assert_int_eq(take(3, 4, 2, 1), P2PI_ACCEPTED);
+    ck_assert_int_eq(take_edge((p2pi_edge){ .low = 3, .high = 4, .version = 2, .up = 1 }), P2PI_ACCEPTED);
     ck_assert_uint_eq(nodes[0].graph.down, 2);
     expect_reach(0, 4, "3-6");
-    ck_assert_int_eq(take(2, 3, 2, 1), P2PI_ACCEPTED);
+    ck_assert_int_eq(take_edge((p2pi_edge){ .low = 2, .high = 3, .version = 2, .up = 1 }), P2PI_ACCEPTED);
     expect_reach(0, 8, "");
     ck_assert_uint_eq(nodes[0].graph.down, 1);
 }
@@ -110,19 +112,19 @@ END_TEST
 START_TEST(old_updates_are_ignored)
 {
     expect_version(1);
-    ck_assert_int_eq(take(0, 1, 4, 0), P2PI_ACCEPTED);
-    ck_assert_int_eq(take(0, 1, 4, 0), P2PI_NO_CHANGE);
-    ck_assert_int_eq(take(0, 1, 3, 1), P2PI_NO_CHANGE);
+    ck_assert_int_eq(take_edge((p2pi_edge){ .low = 0, .high = 1, .version = 4, .up = 0 }), P2PI_ACCEPTED);
+    ck_assert_int_eq(take_edge((p2pi_edge){ .low = 0, .high = 1, .version = 4, .up = 0 }), P2PI_NO_CHANGE);
+    ck_assert_int_eq(take_edge((p2pi_edge){ .low = 0, .high = 1, .version = 3, .up = 1 }), P2PI_NO_CHANGE);
     ck_assert_uint_eq(nodes[0].graph.down, 1);
     expect_version(5);
-    ck_assert_int_eq(take(0, 7, 1, 1), P2PI_ACCEPTED);
+    ck_assert_int_eq(take_edge((p2pi_edge){ .low = 0, .high = 7, .version = 1, .up = 1 }), P2PI_ACCEPTED);
     ck_assert_uint_eq(nodes[0].graph.down, 1);
 }
 END_TEST
 
 START_TEST(edges_that_are_not_there_are_refused)
 {
-    ck_assert_int_eq(take(0, 4, 1, 0), P2PI_INVALID);
+    ck_assert_int_eq(take_edge((p2pi_edge){ .low = 0, .high = 4, .version = 1, .up = 0 }), P2PI_INVALID);
     ck_assert_str_eq(p2p_last_error(), "edge 0-4: not in the topology");
 }
 END_TEST
@@ -130,20 +132,23 @@ END_TEST
 /* The two ends of an edge have chosen the same version. */
 START_TEST(a_failure_wins_among_equal_versions)
 {
-    take(2, 3, 1, _i);
-    take(2, 3, 1, !_i);
+    take_edge((p2pi_edge){ .low = 2, .high = 3, .version = 1, .up = _i });
+    take_edge((p2pi_edge){ .low = 2, .high = 3, .version = 1, .up = !_i });
     ck_assert_uint_eq(nodes[0].graph.down, 1);
 }
 END_TEST
 
-/* Node 3 leaves. It returns with only one edge, and then fails. */
+/*
+ * Node 3 leaves. It returns with only one edge, and then fails. `left` is 1 if the low end has left, and 2 for the
+ * high end. Only the failure is logged as one.
+ */
 START_TEST(a_node_that_has_left_and_returned_can_fail)
 {
     take_edge((p2pi_edge){ .low = 2, .high = 3, .version = 1, .left = 2 });
     take_edge((p2pi_edge){ .low = 3, .high = 4, .version = 1, .left = 1 });
     expect_reach(0, 7, "");
-    take(2, 3, 2, 1);
-    take(2, 3, 3, 0);
+    take_edge((p2pi_edge){ .low = 2, .high = 3, .version = 2, .up = 1 });
+    take_edge((p2pi_edge){ .low = 2, .high = 3, .version = 3, .up = 0 });
     expect_reach(0, 7, "3");
 }
 END_TEST
@@ -156,11 +161,12 @@ tree_in_round(uint32_t round)
     return nodes[0].tree.digest;
 }
 
+/* The spanning tree ignores a failure for some rounds, more than 3 and at most 20 here, in case the edge returns. */
 START_TEST(a_short_failure_keeps_the_tree)
 {
     const uint64_t whole = tree_in_round(0);
 
-    take(1, 2, 1, 0);
+    take_edge((p2pi_edge){ .low = 1, .high = 2, .version = 1, .up = 0 });
     ck_assert_uint_eq(tree_in_round(3), whole);
     ck_assert_uint_ne(tree_in_round(20), whole);
 }

@@ -54,6 +54,7 @@ run_until(double seconds)
 
 /* ---- reachable nodes */
 
+/* Four of five nodes crash. Node 1 returns without knowing that, and must not make the others count as reachable. */
 START_TEST(a_restarted_node_revives_no_other_node)
 {
     start(5, quadratic_of, KEYS("rounds=1000000", _i ? "straggler-timeout=auto" : "straggler-timeout=none"));
@@ -111,6 +112,7 @@ static const char *const robust[][2] = { { "topology=complete", "method=robust-g
                                          { "topology=complete", "method=gd" },
                                          { "topology=star", "method=gd" } };
 
+/* The trimmed mean needs 2 f + 1 = 3 vectors, and only two nodes remain. */
 static void
 lose_two_of_four(size_t i, const char *rounds, const char *timeout)
 {
@@ -171,6 +173,10 @@ sensor_of(void *user, size_t rank, p2p_problem **problem)
     return p2p_problem_callback(problem, &f, (void *)rank, P2P_F64);
 }
 
+/*
+ * Node i has its optimum at i, and the 100th gradient of node 2 is NaN. The others converge to the mean of their
+ * ranks.
+ */
 START_TEST(a_bad_gradient_fails_only_its_node)
 {
     calls = 0;
@@ -194,6 +200,7 @@ static const struct {
                { "topology=star", "method=diana", 3 },     { "topology=complete", "method=cold", 0 },
                { "topology=complete", "method=diana", 0 }, { "topology=ring", "straggler-timeout=auto", 1 } };
 
+/* Four nodes start without the fifth, which arrives after 6 s and must end at the optimum of all five. */
 START_TEST(a_latecomer_joins)
 {
     const size_t latecomer = starts[_i].latecomer, other = 4;
@@ -252,6 +259,10 @@ START_TEST(a_node_may_arrive_during_the_start)
 }
 END_TEST
 
+/*
+ * If everybody is present, min-nodes must not add a wait for latecomers, so 20 rounds of 1 ms end well within a
+ * second.
+ */
 START_TEST(all_nodes_begin_at_once)
 {
     start(5, quadratic_of, KEYS("min-nodes=3", "rounds=20"));
@@ -270,6 +281,10 @@ static const struct {
                      { "return-timeout=4", 4 },
                      { "return-timeout=30", 30 } };
 
+/*
+ * Start-up waits for the last node for return-timeout or, if that is unset or 0, for five times max-round-timeout (2
+ * s).
+ */
 START_TEST(a_robust_swarm_waits_as_described)
 {
     start(4, quadratic_of,
@@ -290,6 +305,7 @@ START_TEST(a_robust_swarm_waits_as_described)
 }
 END_TEST
 
+/* min-nodes must be a majority of the 8 nodes, and at least n - f in a robust run. */
 START_TEST(an_unsafe_minimum_is_refused)
 {
     static const char *const rows[][4] = {

@@ -172,7 +172,10 @@ solve(test_problem problem, p2p_sim_links links, int refused)
 
 static const p2p_sim_links FAST = { .latency = 0.001 };
 
-/* Each allocation fails in turn, at the root, an inner node and a leaf. */
+/*
+ * Each allocation fails in turn, at the root, an inner node and a leaf. solve() requires a later attempt to succeed.
+ * More than half of the failures must cost rounds, which shows that they hit the first one.
+ */
 START_TEST(a_lack_of_memory_costs_only_the_attempt)
 {
     const uint32_t usual = solve(_i, FAST, 0);

@@ -1,4 +1,9 @@
-/* Swarms with noisy gradients: the test for noise, the step rule under faults, and the last check. */
+/*
+ * Swarms with noisy gradients: the test for noise, the step rule under faults, and the last check.
+ *
+ * The last check is the one that averages the models after the last round. The noise moves each centre by up to 0.5,
+ * and the limit of 0.1 on the error of the result is empirical.
+ */
 #include "core/node/protocol/components.h"
 #include "swarms.h"
 
@@ -17,8 +22,8 @@ static struct {
     double unit;  /* of x */
     size_t exact; /* the nodes below this rank have no noise */
     const char *set;
-    size_t killed; /* nodes that the result may lack */
-    uint32_t calls[NODES];
+    size_t killed;         /* nodes that the result may lack */
+    uint32_t calls[NODES]; /* gradients computed by each node */
 } task;
 
 static double
@@ -112,6 +117,7 @@ ends_at(const double *expected)
         }
 }
 
+/* The unit of x is 1e-6, 1 or 1e6, and no setting says so. */
 START_TEST(the_step_size_follows_the_units)
 {
     task.unit = pow(1e6, _i - 1);
@@ -120,12 +126,19 @@ START_TEST(the_step_size_follows_the_units)
 }
 END_TEST
 
+/* Only the last node has noise. The number of gradients at node 0 shows that it follows the stochastic rules too. */
 START_TEST(one_noisy_node_decides_for_all)
 {
+    enum {
+        NOISE_TEST = 2,  /* gradients at x_0, which start-up compares (noise_test.h) */
+        LOCAL_STEPS = 4, /* in each round, by default (noisy_acold.h) */
+        SLOPE_TEST = 16  /* at the final model, to see whether the loss still falls (slope_test.h) */
+    };
+
     task.exact = NODES - 1;
     start(NULL);
     ends_at(NULL);
-    ck_assert_uint_eq(task.calls[0], 2 + 4 * ROUNDS + 16); /* with the tests of noise and slope */
+    ck_assert_uint_eq(task.calls[0], NOISE_TEST + LOCAL_STEPS * ROUNDS + SLOPE_TEST);
 }
 END_TEST
 
@@ -138,6 +151,10 @@ START_TEST(a_given_step_size_stays_constant)
 }
 END_TEST
 
+/*
+ * The free optimum is (-2, -1, 0, 1, 2, 3). The box clips it, and the 1-norm shrinks entry k by 3 / (1 + k). On the
+ * simplex, the last two entries are 2 - m / 5 and 3 - m / 6, which add up to 3 for the multiplier m = 60 / 11.
+ */
 START_TEST(sets_and_a_1_norm_have_their_solutions)
 {
     static const struct {
@@ -164,10 +181,11 @@ START_TEST(a_restarted_node_takes_the_step_size_of_its_neighbours)
 }
 END_TEST
 
+/* Node 4 is slower and computes fewer gradients, but the result must remain the unweighted mean of the centres. */
 START_TEST(a_skipped_straggler_keeps_its_weight)
 {
     start("straggler-timeout=1ms");
-    p2pi_sim_run_pace(run, 4, 1.8, 0);
+    slow_down_node(run, 4, 1.8);
     ends_at(NULL);
     ck_assert_uint_lt(task.calls[4], task.calls[1]);
 }
@@ -192,6 +210,7 @@ lose_one(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *de
     return (*countdown)-- != 0;
 }
 
+/* Each case loses one packet, seven later than in the case before. The last assertion shows that it was sent. */
 START_TEST(the_last_check_survives_a_lost_message)
 {
     int countdown = 7 * _i;

@@ -1,4 +1,9 @@
-/* Notices of stops, missing nodes and withdrawals, on a simulated network that loses them or their acknowledgements. */
+/*
+ * Notices of stops, missing nodes and withdrawals, on a simulated network that loses them or their acknowledgements.
+ *
+ * A notice is flooded, and retransmitted on each edge until it is acknowledged. A node withdraws if it leaves during
+ * start-up. A message takes 10 ms, so an end within 0.1 s shows that no retransmission was awaited.
+ */
 #include "core/node/membership/notice_queue.h"
 #include "core/node/protocol/components.h"
 #include "swarms.h"
@@ -45,13 +50,18 @@ fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
     return network.fault != LOSE_ACKNOWLEDGEMENTS;
 }
 
+typedef struct {
+    size_t nodes;
+    double compute; /* seconds per gradient */
+} setup;
+
 static void
-start(size_t nodes, double compute, const char *const *keys)
+start(setup given, const char *const *keys)
 {
-    const p2p_sim_links links = { .size = sizeof links, .latency = 0.01, .compute = compute };
+    const p2p_sim_links links = { .size = sizeof links, .latency = 0.01, .compute = given.compute };
     p2p_node_config config;
 
-    swarm = swarm_of(nodes, keys);
+    swarm = swarm_of(given.nodes, keys);
     ck_ok(p2p_swarm_set(swarm, "connect-timeout", "14d"));
     if (name_of_node_4 != NULL)
         ck_ok(p2p_swarm_set_node_name(swarm, 4, name_of_node_4));
@@ -60,6 +70,9 @@ start(size_t nodes, double compute, const char *const *keys)
     p2pi_sim_set_fate(p2pi_sim_run_network(run), fate, NULL);
 }
 
+/*
+ * The first `count` notices or acknowledgements in each direction of each edge suffer this fault; 0 means no fault.
+ */
 static void
 set_fault(notice_fault fault, unsigned count)
 {
@@ -120,7 +133,7 @@ count_lines(size_t rank, const char *text)
 static void
 start_without_node_3(void)
 {
-    start(4, 0.01, KEYS("topology=path", "method=cold", "rounds=20", "tolerance=0"));
+    start((setup){ .nodes = 4, .compute = 0.01 }, KEYS("topology=path", "method=cold", "rounds=20", "tolerance=0"));
     p2pi_sim_run_kill(run, 3);
     run_until(2);
 }
@@ -130,7 +143,7 @@ START_TEST(each_node_names_the_missing_site)
 {
     set_fault(LOSE_NOTICES, 0);
     name_of_node_4 = "hof";
-    start(6, 0.01, KEYS("topology=path", "method=cold", "rounds=20", "tolerance=0"));
+    start((setup){ .nodes = 6, .compute = 0.01 }, KEYS("topology=path", "method=cold", "rounds=20", "tolerance=0"));
     p2pi_sim_run_kill(run, 4);
     p2pi_sim_run_kill(run, 5);
     run_until(130);
@@ -157,6 +170,7 @@ await_end(void)
     return now() - began;
 }
 
+/* The first three attempts fail on each edge, so there are four. At two per second, they take 1.5 s. */
 START_TEST(a_withdrawal_is_repeated_until_it_is_acknowledged)
 {
     set_fault((notice_fault)_i, 3);
@@ -171,6 +185,9 @@ START_TEST(a_withdrawal_is_repeated_until_it_is_acknowledged)
 }
 END_TEST
 
+/*
+ * No acknowledgement arrives, so each sender tries at most twice per second for P2PI_NOTICE_SECONDS, and then stops.
+ */
 START_TEST(the_repetitions_have_a_time_limit)
 {
     unsigned forwarded;
@@ -203,7 +220,7 @@ END_TEST
 START_TEST(who_waits_for_another_is_not_lost)
 {
     set_fault(LOSE_NOTICES, 0);
-    start(4, 0.01, KEYS("rounds=300", "topology=ring", "round-timeout=2"));
+    start((setup){ .nodes = 4, .compute = 0.01 }, KEYS("rounds=300", "topology=ring", "round-timeout=2"));
     p2pi_sim_run_kill(run, 3);
     run_until(100);
     ck_log(&out, "node 0: waiting for node 3");
@@ -240,7 +257,7 @@ END_TEST
 START_TEST(an_interrupt_waits_for_no_node_that_has_yet_to_start)
 {
     set_fault(LOSE_NOTICES, 0);
-    start(3, 0.01, KEYS("topology=complete", "method=cold"));
+    start((setup){ .nodes = 3, .compute = 0.01 }, KEYS("topology=complete", "method=cold"));
     p2pi_sim_run_kill(run, 2);
     run_until(1);
     p2pi_sim_run_kill(run, 0);
@@ -252,6 +269,7 @@ START_TEST(an_interrupt_waits_for_no_node_that_has_yet_to_start)
 }
 END_TEST
 
+/* Each learns that the other withdraws, and so stops waiting for its acknowledgement. */
 START_TEST(two_neighbours_withdraw_without_acknowledgements)
 {
     set_fault(LOSE_ACKNOWLEDGEMENTS, UINT_MAX);
@@ -264,11 +282,12 @@ END_TEST
 
 /* ---- stops */
 
-/* The rounds are slow, so the repetitions come before the last round. */
+/* The rounds are slow, so the repetitions come before the last round. One attempt fails, which makes two. */
 START_TEST(all_logs_name_the_node_that_was_asked_to_stop)
 {
     set_fault((notice_fault)_i, 1);
-    start(3, 2, KEYS("topology=path", "method=dgd", "rounds=1000", "round-timeout=4", "max-round-timeout=8"));
+    start((setup){ .nodes = 3, .compute = 2 },
+          KEYS("topology=path", "method=dgd", "rounds=1000", "round-timeout=4", "max-round-timeout=8"));
     run_to_round(0, 3);
     p2pi_machine_stop(machine(0), now());
     run_until(100);
@@ -293,10 +312,14 @@ forge(size_t sender, p2pi_notice notice)
     p2pi_outbox_flood(machine(sender)->outbox, P2PI_NOBODY, P2PI_NOTICE, bytes, p2pi_notice_write(bytes, &notice));
 }
 
+/*
+ * Node 4 forges notices in the names of others. A robust node believes only the one about the sender, and forwards
+ * none.
+ */
 START_TEST(a_member_stops_and_withdraws_no_other_node)
 {
     set_fault(LOSE_NOTICES, 0);
-    start(5, 0.01, KEYS("topology=complete", ROBUST));
+    start((setup){ .nodes = 5, .compute = 0.01 }, KEYS("topology=complete", ROBUST));
     forge(4, (p2pi_notice){ .topic = P2PI_TOPIC_WITHDRAWAL, .rank = 0, .cause = P2PI_CAUSE_INTERRUPT });
     run_to_round(4, 10);
     for (uint32_t rank = 0; rank < 5; rank++)
@@ -311,13 +334,18 @@ START_TEST(a_member_stops_and_withdraws_no_other_node)
 }
 END_TEST
 
+/*
+ * Two attempts fail, so an edge that carries the notice does so three times. Distant nodes lack a quorum to confirm
+ * it.
+ */
 START_TEST(all_nodes_learn_of_a_missing_node)
 {
     enum { NODES = 14, KILLED = 5 };
     size_t unconfirmed = 0;
 
     set_fault((notice_fault)_i, 2);
-    start(NODES, 0.1, KEYS("topology=random-regular:degree=3", ROBUST, "round-timeout=1", "max-round-timeout=2"));
+    start((setup){ .nodes = NODES, .compute = 0.1 },
+          KEYS("topology=random-regular:degree=3", ROBUST, "round-timeout=1", "max-round-timeout=2"));
     run_to_round(KILLED, 10);
     p2pi_sim_run_kill(run, KILLED);
     run_until(1000);
@@ -347,7 +375,7 @@ START_TEST(many_notices_are_repeated_within_the_rate_limit)
     p2pi_notice_queue *queue;
 
     set_fault(LOSE_NOTICES, UINT_MAX);
-    start(2, 0.1, KEYS("topology=path"));
+    start((setup){ .nodes = 2, .compute = 0.1 }, KEYS("topology=path"));
     run_to_round(0, 2);
     queue = p2pi_notice_queue_new(&machine(0)->node, machine(0)->outbox, is_for_all, NULL);
     for (int k = 0; k < NOTICES; k++)

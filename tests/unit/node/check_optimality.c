@@ -11,6 +11,10 @@
 static const p2p_sim_links links = { .size = sizeof links, .latency = 0.001 };
 static outcome out;
 
+/*
+ * The present nodes return the same point. With mu >= 1, the tolerance 1e-11 implies a distance below sqrt(2e-11) <
+ * 1e-5.
+ */
 static void
 expect_one_solution(size_t n, const int *present)
 {
@@ -86,6 +90,7 @@ START_TEST(a_robust_swarm_logs_that_it_cannot_check)
 }
 END_TEST
 
+/* Payloads of several lengths, filled with zeros or with ones. */
 START_TEST(invalid_messages_are_refused)
 {
     static const size_t lengths[] = { 0, 119, 120, 121, 120 + 8 * SWARM_DIM, 4000 };
@@ -107,7 +112,10 @@ START_TEST(invalid_messages_are_refused)
 }
 END_TEST
 
-/* The bound falls at a linear rate, and reaches its goal after 10,000 hops. A check costs 5 hops. */
+/*
+ * The bound falls at a linear rate, and reaches its goal after 10,000 hops. A check costs 5 hops. The empirical
+ * limits allow 2 % of the run for checks and 4 % for overshooting; the schedule needs 1.5 % and 0.5 %.
+ */
 START_TEST(few_checks_find_the_end)
 {
     p2pi_check_history history = { 0 };
@@ -137,7 +145,11 @@ watch_until_hurry(p2pi_check_history *history, double now, double end)
     return now;
 }
 
-/* The bound meets its goal after 150 hops. */
+/*
+ * The iterate's speed can bring a check forward ("hurry"), but only once between two results. The first comes when it
+ * has slowed down for three to five time constants, an empirical range. The bound exp(30 - t / 5) meets its goal
+ * after 150 hops, and the second check must come within 10 % of that.
+ */
 START_TEST(the_speed_shows_the_first_and_the_last_check)
 {
     p2pi_check_history history = { 0 };
@@ -153,7 +165,7 @@ END_TEST
 
 /*
  * The optimality measure stays just above its goal, as with an error floor. Without a growing margin, every speed
- * estimate would trigger a check.
+ * estimate would trigger a check. The limit is empirical; there are 11.
  */
 START_TEST(a_misleading_speed_causes_few_checks)
 {

@@ -88,6 +88,10 @@ run_swarm(size_t nodes, const char *const *keys, p2p_sim_links links, double sec
     p2p_swarm_destroy(&s);
 }
 
+/*
+ * Vectors and check messages share one frame. Only the first vector has the full header of 64 bytes, and the short
+ * header of a check has 7 to 9.
+ */
 START_TEST(a_hop_has_one_frame_for_each_neighbour)
 {
     static const struct {
@@ -111,7 +115,10 @@ START_TEST(a_hop_has_one_frame_for_each_neighbour)
 }
 END_TEST
 
-/* The count of the receiver lacks the hello, and the messages that arrive after its end. */
+/*
+ * The count of the receiver lacks the hello, and the messages that arrive after its end. These have about 1000 bytes,
+ * of 52,000 in all.
+ */
 START_TEST(both_ends_count_a_bundle_once)
 {
     run_swarm(2, KEYS("security=curve", "tolerance=1e-10", "rounds=5000", "method=cgt"),
@@ -122,7 +129,10 @@ START_TEST(both_ends_count_a_bundle_once)
 }
 END_TEST
 
-/* The vectors of a round fill the line for about 1 second with 8 nodes, and for 2.5 seconds with 16. */
+/*
+ * The vectors of a round fill the line for about 1 second with 8 nodes, and for 2.5 seconds with 16. Heartbeats must
+ * not add so much that the 40 rounds exceed the generous time limits or a node is dropped.
+ */
 START_TEST(a_waiting_node_does_not_fill_a_slow_line)
 {
     const size_t nodes = 8 * (size_t)_i;

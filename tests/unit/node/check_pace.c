@@ -1,4 +1,9 @@
-/* Rounds of a fixed time, on the virtual clock. The last of four nodes is four times slower. */
+/*
+ * Rounds of a fixed time, on the virtual clock. The last of four nodes is four times slower.
+ *
+ * A round lasts 1 s and a gradient 10 ms, so the fast nodes take 100 local steps and the slow one 25. Several tests
+ * allow a tenth of the bias that weighting the nodes by their steps would cause.
+ */
 #include "swarms.h"
 
 #include <math.h>
@@ -19,7 +24,10 @@ run(const p2p_sim_links *links, const char *const *keys)
     p2p_swarm_destroy(&s);
 }
 
-/* The optimum if each node had the weight of its steps, as with a plain mean of the models. */
+/*
+ * Returns how far the optimum would move if each node had the weight of its steps, as with a plain mean of the
+ * models.
+ */
 static double
 pull_of_the_fast_nodes(void)
 {
@@ -35,6 +43,7 @@ pull_of_the_fast_nodes(void)
     return distance_of(&pulled, 0, NODES, NULL);
 }
 
+/* Ten rounds are 10 s of computing at every node, so that hardly any time is idle. */
 START_TEST(each_node_fills_its_rounds)
 {
     run(&unequal, KEYS("rounds=10"));
@@ -46,6 +55,9 @@ START_TEST(each_node_fills_its_rounds)
 }
 END_TEST
 
+/*
+ * A step of the slow node takes 2 s, so it does one per round. The others do ten in 1 s, and are idle for the rest.
+ */
 START_TEST(a_step_that_is_longer_than_a_round_makes_the_others_wait)
 {
     run(&(p2p_sim_links){ .compute = 0.1, .slow = 20 }, KEYS("rounds=10"));
@@ -88,7 +100,10 @@ START_TEST(adam_ends_where_it_ends_with_equal_nodes)
 }
 END_TEST
 
-/* Each node reaches its own optimum in each round. The arithmetic mean of the steps would diverge. */
+/*
+ * Each node reaches its own optimum in each round. The arithmetic mean of the steps would diverge. The optima lie
+ * within about 2 of each other.
+ */
 START_TEST(long_steps_stay_between_the_optima)
 {
     run(&(p2p_sim_links){ .compute = 0.005, .slow = 40 }, KEYS("method=local-sgd:step=0.5", "rounds=20"));
@@ -96,6 +111,7 @@ START_TEST(long_steps_stay_between_the_optima)
 }
 END_TEST
 
+/* Tau is the method's usual number of local steps. Many more, shorter ones must have about the same effect. */
 START_TEST(automatic_steps_are_shortened_to_tau_steps)
 {
     double fixed[SWARM_DIM];
@@ -115,6 +131,7 @@ static const char *const exact[][3] = {
     { "method=fedcomgate:step=0.01", "topology=ring", "compressor=identity" },
 };
 
+/* These methods correct the drift of the local steps, so they are exact even with unequal speeds. */
 START_TEST(corrected_steps_reach_the_checked_tolerance)
 {
     run(&unequal, KEYS(exact[_i][0], exact[_i][1], exact[_i][2], "tolerance=1e-14"));
@@ -125,6 +142,7 @@ START_TEST(corrected_steps_reach_the_checked_tolerance)
 }
 END_TEST
 
+/* The default method has no such correction, and stays above this tolerance. */
 START_TEST(an_error_floor_is_not_called_reached)
 {
     run(&unequal, KEYS("tolerance=1e-8", "rounds=60"));
@@ -162,6 +180,7 @@ START_TEST(a_node_fails_and_rejoins)
 }
 END_TEST
 
+/* The stop comes 5 s into a round of an hour, and must take effect within 3 s. */
 START_TEST(a_stop_does_not_wait_for_the_end_of_the_round)
 {
     p2p_swarm *s = swarm_of(NODES, KEYS("round-duration=1h"));

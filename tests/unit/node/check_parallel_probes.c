@@ -139,7 +139,10 @@ START_TEST(a_run_takes_as_long_as_the_gradients_of_one_node)
 }
 END_TEST
 
-/* No node is a straggler, so the timeout should hardly ever expire, even if it is much shorter than a gradient. */
+/*
+ * No node is a straggler, so the timeout should hardly ever expire, even if it is much shorter than a gradient. The
+ * margin of 10 % is empirical.
+ */
 START_TEST(a_straggler_timeout_does_not_slow_down_equal_nodes)
 {
     const run_cost waiting = measure_on(_i / 2, 0.001, "straggler-timeout=none");

@@ -1,4 +1,12 @@
-/* The end of a robust run: one node with three neighbours, with given models and given votes of its neighbours. */
+/*
+ * The end of a robust run: one node with three neighbours, with given models and given votes of its neighbours.
+ *
+ * A node votes to stop when its model reaches a plateau (plateau.h), and the stop round is a multiple of 50. That
+ * explains the expected `rounds`: 100 for a model at rest, 1050 after the first test for a fixed mean in round 1000,
+ * 2050 after the first test for creeping in round 2000, and LIMIT for a run that never stops. The gain is the
+ * decrease of the loss since the start. A steady gain counts after 3 / rate = 3000 rounds and 1000 more, hence 4050.
+ * The 9950 of the spiral is a recorded value.
+ */
 #include "core/node/byzantine/plateau.h"
 #include "core/node/protocol/components.h"
 #include "post_office.h"
@@ -17,56 +25,80 @@ typedef struct {
     double swing;     /* amplitude of a slow oscillation of entry 2 */
     unsigned honest;  /* neighbours that vote together with this node */
     unsigned forging; /* neighbours that always vote. The others never do */
-    uint32_t rounds;  /* of the run */
-    bool has_settled;
-    double growth;   /* of the amplitude, in each round */
-    double rate;     /* the step size times mu */
-    double slope;    /* of the gain in each round */
-    double gain;     /* is added to the gain */
-    double period;   /* of the oscillation, in rounds; 0: it is slow */
-    double gradient; /* norm of the local gradient; 0 means 1 */
+    uint32_t rounds;  /* expected length of the run */
+    bool has_settled; /* expected: the model of this node is on a plateau */
+    double growth;    /* of the amplitude, in each round */
+    double rate;      /* the step size times mu */
+    double slope;     /* of the gain in each round */
+    double gain;      /* is added to the gain */
+    double period;    /* of the oscillation, in rounds; 0: it is slow */
+    double gradient;  /* norm of the local gradient; 0 means 1 */
     bool starts_at_solution;
     double acceleration; /* relative growth of the drift in each round */
     double steepening;   /* is added to the length of the gradient in each round */
 } scenario;
 
 static const scenario scenarios[] = {
-    { 0, 0, 0, 3, 0, 100, .has_settled = true },
-    { 0, 0, 0, 2, 0, 100, .has_settled = true },       /* one member cannot prolong the run */
-    { 0, 0, 0, 1, 0, LIMIT, .has_settled = true },     /* two can, but the model has settled */
-    { 0, 1, 0, 3, 0, 1050, .has_settled = true },      /* noise around a fixed mean */
-    { 1e-4, 0, 0, 3, 0, LIMIT, .has_settled = false }, /* a slow drift */
-    { 1e-4, 0, 0, 2, 1, LIMIT, .has_settled = false }, /* one member cannot end the run by its vote, */
-    { 1e-4, 1, 1, 2, 1, LIMIT, .has_settled = false }, /* nor by movements that are far larger than the drift */
-    { 1e-4, 0, 0, 1, 2, 50, .has_settled = false },    /* f + 1 votes include an honest one */
-    { 0, 0, 1, 3, 0, 1050, true, .growth = 0 },        /* a small orbit */
-    { 0, 0, 1, 3, 0, LIMIT, false, .growth = 4e-4 },   /* it grows */
-    { 0, 0, 10, 3, 0, LIMIT, false, .growth = 0 },     /* it is as large as the model */
-    { 1e-4, 0, 0, 3, 0, 4050, true, .rate = 1e-3 },    /* a drift at a constant loss */
-    { 1e-4, 0, 0, 3, 0, LIMIT, false, .rate = 1e-4 },  /* it could be slow convergence */
-    { 1e-4, 0, 0, 3, 0, LIMIT, false, .rate = 1e-3, .slope = 1e-4 }, /* the loss still falls */
-    { 1e-4, 0, 0, 3, 0, LIMIT, false, .rate = 1e-3, .slope = 0.1,
-      .gain = 1e6 },                                                /* so it does after a distant start */
-    { 1e-4, 0, 0, 3, 0, LIMIT, false, .gradient = 1e6 },            /* a bound holds a huge gradient */
-    { 0, 1e-15, 0, 3, 0, 100, true, .gradient = 1e-15 },            /* the sites have equal data */
-    { 0, 0, 10, 3, 0, LIMIT, false, .period = 25 },                 /* an orbit returns after each window */
-    { 1e-7, 1, 0, 3, 0, 1050, .has_settled = true },                /* noise, and a drift that counts as rest */
-    { 0, 0.1, 0, 3, 0, 1050, true, .starts_at_solution = true },    /* noise from the start on */
-    { 0, 0, 3e-4, 3, 0, 1050, true, .growth = 4e-4, .period = 10 }, /* a tiny orbit may change */
-    { 0, 0, 2, 3, 0, 9950, true, .growth = -1e-3, .period = 10 },   /* a spiral must first converge */
+    { .honest = 3, .rounds = 100, .has_settled = true },
+    /* one member cannot prolong the run */
+    { .honest = 2, .rounds = 100, .has_settled = true },
+    /* two can, but the model has settled */
+    { .honest = 1, .rounds = LIMIT, .has_settled = true },
+    /* noise around a fixed mean */
+    { .noise = 1, .honest = 3, .rounds = 1050, .has_settled = true },
+    /* a slow drift */
+    { .drift = 1e-4, .honest = 3, .rounds = LIMIT, .has_settled = false },
+    /* one member cannot end the run by its vote, */
+    { .drift = 1e-4, .honest = 2, .forging = 1, .rounds = LIMIT, .has_settled = false },
+    /* nor by movements that are far larger than the drift */
+    { .drift = 1e-4, .noise = 1, .swing = 1, .honest = 2, .forging = 1, .rounds = LIMIT, .has_settled = false },
+    /* f + 1 votes include an honest one */
+    { .drift = 1e-4, .honest = 1, .forging = 2, .rounds = 50, .has_settled = false },
+    /* a small orbit */
+    { .swing = 1, .honest = 3, .rounds = 1050, .has_settled = true, .growth = 0 },
+    /* it grows */
+    { .swing = 1, .honest = 3, .rounds = LIMIT, .has_settled = false, .growth = 4e-4 },
+    /* it is as large as the model */
+    { .swing = 10, .honest = 3, .rounds = LIMIT, .has_settled = false, .growth = 0 },
+    /* a drift at a constant loss */
+    { .drift = 1e-4, .honest = 3, .rounds = 4050, .has_settled = true, .rate = 1e-3 },
+    /* it could be slow convergence */
+    { .drift = 1e-4, .honest = 3, .rounds = LIMIT, .has_settled = false, .rate = 1e-4 },
+    /* the loss still falls */
+    { .drift = 1e-4, .honest = 3, .rounds = LIMIT, .has_settled = false, .rate = 1e-3, .slope = 1e-4 },
+    /* so it does after a distant start */
+    { .drift = 1e-4, .honest = 3, .rounds = LIMIT, .has_settled = false, .rate = 1e-3, .slope = 0.1, .gain = 1e6 },
+    /* a bound holds a huge gradient */
+    { .drift = 1e-4, .honest = 3, .rounds = LIMIT, .has_settled = false, .gradient = 1e6 },
+    /* the sites have equal data */
+    { .noise = 1e-15, .honest = 3, .rounds = 100, .has_settled = true, .gradient = 1e-15 },
+    /* an orbit returns after each window */
+    { .swing = 10, .honest = 3, .rounds = LIMIT, .has_settled = false, .period = 25 },
+    /* noise, and a drift that counts as rest */
+    { .drift = 1e-7, .noise = 1, .honest = 3, .rounds = 1050, .has_settled = true },
+    /* noise from the start on */
+    { .noise = 0.1, .honest = 3, .rounds = 1050, .has_settled = true, .starts_at_solution = true },
+    /* a tiny orbit may change */
+    { .swing = 3e-4, .honest = 3, .rounds = 1050, .has_settled = true, .growth = 4e-4, .period = 10 },
+    /* a spiral must first converge */
+    { .swing = 2, .honest = 3, .rounds = 9950, .has_settled = true, .growth = -1e-3, .period = 10 },
 };
 
 /* On a sparse graph. */
 static const scenario sparse_scenarios[] = {
-    { 1e-4, 0, 0, 3, 0, 2050, true, .acceleration = -4e-5 },
-    { 1e-4, 0, 0, 2, 0, 2050, true, .acceleration = -4e-5 }, /* one member cannot prolong the run */
-    { 1e-4, 0, 0, 3, 0, LIMIT, false, .gradient = 1e-3,
-      .acceleration = -1e-5 },                                /* the drift is a tenth of a gradient step */
-    { 1e-4, 0, 0, 3, 0, LIMIT, .has_settled = false },        /* a constant speed */
-    { 1e-4, 0, 0, 3, 0, LIMIT, false, .acceleration = 3e-4 }, /* slow divergence */
-    { 0.01, 0, 0, 3, 0, LIMIT, false, .steepening = 0.01,
-      .acceleration = -1e-5 }, /* steady divergence, which inflates the gradient */
-    { 1e-4, 0, 10, 3, 0, LIMIT, false, .period = 25, .gradient = 0.1 }, /* a wide orbit */
+    { .drift = 1e-4, .honest = 3, .rounds = 2050, .has_settled = true, .acceleration = -4e-5 },
+    /* one member cannot prolong the run */
+    { .drift = 1e-4, .honest = 2, .rounds = 2050, .has_settled = true, .acceleration = -4e-5 },
+    /* the drift is a tenth of a gradient step */
+    { .drift = 1e-4, .honest = 3, .rounds = LIMIT, .has_settled = false, .gradient = 1e-3, .acceleration = -1e-5 },
+    /* a constant speed */
+    { .drift = 1e-4, .honest = 3, .rounds = LIMIT, .has_settled = false },
+    /* slow divergence */
+    { .drift = 1e-4, .honest = 3, .rounds = LIMIT, .has_settled = false, .acceleration = 3e-4 },
+    /* steady divergence, which inflates the gradient */
+    { .drift = 0.01, .honest = 3, .rounds = LIMIT, .has_settled = false, .steepening = 0.01, .acceleration = -1e-5 },
+    /* a wide orbit */
+    { .drift = 1e-4, .swing = 10, .honest = 3, .rounds = LIMIT, .has_settled = false, .period = 25, .gradient = 0.1 },
 };
 
 /* The model jumps from its initial point to 10. By default, a step along the local gradient has length 1. */
@@ -140,6 +172,7 @@ START_TEST(a_run_ends_only_if_an_honest_model_has_settled)
 }
 END_TEST
 
+/* The criteria are invariant under a translation of x, so the same scenarios give the same rounds far from 0. */
 START_TEST(an_offset_does_not_change_the_end)
 {
     check_scenario(&scenarios[_i], 1e6);

@@ -1,4 +1,10 @@
-/* The rules of core/preconditioner and core/problem for measurements that have failed, or that could mislead. */
+/*
+ * The rules of core/preconditioner and core/problem for measurements that have failed, or that could mislead.
+ *
+ * A probe is a gradient at a nearby point, from which finite differences give the curvature. The scale of an entry is
+ * 1 / sqrt(curvature). A restart cycle runs with one preconditioner, from a point called its origin. A game is a
+ * variational inequality (VI). Limits such as 1e-3 only separate orders of magnitude.
+ */
 #include "core/preconditioner/curvature/curvature_probes.h"
 #include "core/preconditioner/curvature/precond_builder.h"
 #include "core/preconditioner/variables/coordinates.h"
@@ -100,6 +106,7 @@ measure(entry_gradient *gradient, double *x)
     return p2pi_probes_sums(probes);
 }
 
+/* The scale of entry k is within a factor of 2 of 1 / sqrt(curvature). */
 static void
 expect_scale(const p2pi_curvature_sums *sums, size_t k, double curvature)
 {
@@ -113,6 +120,7 @@ with_distant_solution(size_t k, double x_k)
     return 1e-20 * x_k - 1;
 }
 
+/* The curvature 1e-20 changes the gradient -1 by less than its rounding error unless the probe is very long. */
 START_TEST(probes_at_0_grow_until_they_find_the_curvature)
 {
     expect_scale(measure(with_distant_solution, (double[DIM]){ 0 }), 0, 1e-20);
@@ -133,7 +141,10 @@ with_short_doubles(size_t k, double x_k)
     return x_k - 2.5;
 }
 
-/* The probes for the precision are relative to x, so they do not move here. */
+/*
+ * The probes for the precision are relative to x, so they do not move here. That 0.1F uses all bits of a float
+ * reveals single precision, whereas 2.5 fits a float only by coincidence.
+ */
 START_TEST(the_bits_of_a_gradient_show_floats_at_0)
 {
     ck_assert_double_eq(measure(with_floats, (double[DIM]){ 0 })->head.precision, (double)FLT_EPSILON);
@@ -148,6 +159,9 @@ with_floats_and_a_double_factor(size_t k, double x_k)
     return 0.1 * (double)(float)x_k;
 }
 
+/*
+ * The factor 0.1 fills all bits of a double, so only the wrong slope of a short probe reveals the rounding to floats.
+ */
 START_TEST(the_slopes_of_a_gradient_show_floats)
 {
     const p2pi_curvature_sums *sums = measure(with_floats_and_a_double_factor, (double[DIM]){ 1.1, 2.3 });
@@ -162,6 +176,7 @@ with_a_weak_entry(size_t k, double x_k)
     return k == 0 ? x_k : 1e-30 * x_k;
 }
 
+/* Entry 1 has the scale 1e15. A probe in proportion to that would spoil the measurement of the other entries. */
 START_TEST(the_probes_of_a_weak_entry_stay_near_the_point)
 {
     measure(with_a_weak_entry, (double[DIM]){ 1, 1 });
@@ -176,6 +191,7 @@ with_a_flat_entry(size_t k, double x_k)
     return k == 0 ? tanh(1e6 * (x_k - 1)) : 1e16;
 }
 
+/* Probes normally grow with the distance from the origin. Only the flat entry 1 has moved, and it must not count. */
 START_TEST(the_move_of_a_flat_entry_does_not_lengthen_the_probes)
 {
     last.head->cycle = 1;
@@ -208,6 +224,9 @@ kind_with_scale(p2pi_scale scale, double gradient, double plain_residual)
     return estimate(&sums, gradient, plain_residual).kind;
 }
 
+/*
+ * A scale of 1e-10 makes the gradient 1 look small, so the unscaled residual, the last argument, must be small too.
+ */
 START_TEST(tiny_scales_do_not_hide_a_large_gradient)
 {
     ck_assert_int_eq(kind_with_scale(p2pi_scale_of(1e-10), 1, 1e-12), P2PI_IS_STATIONARY);
@@ -215,6 +234,10 @@ START_TEST(tiny_scales_do_not_hide_a_large_gradient)
 }
 END_TEST
 
+/*
+ * A saturated scale suggests divergence, so even a vanishing gradient is no success. One step inside the range, it
+ * is.
+ */
 START_TEST(a_scale_at_the_end_of_its_range_gives_no_success)
 {
     for (int sign = -1; sign <= 1; sign += 2) {
@@ -224,6 +247,10 @@ START_TEST(a_scale_at_the_end_of_its_range_gives_no_success)
 }
 END_TEST
 
+/*
+ * P2PI_NO_HESSIAN says that a probe left the domain of f. A large curvature is then assumed, so the scale falls from
+ * 1.
+ */
 START_TEST(a_failed_hessian_shortens_the_next_steps)
 {
     float identity[] = { 1, 0, 1 };
@@ -237,6 +264,7 @@ START_TEST(a_failed_hessian_shortens_the_next_steps)
 }
 END_TEST
 
+/* The receiver would refuse an entry above P2PI_CURVATURE_MAX, so an honest sender must not write it. */
 START_TEST(a_huge_sum_of_hessians_does_not_look_forged)
 {
     float huge[] = { 2 * P2PI_CURVATURE_MAX, 0, 1 };
@@ -248,7 +276,10 @@ START_TEST(a_huge_sum_of_hessians_does_not_look_forged)
 }
 END_TEST
 
-/* The gradient is 10,000 times the noise that the probes have found. */
+/*
+ * The gradient is 10,000 times the noise that the probes have found. That counts as solved only once the method has
+ * stopped making progress.
+ */
 START_TEST(a_stall_widens_the_margin_of_the_noise)
 {
     float identity[] = { 1, 0, 1 };
@@ -269,6 +300,7 @@ START_TEST(a_stall_widens_the_margin_of_the_noise)
 }
 END_TEST
 
+/* A parent refuses NaN, so the value must travel as infinity. */
 START_TEST(a_smoothness_that_has_overflowed_does_not_look_forged)
 {
     double x[DIM] = { 1, 1 };
@@ -295,6 +327,7 @@ bound_of_two_nodes(double radius, double other_radius)
     return bound;
 }
 
+/* Within the box, the optimum is (1, 1), so the error is 25 - 2. */
 START_TEST(the_bound_is_tight_for_an_isotropic_quadratic)
 {
     ck_assert_double_ge(bound_of_two_nodes(INFINITY, INFINITY).error, 25);
@@ -316,6 +349,7 @@ END_TEST
 
 /* ---- a restart cycle */
 
+/* The gradient at the origin is not finite, so no correction is added and g stays as it is. */
 START_TEST(a_restart_cycle_continues_without_a_gradient_at_its_origin)
 {
     p2pi_coordinates *coordinates = p2pi_coordinates_new(problem, arena);
@@ -333,6 +367,7 @@ START_TEST(a_restart_cycle_continues_without_a_gradient_at_its_origin)
 }
 END_TEST
 
+/* The trust radius is step_limit * size = 10, to which a point at distance 50 is pulled back. */
 START_TEST(a_restart_cycle_stays_within_its_radius)
 {
     p2pi_coordinates *coordinates = p2pi_coordinates_new(problem, arena);
@@ -369,12 +404,16 @@ reach_at(p2pi_game_cycle *cycle, double *x)
     return cycle->probes.reach[1];
 }
 
+/* The point has moved by only four rounding errors. A probe in proportion to that would measure nothing. */
 START_TEST(the_probes_of_a_game_at_rest_stay_above_rounding)
 {
     ck_assert_double_gt(reach_at(cycle_from(problem, 1, 1), (double[DIM]){ 1, 1 + 4 * DBL_EPSILON }), 1e-9);
 }
 END_TEST
 
+/*
+ * Entry 0 rests on its bound, where its scale is arbitrary. Its scaled size of 1e20 must not enter the probe length.
+ */
 START_TEST(an_entry_on_its_bound_does_not_lengthen_the_probes_of_a_game)
 {
     p2p_problem *game = new_problem("box:lo=1,hi=10");
@@ -385,6 +424,10 @@ START_TEST(an_entry_on_its_bound_does_not_lengthen_the_probes_of_a_game)
 }
 END_TEST
 
+/*
+ * Entries that are small against the cycle's move are snapped to 0. That suits 1e-6, but not an entry as large as x
+ * itself.
+ */
 START_TEST(a_long_move_does_not_set_large_entries_to_0)
 {
     p2pi_game_cycle *cycle = cycle_from(problem, 1, 1e-6);
@@ -399,7 +442,10 @@ END_TEST
 
 /* ---- the verdict of a game */
 
-/* Entry 1 is the better reply, but its force is tiny against the size of its terms. */
+/*
+ * All weight is on entry 0, although entry 1 costs less (it is the better reply). The difference is tiny against the
+ * 1e12 of the terms of entry 1, but the backward error must still have its maximum of 1.
+ */
 START_TEST(large_terms_of_an_unused_entry_do_not_hide_a_better_reply)
 {
     p2p_problem *game = new_problem("simplex");
@@ -413,7 +459,10 @@ START_TEST(large_terms_of_an_unused_entry_do_not_hide_a_better_reply)
 }
 END_TEST
 
-/* Entry 1 is the better reply again. Its steep cost makes the step of the residual tiny. */
+/*
+ * Entry 1 is the better reply again. Its steep cost makes the step of the residual tiny. The residual of the whole
+ * block therefore misses the error, and that of the entries must show it.
+ */
 START_TEST(a_steep_cost_does_not_hide_a_better_reply)
 {
     p2p_problem *game = new_problem("simplex");
@@ -449,6 +498,10 @@ shows_ray(double size)
     return ray.is_shown;
 }
 
+/*
+ * A ray is an unbounded drift, which suggests that there is no solution. Next to an entry of 1e15, a force of 1 may
+ * be rounding.
+ */
 START_TEST(a_force_within_the_rounding_of_x_shows_no_ray)
 {
     ck_assert(shows_ray(1));

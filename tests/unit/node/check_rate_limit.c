@@ -1,6 +1,9 @@
 /*
  * Attackers that keep the rate limit themselves, but try to make the honest nodes exceed it, or delay them as long as
  * the protocol allows. RATE_NODES in the environment sets the size of the provoked swarms.
+ *
+ * A sender has a token bucket for each neighbour, and a receiver counts it as an offence if more messages arrive than
+ * that allows; see "The rate limit" in PROTOCOL.md.
  */
 #include "core/node/protocol/components.h"
 #include "core/wire/bundle.h"
@@ -32,18 +35,23 @@ now(void)
     return p2pi_sim_now(p2pi_sim_run_network(run));
 }
 
+typedef struct {
+    size_t nodes, attackers;
+    double compute; /* seconds per gradient */
+} setup;
+
 static void
-start(size_t size, size_t f, double compute, const char *const *keys)
+start(setup given, const char *const *keys)
 {
     char number[24];
 
-    nodes = size;
-    honest = size - f;
-    swarm = swarm_of(size, keys);
-    snprintf(number, sizeof number, "%zu", f);
+    nodes = given.nodes;
+    honest = nodes - given.attackers;
+    swarm = swarm_of(nodes, keys);
+    snprintf(number, sizeof number, "%zu", given.attackers);
     ck_ok(p2p_swarm_set(swarm, "max-byzantine", number));
     ck_ok(p2pi_sim_run_new(&run, &(p2p_node_config){ .size = sizeof(p2p_node_config), .swarm = swarm },
-                           &(p2p_sim_links){ .latency = 0.005, .compute = compute }, NULL, NULL));
+                           &(p2p_sim_links){ .latency = 0.005, .compute = given.compute }, NULL, NULL));
 }
 
 static void
@@ -58,7 +66,8 @@ teardown(void)
 static void
 start_four(void)
 {
-    start(4, 1, 0.1, KEYS("topology=complete", "problem=quadratic:dim=2", "rounds=100"));
+    start((setup){ .nodes = 4, .attackers = 1, .compute = 0.1 },
+          KEYS("topology=complete", "problem=quadratic:dim=2", "rounds=100"));
     while (machine(0)->node.round < 2)
         ck_assert(p2pi_sim_run_step(run));
 }
@@ -69,6 +78,10 @@ send_empty(size_t i, p2pi_kind kind)
     return p2pi_outbox_control(machine(0)->outbox, i, kind, 0, NULL, 0);
 }
 
+/*
+ * The bucket for neighbour 0 is drained one priority at a time. Vectors need no token, and neighbour 1 has its own
+ * bucket.
+ */
 START_TEST(each_priority_leaves_tokens_for_the_higher_ones)
 {
     start_four();
@@ -89,7 +102,10 @@ START_TEST(each_priority_leaves_tokens_for_the_higher_ones)
 }
 END_TEST
 
-/* Node 0 sends as much as it can for five minutes, and node 1 gets all of it at the end. */
+/*
+ * Node 0 sends as much as it can for five minutes, and node 1 gets all of it at the end. The receiver allows a
+ * quarter more plus a small burst, which stays below 4/3.
+ */
 START_TEST(a_backlog_is_no_offence_but_a_flood_is)
 {
     enum { SECONDS = 300 };
@@ -268,6 +284,10 @@ print_counts(const char *topology, double seconds, size_t means)
     fflush(stdout);
 }
 
+/*
+ * The rounds take 5 s, during which the forwarded updates must exhaust the tokens of an edge. The attack may slow the
+ * rounds by 10 %. A mean is polled 20 times and needs at least two polls, so about ten should complete.
+ */
 START_TEST(attackers_cannot_provoke_an_offence)
 {
     const char *wanted = getenv("RATE_NODES");
@@ -279,7 +299,7 @@ START_TEST(attackers_cannot_provoke_an_offence)
 
     if (is_sparse)
         snprintf(topology, sizeof topology, "topology=random-regular:degree=%zu", 2 * f + 2);
-    start(size, f, ROUND_SECONDS,
+    start((setup){ .nodes = size, .attackers = f, .compute = ROUND_SECONDS },
           _i == SPARSE ? KEYS(topology, "data=sample:heart", "shard=own", "problem=ridge", "rounds=50")
                        : KEYS(topology, "problem=quadratic:dim=2", "rounds=50"));
     while (!is_ready_for_attack(_i == SPARSE))
@@ -399,7 +419,8 @@ START_TEST(a_slow_member_delays_each_final_pass_only_up_to_the_bound)
     const double f = _i, bound = (3 * f + 6) * (3 * f + 9) / 2 + 4 * f + 11;
     double longest = 0;
 
-    start(3 * (size_t)_i + 1, (size_t)_i, 0.002, KEYS("topology=complete", "data=sample:heart"));
+    start((setup){ .nodes = 3 * (size_t)_i + 1, .attackers = (size_t)_i, .compute = 0.002 },
+          KEYS("topology=complete", "data=sample:heart"));
     passes = 0;
     memset(held, 0, sizeof held);
     p2pi_sim_set_fate(p2pi_sim_run_network(run), delay_posts, NULL);

@@ -1,4 +1,9 @@
-/* The first model of a node, means and kept data: in the simulator and on sockets. */
+/*
+ * The first model of a node, means and kept data: in the simulator and on sockets.
+ *
+ * Node i has the initial point i + 1 in every entry, and the optimum is 100. Kept data are bytes that an application
+ * stores with the model, and that a restarted node gets back from its neighbours.
+ */
 #include "swarms.h"
 
 #include "core/node/protocol/components.h"
@@ -143,6 +148,9 @@ clean_up(void)
 
 /* ---- models */
 
+/*
+ * All adopt the point of node 0 or, in a robust run, the middle of 1 to 6. The later cases lose 15 % of the messages.
+ */
 START_TEST(different_starts_become_one)
 {
     describe(N, kinds[_i % KINDS]);
@@ -170,6 +178,7 @@ START_TEST(one_node_cannot_choose_the_start)
 }
 END_TEST
 
+/* An averaging method has the initial points as its input, so they must not be made equal, even after a restart. */
 START_TEST(consensus_keeps_the_starts)
 {
     begin(KEYS("method=choco-gossip", "topology=ring"));
@@ -180,6 +189,10 @@ START_TEST(consensus_keeps_the_starts)
 }
 END_TEST
 
+/*
+ * Node 3 resumes near the optimum instead of at 4. A buffer of 3 bytes gets the start of the data and their full
+ * length.
+ */
 START_TEST(a_restarted_node_gets_model_and_data)
 {
     char kept[8] = "";
@@ -199,6 +212,7 @@ START_TEST(a_restarted_node_gets_model_and_data)
 }
 END_TEST
 
+/* A huge model is valid but outvoted in a robust run (case 0), and NaN is an invalid message (case 1). */
 START_TEST(a_false_model_is_not_taken)
 {
     const double model[SWARM_DIM] = { _i == 0 ? 1e9 : NAN };
@@ -232,6 +246,9 @@ START_TEST(requests_in_every_round_are_no_offence)
 }
 END_TEST
 
+/*
+ * The calls have too much data, a NaN and too many values. The malformed message names rank N, which does not exist.
+ */
 START_TEST(invalid_requests_are_refused)
 {
     static const uint8_t no_node[20] = { N, [4] = 1, [8] = 1 };
@@ -298,6 +315,10 @@ expect_mean(size_t n, size_t count, double offset, double expected)
         }
 }
 
+/*
+ * The squares 0, 1, 4, 9, 16 and 25 have the mean 55 / 6, or 30 / 4 once the extremes are trimmed. Without the last
+ * node, these become 30 / 5 and 14 / 3.
+ */
 START_TEST(means_reach_all_nodes)
 {
     const double all = _i == TOLERANT ? 7.5 : 55.0 / 6;
@@ -314,6 +335,7 @@ START_TEST(means_reach_all_nodes)
 }
 END_TEST
 
+/* The last node never contributes, which leaves the trimmed mean (1 + 4 + 9) / 3. */
 START_TEST(a_mean_does_not_wait_for_one_silent_node)
 {
     begin(KEYS(ROBUST));
@@ -321,6 +343,7 @@ START_TEST(a_mean_does_not_wait_for_one_silent_node)
 }
 END_TEST
 
+/* A trimmed mean needs 2 f + 1 = 3 values, so node 0 keeps its own. */
 START_TEST(a_mean_of_too_few_nodes_ends_with_a_warning)
 {
     double values[] = { 3, 4 };
@@ -386,6 +409,9 @@ step_nodes(void)
     poll(NULL, 0, idle);
 }
 
+/*
+ * The mean of 1, 2 and 6 is 3. Node 2 gives up its initial point of -1000, and after a restart gets a model near 100.
+ */
 START_TEST(all_of_it_works_on_sockets)
 {
     static char data[65536], back[sizeof data];

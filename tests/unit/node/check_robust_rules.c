@@ -1,4 +1,10 @@
-/* The rules of core/node/byzantine for rare situations. Each test drives one component of node 0, with f = 1. */
+/*
+ * The rules of core/node/byzantine for rare situations. Each test drives one component of node 0, with f = 1.
+ *
+ * Neighbour i is node i + 1, and round-timeout is 1 s. A root is a node that holds a replica of the common model. A
+ * post is one node's input or vote in a Byzantine agreement, a bulletin stores and distributes the posts, and a
+ * receipt tells a neighbour that its sender already has one.
+ */
 #include "core/base/cursor.h"
 #include "core/node/byzantine/byzantine_agreement.h"
 #include "core/node/byzantine/model_sync.h"
@@ -62,6 +68,7 @@ close_node(void)
 
 /* ---- stalls */
 
+/* Ticks at this time while the hop waits for neighbour 0. Returns P2PI_LOST if that neighbour is to be dropped. */
 static p2pi_change
 lag_until(p2pi_stalls *stalls, double seconds)
 {
@@ -70,6 +77,7 @@ lag_until(p2pi_stalls *stalls, double seconds)
     return p2pi_stalls_lags(stalls, 0);
 }
 
+/* A gap of 60 s between two ticks means that this node stood still, and not its neighbour. */
 START_TEST(a_frozen_node_does_not_charge_its_neighbours)
 {
     p2pi_stalls *stalls = p2pi_stalls_new(&node);
@@ -79,6 +87,10 @@ START_TEST(a_frozen_node_does_not_charge_its_neighbours)
 }
 END_TEST
 
+/*
+ * The neighbour claims 100 s of work per round, which nobody confirms. It gets at most two timeouts, so 2.5 s
+ * suffice.
+ */
 START_TEST(the_last_neighbour_cannot_raise_the_timeout)
 {
     p2pi_stalls *stalls = p2pi_stalls_new(&node);
@@ -102,6 +114,7 @@ round_at(p2pi_shortage *shortage, double seconds, int may_leave)
     return p2pi_shortage_round(shortage, &node, may_leave);
 }
 
+/* The edge that returns after 8 s moves the deadline from 10 s to 18 s. */
 START_TEST(each_restored_edge_renews_the_wait_for_vectors)
 {
     p2pi_shortage shortage;
@@ -116,6 +129,7 @@ START_TEST(each_restored_edge_renews_the_wait_for_vectors)
 }
 END_TEST
 
+/* Two neighbours have left on purpose, which is no error however long it lasts. The failure of the third is one. */
 START_TEST(a_node_may_finish_after_its_neighbours_have_left)
 {
     p2pi_shortage shortage;
@@ -131,6 +145,7 @@ END_TEST
 
 /* ---- the models of the roots */
 
+/* Node 1 misses round 3, so its model is stale. It must not have to wait for the next comparison of digests. */
 START_TEST(a_root_that_returns_gets_the_model_at_once)
 {
     double x = 1;
@@ -267,6 +282,7 @@ START_TEST(the_result_suits_the_own_numbers)
 }
 END_TEST
 
+/* A neighbour that repeats a proposal after the agreement has missed its result. */
 START_TEST(a_repeated_exchange_gets_the_result_again)
 {
     p2pi_proposals *proposals = p2pi_proposals_new(&node, outbox);
@@ -286,10 +302,17 @@ START_TEST(a_repeated_exchange_gets_the_result_again)
 }
 END_TEST
 
-/* Nodes 4 and 5 are no neighbours of node 0, so it cannot contradict them. Its confirmed number is 1. */
+/*
+ * Nodes 4 and 5 are no neighbours of node 0, so it cannot contradict them. Its confirmed number is 1. A claim needs
+ * two witnesses. The second claim is an outlier, and the third has a surplus witness.
+ */
 START_TEST(a_node_forwards_only_a_credible_claim)
 {
-    static const p2pi_claim claims[] = { { 2, 2, { 4, 5 } }, { 100, 2, { 4, 5 } }, { 2, 3, { 4, 5, 1 } } };
+    static const p2pi_claim claims[] = {
+        { .value = 2, .count = 2, .witnesses = { 4, 5 } },
+        { .value = 100, .count = 2, .witnesses = { 4, 5 } },
+        { .value = 2, .count = 3, .witnesses = { 4, 5, 1 } },
+    };
     p2pi_proposal own = { .exchange = 2, .own = { 1, { 1 } }, .claims = { { 1, 2, { 0, 1 } } } };
     const p2pi_proposal other = { .exchange = 2, .own = { 1, { 2 } }, .claims = { claims[_i] } };
     const p2pi_proposal *received[DEGREE] = { &other };
@@ -363,6 +386,7 @@ is_done_at(double seconds)
     return done;
 }
 
+/* Node 1 sends the input of node 2. */
 START_TEST(a_post_without_a_signature_must_come_from_its_author)
 {
     begin_inputs();
@@ -372,7 +396,7 @@ START_TEST(a_post_without_a_signature_must_come_from_its_author)
 }
 END_TEST
 
-/* Each post fills a message. */
+/* Each post fills a message. There are more than the rate limit allows at once, so the rest follow a second later. */
 START_TEST(posts_are_sent_in_bursts_and_again_after_a_loss)
 {
     enum { POSTS = 900 };
@@ -452,7 +476,7 @@ START_TEST(a_retransmission_skips_confirmed_posts_until_a_restart)
 }
 END_TEST
 
-/* Node 3 votes for no input at all. */
+/* Node 3 votes for no input at all. Node 0 therefore posts its copy of node 1's input. */
 START_TEST(a_node_posts_an_input_that_another_one_lacks)
 {
     const uint8_t none[NODES][P2PI_DIGEST] = { { 0 } };
@@ -519,6 +543,7 @@ keep_line(void *user, int level, size_t rank, const char *line)
     snprintf(kept->s + strlen(kept->s), sizeof kept->s - strlen(kept->s), "%s\n", line);
 }
 
+/* The wait lasts five times max-round-timeout, or 50 s, of which 20 s have passed. */
 START_TEST(the_wait_for_an_input_names_its_remedies)
 {
     static p2p_text line;

@@ -16,15 +16,15 @@ typedef struct {
     size_t dim;
     unsigned flags;
     const char *setting;
-    double accuracy;
+    double accuracy; /* empirical limit on the error of an entry; a robust aggregator leaves a bias */
 } scenario;
 
 static const scenario scenarios[] = {
-    { SMALL, 0, "topology=ring", 1e-5 },
-    { LARGE, 0, "topology=ring", 1e-5 },
-    { SMALL, 0, "method=gt", 1e-5 },
-    { SMALL, 0, "max-byzantine=1", 0.05 },
-    { SMALL, P2P_PROBLEM_GAME, "topology=ring", 1e-3 },
+    { .dim = SMALL, .setting = "topology=ring", .accuracy = 1e-5 },
+    { .dim = LARGE, .setting = "topology=ring", .accuracy = 1e-5 },
+    { .dim = SMALL, .setting = "method=gt", .accuracy = 1e-5 },
+    { .dim = SMALL, .setting = "max-byzantine=1", .accuracy = 0.05 },
+    { .dim = SMALL, .flags = P2P_PROBLEM_GAME, .setting = "topology=ring", .accuracy = 1e-3 },
 };
 
 static const scenario *current;
@@ -138,6 +138,7 @@ solve(const char *second_order)
     ck_assert_double_lt(seen.error, current->accuracy);
 }
 
+/* The first run shows that the problem would get a matrix, and that inspect() notices one. */
 START_TEST(only_auto_sends_matrices)
 {
     current = &scenarios[_i];
@@ -149,6 +150,7 @@ START_TEST(only_auto_sends_matrices)
 }
 END_TEST
 
+/* A forged preconditioner asks a node for its Hessian. The node's own setting must prevail. */
 START_TEST(a_request_for_the_hessian_is_refused)
 {
     current = &scenarios[0];

@@ -1,4 +1,10 @@
-/* The default SGD trains a network while a node fails or is slow, or the swarm is stopped. See p2popt-sgd(7). */
+/*
+ * The default SGD trains a network while a node fails or is slow, or the swarm is stopped. See p2popt-sgd(7).
+ *
+ * A site counts in the result only if it has computed half of the rounds and, after an absence, as many as it has
+ * missed. With shard=by-label, each site has its own classes. The factors by which a loss may exceed that of the run
+ * without faults are empirical.
+ */
 #include "core/base/text.h"
 #include "core/node/checks/common/check_state.h"
 #include "core/node/protocol/components.h"
@@ -156,6 +162,7 @@ START_TEST(the_survivors_of_a_failure_learn_their_own_rows)
 }
 END_TEST
 
+/* The node has computed 160 of 300 rounds, but its model is out of date at the end. */
 START_TEST(a_late_failure_makes_the_result_partial)
 {
     start("shard=by-label", NULL, NULL);
@@ -165,6 +172,7 @@ START_TEST(a_late_failure_makes_the_result_partial)
 }
 END_TEST
 
+/* The node misses 25 rounds, and only 10 remain. */
 START_TEST(a_late_return_makes_the_result_partial)
 {
     start("shard=by-label", "rounds=100", "return-timeout=0");
@@ -176,6 +184,7 @@ START_TEST(a_late_return_makes_the_result_partial)
 }
 END_TEST
 
+/* The node misses 40 rounds, and has 110 to make up for them. */
 START_TEST(a_short_absence_costs_little)
 {
     const double whole = without_fault("shard=by-label", NULL, NULL);
@@ -199,7 +208,7 @@ START_TEST(a_very_slow_node_holds_no_other_back)
     const double whole = without_fault("shard=shuffled", "straggler-timeout=auto", method);
 
     start("shard=shuffled", "straggler-timeout=auto", method);
-    p2pi_sim_run_pace(run, LAST, 200, 0);
+    slow_down_node(run, LAST, 200);
     ck_assert_double_lt(finish(NODES - 1), (_i == 0 ? 2 : 1.25) * whole);
 }
 END_TEST
@@ -227,7 +236,7 @@ START_TEST(the_mean_leaves_out_an_old_model)
 
     start("shard=shuffled", "straggler-timeout=auto", "rounds=100");
     run_to(70);
-    p2pi_sim_run_pace(run, LAST, is_slow ? 200 : 1, 0);
+    slow_down_node(run, LAST, is_slow ? 200 : 1);
     finish(is_slow ? NODES - 1 : NODES);
     ck_assert_uint_eq(digest_of_mean(is_slow ? NODES - 1 : NODES), ends[0].model);
 }
@@ -255,6 +264,9 @@ start_small(const char *key, const char *other_key)
     start_with(keys);
 }
 
+/*
+ * The site fails in round 200 of 300, so it must be back by round 250. The others stop shortly before that, and wait.
+ */
 START_TEST(the_others_train_while_an_absent_site_can_still_count)
 {
     start_small("topology=ring", "rounds=300");
@@ -274,6 +286,7 @@ START_TEST(the_others_train_while_an_absent_site_can_still_count)
 }
 END_TEST
 
+/* The default is 300 s. The tolerance of 3 s covers the remaining rounds and the final check. */
 START_TEST(the_wait_for_a_site_ends_with_the_return_timeout)
 {
     const double timeout = _i == 0 ? 300 : 40;
@@ -376,6 +389,10 @@ START_TEST(a_site_that_returns_in_time_is_included)
 }
 END_TEST
 
+/*
+ * The swarm waits for a dead site, in its rounds or in the final check. A stop ends all nodes, and a leave only that
+ * one.
+ */
 START_TEST(a_suspended_swarm_follows_a_request)
 {
     const bool stops = _i % 2 == 0;
@@ -401,10 +418,13 @@ END_TEST
 
 enum { PLAIN, SLOW_NODE, ABSENT_NODE, UNINFORMED_NODE, STOPS };
 
+/*
+ * The stop is requested in round 40 and needs a few rounds to spread. The final check must still average the models.
+ */
 START_TEST(a_stop_gives_one_model)
 {
     start("shard=shuffled", _i == SLOW_NODE ? "straggler-timeout=1ms" : NULL, NULL);
-    p2pi_sim_run_pace(run, LAST, _i == SLOW_NODE ? 1.5 : 1, 0);
+    slow_down_node(run, LAST, _i == SLOW_NODE ? 1.5 : 1);
     run_to(30);
     if (_i == ABSENT_NODE)
         p2pi_sim_run_kill(run, LAST);
@@ -422,6 +442,7 @@ START_TEST(a_stop_gives_one_model)
 }
 END_TEST
 
+/* Node 0 is isolated as it stops, so its final average contains only its own model. */
 START_TEST(a_node_without_the_mean_has_a_partial_result)
 {
     start("shard=shuffled", NULL, NULL);
@@ -471,6 +492,7 @@ START_TEST(a_partial_result_stays_partial_when_it_resumes)
 }
 END_TEST
 
+/* The test counts checkpoints by deleting them. An interval of UINT32_MAX leaves only the one at the end. */
 START_TEST(a_run_saves_ten_times_by_default)
 {
     size_t count = 0;

@@ -12,6 +12,10 @@ enum { DIM = 600, NODES = 4, EVERY_MESSAGE_ARRIVES = -1 };
 
 /* ---- the code */
 
+/*
+ * A vector is rounded to `bits` bits relative to 3 * point, and a few entries are replaced by extreme values. The
+ * code must be lossless. The limit of 6 further bits per entry is empirical; it needs about 4.
+ */
 START_TEST(the_code_keeps_each_bit)
 {
     const p2p_dtype type = _i % 2 == 0 ? P2P_F64 : P2P_F32;
@@ -57,13 +61,13 @@ typedef struct {
 } setting;
 
 static const setting settings[] = {
-    { "method=acold", P2P_F64, 1, 0, EVERY_MESSAGE_ARRIVES },
-    { "method=acold", P2P_F64, 1e6, 0, EVERY_MESSAGE_ARRIVES },
-    { "method=cold", P2P_F64, 1, 4.25, EVERY_MESSAGE_ARRIVES },
-    { "method=acold", P2P_F32, 1, 0, EVERY_MESSAGE_ARRIVES },
-    { "method=acold", P2P_F64, 1, 0, P2PI_WAVE_ITERATES },
-    { "method=acold", P2P_F64, 1, 0, P2PI_WAVE_POINT },
-    { "method=acold", P2P_F64, 1, 0, P2PI_WAVE_PRECOND },
+    { "method=acold", P2P_F64, .spread = 1, .spoils = EVERY_MESSAGE_ARRIVES },
+    { "method=acold", P2P_F64, .spread = 1e6, .spoils = EVERY_MESSAGE_ARRIVES },
+    { "method=cold", P2P_F64, .spread = 1, .smoothness = 4.25, .spoils = EVERY_MESSAGE_ARRIVES },
+    { "method=acold", P2P_F32, .spread = 1, .spoils = EVERY_MESSAGE_ARRIVES },
+    { "method=acold", P2P_F64, .spread = 1, .spoils = P2PI_WAVE_ITERATES },
+    { "method=acold", P2P_F64, .spread = 1, .spoils = P2PI_WAVE_POINT },
+    { "method=acold", P2P_F64, .spread = 1, .spoils = P2PI_WAVE_PRECOND },
 };
 
 static const setting *now;
@@ -156,6 +160,10 @@ bytes_of_entry(int wave)
     return (double)seen.bytes[wave] / (double)seen.messages[wave] / DIM;
 }
 
+/*
+ * An entry would take 16 bytes as doubles, up and down the tree, and takes 3.4 to 4.7 as differences. After a message
+ * that names a wrong point, the nodes must return to differences.
+ */
 START_TEST(all_nodes_get_one_point_from_short_differences)
 {
     now = &settings[_i];

@@ -1,4 +1,9 @@
-/* Requests to stop and to leave, in every order with the failures of other nodes, on the virtual clock. */
+/*
+ * Requests to stop and to leave, in every order with the failures of other nodes, on the virtual clock.
+ *
+ * A stop ends the whole swarm, and a leave only one node. Moments are counted in simulator events, and after 200 of
+ * them the rounds are under way.
+ */
 #include "core/node/protocol/components.h"
 #include "swarms.h"
 
@@ -7,6 +12,8 @@
 typedef enum { NOTHING, KILL, LEAVE, STOP, ACTIONS } action;
 
 static const char *const action_names[] = { "nothing", "kill", "leave", "stop" };
+
+enum { PAIR, PATH_OF_FOUR }; /* the first two swarms */
 
 static const struct {
     size_t nodes;
@@ -147,6 +154,10 @@ try_order(size_t which, order o, unsigned first, unsigned gap)
     finish();
 }
 
+/*
+ * Node 0 or 1 is asked to leave or stop, before or after something happens to all the others. It must end within 30
+ * s.
+ */
 START_TEST(a_node_that_is_asked_ends_in_every_order)
 {
     for (action own = LEAVE; own <= STOP; own++)
@@ -232,7 +243,7 @@ START_TEST(a_failed_send_does_not_turn_a_bye_into_a_failure)
 {
     for (unsigned k = 0; k < 80; k++) {
         start((size_t)_i);
-        p2pi_sim_run_pace(run, 1, k % 2 ? 20 : 1, 0);
+        slow_down_node(run, 1, k % 2 ? 20 : 1);
         pass_events(300 + k / 2);
         destroy_first();
         pass_seconds(3);
@@ -248,7 +259,7 @@ END_TEST
 /* A forwarder of the port or a relay outlives the node. */
 START_TEST(trouble_with_a_connection_does_not_replace_a_bye)
 {
-    start(0);
+    start(PAIR);
     pass_events(200);
     destroy_first();
     pass_seconds(3);
@@ -259,9 +270,10 @@ START_TEST(trouble_with_a_connection_does_not_replace_a_bye)
 }
 END_TEST
 
+/* Each connection that has more bytes in transit than an honest one could have counts as a strike. */
 START_TEST(overflowing_connections_lead_to_a_quarantine)
 {
-    start(0);
+    start(PAIR);
     pass_events(200);
     for (int i = 0; i < P2PI_STRIKES; i++) {
         ck_assert_int_ne(edge_to_first()->state, P2PI_QUARANTINED);
@@ -275,12 +287,12 @@ END_TEST
 /* The link reports no lost connection, and the timeout is far away. Node 1 is slow, so its next step is a send. */
 START_TEST(a_failed_send_without_a_bye_is_a_failure)
 {
-    describe(0);
+    describe(PAIR);
     ck_ok(p2p_swarm_set(swarm, "max-round-timeout", "3600"));
     ck_ok(p2p_swarm_set(swarm, "round-timeout", "3600"));
     start_described();
     pass_events(200);
-    p2pi_sim_run_pace(run, 1, 300, 0);
+    slow_down_node(run, 1, 300);
     pass_seconds(10);
     act(KILL, 0);
     client_of(1).changed(client_of(1).user, 0, P2PI_LINK_UP);
@@ -292,12 +304,15 @@ END_TEST
 
 /* ---- waits */
 
-/* Whenever its only neighbour fails, the node names it and the end of the wait. */
+/*
+ * Whenever its only neighbour fails, the node names it and the end of the wait. That is return-timeout, about 5 min,
+ * in the rounds, and connect-timeout before them.
+ */
 START_TEST(no_wait_for_a_failed_neighbour_is_silent)
 {
     const char *line;
 
-    start(0);
+    start(PAIR);
     pass_events((unsigned)_i);
     act(KILL, 1);
     pass_seconds(20);
@@ -311,6 +326,7 @@ START_TEST(no_wait_for_a_failed_neighbour_is_silent)
 }
 END_TEST
 
+/* The node waits for return-timeout, by default 300 s, and another 10 s, so 15 s later it has failed. */
 START_TEST(a_node_without_neighbours_gives_up_after_the_return_timeout)
 {
     static const struct {
@@ -321,7 +337,7 @@ START_TEST(a_node_without_neighbours_gives_up_after_the_return_timeout)
                   { "return-timeout", "1h", 3600 },
                   { "tolerance", "1e-30", 300 } };
 
-    describe(0);
+    describe(PAIR);
     ck_ok(p2p_swarm_set(swarm, cases[_i].key, cases[_i].value));
     start_described();
     pass_events(200);
@@ -335,9 +351,10 @@ START_TEST(a_node_without_neighbours_gives_up_after_the_return_timeout)
 }
 END_TEST
 
+/* The node is still waiting long after the 300 s of an ordinary run. */
 START_TEST(continuous_mode_waits_for_the_connect_timeout)
 {
-    describe(0);
+    describe(PAIR);
     ck_ok(p2p_swarm_set(swarm, "rounds", "never"));
     start_described();
     pass_events(200);
@@ -351,7 +368,7 @@ END_TEST
 
 START_TEST(a_restarted_node_that_finds_nobody_says_that_the_others_may_have_finished)
 {
-    start(0);
+    start(PAIR);
     pass_events(200);
     act(KILL, 0);
     act(KILL, 1);
@@ -362,9 +379,10 @@ START_TEST(a_restarted_node_that_finds_nobody_says_that_the_others_may_have_fini
 }
 END_TEST
 
+/* Node 3 leaves. Its neighbour logs the wait at once, and the distant node 0 by the end of the grace period. */
 START_TEST(all_nodes_log_the_wait_for_a_return)
 {
-    describe(1);
+    describe(PATH_OF_FOUR);
     ck_ok(p2p_swarm_set(swarm, "tolerance", "1e-9"));
     ck_ok(p2p_swarm_set(swarm, "return-timeout", "600"));
     start_described();
@@ -381,9 +399,9 @@ END_TEST
 /* The neighbour needs an hour for a gradient, and sends heartbeats meanwhile. */
 START_TEST(a_slow_neighbour_is_named_and_holds_up_no_stop)
 {
-    start(0);
+    start(PAIR);
     pass_events(200);
-    p2pi_sim_run_pace(run, 1, 360000, 0);
+    slow_down_node(run, 1, 360000);
     pass_seconds(3);
     ck_log(&out, " for node 1, until it has been silent for");
     act(STOP, 0);

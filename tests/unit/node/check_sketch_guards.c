@@ -1,4 +1,10 @@
-/* The rules of the sketches and of a face (core/preconditioner) for functions and messages that are degenerate. */
+/*
+ * The rules of the sketches and of a face (core/preconditioner) for functions and messages that are degenerate.
+ *
+ * A sketch approximates a Hessian by V V' + c I, where c is called the level, and is measured by finite differences
+ * (probes). A face is the part of the feasible set on which the "held" entries stay fixed. A sketch is randomised, so
+ * its curvatures are compared to within 10 %.
+ */
 #include "core/base/numeric/double_vectors.h"
 #include "core/preconditioner/variables/active_face.h"
 #include "core/preconditioner/variables/sketch_prox.h"
@@ -78,6 +84,7 @@ concave_in_entry_0(size_t k, double move)
     return k == 0 ? -100 * move : move;
 }
 
+/* The gradient is infinite beyond a distance of 1e-8, the "wall". Before it, entry 0 has the curvature 1e6. */
 static double
 with_a_wall(size_t k, double move)
 {
@@ -114,6 +121,7 @@ first_curvature(void)
     return sum;
 }
 
+/* A probe begins with the length 1e-6, whose effect would be tiny against a gradient of 1e4. */
 START_TEST(the_probes_of_a_sketch_grow_with_the_gradient)
 {
     prepare(DIM, NULL);
@@ -121,6 +129,7 @@ START_TEST(the_probes_of_a_sketch_grow_with_the_gradient)
 }
 END_TEST
 
+/* No probe changes the gradient, so the search for a length would grow for ever without its cap. */
 START_TEST(the_probes_of_a_linear_function_stay_near_the_point)
 {
     prepare(DIM, NULL);
@@ -128,6 +137,7 @@ START_TEST(the_probes_of_a_linear_function_stay_near_the_point)
 }
 END_TEST
 
+/* The probes must shrink until their gradients are finite, and then measure the true curvature. */
 START_TEST(the_probes_of_a_sketch_step_back_from_a_wall)
 {
     prepare(DIM, NULL);
@@ -147,6 +157,7 @@ START_TEST(the_level_of_a_sketch_stays_above_the_errors)
 }
 END_TEST
 
+/* The Hessian has rank 2, so two of the four products are dependent and must be replaced. */
 START_TEST(a_hessian_of_low_rank_gets_an_orthonormal_basis)
 {
     p2pi_nystrom nystrom;
@@ -212,6 +223,7 @@ sums_of(response *respond)
     return sums;
 }
 
+/* The result is a length in bytes. It becomes 0 once a child has contributed an empty sketch. */
 START_TEST(a_sum_without_the_sketch_of_a_child_is_not_used)
 {
     prepare(DIM, NULL);
@@ -238,6 +250,7 @@ build_map(p2pi_sketch_map *map, uint8_t *bytes, size_t len)
     return p2pi_sketch_map_build(map, &precond);
 }
 
+/* A level of 1e-11 under a curvature of 100 would be too ill-conditioned for the receivers. */
 START_TEST(the_root_raises_a_level_that_the_nodes_would_refuse)
 {
     prepare(DIM, NULL);
@@ -264,6 +277,7 @@ accepts(double length, double scale)
     return build_map(p2pi_sketch_map_new(problem, arena), bytes, (size_t)(end - bytes));
 }
 
+/* A huge column or scale would make the change of variables lose its precision. */
 START_TEST(a_sketch_with_extreme_numbers_is_refused)
 {
     prepare(DIM, NULL);
@@ -275,6 +289,9 @@ END_TEST
 
 /* ---- the units */
 
+/*
+ * Plain units are the application's own. Until a move allows a comparison, the measured scales are preferred to them.
+ */
 START_TEST(a_user_defined_problem_begins_with_a_sketch_in_its_scales)
 {
     prepare(DIM, NULL);
@@ -282,6 +299,7 @@ START_TEST(a_user_defined_problem_begins_with_a_sketch_in_its_scales)
 }
 END_TEST
 
+/* Entry 0 has no measurable curvature. The statistics must be those of the other entries, whose curvature is 1. */
 START_TEST(a_guessed_scale_does_not_count_for_the_units)
 {
     p2pi_scale scales[FEW] = { P2PI_FLAT };
@@ -299,6 +317,7 @@ END_TEST
 
 /* ---- the prox */
 
+/* The prox for a sketch treats each entry alone, so it could not keep their sum. */
 START_TEST(a_simplex_gets_no_sketch)
 {
     prepare(DIM, "simplex");
@@ -348,7 +367,10 @@ new_face(void)
     return face;
 }
 
-/* In a vertex, more kinks meet than the face has directions. The origin is one, and entry 0 is held. */
+/*
+ * In a vertex, more kinks meet than the face has directions. The origin is one, and entry 0 is held. The reference is
+ * the plain projection, in which -1e4 forces that entry to 0.
+ */
 START_TEST(the_prox_of_a_face_projects_onto_a_simplex)
 {
     p2p_random random = stream();
@@ -375,6 +397,7 @@ START_TEST(the_prox_of_a_face_projects_onto_a_simplex)
 }
 END_TEST
 
+/* The first free entry is soft-thresholded from 3 by lambda = 1. */
 START_TEST(a_held_entry_does_not_disturb_the_prox_of_a_face)
 {
     double z[FEW] = { 3 };

@@ -25,15 +25,15 @@ typedef struct {
 } setting;
 
 static const setting settings[] = {
-    { "method=acold", P2P_F64, FREE, 1, 1e4, NO_FORGERY, 300 },
-    { "method=acold", P2P_F64, FREE, 1e4, 1e4, NO_FORGERY, 300 },
-    { "method=acold", P2P_F32, FREE, 1, 1e3, NO_FORGERY, 300 },
-    { "method=acold", P2P_F64, BOUNDS, 1, 1e4, NO_FORGERY, 300 },
-    { "method=acold", P2P_F64, ONE_NORM, 1, 1e4, NO_FORGERY, 300 },
-    { "method=cold", P2P_F64, ONE_NORM, 1, 1e4, NO_FORGERY, 300 },
-    { "method=dyna-cold", P2P_F64, BOUNDS, 1e4, 1e4, NO_FORGERY, 1000 },
-    { "method=acold", P2P_F64, FREE, 1, 1e4, P2PI_WAVE_GRADIENTS, 1000 },
-    { "method=acold", P2P_F64, BOUNDS, 1, 1e4, P2PI_WAVE_PRECOND, 1000 },
+    { "method=acold", P2P_F64, FREE, .spread = 1, .steepest = 1e4, .forges = NO_FORGERY, .rounds = 300 },
+    { "method=acold", P2P_F64, FREE, .spread = 1e4, .steepest = 1e4, .forges = NO_FORGERY, .rounds = 300 },
+    { "method=acold", P2P_F32, FREE, .spread = 1, .steepest = 1e3, .forges = NO_FORGERY, .rounds = 300 },
+    { "method=acold", P2P_F64, BOUNDS, .spread = 1, .steepest = 1e4, .forges = NO_FORGERY, .rounds = 300 },
+    { "method=acold", P2P_F64, ONE_NORM, .spread = 1, .steepest = 1e4, .forges = NO_FORGERY, .rounds = 300 },
+    { "method=cold", P2P_F64, ONE_NORM, .spread = 1, .steepest = 1e4, .forges = NO_FORGERY, .rounds = 300 },
+    { "method=dyna-cold", P2P_F64, BOUNDS, .spread = 1e4, .steepest = 1e4, .forges = NO_FORGERY, .rounds = 1000 },
+    { "method=acold", P2P_F64, FREE, .spread = 1, .steepest = 1e4, .forges = P2PI_WAVE_GRADIENTS, .rounds = 1000 },
+    { "method=acold", P2P_F64, BOUNDS, .spread = 1, .steepest = 1e4, .forges = P2PI_WAVE_PRECOND, .rounds = 1000 },
 };
 
 static const setting *now;
@@ -163,6 +163,10 @@ run_swarm(void)
     p2p_swarm_destroy(&s);
 }
 
+/*
+ * The quadratic has six steep directions that no diagonal scaling can remove. The limits on the rounds are empirical:
+ * the runs take 110 to 170 where 300 are allowed, and 230 to 420 where 1000 are.
+ */
 START_TEST(steep_directions_cost_few_rounds)
 {
     now = &settings[_i];

@@ -1,4 +1,9 @@
-/* Messages that need far longer than all timeouts. No line fails, and the timeouts have their defaults. */
+/*
+ * Messages that need far longer than all timeouts. No line fails, and the timeouts have their defaults.
+ *
+ * These are 10 s for round-timeout and 60 s for max-round-timeout. A model has 800 kB, and takes 114 s at the speed
+ * MODEM. It travels in pieces of 16 KiB, each of which is a sign of life.
+ */
 #include "swarms.h"
 
 #include "core/node/protocol/components.h"
@@ -114,7 +119,10 @@ static const struct {
     { "method=robust-gossip", "topology=complete", "aggregator=trimmed-mean:f=1", 3 },
 };
 
-/* The links are slow, or the lines that they share. */
+/*
+ * The links are slow, or the lines that they share. Nothing may be sent twice, so the limit adds only 10 % for
+ * headers and heartbeats.
+ */
 START_TEST(slow_neighbours_are_not_dead)
 {
     const p2p_sim_links links = { .bandwidth = _i % 2 ? 0 : MODEM, .line = _i % 2 ? MODEM : 0 };
@@ -162,6 +170,10 @@ drip(void)
     }
 }
 
+/*
+ * The frozen node 3 could stall the swarm for ever in this way. It is dropped after about 45 s; the limit is
+ * empirical.
+ */
 START_TEST(pieces_do_not_hold_a_robust_swarm)
 {
     double began;
@@ -190,6 +202,7 @@ START_TEST(a_timeout_between_two_pieces_names_the_remedy)
 }
 END_TEST
 
+/* A piece needs 17 s, which exceeds round-timeout. Within a message, max-round-timeout applies instead. */
 START_TEST(a_connection_may_stand_still_within_a_message)
 {
     begin(3, (p2p_sim_links){ .bandwidth = 1000 },
@@ -199,6 +212,7 @@ START_TEST(a_connection_may_stand_still_within_a_message)
 }
 END_TEST
 
+/* Node 2 announces a long message and then stays frozen. */
 START_TEST(a_link_that_breaks_within_a_message_gets_the_longest_timeout)
 {
     p2pi_link_client client;
@@ -233,6 +247,7 @@ START_TEST(a_connection_may_stand_still_while_others_fill_the_line)
 }
 END_TEST
 
+/* The frozen node costs one round-timeout. The limit adds 3 s for the ticks and the five rounds. */
 START_TEST(long_messages_on_a_fast_line_do_not_delay_the_timeout)
 {
     double began;
@@ -315,6 +330,10 @@ seconds_to_drain(size_t slow, size_t bytes_per_second)
     return (double)seconds;
 }
 
+/*
+ * At 1 byte per second, the backlog takes 1000 s. The node gives up after max-round-timeout if nothing moves, or if
+ * only f = 1 neighbour, which could be an attacker, is slow.
+ */
 START_TEST(the_end_waits_while_bytes_leave_but_not_for_f_neighbours_alone)
 {
     const bool is_robust = _i == 1;

@@ -69,6 +69,7 @@ START_TEST(another_spelling_gives_the_same_run)
 }
 END_TEST
 
+/* The row in keys.def says whether all nodes must share a setting. Only then does it change the fingerprint. */
 START_TEST(the_row_of_a_key_decides_whether_the_handshake_compares_it)
 {
     static const struct {
@@ -147,6 +148,7 @@ START_TEST(the_former_name_of_a_setting_still_works)
 }
 END_TEST
 
+/* "medium" is no aggregator. Asking for its traits must not overwrite the message of an earlier error. */
 START_TEST(a_wrong_spec_has_no_traits_and_keeps_the_last_error)
 {
     p2p_fail(P2P_EIO, "earlier");

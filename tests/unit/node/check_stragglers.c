@@ -1,8 +1,10 @@
 /*
  * The `straggler-timeout` setting, on the virtual clock.
  *
- * STRAGGLER_SETTINGS=N runs N random settings instead of a sample, from number STRAGGLER_FIRST on. It prints their seconds
- * without and with a straggler timeout.
+ * STRAGGLER_SETTINGS=N runs N random settings instead of a sample, from number STRAGGLER_FIRST on. It prints their
+ * seconds without and with a straggler timeout.
+ *
+ * With this timeout, a hop closes without the vectors of slow ("late") neighbours. A round normally takes 10 ms.
  */
 #include "core/node/protocol/components.h"
 #include "swarms.h"
@@ -249,7 +251,7 @@ seconds_with_a_slow_part(const char *straggler_timeout, size_t method, int link,
     if (link)
         net.delay[0][1] = net.delay[1][0] = 0.1;
     else
-        p2pi_sim_run_pace(run, 4, 20, 0);
+        slow_down_node(run, 4, 20);
     run_until(INFINITY);
     expect_end(P2P_END_TOLERANCE);
     ck_assert_double_le(suboptimality(0, 16), 1e-8);
@@ -257,7 +259,10 @@ seconds_with_a_slow_part(const char *straggler_timeout, size_t method, int link,
     return now();
 }
 
-/* If L is unknown, a slow node must still compute its own estimate and probes, which no timeout can skip. */
+/*
+ * If L is unknown, a slow node must still compute its own estimate and probes, which no timeout can skip. Bit 0 of _i
+ * selects a slow link, and bit 1 hides L. The required shares of the time without a timeout are empirical.
+ */
 START_TEST(a_slow_node_or_link_does_not_set_the_pace)
 {
     const size_t method = (size_t)_i / 4;
@@ -273,13 +278,16 @@ START_TEST(a_game_with_a_given_step_size_needs_no_common_rounds)
     describe(6, KEYS("straggler-timeout=auto", "method=cold-vi:step=0.02,restart=0", "problem=quadratic-game",
                      "tolerance=1e-8", "rounds=20000"));
     start(NULL);
-    p2pi_sim_run_pace(run, 2, 20, 0);
+    slow_down_node(run, 2, 20);
     run_until(INFINITY);
     expect_end(P2P_END_TOLERANCE);
 }
 END_TEST
 
-/* The node is silent for less than the timeout. Its neighbours send it one vector, and then only heartbeats. */
+/*
+ * The node is silent for less than the timeout. Its neighbours send it one vector, and then only heartbeats. The 2.9
+ * s allow 290 rounds at full speed. Each of the 6 nodes still makes all 700 / 10 reports.
+ */
 START_TEST(a_stalled_node_gets_no_backlog)
 {
     size_t sent;
@@ -301,6 +309,7 @@ START_TEST(a_stalled_node_gets_no_backlog)
 }
 END_TEST
 
+/* Node 3 is frozen from 1 s to 4 s, which is three timeouts. */
 START_TEST(a_silent_neighbour_still_times_out)
 {
     describe(6, KEYS("straggler-timeout=auto", "rounds=1000", "round-timeout=1", "max-round-timeout=1"));
@@ -344,7 +353,7 @@ floor_with_minibatches(const char *straggler_timeout)
     memcpy(optimum, out.x[0], sizeof optimum);
     describe(4, KEYS(straggler_timeout, "method=cold:step=0.1", HEART, "batch=4", "rounds=3001"));
     start(NULL);
-    p2pi_sim_run_pace(run, 0, 10, 0);
+    slow_down_node(run, 0, 10);
     for (uint32_t round = ROUNDS / 2; round < ROUNDS; round++) {
         while (machine(2)->node.round < round)
             p2pi_sim_run_step(run);
@@ -354,7 +363,10 @@ floor_with_minibatches(const char *straggler_timeout)
     return squares / (ROUNDS / 2.0);
 }
 
-/* The shards differ, so a slow node that lost weight would move the result. */
+/*
+ * The shards differ, so a slow node that lost weight would move the result. The factor 2 is an empirical margin for
+ * the noise.
+ */
 START_TEST(minibatches_reach_about_the_same_floor)
 {
     const double waiting = floor_with_minibatches("straggler-timeout=none");
@@ -370,7 +382,7 @@ static void
 start_with_a_slow_node(void)
 {
     start(quadratic_of);
-    p2pi_sim_run_pace(run, 2, 30, 0);
+    slow_down_node(run, 2, 30);
     net.delay[4][5] = 0.1;
 }
 
@@ -395,7 +407,7 @@ START_TEST(a_neighbour_that_has_finished_does_not_time_out)
     net.delay[3][2] = 0.1;
     while (machine(2)->node.round < 20 || !p2pi_inbox_is_late(machine(2)->inbox, 1))
         ck_assert(p2pi_sim_run_step(run));
-    p2pi_sim_run_pace(run, 2, 1000, 0);
+    slow_down_node(run, 2, 1000);
     run_until(INFINITY);
     expect_end(P2P_END_ROUNDS);
     ck_with_log(&out, strstr(out.log, "is gone") == NULL, "%s", "a regular end is logged as a failure");
@@ -473,11 +485,11 @@ begin_fault(size_t fault, size_t nodes)
     const double factor = 3 * pow(10, uniform());
 
     if (fault == SLOW_NODE)
-        p2pi_sim_run_pace(run, i, 2 * factor, 0);
+        slow_down_node(run, i, 2 * factor);
     if (fault == SLOW_LINK)
         net.delay[i][j] = net.delay[j][i] = 0.01 * factor;
     for (size_t k = 0; fault == ALL_SPEEDS && k < nodes; k++)
-        p2pi_sim_run_pace(run, k, pow(10, uniform()), 0);
+        slow_down_node(run, k, pow(10, uniform()));
     net.jitter += fault == JITTER ? 0.001 * factor : 0;
     net.loss += fault == LOSS ? 0.0003 * factor : 0;
     net.flaps_every += fault == FLAPS ? factor / 5 : 0;
@@ -537,6 +549,9 @@ run_setting(uint64_t seed, int waits, char name[200])
     return now();
 }
 
+/*
+ * _i seeds the graph, method, problem and one or two kinds of fault. Each result is compared with the true optimum.
+ */
 START_TEST(random_settings_reach_their_tolerance)
 {
     char name[200];

@@ -11,6 +11,18 @@ typedef struct {
     int edge[MOST][MOST];
 } graph;
 
+/* The arguments of p2pi_termination_close for a round in which vectors were sent. */
+typedef struct {
+    uint32_t completed, diameter;
+    bool votes, decides;
+} round_end;
+
+static void
+close_round(p2pi_termination *s, round_end r)
+{
+    p2pi_termination_close(s, r.completed, true, r.votes, r.decides, r.diameter);
+}
+
 static graph
 path(uint32_t n)
 {
@@ -61,6 +73,10 @@ vote(const graph *g, uint32_t every, const uint32_t *votes_from, const uint32_t 
     }
 }
 
+/*
+ * The last vote comes in round 40. It needs one diameter to become known and the stop round another, plus a round
+ * each.
+ */
 START_TEST(all_end_together_after_all_have_voted)
 {
     graph graphs[] = { ring(8), path(7), ring(3), path(2) };
@@ -82,6 +98,10 @@ START_TEST(all_end_together_after_all_have_voted)
 }
 END_TEST
 
+/*
+ * One node is asked in its 11th round, and the next one a round later. The earlier request wins, and needs one
+ * diameter.
+ */
 START_TEST(a_request_reaches_all)
 {
     graph graphs[] = { ring(8), path(7), ring(3), path(2) };
@@ -145,13 +165,14 @@ START_TEST(a_node_alone_ends_at_once)
     p2pi_termination s;
 
     p2pi_termination_start(&s);
-    p2pi_termination_close(&s, 1, 1, 0, 0, 0);
+    close_round(&s, (round_end){ .completed = 1, .votes = false });
     ck_assert_uint_eq(s.stop, P2PI_NEVER);
-    p2pi_termination_close(&s, 2, 1, 1, 0, 0);
+    close_round(&s, (round_end){ .completed = 2, .votes = true });
     ck_assert_uint_eq(s.stop, 2);
 }
 END_TEST
 
+/* Neither a later stop round nor one beyond the largest round number replaces round 30. */
 START_TEST(the_earlier_round_wins)
 {
     p2pi_termination s;
@@ -159,7 +180,7 @@ START_TEST(the_earlier_round_wins)
     p2pi_termination_start(&s);
     p2pi_termination_merge_stop(&s, 30);
     p2pi_termination_merge_stop(&s, 40);
-    p2pi_termination_close(&s, P2PI_NEVER - 2, 1, 0, 1, 1000);
+    close_round(&s, (round_end){ .completed = P2PI_NEVER - 2, .decides = true, .diameter = 1000 });
     ck_assert(s.stop == 30);
 }
 END_TEST
@@ -184,6 +205,7 @@ end_after_enquiry(post_office *office, uint32_t key, uint32_t sender, unsigned f
     return p2pi_machine_look(office->machine[0]).end;
 }
 
+/* Node 0 ignores another member, a member that claims to be node 0, and its own enquiry without the flag. */
 START_TEST(only_its_own_key_stops_a_node_by_an_enquiry)
 {
     p2p_swarm *swarm = swarm_of(OFFICE_NODES, (const char *const[]){ "problem=quadratic:dim=4", NULL });

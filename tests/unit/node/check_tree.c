@@ -1,4 +1,10 @@
-/* tree-lbfgs and its route in simulated swarms: trips, failures, verdicts and wrong messages. */
+/*
+ * tree-lbfgs and its route in simulated swarms: trips, failures, verdicts and wrong messages.
+ *
+ * A trip is one iteration: the point travels down a spanning tree and the gradients come back, one level per round.
+ * With mu = 0.01, a tolerance t implies an error of at most sqrt(2 t / mu), which gives the limits 2e-7 for t = 1e-16
+ * and 2e-5 for t = 1e-12.
+ */
 #include "swarms.h"
 
 #include "core/node/protocol/components.h"
@@ -179,6 +185,10 @@ expect_optimum(size_t nodes, double error)
 
 /* ---- without failures */
 
+/*
+ * The radius is 3 on the path and the ring, and otherwise 1. The runs take about 20 trips, and the limit of 30 is
+ * empirical.
+ */
 START_TEST(a_trip_takes_twice_the_radius)
 {
     static const struct {
@@ -195,6 +205,7 @@ START_TEST(a_trip_takes_twice_the_radius)
 }
 END_TEST
 
+/* mu is unknown, and the objective is scaled by 1e-9 or 1e9. The limit on the error is loose enough for floats. */
 START_TEST(it_needs_no_constant_and_no_unit)
 {
     scene.hides_mu = 1;
@@ -213,6 +224,7 @@ count_bytes(void *user, const char *name, void *data, size_t bytes)
     return P2P_OK;
 }
 
+/* Apart from its budget, the method needs just under 15 vectors. */
 START_TEST(a_budget_limits_the_memory)
 {
     static const size_t budgets[] = { 0, 100000 };
@@ -229,6 +241,7 @@ START_TEST(a_budget_limits_the_memory)
 }
 END_TEST
 
+/* Noisy gradients defeat a quasi-Newton method, so the log suggests one that tolerates them. */
 START_TEST(a_run_without_progress_names_acold)
 {
     scene.noise = 1;
@@ -287,6 +300,7 @@ expect_minimum(p2p_solve_config problem, double *x, double entry)
         ck_assert_double_eq_tol(x[k], entry, 1e-4);
 }
 
+/* A node finds no curvature in its flat directions, but must not probe far beyond the largest initial entry, 3. */
 START_TEST(probes_stay_near_the_point)
 {
     double x[] = { 3, -1, 0, 1 }, farthest = 0;
@@ -296,6 +310,9 @@ START_TEST(probes_stay_near_the_point)
 }
 END_TEST
 
+/*
+ * The "variably dimensioned" function has gradients above 1e15 at its standard initial point, and its minimum at 1.
+ */
 START_TEST(a_steep_start_does_not_throw_the_point_away)
 {
     double x[VARDIM];
@@ -308,6 +325,7 @@ END_TEST
 
 /* ---- failures, in each round of a trip */
 
+/* The edge 0-1 is cut in round _i of the third trip, and repaired in round 40. */
 START_TEST(an_edge_fails_and_returns)
 {
     begin(KEYS("topology=ring", "tolerance=1e-16", "rounds=5000", "return-timeout=10"));
@@ -320,7 +338,11 @@ START_TEST(an_edge_fails_and_returns)
 }
 END_TEST
 
-/* Without the edge 0-1, node 4 is the centre. A first trip without a sketch has one gradient at each node. */
+/*
+ * Without the edge 0-1, node 4 is the centre. A first trip without a sketch has one gradient at each node. Over the
+ * next ten trips of 6 rounds, the error must stay within an order of magnitude of its value before the cut, and end
+ * lower.
+ */
 START_TEST(a_new_tree_keeps_the_point_and_the_curvature)
 {
     size_t gradients;
@@ -347,6 +369,7 @@ START_TEST(a_new_tree_keeps_the_point_and_the_curvature)
 }
 END_TEST
 
+/* The edge 0-1 is cut at half-time. The run must reach the same accuracy, and takes 1.8 times as many rounds. */
 START_TEST(a_new_tree_keeps_the_goal_of_precision)
 {
     const char *const *keys = KEYS("topology=ring", "tolerance=auto", "rounds=5000", "return-timeout=10");
@@ -387,6 +410,9 @@ START_TEST(the_rest_finds_its_own_optimum)
 }
 END_TEST
 
+/*
+ * Node 0 is cut off in each of the last rounds. Any node that still claims convergence for all sites must be right.
+ */
 START_TEST(a_cut_in_the_last_trip_gives_no_wrong_verdict)
 {
     const char *const *keys = KEYS("topology=path", "tolerance=1e-16", "rounds=2000", "return-timeout=10");
