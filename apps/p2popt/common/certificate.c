@@ -1,5 +1,6 @@
 #include "common/certificate.h"
 
+#include "common/swarm_arguments.h"
 #include "os_process.h"
 
 #include <ctype.h>
@@ -213,7 +214,7 @@ certificate_find(const char *description)
 
     if (p2p_swarm_read(&swarm, description) != P2P_OK)
         return NULL;
-    const bool has_keys = p2p_swarm_size(swarm) > 0 && strcmp(p2p_swarm_get(swarm, "security"), "curve") == 0;
+    const bool has_keys = p2p_swarm_size(swarm) > 0 && swarm_is_encrypted(swarm);
 
     p2p_swarm_destroy(&swarm);
     return has_keys ? only_secret(description) : NULL;

@@ -18,10 +18,18 @@ data_file_report_guesses(const p2p_data *data)
         terminal_line(stderr, "%s: notice: %s", command_program, p2p_data_guess(data, i));
 }
 
+const char *
+data_file_sample(const char *spec)
+{
+    static const char prefix[] = "sample:";
+
+    return strncmp(spec, prefix, strlen(prefix)) == 0 ? spec + strlen(prefix) : NULL;
+}
+
 static bool
 is_user_table(const p2p_data *data, const char *path)
 {
-    return p2p_data_schema(data)->column_count > 0 && strncmp(path, "sample:", 7) != 0;
+    return p2p_data_schema(data)->column_count > 0 && data_file_sample(path) == NULL;
 }
 
 /* Options and file names may both contain colons. */

@@ -20,6 +20,9 @@ void data_file_report(const p2p_data *data, const char *path);
 /** Returns the file of a spec such as csv:label=y:FILE. */
 const char *data_file_path(const char *spec);
 
+/** Returns NAME if the spec is sample:NAME, and otherwise NULL. */
+const char *data_file_sample(const char *spec);
+
 /** Print only the guesses. */
 void data_file_report_guesses(const p2p_data *data);
 

@@ -1,5 +1,6 @@
 #include "common/known_optimum.h"
 
+#include "common/data_file.h"
 #include "common/local_objective.h"
 
 #include <math.h>
@@ -68,25 +69,24 @@ row_matches(const char *row, const char *name, double lambda, char tag[32])
 static bool
 find_shipped(const p2p_swarm *swarm, const char *spec, char *path, size_t cap)
 {
-    const char *data = p2p_swarm_get(swarm, "data");
+    const char *sample = data_file_sample(p2p_swarm_get(swarm, "data"));
     char table[4096], row[512], tag[32], relative[128];
     double lambda;
     FILE *rows;
     bool found = false;
 
-    if (strncmp(data, "sample:", 7) != 0 || !is_pooled(spec) ||
-        strcmp(p2p_swarm_get(swarm, "max-byzantine"), "0") != 0 ||
+    if (sample == NULL || !is_pooled(spec) || strcmp(p2p_swarm_get(swarm, "max-byzantine"), "0") != 0 ||
         (p2p_swarm_spec(swarm, "shard")->traits & P2P_SPEC_HOLDS_OUT))
         return false;
     if (p2p_data_locate(table, sizeof table, "optima/optima.csv") != P2P_OK || (rows = fopen(table, "re")) == NULL)
         return false;
     lambda = strtod(strstr(spec, "lambda=") + 7, NULL);
     while (!found && fgets(row, sizeof row, rows) != NULL)
-        found = row_matches(row, data + 7, lambda, tag);
+        found = row_matches(row, sample, lambda, tag);
     fclose(rows);
     if (!found)
         return false;
-    snprintf(relative, sizeof relative, "optima/%.60s_%s.npy", data + 7, tag);
+    snprintf(relative, sizeof relative, "optima/%.60s_%s.npy", sample, tag);
     return p2p_data_locate(path, cap, relative) == P2P_OK;
 }
 
@@ -118,7 +118,7 @@ free_seconds(const p2p_swarm *swarm)
 {
     const char *data = p2p_swarm_get(swarm, "data");
 
-    return *data == '\0' || strncmp(data, "sample:", 7) == 0 ? 2 : 0.1;
+    return *data == '\0' || data_file_sample(data) != NULL ? 2 : 0.1;
 }
 
 /* The solver may add a quarter to the gradients of the run. A run that ends at its tolerance may be short. */

@@ -2,6 +2,8 @@
 #ifndef LOCAL_DATA_H
 #define LOCAL_DATA_H
 
+#include "common/data_file.h"
+
 #include <p2popt/unstable/spec_traits.h>
 
 #include <stdbool.h>
@@ -20,7 +22,7 @@ shares_user_file(const p2p_swarm *swarm)
 {
     const char *data = p2p_swarm_get(swarm, "data");
 
-    return p2p_swarm_size(swarm) > 1 && !has_local_data(swarm) && *data != '\0' && strncmp(data, "sample:", 7) != 0;
+    return p2p_swarm_size(swarm) > 1 && !has_local_data(swarm) && *data != '\0' && data_file_sample(data) == NULL;
 }
 
 #endif

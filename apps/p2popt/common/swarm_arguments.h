@@ -6,6 +6,8 @@
 
 #include "common/command.h"
 
+#include <string.h>
+
 enum { OPTION_CHOSEN_KEY = 1998, OPTION_SWARM_KEY };
 
 /* clang-format off */
@@ -52,6 +54,13 @@ static inline bool
 swarm_has_seats(const p2p_swarm *swarm)
 {
     return swarm != NULL && *p2p_swarm_get(swarm, "seats") != '0';
+}
+
+/** Returns true if the connections use CURVE, so that each node needs a key pair. */
+static inline bool
+swarm_is_encrypted(const p2p_swarm *swarm)
+{
+    return strcmp(p2p_swarm_get(swarm, "security"), "curve") == 0;
 }
 
 /** Returns the number of nodes with a public key. With dynamic membership, these are the current members. */

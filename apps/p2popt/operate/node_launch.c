@@ -1,7 +1,9 @@
 #include "operate/node_launch.h"
 
+#include "common/data_file.h"
 #include "common/local_data.h"
 #include "common/option_names.h"
+#include "common/swarm_arguments.h"
 #include "common/terminal.h"
 #include "os_process.h"
 
@@ -114,7 +116,7 @@ replace_path(p2p_text *spec, const char *file)
     const p2p_text old = *spec;
     const int kept = (int)(path_of(old.s, old.s) - old.s);
 
-    if (strncmp(file, "sample:", 7) == 0 ||
+    if (data_file_sample(file) != NULL ||
         snprintf(spec->s, sizeof spec->s, "%.*s%s", kept, old.s, path_of(file, old.s)) < (int)sizeof spec->s)
         return P2P_OK;
     return p2p_fail(P2P_EINVAL, "%.60s...: the path and its options exceed %d bytes; use a shorter path", file,
@@ -305,6 +307,6 @@ void
 node_launch_place(const node_launch *self, p2p_node_config *config)
 {
     config->listen_fd = self->place.listen_fd;
-    if (strcmp(p2p_swarm_get(config->swarm, "security"), "curve") == 0)
+    if (swarm_is_encrypted(config->swarm))
         config->identity = &self->place.identity;
 }

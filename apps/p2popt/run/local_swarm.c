@@ -4,6 +4,7 @@
 #include "common/child.h"
 #include "common/monotonic.h"
 #include "common/plugin_arguments.h"
+#include "common/swarm_arguments.h"
 #include "common/temporary_folder.h"
 #include "operate/blocked_output.h"
 #include "os_descriptor.h"
@@ -104,7 +105,7 @@ local_swarm_new(local_swarm **out, p2p_swarm *swarm, size_t nodes, const char *t
         return p2p_fail(P2P_ENOMEM, "no memory for a swarm");
     self->description = swarm;
     self->byzantine = byzantine;
-    self->secured = strcmp(p2p_swarm_get(swarm, "security"), "curve") == 0;
+    self->secured = swarm_is_encrypted(swarm);
     self->identities = calloc(nodes, sizeof *self->identities);
     self->polled = calloc(nodes, sizeof *self->polled);
     self->children = calloc(nodes, sizeof *self->children);
