@@ -92,7 +92,10 @@ find_shipped(const p2p_swarm *swarm, const char *spec, char *path, size_t cap)
 
 /* ---- the solver */
 
-/* An unconstrained variational inequality has a unique solution if its Jacobian is non-singular. */
+/*
+ * Returns true if the solution can be taken as unique: f is strictly convex, or every term is strongly convex. For an
+ * unconstrained variational inequality this assumes a non-singular Jacobian, which is not tested.
+ */
 static bool
 has_one_solution(const p2p_objective *f)
 {

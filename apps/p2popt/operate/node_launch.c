@@ -273,33 +273,49 @@ keep_own_data(node_launch *self, bool is_short_form)
     return p2p_swarm_set(self->swarm, "data", spec.s);
 }
 
-p2p_status
-node_launch_start(node_launch *self, p2p_swarm **swarm, const char **output)
+static void
+print_connected(const node_launch *self)
+{
+    if (p2p_swarm_size(self->swarm) == 1)
+        fputs("p2popt node: warning: the launcher started only one rank\n", stderr);
+    else
+        terminal_line(stderr, "p2popt node: %zu ranks connected through %s; rank 0 is listening on %s",
+                      p2p_swarm_size(self->swarm), self->launcher.name, p2p_swarm_endpoint(self->swarm, 0));
+}
+
+/* Add all ranks to self->swarm. The settings of rank 0 replace those that this rank was `given`, except its data. */
+static p2p_status
+meet_ranks(node_launch *self, const p2p_swarm *given)
 {
     const bool is_short_form = has_operand(self) || self->table.label != NULL;
-    p2p_swarm *given;
-    p2p_status st = p2p_swarm_copy_settings(&given, self->swarm);
 
     self->place.size = sizeof self->place;
     self->place.prepare = choose;
     self->place.on_log = print_warning;
     self->place.user = self;
-    p2pi_os_forbid_core_dumps();
-    if (st == P2P_OK)
-        st = p2p_swarm_launched(self->swarm, &self->place);
-    if (st == P2P_OK && self->place.rank != 0) {
-        warn_of_replaced(self, given);
-        st = keep_own_data(self, is_short_form);
+    P2P_TRY(p2p_swarm_launched(self->swarm, &self->place));
+    if (self->place.rank == 0) {
+        print_connected(self);
+        return P2P_OK;
     }
-    if (st == P2P_OK && self->place.rank == 0 && p2p_swarm_size(self->swarm) == 1)
-        fputs("p2popt node: warning: the launcher started only one rank\n", stderr);
-    else if (st == P2P_OK && self->place.rank == 0)
-        terminal_line(stderr, "p2popt node: %zu ranks connected through %s; rank 0 is listening on %s",
-                      p2p_swarm_size(self->swarm), self->launcher.name, p2p_swarm_endpoint(self->swarm, 0));
+    warn_of_replaced(self, given);
+    return keep_own_data(self, is_short_form);
+}
+
+/* Meet the other ranks, and pass the ownership of the configuration to the caller, even after a failure. */
+p2p_status
+node_launch_start(node_launch *self, p2p_swarm **swarm, const char **output)
+{
+    p2p_swarm *given;
+    p2p_status st = p2p_swarm_copy_settings(&given, self->swarm);
+
+    p2pi_os_forbid_core_dumps(); /* the process is about to hold a secret key */
+    if (st == P2P_OK)
+        st = meet_ranks(self, given);
+    p2p_swarm_destroy(&given);
     *output = short_form_output(&self->table, *output);
     *swarm = self->swarm;
     self->swarm = NULL;
-    p2p_swarm_destroy(&given);
     return st;
 }
 
