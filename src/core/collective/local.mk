@@ -9,7 +9,6 @@ libinternal_la_SOURCES += \
 	%D%/group.c %D%/group.h \
 	%D%/held_duals.c %D%/held_duals.h \
 	%D%/hop.c %D%/hop.h \
-	%D%/layered_hop.c %D%/layered_hop.h \
 	%D%/named_state.c %D%/named_state.h \
 	%D%/pool.c %D%/pool.h \
 	%D%/radio.c %D%/radio.h \
@@ -22,7 +21,6 @@ libinternal_la_SOURCES += \
 	%D%/gossip/gossip_route.c %D%/gossip/gossip_route.h \
 	%D%/gossip/straggler_gossip.c %D%/gossip/straggler_gossip.h \
 	%D%/reduce/all_reduce.c %D%/reduce/all_reduce.h \
-	%D%/reduce/cut_ring.c %D%/reduce/cut_ring.h \
 	%D%/reduce/relayed_mean.c %D%/reduce/relayed_mean.h \
 	%D%/reduce/root_routes.c %D%/reduce/root_routes.h \
 	%D%/reduce/segments.c %D%/reduce/segments.h \

@@ -1,7 +1,6 @@
 #include "core/collective/reduce/all_reduce.h"
 
 #include "core/base/assertion.h"
-#include "core/collective/reduce/cut_ring.h"
 #include "core/collective/reduce/segments.h"
 #include "core/compress/collective.h"
 #include "core/compress/frames/frame_head.h"
@@ -9,6 +8,66 @@
 
 #include <p2popt/internal/compressor_frames.h>
 #include <string.h>
+
+/* ---- a ring with failed edges */
+
+/*
+ * The all-reduce schedule for a ring with failed edges. Each remaining path computes its own sum within the 2 (n - 1)
+ * hops of an intact ring: the sum accumulates from the first node to the last during the first half, and the result
+ * travels back during the second. A node only needs to know the state of its own edges.
+ */
+typedef struct {
+    size_t summands; /* from the first node to this one; 0: their sum has not arrived */
+    bool complete;   /* the node has the result */
+    bool unsent;     /* the buffer that has just arrived must be passed on */
+} ring_path;
+
+typedef enum {
+    PATH_WAIT,
+    PATH_PASS, /* send the buffer */
+    PATH_TURN  /* this is the last node: make the result from the sum, and send it */
+} path_action;
+
+static p2pi_direction
+path_direction(const p2pi_group *g, size_t hop)
+{
+    return hop + 1 < g->nodes ? P2PI_TO_NEXT : P2PI_TO_PREVIOUS;
+}
+
+/* Returns what the node does at the start of this hop. Hop 0 initialises self. */
+static path_action
+path_send(ring_path *self, const p2pi_group *g, size_t hop)
+{
+    const size_t next = g->member[1].node == (g->rank + 1) % g->nodes;
+    bool passes = self->unsent;
+
+    self->unsent = false;
+    if (hop == 0) {
+        passes = !g->member[1 - next].alive;
+        *self = (ring_path){ .summands = (size_t)passes };
+    }
+    if (hop + 1 != g->nodes)
+        return passes ? PATH_PASS : PATH_WAIT;
+    self->complete = self->summands > 0 && !g->member[next].alive;
+    return self->complete ? PATH_TURN : PATH_WAIT;
+}
+
+/* Record that a buffer has arrived in this hop. Returns true if the node must use it. */
+static bool
+path_receive(ring_path *self, const p2pi_group *g, size_t hop)
+{
+    const bool forward = path_direction(g, hop) == P2PI_TO_NEXT;
+
+    if (self->complete || forward != (self->summands == 0))
+        return false;
+    if (forward)
+        self->summands = hop + 2;
+    self->complete = !forward;
+    self->unsent = true;
+    return true;
+}
+
+/* ---- the state of an all-reduce */
 
 enum { SPARE = 64 }; /* compressors may touch some bytes after those that they write */
 
@@ -22,7 +81,7 @@ typedef struct {
     size_t phase, hop; /* the current phase, and the hop in it */
     p2pi_loudness loudness;
     bool lost;      /* a message is missing, so this all-reduce has no result */
-    p2pi_path path; /* on a cut ring */
+    ring_path path; /* on a cut ring */
 } reduction;
 
 static p2p_env
@@ -196,12 +255,12 @@ static void
 put_on_path(reduction *self)
 {
     const size_t bytes = self->phases[self->phase].bytes;
-    const p2pi_path_action action = p2pi_path_send(&self->path, &self->comm->group, self->hop);
+    const path_action action = path_send(&self->path, &self->comm->group, self->hop);
 
     P2PI_ASSERT(self->comm->group.graph == P2PI_RING && !self->lost);
-    if (action == P2PI_PATH_WAIT)
+    if (action == PATH_WAIT)
         return;
-    if (action == P2PI_PATH_TURN)
+    if (action == PATH_TURN)
         replace_missing(self, self->path.summands, self->buffers[self->phase]);
     memcpy(self->transfer->out, self->buffers[self->phase], bytes);
     self->transfer->out[bytes] = 0;
@@ -234,7 +293,7 @@ direction_of(const reduction *self)
     if (self->comm->group.graph == P2PI_STAR)
         return self->hop == 0 ? P2PI_TO_ROOT : P2PI_FROM_ROOT;
     if (self->comm->group.cut)
-        return p2pi_path_direction(&self->comm->group, self->hop);
+        return path_direction(&self->comm->group, self->hop);
     return self->comm->group.graph == P2PI_RING ? P2PI_TO_NEXT : P2PI_TO_ALL;
 }
 
@@ -350,7 +409,7 @@ take_segments(reduction *self, bool reduce)
     const p2pi_group *g = &self->comm->group;
 
     for (size_t j = 0; j < g->degree; j++)
-        if (has_summand(self, j) && (!g->cut || p2pi_path_receive(&self->path, g, self->hop)))
+        if (has_summand(self, j) && (!g->cut || path_receive(&self->path, g, self->hop)))
             take(self, j, reduce, self->buffers[self->phase]);
         else if (g->direction != P2PI_TO_ROOT && !g->cut && p2pi_group_hears(g, j) && sent_by(self, j).bytes > 0)
             self->lost = true;

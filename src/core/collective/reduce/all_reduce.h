@@ -6,7 +6,7 @@
  *     star             2         the root reduces in the same order, and sends the result back
  *     ring             2 (n-1)   each node adds its segment and passes it on; then the sums go around
  *
- * If a node fails, the others continue without it, and a ring becomes a path (cut_ring.h). Floating-point means then
+ * If a node fails, the others continue without it, and a ring becomes a path. Floating-point means then
  * cover the remaining nodes, while the failed node counts as 0 in integer sums and in maxima.
  *
  * An all-reduce is abandoned if the ring changes while it runs, or if the leader is missing on a complete graph. A
