@@ -20,7 +20,13 @@ has_live_edge(const p2pi_group *g)
     return false;
 }
 
-/* A node without edges will send its whole reference. It follows the iterate, as in p2pi_resync_join. */
+/*
+ * Enter a new cycle, and set the method's state to 0 except for the iterate. Of the references, only this node's own
+ * (the first) is reset, because that of a neighbour stays in use until its first message of a new cycle.
+ *
+ * A node without live edges will send its whole reference when one is restored. It can therefore start that reference
+ * at the iterate, which avoids the large compression error of a first message against 0.
+ */
 void
 p2pi_restart_cycles_begin(p2pi_comm *comm, uint32_t cycle)
 {
@@ -32,7 +38,7 @@ p2pi_restart_cycles_begin(p2pi_comm *comm, uint32_t cycle)
         else if (s != comm->x)
             memset(s->first.data, 0, s->count * s->stride);
     }
-    comm->group.cycles[comm->group.degree].theirs = cycle;
+    comm->group.cycles[comm->group.degree].of_member = cycle;
 }
 
 void
@@ -44,9 +50,9 @@ p2pi_restart_cycles_hear(const p2p_collective *c, size_t neighbour)
     if (cycles == NULL)
         return;
     cycle = p2pi_transfer_cycle(c->used, c->used->message[neighbour]);
-    if (cycle != cycles[neighbour].theirs)
+    if (cycle != cycles[neighbour].of_member)
         p2p_vec_zero(p2pi_state_of(c->references, neighbour));
-    cycles[neighbour].theirs = cycle;
+    cycles[neighbour].of_member = cycle;
 }
 
 void
@@ -54,10 +60,10 @@ p2pi_restart_cycles_tell(const p2p_collective *c, size_t neighbour)
 {
     const p2pi_group *g = &c->comm->group;
 
-    if (g->cycles == NULL || g->cycles[neighbour].mine == p2pi_group_cycle(g))
+    if (g->cycles == NULL || g->cycles[neighbour].of_own_copy == p2pi_group_cycle(g))
         return;
     p2p_vec_zero(p2pi_state_at(c->references->at_neighbours, neighbour));
-    g->cycles[neighbour].mine = p2pi_group_cycle(g);
+    g->cycles[neighbour].of_own_copy = p2pi_group_cycle(g);
 }
 
 bool
@@ -65,8 +71,8 @@ p2pi_restart_cycles_agree(const p2pi_comm *comm, size_t neighbour)
 {
     const p2pi_group *g = &comm->group;
 
-    return g->cycles == NULL ||
-           (g->cycles[neighbour].theirs == p2pi_group_cycle(g) && g->cycles[neighbour].mine == p2pi_group_cycle(g));
+    return g->cycles == NULL || (g->cycles[neighbour].of_member == p2pi_group_cycle(g) &&
+                                 g->cycles[neighbour].of_own_copy == p2pi_group_cycle(g));
 }
 
 size_t
@@ -88,8 +94,8 @@ p2pi_restart_cycles_restore(p2pi_comm *comm, size_t neighbour, const uint8_t *by
 
     if (cycles == NULL)
         return;
-    memcpy(&cycles[neighbour].theirs, bytes, sizeof cycles->theirs);
-    cycles[neighbour].mine = p2pi_group_cycle(&comm->group);
+    memcpy(&cycles[neighbour].of_member, bytes, sizeof cycles->of_member);
+    cycles[neighbour].of_own_copy = p2pi_group_cycle(&comm->group);
     if (!p2pi_restart_cycles_agree(comm, neighbour))
         p2pi_hold_release(comm, neighbour);
 }

@@ -35,7 +35,7 @@ find_range(p2pi_phase_king *self, const p2pi_ballot *b, size_t k)
  * claims.
  */
 static void
-follow(const p2pi_phase_king *self, const p2pi_ballot *b, uint32_t rank)
+adopt_claims(const p2pi_phase_king *self, const p2pi_ballot *b, uint32_t rank)
 {
     /* P2PI_NOBODY: this node is the king itself. */
     const size_t i = p2pi_neighbour_of(b->node, rank);
@@ -60,7 +60,7 @@ p2pi_phase_king_exchange(p2pi_phase_king *self, const p2pi_ballot *b)
         return false;
     P2PI_ASSERT(king <= b->node->tolerated); /* one of f + 1 kings is honest */
     if (exchange % 2 == 1) {
-        follow(self, b, king);
+        adopt_claims(self, b, king);
         return king == b->node->tolerated;
     }
     for (size_t k = 0; k < b->own->result.count; k++)

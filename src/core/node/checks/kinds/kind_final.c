@@ -10,6 +10,8 @@
  * gradients for slope_test.h. The evaluations are numbered by `question`; number 0 is at x_0 and the rest are at the
  * mean. Callbacks are evaluated all at once. An application-driven loop, if it has opted in, receives one request at
  * a time between hops.
+ *
+ * A wave is one broadcast (START, POINT, END) or convergecast (ITERATES, GRADIENTS) over the check's spanning tree.
  */
 #include "core/node/checks/kinds/check_kinds.h"
 #include "core/node/checks/waves/check_waves.h"

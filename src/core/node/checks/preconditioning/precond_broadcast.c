@@ -6,6 +6,8 @@
  * any newer version and replies to an older one with its own. Nothing waits for delivery: if a node measured with a
  * different version, the curvature sum is discarded and its parent resends the preconditioner. PROTOCOL.md:
  * "Preconditioner updates".
+ *
+ * A wave is one broadcast (START, POINT, END) or convergecast (ITERATES, GRADIENTS) over the check's spanning tree.
  */
 #include "core/base/numeric/double_vectors.h"
 #include "core/node/checks/preconditioning/check_precond.h"

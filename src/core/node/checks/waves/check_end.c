@@ -7,6 +7,8 @@
  *
  * PROTOCOL.md: "Shutdown" and "Convergence checks".
  * Test: the_end_carries_the_model.
+ *
+ * A wave is one broadcast (START, POINT, END) or convergecast (ITERATES, GRADIENTS) over the check's spanning tree.
  */
 #include "core/node/checks/waves/check_waves.h"
 #include "core/problem/evaluation.h"

@@ -9,6 +9,8 @@
  * another. If the root has already ended the run, the nodes that have received the notice end without a verdict.
  *
  * Test: a_check_starts_again_if_a_node_returns_with_other_data.
+ *
+ * A wave is one broadcast (START, POINT, END) or convergecast (ITERATES, GRADIENTS) over the check's spanning tree.
  */
 #include "core/node/checks/waves/check_waves.h"
 

@@ -9,6 +9,8 @@
  * The triangular factor at the end of a PRECOND is also compressed losslessly here (factor_code.h).
  *
  * The receiving functions return P2PI_NO_CHANGE to continue with the packet, and P2PI_UNNEEDED to drop it.
+ *
+ * A wave is one broadcast (START, POINT, END) or convergecast (ITERATES, GRADIENTS) over the check's spanning tree.
  */
 #include "core/compress/coding/difference_code.h"
 #include "core/node/checks/numerics/factor_code.h"
