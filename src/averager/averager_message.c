@@ -1,3 +1,4 @@
+/* Wire format of the averager's messages. See averager_message.h. */
 #include "averager/averager_message.h"
 
 #include <stdbool.h>

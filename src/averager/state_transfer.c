@@ -1,3 +1,4 @@
+/* Transfers the application's state from one node to others, one portion per hop. */
 #include "averager/state_transfer.h"
 
 #include "core/base/fail.h"

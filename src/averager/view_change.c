@@ -1,3 +1,7 @@
+/*
+ * Elects the averager's *view*, a set of members with a leader. Nodes that share the leader's history are *current*,
+ * and the others *outdated*. See view_change.h.
+ */
 #include "averager/view_change.h"
 
 #include <stdbool.h>

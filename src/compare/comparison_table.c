@@ -1,3 +1,4 @@
+/* Formats the results of a comparison as a text, Markdown or LaTeX table. */
 #include "compare/comparison_table.h"
 
 #include "core/base/decimal.h"

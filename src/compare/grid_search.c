@@ -1,3 +1,7 @@
+/*
+ * Tunes one contestant by coordinate search on a logarithmic scale: each proposal changes one parameter of the best
+ * candidate so far.
+ */
 #include "compare/grid_search.h"
 
 #include "core/base/decimal.h"

@@ -1,3 +1,4 @@
+/* Parses and expands text that contains parameter grids, such as "dgd:step={0.1|0.3},mixed={yes|no}". */
 #include "compare/grid_text.h"
 
 #include "core/base/decimal.h"

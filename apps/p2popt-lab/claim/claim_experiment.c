@@ -1,3 +1,4 @@
+/* Runs the experiment for a claim: tunes and measures each case, then tests the claim's inequalities. */
 #include "claim/claim_experiment.h"
 
 #include "claim/claim_formula.h"

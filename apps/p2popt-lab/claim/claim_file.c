@@ -1,3 +1,4 @@
+/* Finds and reads claim files. */
 #include "claim/claim_file.h"
 
 #include "claim/claim_formula.h"

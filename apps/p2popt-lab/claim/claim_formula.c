@@ -1,3 +1,4 @@
+/* Parses and evaluates inequalities such as "dgc.accuracy >= sgd.accuracy - 0.01". */
 #include "claim/claim_formula.h"
 
 #include <math.h>

@@ -1,3 +1,4 @@
+/* Plots the results of an experiment. */
 #include "claim/claim_plot.h"
 
 #include "common/plot.h"

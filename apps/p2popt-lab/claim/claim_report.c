@@ -1,3 +1,4 @@
+/* Prints the results of experiments as text or Markdown. */
 #include "claim/claim_report.h"
 
 #include <math.h>

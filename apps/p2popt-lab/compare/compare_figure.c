@@ -1,3 +1,4 @@
+/* Plots the results of a comparison: each method's median curve, with its confidence interval as a band. */
 #include "compare/compare_figure.h"
 
 #include <limits.h>

@@ -1,3 +1,4 @@
+/* Reports the results of a comparison as text, JSON and table files. */
 #include "compare/compare_report.h"
 
 #include "common/json_number.h"

@@ -1,3 +1,4 @@
+/* Parses the command line of p2popt-lab compare. */
 #include "compare/compare_request.h"
 
 #include "common/plugin_arguments.h"

@@ -1,3 +1,7 @@
+/*
+ * Builds a contest (contest.h) from the command line: one command per method, a control run without communication,
+ * and the measure by which they are ranked.
+ */
 #include "compare/compare_study.h"
 
 #include <math.h>

@@ -1,3 +1,4 @@
+/* Domain compression for the goodness-of-fit test. See gof_domain.h. */
 #include "gof/gof_domain.h"
 
 #include <stdlib.h>

@@ -1,3 +1,4 @@
+/* Estimates the error rates of the goodness-of-fit test by running it many times on randomly generated users. */
 #include "gof/gof_errors.h"
 
 #include <stdlib.h>

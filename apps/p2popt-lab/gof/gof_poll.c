@@ -1,3 +1,4 @@
+/* Collects one answer from every user and distributes all answers to every node. See gof_poll.h. */
 #include "gof/gof_poll.h"
 
 #include "gof/gof_statistic.h"

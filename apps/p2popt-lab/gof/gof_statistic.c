@@ -1,3 +1,7 @@
+/*
+ * The chi-squared-type statistic of one round of the goodness-of-fit test. The *images*, or symbols after domain
+ * compression, are split into *parts*, and each user reports on one part. See gof_statistic.h.
+ */
 #include "gof/gof_statistic.h"
 
 #include <math.h>

@@ -1,3 +1,4 @@
+/* The goodness-of-fit test: determines what each user reports, and evaluates the answers. See gof_test.h. */
 #include "gof/gof_test.h"
 
 #include "common/byte_digest.h"

@@ -1,3 +1,4 @@
+/* Input of the goodness-of-fit test: the reference distribution, and the symbols held by each node's users. */
 #include "gof/gof_users.h"
 
 #include "common/data_file.h"

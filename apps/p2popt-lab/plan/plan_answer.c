@@ -1,3 +1,4 @@
+/* Prints the predictions for one bandwidth, as text or JSON. */
 #include "plan/plan_answer.h"
 
 #include "common/json_number.h"

@@ -1,3 +1,4 @@
+/* Measures a compressor's running time and message size on this machine, as input for the step model. */
 #include "plan/plan_costs.h"
 
 #include "plan/plan_timing.h"

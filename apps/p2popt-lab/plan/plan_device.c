@@ -1,3 +1,4 @@
+/* Reads compressor timings for another device, such as a GPU, from a file. */
 #include "plan/plan_device.h"
 
 #include <errno.h>

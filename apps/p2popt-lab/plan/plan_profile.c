@@ -1,3 +1,4 @@
+/* Reads a model profile, which lists the layers and the times at which their gradients become ready. */
 #include "plan/plan_profile.h"
 
 #include <errno.h>

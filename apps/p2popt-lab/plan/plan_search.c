@@ -1,3 +1,6 @@
+/*
+ * Uses the step model to search for the best grouping of layers into messages and the best compressor for each layer.
+ */
 #include "plan/plan_search.h"
 
 #include <math.h>

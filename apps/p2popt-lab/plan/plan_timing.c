@@ -1,3 +1,4 @@
+/* Measures the median running time of a loop body. */
 #include "plan/plan_timing.h"
 
 #include "common/command.h"

@@ -1,3 +1,4 @@
+/* A queueing model of the duration of a synchronous training step. See step_model.h. */
 #include "plan/step_model.h"
 
 #include <math.h>

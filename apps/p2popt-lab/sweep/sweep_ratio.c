@@ -1,3 +1,4 @@
+/* Finds the compressor options that achieve a given compression ratio. */
 #include "sweep/sweep_ratio.h"
 
 #include <math.h>

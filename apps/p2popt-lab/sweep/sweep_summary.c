@@ -1,3 +1,4 @@
+/* Prints one row of a sweep's results as a human-readable line. */
 #include "sweep/sweep_summary.h"
 
 #include "common/digits.h"

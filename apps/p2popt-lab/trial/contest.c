@@ -1,3 +1,4 @@
+/* Runs a statistical comparison (p2p_comparison) in which each contestant is a command line. */
 #include "trial/contest.h"
 
 #include "common/progress.h"

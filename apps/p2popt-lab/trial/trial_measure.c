@@ -1,3 +1,6 @@
+/*
+ * Extracts a measurement from a trial's output, specified as "FIELD", "FIELD tail" or "FIELD when FIELD <= NUMBER".
+ */
 #include "trial/trial_measure.h"
 
 #include <math.h>

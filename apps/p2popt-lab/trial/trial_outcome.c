@@ -1,3 +1,4 @@
+/* The output of one command, such as p2popt run with one seed. */
 #include "trial/trial_outcome.h"
 
 #include "common/command.h"

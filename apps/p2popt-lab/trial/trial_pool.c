@@ -1,3 +1,4 @@
+/* Runs trial commands in a job pool and caches their outcomes, so that identical commands run only once. */
 #include "trial/trial_pool.h"
 
 #include "common/temporary_folder.h"

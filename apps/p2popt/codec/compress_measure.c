@@ -1,3 +1,4 @@
+/* Measures a compressor on one vector: message size, error compared with its declared constants, and speed. */
 #include "codec/compress_measure.h"
 
 #include "common/command.h"

@@ -1,3 +1,4 @@
+/* Prints compressor measurements: as text for one compressor, as a table for several, or as JSON. */
 #include "codec/compress_report.h"
 
 #include "codec/compressor_class.h"

@@ -1,3 +1,4 @@
+/* The input vector of `p2popt compress`, which is read from a file, generated, or computed as a gradient. */
 #include "codec/compress_vector.h"
 
 #include <math.h>

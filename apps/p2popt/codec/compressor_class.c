@@ -1,3 +1,4 @@
+/* Describes a compressor's class (the properties that methods may rely on) in words. */
 #include "codec/compressor_class.h"
 #include "common/digits.h"
 

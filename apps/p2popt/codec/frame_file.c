@@ -1,3 +1,4 @@
+/* File handling for frames, the self-describing form of a compressed vector. */
 #include "codec/frame_file.h"
 
 #include <errno.h>

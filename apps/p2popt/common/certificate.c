@@ -1,3 +1,4 @@
+/* Key files in CZMQ's CURVE certificate format: NAME holds the public key, and NAME_secret (mode 0600) both keys. */
 #include "common/certificate.h"
 
 #include "common/swarm_arguments.h"

@@ -1,3 +1,4 @@
+/* Starts and waits for child processes. */
 #include "common/child.h"
 
 #include "common/command.h"

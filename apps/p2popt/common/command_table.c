@@ -1,3 +1,4 @@
+/* The declaration of a subcommand, from which its option parser, help text and shell completions are derived. */
 #include "common/command_table.h"
 
 #include "common/option_names.h"

@@ -1,3 +1,4 @@
+/* Shell-independent command-line completion. See completion.h. */
 #include "common/completion.h"
 
 #include <ctype.h>

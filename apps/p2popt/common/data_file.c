@@ -1,3 +1,4 @@
+/* Loads the data file for commands that run all nodes on this machine. */
 #include "common/data_file.h"
 
 #include "common/command.h"

@@ -1,3 +1,4 @@
+/* Prints the help texts, which begin with examples and are wrapped to the terminal width. */
 #include "common/help.h"
 
 #include "common/option_names.h"

@@ -1,3 +1,4 @@
+/* Runs p2popt and p2popt-lab commands in parallel. */
 #include "common/job_pool.h"
 
 #include "common/command.h"

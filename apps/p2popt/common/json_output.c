@@ -1,3 +1,4 @@
+/* With --json, a command prints exactly one JSON value, however it ends. */
 #include "common/json_output.h"
 
 #include "common/option_names.h"

@@ -1,3 +1,4 @@
+/* The --optimum option, which selects the reference solution against which a run is measured. */
 #include "common/known_optimum.h"
 
 #include "common/data_file.h"

@@ -1,3 +1,4 @@
+/* Parses the argument of --links, a comma-separated list of rates and times. */
 #include "common/link_list.h"
 
 #include <stdio.h>

@@ -1,3 +1,4 @@
+/* Builds the global objective for commands that run all nodes on this machine. */
 #include "common/local_objective.h"
 
 #include "common/command.h"

@@ -1,3 +1,4 @@
+/* Short forms and aliases of options. */
 #include "common/option_names.h"
 
 #include <p2popt/internal/swarm_details.h>

@@ -1,3 +1,4 @@
+/* Atomic file output: the contents are written to NAME.part in the same folder, which is renamed when complete. */
 #include "common/output_file.h"
 
 #include <errno.h>

@@ -1,3 +1,4 @@
+/* Ownership marks, which let a restarted command recognise the results that it wrote earlier. See owner_mark.h. */
 #include "common/owner_mark.h"
 
 #include <inttypes.h>

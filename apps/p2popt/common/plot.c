@@ -1,3 +1,4 @@
+/* Draws charts as SVG, PNG or PDF files, using gnuplot. */
 #include "common/plot.h"
 
 #include "common/child.h"

@@ -1,3 +1,4 @@
+/* The --plugin option. */
 #include "common/plugin_arguments.h"
 
 #include "common/shell_word.h"

@@ -1,3 +1,4 @@
+/* The part of main() that p2popt and p2popt-lab share: it prepares the process and runs a command. */
 #include "common/program.h"
 
 #include "common/child.h"

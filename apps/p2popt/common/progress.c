@@ -1,3 +1,4 @@
+/* Shows the progress of long operations on standard error. See progress.h. */
 #include "common/progress.h"
 
 #include "common/monotonic.h"

@@ -1,3 +1,4 @@
+/* The checkpoint options and --start, which `p2popt run` shares with its nodes. */
 #include "common/saving_arguments.h"
 
 #include "common/byte_digest.h"

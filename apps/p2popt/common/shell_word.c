@@ -1,3 +1,4 @@
+/* Shell quoting for the command lines that the tool prints. */
 #include "common/shell_word.h"
 
 #include <string.h>

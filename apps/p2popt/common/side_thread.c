@@ -1,3 +1,4 @@
+/* A background thread for periodic work. */
 #include "common/side_thread.h"
 
 #include "common/monotonic.h"

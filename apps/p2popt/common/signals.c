@@ -1,3 +1,4 @@
+/* All signal handling in the command-line tools. */
 #include "common/signals.h"
 
 #include <stdbool.h>

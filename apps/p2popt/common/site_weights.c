@@ -1,3 +1,4 @@
+/* The weights of the sites in a swarm with --max-byzantine. */
 #include "common/site_weights.h"
 
 #include <math.h>

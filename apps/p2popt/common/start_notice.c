@@ -1,3 +1,4 @@
+/* Warns people who start their nodes by hand that a robust swarm does not wait long for its last members. */
 #include "common/start_notice.h"
 
 #include <stdio.h>

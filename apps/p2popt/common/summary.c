@@ -1,3 +1,4 @@
+/* The labelled fields that `run` and `node` print when they finish. */
 #include "common/summary.h"
 
 #include "common/digits.h"

@@ -1,3 +1,4 @@
+/* One line of a summary: a label, and a value that starts in a fixed column. */
 #include "common/summary_field.h"
 
 #include "common/terminal.h"

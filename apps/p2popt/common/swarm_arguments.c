@@ -1,3 +1,6 @@
+/*
+ * Exposes every swarm setting as an option (--method, --compressor, ...) of the commands that create a configuration.
+ */
 #include "common/swarm_arguments.h"
 
 #include "common/plugin_arguments.h"

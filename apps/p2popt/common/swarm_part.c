@@ -1,3 +1,4 @@
+/* Runs a swarm from within a command: either all nodes in this process, or one node that connects to the others. */
 #include "common/swarm_part.h"
 
 #include "common/certificate.h"

@@ -1,3 +1,4 @@
+/* The results table of a sweep: a tab-separated file that is replaced atomically whenever a row is added. */
 #include "common/sweep_table.h"
 
 #include "common/output_file.h"

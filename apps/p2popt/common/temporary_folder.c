@@ -1,3 +1,4 @@
+/* A private folder in $TMPDIR, or in /tmp. */
 #include "config.h"
 
 #include "common/temporary_folder.h"

@@ -1,3 +1,4 @@
+/* Terminal output: colours, width and line wrapping. */
 #include "common/terminal.h"
 
 #include "common/option_names.h"

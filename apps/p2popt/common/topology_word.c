@@ -1,3 +1,4 @@
+/* Accepts the name of an existing file as a topology on the command line. */
 #include "common/topology_word.h"
 
 #include <p2popt/internal/all.h>

@@ -1,3 +1,4 @@
+/* The --tuned option of `run` and `init`, which loads the settings found by p2popt tune --json. */
 #include "common/tuned_swarm.h"
 
 #include "common/swarm_arguments.h"

@@ -1,3 +1,4 @@
+/* Executes p2popt run in a child process for the demo, and collects its results. */
 #include "demo/demo_run.h"
 
 #include "common/command.h"

@@ -1,3 +1,4 @@
+/* The Byzantine tolerance of a topology, for p2popt topology check --byzantine. */
 #include "graph/topology_attackers.h"
 #include "common/terminal.h"
 

@@ -1,3 +1,4 @@
+/* Non-blocking terminal prompts, so that a meeting can continue while the operator decides. */
 #include "meet/dialogue.h"
 
 #include <fcntl.h>

@@ -1,3 +1,4 @@
+/* Validation for p2popt invite and p2popt join that the library cannot do itself. */
 #include "meet/site_checks.h"
 
 #include "common/output_file.h"

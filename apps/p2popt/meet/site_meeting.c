@@ -1,3 +1,4 @@
+/* Code shared by p2popt invite and p2popt join: common options, the meeting, and running the node afterwards. */
 #include "meet/site_meeting.h"
 
 #include "common/certificate.h"

@@ -1,3 +1,4 @@
+/* Access to the folder of the site whose key may admit members to a swarm with dynamic membership. */
 #include "operate/admitting_site.h"
 
 #include "common/certificate.h"

@@ -1,3 +1,7 @@
+/*
+ * Keeps a node or a run working when nobody reads its output, as under a stalled log collector or on a paused
+ * terminal. See blocked_output.h.
+ */
 #include "operate/blocked_output.h"
 
 #include "common/side_thread.h"

@@ -1,3 +1,6 @@
+/*
+ * A Unix domain socket through which the owner of a running node can query its status, update its members or stop it.
+ */
 #include "operate/control_socket.h"
 
 #include "common/side_thread.h"

@@ -1,3 +1,4 @@
+/* Assigns a swarm's nodes to hosts and ports. */
 #include "operate/host_list.h"
 
 #include <arpa/inet.h>

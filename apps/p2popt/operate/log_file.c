@@ -1,3 +1,4 @@
+/* Redirects standard error to a log file, so that all diagnostics end up there, and supports log rotation. */
 #include "operate/log_file.h"
 
 #include "common/option_names.h"

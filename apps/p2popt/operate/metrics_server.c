@@ -1,3 +1,4 @@
+/* Serves a node's Prometheus metrics over HTTP. */
 #include "operate/metrics_server.h"
 
 #include "operate/node_health.h"

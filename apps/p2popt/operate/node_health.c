@@ -1,3 +1,4 @@
+/* Reports the health of a running node as JSON or in the Prometheus text format. */
 #include "operate/node_health.h"
 
 #include "common/json_output.h"

@@ -1,3 +1,6 @@
+/*
+ * Runs p2popt node under a launcher such as srun or mpirun: settings given as options, per-rank paths, and start-up.
+ */
 #include "operate/node_launch.h"
 
 #include "common/data_file.h"

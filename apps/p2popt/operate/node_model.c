@@ -1,3 +1,4 @@
+/* Writes the model file and prints advice for a single node, which has only its local data. */
 #include "operate/node_model.h"
 
 #include "run/model_output.h"

@@ -1,3 +1,4 @@
+/* The options for running a node, taken from the command line of p2popt node or filled in by invite and join. */
 #include "operate/node_request.h"
 
 #include "common/certificate.h"

@@ -1,3 +1,4 @@
+/* The summary of p2popt node, as text or as JSON. */
 #include "operate/node_results.h"
 
 #include "common/json_output.h"

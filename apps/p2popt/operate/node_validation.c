@@ -1,3 +1,4 @@
+/* Wraps the rows that the partitioning holds out as a problem, so that a node can report validation scores. */
 #include "operate/node_validation.h"
 
 #include "common/data_file.h"

@@ -1,3 +1,4 @@
+/* Reports the process state to the service manager, using the sd_notify(3) protocol. */
 #include "operate/service_notify.h"
 
 #include "common/monotonic.h"

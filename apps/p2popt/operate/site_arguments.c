@@ -1,3 +1,4 @@
+/* The options with which a site operator protects the local data. */
 #include "operate/site_arguments.h"
 
 #include "common/local_data.h"

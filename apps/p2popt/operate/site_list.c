@@ -1,3 +1,4 @@
+/* The names and public keys of sites that have made their own key pairs. */
 #include "operate/site_list.h"
 
 #include <czmq.h>

@@ -1,3 +1,4 @@
+/* p2popt status --web: serves the dashboard for a swarm whose nodes run elsewhere. */
 #include "operate/status_page.h"
 
 #include "common/certificate.h"

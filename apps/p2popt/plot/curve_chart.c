@@ -1,3 +1,4 @@
+/* Makes a chart of two quantities from a set of curves. */
 #include "plot/curve_chart.h"
 
 #include <math.h>

@@ -1,3 +1,4 @@
+/* Reads curves from the output of the run, node, sweep and compress commands. */
 #include "plot/curve_set.h"
 
 #include "common/json_number.h"

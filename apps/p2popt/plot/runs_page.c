@@ -1,3 +1,4 @@
+/* Shows finished runs on the web page, with their curves overlaid. */
 #include "plot/runs_page.h"
 
 #include "common/json_output.h"

@@ -1,3 +1,4 @@
+/* Writes a model's coefficient table to a file or the terminal. */
 #include "run/coefficient_table.h"
 
 #include <stdbool.h>

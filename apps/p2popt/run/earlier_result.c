@@ -1,3 +1,4 @@
+/* Preserves earlier results. */
 #include "run/earlier_result.h"
 
 #include "common/byte_digest.h"

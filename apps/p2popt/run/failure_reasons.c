@@ -1,3 +1,4 @@
+/* Collects the reasons why nodes failed, so that a reason shared by several nodes is printed only once. */
 #include "run/failure_reasons.h"
 
 #include <stdlib.h>

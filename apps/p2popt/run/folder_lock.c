@@ -1,3 +1,4 @@
+/* Prevents two runs from using the same output or checkpoint folder. */
 #include "run/folder_lock.h"
 
 #include "common/output_file.h"

@@ -1,3 +1,4 @@
+/* Prints the solution of a game that was read from a file. */
 #include "run/game_output.h"
 
 #include <math.h>

@@ -1,3 +1,4 @@
+/* Keeps the latest finite iterate, which becomes the result if the run fails or ends in the middle of a round. */
 #include "run/last_model.h"
 
 #include <stdlib.h>

@@ -1,3 +1,4 @@
+/* Runs a swarm on this machine with one process per node, each with its own socket, key and report pipe. */
 #include "run/local_swarm.h"
 
 #include "common/certificate.h"

@@ -1,3 +1,4 @@
+/* Writes model.json and prints the model at the end of a command. */
 #include "run/model_output.h"
 
 #include "run/coefficient_table.h"

@@ -1,3 +1,4 @@
+/* p2popt run --kill NODE:ROUND, which kills and restarts a node to test failure and rejoin. */
 #include "run/planned_kill.h"
 
 #include <stdio.h>

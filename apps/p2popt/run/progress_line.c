@@ -1,3 +1,4 @@
+/* The progress line of a run. */
 #include "run/progress_line.h"
 
 #include "common/monotonic.h"

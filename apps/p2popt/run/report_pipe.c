@@ -1,3 +1,4 @@
+/* The pipe from a node process to `p2popt run`. */
 #include "run/report_pipe.h"
 
 #include <errno.h>

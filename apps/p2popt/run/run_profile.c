@@ -1,3 +1,4 @@
+/* Records how the time in a round was spent, and writes it as a model profile for p2popt-lab plan. */
 #include "run/run_profile.h"
 
 #include "common/output_file.h"

@@ -1,3 +1,4 @@
+/* Reports each site's share in the aggregator's output, for the summaries of p2popt run and p2popt node. */
 #include "run/site_shares.h"
 
 #include "common/json_output.h"

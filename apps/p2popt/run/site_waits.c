@@ -1,3 +1,4 @@
+/* Reports the fraction of time that a node was idle, and the neighbour that it waited for most. */
 #include "run/site_waits.h"
 
 #include "common/json_output.h"

@@ -1,3 +1,4 @@
+/* Reports each node's number of local steps and the fraction of time spent on them, when `round-duration` is set. */
 #include "run/site_work.h"
 
 #include "common/json_output.h"

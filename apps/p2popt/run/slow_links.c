@@ -1,3 +1,4 @@
+/* Collects the links that the nodes have put on standby, and names them in the output. */
 #include "run/slow_links.h"
 
 #include "common/summary_field.h"

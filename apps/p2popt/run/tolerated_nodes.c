@@ -1,3 +1,4 @@
+/* Sets the aggregator's option f for a swarm whose Byzantine nodes are known. */
 #include "run/tolerated_nodes.h"
 
 #include "common/swarm_part.h"

@@ -1,3 +1,4 @@
+/* A choice holds the swarm settings that vary between trials. */
 #include "tune/tune_choice.h"
 
 #include <math.h>

@@ -1,3 +1,4 @@
+/* Opens the problem to be tuned, and tests whether a trial has reached the goal. */
 #include "tune/tune_goal.h"
 
 #include "common/data_file.h"

@@ -1,3 +1,4 @@
+/* The result of a search, as text and as JSON. */
 #include "tune/tune_report.h"
 
 #include "common/json_output.h"

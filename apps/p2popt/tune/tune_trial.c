@@ -1,3 +1,4 @@
+/* A trial runs one choice in the simulator, until it reaches the goal or a limit. */
 #include "tune/tune_trial.h"
 
 #include "common/mistake.h"

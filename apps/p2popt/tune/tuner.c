@@ -1,3 +1,4 @@
+/* The search behind p2popt tune. */
 #include "tune/tuner.h"
 
 #include "common/local_data.h"

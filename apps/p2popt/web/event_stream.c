@@ -1,3 +1,4 @@
+/* Streams a dashboard to a browser as server-sent events. */
 #include "web/event_stream.h"
 
 #include "common/command.h"

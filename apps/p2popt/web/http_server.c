@@ -1,3 +1,4 @@
+/* Address parsing and start-up for the libmicrohttpd servers behind the web page and the Prometheus metrics. */
 #include "web/http_server.h"
 
 #include "common/signals.h"

@@ -1,3 +1,4 @@
+/* Combines the aggregator shares reported by individual nodes, for display on the web page. */
 #include "web/share_view.h"
 
 #include "common/json_number.h"

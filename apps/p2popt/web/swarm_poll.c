@@ -1,3 +1,4 @@
+/* Asks the nodes of a swarm for their health over the network, and writes the replies to a dashboard. */
 #include "web/swarm_poll.h"
 
 #include "common/monotonic.h"

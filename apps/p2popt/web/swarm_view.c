@@ -1,3 +1,4 @@
+/* Combines the health records of individual nodes into a view of all nodes and edges. */
 #include "web/swarm_view.h"
 
 #include "common/json_output.h"

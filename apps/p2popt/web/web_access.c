@@ -1,3 +1,4 @@
+/* Access control: decides which HTTP requests may view or stop a run. */
 #include "web/web_access.h"
 
 #include <sodium.h>

@@ -1,3 +1,4 @@
+/* Serves the web page's static files and the installed JavaScript libraries. */
 #include "web/web_files.h"
 
 #include <fcntl.h>

@@ -1,3 +1,4 @@
+/* The --web option of run, node, status and plot, which starts an HTTP server for the dashboard. */
 #include "web/web_page.h"
 
 #include "common/monotonic.h"

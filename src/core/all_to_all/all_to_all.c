@@ -1,3 +1,7 @@
+/*
+ * An all-to-all exchange, each hop of which is a round of an ordinary node. A message consists of *pages*, which are
+ * sent separately. See all_to_all.h.
+ */
 #include "core/all_to_all/all_to_all.h"
 
 #include "core/all_to_all/all_to_all_method.h"

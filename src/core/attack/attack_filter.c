@@ -1,3 +1,4 @@
+/* Implements vector attacks as filters. See attack_filter.h. */
 #include "core/attack/attack_filter.h"
 
 #include <math.h>

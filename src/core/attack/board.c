@@ -1,3 +1,7 @@
+/*
+ * The *board*, on which the honest nodes of one process post their vectors so that simulated attackers can read them
+ * before sending their own. See board.h.
+ */
 #include "core/attack/board.h"
 
 #include "core/base/fail.h"

@@ -1,3 +1,4 @@
+/* The role of one node in a test with Byzantine nodes, "ATTACK[:OPTIONS][@NODES]". */
 #include "core/attack/byzantine.h"
 
 #include "core/base/fail.h"

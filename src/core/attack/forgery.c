@@ -1,3 +1,4 @@
+/* Attacks on control messages. */
 #include "core/attack/forgery.h"
 
 #include "core/attack/false_post.h"

@@ -1,3 +1,4 @@
+/* A link wrapper that tampers with a Byzantine node's outgoing bytes. */
 #include "core/attack/hostile_link.h"
 
 #include "core/wire/header.h"

@@ -1,3 +1,7 @@
+/*
+ * Compression in a basis of the sender's choice: x travels as C(R^-1 x), where C is the compressor, and receivers
+ * multiply it by the symmetric matrix R, which is sent once.
+ */
 #include "core/collective/basis.h"
 
 #include "core/compress/compressor_table.h"

@@ -1,3 +1,4 @@
+/* The communicator (`comm`), which holds what all collectives of one method share on a node, as in MPI. */
 #include "core/collective/communicator.h"
 
 #include <stdio.h>

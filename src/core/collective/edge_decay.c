@@ -1,3 +1,8 @@
+/*
+ * Reduces the influence of a silent edge, one that is down or leads to a skipped straggler, when gradients are noisy.
+ * Each edge has a trust factor in [0, 1] that scales its dual vector, decays in silent rounds and recovers
+ * afterwards. See edge_decay.h.
+ */
 #include "core/collective/edge_decay.h"
 
 #include <math.h>

@@ -1,3 +1,7 @@
+/*
+ * Applies a node's filter F to the vectors that it sends. Neighbour j receives C(F(x)), or C(F(x) - h_j) if it holds
+ * a copy h_j of this node's reference vector. C is the compressor.
+ */
 #include "core/collective/filtering.h"
 
 #include "core/collective/basis.h"

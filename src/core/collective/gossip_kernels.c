@@ -1,3 +1,4 @@
+/* The inner loops of gossip, fused so that each reads its operands once. A *loose* operand may be unaligned. */
 #include "core/collective/gossip_kernels.h"
 
 #include "core/base/numeric/clones.h"

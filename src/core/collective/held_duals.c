@@ -1,3 +1,8 @@
+/*
+ * Keeps (*holds*) the dual vectors of a failed edge, so that the method's fixed point does not move, until they are
+ * *released*, or set to 0. When the edge returns, the end with the newer version wins, and the other adopts the
+ * negative. A node that has lost its vectors *guesses* them from its gradient. See held_duals.h.
+ */
 #include "core/collective/held_duals.h"
 
 #include "core/base/assertion.h"

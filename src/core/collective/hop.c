@@ -1,3 +1,4 @@
+/* Lists and counts the messages of a hop, which is one exchange between neighbours. */
 #include "core/collective/hop.h"
 
 #include "core/base/assertion.h"

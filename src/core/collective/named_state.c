@@ -1,3 +1,7 @@
+/*
+ * Registers the vectors and scalars that a method keeps between rounds, so that they can be saved in a checkpoint or
+ * sent to a rejoining node.
+ */
 #include "core/collective/named_state.h"
 
 #include <p2popt/option.h>

@@ -1,3 +1,7 @@
+/*
+ * Lets the engines of one thread share compressors and scratch memory, which matters when a process simulates
+ * thousands of nodes.
+ */
 #include "core/collective/pool.h"
 
 #include "core/base/fail.h"

@@ -1,3 +1,8 @@
+/*
+ * Simulates a sum over a noisy radio channel. The receiver observes sum_i x_i + c / sqrt(P) sigma z, where z is
+ * standard normal, P is the power budget and c the largest ||x_i||. Each block of the vectors has its own c and share
+ * of the power. See radio.h.
+ */
 #include "core/collective/radio.h"
 
 #include "core/base/numeric/subvector.h"

@@ -1,3 +1,8 @@
+/*
+ * Lets the nodes restart their method without agreeing on a round. Each message names its sender's restart cycle, the
+ * first message of a cycle resets the sender's reference vector, and an edge is idle while its ends are in different
+ * cycles. group.cycles has an entry for each neighbour, followed by one for this node.
+ */
 #include "core/collective/restart_cycles.h"
 
 #include "core/collective/held_duals.h"

@@ -1,3 +1,8 @@
+/*
+ * Exports and imports the state with which a failed edge is restored. The *shared* state must match at both ends:
+ * reference vectors, bases and dual vectors. The *common* state is the same at all nodes, and a node *follows* a
+ * neighbour by copying it.
+ */
 #include "core/collective/resync.h"
 
 #include "core/base/assertion.h"

@@ -1,3 +1,7 @@
+/*
+ * Applies the swarm's aggregator R to the vectors of a node and its neighbours (the *members*), which is called
+ * screening. If too few vectors remain, the result is the node's own.
+ */
 #include "core/collective/screening.h"
 
 #include "core/aggregate/aggregator_family.h"

@@ -1,3 +1,8 @@
+/*
+ * Encodes, validates and reads the messages of a *transfer*: one message from each neighbour and from the node itself
+ * (the *members*), in one hop and with one compressor. A message may end in a *trailer* of numbers, such as the
+ * method's tags, the quantiser's range and the restart cycle. See transfer.h.
+ */
 #include "core/collective/transfer.h"
 
 #include "core/base/assertion.h"

@@ -1,3 +1,7 @@
+/*
+ * The buffers of an application-driven loop, in which the application receives a point and later reports the gradient
+ * there, possibly layer by layer (reverse communication). See app_loop.h.
+ */
 #include "core/node/app_loop.h"
 
 #include "core/base/fail.h"

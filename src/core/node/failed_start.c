@@ -1,3 +1,7 @@
+/*
+ * Tells the neighbours over a temporary link that this node could not be created (it *withdraws*), so that they know
+ * why they are waiting.
+ */
 #include "core/node/failed_start.h"
 
 #include "core/base/clock.h"

@@ -1,3 +1,4 @@
+/* The recursive ticket lock that admits threads to a node in order of arrival, and the node's background thread. */
 #include "core/node/node_lock.h"
 
 #include "core/base/fail.h"

@@ -1,3 +1,7 @@
+/*
+ * Counts the runs that each member has finished in this process, so that its next node does not rejoin the previous
+ * run.
+ */
 #include "core/node/run_count.h"
 
 #include <p2popt/internal/swarm_details.h>

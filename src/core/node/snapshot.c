@@ -1,3 +1,7 @@
+/*
+ * A copy-on-write view of the iterate of the last complete round, which other threads can read while the next round
+ * runs.
+ */
 #include "core/node/snapshot.h"
 
 #include "core/base/fail.h"

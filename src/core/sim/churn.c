@@ -1,3 +1,4 @@
+/* Fault injection for a simulated swarm: crashes with restarts, frozen nodes and network partitions. */
 #include "core/sim/churn.h"
 
 #include "core/base/fail.h"

@@ -1,3 +1,4 @@
+/* Runs the state machines of all nodes on the simulated network, with one thread and a virtual clock. */
 #include "core/sim/sim_run.h"
 
 #include "core/attack/byzantine.h"

@@ -1,3 +1,4 @@
+/* Suggests alternatives when a method is rejected. */
 #include "core/swarm/advice.h"
 
 #include "core/base/option_value.h"

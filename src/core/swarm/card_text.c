@@ -1,3 +1,7 @@
+/*
+ * Converts peer records (p2p_card) to and from configuration entries and the one-line format "KEY SIGNING-KEY
+ * ENDPOINT NAME".
+ */
 #include "core/swarm/card_text.h"
 
 #include "core/base/fail.h"

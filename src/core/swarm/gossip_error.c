@@ -1,3 +1,4 @@
+/* The error of a compressor as acold will use it, for decisions that are made before any node has started. */
 #include "core/swarm/gossip_error.h"
 
 #include "core/base/spec.h"

@@ -1,3 +1,7 @@
+/*
+ * Compression granularity: whether the compressor is applied to the whole vector, to each layer, or to blocks of
+ * layers.
+ */
 #include "core/swarm/granularity.h"
 
 #include "core/base/text.h"

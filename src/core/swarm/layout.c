@@ -1,3 +1,4 @@
+/* Values that every node derives from the configuration. */
 #include "core/swarm/layout.h"
 
 #include "core/base/fail.h"

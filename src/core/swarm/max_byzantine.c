@@ -1,3 +1,4 @@
+/* The `max-byzantine` and `rows` settings: the defaults that they imply, their validation, and the site weights. */
 #include "core/swarm/max_byzantine.h"
 
 #include "core/aggregate/aggregator_family.h"

@@ -1,3 +1,4 @@
+/* Reads a p2p_node_config. */
 #include "core/swarm/node_config.h"
 
 #include "core/base/host.h"

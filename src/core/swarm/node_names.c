@@ -1,3 +1,7 @@
+/*
+ * Inserts the names of nodes into diagnostics, which identify them only by rank so that no other node can choose the
+ * names.
+ */
 #include "core/swarm/node_names.h"
 
 #include <ctype.h>

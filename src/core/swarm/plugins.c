@@ -1,3 +1,4 @@
+/* The plug-ins that this process has loaded. */
 #include "core/swarm/plugins.h"
 
 #include "core/base/fail.h"

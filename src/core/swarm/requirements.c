@@ -1,3 +1,7 @@
+/*
+ * Finds the *requirements* of a configuration: the properties of its graph, channel and compressor that call for a
+ * method outside the COLD family.
+ */
 #include "core/swarm/requirements.h"
 
 #include "core/compress/compressor_traits.h"

@@ -1,3 +1,7 @@
+/*
+ * Dynamic membership. A *seat* is a rank, and the *founders* are the nodes in the configuration. A peer record
+ * (*card*) signed by the *admitter* replaces a seat's occupant, and the highest serial number wins. See seats.h.
+ */
 #include "core/swarm/seats.h"
 
 #include "core/base/fail.h"

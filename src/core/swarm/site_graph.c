@@ -1,3 +1,4 @@
+/* Builds a swarm's graph. */
 #include "core/swarm/site_graph.h"
 
 #include "core/base/fail.h"

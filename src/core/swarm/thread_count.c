@@ -1,3 +1,4 @@
+/* Resolves the `threads` setting to a thread count. */
 #include "core/swarm/thread_count.h"
 
 #include "core/base/os/os_process.h"

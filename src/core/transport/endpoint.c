@@ -1,3 +1,4 @@
+/* Node addresses in ZeroMQ's endpoint syntax. */
 #include "core/transport/endpoint.h"
 
 #include "core/base/text.h"

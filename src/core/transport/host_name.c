@@ -1,3 +1,7 @@
+/*
+ * Resolves the host names in endpoints, because ZeroMQ binds only addresses and a slow name server must not delay the
+ * node.
+ */
 #include "core/transport/host_name.h"
 
 #include "core/base/clock.h"

@@ -1,3 +1,4 @@
+/* Secrets that only the holders of two CURVE key pairs can derive. */
 #include "core/transport/pair_secret.h"
 
 #include <sodium.h>

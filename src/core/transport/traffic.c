@@ -1,3 +1,4 @@
+/* The size of a message on the wire, including protocol overhead. */
 #include "core/transport/traffic.h"
 
 #include <stdint.h>

@@ -1,3 +1,7 @@
+/*
+ * What sockets and the simulated network have in common. A *link* is one node's interface to the network, and
+ * delivers packets to its *client*. See transport.h.
+ */
 #include "core/transport/transport.h"
 
 #include "core/base/spec_reader.h"

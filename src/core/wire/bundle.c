@@ -1,3 +1,7 @@
+/*
+ * A bundle coalesces several short messages for one neighbour, so that they share the overhead of framing, encryption
+ * and a TCP segment.
+ */
 #include "core/wire/bundle.h"
 
 #include "core/base/varint.h"

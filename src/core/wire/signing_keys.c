@@ -1,3 +1,4 @@
+/* Derives a node's signing key pair from its CURVE secret, because CURVE keys cannot sign. */
 #include "core/wire/signing_keys.h"
 
 #include "core/base/host.h"

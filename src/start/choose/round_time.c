@@ -1,3 +1,4 @@
+/* Estimates transmission times, which on slow links can exceed both the timeouts and the cost of many gradients. */
 #include "start/choose/round_time.h"
 
 #include "core/transport/traffic.h"

@@ -1,3 +1,7 @@
+/*
+ * Summarises a swarm for method selection: flags that filter the candidates, and the numbers needed to estimate the
+ * round duration.
+ */
 #include "start/choose/situation.h"
 
 #include "core/base/sized.h"

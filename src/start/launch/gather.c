@@ -1,3 +1,4 @@
+/* Exchanges peer records through an all-gather of bytes. */
 #include "start/launch/gather.h"
 
 #include "core/base/fail.h"

@@ -1,3 +1,4 @@
+/* Reads the environment variables set by job launchers. */
 #include "start/launch/launcher.h"
 
 #include "core/base/host.h"

@@ -1,3 +1,4 @@
+/* Exchanges peer records at the rendezvous address given by P2POPT_MEET. */
 #include "start/launch/meeting_address.h"
 
 #include "core/base/clock.h"

@@ -1,3 +1,7 @@
+/*
+ * An invited site's side of the agreement on a *proposal*, the members and settings of a swarm. It can span several
+ * periods of contact with the inviter (*visits*).
+ */
 #include "start/meeting/attendance.h"
 
 #include "core/transport/endpoint.h"

@@ -1,3 +1,4 @@
+/* Lower-case, unpadded Base32 (RFC 4648), which can be selected with a double click and needs no shell quoting. */
 #include "start/meeting/base32.h"
 
 #include <string.h>

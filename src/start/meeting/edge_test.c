@@ -1,3 +1,7 @@
+/*
+ * Probes the other sites of a proposed swarm. A *test* finds the neighbours that this site can reach, and a *watch*
+ * finds out whether the swarm has started after contact with the inviter was lost. See edge_test.h.
+ */
 #include "start/meeting/edge_test.h"
 
 #include "core/base/fail.h"

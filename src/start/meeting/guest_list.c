@@ -1,3 +1,7 @@
+/*
+ * Tracks the tickets and invited sites (*guests*) of an invitation. The first valid join request (*knock*) with a
+ * ticket binds that ticket's *place* to the guest's key.
+ */
 #include "start/meeting/guest_list.h"
 
 #include "core/base/fail.h"

@@ -1,3 +1,7 @@
+/*
+ * Saves a site's state in a meeting, so that it can resume after a restart. Its *promise* is the proposal to which it
+ * has committed.
+ */
 #include "start/meeting/journal.h"
 
 #include "core/base/cursor.h"

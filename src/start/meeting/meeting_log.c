@@ -1,3 +1,4 @@
+/* Wrappers for the application callbacks that both the inviter and the guests use. */
 #include "start/meeting/meeting_log.h"
 
 #include "core/base/clock.h"

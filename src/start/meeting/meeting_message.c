@@ -1,3 +1,7 @@
+/*
+ * The messages of a *meeting*, the rendezvous before a run. An invited site (*guest*) repeats its whole state in a
+ * *knock*, and the inviter replies with its own. See meeting_message.h.
+ */
 #include "start/meeting/meeting_message.h"
 
 #include "core/base/cursor.h"

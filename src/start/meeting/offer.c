@@ -1,3 +1,4 @@
+/* An offer is the swarm configuration as it is sent to a guest, with no nodes and no file names. */
 #include "start/meeting/offer.h"
 
 #include "core/base/crc32.h"

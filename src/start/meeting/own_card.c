@@ -1,3 +1,4 @@
+/* Builds this site's peer record for a meeting: chooses its name and endpoint, and opens its port. */
 #include "start/meeting/own_card.h"
 
 #include "core/base/clock.h"

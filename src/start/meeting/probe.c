@@ -1,3 +1,7 @@
+/*
+ * Connectivity probes, which find out whether an endpoint is served by a running node or by the beacon of a site that
+ * is still in a meeting. See probe.h.
+ */
 #include "start/meeting/probe.h"
 
 #include "core/base/clock.h"

@@ -1,3 +1,7 @@
+/*
+ * A proposal lists the members and settings of a swarm, which the application at each site must approve. See
+ * proposal.h.
+ */
 #include "start/meeting/proposal.h"
 
 #include "core/base/fail.h"

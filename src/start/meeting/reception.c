@@ -1,3 +1,7 @@
+/*
+ * The inviter's message loop. It answers the requests (*knocks*) of invited sites (*guests*) with the settings
+ * (*offer*), and finally with all peer records (*cards*).
+ */
 #include "start/meeting/reception.h"
 
 #include "core/base/clock.h"

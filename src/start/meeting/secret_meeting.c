@@ -1,3 +1,4 @@
+/* An all-gather of peer records among ranks that share a secret. */
 #include "start/meeting/secret_meeting.h"
 
 #include "core/base/fail.h"

@@ -1,3 +1,4 @@
+/* Encoding of invitation tickets. See ticket.h. */
 #include "start/meeting/ticket.h"
 
 #include "core/base/cursor.h"

@@ -1,3 +1,8 @@
+/*
+ * All-reduce of encoded messages on a complete graph, a star or a ring. The compressor prescribes *phases*, each of
+ * which computes a sum, a maximum or a minimum, or broadcasts the bytes of one node, the *leader*. A node that
+ * notices an incomplete sum abandons it, and sends empty messages in the remaining hops. See all_reduce.h.
+ */
 #include "core/collective/reduce/all_reduce.h"
 
 #include "core/base/assertion.h"

@@ -1,3 +1,7 @@
+/*
+ * Lets a root forward (*relay*) the sparse messages of all nodes when their mean would be longer. Each node then
+ * computes the mean itself. See relayed_mean.h.
+ */
 #include "core/collective/reduce/relayed_mean.h"
 
 #include "core/base/varint.h"

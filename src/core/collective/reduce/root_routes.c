@@ -1,3 +1,7 @@
+/*
+ * Gather, broadcast and all-reduce through a *root*, which acts as a parameter server for the *workers*. The root of
+ * a star is node 0. On a complete graph every node is a root, and computes the broadcast message itself.
+ */
 #include "core/collective/reduce/root_routes.h"
 
 #include "core/base/assertion.h"

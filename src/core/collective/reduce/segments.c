@@ -1,3 +1,7 @@
+/*
+ * Determines which range of its buffer (*segment*) a node sends in hop t of an all-reduce over n nodes. A *phase* is
+ * one reduction or broadcast that the compressor requests.
+ */
 #include "core/collective/reduce/segments.h"
 
 #include "core/compress/coding/bits.h"

@@ -1,3 +1,7 @@
+/*
+ * The all-reduce for compressors whose messages can be summed. Each layer has its own all-reduce, and all of them
+ * share the same hops.
+ */
 #include "core/collective/reduce/summed_route.h"
 
 #include "core/base/spec.h"

@@ -1,3 +1,7 @@
+/*
+ * Stores the children's contributions to a convergecast over the start-up spanning tree. The caller validates,
+ * combines and sends them. See tree_reduce.h.
+ */
 #include "core/node/agreement/tree_reduce.h"
 
 #include "core/base/assertion.h"

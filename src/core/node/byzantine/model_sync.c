@@ -1,3 +1,8 @@
+/*
+ * Keeps the models together in a robust run in which every node is a parameter server (*root*). The nodes compare
+ * digests, exchange the models that differ, and take their coordinate-wise trimmed mean. f is the number of Byzantine
+ * nodes tolerated. See model_sync.h.
+ */
 #include "core/node/byzantine/model_sync.h"
 
 #include "core/base/assertion.h"

@@ -1,3 +1,8 @@
+/*
+ * A real-valued phase king protocol, which makes the start values equal on a complete graph with up to f Byzantine
+ * nodes. Nodes 0 to f are king in turn. Each node adopts the king's value (*claim*), clamped to the range of all
+ * results without the f lowest and the f highest. See phase_king.h.
+ */
 #include "core/node/byzantine/phase_king.h"
 
 #include "core/base/assertion.h"

@@ -1,3 +1,7 @@
+/*
+ * Detects a *shortage*, in which a robust aggregator receives fewer vectors than it requires, and fails the run if it
+ * lasts too long.
+ */
 #include "core/node/byzantine/shortage.h"
 
 #include "core/aggregate/aggregator_family.h"

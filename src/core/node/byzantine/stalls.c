@@ -1,3 +1,9 @@
+/*
+ * Bounds the delay that up to f Byzantine neighbours can cause by sending heartbeats but no vectors. A neighbour's
+ * *lag* is the time that a hop waits for it while at most f are missing. Too much lag drops its edge and raises its
+ * decaying *penalty*, which can lead to a quarantine. A node's *work* is its time per round between two waits. See
+ * stalls.h.
+ */
 #include "core/node/byzantine/stalls.h"
 
 #include "core/node/common/quorum.h"

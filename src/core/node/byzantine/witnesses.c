@@ -1,3 +1,8 @@
+/*
+ * Makes the start values equal on a sparse graph with up to f Byzantine nodes. A *claim* is a value with f + 1
+ * *witnesses*, nodes whose inputs are at least as large. The nodes flood the largest claim and then any objections,
+ * and adopt the claim if there are none. See witnesses.h.
+ */
 #include "core/node/byzantine/witnesses.h"
 
 #include "core/base/assertion.h"

@@ -1,3 +1,6 @@
+/*
+ * Records which nodes were unreachable, and when, so that reports can name the sites whose data the result may lack.
+ */
 #include "core/node/membership/absences.h"
 
 #include "core/base/grow.h"

@@ -1,3 +1,7 @@
+/*
+ * Adapts a neighbour's timeout to its longest silence in each recent round, using their median and their median
+ * absolute deviation. See adaptive_timeout.h.
+ */
 #include "core/node/membership/adaptive_timeout.h"
 
 #include "core/node/common/node_state.h"

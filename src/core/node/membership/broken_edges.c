@@ -1,3 +1,4 @@
+/* Records *broken* edges, which failed while both of their ends remained reachable. See broken_edges.h. */
 #include "core/node/membership/broken_edges.h"
 
 #include "core/base/grow.h"

@@ -1,3 +1,8 @@
+/*
+ * Spreads the signed peer records (*cards*) of a swarm with dynamic membership, by resending them until each
+ * neighbour reports the same digest. A *seat* is a rank that a member can occupy, and its newest record has the
+ * highest serial number. See card_exchange.h.
+ */
 #include "core/node/membership/card_exchange.h"
 
 #include "core/base/cursor.h"

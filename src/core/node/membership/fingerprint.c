@@ -1,3 +1,7 @@
+/*
+ * Lists the settings that must match at all nodes. The handshake compares the list, and later messages carry its
+ * hash, the *fingerprint*.
+ */
 #include "core/node/membership/fingerprint.h"
 
 #include "core/base/crc32.h"

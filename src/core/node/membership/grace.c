@@ -1,3 +1,7 @@
+/*
+ * Times the *grace period* of each failed edge, during which the failure is not reported to the swarm, so that a
+ * short outage does not change the spanning tree. See grace.h.
+ */
 #include "core/node/membership/grace.h"
 
 #include <math.h>

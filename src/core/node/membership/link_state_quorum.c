@@ -1,3 +1,7 @@
+/*
+ * Holds back a forwarded link-state update (a *claim*) until f + 1 neighbours have sent it, so that f Byzantine ones
+ * cannot invent a distant failure.
+ */
 #include "core/node/membership/link_state_quorum.h"
 
 #include "core/base/grow.h"

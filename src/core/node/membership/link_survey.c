@@ -1,3 +1,8 @@
+/*
+ * Finds needlessly slow links. In a *survey*, the nodes ping their links and exchange minimax distances. These
+ * approach the *bottleneck*: the lowest round-trip time whose links still connect all sites, or twice the longest
+ * computing time if that is more. See link_survey.h.
+ */
 #include "core/node/membership/link_survey.h"
 
 #include <string.h>

@@ -1,3 +1,7 @@
+/*
+ * Retransmits *notices*, which are flooded facts about one node, until each neighbour acknowledges them. See
+ * notice_queue.h.
+ */
 #include "core/node/membership/notice_queue.h"
 
 /* Retransmission interval, chosen empirically. */

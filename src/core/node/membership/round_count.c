@@ -1,3 +1,7 @@
+/*
+ * Counts the rounds that each site has missed. In a run without convergence checks, the result includes a site if it
+ * computed at least half of them. See round_count.h.
+ */
 #include "core/node/membership/round_count.h"
 
 #include <string.h>

@@ -1,3 +1,7 @@
+/*
+ * Decides when a node saves its state, and from which round the swarm resumes. A checkpoint is *whole* if all nodes
+ * took part in its round, and otherwise *partial*. The last two of each kind are kept. See checkpoints.h.
+ */
 #include "core/node/state/checkpoints.h"
 
 #include "core/base/fail.h"

@@ -1,3 +1,7 @@
+/*
+ * Reads and writes the file from which a node restarts in continuous mode, with the agreed start values, the pooled
+ * columns and a model. See state_file.h.
+ */
 #include "core/node/state/state_file.h"
 
 #include "core/base/crc32.h"

@@ -1,3 +1,7 @@
+/*
+ * Implements `straggler-timeout`: decides when a hop stops waiting for slow neighbours, which are then *late*, and
+ * how many rounds a slow node skips to catch up (its *lag*). See straggler.h.
+ */
 #include "core/node/state/straggler.h"
 
 #include <math.h>

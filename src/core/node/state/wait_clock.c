@@ -1,3 +1,4 @@
+/* Measures how long the rounds wait for each neighbour, which identifies a slow node. */
 #include "core/node/state/wait_clock.h"
 
 #include <math.h>

@@ -1,3 +1,4 @@
+/* Measures a node's computing time in seconds, and decides when its local steps have filled `round-duration`. */
 #include "core/node/state/work_clock.h"
 
 #include <math.h>

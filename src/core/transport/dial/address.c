@@ -1,3 +1,4 @@
+/* A host and port in the form that a proxy or resolver expects. */
 #include "core/transport/dial/address.h"
 
 #include <arpa/inet.h>

@@ -1,3 +1,7 @@
+/*
+ * Opens a connection directly, through a proxy or at a relay. The relay joins two connections that present the same
+ * *token* and different *sides*.
+ */
 #include "core/transport/dial/dial.h"
 
 #include "core/base/clock.h"

@@ -1,3 +1,7 @@
+/*
+ * Checks two things that ZeroMQ omits in an incoming CURVE stream: that no frame has been deleted or merged, and that
+ * a server begins with WELCOME. See frame_order.h.
+ */
 #include "core/transport/dial/frame_order.h"
 
 #include <string.h>

@@ -1,3 +1,4 @@
+/* Resolves a host name on a detached thread, because getaddrinfo is slow and cannot be interrupted. */
 #include "core/transport/dial/lookup.h"
 
 #include "core/base/host.h"

@@ -1,3 +1,4 @@
+/* Selects a proxy from the environment, using the same variables and syntax as curl(1). */
 #include "core/transport/dial/proxy_choice.h"
 
 #include <ctype.h>

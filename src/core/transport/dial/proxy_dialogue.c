@@ -1,3 +1,4 @@
+/* Proxy handshakes: HTTP CONNECT (RFCs 9110 and 7617) and SOCKS5 (RFCs 1928 and 1929). */
 #include "core/transport/dial/proxy_dialogue.h"
 
 #include "core/base/text.h"

@@ -1,3 +1,4 @@
+/* Copies bytes both ways between a local socket (*near*) and a network connection (*far*), without blocking. */
 #include "core/transport/dial/splice.h"
 
 #include "core/base/os/os_descriptor.h"

@@ -1,3 +1,4 @@
+/* A blocking TCP connection for short handshakes. */
 #include "core/transport/dial/stream.h"
 
 #include "core/base/clock.h"

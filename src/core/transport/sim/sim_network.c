@@ -1,3 +1,4 @@
+/* A discrete-event network simulator with a virtual clock. */
 #include "core/transport/sim/sim_network.h"
 
 #include "core/base/fail.h"

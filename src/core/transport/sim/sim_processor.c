@@ -1,3 +1,4 @@
+/* Models a simulated node's processor by converting this thread's CPU time into virtual time. */
 #include "core/transport/sim/sim_processor.h"
 
 #include <math.h>

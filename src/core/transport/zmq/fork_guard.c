@@ -1,3 +1,7 @@
+/*
+ * Keeps a node's sockets out of forked children, whose copies would keep its address and connections in use after it
+ * has ended. See fork_guard.h.
+ */
 #include "core/transport/zmq/fork_guard.h"
 
 #include "core/base/fail.h"

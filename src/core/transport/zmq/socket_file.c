@@ -1,3 +1,7 @@
+/*
+ * Manages the socket file of an ipc://PATH endpoint, because zmq_bind removes whatever it finds at PATH and zmq_close
+ * leaves the socket file behind.
+ */
 #include "core/transport/zmq/socket_file.h"
 
 #include "core/base/os/os_descriptor.h"

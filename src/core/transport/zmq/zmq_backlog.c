@@ -1,3 +1,8 @@
+/*
+ * Closes connections through which a member could exhaust the memory. A connection's *backlog* is the bytes that
+ * ZeroMQ has read from it but not yet delivered. Each member's latest connection has its own limit, and all others
+ * share one. See zmq_backlog.h.
+ */
 #include "core/transport/zmq/zmq_backlog.h"
 
 #include "core/base/grow.h"

@@ -1,3 +1,4 @@
+/* Waits until every I/O thread of a context has returned from the event that it is handling. */
 #include "core/transport/zmq/zmq_barrier.h"
 
 #include "core/transport/zmq/zmq_socket.h"

@@ -1,3 +1,4 @@
+/* A buffer pool for large frames. */
 #include "core/transport/zmq/zmq_memory.h"
 
 #include "core/base/long_memory.h"

@@ -1,3 +1,4 @@
+/* Packets backed by a ZeroMQ message, so that all receivers share one buffer. */
 #include "core/transport/zmq/zmq_packet.h"
 
 #include "core/transport/zmq/zmq_socket.h"

@@ -1,3 +1,8 @@
+/*
+ * Splits a long message into an *announcement* of its length and *pieces*, so that the receiver can observe progress,
+ * and joins them again in an *assembly*. All pieces but the first have P2PI_PIECE_BYTES bytes, a length that no whole
+ * message has. See zmq_pieces.h.
+ */
 #include "core/transport/zmq/zmq_pieces.h"
 
 #include "core/base/assertion.h"

@@ -1,3 +1,4 @@
+/* A ROUTER with its context. */
 #include "core/transport/zmq/zmq_server.h"
 
 #include "core/transport/zmq/zmq_socket.h"

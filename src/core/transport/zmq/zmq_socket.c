@@ -1,3 +1,4 @@
+/* Wrappers for ZeroMQ's contexts and sockets, which apply a link's limits and never fail because of a signal. */
 #include "core/transport/zmq/zmq_socket.h"
 
 #include "core/base/fail.h"

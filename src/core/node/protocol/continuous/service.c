@@ -1,3 +1,8 @@
+/*
+ * The saved state of continuous mode (a *service*). The swarm goes through start-up once, at its *founding*. Each
+ * node saves the agreed values, the pooled columns and the latest converged model, from which it can begin a new
+ * incarnation (*session*) on its own. See service.h.
+ */
 #include "core/node/protocol/continuous/service.h"
 
 #include "core/base/assertion.h"

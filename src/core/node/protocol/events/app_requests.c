@@ -1,3 +1,7 @@
+/*
+ * Connects two requests of the application to the protocol: averaging a few numbers over all nodes (a *mean*), and
+ * storing data with the model (*kept* data).
+ */
 #include "core/node/protocol/events/app_requests.h"
 
 #include <string.h>

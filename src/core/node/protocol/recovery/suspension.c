@@ -1,3 +1,7 @@
+/*
+ * Suspends an SGD run while a site is absent, so that enough of the fixed number of rounds remain for that site to
+ * catch up.
+ */
 #include "core/node/protocol/recovery/suspension.h"
 
 #include "core/node/protocol/shutdown/site_coverage.h"

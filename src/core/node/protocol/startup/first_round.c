@@ -1,3 +1,7 @@
+/*
+ * Sets up the edges for the first round, and logs the parameters of the run. A node that joins a running swarm begins
+ * with all edges down. f is the number of Byzantine nodes tolerated.
+ */
 #include "core/node/protocol/startup/first_round.h"
 
 #include "core/aggregate/aggregator_family.h"
