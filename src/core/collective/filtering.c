@@ -34,7 +34,10 @@ keeps_differences(const p2p_collective *c)
            (c->transfers->flags & P2PI_DATED);
 }
 
-/* A second compressor encodes the changed vectors, because the first one may keep state. */
+/*
+ * Prepare a transfer to send each neighbour its own filtered vector. A second compressor encodes the changed vectors,
+ * because the first one may keep state.
+ */
 static p2p_status
 open_personal(p2p_collective *c, p2pi_transfer *t)
 {
@@ -101,7 +104,10 @@ observe(const p2p_collective *c, uint32_t node, p2p_view x)
     filter_of(c)->observe(filter_of(c)->user, &what);
 }
 
-/* A message that every root computes for itself is not sent, and must stay equal at all of them. */
+/*
+ * Returns F(x) if the filter also applies to the node's own copy, and otherwise x. A message that every root computes
+ * for itself is not sent, and must stay equal at all of them.
+ */
 p2p_view
 p2pi_filter_own(p2p_collective *c, p2p_view x)
 {

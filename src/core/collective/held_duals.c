@@ -112,7 +112,10 @@ p2pi_hold_review(p2pi_comm *comm, uint32_t round, uint32_t rounds)
 
 /* ---- a node without state */
 
-/* The edges of a cycle give up at different times. After the first one, the gradients determine all others. */
+/*
+ * Mark all dual vectors of a joining node as unknown. It postpones each edge at most `delays` times. The edges of a
+ * cycle give up at different times. After the first one, the gradients determine all others.
+ */
 void
 p2pi_hold_nothing(p2pi_comm *comm, uint8_t delays)
 {
@@ -125,8 +128,8 @@ p2pi_hold_nothing(p2pi_comm *comm, uint8_t delays)
 }
 
 /*
- * The gradient determines a single unknown dual vector. If several are unknown, they split the remainder equally,
- * which is a worse guess.
+ * Estimate the unknown dual vectors from the node's gradient. The gradient determines a single unknown dual vector.
+ * If several are unknown, they split the remainder equally, which is a worse guess.
  *
  * Within a restart cycle, the gradient correction makes 0 the best guess. Any other value would persist while the
  * neighbour is absent and shift the optimum of that cycle. Test:
@@ -170,7 +173,10 @@ p2pi_shared_vector_copy(p2p_vec to, p2pi_shared_vector from)
         p2p_vec_zero(to);
 }
 
-/* A method that has made no guess in its first round will never make one. */
+/*
+ * The version with which this node offers the dual vectors of the edge. A method that has made no guess in its first
+ * round will never make one.
+ */
 uint32_t
 p2pi_hold_version(const p2pi_comm *comm, size_t neighbour)
 {

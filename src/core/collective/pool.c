@@ -89,7 +89,10 @@ fits(const pool_entry *m, p2pi_layers layers, const p2p_shape *shape)
     return m->shape.dim == shape->dim && m->shape.type == shape->type && m->shape.nodes == shape->nodes;
 }
 
-/* The first member is new. An all-reduce needs its arrays in several hops, so private members keep their own. */
+/*
+ * Let the compressors of a list use the pool's scratch memory. The first member is new. An all-reduce needs its
+ * arrays in several hops, so private members keep their own.
+ */
 static void
 share_scratch(p2pi_pool *self)
 {
@@ -154,7 +157,10 @@ member_of(const p2pi_pool *self, const p2p_compressor *compressor)
     return m != NULL ? m : find(self->private, compressor);
 }
 
-/* The first caller gets the shared one, because others only read its constants. */
+/*
+ * Before encoding with a shared compressor: if it keeps state, replace it by one that only the caller uses. The first
+ * caller gets the shared one, because others only read its constants.
+ */
 p2p_status
 p2pi_pool_claim(p2pi_pool *self, p2p_compressor **compressor)
 {

@@ -23,8 +23,9 @@ p2pi_resync_drop(p2pi_comm *comm, size_t neighbour)
 }
 
 /*
- * The first references of a method with dual vectors follow the iterate. If they began at 0, the compression error of
- * the first message would disturb the whole swarm. With a filter, the iterate must not leave the node.
+ * Initialise a node that joins a running swarm with only its iterate. The first references of a method with dual
+ * vectors follow the iterate. If they began at 0, the compression error of the first message would disturb the whole
+ * swarm. With a filter, the iterate must not leave the node.
  */
 void
 p2pi_resync_join(p2pi_comm *comm, uint8_t delays)
@@ -115,7 +116,10 @@ p2pi_resync_longest(const p2pi_comm *comm)
     return size;
 }
 
-/* Only a dual vector has a version. A state that is not shared has no bytes. */
+/*
+ * Read the entry for s from a neighbour's shared state. Only a dual vector has a version. A state that is not shared
+ * has no bytes.
+ */
 static p2pi_shared_vector
 read_vector(const p2pi_comm *comm, const p2pi_state *s, p2pi_reader *shared)
 {
@@ -152,7 +156,10 @@ p2pi_resync_check(const p2pi_comm *comm, p2pi_reader *shared)
     return P2P_OK;
 }
 
-/* All dual vectors of an edge have the same version. */
+/*
+ * Returns true if the edge must stay down because neither end knows its dual vectors yet. All dual vectors of an edge
+ * have the same version.
+ */
 bool
 p2pi_resync_postpone(p2pi_comm *comm, size_t neighbour, p2pi_reader *shared)
 {
@@ -168,7 +175,10 @@ p2pi_resync_postpone(p2pi_comm *comm, size_t neighbour, p2pi_reader *shared)
     return p2pi_holds_duals(comm) && p2pi_hold_postpone(comm, neighbour, version);
 }
 
-/* Both ends begin again with the same reference: the model of the root, or 0 for vectors of another length. */
+/*
+ * Reset the reference for the root's messages to one worker. Both ends begin again with the same reference: the model
+ * of the root, or 0 for vectors of another length.
+ */
 static void
 reset_downlink(const p2pi_comm *comm, const p2pi_state *s, size_t neighbour)
 {
@@ -208,7 +218,10 @@ p2pi_resync_restore(p2pi_comm *comm, size_t neighbour, p2pi_reader *shared)
 
 /* ---- the common state */
 
-/* With a robust aggregator, no node is trusted with the model of all nodes, except the root of a star. */
+/*
+ * Returns true if a node may copy the common state from another node. With a robust aggregator, no node is trusted
+ * with the model of all nodes, except the root of a star.
+ */
 bool
 p2pi_resync_has_common(const p2pi_comm *comm)
 {
@@ -246,7 +259,10 @@ p2pi_resync_check_common(const p2pi_comm *comm, p2pi_reader *common)
     return P2P_OK;
 }
 
-/* A worker copies the model only after it has restored its edge, so its downlink must begin again. */
+/*
+ * Read a checked common state, and copy it. A worker copies the model only after it has restored its edge, so its
+ * downlink must begin again.
+ */
 void
 p2pi_resync_follow(p2pi_comm *comm, p2pi_reader *common)
 {

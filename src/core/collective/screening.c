@@ -40,7 +40,9 @@ take_memory(p2pi_screening *self, p2pi_states *states)
     return memory.data != NULL ? p2pi_state_add(states, "aggregator", P2PI_STATE_OWN, memory, NULL) : P2P_OK;
 }
 
-/* A worker opens the aggregator too, so that it refuses the same specs as the root. */
+/*
+ * Open the aggregator for a root. A worker opens the aggregator too, so that it refuses the same specs as the root.
+ */
 p2p_status
 p2pi_screening_init(p2pi_screening *self, p2pi_group *group, const char *spec, p2p_view shape, p2pi_states *states)
 {
@@ -83,8 +85,8 @@ is_present(const p2pi_state *vectors, const p2pi_group_member *member)
 }
 
 /*
- * With too few vectors, fall back on this node's, because any other may come from an attacker.
- * Test: with_too_few_vectors_a_server_ignores_node_0.
+ * Aggregate the collected vectors into z. With too few vectors, fall back on this node's, because any other may come
+ * from an attacker. Test: with_too_few_vectors_a_server_ignores_node_0.
  */
 static p2p_status
 apply(p2pi_screening *self, const p2pi_state *vectors, size_t count, p2p_vec z)
@@ -127,7 +129,10 @@ p2pi_screen_neighbours(p2pi_screening *self, const p2pi_state *vectors, p2p_vec 
     return st;
 }
 
-/* A node judges only the entries that it has itself, so a Byzantine node cannot invent one that ends the run. */
+/*
+ * Fail if an entry is non-zero at too few nodes (its owners) for the aggregator to verify it. A node judges only the
+ * entries that it has itself, so a Byzantine node cannot invent one that ends the run.
+ */
 static p2p_status
 check_owners(const p2pi_screening *self, p2p_view own, size_t count)
 {
@@ -146,7 +151,10 @@ check_owners(const p2pi_screening *self, p2p_view own, size_t count)
     return P2P_OK;
 }
 
-/* The first vector takes the place of the aggregator's own one, which the aggregator cannot refuse. */
+/*
+ * z = R(all members), with the weights of the sites. The first vector takes the place of the aggregator's own one,
+ * which the aggregator cannot refuse.
+ */
 p2p_status
 p2pi_screen_all(p2pi_screening *self, const p2pi_state *vectors, p2p_vec z)
 {

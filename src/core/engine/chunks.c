@@ -33,8 +33,9 @@ bits_of(const p2p_compressor *compressor)
 }
 
 /*
- * An absolute parameter, such as k=10 or a rank, would apply to every chunk and so multiply the traffic. This is
- * detected by comparing the bits per entry on a chunk with those on the whole vector.
+ * Returns true if the compressor can be applied to chunks of this many entries. An absolute parameter, such as k=10
+ * or a rank, would apply to every chunk and so multiply the traffic. This is detected by comparing the bits per entry
+ * on a chunk with those on the whole vector.
  *
  * A compressor that keeps state between rounds or works layer by layer is never split.
  */

@@ -8,7 +8,10 @@
 /* The movement of a vector with more than ALWAYS_UP_TO entries is measured only every MEASURE_EVERY rounds. */
 enum { ALWAYS_UP_TO = 4096, MEASURE_EVERY = 16 };
 
-/* A very large swarm can use a tiny sample, because it is enough that one of its nodes notices the divergence. */
+/*
+ * Returns the number of entries of the sample. A very large swarm can use a tiny sample, because it is enough that
+ * one of its nodes notices the divergence.
+ */
 size_t
 p2pi_divergence_sample(size_t dim, size_t nodes)
 {

@@ -33,8 +33,9 @@ p2pi_stage_begin(p2pi_part *self, size_t number)
 }
 
 /*
- * The minibatch defaults to that of the round, and the callback may choose another. With a preconditioner, the point
- * is converted from the method's variables to the problem's.
+ * Returns the point at which the callback wants a gradient, or p2p_nothing. The minibatch defaults to that of the
+ * round, and the callback may choose another. With a preconditioner, the point is converted from the method's
+ * variables to the problem's.
  */
 p2p_view
 p2pi_stage_point(p2pi_part *self, p2pi_point_fn *point)

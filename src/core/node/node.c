@@ -26,7 +26,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* With security none, the node neither listens to other machines nor connects to them. */
+/*
+ * Fail if the security setting forbids this endpoint. With security none, the node neither listens to other machines
+ * nor connects to them.
+ */
 static p2p_status
 check_local(const p2p_swarm *swarm, size_t rank, const char *endpoint)
 {
@@ -59,8 +62,8 @@ check_keys(const p2p_node_config *config)
 }
 
 /*
- * A vacant seat (dynamic membership) needs no endpoint. An outbound endpoint marks a node that accepts no
- * connections.
+ * Validate the endpoints and keys for a node's link. A vacant seat (dynamic membership) needs no endpoint. An
+ * outbound endpoint marks a node that accepts no connections.
  */
 p2p_status
 p2pi_node_check_link(const p2p_node_config *config)

@@ -33,7 +33,10 @@ hash_member(const p2p_swarm *swarm, size_t rank, const char *suffix)
     return member != 0 ? member : 1;
 }
 
-/* If the table is full, a new member shares another's counter, so its first run has a higher number. */
+/*
+ * Find or claim a member's counter in the lock-free hash table. If the table is full, a new member shares another's
+ * counter, so its first run has a higher number.
+ */
 static uint32_t *
 counter_of(uint64_t member)
 {
@@ -54,7 +57,7 @@ p2pi_run_count(const p2p_swarm *swarm, size_t rank)
     return counter_of(hash_member(swarm, rank, ""));
 }
 
-/* A second entry holds the number of the member's first run under this name. */
+/* Record that this member begins a run. A second entry holds the number of the member's first run under this name. */
 bool
 p2pi_run_repeats_name(const p2p_swarm *swarm, size_t rank)
 {

@@ -31,7 +31,10 @@ p2pi_snapshot_reclaim(p2pi_snapshot *self)
     pthread_mutex_unlock(&self->lock);
 }
 
-/* The caller holds the lock. The first call allocates `copy`, which makes p2pi_snapshot_reclaim save each iterate. */
+/*
+ * Copy the iterate of the last complete round to x. The caller holds the lock. The first call allocates `copy`, which
+ * makes p2pi_snapshot_reclaim save each iterate.
+ */
 static p2p_status
 copy_out(p2pi_snapshot *self, p2p_vec x)
 {

@@ -41,7 +41,10 @@ after(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
 }
 
-/* A prefix proves nothing: 127.example.org is a name, and ZeroMQ connects to the address after a semicolon. */
+/*
+ * Returns true if only this machine can reach the endpoint. A prefix proves nothing: 127.example.org is a name, and
+ * ZeroMQ connects to the address after a semicolon.
+ */
 bool
 p2pi_endpoint_is_local(const char *endpoint)
 {

@@ -94,7 +94,10 @@ p2pi_resolver_keep(p2pi_resolver *self)
     self->failed_turns = 0;
 }
 
-/* The turns follow the alphabet, because a name server may change its order with every answer. */
+/*
+ * Returns the next of the host's addresses to try. The turns follow the alphabet, because a name server may change
+ * its order with every answer.
+ */
 static const char *
 next_endpoint(const p2pi_resolver *self)
 {

@@ -5,7 +5,10 @@
 #include <string.h>
 #include <zmq.h>
 
-/* The raw result of X25519 is not uniform, so it never leaves this function. */
+/*
+ * Hash `subject`, keyed with the X25519 secret of both key pairs. The raw result of X25519 is not uniform, so it
+ * never leaves this function.
+ */
 bool
 p2pi_pair_secret(uint8_t *secret, size_t size, const p2p_identity *own, const char *other, const void *subject,
                  size_t len)

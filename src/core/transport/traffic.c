@@ -11,7 +11,7 @@ enum {
     SEGMENT_HEADERS = 52 + 52 / 2           /* IPv4 and TCP with timestamps. Every second packet is acknowledged */
 };
 
-/* A frame begins with its flags, and its length in 1 or 8 bytes. */
+/* Returns the bytes of one frame in the TCP stream. A frame begins with its flags, and its length in 1 or 8 bytes. */
 size_t
 p2pi_frame_bytes(size_t len, bool is_encrypted)
 {

@@ -113,7 +113,10 @@ as_reals(const reduction *self, uint8_t *buffer)
     return (p2p_vec){ buffer, self->phases[self->phase].count, self->comm->shape.type };
 }
 
-/* The messages of a cut ring have one byte more than the buffer, so that no node mistakes them for a segment. */
+/*
+ * Returns true if a message is not empty, and its sender agrees on whether the ring is cut. The messages of a cut
+ * ring have one byte more than the buffer, so that no node mistakes them for a segment.
+ */
 static bool
 is_usable(const reduction *self, size_t len)
 {
@@ -234,7 +237,10 @@ p2pi_all_reduce_hops(const p2pi_transfer *transfer)
     return p2pi_collective_stages_max(transfer->compressor) * p2pi_segment_hops(transfer->group);
 }
 
-/* A missing node counts as the mean of the others in a sum of reals, and as 0 in a sum of integers. */
+/*
+ * Extend a sum over `summands` nodes to all nodes. A missing node counts as the mean of the others in a sum of reals,
+ * and as 0 in a sum of integers.
+ */
 static void
 replace_missing(const reduction *self, size_t summands, uint8_t *sum)
 {
@@ -272,7 +278,10 @@ put_on_path(reduction *self)
     p2pi_transfer_put(self->transfer, bytes + 1, 8 * (double)bytes, 0);
 }
 
-/* The bytes of a leader are a frame, which contains its length. */
+/*
+ * Write this node's segment for the current hop into its message. The bytes of a leader are a frame, which contains
+ * its length.
+ */
 static void
 put_segment(const reduction *self)
 {
@@ -351,7 +360,8 @@ measure_senders(reduction *self)
 }
 
 /*
- * All roots add the same noise. The sums of a hop share the power, so all are measured before the first one changes.
+ * Add the noise of a radio channel to the sum. All roots add the same noise. The sums of a hop share the power, so
+ * all are measured before the first one changes.
  */
 static void
 add_noise(reduction *self)
@@ -407,7 +417,10 @@ reduce_all(reduction *self)
     memcpy(self->buffers[self->phase], self->total, phase->bytes);
 }
 
-/* The root of a star replaces a missing leader. */
+/*
+ * Use the segments of this hop, and abandon the all-reduce if a necessary one is missing. The root of a star replaces
+ * a missing leader.
+ */
 static void
 take_segments(reduction *self, bool reduce)
 {
@@ -420,7 +433,10 @@ take_segments(reduction *self, bool reduce)
             self->lost = true;
 }
 
-/* After a failure, nodes may have added different summands in an earlier phase. This sum may then be invalid. */
+/*
+ * Pass the result of a phase to the compressor. After a failure, nodes may have added different summands in an
+ * earlier phase. This sum may then be invalid.
+ */
 static p2p_status
 end_phase(reduction *self)
 {

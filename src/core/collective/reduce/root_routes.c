@@ -51,7 +51,7 @@ gather_open(p2p_collective *c, const p2p_collective_config *config)
     return p2pi_encoding_open_memory(c, config);
 }
 
-/* A silent worker has saved a vector. */
+/* Send x to the roots. The counters include the vector even if the worker may stay silent. */
 static p2p_status
 gather_send(p2p_collective *c, p2p_view x, bool change)
 {
@@ -105,7 +105,10 @@ screen(const p2p_collective *c, p2p_vec z)
     return p2pi_screen_all(&c->comm->screening, c->references != NULL ? c->references : &c->used->decoded, z);
 }
 
-/* With reference vectors, z is their mean plus gain times the mean of the messages. */
+/*
+ * At a root, aggregate the gathered vectors into z. With reference vectors, z is their mean plus gain times the mean
+ * of the messages.
+ */
 static p2p_status
 gather_receive(p2p_collective *c, p2p_vec z)
 {

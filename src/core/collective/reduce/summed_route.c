@@ -71,7 +71,7 @@ summed_open(p2p_collective *c, const p2p_collective_config *config)
     return p2pi_encoding_open_memory(c, config);
 }
 
-/* Only hop 0 gets x. */
+/* Send this hop's message for each layer. Only hop 0 gets x. */
 static p2p_status
 send_layers(p2p_collective *c, size_t hop, p2p_view x)
 {
@@ -94,7 +94,10 @@ needs_own_message(const p2p_collective *c)
     return c->memory == P2P_ERROR || !(c->flags & P2P_SUM_ONLY);
 }
 
-/* Until the last hop, c->sent is the vector before compression. */
+/*
+ * Begin the all-reduce of x, plus the stored error if there is error feedback. Until the last hop, c->sent is the
+ * vector before compression.
+ */
 static p2p_status
 summed_send(p2p_collective *c, p2p_view x, bool change)
 {
@@ -114,7 +117,10 @@ summed_send(p2p_collective *c, p2p_view x, bool change)
     return send_layers(c, 0, x);
 }
 
-/* If the all-reduce is lost, a common model gets no update, and a node with its own model uses its own vector. */
+/*
+ * Decode the mean of one layer, and its compression error if that is wanted. If the all-reduce is lost, a common
+ * model gets no update, and a node with its own model uses its own vector.
+ */
 static p2p_status
 finish_layer(p2p_collective *c, p2pi_transfer *t, p2p_vec mean, size_t at, p2p_vec errors)
 {
@@ -160,7 +166,7 @@ summed_end_hop(p2p_collective *c, size_t hop)
     return P2P_OK;
 }
 
-/* If only the mean is needed, it is decoded directly into z. This saves a vector and a pass. */
+/* Store the mean in z. If only the mean is needed, it is decoded directly into z. This saves a vector and a pass. */
 static p2p_status
 summed_receive(p2p_collective *c, p2p_vec z)
 {

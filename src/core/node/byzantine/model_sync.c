@@ -97,9 +97,9 @@ must_send_model(const p2pi_model_sync *self)
 }
 
 /*
- * An absent root misses updates, and after rejoining would work with a stale model until the next comparison. It is
- * therefore marked as differing, so that f + 1 nodes send it the model in its first round back. Test:
- * a_root_that_returns_gets_the_model_at_once.
+ * Send the digest or the model, if due, ahead of the round's first vector. An absent root misses updates, and after
+ * rejoining would work with a stale model until the next comparison. It is therefore marked as differing, so that f +
+ * 1 nodes send it the model in its first round back. Test: a_root_that_returns_gets_the_model_at_once.
  */
 void
 p2pi_model_sync_send(p2pi_model_sync *self)
@@ -195,9 +195,9 @@ model_of(p2pi_model_sync *self, root *r)
 }
 
 /*
- * If at most f models differ from the local one, they may all be Byzantine, so the model is left alone. Computing the
- * trimmed mean anyway would waste time, and could flip the sign of a zero and thereby change the digest. Test:
- * f_other_models_change_no_bit.
+ * Replace the model by the trimmed mean of the nodes' models. If at most f models differ from the local one, they may
+ * all be Byzantine, so the model is left alone. Computing the trimmed mean anyway would waste time, and could flip
+ * the sign of a zero and thereby change the digest. Test: f_other_models_change_no_bit.
  */
 void
 p2pi_model_sync_apply(p2pi_model_sync *self)

@@ -250,9 +250,9 @@ next_exchange(p2pi_proposals *self, p2pi_proposal *sent)
 }
 
 /*
- * With a timeout per exchange, a Byzantine neighbour could delay every exchange almost to its limit. All exchanges of
- * a phase therefore share one time budget, against which `lag` accumulates the waits for the last f neighbours. Test:
- * all_exchanges_share_one_time_limit.
+ * Returns true while the exchange must wait for missing proposals. With a timeout per exchange, a Byzantine neighbour
+ * could delay every exchange almost to its limit. All exchanges of a phase therefore share one time budget, against
+ * which `lag` accumulates the waits for the last f neighbours. Test: all_exchanges_share_one_time_limit.
  */
 static bool
 must_wait(p2pi_proposals *self, const p2pi_proposal *sent)
@@ -294,8 +294,8 @@ p2pi_proposals_advance(p2pi_proposals *self, unsigned phase, p2pi_numbers *numbe
 }
 
 /*
- * A neighbour that retransmits a proposal for a completed phase has missed the result, so it is sent again. Test:
- * a_repeated_exchange_gets_the_result_again.
+ * Process a PROPOSE. A neighbour that retransmits a proposal for a completed phase has missed the result, so it is
+ * sent again. Test: a_repeated_exchange_gets_the_result_again.
  */
 p2pi_change
 p2pi_proposals_take(p2pi_proposals *self, const p2pi_node_message *message)

@@ -113,9 +113,9 @@ slow_uplink_seconds(const p2pi_stalls *self)
 }
 
 /*
- * A long pause between two ticks means that this node was busy or frozen. The neighbours must not be charged for it,
- * so one tick counts as at most longest_tick.
- * Test: a_frozen_node_does_not_charge_its_neighbours.
+ * Account for the time since the last tick. A long pause between two ticks means that this node was busy or frozen.
+ * The neighbours must not be charged for it, so one tick counts as at most longest_tick. Test:
+ * a_frozen_node_does_not_charge_its_neighbours.
  */
 void
 p2pi_stalls_tick(p2pi_stalls *self, size_t hop, bool waits, double timeout)
@@ -157,8 +157,8 @@ p2pi_stalls_describe(const p2pi_stalls *self, p2pi_heartbeat *heartbeat)
 }
 
 /*
- * A neighbour is catching up if its edge is being restored and it reports a round that is behind this node's but
- * beyond any that it has reported before.
+ * Process the heartbeat of a neighbour. A neighbour is catching up if its edge is being restored and it reports a
+ * round that is behind this node's but beyond any that it has reported before.
  */
 void
 p2pi_stalls_take(p2pi_stalls *self, const p2pi_node_message *message, const p2pi_heartbeat *heartbeat)

@@ -71,8 +71,8 @@ end_if_reached(p2pi_absences *self, const p2pi_node_state *node, p2p_absence *ab
 }
 
 /*
- * A joining node would see all others as absent, so it records nothing until it has a live edge and reaches another
- * node. A vacant seat has no member that could be absent.
+ * Open and close absences after a change of the graph. A joining node would see all others as absent, so it records
+ * nothing until it has a live edge and reaches another node. A vacant seat has no member that could be absent.
  */
 void
 p2pi_absences_update(p2pi_absences *self, const p2pi_node_state *node, const uint32_t *reached)

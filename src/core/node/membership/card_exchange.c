@@ -113,8 +113,9 @@ follow_session(p2pi_card_exchange *self, size_t i)
 }
 
 /*
- * A neighbour is sent the records once its hello is accepted (`greeted`): immediately if they have changed, and
- * otherwise at the retransmission interval.
+ * Send the records to the neighbours that have not confirmed them, if a transmission is due. A neighbour is sent the
+ * records once its hello is accepted (`greeted`): immediately if they have changed, and otherwise at the
+ * retransmission interval.
  */
 void
 p2pi_card_exchange_send(p2pi_card_exchange *self)
@@ -194,9 +195,10 @@ p2pi_card_exchange_removals(const p2pi_card_exchange *self)
 }
 
 /*
- * A neighbour that missed a removal may still hold round numbers and link states forged by the removed member, and
- * would spread them again. The caller therefore ignores such messages until the neighbour has reported the same peer
- * records. Test: a_removal_ends_the_harm.
+ * Returns true if the current session of neighbour i may have missed a removal. A neighbour that missed a removal may
+ * still hold round numbers and link states forged by the removed member, and would spread them again. The caller
+ * therefore ignores such messages until the neighbour has reported the same peer records. Test:
+ * a_removal_ends_the_harm.
  */
 bool
 p2pi_card_exchange_lags(p2pi_card_exchange *self, size_t i)

@@ -310,7 +310,10 @@ add_prox(p2pi_hello *hello, p2p_problem *problem, bool has_started)
     return p2pi_hello_add(hello, "function prox", "hash of its results %016llx", hash);
 }
 
-/* Each hash covers the fields added before it. The column names come last, and are part of neither. */
+/*
+ * Build the list of settings and its two hashes. Each hash covers the fields added before it. The column names come
+ * last, and are part of neither.
+ */
 p2p_status
 p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_problem *problem,
                       const p2pi_data_marks *data, bool has_started)

@@ -24,8 +24,8 @@ p2pi_grace_new(const p2pi_node_state *node)
 }
 
 /*
- * If the swarm started without the neighbour, every node already knows that it is absent, so a grace period would
- * only delay the checks. Test: a_node_that_has_missed_the_start_costs_no_grace.
+ * Record the state of an edge. If the swarm started without the neighbour, every node already knows that it is
+ * absent, so a grace period would only delay the checks. Test: a_node_that_has_missed_the_start_costs_no_grace.
  */
 void
 p2pi_grace_note(p2pi_grace *self, size_t i, bool is_up)

@@ -60,8 +60,9 @@ is_live(const p2pi_node_state *node, uint32_t rank)
 }
 
 /*
- * A genuine distant failure may never be confirmed, so a claim is suspicious only if an endpoint is this node or a
- * participating neighbour, which would have reported the failure directly.
+ * Log the claims whose confirmation is overdue. A genuine distant failure may never be confirmed, so a claim is
+ * suspicious only if an endpoint is this node or a participating neighbour, which would have reported the failure
+ * directly.
  */
 void
 p2pi_link_state_quorum_review(const p2pi_link_state_quorum *self, const p2pi_node_state *node)

@@ -270,7 +270,10 @@ p2pi_link_survey_bottleneck(const p2pi_link_survey *self)
     return self->bottleneck;
 }
 
-/* The last echo need not have arrived. The first one must, because a dead link is left to the failure detector. */
+/*
+ * Returns the round-trip time in seconds of the link to neighbour i if it is slow, and otherwise 0. The last echo
+ * need not have arrived. The first one must, because a dead link is left to the failure detector.
+ */
 double
 p2pi_link_survey_slow_trip(const p2pi_link_survey *self, size_t i)
 {

@@ -92,7 +92,10 @@ insert_all(p2pi_round_count *self, const p2pi_node_state *node, uint32_t rounds,
     insert(self, node, sites_of(node), rounds);
 }
 
-/* The node trusts its own checkpoint, so it inserts these numbers f + 1 times. */
+/*
+ * Restore the counts from the checkpoint of the current round. The node trusts its own checkpoint, so it inserts
+ * these numbers f + 1 times.
+ */
 void
 p2pi_round_count_resume(p2pi_round_count *self, const p2pi_node_state *node, const uint32_t *missed)
 {
@@ -128,8 +131,8 @@ count_missed(p2pi_round_count *self, const p2pi_node_state *node, uint32_t rank,
 }
 
 /*
- * A site that is absent in the first counted round is assumed to have missed all rounds since the last report as
- * well.
+ * Count a completed round. A site that is absent in the first counted round is assumed to have missed all rounds
+ * since the last report as well.
  */
 void
 p2pi_round_count_round(p2pi_round_count *self, const p2pi_node_state *node, const p2pi_absences *absences,

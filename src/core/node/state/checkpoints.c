@@ -58,7 +58,10 @@ name_files(p2pi_checkpoints *self, const char *folder, size_t kind)
     return self->path[kind] && self->path[kind + 1] ? P2P_OK : P2P_ENOMEM;
 }
 
-/* A damaged file is logged and ignored. A file of another run is an error. */
+/*
+ * Record the round of each existing checkpoint. A damaged file is logged and ignored. A file of another run is an
+ * error.
+ */
 static p2p_status
 find_files(p2pi_checkpoints *self, const p2p_node_config *config)
 {
@@ -118,7 +121,10 @@ has_same_rows(const p2pi_checkpoints *self, const char *path)
            memcmp(&saved, &self->digest, sizeof saved) == 0;
 }
 
-/* A node that rejoined with new data may still have files for its old data, so one matching file is enough. */
+/*
+ * Tag all later checkpoints with the digest of the node's data, and ignore existing files with a different one. A
+ * node that rejoined with new data may still have files for its old data, so one matching file is enough.
+ */
 p2p_status
 p2pi_checkpoints_bind(p2pi_checkpoints *self, const p2pi_rows_digest *digest)
 {
@@ -310,9 +316,10 @@ follows_others(const p2pi_checkpoints *self)
 }
 
 /*
- * The agreement takes the maximum, so the newest round proposed as a positive number wins, or else the oldest of the
- * negated ones. A site that has lost its files must not block the swarm, so it proposes a value that never wins.
- * Test: "a site without its checkpoint joins the sites that resume".
+ * Append two values to the start-up proposal: the newest saved round, and whether the node is resuming. The agreement
+ * takes the maximum, so the newest round proposed as a positive number wins, or else the oldest of the negated ones.
+ * A site that has lost its files must not block the swarm, so it proposes a value that never wins. Test: "a site
+ * without its checkpoint joins the sites that resume".
  */
 void
 p2pi_checkpoints_propose(const p2pi_checkpoints *self, bool prefers_newest, p2pi_numbers *own)
@@ -344,7 +351,10 @@ check_unused(const p2pi_checkpoints *self)
     return P2P_OK;
 }
 
-/* The last two agreed values are the maxima of those from p2pi_checkpoints_propose. */
+/*
+ * Get the round at which the swarm begins from the agreed numbers. The last two agreed values are the maxima of those
+ * from p2pi_checkpoints_propose.
+ */
 p2p_status
 p2pi_checkpoints_choose(const p2pi_checkpoints *self, uint32_t rank, const p2pi_numbers *agreed, uint32_t *round)
 {

@@ -97,7 +97,10 @@ knows_usual(const p2pi_straggler *self)
     return !isnan(self->began) && self->node->round > self->node->layout->figures.diameter;
 }
 
-/* The timeout is never exactly 0, because messages that arrive at the same simulated time are read one by one. */
+/*
+ * Returns the time at which the hop gives up, or infinity. The timeout is never exactly 0, because messages that
+ * arrive at the same simulated time are read one by one.
+ */
 double
 p2pi_straggler_deadline(const p2pi_straggler *self)
 {

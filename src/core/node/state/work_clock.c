@@ -57,8 +57,9 @@ p2pi_work_clock_report(p2pi_work_clock *self, double size, double round_duration
 }
 
 /*
- * The duration is a fraction of the round duration. If the clock has stood still, a step of the library counts as the
- * whole round. Its size is always 1, since only the application reports step sizes.
+ * Count the step whose gradient has just been completed. The duration is a fraction of the round duration. If the
+ * clock has stood still, a step of the library counts as the whole round. Its size is always 1, since only the
+ * application reports step sizes.
  */
 p2p_local_step
 p2pi_work_clock_end_step(p2pi_work_clock *self, double round_duration, double now)

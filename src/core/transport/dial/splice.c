@@ -35,7 +35,10 @@ awaited(const direction *self)
                                    : (struct pollfd){ self->from, POLLIN, 0 };
 }
 
-/* A socket that is closed with unread bytes loses its unsent ones. So the end is a shutdown, and reading goes on. */
+/*
+ * Forward as much of one buffer in this direction as is possible without blocking. A socket that is closed with
+ * unread bytes loses its unsent ones. So the end is a shutdown, and reading goes on.
+ */
 static void
 advance(direction *self)
 {

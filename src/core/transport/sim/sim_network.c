@@ -282,8 +282,8 @@ typedef struct {
 } arrival;
 
 /*
- * A packet crosses its connection, the sender's uplink and the receiver's downlink concurrently, so the slowest of
- * them determines its arrival.
+ * Book the bandwidth for a packet, and return when its first and last bytes arrive. A packet crosses its connection,
+ * the sender's uplink and the receiver's downlink concurrently, so the slowest of them determines its arrival.
  */
 static arrival
 arrival_of(sim_link *from, size_t neighbour, uint32_t to, double start, size_t len)
@@ -390,9 +390,10 @@ carry(p2pi_sim *self, uint32_t from, uint32_t to, arrival at, p2pi_packet *packe
 }
 
 /*
- * A busy node's packet leaves when its work is done. A downlink is shared with other senders and serves packets in the
- * order in which they are booked, so booking it now would block it until then. Later packets must not overtake this one.
- * Test: a_busy_node_does_not_block_the_downlinks_of_its_neighbours.
+ * Schedule a packet's arrival, or at first only its departure. A busy node's packet leaves when its work is done. A
+ * downlink is shared with other senders and serves packets in the order in which they are booked, so booking it now
+ * would block it until then. Later packets must not overtake this one. Test:
+ * a_busy_node_does_not_block_the_downlinks_of_its_neighbours.
  */
 static int
 send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)

@@ -71,7 +71,10 @@ parse_endpoint(bound_address *out, const char *endpoint)
     return true;
 }
 
-/* A listener on the wildcard address accepts connections whose local address is that of an interface. */
+/*
+ * Returns true if a socket with the local address `at` belongs to the listener. A listener on the wildcard address
+ * accepts connections whose local address is that of an interface.
+ */
 static bool
 covers(const bound_address *listener, const bound_address *at)
 {
@@ -104,7 +107,10 @@ is_guarded(int fd)
     return false;
 }
 
-/* An unconnected socket takes over the number, because an inherited object of the application may still close it. */
+/*
+ * Close an inherited socket in the child. An unconnected socket takes over the number, because an inherited object of
+ * the application may still close it.
+ */
 static void
 give_up(int fd)
 {

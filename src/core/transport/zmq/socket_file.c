@@ -29,7 +29,10 @@ find_file(const char *endpoint, struct stat *file)
     return strncmp(endpoint, scheme, strlen(scheme)) == 0 && lstat(path_of(endpoint), file) == 0;
 }
 
-/* A killed node leaves a socket that refuses connections. The attempt must not wait for a busy listener. */
+/*
+ * Returns true if no process listens at the socket file. A killed node leaves a socket that refuses connections. The
+ * attempt must not wait for a busy listener.
+ */
 static bool
 is_abandoned(const char *path)
 {

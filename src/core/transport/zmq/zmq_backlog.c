@@ -141,7 +141,10 @@ p2pi_backlogs_is_latest(p2pi_backlogs *self, int fd)
     return is_latest;
 }
 
-/* The counts belong to the connection only if it still has the descriptor afterwards. It cannot save up a credit. */
+/*
+ * Update a connection's backlog from the kernel's byte counters. The counts belong to the connection only if it still
+ * has the descriptor afterwards. It cannot save up a credit.
+ */
 static void
 measure(watched_descriptor *d)
 {

@@ -41,7 +41,10 @@ remove_buffer(p2pi_zmq_memory *self, buffer **link)
     disown(NULL, b);
 }
 
-/* The margin lets the buffer take later messages of a compressor, whose lengths vary. */
+/*
+ * Add a buffer of a little more than len bytes to the pool. The margin lets the buffer take later messages of a
+ * compressor, whose lengths vary.
+ */
 static buffer *
 add_buffer(p2pi_zmq_memory *self, size_t len)
 {
@@ -90,7 +93,10 @@ find_buffer(p2pi_zmq_memory *self, size_t len)
     return add_buffer(self, len);
 }
 
-/* A dense message ends with its reals, so the end of the frame is aligned. */
+/*
+ * Allocate a frame, as zmq_msg_init_size does. A dense message ends with its reals, so the end of the frame is
+ * aligned.
+ */
 bool
 p2pi_zmq_memory_frame(p2pi_zmq_memory *self, zmq_msg_t *frame, size_t len)
 {

@@ -90,7 +90,10 @@ longest_frame(size_t longest)
     return longest > P2PI_JOINED_BYTES ? P2PI_JOINED_BYTES : P2PI_PIECE_BYTES;
 }
 
-/* A queue can hold the pieces of many messages, so it must not take as many whole ones. CURVE adds some bytes. */
+/*
+ * Returns the bytes of the longest frame. A queue can hold the pieces of many messages, so it must not take as many
+ * whole ones. CURVE adds some bytes.
+ */
 size_t
 p2pi_zmq_frame_limit(const char *endpoint, size_t longest)
 {
@@ -145,7 +148,10 @@ p2pi_zmq_apply(int (*call)(void *, const char *), void *socket, const char *endp
     return call(socket, endpoint) == 0;
 }
 
-/* ZeroMQ counts each piece as a message. It adds the limits of two queues in an int. */
+/*
+ * Converts a queue limit from messages to pieces. ZeroMQ counts each piece as a message. It adds the limits of two
+ * queues in an int.
+ */
 static int
 in_pieces(size_t messages, size_t longest)
 {
@@ -186,9 +192,9 @@ p2pi_zmq_equal(zmq_msg_t *a, zmq_msg_t *b)
 }
 
 /*
- * A full queue of events blocks the I/O thread, and closing the socket then waits for ever. The owner may be busy for
- * long, so the queue has no limit, and the pauses between connections keep it small. Anyone can connect to a ROUTER
- * at any rate, but its guard reads all the time.
+ * Open a socket that receives these events of another one. A full queue of events blocks the I/O thread, and closing
+ * the socket then waits for ever. The owner may be busy for long, so the queue has no limit, and the pauses between
+ * connections keep it small. Anyone can connect to a ROUTER at any rate, but its guard reads all the time.
  */
 bool
 p2pi_zmq_monitor(void **out, void *context, void *socket, int events)
@@ -253,7 +259,10 @@ try_send(void *socket, zmq_msg_t *message, int flags)
     return sent >= 0;
 }
 
-/* A socket may consider its queue full by old information. A query of its events updates that information. */
+/*
+ * Send a frame without waiting, and close it in any case. A socket may consider its queue full by old information. A
+ * query of its events updates that information.
+ */
 bool
 p2pi_zmq_send(void *socket, zmq_msg_t *message, int flags)
 {

@@ -165,7 +165,8 @@ compute_value(const p2pi_checker *self)
 }
 
 /*
- * A resumed or rejoined node does not know x_0. An unavailable loss is NaN, which makes the pooled loss unknown too.
+ * Begin to ask the application for its loss at x_0 and at the mean model. A resumed or rejoined node does not know
+ * x_0. An unavailable loss is NaN, which makes the pooled loss unknown too.
  */
 static void
 begin_questions(p2pi_checker *self)
@@ -236,7 +237,10 @@ p2pi_checker_share(p2pi_checker *self, p2pi_final_share share)
     self->final->share = share;
 }
 
-/* A withheld model contributes zero, but is saved in self->point as the fallback for choose_point. */
+/*
+ * Begin the sum of the models with this node's. A withheld model contributes zero, but is saved in self->point as the
+ * fallback for choose_point.
+ */
 static void
 copy_iterate(p2pi_checker *self, const p2pi_round_outcome *round)
 {
@@ -248,7 +252,7 @@ copy_iterate(p2pi_checker *self, const p2pi_round_outcome *round)
     self->s->contributors = 0;
 }
 
-/* If no node contributed a model, all nodes take the root's. */
+/* Turn the sum into the final model. If no node contributed a model, all nodes take the root's. */
 static p2p_status
 choose_point(p2pi_checker *self)
 {

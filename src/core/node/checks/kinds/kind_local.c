@@ -32,7 +32,10 @@ copy_iterate(p2pi_checker *self, const p2pi_round_outcome *round)
     self->s->evaluated = (p2pi_check_id){ 0 };
 }
 
-/* A node without a timely copy does not count itself, so the root finds the sum incomplete and discards it. */
+/*
+ * Compute this node's contribution from its copy of the per-node variables. A node without a timely copy does not
+ * count itself, so the root finds the sum incomplete and discards it.
+ */
 static p2p_status
 evaluate(p2pi_checker *self, bool has_copy)
 {

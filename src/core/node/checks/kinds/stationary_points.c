@@ -110,8 +110,9 @@ move_to_better_point(p2pi_checker *self, p2pi_step_state state, p2pi_judgement *
 }
 
 /*
- * A node may have rejoined with other data since the point was assessed, or in continuous mode its data may have
- * changed. The verdict is then dropped, and a new check begins. Test: test_new_data_during_the_probes_give_no_verdict.
+ * Issue the verdict that has waited for the stationarity test, if the gradient still confirms it. A node may have
+ * rejoined with other data since the point was assessed, or in continuous mode its data may have changed. The verdict
+ * is then dropped, and a new check begins. Test: test_new_data_during_the_probes_give_no_verdict.
  */
 static void
 deliver_verdict(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)

@@ -70,7 +70,10 @@ pass_on(p2pi_checker *self, size_t from)
             self->pending[i] |= P2PI_SENDS_PRECOND;
 }
 
-/* The history is cleared because residuals replace the Newton steps. */
+/*
+ * Request no matrix until the run is several times as long, and clear the history of the checks. The history is
+ * cleared because residuals replace the Newton steps.
+ */
 void
 p2pi_check_postpone_matrix(p2pi_checker *self)
 {
@@ -79,8 +82,9 @@ p2pi_check_postpone_matrix(p2pi_checker *self)
 }
 
 /*
- * Any node may publish the next version with only the scales, which spreads like one from the root. It depends only
- * on the current version, so nodes that do this at the same time agree. Test: a_run_continues_without_its_matrix.
+ * Make all nodes continue without the current matrix, because this one lacks the memory to use it. Any node may
+ * publish the next version with only the scales, which spreads like one from the root. It depends only on the current
+ * version, so nodes that do this at the same time agree. Test: a_run_continues_without_its_matrix.
  */
 void
 p2pi_checker_drop_matrix(p2pi_checker *self)
@@ -134,7 +138,10 @@ p2pi_check_adopt_scales(p2pi_checker *self, const void *bytes)
     free(copy);
 }
 
-/* The version is the time of the check, raised if necessary so that it exceeds the current version. */
+/*
+ * Root only. Give `next` a new version, and adopt and forward it if it is valid. The version is the time of the
+ * check, raised if necessary so that it exceeds the current version.
+ */
 void
 p2pi_check_publish_precond(p2pi_checker *self, const p2pi_precond *next)
 {
@@ -147,8 +154,8 @@ p2pi_check_publish_precond(p2pi_checker *self, const p2pi_precond *next)
 }
 
 /*
- * A node may have failed before forwarding the preconditioner, which would leave edges idle until the next check.
- * Every node therefore resends it over a new tree.
+ * Forward the preconditioner again if the common tree has changed. A node may have failed before forwarding the
+ * preconditioner, which would leave edges idle until the next check. Every node therefore resends it over a new tree.
  * Test: a_new_tree_gets_the_preconditioner_before_the_next_check.
  */
 void
@@ -188,10 +195,10 @@ replaces_offer(const p2pi_checker *self, p2pi_precond_head head, uint64_t sent, 
 }
 
 /*
- * A newer preconditioner is buffered until its hop closes, so that the run does not depend on timing. It takes effect
- * immediately if it belongs to no hop, because its edge is down or a repair named it. The sender of an older version
- * is sent the current one.
- * Test: an_old_preconditioner_is_answered_with_the_new_one.
+ * Process an unpacked PRECOND, possibly taking ownership of its packet. A newer preconditioner is buffered until its
+ * hop closes, so that the run does not depend on timing. It takes effect immediately if it belongs to no hop, because
+ * its edge is down or a repair named it. The sender of an older version is sent the current one. Test:
+ * an_old_preconditioner_is_answered_with_the_new_one.
  */
 bool
 p2pi_check_take_precond(p2pi_checker *self, p2pi_node_message *message, const p2pi_check_message *m)
@@ -248,8 +255,9 @@ p2pi_check_save_matrix(p2pi_checker *self)
 }
 
 /*
- * All nodes must return the same matrix. If the check that ended the run replaced the root's preconditioner, the
- * others never received it, so the root uses the previous one.
+ * Returns the preconditioner's matrix R'R, which the caller frees, or NULL if it has none. All nodes must return the
+ * same matrix. If the check that ended the run replaced the root's preconditioner, the others never received it, so
+ * the root uses the previous one.
  */
 double *
 p2pi_checker_hessian(const p2pi_checker *self)

@@ -68,11 +68,11 @@ accept_if_below(const p2pi_checker *self, double measure, double goal, p2pi_asse
 }
 
 /*
- * On separable data, an unpenalised classifier has no minimiser. Its gradient and curvature vanish together as x
- * grows, so only rounding errors would end the run. If all rows are separable, the loss tends to 0 and bounds the
- * slope of each row, so it serves as the measure of stationarity. If only some classes of a softmax model are, no two
- * checks agree on the curvature, and the residual decides once two checks have brought no progress.
- * Test: test_separable_data_end_promptly.
+ * Accept a classifier whose data are separable. On separable data, an unpenalised classifier has no minimiser. Its
+ * gradient and curvature vanish together as x grows, so only rounding errors would end the run. If all rows are
+ * separable, the loss tends to 0 and bounds the slope of each row, so it serves as the measure of stationarity. If
+ * only some classes of a softmax model are, no two checks agree on the curvature, and the residual decides once two
+ * checks have brought no progress. Test: test_separable_data_end_promptly.
  */
 static void
 accept_separation(const p2pi_checker *self, p2pi_assessment *a)

@@ -25,8 +25,8 @@ has_waited(const p2pi_node_state *node)
 }
 
 /*
- * A result that excludes some members counts only after they have been silent for return-timeout.
- * Test: a_result_without_a_node_waits_for_its_return.
+ * Returns true if a sum over this many nodes may end the run. A result that excludes some members counts only after
+ * they have been silent for return-timeout. Test: a_result_without_a_node_waits_for_its_return.
  */
 bool
 p2pi_check_includes_enough(const p2pi_node_state *node, size_t nodes)
@@ -36,7 +36,10 @@ p2pi_check_includes_enough(const p2pi_node_state *node, size_t nodes)
     return nodes == p2pi_seats_members(node->swarm) || (nodes == node->graph.reached && has_waited(node));
 }
 
-/* The first comparison holds if a check met the tolerance with too few nodes, and the graph has not changed since. */
+/*
+ * Returns true at the root if only return-timeout keeps the run from ending. The first comparison holds if a check
+ * met the tolerance with too few nodes, and the graph has not changed since.
+ */
 bool
 p2pi_checker_awaits_return(const p2pi_checker *self)
 {
@@ -132,8 +135,9 @@ adopt_end(p2pi_checker *self, const p2pi_check_result *result, uint32_t countdow
 }
 
 /*
- * The result excludes the sites outside the tree and, in the final check, those already listed for withholding their
- * scores. A countdown of one diameter lets END reach every node in time.
+ * Root only. Start the END wave with this result. The result excludes the sites outside the tree and, in the final
+ * check, those already listed for withholding their scores. A countdown of one diameter lets END reach every node in
+ * time.
  */
 void
 p2pi_check_begin_end(p2pi_checker *self, const p2pi_check_result *result)
@@ -211,10 +215,11 @@ take_point(p2pi_checker *self)
 }
 
 /*
+ * Returns true if an END from neighbour i arrived too late to be usable, so that the node must wait for the next one.
  * An END omits the point while its sender believes that the edge works. If an outage delays it, the receiver may have
  * replaced that point in a check of a new coordinator, and would stop without a result. It keeps running instead,
- * because a converged sender lingers and repeats the END with the point.
- * Test: an_end_that_is_delayed_by_an_outage_costs_no_verdict.
+ * because a converged sender lingers and repeats the END with the point. Test:
+ * an_end_that_is_delayed_by_an_outage_costs_no_verdict.
  */
 bool
 p2pi_check_is_stale_end(const p2pi_checker *self, size_t i, const p2pi_check_message *m)
@@ -231,7 +236,10 @@ p2pi_checker_awaits_point(const p2pi_checker *self, size_t i)
     return self != NULL && self->of[i].sent_stale_end && self->s->wave != P2PI_WAVE_END;
 }
 
-/* The first END fixes the result. A later one can still supply the point, if this node lacks it. */
+/*
+ * Process an END that was just unpacked. The first END fixes the result. A later one can still supply the point, if
+ * this node lacks it.
+ */
 p2p_status
 p2pi_check_take_end(p2pi_checker *self, const p2pi_check_message *m, const p2pi_packet *packet)
 {
@@ -263,10 +271,10 @@ result_lacks(const p2pi_checker *self, size_t i)
 }
 
 /*
- * A link that partitions the swarm may still work in one direction, or recover in the last rounds. Two nodes could
- * then stop a hundred others with the optimum of just their two sites, so only a majority's result ends the sites
- * that it excludes.
- * Test: a_minority_does_not_end_the_other_nodes.
+ * Returns true if a check ends this node, but neighbour i continues with other nodes. A link that partitions the
+ * swarm may still work in one direction, or recover in the last rounds. Two nodes could then stop a hundred others
+ * with the optimum of just their two sites, so only a majority's result ends the sites that it excludes. Test:
+ * a_minority_does_not_end_the_other_nodes.
  */
 bool
 p2pi_checker_ends_apart(const p2pi_checker *self, size_t i)
@@ -317,9 +325,8 @@ p2pi_checker_repeat_end(p2pi_checker *self, size_t i)
 }
 
 /*
- * If a node rejoined with different data just before the end, the result does not describe the current data and
- * yields no verdict.
- * Test: an_end_gives_no_verdict_after_a_return_with_other_data.
+ * Returns the findings so far. If a node rejoined with different data just before the end, the result does not
+ * describe the current data and yields no verdict. Test: an_end_gives_no_verdict_after_a_return_with_other_data.
  */
 p2pi_verdict
 p2pi_checker_verdict(const p2pi_checker *self)
@@ -359,7 +366,10 @@ p2pi_checker_had_standby(const p2pi_checker *self)
     return self != NULL && (self->s->result.flags & P2PI_HAD_STANDBY);
 }
 
-/* A node that has just restarted may lack the preconditioner, and then cannot list the growing entries. */
+/*
+ * Set the members of `out` that describe a ray and a Newton restart. A node that has just restarted may lack the
+ * preconditioner, and then cannot list the growing entries.
+ */
 void
 p2pi_checker_describe(const p2pi_checker *self, p2p_verdict *out)
 {

@@ -61,8 +61,9 @@ may_have_counted(const p2pi_checker *self)
 }
 
 /*
- * Only runs with a grace period use digests. The check is outdated if this site's earlier digest for it differs, or
- * if the site may have contributed but that digest is lost.
+ * Record the digest of the local gradient just computed at the point, and queue it for the neighbours. Only runs with
+ * a grace period use digests. The check is outdated if this site's earlier digest for it differs, or if the site may
+ * have contributed but that digest is lost.
  */
 void
 p2pi_check_make_data_digest(p2pi_checker *self)

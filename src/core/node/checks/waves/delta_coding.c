@@ -59,7 +59,8 @@ factor_bytes(const p2pi_checker *self, const p2pi_check_message *m)
 /* ---- sending */
 
 /*
- * The code is used only if it is strictly shorter, so that the receiver can tell the two forms apart by their length.
+ * Replace the packet by one in which the preconditioner's factor is compressed. The code is used only if it is
+ * strictly shorter, so that the receiver can tell the two forms apart by their length.
  */
 static void
 shorten_factor(p2pi_checker *self, const p2pi_check_message *m, p2pi_packet **packet)
@@ -195,8 +196,9 @@ read_code(const p2pi_checker *self, const p2pi_check_message *m, const uint8_t *
 }
 
 /*
- * The final length is known only once the code has been read, so the packet is allocated for the worst case and then
- * truncated. That is safe because it is never sent.
+ * Replace a received packet by one in which the coded part is decoded. The final length is known only once the code
+ * has been read, so the packet is allocated for the worst case and then truncated. That is safe because it is never
+ * sent.
  */
 static p2pi_change
 expand(p2pi_checker *self, p2pi_node_message *message, const p2pi_check_message *m, coded_part part)
@@ -269,7 +271,9 @@ expand_factor(p2pi_checker *self, p2pi_node_message *message, const p2pi_check_m
     return p2pi_because(P2PI_INVALID, "preconditioner with a malformed, singular or non-finite factor");
 }
 
-/* A message with an invalid header or length is left for p2pi_check_unpack to reject. */
+/*
+ * Decompress a received packet. A message with an invalid header or length is left for p2pi_check_unpack to reject.
+ */
 p2pi_change
 p2pi_check_expand(p2pi_checker *self, p2pi_node_message *message)
 {

@@ -135,7 +135,10 @@ p2pi_service_report(const p2pi_machine *self)
                       "restart requires no others");
 }
 
-/* A write error is only logged, because the other nodes depend on this one. */
+/*
+ * Write the state file, if the node has one. A write error is only logged, because the other nodes depend on this
+ * one.
+ */
 static void
 save(p2pi_machine *self)
 {
@@ -176,9 +179,9 @@ p2pi_service_forget(p2pi_machine *self)
 }
 
 /*
- * The digest 0 matches no membership, so p2pi_service_model ignores the saved model from now on. For a user-defined
- * problem, a restart that was not caused by a stall also resets the hop counters, which re-arms
- * p2pi_service_detect_stall.
+ * Make the next session start from x_0, because the saved model may have caused the failure. The digest 0 matches no
+ * membership, so p2pi_service_model ignores the saved model from now on. For a user-defined problem, a restart that
+ * was not caused by a stall also resets the hop counters, which re-arms p2pi_service_detect_stall.
  */
 void
 p2pi_service_doubt_model(p2pi_machine *self)
@@ -225,8 +228,9 @@ p2pi_service_is_foreign(const p2pi_machine *self, const p2pi_welcome *welcome)
 }
 
 /*
- * The saved model is not used after a removal: the removed member may have forged one from which no method recovers.
- * The fallback, service.start, is the x_0 of an application-driven loop, and empty for other nodes.
+ * Returns the model to start from. The saved model is not used after a removal: the removed member may have forged
+ * one from which no method recovers. The fallback, service.start, is the x_0 of an application-driven loop, and empty
+ * for other nodes.
  */
 p2p_view
 p2pi_service_model(const p2pi_machine *self)

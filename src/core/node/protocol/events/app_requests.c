@@ -30,7 +30,7 @@ position(const p2pi_machine *self)
 
 /* ---- calls from the application */
 
-/* The position 0 marks a non-blocking mean. */
+/* Begin averaging a few numbers over the swarm. The position 0 marks a non-blocking mean. */
 p2p_status
 p2pi_machine_mean(p2pi_machine *self, double *values, size_t count)
 {
@@ -110,7 +110,10 @@ p2pi_app_requests_tick(p2pi_machine *self, bool due)
     p2pi_means_send(self->means, false);
 }
 
-/* A message that cannot be used yet, or for which there is no memory, counts as lost. It will be repeated. */
+/*
+ * Process a MEAN. A message that cannot be used yet, or for which there is no memory, counts as lost. It will be
+ * repeated.
+ */
 p2pi_change
 p2pi_app_requests_take(p2pi_machine *self, p2pi_node_message *message)
 {

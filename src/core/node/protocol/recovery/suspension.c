@@ -7,7 +7,8 @@
 #include "core/node/protocol/shutdown/site_coverage.h"
 
 /*
- * A site that fails after its last contribution is included in the result, but has not received it. A node that has
+ * Returns true if the node has the result of the final check, and stays for a neighbour that may return for it. A
+ * site that fails after its last contribution is included in the result, but has not received it. A node that has
  * itself only returned for the result waits for nobody, because its other neighbours may have exited.
  */
 bool
@@ -38,10 +39,10 @@ p2pi_suspension_has_pending_result(const p2pi_machine *self)
 }
 
 /*
- * A node that follows each neighbour into its next hop needs no agreement on when to continue: the neighbours of a
- * returning site go on to the round in which their edge is restored, and thereby take the whole swarm with them. So
- * does a node that was asked to stop, or whose timeout expires first. Neighbours whose bye was final (`finished`) are
- * not awaited.
+ * Between rounds, or hops of the final check, returns true while the node must wait for an absent site. A node that
+ * follows each neighbour into its next hop needs no agreement on when to continue: the neighbours of a returning site
+ * go on to the round in which their edge is restored, and thereby take the whole swarm with them. So does a node that
+ * was asked to stop, or whose timeout expires first. Neighbours whose bye was final (`finished`) are not awaited.
  */
 bool
 p2pi_suspension_holds(const p2pi_machine *self)

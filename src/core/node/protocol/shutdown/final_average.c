@@ -18,8 +18,8 @@
 enum { CROSSINGS_MAX = 100 };
 
 /*
- * The checkpoint is saved first, so that a failure during the check cannot lose it. The keep-alives carry the stop
- * round, but no vote counter (0).
+ * Start the final check, if the run has one. The checkpoint is saved first, so that a failure during the check cannot
+ * lose it. The keep-alives carry the stop round, but no vote counter (0).
  */
 void
 p2pi_final_average_begin(p2pi_machine *self)
@@ -34,9 +34,9 @@ p2pi_final_average_begin(p2pi_machine *self)
 }
 
 /*
- * A straggler skips its remaining rounds. After a failure, any node may also learn of a stop too late; it would wait
- * in vain for the neighbour's next vector, so it completes its round without it.
- * Test: a_stop_gives_one_model.
+ * Wind up the rounds of this node if neighbour i has already started sending keep-alives. A straggler skips its
+ * remaining rounds. After a failure, any node may also learn of a stop too late; it would wait in vain for the
+ * neighbour's next vector, so it completes its round without it. Test: a_stop_gives_one_model.
  */
 void
 p2pi_final_average_follow(p2pi_machine *self, size_t i)
@@ -106,8 +106,8 @@ must_end(const p2pi_machine *self)
 }
 
 /*
- * Each hop also counts as a round for the check. The method is idle, so no sent bits, per-node variables or residual
- * are passed.
+ * Close the hop once the keep-alives have arrived. Each hop also counts as a round for the check. The method is idle,
+ * so no sent bits, per-node variables or residual are passed.
  */
 p2p_status
 p2pi_final_average_receive(p2pi_machine *self)

@@ -42,8 +42,8 @@ log_mixing(const p2pi_machine *self, int level)
 }
 
 /*
- * A neighbour that has ended or is quarantined keeps its state. In a joint start, the edge is live if the neighbour
- * took part in the agreement (p2pi_quorum_includes).
+ * Set the initial state of the edge to neighbour i. A neighbour that has ended or is quarantined keeps its state. In
+ * a joint start, the edge is live if the neighbour took part in the agreement (p2pi_quorum_includes).
  */
 static void
 open_edge(p2pi_machine *self, size_t i, bool joining)
@@ -100,7 +100,10 @@ open_edges(p2pi_machine *self, bool joining)
             p2pi_rejoin_resume(self, i);
 }
 
-/* The initial warnings are the same at all nodes, so all but the root of the tree log them as notices. */
+/*
+ * Begin the rounds. The initial warnings are the same at all nodes, so all but the root of the tree log them as
+ * notices.
+ */
 void
 p2pi_first_round_begin(p2pi_machine *self, bool joining)
 {
