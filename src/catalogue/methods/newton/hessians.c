@@ -1,5 +1,6 @@
 #include "catalogue/methods/newton/hessians.h"
 #include "catalogue/methods/matrices.h"
+#include "core/problem/problems.h"
 
 enum { DIM_MAX = 4096 };
 
@@ -186,7 +187,7 @@ allocate(p2pi_newton *self, p2p_context *m, size_t packed, size_t numbers)
 static p2p_status
 check_curvature(const p2pi_newton *self, const p2p_context *m)
 {
-    const bool hinge = strncmp(p2p_problem_spec(m->problem), "svm", 3) == 0;
+    const bool hinge = m->problem->vt != NULL && (m->problem->vt->traits & P2PI_PROBLEM_HINGE);
     const bool convex = !(p2p_problem_flags(m->problem) & P2P_PROBLEM_NONCONVEX);
     double L, mu;
 
