@@ -1,6 +1,6 @@
 /*
- * Accumulates each group member's *share*, the coefficient that the aggregator gave to its vector. Round k counts k +
- * 1 times, because early rounds matter little for the final model.
+ * Accumulates each group member's *share*, the coefficient that the aggregator gave to its vector. Round k counts
+ * k + 1 times, because early rounds matter little for the final model.
  */
 #include "core/collective/share_tally.h"
 

@@ -1,7 +1,7 @@
 /*
  * The range s_k = first decay^k of a quantiser in round k, which all nodes compute for themselves. If a node's
- * reference vector cannot keep up within that range, the node doubles it and sends the number of *doublings*. See
- * shared_range.h.
+ * reference vector cannot keep up within that range, the node doubles it and sends the number of *doublings*.
+ * See shared_range.h.
  */
 #include "core/collective/shared_range.h"
 

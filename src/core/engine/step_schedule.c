@@ -1,6 +1,6 @@
 /*
- * Step size (learning rate) schedules as functions of the round, with an optional linear warm-up. See
- * step_schedule.h.
+ * Step size (learning rate) schedules as functions of the round, with an optional linear warm-up.
+ * See step_schedule.h.
  */
 #include "core/engine/step_schedule.h"
 

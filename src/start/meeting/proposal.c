@@ -1,6 +1,6 @@
 /*
- * A proposal lists the members and settings of a swarm, which the application at each site must approve. See
- * proposal.h.
+ * A proposal lists the members and settings of a swarm, which the application at each site must approve.
+ * See proposal.h.
  */
 #include "start/meeting/proposal.h"
 

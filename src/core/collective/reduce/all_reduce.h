@@ -6,8 +6,8 @@
  *     star             2         the root reduces in the same order, and sends the result back
  *     ring             2 (n-1)   each node adds its segment and passes it on; then the sums go around
  *
- * If a node fails, the others continue without it, and a ring becomes a path. Floating-point means then
- * cover the remaining nodes, while the failed node counts as 0 in integer sums and in maxima.
+ * If a node fails, the others continue without it, and a ring becomes a path. Floating-point means then cover the
+ * remaining nodes, while the failed node counts as 0 in integer sums and in maxima.
  *
  * An all-reduce is abandoned if the ring changes while it runs, or if the leader is missing on a complete graph. A
  * node that notices this sends empty messages in the remaining hops, so that no node uses an incomplete sum.

@@ -1,7 +1,7 @@
 /*
  * Transfers the *common state*, the part of a method's state that must be equal at all nodes. The sender (*giver*)
- * announces a digest and keeps a snapshot, which a neighbour requests only if its own digest differs. See
- * common_state.h.
+ * announces a digest and keeps a snapshot, which a neighbour requests only if its own digest differs.
+ * See common_state.h.
  */
 #include "core/node/agreement/common_state.h"
 

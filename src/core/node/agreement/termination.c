@@ -1,8 +1,8 @@
 /*
  * Makes all nodes stop after the same round, the *stop round*, of which the earliest proposal wins. A node can also
  * vote to stop. Its *end count* is then 1 plus the least previous count among itself and its neighbours, so a count
- * above the diameter shows that all have voted. In a *silent* round, no vectors carry these numbers. See
- * termination.h.
+ * above the diameter shows that all have voted. In a *silent* round, no vectors carry these numbers.
+ * See termination.h.
  */
 #include "core/node/agreement/termination.h"
 

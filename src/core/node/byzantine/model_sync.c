@@ -98,8 +98,8 @@ must_send_model(const p2pi_model_sync *self)
 
 /*
  * Send the digest or the model, if due, ahead of the round's first vector. An absent root misses updates, and after
- * rejoining would work with a stale model until the next comparison. It is therefore marked as differing, so that f +
- * 1 nodes send it the model in its first round back. Test: a_root_that_returns_gets_the_model_at_once.
+ * rejoining would work with a stale model until the next comparison. It is therefore marked as differing, so that
+ * f + 1 nodes send it the model in its first round back. Test: a_root_that_returns_gets_the_model_at_once.
  */
 void
 p2pi_model_sync_send(p2pi_model_sync *self)

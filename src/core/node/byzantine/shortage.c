@@ -73,8 +73,8 @@ begin(p2pi_shortage *self, const p2pi_node_state *node, size_t vectors)
 
 /*
  * Track a shortage after each round, and fail if it has lasted too long. The edges of a rejoining node are restored
- * one at a time. Each additional vector restarts the wait, so that it cannot expire halfway through. Test:
- * each_restored_edge_renews_the_wait_for_vectors.
+ * one at a time. Each additional vector restarts the wait, so that it cannot expire halfway through.
+ * Test: each_restored_edge_renews_the_wait_for_vectors.
  */
 p2p_status
 p2pi_shortage_round(p2pi_shortage *self, const p2pi_node_state *node, bool may_leave)

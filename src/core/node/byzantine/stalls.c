@@ -1,8 +1,8 @@
 /*
  * Bounds the delay that up to f Byzantine neighbours can cause by sending heartbeats but no vectors. A neighbour's
  * *lag* is the time that a hop waits for it while at most f are missing. Too much lag drops its edge and raises its
- * decaying *penalty*, which can lead to a quarantine. A node's *work* is its time per round between two waits. See
- * stalls.h.
+ * decaying *penalty*, which can lead to a quarantine. A node's *work* is its time per round between two waits.
+ * See stalls.h.
  */
 #include "core/node/byzantine/stalls.h"
 
@@ -114,8 +114,8 @@ slow_uplink_seconds(const p2pi_stalls *self)
 
 /*
  * Account for the time since the last tick. A long pause between two ticks means that this node was busy or frozen.
- * The neighbours must not be charged for it, so one tick counts as at most longest_tick. Test:
- * a_frozen_node_does_not_charge_its_neighbours.
+ * The neighbours must not be charged for it, so one tick counts as at most longest_tick.
+ * Test: a_frozen_node_does_not_charge_its_neighbours.
  */
 void
 p2pi_stalls_tick(p2pi_stalls *self, size_t hop, bool waits, double timeout)

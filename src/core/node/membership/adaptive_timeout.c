@@ -31,8 +31,8 @@ p2pi_adaptive_timeout_round(p2pi_adaptive_timeout *self)
 
 /*
  * Back off because the neighbour exceeded a timeout of `seconds` and then rejoined. A neighbour that rejoins in the
- * same session was merely slow, and would exceed the same timeout again. Test:
- * a_neighbour_that_was_only_slow_gets_more_time.
+ * same session was merely slow, and would exceed the same timeout again.
+ * Test: a_neighbour_that_was_only_slow_gets_more_time.
  */
 void
 p2pi_adaptive_timeout_returned(p2pi_adaptive_timeout *self, double seconds)

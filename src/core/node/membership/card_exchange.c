@@ -197,8 +197,8 @@ p2pi_card_exchange_removals(const p2pi_card_exchange *self)
 /*
  * Returns true if the current session of neighbour i may have missed a removal. A neighbour that missed a removal may
  * still hold round numbers and link states forged by the removed member, and would spread them again. The caller
- * therefore ignores such messages until the neighbour has reported the same peer records. Test:
- * a_removal_ends_the_harm.
+ * therefore ignores such messages until the neighbour has reported the same peer records.
+ * Test: a_removal_ends_the_harm.
  */
 bool
 p2pi_card_exchange_lags(p2pi_card_exchange *self, size_t i)

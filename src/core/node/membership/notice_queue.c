@@ -1,6 +1,6 @@
 /*
- * Retransmits *notices*, which are flooded facts about one node, until each neighbour acknowledges them. See
- * notice_queue.h.
+ * Retransmits *notices*, which are flooded facts about one node, until each neighbour acknowledges them.
+ * See notice_queue.h.
  */
 #include "core/node/membership/notice_queue.h"
 

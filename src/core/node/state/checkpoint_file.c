@@ -1,6 +1,6 @@
 /*
- * Reads and writes checkpoint files, which consist of a header, named blocks of memory (*parts*) and a checksum. See
- * checkpoint_file.h.
+ * Reads and writes checkpoint files, which consist of a header, named blocks of memory (*parts*) and a checksum.
+ * See checkpoint_file.h.
  */
 #include "core/node/state/checkpoint_file.h"
 

@@ -392,8 +392,8 @@ carry(p2pi_sim *self, uint32_t from, uint32_t to, arrival at, p2pi_packet *packe
 /*
  * Schedule a packet's arrival, or at first only its departure. A busy node's packet leaves when its work is done. A
  * downlink is shared with other senders and serves packets in the order in which they are booked, so booking it now
- * would block it until then. Later packets must not overtake this one. Test:
- * a_busy_node_does_not_block_the_downlinks_of_its_neighbours.
+ * would block it until then. Later packets must not overtake this one.
+ * Test: a_busy_node_does_not_block_the_downlinks_of_its_neighbours.
  */
 static int
 send_packet(p2pi_link *link, size_t neighbour, p2pi_packet *packet)

@@ -197,8 +197,8 @@ replaces_offer(const p2pi_checker *self, p2pi_precond_head head, uint64_t sent, 
 /*
  * Process an unpacked PRECOND, possibly taking ownership of its packet. A newer preconditioner is buffered until its
  * hop closes, so that the run does not depend on timing. It takes effect immediately if it belongs to no hop, because
- * its edge is down or a repair named it. The sender of an older version is sent the current one. Test:
- * an_old_preconditioner_is_answered_with_the_new_one.
+ * its edge is down or a repair named it. The sender of an older version is sent the current one.
+ * Test: an_old_preconditioner_is_answered_with_the_new_one.
  */
 bool
 p2pi_check_take_precond(p2pi_checker *self, p2pi_node_message *message, const p2pi_check_message *m)

@@ -20,14 +20,19 @@ void p2pi_repair_renew_lease(p2pi_checker *self);
 bool p2pi_repair_run_election(p2pi_checker *self);
 /** Root only. Flood a REPAIR. A collecting repair also requests the gradients of the sites missing from the sum. */
 void p2pi_repair_start(p2pi_checker *self, bool is_collecting);
-/** Process a REPAIR, or a GRADIENTS message that answers the collecting repair. The packet must just have been unpacked. */
+/**
+ * Process a REPAIR, or a GRADIENTS message that answers the collecting repair. The packet must just have been
+ * unpacked.
+ */
 void p2pi_repair_take(p2pi_checker *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet);
 void p2pi_repair_take_answer(p2pi_checker *self, size_t i, const p2pi_check_message *m, const p2pi_packet *packet);
 /** Stop summing along the tree, because a repair collects the sites individually. */
 void p2pi_repair_leave_sum(p2pi_checker *self);
 /** Returns true if the node must recompute its local terms before it can answer the collecting repair. */
 bool p2pi_repair_must_evaluate(const p2pi_checker *self);
-/** Serve the children's requests and answer the collecting repair, once the node has the point and the preconditioner. */
+/**
+ * Serve the children's requests and answer the collecting repair, once the node has the point and the preconditioner.
+ */
 void p2pi_repair_serve(p2pi_checker *self);
 
 #endif

@@ -218,8 +218,8 @@ take_point(p2pi_checker *self)
  * Returns true if an END from neighbour i arrived too late to be usable, so that the node must wait for the next one.
  * An END omits the point while its sender believes that the edge works. If an outage delays it, the receiver may have
  * replaced that point in a check of a new coordinator, and would stop without a result. It keeps running instead,
- * because a converged sender lingers and repeats the END with the point. Test:
- * an_end_that_is_delayed_by_an_outage_costs_no_verdict.
+ * because a converged sender lingers and repeats the END with the point.
+ * Test: an_end_that_is_delayed_by_an_outage_costs_no_verdict.
  */
 bool
 p2pi_check_is_stale_end(const p2pi_checker *self, size_t i, const p2pi_check_message *m)
@@ -273,8 +273,8 @@ result_lacks(const p2pi_checker *self, size_t i)
 /*
  * Returns true if a check ends this node, but neighbour i continues with other nodes. A link that partitions the
  * swarm may still work in one direction, or recover in the last rounds. Two nodes could then stop a hundred others
- * with the optimum of just their two sites, so only a majority's result ends the sites that it excludes. Test:
- * a_minority_does_not_end_the_other_nodes.
+ * with the optimum of just their two sites, so only a majority's result ends the sites that it excludes.
+ * Test: a_minority_does_not_end_the_other_nodes.
  */
 bool
 p2pi_checker_ends_apart(const p2pi_checker *self, size_t i)

@@ -1,7 +1,7 @@
 /*
  * Turns a broken link into a node failure when all nodes must average the same vectors, because their models would
- * otherwise diverge. One end drops all its edges (*sits out*) until it can reach every active node again. See
- * self_isolation.h.
+ * otherwise diverge. One end drops all its edges (*sits out*) until it can reach every active node again.
+ * See self_isolation.h.
  */
 #include "core/node/protocol/recovery/self_isolation.h"
 
