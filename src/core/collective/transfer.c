@@ -1,3 +1,8 @@
+/*
+ * Encodes, validates and reads the messages of a *transfer*: one message from each neighbour and from the node itself
+ * (the *members*), in one hop and with one compressor. A message may end in a *trailer* of numbers, such as the
+ * method's tags, the quantiser's range and the restart cycle. See transfer.h.
+ */
 #include "core/collective/transfer.h"
 
 #include "core/base/assertion.h"
@@ -187,7 +192,10 @@ p2pi_transfer_unwrap(const p2pi_transfer *self, uint32_t sender, p2pi_message *m
     return env;
 }
 
-/* The range of the trailer is a float. A threshold holds every vector, so it gets half of the largest entry. */
+/*
+ * Returns env with the quantiser's range fitted to x, if the message carries a range. The range of the trailer is a
+ * float. A threshold holds every vector, so it gets half of the largest entry.
+ */
 static p2p_env
 fit_range(const p2pi_transfer *self, p2p_env env, p2p_view x)
 {

@@ -1,3 +1,7 @@
+/*
+ * Resolves the host names in endpoints, because ZeroMQ binds only addresses and a slow name server must not delay the
+ * node.
+ */
 #include "core/transport/host_name.h"
 
 #include "core/base/clock.h"
@@ -90,7 +94,10 @@ p2pi_resolver_keep(p2pi_resolver *self)
     self->failed_turns = 0;
 }
 
-/* The turns follow the alphabet, because a name server may change its order with every answer. */
+/*
+ * Returns the next of the host's addresses to try. The turns follow the alphabet, because a name server may change
+ * its order with every answer.
+ */
 static const char *
 next_endpoint(const p2pi_resolver *self)
 {

@@ -1,3 +1,9 @@
+/*
+ * Bounds the delay that up to f Byzantine neighbours can cause by sending heartbeats but no vectors. A neighbour's
+ * *lag* is the time that a hop waits for it while at most f are missing. Too much lag drops its edge and raises its
+ * decaying *penalty*, which can lead to a quarantine. A node's *work* is its time per round between two waits.
+ * See stalls.h.
+ */
 #include "core/node/byzantine/stalls.h"
 
 #include "core/node/common/quorum.h"
@@ -107,8 +113,8 @@ slow_uplink_seconds(const p2pi_stalls *self)
 }
 
 /*
- * A long pause between two ticks means that this node was busy or frozen. The neighbours must not be charged for it,
- * so one tick counts as at most longest_tick.
+ * Account for the time since the last tick. A long pause between two ticks means that this node was busy or frozen.
+ * The neighbours must not be charged for it, so one tick counts as at most longest_tick.
  * Test: a_frozen_node_does_not_charge_its_neighbours.
  */
 void
@@ -151,8 +157,8 @@ p2pi_stalls_describe(const p2pi_stalls *self, p2pi_heartbeat *heartbeat)
 }
 
 /*
- * A neighbour is catching up if its edge is being restored and it reports a round that is behind this node's but
- * beyond any that it has reported before.
+ * Process the heartbeat of a neighbour. A neighbour is catching up if its edge is being restored and it reports a
+ * round that is behind this node's but beyond any that it has reported before.
  */
 void
 p2pi_stalls_take(p2pi_stalls *self, const p2pi_node_message *message, const p2pi_heartbeat *heartbeat)

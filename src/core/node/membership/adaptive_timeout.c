@@ -1,3 +1,7 @@
+/*
+ * Adapts a neighbour's timeout to its longest silence in each recent round, using their median and their median
+ * absolute deviation. See adaptive_timeout.h.
+ */
 #include "core/node/membership/adaptive_timeout.h"
 
 #include "core/node/common/node_state.h"
@@ -26,8 +30,9 @@ p2pi_adaptive_timeout_round(p2pi_adaptive_timeout *self)
 }
 
 /*
- * A neighbour that rejoins in the same session was merely slow, and would exceed the same timeout again. Test:
- * a_neighbour_that_was_only_slow_gets_more_time.
+ * Back off because the neighbour exceeded a timeout of `seconds` and then rejoined. A neighbour that rejoins in the
+ * same session was merely slow, and would exceed the same timeout again.
+ * Test: a_neighbour_that_was_only_slow_gets_more_time.
  */
 void
 p2pi_adaptive_timeout_returned(p2pi_adaptive_timeout *self, double seconds)

@@ -1,3 +1,7 @@
+/*
+ * Holds back a forwarded link-state update (a *claim*) until f + 1 neighbours have sent it, so that f Byzantine ones
+ * cannot invent a distant failure.
+ */
 #include "core/node/membership/link_state_quorum.h"
 
 #include "core/base/grow.h"
@@ -56,8 +60,9 @@ is_live(const p2pi_node_state *node, uint32_t rank)
 }
 
 /*
- * A genuine distant failure may never be confirmed, so a claim is suspicious only if an endpoint is this node or a
- * participating neighbour, which would have reported the failure directly.
+ * Log the claims whose confirmation is overdue. A genuine distant failure may never be confirmed, so a claim is
+ * suspicious only if an endpoint is this node or a participating neighbour, which would have reported the failure
+ * directly.
  */
 void
 p2pi_link_state_quorum_review(const p2pi_link_state_quorum *self, const p2pi_node_state *node)

@@ -1,3 +1,7 @@
+/*
+ * Implements `straggler-timeout`: decides when a hop stops waiting for slow neighbours, which are then *late*, and
+ * how many rounds a slow node skips to catch up (its *lag*). See straggler.h.
+ */
 #include "core/node/state/straggler.h"
 
 #include <math.h>
@@ -93,7 +97,10 @@ knows_usual(const p2pi_straggler *self)
     return !isnan(self->began) && self->node->round > self->node->layout->figures.diameter;
 }
 
-/* The timeout is never exactly 0, because messages that arrive at the same simulated time are read one by one. */
+/*
+ * Returns the time at which the hop gives up, or infinity. The timeout is never exactly 0, because messages that
+ * arrive at the same simulated time are read one by one.
+ */
 double
 p2pi_straggler_deadline(const p2pi_straggler *self)
 {

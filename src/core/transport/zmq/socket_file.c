@@ -1,3 +1,7 @@
+/*
+ * Manages the socket file of an ipc://PATH endpoint, because zmq_bind removes whatever it finds at PATH and zmq_close
+ * leaves the socket file behind.
+ */
 #include "core/transport/zmq/socket_file.h"
 
 #include "core/base/os/os_descriptor.h"
@@ -25,7 +29,10 @@ find_file(const char *endpoint, struct stat *file)
     return strncmp(endpoint, scheme, strlen(scheme)) == 0 && lstat(path_of(endpoint), file) == 0;
 }
 
-/* A killed node leaves a socket that refuses connections. The attempt must not wait for a busy listener. */
+/*
+ * Returns true if no process listens at the socket file. A killed node leaves a socket that refuses connections. The
+ * attempt must not wait for a busy listener.
+ */
 static bool
 is_abandoned(const char *path)
 {

@@ -1,3 +1,8 @@
+/*
+ * Closes connections through which a member could exhaust the memory. A connection's *backlog* is the bytes that
+ * ZeroMQ has read from it but not yet delivered. Each member's latest connection has its own limit, and all others
+ * share one. See zmq_backlog.h.
+ */
 #include "core/transport/zmq/zmq_backlog.h"
 
 #include "core/base/grow.h"
@@ -136,7 +141,10 @@ p2pi_backlogs_is_latest(p2pi_backlogs *self, int fd)
     return is_latest;
 }
 
-/* The counts belong to the connection only if it still has the descriptor afterwards. It cannot save up a credit. */
+/*
+ * Update a connection's backlog from the kernel's byte counters. The counts belong to the connection only if it still
+ * has the descriptor afterwards. It cannot save up a credit.
+ */
 static void
 measure(watched_descriptor *d)
 {

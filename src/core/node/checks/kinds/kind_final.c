@@ -10,6 +10,8 @@
  * gradients for slope_test.h. The evaluations are numbered by `question`; number 0 is at x_0 and the rest are at the
  * mean. Callbacks are evaluated all at once. An application-driven loop, if it has opted in, receives one request at
  * a time between hops.
+ *
+ * A wave is one broadcast (START, POINT, END) or convergecast (ITERATES, GRADIENTS) over the check's spanning tree.
  */
 #include "core/node/checks/kinds/check_kinds.h"
 #include "core/node/checks/waves/check_waves.h"
@@ -163,7 +165,8 @@ compute_value(const p2pi_checker *self)
 }
 
 /*
- * A resumed or rejoined node does not know x_0. An unavailable loss is NaN, which makes the pooled loss unknown too.
+ * Begin to ask the application for its loss at x_0 and at the mean model. A resumed or rejoined node does not know
+ * x_0. An unavailable loss is NaN, which makes the pooled loss unknown too.
  */
 static void
 begin_questions(p2pi_checker *self)
@@ -234,7 +237,10 @@ p2pi_checker_share(p2pi_checker *self, p2pi_final_share share)
     self->final->share = share;
 }
 
-/* A withheld model contributes zero, but is saved in self->point as the fallback for choose_point. */
+/*
+ * Begin the sum of the models with this node's. A withheld model contributes zero, but is saved in self->point as the
+ * fallback for choose_point.
+ */
 static void
 copy_iterate(p2pi_checker *self, const p2pi_round_outcome *round)
 {
@@ -246,7 +252,7 @@ copy_iterate(p2pi_checker *self, const p2pi_round_outcome *round)
     self->s->contributors = 0;
 }
 
-/* If no node contributed a model, all nodes take the root's. */
+/* Turn the sum into the final model. If no node contributed a model, all nodes take the root's. */
 static p2p_status
 choose_point(p2pi_checker *self)
 {
