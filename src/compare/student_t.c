@@ -32,6 +32,10 @@ fraction(double a, double b, double x)
     return value;
 }
 
+/*
+ * The p-value is the regularised incomplete beta function I_x(a, 1/2). Its continued fraction converges quickly only
+ * for small x, so a large x uses 1 - I_y(1/2, a).
+ */
 double
 p2pi_two_sided_p(double t, double degrees)
 {

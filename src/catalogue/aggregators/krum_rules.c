@@ -97,6 +97,9 @@ take_best(const p2pi_rule_input *rows, const double *pair, size_t *count, size_t
     return row;
 }
 
+/*
+ * Select n - 2 f vectors by repeated Krum, and average the n - 4 f values nearest to their median in each coordinate.
+ */
 static void
 bulyan_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 {

@@ -6,6 +6,9 @@
 #include <math.h>
 #include <string.h>
 
+/* The pseudo-inverse treats eigenvalues of A^(1/2) up to this fraction of the largest as 0. */
+static const double RANK_TOLERANCE = 1e-7;
+
 p2p_status
 p2pi_check_matrix_size(const p2p_context *m, size_t limit)
 {
@@ -129,7 +132,7 @@ p2pi_symmetric_roots(size_t n, double *a, double *v, double *root, double *inver
         a[k * n + k] = sqrt(fmax(a[k * n + k], 0));
     assemble(n, v, a, n + 1, root);
     for (size_t k = 0; k < n; k++)
-        a[k * n + k] = a[k * n + k] > 1e-7 * sqrt(largest) ? 1 / a[k * n + k] : 0;
+        a[k * n + k] = a[k * n + k] > RANK_TOLERANCE * sqrt(largest) ? 1 / a[k * n + k] : 0;
     assemble(n, v, a, n + 1, inverse);
     return largest;
 }

@@ -10,6 +10,9 @@
 
 #include <p2popt/internal/compressor_frames.h>
 
+/* Factor by which splitting a vector may increase its bits per entry. */
+static const double TRAFFIC_SLACK = 1.05;
+
 size_t
 p2pi_chunk_entries(p2p_view x, size_t bytes)
 {
@@ -51,7 +54,7 @@ fits(const p2pi_transfer *t, size_t entries)
         (p2pi_compressor_traits(t->compressor) & P2PI_HAS_LAYERWISE) ||
         p2p_compressor_new(&chunk, spec, &shape) != P2P_OK)
         return false;
-    proportional = bits_of(chunk) / (double)entries <= 1.05 * bits_of(t->compressor) / (double)t->shape.dim;
+    proportional = bits_of(chunk) / (double)entries <= TRAFFIC_SLACK * bits_of(t->compressor) / (double)t->shape.dim;
     p2p_compressor_destroy(&chunk);
     return proportional;
 }

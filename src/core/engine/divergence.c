@@ -5,6 +5,12 @@
 
 #include <math.h>
 
+/*
+ * A run has diverged if a move is GROWTH_MAX times the smallest one, which counts as at least MOVE_FLOOR of the
+ * scale.
+ */
+static const double GROWTH_MAX = 1e6, MOVE_FLOOR = 1e-3;
+
 /* The movement of a vector with more than ALWAYS_UP_TO entries is measured only every MEASURE_EVERY rounds. */
 enum { ALWAYS_UP_TO = 4096, MEASURE_EVERY = 16 };
 
@@ -78,7 +84,7 @@ p2pi_divergence_end(p2pi_divergence *self, p2p_view x)
         self->learning--;
         self->scale = fmax(self->scale, fmax(m, p2p_vec_norm2(x)));
     }
-    if (self->scale > 0 && m > 1e6 * fmax(self->smallest, 1e-3 * self->scale))
+    if (self->scale > 0 && m > GROWTH_MAX * fmax(self->smallest, MOVE_FLOOR * self->scale))
         return p2p_fail(P2P_EDIVERGED, "the iterate moves by %.3g per round, after a minimum of %.3g", m,
                         self->smallest);
     return P2P_OK;

@@ -30,6 +30,7 @@ typedef struct {
 
 /* ---- start */
 
+/* Create the engine of the next rank. place[k] becomes this node's index among the peers of its neighbour k. */
 static p2p_status
 add_node(dry_swarm *self, p2pi_engine_config config)
 {

@@ -15,6 +15,9 @@
 #include <p2popt/internal/problem_details.h>
 #include <p2popt/internal/topology_details.h>
 
+/* Two values are close if they differ by at most a constant plus a fraction of the smaller one's excess over 1. */
+static const double CLOSE_ABSOLUTE = 0.03, CLOSE_RELATIVE = 0.15;
+
 enum {
     CONDITION_MAX = 10000, /* of the surrogate: a trial is too short to distinguish larger ones */
     USUAL_LAG = 16         /* of a compressor without constants */
@@ -94,7 +97,7 @@ measure_compressors(p2pi_miniature *self)
 static bool
 are_close(double a, double b)
 {
-    return a == b || fabs(a - b) <= 0.03 + 0.15 * (fmin(a, b) - 1);
+    return a == b || fabs(a - b) <= CLOSE_ABSOLUTE + CLOSE_RELATIVE * (fmin(a, b) - 1);
 }
 
 /* If a sparsifier is oblivious to the size of the entries, its delay is only a noisy measurement of its lag. */

@@ -4,6 +4,9 @@
 #include "core/base/numeric/flush.h"
 #include "core/search/trials.h"
 
+/* Index of the step size among the factors. */
+enum { STEP = 0 };
+
 /* Relative gains of speed that justify a move, and a departure from the formulas. */
 static const double move_gain = 0.07, total_gain = 0.2;
 
@@ -24,6 +27,10 @@ exceeds(double speed, double other, double gain)
     return speed > other * (other > 0 ? 1 + gain : 1 - gain);
 }
 
+/*
+ * Returns true if factor i may take its next value. Above the safe value, that requires stability on flatter
+ * problems.
+ */
 static bool
 allows(search *self, const p2pi_factors *next, size_t i, double speed)
 {
@@ -39,7 +46,7 @@ walk(search *self, double step, size_t i, double other)
         p2pi_factors next = self->best;
         double speed;
 
-        next.of[0] *= step;
+        next.of[STEP] *= step;
         next.of[i] *= other;
         speed = p2pi_trials_speed(&self->trials, &next);
         if (!exceeds(speed, self->speed, move_gain) || (other > 1 && !allows(self, &next, i, speed)))
@@ -52,7 +59,7 @@ walk(search *self, double step, size_t i, double other)
 static bool
 scale_step(search *self, double factor)
 {
-    return walk(self, factor, 0, 1);
+    return walk(self, factor, STEP, 1);
 }
 
 static void
@@ -80,7 +87,7 @@ confirm(search *self, double of_formulas)
     static const double reductions[] = { 1, 0.75, 0.75, 0.625, 0.625, 0.5, 0.5, 0.25 };
 
     for (size_t k = 0; k < sizeof reductions / sizeof *reductions; k++) {
-        self->best.of[0] *= reductions[k];
+        self->best.of[STEP] *= reductions[k];
         self->speed *= reductions[k];
         if (!exceeds(self->speed, fmax(0, of_formulas), total_gain))
             break;
@@ -90,6 +97,7 @@ confirm(search *self, double of_formulas)
     return false;
 }
 
+/* Search from coarse to fine changes of the step size. Returns true if `best` is confirmed to beat the formulas. */
 static bool
 find_faster(search *self)
 {
@@ -103,7 +111,11 @@ find_faster(search *self)
     return confirm(self, of_formulas);
 }
 
-/* The formulas of most inexact methods ignore the lag of a compressor. The last halving is a margin. */
+/*
+ * Halve the step size until a trial converges, and once more as a margin, because the formulas of most inexact
+ * methods ignore the lag of a compressor. Returns true if `best` should replace `safe`, and false if the first trial
+ * converges or none does.
+ */
 static bool
 find_stable(search *self)
 {
@@ -111,7 +123,7 @@ find_stable(search *self)
     for (int halvings = 0; halvings <= HALVINGS_MAX; halvings++) {
         const p2pi_outcome outcome = p2pi_trials_outcome(&self->trials, &self->best);
 
-        self->best.of[0] /= 2;
+        self->best.of[STEP] /= 2;
         self->hopeless = outcome == P2PI_DIVERGES;
         if (outcome == P2PI_CONVERGES)
             return halvings > 0;
@@ -119,7 +131,10 @@ find_stable(search *self)
     return false;
 }
 
-/* No step size helps if the gossip is unstable. If no smaller values help either, the formulas stay. */
+/*
+ * Returns the factors, with all but that of the step size halved until the gossip is stable. No step size helps if
+ * the gossip is unstable. If no smaller values help either, the formulas stay.
+ */
 static p2pi_factors
 stable_gossip(search *self)
 {
@@ -135,7 +150,7 @@ stable_gossip(search *self)
 }
 
 static p2pi_factors
-find(search *self)
+choose_factors(search *self)
 {
     self->best = self->safe = stable_gossip(self);
     if (self->scope.for_speed && p2pi_trials_can_compare(&self->trials) && find_faster(self))
@@ -157,7 +172,7 @@ p2pi_search(const p2pi_engine_config *config, double diagonal, p2pi_factors *out
         return st;
     before = p2pi_flush_enter();
     if (p2pi_trials_open(&self.trials, config, diagonal))
-        *out = find(&self);
+        *out = choose_factors(&self);
     p2pi_flush_leave(before);
     P2P_TRY(p2pi_trials_close(&self.trials));
     if (!self.hopeless)

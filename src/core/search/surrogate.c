@@ -16,6 +16,11 @@
 #include <math.h>
 #include <p2popt/random.h>
 
+/* Relative accuracy of p2pi_surrogate_time. */
+static const double TIME_TOLERANCE = 1e-3;
+/* With one block, the length of the random change to each node's reflection vector. */
+static const double PERTURBATION = 0.05;
+
 typedef struct {
     p2pi_surrogate *all;
     p2p_problem *problem;
@@ -142,7 +147,7 @@ p2pi_surrogate_time(const p2pi_surrogate *self, double error)
 {
     double time = 0, change = 1;
 
-    while (change > 1e-3 * fabs(time)) {
+    while (change > TIME_TOLERANCE * fabs(time)) {
         double value = 0, slope = 0;
 
         for (size_t j = 0; j < self->is.dim; j++) {
@@ -220,7 +225,7 @@ draw_other_hessian(p2pi_surrogate *self, term *t)
     p2p_vec_copy(vector(self, t->eigenvalue), view(self->is.dim, self->of->eigenvalue));
     if (self->is.one_block) {
         draw_unit_vector(self, self->is.dim, self->work);
-        p2p_vec_axpy(vector(self, t->normal), 0.05, view(self->is.dim, self->work));
+        p2p_vec_axpy(vector(self, t->normal), PERTURBATION, view(self->is.dim, self->work));
         p2p_vec_scale(vector(self, t->normal), sqrt(2) / p2p_vec_norm2(view(self->is.dim, t->normal)));
     }
     for (size_t first = self->block; first + self->block <= self->is.dim; first += 2 * self->block) {

@@ -13,6 +13,25 @@
 
 #include <p2popt/internal/topology_details.h>
 
+/* The budget in operations: a base, a number of gradients of the real problem, and the limit of the scaled total. */
+static const double BUDGET_BASE = 2e7, BUDGET_GRADIENTS = 200, BUDGET_MAX = 5e8;
+/* The fixed cost of a vector, in entries. */
+static const double VECTOR_OVERHEAD = 64;
+/* A trial gets this many rounds per round of delay, and this many more for each round of mixing. */
+static const double ROUNDS_PER_DELAY = 16, ROUNDS_PER_MIXING = 8;
+/* Below this delay or lag, in rounds, compression is taken not to affect stability. */
+static const double NEGLIGIBLE_DELAY = 1.1;
+/* The spread of nodes that are almost equal. */
+static const double SMALL_SPREAD = 1e-3;
+/* p2pi_trials_allow multiplies L and the factor under test by these. */
+static const double FLATTER_CURVATURE = 0.125, FACTOR_MARGIN = 1.15;
+/* p2pi_trials_endure multiplies L and the factors of the gossip by these. */
+static const double FLAT_CURVATURE = 1e-3, GOSSIP_MARGIN = 1.25;
+/* p2pi_trials_confirm multiplies L by the first, plus up to the second if compression causes a delay. */
+static const double STEEPER_CURVATURE = 1.03, DELAY_MARGIN = 0.25;
+/* A step size follows L if doubling L leaves less than this fraction of it. */
+static const double ABOUT_HALF = 0.6;
+
 enum {
     PLAIN_DIM = 32,       /* of the surrogate, if nothing is compressed */
     COMPRESSED_DIM = 100, /* its least dimension otherwise, of which 1 % is an entry */
@@ -39,8 +58,8 @@ succeeds(p2pi_trials *self, p2p_status st)
 
 /*
  * Returns the number of gradients and messages that the search may spend. The budget counts operations and not
- * seconds, so that the result does not depend on the machine. A vector costs its entries and 64 more. Many samples,
- * many shards, slow mixing and strong compression make a run long, so that it repays a longer search.
+ * seconds, so that the result does not depend on the machine. A vector costs its entries and an overhead. Many
+ * samples, many shards, slow mixing and strong compression make a run long, so that it repays a longer search.
  */
 static double
 budget_of(const p2pi_miniature *m)
@@ -49,9 +68,11 @@ budget_of(const p2pi_miniature *m)
     const double gradient = samples * (double)p2p_problem_dim(m->config.problem);
     const double swarm = samples > 1 ? fmax(fmin((double)m->shape.nodes / 32, 8), fmin(m->mixing / 8, 16)) : 1;
 
-    return fmin((2e7 + 200 * gradient) * fmax(1, swarm) * fmin(m->delay, 4), 5e8) / ((double)m->shape.dim + 64);
+    return fmin((BUDGET_BASE + BUDGET_GRADIENTS * gradient) * fmax(1, swarm) * fmin(m->delay, 4), BUDGET_MAX) /
+           ((double)m->shape.dim + VECTOR_OVERHEAD);
 }
 
+/* Returns the number of rounds that the whole budget pays for. */
 static double
 affordable_rounds(const p2pi_miniature *m)
 {
@@ -62,7 +83,8 @@ affordable_rounds(const p2pi_miniature *m)
 static double
 rounds_for(const p2pi_miniature *m, double delay)
 {
-    return floor(ROUNDS_MIN + delay * (16 + 8 * m->mixing) + sqrt(m->shape.smoothness / m->shape.convexity));
+    return floor(ROUNDS_MIN + delay * (ROUNDS_PER_DELAY + ROUNDS_PER_MIXING * m->mixing) +
+                 sqrt(m->shape.smoothness / m->shape.convexity));
 }
 
 /* ---- opening */
@@ -178,7 +200,7 @@ p2pi_trials_can_compare(const p2pi_trials *self)
  * parameters, because methods limit their values.
  */
 static bool
-note_new(p2pi_trials *self, uint64_t hash)
+record_if_new(p2pi_trials *self, uint64_t hash)
 {
     for (size_t i = 0; i < self->count; i++)
         if (self->tried[i] == hash)
@@ -194,13 +216,13 @@ p2pi_trials_speed(p2pi_trials *self, const p2pi_factors *factors)
 
     if (self->budget < 0 || self->count == P2PI_TRIALS_MAX)
         return -INFINITY;
-    if (!parameters_of(self, factors, &p) || p.warns || !note_new(self, p.hash))
+    if (!parameters_of(self, factors, &p) || p.warns || !record_if_new(self, p.hash))
         return -INFINITY;
     return speed_on(self, &self->small.shape, factors, rounds_for(&self->small, self->small.delay), true,
                     &self->budget);
 }
 
-/* curvature: factor of L */
+/* Returns the shape with L multiplied by `curvature`. */
 static p2pi_surrogate_config
 with_scaled_curvature(p2pi_surrogate_config shape, double curvature)
 {
@@ -221,7 +243,7 @@ hard_speed(p2pi_trials *self, const p2pi_factors *factors, double curvature, boo
     double budget = budget_of(&self->small);
 
     shape.one_block = one_block;
-    shape.spread = one_block ? 1e-3 : shape.spread;
+    shape.spread = one_block ? SMALL_SPREAD : shape.spread;
     shape.seed = one_block ? 2 : 1;
     return speed_on(self, &shape, factors, HARD_LENGTH * rounds_for(&self->small, self->small.delay), true, &budget);
 }
@@ -233,13 +255,13 @@ hard_speed(p2pi_trials *self, const p2pi_factors *factors, double curvature, boo
 bool
 p2pi_trials_allow(p2pi_trials *self, const p2pi_factors *factors, size_t i, double speed)
 {
-    const double curvature = fmax(0.125, self->small.shape.convexity / self->small.shape.smoothness);
+    const double curvature = fmax(FLATTER_CURVATURE, self->small.shape.convexity / self->small.shape.smoothness);
     p2pi_factors larger = *factors;
     p2pi_parameters p;
 
-    if (self->small.delay < 1.1)
+    if (self->small.delay < NEGLIGIBLE_DELAY)
         return true;
-    larger.of[i] *= 1.15;
+    larger.of[i] *= FACTOR_MARGIN;
     return hard_speed(self, parameters_of(self, &larger, &p) ? &larger : factors, curvature, false) >
            curvature * speed / 3;
 }
@@ -252,7 +274,7 @@ p2pi_trials_allow(p2pi_trials *self, const p2pi_factors *factors, size_t i, doub
 bool
 p2pi_trials_confirm(p2pi_trials *self, const p2pi_factors *factors, double speed)
 {
-    const double delay = self->small.delay, margin = 1.03 + 0.25 * fmin(1, delay - 1);
+    const double delay = self->small.delay, margin = STEEPER_CURVATURE + DELAY_MARGIN * fmin(1, delay - 1);
 
     return hard_speed(self, factors, margin, false) > speed / 2 &&
            (delay == 1 || hard_speed(self, factors, margin, true) > speed / 3);
@@ -283,15 +305,15 @@ p2pi_trials_endure(p2pi_trials *self, const p2pi_factors *factors)
 {
     const p2pi_miniature *m = &self->small;
     const p2pi_surrogate_config flat =
-        with_scaled_curvature(m->shape, fmax(1e-3, m->shape.convexity / m->shape.smoothness));
+        with_scaled_curvature(m->shape, fmax(FLAT_CURVATURE, m->shape.convexity / m->shape.smoothness));
     const double rounds = fmin(LONG_ROUNDS, affordable_rounds(m) / 2);
     p2pi_factors larger = *factors;
     p2pi_parameters p;
 
-    if (m->lag < 1.1 || rounds < rounds_for(m, m->lag / 8))
+    if (m->lag < NEGLIGIBLE_DELAY || rounds < rounds_for(m, m->lag / 8))
         return true;
     for (size_t i = 1; i < P2PI_FACTORS_MAX; i++)
-        larger.of[i] *= 1.25;
+        larger.of[i] *= GOSSIP_MARGIN;
     return outcome_on(self, &flat, parameters_of(self, &larger, &p) ? &larger : factors, rounds, true) !=
            P2PI_DIVERGES;
 }
@@ -307,7 +329,7 @@ step_follows_curvature(p2pi_trials *self)
     steeper.config.convexity *= 2;
     return succeeds(self, p2pi_miniature_parameters(&self->small, &P2PI_FORMULAS, &usual)) &&
            succeeds(self, p2pi_miniature_parameters(&steeper, &P2PI_FORMULAS, &other)) &&
-           other.value[0] < 0.6 * usual.value[0];
+           other.value[0] < ABOUT_HALF * usual.value[0];
 }
 
 /*
@@ -319,7 +341,8 @@ p2pi_trials_can_guard(p2pi_trials *self)
 {
     const p2pi_miniature *m = &self->small;
 
-    return m->lag >= 1.1 && rounds_for(m, m->lag / 8) <= affordable_rounds(m) && step_follows_curvature(self);
+    return m->lag >= NEGLIGIBLE_DELAY && rounds_for(m, m->lag / 8) <= affordable_rounds(m) &&
+           step_follows_curvature(self);
 }
 
 /*

@@ -94,8 +94,9 @@ advance(mixing_trial *t, uint32_t round)
     return normalise(t);
 }
 
+/* Returns the geometric mean of the contraction per round, or 0 if the rounds reach the exact average. */
 static double
-measure(mixing_trial *t)
+measure_contraction(mixing_trial *t)
 {
     product all = { 1, 0 };
     int log = ROUNDS_LOG;
@@ -131,7 +132,7 @@ in_the_long_run(const p2p_topology *self, double *factor)
         st = p2pi_fail_memory("topology", 3 * n * sizeof *t.x);
     else {
         p2p_random_uniform(&draw, n, t.x);
-        *factor = measure(&t);
+        *factor = measure_contraction(&t);
     }
     free(t.x);
     free(t.y);

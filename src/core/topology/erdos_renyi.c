@@ -29,7 +29,10 @@ static const p2p_option erdos_renyi_options[] = {
     { NULL, P2P_OPT_REAL, NULL, NULL, NULL, NULL, 0 },
 };
 
-/* In integers, lest two machines' logarithms differ. */
+/*
+ * Returns an edge probability above the connectivity threshold ln(n) / n. The logarithm is computed in integers, so
+ * that all machines get the same graph.
+ */
 static double
 default_probability(size_t nodes)
 {

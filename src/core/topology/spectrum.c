@@ -89,7 +89,7 @@ multiply(void *user, const double *x, double *y)
 }
 
 static p2p_status
-sparse(const p2p_topology *t, bool unit, double *low, double *high)
+lanczos_extremes(const p2p_topology *t, bool unit, double *low, double *high)
 {
     const double relative = 1e-7;
     shifted o = { t, unit, mean_eigenvalue(t, unit) };
@@ -124,5 +124,5 @@ p2pi_topology_spectrum(const p2p_topology *self, bool unit, double *low, double 
         *high = w * self->high;
         return P2P_OK;
     }
-    return self->nodes <= DENSE ? dense(self, unit, low, high) : sparse(self, unit, low, high);
+    return self->nodes <= DENSE ? dense(self, unit, low, high) : lanczos_extremes(self, unit, low, high);
 }

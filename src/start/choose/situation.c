@@ -15,6 +15,9 @@
 #include <p2popt/compressor.h>
 #include <string.h>
 
+/* The least contraction constant delta of a sparsifier for Hessians. */
+static const double HESSIAN_DELTA_MIN = 0.09;
+
 /* A node stores several Hessians for each edge. */
 enum { HESSIAN_DIM_MAX = 1024, ASSUMED_DIM = 1000, ASSUMED_SAMPLES = 1000 };
 
@@ -47,11 +50,15 @@ p2pi_situation_size(const p2pi_situation *self, const p2p_swarm *swarm)
 
 /* ---- the problem */
 
+/*
+ * Returns the P2PI_IF_ conditions that the problem meets. A minimisation without traits counts as convex unless its
+ * flags say otherwise.
+ */
 static unsigned
 flags_of_problem(p2p_problem *problem)
 {
     const unsigned traits = problem->vt != NULL ? problem->vt->traits : 0;
-    const unsigned of_row = problem->vt != NULL ? problem->vt->flags : 0;
+    const unsigned vtable_flags = problem->vt != NULL ? problem->vt->flags : 0;
     const unsigned has = p2p_problem_flags(problem);
     const unsigned flags = has & P2P_PROBLEM_PROX ? P2PI_IF_PROX : 0;
     const unsigned convex = P2PI_IF_CONVEX | (p2p_problem_dim(problem) <= HESSIAN_DIM_MAX ? P2PI_IF_HESSIAN : 0);
@@ -62,7 +69,7 @@ flags_of_problem(p2p_problem *problem)
         return flags | convex;
     if (traits & P2PI_PROBLEM_SMOOTH)
         return flags | convex | P2PI_IF_SMOOTH;
-    if ((has | of_row) & P2P_PROBLEM_NETWORK) /* includes neural networks whose step size cannot be estimated */
+    if ((has | vtable_flags) & P2P_PROBLEM_NETWORK) /* includes neural networks whose step size cannot be estimated */
         return flags | P2PI_IF_NETWORK;
     return has & (P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_UPDATES) ? flags : flags | P2PI_IF_CONVEX;
 }
@@ -157,7 +164,7 @@ suits_hessians(const p2p_spec *spec, double dim)
     p2p_compressor_destroy(&compressor);
     if (!(c.traits & (P2P_LOSSLESS | P2P_UNBIASED | P2P_CONTRACTIVE)) || (c.traits & (P2P_LINEAR | P2P_STATEFUL)))
         return false;
-    return !(c.traits & P2P_SPARSE) || (!(c.traits & P2P_RANDOM) && c.delta >= 0.09);
+    return !(c.traits & P2P_SPARSE) || (!(c.traits & P2P_RANDOM) && c.delta >= HESSIAN_DELTA_MIN);
 }
 
 static bool

@@ -18,6 +18,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Rows are stored densely if the file has more than this fraction of all possible entries. */
+static const double DENSE_SHARE = 0.4;
+
 static const p2p_shard all_rows = { .size = sizeof(p2p_shard), .nodes = 1, .rank = 0, .rule = NULL };
 
 /* ---- the second pass */
@@ -90,12 +93,12 @@ fill_row(void *user, const p2pi_record *record)
 }
 
 static p2p_status
-make_space(filling *f, size_t cols, const p2pi_partition *partition, size_t rank)
+allocate_shard(filling *f, size_t cols, const p2pi_partition *partition, size_t rank)
 {
     const p2pi_scan *s = f->scan;
     const size_t *mine = partition->order + partition->cut[rank],
                  rows = partition->cut[rank + 1] - partition->cut[rank];
-    const bool dense = (double)s->entries > 0.4 * (double)s->rows * (double)cols;
+    const bool dense = (double)s->entries > DENSE_SHARE * (double)s->rows * (double)cols;
     size_t entries = 0;
 
     if ((f->place = p2pi_arena_array(s->arena, s->rows, sizeof *f->place)) == NULL)
@@ -122,7 +125,7 @@ sites_of(const p2pi_scan *s, const char *column)
 static p2p_status
 fill(filling *f, const p2p_schema *schema, const p2pi_partition *partition, size_t rank, const p2pi_sites *sites)
 {
-    P2P_TRY(make_space(f, schema->features, partition, rank));
+    P2P_TRY(allocate_shard(f, schema->features, partition, rank));
     P2P_TRY(p2pi_data_describe(f->data, schema));
     P2P_TRY(p2pi_reference_levels(&f->data->whole->references, f->scan->origin.input.param.reference.s, schema,
                                   f->data->whole->arena));

@@ -11,6 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Tolerances in comparing a site with the sum: a relative error of the mean, and a factor of the squares. */
+static const double MEAN_TOLERANCE = 1e-12, SQUARES_SLACK = 1.001;
+
 /* The width of LIBSVM text decides the memory of a node. Another site can enlarge it only this far. */
 enum { WIDTH_FACTOR = 16, WIDTH_MORE = 1 << 20 };
 
@@ -216,11 +219,11 @@ p2pi_profile_may_contain(const p2pi_profile *sum, const p2pi_profile *site)
 {
     for (size_t i = 1; i < site->count; i++) {
         const p2pi_column_profile *c = &site->columns[i], *all = partner(site, i, sum);
-        const double apart = fmax(0, fabs(c->mean - all->mean) - 1e-12 * fabs(all->mean));
+        const double apart = fmax(0, fabs(c->mean - all->mean) - MEAN_TOLERANCE * fabs(all->mean));
         const bool has_range = c->count > 0 && sum->scale == P2P_SCALE_RANGE;
         const bool exceeds_range = has_range && (c->low < all->low || c->high > all->high);
-        const bool exceeds_squares =
-            sum->scale == P2P_SCALE_STANDARD && c->squares + (double)c->count * apart * apart > 1.001 * all->squares;
+        const bool exceeds_squares = sum->scale == P2P_SCALE_STANDARD &&
+                                     c->squares + (double)c->count * apart * apart > SQUARES_SLACK * all->squares;
 
         if (c->count > all->count || exceeds_range || exceeds_squares)
             return false;

@@ -184,6 +184,7 @@ by_site(const void *a, const void *b)
     return x != y ? (x > y) - (x < y) : strcmp(s, t);
 }
 
+/* Sort the site names, and renumber the site of each row to match. */
 static p2p_status
 order_sites(p2pi_scan *self)
 {

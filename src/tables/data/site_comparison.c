@@ -12,6 +12,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+/*
+ * A ratio of standard deviations that indicates another unit by itself, and one that does if the means reach it too.
+ */
+static const double DECISIVE_RATIO = 10, LARGE_RATIO = 5;
+/* The least ratio of means that counts, and the standard errors by which its logarithm must exceed 0. */
+static const double MEAN_RATIO_MIN = 1.8, RATIO_ERRORS = 4;
+/* The other sites agree if their total or within-site spread is at most this multiple of their mean spread. */
+static const double TOTAL_SPREAD_MAX = 1.25, WITHIN_SPREAD_MAX = 1.04;
+
 /* A value is absent by chance with a probability of about exp(-rows), if this number of rows is expected. */
 enum { ROWS_LIKELY = 3, ROWS_SURE = 5, ROWS_CERTAIN = 8 };
 enum { SPREAD_ROWS = 10 };              /* give a usable standard deviation */
@@ -285,11 +294,11 @@ is_multiple(const moments *large, const moments *small)
     const double error =
         hypot(large->within / large->mean / sqrt(large->count), small->within / small->mean / sqrt(small->count));
 
-    if (of_spreads >= 10 && fmin(large->count, small->count) >= SPREAD_ROWS && small->within > 0)
+    if (of_spreads >= DECISIVE_RATIO && fmin(large->count, small->count) >= SPREAD_ROWS && small->within > 0)
         return true;
-    if (!(of_means >= 1.8) || log(of_means) < 4 * error)
+    if (!(of_means >= MEAN_RATIO_MIN) || log(of_means) < RATIO_ERRORS * error)
         return false;
-    return (of_means >= 5 && of_spreads >= 5) ||
+    return (of_means >= LARGE_RATIO && of_spreads >= LARGE_RATIO) ||
            (distance(large, small) >= 1 && fabs(log(of_spreads / of_means)) < fmin(distance(large, small) / 4, 0.5));
 }
 
@@ -342,9 +351,9 @@ static p2pi_difference_kind
 compare_units(const comparison *c)
 {
     if (has_other_units(c))
-        return c->others.total <= 1.25 * mean_spread(c) ? P2PI_DIFFERS_UNITS : P2PI_DIFFERS_GROUPS;
+        return c->others.total <= TOTAL_SPREAD_MAX * mean_spread(c) ? P2PI_DIFFERS_UNITS : P2PI_DIFFERS_GROUPS;
     if (has_other_spread(c))
-        return c->others.within <= 1.04 * mean_spread(c) ? P2PI_DIFFERS_UNITS : P2PI_DIFFERS_GROUPS;
+        return c->others.within <= WITHIN_SPREAD_MAX * mean_spread(c) ? P2PI_DIFFERS_UNITS : P2PI_DIFFERS_GROUPS;
     return P2PI_DIFFERS_NOT;
 }
 

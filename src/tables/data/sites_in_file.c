@@ -21,7 +21,7 @@ typedef struct {
 } census;
 
 static p2p_status
-make_space(census *self)
+allocate_census(census *self)
 {
     const p2pi_scan *s = self->scan;
     const size_t count = s->profile.count;
@@ -102,7 +102,7 @@ p2p_status
 p2pi_sites_in_file_profiles(p2pi_profile **out, p2pi_scan *scan, const uint32_t *owners, size_t count)
 {
     census self = { .scan = scan, .owners = owners, .count = count };
-    p2p_status st = make_space(&self);
+    p2p_status st = allocate_census(&self);
 
     if (st == P2P_OK)
         st = p2pi_scan_read(scan, add_row, &self);

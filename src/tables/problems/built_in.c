@@ -10,6 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The value of lambda=auto, except for a user's tabular data. */
+static const double DEFAULT_PENALTY = 1e-3;
+
 #define P2P_PROBLEM(name) extern const p2pi_problem_vt p2pi_problem_##name;
 #include "tables/problems/problems.def"
 #undef P2P_PROBLEM
@@ -136,7 +139,7 @@ complete_options(p2p_problem *self)
     if (intercept != NULL && *intercept == P2P_AUTO_INT)
         *intercept = 0;
     if (lambda != NULL && p2p_is_auto(*lambda))
-        *lambda = 1e-3;
+        *lambda = DEFAULT_PENALTY;
     self->spec = p2pi_arena_text(self->arena, canonical);
     return self->spec ? P2P_OK : P2P_ENOMEM;
 }

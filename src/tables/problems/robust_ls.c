@@ -33,9 +33,9 @@ features_of(const p2p_problem *self)
     return p2pi_rows_width(&s->a);
 }
 
-/* The node's block of y in a vector of all. */
+/* Returns the index in (x, y) at which this node's block y_i starts. */
 static size_t
-own_block(const p2p_problem *self)
+own_block_offset(const p2p_problem *self)
 {
     return features_of(self) + self->data->first;
 }
@@ -60,7 +60,7 @@ static double
 robust_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
 {
     const robust_ls *s = self->state;
-    const double *y = x + own_block(self), *b = self->data->labels;
+    const double *y = x + own_block_offset(self), *b = self->data->labels;
     double sum = 0;
     double u[P2PI_BLOCK]; /* A x */
 
@@ -78,9 +78,9 @@ static void
 robust_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g)
 {
     const robust_ls *s = self->state;
-    const double *y = x + own_block(self), *b = self->data->labels;
+    const double *y = x + own_block_offset(self), *b = self->data->labels;
     const double share = 1 / (double)m;
-    double *own = g + own_block(self);
+    double *own = g + own_block_offset(self);
     double u[P2PI_BLOCK]; /* A x */
 
     memset(g, 0, self->dim * sizeof *g);
@@ -123,7 +123,7 @@ place_of(const p2p_problem *self, size_t i)
 {
     const size_t p = features_of(self);
 
-    return i < p ? i : own_block(self) + i - p;
+    return i < p ? i : own_block_offset(self) + i - p;
 }
 
 static p2p_status

@@ -19,6 +19,9 @@
 #include <stdbool.h>
 #include <string.h>
 
+/* The least variance that the penalty uses for a hidden entry. */
+static const double VARIANCE_MIN = 1e-3;
+
 enum { RIDGE_PLAIN, RIDGE_VAR };
 
 typedef struct {
@@ -62,7 +65,7 @@ take_hidden(p2p_problem *self)
     return P2P_OK;
 }
 
-/* d = 1, or the variance of each hidden entry; one that hardly varies counts as if it did a little. */
+/* Set the weight of each hidden entry in the ridge penalty: its variance with RIDGE_VAR, and otherwise 1. */
 static void
 fill_decay(const rvfl *s)
 {
@@ -75,8 +78,9 @@ fill_decay(const rvfl *s)
             sum += s->h.values[j * n + k];
             squares += s->h.values[j * n + k] * s->h.values[j * n + k];
         }
-        s->decay[k] =
-            s->param.ridge == RIDGE_VAR ? fmax(squares / (double)m - sum * sum / ((double)m * (double)m), 1e-3) : 1;
+        s->decay[k] = s->param.ridge == RIDGE_VAR
+                          ? fmax(squares / (double)m - sum * sum / ((double)m * (double)m), VARIANCE_MIN)
+                          : 1;
     }
 }
 
@@ -137,7 +141,7 @@ scores(const rvfl *s, p2pi_pick b, const double *x)
 }
 
 static void
-take_labels_off(const rvfl *s, p2pi_pick b)
+subtract_labels(const rvfl *s, p2pi_pick b)
 {
     for (size_t i = 0; i < b.count; i++)
         s->u[s->labels[p2pi_pick_at(&b, i)] * P2PI_BLOCK + i] -= 1;
@@ -152,7 +156,7 @@ rvfl_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
 
     while (p2pi_pick_next(&b, m, p2pi_rows_block(&s->h))) {
         scores(s, b, x);
-        take_labels_off(s, b);
+        subtract_labels(s, b);
         for (size_t c = 0; c < s->k; c++) {
             const double *u = s->u + c * P2PI_BLOCK;
 
@@ -175,7 +179,7 @@ residuals(p2p_problem *self, const double *x, const size_t *idx, size_t m, bool 
     while (p2pi_pick_next(&b, m, p2pi_rows_block(&s->h))) {
         scores(s, b, x);
         if (labels)
-            take_labels_off(s, b);
+            subtract_labels(s, b);
         for (size_t c = 0; c < s->k; c++)
             p2pi_rows_add(&s->h, b, s->u + c * P2PI_BLOCK, g + c * s->h.cols);
     }

@@ -12,6 +12,13 @@
 #include <p2popt/internal/problem_details.h>
 #include <stdlib.h>
 
+/* The iteration ends after this many consecutive checks without progress below ROUNDING_LEVEL. */
+enum { STALLS_MAX = 3 };
+/* A residual that may consist of rounding errors. */
+static const double ROUNDING_LEVEL = 1e-12;
+/* The largest residual of a solution, relative to max(initial residual, 1). */
+static const double ACCEPTED_RESIDUAL = 1e-8;
+
 enum { NEWTON_MAX = 4096, NEWTON_STEPS = 100, STEPS_MAX = 400000, CHECK_EVERY = 100 };
 
 typedef struct {
@@ -120,18 +127,18 @@ static p2p_status
 solve_on_set(game_search *s)
 {
     double step = 0, least = INFINITY;
-    int rests = 0;
+    int stalls = 0;
 
     P2P_TRY(step_of(s, &step));
     P2P_TRY(p2p_problem_prox(s->mean->parts[0], 0, vec(s->dim, s->x)));
-    while (rests < 3 && p2pi_solver_continues(s->progress, s->residual, STEPS_MAX)) {
+    while (stalls < STALLS_MAX && p2pi_solver_continues(s->progress, s->residual, STEPS_MAX)) {
         P2P_TRY(forward(s, step, s->x, s->next));
         P2P_TRY(forward(s, step, s->next, s->x));
         if (++s->progress->done % CHECK_EVERY != 0)
             continue;
         P2P_TRY(p2pi_mean_residual(s->mean, s->x, &s->residual, s->f, s->work));
         P2P_TRY(p2pi_solver_report(s->progress, s->residual));
-        rests = s->residual < 1e-12 && s->residual >= least ? rests + 1 : 0;
+        stalls = s->residual < ROUNDING_LEVEL && s->residual >= least ? stalls + 1 : 0;
         least = fmin(least, s->residual);
     }
     return P2P_OK;
@@ -154,7 +161,8 @@ p2pi_solve_equilibrium(const p2pi_mean_problem *f, p2pi_solver_progress *progres
     if (st == P2P_OK) {
         start = s.residual;
         st = p2p_problem_flags(f->parts[0]) & P2P_PROBLEM_PROX ? solve_on_set(&s) : solve_freely(&s);
-        if (st == P2P_OK && !(s.residual <= 1e-8 * fmax(start, 1)) && !p2pi_solver_at_limit(progress, s.residual))
+        if (st == P2P_OK && !(s.residual <= ACCEPTED_RESIDUAL * fmax(start, 1)) &&
+            !p2pi_solver_at_limit(progress, s.residual))
             st = p2p_fail(P2P_EDIVERGED, "problem \"%s\": no solution found: |x - P(x - F(x))| is still %.3g",
                           p2p_problem_spec(f->parts[0]), s.residual);
     }

@@ -22,6 +22,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* The iteration ends after this many consecutive checks without progress below ROUNDING_LEVEL. */
+enum { STALLS_MAX = 5 };
+/*
+ * Relative to max(initial residual, 1): a residual that may consist of rounding errors, and the largest of a
+ * solution.
+ */
+static const double ROUNDING_LEVEL = 1e-12, ACCEPTED_RESIDUAL = 1e-8;
+
 enum { STEPS_MAX = 400000, CHECK_EVERY = 50 };
 
 typedef struct {
@@ -112,7 +120,7 @@ static p2p_status
 run(prox_search *s)
 {
     double start, residual, least = INFINITY;
-    int rests = 0;
+    int stalls = 0;
 
     P2P_TRY(choose_step(s));
     P2P_TRY(p2p_problem_prox(s->mean->parts[0], 0, vec(s->dim, s->x)));
@@ -120,16 +128,16 @@ run(prox_search *s)
     residual = start;
     s->momentum = 1;
     p2p_vec_copy(vec(s->dim, s->y), view(s->dim, s->x));
-    while (rests < 5 && p2pi_solver_continues(s->progress, residual, STEPS_MAX) && !isnan(residual)) {
+    while (stalls < STALLS_MAX && p2pi_solver_continues(s->progress, residual, STEPS_MAX) && !isnan(residual)) {
         P2P_TRY(advance(s));
         if (++s->progress->done % CHECK_EVERY != 0)
             continue;
         P2P_TRY(p2pi_mean_residual(s->mean, s->x, &residual, s->g, s->work));
         P2P_TRY(p2pi_solver_report(s->progress, residual));
-        rests = residual < 1e-12 * fmax(start, 1) && residual >= least ? rests + 1 : 0;
+        stalls = residual < ROUNDING_LEVEL * fmax(start, 1) && residual >= least ? stalls + 1 : 0;
         least = fmin(least, residual);
     }
-    if (!(residual <= 1e-8 * fmax(start, 1)) && !p2pi_solver_at_limit(s->progress, residual))
+    if (!(residual <= ACCEPTED_RESIDUAL * fmax(start, 1)) && !p2pi_solver_at_limit(s->progress, residual))
         return p2p_fail(P2P_EDIVERGED, "problem \"%s\": no minimum found: |x - prox(x - gradient)| is still %.3g",
                         p2p_problem_spec(s->mean->parts[0]), residual);
     return P2P_OK;

@@ -17,6 +17,15 @@
 #include <stdbool.h>
 #include <stdlib.h>
 
+/* Maximum number of Cholesky factorisations for one step. */
+enum { SHIFTS_MAX = 40 };
+/* The first non-zero shift, relative to the largest diagonal entry, and the ratio of consecutive shifts. */
+static const double FIRST_SHIFT = 1e-12, SHIFT_GROWTH = 10;
+/* The largest relative residual of an inexact Newton step, known as the forcing term. */
+static const double FORCING_MAX = 0.1;
+/* The largest gradient norm of a solution, relative to max(initial norm, 1). */
+static const double ACCEPTED_GRADIENT = 1e-8;
+
 enum { STEPS_MAX = 300, CHOLESKY_MAX = 4096 };
 
 /* The sum being minimised, and the vectors a step needs, dim entries each. */
@@ -53,7 +62,7 @@ cholesky_step(const smooth_search *s)
 {
     double shift = 0, largest = 0;
 
-    for (int tries = 0; tries < 40; tries++) {
+    for (int tries = 0; tries < SHIFTS_MAX; tries++) {
         P2P_TRY(mean_hessian(s));
         for (size_t i = 0; i < s->dim; i++) {
             largest = fmax(largest, fabs(s->hessian[i * s->dim + i]));
@@ -63,9 +72,9 @@ cholesky_step(const smooth_search *s)
         if (p2pi_dense_solve_positive(s->dim, s->hessian, s->step))
             return P2P_OK;
         if (shift > 0)
-            shift *= 10;
+            shift *= SHIFT_GROWTH;
         else
-            shift = largest > 0 ? 1e-12 * largest : p2p_vec_norm2(view(s->dim, s->g));
+            shift = largest > 0 ? FIRST_SHIFT * largest : p2p_vec_norm2(view(s->dim, s->g));
     }
     return p2p_fail(P2P_EDIVERGED, "no shift makes the Hessian positive definite: the problem has no minimum here");
 }
@@ -91,7 +100,7 @@ static p2p_status
 conjugate_step(const smooth_search *s)
 {
     const size_t d = s->dim;
-    const double norm = p2p_vec_norm2(view(d, s->g)), goal = norm * fmin(0.1, sqrt(norm));
+    const double norm = p2p_vec_norm2(view(d, s->g)), goal = norm * fmin(FORCING_MAX, sqrt(norm));
     double rr = norm * norm;
 
     p2p_vec_zero(vec(d, s->step));
@@ -169,7 +178,7 @@ run(smooth_search *s)
             break;
         norm = p2p_vec_norm2(view(s->dim, s->g));
     }
-    if (norm > 1e-8 * fmax(start, 1) && !p2pi_solver_at_limit(s->progress, norm))
+    if (norm > ACCEPTED_GRADIENT * fmax(start, 1) && !p2pi_solver_at_limit(s->progress, norm))
         return p2p_fail(P2P_EDIVERGED, "problem \"%s\": no minimum found: the gradient's norm is still %.3g",
                         p2p_problem_spec(s->mean->parts[0]), norm);
     return P2P_OK;

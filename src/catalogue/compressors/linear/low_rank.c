@@ -30,7 +30,7 @@ choose_shape(p2pi_low_rank *self, const p2pi_low_rank_param *o)
 }
 
 static void
-take_memory(p2pi_low_rank *self, const p2pi_codec *c, p2pi_arena *arena)
+allocate_buffers(p2pi_low_rank *self, const p2pi_codec *c, p2pi_arena *arena)
 {
     const size_t entries = self->rows * self->cols, size = p2p_dtype_size(c->shape.type);
 
@@ -70,7 +70,7 @@ p2pi_low_rank_open(p2pi_codec *c, p2pi_arena *arena, const p2pi_low_rank_vt *vt)
     self->whole = self->factors.count >= d;
     c->info.bound = (factors > dense ? factors : dense) + P2PI_BITS_SPARE;
     c->info.constants.traits = P2P_STATEFUL | (self->memory == P2PI_MEMORY_NONE ? P2P_ADAPTIVE : 0);
-    take_memory(self, c, arena);
+    allocate_buffers(self, c, arena);
     if (self->memory != P2PI_MEMORY_NONE)
         p2pi_keep_state(c, "e", self->v);
     return self;

@@ -47,6 +47,10 @@ typedef struct {
 /* Signs and orders are random, so branches on them would be slow. */
 static const double sign_of[2] = { -1, 1 };
 
+/*
+ * Draw each entry's column and sign in every row, packed as 2 column + sign bit, unless the random stream is
+ * unchanged.
+ */
 static void
 build(p2pi_projection *self, const p2p_env *env)
 {

@@ -92,7 +92,7 @@ sym_rank_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t le
 }
 
 static p2p_status
-take_memory(spectrum *self, p2pi_arena *arena)
+allocate_buffers(spectrum *self, p2pi_arena *arena)
 {
     const p2p_status st = p2pi_dense_eigenvectors_work(self->side, &self->lwork);
 
@@ -121,7 +121,7 @@ sym_rank_open(p2pi_codec *c, p2pi_arena *arena)
     self->clean = p2pi_take_vector(c, arena);
     p2pi_contractive(&c->info.constants, (double)self->rank / (double)self->side);
     c->info.constants.bits_nominal = 8 * (double)p2pi_real_bytes(self->frame.head.real) * (double)self->frame.count;
-    return take_memory(self, arena);
+    return allocate_buffers(self, arena);
 }
 
 static const p2pi_scheme sym_rank_scheme = { .encode = sym_rank_encode, .decode = sym_rank_decode };

@@ -75,6 +75,7 @@ ranked(sampling *w, size_t rank)
     return least;
 }
 
+/* Estimate the k-th largest magnitude from a strided sample, whose start is chosen by the uniform variate u. */
 static double
 sampled_threshold(sampling *w, p2p_view x, double u)
 {

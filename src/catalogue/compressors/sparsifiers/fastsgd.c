@@ -161,8 +161,9 @@ large_entries(logarithms *w, p2p_view x, int64_t tau)
     return p2p_view_of(p2pi_subvector(w->x, 0, n));
 }
 
+/* Drop the entries whose exponent exceeds tau, and choose how to code the exponents and indices of the rest. */
 static content
-choose(logarithms *w, p2p_view large, int64_t tau)
+plan_message(logarithms *w, p2p_view large, int64_t tau)
 {
     content m = { .count = 0, .least = 0, .width = 0, .classes = { 0 } };
     int64_t least = INT32_MAX, most = INT32_MIN;
@@ -237,7 +238,7 @@ fastsgd_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size
     (void)env;
     if (p2pi_scan(large) != 0)
         return p2pi_clean_input(x, w->x); /* fails and names the entry */
-    m = choose(w, large, tau);
+    m = plan_message(w, large, tau);
     memcpy(&base, &w->base, sizeof base);
     p2pi_write_uint(&head, x.dim, 4);
     p2pi_write_uint(&head, m.count, 4);

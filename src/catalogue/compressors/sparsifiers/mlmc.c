@@ -140,6 +140,10 @@ draw_block(const ranked_blocks *w, double sum, double u)
     return last;
 }
 
+/*
+ * Radix-sort the entries by magnitude, and draw one block of that order. The factor is the inverse of the block's
+ * probability, which makes the result unbiased.
+ */
 static size_t
 blocks_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
 {

@@ -106,7 +106,10 @@ gamma_quantile(p2p_view x, double mean, double l)
     return fmax(0, mean / alpha * (l - p2pi_os_log_gamma(alpha)));
 }
 
-/* The exponential distribution is used if the variance is only a rounding error. */
+/*
+ * Returns the upper exp(-l)-quantile of the distribution fitted to the excess. The exponential distribution is used
+ * if the variance is only a rounding error.
+ */
 static double
 fitted_quantile(p2pi_excess e, bool pareto, double l)
 {
@@ -190,7 +193,7 @@ turned(double m, double *direction, double top)
 }
 
 static void
-adapt(fitting *w, const sidco_param *o, double ratio)
+adapt_stage_count(fitting *w, const sidco_param *o, double ratio)
 {
     double *c = w->control, top, far;
 
@@ -235,7 +238,7 @@ pick_by_all(fitting *w, const sidco_param *o, p2p_view x, uint32_t *index)
     const size_t n = pick_above(w, rest, eta, index);
 
     if (!isnan(eta))
-        adapt(w, o, (double)n / (double)x.dim / w->share);
+        adapt_stage_count(w, o, (double)n / (double)x.dim / w->share);
     return n;
 }
 
@@ -264,7 +267,7 @@ pick_by_sample(fitting *w, const sidco_param *o, p2p_view x, uint32_t *index)
         eta = collect_by_sample(w, o, x, share *= MARGIN, index);
     eta = last_threshold(p2p_view_of(w->tail), o, eta, k);
     if (isfinite(eta))
-        adapt(w, o, ratio);
+        adapt_stage_count(w, o, ratio);
     return pick_above(w, p2p_view_of(w->tail), eta, index);
 }
 

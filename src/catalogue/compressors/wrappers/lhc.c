@@ -72,7 +72,7 @@ is_shorter(const p2pi_lhc *w, size_t rows)
 }
 
 static p2p_status
-take_memory(p2pi_lhc *w, const p2pi_codec *c, p2pi_arena *arena)
+allocate_buffers(p2pi_lhc *w, const p2pi_codec *c, p2pi_arena *arena)
 {
     const size_t d = c->shape.dim;
     size_t cells = plain_bytes(w) / cell_bytes(w);
@@ -109,7 +109,7 @@ lhc_open(p2pi_codec *c, p2pi_arena *arena)
         rows_for(w, fmin((double)d, (double)most_entries(c->operand[0]) * (double)c->shape.nodes) + P2PI_LHC_SLACK);
     w->rows = is_shorter(w, w->rows) ? w->rows : 0;
     w->tables = p2pi_lhc_tables(w, w->rows, 0);
-    P2P_TRY(take_memory(w, c, arena));
+    P2P_TRY(allocate_buffers(w, c, arena));
     p2pi_inherit_info(c);
     c->info.bound =
         1 + 2 * P2PI_VARINT_MAX + 1 + 2 + p2pi_index_bound(d, d, P2PI_INDEX_AUTO) + plain_bytes(w) + P2PI_BITS_SPARE;

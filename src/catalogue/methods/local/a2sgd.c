@@ -14,6 +14,9 @@
  */
 #include "core/method/parallel/optimiser.h"
 
+/* The relative distance of a model from the mean above which the user is warned. */
+static const double SPREAD_MAX = 0.1;
+
 enum { PER_MODEL, PER_LAYER };
 
 typedef struct {
@@ -86,11 +89,11 @@ send_model(void *instance, p2p_context *m)
 
 /* Only node 0 warns. */
 static void
-watch_spread(a2sgd *self, p2p_context *m, p2p_view mean)
+warn_if_models_differ(a2sgd *self, p2p_context *m, p2p_view mean)
 {
     const double spread = p2p_vec_distance(p2p_view_of(m->x), mean), size = p2p_vec_norm2(mean);
 
-    if (m->setting->rank != 0 || self->warned || !(spread > 0.1 * size))
+    if (m->setting->rank != 0 || self->warned || !(spread > SPREAD_MAX * size))
         return;
     self->warned = true;
     p2p_warn(m,
@@ -108,7 +111,7 @@ receive_model(void *instance, p2p_context *m)
     if (syncs(self, m)) {
         P2P_TRY(p2p_receive(m, self->models, mean));
         if (self->sync > 1)
-            watch_spread(self, m, p2p_view_of(mean));
+            warn_if_models_differ(self, m, p2p_view_of(mean));
         p2p_vec_copy(m->x, p2p_view_of(mean));
     }
     return P2P_OK;

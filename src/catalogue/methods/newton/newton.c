@@ -22,6 +22,9 @@
 
 #include <float.h>
 
+/* Convergence counts as fast while each gradient norm is at most this fraction of the previous one. */
+static const double FAST_DECREASE = 0.7;
+
 typedef struct {
     p2pi_newton n;
     double norm; /* of the previous mean gradient; 0 after option=auto has changed to 2 */
@@ -41,7 +44,7 @@ static int64_t
 choose_option(newton *self)
 {
     const double norm = p2p_vec_norm2(p2p_view_of(self->n.base.out));
-    const bool fast = self->n.mu > 0 && norm <= 0.7 * self->norm;
+    const bool fast = self->n.mu > 0 && norm <= FAST_DECREASE * self->norm;
 
     if (self->n.option != P2P_AUTO_INT)
         return self->n.option;

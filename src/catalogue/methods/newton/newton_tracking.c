@@ -16,6 +16,13 @@
 #include "catalogue/methods/newton/common_scale.h"
 #include "catalogue/methods/newton/trust_region.h"
 
+/* hops=auto aims to reduce the disagreement between the nodes by this factor. */
+static const double MIXING_TARGET = 0.02;
+/* Below this mixing rate, one hop counts as an exact mean. */
+static const double EXACT_RATE = 1e-6;
+/* Compression errors up to which a compressor counts as fine, and as lossless. */
+static const double FINE_ERROR = 1e-3, LOSSLESS_ERROR = 1e-12;
+
 enum { DIM_MAX = 4096, HOPS_MAX = 80 };
 
 typedef struct {
@@ -143,12 +150,12 @@ receive_hop(void *instance, p2p_context *m)
 static void
 choose_mixing(newton_tracking *self, p2p_context *m, double error)
 {
-    const bool same_update = self->x.rho < 1e-6 && p2p_is_auto(self->gossip) && error < 1e-3;
+    const bool same_update = self->x.rho < EXACT_RATE && p2p_is_auto(self->gossip) && error < FINE_ERROR;
 
     if (self->hops == P2P_AUTO_INT)
-        for (self->hops = 1; self->hops < HOPS_MAX && p2pi_chebyshev_rate(&self->x, self->hops) > 0.02;)
+        for (self->hops = 1; self->hops < HOPS_MAX && p2pi_chebyshev_rate(&self->x, self->hops) > MIXING_TARGET;)
             self->hops++;
-    self->lossy = error > 1e-12;
+    self->lossy = error > LOSSLESS_ERROR;
     if (self->lossy)
         p2pi_if_auto(&self->gossip, (1 - fmin(error, 0.999)) / fmax(1, m->setting->beta));
     if (!p2p_is_auto(self->gossip)) {

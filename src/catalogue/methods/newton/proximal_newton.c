@@ -21,6 +21,11 @@
 #include <stdbool.h>
 #include <string.h>
 
+/* The first damping, and the least one after a poor step, relative to the scale in adapt_damping. */
+static const double FIRST_DAMPING = 1e-3, RAISED_DAMPING_MIN = 1e-8;
+/* The Levenberg-Marquardt rule: the damping changes by this factor if the gain ratio is poor or good. */
+static const double DAMPING_FACTOR = 10, POOR_RATIO = 0.25, GOOD_RATIO = 0.75;
+
 enum { DIM_MAX = 1024, INNER_MAX = 20000, INNER_MIN = 200 };
 static const double inner_products = 1e8; /* multiplications for one trial point */
 static const double invisible = 1e-13;    /* a smaller relative change of F may be a rounding error */
@@ -307,11 +312,11 @@ adapt_damping(proximal_newton *self, double ratio, double largest)
     const double scale = fmax(fmax(largest, gradient_norm(self)), 1e-100);
 
     if (self->damping == 0)
-        self->damping = 1e-3 * scale;
-    else if (ratio < 0.25)
-        self->damping = fmax(10 * self->damping, 1e-8 * scale);
-    else if (ratio > 0.75)
-        self->damping = fmax(self->damping / 10, DBL_EPSILON * (largest > 0 ? largest : scale));
+        self->damping = FIRST_DAMPING * scale;
+    else if (ratio < POOR_RATIO)
+        self->damping = fmax(DAMPING_FACTOR * self->damping, RAISED_DAMPING_MIN * scale);
+    else if (ratio > GOOD_RATIO)
+        self->damping = fmax(self->damping / DAMPING_FACTOR, DBL_EPSILON * (largest > 0 ? largest : scale));
 }
 
 static p2p_status

@@ -9,6 +9,17 @@
 #include <math.h>
 #include <string.h>
 
+/* The first radius, as a multiple of |g|. */
+static const double FIRST_RADIUS = 100;
+/* The radius is at least |g| / (SAFE_DIVISOR dim). */
+static const double SAFE_DIVISOR = 32;
+/* Factors of the radius after an overshoot, before LATE_ROUND and from then on. */
+static const double EARLY_SHRINK = 0.5, LATE_SHRINK = 0.3;
+/* Relative increase of the diagonal of H, in single and double precision. */
+static const double JITTER_F32 = 1e-5, JITTER_F64 = 1e-9;
+/* The search for the shift starts at the previous one divided by SHIFT_DECAY, but not below SHIFT_MIN. */
+static const double SHIFT_DECAY = 16, SHIFT_MIN = 1e-12;
+
 enum { LATE_ROUND = 100 };
 
 p2p_status
@@ -34,11 +45,11 @@ static double
 next_radius(const p2pi_trust_region *self, uint32_t round, p2p_view g)
 {
     const p2p_view last = p2p_view_of(self->last);
-    const double safe = p2p_vec_norm2(g) / (32 * (double)g.dim), slope = p2p_vec_dot(g, last);
-    const double shrink = round < LATE_ROUND ? 0.5 : 0.3, grow = slope < self->slope / 2 ? 1 : 2;
+    const double safe = p2p_vec_norm2(g) / (SAFE_DIVISOR * (double)g.dim), slope = p2p_vec_dot(g, last);
+    const double shrink = round < LATE_ROUND ? EARLY_SHRINK : LATE_SHRINK, grow = slope < self->slope / 2 ? 1 : 2;
 
     if (self->shift == 0)
-        return 100 * p2p_vec_norm2(g);
+        return FIRST_RADIUS * p2p_vec_norm2(g);
     return fmax(safe, p2p_vec_norm2(last) * (slope < 0 ? shrink : grow));
 }
 
@@ -46,7 +57,7 @@ next_radius(const p2pi_trust_region *self, uint32_t round, p2p_view g)
 static double
 solve_shifted(p2pi_trust_region *self, p2p_view g, double shift)
 {
-    const double diagonal = 1 + (g.type == P2P_F32 ? 1e-5 : 1e-9);
+    const double diagonal = 1 + (g.type == P2P_F32 ? JITTER_F32 : JITTER_F64);
     const p2p_vec direction = { self->direction, g.dim, P2P_F64 };
     const size_t d = g.dim;
 
@@ -69,7 +80,7 @@ p2pi_trust_region_solve(p2pi_trust_region *self, uint32_t round, p2p_view H, p2p
     bool definite = true;
 
     p2p_symmetric_unpack(g.dim, H, self->matrix);
-    self->shift = fmax(self->shift / 16, 1e-12);
+    self->shift = fmax(self->shift / SHIFT_DECAY, SHIFT_MIN);
     while (!((length = solve_shifted(self, p2p_view_of(g), self->shift)) <= 2 * radius) || !definite) {
         definite = isfinite(length);
         if (!isfinite(self->shift *= 2))

@@ -7,6 +7,9 @@
 #include <math.h>
 #include <string.h>
 
+/* The compression error from which a compressor counts as coarse. */
+static const double COARSE_ERROR = 0.1;
+
 /* ---- a round */
 
 void
@@ -62,7 +65,8 @@ step_share(const p2pi_two_levels *self, p2p_context *m, const char *compressor)
     const p2p_compressor_constants *c;
     double error, kept;
 
-    if (!(m->setting->smoothness > 0) || p2p_constants(m, compressor, 0, &c, &error) != P2P_OK || error < 0.1)
+    if (!(m->setting->smoothness > 0) || p2p_constants(m, compressor, 0, &c, &error) != P2P_OK ||
+        error < COARSE_ERROR)
         return 1;
     kept = c->traits & P2P_UNBIASED ? 1 / (1 + error) : pow(fmax(1 - error, 0.05), 2);
     return kept * undamped / (double)self->tau;

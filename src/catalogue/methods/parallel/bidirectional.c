@@ -114,7 +114,10 @@ use_constants_of_paper(dore *self, p2p_context *m)
     return P2P_OK;
 }
 
-/* With eta = 0 this is artemis. e also enters the gradient, so it shrinks if (eta + step L)^2 variance < 1. */
+/*
+ * Returns the step size times L. With eta = 0 this is artemis. e also enters the gradient, so it shrinks if (eta +
+ * step L)^2 variance < 1.
+ */
 static double
 choose_dore(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {

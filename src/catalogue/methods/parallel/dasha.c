@@ -100,7 +100,10 @@ change_send(void *instance, p2p_context *m)
 
 /* ---- automatic parameters */
 
-/* The bounds are for a minibatch of one sample that has the smoothness constant of its node. */
+/*
+ * Set the automatic options, and return the step size times L. The bounds are for a minibatch of one sample that has
+ * the smoothness constant of its node.
+ */
 static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {

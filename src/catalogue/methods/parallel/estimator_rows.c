@@ -14,6 +14,7 @@
 
 /* ---- means of compressed gradients */
 
+/* Returns the step size times L, which falls with the relative variance of the mean message. */
 static double
 choose_dqsgd(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {
@@ -125,6 +126,7 @@ scaled_error(errors e, double a)
     return fmin(bias * bias + a * a * e.variance, total * total);
 }
 
+/* Returns the factor in [0, 1] that minimises scaled_error. */
 static double
 best_scale(errors e)
 {
@@ -133,7 +135,11 @@ best_scale(errors e)
     return scaled_error(e, 1) < scaled_error(e, a) ? 1 : a;
 }
 
-/* lam is the best factor for one message, and nu for their mean. */
+/*
+ * Returns the step size times L from the analysis of Condat et al.: 1 / (1 + sqrt(r_av / r) / s), with s = sqrt((1 +
+ * r) / (2 r)) - 1. r is the scaled error of one message, and r_av that of the mean. lam is the best factor for one
+ * message, and nu for their mean.
+ */
 static double
 choose_ef_bv(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {

@@ -84,8 +84,9 @@ difference_receive(void *instance, p2p_context *m)
 /* ---- automatic parameters */
 
 /*
- * The theorem for linear convergence has a factor 2, which the theorem for nonconvex problems lacks. vr-marina
- * assumes that each sample has the smoothness constant of its node.
+ * Set the automatic options, and return the step size times L. The theorem for linear convergence has a factor 2,
+ * which the theorem for nonconvex problems lacks. vr-marina assumes that each sample has the smoothness constant of
+ * its node.
  */
 static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)

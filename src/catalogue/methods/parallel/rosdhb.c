@@ -54,6 +54,7 @@ masked_receive(void *instance, p2p_context *m)
 
 /* ---- automatic parameters */
 
+/* Returns the step size times L, which is the fraction of entries sent. */
 static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {

@@ -102,7 +102,10 @@ p2pi_aware_agreed(void *instance, p2p_context *m)
 
 /* ---- rows; adiana+ is in accelerated.c */
 
-/* Exact gradients allow diana 2 / (L + mu) in the place of 1 / L: Horvath et al., arXiv:1904.05115. */
+/*
+ * Returns the step size times L. Exact gradients allow diana 2 / (L + mu) in the place of 1 / L: Horvath et al.,
+ * arXiv:1904.05115.
+ */
 static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {

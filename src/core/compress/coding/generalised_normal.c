@@ -106,6 +106,7 @@ p2pi_gennorm_of(p2pi_gennorm_wire wire)
 
 /* ---- the regularised lower incomplete gamma function */
 
+/* Returns the lower incomplete gamma function divided by x^a exp(-x), from its power series. */
 static double
 by_series(double a, double x)
 {

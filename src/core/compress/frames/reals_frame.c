@@ -82,6 +82,7 @@ p2pi_target_scatter(const p2pi_target *t, const uint32_t *index, p2p_vec values)
         p2pi_scatter(t->y, index, p2p_view_of(values));
 }
 
+/* Write the reals without a frame header, for a collective that sums them over the nodes. */
 p2p_status
 p2pi_reals_stage_write(p2pi_real real, p2p_view values, uint8_t *buf)
 {

@@ -99,6 +99,7 @@ pack_fixed(uint8_t *at, const uint32_t *symbol, size_t n, unsigned width)
     return p2pi_bits_end(&w);
 }
 
+/* Eight symbols occupy exactly `width` bytes, so widths from 9 to 15 are unpacked eight at a time from two words. */
 P2PI_CLONES static void
 unpack_fixed(const uint8_t *bytes, size_t len, size_t n, unsigned width, uint32_t *symbol)
 {

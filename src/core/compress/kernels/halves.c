@@ -25,6 +25,10 @@ to_bfloat16(__m256i bits, __m256i magnitude)
     return _mm256_srli_epi32(_mm256_add_epi32(_mm256_add_epi32(clean, odd), _mm256_set1_epi32(0x7FFF)), 16);
 }
 
+/*
+ * Convert floats to binary16 or bfloat16. Returns false if a result is not finite. `most` is the bit pattern of the
+ * largest float that does not round to infinity.
+ */
 AVX2 static bool
 store(bool f16, size_t n, const float *x, uint8_t *bytes)
 {

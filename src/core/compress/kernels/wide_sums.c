@@ -8,9 +8,18 @@
 
 #include <string.h>
 
-/* The exponent field of a float is the logarithm, 127 more; 2^16 is exact. No sum reaches 2^32. */
+/* Indices of the sums of one chunk. There are three sums of quotients. */
+enum { LARGEST = 0, SUM = 1, QUOTIENTS = 2, LOGARITHMS = 5, SUMS = 6 };
+/* The layout of an IEEE 754 float. */
+enum { FRACTION_BITS = 23, EXPONENT_BIAS = 127 };
+
+/*
+ * Sum what the lengths of the competing codes depend on: the quotients of three consecutive Rice parameters, and
+ * floor(log2(v + 1)), which is read from the exponent of a float. Symbols are below 2^16, so the conversion is exact
+ * and no sum of a chunk overflows.
+ */
 P2PI_CLONES static void
-add_wide(uint32_t part[6], unsigned parameter, const uint32_t *symbol, size_t n)
+sum_chunk(uint32_t part[SUMS], unsigned parameter, const uint32_t *symbol, size_t n)
 {
     uint32_t largest = 0, sum = 0, first = 0, second = 0, third = 0, exponents = 0;
 
@@ -24,21 +33,22 @@ add_wide(uint32_t part[6], unsigned parameter, const uint32_t *symbol, size_t n)
         first += v >> parameter;
         second += v >> (parameter + 1);
         third += v >> (parameter + 2);
-        exponents += bits >> 23;
+        exponents += bits >> FRACTION_BITS;
     }
-    memcpy(part, (uint32_t[]){ largest, sum, first, second, third, exponents - 127 * (uint32_t)n }, 6 * sizeof *part);
+    memcpy(part, (uint32_t[]){ largest, sum, first, second, third, exponents - EXPONENT_BIAS * (uint32_t)n },
+           SUMS * sizeof *part);
 }
 
 void
 p2pi_wide_sums_add(p2pi_wide_sums *s, const uint32_t *symbol, size_t n)
 {
-    uint32_t part[6];
+    uint32_t part[SUMS];
 
-    add_wide(part, s->parameter, symbol, n);
+    sum_chunk(part, s->parameter, symbol, n);
     s->n += n;
-    s->largest = part[0] > s->largest ? part[0] : s->largest;
-    s->sum += part[1];
+    s->largest = part[LARGEST] > s->largest ? part[LARGEST] : s->largest;
+    s->sum += part[SUM];
     for (int i = 0; i < 3; i++)
-        s->shifted[i] += part[2 + i];
-    s->logarithms += part[5];
+        s->shifted[i] += part[QUOTIENTS + i];
+    s->logarithms += part[LOGARITHMS];
 }

@@ -177,6 +177,7 @@ end_absence(p2p_absence *absence, const p2pi_node_state *node, const p2pi_absenc
     return absence->until != P2P_STILL_ABSENT;
 }
 
+/* Make the list match the final result, so that a node that failed after contributing is not reported as absent. */
 void
 p2pi_absences_settle(p2pi_absences *self, const p2pi_node_state *node, const p2pi_absences *earlier,
                      const uint8_t *missing)

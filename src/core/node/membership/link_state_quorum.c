@@ -43,6 +43,7 @@ p2pi_link_state_quorum_add(p2pi_link_state_quorum *self, const p2pi_node_state *
     return false;
 }
 
+/* Remove the claims that an accepted update replaces. */
 void
 p2pi_link_state_quorum_settle(p2pi_link_state_quorum *self, const p2pi_edge *update)
 {

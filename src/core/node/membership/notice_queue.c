@@ -133,6 +133,7 @@ find_open(const p2pi_notice_queue *self, size_t i, const p2pi_notice *notice)
     return NULL;
 }
 
+/* Stop sending a notice to a neighbour that has acknowledged it or does not need it. */
 void
 p2pi_notice_queue_settle(p2pi_notice_queue *self, size_t i, const p2pi_notice *notice)
 {

@@ -256,6 +256,7 @@ p2pi_checkpoint_load(const p2pi_checkpoint *self, const char *path, uint32_t *ro
     return st;
 }
 
+/* Validate a file and get its round, without loading its parts. */
 p2p_status
 p2pi_checkpoint_look(const p2pi_checkpoint *self, const char *path, uint32_t *round)
 {

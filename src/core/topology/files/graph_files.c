@@ -16,6 +16,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* Absolute tolerances for a row sum of 1, and for w_ij = w_ji. */
+static const double ROW_SUM_TOLERANCE = 1e-6, SYMMETRY_TOLERANCE = 1e-12;
+
 static const size_t FILE_MAX = (size_t)1 << 30;
 
 static double
@@ -39,7 +42,7 @@ is_adjacency(const p2p_array *a)
             return false;
         for (size_t j = 0; j < a->cols; j++)
             sum += entry(a, i, j);
-        stochastic &= fabs(sum - 1) <= 1e-6;
+        stochastic &= fabs(sum - 1) <= ROW_SUM_TOLERANCE;
     }
     return !stochastic || a->rows == 2;
 }
@@ -69,7 +72,7 @@ take_matrix(p2pi_edges *out, const p2p_array *a)
         for (size_t j = i; j < a->cols; j++) {
             double w = entry(a, i, j), back = entry(a, j, i);
 
-            if (!(fabs(w - back) <= 1e-12))
+            if (!(fabs(w - back) <= SYMMETRY_TOLERANCE))
                 return p2p_fail(P2P_EINVAL,
                                 "%s: row %zu, column %zu is %.15g, but row %zu, column %zu is %.15g; W must be "
                                 "symmetric",
