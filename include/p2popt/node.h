@@ -365,7 +365,7 @@ typedef struct {
  * It calls no callback, except `on_withdraw` after an error.
  *
  * If the host name of the endpoint does not resolve yet, the node keeps trying once it runs, for up to
- * `connect-timeout`; see p2popt-node(1).
+ * `connect-timeout`; see p2popt-swarm(5).
  *
  * @param out receives the node, which the caller frees with p2p_node_destroy.
  * @return P2P_OK; P2P_EINVAL, P2P_EPARSE or P2P_ENOTSUP if a setting is invalid or unsupported;

@@ -1,6 +1,6 @@
 /*
  * One node of eight sends what no honest node would. The others name it once each, quarantine it, and end at the
- * optimum of their own; what it makes its neighbours hold stays within the bound of p2popt-node(1).
+ * optimum of their own; what it makes its neighbours hold stays within the bound of doc/SECURITY.md.
  */
 #include "processes.h"
 

@@ -32,7 +32,7 @@ PORTS = threading.Lock()  # free_ports is not thread-safe
 NODES = 4
 PARALLEL_EPISODES = 9  # they spend most of their time waiting
 
-# Seconds. A node that has lost all neighbours gives up RECONNECT after return-timeout; see p2popt-swarm(5).
+# Seconds. A node that has lost all neighbours gives up RECONNECT after return-timeout; see p2popt-faults(7).
 ROUND_TIMEOUT, RETURN_TIMEOUT, RECONNECT = 3, 25, 10
 WORK = 45  # allowance for starting and for computing all rounds on a busy machine
 LIMIT = ROUND_TIMEOUT + RETURN_TIMEOUT + RECONNECT + WORK

@@ -1,5 +1,5 @@
 /*
- * Keeps successive runs of a swarm apart with generation numbers (p2popt-swarm(5), RUNS). If an application trains
+ * Keeps successive runs of a swarm apart with generation numbers (see p2popt-faults(7)). If an application trains
  * twice on the same swarm, its second node must not rejoin the first run just because a neighbour is still in it.
  * PROTOCOL.md: "Failure and rejoin". Test: a_node_that_has_left_begins_a_new_run.
  *
