@@ -85,7 +85,7 @@ P2P_API const char *p2p_swarm_former_name(const char *key);
 
 /**
  * Return the number f of Byzantine nodes that the aggregator tolerates; 0 for the mean, or if memory runs out. For an
- * aggregator without an `f` option, it depends on the topology (see p2popt-swarm(5)), and is 1 until that is built.
+ * aggregator without an `f` option, it depends on the topology (p2popt-byzantine(7)), and is 1 until that is built.
  */
 P2P_API size_t p2p_swarm_tolerated(const p2p_swarm *self);
 
