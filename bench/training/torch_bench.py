@@ -146,7 +146,7 @@ def adam_costs():
 
 
 def ten_million():
-    """The setting of "A slow line" in p2popt-neural-networks(7)."""
+    """The setting of "Low bandwidth" in p2popt-neural-networks(7)."""
     bits = torch_adam.costs("gossip", *((16, 16) if QUICK else (1485, 128)), every=16)[-1]
     row("gossip, every=16, sent in a step", "10M parameters", bits * 10**7 / 8000, "kB")
 

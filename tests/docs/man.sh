@@ -110,9 +110,10 @@ sed -n 's/^    X(\(P2P_[A-Z]*\), *\(-\{0,1\}[0-9]*\), *"\(.*\)").*/.It Dv \1 Ta 
     "$SRCDIR/include/p2popt/status.h" >statuses
 sed -n '/^\.Sh ERRORS/,$p' "$man/libp2popt.3" | grep '^\.It Dv P2P_' | diff statuses - >out 2>&1
 result $? "libp2popt(3) has the list of statuses"
-for example in examples/embed.c examples/constraint.c examples/game.c examples/listen.c; do
-    "$helpers/extract-code" "$man/libp2popt.3" $example | diff "$SRCDIR/$example" - >out 2>&1
-    result $? "libp2popt(3) has $example, which is compiled and run by another test"
+for pair in libp2popt.3:embed.c libp2popt-node.3:listen.c p2popt-vi.7:constraint.c p2popt-vi.7:game.c; do
+    name=${pair%:*} example=examples/${pair#*:}
+    "$helpers/extract-code" "$man/$name" "$example" | diff "$SRCDIR/$example" - >out 2>&1
+    result $? "$name has $example, which is compiled and run by another test"
 done
 "$helpers/extract-code" "$man/p2popt-coupled.7" examples/localise.c | diff "$SRCDIR/examples/localise.c" - >out 2>&1
 result $? "p2popt-coupled(7) has examples/localise.c, which is compiled and run by another test"

@@ -6,8 +6,8 @@
 #include <string.h>
 
 /*
- * The section "Options" of p2popt(1) has this table. The other names are those of PyTorch, Flower and the papers, or
- * former names.
+ * The other names are those of PyTorch, Flower and the papers, which ALIASES in p2popt-list(1) lists, or former
+ * names, which are in NEWS.
  */
 static const option_names table[] = {
     { "aggregator", 0, { "aggregation" } },

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
-/* A common name must mean exactly the member. The section "Specs" of p2popt(1) has this table. */
+/* A common name must mean exactly the member. The section ALIASES of p2popt-list(1) has this table. */
 static const struct {
     const char *family, *name, *common;
 } table[] = {
