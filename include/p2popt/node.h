@@ -247,7 +247,7 @@ typedef struct {
      * start a later run from this solution.
      */
     p2p_view prices, warm_start;
-    /** In the final report: the sorted ranks of the nodes whose data the result excludes; see p2popt-verdict(7). */
+    /** In the final report: the sorted ranks of the nodes whose data the result excludes; see p2popt-faults(7). */
     const uint32_t *missing;
     size_t missing_count;
     const struct p2p_report_details *details; /* reserved for the commands and Python */

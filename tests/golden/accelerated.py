@@ -150,7 +150,7 @@ def top_entries(M, k):
 
 
 def newton_tracking(graph, f, x, k=None, gossip=None):
-    """As defined in p2popt-methods(7). k: of the compressor topk."""
+    """As defined in p2popt-methods-gossip(7). k: of the compressor topk."""
     (n, d), hops = x.shape, next(h for h in itertools.count(1) if graph.c1 ** h <= 0.02)
     mix, packed, regions = graph.mixing(hops), d * (d + 1) // 2, [TrustRegion() for _ in x]
     unit = np.einsum("ndd->nd", f.bounds).max(0) ** -0.5

@@ -147,7 +147,7 @@ make_problems(void)
 
 /* ---- the run */
 
-/* A robust minimisation only claims a small excess loss relative to the spread; see p2popt-verdict(7). */
+/* A robust minimisation only claims a small excess loss relative to the spread; see p2popt-byzantine(7). */
 static void
 measure_error(const p2p_report *report)
 {

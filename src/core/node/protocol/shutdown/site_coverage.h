@@ -1,6 +1,6 @@
 /*
  * Determines which sites' data the result excludes. A run continues when sites fail, so the verdict must name them
- * (p2popt-verdict(7)). A check that ends the run lists them itself; otherwise they are derived from the recorded
+ * (p2popt-faults(7)). A check that ends the run lists them itself; otherwise they are derived from the recorded
  * absences and the number of rounds that each site missed (membership/round_count.h).
  */
 #ifndef P2PI_SITE_COVERAGE_H
