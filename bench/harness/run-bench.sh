@@ -2,7 +2,7 @@
 # Runs the bench programs of a build folder, prints a table and writes results.json beside them.
 # Usage: run-bench.sh [--quick] [PART...], in the build folder. With --quick, the sizes are tiny and the numbers useless.
 usual='engine sim overlap compressors alternatives memory aggregators gradients kernels'
-others='calls coarse convergence faults floods gossip language large link networks overhead peers regression restart robust robust-cost robust-sgd sgd sizes strangers torch worst'
+others='advice calls coarse convergence faults floods gossip language large link networks overhead peers regression restart robust robust-cost robust-sgd sgd sizes strangers torch worst'
 tree=$(cd "$(dirname "$0")/../.." && pwd)
 quick=
 [ "${1-}" != --quick ] || { quick=$1 && shift; }
@@ -22,6 +22,7 @@ python_bench() {
 
 measure() {
     case $1 in
+    advice) python_bench methods/compressor_advice.py ./p2popt $quick ;;
     aggregators) bench/aggregator_bench ${quick:+20 1000} ;;
     alternatives) python_bench kernels/alternatives.py ${quick:+64} ;;
     calls) python_bench problems/calls.py ${quick:+mean/3x4 logistic/20x8} ;;
