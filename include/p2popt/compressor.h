@@ -1,6 +1,7 @@
 /*
  * Compressors, which encode a vector as bytes by quantisation, sparsification or other means. C(x) denotes the result
- * of encoding and then decoding x. p2popt-compressors(7) gives the definition and source of each compressor.
+ * of encoding and then decoding x. p2popt-compressors(7) and p2popt-compressors-extra(7) give the definition and
+ * source of each compressor.
  */
 #ifndef P2POPT_COMPRESSOR_H
 #define P2POPT_COMPRESSOR_H

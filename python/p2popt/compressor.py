@@ -1,4 +1,4 @@
-"""Compression of NumPy arrays without a swarm. p2popt-compressors(7) lists the compressors and their sources."""
+"""Compression of NumPy arrays without a swarm; see p2popt-compressors(7) and p2popt-compressors-extra(7)."""
 
 from typing import Any
 
