@@ -400,3 +400,36 @@ def test_the_power_flow_example_agrees_with_scipy_over_tcp(node_files):
         for result in first.result(), second.result(), third.result():
             assert result.success and result.nit < 1000
             assert_allclose(result.x, expected.x, rtol=1e-3, atol=1e-4)
+
+
+def solve_in_f32(operator, dim, **settings):
+    """Solves a VI on two nodes whose mean operator is `operator`."""
+    shares = [lambda z, weight=weight: weight * operator(z) for weight in (0.7, 1.3)]
+    return p2popt.solve_vi(shares, np.zeros(dim), dtype="f32", **settings)
+
+
+def test_a_saturating_operator_passes_the_test_of_its_flattest_direction():
+    """Five equations leave three of eight directions to a weak Huber loss, whose slope saturates near the solution.
+    A line through samples along such a direction has an intercept, although the operator vanishes at the solution."""
+    rng = np.random.default_rng(4)
+    B, centre = rng.normal(size=(5, 8)) * np.logspace(0, -1, 5)[:, None], rng.normal(3, 1, 8)
+    C, y = rng.normal(size=(10, 8)), rng.normal(size=10) * 3
+
+    def operator(z):
+        return B.T @ (B @ (z - centre)) + 0.1 * C.T @ (0.1 * np.clip(C @ (z - centre) - y, -0.1, 0.1))
+
+    result = solve_in_f32(operator, 8, rounds=4000)
+    assert result.success
+    np.testing.assert_allclose(result.x, optimize.root(operator, result.x.astype(float), method="lm").x, atol=1e-2)
+
+
+def test_a_round_limit_during_the_test_of_a_newton_point_keeps_the_point():
+    """The multipliers of a balanced transport problem are not unique, so the root samples their flat direction.
+    Round 100 falls within these samples, when the rounds alone still have an error of about 10 %."""
+    rng = np.random.default_rng(2)
+    flows, costs = rng.integers(5, 30, 12), rng.integers(1, 6, 12)
+    A = np.r_[np.kron(np.eye(3), np.ones(4)), np.kron(np.ones(3), np.eye(4))]  # three sources and four sinks
+    b, bounds = A @ flows, [(0, None)] * 12 + [(None, None)] * 7
+    result = solve_in_f32(lambda z: np.r_[costs + A.T @ z[12:], b - A @ z[:12]], 19, bounds=bounds, rounds=100)
+    np.testing.assert_allclose(A @ result.x[:12], b, rtol=1e-4)
+    assert costs @ result.x[:12] == pytest.approx(optimize.linprog(costs, A_eq=A, b_eq=b).fun, rel=1e-4)

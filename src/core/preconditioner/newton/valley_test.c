@@ -35,6 +35,8 @@ enum { SIGNIFICANCE = 3 };
 static const double NEGLIGIBLE = 5e-3;
 /* So is one within this many times the noise of a sample, which Newton steps or rounded data can leave. */
 static const double NOISE_MARGIN = 1.5;
+/* The fitted force at x counts for at most this many times the measured one. */
+enum { FIT_EXCESS_MAX = 10 };
 
 /* Lengths and forces are those of the attempt's scaled variables. */
 struct p2pi_valley_test {
@@ -160,6 +162,12 @@ p2pi_valley_test_new(p2pi_josephy_newton *attempt, p2p_view start)
     return self;
 }
 
+const double *
+p2pi_valley_test_origin(const p2pi_valley_test *self)
+{
+    return self->x;
+}
+
 /* ---- the force along it */
 
 /* Returns true if x cannot move along -u, because u takes an entry off its bound. */
@@ -206,13 +214,17 @@ fit_line(const double *forces, unsigned count)
     return (line){ intercept, slope, sqrt(variance), sqrt(variance * (1.0 / count + middle * middle / spread)) };
 }
 
-/* The sampling continues while the confidence interval of the force contains the largest harmless one. */
+/*
+ * The sampling continues while the confidence interval of the force contains the largest harmless one. If F is not
+ * linear along u, the line has an intercept even at a solution, so the sample at x itself must show the force too.
+ */
 static void
 judge_samples(const p2pi_valley_test *self)
 {
     const line fit = fit_line(self->forces, self->samples);
     const double curvature = fabs(fit.slope) / length_of_direction(self);
-    const double force = is_blocked(self) ? -fit.intercept : fabs(fit.intercept);
+    const double fitted = is_blocked(self) ? -fit.intercept : fabs(fit.intercept);
+    const double force = fmin(fitted, FIT_EXCESS_MAX * copysign(1, fit.intercept) * self->forces[0]);
     const double negligible = fmax(negligible_force(self), NOISE_MARGIN * fit.noise);
     const double harmless = fmax(negligible, curvature * allowed_error(self) * self->span);
     const double margin = self->samples < SAMPLES_MAX ? SIGNIFICANCE * fit.standard_error : 0;

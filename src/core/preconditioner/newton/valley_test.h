@@ -29,5 +29,7 @@ typedef struct p2pi_valley_test p2pi_valley_test;
 p2pi_valley_test *p2pi_valley_test_new(p2pi_josephy_newton *attempt, p2p_view start);
 /** Continue after p2pi_josephy_newton_take, instead of p2pi_josephy_newton_advance. */
 void p2pi_valley_test_advance(p2pi_valley_test *self);
+/** Returns the point under test. */
+const double *p2pi_valley_test_origin(const p2pi_valley_test *self);
 
 #endif
