@@ -26,7 +26,7 @@ static crowd c;
 static void
 begin(size_t n, const char *const *keys)
 {
-    crowd_prepare(&c, n, "tcp", 1, keys);
+    crowd_prepare(&c, (crowd_setup){ .nodes = n, .scheme = "tcp", .secure = 1 }, keys);
     for (size_t i = 0; i < n; i++)
         c.pause[i] = pace;
 }

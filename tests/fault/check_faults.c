@@ -19,7 +19,7 @@ static crowd c;
 static void
 begin(int secure, const char *const *keys)
 {
-    crowd_prepare(&c, N, "tcp", secure, keys);
+    crowd_prepare(&c, (crowd_setup){ .nodes = N, .scheme = "tcp", .secure = secure }, keys);
     crowd_relay(&c);
     for (size_t i = 0; i < N; i++)
         c.pause[i] = 0.001; /* leaves the machine to others while a fault takes its time */

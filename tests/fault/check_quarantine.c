@@ -79,7 +79,8 @@ suffer(spoil how, int secure)
     const oddity attacker = { .how = how, .from = FROM };
     size_t absences;
 
-    crowd_prepare(&c, N, "tcp", secure, KEYS("rounds=4000000000", "round-timeout=1"));
+    crowd_prepare(&c, (crowd_setup){ .nodes = N, .scheme = "tcp", .secure = secure },
+                  KEYS("rounds=4000000000", "round-timeout=1"));
     for (size_t i = 0; i < N; i++)
         c.pause[i] = 0.001;
     for (size_t i = 0; i < N; i++)
@@ -119,7 +120,7 @@ START_TEST(silent_strangers_delay_no_node)
     static const uint8_t greeting[] = { 0xff, 0, 0, 0, 0, 0, 0, 0, 1, 0x7f, 3 };
     int idle[N][IDLE];
 
-    crowd_prepare(&c, N, "tcp", 1, KEYS("rounds=300"));
+    crowd_prepare(&c, (crowd_setup){ .nodes = N, .scheme = "tcp", .secure = 1 }, KEYS("rounds=300"));
     for (size_t i = 0; i < N; i++)
         for (size_t k = 0; k < IDLE; k++) {
             const struct sockaddr_in to = { .sin_family = AF_INET,
@@ -146,7 +147,7 @@ run_five(const oddity *member)
 {
     static p2p_identity keys[5];
 
-    crowd_prepare(&c, 5, "tcp", 1,
+    crowd_prepare(&c, (crowd_setup){ .nodes = 5, .scheme = "tcp", .secure = 1 },
                   KEYS("topology=complete", "method=robust-gossip", "aggregator=trimmed-mean:f=1", "rounds=24",
                        "round-timeout=3"));
     if (member->how == SPOIL_RECORD)
@@ -176,7 +177,8 @@ END_TEST
 /* Node 1 restarts, so the relay has a hello of an earlier session. If that counted, node 1 would restart twice. */
 START_TEST(a_relay_gains_nothing_from_recordings)
 {
-    crowd_prepare(&c, 4, "tcp", 1, KEYS("rounds=4000000000", "round-timeout=1"));
+    crowd_prepare(&c, (crowd_setup){ .nodes = 4, .scheme = "tcp", .secure = 1 },
+                  KEYS("rounds=4000000000", "round-timeout=1"));
     crowd_relay(&c);
     for (size_t i = 0; i < 4; i++)
         c.pause[i] = 0.001;
@@ -200,7 +202,8 @@ END_TEST
 /* Faults of links are not attacks, so no node is accused. Nor is one if a timeout expires early. */
 START_TEST(honest_nodes_are_not_exposed)
 {
-    crowd_prepare(&c, N, "tcp", 1, KEYS("rounds=4000000000", "round-timeout=0.5"));
+    crowd_prepare(&c, (crowd_setup){ .nodes = N, .scheme = "tcp", .secure = 1 },
+                  KEYS("rounds=4000000000", "round-timeout=0.5"));
     crowd_relay(&c);
     for (size_t i = 0; i < N; i++)
         c.pause[i] = 0.001;

@@ -1,4 +1,10 @@
-/* Swarms of real processes over sockets: equality with the simulator, and failures. */
+/*
+ * Swarms of real processes over sockets: equality with the simulator, and failures.
+ *
+ * The topology is a ring unless a test sets it. With rounds=4000000000, a run lasts until SIGTERM asks a node to stop
+ * the swarm. The limits on the distance from the optimum are empirical, and only confirm that the right problem was
+ * solved.
+ */
 #include "processes.h"
 
 #include <math.h>
@@ -16,23 +22,31 @@ expect_ok(size_t rank)
     ck_with_log(&c.seen, c.status[rank] == P2P_OK, "node %zu: %s", rank, c.message[rank]);
 }
 
-/* All came to this end, after one round, near the optimum of the marked nodes. */
+typedef struct {
+    p2p_end end;
+    double distance;    /* the largest error of an entry */
+    const int *present; /* marks the surviving nodes; NULL: all */
+} expectation;
+
+/* The surviving nodes must have ended for this reason, in the same round, and near the optimum of their own data. */
 static void
-expect(const int *present, p2p_end end, double distance)
+expect(expectation wanted)
 {
+    const int *present = wanted.present;
     size_t first = present && !present[0];
 
     for (size_t i = 0; i < c.n; i++) {
         if (present != NULL && !present[i])
             continue;
         expect_ok(i);
-        ck_with_log(&c.seen, c.seen.end[i] == end, "node %zu ended by %d", i, (int)c.seen.end[i]);
+        ck_with_log(&c.seen, c.seen.end[i] == wanted.end, "node %zu ended by %d", i, (int)c.seen.end[i]);
         ck_with_log(&c.seen, c.seen.round[i] == c.seen.round[first], "node %zu after %u rounds", i, c.seen.round[i]);
-        ck_with_log(&c.seen, distance_of(&c.seen, i, c.n, present) <= distance, "node %zu is %g from the optimum", i,
-                    distance_of(&c.seen, i, c.n, present));
+        ck_with_log(&c.seen, distance_of(&c.seen, i, c.n, present) <= wanted.distance,
+                    "node %zu is %g from the optimum", i, distance_of(&c.seen, i, c.n, present));
     }
 }
 
+/* Without faults a run is deterministic, so models, rounds and bits equal the simulator's on every transport. */
 START_TEST(processes_do_what_the_simulator_does)
 {
     static const struct {
@@ -45,10 +59,10 @@ START_TEST(processes_do_what_the_simulator_does)
     static outcome simulated;
 
     ck_ok(simulate(s, &ideal, &simulated));
-    crowd_prepare(&c, 8, cases[_i].scheme, cases[_i].secure, keys);
+    crowd_prepare(&c, (crowd_setup){ .nodes = 8, .scheme = cases[_i].scheme, .secure = cases[_i].secure }, keys);
     crowd_start_all(&c);
     crowd_until_over(&c);
-    expect(NULL, P2P_END_TOLERANCE, 1e-4);
+    expect((expectation){ .end = P2P_END_TOLERANCE, .distance = 1e-4 });
     ck_assert_mem_eq(c.seen.x, simulated.x, sizeof simulated.x);
     ck_assert_mem_eq(c.seen.round, simulated.round, sizeof simulated.round);
     ck_assert_mem_eq(c.seen.bits, simulated.bits, sizeof simulated.bits);
@@ -57,6 +71,10 @@ START_TEST(processes_do_what_the_simulator_does)
 }
 END_TEST
 
+/*
+ * On a time-varying graph, each process derives the edges of a round by itself, and must match the simulator. The
+ * last two methods are inexact with a constant step size, hence their loose limit.
+ */
 START_TEST(processes_find_the_rounds_of_a_schedule)
 {
     static const char *const cases[][3] = {
@@ -71,10 +89,10 @@ START_TEST(processes_find_the_rounds_of_a_schedule)
     static outcome simulated;
 
     ck_ok(simulate(s, &ideal, &simulated));
-    crowd_prepare(&c, 8, "tcp", 1, keys);
+    crowd_prepare(&c, (crowd_setup){ .nodes = 8, .scheme = "tcp", .secure = 1 }, keys);
     crowd_start_all(&c);
     crowd_until_over(&c);
-    expect(NULL, P2P_END_ROUNDS, _i < 2 ? 1e-4 : 1);
+    expect((expectation){ .end = P2P_END_ROUNDS, .distance = _i < 2 ? 1e-4 : 1 });
     ck_assert_mem_eq(c.seen.x, simulated.x, sizeof simulated.x);
     ck_assert_mem_eq(c.seen.bits, simulated.bits, sizeof simulated.bits);
     crowd_finish(&c);
@@ -82,12 +100,15 @@ START_TEST(processes_find_the_rounds_of_a_schedule)
 }
 END_TEST
 
-/* Node 2 computes a gradient only when each other node has computed ten. If they waited for it, none would finish. */
+/*
+ * Node 2 computes a gradient only when each other node has computed ten. If they waited for it, none would finish.
+ * The tolerance applies to the mean of the N functions, and excess_of to their sum.
+ */
 START_TEST(no_node_waits_for_a_slow_process)
 {
     enum { N = 6 };
 
-    crowd_prepare(&c, N, "tcp", 1,
+    crowd_prepare(&c, (crowd_setup){ .nodes = N, .scheme = "tcp", .secure = 1 },
                   KEYS("straggler-timeout=auto", "method=cold:step=0.01", "tolerance=1e-12", "rounds=1000000",
                        "report-every=10", "topology=exponential", "round-timeout=60"));
     for (size_t i = 0; i < N; i++)
@@ -108,9 +129,10 @@ START_TEST(no_node_waits_for_a_slow_process)
 }
 END_TEST
 
+/* The pauses make the run last over a second, so that node 3 is killed in the middle. The others do all rounds. */
 START_TEST(processes_that_skip_stragglers_go_on_without_a_killed_one)
 {
-    crowd_prepare(&c, 5, "tcp", 1,
+    crowd_prepare(&c, (crowd_setup){ .nodes = 5, .scheme = "tcp", .secure = 1 },
                   KEYS("rounds=400", "straggler-timeout=auto", "topology=complete", "round-timeout=60"));
     for (size_t i = 0; i < 5; i++)
         c.pause[i] = 0.003;
@@ -127,9 +149,11 @@ START_TEST(processes_that_skip_stragglers_go_on_without_a_killed_one)
 }
 END_TEST
 
+/* These nodes are not in lockstep, so they all stop, but not necessarily in the same round. */
 START_TEST(a_request_stops_a_swarm_that_skips_stragglers)
 {
-    crowd_prepare(&c, 4, "ipc", 0, KEYS("rounds=4000000000", "straggler-timeout=auto", "topology=ring"));
+    crowd_prepare(&c, (crowd_setup){ .nodes = 4, .scheme = "ipc", .secure = 0 },
+                  KEYS("rounds=4000000000", "straggler-timeout=auto", "topology=ring"));
     for (size_t i = 0; i < 4; i++)
         c.pause[i] = 0.001;
     crowd_start_all(&c);
@@ -144,25 +168,26 @@ START_TEST(a_request_stops_a_swarm_that_skips_stragglers)
 }
 END_TEST
 
+/* After return-timeout, the seven survivors give up on node 3 and converge to the optimum without its data. */
 START_TEST(a_killed_process_leaves_the_others_running)
 {
     const int present[8] = { 1, 1, 1, 0, 1, 1, 1, 1 };
 
     crowd_prepare(
-        &c, 8, "tcp", 1,
+        &c, (crowd_setup){ .nodes = 8, .scheme = "tcp", .secure = 1 },
         KEYS("rounds=1000000", "tolerance=1e-13", "method=cold:step=0.02", "round-timeout=8", "return-timeout=1"));
     crowd_start_all(&c);
     crowd_until_round(&c, 3, 20);
     crowd_signal(&c, 3, SIGKILL);
     crowd_until_over(&c);
-    expect(present, P2P_END_TOLERANCE, 1e-3);
+    expect((expectation){ .end = P2P_END_TOLERANCE, .distance = 1e-3, .present = present });
     ck_log(&c.seen, "node 3 is absent from round");
     ck_log(&c.seen, "7 of 8 nodes are reachable");
     crowd_finish(&c);
 }
 END_TEST
 
-/* Let all of them run on for a while, then stop. */
+/* Lets node `rank` do this many more rounds, and then asks it to stop the swarm. */
 static void
 run_on(size_t rank, uint32_t rounds)
 {
@@ -175,19 +200,22 @@ START_TEST(processes_gather_in_any_order)
 {
     static const size_t orders[][6] = { { 5, 4, 3, 2, 1, 0 }, { 2, 0, 4, 1, 5, 3 }, { 3, 1, 5, 0, 2, 4 } };
 
-    crowd_prepare(&c, 6, "tcp", 1, KEYS("rounds=400"));
+    crowd_prepare(&c, (crowd_setup){ .nodes = 6, .scheme = "tcp", .secure = 1 }, KEYS("rounds=400"));
     for (size_t i = 0; i < 6; i++)
         crowd_start(&c, orders[_i][i], NULL);
     crowd_until_over(&c);
-    expect(NULL, P2P_END_ROUNDS, 1e-6);
+    expect((expectation){ .end = P2P_END_ROUNDS, .distance = 1e-6 });
     crowd_finish(&c);
 }
 END_TEST
 
-/* acold rotates sign, so the node that returns must derive the same rotations as its neighbours. */
+/*
+ * Node 3 is killed, and restarted once both neighbours have noticed. The swarm must reach the optimum of all eight.
+ * With _i = 1, acold rotates sign, so the node that returns must derive the same rotations as its neighbours.
+ */
 START_TEST(a_process_that_is_started_again_joins)
 {
-    crowd_prepare(&c, 8, "tcp", 1,
+    crowd_prepare(&c, (crowd_setup){ .nodes = 8, .scheme = "tcp", .secure = 1 },
                   _i == 0 ? KEYS("rounds=4000000000", "round-timeout=8")
                           : KEYS("rounds=4000000000", "round-timeout=8", "method=acold", "compressor=sign"));
     crowd_start_all(&c);
@@ -199,15 +227,20 @@ START_TEST(a_process_that_is_started_again_joins)
     crowd_until_log(&c, "node 2: node 3 is back from round");
     crowd_until_log(&c, "node 4: node 3 is back from round");
     run_on(2, 500);
-    expect(NULL, P2P_END_STOPPED, 1e-6);
+    expect((expectation){ .end = P2P_END_STOPPED, .distance = 1e-6 });
     ck_log(&c.seen, "node 3: joining a swarm that is already running");
     crowd_finish(&c);
 }
 END_TEST
 
+/*
+ * A suspended process keeps its connections, so only round-timeout reveals it. After its return, 500 rounds with all
+ * neighbours must bring every node within 1e-6 of the optimum.
+ */
 START_TEST(a_stopped_process_is_dropped_and_comes_back)
 {
-    crowd_prepare(&c, 6, "tcp", 0, KEYS("rounds=4000000000", "round-timeout=1"));
+    crowd_prepare(&c, (crowd_setup){ .nodes = 6, .scheme = "tcp", .secure = 0 },
+                  KEYS("rounds=4000000000", "round-timeout=1"));
     crowd_start_all(&c);
     crowd_until_round(&c, 2, 20);
     crowd_signal(&c, 2, SIGSTOP);
@@ -222,21 +255,23 @@ START_TEST(a_stopped_process_is_dropped_and_comes_back)
 }
 END_TEST
 
+/* A signal to one node stops all in the same round. It comes early, so any finite distance will do. */
 START_TEST(a_request_stops_all_after_one_round)
 {
-    crowd_prepare(&c, 8, "tcp", 1, KEYS("rounds=4000000000"));
+    crowd_prepare(&c, (crowd_setup){ .nodes = 8, .scheme = "tcp", .secure = 1 }, KEYS("rounds=4000000000"));
     crowd_start_all(&c);
     crowd_until_round(&c, 5, 10);
     crowd_signal(&c, 5, SIGTERM);
     crowd_until_over(&c);
-    expect(NULL, P2P_END_STOPPED, 1e300);
+    expect((expectation){ .end = P2P_END_STOPPED, .distance = 1e300 });
     crowd_finish(&c);
 }
 END_TEST
 
+/* Node 3 never starts, so the rounds cannot begin. Node 1 must still stop cleanly on request. */
 START_TEST(a_request_before_the_first_round_stops_all)
 {
-    crowd_prepare(&c, 4, "ipc", 0, KEYS("rounds=10"));
+    crowd_prepare(&c, (crowd_setup){ .nodes = 4, .scheme = "ipc", .secure = 0 }, KEYS("rounds=10"));
     for (size_t i = 0; i < 3; i++)
         crowd_start(&c, i, NULL);
     crowd_until_log(&c, "waiting for");
@@ -262,7 +297,7 @@ START_TEST(a_key_that_is_not_in_the_swarm_is_refused)
     oddity stranger = { .identity = &own };
 
     ck_ok(p2p_identity_new(&own));
-    crowd_prepare(&c, 8, "tcp", 1, KEYS("rounds=300"));
+    crowd_prepare(&c, (crowd_setup){ .nodes = 8, .scheme = "tcp", .secure = 1 }, KEYS("rounds=300"));
     for (size_t i = 0; i < 8; i++)
         if (i != 2)
             crowd_start(&c, i, NULL);
@@ -275,18 +310,20 @@ START_TEST(a_key_that_is_not_in_the_swarm_is_refused)
     ck_with_log(&c.seen, c.status[2] != P2P_EREFUSED, "%s", c.message[2]);
     crowd_start(&c, 2, NULL);
     crowd_until_over(&c);
-    expect(NULL, P2P_END_ROUNDS, 1e-3);
+    expect((expectation){ .end = P2P_END_ROUNDS, .distance = 1e-3 });
     ck_log(&c.seen, "an unknown peer at 127.1.0.2 was refused");
     ck_log(&c.seen, own.public_key);
     crowd_finish(&c);
 }
 END_TEST
 
+/* Node 2 has another compressor. Its error names both values, and the swarm waits for it to be corrected. */
 START_TEST(another_compressor_is_refused_by_name)
 {
     oddity odd = { .keys = KEYS("rounds=300", "compressor=qinf:bits=4") };
 
-    crowd_prepare(&c, 8, "tcp", 1, KEYS("rounds=300", "compressor=qinf:bits=3"));
+    crowd_prepare(&c, (crowd_setup){ .nodes = 8, .scheme = "tcp", .secure = 1 },
+                  KEYS("rounds=300", "compressor=qinf:bits=3"));
     for (size_t i = 0; i < 8; i++)
         if (i != 2)
             crowd_start(&c, i, NULL);
@@ -300,19 +337,19 @@ START_TEST(another_compressor_is_refused_by_name)
     ck_with_log(&c.seen, strstr(c.message[2], "\"qinf:bits=4\"") != NULL, "%s", c.message[2]);
     crowd_start(&c, 2, NULL);
     crowd_until_over(&c);
-    expect(NULL, P2P_END_ROUNDS, 1e-3);
+    expect((expectation){ .end = P2P_END_ROUNDS, .distance = 1e-3 });
     crowd_finish(&c);
 }
 END_TEST
 
-/* The swarm is in its rounds when the odd one knocks at node 4, as node 3 which was killed. */
+/* Node 3 is killed and returns with another seed. It is refused, and the others converge without it. */
 START_TEST(a_running_swarm_refuses_at_once)
 {
     const int present[6] = { 1, 1, 1, 0, 1, 1 };
     oddity odd = { .keys = KEYS("rounds=1000000", "tolerance=1e-13", "method=cold:step=0.005", "return-timeout=0",
                                 "seed=77") };
 
-    crowd_prepare(&c, 6, "tcp", 1,
+    crowd_prepare(&c, (crowd_setup){ .nodes = 6, .scheme = "tcp", .secure = 1 },
                   KEYS("rounds=1000000", "tolerance=1e-13", "method=cold:step=0.005", "return-timeout=0"));
     crowd_start_all(&c);
     crowd_until_round(&c, 3, 5);
@@ -324,7 +361,7 @@ START_TEST(a_running_swarm_refuses_at_once)
     ck_assert_int_eq(c.status[3], P2P_EREFUSED);
     ck_with_log(&c.seen, strstr(c.message[3], "seed differs: node ") != NULL, "%s", c.message[3]);
     crowd_until_over(&c);
-    expect(present, P2P_END_TOLERANCE, 1e-2);
+    expect((expectation){ .end = P2P_END_TOLERANCE, .distance = 1e-2, .present = present });
     crowd_finish(&c);
 }
 END_TEST
@@ -332,7 +369,8 @@ END_TEST
 /* Only node 2 starts, so no node races with its timeout. See also each_node_names_the_one_that_never_answers. */
 START_TEST(who_is_missing_is_named)
 {
-    crowd_prepare(&c, 5, "tcp", 1, KEYS("rounds=300", "connect-timeout=1"));
+    crowd_prepare(&c, (crowd_setup){ .nodes = 5, .scheme = "tcp", .secure = 1 },
+                  KEYS("rounds=300", "connect-timeout=1"));
     crowd_start(&c, 2, NULL);
     crowd_until_over(&c);
     ck_assert_int_eq(c.status[2], P2P_ETIMEDOUT);
@@ -356,14 +394,15 @@ kill_second_in_its_rounds(void)
     return c.round[1] >= 10;
 }
 
+/* Node 0 loses its only neighbour, and must fail with its name. The test repeats if start-up itself timed out. */
 START_TEST(the_last_of_two_nodes_reports_the_failure)
 {
     const char *const *keys = KEYS("rounds=4000000000", "topology=path", "connect-timeout=1", "round-timeout=60");
 
-    crowd_prepare(&c, 2, "tcp", 1, keys);
+    crowd_prepare(&c, (crowd_setup){ .nodes = 2, .scheme = "tcp", .secure = 1 }, keys);
     while (!kill_second_in_its_rounds()) {
         crowd_finish(&c);
-        crowd_prepare(&c, 2, "tcp", 1, keys);
+        crowd_prepare(&c, (crowd_setup){ .nodes = 2, .scheme = "tcp", .secure = 1 }, keys);
     }
     ck_assert_int_eq(c.status[0], P2P_ETIMEDOUT);
     ck_with_log(&c.seen, strstr(c.message[0], "node 0: no neighbour is left after round ") != NULL, "%s",

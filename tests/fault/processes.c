@@ -1,3 +1,7 @@
+/*
+ * Forks a process for each node, and optionally a relay that injects faults. The children write their reports, log
+ * lines and results to one pipe, from which crowd_listen updates the test's view of the swarm.
+ */
 #include "processes.h"
 
 #include "core/base/fail.h"
@@ -24,7 +28,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { TIME_LIMIT = 60000 };
+enum { EVENT_TIMEOUT_MS = 60000 };
 
 /* How many gradients each node has begun since its first report, and how much slower than the others it is to be. */
 struct crowd_pace {
@@ -39,6 +43,7 @@ static const crowd *around;
 static size_t self;
 static int has_reported;
 
+/* Returns 1 if this node has been slowed down, and must wait for more gradients of another node. */
 static int
 is_ahead(void)
 {
@@ -51,6 +56,7 @@ is_ahead(void)
     return 0;
 }
 
+/* Called for each gradient. The slowdown counts gradients, so it does not depend on the machine's load. */
 static void
 take_time(void)
 {
@@ -150,7 +156,7 @@ count_holdings(void)
     return count_entries("/proc/self/fd") + count_entries("/proc/self/task");
 }
 
-/* What there is more than before. The kernel may list a thread for a moment after it was joined. */
+/* Returns the excess over `before`. It waits up to 2 s, because the kernel may still list a joined thread. */
 static int
 count_leaks(int before)
 {
@@ -162,30 +168,31 @@ count_leaks(int before)
     return leaked;
 }
 
-/* As p2p_node_run, but for the link that the machine sends through. */
+/* Like p2p_node_run, but the node sends through a link that corrupts its vectors. */
 static p2p_status
 spoil_vectors(const p2p_node_config *config, const oddity *odd)
 {
     const volatile int stop = 0;
     p2pi_driver driver = { .stop = &stop };
-    spoiler *is_byzantine;
+    spoiler *attacker;
     p2p_status st;
 
     ck_ok(p2pi_machine_new(&driver.machine, config, (p2pi_machine_setup){ .session = (uint32_t)getpid() }));
     ck_ok(p2pi_machine_dry_run(driver.machine, &driver.limits));
     ck_ok(p2pi_drive_open(&driver, config, NULL));
     p2pi_outbox_use_full_headers(driver.machine->outbox);
-    is_byzantine = spoiler_new(driver.link, odd->how, odd->from);
-    p2pi_machine_attach(driver.machine, spoiler_link(is_byzantine));
+    attacker = spoiler_new(driver.link, odd->how, odd->from);
+    p2pi_machine_attach(driver.machine, spoiler_link(attacker));
     p2pi_drive(&driver);
     if ((st = p2pi_machine_look(driver.machine).status) != P2P_OK)
         p2p_fail(st, "%s", p2pi_machine_look(driver.machine).message);
-    spoiler_destroy(is_byzantine);
+    spoiler_destroy(attacker);
     p2pi_machine_destroy(&driver.machine);
     p2pi_zmq_close(&driver.link);
     return st;
 }
 
+/* The main function of a node's process. Its last event has the result and the number of leaks. */
 static void
 be_node(crowd *c, size_t rank, const oddity *odd)
 {
@@ -229,7 +236,7 @@ be_node(crowd *c, size_t rank, const oddity *odd)
     post(&n);
 }
 
-/* ---- around them */
+/* ---- in the process of the test */
 
 /* Returns a socket that is bound to this loopback port. If *port is 0, it receives a free one. */
 static int
@@ -257,20 +264,20 @@ listen_on(uint16_t *port)
 }
 
 void
-crowd_prepare(crowd *c, size_t n, const char *scheme, int secure, const char *const *keys)
+crowd_prepare(crowd *c, crowd_setup setup, const char *const *keys)
 {
     memset(c, 0, sizeof *c);
-    c->n = n;
+    c->n = setup.nodes;
     c->keys = keys;
-    c->secure = secure;
+    c->secure = setup.secure;
     snprintf(c->folder, sizeof c->folder, "/tmp/p2popt-crowd-XXXXXX");
     ck_assert_ptr_nonnull(mkdtemp(c->folder));
     ck_assert_int_eq(pipe(c->pipe), 0);
     c->pace = mmap(NULL, sizeof *c->pace, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     ck_assert(c->pace != MAP_FAILED);
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < c->n; i++) {
         ck_ok(p2p_identity_new(&c->identity[i]));
-        if (strcmp(scheme, "tcp") == 0) {
+        if (strcmp(setup.scheme, "tcp") == 0) {
             c->reservation[i] = bind_port(&c->port[i]);
             c->listener[i] = listen_on(&c->port[i]);
             snprintf(c->endpoint[i], sizeof c->endpoint[i], "tcp://127.0.0.1:%u", c->port[i]);
@@ -429,9 +436,9 @@ crowd_listen(crowd *c)
     int ready;
 
     do
-        ready = poll(&p, 1, TIME_LIMIT);
+        ready = poll(&p, 1, EVENT_TIMEOUT_MS);
     while (ready < 0 && errno == EINTR);
-    ck_with_log(&c->seen, ready == 1, "no event for %d ms", TIME_LIMIT);
+    ck_with_log(&c->seen, ready == 1, "no event for %d ms", EVENT_TIMEOUT_MS);
     ck_assert_int_eq(read(c->pipe[0], &n, sizeof n), sizeof n);
     if (n.kind == EVENT_REPORT)
         take_report(c, &n);

@@ -1,4 +1,7 @@
-/* Swarms of real processes on this machine: started, watched, killed. Nothing here depends on how fast they run. */
+/*
+ * A crowd is a swarm of real processes on this machine, which a test starts, watches and kills. The nodes minimise
+ * the quadratics of swarms.h. Every wait is for an event, so nothing depends on how fast they run.
+ */
 #ifndef PROCESSES_H
 #define PROCESSES_H
 
@@ -69,19 +72,25 @@ typedef struct {
     uint32_t from;                /* from this round */
 } oddity;
 
+typedef struct {
+    size_t nodes;
+    const char *scheme; /* "tcp" or "ipc" */
+    int secure;         /* use CURVE */
+} crowd_setup;
+
 /** Prepare endpoints and keys; nothing runs yet. */
-void crowd_prepare(crowd *c, size_t n, const char *scheme, int secure, const char *const *keys);
+void crowd_prepare(crowd *c, crowd_setup setup, const char *const *keys);
 /** Between prepare and start, with "tcp": lead every connection between two nodes through a relay. */
 void crowd_relay(crowd *c);
 /** Begin a fault on a route. */
 void crowd_order(crowd *c, relay_order order);
-/** Begin a fault in the opposite direction. */
+/** Begin a fault in both directions. */
 void crowd_order_both(crowd *c, relay_order order);
 /** Begin a fault in both directions, until this is in the log. */
 void crowd_order_until(crowd *c, relay_order order, const char *text);
-/** Until all that was ordered is over. */
+/** Wait until all faults of the relay have ended. */
 void crowd_outlast_faults(crowd *c);
-/** Until every node has gone on for so many rounds with all of its neighbours. */
+/** Wait until every node has gone on for so many rounds with all of its neighbours. */
 void crowd_until_whole(crowd *c, uint32_t rounds);
 /**
  * Wait until each node has done `rounds` rounds with all neighbours, and assert that it is within `distance` of the optimum.
@@ -94,13 +103,13 @@ void crowd_start_all(crowd *c);
 /** Process the next event. Fail after a minute without one. */
 void crowd_listen(crowd *c);
 void crowd_signal(crowd *c, size_t rank, int signal);
-/** In its rounds a gradient of the node takes as long as so many gradients of each other node; 0: no longer. */
+/** Let the node compute only one gradient for every `times` gradients of each other node. 0 ends the slowdown. */
 void crowd_slow(crowd *c, size_t rank, unsigned times);
-/** Until the node has reported the round. */
+/** Wait until the node has reported the round. */
 void crowd_until_round(crowd *c, size_t rank, uint32_t round);
-/** Until a line with the text is in the log. */
+/** Wait until a line with the text is in the log. */
 void crowd_until_log(crowd *c, const char *text);
-/** Until the results of all nodes but those killed are in. */
+/** Wait until the results of all nodes but those killed are in. */
 void crowd_until_over(crowd *c);
 /** Wait for the processes, remove what is left; fails if a node has leaked anything. */
 void crowd_finish(crowd *c);

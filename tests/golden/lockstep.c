@@ -1,3 +1,7 @@
+/*
+ * Drives the engines without a protocol, a clock or a network. A round consists of hops. In each hop, all nodes send,
+ * all messages are delivered, and all nodes process them.
+ */
 #include "lockstep.h"
 
 #include "core/engine/engine_state.h"
@@ -10,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Stands in for the start-up agreement: each value that the method shares becomes its maximum over all nodes. */
 static void
 agree_max(lockstep *self)
 {
@@ -131,8 +136,9 @@ index_of(const lockstep *self, size_t i, size_t j)
     return k;
 }
 
+/* Records a message that the engine sends, and the version of it that each neighbour gets. */
 static void
-keep(lockstep_sent *sent, const p2pi_task *task, size_t degree)
+record_message(lockstep_sent *sent, const p2pi_task *task, size_t degree)
 {
     sent->count = task->number + 1;
     sent->message[task->number] = task->message;
@@ -150,10 +156,11 @@ advance(lockstep *self, size_t i)
     p2p_status st;
 
     while ((st = p2pi_engine_next(self->engines[i], &task)) == P2P_OK && task.kind == P2PI_TASK_SEND)
-        keep(&self->sent[i], &task, degree);
+        record_message(&self->sent[i], &task, degree);
     self->sent[i].listens = task.kind == P2PI_TASK_LISTEN;
     bits += p2pi_engine_counts(self->engines[i]).bits_nominal;
     self->bits_encoded += bits;
+    /* Node 0 is the hub, so the hop goes down to the workers if node 0 sends in it. */
     if (degree > 0)
         *(self->sent[0].told[0].bytes != NULL ? &self->bits_down : &self->bits_up) += bits;
     for (size_t k = 0; k < degree; k++)
@@ -244,7 +251,7 @@ lockstep_error(const lockstep *self, const double *x)
 }
 
 static void
-tell(lockstep *self)
+announce_topology_change(lockstep *self)
 {
     for (size_t i = 0; i < self->count; i++)
         p2pi_engine_changed(self->engines[i], 0);
@@ -253,7 +260,7 @@ tell(lockstep *self)
 void
 lockstep_drop(lockstep *self, size_t i, size_t j)
 {
-    tell(self);
+    announce_topology_change(self);
     p2pi_engine_drop(self->engines[i], index_of(self, i, j));
     p2pi_engine_drop(self->engines[j], index_of(self, j, i));
     p2pi_engine_release(self->engines[i], index_of(self, i, j));
@@ -266,7 +273,7 @@ lockstep_dropped(const lockstep *self, size_t i, size_t neighbour)
     return !self->engines[i]->parts.at[0]->comm.group.member[neighbour].alive;
 }
 
-/* A worker copies the common state of its root. */
+/* Resynchronises one direction of an edge. If `from` is the root, its worker also copies the common state. */
 static p2p_status
 take_state(lockstep *self, size_t from, size_t to)
 {
@@ -294,6 +301,6 @@ lockstep_restore(lockstep *self, size_t i, size_t j)
 {
     p2p_status st = take_state(self, i, j);
 
-    tell(self);
+    announce_topology_change(self);
     return st == P2P_OK ? take_state(self, j, i) : st;
 }

@@ -19,7 +19,7 @@ typedef struct {
     const p2p_topology *topology;
     p2pi_pool *pool;
     uint64_t seed;
-    double bits_encoded, bits_sent; /* nominal: a message once, and once a receiver */
+    double bits_encoded, bits_sent; /* nominal bits, counted once per message and once per receiver */
     double bits_up, bits_down;      /* of bits_encoded with a hub: towards it, and from it */
     /** Whether the message from node `from` reaches node `to` in this round; NULL: all do. */
     int (*arrives)(void *user, uint32_t round, size_t from, size_t to);
@@ -29,7 +29,7 @@ typedef struct {
 } lockstep;
 
 /**
- * An engine for every node; then the agreement on maxima.
+ * Create an engine for every node, and let them agree on the maxima of their start-up values.
  *
  * @param common everything but rank, problem, start and pool.
  * @param problems one a node.
@@ -61,10 +61,10 @@ p2p_status lockstep_rounds(lockstep *self, uint32_t first, uint32_t last);
 /** ||X - 1 x'||_F / ||1 x'||_F. */
 double lockstep_error(const lockstep *self, const double *x);
 
-/** A message of a range that was not doubled, to be checked and kept by the engine. */
+/** Deliver message number `slot` of the current hop, from the neighbour with this index (not its rank). */
 p2p_status lockstep_hand(p2pi_engine *to, size_t neighbour, uint32_t slot, const uint8_t *bytes, size_t len);
 
-/** Drop the edge at both ends; or make both ends take each other's shared state again; and tell every node. */
+/** Drop the edge between nodes i and j, or restore it and resynchronise its ends. All nodes learn of the change. */
 void lockstep_drop(lockstep *self, size_t i, size_t j);
 p2p_status lockstep_restore(lockstep *self, size_t i, size_t j);
 /** Returns 1 if node i has dropped the edge to its neighbour with this index. */

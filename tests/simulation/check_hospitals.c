@@ -1,4 +1,10 @@
-/* Failures that networks of hospitals report, at their full length. tests/swarm/site_faults.sh has them in processes. */
+/*
+ * Failures that networks of hospitals report, at their full length. tests/swarm/site_faults.sh has them in processes.
+ *
+ * Eight sites compute one gradient per virtual minute, with a round-timeout of 2.5 minutes. A fault's `sites` is a
+ * bit mask, and so is total.absent[i], the sites that site i has reported as absent. If the recipe has an attack,
+ * site 7 is the attacker, and the swarm uses a trimmed mean with f=1.
+ */
 #include "core/collective/route.h"
 #include "core/engine/engine_state.h"
 #include "core/node/protocol/components.h"
@@ -22,15 +28,23 @@ keep(void *user, int level, size_t site, const char *line)
     snprintf(logs[site] + used, sizeof logs[site] - used, "%s\n", line);
 }
 
+enum { RING, STAR, COMPLETE, SWARMS };
+
 /* The speedups only save time. */
 static const recipe swarms[] = {
-    { 1, "cold", "qinf:bits=2", "ring", NULL, keep, .speedup = 1 },
-    { 2, "diana", "qinf:bits=4", "star", NULL, keep, .speedup = 20 },
-    { 3, "local-sgd", "identity", "complete", NULL, keep, .speedup = 10 },
+    { .seed = 1, .method = "cold", .compressor = "qinf:bits=2", .topology = "ring", .on_log = keep, .speedup = 1 },
+    { .seed = 2, .method = "diana", .compressor = "qinf:bits=4", .topology = "star", .on_log = keep, .speedup = 20 },
+    { .seed = 3,
+      .method = "local-sgd",
+      .compressor = "identity",
+      .topology = "complete",
+      .on_log = keep,
+      .speedup = 10 },
 };
 
 static tally total;
 
+/* Fails unless the invariants hold throughout, and the sites reconnect, converge and stop after the faults. */
 static void
 run(const recipe *r, const fault *faults, size_t count)
 {
@@ -44,34 +58,59 @@ run(const recipe *r, const fault *faults, size_t count)
 /* Each fault hits site 0, which is the root of the star. */
 static const struct {
     fault fault;
-    int missing; /* all other sites must report site 0 as lost */
-    size_t witness;
+    int missing;    /* all other sites must report site 0 as lost */
+    size_t witness; /* the site that must log the line */
     const char *line;
 } scenarios[] = {
-    { { FAULT_SLOW_SITE, 1, HOUR, .seconds = 5 * HOUR }, 0, 1, "the rounds begin" },
-    { { FAULT_PARTITION, 1, HOUR, .seconds = 6 * MINUTE }, 1, 1, "node 0 is back" },
+    { { .kind = FAULT_SLOW_SITE, .sites = 1, .at = HOUR, .seconds = 5 * HOUR },
+      .missing = 0,
+      .witness = 1,
+      .line = "the rounds begin" },
+    { { .kind = FAULT_PARTITION, .sites = 1, .at = HOUR, .seconds = 6 * MINUTE },
+      .missing = 1,
+      .witness = 1,
+      .line = "node 0 is back" },
     /* The first checkpoint follows round 50, which local-sgd reaches after 200 gradients of a minute each. */
-    { { FAULT_CRASH, 1, 4 * HOUR, .seconds = 7 * DAY }, 1, 0, "continuing from the saved state after round" },
-    { { FAULT_CRASH, 1, 0, .seconds = HOUR }, 0, 1, "waiting for node 0" },
-    { { FAULT_NEW_KEY, 1, HOUR, .seconds = HOUR }, 1, 1, "its key was removed" },
-    { { FAULT_FULL_DISK, 1, HOUR, .seconds = 5 * HOUR }, 0, 0, "No space left on device" },
-    { { FAULT_CLOCK, 1, 0, .seconds = HOUR }, 0, 1, "the rounds begin" },
-    { { FAULT_SLEEP, 1, HOUR, .seconds = 8 * HOUR }, 1, 1, "node 0 is back" },
+    { { .kind = FAULT_CRASH, .sites = 1, .at = 4 * HOUR, .seconds = 7 * DAY },
+      .missing = 1,
+      .witness = 0,
+      .line = "continuing from the saved state after round" },
+    { { .kind = FAULT_CRASH, .sites = 1, .at = 0, .seconds = HOUR },
+      .missing = 0,
+      .witness = 1,
+      .line = "waiting for node 0" },
+    { { .kind = FAULT_NEW_KEY, .sites = 1, .at = HOUR, .seconds = HOUR },
+      .missing = 1,
+      .witness = 1,
+      .line = "its key was removed" },
+    { { .kind = FAULT_FULL_DISK, .sites = 1, .at = HOUR, .seconds = 5 * HOUR },
+      .missing = 0,
+      .witness = 0,
+      .line = "No space left on device" },
+    { { .kind = FAULT_CLOCK, .sites = 1, .at = 0, .seconds = HOUR },
+      .missing = 0,
+      .witness = 1,
+      .line = "the rounds begin" },
+    { { .kind = FAULT_SLEEP, .sites = 1, .at = HOUR, .seconds = 8 * HOUR },
+      .missing = 1,
+      .witness = 1,
+      .line = "node 0 is back" },
 };
 
+/* Each scenario on each swarm. Site 0 counts as missing only if it falls silent after the rounds have begun. */
 START_TEST(the_other_sites_continue_and_name_the_missing_one)
 {
-    run(&swarms[_i % 3], &scenarios[_i / 3].fault, 1);
-    ck_logged(scenarios[_i / 3].witness, scenarios[_i / 3].line);
+    run(&swarms[_i % SWARMS], &scenarios[_i / SWARMS].fault, 1);
+    ck_logged(scenarios[_i / SWARMS].witness, scenarios[_i / SWARMS].line);
     for (size_t site = 1; site < SITES; site++) {
-        ck_assert_int_eq(total.absent[site] & 1, scenarios[_i / 3].missing);
-        ck_assert_msg((strstr(logs[site], "; failed: 0") != NULL) == scenarios[_i / 3].missing, "%.2000s",
+        ck_assert_int_eq(total.absent[site] & 1, scenarios[_i / SWARMS].missing);
+        ck_assert_msg((strstr(logs[site], "; failed: 0") != NULL) == scenarios[_i / SWARMS].missing, "%.2000s",
                       logs[site]);
     }
 }
 END_TEST
 
-/* The slow site lags by more than round-timeout. */
+/* The slow site lags by more than round-timeout. It is alive, so no honest site may report an absence. */
 START_TEST(a_robust_swarm_waits_for_a_site_with_a_tenth_of_the_speed)
 {
     static const recipe robust = { .seed = 6,
@@ -88,7 +127,10 @@ START_TEST(a_robust_swarm_waits_for_a_site_with_a_tenth_of_the_speed)
 }
 END_TEST
 
-/* The restarted site has forgotten that site 7 is quarantined. */
+/*
+ * Site 3 restarts shortly after its checkpoint of round 100, and has forgotten that site 7 is quarantined. If it
+ * waited for that site's replayed messages, the others would quarantine it too.
+ */
 START_TEST(a_byzantine_site_cannot_hold_back_a_restarted_one)
 {
     static const recipe robust = { .seed = 7,
@@ -115,8 +157,8 @@ START_TEST(a_sparse_robust_swarm_merges_after_a_partition)
                                  .attack = "sign-flip",
                                  .on_log = keep,
                                  .speedup = 1 };
-    static const fault faults[] = { { FAULT_PARTITION, 0xf0, HOUR, .seconds = 6 * HOUR },
-                                    { FAULT_SLOW_SITE, 1, HOUR, .seconds = 6 * HOUR } };
+    static const fault faults[] = { { .kind = FAULT_PARTITION, .sites = 0xf0, .at = HOUR, .seconds = 6 * HOUR },
+                                    { .kind = FAULT_SLOW_SITE, .sites = 1, .at = HOUR, .seconds = 6 * HOUR } };
 
     run(&cube, faults, 2);
     for (size_t site = 0; site < SITES - 1; site++) {
@@ -148,7 +190,10 @@ START_TEST(the_neighbours_name_a_missing_site_of_a_sparse_robust_swarm)
 }
 END_TEST
 
-/* Site 0 takes all other sites for failed while it is cut off. */
+/*
+ * Site 0 takes all other sites for failed while it is cut off. It must not spread that view after its return: every
+ * "was missing" in the other logs is about node 0.
+ */
 START_TEST(a_site_that_was_cut_off_names_no_other_site_as_missing)
 {
     static const recipe cube = { .seed = 8,
@@ -177,14 +222,15 @@ START_TEST(a_site_that_cannot_rejoin_yet_is_not_quarantined)
                                  .attack = "garbage-bytes",
                                  .on_log = keep,
                                  .speedup = 1 };
-    static const fault faults[] = { { FAULT_CRASH, 1 << 6, HOUR, .seconds = 2 * HOUR },
-                                    { FAULT_CRASH, 1 << 2, 2 * HOUR, .seconds = 5 * HOUR } };
+    static const fault faults[] = { { .kind = FAULT_CRASH, .sites = 1 << 6, .at = HOUR, .seconds = 2 * HOUR },
+                                    { .kind = FAULT_CRASH, .sites = 1 << 2, .at = 2 * HOUR, .seconds = 5 * HOUR } };
 
     run(&cube, faults, 2);
     ck_assert_msg(!strstr(logs[4], "node 6 is quarantined"), "%.2000s", logs[4]);
 }
 END_TEST
 
+/* Site 0 is cut off 20 times, each for longer than round-timeout. Its neighbour logs a single quarantine. */
 START_TEST(a_link_that_fails_again_and_again_is_quarantined_once)
 {
     static const char line[] = "node 0 is quarantined for";
@@ -194,12 +240,16 @@ START_TEST(a_link_that_fails_again_and_again_is_quarantined_once)
         faults[i] = (fault){
             .kind = FAULT_PARTITION, .sites = 1, .at = HOUR + (double)i * 7 * MINUTE, .seconds = 4 * MINUTE
         };
-    run(&swarms[0], faults, 20);
+    run(&swarms[RING], faults, 20);
     ck_logged(1, line);
     ck_assert_ptr_null(strstr(strstr(logs[1], line) + 1, line));
 }
 END_TEST
 
+/*
+ * On a complete graph, every site acts as the server (root). The edges within sites 0 to 3 and within 4 to 6 fail, so
+ * they average different subsets for four hours. `run` checks that they still end with one optimal model.
+ */
 START_TEST(roots_do_not_diverge_while_single_edges_are_down)
 {
     static const recipe canita = { .seed = 5,
@@ -209,31 +259,36 @@ START_TEST(roots_do_not_diverge_while_single_edges_are_down)
                                    .attack = NULL,
                                    .on_log = keep,
                                    .speedup = 10 };
-    static const fault cuts[] = { { FAULT_CUT, 0x0f, HOUR, .seconds = 4 * HOUR },
-                                  { FAULT_CUT, 0x70, HOUR, .seconds = 4 * HOUR } };
+    static const fault cuts[] = { { .kind = FAULT_CUT, .sites = 0x0f, .at = HOUR, .seconds = 4 * HOUR },
+                                  { .kind = FAULT_CUT, .sites = 0x70, .at = HOUR, .seconds = 4 * HOUR } };
 
-    run(_i ? &canita : &swarms[2], cuts, 2);
+    run(_i ? &canita : &swarms[COMPLETE], cuts, 2);
 }
 END_TEST
 
+/* Site 0 restarts four times while messages are duplicated, including those that resynchronise its edges. */
 START_TEST(a_duplicate_of_a_state_is_ignored)
 {
-    fault faults[5] = { { FAULT_DUPLICATE, 0xfe, 0, .seconds = 2 * HOUR } };
+    fault faults[5] = { { .kind = FAULT_DUPLICATE, .sites = 0xfe, .at = 0, .seconds = 2 * HOUR } };
 
     for (size_t i = 1; i < 5; i++)
         faults[i] = (fault){ .kind = FAULT_CRASH, .sites = 1, .at = (double)i * 20 * MINUTE, .seconds = MINUTE };
-    run(&swarms[2], faults, 5);
+    run(&swarms[COMPLETE], faults, 5);
     for (size_t site = 0; site < SITES; site++)
         ck_assert_msg(!strstr(logs[site], "bad message") && !strstr(logs[site], "were lost"), "%.2000s", logs[site]);
 }
 END_TEST
 
+/*
+ * Site 0 cannot save after the first hour, and all sites crash at about round 240. Checkpoints are written every 50
+ * rounds, so the others resume from round 200, although site 0 has an older one.
+ */
 START_TEST(the_swarm_resumes_after_a_full_disk)
 {
-    static const fault faults[] = { { FAULT_FULL_DISK, 1, HOUR, .seconds = DAY },
-                                    { FAULT_BLACKOUT, 0, 4 * HOUR, .seconds = 0 } };
+    static const fault faults[] = { { .kind = FAULT_FULL_DISK, .sites = 1, .at = HOUR, .seconds = DAY },
+                                    { .kind = FAULT_BLACKOUT, .sites = 0, .at = 4 * HOUR, .seconds = 0 } };
 
-    run(&swarms[0], faults, 2);
+    run(&swarms[RING], faults, 2);
     ck_logged(1, "continuing from the saved state after round 200");
 }
 END_TEST
@@ -248,14 +303,18 @@ first_entry(const p2pi_comm *comm, int dual)
     return s->first.data;
 }
 
+/*
+ * Tests the checker itself. In a converged swarm, one entry of site 0's references (even _i) or dual vectors (odd _i)
+ * is changed slightly, which must be reported within three rounds.
+ */
 START_TEST(the_invariants_detect_a_wrong_entry)
 {
-    recipe r = swarms[0];
+    recipe r = swarms[RING];
     p2p_status st = P2P_OK;
     world w;
 
     r.seed = _i < 2 ? 2 : 1; /* an odd seed stores only sums, and no vector for each edge */
-    ck_ok(world_open(&w, &r, 1));
+    ck_ok(world_open(&w, &r, WORLD_IDEAL));
     while (world_round(&w, 0) < 300)
         ck_assert(p2pi_sim_run_step(w.run));
     ck_assert_double_lt(world_error(&w), 1e-9);
@@ -275,7 +334,7 @@ main(void)
 
     tcase_set_tags(tc, "once");
     tcase_add_loop_test(tc, the_other_sites_continue_and_name_the_missing_one, 0,
-                        3 * sizeof scenarios / sizeof *scenarios);
+                        SWARMS * sizeof scenarios / sizeof *scenarios);
     tcase_add_test(tc, a_robust_swarm_waits_for_a_site_with_a_tenth_of_the_speed);
     tcase_add_loop_test(tc, a_byzantine_site_cannot_hold_back_a_restarted_one, 0, 3);
     tcase_add_test(tc, a_sparse_robust_swarm_merges_after_a_partition);

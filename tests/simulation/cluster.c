@@ -1,3 +1,4 @@
+/* Steps the simulator, and after each event calls the application of the site at which it occurred. */
 #include "cluster.h"
 
 #include "core/node/stepping.h"
@@ -8,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static const double latency = 0.05;
+static const double latency = 0.05; /* seconds */
 
 p2p_status
 cluster_open(cluster *self, size_t count, int verbose)

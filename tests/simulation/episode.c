@@ -1,3 +1,7 @@
+/*
+ * Checks safety after every event (invariants.h), and liveness once the faults have ended. The deadlines in virtual
+ * hours are empirical, and only separate slow progress from a swarm that is stuck.
+ */
 #include "episode.h"
 
 #include "core/base/host.h"
@@ -19,7 +23,7 @@ static p2p_status
 find_target(const recipe *r, double *target)
 {
     world ideal;
-    p2p_status st = world_open(&ideal, r, 1);
+    p2p_status st = world_open(&ideal, r, WORLD_IDEAL);
 
     for (uint32_t round = 10; st == P2P_OK && round <= IDEAL_ROUNDS; round += 10) {
         while (world_round(&ideal, 0) < round && p2pi_sim_run_step(ideal.run))
@@ -78,7 +82,10 @@ run_for(episode *self, double seconds)
     return st;
 }
 
-/* A period is longer than the effects of a fault that has ended. */
+/*
+ * Runs until the condition holds, or fails after `hours`. It is tested every 20 minutes, which is longer than the
+ * after-effects of a fault.
+ */
 static p2p_status
 await(episode *self, int (*holds)(const episode *), double hours, const char *goal)
 {
@@ -109,7 +116,7 @@ converge(episode *self)
 }
 
 static p2p_status
-live(episode *self)
+run_phases(episode *self)
 {
     p2p_status st;
 
@@ -125,11 +132,11 @@ episode_run(const recipe *r, const fault *faults, size_t count, tally *total)
 {
     P2PI_FLUSHED;
     episode self = { .target = exact, .total = total };
-    p2p_status st = world_open(&self.world, r, 0);
+    p2p_status st = world_open(&self.world, r, WORLD_REALISTIC);
 
     if (st == P2P_OK) {
         faults_begin(&self.world, faults, count);
-        st = live(&self);
+        st = run_phases(&self);
         if (st != P2P_OK && r->on_log != NULL)
             invariants_describe(&self.world);
         faults_end();

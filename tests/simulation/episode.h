@@ -7,7 +7,7 @@
 typedef struct {
     uint64_t events, rounds;
     double seconds;         /* virtual */
-    unsigned absent[SITES]; /* of the last world */
+    unsigned absent[SITES]; /* in the last episode; bit j of absent[i]: site i has reported site j as absent */
 } tally;
 
 /** Adds to *total. If an invariant fails, p2p_last_error() names it. */

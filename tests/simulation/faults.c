@@ -1,3 +1,4 @@
+/* Injects the faults of a list at their virtual times, through the simulated network and wrapped library calls. */
 #include "faults.h"
 
 #include "core/node/protocol/components.h"
@@ -62,6 +63,7 @@ freeze(size_t site, double until)
 
 /* ---- the network */
 
+/* A fault of this kind at either end hits one message in ten. */
 static int
 hits(uint32_t from, uint32_t to, fault_kind kind)
 {
@@ -78,6 +80,10 @@ is_lost_on_edge(const fault *f, double now)
     return f->kind != FAULT_FLAPPING || fmod(now - f->at, f->period) < f->period / 3;
 }
 
+/*
+ * Returns how many copies of a message arrive (0, 1 or 2), and sets their delay. As with TCP, a delayed message holds
+ * up the later ones, unless the fault is reordering.
+ */
 static int
 fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 {
@@ -95,6 +101,7 @@ fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
     return hits(from, to, FAULT_LOSS) ? 0 : 1 + hits(from, to, FAULT_DUPLICATE);
 }
 
+/* Puts the fault on the site's chosen edge, or on all for FAULT_RARE_LOSS. An edge that has a fault keeps it. */
 static void
 begin_on_edges(size_t site, const fault *f)
 {
@@ -177,6 +184,7 @@ __wrap_p2pi_dual_retention_seconds(const p2pi_machine *self)
     return fmax(__real_p2pi_dual_retention_seconds(self), all.world != NULL ? self->node.values->connect_timeout : 0);
 }
 
+/* Tells the site's running neighbours that its key was removed or replaced. */
 static void
 change_key(size_t site, p2pi_link_event event)
 {
@@ -195,7 +203,7 @@ begin_at(size_t site, const fault *f)
     all.of[site] = f;
     all.clock[site] += f->kind == FAULT_CLOCK ? HOUR : 0;
     p2pi_sim_run_pace(all.world->run, site, f->kind == FAULT_SLOW_SITE ? 10 : 1, all.clock[site]);
-    if (f->kind == FAULT_PARTITION)
+    if (f->kind == FAULT_PARTITION) /* each partition gets its own side; 0 is the rest of the network */
         p2pi_sim_side(all.world->network, (uint32_t)site, (int)(all.end - f));
     if (f->kind == FAULT_SLEEP)
         freeze(site, f->at + f->seconds);
@@ -205,6 +213,7 @@ begin_at(size_t site, const fault *f)
         p2pi_sim_run_kill(all.world->run, site);
 }
 
+/* Ends the fault of a site, and restarts the site if it is down. */
 static p2p_status
 end_at(size_t site)
 {

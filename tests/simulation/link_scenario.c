@@ -126,7 +126,7 @@ run_undisturbed(scenario *self, uint32_t rounds)
     p2p_status st;
 
     set_keys(self, rounds, 0);
-    st = world_open(&w, &self->recipe, 1);
+    st = world_open(&w, &self->recipe, WORLD_IDEAL);
     self->hops = 1;
     for (uint32_t round = 0; st == P2P_OK && p2pi_sim_run_step(w.run); round = world_round(&w, 0)) {
         self->hops = MAX(self->hops, p2pi_sim_run_machine(w.run, 0)->run.hops);
@@ -300,7 +300,7 @@ run_disturbed(scenario *self)
     p2p_status st;
 
     set_keys(self, must_reach ? 100000 : rounds, must_reach);
-    if ((st = world_open(&w, &self->recipe, 0)) == P2P_OK) {
+    if ((st = world_open(&w, &self->recipe, WORLD_REALISTIC)) == P2P_OK) {
         faults_begin(&w, self->faults, self->count);
         if ((st = run_to_end(self, &w, &c)) == P2P_OK && self->is_common)
             st = invariants_one_model(&w);

@@ -1,3 +1,4 @@
+/* Builds the sites of a world. Their problems are diagonal quadratics, so the optimum has a closed form. */
 #include "world.h"
 
 #include <math.h>
@@ -15,6 +16,7 @@ is_local(const recipe *r)
     return strcmp(r->method, "admm") == 0;
 }
 
+/* The local step of ADMM: minimises f_i(x) + sum_k w_k (x_k - t_k)^2 / 2. */
 static p2p_status
 solve(void *user, const double *w, const double *t, double *x)
 {
@@ -75,6 +77,10 @@ problem_of(void *user, size_t site, p2p_problem **out)
     return st == P2P_OK ? p2p_problem_new(out, "ridge:lambda=1", data->rows, P2P_F64, site, SITES, 1) : st;
 }
 
+/*
+ * Entry k of the optimum, for curvatures a_i and centres c_i. A common x is sum(a_i c_i) / sum(a_i). Per-site
+ * variables that sum to 0 are x_i = c_i - y / a_i, with the multiplier y = sum(c_i) / sum(1 / a_i).
+ */
 static void
 find_optimum(world *self, size_t k)
 {
@@ -102,7 +108,7 @@ draw_data(world *self)
             double u[2];
 
             p2p_random_uniform(&random, 2, u);
-            data->curvature[k] = 2 - u[0];
+            data->curvature[k] = 2 - u[0]; /* so mu = 1 and L = 2 are valid bounds */
             data->centre[k] = self->honest < SITES && data > self->data ? self->data->centre[k] : 4 * u[1];
         }
         find_optimum(self, k);
@@ -124,7 +130,7 @@ describe(world *self)
         { "search", r->seed % 4 == 0 ? "yes" : "no" }, /* it costs more time than the rounds */
         { "round-timeout", timeout },
         { "max-round-timeout", most },
-        { "connect-timeout", "1209600" },
+        { "connect-timeout", "1209600" }, /* 14 days */
         { "return-timeout",
           r->attack != NULL ? "7d" : "0" }, /* a robust site with too few vectors waits for the others */
     };
@@ -173,8 +179,9 @@ on_report(void *user, const p2p_report *report)
 }
 
 p2p_status
-world_open(world *self, const recipe *r, int ideal)
+world_open(world *self, const recipe *r, world_kind kind)
 {
+    const int ideal = kind == WORLD_IDEAL;
     const p2p_sim_links links = { .latency = ideal ? 1e-6 : 0.05, .compute = ideal ? 0 : MINUTE / r->speedup };
     p2p_node_config config = {
         .size = sizeof config, .on_report = on_report, .on_log = ideal ? NULL : r->on_log, .user = self

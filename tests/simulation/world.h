@@ -67,8 +67,13 @@ typedef struct {
 /** Returns the hiding of a seed. Only the methods that measure their constants in the rounds get any. */
 hiding world_hiding(uint64_t seed, const char *method);
 
-/** ideal: rounds are fast, without attack and checkpoints. Close the world also after a failure. */
-p2p_status world_open(world *self, const recipe *recipe, int ideal);
+typedef enum {
+    WORLD_REALISTIC,
+    WORLD_IDEAL /* a reference run: fast rounds, without the attack and without checkpoints */
+} world_kind;
+
+/** Close the world also after a failure. */
+p2p_status world_open(world *self, const recipe *recipe, world_kind kind);
 void world_close(world *self);
 
 /** Seconds since the start, as if there were no speedup. */

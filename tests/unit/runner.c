@@ -1,3 +1,4 @@
+/* The main loop of the Check programs, and fixtures for a locale with a decimal comma and a temporary folder. */
 #include "runner.h"
 
 #include "core/base/dense/dense.h"
@@ -41,8 +42,9 @@ relative_error(size_t count, const double *x, const double *y)
 }
 
 /*
- * The output of localedef for de_DE, so that no locale need be installed. A number of LC_NUMERIC, then six offsets, to the
- * decimal point, the separator of thousands, their grouping, the first two as wide characters, and the encoding.
+ * `numeric` is the output of localedef for de_DE, so that no locale need be installed. It has the magic number of
+ * LC_NUMERIC and six offsets: of the decimal point, the thousands separator, the grouping, the first two again as
+ * wide characters, and the encoding.
  */
 void
 take_decimal_comma(void)

@@ -30,14 +30,14 @@ int run_suites(int count, Suite **suites);
 /** ||x - y|| / max(||y||, 1e-300) of count doubles. */
 double relative_error(size_t count, const double *x, const double *y);
 
-/** Fixture of tests in a program that has taken the locale of a user who writes 0,5. */
+/** Fixture that switches to a locale in which one half is written 0,5. */
 void take_decimal_comma(void);
 void leave_decimal_comma(void);
 
 /** Fixture of tests that write files: a fresh working folder, removed with what is in it. */
 void enter_folder(void);
 void leave_folder(void);
-/** A file of the working folder. */
+/** Create or overwrite a file, and fail the test on any error. */
 void write_file(const char *name, const void *bytes, size_t len);
 void write_text(const char *name, const char *text);
 

@@ -1,4 +1,7 @@
-/* The selected entries against a full sort, where ties, samples that mislead and every k matter. */
+/*
+ * Top-k selection, compared with a full sort. The selection estimates a threshold from a sample, collects the entries
+ * that reach it (the candidates), and picks the k largest of those. Ties go to the lower index.
+ */
 #include "runner.h"
 
 #include "core/compress/kernels/top_selection.h"
@@ -52,7 +55,7 @@ fill(int kind, size_t d)
         case RISING:
             values[i] = (double)i;
             break;
-        /* The sampled places are multiples of 4: nothing there is large, or everything is. */
+        /* A sample whose stride is a multiple of 4 would see none of these spikes, or nothing else. */
         case SPIKES_OFF_THE_SAMPLE:
             values[i] = i % 4 == 1 ? 5 : 1e-3;
             break;
@@ -67,7 +70,10 @@ fill(int kind, size_t d)
     }
 }
 
-/* Magnitudes above and below that of the candidates. */
+/*
+ * After a selection, p2pi_top_reaching must list the same entries with |x_i| >= least as a full scan. It reuses the
+ * candidates if `least` is large enough, so the thresholds range from the largest magnitude to small ones.
+ */
 static void
 check_reaching(const p2pi_top *top, p2p_view x)
 {
@@ -82,6 +88,7 @@ check_reaching(const p2pi_top *top, p2p_view x)
     }
 }
 
+/* Each kernel that this processor supports must return the first k indices of `order`, in ascending order. */
 static void
 check_selection(p2pi_top *top, size_t d, size_t k)
 {
@@ -102,6 +109,7 @@ check_selection(p2pi_top *top, size_t d, size_t k)
     free(wanted);
 }
 
+/* Each kind of vector in each dimension, with k from 1 to d. Only the last two dimensions use a sample. */
 START_TEST(selection_equals_sorting)
 {
     static const size_t dims[] = { 1, 2, 33, 1000, 16384, MOST };
@@ -126,7 +134,11 @@ START_TEST(selection_equals_sorting)
 }
 END_TEST
 
-/* Each candidate costs 12 bytes, and each shape of a layer has its own candidates. */
+/*
+ * All entries are 0, or all are 1, so all reach the threshold. The first k win the tie, and the last selected index
+ * is k - 1. Later ties cannot win and would cost 12 bytes each, so the candidates end with the first block of 4096
+ * entries. The limit of a quarter separates that from collecting the whole vector.
+ */
 START_TEST(equal_entries_are_few_candidates)
 {
     p2pi_arena *arena;

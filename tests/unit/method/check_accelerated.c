@@ -24,7 +24,8 @@ END_TEST
 
 START_TEST(it_is_exact_after_an_edge_has_failed)
 {
-    trial_open(&t, "ring", N, "quadratic:dim=4", P2P_F64, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "ring", .nodes = N, .problem = "quadratic:dim=4", .type = P2P_F64, .seed = 1 });
     ck_ok(trial_start(&t, methods[_i], "identity"));
     ck_ok(lockstep_rounds(&t.swarm, 0, ROUNDS));
     lockstep_drop(&t.swarm, 2, 3);
@@ -36,7 +37,8 @@ END_TEST
 
 START_TEST(it_needs_mu)
 {
-    trial_open(&t, "ring", N, "quadratic:dim=4", P2P_F64, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "ring", .nodes = N, .problem = "quadratic:dim=4", .type = P2P_F64, .seed = 1 });
     t.convexity = 0;
     ck_fails(trial_start(&t, "opapc", "identity"), P2P_EINVAL, "set mu explicitly");
     ck_ok(trial_start(&t, "opapc:mu=0.1", "identity"));

@@ -68,7 +68,10 @@ START_TEST(it_is_exact_with_each_kind_of_compressor_and_graph)
     static const char *const compressors[] = { "identity", "qinf:bits=4", "qinf:bits=2", "topk:k=25%" };
     static const char *const topologies[] = { "ring", "star", "complete" };
 
-    trial_open(&t, topologies[_i / 4], 6, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(
+        &t,
+        (trial_setup){
+            .topology = topologies[_i / 4], .nodes = 6, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
     ck_ok(trial_start(&t, "acold", compressors[_i % 4]));
     trial_reach(&t, 1e-10, 4000);
     ck_assert_uint_eq(alarmed_nodes(), 0);
@@ -77,7 +80,8 @@ END_TEST
 
 START_TEST(it_takes_proximal_steps)
 {
-    trial_open(&t, "ring", 8, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
     add_l1_to_optimum(_i ? 0 : 0.5);
     for (size_t k = 0; k < t.d && _i; k++)
         t.optimum[k] = fmin(0.1, fmax(0, t.optimum[k]));
@@ -89,7 +93,11 @@ END_TEST
 /* All curvatures are large, so the duals limit the rate. They need a friction that decreases slowly enough. */
 START_TEST(it_needs_no_mu)
 {
-    trial_open(&t, _i ? "star" : "ring", 12, "quadratic:dim=4", P2P_F64, 1);
+    trial_open(&t, (trial_setup){ .topology = _i ? "star" : "ring",
+                                  .nodes = 12,
+                                  .problem = "quadratic:dim=4",
+                                  .type = P2P_F64,
+                                  .seed = 1 });
     t.convexity = 0;
     ck_ok(trial_start(&t, "acold", "qinf:bits=4"));
     trial_reach(&t, 1e-6, 1500);
@@ -99,7 +107,9 @@ END_TEST
 /* A step of mu / L times the error is below the precision of x long before the error is. */
 START_TEST(floats_keep_small_steps)
 {
-    trial_open(&t, "complete", 4, "quadratic:dim=20", P2P_F32, 1);
+    trial_open(&t,
+               (trial_setup){
+                   .topology = "complete", .nodes = 4, .problem = "quadratic:dim=20", .type = P2P_F32, .seed = 1 });
     ck_ok(trial_start(&t, "acold:step=1e-5", "qinf:bits=4"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 8000));
     ck_assert_double_lt(lockstep_error(&t.swarm, t.optimum), 2e-5);
@@ -122,7 +132,9 @@ START_TEST(any_compressor_reaches_the_optimum)
 {
     const char *over;
 
-    trial_open(&t, "complete", 4, "quadratic:dim=40", P2P_F64, 1);
+    trial_open(&t,
+               (trial_setup){
+                   .topology = "complete", .nodes = 4, .problem = "quadratic:dim=40", .type = P2P_F64, .seed = 1 });
     ck_ok(trial_start(&t, "acold", coarse[_i][0]));
     over = strstr(p2pi_engine_parameters(t.swarm.engines[0]), " over ");
     ck_assert_pstr_eq(over != NULL ? over + strlen(" over ") : NULL, coarse[_i][1]);
@@ -132,7 +144,8 @@ END_TEST
 
 START_TEST(given_gains_leave_the_compressor_as_it_is)
 {
-    trial_open(&t, "ring", 4, "quadratic:dim=40", P2P_F64, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "ring", .nodes = 4, .problem = "quadratic:dim=40", .type = P2P_F64, .seed = 1 });
     ck_ok(trial_start(&t, "acold:gossip=0.2,dual=0.02", "sign"));
     ck_assert_ptr_null(strstr(p2pi_engine_parameters(t.swarm.engines[0]), " over "));
 }
@@ -140,7 +153,8 @@ END_TEST
 
 START_TEST(a_rotated_compressor_works_with_floats)
 {
-    trial_open(&t, "ring", 4, "quadratic:dim=40", P2P_F32, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "ring", .nodes = 4, .problem = "quadratic:dim=40", .type = P2P_F32, .seed = 1 });
     ck_ok(trial_start(&t, "acold", "sign"));
     trial_reach(&t, 1e-5, 500);
 }
@@ -150,7 +164,8 @@ START_TEST(chunks_reach_the_optimum)
 {
     p2pi_engine_config config = { .method = "acold", .compressor = "topk:k=50%", .chunk = 16 * sizeof(double) };
 
-    trial_open(&t, "ring", 8, "quadratic:dim=64", P2P_F64, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=64", .type = P2P_F64, .seed = 1 });
     config.topology = t.topology;
     config.figures = &t.figures;
     config.smoothness = t.smoothness;
@@ -192,7 +207,9 @@ START_TEST(an_unstable_run_diverges_without_the_safeguard)
 {
     p2p_status st = P2P_OK;
 
-    trial_open(&t, unstable[_i][0], 8, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(
+        &t, (trial_setup){
+                .topology = unstable[_i][0], .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
     ck_ok(trial_start(&t, unstable[_i][1], unstable[_i][2]));
     for (uint32_t k = 0; k < 3000 && st == P2P_OK; k++) {
         for (size_t i = 0; i < t.n; i++)
@@ -207,7 +224,9 @@ START_TEST(an_unstable_run_converges_with_the_safeguard)
 {
     size_t warnings = 0;
 
-    trial_open(&t, unstable[_i][0], 8, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(
+        &t, (trial_setup){
+                .topology = unstable[_i][0], .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
     ck_ok(trial_start(&t, unstable[_i][1], unstable[_i][2]));
     for (size_t i = 0; i < t.n; i++)
         p2pi_engine_warning(t.swarm.engines[i]);
@@ -224,7 +243,8 @@ END_TEST
 /* The 1-norm makes y differ from x at the optimum, so a theta that followed the friction would fail. */
 START_TEST(nodes_with_different_frictions_find_the_optimum)
 {
-    trial_open(&t, "ring", 8, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
     add_l1_to_optimum(0.5);
     ck_ok(trial_start(&t, "acold:mu=0.05,prox=l1:lambda=0.5", "qinf:bits=4"));
     *damping_of(1) = 1;
@@ -245,7 +265,8 @@ START_TEST(without_momentum_it_is_cold)
 {
     double expected[TRIAL_DIM];
 
-    trial_open(&t, "ring", 8, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
     ck_ok(trial_start(&t, "cold:step=0.1,gossip=0.5,dual=0.25", "identity"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 30));
     memcpy(expected, p2pi_engine_iterate(t.swarm.engines[3]).data, t.d * sizeof *expected);
@@ -279,7 +300,11 @@ START_TEST(a_start_at_the_optimum_is_no_instability)
     p2pi_engine_config config = { .method = "acold", .compressor = "identity" };
     double start[6 * TRIAL_DIM];
 
-    trial_open(&t, "complete", 6, "quadratic:dim=2", P2P_F64, 1 + (uint64_t)_i);
+    trial_open(&t, (trial_setup){ .topology = "complete",
+                                  .nodes = 6,
+                                  .problem = "quadratic:dim=2",
+                                  .type = P2P_F64,
+                                  .seed = 1 + (uint64_t)_i });
     for (size_t i = 0; i < t.n; i++)
         memcpy(start + i * t.d, t.optimum, t.d * sizeof *start);
     config.topology = t.topology;

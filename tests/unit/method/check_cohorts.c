@@ -42,7 +42,9 @@ START_TEST(cohorts_are_blocks_or_strata)
     unsigned first = 0, seen = 0;
     char method[96];
 
-    trial_open(&t, "complete", NODES, "quadratic:dim=20", P2P_F64, 3);
+    trial_open(
+        &t, (trial_setup){
+                .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
     snprintf(method, sizeof method, "sppm:part=%d,inner=%d,gamma=0.1/L,cohort=%s", PART, INNER, cohorts[_i]);
     ck_ok(trial_start(&t, method, "identity"));
     for (uint32_t k = 0; k < 600; k++) {
@@ -64,7 +66,9 @@ END_TEST
 
 START_TEST(blocks_divide_the_nodes)
 {
-    trial_open(&t, "complete", NODES, "quadratic:dim=20", P2P_F64, 3);
+    trial_open(
+        &t, (trial_setup){
+                .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
     ck_assert_int_eq(trial_start(&t, "sppm:part=3,cohort=block", "identity"), P2P_EINVAL);
     trial_close(&t);
 }
@@ -75,7 +79,9 @@ START_TEST(without_a_part_all_speak)
     uint64_t bits[NODES] = { 0 };
     char method[64];
 
-    trial_open(&t, "complete", NODES, "quadratic:dim=20", P2P_F64, 3);
+    trial_open(
+        &t, (trial_setup){
+                .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
     snprintf(method, sizeof method, "sppm:cohort=%s", cohorts[_i]);
     ck_ok(trial_start(&t, method, "identity"));
     ck_ok(lockstep_round(&t.swarm, 0));
@@ -131,7 +137,9 @@ START_TEST(a_ball_finds_its_proximal_point_and_tells_all)
     double nearest = INFINITY;
     char method[64];
 
-    trial_open(&t, "ring", NODES, "quadratic:dim=20", P2P_F64, 3);
+    trial_open(&t,
+               (trial_setup){
+                   .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
     snprintf(method, sizeof method, "sppm-ball:radius=%d,inner=400,gamma=5/L", radius);
     ck_ok(trial_start(&t, method, "identity"));
     for (uint32_t k = 0; k < 400 + (uint32_t)flood; k++)
@@ -152,7 +160,9 @@ START_TEST(who_is_not_in_the_ball_is_silent)
     uint64_t bits[NODES] = { 0 };
     unsigned seen = 0;
 
-    trial_open(&t, "ring", NODES, "quadratic:dim=20", P2P_F64, 3);
+    trial_open(&t,
+               (trial_setup){
+                   .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
     ck_ok(trial_start(&t, "sppm-ball:inner=1,gamma=0.1/L", "identity"));
     for (uint32_t k = 0; k < 600; k++) {
         unsigned set;
@@ -174,7 +184,9 @@ START_TEST(a_ball_left_to_itself_comes_near)
 {
     double start;
 
-    trial_open(&t, "ring", NODES, "quadratic:dim=20", P2P_F64, 3);
+    trial_open(&t,
+               (trial_setup){
+                   .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
     ck_ok(trial_start(&t, "sppm-ball", "identity"));
     start = lockstep_error(&t.swarm, t.optimum);
     ck_ok(lockstep_rounds(&t.swarm, 0, 1000));
@@ -191,7 +203,11 @@ START_TEST(uncompressed_bits_are_those_of_the_vectors)
     } rows[] = { { "star", "gd" }, { "star", "sppm" }, { "ring", "sppm-ball" } };
     double bits = 0, vectors = 0;
 
-    trial_open(&t, rows[_i].topology, NODES, "quadratic:dim=20", P2P_F64, 3);
+    trial_open(&t, (trial_setup){ .topology = rows[_i].topology,
+                                  .nodes = NODES,
+                                  .problem = "quadratic:dim=20",
+                                  .type = P2P_F64,
+                                  .seed = 3 });
     ck_ok(trial_start(&t, rows[_i].method, "identity"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 30));
     for (size_t i = 0; i < NODES; i++) {

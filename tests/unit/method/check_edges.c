@@ -15,7 +15,8 @@ static trial t;
 static void
 open_ring(void)
 {
-    trial_open(&t, "ring", 8, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
 }
 
 static void

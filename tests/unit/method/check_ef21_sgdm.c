@@ -37,7 +37,11 @@ START_TEST(it_equals_the_reference_and_converges)
 {
     double x[D] = { 0 };
 
-    trial_open(&t, _i == 0 ? "star" : "complete", N, "quadratic:dim=6", P2P_F64, 1);
+    trial_open(&t, (trial_setup){ .topology = _i == 0 ? "star" : "complete",
+                                  .nodes = N,
+                                  .problem = "quadratic:dim=6",
+                                  .type = P2P_F64,
+                                  .seed = 1 });
     ck_ok(trial_start(&t, "ef21-sgdm:step=0.01,eta=0.3", "topk:k=1"));
     ck_ok(lockstep_rounds(&t.swarm, 0, ROUNDS));
     reference(0.01, 0.3, x);

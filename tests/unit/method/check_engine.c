@@ -1,4 +1,11 @@
-/* The engine's contract with its driver: messages, refusals, texts, state, memory; methods of users. */
+/*
+ * The engine's contract with its driver: messages, refusals, state, memory, and user-defined methods.
+ *
+ * Many tests drive one hop by hand. lockstep_begin(swarm, node, round) makes a node send, lockstep_hand(engine,
+ * neighbour index, message number, ...) delivers a message, and p2pi_engine_close ends the hop with whatever has
+ * arrived. A rule is a robust aggregator. dgd takes its gradient step before mixing with order=atc, and afterwards
+ * with order=cta.
+ */
 #include "core/method/method_family.h"
 #include "trial.h"
 
@@ -8,12 +15,16 @@
 #include <math.h>
 #include <stdlib.h>
 
+enum { NODES = 4, DIM = 6 }; /* unless a test opens its own trial */
+
 static trial t;
 
 static void
 open_ring(void)
 {
-    trial_open(&t, "ring", 4, "quadratic:dim=6", P2P_F64, 1);
+    trial_open(&t,
+               (trial_setup){
+                   .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=6", .type = P2P_F64, .seed = 1 });
 }
 
 static void
@@ -22,6 +33,7 @@ close_ring(void)
     trial_close(&t);
 }
 
+/* The driver may still be sending a message when the hop ends, so closing the hop must not overwrite it. */
 START_TEST(messages_stay_until_the_next_emit)
 {
     const p2pi_message *messages;
@@ -43,6 +55,7 @@ START_TEST(messages_stay_until_the_next_emit)
 }
 END_TEST
 
+/* Node 0 gets node 1's message with a wrong number, truncated, empty, too long, with a NaN, intact, and again. */
 START_TEST(bad_messages_are_refused)
 {
     const p2pi_message *messages;
@@ -68,22 +81,22 @@ START_TEST(bad_messages_are_refused)
 }
 END_TEST
 
-/* The mean leaves the neighbour out. */
+/* One neighbour's vector has a NaN. Node 0 must mix only with the other, y, and then take its gradient step. */
 START_TEST(bad_reals_of_a_mean_are_refused)
 {
     const p2pi_message *messages;
     p2p_neighbourhood at = p2p_topology_at(t.topology, 0);
     p2pi_engine *a;
     uint8_t *sick;
-    double x[6], y[6], g[6], nan = NAN;
+    double x[DIM], y[DIM], g[DIM], nan = NAN;
 
     ck_ok(trial_start(&t, "dgd:step=0.1", "identity"));
     a = t.swarm.engines[0];
-    for (size_t i = 0; i < 4; i++)
+    for (size_t i = 0; i < NODES; i++)
         ck_ok(lockstep_begin(&t.swarm, i, 0));
     memcpy(x, p2pi_engine_iterate(a).data, sizeof x);
     memcpy(y, p2pi_engine_iterate(t.swarm.engines[at.peers[1]]).data, sizeof y);
-    ck_ok(p2p_problem_grad(t.problems[0], p2pi_engine_iterate(a), NULL, 0, (p2p_vec){ g, 6, P2P_F64 }));
+    ck_ok(p2p_problem_grad(t.problems[0], p2pi_engine_iterate(a), NULL, 0, (p2p_vec){ g, DIM, P2P_F64 }));
     messages = t.swarm.sent[at.peers[0]].message;
     sick = malloc(messages[0].len);
     memcpy(sick, messages[0].bytes, messages[0].len);
@@ -92,10 +105,10 @@ START_TEST(bad_reals_of_a_mean_are_refused)
     messages = t.swarm.sent[at.peers[1]].message;
     ck_ok(lockstep_hand(a, 1, 0, messages[0].bytes, messages[0].len));
     ck_ok(p2pi_engine_close(a));
-    for (size_t k = 0; k < 6; k++)
+    for (size_t k = 0; k < DIM; k++)
         ck_assert_double_eq_tol(p2p_vec_get(p2pi_engine_iterate(a), k),
                                 (1 - at.weights[1]) * x[k] + at.weights[1] * y[k] - 0.1 * g[k], 1e-15);
-    sick[0] = 1;
+    sick[0] = 1; /* not the first byte of a dense message */
     ck_ok(lockstep_begin(&t.swarm, 0, 1));
     ck_assert_int_eq(lockstep_hand(a, 0, 0, sick, messages[0].len), P2P_EPROTO);
     ck_assert_int_eq(lockstep_hand(a, 0, 0, sick, 0), P2P_EPROTO);
@@ -109,37 +122,37 @@ START_TEST(absent_neighbours_weigh_nothing)
     const p2pi_message *messages;
     p2p_neighbourhood at = p2p_topology_at(t.topology, 0);
     p2pi_engine *a;
-    double x[6], y[6];
+    double x[DIM], y[DIM];
 
     ck_ok(trial_start(&t, "dgd:order=atc,step=0.1", "identity"));
     a = t.swarm.engines[0];
-    for (size_t i = 0; i < 4; i++)
+    for (size_t i = 0; i < NODES; i++)
         ck_ok(lockstep_begin(&t.swarm, i, 0));
     messages = t.swarm.sent[at.peers[1]].message;
     memcpy(x, p2pi_engine_iterate(a).data, sizeof x);
     memcpy(y, p2pi_engine_iterate(t.swarm.engines[at.peers[1]]).data, sizeof y);
     ck_ok(lockstep_hand(a, 1, 0, messages[0].bytes, messages[0].len));
     ck_ok(p2pi_engine_close(a));
-    for (size_t k = 0; k < 6; k++)
+    for (size_t k = 0; k < DIM; k++)
         ck_assert_double_eq_tol(p2p_vec_get(p2pi_engine_iterate(a), k),
                                 (1 - at.weights[1]) * x[k] + at.weights[1] * y[k], 1e-15);
     ck_assert_int_eq(lockstep_dropped(&t.swarm, 0, 0), 0);
 }
 END_TEST
 
-/* What a rule makes of node 0 of four and its neighbours, with round k's random groups. */
+/* Sets z to the aggregate of all iterates as node 0 sees them, with the random buckets of round k. */
 static void
-apply_rule(const char *spec, uint32_t k, double z[6])
+apply_rule(const char *spec, uint32_t k, double z[DIM])
 {
     const double weights[] = { 0.25, 0.25, 0.25, 0.25 };
     p2p_aggregator *rule;
-    p2p_view views[4];
+    p2p_view views[NODES];
 
-    for (size_t i = 0; i < 4; i++)
+    for (size_t i = 0; i < NODES; i++)
         views[i] = p2pi_engine_iterate(t.swarm.engines[i]);
-    ck_ok(p2p_aggregator_new(&rule, spec, 3, 6, P2P_F64));
-    p2p_aggregator_round(rule, 7, k);
-    ck_ok(p2p_aggregator_apply(rule, views[0], 3, views + 1, weights, (p2p_vec){ z, 6, P2P_F64 }));
+    ck_ok(p2p_aggregator_new(&rule, spec, NODES - 1, DIM, P2P_F64));
+    p2p_aggregator_round(rule, t.seed, k);
+    ck_ok(p2p_aggregator_apply(rule, views[0], NODES - 1, views + 1, weights, (p2p_vec){ z, DIM, P2P_F64 }));
     p2p_aggregator_destroy(&rule);
 }
 
@@ -147,26 +160,29 @@ enum { LONELY = 3 };
 
 static const struct {
     const char *method, *rule;
-    double gradient; /* what the method adds behind the rule */
+    double gradient; /* multiple of the gradient that is added after the aggregation */
 } ruled[] = {
     { "dgd:order=atc,step=0.1", "median", 0 },           { "dgd:order=cta,step=0.1", "median", -0.1 },
     { "dgd:order=atc,step=0.1", "bucketing|median", 0 }, { "dgd:order=atc,step=0.1", "centered-clip:tau=0.1", 0 },
     { "robust-gossip:step=0.1", "median", 0 },
 };
 
+/* The engine's result must equal a direct call of the aggregator. centered-clip also keeps it as its next centre. */
 START_TEST(a_robust_rule_takes_the_place_of_the_mean)
 {
-    double z[6], g[6];
+    double z[DIM], g[DIM];
 
     trial_close(&t);
-    trial_open(&t, "complete", 4, "quadratic:dim=6", P2P_F64, 1);
+    trial_open(
+        &t, (trial_setup){
+                .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=6", .type = P2P_F64, .seed = 1 });
     t.aggregator = ruled[_i].rule;
     ck_ok(trial_start(&t, ruled[_i].method, "identity"));
-    for (size_t i = 0; i < 4; i++)
+    for (size_t i = 0; i < NODES; i++)
         ck_ok(lockstep_begin(&t.swarm, i, 3));
     apply_rule(ruled[_i].rule, 3, z);
     ck_ok(p2p_problem_grad(t.problems[0], p2pi_engine_iterate(t.swarm.engines[0]), NULL, 0,
-                           (p2p_vec){ g, 6, P2P_F64 }));
+                           (p2p_vec){ g, DIM, P2P_F64 }));
     for (size_t j = 0; j < 3; j++) {
         const p2pi_message *messages;
 
@@ -174,7 +190,7 @@ START_TEST(a_robust_rule_takes_the_place_of_the_mean)
         ck_ok(lockstep_hand(t.swarm.engines[0], j, 0, messages[0].bytes, messages[0].len));
     }
     ck_ok(p2pi_engine_close(t.swarm.engines[0]));
-    for (size_t k = 0; k < 6; k++)
+    for (size_t k = 0; k < DIM; k++)
         ck_assert_double_eq(p2p_vec_get(p2pi_engine_iterate(t.swarm.engines[0]), k),
                             z[k] + ruled[_i].gradient * g[k]);
     if (strncmp(ruled[_i].rule, "centered-clip", 13) == 0)
@@ -182,7 +198,7 @@ START_TEST(a_robust_rule_takes_the_place_of_the_mean)
 }
 END_TEST
 
-/* On nine nodes the nine weights sum to a little more than 1. */
+/* No message arrives, so x must stay bitwise the same, although nine weights of 1/9 sum to a little more than 1. */
 START_TEST(a_node_that_hears_nobody_goes_on_alone)
 {
     static const struct {
@@ -190,10 +206,12 @@ START_TEST(a_node_that_hears_nobody_goes_on_alone)
     } rows[LONELY] = { { "dgd:order=atc,step=0.1", "clipped-gossip:b=0.1" },
                        { "robust-gossip:step=0.1", "clipped-gossip:b=0.1" },
                        { "robust-choco:step=0.1,gossip=1", "clipped-gossip:b=0.1" } };
-    double x[6];
+    double x[DIM];
 
     trial_close(&t);
-    trial_open(&t, "complete", 9, "quadratic:dim=6", P2P_F64, 1);
+    trial_open(&t,
+               (trial_setup){
+                   .topology = "complete", .nodes = 9, .problem = "quadratic:dim=6", .type = P2P_F64, .seed = 1 });
     t.aggregator = rows[_i].rule;
     ck_ok(trial_start(&t, rows[_i].method, "identity"));
     ck_ok(lockstep_begin(&t.swarm, 0, 0));
@@ -203,16 +221,19 @@ START_TEST(a_node_that_hears_nobody_goes_on_alone)
 }
 END_TEST
 
+/* bridge-t with f=1 needs three neighbours, but only one message arrives. */
 START_TEST(with_too_few_vectors_for_its_rule_a_node_keeps_its_own)
 {
     const p2pi_message *messages;
-    double x[6];
+    double x[DIM];
 
     trial_close(&t);
-    trial_open(&t, "complete", 4, "quadratic:dim=6", P2P_F64, 1);
+    trial_open(
+        &t, (trial_setup){
+                .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=6", .type = P2P_F64, .seed = 1 });
     t.aggregator = "bridge-t:f=1";
     ck_ok(trial_start(&t, "dgd:order=atc,step=0.1", "identity"));
-    for (size_t i = 0; i < 4; i++)
+    for (size_t i = 0; i < NODES; i++)
         ck_ok(lockstep_begin(&t.swarm, i, 0));
     memcpy(x, p2pi_engine_iterate(t.swarm.engines[0]).data, sizeof x);
     messages = t.swarm.sent[2].message;
@@ -225,31 +246,37 @@ END_TEST
 /* Krum needs all five vectors, but node 4 has lost node 3. It must take a step along its own gradient. */
 START_TEST(with_too_few_vectors_a_server_ignores_node_0)
 {
-    double x[6], g[6];
+    double x[DIM], g[DIM];
 
     trial_close(&t);
-    trial_open(&t, "complete", 5, "quadratic:dim=6", P2P_F64, 1);
+    trial_open(&t,
+               (trial_setup){
+                   .topology = "complete", .nodes = 5, .problem = "quadratic:dim=6", .type = P2P_F64, .seed = 1 });
     t.aggregator = "krum:f=1";
     ck_ok(trial_start(&t, "gd:step=0.1", "identity"));
     memcpy(x, p2pi_engine_iterate(t.swarm.engines[4]).data, sizeof x);
-    ck_ok(p2p_problem_grad(t.problems[4], (p2p_view){ x, 6, P2P_F64 }, NULL, 0, (p2p_vec){ g, 6, P2P_F64 }));
+    ck_ok(p2p_problem_grad(t.problems[4], (p2p_view){ x, DIM, P2P_F64 }, NULL, 0, (p2p_vec){ g, DIM, P2P_F64 }));
     lockstep_drop(&t.swarm, 3, 4);
     ck_ok(lockstep_round(&t.swarm, 0));
-    for (size_t k = 0; k < 6; k++)
+    for (size_t k = 0; k < DIM; k++)
         ck_assert_double_eq_tol(p2p_vec_get(p2pi_engine_iterate(t.swarm.engines[4]), k), x[k] - 0.1 * g[k], 1e-12);
 }
 END_TEST
 
+/* Node 1 is the first leaf of the star, and has only the centre as a neighbour. */
 START_TEST(a_node_with_too_few_neighbours_for_its_rule_is_named)
 {
     trial_close(&t);
-    trial_open(&t, "star", 4, "quadratic:dim=6", P2P_F64, 1);
+    trial_open(&t,
+               (trial_setup){
+                   .topology = "star", .nodes = NODES, .problem = "quadratic:dim=6", .type = P2P_F64, .seed = 1 });
     t.aggregator = "bridge-t:f=1";
     ck_fails(trial_start(&t, "dgd", "identity"), P2P_EINVAL,
              "node 1: aggregator \"bridge-t\": got 1 neighbour, but bridge-t with f=1 needs at least 3");
 }
 END_TEST
 
+/* The text includes the automatic dual = delta * gossip, where top-2 of 6 entries has delta = 1/3. */
 START_TEST(texts_name_the_configuration_and_the_parameters)
 {
     ck_ok(trial_start(&t, "cold:gossip=0.5,step=0.1", "topk:k=2"));
@@ -263,7 +290,11 @@ START_TEST(high_variance_compressors_are_scaled)
     static const char *const methods[] = { "cold", "choco", "choco-gossip", "cgt" };
 
     trial_close(&t);
-    trial_open(&t, "ring", 4, _i == 2 ? "consensus:dim=30" : "quadratic:dim=30", P2P_F64, 1);
+    trial_open(&t, (trial_setup){ .topology = "ring",
+                                  .nodes = NODES,
+                                  .problem = _i == 2 ? "consensus:dim=30" : "quadratic:dim=30",
+                                  .type = P2P_F64,
+                                  .seed = 1 });
     ck_ok(trial_start(&t, methods[_i], "qinf:bits=1"));
     ck_assert_ptr_nonnull(strstr(p2pi_engine_parameters(t.swarm.engines[0]), " over scaled(qinf:bits=1)"));
     ck_ok(trial_start(&t, methods[_i], "qinf:bits=2"));
@@ -282,7 +313,7 @@ START_TEST(state_has_names_of_its_own)
         for (size_t j = 0; j < i; j++)
             ck_assert_str_ne(lockstep_state_at(engine, i).name, lockstep_state_at(engine, j).name);
     ck_assert_ptr_eq(lockstep_state_at(engine, 0).data, (void *)p2pi_engine_iterate(engine).data);
-    ck_assert_uint_eq(lockstep_state_at(engine, 0).bytes, 6 * sizeof(double));
+    ck_assert_uint_eq(lockstep_state_at(engine, 0).bytes, DIM * sizeof(double));
 }
 END_TEST
 
@@ -294,12 +325,12 @@ START_TEST(state_is_all_there_is)
         { "extra", "identity" },   { "gt", "identity" },      { "cgt", "topk:k=2" },     { "beer", "topk:k=2" },
         { "choco", "sign" },       { "squarm", "topk:k=2" },  { "deepsqueeze", "sign" }, { "dgd", "identity" }
     };
-    double expected[4][6];
-    char *saved[4][16];
+    double expected[NODES][DIM];
+    char *saved[NODES][16];
 
     ck_ok(trial_start(&t, rows[_i][0], rows[_i][1]));
     ck_ok(lockstep_rounds(&t.swarm, 0, 7));
-    for (size_t i = 0; i < 4; i++)
+    for (size_t i = 0; i < NODES; i++)
         for (size_t p = 0; lockstep_state_at(t.swarm.engines[i], p).data != NULL; p++) {
             lockstep_state part = lockstep_state_at(t.swarm.engines[i], p);
 
@@ -307,10 +338,10 @@ START_TEST(state_is_all_there_is)
             memcpy(saved[i][p], part.data, part.bytes);
         }
     ck_ok(lockstep_rounds(&t.swarm, 7, 20));
-    for (size_t i = 0; i < 4; i++)
+    for (size_t i = 0; i < NODES; i++)
         memcpy(expected[i], p2pi_engine_iterate(t.swarm.engines[i]).data, sizeof expected[i]);
     ck_ok(trial_start(&t, rows[_i][0], rows[_i][1]));
-    for (size_t i = 0; i < 4; i++)
+    for (size_t i = 0; i < NODES; i++)
         for (size_t p = 0; lockstep_state_at(t.swarm.engines[i], p).data != NULL; p++) {
             lockstep_state part = lockstep_state_at(t.swarm.engines[i], p);
 
@@ -318,12 +349,12 @@ START_TEST(state_is_all_there_is)
             free(saved[i][p]);
         }
     ck_ok(lockstep_rounds(&t.swarm, 7, 20));
-    for (size_t i = 0; i < 4; i++)
+    for (size_t i = 0; i < NODES; i++)
         ck_assert_mem_eq(expected[i], p2pi_engine_iterate(t.swarm.engines[i]).data, sizeof expected[i]);
 }
 END_TEST
 
-/* Draw number t of a method with several draws a round. */
+/* Three rounds of two local steps on a single node must equal plain SGD with the minibatches 0 to 5. */
 START_TEST(minibatches_are_numbered_through)
 {
     p2p_data *data;
@@ -344,12 +375,12 @@ START_TEST(minibatches_are_numbered_through)
     ck_ok(p2p_topology_new(&alone, "complete", NULL, 1, 0));
     ck_ok(p2p_topology_measure(alone, &figures));
     const p2pi_engine_config config = {
-        .seed = 9, .topology = alone, .figures = &figures, .method = "dgd:step=0.2,local=2", .batch = { 4, 0 }
+        .seed = 9, .topology = alone, .figures = &figures, .method = "dgd:step=0.2,local=2", .batch = { .samples = 4 }
     };
     ck_ok(lockstep_new(&swarm, &config, &problem, NULL));
     ck_ok(lockstep_rounds(&swarm, 0, 3));
     for (uint32_t draw = 0; draw < 6; draw++) {
-        ck_ok(p2p_problem_batch(again, &config.batch, 9, 0, draw, idx, &count));
+        ck_ok(p2p_problem_batch(again, &config.batch, config.seed, 0, draw, idx, &count));
         ck_assert_uint_eq(count, 4);
         ck_ok(p2p_problem_grad(again, (p2p_view){ x, 3, P2P_F64 }, idx, count, (p2p_vec){ g, 3, P2P_F64 }));
         for (size_t k = 0; k < 3; k++)
@@ -375,7 +406,9 @@ START_TEST(an_engine_is_small)
     size_t before;
 
     trial_close(&t);
-    trial_open(&t, "ring", COUNT, "quadratic:dim=50", P2P_F64, 1);
+    trial_open(&t,
+               (trial_setup){
+                   .topology = "ring", .nodes = COUNT, .problem = "quadratic:dim=50", .type = P2P_F64, .seed = 1 });
     ck_ok(p2pi_pool_new(&pool));
     p2pi_engine_config config = { .topology = t.topology,
                                   .figures = &t.figures,
@@ -397,7 +430,7 @@ START_TEST(an_engine_is_small)
 }
 END_TEST
 
-/* What a node keeps is of its neighbours, not of the swarm: ten thousand nodes fit a process. */
+/* Memory must depend on the degree only. Two bytes for each of 20000 nodes would already exceed the limit. */
 START_TEST(a_node_of_a_large_swarm_is_no_larger)
 {
     p2p_topology *large;
@@ -463,6 +496,7 @@ static p2p_method plain = { .size = sizeof(p2p_method),
                             .stages = &plain_stage,
                             .stage_count = 1 };
 
+/* Invalid tables are refused. The valid one is listed last, and averages a complete graph in one round. */
 START_TEST(users_register_methods)
 {
     p2p_method bad = plain;
@@ -490,10 +524,12 @@ START_TEST(users_register_methods)
     ck_fails(p2p_method_register(&plain), P2P_EINVAL, "the name is taken");
 
     trial_close(&t);
-    trial_open(&t, "complete", 4, "consensus:dim=6", P2P_F64, 1);
+    trial_open(
+        &t, (trial_setup){
+                .topology = "complete", .nodes = NODES, .problem = "consensus:dim=6", .type = P2P_F64, .seed = 1 });
     ck_ok(trial_start(&t, "plain-mean", "identity"));
     ck_ok(lockstep_round(&t.swarm, 0));
-    for (size_t i = 1; i < 4; i++)
+    for (size_t i = 1; i < NODES; i++)
         ck_assert_double_lt(
             p2p_vec_distance(p2pi_engine_iterate(t.swarm.engines[0]), p2pi_engine_iterate(t.swarm.engines[i])),
             1e-15);
@@ -507,6 +543,7 @@ at_g(void *self, p2p_context *m)
     return p2p_view_of(m->g);
 }
 
+/* The engine writes the gradient to m->g, so that vector cannot also be the point of evaluation. */
 START_TEST(a_point_in_g_is_refused)
 {
     static const p2p_stage stage = {
@@ -518,7 +555,9 @@ START_TEST(a_point_in_g_is_refused)
     method.stages = &stage;
     ck_ok(p2p_method_register(&method));
     trial_close(&t);
-    trial_open(&t, "complete", 4, "consensus:dim=6", P2P_F64, 1);
+    trial_open(
+        &t, (trial_setup){
+                .topology = "complete", .nodes = NODES, .problem = "consensus:dim=6", .type = P2P_F64, .seed = 1 });
     ck_ok(trial_start(&t, "point-in-g", "identity"));
     ck_fails(lockstep_round(&t.swarm, 0), P2P_EINVAL, "must not be g");
 }

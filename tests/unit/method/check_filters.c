@@ -1,4 +1,9 @@
-/* Filters on each route, and methods that call the engine wrongly. */
+/*
+ * Filters, which observe or replace the vectors that a node sends, and methods that call the engine wrongly.
+ *
+ * Node i has f_i = x'Dx / 2 - l_i'x, with l_i in t.linear[i], and starts at 0. The state "e" of choco and cold holds
+ * the references: a node's own as row 0, and then its copies of its neighbours' vectors.
+ */
 #include "core/base/text.h"
 #include "core/method/method_family.h"
 #include "trial.h"
@@ -8,6 +13,7 @@
 Suite *filters_suite(void);
 
 enum { NODES = 4, DIM = 6 };
+enum { FORGED = 100 }; /* an entry far above those of the true vectors */
 
 static trial t;
 
@@ -20,7 +26,8 @@ close_trial(void)
 static p2p_status
 start(const char *graph, p2pi_engine_config config)
 {
-    trial_open(&t, graph, NODES, "quadratic:dim=6", P2P_F64, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = graph, .nodes = NODES, .problem = "quadratic:dim=6", .type = P2P_F64, .seed = 1 });
     config.topology = t.topology;
     config.figures = &t.figures;
     config.smoothness = t.smoothness;
@@ -30,15 +37,20 @@ start(const char *graph, p2pi_engine_config config)
 
 /* ---- filters */
 
-/* Node 1 sends the constant 100, or 100 plus the number of its receiver. */
+/* Node 1 sends the constant FORGED, or FORGED plus the number of its receiver. */
 static int
 replace(void *user, const p2p_passing *what, p2p_vec out)
 {
     (void)user;
-    p2p_vec_fill(out, what->receiver < NODES ? 100 + what->receiver : 100);
+    p2p_vec_fill(out, what->receiver < NODES ? FORGED + what->receiver : FORGED);
     return what->node == 1;
 }
 
+/*
+ * Node 1 sends different vectors to nodes 0 and 2, and one edge is resynchronised on the way. Top-2 transfers all six
+ * entries in three rounds, so each copy then equals what that neighbour was sent. Node 1's own reference follows its
+ * true iterate. The neighbours pull that upwards, and the empirical limit 90 separates it from a forged value.
+ */
 START_TEST(each_neighbour_has_its_own_reference_of_a_filtered_node)
 {
     const p2p_filter filter = { .size = sizeof filter, .flags = P2P_FILTER_EACH, .change = replace };
@@ -49,13 +61,17 @@ START_TEST(each_neighbour_has_its_own_reference_of_a_filtered_node)
     ck_ok(lockstep_restore(&t.swarm, 0, 1));
     ck_ok(lockstep_rounds(&t.swarm, 2, 6));
     for (size_t k = 0; k < DIM; k++) {
-        ck_assert_double_eq_tol(trial_state(&t, 0, "e", 1)[k], 100, 1e-4);
-        ck_assert_double_eq_tol(trial_state(&t, 2, "e", 1)[k], 102, 1e-4);
+        ck_assert_double_eq_tol(trial_state(&t, 0, "e", 1)[k], FORGED, 1e-4);
+        ck_assert_double_eq_tol(trial_state(&t, 2, "e", 1)[k], FORGED + 2, 1e-4);
         ck_assert_double_lt(trial_state(&t, 1, "e", 0)[k], 90);
     }
 }
 END_TEST
 
+/*
+ * One step from 0 gives x = -0.01 times the mean gradient. The true gradients are -l_i, and node 1's is replaced by
+ * FORGED. If node 1 computes the mean itself, it uses its true gradient unless P2P_FILTER_SELF is set.
+ */
 START_TEST(a_filtered_gradient_enters_the_mean)
 {
     static const struct {
@@ -71,7 +87,7 @@ START_TEST(a_filtered_gradient_enters_the_mean)
     ck_ok(start(rows[_i].graph, (p2pi_engine_config){ .method = rows[_i].method, .filter = &filter }));
     ck_ok(lockstep_round(&t.swarm, 0));
     for (size_t i = 0; i < NODES; i++) {
-        const double of_node_1 = i != 1 || rows[_i].shared ? -100 : t.linear[1][0];
+        const double of_node_1 = i != 1 || rows[_i].shared ? -FORGED : t.linear[1][0];
 
         ck_assert_double_eq_tol(trial_state(&t, i, "x", 0)[0],
                                 0.01 * (t.linear[0][0] + of_node_1 + t.linear[2][0] + t.linear[3][0]) / NODES, 1e-12);
@@ -85,6 +101,7 @@ replace_once(void *user, const p2p_passing *what, p2p_vec out)
     return replace(user, what, out) && what->round == 0;
 }
 
+/* Only round 0 is forged. Messages are differences, so round 1 must undo it for both references to agree. */
 START_TEST(a_neighbour_gets_the_true_vector_after_a_changed_one)
 {
     const p2p_filter filter = { .size = sizeof filter, .change = replace_once };
@@ -116,6 +133,10 @@ result_of(const char *graph, p2pi_engine_config config)
     return norm;
 }
 
+/*
+ * Runs every method with and without a filter that claims a change but makes none. Methods that refuse the
+ * configuration are skipped, and the minimum of 50 keeps the test from passing by skipping most of them.
+ */
 START_TEST(a_filter_that_copies_changes_no_result)
 {
     const p2p_filter filter = { .size = sizeof filter, .flags = _i / 2 ? P2P_FILTER_SELF : 0, .change = copy };
@@ -147,21 +168,26 @@ count(void *user, const p2p_passing *what)
     ((size_t *)user)[what->node]++;
 }
 
+/* In each round of dgd on a ring, a node sends one vector and receives two. */
 START_TEST(a_recorder_sees_each_vector_at_its_sender_and_at_its_receivers)
 {
+    enum { ROUNDS = 5, NEIGHBOURS = 2 };
     size_t seen[NODES] = { 0 };
     const p2p_filter filter = {
         .size = sizeof filter, .flags = _i ? P2P_FILTER_HEARS : 0, .user = seen, .observe = count
     };
 
     ck_ok(start("ring", (p2pi_engine_config){ .method = "dgd", .filter = &filter }));
-    ck_ok(lockstep_rounds(&t.swarm, 0, 5));
+    ck_ok(lockstep_rounds(&t.swarm, 0, ROUNDS));
     for (size_t i = 0; i < NODES; i++)
-        ck_assert_uint_eq(seen[i], _i ? 15 : 5);
+        ck_assert_uint_eq(seen[i], _i ? ROUNDS * (1 + NEIGHBOURS) : ROUNDS);
 }
 END_TEST
 
-/* On a schedule, cold encodes a separate message for each active edge. */
+/*
+ * On a time-varying graph, cold encodes a separate message for each active edge. The filter must still see one vector
+ * in each of the ten rounds.
+ */
 START_TEST(an_exchange_passes_the_filter_once)
 {
     size_t seen[NODES] = { 0 };
@@ -171,12 +197,13 @@ START_TEST(an_exchange_passes_the_filter_once)
         start("erdos-renyi:p=0.7,redraw=yes", (p2pi_engine_config){ .method = "cold:step=0.01", .filter = &filter }));
     ck_ok(lockstep_rounds(&t.swarm, 0, 10));
     ck_assert_uint_eq(seen[1], 10);
-    ck_assert_double_eq_tol(trial_state(&t, 0, "e", 1)[0], 100, 1e-9); /* node 0's copy of the vector of node 1 */
-    /* Node 1 follows its neighbours, and would move away from them if it took 100 for its own vector. */
+    ck_assert_double_eq_tol(trial_state(&t, 0, "e", 1)[0], FORGED, 1e-9); /* node 0's copy of the vector of node 1 */
+    /* Node 1 follows its neighbours, and would move away from them if it took FORGED for its own vector. */
     ck_assert_double_gt(p2p_vec_get(p2pi_engine_iterate(t.swarm.engines[1]), 0), 10);
 }
 END_TEST
 
+/* On a ring, sgd uses an all-reduce, in which a node cannot keep its true vector. That needs P2P_FILTER_SELF. */
 START_TEST(vectors_that_would_bypass_the_filter_are_refused)
 {
     const p2p_filter filter = { .size = sizeof filter, .name = "noise", .flags = 0, .change = replace };
@@ -246,6 +273,7 @@ clumsy_receive(void *instance, p2p_context *m)
     return mistake == LATE_SEND ? p2p_send(m, self->second, p2p_view_of(m->x)) : P2P_OK;
 }
 
+/* The method above makes mistake number _i, and must get the matching message at its start or in round 0. */
 START_TEST(a_mistake_of_a_method_is_an_error)
 {
     static const p2p_stage stage = { .send = clumsy_send, .receive = clumsy_receive };
@@ -270,6 +298,7 @@ END_TEST
 
 /* ---- a node that restarts has missed round 0, in which the bases were sent */
 
+/* diana+ compresses in a basis that each node sends once. Round 1 can only be decoded if the restored edge has it. */
 START_TEST(a_basis_is_part_of_the_shared_state)
 {
     trial_open_logistic(&t, "complete", NODES, "logistic:lambda=0.1", "sample:heart");

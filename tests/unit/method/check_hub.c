@@ -1,4 +1,9 @@
-/* Methods with a hub: what they are in special cases, how fast they converge, what they refuse. */
+/*
+ * Methods with a hub (a parameter server): special cases in which two coincide, rates of convergence, and refusals.
+ *
+ * A shift is a running estimate of a worker's gradient, from which only the difference is sent. "/L" divides a step
+ * size by the smoothness constant. trial_reach(&t, error, rounds) fails unless the relative error is reached in time.
+ */
 #include "trial.h"
 
 #include <math.h>
@@ -10,12 +15,13 @@ Suite *attackers_suite(void);
 static void
 open_quadratics(trial *t, const char *topology)
 {
-    trial_open(t, topology, 8, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(t, (trial_setup){
+                      .topology = topology, .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
 }
 
 /* The largest distance between node 0's iterates over the rounds. */
 static double
-apart(trial *a, trial *b, uint32_t rounds)
+largest_distance(trial *a, trial *b, uint32_t rounds)
 {
     double worst = 0;
 
@@ -76,6 +82,7 @@ static const identity identities[] = {
     { "ef-bv:independent=no", "randk:k=4", "ef-bv:step=0.05719095841793664/L,lam=0.2,nu=0.2", "randk:k=4" },
 };
 
+/* Each pair in `identities` is algebraically the same method, so the iterates differ only by rounding. */
 START_TEST(rows_are_others_in_special_cases)
 {
     const identity *row = &identities[_i];
@@ -86,7 +93,7 @@ START_TEST(rows_are_others_in_special_cases)
     open_quadratics(&b, "star");
     ck_ok(trial_start(&a, row->one, row->one_compressor));
     ck_ok(trial_start(&b, row->other, row->other_compressor));
-    distance = apart(&a, &b, 60);
+    distance = largest_distance(&a, &b, 60);
     ck_assert_msg(distance <= 1e-11, "%s and %s: %g apart", row->one, row->other, distance);
     trial_close(&a);
     trial_close(&b);
@@ -109,6 +116,7 @@ static const char *const lossless[] = {
     "diana+:step=0.2/L",
 };
 
+/* Without compression, each of these estimators equals the true gradient, up to rounding. */
 START_TEST(without_loss_they_are_gradient_descent)
 {
     trial a, b;
@@ -118,14 +126,14 @@ START_TEST(without_loss_they_are_gradient_descent)
     open_quadratics(&b, "complete");
     ck_ok(trial_start(&a, lossless[_i], "identity"));
     ck_ok(trial_start(&b, "gd:step=0.2/L", "identity"));
-    distance = apart(&a, &b, 40);
+    distance = largest_distance(&a, &b, 40);
     ck_assert_msg(distance <= 1e-11, "%s and gd: %g apart", lossless[_i], distance);
     trial_close(&a);
     trial_close(&b);
 }
 END_TEST
 
-/* Star of 8, Quadratic(8, 20, seed 1), x0 = 0, automatic parameters. */
+/* The limits on the rounds are empirical. They detect a stall, or an automatic parameter that has become worse. */
 static const struct {
     const char *method, *compressor;
     uint32_t rounds;
@@ -162,6 +170,7 @@ static const struct {
     { "sppm", "identity", 1000 },
 };
 
+/* These methods converge linearly to the exact optimum despite compression, without a given step size. */
 START_TEST(automatic_parameters_reach_1e_10)
 {
     trial t;
@@ -193,7 +202,10 @@ gap_after(const char *problem, const char *method, const char *compressor, uint3
     return here - best;
 }
 
-/* lambda 0.01: kappa is 300. With 3e-4 it is 10^4, and diana is not in ten times the rounds where canita is. */
+/*
+ * Accelerated methods need about sqrt(kappa) instead of kappa rounds. The condition number kappa is 300 for the mild
+ * problem and 1e4 for the hard one, where diana is behind even after ten times the rounds. The factors are empirical.
+ */
 START_TEST(acceleration_pays_where_curvatures_differ)
 {
     const char *mild = "logistic:lambda=0.01", *hard = "logistic:lambda=3e-4", *qinf = "qinf:bits=6";
@@ -205,6 +217,10 @@ START_TEST(acceleration_pays_where_curvatures_differ)
 }
 END_TEST
 
+/*
+ * diana+ shapes its compression error by the smoothness matrix. The full matrix must beat both its diagonal and plain
+ * diana, the latter by an empirical factor of 2.
+ */
 START_TEST(errors_where_curvature_is_small_harm_little)
 {
     const char *problem = "logistic:lambda=0.01";
@@ -217,8 +233,8 @@ START_TEST(errors_where_curvature_is_small_harm_little)
 END_TEST
 
 /*
- * breast-cancer, lambda 0.01, from 0: two eigenvectors of 30 a round, or a third of the Hessian's entries. What option 2
- * adds to H for safety costs rounds; the default takes it only where it must.
+ * Each round sends two of the Hessian's 30 eigenvectors, or a third of its 465 distinct entries. Option 2 adds a
+ * multiple of the identity for safety, which costs rounds, and option 1 does not. The default adds it only if needed.
  */
 static const struct {
     const char *method, *compressor;
@@ -235,7 +251,7 @@ static const struct {
                { "newton-cbag", "topk:k=150", 35 },
                { "newton-3pc:init=zero", "topk:k=150", 35 } };
 
-/* From afar, with few entries, option 1 alone diverges. */
+/* Far from the optimum and with few entries of the Hessian, option 1 diverges. The default must fall back to 2. */
 START_TEST(newton_methods_notice_that_they_are_far)
 {
     trial t;
@@ -250,6 +266,7 @@ START_TEST(newton_methods_notice_that_they_are_far)
 }
 END_TEST
 
+/* The limits are empirical. At kappa = 300, gradient descent would need thousands of rounds. */
 START_TEST(newton_methods_are_superlinear)
 {
     trial t;
@@ -261,10 +278,6 @@ START_TEST(newton_methods_are_superlinear)
 }
 END_TEST
 
-/*
- * breast-cancer, lambda 0.1, from 0, automatic steps: each round takes at least the share step mu off the gap, which is
- * between mu/2 and L/2 times ||x - x*||^2.
- */
 static const char *const linear[][2] = {
     { "gd", "identity" },          { "diana", "qinf:bits=4" }, { "ef21", "topk:k=15" },
     { "ef-bv", "topk:k=15" },      { "marina", "randk:k=10" }, { "dasha", "qinf:bits=4" },
@@ -272,6 +285,10 @@ static const char *const linear[][2] = {
     { "diana+", "steps:beta=20" },
 };
 
+/*
+ * In theory, f - f* falls by the factor 1 - step mu in each round. It lies between mu / 2 and L / 2 times |x - x*|^2,
+ * so a relative error of 1e-10 takes at most log(1e20 L / mu) / (step mu) rounds.
+ */
 START_TEST(real_data_in_the_rounds_of_the_theory)
 {
     const char *parameters;
@@ -287,12 +304,13 @@ START_TEST(real_data_in_the_rounds_of_the_theory)
 }
 END_TEST
 
-/* A message for each of many workers, and none is for two. */
+/* The server compresses separately for each of 39 workers, so their models differ, but all converge. */
 START_TEST(rand_mcm_takes_any_number_of_workers)
 {
     trial t;
 
-    trial_open(&t, "star", 40, "quadratic:dim=20", P2P_F64, 3);
+    trial_open(&t, (trial_setup){
+                       .topology = "star", .nodes = 40, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
     ck_ok(trial_start(&t, "rand-mcm", "qinf:bits=4"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 3));
     ck_assert_mem_ne(p2pi_engine_iterate(t.swarm.engines[1]).data, p2pi_engine_iterate(t.swarm.engines[39]).data,
@@ -302,7 +320,7 @@ START_TEST(rand_mcm_takes_any_number_of_workers)
 }
 END_TEST
 
-/* Equal data: c is each worker's own shift. */
+/* cafe compresses the difference from the last mean. If all nodes have node 0's data, that is EF21's own shift. */
 START_TEST(cafe_is_ef21_on_equal_data)
 {
     trial a, b;
@@ -316,13 +334,16 @@ START_TEST(cafe_is_ef21_on_equal_data)
         }
     ck_ok(trial_start(&a, "cafe:step=0.1/L", "topk:k=4"));
     ck_ok(trial_start(&b, "ef21:step=0.1/L", "topk:k=4"));
-    ck_assert_double_le(apart(&a, &b, 200), 1e-11);
+    ck_assert_double_le(largest_distance(&a, &b, 200), 1e-11);
     trial_close(&a);
     trial_close(&b);
 }
 END_TEST
 
-/* The floor falls with every pass. */
+/*
+ * neolithic stalls at an error that depends on the compression error, which each further pass reduces. The factors
+ * 1.2 and 1.5 are empirical.
+ */
 START_TEST(passes_lower_the_floor)
 {
     static const char *const methods[] = { "neolithic:step=0.25/L,momentum=0,passes=1",
@@ -344,7 +365,6 @@ START_TEST(passes_lower_the_floor)
 }
 END_TEST
 
-/* What each of a few workers says of all shifts is right; what it says of its own alone is not. */
 /* How far node 0 is from prox_{gamma f_C}(0), f_C the mean of two of the quadratics (or of one, twice). */
 static double
 from_proximal_point(const trial *t, double gamma, size_t one, size_t other)
@@ -357,7 +377,10 @@ from_proximal_point(const trial *t, double gamma, size_t one, size_t other)
     return p2p_vec_distance(p2pi_engine_iterate(t->swarm.engines[0]), (p2p_view){ point, t->d, P2P_F64 });
 }
 
-/* Were others drawn before its rounds are over, x would be near the proximal point of no two workers. */
+/*
+ * sppm draws a cohort of two workers, which spend 80 rounds on one proximal step. The result must be the proximal
+ * point of some pair, which it would not be if the cohort changed in between.
+ */
 START_TEST(a_cohort_stays_until_its_proximal_point)
 {
     double nearest = INFINITY;
@@ -374,6 +397,10 @@ START_TEST(a_cohort_stays_until_its_proximal_point)
 }
 END_TEST
 
+/*
+ * Half of the workers take part in a round. With pp=1, the server uses only their shifts, so the sampling noise never
+ * vanishes. The default uses all shifts, and reaches 1e-10 in as many rounds (see `automatic`).
+ */
 START_TEST(participation_needs_the_shifts_of_all)
 {
     trial t;

@@ -15,7 +15,8 @@ static trial t;
 static void
 open_quadratics(void)
 {
-    trial_open(&t, "star", N, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "star", .nodes = N, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
 }
 
 static void

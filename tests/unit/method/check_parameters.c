@@ -1,4 +1,9 @@
-/* What methods refuse, warn of, and report as diverged; the values of automatic parameters. */
+/*
+ * The refusals, warnings and divergence reports of the methods, and the values of automatic parameters.
+ *
+ * The fixture is a ring of 8 quadratics with L just below 10. Its mixing matrix W has the weights 1/3 and the
+ * smallest eigenvalue -1/3, so beta = |I - W| = 4/3. "/L" in a spec divides a number by L.
+ */
 #include "trial.h"
 
 #include <math.h>
@@ -8,7 +13,8 @@ static trial t;
 static void
 open_ring(void)
 {
-    trial_open(&t, "ring", 8, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
 }
 
 static void
@@ -70,6 +76,10 @@ START_TEST(bad_settings_are_refused)
 END_TEST
 enum { BAD_SETTINGS = 33 };
 
+/*
+ * A robust aggregator can replace the mean in choco, but not in push-sum (sgp), and it makes cold inexact. One that
+ * remembers its last result cannot serve gt, which mixes two different vectors.
+ */
 START_TEST(rules_are_for_methods_that_mix)
 {
     t.aggregator = "median";
@@ -87,6 +97,7 @@ START_TEST(rules_are_for_methods_that_mix)
 }
 END_TEST
 
+/* Hides mu, then L, then the spectral gap. Only an automatic parameter that needs the constant is refused. */
 START_TEST(unknown_constants_are_asked_for)
 {
     t.convexity = 0;
@@ -103,16 +114,18 @@ START_TEST(unknown_constants_are_asked_for)
 }
 END_TEST
 
+/*
+ * Repeats the rules of cold_parameters.c, whose factors are empirical. Top-10 % has delta = 0.1, which gives gossip =
+ * 2 delta / beta and dual = delta gossip. The range of dyna-cold decays at 0.7 times the slowest rate of convergence,
+ * and begins at twice the largest entry of any node's first step, |l_ik| / L.
+ */
 START_TEST(automatic_values_are_those_of_the_rules)
 {
     const double L = t.smoothness, mu = t.convexity, g = t.figures.gap, beta = t.figures.beta;
     double gossip = 0.2 / beta, dual = 0.1 * gossip;
-    char expected[256];
 
     ck_assert_double_eq_tol(beta, 4.0 / 3, 1e-12);
     ck_ok(trial_start(&t, "cold", "topk:k=10%"));
-    snprintf(expected, sizeof expected, "cold:step=%.17g,gossip=%.17g,dual=%.17g",
-             fmin(1, fmax(0.1, sqrt(dual * g * L / mu))) / L, gossip, dual);
     double step, shown_gossip, shown_dual;
     ck_assert_int_eq(sscanf(p2pi_engine_parameters(t.swarm.engines[0]), "cold:step=%lf,gossip=%lf,dual=%lf", &step,
                             &shown_gossip, &shown_dual),
@@ -139,6 +152,7 @@ START_TEST(automatic_values_are_those_of_the_rules)
 }
 END_TEST
 
+/* Three rows exceed the stable step size 2 / L, and one has gains that are far too large for top-1. */
 START_TEST(divergence_is_reported_with_the_parameters)
 {
     static const struct {
@@ -180,6 +194,7 @@ failing_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_ve
     return ++*(int *)user > 3 ? p2p_fail(P2P_EUSER, "the disk is on fire") : P2P_OK;
 }
 
+/* The fourth gradient is NaN (_i = 0) or returns an error (_i = 1). Neither is the method's fault. */
 START_TEST(gradients_that_fail_end_the_round)
 {
     const p2p_layer layer = { .name = "x", .rows = 4, .cols = 1, .offset = 0, .flags = 0 };
@@ -205,6 +220,7 @@ START_TEST(gradients_that_fail_end_the_round)
 }
 END_TEST
 
+/* Gradient descent is stable below 2 / L. Reading a warning clears it. */
 START_TEST(bold_steps_get_a_warning)
 {
     const char *warning;
@@ -219,12 +235,14 @@ START_TEST(bold_steps_get_a_warning)
 }
 END_TEST
 
+/* The extragradient method is stable below 1 / L, which also applies to its second step size. */
 START_TEST(a_bold_second_step_gets_a_warning)
 {
     static trial star;
     const char *warning;
 
-    trial_open(&star, "star", 3, "quadratic-game", P2P_F64, 1);
+    trial_open(&star, (trial_setup){
+                          .topology = "star", .nodes = 3, .problem = "quadratic-game", .type = P2P_F64, .seed = 1 });
     ck_ok(trial_start(&star, "seg-ra:step2=1.1/L", "identity"));
     warning = p2pi_engine_warning(star.swarm.engines[0]);
     ck_assert_ptr_nonnull(warning);
@@ -235,7 +253,11 @@ START_TEST(a_bold_second_step_gets_a_warning)
 }
 END_TEST
 
-/* A decay that is too fast freezes the estimates: no explosion, but the count shows it and the node says so. */
+/*
+ * The quantiser's range is scale * decay^round, and an entry outside it is an overload. With a suitable decay, fewer
+ * than a tenth of the 192 * 20 entries overload. If the decay is too fast, dyna-cold widens the range and converges,
+ * whereas dyna-cold-vi warns.
+ */
 START_TEST(a_range_that_is_too_small_widens_or_gets_a_warning)
 {
     uint64_t overloads;
@@ -278,7 +300,10 @@ START_TEST(starting_points_are_checked)
 }
 END_TEST
 
-/* These pairs of `make check-matrix` diverged. */
+/*
+ * Automatic parameters must keep these very lossy pairs stable. Not all are exact, so the mean of the five iterates
+ * need only halve its initial error of 1.
+ */
 START_TEST(large_compression_errors_do_not_diverge)
 {
     static const struct {
@@ -304,12 +329,14 @@ START_TEST(large_compression_errors_do_not_diverge)
 }
 END_TEST
 
-/* The search found a consensus step size that was stable only while fastsgd sent many entries. */
+/* The parameter search must not choose a gossip step that is stable only while fastsgd sends many entries. */
 START_TEST(fastsgd_does_not_stall_at_a_power_of_its_base)
 {
     static trial cube;
 
-    trial_open(&cube, "hypercube", 8, "quadratic:dim=64", P2P_F64, 1);
+    trial_open(&cube,
+               (trial_setup){
+                   .topology = "hypercube", .nodes = 8, .problem = "quadratic:dim=64", .type = P2P_F64, .seed = 1 });
     cube.searches = 1;
     ck_ok(trial_start(&cube, "cold", _i ? "layers(fastsgd:base=3)" : "fastsgd:base=3"));
     trial_reach(&cube, 1e-6, 5000);
@@ -317,24 +344,30 @@ START_TEST(fastsgd_does_not_stall_at_a_power_of_its_base)
 }
 END_TEST
 
+/* Error feedback needs a contraction. Unbiased rand-10 % has the relative variance 9, until it is scaled down. */
 START_TEST(error_feedback_refuses_a_large_variance)
 {
     static const char *const methods[] = { "gmc", "3lc", "onebit-adam", "fedcomgate" };
     static trial star;
 
-    trial_open(&star, "star", 3, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(
+        &star,
+        (trial_setup){ .topology = "star", .nodes = 3, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
     ck_fails(trial_start(&star, methods[_i], "randk:k=10%"), P2P_ENOTSUP, "error feedback diverges");
     ck_ok(trial_start(&star, methods[_i], "scaled(randk:k=10%)"));
     trial_close(&star);
 }
 END_TEST
 
+/* These compressors keep their own error memory, so the error would be added twice. The last two specs do not. */
 START_TEST(error_feedback_refuses_a_second_one)
 {
     static const char *const specs[] = { "ef14(topk)", "clt", "adacomp", "vgc", "powersgd:rank=1" };
     static trial star;
 
-    trial_open(&star, "star", 3, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(
+        &star,
+        (trial_setup){ .topology = "star", .nodes = 3, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
     ck_fails(trial_start(&star, "sgd:ef=yes", specs[_i]), P2P_ENOTSUP, "would both correct the compression error");
     ck_fails(trial_start(&star, "choco:gossip=0.1", specs[_i]), P2P_ENOTSUP, "would both correct");
     ck_ok(trial_start(&star, "sgd:ef=yes", "powersgd:rank=1,memory=none"));

@@ -1,4 +1,10 @@
-/* The rules of the methods for rare situations, on diagonal quadratics whose gradients a test can spoil. */
+/*
+ * The rules of the methods for rare situations, on diagonal quadratics whose gradients a test can spoil. By default,
+ * the curvatures are 1, 0.2, 0.04 and 0.008, so L = 1 and mu = 0.008, and node i has its minimum at i + 1.
+ *
+ * A probe is an extra gradient at a nearby point, which measures the curvature. To step back is to return to the
+ * previous point with a quarter of the step size. A restart continues the run in preconditioned variables.
+ */
 #include "trial.h"
 
 #include <math.h>
@@ -98,6 +104,11 @@ start(const char *method)
     start_with((p2pi_engine_config){ .method = method }, NULL);
 }
 
+/*
+ * Returns the first number of a named state. "least-step" is the smallest step size in the neighbourhood, "curvature"
+ * the estimate of L, "steps-back" the number of consecutive steps back, and "friction" the damping that acold's
+ * safeguard adds when it detects an instability.
+ */
 static double
 state_of(size_t node, const char *name)
 {
@@ -138,7 +149,10 @@ spoil(uint32_t calls)
     task.bad_calls = calls;
 }
 
-/* In the new variables, the old mu is so large that it would leave no momentum. */
+/*
+ * In the new variables, the old mu is so large that it would leave no momentum. The error would then fall only by (1
+ * - 0.008)^295 = 0.09.
+ */
 START_TEST(a_restart_forgets_mu)
 {
     for (size_t k = 0; k < DIM; k++)
@@ -152,6 +166,7 @@ START_TEST(a_restart_forgets_mu)
 }
 END_TEST
 
+/* An explicit decay fixes the quantiser's range for each round, so it could not adapt to new variables. */
 START_TEST(a_range_with_a_decay_refuses_restarts)
 {
     open_swarm("ring", 4);
@@ -162,6 +177,10 @@ START_TEST(a_range_with_a_decay_refuses_restarts)
 }
 END_TEST
 
+/*
+ * After an infinite gradient, the node tries again from its last good point. In the flattest entry, a move is mostly
+ * momentum, so the second attempt is less than half as long only if the momentum was dropped.
+ */
 START_TEST(a_step_back_ends_the_momentum)
 {
     double last[DIM];
@@ -179,7 +198,10 @@ START_TEST(a_step_back_ends_the_momentum)
 }
 END_TEST
 
-/* Each early round has three gradients, and one of them is a probe. */
+/*
+ * Each early round has three gradients, and one of them is a probe. Each gradient of two rounds is spoiled in turn,
+ * and none may enter the vector of the power iteration.
+ */
 START_TEST(an_infinite_probe_leaves_a_finite_state)
 {
     open_swarm("ring", 3);
@@ -196,6 +218,7 @@ START_TEST(an_infinite_probe_leaves_a_finite_state)
 }
 END_TEST
 
+/* All gradients of node 0 are infinite from round 10. That ends the run, unless it has been restarted (_i = 1). */
 START_TEST(only_a_restart_cycle_may_step_back_for_ever)
 {
     open_swarm("ring", 3);
@@ -212,6 +235,7 @@ START_TEST(only_a_restart_cycle_may_step_back_for_ever)
 }
 END_TEST
 
+/* A first round of 50 means that the nodes have joined late. They begin near 1 / L = 1, not at a tenth of it. */
 START_TEST(a_joining_node_begins_with_the_inverse_curvature)
 {
     open_swarm("ring", 3);
@@ -221,7 +245,10 @@ START_TEST(a_joining_node_begins_with_the_inverse_curvature)
 }
 END_TEST
 
-/* The gradient has large rounding errors in the first row, and x has them in the second. */
+/*
+ * The estimate must stay near L = 1 long after convergence in single precision. The centres -999, 1 and 1001 cause
+ * large rounding errors in the gradients (_i = 0), and centres near 1000 cause them in x (_i = 1).
+ */
 START_TEST(rounding_errors_are_no_curvature)
 {
     task.type = P2P_F32;
@@ -237,7 +264,7 @@ START_TEST(rounding_errors_are_no_curvature)
 }
 END_TEST
 
-/* The optimum is 0, so the gradients fall to subnormal numbers. */
+/* The optimum is 0, so the gradients fall to subnormal numbers. `gradient` fails at a point that is not finite. */
 START_TEST(a_probe_is_finite_if_the_gradients_vanish)
 {
     const float point[DIM] = { 1e-6F, 1e-6F, 1e-6F, 1e-6F };
@@ -250,6 +277,7 @@ START_TEST(a_probe_is_finite_if_the_gradients_vanish)
 }
 END_TEST
 
+/* Without any curvature to limit it, the step size could grow for ever. It must not even double in 290 rounds. */
 START_TEST(a_constant_operator_does_not_raise_the_step_size)
 {
     memset(task.curvature, 0, sizeof task.curvature);
@@ -265,7 +293,11 @@ START_TEST(a_constant_operator_does_not_raise_the_step_size)
 }
 END_TEST
 
-/* The operator becomes much steeper. The optimistic step is stable only below 1 / (2 L). */
+/*
+ * The operator suddenly becomes 1000 times steeper. The box clips the next, far too long step, so the slope that is
+ * measured along it is too small, and the node has to measure again with a shorter step. It must end with a step size
+ * below 1 / (2 L), the stability limit of the optimistic step.
+ */
 START_TEST(a_bound_does_not_hide_the_slope_of_an_operator)
 {
     task.set = "(box:lo=-2,hi=2)";
@@ -274,15 +306,16 @@ START_TEST(a_bound_does_not_hide_the_slope_of_an_operator)
     ck_ok(lockstep_rounds(&t.swarm, 0, 10));
     task.weight[0] = 1000;
     ck_ok(lockstep_round(&t.swarm, 10));
-    /* The change looks like a wall, until one step back has shown that it is a jump. */
+    /* The node may have entered a steep region, so it steps back once. */
     ck_assert_double_eq(state_of(0, "steps-back"), 1);
     ck_ok(lockstep_round(&t.swarm, 11));
+    /* Retreating has not lowered the slope, so the node accepts it and goes on. */
     ck_assert_double_eq(state_of(0, "steps-back"), 0);
     ck_assert_double_lt(state_of(0, "least-step") * task.weight[0], 0.5);
 }
 END_TEST
 
-/* The function of one node becomes much steeper. */
+/* The function of one node becomes much steeper. The step size must adapt before the safeguard adds damping. */
 START_TEST(a_measured_step_size_keeps_the_momentum)
 {
     open_swarm("ring", 4);
@@ -294,7 +327,10 @@ START_TEST(a_measured_step_size_keeps_the_momentum)
 }
 END_TEST
 
-/* With the true mu, the error would fall by the factor 1 - sqrt(mu / L) in each round. */
+/*
+ * With the true mu, the error would fall by the factor 1 - sqrt(mu / L) in each round. A factor of 1e6 then takes
+ * log(1e6) / sqrt(mu) rounds, and measuring mu may cost 20 % more.
+ */
 START_TEST(a_measured_mu_gives_the_accelerated_rate)
 {
     for (size_t k = 0; k < DIM; k++)
@@ -307,7 +343,10 @@ END_TEST
 
 /* ---- failures */
 
-/* The safeguard would answer an instability with friction. */
+/*
+ * The parameters are chosen for a complete graph, which then loses all edges but a path. The safeguard must find no
+ * instability. The limit on the error is empirical, and shows progress from the initial error of 1.
+ */
 START_TEST(acold_is_stable_if_only_a_path_is_left)
 {
     for (size_t k = 0; k < DIM; k++)
@@ -323,7 +362,10 @@ START_TEST(acold_is_stable_if_only_a_path_is_left)
 }
 END_TEST
 
-/* The node restarts at the common optimum 2, with all edges down. Its own gradient leads to 1. */
+/*
+ * The node restarts at the common optimum 2, with all edges down. Its own gradient leads to 1. It stays at 2 only if
+ * it initialises its dual vector to cancel that gradient.
+ */
 START_TEST(a_node_without_its_duals_guesses_them)
 {
     static const char *const methods[] = { "cold:step=0.5", "cold", "acold", "cold-vi" };
@@ -341,7 +383,12 @@ START_TEST(a_node_without_its_duals_guesses_them)
 }
 END_TEST
 
-/* ---- noisy gradients */
+/*
+ * ---- noisy gradients
+ *
+ * As in RMSProp, the step of an entry is divided by its "size", the root of the second moment of its gradients. The
+ * state "squares" holds these moments, which neighbours average in every eighth round.
+ */
 
 static void
 start_noisy(void)
@@ -349,6 +396,7 @@ start_noisy(void)
     start_with((p2pi_engine_config){ .method = "acold", .noisy_rounds = 300 }, NULL);
 }
 
+/* Node 0 has the gradient 0. Its neighbours have -2 and -3 in the first entry, so the mean square exceeds 1. */
 START_TEST(a_node_without_gradients_takes_the_sizes_of_its_neighbours)
 {
     task.weight[0] = 0;
@@ -359,7 +407,10 @@ START_TEST(a_node_without_gradients_takes_the_sizes_of_its_neighbours)
 }
 END_TEST
 
-/* These weights give the centre of a star a negative self-weight. */
+/*
+ * These weights give the centre of a star a negative self-weight. Its gradient is by far the largest, so a plain
+ * weighted mean of the squares would be negative.
+ */
 START_TEST(a_negative_own_weight_keeps_the_sizes_positive)
 {
     task.weight[0] = 1000;
@@ -371,7 +422,10 @@ START_TEST(a_negative_own_weight_keeps_the_sizes_positive)
 }
 END_TEST
 
-/* The nodes begin just after an exchange of the sizes. */
+/*
+ * The nodes begin in round 9, just after an exchange of the sizes. The dual vector "d" balances gradients of at most
+ * about 3e-6, and must stay of that order although the neighbours' sizes are unknown.
+ */
 START_TEST(joining_nodes_with_small_gradients_have_small_duals)
 {
     for (size_t i = 0; i < 3; i++)
@@ -384,7 +438,10 @@ START_TEST(joining_nodes_with_small_gradients_have_small_duals)
 }
 END_TEST
 
-/* The gradients alone would add about 1000 to b in each round. */
+/*
+ * The step length may grow while the "brake", a running sum of <gradient, x_0 - x>, is positive. Here x rests on the
+ * bound 1 with a large gradient, which must not count. It would add about 1000 in each of the 200 rounds.
+ */
 START_TEST(an_active_bound_does_not_release_the_brake)
 {
     task.set = "(box:lo=-1,hi=1)";
@@ -405,6 +462,10 @@ node_0_is_late(void *user, uint32_t round, size_t from, size_t to)
     return from != 0 && to != 0;
 }
 
+/*
+ * Node 0 stops hearing its neighbours, and its own minimum moves by 1. Unrestrained, it would follow by 1 - 0.99^100
+ * = 0.63 even without momentum. The neighbours' last vectors must hold it within the empirical limit 0.2.
+ */
 START_TEST(a_late_edge_holds_a_node_near_its_references)
 {
     open_swarm("ring", 3);
@@ -419,6 +480,7 @@ START_TEST(a_late_edge_holds_a_node_near_its_references)
 }
 END_TEST
 
+/* byz-ef21 warns when it halves its step size. This run is noisy but stable, so there must be no warning. */
 START_TEST(noise_does_not_halve_the_step_size_of_byz_ef21)
 {
     const p2pi_engine_config config = { .method = "byz-ef21:eta=0.9",
@@ -435,6 +497,11 @@ START_TEST(noise_does_not_halve_the_step_size_of_byz_ef21)
 }
 END_TEST
 
+/*
+ * The noise has the variance 1/12. On a single node with curvature 1, the step size s gives the mean squared error s
+ * / (2 - s) / 12: 0.083 for s = 1 / L, and 1.6 for the 1.9 / L of exact gradients. Averaging over the nodes lowers
+ * both. The first 20 rounds are left out as a transient.
+ */
 START_TEST(cold_takes_shorter_steps_with_noise)
 {
     double squares = 0;

@@ -37,7 +37,8 @@ START_TEST(rounds_and_bits_are_those_of_the_spec)
     trial t;
     double rounds;
 
-    trial_open(&t, "ring", 8, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
     ck_ok(trial_start(&t, reference_runs[_i].method, reference_runs[_i].compressor));
     rounds = trial_reach(&t, 1e-6, 1000);
     ck_assert_msg(fabs(rounds - reference_runs[_i].rounds) <= 4, "%g rounds to 1e-6, expected %g", rounds,
@@ -61,7 +62,8 @@ START_TEST(steps_that_shrink_keep_the_optimum)
     };
     trial t;
 
-    trial_open(&t, "ring", 8, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
     ck_ok(trial_start(&t, rows[_i][0], rows[_i][1]));
     trial_reach(&t, 1e-8, 4000);
     trial_close(&t);
@@ -106,8 +108,12 @@ START_TEST(cold_without_loss_is_nids)
 {
     trial cold, nids;
 
-    trial_open(&cold, "ring", 8, "quadratic:dim=20", P2P_F64, 1);
-    trial_open(&nids, "ring", 8, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(
+        &cold,
+        (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(
+        &nids,
+        (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
     ck_ok(trial_start(&cold, _i ? "cold:step=1/L,gossip=0.5,schedule=inv,slope=0.1" : "cold:step=1/L,gossip=0.5",
                       "identity"));
     ck_ok(trial_start(&nids, _i ? "nids:step=1/L,mixed=yes,schedule=inv,slope=0.1" : "nids:step=1/L,mixed=yes",
@@ -138,8 +144,12 @@ START_TEST(without_loss_they_are_the_uncompressed_methods)
                   { "cgt:step=0.3/L,gossip=1", "gt:step=0.3/L,order=diging" } };
     trial a, b;
 
-    trial_open(&a, "complete", 5, "quadratic:dim=7", P2P_F64, 3);
-    trial_open(&b, "complete", 5, "quadratic:dim=7", P2P_F64, 3);
+    trial_open(&a,
+               (trial_setup){
+                   .topology = "complete", .nodes = 5, .problem = "quadratic:dim=7", .type = P2P_F64, .seed = 3 });
+    trial_open(&b,
+               (trial_setup){
+                   .topology = "complete", .nodes = 5, .problem = "quadratic:dim=7", .type = P2P_F64, .seed = 3 });
     ck_ok(trial_start(&a, pairs[_i].with, "identity"));
     ck_ok(trial_start(&b, pairs[_i].without, "identity"));
     for (uint32_t k = 0; k < 40; k++) {
@@ -212,7 +222,11 @@ START_TEST(automatic_parameters_converge)
     const int row = _i / 5, graph = _i % 5;
     trial t;
 
-    trial_open(&t, graphs[graph], graph == 4 ? 16 : 8, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(&t, (trial_setup){ .topology = graphs[graph],
+                                  .nodes = graph == 4 ? 16 : 8,
+                                  .problem = "quadratic:dim=20",
+                                  .type = P2P_F64,
+                                  .seed = 1 });
     if (strcmp(rows[row].method, "d2") == 0 && t.figures.lambda_n <= -1.0 / 3 + 1e-9)
         ck_fails(trial_start(&t, "d2", "identity"), P2P_ENOTSUP, "above -1/3");
     else {
@@ -234,7 +248,11 @@ START_TEST(consensus_keeps_the_mean)
                  { "dyna-gossip", "binary" } };
     trial t;
 
-    trial_open(&t, "torus:rows=3,cols=3", 9, "consensus:dim=20", P2P_F64, 1);
+    trial_open(&t, (trial_setup){ .topology = "torus:rows=3,cols=3",
+                                  .nodes = 9,
+                                  .problem = "consensus:dim=20",
+                                  .type = P2P_F64,
+                                  .seed = 1 });
     ck_ok(trial_start(&t, rows[_i].method, rows[_i].compressor));
     for (uint32_t k = 0; k <= 1500; k++) {
         for (size_t c = 0; c < t.d; c++) {
@@ -262,7 +280,8 @@ START_TEST(single_precision_runs)
                  { "extra", "identity" },   { "gt", "identity" },      { "cgt", "sign" } };
     trial t;
 
-    trial_open(&t, "ring", 8, "quadratic:dim=20", P2P_F32, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F32, .seed = 1 });
     ck_ok(trial_start(&t, rows[_i].method, rows[_i].compressor));
     trial_reach(&t, 1e-5, 4000);
     trial_close(&t);
@@ -284,7 +303,9 @@ START_TEST(a_swarm_of_one)
     };
     trial t;
 
-    trial_open(&t, "complete", 1, "quadratic:dim=20", P2P_F64, 1);
+    trial_open(&t,
+               (trial_setup){
+                   .topology = "complete", .nodes = 1, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
     ck_ok(trial_start(&t, rows[_i].method, rows[_i].compressor));
     trial_reach(&t, rows[_i].error, 4000);
     trial_close(&t);
@@ -298,7 +319,11 @@ START_TEST(a_swarm_of_one_agrees_with_itself)
                                            { "deepsqueeze", "sign" } };
     trial t;
 
-    trial_open(&t, "complete", 1, _i < 2 ? "consensus" : "quadratic", P2P_F64, 1);
+    trial_open(&t, (trial_setup){ .topology = "complete",
+                                  .nodes = 1,
+                                  .problem = _i < 2 ? "consensus" : "quadratic",
+                                  .type = P2P_F64,
+                                  .seed = 1 });
     ck_ok(trial_start(&t, rows[_i][0], rows[_i][1]));
     ck_ok(lockstep_rounds(&t.swarm, 0, 100));
     trial_close(&t);

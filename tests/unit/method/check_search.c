@@ -64,7 +64,8 @@ START_TEST(an_unstable_step_size_is_reduced)
 {
     static const char *const methods[] = { "qsparse-local", "scalecom", "sgd:up=topk:k=1" };
 
-    trial_open(&t, "star", 3, "quadratic:dim=36", P2P_F64, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "star", .nodes = 3, .problem = "quadratic:dim=36", .type = P2P_F64, .seed = 1 });
     ck_assert_double_gt(error_after(methods[_i], "auto", 0, 500), 1);
     ck_assert_double_lt(error_after(methods[_i], "auto", 1, 500), 0.5);
 }
@@ -157,7 +158,8 @@ START_TEST(the_search_does_not_call_the_application)
     const p2p_method *built_in;
     p2p_method custom;
 
-    trial_open(&t, "ring", 3, "quadratic", P2P_F64, 1);
+    trial_open(&t,
+               (trial_setup){ .topology = "ring", .nodes = 3, .problem = "quadratic", .type = P2P_F64, .seed = 1 });
     ck_ok(p2pi_families_method("lead", &built_in));
     ck_assert_double_gt(factor_for(built_in, "identity"), 1.4);
     ck_assert_double_eq(factor_for(built_in, "qinf"), 1);
@@ -176,7 +178,8 @@ START_TEST(the_search_leaves_a_tiny_step_size)
     };
     p2pi_factors factors;
 
-    trial_open(&t, "star", 8, "quadratic", P2P_F64, 1);
+    trial_open(&t,
+               (trial_setup){ .topology = "star", .nodes = 8, .problem = "quadratic", .type = P2P_F64, .seed = 1 });
     config.topology = t.topology;
     ck_ok(p2pi_families_method(config.method, &config.table));
     ck_ok(p2p_problem_new(&config.problem, "quadratic:dim=400", NULL, P2P_F64, 0, t.n, 1));
@@ -194,7 +197,8 @@ START_TEST(long_vectors_are_searched_on_short_ones)
     };
     p2pi_factors factors[2];
 
-    trial_open(&t, "star", 3, "quadratic", P2P_F64, 1);
+    trial_open(&t,
+               (trial_setup){ .topology = "star", .nodes = 3, .problem = "quadratic", .type = P2P_F64, .seed = 1 });
     config.topology = t.topology;
     ck_ok(p2pi_families_method(config.method, &config.table));
     for (size_t i = 0; i < 2; i++) {
@@ -225,7 +229,11 @@ END_TEST
 
 START_TEST(uncompressed_gossip_averages_at_once)
 {
-    trial_open(&t, _i == 0 ? "complete" : "one-peer", 8, "consensus", P2P_F64, 1);
+    trial_open(&t, (trial_setup){ .topology = _i == 0 ? "complete" : "one-peer",
+                                  .nodes = 8,
+                                  .problem = "consensus",
+                                  .type = P2P_F64,
+                                  .seed = 1 });
     ck_ok(trial_start(&t, "choco-gossip", "identity"));
     ck_ok(lockstep_rounds(&t.swarm, 0, _i == 0 ? 1 : 3));
     ck_assert_double_lt(lockstep_error(&t.swarm, p2pi_engine_iterate(t.swarm.engines[0]).data), 1e-12);
@@ -242,7 +250,8 @@ END_TEST
 /* The method uses the gradient as scratch memory. */
 START_TEST(the_gradient_of_a_consensus_stays_zero)
 {
-    trial_open(&t, "star", 6, "consensus:dim=2", P2P_F64, 1);
+    trial_open(&t, (trial_setup){
+                       .topology = "star", .nodes = 6, .problem = "consensus:dim=2", .type = P2P_F64, .seed = 1 });
     ck_ok(trial_start(&t, "compressed-scaffnew", "auto"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 100));
     ck_assert_double_lt(p2p_vec_norm2(p2pi_engine_iterate(t.swarm.engines[0])), 10);

@@ -14,7 +14,11 @@ static trial t;
 static void
 open_torus(void)
 {
-    trial_open(&t, "torus:rows=3,cols=3", NODES, "quadratic:dim=33", P2P_F64, 1);
+    trial_open(&t, (trial_setup){ .topology = "torus:rows=3,cols=3",
+                                  .nodes = NODES,
+                                  .problem = "quadratic:dim=33",
+                                  .type = P2P_F64,
+                                  .seed = 1 });
 }
 
 static void
@@ -40,7 +44,8 @@ START_TEST(echoes_give_the_iterates_of_the_messages)
     static double full[5000];
     const p2p_vec x = { full, 5000, P2P_F64 };
 
-    trial_open(&t, "ring", 4, "quadratic", P2P_F64, 1);
+    trial_open(&t,
+               (trial_setup){ .topology = "ring", .nodes = 4, .problem = "quadratic", .type = P2P_F64, .seed = 1 });
     for (size_t i = 0; i < t.n; i++) {
         p2p_problem_destroy(&t.problems[i]);
         ck_ok(p2p_problem_new(&t.problems[i], "quadratic:dim=5000", NULL, P2P_F64, i, t.n, 1));
@@ -112,7 +117,11 @@ START_TEST(the_state_has_its_documented_size)
     p2pi_engine *engine;
     size_t bytes = 0;
 
-    trial_open(&t, "complete", cases[_i].nodes, "quadratic:dim=2", P2P_F32, 1);
+    trial_open(&t, (trial_setup){ .topology = "complete",
+                                  .nodes = cases[_i].nodes,
+                                  .problem = "quadratic:dim=2",
+                                  .type = P2P_F32,
+                                  .seed = 1 });
     config.topology = t.topology;
     config.figures = &t.figures;
     ck_ok(p2p_problem_new(&config.problem, "quadratic:dim=2500000", NULL, P2P_F32, 0, 1, 1));

@@ -1,4 +1,9 @@
-/* Training methods: what they are in special cases, the same bits over a star and a complete graph, what they refuse.
+/*
+ * Training methods: special cases in which two coincide, equal results on different topologies, and refusals.
+ *
+ * Node 0 of a star is the server (also hub or root). `up` compresses the messages to it, and `down` those from it. A
+ * shift is a running estimate of a worker's gradient, as in DIANA, from which only the difference is sent. "/L"
+ * divides a step size by the smoothness constant. Tolerances of 1e-11 or less allow only for rounding.
  */
 #include "trial.h"
 
@@ -7,10 +12,13 @@
 #include <math.h>
 #include <string.h>
 
+enum { NODES = 5, DIM = 20 };
+
 static void
 open_of(trial *t, const char *topology, p2p_dtype type)
 {
-    trial_open(t, topology, 5, "quadratic:dim=20", type, 3);
+    trial_open(t, (trial_setup){
+                      .topology = topology, .nodes = NODES, .problem = "quadratic:dim=20", .type = type, .seed = 3 });
 }
 
 static void
@@ -25,8 +33,9 @@ iterate(const trial *t, size_t node)
     return p2pi_engine_iterate(t->swarm.engines[node]).data;
 }
 
-/* ---- a2sgd: models of nodes whose data differ part, over an all-reduce and over neighbours */
+/* ---- a2sgd */
 
+/* Nodes with different data drift apart. They notice at their first synchronisation, in the 30th round. */
 START_TEST(a2sgd_tells_how_far_models_are_apart)
 {
     static const char *const topologies[] = { "star", "path" };
@@ -88,11 +97,12 @@ static const struct {
 };
 enum { IDENTITIES = sizeof identities / sizeof *identities };
 
+/* Each pair in `identities` is algebraically the same method, so the iterates agree in every round. */
 START_TEST(rows_are_others_in_special_cases)
 {
     trial a, b;
 
-    /* where gossip is a mean */
+    /* Gossip computes the exact mean only on a complete graph. */
     open_quadratics(&a, strncmp(identities[_i].one, "choco", 5) == 0 ? "complete" : "star");
     open_quadratics(&b, "star");
     ck_ok(trial_start(&a, identities[_i].one, "auto"));
@@ -109,6 +119,7 @@ START_TEST(rows_are_others_in_special_cases)
 }
 END_TEST
 
+/* The star uses error feedback with this biased compressor. The ring's all-reduce matches it only if it does too. */
 START_TEST(all_reduce_in_one_piece_has_error_feedback)
 {
     const char *method = "sgd:step=0.1/L,layers=no,up=(randk:k=4,shared=1,scale=0)";
@@ -141,7 +152,10 @@ START_TEST(shifts_keep_models_equal_with_down_nonzeros)
 }
 END_TEST
 
-/* The mean of few entries goes down without its zeros: the same iterates for fewer bits. */
+/*
+ * The mean of five top-1 messages has at most 5 nonzero entries of 20. Sending only those, with their indices, gives
+ * the same iterates for less than half of the bits.
+ */
 START_TEST(zeros_need_not_go_down)
 {
     trial a, b;
@@ -152,14 +166,14 @@ START_TEST(zeros_need_not_go_down)
     ck_ok(trial_start(&b, "heavy-ball:step=0.1/L,up=topk:k=1,down=nonzeros", "auto"));
     ck_ok(lockstep_rounds(&a.swarm, 0, 20));
     ck_ok(lockstep_rounds(&b.swarm, 0, 20));
-    ck_assert_mem_eq(iterate(&a, 1), iterate(&b, 1), 20 * sizeof(double));
+    ck_assert_mem_eq(iterate(&a, 1), iterate(&b, 1), DIM * sizeof(double));
     ck_assert_double_lt(b.swarm.bits_down, a.swarm.bits_down / 2);
     trial_close(&a);
     trial_close(&b);
 }
 END_TEST
 
-/* What the hub tells worker 1: whether it is what it has heard, and a byte less of that from some round on. */
+/* Counts the messages that the hub relays to worker 1 (first byte 0), and truncates them from round cut_from. */
 typedef struct {
     size_t relayed;
     uint32_t cut_from;
@@ -177,7 +191,10 @@ listen(void *user, uint32_t round, size_t from, size_t to, p2pi_message *message
     return P2P_OK;
 }
 
-/* Where the messages that a mean is made of are shorter than the mean they go down instead: the same iterates. */
+/*
+ * If the workers' messages together are shorter than their mean, the hub relays them instead. The iterates must not
+ * change, and a truncated message must be refused.
+ */
 START_TEST(short_messages_go_down_as_they_came)
 {
     static const struct {
@@ -186,7 +203,7 @@ START_TEST(short_messages_go_down_as_they_came)
     } rows[] = { { "adacomp:step=0.01/L", "adacomp:step=0.01/L,down=none", 1 },
                  { "sgd:step=0.1/L,up=topk:k=6+sign,down=nonzeros", "sgd:step=0.1/L,up=topk:k=6+sign", 1 },
                  { "sgd:step=0.1/L,up=identity,down=nonzeros", "sgd:step=0.1/L,up=identity", 0 } };
-    overheard o = { 0, 20 };
+    overheard o = { .cut_from = 20 };
     trial a, b;
 
     open_quadratics(&a, "star");
@@ -197,7 +214,7 @@ START_TEST(short_messages_go_down_as_they_came)
     a.swarm.user = &o;
     ck_ok(lockstep_rounds(&a.swarm, 0, 20));
     ck_ok(lockstep_rounds(&b.swarm, 0, 20));
-    ck_assert_mem_eq(iterate(&a, 1), iterate(&b, 1), 20 * sizeof(double));
+    ck_assert_mem_eq(iterate(&a, 1), iterate(&b, 1), DIM * sizeof(double));
     ck_assert_int_eq(o.relayed > 0, rows[_i].relays);
     if (rows[_i].relays)
         ck_fails(lockstep_rounds(&a.swarm, 20, 40), P2P_EPROTO, "relayed messages");
@@ -206,7 +223,7 @@ START_TEST(short_messages_go_down_as_they_came)
 }
 END_TEST
 
-/* Estimators of gradients over a hub, from parts that take any optimiser, and with any optimiser. */
+/* In each pair, a method composed from parts equals a dedicated gradient estimator with the same optimiser. */
 START_TEST(shifts_are_those_of_estimators)
 {
     static const struct {
@@ -288,11 +305,14 @@ static const char *const rows[] = {
 };
 enum { ROWS = sizeof rows / sizeof *rows };
 
-/* As doubles, then as floats. */
+/*
+ * On a complete graph, every node does the server's work in the same order, so all models are bitwise equal. Each row
+ * runs in double and then in single precision.
+ */
 START_TEST(star_and_complete_graph_have_the_same_bits)
 {
     const p2p_dtype type = _i < ROWS ? P2P_F64 : P2P_F32;
-    const size_t bytes = 20 * p2p_dtype_size(type);
+    const size_t bytes = DIM * p2p_dtype_size(type);
     trial a, b;
 
     open_of(&a, "star", type);
@@ -301,7 +321,7 @@ START_TEST(star_and_complete_graph_have_the_same_bits)
     ck_ok(trial_start(&b, rows[_i % ROWS], "auto"));
     ck_ok(lockstep_rounds(&a.swarm, 0, 12));
     ck_ok(lockstep_rounds(&b.swarm, 0, 12));
-    for (size_t i = 0; i < 5; i++) {
+    for (size_t i = 0; i < NODES; i++) {
         ck_assert_mem_eq(iterate(&a, 0), iterate(&a, i), bytes);
         ck_assert_mem_eq(iterate(&a, 0), iterate(&b, i), bytes);
     }
@@ -310,7 +330,7 @@ START_TEST(star_and_complete_graph_have_the_same_bits)
 }
 END_TEST
 
-/* On a ring the mean of those whose messages add is an all-reduce. */
+/* A ring computes the mean by an all-reduce, which adds in another order than a server. */
 START_TEST(rings_have_the_same_but_for_rounding)
 {
     static const char *const sums[] = { "adam", "local-sgd:step=0.1/L",
@@ -335,7 +355,7 @@ END_TEST
 
 enum { ROWS_OF_A = 6, COLS_OF_A = 3, ENTRIES = ROWS_OF_A * COLS_OF_A + 2 };
 
-/* |x - target|^2 / 2, the target the node's number in every entry. */
+/* The gradient of |x - c|^2 / 2, where c_i is the node's rank times 1 + i mod 7. */
 static p2p_status
 pull(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 {
@@ -351,8 +371,8 @@ pull(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static void
 use_layers(trial *t, double *targets)
 {
-    static const p2p_layer layers[] = { { "A", ROWS_OF_A, COLS_OF_A, 0, 0 },
-                                        { "b", 2, 1, ROWS_OF_A * COLS_OF_A, 0 } };
+    static const p2p_layer layers[] = { { .name = "A", .rows = ROWS_OF_A, .cols = COLS_OF_A, .offset = 0 },
+                                        { .name = "b", .rows = 2, .cols = 1, .offset = ROWS_OF_A * COLS_OF_A } };
     const p2p_problem_vt table = {
         .size = sizeof table, .layers = layers, .layer_count = 2, .grad = pull, .smoothness = 1, .convexity = 1
     };
@@ -364,7 +384,10 @@ use_layers(trial *t, double *targets)
     }
 }
 
-/* A layer each, side by side: the same bits over a star and a complete graph, and the mean target in the end. */
+/*
+ * These methods treat a matrix and a vector layer separately. All nodes must have bitwise the same model, and so must
+ * the star and the complete graph. Only the first three methods also run on the ring.
+ */
 START_TEST(layers_are_reduced_side_by_side)
 {
     static const char *const methods[] = { "powersgd:up=powersgd:rank=1,step=0.05",
@@ -375,10 +398,14 @@ START_TEST(layers_are_reduced_side_by_side)
                                            "clan" };
     static const char *const topologies[] = { "star", "complete", "ring" };
     trial t[3];
-    double targets[5];
+    double targets[NODES];
 
     for (size_t k = 0; k < 3; k++) {
-        trial_open(&t[k], topologies[k], 5, "quadratic:dim=20", P2P_F64, 3);
+        trial_open(&t[k], (trial_setup){ .topology = topologies[k],
+                                         .nodes = NODES,
+                                         .problem = "quadratic:dim=20",
+                                         .type = P2P_F64,
+                                         .seed = 3 });
         use_layers(&t[k], targets);
         if (k == 2 && _i > 2)
             continue;
@@ -392,7 +419,10 @@ START_TEST(layers_are_reduced_side_by_side)
 }
 END_TEST
 
-/* Nodes that differ: control variates get to the optimum, plain local steps do not. */
+/*
+ * With different data, plain local steps have a biased fixed point (client drift), which control variates remove. The
+ * limits are empirical, and separate convergence from a stall.
+ */
 START_TEST(control_variates_remove_drift)
 {
     static const char *const exact[] = { "scaffold:step=0.2/L,tau=5", "fedcomgate:step=0.2/L,tau=5,up=identity",
@@ -411,25 +441,26 @@ END_TEST
 
 /* ---- building blocks */
 
+/* The base step size is 0.2, and the last argument is the round. */
 START_TEST(schedules_are_their_formulas)
 {
     enum { CONST, STEP, COSINE, INV, SQRT, POLY };
     p2p_step_schedule s = { .every = 5, .total = 20, .factor = 0.1, .least = 0.01, .slope = 0.1, .power = 2 };
 
     ck_assert_double_eq(p2pi_schedule_at(&s, 0.2, 9), 0.2);
-    s.kind = STEP;
+    s.kind = STEP; /* 0.2 factor^floor(round / every) */
     ck_assert_double_eq_tol(p2pi_schedule_at(&s, 0.2, 14), 0.002, 1e-16);
-    s.kind = COSINE;
+    s.kind = COSINE; /* halfway between 0.2 and `least` at total / 2, and `least` after `total` */
     ck_assert_double_eq_tol(p2pi_schedule_at(&s, 0.2, 10), 0.105, 1e-16);
     ck_assert_double_eq_tol(p2pi_schedule_at(&s, 0.2, 40), 0.01, 1e-16);
-    s.kind = INV;
+    s.kind = INV; /* 0.2 / (1 + slope round) */
     ck_assert_double_eq_tol(p2pi_schedule_at(&s, 0.2, 10), 0.1, 1e-16);
-    s.kind = SQRT;
+    s.kind = SQRT; /* 0.2 / sqrt(1 + slope round) */
     ck_assert_double_eq_tol(p2pi_schedule_at(&s, 0.2, 30), 0.1, 1e-16);
-    s.kind = POLY;
+    s.kind = POLY; /* least + (0.2 - least) (1 - round / total)^power */
     ck_assert_double_eq_tol(p2pi_schedule_at(&s, 0.2, 10), 0.01 + 0.19 / 4, 1e-16);
     s.kind = CONST;
-    s.warmup = 4;
+    s.warmup = 4; /* 0.2 (round + 1) / warmup */
     ck_assert_double_eq_tol(p2pi_schedule_at(&s, 0.2, 0), 0.05, 1e-16);
     ck_assert_double_eq_tol(p2pi_schedule_at(&s, 0.2, 3), 0.2, 1e-16);
 }

@@ -1,3 +1,4 @@
+/* Computes the reference solutions of trial.h without any of the methods under test. */
 #include "trial.h"
 
 #include "core/search/search.h"
@@ -10,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+/* Recovers D and l of node i from its gradient D x - l, at x = 0 and at x = (1, ..., 1). */
 static void
 read_quadratic(trial *t, size_t i)
 {
@@ -85,7 +87,7 @@ norm_of(size_t d, const double *M)
     return sqrt(norm);
 }
 
-/* M = the mean derivative at the optimum so far, and with it a step of Newton's method; returns the step's length. */
+/* Sets M to the mean Jacobian at t->optimum. If `moves` is set, also takes a Newton step, and returns its length. */
 static double
 newton_step(trial *t, double *M, int moves)
 {
@@ -114,7 +116,7 @@ newton_step(trial *t, double *M, int moves)
 
 static double derivative[TRIAL_DIM * TRIAL_DIM];
 
-/* Affine: one step from 0 does it. */
+/* The operator is affine, so a single Newton step finds its zero. */
 static void
 solve_game(trial *t)
 {
@@ -123,13 +125,13 @@ solve_game(trial *t)
 }
 
 void
-trial_open(trial *t, const char *topology, size_t nodes, const char *problem, p2p_dtype type, uint64_t seed)
+trial_open(trial *t, trial_setup setup)
 {
-    open_graph(t, topology, nodes);
+    open_graph(t, setup.topology, setup.nodes);
     for (size_t i = 0; i < t->n; i++) {
-        ck_ok(p2p_problem_new(&t->problems[i], problem, NULL, type, i, t->n, seed));
+        ck_ok(p2p_problem_new(&t->problems[i], setup.problem, NULL, setup.type, i, t->n, setup.seed));
         take_constants(t, i);
-        if (strncmp(problem, "quadratic", 9) == 0 && !is_game(t))
+        if (strncmp(setup.problem, "quadratic", 9) == 0 && !is_game(t))
             read_quadratic(t, i);
     }
     if (is_game(t))
@@ -252,6 +254,7 @@ trial_state(const trial *t, size_t k, const char *name, size_t row)
     const double *data = lockstep_state_named(t->swarm.engines[k], name);
 
     ck_assert_msg(data != NULL, "no part \"%s\" in the state", name);
+    /* Each row is padded to a multiple of 64 bytes, or 8 doubles. */
     return data + row * ((t->d * sizeof(double) + 63) / 64 * 8);
 }
 

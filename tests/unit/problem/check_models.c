@@ -1,4 +1,7 @@
-/* Every built-in problem: gradients against finite differences, batches against the full sum, constants as bounds. */
+/*
+ * Properties of every built-in problem: gradients match finite differences, minibatches average to the full gradient,
+ * and L and mu are valid bounds. Tolerances of 1e-12 or less allow only for rounding.
+ */
 #include "runner.h"
 
 #include "tables/data/dataset.h"
@@ -8,7 +11,8 @@
 #include <p2popt/internal/all.h>
 #include <stdlib.h>
 
-enum { ROWS = 23, FEATURES = 7, MOST = 64 };
+enum { ROWS = 23, FEATURES = 7, DIM_MAX = 64 };
+enum { RANK = 0, NODES = 3, SEED = 7 }; /* of every problem */
 
 /* Reproducible entries; labels of two classes. */
 static p2p_data *
@@ -115,20 +119,20 @@ open_problem(const char *spec, p2p_dtype type)
 {
     p2p_problem *problem;
     const p2p_data *rows = data;
-    int draws = strncmp(spec, "quadratic", 9) == 0 || strncmp(spec, "consensus", 9) == 0 ||
-                strstr(spec, "-game") != NULL || strncmp(spec, "lagrangian", 10) == 0 ||
-                strncmp(spec, "tiny-gan", 8) == 0;
+    int generates_data = strncmp(spec, "quadratic", 9) == 0 || strncmp(spec, "consensus", 9) == 0 ||
+                         strstr(spec, "-game") != NULL || strncmp(spec, "lagrangian", 10) == 0 ||
+                         strncmp(spec, "tiny-gan", 8) == 0;
 
     if (strncmp(spec, "matfac", 6) == 0)
         rows = cells;
     else if (strncmp(spec, "poisson", 7) == 0)
         rows = counts;
-    ck_ok(p2p_problem_new(&problem, spec, draws ? NULL : rows, type, 0, 3, 7));
-    ck_assert_uint_le(p2p_problem_dim(problem), MOST);
+    ck_ok(p2p_problem_new(&problem, spec, generates_data ? NULL : rows, type, RANK, NODES, SEED));
+    ck_assert_uint_le(p2p_problem_dim(problem), DIM_MAX);
     return problem;
 }
 
-/* Point number k, in doubles. */
+/* Fills x with random point number k, and returns a view of it. */
 static p2p_view
 point(const p2p_problem *problem, uint32_t k, double *x)
 {
@@ -144,10 +148,11 @@ vector(const p2p_problem *problem, double *g)
     return (p2p_vec){ g, p2p_problem_dim(problem), P2P_F64 };
 }
 
+/* With a step of 1e-6, rounding leaves a correct gradient an error of up to about 1e-8 (p2p_problem_check). */
 START_TEST(gradient_equals_finite_differences)
 {
     p2p_problem *problem = open_problem(specs[_i], P2P_F64);
-    double x[MOST], worst = 1;
+    double x[DIM_MAX], worst = 1;
 
     ck_ok(p2p_problem_check(problem, point(problem, 0, x), 1e-6, &worst));
     ck_assert_msg(worst < 2e-8, "%s: error %g", specs[_i], worst);
@@ -155,10 +160,11 @@ START_TEST(gradient_equals_finite_differences)
 }
 END_TEST
 
+/* f is the mean over its m samples, and so is its gradient. A problem without samples has nothing to compare. */
 START_TEST(batches_add_up_to_the_full_gradient)
 {
     p2p_problem *problem = open_problem(specs[_i], P2P_F64);
-    double x[MOST], full[MOST], sum[MOST] = { 0 }, one[MOST], value, part, total = 0;
+    double x[DIM_MAX], full[DIM_MAX], sum[DIM_MAX] = { 0 }, one[DIM_MAX], value, part, total = 0;
     size_t m = p2p_problem_samples(problem), d = p2p_problem_dim(problem);
     p2p_view at = point(problem, 1, x);
 
@@ -179,12 +185,17 @@ START_TEST(batches_add_up_to_the_full_gradient)
 }
 END_TEST
 
+/*
+ * The Hessian-vector product must equal the explicit Hessian times v, and the central difference of the gradient
+ * along v, which loses about six digits to its step of 1e-6. Only a game may have an asymmetric matrix, and only
+ * consensus and mlp may lack the product.
+ */
 START_TEST(hessian_hvp_and_gradient_agree)
 {
     p2p_problem *problem = open_problem(specs[_i], P2P_F64);
     size_t d = p2p_problem_dim(problem);
-    double x[MOST], v[MOST], near[MOST], ahead[MOST], behind[MOST], hv[MOST], product[MOST], h[MOST * MOST],
-        step = 1e-6;
+    double x[DIM_MAX], v[DIM_MAX], near[DIM_MAX], ahead[DIM_MAX], behind[DIM_MAX], hv[DIM_MAX], product[DIM_MAX],
+        h[DIM_MAX * DIM_MAX], step = 1e-6;
     p2p_view at = point(problem, 2, x), along = point(problem, 3, v);
 
     if (p2p_problem_hvp(problem, at, along, vector(problem, hv)) != P2P_ENOTSUP) {
@@ -223,7 +234,7 @@ START_TEST(constants_bound_the_gradient)
     ck_ok(p2p_problem_constants(problem, &smoothness, &convexity));
     ck_assert_double_le(convexity, smoothness);
     for (uint32_t k = 0; k < 20 && smoothness > 0; k++) { /* 0: unknown */
-        double x[MOST], y[MOST], gx[MOST], gy[MOST], inner = 0;
+        double x[DIM_MAX], y[DIM_MAX], gx[DIM_MAX], gy[DIM_MAX], inner = 0;
         p2p_view a = point(problem, 100 + k, x), b = point(problem, 200 + k, y);
         double distance = p2p_vec_distance(a, b);
 
@@ -242,14 +253,18 @@ END_TEST
 static const char *const with_samples[] = { "softmax:lambda=0.01", "softmax:lambda=0.3,intercept=yes",
                                             "logistic:lambda=0.05,intercept=yes", "ridge:lambda=0.1" };
 
-/* With two classes, the function of a sample has its largest curvature at 0, in the direction of its gradient. */
+/*
+ * With two classes, the function of a sample has its largest curvature at 0, in the direction of its gradient. The
+ * constant includes lambda, at most 0.3 here. An intercept is not regularised, so the curvature may then be lower by
+ * that much.
+ */
 START_TEST(constants_of_samples_are_their_largest_curvatures)
 {
     p2p_problem *problem = open_problem(with_samples[_i], P2P_F64);
     const double h = 1e-5;
-    double each[ROWS], zero[MOST] = { 0 }, x[MOST], g[MOST], moved[MOST];
+    double each[ROWS], zero[DIM_MAX] = { 0 }, x[DIM_MAX], g[DIM_MAX], moved[DIM_MAX];
     const p2p_vec at = vector(problem, x), first = vector(problem, g), second = vector(problem, moved);
-    const double slack = strstr(with_samples[_i], "intercept") != NULL ? 0.3 : 1e-6; /* it is not regularised */
+    const double slack = strstr(with_samples[_i], "intercept") != NULL ? 0.3 : 1e-6;
 
     ck_ok(p2p_problem_sample_smoothness(problem, each));
     for (size_t j = 0; j < ROWS; j++) {
@@ -269,13 +284,16 @@ START_TEST(constants_of_samples_are_their_largest_curvatures)
 }
 END_TEST
 
-/* A float node computes the exact gradient and rounds it once, but where it multiplies matrices of floats. */
+/*
+ * A problem in single precision computes in doubles and rounds the result once. The exception is mlp, which
+ * multiplies matrices of floats, and may differ by a few times FLT_EPSILON.
+ */
 START_TEST(floats_are_doubles_rounded_once)
 {
     p2p_problem *exact = open_problem(specs[_i], P2P_F64), *rounded = open_problem(specs[_i], P2P_F32);
     size_t d = p2p_problem_dim(exact);
-    double x[MOST], g[MOST], value, value32;
-    float x32[MOST], g32[MOST];
+    double x[DIM_MAX], g[DIM_MAX], value, value32;
+    float x32[DIM_MAX], g32[DIM_MAX];
 
     point(exact, 4, x);
     for (size_t i = 0; i < d; i++)
@@ -295,14 +313,18 @@ START_TEST(floats_are_doubles_rounded_once)
 }
 END_TEST
 
-/* A row means the same to a network in a sparse set and in a dense one, and to floats weighted by samples. */
+/*
+ * Two data sets share their first row. One is otherwise zero, so it is stored as sparse, and the other as dense. The
+ * gradient of that row must be the same in both, and in single precision up to rounding. It must not be trivially
+ * zero.
+ */
 START_TEST(networks_take_sparse_rows)
 {
     enum { FEW = 4 };
-    double thin[FEW * FEATURES] = { 0 }, thick[FEW * FEATURES], x[MOST], from_thin[MOST], from_thick[MOST];
+    double thin[FEW * FEATURES] = { 0 }, thick[FEW * FEATURES], x[DIM_MAX], from_thin[DIM_MAX], from_thick[DIM_MAX];
     const double labels[FEW] = { 0, 1, 0, 1 };
     const size_t first = 0;
-    float x32[MOST], g32[MOST];
+    float x32[DIM_MAX], g32[DIM_MAX];
     p2p_data *sets[2];
     p2p_problem *problems[2], *floats;
     size_t d;
@@ -314,8 +336,8 @@ START_TEST(networks_take_sparse_rows)
     ck_ok(p2p_data_from_dense(&sets[0], FEW, FEATURES, thin, labels));
     ck_ok(p2p_data_from_dense(&sets[1], FEW, FEATURES, thick, labels));
     for (int i = 0; i < 2; i++)
-        ck_ok(p2p_problem_new(&problems[i], "mlp:hidden=4,weights=samples", sets[i], P2P_F64, 0, 3, 7));
-    ck_ok(p2p_problem_new(&floats, "mlp:hidden=4,weights=samples", sets[0], P2P_F32, 0, 3, 7));
+        ck_ok(p2p_problem_new(&problems[i], "mlp:hidden=4,weights=samples", sets[i], P2P_F64, RANK, NODES, SEED));
+    ck_ok(p2p_problem_new(&floats, "mlp:hidden=4,weights=samples", sets[0], P2P_F32, RANK, NODES, SEED));
     d = p2p_problem_dim(floats);
     point(problems[0], 5, x);
     for (size_t i = 0; i < d; i++)
@@ -341,7 +363,7 @@ START_TEST(a_nan_score_is_divergence)
 {
     p2p_problem *problem = open_problem("mlp:hidden=4", P2P_F64);
     const size_t d = p2p_problem_dim(problem), classes = data->classes.count;
-    double x[MOST], g[MOST];
+    double x[DIM_MAX], g[DIM_MAX];
 
     ck_assert_uint_ge(classes, 2);
     for (size_t i = d - classes; i < d; i++) { /* the last entries are the biases of the scores */
@@ -354,7 +376,7 @@ START_TEST(a_nan_score_is_divergence)
 }
 END_TEST
 
-/* A new problem is tested once its name is in the list above. These tests need a value. */
+/* A new problem must be added to `specs`, unless it has no function value, which the tests above need. */
 START_TEST(every_problem_is_listed)
 {
     const char *name = p2p_family_entry(P2P_FAMILY_PROBLEM, (size_t)_i)->name;
@@ -368,7 +390,7 @@ START_TEST(every_problem_is_listed)
 }
 END_TEST
 
-/* The limits of a site need the link, to find a row that its offset singles out. */
+/* A site's privacy limits need the model's link function to find a row that its offset singles out. */
 START_TEST(a_problem_has_a_link_exactly_if_it_takes_offsets)
 {
     const p2pi_problem_vt *row = (const p2pi_problem_vt *)p2p_family_entry(P2P_FAMILY_PROBLEM, (size_t)_i);

@@ -1,4 +1,4 @@
-/* Calls of problems: their checks, the user's problem, minibatches, extreme points, closed solutions. */
+/* The interface of a problem: argument checks, extreme points, closed-form solutions, minibatches and callbacks. */
 #include "runner.h"
 
 #include "core/problem/problems.h"
@@ -25,12 +25,21 @@ make_data(const double *labels)
 
 static const double signs[ROWS] = { 1, 1, -1, 1, -1, -1, 1, 1, -1, 1, -1, 1 };
 
+/* Creates the problem of a swarm with a single node. */
+static p2p_status
+new_problem(p2p_problem **out, const char *spec, const p2p_data *data)
+{
+    enum { RANK = 0, NODES = 1, SEED = 1 };
+
+    return p2p_problem_new(out, spec, data, P2P_F64, RANK, NODES, SEED);
+}
+
 static p2p_problem *
 open_problem(const char *spec, const p2p_data *data)
 {
     p2p_problem *problem;
 
-    ck_ok(p2p_problem_new(&problem, spec, data, P2P_F64, 0, 1, 1));
+    ck_ok(new_problem(&problem, spec, data));
     return problem;
 }
 
@@ -63,7 +72,7 @@ START_TEST(bad_specs_are_named)
     p2p_data *data = make_data(signs);
     p2p_problem *problem;
 
-    ck_fails(p2p_problem_new(&problem, bad[_i].spec, data, P2P_F64, 0, 1, 1), bad[_i].status, bad[_i].message);
+    ck_fails(new_problem(&problem, bad[_i].spec, data), bad[_i].status, bad[_i].message);
     ck_assert_ptr_null(problem);
     p2p_data_destroy(&data);
 }
@@ -73,9 +82,8 @@ START_TEST(what_a_problem_needs)
 {
     p2p_problem *problem;
 
-    ck_fails(p2p_problem_new(&problem, "ridge", NULL, P2P_F64, 0, 1, 1), P2P_EINVAL,
-             "problem \"ridge\": needs a data set");
-    ck_fails(p2p_problem_new(&problem, "quadratic:mu=2,L=1", NULL, P2P_F64, 0, 1, 1), P2P_EINVAL,
+    ck_fails(new_problem(&problem, "ridge", NULL), P2P_EINVAL, "problem \"ridge\": needs a data set");
+    ck_fails(new_problem(&problem, "quadratic:mu=2,L=1", NULL), P2P_EINVAL,
              "problem \"quadratic\": mu=2, L=1: expected mu of at most L");
     ck_fails(p2p_problem_new(&problem, "quadratic", NULL, P2P_F64, 3, 3, 1), P2P_EINVAL,
              "node 3 of 3: expected a node below the number of nodes");
@@ -83,6 +91,7 @@ START_TEST(what_a_problem_needs)
 }
 END_TEST
 
+/* A sample of matfac is a (row, column) pair. The second sample is not a cell of the 2 x 3 matrix. */
 START_TEST(cells_lie_in_the_matrix)
 {
     static const struct {
@@ -97,12 +106,15 @@ START_TEST(cells_lie_in_the_matrix)
     p2p_problem *problem;
 
     ck_ok(p2p_data_from_dense(&data, 2, 2, a, labels));
-    ck_fails(p2p_problem_new(&problem, "matfac:rows=2,cols=3", data, P2P_F64, 0, 1, 1), P2P_EINVAL, bad[_i].message);
+    ck_fails(new_problem(&problem, "matfac:rows=2,cols=3", data), P2P_EINVAL, bad[_i].message);
     p2p_data_destroy(&data);
 }
 END_TEST
 
-/* Which labels a problem takes, and what it makes of them: the sign of the gradient at 0 tells. */
+/*
+ * The labels -1 and +1 are replaced by `low` and `high`. The problem must either refuse them with the message, or map
+ * them to the same two classes, which shows in the same gradient at 0.
+ */
 START_TEST(labels_are_mapped)
 {
     static const struct {
@@ -133,7 +145,7 @@ START_TEST(labels_are_mapped)
         labels[j] = signs[j] > 0 ? cases[_i].high : cases[_i].low;
     data = make_data(labels);
     if (cases[_i].message != NULL)
-        ck_fails(p2p_problem_new(&problem, cases[_i].spec, data, P2P_F64, 0, 1, 1), P2P_EINVAL, cases[_i].message);
+        ck_fails(new_problem(&problem, cases[_i].spec, data), P2P_EINVAL, cases[_i].message);
     else {
         size_t d;
 
@@ -154,6 +166,10 @@ START_TEST(labels_are_mapped)
 }
 END_TEST
 
+/*
+ * The canonical spec spells out aliases, evaluates fractions and omits defaults. An intercept is a separate layer,
+ * without weight decay.
+ */
 START_TEST(spec_is_canonical)
 {
     p2p_data *data = make_data(signs);
@@ -214,7 +230,7 @@ START_TEST(vectors_and_samples_are_checked)
 }
 END_TEST
 
-/* No overflow for any finite input that the answer does not force. */
+/* Naive formulas with exp(z) overflow from z = 710. Entries up to 1e150 still have finite squares. */
 START_TEST(extreme_points_stay_finite)
 {
     static const char *const specs[] = { "logistic:lambda=0", "logistic-nc", "svm:lambda=0", "softmax:lambda=0",
@@ -236,6 +252,7 @@ START_TEST(extreme_points_stay_finite)
 }
 END_TEST
 
+/* An intercept that is not finite spoils every prediction, so the first bad entry of the gradient is entry 0. */
 START_TEST(divergence_names_layer_and_index)
 {
     p2p_data *data = make_data(signs);
@@ -255,7 +272,11 @@ START_TEST(divergence_names_layer_and_index)
 }
 END_TEST
 
-/* With the probabilities p and q of two classes, the curvature is 2 p q along b_0 - b_1, and 1/2 along their sum. */
+/*
+ * With the probabilities p and q of two classes, the curvature is 2 p q along b_0 - b_1, and 1/2 along their sum.
+ * Here b_0 - b_1 = 3, which can grow by sqrt(2) times the radius within which the bound must hold. The bound must not
+ * exceed the curvature there. That it reaches 80 % of it is empirical.
+ */
 START_TEST(softmax_knows_the_least_curvature_of_its_intercepts)
 {
     p2p_data *data = make_data(signs);
@@ -271,7 +292,10 @@ START_TEST(softmax_knows_the_least_curvature_of_its_intercepts)
 }
 END_TEST
 
-/* weights=samples over unequal shards is the pooled problem: mean of values and gradients equal the whole's. */
+/*
+ * With weights=samples, the mean of the nodes' functions is the pooled problem even if the shards are unequal. Each
+ * node's L and mu are scaled by N * its share of the rows, and mu is otherwise the default lambda, 1e-3.
+ */
 START_TEST(weights_by_samples_give_the_pooled_problem)
 {
     enum { N = 5 };
@@ -308,7 +332,7 @@ START_TEST(weights_by_samples_give_the_pooled_problem)
 }
 END_TEST
 
-/* Huber beyond every residual is ridge; the rounded hinge lies at most gamma / 2 below the hinge. */
+/* With delta above every residual, Huber is ridge. The smoothed hinge is at most gamma / 2 = 0.25 below the hinge. */
 START_TEST(limits_of_losses)
 {
     p2p_data *data = make_data(signs);
@@ -363,7 +387,7 @@ START_TEST(quadratics_have_their_closed_solution)
 }
 END_TEST
 
-/* The first entries that the reference draws for seed 1, node 0. */
+/* Pins the first curvatures that the reference implementation draws for seed 1, at node 0 of 6. */
 START_TEST(quadratics_are_the_documented_draws)
 {
     const double expected[3] = { 9.012332320213318, 9.052162051200867, 6.271533131599426 };
@@ -378,6 +402,7 @@ START_TEST(quadratics_are_the_documented_draws)
 }
 END_TEST
 
+/* Consensus has no objective, so L = mu = 0. Each node starts at its own random point, of 20 entries by default. */
 START_TEST(consensus_starts_apart)
 {
     p2p_problem *a, *b;
@@ -397,7 +422,7 @@ START_TEST(consensus_starts_apart)
 }
 END_TEST
 
-/* Rows of a file as they are, sparse or dense: the first column is a value too. */
+/* Each node starts at its row of the file, whether dense or sparse. The label counts as the first entry. */
 START_TEST(consensus_takes_rows_of_a_file)
 {
     static const double labels[2] = { 7, -1 }, dense[6] = { 1, 2, 3, 4, 5, 6 }, sparse[6] = { 0, 0, 3, 0, 5, 0 };
@@ -428,19 +453,22 @@ END_TEST
 
 /* ---- minibatches */
 
+enum { BATCH_SEED = 4, BATCH_NODE = 2, DRAW = 9 }; /* arbitrary coordinates of a random stream */
+
+/* The batches of an epoch are consecutive slices of one random permutation. */
 START_TEST(shuffled_batches_visit_every_sample_once_an_epoch)
 {
     p2p_data *data = make_data(signs);
     p2p_problem *problem = open_problem("ridge", data);
-    const p2p_batch batch = { 5, 1 }; /* two batches of 5, two samples left over */
+    const p2p_batch batch = { .samples = 5, .shuffle = 1 }; /* two batches of 5, two samples left over */
 
     for (uint32_t epoch = 0; epoch < 3; epoch++) {
-        p2p_random r = p2p_random_open(4, 2, epoch, P2P_STREAM_BATCH);
+        p2p_random r = p2p_random_open(BATCH_SEED, BATCH_NODE, epoch, P2P_STREAM_BATCH);
         size_t expected[ROWS], idx[5], count;
 
         p2p_random_permutation(&r, ROWS, expected);
         for (uint32_t t = 0; t < 2; t++) {
-            ck_ok(p2p_problem_batch(problem, &batch, 4, 2, 2 * epoch + t, idx, &count));
+            ck_ok(p2p_problem_batch(problem, &batch, BATCH_SEED, BATCH_NODE, 2 * epoch + t, idx, &count));
             ck_assert_uint_eq(count, 5);
             ck_assert_mem_eq(idx, expected + 5 * t, sizeof idx);
         }
@@ -450,17 +478,18 @@ START_TEST(shuffled_batches_visit_every_sample_once_an_epoch)
 }
 END_TEST
 
+/* Sample k is floor(u_k * ROWS), for the uniform numbers of the stream of this seed, node and draw. */
 START_TEST(batches_with_replacement_are_the_documented_draws)
 {
     p2p_data *data = make_data(signs);
     p2p_problem *problem = open_problem("ridge", data);
-    const p2p_batch batch = { 4, 0 };
-    p2p_random r = p2p_random_open(4, 2, 9, P2P_STREAM_BATCH);
+    const p2p_batch batch = { .samples = 4, .shuffle = 0 };
+    p2p_random r = p2p_random_open(BATCH_SEED, BATCH_NODE, DRAW, P2P_STREAM_BATCH);
     double u[4];
     size_t idx[4], count;
 
     p2p_random_uniform(&r, 4, u);
-    ck_ok(p2p_problem_batch(problem, &batch, 4, 2, 9, idx, &count));
+    ck_ok(p2p_problem_batch(problem, &batch, BATCH_SEED, BATCH_NODE, DRAW, idx, &count));
     ck_assert_uint_eq(count, 4);
     for (int k = 0; k < 4; k++)
         ck_assert_uint_eq(idx[k], (size_t)(u[k] * ROWS));
@@ -469,11 +498,13 @@ START_TEST(batches_with_replacement_are_the_documented_draws)
 }
 END_TEST
 
+/* A count of 0 means the full gradient. Only shuffling cannot supply more samples than there are. */
 START_TEST(batches_of_everything_and_more)
 {
     p2p_data *data = make_data(signs);
     p2p_problem *problem = open_problem("ridge", data), *quadratic = open_problem("quadratic", NULL);
-    const p2p_batch none = { 0, 1 }, all = { ROWS, 1 }, more = { ROWS + 1, 0 }, too_many = { ROWS + 1, 1 };
+    const p2p_batch none = { .samples = 0, .shuffle = 1 }, all = { .samples = ROWS, .shuffle = 1 },
+                    more = { .samples = ROWS + 1, .shuffle = 0 }, too_many = { .samples = ROWS + 1, .shuffle = 1 };
     size_t idx[ROWS], count = 9;
 
     ck_ok(p2p_problem_batch(problem, &none, 1, 0, 0, idx, &count));
@@ -491,10 +522,12 @@ START_TEST(batches_of_everything_and_more)
 }
 END_TEST
 
-/* ---- a user's problem: sum of x^4 over samples' weights */
+/* ---- a user-defined problem: f(x) = sum of x_i^4, with 2 * 3 + 2 = 8 entries */
 
 typedef struct {
-    int calls, wrong, fail;
+    int calls;
+    int wrong; /* the gradient is 3 x^3 instead of 4 x^3 */
+    int fail;  /* the callbacks return an error */
 } user_state;
 
 static p2p_status
@@ -521,7 +554,8 @@ quartic_value(void *user, p2p_view x, const size_t *idx, size_t count, double *v
     return P2P_OK;
 }
 
-static const p2p_layer user_layers[] = { { "A", 2, 3, 0, P2P_LAYER_DECAY }, { "b", 2, 1, 6, 0 } };
+static const p2p_layer user_layers[] = { { .name = "A", .rows = 2, .cols = 3, .offset = 0, .flags = P2P_LAYER_DECAY },
+                                         { .name = "b", .rows = 2, .cols = 1, .offset = 6 } };
 static const p2p_problem_vt user_table = {
     .size = sizeof(p2p_problem_vt),
     .layers = user_layers,
@@ -533,10 +567,14 @@ static const p2p_problem_vt user_table = {
     .convexity = 0.5,
 };
 
+/*
+ * At x_i = 0.5, the gradient is 4 * 0.5^3 = 0.5. The wrong one is off by 0.125, which the comparison with finite
+ * differences must reveal. Invalid arguments never reach the callback.
+ */
 START_TEST(a_users_problem_is_called)
 {
     const p2p_dtype type = _i == 0 ? P2P_F32 : P2P_F64;
-    user_state state = { 0, 0, 0 };
+    user_state state = { 0 };
     p2p_problem *problem;
     double memory[8] = { 0 }, gradient[8], l, mu, worst;
     p2p_vec x = { memory, 8, type }, g = { gradient, 8, type };
@@ -570,7 +608,7 @@ START_TEST(a_users_problem_is_called)
 }
 END_TEST
 
-/* ---- what a table may offer beside: each is told apart by what it answers */
+/* ---- optional callbacks */
 
 static p2p_status
 user_hvp(void *user, p2p_view x, p2p_view v, p2p_vec h)
@@ -600,9 +638,13 @@ user_regulariser(void *user, p2p_view x, double *psi)
     return P2P_OK;
 }
 
+/*
+ * At x_i = 0.5, the Hessian times x is 12 * 0.5^3 = 1.5, the regulariser |x|^2 / 2 is 8 * 0.25 / 2 = 1, and its prox
+ * with step size 1 halves x.
+ */
 START_TEST(a_user_may_offer_more)
 {
-    user_state state = { 0, 0, 0 };
+    user_state state = { 0 };
     p2p_problem_vt table = user_table;
     p2p_problem *problem;
     double at[8], out[8], psi = 1;
@@ -644,10 +686,11 @@ user_start(void *user, p2p_vec x)
     return P2P_OK;
 }
 
+/* The callback sets two entries. The others must be cleared, and the entry 3 is projected onto the bound 1. */
 START_TEST(a_user_says_where_to_start)
 {
     const p2p_dtype type = _i == 0 ? P2P_F32 : P2P_F64;
-    user_state state = { 0, 0, 0 };
+    user_state state = { 0 };
     p2p_problem_vt table = user_table;
     p2p_problem *problem;
     double memory[8];
@@ -669,7 +712,8 @@ END_TEST
 
 START_TEST(a_users_table_is_checked)
 {
-    static const p2p_layer gap[] = { { "A", 2, 3, 0, 0 }, { "b", 2, 1, 7, 0 } };
+    static const p2p_layer gap[] = { { .name = "A", .rows = 2, .cols = 3, .offset = 0 },
+                                     { .name = "b", .rows = 2, .cols = 1, .offset = 7 } };
     p2p_problem_vt table = user_table;
     p2p_problem *problem;
     double value, x[8] = { 0 };
@@ -717,6 +761,7 @@ START_TEST(a_silent_failure_gets_no_stale_message)
 }
 END_TEST
 
+/* Members beyond an older table's size are ignored. A newer table is accepted while its unknown members are 0. */
 START_TEST(tables_of_other_versions_are_accepted)
 {
     struct {
@@ -748,13 +793,19 @@ no_gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec
     return P2P_OK;
 }
 
-/* f = (w - 1)^2 / 2 + b^2 / 2. A probe changes each gradient by a thousandth of its entry. */
+/*
+ * f = (w - 1)^2 / 2 + b^2 / 2. A probe changes each gradient by a thousandth of its entry. The block b has the
+ * optimum 0, so relative to itself it never converges. It must count as converged at 1e-17, below the rounding error
+ * of w = 1, but not at 1e-5.
+ */
 START_TEST(a_block_of_rounding_noise_has_converged)
 {
-    static const p2p_layer layers[] = { { "w", 1, 1, 0, 0 }, { "b", 1, 1, 1, 0 } };
+    static const p2p_layer layers[] = { { .name = "w", .rows = 1, .cols = 1, .offset = 0 },
+                                        { .name = "b", .rows = 1, .cols = 1, .offset = 1 } };
     const p2p_problem_vt table = { .size = sizeof table, .layers = layers, .layer_count = 2, .grad = no_gradient };
     const double b = _i ? 1e-5 : 1e-17, x[] = { 1, b }, g[] = { 0, b };
-    const p2pi_block_sums sums[] = { { 0, 1e-6 }, { b * b, 1e-6 * b * b } };
+    const p2pi_block_sums sums[] = { { .gradient = 0, .change = 1e-6 },
+                                     { .gradient = b * b, .change = 1e-6 * b * b } };
     double work[2];
     p2p_problem *problem;
     p2pi_residual r;

@@ -1,4 +1,11 @@
-/* The real link between two nodes of one process: keys, refusals, limits. Every wait is for an event. */
+/*
+ * The ZeroMQ link between two nodes, a and b, in one process: keys, refusals, limits and attacks.
+ *
+ * A member has a key that the node accepts, a stranger has none, and an impostor answers at a member's address
+ * without its key. A message of P2PI_PIECE_BYTES or more travels as an announcement of its length, followed by
+ * pieces. A tunnel is the local relay through which a node dials, and which checks the order of the handshake. ZMTP
+ * is ZeroMQ's wire protocol, and CURVE its encryption. Tests that call open_both(_i) run without and with encryption.
+ */
 #include "config.h"
 
 #include "core/base/clock.h"
@@ -34,6 +41,11 @@
 #include <zmq.h>
 
 enum { BOUND = 4096, MAX_WAITS = 2000 /* waits of 5 ms */ };
+enum { RANK_A = 7, RANK_B = 9, RANK_OTHER = 8 };
+enum { PLAINTEXT, ENCRYPTED };
+enum { NO_REPLY, WILL_REPLY, HAS_REPLIED };
+enum { GREETING_BYTES = 64, HELLO_BYTES = 202, Z85_KEY_BYTES = 41 }; /* of ZMTP and CURVE */
+enum { SPARE_CONNECTIONS = 64 }; /* half-open or idle ones that a node keeps, plus one for each neighbour */
 
 #ifdef HAVE_TCP_BYTE_COUNTS
 enum { HAS_BYTE_COUNTS = 1 };
@@ -41,6 +53,7 @@ enum { HAS_BYTE_COUNTS = 1 };
 enum { HAS_BYTE_COUNTS = 0 };
 #endif
 
+/* A node, with counts of the link's events and of the messages that it got. */
 typedef struct {
     p2pi_link *link;
     char endpoint[64];
@@ -54,11 +67,15 @@ typedef struct {
     size_t pieces, received; /* of long messages; bytes of the last one */
     size_t advances;         /* within a frame */
     int origin;              /* descriptor of the connection of the last message */
-    int replies;             /* reply to each message */
+    int replies;             /* WILL_REPLY: echo each message. Becomes HAS_REPLIED if the link accepts the echo */
 } party;
 
 static party a, b;
-static size_t bound = BOUND, reserve, transit;
+
+/* Settings that a test may change before it opens a link. close_both resets them. */
+static size_t bound = BOUND; /* bytes of the longest ordinary message */
+static size_t reserve;       /* further bytes for a message that the receiver has requested */
+static size_t transit;       /* bytes that an honest neighbour may have in transit */
 static double linger = 1, tcp_timeout;
 static int unread_limit; /* messages that a socket of the test queues; 0: any number */
 
@@ -85,7 +102,7 @@ arrived(void *user, uint32_t sender, p2pi_packet *packet)
     snprintf(p->text, sizeof p->text, "%.*s", (int)(packet->len < 60 ? packet->len : 60),
              (const char *)packet->bytes);
     if (p->replies)
-        p->replies = p->link->vt->reply(p->link, packet) + 1;
+        p->replies = p->link->vt->reply(p->link, packet) ? HAS_REPLIED : WILL_REPLY;
     p->link->vt->release(p->link, packet);
 }
 
@@ -94,7 +111,7 @@ arriving(void *user, uint32_t sender, size_t received, size_t len)
 {
     party *p = user;
 
-    ck_assert_uint_eq(sender, p == &a ? 9 : 7);
+    ck_assert_uint_eq(sender, p == &a ? RANK_B : RANK_A);
     ck_assert_uint_le(received, len);
     if (received == (p->received > 0 ? p->received : 1))
         p->advances++;
@@ -166,7 +183,7 @@ open_party(party *p, const party *other, uint32_t rank, int secure, const char *
         .transit = transit,
         .linger = linger,
         .timeout = tcp_timeout,
-        .rank = rank == 7 ? 9 : 7,
+        .rank = rank == RANK_A ? RANK_B : RANK_A,
         .client = { .user = p,
                     .arrived = arrived,
                     .changed = changed,
@@ -187,10 +204,10 @@ open_both(int secure)
 
     listen_on(&a);
     listen_on(&b);
-    members[0] = (p2pi_zmq_member){ .rank = 7, .public_key = a.identity.public_key };
-    members[1] = (p2pi_zmq_member){ .rank = 9, .public_key = b.identity.public_key };
-    ck_ok(open_party(&a, &b, 9, secure, b.identity.public_key, members));
-    ck_ok(open_party(&b, &a, 7, secure, a.identity.public_key, members));
+    members[0] = (p2pi_zmq_member){ .rank = RANK_A, .public_key = a.identity.public_key };
+    members[1] = (p2pi_zmq_member){ .rank = RANK_B, .public_key = b.identity.public_key };
+    ck_ok(open_party(&a, &b, RANK_B, secure, b.identity.public_key, members));
+    ck_ok(open_party(&b, &a, RANK_A, secure, a.identity.public_key, members));
 }
 
 static void
@@ -206,6 +223,7 @@ close_both(void)
     unread_limit = 0;
 }
 
+/* Lets each open link receive for up to 5 ms, and handle its events. */
 static void
 turn(void)
 {
@@ -233,6 +251,7 @@ has_byte_counts(int fd)
     return p2pi_os_byte_counts(fd, &received, &acknowledged) == 0;
 }
 
+/* Sends the text to p's neighbour, padded with spaces to len bytes. Returns 1 if the link has accepted it. */
 static int
 send_text(party *p, const char *text, size_t len)
 {
@@ -246,6 +265,7 @@ send_text(party *p, const char *text, size_t len)
     return sent;
 }
 
+/* Only a key identifies the sender, so it is unknown without encryption. */
 START_TEST(messages_pass)
 {
     open_both(_i);
@@ -254,7 +274,7 @@ START_TEST(messages_pass)
     wait_for(b.got == 1);
     ck_assert_uint_eq(b.len, 100);
     ck_assert_int_eq(strncmp(b.text, "hello ", 6), 0);
-    ck_assert_uint_eq(b.sender, _i ? 7 : P2PI_SENDER_UNKNOWN);
+    ck_assert_uint_eq(b.sender, _i ? RANK_A : P2PI_SENDER_UNKNOWN);
     close_both();
 }
 END_TEST
@@ -265,12 +285,13 @@ on_alarm(int signal)
     (void)signal;
 }
 
+/* A signal every 20 microseconds interrupts the system calls. A lost message would make the test time out. */
 START_TEST(signals_lose_nothing)
 {
     const struct itimerval often = { { 0, 20 }, { 0, 20 } }, never = { { 0, 0 }, { 0, 0 } };
     const struct sigaction interrupt = { .sa_handler = on_alarm };
 
-    open_both(0);
+    open_both(PLAINTEXT);
     wait_for(a.up && b.up);
     sigaction(SIGALRM, &interrupt, NULL);
     setitimer(ITIMER_REAL, &often, NULL);
@@ -284,19 +305,21 @@ START_TEST(signals_lose_nothing)
 }
 END_TEST
 
+/* A reply returns over the connection that a has dialled, so a knows its sender even without encryption. */
 START_TEST(replies_come_back)
 {
     open_both(_i);
-    b.replies = 1;
+    b.replies = WILL_REPLY;
     wait_for(a.up);
     ck_assert_int_eq(send_text(&a, "question", 80), 1);
     wait_for(a.got == 1);
-    ck_assert_uint_eq(a.sender, 9);
-    ck_assert_int_eq(b.replies, 2);
+    ck_assert_uint_eq(a.sender, RANK_B);
+    ck_assert_int_eq(b.replies, HAS_REPLIED);
     close_both();
 }
 END_TEST
 
+/* Nothing listens at b's address. The link must refuse the message instead of queueing it. */
 START_TEST(a_send_without_a_connection_fails)
 {
     p2pi_zmq_member none[2];
@@ -305,12 +328,13 @@ START_TEST(a_send_without_a_connection_fails)
     memset(&b, 0, sizeof b);
     snprintf(b.endpoint, sizeof b.endpoint, "ipc:///nonexistent/socket");
     memset(none, 0, sizeof none);
-    ck_ok(open_party(&a, &b, 9, 0, NULL, none));
+    ck_ok(open_party(&a, &b, RANK_B, PLAINTEXT, NULL, none));
     ck_assert_int_eq(send_text(&a, "hello", 100), 0);
     close_both();
 }
 END_TEST
 
+/* The member list has another key for b's rank. On loopback, node R connects from 127.1.0.R. */
 START_TEST(strangers_are_refused)
 {
     p2pi_zmq_member members[2];
@@ -319,10 +343,10 @@ START_TEST(strangers_are_refused)
     listen_on(&a);
     listen_on(&b);
     ck_ok(p2p_identity_new(&other));
-    members[0] = (p2pi_zmq_member){ .rank = 7, .public_key = a.identity.public_key };
-    members[1] = (p2pi_zmq_member){ .rank = 9, .public_key = other.public_key };
-    ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
-    ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
+    members[0] = (p2pi_zmq_member){ .rank = RANK_A, .public_key = a.identity.public_key };
+    members[1] = (p2pi_zmq_member){ .rank = RANK_B, .public_key = other.public_key };
+    ck_ok(open_party(&a, &b, RANK_B, ENCRYPTED, b.identity.public_key, members));
+    ck_ok(open_party(&b, &a, RANK_A, ENCRYPTED, a.identity.public_key, members));
     wait_for(b.refused && a.noticed);
     ck_assert_ptr_nonnull(strstr(a.notice, b.identity.public_key));
     ck_assert_ptr_nonnull(strstr(a.notice, "an unknown peer at 127.1.0.9 was refused"));
@@ -333,14 +357,15 @@ START_TEST(strangers_are_refused)
 }
 END_TEST
 
+/* Node a removes b from its members, admits it again, and finally gives its rank to another key. */
 START_TEST(members_change)
 {
     p2pi_zmq_member members[2];
     p2p_identity other;
 
-    open_both(1);
-    members[0] = (p2pi_zmq_member){ .rank = 7, .public_key = a.identity.public_key };
-    members[1] = (p2pi_zmq_member){ .rank = 9, .public_key = b.identity.public_key };
+    open_both(ENCRYPTED);
+    members[0] = (p2pi_zmq_member){ .rank = RANK_A, .public_key = a.identity.public_key };
+    members[1] = (p2pi_zmq_member){ .rank = RANK_B, .public_key = b.identity.public_key };
     wait_for(a.up && b.up);
     ck_ok(p2pi_zmq_admit(a.link, 1, members));
     wait_for(a.removed == 1);
@@ -354,7 +379,7 @@ START_TEST(members_change)
     wait_for(a.up && b.up);
     ck_assert_int_eq(send_text(&b, "back again", 100), 1);
     wait_for(a.got == 1);
-    ck_assert_uint_eq(a.sender, 9);
+    ck_assert_uint_eq(a.sender, RANK_B);
     ck_ok(p2p_identity_new(&other));
     members[1].public_key = other.public_key;
     ck_ok(p2pi_zmq_admit(a.link, 2, members));
@@ -363,6 +388,7 @@ START_TEST(members_change)
 }
 END_TEST
 
+/* Node a expects another key at b's address, so its handshake fails. */
 START_TEST(impostors_are_noticed)
 {
     p2pi_zmq_member members[2];
@@ -371,26 +397,27 @@ START_TEST(impostors_are_noticed)
     listen_on(&a);
     listen_on(&b);
     ck_ok(p2p_identity_new(&other));
-    members[0] = (p2pi_zmq_member){ .rank = 7, .public_key = a.identity.public_key };
-    members[1] = (p2pi_zmq_member){ .rank = 9, .public_key = other.public_key };
-    ck_ok(open_party(&a, &b, 9, 1, other.public_key, members));
-    ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
+    members[0] = (p2pi_zmq_member){ .rank = RANK_A, .public_key = a.identity.public_key };
+    members[1] = (p2pi_zmq_member){ .rank = RANK_B, .public_key = other.public_key };
+    ck_ok(open_party(&a, &b, RANK_B, ENCRYPTED, other.public_key, members));
+    ck_ok(open_party(&b, &a, RANK_A, ENCRYPTED, a.identity.public_key, members));
     wait_for(a.impostor);
     ck_assert_uint_eq(a.up, 0);
     close_both();
 }
 END_TEST
 
+/* Only a uses encryption, which b sees as a failed handshake. */
 START_TEST(plain_clients_are_not_let_in)
 {
     p2pi_zmq_member members[2];
 
     listen_on(&a);
     listen_on(&b);
-    members[0] = (p2pi_zmq_member){ .rank = 7, .public_key = a.identity.public_key };
-    members[1] = (p2pi_zmq_member){ .rank = 9, .public_key = b.identity.public_key };
-    ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
-    ck_ok(open_party(&b, &a, 7, 0, NULL, members));
+    members[0] = (p2pi_zmq_member){ .rank = RANK_A, .public_key = a.identity.public_key };
+    members[1] = (p2pi_zmq_member){ .rank = RANK_B, .public_key = b.identity.public_key };
+    ck_ok(open_party(&a, &b, RANK_B, ENCRYPTED, b.identity.public_key, members));
+    ck_ok(open_party(&b, &a, RANK_A, PLAINTEXT, NULL, members));
     wait_for(b.impostor);
     ck_assert_uint_eq(a.got, 0);
     close_both();
@@ -407,10 +434,10 @@ START_TEST(refused_nodes_try_again)
     listen_on(&a);
     listen_on(&b);
     ck_ok(p2p_identity_new(&other));
-    members[0] = (p2pi_zmq_member){ .rank = 7, .public_key = a.identity.public_key };
-    members[1] = (p2pi_zmq_member){ .rank = 9, .public_key = other.public_key };
-    ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
-    ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
+    members[0] = (p2pi_zmq_member){ .rank = RANK_A, .public_key = a.identity.public_key };
+    members[1] = (p2pi_zmq_member){ .rank = RANK_B, .public_key = other.public_key };
+    ck_ok(open_party(&a, &b, RANK_B, ENCRYPTED, b.identity.public_key, members));
+    ck_ok(open_party(&b, &a, RANK_A, ENCRYPTED, a.identity.public_key, members));
     wait_for(b.refused);
     p2pi_zmq_close(&a.link);
     first = a;
@@ -418,14 +445,16 @@ START_TEST(refused_nodes_try_again)
     a.identity = first.identity;
     strcpy(a.endpoint, first.endpoint);
     members[1].public_key = b.identity.public_key;
-    ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
+    ck_ok(open_party(&a, &b, RANK_B, ENCRYPTED, b.identity.public_key, members));
     wait_for(b.up);
     close_both();
 }
 END_TEST
 
-/* A message above the bound ends its connection. The sender connects again. */
-/* The message has no pieces. A late announcement would also close the next connection, which has the same descriptor. */
+/*
+ * A message above the bound ends its connection, and the sender connects again. The message has no pieces. A late
+ * announcement would also close the next connection, which has the same descriptor.
+ */
 START_TEST(long_messages_do_not_pass)
 {
     open_both(_i);
@@ -439,6 +468,10 @@ START_TEST(long_messages_do_not_pass)
 }
 END_TEST
 
+/*
+ * The lengths are just below, at and above the size at which a message is divided, and the bound itself. The pieces
+ * of the longest are joined into larger frames if the kernel's byte counts can show their progress.
+ */
 START_TEST(long_messages_arrive_in_pieces_up_to_the_bound)
 {
     const size_t lengths[] = { P2PI_PIECE_BYTES - 1, P2PI_PIECE_BYTES, P2PI_PIECE_BYTES + 2, 9000000 };
@@ -458,7 +491,7 @@ START_TEST(long_messages_arrive_in_pieces_up_to_the_bound)
         ck_assert_int_eq(a.link->vt->send(a.link, 0, packet), 1);
         a.link->vt->release(a.link, packet);
         wait_for(b.got == k + 1);
-        ck_assert(b.len == lengths[k] && b.digest == digest && b.sender == (_i ? 7 : P2PI_SENDER_UNKNOWN));
+        ck_assert(b.len == lengths[k] && b.digest == digest && b.sender == (_i ? RANK_A : P2PI_SENDER_UNKNOWN));
         pieces += k > 0; /* the announcement */
         pieces += k == 3 && has_byte_counts(b.origin) ? lengths[k] / P2PI_JOINED_BYTES + 1 : p2pi_pieces(lengths[k]);
         ck_assert_uint_eq(b.pieces, pieces);
@@ -470,7 +503,11 @@ START_TEST(long_messages_arrive_in_pieces_up_to_the_bound)
 }
 END_TEST
 
-/* A late answer is no offence, so the client must not see any of its pieces, of which the first is short. */
+/*
+ * A message above the ordinary bound arrives before, while and after b expects it, each time followed by a short one.
+ * Only the expected one is delivered. A late answer is no offence, so the client must not see any of its pieces, of
+ * which the first is short.
+ */
 START_TEST(only_a_requested_message_may_use_the_reserve)
 {
     reserve = 5 * P2PI_PIECE_BYTES;
@@ -491,6 +528,7 @@ START_TEST(only_a_requested_message_may_use_the_reserve)
 }
 END_TEST
 
+/* The pool frees a buffer of 8 MiB or more after its first two uses, which may only be for the initial model. */
 START_TEST(a_huge_buffer_is_kept_from_its_third_use)
 {
     p2pi_zmq_memory memory = { 0 };
@@ -511,10 +549,11 @@ send_frame(void *socket, const void *bytes, size_t len, int flags)
     ck_assert_int_eq(zmq_send(socket, bytes, len, flags), (int)len);
 }
 
+/* Announces a message of len bytes in the name of node a, and sends its first piece, of `first` bytes. */
 static void
 send_first_piece(void *socket, uint64_t len, const uint8_t *bytes, size_t first)
 {
-    uint8_t announcement[P2PI_ANNOUNCEMENT_BYTES] = { [8] = 7 };
+    uint8_t announcement[P2PI_ANNOUNCEMENT_BYTES] = { [8] = RANK_A };
 
     memcpy(announcement, &len, sizeof len);
     send_frame(socket, announcement, sizeof announcement, ZMQ_SNDMORE);
@@ -522,7 +561,11 @@ send_first_piece(void *socket, uint64_t len, const uint8_t *bytes, size_t first)
     send_frame(socket, bytes, first, 0);
 }
 
-/* A connection can lose the beginning or the end of a long message. */
+/*
+ * A connection can lose the beginning or the end of a long message. Only "whole" and the last long message are
+ * complete. Progress is reported 8 times: for 3 announcements, their 3 first pieces, and the 2 full pieces that
+ * directly follow a first piece.
+ */
 START_TEST(incomplete_messages_are_discarded)
 {
     static const uint8_t piece[P2PI_PIECE_BYTES];
@@ -530,7 +573,7 @@ START_TEST(incomplete_messages_are_discarded)
     void *dealer = zmq_socket(context, ZMQ_DEALER);
 
     bound = 100000;
-    open_both(0);
+    open_both(PLAINTEXT);
     ck_assert_int_eq(zmq_connect(dealer, b.endpoint), 0);
     send_frame(dealer, piece, sizeof piece, 0);
     send_first_piece(dealer, 2 * sizeof piece + 5, piece, 5);
@@ -548,6 +591,7 @@ START_TEST(incomplete_messages_are_discarded)
 }
 END_TEST
 
+/* One of two pieces has arrived. Anything longer than the second would overflow the buffer. */
 START_TEST(a_piece_longer_than_the_rest_of_its_message_is_refused)
 {
     static uint8_t bytes[2 * P2PI_PIECE_BYTES], space[3 * P2PI_PIECE_BYTES];
@@ -562,6 +606,7 @@ START_TEST(a_piece_longer_than_the_rest_of_its_message_is_refused)
 }
 END_TEST
 
+/* An announcement makes the receiver allocate memory, so one with another rank ends its connection. */
 START_TEST(only_a_neighbour_may_announce_a_long_message)
 {
     void *context = zmq_ctx_new();
@@ -569,7 +614,7 @@ START_TEST(only_a_neighbour_may_announce_a_long_message)
     int fd;
 
     bound = 100000;
-    open_both(0);
+    open_both(PLAINTEXT);
     ck_assert(p2pi_zmq_set(dealer, ZMQ_LINGER, 0) &&
               p2pi_zmq_monitor(&monitor, context, dealer, ZMQ_EVENT_DISCONNECTED));
     ck_assert_int_eq(zmq_connect(dealer, a.endpoint), 0);
@@ -582,14 +627,15 @@ START_TEST(only_a_neighbour_may_announce_a_long_message)
 }
 END_TEST
 
+/* The message is already in a's queue when a removes b from its members. */
 START_TEST(a_queued_message_of_a_removed_key_is_discarded)
 {
-    open_both(1);
+    open_both(ENCRYPTED);
     wait_for(a.up && b.up);
     ck_assert_int_eq(send_text(&b, "too late", 100), 1);
     while (!p2pi_zmq_pending(a.link))
         poll(NULL, 0, 1);
-    ck_ok(p2pi_zmq_admit(a.link, 1, &(p2pi_zmq_member){ .rank = 7, .public_key = a.identity.public_key }));
+    ck_ok(p2pi_zmq_admit(a.link, 1, &(p2pi_zmq_member){ .rank = RANK_A, .public_key = a.identity.public_key }));
     p2pi_zmq_attend(a.link);
     wait_for(b.refused);
     ck_assert_uint_eq(a.got, 0);
@@ -603,12 +649,15 @@ write_all(int fd, const void *bytes, size_t len)
     ck_assert_int_eq(write(fd, bytes, len), (ssize_t)len);
 }
 
-/* The test speaks ZMTP 3.0, so it can stop within a frame, as a slow line does. */
+/*
+ * The test speaks ZMTP 3.0, so it can stop within a frame, as a slow line does. It announces two frames of joined
+ * pieces, and sends the first piece by piece. Each piece must be reported as progress.
+ */
 START_TEST(bytes_within_a_frame_are_signs_of_life)
 {
     static const uint8_t greeting[64] = { 0xff, [9] = 0x7f, 3, 0, 'N', 'U', 'L', 'L' };
     static const char ready[] = "\4\34\5READY\13Socket-Type\0\0\0\6DEALER";
-    static const uint8_t announcement[16] = { 1, 12, [4] = 2 * P2PI_JOINED_BYTES >> 16, [10] = 7 };
+    static const uint8_t announcement[16] = { 1, 12, [4] = 2 * P2PI_JOINED_BYTES >> 16, [10] = RANK_A };
     static const uint8_t header[9] = { 2, [6] = P2PI_JOINED_BYTES >> 16 };
     static const uint8_t piece[P2PI_PIECE_BYTES];
     struct sockaddr_in at = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
@@ -616,7 +665,7 @@ START_TEST(bytes_within_a_frame_are_signs_of_life)
     uint8_t reply[sizeof greeting + 1];
 
     bound = 2 * P2PI_JOINED_BYTES;
-    open_both(0);
+    open_both(PLAINTEXT);
     at.sin_port = htons((uint16_t)atoi(strrchr(b.endpoint, ':') + 1));
     ck_assert_int_eq(connect(fd, (struct sockaddr *)&at, sizeof at), 0);
     write_all(fd, greeting, sizeof greeting);
@@ -654,6 +703,10 @@ START_TEST(the_queue_of_a_neighbour_has_limited_bytes)
 }
 END_TEST
 
+/*
+ * One frame stays open while another is closed and reopened, so two buffers suffice. The open frame must remain
+ * writable after the pool is cleared, which the sanitisers check.
+ */
 START_TEST(a_buffer_is_reused_after_its_last_frame)
 {
     p2pi_zmq_memory memory = { 0 };
@@ -685,7 +738,7 @@ START_TEST(strangers_cannot_announce_long_frames)
     ssize_t len;
 
     bound = 8000000;
-    open_both(1);
+    open_both(ENCRYPTED);
     at.sin_port = htons((uint16_t)atoi(strrchr(b.endpoint, ':') + 1));
     ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout), 0);
     ck_assert_int_eq(connect(fd, (struct sockaddr *)&at, sizeof at), 0);
@@ -725,7 +778,7 @@ START_TEST(connections_without_acknowledgements_are_made_again)
 {
     if (filters_need_privileges())
         return;
-    open_both(1);
+    open_both(ENCRYPTED);
     wait_for(a.up && b.up);
     ck_assert_int_eq(send_text(&a, "before", 100), 1);
     wait_for(b.got == 1);
@@ -739,6 +792,7 @@ START_TEST(connections_without_acknowledgements_are_made_again)
 }
 END_TEST
 
+/* A third connection sends junk to b's port, which must not disturb the edge from a. */
 START_TEST(bytes_that_are_no_zeromq_do_no_harm)
 {
     struct sockaddr_in at = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
@@ -759,13 +813,16 @@ START_TEST(bytes_that_are_no_zeromq_do_no_harm)
 }
 END_TEST
 
-/* Without authentication, any message arrives as bytes, and has no sender. */
+/*
+ * Without authentication, any message arrives as bytes, and has no sender. The first three frames form one multipart
+ * message, so three messages arrive in all.
+ */
 START_TEST(odd_messages_arrive_as_bytes)
 {
     void *context = zmq_ctx_new(), *dealer = zmq_socket(context, ZMQ_DEALER);
     int linger = 0;
 
-    open_both(0);
+    open_both(PLAINTEXT);
     zmq_setsockopt(dealer, ZMQ_LINGER, &linger, sizeof linger);
     ck_assert_int_eq(zmq_connect(dealer, b.endpoint), 0);
     zmq_send(dealer, "one", 3, ZMQ_SNDMORE);
@@ -796,6 +853,7 @@ stranger_from(unsigned source)
     return fd;
 }
 
+/* Returns how many of the connections the other side has not closed. */
 static size_t
 count_open(const int *fds, size_t count)
 {
@@ -812,12 +870,15 @@ count_open(const int *fds, size_t count)
     return open;
 }
 
-/* The first connection is older than all others, so the timeout of the handshake has not closed them. */
+/*
+ * One address opens a single connection and another opens 199, without a handshake. At most one of the 199 may
+ * remain. The first connection is older than all others, so the timeout of the handshake has not closed them.
+ */
 START_TEST(an_address_keeps_one_half_open_connection)
 {
     int fds[200];
 
-    open_both(1);
+    open_both(ENCRYPTED);
     wait_for(a.up == 1);
     for (unsigned i = 0; i < 200; i++)
         fds[i] = stranger_from(i == 0 ? 1 : 2);
@@ -835,7 +896,7 @@ START_TEST(a_second_connection_of_a_stranger_closes_the_first)
 {
     int older, fd;
 
-    open_both(1);
+    open_both(ENCRYPTED);
     wait_for(a.up == 1);
     older = stranger_from(1);
     fd = stranger_from(2);
@@ -858,7 +919,7 @@ START_TEST(a_stranger_cannot_use_the_place_of_a_missing_neighbour)
 {
     int older;
 
-    open_both(1);
+    open_both(ENCRYPTED);
     p2pi_zmq_close(&a.link);
     older = stranger_from(1);
     for (unsigned source = 2; source < 14; source++) {
@@ -879,18 +940,18 @@ END_TEST
 /* The stranger at the address of a renews its handshake before it is old. a is a member, and enters nevertheless. */
 START_TEST(a_stranger_does_not_block_its_address)
 {
-    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
-                                        { .rank = 9, .public_key = b.identity.public_key } };
+    const p2pi_zmq_member members[] = { { .rank = RANK_A, .public_key = a.identity.public_key },
+                                        { .rank = RANK_B, .public_key = b.identity.public_key } };
 
     listen_on(&a);
     listen_on(&b);
-    ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
+    ck_ok(open_party(&b, &a, RANK_A, ENCRYPTED, a.identity.public_key, members));
     for (int attempt = 0; attempt < 6 && !a.up; attempt++) {
         const int fd = stranger_from(0xff00); /* 127.1.0.0 */
 
         send(fd, "\xff", 1, MSG_NOSIGNAL);
         if (a.link == NULL)
-            ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
+            ck_ok(open_party(&a, &b, RANK_B, ENCRYPTED, b.identity.public_key, members));
         for (int i = 0; i < 200 && !a.up; i++)
             turn();
         close(fd);
@@ -900,27 +961,34 @@ START_TEST(a_stranger_does_not_block_its_address)
 }
 END_TEST
 
+/*
+ * Strangers at 200 addresses fill all places for half-open connections. When a has to reconnect, it must get in, and
+ * displace at most one of them.
+ */
 START_TEST(many_addresses_do_not_keep_a_member_out)
 {
     int fds[200];
 
-    open_both(1);
+    open_both(ENCRYPTED);
     wait_for(a.up == 1);
     ck_assert(send_text(&a, "first", 5));
     wait_for(b.got == 1);
     for (unsigned i = 0; i < 200; i++)
         fds[i] = stranger_from(i + 1);
-    wait_for(count_open(fds, 200) == 65);
+    wait_for(count_open(fds, 200) == SPARE_CONNECTIONS + 1);
     shutdown(b.origin, SHUT_RDWR);
     wait_for(a.up == 2);
-    ck_assert_uint_ge(count_open(fds, 200), 64);
+    ck_assert_uint_ge(count_open(fds, 200), SPARE_CONNECTIONS);
     for (size_t i = 0; i < 200; i++)
         close(fds[i]);
     close_both();
 }
 END_TEST
 
-/* A greeting, and 3000 bytes of a command that announces 4000. */
+/*
+ * A greeting, and 3000 bytes of a command that announces 4000. That exceeds the 2048 bytes allowed for a handshake.
+ * The older connection stays open, so the cause is not a timeout.
+ */
 START_TEST(a_stranger_cannot_hold_more_than_a_handshake)
 {
     static const uint8_t bytes[3073] = {
@@ -928,7 +996,7 @@ START_TEST(a_stranger_cannot_hold_more_than_a_handshake)
     };
     int older, fd;
 
-    open_both(1);
+    open_both(ENCRYPTED);
     older = stranger_from(1);
     fd = stranger_from(2);
     ck_assert(write(fd, bytes, sizeof bytes) == (ssize_t)sizeof bytes);
@@ -943,13 +1011,13 @@ END_TEST
 /* Like a status client, a is a member but not a neighbour of b. If _i is set, it has a message in transit. */
 START_TEST(the_connection_of_a_removed_member_is_closed)
 {
-    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
-                                        { .rank = 9, .public_key = b.identity.public_key } };
+    const p2pi_zmq_member members[] = { { .rank = RANK_A, .public_key = a.identity.public_key },
+                                        { .rank = RANK_B, .public_key = b.identity.public_key } };
 
     listen_on(&a);
     listen_on(&b);
-    ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
-    ck_ok(open_party(&b, &a, 8, 1, NULL, members));
+    ck_ok(open_party(&a, &b, RANK_B, ENCRYPTED, b.identity.public_key, members));
+    ck_ok(open_party(&b, &a, RANK_OTHER, ENCRYPTED, NULL, members));
     wait_for(a.up == 1);
     ck_ok(p2pi_zmq_admit(b.link, 1, members + 1));
     ck_assert(!_i || send_text(&a, "status", 6));
@@ -962,33 +1030,35 @@ END_TEST
 static void
 open_with_a_behind_nat(void)
 {
-    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
-                                        { .rank = 9, .public_key = b.identity.public_key } };
+    const p2pi_zmq_member members[] = { { .rank = RANK_A, .public_key = a.identity.public_key },
+                                        { .rank = RANK_B, .public_key = b.identity.public_key } };
 
     listen_on(&a);
     listen_on(&b);
     close(a.fd);
     a.fd = 0;
     strcpy(a.endpoint, "nat");
-    ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
-    ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
+    ck_ok(open_party(&a, &b, RANK_B, ENCRYPTED, b.identity.public_key, members));
+    ck_ok(open_party(&b, &a, RANK_A, ENCRYPTED, a.identity.public_key, members));
     wait_for(a.up == 1);
 }
 
+/* Node b cannot dial a, so it can send only after a's first message. Node a then echoes a message of four pieces. */
 START_TEST(a_node_behind_nat_receives_over_its_own_connection)
 {
     bound = 3 * P2PI_PIECE_BYTES + 1000;
     open_with_a_behind_nat();
     ck_assert(!send_text(&b, "early", 5) && send_text(&a, "hello", 5));
     wait_for(b.up == 1);
-    a.replies = 1;
+    a.replies = WILL_REPLY;
     ck_assert(send_text(&b, "long", bound));
     wait_for(b.got == 2);
-    ck_assert(a.sender == 9 && b.len == bound && b.digest == a.digest);
+    ck_assert(a.sender == RANK_B && b.len == bound && b.digest == a.digest);
     close_both();
 }
 END_TEST
 
+/* Node b sends three messages and closes while a is not reading. They must survive the end of the connection. */
 START_TEST(a_busy_node_behind_nat_gets_the_last_messages)
 {
     open_with_a_behind_nat();
@@ -1012,10 +1082,10 @@ enum { FLOOD_FRAMES = 2000 }; /* of BOUND - 100 bytes. They are twice the limit 
 static void
 open_a_for(const party *at)
 {
-    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
-                                        { .rank = 9, .public_key = b.identity.public_key } };
+    const p2pi_zmq_member members[] = { { .rank = RANK_A, .public_key = a.identity.public_key },
+                                        { .rank = RANK_B, .public_key = b.identity.public_key } };
 
-    ck_ok(open_party(&a, at, 9, 1, b.identity.public_key, members));
+    ck_ok(open_party(&a, at, RANK_B, ENCRYPTED, b.identity.public_key, members));
 }
 
 /* Open only a. The test plays b with a socket of this type, which has the keys of b. */
@@ -1046,7 +1116,7 @@ dial_as_b(void *dealer)
 {
     ck_assert(p2pi_zmq_set(dealer, ZMQ_LINGER, 0) && p2pi_zmq_set(dealer, ZMQ_IMMEDIATE, 1));
     ck_assert(p2pi_zmq_set_identity(dealer, &b.identity));
-    ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_CURVE_SERVERKEY, a.identity.public_key, 41), 0);
+    ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_CURVE_SERVERKEY, a.identity.public_key, Z85_KEY_BYTES), 0);
     ck_assert_int_eq(zmq_connect(dealer, a.endpoint), 0);
 }
 
@@ -1066,6 +1136,7 @@ send_frames(void *socket, int count)
         ck_assert_int_eq(zmq_send(socket, frame, sizeof frame, i < count ? ZMQ_SNDMORE : 0), sizeof frame);
 }
 
+/* ZeroMQ buffers a multipart message until its end. The link must limit that on each kind of connection. */
 START_TEST(a_message_of_many_frames_ends_its_connection)
 {
     void *context = zmq_ctx_new();
@@ -1123,7 +1194,7 @@ START_TEST(an_honest_neighbour_keeps_its_connection)
     if (_i == BEHIND_NAT)
         open_with_a_behind_nat();
     else
-        open_both(1);
+        open_both(ENCRYPTED);
     wait_for(a.up == 1);
     ck_assert(send_text(&a, "hello", 5));
     wait_for(b.up == 1 && b.got == 1);
@@ -1151,7 +1222,7 @@ START_TEST(a_long_message_is_unsent_until_it_is_acknowledged)
     bound = 2 * P2PI_PIECE_BYTES;
     tcp_timeout = 600;
     if (_i == 0)
-        open_both(1);
+        open_both(ENCRYPTED);
     else
         open_with_a_behind_nat();
     wait_for(a.up == 1);
@@ -1178,12 +1249,16 @@ dealer_of_b(void *context)
     void *dealer = zmq_socket(context, ZMQ_DEALER);
 
     ck_assert(p2pi_zmq_set_identity(dealer, &b.identity) && p2pi_zmq_set(dealer, ZMQ_LINGER, 0));
-    ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_CURVE_SERVERKEY, a.identity.public_key, 41), 0);
+    ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_CURVE_SERVERKEY, a.identity.public_key, Z85_KEY_BYTES), 0);
     ck_assert_int_eq(zmq_connect(dealer, a.endpoint), 0);
     return dealer;
 }
 
-/* The longest message has three pieces. The client must see a flood, because it decides on the quarantine. */
+/*
+ * Pieces without an announcement can follow a lost connection, so two messages' worth are dropped silently: 2 * 3
+ * pieces here. Each further one is delivered, because the client decides on the quarantine. A valid message ends each
+ * pass.
+ */
 START_TEST(stray_pieces_beyond_two_messages_are_reported)
 {
     static const uint8_t piece[P2PI_PIECE_BYTES];
@@ -1191,7 +1266,7 @@ START_TEST(stray_pieces_beyond_two_messages_are_reported)
     void *dealer;
 
     bound = 3 * sizeof piece;
-    open_both(1);
+    open_both(ENCRYPTED);
     wait_for(a.up && b.up);
     dealer = dealer_of_b(context);
     for (unsigned excess = 0; excess < 3; excess++) {
@@ -1220,7 +1295,7 @@ START_TEST(a_neighbour_is_not_lost_in_the_middle_of_its_last_message)
     bound = 100000;
     linger = 0;
     tcp_timeout = 600;
-    open_both(1);
+    open_both(ENCRYPTED);
     wait_for(a.up && b.up);
     dealer = dealer_of_b(context);
     send_first_piece(dealer, sizeof piece + 5, piece, 5);
@@ -1237,13 +1312,13 @@ START_TEST(a_neighbour_is_not_lost_in_the_middle_of_its_last_message)
 }
 END_TEST
 
-/* The queues have room for the pieces of many messages. As many whole messages would take far more memory. */
+/* The queues can hold the pieces of many messages. As many whole messages would take far more memory. */
 START_TEST(a_long_message_in_one_frame_ends_its_connection)
 {
     bound = 100000;
     open_both(_i);
     wait_for(a.up && b.up);
-    b.replies = 1; /* a reply is never divided */
+    b.replies = WILL_REPLY; /* a reply is never divided */
     ck_assert(send_text(&a, "long", bound / 2));
     wait_for(a.down);
     ck_assert_uint_eq(a.got, 0);
@@ -1261,8 +1336,8 @@ hang_up(int listener)
 START_TEST(a_failed_handshake_does_not_end_the_wait_for_the_last_messages)
 {
     static party sender;
-    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
-                                        { .rank = 9, .public_key = b.identity.public_key } };
+    const p2pi_zmq_member members[] = { { .rank = RANK_A, .public_key = a.identity.public_key },
+                                        { .rank = RANK_B, .public_key = b.identity.public_key } };
     int port, attempts = 0;
 
     listen_on(&a);
@@ -1271,9 +1346,9 @@ START_TEST(a_failed_handshake_does_not_end_the_wait_for_the_last_messages)
     sender.identity = b.identity;
     port = dup(b.fd);
     linger = 60;
-    ck_ok(open_party(&a, &b, 9, 1, b.identity.public_key, members));
-    ck_ok(open_party(&b, &sender, 7, 1, a.identity.public_key, members));
-    ck_ok(open_party(&sender, &a, 7, 1, a.identity.public_key, members));
+    ck_ok(open_party(&a, &b, RANK_B, ENCRYPTED, b.identity.public_key, members));
+    ck_ok(open_party(&b, &sender, RANK_A, ENCRYPTED, a.identity.public_key, members));
+    ck_ok(open_party(&sender, &a, RANK_A, ENCRYPTED, a.identity.public_key, members));
     wait_for(a.up == 1 && (send_text(&sender, "hello", 5), a.got > 0));
     p2pi_zmq_close(&b.link);
     wait_for((attempts += hang_up(port)) >= 3);
@@ -1287,17 +1362,20 @@ START_TEST(a_failed_handshake_does_not_end_the_wait_for_the_last_messages)
 }
 END_TEST
 
+/* A second link tries to bind a's port. With encryption, the members' missing keys are reported first. */
 START_TEST(an_address_in_use_is_reported)
 {
-    p2pi_zmq_member members[2] = { { .rank = 7, .public_key = NULL }, { .rank = 9, .public_key = NULL } };
+    p2pi_zmq_member members[2] = { { .rank = RANK_A, .public_key = NULL }, { .rank = RANK_B, .public_key = NULL } };
     party twin;
 
-    open_both(0);
+    open_both(PLAINTEXT);
     twin = a;
     twin.fd = 0;
-    ck_fails(open_party(&twin, &b, 9, 0, NULL, members), P2P_EIO, "cannot be bound: Address already in use");
+    ck_fails(open_party(&twin, &b, RANK_B, PLAINTEXT, NULL, members), P2P_EIO,
+             "cannot be bound: Address already in use");
     ck_assert_ptr_null(twin.link);
-    ck_fails(open_party(&twin, &b, 9, 1, b.identity.public_key, members), P2P_EINVAL, "its public key is not Z85");
+    ck_fails(open_party(&twin, &b, RANK_B, ENCRYPTED, b.identity.public_key, members), P2P_EINVAL,
+             "its public key is not Z85");
     close_both();
 }
 END_TEST
@@ -1346,7 +1424,7 @@ reserve_port(party *p)
 /* The neighbour sees its connection close, and reaches a new link at the same endpoint. 0: TCP, 1: wildcard, 2: ipc. */
 START_TEST(a_forked_child_does_not_keep_the_endpoint)
 {
-    const p2pi_zmq_member members[2] = { { .rank = 7 }, { .rank = 9 } };
+    const p2pi_zmq_member members[2] = { { .rank = RANK_A }, { .rank = RANK_B } };
     int reservation, child;
 
     listen_on(&a);
@@ -1354,17 +1432,17 @@ START_TEST(a_forked_child_does_not_keep_the_endpoint)
     reservation = reserve_port(&a);
     if (_i == 2)
         snprintf(a.endpoint, sizeof a.endpoint, "ipc://@p2popt-check-%ld", (long)getpid());
-    ck_ok(open_party(&b, &a, 7, 0, NULL, members));
+    ck_ok(open_party(&b, &a, RANK_A, PLAINTEXT, NULL, members));
     if (_i == 1)
         snprintf(a.endpoint, sizeof a.endpoint, "tcp://0.0.0.0:%d", atoi(strrchr(a.endpoint, ':') + 1));
-    ck_ok(open_party(&a, &b, 9, 0, NULL, members));
+    ck_ok(open_party(&a, &b, RANK_B, PLAINTEXT, NULL, members));
     wait_for(a.up && b.up);
     child = fork_idle_child();
     ck_assert(send_text(&b, "before", 6));
     wait_for(a.got == 1);
 
     p2pi_zmq_close(&a.link);
-    ck_ok(open_party(&a, &b, 9, 0, NULL, members));
+    ck_ok(open_party(&a, &b, RANK_B, PLAINTEXT, NULL, members));
     wait_for(b.down && b.up == 2);
     ck_assert(send_text(&b, "after", 5));
     wait_for(a.got == 2);
@@ -1394,7 +1472,7 @@ START_TEST(a_forked_child_keeps_the_sockets_of_the_application)
     int lent;
 
     listen_on(&other);
-    open_both(0);
+    open_both(PLAINTEXT);
     lent = dup(a.fd);
     ck_assert(listens_in_a_child(other.fd));
     ck_assert(!listens_in_a_child(lent));
@@ -1477,7 +1555,7 @@ knock_at(p2pi_zmq_server *server, void *context, const p2p_identity *identity, z
     ck_assert(p2pi_zmq_set_identity(dealer, identity) && p2pi_zmq_set(dealer, ZMQ_LINGER, 0));
     if (claimed != NULL)
         ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_ROUTING_ID, zmq_msg_data(claimed), zmq_msg_size(claimed)), 0);
-    ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_CURVE_SERVERKEY, a.identity.public_key, 41), 0);
+    ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_CURVE_SERVERKEY, a.identity.public_key, Z85_KEY_BYTES), 0);
     ck_assert_int_eq(zmq_connect(dealer, a.endpoint), 0);
     send_frame(dealer, "knock", 5, 0);
     ck_assert(p2pi_zmq_await(server->router, id));
@@ -1500,7 +1578,8 @@ START_TEST(a_peer_cannot_choose_its_routing_id)
     zmq_ctx_set(server.context, ZMQ_IO_THREADS, 1 + 2 * _i);
     server.router = p2pi_zmq_socket(server.context, ZMQ_ROUTER, a.endpoint, BOUND, 0);
     ck_ok(p2pi_zmq_server_secure(&server, &a.identity, _i == 1, a.endpoint, 1));
-    ck_ok(p2pi_zap_admit(server.zap, _i == 0, &(p2pi_zmq_member){ .rank = 9, .public_key = b.identity.public_key }));
+    ck_ok(p2pi_zap_admit(server.zap, _i == 0,
+                         &(p2pi_zmq_member){ .rank = RANK_B, .public_key = b.identity.public_key }));
     ck_assert(p2pi_zmq_set(server.router, ZMQ_USE_FD, a.fd) && zmq_bind(server.router, a.endpoint) == 0);
     ck_assert(zmq_msg_init(&next) == 0 && zmq_msg_init(&id) == 0);
     zmq_close(knock_at(&server, context, &b.identity, NULL, &next));
@@ -1550,10 +1629,10 @@ END_TEST
 static void
 open_real_b(void)
 {
-    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
-                                        { .rank = 9, .public_key = b.identity.public_key } };
+    const p2pi_zmq_member members[] = { { .rank = RANK_A, .public_key = a.identity.public_key },
+                                        { .rank = RANK_B, .public_key = b.identity.public_key } };
 
-    ck_ok(open_party(&b, &a, 7, 1, a.identity.public_key, members));
+    ck_ok(open_party(&b, &a, RANK_A, ENCRYPTED, a.identity.public_key, members));
 }
 
 /* ZeroMQ notices the end of a connection at every hundredth frame that is read. Only the first frame is passed on. */
@@ -1688,11 +1767,14 @@ is_authenticated(void *zap, const party *p)
     return strcmp(code, "200") == 0;
 }
 
-/* The test omits the cryptography, with which a busy machine could not exceed the rate. */
+/*
+ * Node b uses up its burst of handshakes, which must not affect a. After the time for two more, b is admitted again.
+ * The test omits the cryptography, with which a busy machine could not exceed the rate.
+ */
 START_TEST(a_key_has_a_budget_of_handshakes)
 {
-    const p2pi_zmq_member members[] = { { .rank = 7, .public_key = a.identity.public_key },
-                                        { .rank = 9, .public_key = b.identity.public_key } };
+    const p2pi_zmq_member members[] = { { .rank = RANK_A, .public_key = a.identity.public_key },
+                                        { .rank = RANK_B, .public_key = b.identity.public_key } };
     p2pi_zmq_server server = { .context = zmq_ctx_new() };
     void *zap = zmq_socket(server.context, ZMQ_REQ);
     int handshakes = 0;
@@ -1715,10 +1797,13 @@ START_TEST(a_key_has_a_budget_of_handshakes)
 }
 END_TEST
 
-/* The connection of the last message stays, although it is the oldest one. Each has its own address. */
+/*
+ * A member opens ten connections too many, and the oldest idle ones are closed. The connection of the last message
+ * stays, although it is the oldest one. Each has its own address.
+ */
 START_TEST(idle_connections_of_a_member_are_limited)
 {
-    enum { SPARES = 64 + 1, DEALERS = 1 + SPARES + 10 };
+    enum { SPARES = SPARE_CONNECTIONS + 1, DEALERS = 1 + SPARES + 10 };
     void *context = zmq_ctx_new();
     void *dealers[DEALERS];
 
@@ -1738,7 +1823,10 @@ START_TEST(idle_connections_of_a_member_are_limited)
 }
 END_TEST
 
-/* The inviter does not read, as if it were waiting for its operator. */
+/*
+ * The inviter does not read, as if it were waiting for its operator. A stranger sends 4 MB in one multipart message
+ * and is disconnected, after which a guest still gets through.
+ */
 START_TEST(a_stranger_ties_up_limited_bytes_at_an_inviter)
 {
     static const char frame[2000];
@@ -1803,6 +1891,7 @@ START_TEST(a_neighbour_that_does_not_read_ties_up_limited_bytes)
 }
 END_TEST
 
+/* The peer sends requests but never reads. The link must refuse a reply before MOST_QUEUED bytes have piled up. */
 START_TEST(unread_replies_are_not_queued)
 {
     static const char request[P2PI_PIECE_BYTES - 1];
@@ -1817,12 +1906,12 @@ START_TEST(unread_replies_are_not_queued)
     do {
         const unsigned got = a.got;
 
-        a.replies = 1;
+        a.replies = WILL_REPLY;
         send_frame(dealer, request, sizeof request, 0);
         while (a.got == got)
             p2pi_zmq_receive(a.link, 5);
         ck_assert_uint_le(a.got * sizeof request, MOST_QUEUED);
-    } while (a.replies == 2);
+    } while (a.replies == HAS_REPLIED);
     ck_assert_uint_gt(a.got, 1);
     zmq_close(dealer);
     zmq_ctx_term(context);
@@ -1847,7 +1936,7 @@ accept_and_greet(const party *at, const char *mechanism)
 START_TEST(a_forged_error_does_not_keep_an_edge_down)
 {
     static const char *const reasons[] = { "400", "500", "bad" }; /* an unknown key, too many handshakes, no code */
-    char bytes[64 + 202];                                         /* the greeting and HELLO */
+    char bytes[GREETING_BYTES + HELLO_BYTES];
 
     listen_on(&a);
     listen_on(&b);
@@ -1881,11 +1970,14 @@ forward(const int ends[2])
     return true;
 }
 
-/* The relay forwards the first of two frames (0), deletes it (1), or flags it as a part (2) or as a command (3). */
+/*
+ * The relay forwards the first of two frames (0), deletes it (1), or flags it as a part (2) or as a command (3). Any
+ * tampering must end the connection before either message is delivered.
+ */
 START_TEST(a_relay_cannot_delete_or_merge_frames)
 {
     static const uint8_t flags[] = { 0, 0, 1, 4 };
-    uint8_t frame[2 + 33 + 5];
+    uint8_t frame[2 + 33 + 5]; /* flags and length, the overhead of CURVE, and the text */
     party relay;
 
     listen_on(&relay);
@@ -1916,7 +2008,10 @@ START_TEST(a_relay_cannot_delete_or_merge_frames)
 }
 END_TEST
 
-/* The filter alone, which does not depend on the version of ZeroMQ or on the contents of the heap. */
+/*
+ * After the greeting, a server must begin with WELCOME and a client with HELLO, so only READY is refused. This tests
+ * the filter alone, which does not depend on the version of ZeroMQ or on the contents of the heap.
+ */
 START_TEST(a_tunnel_lets_no_handshake_skip_its_welcome)
 {
     static const char *const commands[] = { "\5READY", "\7WELCOME", "\5HELLO" };
@@ -1956,7 +2051,7 @@ impersonate_b(void *result)
 {
     static const char metadata[] = "\13Socket-Type\0\0\0\6ROUTER", forged[] = "\0forged";
     const int fd = accept_and_greet(&b, "CURVE");
-    uint8_t bytes[64 + 202]; /* the greeting and HELLO */
+    uint8_t bytes[GREETING_BYTES + HELLO_BYTES];
     size_t len;
 
     ck_assert_int_eq(recv(fd, bytes, sizeof bytes, MSG_WAITALL), sizeof bytes);
@@ -2207,7 +2302,7 @@ END_TEST
 /* ZeroMQ ends the handshake by closing its end of the tunnel, of which the child must not keep a copy. */
 START_TEST(a_forked_child_does_not_keep_an_edge_down)
 {
-    char bytes[64 + 202]; /* the greeting and HELLO */
+    char bytes[GREETING_BYTES + HELLO_BYTES];
 
     listen_on(&a);
     listen_on(&b);

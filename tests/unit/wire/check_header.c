@@ -1,10 +1,17 @@
-/* Headers and control payloads: what is written reads back, and nothing else reads. */
+/*
+ * Headers and control payloads read back as written, and malformed ones are refused. doc/PROTOCOL.md has the layouts.
+ * Field values are arbitrary unless a test explains them. A cut is a truncation of the message.
+ */
 #include "core/wire/control.h"
 #include "core/wire/short_header.h"
 #include "runner.h"
 
 #include <math.h>
 #include <zlib.h>
+
+/* Byte offsets in a full header. */
+enum { AT_MAGIC = 0, AT_PROTOCOL = 4, AT_KIND = 5, AT_TYPE = 6, AT_FLAGS = 7, AT_LENGTH = 48, AT_CHECKSUM = 60 };
+enum { PAYLOAD_BYTES = 3 };
 
 static const p2pi_header sample = {
     .kind = P2PI_DATA,
@@ -19,14 +26,14 @@ static const p2pi_header sample = {
     .number = 2,
     .sequence = UINT64_C(0x1122334455667788),
     .dim = 50,
-    .payload = 3,
+    .payload = PAYLOAD_BYTES,
     .end_count = 9,
     .stop = P2PI_NEVER,
 };
 
 START_TEST(header_reads_back)
 {
-    uint8_t bytes[P2PI_HEADER_BYTES + 3] = { 0 };
+    uint8_t bytes[P2PI_HEADER_BYTES + PAYLOAD_BYTES] = { 0 };
     p2pi_header h;
 
     p2pi_header_write(&sample, bytes);
@@ -46,17 +53,17 @@ read32(const uint8_t *bytes)
     return (uint32_t)bytes[0] | (uint32_t)bytes[1] << 8 | (uint32_t)bytes[2] << 16 | (uint32_t)bytes[3] << 24;
 }
 
-/* As a peer that means it would. */
+/* Recomputes the checksum, as an attacker would, so that the reader has to check the fields themselves. */
 static void
 set_check(uint8_t *bytes)
 {
-    uint32_t check = (uint32_t)crc32(0, bytes, 60);
+    uint32_t check = (uint32_t)crc32(0, bytes, AT_CHECKSUM);
 
     for (int i = 0; i < 4; i++)
-        bytes[60 + i] = (uint8_t)(check >> (8 * i));
+        bytes[AT_CHECKSUM + i] = (uint8_t)(check >> (8 * i));
 }
 
-/* Machines of any byte order write the same bytes. */
+/* Machines of any byte order write the magic, the protocol, the fields of `sample` in little-endian, and a CRC-32. */
 START_TEST(header_has_its_layout)
 {
     static const uint8_t expected[P2PI_HEADER_BYTES - 4] = {
@@ -69,10 +76,11 @@ START_TEST(header_has_its_layout)
 
     p2pi_header_write(&sample, bytes);
     ck_assert_mem_eq(bytes, expected, sizeof expected);
-    ck_assert(read32(bytes + 60) == crc32(0, expected, sizeof expected));
+    ck_assert(read32(bytes + AT_CHECKSUM) == crc32(0, expected, sizeof expected));
 }
 END_TEST
 
+/* Each row makes one field invalid, under a correct checksum. */
 START_TEST(bad_headers_are_refused)
 {
     static const struct {
@@ -80,11 +88,16 @@ START_TEST(bad_headers_are_refused)
         uint8_t value;
         const char *message;
     } bad[] = {
-        { 0, 'X', "does not begin" },    { 4, 3, "protocol 3" },     { 5, 0, "kind 0" },
-        { 5, P2PI_KIND_END, "kind" },    { 6, 2, "element type 2" }, { 7, 2, "flags 0x2" },
-        { 48, 4, "payload of 4 bytes" }, { 51, 0xff, "payload of" },
+        { AT_MAGIC, 'X', "does not begin" },
+        { AT_PROTOCOL, 3, "protocol 3" },
+        { AT_KIND, 0, "kind 0" },
+        { AT_KIND, P2PI_KIND_END, "kind" },
+        { AT_TYPE, 2, "element type 2" },
+        { AT_FLAGS, 2, "flags 0x2" },
+        { AT_LENGTH, PAYLOAD_BYTES + 1, "payload of 4 bytes" },
+        { AT_LENGTH + 3, 0xff, "payload of" },
     };
-    uint8_t bytes[P2PI_HEADER_BYTES + 3] = { 0 };
+    uint8_t bytes[P2PI_HEADER_BYTES + PAYLOAD_BYTES] = { 0 };
     p2pi_header h;
 
     p2pi_header_write(&sample, bytes);
@@ -94,6 +107,7 @@ START_TEST(bad_headers_are_refused)
 }
 END_TEST
 
+/* HELLO and REFUSE are readable across versions, so that a node can tell its peer why it is refused. */
 START_TEST(the_handshake_of_another_protocol_is_read)
 {
     const p2pi_header sent = { .kind = _i == 0 ? P2PI_HELLO : P2PI_REFUSE };
@@ -101,15 +115,16 @@ START_TEST(the_handshake_of_another_protocol_is_read)
     p2pi_header h;
 
     p2pi_header_write(&sent, bytes);
-    bytes[4] = P2PI_PROTOCOL + 1;
+    bytes[AT_PROTOCOL] = P2PI_PROTOCOL + 1;
     set_check(bytes);
     ck_ok(p2pi_header_read(&h, bytes, sizeof bytes));
 }
 END_TEST
 
+/* Flips each bit of byte _i. A CRC detects every single-bit error. */
 START_TEST(damaged_headers_are_refused)
 {
-    uint8_t bytes[P2PI_HEADER_BYTES + 3] = { 0 };
+    uint8_t bytes[P2PI_HEADER_BYTES + PAYLOAD_BYTES] = { 0 };
     p2pi_header h;
 
     for (int bit = 0; bit < 8; bit++) {
@@ -139,9 +154,10 @@ START_TEST(every_kind_has_a_name)
 }
 END_TEST
 
+/* The payload is the phase (byte 0), the count (byte 1), and that many finite doubles. */
 START_TEST(agreement_reads_back_and_every_cut_is_refused)
 {
-    p2pi_numbers n = { 3, { 1.5, -2, 1e300 } }, read;
+    p2pi_numbers n = { .count = 3, .values = { 1.5, -2, 1e300 } }, read;
     uint8_t bytes[P2PI_CONTROL_MAX];
     size_t len = p2pi_agree_write(bytes, 1, &n);
     unsigned phase;
@@ -163,11 +179,13 @@ START_TEST(agreement_reads_back_and_every_cut_is_refused)
 }
 END_TEST
 
+/* A welcome may end with the table `missed`, which must then have exactly one entry for each node. */
 START_TEST(welcome_reads_back_and_every_cut_is_refused)
 {
+    enum { NODES = 3, ENTRY_BYTES = 4, AT_PHASES = 8 };
     p2pi_welcome w = { .session = 77,
                        .phases = 2,
-                       .agreed = { { 1, { 3 } }, { 2, { 4, 5 } } },
+                       .agreed = { { .count = 1, .values = { 3 } }, { .count = 2, .values = { 4, 5 } } },
                        .run = 9,
                        .absent_from = 40,
                        .rounds = 30 },
@@ -175,24 +193,28 @@ START_TEST(welcome_reads_back_and_every_cut_is_refused)
     uint8_t bytes[P2PI_CONTROL_MAX];
     size_t len = p2pi_welcome_write(bytes, &w);
 
-    ck_ok(p2pi_welcome_read(bytes, len, 3, &read));
+    ck_ok(p2pi_welcome_read(bytes, len, NODES, &read));
     ck_assert(read.session == 77 && read.phases == 2 && read.agreed[0].count == 1 && read.agreed[1].count == 2);
     ck_assert(read.agreed[0].values[0] == 3 && read.agreed[1].values[1] == 5 && read.run == 9 &&
               read.absent_from == 40 && read.rounds == 30 && read.missed_bytes == 0);
     for (size_t cut = 0; cut < len; cut++)
-        ck_fails(p2pi_welcome_read(bytes, cut, 3, &read), P2P_EPROTO, "");
-    ck_ok(p2pi_welcome_read(bytes, len + 12, 3, &read));
-    ck_assert(read.missed == bytes + len && read.missed_bytes == 12);
-    ck_fails(p2pi_welcome_read(bytes, len + 8, 3, &read), P2P_EPROTO, "length");
-    ck_fails(p2pi_welcome_read(bytes, len + 16, 3, &read), P2P_EPROTO, "length");
-    bytes[8] = P2PI_AGREE_PHASES + 1;
-    ck_fails(p2pi_welcome_read(bytes, len, 3, &read), P2P_EPROTO, "3 phases");
+        ck_fails(p2pi_welcome_read(bytes, cut, NODES, &read), P2P_EPROTO, "");
+    ck_ok(p2pi_welcome_read(bytes, len + NODES * ENTRY_BYTES, NODES, &read));
+    ck_assert(read.missed == bytes + len && read.missed_bytes == NODES * ENTRY_BYTES);
+    ck_fails(p2pi_welcome_read(bytes, len + (NODES - 1) * ENTRY_BYTES, NODES, &read), P2P_EPROTO, "length");
+    ck_fails(p2pi_welcome_read(bytes, len + (NODES + 1) * ENTRY_BYTES, NODES, &read), P2P_EPROTO, "length");
+    bytes[AT_PHASES] = P2PI_AGREE_PHASES + 1;
+    ck_fails(p2pi_welcome_read(bytes, len, NODES, &read), P2P_EPROTO, "3 phases");
 }
 END_TEST
 
+/*
+ * A reason goes into the log, so unprintable bytes become '?' and its length is limited. It begins at byte 6, after
+ * the session and the attempt.
+ */
 START_TEST(reasons_are_cleaned)
 {
-    p2pi_edge_message n = { 5, 300, "a reason" }, read;
+    p2pi_edge_message n = { .session = 5, .attempt = 300, .reason = "a reason" }, read;
     uint8_t bytes[P2PI_CONTROL_MAX] = { 0 };
     size_t len = p2pi_edge_message_write(bytes, &n);
 
@@ -209,8 +231,13 @@ START_TEST(reasons_are_cleaned)
 }
 END_TEST
 
+/*
+ * A notice has a rank (4 bytes), a topic and a cause (1 each). An acknowledgement adds a session (4), and a cause
+ * that concerns a column adds its length and name. Cutting the notice with "bmi" to 9 bytes loses the last letter.
+ */
 START_TEST(notices_read_back_or_are_refused)
 {
+    enum { NODES = 5, NOTICE_BYTES = 6, ACK_BYTES = 10 };
     static const struct {
         p2pi_notice notice;
         const char *message;
@@ -228,23 +255,24 @@ START_TEST(notices_read_back_or_are_refused)
     uint8_t bytes[P2PI_CONTROL_MAX] = { 0 };
     p2pi_notice read;
 
-    ck_assert_uint_eq(p2pi_notice_write(bytes, &sent), 10);
+    ck_assert_uint_eq(p2pi_notice_write(bytes, &sent), ACK_BYTES);
     for (size_t len = 0; len < 12; len++)
-        ck_assert_int_eq(p2pi_notice_read(bytes, len, 5, &read), len == 6 || len == 10 ? P2P_OK : P2P_EPROTO);
-    ck_ok(p2pi_notice_read(bytes, 10, 5, &read));
+        ck_assert_int_eq(p2pi_notice_read(bytes, len, NODES, &read),
+                         len == NOTICE_BYTES || len == ACK_BYTES ? P2P_OK : P2P_EPROTO);
+    ck_ok(p2pi_notice_read(bytes, ACK_BYTES, NODES, &read));
     ck_assert(read.topic == sent.topic && read.rank == 4 && read.cause == sent.cause);
     ck_assert(read.is_acknowledgement && read.session == 77);
-    ck_ok(p2pi_notice_read(bytes, 6, 5, &read));
+    ck_ok(p2pi_notice_read(bytes, NOTICE_BYTES, NODES, &read));
     ck_assert(!read.is_acknowledgement);
     const p2pi_notice named = {
         .topic = P2PI_TOPIC_WITHDRAWAL, .rank = 4, .cause = P2PI_CAUSE_COLUMN, .column = "bmi"
     };
 
-    ck_ok(p2pi_notice_read(bytes, p2pi_notice_write(bytes, &named), 5, &read));
+    ck_ok(p2pi_notice_read(bytes, p2pi_notice_write(bytes, &named), NODES, &read));
     ck_assert_str_eq(read.column, "bmi");
-    ck_fails(p2pi_notice_read(bytes, 9, 5, &read), P2P_EPROTO, "printable");
+    ck_fails(p2pi_notice_read(bytes, 9, NODES, &read), P2P_EPROTO, "printable");
     for (size_t k = 0; k < sizeof bad / sizeof *bad; k++)
-        ck_fails(p2pi_notice_read(bytes, p2pi_notice_write(bytes, &bad[k].notice), 5, &read), P2P_EPROTO,
+        ck_fails(p2pi_notice_read(bytes, p2pi_notice_write(bytes, &bad[k].notice), NODES, &read), P2P_EPROTO,
                  bad[k].message);
 }
 END_TEST
@@ -270,7 +298,7 @@ START_TEST(refusals_and_byes_read_back)
     ck_ok(p2pi_bye_read(bytes, len, &bye));
     ck_assert(bye.end == 3 && bye.resets && !bye.final && bye.status == P2P_OK && p2pi_bye_is_failure(&bye));
     ck_fails(p2pi_bye_read(bytes, 1, &bye), P2P_EPROTO, "too short");
-    bytes[0] = 20;
+    bytes[0] = 20; /* no p2p_end has this value */
     ck_fails(p2pi_bye_read(bytes, len, &bye), P2P_EPROTO, "end 20");
 }
 END_TEST
@@ -306,46 +334,55 @@ START_TEST(a_heartbeat_is_whole_or_empty)
 }
 END_TEST
 
+/*
+ * An edge needs low < high < nodes and a known state. A standby edge appends its round-trip time, so the length of an
+ * ordinary edge is too short for it.
+ */
 START_TEST(edges_are_checked)
 {
+    enum { NODES = 4, AT_STATE = 12, UNKNOWN_STATE = 5 };
     p2pi_edge e = { .low = 2, .high = 3, .version = 9, .up = 1, .left = 0 }, read;
     uint8_t bytes[P2PI_CONTROL_MAX];
     size_t len = p2pi_edge_write(bytes, &e);
 
-    ck_ok(p2pi_edge_read(bytes, len, 4, &read));
+    ck_ok(p2pi_edge_read(bytes, len, NODES, &read));
     ck_assert(read.low == 2 && read.high == 3 && read.version == 9 && read.up == 1);
-    ck_fails(p2pi_edge_read(bytes, len, 3, &read), P2P_EPROTO, "not an edge between 3 nodes");
-    ck_fails(p2pi_edge_read(bytes, len - 1, 4, &read), P2P_EPROTO, "does not fit");
+    ck_fails(p2pi_edge_read(bytes, len, NODES - 1, &read), P2P_EPROTO, "not an edge between 3 nodes");
+    ck_fails(p2pi_edge_read(bytes, len - 1, NODES, &read), P2P_EPROTO, "does not fit");
     ck_ok(p2pi_edge_read(
-        bytes, p2pi_edge_write(bytes, &(p2pi_edge){ .low = 2, .high = 3, .version = 9, .up = 0, .left = 2 }), 4,
+        bytes, p2pi_edge_write(bytes, &(p2pi_edge){ .low = 2, .high = 3, .version = 9, .up = 0, .left = 2 }), NODES,
         &read));
     ck_assert(read.up == 0 && read.left == 2);
     e.standby_trip = 70000;
-    ck_ok(p2pi_edge_read(bytes, p2pi_edge_write(bytes, &e), 4, &read));
+    ck_ok(p2pi_edge_read(bytes, p2pi_edge_write(bytes, &e), NODES, &read));
     ck_assert(read.up == 1 && read.left == 0 && read.standby_trip == 70000);
-    ck_fails(p2pi_edge_read(bytes, len, 4, &read), P2P_EPROTO, "edge 2-3");
-    bytes[12] = 5;
-    ck_fails(p2pi_edge_read(bytes, len, 4, &read), P2P_EPROTO, "edge 2-3");
+    ck_fails(p2pi_edge_read(bytes, len, NODES, &read), P2P_EPROTO, "edge 2-3");
+    bytes[AT_STATE] = UNKNOWN_STATE;
+    ck_fails(p2pi_edge_read(bytes, len, NODES, &read), P2P_EPROTO, "edge 2-3");
     e.low = 3;
     len = p2pi_edge_write(bytes, &e);
-    ck_fails(p2pi_edge_read(bytes, len, 4, &read), P2P_EPROTO, "edge 3-3");
+    ck_fails(p2pi_edge_read(bytes, len, NODES, &read), P2P_EPROTO, "edge 3-3");
 }
 END_TEST
 
+/*
+ * A survey message has its number (7 here) and its kind, and then a distance for each node or the number of a ping.
+ */
 START_TEST(surveys_are_checked)
 {
+    enum { NODES = 3 };
     const uint8_t distances[] = { 7, P2PI_SURVEY_DISTANCES, 1, 2, 3 };
     p2pi_survey_message read;
 
-    ck_ok(p2pi_survey_read(distances, sizeof distances, 3, &read));
+    ck_ok(p2pi_survey_read(distances, sizeof distances, NODES, &read));
     ck_assert(read.number == 7 && read.distances[2] == 3);
-    ck_fails(p2pi_survey_read(distances, sizeof distances, 2, &read), P2P_EPROTO, "expected 4");
+    ck_fails(p2pi_survey_read(distances, sizeof distances, NODES - 1, &read), P2P_EPROTO, "expected 4");
     for (size_t cut = 0; cut < sizeof distances; cut++)
-        ck_fails(p2pi_survey_read(distances, cut, 3, &read), P2P_EPROTO, "survey of");
-    ck_fails(p2pi_survey_read((uint8_t[]){ 7, P2PI_SURVEY_DISTANCES + 1, 0 }, 3, 3, &read), P2P_EPROTO, "a ping");
-    ck_fails(p2pi_survey_read((uint8_t[]){ 7, P2PI_SURVEY_PING, P2PI_PINGS_MAX }, 3, 3, &read), P2P_EPROTO,
+        ck_fails(p2pi_survey_read(distances, cut, NODES, &read), P2P_EPROTO, "survey of");
+    ck_fails(p2pi_survey_read((uint8_t[]){ 7, P2PI_SURVEY_DISTANCES + 1, 0 }, 3, NODES, &read), P2P_EPROTO, "a ping");
+    ck_fails(p2pi_survey_read((uint8_t[]){ 7, P2PI_SURVEY_PING, P2PI_PINGS_MAX }, 3, NODES, &read), P2P_EPROTO,
              "0 to 15");
-    ck_ok(p2pi_survey_read((uint8_t[]){ 7, P2PI_SURVEY_ECHO, P2PI_PINGS_MAX }, 3, 3, &read));
+    ck_ok(p2pi_survey_read((uint8_t[]){ 7, P2PI_SURVEY_ECHO, P2PI_PINGS_MAX }, 3, NODES, &read));
 }
 END_TEST
 
@@ -358,16 +395,21 @@ reads_short(const uint8_t *bytes, size_t len, uint32_t session, int lag, p2pi_he
                                       sample.round - (uint32_t)lag);
 }
 
+/*
+ * A short header has the round and the sequence number modulo 256, so the receiver can restore them for lags from
+ * -128 to 127. Its hash must expose any other lag, another session, a truncation and a flipped bit.
+ */
 START_TEST(a_short_header_is_read_correctly_or_refused)
 {
-    uint8_t bytes[P2PI_SHORT_HEADER_MAX + 3] = { 0 };
+    uint8_t bytes[P2PI_SHORT_HEADER_MAX + PAYLOAD_BYTES] = { 0 };
     const size_t len = p2pi_short_header_write(&sample, bytes) + sample.payload;
     p2pi_header h;
 
     for (int lag = -1000; lag < 1000; lag++)
         ck_assert_int_eq(reads_short(bytes, len, sample.session, lag, &h), lag >= -128 && lag < 128);
     ck_assert(reads_short(bytes, len, sample.session, 100, &h));
-    ck_assert(h.round == sample.round && h.sequence == sample.sequence && h.sender == 7 && h.payload == 3);
+    ck_assert(h.round == sample.round && h.sequence == sample.sequence && h.sender == 7 &&
+              h.payload == PAYLOAD_BYTES);
     ck_assert(h.hop == 1 && h.doublings == 5 && h.number == 2 && h.flags == 0);
     ck_assert(h.end_count == 9 && h.stop == P2PI_NEVER);
     ck_assert(!reads_short(bytes, len, sample.session + 1, 0, &h));
@@ -381,10 +423,11 @@ START_TEST(a_short_header_is_read_correctly_or_refused)
 }
 END_TEST
 
+/* Control messages carry their numbers in full, so any lag is fine. A HELLO always needs the full header. */
 START_TEST(a_short_control_header_needs_only_the_session)
 {
     p2pi_header sent = sample, h;
-    uint8_t bytes[P2PI_SHORT_HEADER_MAX + 3] = { 0 };
+    uint8_t bytes[P2PI_SHORT_HEADER_MAX + PAYLOAD_BYTES] = { 0 };
     size_t len;
 
     sent.kind = P2PI_HEARTBEAT;
@@ -404,6 +447,10 @@ START_TEST(a_short_control_header_needs_only_the_session)
 }
 END_TEST
 
+/*
+ * The usual header has a marker byte, 2 bytes of hash, 2 of counters, and 1 for a sender below 128. A vector may use
+ * a short header only soon after the previous one, whose round is the second argument of p2pi_short_header_fits.
+ */
 START_TEST(a_short_header_has_6_to_41_bytes)
 {
     const p2pi_header usual = { .kind = P2PI_DATA, .sender = 127, .round = 1000, .payload = 19, .stop = P2PI_NEVER };
