@@ -364,6 +364,7 @@ START_TEST(a_robust_run_refuses_a_schedule)
 }
 END_TEST
 
+/* Noise must not be mistaken for entries outside the tridiagonal pattern. The limit on the rounds is empirical. */
 START_TEST(noise_does_not_make_a_jacobian_dense)
 {
     prepare(SPARSE | NOISE, true);

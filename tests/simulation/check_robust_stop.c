@@ -166,6 +166,7 @@ give_raw_table(size_t rank)
     ck_ok(p2p_swarm_set(swarms[rank], "data", data));
 }
 
+/* f is half the mean squared error, so a good fit has the RMSE of the uniform label noise, sqrt(1/12) = 0.29. */
 START_TEST(raw_tables_on_a_torus_are_certified_after_a_restart_and_a_stop)
 {
     open_sites(9, (const char *const[]){ "topology", "torus", "shard", "own", "problem", "least-squares", "tolerance",

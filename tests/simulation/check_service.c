@@ -42,6 +42,7 @@ start_all(void)
     ck_ok(service_reach_optimum(&sites, SOON));
 }
 
+/* Starts a new service with this many sites. */
 static void
 found(size_t founders, const char *const *keys)
 {
@@ -88,6 +89,7 @@ forge(size_t rank, p2pi_kind kind, const void *payload, size_t len)
     p2pi_outbox_flood(machine_of(rank)->outbox, P2PI_NOBODY, kind, payload, len);
 }
 
+/* Forges a message that makes the swarm jump to this round number, five rounds from now. */
 static void
 skip_to(size_t sender, uint32_t round)
 {
@@ -100,6 +102,10 @@ skip_to(size_t sender, uint32_t round)
 
 /* ---- restarts */
 
+/*
+ * A month has about 2.6 million seconds. The swarm skips to that round, and is then split. One half (`young`, a bit
+ * mask) restarts with changed data. After the merge, all must reach the new optimum.
+ */
 START_TEST(parts_merge_although_they_are_a_month_apart)
 {
     const unsigned young = _i == 0 ? 0x3 : 0xc;
@@ -137,6 +143,7 @@ START_TEST(a_start_waits_for_a_late_site_but_for_no_edge)
 }
 END_TEST
 
+/* The swarm skips to ten rounds before round 4e9, near the limit of 32 bits. It must go on with small numbers. */
 START_TEST(a_service_outlasts_its_round_numbers)
 {
     found(3, with_seats);
@@ -155,6 +162,10 @@ model_age(size_t rank)
     return health.model_age;
 }
 
+/*
+ * All four sites crash, and two return, for 100 s each. They are no majority, so their model becomes 200 s old. It is
+ * replaced once a third site returns (_i = 0), or the operator allows missing sites (_i = 1).
+ */
 START_TEST(only_a_majority_replaces_the_model)
 {
     found(4, (const char *const[]){ "seats", "5", "return-timeout", "5", "connect-timeout", "30", NULL });

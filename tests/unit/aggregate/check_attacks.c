@@ -310,6 +310,7 @@ START_TEST(gossip_rules_beat_the_mean_under_attack)
 }
 END_TEST
 
+/* Two of ten nodes shift their vectors by 1000, which these rules should discard. The limits are empirical. */
 START_TEST(far_attackers_do_not_cost_nna_and_ios_accuracy)
 {
     ck_assert_double_lt(run_gossip("complete", 10, "nna:f=2", "shift:offset=1000"), 1e-3);

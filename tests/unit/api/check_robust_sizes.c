@@ -75,6 +75,10 @@ gradient_of_node(void *user, size_t rank, const double *x, double *g)
     return P2P_OK;
 }
 
+/*
+ * The honest nodes' f - f* must fall to the scenario's fraction of its initial value. The preconditioned runs must
+ * also be quick. Both limits are empirical.
+ */
 START_TEST(attackers_cannot_push_the_model_along_flat_directions)
 {
     const scenario *s = current = &scenarios[_i];

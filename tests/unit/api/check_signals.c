@@ -305,6 +305,7 @@ copy_slowly(void *argument)
         pthread_join(copy.thread, NULL);                                                                             \
     } while (0)
 
+/* The 160 kB exceed the buffer of a pipe, so the reads and writes block, and can be interrupted. */
 START_TEST(an_array_passes_through_a_pipe)
 {
     static double values[20000];

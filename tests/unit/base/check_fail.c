@@ -21,6 +21,7 @@ START_TEST(a_lack_of_memory_names_the_size)
 }
 END_TEST
 
+/* The buffer has 1024 bytes, including the terminator. */
 START_TEST(a_long_message_is_cut)
 {
     char text[4000];

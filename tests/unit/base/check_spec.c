@@ -72,6 +72,7 @@ START_TEST(automatic_steps_have_multiples)
 }
 END_TEST
 
+/* A fraction of the dimension is rounded up, as in ceil(0.02 * 101) = 3. A count is capped at the dimension. */
 START_TEST(counts_and_shares)
 {
     sample s;

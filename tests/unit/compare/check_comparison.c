@@ -87,6 +87,10 @@ START_TEST(constant_and_infinite_scores_have_verdicts)
 }
 END_TEST
 
+/*
+ * The infinite score inflates the variance of the t-test, so the sign test has to decide, at half the level 0.05.
+ * Eight wins of eight have p = 2 / 2^8 = 0.008, but six of six only p = 0.031.
+ */
 START_TEST(one_divergence_of_the_loser_does_not_hide_a_small_lead)
 {
     const double a[8] = { 1, 1, 1, 1, 1, 1, 1, 1 }, b[8] = { 1.01, 1.01, 1.01, 1.01, 1.01, 1.01, 1.01, INFINITY };
@@ -150,6 +154,7 @@ START_TEST(equal_methods_seldom_get_a_verdict)
 }
 END_TEST
 
+/* The power of the test: it must detect these factors in over 95 % of the tries. */
 START_TEST(clear_differences_get_their_verdict)
 {
     ck_assert_double_gt(rate_of_better(NORMAL, 1.1), 0.95);
@@ -303,6 +308,10 @@ START_TEST(several_grids_are_tuned_in_turn)
 }
 END_TEST
 
+/*
+ * Braces mark a parameter to tune. The first contestant has two numeric ones, which gives it 16 candidates, and the
+ * other also gets more than 8. The best possible score is 1, and the margin of 2 % is empirical.
+ */
 START_TEST(each_grid_of_numbers_raises_the_budget_of_all)
 {
     const p2p_contestant both[] = { { "two", "{5} {0.2} {1|0}", 0 }, { "one", "{5} 0.2 0", 0 } };

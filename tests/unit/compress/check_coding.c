@@ -380,6 +380,10 @@ START_TEST(false_tables_are_refused)
 }
 END_TEST
 
+/*
+ * Byte 121 packs five zeros, and bytes 243 to 255 stand for runs of 2 to 14 such bytes. The runs here have the
+ * lengths 2 and 15 = 14 + 1.
+ */
 START_TEST(runs_of_trits_are_shortened)
 {
     uint8_t packed[] = { 121, 121, 5, 121, 121, 121, 121, 121, 121, 121, 121, 121, 121, 121, 121, 121, 121, 121, 9 };

@@ -17,6 +17,9 @@ static const p2p_env env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale
 static uint8_t lean[CAP], frame[CAP];
 static double x[D], y[D];
 
+/*
+ * Allocation n fails, for n = 0, 1, ... The limits on n only catch an endless loop, or failures not being injected.
+ */
 START_TEST(every_allocation_may_fail)
 {
     const p2p_shape shape = { D, P2P_F64, 4 };

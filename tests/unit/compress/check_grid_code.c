@@ -41,6 +41,10 @@ START_TEST(the_decoder_gets_the_rounded_vector)
 }
 END_TEST
 
+/*
+ * A standard normal number on a fine grid has the entropy log2(sqrt(2 pi e) / spacing). The code may exceed it by an
+ * empirical quarter of a bit. With the spacing 100, all entries round to 0 and need almost no bytes.
+ */
 START_TEST(the_length_is_near_the_entropy)
 {
     const double spacing = 1.0 / (1 << 3 * _i), entropy = log2(sqrt(2 * 3.14159 * 2.71828) / spacing);

@@ -44,6 +44,7 @@ START_TEST(a_count_is_divided_by_size)
 }
 END_TEST
 
+/* The spec lists a layer of 3 entries, 4093 matrices of 2 x 4, and a layer of 5. */
 START_TEST(there_may_be_4095_layers)
 {
     p2pi_arena *arena;

@@ -161,6 +161,7 @@ END_TEST
 
 /* ---- hdc */
 
+/* Returns the relative error of the mean of this many nodes' independently coded copies of x. */
 static double
 crosstalk(unsigned ratio, uint32_t nodes)
 {
@@ -185,6 +186,10 @@ crosstalk(unsigned ratio, uint32_t nodes)
     return sqrt(error / norm);
 }
 
+/*
+ * hdc superposes `ratio` rows, so each is decoded with the other ratio - 1 as noise, a relative error of sqrt(ratio -
+ * 1). Averaging 16 nodes divides the variance by 16.
+ */
 START_TEST(hdc_has_the_noise_of_the_other_rows)
 {
     static const unsigned ratios[] = { 1, 2, 4, 12 };
@@ -337,6 +342,10 @@ START_TEST(a_law_fits_a_sparse_vector)
 }
 END_TEST
 
+/*
+ * A very heavy-tailed generalised normal distribution must survive the rounding of its parameters: its shape beta
+ * within 2 %, and its mean magnitude alpha Gamma(2 / beta) / Gamma(1 / beta) = 0.01 within 5 %.
+ */
 START_TEST(a_message_keeps_a_small_beta)
 {
     const p2pi_gennorm law = p2pi_gennorm_fit(0.01, 0.1), received = p2pi_gennorm_of(p2pi_gennorm_round(law));

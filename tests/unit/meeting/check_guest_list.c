@@ -70,6 +70,7 @@ START_TEST(a_ticket_works_once)
 }
 END_TEST
 
+/* The last argument is the time. Tickets issued at 0 expire at 100, except for a guest that is already admitted. */
 START_TEST(the_inviter_enforces_the_expiry)
 {
     const uint8_t *first = issue(0), *second = issue(0);

@@ -1,4 +1,9 @@
-/* Convergence of opapc, msda and newton-tracking. tests/golden/accelerated has their iterates. */
+/*
+ * Convergence of opapc, msda and newton-tracking. tests/golden/accelerated has their iterates.
+ *
+ * trial_reach(&t, error, rounds) fails unless the relative error is reached in time. Limits on the rounds that a test
+ * does not explain are empirical, and separate convergence from a stall.
+ */
 #include "trial.h"
 
 Suite *accelerated_suite(void);
@@ -8,6 +13,7 @@ enum { N = 16, ROUNDS = 20 };
 static trial t;
 static const char *const methods[] = { "opapc", "msda", "newton-tracking" };
 
+/* The unaccelerated nids must not reach the same error in three times the rounds. The factor is empirical. */
 START_TEST(it_needs_fewer_rounds_than_nids)
 {
     uint32_t rounds;
@@ -24,8 +30,7 @@ END_TEST
 
 START_TEST(it_is_exact_after_an_edge_has_failed)
 {
-    trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = N, .problem = "quadratic:dim=4", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = N, .problem = "quadratic:dim=4", .seed = 1 });
     ck_ok(trial_start(&t, methods[_i], "identity"));
     ck_ok(lockstep_rounds(&t.swarm, 0, ROUNDS));
     lockstep_drop(&t.swarm, 2, 3);
@@ -37,8 +42,7 @@ END_TEST
 
 START_TEST(it_needs_mu)
 {
-    trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = N, .problem = "quadratic:dim=4", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = N, .problem = "quadratic:dim=4", .seed = 1 });
     t.convexity = 0;
     ck_fails(trial_start(&t, "opapc", "identity"), P2P_EINVAL, "set mu explicitly");
     ck_ok(trial_start(&t, "opapc:mu=0.1", "identity"));

@@ -1,4 +1,9 @@
-/* acold and its safeguard. tests/golden/accelerated has its iterates, and check_edges.c has its failures. */
+/*
+ * acold and its safeguard. tests/golden/accelerated has its iterates, and check_edges.c has its failures.
+ *
+ * trial_reach(&t, error, rounds) fails unless the relative error is reached in time. Limits on the rounds that a test
+ * does not explain are empirical, and separate convergence from a stall.
+ */
 #include "trial.h"
 
 #include <math.h>
@@ -44,6 +49,10 @@ add_l1_to_optimum(double lambda)
 
 /* ---- automatic parameters */
 
+/*
+ * On an ill-conditioned problem, cold lacks the momentum, and opapc sends 64 bits per entry instead of about 4. The
+ * factors of 2 in rounds and 10 in bits are empirical.
+ */
 START_TEST(it_needs_fewer_rounds_than_cold_and_fewer_bits_than_opapc)
 {
     uint32_t rounds;
@@ -68,20 +77,18 @@ START_TEST(it_is_exact_with_each_kind_of_compressor_and_graph)
     static const char *const compressors[] = { "identity", "qinf:bits=4", "qinf:bits=2", "topk:k=25%" };
     static const char *const topologies[] = { "ring", "star", "complete" };
 
-    trial_open(
-        &t,
-        (trial_setup){
-            .topology = topologies[_i / 4], .nodes = 6, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t,
+               (trial_setup){ .topology = topologies[_i / 4], .nodes = 6, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, "acold", compressors[_i % 4]));
     trial_reach(&t, 1e-10, 4000);
     ck_assert_uint_eq(alarmed_nodes(), 0);
 }
 END_TEST
 
+/* The problem is separable, so soft thresholding (_i = 0) or clipping (_i = 1) gives the exact optimum. */
 START_TEST(it_takes_proximal_steps)
 {
-    trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     add_l1_to_optimum(_i ? 0 : 0.5);
     for (size_t k = 0; k < t.d && _i; k++)
         t.optimum[k] = fmin(0.1, fmax(0, t.optimum[k]));
@@ -93,11 +100,8 @@ END_TEST
 /* All curvatures are large, so the duals limit the rate. They need a friction that decreases slowly enough. */
 START_TEST(it_needs_no_mu)
 {
-    trial_open(&t, (trial_setup){ .topology = _i ? "star" : "ring",
-                                  .nodes = 12,
-                                  .problem = "quadratic:dim=4",
-                                  .type = P2P_F64,
-                                  .seed = 1 });
+    trial_open(
+        &t, (trial_setup){ .topology = _i ? "star" : "ring", .nodes = 12, .problem = "quadratic:dim=4", .seed = 1 });
     t.convexity = 0;
     ck_ok(trial_start(&t, "acold", "qinf:bits=4"));
     trial_reach(&t, 1e-6, 1500);
@@ -109,7 +113,7 @@ START_TEST(floats_keep_small_steps)
 {
     trial_open(&t,
                (trial_setup){
-                   .topology = "complete", .nodes = 4, .problem = "quadratic:dim=20", .type = P2P_F32, .seed = 1 });
+                   .topology = "complete", .nodes = 4, .problem = "quadratic:dim=20", .floats = true, .seed = 1 });
     ck_ok(trial_start(&t, "acold:step=1e-5", "qinf:bits=4"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 8000));
     ck_assert_double_lt(lockstep_error(&t.swarm, t.optimum), 2e-5);
@@ -132,9 +136,7 @@ START_TEST(any_compressor_reaches_the_optimum)
 {
     const char *over;
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "complete", .nodes = 4, .problem = "quadratic:dim=40", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = 4, .problem = "quadratic:dim=40", .seed = 1 });
     ck_ok(trial_start(&t, "acold", coarse[_i][0]));
     over = strstr(p2pi_engine_parameters(t.swarm.engines[0]), " over ");
     ck_assert_pstr_eq(over != NULL ? over + strlen(" over ") : NULL, coarse[_i][1]);
@@ -144,8 +146,7 @@ END_TEST
 
 START_TEST(given_gains_leave_the_compressor_as_it_is)
 {
-    trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = 4, .problem = "quadratic:dim=40", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 4, .problem = "quadratic:dim=40", .seed = 1 });
     ck_ok(trial_start(&t, "acold:gossip=0.2,dual=0.02", "sign"));
     ck_assert_ptr_null(strstr(p2pi_engine_parameters(t.swarm.engines[0]), " over "));
 }
@@ -154,18 +155,18 @@ END_TEST
 START_TEST(a_rotated_compressor_works_with_floats)
 {
     trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = 4, .problem = "quadratic:dim=40", .type = P2P_F32, .seed = 1 });
+                       .topology = "ring", .nodes = 4, .problem = "quadratic:dim=40", .floats = true, .seed = 1 });
     ck_ok(trial_start(&t, "acold", "sign"));
     trial_reach(&t, 1e-5, 500);
 }
 END_TEST
 
+/* 64 entries in chunks of 16 make four messages per hop. */
 START_TEST(chunks_reach_the_optimum)
 {
     p2pi_engine_config config = { .method = "acold", .compressor = "topk:k=50%", .chunk = 16 * sizeof(double) };
 
-    trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=64", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=64", .seed = 1 });
     config.topology = t.topology;
     config.figures = &t.figures;
     config.smoothness = t.smoothness;
@@ -207,9 +208,8 @@ START_TEST(an_unstable_run_diverges_without_the_safeguard)
 {
     p2p_status st = P2P_OK;
 
-    trial_open(
-        &t, (trial_setup){
-                .topology = unstable[_i][0], .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t,
+               (trial_setup){ .topology = unstable[_i][0], .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, unstable[_i][1], unstable[_i][2]));
     for (uint32_t k = 0; k < 3000 && st == P2P_OK; k++) {
         for (size_t i = 0; i < t.n; i++)
@@ -224,9 +224,8 @@ START_TEST(an_unstable_run_converges_with_the_safeguard)
 {
     size_t warnings = 0;
 
-    trial_open(
-        &t, (trial_setup){
-                .topology = unstable[_i][0], .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t,
+               (trial_setup){ .topology = unstable[_i][0], .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, unstable[_i][1], unstable[_i][2]));
     for (size_t i = 0; i < t.n; i++)
         p2pi_engine_warning(t.swarm.engines[i]);
@@ -243,8 +242,7 @@ END_TEST
 /* The 1-norm makes y differ from x at the optimum, so a theta that followed the friction would fail. */
 START_TEST(nodes_with_different_frictions_find_the_optimum)
 {
-    trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     add_l1_to_optimum(0.5);
     ck_ok(trial_start(&t, "acold:mu=0.05,prox=l1:lambda=0.5", "qinf:bits=4"));
     *damping_of(1) = 1;
@@ -265,8 +263,7 @@ START_TEST(without_momentum_it_is_cold)
 {
     double expected[TRIAL_DIM];
 
-    trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, "cold:step=0.1,gossip=0.5,dual=0.25", "identity"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 30));
     memcpy(expected, p2pi_engine_iterate(t.swarm.engines[3]).data, t.d * sizeof *expected);
@@ -300,11 +297,8 @@ START_TEST(a_start_at_the_optimum_is_no_instability)
     p2pi_engine_config config = { .method = "acold", .compressor = "identity" };
     double start[6 * TRIAL_DIM];
 
-    trial_open(&t, (trial_setup){ .topology = "complete",
-                                  .nodes = 6,
-                                  .problem = "quadratic:dim=2",
-                                  .type = P2P_F64,
-                                  .seed = 1 + (uint64_t)_i });
+    trial_open(&t, (trial_setup){
+                       .topology = "complete", .nodes = 6, .problem = "quadratic:dim=2", .seed = 1 + (uint64_t)_i });
     for (size_t i = 0; i < t.n; i++)
         memcpy(start + i * t.d, t.optimum, t.d * sizeof *start);
     config.topology = t.topology;

@@ -1,4 +1,9 @@
-/* All-reduces: equal replicas, the same bits over a star and a complete graph, and nobody left out. */
+/*
+ * All-reduces: equal replicas, the same bits over a star and a complete graph, and nobody left out.
+ *
+ * trial_reach(&t, error, rounds) fails unless the relative error is reached in time. Limits on the rounds that a test
+ * does not explain are empirical, and separate convergence from a stall.
+ */
 #include "trial.h"
 
 #include "core/compress/frames/frame_head.h"
@@ -28,9 +33,7 @@ enum { COMPRESSORS = sizeof compressors / sizeof *compressors, NODES = 5, ROUNDS
 static void
 run_on(const char *topology, const char *compressor, double *x)
 {
-    trial_open(&t,
-               (trial_setup){
-                   .topology = topology, .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = topology, .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     ck_ok(trial_start(&t, "allreduce:step=0.05/L,optimiser=heavy-ball,beta=0.5", compressor));
     ck_ok(lockstep_rounds(&t.swarm, 0, ROUNDS));
     for (size_t i = 1; i < NODES; i++)
@@ -39,6 +42,7 @@ run_on(const char *topology, const char *compressor, double *x)
     trial_close(&t);
 }
 
+/* A star and a complete graph add in the same order. A ring does not, so it may differ by rounding. */
 START_TEST(replicas_are_equal)
 {
     double star[20], complete[20], ring[20];
@@ -58,10 +62,8 @@ START_TEST(identity_is_gradient_descent)
 {
     static const char *const topologies[] = { "ring", "star", "complete" };
 
-    trial_open(
-        &t,
-        (trial_setup){
-            .topology = topologies[_i], .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t,
+               (trial_setup){ .topology = topologies[_i], .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     ck_ok(trial_start(&t, "allreduce", "identity"));
     trial_reach(&t, 1e-10, 400);
     trial_close(&t);
@@ -72,9 +74,7 @@ START_TEST(one_node_and_two_are_enough)
 {
     const size_t nodes = (size_t)_i + 1;
 
-    trial_open(
-        &t, (trial_setup){
-                .topology = "complete", .nodes = nodes, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = nodes, .problem = "quadratic:dim=20", .seed = 3 });
     ck_ok(trial_start(&t, "allreduce", "powersgd:rank=1"));
     trial_reach(&t, 1e-8, 4000);
     trial_close(&t);
@@ -90,11 +90,8 @@ START_TEST(bits_are_those_of_the_parts)
         size_t bits; /* 0: unequal parts */
     } rows[] = { { "ring", 2 * 4.0 / 5, 0 }, { "star", 1, 8 * 20 * 8 }, { "complete", 1, 8 * 20 * 8 } };
 
-    trial_open(&t, (trial_setup){ .topology = rows[_i].topology,
-                                  .nodes = NODES,
-                                  .problem = "quadratic:dim=20",
-                                  .type = P2P_F64,
-                                  .seed = 3 });
+    trial_open(
+        &t, (trial_setup){ .topology = rows[_i].topology, .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     ck_ok(trial_start(&t, "allreduce", "identity"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 10));
     ck_assert_double_eq_tol(p2pi_engine_counts(t.swarm.engines[1]).vectors, 10 * rows[_i].vectors, 1e-12);
@@ -109,9 +106,7 @@ START_TEST(own_integers_take_less_than_sums)
 {
     const size_t norm = 64, own = 8 * 13, sums = 8 * 20;
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "star", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "star", .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     ck_ok(trial_start(&t, "allreduce", "maxnorm:levels=15"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 10));
     ck_assert_uint_eq(p2pi_engine_counts(t.swarm.engines[1]).bits, 10 * (norm + own));
@@ -151,11 +146,9 @@ START_TEST(a_missing_node_does_not_bias_a_sum_of_integers)
     double x[20];
 
     for (size_t k = 0; k < 2; k++) {
-        trial_open(&t, (trial_setup){ .topology = _i ? "star" : "complete",
-                                      .nodes = NODES,
-                                      .problem = "quadratic:dim=20",
-                                      .type = P2P_F64,
-                                      .seed = 3 });
+        trial_open(
+            &t, (trial_setup){
+                    .topology = _i ? "star" : "complete", .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
         ck_ok(trial_start(&t, "allreduce", specs[k]));
         silence_one();
         ck_ok(lockstep_rounds(&t.swarm, 0, 400));
@@ -174,9 +167,7 @@ START_TEST(a_star_goes_on_without_a_worker)
     double g[20], expected[20], x[20];
     const p2p_vec gradient = { g, 20, P2P_F64 };
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "star", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "star", .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     ck_ok(trial_start(&t, "allreduce:step=0.01", "identity"));
     t.swarm.arrives = lose_one;
     ck_ok(lockstep_rounds(&t.swarm, 0, 3));
@@ -199,8 +190,7 @@ START_TEST(compressors_go_on_without_a_worker)
 {
     static const char *const specs[] = { "powersgd:rank=1,rows=4", "clt:k=4", "maxnorm" };
 
-    trial_open(&t, (trial_setup){
-                       .topology = "star", .nodes = 4, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "star", .nodes = 4, .problem = "quadratic:dim=20", .seed = 3 });
     ck_ok(trial_start(&t, "allreduce:step=0.01", specs[_i]));
     silence_one();
     ck_ok(lockstep_rounds(&t.swarm, 0, 60));
@@ -222,10 +212,8 @@ START_TEST(what_does_not_add_is_refused)
         { "complete", "powersgd:vt=f16", "its messages are not all-reducible" },
     };
 
-    trial_open(
-        &t,
-        (trial_setup){
-            .topology = rows[_i].topology, .nodes = 8, .problem = "quadratic:dim=60", .type = P2P_F64, .seed = 3 });
+    trial_open(&t,
+               (trial_setup){ .topology = rows[_i].topology, .nodes = 8, .problem = "quadratic:dim=60", .seed = 3 });
     ck_fails(trial_start(&t, "allreduce", rows[_i].compressor), P2P_ENOTSUP, rows[_i].why);
     trial_close(&t);
 }
@@ -237,9 +225,7 @@ START_TEST(bad_parts_are_refused)
     const p2pi_message *messages;
     double sick[20];
 
-    trial_open(
-        &t, (trial_setup){
-                .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     ck_ok(trial_start(&t, "allreduce", "identity"));
     for (size_t i = 0; i < NODES; i++)
         ck_ok(lockstep_begin(&t.swarm, i, 0));
@@ -263,8 +249,7 @@ START_TEST(a_frame_with_a_false_length_is_refused)
     enum { LEADER = 1 };
     uint8_t forged[256];
 
-    trial_open(&t, (trial_setup){
-                       .topology = "star", .nodes = 4, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "star", .nodes = 4, .problem = "quadratic:dim=20", .seed = 3 });
     ck_ok(trial_start(&t, "allreduce:step=0.01", "clt:k=4"));
     ck_ok(lockstep_begin(&t.swarm, 0, LEADER));
     ck_ok(lockstep_begin(&t.swarm, LEADER, LEADER));

@@ -36,8 +36,7 @@ error_with(trial *t, const char *topology, const char *rule, const char *method,
     p2p_view x;
     double error;
 
-    trial_open(t,
-               (trial_setup){ .topology = topology, .nodes = NODES, .problem = problem, .type = P2P_F64, .seed = 5 });
+    trial_open(t, (trial_setup){ .topology = topology, .nodes = NODES, .problem = problem, .seed = 5 });
     for (size_t i = 0; i < NODES - ATTACKERS; i++)
         honest[i] = 1;
     if (strncmp(problem, "quadratic:", 10) == 0)
@@ -88,8 +87,7 @@ START_TEST(rules_are_checked_for_the_whole_swarm)
 {
     trial t;
 
-    trial_open(&t, (trial_setup){
-                       .topology = "star", .nodes = 4, .problem = "quadratic:dim=12", .type = P2P_F64, .seed = 5 });
+    trial_open(&t, (trial_setup){ .topology = "star", .nodes = 4, .problem = "quadratic:dim=12", .seed = 5 });
     t.aggregator = "trimmed-mean:f=1";
     ck_ok(trial_start(&t, "gd", "identity"));
     t.aggregator = "trimmed-mean:f=2";

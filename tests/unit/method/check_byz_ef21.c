@@ -44,15 +44,14 @@ reference(double step, double momentum, double *x)
     return restarts;
 }
 
+/* The run must include a restart of the momentum, so that the comparison covers that branch too. */
 START_TEST(it_equals_the_reference)
 {
     double x[D] = { 0 };
 
-    trial_open(&t, (trial_setup){ .topology = _i == 0 ? "star" : "complete",
-                                  .nodes = N,
-                                  .problem = "quadratic:dim=6",
-                                  .type = P2P_F64,
-                                  .seed = 1 });
+    trial_open(&t,
+               (trial_setup){
+                   .topology = _i == 0 ? "star" : "complete", .nodes = N, .problem = "quadratic:dim=6", .seed = 1 });
     ck_ok(trial_start(&t, "byz-ef21:step=0.02,momentum=0.9", "topk:k=1"));
     ck_ok(lockstep_rounds(&t.swarm, 0, ROUNDS));
     ck_assert_int_gt(reference(0.02, 0.9, x), 0);
@@ -81,9 +80,7 @@ END_TEST
 static void
 start_slowly(void)
 {
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "complete", .nodes = N, .problem = "quadratic:dim=6", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = N, .problem = "quadratic:dim=6", .seed = 1 });
     t.aggregator = "trimmed-mean:f=1";
     ck_ok(trial_start(&t, "byz-ef21:step=1e-6,momentum=0.9", "identity"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 10));

@@ -88,9 +88,7 @@ run_on(const char *topology, const char *channel, double *x)
 {
     static trial t;
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = topology, .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = topology, .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     t.channel = channel;
     ck_ok(trial_start(&t, "laser:step=0.05/L,rank=1", "auto"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 12));
@@ -121,9 +119,7 @@ START_TEST(neighbours_are_heard_at_once_too)
     static trial t;
     double before[DIM], moved;
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     t.channel = "awgn:power=10000";
     ck_assert_int_eq(trial_start(&t, "cold", "identity"), P2P_ENOTSUP);
     ck_assert_int_eq(trial_start(&t, "gd", "identity"), P2P_ENOTSUP);
@@ -145,9 +141,7 @@ START_TEST(gossip_refuses_a_weak_channel)
     static trial t;
     char channel[64];
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     t.channel = "awgn:power=1";
     ck_fails(trial_start(&t, methods[_i], "identity"), P2P_ENOTSUP, "multiply the power by more than ");
     snprintf(channel, sizeof channel, "awgn:power=%g", 1.1 * strtod(strstr(p2p_last_error(), "than ") + 5, NULL));

@@ -36,15 +36,17 @@ fits(const char *cohort, unsigned set)
     return cohort[0] == 'b' ? set == 0x0f || set == 0xf0 : pairs;
 }
 
+/*
+ * A cohort is the set of nodes that send. It stays the same for INNER rounds, and all eight nodes get a turn.
+ * Sampling makes the method inexact, so the error only has to fall from 1 to the empirical limit 0.4.
+ */
 START_TEST(cohorts_are_blocks_or_strata)
 {
     uint64_t bits[NODES] = { 0 };
     unsigned first = 0, seen = 0;
     char method[96];
 
-    trial_open(
-        &t, (trial_setup){
-                .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     snprintf(method, sizeof method, "sppm:part=%d,inner=%d,gamma=0.1/L,cohort=%s", PART, INNER, cohorts[_i]);
     ck_ok(trial_start(&t, method, "identity"));
     for (uint32_t k = 0; k < 600; k++) {
@@ -66,9 +68,7 @@ END_TEST
 
 START_TEST(blocks_divide_the_nodes)
 {
-    trial_open(
-        &t, (trial_setup){
-                .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     ck_assert_int_eq(trial_start(&t, "sppm:part=3,cohort=block", "identity"), P2P_EINVAL);
     trial_close(&t);
 }
@@ -79,9 +79,7 @@ START_TEST(without_a_part_all_speak)
     uint64_t bits[NODES] = { 0 };
     char method[64];
 
-    trial_open(
-        &t, (trial_setup){
-                .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     snprintf(method, sizeof method, "sppm:cohort=%s", cohorts[_i]);
     ck_ok(trial_start(&t, method, "identity"));
     ck_ok(lockstep_round(&t.swarm, 0));
@@ -137,9 +135,7 @@ START_TEST(a_ball_finds_its_proximal_point_and_tells_all)
     double nearest = INFINITY;
     char method[64];
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     snprintf(method, sizeof method, "sppm-ball:radius=%d,inner=400,gamma=5/L", radius);
     ck_ok(trial_start(&t, method, "identity"));
     for (uint32_t k = 0; k < 400 + (uint32_t)flood; k++)
@@ -160,9 +156,7 @@ START_TEST(who_is_not_in_the_ball_is_silent)
     uint64_t bits[NODES] = { 0 };
     unsigned seen = 0;
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     ck_ok(trial_start(&t, "sppm-ball:inner=1,gamma=0.1/L", "identity"));
     for (uint32_t k = 0; k < 600; k++) {
         unsigned set;
@@ -180,13 +174,12 @@ START_TEST(who_is_not_in_the_ball_is_silent)
 }
 END_TEST
 
+/* With automatic parameters, this inexact method must reduce the error by an empirical factor of 5. */
 START_TEST(a_ball_left_to_itself_comes_near)
 {
     double start;
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     ck_ok(trial_start(&t, "sppm-ball", "identity"));
     start = lockstep_error(&t.swarm, t.optimum);
     ck_ok(lockstep_rounds(&t.swarm, 0, 1000));
@@ -203,11 +196,8 @@ START_TEST(uncompressed_bits_are_those_of_the_vectors)
     } rows[] = { { "star", "gd" }, { "star", "sppm" }, { "ring", "sppm-ball" } };
     double bits = 0, vectors = 0;
 
-    trial_open(&t, (trial_setup){ .topology = rows[_i].topology,
-                                  .nodes = NODES,
-                                  .problem = "quadratic:dim=20",
-                                  .type = P2P_F64,
-                                  .seed = 3 });
+    trial_open(
+        &t, (trial_setup){ .topology = rows[_i].topology, .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     ck_ok(trial_start(&t, rows[_i].method, "identity"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 30));
     for (size_t i = 0; i < NODES; i++) {

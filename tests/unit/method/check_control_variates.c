@@ -25,9 +25,7 @@ START_TEST(the_rest_find_their_own_optimum)
     const int is_in[NODES] = { 1, 1, 0, 1, 1 };
     static trial t;
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "star", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "star", .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     ck_ok(trial_start(&t, methods[_i], "identity"));
     t.swarm.arrives = loses_one;
     ck_ok(lockstep_rounds(&t.swarm, 0, 900));
@@ -60,9 +58,7 @@ START_TEST(a_root_that_only_serves_does_not_count)
     const int is_in[NODES] = { 0, 1, 1, 1, 1 };
     static trial t;
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "star", .nodes = NODES, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "star", .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
     ck_ok(trial_start(&t, served[_i].method, served[_i].compressor));
     ck_ok(lockstep_rounds(&t.swarm, 0, 30));
     p2pi_engine_abstain(t.swarm.engines[0]);

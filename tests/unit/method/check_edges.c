@@ -15,8 +15,7 @@ static trial t;
 static void
 open_ring(void)
 {
-    trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
 }
 
 static void

@@ -1,4 +1,9 @@
-/* ef21-sgdm against the recursion of the paper, and its convergence. */
+/*
+ * ef21-sgdm against the recursion of the paper, and its convergence.
+ *
+ * trial_reach(&t, error, rounds) fails unless the relative error is reached in time. Limits on the rounds that a test
+ * does not explain are empirical, and separate convergence from a stall.
+ */
 #include "trial.h"
 
 #include <math.h>
@@ -37,11 +42,9 @@ START_TEST(it_equals_the_reference_and_converges)
 {
     double x[D] = { 0 };
 
-    trial_open(&t, (trial_setup){ .topology = _i == 0 ? "star" : "complete",
-                                  .nodes = N,
-                                  .problem = "quadratic:dim=6",
-                                  .type = P2P_F64,
-                                  .seed = 1 });
+    trial_open(&t,
+               (trial_setup){
+                   .topology = _i == 0 ? "star" : "complete", .nodes = N, .problem = "quadratic:dim=6", .seed = 1 });
     ck_ok(trial_start(&t, "ef21-sgdm:step=0.01,eta=0.3", "topk:k=1"));
     ck_ok(lockstep_rounds(&t.swarm, 0, ROUNDS));
     reference(0.01, 0.3, x);

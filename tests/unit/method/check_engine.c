@@ -22,9 +22,7 @@ static trial t;
 static void
 open_ring(void)
 {
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=6", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = NODES, .problem = "quadratic:dim=6", .seed = 1 });
 }
 
 static void
@@ -173,9 +171,7 @@ START_TEST(a_robust_rule_takes_the_place_of_the_mean)
     double z[DIM], g[DIM];
 
     trial_close(&t);
-    trial_open(
-        &t, (trial_setup){
-                .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=6", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=6", .seed = 1 });
     t.aggregator = ruled[_i].rule;
     ck_ok(trial_start(&t, ruled[_i].method, "identity"));
     for (size_t i = 0; i < NODES; i++)
@@ -209,9 +205,7 @@ START_TEST(a_node_that_hears_nobody_goes_on_alone)
     double x[DIM];
 
     trial_close(&t);
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "complete", .nodes = 9, .problem = "quadratic:dim=6", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = 9, .problem = "quadratic:dim=6", .seed = 1 });
     t.aggregator = rows[_i].rule;
     ck_ok(trial_start(&t, rows[_i].method, "identity"));
     ck_ok(lockstep_begin(&t.swarm, 0, 0));
@@ -228,9 +222,7 @@ START_TEST(with_too_few_vectors_for_its_rule_a_node_keeps_its_own)
     double x[DIM];
 
     trial_close(&t);
-    trial_open(
-        &t, (trial_setup){
-                .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=6", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = NODES, .problem = "quadratic:dim=6", .seed = 1 });
     t.aggregator = "bridge-t:f=1";
     ck_ok(trial_start(&t, "dgd:order=atc,step=0.1", "identity"));
     for (size_t i = 0; i < NODES; i++)
@@ -249,9 +241,7 @@ START_TEST(with_too_few_vectors_a_server_ignores_node_0)
     double x[DIM], g[DIM];
 
     trial_close(&t);
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "complete", .nodes = 5, .problem = "quadratic:dim=6", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = 5, .problem = "quadratic:dim=6", .seed = 1 });
     t.aggregator = "krum:f=1";
     ck_ok(trial_start(&t, "gd:step=0.1", "identity"));
     memcpy(x, p2pi_engine_iterate(t.swarm.engines[4]).data, sizeof x);
@@ -267,9 +257,7 @@ END_TEST
 START_TEST(a_node_with_too_few_neighbours_for_its_rule_is_named)
 {
     trial_close(&t);
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "star", .nodes = NODES, .problem = "quadratic:dim=6", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "star", .nodes = NODES, .problem = "quadratic:dim=6", .seed = 1 });
     t.aggregator = "bridge-t:f=1";
     ck_fails(trial_start(&t, "dgd", "identity"), P2P_EINVAL,
              "node 1: aggregator \"bridge-t\": got 1 neighbour, but bridge-t with f=1 needs at least 3");
@@ -293,7 +281,6 @@ START_TEST(high_variance_compressors_are_scaled)
     trial_open(&t, (trial_setup){ .topology = "ring",
                                   .nodes = NODES,
                                   .problem = _i == 2 ? "consensus:dim=30" : "quadratic:dim=30",
-                                  .type = P2P_F64,
                                   .seed = 1 });
     ck_ok(trial_start(&t, methods[_i], "qinf:bits=1"));
     ck_assert_ptr_nonnull(strstr(p2pi_engine_parameters(t.swarm.engines[0]), " over scaled(qinf:bits=1)"));
@@ -406,9 +393,7 @@ START_TEST(an_engine_is_small)
     size_t before;
 
     trial_close(&t);
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "ring", .nodes = COUNT, .problem = "quadratic:dim=50", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = COUNT, .problem = "quadratic:dim=50", .seed = 1 });
     ck_ok(p2pi_pool_new(&pool));
     p2pi_engine_config config = { .topology = t.topology,
                                   .figures = &t.figures,
@@ -524,9 +509,7 @@ START_TEST(users_register_methods)
     ck_fails(p2p_method_register(&plain), P2P_EINVAL, "the name is taken");
 
     trial_close(&t);
-    trial_open(
-        &t, (trial_setup){
-                .topology = "complete", .nodes = NODES, .problem = "consensus:dim=6", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = NODES, .problem = "consensus:dim=6", .seed = 1 });
     ck_ok(trial_start(&t, "plain-mean", "identity"));
     ck_ok(lockstep_round(&t.swarm, 0));
     for (size_t i = 1; i < NODES; i++)
@@ -555,9 +538,7 @@ START_TEST(a_point_in_g_is_refused)
     method.stages = &stage;
     ck_ok(p2p_method_register(&method));
     trial_close(&t);
-    trial_open(
-        &t, (trial_setup){
-                .topology = "complete", .nodes = NODES, .problem = "consensus:dim=6", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = NODES, .problem = "consensus:dim=6", .seed = 1 });
     ck_ok(trial_start(&t, "point-in-g", "identity"));
     ck_fails(lockstep_round(&t.swarm, 0), P2P_EINVAL, "must not be g");
 }

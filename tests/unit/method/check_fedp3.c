@@ -3,9 +3,10 @@
 
 enum { NODES = 3, DIM = 14 };
 
-static const p2p_layer layers[] = {
-    { "A", 2, 3, 0, 0 }, { "a", 2, 1, 6, 0 }, { "B", 2, 2, 8, 0 }, { "b", 2, 1, 12, 0 }
-};
+static const p2p_layer layers[] = { { .name = "A", .rows = 2, .cols = 3, .offset = 0 },
+                                    { .name = "a", .rows = 2, .cols = 1, .offset = 6 },
+                                    { .name = "B", .rows = 2, .cols = 2, .offset = 8 },
+                                    { .name = "b", .rows = 2, .cols = 1, .offset = 12 } };
 
 /* f = |x - 1|^2 / 2, at every node. */
 static p2p_status
@@ -60,6 +61,7 @@ START_TEST(what_nobody_trains_stays)
 }
 END_TEST
 
+/* Two steps of 0.5 from 0 towards 1 give 0.75. All layers are trained, so the pruning options change nothing. */
 START_TEST(pruned_layers_are_used_not_changed)
 {
     double all[DIM], some[DIM], bits[2];

@@ -26,8 +26,7 @@ close_trial(void)
 static p2p_status
 start(const char *graph, p2pi_engine_config config)
 {
-    trial_open(&t, (trial_setup){
-                       .topology = graph, .nodes = NODES, .problem = "quadratic:dim=6", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = graph, .nodes = NODES, .problem = "quadratic:dim=6", .seed = 1 });
     config.topology = t.topology;
     config.figures = &t.figures;
     config.smoothness = t.smoothness;

@@ -1,4 +1,9 @@
-/* Games: what the methods for variational inequalities promise, and who refuses what. */
+/*
+ * Games: what the methods for variational inequalities promise, and who refuses what.
+ *
+ * trial_reach(&t, error, rounds) fails unless the relative error is reached in time. Limits on the rounds that a test
+ * does not explain are empirical, and separate convergence from a stall.
+ */
 #include "trial.h"
 
 #include <math.h>
@@ -30,11 +35,8 @@ START_TEST(reaches_the_solution_in_the_rounds_of_the_spec)
     };
     trial t;
 
-    trial_open(&t, (trial_setup){ .topology = rows[_i].topology,
-                                  .nodes = 8,
-                                  .problem = "quadratic-game:dim=20",
-                                  .type = P2P_F64,
-                                  .seed = 3 });
+    trial_open(&t, (trial_setup){
+                       .topology = rows[_i].topology, .nodes = 8, .problem = "quadratic-game:dim=20", .seed = 3 });
     t.seed = 0;
     ck_ok(trial_start(&t, rows[_i].method, rows[_i].compressor));
     trial_reach(&t, rows[_i].error, rows[_i].rounds);
@@ -66,7 +68,6 @@ START_TEST(automatic_parameters_are_stable)
     trial_open(&t, (trial_setup){ .topology = rows[_i].topology,
                                   .nodes = rows[_i].nodes,
                                   .problem = rows[_i].problem,
-                                  .type = P2P_F64,
                                   .seed = rows[_i].seed });
     t.seed = rows[_i].seed;
     ck_ok(trial_start(&t, rows[_i].method, rows[_i].compressor));
@@ -112,9 +113,8 @@ START_TEST(automatic_parameters_solve_games)
     };
     trial t;
 
-    trial_open(
-        &t, (trial_setup){
-                .topology = rows[_i].topology, .nodes = 6, .problem = rows[_i].problem, .type = P2P_F64, .seed = 2 });
+    trial_open(&t,
+               (trial_setup){ .topology = rows[_i].topology, .nodes = 6, .problem = rows[_i].problem, .seed = 2 });
     ck_ok(trial_start(&t, rows[_i].method, rows[_i].compressor));
     trial_reach(&t, 1e-9, 20000);
     trial_close(&t);
@@ -128,8 +128,7 @@ START_TEST(one_node_is_enough)
                                            "local-eg",      "masha1", "masha2", "three-pillars", "svogs" };
     trial t;
 
-    trial_open(&t, (trial_setup){
-                       .topology = "complete", .nodes = 1, .problem = "quadratic-game", .type = P2P_F64, .seed = 2 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = 1, .problem = "quadratic-game", .seed = 2 });
     ck_ok(trial_start(&t, methods[_i], "identity"));
     trial_reach(&t, 1e-10, 3000);
     trial_close(&t);
@@ -143,9 +142,7 @@ START_TEST(plain_gossip_leaves_an_error)
     static const char *const methods[] = { "local-eg", "d-eg:mixes=1", "d-eg:mixes=8" };
     trial t;
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "ring", .nodes = 8, .problem = "quadratic-game:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic-game:dim=20", .seed = 3 });
     for (size_t i = 0; i < 3; i++) {
         ck_ok(trial_start(&t, methods[i], "identity"));
         ck_ok(lockstep_rounds(&t.swarm, 0, 1000));
@@ -194,11 +191,9 @@ START_TEST(matrix_games_are_solved_on_their_simplices)
     enum { MOVES = 10 };
     trial t;
 
-    trial_open(&t, (trial_setup){ .topology = rows[_i].topology,
-                                  .nodes = 6,
-                                  .problem = "matrix-game:rows=10,cols=10",
-                                  .type = P2P_F64,
-                                  .seed = 2 });
+    trial_open(&t,
+               (trial_setup){
+                   .topology = rows[_i].topology, .nodes = 6, .problem = "matrix-game:rows=10,cols=10", .seed = 2 });
     ck_ok(trial_start(&t, rows[_i].method, rows[_i].compressor));
     ck_assert_double_gt(gap_of(&t), 1e-2);
     ck_ok(lockstep_rounds(&t.swarm, 0, rows[_i].rounds));
@@ -241,9 +236,8 @@ START_TEST(what_does_not_fit_is_refused)
     };
     trial t;
 
-    trial_open(
-        &t, (trial_setup){
-                .topology = rows[_i].topology, .nodes = 4, .problem = rows[_i].problem, .type = P2P_F64, .seed = 1 });
+    trial_open(&t,
+               (trial_setup){ .topology = rows[_i].topology, .nodes = 4, .problem = rows[_i].problem, .seed = 1 });
     ck_fails(trial_start(&t, rows[_i].method, "identity"), rows[_i].status, rows[_i].message);
     trial_close(&t);
 }
@@ -255,8 +249,7 @@ START_TEST(minimisers_are_found)
     static const char *const methods[] = { "cold-vi", "gt-ogda" };
     trial t;
 
-    trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, methods[_i], "identity"));
     trial_reach(&t, 1e-9, 3000);
     trial_close(&t);
@@ -269,8 +262,7 @@ START_TEST(a_restarted_worker_has_the_iterate_of_the_root)
     static const char *const rows[][2] = { { "frb", "g" }, { "extragradient:restart=8", "mean" } };
     trial t;
 
-    trial_open(&t, (trial_setup){
-                       .topology = "star", .nodes = 4, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "star", .nodes = 4, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, rows[_i][0], "identity"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 3));
     lockstep_drop(&t.swarm, 0, 2);

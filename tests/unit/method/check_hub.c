@@ -15,8 +15,7 @@ Suite *attackers_suite(void);
 static void
 open_quadratics(trial *t, const char *topology)
 {
-    trial_open(t, (trial_setup){
-                      .topology = topology, .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(t, (trial_setup){ .topology = topology, .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
 }
 
 /* The largest distance between node 0's iterates over the rounds. */
@@ -309,8 +308,7 @@ START_TEST(rand_mcm_takes_any_number_of_workers)
 {
     trial t;
 
-    trial_open(&t, (trial_setup){
-                       .topology = "star", .nodes = 40, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 3 });
+    trial_open(&t, (trial_setup){ .topology = "star", .nodes = 40, .problem = "quadratic:dim=20", .seed = 3 });
     ck_ok(trial_start(&t, "rand-mcm", "qinf:bits=4"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 3));
     ck_assert_mem_ne(p2pi_engine_iterate(t.swarm.engines[1]).data, p2pi_engine_iterate(t.swarm.engines[39]).data,

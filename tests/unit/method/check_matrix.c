@@ -219,8 +219,7 @@ run_problem(matrix_row *row, const char *problem, const char *data, double toler
     if (data != NULL)
         trial_open_logistic(&row->t, "ring", n, problem, data);
     else
-        trial_open(&row->t,
-                   (trial_setup){ .topology = "ring", .nodes = n, .problem = problem, .type = P2P_F64, .seed = 1 });
+        trial_open(&row->t, (trial_setup){ .topology = "ring", .nodes = n, .problem = problem, .seed = 1 });
     for (size_t i = 0; row->compressors[i] != NULL; i++)
         for (size_t k = 0; k < sizeof topologies / sizeof *topologies; k++) {
             row->topology = topologies[k];

@@ -450,8 +450,7 @@ START_TEST(a_range_that_shrinks_too_fast_widens)
     p2pi_engine_config config = { .method = specs[_i], .compressor = "binary" };
     double start[4][40] = { { 0 } };
 
-    trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = 4, .problem = "quadratic:dim=40", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 4, .problem = "quadratic:dim=40", .seed = 1 });
     for (size_t i = 0; i < t.n && _i == 2; i++)
         start[i][0] = 1000;
     config.topology = t.topology;
@@ -481,8 +480,7 @@ START_TEST(robust_nodes_with_different_constants_have_one_decay)
 {
     const char *method = _i ? "dyna-cold-vi" : "dyna-cold";
 
-    trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = 4, .problem = "quadratic:dim=4", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 4, .problem = "quadratic:dim=4", .seed = 1 });
     t.aggregator = "clipped-gossip:tau=1000";
     const double decay = parameter_of(method, "decay=");
 

@@ -1,4 +1,9 @@
-/* Constants, schedules and variants that the claims of papers depend on. */
+/*
+ * Constants, schedules and variants that the claims of papers depend on.
+ *
+ * trial_reach(&t, error, rounds) fails unless the relative error is reached in time. Limits on the rounds that a test
+ * does not explain are empirical, and separate convergence from a stall.
+ */
 #include "trial.h"
 
 #include <math.h>
@@ -15,8 +20,7 @@ static trial t;
 static void
 open_quadratics(void)
 {
-    trial_open(&t, (trial_setup){
-                       .topology = "star", .nodes = N, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "star", .nodes = N, .problem = "quadratic:dim=20", .seed = 1 });
 }
 
 static void
@@ -144,6 +148,7 @@ START_TEST(mcm_and_marina_have_the_constants_of_their_papers)
 }
 END_TEST
 
+/* Without its cheaper levels, adacgd would equal clag. With them it saves bits, by an empirical 10 % at least. */
 START_TEST(adacgd_uses_its_default_levels)
 {
     double bits;
@@ -261,6 +266,7 @@ START_TEST(threelc_keeps_its_code_unless_another_one_is_given)
 }
 END_TEST
 
+/* A sketch would save nothing here, so each of the N - 1 workers sends just its D doubles in a round. */
 START_TEST(sketched_ams_sends_short_vectors_once)
 {
     run(_i == 0 ? "sketched-ams:step=0.01" : "sketched-ams:step=0.01,averaging=parameter", "auto", 1);

@@ -13,8 +13,7 @@ static trial t;
 static void
 open_ring(void)
 {
-    trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
 }
 
 static void
@@ -241,8 +240,7 @@ START_TEST(a_bold_second_step_gets_a_warning)
     static trial star;
     const char *warning;
 
-    trial_open(&star, (trial_setup){
-                          .topology = "star", .nodes = 3, .problem = "quadratic-game", .type = P2P_F64, .seed = 1 });
+    trial_open(&star, (trial_setup){ .topology = "star", .nodes = 3, .problem = "quadratic-game", .seed = 1 });
     ck_ok(trial_start(&star, "seg-ra:step2=1.1/L", "identity"));
     warning = p2pi_engine_warning(star.swarm.engines[0]);
     ck_assert_ptr_nonnull(warning);
@@ -334,9 +332,7 @@ START_TEST(fastsgd_does_not_stall_at_a_power_of_its_base)
 {
     static trial cube;
 
-    trial_open(&cube,
-               (trial_setup){
-                   .topology = "hypercube", .nodes = 8, .problem = "quadratic:dim=64", .type = P2P_F64, .seed = 1 });
+    trial_open(&cube, (trial_setup){ .topology = "hypercube", .nodes = 8, .problem = "quadratic:dim=64", .seed = 1 });
     cube.searches = 1;
     ck_ok(trial_start(&cube, "cold", _i ? "layers(fastsgd:base=3)" : "fastsgd:base=3"));
     trial_reach(&cube, 1e-6, 5000);
@@ -350,9 +346,7 @@ START_TEST(error_feedback_refuses_a_large_variance)
     static const char *const methods[] = { "gmc", "3lc", "onebit-adam", "fedcomgate" };
     static trial star;
 
-    trial_open(
-        &star,
-        (trial_setup){ .topology = "star", .nodes = 3, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&star, (trial_setup){ .topology = "star", .nodes = 3, .problem = "quadratic:dim=20", .seed = 1 });
     ck_fails(trial_start(&star, methods[_i], "randk:k=10%"), P2P_ENOTSUP, "error feedback diverges");
     ck_ok(trial_start(&star, methods[_i], "scaled(randk:k=10%)"));
     trial_close(&star);
@@ -365,9 +359,7 @@ START_TEST(error_feedback_refuses_a_second_one)
     static const char *const specs[] = { "ef14(topk)", "clt", "adacomp", "vgc", "powersgd:rank=1" };
     static trial star;
 
-    trial_open(
-        &star,
-        (trial_setup){ .topology = "star", .nodes = 3, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&star, (trial_setup){ .topology = "star", .nodes = 3, .problem = "quadratic:dim=20", .seed = 1 });
     ck_fails(trial_start(&star, "sgd:ef=yes", specs[_i]), P2P_ENOTSUP, "would both correct the compression error");
     ck_fails(trial_start(&star, "choco:gossip=0.1", specs[_i]), P2P_ENOTSUP, "would both correct");
     ck_ok(trial_start(&star, "sgd:ef=yes", "powersgd:rank=1,memory=none"));

@@ -119,6 +119,10 @@ end_equal(uint32_t first, uint32_t last)
     return equal;
 }
 
+/*
+ * Runs every method on the whole vector and on a divided one. Methods that refuse the configuration or do not divide
+ * the vector are skipped, and the minimum of 55 keeps the test from passing by skipping most of them.
+ */
 START_TEST(parts_change_the_result_of_no_method)
 {
     p2pi_engine_config config = on(_i % 2 == 0 ? "star" : "complete", NULL, "identity");

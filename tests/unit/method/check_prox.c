@@ -115,8 +115,7 @@ START_TEST(composite_problems_are_solved)
                                            { "cold:prox=(box:lo=0,hi=0.1)", "identity" } };
     trial t;
 
-    trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     for (size_t k = 0; k < t.d; k++) {
         double D = 0, x = t.optimum[k];
 
@@ -209,9 +208,7 @@ START_TEST(proximal_newton_keeps_to_sets_and_bounds)
                                    .upper = rows[_i].upper };
     trial t;
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "complete", .nodes = 2, .problem = "quadratic:dim=3", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = 2, .problem = "quadratic:dim=3", .seed = 1 });
     for (size_t i = 0; i < t.n; i++) {
         p2p_problem_destroy(&t.problems[i]);
         ck_ok(p2p_problem_callback(&t.problems[i], &table, NULL, P2P_F64));

@@ -309,7 +309,7 @@ START_TEST(a_bound_does_not_hide_the_slope_of_an_operator)
     /* The node may have entered a steep region, so it steps back once. */
     ck_assert_double_eq(state_of(0, "steps-back"), 1);
     ck_ok(lockstep_round(&t.swarm, 11));
-    /* Retreating has not lowered the slope, so the node accepts it and goes on. */
+    /* The slope rises as the step shrinks, which shows that the data have changed. The node goes on. */
     ck_assert_double_eq(state_of(0, "steps-back"), 0);
     ck_assert_double_lt(state_of(0, "least-step") * task.weight[0], 0.5);
 }

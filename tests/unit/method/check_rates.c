@@ -37,8 +37,7 @@ START_TEST(rounds_and_bits_are_those_of_the_spec)
     trial t;
     double rounds;
 
-    trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, reference_runs[_i].method, reference_runs[_i].compressor));
     rounds = trial_reach(&t, 1e-6, 1000);
     ck_assert_msg(fabs(rounds - reference_runs[_i].rounds) <= 4, "%g rounds to 1e-6, expected %g", rounds,
@@ -62,8 +61,7 @@ START_TEST(steps_that_shrink_keep_the_optimum)
     };
     trial t;
 
-    trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, rows[_i][0], rows[_i][1]));
     trial_reach(&t, 1e-8, 4000);
     trial_close(&t);
@@ -82,6 +80,7 @@ noisy_error(trial *t, const char *method)
     return lockstep_error(&t->swarm, t->optimum);
 }
 
+/* With minibatches, a constant step size leaves a noise floor. A decaying one must at least halve that error. */
 START_TEST(steps_that_shrink_quiet_minibatches)
 {
     static const char *const methods[][2] = {
@@ -108,12 +107,8 @@ START_TEST(cold_without_loss_is_nids)
 {
     trial cold, nids;
 
-    trial_open(
-        &cold,
-        (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
-    trial_open(
-        &nids,
-        (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&cold, (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
+    trial_open(&nids, (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&cold, _i ? "cold:step=1/L,gossip=0.5,schedule=inv,slope=0.1" : "cold:step=1/L,gossip=0.5",
                       "identity"));
     ck_ok(trial_start(&nids, _i ? "nids:step=1/L,mixed=yes,schedule=inv,slope=0.1" : "nids:step=1/L,mixed=yes",
@@ -144,12 +139,8 @@ START_TEST(without_loss_they_are_the_uncompressed_methods)
                   { "cgt:step=0.3/L,gossip=1", "gt:step=0.3/L,order=diging" } };
     trial a, b;
 
-    trial_open(&a,
-               (trial_setup){
-                   .topology = "complete", .nodes = 5, .problem = "quadratic:dim=7", .type = P2P_F64, .seed = 3 });
-    trial_open(&b,
-               (trial_setup){
-                   .topology = "complete", .nodes = 5, .problem = "quadratic:dim=7", .type = P2P_F64, .seed = 3 });
+    trial_open(&a, (trial_setup){ .topology = "complete", .nodes = 5, .problem = "quadratic:dim=7", .seed = 3 });
+    trial_open(&b, (trial_setup){ .topology = "complete", .nodes = 5, .problem = "quadratic:dim=7", .seed = 3 });
     ck_ok(trial_start(&a, pairs[_i].with, "identity"));
     ck_ok(trial_start(&b, pairs[_i].without, "identity"));
     for (uint32_t k = 0; k < 40; k++) {
@@ -187,6 +178,10 @@ START_TEST(logistic_regression_in_the_rounds_of_the_spec)
 }
 END_TEST
 
+/*
+ * The quantiser's range 0.9^round shrinks faster than the error, so entries exceed it (overloads). Unless it widened
+ * again, the run would freeze early. The limit on the error is empirical.
+ */
 START_TEST(a_range_that_shrinks_too_fast_widens_again)
 {
     trial t;
@@ -202,6 +197,9 @@ END_TEST
 
 static const char *const graphs[] = { "ring", "star", "path", "complete", "torus:rows=4,cols=4" };
 
+/*
+ * Each row runs on five graphs. The last four methods are inexact, and their limit of 2 only shows that they start.
+ */
 START_TEST(automatic_parameters_converge)
 {
     static const struct {
@@ -222,11 +220,9 @@ START_TEST(automatic_parameters_converge)
     const int row = _i / 5, graph = _i % 5;
     trial t;
 
-    trial_open(&t, (trial_setup){ .topology = graphs[graph],
-                                  .nodes = graph == 4 ? 16 : 8,
-                                  .problem = "quadratic:dim=20",
-                                  .type = P2P_F64,
-                                  .seed = 1 });
+    trial_open(
+        &t, (trial_setup){
+                .topology = graphs[graph], .nodes = graph == 4 ? 16 : 8, .problem = "quadratic:dim=20", .seed = 1 });
     if (strcmp(rows[row].method, "d2") == 0 && t.figures.lambda_n <= -1.0 / 3 + 1e-9)
         ck_fails(trial_start(&t, "d2", "identity"), P2P_ENOTSUP, "above -1/3");
     else {
@@ -248,11 +244,8 @@ START_TEST(consensus_keeps_the_mean)
                  { "dyna-gossip", "binary" } };
     trial t;
 
-    trial_open(&t, (trial_setup){ .topology = "torus:rows=3,cols=3",
-                                  .nodes = 9,
-                                  .problem = "consensus:dim=20",
-                                  .type = P2P_F64,
-                                  .seed = 1 });
+    trial_open(
+        &t, (trial_setup){ .topology = "torus:rows=3,cols=3", .nodes = 9, .problem = "consensus:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, rows[_i].method, rows[_i].compressor));
     for (uint32_t k = 0; k <= 1500; k++) {
         for (size_t c = 0; c < t.d; c++) {
@@ -281,7 +274,7 @@ START_TEST(single_precision_runs)
     trial t;
 
     trial_open(&t, (trial_setup){
-                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F32, .seed = 1 });
+                       .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .floats = true, .seed = 1 });
     ck_ok(trial_start(&t, rows[_i].method, rows[_i].compressor));
     trial_reach(&t, 1e-5, 4000);
     trial_close(&t);
@@ -303,9 +296,7 @@ START_TEST(a_swarm_of_one)
     };
     trial t;
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "complete", .nodes = 1, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = 1, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, rows[_i].method, rows[_i].compressor));
     trial_reach(&t, rows[_i].error, 4000);
     trial_close(&t);
@@ -319,11 +310,9 @@ START_TEST(a_swarm_of_one_agrees_with_itself)
                                            { "deepsqueeze", "sign" } };
     trial t;
 
-    trial_open(&t, (trial_setup){ .topology = "complete",
-                                  .nodes = 1,
-                                  .problem = _i < 2 ? "consensus" : "quadratic",
-                                  .type = P2P_F64,
-                                  .seed = 1 });
+    trial_open(&t,
+               (trial_setup){
+                   .topology = "complete", .nodes = 1, .problem = _i < 2 ? "consensus" : "quadratic", .seed = 1 });
     ck_ok(trial_start(&t, rows[_i][0], rows[_i][1]));
     ck_ok(lockstep_rounds(&t.swarm, 0, 100));
     trial_close(&t);

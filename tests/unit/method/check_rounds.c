@@ -1,4 +1,9 @@
-/* Methods on graphs that change with the round, and on directed ones. */
+/*
+ * Methods on graphs that change with the round, and on directed ones.
+ *
+ * trial_reach(&t, error, rounds) fails unless the relative error is reached in time. Limits on the rounds that a test
+ * does not explain are empirical, and separate convergence from a stall.
+ */
 #include "trial.h"
 
 #include <math.h>
@@ -24,10 +29,8 @@ static const struct {
 
 START_TEST(exact_methods_reach_the_optimum_on_any_rounds)
 {
-    trial_open(
-        &t,
-        (trial_setup){
-            .topology = exact[_i].topology, .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t,
+               (trial_setup){ .topology = exact[_i].topology, .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, exact[_i].method, exact[_i].compressor));
     trial_reach(&t, 1e-10, 6000);
     trial_close(&t);
@@ -47,10 +50,8 @@ static const struct {
 
 START_TEST(what_cannot_work_is_refused)
 {
-    trial_open(
-        &t,
-        (trial_setup){
-            .topology = unfit[_i].topology, .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t,
+               (trial_setup){ .topology = unfit[_i].topology, .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     ck_fails(trial_start(&t, unfit[_i].method, unfit[_i].compressor), P2P_ENOTSUP, unfit[_i].what);
     trial_close(&t);
 }
@@ -58,9 +59,7 @@ END_TEST
 
 START_TEST(a_rule_that_compares_needs_more_than_one)
 {
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "matchings", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "matchings", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     t.aggregator = "trimmed-mean:f=1";
     ck_fails(trial_start(&t, "dgd", "identity"), P2P_ENOTSUP, "a node has at most one sender in a round");
     trial_close(&t);
@@ -80,11 +79,8 @@ total(const char *name, size_t k)
 
 START_TEST(shares_of_the_push_sum_stay_n)
 {
-    trial_open(&t, (trial_setup){ .topology = "directed-exponential",
-                                  .nodes = 8,
-                                  .problem = "quadratic:dim=20",
-                                  .type = P2P_F64,
-                                  .seed = 1 });
+    trial_open(&t, (trial_setup){
+                       .topology = "directed-exponential", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, "sgp:step=0.05/L", "identity"));
     for (uint32_t k = 0; k < 100; k++) {
         ck_ok(lockstep_round(&t.swarm, k));
@@ -100,9 +96,7 @@ open_uneven_graph(void)
 {
     static const uint32_t arcs[] = { 0, 1, 1, 2, 2, 3, 3, 0, 0, 2, 0, 3 };
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "complete", .nodes = 4, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "complete", .nodes = 4, .problem = "quadratic:dim=20", .seed = 1 });
     p2p_topology_destroy(&t.topology);
     ck_ok(p2p_topology_from_arcs(&t.topology, 4, 6, arcs));
     ck_ok(p2p_topology_measure(t.topology, &t.figures));
@@ -142,9 +136,8 @@ START_TEST(push_pull_accepts_no_vector_against_an_edge)
 {
     const uint8_t vector[1 + 20 * sizeof(double)] = { 0 };
 
-    trial_open(
-        &t, (trial_setup){
-                .topology = "directed-ring", .nodes = 4, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t,
+               (trial_setup){ .topology = "directed-ring", .nodes = 4, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, _i ? "cgt" : "gt", "identity"));
     ck_ok(lockstep_begin(&t.swarm, 0, 0));
     ck_fails(lockstep_hand(t.swarm.engines[0], 0, 0, vector, sizeof vector), P2P_EPROTO, "round 0 does not use");
@@ -166,9 +159,7 @@ START_TEST(one_peer_averages_eight_nodes_in_three_rounds)
 {
     double before, spread = 0;
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "one-peer", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "one-peer", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, "one-peer:step=1e-300", "identity"));
     for (size_t i = 0; i < 8; i++) {
         p2p_view x = p2pi_engine_iterate(t.swarm.engines[i]);
@@ -191,9 +182,7 @@ START_TEST(an_edge_that_is_not_in_use_carries_nothing)
     uint8_t vector[1 + 20 * sizeof(double)] = { 0 };
     size_t idle = 0;
 
-    trial_open(&t,
-               (trial_setup){
-                   .topology = "one-peer", .nodes = 8, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "one-peer", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, "dgd", "identity"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 10));
     ck_assert(t.swarm.bits_sent == 10.0 * 8 * 20 * 64);
@@ -210,9 +199,8 @@ START_TEST(shares_that_are_not_positive_are_refused)
 {
     static const uint8_t zero[8] = { 0 };
 
-    trial_open(
-        &t, (trial_setup){
-                .topology = "directed-ring", .nodes = 4, .problem = "quadratic:dim=20", .type = P2P_F64, .seed = 1 });
+    trial_open(&t,
+               (trial_setup){ .topology = "directed-ring", .nodes = 4, .problem = "quadratic:dim=20", .seed = 1 });
     ck_ok(trial_start(&t, "sgp", "identity"));
     ck_ok(lockstep_begin(&t.swarm, 1, 0));
     ck_fails(lockstep_hand(t.swarm.engines[1], 0, 1, zero, 8), P2P_EPROTO, "above 0 is 0");

@@ -14,6 +14,8 @@ close_trial(void)
     trial_close(&t);
 }
 
+enum { WITHOUT_SEARCH, WITH_SEARCH };
+
 static double
 error_after(const char *method, const char *compressor, int searches, uint32_t rounds)
 {
@@ -39,7 +41,8 @@ START_TEST(the_search_saves_two_thirds_of_the_rounds)
     const char *compressor = _i < 3 ? "randk:k=20%" : "topk:k=20%";
 
     trial_open_logistic(&t, "star", 4, "logistic:lambda=1e-2", "sample:heart");
-    ck_assert_double_lt(error_after(methods[_i], compressor, 1, 200), error_after(methods[_i], compressor, 0, 600));
+    ck_assert_double_lt(error_after(methods[_i], compressor, WITH_SEARCH, 200),
+                        error_after(methods[_i], compressor, WITHOUT_SEARCH, 600));
 }
 END_TEST
 
@@ -47,7 +50,7 @@ END_TEST
 START_TEST(delays_of_similar_nodes_are_safe)
 {
     trial_open_logistic(&t, "star", 8, "ridge:lambda=0.03", "sample:breast-cancer");
-    ck_assert_double_lt(error_after("ef21-bc", "topk:k=1", 1, 1000), 0.5);
+    ck_assert_double_lt(error_after("ef21-bc", "topk:k=1", WITH_SEARCH, 1000), 0.5);
 }
 END_TEST
 
@@ -55,7 +58,7 @@ END_TEST
 START_TEST(gains_are_safe_on_a_flat_loss)
 {
     trial_open_logistic(&t, "ring", 8, "logistic:lambda=1e-2", "sample:heart");
-    ck_assert_double_lt(error_after("cold", "topk:k=10%", 1, 1000), 1e-5);
+    ck_assert_double_lt(error_after("cold", "topk:k=10%", WITH_SEARCH, 1000), 1e-5);
 }
 END_TEST
 
@@ -64,10 +67,9 @@ START_TEST(an_unstable_step_size_is_reduced)
 {
     static const char *const methods[] = { "qsparse-local", "scalecom", "sgd:up=topk:k=1" };
 
-    trial_open(&t, (trial_setup){
-                       .topology = "star", .nodes = 3, .problem = "quadratic:dim=36", .type = P2P_F64, .seed = 1 });
-    ck_assert_double_gt(error_after(methods[_i], "auto", 0, 500), 1);
-    ck_assert_double_lt(error_after(methods[_i], "auto", 1, 500), 0.5);
+    trial_open(&t, (trial_setup){ .topology = "star", .nodes = 3, .problem = "quadratic:dim=36", .seed = 1 });
+    ck_assert_double_gt(error_after(methods[_i], "auto", WITHOUT_SEARCH, 500), 1);
+    ck_assert_double_lt(error_after(methods[_i], "auto", WITH_SEARCH, 500), 0.5);
 }
 END_TEST
 
@@ -89,6 +91,7 @@ START_TEST(the_similarity_of_nodes_is_not_guessed)
 }
 END_TEST
 
+/* The formula is conservative here. The empirical factor 1.4 shows that the search has changed the step size. */
 START_TEST(a_method_for_games_is_searched_on_a_minimisation)
 {
     double formula;
@@ -108,6 +111,10 @@ START_TEST(the_scale_of_x_is_not_guessed)
 }
 END_TEST
 
+/*
+ * The search raises the automatic step size. A multiplier applies on top of it, and an explicit value is kept. With
+ * minibatches there is no search.
+ */
 START_TEST(the_user_has_the_last_word)
 {
     double formula, found;
@@ -153,13 +160,16 @@ factor_for(const p2p_method *table, const char *compressor)
     return factors.of[0];
 }
 
+/*
+ * A factor of 1 means that the step size is unchanged, and one above 1.4 that the search has raised it. A
+ * user-defined method is searched only if it opts in.
+ */
 START_TEST(the_search_does_not_call_the_application)
 {
     const p2p_method *built_in;
     p2p_method custom;
 
-    trial_open(&t,
-               (trial_setup){ .topology = "ring", .nodes = 3, .problem = "quadratic", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 3, .problem = "quadratic", .seed = 1 });
     ck_ok(p2pi_families_method("lead", &built_in));
     ck_assert_double_gt(factor_for(built_in, "identity"), 1.4);
     ck_assert_double_eq(factor_for(built_in, "qinf"), 1);
@@ -178,8 +188,7 @@ START_TEST(the_search_leaves_a_tiny_step_size)
     };
     p2pi_factors factors;
 
-    trial_open(&t,
-               (trial_setup){ .topology = "star", .nodes = 8, .problem = "quadratic", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "star", .nodes = 8, .problem = "quadratic", .seed = 1 });
     config.topology = t.topology;
     ck_ok(p2pi_families_method(config.method, &config.table));
     ck_ok(p2p_problem_new(&config.problem, "quadratic:dim=400", NULL, P2P_F64, 0, t.n, 1));
@@ -197,8 +206,7 @@ START_TEST(long_vectors_are_searched_on_short_ones)
     };
     p2pi_factors factors[2];
 
-    trial_open(&t,
-               (trial_setup){ .topology = "star", .nodes = 3, .problem = "quadratic", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "star", .nodes = 3, .problem = "quadratic", .seed = 1 });
     config.topology = t.topology;
     ck_ok(p2pi_families_method(config.method, &config.table));
     for (size_t i = 0; i < 2; i++) {
@@ -229,11 +237,9 @@ END_TEST
 
 START_TEST(uncompressed_gossip_averages_at_once)
 {
-    trial_open(&t, (trial_setup){ .topology = _i == 0 ? "complete" : "one-peer",
-                                  .nodes = 8,
-                                  .problem = "consensus",
-                                  .type = P2P_F64,
-                                  .seed = 1 });
+    trial_open(&t,
+               (trial_setup){
+                   .topology = _i == 0 ? "complete" : "one-peer", .nodes = 8, .problem = "consensus", .seed = 1 });
     ck_ok(trial_start(&t, "choco-gossip", "identity"));
     ck_ok(lockstep_rounds(&t.swarm, 0, _i == 0 ? 1 : 3));
     ck_assert_double_lt(lockstep_error(&t.swarm, p2pi_engine_iterate(t.swarm.engines[0]).data), 1e-12);
@@ -243,15 +249,14 @@ END_TEST
 START_TEST(an_adaptive_sparsifier_is_scaled)
 {
     trial_open_logistic(&t, "ring", 3, "logistic:lambda=0.1", "sample:heart");
-    ck_assert_double_lt(error_after("cold", "mlmc-topk:adaptive=yes,k=50%", 0, 300), 1e-3);
+    ck_assert_double_lt(error_after("cold", "mlmc-topk:adaptive=yes,k=50%", WITHOUT_SEARCH, 300), 1e-3);
 }
 END_TEST
 
 /* The method uses the gradient as scratch memory. */
 START_TEST(the_gradient_of_a_consensus_stays_zero)
 {
-    trial_open(&t, (trial_setup){
-                       .topology = "star", .nodes = 6, .problem = "consensus:dim=2", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "star", .nodes = 6, .problem = "consensus:dim=2", .seed = 1 });
     ck_ok(trial_start(&t, "compressed-scaffnew", "auto"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 100));
     ck_assert_double_lt(p2p_vec_norm2(p2pi_engine_iterate(t.swarm.engines[0])), 10);

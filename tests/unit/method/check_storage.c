@@ -14,11 +14,8 @@ static trial t;
 static void
 open_torus(void)
 {
-    trial_open(&t, (trial_setup){ .topology = "torus:rows=3,cols=3",
-                                  .nodes = NODES,
-                                  .problem = "quadratic:dim=33",
-                                  .type = P2P_F64,
-                                  .seed = 1 });
+    trial_open(&t, (trial_setup){
+                       .topology = "torus:rows=3,cols=3", .nodes = NODES, .problem = "quadratic:dim=33", .seed = 1 });
 }
 
 static void
@@ -44,8 +41,7 @@ START_TEST(echoes_give_the_iterates_of_the_messages)
     static double full[5000];
     const p2p_vec x = { full, 5000, P2P_F64 };
 
-    trial_open(&t,
-               (trial_setup){ .topology = "ring", .nodes = 4, .problem = "quadratic", .type = P2P_F64, .seed = 1 });
+    trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 4, .problem = "quadratic", .seed = 1 });
     for (size_t i = 0; i < t.n; i++) {
         p2p_problem_destroy(&t.problems[i]);
         ck_ok(p2p_problem_new(&t.problems[i], "quadratic:dim=5000", NULL, P2P_F64, i, t.n, 1));
@@ -120,7 +116,7 @@ START_TEST(the_state_has_its_documented_size)
     trial_open(&t, (trial_setup){ .topology = "complete",
                                   .nodes = cases[_i].nodes,
                                   .problem = "quadratic:dim=2",
-                                  .type = P2P_F32,
+                                  .floats = true,
                                   .seed = 1 });
     config.topology = t.topology;
     config.figures = &t.figures;

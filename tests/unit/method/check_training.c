@@ -17,8 +17,11 @@ enum { NODES = 5, DIM = 20 };
 static void
 open_of(trial *t, const char *topology, p2p_dtype type)
 {
-    trial_open(t, (trial_setup){
-                      .topology = topology, .nodes = NODES, .problem = "quadratic:dim=20", .type = type, .seed = 3 });
+    trial_open(t, (trial_setup){ .topology = topology,
+                                 .nodes = NODES,
+                                 .problem = "quadratic:dim=20",
+                                 .floats = type == P2P_F32,
+                                 .seed = 3 });
 }
 
 static void
@@ -401,11 +404,8 @@ START_TEST(layers_are_reduced_side_by_side)
     double targets[NODES];
 
     for (size_t k = 0; k < 3; k++) {
-        trial_open(&t[k], (trial_setup){ .topology = topologies[k],
-                                         .nodes = NODES,
-                                         .problem = "quadratic:dim=20",
-                                         .type = P2P_F64,
-                                         .seed = 3 });
+        trial_open(&t[k], (trial_setup){
+                              .topology = topologies[k], .nodes = NODES, .problem = "quadratic:dim=20", .seed = 3 });
         use_layers(&t[k], targets);
         if (k == 2 && _i > 2)
             continue;

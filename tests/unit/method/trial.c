@@ -127,9 +127,11 @@ solve_game(trial *t)
 void
 trial_open(trial *t, trial_setup setup)
 {
+    const p2p_dtype type = setup.floats ? P2P_F32 : P2P_F64;
+
     open_graph(t, setup.topology, setup.nodes);
     for (size_t i = 0; i < t->n; i++) {
-        ck_ok(p2p_problem_new(&t->problems[i], setup.problem, NULL, setup.type, i, t->n, setup.seed));
+        ck_ok(p2p_problem_new(&t->problems[i], setup.problem, NULL, type, i, t->n, setup.seed));
         take_constants(t, i);
         if (strncmp(setup.problem, "quadratic", 9) == 0 && !is_game(t))
             read_quadratic(t, i);

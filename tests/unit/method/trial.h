@@ -12,6 +12,7 @@
 
 #include <p2popt/data.h>
 #include <p2popt/internal/topology_details.h>
+#include <stdbool.h>
 
 enum { TRIAL_NODES = 64, TRIAL_DIM = 64 };
 
@@ -37,8 +38,8 @@ typedef struct {
     const char *topology;
     size_t nodes;
     const char *problem; /* one that generates its own data, such as "quadratic:dim=20" */
-    p2p_dtype type;
-    uint64_t seed; /* of the problem's data */
+    bool floats;         /* single instead of double precision */
+    uint64_t seed;       /* of the problem's data */
 } trial_setup;
 
 /** Create quadratics or games, and compute their solution, except for a game with constraints. */

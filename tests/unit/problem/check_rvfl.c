@@ -59,6 +59,10 @@ averaged(p2p_problem *test, double (*w)[DIM], const char *spec)
     return accuracy(test, mean);
 }
 
+/*
+ * Each node starts at the optimum of its own shard. Their mean must be more accurate on held-out rows, by an
+ * empirical 2 points, and still be better when compressed to half the size.
+ */
 START_TEST(averages_know_more_than_nodes)
 {
     static const char rule[] = "shuffled:validation=80%", problem[] = "rvfl:hidden=200,lambda=50";

@@ -106,6 +106,7 @@ START_TEST(shards_by_samples_have_the_pooled_optimum)
 }
 END_TEST
 
+/* Equal weights for shards of unequal size move the optimum away from the pooled one. The value is a recorded one. */
 START_TEST(shards_by_nodes_have_their_own_optimum)
 {
     p2p_objective *f = open_objective("sample:breast-cancer", "contiguous", "logistic:lambda=1e-3", 8);

@@ -113,6 +113,10 @@ START_TEST(rounds_of_a_neighbour_end_the_state_connecting)
 }
 END_TEST
 
+/*
+ * The board keeps at most 1024 points and 4000 log lines. The smallest power of two that thins 5000 points enough is
+ * 8, which leaves 625. A second read returns only what is new.
+ */
 START_TEST(long_runs_keep_evenly_spaced_points)
 {
     dashboard_cursor cursor = { 0 };

@@ -117,6 +117,10 @@ rejected(unsigned shared, double lean)
     return (double)count / TESTS;
 }
 
+/*
+ * Uniform data should be rejected in 5 % of the 60 tests, and 20 % is five standard errors above that. For skewed
+ * data, eight shared random bits must raise the power by an empirical 0.2.
+ */
 START_TEST(shared_bits_find_what_users_alone_miss)
 {
     ck_assert_double_le(rejected(0, 0), 0.2);
@@ -125,6 +129,7 @@ START_TEST(shared_bits_find_what_users_alone_miss)
 }
 END_TEST
 
+/* Under the null hypothesis, p is uniform. The mean of 60 values is 0.5 with the standard error 0.037; we allow 4. */
 START_TEST(simulated_p_values_are_even)
 {
     enum { TESTS = 60, USERS = 400, IMAGES = 16 };

@@ -29,6 +29,7 @@ network(size_t nodes, double bandwidth, double latency)
                            .header = 0 };
 }
 
+/* A ring all-reduce sends 2 (n - 1) / n of the vector: 2 * 7/8 * 25e6 * 32 bits at 10 Gbit/s take 0.14 s. */
 START_TEST(a_ring_moves_a_vector_in_twice_its_share)
 {
     step_network net = network(8, 10 * gigabit, 0);
@@ -93,6 +94,10 @@ START_TEST(what_travels_together_waits_for_the_network_once)
 }
 END_TEST
 
+/*
+ * An entry has 4 bytes, and a header 6 or 64. Gossip sends to two neighbours, and an all-reduce on four nodes sends 2
+ * * 3 quarters of the vector. The bandwidth is 1 byte per second, so seconds equal bytes.
+ */
 START_TEST(a_payload_of_up_to_4_kib_has_a_short_header)
 {
     step_compressor dense = { .name = "none", .pattern = STEP_GOSSIP, .bytes = { 0, 4 } };
@@ -149,6 +154,7 @@ best_grouping(const step_job *job, const step_compressor *c, const step_network 
     return best;
 }
 
+/* Encoding has a high fixed cost, so grouping layers pays. The planner may miss the exhaustive optimum by 5 %. */
 START_TEST(grouping_is_near_the_best_of_all)
 {
     const step_compressor topk = { .name = "topk",

@@ -1,6 +1,10 @@
 #include "run/report_interval.h"
 #include "runner.h"
 
+/*
+ * The arguments are the rounds, the requested interval, the dimension and the seconds per report. Reports may take 10
+ * s in all, but ten are always allowed: that gives the requested 1000 reports, then 100, then 10.
+ */
 START_TEST(reports_are_fewer_where_each_takes_long)
 {
     ck_assert_uint_eq(report_interval(100000, 100, 10, 1e-3), 100);
