@@ -1,54 +1,72 @@
 #!/bin/sh
-# The examples run and say what they should.
+# Runs the programs in examples/, and compares their output with the solutions of the problems that they state.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 embed() { "$BUILDDIR/embed" >embed.out && said embed.out "3.000000 3.000000 5.000000" converged; }
 check "embed.c finds the mean of its rows" embed
+
 classify() {
-    "$BUILDDIR/classify" >classify.out && said classify.out "converged: f - f* is at most" "13 features, 2 classes" &&
-        said classify.out "accuracy 0.833" && "$P2POPT" predict --model model.json sample:heart >table 2>summary &&
-        said summary "accuracy 0.833"
+    "$BUILDDIR/classify" >classify.out || return 1
+    said classify.out "converged: f - f* is at most" "13 features, 2 classes" || return 1
+    said classify.out "accuracy 0.833" || return 1
+    "$P2POPT" predict --model model.json sample:heart >table 2>summary || return 1
+    said summary "accuracy 0.833"
 }
 check "classify.c reaches the optimum, and the tool reads its model" classify
+
 game() { "$BUILDDIR/game" >game.out && said game.out "rock 0.5000, paper 0.1667, scissors 0.3333" "duality gap"; }
 check "game.c finds how often to play what" game
+
 constraint() {
     "$BUILDDIR/constraint" >constraint.out && said constraint.out "outputs 4.000 4.000 2.000, price 8.000; converged"
 }
 check "constraint.c meets the demand at the least cost" constraint
+
 # Gauss-Newton in SciPy, on the pooled measurements, gives an error of 0.26678.
 posegraph() { "$BUILDDIR/posegraph" >posegraph.out && said posegraph.out "3.162 m from odometry, 0.267 m after"; }
 check "posegraph.c finds the least-squares trajectory" posegraph
+
 network() {
     "$BUILDDIR/network" >network.out && awk '/at most/ { good = $8 < 0.02 } END { exit !good }' network.out
 }
 check "network.c trains a network that knows what others have measured" network
+
 rule() {
-    "$BUILDDIR/rule" >rule.out && said rule.out "my-near:width=2: 20.1429 12.0857" &&
-        awk '$1 == "mean:" { exit !($2 > 26 && $3 > 18) }' rule.out
+    "$BUILDDIR/rule" >rule.out || return 1
+    said rule.out "my-near:width=2: 20.1429 12.0857" || return 1
+    awk '$1 == "mean:" { exit !($2 > 26 && $3 > 18) }' rule.out
 }
 check "rule.c keeps to what honest stations measure" rule
+
 sensors() {
-    "$BUILDDIR/sensors" >sensors.out && [ "$(grep -c 'average is 1.500' sensors.out)" = 4 ] &&
-        [ "$(grep -c 'average is 11.500' sensors.out)" = 4 ]
+    "$BUILDDIR/sensors" >sensors.out || return 1
+    [ "$(grep -c 'average is 1.500' sensors.out)" = 4 ] || return 1
+    [ "$(grep -c 'average is 11.500' sensors.out)" = 4 ]
 }
 check "sensors.c follows the average of all measurements in one thread" sensors
+
 fit_line() { "$BUILDDIR/line" >line.out && [ "$(grep -c ': 1.0000 + 2.0000 t$' line.out)" = 4 ]; }
 check "line.c fits one line in four processes" fit_line
+
 dispatch() {
     "$BUILDDIR/dispatch" >dispatch.out &
     pid=$!
-    wait $pid && said dispatch.out "midnight 28.96 EUR/MWh, one o'clock 50.91" && ! ls /tmp/dispatch-$pid-* 2>/dev/null
+    wait $pid || return 1
+    said dispatch.out "midnight 28.96 EUR/MWh, one o'clock 50.91" || return 1
+    ! ls /tmp/dispatch-$pid-* 2>/dev/null
 }
+portfolio() { "$BUILDDIR/portfolio" >portfolio.out && said portfolio.out "0.3500 0.2500 0.3000 0.1000"; }
+# These programs are built only if there is a C++ compiler.
 if test -x "$BUILDDIR/dispatch"; then
     check "dispatch.cc finds the prices of a day" dispatch
-    check "portfolio.cc keeps its caps" eval '"$BUILDDIR/portfolio" >portfolio.out && said portfolio.out "0.3500 0.2500 0.3000 0.1000"'
+    check "portfolio.cc keeps its caps" portfolio
     check "an exception of a callback leaves no lock and no flushed denormals" "$BUILDDIR/throwing"
 fi
 federated() { "$BUILDDIR/federated" >federated.out && said federated.out "1.0000 2.0000 3.0000"; }
 check "federated.c uses a compressor and an aggregator without nodes" federated
 
-local_swarm() { # FOLDER OPTION...
+# local_swarm FOLDER OPTION...: configure a swarm on Unix sockets, so that it needs no free ports.
+local_swarm() {
     "$P2POPT" init --output "$@" >/dev/null && sed -i "s|tcp://[^\"]*:|ipc://$1/|" "$1/swarm.yaml"
 }
 embed_nodes() {
@@ -60,6 +78,8 @@ embed_nodes() {
     is "$(grep -cx '3.000000 3.000000 5.000000' rows.out)" 4 means
 }
 check "embed.c also runs as the nodes of a real swarm" embed_nodes
+
+# All nodes print the same line, in which the number of rounds has at most three digits.
 early_stop() {
     local_swarm patient --nodes 4 || return
     for i in 0 1 2 3; do
@@ -69,6 +89,7 @@ early_stop() {
     is "$(grep -cx success early.out)" 4 successes && is "$(grep -E '^[0-9]{1,3} rounds' early.out | sort -u | wc -l)" 1 models
 }
 check "early-stop.c ends four nodes long before their 2000 rounds, with one model" early_stop
+
 adam() {
     local_swarm parabolas --nodes 4 || return
     for i in 0 1 2 3; do
@@ -78,8 +99,11 @@ adam() {
     is "$(grep -c '^x = 7\.[45].*, approximate: the accuracy was not checked$' adam.out)" 4 results && is "$(sort -u adam.out | wc -l)" 1 models
 }
 check "adam.c finds the optimum on non-IID data with a custom optimiser" adam
+
 five_lines() { [ "$(diff "$SRCDIR/examples/factorise-alone.c" "$SRCDIR/examples/factorise.c" | grep -c '^[<>]')" -le 5 ]; }
 check "a training loop joins a swarm with five changed lines" five_lines
+
+# A shop that trains alone has an error above 0.3, whereas each shop of the swarm gets below 0.01.
 factorise() {
     "$BUILDDIR/factorise-alone" 0 | awk '{ bad = $4 > 0.3 } END { exit !bad }' &&
         local_swarm shops --nodes 4 --dtype f32 --method cold:step=1 || return
@@ -96,27 +120,53 @@ thermometer() { # RANK TEMPERATURE
     : >average-$1
     "$BUILDDIR/thermometer" sensors/swarm.yaml $1 sensors/node-$1.cert_secret temperature-$1 >average-$1 &
 }
-shows() { # RANK AVERAGE
+# shows RANK AVERAGE: wait until the node's output has settled, with this value in its last five lines.
+shows() {
     for _ in $(seq 600); do
         [ "$(tail -n 5 average-$1 | grep -cx "$2")" = 5 ] && return
         sleep 0.1
     done
     return 1
 }
+averages_follow_the_sensors() {
+    shows 0 21.00 || return 1 # (18 + 20 + 25) / 3
+
+    echo 21 >temperature-0 || return 1
+    shows 1 22.00 || return 1 # (21 + 20 + 25) / 3
+
+    kill $third && wait $third || return 1
+    shows 0 20.50 || return 1 # (21 + 20) / 2
+
+    thermometer 2 28
+    third=$!
+    shows 2 23.00 || return 1 # (21 + 20 + 28) / 3
+    is "$(head -n 1 average-2)" 20.50 "first average"
+}
 thermometers() {
     local_swarm sensors --nodes 3 --rounds never || return
-    thermometer 0 18 && first=$! && thermometer 1 20 && second=$! && thermometer 2 25 &&
-        shows 0 21.00 && echo 21 >temperature-0 && shows 1 22.00 &&
-        kill $! && wait $! && shows 0 20.50 &&
-        thermometer 2 28 && shows 2 23.00 && is "$(head -n 1 average-2)" 20.50 "first average"
+    thermometer 0 18
+    first=$!
+    thermometer 1 20
+    second=$!
+    thermometer 2 25
+    third=$!
+    averages_follow_the_sensors
     followed=$?
-    kill $first $second $!
+    kill $first $second $third
     wait
     return $followed
 }
 check "thermometer.c follows changes, leaves, and rejoins at the average of its neighbours" thermometers
+
 listens() { # RANK TEXT: the last line of its output
     [ "$(tail -n 1 heard-$1)" = "$2" ]
+}
+# The descriptors 5 and 6 are the inputs of nodes 0 and 1.
+averages_follow_the_input() {
+    echo 4 >&5 && echo 7 >&6 || return 1
+    wait_for 60 listens 0 5.500 || return 1 # (4 + 7) / 2
+    echo 1 >&5 || return 1
+    wait_for 60 listens 1 4.000 # (1 + 7) / 2
 }
 listeners() {
     local_swarm listeners --nodes 2 --rounds never && mkfifo input-0 input-1 || return
@@ -125,25 +175,30 @@ listeners() {
         started="$started $!"
     done
     last=$!
-    { echo 4 >&5 && echo 7 >&6 && wait_for 60 listens 0 5.500 && echo 1 >&5 && wait_for 60 listens 1 4.000; } 5>input-0 6>input-1 &&
-        ends "$last" 60 && is "$status" 0 "the end of the input"
+    averages_follow_the_input 5>input-0 6>input-1 || return 1
+    expect_exit 0 "$last" # its input is now closed
 }
 check "listen.c follows its input in its own poll loop, and leaves at the end of the input" listeners
+
 by_hand() {
     # The ports lie below those that the kernel gives to outgoing connections.
     PORT=$((20000 + $$ % 2000 * 4)) "$SRCDIR/examples/by-hand.sh" >hand.out &&
         said hand.out "finished after 300 rounds" node-3.npy
 }
 check "by-hand.sh" by_hand
+
 own_method() {
-    "$SRCDIR/examples/own-method.sh" >own.out 2>own.err && said own.out "finished after 400 rounds" node-0.npy &&
-        said own.err "compose:estimator=shift,rate=1,part=3"
+    "$SRCDIR/examples/own-method.sh" >own.out 2>own.err || return 1
+    said own.out "finished after 400 rounds" node-0.npy || return 1
+    said own.err "compose:estimator=shift,rate=1,part=3"
 }
 check "own-method.sh runs a method that has no name" own_method
+
 fashion() {
-    ROUNDS=20 HIDDEN=4 DATA=sample:digits "$SRCDIR/examples/fashion.sh" >fashion.out &&
-        is "$(grep -c 'validation accuracy' fashion.out)" 2 accuracies &&
-        said fashion.svg fashion-plain fashion-compressed && is "$(grep -c '^</svg>' fashion.svg)" 1 end
+    ROUNDS=20 HIDDEN=4 DATA=sample:digits "$SRCDIR/examples/fashion.sh" >fashion.out || return 1
+    is "$(grep -c 'validation accuracy' fashion.out)" 2 accuracies || return 1
+    said fashion.svg fashion-plain fashion-compressed || return 1
+    is "$(grep -c '^</svg>' fashion.svg)" 1 end
 }
 if command -v gnuplot >/dev/null; then
     check "fashion.sh draws the curves of two runs" fashion

@@ -1,4 +1,5 @@
 # A cluster of the machines n1, n2 and n3, and the machine head, on which the script continues. Source this file first.
+# Before that, set $needs to the programs without which the suite is skipped.
 # The script starts again in its own namespaces. All its processes, mounts and networks therefore end with it.
 # shellcheck shell=sh disable=SC2154 # It shares variables with the script that sources it.
 isolate="unshare --net --uts --mount --pid --fork --mount-proc --kill-child"
@@ -17,13 +18,31 @@ fi
 # Clusters often have a proxy for the internet, which ranks must ignore.
 export https_proxy=http://198.51.100.1:9 no_proxy='' NO_PROXY=''
 
+# The head has the bridge "lan". Its private /run keeps the names of the network namespaces from other tests.
+make_head() {
+    hostname head || return 1
+    mount -t tmpfs tmpfs /run || return 1
+    ip link set lo up || return 1
+    ip link add lan type bridge || return 1
+    ip addr add 198.51.100.1/24 dev lan || return 1
+    ip link set lan up
+}
+
+# add_machine NUMBER: connect a new machine to the bridge.
+add_machine() {
+    ip netns add "n$1" || return 1
+    ip link add "to$1" type veth peer name eth netns "n$1" || return 1
+    ip link set "to$1" master lan up || return 1
+    ip -n "n$1" addr add "198.51.100.1$1/24" dev eth || return 1
+    ip -n "n$1" link set eth up || return 1
+    ip -n "n$1" link set lo up
+}
+
 make_cluster() {
-    hostname head && mount -t tmpfs tmpfs /run && ip link set lo up && ip link add lan type bridge &&
-        ip addr add 198.51.100.1/24 dev lan && ip link set lan up || return 1
+    make_head || return 1
     printf '127.0.0.1 localhost\n198.51.100.1 head\n' >"$work/hosts"
     for i in 1 2 3; do
-        ip netns add n$i && ip link add to$i type veth peer name eth netns n$i && ip link set to$i master lan up &&
-            ip -n n$i addr add 198.51.100.1$i/24 dev eth && ip -n n$i link set eth up && ip -n n$i link set lo up || return 1
+        add_machine $i || return 1
         echo "198.51.100.1$i n$i" >>"$work/hosts"
     done
     # As in Debian, a machine maps its own name to a loopback address.

@@ -4,12 +4,14 @@ root=$work/root
 
 installs() { MAKEFLAGS='' make -s -C "$BUILDDIR" install DESTDIR="$root"; }
 check "make install succeeds" installs
+# installed FILE: print the folder in which it was installed.
 installed() { dirname "$(find "$root" -name "$1" ! -path '*/bash-completion/*' ! -type d)"; }
 
 mkdir home && cp -R "$SRCDIR/examples" home && chmod -R u+w home || exit 99
 [ "$PYTHON" = : ] || ln -s "$PYTHON" "$(installed p2popt)/python3"
 
-# A network of its own keeps the default ports free. Without namespaces, the examples use the loopback of the machine.
+# as_user COMMAND...: run it without root privileges (65534 is the user nobody). A network namespace keeps the default
+# ports free. Without namespaces, the examples use the loopback interface of the machine.
 as_user() {
     if [ "$(id -u)" = 0 ]; then
         chmod 755 "$work" && chown -R 65534 home tmp

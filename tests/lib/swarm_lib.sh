@@ -1,12 +1,16 @@
-# For tests that run swarms: TAP, a private folder, waiting for conditions. Sourced by scripts of `make check`.
+# The fixture of the shell tests: TAP output, a temporary working folder, background processes, and assertions.
+#
+# A script sources this file, calls `check TITLE COMMAND...` for each test, and ends with `plan`. The tests run in the
+# script's own shell, so they share its variables and files. `set -e` has no effect within `check`, and therefore each
+# step of a test except the last needs `|| return 1`.
 # shellcheck shell=sh disable=SC2034 # It shares variables with the script that sources it.
 work=$(mktemp -d "${TMPDIR:-/tmp}/p2popt-test-XXXXXX") || exit 99
 # The output must not depend on the speed of the machine.
 export P2POPT_PROGRESS=never
+# The IDs of the background processes, which are killed when the script exits.
 started=
-# Functions that start a site set pidRANK by eval.
+# `track RANK` sets these variables. They are declared here for shellcheck.
 pid0='' pid1='' pid2='' pid3='' pid5=''
-# Whatever a test started is ended, by its number.
 finish() {
     for pid in $started; do
         kill -9 "$pid" 2>/dev/null
@@ -19,7 +23,7 @@ cd "$work" || exit 99
 # Private folders of `p2popt run` go here, so that a leftover is seen.
 mkdir tmp && TMPDIR=$work/tmp && export TMPDIR
 
-n=0
+n=0 # the number of the current test
 # check TITLE COMMAND...: one test; if it fails, the first and last 20 lines of its output are shown.
 check() {
     n=$((n + 1))
@@ -32,10 +36,19 @@ check() {
         awk '{ line[NR] = $0 } END { for (k = 1; k <= NR; k++) if (k <= 20 || k > NR - 20) print "# " line[k] }' "$work/.said"
     fi
 }
+# skip TITLE REASON
 skip() { n=$((n + 1)) && echo "ok $n - $1 # SKIP $2"; }
 plan() { echo "1..$n"; }
 
-# wait_for SECONDS COMMAND...: until the command succeeds.
+# track NAME: store the ID of the latest background process in $pidNAME, and add it to $started.
+track() {
+    : $((pid$1 = $!))
+    started="$started $!"
+}
+# pid_of NAME: print $pidNAME. An unknown name prints nothing, because `kill 0` would signal the whole process group.
+pid_of() { [ $((pid$1)) -gt 0 ] && echo $((pid$1)); }
+
+# wait_for SECONDS COMMAND...: repeat the command until it succeeds, and fail if the time runs out.
 wait_for() {
     tries=$(($1 * 10))
     shift
@@ -46,7 +59,8 @@ wait_for() {
     done
 }
 
-# ends PID SECONDS: sets $status to its exit status, or to "none" if it goes on for longer; then it is killed.
+# ends PID SECONDS: wait for a process, and set $status to its exit status. If the time runs out, the process is killed
+# and $status is "none". This function never fails, so the caller has to test $status.
 ends() {
     if wait_for "$2" has_ended "$1"; then
         wait "$1"
@@ -57,10 +71,19 @@ ends() {
         status=none
     fi
 }
-# A zombie has ended too: nobody has asked for its status yet.
+# expect_exit STATUS PID...: assert that each process exits with this status, within a minute.
+expect_exit() {
+    expected_status=$1
+    shift
+    for process; do
+        ends "$process" 60
+        is "$status" "$expected_status" "exit status of process $process" || return 1
+    done
+}
+# has_ended PID: true for a zombie too, which `kill -0` would report as alive.
 has_ended() { ! grep -q '^State:[[:space:]]*[^Z]' "/proc/$1/status" 2>/dev/null; }
 
-# said FILE TEXT...: each text is in the file.
+# said FILE TEXT...: assert that the file contains each text literally.
 said() {
     file=$1
     shift
@@ -68,5 +91,7 @@ said() {
         grep -qF -e "$text" "$file" || { echo "$file lacks: $text"; cat "$file"; return 1; }
     done
 }
+# is ACTUAL EXPECTED DESCRIPTION: assert that two strings are equal.
 is() { [ "$1" = "$2" ] || { echo "$3: \"$1\", expected \"$2\""; return 1; }; }
+# json KEY: print this member of the JSON object on standard input.
 json() { "$BUILDDIR/json_value" "$1"; }

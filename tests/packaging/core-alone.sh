@@ -29,8 +29,9 @@ links() {
 }
 lacks_other_parts() { nm embed >linked && ! grep -E ' (p2p_data_read|p2pi_method_diana)$' linked; }
 solves() { ./embed >out && said out "3.000000 3.000000 5.000000" "converged"; }
+has_cold_and_no_provider() { said methods.def "(cold," && [ ! -s providers.def ]; }
 
-check "the core has COLD, and no provider of tables" eval 'said methods.def "(cold," && [ ! -s providers.def ]'
+check "the core has COLD, and no provider of tables" has_cold_and_no_provider
 check "examples/embed.c links with the core alone" links
 check "the program has no code of the other parts" lacks_other_parts
 check "it finds the mean of the rows" solves

@@ -13,6 +13,7 @@ export HOME="$work/home" PYTHONPATH="$packages"
 
 # script FILE LINE
 script() { mkdir -p "${1%/*}" && printf '#!/bin/sh\n%s\n' "$2" >"$1" && chmod +x "$1"; }
+# Three Pythons: one that does not start, one that ignores the user's packages (-s), and one that works.
 script broken/python3 'exit 1'
 script blind/python3 "exec '$python' -s \"\$@\""
 script good/python3 "exec '$python' \"\$@\""
@@ -36,11 +37,17 @@ printf 'PYTHON = %s\nall:\ninstall:\n\tmkdir -p %s && touch %s/__init__.py\n' "$
     "$HOME/.local/$2/p2popt" >Makefile
 END
 chmod +x tree/configure
+# install FOLDER: install with the Python of this folder first in PATH.
 install() { MAKEFLAGS='' PATH=$work/bin:$work/$1:$work/good:$PATH tree/tools/setup install >said 2>&1; }
-check "the installation names its Python" eval 'install good && said said "$python imports p2popt"'
-check "and has no warning if that is the first one" eval '! grep "first python3" said'
-check "it warns if the first Python lacks the package" \
-    eval 'install blind && said said "$python imports p2popt" "the first python3" "pip install"'
-check "it fails if the chosen Python cannot import the package" \
-    eval '! (export PYTHON="$work/blind/python3" && install good) && said said "cannot import p2popt"'
+names_its_python() { install good && said said "$python imports p2popt"; }
+gave_no_warning() { ! grep "first python3" said; }
+warns_of_first_python() { install blind && said said "$python imports p2popt" "the first python3" "pip install"; }
+fails_without_import() {
+    ! (export PYTHON="$work/blind/python3" && install good) || return 1
+    said said "cannot import p2popt"
+}
+check "the installation names its Python" names_its_python
+check "and has no warning if that is the first one" gave_no_warning
+check "it warns if the first Python lacks the package" warns_of_first_python
+check "it fails if the chosen Python cannot import the package" fails_without_import
 plan

@@ -5,11 +5,18 @@
 
 by_name() { site "$1" ip netns exec "$space-$1" sh -c 'mount --bind names /etc/hosts && exec "$@"' sh; }
 names() { printf '10.9.0.2 a\n10.9.1.2 b\n10.9.2.%s c\n' "$1" >names; }
+is_connected_to_new_address() { ip netns exec "$space-0" ss -Htn state established | grep 10.9.2.9:5600; }
 # The old address vanishes first, so that the neighbours get no FIN.
 new_address() {
     describe address --host a --host b --host c && names 2 && by_name 0 && by_name 1 && by_name 2 && together || return 1
-    set_address 2 9 && kill -9 $pid2 && ends $pid2 60 && names 9 && by_name 2 && together &&
-        wait_for 60 eval 'ip netns exec $space-0 ss -Htn state established | grep 10.9.2.9:5600' && succeeds
+    set_address 2 9 || return 1
+    kill -9 $pid2 || return 1
+    ends $pid2 60
+    names 9 || return 1
+    by_name 2
+    together || return 1
+    wait_for 60 is_connected_to_new_address || return 1
+    succeeds
 }
 listen=tcp://0.0.0.0:5600
 check_as_root "a node restarts with a new address under its name" new_address

@@ -56,11 +56,10 @@ refits_under_attack() {
         set -- --swarm refit/swarm.yaml --rank $rank --key refit/node-$rank.cert --output refit/$rank
         [ $rank != 4 ] || set -- "$@" --byzantine sign-flip+false-post:kind=nan
         "$P2POPT" node "$@" >refit/$rank.log 2>&1 &
-        eval "pid$rank=$!"
-        started="$started $!"
+        track "$rank"
     done
     for rank in 0 1 2 3; do
-        eval "ends \$pid$rank 120"
+        ends "$(pid_of "$rank")" 120
         is "$status" 0 "status of node $rank" || { cat refit/$rank.log; return 1; }
         cmp refit/0/node-0.npy refit/$rank/node-$rank.npy || return 1
     done
@@ -76,8 +75,7 @@ torus_node() {
     shift
     "$P2POPT" node "torus/$rank.csv" --swarm torus/swarm.yaml --rank "$rank" --allow-disclosure \
         --key "torus/node-$rank.cert" --output "torus/$rank" "$@" >"torus/$rank.log" 2>&1 &
-    eval "pid$rank=$!"
-    started="$started $!"
+    track "$rank"
 }
 
 # Each site has a table in raw units, whose labels have noise with an RMSE of 0.29. The attacker is a neighbour of node 1.
@@ -98,7 +96,7 @@ fits_raw_tables_on_a_torus() {
     torus_node 4 --byzantine sign-flip
     attacker=$!
     for rank in $honest; do
-        eval "ends \$pid$rank 120"
+        ends "$(pid_of "$rank")" 120
         is "$status" 0 "status of node $rank" || { tail -n 30 "torus/$rank.log"; return 1; }
         said "torus/$rank/model.json" '"proof": "given"' && cmp torus/0/node-0.npy "torus/$rank/node-$rank.npy" || return 1
     done
@@ -142,11 +140,10 @@ starts_without_a_misconfigured_site() {
     for rank in 0 1 2 3; do
         "$P2POPT" node start/$rank.csv --swarm start/swarm.yaml --key start/node-$rank.cert_secret --allow-disclosure \
             --output start/$rank >start/$rank.log 2>&1 &
-        eval "pid$rank=$!"
-        started="$started $!"
+        track "$rank"
     done
     for rank in 0 1 2 3; do
-        eval "ends \$pid$rank 120"
+        ends "$(pid_of "$rank")" 120
         [ $rank = 0 ] || is "$status" 0 "status of node $rank" || { cat start/$rank.log; return 1; }
     done
     started=$silent

@@ -48,7 +48,7 @@ stopped() {
     local_swarm "stopped-$n" --method cold:step=1e-7 "$@" && all_sites &&
         "$P2POPT" stop control-0 || return 1
     for rank in 0 1 2; do
-        eval "ends \$pid$rank 60"
+        ends "$(pid_of "$rank")" 60
         is "$status" "$expected" "status of site $rank" && said $rank.out "stopped after" "$verdict" || return 1
     done
     is "$(json end <results/model.json)" stopped end

@@ -10,8 +10,7 @@ sed -i "s|tcp://127.0.0.1:|ipc://$work/|" swarm/swarm.yaml
 node() {
     P2POPT_PROGRESS=0 "$P2POPT" node --swarm swarm/swarm.yaml --key swarm/node-$1.cert_secret --output site$1 \
         --control control-$1 --rank "$@" >$1.out 2>$1.err &
-    eval "pid$1=$!"
-    started="$started $!"
+    track "$1"
 }
 lose_last_node() {
     rm -f ./?.err

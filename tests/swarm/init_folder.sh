@@ -37,8 +37,13 @@ check "so does the file of a nested spec" travels --topology 'matchings:graph=(f
 printf '0 1\n1 2\n' >net.txt
 mkdir taken && echo mine >taken/graph-0.txt
 prepare() { "$P2POPT" init --nodes 3 --topology file:net.txt --problem quadratic "$@" 2>said; }
-check "a copy replaces no file" eval '! prepare --output taken && said said "--force" && [ "$(ls taken)" = graph-0.txt ]'
-check "unless --force is given" eval 'prepare --output taken --force && cmp net.txt taken/graph-0.txt'
+keeps_existing_file() {
+    ! prepare --output taken || return 1
+    said said "--force" && [ "$(ls taken)" = graph-0.txt ]
+}
+check "a copy replaces no file" keeps_existing_file
+replaces_with_force() { prepare --output taken --force && cmp net.txt taken/graph-0.txt; }
+check "unless --force is given" replaces_with_force
 printf '0 1 0.25\n1 2 0.5\n' >weights.txt
 keeps_its_input() {
     cp weights.txt taken/graph-0.txt && prepare --output taken --force --mixing file:taken/graph-0.txt &&
@@ -46,9 +51,13 @@ keeps_its_input() {
 }
 check "a file is copied before another copy replaces it" keeps_its_input
 mkdir second && echo mine >second/graph-1.txt
-check "a refused copy leaves no other one" \
-    eval '! prepare --output second --mixing file:weights.txt && [ "$(ls second)" = graph-1.txt ]'
+# The topology could be copied to graph-0.txt, but the name for the mixing file is taken.
+copies_nothing() { ! prepare --output second --mixing file:weights.txt && [ "$(ls second)" = graph-1.txt ]; }
+check "a refused copy leaves no other one" copies_nothing
 mv taken a,b
-check "a folder that does not fit into a spec is named" \
-    eval '! "$P2POPT" node --swarm a,b/swarm.yaml --key a,b/node-0.cert_secret 2>said && said said "without a comma"'
+refuses_comma() {
+    ! "$P2POPT" node --swarm a,b/swarm.yaml --key a,b/node-0.cert_secret 2>said || return 1
+    said said "without a comma"
+}
+check "a folder that does not fit into a spec is named" refuses_comma
 plan

@@ -24,14 +24,13 @@ node() {
     (cd site$1 && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --key ../swarm/node-$1.cert_secret --output . --force \
         --allow-disclosure \
         --allow-missing --rank "$@" >log 2>&1) &
-    eval "pid$1=$!"
-    started="$started $!"
+    track "$1"
 }
 # finishes RANK...: these sites end with status 0, and the last one has the optimum of their rows.
 finishes() {
     echo u,v,kind,y >pooled.csv
     for rank; do
-        eval "ends \$pid$rank 60"
+        ends "$(pid_of "$rank")" 60
         is "$status" 0 "status of site $rank" || { tail site$rank/log; return 1; }
         tail -n +2 site$rank/t.csv >>pooled.csv
     done
@@ -81,7 +80,7 @@ sees_its_neighbours() {
     describe --topology ring --method dgd --aggregator nna:f=0 --rounds 30 --tolerance 0 || return
     for start in first second; do
         for rank in 0 1 2 3; do node $rank --checkpoint saved --resume-if-any; done
-        for rank in 0 1 2 3; do eval "ends \$pid$rank 60"; done
+        for rank in 0 1 2 3; do ends "$(pid_of "$rank")" 60; done
         cp site1/model.json $start.json || return
     done
     cmp first.json second.json && is "$(json shares_seen_by <first.json)" 1 observer &&

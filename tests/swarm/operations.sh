@@ -20,8 +20,7 @@ launch() {
     number=$1
     shift
     LD_PRELOAD=$work/resolver.so "$P2POPT" "$@" >"$number.out" 2>"$number.log" 3<&- &
-    eval "pid$number=$!"
-    started="$started $!"
+    track "$number"
 }
 # node RANK OPTION...
 node() {

@@ -81,7 +81,7 @@ slow_end() {
 }
 all_hear_all() {
     for rank in 0 1 2; do
-        eval "ends \$pid$rank 120" && is "$status" 0 "status of site $rank" && said $rank.log "2 of 2 neighbours" || return 1
+        ends "$(pid_of "$rank")" 120 && is "$status" 0 "status of site $rank" && said $rank.log "2 of 2 neighbours" || return 1
     done
     sites='' started=''
 }

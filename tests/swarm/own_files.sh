@@ -33,11 +33,10 @@ node() {
     site=$1
     shift
     "$P2POPT" node --swarm $site/swarm.yaml --allow-disclosure "$@" >$site.out 2>$site.err &
-    eval "pid_$site=$!"
-    started="$started $!"
+    track "$site"
 }
 exits() {
-    eval "ends \$pid_$1 60"
+    ends "$(pid_of "$1")" 60
     is "$status" "$2" "status of $1" || { cat "$1.err"; return 1; }
 }
 all_succeed() { exits north 0 && exits west 0 && exits east 0; }
@@ -126,8 +125,7 @@ check "init says so if it has no table" no_table
 probes() {
     for site in north west east; do
         "$P2POPT" probe --swarm $site/swarm.yaml --bytes 1kB --rounds 4 >$site.out 2>$site.err &
-        eval "pid_$site=$!"
-        started="$started $!"
+        track "$site"
     done
     all_succeed && said north.out "to 1 neighbour"
 }

@@ -11,11 +11,10 @@ node() {
     : >"$1.log"
     "$P2POPT" node --swarm swarm.yaml --key "node-$1.cert" --output "site$1" --force --json --rank "$@" \
         >"$1.json" 2>"$1.log" &
-    eval "pid$1=$!"
-    started="$started $!"
+    track "$1"
 }
 logs() { wait_for 120 grep -q -e "$2" "$1.log" || { echo "node $1 does not log: $2" && tail ./*.log && false; }; }
-crash() { eval "kill -KILL \$pid$1 && ends \$pid$1 60"; }
+crash() { kill -KILL "$(pid_of "$1")" && ends "$(pid_of "$1")" 60; }
 
 # Node 3 stays away until the others have restarted, so that the run cannot end too early.
 rolling_restart() {
@@ -27,7 +26,7 @@ rolling_restart() {
 }
 # converges RANK
 converges() {
-    eval "ends \$pid$1 200"
+    ends "$(pid_of "$1")" 200
     is "$status" 0 status && is "$(json verdict <"$1.json" | json outcome)" converged outcome &&
         is "$(json sites <"site$1/model.json" | json contributed | xargs)" "true true true true" contributed &&
         cmp "site$1/node-$1.npy" site0/node-0.npy && return 0

@@ -1,14 +1,16 @@
 #!/bin/sh
-# Checkpoints: a resumed run is the uninterrupted one, byte for byte; damaged, foreign and missing ones; full disks.
+# A run that resumes from checkpoints gives the result of an uninterrupted run, byte for byte. The later tests cover
+# checkpoints that are damaged, missing or from another run, and a full disk.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 run() { "$P2POPT" run --nodes 4 --seed 3 --quiet --json "$@"; }
-# whole DIR SPECS...: 40 rounds at once, and 17 and the rest.
+# whole NAME OPTION...: run 40 rounds without interruption, with the results in the folder NAME.
 whole() {
     name=$1
     shift
     run "$@" --rounds 40 --tolerance 0 --output "$name" --force >"$name.json" 2>"$name.err"
 }
+# halves NAME OPTION...: stop after 17 rounds and resume up to round 40, with the results in NAME.resumed.
 halves() {
     name=$1
     shift
@@ -17,12 +19,19 @@ halves() {
 }
 key_results() { for key in rounds value gap bits_per_node consensus_distance; do json $key <"$1" || echo none; done; }
 equal_results() {
-    cmp "$1/solution.npy" "$1.resumed/solution.npy" &&
-        key_results "$1.json" >"$1.a" && key_results "$1.second" >"$1.b" &&
-        cmp "$1.a" "$1.b"
+    cmp "$1/solution.npy" "$1.resumed/solution.npy" || return 1
+    key_results "$1.json" >"$1.a" || return 1
+    key_results "$1.second" >"$1.b" || return 1
+    cmp "$1.a" "$1.b"
+}
+# resumes_exactly NAME OPTION...
+resumes_exactly() {
+    whole "$@" || return 1
+    halves "$@" || return 1
+    equal_results "$1"
 }
 
-# Every method there is, with the first topology, compressor and problem it works with.
+# Test $method with the first combination of topology, compressor and problem that it accepts.
 one_method() {
     while read -r topology compressor problem data; do
         set -- --transport sim --topology "$topology" --method "$method" --compressor "$compressor" --problem "$problem"
@@ -57,6 +66,7 @@ EOF
     return 1
 }
 "$P2POPT" list methods | awk '{ print $1 }' | grep -v -e admm -e '^$' -e : >methods
+# A change in the format of the list must not silently drop the tests.
 [ "$(wc -l <methods)" -ge 60 ] || echo "Bail out! only $(wc -l <methods) methods"
 while read -r method; do
     check "$method resumes" one_method </dev/null
@@ -64,20 +74,17 @@ done <methods
 
 # The safeguard reduces the momentum before and after the checkpoint.
 safeguard_resumes() {
-    set -- --transport sim --topology ring --method acold:step=0.2,mu=0.01 --problem quadratic:dim=60
-    whole guarded "$@" && halves guarded "$@" && equal_results guarded
+    resumes_exactly guarded --transport sim --topology ring --method acold:step=0.2,mu=0.01 --problem quadratic:dim=60
 }
 check "the safeguard of acold resumes" safeguard_resumes
 
 # graph_resumes TOPOLOGY METHOD
-graph_resumes() {
-    set -- "$1-$2" --transport sim --topology "$1" --method "$2" --problem quadratic:dim=60
-    whole "$@" && halves "$@" && equal_results "$1"
-}
+graph_resumes() { resumes_exactly "$1-$2" --transport sim --topology "$1" --method "$2" --problem quadratic:dim=60; }
 check "acold resumes on a schedule" graph_resumes matchings acold
 check "push-pull resumes" graph_resumes directed-ring cgt
 
-# Every compressor: what it remembers comes back too.
+# A checkpoint includes the compressor's state. Test $compressor with the first number of inner compressors, and the first
+# topology and method, that it accepts.
 one_compressor() {
     for spec in "$compressor" "$compressor(topk:k=10%)" "$compressor(randk:k=10%)" \
         "$compressor(topk:k=10%,randk:k=10%)"; do
@@ -104,9 +111,8 @@ done <compressors
 
 # Minibatches, floats, packed messages; real processes.
 common="--topology ring --method cold --compressor topk:k=20% --problem logistic:lambda=1e-2 --data sample:heart"
-variant() {
-    whole "v-$1" $common $2 && halves "v-$1" $common $2 && equal_results "v-$1"
-}
+# variant NAME "OPTIONS": they override those in $common.
+variant() { resumes_exactly "v-$1" $common $2; }
 check "minibatches resume" variant batch "--transport sim --batch 4 --batch-shuffle yes --method cold:schedule=inv"
 check "so does their step rule" variant noisy "--transport sim --batch 4 --method acold:schedule=inv --compressor qinf"
 robust="--transport sim --batch 4 --compressor qinf --topology complete --aggregator trimmed-mean"
@@ -121,7 +127,12 @@ check "floats resume" variant f32 "--transport sim --dtype f32"
 check "processes resume" variant tcp "--transport tcp"
 check "threads resume" variant inproc "--transport inproc"
 
-# Nodes killed at different rounds still have one in common.
+kill_and_wait() { kill -9 "$1" && ends "$1" 60 && [ "$status" != none ]; }
+# round_of CHECKPOINT: print its round, which is stored at offset 24.
+round_of() { od -An -tu4 -j24 -N4 "$1" | tr -d ' '; }
+
+# Each node keeps two checkpoints, so nodes that are killed in different rounds still have one round in common. The runs
+# end 110 rounds after the older checkpoint of node 3, which is more than two intervals of 50, and so beyond any checkpoint.
 killed() {
     "$P2POPT" run --nodes 4 --seed 3 $common --rounds 4000000 --tolerance 0 --checkpoint killed --checkpoint-every 50 --quiet \
         >killed.out 2>&1 &
@@ -135,62 +146,81 @@ killed() {
         wait_for 60 has_ended "$node" || return 1
     done
     # A node that is killed between its two renames has only the previous checkpoint.
-    round=$(round_of killed/node-3.checkpoint.previous) &&
-        run $common --rounds $((round + 110)) --tolerance 0 --checkpoint killed --resume --output killed.resumed >killed.json &&
-        run $common --rounds $((round + 110)) --tolerance 0 --output killed.whole >whole.json &&
-        cmp killed.resumed/solution.npy killed.whole/solution.npy
+    round=$(round_of killed/node-3.checkpoint.previous) || return 1
+    run $common --rounds $((round + 110)) --tolerance 0 --checkpoint killed --resume --output killed.resumed >killed.json || return 1
+    run $common --rounds $((round + 110)) --tolerance 0 --output killed.whole >whole.json || return 1
+    cmp killed.resumed/solution.npy killed.whole/solution.npy
 }
-kill_and_wait() { kill -9 "$1" && ends "$1" 60 && [ "$status" != none ]; }
-round_of() { od -An -tu4 -j24 -N4 "$1" | tr -d ' '; }
 check "a swarm that was killed resumes" killed
 
-# What is wrong with a checkpoint is said with its place; the one before stands in for a damaged one.
+# Fill the folder "saved" with the checkpoints of rounds 20 and 30.
 saved() {
-    rm -rf saved && run $common --transport sim --rounds 30 --tolerance 0 --checkpoint saved --checkpoint-every 20 >saved.json &&
-        [ "$(round_of saved/node-2.checkpoint)" = 30 ] && [ "$(round_of saved/node-2.checkpoint.previous)" = 20 ]
+    rm -rf saved || return 1
+    run $common --transport sim --rounds 30 --tolerance 0 --checkpoint saved --checkpoint-every 20 >saved.json || return 1
+    [ "$(round_of saved/node-2.checkpoint)" = 30 ] || return 1
+    [ "$(round_of saved/node-2.checkpoint.previous)" = 20 ]
 }
 resumed() { run $common --transport sim --rounds 40 --tolerance 0 --checkpoint saved --resume --output resumed --force >resumed.json 2>resumed.err; }
 damaged() {
-    saved && whole straight $common --transport sim && truncate -s 500 saved/node-2.checkpoint && resumed &&
-        said resumed.err "saved/node-2.checkpoint: offset 500: the file ends here" &&
-        cmp resumed/solution.npy straight/solution.npy
+    saved || return 1
+    whole straight $common --transport sim || return 1
+    truncate -s 500 saved/node-2.checkpoint || return 1
+    resumed || return 1
+    said resumed.err "saved/node-2.checkpoint: offset 500: the file ends here" || return 1
+    cmp resumed/solution.npy straight/solution.npy
 }
 check "a damaged one is told of, and the one before is used by all" damaged
+
 nothing() {
-    saved && rm saved/node-1.checkpoint* && ! resumed && said resumed.err "no checkpoint of node 1 in saved to resume from"
+    saved || return 1
+    rm saved/node-1.checkpoint* || return 1
+    ! resumed || return 1
+    said resumed.err "no checkpoint of node 1 in saved to resume from"
 }
 check "a node without any cannot resume" nothing
-# One command line for the first start and for all that follow.
+
+# With --resume-if-any, the same options serve for the first start and for a restart.
 if_any() {
     set -- $common --checkpoint any --resume-if-any --checkpoint-every 0
-    whole straight $common --transport sim && run "$@" --transport sim --rounds 17 --tolerance 0 >any.json &&
-        run "$@" --transport ipc --rounds 40 --tolerance 0 --output any.resumed --force >any.json &&
-        cmp any.resumed/solution.npy straight/solution.npy &&
-        [ "$(round_of any/node-3.checkpoint.previous)" = 17 ]
+    whole straight $common --transport sim || return 1
+    run "$@" --transport sim --rounds 17 --tolerance 0 >any.json || return 1
+    run "$@" --transport ipc --rounds 40 --tolerance 0 --output any.resumed --force >any.json || return 1
+    cmp any.resumed/solution.npy straight/solution.npy || return 1
+    [ "$(round_of any/node-3.checkpoint.previous)" = 17 ]
 }
 check "where there are none a swarm begins again if it may" if_any
-# lost RANK OPTION...: the tool compares the result with the optimum.
+
+# lost RANK OPTION...: a run stops unconverged after 12 rounds, and this rank loses its checkpoints. The other three sites
+# resume, and the swarm converges.
 lost() {
-    rank=$1 && shift
+    rank=$1
+    shift
     set -- --problem logistic:lambda=1e-2 --data sample:heart --tolerance 1e-9 --checkpoint lost --resume-if-any "$@"
     rm -rf lost && ! run "$@" --rounds 12 >lost.json && rm lost/node-$rank.checkpoint* &&
         run "$@" --rounds 5000 --log-level notice >lost.json 2>lost.err || { cat lost.err; return 1; }
-    said lost.json '"outcome": "converged"' && is "$(grep -c "resuming from round 12" lost.err)" 3 "sites that resume" &&
-        is "$(round_of lost/node-$rank.checkpoint)" "$(json rounds <lost.json)" "new checkpoint"
+    said lost.json '"outcome": "converged"' || return 1
+    is "$(grep -c "resuming from round 12" lost.err)" 3 "sites that resume" || return 1
+    is "$(round_of lost/node-$rank.checkpoint)" "$(json rounds <lost.json)" "new checkpoint"
 }
 check "a site without its checkpoint joins the sites that resume" lost 1 --transport ipc --topology ring --method cold
 check "so does the middle of a path" lost 1 --transport sim --topology path --method acold
 check "so does the root of a star" lost 0 --transport sim --topology star --method ef21 --compressor topk:k=50%
+
 # sgd ROUNDS OPTION...: a run without checks, whose verdict counts the rounds of each site.
 sgd() { run --transport sim --data sample:heart --batch 8 --checkpoint sgd --resume-if-any --rounds "$@" >sgd.json; }
+# lost_late RANK OPTION...: it loses its checkpoints after 180 of 200 rounds.
 lost_late() {
-    rank=$1 && shift
-    rm -rf sgd && sgd 180 "$@" && rm sgd/node-$rank.checkpoint* || return 1
+    rank=$1
+    shift
+    rm -rf sgd || return 1
+    sgd 180 "$@" || return 1
+    rm sgd/node-$rank.checkpoint* || return 1
     sgd 200 "$@" && said sgd.json '"unconfirmed_sites": []'
 }
 check "the rounds of a site count although it has lost its checkpoint" lost_late 1
 check "so do those of site 0" lost_late 0 --method choco-sgd
 check "the edges of a site that joins are not broken" lost_late 1 --method allreduce
+
 # was_absent FROM UNTIL END: site 1 misses the rounds up to UNTIL, because a run of one round ends before it has joined.
 was_absent() {
     rm -rf sgd && sgd "$1" --topology star || return 1
@@ -202,86 +232,78 @@ was_absent() {
 }
 check "a site that has missed most rounds stays missing" was_absent 1 20 36
 check "so does a site that has missed many of the last ones" was_absent 100 114 125
+
 # joins_at_end ROUNDS: site 1 skips to the last check. A neighbour drops it on learning that it must join, and once more
 # if the site's new handshake cancels the first attempt to restore the link.
 joins_at_end() {
-    rm -rf sgd && sgd 30 --topology ring && rm sgd/node-1.checkpoint* || return 1
+    rm -rf sgd || return 1
+    sgd 30 --topology ring || return 1
+    rm sgd/node-1.checkpoint* || return 1
     sgd "$1" --topology ring --log-level notice 2>sgd.err || { cat sgd.err; return 1; }
-    said sgd.err "node 0: notice: node 1 is back" "node 2: notice: node 1 is back" &&
-        said sgd.err "node 2: warning: node 1 is absent from round 30: it dropped this node: not yet joined" &&
-        is "$(grep -c quarantined sgd.err)" 0 quarantines || return 1
+    said sgd.err "node 0: notice: node 1 is back" "node 2: notice: node 1 is back" || return 1
+    said sgd.err "node 2: warning: node 1 is absent from round 30: it dropped this node: not yet joined" || return 1
+    is "$(grep -c quarantined sgd.err)" 0 quarantines || return 1
     [ "$(grep -c "node 0: warning: node 1 is absent" sgd.err)" -le 2 ] || { cat sgd.err; return 1; }
 }
 check "a site that joins after the last round restores all its links" joins_at_end 30
 check "so does a site that joins in the last round" joins_at_end 31
+
 keeps_complete_result() {
-    rm -rf sgd && sgd 30 --output complete && cp -r complete first && rm sgd/node-1.checkpoint* || return 1
-    ! sgd 30 --output complete --return-timeout 0 && said sgd.json '"outcome": "partial"' &&
-        diff -r first complete/earlier-1
+    rm -rf sgd || return 1
+    sgd 30 --output complete || return 1
+    cp -r complete first || return 1
+    rm sgd/node-1.checkpoint* || return 1
+    ! sgd 30 --output complete --return-timeout 0 || return 1
+    said sgd.json '"outcome": "partial"' || return 1
+    diff -r first complete/earlier-1
 }
 check "a partial result does not destroy a complete one" keeps_complete_result
+
 foreign() {
     saved
     run $common --seed 4 --transport sim --rounds 40 --tolerance 0 --checkpoint saved --resume >foreign.out 2>foreign.err
     is $? 1 status && said foreign.err "saved/node-0.checkpoint: offset 16: written by a run with other settings"
 }
 check "those of another swarm are refused" foreign
+
 swapped() {
-    saved && mv saved/node-0.checkpoint x && mv saved/node-1.checkpoint saved/node-0.checkpoint && ! resumed &&
-        said resumed.err "offset 12: written by node 1: expected node 0"
+    saved || return 1
+    mv saved/node-0.checkpoint x || return 1
+    mv saved/node-1.checkpoint saved/node-0.checkpoint || return 1
+    ! resumed || return 1
+    said resumed.err "offset 12: written by node 1: expected node 0"
 }
 check "those of another node are refused" swapped
+
 usage() {
     "$P2POPT" run --nodes 4 --resume 2>usage.err
     is $? 2 status && said usage.err "--resume: requires --checkpoint DIR"
 }
 check "resuming needs a folder" usage
-# A limit on the size of files stands for a full disk: the second half writes none, and the first one's still resume.
+
+# A limit of 16 blocks per file stands for a full disk, because 2000 doubles alone need 16 kB.
+resume_on_full_disk() (
+    trap '' XFSZ
+    ulimit -f 16 || exit 1
+    run "$@" --rounds 90 --tolerance 0 --checkpoint full --checkpoint-every 10 --resume >full.json 2>full.err
+)
 full() {
     set -- --transport sim --topology ring --method cold --compressor qinf:bits=4 --problem quadratic:dim=2000
-    whole straight "$@" && run "$@" --rounds 20 --tolerance 0 --checkpoint full >full.json && cp -r full before &&
-        (trap '' XFSZ; ulimit -f 16 && run "$@" --rounds 90 --tolerance 0 --checkpoint full --checkpoint-every 10 --resume >full.json 2>full.err)
-    is $? 0 status && said full.err "no checkpoint of round 30" && diff -r full before &&
-        run "$@" --rounds 40 --tolerance 0 --checkpoint full --resume --output full.resumed >full.json 2>full.err &&
-        cmp full.resumed/solution.npy straight/solution.npy
+    whole straight "$@" || return 1
+    run "$@" --rounds 20 --tolerance 0 --checkpoint full >full.json || return 1
+    cp -r full before || return 1
+
+    resume_on_full_disk "$@"
+    is $? 0 status || return 1
+    said full.err "no checkpoint of round 30" || return 1
+    diff -r full before || return 1
+
+    run "$@" --rounds 40 --tolerance 0 --checkpoint full --resume --output full.resumed >full.json 2>full.err || return 1
+    cmp full.resumed/solution.npy straight/solution.npy
 }
 check "a full disk leaves those that were there, the run goes on, and they resume" full
 
-# One node of a running swarm is killed and comes back from its checkpoint.
-back() {
-    "$P2POPT" init --nodes 3 --output s $common --rounds 4000000 --tolerance 0 --round-timeout 60 >hints &&
-        sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml || return 1
-    node 0 && first=$pid
-    node 1 && second=$pid
-    node 2
-    wait_for 60 test -s back/node-2.checkpoint.previous && kill_and_wait $pid || return 1
-    [ -e back/node-2.checkpoint ] && newest=checkpoint || newest=checkpoint.previous
-    round=$(round_of back/node-2.$newest)
-    node 2 --resume
-    wait_for 60 grep -q "node 0 is \(up\|back\)" 2.err && wait_for 60 grep -q "node 1 is \(up\|back\)" 2.err &&
-        said 2.err "joining a swarm that is already running" "continuing from the saved state after round $round" || return 1
-    third=$pid
-    # As a service is, with the arguments it had: what is in the folder does not keep it from the swarm.
-    kill_and_wait $second || return 1
-    node 1 && second=$pid
-    wait_for 60 grep -q "node 0 is \(up\|back\)" 1.err && wait_for 60 grep -q "node 2 is \(up\|back\)" 1.err ||
-        return 1
-    "$P2POPT" stop control-1 >stop.out
-    for pid in $first $second $third; do
-        ends $pid 60
-        is "$status" 0 "status of a node" || return 1
-    done
-    node 0
-    first=$pid
-    node 1 && second=$pid
-    node 2
-    for pid in $first $second $pid; do
-        ends $pid 60
-        is "$status" 1 "status of a node that would begin again" || return 1
-    done
-    said 0.err "back: contains checkpoints of an earlier run" "--resume"
-}
-# node RANK [OPTION]...: start it; $pid is its process.
+# node RANK [OPTION]...: start it as $pidRANK.
 node() {
     rank=$1
     shift
@@ -289,8 +311,40 @@ node() {
     "$P2POPT" node --swarm swarm.yaml --rank "$rank" --allow-missing \
         --key "s/node-$rank.cert_secret" --checkpoint back \
         --checkpoint-every 100 --control "control-$rank" "$@" >"$rank.out" 2>"$rank.err" &
-    pid=$!
-    started="$started $pid"
+    track "$rank"
+}
+start_all_nodes() { for each in 0 1 2; do node $each; done; }
+# sees RANK NEIGHBOUR: wait until their link is up.
+sees() { wait_for 60 grep -q "node $2 is \(up\|back\)" "$1.err"; }
+node_2_rejoins_from_its_checkpoint() {
+    wait_for 60 test -s back/node-2.checkpoint.previous || return 1
+    kill_and_wait $pid2 || return 1
+    if [ -e back/node-2.checkpoint ]; then newest=checkpoint; else newest=checkpoint.previous; fi
+    round=$(round_of back/node-2.$newest)
+    node 2 --resume
+    sees 2 0 && sees 2 1 || return 1
+    said 2.err "joining a swarm that is already running" "continuing from the saved state after round $round"
+}
+# A service manager restarts a node with its original arguments. Its old checkpoints must not prevent it from rejoining.
+node_1_rejoins_without_resume() {
+    kill_and_wait $pid1 || return 1
+    node 1
+    sees 1 0 && sees 1 2
+}
+new_run_refuses_old_checkpoints() {
+    start_all_nodes
+    expect_exit 1 $pid0 $pid1 $pid2 || return 1
+    said 0.err "back: contains checkpoints of an earlier run" "--resume"
+}
+back() {
+    "$P2POPT" init --nodes 3 --output s $common --rounds 4000000 --tolerance 0 --round-timeout 60 >hints || return 1
+    sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml || return 1
+    start_all_nodes
+    node_2_rejoins_from_its_checkpoint || return 1
+    node_1_rejoins_without_resume || return 1
+    "$P2POPT" stop control-1 >stop.out
+    expect_exit 0 $pid0 $pid1 $pid2 || return 1
+    new_run_refuses_old_checkpoints
 }
 check "a killed node comes back into the running swarm from its checkpoint" back
 plan

@@ -28,7 +28,8 @@ check "so is a header that is not installed" finds "includes p2popt/internal/tab
 begin && define a 'step();' 78
 check "long functions are found" finds "p2pi_a has 81 lines" "0 of 1 functions"
 define a 'step();' 77
-check "a function may have 80 lines" eval 'finds "0 of 1 functions" && ! grep "has 80 lines" found'
+allows_80_lines() { finds "0 of 1 functions" && ! grep "has 80 lines" found; }
+check "a function may have 80 lines" allows_80_lines
 
 # ---- whole trees. Each test adds one line to a tree that passes.
 
@@ -63,14 +64,25 @@ tree_passes() { env SRCDIR="$work/tree" "$SRCDIR/tools/check-layers" >found; }
 refuses() { tree && add "$1" "$2" && ! tree_passes && said found "$3"; }
 
 tree
-check "a tree that follows the rules passes" eval 'tree_passes || ! cat found'
+accepts_tree() { tree_passes || { cat found; return 1; }; }
+check "a tree that follows the rules passes" accepts_tree
 check "a module cannot include a higher one" \
     refuses src/core/base/text.c '#include "core/node/drive.h"' "not allow core/node in core/base"
 check "the core cannot include another part" refuses src/core/node/new.c '#include "tables/model/model.h"' "outside the core"
-allowed_outside() { tree && add src/layers 'core/sim: tables/model' && add src/core/sim/new.c '#include "tables/model/model.h"'; }
-check "not even if its line names that part" eval 'allowed_outside && ! tree_passes && said found "outside the core"'
-list_inside() { tree && add src/methods.def '' && add src/core/node/new.c '#include "methods.def"'; }
-check "the core may include a list" eval 'list_inside && tree_passes'
+refuses_listed_part() {
+    tree || return 1
+    add src/layers 'core/sim: tables/model' || return 1
+    add src/core/sim/new.c '#include "tables/model/model.h"' || return 1
+    ! tree_passes && said found "outside the core"
+}
+check "not even if its line names that part" refuses_listed_part
+accepts_list() {
+    tree || return 1
+    add src/methods.def '' || return 1
+    add src/core/node/new.c '#include "methods.def"' || return 1
+    accepts_tree
+}
+check "the core may include a list" accepts_list
 check "a folder of the node cannot include a higher one" refuses src/core/node/common/new.c \
     '#include "core/node/membership/members.h"' "not allow core/node/membership in core/node/common"
 check "nor one that its line does not name" refuses src/core/node/state/saving.c \
