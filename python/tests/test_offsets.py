@@ -5,7 +5,7 @@ from functools import partial
 
 import numpy as np
 import pytest
-from own import shifted_problems
+from campaigns import shifted_problems
 
 import p2popt
 

@@ -10,6 +10,6 @@ if grep -q __asan_init "$BUILDDIR/.libs/libp2popt.so"; then
     echo "1..0 # SKIP Python cannot load a library with sanitizers"
     exit 0
 fi
-export P2POPT_LIBRARY="$BUILDDIR/.libs/libp2popt.so" PYTHONPATH="$SRCDIR/python:$BUILDDIR/python:$SRCDIR/tests/lib"
+export P2POPT_LIBRARY="$BUILDDIR/.libs/libp2popt.so" PYTHONPATH="$SRCDIR/python:$BUILDDIR/python:$SRCDIR/tests:$SRCDIR/tests/lib"
 export PYTHONDONTWRITEBYTECODE=1 OPENBLAS_NUM_THREADS=1 OMP_NUM_THREADS=1
 cd "$SRCDIR/python/tests" && exec "$PYTHON" -m pytest -q -p no:cacheprovider -p pytest_tap --tap-fd=3 --extras=no "$@" 3>&1 >&2
