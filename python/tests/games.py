@@ -1,4 +1,4 @@
-"""Games with known solutions, for test_games.py. The rounds are those of a prototype in numpy, to an error of 1e-6."""
+"""Games with known solutions, for test_games.py. Each is a variational inequality with one operator per node."""
 
 import dataclasses
 import itertools
@@ -40,10 +40,12 @@ def solve(game, size=1, force=1, dtype=np.float64, method="cold-vi", node={}, **
 
 
 def distance_to(solution):
+    """Return a function that gives the relative error of the leading entries of x, in the maximum norm."""
     return lambda x: abs(x[: len(solution)] - solution).max() / abs(np.array(solution)).max()
 
 
 def affine(matrices, offsets, layers, error=None, start=0, **bounds):
+    """Return the game F_i(x) = matrices[i] x + offsets[i]. The default solution is the zero of their sum."""
     matrices, offsets = np.array(matrices, float), np.array(offsets, float)
     error = error or distance_to(np.linalg.solve(matrices.sum(0), -offsets.sum(0)))
     start = start + np.zeros(sum(layers))
@@ -51,7 +53,7 @@ def affine(matrices, offsets, layers, error=None, start=0, **bounds):
 
 
 def deal(array, nodes):
-    """Each node gets every n-th row, times n."""
+    """Split an array into parts whose mean is the array: each of n nodes gets every n-th row, times n."""
     parts = np.zeros((nodes, *np.shape(array)))
     for rank in range(nodes):
         parts[rank, rank::nodes] = nodes * np.array(array)[rank::nodes]
@@ -59,11 +61,13 @@ def deal(array, nodes):
 
 
 def saddle(coupling, first=0, second=0):
+    """Return the operator's matrix for min_u max_v first |u|^2 / 2 + u' coupling v - second |v|^2 / 2."""
     rows, cols = coupling.shape
     return np.block([[first * np.eye(rows), coupling], [-coupling.T, second * np.eye(cols)]])
 
 
 def zero_sum(payoffs):
+    """Return a matrix game with one payoff matrix per node. Its error is the duality gap over the range of payoffs."""
     mean = np.mean(payoffs, 0)
     rows, cols = mean.shape
     gap = lambda x: ((mean @ x[rows:]).max() - (x[:rows] @ mean).min()) / np.ptp(mean)
@@ -95,6 +99,7 @@ def transport():
 
 
 def tournament():
+    """Rock, paper, scissors with six moves: the payoff matrix is skew-symmetric."""
     wins = np.zeros((6, 6))
     wins[np.triu_indices(6, 1)] = [-1, -1, -1, 1, -1, 1, -1, -1, -1, -1, -1, 1, -1, -1, -1]
     return zero_sum(deal(wins - wins.T, 3))
@@ -111,12 +116,14 @@ def blotto():
 
 
 def quadratic():
+    """A strongly monotone game, whose coupling is larger than its curvature."""
     draw = np.random.default_rng(2).uniform
     matrices = [saddle(draw(-1, 1, (10, 10)) * 10**0.5, *draw(1, 1.9, (2, 10))) for _ in range(8)]
     return affine(matrices, draw(-1, 1, (8, 20)), (10, 10))
 
 
 def bilinear():
+    """A game without curvature, on which plain gradient descent-ascent diverges."""
     draw = np.random.default_rng(3).uniform
     matrices = [saddle(np.eye(10) + draw(-1, 1, (10, 10)) / 10) for _ in range(8)]
     return affine(matrices, draw(-1, 1, (8, 20)), (10, 10))
@@ -145,6 +152,7 @@ def max_entropy():
 
 
 def constant():
+    """The operator does not depend on x, so the solution is a corner of the box."""
     offsets = np.random.default_rng(6).normal(size=(6, 8))
     return affine(np.zeros((6, 8, 8)), offsets, (8,), distance_to(-np.sign(offsets.sum(0))), lower=-1, upper=1)
 
@@ -157,6 +165,7 @@ def braess():
 
 
 def linear_program():
+    """The error is the largest of the relative duality gap and the primal and dual infeasibilities."""
     draw = np.random.default_rng(5).uniform
     matrix, cost, limits = draw(0, 1, (8, 18)), -draw(10, 50, 18), draw(500, 900, 8)
 
@@ -191,10 +200,12 @@ def robust_regression():
 
 
 def complementarity():
+    """A linear complementarity problem: find x >= 0 with F(x) >= 0 and x'F(x) = 0."""
     matrix = [[0, 0, -1, -1], [0, 0, 1, -2], [1, -1, 2, -2], [1, 2, -2, 4]]
     return affine(deal(matrix, 4), deal([2, 2, -2, -6], 4), (4,), distance_to([2.8, 0, 0.8, 1.2]), lower=0)
 
 
+# The rounds that a prototype of the method in numpy needed to reach an error of 1e-6.
 ROUNDS = {
     cournot: 200,
     transport: 730,
@@ -211,6 +222,7 @@ ROUNDS = {
     robust_regression: 220,
     complementarity: 840,
 }
+# Pairs of `size` and `force` for `solve`.
 UNITS = (1, 1), (1e-6, 1), (1e6, 1), (1, 1e-6), (1, 1e6)
 
 if __name__ == "__main__":

@@ -20,8 +20,8 @@ class Part:
     A: np.ndarray
     lo: Sequence[float] = ()
     hi: Sequence[float] = ()
-    copies: Sequence[tuple[int, int, int]] = ()
-    share: Sequence[float] = ()
+    copies: Sequence[tuple[int, int, int]] = ()  # (k, j, s): entry k must equal entry s of node j
+    share: Sequence[float] = ()  # a budget limits the sum of entry k over all nodes to the sum of their share[k]
 
 
 @dataclasses.dataclass
@@ -29,9 +29,10 @@ class Problem:
     parts: list[Part]
     edges: list[tuple[int, int]]
     best: np.ndarray | None  # the first entries of each x, from a model of the whole system; None: infeasible
-    equalities: int = 0
+    equalities: int = 0  # this many leading budgets must be met exactly
 
     def text(self, units):
+        """Return the input of quadratic_swarm."""
         width = max(len(p.c) - len(p.share) for p in self.parts)
         numbers = [*units, len(self.parts)]
         for p in self.parts:
@@ -53,6 +54,7 @@ class Problem:
 
 
 def lattice(side):
+    """Return the edges of a square grid, whose nodes are numbered row by row."""
     index = np.arange(side * side).reshape(side, side)
     pairs = [*zip(index[:, :-1].flat, index[:, 1:].flat), *zip(index[:-1].flat, index[1:].flat)]
     return [(int(u), int(v)) for u, v in pairs]
@@ -155,6 +157,7 @@ def with_budgets(parts, edges, equalities=0):
 
 
 def charger(need, limits, tariff, wear, share):
+    """One car draws `need` in total, within its hourly limits, and pays the tariff plus a quadratic cost of wear."""
     hours = len(tariff)
     A = np.vstack([np.eye(hours), np.ones(hours)])
     return Part(
@@ -230,7 +233,11 @@ class Run:
 
 
 def run(problem, cut=(0, 0, 0, 0), faults=0, units=(1, 1), **settings):
-    """`units` has factors of x and of the cost. A setting None has the default of the library."""
+    """Solve the problem on the simulated network, with this number of random faults.
+
+    `cut` is (u, v, from, until): the link between u and v loses all messages in these rounds, or node u restarts if v
+    = u. `units` has the factors of x and of the cost. A setting of None selects the library's default.
+    """
     keys = {"topology": "edges:" + "/".join(f"{u}-{v}" for u, v in problem.edges), "rounds": 3000, "report_every": 0}
     keys.update(tolerance="auto", round_timeout=0.1, max_round_timeout=0.1)
     keys = {key: value for key, value in {**keys, **settings}.items() if value is not None}

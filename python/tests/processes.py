@@ -21,11 +21,13 @@ def wait_until(condition):
 
 
 def free_ports(count):
+    """Return distinct unused ports. All sockets stay open until the last port has been chosen."""
     with contextlib.ExitStack() as stack:
         return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
 
 
 def local_swarm(nodes, **settings):
+    """Return the configuration of a swarm on the loopback interface, by default unencrypted and fully connected."""
     endpoints = [f"tcp://127.0.0.1:{port}" for port in free_ports(nodes)]
     return p2popt.Swarm(endpoints, **{"security": "none", "topology": "complete", **settings})
 
@@ -46,6 +48,7 @@ class Process(context.Process):
         self.writer.send_bytes(pickle.dumps(outcome))
 
     def result(self, patience=PATIENCE):
+        """Wait for the function's return value. An exception in the child fails the test with its traceback."""
         assert self.reader.poll(patience), "the process hangs"
         value, failure = pickle.loads(self.reader.recv_bytes())
         assert failure is None, failure
@@ -63,6 +66,7 @@ class Process(context.Process):
 
 @contextlib.contextmanager
 def started(function, swarm):
+    """Start function(swarm) once per rank, which it finds in swarm.rank, and yield the processes."""
     with contextlib.ExitStack() as stack:
         yield [stack.enter_context(Process(function, swarm.replace(rank=rank))) for rank in range(len(swarm))]
 

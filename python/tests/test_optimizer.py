@@ -1,4 +1,10 @@
-"""Training loops give the same model as plain torch with averaged parameters."""
+"""p2popt.torch.Optimizer gives the same model as plain torch with averaged parameters.
+
+run(node, swarm) calls node in one process per rank, and returns the results in the order of the ranks. exact_swarm()
+has two nodes by default, which start from the model of node 0 and average their models exactly in each round.
+network(seed) has linear layers at the indices 0, 3 and 5. Its task is easy, so an accuracy above 0.9 only shows that
+training works, where guessing gives 0.5.
+"""
 
 import copy
 import hashlib
@@ -29,6 +35,8 @@ def simulated():
 
 
 class Plain:
+    """An ordinary training loop, which yields after each step. Each subclass adds one common practice."""
+
     model = staticmethod(network)
     optimizer = staticmethod(momentum)
 
@@ -130,6 +138,7 @@ class Closure(Plain):
 
 
 def reference(loop, every):
+    """Train two models without p2popt, average them after every `every` steps, and return the result."""
     models = [loop.model(0), loop.model(0)]
     loops = [loop.steps(model, loop.optimizer(model), rank) for rank, model in enumerate(models)]
     for done, _ in enumerate(zip(*loops), 1):
@@ -155,6 +164,10 @@ def test_loop(loop, every=3):
 
 @pytest.mark.parametrize("k, part", [("1%", 2**20), ("100", 0)])
 def test_automatic_parts_follow_the_layers_unless_they_share_a_count(k, part):
+    """The default chunk size must give the same result as an explicit one: 2**20 bytes, which is one layer of 2**18
+    floats, or 0 for no splitting if k counts the entries of the whole model.
+    """
+
     def node(swarm):
         model = nn.ParameterList(torch.zeros(2**18) for _ in range(3))
         optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm)
@@ -171,6 +184,8 @@ def test_automatic_parts_follow_the_layers_unless_they_share_a_count(k, part):
 
 @pytest.mark.parametrize("dtype", [torch.float16, torch.bfloat16])
 def test_half_precision_takes_two_bytes(dtype):
+    """Four steps with the mean gradient 1.25 lead from 4 to -1, and send 4 * 10000 entries."""
+
     def node(swarm):
         model = nn.ParameterList([torch.full([10000], 4.0, dtype=dtype)])
         optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm)
@@ -190,6 +205,11 @@ def test_half_precision_takes_two_bytes(dtype):
     [("sgd", "identity"), ("sgd", "topk:k=100%"), ("choco", "randk:k=100%"), ("sparseloco:up=topk:k=100%", "auto")],
 )
 def test_each_tensor_is_sent_in_its_type(method, compressor, second, size):
+    """`size` is the mean number of bytes per entry, over 4 rounds of 20000 entries.
+
+    Each step multiplies the standard normal parameters by 1 - 0.3 * 2 = 0.4.
+    """
+
     def node(swarm):
         model = nn.ParameterList(torch.randn(10000).to(dtype) for dtype in (torch.bfloat16, second))
         optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=0.3), model, swarm)
@@ -248,6 +268,8 @@ def test_compressed_training_learns(settings):
 
 
 def test_complex_parameters_are_exchanged():
+    """Both nodes start from node 0's value 1 + 2j, and subtract the mean gradient 1j."""
+
     def node(swarm):
         model = nn.ParameterList([torch.full([3], (1 + 2j) * (1 + swarm.rank))])
         optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm)
@@ -261,12 +283,14 @@ def test_complex_parameters_are_exchanged():
 
 
 def descend(model, optimizer, slope):
+    """Take a step in which each gradient entry is `slope`. With slope = 2 * rank, the mean of two nodes is 1."""
     for parameter in model:
         parameter.grad = torch.full_like(parameter, slope) if parameter.requires_grad else None
     optimizer.step()
 
 
 def many_tensors(swarm, dtype=torch.float32):
+    """Return a connected model of 200 zero tensors, and its optimizer with the learning rate 1."""
     model = nn.ParameterList(torch.zeros(2, dtype=dtype) for _ in range(200))
     optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm)
     optimizer.connect()
@@ -275,6 +299,8 @@ def many_tensors(swarm, dtype=torch.float32):
 
 @pytest.mark.parametrize("change", ["data", "complex", "shared memory", "unfrozen", "added"])
 def test_a_change_of_one_of_many_tensors_is_found_at_once(change, index=3):
+    """One averaged step gives -1. A tensor that was left out of the exchange would be 0 or -2."""
+
     def node(swarm):
         model, optimizer = many_tensors(swarm, torch.complex64 if change == "complex" else torch.float32)
         if change == "unfrozen":
@@ -298,6 +324,8 @@ def test_a_change_of_one_of_many_tensors_is_found_at_once(change, index=3):
 
 
 def test_an_assignment_to_data_counts_if_the_old_memory_is_in_use(index=3):
+    """The step leads from the assigned value 1 to 0. From the old memory, it would lead to -1."""
+
     def node(swarm):
         model, optimizer = many_tensors(swarm)
         old = model[index].data
@@ -318,6 +346,8 @@ def test_earlier_views_of_the_parameters_follow_the_training():
 
 
 def test_momentum_does_not_move_a_frozen_parameter():
+    """The frozen layer keeps a zero gradient, so each node's own momentum could move it away from the other's."""
+
     def node(swarm):
         model = network()
         optimizer = Optimizer(momentum(model), model, swarm)
@@ -334,6 +364,8 @@ def test_momentum_does_not_move_a_frozen_parameter():
 
 @pytest.mark.parametrize("index", range(4))
 def test_nodes_with_different_local_steps_freeze_in_the_same_round(index):
+    """The nodes take 1 and 4 steps per round, and both freeze a tensor after the first round."""
+
     def node(swarm):
         model, every = nn.ParameterList(torch.zeros(2) for _ in range(200)), 1 + 3 * swarm.rank
         optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm, every=every)
@@ -347,6 +379,8 @@ def test_nodes_with_different_local_steps_freeze_in_the_same_round(index):
 
 
 def test_the_limit_of_rounds_includes_those_before_a_change_of_the_parameters():
+    """Tensor 0 is frozen and later unfrozen. Tensor 1 counts the rounds, because each subtracts 1 from it."""
+
     def node(swarm):
         model, optimizer = many_tensors(swarm)
         with pytest.raises(p2popt.RunEnded, match="after round 9: rounds"):
@@ -359,6 +393,8 @@ def test_the_limit_of_rounds_includes_those_before_a_change_of_the_parameters():
 
 
 def test_the_first_forward_pass_may_come_in_the_turn_of_another_optimizer():
+    """As in a GAN, the whole model is frozen during its first forward pass, and is trained only later."""
+
     def node(swarm):
         model = network(swarm.rank)
         optimizer = Optimizer(momentum(model), model, swarm)
@@ -385,6 +421,8 @@ def test_a_node_says_that_new_parameters_need_a_node_that_has_left(caplog):
 
 
 def test_one_of_many_tensors_stays_constant_soon_after_it_is_frozen():
+    """DiLoCo's outer momentum moves the tensor until the freezing is detected, which may take a few rounds."""
+
     def node(swarm):
         (model, optimizer), values = many_tensors(swarm), []
         for step in range(8):
@@ -436,6 +474,8 @@ def test_all_nodes_start_with_the_buffers_of_one_node():
 
 
 def test_a_robust_swarm_starts_with_common_buffers():
+    """All nodes get the median (2 + 3) / 2 instead of the outlier of node 0."""
+
     def node(swarm):
         model = network(swarm.rank)
         model.register_buffer("frequencies", torch.full([3], [1e6, 1.0, 2.0, 3.0][swarm.rank]))
@@ -449,6 +489,8 @@ def test_a_robust_swarm_starts_with_common_buffers():
 
 @pytest.mark.parametrize("values", [[1, 2, 3, 4], [1, 1, 1, 4]])
 def test_a_robust_swarm_warns_of_frozen_parameters_that_stay_different(values):
+    """If a majority has the same value, all adopt it. Otherwise each node keeps its own, and warns."""
+
     def node(swarm):
         model, warnings = network(), logging.handlers.BufferingHandler(100)
         model.frozen = nn.Parameter(torch.tensor(float(values[swarm.rank])), requires_grad=False)
@@ -476,6 +518,8 @@ def test_local_buffers_differ():
 
 @pytest.mark.parametrize("method, every", [("sgd", 1), ("choco", 1), ("cold", 1), ("diloco", 4)])
 def test_state_dict_resumes_bitwise(method, every):
+    """The first run saves its state after 6 of 12 steps. The second loads it and repeats the other 6."""
+
     def node(swarm, saved=None):
         model, file = network(swarm.rank, nn.BatchNorm1d), io.BytesIO()
         optimizer = Optimizer(torch.optim.Adam(model.parameters()), model, swarm, every=every)
@@ -497,6 +541,10 @@ def test_state_dict_resumes_bitwise(method, every):
 
 @pytest.mark.parametrize("saved_at", [2, 5, 6, 7])
 def test_a_resumed_model_has_its_changed_constants_and_unfrozen_parameters(saved_at):
+    """Layer 0 is unfrozen in step 4, and that round ends after step 5. The state is saved before the change, within
+    its round, at the end of that round, or in the next.
+    """
+
     def node(swarm, saved=None):
         model, file = network(swarm.rank), io.BytesIO()
         model[0].requires_grad_(False)
@@ -520,6 +568,8 @@ def test_a_resumed_model_has_its_changed_constants_and_unfrozen_parameters(saved
 
 
 def test_the_state_of_the_optimizer_alone_restores_frozen_parameters():
+    """The second run has other initial weights and takes no step, so its whole model must come from the state."""
+
     def node(swarm, saved=None):
         model = network(swarm.rank + (7 if saved else 0))
         model[0].requires_grad_(False)
@@ -565,6 +615,8 @@ def test_large_frozen_parameters_must_be_equal():
 
 @pytest.mark.parametrize("compiled", [False, True] if hasattr(torch, "compile") else [False])
 def test_the_first_forward_pass_connects_only_the_living_optimizer(compiled):
+    """The first optimizer is discarded. The second connects in time for both nodes to evaluate node 0's model."""
+
     def node(swarm):
         model = network(swarm.rank)
         Optimizer(momentum(model), model, swarm)
@@ -578,6 +630,8 @@ def test_the_first_forward_pass_connects_only_the_living_optimizer(compiled):
 
 
 def test_the_old_run_is_freed_before_the_new_one_opens(monkeypatch):
+    """Unfreezing a layer opens a second Node with a longer vector. The two vectors must never coexist."""
+
     def open_node(node, swarm, x, construct=p2popt.Node.__init__, **keywords):
         assert all(vector() is None for vector in vectors)
         vectors.append(weakref.ref(x))
@@ -697,6 +751,10 @@ def test_a_mistake_gets_its_message(mistake, caplog):
 
 @pytest.mark.parametrize("same_batches", [False, True])
 def test_clipped_gradients_are_equal_only_for_equal_batches(same_batches, caplog):
+    """Clipping gives all gradients the same norm, which must not trigger the warning. With equal batches, each of 3
+    nodes warns in each of 10 runs.
+    """
+
     def node(swarm, rank, seed):
         model = network(seed)
         optimizer = Optimizer(momentum(model), model, swarm)
@@ -732,6 +790,7 @@ def test_misuse():
 
 
 def test_demo_takes_the_steps_of_its_authors():
+    """The golden file has the iterates of the authors' DeMo code on f_i(x) = sum(D (x - c)^2) / 2."""
     with open(f"{os.environ['SRCDIR']}/tests/golden/momentum/demo-matrices-authors.json") as file:
         case = json.load(file)
     method = "demo:" + ",".join(f"{key}={value}" for key, value in case["parameters"].items())
@@ -754,6 +813,10 @@ def test_demo_takes_the_steps_of_its_authors():
 
 
 def test_demo_leaves_an_entry_whose_cosines_are_zero():
+    """The gradient (1, 0, -1) is one basis vector of the cosine transform, so k=1 keeps it. DeMo steps by its sign,
+    which would turn a rounding error in the middle entry into a full step.
+    """
+
     def node(swarm):
         model = nn.ParameterList([torch.zeros(3)])
         optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=1), model, swarm)

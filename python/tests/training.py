@@ -18,16 +18,19 @@ torch.optim.SGD([torch.zeros(1)], lr=1)
 
 
 def exact_swarm(nodes=2, **settings):
+    """Return a swarm without compression, in which each round gives every node the exact mean of the models."""
     return local_swarm(nodes, **{"method": "sgd", "compressor": "identity", **settings})
 
 
 def network(seed=0, norm=nn.Identity, width=16):
+    """Return a classifier for `samples`. Layers 0, 3 and 5 are linear, 1 is `norm`, and 2 and 4 are activations."""
     torch.manual_seed(seed)
     hidden = nn.Linear(8, width), norm(width), nn.Tanh(), nn.Linear(width, width), nn.Tanh()
     return nn.Sequential(*hidden, nn.Linear(width, 2))
 
 
 def hooked(model, swarm, *arguments):
+    """Return the model and its DataParallel wrapper."""
     return model, DataParallel(model, swarm, *arguments)
 
 
@@ -36,6 +39,7 @@ def momentum(model):
 
 
 def samples(rank, step, count=16):
+    """Return a reproducible minibatch for this rank and step. Its two classes are linearly separable."""
     x = torch.randn(count, 8, generator=torch.Generator().manual_seed(100 * step + rank))
     return x, (x[:, 0] + x[:, 1] > 0).long()
 
@@ -61,6 +65,7 @@ def loss_of(model, rank, step):
 
 
 def accuracy(model):
+    """Return the accuracy on fresh samples. The classes are equally likely, so guessing gives 0.5."""
     x, y = samples(99, 0, 4000)
     return (model.eval()(x).argmax(1) == y).float().mean().item()
 
@@ -73,6 +78,7 @@ def train(model, optimizer, rank, steps):
 
 
 def flat(model):
+    """Return all floating-point parameters and buffers as one vector of doubles."""
     tensors = [tensor for tensor in model.state_dict().values() if tensor.is_floating_point()]
     return torch.cat([tensor.reshape(-1).double().cpu() for tensor in tensors]).numpy()
 

@@ -2,6 +2,7 @@
 # Runs the programs in examples/, and compares their output with the solutions of the problems that they state.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
+# The columns of the four rows sum to 12, 12 and 20.
 embed() { "$BUILDDIR/embed" >embed.out && said embed.out "3.000000 3.000000 5.000000" converged; }
 check "embed.c finds the mean of its rows" embed
 
@@ -14,9 +15,11 @@ classify() {
 }
 check "classify.c reaches the optimum, and the tool reads its model" classify
 
+# The payoff matrix times (3, 1, 2) / 6 is zero, so no move gains against this strategy.
 game() { "$BUILDDIR/game" >game.out && said game.out "rock 0.5000, paper 0.1667, scissors 0.3333" "duality gap"; }
 check "game.c finds how often to play what" game
 
+# Plant 0 is at its limit of 4. The others supply the remaining 6 units at equal marginal costs: 2 * 4 = 4 * 2 = 8.
 constraint() {
     "$BUILDDIR/constraint" >constraint.out && said constraint.out "outputs 4.000 4.000 2.000, price 8.000; converged"
 }
@@ -26,11 +29,13 @@ check "constraint.c meets the demand at the least cost" constraint
 posegraph() { "$BUILDDIR/posegraph" >posegraph.out && said posegraph.out "3.162 m from odometry, 0.267 m after"; }
 check "posegraph.c finds the least-squares trajectory" posegraph
 
+# Field 8 is node 0's largest error on the wave that it has learnt. The limit is empirical.
 network() {
     "$BUILDDIR/network" >network.out && awk '/at most/ { good = $8 < 0.02 } END { exit !good }' network.out
 }
 check "network.c trains a network that knows what others have measured" network
 
+# The custom rule gives the mean of the seven sound stations. Two faulty ones raise the plain mean by 2 * 30 / 9.
 rule() {
     "$BUILDDIR/rule" >rule.out || return 1
     said rule.out "my-near:width=2: 20.1429 12.0857" || return 1
@@ -38,6 +43,7 @@ rule() {
 }
 check "rule.c keeps to what honest stations measure" rule
 
+# The four sensors measure 0 to 3 at first, and later 10 to 13.
 sensors() {
     "$BUILDDIR/sensors" >sensors.out || return 1
     [ "$(grep -c 'average is 1.500' sensors.out)" = 4 ] || return 1
@@ -55,6 +61,7 @@ dispatch() {
     said dispatch.out "midnight 28.96 EUR/MWh, one o'clock 50.91" || return 1
     ! ls /tmp/dispatch-$pid-* 2>/dev/null
 }
+# Asset 0 is at its cap. For each of the others, mean return - risk * weight has the same value, 0.01.
 portfolio() { "$BUILDDIR/portfolio" >portfolio.out && said portfolio.out "0.3500 0.2500 0.3000 0.1000"; }
 # These programs are built only if there is a C++ compiler.
 if test -x "$BUILDDIR/dispatch"; then
@@ -62,6 +69,7 @@ if test -x "$BUILDDIR/dispatch"; then
     check "portfolio.cc keeps its caps" portfolio
     check "an exception of a callback leaves no lock and no flushed denormals" "$BUILDDIR/throwing"
 fi
+# Entry i of the optimum is i mod 7.
 federated() { "$BUILDDIR/federated" >federated.out && said federated.out "1.0000 2.0000 3.0000"; }
 check "federated.c uses a compressor and an aggregator without nodes" federated
 
@@ -90,6 +98,7 @@ early_stop() {
 }
 check "early-stop.c ends four nodes long before their 2000 rounds, with one model" early_stop
 
+# The minima 0, 0, 0 and 10 have the curvatures 1, 1, 1 and 9, so the optimum is 90 / 12 = 7.5.
 adam() {
     local_swarm parabolas --nodes 4 || return
     for i in 0 1 2 3; do

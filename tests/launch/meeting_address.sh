@@ -140,7 +140,7 @@ killed() {
     end_with 137 $pid2 || return 1 # 128 + SIGKILL
     end_with 1 $pid0 $pid1 || return 1
     said 0.log "stopping all ranks because one has failed" || return 1
-    resumes 1 # the latest round of which all ranks have a checkpoint
+    resumes 1 # launched ranks always save a checkpoint after round 1
 }
 check "a rank that is killed before its periodic checkpoint stops the others, and all resume" killed
 

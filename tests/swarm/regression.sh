@@ -302,7 +302,7 @@ check "and so does solve, which still gives a model" warns solve
 collinear() { tables 'marker = 2 * age' && here solve && said out 'follow from earlier terms: marker'; }
 check "collinear columns get a model too" collinear
 
-# A node would refuse to disclose statistics of only 24 rows, but `solve` sends nothing.
+# `solve` sends nothing to other sites, so it fits a table of only 24 rows without mentioning their disclosure limits.
 tiny() {
     tables || return 1
     head -n 25 1/t.csv | cut -d, -f2,4 >all.csv || return 1

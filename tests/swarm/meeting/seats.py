@@ -1,4 +1,9 @@
-"""Swarms with seats on real sockets. Usage: seats.py TEST [ARGUMENT]... The normal equations are the reference."""
+"""Swarms with dynamic membership, as real processes. Usage: seats.py FUNCTION [ARGUMENT]...; see ../seats.sh.
+
+--seats N reserves N ranks, which sites can take and leave while the swarm runs. Site s0 founds the swarm and admits the
+others with tickets. The sites fit a ridge regression, and after each change their models must solve the normal
+equations of the current members' rows. SIGHUP makes a node read its table again.
+"""
 
 import csv
 import itertools
@@ -17,13 +22,16 @@ import tempfile
 import threading
 import time
 
-PATIENCE, PENALTY = 180, 0.1
+PATIENCE = 180  # seconds after which a wait counts as hung
+PENALTY = 0.1
+# A loopback address per process keeps parallel tests from taking each other's ports.
 HOST = f"127.253.{os.getpid() // 256 % 256}.{os.getpid() % 256}"
 PROBLEM = ["--problem", f"ridge:lambda={PENALTY},intercept=no", "--data", "csv:label=y,scale=none:t.csv"]
 # An early timeout is harmless: the site returns, and the tests wait for the optimum.
 SERVICE = ["--rounds", "never", "--round-timeout", "1s"]
 CONSENT = ["--yes", "--allow-disclosure"]
-UNIT = ["--checkpoint", "saved", "--resume-if-any"]  # as in p2popt@.service
+CHECKPOINT = ["--checkpoint", "saved"]
+RESUME = [*CHECKPOINT, "--resume-if-any"]  # as in p2popt@.service
 ROOT, SITES = pathlib.Path(tempfile.mkdtemp(dir=".")).resolve(), []
 
 
@@ -36,6 +44,11 @@ def until(test):
 
 
 class Site:
+    """A folder with the table t.csv, and the subfolder m for the configuration, keys and model.
+
+    Each process has a role, which also names its log: "node", "into" for an invitation, or "command".
+    """
+
     def __init__(self, name, rows=60, size=1):
         self.name, self.folder, self.processes, self.tables = name, ROOT / name, {}, []
         self.folder.mkdir()
@@ -43,6 +56,10 @@ class Site:
         SITES.append(self)
 
     def write(self, count, size=1):
+        """Replace the table by `count` random rows, whose features have the standard deviation `size`.
+
+        Each table has its own slopes, so the optimum shows which tables were used.
+        """
         draw = random.Random(f"{self.name} {count}")
         slopes = [draw.gauss(1, 1) for _ in range(3)]
         points = [[round(draw.gauss(0, size), 4) for _ in slopes] for _ in range(count)]
@@ -65,12 +82,15 @@ class Site:
         return (self.folder / f"{role}.log").read_text()
 
     def says(self, text, role="node"):
+        """Wait until the log contains the text."""
         until(lambda: text in self.log(role))
 
     def ends(self, role="node"):
+        """Wait for the process, and return its exit status."""
         return self.processes[role].wait(PATIENCE)
 
     def run(self, *words):
+        """Run a p2popt command to its end, and return its exit status and output."""
         self.start(*words, role="command")
         return self.ends("command"), self.log("command")
 
@@ -81,6 +101,7 @@ class Site:
         self.start("join", ticket, "t.csv", "--name", self.name, "--host", host, "--output", "m", *CONSENT, *options)
 
     def admit(self, guest, host=HOST, options=()):
+        """Invite the guest into the running swarm. With host="nat", the guest accepts no connections."""
         self.start("invite", "--into", "m", "--yes", role="into")
         guest.join(self.ticket(role="into"), host, options)
         assert self.ends("into") == 0
@@ -108,7 +129,8 @@ class Site:
             return {}
 
 
-def found(count, *options, each=()):
+def start_swarm(count, *options, each=()):
+    """Start the sites s0, s1, ... and return them. s0 invites with `options`, and all get the options in `each`."""
     first, *others = sites = [Site(f"s{rank}", 60 + 20 * rank) for rank in range(count)]
     words = "--nodes", str(count), "--name", "s0", "--host", HOST, "--output", "m"
     first.start("invite", *words, *PROBLEM, *CONSENT, *options, *each)
@@ -118,6 +140,7 @@ def found(count, *options, each=()):
 
 
 def optimum(tables):
+    """Solve (A'A / rows + PENALTY I) x = A'y for the pooled rows by Gauss-Jordan elimination."""
     rows = [row for table in tables for row in table]
     system = [[sum(r[i] * r[j] for r in rows) / len(rows) + PENALTY * (i == j) for j in range(4)] for i in range(3)]
     for i in range(3):
@@ -132,6 +155,7 @@ def fits(model, tables):
 
 
 def has_optimum(site, sites):
+    """Whether the site's model has converged, lists exactly these members, and fits their current rows."""
     model = site.model()
     names = {entry["rank"]: entry["name"] for entry in model.get("sites", [])}
     if not model.get("reached") or {names[rank] for rank in model["members"]} != {other.name for other in sites}:
@@ -147,12 +171,12 @@ def reach_optimum(sites):
 
 def growth():
     """Site 4 is behind NAT, site 5 has 25 times the curvature, and site 6 has 30 times the rows."""
-    sites = found(3, "--seats", "16", *SERVICE)
+    sites = start_swarm(3, "--seats", "16", *SERVICE)
     founders = [site.processes["node"] for site in sites]
     reach_optimum(sites)
     assert sites[0].model()["check"]["outcome"] == "converged" and sites[0].model()["check"]["time"]
     for rank in range(3, 12):
-        sites.append(Site(f"s{rank}", 2000 if rank == 6 else 70, 5 if rank == 5 else 1))
+        sites.append(Site(f"s{rank}", rows=2000 if rank == 6 else 70, size=5 if rank == 5 else 1))
         sites[0].admit(sites[-1], "nat" if rank == 4 else HOST)
         reach_optimum(sites)
     assert all(process.poll() is None for process in founders)
@@ -162,15 +186,16 @@ def growth():
     (sites[6].folder / "m/model.json").unlink()
     sites[6].restart()
     reach_optimum(sites)
-    sites[7].write(150)
-    sites[7].processes["node"].send_signal(signal.SIGHUP)
+    sites[7].write(count=150)
+    sites[7].signal(signal.SIGHUP)
     reach_optimum(sites)
     assert sites[0].run("stop", "m/control")[0] == 0
     assert [site.ends() for site in sites] == [0] * len(sites) and has_optimum(sites[0], sites)
 
 
 def founders():
-    sites = found(3, "--seats", "40", "--tolerance", "1e-14")
+    """A finite run with 3 of 40 seats taken must not treat the empty seats as failed sites."""
+    sites = start_swarm(3, "--seats", "40", "--tolerance", "1e-14")
     assert [site.ends() for site in sites] == [0, 0, 0]
     for site in sites:
         assert has_optimum(site, sites) and len(site.model()["sites"]) == 3 and "members: 0-2" in site.log()
@@ -179,7 +204,8 @@ def founders():
 
 
 def status():
-    first, second = sites = found(2, "--seats", "8", "--rounds", "never")
+    """`p2popt status` counts the members rather than the 8 seats."""
+    first, second = sites = start_swarm(2, "--seats", "8", "--rounds", "never")
     reach_optimum(sites)
     until(lambda: "swarm: 2 of 2 nodes reachable" in first.run("status", "m/control")[1])
     first.admit(Site("s2"))
@@ -200,7 +226,7 @@ def failed_sites():
             (other.folder / "m/model.json").unlink()
         reach_optimum(sites)
 
-    first, second = sites = found(2, "--seats", "8", "--rounds", "never")
+    first, second = sites = start_swarm(2, "--seats", "8", "--rounds", "never")
     reach_optimum(sites)
     sites.append(late := Site("s2"))
     first.admit(late)
@@ -218,7 +244,7 @@ def failed_sites():
 
 def hangup_while_reading():
     """The node reads its old rows from a pipe, while the new table replaces this pipe."""
-    first, second = sites = found(2, "--seats", "4", *SERVICE)
+    first, second = sites = start_swarm(2, "--seats", "4", *SERVICE)
     node, table = second.processes["node"], second.folder / "t.csv"
     reach_optimum(sites)
     old_rows = table.read_text()
@@ -227,7 +253,7 @@ def hangup_while_reading():
     node.send_signal(signal.SIGHUP)
     with open(table, "w") as pipe:
         table.unlink()
-        second.write(150)
+        second.write(count=150)
         node.send_signal(signal.SIGHUP)
         pipe.write(old_rows)
     reach_optimum(sites)
@@ -236,12 +262,12 @@ def hangup_while_reading():
 
 
 def last_member():
-    """A pipe has the new table only once."""
-    first, _ = sites = found(2, "--seats", "4", *SERVICE)
+    """The only remaining member still fits its rows. Its new table comes through a pipe, so a second read would hang."""
+    first, _ = sites = start_swarm(2, "--seats", "4", *SERVICE)
     reach_optimum(sites)
     assert first.run("admit", "m", "--remove", "s1")[0] == 0
     reach_optimum([first])
-    first.write(150)
+    first.write(count=150)
     table = first.folder / "t.csv"
     rows = table.read_text()
     table.unlink()
@@ -251,13 +277,16 @@ def last_member():
     reach_optimum([first])
     assert (first.folder / "m/node-0.npy").exists()
     assert first.run("stop", "m/control")[0] == 0 and first.ends() == 0
-    vector = struct.unpack("<3d", (first.folder / "m/node-0.npy").read_bytes()[-24:])
+    vector = struct.unpack("<3d", (first.folder / "m/node-0.npy").read_bytes()[-24:])  # the data follow the header
     assert list(vector) == [first.model()["coefficients"][name] for name in "abc"]
 
 
 def removal_during_hangup():
-    """The node reads its configuration before it opens the pipe. The continuous run has a fixed membership."""
-    first = found(3, *SERVICE)[0]
+    """The keys of the last node are deleted from swarm.yaml during a reload, and the node must notice it.
+
+    A pipe in place of the table holds the reload after the configuration has been read. This swarm has no seats.
+    """
+    first = start_swarm(3, *SERVICE)[0]
     until(first.model)
     table, swarm_file = first.folder / "t.csv", first.folder / "m/swarm.yaml"
     rows = table.read_text()
@@ -280,10 +309,10 @@ def hangup_under_a_manager():
     os.environ["NOTIFY_SOCKET"] = f"@{HOST}"
     listener = threading.Thread(target=lambda: notices.extend(iter(lambda: manager.recv(1024), b"")), daemon=True)
     listener.start()
-    _, second = sites = found(2, "--seats", "4", *SERVICE)
+    _, second = sites = start_swarm(2, "--seats", "4", *SERVICE)
     reach_optimum(sites)
-    second.write(150)
-    second.processes["node"].send_signal(signal.SIGHUP)
+    second.write(count=150)
+    second.signal(signal.SIGHUP)
     reach_optimum(sites)
     socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(b"", manager.getsockname())
     listener.join()
@@ -292,17 +321,21 @@ def hangup_under_a_manager():
 
 def hangup_after_termination():
     """Both signals are pending when the process continues. Linux then calls the handler of SIGTERM first."""
-    _, second = sites = found(2, "--seats", "4", *SERVICE)
+    _, second = sites = start_swarm(2, "--seats", "4", *SERVICE)
     reach_optimum(sites)
-    second.processes["node"].send_signal(signal.SIGSTOP)
+    second.signal(signal.SIGSTOP)
     os.waitpid(second.processes["node"].pid, os.WUNTRACED)
     for number in signal.SIGTERM, signal.SIGHUP, signal.SIGCONT:
-        second.processes["node"].send_signal(number)
+        second.signal(number)
     until(lambda: second.processes["node"].poll() is not None or "reloading the data" in second.log())
     assert "reloading the data" not in second.log()
 
 
 def other_columns():
+    """A guest with another column is refused before it gets a seat. One with an unknown level fails only after its
+    admission, so its seat has to be freed for the next guest.
+    """
+
     def write(site, column="ward", level="west"):
         rows = [f"{a},{['east', level][b > 0]},{y}\n" for a, b, _, y in site.rows]
         (site.folder / "t.csv").write_text("".join([f"a,{column},y\n", *rows]))
@@ -329,8 +362,12 @@ def other_columns():
 
 
 def removal():
-    """The removed site forgets its card, and meets a member that has restarted and has no other neighbour."""
-    first, member, removed = sites = found(3, "--seats", "4", *SERVICE)
+    """Only the founder can remove a site, and the removal survives restarts.
+
+    The removed site deletes its peer records (swarm.yaml.cards) and tries to return through a member that has just
+    restarted and cannot reach the founder.
+    """
+    first, member, removed = sites = start_swarm(3, "--seats", "4", *SERVICE)
     reach_optimum(sites)
     assert "cannot admit" in member.run("admit", "m", "--remove", "s2")[1]
     assert "cannot admit" in member.run("invite", "--into", "m", "--yes")[1]
@@ -352,13 +389,16 @@ def removal():
 
 
 def stolen_key():
-    """The thief has the folder of site 1."""
+    """The thief has the folder of site 1. Editing its keys in swarm.yaml is refused, so the site is removed.
+
+    Its owner returns to seat 1 under the name "+2", which must not be parsed as rank 2.
+    """
 
     def keys(path):
         public = re.search(r'public-key = "(.{40})"', (thief.folder / path).read_text())[1]
         return public, thief.run("keygen", "--signing", path)[1].strip().strip('"')
 
-    first, thief, third = sites = found(3, "--seats", "4", *SERVICE)
+    first, thief, third = sites = start_swarm(3, "--seats", "4", *SERVICE)
     reach_optimum(sites)
     assert thief.run("keygen", "new.cert")[0] == 0
     swarm_file = first.folder / "m/swarm.yaml"
@@ -377,7 +417,8 @@ def stolen_key():
 
 
 def cut_off():
-    sites = found(2, "--seats", "4", "--topology", "path", *SERVICE)
+    """Removing site 2 from the path 0-1-2-3 disconnects site 3, which both parts must report."""
+    sites = start_swarm(2, "--seats", "4", "--topology", "path", *SERVICE)
     for rank in 2, 3:
         reach_optimum(sites)
         sites.append(Site(f"s{rank}"))
@@ -396,12 +437,16 @@ def renew_models(sites):
 
 
 def power_cut():
-    """The penalty applies to scaled columns, so a second pooling would move the model. Two sites have no edge."""
+    """All sites are killed and restarted, and must return to the same model.
+
+    The penalty applies to scaled columns, so the model would move if the scales were computed again with the late
+    members' rows. These two are both behind NAT, and have no link to each other.
+    """
     PROBLEM[:] = ["t.csv", "--label", "y", "--problem", "ridge:lambda=0.1"]
-    first, _ = sites = found(2, "--seats", "4", *SERVICE)
+    first, _ = sites = start_swarm(2, "--seats", "4", *SERVICE)
     for name in "s2", "s3":
         until(sites[-1].model)
-        sites.append(Site(name, 100, 3))
+        sites.append(Site(name, rows=100, size=3))
         first.admit(sites[-1], "nat")
     renew_models(sites)
     for site in sites:
@@ -432,7 +477,7 @@ def power_cut():
 
 def reboot_before_nat():
     """Only the member behind NAT can connect, and all its neighbours have sent their byes."""
-    founders = found(2, "--seats", "4", *SERVICE)
+    founders = start_swarm(2, "--seats", "4", *SERVICE)
     reach_optimum(founders)
     founders[0].admit(hidden := Site("s2"), "nat")
     reach_optimum([*founders, hidden])
@@ -441,18 +486,19 @@ def reboot_before_nat():
         site.ends()
     hidden.says("no neighbour is left")
     for site in founders:
-        site.write(99)
+        site.write(count=99)
         site.restart()
     reach_optimum([*founders, hidden])
 
 
 def bad_site():
-    first, second, third = sites = found(3, "--seats", "4", *SERVICE, each=UNIT[:2])
+    """Invalid tables and the invalid host name _lab affect only the site that has them."""
+    first, second, third = sites = start_swarm(3, "--seats", "4", *SERVICE, each=CHECKPOINT)
     reach_optimum(sites)
     tables = [
-        ([*third.rows, [1, 2]], "abcy"),
-        ([*third.rows, [9.96921e36, 0, 0, 0]], "abcy"),
-        (third.rows, "abdy"),
+        ([*third.rows, [1, 2]], "abcy"),  # a short row
+        ([*third.rows, [9.96921e36, 0, 0, 0]], "abcy"),  # netCDF's fill value for missing data
+        (third.rows, "abdy"),  # a renamed column
     ]
     for count, table in enumerate(tables, 1):
         third.save(*table)
@@ -466,10 +512,10 @@ def bad_site():
     endpoint = re.findall(r"tcp://[0-9.:]+", swarm_file.read_text())[-1]
     swarm_file.write_text(swarm_file.read_text().replace(endpoint, "tcp://_lab:5600"))
     for site in sites:
-        site.restart(*UNIT)
+        site.restart(*RESUME)
     assert third.ends() != 0
-    third.write(99)
-    third.restart(*UNIT)
+    third.write(count=99)
+    third.restart(*RESUME)
     reach_optimum(sites)
     assert first.run("stop", "m/control")[0] == 0
     first.ends()
@@ -480,6 +526,7 @@ def chaos(seed, steps="12"):
     """Random kills, restarts, sleeps and new tables. The pauses only vary the faults: no condition depends on them."""
 
     def check_models():
+        """Each model must be the optimum of at least 3 of the 5 sites, for some version of their tables."""
         for model in (site.model() for site in sites):
             choices = itertools.product(*(reversed(sites[rank].tables) for rank in model["members"]))
             assert len(model["members"]) > 2 and any(fits(model, tables) for tables in choices), model
@@ -501,17 +548,17 @@ def chaos(seed, steps="12"):
 
     def revive(site):
         if site in down:
-            site.restart(*UNIT)
+            site.restart(*RESUME)
         site.signal(signal.SIGCONT)
         down.discard(site)
 
     draw, down = random.Random(seed), set()
     options = draw.choice([[], ["--return-timeout", "3s"], ["--topology", "ring"]])
-    sites = found(3, "--seats", "5", *SERVICE, *options, each=UNIT[:2])
+    sites = start_swarm(3, "--seats", "5", *SERVICE, *options, each=CHECKPOINT)
     for name in "s3", "s4":
         reach_optimum(sites)
         sites.append(Site(name))
-        sites[0].admit(sites[-1], HOST if "ring" in options else "nat", UNIT[:2])
+        sites[0].admit(sites[-1], HOST if "ring" in options else "nat", CHECKPOINT)
     reach_optimum(sites)
     for _ in range(int(steps)):
         fault = draw.choice(["kill", "term", "restart", "restart", "up", "up", "sleep", "table"])
