@@ -36,6 +36,7 @@ def assert_solved(results):
 
 @pytest.mark.parametrize("topology", ["exponential", "ring"])
 @pytest.mark.parametrize("victims", [[0], [3], [0, 3]])
+@pytest.mark.slow
 def test_applications_that_keep_restarting_get_a_verdict(victims, topology):
     """Node 0 is the root. Two victims take turns, so the sites are never all present."""
     simulation = simulate(topology=topology)

@@ -45,6 +45,7 @@ def counts(result):
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("factor, expected", [(np.nan, (1, 0)), (1e6, (0, 1))])
 @pytest.mark.parametrize("rank, call", [(0, 0), (0, 1), (3, 300)])
+@pytest.mark.slow
 def test_one_bad_minibatch_at_any_time(kind, factor, expected, rank, call, caplog):
     sites = [site(r, lambda k, r=r: factor if (r, k) == (rank, call) else 1) for r in range(4)]
     result = train(sites, **KINDS[kind])
@@ -107,6 +108,7 @@ def test_frequent_spikes_do_not_raise_the_threshold():
 
 
 @pytest.mark.parametrize("unit, coefficient", [(1, 3), (1000, 0.003)])
+@pytest.mark.slow
 def test_a_rare_feature_is_learnt(unit, coefficient):
     """It occurs in 8 rows, or in one minibatch of 16. In large units it dominates the norm of those."""
     rows = np.c_[X, unit * (np.arange(2000) < 8)]

@@ -35,6 +35,7 @@ LABELS = {
 
 
 @pytest.mark.parametrize("problem", LABELS)
+@pytest.mark.slow
 def test_the_means_of_the_columns_cost_few_rounds_and_keep_the_model(problem):
     X, scores = table()
     y = LABELS[problem](scores)
@@ -110,6 +111,7 @@ def readings(width, features=2):
 @pytest.mark.parametrize("features", [2, 140])
 @pytest.mark.parametrize("problem", ["least-squares", "logistic"])
 @pytest.mark.parametrize("offset, width", [(1.7e9, 200), (20240301, 30), (5334000, 3)])
+@pytest.mark.slow
 def test_a_large_offset_keeps_the_slopes(offset, width, problem, features):
     X, y = readings(width, features)
     y = np.sign(y) if problem == "logistic" else y + 20

@@ -1,4 +1,7 @@
-"""What the convergence checks and the preconditioner cost in rounds, gradient evaluations and traffic."""
+"""What the convergence checks and the preconditioner cost in rounds, gradient evaluations and traffic.
+
+nit counts rounds, and njev gradient evaluations. A round needs one gradient, so njev - nit is the overhead.
+"""
 
 import collections
 
@@ -22,6 +25,7 @@ def planning_problem(horizon, period):
 
 
 def test_a_warm_start_costs_less():
+    """A start at the optimum still pays for its convergence checks. The required savings are empirical."""
     evaluations, rounds = collections.Counter(), collections.Counter()
     for horizon in 10, 20, 40:
         gradients, optimum = planning_problem(horizon, 10)
@@ -56,7 +60,9 @@ def test_the_root_sends_less_than_one_unrounded_factor():
 
 
 def test_a_restart_does_not_probe_the_step_size_in_every_round():
-    """Checks and probes take about 300 gradients, or 330 with a probe in each of the first 16 rounds after a restart."""
+    """Checks and probes take about 280 gradients. The empirical limit lies below the 330 that were measured with a
+    probe in each of the first 16 rounds after a restart.
+    """
     result = solve_correlated_quadratic(100)
     assert result.njev - result.nit < 317
 
@@ -111,6 +117,7 @@ def points_of_run(problem, start, **settings):
 
 
 @pytest.mark.parametrize("make, dim", [(easy_problem, 3000), (sparse_logistic_problem, 1500)])
+@pytest.mark.slow
 def test_a_fast_run_pays_for_no_sketch(make, dim):
     """A run without second-order information orders no sketch, and solves these problems as quickly."""
     _, usual = points_of_run(make(dim), np.zeros(dim))
@@ -138,7 +145,8 @@ def test_a_fast_run_omits_probes_except_in_its_last_check():
 def test_a_repeated_check_finds_a_flat_direction():
     """The run is fast until only one flat direction is left, so an interim check must be repeated with all probes.
 
-    These should find that direction in the move since the previous check. A later check would cost 40 more rounds.
+    These should find that direction in the move since the previous check. The run then takes about 125 rounds.
+    A later check would cost 40 more, and the limit lies halfway between.
     """
     random = np.random.default_rng(0)
     flat, optimum = np.linalg.qr(random.normal(size=(600, 1)))[0], random.normal(size=600)
@@ -154,6 +162,7 @@ def test_a_repeated_check_finds_a_flat_direction():
     "make, dim",
     [(easy_problem, 20), (easy_problem, 100), (easy_problem, 300), (sparse_logistic_problem, 60)],
 )
+@pytest.mark.slow
 def test_a_near_start_costs_no_more(make, dim):
     """The margin is for the step size, whose probes vary by a few from run to run. Another check would cost about 20.
 
@@ -180,6 +189,7 @@ def test_a_large_matrix_is_confirmed_without_idle_cycles():
     """A Newton restart solves this chain with offsets, but only dense Hessians can confirm it despite its weak ridge.
 
     The point is then at the noise level, so the run must not wait for even one cycle with a matrix, of 216 rounds.
+    It takes about 90.
     """
     random = np.random.default_rng(0)
     offsets = 1e6 * random.uniform(0.3, 1, 200) * (random.random(200) < 0.5)

@@ -54,7 +54,10 @@ def test_an_infeasible_problem_is_no_success():
 
 
 def test_an_infeasible_dispatch_ends_early_and_names_its_rows():
-    """Three generators have 300 MW, and must deliver 400. Row 0 has no part in the conflict."""
+    """Three generators have 300 MW, and must deliver 400. Row 0 has no part in the conflict.
+
+    The diagnosis takes about 1400 rounds. The limit separates it from a run that uses all 5000.
+    """
     costs = [lambda x, i=i: np.eye(3)[i] * (10 * i + 10 + 0.1 * x[i]) for i in range(3)]
     rows = Linear([[1, -1, 0], [1, 1, 1], [0, 0, 1]], [-50, 400, -np.inf], [50, 400, 100])
     with pytest.warns(p2popt.ToleranceWarning, match="appears to have no solution"):
@@ -66,6 +69,10 @@ def test_an_infeasible_dispatch_ends_early_and_names_its_rows():
 
 
 def test_an_unbounded_program_ends_early_and_names_its_entries():
+    """The cost -x_0 falls without bound along x_0 = 2 x_1.
+
+    The diagnosis takes about 1400 rounds. The limit separates it from a run that uses all 5000.
+    """
     costs = [lambda x: np.array([-1, 0, x[2] - 1])] * 2
     with pytest.warns(p2popt.ToleranceWarning, match="appears to have no solution"):
         result = p2popt.minimize(

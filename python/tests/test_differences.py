@@ -34,6 +34,7 @@ def ripple(x):
 
 
 @pytest.mark.parametrize("least", [1e-8, 5e-8, 1e-7, 2e-7, 1e-6])
+@pytest.mark.slow
 def test_a_fit_leaves_a_bound_at_which_its_terms_cancel(least):
     result = fit_dispersion(least)
     assert result.success and math.exp(result.x[0]) == pytest.approx(DISPERSION, rel=0.01)

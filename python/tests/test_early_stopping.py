@@ -85,6 +85,7 @@ def summary(folder, rows, labels, *options):
 
 
 @pytest.mark.parametrize("count, overfits", [(140, True), (2000, False)])
+@pytest.mark.slow
 def test_the_summary_points_out_overfitting(count, overfits, tmp_path):
     random = np.random.default_rng(0)
     rows = random.normal(size=(count, 100))

@@ -12,6 +12,7 @@ import p2popt
 from processes import PATIENCE, Process, context, local_swarm, run, started
 
 
+@pytest.mark.slow
 def test_a_process_pool_does_not_block_the_next_run():
     def site(swarm):
         means = []

@@ -189,6 +189,7 @@ def test_traces_in_unused_strategies_do_not_delay_a_game():
 
 
 def test_an_exact_fit_need_not_stall_before_it_ends():
+    """The labels have no noise, so f* = 0. The limit is empirical: the run takes about 135 rounds."""
     rows = np.random.default_rng(0).normal(size=(40, 3))
     fit = p2popt.solve(
         rows, rows @ [1, 2, 3], "least-squares:intercept=no", 2, method="nids", rounds=3000, tolerance="auto"

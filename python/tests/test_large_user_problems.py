@@ -19,6 +19,7 @@ def minimize(gradient, start, rounds, **keywords):
     return p2popt.minimize(None, start, jac=gradients, rounds=rounds, **keywords)
 
 
+@pytest.mark.slow
 def test_a_large_quartic_is_solved():
     """Long probes shorten its scales. The verdict must not use them, or it comes with errors far above these."""
     solution = np.arange(1.0, 1001)
@@ -52,6 +53,7 @@ def test_three_flat_directions_are_stretched():
     assert_allclose(result.x, solution, atol=1e-3)
 
 
+@pytest.mark.slow
 def test_a_changing_curvature_is_followed_within_bounds():
     """x + c / x has its minimum at the root of c."""
     roots = np.geomspace(1e-1, 1e1, 600)

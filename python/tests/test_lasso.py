@@ -26,6 +26,7 @@ def minimum(X, y, penalty):
 
 
 @pytest.mark.parametrize("rows, features", [(30, 50), (80, 200)])
+@pytest.mark.slow
 def test_a_wide_lasso_converges_and_each_gap_is_a_bound(rows, features):
     X, y = wide_table(rows, features)
     X[:, 20:] += 10

@@ -112,6 +112,7 @@ def test_a_table_has_at_most_as_many_estimates_as_rows():
 
 
 @pytest.mark.parametrize("rows, caveat", [(20, "outnumber the rows"), (600, "too many terms to detect collinear")])
+@pytest.mark.slow
 def test_a_table_with_many_columns_has_a_caveat(rows, caveat):
     write_noise(rows, 300)
     assert says(fit()[0], caveat)

@@ -99,6 +99,8 @@ def test_tol_and_maxiter_end_the_run():
 
 
 def test_a_callback_stops_the_run():
+    """The first call stops the run, which ends after 2 rounds. The limit is a loose allowance for spreading the stop."""
+
     def stop(_x):
         raise StopIteration
 
@@ -163,6 +165,7 @@ def test_the_keywords_of_simulate_describe_the_network(network):
         p2popt.minimize(None, [0, 0], jac=GRADIENTS, connect_timeout=5, **network)
 
 
+@pytest.mark.slow
 def test_the_verdict_lists_more_missing_ranks_than_the_c_struct():
     jac = [lambda x: x - 1] * 35 + [lambda x: x * np.nan] * 17
     with pytest.warns(RuntimeWarning):

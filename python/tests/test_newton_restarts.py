@@ -398,5 +398,5 @@ def test_the_power_flow_example_agrees_with_scipy_over_tcp(node_files):
     region = lambda rank: processes.Process(grid["main"], *node_files[rank])
     with region(0) as first, region(1) as second, region(2) as third:
         for result in first.result(), second.result(), third.result():
-            assert result.success and result.nit < 1000
+            assert result.success and result.nit < 1000  # a loose empirical limit; it takes about 140
             assert_allclose(result.x, expected.x, rtol=1e-3, atol=1e-4)

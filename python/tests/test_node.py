@@ -28,6 +28,7 @@ def test_nodes_find_the_mean_of_their_targets(dtype):
 
 
 @pytest.mark.parametrize("call", ["close", "disconnect"])
+@pytest.mark.slow
 def test_ctrl_c_ends_the_wait_for_the_last_messages(call):
     connected, frozen, kept = context.Barrier(3), context.Event(), []
 
@@ -82,6 +83,7 @@ def test_a_callback_cannot_disconnect_its_node():
 
 
 @pytest.mark.parametrize("mu", [1e-3, 0])
+@pytest.mark.slow
 def test_acold_solves_an_ill_conditioned_problem_in_an_own_loop(mu):
     curvature = np.geomspace(1e-3, 1, 8)
 

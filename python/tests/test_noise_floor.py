@@ -24,6 +24,9 @@ def operators(matrix, noise, noisy=range(4)):
 
 
 def suggested_tolerance(verdict):
+    """Return the tolerance that a failed run suggests. The empirical limit shows that the run stopped at the noise,
+    long before round 10000, from which any stalled run gives up.
+    """
     assert not verdict.success and verdict.rounds < 2000, verdict
     return float(re.search(r"a tolerance of (\S+) would have been met", str(verdict))[1])
 
@@ -156,7 +159,7 @@ def test_a_start_at_the_optimum_of_one_site_keeps_its_precision(seed, label_nois
     jac, own, pooled = regression(seed, label_noise)
     result = p2popt.minimize(None, own, jac=jac)
     assert_converged(result.verdict, result.x, pooled)
-    assert result.nit < 100
+    assert result.nit < 100  # empirical, about twice the measured count
 
 
 @pytest.mark.parametrize("copies", [1, 3])

@@ -66,7 +66,7 @@ def test_a_warm_start_in_a_flat_valley_is_not_mistaken_for_the_solution(conditio
 def test_a_start_at_the_solution_ends_at_once(offset):
     goal = offset + np.array([0.1, 0.7, 1.3])
     result = p2popt.solve_vi(pulls(goal), goal)
-    assert result.success and result.nit < 40
+    assert result.success and result.nit < 40  # empirical; confirming the start takes about 15 rounds
 
 
 @pytest.mark.parametrize("tol", [0.01, 0.1])
@@ -96,5 +96,6 @@ def test_an_offset_hides_no_contradiction():
     assert not result.success
 
 
+@pytest.mark.slow
 def test_a_sample_of_shifted_problems():
     assert shifted_problems.main(0, 3) == 0

@@ -7,6 +7,7 @@ import pytest
 
 torch = pytest.importorskip("torch")
 
+import test_own_method  # registers two methods written in Python, so that METHODS includes them
 from torch import nn
 from training import network, samples, train
 

@@ -362,6 +362,7 @@ def failing_method(rounds):
     ids=["sim", "inproc", "byzantine", "simulate"],
 )
 def test_an_exception_ends_the_run_and_keeps_its_traceback(call):
+    """Node 2 raises in round 3. No other node may continue to round 4999, the last of the 5000."""
     rounds = []
     with pytest.raises(LookupError, match="my mistake") as caught:
         call(failing_method(rounds))

@@ -35,6 +35,7 @@ def simulate(**settings):
     "loop, method",
     [*itertools.product(["gradients", "updates"], ["local-sgd", "scaffold"]), ("reported steps", "local-sgd")],
 )
+@pytest.mark.slow
 def test_the_fast_nodes_do_not_pull_the_result(loop, method):
     rate, distance = (0.005, 0.1 * PULL) if method == "local-sgd" else (0.02, 1e-3 * PULL)
     simulation = simulate(method=method + f":step={rate}" * (loop == "gradients"), rounds=120)

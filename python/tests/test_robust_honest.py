@@ -56,6 +56,7 @@ RUNS = {
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
 @pytest.mark.parametrize("limit", [{}, {"rounds": 150}], ids=["automatic limit", "150 rounds"])
 @pytest.mark.parametrize("kind", RUNS)
+@pytest.mark.slow
 def test_honest_nodes_accuse_nobody(kind, limit, caplog):
     run, nodes, settings = RUNS[kind]
     with caplog.at_level(logging.WARNING, "p2popt"):

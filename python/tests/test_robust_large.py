@@ -68,6 +68,7 @@ def test_a_push_along_flat_directions_is_repaired():
 
 @pytest.mark.parametrize("scale", [1, 1e-8])
 def test_an_easy_problem_skips_the_hessians(scale):
+    """The default may cost only a small multiple of a run without Hessians. The factor 2.5 is empirical."""
     problem = Regression(200)
     usual, plain = (problem.minimize(scale=scale, second_order=choice) for choice in ("auto", "no"))
     assert usual.success and problem.error(usual.x) < 0.01

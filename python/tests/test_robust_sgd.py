@@ -35,6 +35,7 @@ def held_out_loss(dtype):
 
 
 @pytest.mark.parametrize("dtype", ["f64", "f32"])
+@pytest.mark.slow
 def test_a_constant_attacker_does_not_ruin_a_network(dtype):
     """The loss is about 0.54 without an attacker, and 1.39 for uniform guessing."""
     assert held_out_loss(dtype) < 0.8

@@ -86,6 +86,7 @@ def test_a_table_agrees_with_an_ordinary_run(problem, batch):
         (9, 2, "logistic", {"second_order": "no"}, "no-hessians", "needs Hessians"),
     ],
 )
+@pytest.mark.slow
 def test_a_run_without_a_certificate_says_why(nodes, features, problem, settings, proof, reason):
     X = np.random.default_rng(0).normal(size=(300, features))
     verdict = p2popt.solve(X, 1.0 * (X.sum(1) > X[::-1, 0]), problem, nodes, rounds=3, **TORUS, **settings).verdict

@@ -129,6 +129,7 @@ def test_a_user_model_worse_than_a_constant_causes_a_warning():
 
 
 @pytest.mark.filterwarnings("error")
+@pytest.mark.slow
 def test_an_all_zero_column_under_a_penalty_is_not_steep():
     rng, penalty = np.random.default_rng(1), 1e-2
     rows = rng.normal(size=(4, 500, 6)) * [1, 1, 1, 1, 1, 0]
@@ -171,6 +172,7 @@ def test_a_travelling_entry_is_found_at_any_place(slow):
     assert result.verdict.still_moves and not result.success
 
 
+@pytest.mark.slow
 def test_a_network_on_16_sorted_sites():
     """Fashion in 7 x 7 pixels. Adam on the pooled rows reaches 83.7 %."""
     pytest.importorskip("pandas")
@@ -258,6 +260,7 @@ def test_the_prox_of_the_method_is_part_of_the_loss(start, method, has_risen):
 
 @pytest.mark.parametrize("nodes", [1, 4])
 @pytest.mark.parametrize("start, callback, is_steep", [(1, None, False), (8, stop, True)])
+@pytest.mark.slow
 def test_rare_features_under_a_penalty_are_not_steep(nodes, start, callback, is_steep):
     """A ridge regression on 1000 indicators starts at its optimum, or at a multiple where it is stopped."""
     rng, penalty = np.random.default_rng(1), 0.01

@@ -166,6 +166,7 @@ def test_a_restarted_node_ends_with_the_common_model(method):
 
 @pytest.mark.parametrize("end", ["rounds", "leave", "close"])
 @pytest.mark.parametrize("method, topology", [("sgd", "complete"), ("sgd", "star"), ("dgd", "ring"), ("dgd", "path")])
+@pytest.mark.slow
 def test_trainings_in_turn_are_separate_runs(method, topology, end):
     """The slow node changes from run to run. Every second run has other settings and another dimension."""
     rounds = 40 if end == "rounds" else 1000
@@ -316,6 +317,7 @@ def test_a_skipped_straggler_ends_with_the_same_checked_point():
 
 @pytest.mark.parametrize("topology", ["ring", "hypercube"])
 @pytest.mark.parametrize("game", [False, True])
+@pytest.mark.slow
 def test_applications_compute_the_probes_of_a_check_at_the_same_time(game, topology):
     """The links take no time, so the run should last as long as one node's calls, although most of them are probes.
 

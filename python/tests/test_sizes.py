@@ -23,8 +23,12 @@ def convolution(dim, condition, nodes=2):
 
 
 @pytest.mark.parametrize("condition, is_broadcast, calls_max", [(1e7, False, 3500), (1e13, True, 6500)])
+@pytest.mark.slow
 def test_a_hard_problem_gets_a_matrix_above_512_parameters(condition, is_broadcast, calls_max, caplog):
-    """A Newton attempt cannot solve the harder problem, and must soon give way to the broadcast Hessian."""
+    """A Newton attempt cannot solve the harder problem, and must soon give way to the broadcast Hessian.
+
+    The runs take about 2500 and 5000 gradients, and the empirical limits allow about a third more.
+    """
     caplog.set_level("INFO")
     gradients, best = convolution(540, condition)
     result = p2popt.minimize(None, np.zeros(540), jac=gradients, rounds=3000)
@@ -115,6 +119,7 @@ def test_the_bound_includes_the_rounding_of_the_gradient(l2, l1, rows, method):
         (128, "a certified error", {"max_byzantine": 1, "tol": 1e-30, "set": "box:lo=-100,hi=100"}),
     ],
 )
+@pytest.mark.slow
 def test_a_run_that_fails_above_a_limit_names_it(limit, feature, settings, excess, caplog):
     (gradients, best), start = convolution(limit + excess, 1e4, 4), np.zeros(limit + excess)
     losses = [lambda x, g=g: (x - best) @ g(x) / 2 for g in gradients]
@@ -124,6 +129,7 @@ def test_a_run_that_fails_above_a_limit_names_it(limit, feature, settings, exces
 
 
 @pytest.mark.parametrize("settings", [{}, {"method": "byz-ef21:step=0.1"}, {"second_order": "no"}])
+@pytest.mark.slow
 def test_a_limit_is_not_blamed_if_a_setting_rules_out_the_feature(settings, caplog):
     gradients, best = convolution(512, 1e4, 4)
     losses = [lambda x, g=g: (x - best) @ g(x) / 2 for g in gradients]

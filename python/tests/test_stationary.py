@@ -77,6 +77,7 @@ def probes():
 
 
 @pytest.mark.parametrize("victim", [0, 2])
+@pytest.mark.slow
 def test_a_node_may_fail_during_the_probes(victim, probes):
     """Node 0 is the root, so another node takes over."""
     simulation = simulate()
@@ -106,6 +107,7 @@ def test_a_run_resumes_from_a_checkpoint_during_the_probes(probes):
         assert verdict.success and excess_loss(w) < 1e-4
 
 
+@pytest.mark.slow
 def test_new_data_during_the_probes_give_no_verdict(probes):
     """The last probe belongs to a test that passes."""
 
@@ -129,6 +131,7 @@ def campaign():
     return runpy.run_path(str(Path(os.environ["SRCDIR"]) / "tests/campaigns/transformed_problems.py"))
 
 
+@pytest.mark.slow
 def test_a_short_step_continues_down_to_the_noise(campaign):
     """A grid of springs in f32. The force along its flat direction emerges only below a negligible residual."""
     assert campaign["judge"](700467)[0] in ("solved", "lost", "unsolved")
@@ -156,6 +159,7 @@ def test_a_failed_attempt_is_followed_by_probes(second_order, caplog):
 # ---- unbounded problems
 
 
+@pytest.mark.slow
 def test_a_failed_attempt_on_a_ray_gives_no_success(campaign):
     """Springs without an anchor in f32. With a dense Hessian, x grows until its noise hides the net force."""
     assert campaign["judge"](700985)[0] == "no solution"
@@ -188,6 +192,7 @@ def linear_in(entry):
     ],
 )
 def test_an_unbounded_problem_is_diagnosed(gradients, dim, settings, growing):
+    """The diagnosis takes about 90 to 950 rounds. The limit separates it from a run that uses all 3000."""
     result = p2popt.minimize(None, np.zeros(dim), jac=gradients, rounds=3000, **settings)
     assert not result.success and result.nit < 2500 and "the problem appears to be unbounded" in result.message
     assert set(result.verdict.growing) <= set(growing) and len(result.verdict.growing) == min(len(growing), 8)

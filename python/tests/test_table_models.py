@@ -84,6 +84,7 @@ def test_other_sets_need_unscaled_columns(command, options):
     ],
 )
 @pytest.mark.parametrize("dtype", ["f32", "f64"])
+@pytest.mark.slow
 def test_separable_data_end_promptly(problem, labels, dtype):
     for seed in range(4):
         with pytest.warns(RuntimeWarning, match="the fit may not exist"):
@@ -137,6 +138,7 @@ def test_the_consent_lists_ordinary_categories(name):
         ("patient# id_patient mrn_no mrn_number patient_id_hash email_addr patient subject_uuid PATNO", 8),
     ],
 )
+@pytest.mark.slow
 def test_identifiers_are_recognised_by_their_words(names, people):
     assert [name for name in names.split() if "identify people" not in dry_run(name, people=people).stderr] == []
 

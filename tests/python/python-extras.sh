@@ -1,3 +1,3 @@
 #!/bin/sh
-# The tests of the Python package that are slow, or need torch, scipy or another large package.
-exec "$SRCDIR/tests/python/python.sh" --extras=only "$@"
+# The tests of the Python package that are slow, or need a large package such as scipy.
+exec "$SRCDIR/tests/python/python.sh" --suite=extras "$@"

@@ -12,4 +12,4 @@ if grep -q __asan_init "$BUILDDIR/.libs/libp2popt.so"; then
 fi
 export P2POPT_LIBRARY="$BUILDDIR/.libs/libp2popt.so" PYTHONPATH="$SRCDIR/python:$BUILDDIR/python:$SRCDIR/tests:$SRCDIR/tests/lib"
 export PYTHONDONTWRITEBYTECODE=1 OPENBLAS_NUM_THREADS=1 OMP_NUM_THREADS=1
-cd "$SRCDIR/python/tests" && exec "$PYTHON" -m pytest -q -p no:cacheprovider -p pytest_tap --tap-fd=3 --extras=no "$@" 3>&1 >&2
+cd "$SRCDIR/python/tests" && exec "$PYTHON" -m pytest -q -p no:cacheprovider -p pytest_tap --tap-fd=3 --suite=quick "$@" 3>&1 >&2

@@ -1,6 +1,6 @@
 # A build that lacks a part runs only these suites. The others need the tool, the sample data, JSON, YAML or LAPACK.
 # Within these suites, such a case has the tag "all-parts".
-reduced_programs = check_aggregate check_api check_base check_transport
+reduced_programs = check_aggregate check_api check_api_runs check_base check_transport
 reduced_scripts =
 if HAVE_JANSSON
 reduced_scripts += tests/golden/golden.sh

@@ -10,8 +10,6 @@ check_api_SOURCES = \
 	%D%/check_one_call.c \
 	%D%/check_app_loop.c \
 	%D%/check_preconditions.c \
-	%D%/check_robust_sizes.c \
-	%D%/check_saving.c \
 	%D%/check_second_run.c \
 	%D%/check_sets.c \
 	%D%/check_signals.c \
@@ -22,6 +20,18 @@ check_api_SOURCES = \
 check_api_CPPFLAGS = $(unit_cppflags)
 check_api_CFLAGS = $(unit_cflags)
 check_api_LDADD = $(unit_ldadd)
+
+check_PROGRAMS += check_api_runs
+TESTS += check_api_runs
+check_api_runs_SOURCES = \
+	%D%/check_api_runs.c \
+	%D%/check_robust_sizes.c \
+	%D%/check_saving.c \
+	%D%/applications.c \
+	%D%/applications.h
+check_api_runs_CPPFLAGS = $(unit_cppflags)
+check_api_runs_CFLAGS = $(unit_cflags)
+check_api_runs_LDADD = $(unit_ldadd)
 
 # tests/docs/examples.sh runs this program.
 EXTRA_DIST += %D%/throwing.cc
