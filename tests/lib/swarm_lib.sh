@@ -42,11 +42,11 @@ plan() { echo "1..$n"; }
 
 # track NAME: store the ID of the latest background process in $pidNAME, and add it to $started.
 track() {
-    : $((pid$1 = $!))
+    export "pid$1=$!" # unlike an assignment, export accepts a computed name
     started="$started $!"
 }
-# pid_of NAME: print $pidNAME. An unknown name prints nothing, because `kill 0` would signal the whole process group.
-pid_of() { [ $((pid$1)) -gt 0 ] && echo $((pid$1)); }
+# pid_of NAME: print $pidNAME.
+pid_of() { printenv "pid$1"; }
 
 # wait_for SECONDS COMMAND...: repeat the command until it succeeds, and fail if the time runs out.
 wait_for() {

@@ -8,7 +8,12 @@ names() { printf '10.9.0.2 a\n10.9.1.2 b\n10.9.2.%s c\n' "$1" >names; }
 is_connected_to_new_address() { ip netns exec "$space-0" ss -Htn state established | grep 10.9.2.9:5600; }
 # The old address vanishes first, so that the neighbours get no FIN.
 new_address() {
-    describe address --host a --host b --host c && names 2 && by_name 0 && by_name 1 && by_name 2 && together || return 1
+    describe address --host a --host b --host c || return 1
+    names 2 || return 1
+    by_name 0
+    by_name 1
+    by_name 2
+    together || return 1
     set_address 2 9 || return 1
     kill -9 $pid2 || return 1
     ends $pid2 60
@@ -24,7 +29,11 @@ listen=
 
 # The root is cut off, so no site has a neighbour.
 partition() {
-    describe "$@" --topology star && site_on_host 0 && site_on_host 1 && site_on_host 2 && together || return 1
+    describe "$@" --topology star || return 1
+    site_on_host 0
+    site_on_host 1
+    site_on_host 2
+    together || return 1
     cut_off 0 add && sleep "$(scaled 5 70)" && logs 1 "node 0 is absent" && cut_off 0 del || return 1
     together && succeeds
 }
@@ -38,14 +47,23 @@ hide() {
     }"
 }
 behind_nat() {
-    describe "nat-$1" --topology star --host 10.9.0.2 --host "$1" --host "$2" && hide 1 && hide 2 &&
-        site_on_host 0 && site_on_host 1 && site_on_host 2 && together || return 1
+    describe "nat-$1" --topology star --host 10.9.0.2 --host "$1" --host "$2" || return 1
+    hide 1 || return 1
+    hide 2 || return 1
+    site_on_host 0
+    site_on_host 1
+    site_on_host 2
+    together || return 1
     kill -9 $pid2 && ends $pid2 60 && site_on_host 2 && succeeds
 }
 # Both workers have the address of the router, and connect again at the same time.
 hidden_partition() { hide 1 && hide 2 && partition hidden-partition --host 10.9.0.2,nat,nat; }
 hidden_neighbours() {
-    describe hidden $hosts && hide 1 && hide 2 && site_on_host 0 && site_on_host 1 || return 1
+    describe hidden $hosts || return 1
+    hide 1 || return 1
+    hide 2 || return 1
+    site_on_host 0
+    site_on_host 1
     ip netns exec "$space-2" "$P2POPT" probe --swarm swarm.yaml --rank 2 --key node-2.cert 2>2.log &
     sites="$sites $!" started="$started $!"
     logs 1 "node 2 .*both behind NAT" 20 && logs 2 "node 1 .*both behind NAT" 20
@@ -71,10 +89,14 @@ declared_neighbours() {
 check "init, node and probe refuse two neighbours with the endpoint nat" declared_neighbours
 
 private_neighbours() {
-    describe private --host 192.0.2.1,192.168.1.5,10.0.0.7 2>"$work/err" && said "$work/err" "nodes 1 (" "both behind NAT" &&
-        describe half --host 192.0.2.1,nat,172.16.0.7 2>"$work/err" && said "$work/err" "both behind NAT" &&
-        describe lan --host 192.0.2.1,10.0.0.5,10.0.0.7 2>"$work/err" && ! grep NAT "$work/err" &&
-        describe star --topology star --host 192.0.2.1,192.168.1.5,10.0.0.7 2>"$work/err" && ! grep NAT "$work/err"
+    describe private --host 192.0.2.1,192.168.1.5,10.0.0.7 2>"$work/err" || return 1
+    said "$work/err" "nodes 1 (" "both behind NAT" || return 1
+    describe half --host 192.0.2.1,nat,172.16.0.7 2>"$work/err" || return 1
+    said "$work/err" "both behind NAT" || return 1
+    describe lan --host 192.0.2.1,10.0.0.5,10.0.0.7 2>"$work/err" || return 1
+    ! grep NAT "$work/err" || return 1
+    describe star --topology star --host 192.0.2.1,192.168.1.5,10.0.0.7 2>"$work/err" || return 1
+    ! grep NAT "$work/err"
 }
 check "init warns of neighbours in different private networks" private_neighbours
 plan

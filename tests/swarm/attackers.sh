@@ -122,9 +122,13 @@ repeats() {
         is "$(grep -c "replaying its broadcasts" torus/1.log)" "$1" warnings
 }
 warns_of_replays() {
-    ! grep "replaying its broadcasts" torus/1.log && repeats 1 &&
-        sed '/^name:/d' torus/swarm.yaml >renamed && echo "name: second" >>renamed && mv renamed torus/swarm.yaml &&
-        repeats 0 && started=$silent
+    ! grep "replaying its broadcasts" torus/1.log || return 1
+    repeats 1 || return 1
+    sed '/^name:/d' torus/swarm.yaml >renamed || return 1
+    echo "name: second" >>renamed || return 1
+    mv renamed torus/swarm.yaml || return 1
+    repeats 0 || return 1
+    started=$silent
 }
 check "a site warns if that run is repeated under its name" warns_of_replays
 

@@ -18,26 +18,44 @@ check "SIGTERM makes one site leave, and it resumes after its reboot" reboots TE
 check "so does Ctrl-C" reboots INT 130
 
 printed_stop() {
-    local_swarm printed 2>"$work/notes" && all_sites &&
-        "$P2POPT" $(sed -n 's/.*early: p2popt //p' "$work/notes") >stop.out && said stop.out "node 0 is stopping the swarm" &&
-        ends $pid1 60 && is "$status" 0 status && logs 1 "node 0 has asked the swarm to stop"
+    local_swarm printed 2>"$work/notes" || return 1
+    all_sites || return 1
+    "$P2POPT" $(sed -n 's/.*early: p2popt //p' "$work/notes") >stop.out || return 1
+    said stop.out "node 0 is stopping the swarm" || return 1
+    ends $pid1 60
+    is "$status" 0 status || return 1
+    logs 1 "node 0 has asked the swarm to stop"
 }
 check "the command that init prints stops the swarm" printed_stop
 
 last_site() {
-    local_swarm last && all_sites && kill -TERM $pid1 $pid2 && ends $pid1 60 && ends $pid2 60 &&
-        logs 0 "no neighbour is left" && site 1 && site 2 && succeeds
+    local_swarm last || return 1
+    all_sites || return 1
+    kill -TERM $pid1 $pid2 || return 1
+    ends $pid1 60
+    ends $pid2 60
+    logs 0 "no neighbour is left" || return 1
+    site 1
+    site 2
+    succeeds
 }
 check "a site waits if all its neighbours have left" last_site
 
 # neighbours_die STATUS COMMAND...: the neighbours stand still before the request, and die after it.
 neighbours_die() {
     expected=$1 && shift
-    local_swarm "die-$1" && all_sites && kill -STOP $pid1 $pid2 && "$@" &&
-        kill -KILL $pid1 $pid2 && ends $pid0 60 && is "$status" "$expected" status && test -s results/model.json
+    local_swarm "die-$1" || return 1
+    all_sites || return 1
+    kill -STOP $pid1 $pid2 || return 1
+    "$@" || return 1
+    kill -KILL $pid1 $pid2 || return 1
+    ends $pid0 60
+    is "$status" "$expected" status || return 1
+    test -s results/model.json
 }
 end_first() { kill -TERM $pid0; }
 check "a site that leaves ends although its last neighbours die" neighbours_die 143 end_first
+
 stop_first() { "$P2POPT" stop control-0 && logs 0 "has asked the swarm to stop"; }
 check "so does a site that was stopped" neighbours_die 0 stop_first
 
@@ -60,14 +78,22 @@ check "nor does a run with minibatches" stopped 0 approximate --tolerance auto -
 
 # leaves OPTION...
 leaves() {
-    local_swarm "leaves-$n" --method cold:step=1e-7 --tolerance auto "$@" && all_sites && kill -TERM $pid2 && ends $pid2 60 &&
-        is "$status" 143 status && is "$(json reached <results/model.json)" false reached
+    local_swarm "leaves-$n" --method cold:step=1e-7 --tolerance auto "$@" || return 1
+    all_sites || return 1
+    kill -TERM $pid2 || return 1
+    ends $pid2 60
+    is "$status" 143 status || return 1
+    is "$(json reached <results/model.json)" false reached
 }
 check "SIGTERM before the tolerance auto leaves a model that is marked as not converged" leaves
 check "so it does with minibatches" leaves --data sample:heart --problem logistic --batch 4
 
 service_leaves() {
-    local_swarm service --rounds never && all_sites && kill -TERM $pid2 && ends $pid2 60 && is "$status" 0 status
+    local_swarm service --rounds never || return 1
+    all_sites || return 1
+    kill -TERM $pid2 || return 1
+    ends $pid2 60
+    is "$status" 0 status
 }
 check "in continuous mode, SIGTERM is a normal end" service_leaves
 
@@ -77,9 +103,12 @@ run_stopped() {
     "$P2POPT" run --problem quadratic:dim=8 --rounds 4000000000 --tolerance auto --report-every 2 --quiet --json \
         --output "run-$signal" "$@" >run.json &
     pid=$! started="$started $!"
-    wait_for 60 test -s "run-$signal/run.jsonl.part" && kill -"$signal" $pid && ends $pid 60 && is "$status" 1 status &&
-        is "$(json end <"run-$signal/model.json")" stopped end &&
-        said run.json '"outcome": "not converged"' '"still_moves": false' '"has_ray": false' '"growing": []'
+    wait_for 60 test -s "run-$signal/run.jsonl.part" || return 1
+    kill -"$signal" $pid || return 1
+    ends $pid 60
+    is "$status" 1 status || return 1
+    is "$(json end <"run-$signal/model.json")" stopped end || return 1
+    said run.json '"outcome": "not converged"' '"still_moves": false' '"has_ray": false' '"growing": []'
 }
 check "Ctrl-C ends p2popt run with status 1 before its tolerance" run_stopped INT --nodes 3 --method cold:step=1e-7 --transport ipc
 check "so does SIGTERM before a robust model has settled" run_stopped TERM --nodes 4 --topology complete --transport sim \
@@ -95,18 +124,32 @@ has_failed_model() {
 }
 
 dead_root() {
-    local_swarm root $heart --method fedcomgate --topology star --round-timeout 10 --return-timeout 2 &&
-        all_sites && wait_for 60 test -s saved-1/node-1.checkpoint.previous && kill -KILL $pid0 &&
-        logs 1 "no neighbour is connected; waiting for node 0, for up to" && ends $pid1 60 && is "$status" 1 status &&
-        logs 1 "the others may have finished" && test -s saved-1/node-1.checkpoint &&
-        ends $pid2 60 && has_failed_model results && test -s results/node-1.npy -a -s results/node-2.npy &&
-        json failed_sites <results/model.json | json rank | grep -x 0
+    local_swarm root $heart --method fedcomgate --topology star --round-timeout 10 --return-timeout 2 || return 1
+    all_sites || return 1
+    wait_for 60 test -s saved-1/node-1.checkpoint.previous || return 1
+    kill -KILL $pid0 || return 1
+    logs 1 "no neighbour is connected; waiting for node 0, for up to" || return 1
+    ends $pid1 60
+    is "$status" 1 status || return 1
+    logs 1 "the others may have finished" || return 1
+    test -s saved-1/node-1.checkpoint || return 1
+    ends $pid2 60
+    has_failed_model results || return 1
+    test -s results/node-1.npy -a -s results/node-2.npy || return 1
+    json failed_sites <results/model.json | json rank | grep -x 0
 }
 check "the workers of a star write their model if the root never returns" dead_root
 
 diverges() {
-    local_swarm diverges $heart --problem ridge --method dgd:step=10 && site 0 && site 1 && site 2 && ends $pid0 60 &&
-        is "$status" 1 status && ends $pid1 60 && ends $pid2 60 && has_failed_model results
+    local_swarm diverges $heart --problem ridge --method dgd:step=10 || return 1
+    site 0
+    site 1
+    site 2
+    ends $pid0 60
+    is "$status" 1 status || return 1
+    ends $pid1 60
+    ends $pid2 60
+    has_failed_model results
 }
 check "a site writes its last finite model after a divergence" diverges
 

@@ -37,11 +37,13 @@ check "stop names the node that it does not reach" said stop.out "control-0: the
 check "a node three edges away names the site, and exits with 1" names 0 $pid0 1 "from round"
 check "--allow-missing changes only the status" names 1 $pid1 0 "from round"
 check "the JSON object names the site" in_json
+
 in_model() {
     is "$(json sites <site0/model.json | json contributed | xargs)" "true true true false" contributed &&
         is "$(json failed_sites <site0/model.json | json rank)" 3 "failed rank"
 }
 check "the model file names the site" in_model
+
 # warnings COUNT FOLDER...: how often predict mentions failed sites for each model.
 warnings() {
     wanted=$1
@@ -71,6 +73,7 @@ simulated() {
     is $? 0 status && tail -n 1 run.out | grep '^failed sites: node '
 }
 check "p2popt run names the sites that have returned, and exits with 0" simulated
+
 # leaf_is_lost STATUS OPTION...
 leaf_is_lost() {
     wanted=$1
@@ -126,12 +129,18 @@ for rank in 0 1 2 3 4 6 7; do node $rank; done
 node 5 --json
 wait_for 60 grep '^round' 3.err && kill -KILL $pid3 || exit 99
 unconfirmed_line() {
-    wait_for 60 grep 'node 3 was missing' 0.err && kill -TERM $pid0 && ends $pid0 60 && is "$status" 143 status &&
-        said 0.out "missing sites (unconfirmed): node 3 at "
+    wait_for 60 grep 'node 3 was missing' 0.err || return 1
+    kill -TERM $pid0 || return 1
+    ends $pid0 60
+    is "$status" 143 status || return 1
+    said 0.out "missing sites (unconfirmed): node 3 at "
 }
 unconfirmed_json() {
-    wait_for 60 grep 'node 3 was missing' 5.err && kill -TERM $pid5 && ends $pid5 60 &&
-        json unconfirmed_sites <5.out | grep -w 3 && json unconfirmed_sites <site5/model.json | grep -w 3
+    wait_for 60 grep 'node 3 was missing' 5.err || return 1
+    kill -TERM $pid5 || return 1
+    ends $pid5 60
+    json unconfirmed_sites <5.out | grep -w 3 || return 1
+    json unconfirmed_sites <site5/model.json | grep -w 3
 }
 check "a distant node of a sparse robust swarm names the site as unconfirmed" unconfirmed_line
 check "the JSON object and the model file name the unconfirmed site" unconfirmed_json

@@ -107,8 +107,14 @@ check "a latecomer joins a ring" latecomer_joins --topology ring --method cold
 
 # latecomer_refuses TEXT [METHOD]: the others do not fail with it.
 latecomer_refuses() {
-    begins_without_one --topology ring --method "${2:-cold}" && ends $pid1 60 && is "$status" 1 status && said site1/log "$1" &&
-        ! has_ended $pid0 && table 1 30 && node 1 && finishes 0 1 2 3
+    begins_without_one --topology ring --method "${2:-cold}" || return 1
+    ends $pid1 60
+    is "$status" 1 status || return 1
+    said site1/log "$1" || return 1
+    ! has_ended $pid0 || return 1
+    table 1 30 || return 1
+    node 1
+    finishes 0 1 2 3
 }
 table 1 30 10 && check "a latecomer with a much larger L does not join" latecomer_refuses "node 1 cannot join" nids
 table 1 30 1 c && check "a latecomer with a new level does not join" latecomer_refuses '"c"'

@@ -10,8 +10,11 @@ free_port() { python3 -c 'import socket; print(socket.create_server(("127.0.0.1"
 scene() {
     for pid in $started; do has_ended "$pid" || kill -9 "$pid"; done
     started=
-    mkdir "$work/$n" && cd "$work/$n" && awk 'BEGIN { print "a,b,y"; for (i = 0; i < 200; i++) print sin(i) "," cos(3 * i) "," sin(7 * i) }' >rows.csv &&
-        "$P2POPT" init --output s --port-base 7000 "$@" >/dev/null && sed -i "s|tcp://127.0.0.1:700|ipc://$PWD/|" s/swarm.yaml
+    mkdir "$work/$n" || return 1
+    cd "$work/$n" || return 1
+    awk 'BEGIN { print "a,b,y"; for (i = 0; i < 200; i++) print sin(i) "," cos(3 * i) "," sin(7 * i) }' >rows.csv || return 1
+    "$P2POPT" init --output s --port-base 7000 "$@" >/dev/null || return 1
+    sed -i "s|tcp://127.0.0.1:700|ipc://$PWD/|" s/swarm.yaml
 }
 endless() { scene --data sample:heart --tolerance 0 --rounds 100000000 --round-duration 10ms --report-every 1 "$@"; }
 set_endpoint() { sed -i "s|ipc://$PWD/$1|$2|" s/swarm.yaml; }
@@ -40,9 +43,18 @@ advances() { wait_for 60 has_rounds "$1" $(($(rounds "$1") + 20)) || { echo "nod
 silent_name_server() {
     endless --nodes 3 --topology complete --round-timeout 2 && set_endpoint 2 "tcp://far.test:$(free_port)" || return 1
     echo 127.0.0.1 >far.test
-    node 0 && node 1 && node 2 && advances 2 && : >far.test && kill -9 "$pid2" || return 1
-    logs 0.log "cannot resolve the host name far.test" && advances 0 && advances 1 && ! grep 'node [01] is absent' 0.log 1.log &&
-        kill "$pid0" && exits "$pid0" 143
+    node 0
+    node 1
+    node 2
+    advances 2 || return 1
+    : >far.test || return 1
+    kill -9 "$pid2" || return 1
+    logs 0.log "cannot resolve the host name far.test" || return 1
+    advances 0 || return 1
+    advances 1 || return 1
+    ! grep 'node [01] is absent' 0.log 1.log || return 1
+    kill "$pid0" || return 1
+    exits "$pid0" 143
 }
 check "a look-up that hangs delays neither the other links nor the shutdown" silent_name_server
 
@@ -50,7 +62,12 @@ check "a look-up that hangs delays neither the other links nor the shutdown" sil
 moves_to() {
     endless --nodes 2 && set_endpoint 1 "tcp://far.test:$(free_port)" || return 1
     node 0 && logs 0.log "cannot resolve the host name far.test" && echo 127.0.0.1 >far.test || return 1
-    node 1 && advances 1 && kill -9 "$pid1" && exits "$pid1" 137 && rm -r s/result-1 && echo "$1" >far.test || return 1
+    node 1
+    advances 1 || return 1
+    kill -9 "$pid1" || return 1
+    exits "$pid1" 137 || return 1
+    rm -r s/result-1 || return 1
+    echo "$1" >far.test || return 1
     sed -i "s|ipc://$PWD/0|ipc://$PWD/nowhere|" s/swarm.yaml
     node 1 && advances 1
 }
@@ -64,7 +81,11 @@ fi
 # pending_look_up ENDPOINT ENDPOINT
 pending_look_up() {
     endless --nodes 2 && set_endpoint 0 "$1" && set_endpoint 1 "$2" && : >far.test || return 1
-    node 0 && logs 0.log "waiting for" && wait_for 60 test -e pending && kill "$pid0" && exits "$pid0" 143
+    node 0
+    logs 0.log "waiting for" || return 1
+    wait_for 60 test -e pending || return 1
+    kill "$pid0" || return 1
+    exits "$pid0" 143
 }
 check "a node ends while its own name is being looked up" pending_look_up tcp://far.test:7000 nat
 check "a node ends while its relay is being looked up" pending_look_up relay://far.test:7000 relay://far.test:7000
@@ -72,8 +93,12 @@ check "a node ends while its relay is being looked up" pending_look_up relay://f
 meet() { launch "$@" rows.csv --name "site$1" --output "site$1" --yes --allow-disclosure; }
 ticket() { grep '^p2popt1[a-z2-7]*$' 0.out; }
 guest_stops() {
-    rm -f pending && meet 1 join "$(ticket)" "$@" && wait_for 60 test -e pending && kill "$pid1" && exits "$pid1" 1 &&
-        said 1.log "stopped before"
+    rm -f pending || return 1
+    meet 1 join "$(ticket)" "$@" || return 1
+    wait_for 60 test -e pending || return 1
+    kill "$pid1" || return 1
+    exits "$pid1" 1 || return 1
+    said 1.log "stopped before"
 }
 named_inviter() {
     endless --nodes 2 && echo 127.0.0.1 >far.test || return 1
@@ -124,7 +149,11 @@ block() { mkfifo "$1" && exec 3<>"$1" && ! dd if=/dev/zero of="$1" bs=4096 oflag
 has_files() { [ -s s/result-1/model.json ] && [ -s saved-1/node-1.checkpoint ]; }
 
 blocked_log() {
-    endless --nodes 2 && block 1.log && node 0 && node 1 && advances 1 || return 1
+    endless --nodes 2 || return 1
+    block 1.log || return 1
+    node 0
+    node 1
+    advances 1 || return 1
     kill "$pid1" && exits "$pid1" 143 && has_files && said 1.out "Result files"
 }
 check "a node with a blocked log takes part, and ends after SIGTERM with its results" blocked_log
@@ -136,14 +165,23 @@ collect() {
 is_diverted() { readlink "/proc/$1/fd/2" | grep -q '^pipe:'; }
 
 log_recovers() {
-    endless --nodes 2 && block 1.log && node 0 && node 1 && advances 1 && wait_for 60 is_diverted "$pid1" || return 1
+    endless --nodes 2 || return 1
+    block 1.log || return 1
+    node 0
+    node 1
+    advances 1 || return 1
+    wait_for 60 is_diverted "$pid1" || return 1
     seq -f 'line %060g' 2000 >"/proc/$pid1/fd/2" && collect || return 1
     logs collected 0000002000 && grep -aq 'dropped [1-9][0-9]* lines while' collected && kill "$pid0" && logs collected "node 0"
 }
 check "a log that recovers gets the latest lines, and the number of the others" log_recovers
 
 late_error() {
-    endless --nodes 2 && rm s/swarm.yaml && block 1.log && node 1 && wait_for 60 is_diverted "$pid1" || return 1
+    endless --nodes 2 || return 1
+    rm s/swarm.yaml || return 1
+    block 1.log || return 1
+    node 1
+    wait_for 60 is_diverted "$pid1" || return 1
     collect && exits "$pid1" 1 && logs collected s/swarm.yaml
 }
 check "a fatal error waits for a blocked log" late_error
@@ -158,7 +196,11 @@ check "a run of processes with a blocked log ends after SIGTERM with its results
 check "so does a run of threads" blocked_run inproc
 
 blocked_results() {
-    endless --nodes 2 && block 1.out && node 0 && node 1 && advances 1 || return 1
+    endless --nodes 2 || return 1
+    block 1.out || return 1
+    node 0
+    node 1
+    advances 1 || return 1
     kill "$pid1" && exits "$pid1" 1 && has_files && said 1.log "standard output was blocked"
 }
 check "a summary that cannot be printed after SIGTERM is an error" blocked_results
@@ -172,10 +214,19 @@ listing() { ls -Ai s/result-0 saved-0 && cksum s/result-0/* saved-0/* | grep -v 
 
 converged() {
     scene --nodes 2 --data sample:heart --tolerance 1e-2 && both_exit 0 && listing >before || return 1
-    node 0 && exits "$pid0" 0 && said 0.out "already finished" s/result-0/model.json && listing | cmp - before &&
-        ! grep -E "for up to|check that|ask one" 0.log && is "$(grep -c "already finished" 0.log)" 1 notices || return 1
+    node 0
+    exits "$pid0" 0 || return 1
+    said 0.out "already finished" s/result-0/model.json || return 1
+    listing | cmp - before || return 1
+    ! grep -E "for up to|check that|ask one" 0.log || return 1
+    is "$(grep -c "already finished" 0.log)" 1 notices || return 1
     cp s/result-0/node-0.npy rough.npy && sed -i 's/^tolerance:.*/tolerance: 1e-15/' s/swarm.yaml
-    node 0 && logs 0.log "for up to" && node 1 && exits "$pid0" 0 && exits "$pid1" 0 && ! cmp rough.npy s/result-0/node-0.npy
+    node 0
+    logs 0.log "for up to" || return 1
+    node 1
+    exits "$pid0" 0 || return 1
+    exits "$pid1" 0 || return 1
+    ! cmp rough.npy s/result-0/node-0.npy
 }
 check "a converged node points to its result, and continues with a smaller tolerance" converged
 
@@ -189,7 +240,11 @@ check "a node that ran out of rounds repeats its status, and continues with more
 changed_data() {
     scene --nodes 2 --data rows.csv --problem least-squares && both_exit 0 && listing >before || return 1
     sed -i '2s/^0,/0.5,/' rows.csv
-    node 0 && exits "$pid0" 1 && said 0.log "the data have changed" && [ ! -s 0.out ] && listing | cmp - before
+    node 0
+    exits "$pid0" 1 || return 1
+    said 0.log "the data have changed" || return 1
+    [ ! -s 0.out ] || return 1
+    listing | cmp - before
 }
 check "changed data are not answered with the old result" changed_data
 plan

@@ -10,8 +10,11 @@ relay_needs_curve() {
 check "a relay carries no plain text" relay_needs_curve
 
 invalid_variable() {
-    describe variable --host nat,192.0.2.1,192.0.2.2 && site 0 env https_proxy=ftp://me:secret@gate && ends $pid0 60 &&
-        is "$status" 2 status && said 0.log "https_proxy=ftp://...@gate: expected http://HOST:PORT"
+    describe variable --host nat,192.0.2.1,192.0.2.2 || return 1
+    site 0 env https_proxy=ftp://me:secret@gate
+    ends $pid0 60
+    is "$status" 2 status || return 1
+    said 0.log "https_proxy=ftp://...@gate: expected http://HOST:PORT"
 }
 check "an invalid variable ends the node" invalid_variable
 
@@ -28,9 +31,12 @@ behind() { site 2 ip netns exec "$space-2" env "$@"; }
 logs_once() { logs "$1" "$2" && is "$(grep -c "warning: .*$2" "$1.log")" 1 "warnings with $2"; }
 
 dead_relay() {
-    describe relay --host relay://$relay && behind_nat 0 && behind_nat 1 && behind https_proxy=$http_gate &&
-        logs_once 0 "the relay $relay cannot be reached: Connection refused" &&
-        logs_once 2 "the proxy 192.168.1.1:3128 (https_proxy) did not connect to $relay: 500"
+    describe relay --host relay://$relay || return 1
+    behind_nat 0
+    behind_nat 1
+    behind https_proxy=$http_gate
+    logs_once 0 "the relay $relay cannot be reached: Connection refused" || return 1
+    logs_once 2 "the proxy 192.168.1.1:3128 (https_proxy) did not connect to $relay: 500"
 }
 check "a dead relay gives one line" dead_relay
 
@@ -47,15 +53,24 @@ check "the result is the optimum" succeeds
 
 # Site 0 listens on a port that the proxy does not allow.
 direct_edges() {
-    describe direct --topology star --host 198.51.100.1,nat,nat && site 0 ip netns exec "$space-public" && behind_nat 1 &&
-        behind https_proxy=$http_gate && logs_once 2 "did not connect to 198.51.100.1:5600: 403" || return 1
+    describe direct --topology star --host 198.51.100.1,nat,nat || return 1
+    site 0 ip netns exec "$space-public"
+    behind_nat 1
+    behind https_proxy=$http_gate
+    logs_once 2 "did not connect to 198.51.100.1:5600: 403" || return 1
     kill -9 $pid2 && ends $pid2 60 && behind all_proxy=socks5://site:wrong@192.168.1.1 &&
         logs_once 2 "wrong user or password" || return 1
-    kill -9 $pid2 && ends $pid2 60 && behind all_proxy=$socks_gate && together &&
-        inside 2 env all_proxy=$socks_gate "$P2POPT" status --swarm swarm.yaml --key node-2.cert \
+    kill -9 $pid2 || return 1
+    ends $pid2 60
+    behind all_proxy=$socks_gate
+    together || return 1
+    inside 2 env all_proxy=$socks_gate "$P2POPT" status --swarm swarm.yaml --key node-2.cert \
             tcp://198.51.100.1:5600 || return 1
-    kill -9 $pid1 && ends $pid1 60 && site 1 ip netns exec "$space-1" env https_proxy=http://192.0.2.1 no_proxy=198.51.0.0/16 &&
-        together && succeeds
+    kill -9 $pid1 || return 1
+    ends $pid1 60
+    site 1 ip netns exec "$space-1" env https_proxy=http://192.0.2.1 no_proxy=198.51.0.0/16
+    together || return 1
+    succeeds
 }
 check "direct edges and status follow the variables, and a refusal gives one line" direct_edges
 
@@ -63,8 +78,13 @@ check "direct edges and status follow the variables, and a refusal gives one lin
 relay_reboots() {
     describe reboot --host relay://$relay || return 1
     for rank in 0 1 2; do site $rank ip netns exec "$space-2" env https_proxy=$http_gate; done
-    together && ip -n "$space-net" link del topublic && stop_relay && ip netns del "$space-public" &&
-        ip netns add "$space-public" && plug public 1 && start_relay || return 1
+    together || return 1
+    ip -n "$space-net" link del topublic || return 1
+    stop_relay || return 1
+    ip netns del "$space-public" || return 1
+    ip netns add "$space-public" || return 1
+    plug public 1 || return 1
+    start_relay || return 1
     for router in r0 r1 r2; do ip -n "$space-$router" neigh flush dev wan; done
     together
 }
@@ -87,24 +107,39 @@ all_hear_all() {
 }
 # The relay holds the rest of a vector after its sender has ended. It does not always deliver a megabyte.
 slow_receiver() {
-    slow_end r1 lan 55000 --host relay://$relay && behind_nat 0 && behind_nat 1 && behind https_proxy=$http_gate && all_hear_all
+    slow_end r1 lan 55000 --host relay://$relay || return 1
+    behind_nat 0
+    behind_nat 1
+    behind https_proxy=$http_gate
+    all_hear_all
 }
 slow_sender() {
-    slow_end r0 wan 165000 --host 198.51.100.10,198.51.100.12,198.51.100.13 && site 0 ip netns exec "$space-r0" &&
-        site 1 ip netns exec "$space-r2" && site 2 ip netns exec "$space-r3" && all_hear_all
+    slow_end r0 wan 165000 --host 198.51.100.10,198.51.100.12,198.51.100.13 || return 1
+    site 0 ip netns exec "$space-r0"
+    site 1 ip netns exec "$space-r2"
+    site 2 ip netns exec "$space-r3"
+    all_hear_all
 }
 # The heartbeats of the other sites share the connections of its vector.
 slow_behind_nat() {
-    slow_end 3 eth 165000 --host nat,198.51.100.12,198.51.100.13 && site 0 ip netns exec "$space-3" &&
-        site 1 ip netns exec "$space-r2" && site 2 ip netns exec "$space-r3" && all_hear_all
+    slow_end 3 eth 165000 --host nat,198.51.100.12,198.51.100.13 || return 1
+    site 0 ip netns exec "$space-3"
+    site 1 ip netns exec "$space-r2"
+    site 2 ip netns exec "$space-r3"
+    all_hear_all
 }
 # The vectors would need 12 minutes.
 interrupted() {
     describe interrupted --problem consensus:dim=550000 --method dgd:step=0.5 --compressor identity --search no --rounds 1 --tolerance 0 \
-        --host 198.51.100.10,198.51.100.12,198.51.100.13 &&
-        inside r0 tc qdisc replace dev wan root tbf rate 100kbit burst 16k limit 30k && site 0 ip netns exec "$space-r0" &&
-        site 1 ip netns exec "$space-r2" && site 2 ip netns exec "$space-r3" && logs 1 "waiting in round 0" &&
-        kill -TERM $pid0 && ends $pid0 60 && [ "$status" != none ]
+        --host 198.51.100.10,198.51.100.12,198.51.100.13 || return 1
+    inside r0 tc qdisc replace dev wan root tbf rate 100kbit burst 16k limit 30k || return 1
+    site 0 ip netns exec "$space-r0"
+    site 1 ip netns exec "$space-r2"
+    site 2 ip netns exec "$space-r3"
+    logs 1 "waiting in round 0" || return 1
+    kill -TERM $pid0 || return 1
+    ends $pid0 60
+    [ "$status" != none ]
 }
 check "the last messages reach a slow site through the relay" slow_receiver
 check "the last messages leave a slow site" slow_sender

@@ -50,23 +50,37 @@ table 1 >a.csv && table 2 'if (j % 20 == 0) bmi = "unknown"' >b.csv && table 3 >
 # ---- a site describes its own file
 
 any_founder() {
-    found a.csv && mv s/swarm.yaml first.yaml && found b.csv &&
-        is "$(grep '^data' s/swarm.yaml | sed s/b.csv/a.csv/)" "$(grep '^data' first.yaml)" "the key data" &&
-        table 3 'if (j == 7) bmi = "k.A."' >german.csv &&
-        found a.csv && node north a.csv && node west b.csv && node east german.csv && all_succeed && estimate bmi 330 &&
-        said west.err '"unknown" appears among numbers' && cmp north/result-north/model.json west/result-west/model.json
+    found a.csv || return 1
+    mv s/swarm.yaml first.yaml || return 1
+    found b.csv || return 1
+    is "$(grep '^data' s/swarm.yaml | sed s/b.csv/a.csv/)" "$(grep '^data' first.yaml)" "the key data" || return 1
+    table 3 'if (j == 7) bmi = "k.A."' >german.csv || return 1
+    found a.csv || return 1
+    node north a.csv
+    node west b.csv
+    node east german.csv
+    all_succeed || return 1
+    estimate bmi 330 || return 1
+    said west.err '"unknown" appears among numbers' || return 1
+    cmp north/result-north/model.json west/result-west/model.json
 }
 check "a site recognises its words for missing values, whoever has run init" any_founder
 check "the names of a graph file are those of the sites" said init.out node-west.cert_secret "# east, "
 check "the logs show them" said west.err "node 1 (west)"
+
 predicts() { head -21 b.csv | sed 2,20d >one.csv && "$P2POPT" predict --model north/result-north one.csv; }
 check "a prediction recognises such words too" predicts
 
 own_options() {
-    table 2 'if (j % 20 == 0) bmi = "refused"' | sed '1s/$/,größe/; 1!s/$/,1/; s/,/;/g' | iconv -f utf-8 -t utf-16 >b.txt &&
-        found csv:na=x,delimiter=comma:a.csv && ! grep 'na=x\|delimiter' s/swarm.yaml &&
-        node north && node west b.txt --na refused --encoding utf-16 --delimiter semicolon && node east c.csv &&
-        all_succeed && estimate bmi 330 && said west.err 'so they are ignored: "größe"'
+    table 2 'if (j % 20 == 0) bmi = "refused"' | sed '1s/$/,größe/; 1!s/$/,1/; s/,/;/g' | iconv -f utf-8 -t utf-16 >b.txt || return 1
+    found csv:na=x,delimiter=comma:a.csv || return 1
+    ! grep 'na=x\|delimiter' s/swarm.yaml || return 1
+    node north
+    node west b.txt --na refused --encoding utf-16 --delimiter semicolon
+    node east c.csv
+    all_succeed || return 1
+    estimate bmi 330 || return 1
+    said west.err 'so they are ignored: "größe"'
 }
 check "a site has its own options, and its further column is ignored" own_options
 
@@ -74,8 +88,11 @@ check "a site has its own options, and its further column is ignored" own_option
 
 # refused FILE CAUSE TEXT...: the other sites log the cause, and only west has the texts.
 refused() {
-    node west "$1" && exits west 2 && wait_for 60 said east.err "node 1 (west) has withdrawn until it is restarted: $2" &&
-        shift 2 && said west.err "$@"
+    node west "$1"
+    exits west 2 || return 1
+    wait_for 60 said east.err "node 1 (west) has withdrawn until it is restarted: $2" || return 1
+    shift 2 || return 1
+    said west.err "$@"
 }
 found a.csv && node north a.csv && node east c.csv
 table 2 'if (j == 7 || j == 90) sex = "femal"' >rare.csv
@@ -89,18 +106,25 @@ table 2 'if (j == 9) age = "secret"' >word.csv
 check "the advice for a word is an option of node" refused word.csv "$unfit: age" "row 9" "--na=WORD"
 printf '%% A comment\n@RELATION costs\n' >arff.csv
 check "another format is named" refused arff.csv "its data set cannot be read" "the format is ARFF"
+
 status_has_names() { "$P2POPT" status --swarm north/swarm.yaml "$(awk '/ipc:/ { print $NF; exit }' north/swarm.yaml | tr -d '"')" >out &&
     said out "0 (north)" "1 (west)"; }
 check "status finds the only key, and shows the names" status_has_names
+
 repaired() { node west b.csv && all_succeed && estimate age 250 && ! grep 'femal"\|secret\|B MI' north.err east.err; }
 check "the others have waited, and have learnt no cell" repaired
 
 dry_run() { "$P2POPT" node --swarm west/swarm.yaml --dry-run "$@" >out 2>err; }
 other_class() {
-    table 1 'cost = cost > 20000 ? "yes" : "no"' >yes.csv && found yes.csv && sed '5s/[a-z]*$/Yes/' yes.csv >typo.csv &&
-        dry_run yes.csv && ! dry_run typo.csv && said err '"Yes" in row 4'
+    table 1 'cost = cost > 20000 ? "yes" : "no"' >yes.csv || return 1
+    found yes.csv || return 1
+    sed '5s/[a-z]*$/Yes/' yes.csv >typo.csv || return 1
+    dry_run yes.csv || return 1
+    ! dry_run typo.csv || return 1
+    said err '"Yes" in row 4'
 }
 check "a third class is found before the start" other_class
+
 classifier() { found yes.csv --problem "$1" && dry_run yes.csv && ! dry_run typo.csv && said err '"Yes" in row 4'; }
 check "also by svm" classifier svm
 check "and by softmax with a given number of classes" classifier softmax:classes=2
@@ -114,11 +138,17 @@ long_form() {
 }
 long_form csv:label=last,na=x,scale=standard:a.csv && node north && node east c.csv
 check "with the long form too, a bad table stops only its site" refused name.csv "$unfit: bmi"
+
 other_order() {
-    awk -F, '{ print $4 "," $3 "," $2 "," $1 "," (NR == 1 ? "ward" : NR % 3) }' c.csv >order.csv && node west order.csv &&
-        all_succeed && estimate bmi 330 && said west.err 'ignored: "ward"' && ! grep na=x s/swarm.yaml
+    awk -F, '{ print $4 "," $3 "," $2 "," $1 "," (NR == 1 ? "ward" : NR % 3) }' c.csv >order.csv || return 1
+    node west order.csv
+    all_succeed || return 1
+    estimate bmi 330 || return 1
+    said west.err 'ignored: "ward"' || return 1
+    ! grep na=x s/swarm.yaml
 }
 check "its label keeps its name, and its options for reading stay at their site" other_order
+
 no_table() { long_form csv:delimiter=tab:far.csv && said init.err "the columns are not known" && ! grep delimiter s/swarm.yaml; }
 check "init says so if it has no table" no_table
 
@@ -145,9 +175,15 @@ check "of -200 in a wide column" warned 'bmi = j % 50 ? 10 * j : -200' -200
 check "but not of the zeros of a sparse column" silent 'bmi = j % 9 ? 0 : 1000 + j'
 check "nor of a long tail" silent 'bmi = int(10000 / (int(j / 3) + 1))'
 check "nor of -1 among small integers" silent 'bmi = j % 5 - 1'
+
 in_run() {
-    table 2 'if (j % 50 == 0) bmi = -99' >t.csv && node north a.csv && node west t.csv && node east c.csv && all_succeed &&
-        said west.err 'warning: column "bmi": 4 cells contain -99' && ! grep -e 'contain -99' north.err east.err west/result-west/*.json*
+    table 2 'if (j % 50 == 0) bmi = -99' >t.csv || return 1
+    node north a.csv
+    node west t.csv
+    node east c.csv
+    all_succeed || return 1
+    said west.err 'warning: column "bmi": 4 cells contain -99' || return 1
+    ! grep -e 'contain -99' north.err east.err west/result-west/*.json*
 }
 check "the warning stays at its site" in_run
 
@@ -165,24 +201,39 @@ collinear() {
     for i in 1 2 3; do
         table $i | awk -F, '{ print $0 "," (NR == 1 ? "sum,title,one" : $1 + $2 "," ($3 == "male" ? "Mr" : "Ms") ",1") }' >$i.csv
     done
-    found 1.csv && node north 1.csv && node west 2.csv && node east 3.csv && all_succeed &&
-        no_estimate east/result-east sum title=Ms one && estimate age 250 && estimate bmi 330 &&
-        said north.out "these terms have no estimate" && cmp north/result-north/model.json east/result-east/model.json &&
-        cmp north/result-north/model.json west/result-west/model.json
+    found 1.csv || return 1
+    node north 1.csv
+    node west 2.csv
+    node east 3.csv
+    all_succeed || return 1
+    no_estimate east/result-east sum title=Ms one || return 1
+    estimate age 250 || return 1
+    estimate bmi 330 || return 1
+    said north.out "these terms have no estimate" || return 1
+    cmp north/result-north/model.json east/result-east/model.json || return 1
+    cmp north/result-north/model.json west/result-west/model.json
 }
 check "a sum, a level that follows from another column, and a constant get no estimate" collinear
+
 one_machine() {
     "$P2POPT" run 1.csv --label cost --nodes 2 --transport sim -o one && no_estimate one sum title=Ms && estimate bmi 330 one
 }
 check "also in a run on one machine" one_machine
+
 nearly() {
     for i in 1 2 3; do
         table $i | awk -F, '{ printf "%s,%s\n", $0, NR == 1 ? "mix" : sprintf("%.6f", $1 / 3 + $2 / 7) }' >n$i.csv
     done
-    found n1.csv && node north n1.csv && node west n2.csv && node east n3.csv && all_succeed &&
-        cmp north/result-north/model.json east/result-east/model.json && cmp north/result-north/model.json west/result-west/model.json
+    found n1.csv || return 1
+    node north n1.csv
+    node west n2.csv
+    node east n3.csv
+    all_succeed || return 1
+    cmp north/result-north/model.json east/result-east/model.json || return 1
+    cmp north/result-north/model.json west/result-west/model.json
 }
 check "the sites of a nearly collinear table write the same model" nearly
+
 # The cost depends on the duration of a job, which is a millionth of the range of its start and end.
 short_jobs() {
     for i in 1 2 3; do
@@ -192,16 +243,24 @@ short_jobs() {
     "$P2POPT" run j1.csv --label cost --transport sim -o jobs && estimate end 250 jobs
 }
 check "a nearly collinear term stays if the fit needs it" short_jobs
+
 jobs_at_sites() {
     for i in 1 2 3; do
         awk -F, '{ print $0 "," (NR == 1 ? "twice" : 2 * $3) }' j$i.csv >k$i.csv
     done
-    found k1.csv && node north k1.csv && node west k2.csv && node east k3.csv && all_succeed &&
-        estimate end 250 && no_estimate east/result-east twice
+    found k1.csv || return 1
+    node north k1.csv
+    node west k2.csv
+    node east k3.csv
+    all_succeed || return 1
+    estimate end 250 || return 1
+    no_estimate east/result-east twice
 }
 check "also at sites, which know only the Hessian" jobs_at_sites
+
 solved() { "$P2POPT" solve 1.csv --label cost --output solved.json && said solved.json "these terms have no estimate"; }
 check "solve finds collinear columns" solved
+
 wide() {
     awk 'BEGIN { for (j = 0; j <= 600; j++) {
         line = j ? j % 17 : "cost"

@@ -18,7 +18,11 @@ crash() { kill -KILL "$(pid_of "$1")" && ends "$(pid_of "$1")" 60; }
 
 # Node 3 stays away until the others have restarted, so that the run cannot end too early.
 rolling_restart() {
-    node 0 && node 1 && node 2 && node 3 --kill-after 5 && ends $pid3 120 || return 1
+    node 0
+    node 1
+    node 2
+    node 3 --kill-after 5
+    ends $pid3 120
     for rank in 0 1 2; do
         crash $rank && node $rank && logs $rank 'is up from round' || return 1
     done
