@@ -67,13 +67,13 @@ static void
 geomed_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 {
     const geomed_param *p = rows->param;
-    double lost = rows->type == P2P_F32 ? 1e-2 : 1e-4;
+    double cancellation_limit = rows->type == P2P_F32 ? 1e-2 : 1e-4;
 
     for (size_t i = 0; i < rows->count; i++)
         s->number[i] = s->pair[i * rows->count + i];
     weigh(rows->count, p->nu, s->number, s->coefficient);
     for (int64_t k = 1; k < p->iters; k++) {
-        if (!distances_from_products(rows->count, s->pair, s->coefficient, lost, s->number))
+        if (!distances_from_products(rows->count, s->pair, s->coefficient, cancellation_limit, s->number))
             p2pi_columns_spread(rows, s->coefficient, s->number);
         weigh(rows->count, p->nu, s->number, s->coefficient);
     }

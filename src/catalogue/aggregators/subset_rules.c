@@ -46,7 +46,7 @@ typedef struct {
 } subset_search;
 
 static void
-keep(subset_search *s, double measure)
+record_best_subset(subset_search *s, double measure)
 {
     s->least = measure;
     memset(s->best, 0, s->rows * sizeof *s->best);
@@ -54,11 +54,15 @@ keep(subset_search *s, double measure)
         s->best[s->choice[k]] = 1;
 }
 
+/*
+ * Tries every completion of the `taken` vectors chosen so far with vectors from `next` onwards. `measure` is the
+ * objective of the partial subset.
+ */
 static void
-extend(subset_search *s, size_t taken, size_t next, double measure)
+extend_subset(subset_search *s, size_t taken, size_t next, double measure)
 {
     if (taken == s->size) {
-        keep(s, measure);
+        record_best_subset(s, measure);
         return;
     }
     for (size_t i = next; i + s->size - taken <= s->rows; i++) {
@@ -66,11 +70,12 @@ extend(subset_search *s, size_t taken, size_t next, double measure)
 
         if (grown < s->least) {
             s->choice[taken] = i;
-            extend(s, taken + 1, i + 1, grown);
+            extend_subset(s, taken + 1, i + 1, grown);
         }
     }
 }
 
+/* Averages the subset that minimises the objective `grow`, or the first m - f vectors if no objective is finite. */
 static void
 mean_of_tightest(grow *grow, const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
 {
@@ -83,8 +88,8 @@ mean_of_tightest(grow *grow, const p2pi_rule_input *rows, p2pi_scratch *scratch,
 
     for (size_t k = 0; k < s.size; k++)
         s.choice[k] = k;
-    keep(&s, INFINITY);
-    extend(&s, 0, 0, 0);
+    record_best_subset(&s, INFINITY);
+    extend_subset(&s, 0, 0, 0);
     for (size_t i = 0; i < rows->count; i++)
         s.best[i] /= (double)s.size;
     p2pi_shares_blend(rows, s.best, scratch, z);
@@ -102,6 +107,7 @@ mva_apply(const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
     mean_of_tightest(grow_variance, rows, scratch, z);
 }
 
+/* Whether the number of subsets, binomial(rows, attackers), is within the limit. If not, sets the error message. */
 static bool
 few_choices(size_t rows, size_t attackers)
 {

@@ -39,6 +39,7 @@ cholesky(size_t n, double *a)
     return true;
 }
 
+/* Factorises a = R'R in place, and overwrites b with the solution by forward and back substitution. */
 bool
 p2pi_solve_positive(size_t n, double *a, double *b)
 {
@@ -62,7 +63,7 @@ p2pi_solve_positive(size_t n, double *a, double *b)
 enum { SWEEPS_MAX = 40 };
 
 static double
-off_diagonal(size_t n, const double *a)
+off_diagonal_squares(size_t n, const double *a)
 {
     double sum = 0;
 
@@ -72,17 +73,19 @@ off_diagonal(size_t n, const double *a)
     return sum;
 }
 
+/* The Jacobi eigenvalue method: leaves the eigenvalues on the diagonal of a, and the eigenvectors in v. */
 static void
 diagonalise(size_t n, double *a, double *v)
 {
-    double all = 0;
+    const double squared_tolerance = 1e-34;
+    double squared_norm = 0;
 
     for (size_t k = 0; k < n * n; k++)
-        all += a[k] * a[k];
+        squared_norm += a[k] * a[k];
     memset(v, 0, n * n * sizeof *v);
     for (size_t k = 0; k < n; k++)
         v[k * n + k] = 1;
-    for (int sweep = 0; sweep < SWEEPS_MAX && off_diagonal(n, a) > 1e-34 * all; sweep++)
+    for (int sweep = 0; sweep < SWEEPS_MAX && off_diagonal_squares(n, a) > squared_tolerance * squared_norm; sweep++)
         p2pi_jacobi_sweep(n, a, v, 0);
 }
 

@@ -42,6 +42,7 @@ next_signs(p2p_random *r, size_t d, double *row)
     p2p_random_signs(r, 1, d, row);
 }
 
+/* out = A x / sqrt m. The rows of A are drawn one at a time, so that the matrix is never stored. */
 static void
 rademacher_project(p2pi_projection *self, const p2p_env *env, const double *x, double *out)
 {
@@ -56,6 +57,7 @@ rademacher_project(p2pi_projection *self, const p2p_env *env, const double *x, d
     }
 }
 
+/* y = A' in / sqrt m, redrawing the rows of A from the shared random stream. */
 static void
 rademacher_restore(p2pi_projection *self, const p2p_env *env, const double *in, double *y)
 {
@@ -84,6 +86,7 @@ draw_kept(p2pi_projection *self, const p2p_env *env)
     p2pi_subset_draw(&w->subset, &r, self->frame.count, w->kept);
 }
 
+/* out = N/m times the m kept entries of H D x / sqrt N, with x padded by zeros to length N. */
 static void
 srht_project(p2pi_projection *self, const p2p_env *env, const double *x, double *out)
 {
@@ -101,6 +104,7 @@ srht_project(p2pi_projection *self, const p2p_env *env, const double *x, double 
         out[j] = w->row[w->kept[j]] * factor * ((double)n / (double)m);
 }
 
+/* y = the first d entries of D H z / sqrt N, where z holds `in` at the kept positions and 0 elsewhere. */
 static void
 srht_restore(p2pi_projection *self, const p2p_env *env, const double *in, double *y)
 {

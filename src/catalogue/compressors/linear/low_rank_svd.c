@@ -15,6 +15,7 @@ least_side(const p2pi_low_rank *m)
 p2p_status
 p2pi_svd_open(p2pi_svd *self, const p2pi_low_rank *m, p2pi_arena *arena)
 {
+    enum { IWORK_PER_SINGULAR_VALUE = 8 };
     const size_t k = least_side(m);
     const p2p_status st = p2pi_dense_svd_work(m->rows, m->cols, &self->lwork);
 
@@ -25,7 +26,7 @@ p2pi_svd_open(p2pi_svd *self, const p2pi_low_rank *m, p2pi_arena *arena)
     p2pi_arena_scratch(arena, &self->left, m->rows * k, sizeof *self->left);
     p2pi_arena_scratch(arena, &self->left_t, m->rows * k, sizeof *self->left_t);
     p2pi_arena_scratch(arena, &self->right_t, m->cols * k, sizeof *self->right_t);
-    self->iwork = p2pi_arena_array(arena, 8 * k, sizeof *self->iwork);
+    self->iwork = p2pi_arena_array(arena, IWORK_PER_SINGULAR_VALUE * k, sizeof *self->iwork);
     p2pi_arena_scratch(arena, &self->work, (size_t)self->lwork, sizeof *self->work);
     return P2P_OK;
 }

@@ -83,6 +83,7 @@ keep_basis(p2pi_low_rank *self)
     memcpy(g->basis, is_wide(self) ? self->svd.left_t : self->svd.right_t, g->side * g->side * sizeof *g->basis);
 }
 
+/* Stage 0 emits the score <b_j' V, w_j> of every basis column, and stage 1 emits b_j' V for the chosen columns. */
 static void
 emit_greedily(p2pi_low_rank *self, const p2p_env *env, size_t stage, double *out)
 {
@@ -112,6 +113,10 @@ scores_and_factor(const p2pi_low_rank *self, const p2p_env *env, size_t stage)
     return stage == 1 ? self->rank * g->length : 0;
 }
 
+/*
+ * Stage 0 builds one factor from the basis columns with the largest squared mean scores. The mean of stage 1 is the
+ * other factor.
+ */
 static void
 absorb_greedily(p2pi_low_rank *self, const p2p_env *env, size_t stage, const double *mean)
 {
@@ -143,7 +148,7 @@ static const p2pi_low_rank_vt greedily = { .count = scores_and_factor,
                                            .refresh = keep_basis };
 
 static p2p_status
-take_greedy(greedy *g, const p2pi_low_rank *self, p2pi_arena *arena)
+allocate_greedy(greedy *g, const p2pi_low_rank *self, p2pi_arena *arena)
 {
     g->side = is_wide(self) ? self->rows : self->cols;
     g->length = is_wide(self) ? self->cols : self->rows;
@@ -162,7 +167,7 @@ greedylore_open(p2pi_codec *c, p2pi_arena *arena)
     greedy *g = c->work;
     p2pi_low_rank *self = p2pi_low_rank_open(c, arena, &greedily);
 
-    P2P_TRY(take_greedy(g, self, arena));
+    P2P_TRY(allocate_greedy(g, self, arena));
     self->tau = (size_t)o->tau;
     self->start = (size_t)o->start;
     self->drops = o->drops != 0;

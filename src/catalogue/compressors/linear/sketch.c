@@ -77,6 +77,7 @@ build(p2pi_projection *self, const p2p_env *env)
     w->built = true;
 }
 
+/* Adds every entry of x, with its sign, to one cell per row. A hash value is 2 * column + the sign bit. */
 static void
 sketch_project(p2pi_projection *self, const p2p_env *env, const double *x, double *out)
 {
@@ -94,6 +95,7 @@ sketch_project(p2pi_projection *self, const p2p_env *env, const double *x, doubl
     }
 }
 
+/* The estimate of entry i from row j of the sketch. */
 static double
 estimate_in(const sketch *w, size_t d, const double *cells, size_t j, size_t i)
 {
@@ -103,6 +105,7 @@ estimate_in(const sketch *w, size_t d, const double *cells, size_t j, size_t i)
     return sign_of[hash & 1] * cell;
 }
 
+/* Sorts v in place, by an insertion sort without an early exit, and returns its median. */
 static double
 median_of(double *v, size_t n)
 {
@@ -117,7 +120,7 @@ median_of(double *v, size_t n)
 }
 
 static void
-means(const sketch *w, size_t d, const double *cells, double *y)
+mean_estimates(const sketch *w, size_t d, const double *cells, double *y)
 {
     for (size_t i = 0; i < d; i++) {
         double sum = 0;
@@ -148,7 +151,7 @@ sketch_restore(p2pi_projection *self, const p2p_env *env, const double *in, doub
 
     build(self, env);
     if (w->k == 0) {
-        means(w, self->shape.dim, in, y);
+        mean_estimates(w, self->shape.dim, in, y);
         return;
     }
     pick_heavy(w, self->shape.dim, in);
@@ -170,6 +173,7 @@ exact_values(p2pi_projection *self, const p2p_env *env, const double *x, double 
         reals[w->rows * w->cols + j] = x[w->index[j]];
 }
 
+/* Momentum and error accumulation on the sketch: u <- momentum u + cells, a <- a + u, and a replaces the cells. */
 static void
 gather_cells(p2pi_projection *self, double *cells)
 {
@@ -182,6 +186,7 @@ gather_cells(p2pi_projection *self, double *cells)
     }
 }
 
+/* Subtracts the sketch of the decoded vector from the accumulator, which leaves the error for later rounds. */
 static void
 take_off_cells(p2pi_projection *self, const p2p_env *env, const double *restored)
 {

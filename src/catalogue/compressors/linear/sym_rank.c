@@ -67,6 +67,7 @@ sym_rank_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, siz
     return p2pi_reals_frame_write(&self->frame, (p2p_view){ self->reals, self->frame.count, P2P_F64 }, buf, len);
 }
 
+/* Rebuilds sum_k l_k u_k u_k' from a message that holds each eigenvalue l_k followed by its eigenvector u_k. */
 static p2p_status
 sym_rank_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {

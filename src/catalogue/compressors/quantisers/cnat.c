@@ -30,6 +30,7 @@ typedef struct {
 static p2p_status
 cnat_open(p2pi_quantiser *self)
 {
+    const double omega = 0.125, delta = 8.0 / 9.0;
     const cnat_param *o = self->param;
     fields *f = self->work;
 
@@ -37,9 +38,9 @@ cnat_open(p2pi_quantiser *self)
     self->params = self->sent_params = 1;
     self->largest = 2 + 2 * p2pi_top_exponent(self->shape.type);
     if (o->round == ROUND_RANDOM)
-        p2pi_unbiased(&self->constants, 0.125);
+        p2pi_unbiased(&self->constants, omega);
     else
-        p2pi_contractive(&self->constants, 8.0 / 9.0);
+        p2pi_contractive(&self->constants, delta);
     return P2P_OK;
 }
 
@@ -119,6 +120,7 @@ cnat_quantise_bytes(p2pi_quantiser *self, size_t at, p2p_view y, uint8_t *symbol
     p2pi_exponent_bytes(y, dithers_of(self, at, y.dim, dither), self->param_value[0], symbol);
 }
 
+/* Validates the received exponent offset L. Besides 0, there are two symbols for each exponent from L upwards. */
 static bool
 cnat_accept(const p2pi_quantiser *self, uint32_t *largest)
 {

@@ -71,6 +71,7 @@ fosgd_lambda(const p2pi_quantiser *self)
     return o->mode == MODE_ABS ? o->c * self->env->scale : self->scale[0];
 }
 
+/* Computes the flattened vector z = H D y / sqrt N and, in the modes max and rel, the scale lambda. */
 static void
 fosgd_measure(p2pi_quantiser *self, p2p_view y)
 {
@@ -103,6 +104,7 @@ fosgd_quantise(p2pi_quantiser *self, size_t at, p2p_view y, uint32_t *symbol)
         symbol[i] = w->z[at + i] + lambda * (2 * u[i] - 1) < 0;
 }
 
+/* Returns the first k entries of D H (+-lambda) / sqrt N, with the signs given by the symbols. */
 static p2p_view
 fosgd_restore(p2pi_quantiser *self, const uint32_t *symbol, size_t k)
 {

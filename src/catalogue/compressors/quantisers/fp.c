@@ -116,6 +116,7 @@ fp_pack(const p2pi_quantiser *self, p2p_view y, uint8_t *fields)
     return !(self->constants.traits & P2P_RANDOM) && p2pi_halves_store(real_of(self), y, fields);
 }
 
+/* A fast path that decodes 16-bit fields straight into the target. Returns false if it does not apply. */
 static bool
 fp_give(const p2pi_quantiser *self, const p2pi_fields *fields, const p2pi_target *t)
 {

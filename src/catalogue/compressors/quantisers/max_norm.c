@@ -77,6 +77,7 @@ codes_open(p2pi_quantiser *self)
     return P2P_OK;
 }
 
+/* symbol = zigzag(c) * (number of scales) + scale index, where zigzag maps 0, -1, 1, -2, .. to 0, 1, 2, 3, .. */
 static void
 codes_quantise(p2pi_quantiser *self, size_t at, p2p_view y, uint32_t *symbol)
 {
@@ -92,6 +93,7 @@ codes_quantise(p2pi_quantiser *self, size_t at, p2p_view y, uint32_t *symbol)
     }
 }
 
+/* Splits each symbol into its scale index and its zigzag code, and decodes them as a mean over one node. */
 static void
 codes_dequantise(const p2pi_quantiser *self, const uint32_t *symbol, size_t at, p2p_vec y)
 {

@@ -8,6 +8,7 @@
 #include <math.h>
 #include <string.h>
 
+/* For each entry, the index t of the largest level count with (|y_i| / norm) S_t <= S_0. */
 void
 p2pi_max_norm_scales(const p2pi_max_norm *w, double norm, p2p_view y, uint32_t *scale)
 {

@@ -66,6 +66,7 @@ onebit_measure(p2pi_quantiser *self, p2p_view y)
         measure_column(self, y, c, self->scale + 2 * c);
 }
 
+/* Column c decodes to scale[2 c] for a non-negative entry, and to scale[2 c + 1] for a negative one. */
 static void
 onebit_dequantise(const p2pi_quantiser *self, const uint32_t *symbol, size_t at, p2p_vec y)
 {

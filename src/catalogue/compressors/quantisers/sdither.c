@@ -25,11 +25,12 @@ typedef struct {
 static p2p_status
 sdither_open(p2pi_quantiser *self)
 {
+    enum { DEFAULT_DITHER_BITS = 24 };
     const sdither_param *o = self->param;
     /* |x| <= ||x||, a wire format rounds step by less than a hundredth, and rounding goes up by less than 1. */
     double d = (double)self->shape.dim, largest = 1.01 * sqrt(d / o->nu) / 2 + 1;
 
-    if (o->round == ROUND_NEAR && (o->nu > 1 || self->dither != 24))
+    if (o->round == ROUND_NEAR && (o->nu > 1 || self->dither != DEFAULT_DITHER_BITS))
         return p2p_fail(P2P_EINVAL,
                         "compressor \"sdither\": the option dither and values of nu above 1 require round=random");
     if (largest > most_steps)
@@ -85,6 +86,7 @@ least_squares_scale(p2pi_quantiser *self, p2p_view y)
     return squares > 0 ? p2pi_sum_fold(product) / squares : *(const double *)self->work;
 }
 
+/* Sets step = 2 ||y|| sqrt(nu / d) and the scale for decoding, both rounded to the wire format. */
 static void
 sdither_measure(p2pi_quantiser *self, p2p_view y)
 {

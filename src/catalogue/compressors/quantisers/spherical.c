@@ -223,6 +223,7 @@ radius_code(double largest, double r)
     return e >= RADII - 1 ? 0 : (uint32_t)(RADII - 1 - e);
 }
 
+/* The cosine of the angle between a unit vector and the first b entries of direction m. */
 static inline double
 cosine_to(sphere *w, size_t m, const double *unit, size_t b)
 {
@@ -349,6 +350,9 @@ spherical_quantise(p2pi_quantiser *self, size_t at, p2p_view y, uint32_t *symbol
     memcpy(symbol, w->symbol + at, y.dim * sizeof *symbol);
 }
 
+/*
+ * Decodes each block as gain rho s_m / ||s_m||. With norms=log, a symbol is m * RADII + the code of the length rho.
+ */
 static p2p_view
 spherical_restore(p2pi_quantiser *self, const uint32_t *symbol, size_t k)
 {

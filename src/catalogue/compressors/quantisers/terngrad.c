@@ -36,7 +36,7 @@ terngrad_open(p2pi_quantiser *self)
 }
 
 static double
-deviation(p2p_view y)
+standard_deviation(p2p_view y)
 {
     double d = (double)y.dim, mean, squares;
 
@@ -54,7 +54,7 @@ terngrad_measure(p2pi_quantiser *self, p2p_view y)
     double *limit = self->work, largest = self->norm_found;
 
     if (o->clip > 0) {
-        *limit = o->clip * deviation(y);
+        *limit = o->clip * standard_deviation(y);
         *limit = y.type == P2P_F32 ? (double)(float)*limit : *limit;
         largest = fmin(largest, *limit);
     }

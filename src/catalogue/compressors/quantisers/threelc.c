@@ -19,6 +19,7 @@ typedef struct {
 static p2p_status
 threelc_open(p2pi_quantiser *self)
 {
+    const double bits_per_byte = 8, codes_per_byte = 5;
     const threelc_param *o = self->param;
 
     self->largest = 2;
@@ -27,7 +28,7 @@ threelc_open(p2pi_quantiser *self)
     if (o->s == 1)
         p2pi_contractive(&self->constants, 4 / ((double)self->shape.dim + 3));
     self->scales = 1;
-    self->symbol_bits = 8.0 / 5.0;
+    self->symbol_bits = bits_per_byte / codes_per_byte;
     self->zero_is_free = true;
     if (self->code == P2PI_CODE_AUTO)
         self->code = P2PI_CODE_TRITZ;

@@ -24,6 +24,10 @@ typedef struct {
     p2pi_subset subset;
 } blocks;
 
+/*
+ * Divides the vector into blocks, and bounds the number of entries sent, which is smallest if the short last block is
+ * kept.
+ */
 static blocks *
 open_blocks(p2pi_sparsifier *self)
 {
@@ -41,8 +45,9 @@ open_blocks(p2pi_sparsifier *self)
     return w;
 }
 
+/* Writes the indices of all entries in the chosen blocks, and returns their number. */
 static size_t
-entries_of(const blocks *w, size_t d, uint32_t *index)
+list_kept_entries(const blocks *w, size_t d, uint32_t *index)
 {
     size_t n = 0;
 
@@ -80,7 +85,7 @@ btopk_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
         w->energy[b] = p2p_vec_dot(part, part);
     }
     p2pi_top_select(&w->top, (p2p_view){ w->energy, w->blocks, P2P_F64 }, w->kept, w->chosen);
-    return entries_of(w, x.dim, index);
+    return list_kept_entries(w, x.dim, index);
 }
 
 /* ---- brandk */
@@ -110,7 +115,7 @@ brandk_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
 
     p2pi_subset_draw(&w->subset, &r, w->kept, w->chosen);
     self->factor = o->scale ? (double)w->blocks / (double)w->kept : 1;
-    return entries_of(w, x.dim, index);
+    return list_kept_entries(w, x.dim, index);
 }
 
 #define OPTION_BLOCK                                                                                                 \

@@ -55,6 +55,7 @@ typedef struct {
     p2pi_gap_classes classes; /* count 0: a bitmap */
 } content;
 
+/* base^-q, rounded to the element type. */
 static double
 power(const logarithms *w, int64_t q)
 {
@@ -63,6 +64,7 @@ power(const logarithms *w, int64_t q)
     return w->x.type == P2P_F32 ? (double)(float)v : v;
 }
 
+/* q = floor(log_base(1 / |v|) + 1/2), raised if necessary so that base^-q is finite. */
 static int64_t
 exponent(const logarithms *w, double v)
 {
@@ -80,8 +82,9 @@ bytes_of(uint64_t bits)
     return (size_t)((bits + 7) / 8);
 }
 
+/* The worst case keeps all d entries, each with its position, a sign bit and an exponent of full width. */
 static size_t
-bound_of(const logarithms *w, size_t d)
+max_message_bytes(const logarithms *w, size_t d)
 {
     const uint64_t longest = (uint64_t)d * (2 + 32), keys = w->o->keys == KEYS_DELTA ? longest : d;
     const uint64_t value = 1 + p2pi_bit_length((uint64_t)(w->most > w->least ? w->most - w->least : 0));
@@ -89,8 +92,9 @@ bound_of(const logarithms *w, size_t d)
     return HEAD + bytes_of(P2PI_GAP_CLASSES_MAX * P2PI_GAP_CLASS_BITS) + bytes_of(keys) + bytes_of(value * d);
 }
 
+/* Finds the exponents q for which base^-q lies within the range of `type`, limited by tau if that is given. */
 static p2p_status
-set_range(logarithms *w, p2p_dtype type)
+set_exponent_range(logarithms *w, p2p_dtype type)
 {
     const double largest = type == P2P_F32 ? FLT_MAX : DBL_MAX, smallest = type == P2P_F32 ? FLT_MIN : DBL_MIN;
 
@@ -109,9 +113,10 @@ set_range(logarithms *w, p2p_dtype type)
 static p2p_status
 fastsgd_open(p2pi_codec *c, p2pi_arena *arena)
 {
+    const double rounding_margin = 1 + 0x1p-20;
     const size_t d = c->shape.dim;
     logarithms *w = c->work;
-    double off;
+    double relative_error;
 
     w->o = c->part[0].param;
     w->base = (float)w->o->base;
@@ -122,12 +127,12 @@ fastsgd_open(p2pi_codec *c, p2pi_arena *arena)
     w->power = p2pi_arena_array(arena, POWERS, sizeof *w->power);
     p2pi_scratch_vector(c, arena, &w->x);
     P2P_TRY(p2pi_top_open(&w->top, d, arena));
-    P2P_TRY(set_range(w, c->shape.type));
-    c->info.bound = bound_of(w, d);
+    P2P_TRY(set_exponent_range(w, c->shape.type));
+    c->info.bound = max_message_bytes(w, d);
     c->info.constants.traits = P2P_SPARSE;
-    off = (sqrt((double)w->base) - 1) * (1 + 0x1p-20);
-    if (w->k > 0 && off < 1)
-        p2pi_contractive(&c->info.constants, (double)w->k / (double)d * (1 - off * off));
+    relative_error = (sqrt((double)w->base) - 1) * rounding_margin;
+    if (w->k > 0 && relative_error < 1)
+        p2pi_contractive(&c->info.constants, (double)w->k / (double)d * (1 - relative_error * relative_error));
     return P2P_OK;
 }
 
@@ -191,6 +196,7 @@ plan_message(logarithms *w, p2p_view large, int64_t tau)
     return m;
 }
 
+/* Writes d bits, most significant first, with those of the k indices set. Returns the end of the bitmap. */
 static uint8_t *
 write_bitmap(uint8_t *at, size_t d, const uint32_t *index, size_t k)
 {
@@ -214,6 +220,7 @@ write_keys(const logarithms *w, const content *m, uint8_t *at)
     return p2pi_msb_end(&bits);
 }
 
+/* Each value is q minus the smallest q, in `width` bits, followed by its sign bit. */
 static uint8_t *
 write_values(const logarithms *w, const content *m, uint8_t *at)
 {
@@ -276,6 +283,10 @@ read_head(const logarithms *w, const uint8_t *buf, size_t len, content *m)
     return P2P_OK;
 }
 
+/*
+ * Lists the set bits of a d-bit map, most significant first. Returns false unless the map is complete and has exactly
+ * k of them.
+ */
 static bool
 read_bitmap(const uint8_t **at, const uint8_t *end, size_t d, size_t k, uint32_t *index)
 {
@@ -356,8 +367,9 @@ tabulate(const logarithms *w, const content *m)
     return span;
 }
 
+/* Writes or adds the values +-base^-q to the target at their indices. */
 static void
-give(const logarithms *w, const content *m, const p2pi_target *t)
+scatter_decoded(const logarithms *w, const content *m, const p2pi_target *t)
 {
     const size_t known = tabulate(w, m);
     double value[P2PI_CHUNK];
@@ -387,7 +399,7 @@ fastsgd_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len
     (void)env;
     P2P_TRY(read_message(w, buf, len, &m));
     if (t->y.data != NULL)
-        give(w, &m, t);
+        scatter_decoded(w, &m, t);
     return P2P_OK;
 }
 

@@ -98,7 +98,7 @@ sort_by_digit(ranked_blocks *w, size_t d, unsigned shift)
 }
 
 static size_t
-entries_of(const ranked_blocks *w, size_t d, size_t block)
+block_length(const ranked_blocks *w, size_t d, size_t block)
 {
     return block + 1 < w->count ? w->size : d - block * w->size;
 }
@@ -113,7 +113,7 @@ weigh(ranked_blocks *w, size_t d, bool adaptive)
     for (size_t b = 0; b < w->count && largest > 0; b++) {
         double square = 0;
 
-        for (size_t j = 0; j < entries_of(w, d, b); j++) {
+        for (size_t j = 0; j < block_length(w, d, b); j++) {
             double share = w->rank[b * w->size + j].magnitude / largest;
 
             square += share * share;
@@ -160,7 +160,7 @@ blocks_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
         sort_by_digit(w, x.dim, shift);
     sum = weigh(w, x.dim, o->adaptive != 0);
     block = sum > 0 ? draw_block(w, sum, u) : 0;
-    n = entries_of(w, x.dim, block);
+    n = block_length(w, x.dim, block);
     for (size_t j = 0; j < n; j++)
         index[j] = w->rank[block * w->size + j].index;
     p2pi_sort_words(index, n);
@@ -239,6 +239,10 @@ planes_measure(p2pi_quantiser *self, p2p_view y)
     self->scale[0] = p2pi_real_up(self->real, p2p_vec_norminf(y));
 }
 
+/*
+ * Extracts the drawn bit of the fixed-point number |v| / scale. The symbol is 0 if it is clear, and otherwise 1 for a
+ * negative entry and 2 for a positive one.
+ */
 static void
 planes_quantise(p2pi_quantiser *self, size_t at, p2p_view y, uint32_t *symbol)
 {

@@ -22,6 +22,10 @@ typedef struct {
     uint32_t *largest;  /* r indices */
 } rtopk_work;
 
+/*
+ * p = k/r is the probability that one of the r largest entries is kept. The constants bound ||E C(x) - x|| / ||x||
+ * (bias) and E ||C(x) - E C(x)||^2 / ||x||^2 (variance).
+ */
 static void
 set_constants(p2pi_sparsifier *self, int64_t scale, double k, double r)
 {

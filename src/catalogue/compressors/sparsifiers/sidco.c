@@ -192,27 +192,32 @@ turned(double m, double *direction, double top)
     return m + *direction;
 }
 
+/*
+ * Changes the number of stages when the mean of `ratio` over `every` calls is more than `tol` from 1. With adapt=1
+ * the sign of the deviation gives the direction; otherwise the direction reverses whenever |ln ratio| has grown.
+ */
 static void
 adapt_stage_count(fitting *w, const sidco_param *o, double ratio)
 {
-    double *c = w->control, top, far;
+    const double ratio_min = 1e-9; /* keeps the logarithm finite */
+    double *c = w->control, stages_max, log_error;
 
     c[SUM] += ratio;
     if (o->adapt == 0 || ++c[CALLS] < (double)o->every)
         return;
     ratio = c[SUM] / c[CALLS];
-    top = fmax(1, ceil(log(w->share) / log(0.5)));
+    stages_max = fmax(1, ceil(log(w->share) / log(0.5)));
     if (o->adapt == 1)
         w->m += (ratio < 1 - o->tol) - (ratio > 1 + o->tol);
     else {
-        far = fabs(log(fmax(ratio, 1e-9)));
-        if (far > c[LAST])
+        log_error = fabs(log(fmax(ratio, ratio_min)));
+        if (log_error > c[LAST])
             c[DIRECTION] = -c[DIRECTION];
         if (fabs(ratio - 1) > o->tol)
-            w->m = turned(w->m, &c[DIRECTION], top);
-        c[LAST] = far;
+            w->m = turned(w->m, &c[DIRECTION], stages_max);
+        c[LAST] = log_error;
     }
-    w->m = fmax(1, fmin(w->m, top));
+    w->m = fmax(1, fmin(w->m, stages_max));
     c[SUM] = c[CALLS] = 0;
 }
 

@@ -38,6 +38,7 @@ magnitude(p2p_view x, size_t at, size_t diagonal)
     return at == diagonal ? fabs(p2p_vec_get(x, at)) : M_SQRT1_2 * fabs(p2p_vec_get(x, at));
 }
 
+/* The first pass over the packed triangle finds the largest magnitude, and the second selects the entries. */
 static size_t
 sym_threshold_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
 {

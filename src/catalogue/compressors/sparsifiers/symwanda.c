@@ -96,17 +96,18 @@ score_row(const pruning *w, int64_t score, p2p_view row, size_t k)
     const double output = p2p_vec_get(p2p_view_of(w->outputs), k), sum = score == RIA ? p2p_vec_norm1(row) : 0;
 
     for (size_t j = 0; j < row.dim; j++) {
-        const double size = fabs(p2p_vec_get(row, j)), input = p2p_vec_get(p2p_view_of(w->inputs), j);
-        double worth = size * input;
+        const double magnitude = fabs(p2p_vec_get(row, j)), input = p2p_vec_get(p2p_view_of(w->inputs), j);
+        double importance = magnitude * input;
 
         if (score == RIA)
-            worth = (share(size, sum) + share(size, w->column[j])) * sqrt(input);
+            importance = (share(magnitude, sum) + share(magnitude, w->column[j])) * sqrt(input);
         else if (score == SYM)
-            worth = size * (input + output);
-        w->score[j] = fmin(worth, DBL_MAX);
+            importance = magnitude * (input + output);
+        w->score[j] = fmin(importance, DBL_MAX);
     }
 }
 
+/* Keeps the entries with the highest scores in each row separately. */
 static size_t
 symwanda_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
 {

@@ -104,6 +104,7 @@ powers_quantise(p2pi_quantiser *self, size_t at, p2p_view y, uint32_t *symbol)
     }
 }
 
+/* Accepts a message only if 2^T, for its largest exponent T, is finite in the vector's type. */
 static bool
 powers_accept(const p2pi_quantiser *self, uint32_t *largest)
 {
@@ -113,6 +114,7 @@ powers_accept(const p2pi_quantiser *self, uint32_t *largest)
     return self->param_value[0] < 2 * ORIGIN && top < (self->shape.type == P2P_F32 ? 128 : 1024);
 }
 
+/* A symbol holds a sign and the distance j below the largest exponent T, and decodes to +-2^(T - j). */
 static void
 powers_dequantise(const p2pi_quantiser *self, const uint32_t *symbol, size_t at, p2p_vec y)
 {
@@ -152,7 +154,7 @@ vgc_open(p2pi_codec *c, p2pi_arena *arena)
 }
 
 static void
-move_on(vgc_work *w)
+update_accumulators(vgc_work *w)
 {
     for (size_t i = 0; i < w->r.dim; i++) {
         double sent = p2p_vec_get(p2p_view_of(w->sent), i), r = p2p_vec_get(p2p_view_of(w->next_r), i);
@@ -179,7 +181,7 @@ vgc_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *
     }
     P2P_TRY(p2pi_codec_encode(c->operand[0], p2p_view_of(w->next_r), env, buf, len));
     P2P_TRY(p2pi_codec_decode(c->operand[0], env, buf, *len, &sent));
-    move_on(w);
+    update_accumulators(w);
     return P2P_OK;
 }
 

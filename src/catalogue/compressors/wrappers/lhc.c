@@ -44,6 +44,7 @@ most_entries(const p2pi_codec *operand)
     return operand->scheme == &p2pi_pipeline && p->s != NULL ? p->s->most : operand->shape.dim;
 }
 
+/* The number of rows per hash table that provides `cells` cells per entry over all tables. */
 static size_t
 rows_for(const p2pi_lhc *w, double entries)
 {
@@ -153,6 +154,10 @@ write_cells(const p2pi_lhc *w, size_t cells, uint8_t *at)
     return at;
 }
 
+/*
+ * Layout: the tag SKETCH, the number of entries (varint), the salt (u8), the number of rows (varint), the exponent
+ * (i16, little-endian, only with integer cells), the support and the cells.
+ */
 static uint8_t *
 write_sketch(p2pi_lhc *w, p2pi_peel_tables t, unsigned salt, uint8_t *at)
 {

@@ -33,6 +33,7 @@ p2pi_lhc_exponent(double largest, size_t nodes)
     return FIXED_POINT - (int)p2pi_bit_length(nodes - 1) - e;
 }
 
+/* Adds the entries to the cells. Integer cells take them in fixed point, as round(v 2^exponent). */
 void
 p2pi_lhc_fill(p2pi_lhc *w, int exponent)
 {
@@ -57,6 +58,7 @@ p2pi_lhc_clear(p2pi_lhc *w, p2pi_peel_tables t)
     memset(w->integer_cell, 0, p2pi_peel_cells(t) * sizeof *w->integer_cell);
 }
 
+/* Recovers the entries, multiplied by `factor`. Returns the index of the first non-finite one, or their number. */
 size_t
 p2pi_lhc_read_back(p2pi_lhc *w, int exponent, double factor)
 {

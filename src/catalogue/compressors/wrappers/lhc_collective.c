@@ -74,6 +74,7 @@ emit_support(const p2pi_lhc *w, const p2pi_stage *stage, uint8_t *buf)
         buf[w->index[j] / 8] |= (uint8_t)(1 << w->index[j] % 8);
 }
 
+/* Splits each integer cell into LIMBS fields, least significant first. */
 static void
 put_limbs(const p2pi_lhc *w, const p2pi_stage *stage, uint8_t *buf)
 {
@@ -147,6 +148,7 @@ absorb_exponent(p2pi_lhc *w, const p2pi_stage *stage, size_t nodes, const uint8_
     return P2P_OK;
 }
 
+/* Lists the set bits of the reduced bitmap, which is the union of the nodes' supports. */
 static void
 absorb_support(p2pi_lhc *w, const p2pi_stage *stage, const uint8_t *buf)
 {
@@ -156,6 +158,7 @@ absorb_support(p2pi_lhc *w, const p2pi_stage *stage, const uint8_t *buf)
             w->all[w->all_count++] = (uint32_t)i;
 }
 
+/* Reassembles the cells modulo 2^64 from the summed limbs, rejecting a sum that `nodes` nodes cannot produce. */
 static p2p_status
 get_limbs(p2pi_lhc *w, const p2pi_stage *stage, size_t nodes, const uint8_t *buf)
 {

@@ -29,11 +29,16 @@ mix(uint32_t h)
     return h ^ h >> 16;
 }
 
+/*
+ * Hashes entry x into `table`, and returns 2 * cell + the sign bit. A block of `lanes` consecutive entries shares its
+ * row and sign.
+ */
 static uint32_t
 place_of(p2pi_peel_tables t, uint32_t table, uint32_t x)
 {
+    const uint32_t golden_ratio = UINT32_C(0x9E3779B9); /* 2^32 / phi */
     const uint32_t block = x / (uint32_t)t.lanes, lane = x % (uint32_t)t.lanes;
-    const uint32_t seed = mix(t.seed + UINT32_C(0x9E3779B9) * (table + 1)), hash = mix(mix(block ^ seed) + seed);
+    const uint32_t seed = mix(t.seed + golden_ratio * (table + 1)), hash = mix(mix(block ^ seed) + seed);
     const size_t row = table * t.rows + (hash & INT32_MAX) % t.rows;
 
     return (uint32_t)(2 * (row * t.lanes + lane)) | hash >> 31;
@@ -57,7 +62,7 @@ alone_in(const p2pi_peeling *self, uint32_t entry)
 }
 
 static void
-unload(p2pi_peeling *self, uint32_t entry)
+remove_from_cell_loads(p2pi_peeling *self, uint32_t entry)
 {
     for (unsigned t = 0; t < P2PI_PEEL_TABLES; t++)
         self->load[places_of(self, entry)[t] / 2]--;
@@ -77,7 +82,7 @@ pass(p2pi_peeling *self, size_t count)
             self->left[left++] = entry;
             continue;
         }
-        unload(self, entry);
+        remove_from_cell_loads(self, entry);
         self->order[self->peeled] = entry;
         self->table[self->peeled++] = (uint8_t)table;
     }
@@ -132,6 +137,10 @@ median(const double v[P2PI_PEEL_TABLES])
     return v[2] > high ? high : v[2];
 }
 
+/*
+ * In peeling order, reads each entry from the cell where it is alone, and subtracts it from all its cells. An entry
+ * that could not be peeled is estimated by the median of its cells.
+ */
 void
 p2pi_peeling_take_reals(const p2pi_peeling *self, double *cell, double *value)
 {
@@ -170,6 +179,7 @@ integer_median(const uint64_t v[P2PI_PEEL_TABLES])
     return c > high ? high : c;
 }
 
+/* As p2pi_peeling_take_reals(), modulo 2^64. */
 void
 p2pi_peeling_take_integers(const p2pi_peeling *self, uint64_t *cell, int64_t *value)
 {

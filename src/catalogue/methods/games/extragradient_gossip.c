@@ -42,6 +42,7 @@ d_send(void *instance, p2p_context *m)
     return p2p_send(m, self->mix, p2p_view_of(self->h));
 }
 
+/* A round has `mixes` gossip passes for h and as many for x. Each series ends with the projection. */
 static p2p_status
 d_receive(void *instance, p2p_context *m)
 {
@@ -66,6 +67,7 @@ local_point(void *instance, p2p_context *m)
     return p2p_view_of(m->pass % 2 == 0 ? m->x : self->h);
 }
 
+/* Even passes extrapolate to h, and odd passes update x. Only the last pass sends. */
 static p2p_status
 local_send(void *instance, p2p_context *m)
 {

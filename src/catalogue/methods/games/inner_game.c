@@ -122,9 +122,14 @@ choose_step(p2pi_inner_game *self, p2p_context *m)
     return p2p_auto_step(m, 1 / (2 * self->delta), 0);
 }
 
+/*
+ * The inner operator has the Lipschitz constant L + 1/step, whose inverse limits eta. The automatic number of steps
+ * is proportional to its condition number 1 + L step.
+ */
 static p2p_status
 choose_inner_steps(p2pi_inner_game *self, p2p_context *m)
 {
+    const double steps_min = 5, steps_max = 1e6;
     const double L = m->setting->smoothness, limit = 1 / (L + 1 / m->step);
 
     if ((p2p_is_auto(self->eta) || self->local == P2P_AUTO_INT) && !(L > 0))
@@ -138,7 +143,8 @@ choose_inner_steps(p2pi_inner_game *self, p2p_context *m)
                  self->eta, limit);
     /* Without strong monotonicity, the errors of the inner solutions accumulate. */
     if (self->local == P2P_AUTO_INT)
-        self->local = (int64_t)fmin(1e6, fmax(5, ceil((m->setting->convexity > 0 ? 4 : 16) * (1 + L * m->step))));
+        self->local =
+            (int64_t)fmin(steps_max, fmax(steps_min, ceil((m->setting->convexity > 0 ? 4 : 16) * (1 + L * m->step))));
     return P2P_OK;
 }
 

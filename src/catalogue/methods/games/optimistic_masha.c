@@ -74,6 +74,7 @@ receive_estimate(optimistic_masha *self, p2p_context *m)
     return P2P_OK;
 }
 
+/* x <- P((1 - p) x + p w - step q), where q is the estimate of the mean operator. */
 static p2p_status
 update(void *instance, p2p_context *m)
 {

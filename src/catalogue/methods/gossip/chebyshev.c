@@ -6,6 +6,7 @@
  */
 #include "catalogue/methods/gossip/chebyshev.h"
 
+/* The non-zero eigenvalues of I - W lie in [low, high], which I - gain (I - W) maps to [-rho, rho]. */
 p2p_status
 p2pi_chebyshev_start(p2pi_chebyshev *self, p2p_context *m, const char *name)
 {
@@ -20,12 +21,14 @@ p2pi_chebyshev_start(p2pi_chebyshev *self, p2p_context *m, const char *name)
     return p2p_duals_for(m, self->mix, name, &self->d);
 }
 
+/* ((sqrt kappa - 1) / (sqrt kappa + 1))^hops, where kappa is the condition number of I - W. */
 double
 p2pi_chebyshev_rate(const p2pi_chebyshev *self, int64_t hops)
 {
     return pow((self->root - 1) / (self->root + 1), (double)hops);
 }
 
+/* The weights follow the Chebyshev recurrence w_0 = 1, w_1 = 2 / (2 - rho^2), w_(k+1) = 1 / (1 - rho^2 w_k / 4). */
 p2p_status
 p2pi_chebyshev_receive(p2pi_chebyshev *self, p2p_context *m, size_t hop, p2p_vec v)
 {

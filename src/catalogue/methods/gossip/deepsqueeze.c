@@ -37,12 +37,13 @@ deepsqueeze_receive(void *instance, p2p_context *m)
 static p2p_status
 deepsqueeze_start(void *instance, p2p_context *m)
 {
+    const double step_factor = 0.1;
     deepsqueeze *self = instance;
     p2pi_compression c;
 
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
     P2P_TRY(p2pi_auto_gossip(m, &c, &self->gossip));
-    P2P_TRY(p2p_auto_step(m, 0.1, 2));
+    P2P_TRY(p2p_auto_step(m, step_factor, 2));
     if (c.flags & P2P_SCALED) /* a random entry arrives late, and 1 / delta times too large */
         self->gossip *= c.delta;
     return p2p_open(m, &self->q,

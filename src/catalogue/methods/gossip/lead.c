@@ -75,7 +75,7 @@ unbiased_gains(lead *self, p2p_context *m)
 }
 
 static p2p_status
-choose(lead *self, p2p_context *m)
+choose_parameters(lead *self, p2p_context *m)
 {
     const p2p_compressor_constants *c;
 
@@ -100,7 +100,7 @@ lead_start(void *instance, p2p_context *m)
     lead *self = instance;
 
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    P2P_TRY(choose(self, m));
+    P2P_TRY(choose_parameters(self, m));
     P2P_TRY(p2p_open(m, &self->first, &config));
     config.of = self->first;
     config.compressor = NULL;

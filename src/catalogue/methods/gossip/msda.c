@@ -40,6 +40,9 @@ msda_point(void *instance, p2p_context *m)
     return m->pass < (size_t)self->local ? p2p_view_of(self->v) : p2p_nothing;
 }
 
+/*
+ * The first `local` passes take Nesterov steps on f_i(x) - z'x, with the extrapolated point v. Later passes send v.
+ */
 static p2p_status
 msda_send(void *instance, p2p_context *m)
 {
@@ -66,6 +69,10 @@ extrapolate(msda *self, p2p_context *m, double c)
     p2p_duals_blend(m, self->z, 1 + momentum, self->mixing.d, -momentum);
 }
 
+/*
+ * Each hop applies its part of the dual step -eta (x - v), with eta = mu (1 + c^2) / (1 + c)^2 for the Chebyshev rate
+ * c. The first `local` passes exchange nothing.
+ */
 static p2p_status
 msda_receive(void *instance, p2p_context *m)
 {

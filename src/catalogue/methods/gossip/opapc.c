@@ -57,6 +57,10 @@ opapc_send(void *instance, p2p_context *m)
     return p2p_send(m, self->mixing.mix, p2p_view_of(self->v));
 }
 
+/*
+ * Each hop adds its part of theta (u - v) to y. After the last, substituting the new y gives x' = (1 - pull) u + pull
+ * v.
+ */
 static p2p_status
 opapc_receive(void *instance, p2p_context *m)
 {

@@ -53,6 +53,10 @@ send_pairs(void *instance, p2p_context *m)
     return p2p_send(m, self->pairs, p2p_view_of(self->message));
 }
 
+/*
+ * Shifts each block of the gradient by the difference between the averaged (mu+, mu-) and its own, and takes a step.
+ * With gossip, the last entry of the message is the total weight.
+ */
 static p2p_status
 receive_pairs(void *instance, p2p_context *m)
 {
@@ -74,7 +78,7 @@ receive_pairs(void *instance, p2p_context *m)
 }
 
 static bool
-syncs(const a2sgd *self, const p2p_context *m)
+is_sync_round(const a2sgd *self, const p2p_context *m)
 {
     return self->sync > 0 && (m->round + 1) % self->sync == 0;
 }
@@ -84,7 +88,7 @@ send_model(void *instance, p2p_context *m)
 {
     a2sgd *self = instance;
 
-    return syncs(self, m) ? p2p_send(m, self->models, p2p_view_of(m->x)) : P2P_OK;
+    return is_sync_round(self, m) ? p2p_send(m, self->models, p2p_view_of(m->x)) : P2P_OK;
 }
 
 /* Only node 0 warns. */
@@ -108,7 +112,7 @@ receive_model(void *instance, p2p_context *m)
     a2sgd *self = instance;
     const p2p_vec mean = m->g;
 
-    if (syncs(self, m)) {
+    if (is_sync_round(self, m)) {
         P2P_TRY(p2p_receive(m, self->models, mean));
         if (self->sync > 1)
             warn_if_models_differ(self, m, p2p_view_of(mean));

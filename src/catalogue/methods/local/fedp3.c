@@ -124,6 +124,7 @@ is_last_pass(const fedp3 *self, const p2p_context *m)
     return m->pass + 1 == (size_t)self->tau;
 }
 
+/* Adds Gaussian noise with the standard deviation `noise`, from a separate random stream for each layer. */
 static void
 add_noise(const fedp3 *self, const p2p_context *m, size_t layer, p2p_vec x)
 {

@@ -64,8 +64,12 @@ solver_point(void *instance, p2p_context *m)
     return p2p_view_of(self->y);
 }
 
+/*
+ * One Nesterov step towards the local optimum. The momentum restarts if the move has a positive product with the
+ * gradient.
+ */
 static void
-accelerate(scafflix *self, const p2p_context *m)
+accelerated_step(scafflix *self, const p2p_context *m)
 {
     const double t = (1 + sqrt(1 + 4 * self->solver.t * self->solver.t)) / 2;
 
@@ -89,7 +93,7 @@ solver_step(void *instance, p2p_context *m)
     if (self->alpha < 1) {
         self->solver.norm = p2p_vec_norm2(p2p_view_of(m->g));
         m->again = self->solver.norm > self->local_tol && self->solver.steps < SOLVER_STEPS_MAX;
-        accelerate(self, m);
+        accelerated_step(self, m);
     }
     personalise(self, m, m->personal);
 }
@@ -123,6 +127,7 @@ personal_model(void *instance, p2p_context *m)
     return p2p_view_of(self->y);
 }
 
+/* Takes the local step y = x - (s / a_i) (g - h). An averaging round sends w y - (a_i / p) h and w = a_i^2 / s. */
 static p2p_status
 scafflix_send(void *instance, p2p_context *m)
 {
@@ -141,6 +146,7 @@ scafflix_send(void *instance, p2p_context *m)
     return p2p_send(m, self->weights, p2p_view_of(self->weight));
 }
 
+/* x = the weighted mean; h <- h + (p a_i / s) (x - y). */
 static p2p_status
 scafflix_receive(void *instance, p2p_context *m)
 {

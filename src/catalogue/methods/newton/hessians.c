@@ -21,6 +21,10 @@ distance_to(const p2pi_newton *self, p2p_vec matrix)
     return p2p_vec_distance(p2p_view_of(self->X), p2p_view_of(matrix));
 }
 
+/*
+ * Whether this round skips the update of H_i: with probability 1 - p in the coin variants, and if |X_i - H_i|^2 <=
+ * zeta |X_i - previous X_i|^2 in the lazy one.
+ */
 static bool
 is_silent(const p2pi_newton *self, const p2p_context *m)
 {
@@ -115,6 +119,7 @@ p2pi_hessians_follow(p2pi_newton *self, p2p_context *m)
     return p2pi_hessians_track(self, m, self->change, self->H, self->Q);
 }
 
+/* out <- (H + shift I)^-1 out. If `clips`, eigenvalues below mu are first raised to mu. */
 p2p_status
 p2pi_hessians_solve(p2pi_newton *self, const p2p_context *m, bool clips, double shift)
 {

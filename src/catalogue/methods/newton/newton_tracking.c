@@ -112,8 +112,9 @@ track(tracker *self, p2p_context *m, size_t hop)
     return st;
 }
 
+/* x <- x - step S (H + shift I)^-1 S t, where H is the tracked Hessian under the common diagonal scaling S. */
 static p2p_status
-update(newton_tracking *self, p2p_context *m)
+newton_step(newton_tracking *self, p2p_context *m)
 {
     const p2p_vec v = self->t.mean;
 
@@ -137,7 +138,7 @@ receive_hop(void *instance, p2p_context *m)
         return P2P_OK;
     P2P_TRY(track(&self->t, m, m->pass - self->t_from));
     P2P_TRY(track(&self->H, m, m->pass - self->t_from));
-    return m->pass + 1 == self->t_end ? update(self, m) : P2P_OK;
+    return m->pass + 1 == self->t_end ? newton_step(self, m) : P2P_OK;
 }
 
 /* ---- automatic parameters */

@@ -64,6 +64,7 @@ find_diagonal(proximal_newton *self, p2p_context *m)
     return P2P_OK;
 }
 
+/* unit_i = 1 / sqrt(D_i), or 1 if D_i vanishes or the proximal operator is not separable. */
 static void
 find_units(proximal_newton *self, const p2p_context *m)
 {
@@ -87,6 +88,7 @@ distance(const proximal_newton *self, const double *a, const double *b)
     return sqrt(sum);
 }
 
+/* ||D^(-1/2) g||, the norm of the gradient in the preconditioned variables. */
 static double
 gradient_norm(const proximal_newton *self)
 {
@@ -130,6 +132,7 @@ model_gradient(const proximal_newton *self, const double *x, const double *z, do
     }
 }
 
+/* The largest eigenvalue of the preconditioned Hessian D^(-1/2) H D^(-1/2), or 0 if it is negative. */
 static p2p_status
 find_largest_eigenvalue(proximal_newton *self, double *largest)
 {
@@ -184,6 +187,10 @@ solve_exactly(proximal_newton *self, const p2p_context *m)
     return true;
 }
 
+/*
+ * Sets y to the minimiser of the damped model. FISTA stops once its progress is below the rounding error of y, or at
+ * an iteration limit that decreases with the cost d^2 of an iteration.
+ */
 static p2p_status
 find_trial_point(proximal_newton *self, p2p_context *m, double smoothness)
 {
@@ -240,6 +247,10 @@ value_limit(const proximal_newton *self)
     return 1e30 * (1 + fabs(self->value));
 }
 
+/*
+ * Writes this node's value, gradient and upper Hessian triangle at y into the message. With damping, a value that
+ * diverges is reported as value_limit() instead of ending the run.
+ */
 static p2p_status
 write_terms(proximal_newton *self, p2p_context *m, p2p_view y)
 {
@@ -273,8 +284,9 @@ send(void *instance, p2p_context *m)
     return p2p_send(m, self->sum, p2p_view_of(self->message));
 }
 
+/* x <- y, with the gradient and the Hessian at y unpacked from the message. */
 static void
-move(proximal_newton *self, p2p_context *m, double value)
+accept_trial_point(proximal_newton *self, p2p_context *m, double value)
 {
     const double *mean = self->message.data, *upper = mean + 1 + self->dim;
     double *H = self->H.data;
@@ -301,7 +313,7 @@ evaluate_trial_point(proximal_newton *self, p2p_context *m, double *ratio)
     if (self->damping > 0 && value > value_limit(self) / (2 * (double)m->setting->nodes))
         *ratio = -1;
     if (*ratio > 0)
-        move(self, m, value);
+        accept_trial_point(self, m, value);
     return P2P_OK;
 }
 
@@ -355,6 +367,7 @@ make_state(proximal_newton *self, p2p_context *m)
     return p2p_vector(m, NULL, P2P_SCRATCH, d, &self->next);
 }
 
+/* A message holds the function value, the gradient, the upper triangle of the Hessian and the diagonal D. */
 static p2p_status
 start(void *instance, p2p_context *m)
 {

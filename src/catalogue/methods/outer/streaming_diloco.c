@@ -127,6 +127,7 @@ receive_piece(const streaming *self, p2p_context *m, size_t piece)
     return p2p_receive(m, mean, v);
 }
 
+/* Applies the outer optimiser to this round's fragment, and blends it in: y_p <- mix y_p + (1 - mix) x_p. */
 static void
 outer_step(streaming *self, p2p_context *m)
 {

@@ -199,6 +199,7 @@ anita_prepare(accelerated *self, const p2p_context *m, uint32_t round, double et
     p2p_vec_combine(self->at, th, p2p_view_of(self->z), 1 - th, p2p_view_of(m->x));
 }
 
+/* z <- z - (eta / th) G, and w <- th z + (1 - th) w with probability 1 / (1 + b). The point w is stored in m->x. */
 static p2p_status
 anita_step(void *instance, p2p_context *m)
 {
@@ -212,6 +213,7 @@ anita_step(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
+/* Sets lam = 1 / (1 + omega) and b = min(omega, (1 + omega) sqrt(omega / n)) for n independent senders. */
 static double
 choose_canita(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {

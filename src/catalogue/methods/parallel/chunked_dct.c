@@ -64,6 +64,7 @@ multiply(double *c, const double *a, const double *b, size_t rows, size_t inner,
     }
 }
 
+/* coefficients = C_h X C_w' for the h x w chunk X of x, where C_n is the DCT matrix of order n. */
 static void
 forward(const p2pi_dct *self, const place *at, p2p_vec x, p2p_vec coefficients)
 {
@@ -76,6 +77,7 @@ forward(const p2pi_dct *self, const place *at, p2p_vec x, p2p_vec coefficients)
     p2p_vec_convert(coefficients, p2p_view_of(doubles(self->chunk, h * w)));
 }
 
+/* The chunk X of x becomes C_h' coefficients C_w. */
 static void
 inverse(const p2pi_dct *self, const place *at, p2p_vec x, p2p_vec coefficients)
 {
@@ -92,6 +94,7 @@ inverse(const p2pi_dct *self, const place *at, p2p_vec x, p2p_vec coefficients)
 
 typedef void transform(const p2pi_dct *self, const place *at, p2p_vec x, p2p_vec coefficients);
 
+/* Tiles each layer with chunks and transforms each one. The coefficients of a chunk are contiguous. */
 static void
 each_chunk(const p2pi_dct *self, transform *function, p2p_vec x, p2p_vec coefficients)
 {
@@ -133,6 +136,7 @@ cosine(size_t n, size_t frequency, size_t i)
     return sqrt((frequency == 0 ? 1.0 : 2.0) / (double)n) * cos(M_PI * (double)phase / (double)(2 * n));
 }
 
+/* Tabulates the DCT matrix of order n and its transpose, unless they exist already. */
 static p2p_status
 make_cosines(p2pi_dct *self, p2p_context *m, size_t n)
 {

@@ -15,7 +15,7 @@
 #include <math.h>
 
 static bool
-balances(const p2pi_shifts *self, const p2p_context *m)
+is_balancing_round(const p2pi_shifts *self, const p2p_context *m)
 {
     return self->balance != NULL && fmod(m->round + 1.0, self->balance_every) == 0;
 }
@@ -23,7 +23,7 @@ balances(const p2pi_shifts *self, const p2p_context *m)
 static p2p_status
 send_balance(const p2pi_shifts *self, p2p_context *m)
 {
-    if (!balances(self, m))
+    if (!is_balancing_round(self, m))
         return P2P_OK;
     p2p_vec_sub(self->q, p2p_view_of(self->h), p2p_view_of(self->h_all));
     return p2p_send(m, self->balance, p2p_view_of(self->q));
@@ -32,15 +32,16 @@ send_balance(const p2pi_shifts *self, p2p_context *m)
 static p2p_status
 receive_balance(const p2pi_shifts *self, p2p_context *m)
 {
-    if (balances(self, m)) {
+    if (is_balancing_round(self, m)) {
         P2P_TRY(p2p_receive(m, self->balance, self->q));
         p2p_vec_axpy(self->h_all, 1, p2p_view_of(self->q));
     }
     return P2P_OK;
 }
 
+/* At the root, out = mean q_i + weight (mean h_i - H), and each sender's stored shift advances by rate q_i. */
 static p2p_status
-gather(p2pi_compose *base, p2p_context *m)
+gather_with_stored_shifts(p2pi_compose *base, p2p_context *m)
 {
     const p2pi_shifts *self = base->link;
     size_t count = 0;
@@ -62,13 +63,16 @@ gather(p2pi_compose *base, p2p_context *m)
     return P2P_OK;
 }
 
+/*
+ * Completes the uplink, and applies this node's compressed message q: h += rate q and, with error feedback, e -= q.
+ */
 static p2p_status
 receive(void *instance, p2p_context *m)
 {
     p2pi_compose *base = instance;
     const p2pi_shifts *self = base->link;
 
-    P2P_TRY(base->opening.memory == P2P_STORED ? gather(base, m) : p2pi_receive_up(base, m));
+    P2P_TRY(base->opening.memory == P2P_STORED ? gather_with_stored_shifts(base, m) : p2pi_receive_up(base, m));
     if (base->absent)
         return P2P_OK;
     P2P_TRY(receive_balance(self, m));
@@ -122,6 +126,7 @@ shift_send(void *instance, p2p_context *m)
     return p2pi_send_up(base, m);
 }
 
+/* out = G + H; H += rate s G. */
 static p2p_status
 shift_finish(void *instance, p2p_context *m)
 {

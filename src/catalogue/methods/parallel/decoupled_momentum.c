@@ -100,6 +100,7 @@ send_mean(void *instance, p2p_context *m)
     return self->down != NULL ? p2p_send(m, self->down, p2p_view_of(self->q)) : P2P_OK;
 }
 
+/* x <- (1 - step wd) x - step sign(inverse DCT(q)) */
 static p2p_status
 descend(void *instance, p2p_context *m)
 {

@@ -29,6 +29,7 @@ flip_signs(p2p_vec z, const p2p_context *m, double factor)
     p2p_random_signs(&r, factor, z.dim, z.data);
 }
 
+/* z = H (s o [g; 0]) */
 static void
 rotate(p2p_vec z, const p2p_context *m)
 {
@@ -38,6 +39,7 @@ rotate(p2p_vec z, const p2p_context *m)
     p2p_hadamard(z.dim, z.data);
 }
 
+/* out = the first d entries of s o H (lam r) for the received signs r. */
 static void
 rotate_back(p2pi_flat *flat, const p2p_context *m, p2p_vec out)
 {
@@ -48,6 +50,7 @@ rotate_back(p2pi_flat *flat, const p2p_context *m, p2p_vec out)
     p2p_vec_convert(out, p2p_view_of(p2pi_slice(flat->z, 0, out.dim)));
 }
 
+/* Returns sign(z + lam (2 u - 1)) for uniform dithers u from the given stream, overwriting z. */
 static p2p_view
 quantise(p2pi_flat *flat, const p2p_context *m, double lam, size_t node, uint32_t stream)
 {

@@ -26,6 +26,7 @@ local_point(void *instance, p2p_context *m)
     return p2p_view_of(self->y);
 }
 
+/* One step y <- y - lr (g - (h_i - h)). After the last one, m->g holds v = x - y. */
 static p2p_status
 local_step(void *instance, p2p_context *m)
 {
@@ -138,8 +139,9 @@ set_auto_tau(p2pi_local *self, const p2p_setting *at, int64_t tau)
 static double
 choose_few_steps(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {
+    enum { DEFAULT_LOCAL_STEPS = 4 };
     (void)c;
-    set_auto_tau(instance, at, 4);
+    set_auto_tau(instance, at, DEFAULT_LOCAL_STEPS);
     return 1;
 }
 

@@ -94,6 +94,7 @@ send_down(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
+/* Completes the downlink and takes the Nesterov step: x' = y - step q, y = x' + momentum (x' - x). */
 static p2p_status
 receive_down(void *instance, p2p_context *m)
 {

@@ -29,6 +29,10 @@ add_momentum(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
+/*
+ * x -= lr m / (sqrt(v) + eps). The warm-up updates v with the mean gradient (new m - b m) / (1 - b), and the first
+ * round after it applies the lower bound to v.
+ */
 static p2p_status
 update(void *instance, p2p_context *m)
 {

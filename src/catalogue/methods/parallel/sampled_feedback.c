@@ -57,6 +57,7 @@ importance_point(void *instance, p2p_context *m)
     return p2pi_model(&self->base, m);
 }
 
+/* Averages the sampled gradients with the weights 1 / (m p_j), which keep the estimate unbiased. */
 static p2p_status
 importance_compute(void *instance, p2p_context *m)
 {
@@ -70,6 +71,7 @@ importance_compute(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
+/* Stores the cumulative sums of the L_j for sampling, and agrees on the largest mean L_j among the nodes. */
 static p2p_status
 importance_start(void *instance, p2p_context *m)
 {
@@ -88,6 +90,7 @@ importance_start(void *instance, p2p_context *m)
     return p2p_agree_max(m, &self->curvature);
 }
 
+/* Rescales an automatic step size from 1 / L to 1 / (mean L_j). */
 static p2p_status
 importance_agreed(void *instance, p2p_context *m)
 {

@@ -83,6 +83,7 @@ send_values(void *instance, p2p_context *m)
     return self->cols > 0 ? p2p_send(m, self->of_values, p2p_view_of(self->values)) : P2P_OK;
 }
 
+/* Updates x on the chosen entries I, and keeps the other entries of p as the error e. */
 static p2p_status
 update(void *instance, p2p_context *m)
 {

@@ -61,6 +61,7 @@ cohort_point(void *instance, p2p_context *m)
     return self->base.absent ? p2p_nothing : p2p_view_of(m->x);
 }
 
+/* x <- x - step (mean g_i + (x - z) / gamma) */
 static p2p_status
 proximal_step(void *instance, p2p_context *m)
 {

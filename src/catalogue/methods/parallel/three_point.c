@@ -175,30 +175,31 @@ step_of_v5(double p, double lost, const p2p_setting *at)
     return step_of(1 - (1 - p) * (1 + s), (1 - p) * lost * (1 + 1 / s), at);
 }
 
+/* Returns the step size times L, from the variant's constants A and B; see step_of(). */
 static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {
     three_point *self = instance;
-    const double lost = 1 - p2pi_delta(c), theta = 1 - sqrt(lost);
+    const double error_share = 1 - p2pi_delta(c), theta = 1 - sqrt(error_share);
 
     switch (self->base.row.variant) {
     case EF21:
-        return step_of(theta, lost / theta, at) / 4;
+        return step_of(theta, error_share / theta, at) / 4;
     case LAG:
         return step_of(1, self->zeta, at);
     case V1:
-        return step_of(1, lost, at);
+        return step_of(1, error_share, at);
     case V2: /* with the dimension as a bound on omega of Q */
-        return step_of(p2pi_delta(c), lost * (double)at->dim, at);
+        return step_of(p2pi_delta(c), error_share * (double)at->dim, at);
     case V3:
-        return step_of(1, lost * self->zeta, at);
+        return step_of(1, error_share * self->zeta, at);
     case V4:
-        return step_of(1 - lost, lost * lost / (1 - lost), at);
+        return step_of(1 - error_share, error_share * error_share / (1 - error_share), at);
     case V5:
         p2pi_if_auto(&self->p, fmin(0.5, p2pi_payload_share(at, c)));
-        return step_of_v5(self->p, lost, at);
+        return step_of_v5(self->p, error_share, at);
     default:
-        return step_of(theta, fmax(lost / theta, self->zeta), at);
+        return step_of(theta, fmax(error_share / theta, self->zeta), at);
     }
 }
 

@@ -61,7 +61,7 @@ exponent_of(double x)
 }
 
 static bool
-is_certain(const variance *self, double e, double s)
+passes_variance_test(const variance *self, double e, double s)
 {
     return e * e > self->alpha * s;
 }
@@ -75,21 +75,22 @@ largest_exponent(const variance *self, const p2p_layer *layer)
     for (size_t j = layer->offset; j < layer->offset + layer->rows * layer->cols; j++) {
         const double e = p2p_vec_get(sums, j);
 
-        if (fabs(e) > largest && is_certain(self, e, p2p_vec_get(squares, j)))
+        if (fabs(e) > largest && passes_variance_test(self, e, p2p_vec_get(squares, j)))
             largest = fabs(e);
     }
     return exponent_of(largest);
 }
 
+/* Moves the entries of e that pass the variance test into the message v, and decays s for the others. */
 static void
-decide(variance *self, const p2p_layer *layer, p2p_vec v)
+select_entries(variance *self, const p2p_layer *layer, p2p_vec v)
 {
     const p2p_view sums = p2p_view_of(self->e), squares = p2p_view_of(self->s);
     const int pow2 = self->values == POW2, largest = pow2 ? largest_exponent(self, layer) : 0;
 
     for (size_t j = layer->offset; j < layer->offset + layer->rows * layer->cols; j++) {
         const double e = p2p_vec_get(sums, j), s = p2p_vec_get(squares, j);
-        const bool sent = is_certain(self, e, s) && (!pow2 || exponent_of(e) >= largest - DOUBLINGS);
+        const bool sent = passes_variance_test(self, e, s) && (!pow2 || exponent_of(e) >= largest - DOUBLINGS);
 
         if (sent && pow2)
             p2p_vec_set(v, j, copysign(ldexp(1, exponent_of(e)), e));
@@ -100,6 +101,7 @@ decide(variance *self, const p2p_layer *layer, p2p_vec v)
     }
 }
 
+/* e += g_z / B and s += (g_z / B)^2. After the last sample, m->g becomes the message. */
 static p2p_status
 add_sample(void *instance, p2p_context *m)
 {
@@ -114,7 +116,7 @@ add_sample(void *instance, p2p_context *m)
         return P2P_OK;
     p2p_problem_layers(m->problem, &layers, &layer);
     for (size_t l = 0; l < layers; l++)
-        decide(self, &layer[l], m->g);
+        select_entries(self, &layer[l], m->g);
     return P2P_OK;
 }
 
