@@ -15,11 +15,13 @@ p2pi_class_list_has(const p2pi_class_list *self, double label)
     return bsearch(&label, self->values, self->count, sizeof label, p2pi_ascending) != NULL;
 }
 
+/* Keeps the list sorted, and empties it if a label cannot be a class or there are too many classes. */
 void
 p2pi_class_list_add(p2pi_class_list *self, const double *labels, size_t count)
 {
+    const double class_label_max = 1e9;
     for (size_t i = 0, at; i < count; i++) {
-        const bool is_class = labels[i] == floor(labels[i]) && fabs(labels[i]) <= 1e9;
+        const bool is_class = labels[i] == floor(labels[i]) && fabs(labels[i]) <= class_label_max;
 
         if (is_class && p2pi_class_list_has(self, labels[i]))
             continue;
@@ -56,7 +58,7 @@ within(const p2pi_classes *c, double low, double high)
 }
 
 static p2p_status
-refuse(const p2pi_classes *c, const char *expected)
+refuse_labels(const p2pi_classes *c, const char *expected)
 {
     if (c->count == 0)
         return p2p_fail(P2P_EINVAL,
@@ -80,11 +82,11 @@ p2pi_classes_signs(const p2pi_classes *self, double *scale, double *shift)
     if (self->count <= 2 && within(self, 0, 1))
         return P2P_OK;
     if (self->partial)
-        return refuse(self, "-1 and +1, or 0 and 1, if each node has its own data");
+        return refuse_labels(self, "-1 and +1, or 0 and 1, if each node has its own data");
     *shift = -3;
     if (self->count <= 2 && within(self, 1, 2))
         return P2P_OK;
-    return refuse(self, "two classes: -1 and +1, 0 and 1, or 1 and 2; softmax takes more classes");
+    return refuse_labels(self, "two classes: -1 and +1, 0 and 1, or 1 and 2; softmax takes more classes");
 }
 
 bool
@@ -111,6 +113,7 @@ p2pi_event_require_evident(const char *a, const char *b, const char *problem)
         problem);
 }
 
+/* Finds the map label * scale + shift that takes the labels 0..K-1, 1..K or -1/+1 to class numbers from 0. */
 p2p_status
 p2pi_classes_numbers(const p2pi_classes *self, size_t *count, double *scale, double *shift)
 {
@@ -131,11 +134,11 @@ p2pi_classes_numbers(const p2pi_classes *self, size_t *count, double *scale, dou
             return P2P_OK;
     }
     if (*count == 0)
-        return refuse(self, self->partial ? "0 to K-1, and classes=K if a node lacks some classes"
-                                          : "0 to K-1 or 1 to K, none missing (or classes=K)");
+        return refuse_labels(self, self->partial ? "0 to K-1, and classes=K if a node lacks some classes"
+                                                 : "0 to K-1 or 1 to K, none missing (or classes=K)");
     if (self->partial)
         snprintf(expected, sizeof expected, "0 to %zu, because classes=%zu", *count - 1, *count);
     else
         snprintf(expected, sizeof expected, "0 to %zu or 1 to %zu, because classes=%zu", *count - 1, *count, *count);
-    return refuse(self, expected);
+    return refuse_labels(self, expected);
 }

@@ -186,6 +186,7 @@ p2pi_column_sums_add(p2pi_column_sums *self, const p2pi_record *row)
     return P2P_OK;
 }
 
+/* The sums cover only non-zero values, so the moments over all rows come from pooling them with the zeros. */
 p2p_status
 p2pi_column_sums_sizes(const p2pi_column_sums *self, p2pi_arena *arena, p2pi_column_sizes *out)
 {

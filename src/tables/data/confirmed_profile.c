@@ -93,6 +93,7 @@ collect(const profile_list *e, size_t i, statistic which, double centre)
     return count;
 }
 
+/* Sets the trimmed moments and the confirmed range of numeric column i. Trimming requires more than 2 f sites. */
 static p2p_status
 confirm_numbers(const profile_list *e, size_t i, p2pi_profile *out)
 {
@@ -156,6 +157,10 @@ confirm_classes(const profile_list *e, p2pi_class_list *out)
         }
 }
 
+/*
+ * Sums the row counts and takes the largest width. So that f sites cannot inflate them, a count above a multiple of
+ * the largest confirmed one is capped, and such a width is ignored.
+ */
 static void
 confirm_sizes(const profile_list *e, p2pi_profile *out)
 {

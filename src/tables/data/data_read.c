@@ -41,7 +41,7 @@ changed(const p2pi_scan *s)
 }
 
 static void
-store(const filling *f, size_t local, const p2pi_record *row)
+store_row(const filling *f, size_t local, const p2pi_record *row)
 {
     const p2pi_data_arrays *storage = &f->storage;
 
@@ -88,10 +88,14 @@ fill_row(void *user, const p2pi_record *record)
     if (row.auxiliary != NULL)
         add_label(f->data, &row);
     if (f->place[j] > 0)
-        store(f, f->place[j] - 1, &row);
+        store_row(f, f->place[j] - 1, &row);
     return P2P_OK;
 }
 
+/*
+ * Allocates dense or sparse storage for this node's rows. place[j] becomes 1 + the position of row j in the shard,
+ * and stays 0 for the rows of other nodes.
+ */
 static p2p_status
 allocate_shard(filling *f, size_t cols, const p2pi_partition *partition, size_t rank)
 {
@@ -123,7 +127,8 @@ sites_of(const p2pi_scan *s, const char *column)
 }
 
 static p2p_status
-fill(filling *f, const p2p_schema *schema, const p2pi_partition *partition, size_t rank, const p2pi_sites *sites)
+read_shard(filling *f, const p2p_schema *schema, const p2pi_partition *partition, size_t rank,
+           const p2pi_sites *sites)
 {
     P2P_TRY(allocate_shard(f, schema->features, partition, rank));
     P2P_TRY(p2pi_data_describe(f->data, schema));
@@ -158,7 +163,7 @@ read_rows(p2p_data **out, p2pi_scan *s, const p2p_schema *schema, const p2p_shar
     if (st != P2P_OK)
         return p2pi_fail_context(st, "%s", s->origin.input.path);
     p2pi_pass_begin(s->origin.input.path, 2);
-    st = fill(&f, schema, &partition, shard->rank, &deck.sites);
+    st = read_shard(&f, schema, &partition, shard->rank, &deck.sites);
     if (st != P2P_OK)
         p2p_data_destroy(&f.data);
     p2pi_pass_end();

@@ -6,6 +6,7 @@
 
 #include <sys/stat.h>
 
+/* Records column i as the cause of the failure if it has a real name, and returns its title for the message. */
 static p2pi_title
 blame(p2pi_survey *survey, size_t i)
 {
@@ -17,7 +18,7 @@ blame(p2pi_survey *survey, size_t i)
 }
 
 static p2p_status
-refuse(p2pi_survey *survey, p2p_missing missing)
+check_empty_columns(p2pi_survey *survey, p2p_missing missing)
 {
     if (survey->rows == 0)
         return p2p_fail(P2P_EREFUSED, "column %s has no values at this site: expected labels", blame(survey, 0).s);
@@ -46,7 +47,7 @@ p2pi_empty_column_refuse(const char *path, p2pi_table_owner *owner)
     if (p2pi_origin_open(&origin) == P2P_OK) {
         p2pi_markers_resolve(&origin, "", NULL, &survey.guesses);
         if (p2pi_survey_open(&survey, &origin, "") == P2P_OK)
-            st = refuse(&survey, survey.table.missing);
+            st = check_empty_columns(&survey, survey.table.missing);
     }
     if (st != P2P_OK)
         memcpy(owner->culprit, survey.guesses.culprit, sizeof owner->culprit);

@@ -36,8 +36,9 @@ report_unknown(const conversion *self, p2pi_scan *scan)
                    self->source > 0 ? "all features of the column are 0 in these rows" : "these rows have no label");
 }
 
+/* Maps each level found in the file to its position in the schema's column, or to NAN if the schema lacks it. */
 static p2p_status
-prepare(conversion *self, p2pi_scan *scan, const p2p_column *column, size_t source)
+prepare_conversion(conversion *self, p2pi_scan *scan, const p2p_column *column, size_t source)
 {
     const p2pi_levels *levels = p2pi_scan_levels(scan, source);
 
@@ -66,12 +67,12 @@ prepare_columns(p2pi_features *self, p2pi_scan *scan, const p2p_schema *schema)
         const p2p_column *c = schema->column_count > 0 ? &schema->columns[i] : &plain;
         const size_t source = scan->table.for_schema ? i + 1 : p2pi_profile_find(&scan->profile, c->name, i + 1);
 
-        if (prepare(&self->columns[i], scan, c, source) != P2P_OK)
+        if (prepare_conversion(&self->columns[i], scan, c, source) != P2P_OK)
             return P2P_ENOMEM;
         self->columns[i].first = first;
         first += c->level_count > 0 ? (uint32_t)c->level_count : 1;
     }
-    return prepare(&self->label, scan, &schema->label, 0);
+    return prepare_conversion(&self->label, scan, &schema->label, 0);
 }
 
 static p2p_status
@@ -115,6 +116,7 @@ p2pi_features_label(const p2pi_features *self, double label)
     return self->label.column.level_count > 0 ? place_of(&self->label, label) : label;
 }
 
+/* Imputes and scales the numeric columns, and one-hot encodes the categorical ones. An unknown level gives no 1. */
 p2pi_record
 p2pi_features_of(const p2pi_features *self, const p2pi_record *row)
 {

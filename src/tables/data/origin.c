@@ -57,11 +57,12 @@ unknown_sample(const char *name)
 static p2p_status
 find_sample(p2pi_origin *o, const char *name)
 {
+    enum { DIRECTORY_AND_SUFFIX_BYTES = 16 };
     char relative[256];
 
     o->is_sample = true;
     P2P_TRY(p2pi_byte_stream_require_gzip("the sample data"));
-    if (name[0] == '\0' || strchr(name, '/') != NULL || strlen(name) > sizeof relative - 16)
+    if (name[0] == '\0' || strchr(name, '/') != NULL || strlen(name) > sizeof relative - DIRECTORY_AND_SUFFIX_BYTES)
         return unknown_sample(name);
     for (size_t i = 0; sample_suffixes[i] != NULL; i++) {
         o->format = sample_formats[i];

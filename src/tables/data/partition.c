@@ -224,6 +224,7 @@ gather(p2pi_partition *out, size_t rows, const size_t *owner, size_t *held)
         out->order[held[owner[j]]++] = j;
 }
 
+/* Splits the rows of each class among the nodes in proportions drawn from a Dirichlet distribution. */
 static p2p_status
 dirichlet(const partition_param *param, const p2pi_deck *m, p2pi_partition *out)
 {
@@ -262,10 +263,11 @@ dirichlet(const partition_param *param, const p2pi_deck *m, p2pi_partition *out)
 static p2p_status
 refuse_sites(const p2pi_sites *sites, size_t nodes)
 {
+    enum { NAMES_SHOWN = 5 };
     char list[160] = "";
 
-    for (size_t i = 0; i < sites->count && i < 6; i++)
-        p2pi_text_append(list, sizeof list, "%s%.24s", i > 0 ? ", " : "", i < 5 ? sites->names[i] : "...");
+    for (size_t i = 0; i < sites->count && i <= NAMES_SHOWN; i++)
+        p2pi_text_append(list, sizeof list, "%s%.24s", i > 0 ? ", " : "", i < NAMES_SHOWN ? sites->names[i] : "...");
     return p2p_fail(P2P_EINVAL, "shard column:%s: %zu nodes: expected %zu, one for each value of the column (%s)",
                     sites->column, nodes, sites->count, list);
 }

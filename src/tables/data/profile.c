@@ -154,6 +154,7 @@ size_of_numbers(const p2pi_profile *self, const p2pi_column_profile *c, const p2
     return p2pi_column_size_of(squares, is_indicator ? squares : rows, rows);
 }
 
+/* The mean and variance of a numeric column after the scaling (value - offset) / spread. */
 static p2pi_column_mean
 mean_of_numbers(const p2pi_profile *self, const p2pi_column_profile *c, const p2p_column *column, size_t feature)
 {

@@ -207,7 +207,7 @@ order_sites(p2pi_scan *self)
 }
 
 static p2p_status
-complete(p2pi_scan *self)
+finish_profile(p2pi_scan *self)
 {
     p2pi_profile *p = &self->profile;
 
@@ -310,7 +310,7 @@ first_pass(p2pi_scan *self, const char *site, const p2p_schema *schema)
     if (st == P2P_OK)
         st = p2pi_scan_read(self, add_row, self);
     if (st == P2P_OK)
-        st = complete(self);
+        st = finish_profile(self);
     if (st == P2P_OK)
         st = check_classes(self);
     p2pi_pass_end();

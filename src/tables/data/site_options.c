@@ -22,7 +22,7 @@ key_of(p2pi_span option)
 }
 
 static void
-append(char *spec, size_t cap, p2pi_span option)
+append_option(char *spec, size_t cap, p2pi_span option)
 {
     p2pi_text_append(spec, cap, "%s%.*s", spec[strlen(spec) - 1] == ':' ? "" : ",", (int)option.len, option.at);
 }
@@ -35,9 +35,9 @@ p2pi_options_shared(const p2pi_origin *origin, const char *except)
     p2pi_text_append(spec.s, sizeof spec.s, "%s:", origin->format->entry.name);
     for (p2pi_span rest = origin->options, option; rest.len > 0 && p2pi_span_next(&rest, ',', &option);)
         if (!p2pi_is_among(key_of(option), except))
-            append(spec.s, sizeof spec.s, option);
+            append_option(spec.s, sizeof spec.s, option);
         else if (strncmp(option.at, "na=auto", strlen("na=auto")) == 0)
-            append(spec.s, sizeof spec.s, p2pi_span_of("na=auto"));
+            append_option(spec.s, sizeof spec.s, p2pi_span_of("na=auto"));
     return spec;
 }
 
@@ -66,7 +66,7 @@ p2pi_options_join(p2p_text *out, p2pi_span shared, const char *file)
     p2pi_text_append(spec, sizeof spec, "%s:%.*s", own.format->entry.name, (int)own.options.len, own.options.at);
     for (p2pi_span rest = shared, option; rest.len > 0 && p2pi_span_next(&rest, ',', &option);)
         if (applies(key_of(option), &own))
-            append(spec, sizeof spec, option);
+            append_option(spec, sizeof spec, option);
     p2pi_text_append(spec, sizeof spec, "%s%s", spec[strlen(spec) - 1] == ':' ? "" : ":", own.input.path);
     if (p2pi_print(out->s, sizeof out->s, "%s", shared.len > 0 ? spec : file) >= P2P_TEXT_MAX)
         return p2p_fail(P2P_EINVAL, "%s: the path and the swarm's data options exceed %d bytes: shorten the path",

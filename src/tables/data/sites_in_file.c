@@ -113,7 +113,7 @@ p2pi_sites_in_file_profiles(p2pi_profile **out, p2pi_scan *scan, const uint32_t 
 }
 
 static p2p_status
-compare(p2pi_scan *s, p2pi_differences *out)
+compare_sites_with_pool(p2pi_scan *s, p2pi_differences *out)
 {
     p2pi_profile *sites, sum;
 
@@ -139,7 +139,7 @@ p2pi_sites_in_file_compare(p2pi_scan *scan, const p2pi_differences *known, p2p_d
         return P2P_ENOMEM;
     *found = *known;
     if (scan->site_count > 1)
-        P2P_TRY(compare(scan, found));
+        P2P_TRY(compare_sites_with_pool(scan, found));
     data->differences = found;
     for (size_t i = 0; i < found->count; i++)
         if (p2pi_differences_explain(found, i, &data->schema, text))

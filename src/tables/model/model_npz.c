@@ -10,8 +10,9 @@
 
 enum { NAME_SIZE = 32, CHUNK = 1 << 20 };
 
+/* The name of array i in the archive. Layers alternate weights and biases: W1, b1, W2, .. */
 static char *
-name_of(const p2pi_predictor *self, size_t i, char name[NAME_SIZE])
+array_name(const p2pi_predictor *self, size_t i, char name[NAME_SIZE])
 {
     static const char *const of_rvfl[P2PI_RVFL_ARRAYS] = { "keys", "low", "high", "kappa", "W" };
 
@@ -65,7 +66,7 @@ p2pi_predictor_write(const p2pi_predictor *self, const char *path)
     P2P_TRY(p2pi_file_begin(&file, path, P2PI_FILE_UMASK));
     ok = (zip = zipOpen64(file.temporary[0] != '\0' ? file.temporary : file.path, APPEND_STATUS_CREATE)) != NULL;
     for (size_t i = 0; ok && i < self->count; i++)
-        ok = write_member(zip, strcat(name_of(self, i, name), ".npy"), &self->arrays[i]);
+        ok = write_member(zip, strcat(array_name(self, i, name), ".npy"), &self->arrays[i]);
     if (zip != NULL && zipClose(zip, NULL) == ZIP_OK && ok)
         return p2pi_file_commit(&file);
     st = p2p_fail(P2P_EIO, "%s: cannot be written: %s", path, strerror(errno));
@@ -73,13 +74,14 @@ p2pi_predictor_write(const p2pi_predictor *self, const char *path)
     return st;
 }
 
+/* Finds the predictor's next array by name in the list a, and appends it as row-major doubles. */
 static p2p_status
-take_next(p2pi_predictor *self, const p2pi_stored_array *a, const char *path)
+load_next_array(p2pi_predictor *self, const p2pi_stored_array *a, const char *path)
 {
     char name[NAME_SIZE];
     double *entry;
 
-    name_of(self, self->count, name);
+    array_name(self, self->count, name);
     while (a != NULL && strcmp(a->name, name) != 0)
         a = a->next;
     if (a == NULL || a->layout.field_count > 1 || p2pi_npy_is_text(a->layout.fields))
@@ -105,7 +107,7 @@ p2pi_predictor_read(p2pi_predictor *self, const char *path)
     snprintf(input.file, sizeof input.file, "%s", path);
     st = p2pi_arrays_of_npz(&list, &input);
     for (const p2pi_stored_array *a = list; a != NULL && st == P2P_OK; a = a->next)
-        st = take_next(self, list, path);
+        st = load_next_array(self, list, path);
     p2pi_arrays_free(list);
     return st;
 }

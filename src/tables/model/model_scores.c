@@ -15,6 +15,7 @@ is_vector(const p2p_array *a, size_t dim)
     return a->rows == dim && a->cols == 1;
 }
 
+/* Whether the arrays are pairs of weights and biases whose shapes chain together, starting from `width` inputs. */
 static bool
 layers_fit(const p2pi_predictor *self, size_t width)
 {
@@ -122,6 +123,10 @@ score_by_layers(const p2pi_predictor *self, const p2pi_rows *rows, const p2p_arr
     return P2P_OK;
 }
 
+/*
+ * scores = W h for each row, where h is the output of the random hidden layer. One allocation holds the row, h and
+ * the keys.
+ */
 static p2p_status
 score_by_rvfl(const p2p_array *a, const p2pi_rows *rows, const p2p_array *scores)
 {
@@ -146,6 +151,7 @@ score_by_rvfl(const p2p_array *a, const p2pi_rows *rows, const p2p_array *scores
     return P2P_OK;
 }
 
+/* Each row names a matrix entry (r, c), whose score is u_r'v_c. */
 static p2p_status
 score_by_factors(const p2p_array *a, const p2pi_rows *rows, double *scores)
 {

@@ -40,6 +40,7 @@ predicted_class(const scored_rows *self, size_t row)
     return best;
 }
 
+/* The softmax probability of class `which`, as 1 / sum_c exp(z_c - z_which). */
 static double
 predicted_probability(const scored_rows *self, size_t row, size_t which)
 {

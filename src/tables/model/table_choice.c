@@ -464,7 +464,7 @@ take_label(chooser *self)
 }
 
 static p2p_status
-choose(chooser *self)
+choose_specs(chooser *self)
 {
     p2p_table_choice *c = &self->choice;
 
@@ -503,7 +503,7 @@ p2p_table_choose(p2p_table_choice *choice)
     st = p2pi_sized_read("choice", choice, P2PI_SIZE_WITH(p2p_table_choice, reasons), &self->choice,
                          sizeof self->choice);
     if (st == P2P_OK)
-        st = choose(self);
+        st = choose_specs(self);
     if (st == P2P_OK)
         st = p2pi_sized_write("choice", choice, &self->choice, sizeof self->choice);
     p2pi_survey_close(&self->survey);

@@ -25,11 +25,12 @@ p2pi_problem_draw(p2p_problem *self, uint32_t round, size_t n, double low, doubl
 void
 p2pi_problem_small_start(p2p_problem *self, double *x)
 {
+    const double standard_deviation = 0.1;
     p2p_random r = p2p_random_open(self->seed, 0, 0, P2P_STREAM_INIT);
 
     p2p_random_normal(&r, self->dim, x);
     for (size_t i = 0; i < self->dim; i++)
-        x[i] *= 0.1;
+        x[i] *= standard_deviation;
 }
 
 static p2p_status
@@ -209,6 +210,7 @@ p2pi_longest_row(const p2pi_rows *a, const p2pi_scales *centres)
     return length;
 }
 
+/* The mean number of parameters that one row touches: the dimension, times the density for a sparse linear model. */
 double
 p2pi_problem_row_entries(const p2p_problem *self)
 {

@@ -9,6 +9,7 @@ p2pi_column_moments_shape(p2pi_column_precond *out, const p2p_problem *problem, 
     return p2pi_column_precond_grant(problem->nodes, f, p2pi_column_precond_width(out), "columns");
 }
 
+/* out = the mean of a a' over the rows a, as a packed lower triangle. */
 void
 p2pi_column_moments(const p2pi_column_precond *shape, const p2p_data *data, double *out)
 {

@@ -190,6 +190,10 @@ centred_size(const p2pi_column_mean *m, p2pi_column_size size)
     return size;
 }
 
+/*
+ * Rounds the mean to a multiple of a power of 2, MEAN_BITS binary places below the standard deviation. The mean of a
+ * constant column stays exact.
+ */
 static double
 rounded_mean(const p2pi_column_mean *m)
 {
@@ -363,6 +367,7 @@ p2pi_column_scales_constants(const p2pi_scales *scales, const p2pi_linear_shape 
     return st;
 }
 
+/* sum_k (a_k scales_k)^2 over one row, including the intercept's implicit column of ones. */
 double
 p2pi_scaled_row_square(const p2p_problem *self, const p2pi_rows *a, const double *scales, size_t row)
 {

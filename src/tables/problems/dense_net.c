@@ -29,6 +29,7 @@ loss_of(const p2pi_net *net, size_t j, const double *z)
     return largest + log(sum) - z[net->classes[j]];
 }
 
+/* lambda/2 times the sum of the squared weights; the biases are not penalised. */
 static double
 regulariser(const p2pi_net *net, const double *x)
 {

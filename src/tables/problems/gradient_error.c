@@ -53,6 +53,9 @@ add_centred(const p2pi_error_sums *self, size_t row, double slope)
     }
 }
 
+/*
+ * A row's slope and its error enter the whole gradient multiplied by the row's length, and the intercepts unscaled.
+ */
 void
 p2pi_error_sums_add(p2pi_error_sums *self, size_t row, double slope, double error)
 {

@@ -27,7 +27,7 @@ typedef struct {
 } matfac;
 
 static double
-product(size_t k, const double *a, const double *b)
+dot_product(size_t k, const double *a, const double *b)
 {
     double sum = 0;
 
@@ -41,7 +41,7 @@ error_at(const p2p_problem *self, const double *x, size_t j)
 {
     const matfac *s = self->state;
 
-    return product(s->k, x + s->u[j], x + s->v[j]) - self->data->labels[j];
+    return dot_product(s->k, x + s->u[j], x + s->v[j]) - self->data->labels[j];
 }
 
 static double
@@ -59,6 +59,7 @@ matfac_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
     return 0.5 * sum / (double)m + 0.5 * s->param.lambda * norm;
 }
 
+/* g = lambda x, and each sample adds e v_c / m to row r of U and e u_r / m to row c of V. */
 static void
 matfac_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g)
 {
@@ -88,7 +89,7 @@ matfac_hvp(p2p_problem *self, const double *x, const double *v, double *h)
         h[i] = s->param.lambda * v[i];
     for (size_t j = 0; j < self->samples; j++) {
         const double *xu = x + s->u[j], *xv = x + s->v[j], *du = v + s->u[j], *dv = v + s->v[j];
-        const double e = error_at(self, x, j), de = product(s->k, du, xv) + product(s->k, xu, dv);
+        const double e = error_at(self, x, j), de = dot_product(s->k, du, xv) + dot_product(s->k, xu, dv);
 
         for (size_t l = 0; l < s->k; l++) {
             h[s->u[j] + l] += (de * xv[l] + e * dv[l]) / m;
@@ -118,8 +119,9 @@ take_index(size_t j, const char *name, double at, int64_t most, size_t *index)
     return P2P_OK;
 }
 
+/* Stores, for each sample (r, c), the offsets of u_r and v_c in x, where V follows U. */
 static p2p_status
-take_cells(p2p_problem *self)
+locate_factor_rows(p2p_problem *self)
 {
     matfac *s = self->state;
 
@@ -154,7 +156,7 @@ matfac_open(p2p_problem *self)
                         self->data->rows.cols);
     P2P_TRY(p2pi_problem_layer(self, "U", (size_t)s->param.rows, s->k, P2P_LAYER_DECAY));
     P2P_TRY(p2pi_problem_layer(self, "V", (size_t)s->param.cols, s->k, P2P_LAYER_DECAY));
-    return take_cells(self);
+    return locate_factor_rows(self);
 }
 
 /* The penalty shrinks the singular values of U V' by about lambda rows cols, so the usual 1e-3 would be too much. */

@@ -37,6 +37,7 @@ p2pi_random_network_scale(const p2pi_random_network *self, const double *low, co
         x[f] = high[f] > low[f] ? (x[f] - low[f]) / (high[f] - low[f]) : 0;
 }
 
+/* The thermometer code of x_f in [0, 1] is +1 for the first round(x_f * hidden) units and -1 for the rest. */
 void
 p2pi_random_network_apply(const p2pi_random_network *self, const double *x, double *h)
 {

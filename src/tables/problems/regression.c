@@ -55,6 +55,7 @@ pin_vector(const reference_levels *r, const double *x, double *g)
         g[r->entries[i]] = curvature * x[r->entries[i]];
 }
 
+/* h <- P h P + c (I - P). Passes on `st`, the status of the call that computed h. */
 static p2p_status
 pin_matrix(const p2p_problem *self, double *h, p2p_status st)
 {
@@ -66,6 +67,7 @@ pin_matrix(const p2p_problem *self, double *h, p2p_status st)
     return st;
 }
 
+/* f(P x) + c/2 |x - P x|^2 */
 static double
 pinned_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
 {

@@ -27,7 +27,7 @@ typedef struct {
 } factors;
 
 static void
-clear(factors *f)
+free_factors(factors *f)
 {
     free(f->u);
     free(f->s);
@@ -39,8 +39,9 @@ clear(factors *f)
 }
 
 static p2p_status
-make_space(const p2pi_ridge *r, size_t rows, factors *f)
+allocate_factors(const p2pi_ridge *r, size_t rows, factors *f)
 {
+    enum { IWORK_PER_SINGULAR_VALUE = 8 };
     const p2p_status st = p2pi_dense_svd_work(rows, r->cols, &f->lwork);
 
     if (st != P2P_OK)
@@ -51,7 +52,7 @@ make_space(const p2pi_ridge *r, size_t rows, factors *f)
     f->s = calloc(f->rank, sizeof *f->s);
     f->v = calloc(f->rank * rows, sizeof *f->v);
     f->t = calloc(f->rank * r->classes, sizeof *f->t);
-    f->iwork = calloc(8 * f->rank, sizeof *f->iwork);
+    f->iwork = calloc(IWORK_PER_SINGULAR_VALUE * f->rank, sizeof *f->iwork);
     const bool has_factors = f->u && f->s && f->v;
     if (f->a && has_factors && f->t && f->iwork)
         f->work = calloc((size_t)f->lwork, sizeof *f->work);
@@ -67,7 +68,7 @@ decompose(const p2pi_ridge *r, size_t fold, factors *f)
     memset(f, 0, sizeof *f);
     for (size_t j = 0; j < r->rows; j++)
         rows += j % FOLDS != fold;
-    P2P_TRY(make_space(r, rows, f));
+    P2P_TRY(allocate_factors(r, rows, f));
     for (size_t j = 0; j < r->rows; j++) {
         for (size_t k = 0; k < r->cols && j % FOLDS != fold; k++)
             f->a[at * r->cols + k] = r->h[j * r->cols + k] / sqrt(r->decay[k]);
@@ -111,7 +112,7 @@ p2pi_ridge_solve(const p2pi_ridge *r, double lambda, double *w)
             for (size_t k = 0; k < r->cols; k++)
                 w[c * r->cols + k] += by * f.u[i * r->cols + k] / sqrt(r->decay[k]);
         }
-    clear(&f);
+    free_factors(&f);
     return st;
 }
 
@@ -131,8 +132,9 @@ validation_error(const p2pi_ridge *r, const factors *f, const double *p, double 
     return sum;
 }
 
+/* Adds the error on the rows of `fold` for every lambda. The projection p = U' diag(d)^(-1/2) h_j serves them all. */
 static void
-add_errors(const p2pi_ridge *r, size_t fold, factors *f, double *errors)
+add_validation_errors(const p2pi_ridge *r, size_t fold, factors *f, double *errors)
 {
     double *p = f->v; /* done with */
 
@@ -147,6 +149,7 @@ add_errors(const p2pi_ridge *r, size_t fold, factors *f, double *errors)
     }
 }
 
+/* Chooses the power of 2 with the smallest cross-validation error, or 1 if there are too few rows for the folds. */
 p2p_status
 p2pi_ridge_choose(const p2pi_ridge *r, double *lambda)
 {
@@ -159,8 +162,8 @@ p2pi_ridge_choose(const p2pi_ridge *r, double *lambda)
 
         st = decompose(r, fold, &f);
         if (st == P2P_OK)
-            add_errors(r, fold, &f, errors);
-        clear(&f);
+            add_validation_errors(r, fold, &f, errors);
+        free_factors(&f);
     }
     for (int l = 0; l < LAMBDAS; l++)
         if (errors[l] < errors[best])

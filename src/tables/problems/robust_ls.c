@@ -74,6 +74,7 @@ robust_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
     return 0.5 * sum / (double)m;
 }
 
+/* The operator (df/dx, -df/dy) = (A'(A x - y), A x - y + rho (y - b)) / m. */
 static void
 robust_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g)
 {
@@ -126,6 +127,7 @@ place_of(const p2p_problem *self, size_t i)
     return i < p ? i : own_block_offset(self) + i - p;
 }
 
+/* The Jacobian of the operator, built column by column from its products with the unit vectors. */
 static p2p_status
 robust_hessian(p2p_problem *self, const double *x, double *h)
 {
@@ -161,6 +163,7 @@ robust_hvp(p2p_problem *self, const double *x, const double *v, double *h)
         h[place_of(self, i)] = product[i];
 }
 
+/* y = J'J x for the Jacobian J of the operator. */
 static void
 square(void *user, const double *x, double *y)
 {

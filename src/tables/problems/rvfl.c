@@ -84,6 +84,7 @@ fill_decay(const rvfl *s)
     }
 }
 
+/* Fits the readout to this node's rows by ridge regression. Afterwards `decay` holds lambda d_k / m. */
 static p2p_status
 train_alone(p2p_problem *self)
 {

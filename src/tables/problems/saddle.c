@@ -103,6 +103,7 @@ saddle_value(p2p_problem *self, const double *x, const size_t *idx, size_t count
     return quadratic_form(s->m, s->P, s->p, x) + coupled - quadratic_form(s->k, s->Q, s->q, v);
 }
 
+/* The Jacobian of F, [P B; -B' Q], which is not symmetric. */
 static p2p_status
 saddle_hessian(p2p_problem *self, const double *x, double *h)
 {

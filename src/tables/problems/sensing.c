@@ -87,6 +87,7 @@ sum_slope(const p2p_problem *self, const size_t *idx, size_t m, const double *X,
         out[i] /= (double)m;
 }
 
+/* (1/2m) sum_j e_j^2 + lambda/2 |x|^2 */
 static double
 sensing_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
 {
@@ -139,6 +140,10 @@ sum_bend(p2p_problem *self, const double *x, const double *v)
     sum_slope(self, NULL, self->samples, s->param.full ? v : s->change, NULL, s->bend);
 }
 
+/*
+ * The derivative of the gradient along v = (dU, dV): (dG V + G dV, dG'U + G'dU) + lambda v, or dG + lambda v in the
+ * direct form. `slope` holds G, and `bend` its derivative dG.
+ */
 static void
 sensing_hvp(p2p_problem *self, const double *x, const double *v, double *h)
 {

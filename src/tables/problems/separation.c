@@ -61,6 +61,7 @@ least_logarithm(const p2p_problem *self, const p2pi_predictor *model, size_t row
     return low - high;
 }
 
+/* Whether a row with positive weight has a fitted value within about `limit` of the boundary of its range. */
 static bool
 has_extreme_row(const p2p_problem *self, const p2pi_predictor *model, double limit)
 {

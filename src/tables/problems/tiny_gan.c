@@ -42,7 +42,7 @@ log_tail(double t)
     return -((t > 0 ? t : 0) + log1p(exp(-fabs(t))));
 }
 
-/* psi'a of a real sample, psi'(theta + z) of a made one. */
+/* psi'a of a real sample, psi'(theta + z) of a generated one. */
 static double
 real_score(const gan *s, const double *x, size_t j)
 {
@@ -54,8 +54,9 @@ real_score(const gan *s, const double *x, size_t j)
     return sum;
 }
 
+/* The discriminator's score psi'(theta + z_j) for generated sample j. */
 static double
-made_score(const gan *s, const double *x, size_t j)
+generated_score(const gan *s, const double *x, size_t j)
 {
     const double *theta = x, *psi = x + s->p, *z = s->z + j * s->p;
     double sum = 0;
@@ -74,7 +75,7 @@ gan_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
     for (size_t i = 0; i < m; i++) {
         const size_t j = idx ? idx[i] : i;
 
-        sum += log_tail(-real_score(s, x, j)) + log_tail(made_score(s, x, j));
+        sum += log_tail(-real_score(s, x, j)) + log_tail(generated_score(s, x, j));
     }
     for (size_t k = 0; k < s->p; k++) {
         theta += x[k] * x[k];
@@ -83,6 +84,7 @@ gan_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
     return sum / (double)m + 0.5 * s->param.lambda * theta - 0.5 * s->param.gamma * psi;
 }
 
+/* The operator (df/dtheta, -df/dpsi), using (log s)'(t) = s(-t). */
 static void
 gan_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, double *g)
 {
@@ -96,11 +98,11 @@ gan_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, double
     for (size_t i = 0; i < m; i++) {
         const size_t j = idx ? idx[i] : i;
         const double real = logistic(-real_score(s, x, j)) / (double)m;
-        const double made = logistic(made_score(s, x, j)) / (double)m;
+        const double generated = logistic(generated_score(s, x, j)) / (double)m;
 
         for (size_t k = 0; k < p; k++) {
-            g[k] -= made * x[p + k];
-            g[p + k] += made * (x[k] + s->z[j * p + k]) - real * s->a[j * p + k];
+            g[k] -= generated * x[p + k];
+            g[p + k] += generated * (x[k] + s->z[j * p + k]) - real * s->a[j * p + k];
         }
     }
 }
@@ -119,7 +121,7 @@ gan_hvp(p2p_problem *self, const double *x, const double *v, double *h)
     }
     for (size_t j = 0; j < self->samples; j++) {
         const double *a = s->a + j * p, *z = s->z + j * p;
-        const double real = logistic(real_score(s, x, j)), made = logistic(made_score(s, x, j));
+        const double real = logistic(real_score(s, x, j)), generated = logistic(generated_score(s, x, j));
         double along_real = 0, along_made = 0;
 
         for (size_t k = 0; k < p; k++) {
@@ -127,10 +129,10 @@ gan_hvp(p2p_problem *self, const double *x, const double *v, double *h)
             along_made += q[k] * (x[k] + z[k]) + psi[k] * t[k];
         }
         along_real *= real * (1 - real);
-        along_made *= made * (1 - made);
+        along_made *= generated * (1 - generated);
         for (size_t k = 0; k < p; k++) {
-            h[k] -= (q[k] * made + psi[k] * along_made) / m;
-            h[p + k] += (t[k] * made + (x[k] + z[k]) * along_made + a[k] * along_real) / m;
+            h[k] -= (q[k] * generated + psi[k] * along_made) / m;
+            h[p + k] += (t[k] * generated + (x[k] + z[k]) * along_made + a[k] * along_real) / m;
         }
     }
 }
@@ -155,8 +157,9 @@ draw_samples(p2p_problem *self, uint32_t round, double **out)
 static p2p_status
 gan_open(p2p_problem *self)
 {
+    enum { MEAN_ROUND = 5, REAL_ROUND = 6, NOISE_ROUND = 7 };
     gan *s = self->state;
-    p2p_random r = p2p_random_open(self->seed, 0, 5, P2P_STREAM_DATA);
+    p2p_random r = p2p_random_open(self->seed, 0, MEAN_ROUND, P2P_STREAM_DATA);
     size_t entries;
     double *mean;
 
@@ -168,8 +171,8 @@ gan_open(p2p_problem *self)
         return p2p_fail(P2P_EINVAL, "%zu samples of %zu entries do not fit into memory", self->samples, s->p);
     P2P_TRY(p2pi_problem_layer(self, "theta", s->p, 1, 0));
     P2P_TRY(p2pi_problem_layer(self, "psi", s->p, 1, P2P_LAYER_MAX));
-    P2P_TRY(draw_samples(self, 6, &s->a));
-    P2P_TRY(draw_samples(self, 7, &s->z));
+    P2P_TRY(draw_samples(self, REAL_ROUND, &s->a));
+    P2P_TRY(draw_samples(self, NOISE_ROUND, &s->z));
     if ((mean = p2pi_arena_array(self->arena, s->p, sizeof *mean)) == NULL)
         return P2P_ENOMEM;
     p2p_random_uniform(&r, s->p, mean);

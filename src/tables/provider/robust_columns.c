@@ -113,8 +113,9 @@ read_profiles(const p2pi_robust_columns *self, p2pi_site_profiles *sites)
     return P2P_OK;
 }
 
+/* Leaves out the sites whose columns differ from the most common ones, and pools the others robustly. */
 static p2p_status
-combine(p2pi_robust_columns *self, p2pi_robust_result *out)
+pool_profiles(p2pi_robust_columns *self, p2pi_robust_result *out)
 {
     const size_t nodes = p2p_swarm_size(self->node->swarm);
     p2pi_site_profiles sites = { p2pi_arena_array(self->arena, nodes, sizeof *sites.of), nodes, self->f };
@@ -150,7 +151,7 @@ p2pi_robust_columns_advance(p2pi_robust_columns *self, const p2pi_profile *own, 
     P2P_TRY(p2pi_byzantine_agreement_advance(self->inputs, &done));
     if (!done)
         return P2P_OK;
-    return combine(self, out);
+    return pool_profiles(self, out);
 }
 
 /* ---- results */

@@ -324,8 +324,12 @@ aim_along_flattest(const push_search *s, double sign)
         p2p_vec_scale(vec(s->dim, s->ascent), 1 / p2p_vec_norm2(view(s->dim, s->ascent)));
 }
 
+/*
+ * Runs the local search from up to four initial pushes: two aimed against a site, and both directions of least
+ * curvature. A large problem uses only the first.
+ */
 static void
-search(push_search *s, const double *optimum, double *out)
+search_from_starts(push_search *s, const double *optimum, double *out)
 {
     for (size_t start = 0; start < (s->dim > SMALL_DIM ? 1 : 4); start++) {
         p2p_vec_copy(vec(s->dim, s->x), view(s->dim, optimum));
@@ -385,7 +389,7 @@ p2pi_worst_push(const p2p_objective *honest, size_t nodes, size_t tolerated, con
     if (s.status == P2P_OK)
         find_scales(&s, tolerated, work);
     if (s.status == P2P_OK)
-        search(&s, optimum, push);
+        search_from_starts(&s, optimum, push);
     p2pi_arena_destroy(&arena);
     return s.status;
 }

@@ -72,7 +72,7 @@ newton(game_search *s)
 }
 
 static p2p_status
-solve_freely(game_search *s)
+solve_unconstrained(game_search *s)
 {
     const size_t all = s->dim * s->dim;
     p2p_status st = P2P_ENOMEM;
@@ -160,7 +160,7 @@ p2pi_solve_equilibrium(const p2pi_mean_problem *f, p2pi_solver_progress *progres
     st = p2pi_mean_residual(f, x, &s.residual, s.f, s.work);
     if (st == P2P_OK) {
         start = s.residual;
-        st = p2p_problem_flags(f->parts[0]) & P2P_PROBLEM_PROX ? solve_on_set(&s) : solve_freely(&s);
+        st = p2p_problem_flags(f->parts[0]) & P2P_PROBLEM_PROX ? solve_on_set(&s) : solve_unconstrained(&s);
         if (st == P2P_OK && !(s.residual <= ACCEPTED_RESIDUAL * fmax(start, 1)) &&
             !p2pi_solver_at_limit(progress, s.residual))
             st = p2p_fail(P2P_EDIVERGED, "problem \"%s\": no solution found: |x - P(x - F(x))| is still %.3g",

@@ -116,8 +116,9 @@ advance(prox_search *s)
     return P2P_OK;
 }
 
+/* Iterates until the residual has stopped improving at the level of rounding error, or a stopping criterion holds. */
 static p2p_status
-run(prox_search *s)
+run_fista(prox_search *s)
 {
     double start, residual, least = INFINITY;
     int stalls = 0;
@@ -158,7 +159,7 @@ p2pi_solve_proximal(const p2pi_mean_problem *f, p2pi_solver_progress *progress, 
     s.g = s.next + dim;
     s.work = s.g + dim;
     s.steps = s.work + dim;
-    st = run(&s);
+    st = run_fista(&s);
     free(memory);
     return st;
 }

@@ -77,7 +77,7 @@ p2pi_share_table_take(p2pi_share_table *self, size_t rank, const p2p_report_deta
 }
 
 static void
-add(total *t, const p2p_share *use)
+add_to_total(total *t, const p2p_share *use)
 {
     t->sum.weight += use->weight;
     t->sum.share += use->share;
@@ -104,13 +104,17 @@ add_reports(p2pi_share_table *self)
             share_row *site = &self->row[s->rank];
 
             if (self->ignored == NULL || !self->ignored[i])
-                add(s->rank == i ? &site->own : &site->others, &s->use);
+                add_to_total(s->rank == i ? &site->own : &site->others, &s->use);
         }
     for (size_t i = 0; i < self->nodes; i++)
         for (size_t k = 0; k < self->row[i].count && !is_unheard(&self->row[i]); k++)
             self->row[self->row[i].reported[k].rank].weight += self->row[i].reported[k].use.weight;
 }
 
+/*
+ * A site's share is its weight times the ratio of reported share to reported weight, normalised to sum to 1. Its own
+ * report is used only if no other node has reported on it.
+ */
 size_t
 p2pi_share_table_join(p2pi_share_table *self, const p2p_site_share **shares)
 {

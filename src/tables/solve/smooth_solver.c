@@ -162,7 +162,7 @@ line_search(smooth_search *s, bool *moved)
 }
 
 static p2p_status
-run(smooth_search *s)
+run_newton(smooth_search *s)
 {
     double start, norm;
 
@@ -209,7 +209,7 @@ p2pi_solve_smooth(const p2pi_mean_problem *f, p2pi_solver_progress *progress, do
             st = p2p_fail(P2P_ENOMEM, "optimum: no memory for a Hessian of %zu x %zu", dim, dim);
     }
     if (st == P2P_OK)
-        st = run(&s);
+        st = run_newton(&s);
     if (s.hessian_part != s.hessian)
         free(s.hessian_part);
     free(s.hessian);

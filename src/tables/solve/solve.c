@@ -35,7 +35,7 @@ value_at(const p2pi_mean_problem *f, const double *x, double *value)
 }
 
 static p2p_status
-describe(p2p_objective *self, const p2pi_solver_progress *progress, const double *x, p2p_solver_result *out)
+write_result(p2p_objective *self, const p2pi_solver_progress *progress, const double *x, p2p_solver_result *out)
 {
     const p2p_solver_config *config = &progress->config;
     p2p_solver_result result = { .iterations = progress->done };
@@ -92,5 +92,5 @@ p2p_objective_solve(p2p_objective *self, const p2p_solver_config *config, double
     P2P_TRY(run_solver(self, &progress, x));
     if (result == NULL)
         return P2P_OK;
-    return describe(self, &progress, x, result);
+    return write_result(self, &progress, x, result);
 }

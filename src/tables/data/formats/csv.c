@@ -21,6 +21,7 @@ typedef struct {
     size_t fields, numbers;
 } attempt;
 
+/* Counts the evidence for a candidate delimiter: records as wide as the first (or one wider), fields and numbers. */
 static p2p_status
 try_record(void *user, const p2pi_cells *row)
 {

@@ -144,8 +144,9 @@ unclosed(const splitter *self)
                     self->records + 1, self->pending_lines, p2pi_plural(self->pending_lines));
 }
 
+/* Joins the lines of a record whose quoted field spans several of them, with a space for each line break. */
 static p2p_status
-append(splitter *self, const char *line)
+append_pending_line(splitter *self, const char *line)
 {
     const size_t len = strlen(line);
 
@@ -170,10 +171,10 @@ take_line(void *user, char *line)
     if (self->records == 0 && !continues && strncmp(line, "# ", 2) == 0) /* the header of numpy.savetxt */
         line += 2;
     if ((continues || strchr(line, '"') != NULL) && ends_inside_quotes(line, self->delimiter, continues))
-        return append(self, line);
+        return append_pending_line(self, line);
     if (!continues)
         return *skip_padding(line, ' ') == '\0' ? P2P_OK : split_line(self, line);
-    P2P_TRY(append(self, line));
+    P2P_TRY(append_pending_line(self, line));
     self->pending_len = self->pending_lines = 0;
     return split(self, self->pending);
 }

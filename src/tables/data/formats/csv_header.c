@@ -27,6 +27,7 @@ typedef struct {
     sequence numbers;     /* of the first record */
 } head;
 
+/* Finds whether the numeric cells of a row ascend, and whether they are consecutive numbers written as integers. */
 static sequence
 sequence_of(const p2pi_cells *row)
 {
@@ -60,6 +61,7 @@ keep_first(head *self, const p2pi_cells *row)
     return p2pi_arena_status(arena);
 }
 
+/* Keeps the first record, and notes for each column whether later records hold numbers or repeat its first cell. */
 static p2p_status
 sample_record(void *user, const p2pi_cells *row)
 {
@@ -111,6 +113,10 @@ numbers_are_names(const head *self)
     return s->count >= 2 && (s->first == 0 || s->first >= FIRST_YEAR);
 }
 
+/*
+ * A first line without numbers is a header if it has words above numbers or lacks its first name. Otherwise the
+ * result is a guess: a line of words is a header unless most of them recur in their columns.
+ */
 static bool
 guess_header(const head *self)
 {

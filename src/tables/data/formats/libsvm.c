@@ -106,9 +106,10 @@ read_entry(libsvm_reader *self, char **at, size_t count)
 static char *
 skip_query(char *at)
 {
-    char *end = strncmp(at, "qid:", 4) == 0 ? at + 4 + strspn(at + 4, "0123456789") : at;
+    enum { PREFIX_LEN = sizeof "qid:" - 1 };
+    char *end = strncmp(at, "qid:", PREFIX_LEN) == 0 ? at + PREFIX_LEN + strspn(at + PREFIX_LEN, "0123456789") : at;
 
-    return end - at > 4 && (is_blank(*end) || *end == '\0') ? end : at;
+    return end - at > PREFIX_LEN && (is_blank(*end) || *end == '\0') ? end : at;
 }
 
 static p2p_status

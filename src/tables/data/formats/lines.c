@@ -58,8 +58,12 @@ p2pi_lines_has_parts(const char *path, const char *const *suffixes)
     return false;
 }
 
+/*
+ * Passes a line to the visitor without its carriage return or UTF-8 byte order mark, and adds the position to a parse
+ * error.
+ */
 static p2p_status
-deliver(line_reader *self, char *line, size_t len)
+visit_line(line_reader *self, char *line, size_t len)
 {
     p2p_status st;
 
@@ -114,9 +118,9 @@ read_chunks(line_reader *self)
         at = line + held;
         P2P_TRY(read_text(self, at, &got));
         if (got == 0)
-            return held > 0 ? deliver(self, line, held) : P2P_OK;
+            return held > 0 ? visit_line(self, line, held) : P2P_OK;
         for (end = at + got; (at = memchr(at, '\n', (size_t)(end - at))) != NULL; line = ++at)
-            P2P_TRY(deliver(self, line, (size_t)(at - line)));
+            P2P_TRY(visit_line(self, line, (size_t)(at - line)));
         if (self->bytes > 0)
             p2pi_pass_advance((self->part + p2pi_byte_stream_offset(&self->stream) / self->bytes) / self->parts);
         held = (size_t)(end - line);

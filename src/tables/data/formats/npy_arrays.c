@@ -18,7 +18,7 @@ unreadable(const char *path)
 }
 
 static p2p_status
-map(p2pi_stored_array *self, FILE *stream, const char *path)
+map_npy_file(p2pi_stored_array *self, FILE *stream, const char *path)
 {
     void *bytes;
 
@@ -42,7 +42,7 @@ p2pi_arrays_of_npy(p2pi_stored_array **list, const p2pi_input *input)
         return p2pi_fail_memory(input->path, sizeof **list);
     if ((stream = fopen(input->file, "rbe")) == NULL)
         return unreadable(input->path);
-    st = map(*list, stream, input->path);
+    st = map_npy_file(*list, stream, input->path);
     fclose(stream);
     return st;
 }

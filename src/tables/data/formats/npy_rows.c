@@ -29,8 +29,11 @@ width_of(const p2pi_stored_array *a)
     return a->shape.cols * a->layout.field_count;
 }
 
+/*
+ * Requires equal row counts and sums the widths. If exactly one array has a single column, it is the default label.
+ */
 static p2p_status
-measure(p2pi_grid *grid, const p2pi_stored_array *first)
+count_array_columns(p2pi_grid *grid, const p2pi_stored_array *first)
 {
     size_t vectors = 0;
 
@@ -79,7 +82,7 @@ open_arrays(p2pi_grid *grid, p2p_status (*load)(p2pi_stored_array **, const p2pi
     if (self == NULL)
         return P2P_ENOMEM;
     P2P_TRY(load(&self->arrays, grid->input));
-    P2P_TRY(measure(grid, self->arrays));
+    P2P_TRY(count_array_columns(grid, self->arrays));
     self->columns = p2pi_arena_array(grid->arena, grid->width, sizeof *self->columns);
     self->texts = p2pi_arena_array(grid->arena, grid->width, sizeof *self->texts);
     self->numbers = p2pi_arena_array(grid->arena, grid->width, sizeof *self->numbers);
@@ -135,6 +138,7 @@ convert_row(const p2pi_grid *grid, size_t j)
 static p2p_status
 read_arrays(const p2pi_grid *grid, p2pi_visit_cells *visit, void *user)
 {
+    enum { ROWS_PER_PROGRESS_REPORT = 1024 };
     const array_table *self = grid->state;
     const bool is_plain = grid->width > 0 && has_plain_rows(self->arrays);
     p2p_status st = P2P_OK;
@@ -144,7 +148,7 @@ read_arrays(const p2pi_grid *grid, p2pi_visit_cells *visit, void *user)
             memcpy(self->numbers, self->columns->first + j * self->columns->stride, grid->width * sizeof(double));
         else
             convert_row(grid, j);
-        if (j % 1024 == 0)
+        if (j % ROWS_PER_PROGRESS_REPORT == 0)
             p2pi_pass_advance((double)j / (double)self->arrays->shape.rows);
         st = visit(user, &(p2pi_cells){ grid->width, self->texts, self->numbers });
     }

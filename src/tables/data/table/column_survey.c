@@ -6,6 +6,7 @@
 
 #include <math.h>
 
+/* `counted` is the number of rows whose value is the first value plus the row number, as in an index column. */
 void
 p2pi_facts_add(p2pi_column_facts *c, double value, size_t row)
 {
