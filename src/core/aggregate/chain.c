@@ -109,6 +109,10 @@ p2pi_aggregator_parse(const char *text, p2p_spec *out)
     return st;
 }
 
+/*
+ * The largest f in the chain. The rule's f defaults to a third of the neighbours (at least 1), or to 0 if it trusts
+ * its inputs.
+ */
 p2p_status
 p2pi_aggregator_tolerance(const char *spec, size_t neighbours, size_t *count)
 {

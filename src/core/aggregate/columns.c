@@ -34,6 +34,7 @@ columns_left(size_t dim, size_t at)
 const void *
 p2pi_columns_at(const p2pi_rule_input *rows, size_t j, size_t at, void *spare)
 {
+    enum { CACHE_LINE = 64 };
     size_t n = columns_left(rows->dim, at), size = p2p_dtype_size(rows->type);
     const char *from = (const char *)rows->row[j] + at * size;
 
@@ -42,7 +43,7 @@ p2pi_columns_at(const p2pi_rule_input *rows, size_t j, size_t at, void *spare)
      * the second cache: beside this one it would not fit the first.
      */
     for (size_t byte = P2PI_COLUMNS * size; byte < 2 * P2PI_COLUMNS * size && at + 2 * P2PI_COLUMNS <= rows->dim;
-         byte += 64)
+         byte += CACHE_LINE)
         __builtin_prefetch(from + byte, 0, 2);
     if (n == P2PI_COLUMNS)
         return from;

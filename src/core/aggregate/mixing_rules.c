@@ -13,6 +13,7 @@
 
 static const p2p_option nnm_options[] = { P2PI_OPTION_F("auto", p2pi_rule_attackers), { .key = NULL } };
 
+/* Row i of the mixing matrix averages the m - f vectors nearest to vector i. */
 static void
 nnm_mix(const p2pi_rule_input *rows, p2pi_scratch *s, double *matrix, double *weight)
 {
@@ -43,6 +44,9 @@ bucketing_outputs(const void *param, size_t rows)
     return rows / size + (rows % size != 0);
 }
 
+/*
+ * Row i of the mixing matrix averages bucket i of a shared random permutation, whose weight is that of its members.
+ */
 static void
 bucketing_mix(const p2pi_rule_input *rows, p2pi_scratch *s, double *matrix, double *weight)
 {

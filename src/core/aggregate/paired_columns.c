@@ -61,7 +61,7 @@ add_block(const p2pi_rule_input *rows, size_t at, const double *centre, double *
 }
 
 static void
-mirror(size_t count, double *pair)
+mirror_upper_triangle(size_t count, double *pair)
 {
     for (size_t i = 0; i < count; i++)
         for (size_t j = 0; j < i; j++)
@@ -74,9 +74,10 @@ p2pi_paired_distances(const p2pi_rule_input *rows, double *block, double *pair)
     memset(pair, 0, rows->count * rows->count * sizeof *pair);
     for (size_t at = 0; at < rows->dim; at += P2PI_COLUMNS)
         add_block(rows, at, NULL, block, pair);
-    mirror(rows->count, pair);
+    mirror_upper_triangle(rows->count, pair);
 }
 
+/* pair_ij = (v_i - z)'(v_j - z) for the coordinate-wise median z. */
 void
 p2pi_paired_products(const p2pi_rule_input *rows, double *block, double *pair)
 {
@@ -87,7 +88,7 @@ p2pi_paired_products(const p2pi_rule_input *rows, double *block, double *pair)
         p2pi_sorted_median(rows, at, sorted, centre);
         add_block(rows, at, centre, block, pair);
     }
-    mirror(rows->count, pair);
+    mirror_upper_triangle(rows->count, pair);
 }
 
 /* With z the median, or row 0: |v_j| <= |v_0| + |v_0 - z| + |v_j - z|, entry by entry. */

@@ -119,6 +119,10 @@ p2pi_shares_trimmed(const p2pi_rule_input *rows, size_t first, size_t cut, p2pi_
     counts_to_fractions(rows, s->share);
 }
 
+/*
+ * A vector's share reflects how often, in the sampled coordinates, it is not among the `cut` farthest from the
+ * median.
+ */
 void
 p2pi_shares_near_median(const p2pi_rule_input *rows, size_t cut, p2pi_scratch *s)
 {

@@ -80,6 +80,7 @@ sorted_drop_farthest(size_t count, double *distance, double *value)
     }
 }
 
+/* z_k = the mean of column k without the `cut` values that are farthest from its median. */
 void
 p2pi_sorted_near_median(const p2pi_rule_input *rows, size_t cut, double *block, p2p_vec z)
 {

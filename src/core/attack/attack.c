@@ -57,6 +57,7 @@ sign_flip(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
     return P2P_OK;
 }
 
+/* Adds Gaussian noise with the standard deviation `amount` to the attacker's own vector. */
 static p2p_status
 noise(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
 {
@@ -138,6 +139,10 @@ mimic(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
     return P2P_OK;
 }
 
+/*
+ * out = x - amount sum_j w_j (v_j - x) / (the attackers' weight), for the receiver's vector x. With amount = 1, this
+ * cancels the pull of its honest neighbours v_j.
+ */
 static p2p_status
 dissensus(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
 {
@@ -260,6 +265,7 @@ worst(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
     return P2P_OK;
 }
 
+/* Flips one bit of every entry, by default the highest bit of the exponent. */
 static p2p_status
 bit_flip(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out)
 {

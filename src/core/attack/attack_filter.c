@@ -170,6 +170,7 @@ note_origin(p2pi_role *self, const p2p_passing *what)
     p2p_vec_copy(self->optimum, x);
 }
 
+/* The filter callback: writes the attack's replacement for an outgoing vector, and returns whether there is one. */
 static int
 change(void *user, const p2p_passing *what, p2p_vec out)
 {

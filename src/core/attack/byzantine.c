@@ -51,6 +51,7 @@ mark(const char *list, size_t nodes, unsigned char *is_byzantine)
     return p2p_fail(P2P_EPARSE, "byzantine \"@%s\": expected nodes, such as 3,5-7", list);
 }
 
+/* Marks the nodes listed after the '@', or this node if there is no list, and requires an honest majority. */
 static p2p_status
 read_nodes(p2pi_role *self, const char *attack, const char *list)
 {

@@ -9,7 +9,7 @@
 #include <string.h>
 
 static void
-scramble(uint64_t seed, const p2pi_header *h, uint8_t *bytes)
+randomise_payload(uint64_t seed, const p2pi_header *h, uint8_t *bytes)
 {
     p2p_random random = p2p_random_open(seed, h->sender, h->round, P2P_STREAM_ATTACK);
 
@@ -31,7 +31,7 @@ send_changed(p2pi_hostile_link *self, size_t neighbour, const p2pi_packet *packe
         return 0;
     memcpy(copy->bytes, packet->bytes, packet->len);
     if (p2pi_attack_tactic(self->attack) == P2PI_TACTIC_GARBAGE)
-        scramble(self->seed, h, copy->bytes + P2PI_HEADER_BYTES);
+        randomise_payload(self->seed, h, copy->bytes + P2PI_HEADER_BYTES);
     else if (p2pi_attack_tactic(self->attack) == P2PI_TACTIC_NAN && h->payload > p2p_dtype_size(h->type))
         p2pi_attack_poison(self->attack, h->type, copy->bytes + P2PI_HEADER_BYTES + 1);
     sent = p2pi_forgery_send(&self->forgery, neighbour, *h, copy->bytes + P2PI_HEADER_BYTES);

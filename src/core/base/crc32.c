@@ -22,6 +22,7 @@ make_slices(void)
             slices[k][b] = slices[0][slices[k - 1][b] & 255] ^ slices[k - 1][b] >> 8;
 }
 
+/* Slicing: slices[k][b] is the CRC of the byte b followed by k zero bytes, so SLICE lookups are independent. */
 uint32_t
 p2pi_crc32(uint32_t crc, const void *data, size_t len)
 {

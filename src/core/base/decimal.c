@@ -58,6 +58,7 @@ slow(const char *text)
 double
 p2pi_decimal(const char *text, const char **end)
 {
+    enum { EXACT_POWER_MAX = 22 };
     static const double ten[] = { 1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8,  1e9,  1e10, 1e11,
                                   1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22 };
     const bool negative = *text == '-';
@@ -74,7 +75,8 @@ p2pi_decimal(const char *text, const char **end)
         return 0;
     }
     *end = scan_exponent(at, &exponent);
-    if (digits > DIGITS_MAX || mantissa > UINT64_C(1) << 53 || exponent < -22 || exponent > 22)
+    if (digits > DIGITS_MAX || mantissa > UINT64_C(1) << 53 || exponent < -EXACT_POWER_MAX ||
+        exponent > EXACT_POWER_MAX)
         return slow(text);
     value = exponent < 0 ? (double)(int64_t)mantissa / ten[-exponent] : (double)(int64_t)mantissa * ten[exponent];
     return value * (1 - 2 * negative); /* a branch on the sign is hard to predict */

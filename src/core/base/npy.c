@@ -59,6 +59,7 @@ read_size(text *t, size_t *value)
     return t->at > first;
 }
 
+/* Accepts text, floats of 2, 4 or 8 bytes, and integers and booleans of 1, 2, 4 or 8 bytes. */
 static bool
 is_known(const p2pi_npy_field *f)
 {
@@ -201,22 +202,24 @@ short_header(FILE *stream, const char *path)
 p2p_status
 p2pi_npy_read(p2pi_npy *out, p2pi_npy_layout *layout, FILE *stream, const char *path)
 {
+    enum { MAJOR_AT = 6, MINOR_AT = 7, LENGTH_AT = 8 };
     char header[HEADER_MAX + 1];
-    uint8_t start[12];
+    uint8_t start[LENGTH_AT + sizeof(uint32_t)];
     size_t width, len;
     p2pi_reader r;
     text t = { header, path };
 
-    if (p2pi_file_get(stream, start, 8) != 8)
+    if (p2pi_file_get(stream, start, LENGTH_AT) != LENGTH_AT)
         return short_header(stream, path);
     if (memcmp(start, magic, sizeof magic) != 0)
         return p2p_fail(P2P_EPARSE, "%s: not a .npy file: its first bytes are not \\x93NUMPY", path);
-    if (start[6] < 1 || start[6] > 3)
-        return p2p_fail(P2P_EPARSE, "%s: .npy version %u.%u: expected 1.0, 2.0 or 3.0", path, start[6], start[7]);
-    width = start[6] == 1 ? 2 : 4;
-    if (p2pi_file_get(stream, start + 8, width) != width)
+    if (start[MAJOR_AT] < 1 || start[MAJOR_AT] > 3)
+        return p2p_fail(P2P_EPARSE, "%s: .npy version %u.%u: expected 1.0, 2.0 or 3.0", path, start[MAJOR_AT],
+                        start[MINOR_AT]);
+    width = start[MAJOR_AT] == 1 ? 2 : 4;
+    if (p2pi_file_get(stream, start + LENGTH_AT, width) != width)
         return short_header(stream, path);
-    r = p2pi_reader_of(start + 8, width);
+    r = p2pi_reader_of(start + LENGTH_AT, width);
     len = (size_t)p2pi_read_uint(&r, width);
     if (len > HEADER_MAX)
         return p2p_fail(P2P_EPARSE, "%s: .npy header of %zu bytes: expected at most %d", path, len, HEADER_MAX);
@@ -224,7 +227,7 @@ p2pi_npy_read(p2pi_npy *out, p2pi_npy_layout *layout, FILE *stream, const char *
         return short_header(stream, path);
     header[len] = '\0';
     memset(out, 0, sizeof *out);
-    *layout = (p2pi_npy_layout){ .start = 8 + width + len };
+    *layout = (p2pi_npy_layout){ .start = LENGTH_AT + width + len };
     P2P_TRY(read_dictionary(&t, out, layout));
     return check_size(out, layout, stream, path);
 }
@@ -232,6 +235,7 @@ p2pi_npy_read(p2pi_npy *out, p2pi_npy_layout *layout, FILE *stream, const char *
 void
 p2pi_npy_write(const p2pi_npy *self, FILE *stream)
 {
+    enum { DATA_ALIGNMENT = 64 };
     char shape[64], dictionary[192];
     uint8_t start[10];
     p2pi_writer w = { start, start + sizeof start, 0 };
@@ -243,7 +247,7 @@ p2pi_npy_write(const p2pi_npy *self, FILE *stream)
         snprintf(shape, sizeof shape, "(%zu, %zu)", self->rows, self->cols);
     len = snprintf(dictionary, sizeof dictionary, "{'descr': '%s', 'fortran_order': False, 'shape': %s, }",
                    self->type == P2P_F32 ? "<f4" : "<f8", shape);
-    padding = 63 - ((int)sizeof start + len) % 64;
+    padding = DATA_ALIGNMENT - 1 - ((int)sizeof start + len) % DATA_ALIGNMENT;
     p2pi_write_bytes(&w, magic, sizeof magic);
     p2pi_write_uint(&w, 1, 2); /* version 1.0 */
     p2pi_write_uint(&w, (uint64_t)len + (uint64_t)padding + 1, 2);

@@ -7,7 +7,7 @@
 #include <string.h>
 
 static uint64_t
-load(const uint8_t *at, size_t size, bool big_endian)
+load_uint(const uint8_t *at, size_t size, bool big_endian)
 {
     uint64_t bits = 0;
 
@@ -33,6 +33,7 @@ from_half(uint64_t bits)
     return sign * (exponent == 0 ? ldexp(fraction, -24) : ldexp(1024 + fraction, exponent - 25));
 }
 
+/* (bits ^ sign) - sign extends the sign of a narrow integer to 64 bits. */
 double
 p2pi_npy_number(const p2pi_npy_field *field, const uint8_t *at)
 {
@@ -41,7 +42,7 @@ p2pi_npy_number(const p2pi_npy_field *field, const uint8_t *at)
         uint64_t bits;
         double f8;
         float f4;
-    } value = { load(at, field->size, field->big_endian) };
+    } value = { load_uint(at, field->size, field->big_endian) };
 
     if (field->kind == 'f' && field->size == 8)
         return value.f8;
@@ -50,6 +51,7 @@ p2pi_npy_number(const p2pi_npy_field *field, const uint8_t *at)
     return field->kind == 'i' ? (double)(int64_t)((value.bits ^ sign) - sign) : (double)value.bits;
 }
 
+/* Fields of kind 'S' hold bytes, and the others UTF-32. */
 void
 p2pi_npy_text(const p2pi_npy_field *field, const uint8_t *at, char *text)
 {
@@ -57,6 +59,6 @@ p2pi_npy_text(const p2pi_npy_field *field, const uint8_t *at, char *text)
         text = (char *)memcpy(text, at, field->size) + field->size;
     else
         for (size_t i = 0; i < field->size; i += 4)
-            text += p2pi_utf8_write(text, (uint32_t)load(at + i, 4, field->big_endian));
+            text += p2pi_utf8_write(text, (uint32_t)load_uint(at + i, 4, field->big_endian));
     *text = '\0';
 }

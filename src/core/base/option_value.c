@@ -323,6 +323,7 @@ words_of(const p2p_option *o)
 p2p_status
 p2pi_option_set(const char *family, const char *member, const p2p_option *o, p2pi_span value, void *param)
 {
+    enum { QUOTED_MAX = 80 };
     char text[P2P_TEXT_MAX] = "", what[256];
     void *where = (char *)param + o->offset;
     p2pi_span key = p2pi_option_key(o);
@@ -335,7 +336,7 @@ p2pi_option_set(const char *family, const char *member, const p2p_option *o, p2p
     }
     expected(o, text, what, sizeof what);
     return p2p_fail(P2P_EINVAL, "%s %.*s=%.*s: expected %s%s", p2pi_option_place(family, member).s, (int)key.len,
-                    key.at, (int)(value.len > 80 ? 80 : value.len), value.at, what,
+                    key.at, (int)(value.len > QUOTED_MAX ? QUOTED_MAX : value.len), value.at, what,
                     p2p_suggest(&(p2p_suggestion){ 0 }, value.at, value.len, words_of(o)));
 }
 

@@ -23,8 +23,9 @@ minimum(size_t a, size_t b)
     return a < b ? a : b;
 }
 
+/* Dynamic programming over prefixes. A transposition looks two rows back, so only three rows are kept. */
 static size_t
-distance(const char *a, size_t m, const char *b, size_t n)
+edit_distance(const char *a, size_t m, const char *b, size_t n)
 {
     size_t rows[3][LONGEST + 1] = { { 0 } };
 
@@ -54,7 +55,7 @@ cost_of(const char *word, size_t m, const char *name, size_t n)
         return SIZE_MAX;
     fold(a, word, m);
     fold(b, name, n);
-    cost = distance(a, m, b, n);
+    cost = edit_distance(a, m, b, n);
     if (m >= 3 && strstr(b, a) != NULL)
         return minimum(cost, ABBREVIATION + (strncmp(a, b, m) != 0));
     return cost <= m / 3 * EDIT || cost <= n / 3 * EDIT ? cost : SIZE_MAX;

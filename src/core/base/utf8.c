@@ -24,6 +24,10 @@ p2pi_utf8_write(char *out, uint32_t code)
     return len;
 }
 
+/*
+ * The first byte gives the length, and each continuation byte 10xxxxxx six bits. The last test rejects overlong
+ * forms.
+ */
 size_t
 p2pi_utf8_read(const char *text, uint32_t *code)
 {

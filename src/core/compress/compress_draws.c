@@ -31,6 +31,9 @@ p2pi_draw_dithers_at(const p2p_env *env, unsigned comp, unsigned bits, size_t at
     p2pi_dithers(word, u);
 }
 
+/*
+ * Seeks to the random word of entry `at`, so that the dithers do not depend on how the vector is divided into chunks.
+ */
 void
 p2pi_draw_dither_words(const p2p_env *env, unsigned comp, unsigned bits, size_t at, size_t n, uint32_t *word)
 {
@@ -47,6 +50,10 @@ struct p2pi_swap {
     uint32_t place, entry;
 };
 
+/*
+ * The table of swaps has about three slots per drawn index, and at most `dim`. `ratio` is slots / dim with 32
+ * fractional bits.
+ */
 p2p_status
 p2pi_subset_open(p2pi_subset *self, size_t dim, size_t most, p2pi_arena *arena)
 {

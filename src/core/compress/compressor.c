@@ -177,7 +177,8 @@ p2pi_compressor_share(p2p_compressor *self, p2pi_slots *scratch)
 p2p_status
 p2pi_echo_open(p2pi_echo *self, const p2p_compressor *compressor, p2pi_arena *arena)
 {
-    const size_t head = (p2p_compressor_bound(compressor) + 63) / 64 * 64;
+    enum { ALIGNMENT = 64 };
+    const size_t head = (p2p_compressor_bound(compressor) + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
     uint8_t *space = p2pi_arena_take(arena, head + compressor->codec->shape.dim);
 
     *self = (p2pi_echo){ .symbols = space != NULL ? space + head : NULL };

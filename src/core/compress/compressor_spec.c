@@ -149,6 +149,7 @@ append_piece(char *text, p2pi_span piece, const char *separator)
     p2pi_text_append(text, P2PI_SPEC_MAX, "%s%.*s", text[0] != '\0' ? separator : "", (int)piece.len, piece.at);
 }
 
+/* Separates the text in a scheme's parentheses into its own options and the specs of its operands. */
 static p2p_status
 sort_arguments(const p2p_entry *entry, p2pi_span inside, inner_specs *a)
 {
@@ -173,6 +174,7 @@ sort_arguments(const p2p_entry *entry, p2pi_span inside, inner_specs *a)
     return P2P_OK;
 }
 
+/* Parses "scheme(operands, options)", whose opening parenthesis is at the offset `open`, and opens the operands. */
 static p2p_status
 choose_scheme(p2pi_codec *c, p2pi_span spec, size_t open, codec_place at)
 {
@@ -222,6 +224,7 @@ find_follower(p2pi_span spec)
     return found;
 }
 
+/* Opens "C+scheme", whose plus sign is at the offset `plus`, as scheme(C). */
 static p2p_status
 choose_follower(p2pi_codec *c, p2pi_span spec, size_t plus, codec_place at)
 {

@@ -42,6 +42,7 @@ draw_vector(const error_probe *t, uint32_t draw)
     }
 }
 
+/* Compresses one test vector v, and accumulates |C(v) - v|^2, |v|^2 and <C(v), v>. */
 static p2p_status
 add_draw(error_probe *t, uint32_t draw)
 {
@@ -89,7 +90,7 @@ error_of(const error_probe *t)
 }
 
 static p2p_status
-measure(const p2pi_codec *c, double *error)
+measure_error(const p2pi_codec *c, double *error)
 {
     const unsigned flush = p2pi_flush_enter();
     error_probe t = { 0 };
@@ -115,9 +116,9 @@ p2pi_measured_error(const p2pi_codec *c, double *error)
     double sum = 0, own = 0;
 
     if (c->shape.dim < LONG || p2pi_codec_of_layer(c, 0) == NULL)
-        return measure(c, error);
+        return measure_error(c, error);
     for (size_t i = 0; (layer = p2pi_codec_of_layer(c, i)) != NULL; i++) {
-        P2P_TRY(measure(layer, &own));
+        P2P_TRY(measure_error(layer, &own));
         sum += own * (double)layer->shape.dim;
     }
     *error = sum / (double)c->shape.dim;

@@ -41,6 +41,7 @@ p2pi_restart_is_fresh(const p2pi_restart *self, const p2p_context *m)
     return m->round == 0 || (self->every > 0 && m->round % self->every == 0);
 }
 
+/* Updates the running means of x and the duals, which replace them at the end of each period. */
 void
 p2pi_restart_end_round(p2pi_restart *self, p2p_context *m)
 {

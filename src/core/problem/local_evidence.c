@@ -92,6 +92,10 @@ p2pi_local_bound(const p2pi_evidence *evidence)
                          .goal = RESIDUAL_GOAL };
 }
 
+/*
+ * Fails if p'excess is positive beyond rounding error. Some budget is then missed by at least p'excess / |p|_1; the
+ * message names the one whose price is largest in magnitude.
+ */
 p2p_status
 p2pi_local_feasibility(const p2p_problem *problem, const double *mean, const p2pi_evidence *evidence,
                        const double *excess)

@@ -36,6 +36,7 @@ permutation_of(p2p_problem *self, uint64_t seed, uint32_t node, uint32_t epoch)
     return self->permutation;
 }
 
+/* A count of 0 means all samples. Shuffling uses one permutation per epoch, and drops the incomplete last batch. */
 p2p_status
 p2p_problem_batch(p2p_problem *self, const p2p_batch *batch, uint64_t seed, uint32_t node, uint32_t t, size_t *idx,
                   size_t *count)

@@ -155,6 +155,7 @@ smallest(p2p_view g)
     return least;
 }
 
+/* The minimum of g'y over the set, or -infinity for kinds other than these four. */
 double
 p2pi_prox_lowest(const p2pi_prox *self, p2p_view g)
 {

@@ -61,8 +61,12 @@ take_maxima(p2pi_engine *into, p2pi_engine *from)
         *own[i] = fmax(*own[i], *other[i]);
 }
 
+/*
+ * Creates the engines, and stands in for their agreement on maxima by collecting these at node 0 and copying them
+ * back.
+ */
 static p2p_status
-start(dry_swarm *self, const p2pi_engine_config *config)
+create_nodes(dry_swarm *self, const p2pi_engine_config *config)
 {
     const size_t count = p2p_topology_size(config->topology);
 
@@ -202,7 +206,7 @@ p2pi_dry_run(const p2pi_engine_config *config, p2pi_surrogate *surrogate, uint32
              double *budget, double *speed)
 {
     dry_swarm swarm = { .surrogate = surrogate, .budget = *budget };
-    const p2p_status st = start(&swarm, config);
+    const p2p_status st = create_nodes(&swarm, config);
 
     *speed = -INFINITY;
     if (st == P2P_OK)

@@ -131,6 +131,10 @@ p2pi_factors_values(const p2pi_engine_config *config, const p2p_method_options *
     return st;
 }
 
+/*
+ * Writes the method's spec with each searched option set to auto*FACTOR. With `multiply`, the factors compound with
+ * those already in the spec.
+ */
 static p2p_status
 write_spec(const p2pi_engine_config *config, const double *factors, bool multiply, char spec[P2PI_SPEC_MAX])
 {

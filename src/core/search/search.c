@@ -21,6 +21,7 @@ typedef struct {
     bool hopeless; /* every step size has diverged */
 } search;
 
+/* Whether speed > other + gain |other|. */
 static bool
 exceeds(double speed, double other, double gain)
 {
@@ -65,8 +66,9 @@ scale_step(search *self, double factor)
 static void
 improve_step(search *self)
 {
-    if (!scale_step(self, 2) && !scale_step(self, 1.5))
-        scale_step(self, 0.625);
+    const double large_increase = 2, small_increase = 1.5, decrease = 0.625;
+    if (!scale_step(self, large_increase) && !scale_step(self, small_increase))
+        scale_step(self, decrease);
 }
 
 /* A better value of another option often helps only because it allows a larger step size. */

@@ -127,6 +127,7 @@ start_apart(void *user, p2p_vec x)
     return P2P_OK;
 }
 
+/* (x - x*)' Q_i D_i Q_i (x - x*), the squared error in the norm of the node's Hessian. */
 double
 p2pi_surrogate_error(p2pi_surrogate *self, size_t node, p2p_view x)
 {
@@ -300,6 +301,7 @@ draw_optimum(p2pi_surrogate *self)
     p2p_vec_scale(vector(self, self->share), 1 / total);
 }
 
+/* Draws the b_i, centres them so that they sum to 0, and scales them by the spread between the nodes. */
 static void
 draw_shifts(p2pi_surrogate *self)
 {
@@ -316,7 +318,7 @@ draw_shifts(p2pi_surrogate *self)
 }
 
 static void
-draw(p2pi_surrogate *self)
+draw_problem(p2pi_surrogate *self)
 {
     self->random = p2p_random_open(self->is.seed, P2P_NODE_SHARED, 0, P2P_STREAM_DATA);
     self->block = (size_t)fmax(1, fmin(self->is.smoothness / self->is.diagonal, (double)self->is.dim / 2));
@@ -385,7 +387,7 @@ p2pi_surrogate_new(p2pi_surrogate **out, const p2pi_surrogate_config *config)
     (*out)->arena = arena;
     st = allocate(*out);
     if (st == P2P_OK)
-        draw(*out);
+        draw_problem(*out);
     else
         p2pi_surrogate_destroy(out);
     return st;

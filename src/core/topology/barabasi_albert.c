@@ -38,11 +38,12 @@ attach(p2pi_edges *out, uint32_t fresh, size_t m, p2pi_draws *draws)
     return P2P_OK;
 }
 
+/* Starts from a star of m + 1 nodes, and attaches the others one by one. */
 static p2p_status
 build_barabasi_albert(const p2pi_graph_request *r, p2pi_edges *out)
 {
     const barabasi_albert_param *p = r->param;
-    const size_t usual = r->nodes < 3 ? 1 : 2, m = p->m != P2P_AUTO_INT ? (size_t)p->m : usual;
+    const size_t default_m = r->nodes < 3 ? 1 : 2, m = p->m != P2P_AUTO_INT ? (size_t)p->m : default_m;
 
     if (m >= r->nodes && r->nodes > 1)
         return p2p_fail(P2P_EINVAL, "topology \"barabasi-albert\": m=%zu with %zu nodes; expected at most %zu", m,

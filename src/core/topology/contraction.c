@@ -28,6 +28,7 @@ typedef struct {
     long exponent;
 } product;
 
+/* Keeps the product as a fraction and a binary exponent, so that many factors cannot underflow. */
 static void
 multiply(product *p, double factor)
 {
@@ -117,7 +118,7 @@ measure_contraction(mixing_trial *t)
 }
 
 static p2p_status
-in_the_long_run(const p2p_topology *self, double *factor)
+simulate_contraction(const p2p_topology *self, double *factor)
 {
     const size_t n = self->nodes;
     mixing_trial t = { .topology = self,
@@ -147,7 +148,7 @@ p2pi_schedule_contraction(const p2p_topology *self, double *factor)
     double square;
 
     if (self->schedule->mean_square == NULL)
-        return in_the_long_run(self, factor);
+        return simulate_contraction(self, factor);
     P2P_TRY(self->schedule->mean_square(self, &square));
     *factor = square > 0 ? sqrt(square) : 0;
     return P2P_OK;

@@ -48,6 +48,10 @@ check_reach(const p2p_topology *self, bool against)
     return P2P_OK;
 }
 
+/*
+ * Marks each distinct edge in its receiver's row, divides by 1 + the sender's out-degree, and requires the graph to
+ * be strongly connected.
+ */
 p2p_status
 p2pi_topology_direct(p2p_topology *self, const p2pi_edges *edges)
 {

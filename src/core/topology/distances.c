@@ -80,8 +80,12 @@ next_node(const graph_search *s, uint32_t lower, bool turn, uint32_t *upper)
     return best;
 }
 
+/*
+ * Searches until the bounds meet or the work limit is reached, in which case the upper bound is reported. One search
+ * suffices in a vertex-transitive graph, where all eccentricities are equal.
+ */
 static void
-bound(p2p_topology *self, graph_search *s)
+bound_diameter(p2p_topology *self, graph_search *s)
 {
     double cost = (double)self->nodes + 2.0 * (double)self->edges, spent = 0;
     uint32_t v = 0, lower = 0, upper = UINT32_MAX;
@@ -107,9 +111,10 @@ p2pi_topology_find_diameter(p2p_topology *self)
 
     if (memory == NULL)
         return p2pi_fail_memory("diameter", 4 * n * sizeof *memory);
-    bound(self,
-          &(graph_search){
-              .t = self, .distance = memory, .queue = memory + n, .low = memory + 2 * n, .high = memory + 3 * n });
+    bound_diameter(
+        self,
+        &(graph_search){
+            .t = self, .distance = memory, .queue = memory + n, .low = memory + 2 * n, .high = memory + 3 * n });
     free(memory);
     return P2P_OK;
 }

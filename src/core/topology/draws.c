@@ -13,7 +13,7 @@ p2pi_draws_of(p2p_random *stream)
 }
 
 static uint32_t
-word(p2pi_draws *self)
+next_word(p2pi_draws *self)
 {
     if (self->used == self->have) {
         self->have = sizeof self->words / sizeof *self->words;
@@ -27,18 +27,18 @@ word(p2pi_draws *self)
 uint32_t
 p2pi_draw_below(p2pi_draws *self, uint32_t bound)
 {
-    uint64_t product = (uint64_t)word(self) * bound;
+    uint64_t product = (uint64_t)next_word(self) * bound;
     uint32_t uneven = (uint32_t)-bound % bound;
 
     while ((uint32_t)product < uneven)
-        product = (uint64_t)word(self) * bound;
+        product = (uint64_t)next_word(self) * bound;
     return (uint32_t)(product >> 32);
 }
 
 bool
 p2pi_draw_event(p2pi_draws *self, double probability)
 {
-    return (double)word(self) < probability * 0x1p32;
+    return (double)next_word(self) < probability * 0x1p32;
 }
 
 /*

@@ -136,6 +136,7 @@ sort_by(const p2pi_edges *self, uint32_t (*key)(const p2pi_edges *, size_t), con
         out[first[key(self, in[k])]++] = in[k];
 }
 
+/* A two-pass radix sort: by the larger end, and then stably by the smaller. */
 p2p_status
 p2pi_edges_order(const p2pi_edges *self, uint32_t *order)
 {

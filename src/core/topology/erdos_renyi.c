@@ -85,6 +85,7 @@ drawn_degree(const p2p_topology *self, uint32_t round, size_t node)
     return degree;
 }
 
+/* The Metropolis weights 1 / (1 + the larger degree) in this round's graph. */
 static void
 drawn_weights(const p2p_topology *self, size_t node, uint32_t round, double *weights)
 {
@@ -130,6 +131,7 @@ mean_square_redrawn(const p2p_topology *self, double *value)
     return st;
 }
 
+/* A node's weights sum to at most 1 - 1/n, so by Gershgorin's theorem twice that bounds the eigenvalues of I - W. */
 static p2p_status
 schedule_erdos_renyi(const void *param, uint64_t seed, p2p_topology *self)
 {

@@ -71,6 +71,7 @@ read_position(const char *text, const char *end, position *out)
 static p2p_status
 read_list(positions *self, const char *text, const char *separator)
 {
+    enum { QUOTED_MAX = 40 };
     size_t expected = 0;
 
     while (*text != '\0') {
@@ -82,7 +83,7 @@ read_list(positions *self, const char *text, const char *separator)
         if (axes == 0 || axes != expected)
             return p2p_fail(P2P_EINVAL,
                             "position of rank %zu is \"%.*s\": expected 1 to 3 numbers, as many as rank 0",
-                            self->count, len < 40 ? len : 40, text);
+                            self->count, len < QUOTED_MAX ? len : QUOTED_MAX, text);
         P2P_TRY(add_position(self, p));
         text += len + strspn(text + len, separator);
     }
@@ -104,8 +105,9 @@ read_file(positions *self, const char *path)
     return p2pi_fail_context(st, "%s", path);
 }
 
+/* Places the nodes uniformly in the unit square, with 30 random bits per coordinate. */
 static p2p_status
-draw(positions *self, size_t nodes, p2pi_draws *draws)
+draw_positions(positions *self, size_t nodes, p2pi_draws *draws)
 {
     while (self->count < nodes) {
         position p = { 0 };
@@ -127,7 +129,7 @@ find_positions(positions *self, const p2pi_graph_request *r)
     else if (p->positions.s[0] != '\0')
         P2P_TRY(read_list(self, p->positions.s, "/"));
     else
-        P2P_TRY(draw(self, r->nodes, r->draws));
+        P2P_TRY(draw_positions(self, r->nodes, r->draws));
     if (p->file.s[0] != '\0' && p->positions.s[0] != '\0')
         return p2p_fail(P2P_EINVAL, "positions and file: expected one of them");
     if (self->count == 0)

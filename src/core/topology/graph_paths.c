@@ -18,6 +18,7 @@ typedef struct {
     char spec[P2PI_SPEC_MAX];
 } mapping;
 
+/* Applies the callback to each path in the list, and substitutes its result in the spec. */
 static p2p_status
 map_list(mapping *self, p2pi_span list, char separator)
 {

@@ -122,6 +122,7 @@ static const p2p_option lazy_options[] = {
     { NULL, P2P_OPT_REAL, NULL, NULL, NULL, NULL, 0 },
 };
 
+/* W = stay I + (1 - stay) times the Metropolis matrix. */
 static p2p_status
 lazy(const mixing_param *param, p2p_topology *self)
 {
@@ -147,6 +148,9 @@ from_file(const mixing_param *param, p2p_topology *self)
     return p2pi_topology_note_weights(self);
 }
 
+/*
+ * The uniform weight that mixes fastest: 2 / (lambda_2 + lambda_n) for the eigenvalues of the unweighted Laplacian.
+ */
 static p2p_status
 best_constant(const mixing_param *param, p2p_topology *self)
 {

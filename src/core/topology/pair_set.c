@@ -27,6 +27,7 @@ p2pi_pair_set_clear(p2pi_pair_set *self)
     self->slots = NULL;
 }
 
+/* The key of an undirected edge, which is the same for both orders of its ends. */
 static uint64_t
 pair_of(uint32_t u, uint32_t v)
 {

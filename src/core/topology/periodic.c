@@ -41,6 +41,7 @@ each_file(const periodic_param *p, p2p_status (*visit)(void *user, size_t k, con
     return st;
 }
 
+/* Adds the edges of one graph, except loops, to the union. */
 static p2p_status
 append(void *user, size_t k, const p2pi_edges *from)
 {

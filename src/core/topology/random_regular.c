@@ -103,10 +103,10 @@ static p2p_status
 build_random_regular(const p2pi_graph_request *r, p2pi_edges *out)
 {
     const random_regular_param *p = r->param;
-    const size_t usual = r->nodes < 5 ? r->nodes - 1 : 4;
-    size_t degree = p->degree != P2P_AUTO_INT ? (size_t)p->degree : usual;
+    const size_t default_degree = r->nodes < 5 ? r->nodes - 1 : 4;
+    size_t degree = p->degree != P2P_AUTO_INT ? (size_t)p->degree : default_degree;
     p2pi_pair_set set = { NULL, 0 };
-    bool others = degree > (r->nodes - 1) / 2;
+    bool draws_complement = degree > (r->nodes - 1) / 2;
     p2p_status st;
 
     if (degree >= r->nodes || r->nodes * degree % 2 != 0)
@@ -115,9 +115,9 @@ build_random_regular(const p2pi_graph_request *r, p2pi_edges *out)
                         "even product",
                         degree, r->nodes, r->nodes - 1);
     P2P_TRY(p2pi_edges_reserve(out, r->nodes * degree / 2));
-    st = draw_pairs(r->nodes, others ? r->nodes - 1 - degree : degree, r->draws, &set);
+    st = draw_pairs(r->nodes, draws_complement ? r->nodes - 1 - degree : degree, r->draws, &set);
     if (st == P2P_OK)
-        st = take_pairs(&set, r->nodes, others, out);
+        st = take_pairs(&set, r->nodes, draws_complement, out);
     p2pi_pair_set_clear(&set);
     return st;
 }

@@ -21,6 +21,9 @@ path_laplacian(size_t nodes, double *low, double *high)
     *high = 4 * c * c;
 }
 
+/*
+ * The eigenvalues are 4 sin^2(pi k / n), with the non-zero extremes at k = 1 and floor(n / 2). Two nodes form a path.
+ */
 static void
 ring_laplacian(size_t nodes, double *low, double *high)
 {

@@ -68,7 +68,7 @@ static p2p_status
 build_small_world(const p2pi_graph_request *r, p2pi_edges *out)
 {
     const small_world_param *p = r->param;
-    const size_t usual = r->nodes < 4 ? 2 : 4, k = p->k != P2P_AUTO_INT ? (size_t)p->k : usual;
+    const size_t default_k = r->nodes < 4 ? 2 : 4, k = p->k != P2P_AUTO_INT ? (size_t)p->k : default_k;
     ring_lattice ring = { .edges = out };
     p2p_status st;
 

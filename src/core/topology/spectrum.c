@@ -54,6 +54,7 @@ dense(const p2p_topology *t, bool unit, double *low, double *high)
     return st;
 }
 
+/* The mean of the Laplacian's n - 1 eigenvalues other than that of the constant vector. */
 static double
 mean_eigenvalue(const p2p_topology *t, bool unit)
 {
@@ -91,14 +92,15 @@ multiply(void *user, const double *x, double *y)
 static p2p_status
 lanczos_extremes(const p2p_topology *t, bool unit, double *low, double *high)
 {
-    const double relative = 1e-7;
+    enum { STEPS_PER_NODE = 8, EXTRA_STEPS = 1000 };
+    const double tolerance = 1e-7;
     shifted o = { t, unit, mean_eigenvalue(t, unit) };
-    size_t most = 8 * t->nodes + 1000;
+    size_t steps_max = STEPS_PER_NODE * t->nodes + EXTRA_STEPS;
     p2pi_ritz first, last;
 
-    P2P_TRY(p2pi_lanczos(t->nodes, multiply, &o, most, relative, &first, &last));
-    if (!(first.residual <= fmax(relative * first.value, p2pi_lanczos_rounding(2 * last.value))))
-        return p2p_fail(P2P_ENOTSUP, "eigenvalues of %zu nodes: no convergence after %zu steps", t->nodes, most);
+    P2P_TRY(p2pi_lanczos(t->nodes, multiply, &o, steps_max, tolerance, &first, &last));
+    if (!(first.residual <= fmax(tolerance * first.value, p2pi_lanczos_rounding(2 * last.value))))
+        return p2p_fail(P2P_ENOTSUP, "eigenvalues of %zu nodes: no convergence after %zu steps", t->nodes, steps_max);
     *low = first.value;
     *high = last.value;
     return P2P_OK;

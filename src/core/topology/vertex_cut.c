@@ -37,6 +37,10 @@ see(network *w, size_t place, size_t from)
     w->queue[w->tail++] = (uint32_t)place;
 }
 
+/*
+ * Follows the residual arcs from the exit 2 v + 1: to the neighbours' entries, and back to the entry 2 v if a path
+ * uses v.
+ */
 static void
 look_from_exit(network *w, size_t v)
 {
@@ -48,6 +52,10 @@ look_from_exit(network *w, size_t v)
         see(w, 2 * v, 2 * v + 1);
 }
 
+/*
+ * Follows the residual arcs from the entry 2 v: to the exit if v is unused, and backwards along any edge that carries
+ * a path to v.
+ */
 static void
 look_from_entry(network *w, size_t v)
 {
@@ -120,6 +128,7 @@ take_cut(const network *w, uint32_t *cut)
             cut[n++] = (uint32_t)v;
 }
 
+/* Keeps the smallest cut between non-adjacent nodes s and t. *size remains most + 1 if there is no smaller one. */
 static void
 look_for_cuts(network *w, size_t most, uint32_t *cut, size_t *size)
 {

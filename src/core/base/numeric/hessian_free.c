@@ -36,6 +36,7 @@ p2pi_hessian_free_point(const p2pi_hessian_free *self, p2p_vec point)
     p2pi_assign(point, self->work);
 }
 
+/* One conjugate gradient step, given g = g(x + h p). Returns false, without moving, unless p'H p is positive. */
 bool
 p2pi_hessian_free_step(p2pi_hessian_free *self, p2p_view g)
 {

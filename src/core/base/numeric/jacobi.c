@@ -3,6 +3,10 @@
 
 #include <math.h>
 
+/*
+ * Applies a Givens rotation to two rows or columns of a matrix, which start at x and x + other with the stride
+ * `step`.
+ */
 static void
 rotate(size_t n, double *x, size_t step, size_t other, double c, double s)
 {

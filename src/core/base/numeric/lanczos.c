@@ -173,6 +173,7 @@ p2pi_lanczos_rounding(double scale)
     return 16 * DBL_EPSILON * scale;
 }
 
+/* Convergence is tested at geometrically growing intervals, each time the number of steps has risen by an eighth. */
 p2p_status
 p2pi_lanczos(size_t n, p2pi_apply *apply, void *user, size_t most, double relative, p2pi_ritz *low, p2pi_ritz *high)
 {

@@ -30,12 +30,13 @@ part_of_a_block(p2p_random *r, size_t count, uint32_t *out)
 void
 p2p_random_words(p2p_random *r, size_t count, uint32_t *out)
 {
-    size_t done = r->next % 4 != 0 && count > 0 ? part_of_a_block(r, count, out) : 0;
-    size_t blocks = (count - done) / 4;
+    enum { BLOCK_WORDS = 4 };
+    size_t done = r->next % BLOCK_WORDS != 0 && count > 0 ? part_of_a_block(r, count, out) : 0;
+    size_t blocks = (count - done) / BLOCK_WORDS;
 
-    p2pi_philox_blocks(r, r->next / 4, blocks, out + done);
-    r->next += 4 * blocks;
-    done += 4 * blocks;
+    p2pi_philox_blocks(r, r->next / BLOCK_WORDS, blocks, out + done);
+    r->next += BLOCK_WORDS * blocks;
+    done += BLOCK_WORDS * blocks;
     if (done < count)
         part_of_a_block(r, count - done, out + done);
 }
@@ -43,6 +44,7 @@ p2p_random_words(p2p_random *r, size_t count, uint32_t *out)
 /* Words are drawn in chunks of this size, so that conversions run over a small buffer: whole groups of any kernel. */
 enum { CHUNK = 768 };
 
+/* Maps the top 24 bits of each word to [0, 1). */
 P2PI_CLONES static void
 to_doubles(size_t n, const uint32_t *words, double *out)
 {
@@ -65,6 +67,7 @@ p2p_random_uniform(p2p_random *r, size_t count, double *out)
     }
 }
 
+/* The Box-Muller transform. 1 - u lies in (0, 1], so its logarithm is finite. */
 void
 p2p_random_normal(p2p_random *r, size_t count, double *out)
 {
@@ -84,6 +87,7 @@ p2p_random_normal(p2p_random *r, size_t count, double *out)
     }
 }
 
+/* The Fisher-Yates shuffle. */
 void
 p2p_random_permutation(p2p_random *r, size_t count, size_t *out)
 {

@@ -7,6 +7,7 @@
 #include <math.h>
 #include <p2popt/compressor.h>
 
+/* The smallest n with n (n + 1) / 2 >= dim. */
 size_t
 p2pi_symmetric_side(size_t dim)
 {

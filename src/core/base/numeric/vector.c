@@ -67,7 +67,7 @@ p2p_vec_fill(p2p_vec y, double a)
 }
 
 static bool
-match(p2p_view x, p2p_view y)
+check_same_shape(p2p_view x, p2p_view y)
 {
     if (x.dim == y.dim && x.type == y.type)
         return true;
@@ -80,7 +80,7 @@ match(p2p_view x, p2p_view y)
 static bool
 accepts(p2p_vec result, p2p_view operand)
 {
-    if (match(p2p_view_of(result), operand))
+    if (check_same_shape(p2p_view_of(result), operand))
         return true;
     p2p_vec_fill(result, NAN);
     return false;
@@ -144,11 +144,15 @@ p2p_vec_sub(p2p_vec z, p2p_view x, p2p_view y)
 double
 p2p_vec_dot(p2p_view x, p2p_view y)
 {
-    if (!match(x, y))
+    if (!check_same_shape(x, y))
         return NAN;
     return BOTH(x.type, dot_f32(x.dim, x.data, y.data), dot_f64(x.dim, x.data, y.data));
 }
 
+/*
+ * If the sum of squares is close to underflow or overflow, it is recomputed with the entries scaled by a power of
+ * two.
+ */
 double
 p2p_vec_norm2(p2p_view x)
 {
@@ -181,7 +185,7 @@ p2p_vec_norminf(p2p_view x)
 double
 p2p_vec_distance(p2p_view x, p2p_view y)
 {
-    if (!match(x, y))
+    if (!check_same_shape(x, y))
         return NAN;
     return BOTH(x.type, distance_f32(x.dim, x.data, y.data), distance_f64(x.dim, x.data, y.data));
 }

@@ -30,6 +30,7 @@ alpha_of(double beta, double mean)
     return mean * exp(p2pi_os_log_gamma(1 / beta) - p2pi_os_log_gamma(2 / beta));
 }
 
+/* Solves moment_ratio(beta) = ratio by bisection, as the ratio decreases with beta. */
 static double
 beta_of(double ratio)
 {
@@ -62,7 +63,7 @@ p2pi_gennorm_fit(double mean, double mean_square)
 }
 
 static double
-nearest(double v, double least, double most)
+round_and_clamp(double v, double least, double most)
 {
     return fmin(most, fmax(least, floor(v + 0.5)));
 }
@@ -74,10 +75,14 @@ round_spike(p2pi_gennorm law)
     const double shape = SPIKE_STEPS * log(law.beta) / log(least_spike);
     const double scale = 8 * log2(law.alpha / alpha_of(law.beta, 1));
 
-    return (p2pi_gennorm_wire){ (uint8_t)(P2PI_GENNORM_SPIKES + nearest(shape, 0, SPIKE_STEPS)),
-                                (int8_t)nearest(scale, INT8_MIN, INT8_MAX) };
+    return (p2pi_gennorm_wire){ (uint8_t)(P2PI_GENNORM_SPIKES + round_and_clamp(shape, 0, SPIKE_STEPS)),
+                                (int8_t)round_and_clamp(scale, INT8_MIN, INT8_MAX) };
 }
 
+/*
+ * Quantises both parameters logarithmically: beta in SHAPE_MAX steps over its range, and alpha in 16 steps per
+ * octave.
+ */
 p2pi_gennorm_wire
 p2pi_gennorm_round(p2pi_gennorm law)
 {
@@ -86,9 +91,11 @@ p2pi_gennorm_round(p2pi_gennorm law)
 
     if (law.beta < least_beta || (law.beta < 1 && scale < INT8_MIN))
         return round_spike(law);
-    return (p2pi_gennorm_wire){ (uint8_t)nearest(shape, 0, SHAPE_MAX), (int8_t)nearest(scale, INT8_MIN, INT8_MAX) };
+    return (p2pi_gennorm_wire){ (uint8_t)round_and_clamp(shape, 0, SHAPE_MAX),
+                                (int8_t)round_and_clamp(scale, INT8_MIN, INT8_MAX) };
 }
 
+/* Inverts p2pi_gennorm_round(). Spikes have their own shape codes, and a scale with 8 steps per octave. */
 p2pi_gennorm
 p2pi_gennorm_of(p2pi_gennorm_wire wire)
 {
@@ -160,15 +167,20 @@ within(p2pi_gennorm law, double edge)
     return lower_gamma(1 / law.beta, pow(edge / law.alpha, law.beta));
 }
 
+/*
+ * count[largest + c] is proportional to the probability of rounding to c, and at least 1 so that every symbol has a
+ * code. The outermost symbols include the tails.
+ */
 void
 p2pi_gennorm_counts(p2pi_gennorm law, unsigned largest, uint32_t *count)
 {
+    const double total_count = 0x1p24;
     double before = 0;
 
     for (unsigned c = 0; c <= largest; c++) {
         const double up_to = c < largest ? within(law, c + 0.5) : 1;
         const double share = (up_to - before) * (c == 0 ? 1 : 0.5);
-        const uint32_t times = (uint32_t)fmax(1, floor(share * 0x1p24 + 0.5));
+        const uint32_t times = (uint32_t)fmax(1, floor(share * total_count + 0.5));
 
         count[largest + c] = count[largest - c] = times;
         before = up_to;

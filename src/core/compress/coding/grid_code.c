@@ -36,6 +36,9 @@ begin_model(length_model *model, uint32_t count)
         model->of[i] = 1;
 }
 
+/*
+ * The Krichevsky-Trofimov estimator, in units of half a count. Halving keeps the total bounded and no frequency at 0.
+ */
 static void
 count_length(length_model *model, uint32_t length)
 {
@@ -66,6 +69,9 @@ raise_low(grid_encoder *e, uint64_t amount)
         p--;
 }
 
+/*
+ * Narrows the interval to the part [below, below + frequency) of `total`, and renormalises it by emitting top bytes.
+ */
 static void
 put_symbol(grid_encoder *e, uint32_t below, uint32_t frequency, uint32_t total)
 {
@@ -116,6 +122,7 @@ spacing_of(const uint8_t *bytes)
     return spacing;
 }
 
+/* Stores 16 high-order bits of the spacing, and returns the truncated value that the decoder will read. */
 static double
 put_spacing(double spacing, uint8_t *out)
 {
@@ -142,13 +149,14 @@ p2p_grid_bound(size_t n)
 size_t
 p2p_grid_encode(size_t n, double *x, double spacing, uint8_t *out)
 {
+    const double relative_spacing_min = 0x1p-51, spacing_max = 0x1p1001;
     grid_encoder e = { out + 2, 0, UINT32_MAX };
     length_model model;
     double largest = 0;
 
     for (size_t i = 0; i < n; i++)
         largest = fmax(largest, fabs(or_zero(x[i])));
-    spacing = put_spacing(fmin(fmax(spacing, fmax(0x1p-51 * largest, DBL_MIN)), 0x1p1001), out);
+    spacing = put_spacing(fmin(fmax(spacing, fmax(relative_spacing_min * largest, DBL_MIN)), spacing_max), out);
     begin_model(&model, length_of((uint64_t)rint(largest / spacing)) + 1);
     put_symbol(&e, model.count - 1, 1, LENGTHS);
     for (size_t i = 0; i < n; i++) {
@@ -172,6 +180,7 @@ typedef struct {
     bool is_invalid;
 } grid_decoder;
 
+/* The decoder reads four bytes ahead, but the encoder flushes only two, so two bytes beyond the end are valid. */
 static void
 take_byte(grid_decoder *d)
 {
@@ -189,6 +198,7 @@ peek_symbol(grid_decoder *d, uint32_t total)
     return value < total ? value : 0;
 }
 
+/* Consumes the symbol found by peek_symbol(), which has already divided the range by the total frequency. */
 static void
 drop_symbol(grid_decoder *d, uint32_t below, uint32_t frequency)
 {
@@ -206,6 +216,10 @@ take_uniform(grid_decoder *d, uint32_t total)
     return value;
 }
 
+/*
+ * Decodes a bit length and then that many bits: the sign in the lowest, and above it the magnitude without its
+ * leading one.
+ */
 static double
 take_integer(grid_decoder *d, length_model *model)
 {

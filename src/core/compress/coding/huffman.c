@@ -31,6 +31,10 @@ typedef struct {
     size_t leaves, next_leaf, made, next_joined;
 } tree;
 
+/*
+ * Removes the lighter head of the two sorted queues (leaves and joined nodes), attaches it to the node being made,
+ * and returns its count. A leaf wins ties, and stores its count above its low 16 bits.
+ */
 static uint64_t
 take_smallest(tree *t)
 {
@@ -115,7 +119,7 @@ first_codes(const uint8_t *length, size_t alphabet, uint32_t first[P2PI_HUFFMAN_
 }
 
 static uint32_t
-reversed(uint32_t code, unsigned length)
+reverse_bits(uint32_t code, unsigned length)
 {
     uint32_t r = 0;
 
@@ -133,7 +137,7 @@ p2pi_huffman_encoder_fill(p2pi_huffman_encoder *e, size_t alphabet)
     e->longest = p2pi_bytes_largest(e->length, alphabet);
     for (size_t s = 0; s < alphabet; s++)
         if (e->length[s] > 0)
-            e->bits[s] = (uint16_t)reversed(next[e->length[s]]++, e->length[s]);
+            e->bits[s] = (uint16_t)reverse_bits(next[e->length[s]]++, e->length[s]);
 }
 
 bool
@@ -155,7 +159,7 @@ p2pi_huffman_decoder_fill(p2pi_huffman_decoder *d, const uint8_t *length, size_t
         memcpy(d->table + (1u << (l - 1)), d->table, sizeof *d->table << (l - 1));
         for (size_t s = 0; s < alphabet; s++)
             if (length[s] == l)
-                d->table[reversed(next[l]++, l)] = (uint16_t)(l << 10 | s);
+                d->table[reverse_bits(next[l]++, l)] = (uint16_t)(l << 10 | s);
     }
     return true;
 }

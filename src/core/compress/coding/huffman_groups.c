@@ -23,7 +23,7 @@ typedef struct {
 } joint_codes;
 
 static joint
-join(joint a, joint b)
+concatenate_codes(joint a, joint b)
 {
     return (joint){ a.bits | b.bits << a.length, a.length + b.length };
 }
@@ -38,11 +38,15 @@ square(joint_codes *t)
     memcpy(single, t->code, count * sizeof *single);
     for (size_t second = 0; second < count; second++)
         for (size_t first = 0; first < count; first++)
-            t->code[first + count * second] = join(single[first], single[second]);
+            t->code[first + count * second] = concatenate_codes(single[first], single[second]);
     t->count = count * count;
     t->joined *= 2;
 }
 
+/*
+ * Tabulates the concatenated codes of groups of symbols. The group size doubles while the table stays small compared
+ * with the n symbols to write, and the longest joint code fits.
+ */
 static void
 fill_joint_codes(joint_codes *t, const p2pi_huffman_encoder *e, size_t alphabet, size_t n)
 {

@@ -69,6 +69,7 @@ huffman_fill_groups(lane_source *s)
                 fill_with_code((w < BITS ? shorter + (1u << w) : s->group) + code[i], w, table[code[i]], shorter);
 }
 
+/* The stream from bit `at` onwards, of which at least 57 bits are valid. */
 INLINE uint64_t
 peek(const lane_source *s, uint64_t at)
 {
@@ -81,10 +82,11 @@ peek(const lane_source *s, uint64_t at)
 INLINE lane
 read_one(const lane_source *s, lane l)
 {
+    enum { LENGTH_SHIFT = 10 }; /* a table entry holds the code length above the symbol */
     const unsigned entry = s->single->table[peek(s, l.at) & ((1u << s->single->longest) - 1)];
 
     *l.to = (uint8_t)entry;
-    return (lane){ l.at + (entry >> 10), l.to + 1 };
+    return (lane){ l.at + (entry >> LENGTH_SHIFT), l.to + 1 };
 }
 
 /* This rare case must not take registers from the lanes. */

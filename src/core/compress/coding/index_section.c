@@ -13,6 +13,10 @@
 
 enum { SHORT_GAP = 1 << 16 /* gaps from here on are rare, and added one by one */ };
 
+/*
+ * Accumulates what determines the code sizes: the largest gap (fixed width), floor(log2(gap + 1)) (Elias gamma), and
+ * the quotients for three consecutive Rice parameters.
+ */
 static void
 add_gap(p2pi_wide_sums *s, uint64_t gap)
 {
@@ -75,6 +79,7 @@ p2pi_index_choose(const uint32_t *index, size_t k, size_t d, p2pi_index_mode mod
     return *best;
 }
 
+/* The mode byte and the code, padded to whole bytes. */
 size_t
 p2pi_index_bytes(const p2pi_index_code *code)
 {

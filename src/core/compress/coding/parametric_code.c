@@ -18,6 +18,10 @@ typedef struct {
     uint32_t centre; /* as in p2pi_value_code */
 } code_layout;
 
+/*
+ * The distance of a symbol from the peak of the distribution, which is at symbol centre - 1. A centre of 0 means the
+ * zigzag order 0, -1, 1, ..
+ */
 static unsigned
 distance_of(code_layout l, uint32_t symbol)
 {
@@ -76,8 +80,11 @@ lengths_of(p2pi_gennorm_wire wire, code_layout l, uint8_t *length)
         length[s] = by_place[place_of(l, s)];
 }
 
+/*
+ * Fits the distribution, stores its code lengths in `out`, and returns the size of the header and the coded symbols.
+ */
 static uint64_t
-size_with(p2pi_value_code *out, const p2pi_symbol_counts *c, code_layout l, p2pi_code code)
+fit_and_count_bits(p2pi_value_code *out, const p2pi_symbol_counts *c, code_layout l, p2pi_code code)
 {
     uint64_t bits = 8 * (PARAMETERS + CHECK + p2pi_varint_bytes(l.alphabet) + p2pi_varint_bytes(l.centre));
 
@@ -100,6 +107,7 @@ median_of(const p2pi_symbol_counts *c)
     return s;
 }
 
+/* The smallest zigzag alphabet that has both signs of every magnitude, and therefore an odd size. */
 static code_layout
 zigzag_of(const p2pi_symbol_counts *c)
 {
@@ -116,9 +124,10 @@ plain_of(const p2pi_symbol_counts *c)
 uint64_t
 p2pi_parametric_size(p2pi_value_code *out, const p2pi_symbol_counts *c, p2pi_code code)
 {
-    const uint64_t zigzag = size_with(out, c, zigzag_of(c), code), plain = size_with(out, c, plain_of(c), code);
+    const uint64_t zigzag = fit_and_count_bits(out, c, zigzag_of(c), code),
+                   plain = fit_and_count_bits(out, c, plain_of(c), code);
 
-    return zigzag <= plain ? size_with(out, c, zigzag_of(c), code) : plain;
+    return zigzag <= plain ? fit_and_count_bits(out, c, zigzag_of(c), code) : plain;
 }
 
 uint64_t

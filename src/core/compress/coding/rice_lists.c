@@ -12,6 +12,7 @@ mask_of(unsigned p)
     return (UINT64_C(1) << p) - 1;
 }
 
+/* The code of v is v >> p zeros, a one, and the low p bits of v. */
 void
 p2pi_rice_write(p2pi_bit_writer *writer, const uint32_t *value, size_t n, unsigned p)
 {

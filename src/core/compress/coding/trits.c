@@ -6,6 +6,7 @@ enum { ZERO = 121, LARGEST = 242, RUN_BASE = 241, LONGEST_RUN = 14 };
 /* Symbol <-> trit q + 1, both ways: 0, -1, +1 are the trits 1, 0, 2. */
 static const uint8_t swap[3] = { 1, 0, 2 };
 
+/* Byte j of m holds the symbols j, j + m, .., j + 4 m as base-3 digits, most significant first. */
 void
 p2pi_trits_pack(const uint32_t *symbol, size_t n, uint8_t *bytes)
 {

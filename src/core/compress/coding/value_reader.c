@@ -50,6 +50,9 @@ p2pi_fields_symbols(const p2pi_fields *fields, size_t from, size_t n, uint32_t *
     p2pi_fixed_unpack(fields->stream + begin, fields->len - begin, n, fields->width, symbol);
 }
 
+/*
+ * Reads n symbols in a Rice, Elias gamma or Elias delta code. The Elias codes have no zero, so they store symbol + 1.
+ */
 static p2p_status
 read_integers(const uint8_t **at, const uint8_t *end, size_t n, p2pi_code code, unsigned parameter, uint32_t largest,
               uint32_t *symbol)
@@ -126,23 +129,25 @@ read_huffman_words(const uint8_t **at, const uint8_t *end, size_t n, uint32_t *s
 static p2p_status
 read_range(const uint8_t **at, const uint8_t *end, size_t n, uint32_t *symbol)
 {
+    enum { FREQUENCY_BITS = 13, STATE_BYTES = 4, WORD_BYTES = 2 };
     uint16_t frequency[P2PI_ALPHABET];
     size_t alphabet, sum = 0;
     const uint8_t *head;
     uint64_t words;
 
-    if (!read_table(at, end, 13, frequency, &alphabet))
+    if (!read_table(at, end, FREQUENCY_BITS, frequency, &alphabet))
         return refuse("the table of range coder frequencies is malformed");
     for (size_t s = 0; s < alphabet; s++)
         sum += frequency[s];
     if (sum != P2PI_RANGE_TOTAL)
         return refuse("the range coder frequencies do not add up to 4096");
-    if (!p2pi_varint_read(at, end, n, &words) || (uint64_t)(end - *at) < 4 + 2 * words)
+    if (!p2pi_varint_read(at, end, n, &words) || (uint64_t)(end - *at) < STATE_BYTES + WORD_BYTES * words)
         return refuse("the range coder's words are truncated");
     head = *at;
-    *at += 4 + 2 * words;
-    if (!p2pi_range_decode(head + 4, (size_t)words, head[0] | head[1] << 8 | head[2] << 16 | (uint32_t)head[3] << 24,
-                           frequency, alphabet, n, symbol))
+    *at += STATE_BYTES + WORD_BYTES * words;
+    if (!p2pi_range_decode(head + STATE_BYTES, (size_t)words,
+                           head[0] | head[1] << 8 | head[2] << 16 | (uint32_t)head[3] << 24, frequency, alphabet, n,
+                           symbol))
         return refuse("the range coder's words do not end with the symbols");
     return P2P_OK;
 }

@@ -173,6 +173,9 @@ sum_over(const p2pi_symbol_counts *c, unsigned (*cost)(uint64_t v))
     return sum;
 }
 
+/*
+ * The sum of symbol >> shift, from the histogram if there is one, and otherwise from the number of ones in each bit.
+ */
 uint64_t
 p2pi_symbols_sum(const p2pi_symbol_counts *c, unsigned shift)
 {
@@ -187,6 +190,7 @@ p2pi_symbols_sum(const p2pi_symbol_counts *c, unsigned shift)
     return sum;
 }
 
+/* In bits, with the best Rice parameter and including the byte that stores it. */
 static uint64_t
 rice_size(const p2pi_symbol_counts *c, unsigned *parameter)
 {
@@ -198,6 +202,7 @@ rice_size(const p2pi_symbol_counts *c, unsigned *parameter)
     return 8 + p2pi_rice_best(&sums, parameter);
 }
 
+/* In bits: the alphabet size, a table of 4-bit code lengths padded to whole bytes, and the code words. */
 static uint64_t
 huffman_size(const p2pi_symbol_counts *c, uint8_t *length)
 {
@@ -210,6 +215,7 @@ huffman_size(const p2pi_symbol_counts *c, uint8_t *length)
     return bits;
 }
 
+/* The number of bits that write_range() produces, found by encoding without output. */
 static uint64_t
 range_size(const p2pi_symbol_counts *c, const uint32_t *symbol, uint16_t *frequency)
 {
@@ -277,9 +283,9 @@ p2pi_value_choose(p2pi_value_code *out, const p2pi_symbol_counts *c, const uint3
                                      P2PI_CODE_RICE,  P2PI_CODE_HUFFMAN, P2PI_CODE_RANGE };
 
     if (code == P2PI_CODE_AUTO)
-        choose_shortest(out, c, symbol, quick, 4, 1);
+        choose_shortest(out, c, symbol, quick, sizeof quick / sizeof *quick, 1);
     else if (code == P2PI_CODE_BEST)
-        choose_shortest(out, c, symbol, all, 6, 8);
+        choose_shortest(out, c, symbol, all, sizeof all / sizeof *all, 8);
     else if (code == P2PI_CODE_TRIT || code == P2PI_CODE_TRITZ) {
         out->code = code;
         out->bytes = 0; /* nothing compares it */
@@ -365,6 +371,10 @@ p2pi_value_write_bytes(uint8_t *at, const p2pi_symbol_counts *c, const uint8_t *
     return p2pi_bits_end(&w);
 }
 
+/*
+ * Layout: the alphabet size (varint), a 13-bit frequency per symbol, the number of words (varint), the 4-byte state
+ * and the 2-byte words. The encoder writes backwards, so a first pass finds where the words end.
+ */
 static uint8_t *
 write_range(uint8_t *at, const p2pi_symbol_counts *c, const uint32_t *symbol, const uint16_t *frequency)
 {

@@ -27,6 +27,7 @@ p2pi_frame_head_write(const p2pi_frame_head *head, size_t body, uint8_t *buf)
     p2pi_write_uint(&w, body, 4);
 }
 
+/* The last four bytes of the header hold the length of the body. */
 size_t
 p2pi_frame_head_length(const uint8_t *buf)
 {

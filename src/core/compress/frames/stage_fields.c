@@ -34,6 +34,7 @@ put(unsigned width, size_t at, size_t n, const uint32_t *value, uint8_t *bytes)
     memcpy(bytes + at / 8 * width, packed, bytes_of(n, width));
 }
 
+/* Unpacks n fields from field `at`, which must be a multiple of 8 so that it starts on a byte boundary. */
 static void
 get(unsigned width, size_t at, size_t n, const uint8_t *bytes, uint32_t *value)
 {

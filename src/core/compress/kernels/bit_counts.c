@@ -64,6 +64,7 @@ count_planes(uint32_t plane[PLANES][LANES], unsigned bits, uint32_t lane[32][LAN
     }
 }
 
+/* A bit in plane[k] has the weight 2^k. The first reduction fills planes 0 to 2, and that of its carries the rest. */
 void
 p2pi_bit_tally_add(p2pi_bit_tally *t, const uint32_t *word, size_t n, unsigned bits)
 {
@@ -81,6 +82,7 @@ p2pi_bit_tally_add(p2pi_bit_tally *t, const uint32_t *word, size_t n, unsigned b
     count_planes(plane, bits, t->lane);
 }
 
+/* Sets all bits below the leading one of symbol + 1, so that bit b tells whether symbol + 1 >= 2^b. */
 P2PI_CLONES static void
 smear_words(const uint32_t *symbol, size_t n, uint32_t *word)
 {

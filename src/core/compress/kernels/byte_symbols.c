@@ -87,6 +87,7 @@ low_bits(unsigned bits, unsigned part)
     return UINT64_MAX / (UINT64_MAX >> (64 - part)) * (UINT64_MAX >> (64 - bits));
 }
 
+/* Packs each group of eight byte-sized symbols into the low 8 * width bits of a word. */
 P2PI_CLONES static void
 join_fields(const uint8_t *symbol, size_t words, unsigned width, uint64_t *joined)
 {
@@ -104,6 +105,7 @@ join_fields(const uint8_t *symbol, size_t words, unsigned width, uint64_t *joine
     }
 }
 
+/* The inverse of join_fields(). */
 P2PI_CLONES static void
 part_fields(const uint64_t *joined, size_t words, unsigned width, uint8_t *symbol)
 {

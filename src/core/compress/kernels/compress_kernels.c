@@ -224,6 +224,7 @@ spread_halves(const uint16_t *half, size_t n, uint32_t *word)
         word[i] = (uint32_t)half[i] << 16 | 1 << 15;
 }
 
+/* Places each 8-bit dither at the top of a word, and adds half a step to centre it in its interval. */
 P2PI_CLONES static void
 spread_bytes(const uint8_t *byte, size_t n, uint32_t *word)
 {

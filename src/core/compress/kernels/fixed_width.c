@@ -51,7 +51,7 @@ join_halves(uint64_t first, uint64_t second, unsigned width, uint64_t word[2])
 }
 
 static inline uint64_t
-four(const uint32_t *s, unsigned width)
+join_four(const uint32_t *s, unsigned width)
 {
     return s[0] | (uint64_t)s[1] << width | (uint64_t)s[2] << 2 * width | (uint64_t)s[3] << 3 * width;
 }
@@ -90,7 +90,7 @@ pack_fixed(uint8_t *at, const uint32_t *symbol, size_t n, unsigned width)
         for (; i + 8 <= n; i += 8, at += width) {
             uint64_t word[2];
 
-            join_halves(four(symbol + i, width), four(symbol + i + 4, width), width, word);
+            join_halves(join_four(symbol + i, width), join_four(symbol + i + 4, width), width, word);
             memcpy(at, word, sizeof word);
         }
     w = p2pi_bit_writer_of(at);

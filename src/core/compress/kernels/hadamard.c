@@ -58,6 +58,7 @@ three_stages(size_t h, size_t n, double *x)
     }
 }
 
+/* The butterflies (a, b) <- (a + b, a - b) between entries that are h apart. */
 P2PI_CLONES static void
 one_stage(size_t h, size_t n, double *x)
 {
@@ -100,8 +101,9 @@ p2p_hadamard(size_t n, double *x)
     three_stages(n / 8, n, x);
 }
 
+/* Multiplies x_i by -factor if bit i is set, and otherwise by factor. */
 P2PI_CLONES static void
-turn(size_t n, const uint32_t *word, double factor, double *x)
+apply_signs(size_t n, const uint32_t *word, double factor, double *x)
 {
     P2PI_INDEPENDENT
     for (size_t i = 0; i < n; i++)
@@ -118,6 +120,6 @@ p2p_random_signs(p2p_random *r, double factor, size_t n, double *x)
         size_t part = n - at < 32 * WORDS ? n - at : 32 * WORDS;
 
         p2p_random_words(r, (part + 31) / 32, word);
-        turn(part, word, factor, x + at);
+        apply_signs(part, word, factor, x + at);
     }
 }

@@ -70,6 +70,7 @@ store_part(p2pi_real format, p2p_view x, uint8_t *bytes)
     p2pi_fixed_pack(bytes, pattern, x.dim, 16);
 }
 
+/* Returns the index of the first entry that the format cannot represent, or x.dim if there is none. */
 size_t
 p2pi_reals_store(p2pi_real format, p2p_view x, uint8_t *bytes)
 {

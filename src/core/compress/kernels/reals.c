@@ -66,6 +66,7 @@ bf16_near(float v)
     return (uint16_t)((bits + 0x7FFF + (bits >> 16 & 1)) >> 16);
 }
 
+/* A bfloat16 is the upper half of a binary32. */
 static double
 bf16_value(uint16_t pattern)
 {
@@ -89,6 +90,10 @@ f16_near(double v)
     return (uint16_t)(sign | (uint16_t)((exponent + 14) * 1024 + (int)a));
 }
 
+/*
+ * binary16 has a sign bit, 5 exponent bits with the bias 15, and 10 mantissa bits. The exponent field 0 marks
+ * subnormal numbers, and 31 infinities and NaNs.
+ */
 static double
 f16_value(uint16_t pattern)
 {

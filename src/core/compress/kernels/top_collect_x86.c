@@ -25,6 +25,7 @@ reached_f32_avx2(const float *x, int32_t least)
     return bits;
 }
 
+/* Bit i is set if the bit pattern of |x_i| is at least `least`, for 32 entries. */
 AVX2 static inline uint32_t
 reached_f64_avx2(const double *x, int64_t least)
 {

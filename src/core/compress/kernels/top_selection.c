@@ -122,6 +122,7 @@ collect(p2pi_top *self, p2p_view x, size_t k, uint64_t least)
     return self->count = m;
 }
 
+/* Among entries equal to the k-th largest, the first v.rank are kept. */
 void
 p2pi_top_select(p2pi_top *self, p2p_view x, size_t k, uint32_t *index)
 {

@@ -121,6 +121,7 @@ quantised_bits(const p2pi_quantiser *q, size_t k, bool zero)
     return zero && q->zero_is_free ? scale_bits : scale_bits + q->param_bits + (double)symbols * symbol_bits;
 }
 
+/* The theoretical size of n values, plus ceil(log2 d) bits for each index if indices are sent. */
 static double
 nominal_bits(const p2pi_pipeline_work *p, const p2pi_codec *c, size_t n, bool zero)
 {
@@ -134,6 +135,7 @@ nominal_bits(const p2pi_pipeline_work *p, const p2pi_codec *c, size_t n, bool ze
 static double
 pipeline_nominal(const p2pi_codec *c, const uint8_t *buf, size_t len)
 {
+    enum { COUNT_BITS = 32 };
     const p2pi_pipeline_work *p = c->work;
     const uint8_t *at = buf + 1;
     const bool zero = (buf[0] & P2PI_FLAG_ZERO) != 0;
@@ -145,7 +147,7 @@ pipeline_nominal(const p2pi_codec *c, const uint8_t *buf, size_t len)
         p2pi_varint_read(&at, buf + len, UINT32_MAX, &n);
     else if (p->s != NULL && p->q == NULL && !(p->flags & P2PI_FLAG_SPARSE)) /* permk: one more at some nodes */
         n = (len - 1) / p2pi_real_bytes(p->real);
-    return nominal_bits(p, c, (size_t)n, zero) + (p->s != NULL && p->s->number_counts ? 32 : 0);
+    return nominal_bits(p, c, (size_t)n, zero) + (p->s != NULL && p->s->number_counts ? COUNT_BITS : 0);
 }
 
 static size_t

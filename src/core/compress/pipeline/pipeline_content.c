@@ -9,6 +9,7 @@
 
 #include <math.h>
 
+/* Stores the round's environment. If a part uses its scale s, both s and 1 / s must be normal numbers. */
 p2p_status
 p2pi_pipeline_begin(p2pi_pipeline_work *p, const p2p_env *env)
 {
@@ -57,7 +58,7 @@ clean(const p2pi_pipeline_work *p, p2p_view *x)
 }
 
 static void
-pick(p2pi_pipeline_work *p, p2p_view x, p2pi_pipeline_content *m)
+select_entries(p2pi_pipeline_work *p, p2p_view x, p2pi_pipeline_content *m)
 {
     p2p_vec kept = { p->value, 0, x.type };
 
@@ -83,12 +84,12 @@ static p2p_status
 pick_clean(p2pi_pipeline_work *p, p2p_view x, p2pi_pipeline_content *m)
 {
     if (p->s != NULL && p->s->picks_raw) {
-        pick(p, x, m);
+        select_entries(p, x, m);
         if (p2pi_scan(m->values) == 0 && !has_zero(m->values))
             return P2P_OK;
     }
     P2P_TRY(clean(p, &x));
-    pick(p, x, m);
+    select_entries(p, x, m);
     return P2P_OK;
 }
 

@@ -77,7 +77,7 @@ sums_confirm(const p2pi_wide_sums *s)
 }
 
 static bool
-confirmed(const p2pi_pipeline_work *p, size_t dim, const tally *t, unsigned *width)
+counts_confirm_fixed_width(const p2pi_pipeline_work *p, size_t dim, const tally *t, unsigned *width)
 {
     p2pi_symbol_counts sparse;
     p2pi_value_code values, code;
@@ -95,6 +95,10 @@ confirmed(const p2pi_pipeline_work *p, size_t dim, const tally *t, unsigned *wid
     return t->counts.counted && p2pi_sparse_form_hopeless(dim, &t->counts, &values, &sparse, &code);
 }
 
+/*
+ * Quantises one chunk into fixed-width fields at `at`, adds its symbols to the tally, and returns the end of the
+ * fields.
+ */
 static uint8_t *
 pack_words(const p2pi_pipeline_work *p, const p2pi_pipeline_content *m, size_t from, size_t n, tally *t, uint8_t *at)
 {
@@ -152,7 +156,7 @@ p2pi_pipeline_write_fields(const p2pi_pipeline_work *p, p2pi_pipeline_content *m
             return false;
         at = pack_part(p, m, from, n, &t, at);
     }
-    if (!confirmed(p, dim, &t, &needed))
+    if (!counts_confirm_fixed_width(p, dim, &t, &needed))
         return false;
     p2pi_value_head(fields - P2PI_FIELDS_HEAD, needed);
     if (needed < width)

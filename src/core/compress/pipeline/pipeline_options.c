@@ -30,9 +30,10 @@ p2pi_sparsifier_open(p2pi_pipeline_work *p, const p2pi_codec *c, const p2pi_choi
 static p2p_status
 check_options(const p2pi_quantiser *q)
 {
+    enum { DEFAULT_DITHER_BITS = 24 };
     const p2pi_code code = q->code;
 
-    if (q->dither != 24 && !(q->constants.traits & P2P_RANDOM))
+    if (q->dither != DEFAULT_DITHER_BITS && !(q->constants.traits & P2P_RANDOM))
         return p2p_fail(P2P_EINVAL, "compressor \"%s\": dither requires round=random", q->name);
     if ((code == P2PI_CODE_TRIT || code == P2PI_CODE_TRITZ) && q->largest > 2)
         return p2p_fail(P2P_EINVAL, "compressor \"%s\": code=%s supports symbols up to 2, not %u", q->name,

@@ -43,6 +43,7 @@ binary_dequantise(const p2pi_quantiser *self, const uint32_t *symbol, size_t at,
     p2pi_select(symbol, self->env->scale * 0.5, self->env->scale * -0.5, y);
 }
 
+/* Symbol k decodes to offset + k step: s/2 for 0, and -s/2 for 1. */
 static void
 binary_affine(const p2pi_quantiser *self, double *offset, double *step)
 {
@@ -70,6 +71,7 @@ levels_dequantise(const p2pi_quantiser *self, const uint32_t *symbol, size_t at,
     p2pi_from_cells(symbol, self->env->scale, (unsigned)o->bits, y);
 }
 
+/* Symbol k decodes to offset + k step, the centre of cell k of [-s, s]. */
 static void
 levels_affine(const p2pi_quantiser *self, double *offset, double *step)
 {

@@ -93,6 +93,7 @@ qsgd_measure(p2pi_quantiser *self, p2p_view y)
     }
 }
 
+/* Dithers are fractions of 2^32, so 2^31 rounds to nearest and 0 rounds down. */
 static void
 fill_dithers(const p2pi_quantiser *self, size_t at, size_t n, uint32_t *dither)
 {
@@ -157,6 +158,10 @@ qsgd_dequantise(const p2pi_quantiser *self, const uint32_t *symbol, size_t at, p
     }
 }
 
+/*
+ * A fast path that decodes packed fields straight into the target. Returns false unless there is a single bucket and
+ * the fields have 1 to 8 bits.
+ */
 static bool
 qsgd_give(const p2pi_quantiser *self, const p2pi_fields *fields, const p2pi_target *t)
 {

@@ -54,6 +54,7 @@ block_weight(const p2pi_steps_param *o, size_t d, const double *weights, size_t 
     return sum;
 }
 
+/* Computes the optimal steps h_j, and returns the largest block norms of h_j (omega) and of L_j h_j (weighted). */
 p2pi_steps_error
 p2pi_steps_of(const p2pi_steps_param *o, size_t d, const double *weights, double *h)
 {
@@ -135,6 +136,7 @@ measure(const p2pi_codec *c, p2p_view x, uint8_t *buf)
     return P2P_OK;
 }
 
+/* A message holds the block norms, and then a sign bit and a level of at most ceil(1 / h_j) for each entry. */
 static p2p_status
 steps_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
 {

@@ -107,6 +107,7 @@ store_factor(double factor, uint8_t *bytes)
         bytes[i] = (uint8_t)(bits >> (32 + 8 * i));
 }
 
+/* The factor is sent as the high 32 bits of a double, little-endian. */
 static double
 load_factor(const uint8_t *bytes)
 {

@@ -156,14 +156,16 @@ start(basic *self, p2p_context *m, double factor, double limit, unsigned flags)
 static p2p_status
 extra_start(void *self, p2p_context *m)
 {
-    return start(self, m, 0.7, 1, 0);
+    const double step_factor = 0.7;
+    return start(self, m, step_factor, 1, 0);
 }
 
 static p2p_status
 seg_start(void *instance, p2p_context *m)
 {
+    const double step_factor = 0.3;
     basic *self = instance;
-    p2p_status st = start(self, m, 0.3, 1, P2P_BY_RULE);
+    p2p_status st = start(self, m, step_factor, 1, P2P_BY_RULE);
 
     self->has_step2 = !p2p_is_auto(self->step2);
     if (!self->has_step2)

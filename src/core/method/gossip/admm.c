@@ -143,11 +143,13 @@ add_couplings(admm *s, const p2p_context *m)
         }
 }
 
+/* Keeps the magnitudes of z and of the scaled multiplier u / rho above `least` and above a fraction of each other. */
 static p2pi_entry_size
 with_floors(p2pi_entry_size size, double rho, double least)
 {
-    return (p2pi_entry_size){ fmax(size.z, fmax(1e-3 * size.u / rho, least)),
-                              fmax(size.u, rho * fmax(1e-3 * size.z, least)) };
+    const double ratio_min = 1e-3;
+    return (p2pi_entry_size){ fmax(size.z, fmax(ratio_min * size.u / rho, least)),
+                              fmax(size.u, rho * fmax(ratio_min * size.z, least)) };
 }
 
 /*

@@ -29,6 +29,7 @@ p2pi_admm_edge_size(const p2p_local_vt *f)
            p2pi_couplings_size(2 * f->width);
 }
 
+/* In doubles. An offer has a place for each copy in either direction, and one for each budget. */
 size_t
 p2pi_admm_offer_size(const p2p_local_vt *f)
 {
@@ -93,6 +94,7 @@ p2pi_admm_edge_drop(p2pi_admm_edge *self)
     self->status->joined = 0;
 }
 
+/* The receiver and the source entries are stored plus 1, so that 0 means none. */
 void
 p2pi_admm_edge_offer(const p2pi_admm_edge *self, double *numbers)
 {

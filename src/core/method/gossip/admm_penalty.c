@@ -43,6 +43,7 @@ move_to(weight_search *s, double weight)
     return distance;
 }
 
+/* Whether after / before is 10, to within 20 %. */
 static bool
 is_tenfold(double before, double after)
 {

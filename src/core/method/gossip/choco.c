@@ -59,6 +59,7 @@ choco_receive_point(void *self, p2p_context *m)
     return overlaps(self, m) ? point(self, m) : p2p_nothing;
 }
 
+/* v <- momentum v + g; x <- x - step (g + momentum v) */
 static void
 descend(const choco *self, p2p_context *m)
 {

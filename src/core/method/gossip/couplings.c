@@ -144,10 +144,12 @@ adapt(p2pi_couplings *self)
     remember(self);
 }
 
+/* The consensus value z moves towards the mean of the two ends, and the multiplier u accumulates their difference. */
 void
 p2pi_couplings_update(p2pi_couplings *self, const double *own, const double *other, double damping)
 {
-    const double relaxation = 1.5 * damping;
+    const double over_relaxation = 1.5;
+    const double relaxation = over_relaxation * damping;
 
     for (p2pi_coupling *c = self->at; c < self->at + places(self); c++)
         if (c->used) {

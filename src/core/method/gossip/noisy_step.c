@@ -65,6 +65,7 @@ p2pi_noisy_step_begin(p2pi_noisy_step *self, p2p_context *m)
     p2p_vec_copy(self->origin, p2p_view_of(m->x));
 }
 
+/* factor n^(1/4) r for n nodes, scaled by the step size schedule. */
 double
 p2pi_noisy_step_length(const p2pi_noisy_step *self, const p2p_context *m, double factor)
 {
@@ -103,7 +104,7 @@ mix(p2pi_noisy_step *self, const p2p_edge *edges, size_t count)
 }
 
 static double
-distance_of(const p2pi_noisy_step *self, const p2p_context *m)
+rms_distance_from_origin(const p2pi_noisy_step *self, const p2p_context *m)
 {
     return p2p_vec_distance(p2p_view_of(m->x), p2p_view_of(self->origin)) / sqrt((double)m->x.dim);
 }
@@ -134,10 +135,14 @@ least_length(const p2pi_noisy_step *self, const p2p_context *m, bool leads_outwa
     return first > 0 && first < FALLBACK_LENGTH ? fmin(SEARCH_RISE * self->r, FALLBACK_LENGTH) : shortest;
 }
 
+/*
+ * Mixes r and b with the neighbours, and moves r towards its target within the factors LENGTH_FALL and LENGTH_RISE.
+ */
 void
 p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_context *m, double local, const p2p_edge *edges, size_t count)
 {
-    const double target = fmax(LENGTH_FALL * self->r, target_length(distance_of(self, m), local, m->round));
+    const double target =
+        fmax(LENGTH_FALL * self->r, target_length(rms_distance_from_origin(self, m), local, m->round));
 
     mix(self, edges, count);
     self->b *= BRAKE_MEMORY;
@@ -150,7 +155,7 @@ p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_context *m, double local
 void
 p2pi_noisy_step_update_by_gain(p2pi_noisy_step *self, const p2p_context *m, bool leads_outwards, double *distance)
 {
-    const double now = distance_of(self, m), gain = leads_outwards ? fmax(0, now - *distance) : 0;
+    const double now = rms_distance_from_origin(self, m), gain = leads_outwards ? fmax(0, now - *distance) : 0;
     const double earned = self->r * (1 - 0.5 / (m->round + TARGET_DELAY)) + target_length(gain, 1, m->round);
     const double target = fmax(LENGTH_FALL * self->r, target_length(now, 1, m->round));
 

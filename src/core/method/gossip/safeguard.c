@@ -90,6 +90,7 @@ is_rounding_error(p2p_view x, double distance)
     return distance <= ROUNDING * p2p_dtype_epsilon(x.type) * p2p_vec_norm2(x);
 }
 
+/* Doubles the damping, up to 1, if the iterates grow or oscillate by more than rounding error. */
 void
 p2pi_safeguard_watch(p2pi_safeguard *self, p2p_context *m, p2p_view move, p2p_view push, p2p_view dual,
                      double damping)

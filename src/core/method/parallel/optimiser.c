@@ -15,7 +15,7 @@
 enum { SGD, HEAVY_BALL, NESTEROV, ADD, MUON, ADAM, ADAMW, AMSGRAD, ADAM_AMSGRAD, LAMB, LANS };
 
 static p2p_vec
-part(p2p_vec v, const p2p_layer *layer)
+layer_slice(p2p_vec v, const p2p_layer *layer)
 {
     return p2pi_slice(v, layer->offset, layer->rows * layer->cols);
 }
@@ -32,7 +32,7 @@ step_momentum(p2pi_optimiser *self, p2p_vec x, p2p_vec g, double lr)
     if (kind >= NESTEROV)
         p2p_vec_axpy(g, kind == ADD ? 1 : self->p.beta, p2p_view_of(self->m));
     for (size_t l = 0; kind == MUON && l < self->layers; l++)
-        p2pi_orthogonalise(part(g, &self->layer[l]), &self->layer[l], self->work);
+        p2pi_orthogonalise(layer_slice(g, &self->layer[l]), &self->layer[l], self->work);
     p2p_vec_axpy(x, -lr, p2p_view_of(kind == HEAVY_BALL ? self->m : g));
 }
 
@@ -87,30 +87,34 @@ normalise(double eps, p2p_vec g)
         p2p_vec_scale(g, 1 / (norm + eps));
 }
 
+/*
+ * The LAMB update of one layer: x -= lr ratio r, where r is Adam's direction plus wd x. LANS normalises g first, and
+ * gives the weight 1 - beta to a second such direction, with g in place of the first moment.
+ */
 static void
 step_layer(p2pi_optimiser *self, const p2p_layer *layer, p2p_vec x, p2p_vec g, double lr)
 {
     const p2pi_optimiser_param *p = &self->p;
-    const p2p_vec m = part(self->m, layer), v = part(self->v, layer), r = part(self->r, layer);
-    const double b = unbiased(p->beta2, self->took), newest = p->kind == LANS ? 1 - p->beta : 0;
+    const p2p_vec m = layer_slice(self->m, layer), v = layer_slice(self->v, layer), r = layer_slice(self->r, layer);
+    const double b = unbiased(p->beta2, self->took), gradient_weight = p->kind == LANS ? 1 - p->beta : 0;
     double along_r, along_g = 0;
 
-    if (newest > 0)
+    if (gradient_weight > 0)
         normalise(p->eps, g);
     p2p_map(P2P_MAP_MOMENTS, m, (p2p_operands){ .a = p->beta, .b = p->beta2, .x = p2p_view_of(g), .w = v });
     p2p_map(P2P_MAP_OVER_ROOT, r,
             (p2p_operands){
                 .a = unbiased(p->beta, self->took), .x = p2p_view_of(m), .b = b, .y = p2p_view_of(v), .d = p->eps });
     p2p_vec_axpy(r, p->wd, p2p_view_of(x));
-    along_r = lr * (1 - newest) * ratio(p, x, r);
-    if (newest > 0) {
+    along_r = lr * (1 - gradient_weight) * ratio(p, x, r);
+    if (gradient_weight > 0) {
         p2p_map(P2P_MAP_OVER_ROOT, g,
                 (p2p_operands){ .a = 1, .x = p2p_view_of(g), .b = b, .y = p2p_view_of(v), .d = p->eps });
         p2p_vec_axpy(g, p->wd, p2p_view_of(x));
-        along_g = lr * newest * ratio(p, x, g);
+        along_g = lr * gradient_weight * ratio(p, x, g);
     }
     p2p_vec_axpy(x, -along_r, p2p_view_of(r));
-    if (newest > 0)
+    if (gradient_weight > 0)
         p2p_vec_axpy(x, -along_g, p2p_view_of(g));
 }
 
@@ -118,7 +122,7 @@ static void
 step_layers(p2pi_optimiser *self, p2p_vec x, p2p_vec g, double lr)
 {
     for (size_t l = 0; l < self->layers; l++)
-        step_layer(self, &self->layer[l], part(x, &self->layer[l]), part(g, &self->layer[l]), lr);
+        step_layer(self, &self->layer[l], layer_slice(x, &self->layer[l]), layer_slice(g, &self->layer[l]), lr);
 }
 
 /* ---- all optimisers */
@@ -167,13 +171,14 @@ start_muon(p2pi_optimiser *self, p2p_context *m)
 static p2p_status
 start(p2pi_optimiser *self, p2p_context *m, p2pi_optimiser_param *p, p2p_keeping keeping)
 {
+    const double adam_eps = 1e-8, layerwise_eps = 1e-6, default_weight_decay = 0.01;
     const bool own = keeping == P2P_OWN;
 
     if (p->kind >= ADAM) {
-        p2pi_if_auto(&p->eps, p->kind >= LAMB ? 1e-6 : 1e-8);
+        p2pi_if_auto(&p->eps, p->kind >= LAMB ? layerwise_eps : adam_eps);
         p2pi_normalises(m);
     }
-    p2pi_if_auto(&p->wd, p->kind == ADAMW || p->kind >= LAMB ? 0.01 : 0);
+    p2pi_if_auto(&p->wd, p->kind == ADAMW || p->kind >= LAMB ? default_weight_decay : 0);
     self->p = *p;
     if (p->kind >= LAMB && m->separable == P2P_SEPARABLE_BY_ENTRIES)
         m->separable = P2P_SEPARABLE_BY_LAYERS;
@@ -244,15 +249,17 @@ p2pi_optimiser_heeds_curvature(const p2pi_optimiser_param *p)
     return p->kind < ADAM;
 }
 
+/* With exact gradients and known constants, Nesterov's momentum is (1 - q) / (1 + q) for q = sqrt(mu / L). */
 double
 p2pi_optimiser_auto_beta(p2pi_optimiser_param *p, const p2p_setting *at, bool exact)
 {
+    const double default_beta = 0.9;
     const bool has_auto_nesterov = p->kind == NESTEROV && p2p_is_auto(p->beta) && p->damp == 0;
     const bool accelerates = exact && has_auto_nesterov && at->smoothness > 0;
     const double q = accelerates ? sqrt(at->convexity / at->smoothness) : 0;
 
     if (p->kind != SGD)
-        p2pi_if_auto(&p->beta, q > 0 ? (1 - q) / (1 + q) : 0.9);
+        p2pi_if_auto(&p->beta, q > 0 ? (1 - q) / (1 + q) : default_beta);
     return accelerates ? 1 / (1 - p->beta) : 1;
 }
 

@@ -24,6 +24,7 @@ shape_of(const p2p_layer *layer)
     return rows <= cols ? (wide_shape){ rows, cols, 0 } : (wide_shape){ cols, rows, 1 };
 }
 
+/* Space for one copy of the layer and two Gram matrices of its shorter side, or 0 if it cannot be orthogonalised. */
 size_t
 p2pi_orthogonalise_work(const p2p_layer *layer)
 {

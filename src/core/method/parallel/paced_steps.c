@@ -23,6 +23,7 @@ p2pi_paced_draw(const p2pi_paced *self, p2p_context *m)
     m->draw = (uint32_t)fmod(self->steps, P2P_ALL_SAMPLES);
 }
 
+/* Adds this step, shortened to at most limit * duration, to the round's work a_i. Returns whether it is the last. */
 int
 p2pi_paced_count(p2pi_paced *self, const p2p_context *m)
 {

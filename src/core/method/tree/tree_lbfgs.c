@@ -92,6 +92,7 @@ typedef struct {
     bool has_warned;
 } tree_lbfgs;
 
+/* The rank of the Hessian sketch grows linearly with the number of trips, up to its capacity. */
 static size_t
 rank_of(const tree_lbfgs *self)
 {
@@ -225,6 +226,7 @@ take_gradient(tree_lbfgs *self, p2p_context *m)
     return true;
 }
 
+/* Whether the time since the last progress exceeds the time before it by more than STALL_TRIPS round trips. */
 static bool
 has_stalled(const tree_lbfgs *self)
 {
@@ -232,7 +234,7 @@ has_stalled(const tree_lbfgs *self)
 }
 
 static void
-advise(tree_lbfgs *self, p2p_context *m)
+warn_if_unsuitable(tree_lbfgs *self, p2p_context *m)
 {
     const bool is_unstable = self->s->short_trees >= SHORT_TREES_MAX;
 
@@ -252,6 +254,7 @@ advise(tree_lbfgs *self, p2p_context *m)
     self->has_warned = true;
 }
 
+/* Requests another pass while the trip needs more gradients, and then lets the tree send its messages. */
 static p2p_status
 advance(void *instance, p2p_context *m)
 {
@@ -266,7 +269,7 @@ advance(void *instance, p2p_context *m)
         return p2p_fail(P2P_EDIVERGED,
                         "tree-lbfgs: the gradient of round %u is not finite, or too large to be squared",
                         (unsigned)m->round);
-    advise(self, m);
+    warn_if_unsuitable(self, m);
     self->s->needs_gradients = 0;
     p2p_repeat(m, m->pass + 1);
     return p2p_send(m, self->trips, p2p_nothing);
@@ -359,6 +362,10 @@ merge_point(tree_lbfgs *self, p2pi_field_reader in)
     return P2P_OK;
 }
 
+/*
+ * Adds a child's message to this node's sums. Its third real is the rise, except in the first trip, where it is the
+ * reciprocal of the convexity. An empty message in a later trip makes the root reject the trial point.
+ */
 static p2p_status
 merge(void *instance, size_t neighbour, const uint8_t *bytes, size_t len)
 {
@@ -654,6 +661,7 @@ digest_of(p2p_vec x)
     return digest;
 }
 
+/* The maxima of the digest of x and of its complement give the nodes the range of their digests. */
 static p2p_status
 start(void *instance, p2p_context *m)
 {

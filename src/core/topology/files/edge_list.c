@@ -51,6 +51,10 @@ has_row_numbers(p2pi_graph_line line)
     return named ? width == 3 || rows + 1 != width : width == 3 && rows != 2;
 }
 
+/*
+ * Recognises a header by its names for the two ends, or by a column of row numbers. A single further column after the
+ * ends is taken as the weight, whatever its name.
+ */
 static bool
 read_header(p2pi_graph_line line, edge_columns *out)
 {

@@ -67,6 +67,7 @@ entity_code(p2pi_span entity)
     return p2pi_span_is(entity, "&quot") ? '"' : 0;
 }
 
+/* Names a node, decoding character entities (&...;) to UTF-8. */
 static void
 take_label(p2pi_graph_reader *graph, uint32_t node, p2pi_span text)
 {

@@ -118,8 +118,8 @@ static const struct {
 p2p_status
 p2pi_graph_parse(p2pi_edges *out, const char *path, const uint8_t *bytes, size_t len)
 {
-    const size_t mark = len >= 3 && memcmp(bytes, "\xEF\xBB\xBF", 3) == 0 ? 3 : 0;
-    const p2pi_span text = { (const char *)bytes + mark, len - mark };
+    const size_t bom_len = len >= 3 && memcmp(bytes, "\xEF\xBB\xBF", 3) == 0 ? 3 : 0;
+    const p2pi_span text = { (const char *)bytes + bom_len, len - bom_len };
     p2pi_graph_reader graph = { .out = out, .line = 1, .weighted = out->wanted == P2PI_ANY_WEIGHTS };
     size_t f = 0;
 

@@ -75,8 +75,9 @@ slot_of(const p2pi_graph_reader *self, p2pi_span id)
     return slot;
 }
 
+/* Reserves space for one more node, and rebuilds the hash table of ids if the capacity grows. */
 static p2p_status
-make_space(p2pi_graph_reader *self)
+grow_node_table(p2pi_graph_reader *self)
 {
     if (self->count < self->capacity)
         return P2P_OK;
@@ -108,7 +109,7 @@ p2pi_graph_node(p2pi_graph_reader *self, p2pi_span id)
     if (id.len == 0 || id.len > P2PI_NAME_MAX)
         p2pi_graph_fail(self, "node \"%.*s\": expected an id of 1 to %d bytes", P2PI_SHOWN(id), P2PI_NAME_MAX);
     if (self->status == P2P_OK)
-        self->status = make_space(self);
+        self->status = grow_node_table(self);
     if (self->status != P2P_OK)
         return 0;
     if (*(slot = slot_of(self, id)) == 0) {
@@ -231,6 +232,7 @@ assign_ranks(p2pi_graph_reader *self)
     return P2P_OK;
 }
 
+/* Uses the ids in the file as ranks, without renumbering. */
 static void
 keep_numbers(p2pi_graph_reader *self)
 {

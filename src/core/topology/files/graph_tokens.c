@@ -4,7 +4,7 @@
 #include <string.h>
 
 static bool
-sees(const p2pi_tokens *self, const char *text)
+next_text_is(const p2pi_tokens *self, const char *text)
 {
     return (size_t)(self->end - self->at) >= strlen(text) && memcmp(self->at, text, strlen(text)) == 0;
 }
@@ -20,7 +20,7 @@ static void
 skip_comment(p2pi_tokens *self, size_t opening, const char *closing)
 {
     advance(self, opening);
-    while (self->at < self->end && !sees(self, closing))
+    while (self->at < self->end && !next_text_is(self, closing))
         advance(self, 1);
     advance(self, strlen(closing));
 }
@@ -29,9 +29,9 @@ static void
 skip_space(p2pi_tokens *self)
 {
     while (self->at < self->end)
-        if (sees(self, "/*"))
+        if (next_text_is(self, "/*"))
             skip_comment(self, 2, "*/");
-        else if (sees(self, "//") || sees(self, "#"))
+        else if (next_text_is(self, "//") || next_text_is(self, "#"))
             skip_comment(self, 1, "\n");
         else if ((unsigned char)*self->at <= ' ')
             advance(self, 1);
@@ -62,17 +62,17 @@ in_word(const p2pi_tokens *self)
 {
     if (self->at >= self->end || (unsigned char)*self->at <= ' ')
         return false;
-    return strchr("[]{};,=:\"</#", *self->at) == NULL && !sees(self, "--") && !sees(self, "->");
+    return strchr("[]{};,=:\"</#", *self->at) == NULL && !next_text_is(self, "--") && !next_text_is(self, "->");
 }
 
 static int
-scan(p2pi_tokens *self)
+scan_token(p2pi_tokens *self)
 {
     if (self->at == self->end)
         return P2PI_TOKEN_END;
-    if (sees(self, "\"") || sees(self, "<"))
+    if (next_text_is(self, "\"") || next_text_is(self, "<"))
         return scan_string(self);
-    if (sees(self, "--") || sees(self, "->")) {
+    if (next_text_is(self, "--") || next_text_is(self, "->")) {
         advance(self, 2);
         return P2PI_TOKEN_EDGE;
     }
@@ -90,7 +90,7 @@ p2pi_tokens_next(p2pi_tokens *self)
 
     skip_space(self);
     self->text.at = self->at;
-    self->kind = scan(self);
+    self->kind = scan_token(self);
     self->text.len = (size_t)(self->at - self->text.at);
     if (self->kind == P2PI_TOKEN_STRING)
         self->text = (p2pi_span){ self->text.at + 1, self->text.len - 2 };
