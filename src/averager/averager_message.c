@@ -74,6 +74,7 @@ read_opening(p2pi_averager_message *message, unsigned flags, p2pi_reader *in)
     return message->len <= P2P_NOTE_MAX;
 }
 
+/* Read the header of a portion of the state. Returns false unless the portion lies within the total length. */
 static bool
 read_state(p2pi_averager_message *message, p2pi_reader *in)
 {

@@ -21,7 +21,7 @@ p2pi_giving_next(p2pi_giving *self, p2pi_state_version version, size_t portion)
 }
 
 static bool
-continues(const p2pi_taking *self, size_t sender, const p2pi_averager_message *message)
+is_next_portion(const p2pi_taking *self, size_t sender, const p2pi_averager_message *message)
 {
     if (self->bytes == NULL || sender != self->giver)
         return false;
@@ -40,7 +40,7 @@ p2pi_taking_add(p2pi_taking *self, size_t sender, const p2pi_averager_message *m
         *self = (p2pi_taking){
             .bytes = NULL, .len = (size_t)message->total, .received = 0, .giver = sender, .version = message->version
         };
-    } else if (!continues(self, sender, message))
+    } else if (!is_next_portion(self, sender, message))
         return P2P_OK;
     if ((grown = realloc(self->bytes, self->received + message->len + 1)) == NULL)
         return p2pi_fail_memory("the state of the leader", self->len);

@@ -11,6 +11,8 @@
 #include <math.h>
 #include <p2popt/internal/comparison.h>
 
+enum { TUNING_SEEDS_DEFAULT = 2, SEEDS_DEFAULT = 10, SEEDS_MIN = 2 };
+
 #define LEVEL 0.05 /* of the paired test */
 
 /* A set has SET_SIZE consecutive seeds. Tuning takes its seeds from the first TUNING_SEEDS_MAX. */
@@ -69,11 +71,11 @@ read_config(p2p_comparison_config *own, const p2p_comparison_config *given)
         P2P_TRY(p2pi_sized_read("p2p_comparison_config", given, P2PI_SIZE_WITH(p2p_comparison_config, seeds), own,
                                 sizeof *own));
     P2P_TRY(take_number(&own->candidates, "candidates", 0, 0, CANDIDATES_MAX));
-    P2P_TRY(take_number(&own->tuning_seeds, "tuning_seeds", 2, 1, TUNING_SEEDS_MAX));
+    P2P_TRY(take_number(&own->tuning_seeds, "tuning_seeds", TUNING_SEEDS_DEFAULT, 1, TUNING_SEEDS_MAX));
     if (own->seed >= SETS)
         return p2p_fail(P2P_EINVAL, "comparison: seed=%llu: expected 0 to %d", (unsigned long long)own->seed,
                         SETS - 1);
-    return take_number(&own->seeds, "seeds", 10, 2, SEEDS_MAX);
+    return take_number(&own->seeds, "seeds", SEEDS_DEFAULT, SEEDS_MIN, SEEDS_MAX);
 }
 
 static p2p_status
@@ -185,6 +187,7 @@ seeds_of_phase(const p2p_comparison *self)
     return self->phase == MEASURING ? self->config.seeds : self->config.tuning_seeds;
 }
 
+/* Each config.seed selects a block of SET_SIZE seeds, of which tuning and measuring use disjoint parts. */
 static uint64_t
 first_seed(const p2p_comparison *self)
 {
@@ -262,6 +265,10 @@ ask_for_measurements(p2p_comparison *self)
 
 /* ---- scores */
 
+/*
+ * Summarise a candidate's trials. Its score is the mean over the seeds that did not miss, signed so that lower is
+ * better.
+ */
 static p2pi_probe
 probe_of(const competitor *e, const p2p_trial *trials, size_t seeds)
 {
@@ -295,6 +302,7 @@ take_candidate(competitor *e, const p2p_trial *trials, size_t seeds)
     return P2P_OK;
 }
 
+/* Pass the finished batch to the contestants. The trials of one contestant are consecutive, one for each seed. */
 static p2p_status
 take_scores(p2p_comparison *self)
 {
@@ -344,6 +352,10 @@ is_better(const p2p_comparison *self, const double *a, const double *b)
            (self->entries[0].sign > 0 ? P2P_BETTER : P2P_WORSE);
 }
 
+/*
+ * Returns true if `winner` stays ahead even if the loser's scores are improved and then replaced by any better
+ * bounds. If only the bounds prevent this, the loser is marked as too_short.
+ */
 static bool
 beats(p2p_comparison *self, size_t winner, size_t loser)
 {
@@ -388,6 +400,7 @@ conclude(p2p_comparison *self)
     }
 }
 
+/* Collect the scores of the last batch, and then prepare the next batch or conclude the comparison. */
 static p2p_status
 advance(p2p_comparison *self)
 {

@@ -25,7 +25,7 @@ typedef struct {
 /* ---- cells */
 
 static void
-append_character(char *cell, p2p_comparison_format format, char c)
+append_escaped(char *cell, p2p_comparison_format format, char c)
 {
     const bool latex = format == P2P_COMPARISON_LATEX, markdown = format == P2P_COMPARISON_MARKDOWN;
 
@@ -50,9 +50,10 @@ append_text(const table *t, char *cell, const char *text)
         if (t->format == P2P_COMPARISON_LATEX && strchr("<>", *text) != NULL && text[1] == '=')
             p2pi_text_append(cell, CELL_SIZE, "$\\%s$", *text++ == '<' ? "le" : "ge");
         else
-            append_character(cell, t->format, *text);
+            append_escaped(cell, t->format, *text);
 }
 
+/* Append a value with t->digits significant digits, but avoid an exponent for four- and five-digit numbers. */
 static void
 append_number(const table *t, char *cell, double value)
 {

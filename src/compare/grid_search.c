@@ -63,7 +63,7 @@ best_value(const p2pi_grid_search *self, size_t g)
 }
 
 static double
-distance(const p2pi_grid_search *self, size_t g, const p2pi_probe *probe)
+log_distance_to_best(const p2pi_grid_search *self, size_t g, const p2pi_probe *probe)
 {
     return fabs(log(probe->setting.of[g] / best_value(self, g)));
 }
@@ -122,6 +122,7 @@ next_probe(const p2pi_grid_search *self, size_t g, double from, int side, bool o
     return nearest;
 }
 
+/* Returns the probe next to the best value of grid g, below it if side is -1 and above it if side is 1, or NULL. */
 static const p2pi_probe *
 neighbour(const p2pi_grid_search *self, size_t g, int side, bool on_line)
 {
@@ -169,6 +170,10 @@ propose_listed(const p2pi_grid_search *self, p2pi_setting *out)
     return false;
 }
 
+/*
+ * If the best value of a parameter is the outermost one tried, propose the next value beyond it. Smaller values come
+ * first if the best candidate's shortfall is infinite.
+ */
 static bool
 propose_extension(const p2pi_grid_search *self, p2pi_setting *out)
 {
@@ -197,7 +202,7 @@ typedef struct {
 } refinement;
 
 static void
-consider(const p2pi_grid_search *self, refinement *widest, refinement other)
+keep_widest_untried(const p2pi_grid_search *self, refinement *widest, refinement other)
 {
     if (other.width > widest->width && !was_tried(self, other.grid, other.value, true))
         *widest = other;
@@ -210,13 +215,18 @@ consider_side(const p2pi_grid_search *self, refinement *widest, size_t g, int si
     const p2pi_probe *near = neighbour(self, g, side, true), *any = neighbour(self, g, side, false);
 
     if (near != NULL)
-        consider(self, widest,
-                 (refinement){ g, rounded(self, g, sqrt(best_value(self, g)) * sqrt(near->setting.of[g])),
-                               (has_failed(near) ? 2 : 1) * distance(self, g, near) });
+        keep_widest_untried(self, widest,
+                            (refinement){ g, rounded(self, g, sqrt(best_value(self, g)) * sqrt(near->setting.of[g])),
+                                          (has_failed(near) ? 2 : 1) * log_distance_to_best(self, g, near) });
     else if (any != NULL)
-        consider(self, widest, (refinement){ g, any->setting.of[g], 2 * distance(self, g, any) });
+        keep_widest_untried(self, widest,
+                            (refinement){ g, any->setting.of[g], 2 * log_distance_to_best(self, g, any) });
 }
 
+/*
+ * Propose the untried value with the widest gap next to the best candidate, unless no gap exceeds FINEST. A
+ * non-numeric alternative counts as a gap of log(RATIO).
+ */
 static bool
 propose_refinement(const p2pi_grid_search *self, p2pi_setting *out)
 {
@@ -228,7 +238,7 @@ propose_refinement(const p2pi_grid_search *self, p2pi_setting *out)
         for (int side = 1; side >= -1 && grid->numeric; side -= 2)
             consider_side(self, &widest, g, side);
         for (size_t i = 0; i < grid->count && !grid->numeric; i++)
-            consider(self, &widest, (refinement){ g, grid->values[i], log(RATIO) });
+            keep_widest_untried(self, &widest, (refinement){ g, grid->values[i], log(RATIO) });
     }
     if (widest.width > FINEST)
         out->of[widest.grid] = widest.value;
@@ -273,7 +283,8 @@ gain_of_grid(const p2pi_grid_search *self, size_t g)
         return 0;
     behind = neighbour(self, g, second->setting.of[g] < best_value(self, g) ? 1 : -1, false);
     return log(best->score / second->score) *
-           (behind != NULL ? fmin(distance(self, g, behind) / distance(self, g, second), 1) : 1);
+           (behind != NULL ? fmin(log_distance_to_best(self, g, behind) / log_distance_to_best(self, g, second), 1)
+                           : 1);
 }
 
 /* The logarithmic distance of two results. NaN or infinite: they have none, as after a divergence. */
@@ -309,6 +320,7 @@ has_settled(const p2pi_grid_search *self)
     return 2 * gain_between(best, second, by_score) <= gain_between(second, third, by_score);
 }
 
+/* Returns the factor by which a finer grid might change the best score, or NaN if the search has not settled. */
 double
 p2pi_grid_search_resolution(const p2pi_grid_search *self)
 {

@@ -12,6 +12,10 @@
 
 enum { NUMBER_SIZE = 32 };
 
+/*
+ * Parse "{a|b|...}". A grid is numeric if all its words are positive numbers; otherwise its values are the words'
+ * indices.
+ */
 static p2p_status
 parse_grid(p2pi_grid_axis *out, const char *brace)
 {
@@ -98,6 +102,7 @@ p2pi_grid_text_values(const p2pi_grid_text *self, const p2pi_setting *setting)
     return out;
 }
 
+/* Append each grid's value with the name before it and the unit after it, as in "k=5%". */
 void
 p2pi_grid_text_describe(const p2pi_grid_text *self, const p2pi_setting *setting, char *out, size_t capacity)
 {

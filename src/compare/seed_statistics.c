@@ -69,6 +69,7 @@ margin_of(double a, double b)
     return fabs(margin) >= ROUNDING ? margin : 0;
 }
 
+/* Two-sided paired t-test on the margins: t = mean / sqrt(sample variance / n), with n - 1 degrees of freedom. */
 static p2p_ranking
 student_test(const double *a, const double *b, size_t count, double level)
 {

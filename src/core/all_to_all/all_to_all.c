@@ -122,6 +122,7 @@ p2pi_all_to_all_writer(p2pi_all_to_all *self, size_t page, size_t rank)
     return page < self->unsent ? &self->page[page].trays[rank].writer : NULL;
 }
 
+/* Returns the last unsent page if it can be sent now, and otherwise 0. */
 size_t
 p2pi_all_to_all_next_page(const p2pi_all_to_all *self)
 {

@@ -26,6 +26,7 @@ end_of_row(const p2pi_basis *self, size_t i)
     return self->diagonal ? i + 1 : self->dim;
 }
 
+/* Copy the upper triangle of the matrix row by row, or only the diagonal for a diagonal basis. */
 static void
 pack(const p2pi_basis *self, const double *matrix, double *packed)
 {
@@ -139,6 +140,7 @@ p2pi_basis_send(p2pi_comm *comm, p2pi_direction direction)
     return P2P_OK;
 }
 
+/* Give the compressor the weights of a member's basis, which are all 0 until that basis has arrived. */
 static p2p_status
 weigh(const p2pi_transfer *transfer, size_t member)
 {

@@ -33,6 +33,7 @@ p2pi_edge_decay_round(p2pi_group *group)
     return has_changed;
 }
 
+/* Returns DECAY^max(0, silent - FULL_ROUNDS), the trust factor of the edge to a neighbour. */
 double
 p2pi_trust(const p2pi_group *group, size_t neighbour)
 {

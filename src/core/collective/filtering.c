@@ -25,6 +25,7 @@ kept_vector(const p2p_collective *c, size_t index)
     return p2pi_subvector(c->filtered.x, index * c->shape.dim, c->shape.dim);
 }
 
+/* Returns true if x - F(x) is stored for each neighbour. */
 static bool
 keeps_differences(const p2p_collective *c)
 {
@@ -119,6 +120,7 @@ p2pi_filter_own(p2p_collective *c, p2p_view x)
     return change(c, P2P_NODE_SHARED, x, c->filtered.x) ? p2p_view_of(c->filtered.x) : x;
 }
 
+/* Show an outgoing vector to the filter's observer, and keep a copy if p2pi_filter_apply will need it. */
 void
 p2pi_filter_note(p2p_collective *c, p2p_view x, const p2pi_state *references)
 {
@@ -155,6 +157,10 @@ has_other_reference(const p2pi_state *h, size_t neighbour)
            p2p_vec_distance(p2p_view_of(h->first), p2p_view_of(p2pi_state_at(h->at_neighbours, neighbour))) > 0;
 }
 
+/*
+ * Filter the pending vector, and encode a separate message for each neighbour whose vector or reference differs from
+ * this node's.
+ */
 p2p_status
 p2pi_filter_apply(p2p_collective *c)
 {

@@ -95,6 +95,7 @@ p2pi_hold_is_released(const p2pi_comm *comm, size_t neighbour)
     return !other->alive && other->hold.version == RELEASED && !other->hold.unknown;
 }
 
+/* Start a hold of `rounds` rounds for each newly failed edge, and release the holds that have expired. */
 void
 p2pi_hold_review(p2pi_comm *comm, uint32_t round, uint32_t rounds)
 {

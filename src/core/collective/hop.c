@@ -3,6 +3,7 @@
 
 #include "core/base/assertion.h"
 
+/* Append a new transfer, copied from `model`, to those that a hop can use. */
 p2p_status
 p2pi_hop_open(p2pi_hop *self, const p2pi_transfer *model, p2pi_arena *arena, p2pi_transfer **out)
 {
@@ -72,6 +73,7 @@ p2pi_hop_count(p2pi_hop *self)
     }
 }
 
+/* Validate a neighbour's message for transfer `number` of this hop, and keep it without copying its bytes. */
 p2p_status
 p2pi_hop_hear(p2pi_hop *self, size_t neighbour, size_t number, p2pi_message message)
 {

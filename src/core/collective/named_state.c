@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
+enum { VECTOR_ALIGNMENT = 64 }; /* bytes */
+
 p2p_status
 p2pi_state_add(p2pi_states *list, const char *name, p2pi_state_kind kind, p2p_vec v, p2pi_state **out)
 {
@@ -28,11 +30,13 @@ p2pi_state_add(p2pi_states *list, const char *name, p2pi_state_kind kind, p2p_ve
     return P2P_OK;
 }
 
+/* Register `count` new vectors of zeros, which share one block of memory. */
 p2p_status
 p2pi_state_array(p2pi_states *list, const char *name, p2pi_state_kind kind, p2p_view shape, size_t count,
                  p2pi_state **out)
 {
-    const size_t stride = (shape.dim * p2p_dtype_size(shape.type) + 63) / 64 * 64;
+    const size_t stride =
+        (shape.dim * p2p_dtype_size(shape.type) + VECTOR_ALIGNMENT - 1) / VECTOR_ALIGNMENT * VECTOR_ALIGNMENT;
     const p2p_vec first = { p2pi_arena_array(list->arena, count, stride), shape.dim, shape.type };
 
     P2P_TRY(p2pi_state_add(list, name, kind, first, out));

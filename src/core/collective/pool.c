@@ -61,7 +61,7 @@ p2pi_pool_destroy(p2pi_pool **self)
 }
 
 static p2p_status
-add(pool_entry **list, const char *spec, p2pi_layers layers, const p2p_shape *shape, p2p_compressor **out)
+add_compressor(pool_entry **list, const char *spec, p2pi_layers layers, const p2p_shape *shape, p2p_compressor **out)
 {
     pool_entry *m = malloc(sizeof *m + strlen(spec) + 1);
     const p2p_status st =
@@ -78,7 +78,7 @@ add(pool_entry **list, const char *spec, p2pi_layers layers, const p2p_shape *sh
 }
 
 static bool
-fits(const pool_entry *m, p2pi_layers layers, const p2p_shape *shape)
+has_same_shape(const pool_entry *m, p2pi_layers layers, const p2p_shape *shape)
 {
     const p2pi_layers own = p2pi_layers_of(m->compressor);
 
@@ -108,11 +108,11 @@ p2pi_pool_compressor(p2pi_pool *self, const char *spec, p2pi_layers layers, cons
 {
     for (pool_entry *m = self->members; m != NULL; m = m->next)
         if ((strcmp(m->key, spec) == 0 || strcmp(p2p_compressor_spec(m->compressor), spec) == 0) &&
-            fits(m, layers, shape)) {
+            has_same_shape(m, layers, shape)) {
             *out = m->compressor;
             return P2P_OK;
         }
-    P2P_TRY(add(&self->members, spec, layers, shape, out));
+    P2P_TRY(add_compressor(&self->members, spec, layers, shape, out));
     share_scratch(self);
     return P2P_OK;
 }
@@ -120,7 +120,7 @@ p2pi_pool_compressor(p2pi_pool *self, const char *spec, p2pi_layers layers, cons
 p2p_status
 p2pi_pool_private(p2pi_pool *self, const char *spec, const p2p_shape *shape, p2p_compressor **out)
 {
-    return add(&self->private, spec, (p2pi_layers){ 0 }, shape, out);
+    return add_compressor(&self->private, spec, (p2pi_layers){ 0 }, shape, out);
 }
 
 p2p_status
@@ -128,9 +128,10 @@ p2pi_pool_second(p2pi_pool *self, p2p_compressor *first, p2p_compressor **out)
 {
     const p2pi_codec *c = p2pi_compressor_codec(first);
 
-    return add(&self->private, p2p_compressor_spec(first), c->layers, &c->shape, out);
+    return add_compressor(&self->private, p2p_compressor_spec(first), c->layers, &c->shape, out);
 }
 
+/* Returns compressor i, counting first the claimed shared ones and then the private ones, or NULL past the last. */
 const p2p_compressor *
 p2pi_pool_at(const p2pi_pool *self, size_t i)
 {

@@ -117,6 +117,7 @@ p2pi_radio_has_heard(const p2pi_radio *self)
     return self->heard;
 }
 
+/* Reset the norm statistics for vectors of `count` entries in `blocks` equal blocks. */
 void
 p2pi_loudness_begin(p2pi_loudness *l, size_t count, size_t blocks)
 {
@@ -134,6 +135,7 @@ block_of(const p2pi_loudness *l, p2p_view x, size_t b)
     return p2pi_subview(x, b * l->size, l->size);
 }
 
+/* Add one sender's vector to the sums and maxima of the norms. */
 void
 p2pi_loudness_add(p2pi_loudness *l, p2p_view x)
 {
@@ -147,6 +149,7 @@ p2pi_loudness_add(p2pi_loudness *l, p2p_view x)
     l->senders++;
 }
 
+/* Returns the unnormalised weight with which a vector shares in the power budget. */
 static double
 claim(const p2pi_radio *self, const p2pi_loudness *l)
 {
@@ -157,6 +160,7 @@ claim(const p2pi_radio *self, const p2pi_loudness *l)
     return self->power.split == P2P_POWER_OPTIMAL ? norm * sqrt((double)(l->blocks * l->size)) : norm;
 }
 
+/* Register a vector's claim on the power budget, once all its senders have been added to l. */
 void
 p2pi_radio_hear(p2pi_radio *self, p2pi_loudness *l)
 {
@@ -170,6 +174,10 @@ p2pi_radio_hear(p2pi_radio *self, p2pi_loudness *l)
     self->heard = 1;
 }
 
+/*
+ * Returns the noise deviation in a block, sigma c / sqrt(P share). The share is the vector's fraction of the power
+ * times the block's fraction of that.
+ */
 double
 p2pi_radio_deviation(const p2pi_radio *self, const p2pi_loudness *l, size_t block)
 {
@@ -183,12 +191,13 @@ p2pi_radio_deviation(const p2pi_radio *self, const p2pi_loudness *l, size_t bloc
 static void
 add_noise(p2p_random *r, double deviation, p2p_vec to)
 {
-    double z[64];
+    enum { BATCH = 64 };
+    double z[BATCH];
 
     for (size_t i = 0; i < to.dim; i++) {
-        if (i % 64 == 0)
-            p2p_random_normal(r, to.dim - i < 64 ? to.dim - i : 64, z);
-        p2p_vec_set(to, i, p2p_vec_get(p2p_view_of(to), i) + deviation * z[i % 64]);
+        if (i % BATCH == 0)
+            p2p_random_normal(r, to.dim - i < BATCH ? to.dim - i : BATCH, z);
+        p2p_vec_set(to, i, p2p_vec_get(p2p_view_of(to), i) + deviation * z[i % BATCH]);
     }
 }
 
@@ -205,6 +214,10 @@ p2pi_radio_disturb(const p2pi_radio *self, const p2pi_loudness *l, p2p_vec sum)
     }
 }
 
+/*
+ * Add Gaussian noise of deviation factor sigma c / sqrt(P) to a receiver's sum, where c is `loudest`. `number`
+ * identifies the vector within the round.
+ */
 void
 p2pi_radio_hiss(const p2pi_radio *self, double loudest, uint32_t receiver, uint32_t number, double factor,
                 p2p_vec sum)
@@ -214,6 +227,7 @@ p2pi_radio_hiss(const p2pi_radio *self, double loudest, uint32_t receiver, uint3
     add_noise(&r, factor * self->p.sigma * loudest / sqrt(self->p.power), sum);
 }
 
+/* Returns the expected squared norm of the noise for c = 1: dim sigma^2 / P. */
 double
 p2pi_radio_noise(const p2pi_radio *self, size_t dim)
 {

@@ -55,6 +55,7 @@ is_shared(const p2pi_comm *comm, const p2pi_state *s)
     return is_per_member(s) || p2pi_is_held(comm, s);
 }
 
+/* All bytes are 0 if the first one is and each equals its successor. */
 bool
 p2pi_is_zero(p2p_vec v)
 {

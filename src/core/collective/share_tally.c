@@ -44,6 +44,10 @@ p2pi_share_tally_add(p2pi_share_tally *self, size_t count, const size_t *members
     }
 }
 
+/*
+ * Normalise the weights and shares by the total weight, and the clipping and rejection counts by each member's number
+ * of vectors. Returns the number of members, or 0 before the first result.
+ */
 size_t
 p2pi_share_tally_means(p2pi_share_tally *self, const p2p_site_share **means)
 {

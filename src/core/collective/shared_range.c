@@ -9,6 +9,8 @@
 
 #include <math.h>
 
+static const double first_local_range = 0x1p-24; /* s_0 of a local range, before any doublings */
+
 enum { LOOK = 64 };
 
 p2p_status
@@ -22,6 +24,10 @@ p2pi_shared_range_start(p2pi_shared_range *self, p2pi_comm *comm)
     return P2P_OK;
 }
 
+/*
+ * Advance s to the current round and pass it to the transfer. s is doubled whenever it falls below the floor first
+ * epsilon / max(1 - decay, 1 / (k + 1)).
+ */
 void
 p2pi_shared_range_apply(p2pi_shared_range *self, p2pi_transfer *transfer)
 {
@@ -30,7 +36,7 @@ p2pi_shared_range_apply(p2pi_shared_range *self, p2pi_transfer *transfer)
     const bool starting = self->s == 0;
 
     if (starting)
-        self->s = self->local ? 0x1p-24 : first;
+        self->s = self->local ? first_local_range : first;
     for (; self->round < transfer->group->round; self->round++)
         if ((self->s *= self->decay) < first * epsilon / fmax(1 - self->decay, 1 / (self->round + 1))) {
             self->s *= 2;

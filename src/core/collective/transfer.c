@@ -14,6 +14,8 @@
 #include <p2popt/internal/compressor_frames.h>
 #include <string.h>
 
+enum { VECTOR_ALIGNMENT = 64 }; /* bytes */
+
 static size_t
 bytes_of_reals(const p2pi_transfer *self)
 {
@@ -81,7 +83,8 @@ p2pi_transfer_init(p2pi_transfer *self, p2pi_group *group, p2pi_arena *arena)
         return P2P_ENOMEM;
     if (!(self->flags & P2PI_DECODED))
         return P2P_OK;
-    *d = (p2pi_state){ .stride = (bytes_of_reals(self) + 63) / 64 * 64, .count = group->degree + 1 };
+    *d = (p2pi_state){ .stride = (bytes_of_reals(self) + VECTOR_ALIGNMENT - 1) / VECTOR_ALIGNMENT * VECTOR_ALIGNMENT,
+                       .count = group->degree + 1 };
     d->first = (p2p_vec){ p2pi_arena_array(arena, d->count, d->stride), self->shape.dim, self->shape.type };
     return d->first.data != NULL ? P2P_OK : P2P_ENOMEM;
 }
@@ -132,6 +135,7 @@ p2pi_transfer_tag(const p2pi_transfer *self, p2pi_message message, size_t i)
     return tag;
 }
 
+/* Returns double i of the trailer, in which the doubles follow the floats. */
 static double
 double_of(const p2pi_transfer *self, p2pi_message message, size_t i)
 {
@@ -225,6 +229,10 @@ wrap(const p2pi_transfer *self, const p2p_env *env, uint8_t *bytes, size_t len)
     return len + bytes_of_trailer(self);
 }
 
+/*
+ * Require finite numbers throughout the trailer: tags must not be negative, and the floats after them must be
+ * positive.
+ */
 static p2p_status
 check_trailer(const p2pi_transfer *self, p2pi_message message)
 {

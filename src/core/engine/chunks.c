@@ -13,6 +13,9 @@
 /* Factor by which splitting a vector may increase its bits per entry. */
 static const double TRAFFIC_SLACK = 1.05;
 
+/*
+ * Returns the entries per chunk, doubled until x has at most P2PI_PARTS_MAX chunks, or 0 if x is too short for two.
+ */
 size_t
 p2pi_chunk_entries(p2p_view x, size_t bytes)
 {

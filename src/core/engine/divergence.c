@@ -32,6 +32,7 @@ p2pi_divergence_start(p2pi_divergence *self, p2p_vec before, double scale)
     *self = (p2pi_divergence){ .before = before, .scale = scale, .smallest = INFINITY };
 }
 
+/* Returns entry i of an evenly spaced sample of x. */
 static inline double
 sampled_entry(const p2pi_divergence *self, p2p_view x, size_t i)
 {
@@ -58,6 +59,7 @@ estimate(const p2pi_divergence *self, p2p_view x)
     return isfinite(growth) ? fmax(growth, sqrt(squares * (double)x.dim / (double)self->before.dim)) : growth;
 }
 
+/* Remember x, or a sample of its entries, if this round's step is to be measured. */
 void
 p2pi_divergence_begin(p2pi_divergence *self, uint32_t round, p2p_view x)
 {
@@ -68,6 +70,10 @@ p2pi_divergence_begin(p2pi_divergence *self, uint32_t round, p2p_view x)
         take_sample(self, x);
 }
 
+/*
+ * Fail if the length m of this round's step exceeds GROWTH_MAX times the shortest so far, which counts as at least
+ * MOVE_FLOOR times the scale seen in the first measurements.
+ */
 p2p_status
 p2pi_divergence_end(p2pi_divergence *self, p2p_view x)
 {

@@ -49,6 +49,10 @@ ridge_of(p2p_context *m, p2p_view y, p2p_view aggregate)
     return p2pi_aggregator_slope_margin(screening->rule, aggregate, p2p_view_of(m->g)) / distance;
 }
 
+/*
+ * Replace the gradient R in `next` by (y - step R + step ridge x_0) / (1 + step ridge), a proximal step for a ridge
+ * penalty around x_0. Returns the effective step size.
+ */
 double
 p2p_slope_guard_step(p2p_context *m, p2p_view y, double step, p2p_vec next)
 {

@@ -143,6 +143,7 @@ receive(p2pi_part *self)
     return P2P_OK;
 }
 
+/* Let the collectives process this hop's messages, and run the method's `receive` after the stage's last hop. */
 p2p_status
 p2pi_stage_close(p2pi_part *self)
 {

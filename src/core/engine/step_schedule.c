@@ -6,6 +6,7 @@
 
 #include <math.h>
 
+/* Returns the step size in round t without the warm-up; s is the completed fraction of the schedule. */
 static double
 shape(const p2p_step_schedule *self, double lr, double t)
 {

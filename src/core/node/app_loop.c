@@ -219,6 +219,7 @@ take_layers(p2pi_app_loop *self, size_t first, size_t end, p2pi_machine *machine
     return P2P_OK;
 }
 
+/* Pass a layer of the application's gradient to the machine, or all awaited layers for P2P_ALL_LAYERS. */
 p2p_status
 p2pi_app_loop_take(p2pi_app_loop *self, size_t layer, p2pi_machine *machine)
 {

@@ -31,8 +31,9 @@ uniform(p2pi_churn *self)
     return u;
 }
 
+/* Returns a uniform draw between 0 and twice the mean. */
 static double
-within(p2pi_churn *self, double mean)
+random_duration(p2pi_churn *self, double mean)
 {
     return 2 * mean * (1 - uniform(self));
 }
@@ -46,7 +47,7 @@ p2pi_churn_new(p2pi_churn **out, p2pi_sim *network, const p2p_sim_links *links, 
         return p2pi_fail_memory("sim", nodes * sizeof *self->of);
     *self = (p2pi_churn){ .network = network, .links = links, .nodes = nodes, .healed = INFINITY };
     self->random = p2p_random_open(seed, P2P_NODE_SHARED, 0, P2P_STREAM_CHANNEL);
-    self->next = p2pi_sim_now(network) + within(self, links->churn_every);
+    self->next = p2pi_sim_now(network) + random_duration(self, links->churn_every);
     return P2P_OK;
 }
 
@@ -63,10 +64,11 @@ partition(p2pi_churn *self, double until)
 static bool
 begin_fault(p2pi_churn *self, double now, size_t *node)
 {
-    const double kind = uniform(self), until = now + within(self, self->links->churn_for);
+    const double kind = uniform(self), until = now + random_duration(self, self->links->churn_for);
 
     *node = (size_t)(uniform(self) * (double)self->nodes);
-    self->next = ++self->begun < self->links->churn ? now + within(self, self->links->churn_every) : INFINITY;
+    self->next =
+        ++self->begun < self->links->churn ? now + random_duration(self, self->links->churn_every) : INFINITY;
     if (kind < 0.25 && self->healed == INFINITY)
         partition(self, until);
     else if (self->of[*node].back == 0) {
@@ -78,6 +80,7 @@ begin_fault(p2pi_churn *self, double now, size_t *node)
     return false;
 }
 
+/* Apply the faults and recoveries that are due, up to the next one for which the caller must kill or start *node. */
 p2pi_fault
 p2pi_churn_next(p2pi_churn *self, size_t *node)
 {

@@ -59,6 +59,7 @@ note(p2pi_sim_run *self, p2p_status status)
     snprintf(self->message, sizeof self->message, "%s", p2p_last_error());
 }
 
+/* Returns a node's status and sets the last error to its message. The failure of a Byzantine node is ignored. */
 p2p_status
 p2pi_honest_status(const p2pi_machine *machine)
 {
@@ -220,6 +221,7 @@ compute(p2pi_sim_run *self, size_t rank, double now)
     }
 }
 
+/* Let a node tick and compute at the current virtual time, and then schedule its next tick or record its end. */
 static void
 settle(p2pi_sim_run *self, size_t rank)
 {
@@ -406,6 +408,7 @@ p2pi_sim_run_last(const p2pi_sim_run *self)
 
 /* ---- faults */
 
+/* Multiply a node's computing time by `slowdown`, and set its clock `ahead` seconds ahead of the network's. */
 void
 p2pi_sim_run_pace(p2pi_sim_run *self, size_t rank, double slowdown, double ahead)
 {

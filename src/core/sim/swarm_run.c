@@ -20,6 +20,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { SPARE_SOCKETS = 16 }; /* in addition to one per node and two per edge */
+
 /* ---- simulated */
 
 /*
@@ -121,6 +123,7 @@ make_hand(crew *c, size_t rank, p2pi_problem_of *problem_of)
     return p2pi_drive_open(&h->driver, &config, c->context);
 }
 
+/* The thread of one node. */
 static void *
 work(void *argument)
 {
@@ -197,7 +200,7 @@ run_threads(const p2p_node_config *config, p2pi_problem_of *problem_of, volatile
     if ((c.hands = calloc(c.count, sizeof *c.hands)) == NULL)
         return p2pi_fail_memory("swarm", c.count * sizeof *c.hands);
     P2P_TRY(p2pi_board_for(&c.board, p2pi_details_of(config).byzantine, config->swarm->layout->topology));
-    sockets = c.count + 2 * p2p_topology_edges(config->swarm->layout->topology) + 16;
+    sockets = c.count + 2 * p2p_topology_edges(config->swarm->layout->topology) + SPARE_SOCKETS;
     P2P_TRY(p2pi_zmq_context(&c.context, sockets, sockets));
     for (size_t i = 0; i < c.count; i++)
         P2P_TRY(make_hand(&c, i, problem_of));
@@ -223,6 +226,7 @@ parse_transport(const char *text, p2p_spec *spec, p2p_sim_links *links)
     return p2pi_idle_options_check("transport", spec->row, links);
 }
 
+/* Copy the caller's link parameters, whose struct may have another size, and validate them. */
 static p2p_status
 take_links(p2p_sim_links *out, const p2p_sim_links *given)
 {

@@ -69,6 +69,7 @@ is_useful(const advice_search *self, const p2p_method *method)
     return method != self->refused && p2pi_method_is_built_in(method);
 }
 
+/* Add the method to the suggestions if a copy of the settings, with the current concession, is accepted with it. */
 static void
 try_method(advice_search *self, const p2p_method *method)
 {
@@ -144,6 +145,7 @@ drops_prox(const advice_search *self)
            !p2pi_prox_is_free(&prox);
 }
 
+/* Append to the last error the methods that would be accepted instead, under the first concession that yields any. */
 void
 p2pi_advise(const p2p_swarm *swarm, const p2p_method *refused, const p2p_problem *problem, p2pi_accepts_fn *accepts,
             void *user)

@@ -62,6 +62,7 @@ consists_of(const char *text, const char *others)
     return true;
 }
 
+/* Returns true if the text is a 32-byte key in Z85, which takes 40 characters. */
 static bool
 is_key(const char *text)
 {

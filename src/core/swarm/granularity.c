@@ -142,6 +142,7 @@ p2pi_granular_compressor(const p2pi_description *v, const p2p_problem *problem, 
     return P2P_OK;
 }
 
+/* Returns the reason why the `granularity` setting has no effect, or NULL. */
 const char *
 p2pi_granularity_idle(const p2pi_description *v, const p2p_problem *problem)
 {

@@ -27,6 +27,7 @@ typedef struct {
     size_t rank;
 } named;
 
+/* Order by text, and break ties by rank. */
 static int
 by_text(const void *a, const void *b)
 {
@@ -72,6 +73,9 @@ check_unique(const p2p_swarm *swarm, const char *what, const char *(*text_of)(co
     return st;
 }
 
+/*
+ * Returns the relay for an edge on which neither end accepts connections, preferring that of the lower rank, or NULL.
+ */
 const char *
 p2pi_swarm_relay_between(const p2p_swarm *swarm, size_t i, size_t j)
 {
@@ -122,6 +126,10 @@ find_removed(const p2p_swarm *swarm)
     return keys > 0 && swarm->values.security == P2PI_SECURITY_CURVE ? first : SIZE_MAX;
 }
 
+/*
+ * Build the breadth-first tree from the lowest rank that is not missing, and return its size. Nodes outside it get
+ * the parent P2PI_CUT_OFF, which has all bits set.
+ */
 size_t
 p2pi_layout_tree(const p2p_topology *topology, const unsigned char *missing, uint32_t *parent, uint32_t *queue)
 {

@@ -15,6 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+static const long long site_rows_max = 1000000000000000;
+
 /* ---- defaults */
 
 /*
@@ -53,6 +55,7 @@ p2pi_column_precond_obstacle(const p2pi_description *v, const p2p_topology *grap
     return v->chunk_size > 0 ? "`chunk-size` splits the vectors" : NULL;
 }
 
+/* Returns true if the settings let the sites agree on a preconditioner from their column moments or Hessians. */
 bool
 p2pi_may_share_moments(const p2pi_description *v, const p2p_topology *graph)
 {
@@ -93,7 +96,7 @@ p2pi_site_rows_parse(const char *text, double *rows, size_t cap, size_t *count)
     for (const char *at = text; *text != '\0'; at = end + 1) {
         const long long number = strtoll(at, &end, 10);
 
-        if (number < 1 || number > 1000000000000000 || (*end != ',' && *end != '\0'))
+        if (number < 1 || number > site_rows_max || (*end != ',' && *end != '\0'))
             return p2p_fail(
                 P2P_EINVAL,
                 "rows: entry %zu is \"%.*s\": expected a positive integer for each node, as in 2000,600,300",

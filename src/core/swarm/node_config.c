@@ -6,6 +6,7 @@
 #include <sodium.h>
 #include <stddef.h>
 
+/* Copy and validate the caller's config, whose struct may have another size, and initialise libsodium. */
 p2p_status
 p2pi_config_take(p2p_node_config *out, const p2p_node_config *config)
 {

@@ -5,6 +5,7 @@
 #include <p2popt/internal/swarm_details.h>
 #include <string.h>
 
+/* Vacant seats count as nodes. Without a list of nodes, the size is that of the topology once it has been built. */
 size_t
 p2p_swarm_size(const p2p_swarm *self)
 {

@@ -42,6 +42,7 @@ insert(char *rest, size_t cap, const char *name)
     return length;
 }
 
+/* Turn each "node 2" outside quotes into "node 2 (bonn)", as far as `cap` bytes allow. */
 void
 p2pi_swarm_add_names(const p2p_swarm *swarm, char *text, size_t cap)
 {

@@ -45,6 +45,7 @@ is_signed(const p2p_swarm *swarm, const char *line)
            crypto_sign_verify_detached(signature, (const uint8_t *)bytes, len, key) == 0;
 }
 
+/* Adopt the record "SIGNATURE SEAT SERIAL [CARD]" if it is newer than the seat's and signed by the admitter. */
 static p2p_status
 take_line(p2p_swarm *swarm, p2pi_span line)
 {
@@ -75,6 +76,7 @@ take_line(p2p_swarm *swarm, p2pi_span line)
     return P2P_OK;
 }
 
+/* Merge untrusted peer records, one per line. An invalid line is reported, but does not stop the others. */
 p2p_status
 p2pi_seats_take(p2p_swarm *swarm, p2pi_span text)
 {
@@ -130,6 +132,7 @@ p2pi_seats_load(p2p_swarm *swarm)
     return st == P2P_EPROTO ? P2P_OK : st;
 }
 
+/* Append and sync the peer records that are missing from `known`, the contents of the file. */
 static bool
 append_new(const p2p_swarm *swarm, int fd, const char *known)
 {
@@ -169,6 +172,7 @@ p2pi_seats_save(const p2p_swarm *swarm)
 
 /* ---- signing peer records */
 
+/* The setting consists of the signing key and a random 96-bit name. */
 p2p_status
 p2p_swarm_set_admitter(p2p_swarm *self, const char *signing_key)
 {

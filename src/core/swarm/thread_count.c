@@ -33,6 +33,10 @@ threads_among(const p2p_swarm *swarm, size_t nodes, size_t wanted)
     return share > 1 ? MIN(share, AUTO_MAX) : 1;
 }
 
+/*
+ * Returns a node's thread count, allowing for the other nodes on its host. `wanted` is the application's choice, or
+ * 0.
+ */
 size_t
 p2pi_swarm_threads(const p2p_swarm *swarm, size_t rank, size_t wanted)
 {

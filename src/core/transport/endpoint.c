@@ -7,12 +7,15 @@
 #include <stddef.h>
 #include <string.h>
 
+enum { ENDPOINT_LENGTH_MAX = 255 };
+
+/* Returns true if the text has the form ipc://PATH or tcp://HOST:PORT. */
 bool
 p2pi_endpoint_is(const char *text)
 {
     const char *port = strrchr(text, ':');
 
-    if (strchr(text, ' ') != NULL || !p2pi_text_is_printable(text) || strlen(text) > 255)
+    if (strchr(text, ' ') != NULL || !p2pi_text_is_printable(text) || strlen(text) > ENDPOINT_LENGTH_MAX)
         return false;
     if (strncmp(text, "ipc://", 6) == 0)
         return text[6] != '\0';
@@ -24,7 +27,7 @@ p2pi_endpoint_is_relay(const char *endpoint)
 {
     p2pi_address unused;
 
-    return endpoint != NULL && strncmp(endpoint, "relay://", 8) == 0 && strlen(endpoint) <= 255 &&
+    return endpoint != NULL && strncmp(endpoint, "relay://", 8) == 0 && strlen(endpoint) <= ENDPOINT_LENGTH_MAX &&
            p2pi_address_read(&unused, endpoint + 8, strlen(endpoint + 8), 0);
 }
 

@@ -120,6 +120,10 @@ p2pi_resolver_is_undecided(const p2pi_resolver *self)
     return self->lookup != NULL && self->all.count == 0 && self->failure == NULL;
 }
 
+/*
+ * Returns the seconds that the current address may take to connect, which grow with each failed pass over all
+ * addresses. A sole address has no limit.
+ */
 double
 p2pi_resolver_turn(const p2pi_resolver *self)
 {
@@ -145,6 +149,10 @@ p2pi_resolver_has_tried_all(const p2pi_resolver *self)
     return self->all.count > 1 && self->failed_turns >= self->all.count;
 }
 
+/*
+ * Start a look-up if one is due, and wait up to `seconds` for it. Returns true if it has ended. Known addresses
+ * survive any failure except an unknown name.
+ */
 bool
 p2pi_resolver_poll(p2pi_resolver *self, const char *endpoint, double seconds)
 {
@@ -239,6 +247,7 @@ p2pi_resolver_to_bind(p2pi_resolver *self, const char *endpoint, double seconds,
     return P2P_OK;
 }
 
+/* Resolve an endpoint to the addresses to bind, blocking until the look-up has ended. */
 p2p_status
 p2pi_host_to_bind(const char *endpoint, p2pi_host_endpoints *out)
 {

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <zmq.h>
 
+enum { NAME_HASH_BYTES = 16 };
+
 /*
  * Hash `subject`, keyed with the X25519 secret of both key pairs. The raw result of X25519 is not uniform, so it
  * never leaves this function.
@@ -24,12 +26,16 @@ p2pi_pair_secret(uint8_t *secret, size_t size, const p2p_identity *own, const ch
     return valid;
 }
 
+/*
+ * Derive the token with which two nodes meet at a relay, as their pair secret for the swarm's name and the client's
+ * public key.
+ */
 bool
 p2pi_edge_token(uint8_t token[32], const p2p_identity *own, const char *other, const char *swarm_name, bool is_client)
 {
-    uint8_t subject[16 + sizeof own->public_key];
+    uint8_t subject[NAME_HASH_BYTES + sizeof own->public_key];
 
-    crypto_generichash(subject, 16, (const uint8_t *)swarm_name, strlen(swarm_name), NULL, 0);
-    memcpy(subject + 16, is_client ? own->public_key : other, sizeof own->public_key);
+    crypto_generichash(subject, NAME_HASH_BYTES, (const uint8_t *)swarm_name, strlen(swarm_name), NULL, 0);
+    memcpy(subject + NAME_HASH_BYTES, is_client ? own->public_key : other, sizeof own->public_key);
     return p2pi_pair_secret(token, 32, own, other, subject, sizeof subject);
 }

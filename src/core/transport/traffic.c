@@ -20,6 +20,10 @@ p2pi_frame_bytes(size_t len, bool is_encrypted)
     return body + (body <= UINT8_MAX ? 2 : 9);
 }
 
+/*
+ * Returns the bytes of a message in the TCP stream. A long one takes an announcement, an empty frame and one frame
+ * per piece.
+ */
 size_t
 p2pi_stream_bytes(size_t len, bool is_encrypted)
 {
@@ -32,6 +36,7 @@ p2pi_stream_bytes(size_t len, bool is_encrypted)
            len / P2PI_PIECE_BYTES * p2pi_frame_bytes(P2PI_PIECE_BYTES, is_encrypted);
 }
 
+/* Returns the bytes of a message in the stream, plus the TCP/IP overhead of each segment that it needs. */
 size_t
 p2pi_line_bytes(size_t len, bool is_encrypted)
 {
@@ -40,6 +45,7 @@ p2pi_line_bytes(size_t len, bool is_encrypted)
     return stream + (stream + P2PI_SEGMENT_BYTES - 1) / P2PI_SEGMENT_BYTES * SEGMENT_HEADERS;
 }
 
+/* Returns the bytes that a node sends to open its connection to a neighbour and to accept the opposite one. */
 size_t
 p2pi_connection_bytes(bool is_encrypted)
 {

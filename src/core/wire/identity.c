@@ -90,7 +90,7 @@ take_key(const char *line, const char *name, char key[KEY_LEN + 1])
 }
 
 static p2p_status
-parse(p2p_identity *out, const char *path, char *text)
+parse_key_pair(p2p_identity *out, const char *path, char *text)
 {
     static const char *const names[] = { "public-key", "secret-key" };
     char *const keys[] = { out->public_key, out->secret_key };
@@ -127,7 +127,7 @@ p2p_identity_read(p2p_identity *out, const char *path)
     memset(out, 0, sizeof *out);
     st = read_private(path, text);
     if (st == P2P_OK)
-        st = parse(out, path, text);
+        st = parse_key_pair(out, path, text);
     sodium_memzero(text, sizeof text);
     sodium_stackzero(KEY_STACK);
     if (st != P2P_OK)

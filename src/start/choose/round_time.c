@@ -42,6 +42,10 @@ message_seconds(const p2pi_situation *is, size_t neighbours, const char *compres
     return is->links.latency + fmax(bytes / is->links.bandwidth, (double)neighbours * bytes / is->links.line);
 }
 
+/*
+ * Estimate the duration of a round: the slowest node's gradients and coding, plus sending one vector to each
+ * neighbour.
+ */
 double
 p2pi_round_seconds(const p2pi_situation *is, size_t neighbours, const char *compressor, unsigned local_steps)
 {

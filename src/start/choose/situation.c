@@ -74,6 +74,7 @@ flags_of_problem(p2p_problem *problem)
     return has & (P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_UPDATES) ? flags : flags | P2PI_IF_CONVEX;
 }
 
+/* A known mu > 0 shows strong convexity, or strong monotonicity in a game. */
 static void
 add_convexity(p2pi_situation *self, p2p_problem *problem)
 {
@@ -173,6 +174,7 @@ differs(const p2p_swarm *swarm, const char *key, const char *usual)
     return strcmp(p2p_swarm_get(swarm, key), usual) != 0 && strcmp(p2p_swarm_get(swarm, key), "0") != 0;
 }
 
+/* Returns true if the problem and the settings permit a method that communicates over a spanning tree. */
 static bool
 allows_tree(const p2pi_situation *self, const p2p_swarm *swarm)
 {
@@ -183,6 +185,7 @@ allows_tree(const p2pi_situation *self, const p2p_swarm *swarm)
            !differs(swarm, "mixing", "auto");
 }
 
+/* Add what the settings imply: flags, the rows per gradient and the bytes per entry. */
 static void
 add_keys(p2pi_situation *self, const p2p_swarm *swarm)
 {

@@ -63,6 +63,10 @@ read_record(const rank_record *r, size_t rank, size_t nodes, const char *secret,
     return P2P_OK;
 }
 
+/*
+ * Distribute the settings of rank 0 (the note) by a second all-gather, and verify them against the hash in its record
+ * `first`.
+ */
 static p2p_status
 broadcast_note(const p2pi_launch_group *group, const rank_record *first, char note[P2PI_NOTE_SIZE])
 {
@@ -88,6 +92,7 @@ broadcast_note(const p2pi_launch_group *group, const rank_record *first, char no
     return st;
 }
 
+/* Collect every rank's peer record in `cards`, and copy the text `note` from rank 0 to the others. */
 p2p_status
 p2pi_gather_cards(const p2pi_launch_group *group, const p2p_card *own, char note[P2PI_NOTE_SIZE], p2p_card *cards)
 {

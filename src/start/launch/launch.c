@@ -101,7 +101,7 @@ read_note(start *self)
 }
 
 static p2p_status
-exchange(start *self)
+exchange_cards(start *self)
 {
     p2p_card *cards = calloc(self->group.nodes, sizeof *cards);
     p2p_status st;
@@ -118,7 +118,7 @@ exchange(start *self)
 }
 
 static p2p_status
-run(start *self, p2p_launch *results)
+launch_rank(start *self, p2p_launch *results)
 {
     const size_t rank = self->group.rank, nodes = self->group.nodes;
     p2p_status st;
@@ -130,7 +130,7 @@ run(start *self, p2p_launch *results)
     if (st == P2P_OK && rank == 0 && self->launch.prepare != NULL)
         st = write_note(self);
     if (st == P2P_OK)
-        st = exchange(self);
+        st = exchange_cards(self);
     if (st == P2P_OK && rank != 0)
         st = read_note(self);
     if (st == P2P_OK) {
@@ -153,7 +153,7 @@ p2p_swarm_gather(p2p_swarm *swarm, size_t rank, size_t nodes, p2p_gather_fn *gat
         return p2pi_fail_null(__func__);
     P2P_TRY(read_arguments(&self, swarm, launch));
     self.group.user = launch->user;
-    return run(&self, launch);
+    return launch_rank(&self, launch);
 }
 
 static p2p_status
@@ -164,7 +164,7 @@ run_with_pmix(start *self, p2p_launch *results)
     P2P_TRY(p2pi_pmix_open(&pmix, self->swarm->values.connect_timeout));
     self->group =
         (p2pi_launch_group){ .rank = pmix.own.rank, .nodes = pmix.nodes, .gather = p2pi_pmix_gather, .user = &pmix };
-    P2P_TRY(run(self, results));
+    P2P_TRY(launch_rank(self, results));
     p2pi_pmix_close();
     return P2P_OK;
 }
@@ -176,7 +176,7 @@ run_with_meeting(start *self, const p2p_launcher *launcher, p2p_launch *results)
     self->group = (p2pi_launch_group){ .rank = launcher->rank, .nodes = launcher->nodes };
     if (self->launch.coordinator == NULL)
         self->launch.coordinator = self->meeting.host;
-    return run(self, results);
+    return launch_rank(self, results);
 }
 
 p2p_status

@@ -43,6 +43,7 @@ p2pi_launcher_secret(const char **secret)
                     strlen(*secret), SECRET_MIN);
 }
 
+/* Fail unless the variable `name` is set, which must accompany the variable `present`. */
 static p2p_status
 require(const char *present, const char *name, const char *meaning)
 {

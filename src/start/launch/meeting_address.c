@@ -47,6 +47,7 @@ await_host(const p2pi_meeting_address *self)
     return P2P_OK;
 }
 
+/* Parse P2POPT_MEET and, except at rank 0, wait up to `seconds` for its host name to resolve. */
 p2p_status
 p2pi_meeting_address_find(p2pi_meeting_address *self, const p2p_launcher *launcher, const p2p_launch *launch,
                           double seconds)

@@ -57,7 +57,7 @@ static struct {
 } fences = { .lock = PTHREAD_MUTEX_INITIALIZER, .ended = PTHREAD_COND_INITIALIZER };
 
 static bool
-find(void *library, const char *name, void *function)
+load_symbol(void *library, const char *name, void *function)
 {
     const void *symbol = dlsym(library, name);
 
@@ -68,8 +68,8 @@ find(void *library, const char *name, void *function)
 static bool
 find_exchange(void *library)
 {
-    return find(library, "PMIx_Put", &pmix.put) && find(library, "PMIx_Commit", &pmix.commit) &&
-           find(library, "PMIx_Fence_nb", &pmix.fence) && find(library, "PMIx_Get", &pmix.get);
+    return load_symbol(library, "PMIx_Put", &pmix.put) && load_symbol(library, "PMIx_Commit", &pmix.commit) &&
+           load_symbol(library, "PMIx_Fence_nb", &pmix.fence) && load_symbol(library, "PMIx_Get", &pmix.get);
 }
 
 /* The plugins of libpmix need its symbols. The library stays loaded, because MPI may use it too. */
@@ -77,10 +77,10 @@ static p2p_status
 load(void)
 {
     void *library = dlopen(P2PI_OS_LIBRARY("libpmix", "2"), RTLD_NOW | RTLD_GLOBAL);
-    const bool can_begin = library != NULL && find(library, "PMIx_Init", &pmix.init);
+    const bool can_begin = library != NULL && load_symbol(library, "PMIx_Init", &pmix.init);
 
-    if (can_begin && find_exchange(library) && find(library, "PMIx_Finalize", &pmix.finalize) &&
-        find(library, "PMIx_Error_string", &pmix.describe))
+    if (can_begin && find_exchange(library) && load_symbol(library, "PMIx_Finalize", &pmix.finalize) &&
+        load_symbol(library, "PMIx_Error_string", &pmix.describe))
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP, "%s: install libpmix2, name its folder in LD_LIBRARY_PATH, or use P2POPT_MEET",
                     dlerror());

@@ -5,6 +5,7 @@
 
 static const char alphabet[] = "abcdefghijklmnopqrstuvwxyz234567";
 
+/* Write one character per 5 bits, and a NUL. The low `bits` bits of `pending` are those not yet written. */
 void
 p2pi_base32_encode(char *text, const uint8_t *bytes, size_t len)
 {

@@ -124,6 +124,10 @@ p2pi_edge_test_result(const p2pi_edge_test *self, p2pi_place_set *reached)
     return is_complete;
 }
 
+/*
+ * Returns true if a watch has seen a sign of a running node: an answer to a probe, or a new visit to this site's
+ * beacon.
+ */
 bool
 p2pi_edge_test_found_node(const p2pi_edge_test *self)
 {

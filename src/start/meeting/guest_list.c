@@ -65,7 +65,7 @@ p2pi_guest_list_label(const p2pi_guest_list *self, size_t rank)
 /* ---- tickets */
 
 static void
-cancel(p2pi_issued_ticket **ticket, p2pi_admission fate)
+cancel_ticket(p2pi_issued_ticket **ticket, p2pi_admission fate)
 {
     if (*ticket != NULL)
         (*ticket)->fate = fate;
@@ -199,13 +199,14 @@ p2pi_guest_list_remove(p2pi_guest_list *self, size_t rank, p2pi_admission refusa
 {
     p2pi_place *place = &self->places[rank];
 
-    cancel(&place->used, refusal);
+    cancel_ticket(&place->used, refusal);
     *place = (p2pi_place){ .open = place->open };
     memset(&self->cards[rank], 0, sizeof *self->cards);
     self->roster++;
     self->changes++;
 }
 
+/* Mark the guests that have fallen silent as missing, and cancel the expired tickets. */
 void
 p2pi_guest_list_review(p2pi_guest_list *self, double now)
 {
@@ -215,13 +216,14 @@ p2pi_guest_list_review(p2pi_guest_list *self, double now)
         if (!is_available(place) && now - place->heard > P2PI_MEETING_SILENCE)
             miss(self, rank, P2PI_TROUBLE_SILENT);
         if (is_available(place) && place->open != NULL && now >= place->open->expiry) {
-            cancel(&place->open, P2PI_REFUSED_EXPIRED);
+            cancel_ticket(&place->open, P2PI_REFUSED_EXPIRED);
             p2pi_meeting_log(self->meeting, P2P_LOG_WARNING, "the ticket for node %zu has expired",
                              p2pi_guest_list_rank(self, rank));
         }
     }
 }
 
+/* Returns true if two sites have the same key, or would listen at the same endpoint. */
 static bool
 conflict(const p2p_card *a, const p2p_card *b)
 {
@@ -290,13 +292,13 @@ arrive(p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
     p2pi_guest_list_remove(self, rank, P2PI_REFUSED_WITHDRAWN);
     place->serial = ++self->arrivals;
     place->used = place->open;
-    cancel(&place->open, P2PI_REFUSED_USED);
+    cancel_ticket(&place->open, P2PI_REFUSED_USED);
     enter_card(self, rank, knock->card);
     return P2PI_ADMITTED;
 }
 
 static bool
-holds(const p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
+holds_place(const p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
 {
     return strcmp(self->cards[rank].public_key, knock->card.public_key) == 0;
 }
@@ -324,8 +326,9 @@ admit_by_ticket(p2pi_guest_list *self, const p2pi_knock *knock, double now, size
         return P2PI_REFUSED_UNKNOWN;
     *rank = ticket->rank;
     if (ticket->fate != P2PI_ADMITTED)
-        return ticket == self->places[*rank].used && holds(self, *rank, knock) ? readmit(self, *rank, &knock->card)
-                                                                               : ticket->fate;
+        return ticket == self->places[*rank].used && holds_place(self, *rank, knock)
+                   ? readmit(self, *rank, &knock->card)
+                   : ticket->fate;
     return now < ticket->expiry ? arrive(self, *rank, knock) : P2PI_REFUSED_EXPIRED;
 }
 
@@ -352,7 +355,7 @@ admit_by_secret(p2pi_guest_list *self, const p2pi_knock *knock, double now, size
         return P2PI_REFUSED_NODES;
     if ((*rank = knock->rank) == 0 || *rank >= self->nodes)
         return P2PI_REFUSED_RANK;
-    if (holds(self, *rank, knock))
+    if (holds_place(self, *rank, knock))
         return P2PI_ADMITTED;
     if (knock->stance == P2PI_GUEST_LEAVES) /* a refused process that says goodbye is not claiming the place */
         return P2PI_REFUSED_RANK;

@@ -45,6 +45,7 @@ p2pi_guest_list_encode(const p2pi_guest_list *self, size_t *len)
     return bytes;
 }
 
+/* `epoch` is the calendar time at which p2pi_clock was 0. A ticket whose fate is P2PI_ADMITTED is still open. */
 static bool
 read_ticket(p2pi_guest_list *self, p2pi_reader *r, double epoch)
 {

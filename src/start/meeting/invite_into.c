@@ -32,7 +32,7 @@ typedef struct {
 } late_invitation;
 
 static p2p_status
-publish(late_invitation *self, p2pi_guest_list *list, p2pi_step step)
+publish_proposal(late_invitation *self, p2pi_guest_list *list, p2pi_step step)
 {
     char *text = p2pi_proposal_format_late(self->settings, self->swarm, self->seat, self->columns);
     const p2p_status st = text != NULL ? p2pi_guest_list_publish(list, (char)step, text)
@@ -56,6 +56,10 @@ sign_card(late_invitation *self, p2p_card card)
     return p2p_swarm_fill_seat(self->swarm, self->meeting.identity, &card, &self->seat);
 }
 
+/*
+ * Advance the admission: propose the current members, sign the guest's record once it agrees, and finish when it has
+ * agreed again.
+ */
 static p2p_status
 lead(void *user, p2pi_guest_list *list, bool *is_done)
 {
@@ -65,7 +69,7 @@ lead(void *user, p2pi_guest_list *list, bool *is_done)
         return p2p_fail(P2P_EREFUSED, "%s left the meeting after receiving its seat: if it does not start, remove it",
                         p2p_swarm_label(self->swarm, self->seat).s);
     if (list->offer == NULL || list->offered != list->roster)
-        return publish(self, list, P2PI_STEP_MEMBERS);
+        return publish_proposal(self, list, P2PI_STEP_MEMBERS);
     if (!p2pi_guest_list_all_agree(list))
         return P2P_OK;
     *is_done = self->is_signed;
@@ -74,7 +78,7 @@ lead(void *user, p2pi_guest_list *list, bool *is_done)
     P2P_TRY(sign_card(self, self->cards[1]));
     self->is_signed = true;
     self->roster = list->roster;
-    return publish(self, list, P2PI_STEP_PROMISE);
+    return publish_proposal(self, list, P2PI_STEP_PROMISE);
 }
 
 static void

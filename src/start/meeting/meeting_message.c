@@ -154,6 +154,7 @@ p2pi_reply_encode(const p2pi_reply *reply, size_t *len)
     return bytes;
 }
 
+/* `number` is the reason in a refusal, and cannot exceed the number of nodes in any other reply. */
 static bool
 is_valid(const p2pi_reply *reply)
 {

@@ -70,6 +70,10 @@ complete(const char *host, char endpoint[ENDPOINT_SIZE])
     return has_port;
 }
 
+/*
+ * Open this site's port and write the endpoint to advertise. If `host` names no port, the search starts at that of
+ * the `earlier` endpoint, provided that it has the same host.
+ */
 static p2p_status
 listen_as(p2p_meeting *m, const char *host, const char *earlier, char endpoint[ENDPOINT_SIZE])
 {
@@ -195,6 +199,10 @@ p2pi_own_card(p2p_card *out, p2p_meeting *meeting, const char *address, const ch
     return p2pi_card_make(out, NULL, endpoint, meeting->identity);
 }
 
+/*
+ * Move the peer record and the listening socket to the next free port. Returns false if the port was given explicitly
+ * or none is free.
+ */
 bool
 p2pi_own_card_move(p2p_card *card, p2p_meeting *m)
 {

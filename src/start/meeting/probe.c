@@ -62,6 +62,7 @@ stop_threads(probe_threads *self)
     p2pi_os_event_close(&self->cancel);
 }
 
+/* Wait up to `seconds` for cancellation, and return true if it came. */
 static bool
 is_cancelled(const probe_threads *self, int seconds)
 {
@@ -91,6 +92,7 @@ listen_for_answer(p2pi_stream *stream, const char *key)
     return memcmp(got, expected, LENGTH) == 0 ? P2PI_FOUND_BEACON : 0;
 }
 
+/* Dial the probe's endpoint once, and record whether the wanted kind of answer came. */
 static void
 attempt(p2pi_edge_probe *probe, int cancel)
 {
@@ -178,6 +180,7 @@ accept_probe(p2pi_beacon *self, int socket)
     p2pi_stream_close(&stream);
 }
 
+/* The beacon's thread, which accepts probes until it is cancelled through fds[0]. */
 static void *
 run_beacon(void *user)
 {

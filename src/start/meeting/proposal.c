@@ -33,6 +33,10 @@ p2pi_proposal_format(const char *settings, const p2p_card *cards, size_t nodes)
     return text;
 }
 
+/*
+ * Format a proposal for a running swarm: the founders, a line with the seat and columns, the signed peer records and
+ * the settings. The caller frees it.
+ */
 char *
 p2pi_proposal_format_late(const char *settings, const p2p_swarm *swarm, size_t seat, uint32_t columns)
 {
@@ -107,6 +111,10 @@ check_columns(const p2pi_meeting_proposal *self, unsigned long of_inviter)
                     self->data);
 }
 
+/*
+ * Adopt an untrusted proposal. Earlier approval lapses if the settings, the rank or the number of nodes have changed.
+ * A late proposal, for a running swarm, itself determines the last two.
+ */
 p2p_status
 p2pi_proposal_take(p2pi_meeting_proposal *self, const char *text, size_t rank, size_t nodes)
 {
@@ -175,6 +183,7 @@ p2pi_proposal_clear(p2pi_meeting_proposal *self)
 
 /* ---- the questions */
 
+/* Ask the application for approval. P2P_ETIMEDOUT means no answer yet, so the next call is marked as a repetition. */
 static p2p_status
 ask(p2pi_meeting_proposal *self, p2p_status (*question)(void *, p2p_swarm *, size_t, int), p2p_swarm *swarm)
 {

@@ -108,6 +108,7 @@ send_refusal(reception *self, const p2pi_caller *to, p2pi_admission refusal)
         p2pi_door_send(self->door, to, &(p2pi_reply){ .kind = P2PI_REPLY_REFUSAL, .number = refusal });
 }
 
+/* Send a refusal, and log the first REFUSALS of those that do not depend on the inviter's decision. */
 static void
 refuse(reception *self, const p2pi_delivery *delivery, p2pi_admission refusal)
 {
@@ -187,6 +188,7 @@ take(reception *self, const p2pi_delivery *delivery)
     sodium_memzero(&knock, sizeof knock);
 }
 
+/* Process a bounded batch of requests, waiting only for the first. */
 static void
 receive(reception *self)
 {
@@ -249,7 +251,7 @@ hand_out(const reception *self, const p2pi_issued_ticket *issued)
 }
 
 static p2p_status
-save(reception *self)
+save_guest_list(reception *self)
 {
     p2pi_journal *journal = self->config->journal;
 
@@ -280,7 +282,7 @@ issue_tickets(reception *self)
         const double now = p2pi_clock();
 
         P2P_TRY(p2pi_guest_list_issue(&self->list, (double)time(NULL) - now, now, &issued));
-        P2P_TRY(save(self));
+        P2P_TRY(save_guest_list(self));
         P2P_TRY(expect_callers(self));
         if (issued == NULL)
             return P2P_OK;
@@ -375,6 +377,7 @@ fail_late(const reception *self)
                     p2p_quantity_format(P2P_TIME, self->config->seconds).s, missing);
 }
 
+/* Answer the guests until the peer records are final or the time limit has passed. */
 static p2p_status
 gather(reception *self)
 {
@@ -451,7 +454,7 @@ dismiss_guests(reception *self, p2p_status status)
 }
 
 static p2p_status
-restore(reception *self)
+restore_guest_list(reception *self)
 {
     const p2pi_journal *journal = self->config->journal;
     const double now = p2pi_clock();
@@ -480,7 +483,7 @@ p2pi_reception_run(const p2pi_reception *c)
     if (st == P2P_OK)
         st = p2pi_door_open(&self.door, c->meeting, c->ticket.address, callers, callers + P2PI_SPARE_TICKETS);
     if (st == P2P_OK)
-        st = restore(&self);
+        st = restore_guest_list(&self);
     if (st == P2P_OK) {
         st = gather(&self);
         if (st == P2P_OK)

@@ -46,6 +46,7 @@ give_note(void *user, p2pi_guest_list *list, bool *is_done)
     return p2pi_guest_list_publish(list, P2PI_STEP_PROMISE, note);
 }
 
+/* Copy the note of rank 0, which follows the first character of the offer, to *note_out. */
 static p2p_status
 take_note(void *user, const char *offer, size_t rank, size_t nodes, bool again)
 {

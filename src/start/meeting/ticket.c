@@ -33,6 +33,7 @@ p2pi_ticket_token(const uint8_t secret[P2PI_SECRET_BYTES], uint8_t token[32])
     crypto_generichash(token, 32, purpose, sizeof purpose, secret, P2PI_SECRET_BYTES);
 }
 
+/* Returns true if a ticket can carry this address: a TCP or relay endpoint of limited length and alphabet. */
 bool
 p2pi_ticket_is_address(const char *address)
 {

@@ -262,6 +262,10 @@ replace_missing(const reduction *self, size_t summands, uint8_t *sum)
 
 /* ---- sending */
 
+/*
+ * On a ring that is used as a path, send the phase's whole buffer and a trailing zero byte when this node's turn
+ * comes.
+ */
 static void
 put_on_path(reduction *self)
 {
@@ -453,6 +457,7 @@ end_phase(reduction *self)
     return self->lost ? P2P_OK : st;
 }
 
+/* Process the messages of a hop. The first half of a phase's hops reduce, and the rest distribute the result. */
 p2p_status
 p2pi_all_reduce_receive(p2pi_transfer *transfer)
 {

@@ -71,6 +71,7 @@ p2pi_relay_new(p2pi_transfer *broadcast, const p2pi_transfer *gathered, p2pi_are
     return self;
 }
 
+/* Append a message with its length as a prefix. If it does not fit, relaying is abandoned by setting len to 0. */
 static void
 append(p2pi_relay *self, const uint8_t *bytes, size_t len)
 {
@@ -89,6 +90,10 @@ append(p2pi_relay *self, const uint8_t *bytes, size_t len)
     self->len += head + len;
 }
 
+/*
+ * Concatenate the gathered messages in rank order, with an empty one for each member that is missing or does not
+ * count.
+ */
 void
 p2pi_relay_keep(p2pi_relay *self, const p2pi_transfer *gathered)
 {

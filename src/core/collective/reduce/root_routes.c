@@ -97,7 +97,7 @@ mean_of(const p2p_collective *c, summands which, p2p_vec z)
 }
 
 static p2p_status
-screen(const p2p_collective *c, p2p_vec z)
+aggregate_robustly(const p2p_collective *c, p2p_vec z)
 {
     if (c->memory == P2P_REFERENCE && c->arrived)
         return p2p_fail(P2P_EINVAL, "p2p_receive: a robust aggregator needs the updated reference vectors of a "
@@ -118,7 +118,7 @@ gather_receive(p2p_collective *c, p2p_vec z)
     if (!is_root(c))
         return P2P_OK;
     if (c->comm->screening.robust && (c->flags & P2P_BY_RULE))
-        return screen(c, z);
+        return aggregate_robustly(c, z);
     if (stored || !c->arrived)
         return mean_of(c, ALL_REFERENCES, z);
     P2P_TRY(mean_of(c, MESSAGES, z));
@@ -165,6 +165,7 @@ broadcast_model(const p2p_collective *c, unsigned stream)
     return model;
 }
 
+/* Create the reference vector of a broadcast. A root that sends each node its own vector keeps one per node. */
 static p2p_status
 open_reference(p2p_collective *c, const p2p_collective_config *config)
 {
@@ -191,6 +192,7 @@ broadcast_open(p2p_collective *c, const p2p_collective_config *config)
     return c->memory == P2P_REFERENCE ? open_reference(c, config) : p2pi_encoding_open_memory(c, config);
 }
 
+/* Send q = C(x - h), where C is the compressor and h this worker's reference vector, and update h += rate q. */
 static p2p_status
 send_to_worker(p2p_collective *c, size_t neighbour, p2p_view x)
 {

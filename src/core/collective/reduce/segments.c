@@ -9,6 +9,10 @@
 
 #include <string.h>
 
+/*
+ * Returns the hops of one phase: up and down a star, a reduce-scatter and an all-gather around a ring, or one
+ * exchange on a complete graph.
+ */
 size_t
 p2pi_segment_hops(const p2pi_group *g)
 {
@@ -39,6 +43,9 @@ ring_segment(const p2pi_stage *phase, p2p_dtype type, size_t k, size_t n)
     };
 }
 
+/*
+ * Returns true if `node` sends in hop t of a phase whose buffer travels undivided. The leader rotates with the round.
+ */
 static bool
 sends_whole(const p2pi_group *g, const p2pi_stage *phase, size_t t, uint32_t node)
 {

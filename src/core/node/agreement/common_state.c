@@ -140,6 +140,7 @@ p2pi_common_state_round(p2pi_common_state *self)
 
 /* ---- receiving side */
 
+/* Record the digest with which neighbour i restores its edge in this round. */
 void
 p2pi_common_state_note(p2pi_common_state *self, size_t i, uint64_t digest)
 {

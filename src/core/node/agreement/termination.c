@@ -53,6 +53,10 @@ next_end_count(const p2pi_termination *self, bool exchanged)
     return minimum < UINT32_MAX ? minimum + 1 : minimum;
 }
 
+/*
+ * Update the end count and the stop round after a round. A round without an exchange postpones the stop by one, up to
+ * P2PI_SILENCE_MAX times in a row.
+ */
 void
 p2pi_termination_close(p2pi_termination *self, uint32_t completed, bool exchanged, bool votes, bool decides,
                        uint32_t reach)

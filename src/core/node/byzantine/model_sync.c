@@ -44,6 +44,7 @@ p2pi_model_sync_new(const p2pi_node_state *node, p2pi_outbox *outbox, p2p_vec x)
     return self;
 }
 
+/* Release both buffered packets of each neighbour. */
 void
 p2pi_model_sync_clear(p2pi_model_sync *self)
 {

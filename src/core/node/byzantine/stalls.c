@@ -149,6 +149,7 @@ p2pi_stalls_tick(p2pi_stalls *self, size_t hop, bool waits, double timeout)
     self->hop = hop;
 }
 
+/* Report in a heartbeat whether this node was waiting at the last tick, and its computing time. */
 void
 p2pi_stalls_describe(const p2pi_stalls *self, p2pi_heartbeat *heartbeat)
 {
@@ -217,6 +218,7 @@ p2pi_stalls_lags(p2pi_stalls *self, size_t i)
                         a->transfer > 0 ? " with a long message; if its uplink is slow, raise round-timeout" : "");
 }
 
+/* Penalise a neighbour that was dropped for its lag. Returns true if it has reached the threshold for quarantine. */
 bool
 p2pi_stalls_dropped(p2pi_stalls *self, size_t i)
 {

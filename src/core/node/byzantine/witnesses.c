@@ -137,6 +137,10 @@ is_disputed(const p2pi_ballot *b, size_t k)
     return b->own->claims[k].count != needed(b->node);
 }
 
+/*
+ * Close an exchange: the first forms the claims, the next ones spread the largest, and the rest spread objections.
+ * Returns true after the last.
+ */
 bool
 p2pi_witnesses_exchange(const p2pi_ballot *b)
 {

@@ -41,6 +41,10 @@ p2pi_adaptive_timeout_returned(p2pi_adaptive_timeout *self, double seconds)
     self->backoff_rounds = 0;
 }
 
+/*
+ * Returns max(backoff, MEDIAN_FACTOR median + DEVIATION_FACTOR deviation), clamped to [minimum, maximum]. The minimum
+ * wins if the two conflict.
+ */
 double
 p2pi_adaptive_timeout_seconds(const p2pi_adaptive_timeout *self, double minimum, double maximum)
 {

@@ -3,6 +3,7 @@
 
 #include "core/base/grow.h"
 
+/* Update a listed edge, or list a newly failed one unless one of its ends left the run voluntarily. */
 void
 p2pi_broken_edges_note(p2pi_broken_edges *self, const p2pi_edge *edge, uint32_t round)
 {

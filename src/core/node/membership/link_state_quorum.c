@@ -19,6 +19,10 @@ same_edge(const p2pi_edge *a, const p2pi_edge *b)
     return a->low == b->low && a->high == b->high;
 }
 
+/*
+ * Returns true if the update comes from an end of the edge, or f other neighbours have sent it too. Otherwise it
+ * replaces the sender's earlier claim about that edge.
+ */
 bool
 p2pi_link_state_quorum_add(p2pi_link_state_quorum *self, const p2pi_node_state *node, size_t from,
                            const p2pi_edge *update)

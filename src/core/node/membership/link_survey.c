@@ -59,14 +59,19 @@ p2pi_link_survey_new(const p2pi_node_state *node, p2pi_outbox *outbox, const p2p
     return P2PI_COMPONENT(p2pi_link_survey, node, .outbox = outbox, .sites = sites, .bottleneck = INFINITY);
 }
 
+/* Quantise a time to one byte on a logarithmic scale that starts at BOTTLENECK_MIN, rounding up. */
 static uint8_t
 level_of(double seconds)
 {
     return (uint8_t)fmin(ceil(LEVELS_PER_OCTAVE * log2(fmax(seconds / BOTTLENECK_MIN, 1))), UNKNOWN);
 }
 
+/*
+ * `distances` has a row of n levels for this node and for each neighbour, followed by the buffer for outgoing
+ * messages.
+ */
 static void
-begin(p2pi_link_survey *self, uint8_t number)
+begin_survey(p2pi_link_survey *self, uint8_t number)
 {
     const p2pi_node_state *node = self->node;
     const size_t n = p2p_swarm_size(node->swarm), bytes = (node->near.degree + 1) * n;
@@ -103,6 +108,10 @@ ping(p2pi_link_survey *self, size_t i)
     send_topic(self, i, P2PI_SURVEY_PING, self->of[i].sent++);
 }
 
+/*
+ * Every link gets PINGS pings. One that looks slow gets more, until their round trips add up to EVIDENCE_SECONDS or
+ * reach P2PI_PINGS_MAX in number.
+ */
 static bool
 needs_ping(const p2pi_link_survey *self, const link_times *l)
 {
@@ -110,6 +119,7 @@ needs_ping(const p2pi_link_survey *self, const link_times *l)
                                l->sent < fmin(EVIDENCE_SECONDS / l->fastest, P2PI_PINGS_MAX));
 }
 
+/* After the last vector of a hop, update the longest computing time and ping the links that need more samples. */
 void
 p2pi_link_survey_ping(p2pi_link_survey *self)
 {
@@ -120,6 +130,9 @@ p2pi_link_survey_ping(p2pi_link_survey *self)
             ping(self, i);
 }
 
+/*
+ * Process a message from neighbour i, first joining its survey if that is newer. Survey numbers wrap around at 256.
+ */
 void
 p2pi_link_survey_take(p2pi_link_survey *self, size_t i, const p2pi_survey_message *message)
 {
@@ -127,7 +140,7 @@ p2pi_link_survey_take(p2pi_link_survey *self, size_t i, const p2pi_survey_messag
     link_times *l = &self->of[i];
 
     if (self->distances == NULL || (int8_t)(message->number - self->number) > 0)
-        begin(self, message->number);
+        begin_survey(self, message->number);
     if (self->distances == NULL)
         return;
     const bool is_current = message->number == self->number;
@@ -226,6 +239,10 @@ is_pause_over(const p2pi_link_survey *self)
     return rounds > PAUSE_ROUNDS || node->now - self->began_at > PAUSE_ROUNDS * self->bottleneck / 2;
 }
 
+/*
+ * Advance the survey, or begin one once uneven waiting, for some but not all of the active neighbours, outweighs the
+ * other time by UNEVEN_WAIT_MAX.
+ */
 void
 p2pi_link_survey_review(p2pi_link_survey *self, size_t awaited, size_t active)
 {
@@ -242,7 +259,7 @@ p2pi_link_survey_review(p2pi_link_survey *self, size_t awaited, size_t active)
         self->busy_since = node->now;
     self->is_idle = awaited > 0 || node->phase < P2PI_RUNNING;
     if (self->uneven > UNEVEN_WAIT_MAX)
-        begin(self, self->number + 1);
+        begin_survey(self, self->number + 1);
     if (self->distances == NULL)
         return;
     self->has_unsent = false;
@@ -256,6 +273,7 @@ p2pi_link_survey_review(p2pi_link_survey *self, size_t awaited, size_t active)
         self->began_at = node->now;
 }
 
+/* Returns the time of the next review, or infinity if none is needed. */
 double
 p2pi_link_survey_due(const p2pi_link_survey *self)
 {

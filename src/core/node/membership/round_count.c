@@ -13,7 +13,7 @@ sites_of(const p2pi_node_state *node)
 }
 
 static uint32_t
-excess(uint32_t a, uint32_t b)
+saturating_sub(uint32_t a, uint32_t b)
 {
     return a > b ? a - b : 0;
 }
@@ -85,9 +85,9 @@ insert_all(p2pi_round_count *self, const p2pi_node_state *node, uint32_t rounds,
         if (missed != NULL)
             memcpy(&number, (const uint8_t *)missed + rank * sizeof number, sizeof number);
         if (rank == node->rank)
-            insert(self, node, rank, excess(excess(rounds, number), self->counted));
+            insert(self, node, rank, saturating_sub(saturating_sub(rounds, number), self->counted));
         else
-            insert(self, node, rank, excess(number, missed_since_start(self, rank)));
+            insert(self, node, rank, saturating_sub(number, missed_since_start(self, rank)));
     }
     insert(self, node, sites_of(node), rounds);
 }
@@ -138,7 +138,7 @@ void
 p2pi_round_count_round(p2pi_round_count *self, const p2pi_node_state *node, const p2pi_absences *absences,
                        bool computed)
 {
-    const uint32_t rounds = self->counted == 0 ? excess(node->round, earlier(self, node, sites_of(node))) : 1;
+    const uint32_t rounds = self->counted == 0 ? saturating_sub(node->round, earlier(self, node, sites_of(node))) : 1;
 
     /* A joining node has no valid list of absences until its first edge is live. */
     if (absences->joining)
@@ -168,7 +168,8 @@ p2pi_round_count_missed(const p2pi_round_count *self, const p2pi_node_state *nod
 
     /* This node's own row holds computed rounds (row_of), so it has missed all the others. */
     if (rank == node->rank)
-        return excess(excess(p2pi_round_count_rounds(self, node), self->computed), earlier(self, node, rank));
+        return saturating_sub(saturating_sub(p2pi_round_count_rounds(self, node), self->computed),
+                              earlier(self, node, rank));
     return missed < UINT32_MAX ? (uint32_t)missed : UINT32_MAX;
 }
 

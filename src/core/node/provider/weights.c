@@ -58,6 +58,7 @@ compare_rows(const p2pi_node_state *node, size_t samples)
                       samples, stated[node->rank]);
 }
 
+/* Log the weights, and warn if the local row count differs markedly from the configured one. */
 void
 p2pi_weights_report(const p2pi_site_weights *self, const p2pi_node_state *node, const p2p_problem *problem)
 {

@@ -108,7 +108,7 @@ p2pi_checkpoint_save(const p2pi_checkpoint *self, const char *path, uint32_t rou
 /* ---- reading */
 
 static uint64_t
-field(const uint8_t *head, size_t at, size_t width)
+header_field(const uint8_t *head, size_t at, size_t width)
 {
     p2pi_reader r = p2pi_reader_of(head + at, width);
 
@@ -125,27 +125,27 @@ check_file(const p2pi_checkpoint *self, const char *path, const uint8_t *bytes, 
         return p2p_fail(P2P_EPARSE, "%s: offset 0: not a checkpoint: expected \"%.8s\"", path, magic);
     if (len < HEAD + SUM)
         return p2p_fail(P2P_EPARSE, "%s: offset %zu: truncated: expected at least %d bytes", path, len, HEAD + SUM);
-    if (field(bytes, AT_VERSION, 4) != P2PI_CHECKPOINT_VERSION)
+    if (header_field(bytes, AT_VERSION, 4) != P2PI_CHECKPOINT_VERSION)
         return p2p_fail(
             P2P_EREFUSED,
             "%s: offset %d: checkpoint format %u, but this release reads format %d; resume with the release "
             "that wrote it, or start a new run",
-            path, AT_VERSION, (unsigned)field(bytes, AT_VERSION, 4), P2PI_CHECKPOINT_VERSION);
-    if (field(bytes, AT_LENGTH, 8) != len)
+            path, AT_VERSION, (unsigned)header_field(bytes, AT_VERSION, 4), P2PI_CHECKPOINT_VERSION);
+    if (header_field(bytes, AT_LENGTH, 8) != len)
         return p2p_fail(P2P_EPARSE, "%s: offset %zu: the file ends here: expected %llu bytes", path, len,
-                        (unsigned long long)field(bytes, AT_LENGTH, 8));
+                        (unsigned long long)header_field(bytes, AT_LENGTH, 8));
     crypto_generichash(sum, SUM, bytes, len - SUM, NULL, 0);
     if (memcmp(sum, bytes + len - SUM, SUM) != 0)
         return p2p_fail(P2P_EPARSE, "%s: offset %zu: corrupted: the checksum does not match", path, len - SUM);
-    if (field(bytes, AT_FINGERPRINT, 8) != self->fingerprint)
+    if (header_field(bytes, AT_FINGERPRINT, 8) != self->fingerprint)
         return p2p_fail(
             P2P_EREFUSED,
             "%s: offset %d: written by a run with other settings: name, method, search, compressor, aggregator, "
             "problem, layers, topology, shard, batch, channel, seed, dtype and release must be unchanged",
             path, AT_FINGERPRINT);
-    if (field(bytes, AT_NODE, 4) != self->node)
+    if (header_field(bytes, AT_NODE, 4) != self->node)
         return p2p_fail(P2P_EREFUSED, "%s: offset %d: written by node %llu: expected node %u", path, AT_NODE,
-                        (unsigned long long)field(bytes, AT_NODE, 4), (unsigned)self->node);
+                        (unsigned long long)header_field(bytes, AT_NODE, 4), (unsigned)self->node);
     return P2P_OK;
 }
 
@@ -204,6 +204,7 @@ match_parts(const p2pi_checkpoint *self, const char *path, p2pi_reader r, uint64
     return P2P_OK;
 }
 
+/* Fill the parts from the contents of a file, changing none unless all are valid. */
 p2p_status
 p2pi_checkpoint_decode(const p2pi_checkpoint *self, const char *path, const uint8_t *bytes, size_t len,
                        uint32_t *round)
@@ -214,9 +215,10 @@ p2pi_checkpoint_decode(const p2pi_checkpoint *self, const char *path, const uint
     P2P_TRY(check_file(self, path, bytes, len));
     if ((found = calloc(self->count + 1, sizeof *found)) == NULL)
         return p2pi_fail_memory("checkpoint", self->count * sizeof *found);
-    st = match_parts(self, path, p2pi_reader_of(bytes + HEAD, len - HEAD - SUM), field(bytes, AT_PARTS, 4), found);
+    st = match_parts(self, path, p2pi_reader_of(bytes + HEAD, len - HEAD - SUM), header_field(bytes, AT_PARTS, 4),
+                     found);
     if (st == P2P_OK)
-        *round = (uint32_t)field(bytes, AT_ROUND, 4);
+        *round = (uint32_t)header_field(bytes, AT_ROUND, 4);
     for (size_t i = 0; st == P2P_OK && i < self->count; i++)
         if (self->parts[i].data != NULL)
             memcpy(self->parts[i].data, found[i], self->parts[i].bytes);
@@ -224,6 +226,9 @@ p2pi_checkpoint_decode(const p2pi_checkpoint *self, const char *path, const uint
     return st;
 }
 
+/*
+ * Copy the named part to `out` if it fits, without verifying the file. Returns its size, or 0 if it cannot be found.
+ */
 size_t
 p2pi_checkpoint_extract(const char *path, const char *name, void *out, size_t capacity)
 {
@@ -267,7 +272,7 @@ p2pi_checkpoint_look(const p2pi_checkpoint *self, const char *path, uint32_t *ro
     P2P_TRY(p2pi_file_read(path, SIZE_MAX / 2, &bytes, &len));
     st = check_file(self, path, bytes, len);
     if (st == P2P_OK)
-        *round = (uint32_t)field(bytes, AT_ROUND, 4);
+        *round = (uint32_t)header_field(bytes, AT_ROUND, 4);
     free(bytes);
     return st;
 }

@@ -44,6 +44,7 @@ struct p2pi_checkpoints {
 
 /* ---- files */
 
+/* Set path[kind] to the newest checkpoint of that kind, and path[kind + 1] to its predecessor. */
 static p2p_status
 name_files(p2pi_checkpoints *self, const char *folder, size_t kind)
 {
@@ -221,6 +222,10 @@ is_periodic(const p2pi_checkpoints *self)
     return node->round % period_of(self) == 0 || (node->round == 1 && node->swarm->is_launched);
 }
 
+/*
+ * Returns true if a checkpoint is due after this round. A straggler omits a periodic one if its `lag` is a period or
+ * more. After a failure, advice on resuming is logged instead.
+ */
 bool
 p2pi_checkpoints_due(const p2pi_checkpoints *self, p2p_end end, uint32_t lag)
 {

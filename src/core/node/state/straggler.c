@@ -59,6 +59,7 @@ p2pi_straggler_listen(p2pi_straggler *self, const p2pi_inbox *inbox)
             self->of[i].opened_at = fmin(self->began, self->node->now);
 }
 
+/* End the timing of a computation. `work` is a decaying maximum of these durations. */
 void
 p2pi_straggler_sent(p2pi_straggler *self, double now)
 {
@@ -128,6 +129,7 @@ measure(p2pi_straggler *self, double seconds)
     self->usual += (seconds - self->usual) / self->count;
 }
 
+/* Measure the response times of new answers, and give up on the missing neighbours once the deadline has passed. */
 void
 p2pi_straggler_review(p2pi_straggler *self, p2pi_inbox *inbox)
 {

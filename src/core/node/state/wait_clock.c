@@ -25,6 +25,7 @@ p2pi_wait_clock_start(p2pi_wait_clock *self, size_t i, double now)
     self->missing = i;
 }
 
+/* End the current wait and charge it to the missing neighbour. `since` is NaN while there is no wait. */
 void
 p2pi_wait_clock_stop(p2pi_wait_clock *self, double now)
 {
@@ -41,6 +42,7 @@ p2pi_wait_clock_stop(p2pi_wait_clock *self, double now)
         self->slowest = self->missing;
 }
 
+/* Returns the fractions of `seconds` spent waiting, in total and for the slowest neighbour. */
 p2p_waiting
 p2pi_wait_clock_read(const p2pi_wait_clock *self, double seconds)
 {

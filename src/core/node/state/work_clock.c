@@ -6,6 +6,7 @@
 
 static const double TIME_ROUNDING = 1e-9; /* relative. A step that fits exactly must not fail by a rounding error */
 
+/* Returns the total computing time, including the interval that is still running. */
 static double
 seconds_until(const p2pi_work_clock *self, double now)
 {
@@ -20,6 +21,7 @@ p2pi_work_clock_run(p2pi_work_clock *self, bool running, double now)
     self->since = now;
 }
 
+/* Returns the fraction of the time from `began` to `now` that the node spent computing. */
 double
 p2pi_work_clock_share(const p2pi_work_clock *self, double began, double now)
 {

@@ -9,6 +9,7 @@
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_"
 
+/* Parse a decimal port number. Returns 0 if it is invalid. */
 unsigned
 p2pi_address_port(const char *text)
 {
@@ -18,6 +19,7 @@ p2pi_address_port(const char *text)
     return is_number && atoi(text) <= 65535 ? (unsigned)atoi(text) : 0;
 }
 
+/* Parse HOST or [IPV6], optionally followed by :PORT. `port` is the default, or 0 if the text must have one. */
 bool
 p2pi_address_read(p2pi_address *self, const char *text, size_t len, unsigned port)
 {
@@ -41,6 +43,7 @@ p2pi_address_read(p2pi_address *self, const char *text, size_t len, unsigned por
     return self->port != 0;
 }
 
+/* Convert a numeric host to bytes, and return their number: 4 for IPv4, 16 for IPv6, or 0 for a name. */
 size_t
 p2pi_address_bytes(const char *host, uint8_t bytes[16])
 {

@@ -31,6 +31,7 @@ is_local_socket(const char *endpoint)
     return strncmp(endpoint, "ipc://", 6) == 0 && endpoint[6] != '\0' && strlen(endpoint + 6) < path_size;
 }
 
+/* Work out the address, the relay request and the proxy for an endpoint, without connecting yet. */
 p2p_status
 p2pi_dial_plan(p2pi_dial *self, const p2pi_way *way)
 {

@@ -40,6 +40,10 @@ check_head(p2pi_frame_order *self)
            ((self->head[0] & ~LONG_FLAG) == 0 && big_endian(body + NAME, NONCE) == index + self->is_client);
 }
 
+/*
+ * Scan the next bytes of the stream, skipping frame bodies. Returns false if a frame is missing or altered. A stream
+ * without CURVE is skipped entirely after its greeting.
+ */
 bool
 p2pi_frame_order_follow(p2pi_frame_order *self, const uint8_t *bytes, size_t len)
 {

@@ -37,6 +37,7 @@ read_credentials(p2pi_proxy *self, const char *text, const char *end)
            (colon == NULL || unescape(self->password, colon + 1, end));
 }
 
+/* Parse [SCHEME://][USER[:PASSWORD]@]HOST[:PORT]. The error message omits the credentials. */
 p2p_status
 p2pi_proxy_read(p2pi_proxy *self, const char *variable, const char *url)
 {
@@ -57,6 +58,7 @@ p2pi_proxy_read(p2pi_proxy *self, const char *variable, const char *url)
 
 /* ---- exceptions */
 
+/* Returns true if the address of `size` bytes matches ADDRESS[/BITS] in CIDR notation. Overwrites the slash. */
 static bool
 is_in_network(char *network, const uint8_t *address, size_t size)
 {
@@ -72,6 +74,7 @@ is_in_network(char *network, const uint8_t *address, size_t size)
            (bits % 8 == 0 || (prefix[bits / 8] ^ address[bits / 8]) >> (8 - bits % 8) == 0);
 }
 
+/* Returns true if the host is the domain or one of its subdomains. Leading dots and asterisks are ignored. */
 static bool
 is_in_domain(const char *domain, const char *host)
 {
@@ -83,6 +86,7 @@ is_in_domain(const char *domain, const char *host)
     return strcasecmp(host + all - length, name) == 0 && (length == all || host[all - length - 1] == '.');
 }
 
+/* Returns true if the host matches a list in the syntax of no_proxy. */
 bool
 p2pi_proxy_excludes(const char *list, const char *host)
 {

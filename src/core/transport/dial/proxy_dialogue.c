@@ -26,6 +26,7 @@ send_connect(p2pi_stream *stream, const p2pi_proxy *proxy, const p2pi_address *t
     return p2pi_stream_write(stream, request, strlen(request));
 }
 
+/* Ask an HTTP proxy to connect, require a 2xx status, and skip the response headers. */
 static p2p_status
 ask_http(p2pi_stream *stream, const p2pi_proxy *proxy, const p2pi_address *to)
 {
@@ -67,6 +68,7 @@ exchange(p2pi_stream *stream, const uint8_t *request, const uint8_t *end, uint8_
     return p2pi_stream_read(stream, reply, 2);
 }
 
+/* Negotiate the SOCKS5 authentication method, and send the user and password if the proxy selects that method. */
 static p2p_status
 log_in(p2pi_stream *stream, const p2pi_proxy *proxy)
 {
@@ -101,6 +103,10 @@ skip_address(p2pi_stream *stream)
     return p2pi_stream_read(stream, rest, (start[1] == IPV4 ? 3u : 15u) + 2);
 }
 
+/*
+ * Ask a SOCKS5 proxy to connect. The request has four bytes (version, command, reserved, address type), the address
+ * and a big-endian port. The second byte of the reply is 0 or an error code.
+ */
 static p2p_status
 ask_socks(p2pi_stream *stream, const p2pi_proxy *proxy, const p2pi_address *to)
 {

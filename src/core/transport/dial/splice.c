@@ -26,6 +26,7 @@ struct p2pi_splice {
     p2pi_inflow *inflow;
 };
 
+/* A direction waits to write while it has buffered bytes, and otherwise to read. */
 static struct pollfd
 awaited(const direction *self)
 {
@@ -95,6 +96,7 @@ deadline_of(const p2pi_splice *self)
     return self->out.has_ended || self->in.has_ended ? self->active_at + LAST_BYTES : INFINITY;
 }
 
+/* Fill in the events to poll for, and return the deadline of that wait. */
 double
 p2pi_splice_watch(const p2pi_splice *self, struct pollfd fds[2])
 {
@@ -103,6 +105,10 @@ p2pi_splice_watch(const p2pi_splice *self, struct pollfd fds[2])
     return deadline_of(self);
 }
 
+/*
+ * Copy what poll has reported as ready. Returns false once the copy is complete or overdue, or the inflow exceeds its
+ * limit.
+ */
 bool
 p2pi_splice_advance(p2pi_splice *self, const struct pollfd fds[2], bool awaits_far, double now)
 {

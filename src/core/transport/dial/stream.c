@@ -23,6 +23,7 @@ fail_with(int error)
     return p2p_fail(P2P_EIO, "%s", strerror(error));
 }
 
+/* Wait for a poll event on the socket. Cancellation is reported as a timeout. */
 static p2p_status
 await(const p2pi_stream *self, short event, double deadline)
 {
@@ -192,6 +193,7 @@ p2pi_stream_read(p2pi_stream *self, void *bytes, size_t len)
     return P2P_OK;
 }
 
+/* Read one line and no byte beyond it, truncating it to fit and replacing unprintable bytes. */
 p2p_status
 p2pi_stream_line(p2pi_stream *self, char *line, size_t cap)
 {

@@ -95,7 +95,7 @@ release_packet(p2pi_link *link, p2pi_packet *packet)
 /* ---- the queue */
 
 static bool
-before(const event *a, const event *b)
+is_earlier(const event *a, const event *b)
 {
     return a->time < b->time || (a->time == b->time && a->order < b->order);
 }
@@ -108,7 +108,7 @@ heap_push(p2pi_sim *self, event e)
     if (p2pi_grow("sim", &self->heap, &self->heap_capacity, i + 1, sizeof e) != P2P_OK)
         return false;
     self->heaped++;
-    for (; i > 0 && before(&e, &self->heap[(i - 1) / 2]); i = (i - 1) / 2)
+    for (; i > 0 && is_earlier(&e, &self->heap[(i - 1) / 2]); i = (i - 1) / 2)
         self->heap[i] = self->heap[(i - 1) / 2];
     self->heap[i] = e;
     return true;
@@ -121,9 +121,9 @@ heap_pop(p2pi_sim *self)
     size_t i = 0, child;
 
     while ((child = 2 * i + 1) < self->heaped) {
-        if (child + 1 < self->heaped && before(&self->heap[child + 1], &self->heap[child]))
+        if (child + 1 < self->heaped && is_earlier(&self->heap[child + 1], &self->heap[child]))
             child++;
-        if (!before(&self->heap[child], &last))
+        if (!is_earlier(&self->heap[child], &last))
             break;
         self->heap[i] = self->heap[child];
         i = child;
@@ -209,6 +209,10 @@ slowdown(const p2pi_sim *self, uint32_t from, uint32_t to)
     return self->links.slow_link > 1 && is_bad_edge(self, from, to) ? self->links.slow_link : 1;
 }
 
+/*
+ * Returns true if the bad edge is in an outage. Outages begin at the time `cut`, last `cut_for` (0: for ever) and
+ * recur every `cut_every` (0: never).
+ */
 static bool
 is_cut(const p2pi_sim *self, uint32_t from, uint32_t to)
 {
@@ -337,6 +341,10 @@ plan_pieces(p2pi_sim *self, event e, arrival at, size_t len)
     push(self, e);
 }
 
+/*
+ * Report the progress of a long message to its receiver, and schedule the next report unless only the last piece
+ * remains.
+ */
 static void
 deliver_piece(p2pi_sim *self, event e)
 {

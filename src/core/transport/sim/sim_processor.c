@@ -27,6 +27,10 @@ p2pi_processor_work(p2pi_processor *self, bool working, double now)
     return before;
 }
 
+/*
+ * Charge the CPU time since the last call, and return the virtual time at which that work is complete, at least
+ * `now`.
+ */
 double
 p2pi_processor_time(p2pi_processor *self, double now)
 {

@@ -114,6 +114,7 @@ make_latest(p2pi_backlogs *self, watched_descriptor *latest, uint32_t sender)
     latest->is_latest = true;
 }
 
+/* Deduct delivered bytes from a connection's backlog, and make it the latest connection of its sender. */
 void
 p2pi_backlogs_delivered(p2pi_backlogs *self, int fd, uint32_t sender, size_t bytes)
 {

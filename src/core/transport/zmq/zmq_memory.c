@@ -21,6 +21,7 @@ typedef struct p2pi_zmq_buffer {
     _Alignas(P2PI_MEMORY_ALIGN) uint8_t bytes[];
 } buffer;
 
+/* Drop one reference to the buffer `hint`. The signature is that of ZeroMQ's deallocation callback. */
 static void
 disown(void *bytes, void *hint)
 {

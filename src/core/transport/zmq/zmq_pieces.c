@@ -25,6 +25,7 @@ typedef struct {
     atomic_size_t *queued;
 } whole;
 
+/* Take a reference to the message that the pieces share. */
 static void
 own(whole *self)
 {
@@ -33,6 +34,7 @@ own(whole *self)
         atomic_fetch_add(self->unsent, 1);
 }
 
+/* Drop a reference to the message `hint`. The last one frees it and deducts it from the queued bytes. */
 static void
 disown(void *bytes, void *hint)
 {
@@ -54,6 +56,10 @@ send_id(const p2pi_zmq_way_out *way)
     return way->id == NULL || p2pi_zmq_share(way->socket, way->id, ZMQ_SNDMORE);
 }
 
+/*
+ * Send the length and the rank with an empty frame, which follows them from a DEALER and precedes them from a ROUTER
+ * (id != NULL).
+ */
 static bool
 send_announcement(const p2pi_zmq_way_out *way, size_t len)
 {
@@ -85,6 +91,7 @@ send_piece(const p2pi_zmq_way_out *way, whole *of, size_t at, size_t len)
     return false;
 }
 
+/* Send a packet without blocking, as frames that share its memory. Returns false if a frame could not be sent. */
 bool
 p2pi_zmq_pieces_send(const p2pi_zmq_way_out *way, p2pi_zmq_packet *packet)
 {
@@ -136,6 +143,9 @@ p2pi_zmq_assembly_begin(p2pi_zmq_assembly *self, p2pi_zmq_spares *spares, size_t
     return self->packet != NULL;
 }
 
+/*
+ * Append a frame. Returns false if no message has begun, or if the frame does not end at a boundary between pieces.
+ */
 bool
 p2pi_zmq_assembly_add(p2pi_zmq_assembly *self, const p2pi_packet *piece)
 {

@@ -3,6 +3,10 @@
 
 #include "core/transport/zmq/zmq_socket.h"
 
+/*
+ * Make the router a CURVE server before it is bound. It accepts any key if is_open, and has a guard if `listen` is
+ * given.
+ */
 p2p_status
 p2pi_zmq_server_secure(p2pi_zmq_server *self, const p2p_identity *identity, bool is_open, const char *listen,
                        size_t clients)

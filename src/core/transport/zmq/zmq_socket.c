@@ -16,6 +16,8 @@
 #include <string.h>
 #include <sys/resource.h>
 
+enum { KEEPALIVE_IDLE_SECONDS = 30, KEEPALIVE_INTERVAL_SECONDS = 10, KEEPALIVE_PROBES = 3 };
+
 enum { HANDSHAKE_MAX = 15000, TIMEOUT_MIN = 2000, TIMEOUT_MAX = 600000 }; /* milliseconds */
 enum { HOP_MAX = 512 }; /* messages; this limits the memory that a flood takes */
 enum { Z85_KEY = 40 };  /* characters */
@@ -105,8 +107,10 @@ p2pi_zmq_frame_limit(const char *endpoint, size_t longest)
 static bool
 set_keepalive(void *socket)
 {
-    return p2pi_zmq_set(socket, ZMQ_TCP_KEEPALIVE, 1) && p2pi_zmq_set(socket, ZMQ_TCP_KEEPALIVE_IDLE, 30) &&
-           p2pi_zmq_set(socket, ZMQ_TCP_KEEPALIVE_INTVL, 10) && p2pi_zmq_set(socket, ZMQ_TCP_KEEPALIVE_CNT, 3);
+    return p2pi_zmq_set(socket, ZMQ_TCP_KEEPALIVE, 1) &&
+           p2pi_zmq_set(socket, ZMQ_TCP_KEEPALIVE_IDLE, KEEPALIVE_IDLE_SECONDS) &&
+           p2pi_zmq_set(socket, ZMQ_TCP_KEEPALIVE_INTVL, KEEPALIVE_INTERVAL_SECONDS) &&
+           p2pi_zmq_set(socket, ZMQ_TCP_KEEPALIVE_CNT, KEEPALIVE_PROBES);
 }
 
 /* Limits hold from the moment a socket is bound or connected, so they are set before. */
@@ -294,6 +298,7 @@ p2pi_zmq_send_bytes(void *socket, const void *bytes, size_t len, int flags)
     return p2pi_zmq_send(socket, &frame, flags);
 }
 
+/* Receive a frame without blocking. Returns false if there is none. */
 bool
 p2pi_zmq_take(void *socket, zmq_msg_t *message)
 {

@@ -78,6 +78,10 @@ p2pi_stationarity_begin(p2pi_checker *self, const p2pi_assessment *a, p2pi_judge
     return true;
 }
 
+/*
+ * The first PROBES_MIN probes are always allowed. Further ones must precede due_at and leave time for SPARE_CHECKS
+ * checks before the round limit.
+ */
 static bool
 may_probe(const p2pi_checker *self)
 {

@@ -58,6 +58,7 @@ struct p2pi_drift {
     watched_entry of[];
 };
 
+/* Entries are tracked in at most GROUPS groups of `stride`, except in a game, where each is tracked separately. */
 p2pi_drift *
 p2pi_drift_new(p2pi_arena *arena, size_t dim, bool is_game)
 {
@@ -72,6 +73,7 @@ p2pi_drift_new(p2pi_arena *arena, size_t dim, bool is_game)
     return self;
 }
 
+/* Returns the state to checkpoint, which is everything from the member `limit` on. */
 void *
 p2pi_drift_memory(p2pi_drift *self, size_t *bytes)
 {
@@ -128,6 +130,9 @@ end_block(const p2pi_drift *self, watched_entry *e, double entry)
     e->last = entry;
 }
 
+/*
+ * Add the iterate after `round` of `limit` rounds to both tests. Late rounds are the second half of those observed.
+ */
 void
 p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit)
 {
@@ -158,6 +163,7 @@ p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit)
     self->late += is_late;
 }
 
+/* Apply the travel test. A complete run that is too short for it counts as still moving. */
 bool
 p2pi_drift_travels(const p2pi_drift *self)
 {

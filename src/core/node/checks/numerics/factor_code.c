@@ -81,6 +81,10 @@ p2pi_factor_encode(size_t dim, const double *factor, uint8_t *code, size_t capac
     return len;
 }
 
+/*
+ * Returns false unless exactly len bytes describe a finite factor with a positive diagonal. `column` is scratch
+ * memory.
+ */
 bool
 p2pi_factor_decode(size_t dim, const uint8_t *code, size_t len, void *factor, double *column)
 {

@@ -49,12 +49,14 @@ add_to(draw_sums *self, double value)
     self->squares += value * value;
 }
 
+/* Returns the unbiased sample variance, clamped at 0. */
 static double
 variance_of(draw_sums self, double count)
 {
     return fmax(0, self.squares - self.sum * self.sum / count) / (count - 1);
 }
 
+/* Returns the size of the sums in a packet: ENTRIES leading numbers, and two for each entry of the gradient. */
 size_t
 p2pi_slope_test_bytes(size_t dim)
 {

@@ -234,6 +234,7 @@ p2pi_check_take_precond(p2pi_checker *self, p2pi_node_message *message, const p2
     return true;
 }
 
+/* Returns the preconditioner that the method should use, or NULL. */
 const p2pi_precond *
 p2pi_checker_precond(const p2pi_checker *self)
 {

@@ -24,6 +24,7 @@ typedef struct {
     size_t at, bytes;
 } coded_part;
 
+/* Returns the offset and size of the delta-coded bytes in a message whose body begins at `start`. */
 static coded_part
 part_of(const p2pi_checker *self, const p2pi_check_message *m, size_t start)
 {

@@ -270,6 +270,10 @@ log_if_changed(p2pi_machine *self, const p2p_verdict *verdict, bool is_outvoted)
                       "`allow_missing`");
 }
 
+/*
+ * Accept and save the checked point x if it has converged and, unless a minority is allowed, covers most of the
+ * sites. Returns true if so.
+ */
 bool
 p2pi_service_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
 {

@@ -64,6 +64,7 @@ p2pi_machine_keep(p2pi_machine *self, const void *bytes, size_t len)
     return p2pi_model_transfer_keep(self->model_transfer, bytes, len);
 }
 
+/* Copy as much of the kept data as fits, and return its full length. */
 size_t
 p2pi_machine_kept(const p2pi_machine *self, void *bytes, size_t capacity)
 {
