@@ -86,6 +86,7 @@ read_state(p2pi_averager_message *message, p2pi_reader *in)
            message->len <= message->total - message->offset;
 }
 
+/* An empty message is a vote. Any other begins with a byte for its kind, which in an opening also carries flags. */
 p2p_status
 p2pi_message_read(p2pi_averager_message *message, p2pi_reader in)
 {

@@ -88,6 +88,10 @@ apply_rules(unsigned present, p2pi_view_action *action, unsigned *chosen)
     return *chosen = present & GATHERERS ? GATHERERS : STEPPERS;
 }
 
+/*
+ * Derive this node's action from the sets to which the nodes belong. `present` is the union of these sets over all
+ * ranks, and `lower` over the ranks below this one, so that only the lowest giver sends its state.
+ */
 p2pi_view_decision
 p2pi_view_change_decide(const p2pi_averager_message *messages, size_t nodes, size_t rank, uint8_t *is_chosen)
 {

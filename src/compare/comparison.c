@@ -287,6 +287,10 @@ probe_of(const competitor *e, const p2p_trial *trials, size_t seeds)
     return probe;
 }
 
+/*
+ * Record a candidate's trials. Its reported score is the worst possible if any seed missed, and NaN if it was
+ * refused.
+ */
 static p2p_status
 take_candidate(competitor *e, const p2p_trial *trials, size_t seeds)
 {
@@ -375,6 +379,7 @@ beats(p2p_comparison *self, size_t winner, size_t loser)
     return false;
 }
 
+/* Fill in the standings, ranking each contestant against the first. */
 static void
 conclude(p2p_comparison *self)
 {

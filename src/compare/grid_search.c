@@ -245,6 +245,7 @@ propose_refinement(const p2pi_grid_search *self, p2pi_setting *out)
     return widest.width > FINEST;
 }
 
+/* Propose an untried setting: first the listed values, then values beyond them, and finally values between them. */
 p2pi_grid_move
 p2pi_grid_search_propose(const p2pi_grid_search *self, p2pi_setting *out)
 {

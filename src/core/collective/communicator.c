@@ -72,6 +72,7 @@ visit_transfer(p2pi_transfer *t, p2pi_memory_fn *visit, void *user)
     return P2P_OK;
 }
 
+/* Visit every block of memory that belongs in a checkpoint. */
 p2p_status
 p2pi_comm_memory(p2pi_comm *self, p2pi_memory_fn *visit, void *user)
 {

@@ -15,6 +15,7 @@ enum {
     SILENT_MAX = 100      /* rounds. The trust is then negligible, but no denormal number */
 };
 
+/* Count a round of silence or recovery for each edge. Returns true if any trust factor has changed. */
 bool
 p2pi_edge_decay_round(p2pi_group *group)
 {

@@ -76,6 +76,7 @@ p2pi_filter_open(p2p_collective *c)
     return p2pi_state_add_at_neighbours(&c->comm->states, c->references);
 }
 
+/* Describe a vector on its way from `node` to `receiver`, for the filter's callbacks. */
 static p2p_passing
 passing(const p2p_collective *c, uint32_t node, uint32_t receiver, p2p_view x)
 {
@@ -89,7 +90,7 @@ passing(const p2p_collective *c, uint32_t node, uint32_t receiver, p2p_view x)
 }
 
 static int
-change(const p2p_collective *c, uint32_t receiver, p2p_view x, p2p_vec out)
+filter_into(const p2p_collective *c, uint32_t receiver, p2p_view x, p2p_vec out)
 {
     const p2p_passing what = passing(c, c->comm->group.rank, receiver, x);
 
@@ -117,7 +118,7 @@ p2pi_filter_own(p2p_collective *c, p2p_view x)
     c->filtered.waiting = false;
     if (!(f->flags & P2P_FILTER_SELF) || f->change == NULL || x.data == NULL || (c->used->flags & P2PI_LOCAL))
         return x;
-    return change(c, P2P_NODE_SHARED, x, c->filtered.x) ? p2p_view_of(c->filtered.x) : x;
+    return filter_into(c, P2P_NODE_SHARED, x, c->filtered.x) ? p2p_view_of(c->filtered.x) : x;
 }
 
 /* Show an outgoing vector to the filter's observer, and keep a copy if p2pi_filter_apply will need it. */
@@ -136,7 +137,7 @@ p2pi_filter_note(p2p_collective *c, p2p_view x, const p2pi_state *references)
 }
 
 static p2p_status
-tell(p2p_collective *c, size_t neighbour, p2p_vec changed)
+encode_for_neighbour(p2p_collective *c, size_t neighbour, p2p_vec changed)
 {
     const p2p_env env = p2pi_transfer_env(c->used, c->comm->group.rank, c->used->doublings);
     const p2pi_state *h = c->filtered.references;
@@ -173,9 +174,9 @@ p2pi_filter_apply(p2p_collective *c)
         const p2p_vec out = kept_vector(c, CHANGED);
 
         if (j == 0 || each)
-            changed = change(c, each ? g->member[j].node : P2P_NODE_SHARED, p2p_view_of(c->filtered.x), out);
+            changed = filter_into(c, each ? g->member[j].node : P2P_NODE_SHARED, p2p_view_of(c->filtered.x), out);
         if (changed || has_other_reference(c->filtered.references, j))
-            st = tell(c, j, changed ? out : c->filtered.x);
+            st = encode_for_neighbour(c, j, changed ? out : c->filtered.x);
         if (keeps_differences(c))
             p2p_vec_sub(kept_vector(c, DIFFERENCES + j), p2p_view_of(c->filtered.x),
                         p2p_view_of(changed ? out : c->filtered.x));
@@ -193,6 +194,7 @@ p2pi_filter_undo(const p2p_collective *c, size_t neighbour, p2p_vec reference)
     return kept_vector(c, DIFFERENCES + neighbour);
 }
 
+/* After the stage, show the neighbours' vectors to a filter that asks for them. */
 p2p_status
 p2pi_filter_overhear(p2p_collective *c)
 {

@@ -197,6 +197,7 @@ p2pi_hold_postpone(p2pi_comm *comm, size_t neighbour, uint32_t theirs)
     return true;
 }
 
+/* Adopt the negative of the neighbour's dual vector if its version is newer. The lower rank wins a tie. */
 void
 p2pi_hold_agree(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, p2pi_shared_vector offer)
 {

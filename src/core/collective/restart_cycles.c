@@ -46,6 +46,7 @@ p2pi_restart_cycles_begin(p2pi_comm *comm, uint32_t cycle)
     comm->group.cycles[comm->group.degree].of_member = cycle;
 }
 
+/* Reset a neighbour's reference vector if its message begins a new cycle. Call this before adding that message. */
 void
 p2pi_restart_cycles_hear(const p2p_collective *c, size_t neighbour)
 {

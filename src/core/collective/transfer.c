@@ -113,6 +113,7 @@ p2pi_transfer_clear(p2pi_transfer *self)
         memset(self->personal.message, 0, self->group->degree * sizeof *self->message);
 }
 
+/* Returns the compressor's environment for a sender: what seeds its random draws, and the range scale 2^doublings. */
 p2p_env
 p2pi_transfer_env(const p2pi_transfer *self, uint32_t sender, unsigned doublings)
 {
@@ -305,6 +306,7 @@ encode_plain(const p2pi_transfer *self, p2p_view x, p2p_view h, size_t *len)
     return bad == x.dim ? P2P_OK : p2p_fail(P2P_EDIVERGED, "entry %zu of the vector to send is not finite", bad);
 }
 
+/* Make C(x - h) this node's message, where C is the compressor and h is optional. */
 p2p_status
 p2pi_transfer_encode(p2pi_transfer *self, p2p_view x, p2p_view h)
 {
@@ -345,6 +347,7 @@ p2pi_transfer_encode_for(p2pi_transfer *self, size_t neighbour, const p2p_env *e
     return p2pi_diverged_if_refused(st);
 }
 
+/* Let an earlier message of this node, whose bytes are borrowed, take the place of the current one. */
 p2p_status
 p2pi_transfer_recall(p2pi_transfer *self, p2pi_message message)
 {
@@ -378,6 +381,7 @@ has_finite_reals(const p2pi_transfer *self, p2pi_message message)
            p2pi_gossip_is_finite(self->shape.dim, self->shape.type, message.bytes + 1);
 }
 
+/* Validate a neighbour's message, and decode it if the transfer keeps decoded vectors. */
 p2p_status
 p2pi_transfer_accept(p2pi_transfer *self, size_t member, p2pi_message message)
 {
@@ -402,6 +406,7 @@ p2pi_transfer_accept(p2pi_transfer *self, size_t member, p2pi_message message)
     return p2p_compressor_check(self->compressor, &env, message.bytes, message.len);
 }
 
+/* Returns a member's entries, at any alignment, or NULL if its message is empty or only available encoded. */
 const void *
 p2pi_transfer_reals(const p2pi_transfer *self, size_t member)
 {

@@ -71,6 +71,7 @@ has_rates(const p2pi_part *whole, const p2pi_transfer *t)
     return problem->optimiser.size > 0 && t->plain && t->shape.dim == problem->layer_count;
 }
 
+/* Returns true if every compressor behaves equivalently when applied to chunks of this length. */
 bool
 p2pi_chunks_fit(const p2pi_part *whole, size_t entries)
 {

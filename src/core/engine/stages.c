@@ -14,6 +14,7 @@ begin_hop(p2pi_comm *comm)
         p2pi_radio_begin(comm->radio, comm->group.round);
 }
 
+/* Reset the part and its collectives for a stage. `number` counts stages across all passes of the round. */
 void
 p2pi_stage_begin(p2pi_part *self, size_t number)
 {

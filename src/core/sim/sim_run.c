@@ -102,7 +102,7 @@ make_machine(p2pi_sim_run *self, size_t rank, int resume)
 }
 
 static p2p_status
-join(p2pi_sim_run *self, size_t rank)
+join_network(p2pi_sim_run *self, size_t rank)
 {
     p2p_neighbourhood near = p2p_topology_at(self->config.swarm->layout->topology, rank);
     p2pi_link_client client = p2pi_machine_client(self->actors[rank].machine);
@@ -293,7 +293,7 @@ start_all(p2pi_sim_run *self)
             P2P_TRY(p2pi_machine_dry_run(self->actors[0].machine, &(p2pi_link_limits){ 0 }));
     }
     for (size_t i = 0; i < self->count; i++)
-        P2P_TRY(join(self, i));
+        P2P_TRY(join_network(self, i));
     for (size_t i = 0; i < self->count; i++) {
         p2pi_sim_run_pace(self, i, i == p2pi_sim_sick_node(self->network) ? fmax(1, self->links.slow) : 1, 0);
         start(self, i);
@@ -435,7 +435,7 @@ p2p_status
 p2pi_sim_run_revive(p2pi_sim_run *self, size_t rank)
 {
     P2P_TRY(make_machine(self, rank, self->config.checkpoint != NULL ? P2P_RESUME_IF_ANY : 0));
-    P2P_TRY(join(self, rank));
+    P2P_TRY(join_network(self, rank));
     start(self, rank);
     return P2P_OK;
 }
@@ -472,6 +472,7 @@ disturb(p2pi_sim_run *self)
 
 /* ---- one event */
 
+/* Process one event. Returns false if no node is running or no event is left. */
 bool
 p2pi_sim_run_step(p2pi_sim_run *self)
 {

@@ -97,6 +97,9 @@ on_health(void *user, const p2p_health *health, const p2p_neighbour *neighbours)
     pthread_mutex_unlock(&c->lock);
 }
 
+/*
+ * Create the problem, state machine and driver for one node's thread. All nodes use the link limits found for rank 0.
+ */
 static p2p_status
 make_hand(crew *c, size_t rank, p2pi_problem_of *problem_of)
 {

@@ -44,6 +44,9 @@ typedef struct {
     const char *name, *endpoint, *public_key, *signing_key;
 } member_texts;
 
+/*
+ * Returns the current occupant of a rank: that of its signed peer record if there is one, and otherwise the founder.
+ */
 static member_texts
 member_at(const p2p_swarm *self, size_t rank)
 {

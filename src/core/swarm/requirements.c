@@ -12,6 +12,7 @@
 
 enum { USUAL_DIM = 1000 }; /* entries. The handshake compares the method before the dimension may be known */
 
+/* A fixed graph has a root (parameter server) if it is complete or a star around node 0. */
 static unsigned
 requirements_of_graph(const p2p_topology *graph)
 {

@@ -117,6 +117,7 @@ p2pi_seats_text(const p2p_swarm *swarm)
 
 /* ---- the file, which may contain peer records of an earlier swarm, or a line truncated by a crash */
 
+/* Merge the peer records in cards_file, if it exists. Invalid lines are ignored. */
 p2p_status
 p2pi_seats_load(p2p_swarm *swarm)
 {

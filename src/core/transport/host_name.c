@@ -222,6 +222,7 @@ hides_machine(const char *name, const char *address)
            (gethostname(own, sizeof own - 1) == 0 && strcmp(own, name) == 0);
 }
 
+/* List the endpoints to bind, with addresses in place of a host name. Some may belong to other machines. */
 p2p_status
 p2pi_resolver_to_bind(p2pi_resolver *self, const char *endpoint, double seconds, p2pi_host_endpoints *out)
 {

@@ -40,6 +40,7 @@ p2pi_bundle_join(uint8_t *out, p2pi_bundled bundle, size_t last, p2pi_bundled me
     p2pi_write_bytes(&w, message.bytes, message.len);
 }
 
+/* Returns the next message. Without a valid length prefix, that is the whole rest of the bundle. */
 p2pi_bundled
 p2pi_bundle_next(p2pi_reader *bundle)
 {

@@ -71,6 +71,7 @@ make_card(start *self)
     return p2pi_card_make(&self->own, name, endpoint, &launch->identity);
 }
 
+/* At rank 0, let the application prepare the settings, and list the explicit ones for the other ranks. */
 static p2p_status
 write_note(start *self)
 {
@@ -83,6 +84,7 @@ write_note(start *self)
     return P2P_OK;
 }
 
+/* Apply the settings of rank 0, which arrive as lines of KEY=VALUE. */
 static p2p_status
 read_note(start *self)
 {

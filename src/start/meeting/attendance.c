@@ -120,6 +120,7 @@ start(p2pi_attendance *self, p2p_swarm **out)
     return st;
 }
 
+/* Start the swarm, fail, or return P2P_OK without a swarm if another visit is needed. */
 static p2p_status
 conclude_visit(p2pi_attendance *self, p2p_status st, p2p_swarm **out)
 {

@@ -87,6 +87,10 @@ is_available(const p2pi_place *place)
     return place->serial == 0 || place->is_absent;
 }
 
+/*
+ * Get the next ticket that must be shown, creating it if necessary, or NULL. `epoch` is the calendar time at which
+ * `now` was 0.
+ */
 p2p_status
 p2pi_guest_list_issue(p2pi_guest_list *self, double epoch, double now, const p2pi_issued_ticket **out)
 {
@@ -179,7 +183,7 @@ p2pi_guest_list_report_edge(p2pi_guest_list *self, size_t a, size_t b)
 }
 
 static void
-miss(p2pi_guest_list *self, size_t rank, p2pi_trouble trouble)
+mark_absent(p2pi_guest_list *self, size_t rank, p2pi_trouble trouble)
 {
     const bool has_ticket = self->secret == NULL;
 
@@ -214,7 +218,7 @@ p2pi_guest_list_review(p2pi_guest_list *self, double now)
         p2pi_place *place = &self->places[rank];
 
         if (!is_available(place) && now - place->heard > P2PI_MEETING_SILENCE)
-            miss(self, rank, P2PI_TROUBLE_SILENT);
+            mark_absent(self, rank, P2PI_TROUBLE_SILENT);
         if (is_available(place) && place->open != NULL && now >= place->open->expiry) {
             cancel_ticket(&place->open, P2PI_REFUSED_EXPIRED);
             p2pi_meeting_log(self->meeting, P2P_LOG_WARNING, "the ticket for node %zu has expired",
@@ -280,6 +284,7 @@ enter_card(p2pi_guest_list *self, size_t rank, p2p_card card)
     self->cards[rank] = card;
 }
 
+/* Give an available place to a new guest, replacing any previous one and using up the open ticket. */
 static p2pi_admission
 arrive(p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
 {
@@ -317,6 +322,7 @@ readmit(p2pi_guest_list *self, size_t rank, const p2p_card *card)
     return P2PI_ADMITTED;
 }
 
+/* An open ticket admits anyone until it expires, and a used one only the guest that holds its place. */
 static p2pi_admission
 admit_by_ticket(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank)
 {
@@ -374,7 +380,7 @@ p2pi_guest_list_admit(p2pi_guest_list *self, const p2pi_knock *knock, double now
     place = &self->places[*rank];
     if (knock->stance == P2PI_GUEST_LEAVES) {
         if (!place->is_absent)
-            miss(self, *rank, knock->trouble);
+            mark_absent(self, *rank, knock->trouble);
     } else {
         if (place->is_absent)
             p2pi_meeting_log(self->meeting, P2P_LOG_NOTICE, "%s %s", p2pi_guest_list_label(self, *rank).s,

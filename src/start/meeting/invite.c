@@ -90,6 +90,7 @@ open_door(invitation *self)
     return P2P_OK;
 }
 
+/* Set up the inviter as node 0. A resumed meeting without a relay must keep the address that its tickets name. */
 static p2p_status
 take_place(invitation *self, size_t guests)
 {

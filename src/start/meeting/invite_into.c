@@ -91,6 +91,7 @@ move_port(char *endpoint, size_t cap)
              port + PORT_DISTANCE <= PORT_MAX ? port + PORT_DISTANCE : port - PORT_DISTANCE);
 }
 
+/* Choose the ticket's address: the given relay or host, or else node 0's relay, or its endpoint with another port. */
 static p2p_status
 open_door(late_invitation *self)
 {

@@ -24,6 +24,7 @@ read_text(p2pi_reader *r)
     return text != NULL ? (const char *)text : "";
 }
 
+/* Load a saved meeting, unless it has another subject, which only sets is_other. */
 static p2p_status
 parse(p2pi_journal *self, p2pi_reader r)
 {
@@ -88,6 +89,7 @@ p2pi_journal_save(const p2pi_journal *self)
     return p2pi_file_commit(&file);
 }
 
+/* Save a commitment to this proposal, or clear the commitment if it is NULL, unless nothing would change. */
 p2p_status
 p2pi_journal_promise(p2pi_journal *self, const char *proposal)
 {

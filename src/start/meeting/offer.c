@@ -129,6 +129,7 @@ inline_graph(p2p_swarm *offer, const p2p_swarm *swarm)
 
 /* ---- the whole offer */
 
+/* Fail with `status` if the settings cannot be used with tickets. */
 static p2p_status
 check(const p2p_swarm *offer, p2p_status status)
 {

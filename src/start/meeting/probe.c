@@ -104,6 +104,9 @@ attempt(p2pi_edge_probe *probe, int cancel)
     probe->attempts++;
 }
 
+/*
+ * A probing thread. It retries every THREADS-th probe until all succeed, with pauses that grow to PAUSE_MAX seconds.
+ */
 static void *
 run_probes(void *user)
 {

@@ -315,6 +315,7 @@ direction_of(const reduction *self)
     return self->comm->group.graph == P2PI_RING ? P2PI_TO_NEXT : P2PI_TO_ALL;
 }
 
+/* Send this node's message of a hop. `hop` counts across all phases, and self->hop within the current one. */
 p2p_status
 p2pi_all_reduce_send(p2pi_transfer *transfer, size_t hop, p2p_view x)
 {

@@ -110,6 +110,7 @@ p2pi_relay_keep(p2pi_relay *self, const p2pi_transfer *gathered)
     }
 }
 
+/* At the root, replace the encoded mean by the gathered messages if they are shorter. */
 void
 p2pi_relay_replace(p2pi_transfer *broadcast)
 {

@@ -146,6 +146,10 @@ drawer_for(uint32_t receiver)
     return P2P_NODE_SHARED - 1 - receiver;
 }
 
+/*
+ * Returns the template for a broadcast's transfer. `drawer` is the node number that seeds the compressor's random
+ * draws.
+ */
 static p2pi_transfer
 broadcast_model(const p2p_collective *c, unsigned stream)
 {
@@ -264,6 +268,7 @@ const p2pi_route p2pi_route_broadcast = {
 
 /* ---- all-reduce: a gather. On a star, the root sends the result without compression in the transfer c->own */
 
+/* Open a gather and, on a star, a second hop that returns the result uncompressed. */
 static p2p_status
 reduce_open(p2p_collective *c, const p2p_collective_config *config)
 {

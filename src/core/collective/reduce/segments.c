@@ -80,6 +80,7 @@ p2pi_segment_sent(const p2pi_group *g, p2p_dtype type, const p2pi_stage *phase, 
     return s;
 }
 
+/* Copy a message to its place in the phase's buffer, widening narrower fields or padding with zeros. */
 void
 p2pi_segment_unpack(const p2pi_stage *phase, p2pi_segment s, p2pi_message message, uint8_t *buffer)
 {

@@ -72,6 +72,10 @@ place_of(const p2pi_common_state *self, uint64_t digest)
     return k;
 }
 
+/*
+ * Returns a buffer for the caller to fill with a snapshot, which replaces the oldest one. Returns NULL if this digest
+ * is already stored or memory runs out.
+ */
 uint8_t *
 p2pi_common_state_store(p2pi_common_state *self, uint64_t digest, size_t len)
 {
@@ -197,6 +201,10 @@ p2pi_common_state_cancel(p2pi_common_state *self, size_t i)
         self->giver = P2PI_NOBODY;
 }
 
+/*
+ * Accept the awaited snapshot, and strip its digest from the payload. A digest alone means that the state will not
+ * arrive.
+ */
 p2pi_change
 p2pi_common_state_take(p2pi_common_state *self, p2pi_node_message *message)
 {

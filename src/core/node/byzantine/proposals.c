@@ -267,6 +267,10 @@ must_wait(p2pi_proposals *self, const p2pi_proposal *sent)
     return p2pi_quorum_stage_waits(node, missing, &(double){ node->now - self->lag }, delays_open_phase, self);
 }
 
+/*
+ * Close the exchanges that are due, and send or retransmit the proposal. Returns true, with the result in `numbers`,
+ * when the phase is complete (exchange == P2PI_NEVER).
+ */
 bool
 p2pi_proposals_advance(p2pi_proposals *self, unsigned phase, p2pi_numbers *numbers)
 {

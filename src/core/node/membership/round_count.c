@@ -103,6 +103,7 @@ p2pi_round_count_resume(p2pi_round_count *self, const p2pi_node_state *node, con
         insert_all(self, node, node->round, missed);
 }
 
+/* Merge the counts from neighbour i's first welcome. */
 void
 p2pi_round_count_welcome(p2pi_round_count *self, const p2pi_node_state *node, size_t i, const p2pi_welcome *welcome)
 {
@@ -173,6 +174,7 @@ p2pi_round_count_missed(const p2pi_round_count *self, const p2pi_node_state *nod
     return missed < UINT32_MAX ? (uint32_t)missed : UINT32_MAX;
 }
 
+/* Returns the missed rounds by rank, or NULL if all are 0 or memory runs out. */
 uint32_t *
 p2pi_round_count_totals(p2pi_round_count *self, const p2pi_node_state *node)
 {

@@ -163,6 +163,7 @@ p2pi_dial_meet(const p2pi_dial *self, p2pi_stream *stream)
     return await_partner(self, stream);
 }
 
+/* Check that the relay works, by letting it join two connections from this machine under a random token. */
 p2p_status
 p2pi_dial_probe(const char *relay)
 {

@@ -17,6 +17,7 @@ struct p2pi_lookup {
     char host[256], port[16];
 };
 
+/* The look-up's thread, which holds one of the two references to it. */
 static void *
 work(void *lookup)
 {

@@ -324,6 +324,7 @@ is_lost(p2pi_sim *self, uint32_t from, uint32_t to)
     return u < self->links.loss;
 }
 
+/* Schedule the first progress report of a long message, whose bytes arrive evenly between at.first and at.last. */
 static void
 plan_pieces(p2pi_sim *self, event e, arrival at, size_t len)
 {
@@ -367,6 +368,10 @@ deliver_piece(p2pi_sim *self, event e)
     push(self, e);
 }
 
+/*
+ * Schedule a packet's arrival unless it is lost. The hook `fate` may alter, delay, drop or duplicate a copy of it.
+ * Returns false if that copy cannot be allocated.
+ */
 static bool
 carry(p2pi_sim *self, uint32_t from, uint32_t to, arrival at, p2pi_packet *packet)
 {

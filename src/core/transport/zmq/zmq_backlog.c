@@ -88,6 +88,7 @@ find(p2pi_backlogs *self, int fd)
     return &self->of[fd];
 }
 
+/* Start tracking a connection's backlog unless it is already known. One that cannot be tracked is closed. */
 void
 p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection)
 {

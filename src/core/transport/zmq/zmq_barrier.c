@@ -18,6 +18,10 @@ p2pi_zmq_barrier_open(p2pi_zmq_barrier *self, void *context)
            p2pi_zmq_monitor(&self->monitor, context, self->socket, ZMQ_EVENT_CONNECT_RETRIED);
 }
 
+/*
+ * Give each I/O thread a dummy connection attempt, and wait for as many monitor events. Returns false if the context
+ * is shut down.
+ */
 bool
 p2pi_zmq_barrier_wait(p2pi_zmq_barrier *self)
 {

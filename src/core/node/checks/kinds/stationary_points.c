@@ -128,6 +128,10 @@ deliver_verdict(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
     p2pi_stationarity_release(self);
 }
 
+/*
+ * At the root, pass the mean gradient to the test and choose the next point. Sums that lack a node of the tree are
+ * ignored.
+ */
 void
 p2pi_stationarity_conclude(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
 {

@@ -242,6 +242,7 @@ p2pi_checker_precond(const p2pi_checker *self)
                                                                                                      : NULL;
 }
 
+/* At the root, save the current matrix for p2pi_checker_hessian before a check replaces it. */
 void
 p2pi_check_save_matrix(p2pi_checker *self)
 {

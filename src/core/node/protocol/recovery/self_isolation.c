@@ -184,6 +184,7 @@ has_missed_the_end(const p2pi_machine *self)
     return has_ended;
 }
 
+/* Let an isolated node rejoin if its links work again, or fail if the swarm has ended without it. */
 void
 p2pi_self_isolation_tick(p2pi_machine *self)
 {
