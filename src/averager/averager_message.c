@@ -74,6 +74,7 @@ read_opening(p2pi_averager_message *message, unsigned flags, p2pi_reader *in)
     return message->len <= P2P_NOTE_MAX;
 }
 
+/* Read the header of a portion of the state. Returns false unless the portion lies within the total length. */
 static bool
 read_state(p2pi_averager_message *message, p2pi_reader *in)
 {
@@ -85,6 +86,7 @@ read_state(p2pi_averager_message *message, p2pi_reader *in)
            message->len <= message->total - message->offset;
 }
 
+/* An empty message is a vote. Any other begins with a byte for its kind, which in an opening also carries flags. */
 p2p_status
 p2pi_message_read(p2pi_averager_message *message, p2pi_reader in)
 {

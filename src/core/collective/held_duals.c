@@ -95,6 +95,7 @@ p2pi_hold_is_released(const p2pi_comm *comm, size_t neighbour)
     return !other->alive && other->hold.version == RELEASED && !other->hold.unknown;
 }
 
+/* Start a hold of `rounds` rounds for each newly failed edge, and release the holds that have expired. */
 void
 p2pi_hold_review(p2pi_comm *comm, uint32_t round, uint32_t rounds)
 {
@@ -196,6 +197,7 @@ p2pi_hold_postpone(p2pi_comm *comm, size_t neighbour, uint32_t theirs)
     return true;
 }
 
+/* Adopt the negative of the neighbour's dual vector if its version is newer. The lower rank wins a tie. */
 void
 p2pi_hold_agree(p2pi_comm *comm, const p2pi_state *duals, size_t neighbour, p2pi_shared_vector offer)
 {

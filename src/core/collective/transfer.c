@@ -14,6 +14,8 @@
 #include <p2popt/internal/compressor_frames.h>
 #include <string.h>
 
+enum { VECTOR_ALIGNMENT = 64 }; /* bytes */
+
 static size_t
 bytes_of_reals(const p2pi_transfer *self)
 {
@@ -81,7 +83,8 @@ p2pi_transfer_init(p2pi_transfer *self, p2pi_group *group, p2pi_arena *arena)
         return P2P_ENOMEM;
     if (!(self->flags & P2PI_DECODED))
         return P2P_OK;
-    *d = (p2pi_state){ .stride = (bytes_of_reals(self) + 63) / 64 * 64, .count = group->degree + 1 };
+    *d = (p2pi_state){ .stride = (bytes_of_reals(self) + VECTOR_ALIGNMENT - 1) / VECTOR_ALIGNMENT * VECTOR_ALIGNMENT,
+                       .count = group->degree + 1 };
     d->first = (p2p_vec){ p2pi_arena_array(arena, d->count, d->stride), self->shape.dim, self->shape.type };
     return d->first.data != NULL ? P2P_OK : P2P_ENOMEM;
 }
@@ -110,6 +113,7 @@ p2pi_transfer_clear(p2pi_transfer *self)
         memset(self->personal.message, 0, self->group->degree * sizeof *self->message);
 }
 
+/* Returns the compressor's environment for a sender: what seeds its random draws, and the range scale 2^doublings. */
 p2p_env
 p2pi_transfer_env(const p2pi_transfer *self, uint32_t sender, unsigned doublings)
 {
@@ -132,6 +136,7 @@ p2pi_transfer_tag(const p2pi_transfer *self, p2pi_message message, size_t i)
     return tag;
 }
 
+/* Returns double i of the trailer, in which the doubles follow the floats. */
 static double
 double_of(const p2pi_transfer *self, p2pi_message message, size_t i)
 {
@@ -225,6 +230,10 @@ wrap(const p2pi_transfer *self, const p2p_env *env, uint8_t *bytes, size_t len)
     return len + bytes_of_trailer(self);
 }
 
+/*
+ * Require finite numbers throughout the trailer: tags must not be negative, and the floats after them must be
+ * positive.
+ */
 static p2p_status
 check_trailer(const p2pi_transfer *self, p2pi_message message)
 {
@@ -297,6 +306,7 @@ encode_plain(const p2pi_transfer *self, p2p_view x, p2p_view h, size_t *len)
     return bad == x.dim ? P2P_OK : p2p_fail(P2P_EDIVERGED, "entry %zu of the vector to send is not finite", bad);
 }
 
+/* Make C(x - h) this node's message, where C is the compressor and h is optional. */
 p2p_status
 p2pi_transfer_encode(p2pi_transfer *self, p2p_view x, p2p_view h)
 {
@@ -337,6 +347,7 @@ p2pi_transfer_encode_for(p2pi_transfer *self, size_t neighbour, const p2p_env *e
     return p2pi_diverged_if_refused(st);
 }
 
+/* Let an earlier message of this node, whose bytes are borrowed, take the place of the current one. */
 p2p_status
 p2pi_transfer_recall(p2pi_transfer *self, p2pi_message message)
 {
@@ -370,6 +381,7 @@ has_finite_reals(const p2pi_transfer *self, p2pi_message message)
            p2pi_gossip_is_finite(self->shape.dim, self->shape.type, message.bytes + 1);
 }
 
+/* Validate a neighbour's message, and decode it if the transfer keeps decoded vectors. */
 p2p_status
 p2pi_transfer_accept(p2pi_transfer *self, size_t member, p2pi_message message)
 {
@@ -394,6 +406,7 @@ p2pi_transfer_accept(p2pi_transfer *self, size_t member, p2pi_message message)
     return p2p_compressor_check(self->compressor, &env, message.bytes, message.len);
 }
 
+/* Returns a member's entries, at any alignment, or NULL if its message is empty or only available encoded. */
 const void *
 p2pi_transfer_reals(const p2pi_transfer *self, size_t member)
 {

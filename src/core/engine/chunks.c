@@ -13,6 +13,9 @@
 /* Factor by which splitting a vector may increase its bits per entry. */
 static const double TRAFFIC_SLACK = 1.05;
 
+/*
+ * Returns the entries per chunk, doubled until x has at most P2PI_PARTS_MAX chunks, or 0 if x is too short for two.
+ */
 size_t
 p2pi_chunk_entries(p2p_view x, size_t bytes)
 {
@@ -68,6 +71,7 @@ has_rates(const p2pi_part *whole, const p2pi_transfer *t)
     return problem->optimiser.size > 0 && t->plain && t->shape.dim == problem->layer_count;
 }
 
+/* Returns true if every compressor behaves equivalently when applied to chunks of this length. */
 bool
 p2pi_chunks_fit(const p2pi_part *whole, size_t entries)
 {

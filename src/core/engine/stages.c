@@ -14,6 +14,7 @@ begin_hop(p2pi_comm *comm)
         p2pi_radio_begin(comm->radio, comm->group.round);
 }
 
+/* Reset the part and its collectives for a stage. `number` counts stages across all passes of the round. */
 void
 p2pi_stage_begin(p2pi_part *self, size_t number)
 {
@@ -143,6 +144,7 @@ receive(p2pi_part *self)
     return P2P_OK;
 }
 
+/* Let the collectives process this hop's messages, and run the method's `receive` after the stage's last hop. */
 p2p_status
 p2pi_stage_close(p2pi_part *self)
 {

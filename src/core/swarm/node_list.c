@@ -5,6 +5,7 @@
 #include <p2popt/internal/swarm_details.h>
 #include <string.h>
 
+/* Vacant seats count as nodes. Without a list of nodes, the size is that of the topology once it has been built. */
 size_t
 p2p_swarm_size(const p2p_swarm *self)
 {
@@ -43,6 +44,9 @@ typedef struct {
     const char *name, *endpoint, *public_key, *signing_key;
 } member_texts;
 
+/*
+ * Returns the current occupant of a rank: that of its signed peer record if there is one, and otherwise the founder.
+ */
 static member_texts
 member_at(const p2p_swarm *self, size_t rank)
 {

@@ -65,7 +65,7 @@ p2pi_guest_list_label(const p2pi_guest_list *self, size_t rank)
 /* ---- tickets */
 
 static void
-cancel(p2pi_issued_ticket **ticket, p2pi_admission fate)
+cancel_ticket(p2pi_issued_ticket **ticket, p2pi_admission fate)
 {
     if (*ticket != NULL)
         (*ticket)->fate = fate;
@@ -87,6 +87,10 @@ is_available(const p2pi_place *place)
     return place->serial == 0 || place->is_absent;
 }
 
+/*
+ * Get the next ticket that must be shown, creating it if necessary, or NULL. `epoch` is the calendar time at which
+ * `now` was 0.
+ */
 p2p_status
 p2pi_guest_list_issue(p2pi_guest_list *self, double epoch, double now, const p2pi_issued_ticket **out)
 {
@@ -179,7 +183,7 @@ p2pi_guest_list_report_edge(p2pi_guest_list *self, size_t a, size_t b)
 }
 
 static void
-miss(p2pi_guest_list *self, size_t rank, p2pi_trouble trouble)
+mark_absent(p2pi_guest_list *self, size_t rank, p2pi_trouble trouble)
 {
     const bool has_ticket = self->secret == NULL;
 
@@ -199,13 +203,14 @@ p2pi_guest_list_remove(p2pi_guest_list *self, size_t rank, p2pi_admission refusa
 {
     p2pi_place *place = &self->places[rank];
 
-    cancel(&place->used, refusal);
+    cancel_ticket(&place->used, refusal);
     *place = (p2pi_place){ .open = place->open };
     memset(&self->cards[rank], 0, sizeof *self->cards);
     self->roster++;
     self->changes++;
 }
 
+/* Mark the guests that have fallen silent as missing, and cancel the expired tickets. */
 void
 p2pi_guest_list_review(p2pi_guest_list *self, double now)
 {
@@ -213,15 +218,16 @@ p2pi_guest_list_review(p2pi_guest_list *self, double now)
         p2pi_place *place = &self->places[rank];
 
         if (!is_available(place) && now - place->heard > P2PI_MEETING_SILENCE)
-            miss(self, rank, P2PI_TROUBLE_SILENT);
+            mark_absent(self, rank, P2PI_TROUBLE_SILENT);
         if (is_available(place) && place->open != NULL && now >= place->open->expiry) {
-            cancel(&place->open, P2PI_REFUSED_EXPIRED);
+            cancel_ticket(&place->open, P2PI_REFUSED_EXPIRED);
             p2pi_meeting_log(self->meeting, P2P_LOG_WARNING, "the ticket for node %zu has expired",
                              p2pi_guest_list_rank(self, rank));
         }
     }
 }
 
+/* Returns true if two sites have the same key, or would listen at the same endpoint. */
 static bool
 conflict(const p2p_card *a, const p2p_card *b)
 {
@@ -278,6 +284,7 @@ enter_card(p2pi_guest_list *self, size_t rank, p2p_card card)
     self->cards[rank] = card;
 }
 
+/* Give an available place to a new guest, replacing any previous one and using up the open ticket. */
 static p2pi_admission
 arrive(p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
 {
@@ -290,13 +297,13 @@ arrive(p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
     p2pi_guest_list_remove(self, rank, P2PI_REFUSED_WITHDRAWN);
     place->serial = ++self->arrivals;
     place->used = place->open;
-    cancel(&place->open, P2PI_REFUSED_USED);
+    cancel_ticket(&place->open, P2PI_REFUSED_USED);
     enter_card(self, rank, knock->card);
     return P2PI_ADMITTED;
 }
 
 static bool
-holds(const p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
+holds_place(const p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
 {
     return strcmp(self->cards[rank].public_key, knock->card.public_key) == 0;
 }
@@ -315,6 +322,7 @@ readmit(p2pi_guest_list *self, size_t rank, const p2p_card *card)
     return P2PI_ADMITTED;
 }
 
+/* An open ticket admits anyone until it expires, and a used one only the guest that holds its place. */
 static p2pi_admission
 admit_by_ticket(p2pi_guest_list *self, const p2pi_knock *knock, double now, size_t *rank)
 {
@@ -324,8 +332,9 @@ admit_by_ticket(p2pi_guest_list *self, const p2pi_knock *knock, double now, size
         return P2PI_REFUSED_UNKNOWN;
     *rank = ticket->rank;
     if (ticket->fate != P2PI_ADMITTED)
-        return ticket == self->places[*rank].used && holds(self, *rank, knock) ? readmit(self, *rank, &knock->card)
-                                                                               : ticket->fate;
+        return ticket == self->places[*rank].used && holds_place(self, *rank, knock)
+                   ? readmit(self, *rank, &knock->card)
+                   : ticket->fate;
     return now < ticket->expiry ? arrive(self, *rank, knock) : P2PI_REFUSED_EXPIRED;
 }
 
@@ -352,7 +361,7 @@ admit_by_secret(p2pi_guest_list *self, const p2pi_knock *knock, double now, size
         return P2PI_REFUSED_NODES;
     if ((*rank = knock->rank) == 0 || *rank >= self->nodes)
         return P2PI_REFUSED_RANK;
-    if (holds(self, *rank, knock))
+    if (holds_place(self, *rank, knock))
         return P2PI_ADMITTED;
     if (knock->stance == P2PI_GUEST_LEAVES) /* a refused process that says goodbye is not claiming the place */
         return P2PI_REFUSED_RANK;
@@ -371,7 +380,7 @@ p2pi_guest_list_admit(p2pi_guest_list *self, const p2pi_knock *knock, double now
     place = &self->places[*rank];
     if (knock->stance == P2PI_GUEST_LEAVES) {
         if (!place->is_absent)
-            miss(self, *rank, knock->trouble);
+            mark_absent(self, *rank, knock->trouble);
     } else {
         if (place->is_absent)
             p2pi_meeting_log(self->meeting, P2P_LOG_NOTICE, "%s %s", p2pi_guest_list_label(self, *rank).s,

@@ -31,6 +31,7 @@ is_local_socket(const char *endpoint)
     return strncmp(endpoint, "ipc://", 6) == 0 && endpoint[6] != '\0' && strlen(endpoint + 6) < path_size;
 }
 
+/* Work out the address, the relay request and the proxy for an endpoint, without connecting yet. */
 p2p_status
 p2pi_dial_plan(p2pi_dial *self, const p2pi_way *way)
 {
@@ -162,6 +163,7 @@ p2pi_dial_meet(const p2pi_dial *self, p2pi_stream *stream)
     return await_partner(self, stream);
 }
 
+/* Check that the relay works, by letting it join two connections from this machine under a random token. */
 p2p_status
 p2pi_dial_probe(const char *relay)
 {

@@ -88,6 +88,7 @@ find(p2pi_backlogs *self, int fd)
     return &self->of[fd];
 }
 
+/* Start tracking a connection's backlog unless it is already known. One that cannot be tracked is closed. */
 void
 p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection)
 {
@@ -114,6 +115,7 @@ make_latest(p2pi_backlogs *self, watched_descriptor *latest, uint32_t sender)
     latest->is_latest = true;
 }
 
+/* Deduct delivered bytes from a connection's backlog, and make it the latest connection of its sender. */
 void
 p2pi_backlogs_delivered(p2pi_backlogs *self, int fd, uint32_t sender, size_t bytes)
 {

@@ -78,6 +78,10 @@ p2pi_stationarity_begin(p2pi_checker *self, const p2pi_assessment *a, p2pi_judge
     return true;
 }
 
+/*
+ * The first PROBES_MIN probes are always allowed. Further ones must precede due_at and leave time for SPARE_CHECKS
+ * checks before the round limit.
+ */
 static bool
 may_probe(const p2pi_checker *self)
 {
@@ -124,6 +128,10 @@ deliver_verdict(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
     p2pi_stationarity_release(self);
 }
 
+/*
+ * At the root, pass the mean gradient to the test and choose the next point. Sums that lack a node of the tree are
+ * ignored.
+ */
 void
 p2pi_stationarity_conclude(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
 {

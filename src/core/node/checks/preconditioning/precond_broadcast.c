@@ -234,6 +234,7 @@ p2pi_check_take_precond(p2pi_checker *self, p2pi_node_message *message, const p2
     return true;
 }
 
+/* Returns the preconditioner that the method should use, or NULL. */
 const p2pi_precond *
 p2pi_checker_precond(const p2pi_checker *self)
 {
@@ -241,6 +242,7 @@ p2pi_checker_precond(const p2pi_checker *self)
                                                                                                      : NULL;
 }
 
+/* At the root, save the current matrix for p2pi_checker_hessian before a check replaces it. */
 void
 p2pi_check_save_matrix(p2pi_checker *self)
 {
