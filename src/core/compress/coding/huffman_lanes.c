@@ -14,6 +14,7 @@
 #include <sys/param.h>
 
 enum { BITS = 11, LOOKS = P2PI_BITS_ONCE / BITS, SYMBOLS_MAX = 6, WORTH_A_TABLE = 1 << 13 };
+enum { LENGTH_SHIFT = 10 }; /* a table entry holds the code length above the symbol */
 
 /* Bits of a section are a multiple of UNIT, so that lanes start at a border if all codes are equally long. A lane may
  * read MARGIN bits after its section. A code has at least one bit, so both numbers also bound the symbols. */
@@ -39,7 +40,7 @@ typedef struct {
 INLINE void
 fill_with_code(uint64_t *group, unsigned w, unsigned entry, const uint64_t *shorter)
 {
-    const unsigned length = entry >> 10;
+    const unsigned length = entry >> LENGTH_SHIFT;
     const uint64_t first = UINT64_C(1) << 56 | (entry & 0xFF) << 8 | length;
 
     for (uint32_t bits = 0, all = 1u << (w - length); bits < all; bits++) {
@@ -61,11 +62,11 @@ huffman_fill_groups(lane_source *s)
     size_t codes = 0;
 
     for (uint32_t bits = 0; bits < 1u << MIN(s->single->longest, BITS); bits++)
-        if (bits >> (table[bits] >> 10) == 0)
+        if (bits >> (table[bits] >> LENGTH_SHIFT) == 0)
             code[codes++] = (uint16_t)bits;
     for (unsigned w = 1; w <= BITS; w++)
         for (size_t i = 0; i < codes; i++)
-            if (table[code[i]] >> 10 <= (int)w)
+            if (table[code[i]] >> LENGTH_SHIFT <= (int)w)
                 fill_with_code((w < BITS ? shorter + (1u << w) : s->group) + code[i], w, table[code[i]], shorter);
 }
 
@@ -82,7 +83,6 @@ peek(const lane_source *s, uint64_t at)
 INLINE lane
 read_one(const lane_source *s, lane l)
 {
-    enum { LENGTH_SHIFT = 10 }; /* a table entry holds the code length above the symbol */
     const unsigned entry = s->single->table[peek(s, l.at) & ((1u << s->single->longest) - 1)];
 
     *l.to = (uint8_t)entry;
